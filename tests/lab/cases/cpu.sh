@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # processors: what guests are shown, and where that lets them go
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: fresh
+# lab: fresh --emulated
 # set: more
 name=cpu
 

@@ -1,27 +1,22 @@
 # shellcheck shell=bash disable=SC2154
 # a guest with its disk on a SAN's volume moves, and outlives an array that is away, and its node
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: vm -n 2 --storage=lio --lun-size 1024 --confined
+# lab: vm -n 2 --storage=lio --lun-size 1024
 # set: storage
 # limit: 1800
 . "$lab_home/lib/volumes.sh"
 name=on-san
-# As Debian's packages have it: QEMU is a user of its own, with a profile of AppArmor for each guest.
-is_confined() { # NODE
-	has "what confines $name on $1" '^libvirt-.* \(enforce\)' \
-		"$(lab exec "$1" cat "/proc/$(qemu_pids "$1" $name)/attr/current")"
-}
 
 prepare_nodes n1 n2
 add_volume data1
 add_on_volume $name data1 n2
 one_boot=$(boot $name)
-is_confined n2
+is_confined $name n2
 
 note "it moves as on any storage that libvirt knows to be shared"
 done_ ctl vm migrate $name n1 --live
 equal "owner" n1 "$(owner $name)"
-is_confined n1
+is_confined $name n1
 writes_on $name data1 n1
 never_unsafe
 
@@ -38,7 +33,7 @@ ask_guest $name '^written' 'echo mark | dd of=/dev/vda bs=4096 seek=256 conv=syn
 before=$(ticks $name)
 lab kill n1
 until_true "$name ticks on n2" ticked_on $name n2 "$before"
-is_confined n2
+is_confined $name n2
 equal "what it wrote last" mark "$(block_of $name data1 n2 256)"
 writes_on $name data1 n2
 lab start n1

@@ -37,6 +37,7 @@ goes_to() { # NODE...
 		done_ ctl vm migrate $name "$node" --live
 		equal "owner" "$node" "$(owner $name)"
 		ticks_on $name
+		is_confined $name "$node"
 	done
 	equal "its boot" "$one_boot" "$(boot $name)"
 }

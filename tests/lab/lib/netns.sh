@@ -9,6 +9,8 @@ default_memory_mib=8192
 bmc_patience_s=8
 keepalive_s=1
 guest_type=qemu
+[[ ! -e ${dir:-}/kvm-carries ]] || guest_type=kvm
+default_confined=
 node_tools=()
 
 # Options of up that only these nodes have.
@@ -18,20 +20,35 @@ up_option() {
 		[[ ${2:-} =~ ^[12]$ ]] || misuse "--links wants 1 or 2"
 		links=$2
 		;;
+	--emulated) emulated=yes words=1 ;;
 	*) return 1 ;;
 	esac
 }
 
 check_options() { :; }
 
-# KVM in a virtual machine may start QEMU and yet hang with the first guest: there none runs. By
-# LAB_KVM=run they do.
-kvm_carries_guests() { [[ ${LAB_KVM:-} == run ]] || ! grep -qw hypervisor /proc/cpuinfo; }
+# The self-test: the ticking guest's kernel must reach its first program under KVM. In a virtual
+# machine even that try can hang the machine, so there it is made only with LAB_KVM=run.
+kvm_carries_guests() {
+	local boot=$dir/shared/boot
+	[[ -c /dev/kvm ]] || return 1
+	[[ ${LAB_KVM:-} == run ]] || ! grep -qw hypervisor /proc/cpuinfo || return 1
+	need_boot_files || exit
+	timeout --signal=KILL "$limit_s" qemu-system-x86_64 -accel kvm -nodefaults -no-user-config -no-reboot \
+		-display none -serial stdio -m 96 -kernel "$boot/vmlinux" -initrd "$boot/initrd" \
+		-append "$guest_cmdline panic=-1 rdinit=/bin/sh -- -c \"echo carried; poweroff -f\"" \
+		</dev/null >"$dir/kvm.log" 2>&1 || return 1
+	grep -q '^carried' "$dir/kvm.log"
+}
 
-# See lib/still.c. What is in DIR/still is used by lib/qemu.sh.
+# Guests use KVM where it carries them. Elsewhere they are emulated, and one of the type kvm never runs:
+# see lib/still.c. lib/qemu.sh uses what is in DIR/still.
 prepare_nodes() {
 	mkdir -p "$dir/still"
-	! kvm_carries_guests || return 0
+	if kvm_carries_guests; then
+		[[ -n ${emulated:-} ]] || touch "$dir/kvm-carries"
+		return 0
+	fi
 	gcc -O2 -shared -fPIC -o "$dir/still/still.so" "$lab_home/lib/still.c" &&
 		gcc -O2 -o "$dir/still/still" "$lab_home/lib/still.c" ||
 		fail "guests cannot be kept still" "lib/still.c does not compile" "See above"

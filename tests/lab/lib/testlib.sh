@@ -292,6 +292,14 @@ qemu_pids() { lab exec "$1" pgrep -f "^[^ ]*qemu-system[^ ]* -name guest=${2:+$2
 has_qemu() { [[ -n $(qemu_pids "$@") ]]; }
 no_qemu() { [[ -z $(qemu_pids "$@") ]]; }
 
+# As Debian's packages have it: QEMU is a user of its own, with a profile of AppArmor for each guest.
+is_confined() { # NAME NODE
+	local process
+	process=/proc/$(qemu_pids "$2" "$1")
+	equal "the user of $1 on $2" libvirt-qemu "$(lab exec "$2" stat -c %U "$process")"
+	has "what confines $1 on $2" '^libvirt-.* \(enforce\)' "$(lab exec "$2" cat "$process/attr/current")"
+}
+
 # Runs a command in the network namespace of the switch.
 in_switch() { nsenter -t "$(cat "$lab_dir/world.pid")" -n "$@"; }
 

@@ -81,7 +81,7 @@ command_up() {
 	local words
 	choose_walls "${LAB_WALLS:-netns}"
 	nodes=3 bare=no coefficient_ms=125 realtime=yes links=1 create=no cpus=
-	storage='' confined='' luns=1 lun_mib=4096 dlm_fence=${LAB_DLM_FENCE:-$lab_home/lib/vm/fence-all}
+	storage='' confined=$default_confined luns=1 lun_mib=4096 dlm_fence=${LAB_DLM_FENCE:-$lab_home/lib/vm/fence-all}
 	token_ms=$default_token_ms memory_mib=$default_memory_mib
 	while (($#)); do
 		case $1 in

@@ -10,7 +10,8 @@ default_memory_mib=1200
 bmc_patience_s=60
 keepalive_s=20
 guest_type=kvm
-node_tools=(apt-get depmod modprobe perl python3 strip xz)
+default_confined=yes
+node_tools=(apparmor_parser apt-get depmod modprobe perl python3 strip xz)
 default_cpu=EPYC
 agent_port=7001
 
@@ -24,10 +25,7 @@ up_option() {
 		storage=${storage:-tgt}
 		node_tools+=(dlm_controld iscsid iscsiadm lvm mkfs.gfs2 multipath tgtadm tgtd)
 		;;
-	--confined)
-		confined=yes words=1
-		node_tools+=(apparmor_parser)
-		;;
+	--unconfined) confined='' words=1 ;;
 	--luns | --lun-size)
 		[[ ${2:-} =~ ^[1-9][0-9]{0,6}$ ]] || misuse "$1 wants a positive number"
 		if [[ $1 == --luns ]]; then luns=$2; else lun_mib=$2; fi
