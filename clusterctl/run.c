@@ -100,7 +100,7 @@ static char *socket_path(const struct cli_call *call, char ret_why[CONF_WHY_SIZE
 	return mem_printf("%s/operator.sock", conf.run_dir);
 }
 
-static int run(struct cli_call *call)
+static int run_call(struct cli_call *call)
 {
 	_cleanup_(normalized_free) struct normalized mended = { 0 };
 	char why[CONF_WHY_SIZE];
@@ -127,7 +127,7 @@ static int run(struct cli_call *call)
 }
 
 /* The end of a pipe, a full disk: what was printed is not what was asked for. */
-static int flush(int exit)
+static int flush_stdout(int exit)
 {
 	if (fflush(stdout) == 0 && !ferror(stdout))
 		return exit;
@@ -167,7 +167,7 @@ static void print_complaint(const char *complaint)
 }
 
 /* cli_parse(), which with --json also says on stdout what is wrong. */
-static bool parse(int argc, char **argv, bool json, struct cli_call *ret)
+static bool parse_command_line(int argc, char **argv, bool json, struct cli_call *ret)
 {
 	char *complaint = NULL;
 	size_t size = 0;
@@ -196,19 +196,19 @@ static int run_words(int argc, char **argv)
 		ctl_say("%s: an argument is not UTF-8 text", ctl_cli.program);
 		if (json)
 			print_complaint("an argument is not UTF-8 text");
-		return flush(usage);
+		return flush_stdout(usage);
 	}
-	if (!parse(argc, argv, json, &call))
-		return flush(usage);
+	if (!parse_command_line(argc, argv, json, &call))
+		return flush_stdout(usage);
 	if (cli_has(&call, "help")) {
 		cli_write_help(&call, stdout);
-		return flush(EXIT_OK);
+		return flush_stdout(EXIT_OK);
 	}
 	if (cli_has(&call, "version")) {
 		printf("%s %s\n", ctl_cli.program, PACKAGE_VERSION);
-		return flush(EXIT_OK);
+		return flush_stdout(EXIT_OK);
 	}
-	return flush(run(&call));
+	return flush_stdout(run_call(&call));
 }
 
 int ctl_main(int argc, char **argv)
@@ -232,13 +232,13 @@ int cmd_help(struct ctl *ctl, const struct cli_call *call)
 	for (size_t i = 0; i < call->words_n; i++)
 		argv[argc++] = (char *)call->words[i];
 	argv[argc++] = (char *)"--help";
-	if (!parse(argc, argv, ctl->json, &asked))
+	if (!parse_command_line(argc, argv, ctl->json, &asked))
 		return EXIT_USAGE;
 	cli_write_help(&asked, stdout);
 	return EXIT_OK;
 }
 
-static json_t *names_of(void *context, enum cli_kind kind)
+static json_t *completion_names(void *context, enum cli_kind kind)
 {
 	json_t *names = NULL;
 
@@ -249,6 +249,6 @@ int cmd_complete(struct ctl *ctl, const struct cli_call *call)
 {
 	/* Somebody waits with a finger on the key. */
 	ctl->end_ms = clock_ms() + COMPLETE_MS;
-	complete_write(call->cli, call->words, call->words_n, names_of, ctl, stdout);
+	complete_write(call->cli, call->words, call->words_n, completion_names, ctl, stdout);
 	return EXIT_OK;
 }

@@ -22,8 +22,8 @@ struct completing {
 	bool only_words;
 };
 
-static void offer(struct completing *c, const char *before, const char *candidate,
-		  const char *after, const char *typed)
+static void completion_offer(struct completing *c, const char *before, const char *candidate,
+			     const char *after, const char *typed)
 {
 	_cleanup_(freep) char *line = mem_printf("%s%s%s", before, candidate, after);
 
@@ -43,7 +43,7 @@ static void offer_names(struct completing *c, enum cli_kind kind, const char *be
 	}
 	names = c->names ? c->names(c->context, kind) : NULL;
 	json_array_foreach(names, i, name)
-		offer(c, before, json_string_value(name), "", typed);
+		completion_offer(c, before, json_string_value(name), "", typed);
 	json_decref(names);
 }
 
@@ -54,7 +54,7 @@ static void offer_choices(struct completing *c, const char *description, enum cl
 	char word[KEY_MAX];
 
 	for (const char *at = description; cli_next_choice(&at, word, sizeof(word));)
-		offer(c, before, word, "", typed);
+		completion_offer(c, before, word, "", typed);
 	if (cli_is_free(description))
 		offer_names(c, kind, before, typed);
 }
@@ -69,7 +69,7 @@ static void offer_keys(struct completing *c, const char *typed)
 
 	if (!cli_split(typed, name, sizeof(name), &value)) {
 		for (; keys && keys->name; keys++)
-			offer(c, "", keys->name, "=", typed);
+			completion_offer(c, "", keys->name, "=", typed);
 		return;
 	}
 	keys = cli_key(c->command, name);
@@ -97,7 +97,7 @@ static void offer_option_list(struct completing *c, const struct cli_option *opt
 			      const char *typed)
 {
 	for (size_t i = 0; options && i < max && options[i].name; i++)
-		offer(c, "--", options[i].name, "", typed);
+		completion_offer(c, "--", options[i].name, "", typed);
 }
 
 static void offer_options(struct completing *c, const char *typed)
@@ -144,7 +144,7 @@ static void offer_commands(struct completing *c, const char *typed)
 			continue;
 		word = mem_strndup(at, strcspn(at, " "));
 		if (!last || strcmp(last, word) != 0)
-			offer(c, "", word, "", typed);
+			completion_offer(c, "", word, "", typed);
 		free(last);
 		last = word;
 	}
@@ -159,7 +159,7 @@ static void offer_longer(struct completing *c, const char *typed)
 	for (size_t i = 0; (longer = cli_command_at(c->cli, i)); i++)
 		if (strncmp(longer->words, c->command->words, len) == 0 &&
 		    longer->words[len] == ' ' && cli_is_listed(longer))
-			offer(c, "", longer->words + len + 1, "", typed);
+			completion_offer(c, "", longer->words + len + 1, "", typed);
 }
 
 static void offer_argument(struct completing *c, const char *typed)
@@ -171,7 +171,7 @@ static void offer_argument(struct completing *c, const char *typed)
 	if (!arg)
 		return;
 	for (const char *const *word = arg->words; word && *word; word++)
-		offer(c, "", *word, "", typed);
+		completion_offer(c, "", *word, "", typed);
 	if (arg->kind == CLI_KEYS)
 		offer_keys(c, typed);
 	else
@@ -179,7 +179,7 @@ static void offer_argument(struct completing *c, const char *typed)
 }
 
 /* Takes a complete word. */
-static void settle(struct completing *c, const char *word)
+static void completion_take_word(struct completing *c, const char *word)
 {
 	size_t used;
 
@@ -219,7 +219,7 @@ void complete_write(const struct cli *cli, const char *const *words, size_t word
 	const char *typed = words_n ? words[words_n - 1] : "";
 
 	for (size_t i = 0; i + 1 < words_n; i++)
-		settle(&c, words[i]);
+		completion_take_word(&c, words[i]);
 	if (c.option)
 		offer_value(&c, c.option, typed);
 	else if (!c.only_words && typed[0] == '-' && typed[1] == '-')

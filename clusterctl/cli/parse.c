@@ -206,7 +206,7 @@ const char *cli_word(const struct cli_call *call, size_t position)
 /* ---- saying what is wrong ---- */
 
 static void __attribute__((format(printf, 2, 3)))
-complain(struct parser *p, const char *format, ...)
+parser_complain(struct parser *p, const char *format, ...)
 {
 	const struct cli_command *command = p->call->command;
 	va_list args;
@@ -298,7 +298,7 @@ static int unknown_word(struct parser *p)
 	const char *typed = call->words[--call->words_n], *here, *note;
 	size_t n = next_words(p, call->words_n, names, list);
 
-	complain(p, "unknown command '");
+	parser_complain(p, "unknown command '");
 	for (size_t i = 0; i < call->words_n; i++)
 		fprintf(p->err, "%s ", call->words[i]);
 	fprintf(p->err, "%s'", typed);
@@ -340,7 +340,7 @@ static int unknown_option(struct parser *p, const char *name, size_t len)
 	size_t n;
 
 	if (secret_name(name, len)) {
-		complain(p, "%s\n", secret_advice);
+		parser_complain(p, "%s\n", secret_advice);
 		return -EINVAL;
 	}
 	snprintf(typed, sizeof(typed), "%.*s", (int)len, name);
@@ -349,7 +349,7 @@ static int unknown_option(struct parser *p, const char *name, size_t len)
 		n = option_names(p->cli->changing, list, n);
 	if (command)
 		n = option_names(command->options, list, n);
-	complain(p, "unknown option --%s", typed);
+	parser_complain(p, "unknown option --%s", typed);
 	if (command && command->keys && cli_key(command, typed))
 		fprintf(p->err, "; write it without dashes: %s=VALUE\n", typed);
 	else
@@ -383,8 +383,8 @@ static int unknown_letter(struct parser *p, const char *word)
 		add_with_letter(command->options, CLI_OPTIONS, word[1], &name, &n);
 	if (n == 0 && synonym_option(command, CLI_WORDS_MAX, word + 1, 1, &name) && name && *name)
 		n = 1;
-	complain(p, "unknown option %.2s; options are written out, as in --%s\n", word,
-		 n == 1 ? name : "json");
+	parser_complain(p, "unknown option %.2s; options are written out, as in --%s\n", word,
+			n == 1 ? name : "json");
 	point_to_dashes(p);
 	return -EINVAL;
 }
@@ -397,7 +397,7 @@ static int check_secret(struct parser *p, const char *word)
 
 	if (!equals || !secret_name(word, (size_t)(equals - word)))
 		return 0;
-	complain(p, "%.*s=: %s\n", (int)(equals - word), word, secret_advice);
+	parser_complain(p, "%.*s=: %s\n", (int)(equals - word), word, secret_advice);
 	return -EINVAL;
 }
 
@@ -410,7 +410,7 @@ static int unknown_key(struct parser *p, const char *key)
 
 	for (const struct cli_key *known = command->keys; known->name && n < NAMES_MAX; known++)
 		list[n++] = known->name;
-	complain(p, "unknown key '%s'", key);
+	parser_complain(p, "unknown key '%s'", key);
 	/* Its help, because the key may mean the opposite. */
 	if (meant)
 		fprintf(p->err, "; did you mean '%s' (%s)?\n", meant->name, meant->help);
@@ -453,7 +453,7 @@ static int check_key(struct parser *p, const char *word)
 	if (!cli_split(word, key, sizeof(key), &value)) {
 		if (command->flags & CLI_FIRST_KEY && *word && !strchr(word, '='))
 			return 0;
-		complain(p, "'%s' is not of the form KEY=VALUE", word);
+		parser_complain(p, "'%s' is not of the form KEY=VALUE", word);
 		if (command->keys && cli_key(command, word))
 			fprintf(p->err, ": write %s=VALUE, without blanks", word);
 		else
@@ -472,7 +472,7 @@ static int missing_name(struct parser *p, const char *word)
 {
 	int r = check_key(p, word);
 
-	complain(p, "%s is missing before '%s'\n", p->call->command->args[0].name, word);
+	parser_complain(p, "%s is missing before '%s'\n", p->call->command->args[0].name, word);
 	if (r == 0)
 		point_to_help(p);
 	return -EINVAL;
@@ -527,9 +527,10 @@ static int check_words(struct parser *p)
 		if (r < 0)
 			return r;
 		if (!arg) {
-			complain(p, "'%s' is too much%s\n", call->words[i],
-				 i == 1 && call->command->args[0].kind == CLI_VM
-					 ? ": one VM at a time" : "");
+			parser_complain(p, "'%s' is too much%s\n", call->words[i],
+					i == 1 && call->command->args[0].kind == CLI_VM
+						? ": one VM at a time"
+						: "");
 			point_to_help(p);
 			return -EINVAL;
 		}
@@ -540,10 +541,11 @@ static int check_words(struct parser *p)
 	    strchr(call->words[0], '='))
 		return missing_name(p, call->words[0]);
 	if (call->words_n < needed) {
-		complain(p, "%s is missing%s\n", call->command->args[call->words_n].name,
-			 strcmp(call->command->words, "settings set") == 0 && call->words_n &&
-					 strchr(call->words[0], '=')
-				 ? ": a blank parts it from NAME here, not '='" : "");
+		parser_complain(p, "%s is missing%s\n", call->command->args[call->words_n].name,
+				strcmp(call->command->words, "settings set") == 0 &&
+						call->words_n && strchr(call->words[0], '=')
+					? ": a blank parts it from NAME here, not '='"
+					: "");
 		point_to_help(p);
 		return -EINVAL;
 	}
@@ -567,7 +569,7 @@ static int check_given(struct parser *p)
 			return r;
 	}
 	if (cli_has(call, "wait") && cli_has(call, "no-wait")) {
-		complain(p, "--wait and --no-wait exclude each other\n");
+		parser_complain(p, "--wait and --no-wait exclude each other\n");
 		return -EINVAL;
 	}
 	return 0;
@@ -609,7 +611,7 @@ static int take_word(struct parser *p, const char *word)
 	size_t used;
 
 	if (call->words_n == CLI_WORDS_MAX) {
-		complain(p, "too many arguments\n");
+		parser_complain(p, "too many arguments\n");
 		return -EINVAL;
 	}
 	if (call->command && call->words_n == 0 && cli_longer(p->cli, call->command, word)) {
@@ -655,11 +657,11 @@ static int take_foreign(struct parser *p, const char *here, char *const *argv, i
 		return take_word(p, equals + 1);
 	if (*i + 1 < argc)
 		return take_word(p, argv[++*i]);
-	complain(p, "%s needs a value\n", argv[*i]);
+	parser_complain(p, "%s needs a value\n", argv[*i]);
 	return -EINVAL;
 }
 
-static int take_option(struct parser *p, char *const *argv, int argc, int *i)
+static int parser_take_option(struct parser *p, char *const *argv, int argc, int *i)
 {
 	struct cli_call *call = p->call;
 	const char *name = argv[*i] + 2, *value = NULL, *here = name;
@@ -677,31 +679,31 @@ static int take_option(struct parser *p, char *const *argv, int argc, int *i)
 	if (name[len] == '=')
 		value = name + len + 1;
 	if (!option->value && value) {
-		complain(p, "--%s takes no value\n", option->name);
+		parser_complain(p, "--%s takes no value\n", option->name);
 		return -EINVAL;
 	}
 	if (option->value && !value) {
 		if (*i + 1 >= argc) {
 			if (p->help)
 				return 0;
-			complain(p, "--%s needs %s\n", option->name, option->value);
+			parser_complain(p, "--%s needs %s\n", option->name, option->value);
 			return -EINVAL;
 		}
 		value = argv[++*i];
 	}
 	if (!option->repeats && cli_has(call, option->name) && option->value) {
-		complain(p, "--%s is given twice\n", option->name);
+		parser_complain(p, "--%s is given twice\n", option->name);
 		return -EINVAL;
 	}
 	if (call->given_n == CLI_GIVEN_MAX) {
-		complain(p, "too many options\n");
+		parser_complain(p, "too many options\n");
 		return -EINVAL;
 	}
 	call->given[call->given_n++] = (struct cli_given){ option, value };
 	return 0;
 }
 
-static int take(struct parser *p, char *const *argv, int argc, int *i)
+static int parser_take_argument(struct parser *p, char *const *argv, int argc, int *i)
 {
 	const char *word = argv[*i];
 	/* No option begins with a digit, so this is a number. */
@@ -716,7 +718,7 @@ static int take(struct parser *p, char *const *argv, int argc, int *i)
 	if (strcmp(word, "-h") == 0)
 		return 0; /* found before, by asks_help() */
 	if (word[1] == '-')
-		return take_option(p, argv, argc, i);
+		return parser_take_option(p, argv, argc, i);
 	return unknown_letter(p, word);
 }
 
@@ -735,7 +737,7 @@ int cli_parse(const struct cli *cli, int argc, char *const *argv, FILE *err, str
 
 	*ret = (struct cli_call){ .cli = cli };
 	for (int i = 1; i < argc; i++) {
-		r = take(&p, argv, argc, &i);
+		r = parser_take_argument(&p, argv, argc, &i);
 		if (r < 0)
 			return r;
 		if (ret->command && (ret->command->flags & CLI_RAW))
@@ -752,9 +754,10 @@ int cli_parse(const struct cli *cli, int argc, char *const *argv, FILE *err, str
 		return 0;
 	if (!ret->command) {
 		if (ret->words_n)
-			complain(&p, "'%s' needs another word\n", ret->words[ret->words_n - 1]);
+			parser_complain(&p, "'%s' needs another word\n",
+					ret->words[ret->words_n - 1]);
 		else
-			complain(&p, "a command is missing\n");
+			parser_complain(&p, "a command is missing\n");
 		cli_write_help(ret, err);
 		return -EINVAL;
 	}

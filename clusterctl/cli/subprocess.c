@@ -23,7 +23,7 @@ static const int held[] = { SIGINT, SIGTERM, SIGHUP };
 static struct sigaction before[ARRAY_SIZE(held)];
 static int interruption; /* a descriptor that is readable after it; 0: signals are not held */
 
-static void on_signal(int signal)
+static void subprocess_on_signal(int signal)
 {
 	int error = errno;
 
@@ -33,7 +33,7 @@ static void on_signal(int signal)
 
 void subprocess_hold_signals(void)
 {
-	struct sigaction action = { .sa_handler = on_signal };
+	struct sigaction action = { .sa_handler = subprocess_on_signal };
 
 	interruption = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	sigemptyset(&action.sa_mask);

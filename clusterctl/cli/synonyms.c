@@ -308,7 +308,8 @@ static const char *last_word(const struct cli_command *command)
 }
 
 /* Whether the command begins with these words, and has more. */
-static bool follows(const struct cli_command *command, const char *const *words, size_t words_n)
+static bool command_continues(const struct cli_command *command, const char *const *words,
+			      size_t words_n)
 {
 	const char *at = command->words;
 
@@ -339,7 +340,7 @@ static size_t ending_with(const struct cli *cli, const char *const *words, size_
 	size_t n = 0;
 
 	for (size_t i = 0; (command = cli_command_at(cli, i)); i++) {
-		if (!follows(command, words, words_n) || !is_near(command, words_n) ||
+		if (!command_continues(command, words, words_n) || !is_near(command, words_n) ||
 		    strcmp(last_word(command), last) != 0)
 			continue;
 		if (n < max)
@@ -357,7 +358,7 @@ static const char *nearest_last(const struct cli *cli, const char *const *words,
 	size_t n = 0;
 
 	for (size_t i = 0; (command = cli_command_at(cli, i)) && n < WORDS_MAX; i++)
-		if (follows(command, words, words_n))
+		if (command_continues(command, words, words_n))
 			list[n++] = last_word(command);
 	return spelling_word(typed, list, n);
 }
@@ -384,7 +385,7 @@ static const struct cli_command *command_named(const struct cli *cli, const char
 }
 
 /* A verb without a group means a VM or a node. */
-static bool is_plain(const struct cli_command *command, size_t words_n)
+static bool is_default_group(const struct cli_command *command, size_t words_n)
 {
 	return words_n || strncmp(command->words, "vm ", 3) == 0 ||
 	       strncmp(command->words, "node ", 5) == 0;
@@ -415,12 +416,13 @@ const struct cli_command *synonym_clearly(const struct cli *cli, const char *con
 	/* Other tools say "cluster status" for what is a command of its own here. */
 	if (words_n == 1 && strcmp(words[0], "cluster") == 0 && command_named(cli, typed))
 		return command_named(cli, typed);
-	if (ending_with(cli, words, words_n, typed, found, 2) == 1 && is_plain(found[0], words_n))
+	if (ending_with(cli, words, words_n, typed, found, 2) == 1 &&
+	    is_default_group(found[0], words_n))
 		return found[0];
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
 		if (verbs[i].clear && strcmp(verbs[i].typed, typed) == 0 &&
 		    ending_with(cli, words, words_n, verbs[i].here, found, 2) == 1 &&
-		    is_plain(found[0], words_n))
+		    is_default_group(found[0], words_n))
 			return found[0];
 	return NULL;
 }

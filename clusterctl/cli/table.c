@@ -29,7 +29,7 @@ struct table {
  * The character at s and how many bytes it has; 0 for bytes that are no UTF-8 (RFC 3629: no
  * overlong forms, no surrogates, nothing above U+10FFFF).
  */
-static size_t decode(const char *s, uint32_t *ret)
+static size_t utf8_decode_char(const char *s, uint32_t *ret)
 {
 	const unsigned char *b = (const unsigned char *)s;
 	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
@@ -89,7 +89,7 @@ size_t table_text_width(const char *text)
 
 	while (*text) {
 		uint32_t c = 0;
-		size_t len = decode(text, &c);
+		size_t len = utf8_decode_char(text, &c);
 
 		width += len ? width_of(c) : 1;
 		text += len ? len : 1;
@@ -113,7 +113,7 @@ char *table_clean(const char *text)
 
 	while (*text) {
 		uint32_t c = 0;
-		size_t len = decode(text, &c);
+		size_t len = utf8_decode_char(text, &c);
 
 		if (len && !is_harmful(c))
 			buf_append(&out, text, len);
@@ -192,7 +192,7 @@ void table_cellf(struct table *table, const char *format, ...)
 	table_cell(table, text);
 }
 
-static void measure(const struct table *table, size_t widths[COLUMNS_MAX])
+static void table_measure_columns(const struct table *table, size_t widths[COLUMNS_MAX])
 {
 	memset(widths, 0, COLUMNS_MAX * sizeof(*widths));
 	for (size_t i = 0; i < table->cells_n; i++) {
@@ -213,7 +213,7 @@ static void cut_text(char **text, size_t width)
 		return;
 	for (;;) {
 		uint32_t c = 0;
-		size_t len = decode(*text + at, &c);
+		size_t len = utf8_decode_char(*text + at, &c);
 
 		taken += len ? width_of(c) : 1;
 		if (taken + 1 > width)
@@ -229,7 +229,7 @@ void table_fit(struct table *table, size_t width)
 {
 	size_t widths[COLUMNS_MAX], total = GAP * (table->columns_n - 1);
 
-	measure(table, widths);
+	table_measure_columns(table, widths);
 	for (size_t column = 0; column < table->columns_n; column++)
 		total += widths[column];
 	for (size_t column = table->columns_n; width && --column > 0 && total > width;) {
@@ -273,7 +273,7 @@ void table_write(const struct table *table, FILE *out, bool colour)
 {
 	size_t widths[COLUMNS_MAX];
 
-	measure(table, widths);
+	table_measure_columns(table, widths);
 	for (size_t i = 0; i < table->cells_n; i++) {
 		size_t column = i % table->columns_n;
 		bool last = column + 1 == table->columns_n || i + 1 == table->cells_n;

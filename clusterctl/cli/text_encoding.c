@@ -20,7 +20,7 @@ static uint32_t unit_at(const struct buf *text, size_t at, int order)
 				  : (uint32_t)(bytes[1] | bytes[0] << 8);
 }
 
-static void put(struct buf *out, uint32_t letter)
+static void utf8_append_char(struct buf *out, uint32_t letter)
 {
 	if (letter < 0x80) {
 		buf_append_byte(out, (uint8_t)letter);
@@ -55,7 +55,7 @@ static void from_utf16(struct buf *text, size_t at, int order)
 		} else if (letter >= 0xd800 && letter < 0xe000) {
 			letter = 0xfffd;
 		}
-		put(&out, letter);
+		utf8_append_char(&out, letter);
 	}
 	buf_free(text);
 	*text = out;
@@ -74,7 +74,7 @@ static bool is_utf16(const struct buf *text, int order)
 }
 
 /* False if it is not in that encoding, or nobody here knows it. Half a letter at the end goes. */
-static bool recode(const struct buf *text, const char *encoding, struct buf *out)
+static bool encoding_convert(const struct buf *text, const char *encoding, struct buf *out)
 {
 	char *from = (char *)text->data;
 	size_t left = text->len, room = 4 * text->len + 16, space = room;
@@ -91,7 +91,7 @@ static bool recode(const struct buf *text, const char *encoding, struct buf *out
 }
 
 /* The word in encoding="…", as VMware and XML have it; the caller frees it. NULL: there is none. */
-static char *declared(const struct buf *text)
+static char *declared_encoding(const struct buf *text)
 {
 	static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				      "0123456789-_";
@@ -110,11 +110,12 @@ static char *declared(const struct buf *text)
 /* What is UTF-8 after all is left alone, whatever it says. */
 static void from_declared(struct buf *text)
 {
-	_cleanup_(freep) char *encoding = declared(text);
+	_cleanup_(freep) char *encoding = declared_encoding(text);
 	_cleanup_(buf_free) struct buf same = { 0 };
 	struct buf out = { 0 };
 
-	if (!encoding || recode(text, "UTF-8", &same) || !recode(text, encoding, &out)) {
+	if (!encoding || encoding_convert(text, "UTF-8", &same) ||
+	    !encoding_convert(text, encoding, &out)) {
 		buf_free(&out);
 		return;
 	}

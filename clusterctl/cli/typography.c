@@ -17,7 +17,7 @@ static const char *const opening[] = { "\u201c", "\u2018", "\u201e", "\u201a", "
 static const char *const closing[] = { "\u201d", "\u2019", "\u201c", "\u2018", "\u00bb" };
 
 /* The length of the one with which text begins; 0: of none. */
-static size_t begins(const char *text, const char *const *signs, size_t n)
+static size_t leading_sign_len(const char *text, const char *const *signs, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (strncmp(text, signs[i], strlen(signs[i])) == 0)
@@ -26,7 +26,7 @@ static size_t begins(const char *text, const char *const *signs, size_t n)
 }
 
 /* The same at its end. */
-static size_t ends(const char *text, const char *const *signs, size_t n)
+static size_t trailing_sign_len(const char *text, const char *const *signs, size_t n)
 {
 	size_t len = strlen(text);
 
@@ -37,7 +37,7 @@ static size_t ends(const char *text, const char *const *signs, size_t n)
 	return 0;
 }
 
-static void add(struct typography *to, char *word)
+static void typography_add_word(struct typography *to, char *word)
 {
 	to->argv = mem_resize(to->argv, (size_t)to->argc + 2, sizeof(*to->argv));
 	to->argv[to->argc++] = word;
@@ -48,7 +48,7 @@ static void add_own(struct typography *to, char *word)
 {
 	to->own = mem_resize(to->own, to->own_n + 1, sizeof(*to->own));
 	to->own[to->own_n++] = word;
-	add(to, word);
+	typography_add_word(to, word);
 }
 
 /* ---- options ---- */
@@ -70,7 +70,7 @@ static char *mend_option(const struct cli *cli, const char *word)
 	const char *name = word;
 	size_t n;
 
-	while ((n = begins(name, dashes, ARRAY_SIZE(dashes))) > 0)
+	while ((n = leading_sign_len(name, dashes, ARRAY_SIZE(dashes))) > 0)
 		name += n;
 	if (name == word || (name - word <= 2 && word[0] == '-') || !is_option(cli, name))
 		return NULL;
@@ -84,9 +84,10 @@ static const char *find_quote(const char *word)
 {
 	const char *equals = strchr(word, '=');
 
-	if (begins(word, opening, ARRAY_SIZE(opening)))
+	if (leading_sign_len(word, opening, ARRAY_SIZE(opening)))
 		return word;
-	return equals && begins(equals + 1, opening, ARRAY_SIZE(opening)) ? equals + 1 : NULL;
+	return equals && leading_sign_len(equals + 1, opening, ARRAY_SIZE(opening)) ? equals + 1
+										    : NULL;
 }
 
 /*
@@ -96,12 +97,12 @@ static const char *find_quote(const char *word)
 static int mend_quoted(char *const *words, int n, char **ret)
 {
 	const char *quote = find_quote(words[0]);
-	size_t open = quote ? begins(quote, opening, ARRAY_SIZE(opening)) : 0;
+	size_t open = quote ? leading_sign_len(quote, opening, ARRAY_SIZE(opening)) : 0;
 	struct buf text = { 0 };
 
 	for (int i = 0; quote && i < n; i++) {
 		const char *part = i ? words[i] : quote + open;
-		size_t close = ends(i ? part : quote, closing, ARRAY_SIZE(closing));
+		size_t close = trailing_sign_len(i ? part : quote, closing, ARRAY_SIZE(closing));
 
 		if (i == 0)
 			buf_append(&text, words[0], (size_t)(quote - words[0]));
@@ -139,7 +140,7 @@ static bool is_of_command(const struct cli *cli, const char *word, size_t len)
 static const char *add_parts(const struct cli *cli, const char *word, struct typography *to)
 {
 	for (const char *at = word; *at; at++) {
-		size_t n = begins(at, blanks, ARRAY_SIZE(blanks));
+		size_t n = leading_sign_len(at, blanks, ARRAY_SIZE(blanks));
 
 		if (!n || !is_of_command(cli, word, (size_t)(at - word)))
 			continue;
@@ -157,7 +158,7 @@ static char *without_nothing(const char *word)
 	struct buf text = { 0 };
 
 	while (*word) {
-		size_t n = begins(word, nothing, ARRAY_SIZE(nothing));
+		size_t n = leading_sign_len(word, nothing, ARRAY_SIZE(nothing));
 
 		if (!n)
 			buf_append(&text, word, 1);
@@ -166,7 +167,7 @@ static char *without_nothing(const char *word)
 	return buf_steal_str(&text);
 }
 
-static void take(const struct cli *cli, char *typed, struct typography *ret)
+static void typography_mend_word(const struct cli *cli, char *typed, struct typography *ret)
 {
 	_cleanup_(freep) char *word = without_nothing(typed);
 	char *option = mend_option(cli, word);
@@ -179,7 +180,7 @@ static void take(const struct cli *cli, char *typed, struct typography *ret)
 	}
 	rest = add_parts(cli, word, ret);
 	if (strcmp(rest, typed) == 0) {
-		add(ret, typed);
+		typography_add_word(ret, typed);
 		return;
 	}
 	add_own(ret, mem_strdup(rest));
@@ -198,14 +199,14 @@ void typography_read(const struct cli *cli, int argc, char *const *argv, struct 
 		only_words |= strcmp(argv[i], "--") == 0 || strcmp(argv[i], "__complete") == 0;
 		if (only_words || i == 0) {
 			free(quoted);
-			add(ret, argv[i]);
+			typography_add_word(ret, argv[i]);
 		} else if (n) {
 			add_own(ret, quoted);
 			for (int k = 0; k < n; k++)
 				explicit_bzero(argv[i + k], strlen(argv[i + k]));
 			i += n - 1;
 		} else {
-			take(cli, argv[i], ret);
+			typography_mend_word(cli, argv[i], ret);
 		}
 	}
 	if (!ret->argv)

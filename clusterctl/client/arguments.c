@@ -90,7 +90,7 @@ bool arguments_node_id(struct ctl *ctl, const char *name, json_int_t *ret_id,
 	return true;
 }
 
-static int read_all(int fd, size_t max, struct buf *text)
+static int input_read_to_end(int fd, size_t max, struct buf *text)
 {
 	for (;;) {
 		ssize_t n = read(fd, buf_reserve(text, 4096), 4096);
@@ -117,7 +117,7 @@ int arguments_read_text(const char *path, size_t max, struct buf *ret)
 
 	if (fd < 0)
 		return -errno;
-	r = read_all(fd, max, &text);
+	r = input_read_to_end(fd, max, &text);
 	if (!is_stdin)
 		close(fd);
 	if (r < 0)

@@ -124,7 +124,7 @@ static ssize_t receive_record(struct client *client)
 	return n;
 }
 
-static int receive(struct client *client, json_t **ret)
+static int client_receive_json(struct client *client, json_t **ret)
 {
 	ssize_t n = receive_record(client);
 	json_t *json;
@@ -145,7 +145,7 @@ static int receive(struct client *client, json_t **ret)
 }
 
 /* Takes what a record says out of its JSON. */
-static int understand(struct client *client, json_t *json, struct client_record *ret)
+static int client_decode_record(struct client *client, json_t *json, struct client_record *ret)
 {
 	json_t *ok = json_object_get(json, "ok"), *last = json_object_get(json, "last");
 	json_t *data = json_object_get(json, "data"), *error = json_object_get(json, "error");
@@ -174,7 +174,7 @@ int client_next(struct client *client, int timeout_ms, struct client_record *ret
 		json_t *json = NULL, *id;
 		int r = wait_readable(client, timeout_ms < 0 ? -1 : clock_until(end_ms));
 
-		if (r < 0 || (r = receive(client, &json)) < 0)
+		if (r < 0 || (r = client_receive_json(client, &json)) < 0)
 			return r;
 		id = json_object_get(json, "id");
 		/*
@@ -190,7 +190,7 @@ int client_next(struct client *client, int timeout_ms, struct client_record *ret
 		    !json_is_false(json_object_get(json, "ok")))
 			r = -EPROTO;
 		else
-			r = understand(client, json, ret);
+			r = client_decode_record(client, json, ret);
 		json_decref(json);
 		return r;
 	}
@@ -203,7 +203,7 @@ void client_record_free(struct client_record *record)
 	*record = (struct client_record){ 0 };
 }
 
-static int collect(struct client *client, uint64_t end_ms, struct client_reply *reply)
+static int client_collect_reply(struct client *client, uint64_t end_ms, struct client_reply *reply)
 {
 	for (size_t i = 0; i < CLIENT_RECORDS_MAX; i++) {
 		struct client_record record = { 0 };
@@ -233,7 +233,7 @@ int client_ask(struct client *client, json_t *request, int timeout_ms, struct cl
 	if (r < 0)
 		return r;
 	reply.records = json_array();
-	r = collect(client, end_ms, &reply);
+	r = client_collect_reply(client, end_ms, &reply);
 	if (r < 0) {
 		client_reply_free(&reply);
 		return r;

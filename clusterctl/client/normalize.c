@@ -131,7 +131,7 @@ static char *mend_pair(mend_fn mend, const void *context, const struct cli_comma
 
 /* ---- all of a call ---- */
 
-static const char *replace(struct normalized *mended, char *word, const char *typed)
+static const char *normalized_replace(struct normalized *mended, char *word, const char *typed)
 {
 	if (!word)
 		return typed;
@@ -156,19 +156,20 @@ static void mend_all(struct cli_call *call, mend_fn mend, const void *context,
 		const struct cli_arg *arg = cli_arg(command, i);
 
 		if (arg)
-			call->words[i] = replace(mended,
-						 mend_word(mend, context, command, arg->kind,
-							   call->words[i]),
-						 call->words[i]);
+			call->words[i] = normalized_replace(
+				mended,
+				mend_word(mend, context, command, arg->kind, call->words[i]),
+				call->words[i]);
 	}
 	for (size_t i = 0; i < call->given_n; i++) {
 		struct cli_given *given = &call->given[i];
 
 		if (given->value)
-			given->value = replace(mended,
-					       mend_word(mend, context, command,
-							 given->option->kind, given->value),
-					       given->value);
+			given->value =
+				normalized_replace(mended,
+						   mend_word(mend, context, command,
+							     given->option->kind, given->value),
+						   given->value);
 	}
 }
 
@@ -179,7 +180,7 @@ void normalize_values(struct cli_call *call, struct normalized *mended)
 
 /* ---- names of nodes ---- */
 
-static bool has_address(const json_t *node, const char *typed)
+static bool node_has_address(const json_t *node, const char *typed)
 {
 	const json_t *link;
 	size_t i;
@@ -220,7 +221,7 @@ static char *mend_node(const void *nodes, enum cli_kind kind, const char *typed)
 	json_array_foreach(nodes, i, node) {
 		const char *here = field_text(node, "name");
 
-		if (!input_same_host(here, name) && !has_address(node, name))
+		if (!input_same_host(here, name) && !node_has_address(node, name))
 			continue;
 		if (found)
 			return NULL;
@@ -255,7 +256,7 @@ void normalize_nodes(struct ctl *ctl, struct cli_call *call, struct normalized *
 
 /* ---- what was not understood ---- */
 
-static char *explain(const void *context, enum cli_kind kind, const char *typed)
+static char *explain_odd_word(const void *context, enum cli_kind kind, const char *typed)
 {
 	char room[TYPED_WHY_SIZE];
 	enum input_kind typed_kind;
@@ -272,5 +273,5 @@ void normalize_explain(const struct cli_call *call)
 	struct cli_call copy = *call;
 	struct normalized none = { 0 };
 
-	mend_all(&copy, explain, NULL, &none);
+	mend_all(&copy, explain_odd_word, NULL, &none);
 }

@@ -84,7 +84,7 @@ int secret_read(int fd, struct buf *ret_lines, unsigned *ret_line)
 	return 0;
 }
 
-static int read_line(int fd, struct buf *line)
+static int secret_read_line(int fd, struct buf *line)
 {
 	for (;;) {
 		char c;
@@ -124,7 +124,7 @@ int secret_ask(const char *question, struct buf *ret_lines)
 	quiet.c_lflag &= ~(tcflag_t)ISIG;
 	tcsetattr(fd, TCSAFLUSH, &quiet);
 	dprintf(fd, "%s", question);
-	r = read_line(fd, &line);
+	r = secret_read_line(fd, &line);
 	tcsetattr(fd, TCSAFLUSH, &loud);
 	dprintf(fd, "\n");
 	close(fd);

@@ -118,7 +118,7 @@ static bool is_absence(int r)
 	       r == -ENOTCONN;
 }
 
-static uint64_t earlier(uint64_t end_ms, const struct ctl *ctl)
+static uint64_t session_deadline_ms(uint64_t end_ms, const struct ctl *ctl)
 {
 	return ctl->end_ms && ctl->end_ms < end_ms ? ctl->end_ms : end_ms;
 }
@@ -127,7 +127,8 @@ static uint64_t earlier(uint64_t end_ms, const struct ctl *ctl)
  * Asks until there is an answer. A daemon that was not there at the first try is not waited
  * for; one that went away after it had taken the request, is.
  */
-static int ask_again(struct ctl *ctl, json_t *request, uint64_t end_ms, struct client_reply *ret)
+static int session_ask_retrying(struct ctl *ctl, json_t *request, uint64_t end_ms,
+				struct client_reply *ret)
 {
 	uint64_t retry_end_ms = 0;
 	int r;
@@ -145,7 +146,7 @@ static int ask_again(struct ctl *ctl, json_t *request, uint64_t end_ms, struct c
 		if (!is_absence(r))
 			return r;
 		if (!retry_end_ms)
-			retry_end_ms = earlier(clock_ms() + CTL_RETRY_MS, ctl);
+			retry_end_ms = session_deadline_ms(clock_ms() + CTL_RETRY_MS, ctl);
 		ctl->repeated = true;
 		if (clock_ms() >= retry_end_ms)
 			return r;
@@ -153,12 +154,12 @@ static int ask_again(struct ctl *ctl, json_t *request, uint64_t end_ms, struct c
 	}
 }
 
-static bool ask(struct ctl *ctl, json_t *request, int timeout_ms, json_t **ret_records,
-		struct ctl_error *ret_error)
+static bool session_ask(struct ctl *ctl, json_t *request, int timeout_ms, json_t **ret_records,
+			struct ctl_error *ret_error)
 {
 	struct client_reply reply = { 0 };
-	uint64_t end_ms = earlier(clock_ms() + (uint64_t)timeout_ms, ctl);
-	int r = ask_again(ctl, request, end_ms, &reply);
+	uint64_t end_ms = session_deadline_ms(clock_ms() + (uint64_t)timeout_ms, ctl);
+	int r = session_ask_retrying(ctl, request, end_ms, &reply);
 
 	json_decref(request);
 	if (r < 0) {
@@ -175,7 +176,7 @@ static bool ask(struct ctl *ctl, json_t *request, int timeout_ms, json_t **ret_r
 
 bool ctl_ask(struct ctl *ctl, json_t *request, json_t **ret_records, struct ctl_error *ret_error)
 {
-	return ask(ctl, request, CTL_READ_MS, ret_records, ret_error);
+	return session_ask(ctl, request, CTL_READ_MS, ret_records, ret_error);
 }
 
 bool ctl_ask_list(struct ctl *ctl, json_t *request, json_t **ret_list, struct ctl_error *ret_error)
@@ -228,7 +229,7 @@ bool ctl_ask_file(struct ctl *ctl, json_t *request, json_t **ret, int *ret_file,
 	json_t *records = NULL;
 	int file;
 
-	if (!ask(ctl, request, CTL_FILE_MS, &records, ret_error) ||
+	if (!session_ask(ctl, request, CTL_FILE_MS, &records, ret_error) ||
 	    !only_object(ctl, records, ret, ret_error))
 		return false;
 	file = client_take_file(ctl->client);
@@ -278,7 +279,7 @@ bool ctl_change(struct ctl *ctl, json_t *request, json_t **ret_verdict, struct c
 		return false;
 	}
 	json_object_set_new(request, "request", json_string(number));
-	if (ask(ctl, request, CTL_CHANGE_MS, &records, ret_error))
+	if (session_ask(ctl, request, CTL_CHANGE_MS, &records, ret_error))
 		return only_object(ctl, records, ret_verdict, ret_error);
 	/* It was asked; without an answer nobody can say that nothing happened. */
 	if (ret_error->exit == EXIT_NO_DAEMON) {

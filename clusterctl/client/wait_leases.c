@@ -15,7 +15,7 @@ static bool has_lease(const json_t *node)
 }
 
 /* How many have one; warn: says which. -1: nobody could tell. */
-static int count(struct ctl *ctl, bool warn)
+static int leases_count(struct ctl *ctl, bool warn)
 {
 	struct ctl_error error = { 0 };
 	json_t *nodes = NULL, *node;
@@ -43,9 +43,9 @@ void wait_leases_await_end(struct ctl *ctl)
 {
 	uint64_t until_ms = clock_ms() + PATIENCE_MS;
 
-	while (ctl->wait && clock_ms() < until_ms && count(ctl, false) > 0)
+	while (ctl->wait && clock_ms() < until_ms && leases_count(ctl, false) > 0)
 		clock_sleep(AGAIN_MS);
-	if (count(ctl, true) < 0)
+	if (leases_count(ctl, true) < 0)
 		ctl_say("Warning: it is not known whether nodes still end their VMs when they are "
 			"cut off; clusterctl node show says so");
 }

@@ -185,7 +185,7 @@ static void show_line(struct ctl *ctl, const json_t *operation, uint64_t waited_
 	json_decref(progress);
 }
 
-static bool give_up(struct ctl *ctl, json_int_t id, struct ctl_error *ret_error)
+static bool wait_give_up(struct ctl *ctl, json_int_t id, struct ctl_error *ret_error)
 {
 	char text[TEXT_QUANTITY_SIZE];
 	const char *goes_on = "it goes on: clusterctl operation wait";
@@ -213,8 +213,8 @@ static bool passes_by(const struct ctl_error *error)
 	return error->exit == EXIT_NO_QUORUM || error->exit == EXIT_UNKNOWN;
 }
 
-static bool look(struct ctl *ctl, json_int_t id, json_t **ret_operation,
-		 struct ctl_error *ret_error)
+static bool operation_poll(struct ctl *ctl, json_int_t id, json_t **ret_operation,
+			   struct ctl_error *ret_error)
 {
 	json_t *request = json_pack("{s:s,s:I}", "do", "operation", "operation", id);
 	struct ctl_error error = { 0 };
@@ -234,7 +234,7 @@ static bool look(struct ctl *ctl, json_int_t id, json_t **ret_operation,
 }
 
 /* To the next question, or to the end of our time if that comes first. */
-static uint64_t pause_ms(const struct ctl *ctl)
+static uint64_t poll_pause_ms(const struct ctl *ctl)
 {
 	uint64_t left_ms = ctl->end_ms ? (uint64_t)clock_until(ctl->end_ms) : POLL_MS;
 
@@ -245,8 +245,8 @@ static uint64_t pause_ms(const struct ctl *ctl)
  * A machine that is switched off waits for its VMs to leave, but not for a majority that is
  * switched off, too.
  */
-static bool is_left_alone(struct ctl *ctl, json_int_t id, uint64_t *since_ms,
-			  struct ctl_error *ret_error)
+static bool shutdown_lacks_quorum(struct ctl *ctl, json_int_t id, uint64_t *since_ms,
+				  struct ctl_error *ret_error)
 {
 	struct ctl_error error = { 0 };
 	json_t *status = NULL;
@@ -276,12 +276,12 @@ static bool wait_for_end(struct ctl *ctl, json_int_t id, json_t **operation,
 	for (;;) {
 		struct ctl_error late = { 0 };
 
-		if (!look(ctl, id, operation, ret_error)) {
+		if (!operation_poll(ctl, id, operation, ret_error)) {
 			/*
 			 * With its time over, a question that had no time for an answer is no
 			 * fault of the daemon.
 			 */
-			if (give_up(ctl, id, &late)) {
+			if (wait_give_up(ctl, id, &late)) {
 				ctl_error_free(ret_error);
 				*ret_error = late;
 			}
@@ -289,14 +289,14 @@ static bool wait_for_end(struct ctl *ctl, json_int_t id, json_t **operation,
 		}
 		if (*operation && !field_is(*operation, "outcome", "running"))
 			return true;
-		if (give_up(ctl, id, ret_error) ||
-		    is_left_alone(ctl, id, &quorum_ms, ret_error))
+		if (wait_give_up(ctl, id, ret_error) ||
+		    shutdown_lacks_quorum(ctl, id, &quorum_ms, ret_error))
 			return false;
 		if (ctl->live && *operation && clock_ms() - shown_ms >= LINE_MS) {
 			shown_ms = clock_ms();
 			show_line(ctl, *operation, shown_ms - begun_ms);
 		}
-		clock_sleep(pause_ms(ctl));
+		clock_sleep(poll_pause_ms(ctl));
 	}
 }
 

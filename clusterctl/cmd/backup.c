@@ -18,7 +18,7 @@
 
 enum { BLOCK = 64 * 1024 };
 
-static int write_all(int fd, const uint8_t *data, size_t size)
+static int backup_write_block(int fd, const uint8_t *data, size_t size)
 {
 	while (size > 0) {
 		ssize_t n = write(fd, data, size);
@@ -33,7 +33,7 @@ static int write_all(int fd, const uint8_t *data, size_t size)
 	return 0;
 }
 
-static int copy(int from, int to, json_int_t *ret_size)
+static int backup_copy(int from, int to, json_int_t *ret_size)
 {
 	_cleanup_(freep) uint8_t *block = mem_array(BLOCK, 1);
 	json_int_t total = 0;
@@ -44,7 +44,7 @@ static int copy(int from, int to, json_int_t *ret_size)
 
 		if (n == 0)
 			break;
-		error = n < 0 ? -errno : write_all(to, block, (size_t)n);
+		error = n < 0 ? -errno : backup_write_block(to, block, (size_t)n);
 		total += n > 0 ? n : 0;
 	}
 	if (!error && fsync(to) < 0)
@@ -54,7 +54,7 @@ static int copy(int from, int to, json_int_t *ret_size)
 }
 
 /* What the disk has, as far as the system lets it be asked. */
-static int compare(int from, int to, json_int_t size)
+static int backup_verify(int from, int to, json_int_t size)
 {
 	_cleanup_(freep) uint8_t *one = mem_array(BLOCK, 1), *other = mem_array(BLOCK, 1);
 
@@ -92,7 +92,7 @@ static int give_name(const char *from, const char *path, bool replace)
 	return sync_dir(path);
 }
 
-static int save(int file, json_int_t size, const char *path, bool replace)
+static int backup_save(int file, json_int_t size, const char *path, bool replace)
 {
 	_cleanup_(freep) char *part = mem_printf("%s.tmp", path);
 	json_int_t copied = 0;
@@ -102,11 +102,11 @@ static int save(int file, json_int_t size, const char *path, bool replace)
 	to = open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (to < 0)
 		return -errno;
-	error = fchmod(to, 0600) < 0 ? -errno : copy(file, to, &copied);
+	error = fchmod(to, 0600) < 0 ? -errno : backup_copy(file, to, &copied);
 	if (!error && copied != size)
 		error = -EIO;
 	if (!error)
-		error = compare(file, to, size);
+		error = backup_verify(file, to, size);
 	close(to);
 	if (!error)
 		error = give_name(part, path, replace);
@@ -115,7 +115,7 @@ static int save(int file, json_int_t size, const char *path, bool replace)
 	return error;
 }
 
-static int tell(struct ctl *ctl, json_t *data, const char *path)
+static int backup_print_result(struct ctl *ctl, json_t *data, const char *path)
 {
 	char time[SHOW_TIME_SIZE], size[TEXT_QUANTITY_SIZE];
 
@@ -150,7 +150,7 @@ int cmd_backup(struct ctl *ctl, const struct cli_call *call)
 	}
 	if (!ctl_ask_file(ctl, ctl_request("backup"), &data, &file, &error))
 		return ctl_fail(ctl, &error);
-	r = save(file, field_number(data, "size"), path, replace);
+	r = backup_save(file, field_number(data, "size"), path, replace);
 	close(file);
 	if (r < 0) {
 		json_decref(data);
@@ -158,7 +158,7 @@ int cmd_backup(struct ctl *ctl, const struct cli_call *call)
 				       "%s: %s", path, strerror(-r));
 		return ctl_fail(ctl, &error);
 	}
-	exit = tell(ctl, data, path);
+	exit = backup_print_result(ctl, data, path);
 	json_decref(data);
 	return exit;
 }

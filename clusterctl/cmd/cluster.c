@@ -59,7 +59,7 @@ static json_int_t level_for(const json_t *status, const json_t *behind)
 }
 
 /* Who keeps it where it is: nobody knows more, which is all one could want, or some do not. */
-static int say_why_not(const json_t *status, json_int_t level)
+static int explain_feature_level(const json_t *status, json_int_t level)
 {
 	const json_t *node;
 	json_int_t highest = 0;
@@ -126,7 +126,7 @@ int cmd_cluster_upgrade(struct ctl *ctl, const struct cli_call *call)
 		/* The daemon says it: one document, whatever happens. */
 		exit = raise_to(ctl, to, behind);
 	} else if (to == from) {
-		exit = say_why_not(status, from);
+		exit = explain_feature_level(status, from);
 	}
 	json_decref(status);
 	json_decref(behind);

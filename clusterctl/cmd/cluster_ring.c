@@ -15,7 +15,7 @@
 enum { TELL_MS = 5000, WORD_SIZE = 100 };
 
 /* "1 n1 10.0.0.1 -": an id, a name, and an address for each of two links. */
-static void take_node(const char *line, json_t *nodes)
+static void ring_parse_node(const char *line, json_t *nodes)
 {
 	char name[WORD_SIZE], links[2][WORD_SIZE];
 	json_t *addresses;
@@ -56,7 +56,7 @@ static bool take_ring(const char *said, const char *cluster, json_t **ret_begin,
 	nodes = json_array();
 	for (const char *line = strchr(said, '\n'); line && line < last;
 	     line = strchr(line + 1, '\n'))
-		take_node(line + 1, nodes);
+		ring_parse_node(line + 1, nodes);
 	*ret_begin = json_pack("{s:i,s:i,s:o}", "token_ms", (int)token, "coefficient_ms",
 			       (int)coefficient, "nodes", nodes);
 	return true;

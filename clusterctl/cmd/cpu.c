@@ -124,7 +124,7 @@ int cmd_cpu_show(struct ctl *ctl, const struct cli_call *call)
 
 /* ---- cpu check ---- */
 
-static const json_t *node_of(const json_t *vm, const char *name)
+static const json_t *cpu_find_node(const json_t *vm, const char *name)
 {
 	const json_t *nodes = json_object_get(vm, "nodes"), *node;
 	size_t i;
@@ -160,7 +160,7 @@ int cmd_cpu_check(struct ctl *ctl, const struct cli_call *call)
 	json_object_set_new(request, "name", json_string(cli_word(call, 0)));
 	if (!ctl_ask_list(ctl, request, &list, &error))
 		return ctl_fail(ctl, &error);
-	node = node_of(json_array_get(list, 0), name);
+	node = cpu_find_node(json_array_get(list, 0), name);
 	if (ctl->json) {
 		exit = field_true(node, "ok") ? EXIT_OK : EXIT_FAILED;
 		ctl_print_json(node ? json_incref((json_t *)node) : json_null());

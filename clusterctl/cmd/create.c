@@ -24,8 +24,8 @@ enum {
 
 /* ---- what is wanted ---- */
 
-static bool check_name(const char *name, size_t max, const char *what, const char *how,
-		       struct ctl_error *ret_error)
+static bool create_check_name(const char *name, size_t max, const char *what, const char *how,
+			      struct ctl_error *ret_error)
 {
 	if (text_valid_name(name, max))
 		return true;
@@ -52,8 +52,8 @@ static json_t *wanted_of(const struct cli_call *call, struct ctl_error *ret_erro
 					    "not '%s'", profile);
 		return NULL;
 	}
-	if (!check_name(cli_word(call, 0), CLUSTER_NAME_MAX, "cluster", "give", ret_error) ||
-	    !check_name(name, NODE_NAME_MAX, "node", "give --name with", ret_error) ||
+	if (!create_check_name(cli_word(call, 0), CLUSTER_NAME_MAX, "cluster", "give", ret_error) ||
+	    !create_check_name(name, NODE_NAME_MAX, "node", "give --name with", ret_error) ||
 	    (network && !local_address_network(network, ret_error)) ||
 	    !local_address_links(call, NULL, &links, ret_error))
 		return NULL;
@@ -116,7 +116,7 @@ static bool make_certificates(const struct setup *setup, struct setup_files *fil
 	       setup_certify_qemu(setup, files, ret_error);
 }
 
-static bool install(struct setup *setup, struct ctl_error *ret_error)
+static bool create_install_files(struct setup *setup, struct ctl_error *ret_error)
 {
 	_cleanup_(setup_files_free) struct setup_files files = { 0 };
 	_cleanup_(freep) char *conf = corosync_conf_of(setup->wanted);
@@ -132,7 +132,7 @@ static bool install(struct setup *setup, struct ctl_error *ret_error)
 /* ---- the store ---- */
 
 /* One that was cut off right behind clusterd --init finds that this was done. */
-static bool begin(struct setup *setup, struct ctl_error *ret_error)
+static bool create_init_store(struct setup *setup, struct ctl_error *ret_error)
 {
 	const json_t *links = json_object_get(setup->wanted, "links");
 	const char *network = json_string_value(json_object_get(setup->wanted, "network"));
@@ -160,7 +160,7 @@ static bool begin(struct setup *setup, struct ctl_error *ret_error)
 
 /* ---- all of it ---- */
 
-static bool create(struct setup *setup, const char *conf_why, struct ctl_error *ret_error)
+static bool create_cluster(struct setup *setup, const char *conf_why, struct ctl_error *ret_error)
 {
 	if (!setup_open(setup, conf_why, ret_error) || !setup_look(setup, ret_error))
 		return false;
@@ -169,14 +169,14 @@ static bool create(struct setup *setup, const char *conf_why, struct ctl_error *
 	text_copy(setup->cluster, sizeof(setup->cluster), field_text(setup->wanted, "cluster"));
 	if (!setup->installed) {
 		ctl_say("writing what Corosync, libvirt and clusterd need");
-		if (!install(setup, ret_error) || !begin(setup, ret_error))
+		if (!create_install_files(setup, ret_error) || !create_init_store(setup, ret_error))
 			return false;
 	}
 	ctl_say("starting corosync, %s and clusterd", libvirt_units_here()->program);
 	return setup_start(setup, ret_error) && setup_finish(setup, ret_error);
 }
 
-static int tell(struct ctl *ctl, const json_t *wanted)
+static int create_print_result(struct ctl *ctl, const json_t *wanted)
 {
 	const json_t *links = json_object_get(wanted, "links");
 
@@ -197,7 +197,8 @@ int cmd_create(struct ctl *ctl, const struct cli_call *call)
 
 	conf_of_node(&conf, why);
 	setup.wanted = wanted;
-	exit = wanted && create(&setup, why, &error) ? tell(ctl, wanted) : ctl_fail(ctl, &error);
+	exit = wanted && create_cluster(&setup, why, &error) ? create_print_result(ctl, wanted)
+							     : ctl_fail(ctl, &error);
 	json_decref(wanted);
 	return exit;
 }

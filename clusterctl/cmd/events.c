@@ -106,7 +106,7 @@ static int listen_on(struct follow *follow, json_t **ret_refusal)
 }
 
 /* The daemon went away: waits for it to come back. */
-static bool reconnect(struct ctl *ctl, struct ctl_error *ret_error)
+static bool events_reconnect(struct ctl *ctl, struct ctl_error *ret_error)
 {
 	uint64_t end_ms = clock_ms() + COME_BACK_MS;
 
@@ -148,7 +148,7 @@ static int follow_events(struct ctl *ctl, json_int_t limit)
 			error = ctl_error_make(EXIT_NO_DAEMON, "no-daemon", "%s", strerror(-r));
 			break;
 		}
-		if (!reconnect(ctl, &error))
+		if (!events_reconnect(ctl, &error))
 			break;
 	}
 	/* Each line was a document of its own; an error is not one more of them. */

@@ -18,7 +18,7 @@
 /* ---- what it is told ---- */
 
 /* "n1=plug" as {"node": "n1", "plug": "plug"}. */
-static json_t *target_of(const char *word)
+static json_t *target_from_word(const char *word)
 {
 	size_t len = strcspn(word, "=");
 
@@ -31,7 +31,7 @@ static json_t *targets_of(const struct cli_call *call)
 
 	for (size_t i = 0; i < call->given_n; i++)
 		if (strcmp(call->given[i].option->name, "node") == 0)
-			json_array_append_new(targets, target_of(call->given[i].value));
+			json_array_append_new(targets, target_from_word(call->given[i].value));
 	return targets;
 }
 
@@ -92,8 +92,9 @@ static bool agent_takes_secret(const struct fence_agent *agent, const char *name
 
 /* ---- what the nodes say of themselves ---- */
 
-static bool is_own(const json_t *hosts, const char *device, const struct fence_place *place,
-		   const char *node, struct ctl_error *ret_error)
+static bool device_fits_node(const json_t *hosts, const char *device,
+			     const struct fence_place *place, const char *node,
+			     struct ctl_error *ret_error)
 {
 	const char *owner = fence_owner(hosts, place, node);
 
@@ -127,8 +128,8 @@ static bool is_wired(struct ctl *ctl, const struct cli_call *call, const json_t 
 			continue;
 		if (!hosts && !ctl_ask_list(ctl, ctl_request("hosts"), &hosts, &error))
 			break;
-		ok = ok && is_own(hosts, cli_word(call, 0), &place, field_text(target, "node"),
-				  ret_error);
+		ok = ok && device_fits_node(hosts, cli_word(call, 0), &place,
+					    field_text(target, "node"), ret_error);
 	}
 	ctl_error_free(&error);
 	json_decref(hosts);
@@ -138,8 +139,8 @@ static bool is_wired(struct ctl *ctl, const struct cli_call *call, const json_t 
 /* ---- all of it ---- */
 
 /* Asks the agent, and for the secret; false with *ret_error. */
-static bool take_told(const struct cli_call *call, const char *agent_name, bool changes,
-		      struct buf *secret, struct ctl_error *ret_error)
+static bool read_agent_and_secret(const struct cli_call *call, const char *agent_name, bool changes,
+				  struct buf *secret, struct ctl_error *ret_error)
 {
 	_cleanup_(fence_agent_free) struct fence_agent agent = { 0 };
 	_cleanup_(conf_free) struct conf conf = { 0 };
@@ -153,8 +154,8 @@ static bool take_told(const struct cli_call *call, const char *agent_name, bool 
 }
 
 /* Takes the request over; false with *ret_error. */
-static bool ask_for_it(struct ctl *ctl, json_t *request, const struct buf *secret,
-		       json_t **ret_verdict, struct ctl_error *ret_error)
+static bool send_with_secret(struct ctl *ctl, json_t *request, const struct buf *secret,
+			     json_t **ret_verdict, struct ctl_error *ret_error)
 {
 	if (secret->len == 0 ||
 	    json_object_set_new(request, "secret", json_string(buf_str(secret))) == 0)
@@ -173,8 +174,8 @@ static bool gives_password(const struct cli_call *call, size_t first)
 }
 
 /* Takes the verdict of the device and the names of its nodes over. */
-static int finish(struct ctl *ctl, const struct cli_call *call, struct fence_prove *proving,
-		  json_t *nodes, json_t *verdict)
+static int fence_change_finish(struct ctl *ctl, const struct cli_call *call,
+			       struct fence_prove *proving, json_t *nodes, json_t *verdict)
 {
 	_cleanup_(freep) char *done = mem_printf("%%s is %s; it protects nothing until it is "
 						 "tested: clusterctl fence test %s",
@@ -192,7 +193,7 @@ static int finish(struct ctl *ctl, const struct cli_call *call, struct fence_pro
 
 /* ---- fence add ---- */
 
-static json_t *names_of(json_t *targets)
+static json_t *target_node_names(json_t *targets)
 {
 	json_t *names = json_array();
 	const json_t *target;
@@ -216,7 +217,7 @@ int cmd_fence_add(struct ctl *ctl, const struct cli_call *call)
 				       "say which node the device fences: --node NODE");
 		return ctl_fail(ctl, &error);
 	}
-	if (!take_told(call, cli_word(call, 1), false, &secret, &error))
+	if (!read_agent_and_secret(call, cli_word(call, 1), false, &secret, &error))
 		return ctl_fail(ctl, &error);
 	request = json_pack("{s:s,s:s,s:s,s:o,s:o}", "do", "fence-add", "name", cli_word(call, 0),
 			    "agent", cli_word(call, 1), "targets", targets_of(call), "params",
@@ -226,9 +227,10 @@ int cmd_fence_add(struct ctl *ctl, const struct cli_call *call)
 		json_decref(request);
 		return ctl_fail(ctl, &error);
 	}
-	if (!ask_for_it(ctl, request, &secret, &verdict, &error))
+	if (!send_with_secret(ctl, request, &secret, &verdict, &error))
 		return ctl_fail(ctl, &error);
-	return finish(ctl, call, &proving, names_of(targets_of(call)), verdict);
+	return fence_change_finish(ctl, call, &proving, target_node_names(targets_of(call)),
+				   verdict);
 }
 
 /* ---- fence set ---- */
@@ -236,7 +238,7 @@ int cmd_fence_add(struct ctl *ctl, const struct cli_call *call)
 /* All that it fences from now on: what was proven of it before is asked again. */
 static json_t *targets_after(const json_t *device, const struct cli_call *call)
 {
-	json_t *names = names_of(targets_of(call)), *more = targets_of(call);
+	json_t *names = target_node_names(targets_of(call)), *more = targets_of(call);
 	json_t *targets = json_array();
 	const json_t *name;
 	size_t i;
@@ -295,12 +297,13 @@ int cmd_fence_set(struct ctl *ctl, const struct cli_call *call)
 	targets = targets_after(device, call);
 	request = json_pack("{s:s,s:s,s:o,s:o}", "do", "fence-set", "name", cli_word(call, 0),
 			    "targets", targets_of(call), "params", arguments_object(call, 1));
-	if (take_told(call, field_text(device, "agent"), true, &secret, &error) &&
+	if (read_agent_and_secret(call, field_text(device, "agent"), true, &secret, &error) &&
 	    is_still_wired(ctl, call, device, targets, &error))
-		ask_for_it(ctl, json_incref(request), &secret, &verdict, &error);
+		send_with_secret(ctl, json_incref(request), &secret, &verdict, &error);
 	json_decref(request);
 	if (verdict) {
-		exit = finish(ctl, call, &proving, names_of(targets), verdict);
+		exit = fence_change_finish(ctl, call, &proving, target_node_names(targets),
+					   verdict);
 	} else {
 		json_decref(targets);
 		exit = ctl_fail(ctl, &error);

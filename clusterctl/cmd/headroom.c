@@ -46,7 +46,7 @@ static json_t *plans_of(const struct cluster_model *snapshot)
 }
 
 /* VMs that have no place for want of room. */
-static size_t homeless(const json_t *plan)
+static size_t count_without_room(const json_t *plan)
 {
 	return json_array_size(json_object_get(plan, "unplaced")) -
 	       json_array_size(json_object_get(plan, "tied"));
@@ -78,13 +78,13 @@ static void show_plans(struct ctl *ctl, const json_t *plans)
 	table_write(table, stdout, ctl->colour);
 }
 
-static void say_open(const json_t *plans)
+static void print_unplaced(const json_t *plans)
 {
 	const json_t *plan;
 	size_t i;
 
 	json_array_foreach(plans, i, plan) {
-		size_t n = homeless(plan);
+		size_t n = count_without_room(plan);
 
 		if (n)
 			printf("If %s dies, %zu VM%s no place; why: clusterctl plan restart "
@@ -106,7 +106,7 @@ int cmd_headroom(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	plans = plans_of(snapshot);
 	json_array_foreach(plans, i, plan)
-		covered &= homeless(plan) == 0;
+		covered &= count_without_room(plan) == 0;
 	if (ctl->json) {
 		ctl_print_json(plans);
 		return covered ? EXIT_OK : EXIT_FAILED;
@@ -114,7 +114,7 @@ int cmd_headroom(struct ctl *ctl, const struct cli_call *call)
 	show_plans(ctl, plans);
 	if (covered)
 		printf("Any node may die: every VM that others may run finds a place there.\n");
-	say_open(plans);
+	print_unplaced(plans);
 	json_decref(plans);
 	return covered ? EXIT_OK : EXIT_FAILED;
 }

@@ -120,7 +120,7 @@ static void row_of_incident(struct table *table, const json_t *incident, void *c
 }
 
 /* Those that are not over come first, and of these and the others the newest. */
-static json_t *sorted(const json_t *incidents)
+static json_t *incidents_sorted(const json_t *incidents)
 {
 	json_t *list = json_array();
 
@@ -152,7 +152,7 @@ int cmd_incident_list(struct ctl *ctl, const struct cli_call *call)
 
 	if (!ctl_ask_list(ctl, ctl_request("incidents"), &incidents, &error))
 		return ctl_fail(ctl, &error);
-	in_order = sorted(incidents);
+	in_order = incidents_sorted(incidents);
 	json_decref(incidents);
 	if (ctl->json)
 		return ctl_print_json(in_order);
@@ -174,7 +174,7 @@ static bool parse_id(const struct cli_call *call, uint64_t *ret_id, struct ctl_e
 }
 
 /* The last one if none is named. */
-static json_t *find(const json_t *incidents, uint64_t id)
+static json_t *incident_find(const json_t *incidents, uint64_t id)
 {
 	return json_incref(id ? field_with_id(incidents, (json_int_t)id)
 			      : json_array_get(incidents, json_array_size(incidents) - 1));
@@ -315,7 +315,7 @@ int cmd_incident_show(struct ctl *ctl, const struct cli_call *call)
 	if ((call->words_n && !parse_id(call, &id, &error)) ||
 	    !ctl_ask_list(ctl, ctl_request("incidents"), &incidents, &error))
 		return ctl_fail(ctl, &error);
-	incident = find(incidents, id);
+	incident = incident_find(incidents, id);
 	json_decref(incidents);
 	if (!incident) {
 		error = id ? ctl_error_make(EXIT_NO_SUCH, "no-such",
@@ -333,7 +333,7 @@ int cmd_incident_show(struct ctl *ctl, const struct cli_call *call)
 
 /* ---- an answer ---- */
 
-static int answer(struct ctl *ctl, const struct cli_call *call, bool approve)
+static int incident_send_answer(struct ctl *ctl, const struct cli_call *call, bool approve)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "incident %s is answered" };
 	struct ctl_error error = { 0 };
@@ -348,10 +348,10 @@ static int answer(struct ctl *ctl, const struct cli_call *call, bool approve)
 
 int cmd_incident_approve(struct ctl *ctl, const struct cli_call *call)
 {
-	return answer(ctl, call, true);
+	return incident_send_answer(ctl, call, true);
 }
 
 int cmd_incident_deny(struct ctl *ctl, const struct cli_call *call)
 {
-	return answer(ctl, call, false);
+	return incident_send_answer(ctl, call, false);
 }

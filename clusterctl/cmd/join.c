@@ -29,7 +29,7 @@ struct joining {
 /* ---- the token ---- */
 
 /* Byte for byte: what is behind the line may be the secret of a fence device. */
-static void read_line(char *line, size_t size)
+static void token_read_line(char *line, size_t size)
 {
 	size_t len = 0;
 	char c;
@@ -46,7 +46,7 @@ static bool read_token(struct joining *joining, struct ctl_error *ret_error)
 	int error;
 
 	if (text && strcmp(text, "-") == 0) {
-		read_line(line, sizeof(line));
+		token_read_line(line, sizeof(line));
 		text = line;
 	}
 	error = text ? token_read(text, &joining->token) : -EINVAL;
@@ -88,7 +88,7 @@ static json_t *wanted_of(const struct joining *joining, struct ctl_error *ret_er
 			 "links", links);
 }
 
-static bool install(struct joining *joining, struct ctl_error *ret_error)
+static bool join_install_files(struct joining *joining, struct ctl_error *ret_error)
 {
 	_cleanup_(setup_files_free) struct setup_files files = { 0 };
 	struct setup *setup = &joining->setup;
@@ -102,7 +102,8 @@ static bool install(struct joining *joining, struct ctl_error *ret_error)
 }
 
 /* Nothing is told to anybody before this machine is known to be bare. */
-static bool enter(struct joining *joining, json_t **ret_wanted, struct ctl_error *ret_error)
+static bool join_enter_cluster(struct joining *joining, json_t **ret_wanted,
+			       struct ctl_error *ret_error)
 {
 	json_t *any = json_pack("{s:s}", "do", "join");
 	bool good;
@@ -114,7 +115,7 @@ static bool enter(struct joining *joining, json_t **ret_wanted, struct ctl_error
 	if (good)
 		*ret_wanted = wanted_of(joining, ret_error);
 	joining->setup.wanted = *ret_wanted;
-	good = *ret_wanted && install(joining, ret_error);
+	good = *ret_wanted && join_install_files(joining, ret_error);
 	join_client_close(&joining->knock);
 	return good;
 }
@@ -122,7 +123,8 @@ static bool enter(struct joining *joining, json_t **ret_wanted, struct ctl_error
 /* ---- only a look ---- */
 
 /* Whether it would be a good node. It has joined nothing then, and may by the same token. */
-static bool look(struct joining *joining, json_t **ret_validation, struct ctl_error *ret_error)
+static bool join_run_precheck(struct joining *joining, json_t **ret_validation,
+			      struct ctl_error *ret_error)
 {
 	_cleanup_(precheck_free) struct precheck fit = { 0 };
 	json_t *any = json_pack("{s:s}", "do", "join"), *wanted = NULL;
@@ -147,13 +149,13 @@ static bool look(struct joining *joining, json_t **ret_validation, struct ctl_er
 	return good && *ret_validation;
 }
 
-static int check(struct joining *joining)
+static int join_check_only(struct joining *joining)
 {
 	struct ctl_error error = { 0 };
 	json_t *validation = NULL;
 	bool failed;
 
-	if (!look(joining, &validation, &error))
+	if (!join_run_precheck(joining, &validation, &error))
 		return ctl_fail(joining->ctl, &error);
 	failed = field_number(validation, "failed");
 	if (joining->ctl->json)
@@ -170,7 +172,7 @@ static int check(struct joining *joining)
 /* ---- its fence device ---- */
 
 /* Which of the device's targets the node is; NULL: none. */
-static const json_t *target_of(const json_t *fence, const char *node)
+static const json_t *fence_target_of(const json_t *fence, const char *node)
 {
 	const json_t *name;
 	size_t i;
@@ -188,8 +190,8 @@ static bool is_inherited(const json_t *target)
 }
 
 /* "fence_ipmilan,ip=…,username=…" as the words of fence add; the text is cut up. */
-static void words_of(char *text, const char *device, const char *node, const struct cli_call *call,
-		     struct argv *ret)
+static void fence_add_words(char *text, const char *device, const char *node,
+			    const struct cli_call *call, struct argv *ret)
 {
 	const char *agent = strsep(&text, ",");
 
@@ -230,14 +232,14 @@ static void remove_inherited(struct ctl *ctl, const char *node)
 	if (!ctl_ask_list(ctl, ctl_request("fences"), &fences, &error))
 		ctl_error_free(&error);
 	json_array_foreach (fences, i, fence)
-		if (is_inherited(target_of(fence, node)) &&
+		if (is_inherited(fence_target_of(fence, node)) &&
 		    json_array_size(json_object_get(fence, "targets")) == 1)
 			remove_device(ctl, field_text(fence, "name"));
 	json_decref(fences);
 }
 
 /* The same as clusterctl fence add, its test included. node NULL: only whether it is understood. */
-static int fence(struct ctl *ctl, const struct cli_call *call, const char *node)
+static int join_add_fence(struct ctl *ctl, const struct cli_call *call, const char *node)
 {
 	_cleanup_(freep) char *text = mem_strdup(cli_value(call, "fence"));
 	_cleanup_(freep) char *device = mem_printf("fence-%s", node ? node : "node");
@@ -246,7 +248,7 @@ static int fence(struct ctl *ctl, const struct cli_call *call, const char *node)
 
 	if (!text)
 		return EXIT_OK;
-	words_of(text, device, node ? node : "node", call, &words);
+	fence_add_words(text, device, node ? node : "node", call, &words);
 	if (cli_parse(&ctl_cli, (int)words.count, argv_items(&words), stderr, &add) < 0)
 		return EXIT_USAGE;
 	if (node && cli_has(call, "replace"))
@@ -262,7 +264,7 @@ static bool has_device(const json_t *fences, const char *node)
 	size_t i;
 
 	json_array_foreach (fences, i, fence)
-		if (target_of(fence, node))
+		if (fence_target_of(fence, node))
 			return true;
 	return false;
 }
@@ -274,7 +276,7 @@ static void say_inherited(const json_t *fences, const char *node)
 	size_t i;
 
 	json_array_foreach (fences, i, fence) {
-		const json_t *target = target_of(fence, node);
+		const json_t *target = fence_target_of(fence, node);
 		const char *name = field_text(fence, "name");
 
 		if (is_inherited(target))
@@ -313,7 +315,7 @@ static void say_unprotected(struct ctl *ctl, const char *node, bool replaces)
 	json_decref(fences);
 }
 
-static int finish(struct joining *joining)
+static int join_finish(struct joining *joining)
 {
 	struct ctl *ctl = joining->ctl;
 	const char *node = field_text(joining->setup.wanted, "node");
@@ -325,7 +327,7 @@ static int finish(struct joining *joining)
 		return ctl_fail(ctl, &error);
 	ctl_say("%s is a node of cluster %s", node, joining->setup.cluster);
 	setup_say_ports();
-	exit = fence(ctl, joining->call, node);
+	exit = join_add_fence(ctl, joining->call, node);
 	say_unprotected(ctl, node, cli_has(joining->call, "replace"));
 	if (ctl->json && !ctl->silent && !cli_has(joining->call, "fence"))
 		ctl_print_json(
@@ -348,7 +350,7 @@ int cmd_join(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	char why[CONF_WHY_SIZE];
 	json_t *wanted = NULL;
-	int exit = fence(ctl, call, NULL);
+	int exit = join_add_fence(ctl, call, NULL);
 
 	if (exit != EXIT_OK)
 		return exit;
@@ -359,7 +361,7 @@ int cmd_join(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	}
 	if (cli_has(call, "check")) {
-		exit = check(&joining);
+		exit = join_check_only(&joining);
 		setup_close(&joining.setup);
 		return exit;
 	}
@@ -367,12 +369,12 @@ int cmd_join(struct ctl *ctl, const struct cli_call *call)
 	if (setup_resume(&joining.setup, "join", joining.mark, &wanted))
 		ctl_say("going on as %s of cluster %s", field_text(wanted, "node"),
 			joining.setup.cluster);
-	else if (!enter(&joining, &wanted, &error)) {
+	else if (!join_enter_cluster(&joining, &wanted, &error)) {
 		setup_close(&joining.setup);
 		json_decref(wanted);
 		return ctl_fail(ctl, &error);
 	}
-	exit = finish(&joining);
+	exit = join_finish(&joining);
 	setup_close(&joining.setup);
 	json_decref(wanted);
 	return exit;

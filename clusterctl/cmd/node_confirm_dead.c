@@ -21,8 +21,8 @@ static json_t *request_for(const char *name, json_int_t incarnation)
  * Which VMs would start elsewhere; false: it would be refused. Of two nodes, the one that is left
  * has no quorum before it is told that the other is off, and cannot say.
  */
-static bool foretell(struct ctl *ctl, const char *name, json_int_t incarnation,
-		     struct ctl_error *ret_error)
+static bool preview_failover(struct ctl *ctl, const char *name, json_int_t incarnation,
+			     struct ctl_error *ret_error)
 {
 	json_t *request = request_for(name, incarnation), *verdict = NULL;
 
@@ -77,7 +77,7 @@ int cmd_node_confirm_dead(struct ctl *ctl, const struct cli_call *call)
 	incarnation = field_number(node, "incarnation");
 	json_decref(node);
 	if (!cli_has(call, "yes") && !cli_has(call, "plan")) {
-		if (!foretell(ctl, name, incarnation, &error))
+		if (!preview_failover(ctl, name, incarnation, &error))
 			return ctl_fail(ctl, &error);
 		if (!is_written_again(name))
 			return EXIT_FAILED;

@@ -74,8 +74,8 @@ static bool read_nodes(const struct cluster_model *snapshot, const char *names,
 }
 
 /* of: the nodes, or NULL. */
-static bool aim(const struct cluster_model *snapshot, const char *of, struct plan_query *ret,
-		struct ctl_error *ret_error)
+static bool plan_choose_nodes(const struct cluster_model *snapshot, const char *of,
+			      struct plan_query *ret, struct ctl_error *ret_error)
 {
 	if (!ret->losses)
 		ret->losses = snapshot->losses;
@@ -95,7 +95,7 @@ struct telling {
 	const json_t *json;			/* the answer */
 };
 
-static char *reason_of(const json_t *move)
+static char *move_reason_text(const json_t *move)
 {
 	static const struct {
 		const char *word, *text;
@@ -137,7 +137,7 @@ static void show_moves(const struct telling *telling)
 	size_t i;
 
 	json_array_foreach(moves, i, move) {
-		_cleanup_(freep) char *reason = reason_of(move);
+		_cleanup_(freep) char *reason = move_reason_text(move);
 		const char *how = field_text(move, "how");
 
 		table_cell(table, field_text(move, "vm"));
@@ -203,7 +203,7 @@ static size_t advise_if(const struct telling *telling, enum plan_query_kind kind
 }
 
 /* What would give places to VMs that have none. Where many have none, that is not what is wrong. */
-static void advise(const struct telling *telling)
+static void plan_print_advice(const struct telling *telling)
 {
 	enum plan_query_kind kind = telling->planning->kind;
 	enum placement_room room = telling->snapshot->room;
@@ -352,14 +352,14 @@ static void show_before(const struct telling *telling)
 		       "where).\n", n, n == 1 ? " is" : "s are");
 }
 
-static void show(const struct telling *telling)
+static void plan_print(const struct telling *telling)
 {
 	show_before(telling);
 	show_summary(telling);
 	show_moves(telling);
 	show_time_needed(telling);
 	show_unplaced(telling);
-	advise(telling);
+	plan_print_advice(telling);
 	show_left(telling);
 	show_empty(telling);
 	show_cover(telling);
@@ -376,7 +376,7 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 	int exit;
 
 	snapshot = cluster_model_live_or_file(ctl, file, NULL, &error);
-	if (!snapshot || !aim(snapshot, of, question, &error))
+	if (!snapshot || !plan_choose_nodes(snapshot, of, question, &error))
 		return ctl_fail(ctl, &error);
 	if (question->kind == PLANNING_BALANCE || question->kind == PLANNING_CONSOLIDATE) {
 		cluster_model_fill_processors(snapshot);
@@ -393,7 +393,7 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 	} else {
 		telling.snapshot = snapshot;
 		telling.json = json;
-		show(&telling);
+		plan_print(&telling);
 		json_decref(json);
 	}
 	exit = cli_has(ctl->call, "now") ? plan_execute(ctl, snapshot, &question->plan)

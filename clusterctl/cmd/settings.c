@@ -20,8 +20,8 @@ static void row_of_setting(struct table *table, const json_t *setting, void *con
 }
 
 /* The one of that name as a list of one, or nothing and the error. */
-static bool pick(const json_t *settings, const char *name, json_t **ret,
-		 struct ctl_error *ret_error)
+static bool setting_find(const json_t *settings, const char *name, json_t **ret,
+			 struct ctl_error *ret_error)
 {
 	json_t *setting;
 	size_t i;
@@ -42,7 +42,7 @@ static int get_one(struct ctl *ctl, const json_t *settings, const char *name)
 	struct ctl_error error = { 0 };
 	json_t *setting = NULL;
 
-	if (!pick(settings, name, &setting, &error))
+	if (!setting_find(settings, name, &setting, &error))
 		return ctl_fail(ctl, &error);
 	if (ctl->json)
 		return ctl_print_json(setting);
@@ -78,7 +78,7 @@ int cmd_settings_get(struct ctl *ctl, const struct cli_call *call)
 
 /* ---- settings set ---- */
 
-static bool is_one_of(const char *word, const char *one, const char *other)
+static bool word_is_either(const char *word, const char *one, const char *other)
 {
 	return strcmp(word, one) == 0 || strcmp(word, other) == 0;
 }
@@ -89,9 +89,9 @@ static char *mend_switch(const char *preset, const char *typed)
 	_cleanup_(freep) char *mended = input_mend(TYPED_YES_NO, typed);
 	const char *yes_no = mended ? mended : typed;
 
-	if (is_one_of(preset, "yes", "no"))
+	if (word_is_either(preset, "yes", "no"))
 		return steal_ptr(mended);
-	if (!is_one_of(preset, "on", "off") || !is_one_of(yes_no, "yes", "no"))
+	if (!word_is_either(preset, "on", "off") || !word_is_either(yes_no, "yes", "no"))
 		return NULL;
 	return mem_strdup(strcmp(yes_no, "yes") == 0 ? "on" : "off");
 }
@@ -144,7 +144,7 @@ int cmd_settings_set(struct ctl *ctl, const struct cli_call *call)
 	if (!ctl_ask_list(ctl, ctl_request("settings"), &settings, &error))
 		return ctl_fail(ctl, &error);
 	/* What there is not is refused with the name that is near. */
-	if (!pick(settings, change.name, &setting, &error))
+	if (!setting_find(settings, change.name, &setting, &error))
 		ctl_error_free(&error);
 	value = mend_setting(setting, cli_word(call, 1));
 	if (input_is_bits(field_text(setting, "unit"), value))

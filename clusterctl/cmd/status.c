@@ -206,7 +206,7 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 }
 
 /* Monitoring systems show the first line of stdout; said there it is not said again. */
-static int fail(struct ctl *ctl, struct ctl_error *error)
+static int status_fail(struct ctl *ctl, struct ctl_error *error)
 {
 	_cleanup_(freep) char *line = table_clean(error->text);
 
@@ -228,6 +228,6 @@ int cmd_status(struct ctl *ctl, const struct cli_call *call)
 	    !ctl_ask_list(ctl, ctl_request("nodes"), &sources.nodes, &error) ||
 	    !ctl_ask_list(ctl, ctl_request("vms"), &sources.vms, &error) ||
 	    !ctl_ask_list(ctl, ctl_request("volumes"), &sources.volumes, &error))
-		return fail(ctl, &error);
+		return status_fail(ctl, &error);
 	return print_status(ctl, &sources);
 }

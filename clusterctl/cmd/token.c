@@ -17,8 +17,8 @@
 enum { DEFAULT_MS = 30 * 60 * 1000, MAX_MS = 24 * 3600 * 1000, SAID_MAX = 1000 };
 
 /* clusterd-join says the token, or why there is none, and listens on without us. */
-static bool start(const struct ctl *ctl, uint64_t for_ms, struct buf *ret_token,
-		  struct ctl_error *ret_error)
+static bool token_start_server(const struct ctl *ctl, uint64_t for_ms, struct buf *ret_token,
+			       struct ctl_error *ret_error)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 };
 	_cleanup_(argv_free) struct argv argv = { 0 };
@@ -69,7 +69,7 @@ static bool address_here(struct ctl *ctl, char **ret, struct ctl_error *ret_erro
 	return good;
 }
 
-static int tell(struct ctl *ctl, const char *address, const char *text, uint64_t for_ms)
+static int token_print(struct ctl *ctl, const char *address, const char *text, uint64_t for_ms)
 {
 	_cleanup_(freep) char *command = mem_printf("clusterctl join %s --token %s", address, text);
 	char time[TEXT_QUANTITY_SIZE];
@@ -104,7 +104,8 @@ int cmd_token(struct ctl *ctl, const struct cli_call *call)
 		error = ctl_error_make(EXIT_DENIED, "denied", "only root can do that");
 		return ctl_fail(ctl, &error);
 	}
-	if (!address_here(ctl, &address, &error) || !start(ctl, for_ms, &token, &error))
+	if (!address_here(ctl, &address, &error) ||
+	    !token_start_server(ctl, for_ms, &token, &error))
 		return ctl_fail(ctl, &error);
-	return tell(ctl, address, buf_str(&token), for_ms);
+	return token_print(ctl, address, buf_str(&token), for_ms);
 }

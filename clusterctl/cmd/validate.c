@@ -94,7 +94,8 @@ static bool ask_all(struct ctl *ctl, const char *kind, struct facts_sources *sou
 
 /* ---------------------------------------------------------------- keeping */
 
-static void compare(struct ctl *ctl, json_t *validation, const json_t *nodes, const char *node)
+static void compare_with_last(struct ctl *ctl, json_t *validation, const json_t *nodes,
+			      const char *node)
 {
 	struct ctl_error error = { 0 };
 	json_t *kept = NULL;
@@ -106,7 +107,8 @@ static void compare(struct ctl *ctl, json_t *validation, const json_t *nodes, co
 }
 
 /* Only a whole one, for the next one is compared with it. */
-static void keep(struct ctl *ctl, const json_t *validation, const struct facts_sources *sources)
+static void store_validation(struct ctl *ctl, const json_t *validation,
+			     const struct facts_sources *sources)
 {
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
@@ -149,7 +151,7 @@ static int write_page(struct ctl *ctl, const char *path, const json_t *validatio
 }
 
 /* First what was found: it is known by now, and the next run would not call it new. */
-static int tell(struct ctl *ctl, json_t *validation)
+static int report_validation(struct ctl *ctl, json_t *validation)
 {
 	const char *page = cli_value(ctl->call, "html");
 	int exit = EXIT_OK;
@@ -216,7 +218,8 @@ static bool take_options(const struct ctl *ctl, const char *kind, struct ctl_err
 	return true;
 }
 
-static bool try_out(struct ctl *ctl, struct facts_sources *sources, struct ctl_error *ret_error)
+static bool run_active_tests(struct ctl *ctl, struct facts_sources *sources,
+			     struct ctl_error *ret_error)
 {
 	sources->lun = cli_value(ctl->call, "device");
 	if (sources->lun && !reservation_test_run_pairs(ctl, sources->nodes, sources->devices,
@@ -231,7 +234,7 @@ static bool try_out(struct ctl *ctl, struct facts_sources *sources, struct ctl_e
 	return true;
 }
 
-static bool take_node(const json_t *nodes, const char *node, struct ctl_error *ret_error)
+static bool check_node_exists(const json_t *nodes, const char *node, struct ctl_error *ret_error)
 {
 	if (!node || ctl_node_id(nodes, node))
 		return true;
@@ -258,7 +261,7 @@ static bool take_due(const struct ctl *ctl, const char *kind, const char *node,
 	return false;
 }
 
-static bool is_wanted(const json_t *settings)
+static bool nightly_is_enabled(const json_t *settings)
 {
 	const json_t *setting;
 	size_t i;
@@ -308,7 +311,7 @@ static bool look_if_due(struct ctl *ctl, const char **ret_why_not, struct ctl_er
 		return true;
 	if (!ctl_ask_list(ctl, ctl_request("settings"), &settings, ret_error))
 		return false;
-	if (!is_wanted(settings))
+	if (!nightly_is_enabled(settings))
 		*ret_why_not = "validate.nightly is not set to yes";
 	json_decref(settings);
 	return **ret_why_not || look_at_last(ctl, ret_why_not, ret_error);
@@ -337,16 +340,16 @@ int cmd_validate(struct ctl *ctl, const struct cli_call *call)
 	if (exit != EXIT_OK)
 		return exit;
 	if (!ctl_ask_list(ctl, ctl_request("nodes"), &sources.nodes, &error) ||
-	    !take_node(sources.nodes, node, &error) || !ask_all(ctl, kind, &sources, &error) ||
-	    !try_out(ctl, &sources, &error))
+	    !check_node_exists(sources.nodes, node, &error) ||
+	    !ask_all(ctl, kind, &sources, &error) || !run_active_tests(ctl, &sources, &error))
 		return ctl_fail(ctl, &error);
 	facts_make(&sources, &site);
 	validation = validation_judge(&site, kind, node);
 	cluster_facts_free(&site);
-	compare(ctl, validation, sources.nodes, node);
+	compare_with_last(ctl, validation, sources.nodes, node);
 	if (!kind && !node)
-		keep(ctl, validation, &sources);
-	exit = tell(ctl, validation);
+		store_validation(ctl, validation, &sources);
+	exit = report_validation(ctl, validation);
 	json_decref(validation);
 	return exit;
 }

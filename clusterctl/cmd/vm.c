@@ -65,7 +65,7 @@ static char *known_before(const json_t *vm)
 }
 
 /* "n3 is none of its owners"; "" if it is where it should be. The caller frees it. */
-static char *misplaced(const json_t *vm)
+static char *misplacement_text(const json_t *vm)
 {
 	const char *which = show_vm_misplaced(vm);
 
@@ -79,7 +79,7 @@ static char *detail_of_row(const json_t *vm, const char *before)
 	if (*detail)
 		return detail;
 	free(detail);
-	return misplaced(vm);
+	return misplacement_text(vm);
 }
 
 static void row_of_vm(struct table *table, const json_t *vm, void *context)
@@ -288,7 +288,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	_cleanup_(freep) char *retry = show_vm_retry(vm);
 	_cleanup_(freep) char *given_up = show_vm_given_up(vm, field_text(vm, "name"));
 	_cleanup_(freep) char *paused = show_vm_paused(vm, field_text(vm, "name"));
-	_cleanup_(freep) char *place = before ? NULL : misplaced(vm);
+	_cleanup_(freep) char *place = before ? NULL : misplacement_text(vm);
 	char text[SHOW_TIME_SIZE];
 
 	show_line(table, "name", field_text(vm, "name"));
@@ -326,7 +326,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 }
 
 /* "2 GiB", or "2 GiB of 4 GiB" where it may have more. The caller frees it. */
-static char *memory_of(const json_t *size)
+static char *vm_memory_text(const json_t *size)
 {
 	json_int_t now = field_number(size, "memory_now_mib");
 	json_int_t max = field_number(size, "memory_mib");
@@ -364,7 +364,7 @@ static void print_vm(struct ctl *ctl, const json_t *vm, const json_t *nodes)
 	_cleanup_(table_freep) struct table *table = table_new_plain(2);
 
 	lines_of_state(table, vm);
-	line_of_size(table, vm, "memory", memory_of);
+	line_of_size(table, vm, "memory", vm_memory_text);
 	line_of_size(table, vm, "vcpus", vcpus_of);
 	show_vm_load(table, vm);
 	lines_of_disks(table, json_object_get(vm, "essence"));

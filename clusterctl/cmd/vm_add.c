@@ -109,8 +109,8 @@ static bool check_value(const struct cli_key *key, const char *value, struct ctl
 	return false;
 }
 
-static bool put(json_t *request, json_t *later, const char *key, const char *value,
-		struct ctl_error *ret_error)
+static bool put_setting(json_t *request, json_t *later, const char *key, const char *value,
+			struct ctl_error *ret_error)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
 		if (strcmp(fields[i].key, key) != 0)
@@ -136,7 +136,7 @@ static bool put_settings(const struct cli_call *call, json_t *request, json_t *l
 			continue;
 		if (cli_split(call->given[i].value, key, sizeof(key), &value) &&
 		    (!check_value(cli_key(call->command, key), value, ret_error) ||
-		     !put(request, later, key, value, ret_error)))
+		     !put_setting(request, later, key, value, ret_error)))
 			return false;
 	}
 	return true;
@@ -251,7 +251,7 @@ static int finish_add(struct ctl *ctl, json_t *verdict, const char *name, json_t
 	return ctl_fail(ctl, &error);
 }
 
-static int add(struct ctl *ctl, json_t *request, json_t *later, bool *ret_added)
+static int vm_add_send(struct ctl *ctl, json_t *request, json_t *later, bool *ret_added)
 {
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL, *vm;
@@ -318,7 +318,7 @@ int definition_add(struct ctl *ctl, const struct cli_call *call, const char *xml
 	*ret_added = false;
 	if (put_settings(call, request, later, &error)) {
 		mend_owners(ctl, request);
-		exit = add(ctl, request, later, ret_added);
+		exit = vm_add_send(ctl, request, later, ret_added);
 	} else {
 		json_decref(request);
 		exit = ctl_fail(ctl, &error);

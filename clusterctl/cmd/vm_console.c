@@ -36,7 +36,7 @@ struct session {
 	bool failed;  /* or given up, so that nothing will come */
 };
 
-static void say_open(struct session *session, const struct vm_location *place)
+static void report_console_open(struct session *session, const struct vm_location *place)
 {
 	const char *escape = isatty(STDIN_FILENO) ? " Escape with ^]." : "";
 
@@ -122,7 +122,7 @@ static bool open_once(struct session *session, struct console **ret, struct ctl_
 				 sizeof(why));
 	session->busy = r == -EBUSY;
 	if (r == 0)
-		say_open(session, &place);
+		report_console_open(session, &place);
 	else if (r == -EBUSY)
 		*ret_error = error_of_busy(session, &place, why);
 	else
@@ -146,14 +146,14 @@ static bool open_again(struct session *session, struct console **ret, struct ctl
 	}
 }
 
-static int say_off(struct session *session, struct ctl_error *error)
+static int report_vm_off(struct session *session, struct ctl_error *error)
 {
 	ctl_error_free(error);
 	ctl_say("%s is off; its console has ended.", session->name);
 	return EXIT_OK;
 }
 
-static int talk(struct session *session, struct console *console)
+static int console_session_run(struct session *session, struct console *console)
 {
 	struct ctl_error error = { 0 };
 
@@ -172,7 +172,7 @@ static int talk(struct session *session, struct console *console)
 		session->take_over = false;
 		session->cut = end == CONSOLE_CUT;
 		if (!open_again(session, &console, &error))
-			return session->off ? say_off(session, &error)
+			return session->off ? report_vm_off(session, &error)
 					    : ctl_fail(session->ctl, &error);
 	}
 }
@@ -184,7 +184,7 @@ static int connect_terminal(struct session *session)
 
 	if (!open_once(session, &console, &error))
 		return ctl_fail(session->ctl, &error);
-	return talk(session, console);
+	return console_session_run(session, console);
 }
 
 int cmd_vm_console(struct ctl *ctl, const struct cli_call *call)

@@ -44,7 +44,7 @@ static void edit_free(struct edit *edit)
 
 /* ---- the file and the editor ---- */
 
-static int write_all(int fd, const char *text)
+static int edit_write_text(int fd, const char *text)
 {
 	size_t len = strlen(text);
 
@@ -61,7 +61,7 @@ static int write_all(int fd, const char *text)
 	return 0;
 }
 
-static int write_file(struct edit *edit)
+static int edit_write_file(struct edit *edit)
 {
 	const char *dir = getenv("TMPDIR");
 	char *path = mem_printf("%s/clusterctl-%s-XXXXXX.xml", dir && *dir ? dir : "/tmp",
@@ -74,7 +74,7 @@ static int write_file(struct edit *edit)
 		return r;
 	}
 	edit->path = path;
-	r = write_all(fd, edit->before);
+	r = edit_write_text(fd, edit->before);
 	if (close(fd) < 0 && r == 0)
 		r = -errno;
 	return r;
@@ -299,7 +299,7 @@ static enum round edit_round(struct edit *edit, int *ret_exit)
  * The digest is asked for before the text: if somebody is faster in between, the edit is
  * refused, not his change lost.
  */
-static bool fetch(struct edit *edit, struct ctl_error *ret_error)
+static bool edit_fetch_definition(struct edit *edit, struct ctl_error *ret_error)
 {
 	json_t *vm = NULL;
 
@@ -312,7 +312,7 @@ static bool fetch(struct edit *edit, struct ctl_error *ret_error)
 	return definition_get(edit->ctl, edit->name, &edit->before, ret_error);
 }
 
-static void on_signal(int signal)
+static void edit_ignore_signal(int signal)
 {
 }
 
@@ -320,7 +320,7 @@ static void on_signal(int signal)
 static void outlive_signals(void)
 {
 	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
-	struct sigaction action = { .sa_handler = on_signal };
+	struct sigaction action = { .sa_handler = edit_ignore_signal };
 
 	sigemptyset(&action.sa_mask);
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
@@ -333,10 +333,10 @@ int cmd_vm_edit(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	int exit = EXIT_OK, r;
 
-	if (!has_terminal_for_editor(edit.name, &error) || !fetch(&edit, &error))
+	if (!has_terminal_for_editor(edit.name, &error) || !edit_fetch_definition(&edit, &error))
 		return ctl_fail(ctl, &error);
 	outlive_signals();
-	r = write_file(&edit);
+	r = edit_write_file(&edit);
 	if (r < 0) {
 		error = ctl_error_make(EXIT_FAILED, "invalid", "no file to edit: %s", strerror(-r));
 		return ctl_fail(ctl, &error);

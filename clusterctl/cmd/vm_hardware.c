@@ -28,7 +28,7 @@ static void put_text(json_t *request, const char *key, const char *value)
 		json_object_set_new(request, key, json_string(value));
 }
 
-static int ask(struct ctl *ctl, const struct cli_call *call, json_t *request)
+static int hardware_send_change(struct ctl *ctl, const struct cli_call *call, json_t *request)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
 
@@ -120,7 +120,7 @@ static int set_size(struct ctl *ctl, const struct cli_call *call)
 			return ctl_fail(ctl, &error);
 		}
 	warn_of_vcpus(ctl, request);
-	return ask(ctl, call, request);
+	return hardware_send_change(ctl, call, request);
 }
 
 /* "all" is what vm show says where no owners are set. */
@@ -162,7 +162,7 @@ int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 /* ---- where a disk is ---- */
 
 /* VOLUME:FILE as a path, which the caller frees; a path stays what it is. */
-static char *resolve(struct ctl *ctl, const char *word, struct ctl_error *ret_error)
+static char *disk_resolve_path(struct ctl *ctl, const char *word, struct ctl_error *ret_error)
 {
 	json_t *volumes = NULL;
 	char *path;
@@ -223,8 +223,8 @@ static const char *choose_format(const struct cli_call *call, const char *path,
 
 /* ---- vm disk ---- */
 
-static bool create(struct ctl *ctl, const char *path, const char *format, const char *size,
-		   struct ctl_error *ret_error)
+static bool disk_create_file(struct ctl *ctl, const char *path, const char *format,
+			     const char *size, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *why = NULL;
 	uint64_t bytes;
@@ -263,13 +263,13 @@ static bool is_missing(const char *path)
 	return access(path, F_OK) < 0 && errno == ENOENT && access(directory, F_OK) == 0;
 }
 
-static bool prepare(struct ctl *ctl, const struct cli_call *call, const char *path,
-		    const char *format, struct ctl_error *ret_error)
+static bool disk_prepare_file(struct ctl *ctl, const struct cli_call *call, const char *path,
+			      const char *format, struct ctl_error *ret_error)
 {
 	const char *size = cli_value(call, "size");
 
 	if (size)
-		return create(ctl, path, format, size, ret_error);
+		return disk_create_file(ctl, path, format, size, ret_error);
 	if (!is_missing(path))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
@@ -278,7 +278,8 @@ static bool prepare(struct ctl *ctl, const struct cli_call *call, const char *pa
 }
 
 /* A file that was made for it goes again if the cluster refuses it: nothing is on it. */
-static int add_disk(struct ctl *ctl, const struct cli_call *call, const char *path, json_t *request)
+static int disk_send_add(struct ctl *ctl, const struct cli_call *call, const char *path,
+			 json_t *request)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
 	struct ctl_error error = { 0 };
@@ -368,26 +369,26 @@ static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
 	return exit;
 }
 
-static int add_file(struct ctl *ctl, const struct cli_call *call)
+static int disk_add_file(struct ctl *ctl, const struct cli_call *call)
 {
 	struct ctl_error error = { 0 };
-	_cleanup_(freep) char *path = resolve(ctl, cli_word(call, 1), &error);
+	_cleanup_(freep) char *path = disk_resolve_path(ctl, cli_word(call, 1), &error);
 	const char *format = path ? choose_format(call, path, &error) : NULL;
 	json_t *request;
 
-	if (!format || !prepare(ctl, call, path, format, &error))
+	if (!format || !disk_prepare_file(ctl, call, path, format, &error))
 		return ctl_fail(ctl, &error);
 	request = disk_request(call, path, format);
 	if (cli_has(call, "size"))
 		json_object_set_new(request, "thin", json_false());
-	return add_disk(ctl, call, path, request);
+	return disk_send_add(ctl, call, path, request);
 }
 
 int cmd_vm_disk_add(struct ctl *ctl, const struct cli_call *call)
 {
 	bool is_new = new_disk_is_asked(cli_word(call, 1)) && !cli_has(call, "size");
 
-	return is_new ? add_new_disk(ctl, call) : add_file(ctl, call);
+	return is_new ? add_new_disk(ctl, call) : disk_add_file(ctl, call);
 }
 
 int cmd_vm_disk_remove(struct ctl *ctl, const struct cli_call *call)
@@ -395,7 +396,7 @@ int cmd_vm_disk_remove(struct ctl *ctl, const struct cli_call *call)
 	json_t *request = request_of(call, "vm-disk-remove");
 
 	put_text(request, "target", cli_word(call, 1));
-	return ask(ctl, call, request);
+	return hardware_send_change(ctl, call, request);
 }
 
 /* ---- vm nic ---- */
@@ -412,7 +413,7 @@ int cmd_vm_nic_add(struct ctl *ctl, const struct cli_call *call)
 		put_text(request, "bridge", cli_word(call, 1));
 	put_text(request, "model", cli_value(call, "model"));
 	put_text(request, "mac", cli_value(call, "mac"));
-	return ask(ctl, call, request);
+	return hardware_send_change(ctl, call, request);
 }
 
 int cmd_vm_nic_remove(struct ctl *ctl, const struct cli_call *call)
@@ -420,5 +421,5 @@ int cmd_vm_nic_remove(struct ctl *ctl, const struct cli_call *call)
 	json_t *request = request_of(call, "vm-nic-remove");
 
 	put_text(request, "mac", cli_word(call, 1));
-	return ask(ctl, call, request);
+	return hardware_send_change(ctl, call, request);
 }

@@ -52,7 +52,8 @@ static bool options_fit(const struct cli_call *call, enum way way, struct ctl_er
 }
 
 /* What is on stdin is text, and can be read but once. */
-static bool read_text(const struct cli_call *call, struct buf *ret, struct ctl_error *ret_error)
+static bool source_read_text(const struct cli_call *call, struct buf *ret,
+			     struct ctl_error *ret_error)
 {
 	const char *path = cli_word(call, 0);
 	int r = arguments_read_text(path, DOMAIN_XML_MAX, ret);
@@ -66,14 +67,14 @@ static bool read_text(const struct cli_call *call, struct buf *ret, struct ctl_e
 	return false;
 }
 
-static bool look(const struct cli_call *call, enum file_type *ret, struct buf *ret_text,
-		 struct ctl_error *ret_error)
+static bool source_detect_type(const struct cli_call *call, enum file_type *ret,
+			       struct buf *ret_text, struct ctl_error *ret_error)
 {
 	const char *path = cli_word(call, 0);
 	_cleanup_(buf_free) struct buf why = { 0 };
 	bool is_stdin = strcmp(path, "-") == 0;
 
-	if (is_stdin && !read_text(call, ret_text, ret_error))
+	if (is_stdin && !source_read_text(call, ret_text, ret_error))
 		return false;
 	*ret = is_stdin ? file_type_judge(ret_text, &why) : file_type_look(path, &why);
 	/* Nothing but text comes that way, so it says what is wrong with it. */
@@ -85,16 +86,16 @@ static bool look(const struct cli_call *call, enum file_type *ret, struct buf *r
 		return false;
 	}
 	return is_stdin || *ret == BROUGHT_DISK || *ret == BROUGHT_OVA ||
-	       read_text(call, ret_text, ret_error);
+	       source_read_text(call, ret_text, ret_error);
 }
 
-static enum way way_of(enum file_type brought)
+static enum way import_way_of(enum file_type brought)
 {
 	return brought == BROUGHT_DEFINITION ? WAY_DEFINITION : WAY_IMAGES;
 }
 
-static bool is_alone(const struct cli_call *call, enum file_type brought,
-		     struct ctl_error *ret_error)
+static bool check_single_source(const struct cli_call *call, enum file_type brought,
+				struct ctl_error *ret_error)
 {
 	if (brought != BROUGHT_DEFINITION || !cli_word(call, 1))
 		return true;
@@ -105,7 +106,7 @@ static bool is_alone(const struct cli_call *call, enum file_type brought,
 	return false;
 }
 
-static int go(struct import *import, enum file_type brought, const struct buf *text)
+static int import_by_type(struct import *import, enum file_type brought, const struct buf *text)
 {
 	const char *path = cli_word(import->call, 0);
 
@@ -120,7 +121,8 @@ static int go(struct import *import, enum file_type brought, const struct buf *t
 }
 
 /* The directory of a guest stands for the description in it. */
-static bool look_inside(struct cli_call *call, char **ret_file, struct ctl_error *ret_error)
+static bool source_from_directory(struct cli_call *call, char **ret_file,
+				  struct ctl_error *ret_error)
 {
 	const char *path = cli_word(call, 0);
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -153,13 +155,14 @@ int cmd_vm_import(struct ctl *ctl, const struct cli_call *given)
 				       "--from NODE a domain of that node's libvirt");
 		return ctl_fail(ctl, &error);
 	}
-	if ((!is_domain && (!look_inside(&mended, &file, &error) ||
-			    !look(call, &brought, &text, &error))) ||
-	    !options_fit(call, is_domain ? WAY_DOMAIN : way_of(brought), &error) ||
-	    !definition_check_settings(call, &error) || !is_alone(call, brought, &error) ||
+	if ((!is_domain && (!source_from_directory(&mended, &file, &error) ||
+			    !source_detect_type(call, &brought, &text, &error))) ||
+	    !options_fit(call, is_domain ? WAY_DOMAIN : import_way_of(brought), &error) ||
+	    !definition_check_settings(call, &error) ||
+	    !check_single_source(call, brought, &error) ||
 	    !import_begin(&import, ctl, call, &error))
 		return ctl_fail(ctl, &error);
-	exit = is_domain ? import_domain(&import) : go(&import, brought, &text);
+	exit = is_domain ? import_domain(&import) : import_by_type(&import, brought, &text);
 	import_end(&import);
 	return exit;
 }

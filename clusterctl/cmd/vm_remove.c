@@ -75,20 +75,21 @@ static bool is_own_nvram(const json_t *volumes, const char *name, const char *pa
 	return false;
 }
 
-static bool is_own(const json_t *volumes, const char *name, const char *path)
+static bool disk_is_own(const json_t *volumes, const char *name, const char *path)
 {
 	return is_in_own_place(volumes, name, path) || is_own_nvram(volumes, name, path);
 }
 
-static void take(struct doomed *doomed, const json_t *volumes, const char *path)
+static void doomed_add_disk(struct doomed *doomed, const json_t *volumes, const char *path)
 {
 	const json_t *volume;
 
-	if (*path && is_own(volumes, doomed->name, path) &&
+	if (*path && disk_is_own(volumes, doomed->name, path) &&
 	    volume_disk_name(volumes, path, &volume))
 		argv_add(&doomed->devices, path);
 	else if (*path)
-		argv_add(is_own(volumes, doomed->name, path) ? &doomed->files : &doomed->others,
+		argv_add(disk_is_own(volumes, doomed->name, path) ? &doomed->files
+								  : &doomed->others,
 			 path);
 }
 
@@ -106,11 +107,11 @@ static bool take_nvram(struct ctl *ctl, struct doomed *doomed, const json_t *vol
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
 		return true;
 	nvram = domain_import_stray_nvram(foreign, &nowhere);
-	take(doomed, volumes, nvram ? nvram : "");
+	doomed_add_disk(doomed, volumes, nvram ? nvram : "");
 	return true;
 }
 
-static bool names(const json_t *essence, const char *path)
+static bool essence_uses_path(const json_t *essence, const char *path)
 {
 	const json_t *disk;
 	size_t i;
@@ -129,8 +130,8 @@ static const char *find_used(const struct doomed *doomed, const json_t *vm)
 
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
 		for (size_t n = 0; n < lists[i]->count; n++)
-			if (names(json_object_get(vm, "essence"), lists[i]->items[n]) ||
-			    names(json_object_get(vm, "live"), lists[i]->items[n]))
+			if (essence_uses_path(json_object_get(vm, "essence"), lists[i]->items[n]) ||
+			    essence_uses_path(json_object_get(vm, "live"), lists[i]->items[n]))
 				return lists[i]->items[n];
 	return NULL;
 }
@@ -163,8 +164,8 @@ static bool are_unused(struct ctl *ctl, const struct doomed *doomed, struct ctl_
 	return ok;
 }
 
-static bool find(struct ctl *ctl, const char *name, struct doomed *doomed,
-		 struct ctl_error *ret_error)
+static bool doomed_collect(struct ctl *ctl, const char *name, struct doomed *doomed,
+			   struct ctl_error *ret_error)
 {
 	json_t *vm = NULL, *volumes = NULL;
 	const json_t *disk;
@@ -176,7 +177,7 @@ static bool find(struct ctl *ctl, const char *name, struct doomed *doomed,
 	doomed->name = mem_strdup(field_text(vm, "name"));
 	json_array_foreach (json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
 		if (ok && !field_true(disk, "cdrom"))
-			take(doomed, volumes, field_text(disk, "source"));
+			doomed_add_disk(doomed, volumes, field_text(disk, "source"));
 	ok = ok && take_nvram(ctl, doomed, volumes, ret_error) &&
 	     are_unused(ctl, doomed, ret_error);
 	json_decref(vm);
@@ -306,7 +307,7 @@ int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 			"away: stop it first");
 		return ctl_fail(ctl, &error);
 	}
-	if (!find(ctl, cli_word(call, 0), &doomed, &error) || !are_here(&doomed, &error))
+	if (!doomed_collect(ctl, cli_word(call, 0), &doomed, &error) || !are_here(&doomed, &error))
 		return ctl_fail(ctl, &error);
 	exit = remove_vm(ctl, call, true);
 	if (exit != EXIT_OK)

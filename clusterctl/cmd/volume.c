@@ -157,7 +157,7 @@ static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *pat
 }
 
 /* What a LUN is to have on it. */
-static int add_lun(struct ctl *ctl, const struct cli_call *call, const char *device)
+static int volume_add_on_lun(struct ctl *ctl, const struct cli_call *call, const char *device)
 {
 	static const char *const drivers[] = { "gfs2", "lvm" };
 	const char *driver = cli_value(call, "driver");
@@ -204,7 +204,7 @@ int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 	if (where && !device && export_of(where))
 		return volume_add_mounted(ctl, call, "nfs", export_of(where));
 	if (!where && device)
-		return add_lun(ctl, call, device);
+		return volume_add_on_lun(ctl, call, device);
 	error = ctl_error_make(EXIT_USAGE, "invalid",
 			       "say where it is: dir:/PATH, a directory that is the same on every "
 			       "node; nfs:SERVER:/EXPORT; or --device WWID, a LUN that all nodes "
@@ -222,7 +222,7 @@ static bool is_for_good(const json_t *volume)
 }
 
 /* It sounds as if the volume could be added again, so somebody has to mean it. */
-static bool is_given_up(const char *name)
+static bool confirm_volume_loss(const char *name)
 {
 	ctl_say("What is on %s stays on its LUN, but no command makes that a volume again: copy "
 		"what you need first. To have it away for a while, clusterctl volume offline %s "
@@ -244,7 +244,7 @@ int cmd_volume_remove(struct ctl *ctl, const struct cli_call *call)
 		json_decref(volume);
 		if (!volume)
 			return ctl_fail(ctl, &error);
-		if (asks && !is_given_up(change.name))
+		if (asks && !confirm_volume_loss(change.name))
 			return EXIT_FAILED;
 	}
 	return change_command(ctl, "volume_remove", json_pack("{s:s}", "name", change.name),

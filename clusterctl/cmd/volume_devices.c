@@ -38,7 +38,7 @@ static json_t *found_of(struct devices *devices, const json_t *lun)
 	return one;
 }
 
-static void add_lun(struct devices *devices, const char *node, const json_t *lun)
+static void devices_add_lun(struct devices *devices, const char *node, const json_t *lun)
 {
 	static const char *const inside[] = { "what", "no_reservations", "content" };
 	static const char *const here[] = { "paths", "paths_up", "use", "size_mib" };
@@ -52,7 +52,7 @@ static void add_lun(struct devices *devices, const char *node, const json_t *lun
 		json_object_set(one, inside[i], json_object_get(lun, inside[i]));
 }
 
-static void put_together(struct devices *devices)
+static void devices_merge(struct devices *devices)
 {
 	json_t *node, *lun;
 	size_t i, k;
@@ -65,12 +65,12 @@ static void put_together(struct devices *devices)
 		else
 			devices->answers++;
 		json_array_foreach(json_object_get(node, "luns"), k, lun)
-			add_lun(devices, name, lun);
+			devices_add_lun(devices, name, lun);
 	}
 }
 
 /* A disk of the node itself, and no affair of the cluster's. */
-static bool is_own(const struct devices *devices, const json_t *one)
+static bool device_is_local(const struct devices *devices, const json_t *one)
 {
 	const json_t *nodes = json_object_get(one, "nodes");
 
@@ -82,7 +82,7 @@ static bool is_own(const struct devices *devices, const json_t *one)
 static void leave_out_own(struct devices *devices)
 {
 	for (size_t i = json_array_size(devices->found); i-- > 0;) {
-		if (!is_own(devices, json_array_get(devices->found, i)))
+		if (!device_is_local(devices, json_array_get(devices->found, i)))
 			continue;
 		json_array_remove(devices->found, i);
 		devices->own++;
@@ -103,7 +103,7 @@ static bool is_volume(const struct devices *devices, const char *wwid)
 }
 
 /* Who uses it says more than what is on it, but for a volume, which its nodes use. */
-static char *holds(const struct devices *devices, const json_t *one)
+static char *device_content_text(const struct devices *devices, const json_t *one)
 {
 	const char *content = field_text(one, "content"), *what = field_text(one, "what");
 	json_t *node;
@@ -121,15 +121,15 @@ static char *holds(const struct devices *devices, const json_t *one)
 	return mem_strdup(strcmp(content, "empty") == 0 ? "empty" : what);
 }
 
-static bool is_free(const struct devices *devices, const json_t *one)
+static bool device_is_empty(const struct devices *devices, const json_t *one)
 {
-	_cleanup_(freep) char *text = holds(devices, one);
+	_cleanup_(freep) char *text = device_content_text(devices, one);
 
 	return strcmp(text, "empty") == 0;
 }
 
 /* "n1 n2", and "n3 (1 of 2 paths)" where some are down. */
-static char *nodes_of(const json_t *one)
+static char *device_nodes_text(const json_t *one)
 {
 	struct buf text = { 0 };
 	json_t *node;
@@ -147,7 +147,8 @@ static char *nodes_of(const json_t *one)
 
 static void row_of_device(struct table *table, const json_t *one, void *context)
 {
-	_cleanup_(freep) char *nodes = nodes_of(one), *what = holds(context, one);
+	_cleanup_(freep) char *nodes = device_nodes_text(one),
+			      *what = device_content_text(context, one);
 	char size[TEXT_QUANTITY_SIZE];
 
 	table_cell(table, field_text(one, "wwid"));
@@ -157,7 +158,7 @@ static void row_of_device(struct table *table, const json_t *one, void *context)
 	table_cell(table, what);
 }
 
-static int print(struct ctl *ctl, struct devices *devices)
+static int devices_print(struct ctl *ctl, struct devices *devices)
 {
 	static const char *const columns[] = { "DEVICE", "SIZE", "MODEL", "NODES", "HOLDS", NULL };
 	const struct show_list list = {
@@ -178,7 +179,7 @@ static int print(struct ctl *ctl, struct devices *devices)
 	if (devices->own)
 		ctl_say("Disks that one node has for itself are left out: --all shows them.");
 	json_array_foreach(devices->found, i, one) {
-		if (!is_free(devices, one))
+		if (!device_is_empty(devices, one))
 			continue;
 		ctl_say("To make a volume of an empty one: clusterctl volume add NAME --device %s "
 			"--format", field_text(one, "wwid"));
@@ -197,12 +198,12 @@ int cmd_volume_devices(struct ctl *ctl, const struct cli_call *call)
 	    !ctl_ask_list(ctl, ctl_request("volumes"), &devices.volumes, &error)) {
 		exit = ctl_fail(ctl, &error);
 	} else {
-		put_together(&devices);
+		devices_merge(&devices);
 		if (!cli_has(call, "all"))
 			leave_out_own(&devices);
 		exit = ctl->json ? ctl_print_json(json_pack("{s:O,s:O}", "devices", devices.found,
 							    "silent", devices.silent))
-				 : print(ctl, &devices);
+				 : devices_print(ctl, &devices);
 	}
 	json_decref(devices.nodes);
 	json_decref(devices.volumes);

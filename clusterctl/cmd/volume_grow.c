@@ -49,7 +49,7 @@ static int say_not_yet(struct ctl *ctl, const char *name, const char *why)
 }
 
 /* Until a wish later than that one has come true. Returns the exit, and the volume with EXIT_OK. */
-static int wait_for(struct ctl *ctl, const char *name, json_int_t wish, json_t **ret)
+static int volume_await_growth(struct ctl *ctl, const char *name, json_int_t wish, json_t **ret)
 {
 	_cleanup_(freep) char *said = mem_strdup("");
 	uint64_t begun_ms = clock_ms();
@@ -112,7 +112,7 @@ int cmd_volume_grow(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	}
 	if (ctl->wait)
-		exit = wait_for(ctl, change.name, field_number(before, "grow"), &after);
+		exit = volume_await_growth(ctl, change.name, field_number(before, "grow"), &after);
 	if (after)
 		change.done = done = what_came_of_it(before, after);
 	json_decref(before);

@@ -189,7 +189,7 @@ static json_t *request_of(const char *body, json_t *fields, const struct buf *se
 	return NULL;
 }
 
-static int wait_for(struct ctl *ctl, const char *name, const char *state)
+static int volume_await_state(struct ctl *ctl, const char *name, const char *state)
 {
 	struct obstacle obstacle = { 0 };
 	int exit = wait_until(ctl, name, state, &obstacle);
@@ -209,7 +209,7 @@ static int change_and_wait(struct ctl *ctl, const char *body, json_t *fields,
 		error = ctl_error_make(EXIT_USAGE, "invalid", "the password is not UTF-8 text");
 	if (!request || !ctl_change(ctl, request, &verdict, &error))
 		return ctl_fail(ctl, &error);
-	exit = ctl->wait && state ? wait_for(ctl, change->name, state) : EXIT_OK;
+	exit = ctl->wait && state ? volume_await_state(ctl, change->name, state) : EXIT_OK;
 	if (exit == EXIT_OK)
 		return change_finish(ctl, verdict, change);
 	json_decref(verdict);
@@ -340,8 +340,8 @@ int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char 
 
 /* ---------------------------------------------------------------- what is wanted of it */
 
-static int set(struct ctl *ctl, const struct cli_call *call, const char *key, const char *value,
-	       const char *state, const char *done)
+static int volume_set_and_wait(struct ctl *ctl, const struct cli_call *call, const char *key,
+			       const char *value, const char *state, const char *done)
 {
 	const struct change change = { .name = cli_word(call, 0), .done = done };
 
@@ -370,22 +370,24 @@ int cmd_volume_set(struct ctl *ctl, const struct cli_call *call)
 int cmd_volume_online(struct ctl *ctl, const struct cli_call *call)
 {
 	if (cli_has(call, "take-over"))
-		return set(ctl, call, "take_over", "yes", "online", "%s is taken over, and online");
-	return set(ctl, call, "want", "online", "online", "%s is online");
+		return volume_set_and_wait(ctl, call, "take_over", "yes", "online",
+					   "%s is taken over, and online");
+	return volume_set_and_wait(ctl, call, "want", "online", "online", "%s is online");
 }
 
 int cmd_volume_offline(struct ctl *ctl, const struct cli_call *call)
 {
-	return set(ctl, call, "want", "offline", "offline", "%s is offline");
+	return volume_set_and_wait(ctl, call, "want", "offline", "offline", "%s is offline");
 }
 
 int cmd_volume_maintenance(struct ctl *ctl, const struct cli_call *call)
 {
-	return set(ctl, call, "want", "maintenance", "maintenance",
-		   "%s is in maintenance: its owner alone has the device");
+	return volume_set_and_wait(ctl, call, "want", "maintenance", "maintenance",
+				   "%s is in maintenance: its owner alone has the device");
 }
 
 int cmd_volume_move(struct ctl *ctl, const struct cli_call *call)
 {
-	return set(ctl, call, "owner", cli_word(call, 1), NULL, "%s goes to another owner");
+	return volume_set_and_wait(ctl, call, "owner", cli_word(call, 1), NULL,
+				   "%s goes to another owner");
 }

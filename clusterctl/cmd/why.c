@@ -18,8 +18,8 @@ struct judged {
 	struct explain_node nodes[PLAN_NODES];
 };
 
-static bool judge(struct ctl *ctl, const char *name, struct judged *ret,
-		  struct ctl_error *ret_error)
+static bool why_judge_nodes(struct ctl *ctl, const char *name, struct judged *ret,
+			    struct ctl_error *ret_error)
 {
 	struct assignment *board;
 	int64_t vm;
@@ -67,7 +67,7 @@ static json_t *json_of(const struct judged *judged)
 			 nodes);
 }
 
-static void say_first(const struct judged *judged)
+static void why_print_summary(const struct judged *judged)
 {
 	const char *const *names = judged->snapshot->node_names;
 	const char *vm = judged->snapshot->vm_names[judged->vm];
@@ -108,12 +108,12 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 	struct judged judged = { 0 };
 	int exit = EXIT_OK;
 
-	if (!judge(ctl, cli_word(call, 0), &judged, &error)) {
+	if (!why_judge_nodes(ctl, cli_word(call, 0), &judged, &error)) {
 		exit = ctl_fail(ctl, &error);
 	} else if (ctl->json) {
 		exit = ctl_print_json(json_of(&judged));
 	} else {
-		say_first(&judged);
+		why_print_summary(&judged);
 		for (size_t i = 0; i < judged.snapshot->cluster.nodes_n; i++) {
 			_cleanup_(freep) char *why = words_for(&judged, &judged.nodes[i]);
 			uint32_t node = judged.nodes[i].node;
@@ -131,7 +131,7 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 	return exit;
 }
 
-static int say_why_not(const struct judged *judged, const struct explain_node *node)
+static int why_print_node(const struct judged *judged, const struct explain_node *node)
 {
 	_cleanup_(freep) char *why = words_for(judged, node);
 	const char *vm = judged->snapshot->vm_names[judged->vm];
@@ -158,7 +158,7 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 	int exit = EXIT_OK;
 	size_t i = 0;
 
-	if (judge(ctl, cli_word(call, 0), &judged, &error)) {
+	if (why_judge_nodes(ctl, cli_word(call, 0), &judged, &error)) {
 		node = cluster_model_node(judged.snapshot, name);
 		if (!node)
 			error = ctl_error_make(EXIT_NO_SUCH, "no-such", "there is no node '%s'",
@@ -175,7 +175,7 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 			json_incref(json_array_get(json_object_get(json, "nodes"), i)));
 		json_decref(json);
 	} else {
-		exit = say_why_not(&judged, &judged.nodes[i]);
+		exit = why_print_node(&judged, &judged.nodes[i]);
 		if (judged.nodes[i].verdict >= JUDGE_BREAKS_RULE &&
 		    !(judged.on & plan_bit(node)))
 			say_not_live(ctl, &judged);

@@ -30,7 +30,7 @@ enum {
 	ADDRESSES_MAX = 64, /* that are told */
 };
 
-static bool fail(struct ctl_error *ret_error, const char *code, const char *text)
+static bool join_client_fail(struct ctl_error *ret_error, const char *code, const char *text)
 {
 	*ret_error = ctl_error_make(EXIT_FAILED, code, "%s", text);
 	return false;
@@ -38,7 +38,7 @@ static bool fail(struct ctl_error *ret_error, const char *code, const char *text
 
 /* ---- the way there ---- */
 
-static int connect_to(const struct addrinfo *to)
+static int connect_to_server(const struct addrinfo *to)
 {
 	int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), error = 0;
 	socklen_t size = sizeof(error);
@@ -85,7 +85,7 @@ bool join_client_open(struct join_client *knock, struct ctl_error *ret_error)
 	}
 	fd = -EHOSTUNREACH;
 	for (const struct addrinfo *at = all; at && fd < 0; at = at->ai_next)
-		fd = connect_to(at);
+		fd = connect_to_server(at);
 	freeaddrinfo(all);
 	if (fd >= 0) {
 		knock->fd = fd;
@@ -147,7 +147,7 @@ static bool send_ask(const struct join_client *knock, struct tls *tls, const cha
 	if (!ask_clusterd(&ask, ret_error))
 		return false;
 	if (certificate_ask(name, key, &request, &why) < 0)
-		return fail(ret_error, "failed", buf_str(&why));
+		return join_client_fail(ret_error, "failed", buf_str(&why));
 	ask.secret = (ProtobufCBinaryData){ TOKEN_SECRET_SIZE, (uint8_t *)knock->token->secret };
 	*(look ? &ask.look_as : &ask.name) = (char *)name;
 	ask.version = (char *)PACKAGE_VERSION;
@@ -160,8 +160,8 @@ static bool send_ask(const struct join_client *knock, struct tls *tls, const cha
 	ask.n_addresses = take_texts(own, all, ARRAY_SIZE(all));
 	error = tls_send(tls, FRAME_JOIN_ASK, &ask.base, clock_ms() + CONNECT_MS);
 	json_decref(own);
-	return !error ||
-	       fail(ret_error, "failed", "the node of the cluster has closed the connection");
+	return !error || join_client_fail(ret_error, "failed",
+					  "the node of the cluster has closed the connection");
 }
 
 /* ---- what we hear ---- */
@@ -199,17 +199,19 @@ static bool take_files(const Wire__JoinAnswer *answer, struct setup_files *files
 	good = good && files->corosync_conf.len && files->authkey.len && files->secret_key.len &&
 	       files->ca.len && files->certificate.len && files->qemu_ca.len &&
 	       files->qemu_ca_key.len;
-	return good || fail(ret_error, "failed",
-			    "the node of the cluster did not send all that is needed; nothing was "
-			    "changed here");
+	return good ||
+	       join_client_fail(
+		       ret_error, "failed",
+		       "the node of the cluster did not send all that is needed; nothing was "
+		       "changed here");
 }
 
 /* One answer. True with *ret_done when it was the last one. */
-static bool hear(const Wire__JoinAnswer *answer, struct setup_files *files, char ret_cluster[64],
-		 bool *ret_done, struct ctl_error *ret_error)
+static bool handle_join_answer(const Wire__JoinAnswer *answer, struct setup_files *files,
+			       char ret_cluster[64], bool *ret_done, struct ctl_error *ret_error)
 {
 	if (answer->refused)
-		return fail(ret_error, "refused", answer->text);
+		return join_client_fail(ret_error, "refused", answer->text);
 	if (answer->n_files == 0) {
 		ctl_say("%s", answer->text);
 		return true;
@@ -223,14 +225,14 @@ static bool next_answer(struct tls *tls, uint64_t end_ms, ProtobufCMessage **ret
 			struct ctl_error *ret_error)
 {
 	*ret = NULL;
-	return tls_receive(tls, FRAME_JOIN_ANSWER, end_ms, ret) == 0 ||
-	       fail(ret_error, "failed",
-		    "the connection to the cluster broke before all was there; nothing was changed "
-		    "here, and the same command may be repeated");
+	return tls_receive(tls, FRAME_JOIN_ANSWER, end_ms, ret) == 0 || join_client_fail(
+		ret_error, "failed",
+		"the connection to the cluster broke before all was there; nothing was changed "
+		"here, and the same command may be repeated");
 }
 
-static bool listen_to(struct tls *tls, struct setup_files *files, char ret_cluster[64],
-		      struct ctl_error *ret_error)
+static bool receive_answers(struct tls *tls, struct setup_files *files, char ret_cluster[64],
+			    struct ctl_error *ret_error)
 {
 	uint64_t end_ms = clock_ms() + ANSWER_MS;
 	bool done = false, good = true;
@@ -240,14 +242,15 @@ static bool listen_to(struct tls *tls, struct setup_files *files, char ret_clust
 
 		if (!next_answer(tls, end_ms, &answer, ret_error))
 			return false;
-		good = hear((const Wire__JoinAnswer *)answer, files, ret_cluster, &done, ret_error);
+		good = handle_join_answer((const Wire__JoinAnswer *)answer, files, ret_cluster,
+					  &done, ret_error);
 		frame_body_free(answer);
 	}
 	return good;
 }
 
 /* The connection is used up, whatever comes of it. */
-static int greet(struct join_client *knock, struct tls **ret, struct buf *why)
+static int start_handshake(struct join_client *knock, struct tls **ret, struct buf *why)
 {
 	int fd = knock->fd;
 
@@ -258,18 +261,18 @@ static int greet(struct join_client *knock, struct tls **ret, struct buf *why)
 static bool open_tls(struct join_client *knock, struct tls **ret, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
-	int error = greet(knock, ret, &why);
+	int error = start_handshake(knock, ret, &why);
 
 	/* The node stops listening when the token is used up, which may be just now. */
 	if (error == -ECONNRESET) {
 		if (!join_client_open(knock, ret_error))
 			return false;
-		error = greet(knock, ret, &why);
+		error = start_handshake(knock, ret, &why);
 	}
 	if (!error)
 		return true;
 	if (error == -EKEYREJECTED)
-		return fail(
+		return join_client_fail(
 			ret_error, "refused",
 			"who answers there is not the one who made this token: it is an old one, "
 			"or the address is that of another machine; nothing was told to it");
@@ -302,25 +305,27 @@ bool join_client_enter(struct join_client *knock, const char *name, const json_t
 
 	return open_tls(knock, &tls, ret_error) &&
 	       send_ask(knock, tls, name, false, links, &files->key, ret_error) &&
-	       listen_to(tls, files, ret_cluster, ret_error);
+	       receive_answers(tls, files, ret_cluster, ret_error);
 }
 
 /* ---- only looking ---- */
 
 /* True with *ret_done: all nodes were told. */
-static bool hear_host(const Wire__JoinAnswer *answer, struct precheck *fit, char ret_cluster[64],
-		      bool *ret_done, struct ctl_error *ret_error)
+static bool handle_precheck_answer(const Wire__JoinAnswer *answer, struct precheck *fit,
+				   char ret_cluster[64], bool *ret_done,
+				   struct ctl_error *ret_error)
 {
 	if (answer->refused)
-		return fail(ret_error, "refused", answer->text);
+		return join_client_fail(ret_error, "refused", answer->text);
 	if (answer->host)
 		return precheck_hear(fit, answer->host) ||
-		       fail(ret_error, "failed", "the cluster has more nodes than there can be");
+		       join_client_fail(ret_error, "failed",
+					"the cluster has more nodes than there can be");
 	*ret_done = *answer->cluster;
 	if (!*ret_done)
 		ctl_say("%s", answer->text);
 	return !*ret_done || text_copy(ret_cluster, 64, answer->cluster) == 0 ||
-	       fail(ret_error, "failed", "the cluster has a name that is too long");
+	       join_client_fail(ret_error, "failed", "the cluster has a name that is too long");
 }
 
 bool join_client_look(struct join_client *knock, const char *name, const json_t *links,
@@ -333,7 +338,7 @@ bool join_client_look(struct join_client *knock, const char *name, const json_t 
 	bool done = false, good;
 
 	if (certificate_make_key(&key, &why) < 0)
-		return fail(ret_error, "failed", buf_str(&why));
+		return join_client_fail(ret_error, "failed", buf_str(&why));
 	good = open_tls(knock, &tls, ret_error) &&
 	       send_ask(knock, tls, name, true, links, &key, ret_error);
 	certificate_wipe(&key);
@@ -341,8 +346,8 @@ bool join_client_look(struct join_client *knock, const char *name, const json_t 
 		ProtobufCMessage *answer;
 
 		good = next_answer(tls, end_ms, &answer, ret_error) &&
-		       hear_host((const Wire__JoinAnswer *)answer, ret, ret_cluster, &done,
-				 ret_error);
+		       handle_precheck_answer((const Wire__JoinAnswer *)answer, ret, ret_cluster,
+					      &done, ret_error);
 		frame_body_free(answer);
 	}
 	return good;

@@ -62,7 +62,7 @@ static void turn_away(struct tls *tls)
 }
 
 /* It has the secret: the pipe has room for as many pointers as there can be strangers. */
-static void hand_on(struct doorway *doorway, struct tls *tls, Wire__JoinAsk *ask)
+static void listener_queue_caller(struct doorway *doorway, struct tls *tls, Wire__JoinAsk *ask)
 {
 	struct listener_caller *caller = mem_new(struct listener_caller);
 
@@ -71,7 +71,7 @@ static void hand_on(struct doorway *doorway, struct tls *tls, Wire__JoinAsk *ask
 		listener_caller_free(caller);
 }
 
-static void hear(struct doorway *doorway, int fd)
+static void listener_read_request(struct doorway *doorway, int fd)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	uint64_t end_ms = clock_ms() + ASK_MS;
@@ -83,7 +83,7 @@ static void hear(struct doorway *doorway, int fd)
 		return;
 	if (tls_receive(tls, FRAME_JOIN_ASK, end_ms, &ask) == 0) {
 		if (has_secret(doorway->token, (Wire__JoinAsk *)ask)) {
-			hand_on(doorway, tls, (Wire__JoinAsk *)ask);
+			listener_queue_caller(doorway, tls, (Wire__JoinAsk *)ask);
 			return;
 		}
 		turn_away(tls);
@@ -92,14 +92,14 @@ static void hear(struct doorway *doorway, int fd)
 	tls_close(tls);
 }
 
-static void *attend(void *context)
+static void *listener_thread_main(void *context)
 {
 	struct stranger *stranger = context;
 	struct doorway *doorway = stranger->doorway;
 	int fd = fcntl(stranger->fd, F_DUPFD_CLOEXEC, 0);
 
 	if (fd >= 0)
-		hear(doorway, fd);
+		listener_read_request(doorway, fd);
 	pthread_mutex_lock(&doorway->lock);
 	close(stranger->fd);
 	stranger->doorway = NULL;
@@ -127,7 +127,7 @@ static struct stranger *place_for(struct doorway *doorway, const struct in6_addr
 	return same < DOORWAY_ROOM_EACH ? place : NULL;
 }
 
-static bool begin(struct stranger *stranger)
+static bool listener_start_thread(struct stranger *stranger)
 {
 	pthread_attr_t attributes;
 	pthread_t thread;
@@ -135,7 +135,7 @@ static bool begin(struct stranger *stranger)
 
 	pthread_attr_init(&attributes);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-	error = pthread_create(&thread, &attributes, attend, stranger);
+	error = pthread_create(&thread, &attributes, listener_thread_main, stranger);
 	pthread_attr_destroy(&attributes);
 	return !error;
 }
@@ -166,7 +166,7 @@ void listener_accept(struct doorway *doorway, int listening)
 	place = place_for(doorway, &address);
 	if (place) {
 		*place = (struct stranger){ .doorway = doorway, .fd = fd, .from = address };
-		if (!begin(place)) {
+		if (!listener_start_thread(place)) {
 			place->doorway = NULL;
 			place = NULL;
 		}

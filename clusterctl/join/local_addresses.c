@@ -60,7 +60,7 @@ json_t *local_address_list(int family)
 	return addresses;
 }
 
-static bool has_address(const json_t *addresses, const char *address)
+static bool address_is_listed(const json_t *addresses, const char *address)
 {
 	const json_t *own;
 	size_t i;
@@ -82,8 +82,8 @@ static bool take_given(const struct cli_call *call, json_t *links, struct ctl_er
 
 		if (strcmp(call->given[i].option->name, "link") != 0)
 			continue;
-		good = text_valid_address(link) && has_address(own, link) &&
-		       !has_address(links, link) && json_array_size(links) < RING_LINKS_MAX;
+		good = text_valid_address(link) && address_is_listed(own, link) &&
+		       !address_is_listed(links, link) && json_array_size(links) < RING_LINKS_MAX;
 		if (good)
 			json_array_append_new(links, json_string(link));
 		else

@@ -21,7 +21,7 @@ static const char *const later[] = { "memory-killer", "unit", "watchdog", "watch
 
 /* ---- at the cluster ---- */
 
-static Wire__JoinHost *pack(const struct node_findings *node, bool is_here)
+static Wire__JoinHost *precheck_pack_host(const struct node_findings *node, bool is_here)
 {
 	Wire__JoinHost *host = wire_new(&wire__join_host__descriptor);
 
@@ -60,7 +60,7 @@ bool precheck_ask(struct ctl *ctl, const json_t *nodes,
 	for (size_t i = 0; good && i < site.nodes_n; i++) {
 		bool is_here = field_is(json_object_get(status, "node"), "name",
 					site.nodes[i].name);
-		Wire__JoinHost *host = pack(&site.nodes[i], is_here);
+		Wire__JoinHost *host = precheck_pack_host(&site.nodes[i], is_here);
 
 		good = tell(context, host);
 		wire_free(host);
@@ -82,7 +82,7 @@ void precheck_free(struct precheck *fit)
 	*fit = (struct precheck){ 0 };
 }
 
-static const char *value_of(const Wire__JoinHost *host, const char *name)
+static const char *host_finding_value(const Wire__JoinHost *host, const char *name)
 {
 	for (size_t i = 0; i < host->n_findings; i++)
 		if (strcmp(host->findings[i]->name, name) == 0)
@@ -93,7 +93,7 @@ static const char *value_of(const Wire__JoinHost *host, const char *name)
 /* Ours, when that node read its own: what lies between the two clocks now lay there then. */
 static void compare_clocks(struct precheck *fit, const Wire__JoinHost *host)
 {
-	const char *then = value_of(host, "clock");
+	const char *then = host_finding_value(host, "clock");
 
 	if (host->clock_ms && then)
 		snprintf(fit->clock, sizeof(fit->clock), "%llu",
@@ -158,8 +158,8 @@ static json_t *findings_of(char *text, const char *clock)
 }
 
 /* As the daemon would have it of a node. */
-static bool look(const struct conf *conf, const char *name, const char *clock,
-		 struct facts_sources *ret, struct ctl_error *ret_error)
+static bool precheck_probe_local(const struct conf *conf, const char *name, const char *clock,
+				 struct facts_sources *ret, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *facts = run_agent(conf, "clusterd-agent-vm", "--uri",
 						 conf->libvirt_uri, ret_error);
@@ -243,7 +243,7 @@ json_t *precheck_judge(const struct precheck *fit, const struct conf *conf, cons
 	struct cluster_facts site;
 	json_t *validation;
 
-	if (!look(conf, name, fit->clock, &sources, ret_error))
+	if (!precheck_probe_local(conf, name, fit->clock, &sources, ret_error))
 		return NULL;
 	facts_make(&sources, &site);
 	site.nodes = mem_resize(site.nodes, fit->hosts_n + 1, sizeof(*site.nodes));

@@ -163,13 +163,13 @@ struct visit {
 	char cluster[64];
 };
 
-static bool refuse(struct visit *visit, const char *why)
+static bool visit_refuse(struct visit *visit, const char *why)
 {
 	snprintf(visit->why, sizeof(visit->why), "%s", why);
 	return false;
 }
 
-static void say(struct visit *visit, const char *text, bool refused)
+static void visit_send_text(struct visit *visit, const char *text, bool refused)
 {
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
 
@@ -188,17 +188,18 @@ static bool is_its_token(struct visit *visit, uint8_t ret_pin[CERTIFICATE_PIN_SI
 
 	if (certificate_read_request(visit->ask->request.data, visit->ask->request.len, ret_pin,
 				     &why))
-		return refuse(visit, buf_str(&why));
+		return visit_refuse(visit, buf_str(&why));
 	if (porter->node && memcmp(porter->guest, ret_pin, CERTIFICATE_PIN_SIZE) != 0)
-		return refuse(visit, "another machine has used this token: each is good for one; "
-				     "clusterctl token on a node of the cluster makes the next");
+		return visit_refuse(visit,
+				    "another machine has used this token: each is good for one; "
+				    "clusterctl token on a node of the cluster makes the next");
 	return true;
 }
 
 /* ---- what it gets ---- */
 
-static bool sign(struct visit *visit, const struct buf *ca, const struct buf *ca_key,
-		 struct buf *ret)
+static bool visit_sign_request(struct visit *visit, const struct buf *ca, const struct buf *ca_key,
+			       struct buf *ret)
 {
 	const struct certificate_subject subject = {
 		.name = visit->ask->name,
@@ -209,13 +210,13 @@ static bool sign(struct visit *visit, const struct buf *ca, const struct buf *ca
 
 	return certificate_sign(ca, ca_key, visit->ask->request.data, visit->ask->request.len,
 				&subject, ret, &why) == 0 ||
-	       refuse(visit, buf_str(&why));
+	       visit_refuse(visit, buf_str(&why));
 }
 
 enum { FILES = 8 };
 
 /* All but corosync.conf, which is another one when the machine is a node. */
-static bool gather(struct visit *visit, struct buf files[FILES + 1])
+static bool visit_gather_files(struct visit *visit, struct buf files[FILES + 1])
 {
 	const struct {
 		Wire__JoinFile__Kind kind;
@@ -242,8 +243,9 @@ static bool gather(struct visit *visit, struct buf files[FILES + 1])
 			 kept[i].path, strerror(-error));
 		return false;
 	}
-	return sign(visit, &files[WIRE__JOIN_FILE__KIND__CA], &files[WIRE__JOIN_FILE__KIND__CA_KEY],
-		    &files[WIRE__JOIN_FILE__KIND__CERTIFICATE]);
+	return visit_sign_request(visit, &files[WIRE__JOIN_FILE__KIND__CA],
+				  &files[WIRE__JOIN_FILE__KIND__CA_KEY],
+				  &files[WIRE__JOIN_FILE__KIND__CERTIFICATE]);
 }
 
 /* ---- whether it may ---- */
@@ -280,7 +282,7 @@ static struct admit_node admit_node_of(const json_t *node)
 	return result;
 }
 
-static bool look(struct visit *visit, struct view *view)
+static bool visit_fetch_view(struct visit *visit, struct view *view)
 {
 	const json_t *cluster, *node;
 	struct ctl_error error = { 0 };
@@ -288,7 +290,7 @@ static bool look(struct visit *visit, struct view *view)
 
 	if (!ctl_ask_object(visit->porter->ctl, ctl_request("status"), &view->status, &error) ||
 	    !ctl_ask_list(visit->porter->ctl, ctl_request("nodes"), &view->nodes, &error)) {
-		refuse(visit, error.text);
+		visit_refuse(visit, error.text);
 		ctl_error_free(&error);
 		return false;
 	}
@@ -318,11 +320,11 @@ static bool look(struct visit *visit, struct view *view)
 }
 
 /* Nodes are added one at a time, and the last one may only just have come. */
-static bool look_at_rest(struct visit *visit, struct view *view)
+static bool visit_await_stable_ring(struct visit *visit, struct view *view)
 {
 	uint64_t end_ms = clock_ms() + SETTLE_MS;
 
-	while (!tls_is_over(visit->tls) && look(visit, view)) {
+	while (!tls_is_over(visit->tls) && visit_fetch_view(visit, view)) {
 		const json_t *cluster = json_object_get(view->status, "cluster");
 
 		if (!*field_text(json_object_get(cluster, "ring"), "why") || clock_ms() >= end_ms)
@@ -335,7 +337,7 @@ static bool look_at_rest(struct visit *visit, struct view *view)
 }
 
 /* only_ask: nothing is changed, and what would be refused is. */
-static bool add(struct visit *visit, const char *name, bool only_ask)
+static bool visit_add_node(struct visit *visit, const char *name, bool only_ask)
 {
 	json_t *links = json_array(), *verdict = NULL, *command;
 	struct ctl_error error = { 0 };
@@ -351,18 +353,19 @@ static bool add(struct visit *visit, const char *name, bool only_ask)
 			json_pack("{s:s,s:b,s:o}", "do", "command", "plan", only_ask, "command",
 				  command),
 			&verdict, &error)) {
-		refuse(visit, error.text);
+		visit_refuse(visit, error.text);
 		ctl_error_free(&error);
 		return false;
 	}
 	visit->id = (uint32_t)field_number(verdict, "record");
 	json_decref(verdict);
 	return visit->id || only_ask ||
-	       refuse(visit, "the cluster did not say which id this node has");
+	       visit_refuse(visit, "the cluster did not say which id this node has");
 }
 
 /* It may be added, under that name, or has been: visit->id. view: for view_free(). */
-static enum admission consider(struct visit *visit, const char *name, struct view *view)
+static enum admission visit_check_admission(struct visit *visit, const char *name,
+					    struct view *view)
 {
 	const Wire__JoinAsk *ask = visit->ask;
 	const struct join_request applicant = {
@@ -379,26 +382,27 @@ static enum admission consider(struct visit *visit, const char *name, struct vie
 		.replaces = ask->replaces,
 	};
 
-	if (!look_at_rest(visit, view))
+	if (!visit_await_stable_ring(visit, view))
 		return ADMIT_NO;
 	text_copy(visit->cluster, sizeof(visit->cluster), view->cluster.name);
 	if (!json_is_object(json_object_get(json_object_get(view->status, "cluster"), "ring"))) {
-		refuse(visit, "corosync.conf of this cluster is kept by hand, so a node is added "
-			      "by hand: clusterctl-node(8), ADDING A NODE BY HAND");
+		visit_refuse(visit,
+			     "corosync.conf of this cluster is kept by hand, so a node is added "
+			     "by hand: clusterctl-node(8), ADDING A NODE BY HAND");
 		return ADMIT_NO;
 	}
 	return admit(&applicant, &view->cluster, &visit->id, visit->why, sizeof(visit->why));
 }
 
 /* Whoever is added and then gets no files would keep all others out: so they are there before. */
-static bool let_in(struct visit *visit, const uint8_t pin[CERTIFICATE_PIN_SIZE],
-		   struct buf files[FILES + 1])
+static bool visit_admit(struct visit *visit, const uint8_t pin[CERTIFICATE_PIN_SIZE],
+			struct buf files[FILES + 1])
 {
 	_cleanup_(view_free) struct view view = { 0 };
-	enum admission admission = consider(visit, visit->ask->name, &view);
+	enum admission admission = visit_check_admission(visit, visit->ask->name, &view);
 
-	if (admission == ADMIT_NO || !gather(visit, files) ||
-	    (admission == ADMIT_NEW && !add(visit, visit->ask->name, false)))
+	if (admission == ADMIT_NO || !visit_gather_files(visit, files) ||
+	    (admission == ADMIT_NEW && !visit_add_node(visit, visit->ask->name, false)))
 		return false;
 	memcpy(visit->porter->guest, pin, CERTIFICATE_PIN_SIZE);
 	visit->porter->node = visit->id;
@@ -407,7 +411,7 @@ static bool let_in(struct visit *visit, const uint8_t pin[CERTIFICATE_PIN_SIZE],
 
 /* ---- who only looks ---- */
 
-static bool tell_host(void *context, const Wire__JoinHost *host)
+static bool visit_send_host(void *context, const Wire__JoinHost *host)
 {
 	const struct visit *visit = context;
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
@@ -416,14 +420,14 @@ static bool tell_host(void *context, const Wire__JoinHost *host)
 	return tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms) == 0;
 }
 
-static void tell_others(struct visit *visit, const json_t *others)
+static void visit_send_findings(struct visit *visit, const json_t *others)
 {
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
 	struct ctl_error error = { 0 };
 
-	say(visit, "the nodes of the cluster look at themselves", false);
-	if (!precheck_ask(visit->porter->ctl, others, tell_host, visit, &error)) {
-		refuse(visit, error.text);
+	visit_send_text(visit, "the nodes of the cluster look at themselves", false);
+	if (!precheck_ask(visit->porter->ctl, others, visit_send_host, visit, &error)) {
+		visit_refuse(visit, error.text);
 		ctl_error_free(&error);
 		return;
 	}
@@ -432,15 +436,16 @@ static void tell_others(struct visit *visit, const json_t *others)
 }
 
 /* Whether it would be let in, and what the nodes are like; the token is as good as before. */
-static void show(struct visit *visit)
+static void visit_run_precheck(struct visit *visit)
 {
 	_cleanup_(view_free) struct view view = { 0 };
 	const Wire__JoinAsk *ask = visit->ask;
-	enum admission admission = consider(visit, ask->look_as, &view);
+	enum admission admission = visit_check_admission(visit, ask->look_as, &view);
 	json_t *node;
 	size_t i;
 
-	if (admission == ADMIT_NO || (admission == ADMIT_NEW && !add(visit, ask->look_as, true)))
+	if (admission == ADMIT_NO ||
+	    (admission == ADMIT_NEW && !visit_add_node(visit, ask->look_as, true)))
 		return;
 	/* Whose place it takes is none of the others. */
 	json_array_foreach(view.nodes, i, node)
@@ -448,7 +453,7 @@ static void show(struct visit *visit)
 			json_array_remove(view.nodes, i);
 			break;
 		}
-	tell_others(visit, view.nodes);
+	visit_send_findings(visit, view.nodes);
 }
 
 /* ---- what all others get ---- */
@@ -485,7 +490,7 @@ static bool read_corosync_conf(struct visit *visit, struct buf *ret)
 		mem_printf("%s/etc/corosync/corosync.conf", visit->porter->root);
 	char *why;
 
-	say(visit, "waiting until Corosync on all nodes knows this machine", false);
+	visit_send_text(visit, "waiting until Corosync on all nodes knows this machine", false);
 	while ((why = not_in_force(visit)) && clock_ms() < visit->end_ms) {
 		free(why);
 		/* Cut off; the same machine may be at the door again. */
@@ -525,26 +530,26 @@ static void hand_over(struct visit *visit, const struct buf files[FILES + 1])
 	tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms);
 }
 
-static void answer(struct visit *visit)
+static void visit_answer(struct visit *visit)
 {
 	struct buf files[FILES + 1] = { 0 };
 	uint8_t pin[CERTIFICATE_PIN_SIZE];
 
 	if (is_its_token(visit, pin)) {
 		if (*visit->ask->look_as)
-			show(visit);
-		else if (let_in(visit, pin, files) &&
+			visit_run_precheck(visit);
+		else if (visit_admit(visit, pin, files) &&
 			 read_corosync_conf(visit, &files[WIRE__JOIN_FILE__KIND__COROSYNC_CONF]))
 			hand_over(visit, files);
 	}
 	if (*visit->why)
-		say(visit, visit->why, true);
+		visit_send_text(visit, visit->why, true);
 	for (size_t i = 0; i < ARRAY_SIZE(files); i++)
 		certificate_wipe(&files[i]);
 }
 
 /* Who has the secret; one after the other, for each changes what the next one finds. */
-static void receive(struct porter *porter)
+static void server_serve_caller(struct porter *porter)
 {
 	struct listener_caller *caller = listener_next(porter->doorway);
 	struct visit visit = { .porter = porter, .end_ms = clock_ms() + GUEST_MS };
@@ -553,7 +558,7 @@ static void receive(struct porter *porter)
 		return;
 	visit.tls = caller->tls;
 	visit.ask = caller->ask;
-	answer(&visit);
+	visit_answer(&visit);
 	listener_caller_free(caller);
 }
 
@@ -591,6 +596,6 @@ void join_server_serve(struct porter *porter, uint64_t end_ms)
 		if (at[1].revents)
 			listener_accept(porter->doorway, porter->fd);
 		if (at[0].revents)
-			receive(porter);
+			server_serve_caller(porter);
 	}
 }

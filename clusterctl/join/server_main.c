@@ -25,7 +25,7 @@ static void shut_windows(void)
 }
 
 /* Whoever has started it reads until these are closed. */
-static void let_go(void)
+static void detach_from_parent(void)
 {
 	int null = open("/dev/null", O_RDWR);
 
@@ -60,7 +60,7 @@ int main(int argc, char **argv)
 	}
 	puts(join_server_token(porter));
 	fflush(stdout);
-	let_go();
+	detach_from_parent();
 	join_server_serve(porter, clock_ms() + for_ms);
 	join_server_close(porter);
 	ctl_close(&ctl);

@@ -95,7 +95,7 @@ void setup_close(struct setup *setup)
 /* ---- the look whether it is a node ---- */
 
 /* What it waits for, for the caller to free; NULL: nothing. */
-static char *obstacle(const json_t *status, const char *cluster)
+static char *status_obstacle(const json_t *status, const char *cluster)
 {
 	const char *known = field_text(json_object_get(status, "cluster"), "name");
 	const char *why_not = field_text(json_object_get(status, "standing"), "why_not");
@@ -123,14 +123,14 @@ static char *obstacle(const json_t *status, const char *cluster)
 }
 
 /* The same, also where the daemon does not answer. */
-static char *look(const struct setup *setup)
+static char *setup_find_obstacle(const struct setup *setup)
 {
 	struct ctl_error error = { 0 };
 	json_t *status = NULL;
 	char *why;
 
 	if (ctl_ask_object(setup->ctl, ctl_request("status"), &status, &error)) {
-		why = obstacle(status, setup->cluster);
+		why = status_obstacle(status, setup->cluster);
 		json_decref(status);
 	} else {
 		why = mem_strdup(error.text);
@@ -139,9 +139,9 @@ static char *look(const struct setup *setup)
 	return why;
 }
 
-static bool is_well(const struct setup *setup)
+static bool setup_is_ready(const struct setup *setup)
 {
-	_cleanup_(freep) char *why = setup->ctl ? look(setup) : mem_strdup("");
+	_cleanup_(freep) char *why = setup->ctl ? setup_find_obstacle(setup) : mem_strdup("");
 
 	return !why;
 }
@@ -317,7 +317,7 @@ bool setup_look(struct setup *setup, struct ctl_error *ret_error)
 
 	if (note)
 		take_note(setup, note);
-	if (setup->installed && is_well(setup)) {
+	if (setup->installed && setup_is_ready(setup)) {
 		/* Nobody was there when it got well: it is a node like any other now. */
 		setup->done = setup->same;
 		remove_note(setup);
@@ -380,7 +380,7 @@ bool setup_finish(struct setup *setup, struct ctl_error *ret_error)
 	_cleanup_(freep) char *anew = NULL;
 	char *why;
 
-	while ((why = look(setup)) && clock_ms() < end_ms) {
+	while ((why = setup_find_obstacle(setup)) && clock_ms() < end_ms) {
 		free(why);
 		clock_sleep(LOOK_MS);
 	}

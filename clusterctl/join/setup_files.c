@@ -53,7 +53,7 @@ static const struct buf *body_of(const struct file *file, const struct setup_fil
 	return (const struct buf *)(const void *)((const char *)files + file->body);
 }
 
-static char *place_of(const struct setup *setup, const struct file *file)
+static char *setup_file_path(const struct setup *setup, const struct file *file)
 {
 	return setup_path(setup, file->path ? file->path : setup->conf->secret_key);
 }
@@ -65,7 +65,7 @@ static void digest_of(const struct buf *body, char ret[DIGEST_SIZE])
 
 /* ---- what is there already ---- */
 
-static bool is_ours(const struct setup *setup, const struct buf *body)
+static bool setup_wrote_file(const struct setup *setup, const struct buf *body)
 {
 	char digest[DIGEST_SIZE];
 	const json_t *ours;
@@ -79,8 +79,8 @@ static bool is_ours(const struct setup *setup, const struct buf *body)
 }
 
 /* ret_cluster: of a corosync.conf that is in use, whose it is. */
-static bool is_free(const struct setup *setup, const struct file *file, const char *path,
-		    char ret_cluster[CLUSTER_NAME_SIZE])
+static bool file_is_replaceable(const struct setup *setup, const struct file *file,
+				const char *path, char ret_cluster[CLUSTER_NAME_SIZE])
 {
 	_cleanup_(certificate_wipe) struct buf body = { 0 };
 	char cluster[CLUSTER_NAME_SIZE];
@@ -89,8 +89,8 @@ static bool is_free(const struct setup *setup, const struct file *file, const ch
 	/* What a link leads to may be there again when something is mounted. */
 	if (error)
 		return error == -ENOENT && !files_exists(path);
-	if (is_ours(setup, &body) || file->body != BODY(corosync_conf))
-		return is_ours(setup, &body);
+	if (setup_wrote_file(setup, &body) || file->body != BODY(corosync_conf))
+		return setup_wrote_file(setup, &body);
 	if (corosync_conf_read_unused(buf_str(&body), cluster, sizeof(cluster)))
 		return true;
 	memcpy(ret_cluster, cluster, sizeof(cluster));
@@ -104,9 +104,9 @@ bool setup_files_look(const struct setup *setup, struct ctl_error *ret_error)
 	char cluster[CLUSTER_NAME_SIZE] = "";
 
 	for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
-		_cleanup_(freep) char *path = place_of(setup, &table[i]);
+		_cleanup_(freep) char *path = setup_file_path(setup, &table[i]);
 
-		if (!is_free(setup, &table[i], path, cluster))
+		if (!file_is_replaceable(setup, &table[i], path, cluster))
 			buf_printf(&taken, "%s%s", taken.len ? " " : "", path);
 	}
 	if (taken.len == 0)
@@ -171,14 +171,14 @@ static uid_t owner_of_qemu(void)
 	return (uid_t)-1;
 }
 
-static bool write_all(const struct setup *setup, const struct setup_files *files,
-		      struct ctl_error *ret_error)
+static bool write_setup_files(const struct setup *setup, const struct setup_files *files,
+			      struct ctl_error *ret_error)
 {
 	const uid_t qemu = owner_of_qemu();
 
 	for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
 		const struct buf *body = body_of(&table[i], files);
-		_cleanup_(freep) char *path = place_of(setup, &table[i]);
+		_cleanup_(freep) char *path = setup_file_path(setup, &table[i]);
 		int error = body->len == 0 ? 0
 					   : files_write(path, body->data, body->len, table[i].mode,
 							 table[i].of_qemu ? qemu : (uid_t)-1);
@@ -189,7 +189,7 @@ static bool write_all(const struct setup *setup, const struct setup_files *files
 	return true;
 }
 
-static bool is_set(const char *conf, const char *key)
+static bool conf_has_key(const char *conf, const char *key)
 {
 	for (const char *line = conf; *line; line += *line == '\n') {
 		line += strspn(line, " \t");
@@ -212,7 +212,7 @@ static bool shorten_keepalive(const struct setup *setup, struct ctl_error *ret_e
 		error = -errno;
 	if (error)
 		return setup_cannot(path, "read", error, ret_error);
-	if (is_set(buf_str(&text), "keepalive_"))
+	if (conf_has_key(buf_str(&text), "keepalive_"))
 		return true;
 	buf_append_str(&text,
 		       "\n# Written by clusterctl: that a node has died is seen by moves in 4 s.\n"
@@ -233,11 +233,11 @@ bool setup_install(struct setup *setup, const struct setup_files *files,
 		const struct buf *body = body_of(&table[i], files);
 
 		digest_of(body, digest);
-		if (body->len && !is_ours(setup, body))
+		if (body->len && !setup_wrote_file(setup, body))
 			json_array_append_new(setup->ours, json_string(digest));
 	}
-	return setup_write_note(setup, false, ret_error) && write_all(setup, files, ret_error) &&
-	       shorten_keepalive(setup, ret_error);
+	return setup_write_note(setup, false, ret_error) &&
+	       write_setup_files(setup, files, ret_error) && shorten_keepalive(setup, ret_error);
 }
 
 void setup_files_free(struct setup_files *files)

@@ -11,7 +11,7 @@
 
 enum { TOOL_MS = 90000 };
 
-static int run(struct subprocess *tool, struct ctl_error *ret_error)
+static int setup_run_tool(struct subprocess *tool, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *why = NULL, *line = NULL;
 	int error;
@@ -36,7 +36,7 @@ int setup_run(struct ctl_error *ret_error, const char *program, ...)
 	for (; word; word = va_arg(words, const char *))
 		argv_add(&tool.words, word);
 	va_end(words);
-	return run(&tool, ret_error);
+	return setup_run_tool(&tool, ret_error);
 }
 
 bool setup_unit_is(const char *state, const char *unit)
@@ -65,7 +65,7 @@ static bool stop_libvirt(const struct libvirt_units *libvirt, struct ctl_error *
 		argv_addf(&tool.words, "%s.service", libvirt->door);
 	for (const char *const *socket = libvirt->sockets; *socket; socket++)
 		argv_add(&tool.words, *socket);
-	return !run(&tool, ret_error);
+	return !setup_run_tool(&tool, ret_error);
 }
 
 /* ---- all of them ---- */

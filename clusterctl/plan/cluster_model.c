@@ -24,7 +24,7 @@ struct cluster_model *cluster_model_read(json_t *json, char *why)
 }
 
 /* False: why says what keeps it from being read. */
-static bool read_text(FILE *file, struct buf *text, char *why)
+static bool model_read_text(FILE *file, struct buf *text, char *why)
 {
 	char part[64 * 1024];
 	size_t n;
@@ -43,7 +43,7 @@ static bool read_text(FILE *file, struct buf *text, char *why)
 	return false;
 }
 
-static json_t *parse(const struct buf *text, char *why)
+static json_t *model_parse_json(const struct buf *text, char *why)
 {
 	json_error_t error;
 	json_t *json = json_loadb(buf_str(text), text->len, JSON_REJECT_DUPLICATES, &error);
@@ -70,8 +70,8 @@ struct cluster_model *cluster_model_load(const char *path, char *why)
 		snprintf(why, SNAPSHOT_WHY_SIZE, "%s", strerror(errno));
 		return NULL;
 	}
-	if (read_text(file, &text, why))
-		json = parse(&text, why);
+	if (model_read_text(file, &text, why))
+		json = model_parse_json(&text, why);
 	if (!is_stdin)
 		fclose(file);
 	return json ? cluster_model_read(json, why) : NULL;
@@ -140,7 +140,7 @@ int64_t cluster_model_vm(const struct cluster_model *snapshot, const char *name)
 
 enum bar { BAR_UP, BAR_TAKES, BAR_MOVES, BAR_OWNERS, BAR_CPU, BAR_NEEDS, BAR_TOLD, BARS };
 
-static uint64_t named(const struct cluster_model *snapshot, const json_t *list)
+static uint64_t nodes_named(const struct cluster_model *snapshot, const json_t *list)
 {
 	uint64_t mask = 0;
 	const json_t *name;
@@ -151,13 +151,13 @@ static uint64_t named(const struct cluster_model *snapshot, const json_t *list)
 	return mask;
 }
 
-static uint64_t having(const struct cluster_model *snapshot, const json_t *need)
+static uint64_t nodes_having(const struct cluster_model *snapshot, const json_t *need)
 {
 	return (uint64_t)json_integer_value(
 		json_object_get(snapshot->having, json_string_value(need)));
 }
 
-static const json_t *told(const json_t *vm, bool move)
+static const json_t *vm_bars_json(const json_t *vm, bool move)
 {
 	const json_t *moves = json_object_get(vm, "barred_moves");
 
@@ -172,7 +172,7 @@ static void find_bars(const struct cluster_model *snapshot, const json_t *vm, bo
 	const json_t *movable = json_object_get(vm, "movable");
 	struct json_strict ignored = { 0 };
 	uint64_t cpu = json_strict_mask(&ignored, vm, "cpu_mask");
-	json_t *barred = (json_t *)told(vm, move), *why;
+	json_t *barred = (json_t *)vm_bars_json(vm, move), *why;
 	const char *name;
 	size_t i;
 
@@ -182,12 +182,12 @@ static void find_bars(const struct cluster_model *snapshot, const json_t *vm, bo
 	ret[BAR_TAKES] = snapshot->takes_vms;
 	ret[BAR_MOVES] = move && json_is_false(movable) ? 0 : UINT64_MAX;
 	if (json_array_size(owners))
-		ret[BAR_OWNERS] = named(snapshot, owners);
+		ret[BAR_OWNERS] = nodes_named(snapshot, owners);
 	for (uint32_t n = 1; n <= PLAN_NODES && cpu; n++)
 		if (cpu & ~snapshot->cpu[n])
 			ret[BAR_CPU] &= ~plan_bit(n);
 	json_array_foreach(json_object_get(vm, "needs"), i, need)
-		ret[BAR_NEEDS] &= having(snapshot, need);
+		ret[BAR_NEEDS] &= nodes_having(snapshot, need);
 	json_object_foreach(barred, name, why)
 		ret[BAR_TOLD] &= ~plan_bit(cluster_model_node(snapshot, name));
 }
@@ -209,7 +209,7 @@ static const char *missing_need(const struct cluster_model *snapshot, const json
 	size_t i;
 
 	json_array_foreach(json_object_get(vm, "needs"), i, need)
-		if (!(having(snapshot, need) & plan_bit(node)))
+		if (!(nodes_having(snapshot, need) & plan_bit(node)))
 			return json_string_value(need);
 	return "";
 }
@@ -236,7 +236,7 @@ const char *cluster_model_barred(const struct cluster_model *snapshot, uint32_t 
 	if (texts[b])
 		return texts[b];
 	if (b == BAR_TOLD)
-		return field_text(told(json, move), snapshot->node_names[node]);
+		return field_text(vm_bars_json(json, move), snapshot->node_names[node]);
 	snprintf(room, SNAPSHOT_WHY_SIZE, "no %s", missing_need(snapshot, json, node));
 	return room;
 }

@@ -39,7 +39,7 @@ static void join_rule(json_t *rules, size_t affinity, const char *word, size_t l
 	json_array_append_new(json_object_get(rule, "vms"), json_string(vm));
 }
 
-static void take_words(json_t *rules, json_t *vm)
+static void add_affinity_rules(json_t *rules, json_t *vm)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(affinities); i++) {
 		const char *words = field_text(vm, affinities[i].key);
@@ -64,7 +64,7 @@ static json_t *keep_vms(json_t *list, const char *but, json_t *rules)
 		if (field_true(vm, "stopped") && (!but || !field_is(vm, "name", but)))
 			continue;
 		json_object_del(vm, "stopped");
-		take_words(rules, vm);
+		add_affinity_rules(rules, vm);
 		json_array_append(vms, vm);
 	}
 	json_decref(list);
@@ -84,7 +84,7 @@ static json_t *keep_rules(json_t *rules)
 	return list;
 }
 
-static const char *value_of(const json_t *settings, const char *name)
+static const char *setting_value(const json_t *settings, const char *name)
 {
 	const json_t *setting;
 	size_t i;
@@ -99,14 +99,14 @@ static json_int_t percent_of(const json_t *settings, const char *name)
 {
 	uint64_t percent = 0;
 
-	text_parse_uint(value_of(settings, name), 0, 100, &percent);
+	text_parse_uint(setting_value(settings, name), 0, 100, &percent);
 	return (json_int_t)percent;
 }
 
 /* Takes the list of the cluster's over. What nodes and QEMU need the daemon has counted in. */
 static json_t *keep_settings(json_t *list)
 {
-	bool off = strcmp(value_of(list, "balance.mode"), "off") == 0;
+	bool off = strcmp(setting_value(list, "balance.mode"), "off") == 0;
 	json_t *settings =
 		json_pack("{s:i, s:i, s:i, s:i, s:I, s:I, s:s}", "overhead_mib", 0,
 			  "overhead_percent", 0, "reserve_mib", 0, "reserve_percent", 0,

@@ -35,14 +35,14 @@ struct reader {
 	bool load_aside;
 };
 
-static void place_of(struct reader *r, const char *list, size_t i, const json_t *item)
+static void reader_set_position(struct reader *r, const char *list, size_t i, const json_t *item)
 {
 	snprintf(r->strict.at, sizeof(r->strict.at), "%s[%zu]%s%.64s%s", list, i,
 		 *field_text(item, "name") ? " (" : "", field_text(item, "name"),
 		 *field_text(item, "name") ? ")" : "");
 }
 
-static bool failed(const struct reader *r)
+static bool reader_failed(const struct reader *r)
 {
 	return *r->strict.why;
 }
@@ -61,8 +61,8 @@ static void learn_name(struct reader *r, json_t *names, const char *what, const 
 		json_object_set_new(names, name, json_integer(number));
 }
 
-static json_int_t number_of(struct reader *r, const json_t *names, const char *what,
-			    const char *field, const char *name)
+static json_int_t reader_look_up(struct reader *r, const json_t *names, const char *what,
+				 const char *field, const char *name)
 {
 	const json_t *number = json_object_get(names, name);
 
@@ -71,9 +71,9 @@ static json_int_t number_of(struct reader *r, const json_t *names, const char *w
 	return json_integer_value(number);
 }
 
-static uint32_t node_of(struct reader *r, const char *field, const char *name)
+static uint32_t reader_node_id(struct reader *r, const char *field, const char *name)
 {
-	return (uint32_t)number_of(r, r->to->node_of, "node", field, name);
+	return (uint32_t)reader_look_up(r, r->to->node_of, "node", field, name);
 }
 
 /* A mask of a list of nodes; 0 without one. */
@@ -84,7 +84,7 @@ static uint64_t nodes_in(struct reader *r, const json_t *object, const char *fie
 	size_t i;
 
 	json_array_foreach(list, i, name)
-		mask |= plan_bit(node_of(r, field, json_string_value(name)));
+		mask |= plan_bit(reader_node_id(r, field, json_string_value(name)));
 	return mask;
 }
 
@@ -107,7 +107,8 @@ static int64_t read_id(struct reader *r, const json_t *object, int64_t before, i
 /* ---- settings ---- */
 
 /* In thousandths. */
-static int64_t percent(struct reader *r, const json_t *settings, const char *field, int64_t missing)
+static int64_t read_percent(struct reader *r, const json_t *settings, const char *field,
+			    int64_t missing)
 {
 	return json_strict_thousandths(&r->strict, settings, field, 100, missing * 1000) / 100;
 }
@@ -131,12 +132,12 @@ static void read_settings(struct reader *r)
 	r->defaults = (struct defaults){
 		.vcpu_ratio = json_strict_thousandths(s, settings, "vcpu_ratio", 1000, 0),
 		.overhead_mib = json_strict_number(s, settings, "overhead_mib", 0, MIB_MAX, 256),
-		.overhead_part = percent(r, settings, "overhead_percent", 1),
+		.overhead_part = read_percent(r, settings, "overhead_percent", 1),
 		.reserve_mib = json_strict_number(s, settings, "reserve_mib", 0, MIB_MAX, 2048),
-		.reserve_part = percent(r, settings, "reserve_percent", 5),
+		.reserve_part = read_percent(r, settings, "reserve_percent", 5),
 	};
-	r->to->high = (unsigned)percent(r, settings, "high_percent", 80);
-	r->to->low = (unsigned)percent(r, settings, "low_percent", 70);
+	r->to->high = (unsigned)read_percent(r, settings, "high_percent", 80);
+	r->to->low = (unsigned)read_percent(r, settings, "low_percent", 70);
 	r->to->losses = (unsigned)json_strict_number(s, settings, "losses", 1, PLAN_NODES, 1);
 	r->load_aside = json_strict_word(s, settings, "load_for", loads, ARRAY_SIZE(loads), 0) == 1;
 	r->to->room = (enum placement_room)json_strict_word(
@@ -248,9 +249,9 @@ static void read_nodes(struct reader *r)
 	nodes = mem_new_array(struct plan_node, json_array_size(list));
 	r->to->cluster.nodes = nodes;
 	json_array_foreach(list, i, node) {
-		place_of(r, "nodes", i, node);
+		reader_set_position(r, "nodes", i, node);
 		read_node(r, node, i ? nodes[i - 1].node : 0, &nodes[i]);
-		if (failed(r))
+		if (reader_failed(r))
 			return;
 		r->to->cluster.nodes_n++;
 	}
@@ -267,11 +268,11 @@ static void read_links(struct reader *r)
 		uint64_t *to = r->to->links[r->to->cluster.nodes[i].node];
 		const char *name;
 
-		place_of(r, "nodes", i, node);
+		reader_set_position(r, "nodes", i, node);
 		if (links && !json_is_null(links) && !json_is_object(links))
 			json_strict_fault(&r->strict, "links must be an object, {\"NODE\": SPEED}");
 		json_object_foreach(links, name, speed)
-			to[node_of(r, "links", name)] = (uint64_t)json_strict_number(
+			to[reader_node_id(r, "links", name)] = (uint64_t)json_strict_number(
 				&r->strict, links, name, 0, MBIT_MAX, 0);
 	}
 }
@@ -313,7 +314,7 @@ static void read_preferred(struct reader *r, const json_t *vm, uint32_t *ret)
 	size_t i;
 
 	json_array_foreach(list, i, name)
-		ret[i] = node_of(r, "preferred", json_string_value(name));
+		ret[i] = reader_node_id(r, "preferred", json_string_value(name));
 }
 
 static void check_barred(struct reader *r, const json_t *vm, const char *field)
@@ -324,7 +325,7 @@ static void check_barred(struct reader *r, const json_t *vm, const char *field)
 	if (barred && !json_is_null(barred) && !json_is_object(barred))
 		json_strict_fault(&r->strict, "%s must be an object, {\"NODE\": \"WHY\"}", field);
 	json_object_foreach(barred, name, why) {
-		node_of(r, field, name);
+		reader_node_id(r, field, name);
 		if (!json_is_string(why))
 			json_strict_fault(&r->strict, "%s must say in words why not on %s", field,
 					  name);
@@ -350,7 +351,7 @@ static uint64_t read_on(struct reader *r, const json_t *vm)
 {
 	const char *name = json_strict_text(&r->strict, vm, "node");
 
-	return nodes_in(r, vm, "also") | (name ? plan_bit(node_of(r, "node", name)) : 0);
+	return nodes_in(r, vm, "also") | (name ? plan_bit(reader_node_id(r, "node", name)) : 0);
 }
 
 /* before: the id of the VM before. */
@@ -402,9 +403,9 @@ static void read_vms(struct reader *r)
 	to->stays = mem_new_array(bool, json_array_size(list));
 	to->cluster.vms = vms;
 	json_array_foreach(list, i, vm) {
-		place_of(r, "vms", i, vm);
+		reader_set_position(r, "vms", i, vm);
 		read_vm(r, vm, i, i ? vms[i - 1].vm : 0, &vms[i]);
-		if (failed(r))
+		if (reader_failed(r))
 			return;
 		to->vm_names[i] = field_text(vm, "name");
 		vms[i].starts = cluster_model_may(to, vm, false);
@@ -488,10 +489,10 @@ static void add_members(struct reader *r, const json_t *rule, bool *member)
 	size_t i, v;
 
 	json_array_foreach(names, i, name) {
-		json_int_t position = number_of(r, r->to->vm_of, "VM", "vms",
-						json_string_value(name));
+		json_int_t position =
+			reader_look_up(r, r->to->vm_of, "VM", "vms", json_string_value(name));
 
-		if (!failed(r))
+		if (!reader_failed(r))
 			member[position] = true;
 	}
 	json_array_foreach(groups, i, name) {
@@ -549,11 +550,11 @@ static void read_rules(struct reader *r)
 	to->rule_names = mem_new_array(const char *, json_array_size(list));
 	to->cluster.rules = rules;
 	json_array_foreach(list, i, rule) {
-		place_of(r, "rules", i, rule);
+		reader_set_position(r, "rules", i, rule);
 		rules[i].rule = i + 1;
 		to->cluster.rules_n++;
 		read_rule(r, rule, &rules[i]);
-		if (failed(r))
+		if (reader_failed(r))
 			return;
 		to->rule_names[i] = field_text(rule, "name");
 	}
@@ -603,10 +604,10 @@ bool cluster_model_read_into(struct cluster_model *snapshot, char *why)
 	snapshot->node_of = json_object();
 	snapshot->vm_of = json_object();
 	snapshot->having = json_object();
-	for (size_t i = 0; i < ARRAY_SIZE(parts) && !failed(&r); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(parts) && !reader_failed(&r); i++)
 		parts[i](&r);
 	json_decref(r.rule_of);
 	json_decref(r.groups);
 	snprintf(why, SNAPSHOT_WHY_SIZE, "%s", r.strict.why);
-	return !failed(&r);
+	return !reader_failed(&r);
 }

@@ -23,7 +23,7 @@ static void await_first(struct carrying *carrying)
 	json_array_remove(carrying->names, 0);
 }
 
-static json_t *request(const char *vm, uint32_t to)
+static json_t *live_move_request(const char *vm, uint32_t to)
 {
 	return json_pack("{s:s, s:{s:{s:s, s:i, s:s}}}", "do", "command", "command", "vm_move",
 			 "name", vm, "to", (int)to, "how", "live");
@@ -36,12 +36,12 @@ static bool is_too_early(const struct ctl_error *error)
 	       strcmp(error->code, "wrong-state") == 0;
 }
 
-static bool begin(struct carrying *carrying, const char *vm, uint32_t to)
+static bool execute_begin_move(struct carrying *carrying, const char *vm, uint32_t to)
 {
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 
-	while (!ctl_change(carrying->ctl, request(vm, to), &verdict, &error)) {
+	while (!ctl_change(carrying->ctl, live_move_request(vm, to), &verdict, &error)) {
 		if (!is_too_early(&error) || !json_array_size(carrying->begun) ||
 		    carrying->exit == EXIT_UNKNOWN) {
 			carrying->exit = ctl_fail(carrying->ctl, &error);
@@ -64,7 +64,8 @@ int plan_execute(struct ctl *ctl, const struct cluster_model *snapshot, const st
 	ctl->json = false;
 	for (size_t i = 0; i < plan->steps_n && carrying.exit != EXIT_UNKNOWN; i++)
 		if (plan->steps[i].kind == PLAN_MOVE &&
-		    !begin(&carrying, snapshot->vm_names[plan->steps[i].vm], plan->steps[i].to))
+		    !execute_begin_move(&carrying, snapshot->vm_names[plan->steps[i].vm],
+					plan->steps[i].to))
 			break;
 	/* Whoever stops waiting for one waits for none. */
 	while (json_array_size(carrying.begun) && carrying.exit != EXIT_UNKNOWN)

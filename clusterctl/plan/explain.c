@@ -5,7 +5,8 @@
 #include <string.h>
 
 /* What the node has for VMs, whether they take it or not. */
-static int64_t has(const struct cluster_model *snapshot, const struct explain_node *judged)
+static int64_t node_capacity(const struct cluster_model *snapshot,
+			     const struct explain_node *judged)
 {
 	const struct plan_cluster *cluster = &snapshot->cluster;
 	size_t i = judged->node < cluster->nodes_n ? judged->node : cluster->nodes_n;
@@ -19,7 +20,7 @@ static int64_t has(const struct cluster_model *snapshot, const struct explain_no
 /* Room can be made, but not on a node that is too small. */
 static bool too_small(const struct cluster_model *snapshot, const struct explain_node *judged)
 {
-	return judged->takes > has(snapshot, judged);
+	return judged->takes > node_capacity(snapshot, judged);
 }
 
 static void write_full(const struct cluster_model *snapshot, const struct explain_node *judged,
@@ -32,7 +33,7 @@ static void write_full(const struct cluster_model *snapshot, const struct explai
 		[PLAN_VCPUS] = "virtual CPUs",
 	};
 	bool small = too_small(snapshot, judged);
-	int64_t left = small ? has(snapshot, judged) : judged->left;
+	int64_t left = small ? node_capacity(snapshot, judged) : judged->left;
 
 	buf_printf(out, "no more than %" PRId64 " %s %s, and it needs %" PRId64,
 		   left > 0 ? left : 0, units[judged->resource], small ? "for VMs" : "left",
@@ -102,15 +103,15 @@ struct objection {
 	struct buf why;
 };
 
-static bool same(const struct objection *a, const struct objection *b)
+static bool objections_equal(const struct objection *a, const struct objection *b)
 {
 	return strcmp(buf_str(&a->why), buf_str(&b->why)) == 0;
 }
 
 /* Of full nodes that lack the same, the one that has most speaks for all. */
-static const struct explain_node *roomiest(const struct cluster_model *snapshot,
-					   const struct explain_node *judged,
-					   const struct explain_node *of)
+static const struct explain_node *roomiest_full_node(const struct cluster_model *snapshot,
+						     const struct explain_node *judged,
+						     const struct explain_node *of)
 {
 	const struct explain_node *best = of;
 	bool small = too_small(snapshot, of);
@@ -121,7 +122,8 @@ static const struct explain_node *roomiest(const struct cluster_model *snapshot,
 		if (one->verdict != JUDGE_FULL || one->resource != of->resource ||
 		    too_small(snapshot, one) != small)
 			continue;
-		if (small ? has(snapshot, one) > has(snapshot, best) : one->left > best->left)
+		if (small ? node_capacity(snapshot, one) > node_capacity(snapshot, best)
+			  : one->left > best->left)
 			best = one;
 	}
 	return best;
@@ -158,7 +160,7 @@ static size_t find_objections(const struct cluster_model *snapshot, struct assig
 			continue;
 		ret[n] = (struct objection){ .node = snapshot->node_names[node] };
 		if (judged[i].verdict == JUDGE_FULL)
-			speaker = roomiest(snapshot, judged, speaker);
+			speaker = roomiest_full_node(snapshot, judged, speaker);
 		if (judged[i].verdict < JUDGE_BREAKS_RULE)
 			plan_explain_write(snapshot, vm, move, speaker, &ret[n].why);
 		else
@@ -174,9 +176,9 @@ static void write_names(struct objection *all, size_t n, struct buf *out)
 	size_t alike = 0, named = 0;
 
 	for (size_t i = 0; i < n; i++)
-		alike += all[i].node && same(&all[0], &all[i]);
+		alike += all[i].node && objections_equal(&all[0], &all[i]);
 	for (size_t i = 0; i < n; i++) {
-		if (!all[i].node || !same(&all[0], &all[i]))
+		if (!all[i].node || !objections_equal(&all[0], &all[i]))
 			continue;
 		if (alike <= NAMED_MAX || named < NAMED)
 			buf_printf(out, "%s%s", named++ ? ", " : "", all[i].node);

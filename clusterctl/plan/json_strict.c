@@ -31,7 +31,7 @@ void json_strict_fault(struct json_strict *strict, const char *format, ...)
 	wire_text_line(strict->why);
 }
 
-static size_t count(const char *const *words)
+static size_t count_words(const char *const *words)
 {
 	size_t n = 0;
 
@@ -50,7 +50,7 @@ static const char *longer_one(const char *name, const char *const *fields)
 
 static void explain_field(struct json_strict *strict, const char *name, const char *const *fields)
 {
-	const char *meant = spelling_word(name, fields, count(fields));
+	const char *meant = spelling_word(name, fields, count_words(fields));
 
 	if (!meant)
 		meant = longer_one(name, fields);
@@ -78,8 +78,8 @@ void json_strict_fields(struct json_strict *strict, const json_t *object, const 
 }
 
 /* NULL: it is as if it were missing. */
-static const json_t *given(const struct json_strict *strict, const json_t *object,
-			   const char *field)
+static const json_t *strict_field_value(const struct json_strict *strict, const json_t *object,
+					const char *field)
 {
 	const json_t *value = json_object_get(object, field);
 
@@ -87,7 +87,7 @@ static const json_t *given(const struct json_strict *strict, const json_t *objec
 }
 
 /* A value as it stands in the document, or its beginning; the caller frees it. */
-static char *shown(const json_t *value)
+static char *value_excerpt(const json_t *value)
 {
 	_cleanup_(freep) char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT |
 							JSON_REAL_PRECISION(6));
@@ -99,7 +99,7 @@ static char *shown(const json_t *value)
 int64_t json_strict_number(struct json_strict *strict, const json_t *object, const char *field,
 			   int64_t min, int64_t max, int64_t missing)
 {
-	const json_t *value = given(strict, object, field);
+	const json_t *value = strict_field_value(strict, object, field);
 	json_int_t number = json_integer_value(value);
 	_cleanup_(freep) char *is = NULL;
 
@@ -107,7 +107,7 @@ int64_t json_strict_number(struct json_strict *strict, const json_t *object, con
 		return missing;
 	if (json_is_integer(value) && number >= min && number <= max)
 		return number;
-	is = shown(value);
+	is = value_excerpt(value);
 	json_strict_fault(strict, "%s is a whole number from %" PRId64 " to %" PRId64 ", not %s",
 			  field, min, max, is);
 	return missing;
@@ -116,7 +116,7 @@ int64_t json_strict_number(struct json_strict *strict, const json_t *object, con
 int64_t json_strict_thousandths(struct json_strict *strict, const json_t *object, const char *field,
 				int64_t max, int64_t missing)
 {
-	const json_t *value = given(strict, object, field);
+	const json_t *value = strict_field_value(strict, object, field);
 	double number = json_number_value(value);
 	_cleanup_(freep) char *is = NULL;
 
@@ -124,7 +124,7 @@ int64_t json_strict_thousandths(struct json_strict *strict, const json_t *object
 		return missing;
 	if (json_is_number(value) && number >= 0 && number <= (double)max)
 		return (int64_t)(number * 1000 + 0.5);
-	is = shown(value);
+	is = value_excerpt(value);
 	json_strict_fault(strict, "%s is a number from 0 to %" PRId64 ", not %s", field, max, is);
 	return missing;
 }
@@ -132,19 +132,19 @@ int64_t json_strict_thousandths(struct json_strict *strict, const json_t *object
 bool json_strict_true(struct json_strict *strict, const json_t *object, const char *field,
 		      bool missing)
 {
-	const json_t *value = given(strict, object, field);
+	const json_t *value = strict_field_value(strict, object, field);
 	_cleanup_(freep) char *is = NULL;
 
 	if (!value || json_is_boolean(value))
 		return value ? json_is_true(value) : missing;
-	is = shown(value);
+	is = value_excerpt(value);
 	json_strict_fault(strict, "%s is true or false, not %s", field, is);
 	return missing;
 }
 
 uint64_t json_strict_mask(struct json_strict *strict, const json_t *object, const char *field)
 {
-	const json_t *value = given(strict, object, field);
+	const json_t *value = strict_field_value(strict, object, field);
 	const char *text = json_string_value(value);
 	_cleanup_(freep) char *is = NULL;
 
@@ -155,7 +155,7 @@ uint64_t json_strict_mask(struct json_strict *strict, const json_t *object, cons
 	if (text && strncmp(text, "0x", 2) == 0 && text[2] && strlen(text) <= 18 &&
 	    text[2 + strspn(text + 2, "0123456789abcdefABCDEF")] == '\0')
 		return strtoull(text, NULL, 16);
-	is = shown(value);
+	is = value_excerpt(value);
 	json_strict_fault(strict, "%s is a mask of up to 64 bits, like 31 or \"0x1f\", not %s",
 			  field, is);
 	return 0;
@@ -169,7 +169,7 @@ static bool check_text(struct json_strict *strict, const json_t *value, const ch
 	if (json_is_string(value) && len >= 1 && len <= TEXT_MAX &&
 	    wire_text_ok(json_string_value(value), len, false))
 		return true;
-	is = shown(value);
+	is = value_excerpt(value);
 	json_strict_fault(strict, "%s: %s is no text of 1 to %d bytes without control characters",
 			  field, is, TEXT_MAX);
 	return false;
@@ -177,7 +177,7 @@ static bool check_text(struct json_strict *strict, const json_t *value, const ch
 
 const char *json_strict_text(struct json_strict *strict, const json_t *object, const char *field)
 {
-	const json_t *value = given(strict, object, field);
+	const json_t *value = strict_field_value(strict, object, field);
 
 	return value && check_text(strict, value, field) ? json_string_value(value) : NULL;
 }
@@ -185,7 +185,7 @@ const char *json_strict_text(struct json_strict *strict, const json_t *object, c
 int json_strict_word(struct json_strict *strict, const json_t *object, const char *field,
 		     const char *const *words, size_t words_n, int missing)
 {
-	const json_t *value = given(strict, object, field);
+	const json_t *value = strict_field_value(strict, object, field);
 	const char *text = json_string_value(value);
 	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(freep) char *is = NULL;
@@ -195,7 +195,7 @@ int json_strict_word(struct json_strict *strict, const json_t *object, const cha
 	for (size_t i = 0; i < words_n && text; i++)
 		if (strcmp(words[i], text) == 0)
 			return (int)i;
-	is = shown(value);
+	is = value_excerpt(value);
 	spelling_explain(field, text ? text : is, words, words_n, &why);
 	json_strict_fault(strict, "%s", buf_str(&why));
 	return missing;
@@ -204,7 +204,7 @@ int json_strict_word(struct json_strict *strict, const json_t *object, const cha
 const json_t *json_strict_array(struct json_strict *strict, const json_t *object, const char *field,
 				size_t max)
 {
-	const json_t *value = given(strict, object, field);
+	const json_t *value = strict_field_value(strict, object, field);
 
 	if (!value)
 		return NULL;

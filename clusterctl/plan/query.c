@@ -268,9 +268,9 @@ static json_t *step_of(const struct cluster_model *snapshot, const struct plan_s
 }
 
 /* Of a drain: others may have to move for it, and go live. */
-static enum cluster_model_drain way_of(const struct cluster_model *snapshot,
-				       const struct plan_query *planning,
-				       const struct plan_step *step)
+static enum cluster_model_drain step_drain_mode(const struct cluster_model *snapshot,
+						const struct plan_query *planning,
+						const struct plan_step *step)
 {
 	return planning->nodes & plan_bit(step->from) ? snapshot->drains[step->vm] : SNAPSHOT_LIVE;
 }
@@ -279,7 +279,7 @@ static enum cluster_model_drain way_of(const struct cluster_model *snapshot,
 static uint64_t takes_ms(const struct cluster_model *snapshot, const struct plan_query *planning,
 			 const struct plan_step *step)
 {
-	if (way_of(snapshot, planning, step) != SNAPSHOT_LIVE)
+	if (step_drain_mode(snapshot, planning, step) != SNAPSHOT_LIVE)
 		return 0;
 	return move_time_of(snapshot->used_mib[step->vm],
 			    snapshot->links[step->from][step->to] << 20);
@@ -294,8 +294,8 @@ static json_t *moves_of(const struct cluster_model *snapshot, const struct plan_
 		json_t *json = step_of(snapshot, step);
 
 		if (planning->kind == PLANNING_DRAIN && step->kind == PLAN_MOVE) {
-			const char *how =
-				cluster_model_drain_words[way_of(snapshot, planning, step)];
+			const char *how = cluster_model_drain_words[step_drain_mode(
+				snapshot, planning, step)];
 			uint64_t ms = takes_ms(snapshot, planning, step);
 
 			json_object_set_new(json, "how", json_string(how));
@@ -405,8 +405,8 @@ static json_t *cover_of(const struct cluster_model *snapshot, const struct plan_
 /* ---- rules that are broken ---- */
 
 /* Two members of the rule that contradict it; false: there are none. */
-static bool breaks(const struct plan_cluster *cluster, const struct plan_rule *rule,
-		   uint32_t ret_vms[2])
+static bool rule_is_broken(const struct plan_cluster *cluster, const struct plan_rule *rule,
+			   uint32_t ret_vms[2])
 {
 	for (size_t i = 0; i < rule->vms_n && rule->must; i++)
 		for (size_t k = 0; k < i; k++) {
@@ -432,7 +432,7 @@ json_t *plan_query_broken(const struct cluster_model *snapshot)
 		const struct plan_rule *rule = &cluster->rules[r];
 		char *text;
 
-		if (!breaks(cluster, rule, vms))
+		if (!rule_is_broken(cluster, rule, vms))
 			continue;
 		text = mem_printf("rule %s: %s and %s are %s", snapshot->rule_names[r],
 				  snapshot->vm_names[vms[0]], snapshot->vm_names[vms[1]],

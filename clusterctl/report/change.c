@@ -8,7 +8,7 @@
 #include "clusterctl/report/start_failure.h"
 
 /* "web1 is added". The only thing that a pattern may hold is one %s, so it is put in by hand. */
-static char *sentence(const struct change *change)
+static char *change_done_text(const struct change *change)
 {
 	const char *hole = strstr(change->done, "%s");
 
@@ -20,7 +20,7 @@ static char *sentence(const struct change *change)
 
 static void say_accepted(const json_t *verdict, const struct change *change)
 {
-	_cleanup_(freep) char *done = sentence(change);
+	_cleanup_(freep) char *done = change_done_text(change);
 
 	ctl_say("%s", *field_text(verdict, "text") ? field_text(verdict, "text") : done);
 }
@@ -45,7 +45,7 @@ static const char *how_it_ended(const char *outcome)
 	return "ended in a way that is not known";
 }
 
-static json_t *ask_vm(struct ctl *ctl, const char *name)
+static json_t *change_fetch_vm(struct ctl *ctl, const char *name)
 {
 	struct ctl_error error = { 0 };
 	json_t *vm = NULL;
@@ -68,14 +68,14 @@ static char *where_it_runs(struct ctl *ctl, const json_t *operation)
 		asks |= field_is(operation, "kind", kinds[i]);
 	if (!asks || !*name)
 		return NULL;
-	vm = ask_vm(ctl, name);
+	vm = change_fetch_vm(ctl, name);
 	if (field_is(vm, "state", "running") && *field_text(vm, "owner_name"))
 		text = mem_printf("%s runs on %s", name, field_text(vm, "owner_name"));
 	json_decref(vm);
 	return text;
 }
 
-static void say_off(const char *name, const json_t *operation)
+static void report_stopped(const char *name, const json_t *operation)
 {
 	const char *how = field_text(operation, "text");
 	bool is_told = *how && !field_is(operation, "message", "vm.stopped");
@@ -87,12 +87,12 @@ static void say_done(struct ctl *ctl, const json_t *operation, const struct chan
 {
 	const char *name = field_text(operation, "vm_name"), *text = field_text(operation, "text");
 	_cleanup_(freep) char *where = where_it_runs(ctl, operation);
-	_cleanup_(freep) char *done = sentence(change);
+	_cleanup_(freep) char *done = change_done_text(change);
 
 	if (where)
 		ctl_say("%s", where);
 	else if (*name && field_is(operation, "kind", "stop"))
-		say_off(name, operation);
+		report_stopped(name, operation);
 	else if (*text && *name && !strstr(text, name))
 		ctl_say("%s: %s", name, text);
 	else
@@ -113,7 +113,7 @@ static void say_not_moved(struct ctl *ctl, const json_t *operation)
 
 	if (!is_move(operation) || !field_is(operation, "outcome", "failed") || !*name)
 		return;
-	vm = ask_vm(ctl, name);
+	vm = change_fetch_vm(ctl, name);
 	if (field_is(vm, "state", "running") && field_is(vm, "owner_name", from))
 		ctl_say("%s stays on %s", name, from);
 	if (strstr(field_text(operation, "text"), "unable to connect to server"))

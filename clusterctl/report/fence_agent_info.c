@@ -48,7 +48,7 @@ void fence_agent_free(struct fence_agent *agent)
 }
 
 /* Agents take each for the other. */
-static bool is_same(const char *a, const char *b)
+static bool param_names_equal(const char *a, const char *b)
 {
 	while (*a && (*a == *b || (strchr("-_", *a) && *b && strchr("-_", *b)))) {
 		a++;
@@ -62,7 +62,7 @@ bool fence_agent_takes(const struct fence_agent *agent, const char *key, const c
 	const char *const *params = (const char *const *)agent->params.items;
 
 	for (size_t i = 0; i < agent->params.count; i++)
-		if (is_same(key, params[i]))
+		if (param_names_equal(key, params[i]))
 			return true;
 	if (agent->params.count == 0)
 		return true;

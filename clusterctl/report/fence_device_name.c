@@ -6,7 +6,7 @@
 #include "clusterctl/client/json_field.h"
 
 /* The names of all, or of those of a node; the caller frees them. */
-static char *names_of(const json_t *fences, const char *node)
+static char *fence_device_names(const json_t *fences, const char *node)
 {
 	struct buf names = { 0 };
 	const json_t *fence;
@@ -19,7 +19,7 @@ static char *names_of(const json_t *fences, const char *node)
 	return buf_steal_str(&names);
 }
 
-static json_t *find(const json_t *fences, const char *name)
+static json_t *fence_device_find(const json_t *fences, const char *name)
 {
 	json_t *fence;
 	size_t i;
@@ -37,11 +37,11 @@ bool fence_named(struct ctl *ctl, const char *name, json_t **ret, struct ctl_err
 
 	if (!ctl_ask_list(ctl, ctl_request("fences"), &fences, ret_error))
 		return false;
-	all = names_of(fences, NULL);
-	of_node = names_of(fences, name);
-	found = find(fences, name);
+	all = fence_device_names(fences, NULL);
+	of_node = fence_device_names(fences, name);
+	found = fence_device_find(fences, name);
 	if (!found)
-		found = find(fences, of_node);
+		found = fence_device_find(fences, of_node);
 	*ret = json_incref(found);
 	json_decref(fences);
 	if (*ret)

@@ -20,7 +20,7 @@ static char *how_asked(const json_t *operation)
 }
 
 /* What a test says is of when it ended: of a device that has gone since it proves nothing now. */
-static void say_good(const json_t *operation, const char *how, bool looks_back)
+static void report_test_passed(const json_t *operation, const char *how, bool looks_back)
 {
 	const char *device = field_text(operation, "device_name"),
 		   *node = field_text(operation, "node_name"),
@@ -54,6 +54,6 @@ int fence_test_say(struct ctl *ctl, const json_t *operation, bool looks_back, in
 			ctl_say("%s", advice);
 		return exit;
 	}
-	say_good(operation, how, looks_back);
+	report_test_passed(operation, how, looks_back);
 	return EXIT_OK;
 }

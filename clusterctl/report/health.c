@@ -56,7 +56,8 @@ static struct cause *add_cause(struct judging *judging, enum status_exit level, 
 
 /* Of anything but a VM: a cause of its own. */
 static void __attribute__((format(printf, 4, 5)))
-found(struct judging *judging, enum status_exit level, const char *subject, const char *format, ...)
+health_found(struct judging *judging, enum status_exit level, const char *subject,
+	     const char *format, ...)
 {
 	struct cause *cause;
 	va_list args;
@@ -129,25 +130,28 @@ static void judge_quorum(struct judging *judging, const json_t *status)
 	const char *why = field_text(standing, "why_not"), *lease = field_text(standing, "lease");
 
 	if (!json_is_object(json_object_get(status, "cluster")))
-		found(judging, STATUS_CRITICAL, "cluster",
-		      "this node has not learnt of a cluster yet: start clusterd on the nodes that "
-		      "are of one, or begin one with clusterd --init");
+		health_found(
+		    judging, STATUS_CRITICAL, "cluster",
+		    "this node has not learnt of a cluster yet: start clusterd on the nodes that "
+		    "are of one, or begin one with clusterd --init");
 	else if (*field_text(standing, "outside"))
-		found(judging, STATUS_CRITICAL, "cluster", "%s", field_text(standing, "outside"));
+		health_found(judging, STATUS_CRITICAL, "cluster", "%s",
+			     field_text(standing, "outside"));
 	else if (says_enough(standing))
-		found(judging, STATUS_CRITICAL, "cluster", "%s%s%s", why, *lease ? "; " : "",
-		      lease);
+		health_found(judging, STATUS_CRITICAL, "cluster", "%s%s%s", why, *lease ? "; " : "",
+			     lease);
 	else if (field_true(quorum, "have") && !field_true(standing, "open") && *why)
-		found(judging, STATUS_CRITICAL, "cluster", "this node cannot act: %s", why);
+		health_found(judging, STATUS_CRITICAL, "cluster", "this node cannot act: %s", why);
 	else if (!field_true(quorum, "have") || !field_true(standing, "open"))
-		found(judging, STATUS_CRITICAL, "cluster",
-		      "no quorum: %" JSON_INTEGER_FORMAT
-		      " of %zu voters present, %" JSON_INTEGER_FORMAT " needed%s%s",
-		      field_number(quorum, "present"),
-		      json_array_size(json_object_get(quorum, "voters")),
-		      field_number(quorum, "needed"), *why ? "; " : "", why);
+		health_found(judging, STATUS_CRITICAL, "cluster",
+			     "no quorum: %" JSON_INTEGER_FORMAT
+			     " of %zu voters present, %" JSON_INTEGER_FORMAT " needed%s%s",
+			     field_number(quorum, "present"),
+			     json_array_size(json_object_get(quorum, "voters")),
+			     field_number(quorum, "needed"), *why ? "; " : "", why);
 	else if (*field_text(standing, "disputed"))
-		found(judging, STATUS_CRITICAL, "cluster", "%s", field_text(standing, "disputed"));
+		health_found(judging, STATUS_CRITICAL, "cluster", "%s",
+			     field_text(standing, "disputed"));
 }
 
 /* All may be well now, but the next fault ends it. */
@@ -156,7 +160,7 @@ static void judge_voters(struct judging *judging, const json_t *status)
 	const char *weak = field_text(json_object_get(status, "quorum"), "weak");
 
 	if (*weak)
-		found(judging, STATUS_WARNING, "cluster", "%s", weak);
+		health_found(judging, STATUS_WARNING, "cluster", "%s", weak);
 }
 
 static void judge_room(struct judging *judging, const json_t *status)
@@ -164,7 +168,7 @@ static void judge_room(struct judging *judging, const json_t *status)
 	const char *room = field_text(status, "room");
 
 	if (*room)
-		found(judging, STATUS_WARNING, "cluster", "%s", room);
+		health_found(judging, STATUS_WARNING, "cluster", "%s", room);
 }
 
 /* Until each node of before has joined it or was removed. */
@@ -180,13 +184,14 @@ static void judge_forced(struct judging *judging, const json_t *status)
 		return;
 	json_array_foreach(unheard, i, name)
 		buf_printf(&names, "%s%s", i ? ", " : "", json_string_value(name));
-	found(judging, STATUS_WARNING, "cluster",
-	      "forced anew on %s at %s by %s%s, from entry %" JSON_INTEGER_FORMAT
-	      " on: what others did since is not known; not heard of so far: %s (bring them back "
-	      "without their old cluster.db, or clusterctl node remove)",
-	      field_text(forced, "node"), show_time(time, field_number(forced, "time_ms")),
-	      field_text(forced, "who"), field_true(forced, "restore") ? ", from a backup" : "",
-	      field_number(forced, "last"), buf_str(&names));
+	health_found(
+		judging, STATUS_WARNING, "cluster",
+		"forced anew on %s at %s by %s%s, from entry %" JSON_INTEGER_FORMAT
+		" on: what others did since is not known; not heard of so far: %s (bring them back "
+		"without their old cluster.db, or clusterctl node remove)",
+		field_text(forced, "node"), show_time(time, field_number(forced, "time_ms")),
+		field_text(forced, "who"), field_true(forced, "restore") ? ", from a backup" : "",
+		field_number(forced, "last"), buf_str(&names));
 }
 
 static void judge_node(struct judging *judging, const json_t *node)
@@ -196,20 +201,23 @@ static void judge_node(struct judging *judging, const json_t *node)
 	const char *text = field_text(node, "state_text");
 
 	if (show_node_is_unseen(node))
-		found(judging, STATUS_WARNING, name, "node %s is %s", name, why);
+		health_found(judging, STATUS_WARNING, name, "node %s is %s", name, why);
 	else if (!field_is(node, "state", "up"))
-		found(judging, STATUS_WARNING, name, "node %s is %s%s%s", name,
-		      *text ? text : field_text(node, "state"), *why ? ": " : "", why);
+		health_found(judging, STATUS_WARNING, name, "node %s is %s%s%s", name,
+			     *text ? text : field_text(node, "state"), *why ? ": " : "", why);
 	else if (json_is_object(facts) && !field_true(facts, "agent_ok") &&
 		 !field_true(node, "witness"))
-		found(judging, STATUS_WARNING, name, "node %s cannot run VMs: %s", name, why);
+		health_found(judging, STATUS_WARNING, name, "node %s cannot run VMs: %s", name,
+			     why);
 	else if (json_is_object(json_object_get(node, "quarantine")))
-		found(judging, STATUS_WARNING, name, "node %s %s", name,
-		      field_true(node, "drained") ? "is in quarantine, and drained" : why);
+		health_found(judging, STATUS_WARNING, name, "node %s %s", name,
+			     field_true(node, "drained") ? "is in quarantine, and drained" : why);
 	else if (field_number(node, "self_fences") > 1)
-		found(judging, STATUS_WARNING, name,
-		      "node %s has ended its VMs itself again and again, and does so no more "
-		      "(clusterctl node resume)", name);
+		health_found(
+			judging, STATUS_WARNING, name,
+			"node %s has ended its VMs itself again and again, and does so no more "
+			"(clusterctl node resume)",
+			name);
 }
 
 /* Nobody is hurt by it yet. Where somebody is, that has been said. */
@@ -221,7 +229,7 @@ static void judge_device(struct judging *judging, const json_t *node)
 		if (strstr(judging->causes[i].one, why))
 			return;
 	if (*why && field_is(node, "state", "up"))
-		found(judging, STATUS_WARNING, field_text(node, "name"), "%s", why);
+		health_found(judging, STATUS_WARNING, field_text(node, "name"), "%s", why);
 }
 
 static bool state_is_one_of(const char *state, const char *const *states)
@@ -325,9 +333,10 @@ static void judge_halt(struct judging *judging, const json_t *status)
 	char time[SHOW_TIME_SIZE];
 
 	if (json_is_object(halt))
-		found(judging, STATUS_WARNING, "cluster",
-		      "all VMs are stopped, by %s since %s; clusterctl cluster start runs them",
-		      field_text(halt, "who"), show_time(time, field_number(halt, "since_ms")));
+		health_found(
+			judging, STATUS_WARNING, "cluster",
+			"all VMs are stopped, by %s since %s; clusterctl cluster start runs them",
+			field_text(halt, "who"), show_time(time, field_number(halt, "since_ms")));
 }
 
 static void judge_disarm(struct judging *judging, const json_t *status)
@@ -337,11 +346,11 @@ static void judge_disarm(struct judging *judging, const json_t *status)
 	char left[TEXT_QUANTITY_SIZE];
 
 	if (json_is_object(disarm))
-		found(judging, STATUS_WARNING, "cluster",
-		      "disarmed by %s%s%s: nobody is fenced for %s more (clusterctl arm)",
-		      field_text(disarm, "who"), *reason ? ", for " : "", reason,
-		      text_format_ms(left, (uint64_t)field_number(disarm, "left_ms") / 1000 *
-						   1000));
+		health_found(judging, STATUS_WARNING, "cluster",
+			     "disarmed by %s%s%s: nobody is fenced for %s more (clusterctl arm)",
+			     field_text(disarm, "who"), *reason ? ", for " : "", reason,
+			     text_format_ms(left, (uint64_t)field_number(disarm, "left_ms") / 1000 *
+							  1000));
 }
 
 /* Without quorum: one line for all of them, whatever each of them did last. */
@@ -350,9 +359,9 @@ static void judge_ring(struct judging *judging, const json_t *status)
 	const json_t *ring = json_object_get(json_object_get(status, "cluster"), "ring");
 
 	if (*field_text(ring, "why"))
-		found(judging, STATUS_WARNING, "cluster",
-		      "not all nodes work with the last corosync.conf: %s",
-		      field_text(ring, "why"));
+		health_found(judging, STATUS_WARNING, "cluster",
+			     "not all nodes work with the last corosync.conf: %s",
+			     field_text(ring, "why"));
 }
 
 static void judge_unsure_vm(struct judging *judging, const json_t *vm)
@@ -405,7 +414,7 @@ static bool node_is_up(const struct judging *judging, const char *name)
 	return false;
 }
 
-static bool is_named(const json_t *names, const char *name)
+static bool name_is_listed(const json_t *names, const char *name)
 {
 	const json_t *one;
 	size_t i;
@@ -431,12 +440,13 @@ static void judge_ways(struct judging *judging, const json_t *volume)
 		if (!*reason || !node_is_up(judging, where))
 			continue;
 		json_array_append_new(told, json_string(where));
-		found(judging, STATUS_WARNING, name, "volume %s on %s: %s", name, where, reason);
+		health_found(judging, STATUS_WARNING, name, "volume %s on %s: %s", name, where,
+			     reason);
 	}
 	json_array_foreach(missing, i, node)
-		if (json_is_string(node) && !is_named(told, json_string_value(node)))
-			found(judging, STATUS_WARNING, name, "volume %s is not there on %s", name,
-			      json_string_value(node));
+		if (json_is_string(node) && !name_is_listed(told, json_string_value(node)))
+			health_found(judging, STATUS_WARNING, name, "volume %s is not there on %s",
+				     name, json_string_value(node));
 	json_decref(told);
 }
 
@@ -451,14 +461,14 @@ static void judge_volume(struct judging *judging, const json_t *volume)
 			field_is(volume, "state", "maintenance")))
 		return;
 	if (field_is(volume, "state", "failed"))
-		found(judging, STATUS_CRITICAL, name,
-		      "volume %s is reached by no node that is up%s%s", name,
-		      *reason ? ": " : "", reason);
+		health_found(judging, STATUS_CRITICAL, name,
+			     "volume %s is reached by no node that is up%s%s", name,
+			     *reason ? ": " : "", reason);
 	else
 		judge_ways(judging, volume);
 	if (full >= FULL_PERCENT)
-		found(judging, STATUS_WARNING, name,
-		      "volume %s is %" JSON_INTEGER_FORMAT " %% full or more", name, full);
+		health_found(judging, STATUS_WARNING, name,
+			     "volume %s is %" JSON_INTEGER_FORMAT " %% full or more", name, full);
 }
 
 /* ---- what is told ---- */

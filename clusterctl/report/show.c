@@ -163,7 +163,7 @@ static char *rename_vm(const char *text, const char *own, const char *name)
 	return mem_printf("%.*s%s", (int)(len - own_len), text, name);
 }
 
-static bool has_id(const json_t *ids, json_int_t id)
+static bool id_is_listed(const json_t *ids, json_int_t id)
 {
 	const json_t *item;
 	size_t i;
@@ -182,9 +182,9 @@ const char *show_vm_misplaced(const json_t *vm)
 
 	if (!owner || !field_is(vm, "state", "running"))
 		return NULL;
-	if (json_array_size(possible) && !has_id(possible, owner))
+	if (json_array_size(possible) && !id_is_listed(possible, owner))
 		return "none of its owners";
-	if (json_array_size(preferred) && !has_id(preferred, owner))
+	if (json_array_size(preferred) && !id_is_listed(preferred, owner))
 		return "none of the nodes it prefers";
 	return NULL;
 }

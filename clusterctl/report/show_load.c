@@ -5,17 +5,17 @@
 #include "clusterctl/report/show.h"
 
 /* From thousandths of a processor. */
-static double processors(const json_t *load, const char *field)
+static double load_processors(const json_t *load, const char *field)
 {
 	return (double)field_number(load, field) / 1000.0;
 }
 
-static double percent(const json_t *load, const char *field)
+static double load_percent(const json_t *load, const char *field)
 {
 	return (double)field_number(load, field) / 10.0;
 }
 
-static uint64_t bytes(const json_t *load, const char *kib_field)
+static uint64_t load_bytes(const json_t *load, const char *kib_field)
 {
 	return (uint64_t)field_number(load, kib_field) * 1024;
 }
@@ -25,8 +25,8 @@ static void show_network(struct table *table, const json_t *load)
 	char in[TEXT_QUANTITY_SIZE], out[TEXT_QUANTITY_SIZE];
 
 	show_linef(table, "network", "%s/s received, %s/s sent",
-		   text_format_bytes(in, bytes(load, "received_kib_s")),
-		   text_format_bytes(out, bytes(load, "sent_kib_s")));
+		   text_format_bytes(in, load_bytes(load, "received_kib_s")),
+		   text_format_bytes(out, load_bytes(load, "sent_kib_s")));
 }
 
 void show_node_load(struct table *table, const json_t *node)
@@ -36,13 +36,17 @@ void show_node_load(struct table *table, const json_t *node)
 
 	if (!json_is_object(load))
 		return;
-	show_linef(table, "load", "%.1f of %" JSON_INTEGER_FORMAT " cpus busy, %.1f at most; %s "
-		   "of memory free", processors(load, "cpu"), field_number(load, "cpus"),
-		   processors(load, "peak"),
+	show_linef(table, "load",
+		   "%.1f of %" JSON_INTEGER_FORMAT " cpus busy, %.1f at most; %s "
+		   "of memory free",
+		   load_processors(load, "cpu"), field_number(load, "cpus"),
+		   load_processors(load, "peak"),
 		   text_format_mib(free_memory, (uint64_t)field_number(load, "free_mib")));
-	show_linef(table, "waits", "for a cpu %.1f %% of the time, for memory %.1f %%, for disks "
-		   "%.1f %%", percent(load, "cpu_wait"), percent(load, "memory_wait"),
-		   percent(load, "io_wait"));
+	show_linef(table, "waits",
+		   "for a cpu %.1f %% of the time, for memory %.1f %%, for disks "
+		   "%.1f %%",
+		   load_percent(load, "cpu_wait"), load_percent(load, "memory_wait"),
+		   load_percent(load, "io_wait"));
 	show_network(table, load);
 }
 
@@ -53,15 +57,17 @@ void show_vm_load(struct table *table, const json_t *vm)
 
 	if (!json_is_object(load))
 		return;
-	show_linef(table, "load", "%.2f cpus, %.2f at most; waits for one %.1f %% of the time; %s "
-		   "of its node's memory", processors(load, "cpu"), processors(load, "peak"),
-		   percent(load, "wait"),
+	show_linef(table, "load",
+		   "%.2f cpus, %.2f at most; waits for one %.1f %% of the time; %s "
+		   "of its node's memory",
+		   load_processors(load, "cpu"), load_processors(load, "peak"),
+		   load_percent(load, "wait"),
 		   text_format_mib(memory, (uint64_t)field_number(load, "resident_mib")));
 	if (field_number(load, "balloon_mib"))
 		show_linef(table, "balloon", "leaves the guest %s of its memory",
 			   text_format_mib(memory, (uint64_t)field_number(load, "balloon_mib")));
 	show_linef(table, "disks", "%s/s read, %s/s written",
-		   text_format_bytes(in, bytes(load, "read_kib_s")),
-		   text_format_bytes(out, bytes(load, "written_kib_s")));
+		   text_format_bytes(in, load_bytes(load, "read_kib_s")),
+		   text_format_bytes(out, load_bytes(load, "written_kib_s")));
 	show_network(table, load);
 }

@@ -57,7 +57,7 @@ json_t *start_failure_causes(struct ctl *ctl, const json_t *operation)
 }
 
 /* The VM as it is now; NULL if it is not told. */
-static json_t *ask_vm(struct ctl *ctl, const char *name)
+static json_t *failure_fetch_vm(struct ctl *ctl, const char *name)
 {
 	struct ctl_error error = { 0 };
 	json_t *vm = NULL;
@@ -67,7 +67,7 @@ static json_t *ask_vm(struct ctl *ctl, const char *name)
 	return vm;
 }
 
-static void say_next(const char *name, const json_t *vm)
+static void report_next_step(const char *name, const json_t *vm)
 {
 	_cleanup_(freep) char *retry = show_vm_retry(vm);
 
@@ -118,7 +118,7 @@ static json_t *join_alike(const json_t *causes)
 void start_failure_say(struct ctl *ctl, const json_t *operation, const json_t *causes, bool is_new)
 {
 	const char *name = field_text(operation, "vm_name");
-	json_t *vm = ask_vm(ctl, name);
+	json_t *vm = failure_fetch_vm(ctl, name);
 	json_t *lines = join_alike(causes);
 	const json_t *line;
 	size_t i;
@@ -134,7 +134,7 @@ void start_failure_say(struct ctl *ctl, const json_t *operation, const json_t *c
 			ctl_say("  %s", advice);
 	}
 	if (vm)
-		say_next(name, vm);
+		report_next_step(name, vm);
 	json_decref(lines);
 	json_decref(vm);
 }

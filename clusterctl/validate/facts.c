@@ -41,7 +41,7 @@ static const json_t *record_of(const json_t *list, const char *key, const char *
 	return NULL;
 }
 
-static void add_text(struct findings *findings, const char *name, const char *text)
+static void add_text_finding(struct findings *findings, const char *name, const char *text)
 {
 	if (*text)
 		findings_add(findings, name, "", "%s", text);
@@ -166,23 +166,23 @@ static void add_facts(const json_t *facts, struct findings *findings)
 {
 	if (!json_is_object(facts))
 		return;
-	add_text(findings, "kernel", field_text(facts, "kernel_version"));
-	add_text(findings, "clusterd", field_text(facts, "daemon_version"));
+	add_text_finding(findings, "kernel", field_text(facts, "kernel_version"));
+	add_text_finding(findings, "clusterd", field_text(facts, "daemon_version"));
 	add_number(findings, "memory", field_number(facts, "memory_mib"));
 	add_number(findings, "huge-pages", field_number(facts, "pages_2m_mib") +
 						   field_number(facts, "pages_1g_mib"));
 	add_set(findings, "bridges", json_object_get(facts, "bridges"));
 	if (!field_true(facts, "agent_ok"))
 		return;
-	add_text(findings, "libvirt", field_text(facts, "libvirt_version"));
-	add_text(findings, "qemu", field_text(facts, "qemu_version"));
-	add_text(findings, "machines", field_text(facts, "machines"));
-	add_text(findings, "host-uuid", field_text(facts, "host_uuid"));
-	add_text(findings, "cpu-vendor", field_text(facts, "cpu_vendor"));
+	add_text_finding(findings, "libvirt", field_text(facts, "libvirt_version"));
+	add_text_finding(findings, "qemu", field_text(facts, "qemu_version"));
+	add_text_finding(findings, "machines", field_text(facts, "machines"));
+	add_text_finding(findings, "host-uuid", field_text(facts, "host_uuid"));
+	add_text_finding(findings, "cpu-vendor", field_text(facts, "cpu_vendor"));
 	if (field_number(facts, "address_bits"))
 		add_number(findings, "cpu-addresses", field_number(facts, "address_bits"));
-	add_text(findings, "kvm", field_true(facts, "kvm") ? "yes" : "no");
-	add_text(findings, "uefi", field_true(facts, "uefi") ? "yes" : "no");
+	add_text_finding(findings, "kvm", field_true(facts, "kvm") ? "yes" : "no");
+	add_text_finding(findings, "uefi", field_true(facts, "uefi") ? "yes" : "no");
 	add_set(findings, "networks", json_object_get(facts, "networks"));
 }
 
@@ -278,8 +278,8 @@ static void add_trials(const json_t *node, const json_t *trials, struct findings
 
 static void add_cpu(const json_t *cpu, struct findings *findings)
 {
-	add_text(findings, "cpu-baseline", field_text(cpu, "gives"));
-	add_text(findings, "cpu-left-out", field_text(cpu, "beyond"));
+	add_text_finding(findings, "cpu-baseline", field_text(cpu, "gives"));
+	add_text_finding(findings, "cpu-left-out", field_text(cpu, "beyond"));
 }
 
 /* An administrator may have bound it to one node, who knows that then. */
@@ -329,8 +329,8 @@ static void add_moves(const char *node, const struct facts_sources *sources,
 
 /* ---------------------------------------------------------------- all */
 
-static void add_node(const struct facts_sources *sources, const json_t *node,
-		     struct node_findings *ret)
+static void add_node_facts(const struct facts_sources *sources, const json_t *node,
+			   struct node_findings *ret)
 {
 	const char *name = field_text(node, "name");
 
@@ -369,8 +369,8 @@ void facts_make(const struct facts_sources *sources, struct cluster_facts *ret)
 	*ret = (struct cluster_facts){ .nodes_n = n < SITE_NODES_MAX ? n : SITE_NODES_MAX };
 	ret->nodes = mem_new_array(struct node_findings, ret->nodes_n);
 	for (i = 0; i < ret->nodes_n; i++)
-		add_node(sources, json_array_get(sources->nodes, i), &ret->nodes[i]);
+		add_node_facts(sources, json_array_get(sources->nodes, i), &ret->nodes[i]);
 	json_array_foreach(sources->vms, i, vm)
 		if (!field_true(vm, "unmanaged"))
-			add_text(&ret->findings, "vm", field_text(vm, "name"));
+			add_text_finding(&ret->findings, "vm", field_text(vm, "name"));
 }

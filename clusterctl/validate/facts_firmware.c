@@ -5,7 +5,7 @@
 
 #include "clusterctl/client/json_field.h"
 
-static bool is_in(const json_t *texts, const char *text)
+static bool text_is_listed(const json_t *texts, const char *text)
 {
 	const json_t *one;
 	size_t i;
@@ -32,19 +32,19 @@ static bool may_have(const json_t *node, const json_t *vm)
 	return has;
 }
 
-static void add_missing(const json_t *vm, const json_t *lacks, struct findings *findings)
+static void add_missing_firmware(const json_t *vm, const json_t *lacks, struct findings *findings)
 {
 	const json_t *essence = json_object_get(vm, "essence"), *live = json_object_get(vm, "live");
 	const char *template = field_text(essence, "nvram_template");
 	const char *loader = field_text(essence, "loader"), *runs = field_text(live, "loader");
 	const char *name = field_text(vm, "name");
 
-	if (is_in(lacks, loader))
+	if (text_is_listed(lacks, loader))
 		findings_add(findings, "vm-firmware", name, "there is no %s, its firmware", loader);
-	else if (is_in(lacks, runs))
+	else if (text_is_listed(lacks, runs))
 		findings_add(findings, "vm-firmware", name,
 			     "there is no %s, the firmware with which it runs", runs);
-	else if (is_in(lacks, template) && !field_number(vm, "last_node"))
+	else if (text_is_listed(lacks, template) && !field_number(vm, "last_node"))
 		findings_add(findings, "vm-firmware", name,
 			     "there is no %s, of which its first start makes its variables",
 			     template);
@@ -58,7 +58,7 @@ void facts_add_firmware(const struct facts_sources *sources, const json_t *node,
 
 	json_array_foreach(sources->vms, i, vm)
 		if (may_have(node, vm))
-			add_missing(vm, json_object_get(facts, "lacks"), findings);
+			add_missing_firmware(vm, json_object_get(facts, "lacks"), findings);
 	if (facts && json_array_size(sources->vms) && findings->n == before)
 		findings_add(findings, "vm-firmware", "", "yes");
 }

@@ -15,7 +15,7 @@ static const char NO_ABORT[] = "the array has no PREEMPT AND ABORT";
 
 /* ---------------------------------------------------------------- whose */
 
-static bool is_for(const json_t *volume, const json_t *node)
+static bool volume_is_for_node(const json_t *volume, const json_t *node)
 {
 	const json_t *ids = json_object_get(volume, "nodes"), *id;
 	size_t i;
@@ -27,7 +27,7 @@ static bool is_for(const json_t *volume, const json_t *node)
 }
 
 /* One that is offline need not be anywhere. What is a directory is never switched off. */
-static bool is_on(const json_t *volume)
+static bool volume_is_enabled(const json_t *volume)
 {
 	return field_is(volume, "driver", "dir") || field_is(volume, "state", "online") ||
 	       field_is(volume, "state", "failed");
@@ -97,7 +97,7 @@ static const json_t *lun_with_volume(const json_t *seen, json_int_t volume)
 	return NULL;
 }
 
-static void add_missing(const json_t *volume, const json_t *seen, struct findings *findings)
+static void add_missing_lun(const json_t *volume, const json_t *seen, struct findings *findings)
 {
 	const json_t *other = lun_with_volume(seen, field_number(volume, "id"));
 
@@ -113,7 +113,7 @@ static void add_missing(const json_t *volume, const json_t *seen, struct finding
 			     field_text(volume, "wwid"));
 }
 
-static void add_lun(const json_t *volume, const json_t *lun, struct findings *findings)
+static void add_lun_facts(const json_t *volume, const json_t *lun, struct findings *findings)
 {
 	const char *name = field_text(volume, "name");
 	json_int_t paths = field_number(lun, "paths"), up = field_number(lun, "paths_up");
@@ -150,15 +150,15 @@ static void add_volume(const json_t *volume, const json_t *node, const json_t *s
 	if (!*wwid || !field_true(seen, "answered") || *field_text(seen, "why"))
 		return;
 	if (lun)
-		add_lun(volume, lun, findings);
+		add_lun_facts(volume, lun, findings);
 	else
-		add_missing(volume, seen, findings);
+		add_missing_lun(volume, seen, findings);
 }
 
 /* ---------------------------------------------------------------- how it answers */
 
 /* What the volume's agent there has counted; "" if it has not. */
-static const char *counted(const json_t *seen, const char *name, const json_t *volume)
+static const char *volume_counter(const json_t *seen, const char *name, const json_t *volume)
 {
 	const json_t *one;
 	size_t i;
@@ -173,13 +173,13 @@ static const char *counted(const json_t *seen, const char *name, const json_t *v
 const char *facts_counted(const json_t *devices, const char *node, const char *name,
 			  const json_t *volume)
 {
-	return counted(of_node(devices, node), name, volume);
+	return volume_counter(of_node(devices, node), name, volume);
 }
 
 static void add_pace(const json_t *volume, const json_t *seen, struct findings *findings)
 {
-	unsigned long typical = strtoul(counted(seen, "volume-typical", volume), NULL, 10);
-	unsigned long slow = strtoul(counted(seen, "volume-slow", volume), NULL, 10);
+	unsigned long typical = strtoul(volume_counter(seen, "volume-typical", volume), NULL, 10);
+	unsigned long slow = strtoul(volume_counter(seen, "volume-slow", volume), NULL, 10);
 	const char *name = field_text(volume, "name");
 
 	if (!typical)
@@ -191,7 +191,7 @@ static void add_pace(const json_t *volume, const json_t *seen, struct findings *
 }
 
 /* " 1 2 3 " has " 2 ". */
-static bool has_id(const char *ids, json_int_t id)
+static bool id_text_has(const char *ids, json_int_t id)
 {
 	_cleanup_(freep) char *all = mem_printf(" %s ", ids);
 	_cleanup_(freep) char *one = mem_printf(" %" JSON_INTEGER_FORMAT " ", id);
@@ -200,12 +200,13 @@ static bool has_id(const char *ids, json_int_t id)
 }
 
 /* It has used the volume for a while: its heartbeats are there to be seen. */
-static bool writes(const struct facts_sources *sources, const json_t *volume, const json_t *node)
+static bool node_writes_heartbeats(const struct facts_sources *sources, const json_t *volume,
+				   const json_t *node)
 {
 	const json_t *seen = of_node(sources->devices, field_text(node, "name"));
 
 	return field_true(node, "member") &&
-	       strtoul(counted(seen, "volume-writes", volume), NULL, 10) >= ENOUGH &&
+	       strtoul(volume_counter(seen, "volume-writes", volume), NULL, 10) >= ENOUGH &&
 	       !field_lists(json_object_get(volume, "missing_on"), field_text(node, "name"));
 }
 
@@ -213,17 +214,18 @@ static bool writes(const struct facts_sources *sources, const json_t *volume, co
 static void add_heard(const struct facts_sources *sources, const json_t *volume, const json_t *node,
 		      struct findings *findings)
 {
-	const char *heard = counted(of_node(sources->devices, field_text(node, "name")),
-				    "volume-beats", volume);
+	const char *heard = volume_counter(of_node(sources->devices, field_text(node, "name")),
+					   "volume-beats", volume);
 	const json_t *other;
 	size_t i;
 
-	if (!writes(sources, volume, node) || !has_id(heard, field_number(node, "id")))
+	if (!node_writes_heartbeats(sources, volume, node) ||
+	    !id_text_has(heard, field_number(node, "id")))
 		return;
 	json_array_foreach(sources->nodes, i, other) {
-		if (other == node || !writes(sources, volume, other))
+		if (other == node || !node_writes_heartbeats(sources, volume, other))
 			continue;
-		if (has_id(heard, field_number(other, "id")))
+		if (id_text_has(heard, field_number(other, "id")))
 			findings_add(findings, "volume-heard", field_text(volume, "name"), "yes");
 		else
 			findings_add(findings, "volume-heard", field_text(volume, "name"),
@@ -234,7 +236,7 @@ static void add_heard(const struct facts_sources *sources, const json_t *volume,
 /* ---------------------------------------------------------------- LUNs */
 
 /* The volume's name, or for one that could become a volume its own; "": no affair of ours. */
-static const char *name_of(const struct facts_sources *sources, const json_t *lun)
+static const char *lun_display_name(const struct facts_sources *sources, const json_t *lun)
 {
 	const char *wwid = field_text(lun, "wwid");
 	const json_t *one;
@@ -242,7 +244,7 @@ static const char *name_of(const struct facts_sources *sources, const json_t *lu
 
 	json_array_foreach(sources->volumes, i, one)
 		if (wwid_same(field_text(one, "wwid"), wwid))
-			return is_on(one) ? field_text(one, "name") : "";
+			return volume_is_enabled(one) ? field_text(one, "name") : "";
 	/* Disks of the nodes' own may have one name on all of them. */
 	if (!field_is(lun, "content", "empty") || *field_text(lun, "use"))
 		return "";
@@ -324,13 +326,13 @@ void facts_add_storage(const struct facts_sources *sources, const json_t *node,
 	if (!sources->devices || field_true(node, "witness"))
 		return;
 	json_array_foreach(sources->volumes, i, one)
-		if (is_on(one) && is_for(one, node)) {
+		if (volume_is_enabled(one) && volume_is_for_node(one, node)) {
 			add_volume(one, node, seen, findings);
 			add_pace(one, seen, findings);
 			add_heard(sources, one, node, findings);
 		}
 	json_array_foreach(json_object_get(seen, "luns"), i, one) {
-		const char *name = name_of(sources, one);
+		const char *name = lun_display_name(sources, one);
 
 		if (*name)
 			add_nature(name, one, findings);

@@ -13,7 +13,7 @@ static bool may_ask(const json_t *node, json_int_t target)
 	       field_is(node, "state", "up") && !field_true(node, "witness");
 }
 
-static size_t place_of(const json_t *nodes, json_int_t id)
+static size_t node_index(const json_t *nodes, json_int_t id)
 {
 	const json_t *node;
 	size_t i;
@@ -25,8 +25,8 @@ static size_t place_of(const json_t *nodes, json_int_t id)
 }
 
 /* first: if it fails, it is asked again. */
-static bool ask(struct ctl *ctl, json_t *trial, const json_t *nodes, bool first,
-		struct ctl_error *ret_error)
+static bool trial_begin(struct ctl *ctl, json_t *trial, const json_t *nodes, bool first,
+			struct ctl_error *ret_error)
 {
 	json_t *verdict = NULL;
 	json_t *request = json_pack("{s:s,s:{s:{s:s,s:I,s:I,s:b}}}", "do", "command", "command",
@@ -42,10 +42,10 @@ static bool ask(struct ctl *ctl, json_t *trial, const json_t *nodes, bool first,
 }
 
 /* Those behind it in the list, so that each node asks for two others. */
-static bool ask_for(struct ctl *ctl, const json_t *nodes, const json_t *fence, json_int_t id,
-		    json_t *trials, struct ctl_error *ret_error)
+static bool trials_begin_for_node(struct ctl *ctl, const json_t *nodes, const json_t *fence,
+				  json_int_t id, json_t *trials, struct ctl_error *ret_error)
 {
-	size_t n = json_array_size(nodes), at = place_of(nodes, id), asked = 0;
+	size_t n = json_array_size(nodes), at = node_index(nodes, id), asked = 0;
 
 	for (size_t i = 1; i < n && asked < ASKERS; i++) {
 		const json_t *asker = json_array_get(nodes, (at + i) % n);
@@ -57,7 +57,7 @@ static bool ask_for(struct ctl *ctl, const json_t *nodes, const json_t *fence, j
 				  field_text(json_array_get(nodes, at), "name"), "from",
 				  field_text(asker, "name"), "good", 0);
 		json_array_append_new(trials, trial);
-		if (!ask(ctl, trial, nodes, true, ret_error))
+		if (!trial_begin(ctl, trial, nodes, true, ret_error))
 			return false;
 		asked++;
 	}
@@ -65,7 +65,7 @@ static bool ask_for(struct ctl *ctl, const json_t *nodes, const json_t *fence, j
 }
 
 /* However long that takes: the daemon ends each (fence.timeout_s), and one that runs counts. */
-static bool hear_all(struct ctl *ctl, const json_t *trials, struct ctl_error *ret_error)
+static bool trials_await(struct ctl *ctl, const json_t *trials, struct ctl_error *ret_error)
 {
 	json_t *trial;
 	size_t i;
@@ -91,8 +91,8 @@ static bool hear_all(struct ctl *ctl, const json_t *trials, struct ctl_error *re
  * Some devices answer one at a time, or fail once: those that have failed are asked again one after
  * the other, as long as there is time for that, and then all that are left.
  */
-static bool ask_again(struct ctl *ctl, const json_t *nodes, const json_t *trials,
-		      struct ctl_error *ret_error)
+static bool trials_retry_failed(struct ctl *ctl, const json_t *nodes, const json_t *trials,
+				struct ctl_error *ret_error)
 {
 	uint64_t begin_ms = clock_ms() + PAUSE_MS;
 	json_t *trial;
@@ -102,11 +102,11 @@ static bool ask_again(struct ctl *ctl, const json_t *nodes, const json_t *trials
 		if (field_true(trial, "good"))
 			continue;
 		clock_sleep((uint64_t)clock_until(begin_ms));
-		if (!ask(ctl, trial, nodes, false, ret_error) ||
-		    (clock_ms() < begin_ms + ALONE_MS && !hear_all(ctl, trials, ret_error)))
+		if (!trial_begin(ctl, trial, nodes, false, ret_error) ||
+		    (clock_ms() < begin_ms + ALONE_MS && !trials_await(ctl, trials, ret_error)))
 			return false;
 	}
-	return hear_all(ctl, trials, ret_error);
+	return trials_await(ctl, trials, ret_error);
 }
 
 bool fence_check_run(struct ctl *ctl, const json_t *nodes, const json_t *fences,
@@ -119,9 +119,11 @@ bool fence_check_run(struct ctl *ctl, const json_t *nodes, const json_t *fences,
 
 	json_array_foreach(fences, i, fence)
 		json_array_foreach(json_object_get(fence, "targets"), k, target)
-			ok = ok && ask_for(ctl, nodes, fence, field_number(target, "node"), trials,
-					   ret_error);
-	if (ok && hear_all(ctl, trials, ret_error) && ask_again(ctl, nodes, trials, ret_error)) {
+			ok = ok &&
+			     trials_begin_for_node(ctl, nodes, fence, field_number(target, "node"),
+						   trials, ret_error);
+	if (ok && trials_await(ctl, trials, ret_error) &&
+	    trials_retry_failed(ctl, nodes, trials, ret_error)) {
 		*ret_trials = trials;
 		return true;
 	}

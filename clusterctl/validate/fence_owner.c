@@ -25,7 +25,7 @@ static const char *param_of(const json_t *params, const char *key)
 	return field_text(params, key);
 }
 
-static const char *either(const char *one, const char *other)
+static const char *first_nonempty(const char *one, const char *other)
 {
 	return *one ? one : other;
 }
@@ -33,9 +33,10 @@ static const char *either(const char *one, const char *other)
 struct fence_place fence_place_of(const json_t *params, const char *plug)
 {
 	return (struct fence_place){
-		.address = either(param_of(params, "ip"), param_of(params, "ipaddr")),
+		.address = first_nonempty(param_of(params, "ip"), param_of(params, "ipaddr")),
 		.port = param_of(params, "ipport"),
-		.plug = either(plug, either(param_of(params, "plug"), param_of(params, "port"))),
+		.plug = first_nonempty(
+			plug, first_nonempty(param_of(params, "plug"), param_of(params, "port"))),
 	};
 }
 
@@ -53,7 +54,7 @@ bool fence_owner_may_be_known(const struct fence_place *place)
 	return (*place->address && has_usual_port(place)) || strlen(place->plug) == UUID_LEN;
 }
 
-static bool is_one_of(const struct addrinfo *list, const char *address)
+static bool addrinfo_contains(const struct addrinfo *list, const char *address)
 {
 	char numeric[NI_MAXHOST];
 
@@ -73,7 +74,7 @@ static bool has_told(const json_t *host, const struct addrinfo *addresses, const
 
 	json_array_foreach(json_object_get(host, "findings"), i, finding)
 		if ((field_is(finding, "name", "bmc") &&
-		     is_one_of(addresses, field_text(finding, "value"))) ||
+		     addrinfo_contains(addresses, field_text(finding, "value"))) ||
 		    (field_is(finding, "name", "machine-uuid") && *uuid &&
 		     strcasecmp(field_text(finding, "value"), uuid) == 0))
 			return true;

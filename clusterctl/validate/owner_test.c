@@ -27,7 +27,7 @@ struct tour {
 
 /* ---------------------------------------------------------------- looking */
 
-static bool is_there(const json_t *member)
+static bool member_has_access(const json_t *member)
 {
 	return field_is(member, "access", "direct");
 }
@@ -43,7 +43,7 @@ static const json_t *member_of(const json_t *volume, const char *node)
 	return NULL;
 }
 
-static void renew(json_t **old, json_t *new)
+static void replace_json(json_t **old, json_t *new)
 {
 	json_decref(*old);
 	*old = new;
@@ -54,7 +54,8 @@ static void look_at_volume(struct tour *tour)
 {
 	struct ctl_error error = { 0 };
 
-	renew(&tour->volume, volume_named(tour->ctl, field_text(tour->listed, "name"), &error));
+	replace_json(&tour->volume,
+		     volume_named(tour->ctl, field_text(tour->listed, "name"), &error));
 	ctl_error_free(&error);
 }
 
@@ -65,12 +66,12 @@ static void look_at_nodes(struct tour *tour)
 
 	if (!ctl_ask_list(tour->ctl, ctl_request("devices"), &seen, &error))
 		ctl_error_free(&error);
-	renew(&tour->seen, seen);
+	replace_json(&tour->seen, seen);
 }
 
 /* What the node's agent for the volume has told; -1: nothing. */
-static json_int_t told(const struct tour *tour, const json_t *devices, const char *node,
-		       const char *name)
+static json_int_t reported_number(const struct tour *tour, const json_t *devices, const char *node,
+				  const char *name)
 {
 	const char *value = facts_counted(devices, node, name, tour->listed);
 
@@ -80,18 +81,18 @@ static json_int_t told(const struct tour *tour, const json_t *devices, const cha
 /* ---------------------------------------------------------------- one move */
 
 /* On record, and by its own word: it holds the LUN's reservation. */
-static bool owns(struct tour *tour, const char *node)
+static bool node_owns_volume(struct tour *tour, const char *node)
 {
 	look_at_volume(tour);
 	if (!field_is(tour->volume, "owner_name", node) || field_number(tour->volume, "next"))
 		return false;
 	look_at_nodes(tour);
-	return told(tour, tour->seen, node, "volume-owner") ==
+	return reported_number(tour, tour->seen, node, "volume-owner") ==
 	       field_number(tour->volume, "epoch");
 }
 
 /* Why not; "" if it is to become the owner, or is. The caller frees it. */
-static char *give(const struct tour *tour, const char *node)
+static char *tour_request_owner(const struct tour *tour, const char *node)
 {
 	const char *name = field_text(tour->listed, "name");
 	struct ctl_error error = { 0 };
@@ -119,11 +120,11 @@ static char *move_to(struct tour *tour, const char *node)
 
 	if (tour->ctl->live)
 		ctl_say("%s becomes the owner of %s …", node, field_text(tour->listed, "name"));
-	why = give(tour, node);
+	why = tour_request_owner(tour, node);
 	if (*why)
 		return why;
 	free(why);
-	while (!(is_owner = owns(tour, node)) && clock_ms() < end_ms)
+	while (!(is_owner = node_owns_volume(tour, node)) && clock_ms() < end_ms)
 		clock_sleep(LOOK_MS);
 	if (is_owner)
 		return mem_strdup("");
@@ -148,7 +149,7 @@ static json_t *row_of(json_t *rows, const struct tour *tour, const char *node)
 	return row;
 }
 
-static bool try_out(struct tour *tour, const char *node, json_t *rows)
+static bool tour_test_node(struct tour *tour, const char *node, json_t *rows)
 {
 	_cleanup_(freep) char *why = move_to(tour, node);
 
@@ -162,7 +163,7 @@ static void leave_out(const struct tour *tour, const char *node, const char *why
 }
 
 /* Whatever went wrong, it goes back at last. */
-static void go_round(struct tour *tour, json_t *rows)
+static void tour_visit_nodes(struct tour *tour, json_t *rows)
 {
 	const char *owner = field_text(tour->before, "owner_name");
 	const json_t *member;
@@ -172,14 +173,14 @@ static void go_round(struct tour *tour, json_t *rows)
 	json_array_foreach(json_object_get(tour->before, "members"), i, member) {
 		const char *node = field_text(member, "node_name");
 
-		if (!is_there(member) || strcmp(node, owner) == 0)
+		if (!member_has_access(member) || strcmp(node, owner) == 0)
 			continue;
 		if (goes_on)
-			goes_on = try_out(tour, node, rows);
+			goes_on = tour_test_node(tour, node, rows);
 		else
 			leave_out(tour, node, "the node before it has not become the owner", rows);
 	}
-	try_out(tour, owner, rows);
+	tour_test_node(tour, owner, rows);
 }
 
 static bool have_written(const struct tour *tour, const json_t *then)
@@ -190,8 +191,9 @@ static bool have_written(const struct tour *tour, const json_t *then)
 	json_array_foreach(json_object_get(tour->before, "members"), i, member) {
 		const char *node = field_text(member, "node_name");
 
-		if (is_there(member) && told(tour, tour->seen, node, "volume-writes") <
-						told(tour, then, node, "volume-writes") + BEATS)
+		if (member_has_access(member) &&
+		    reported_number(tour, tour->seen, node, "volume-writes") <
+			    reported_number(tour, then, node, "volume-writes") + BEATS)
 			return false;
 	}
 	return true;
@@ -214,10 +216,11 @@ static void await_beats(struct tour *tour)
 /* Since when it has its access is on record, so that no moment without it is missed. */
 static bool has_kept(const json_t *before, const json_t *now)
 {
-	return is_there(now) && field_number(now, "since_ms") == field_number(before, "since_ms");
+	return member_has_access(now) &&
+	       field_number(now, "since_ms") == field_number(before, "since_ms");
 }
 
-static void compare(const struct tour *tour, json_t *rows)
+static void tour_compare_members(const struct tour *tour, json_t *rows)
 {
 	const json_t *member;
 	size_t i;
@@ -225,11 +228,11 @@ static void compare(const struct tour *tour, json_t *rows)
 	json_array_foreach(json_object_get(tour->before, "members"), i, member) {
 		const char *node = field_text(member, "node_name");
 		const json_t *now = member_of(tour->volume, node);
-		json_int_t was = told(tour, tour->devices, node, "volume-late");
-		json_int_t is = told(tour, tour->seen, node, "volume-late");
+		json_int_t was = reported_number(tour, tour->devices, node, "volume-late");
+		json_int_t is = reported_number(tour, tour->seen, node, "volume-late");
 		json_t *row;
 
-		if (!is_there(member))
+		if (!member_has_access(member))
 			continue;
 		row = row_of(rows, tour, node);
 		if (tour->volume)
@@ -248,7 +251,7 @@ static size_t count_there(const json_t *volume)
 	size_t i, n = 0;
 
 	json_array_foreach(json_object_get(volume, "members"), i, member)
-		n += is_there(member);
+		n += member_has_access(member);
 	return n;
 }
 
@@ -269,16 +272,17 @@ static char *obstacle_of(const struct tour *tour)
 		const char *node = field_text(member, "node_name");
 		const char *reason = field_text(member, "reason");
 
-		if (is_there(member) && told(tour, tour->devices, node, "volume-owner") < 0)
+		if (member_has_access(member) &&
+		    reported_number(tour, tour->devices, node, "volume-owner") < 0)
 			return mem_printf("%s does not tell whether it owns it: %s", node,
 					  *reason ? reason : "its clusterd may be older, or have "
 							     "just begun");
 	}
 	/* It has it already: that changes nothing, and is refused if all else would be. */
-	return give(tour, owner);
+	return tour_request_owner(tour, owner);
 }
 
-static void run(struct tour *tour, json_t *rows)
+static void tour_run(struct tour *tour, json_t *rows)
 {
 	_cleanup_(freep) char *obstacle = NULL;
 	const json_t *member;
@@ -296,9 +300,9 @@ static void run(struct tour *tour, json_t *rows)
 			leave_out(tour, field_text(member, "node_name"), obstacle, rows);
 		return;
 	}
-	go_round(tour, rows);
+	tour_visit_nodes(tour, rows);
 	await_beats(tour);
-	compare(tour, rows);
+	tour_compare_members(tour, rows);
 }
 
 json_t *owner_test_run(struct ctl *ctl, const json_t *volumes)
@@ -312,7 +316,7 @@ json_t *owner_test_run(struct ctl *ctl, const json_t *volumes)
 
 		/* A directory has no owner. */
 		if (!field_is(volume, "driver", "dir"))
-			run(&tour, rows);
+			tour_run(&tour, rows);
 		json_decref(tour.before);
 		json_decref(tour.devices);
 		json_decref(tour.volume);

@@ -11,7 +11,7 @@
 #include "clusterctl/validate/fence_check.h"
 
 /* Whatever else runs there, nobody has asked the cluster about. */
-static int agree(struct ctl *ctl, const char *node, const char *what)
+static int confirm_power_test(struct ctl *ctl, const char *node, const char *what)
 {
 	_cleanup_(freep) char *option = mem_printf("--yes %s", node);
 	const char *yes = cli_value(ctl->call, "yes");
@@ -34,7 +34,7 @@ static int agree(struct ctl *ctl, const char *node, const char *what)
 }
 
 /* device "": its watchdog. */
-static int try_out(struct ctl *ctl, const char *node, const char *device)
+static int power_test_device(struct ctl *ctl, const char *node, const char *device)
 {
 	json_t *request = json_pack("{s:s,s:{s:{s:s,s:s}}}", "do", "command", "command",
 				    "node_rehearse", "name", node, "device", device);
@@ -90,7 +90,7 @@ static int switch_by_each(struct ctl *ctl, const char *node, const json_t *nodes
 	json_decref(trials);
 	json_array_foreach(fences, i, fence)
 		if (exit == EXIT_OK)
-			exit = try_out(ctl, node, field_text(fence, "name"));
+			exit = power_test_device(ctl, node, field_text(fence, "name"));
 	return exit;
 }
 
@@ -120,12 +120,15 @@ int power_test_run(struct ctl *ctl)
 
 	/* First what takes an armed watchdog: that is armed again only some time after a boot. */
 	if (reset)
-		exit = agree(ctl, reset, "is no longer fed by its watchdog's program, which resets "
-					 "it");
+		exit = confirm_power_test(
+			ctl, reset,
+			"is no longer fed by its watchdog's program, which resets "
+			"it");
 	if (reset && exit == EXIT_OK)
-		exit = try_out(ctl, reset, "");
+		exit = power_test_device(ctl, reset, "");
 	if (off && exit == EXIT_OK)
-		exit = agree(ctl, off, "is switched off and on by each of its fence devices");
+		exit = confirm_power_test(ctl, off,
+					  "is switched off and on by each of its fence devices");
 	if (off && exit == EXIT_OK)
 		exit = switch_off_and_on(ctl, off);
 	return exit;

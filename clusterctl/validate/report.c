@@ -10,7 +10,7 @@
 #include "wire/limits.h"
 #include "wire/utf8.h"
 
-static json_t *names_of(const struct cluster_facts *site, uint64_t nodes)
+static json_t *node_names_json(const struct cluster_facts *site, uint64_t nodes)
 {
 	json_t *names = json_array();
 
@@ -37,8 +37,8 @@ static void take_part(const struct cluster_facts *site, const char *node,
 		buf_free(&verdict->detail);
 }
 
-static json_t *judge(const struct check *check, const struct cluster_facts *site, const char *kind,
-		     const char *node)
+static json_t *check_result_json(const struct check *check, const struct cluster_facts *site,
+				 const char *kind, const char *node)
 {
 	_cleanup_(freep) char *detail = NULL;
 	struct check_verdict verdict;
@@ -49,16 +49,17 @@ static json_t *judge(const struct check *check, const struct cluster_facts *site
 		take_part(site, node, &verdict);
 	/* Fence agents say it in several lines. */
 	detail = table_clean(buf_str(&verdict.detail));
-	json = json_pack("{s:s,s:s,s:s,s:s,s:o,s:o,s:s,s:s,s:s}", "check", check->id, "kind", kind,
-			 "title", check->title, "result", check_word(verdict.result), "nodes",
-			 names_of(site, verdict.nodes[verdict.result]), "concerns",
-			 names_of(site, verdict.nodes[CHECK_WARN] | verdict.nodes[CHECK_FAIL]),
-			 "detail", detail, "why", check->why, "remedy", check->remedy);
+	json = json_pack(
+		"{s:s,s:s,s:s,s:s,s:o,s:o,s:s,s:s,s:s}", "check", check->id, "kind", kind, "title",
+		check->title, "result", check_word(verdict.result), "nodes",
+		node_names_json(site, verdict.nodes[verdict.result]), "concerns",
+		node_names_json(site, verdict.nodes[CHECK_WARN] | verdict.nodes[CHECK_FAIL]),
+		"detail", detail, "why", check->why, "remedy", check->remedy);
 	check_verdict_free(&verdict);
 	return json;
 }
 
-static size_t count(const json_t *list, const char *result)
+static size_t count_results(const json_t *list, const char *result)
 {
 	const json_t *check;
 	size_t i, n = 0;
@@ -79,12 +80,13 @@ json_t *validation_judge(const struct cluster_facts *site, const char *kind, con
 		json_array_append_new(kinds, json_string(one));
 		for (size_t i = 0; i < checks_n; i++)
 			if (check_is_of(&checks[i], one))
-				json_array_append_new(list, judge(&checks[i], site, one, node));
+				json_array_append_new(
+					list, check_result_json(&checks[i], site, one, node));
 	}
 	return json_pack("{s:o,s:I,s:I,s:I,s:o}", "kinds", kinds, "passed",
-			 (json_int_t)count(list, "pass"), "warned",
-			 (json_int_t)count(list, "warn"), "failed",
-			 (json_int_t)count(list, "fail"), "checks", list);
+			 (json_int_t)count_results(list, "pass"), "warned",
+			 (json_int_t)count_results(list, "warn"), "failed",
+			 (json_int_t)count_results(list, "fail"), "checks", list);
 }
 
 /* ---------------------------------------------------------------- since the last one */
@@ -148,7 +150,7 @@ static bool was_so(const json_t *kept, const json_t *result, const json_t *nodes
 	return false;
 }
 
-static bool passes(const json_t *validation, const char *id)
+static bool check_passed(const json_t *validation, const char *id)
 {
 	const json_t *check;
 	size_t i;
@@ -193,7 +195,8 @@ void validation_compare(json_t *validation, const json_t *kept, const json_t *no
 			json_array_append(fresh, json_object_get(result, "check"));
 	json_decref(brief);
 	json_array_foreach(json_object_get(kept, "results"), i, result)
-		if (passes(validation, field_text(result, "check")) && are_here(result, nodes) &&
+		if (check_passed(validation, field_text(result, "check")) &&
+		    are_here(result, nodes) &&
 		    (!node || is_among(ctl_node_id(nodes, node), result, "nodes")))
 			json_array_append(gone, json_object_get(result, "check"));
 	json_object_set_new(validation, "last",

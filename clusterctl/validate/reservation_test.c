@@ -24,7 +24,7 @@ struct pair {
 
 /* ---------------------------------------------------------------- one turn */
 
-static const char *said(const json_t *answer, const char *name)
+static const char *answer_finding(const json_t *answer, const char *name)
 {
 	const json_t *one;
 	size_t i;
@@ -36,18 +36,18 @@ static const char *said(const json_t *answer, const char *name)
 }
 
 /* An answer to another turn is that of a test that somebody else has begun. */
-static void take_answer(const struct pair *pair, const json_t *answer,
-			struct reservation_answer *ret)
+static void pair_read_answer(const struct pair *pair, const json_t *answer,
+			     struct reservation_answer *ret)
 {
 	snprintf(ret->why, sizeof(ret->why), "%s", field_text(answer, "why"));
-	if (strtoll(said(answer, "turn"), NULL, 10) != pair->turn)
+	if (strtoll(answer_finding(answer, "turn"), NULL, 10) != pair->turn)
 		return;
-	ret->result = reservation_script_result_named(said(answer, "result"));
-	ret->no_abort = *said(answer, "no-abort");
-	snprintf(ret->why, sizeof(ret->why), "%s", said(answer, "why"));
+	ret->result = reservation_script_result_named(answer_finding(answer, "result"));
+	ret->no_abort = *answer_finding(answer, "no-abort");
+	snprintf(ret->why, sizeof(ret->why), "%s", answer_finding(answer, "why"));
 }
 
-static json_t *question(struct pair *pair, const char *what, json_t *nodes, json_t *both)
+static json_t *pair_request(struct pair *pair, const char *what, json_t *nodes, json_t *both)
 {
 	json_t *request = ctl_request("drill");
 
@@ -67,10 +67,11 @@ static json_t *question_to(struct pair *pair, const char *what, unsigned who)
 		if (who >> i & 1)
 			json_array_append(nodes, json_object_get(pair->nodes[i], "id"));
 	}
-	return question(pair, what, nodes, both);
+	return pair_request(pair, what, nodes, both);
 }
 
-static void act(void *context, const char *what, unsigned who, struct reservation_answer ret[2])
+static void pair_run_step(void *context, const char *what, unsigned who,
+			  struct reservation_answer ret[2])
 {
 	struct pair *pair = context;
 	struct ctl_error error = { 0 };
@@ -90,13 +91,13 @@ static void act(void *context, const char *what, unsigned who, struct reservatio
 	json_array_foreach(answers, k, answer)
 		for (unsigned i = 0; i < 2; i++)
 			if (field_is(answer, "node_name", field_text(pair->nodes[i], "name")))
-				take_answer(pair, answer, &ret[i]);
+				pair_read_answer(pair, answer, &ret[i]);
 	json_decref(answers);
 }
 
 /* ---------------------------------------------------------------- all pairs */
 
-static bool sees(const json_t *devices, const char *node, const char *lun)
+static bool node_sees_lun(const json_t *devices, const char *node, const char *lun)
 {
 	const json_t *seen, *one;
 	size_t i, k;
@@ -117,13 +118,13 @@ static size_t find_nodes(const json_t *nodes, const json_t *devices, const char 
 
 	json_array_foreach(nodes, i, node)
 		if (n < NODES_MAX && field_true(node, "member") && !field_true(node, "witness") &&
-		    sees(devices, field_text(node, "name"), lun))
+		    node_sees_lun(devices, field_text(node, "name"), lun))
 			ret[n++] = node;
 	return n;
 }
 
 /* Who does not tell its LUNs may have a guest that uses this one. */
-static bool all_tell(const json_t *devices, const char *lun, struct ctl_error *ret_error)
+static bool check_all_answered(const json_t *devices, const char *lun, struct ctl_error *ret_error)
 {
 	const json_t *seen;
 	size_t i;
@@ -158,8 +159,8 @@ static bool ask_first(struct ctl *ctl, json_t *request, json_t **ret, struct ctl
 }
 
 /* All that see it look before the first one registers, as that keeps the others from writing. */
-static bool check_all(struct pair *pair, const json_t *const there[], size_t n,
-		      struct ctl_error *ret_error)
+static bool check_lun_on_nodes(struct pair *pair, const json_t *const there[], size_t n,
+			       struct ctl_error *ret_error)
 {
 	json_t *ids = json_array(), *answers = NULL;
 	const json_t *answer;
@@ -168,14 +169,15 @@ static bool check_all(struct pair *pair, const json_t *const there[], size_t n,
 
 	for (size_t i = 0; i < n; i++)
 		json_array_append(ids, json_object_get(there[i], "id"));
-	if (!ask_first(pair->ctl, question(pair, "check", ids, json_array()), &answers, ret_error))
+	if (!ask_first(pair->ctl, pair_request(pair, "check", ids, json_array()), &answers,
+		       ret_error))
 		return false;
 	for (size_t i = 0; i < n && ok; i++) {
 		struct reservation_answer said = { .result = EXERCISE_SILENT };
 
 		json_array_foreach(answers, k, answer)
 			if (field_is(answer, "node_name", field_text(there[i], "name")))
-				take_answer(pair, answer, &said);
+				pair_read_answer(pair, answer, &said);
 		ok = said.result == EXERCISE_DONE;
 		if (!ok)
 			*ret_error = ctl_error_make(
@@ -190,11 +192,11 @@ static bool check_all(struct pair *pair, const json_t *const there[], size_t n,
 }
 
 /* False: they could not try it out. */
-static bool run(struct pair *pair, json_t *pairs, struct reservation_script_end *end)
+static bool pair_run_script(struct pair *pair, json_t *pairs, struct reservation_script_end *end)
 {
 	const struct reservation_script exercise = {
 		.names = { field_text(pair->nodes[0], "name"), field_text(pair->nodes[1], "name") },
-		.act = act,
+		.act = pair_run_step,
 		.context = pair,
 	};
 	bool is_tried;
@@ -210,8 +212,8 @@ static bool run(struct pair *pair, json_t *pairs, struct reservation_script_end 
 }
 
 /* What stands in the way of two may be a write that hangs, so it ends there. */
-static json_t *run_all(struct pair *pair, const json_t *const there[], size_t n,
-		       struct ctl_error *ret_error)
+static json_t *run_all_pairs(struct pair *pair, const json_t *const there[], size_t n,
+			     struct ctl_error *ret_error)
 {
 	json_t *pairs = json_array();
 	struct reservation_script_end end;
@@ -220,7 +222,7 @@ static json_t *run_all(struct pair *pair, const json_t *const there[], size_t n,
 		for (size_t k = i + 1; k < n; k++) {
 			pair->nodes[0] = there[i];
 			pair->nodes[1] = there[k];
-			if (run(pair, pairs, &end))
+			if (pair_run_script(pair, pairs, &end))
 				continue;
 			if (json_array_size(pairs) > 1)
 				return pairs;
@@ -241,7 +243,7 @@ bool reservation_test_run_pairs(struct ctl *ctl, const json_t *nodes, const json
 	const json_t *there[NODES_MAX];
 	size_t n = find_nodes(nodes, devices, lun, there);
 
-	if (!all_tell(devices, lun, ret_error))
+	if (!check_all_answered(devices, lun, ret_error))
 		return false;
 	if (n < 2) {
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "%s sees a LUN %s, and it "
@@ -251,8 +253,8 @@ bool reservation_test_run_pairs(struct ctl *ctl, const json_t *nodes, const json
 	}
 	if (getrandom(&pair.run, sizeof(pair.run), 0) != (ssize_t)sizeof(pair.run))
 		pair.run = (uint16_t)clock_ms();
-	if (!check_all(&pair, there, n, ret_error))
+	if (!check_lun_on_nodes(&pair, there, n, ret_error))
 		return false;
-	*ret = run_all(&pair, there, n, ret_error);
+	*ret = run_all_pairs(&pair, there, n, ret_error);
 	return *ret != NULL;
 }

@@ -39,13 +39,13 @@ struct console {
  * libvirt writes errors to stderr unless somebody takes them; ours are told by whom they
  * concern.
  */
-static void ignore_error(void *context, virErrorPtr error)
+static void console_ignore_error(void *context, virErrorPtr error)
 {
 }
 
 int console_init(void)
 {
-	virSetErrorFunc(NULL, ignore_error);
+	virSetErrorFunc(NULL, console_ignore_error);
 	return virInitialize() < 0 || virEventRegisterDefaultImpl() < 0 ? -EIO : 0;
 }
 
@@ -59,7 +59,7 @@ static void on_close(virConnectPtr connection, int reason, void *context)
 	console->end = CONSOLE_CUT;
 }
 
-static int failed(char *why, size_t size)
+static int console_libvirt_error(char *why, size_t size)
 {
 	virErrorPtr error = virGetLastError();
 	int code = virGetLastErrorCode();
@@ -101,7 +101,7 @@ int console_open(const char *uri, const char *uuid, bool take_over, struct conso
 	if (!take_over && virGetLastErrorCode() == VIR_ERR_OPERATION_FAILED)
 		is_held = true;
 fail:
-	r = failed(why, size);
+	r = console_libvirt_error(why, size);
 	console_free(console);
 	return is_held ? -EBUSY : r;
 }
@@ -126,7 +126,7 @@ void console_free(struct console *console)
 
 /* ---- passing bytes ---- */
 
-static void finish(struct console *console, enum console_end end)
+static void console_set_end(struct console *console, enum console_end end)
 {
 	if (console->over)
 		return;
@@ -177,9 +177,9 @@ static void read_guest(struct console *console)
 	if (n == -2)
 		return;
 	if (n <= 0)
-		finish(console, CONSOLE_CLOSED);
+		console_set_end(console, CONSOLE_CLOSED);
 	else if (!write_out(chunk, (size_t)n))
-		finish(console, CONSOLE_OUTPUT);
+		console_set_end(console, CONSOLE_OUTPUT);
 }
 
 static void write_guest(struct console *console)
@@ -192,7 +192,7 @@ static void write_guest(struct console *console)
 	if (n == -2)
 		return;
 	if (n < 0)
-		finish(console, CONSOLE_CLOSED);
+		console_set_end(console, CONSOLE_CLOSED);
 	else
 		buf_consume(&console->pending, (size_t)n);
 }
@@ -207,7 +207,7 @@ static void on_stream(virStreamPtr stream, int events, void *context)
 		write_guest(console);
 	if (!console->over && !(events & VIR_STREAM_EVENT_READABLE) &&
 	    (events & (VIR_STREAM_EVENT_ERROR | VIR_STREAM_EVENT_HANGUP)))
-		finish(console, CONSOLE_CLOSED);
+		console_set_end(console, CONSOLE_CLOSED);
 	update_watches(console);
 }
 
@@ -223,7 +223,7 @@ static void on_stdin(int watch, int fd, int events, void *context)
 		console->input_over = true;
 		/* A terminal that ends is one whose window was closed. */
 		if (console->is_tty)
-			finish(console, CONSOLE_LEFT);
+			console_set_end(console, CONSOLE_LEFT);
 		update_watches(console);
 		return;
 	}
@@ -233,14 +233,14 @@ static void on_stdin(int watch, int fd, int events, void *context)
 	buf_append(&console->pending, chunk, (size_t)n);
 	if (escape) {
 		write_guest(console);
-		finish(console, CONSOLE_LEFT);
+		console_set_end(console, CONSOLE_LEFT);
 	}
 	update_watches(console);
 }
 
-static void on_signal(int watch, int fd, int events, void *context)
+static void console_on_signal(int watch, int fd, int events, void *context)
 {
-	finish(context, CONSOLE_LEFT);
+	console_set_end(context, CONSOLE_LEFT);
 }
 
 /* ---- the terminal and the loop ---- */
@@ -269,8 +269,9 @@ static void catch_signals(struct console *console, sigset_t *ret_before)
 	sigprocmask(SIG_BLOCK, &signals, ret_before);
 	console->signal_fd = signalfd(-1, &signals, SFD_CLOEXEC);
 	if (console->signal_fd >= 0)
-		console->signal_watch = virEventAddHandle(
-			console->signal_fd, VIR_EVENT_HANDLE_READABLE, on_signal, console, NULL);
+		console->signal_watch =
+			virEventAddHandle(console->signal_fd, VIR_EVENT_HANDLE_READABLE,
+					  console_on_signal, console, NULL);
 }
 
 static void drop_watches(struct console *console)
@@ -296,10 +297,10 @@ enum console_end console_run(struct console *console)
 		virEventAddHandle(STDIN_FILENO, VIR_EVENT_HANDLE_READABLE, on_stdin, console, NULL);
 	if (virStreamEventAddCallback(console->stream, VIR_STREAM_EVENT_READABLE, on_stream,
 				      console, NULL) < 0)
-		finish(console, CONSOLE_CLOSED);
+		console_set_end(console, CONSOLE_CLOSED);
 	while (!console->over)
 		if (virEventRunDefaultImpl() < 0)
-			finish(console, CONSOLE_CLOSED);
+			console_set_end(console, CONSOLE_CLOSED);
 	/* The stream may have been told before the connection was. */
 	if (console->end == CONSOLE_CLOSED && virConnectIsAlive(console->connection) != 1)
 		console->end = CONSOLE_CUT;

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 static enum file_type __attribute__((format(printf, 2, 3)))
-refuse(struct buf *why, const char *format, ...)
+file_type_refuse(struct buf *why, const char *format, ...)
 {
 	va_list args;
 
@@ -59,7 +59,7 @@ static enum file_type judge_mark(const struct buf *head, struct buf *why)
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (head->len >= others[i].at + others[i].size &&
 		    memcmp(head->data + others[i].at, others[i].mark, others[i].size) == 0)
-			return refuse(why, "it is %s", others[i].what);
+			return file_type_refuse(why, "it is %s", others[i].what);
 	if (ova_is_header(head->data, head->len))
 		return BROUGHT_OVA;
 	return BROUGHT_DISK;
@@ -117,7 +117,7 @@ static enum file_type judge_xml(const char *text, struct buf *why)
 
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (strcasecmp(root, others[i].root) == 0)
-			return refuse(why, "it is %s", others[i].what);
+			return file_type_refuse(why, "it is %s", others[i].what);
 	return strcmp(root, "Envelope") == 0 ? BROUGHT_OVF : BROUGHT_DEFINITION;
 }
 
@@ -137,10 +137,12 @@ static enum file_type judge_text(const char *text, struct buf *why)
 	if (foreign_vm_is_proxmox(text))
 		return BROUGHT_PROXMOX;
 	if (strstr(text, "<domain"))
-		return refuse(why, "there is other text before the definition in it: remove what "
-				   "stands before <domain");
-	return refuse(why, "it is text and no disk: \"%.*s\"",
-		      (int)(strcspn(line, "\r\n") < 60 ? strcspn(line, "\r\n") : 60), line);
+		return file_type_refuse(
+			why, "there is other text before the definition in it: remove what "
+			     "stands before <domain");
+	return file_type_refuse(why, "it is text and no disk: \"%.*s\"",
+				(int)(strcspn(line, "\r\n") < 60 ? strcspn(line, "\r\n") : 60),
+				line);
 }
 
 enum file_type file_type_judge(const struct buf *head, struct buf *why)
@@ -164,7 +166,7 @@ enum file_type file_type_look(const char *path, struct buf *why)
 	if (fd >= 0)
 		close(fd);
 	if (n == 0)
-		return refuse(why, "it is empty: bring it again");
+		return file_type_refuse(why, "it is empty: bring it again");
 	head.len = n > 0 ? (size_t)n : 0;
 	return file_type_judge(&head, why);
 }

@@ -87,7 +87,8 @@ static bool lacks_clusters(const struct image *image, uint64_t size)
  * Others count their blocks themselves. One that was not closed well may have faults of another
  * kind, which do no harm here; so it has to end behind its file, too.
  */
-static int ask(const struct image *image, uint64_t size, bool *ret_lacks, struct buf *why)
+static int run_image_check(const struct image *image, uint64_t size, bool *ret_lacks,
+			   struct buf *why)
 {
 	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits,
 							      .directory = image->directory };
@@ -124,7 +125,7 @@ int image_complete_check(const struct image *image, uint64_t within, struct buf 
 		lacks = lacks_clusters(image, size);
 	for (size_t i = 0; !lacks && r == 0 && i < ARRAY_SIZE(counting); i++)
 		if (strcmp(image->format, counting[i]) == 0)
-			r = ask(image, size, &lacks, why);
+			r = run_image_check(image, size, &lacks, why);
 	if (r == 0 && lacks) {
 		buf_append_str(why, "a part of it is missing, as after a copy that was "
 				    "interrupted: bring it again");

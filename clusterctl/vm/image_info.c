@@ -36,7 +36,8 @@ const struct subprocess_limits image_limits = {
 	.memory_bytes = UINT64_C(1) << 30,
 };
 
-static int __attribute__((format(printf, 2, 3))) refuse(struct buf *why, const char *format, ...)
+static int __attribute__((format(printf, 2, 3)))
+image_refuse(struct buf *why, const char *format, ...)
 {
 	va_list args;
 
@@ -93,13 +94,14 @@ static int add_part(struct image *image, const char *other, struct buf *why)
 	if (is_itself(image->path, other))
 		return 0;
 	if (!is_beside(image->path, other))
-		return refuse(why,
-			      "it says that its data are in %s, which does not lie beside it: "
-			      "such an image can be made to give away other files; if that "
-			      "is right, bring both into one directory",
-			      other);
+		return image_refuse(
+			why,
+			"it says that its data are in %s, which does not lie beside it: "
+			"such an image can be made to give away other files; if that "
+			"is right, bring both into one directory",
+			other);
 	if (image->parts_n == PARTS_MAX)
-		return refuse(why, "it consists of more than %d files", PARTS_MAX);
+		return image_refuse(why, "it consists of more than %d files", PARTS_MAX);
 	image->parts = mem_resize(image->parts, image->parts_n + 1, sizeof(char *));
 	image->parts[image->parts_n++] = mem_strdup(other);
 	return 0;
@@ -134,7 +136,8 @@ static int judge_parts(const json_t *info, struct image *image, struct buf *why)
 			image->parts_size += (uint64_t)field_number(extent, "virtual-size");
 	}
 	if (r == 0 && field_true(specific, "corrupt"))
-		return refuse(why, "it is marked as damaged: see what qemu-img check says of it");
+		return image_refuse(why,
+				    "it is marked as damaged: see what qemu-img check says of it");
 	return r;
 }
 
@@ -150,11 +153,11 @@ static int judge_backing(const json_t *info, struct image *image, struct buf *wh
 	if (!*full)
 		full = name;
 	if (!is_beside(image->path, full))
-		return refuse(why,
-			      "it only has the changes to %s, which does not lie beside it: "
-			      "bring both into one directory, or merge its snapshots where "
-			      "it comes from",
-			      *full ? full : "a file without a name");
+		return image_refuse(why,
+				    "it only has the changes to %s, which does not lie beside it: "
+				    "bring both into one directory, or merge its snapshots where "
+				    "it comes from",
+				    *full ? full : "a file without a name");
 	image->backing = mem_strdup(full);
 	image->backing_format = *format ? mem_strdup(format) : NULL;
 	return 0;
@@ -163,7 +166,7 @@ static int judge_backing(const json_t *info, struct image *image, struct buf *wh
 /* "parallels" are those of Parallels Desktop and Virtuozzo. */
 #define TAKEN "VHD, VHDX, VMDK, VDI, qcow, qcow2, qed, parallels and raw"
 
-static bool is_known(const char *format)
+static bool format_is_known(const char *format)
 {
 	static const char *const formats[] = { "raw", "qcow2", "vmdk", "vpc",	   "vhdx",
 					       "vdi", "qcow",  "qed",  "parallels" };
@@ -174,20 +177,20 @@ static bool is_known(const char *format)
 	return false;
 }
 
-static int judge(const json_t *info, struct image *image, struct buf *why)
+static int image_judge_info(const json_t *info, struct image *image, struct buf *why)
 {
 	const char *format = field_text(info, "format");
 	json_int_t size = field_number(info, "virtual-size");
 	int r;
 
 	if (!json_is_object(info) || !*format)
-		return refuse(why, "what qemu-img says of it is not understood");
+		return image_refuse(why, "what qemu-img says of it is not understood");
 	if (field_true(info, "encrypted") || strcmp(format, "luks") == 0)
-		return refuse(why, "it is encrypted: import a copy that is not");
-	if (!is_known(format))
-		return refuse(why, "it is a %s image; " TAKEN " ones are taken", format);
+		return image_refuse(why, "it is encrypted: import a copy that is not");
+	if (!format_is_known(format))
+		return image_refuse(why, "it is a %s image; " TAKEN " ones are taken", format);
 	if (size < SECTOR)
-		return refuse(why, "there is no disk in it");
+		return image_refuse(why, "there is no disk in it");
 	image->format = mem_strdup(format);
 	image->size = (uint64_t)size;
 	r = judge_parts(info, image, why);
@@ -205,7 +208,7 @@ int image_judge(const char *json, size_t size, const char *path, struct image *r
 {
 	struct image image = { .path = mem_strdup(path), .directory = directory_of(path) };
 	json_t *info = json_loadb(json, size, 0, NULL);
-	int r = judge(info, &image, why);
+	int r = image_judge_info(info, &image, why);
 
 	json_decref(info);
 	if (r == 0)
@@ -217,7 +220,7 @@ int image_judge(const char *json, size_t size, const char *path, struct image *r
 
 /* ---- looking ---- */
 
-static int ask(struct subprocess *tool, struct buf *why)
+static int image_run_tool(struct subprocess *tool, struct buf *why)
 {
 	int r = subprocess_run(tool);
 	_cleanup_(freep) char *text = NULL;
@@ -238,11 +241,12 @@ static int check_disk(const char *path, struct buf *why)
 	case BROUGHT_DISK:
 		return 0;
 	case BROUGHT_OVA:
-		return refuse(why, "it is an archive (an OVA is one): unpack it with tar first");
+		return image_refuse(why,
+				    "it is an archive (an OVA is one): unpack it with tar first");
 	case BROUGHT_OTHER:
-		return refuse(why, "%s", buf_str(&said));
+		return image_refuse(why, "%s", buf_str(&said));
 	default:
-		return refuse(why, "it is the description of a guest, and no disk");
+		return image_refuse(why, "it is the description of a guest, and no disk");
 	}
 }
 
@@ -252,10 +256,10 @@ static int check_beside(const char *path, struct buf *why)
 	struct stat st;
 
 	if (lstat(path, &st) < 0)
-		return refuse(why, "%s, which is a part of it, cannot be read: %s", path,
-			      strerror(errno));
+		return image_refuse(why, "%s, which is a part of it, cannot be read: %s", path,
+				    strerror(errno));
 	if (!S_ISREG(st.st_mode))
-		return refuse(why, "%s, which is a part of it, is no plain file", path);
+		return image_refuse(why, "%s, which is a part of it, is no plain file", path);
 	return 0;
 }
 
@@ -301,16 +305,17 @@ static int check_whole(const char *path, struct buf *why)
 					      path[len - n + at] <= '9')))
 			at++;
 		if (at == n)
-			return refuse(why,
-				      "it is a part of a disk: name %.*s.vmdk, a small file that "
-				      "describes it, and have all parts beside that",
-				      (int)(len - n), path);
+			return image_refuse(
+				why,
+				"it is a part of a disk: name %.*s.vmdk, a small file that "
+				"describes it, and have all parts beside that",
+				(int)(len - n), path);
 	}
 	return 0;
 }
 
 /* What its path and format do not say, as json:{…}; else NULL. format NULL: to be found out. */
-static char *spell(const char *path, const char *format, const struct span *span)
+static char *image_json_spec(const char *path, const char *format, const struct span *span)
 {
 	bool is_vhd = format && strcmp(format, "vpc") == 0;
 	json_t *file = json_pack("{s:s,s:s}", "driver", "file", "filename", path), *whole;
@@ -349,17 +354,17 @@ static int ask_info(const char *path, const char *format, const struct span *spa
 	_cleanup_(freep) char *directory = directory_of(path), *spelled = NULL;
 	int r;
 
-	spelled = spell(path, format, span);
+	spelled = image_json_spec(path, format, span);
 	tool.directory = directory;
 	argv_add_all(&tool.words, "qemu-img", "info", "--output=json", NULL);
 	if (format && !spelled)
 		argv_add_all(&tool.words, "-f", format, NULL);
 	argv_add(&tool.words, spelled ? spelled : path);
-	r = ask(&tool, why);
+	r = image_run_tool(&tool, why);
 	if (r == 0)
 		r = image_judge((const char *)tool.out.data, tool.out.len, path, ret, why);
 	if (r == 0)
-		ret->spelled = spell(path, ret->format, span);
+		ret->spelled = image_json_spec(path, ret->format, span);
 	return r;
 }
 
@@ -382,12 +387,14 @@ static int read_one(const char *path, const char *format, const struct span *spa
 	int r;
 
 	/* It may stand in a definition or an image, and could be a way to reach a server. */
-	if (format && !is_known(format))
-		return refuse(why, "its format is said to be '%s'; " TAKEN " are taken", format);
+	if (format && !format_is_known(format))
+		return image_refuse(why, "its format is said to be '%s'; " TAKEN " are taken",
+				    format);
 	if (vhd == VHD_CHANGES)
-		return refuse(why, "it only has the changes since a checkpoint or snapshot: delete "
-				   "those where it comes from, which merges them into one disk, "
-				   "and bring that");
+		return image_refuse(
+			why, "it only has the changes since a checkpoint or snapshot: delete "
+			     "those where it comes from, which merges them into one disk, "
+			     "and bring that");
 	if (!span->size && check_whole(path, why) < 0)
 		return -EINVAL;
 	r = ask_info(path, vhd ? "vpc" : format, span, &image, why);
@@ -422,18 +429,18 @@ static int check_chain(const struct image *top, struct buf *why)
 		path = steal_ptr(image.backing);
 		format = steal_ptr(image.backing_format);
 	}
-	return path ? refuse(why, "it is a chain of more than %d files", CHAIN_MAX) : 0;
+	return path ? image_refuse(why, "it is a chain of more than %d files", CHAIN_MAX) : 0;
 }
 
-static int read_all(const char *path, const char *format, const struct span *span,
-		    struct image *ret, struct buf *why)
+static int image_read_checked(const char *path, const char *format, const struct span *span,
+			      struct image *ret, struct buf *why)
 {
 	_cleanup_(freep) char *real = realpath(path, NULL);
 	struct image image = { 0 };
 	int r;
 
 	if (!real)
-		return refuse(why, "%s", strerror(errno));
+		return image_refuse(why, "%s", strerror(errno));
 	r = read_one(real, format, span, &image, why);
 	if (r == 0)
 		r = check_chain(&image, why);
@@ -446,13 +453,13 @@ static int read_all(const char *path, const char *format, const struct span *spa
 
 int image_read(const char *path, const char *format, struct image *ret, struct buf *why)
 {
-	return read_all(path, format, &(struct span){ 0 }, ret, why);
+	return image_read_checked(path, format, &(struct span){ 0 }, ret, why);
 }
 
 int image_read_within(const char *archive, uint64_t offset, uint64_t size, struct image *ret,
 		      struct buf *why)
 {
-	return read_all(archive, NULL, &(struct span){ offset, size }, ret, why);
+	return image_read_checked(archive, NULL, &(struct span){ offset, size }, ret, why);
 }
 
 /* Of a VHDX qemu-img does not know what is in use; it is never compressed, so its file tells. */
@@ -475,7 +482,7 @@ int image_measure(const struct image *image, uint64_t *ret_data, uint64_t *ret_f
 	/* Of a raw file it would only tell the size; this counts what is in use. */
 	argv_add_all(&tool.words, "qemu-img", "measure", "--output=json", "-O", "qcow2", NULL);
 	image_add_words(image, &tool.words);
-	r = ask(&tool, why);
+	r = image_run_tool(&tool, why);
 	if (r < 0)
 		return r;
 	told = json_loadb((const char *)tool.out.data, tool.out.len, 0, NULL);
@@ -489,7 +496,7 @@ int image_measure(const struct image *image, uint64_t *ret_data, uint64_t *ret_f
 
 /* ---- what is on the disk ---- */
 
-static int read_file(const char *path, struct buf *ret)
+static int image_read_start(const char *path, struct buf *ret)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	ssize_t n = fd < 0 ? -1 : pread(fd, buf_reserve(ret, IMAGE_HEAD), IMAGE_HEAD, 0);
@@ -514,7 +521,7 @@ static int read_head(const struct image *image, struct buf *ret, struct buf *why
 	int r;
 
 	if (!mkdtemp(directory))
-		return refuse(why, "%s: %s", directory, strerror(errno));
+		return image_refuse(why, "%s: %s", directory, strerror(errno));
 	file = mem_printf("%s/head", directory);
 	argv_add_all(&tool.words, "qemu-img", "dd", "-O", "raw", NULL);
 	if (!image->spelled)
@@ -523,9 +530,9 @@ static int read_head(const struct image *image, struct buf *ret, struct buf *why
 	argv_add(&tool.words, "count=1");
 	argv_addf(&tool.words, "if=%s", image->spelled ? image->spelled : image->path);
 	argv_addf(&tool.words, "of=%s", file);
-	r = ask(&tool, why);
-	if (r == 0 && read_file(file, ret) < 0)
-		r = refuse(why, "its beginning cannot be read");
+	r = image_run_tool(&tool, why);
+	if (r == 0 && image_read_start(file, ret) < 0)
+		r = image_refuse(why, "its beginning cannot be read");
 	unlink(file);
 	rmdir(directory);
 	return r;

@@ -43,7 +43,7 @@ static const char **texts_of(const json_t *records, const char *(*of)(const json
 	return texts;
 }
 
-static const char *target_of(const json_t *volume)
+static const char *volume_directory(const json_t *volume)
 {
 	return field_text(volume, "target");
 }
@@ -74,7 +74,7 @@ bool import_begin(struct import *import, struct ctl *ctl, const struct cli_call 
 	if (!ctl_ask_list(ctl, ctl_request("volumes"), &import->volumes, ret_error) ||
 	    !ctl_ask_list(ctl, ctl_request("nodes"), &import->nodes, ret_error))
 		return false;
-	import->home.volumes = texts_of(import->volumes, target_of, &import->home.volumes_n);
+	import->home.volumes = texts_of(import->volumes, volume_directory, &import->home.volumes_n);
 	import->home.machines = texts_of(import->nodes, machines_of, &import->home.machines_n);
 	import->home.huge_pages = have_huge_pages(import->nodes);
 	return true;
@@ -110,7 +110,7 @@ void import_end(struct import *import)
 	json_decref(import->vms);
 }
 
-static char *names_of(const json_t *records)
+static char *record_names(const json_t *records)
 {
 	struct buf names = { 0 };
 	const json_t *record;
@@ -123,7 +123,7 @@ static char *names_of(const json_t *records)
 
 bool import_choose_volume(struct import *import, const char *name, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *names = names_of(import->volumes);
+	_cleanup_(freep) char *names = record_names(import->volumes);
 	size_t n = json_array_size(import->volumes), i;
 	const json_t *volume;
 	bool has_files = false;
@@ -327,7 +327,7 @@ char *import_place(struct import *import, const char *file)
 	return mem_printf("%s/%s/%s", import->volume, import->name, file);
 }
 
-static bool is_taken(const struct import *import, const char *file)
+static bool copy_name_is_taken(const struct import *import, const char *file)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s/%s", import->volume, import->name, file);
 	struct stat st;
@@ -342,7 +342,7 @@ char *import_free_file(const struct import *import, const char *stem, const char
 {
 	char *file = mem_printf("%s.%s", stem, end);
 
-	for (int n = 2; is_taken(import, file); n++) {
+	for (int n = 2; copy_name_is_taken(import, file); n++) {
 		free(file);
 		file = mem_printf("%s-%d.%s", stem, n, end);
 	}
@@ -452,8 +452,8 @@ static void on_progress(void *context, const char *text)
 	fflush(stderr);
 }
 
-static bool convert(const struct import *import, const struct import_copy *copy,
-		    const char *directory, struct ctl_error *ret_error)
+static bool import_convert_image(const struct import *import, const struct import_copy *copy,
+				 const char *directory, struct ctl_error *ret_error)
 {
 	struct progress progress = { .copy = copy,
 				     .begun_ms = clock_ms(),
@@ -530,7 +530,8 @@ static bool keep_definition(const struct import *import, const char *directory,
 	return ok;
 }
 
-static bool fill(struct import *import, struct incoming *incoming, struct ctl_error *ret_error)
+static bool import_fill_staging(struct import *import, struct incoming *incoming,
+				struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *directory = staging_path(incoming, "");
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -542,7 +543,7 @@ static bool fill(struct import *import, struct incoming *incoming, struct ctl_er
 	if (import->convert && !import->convert(import, directory, ret_error))
 		return false;
 	for (size_t i = 0; !import->convert && i < import->copies_n; i++)
-		if (!convert(import, &import->copies[i], directory, ret_error))
+		if (!import_convert_image(import, &import->copies[i], directory, ret_error))
 			return false;
 	if (!keep_definition(import, directory, ret_error))
 		return false;
@@ -566,7 +567,7 @@ static bool copy_all(struct import *import, struct ctl_error *ret_error)
 	subprocess_hold_signals();
 	if ((import->joins ? staging_join : staging_open)(import->volume, import->name, &incoming,
 							  &why) == 0)
-		ok = fill(import, incoming, ret_error);
+		ok = import_fill_staging(import, incoming, ret_error);
 	else
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
 	staging_close(steal_ptr(incoming));
@@ -596,8 +597,8 @@ static char *without_uefi(const struct import *import, bool *ret_all)
 }
 
 /* Only who wants it to start now has to have all of that by now; others are told. */
-static bool lacks(const struct import *import, const char *what, const char *packages,
-		  struct ctl_error *ret_error)
+static bool report_missing_package(const struct import *import, const char *what,
+				   const char *packages, struct ctl_error *ret_error)
 {
 	if (!cli_has(import->call, "stopped")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
@@ -617,8 +618,9 @@ static bool check_firmware(const struct import *import, struct ctl_error *ret_er
 	_cleanup_(freep) char *without = without_uefi(import, &all);
 
 	if (uefi && all)
-		return lacks(import, "it boots by UEFI, and no node has firmware for that", "ovmf",
-			     ret_error);
+		return report_missing_package(import,
+					      "it boots by UEFI, and no node has firmware for that",
+					      "ovmf", ret_error);
 	if (uefi && *without)
 		ctl_say("Warning: it boots by UEFI, and there is no firmware for that on %s: it "
 			"cannot run there until there is (apt install ovmf).",
@@ -631,8 +633,9 @@ static bool check_programs(const struct import *import, struct ctl_error *ret_er
 	if (!check_firmware(import, ret_error))
 		return false;
 	return !strstr(import->xml, "<tpm") || subprocess_is_there("swtpm") ||
-	       lacks(import, "it has a TPM, and the program that plays one is not here",
-		     "swtpm swtpm-tools", ret_error);
+	       report_missing_package(import,
+				      "it has a TPM, and the program that plays one is not here",
+				      "swtpm swtpm-tools", ret_error);
 }
 
 /* ---- the whole ---- */
@@ -725,7 +728,7 @@ bool import_check_name(const struct import *import, struct ctl_error *ret_error)
 	return false;
 }
 
-static int print(const struct import *import)
+static int import_print_definition(const struct import *import)
 {
 	if (import->ctl->json)
 		return ctl_print_json(
@@ -779,7 +782,7 @@ int import_carry_out(struct import *import)
 	if (!import_check_definition(import, &error))
 		return ctl_fail(import->ctl, &error);
 	if (cli_has(import->call, "print"))
-		return print(import);
+		return import_print_definition(import);
 	if (!check_programs(import, &error))
 		return ctl_fail(import->ctl, &error);
 	if (!import->has_place)

@@ -273,7 +273,8 @@ static bool has_identity(const struct foreign *foreign)
 	return has;
 }
 
-static bool prepare(struct import *import, struct foreign *foreign, struct ctl_error *ret_error)
+static bool definition_prepare(struct import *import, struct foreign *foreign,
+			       struct ctl_error *ret_error)
 {
 	const char *volume = cli_value(import->call, "copy-disks"), *format;
 	_cleanup_(buf_free) struct buf said = { 0 };
@@ -327,7 +328,7 @@ int import_definition(struct import *import, const char *path, const char *xml)
 	}
 	if (cli_has(import->call, "copy-disks") && !is_meant(import, foreign))
 		return EXIT_FAILED;
-	if (!prepare(import, foreign, &error))
+	if (!definition_prepare(import, foreign, &error))
 		return ctl_fail(import->ctl, &error);
 	domain_import_write(foreign, &text);
 	import->xml = buf_steal_str(&text);

@@ -37,7 +37,7 @@ struct adoption {
 
 /* ---- which there are ---- */
 
-static bool is_ours(const json_t *vms, const json_t *domain)
+static bool domain_is_on_record(const json_t *vms, const json_t *domain)
 {
 	const json_t *vm;
 	size_t i;
@@ -99,7 +99,7 @@ static int list_domains(struct adoption *adoption)
 		return ctl_fail(ctl, &error);
 	}
 	json_array_foreach(domains, i, domain)
-		if (!is_ours(vms, domain))
+		if (!domain_is_on_record(vms, domain))
 			json_array_append(foreign, domain);
 	json_decref(domains);
 	json_decref(vms);
@@ -170,7 +170,7 @@ static bool find_domain(struct adoption *adoption, const char *name, struct ctl_
 }
 
 /* A name that the cluster does not take can be changed by libvirt there, while it is off. */
-static bool check_name(const struct adoption *adoption, struct ctl_error *ret_error)
+static bool adoption_check_name(const struct adoption *adoption, struct ctl_error *ret_error)
 {
 	bool runs = !field_is(adoption->domain, "state", "off");
 	_cleanup_(freep) char *like = NULL;
@@ -205,7 +205,7 @@ static bool set_autostart(const struct adoption *adoption, bool on, struct ctl_e
 }
 
 /* The last step. What it cannot do is harmless while clusterd runs there, and can be done again. */
-static int forget(const struct adoption *adoption, int exit)
+static int adoption_undefine(const struct adoption *adoption, int exit)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	json_int_t snapshots = field_number(adoption->domain, "snapshots");
@@ -243,7 +243,7 @@ static char *as_it_runs(const struct adoption *adoption, const char *xml)
 	return buf_steal_str(&out);
 }
 
-static int take(struct adoption *adoption)
+static int adoption_add_vm(struct adoption *adoption)
 {
 	struct import *import = adoption->import;
 	struct ctl_error error = { 0 }, ignored = { 0 };
@@ -267,7 +267,7 @@ static int take(struct adoption *adoption)
 		return ctl_fail(import->ctl, &error);
 	exit = definition_add(import->ctl, import->call, xml, &added);
 	if (added)
-		return forget(adoption, exit);
+		return adoption_undefine(adoption, exit);
 	/* Without an answer the cluster may have it: then only the cluster may start it. */
 	if (exit != EXIT_UNKNOWN && !set_autostart(adoption, true, &ignored)) {
 		ctl_say("%s is not started at boot any more: virsh autostart %s", adoption->name,
@@ -277,7 +277,7 @@ static int take(struct adoption *adoption)
 	return exit;
 }
 
-static int adopt(struct adoption *adoption, const char *name)
+static int adoption_run(struct adoption *adoption, const char *name)
 {
 	struct ctl *ctl = adoption->import->ctl;
 	struct ctl_error error = { 0 };
@@ -285,15 +285,15 @@ static int adopt(struct adoption *adoption, const char *name)
 	bool ours;
 
 	if (!find_domain(adoption, name, &error) || !check_options(adoption, &error) ||
-	    !check_name(adoption, &error) ||
+	    !adoption_check_name(adoption, &error) ||
 	    !ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
 		return ctl_fail(ctl, &error);
-	ours = is_ours(vms, adoption->domain);
+	ours = domain_is_on_record(vms, adoption->domain);
 	json_decref(vms);
 	if (!ours)
-		return take(adoption);
+		return adoption_add_vm(adoption);
 	ctl_say("%s is the cluster's already", adoption->name);
-	return set_autostart(adoption, false, &error) ? forget(adoption, EXIT_OK)
+	return set_autostart(adoption, false, &error) ? adoption_undefine(adoption, EXIT_OK)
 						      : ctl_fail(ctl, &error);
 }
 
@@ -336,7 +336,7 @@ int import_domain(struct import *import)
 	}
 	if (!open_host(&adoption, &error))
 		return ctl_fail(import->ctl, &error);
-	exit = name ? adopt(&adoption, name) : list_domains(&adoption);
+	exit = name ? adoption_run(&adoption, name) : list_domains(&adoption);
 	host_close(adoption.host);
 	json_decref(adoption.domain);
 	return exit;

@@ -29,7 +29,7 @@ static const char *last_part(const char *file)
 	return at ? at + 1 : file;
 }
 
-static int digit(char c)
+static int hex_digit_value(char c)
 {
 	static const char digits[] = "0123456789abcdef";
 	const char *at = c ? strchr(digits, c | 0x20) : NULL;
@@ -43,8 +43,8 @@ static char *from_url(const char *name)
 	char *plain = mem_strdup(name), *to = plain;
 
 	for (const char *from = name; *from; to++) {
-		int high = *from == '%' ? digit(from[1]) : -1;
-		int low = high >= 0 ? digit(from[2]) : -1;
+		int high = *from == '%' ? hex_digit_value(from[1]) : -1;
+		int low = high >= 0 ? hex_digit_value(from[2]) : -1;
 
 		*to = low >= 0 ? (char)(high << 4 | low) : *from;
 		from += low >= 0 ? 3 : 1;
@@ -61,8 +61,8 @@ static bool is_file(const char *path)
 	return lstat(path, &st) == 0 && S_ISREG(st.st_mode);
 }
 
-static bool is_there(const struct place *place, const char *name, const char *end,
-		     struct import_files *ret)
+static bool disk_file_try(const struct place *place, const char *name, const char *end,
+			  struct import_files *ret)
 {
 	const char *slash = strrchr(place->description, '/');
 	int n = slash ? (int)(slash - place->description) + 1 : 0;
@@ -80,15 +80,15 @@ static bool is_there(const struct place *place, const char *name, const char *en
 	return true;
 }
 
-static int find(const struct place *place, const char *name, struct import_files *ret)
+static int disk_file_find(const struct place *place, const char *name, struct import_files *ret)
 {
 	static const char *const ends[] = { "", ".qcow2", ".raw", ".vmdk", ".img", ".000000000" };
 	struct import_files second = { 0 };
 
 	for (size_t i = 0; *name && i < ARRAY_SIZE(ends); i++)
-		if (is_there(place, name, ends[i], ret)) {
+		if (disk_file_try(place, name, ends[i], ret)) {
 			if (i + 1 < ARRAY_SIZE(ends) ||
-			    !is_there(place, name, ".000000001", &second))
+			    !disk_file_try(place, name, ".000000001", &second))
 				return 0;
 			free(second.path);
 			free(steal_ptr(ret->path));
@@ -102,7 +102,7 @@ int import_files_find(const char *description, const struct ova *ova, const char
 {
 	const struct place place = { description, ova };
 	_cleanup_(freep) char *plain = from_url(last_part(disk));
-	int r = find(&place, last_part(disk), ret);
+	int r = disk_file_find(&place, last_part(disk), ret);
 
-	return r == -ENOENT ? find(&place, plain, ret) : r;
+	return r == -ENOENT ? disk_file_find(&place, plain, ret) : r;
 }

@@ -27,7 +27,7 @@ struct reading {
 
 /* ---- the description ---- */
 
-static int understand(struct reading *reading, const struct buf *text, struct buf *why)
+static int description_parse(struct reading *reading, const struct buf *text, struct buf *why)
 {
 	_cleanup_(buf_free) struct buf ovf = { 0 };
 	int r;
@@ -65,8 +65,8 @@ static void explain_pieces(const struct reading *reading, const char *file,
 }
 
 /* False with an error if there is no use in looking for the others. */
-static bool find_disk(struct reading *reading, size_t i, struct buf *missing,
-		      struct ctl_error *ret_error)
+static bool description_find_disk(struct reading *reading, size_t i, struct buf *missing,
+				  struct ctl_error *ret_error)
 {
 	const struct foreign_vm_disk *disk = &reading->described.disks[i];
 	int r = import_files_find(reading->path,
@@ -134,7 +134,7 @@ static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 				reading->described.disks[i].file, reading->path);
 			return false;
 		}
-		if (!find_disk(reading, i, &missing, ret_error))
+		if (!description_find_disk(reading, i, &missing, ret_error))
 			return false;
 	}
 	if (missing.len)
@@ -175,11 +175,12 @@ static bool find_bridges(struct reading *reading, struct ctl_error *ret_error)
 
 /* ---- the whole ---- */
 
-static bool read_all(struct reading *reading, const struct buf *text, struct ctl_error *ret_error)
+static bool description_read(struct reading *reading, const struct buf *text,
+			     struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	if (understand(reading, text, &why) < 0) {
+	if (description_parse(reading, text, &why) < 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", reading->path,
 					    buf_str(&why));
 		return false;
@@ -199,8 +200,8 @@ int import_described(struct import *import, enum file_type brought, const char *
 	int exit;
 
 	reading.told.described = &reading.described;
-	exit = read_all(&reading, text, &error) ? import_images(import, &reading.told)
-						: ctl_fail(import->ctl, &error);
+	exit = description_read(&reading, text, &error) ? import_images(import, &reading.told)
+							: ctl_fail(import->ctl, &error);
 	for (size_t i = 0; i < DESCRIBED_DISKS_MAX; i++)
 		free(reading.told.disks[i].path);
 	free(reading.told.name);

@@ -27,8 +27,8 @@ enum { MEMORY_MIB = 4096, VCPUS = 2, VCPUS_MAX = 4096 };
 
 /* ---- what is asked for ---- */
 
-static bool read_size(const struct import *import, const struct import_told *told,
-		      struct vm_template *fresh, struct ctl_error *ret_error)
+static bool guest_read_size(const struct import *import, const struct import_told *told,
+			    struct vm_template *fresh, struct ctl_error *ret_error)
 {
 	const char *memory = cli_value(import->call, "memory");
 	const char *vcpus = cli_value(import->call, "vcpus");
@@ -52,8 +52,8 @@ static bool read_size(const struct import *import, const struct import_told *tol
 	return true;
 }
 
-static bool read_name(struct import *import, const struct import_told *told,
-		      struct ctl_error *ret_error)
+static bool guest_read_name(struct import *import, const struct import_told *told,
+			    struct ctl_error *ret_error)
 {
 	import->name = told ? told->name : cli_value(import->call, "name");
 	if (import->name)
@@ -173,7 +173,7 @@ struct guest {
 	struct template_nic nics[DESCRIBED_NICS_MAX];
 };
 
-static bool write_file(const char *path, const char *text, struct ctl_error *ret_error)
+static bool guest_write_file(const char *path, const char *text, struct ctl_error *ret_error)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	bool ok = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text);
@@ -290,7 +290,7 @@ static bool convert_guest(struct import *import, const char *directory, struct c
 	if (!lay_over(import, directory, ret_error))
 		return false;
 	machine = write_machine(import, &guest->fresh, true);
-	if (!write_file(source, machine, ret_error))
+	if (!guest_write_file(source, machine, ret_error))
 		return false;
 	argv_add_all(&tool.words, virt_v2v, "-i", "libvirtxml", source, "-o", "local", "-os",
 		     directory, "-of", import->copies[0].format, "-on", import->name, NULL);
@@ -386,16 +386,16 @@ static const char *firmware_of(const struct import_told *told, const char *asked
 	return told->described->uefi ? "uefi" : told->described->bios ? "bios" : NULL;
 }
 
-static bool prepare(struct guest *guest, const struct import_told *told,
-		    struct ctl_error *ret_error)
+static bool guest_prepare(struct guest *guest, const struct import_told *told,
+			  struct ctl_error *ret_error)
 {
 	struct import *import = &guest->import;
 	const char *format, *firmware, *bus;
 	_cleanup_(freep) char *nvram = NULL;
 	struct v2v_guest found;
 
-	if (!read_name(import, told, ret_error) ||
-	    !read_size(import, told, &guest->fresh, ret_error) ||
+	if (!guest_read_name(import, told, ret_error) ||
+	    !guest_read_size(import, told, &guest->fresh, ret_error) ||
 	    !import_word(import, "format", "raw", "qcow2", &format, ret_error) ||
 	    !import_word(import, "firmware", "uefi", "bios", &firmware, ret_error) ||
 	    !import_word(import, "bus", "sata", "virtio", &bus, ret_error) ||
@@ -428,8 +428,8 @@ int import_images(struct import *import, const struct import_told *told)
 {
 	struct guest guest = { .import = *import };
 	struct ctl_error error = { 0 };
-	int exit = prepare(&guest, told, &error) ? import_carry_out(&guest.import)
-					   : ctl_fail(import->ctl, &error);
+	int exit = guest_prepare(&guest, told, &error) ? import_carry_out(&guest.import)
+						       : ctl_fail(import->ctl, &error);
 
 	/* What it owns goes back to who ends it. */
 	*import = guest.import;

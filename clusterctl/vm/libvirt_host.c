@@ -21,11 +21,11 @@ static const unsigned keep = VIR_DOMAIN_UNDEFINE_KEEP_NVRAM
 	;
 
 /* libvirt writes errors to stderr unless somebody takes them. */
-static void ignore_error(void *context, virErrorPtr error)
+static void host_ignore_error(void *context, virErrorPtr error)
 {
 }
 
-static int failed(struct buf *why)
+static int host_libvirt_error(struct buf *why)
 {
 	virErrorPtr error = virGetLastError();
 
@@ -38,10 +38,10 @@ int host_open(const char *uri, struct host **ret, struct buf *why)
 	struct host *host;
 	virConnectPtr connection;
 
-	virSetErrorFunc(NULL, ignore_error);
+	virSetErrorFunc(NULL, host_ignore_error);
 	connection = virInitialize() < 0 ? NULL : virConnectOpen(uri);
 	if (!connection)
-		return failed(why);
+		return host_libvirt_error(why);
 	host = mem_new(struct host);
 	host->connection = connection;
 	*ret = host;
@@ -64,7 +64,7 @@ static const char *word_of_state(int state)
 }
 
 /* NULL if it is gone meanwhile. */
-static json_t *describe(virDomainPtr domain)
+static json_t *host_describe_domain(virDomainPtr domain)
 {
 	char uuid[VIR_UUID_STRING_BUFLEN];
 	int autostart = 0, state = 0;
@@ -96,10 +96,10 @@ int host_list(struct host *host, json_t **ret, struct buf *why)
 	size_t found_n = 0;
 
 	if (n < 0)
-		return failed(why);
+		return host_libvirt_error(why);
 	found = mem_new_array(json_t *, (size_t)n);
 	for (int i = 0; i < n; i++) {
-		json_t *one = describe(domains[i]);
+		json_t *one = host_describe_domain(domains[i]);
 
 		if (one)
 			found[found_n++] = one;
@@ -115,7 +115,7 @@ int host_list(struct host *host, json_t **ret, struct buf *why)
 	return 0;
 }
 
-static virDomainPtr find(struct host *host, const char *name)
+static virDomainPtr host_look_up_domain(struct host *host, const char *name)
 {
 	virDomainPtr domain = virDomainLookupByName(host->connection, name);
 
@@ -124,8 +124,8 @@ static virDomainPtr find(struct host *host, const char *name)
 
 int host_find(struct host *host, const char *name, json_t **ret, struct buf *why)
 {
-	virDomainPtr domain = find(host, name);
-	json_t *found = domain ? describe(domain) : NULL;
+	virDomainPtr domain = host_look_up_domain(host, name);
+	json_t *found = domain ? host_describe_domain(domain) : NULL;
 	int snapshots;
 
 	if (!domain && virGetLastErrorCode() == VIR_ERR_INVALID_ARG)
@@ -133,7 +133,7 @@ int host_find(struct host *host, const char *name, json_t **ret, struct buf *why
 	if (!found) {
 		if (domain)
 			virDomainFree(domain);
-		return failed(why);
+		return host_libvirt_error(why);
 	}
 	snapshots = virDomainSnapshotNum(domain, 0);
 	json_object_set_new(found, "saved",
@@ -153,7 +153,7 @@ int host_definition(struct host *host, const char *uuid, char **ret, struct buf 
 			   : NULL;
 
 	if (!xml)
-		failed(why);
+		host_libvirt_error(why);
 	if (domain)
 		virDomainFree(domain);
 	if (!xml)
@@ -165,7 +165,7 @@ int host_definition(struct host *host, const char *uuid, char **ret, struct buf 
 int host_set_autostart(struct host *host, const char *uuid, bool on, struct buf *why)
 {
 	virDomainPtr domain = virDomainLookupByUUIDString(host->connection, uuid);
-	int r = domain && virDomainSetAutostart(domain, on) == 0 ? 0 : failed(why);
+	int r = domain && virDomainSetAutostart(domain, on) == 0 ? 0 : host_libvirt_error(why);
 
 	if (domain)
 		virDomainFree(domain);
@@ -177,7 +177,7 @@ int host_undefine(struct host *host, const char *uuid, struct buf *why)
 	virDomainPtr domain = virDomainLookupByUUIDString(host->connection, uuid);
 	unsigned flags = VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |
 			 VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA | keep;
-	int r = domain && virDomainUndefineFlags(domain, flags) == 0 ? 0 : failed(why);
+	int r = domain && virDomainUndefineFlags(domain, flags) == 0 ? 0 : host_libvirt_error(why);
 
 	if (domain)
 		virDomainFree(domain);

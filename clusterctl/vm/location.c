@@ -39,7 +39,7 @@ bool vm_location_is_alive(const struct vm_location *place)
 	return false;
 }
 
-static const char *value_of(const json_t *records, const char *name, const char *field)
+static const char *record_field(const json_t *records, const char *name, const char *field)
 {
 	const json_t *record;
 	size_t i;
@@ -63,8 +63,8 @@ static char *remote_uri(struct ctl *ctl, const char *node, struct ctl_error *ret
 		json_decref(settings);
 		return NULL;
 	}
-	pattern = value_of(settings, "migration.connect_uri", "value");
-	address = value_of(nodes, node, "address");
+	pattern = record_field(settings, "migration.connect_uri", "value");
+	address = record_field(nodes, node, "address");
 	uri = vm_location_uri(pattern, address);
 	if (!uri)
 		*ret_error =

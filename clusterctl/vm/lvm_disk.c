@@ -37,7 +37,7 @@ const char *volume_disk_name(const json_t *volumes, const char *path, const json
 	return NULL;
 }
 
-static const json_t *find(const json_t *volume, const char *name)
+static const json_t *lvm_disk_find(const json_t *volume, const char *name)
 {
 	const json_t *disk;
 	size_t i;
@@ -50,11 +50,11 @@ static const json_t *find(const json_t *volume, const char *name)
 
 bool volume_disk_exists(const json_t *volume, const char *name)
 {
-	return find(volume, name) != NULL;
+	return lvm_disk_find(volume, name) != NULL;
 }
 
-static bool set(struct ctl *ctl, const char *volume, const char *key, const char *value,
-		struct ctl_error *ret_error)
+static bool lvm_volume_set(struct ctl *ctl, const char *volume, const char *key, const char *value,
+			   struct ctl_error *ret_error)
 {
 	json_t *verdict = NULL;
 	bool ok = ctl_change(ctl,
@@ -67,8 +67,8 @@ static bool set(struct ctl *ctl, const char *volume, const char *key, const char
 }
 
 /* It is asked for by then, and would be made all the same. */
-static bool give_up(struct ctl *ctl, const char *volume, const char *name, const char *why,
-		    struct ctl_error *ret_error)
+static bool lvm_disk_give_up(struct ctl *ctl, const char *volume, const char *name, const char *why,
+			     struct ctl_error *ret_error)
 {
 	struct ctl_error later = { 0 };
 
@@ -96,24 +96,24 @@ static char *what_is_in_the_way(const json_t *volume)
 	return why;
 }
 
-static bool wait_for(struct ctl *ctl, const char *volume, const char *name,
-		     struct ctl_error *ret_error)
+static bool lvm_disk_await(struct ctl *ctl, const char *volume, const char *name,
+			   struct ctl_error *ret_error)
 {
 	uint64_t said_ms = clock_ms();
 
 	for (;;) {
 		json_t *now = volume_named(ctl, volume, ret_error);
 		_cleanup_(freep) char *why = now ? what_is_in_the_way(now) : NULL;
-		bool there = now && field_is(find(now, name), "state", "there");
+		bool there = now && field_is(lvm_disk_find(now, name), "state", "there");
 
 		json_decref(now);
 		if (!now || there)
 			return there;
 		if (subprocess_interrupted())
-			return give_up(ctl, volume, name, "it was interrupted", ret_error);
+			return lvm_disk_give_up(ctl, volume, name, "it was interrupted", ret_error);
 		/* The next question would end in the middle. */
 		if (ctl->end_ms && clock_ms() + 2 * LOOK_PAUSE_MS >= ctl->end_ms)
-			return give_up(ctl, volume, name, why, ret_error);
+			return lvm_disk_give_up(ctl, volume, name, why, ret_error);
 		if (clock_ms() >= said_ms + SAY_MS) {
 			ctl_say("waiting for the disk %s on volume %s%s%s", name, volume,
 				*why ? ": " : "", why);
@@ -129,12 +129,12 @@ bool volume_disk_make(struct ctl *ctl, const char *volume, const char *name, uin
 	_cleanup_(freep) char *value =
 		mem_printf("%s:%" PRIu64, name, bytes / MIB + (bytes % MIB != 0));
 
-	return set(ctl, volume, "disk", value, ret_error) &&
-	       wait_for(ctl, volume, name, ret_error);
+	return lvm_volume_set(ctl, volume, "disk", value, ret_error) &&
+	       lvm_disk_await(ctl, volume, name, ret_error);
 }
 
 bool volume_disk_drop(struct ctl *ctl, const char *volume, const char *name,
 		      struct ctl_error *ret_error)
 {
-	return set(ctl, volume, "drop", name, ret_error);
+	return lvm_volume_set(ctl, volume, "drop", name, ret_error);
 }

@@ -22,7 +22,7 @@ enum { NAMES_TRIED = 1000 };
 
 static const char digits[] = "0123456789";
 
-static const char *path_of(const struct new_disk *disk)
+static const char *disk_volume_path(const struct new_disk *disk)
 {
 	return field_text(disk->volume, "target");
 }
@@ -41,7 +41,7 @@ static size_t size_length(const char *text)
 }
 
 /* As base/text.h reads it; the caller frees it. */
-static char *read_size(const char *text)
+static char *disk_size_text(const char *text)
 {
 	_cleanup_(freep) char *size = mem_strndup(text, size_length(text));
 	char *mended = input_mend(TYPED_SIZE, size);
@@ -57,7 +57,7 @@ bool new_disk_is_asked(const char *word)
 
 	if (word[0] == '/' || !colon)
 		return false;
-	size = read_size(colon + 1);
+	size = disk_size_text(colon + 1);
 	return text_parse_size(size, &bytes) == 0 ||
 	       strspn(colon + 1, digits) == strcspn(colon + 1, ",");
 }
@@ -120,7 +120,7 @@ static bool read_bytes(const char *text, struct new_disk *disk, struct ctl_error
 }
 
 /* One KEY=VALUE behind the size. */
-static bool read_key(char *word, struct new_disk *disk, struct ctl_error *ret_error)
+static bool disk_read_option(char *word, struct new_disk *disk, struct ctl_error *ret_error)
 {
 	static const char *const keys[] = { "format", "thin" }, *const formats[] = { "raw",
 										     "qcow2" };
@@ -181,14 +181,14 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 		return false;
 	}
 	*rest++ = '\0';
-	size = read_size(rest);
+	size = disk_size_text(rest);
 	rest += size_length(rest);
 	rest = *rest ? rest + 1 : NULL;
 	if (!read_bytes(size, &disk, ret_error) ||
 	    !find_volume(volumes, copy, &disk.volume, ret_error))
 		return false;
 	while ((part = strsep(&rest, ",")) != NULL)
-		if (!read_key(part, &disk, ret_error))
+		if (!disk_read_option(part, &disk, ret_error))
 			return false;
 	if (!check_device(&disk, ret_error))
 		return false;
@@ -198,12 +198,13 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 
 /* ---- its place ---- */
 
-static bool is_taken(const struct new_disks *disks, const struct new_disk *disk, const char *path)
+static bool disk_path_is_taken(const struct new_disks *disks, const struct new_disk *disk,
+			       const char *path)
 {
 	struct stat st;
 
 	if (disk->is_device &&
-	    volume_disk_exists(disk->volume, path + strlen(path_of(disk)) + 1))
+	    volume_disk_exists(disk->volume, path + strlen(disk_volume_path(disk)) + 1))
 		return true;
 	for (size_t i = 0; i < disks->n; i++)
 		if (disks->disks[i].path && strcmp(disks->disks[i].path, path) == 0)
@@ -216,7 +217,7 @@ static char *free_name(const struct new_disks *disks, const struct new_disk *dis
 {
 	char *path = mem_printf("%s.%s", stem, end);
 
-	for (int n = 2; n < NAMES_TRIED && is_taken(disks, disk, path); n++) {
+	for (int n = 2; n < NAMES_TRIED && disk_path_is_taken(disks, disk, path); n++) {
 		free(path);
 		path = mem_printf("%s-%d.%s", stem, n, end);
 	}
@@ -227,7 +228,8 @@ static char *free_name(const struct new_disks *disks, const struct new_disk *dis
 static char *free_place(const struct new_disks *disks, const struct new_disk *disk,
 			const char *stem, const char *end)
 {
-	_cleanup_(freep) char *whole = mem_printf("%s/%s/%s", path_of(disk), disks->vm, stem);
+	_cleanup_(freep) char *whole =
+		mem_printf("%s/%s/%s", disk_volume_path(disk), disks->vm, stem);
 
 	return free_name(disks, disk, whole, end);
 }
@@ -237,7 +239,8 @@ static char *free_place_beside(const struct new_disks *disks, const json_t *volu
 			       const char *stem, const char *end)
 {
 	const struct new_disk there = { .volume = volume };
-	_cleanup_(freep) char *whole = mem_printf("%s/%s.%s", path_of(&there), disks->vm, stem);
+	_cleanup_(freep) char *whole =
+		mem_printf("%s/%s.%s", disk_volume_path(&there), disks->vm, stem);
 
 	return free_name(disks, &there, whole, end);
 }
@@ -307,15 +310,15 @@ int new_disk_create(const char *path, const char *format, uint64_t bytes, bool t
  */
 static bool is_mounted(const struct new_disk *disk)
 {
-	_cleanup_(freep) char *above = mem_printf("%s/..", path_of(disk));
+	_cleanup_(freep) char *above = mem_printf("%s/..", disk_volume_path(disk));
 	struct stat st, parent;
 
-	return field_is(disk->volume, "driver", "dir") || stat(path_of(disk), &st) < 0 ||
+	return field_is(disk->volume, "driver", "dir") || stat(disk_volume_path(disk), &st) < 0 ||
 	       stat(above, &parent) < 0 || st.st_dev != parent.st_dev;
 }
 
-static bool check_room(const struct new_disks *disks, const json_t *volume,
-		       const struct incoming *incoming, struct ctl_error *ret_error)
+static bool disks_check_room(const struct new_disks *disks, const json_t *volume,
+			     const struct incoming *incoming, struct ctl_error *ret_error)
 {
 	char wanted[TEXT_QUANTITY_SIZE], there[TEXT_QUANTITY_SIZE];
 	const char *name = field_text(volume, "name");
@@ -345,12 +348,12 @@ static bool check_room(const struct new_disks *disks, const json_t *volume,
 }
 
 /* All that are on one volume. */
-static bool fill(struct new_disks *disks, const json_t *volume, struct incoming *incoming,
-		 struct ctl_error *ret_error)
+static bool disks_create_files(struct new_disks *disks, const json_t *volume,
+			       struct incoming *incoming, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	if (!check_room(disks, volume, incoming, ret_error))
+	if (!disks_check_room(disks, volume, incoming, ret_error))
 		return false;
 	for (size_t i = 0; i < disks->n; i++) {
 		struct new_disk *disk = &disks->disks[i];
@@ -384,12 +387,12 @@ static bool fill_volume(struct new_disks *disks, const struct new_disk *first,
 					    field_text(first->volume, "name"));
 		return false;
 	}
-	if (staging_join(path_of(first), disks->vm, &incoming, &why) < 0) {
+	if (staging_join(disk_volume_path(first), disks->vm, &incoming, &why) < 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
 		return false;
 	}
 	disks->incoming[disks->incoming_n++] = incoming;
-	return fill(disks, first->volume, incoming, ret_error);
+	return disks_create_files(disks, first->volume, incoming, ret_error);
 }
 
 static bool is_first_of_volume(const struct new_disks *disks, size_t disk)
@@ -400,24 +403,25 @@ static bool is_first_of_volume(const struct new_disks *disks, size_t disk)
 	return true;
 }
 
-static const char *name_of(const struct new_disk *disk)
+static const char *disk_base_name(const struct new_disk *disk)
 {
-	return disk->path + strlen(path_of(disk)) + 1;
+	return disk->path + strlen(disk_volume_path(disk)) + 1;
 }
 
-static bool ask_for(struct new_disks *disks, struct new_disk *disk, struct ctl_error *ret_error)
+static bool disk_request_device(struct new_disks *disks, struct new_disk *disk,
+				struct ctl_error *ret_error)
 {
-	disk->asked = volume_disk_make(disks->ctl, field_text(disk->volume, "name"), name_of(disk),
-				       disk->bytes, ret_error);
+	disk->asked = volume_disk_make(disks->ctl, field_text(disk->volume, "name"),
+				       disk_base_name(disk), disk->bytes, ret_error);
 	return disk->asked;
 }
 
-static void take_back(struct new_disks *disks, struct new_disk *disk)
+static void disk_drop_device(struct new_disks *disks, struct new_disk *disk)
 {
 	struct ctl_error error = { 0 };
 
 	if (disk->asked && !volume_disk_drop(disks->ctl, field_text(disk->volume, "name"),
-					     name_of(disk), &error)) {
+					     disk_base_name(disk), &error)) {
 		ctl_say("%s, which was made for it, stays: %s", disk->path, error.text);
 		ctl_error_free(&error);
 	}
@@ -439,7 +443,7 @@ bool new_disks_make(struct new_disks *disks, struct ctl *ctl, struct ctl_error *
 			ok = fill_volume(disks, &disks->disks[i], ret_error);
 	for (size_t i = 0; ok && i < disks->n; i++)
 		if (disks->disks[i].is_device)
-			ok = ask_for(disks, &disks->disks[i], ret_error);
+			ok = disk_request_device(disks, &disks->disks[i], ret_error);
 	if (!ok)
 		new_disks_undo(disks);
 	subprocess_let_signals();
@@ -451,7 +455,7 @@ void new_disks_undo(struct new_disks *disks)
 	for (size_t i = 0; i < disks->incoming_n; i++)
 		staging_undo(disks->incoming[i]);
 	for (size_t i = 0; i < disks->n; i++)
-		take_back(disks, &disks->disks[i]);
+		disk_drop_device(disks, &disks->disks[i]);
 }
 
 void new_disks_free(struct new_disks *disks)

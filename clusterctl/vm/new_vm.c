@@ -57,8 +57,8 @@ bool new_vm_is_whole(const struct cli_call *call)
 	return machine_option(call) || stat(word, &st) < 0 || !S_ISREG(st.st_mode);
 }
 
-static bool read_size(const struct cli_call *call, struct vm_template *fresh,
-		      struct ctl_error *ret_error)
+static bool new_vm_read_size(const struct cli_call *call, struct vm_template *fresh,
+			     struct ctl_error *ret_error)
 {
 	const char *memory = cli_value(call, "memory"), *cpus = cli_value(call, "cpus");
 	uint64_t n = CPUS;
@@ -77,7 +77,7 @@ static bool read_size(const struct cli_call *call, struct vm_template *fresh,
 	return false;
 }
 
-static bool read_disks(struct composing *composing, struct ctl_error *ret_error)
+static bool new_vm_read_disks(struct composing *composing, struct ctl_error *ret_error)
 {
 	const struct cli_call *call = composing->import.call;
 
@@ -169,7 +169,7 @@ static char *make_machine(const struct composing *composing, struct ctl_error *r
 	_cleanup_(freep) char *nvram = NULL, *cdrom = NULL;
 	struct buf xml = { 0 };
 
-	if (!read_size(composing->import.call, &fresh, ret_error) ||
+	if (!new_vm_read_size(composing->import.call, &fresh, ret_error) ||
 	    !find_cdrom(composing, &cdrom, ret_error) ||
 	    !choose_firmware(composing, &nvram, ret_error))
 		return NULL;
@@ -247,7 +247,8 @@ static bool add_hardware(struct composing *composing, struct ctl_error *ret_erro
 
 /* ---- the whole ---- */
 
-static bool read_name(struct composing *composing, const char *xml, struct ctl_error *ret_error)
+static bool new_vm_read_name(struct composing *composing, const char *xml,
+			     struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
 	char why[DOMAIN_WHY_SIZE];
@@ -269,18 +270,20 @@ static bool read_name(struct composing *composing, const char *xml, struct ctl_e
 }
 
 /* All is looked at before anything is made. */
-static bool prepare(struct composing *composing, const char *xml, struct ctl_error *ret_error)
+static bool new_vm_prepare(struct composing *composing, const char *xml,
+			   struct ctl_error *ret_error)
 {
 	struct import *import = &composing->import;
 
-	if (!read_name(composing, xml, ret_error) || !read_disks(composing, ret_error))
+	if (!new_vm_read_name(composing, xml, ret_error) ||
+	    !new_vm_read_disks(composing, ret_error))
 		return false;
 	import->xml = xml ? mem_strdup(xml) : make_machine(composing, ret_error);
 	return import->xml && add_hardware(composing, ret_error) &&
 	       import_check_definition(import, ret_error) && import_check_name(import, ret_error);
 }
 
-static int give(struct composing *composing)
+static int new_vm_submit(struct composing *composing)
 {
 	struct import *import = &composing->import;
 	bool added;
@@ -310,9 +313,9 @@ int new_vm_make(struct ctl *ctl, const struct cli_call *call, const char *xml)
 	}
 	if (definition_check_settings(call, &error) &&
 	    import_begin(&composing.import, ctl, call, &error) &&
-	    prepare(&composing, xml, &error) &&
+	    new_vm_prepare(&composing, xml, &error) &&
 	    (cli_has(call, "plan") || new_disks_make(&composing.disks, ctl, &error)))
-		exit = give(&composing);
+		exit = new_vm_submit(&composing);
 	else
 		exit = ctl_fail(ctl, &error);
 	new_disks_free(&composing.disks);

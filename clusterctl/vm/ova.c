@@ -48,7 +48,7 @@ void ova_free(struct ova *ova)
 }
 
 /* Octal digits, or a binary number with the first bit set. */
-static uint64_t read_size(const uint8_t *field)
+static uint64_t tar_read_size(const uint8_t *field)
 {
 	uint64_t size = 0;
 
@@ -116,7 +116,8 @@ bool ova_is_header(const uint8_t *bytes, size_t size)
 	       (size >= BLOCK && bytes[0] && has_checksum(bytes));
 }
 
-static void add_file(struct ova *ova, struct reader *reader, const uint8_t *header, uint64_t size)
+static void ova_add_file(struct ova *ova, struct reader *reader, const uint8_t *header,
+			 uint64_t size)
 {
 	char *name = reader->name ? steal_ptr(reader->name)
 				  : mem_strndup((const char *)header + NAME, NAME_SIZE);
@@ -134,7 +135,7 @@ static bool read_entry(struct reader *reader, struct ova *ova)
 	if (pread(reader->fd, header, BLOCK, (off_t)reader->at) != BLOCK || !header[0] ||
 	    !ova_is_header(header, BLOCK))
 		return false;
-	size = read_size(header + SIZE);
+	size = tar_read_size(header + SIZE);
 	if (size > reader->end - reader->at)
 		return false;
 	if (header[TYPE] == 'x' || header[TYPE] == 'L') {
@@ -145,7 +146,7 @@ static bool read_entry(struct reader *reader, struct ova *ova)
 		if (size > reader->end - reader->at)
 			return false;
 		if (header[TYPE] == '0' || !header[TYPE])
-			add_file(ova, reader, header, size);
+			ova_add_file(ova, reader, header, size);
 		free(steal_ptr(reader->name));
 		reader->size = 0;
 	}
@@ -195,7 +196,7 @@ const struct ova_file *ova_find(const struct ova *ova, const char *name)
 	return NULL;
 }
 
-static bool ends(const char *text, const char *with)
+static bool has_suffix(const char *text, const char *with)
 {
 	size_t n = strlen(text), m = strlen(with);
 
@@ -211,7 +212,7 @@ int ova_text(const char *path, const struct ova *ova, const char *end, size_t ma
 		ssize_t n;
 
 		/* macOS adds a file ._NAME for each, with what only macOS knows of it. */
-		if (!ends(file->name, end) || strncmp(last_part(file->name), "._", 2) == 0)
+		if (!has_suffix(file->name, end) || strncmp(last_part(file->name), "._", 2) == 0)
 			continue;
 		if (file->size > max)
 			break;

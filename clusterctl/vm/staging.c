@@ -28,7 +28,7 @@ struct incoming {
 };
 
 static int __attribute__((format(printf, 3, 4)))
-say(struct buf *why, int error, const char *format, ...)
+staging_fail(struct buf *why, int error, const char *format, ...)
 {
 	va_list args;
 
@@ -80,7 +80,7 @@ static int take_lock(const char *work, int flags)
 }
 
 /* Of one that was killed before it had its lock, or while it removed it, only the shell is left. */
-static void sweep(const char *imports)
+static void staging_remove_stale(const char *imports)
 {
 	DIR *list = opendir(imports);
 	struct dirent *entry;
@@ -131,7 +131,7 @@ static int make_work(struct incoming *incoming, const char *imports)
 	return mkdir(incoming->files, OWNER_ONLY) < 0 ? -errno : 0;
 }
 
-static int make(struct incoming *incoming)
+static int staging_make_dirs(struct incoming *incoming)
 {
 	_cleanup_(freep) char *ours = mem_printf("%s/.clusterd", incoming->volume);
 	_cleanup_(freep) char *imports = mem_printf("%s/import", ours);
@@ -141,12 +141,12 @@ static int make(struct incoming *incoming)
 		r = make_directory(imports);
 	if (r < 0)
 		return r;
-	sweep(imports);
+	staging_remove_stale(imports);
 	return make_work(incoming, imports);
 }
 
-static int begin(const char *volume, const char *name, bool joins, struct incoming **ret,
-		 struct buf *why)
+static int staging_create(const char *volume, const char *name, bool joins, struct incoming **ret,
+			  struct buf *why)
 {
 	struct incoming *incoming = mem_new(struct incoming);
 	struct stat st;
@@ -157,12 +157,13 @@ static int begin(const char *volume, const char *name, bool joins, struct incomi
 	incoming->volume = mem_strdup(volume);
 	incoming->place = mem_printf("%s/%s", volume, name);
 	if (!joins && lstat(incoming->place, &st) == 0)
-		r = say(why, EEXIST, "%s is there already, and may hold the only disks of a guest, "
-				     "also of one that was removed: give the VM another name "
-				     "(--name), or, if nobody needs them, remove that directory",
-			incoming->place);
-	else if ((r = make(incoming)) < 0)
-		say(why, -r, "nothing can be written to %s: %s", volume, strerror(-r));
+		r = staging_fail(why, EEXIST,
+				 "%s is there already, and may hold the only disks of a guest, "
+				 "also of one that was removed: give the VM another name "
+				 "(--name), or, if nobody needs them, remove that directory",
+				 incoming->place);
+	else if ((r = staging_make_dirs(incoming)) < 0)
+		staging_fail(why, -r, "nothing can be written to %s: %s", volume, strerror(-r));
 	if (r < 0)
 		staging_close(incoming);
 	else
@@ -172,12 +173,12 @@ static int begin(const char *volume, const char *name, bool joins, struct incomi
 
 int staging_open(const char *volume, const char *name, struct incoming **ret, struct buf *why)
 {
-	return begin(volume, name, false, ret, why);
+	return staging_create(volume, name, false, ret, why);
 }
 
 int staging_join(const char *volume, const char *name, struct incoming **ret, struct buf *why)
 {
-	return begin(volume, name, true, ret, why);
+	return staging_create(volume, name, true, ret, why);
 }
 
 char *staging_path(const struct incoming *incoming, const char *file)
@@ -202,7 +203,7 @@ int staging_free_bytes(const struct incoming *incoming, uint64_t *ret)
 
 /* ---- landing ---- */
 
-static int sync_path(const char *path)
+static int staging_sync_path(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	int r = fd < 0 || fsync(fd) < 0 ? -errno : 0;
@@ -222,23 +223,23 @@ static int sync_files(const char *directory)
 		_cleanup_(freep) char *path = mem_printf("%s/%s", directory, entry->d_name);
 
 		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			r = sync_path(path);
+			r = staging_sync_path(path);
 	}
 	if (list)
 		closedir(list);
-	return r < 0 ? r : sync_path(directory);
+	return r < 0 ? r : staging_sync_path(directory);
 }
 
 /* Other than a rename, a link takes the place of nothing. */
-static int join(struct incoming *incoming, const char *file, struct buf *why)
+static int staging_link_file(struct incoming *incoming, const char *file, struct buf *why)
 {
 	_cleanup_(freep) char *from = staging_path(incoming, file);
 	_cleanup_(freep) char *to = staging_place(incoming, file);
 
 	if (link(from, to) < 0)
-		return say(why, errno, "%s%s%s", to,
-			   errno == EEXIST ? " is there already" : ": ",
-			   errno == EEXIST ? "" : strerror(errno));
+		return staging_fail(why, errno, "%s%s%s", to,
+				    errno == EEXIST ? " is there already" : ": ",
+				    errno == EEXIST ? "" : strerror(errno));
 	argv_add(&incoming->joined, to);
 	return 0;
 }
@@ -247,23 +248,24 @@ static int join_all(struct incoming *incoming, struct buf *why)
 {
 	DIR *list = opendir(incoming->files);
 	struct dirent *entry;
-	int r = list ? 0 : say(why, errno, "%s: %s", incoming->files, strerror(errno));
+	int r = list ? 0 : staging_fail(why, errno, "%s: %s", incoming->files, strerror(errno));
 
 	if (r == 0 && mkdir(incoming->place, OWNER_ONLY) == 0)
 		incoming->made_place = true;
 	else if (r == 0 && errno != EEXIST)
-		r = say(why, errno, "%s: %s", incoming->place, strerror(errno));
+		r = staging_fail(why, errno, "%s: %s", incoming->place, strerror(errno));
 	/* Whatever our umask is. */
 	if (incoming->made_place && chmod(incoming->place, SEARCH_ONLY) < 0)
-		r = say(why, errno, "%s: %s", incoming->place, strerror(errno));
+		r = staging_fail(why, errno, "%s: %s", incoming->place, strerror(errno));
 	while (r == 0 && (entry = readdir(list)) != NULL)
 		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			r = join(incoming, entry->d_name, why);
+			r = staging_link_file(incoming, entry->d_name, why);
 	if (list)
 		closedir(list);
-	if (r == 0 && ((r = sync_path(incoming->place)) < 0 ||
-		       (r = sync_path(incoming->volume)) < 0))
-		say(why, -r, "%s may not be on its disk: %s", incoming->place, strerror(-r));
+	if (r == 0 && ((r = staging_sync_path(incoming->place)) < 0 ||
+		       (r = staging_sync_path(incoming->volume)) < 0))
+		staging_fail(why, -r, "%s may not be on its disk: %s", incoming->place,
+			     strerror(-r));
 	if (r < 0)
 		staging_undo(incoming);
 	return r;
@@ -288,15 +290,16 @@ int staging_land(struct incoming *incoming, struct buf *why)
 	if (r == 0 && chmod(incoming->files, SEARCH_ONLY) < 0)
 		r = -errno;
 	if (r < 0)
-		return say(why, -r, "%s cannot be written to its disk: %s", incoming->files,
-			   strerror(-r));
+		return staging_fail(why, -r, "%s cannot be written to its disk: %s",
+				    incoming->files, strerror(-r));
 	/* A directory takes the place of another one only if that is empty. */
 	if (rename(incoming->files, incoming->place) < 0)
-		return say(why, errno, "%s cannot become %s: %s", incoming->files, incoming->place,
-			   strerror(errno));
-	r = sync_path(incoming->volume);
+		return staging_fail(why, errno, "%s cannot become %s: %s", incoming->files,
+				    incoming->place, strerror(errno));
+	r = staging_sync_path(incoming->volume);
 	if (r < 0)
-		return say(why, -r, "%s may not be on its disk: %s", incoming->place, strerror(-r));
+		return staging_fail(why, -r, "%s may not be on its disk: %s", incoming->place,
+				    strerror(-r));
 	return 0;
 }
 

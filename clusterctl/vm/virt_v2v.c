@@ -10,13 +10,13 @@
 
 const char virt_v2v[] = "virt-v2v";
 
-static void lacks(struct buf *what, const char *name, const char *from)
+static void append_missing(struct buf *what, const char *name, const char *from)
 {
 	buf_printf(what, "%s%s (%s)", what->len ? ", " : "", name, from);
 }
 
 /* Where virt-v2v looks, unless its environment says otherwise. */
-static const char *place(const char *variable, const char *usual)
+static const char *v2v_search_path(const char *variable, const char *usual)
 {
 	const char *told = getenv(variable);
 
@@ -39,19 +39,19 @@ bool v2v_lacks(const struct v2v_guest *guest, struct buf *what)
 		{ "nbdkit", "apt install nbdkit" },
 		{ "nbdcopy", "apt install libnbd-bin" },
 	};
-	const char *drivers = place("VIRTIO_WIN", "/usr/share/virtio-win");
-	const char *tools = place("VIRT_TOOLS_DATA_DIR", "/usr/share/virt-tools");
+	const char *drivers = v2v_search_path("VIRTIO_WIN", "/usr/share/virtio-win");
+	const char *tools = v2v_search_path("VIRT_TOOLS_DATA_DIR", "/usr/share/virt-tools");
 
 	for (size_t i = 0; i < ARRAY_SIZE(programs); i++)
 		if (!subprocess_is_there(programs[i].program))
-			lacks(what, programs[i].program, programs[i].package);
+			append_missing(what, programs[i].program, programs[i].package);
 	if (guest->uefi && access("/usr/share/OVMF", R_OK) < 0)
-		lacks(what, "UEFI firmware", "apt install ovmf");
+		append_missing(what, "UEFI firmware", "apt install ovmf");
 	if (guest->windows && access(drivers, R_OK) < 0)
-		lacks(what, "/usr/share/virtio-win/virtio-win.iso",
-		      "https://fedorapeople.org/groups/virt/virtio-win");
+		append_missing(what, "/usr/share/virtio-win/virtio-win.iso",
+			       "https://fedorapeople.org/groups/virt/virtio-win");
 	if (guest->windows && !has_file(tools, "rhsrvany.exe") && !has_file(tools, "pvvxsvc.exe"))
-		lacks(what, "/usr/share/virt-tools/rhsrvany.exe",
-		      "https://github.com/rwmjones/rhsrvany");
+		append_missing(what, "/usr/share/virt-tools/rhsrvany.exe",
+			       "https://github.com/rwmjones/rhsrvany");
 	return what->len > 0;
 }
