@@ -274,7 +274,7 @@ static size_t next_words(struct parser *p, size_t known, char names[][KEY_MAX], 
 	return n;
 }
 
-/* Suggests whole commands for a word that is like none of those that may stand there. */
+/* Suggests whole commands for a word that resembles none of those allowed there. */
 static void end_with_commands(struct parser *p, const char *typed)
 {
 	const struct cli_command *meant[MEANT_MAX];
@@ -411,7 +411,7 @@ static int unknown_key(struct parser *p, const char *key)
 	for (const struct cli_key *known = command->keys; known->name && n < NAMES_MAX; known++)
 		list[n++] = known->name;
 	parser_complain(p, "unknown key '%s'", key);
-	/* Its help, because the key may mean the opposite. */
+	/* Shows the key's help, because it may mean the opposite. */
 	if (meant)
 		fprintf(p->err, "; did you mean '%s' (%s)?\n", meant->name, meant->help);
 	else
@@ -646,7 +646,7 @@ static int take_word(struct parser *p, const char *word)
 	return 0;
 }
 
-/* Takes an option of another tool, which is the case anyway, or whose value is an argument here. */
+/* Takes another tool's option that is the default here, or whose value is an argument here. */
 static int take_foreign(struct parser *p, const char *here, char *const *argv, int argc, int *i)
 {
 	const char *equals = strchr(argv[*i], '=');

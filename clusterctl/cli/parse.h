@@ -29,7 +29,7 @@ enum cli_kind {
 	CLI_SETTING,
 	CLI_OPERATION,
 	CLI_INCIDENT,
-	CLI_CHECKS, /* a kind of them */
+	CLI_CHECKS, /* a kind of checks */
 	CLI_KEYS, /* KEY=VALUE, of the command's keys */
 	/*
 	 * Nothing to offer either, but people write them in many ways
@@ -37,7 +37,7 @@ enum cli_kind {
 	 */
 	CLI_SIZE,
 	CLI_TIME,
-	CLI_SECONDS, /* a number of them */
+	CLI_SECONDS, /* a number of seconds */
 	CLI_YES_NO,
 	CLI_ADDRESS,
 	CLI_MAC,
@@ -51,7 +51,7 @@ enum cli_count {
 }; /* MANY: one or more; SOME: none or more */
 
 /*
- * A value is described by the words to choose from, with | between them. What has a capital letter
+ * A value is described by the words to choose from, with | between them. A word with a capital
  * stands for a free value: "yes|no", "NODE,...|all", "SIZE". old: an earlier name, which is
  * understood and not listed.
  */
@@ -62,7 +62,7 @@ struct cli_key {
 	const char *value;
 	const char *help;
 	enum cli_kind kind; /* of a free value */
-	const char *old; /* records and requests have this one */
+	const char *old; /* the name in records and requests */
 };
 
 struct cli_arg {
@@ -100,13 +100,13 @@ struct cli_command {
 	unsigned flags;
 	int (*run)(struct ctl *ctl, const struct cli_call *call);
 	const char *brief;   /* one line: what it is for */
-	const char *help;    /* sentences: what everybody needs to know; the rest is in its page */
+	const char *help;    /* sentences: the essentials; the rest is in the manual page */
 	const char *example; /* lines */
 };
 
 /*
- * The commands of a manual page, clusterctl-NAME(8), those first that people need first. Commands
- * that begin with the same word stand on one page.
+ * The commands of a manual page, clusterctl-NAME(8), the most needed first. Commands that begin
+ * with the same word share a page.
  */
 struct cli_page {
 	const char *name;  /* NULL: clusterctl(8) itself */
@@ -135,7 +135,7 @@ enum { CLI_GIVEN_MAX = 80, CLI_WORDS_MAX = 160 };
 /* A command line that was understood. */
 struct cli_call {
 	const struct cli *cli;
-	const struct cli_command *command; /* NULL: of --help without a command */
+	const struct cli_command *command; /* NULL: --help without a command */
 	const char *words[CLI_WORDS_MAX];  /* arguments, and for the help of a group its words */
 	size_t words_n;
 	struct cli_given given[CLI_GIVEN_MAX];
@@ -143,8 +143,8 @@ struct cli_call {
 };
 
 /*
- * Understands argv[1]…. 0, or -EINVAL after a sentence on err that names the nearest known
- * word. With --help among the words nothing but the command is looked at.
+ * Parses argv[1]…. 0, or -EINVAL after a sentence on err that names the nearest known word. With
+ * --help, only the command is parsed.
  */
 int cli_parse(const struct cli *cli, int argc, char *const *argv, FILE *err, struct cli_call *ret);
 
@@ -181,7 +181,7 @@ const struct cli_option *cli_option(const struct cli *cli, const struct cli_comm
 const struct cli_command *cli_find(const struct cli *cli, const char *const *words, size_t words_n,
 				   size_t *ret_used);
 
-/* The command that goes on with a word where another one ends: plan export. NULL: none does. */
+/* The command that is one word longer than the given one: plan export. NULL: there is none. */
 const struct cli_command *cli_longer(const struct cli *cli, const struct cli_command *command,
 				     const char *word);
 
@@ -192,8 +192,8 @@ const struct cli_command *cli_command_at(const struct cli *cli, size_t position)
 bool cli_is_listed(const struct cli_command *command);
 
 /*
- * The next word to choose from in the description of a value, at *at, which goes on behind it.
- * False: there is none any more. description may be NULL.
+ * Reads the next choice from the description of a value, and advances *at. False: there are no
+ * more. description may be NULL.
  */
 bool cli_next_choice(const char **at, char *ret, size_t size);
 

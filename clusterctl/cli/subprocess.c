@@ -15,7 +15,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-enum { GRACE_MS = 5000 }; /* between asking it to end and ending it */
+enum { GRACE_MS = 5000 }; /* between SIGTERM and SIGKILL */
 
 /* ---- signals ---- */
 
@@ -39,7 +39,7 @@ void subprocess_hold_signals(void)
 	sigemptyset(&action.sa_mask);
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++) {
 		sigaction(held[i], &action, &before[i]);
-		/* Under nohup it is to go on when its terminal is closed. */
+		/* Under nohup, clusterctl must survive the closing of its terminal. */
 		if (before[i].sa_handler == SIG_IGN)
 			sigaction(held[i], &before[i], NULL);
 	}
@@ -75,7 +75,7 @@ int subprocess_run(struct subprocess *tool)
 		.term_ms = GRACE_MS,
 		.keeps_environment = true,
 		.is_private = true,
-		/* One that talks has programs of its own, and ends them if it is asked. */
+		/* A tool that talks has children, and ends them on SIGTERM. */
 		.death_signal = tool->talks ? SIGTERM : SIGKILL,
 		.directory = tool->directory,
 		.talks = tool->talks,
@@ -122,7 +122,7 @@ char *subprocess_why(const struct subprocess *tool, int error)
 		return mem_printf("%s cannot be run: %s", name, strerror(-error));
 	if (tool->talks)
 		return mem_printf("%s failed; what it said stands above", name);
-	/* The first line is the cause, and begins with its name. */
+	/* The first line is the cause, and begins with the program's name. */
 	line = mem_printf("%.*s", (int)strcspn(said, "\n"), said);
 	if (!*line)
 		return mem_printf("%s failed without a word%s", name,

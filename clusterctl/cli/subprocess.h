@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Subprocess: a program that does a part of a command's work, as qemu-img does with disk images.
- * process/run.h runs it; here Ctrl-C ends it, and its failure gets its words.
+ * process/run.h runs it; this module lets Ctrl-C end it, and words its failure.
  *
- * Files that it reads may have been made to do harm, so it can be kept within limits. It ends with
- * us, however we end: nobody else would know of it.
+ * The files that it reads may be malicious, so it can be given limits. It always ends with
+ * clusterctl, since no other process knows of it.
  */
 #ifndef CLUSTERCTL_CLI_SUBPROCESS_H
 #define CLUSTERCTL_CLI_SUBPROCESS_H
@@ -26,7 +26,7 @@ struct subprocess {
 	struct argv words;
 	const char *directory; /* in which it runs; NULL: ours */
 	struct subprocess_limits limits;
-	/* Called with what it writes to stdout, as it comes; NULL: all of that is in out. */
+	/* Called with the program's stdout as it arrives; NULL: stdout is collected in out. */
 	void (*heard)(void *context, const char *text);
 	void *context;
 	bool talks;          /* to people: all that it writes goes to our stderr */
@@ -37,9 +37,9 @@ struct subprocess {
 enum { TOOL_TEXT_MAX = 1024 * 1024 };
 
 /*
- * Runs it to its end, with stdin empty and files for their owner alone. 0: it ended well; -ECHILD:
- * it did not, and err may say why; -ETIMEDOUT; -EINTR: subprocess_interrupted(); else -errno of
- * starting it, -ENOENT: it is not installed.
+ * Runs the program to its end, with an empty stdin; only the owner can read its files. 0: success;
+ * -ECHILD: it failed, and err may say why; -ETIMEDOUT; -EINTR: subprocess_interrupted(); else
+ * -errno of starting it, -ENOENT: it is not installed.
  */
 int subprocess_run(struct subprocess *tool);
 void subprocess_free(struct subprocess *tool);
@@ -51,8 +51,8 @@ char *subprocess_why(const struct subprocess *tool, int error);
 bool subprocess_is_there(const char *name);
 
 /*
- * From now on Ctrl-C and other signals that ask us to end only end what runs, so that we can tidy
- * up; until subprocess_let_signals().
+ * Until subprocess_let_signals(), Ctrl-C and other terminating signals end only the running
+ * program, so that the caller can clean up.
  */
 void subprocess_hold_signals(void);
 void subprocess_let_signals(void);

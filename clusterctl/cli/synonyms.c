@@ -275,7 +275,7 @@ static const struct phrase {
 };
 
 /*
- * Options of other tools. here: ours; "": what it asks for is the case anyway; NULL: its value is
+ * Options of other tools. here: ours; "": it is the default here; NULL: its value is
  * the next argument.
  */
 static const struct {

@@ -279,7 +279,7 @@ void table_write(const struct table *table, FILE *out, bool colour)
 		bool last = column + 1 == table->columns_n || i + 1 == table->cells_n;
 		bool right = table->right[column];
 
-		/* Nothing behind the last column: a line that needs no room takes none. */
+		/* The last column is not padded. */
 		write_cell(&table->cells[i], last && !right ? 0 : widths[column], right, out,
 			   colour);
 		if (last)

@@ -3,7 +3,7 @@
  * Table: rows of text with aligned columns, for people.
  *
  * Widths are counted as a terminal shows UTF-8: wide East Asian characters take two columns,
- * combining marks none. What comes from guests and other programs is made harmless: control
+ * combining marks none. Text from guests and other programs is made harmless: control
  * characters and bytes that are no UTF-8 become '?'.
  */
 #ifndef CLUSTERCTL_CLI_TABLE_H

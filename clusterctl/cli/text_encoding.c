@@ -40,7 +40,7 @@ static void utf8_append_char(struct buf *out, uint32_t letter)
 	buf_append_byte(out, (uint8_t)(0x80 | (letter & 0x3f)));
 }
 
-/* Letters beyond the first 65536 are two units; half of such a pair stands for nothing. */
+/* Characters beyond the first 65536 take two units; half of such a pair is invalid. */
 static void from_utf16(struct buf *text, size_t at, int order)
 {
 	struct buf out = { 0 };
@@ -73,7 +73,10 @@ static bool is_utf16(const struct buf *text, int order)
 	return true;
 }
 
-/* False if it is not in that encoding, or nobody here knows it. Half a letter at the end goes. */
+/*
+ * False if the text is not in that encoding, or iconv does not know the encoding. An incomplete
+ * character at the end is dropped.
+ */
 static bool encoding_convert(const struct buf *text, const char *encoding, struct buf *out)
 {
 	char *from = (char *)text->data;
@@ -107,7 +110,7 @@ static char *declared_encoding(const struct buf *text)
 	return n > 0 && n <= ENCODING_MAX ? mem_strndup(word, n) : NULL;
 }
 
-/* What is UTF-8 after all is left alone, whatever it says. */
+/* Valid UTF-8 is left alone, whatever encoding it declares. */
 static void from_declared(struct buf *text)
 {
 	_cleanup_(freep) char *encoding = declared_encoding(text);

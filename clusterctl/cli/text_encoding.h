@@ -12,10 +12,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Changes it in place, if there is need. What is no such text stays as it is. */
+/* Converts the text in place, if needed. Other data stays as it is. */
 void text_encoding_text(struct buf *text);
 
-/* Whether it has nothing but what stands in texts: UTF-8, or one of the old encodings. */
+/* Whether the data is plain text, in UTF-8 or a legacy encoding. */
 bool text_encoding_is_text(const struct buf *text);
 
 #endif

@@ -16,7 +16,7 @@ static const char *const dashes[] = { "-", "\u2010", "\u2011", "\u2012", "\u2013
 static const char *const opening[] = { "\u201c", "\u2018", "\u201e", "\u201a", "\u00ab" };
 static const char *const closing[] = { "\u201d", "\u2019", "\u201c", "\u2018", "\u00bb" };
 
-/* The length of the one with which text begins; 0: of none. */
+/* The length of the sign with which text begins; 0: there is none. */
 static size_t leading_sign_len(const char *text, const char *const *signs, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
@@ -91,8 +91,8 @@ static const char *find_quote(const char *word)
 }
 
 /*
- * The words up to that with the closing quote, as one and without quotes. Returns how many they
- * are; 0: none closes.
+ * Joins the words up to the closing quote, without the quotes. Returns their number; 0: the quote
+ * is not closed.
  */
 static int mend_quoted(char *const *words, int n, char **ret)
 {

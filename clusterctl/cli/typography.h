@@ -17,9 +17,9 @@ struct typography {
 };
 
 /*
- * As it was before it was pasted. What merely has such a sign somewhere in it stays as it is. Words
- * that are written anew are wiped in argv, where all users of the machine can read them: one may be
- * a token.
+ * Restores the command line as it was before it was pasted. A word that merely contains such a sign
+ * stays as it is. Rewritten words are wiped in argv, which all local users can read: one may be a
+ * token.
  */
 void typography_read(const struct cli *cli, int argc, char *const *argv, struct typography *ret);
 void typography_free(struct typography *pasted);

@@ -17,7 +17,7 @@ json_t *arguments_changes(const struct cli_call *call, size_t first);
 json_t *arguments_object(const struct cli_call *call, size_t first);
 
 /*
- * Puts an empty list, which is all nodes, in the place of "all", unless a node is called so. value:
+ * Replaces "all" by an empty list, which means all nodes, unless a node has that name. value: that
  * of the key owners.
  */
 const char *arguments_owners(struct ctl *ctl, const char *value);

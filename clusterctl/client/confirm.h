@@ -8,12 +8,12 @@
 
 #include <stdbool.h>
 
-/* Is there anybody who could answer? If not, it says that `option` does it without a question. */
+/* Whether a user could answer. If not, prints that `option` does it without a question. */
 bool confirm_can_ask(const char *option);
 
 /*
- * Asks the question, which is not the last word about what would be lost: that was said before. It
- * wants this word, or y if it is NULL. False: it has said that nothing was changed.
+ * Asks the question; the caller has already explained what would be lost. The answer must be this
+ * word, or y if word is NULL. False: it has printed that nothing was changed.
  */
 bool confirm_ask(const char *question, const char *word);
 

@@ -16,7 +16,7 @@ struct client {
 	int fd;
 	json_int_t id;  /* of the last request */
 	json_int_t seq; /* of the next record */
-	int file;       /* that came with one; -1: none */
+	int file;       /* came with a record; -1: none */
 	char record[CLIENT_REPLY_MAX + 1];
 };
 
@@ -44,7 +44,7 @@ int client_open(const char *path, struct client **ret)
 	return 0;
 }
 
-/* One that nobody has taken is closed. */
+/* Closes an earlier file that was not taken. */
 static void keep_file(struct client *client, int file)
 {
 	if (client->file >= 0)
@@ -144,7 +144,7 @@ static int client_receive_json(struct client *client, json_t **ret)
 	return 0;
 }
 
-/* Takes what a record says out of its JSON. */
+/* Decodes a record from its JSON. */
 static int client_decode_record(struct client *client, json_t *json, struct client_record *ret)
 {
 	json_t *ok = json_object_get(json, "ok"), *last = json_object_get(json, "last");
@@ -177,15 +177,12 @@ int client_next(struct client *client, int timeout_ms, struct client_record *ret
 		if (r < 0 || (r = client_receive_json(client, &json)) < 0)
 			return r;
 		id = json_object_get(json, "id");
-		/*
-		 * What is left of an earlier request, given up after a timeout, is no answer to
-		 * this one.
-		 */
+		/* Skips late answers to an earlier request that timed out. */
 		if (json_is_integer(id) && json_integer_value(id) < client->id) {
 			json_decref(json);
 			continue;
 		}
-		/* A request that it could not read is answered without its id. */
+		/* The daemon answers an unreadable request without an id. */
 		if (id && !json_is_null(id) && json_integer_value(id) != client->id &&
 		    !json_is_false(json_object_get(json, "ok")))
 			r = -EPROTO;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Field: what a record of the daemon says, with a harmless answer for what it does not say.
+ * Field: reads a field of a record of the daemon, with a harmless default.
  *
- * A field that is missing or has another type reads as "", 0 or false, like a field of the
- * schema that is not set.
+ * A field that is missing or has another type reads as "", 0 or false, like a field of the schema
+ * that is not set.
  */
 #ifndef CLUSTERCTL_CLIENT_JSON_FIELD_H
 #define CLUSTERCTL_CLIENT_JSON_FIELD_H

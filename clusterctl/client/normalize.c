@@ -42,15 +42,15 @@ static bool kind_of(enum cli_kind kind, enum input_kind *ret)
 	return false;
 }
 
-/* What stands before a time is a word of its own: delay:30s. */
+/* The prefix of a time is not part of the value: delay:30s. */
 static size_t before_value(enum cli_kind kind, const char *typed)
 {
 	return kind == CLI_TIME && strncmp(typed, "delay:", 6) == 0 ? 6 : 0;
 }
 
 /*
- * Of two with something in between, as in 4G/16G or 10.0.0.1,10.1.0.1, each one. A plug is called
- * as its device likes: n1=Plug.3,N2 is one.
+ * The separator of several values, as in 4G/16G or 10.0.0.1,10.1.0.1. The name of a plug may
+ * contain a comma: n1=Plug.3,N2 is one value.
  */
 static const char *between_values(enum cli_kind kind, const char *typed)
 {
@@ -146,7 +146,7 @@ static char *mend_word(mend_fn mend, const void *context, const struct cli_comma
 				: mend_each(mend, context, kind, typed);
 }
 
-/* Each word once for each of the two: there is room for all that are written anew. */
+/* Each of the two passes rewrites a word at most once, so there is room for all. */
 static void mend_all(struct cli_call *call, mend_fn mend, const void *context,
 		     struct normalized *mended)
 {
@@ -207,7 +207,7 @@ static char *host_of(const char *typed, size_t len)
 	return mem_strndup(host, strcspn(host, "/:"));
 }
 
-/* The only one that can be meant. */
+/* The node's name, if only one node can be meant. */
 static char *mend_node(const void *nodes, enum cli_kind kind, const char *typed)
 {
 	size_t len = strstr(typed, "://") ? strlen(typed) : strcspn(typed, "=");

@@ -20,12 +20,12 @@ void normalized_free(struct normalized *mended);
 void normalize_values(struct cli_call *call, struct normalized *mended);
 
 /*
- * Names of nodes in capitals, with or without their domain, and addresses of nodes. Only where one
- * has capitals or dots the daemon is asked which there are; if it does not tell, they stay.
+ * Converts names of nodes in capitals, with or without their domain, and addresses of nodes. Asks
+ * the daemon for the nodes only if a word has capitals or dots; without an answer, the words stay.
  */
 void normalize_nodes(struct ctl *ctl, struct cli_call *call, struct normalized *mended);
 
-/* Says on stderr how a value is written that was not understood, if one of the call is such. */
+/* Explains on stderr the form of each value of the call that was not understood. */
 void normalize_explain(const struct cli_call *call);
 
 #endif

@@ -124,8 +124,8 @@ static uint64_t session_deadline_ms(uint64_t end_ms, const struct ctl *ctl)
 }
 
 /*
- * Asks until there is an answer. A daemon that was not there at the first try is not waited
- * for; one that went away after it had taken the request, is.
+ * Asks until there is an answer. Waits for a daemon that went away after it had taken the request,
+ * but not for one that was absent at the first try.
  */
 static int session_ask_retrying(struct ctl *ctl, json_t *request, uint64_t end_ms,
 				struct client_reply *ret)
@@ -256,7 +256,7 @@ static char *random_request(void)
 	return mem_printf("0x%016jx", (uintmax_t)number);
 }
 
-/* What is refused without a look at whether it was done when it was asked for first. */
+/* Whether a repeated request was refused without a check that the first one took effect. */
 static bool may_be_done(const struct ctl *ctl, const struct ctl_error *error)
 {
 	return ctl->repeated &&
@@ -281,7 +281,7 @@ bool ctl_change(struct ctl *ctl, json_t *request, json_t **ret_verdict, struct c
 	json_object_set_new(request, "request", json_string(number));
 	if (session_ask(ctl, request, CTL_CHANGE_MS, &records, ret_error))
 		return only_object(ctl, records, ret_verdict, ret_error);
-	/* It was asked; without an answer nobody can say that nothing happened. */
+	/* The request was sent: without an answer its outcome is unknown. */
 	if (ret_error->exit == EXIT_NO_DAEMON) {
 		struct ctl_error error = ctl_error_make(
 			EXIT_UNKNOWN, "unknown-outcome",

@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 enum {
-	CTL_READ_MS = 10000,   /* a question about what is */
+	CTL_READ_MS = 10000,   /* a query */
 	CTL_FILE_MS = 620000,  /* a file; the daemon itself gives up after 10 min */
 	CTL_CHANGE_MS = 45000, /* a change; the daemon itself answers after 30 s */
 	CTL_RETRY_MS =
@@ -39,7 +39,7 @@ struct ctl {
 	size_t width;          /* of stdout, if it is a terminal; 0: no limit */
 	bool live;             /* stderr is a terminal: a line of progress makes sense */
 	bool repeated;         /* the last question was asked again: its first answer got lost */
-	bool silent;           /* an answer stands on stdout already */
+	bool silent;           /* an answer is on stdout already */
 	struct client *client; /* NULL until the first question */
 };
 
@@ -67,7 +67,7 @@ extern const struct cli ctl_cli;
 
 /*
  * Asks and waits for the whole answer: an array of the data of each record. Takes the request
- * over. Returns false with *ret_error set. A question that was cut off by a daemon's restart is
+ * over. Returns false with *ret_error set. A question interrupted by a daemon's restart is
  * asked again.
  */
 bool ctl_ask(struct ctl *ctl, json_t *request, json_t **ret_records, struct ctl_error *ret_error);
@@ -80,8 +80,8 @@ bool ctl_ask_list(struct ctl *ctl, json_t *request, json_t **ret_list, struct ct
 bool ctl_ask_object(struct ctl *ctl, json_t *request, json_t **ret, struct ctl_error *ret_error);
 
 /*
- * Asks for a change. It carries a random number by which the daemon knows a repetition, so it
- * is asked again when the daemon goes away in between, and is still made once.
+ * Asks for a change. The request carries a random number by which the daemon recognizes a
+ * repetition, so it can be sent again after the daemon's restart and still takes effect once.
  */
 bool ctl_change(struct ctl *ctl, json_t *request, json_t **ret_verdict,
 		struct ctl_error *ret_error);
@@ -102,8 +102,8 @@ json_t *ctl_request(const char *verb);
 /* ---- answering ---- */
 
 /*
- * Says an error on stderr (with --json also on stdout), frees it and returns its exit. Of what
- * is not there, adds which one may have been meant.
+ * Prints an error on stderr (with --json also on stdout), frees it and returns its exit status. For
+ * a name that does not exist, it suggests a similar one.
  */
 int ctl_fail(struct ctl *ctl, struct ctl_error *error);
 
@@ -119,8 +119,8 @@ int ctl_print_json(json_t *json);
 /* ---- looking up ---- */
 
 /*
- * The names of all things of a kind, for suggestions and completion. False if the daemon does
- * not tell.
+ * The names of all things of a kind, for suggestions and completion. False if the daemon does not
+ * answer.
  */
 bool ctl_names(struct ctl *ctl, enum cli_kind kind, json_t **ret_names);
 

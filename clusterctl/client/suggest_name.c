@@ -25,8 +25,8 @@ static bool is_quoted(const char *sentence, const char *name)
 }
 
 /*
- * Names of a row differ in a number: n9 is no misspelt n1, and who takes the hint may remove the
- * wrong one. Of a name as short as that, any letter may be what it is told by.
+ * Names in a series differ by a number: n9 is no misspelt n1, and a user who takes the hint may
+ * remove the wrong node. In a very short name, any letter may be the distinguishing one.
  */
 static bool may_be_meant(const char *typed, const char *near)
 {
@@ -70,7 +70,9 @@ static const char *near_name(const json_t *list, enum cli_kind kind, const char 
 	return near && may_be_meant(name, near) ? near : NULL;
 }
 
-/* Returns whether it was said. Operations have numbers, and no number is nearer than another. */
+/*
+ * Returns whether it printed a hint. Operations have numbers, and no number is nearer than another.
+ */
 static bool try_name(struct hint *hint, enum cli_kind kind, const char *name)
 {
 	json_t *list = NULL;

@@ -11,8 +11,8 @@
 #include "clusterctl/client/session.h"
 
 /*
- * Says on stderr which name may have been meant by the one that a sentence about something
- * missing quotes ('n9'), if one is near. Asks the daemon for names.
+ * Suggests on stderr a name that is close to the one that a "no such" sentence quotes ('n9'), if
+ * there is one. Asks the daemon for names.
  */
 void suggest_name(struct ctl *ctl, const char *sentence);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Volume: what the daemon says of one, and what a change of it looks like. */
+/* Volume: reads the daemon's record of a volume, and builds requests that change it. */
 #ifndef CLUSTERCTL_CLIENT_VOLUME_H
 #define CLUSTERCTL_CLIENT_VOLUME_H
 
@@ -8,22 +8,19 @@
 /* Asks for the one of that name; NULL after an error. */
 json_t *volume_named(struct ctl *ctl, const char *name, struct ctl_error *ret_error);
 
-/*
- * Of the volumes that a forced cluster has from the one before: what it waits for, or "". The
- * caller frees it.
- */
+/* What a volume that a forced cluster has inherited waits for, or "". The caller frees it. */
 char *volume_waits(const json_t *volume);
 
-/* What is in the way, by those nodes that say something; the caller frees it. */
+/* The obstacles that nodes report; the caller frees the text. */
 char *volume_obstacles(const json_t *volume);
 
 /*
- * How far it is on its way to another size, or to other disks: "" if it is not; else "waits for
- * n2", or "now". The caller frees it.
+ * The progress of a change of size or disks: "" if there is none; else "waits for n2", or "now".
+ * The caller frees it.
  */
 char *volume_growing(const json_t *volume);
 
-/* What a command volume_set has in it. */
+/* The fields of a command volume_set. */
 json_t *volume_setting(const char *name, const char *key, const char *value);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum { PATIENCE_MS = 5000, AGAIN_MS = 200 };
 
-/* Unless it could not begin one, or its VMs have ended by it. */
+/* A self-fencing node has a lease, unless it could not begin one or has ended its VMs. */
 static bool has_lease(const json_t *node)
 {
 	const json_t *fence = json_object_get(node, "self_fence");
@@ -14,7 +14,7 @@ static bool has_lease(const json_t *node)
 	return json_is_object(fence) && !*field_text(fence, "why") && !field_true(fence, "over");
 }
 
-/* How many have one; warn: says which. -1: nobody could tell. */
+/* Counts the nodes with a lease; warn: names them. -1: the query failed. */
 static int leases_count(struct ctl *ctl, bool warn)
 {
 	struct ctl_error error = { 0 };

@@ -23,7 +23,7 @@ static void on_interrupt(int signal)
 	interrupted = 1;
 }
 
-/* Ctrl-C ends the waiting with a sentence instead of the process without one. */
+/* Ctrl-C ends the wait with a message, instead of killing the process silently. */
 static void catch_interrupt(struct sigaction *ret_before)
 {
 	struct sigaction action = { .sa_handler = on_interrupt };
@@ -55,7 +55,7 @@ static void append_subject(struct buf *line, const json_t *operation)
 		buf_printf(line, " to %s", field_text(operation, "to_name"));
 }
 
-/* How far a move is: of anything else, what the daemon last heard of a move says nothing. */
+/* The progress of a migration; for other operations the daemon's last figures mean nothing. */
 static void append_progress(struct buf *line, const json_t *operation, const json_t *progress)
 {
 	json_int_t total = field_number(progress, "total"), done = field_number(progress, "done");
@@ -72,7 +72,7 @@ static void append_progress(struct buf *line, const json_t *operation, const jso
 		buf_printf(line, ", %s left", text_format_ms(text, (uint64_t)eta_ms));
 }
 
-/* A VM agent that waits for its libvirt has no deadline of its own: nothing else would be seen. */
+/* A VM agent that waits for its libvirt has no deadline, and nothing else would show the wait. */
 static void append_obstacle(struct buf *line, const json_t *node)
 {
 	const json_t *facts = json_object_get(node, "facts");
@@ -139,7 +139,7 @@ static json_t *ask_quietly(struct ctl *ctl, const char *verb, const char *name)
 	return object;
 }
 
-/* After how long a guest that does not shut down is stopped hard; 0: that is not what goes on. */
+/* The time after which a guest that does not shut down is stopped hard; 0: does not apply. */
 static uint64_t hard_after_ms(struct ctl *ctl, const json_t *operation, const json_t *vm)
 {
 	json_int_t seconds = field_number(vm, "stop_timeout_s");
@@ -207,7 +207,7 @@ static bool wait_give_up(struct ctl *ctl, json_int_t id, struct ctl_error *ret_e
 	return false;
 }
 
-/* Errors that a question about an operation may meet while all is well with the operation. */
+/* Errors that a query may meet although the operation is fine. */
 static bool passes_by(const struct ctl_error *error)
 {
 	return error->exit == EXIT_NO_QUORUM || error->exit == EXIT_UNKNOWN;
@@ -233,7 +233,7 @@ static bool operation_poll(struct ctl *ctl, json_int_t id, json_t **ret_operatio
 	return false;
 }
 
-/* To the next question, or to the end of our time if that comes first. */
+/* The time until the next query, or until the deadline if that comes first. */
 static uint64_t poll_pause_ms(const struct ctl *ctl)
 {
 	uint64_t left_ms = ctl->end_ms ? (uint64_t)clock_until(ctl->end_ms) : POLL_MS;
@@ -242,8 +242,7 @@ static uint64_t poll_pause_ms(const struct ctl *ctl)
 }
 
 /*
- * A machine that is switched off waits for its VMs to leave, but not for a majority that is
- * switched off, too.
+ * A node that shuts down waits for its VMs to leave, but not for a majority that shuts down, too.
  */
 static bool shutdown_lacks_quorum(struct ctl *ctl, json_int_t id, uint64_t *since_ms,
 				  struct ctl_error *ret_error)
@@ -277,10 +276,7 @@ static bool wait_for_end(struct ctl *ctl, json_int_t id, json_t **operation,
 		struct ctl_error late = { 0 };
 
 		if (!operation_poll(ctl, id, operation, ret_error)) {
-			/*
-			 * With its time over, a question that had no time for an answer is no
-			 * fault of the daemon.
-			 */
+			/* A query that ran into our own deadline is no fault of the daemon. */
 			if (wait_give_up(ctl, id, &late)) {
 				ctl_error_free(ret_error);
 				*ret_error = late;

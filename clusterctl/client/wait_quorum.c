@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "clusterctl/client/json_field.h"
 
-/* The voters that are not here, as one may say them. The caller frees it. */
+/* The absent voters, as text. The caller frees it. */
 static char *absent_voters(const json_t *nodes, json_int_t needed)
 {
 	struct buf out = { 0 };
@@ -51,7 +51,7 @@ void quorum_say_awaited(struct ctl *ctl)
 	json_t *status = NULL;
 	char *text;
 
-	/* Whatever is wrong, the change itself will say it. */
+	/* The change itself will report any error. */
 	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error)) {
 		ctl_error_free(&error);
 		return;
