@@ -52,7 +52,7 @@ static bool wants_colour(void)
 	       strcmp(term, "dumb") != 0;
 }
 
-/* Only people with a terminal read less than what there is. */
+/* Only output to a terminal is cut. */
 static size_t terminal_width(void)
 {
 	const char *columns = getenv("COLUMNS");
@@ -126,7 +126,7 @@ static int run_call(struct cli_call *call)
 	return exit;
 }
 
-/* The end of a pipe, a full disk: what was printed is not what was asked for. */
+/* After a closed pipe or a full disk, the output is incomplete. */
 static int flush_stdout(int exit)
 {
 	if (fflush(stdout) == 0 && !ferror(stdout))
@@ -143,7 +143,7 @@ static bool begins_with_status(int argc, char **argv)
 	return false;
 }
 
-/* Of a command line that is not understood as a whole it is known all the same. */
+/* Finds --json even in a command line that does not parse. */
 static bool asks_json(int argc, char **argv)
 {
 	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
@@ -247,7 +247,7 @@ static json_t *completion_names(void *context, enum cli_kind kind)
 
 int cmd_complete(struct ctl *ctl, const struct cli_call *call)
 {
-	/* Somebody waits with a finger on the key. */
+	/* The user is waiting at the prompt. */
 	ctl->end_ms = clock_ms() + COMPLETE_MS;
 	complete_write(call->cli, call->words, call->words_n, completion_names, ctl, stdout);
 	return EXIT_OK;

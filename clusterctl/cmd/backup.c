@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* backup: the daemon hands out a copy of its store that it has checked; it becomes a file. */
+/* backup: writes a copy of the store, which the daemon has checked, to a file. */
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -53,7 +53,7 @@ static int backup_copy(int from, int to, json_int_t *ret_size)
 	return error;
 }
 
-/* What the disk has, as far as the system lets it be asked. */
+/* Compares the copy as it is on disk, bypassing the cache where the system allows. */
 static int backup_verify(int from, int to, json_int_t size)
 {
 	_cleanup_(freep) uint8_t *one = mem_array(BLOCK, 1), *other = mem_array(BLOCK, 1);
@@ -82,7 +82,7 @@ static int sync_dir(const char *path)
 	return error;
 }
 
-/* A file that came there meanwhile is not lost either. */
+/* A file that appeared there meanwhile is not lost either. */
 static int give_name(const char *from, const char *path, bool replace)
 {
 	if (replace ? rename(from, path) < 0 : link(from, path) < 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What concerns the whole cluster: its feature level, and that it is stopped. */
+/* Commands for the whole cluster: its feature level, and stopping it. */
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
@@ -26,7 +26,7 @@ static bool is_node(const json_t *status, const char *name)
 	return false;
 }
 
-/* Looked at before anything else: a name that nobody has was meant to be another one. */
+/* Checked first: an unknown name is a mistyped one. */
 static bool are_nodes(const json_t *status, const json_t *behind, struct ctl_error *ret_error)
 {
 	const json_t *name;
@@ -43,7 +43,7 @@ static bool are_nodes(const json_t *status, const json_t *behind, struct ctl_err
 	return true;
 }
 
-/* What all nodes know but those that are left behind; never below what the cluster is at. */
+/* The level that all nodes know, except those left behind; never below the current one. */
 static json_int_t level_for(const json_t *status, const json_t *behind)
 {
 	json_int_t level = field_number(json_object_get(status, "cluster"), "feature_level");
@@ -58,7 +58,7 @@ static json_int_t level_for(const json_t *status, const json_t *behind)
 	return lowest > level && lowest != INT64_MAX ? lowest : level;
 }
 
-/* Who keeps it where it is: nobody knows more, which is all one could want, or some do not. */
+/* Explains why the level stays: it is the highest that any node knows, or some nodes lag. */
 static int explain_feature_level(const json_t *status, json_int_t level)
 {
 	const json_t *node;
@@ -123,7 +123,7 @@ int cmd_cluster_upgrade(struct ctl *ctl, const struct cli_call *call)
 	if (to > from && is_meant(call, from, to)) {
 		exit = raise_to(ctl, to, behind);
 	} else if (to == from && ctl->json) {
-		/* The daemon says it: one document, whatever happens. */
+		/* The daemon answers, so that there is always one document. */
 		exit = raise_to(ctl, to, behind);
 	} else if (to == from) {
 		exit = explain_feature_level(status, from);

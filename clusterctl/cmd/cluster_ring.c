@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* corosync.conf was written by hand, and is clusterd's from now on: as Corosync works with it. */
+/* clusterd takes over a hand-written corosync.conf, in the form that Corosync runs with. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +30,7 @@ static void ring_parse_node(const char *line, json_t *nodes)
 	json_array_append_new(nodes, json_pack("{s:i,s:o}", "id", (int)id, "links", addresses));
 }
 
-/* What clusterd-agent-ring --tell has said. False: clusterd would write something else. */
+/* Parses the output of clusterd-agent-ring --tell. False: clusterd would write something else. */
 static bool take_ring(const char *said, const char *cluster, json_t **ret_begin,
 		      struct ctl_error *ret_error)
 {

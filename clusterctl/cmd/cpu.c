@@ -22,7 +22,7 @@ static char *names_of_reach(const json_t *vm)
 	return buf_steal_str(&names);
 }
 
-/* Why not elsewhere; of one that can go everywhere, what a restart would bring. */
+/* Why a VM cannot go elsewhere; if it can go everywhere, what a restart would bring. */
 static char *detail_of_reach(const json_t *vm)
 {
 	const json_t *nodes = json_object_get(vm, "nodes"), *node;

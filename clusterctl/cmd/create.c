@@ -131,7 +131,7 @@ static bool create_install_files(struct setup *setup, struct ctl_error *ret_erro
 
 /* ---- the store ---- */
 
-/* One that was cut off right behind clusterd --init finds that this was done. */
+/* A run that was interrupted just after clusterd --init finds this step done. */
 static bool create_init_store(struct setup *setup, struct ctl_error *ret_error)
 {
 	const json_t *links = json_object_get(setup->wanted, "links");

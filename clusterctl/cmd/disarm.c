@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* disarm, arm: nobody is fenced while somebody works on the network. */
+/* disarm, arm: suspend fencing during work on the network. */
 #include "base/text.h"
 #include "clusterctl/client/wait_leases.h"
 #include "clusterctl/commands/commands.h"

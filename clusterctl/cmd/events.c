@@ -42,7 +42,7 @@ struct follow {
 	json_int_t limit;
 };
 
-/* One line an event, so that columns cannot be aligned with what is yet to come. */
+/* One line per event: columns cannot be aligned with events that are yet to come. */
 static int print_event(struct follow *follow, json_t *event)
 {
 	_cleanup_(freep) char *subject = table_clean(field_text(event, "subject"));

@@ -39,7 +39,7 @@ static char *params_text(const json_t *fence)
 	return buf_steal_str(&out);
 }
 
-/* Of the last test; which node it was for is only worth a word where there are several. */
+/* The result of the last test; it names the node only if the device has several. */
 static char *result_text(const json_t *fence, const json_t *nodes)
 {
 	json_int_t node = field_number(fence, "test_node");
@@ -49,7 +49,7 @@ static char *result_text(const json_t *fence, const json_t *nodes)
 			  has_others && node ? ": " : "", field_text(fence, "test_result"));
 }
 
-/* Of several nodes the worst: one whose test failed, one without any, the oldest that was good. */
+/* Shows the worst of several nodes: a failed test, no test, or the oldest good test. */
 static void cell_tested(struct table *table, const json_t *fence)
 {
 	json_int_t tested_ms = 0, failed_ms = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A device is added, or changed, and tested in one: what was never tested protects nothing. */
+/* A device is added or changed, and tested in the same step: an untested one protects nothing. */
 #include <string.h>
 
 #include "base/buf.h"
@@ -15,7 +15,7 @@
 #include "clusterctl/validate/fence_owner.h"
 #include "conf/conf.h"
 
-/* ---- what it is told ---- */
+/* ---- its arguments ---- */
 
 /* "n1=plug" as {"node": "n1", "plug": "plug"}. */
 static json_t *target_from_word(const char *word)
@@ -35,7 +35,7 @@ static json_t *targets_of(const struct cli_call *call)
 	return targets;
 }
 
-/* ---- what its agent says of itself ---- */
+/* ---- its agent's metadata ---- */
 
 static struct ctl_error unknown_param(const char *name, const char *what, const char *near)
 {
@@ -45,7 +45,7 @@ static struct ctl_error unknown_param(const char *name, const char *what, const 
 			      name);
 }
 
-/* Before a disaster finds it out; the daemon cannot wait for the agent's answer. */
+/* Checked here, before a failure reveals it; the daemon cannot wait for the agent's answer. */
 static bool agent_will_do(const struct fence_agent *agent, const char *name,
 			  const struct cli_call *call, bool changes, struct ctl_error *ret_error)
 {
@@ -69,7 +69,7 @@ static bool agent_will_do(const struct fence_agent *agent, const char *name,
 	return true;
 }
 
-/* Only which line it is, for all of it may be the secret. */
+/* The error names only the line's number, since the whole line may be the secret. */
 static bool agent_takes_secret(const struct fence_agent *agent, const char *name,
 			       const struct buf *secret, struct ctl_error *ret_error)
 {
@@ -90,7 +90,7 @@ static bool agent_takes_secret(const struct fence_agent *agent, const char *name
 	return true;
 }
 
-/* ---- what the nodes say of themselves ---- */
+/* ---- what the nodes report ---- */
 
 static bool device_fits_node(const json_t *hosts, const char *device,
 			     const struct fence_place *place, const char *node,
@@ -109,8 +109,8 @@ static bool device_fits_node(const json_t *hosts, const char *device,
 }
 
 /*
- * Before it is on record, for a node may be lost a moment later. A node that does not answer knows
- * nothing.
+ * Checked before the device is on record, since a node may be lost a moment later. A node that does
+ * not answer counts as knowing nothing.
  */
 static bool is_wired(struct ctl *ctl, const struct cli_call *call, const json_t *params,
 		     const json_t *targets, struct ctl_error *ret_error)
@@ -138,7 +138,7 @@ static bool is_wired(struct ctl *ctl, const struct cli_call *call, const json_t 
 
 /* ---- all of it ---- */
 
-/* Asks the agent, and for the secret; false with *ret_error. */
+/* Checks the agent and reads the secret; false with *ret_error. */
 static bool read_agent_and_secret(const struct cli_call *call, const char *agent_name, bool changes,
 				  struct buf *secret, struct ctl_error *ret_error)
 {
@@ -235,7 +235,7 @@ int cmd_fence_add(struct ctl *ctl, const struct cli_call *call)
 
 /* ---- fence set ---- */
 
-/* All that it fences from now on: what was proven of it before is asked again. */
+/* All targets of the device from now on: earlier proofs must be repeated. */
 static json_t *targets_after(const json_t *device, const struct cli_call *call)
 {
 	json_t *names = target_node_names(targets_of(call)), *more = targets_of(call);
@@ -290,7 +290,7 @@ int cmd_fence_set(struct ctl *ctl, const struct cli_call *call)
 
 	if (!fence_named(ctl, cli_word(call, 0), &device, &error))
 		return ctl_fail(ctl, &error);
-	/* Its node may have been named. */
+	/* The argument may have named the device's node. */
 	call_of_it.words[0] = field_text(device, "name");
 	call = &call_of_it;
 	proving.has_password = gives_password(call, 1) || field_true(device, "has_secret");

@@ -7,12 +7,14 @@
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/report/fence_test.h"
 
-/* One for each node that it fences, one after the other: many devices take one login at a time. */
+/*
+ * One test for each node of the device, one after the other: many devices take one login at a time.
+ */
 struct testing {
 	const char *name;
 	json_t *tests;		/* of --json: {"node", "op", "operation" or "error"} of each */
-	struct buf failed;	/* nodes for which it was not good, with a comma in between */
-	const char *first;	/* of those */
+	struct buf failed;	/* nodes whose test failed, with commas in between */
+	const char *first;	/* the first of those */
 	size_t nodes_n, failed_n;
 };
 
@@ -38,7 +40,7 @@ static int test_unknown(json_t *test, const struct ctl_error *error)
 	return (int)error->exit;
 }
 
-/* Returns the exit; what went wrong on our way to the answer is in ret_error. */
+/* Returns the exit status; ret_error has an error that prevented an answer. */
 static int test_one(struct ctl *ctl, struct testing *testing, const char *node,
 		    struct ctl_error *ret_error)
 {

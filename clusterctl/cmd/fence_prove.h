@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests a fence device that was added or changed. That is part of the command, because a device
- * that was never tested protects nothing.
+ * Tests a fence device that was added or changed. The test is part of the command, because an
+ * untested device protects nothing.
  */
 #ifndef CLUSTERCTL_CMD_FENCE_PROVE_H
 #define CLUSTERCTL_CMD_FENCE_PROVE_H

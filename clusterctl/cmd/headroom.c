@@ -8,7 +8,7 @@
 #include "clusterctl/plan/query.h"
 #include "clusterctl/report/show.h"
 
-/* Of the VMs without a place, those that no other node may run: that is no matter of room. */
+/* The unplaced VMs that no other node may run: room is not their problem. */
 static json_t *tied_in(const struct cluster_model *snapshot, const struct plan_query *planning)
 {
 	json_t *tied = json_array();
@@ -45,7 +45,7 @@ static json_t *plans_of(const struct cluster_model *snapshot)
 	return plans;
 }
 
-/* VMs that have no place for want of room. */
+/* VMs that have no place for lack of room. */
 static size_t count_without_room(const json_t *plan)
 {
 	return json_array_size(json_object_get(plan, "unplaced")) -

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes that were lost, or not well: what came of that, and whether the power of one is cut. */
+/* Incidents: nodes that were lost or unhealthy, what followed, and approval to fence them. */
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -119,7 +119,7 @@ static void row_of_incident(struct table *table, const json_t *incident, void *c
 	table_cell(table, *why ? why : how);
 }
 
-/* Those that are not over come first, and of these and the others the newest. */
+/* Open incidents come first; within each group the newest comes first. */
 static json_t *incidents_sorted(const json_t *incidents)
 {
 	json_t *list = json_array();
@@ -195,7 +195,7 @@ line_at(struct table *table, json_int_t at_ms, const char *format, ...)
 	free(text);
 }
 
-/* Of a node that is there. */
+/* For a node that is still present. */
 static void line_of_what_is_done(struct table *table, const json_t *incident)
 {
 	if (is_down(incident))
@@ -206,7 +206,7 @@ static void line_of_what_is_done(struct table *table, const json_t *incident)
 			"it is cut off from the volume, so that its VMs can run elsewhere");
 }
 
-/* Whether it still wrote to a volume when it was called lost. */
+/* Whether the node still wrote to a volume when it was declared lost. */
 static void line_of_pulse(struct table *table, const json_t *incident)
 {
 	json_int_t until_ms = field_number(incident, "pulse_ms");

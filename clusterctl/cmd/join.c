@@ -28,7 +28,7 @@ struct joining {
 
 /* ---- the token ---- */
 
-/* Byte for byte: what is behind the line may be the secret of a fence device. */
+/* Reads byte by byte: the secret of a fence device may follow the line. */
 static void token_read_line(char *line, size_t size)
 {
 	size_t len = 0;
@@ -50,7 +50,7 @@ static bool read_token(struct joining *joining, struct ctl_error *ret_error)
 		text = line;
 	}
 	error = text ? token_read(text, &joining->token) : -EINVAL;
-	/* What is in the command line all users of this machine can read, as long as it runs. */
+	/* All local users can read the command line while the process runs. */
 	if (!error)
 		explicit_bzero((char *)text, strlen(text));
 	if (!error) {
@@ -71,8 +71,8 @@ static bool read_token(struct joining *joining, struct ctl_error *ret_error)
 /* ---- joining ---- */
 
 /*
- * The others reach us by the address by which we have reached one of them, and know us by the name
- * of the node whose place we take.
+ * The other nodes reach this one at the address from which it reached one of them, and know it by
+ * the name of the node that it replaces.
  */
 static json_t *wanted_of(const struct joining *joining, struct ctl_error *ret_error)
 {
@@ -101,7 +101,7 @@ static bool join_install_files(struct joining *joining, struct ctl_error *ret_er
 	       setup_install(setup, &files, ret_error) && setup_installed(setup, ret_error);
 }
 
-/* Nothing is told to anybody before this machine is known to be bare. */
+/* Nothing is sent before this machine is known to be bare. */
 static bool join_enter_cluster(struct joining *joining, json_t **ret_wanted,
 			       struct ctl_error *ret_error)
 {
@@ -120,9 +120,9 @@ static bool join_enter_cluster(struct joining *joining, json_t **ret_wanted,
 	return good;
 }
 
-/* ---- only a look ---- */
+/* ---- only a check ---- */
 
-/* Whether it would be a good node. It has joined nothing then, and may by the same token. */
+/* Checks whether this machine would be a good node. It does not join, and the token stays valid. */
 static bool join_run_precheck(struct joining *joining, json_t **ret_validation,
 			      struct ctl_error *ret_error)
 {
@@ -183,7 +183,7 @@ static const json_t *fence_target_of(const json_t *fence, const char *node)
 	return NULL;
 }
 
-/* It was for the machine before, and proves nothing: FenceTarget.wrong_ms. */
+/* The target was set up for the replaced machine, and proves nothing: FenceTarget.wrong_ms. */
 static bool is_inherited(const json_t *target)
 {
 	return field_number(target, "wrong_ms") == 1;
@@ -218,9 +218,9 @@ static void remove_device(struct ctl *ctl, const char *name)
 }
 
 /*
- * Those of the old machine, which this one replaces: they may switch that one still. What is for
- * other nodes, too, stays, and proves nothing of this one before a test. So does what this one
- * got since, when it joins once more after it was cut off.
+ * Removes the devices of the replaced machine, which they may still switch. A device that also
+ * serves other nodes stays, and proves nothing about this node before a test. A device that this
+ * node got during an earlier, interrupted join stays, too.
  */
 static void remove_inherited(struct ctl *ctl, const char *node)
 {
@@ -238,7 +238,7 @@ static void remove_inherited(struct ctl *ctl, const char *node)
 	json_decref(fences);
 }
 
-/* The same as clusterctl fence add, its test included. node NULL: only whether it is understood. */
+/* The same as clusterctl fence add, its test included. node NULL: only checks the syntax. */
 static int join_add_fence(struct ctl *ctl, const struct cli_call *call, const char *node)
 {
 	_cleanup_(freep) char *text = mem_strdup(cli_value(call, "fence"));
@@ -269,7 +269,7 @@ static bool has_device(const json_t *fences, const char *node)
 	return false;
 }
 
-/* It has those of the old machine, which may still switch that one. */
+/* Warns of devices inherited from the replaced machine, which they may still switch. */
 static void say_inherited(const json_t *fences, const char *node)
 {
 	const json_t *fence;
@@ -355,7 +355,7 @@ int cmd_join(struct ctl *ctl, const struct cli_call *call)
 	if (exit != EXIT_OK)
 		return exit;
 	conf_of_node(&conf, why);
-	/* The token is off stdin then, also where the secret of the fence device comes next. */
+	/* This takes the token off stdin, where the secret of the fence device may come next. */
 	if (!setup_open(&joining.setup, why, &error) || !read_token(&joining, &error)) {
 		setup_close(&joining.setup);
 		return ctl_fail(ctl, &error);
@@ -365,7 +365,9 @@ int cmd_join(struct ctl *ctl, const struct cli_call *call)
 		setup_close(&joining.setup);
 		return exit;
 	}
-	/* What has all its files needs the other node no more, and its token may be over by now. */
+	/*
+	 * A machine with all its files no longer needs the other node; its token may have expired.
+	 */
 	if (setup_resume(&joining.setup, "join", joining.mark, &wanted))
 		ctl_say("going on as %s of cluster %s", field_text(wanted, "node"),
 			joining.setup.cluster);

@@ -45,7 +45,7 @@ static void cell_memory(struct table *table, const json_t *node)
 			    text_format_mib(all, (uint64_t)total));
 }
 
-/* Of its processors, how much was busy lately. */
+/* The recent load of the node's processors. */
 static void cell_cpu(struct table *table, const json_t *node)
 {
 	const json_t *load = json_object_get(node, "load");
@@ -103,7 +103,7 @@ static bool is_armed(const json_t *node)
 	return field_number(json_object_get(node, "self_fence"), "lease_ms") > 0;
 }
 
-/* When that was tried, and not since: the others count on its VMs' end no more. */
+/* The watchdog failed its last reset test: other nodes no longer count on it to end the VMs. */
 static bool has_dull_watchdog(const json_t *node)
 {
 	return field_number(node, "unreset_ms") > 0;
@@ -114,7 +114,7 @@ static bool is_quarantined(const json_t *node)
 	return json_is_object(json_object_get(node, "quarantine"));
 }
 
-/* A proof for some of its VMs is none of its death. */
+/* A proof that covers only some of its VMs does not prove the node dead. */
 static bool is_provable(const json_t *node)
 {
 	const json_t *proof;
@@ -126,7 +126,7 @@ static bool is_provable(const json_t *node)
 	return false;
 }
 
-/* Whether it would end its guests itself, if it were cut off. */
+/* Whether the node would fence itself if it lost the cluster. */
 static void line_of_self_fence(struct table *table, const json_t *node)
 {
 	const json_t *fence = json_object_get(node, "self_fence");
@@ -157,7 +157,7 @@ static void line_of_self_fence(struct table *table, const json_t *node)
 				   : "clusterd-watchdog does not run there");
 }
 
-/* What stands below it was told by a daemon that does not speak now. */
+/* The lines below come from a daemon that is silent now. */
 static void line_of_age(struct table *table, const json_t *node)
 {
 	json_int_t as_of_ms = field_number(node, "facts_as_of_ms");
@@ -200,8 +200,8 @@ static void lines_of_facts(struct table *table, const json_t *facts)
 }
 
 /*
- * Its record says since when it was up, and of nothing else, as that it is a witness; that it is
- * not seen is news of this node.
+ * The time in the record is that of the node's state, not of additions such as being a witness.
+ * Only the local node knows that it does not see the node.
  */
 static void line_of_state(struct table *table, const json_t *node)
 {
@@ -219,7 +219,7 @@ static void line_of_state(struct table *table, const json_t *node)
 			   show_time(since, since_ms), text + first);
 }
 
-/* Of one that was validated. */
+/* For a node that was validated. */
 static void line_of_changes(struct table *table, const json_t *node)
 {
 	_cleanup_(freep) char *changes = show_texts(json_object_get(node, "changes"));
@@ -244,7 +244,7 @@ static void line_of_pages(struct table *table, const json_t *node, const char *s
 			   text_format_mib(all, (uint64_t)all_mib), size);
 }
 
-/* Of a cluster that keeps corosync.conf. */
+/* For a cluster that manages corosync.conf. */
 static void line_of_ring(struct table *table, const json_t *node)
 {
 	_cleanup_(freep) char *links = show_texts(json_object_get(node, "ring_links"));
@@ -260,7 +260,7 @@ static void line_of_ring(struct table *table, const json_t *node)
 		   *why ? ": " : "", why);
 }
 
-/* Of a cluster with a network for that. */
+/* For a cluster with a migration network. */
 static void line_of_migration(struct table *table, const json_t *node)
 {
 	const char *address = json_string_value(json_object_get(node, "migration_address"));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * node confirm-dead: somebody vouches that a node is off. Nothing checks that, and if it is wrong,
- * disks are written by two: so the node's name has to be written once more.
+ * node confirm-dead: the user vouches that a node is off. Nothing checks that, and if it is wrong,
+ * two nodes write to the same disks: so the node's name must be typed again.
  */
 #include <string.h>
 
@@ -18,8 +18,8 @@ static json_t *request_for(const char *name, json_int_t incarnation)
 }
 
 /*
- * Which VMs would start elsewhere; false: it would be refused. Of two nodes, the one that is left
- * has no quorum before it is told that the other is off, and cannot say.
+ * Shows which VMs would start elsewhere; false: the command would be refused. The survivor of two
+ * nodes has no quorum before the confirmation, and cannot answer.
  */
 static bool preview_failover(struct ctl *ctl, const char *name, json_int_t incarnation,
 			     struct ctl_error *ret_error)
@@ -73,7 +73,7 @@ int cmd_node_confirm_dead(struct ctl *ctl, const struct cli_call *call)
 	if (!yes_fits(call, name, &error) ||
 	    !ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "node", "name", name), &node, &error))
 		return ctl_fail(ctl, &error);
-	/* The word is about what was there when it was asked for. */
+	/* The confirmation applies only to the incarnation that the user was asked about. */
 	incarnation = field_number(node, "incarnation");
 	json_decref(node);
 	if (!cli_has(call, "yes") && !cli_has(call, "plan")) {

@@ -8,7 +8,7 @@
 #include "clusterctl/plan/query.h"
 #include "clusterctl/report/change.h"
 
-/* What will not leave is said before anything moves. That there is no plan is no reason to wait. */
+/* Names the VMs that will not leave, before any moves. Without a plan the drain still begins. */
 static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 {
 	_cleanup_(cluster_model_freep) struct cluster_model *snapshot = NULL;
@@ -38,7 +38,7 @@ static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 	plan_query_done(&question);
 }
 
-/* That a place was found does not mean that the way there is open. */
+/* A VM that has a place may still be unable to migrate there live. */
 static void say_not_live(struct ctl *ctl, const char *node)
 {
 	struct ctl_error error = { 0 };
@@ -55,7 +55,7 @@ static void say_not_live(struct ctl *ctl, const char *node)
 	json_decref(vms);
 }
 
-/* The one that is named, or, for its shutdown, this one. The caller frees it. */
+/* The named node or, for a shutdown, the local one. The caller frees it. */
 static char *node_to_drain(struct ctl *ctl, const struct cli_call *call,
 			   struct ctl_error *ret_error)
 {
@@ -105,7 +105,7 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 			      &change);
 }
 
-/* It may take VMs, and cannot. */
+/* A resumed node that is not up cannot take VMs yet. */
 static void say_not_up(struct ctl *ctl, const char *name)
 {
 	struct ctl_error error = { 0 };

@@ -25,12 +25,14 @@ static void cell_duration(struct table *table, const json_t *operation)
 	json_int_t ended = field_number(operation, "ended_ms");
 	char text[TEXT_QUANTITY_SIZE];
 
-	/* Wall clocks of two nodes: they may disagree. What ended as it was begun took none. */
+	/*
+	 * The wall clocks of two nodes may disagree. An operation that ended at once has no time.
+	 */
 	table_cell(table,
 		   ended > begun && ended ? text_format_ms(text, (uint64_t)(ended - begun)) : "");
 }
 
-/* In the words of who carried it out; of fencing, of the device. The caller frees it. */
+/* The result as its executor worded it; for fencing, as the device did. The caller frees it. */
 static char *how_it_ended(const json_t *operation)
 {
 	const char *device = field_text(operation, "device_name");
@@ -39,7 +41,7 @@ static char *how_it_ended(const json_t *operation)
 	return mem_printf("%s%s%s", device, *device && *brief ? ": " : "", brief);
 }
 
-/* A sentence of an agent would push all that follows out of sight; operation show has it whole. */
+/* An agent's long sentence would push the other columns out of sight; operation show has it all. */
 static void cell_reason(struct table *table, const char *reason)
 {
 	size_t fits = wire_text_fit(reason, REASON_MAX);
@@ -176,7 +178,7 @@ int cmd_operation_wait(struct ctl *ctl, const struct cli_call *call)
 	return change_finish(ctl, json_pack("{s:I}", "op", id), &change);
 }
 
-/* What can be cancelled is what a VM does, so that VM is asked, if this is still what it does. */
+/* Only operations of VMs can be cancelled, so the request goes to the VM if this one still runs. */
 int cmd_operation_cancel(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(freep) char *name = NULL;

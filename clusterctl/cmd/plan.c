@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the planner would do, asked of a snapshot. */
+/* Shows what the planner would do with a snapshot. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -14,13 +14,13 @@
 
 /* ---- what is asked ---- */
 
-/* Then OF says how many, and names no nodes. */
+/* Then the argument OF is a number, not names of nodes. */
 static bool is_about_losses(const struct plan_query *planning)
 {
 	return planning->kind == PLANNING_ADMISSION || planning->kind == PLANNING_CONSOLIDATE;
 }
 
-/* All that can be wrong whatever the cluster is. */
+/* Checks all that does not depend on the cluster. */
 static bool read_question(const struct cli_call *call, struct plan_query *ret,
 			  struct ctl_error *ret_error)
 {
@@ -84,10 +84,10 @@ static bool plan_choose_nodes(const struct cluster_model *snapshot, const char *
 
 /* ---- the answer for people ---- */
 
-/* So many VMs without a place are worth to be planned for in other ways, too. */
+/* With up to this many unplaced VMs, other ways of planning are tried, too. */
 enum { ADVISED_MAX = 100 };
 
-/* Of one command that is being answered. */
+/* The state of the command that is being answered. */
 struct telling {
 	struct ctl *ctl;
 	const struct cluster_model *snapshot;
@@ -117,7 +117,7 @@ static char *move_reason_text(const json_t *move)
 	return mem_strdup(field_text(move, "reason"));
 }
 
-/* Of a drain, where the speed of the network is known. Nobody knows tenths of seconds ahead. */
+/* For a drain with a known network speed. Tenths of seconds cannot be predicted. */
 static void cell_time(struct table *table, const json_t *move)
 {
 	json_int_t ms = field_number(move, "about_ms");
@@ -202,7 +202,7 @@ static size_t advise_if(const struct telling *telling, enum plan_query_kind kind
 	return n;
 }
 
-/* What would give places to VMs that have none. Where many have none, that is not what is wrong. */
+/* Advises what would give places to unplaced VMs. If there are many, the cause lies elsewhere. */
 static void plan_print_advice(const struct telling *telling)
 {
 	enum plan_query_kind kind = telling->planning->kind;
@@ -339,7 +339,7 @@ static void show_cover(const struct telling *telling)
 		printf("Not counted, because that can leave no node that may run them: %s\n", tied);
 }
 
-/* What was taken for granted, and what is wrong already. */
+/* Shows the plan's assumptions, and what is wrong already. */
 static void show_before(const struct telling *telling)
 {
 	const json_t *item;

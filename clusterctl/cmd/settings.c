@@ -96,7 +96,7 @@ static char *mend_switch(const char *preset, const char *typed)
 	return mem_strdup(strcmp(yes_no, "yes") == 0 ? "on" : "off");
 }
 
-/* Words are written small. */
+/* Words are in lower case. */
 static char *mend_word(const char *preset, const char *typed)
 {
 	static const char letters[] = "abcdefghijklmnopqrstuvwxyz";
@@ -110,7 +110,7 @@ static char *mend_word(const char *preset, const char *typed)
 	return word;
 }
 
-/* As the cluster takes it, for the caller to free; what is not clear is left to the cluster. */
+/* The value as the cluster takes it, for the caller to free; the cluster judges unclear ones. */
 static char *mend_setting(const json_t *setting, const char *typed)
 {
 	const char *preset = field_text(setting, "default"), *unit = field_text(setting, "unit");
@@ -124,7 +124,7 @@ static char *mend_setting(const json_t *setting, const char *typed)
 	return mended ? mended : mem_strdup(typed);
 }
 
-/* With its unit, which who typed a number alone may have thought to be another one. */
+/* Adds the unit: a user who typed a bare number may have assumed another one. */
 static char *said_of(const json_t *setting, const char *value)
 {
 	const char *unit = field_text(setting, "unit");
@@ -143,7 +143,7 @@ int cmd_settings_set(struct ctl *ctl, const struct cli_call *call)
 
 	if (!ctl_ask_list(ctl, ctl_request("settings"), &settings, &error))
 		return ctl_fail(ctl, &error);
-	/* What there is not is refused with the name that is near. */
+	/* An unknown setting is refused with a suggestion. */
 	if (!setting_find(settings, change.name, &setting, &error))
 		ctl_error_free(&error);
 	value = mend_setting(setting, cli_word(call, 1));

@@ -64,7 +64,7 @@ static void print_level(const json_t *status)
 		       field_number(cluster, "feature_possible"));
 }
 
-/* No trouble by itself, and no reason for a warning. */
+/* A change is no trouble by itself, and no reason for a warning. */
 static void print_changed(const json_t *nodes)
 {
 	json_t *names = json_array();
@@ -104,7 +104,7 @@ static void print_vms(const json_t *status)
 	print_counts(json_object_get(vms, "states"), ":");
 	print_counts(json_object_get(vms, "last_known"), "; last known:");
 	printf("; %" JSON_INTEGER_FORMAT " protected", protected);
-	/* A daemon of before does not tell it. */
+	/* An older daemon does not report it. */
 	if (json_object_get(vms, "power_loss") && field_number(vms, "power_loss") < protected)
 		printf(", %" JSON_INTEGER_FORMAT " of them not on power loss",
 		       protected - field_number(vms, "power_loss"));
@@ -136,7 +136,7 @@ static void print_causes(struct ctl *ctl, const struct health *health)
 	const json_t *cause;
 	size_t i;
 
-	/* One alone is the first line. */
+	/* A single cause is in the first line already. */
 	if (json_array_size(health->causes) <= 1)
 		return;
 	json_array_foreach(health->causes, i, cause) {
@@ -205,7 +205,7 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 	return exit;
 }
 
-/* Monitoring systems show the first line of stdout; said there it is not said again. */
+/* Monitoring systems show the first line of stdout, so the error goes there only. */
 static int status_fail(struct ctl *ctl, struct ctl_error *error)
 {
 	_cleanup_(freep) char *line = table_clean(error->text);

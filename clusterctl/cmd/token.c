@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* token: lets one machine join, by a process that listens for it as long as that may be. */
+/* token: lets one machine join, by a process that listens for it while the token is valid. */
 #include "base/argv.h"
 #include "base/buf.h"
 #include "base/mem.h"
@@ -16,7 +16,7 @@
 
 enum { DEFAULT_MS = 30 * 60 * 1000, MAX_MS = 24 * 3600 * 1000, SAID_MAX = 1000 };
 
-/* clusterd-join says the token, or why there is none, and listens on without us. */
+/* clusterd-join prints the token, or why there is none, and goes on listening by itself. */
 static bool token_start_server(const struct ctl *ctl, uint64_t for_ms, struct buf *ret_token,
 			       struct ctl_error *ret_error)
 {
@@ -41,7 +41,7 @@ static bool token_start_server(const struct ctl *ctl, uint64_t for_ms, struct bu
 	return false;
 }
 
-/* ---- what is told ---- */
+/* ---- output ---- */
 
 /* Where this node is reached, for the caller to free; none if there is no cluster to join. */
 static bool address_here(struct ctl *ctl, char **ret, struct ctl_error *ret_error)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* validate: all nodes find out about themselves; the checks judge that and compare them. */
+/* validate: all nodes collect facts about themselves; the checks judge and compare them. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,7 +19,7 @@
 
 /* ---------------------------------------------------------------- asking */
 
-/* And which kinds of checks need it. */
+/* Each query, and the kinds of checks that need it. */
 static const struct {
 	const char *verb, *kinds;
 	size_t at;
@@ -106,7 +106,7 @@ static void compare_with_last(struct ctl *ctl, json_t *validation, const json_t 
 	json_decref(kept);
 }
 
-/* Only a whole one, for the next one is compared with it. */
+/* Only a complete validation is stored, since the next one is compared with it. */
 static void store_validation(struct ctl *ctl, const json_t *validation,
 			     const struct facts_sources *sources)
 {
@@ -125,7 +125,7 @@ static void store_validation(struct ctl *ctl, const json_t *validation,
 	ctl_error_free(&error);
 }
 
-/* ---------------------------------------------------------------- telling */
+/* ---------------------------------------------------------------- output */
 
 static int write_page(struct ctl *ctl, const char *path, const json_t *validation)
 {
@@ -150,7 +150,7 @@ static int write_page(struct ctl *ctl, const char *path, const json_t *validatio
 	return ctl_fail(ctl, &error);
 }
 
-/* First what was found: it is known by now, and the next run would not call it new. */
+/* The results come first: they are stored by now, and the next run would not call them new. */
 static int report_validation(struct ctl *ctl, json_t *validation)
 {
 	const char *page = cli_value(ctl->call, "html");
@@ -164,7 +164,7 @@ static int report_validation(struct ctl *ctl, json_t *validation)
 	ctl->silent |= ctl->json;
 	if (page && exit == EXIT_OK)
 		exit = write_page(ctl, page, validation);
-	/* At night nobody reads that, and an event says what has failed. */
+	/* A nightly run has no reader; an event reports what has failed. */
 	return field_number(validation, "failed") && !cli_has(ctl->call, "if-due") ? EXIT_FAILED
 										  : exit;
 }
@@ -192,7 +192,7 @@ static bool take_kind(const char *word, const char **ret_kind, struct ctl_error 
 	return false;
 }
 
-/* What makes checks of one kind only. */
+/* Options that apply to one kind of checks only. */
 static bool take_options(const struct ctl *ctl, const char *kind, struct ctl_error *ret_error)
 {
 	static const struct { const char *option, *kind, *about; } only[] = {
@@ -246,8 +246,8 @@ static bool check_node_exists(const json_t *nodes, const char *node, struct ctl_
 /* ---------------------------------------------------------------- at night */
 
 /*
- * The leader does it for all: timers of two nodes may run out at the same time. Another one does
- * what was left out for a night, for the leader's may not be switched on.
+ * The leader validates for all, since the timers of two nodes may expire together. Another node
+ * steps in after a missed night, since the leader's timer may be disabled.
  */
 enum { DUE_MS = 12 * 3600 * 1000, OVERDUE_MS = 3 * DUE_MS };
 
@@ -291,7 +291,7 @@ static bool look_at_last(struct ctl *ctl, const char **ret_why_not, struct ctl_e
 		return false;
 	}
 	age_ms = (json_int_t)clock_wall_ms() - field_number(json_array_get(records, 0), "at_ms");
-	/* By the clock of another node it may be yet to come. */
+	/* By the clock of another node, the last validation may lie in the future. */
 	if (age_ms > -DUE_MS && age_ms < DUE_MS)
 		*ret_why_not = "the last validation is not 12 hours old";
 	else if (age_ms < OVERDUE_MS && !is_leader(status))

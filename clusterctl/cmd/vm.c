@@ -49,8 +49,7 @@ static void cell_protected(struct table *table, const json_t *vm)
 }
 
 /*
- * Of a VM that is not managed the cluster learns nothing: only what it knew last. NULL: it is
- * managed.
+ * The last known state of an unmanaged VM, which the cluster does not watch. NULL: it is managed.
  */
 static char *known_before(const json_t *vm)
 {
@@ -103,8 +102,8 @@ static void row_of_vm(struct table *table, const json_t *vm, void *context)
 }
 
 /*
- * Why VMs that run are not protected: the reason that most of them have, so that one fault is
- * one line. status has the others.
+ * Prints why running VMs are not protected: only the commonest reason, so that one fault is one
+ * line. status has the others.
  */
 static void say_unprotected(const json_t *vms)
 {
@@ -136,7 +135,7 @@ static void say_unprotected(const json_t *vms)
 	json_decref(counts);
 }
 
-/* Also of one that is on its way there, or from there. */
+/* Includes a VM that is moving to or from the node. */
 static bool is_of_node(const json_t *vm, const char *node)
 {
 	return field_is(vm, "owner_name", node) || field_is(vm, "from_name", node) ||
@@ -346,7 +345,7 @@ static char *vcpus_of(const json_t *size)
 				       max);
 }
 
-/* What it runs with, and what it will run with where that is another. */
+/* The size that the VM runs with, and the size after its next start if that differs. */
 static void line_of_size(struct table *table, const json_t *vm, const char *key,
 			 char *(*of)(const json_t *size))
 {
@@ -396,8 +395,8 @@ int cmd_vm_show(struct ctl *ctl, const struct cli_call *call)
 /* ---- what it should do ---- */
 
 /*
- * The options of these commands are fields of the request. An order such as reset leaves the VM as
- * it is wanted, which is to run.
+ * The options of these commands are fields of the request. An action such as reset does not change
+ * the wanted state, which is running.
  */
 int cmd_vm_act(struct ctl *ctl, const struct cli_call *call)
 {
@@ -426,8 +425,8 @@ static json_t *move_request(const struct cli_call *call, json_int_t to, bool mea
 }
 
 /*
- * With --plan first where it would go, and what that means for others, then how. All that is in one
- * answer.
+ * With --plan, asks first where the VM would go and what that means for others, then how it would
+ * move. Both go into one answer.
  */
 static bool ask_move(struct ctl *ctl, const struct cli_call *call, json_int_t to,
 		     json_t **ret_verdict, struct ctl_error *ret_error)
@@ -449,8 +448,8 @@ static bool ask_move(struct ctl *ctl, const struct cli_call *call, json_int_t to
 }
 
 /*
- * A VM that runs already where it shall go is what was asked for, as with vm start. Then the
- * refusal becomes a verdict that is good.
+ * As with vm start, a VM that already runs on the target is a success: the refusal becomes a good
+ * verdict.
  */
 static bool runs_there(struct ctl *ctl, const char *name, json_int_t to, struct ctl_error *error,
 		       json_t **ret_verdict)
@@ -502,7 +501,7 @@ int cmd_vm_cancel(struct ctl *ctl, const struct cli_call *call)
 	return change_command(ctl, "vm_cancel", json_pack("{s:s}", "name", change.name), &change);
 }
 
-/* Vouching wrongly makes two guests of one VM, so somebody has to mean it. */
+/* A wrong claim makes the VM run twice, so the user must confirm it. */
 static bool is_vouched_for(const struct cli_call *call, const char *nodes)
 {
 	const char *name = cli_word(call, 0);

@@ -62,7 +62,7 @@ static bool put_text(json_t *request, const char *field, const char *value)
 	return true;
 }
 
-/* What vm-add has a field for; the rest is set right after. */
+/* The keys that vm-add has a field for; the rest is set right after. */
 static const struct {
 	const char *key, *field;
 	bool (*put)(json_t *request, const char *field, const char *value);
@@ -82,10 +82,7 @@ static const struct {
 	{ "stop_timeout", "stop_timeout_s", put_seconds, "a time like 90s or 5m, at most 24h" },
 };
 
-/*
- * Of a key that has but a few values, whether this is one of them: what is refused here is refused
- * before anything is added.
- */
+/* Checks the value of a key with few choices, so that it is refused before anything is added. */
 static bool check_value(const struct cli_key *key, const char *value, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -187,8 +184,8 @@ static void warn_of_twin(const json_t *vms, const json_t *vm)
 }
 
 /*
- * The VM that a verdict is about: the definition has its name, but only the daemon reads those.
- * NULL if it is not told.
+ * The VM that a verdict is about: its name is in the definition, which only the daemon parses. NULL
+ * if the daemon does not report it.
  */
 static json_t *vm_of_record(struct ctl *ctl, const json_t *verdict)
 {
@@ -206,7 +203,7 @@ static json_t *vm_of_record(struct ctl *ctl, const json_t *verdict)
 	return found;
 }
 
-/* What is not refused and should be mended all the same. */
+/* Adds problems that are not refused but should be mended. */
 static void add_warnings(const json_t *vm, json_t *verdict)
 {
 	const json_t *warnings = json_object_get(vm, "warnings");
@@ -285,7 +282,7 @@ static json_t *new_request(const struct cli_call *call, const char *xml)
 	json_t *request = json_pack("{s:s,s:s,s:s}", "do", "vm-add", "xml", xml, "wanted",
 				    cli_has(call, "stopped") ? "stopped" : "running");
 
-	/* What runs on another node has its disks by the names of that one. */
+	/* A guest that runs on another node uses that node's names for its disks. */
 	if (cli_has(call, "from"))
 		json_object_set_new(request, "keep_names", json_true());
 	return request;

@@ -2,9 +2,9 @@
 /*
  * vm console: the serial console of a VM, wherever it runs.
  *
- * When a VM moves, its console on the old node ends. Then the cluster is asked again where it
- * is, and the console there is opened; for a VM that was stopped this is the end, and so it is
- * when somebody else has it now.
+ * When a VM moves, its console on the old node ends. The command then asks the cluster where the VM
+ * is, and opens the console there. It ends if the VM was stopped or another user has taken the
+ * console.
  */
 #include "base/mem.h"
 #include "clusterctl/commands/commands.h"
@@ -31,8 +31,8 @@ struct session {
 	json_int_t generation; /* of the VM then */
 	bool take_over;
 	bool cut;     /* it ended with its connection: libvirt may not know that yet */
-	bool busy;    /* when it was looked for last somebody else had it */
-	bool off;     /* when it was looked for last it was off, and meant to be */
+	bool busy;    /* at the last try, another user had the console */
+	bool off;     /* at the last try, the VM was off on purpose */
 	bool failed;  /* or given up, so that nothing will come */
 };
 
@@ -87,7 +87,7 @@ static struct ctl_error error_of_place(const struct session *session,
 			      session->name, place->node, place->uri, why);
 }
 
-/* One that was ours and is where it was can only be held by who took it from us. */
+/* If our session ended while the VM stayed in place, another user has taken it over. */
 static struct ctl_error error_of_busy(const struct session *session,
 				      const struct vm_location *place, const char *why)
 {
@@ -130,7 +130,7 @@ static bool open_once(struct session *session, struct console **ret, struct ctl_
 	return r == 0;
 }
 
-/* The same again and again; the VM may be between two nodes, or the daemon about to come back. */
+/* Retries: the VM may be between two nodes, or the daemon about to come back. */
 static bool open_again(struct session *session, struct console **ret, struct ctl_error *ret_error)
 {
 	uint64_t end_ms = clock_ms() + LOOK_FOR_MS;
@@ -168,7 +168,7 @@ static int console_session_run(struct session *session, struct console *console)
 			return end == CONSOLE_LEFT ? EXIT_OK : EXIT_FAILED;
 		ctl_say("The console of %s on %s has ended; asking where it is now.", session->name,
 			session->node);
-		/* Somebody else's session there is none of ours to end. */
+		/* Never end another user's session on the new node. */
 		session->take_over = false;
 		session->cut = end == CONSOLE_CUT;
 		if (!open_again(session, &console, &error))

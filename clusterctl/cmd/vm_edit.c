@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vm edit: a definition in somebody's editor.
+ * vm edit: opens a definition in the user's editor.
  *
- * What was typed is never lost: when the cluster refuses it, the file stays, and the editor is
- * offered again. The digest of the definition the edit began with goes along, so that of two
- * people only one wins and the other is told.
+ * The edits are never lost: when the cluster refuses them, the file stays, and the editor is
+ * offered again. The request carries the digest of the original definition, so that only one of two
+ * concurrent edits wins and the other gets an error.
  */
 #include "base/argv.h"
 #include "base/buf.h"
@@ -100,8 +100,8 @@ static void editor_words(struct argv *words)
 }
 
 /*
- * Editors that show a screen make a mess without a terminal, or hang. What else is named, or
- * lies elsewhere, may be a script's.
+ * Screen editors make a mess without a terminal, or hang. An editor with another name or directory
+ * may be a script.
  */
 static bool needs_terminal(const char *editor)
 {
@@ -120,7 +120,7 @@ static bool needs_terminal(const char *editor)
 	return false;
 }
 
-/* Looked at before anything is asked or written. */
+/* Checked before anything is asked or written. */
 static bool has_terminal_for_editor(const char *name, struct ctl_error *ret_error)
 {
 	_cleanup_(argv_free) struct argv words = { 0 };
@@ -154,7 +154,7 @@ static bool run_editor(struct edit *edit, struct ctl_error *ret_error)
 
 /* ---- asking people ---- */
 
-/* Says what is wrong and whether to go on; without a terminal nobody can be asked. */
+/* Prints the error and asks whether to go on, which needs a terminal. */
 static bool offer_again(const struct ctl_error *error, bool *ret_said)
 {
 	char answer[16];
@@ -170,7 +170,7 @@ static bool offer_again(const struct ctl_error *error, bool *ret_said)
 	return answer[0] != 'n' && answer[0] != 'N';
 }
 
-/* Of a file that cannot be read it is not known. */
+/* A file that cannot be read may have been changed. */
 static bool is_as_before(const struct edit *edit)
 {
 	_cleanup_(buf_free) struct buf now = { 0 };
@@ -186,7 +186,7 @@ static void keep_file(struct edit *edit)
 	edit->path = NULL;
 }
 
-/* The error is said here unless it was said when the editor was offered again. */
+/* Prints the error, unless that was done when the editor was offered again. */
 static int keep_text(struct edit *edit, struct ctl_error *error, bool said)
 {
 	int exit = error->exit;
@@ -261,7 +261,7 @@ static enum round send_text(struct edit *edit, const char *xml, int *ret_exit)
 		ctl_error_free(&error);
 		return ROUND_AGAIN;
 	}
-	/* Of a stale one another try from the same text would undo what somebody else has done. */
+	/* After a stale edit, another try with the same text would undo another user's change. */
 	*ret_exit = keep_text(edit, &error, said);
 	return ROUND_OVER;
 }
@@ -296,8 +296,8 @@ static enum round edit_round(struct edit *edit, int *ret_exit)
 }
 
 /*
- * The digest is asked for before the text: if somebody is faster in between, the edit is
- * refused, not his change lost.
+ * Asks for the digest before the text: if another user changes the VM in between, this edit is
+ * refused and the other change is not lost.
  */
 static bool edit_fetch_definition(struct edit *edit, struct ctl_error *ret_error)
 {

@@ -182,7 +182,7 @@ static bool ends_in(const char *path, const char *end)
 	return len > n && strcmp(path + len - n, end) == 0;
 }
 
-/* "qcow2" or "raw", as its name says. */
+/* "qcow2" or "raw", by the file's name. */
 static const char *format_by_name(const char *path)
 {
 	return ends_in(path, ".qcow2") ? "qcow2" : "raw";
@@ -201,8 +201,8 @@ static bool begins_as_qcow2(const char *path)
 }
 
 /*
- * What stands in an image is no proof of its format: a guest can write that into a raw one, and
- * name any file there as a part of it. So whoever adds it has to know.
+ * An image's content does not prove its format: a guest can write a header into a raw image, and
+ * name any file as a part of it. So the user has to know the format.
  */
 static const char *choose_format(const struct cli_call *call, const char *path,
 				 struct ctl_error *ret_error)
@@ -246,7 +246,7 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 		return false;
 	}
 	close(fd);
-	/* The daemon ends a connection on which nothing is said for long. */
+	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);
 	if (new_disk_create(path, format, bytes, false, &why) == 0)
 		return true;
@@ -255,7 +255,7 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 	return false;
 }
 
-/* On a node that reaches the volume, which is where it is looked at. */
+/* Only a node that reaches the volume can tell: the directory must exist. */
 static bool is_missing(const char *path)
 {
 	_cleanup_(freep) char *directory = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
@@ -277,7 +277,7 @@ static bool disk_prepare_file(struct ctl *ctl, const struct cli_call *call, cons
 	return false;
 }
 
-/* A file that was made for it goes again if the cluster refuses it: nothing is on it. */
+/* If the cluster refuses the disk, a file that was made for it is removed: it is empty. */
 static int disk_send_add(struct ctl *ctl, const struct cli_call *call, const char *path,
 			 json_t *request)
 {
@@ -333,7 +333,7 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 
 	if (!new_disks_read(disks, volumes, word, ret_error))
 		return false;
-	/* It may have been named by its uuid. */
+	/* The argument may have been the VM's uuid. */
 	disks->vm = field_text(vm, "name");
 	guess_target(vm, target);
 	new_disks_place(disks, 0, wanted && text_valid_name(wanted, 8) ? wanted : target);

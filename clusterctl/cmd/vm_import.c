@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm import: which way it is. */
+/* vm import: chooses the way of importing. */
 #include "base/mem.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/commands/commands.h"
@@ -17,7 +17,7 @@
 
 enum way { WAY_DEFINITION = 1, WAY_IMAGES = 2, WAY_DOMAIN = 4 };
 
-/* What an option is for; those that are for all are not here. */
+/* The ways that an option applies to; options for all ways are not listed. */
 static const struct {
 	const char *option;
 	unsigned ways;
@@ -51,7 +51,7 @@ static bool options_fit(const struct cli_call *call, enum way way, struct ctl_er
 	return true;
 }
 
-/* What is on stdin is text, and can be read but once. */
+/* Stdin must be text, and can be read only once. */
 static bool source_read_text(const struct cli_call *call, struct buf *ret,
 			     struct ctl_error *ret_error)
 {
@@ -77,7 +77,7 @@ static bool source_detect_type(const struct cli_call *call, enum file_type *ret,
 	if (is_stdin && !source_read_text(call, ret_text, ret_error))
 		return false;
 	*ret = is_stdin ? file_type_judge(ret_text, &why) : file_type_look(path, &why);
-	/* Nothing but text comes that way, so it says what is wrong with it. */
+	/* Stdin carries only text, so the parser of definitions will say what is wrong. */
 	if (is_stdin && *ret == BROUGHT_DISK)
 		*ret = BROUGHT_DEFINITION;
 	if (*ret == BROUGHT_OTHER) {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vm remove: a VM goes, and with --with-disks what was made for it: the images and firmware
- * variables in VOLUME/NAME/, where vm add and vm import put them, or the variables beside it if all
- * its disks are on volumes without files. First the VM, then its files: the other way round a VM
- * without disks could be left. On a volume without files the cluster removes its disks.
+ * vm remove: removes a VM and, with --with-disks, the files that were made for it: the images and
+ * firmware variables in VOLUME/NAME/, where vm add and vm import put them, or the variables beside
+ * it if all its disks are on volumes without files. The VM goes first: the other order could leave
+ * a VM without disks. On a volume without files the cluster removes the disks.
  */
 #include <errno.h>
 #include <string.h>
@@ -123,7 +123,7 @@ static bool essence_uses_path(const json_t *essence, const char *path)
 	return false;
 }
 
-/* What goes and that VM needs, too; NULL: nothing. */
+/* A path to be removed that this VM needs, too; NULL: none. */
 static const char *find_used(const struct doomed *doomed, const json_t *vm)
 {
 	const struct argv *const lists[] = { &doomed->files, &doomed->devices };
@@ -263,7 +263,7 @@ static int remove_vm(struct ctl *ctl, const struct cli_call *call, bool with_dis
 			      &change);
 }
 
-/* Disks of a VM that is there yet: afterwards nobody knows them. "" if it is not told. */
+/* The disks of a VM, read before its removal loses them. "" if the daemon does not report them. */
 static char *disks_of(struct ctl *ctl, const char *name)
 {
 	struct ctl_error error = { 0 };

@@ -25,7 +25,7 @@ static void row_of_volume(struct table *table, const json_t *volume, void *conte
 	table_cell(table, field_text(volume, "name"));
 	table_cell(table, field_text(volume, "driver"));
 	table_cell(table, field_text(volume, "target"));
-	/* Of a directory the cluster knows only that somebody vouches for it. */
+	/* The cluster has only the user's word that a directory is shared. */
 	table_cell(table, strcmp(field_text(volume, "driver"), "dir") == 0
 				  ? "declared shared" : field_text(volume, "state"));
 	table_cell_toned(table, *missing ? TABLE_WARN : TABLE_PLAIN, missing);
@@ -66,8 +66,8 @@ static bool is_witness(struct ctl *ctl)
 }
 
 /*
- * Looked at here and not by the daemon, which may not wait for a file server. What cannot be
- * looked at may be there.
+ * Checked here, since the daemon must not wait for a file server. A path that cannot be checked may
+ * exist.
  */
 static bool may_be_there(struct ctl *ctl, const char *path, struct ctl_error *ret_error)
 {
@@ -88,7 +88,7 @@ static bool may_be_there(struct ctl *ctl, const char *path, struct ctl_error *re
 	return false;
 }
 
-/* What the nodes say of the volume of that id: who lacks it. NULL if there is none any more. */
+/* The nodes that report the volume with that id as missing. NULL if the volume is gone. */
 static json_t *missing_on(struct ctl *ctl, json_int_t id)
 {
 	struct ctl_error error = { 0 };
@@ -101,7 +101,7 @@ static json_t *missing_on(struct ctl *ctl, json_int_t id)
 	return missing;
 }
 
-/* Nodes look at a new volume at once; one that says nothing of it for a while does not have it. */
+/* Nodes check a new volume at once; a node that stays silent for a while does not have it. */
 static json_t *wait_for_nodes(struct ctl *ctl, json_int_t id)
 {
 	uint64_t end_ms = clock_ms() + LOOK_MS;
@@ -132,7 +132,7 @@ static void warn_missing(const char *name, const char *path, const json_t *missi
 			path, nodes, name);
 }
 
-/* A directory that is there by itself; returns its exit. */
+/* Adds a directory that the cluster does not mount; returns the exit status. */
 static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *path)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is added" };
@@ -156,7 +156,7 @@ static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *pat
 	return exit;
 }
 
-/* What a LUN is to have on it. */
+/* Adds a volume on a LUN, with the chosen driver. */
 static int volume_add_on_lun(struct ctl *ctl, const struct cli_call *call, const char *device)
 {
 	static const char *const drivers[] = { "gfs2", "lvm" };
@@ -214,14 +214,14 @@ int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 
 /* ---- volume remove ---- */
 
-/* A directory and an export can be added again, and where none was made yet nothing is lost. */
+/* A directory or an export can be added again, and an unformatted LUN loses nothing. */
 static bool is_for_good(const json_t *volume)
 {
 	return *field_text(volume, "wwid") && !field_is(volume, "format", "if-empty") &&
 	       !field_is(volume, "format", "whatever-is-there");
 }
 
-/* It sounds as if the volume could be added again, so somebody has to mean it. */
+/* Users may expect that the volume can be added again, so they must confirm. */
 static bool confirm_volume_loss(const char *name)
 {
 	ctl_say("What is on %s stays on its LUN, but no command makes that a volume again: copy "

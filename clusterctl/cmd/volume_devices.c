@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which LUNs could become volumes: what each node says of those that it sees, by LUN. */
+/* Lists the LUNs that could become volumes, from each node's report of those that it sees. */
 #include <string.h>
 
 #include "base/buf.h"
@@ -19,7 +19,7 @@ struct devices {
 	size_t answers, own; /* own: disks of one node that are left out */
 };
 
-/* ---------------------------------------------------------------- putting together */
+/* ---------------------------------------------------------------- merging */
 
 static json_t *found_of(struct devices *devices, const json_t *lun)
 {
@@ -47,7 +47,7 @@ static void devices_add_lun(struct devices *devices, const char *node, const jso
 	for (size_t i = 0; i < ARRAY_SIZE(here); i++)
 		json_object_set(of_node, here[i], json_object_get(lun, here[i]));
 	json_array_append_new(json_object_get(one, "nodes"), of_node);
-	/* One who could read it is enough. */
+	/* One node that could read the LUN is enough. */
 	for (size_t i = 0; field_is(one, "content", "silent") && i < ARRAY_SIZE(inside); i++)
 		json_object_set(one, inside[i], json_object_get(lun, inside[i]));
 }
@@ -69,7 +69,7 @@ static void devices_merge(struct devices *devices)
 	}
 }
 
-/* A disk of the node itself, and no affair of the cluster's. */
+/* A node's local disk, which does not concern the cluster. */
 static bool device_is_local(const struct devices *devices, const json_t *one)
 {
 	const json_t *nodes = json_object_get(one, "nodes");
@@ -89,7 +89,7 @@ static void leave_out_own(struct devices *devices)
 	}
 }
 
-/* ---------------------------------------------------------------- telling */
+/* ---------------------------------------------------------------- output */
 
 static bool is_volume(const struct devices *devices, const char *wwid)
 {
@@ -102,7 +102,7 @@ static bool is_volume(const struct devices *devices, const char *wwid)
 	return false;
 }
 
-/* Who uses it says more than what is on it, but for a volume, which its nodes use. */
+/* A LUN's use says more than its content, except for a volume, which its nodes use. */
 static char *device_content_text(const struct devices *devices, const json_t *one)
 {
 	const char *content = field_text(one, "content"), *what = field_text(one, "what");

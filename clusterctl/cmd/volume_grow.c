@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* volume grow: all that its LUN has, while guests use it (clusterd/core/volume/resize.h). */
+/* volume grow: grows a volume to the size of its LUN, online (clusterd/core/volume/resize.h). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@
 
 enum { LOOK_PAUSE_MS = 200, SILENCE_MS = 10000 };
 
-/* Each node that is waited for, or has something to say, with what is in the way there. */
+/* Names each node that is waited for or reports something, with its obstacle. */
 static char *name_waited_for(const json_t *volume)
 {
 	char *text = mem_strdup("");
@@ -48,7 +48,9 @@ static int say_not_yet(struct ctl *ctl, const char *name, const char *why)
 	return ctl_fail(ctl, &error);
 }
 
-/* Until a wish later than that one has come true. Returns the exit, and the volume with EXIT_OK. */
+/*
+ * Waits until a request newer than wish is done. Returns the exit status; with EXIT_OK the volume.
+ */
 static int volume_await_growth(struct ctl *ctl, const char *name, json_int_t wish, json_t **ret)
 {
 	_cleanup_(freep) char *said = mem_strdup("");
@@ -66,7 +68,7 @@ static int volume_await_growth(struct ctl *ctl, const char *name, json_int_t wis
 			return EXIT_OK;
 		}
 		json_decref(volume);
-		/* The next question would end in the middle. */
+		/* The deadline would interrupt the next query. */
 		if (ctl->end_ms && clock_ms() + 2 * LOOK_PAUSE_MS >= ctl->end_ms)
 			return say_not_yet(ctl, name, why);
 		if (*why && strcmp(why, said) != 0 && clock_ms() >= begun_ms + SILENCE_MS) {

@@ -21,7 +21,7 @@
 enum {
 	LOOK_PAUSE_MS = 200,
 	REFUSED_MS = 4000, /* for another node to do better */
-	SAY_MS = 10000,    /* what has been in the way for so long is said */
+	SAY_MS = 10000,    /* an obstacle that lasts so long is printed */
 };
 
 /* ---------------------------------------------------------------- one of them */
@@ -106,7 +106,7 @@ static int say_not_yet(struct ctl *ctl, const char *name, const char *state, con
 	return ctl_fail(ctl, &error);
 }
 
-/* Its owner is the first to do anything about it; if that is refused, others take its place. */
+/* The volume owner acts first; if it is refused, another node takes its place. */
 static bool is_refused(const json_t *volume)
 {
 	json_t *member;
@@ -129,7 +129,7 @@ static int say_refused(struct ctl *ctl, const char *name, const char *state, con
 	return ctl_fail(ctl, &error);
 }
 
-/* What is in the way, once each time that it has stayed the same. */
+/* The current obstacle, which is printed once if it lasts. */
 struct obstacle {
 	char *text;
 	uint64_t since_ms;
@@ -170,7 +170,7 @@ static int wait_until(struct ctl *ctl, const char *name, const char *state,
 		if (refused && clock_ms() - refused_ms >= REFUSED_MS)
 			return say_refused(ctl, name, state, why);
 		say_obstacle(obstacle, name, why);
-		/* The next question would end in the middle. */
+		/* The deadline would interrupt the next query. */
 		if (ctl->end_ms && clock_ms() + 2 * LOOK_PAUSE_MS >= ctl->end_ms)
 			return say_not_yet(ctl, name, state, why);
 		clock_sleep(LOOK_PAUSE_MS);
@@ -254,7 +254,10 @@ static bool add_iscsi(const struct cli_call *call, json_t *volume, struct ctl_er
 	return true;
 }
 
-/* Those that are to have it; the cluster wants them ascending. False after a sentence. */
+/*
+ * Adds the nodes that are to have the volume, ascending as the cluster wants them. False after a
+ * sentence.
+ */
 static bool add_nodes(struct ctl *ctl, const struct cli_call *call, json_t *volume,
 		      struct ctl_error *ret_error)
 {
@@ -279,7 +282,7 @@ static bool add_nodes(struct ctl *ctl, const struct cli_call *call, json_t *volu
 	return true;
 }
 
-/* What the volume stood on before may still be there, and nobody uses that. */
+/* Leftovers of an earlier volume may still be on the LUN, and do not count as use. */
 static bool is_used(const json_t *lun)
 {
 	static const char rest[] = "part of clusterd-";
@@ -289,8 +292,8 @@ static bool is_used(const json_t *lun)
 }
 
 /*
- * The owner sees only what it uses itself. Whoever wants to lose what is on the LUN is asked
- * whether another node uses it. False after a sentence.
+ * The volume owner sees only its own use of a LUN. So before the content is given up, this checks
+ * that no other node uses it. False after a sentence.
  */
 static bool check_unused(struct ctl *ctl, const char *wwid, struct ctl_error *ret_error)
 {

@@ -84,7 +84,7 @@ static void why_print_summary(const struct judged *judged)
 		       names[plan_lowest(judged->on)], names[judged->chosen]);
 }
 
-/* The planner knows places; what QEMU and libvirt let go while it runs, the daemon tells. */
+/* The planner knows places; the daemon knows whether QEMU and libvirt allow a live migration. */
 static void say_not_live(struct ctl *ctl, const struct judged *judged)
 {
 	struct ctl_error error = { 0 };

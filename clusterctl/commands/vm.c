@@ -11,7 +11,7 @@
 		"set", "KEY=VALUE", "a setting, as for vm set", CLI_KEYS, .repeats = true          \
 	}
 
-/* The first SIZE_KEYS are of vm set alone: a definition that is added says them itself. */
+/* The first SIZE_KEYS are for vm set only: a new definition has these values itself. */
 enum { SIZE_KEYS = 2 };
 
 static const struct cli_key set_keys[] = {
