@@ -27,7 +27,7 @@ enum {
 	ANSWER_MS = 120000,
 	KNOWS_MS = 10000,
 	PORT_SIZE = 8,
-	ADDRESSES_MAX = 64, /* that are told */
+	ADDRESSES_MAX = 64, /* that are sent */
 };
 
 static bool join_client_fail(struct ctl_error *ret_error, const char *code, const char *text)
@@ -36,7 +36,7 @@ static bool join_client_fail(struct ctl_error *ret_error, const char *code, cons
 	return false;
 }
 
-/* ---- the way there ---- */
+/* ---- connecting ---- */
 
 static int connect_to_server(const struct addrinfo *to)
 {
@@ -103,7 +103,7 @@ bool join_client_open(struct join_client *knock, struct ctl_error *ret_error)
 	return false;
 }
 
-/* ---- what we say ---- */
+/* ---- the request ---- */
 
 /* Which versions the clusterd of this machine can share a cluster with. */
 static bool ask_clusterd(Wire__JoinAsk *ask, struct ctl_error *ret_error)
@@ -134,7 +134,7 @@ static size_t take_texts(const json_t *list, char **texts, size_t max)
 	return n;
 }
 
-/* look: it only wants to know. */
+/* look: only a precheck. */
 static bool send_ask(const struct join_client *knock, struct tls *tls, const char *name, bool look,
 		     const json_t *links, const struct buf *key, struct ctl_error *ret_error)
 {
@@ -164,7 +164,7 @@ static bool send_ask(const struct join_client *knock, struct tls *tls, const cha
 					  "the node of the cluster has closed the connection");
 }
 
-/* ---- what we hear ---- */
+/* ---- the answers ---- */
 
 static bool take_file(const Wire__JoinFile *file, struct setup_files *files)
 {
@@ -180,7 +180,7 @@ static bool take_file(const Wire__JoinFile *file, struct setup_files *files)
 	};
 	size_t kind = (size_t)file->kind;
 
-	/* One that this version does not know is for another. */
+	/* A kind that this version does not know is for another version. */
 	if (kind >= ARRAY_SIZE(places) || !places[kind])
 		return true;
 	if (places[kind]->len || file->body.len == 0)
@@ -249,7 +249,7 @@ static bool receive_answers(struct tls *tls, struct setup_files *files, char ret
 	return good;
 }
 
-/* The connection is used up, whatever comes of it. */
+/* Consumes the connection, also on failure. */
 static int start_handshake(struct join_client *knock, struct tls **ret, struct buf *why)
 {
 	int fd = knock->fd;
@@ -308,9 +308,9 @@ bool join_client_enter(struct join_client *knock, const char *name, const json_t
 	       receive_answers(tls, files, ret_cluster, ret_error);
 }
 
-/* ---- only looking ---- */
+/* ---- the precheck ---- */
 
-/* True with *ret_done: all nodes were told. */
+/* True with *ret_done: all nodes have been received. */
 static bool handle_precheck_answer(const Wire__JoinAnswer *answer, struct precheck *fit,
 				   char ret_cluster[64], bool *ret_done,
 				   struct ctl_error *ret_error)

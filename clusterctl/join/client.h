@@ -14,7 +14,7 @@
 #include <jansson.h>
 #include <netinet/in.h>
 
-/* A connection to the node; nothing was said yet. */
+/* A connection to the node; nothing was sent yet. */
 struct join_client {
 	const char *host;
 	const struct token *token;
@@ -23,7 +23,7 @@ struct join_client {
 	const char *replaces;           /* the node whose place we take; NULL: none */
 };
 
-/* False with *ret_error: nobody waits for such a token there, or it cannot be reached. */
+/* False with *ret_error: the node does not wait for such a token, or cannot be reached. */
 bool join_client_open(struct join_client *knock, struct ctl_error *ret_error);
 void join_client_close(struct join_client *knock);
 
@@ -36,8 +36,8 @@ bool join_client_enter(struct join_client *knock, const char *name, const json_t
 		       struct ctl_error *ret_error);
 
 /*
- * Only asks whether it could, and hears what the nodes are like, for precheck_free(). Nothing comes
- * of it, and the token is as good as before.
+ * Only asks whether this machine could join, and receives the nodes' facts, for precheck_free().
+ * Nothing changes, and the token stays valid.
  */
 bool join_client_look(struct join_client *knock, const char *name, const json_t *links,
 		      struct precheck *ret, char ret_cluster[64], struct ctl_error *ret_error);

@@ -10,16 +10,16 @@
 
 struct libvirt_units {
 	const char *program;      /* that runs guests; its service has that name */
-	const char *door;         /* that others come in by, perhaps the same */
+	const char *door;         /* that other nodes connect to, perhaps the same */
 	const char *door_package; /* NULL: that of the program */
-	const char *tls;          /* the socket that it listens to them by */
+	const char *tls;          /* its socket for other nodes */
 	const char *const
 		*sockets; /* of the door: it cannot listen to one more while these are open */
 };
 
 /*
- * Those of this machine. Where both kinds are installed, as on RHEL 9, the modular ones if they are
- * enabled; where none is, libvirtd.
+ * The units of this machine. Where both kinds are installed, as on RHEL 9, the modular ones if they
+ * are enabled; where none is, libvirtd.
  */
 const struct libvirt_units *libvirt_units_here(void);
 

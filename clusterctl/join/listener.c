@@ -14,13 +14,13 @@
 #include <unistd.h>
 
 enum {
-	SHAKE_MS = 3000, /* for the first of what a stranger has to say … */
-	ASK_MS = 10000,  /* … and for all of it */
+	SHAKE_MS = 3000, /* for a caller's TLS handshake … */
+	ASK_MS = 10000,  /* … and for its whole request */
 };
 
 struct stranger {
 	struct doorway *doorway; /* NULL: this place is free */
-	int fd;                  /* its own belongs to its tls: this one is to hang up by */
+	int fd;                  /* tls owns the original; this copy is for hanging up */
 	struct in6_addr from;
 };
 
@@ -46,7 +46,7 @@ static bool has_secret(const struct token *token, const Wire__JoinAsk *ask)
 {
 	uint8_t differs = ask->secret.len != TOKEN_SECRET_SIZE;
 
-	/* All of it, so that the time it takes tells nothing. */
+	/* Compares all bytes, so that the timing reveals nothing. */
 	for (size_t i = 0; i < TOKEN_SECRET_SIZE && i < ask->secret.len; i++)
 		differs |= ask->secret.data[i] ^ token->secret[i];
 	return !differs;
@@ -61,7 +61,7 @@ static void turn_away(struct tls *tls)
 	tls_send(tls, FRAME_JOIN_ANSWER, &answer.base, clock_ms() + ASK_MS);
 }
 
-/* It has the secret: the pipe has room for as many pointers as there can be strangers. */
+/* The caller has the secret. The pipe has room for a pointer for every possible stranger. */
 static void listener_queue_caller(struct doorway *doorway, struct tls *tls, Wire__JoinAsk *ask)
 {
 	struct listener_caller *caller = mem_new(struct listener_caller);
@@ -110,7 +110,7 @@ static void *listener_thread_main(void *context)
 
 /* ---- all of them ---- */
 
-/* A place for one from there; NULL: there is none. The lock is held. */
+/* A free place for a stranger from that address; NULL: there is none. The lock is held. */
 static struct stranger *place_for(struct doorway *doorway, const struct in6_addr *from)
 {
 	struct stranger *place = NULL;
@@ -208,7 +208,7 @@ int listener_open(const struct buf *certificate, const struct buf *key, const st
 	return 0;
 }
 
-/* Whoever is still heard is hung up on, which ends its thread. The lock is held. */
+/* Hangs up on the remaining strangers, which ends their threads. The lock is held. */
 static bool hang_up(struct doorway *doorway)
 {
 	bool any = false;

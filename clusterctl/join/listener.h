@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Accepts connections while a node waits for one machine to join. Strangers are heard side by side,
- * each in a thread of its own and for seconds only, so that none keeps another out. Those that have
+ * Accepts connections while a node waits for one machine to join. Strangers are served in parallel,
+ * each in its own thread and for seconds only, so that none keeps another out. Those that have
  * shown the token's secret are handed on, one after the other.
  */
 #ifndef CLUSTERCTL_JOIN_LISTENER_H
@@ -19,24 +19,24 @@ enum {
 	DOORWAY_ROOM_EACH = 4, /* … and of one address: the next one is turned away */
 };
 
-/* Who has the secret, and what it asks; for listener_caller_free(). */
+/* A caller that has the secret, and its request; for listener_caller_free(). */
 struct listener_caller {
 	struct tls *tls;
 	Wire__JoinAsk *ask;
 };
 void listener_caller_free(struct listener_caller *caller);
 
-/* What is given must stay as long as it. -errno. */
+/* The arguments must outlive the listener. -errno. */
 int listener_open(const struct buf *certificate, const struct buf *key, const struct token *token,
 		  struct doorway **ret);
-/* Sends away who is still there, and comes back when the last one is gone. NULL is fine. */
+/* Disconnects the remaining strangers, and returns when the last one is gone. NULL is fine. */
 void listener_close(struct doorway *doorway);
 
 /* Accepts one from a listening socket, without waiting for it. */
 void listener_accept(struct doorway *doorway, int listening);
 /* Readable when there is a caller. */
 int listener_fd(const struct doorway *doorway);
-/* The next one, that has waited longest; NULL: none. */
+/* The caller that has waited longest; NULL: none. */
 struct listener_caller *listener_next(struct doorway *doorway);
 
 #endif

@@ -23,13 +23,13 @@ const char *local_address_host_name(void)
 	return name;
 }
 
-/* Corosync takes none that is good on one interface only. */
+/* Corosync takes no link-local address. */
 static bool is_link_local(const char *address)
 {
 	return text_in_network(address, "fe80::/10") || text_in_network(address, "169.254.0.0/16");
 }
 
-/* Those for guests are the same on every host. */
+/* Interfaces for guests have the same address on every host. */
 static bool is_for_guests(const char *interface)
 {
 	return strncmp(interface, "virbr", 5) == 0 || strncmp(interface, "docker", 6) == 0;
@@ -97,7 +97,7 @@ static bool take_given(const struct cli_call *call, json_t *links, struct ctl_er
 	return good;
 }
 
-/* The only one, for a choice is the administrator's. */
+/* Takes the only address; a choice among several is the administrator's. */
 static bool take_only(json_t *links, struct ctl_error *ret_error)
 {
 	json_t *own = local_address_list(AF_INET);

@@ -16,7 +16,7 @@
 
 enum { LOOK_MS = 20000 }; /* for an agent that looks at this machine */
 
-/* That create and join see to, or that there is only in a cluster. */
+/* Findings that create and join see to, or that exist only in a cluster. */
 static const char *const later[] = { "memory-killer", "unit", "watchdog", "watchdog-kind" };
 
 /* ---- at the cluster ---- */
@@ -73,7 +73,7 @@ bool precheck_ask(struct ctl *ctl, const json_t *nodes,
 	return good;
 }
 
-/* ---- what was told ---- */
+/* ---- what the nodes reported ---- */
 
 void precheck_free(struct precheck *fit)
 {
@@ -90,7 +90,7 @@ static const char *host_finding_value(const Wire__JoinHost *host, const char *na
 	return NULL;
 }
 
-/* Ours, when that node read its own: what lies between the two clocks now lay there then. */
+/* Computes our clock at the time when that node read its own, assuming a constant offset. */
 static void compare_clocks(struct precheck *fit, const Wire__JoinHost *host)
 {
 	const char *then = host_finding_value(host, "clock");
@@ -157,7 +157,7 @@ static json_t *findings_of(char *text, const char *clock)
 	return findings;
 }
 
-/* As the daemon would have it of a node. */
+/* Collects the facts as the daemon would have them for a node. */
 static bool precheck_probe_local(const struct conf *conf, const char *name, const char *clock,
 				 struct facts_sources *ret, struct ctl_error *ret_error)
 {
@@ -206,7 +206,7 @@ static const struct check *check_of(const json_t *result)
 	return NULL;
 }
 
-/* What a machine tells nothing of is the nodes' affair, or that of one that has joined. */
+/* A check without a finding of this machine concerns only nodes that have joined. */
 static bool is_about(const json_t *result, const struct node_findings *node)
 {
 	const struct check *check = check_of(result);

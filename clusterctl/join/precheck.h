@@ -16,14 +16,14 @@
 
 /* ---- at the cluster ---- */
 
-/* Asks its nodes, which are in that list, and hands each on to tell(), whose false is the end. */
+/* Asks the nodes in the list, and passes each answer to tell(), which stops by returning false. */
 bool precheck_ask(struct ctl *ctl, const json_t *nodes,
 		  bool (*tell)(void *context, const Wire__JoinHost *host), void *context,
 		  struct ctl_error *ret_error);
 
 /* ---- at the machine ---- */
 
-/* The nodes, as they were told; owned. */
+/* The nodes, as the cluster reported them; owned. */
 struct precheck {
 	Wire__JoinHost *hosts[SITE_NODES_MAX];
 	size_t hosts_n;
@@ -35,8 +35,8 @@ void precheck_free(struct precheck *fit);
 bool precheck_hear(struct precheck *fit, const Wire__JoinHost *host);
 
 /*
- * What the checks say of this machine, under that name, as validation_judge() does, but for those
- * that have to know what only a node can tell. NULL with *ret_error.
+ * Judges this machine under that name, as validation_judge() does, except for checks that need
+ * facts that only a node has. NULL with *ret_error.
  */
 json_t *precheck_judge(const struct precheck *fit, const struct conf *conf, const char *name,
 		       struct ctl_error *ret_error);

@@ -26,8 +26,8 @@
 #include <unistd.h>
 
 enum {
-	SILENT_S = 10,    /* for who says nothing, and is not even heard */
-	GUEST_MS = 90000, /* for who has shown the secret */
+	SILENT_S = 10,    /* for a silent caller, which is not even accepted */
+	GUEST_MS = 90000, /* for a caller that has shown the secret */
 	SETTLE_MS = 15000,
 	LOOK_MS = 1000,
 	WHY_SIZE = 600,
@@ -63,7 +63,7 @@ static int listen_on(uint16_t port)
 	if (fd < 0)
 		return -errno;
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-	/* Who is silent takes nobody's place. */
+	/* A silent caller takes no other's place. */
 	setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &silent_s, sizeof(silent_s));
 	if (has_ipv6)
 		setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
@@ -151,7 +151,7 @@ const char *join_server_token(const struct porter *porter)
 	return porter->text;
 }
 
-/* ---- one who asks ---- */
+/* ---- one caller ---- */
 
 struct visit {
 	struct porter *porter;
@@ -178,9 +178,9 @@ static void visit_send_text(struct visit *visit, const char *text, bool refused)
 	tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms);
 }
 
-/* ---- who it is ---- */
+/* ---- its identity ---- */
 
-/* Whose token it is: of the first one that was let in. */
+/* The token belongs to the first machine that was let in. */
 static bool is_its_token(struct visit *visit, uint8_t ret_pin[CERTIFICATE_PIN_SIZE])
 {
 	const struct porter *porter = visit->porter;
@@ -215,7 +215,7 @@ static bool visit_sign_request(struct visit *visit, const struct buf *ca, const 
 
 enum { FILES = 8 };
 
-/* All but corosync.conf, which is another one when the machine is a node. */
+/* All files but corosync.conf, which changes when the machine becomes a node. */
 static bool visit_gather_files(struct visit *visit, struct buf files[FILES + 1])
 {
 	const struct {
@@ -308,7 +308,7 @@ static bool visit_fetch_view(struct visit *visit, struct view *view)
 	json_array_foreach(view->nodes, i, node) {
 		struct admit_node *to = &view->list[view->cluster.nodes_n];
 
-		/* It has given its place and its addresses away. */
+		/* A replaced node has given up its place and its addresses. */
 		if (view->cluster.nodes_n == NODES_MAX || field_true(node, "replaced"))
 			continue;
 		*to = admit_node_of(node);
@@ -336,7 +336,7 @@ static bool visit_await_stable_ring(struct visit *visit, struct view *view)
 	return false;
 }
 
-/* only_ask: nothing is changed, and what would be refused is. */
+/* only_ask: nothing is changed, but refusals are the same. */
 static bool visit_add_node(struct visit *visit, const char *name, bool only_ask)
 {
 	json_t *links = json_array(), *verdict = NULL, *command;
@@ -363,7 +363,9 @@ static bool visit_add_node(struct visit *visit, const char *name, bool only_ask)
 	       visit_refuse(visit, "the cluster did not say which id this node has");
 }
 
-/* It may be added, under that name, or has been: visit->id. view: for view_free(). */
+/*
+ * Whether the machine may be added under that name, or has been: visit->id. view: for view_free().
+ */
 static enum admission visit_check_admission(struct visit *visit, const char *name,
 					    struct view *view)
 {
@@ -394,7 +396,7 @@ static enum admission visit_check_admission(struct visit *visit, const char *nam
 	return admit(&applicant, &view->cluster, &visit->id, visit->why, sizeof(visit->why));
 }
 
-/* Whoever is added and then gets no files would keep all others out: so they are there before. */
+/* Gathers the files first: a node that is added and gets no files would keep all others out. */
 static bool visit_admit(struct visit *visit, const uint8_t pin[CERTIFICATE_PIN_SIZE],
 			struct buf files[FILES + 1])
 {
@@ -409,7 +411,7 @@ static bool visit_admit(struct visit *visit, const uint8_t pin[CERTIFICATE_PIN_S
 	return true;
 }
 
-/* ---- who only looks ---- */
+/* ---- the precheck ---- */
 
 static bool visit_send_host(void *context, const Wire__JoinHost *host)
 {
@@ -435,7 +437,7 @@ static void visit_send_findings(struct visit *visit, const json_t *others)
 	tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms);
 }
 
-/* Whether it would be let in, and what the nodes are like; the token is as good as before. */
+/* Reports whether the machine would be let in, and the nodes' facts; the token stays valid. */
 static void visit_run_precheck(struct visit *visit)
 {
 	_cleanup_(view_free) struct view view = { 0 };
@@ -447,7 +449,7 @@ static void visit_run_precheck(struct visit *visit)
 	if (admission == ADMIT_NO ||
 	    (admission == ADMIT_NEW && !visit_add_node(visit, ask->look_as, true)))
 		return;
-	/* Whose place it takes is none of the others. */
+	/* The node that it replaces is not compared with it. */
 	json_array_foreach(view.nodes, i, node)
 		if (field_is(node, "name", ask->replaces)) {
 			json_array_remove(view.nodes, i);
@@ -481,8 +483,8 @@ static char *not_in_force(struct visit *visit)
 }
 
 /*
- * Each node gets it when a node was added. Corosync on the new one may start only when all know of
- * it: it would break the ring for those who do not.
+ * Each node gets a new corosync.conf when a node is added. Corosync on the new node may start only
+ * when all nodes know of it: it would break the ring for the others.
  */
 static bool read_corosync_conf(struct visit *visit, struct buf *ret)
 {
@@ -493,7 +495,7 @@ static bool read_corosync_conf(struct visit *visit, struct buf *ret)
 	visit_send_text(visit, "waiting until Corosync on all nodes knows this machine", false);
 	while ((why = not_in_force(visit)) && clock_ms() < visit->end_ms) {
 		free(why);
-		/* Cut off; the same machine may be at the door again. */
+		/* Disconnected; the same machine may be calling again. */
 		if (tls_is_over(visit->tls))
 			return false;
 		clock_sleep(LOOK_MS / 4);
@@ -548,7 +550,7 @@ static void visit_answer(struct visit *visit)
 		certificate_wipe(&files[i]);
 }
 
-/* Who has the secret; one after the other, for each changes what the next one finds. */
+/* Serves callers with the secret one at a time, since each changes what the next one finds. */
 static void server_serve_caller(struct porter *porter)
 {
 	struct listener_caller *caller = listener_next(porter->doorway);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Lets one machine join the cluster, by a token that is good once and not for long.
+ * Lets one machine join the cluster, by a token that is valid once and not for long.
  *
  * The server is an ordinary client of this node's clusterd. Without the secret, a caller gets at
- * most ten seconds, and hears nothing of the cluster. The first machine that is let in has the
- * token for itself: it may ask again, as when it was cut off, and no other may.
+ * most ten seconds, and learns nothing about the cluster. The token belongs to the first machine
+ * that is let in: it may ask again, as after a lost connection, and no other may.
  */
 #ifndef CLUSTERCTL_JOIN_SERVER_H
 #define CLUSTERCTL_JOIN_SERVER_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clusterd-join: what listens for one machine that wants to join. clusterctl token starts it and
- * reads the token from its stdout; it ends by itself, when the machine has joined or its time is
- * over.
+ * clusterd-join: listens for one machine that wants to join. clusterctl token starts it and reads
+ * the token from its stdout; it ends by itself, when the machine has joined or its time is over.
  */
 #include "base/text.h"
 #include "clusterctl/client/session.h"
@@ -24,7 +23,7 @@ static void shut_windows(void)
 	prctl(PR_SET_DUMPABLE, 0);
 }
 
-/* Whoever has started it reads until these are closed. */
+/* The parent process reads until these descriptors are closed. */
 static void detach_from_parent(void)
 {
 	int null = open("/dev/null", O_RDWR);

@@ -92,7 +92,7 @@ void setup_close(struct setup *setup)
 	setup->lock = 0;
 }
 
-/* ---- the look whether it is a node ---- */
+/* ---- whether it is a node ---- */
 
 /* What it waits for, for the caller to free; NULL: nothing. */
 static char *status_obstacle(const json_t *status, const char *cluster)
@@ -197,7 +197,7 @@ bool setup_installed(struct setup *setup, struct ctl_error *ret_error)
 	return setup->installed;
 }
 
-/* The command that it was begun by, for the caller to free. */
+/* The command that began the setup, for the caller to free. */
 static char *command_of(const json_t *wanted)
 {
 	bool creates = field_is(wanted, "do", "create");
@@ -228,9 +228,9 @@ static bool has_store(const struct setup *setup)
 }
 
 /*
- * A store is no obstacle when it is empty: that of a clusterd that was started before there was a
- * cluster, which says so. One that nobody has started yet this very command may have begun; then
- * clusterd --init will know.
+ * An empty store is no obstacle: it belongs to a clusterd that was started before there was a
+ * cluster, and that reports so. If no daemon answers, this same command may have begun the store;
+ * clusterd --init will find out.
  */
 static bool store_is_free(const struct setup *setup)
 {
@@ -318,7 +318,7 @@ bool setup_look(struct setup *setup, struct ctl_error *ret_error)
 	if (note)
 		take_note(setup, note);
 	if (setup->installed && setup_is_ready(setup)) {
-		/* Nobody was there when it got well: it is a node like any other now. */
+		/* The node became ready after the command had ended: it is an ordinary node now. */
 		setup->done = setup->same;
 		remove_note(setup);
 		leave_note(setup);

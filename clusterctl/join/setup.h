@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Setup: this machine becomes a node: its files, its services, and a look whether it is one.
+ * Setup: makes this machine a node: writes its files, starts its services, and checks the result.
  *
- * Whoever begins leaves a note in clusterd's folder, with a digest of each file that he is about to
- * write, and takes it away when all is well. So what was cut off is known and can be done again,
- * while what anybody else has put there, before or since, is refused before a thing is changed.
+ * A setup leaves a note in clusterd's folder, with a digest of each file that it is about to write,
+ * and removes the note when all is well. So an interrupted setup is recognized and can be repeated,
+ * while files from any other source, older or newer, are refused before anything is changed.
  */
 #ifndef CLUSTERCTL_JOIN_SETUP_H
 #define CLUSTERCTL_JOIN_SETUP_H
@@ -18,7 +18,7 @@
 
 struct setup {
 	const char *root;        /* before each path: "" but in tests */
-	struct ctl *ctl;         /* asks whether it is well; NULL, in tests: it is not */
+	struct ctl *ctl;         /* to ask whether it is ready; NULL in tests: it is not */
 	const struct conf *conf; /* where clusterd has its store and its key */
 	const json_t *wanted;    /* what was asked for: {"do", "node", "links", …} */
 	char cluster[64];        /* its name; of what was installed before, the note has it */
@@ -39,22 +39,22 @@ bool setup_open(struct setup *setup, const char *conf_why, struct ctl_error *ret
 void setup_close(struct setup *setup);
 
 /*
- * Whether it may begin: nothing is there that it would take the place of, or that was its own
- * doing. False with *ret_error, which names it; nothing was changed.
+ * Whether setup may begin: it would replace nothing but its own files. False with *ret_error, which
+ * names the obstacle; nothing was changed.
  */
 bool setup_look(struct setup *setup, struct ctl_error *ret_error);
 
 /*
- * Whether there is one that was begun by that command and has all its files; what was wanted is the
- * caller's then. With another token than it was begun by only a node that is of its cluster goes
- * on; any other may begin anew.
+ * Whether that command has begun a setup that has all its files; *ret_wanted is the caller's then.
+ * With a different token, only a node that is in its cluster goes on; any other may begin anew.
  */
 bool setup_resume(struct setup *setup, const char *command, const char *token,
 		  json_t **ret_wanted);
 
 /*
- * What a node needs, as bytes; what is empty is not written. The certificate is for libvirtd. QEMU
- * gets its own, of its own CA: whoever breaks out of a guest has that, and it opens no libvirtd.
+ * The files of a node, as bytes; empty ones are not written. The certificate is for libvirtd. QEMU
+ * gets its own, from its own CA: an attacker who breaks out of a guest has that one, and it opens
+ * no libvirtd.
  */
 struct setup_files {
 	struct buf corosync_conf, authkey, secret_key, ca, ca_key, certificate, key;
@@ -74,7 +74,7 @@ bool setup_certify_qemu(const struct setup *setup, struct setup_files *files,
 /* The note, then the files. */
 bool setup_install(struct setup *setup, const struct setup_files *files,
 		   struct ctl_error *ret_error);
-/* All that has to be there is. */
+/* Notes that all files are there. */
 bool setup_installed(struct setup *setup, struct ctl_error *ret_error);
 
 /*
@@ -84,18 +84,18 @@ bool setup_installed(struct setup *setup, struct ctl_error *ret_error);
 int setup_run(struct ctl_error *ret_error, const char *program, ...) __attribute__((sentinel));
 
 /*
- * Has systemd start all that a node runs, now and at each boot. What takes part already, perhaps
- * with guests and volumes, is neither stopped nor restarted.
+ * Has systemd start all services of a node, now and at each boot. Services that already take part
+ * in the cluster, perhaps with guests and volumes, are neither stopped nor restarted.
  */
 bool setup_start(struct setup *setup, struct ctl_error *ret_error);
 
 /*
- * Waits until this node takes part in its cluster; takes the note away then. Whoever runs out of
- * time is told what it waits for.
+ * Waits until this node takes part in its cluster, then removes the note. After a timeout the error
+ * says what the node waits for.
  */
 bool setup_finish(struct setup *setup, struct ctl_error *ret_error);
 
-/* What a firewall has to let pass. */
+/* Prints the ports that a firewall must let pass. */
 void setup_say_ports(void);
 
 /*

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The files of a node: one table says which, to who looks for them and to who writes them. */
+/* The files of a node: one table serves both for checking and for writing them. */
 #include "clusterctl/join/setup_private.h"
 
 #include "base/digest.h"
@@ -78,7 +78,7 @@ static bool setup_wrote_file(const struct setup *setup, const struct buf *body)
 	return false;
 }
 
-/* ret_cluster: of a corosync.conf that is in use, whose it is. */
+/* ret_cluster: the cluster of a corosync.conf that is in use. */
 static bool file_is_replaceable(const struct setup *setup, const struct file *file,
 				const char *path, char ret_cluster[CLUSTER_NAME_SIZE])
 {
@@ -86,7 +86,7 @@ static bool file_is_replaceable(const struct setup *setup, const struct file *fi
 	char cluster[CLUSTER_NAME_SIZE];
 	int error = files_read(path, &body);
 
-	/* What a link leads to may be there again when something is mounted. */
+	/* The target of a link may come back when something is mounted. */
 	if (error)
 		return error == -ENOENT && !files_exists(path);
 	if (setup_wrote_file(setup, &body) || file->body != BODY(corosync_conf))
@@ -97,7 +97,7 @@ static bool file_is_replaceable(const struct setup *setup, const struct file *fi
 	return false;
 }
 
-/* All at once: to be told of one after the other takes as many runs. */
+/* Reports all files at once; otherwise each would take another run. */
 bool setup_files_look(const struct setup *setup, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf taken = { 0 };
@@ -200,7 +200,7 @@ static bool conf_has_key(const char *conf, const char *key)
 	return false;
 }
 
-/* A move whose other end has died is to be known of in seconds, not in half a minute. */
+/* A migration must notice a dead peer in seconds, not in half a minute. */
 static bool shorten_keepalive(const struct setup *setup, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *path = setup_path(setup, QEMU_CONF), *real = realpath(path, NULL);

@@ -15,7 +15,7 @@ bool setup_write_note(const struct setup *setup, bool installed, struct ctl_erro
 /* Whether each file that it would write is missing, unused or its own. */
 bool setup_files_look(const struct setup *setup, struct ctl_error *ret_error);
 
-/* Whether clusterd is of the cluster already, well or not: then Corosync has read its file. */
+/* Whether clusterd is in the cluster already, healthy or not: then Corosync has read its file. */
 bool setup_takes_part(const struct setup *setup);
 
 /* Whether systemd says so of a unit: "active", "enabled". */

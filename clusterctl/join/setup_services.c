@@ -52,8 +52,8 @@ bool setup_unit_is(const char *state, const char *unit)
 /* ---- libvirt ---- */
 
 /*
- * Whoever lets the others in listens to them only when it is started by the socket for that; and
- * what runs guests reads its settings when it starts. Guests run on meanwhile.
+ * The daemon for other nodes listens only if its TLS socket starts it, and the daemon that runs
+ * guests reads its settings only at its start. Guests keep running meanwhile.
  */
 static bool stop_libvirt(const struct libvirt_units *libvirt, struct ctl_error *ret_error)
 {
@@ -71,8 +71,8 @@ static bool stop_libvirt(const struct libvirt_units *libvirt, struct ctl_error *
 /* ---- all of them ---- */
 
 /*
- * Corosync's package has started it with a configuration of its own. With Corosync clusterd and DLM
- * go down, and with DLM the volumes of guests: so not where it takes part already.
+ * Corosync's package has started it with a default configuration. Stopping Corosync stops clusterd
+ * and DLM, and with DLM the volumes of guests: so a node that takes part already is spared.
  */
 static bool stop_old(const struct setup *setup, const struct libvirt_units *libvirt,
 		     struct ctl_error *ret_error)
@@ -96,7 +96,7 @@ bool setup_start(struct setup *setup, struct ctl_error *ret_error)
 	    (!setup->started && !stop_old(setup, libvirt, ret_error)) ||
 	    setup_run(ret_error, "systemctl", "start", "corosync", libvirt->tls, service, NULL))
 		return false;
-	/* Also when clusterd does not answer, the next one stops nothing. */
+	/* Noted now, so that the next run stops nothing even if clusterd does not answer. */
 	setup->started = true;
 	return setup_write_note(setup, true, ret_error) &&
 	       !setup_run(ret_error, "systemctl", "start", "clusterd", "clusterd-drain",

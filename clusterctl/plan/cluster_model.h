@@ -43,7 +43,7 @@ struct cluster_model {
 	/* MiB/s from one node to the other; 0: not known. */
 	uint64_t links[PLAN_NODES + 1][PLAN_NODES + 1];
 	uint32_t at_once[PLAN_NODES + 1];	/* migrations that a node has side by side */
-	uint64_t up, takes_vms;			/* nodes that are, and do */
+	uint64_t up, takes_vms;			/* masks of nodes */
 	uint64_t cpu[PLAN_NODES + 1];		/* what their processors give, by number */
 	json_t *node_of, *vm_of;		/* name -> number, position */
 	json_t *having;				/* what nodes have -> mask of them */
@@ -65,17 +65,17 @@ DEFINE_CLEANUP(struct cluster_model *, cluster_model_free);
 
 /*
  * For a VM that needs a place, processors are full as soon as the node is too busy (high_percent),
- * or count for nothing (load_for=balance). From here on they are full when nothing of them is left:
- * for who has limits of his own, to balance and to consolidate.
+ * or do not count (load_for=balance). After this call they are full only when nothing is left:
+ * balancing and consolidation have their own limits.
  */
 void cluster_model_fill_processors(struct cluster_model *snapshot);
 
-/* From now on it is about moving who need not: whoever is not to go live, or at all, stays. */
+/* Prepares for optional moves: a VM that must not migrate live, or at all, stays. */
 void cluster_model_for_balance(struct cluster_model *snapshot);
 
 /*
- * From now on it is about a drain: who is shut down for that may go wherever it can start. So is,
- * for the shutdown of its node, who would stay there else.
+ * Prepares for a drain: a VM that is shut down for it may go wherever it can start. With shutdown,
+ * that includes VMs that would otherwise stay on the node.
  */
 void cluster_model_for_drain(struct cluster_model *snapshot, bool shutdown);
 

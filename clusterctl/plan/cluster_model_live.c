@@ -103,7 +103,7 @@ static json_int_t percent_of(const json_t *settings, const char *name)
 	return (json_int_t)percent;
 }
 
-/* Takes the list of the cluster's over. What nodes and QEMU need the daemon has counted in. */
+/* Takes the list of cluster settings over. The daemon has counted in what nodes and QEMU need. */
 static json_t *keep_settings(json_t *list)
 {
 	bool off = strcmp(setting_value(list, "balance.mode"), "off") == 0;

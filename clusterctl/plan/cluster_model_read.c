@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* From the document to what the planner takes. Everything is looked at before anything is used. */
+/* Converts the document into the planner's input. Everything is checked before it is used. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,10 +14,10 @@
 enum { MIB_MAX = 1 << 30, MBIT_MAX = 10 * 1000 * 1000, LIST_MAX = 4096 };
 enum { CPUS_MAX = 8192, VCPUS_MAX = 1000 * CPUS_MAX };
 
-/* Of one resource, for all VMs; the planner counts in fractions of 2^20. */
+/* The limit of one resource for all VMs together; the planner counts in fractions of 2^20. */
 #define TOTAL_MAX (INT64_C(1) << 42)
 
-/* What people leave out. */
+/* Defaults for fields that a document omits. */
 struct defaults {
 	int64_t vcpu_ratio;			/* thousandths; 0: any */
 	int64_t overhead_mib, overhead_part;	/* of a guest's memory, thousandths */
@@ -88,7 +88,7 @@ static uint64_t nodes_in(struct reader *r, const json_t *object, const char *fie
 	return mask;
 }
 
-/* Who gives no ids counts on from the one before, from 1. */
+/* Without an id, counting goes on from the previous one, beginning at 1. */
 static int64_t read_id(struct reader *r, const json_t *object, int64_t before, int64_t max)
 {
 	int64_t id;
@@ -257,7 +257,7 @@ static void read_nodes(struct reader *r)
 	}
 }
 
-/* To nodes that may stand behind it. */
+/* Read last, since a link may lead to a node later in the list. */
 static void read_links(struct reader *r)
 {
 	const json_t *nodes = json_object_get(r->to->json, "nodes"), *node;
@@ -583,7 +583,7 @@ static void check_version(struct reader *r)
 	};
 	int64_t version;
 
-	/* Of a newer one, fields that are not known are no mistake of who wrote it. */
+	/* In a newer version, unknown fields are not the writer's mistake. */
 	version = json_strict_number(&r->strict, r->to->json, "version", 1, INT32_MAX, 1);
 	if (version > SNAPSHOT_VERSION)
 		json_strict_fault(&r->strict,

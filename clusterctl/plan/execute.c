@@ -29,7 +29,7 @@ static json_t *live_move_request(const char *vm, uint32_t to)
 			 "name", vm, "to", (int)to, "how", "live");
 }
 
-/* What waits for those before it. */
+/* Refusals of a migration that must wait for earlier ones. */
 static bool is_too_early(const struct ctl_error *error)
 {
 	return strcmp(error->code, "no-capacity") == 0 || strcmp(error->code, "busy") == 0 ||
@@ -60,14 +60,14 @@ int plan_execute(struct ctl *ctl, const struct cluster_model *snapshot, const st
 	struct carrying carrying = { .ctl = ctl, .begun = json_array(), .names = json_array() };
 	bool json = ctl->json;
 
-	/* The plan was the one document; how it goes is told to people. */
+	/* The plan was the only JSON document; progress is printed for people. */
 	ctl->json = false;
 	for (size_t i = 0; i < plan->steps_n && carrying.exit != EXIT_UNKNOWN; i++)
 		if (plan->steps[i].kind == PLAN_MOVE &&
 		    !execute_begin_move(&carrying, snapshot->vm_names[plan->steps[i].vm],
 					plan->steps[i].to))
 			break;
-	/* Whoever stops waiting for one waits for none. */
+	/* Once one wait is given up, all are. */
 	while (json_array_size(carrying.begun) && carrying.exit != EXIT_UNKNOWN)
 		await_first(&carrying);
 	ctl->json = json;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Carries out a plan. It asks for as many migrations at once as the cluster takes, which has a
- * queue for them. One that has no room yet, or whose VM is still on its way, waits for those before
- * it.
+ * Carries out a plan, asking for as many migrations at once as the cluster's queue takes. A
+ * migration that has no room yet, or whose VM is still on its way, waits for the earlier ones.
  */
 #ifndef CLUSTERCTL_PLAN_EXECUTE_H
 #define CLUSTERCTL_PLAN_EXECUTE_H

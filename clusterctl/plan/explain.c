@@ -4,14 +4,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* What the node has for VMs, whether they take it or not. */
+/* The node's capacity for VMs, used or not. */
 static int64_t node_capacity(const struct cluster_model *snapshot,
 			     const struct explain_node *judged)
 {
 	const struct plan_cluster *cluster = &snapshot->cluster;
 	size_t i = judged->node < cluster->nodes_n ? judged->node : cluster->nodes_n;
 
-	/* Ids ascend from 1: it is there, or before that where some are missing. */
+	/* Ids ascend from 1: the node is at that index, or before it if ids are missing. */
 	while (cluster->nodes[i - 1].node != judged->node)
 		i--;
 	return cluster->nodes[i - 1].has[judged->resource];
@@ -93,9 +93,9 @@ void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool 
 	}
 }
 
-/* ---- all of them: who says the same is named together ---- */
+/* ---- all nodes, grouped by reason ---- */
 
-/* Of many nodes that are against it for the same reason some are named. */
+/* If many nodes object for the same reason, only some are named. */
 enum { NAMED_MAX = 5, NAMED = 3 };
 
 struct objection {
@@ -108,7 +108,7 @@ static bool objections_equal(const struct objection *a, const struct objection *
 	return strcmp(buf_str(&a->why), buf_str(&b->why)) == 0;
 }
 
-/* Of full nodes that lack the same, the one that has most speaks for all. */
+/* Among full nodes that lack the same resource, the one with the most stands for all. */
 static const struct explain_node *roomiest_full_node(const struct cluster_model *snapshot,
 						     const struct explain_node *judged,
 						     const struct explain_node *of)
@@ -137,7 +137,7 @@ static bool has_company(const struct assignment *board, uint32_t vm)
 	return false;
 }
 
-/* There is room for it by itself, as the plan left the node, and the plan made no use of that. */
+/* The plan left room on the node for the VM by itself, and did not use it. */
 static void write_room(const struct assignment *board, uint32_t vm, struct buf *out)
 {
 	buf_append_str(out, has_company(board, vm) ?
@@ -170,7 +170,7 @@ static size_t find_objections(const struct cluster_model *snapshot, struct assig
 	return n;
 }
 
-/* Of all that say the same as the first one, which are done with. */
+/* Names all nodes with the same objection as the first one, and marks them as done. */
 static void write_names(struct objection *all, size_t n, struct buf *out)
 {
 	size_t alike = 0, named = 0;

@@ -27,7 +27,7 @@ void json_strict_fault(struct json_strict *strict, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(strict->why + len, sizeof(strict->why) - (size_t)len, format, args);
 	va_end(args);
-	/* It repeats what was read, cut where it is long. */
+	/* The message quotes the document, and is cut if it is long. */
 	wire_text_line(strict->why);
 }
 

@@ -4,7 +4,7 @@
  *
  * Nothing is guessed: a field that is missing where it must not be, of another type, out of its
  * limits or not known is a fault. The first one is kept with its place, "vms[3] (web1): …", and
- * whatever is read afterwards is as if it were missing, so that a reader asks once, in the end.
+ * all fields that are read afterwards count as missing, so that a reader asks once, in the end.
  * null is missing, too.
  */
 #ifndef CLUSTERCTL_PLAN_JSON_STRICT_H
@@ -26,7 +26,7 @@ struct json_strict {
 void json_strict_fault(struct json_strict *strict, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* It is an object, and has no other fields than these; the list ends with NULL. */
+/* Checks that the value is an object with no other fields than these; the list ends with NULL. */
 void json_strict_fields(struct json_strict *strict, const json_t *object,
 			const char *const *fields);
 

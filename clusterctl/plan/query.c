@@ -25,12 +25,12 @@ static uint64_t now_us(void)
 {
 	struct timespec now;
 
-	/* Of processor: what else runs on the machine makes no plan slower. */
+	/* CPU time, so that other load on the machine does not count. */
 	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
 	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
 
-/* VMs that are on no node but these; of an empty mask those that are nowhere. */
+/* VMs that are on no node but these; with an empty mask, those that are nowhere. */
 static size_t vms_of(const struct assignment *board, uint64_t nodes, uint32_t *ret)
 {
 	size_t n = 0;
@@ -45,8 +45,8 @@ static size_t vms_of(const struct assignment *board, uint64_t nodes, uint32_t *r
 }
 
 /*
- * Whoever asks what happens when a node dies wants to know it of all VMs: those that are nowhere
- * are about to start. Where they go is another question.
+ * The question what happens when a node dies covers all VMs, so those that are nowhere are taken as
+ * started. Their placement is another question.
  */
 static void start_new(struct plan_query *planning)
 {
@@ -59,7 +59,7 @@ static void start_new(struct plan_query *planning)
 	free(vms);
 }
 
-/* It also counts who has no place yet, be it new or of a node that is lost already. */
+/* These questions also count VMs without a place: new ones, and those of nodes already lost. */
 static bool asks_for_cover(const struct plan_query *planning)
 {
 	return planning->kind == PLANNING_ADMISSION || planning->kind == PLANNING_CONSOLIDATE;
@@ -118,7 +118,7 @@ static bool may_lose_all(const struct cluster_model *snapshot, struct plan_query
 	return cover->vms_n;
 }
 
-/* VMs of nodes that are lost already have their places again before others are. */
+/* VMs of nodes that are lost already are placed before more losses are assumed. */
 static void run_admission(const struct cluster_model *snapshot, struct plan_query *planning)
 {
 	run_restart(snapshot, planning);
@@ -127,7 +127,7 @@ static void run_admission(const struct cluster_model *snapshot, struct plan_quer
 				   &planning->cover);
 }
 
-/* Who has no place needs nodes, not fewer of them. */
+/* If a VM has no place, the cluster needs more nodes, not fewer. */
 static void run_consolidate(const struct cluster_model *snapshot, struct plan_query *planning)
 {
 	struct consolidate consolidate = { planning->losses, snapshot->low };
@@ -138,7 +138,7 @@ static void run_consolidate(const struct cluster_model *snapshot, struct plan_qu
 						   &planning->cover);
 }
 
-/* Nodes that are to be empty count, too, for what has to stay on them. */
+/* Nodes that are to be empty count, too, for the VMs that must stay on them. */
 static void learn_cost(struct plan_query *planning)
 {
 	struct assignment *board = planning->board;
@@ -245,7 +245,7 @@ static json_t *name_or_null(const char *name)
 	return name ? json_string(name) : json_null();
 }
 
-/* Of a VM that starts: the node that it was on. */
+/* For a VM that starts: the node that it was on. */
 static uint32_t comes_from(const struct cluster_model *snapshot, const struct plan_step *step)
 {
 	uint64_t was = snapshot->cluster.vms[step->vm].on;
@@ -267,7 +267,7 @@ static json_t *step_of(const struct cluster_model *snapshot, const struct plan_s
 	return json;
 }
 
-/* Of a drain: others may have to move for it, and go live. */
+/* In a drain, other VMs may have to make room; these migrate live. */
 static enum cluster_model_drain step_drain_mode(const struct cluster_model *snapshot,
 						const struct plan_query *planning,
 						const struct plan_step *step)
@@ -275,7 +275,7 @@ static enum cluster_model_drain step_drain_mode(const struct cluster_model *snap
 	return planning->nodes & plan_bit(step->from) ? snapshot->drains[step->vm] : SNAPSHOT_LIVE;
 }
 
-/* About how long it takes alone; 0: not known, as for all that does not go live. */
+/* The estimated time of the step alone; 0: not known, as for all that are not live migrations. */
 static uint64_t takes_ms(const struct cluster_model *snapshot, const struct plan_query *planning,
 			 const struct plan_step *step)
 {
@@ -366,7 +366,7 @@ static json_t *names_in(const struct cluster_model *snapshot, uint64_t nodes)
 }
 
 /*
- * VMs that so many losses can leave without any node that may run them. That is no matter of room,
+ * VMs that so many losses can leave without any node that may run them. Room is not their problem,
  * so the planner does not count them.
  */
 static json_t *tied_in(const struct cluster_model *snapshot, const struct plan_query *planning)
