@@ -7,7 +7,7 @@
 #include "clusterctl/report/fence_test.h"
 #include "clusterctl/report/start_failure.h"
 
-/* "web1 is added". The only thing that a pattern may hold is one %s, so it is put in by hand. */
+/* "web1 is added". The only thing that a pattern may hold is one %s, which is replaced here. */
 static char *change_done_text(const struct change *change)
 {
 	const char *hole = strstr(change->done, "%s");
@@ -123,7 +123,9 @@ static void say_not_moved(struct ctl *ctl, const json_t *operation)
 	json_decref(vm);
 }
 
-/* A migration that was called off is one sentence, for who did that and for who waited for it. */
+/*
+ * A cancelled migration gets the same sentence for the user who cancelled and the one who waited.
+ */
 static bool say_stays(const json_t *operation)
 {
 	if (!is_move(operation) || !field_is(operation, "outcome", "cancelled"))

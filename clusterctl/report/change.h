@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Change: asks for a change, waits for the operation that it began, and says how it went. The
- * way of all that change.
+ * Change: asks for a change, waits for the operation that it began, and reports the result. All
+ * commands that change something use it.
  */
 #ifndef CLUSTERCTL_REPORT_CHANGE_H
 #define CLUSTERCTL_REPORT_CHANGE_H
@@ -14,13 +14,13 @@ struct change {
 		*done; /* what to say when the daemon has nothing to say; a %s becomes the name */
 	bool cancels;  /* it is good when the operation ends as cancelled */
 	bool looks_back; /* the operation may have ended long ago */
-	bool adds;     /* the VM is in the cluster by it, however its first start ends */
+	bool adds;     /* it adds the VM, however its first start ends */
 };
 
 /* With --plan, only what would come of the request is asked. Returns it. */
 json_t *change_or_plan(const struct ctl *ctl, json_t *request);
 
-/* What the answer warns of. */
+/* Prints the warnings of the answer. */
 void change_warn(const json_t *verdict);
 
 /* Takes the request over; returns the exit. */
@@ -29,7 +29,7 @@ int change_run(struct ctl *ctl, json_t *request, const struct change *change);
 /* The same for {"do": "command", "command": {body: fields}}; takes the fields over. */
 int change_command(struct ctl *ctl, const char *body, json_t *fields, const struct change *change);
 
-/* What follows an answer that was good: waiting and saying. Takes the verdict over. */
+/* Follows up a good answer: waits and reports. Takes the verdict over. */
 int change_finish(struct ctl *ctl, json_t *verdict, const struct change *change);
 
 #endif

@@ -47,7 +47,7 @@ void fence_agent_free(struct fence_agent *agent)
 	*agent = (struct fence_agent){ 0 };
 }
 
-/* Agents take each for the other. */
+/* Agents treat '-' and '_' alike. */
 static bool param_names_equal(const char *a, const char *b)
 {
 	while (*a && (*a == *b || (strchr("-_", *a) && *b && strchr("-_", *b)))) {

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Agent: what clusterd's program for fence calls says of a fence agent of this node.
- */
+/* Agent: what clusterd's program for fence calls reports about a fence agent of this node. */
 #ifndef CLUSTERCTL_REPORT_FENCE_AGENT_INFO_H
 #define CLUSTERCTL_REPORT_FENCE_AGENT_INFO_H
 
@@ -9,7 +7,7 @@
 
 #include <stdbool.h>
 
-/* What is not known is empty: a test of the device tells. */
+/* Unknown facts are empty: a test of the device will show them. */
 struct fence_agent {
 	char *proves_nothing;	/* a sentence: it switches no power; NULL: not known to */
 	struct argv params;	/* the parameters that its metadata name */

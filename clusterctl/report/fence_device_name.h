@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fence named: the fence device that somebody means, by its name or by that of its node. */
+/* Finds the fence device that the user means, by its name or by that of its node. */
 #ifndef CLUSTERCTL_REPORT_FENCE_DEVICE_NAME_H
 #define CLUSTERCTL_REPORT_FENCE_DEVICE_NAME_H
 

@@ -19,7 +19,7 @@ static char *how_asked(const json_t *operation)
 			  field_text(operation, "to_name"));
 }
 
-/* What a test says is of when it ended: of a device that has gone since it proves nothing now. */
+/* A test proves something about the time when it ended, and nothing if the device is gone since. */
 static void report_test_passed(const json_t *operation, const char *how, bool looks_back)
 {
 	const char *device = field_text(operation, "device_name"),

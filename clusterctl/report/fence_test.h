@@ -9,10 +9,10 @@
 #include "clusterctl/client/session.h"
 
 /*
- * Says of an ended operation of the kind fence-test which device said what of which node, how
- * fast, whether that would do, and if not, what to look at. Takes the exit of the operation and
- * returns that of the command: a device that calls a node off that is up, answers well and is
- * still of no use. looks_back: the test may have ended long ago, and what it proved is of then.
+ * Reports an ended operation of the kind fence-test: which device reported what about which node,
+ * how fast, whether that is a proof, and if not, what to check. Takes the exit status of the
+ * operation and returns that of the command: a device that reports a running node as off has
+ * answered, but is useless. looks_back: the test may have ended long ago, and its proof is as old.
  */
 int fence_test_say(struct ctl *ctl, const json_t *operation, bool looks_back, int exit);
 

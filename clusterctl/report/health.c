@@ -54,7 +54,7 @@ static struct cause *add_cause(struct judging *judging, enum status_exit level, 
 	return cause;
 }
 
-/* Of anything but a VM: a cause of its own. */
+/* A problem of anything but a VM is a cause of its own. */
 static void __attribute__((format(printf, 4, 5)))
 health_found(struct judging *judging, enum status_exit level, const char *subject,
 	     const char *format, ...)
@@ -86,8 +86,8 @@ static struct cause *cause_of_vms(struct judging *judging, enum status_exit leve
 }
 
 /*
- * one and many: what follows "VM web1 " and "3 VMs ". VMs with the same are one cause. own_why: why
- * of this VM alone, with its name in it.
+ * one and many: what follows "VM web1 " and "3 VMs ". VMs with the same text share a cause.
+ * own_why: the reason for this VM alone, with its name in it.
  */
 static void found_vm_alone(struct judging *judging, enum status_exit level, const json_t *vm,
 			   const char *one, const char *many, const char *why, const char *own_why)
@@ -154,7 +154,7 @@ static void judge_quorum(struct judging *judging, const json_t *status)
 			     field_text(standing, "disputed"));
 }
 
-/* All may be well now, but the next fault ends it. */
+/* All may be well now, but the next fault would end the quorum. */
 static void judge_voters(struct judging *judging, const json_t *status)
 {
 	const char *weak = field_text(json_object_get(status, "quorum"), "weak");
@@ -171,7 +171,7 @@ static void judge_room(struct judging *judging, const json_t *status)
 		health_found(judging, STATUS_WARNING, "cluster", "%s", room);
 }
 
-/* Until each node of before has joined it or was removed. */
+/* Warns until each earlier node has joined the forced cluster or was removed. */
 static void judge_forced(struct judging *judging, const json_t *status)
 {
 	const json_t *forced = json_object_get(json_object_get(status, "cluster"), "forced");
@@ -220,7 +220,7 @@ static void judge_node(struct judging *judging, const json_t *node)
 			name);
 }
 
-/* Nobody is hurt by it yet. Where somebody is, that has been said. */
+/* Warns of a node that cannot be proven dead, unless a VM's problem has named that already. */
 static void judge_device(struct judging *judging, const json_t *node)
 {
 	const char *why = field_text(node, "unprovable");
@@ -252,16 +252,16 @@ static bool node_is_silent(const struct judging *judging, const char *name)
 	return false;
 }
 
-/* The nodes have yet to say whether it runs somewhere already, and no node has it by the record. */
+/* The nodes have yet to report whether the VM runs already, and it has no owner on record. */
 static bool is_asked_for(const json_t *vm)
 {
 	return field_is(vm, "state", "unknown") && field_is(vm, "phase", "off");
 }
 
 /*
- * How bad it is that a VM that should run is not seen running. One that has just been asked for,
+ * The severity of a VM that should run and is not seen running. A VM that has just been asked for,
  * or whose node has just died, is stopped or starting while its operation is under way, and that
- * passes; one whose start has failed, or that waits for something, is down.
+ * passes. A VM whose start has failed, or that waits for something, is down.
  */
 static enum status_exit level_of_down(const struct judging *judging, const json_t *vm)
 {
@@ -387,7 +387,7 @@ static void judge_vm(struct judging *judging, const json_t *vm)
 		bool is_alive = judge_wanted_vm(judging, vm);
 
 		judge_place(judging, vm);
-		/* Of one that is down, or of no quorum, this would only be the second word. */
+		/* For a VM that is down, or without quorum, protection is a secondary problem. */
 		if (is_alive && !json_is_false(json_object_get(vm, "current")))
 			judge_protection(judging, vm);
 	} else if (field_is(vm, "wanted", "stopped")) {
@@ -425,7 +425,7 @@ static bool name_is_listed(const json_t *names, const char *name)
 	return false;
 }
 
-/* What is wrong with it on nodes that are up; of the others that is said already. */
+/* The volume's problems on nodes that are up; the other nodes are reported already. */
 static void judge_ways(struct judging *judging, const json_t *volume)
 {
 	const json_t *missing = json_object_get(volume, "missing_on"), *member, *node;
@@ -456,7 +456,7 @@ static void judge_volume(struct judging *judging, const json_t *volume)
 	json_int_t full = field_number(volume, "full_percent");
 	bool is_dir = field_is(volume, "driver", "dir");
 
-	/* Somebody wants it so. */
+	/* The administrator wants it so. */
 	if (!is_dir && (field_is(volume, "state", "offline") ||
 			field_is(volume, "state", "maintenance")))
 		return;
@@ -471,7 +471,7 @@ static void judge_volume(struct judging *judging, const json_t *volume)
 			     "volume %s is %" JSON_INTEGER_FORMAT " %% full or more", name, full);
 }
 
-/* ---- what is told ---- */
+/* ---- the result ---- */
 
 static char *some_names(const json_t *names)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Health: whether all is well with the cluster, as a judgement over what the daemon says.
+ * Health: judges from the daemon's replies whether all is well with the cluster.
  *
- * A table in clusterctl-status(8), EXIT STATUS, says what is a warning and what is critical; a
- * unit test compares it with this. In short: critical is what is down or may be, warning what would
- * be with one more fault, or passes by itself. Of a VM that is down that is the problem, not its
- * protection. A function of its arguments alone.
+ * A table in clusterctl-status(8), EXIT STATUS, says what is a warning and what is critical; a unit
+ * test compares it with this. In short: critical means that something is or may be down; a warning
+ * means that one more fault would bring it down, or that the problem passes by itself. For a VM
+ * that is down, that is the problem, not its protection. The function is pure.
  */
 #ifndef CLUSTERCTL_REPORT_HEALTH_H
 #define CLUSTERCTL_REPORT_HEALTH_H

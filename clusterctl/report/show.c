@@ -39,7 +39,7 @@ char *show_vm_retry(const json_t *vm)
 		return mem_printf("try %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT
 				  " is next",
 				  try, of);
-	/* Whole seconds: it is about that. */
+	/* Whole seconds, since it is an estimate. */
 	return mem_printf("tries again in %s (try %" JSON_INTEGER_FORMAT
 			  " of %" JSON_INTEGER_FORMAT ")",
 			  text_format_ms(text, (uint64_t)(in_ms + 999) / 1000 * 1000), try, of);
@@ -61,7 +61,7 @@ static const char *last_brackets(const char *text)
 	return depth == 0 && at > text && at[-1] == ' ' ? at : NULL;
 }
 
-/* What a driver says of a disk ends with the words that it was given (migrate/libvirt). */
+/* A driver's message about a disk ends with a quotation in brackets (migrate/libvirt). */
 static size_t len_without_quote(const char *text)
 {
 	const char *disk = strstr(text, "disk "), *quote = last_brackets(text);
@@ -73,7 +73,7 @@ char *show_brief(const char *text)
 {
 	size_t len = len_without_quote(text);
 	_cleanup_(freep) char *said = mem_printf("%.*s", (int)len, text);
-	/* What to do is the end of our own sentences, which are not long. */
+	/* Our own sentences are not long and end with the advice, so they are not cut. */
 	bool is_long = len > BRIEF_MAX && !strstr(said, "clusterctl ");
 	size_t fits = is_long ? wire_text_fit(said, BRIEF_MAX) : len;
 
@@ -92,7 +92,7 @@ static const char *known_detail(const json_t *vm)
 	return "";
 }
 
-/* It goes on by itself if it is to run, and which disk it is was found out then. */
+/* A VM that is to run resumes by itself, and its detail names the disk. */
 static char *stopped_by_disk(const json_t *vm, const char *reason, const char *name)
 {
 	const char *what = strcmp(reason, "nospace") == 0 ? "there is no room left for a disk"
@@ -109,7 +109,7 @@ char *show_vm_paused(const json_t *vm, const char *name)
 
 	if (!field_is(vm, "state", "paused"))
 		return mem_strdup("");
-	/* The word is the same where the cluster did it, as it was asked to. */
+	/* The reason is the same if the cluster paused the VM on request. */
 	if (strcmp(reason, "user") == 0 && !field_is(vm, "wanted", "running"))
 		return mem_strdup("");
 	if (strcmp(reason, "user") == 0)
@@ -235,7 +235,7 @@ void show_node_state(struct table *table, const json_t *node)
 	table_cell_toned(table, tone, *text ? text : state);
 }
 
-/* NULL: nobody knows it. */
+/* NULL: the query failed. */
 static json_t *status_of(struct ctl *ctl)
 {
 	struct ctl_error error = { 0 };
@@ -246,7 +246,7 @@ static json_t *status_of(struct ctl *ctl)
 	return status;
 }
 
-/* What tells whether a list is old: a record of it, or else the status. */
+/* The object that shows whether a list is old: one of its records, or else the status. */
 static json_t *age_of(struct ctl *ctl, const struct show_list *list, const json_t *records)
 {
 	if (json_array_size(records) && !list->undated)
@@ -273,7 +273,7 @@ void show_say_as_of(struct ctl *ctl)
 	json_decref(status);
 }
 
-/* Where this node is not of the cluster, that there is nothing here says nothing of the cluster. */
+/* If this node is outside the cluster, an empty list says nothing about the cluster. */
 static void say_empty(const struct show_list *list, const json_t *status)
 {
 	const char *outside = field_text(json_object_get(status, "standing"), "outside");
@@ -297,7 +297,7 @@ static void write_records(struct ctl *ctl, const struct show_list *list, const j
 		list->row(table, record, list->context);
 	table_fit(table, ctl->width);
 	table_write(table, stdout, ctl->colour);
-	/* What is said of it on stderr stands below it, also where both go to one place. */
+	/* Remarks on stderr follow the table, also where both streams go to one place. */
 	fflush(stdout);
 }
 

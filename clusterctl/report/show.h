@@ -23,7 +23,7 @@ struct show_list {
 	bool undated;      /* its records do not say whether they are old */
 };
 
-/* Asks, writes and returns the exit. Of a list that is old, stderr says so. */
+/* Asks, writes and returns the exit status. If the list is old, stderr says so. */
 int show_list(struct ctl *ctl, const struct show_list *list);
 
 /* The same for a list that is there already, which stays the caller's. */
@@ -35,12 +35,12 @@ void show_linef(struct table *table, const char *label, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
 /*
- * Whether a node, a VM or the status is what was known when this node last took part in the
- * cluster, and not what is now. The line that says so, if it is.
+ * Whether a node, a VM or the status dates from when this node last took part in the cluster; and
+ * the line that says so.
  */
 bool show_is_old(const json_t *record);
 void show_as_of(struct table *table, const json_t *record);
-/* The same of all that is about to be told, on stderr. */
+/* The same for all the output that follows, on stderr. */
 void show_say_as_of(struct ctl *ctl);
 
 /*
@@ -51,13 +51,13 @@ void show_say_as_of(struct ctl *ctl);
 char *show_brief(const char *text);
 
 /*
- * What is worth knowing of a VM in a few words, the most urgent first; "" if nothing is. name:
- * for the commands that are advised: its own, or "NAME", which is the same for all that have the
- * same. The caller frees it.
+ * The most urgent facts about a VM in a few words; "" if there are none. name: for the advised
+ * commands: the VM's own, or "NAME", which makes the text equal for VMs with the same problem. The
+ * caller frees it.
  */
 char *show_vm_detail(const json_t *vm, const char *name);
 
-/* What the node is on which a VM runs and should not: "none of its owners"; NULL if all is well. */
+/* Why a VM should not run on its node: "none of its owners"; NULL if all is well. */
 const char *show_vm_misplaced(const json_t *vm);
 
 /* Why a VM is paused and what to do; "" if it is not, or should be. The caller frees it. */

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* Of the newest events; a start that has just failed is among them. */
+/* The newest events that are read; a start that has just failed is among them. */
 enum { EVENTS_LOOKED_AT = 500 };
 
 bool start_failure_is_failed(const json_t *operation)
@@ -17,7 +17,7 @@ bool start_failure_is_failed(const json_t *operation)
 	       *field_text(operation, "vm_name");
 }
 
-/* One that begins with what is there already says more: the operation's own words may. */
+/* A text that begins with a listed one replaces it: the operation's own words may say more. */
 static void add_once(json_t *causes, const char *text)
 {
 	for (size_t i = 0; i < json_array_size(causes); i++) {
@@ -56,7 +56,7 @@ json_t *start_failure_causes(struct ctl *ctl, const json_t *operation)
 	return causes;
 }
 
-/* The VM as it is now; NULL if it is not told. */
+/* The VM as it is now; NULL if the query fails. */
 static json_t *failure_fetch_vm(struct ctl *ctl, const char *name)
 {
 	struct ctl_error error = { 0 };

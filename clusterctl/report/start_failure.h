@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Started: what is told of a start that failed. The operation ends with the last node's words;
- * what each node said stands in the events.
+ * Reports a start that failed. The operation ends with the last node's error; the events have the
+ * error of each node.
  */
 #ifndef CLUSTERCTL_REPORT_START_FAILURE_H
 #define CLUSTERCTL_REPORT_START_FAILURE_H

@@ -52,7 +52,7 @@ static void add_number(struct findings *findings, const char *name, json_int_t n
 	findings_add(findings, name, "", "%" JSON_INTEGER_FORMAT, number);
 }
 
-/* ---------------------------------------------------------------- what it said */
+/* ---------------------------------------------------------------- what it reported */
 
 static void add_answer(const json_t *node, const json_t *host, struct findings *findings)
 {
@@ -77,7 +77,7 @@ static void add_findings(const json_t *said, struct findings *findings)
 			     field_text(one, "value"));
 }
 
-/* What a node did not tell of its ways and of its disks is no sign that they are good. */
+/* A node's silence about its links and disks is no sign that they are good. */
 static void add_silence(const struct facts_sources *sources, const char *node,
 			struct findings *findings)
 {
@@ -101,7 +101,7 @@ static void add_silence(const struct facts_sources *sources, const char *node,
 	}
 }
 
-/* "link 0 to 3": Corosync knows nodes by their ids. One that is away is told of elsewhere. */
+/* "link 0 to 3": Corosync knows nodes by their ids. An absent node is reported elsewhere. */
 static void add_links(const json_t *nodes, const json_t *said, struct findings *findings)
 {
 	const json_t *one;
@@ -147,7 +147,9 @@ static bool has_told(const json_t *list, const char *node)
 	return field_true(said, "answered") && !*field_text(said, "why");
 }
 
-/* Those that an agent has just seen stand before those on record, which are some seconds old. */
+/*
+ * Bridges that an agent has just seen take precedence over those on record, which are seconds old.
+ */
 static void add_bridges(const struct facts_sources *sources, const char *node,
 			struct findings *findings)
 {
@@ -161,7 +163,7 @@ static void add_bridges(const struct facts_sources *sources, const char *node,
 	findings_add(findings, "bridges", "", "%s", buf_str(&set));
 }
 
-/* Without libvirt's answer nothing is known of what it has; that it is away, status says. */
+/* Without libvirt's answer its facts are unknown; status reports that it is away. */
 static void add_facts(const json_t *facts, struct findings *findings)
 {
 	if (!json_is_object(facts))
@@ -186,7 +188,7 @@ static void add_facts(const json_t *facts, struct findings *findings)
 	add_set(findings, "networks", json_object_get(facts, "networks"));
 }
 
-/* When it was seen to work last, or not to; nothing where nobody has tried. */
+/* When the last test succeeded or failed; nothing if there was no test. */
 static void add_tried(struct findings *findings, const char *name, const char *of,
 		      json_int_t good_ms, json_int_t failed_ms)
 {
@@ -198,7 +200,7 @@ static void add_tried(struct findings *findings, const char *name, const char *o
 		findings_add(findings, name, of, "it did not on %s", show_time(time, failed_ms));
 }
 
-/* Of a node that is to end its VMs itself, with fence.self. Where nothing runs, nobody says why. */
+/* For a self-fencing node (fence.self). A watchdog that does not run reports no reason. */
 static void add_watchdog(const json_t *node, const json_t *settings, struct findings *findings)
 {
 	const json_t *self = json_object_get(node, "self_fence");
@@ -216,7 +218,7 @@ static void add_watchdog(const json_t *node, const json_t *settings, struct find
 		     field_true(self, "weak") ? "it is a program of the kernel" : "yes");
 }
 
-/* Nothing where nobody knows: most power strips cannot tell. */
+/* Adds nothing if the node is unknown, as with most power strips. */
 static void add_owner(const json_t *fence, const json_t *target, const json_t *hosts,
 		      const char *node, struct findings *findings)
 {
@@ -282,7 +284,7 @@ static void add_cpu(const json_t *cpu, struct findings *findings)
 	add_text_finding(findings, "cpu-left-out", field_text(cpu, "beyond"));
 }
 
-/* An administrator may have bound it to one node, who knows that then. */
+/* An administrator may have bound the VM to one node on purpose. */
 static bool is_bound(const json_t *vms, const char *name)
 {
 	const json_t *vm = record_of(vms, "name", name);
@@ -341,7 +343,7 @@ static void add_node_facts(const struct facts_sources *sources, const json_t *no
 	add_trials(node, sources->trials, &ret->findings);
 	if (sources->hosts)
 		add_answer(node, record_of(sources->hosts, "node_name", name), &ret->findings);
-	/* What it was before it went is of no use beside what the others are. */
+	/* Old facts of an absent node cannot be compared with those of the others. */
 	if (!field_true(node, "member"))
 		return;
 	add_findings(record_of(sources->hosts, "node_name", name), &ret->findings);

@@ -34,9 +34,7 @@ void facts_add_storage(const struct facts_sources *sources, const json_t *node,
 void facts_add_firmware(const struct facts_sources *sources, const json_t *node,
 			struct findings *findings);
 
-/*
- * What that node's agent for the volume has told (agents/volume/latency_file.h); "" if it has not.
- */
+/* A figure from that node's agent for the volume (agents/volume/latency_file.h); "" if none. */
 const char *facts_counted(const json_t *devices, const char *node, const char *name,
 			  const json_t *volume);
 

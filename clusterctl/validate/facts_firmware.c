@@ -16,7 +16,7 @@ static bool text_is_listed(const json_t *texts, const char *text)
 	return false;
 }
 
-/* Might it have to run there? */
+/* Whether the VM might have to run on the node. */
 static bool may_have(const json_t *node, const json_t *vm)
 {
 	const json_t *owners = json_object_get(vm, "possible_owners"), *owner;

@@ -13,7 +13,7 @@ enum { FULL = 100, ENOUGH = 10 };
 
 static const char NO_ABORT[] = "the array has no PREEMPT AND ABORT";
 
-/* ---------------------------------------------------------------- whose */
+/* ---------------------------------------------------------------- which nodes */
 
 static bool volume_is_for_node(const json_t *volume, const json_t *node)
 {
@@ -26,7 +26,7 @@ static bool volume_is_for_node(const json_t *volume, const json_t *node)
 	return json_array_size(ids) == 0;
 }
 
-/* One that is offline need not be anywhere. What is a directory is never switched off. */
+/* An offline volume need not be anywhere. A directory is never offline. */
 static bool volume_is_enabled(const json_t *volume)
 {
 	return field_is(volume, "driver", "dir") || field_is(volume, "state", "online") ||
@@ -70,7 +70,7 @@ static void add_use(const json_t *volume, const char *node, struct findings *fin
 		findings_add(findings, "volume-state", name, "%s", *reason ? reason : "yes");
 }
 
-/* Its owner has measured that; of a directory, which has none, nobody does better than another. */
+/* The volume owner has measured it; a directory has no owner, so any node will do. */
 static void add_space(const json_t *volume, const json_t *node, struct findings *findings)
 {
 	const char *name = field_text(node, "name"), *owner = field_text(volume, "owner_name");
@@ -101,7 +101,7 @@ static void add_missing_lun(const json_t *volume, const json_t *seen, struct fin
 {
 	const json_t *other = lun_with_volume(seen, field_number(volume, "id"));
 
-	/* More LUNs than can be told: it may be one of them. */
+	/* The list of LUNs is cut short: the LUN may be among the rest. */
 	if (field_number(seen, "left_out"))
 		return;
 	if (other)
@@ -122,7 +122,7 @@ static void add_lun_facts(const json_t *volume, const json_t *lun, struct findin
 
 	paths = portals > paths ? portals : paths;
 	findings_add(findings, "lun", name, "yes");
-	/* Over a bond there are two ways by one path. */
+	/* A single path over a bond counts as two. */
 	findings_add(findings, "lun-paths", name, "%" JSON_INTEGER_FORMAT,
 		     paths == 1 && field_true(lun, "several_cards") ? 2 : paths);
 	if (up < paths)
@@ -155,7 +155,7 @@ static void add_volume(const json_t *volume, const json_t *node, const json_t *s
 		add_missing_lun(volume, seen, findings);
 }
 
-/* ---------------------------------------------------------------- how it answers */
+/* ---------------------------------------------------------------- its response times */
 
 /* What the volume's agent there has counted; "" if it has not. */
 static const char *volume_counter(const json_t *seen, const char *name, const json_t *volume)
@@ -199,7 +199,7 @@ static bool id_text_has(const char *ids, json_int_t id)
 	return strstr(all, one) != NULL;
 }
 
-/* It has used the volume for a while: its heartbeats are there to be seen. */
+/* The node has used the volume for a while, so its heartbeats should be visible. */
 static bool node_writes_heartbeats(const struct facts_sources *sources, const json_t *volume,
 				   const json_t *node)
 {
@@ -235,7 +235,7 @@ static void add_heard(const struct facts_sources *sources, const json_t *volume,
 
 /* ---------------------------------------------------------------- LUNs */
 
-/* The volume's name, or for one that could become a volume its own; "": no affair of ours. */
+/* The volume's name, or the LUN's own if it could become a volume; "": it is of no interest. */
 static const char *lun_display_name(const struct facts_sources *sources, const json_t *lun)
 {
 	const char *wwid = field_text(lun, "wwid");
@@ -245,7 +245,7 @@ static const char *lun_display_name(const struct facts_sources *sources, const j
 	json_array_foreach(sources->volumes, i, one)
 		if (wwid_same(field_text(one, "wwid"), wwid))
 			return volume_is_enabled(one) ? field_text(one, "name") : "";
-	/* Disks of the nodes' own may have one name on all of them. */
+	/* Local disks may have the same name on all nodes. */
 	if (!field_is(lun, "content", "empty") || *field_text(lun, "use"))
 		return "";
 	json_array_foreach(sources->devices, i, one)

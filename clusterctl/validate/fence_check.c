@@ -41,7 +41,7 @@ static bool trial_begin(struct ctl *ctl, json_t *trial, const json_t *nodes, boo
 	return true;
 }
 
-/* Those behind it in the list, so that each node asks for two others. */
+/* Asks the nodes that follow it in the list, so that each node tests two others. */
 static bool trials_begin_for_node(struct ctl *ctl, const json_t *nodes, const json_t *fence,
 				  json_int_t id, json_t *trials, struct ctl_error *ret_error)
 {
@@ -64,7 +64,7 @@ static bool trials_begin_for_node(struct ctl *ctl, const json_t *nodes, const js
 	return true;
 }
 
-/* However long that takes: the daemon ends each (fence.timeout_s), and one that runs counts. */
+/* Waits without a limit: the daemon ends each test (fence.timeout_s), and a running one counts. */
 static bool trials_await(struct ctl *ctl, const json_t *trials, struct ctl_error *ret_error)
 {
 	json_t *trial;

@@ -10,7 +10,7 @@
 
 enum { UUID_LEN = 36 };
 
-/* Where agents for IPMI and Redfish go if nothing is said. */
+/* The default ports of agents for IPMI and Redfish. */
 static const char *const usual_ports[] = { "", "623", "443" };
 
 /* A list of keys and values, or an object. */
@@ -40,7 +40,7 @@ struct fence_place fence_place_of(const json_t *params, const char *plug)
 	};
 }
 
-/* Behind another port may be another machine: somebody passes that on. */
+/* Another port may be forwarded to another machine. */
 static bool has_usual_port(const struct fence_place *place)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(usual_ports); i++)
@@ -66,7 +66,7 @@ static bool addrinfo_contains(const struct addrinfo *list, const char *address)
 	return false;
 }
 
-/* Has the node told this of itself? addresses: of its BMC; uuid: of the machine. */
+/* Whether the node has reported these as its own. addresses: of its BMC; uuid: of the machine. */
 static bool has_told(const json_t *host, const struct addrinfo *addresses, const char *uuid)
 {
 	const json_t *finding;
@@ -81,7 +81,7 @@ static bool has_told(const json_t *host, const struct addrinfo *addresses, const
 	return false;
 }
 
-/* Some makers give all their machines one uuid, or one address that nobody has changed. */
+/* Some makers give all their machines one uuid, or one default address. */
 static const json_t *who_has_told(const json_t *hosts, const struct addrinfo *addresses,
 				  const char *uuid, const char *node)
 {

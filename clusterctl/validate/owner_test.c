@@ -22,7 +22,7 @@ struct tour {
 	struct ctl *ctl;
 	const json_t *listed;		/* as it was some time ago */
 	json_t *before, *devices;	/* as all was when it began */
-	json_t *volume, *seen;		/* as it is now; NULL: nobody knows */
+	json_t *volume, *seen;		/* as it is now; NULL: unknown */
 };
 
 /* ---------------------------------------------------------------- looking */
@@ -49,7 +49,7 @@ static void replace_json(json_t **old, json_t *new)
 	*old = new;
 }
 
-/* Nothing is lost when a question is: it is asked again. */
+/* A failed query does no harm: it is repeated. */
 static void look_at_volume(struct tour *tour)
 {
 	struct ctl_error error = { 0 };
@@ -69,7 +69,7 @@ static void look_at_nodes(struct tour *tour)
 	replace_json(&tour->seen, seen);
 }
 
-/* What the node's agent for the volume has told; -1: nothing. */
+/* A figure from the node's agent for the volume; -1: none. */
 static json_int_t reported_number(const struct tour *tour, const json_t *devices, const char *node,
 				  const char *name)
 {
@@ -80,7 +80,7 @@ static json_int_t reported_number(const struct tour *tour, const json_t *devices
 
 /* ---------------------------------------------------------------- one move */
 
-/* On record, and by its own word: it holds the LUN's reservation. */
+/* The node is the owner on record, and reports that it holds the LUN's reservation. */
 static bool node_owns_volume(struct tour *tour, const char *node)
 {
 	look_at_volume(tour);
@@ -162,7 +162,7 @@ static void leave_out(const struct tour *tour, const char *node, const char *why
 	json_object_set_new(row_of(rows, tour, node), "untried", json_string(why));
 }
 
-/* Whatever went wrong, it goes back at last. */
+/* The volume returns to its first owner in the end, even after a failure. */
 static void tour_visit_nodes(struct tour *tour, json_t *rows)
 {
 	const char *owner = field_text(tour->before, "owner_name");
@@ -199,7 +199,7 @@ static bool have_written(const struct tour *tour, const json_t *then)
 	return true;
 }
 
-/* What is written during the last move is told after it. */
+/* Heartbeats written during the last move are reported after it. */
 static void await_beats(struct tour *tour)
 {
 	uint64_t end_ms = clock_ms() + BEATS_MS;
@@ -213,7 +213,7 @@ static void await_beats(struct tour *tour)
 	look_at_volume(tour);
 }
 
-/* Since when it has its access is on record, so that no moment without it is missed. */
+/* The record says since when a node has access, so no interruption is missed. */
 static bool has_kept(const json_t *before, const json_t *now)
 {
 	return member_has_access(now) &&
@@ -237,7 +237,7 @@ static void tour_compare_members(const struct tour *tour, json_t *rows)
 		row = row_of(rows, tour, node);
 		if (tour->volume)
 			json_object_set_new(row, "kept", json_boolean(has_kept(member, now)));
-		/* Its agent counts anew if it was started anew. */
+		/* A restarted agent counts from zero. */
 		if (was >= 0 && is >= was)
 			json_object_set_new(row, "late", json_integer(is - was));
 	}
@@ -278,7 +278,9 @@ static char *obstacle_of(const struct tour *tour)
 					  *reason ? reason : "its clusterd may be older, or have "
 							     "just begun");
 	}
-	/* It has it already: that changes nothing, and is refused if all else would be. */
+	/*
+	 * A request for the current owner changes nothing, and is refused if all others would be.
+	 */
 	return tour_request_owner(tour, owner);
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Owners: each volume that is online goes to each node that reaches it, and back to the owner that
- * it had, by what clusterctl volume move does. So it has an owner at any moment, also if this is
- * cut off.
+ * Tests volume owners: each online volume moves to each node that reaches it, and back to its first
+ * owner, as with clusterctl volume move. So it always has an owner, even if the test is
+ * interrupted.
  */
 #ifndef CLUSTERCTL_VALIDATE_OWNER_TEST_H
 #define CLUSTERCTL_VALIDATE_OWNER_TEST_H

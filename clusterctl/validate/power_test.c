@@ -10,7 +10,7 @@
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/validate/fence_check.h"
 
-/* Whatever else runs there, nobody has asked the cluster about. */
+/* The cluster does not know what else runs on the node, so the user must confirm. */
 static int confirm_power_test(struct ctl *ctl, const char *node, const char *what)
 {
 	_cleanup_(freep) char *option = mem_printf("--yes %s", node);
@@ -70,7 +70,7 @@ static json_t *devices_of(const json_t *fences, json_int_t node)
 	return own;
 }
 
-/* Each is asked first how its node is: one that does not answer is told to switch nothing. */
+/* Each device is first asked for its node's state: one that does not answer switches nothing. */
 static int switch_by_each(struct ctl *ctl, const char *node, const json_t *nodes,
 			  const json_t *fences)
 {
@@ -118,7 +118,7 @@ int power_test_run(struct ctl *ctl)
 	const char *off = cli_value(ctl->call, "switch"), *reset = cli_value(ctl->call, "reset");
 	int exit = EXIT_OK;
 
-	/* First what takes an armed watchdog: that is armed again only some time after a boot. */
+	/* The reset comes first: it needs an armed watchdog, and arming takes time after a boot. */
 	if (reset)
 		exit = confirm_power_test(
 			ctl, reset,

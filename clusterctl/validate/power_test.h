@@ -9,9 +9,8 @@
 #include "clusterctl/client/session.h"
 
 /*
- * As --switch and --reset of the command want it; nothing without them. What came of it is on
- * record, for the checks to judge. An exit other than EXIT_OK: it was not begun or not waited for,
- * and that was said.
+ * Runs the tests that --switch and --reset ask for. The results are on record, for the checks to
+ * judge. An exit other than EXIT_OK: a test was not begun or not waited for, which was printed.
  */
 int power_test_run(struct ctl *ctl);
 

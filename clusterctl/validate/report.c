@@ -20,7 +20,7 @@ static json_t *node_names_json(const struct cluster_facts *site, uint64_t nodes)
 	return names;
 }
 
-/* The result for one node: of what the others lack, nothing is told. */
+/* The result for one node, without the problems of the others. */
 static void take_part(const struct cluster_facts *site, const char *node,
 		      struct check_verdict *verdict)
 {
@@ -161,7 +161,7 @@ static bool check_passed(const json_t *validation, const char *id)
 	return false;
 }
 
-/* What nodes had that are away now is not good again. */
+/* A problem of nodes that are absent now does not count as mended. */
 static bool are_here(const json_t *was, const json_t *nodes)
 {
 	const json_t *id;
@@ -227,7 +227,7 @@ json_t *validation_brief(const json_t *validation, const json_t *nodes)
 			 json_object_get(validation, "passed"), "results", results);
 }
 
-/* Of one whose libvirt is away nobody knows what it has. */
+/* The facts of a node whose libvirt is away are unknown. */
 static bool knows_itself(const json_t *node)
 {
 	const json_t *facts = json_object_get(node, "facts");

@@ -33,7 +33,7 @@ void validation_compare(json_t *validation, const json_t *kept, const json_t *no
 			const char *node);
 /* What of it the cluster keeps (ValidationKeep of wire/schema.proto). */
 json_t *validation_brief(const json_t *validation, const json_t *nodes);
-/* The numbers of the nodes that told all about themselves: hosts as the daemon has them. */
+/* The numbers of the nodes that reported all their facts. hosts: as the daemon has them. */
 json_t *validation_seen(const json_t *nodes, const json_t *hosts);
 
 /* To stdout. */

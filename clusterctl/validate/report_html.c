@@ -68,7 +68,7 @@ static void write_list(const json_t *texts, FILE *out)
 	}
 }
 
-/* Who reads it may be in another time zone. */
+/* The reader may be in another time zone. */
 static void write_time(json_int_t wall_ms, FILE *out)
 {
 	time_t seconds = (time_t)(wall_ms / 1000);

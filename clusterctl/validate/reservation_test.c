@@ -19,7 +19,7 @@ struct pair {
 	const char *lun;
 	const json_t *nodes[2];
 	json_int_t turn;
-	uint16_t run;		/* the nodes are at one at a time */
+	uint16_t run;		/* the nodes take part in one run at a time */
 };
 
 /* ---------------------------------------------------------------- one turn */
@@ -35,7 +35,7 @@ static const char *answer_finding(const json_t *answer, const char *name)
 	return "";
 }
 
-/* An answer to another turn is that of a test that somebody else has begun. */
+/* An answer to another turn belongs to a test that another user has begun. */
 static void pair_read_answer(const struct pair *pair, const json_t *answer,
 			     struct reservation_answer *ret)
 {
@@ -123,7 +123,7 @@ static size_t find_nodes(const json_t *nodes, const json_t *devices, const char 
 	return n;
 }
 
-/* Who does not tell its LUNs may have a guest that uses this one. */
+/* A node that does not report its LUNs may have a guest that uses this one. */
 static bool check_all_answered(const json_t *devices, const char *lun, struct ctl_error *ret_error)
 {
 	const json_t *seen;
@@ -142,7 +142,7 @@ static bool check_all_answered(const json_t *devices, const char *lun, struct ct
 	return true;
 }
 
-/* Another test may be under way, or have been cut off just now. */
+/* Another test may be under way, or have been interrupted just now. */
 static bool ask_first(struct ctl *ctl, json_t *request, json_t **ret, struct ctl_error *ret_error)
 {
 	uint64_t end_ms = clock_ms() + OTHERS_MS;
@@ -158,7 +158,10 @@ static bool ask_first(struct ctl *ctl, json_t *request, json_t **ret, struct ctl
 	return ok;
 }
 
-/* All that see it look before the first one registers, as that keeps the others from writing. */
+/*
+ * All nodes that see the LUN check it before the first one registers, which keeps the others from
+ * writing.
+ */
 static bool check_lun_on_nodes(struct pair *pair, const json_t *const there[], size_t n,
 			       struct ctl_error *ret_error)
 {
@@ -211,7 +214,7 @@ static bool pair_run_script(struct pair *pair, json_t *pairs, struct reservation
 	return is_tried;
 }
 
-/* What stands in the way of two may be a write that hangs, so it ends there. */
+/* A pair may be blocked by a write that hangs, so the test ends there. */
 static json_t *run_all_pairs(struct pair *pair, const json_t *const there[], size_t n,
 			     struct ctl_error *ret_error)
 {
