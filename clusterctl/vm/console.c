@@ -20,7 +20,7 @@ enum {
 	PENDING_MAX = 16384, /* typed and not yet taken by the guest; then stdin waits */
 	CHUNK = 4096,
 	KEEPALIVE_S = 2,
-	KEEPALIVE_MISSED = 3, /* a node whose plug was pulled says no good-bye */
+	KEEPALIVE_MISSED = 3, /* a node that loses power does not close the connection */
 };
 
 struct console {
@@ -35,10 +35,7 @@ struct console {
 	int stdin_watch, signal_watch, signal_fd;
 };
 
-/*
- * libvirt writes errors to stderr unless somebody takes them; ours are told by whom they
- * concern.
- */
+/* Without a handler libvirt writes errors to stderr; here the callers report them. */
 static void console_ignore_error(void *context, virErrorPtr error)
 {
 }
@@ -301,7 +298,7 @@ enum console_end console_run(struct console *console)
 	while (!console->over)
 		if (virEventRunDefaultImpl() < 0)
 			console_set_end(console, CONSOLE_CLOSED);
-	/* The stream may have been told before the connection was. */
+	/* The stream may have noticed the end before the connection did. */
 	if (console->end == CONSOLE_CLOSED && virConnectIsAlive(console->connection) != 1)
 		console->end = CONSOLE_CUT;
 	drop_watches(console);

@@ -4,7 +4,7 @@
  * through libvirt.
  *
  * On a terminal every key goes to the guest but the escape, ^]. Otherwise stdin and stdout are
- * passed through as they are, and the end of stdin is not the end: what the guest still says is
+ * passed through as they are, and the end of stdin is not the end: the guest's output is
  * passed on until its side ends.
  */
 #ifndef CLUSTERCTL_VM_CONSOLE_H
@@ -16,19 +16,19 @@
 struct console;
 
 enum console_end {
-	CONSOLE_LEFT,   /* escape, or a signal told us to go */
+	CONSOLE_LEFT,   /* escape, or a signal */
 	CONSOLE_CLOSED, /* the other side ended: shut down, moved away, taken over */
 	CONSOLE_CUT,    /* libvirt is not reached any more; it may hold the session still */
-	CONSOLE_OUTPUT, /* nobody reads our stdout any more */
+	CONSOLE_OUTPUT, /* our stdout has no reader any more */
 };
 
 /* Makes libvirt ready; once, before anything else. 0 or -EIO. */
 int console_init(void);
 
 /*
- * Opens the first console of a domain. take_over: end the session of somebody else. -ENOENT: no
- * such domain is active there; -EBUSY: somebody else has it, as far as libvirt tells; -EIO:
- * anything else; with libvirt's sentence in why.
+ * Opens the first console of a domain. take_over: end another user's session. -ENOENT: no such
+ * domain is active there; -EBUSY: libvirt reports another session; -EIO: anything else; with
+ * libvirt's sentence in why.
  */
 int console_open(const char *uri, const char *uuid, bool take_over, struct console **ret, char *why,
 		 size_t size);

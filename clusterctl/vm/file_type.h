@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tells the type of a file to be imported by its content; names say nothing. qemu-img takes any
- * unknown file for a raw disk, be it a letter to grandma, so whatever can be known to be none is
- * refused with what it is.
+ * Detects the type of a file to be imported by its content; names say nothing. qemu-img takes any
+ * unknown file for a raw disk, even a letter, so a file that is known to be no disk is refused,
+ * with its type.
  */
 #ifndef CLUSTERCTL_VM_FILE_TYPE_H
 #define CLUSTERCTL_VM_FILE_TYPE_H
@@ -30,7 +30,7 @@ enum file_type file_type_judge(const struct buf *head, struct buf *why);
  */
 int file_type_find(const char *path, char **ret, struct buf *why);
 
-/* What cannot be read is taken for a disk: who reads it then says why not. */
+/* An unreadable file counts as a disk: the code that reads it then reports the error. */
 enum file_type file_type_look(const char *path, struct buf *why);
 
 #endif

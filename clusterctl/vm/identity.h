@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Identity: by what a network and the licences of a guest know it: the addresses of its network
- * cards, and the uuid of its machine. A VM that comes keeps both, unless another one has them: a
- * copy of a guest is another guest.
+ * Identity: what a network and a guest's licences know it by: the addresses of its network cards,
+ * and the uuid of its machine. An imported VM keeps both, unless another VM has them: a copy of a
+ * guest is another guest.
  */
 #ifndef CLUSTERCTL_VM_IDENTITY_H
 #define CLUSTERCTL_VM_IDENTITY_H
@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-/* The name of the VM that has it, among vms as the daemon lists them; NULL: nobody has it. */
+/* The name of the VM that has it, among vms as the daemon lists them; NULL: none has it. */
 const char *identity_of_mac(const json_t *vms, const char *mac);
 const char *identity_of_uuid(const json_t *vms, const char *uuid);
 

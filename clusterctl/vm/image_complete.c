@@ -84,8 +84,8 @@ static bool lacks_clusters(const struct image *image, uint64_t size)
 }
 
 /*
- * Others count their blocks themselves. One that was not closed well may have faults of another
- * kind, which do no harm here; so it has to end behind its file, too.
+ * qemu-img checks the other formats. An image that was not closed cleanly may have other faults,
+ * which do no harm here; so it is incomplete only if it also ends beyond its file.
  */
 static int run_image_check(const struct image *image, uint64_t size, bool *ret_lacks,
 			   struct buf *why)

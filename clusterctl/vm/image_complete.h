@@ -10,7 +10,7 @@
 
 /*
  * within: the bytes that it has in an archive; 0: it is a file of its own. -EINVAL, or -EINTR, with
- * a sentence. What cannot be told is taken for whole: a raw image has no end of its own.
+ * a sentence. An image is complete in case of doubt: a raw image has no end of its own.
  */
 int image_complete_check(const struct image *image, uint64_t within, struct buf *why);
 

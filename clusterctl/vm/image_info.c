@@ -61,7 +61,7 @@ void image_free(struct image *image)
 	*image = (struct image){ 0 };
 }
 
-/* ---- judging what was told ---- */
+/* ---- judging qemu-img's report ---- */
 
 /*
  * The text alone decides: /dir/other is beside /dir/image; /dir/x/other, /dir/../other, other, and
@@ -108,7 +108,7 @@ static int add_part(struct image *image, const char *other, struct buf *why)
 }
 
 /*
- * It is told as it stands in the image: from its directory on, if it is no absolute path. With a
+ * The name is as it stands in the image: relative to its directory, unless it is absolute. With a
  * colon it could be more than a file.
  */
 static int add_data_file(struct image *image, const char *name, struct buf *why)
@@ -232,7 +232,7 @@ static int image_run_tool(struct subprocess *tool, struct buf *why)
 	return r == -EINTR ? r : -EINVAL;
 }
 
-/* qemu-img takes all for a raw disk that it does not know. */
+/* qemu-img takes every unknown file for a raw disk. */
 static int check_disk(const char *path, struct buf *why)
 {
 	_cleanup_(buf_free) struct buf said = { 0 };
@@ -250,7 +250,7 @@ static int check_disk(const char *path, struct buf *why)
 	}
 }
 
-/* A link could lead anywhere, and a device is no image that somebody sent. */
+/* A link could lead anywhere, and a device is not an image file. */
 static int check_beside(const char *path, struct buf *why)
 {
 	struct stat st;
@@ -314,7 +314,7 @@ static int check_whole(const char *path, struct buf *why)
 	return 0;
 }
 
-/* What its path and format do not say, as json:{…}; else NULL. format NULL: to be found out. */
+/* A json:{…} spec if path and format do not say it all; else NULL. format NULL: to be detected. */
 static char *image_json_spec(const char *path, const char *format, const struct span *span)
 {
 	bool is_vhd = format && strcmp(format, "vpc") == 0;
@@ -332,7 +332,7 @@ static char *image_json_spec(const char *path, const char *format, const struct 
 	whole = json_pack("{s:o}", "file", file);
 	if (format)
 		json_object_set_new(whole, "driver", json_string(format));
-	/* Not what the rounded geometry of some creators makes of it. */
+	/* The exact size, not the rounded geometry that some creators write. */
 	if (is_vhd)
 		json_object_set_new(whole, "force_size_calc", json_string("current_size"));
 	text = json_dumps(whole, JSON_COMPACT | JSON_SORT_KEYS);
@@ -386,7 +386,9 @@ static int read_one(const char *path, const char *format, const struct span *spa
 	struct image image = { 0 };
 	int r;
 
-	/* It may stand in a definition or an image, and could be a way to reach a server. */
+	/*
+	 * The format may come from a definition or an image, and could be a way to reach a server.
+	 */
 	if (format && !format_is_known(format))
 		return image_refuse(why, "its format is said to be '%s'; " TAKEN " are taken",
 				    format);
@@ -462,7 +464,9 @@ int image_read_within(const char *archive, uint64_t offset, uint64_t size, struc
 	return image_read_checked(archive, NULL, &(struct span){ offset, size }, ret, why);
 }
 
-/* Of a VHDX qemu-img does not know what is in use; it is never compressed, so its file tells. */
+/*
+ * qemu-img does not know how much of a VHDX is in use; it is never compressed, so its file tells.
+ */
 static uint64_t data_of_vhdx(const struct image *image, uint64_t told)
 {
 	struct stat st;
@@ -479,7 +483,7 @@ int image_measure(const struct image *image, uint64_t *ret_data, uint64_t *ret_f
 	json_t *told;
 	int r;
 
-	/* Of a raw file it would only tell the size; this counts what is in use. */
+	/* For a raw file it would only report the size; this counts what is in use. */
 	argv_add_all(&tool.words, "qemu-img", "measure", "--output=json", "-O", "qcow2", NULL);
 	image_add_words(image, &tool.words);
 	r = image_run_tool(&tool, why);
@@ -538,7 +542,7 @@ static int read_head(const struct image *image, struct buf *ret, struct buf *why
 	return r;
 }
 
-/* Who is interrupted leaves no file behind. */
+/* An interrupted call leaves no file behind. */
 int image_head(const struct image *image, struct buf *ret, struct buf *why)
 {
 	int r;

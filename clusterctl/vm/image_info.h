@@ -2,9 +2,9 @@
 /*
  * Image: a disk image from somewhere else, as qemu-img sees it.
  *
- * Nothing is believed of it: its name says nothing about its format, and what stands in it may name
- * any file of this machine as a part of it. So only files beside it can be parts, and whatever
- * reads it does so within limits.
+ * The image is not trusted: its name says nothing about its format, and its content may name any
+ * file of this machine as a part of it. So only files beside it can be parts, and programs that
+ * read it run within limits.
  */
 #ifndef CLUSTERCTL_VM_IMAGE_INFO_H
 #define CLUSTERCTL_VM_IMAGE_INFO_H
@@ -19,12 +19,12 @@
 
 struct image {
 	char *path;    /* absolute, without symbolic links */
-	char *directory; /* in which that is: programs run there that read it */
+	char *directory; /* of path: programs that read the image run there */
 	char *format;  /* as qemu-img calls it: raw, qcow2, vmdk, vpc (VHD), vhdx, vdi, … */
 	char *spelled; /* json:{…} for qemu-img, if path and format do not say it all; or NULL */
 	uint64_t size; /* bytes, as the guest sees it */
 	char *backing; /* a file beside it of which this one has only the changes; NULL: none */
-	char *backing_format; /* NULL: not told */
+	char *backing_format; /* NULL: not stated */
 	char **parts;         /* other files beside it that hold its data */
 	size_t parts_n;
 	uint64_t parts_size; /* what they must have together at least; 0: not known */
@@ -35,8 +35,8 @@ void image_free(struct image *image);
 extern const struct subprocess_limits image_limits;
 
 /*
- * What `qemu-img info --output=json` said of the file at that path. -EINVAL with a sentence if it
- * is not fit to be imported. Looks at nothing but the text.
+ * Judges the output of `qemu-img info --output=json` for the file at that path. -EINVAL with a
+ * sentence if it is not fit to be imported. Looks at nothing but the text.
  */
 int image_judge(const char *json, size_t size, const char *path, struct image *ret,
 		struct buf *why);

@@ -154,7 +154,7 @@ bool import_choose_volume(struct import *import, const char *name, struct ctl_er
 	return false;
 }
 
-/* list: bridges, networks. One that is full does not name all. */
+/* list: bridges, networks. A full list may be incomplete. */
 static bool node_has(const json_t *node, const char *list, const char *wanted)
 {
 	const json_t *names = json_object_get(json_object_get(node, "facts"), list), *name;
@@ -290,7 +290,7 @@ bool import_find_bridge(const struct import *import, const char *network, const 
 	return false;
 }
 
-/* Nodes that have not told yet are taken to have KVM, as all but test clusters do. */
+/* Nodes that have not reported yet are assumed to have KVM, as all but test clusters do. */
 bool import_has_kvm(const struct import *import)
 {
 	const json_t *node;
@@ -513,7 +513,7 @@ static bool check_space(const struct import *import, const struct incoming *inco
 	return true;
 }
 
-/* Nobody has to copy again only because the cluster could not be asked then. */
+/* Saves the definition, so that an unreachable cluster does not force another copy. */
 static bool keep_definition(const struct import *import, const char *directory,
 			    struct ctl_error *ret_error)
 {
@@ -562,7 +562,7 @@ static bool copy_all(struct import *import, struct ctl_error *ret_error)
 	_cleanup_(buf_free) struct buf why = { 0 };
 	bool ok = false;
 
-	/* The daemon ends a connection on which nothing is said for long. */
+	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(import->ctl);
 	subprocess_hold_signals();
 	if ((import->joins ? staging_join : staging_open)(import->volume, import->name, &incoming,
@@ -577,7 +577,7 @@ static bool copy_all(struct import *import, struct ctl_error *ret_error)
 
 /* ---- what it needs of the nodes ---- */
 
-/* Nodes that have told what they have, and have no UEFI firmware; *ret_all: that are all. */
+/* Nodes that have reported their facts and have no UEFI firmware; *ret_all: that is all of them. */
 static char *without_uefi(const struct import *import, bool *ret_all)
 {
 	struct buf names = { 0 };
@@ -596,7 +596,7 @@ static char *without_uefi(const struct import *import, bool *ret_all)
 	return buf_steal_str(&names);
 }
 
-/* Only who wants it to start now has to have all of that by now; others are told. */
+/* A missing package is an error only if the VM is to start now; otherwise it is a warning. */
 static bool report_missing_package(const struct import *import, const char *what,
 				   const char *packages, struct ctl_error *ret_error)
 {
@@ -640,7 +640,7 @@ static bool check_programs(const struct import *import, struct ctl_error *ret_er
 
 /* ---- the whole ---- */
 
-/* What the cluster will refuse is refused before hours are spent on copying. */
+/* Refuses what the cluster would refuse, before hours are spent on copying. */
 bool import_check_definition(const struct import *import, struct ctl_error *ret_error)
 {
 	_cleanup_(domain_freep) struct domain *domain = NULL;
@@ -757,7 +757,7 @@ static int add_copied(struct import *import)
 	return exit;
 }
 
-/* One that lies in its place already may be another VM's: that is found before hours of copying. */
+/* A disk that is in its place already may be another VM's: find that before hours of copying. */
 static bool has_disk(const struct import *import)
 {
 	_cleanup_(wire_freep) Wire__Essence *essence = NULL;

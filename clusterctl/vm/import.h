@@ -63,7 +63,7 @@ bool import_check_bridge(const struct import *import, const char *bridge,
 			 struct ctl_error *ret_error);
 /* The names of all that the nodes have for guests, for the caller to free; "" if there is none. */
 char *import_bridges(const struct import *import);
-/* Where it stands how one is made. */
+/* The page that explains how to make a bridge. */
 extern const char import_bridge_page[];
 /* Whether a node has KVM for its guests. */
 bool import_has_kvm(const struct import *import);
@@ -106,7 +106,7 @@ char *import_free_file(const struct import *import, const char *stem, const char
 /* With --print writes the definition, else does it all. Returns the exit. */
 int import_carry_out(struct import *import);
 
-/* Whether nodes have told what they have, and whether one has that "bridge" or "network". */
+/* Whether nodes have reported their facts, and whether one has that "bridge" or "network". */
 bool import_knows_nodes(const struct import *import);
 bool import_has_network(const struct import *import, const char *kind, const char *name);
 /*
@@ -127,7 +127,7 @@ struct import_told {
 	const char *bridges[DESCRIBED_NICS_MAX]; /* NULL: it has no such card here */
 };
 
-/* The ways. told NULL: there are images and no more. */
+/* The ways of importing. told NULL: there are only images. */
 int import_definition(struct import *import, const char *path, const char *xml);
 int import_images(struct import *import, const struct import_told *told);
 int import_described(struct import *import, enum file_type brought, const char *path,

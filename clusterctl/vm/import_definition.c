@@ -17,8 +17,8 @@
 /* ---- its network cards ---- */
 
 /*
- * Nodes tell their bridges and networks alone. A card on anything else, as the host's own
- * connections or an interface of it, is left as it is: who imports it knows which network is meant.
+ * Nodes report only their bridges and networks. A card on anything else, such as the host's own
+ * connections or one of its interfaces, is left as it is: the user knows which network is meant.
  */
 static bool is_left(const struct import *import, const struct import_nic *nic)
 {
@@ -50,7 +50,7 @@ static bool place_nic(const struct import *import, const struct import_nic *nic,
 	return true;
 }
 
-/* Without the name of its network no node starts it. */
+/* Without the name of its network, no node can start the VM. */
 static bool place_nics(const struct import *import, struct foreign *foreign,
 		       struct ctl_error *ret_error)
 {
@@ -68,7 +68,7 @@ static bool place_nics(const struct import *import, struct foreign *foreign,
 		if (!place_nic(import, &nic, &bridge, ret_error))
 			return false;
 		domain_import_set_nic(foreign, at - 1, bridge);
-		/* One that is left out counts no more. */
+		/* A dropped card no longer has an index. */
 		at -= !bridge;
 	}
 	return true;
@@ -76,7 +76,7 @@ static bool place_nics(const struct import *import, struct foreign *foreign,
 
 /* ---- its disks ---- */
 
-/* A file system of this machine, or what lies below one, holds it; a disk of a guest is free. */
+/* Whether a file system of this machine, or a layer below one, holds it; a guest's disk is free. */
 static bool is_in_use(const char *path)
 {
 	struct stat st;
@@ -92,8 +92,8 @@ static bool is_in_use(const char *path)
 }
 
 /*
- * A definition may come from a stranger, and whatever it names as a disk is given to the guest, by
- * us, who may read everything. No guest has its disks in these.
+ * A definition may come from a stranger, and clusterctl, which may read everything, gives the guest
+ * whatever it names as a disk. No guest has its disks in these directories.
  */
 static bool is_of_system(const char *path)
 {
@@ -126,7 +126,7 @@ static bool is_meant(const struct import *import, const struct foreign *foreign)
 	return confirm_can_ask("--yes") && confirm_ask("Copy that into the guest?", NULL);
 }
 
-/* Its disks that other nodes would look for in vain; false with what to do about them. */
+/* Copies the disks that other nodes could not reach; false with advice about them. */
 static bool copy_disks(struct import *import, struct foreign *foreign, const char *format,
 		       struct ctl_error *ret_error)
 {
@@ -196,7 +196,7 @@ static bool copy_variables(struct import *import, const char *path, bool has_loa
 	return true;
 }
 
-/* Their place is a volume: the one of the copies, or that of its disks. */
+/* The variables go on a volume: that of the copies, or that of the VM's disks. */
 static bool find_place(struct import *import, const struct foreign *foreign, const char *stray,
 		       struct ctl_error *ret_error)
 {
@@ -288,7 +288,7 @@ static bool definition_prepare(struct import *import, struct foreign *foreign,
 	import_say_lines(&said);
 	if (!can_start(import, foreign, ret_error))
 		return false;
-	/* One without any is no definition, which is said later. */
+	/* A file without a name is no definition, which is reported later. */
 	name = *domain_import_name(foreign) || cli_has(import->call, "name")
 		       ? import_choose_name(import, domain_import_name(foreign), ret_error)
 		       : mem_strdup("");

@@ -3,14 +3,14 @@
  * vm import --from NODE: a domain that libvirt on a node has by itself becomes the cluster's, and
  * goes on running.
  *
- * Two could start it then: the cluster, and libvirt there at the next boot of the node, before a
+ * Both may start it then: the cluster, and libvirt there at the next boot of the node, before a
  * clusterd is there to forbid it. So
  *
  *	1. libvirt is told not to start it at boot
  *	2. the cluster gets it, and finds it running where it is
  *	3. libvirt forgets its definition, which is the cluster's now
  *
- * Whatever ends us in between, it is never started by both; the same command again does the rest.
+ * If the command is interrupted, the two never both start it; repeating it does the rest.
  */
 #include "base/mem.h"
 #include "base/text.h"
@@ -204,7 +204,7 @@ static bool set_autostart(const struct adoption *adoption, bool on, struct ctl_e
 	return false;
 }
 
-/* The last step. What it cannot do is harmless while clusterd runs there, and can be done again. */
+/* The last step. A failure is harmless while clusterd runs there, and the step can be repeated. */
 static int adoption_undefine(const struct adoption *adoption, int exit)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -228,7 +228,7 @@ static int adoption_undefine(const struct adoption *adoption, int exit)
 	return exit;
 }
 
-/* What the guest runs with is not changed by that. The caller frees it. */
+/* A running guest keeps its cache settings. The caller frees the definition. */
 static char *as_it_runs(const struct adoption *adoption, const char *xml)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vm import of a guest that another hypervisor describes: VMware, Proxmox VE, or OVF of whomever.
+ * vm import of a guest that another hypervisor describes: VMware, Proxmox VE, or any OVF.
  *
  * Such a description names disks as that host has them. Here they are looked for beside it
  * (clusterctl/vm/import_files.h), or they are named behind it, in its order.
@@ -50,7 +50,7 @@ static int description_parse(struct reading *reading, const struct buf *text, st
 
 /* ---- its disks ---- */
 
-/* What VMware has cut into pieces is one disk again by cat. */
+/* cat joins the pieces into which VMware has cut a disk. */
 static void explain_pieces(const struct reading *reading, const char *file,
 			   struct ctl_error *ret_error)
 {
@@ -97,7 +97,7 @@ static void explain_missing(const struct reading *reading, const struct buf *mis
 			: "");
 }
 
-/* Those that are named on the command line behind the description. */
+/* Takes the disks that follow the description on the command line. */
 static bool take_named(struct reading *reading, struct ctl_error *ret_error)
 {
 	const struct cli_call *call = reading->import->call;
@@ -144,7 +144,7 @@ static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 
 /* ---- its network cards ---- */
 
-/* Each hangs on --network, or on the bridge that its network must be here. */
+/* Attaches each card to --network, or to the bridge that matches its network here. */
 static bool find_bridges(struct reading *reading, struct ctl_error *ret_error)
 {
 	struct foreign_vm *described = &reading->described;

@@ -2,8 +2,8 @@
 /*
  * vm import of disk images: they come without a machine, so one is made around them.
  *
- * Whether the guest has the drivers for virtio nobody can see from outside. virt-v2v looks into it
- * and puts them there; without it the guest gets disks and a network card that every system knows.
+ * It cannot be seen from outside whether the guest has virtio drivers. virt-v2v looks inside and
+ * installs them; without it the guest gets disks and a network card that every system knows.
  */
 #include "base/mem.h"
 #include "base/text.h"
@@ -58,7 +58,7 @@ static bool guest_read_name(struct import *import, const struct import_told *tol
 	import->name = told ? told->name : cli_value(import->call, "name");
 	if (import->name)
 		return import_name_fits(import->name, ret_error);
-	/* Whoever mistyped the name of a definition is not asked for another one. */
+	/* If the file's name was mistyped, do not ask for a name of the VM. */
 	if (access(cli_word(import->call, 0), F_OK) < 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s",
 					    cli_word(import->call, 0), strerror(errno));
@@ -90,7 +90,7 @@ static bool read_told(struct import *import, const struct import_told *told,
 			return false;
 	}
 	fresh->disks_n = described->disks_n;
-	/* Who has virtio for its disks can make use of the rest. */
+	/* A guest with virtio for its disks can use the other virtio devices. */
 	fresh->virtio |= fresh->buses[0] && (strcmp(fresh->buses[0], "virtio") == 0 ||
 					     strcmp(fresh->buses[0], "scsi") == 0);
 	return true;
@@ -141,7 +141,7 @@ static bool look_at_disk(const struct import *import, const char *firmware, stru
 	return true;
 }
 
-/* The machine around the disks as they will be, or as they are now, for who is to convert them. */
+/* The machine around the disks as they will be or, for virt-v2v, as they are now. */
 static char *write_machine(struct import *import, struct vm_template *fresh, bool as_they_are)
 {
 	struct template_disk disks[FRESH_DISKS_MAX];
@@ -273,8 +273,8 @@ static void remove_overlays(const struct import *import)
 }
 
 /*
- * virt-v2v reads the images, puts drivers into the guest, and writes disks and a definition. What
- * it says is for people, and goes to stderr as it is.
+ * virt-v2v reads the images, puts drivers into the guest, and writes disks and a definition. Its
+ * output is for people, and goes to stderr as it is.
  */
 static bool convert_guest(struct import *import, const char *directory, struct ctl_error *ret_error)
 {
@@ -325,7 +325,7 @@ static bool is_converted(const struct v2v_guest *guest)
 	return able;
 }
 
-/* As far as another hypervisor tells it, and nobody else has it. */
+/* Keeps the identity that another hypervisor states, unless another VM has it. */
 static bool take_identity(struct guest *guest, const struct import_told *told,
 			  struct ctl_error *ret_error)
 {
@@ -360,7 +360,7 @@ static void say_no_nic(const struct import *import)
 			import_bridge_page, import->name);
 }
 
-/* With the addresses by which its network knows it. */
+/* Adds the cards with the addresses by which the network knows the guest. */
 static void add_nics(struct guest *guest, const struct import_told *told)
 {
 	size_t n = 0;
@@ -378,7 +378,7 @@ static void add_nics(struct guest *guest, const struct import_told *told)
 		say_no_nic(&guest->import);
 }
 
-/* How it boots, if that is told. */
+/* How the guest boots, if that is stated. */
 static const char *firmware_of(const struct import_told *told, const char *asked)
 {
 	if (asked || !told)
@@ -431,7 +431,7 @@ int import_images(struct import *import, const struct import_told *told)
 	int exit = guest_prepare(&guest, told, &error) ? import_carry_out(&guest.import)
 						       : ctl_fail(import->ctl, &error);
 
-	/* What it owns goes back to who ends it. */
+	/* The caller ends the import, so it gets back what the import owns. */
 	*import = guest.import;
 	return exit;
 }

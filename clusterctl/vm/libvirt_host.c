@@ -13,14 +13,14 @@ struct host {
 	virConnectPtr connection;
 };
 
-/* What goes with a guest though libvirt has no definition of it any more. */
+/* State that stays with a guest after libvirt has dropped its definition. */
 static const unsigned keep = VIR_DOMAIN_UNDEFINE_KEEP_NVRAM
 #if LIBVIR_VERSION_NUMBER >= 8009000
 			     | VIR_DOMAIN_UNDEFINE_KEEP_TPM
 #endif
 	;
 
-/* libvirt writes errors to stderr unless somebody takes them. */
+/* Without a handler libvirt writes errors to stderr. */
 static void host_ignore_error(void *context, virErrorPtr error)
 {
 }
@@ -70,7 +70,7 @@ static json_t *host_describe_domain(virDomainPtr domain)
 	int autostart = 0, state = 0;
 	virDomainInfo info;
 
-	/* One that is not persistent has no autostart. */
+	/* A transient domain has no autostart. */
 	if (virDomainGetAutostart(domain, &autostart) < 0)
 		autostart = 0;
 	if (virDomainGetInfo(domain, &info) < 0 || virDomainGetState(domain, &state, NULL, 0) < 0 ||
@@ -147,7 +147,7 @@ int host_find(struct host *host, const char *name, json_t **ret, struct buf *why
 int host_definition(struct host *host, const char *uuid, char **ret, struct buf *why)
 {
 	virDomainPtr domain = virDomainLookupByUUIDString(host->connection, uuid);
-	/* SECURE: without the password of its screen everybody could look on at its next start. */
+	/* SECURE: without the password of its screen, anyone could watch after its next start. */
 	char *xml = domain ? virDomainGetXMLDesc(domain,
 						 VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
 			   : NULL;

@@ -99,7 +99,7 @@ bool vm_location_find(struct ctl *ctl, const char *name, const char *libvirt_uri
 	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm, ret_error))
 		return false;
 	place.uuid = mem_strdup(field_text(vm, "uuid"));
-	/* Without quorum: libvirt there says whether it still is. */
+	/* Without quorum this is the last known state; libvirt there shows whether it holds. */
 	place.state = mem_strdup(*field_text(vm, "last_known") ? field_text(vm, "last_known")
 							       : field_text(vm, "state"));
 	place.wanted = mem_strdup(field_text(vm, "wanted"));

@@ -11,7 +11,7 @@ struct vm_location {
 	char *wanted;
 	char *node; /* name of the owner; "" if there is none */
 	char *why;  /* it is not known how the VM is; "" if it is */
-	json_int_t generation; /* of the right to run it: another one is another process */
+	json_int_t generation; /* of the right to run it: a new one means a new process */
 	char *uri;  /* of the owner's libvirt; NULL if there is none */
 };
 

@@ -66,7 +66,7 @@ static bool lvm_volume_set(struct ctl *ctl, const char *volume, const char *key,
 	return ok;
 }
 
-/* It is asked for by then, and would be made all the same. */
+/* The disk has been requested by now, and would still be made. */
 static bool lvm_disk_give_up(struct ctl *ctl, const char *volume, const char *name, const char *why,
 			     struct ctl_error *ret_error)
 {
@@ -81,7 +81,7 @@ static bool lvm_disk_give_up(struct ctl *ctl, const char *volume, const char *na
 	return false;
 }
 
-/* By what nodes say, or by who says nothing; the caller frees it. */
+/* The obstacles that nodes report, or the nodes that are silent; the caller frees the text. */
 static char *what_is_in_the_way(const json_t *volume)
 {
 	char *why = volume_obstacles(volume);
@@ -90,7 +90,7 @@ static char *what_is_in_the_way(const json_t *volume)
 		return why;
 	free(why);
 	why = volume_growing(volume);
-	/* Its owner is at it. */
+	/* The volume owner is working on it. */
 	if (strcmp(why, "now") == 0)
 		*why = '\0';
 	return why;
@@ -111,7 +111,7 @@ static bool lvm_disk_await(struct ctl *ctl, const char *volume, const char *name
 			return there;
 		if (subprocess_interrupted())
 			return lvm_disk_give_up(ctl, volume, name, "it was interrupted", ret_error);
-		/* The next question would end in the middle. */
+		/* The deadline would interrupt the next query. */
 		if (ctl->end_ms && clock_ms() + 2 * LOOK_PAUSE_MS >= ctl->end_ms)
 			return lvm_disk_give_up(ctl, volume, name, why, ret_error);
 		if (clock_ms() >= said_ms + SAY_MS) {

@@ -8,7 +8,7 @@
 
 #include "clusterctl/client/session.h"
 
-/* Whether that volume, as the daemon tells it, is such a one. */
+/* Whether the volume, as the daemon lists it, is of that kind. */
 bool volume_disk_is_for(const json_t *volume);
 
 /* VM/FILE of a path that lies on such a volume, which goes to ret_volume; NULL: it does not. */

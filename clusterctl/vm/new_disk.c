@@ -29,7 +29,7 @@ static const char *disk_volume_path(const struct new_disk *disk)
 
 /* ---- the word ---- */
 
-/* What parts it from what follows is a comma, and so it is in 1,5G. */
+/* A comma ends the size, but may also be its decimal sign, as in 1,5G. */
 static size_t size_length(const char *text)
 {
 	size_t len = strcspn(text, ",");
@@ -224,7 +224,7 @@ static char *free_name(const struct new_disks *disks, const struct new_disk *dis
 	return path;
 }
 
-/* What a disk that was taken from the VM holds may still lie there. */
+/* The file of a disk that was removed from the VM may still be there. */
 static char *free_place(const struct new_disks *disks, const struct new_disk *disk,
 			const char *stem, const char *end)
 {
@@ -234,7 +234,7 @@ static char *free_place(const struct new_disks *disks, const struct new_disk *di
 	return free_name(disks, disk, whole, end);
 }
 
-/* There the VM has no directory; one of its name may have been there before. */
+/* The VM has no directory there; an earlier VM of that name may have left a file. */
 static char *free_place_beside(const struct new_disks *disks, const json_t *volume,
 			       const char *stem, const char *end)
 {
@@ -305,8 +305,8 @@ int new_disk_create(const char *path, const char *format, uint64_t bytes, bool t
 }
 
 /*
- * A volume that is to be mounted, and is not, is an empty directory on the node's own disk: what is
- * written there nobody finds again.
+ * An unmounted volume is an empty directory on the node's own disk: files written there would be
+ * lost.
  */
 static bool is_mounted(const struct new_disk *disk)
 {
@@ -435,7 +435,7 @@ bool new_disks_make(struct new_disks *disks, struct ctl *ctl, struct ctl_error *
 	if (disks->n == 0)
 		return true;
 	disks->ctl = ctl;
-	/* The daemon ends a connection on which nothing is said for long. */
+	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);
 	subprocess_hold_signals();
 	for (size_t i = 0; ok && i < disks->n; i++)

@@ -57,8 +57,7 @@ char *new_disks_free_place(const struct new_disks *disks, const json_t *volumes,
 			   const char *end);
 
 /*
- * Makes all images, or none. What was there before is not touched. For a while the daemon is not
- * talked to.
+ * Makes all images, or none, and touches no existing file. Disconnects from the daemon meanwhile.
  */
 bool new_disks_make(struct new_disks *disks, struct ctl *ctl, struct ctl_error *ret_error);
 /* Removes them again. */

@@ -29,7 +29,7 @@ struct composing {
 
 /* ---- what is asked for ---- */
 
-/* Those that a definition says itself. */
+/* Options that a definition states itself. */
 static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware" };
 
 static const char *machine_option(const struct cli_call *call)

@@ -34,7 +34,7 @@ enum {
 struct reader {
 	int fd;
 	uint64_t at, end;
-	/* What an entry said of the next one. */
+	/* An entry's data about the next one. */
 	char *name;
 	uint64_t size;
 };
@@ -126,7 +126,7 @@ static void ova_add_file(struct ova *ova, struct reader *reader, const uint8_t *
 	ova->files[ova->files_n++] = (struct ova_file){ name, reader->at + BLOCK, size };
 }
 
-/* False at the end, and where it is cut off. */
+/* False at the end, and where the archive is truncated. */
 static bool read_entry(struct reader *reader, struct ova *ova)
 {
 	uint8_t header[BLOCK];
@@ -170,7 +170,7 @@ int ova_read(const char *path, struct ova *ret, struct buf *why)
 	reader.end = (uint64_t)st.st_size;
 	while (ova.files_n < FILES_MAX && read_entry(&reader, &ova))
 		;
-	/* It ends with blocks of zeros, or just so. */
+	/* An archive ends with blocks of zeros, or without them. */
 	if (reader.at < reader.end && pread(reader.fd, &next, 1, (off_t)reader.at) == 1 && next) {
 		buf_append_str(why, "the archive is damaged or cut off: bring it again");
 		ova_free(&ova);

@@ -23,7 +23,7 @@ struct ova {
 /* Whether a file that begins so is an archive of tar. */
 bool ova_is_header(const uint8_t *bytes, size_t size);
 
-/* -EINVAL with a sentence: it is no such archive, or one that is cut off. */
+/* -EINVAL with a sentence: the file is no such archive, or is truncated. */
 int ova_read(const char *path, struct ova *ret, struct buf *why);
 void ova_free(struct ova *ova);
 

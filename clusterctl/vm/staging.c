@@ -53,7 +53,7 @@ static void remove_files(const char *directory)
 	rmdir(directory);
 }
 
-/* The lock goes last: without it nobody would know what the rest is. */
+/* The lock goes last: it identifies the rest. */
 static void remove_work(const char *work)
 {
 	_cleanup_(freep) char *files = mem_printf("%s/files", work);
@@ -64,7 +64,7 @@ static void remove_work(const char *work)
 	rmdir(work);
 }
 
-/* The lock of a directory; -1 if somebody holds it, or it is gone by now. */
+/* Locks a directory; -1 if another process holds the lock, or it is gone by now. */
 static int take_lock(const char *work, int flags)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/lock", work);
@@ -79,7 +79,9 @@ static int take_lock(const char *work, int flags)
 	return -1;
 }
 
-/* Of one that was killed before it had its lock, or while it removed it, only the shell is left. */
+/*
+ * A process that was killed before it had its lock, or while removing it, leaves an empty folder.
+ */
 static void staging_remove_stale(const char *imports)
 {
 	DIR *list = opendir(imports);
@@ -110,7 +112,7 @@ static int make_directory(const char *path)
 	return mkdir(path, OWNER_ONLY) < 0 && errno != EEXIST ? -errno : 0;
 }
 
-/* Somebody who sweeps may take a directory away that has no lock yet: then another one is made. */
+/* Another process may remove a directory that has no lock yet: then a new one is made. */
 static int make_work(struct incoming *incoming, const char *imports)
 {
 	for (int i = 0; i < TRIES; i++) {
@@ -230,7 +232,7 @@ static int sync_files(const char *directory)
 	return r < 0 ? r : staging_sync_path(directory);
 }
 
-/* Other than a rename, a link takes the place of nothing. */
+/* Unlike a rename, a link replaces nothing. */
 static int staging_link_file(struct incoming *incoming, const char *file, struct buf *why)
 {
 	_cleanup_(freep) char *from = staging_path(incoming, file);
@@ -254,7 +256,7 @@ static int join_all(struct incoming *incoming, struct buf *why)
 		incoming->made_place = true;
 	else if (r == 0 && errno != EEXIST)
 		r = staging_fail(why, errno, "%s: %s", incoming->place, strerror(errno));
-	/* Whatever our umask is. */
+	/* Independent of the umask. */
 	if (incoming->made_place && chmod(incoming->place, SEARCH_ONLY) < 0)
 		r = staging_fail(why, errno, "%s: %s", incoming->place, strerror(errno));
 	while (r == 0 && (entry = readdir(list)) != NULL)

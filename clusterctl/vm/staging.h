@@ -8,7 +8,7 @@
  *
  * Files reach their place all at once or not at all, whatever ends us. Those that join files of the
  * VM follow one after the other, and never replace one. The leftovers of a killed process are
- * known by their lock, which nobody holds, and are removed by the next one.
+ * known by their lock, which is free, and are removed by the next one.
  */
 #ifndef CLUSTERCTL_VM_STAGING_H
 #define CLUSTERCTL_VM_STAGING_H

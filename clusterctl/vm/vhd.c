@@ -39,13 +39,13 @@ enum vhd vhd_judge(const uint8_t first[VHD_FOOTER], const uint8_t last[VHD_FOOTE
 {
 	uint32_t type;
 
-	/* Those that grow begin with a copy. Its sum is no matter: qemu-img knows it without. */
+	/* Dynamic images begin with a copy of the footer. qemu-img ignores its checksum. */
 	if (memcmp(first, "conectix", 8) == 0)
 		return read_32(first + TYPE) == VHD_CHANGES ? VHD_CHANGES : VHD_GROWING;
 	if (!is_footer(last))
 		return VHD_NONE;
 	type = read_32(last + TYPE);
-	/* Else it is of an image that lies at the end of this disk. */
+	/* Otherwise the footer belongs to an image that lies at the end of this disk. */
 	if (type == VHD_FIXED && read_64(last + CURRENT_SIZE) == file_size - VHD_FOOTER)
 		return VHD_FIXED;
 	return VHD_NONE;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Vhd: what the footer of a VHD image tells and qemu-img overlooks. A fixed VHD is a raw disk with
- * a footer behind it, which qemu-img takes for a part of the disk. Of one that grows it goes by the
- * rounded geometry, unless it knows the creator. And one that has only the changes to another one
- * it reads as if the rest were empty.
+ * a footer behind it, which qemu-img takes for a part of the disk. For a dynamic VHD qemu-img uses
+ * the rounded geometry, unless it knows the creator. It reads a differencing VHD as if the rest
+ * were empty.
  */
 #ifndef CLUSTERCTL_VM_VHD_H
 #define CLUSTERCTL_VM_VHD_H
