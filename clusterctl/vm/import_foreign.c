@@ -114,6 +114,28 @@ static bool take_named(struct reading *reading, struct ctl_error *ret_error)
 	return false;
 }
 
+/* VMware gives the first disk on each datastore the same name; only one of them can lie here. */
+static bool disks_are_distinct(const struct reading *reading, struct ctl_error *ret_error)
+{
+	const struct foreign_vm_disk *disks = reading->described.disks;
+	const struct import_files *files = reading->told.disks;
+
+	for (size_t i = 0; i < reading->described.disks_n; i++)
+		for (size_t j = 0; j < i; j++) {
+			if (strcmp(files[i].path, files[j].path) != 0 ||
+			    files[i].offset != files[j].offset)
+				continue;
+			*ret_error = ctl_error_make(
+				EXIT_FAILED, "invalid",
+				"its disks %s (%s) and %s (%s) would both be copied from %s: bring "
+				"each of them, and name all disks behind %s, in its order",
+				disks[j].label, disks[j].file, disks[i].label, disks[i].file,
+				files[i].path, reading->path);
+			return false;
+		}
+	return true;
+}
+
 static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf missing = { 0 };
@@ -139,7 +161,7 @@ static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 	}
 	if (missing.len)
 		explain_missing(reading, &missing, ret_error);
-	return missing.len == 0;
+	return missing.len == 0 && disks_are_distinct(reading, ret_error);
 }
 
 /* ---- its network cards ---- */

@@ -524,6 +524,13 @@ static void test_described(void)
 	scenario(line, NULL, 1, NULL,
 		 "does not have its disks beside it: scsi0:0 (/etc/shadow.vmdk)", NULL);
 	scenario(named, NULL, 0, "<memory unit='KiB'>2097152</memory>", "sda: ", NULL);
+	/* Two datastores have a disk of that name, and one file is here. */
+	write_text("web.vmx", "config.version = \"8\"\nmemSize = \"2048\"\ndisplayName = \"web\"\n"
+			      "scsi0:0.present = \"TRUE\"\nscsi0:0.fileName = \"image.vmdk\"\n"
+			      "scsi0:1.present = \"TRUE\"\n"
+			      "scsi0:1.fileName = \"/vmfs/volumes/two/web/image.vmdk\"\n");
+	scenario(line, NULL, 1, NULL,
+		 "scsi0:1 (/vmfs/volumes/two/web/image.vmdk) would both be copied from", NULL);
 }
 
 #define TWIN                                                                                       \
