@@ -2,6 +2,7 @@
 #include "clusterctl/vm/image_complete.h"
 
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterctl/client/json_field.h"
 
 #include <endian.h>
@@ -83,6 +84,77 @@ static bool lacks_clusters(const struct image *image, uint64_t size)
 	return lacks;
 }
 
+/* The files below it have not been looked at yet, and may name a server: qemu-img opens none. */
+static void add_words_alone(const struct image *image, struct argv *words)
+{
+	_cleanup_(freep) char *text = NULL, *word = NULL;
+	json_t *spec = NULL;
+
+	if (image->backing && image->spelled)
+		spec = json_loads(image->spelled + strlen("json:"), 0, NULL);
+	else if (image->backing)
+		spec = json_pack("{s:s,s:{s:s,s:s}}", "driver", image->format, "file", "driver",
+				 "file", "filename", image->path);
+	if (!spec) {
+		image_add_words(image, words);
+		return;
+	}
+	json_object_set_new(spec, "backing", json_null());
+	text = json_dumps(spec, JSON_COMPACT);
+	json_decref(spec);
+	word = mem_printf("json:%s", text);
+	argv_add(words, word);
+}
+
+struct extents {
+	struct buf rest; /* of a line that has not ended yet */
+	uint64_t end;    /* of the data that lie furthest into the file */
+};
+
+/* qemu-img map writes one extent a line. Compressed data have no offset. */
+static void extents_take(void *context, const char *text)
+{
+	struct extents *extents = context;
+	const char *line, *stop;
+
+	buf_append_str(&extents->rest, text);
+	for (line = buf_str(&extents->rest); (stop = strchr(line, '\n')); line = stop + 1) {
+		const char *begin = line + (*line == '[');
+		json_t *one =
+			json_loadb(begin, (size_t)(stop - begin), JSON_DISABLE_EOF_CHECK, NULL);
+		uint64_t end = (uint64_t)field_number(one, "offset") +
+			       (uint64_t)field_number(one, "length");
+
+		if (field_true(one, "data") && json_object_get(one, "offset") && end > extents->end)
+			extents->end = end;
+		json_decref(one);
+	}
+	buf_consume(&extents->rest, (size_t)(line - buf_str(&extents->rest)));
+}
+
+/* qemu-img check does not take qcow, and lets up to a cluster of a qcow2 be missing. */
+static int run_image_map(const struct image *image, uint64_t size, bool *ret_lacks, struct buf *why)
+{
+	struct extents extents = { 0 };
+	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits,
+							      .directory = image->directory,
+							      .heard = extents_take,
+							      .context = &extents };
+	int r;
+
+	argv_add_all(&tool.words, "qemu-img", "map", "--output=json", NULL);
+	add_words_alone(image, &tool.words);
+	r = subprocess_run(&tool);
+	buf_free(&extents.rest);
+	if (r == -EINTR) {
+		buf_append_str(why, "interrupted");
+		return r;
+	}
+	/* A qcow2 may have its data in a file of their own. */
+	*ret_lacks = extents.end > (image->parts_n ? size_of(image->parts[0]) : size);
+	return 0;
+}
+
 /*
  * qemu-img checks the other formats. An image that was not closed cleanly may have other faults,
  * which do no harm here; so it is incomplete only if it also ends beyond its file.
@@ -92,22 +164,25 @@ static int run_image_check(const struct image *image, uint64_t size, bool *ret_l
 {
 	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits,
 							      .directory = image->directory };
+	bool ends_beyond;
 	json_t *told;
 	int r;
 
 	argv_add_all(&tool.words, "qemu-img", "check", "--output=json", NULL);
-	image_add_words(image, &tool.words);
+	add_words_alone(image, &tool.words);
 	r = subprocess_run(&tool);
 	if (r == -EINTR) {
 		buf_append_str(why, "interrupted");
 		return r;
 	}
 	told = json_loadb((const char *)tool.out.data, tool.out.len, 0, NULL);
+	/* In a qcow2, clusters that lie wholly beyond the file do not count for its end. */
+	ends_beyond = (uint64_t)field_number(told, "image-end-offset") > size ||
+		      strstr(buf_str(&tool.err), "exceeding the end of the file");
 	*ret_lacks = r == -ECHILD &&
 		     (strcmp(image->format, "vmdk") == 0
 			      ? tool.status == 1
-			      : field_number(told, "corruptions") > 0 &&
-					(uint64_t)field_number(told, "image-end-offset") > size);
+			      : field_number(told, "corruptions") > 0 && ends_beyond);
 	json_decref(told);
 	return 0;
 }
@@ -126,6 +201,8 @@ int image_complete_check(const struct image *image, uint64_t within, struct buf 
 	for (size_t i = 0; !lacks && r == 0 && i < ARRAY_SIZE(counting); i++)
 		if (strcmp(image->format, counting[i]) == 0)
 			r = run_image_check(image, size, &lacks, why);
+	if (!lacks && r == 0 && strncmp(image->format, "qcow", strlen("qcow")) == 0)
+		r = run_image_map(image, size, &lacks, why);
 	if (r == 0 && lacks) {
 		buf_append_str(why, "a part of it is missing, as after a copy that was "
 				    "interrupted: bring it again");

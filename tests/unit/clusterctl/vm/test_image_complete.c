@@ -42,20 +42,27 @@ static void expect(const char *path, const char *sentence)
 	}
 }
 
-static void cut(const char *path)
+/* 0: half of it. */
+static void cut(const char *path, off_t bytes)
 {
 	struct stat st;
 
 	CU_ASSERT_EQUAL_FATAL(stat(path, &st), 0);
-	CU_ASSERT_EQUAL(truncate(path, st.st_size / 2), 0);
+	CU_ASSERT_EQUAL(truncate(path, bytes ? st.st_size - bytes : st.st_size / 2), 0);
 }
 
 static void test_cut(void)
 {
 	static const struct {
 		const char *format, *options, *data, *sentence;
+		off_t missing;
 	} cases[] = {
 		{ "qcow2", "cluster_size=65536", NULL, MISSING },
+		{ "qcow2", "cluster_size=65536", NULL, MISSING, 4 * 65536 },
+		{ "qcow2", "cluster_size=65536", NULL, MISSING, 512 },
+		{ "qcow2", "cluster_size=512", NULL, MISSING, 200 * 512 },
+		{ "qcow2", "extended_l2=on", NULL, MISSING, 4096 },
+		{ "qcow", "size=1M", NULL, MISSING, 65536 },
 		{ "qcow2", "lazy_refcounts=on", NULL, MISSING },
 		{ "vmdk", "subformat=monolithicSparse", NULL, MISSING },
 		{ "vmdk", "subformat=monolithicFlat", "-flat", MISSING },
@@ -91,10 +98,36 @@ static void test_cut(void)
 					  "-o", cases[i].options, raw, image, NULL),
 				      0);
 		expect(image, "");
-		cut(data);
+		cut(data, cases[i].missing);
 		expect(image, cases[i].sentence);
 	}
 	CU_ASSERT_EQUAL(run("rm", "-r", directory, NULL), 0);
 }
 
-UNIT_MAIN("clusterctl/vm/image_complete", { "cut", test_cut })
+/* Each file of a chain is judged by itself, whatever can be opened below it. */
+static void test_chain(void)
+{
+	char directory[] = "/tmp/clusterd-whole-XXXXXX";
+	_cleanup_(freep) char *base = NULL, *top = NULL;
+
+	if (!subprocess_is_there("qemu-img") || !subprocess_is_there("qemu-io")) {
+		printf("(no qemu-img here) ");
+		return;
+	}
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
+	base = mem_printf("%s/base", directory);
+	top = mem_printf("%s/top", directory);
+	CU_ASSERT_EQUAL(run("qemu-img", "create", "-f", "qcow2", base, "1M", NULL), 0);
+	CU_ASSERT_EQUAL(run("qemu-io", "-c", "write 0 1M", base, NULL), 0);
+	CU_ASSERT_EQUAL(run("qemu-img", "create", "-f", "qcow2", "-b", "base", "-F", "qcow2", top,
+			    NULL),
+			0);
+	CU_ASSERT_EQUAL(run("qemu-io", "-c", "write 0 64k", top, NULL), 0);
+	expect(top, "");
+	CU_ASSERT_EQUAL(run("qemu-img", "rebase", "-u", "-b", "absent", "-F", "raw", base, NULL), 0);
+	cut(top, 512);
+	expect(top, MISSING);
+	CU_ASSERT_EQUAL(run("rm", "-r", directory, NULL), 0);
+}
+
+UNIT_MAIN("clusterctl/vm/image_complete", { "cut", test_cut }, { "chain", test_chain })
