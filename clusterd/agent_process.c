@@ -126,7 +126,7 @@ static void stop_talking(struct agent_process *child)
 }
 
 /* False: nothing more to read now, or never. */
-static bool receive(struct agent_process *child)
+static bool agent_receive_frame(struct agent_process *child)
 {
 	static uint8_t data[FRAME_HEADER_SIZE + FRAME_BODY_MAX + 1];
 	struct frame_header header;
@@ -151,17 +151,17 @@ static bool receive(struct agent_process *child)
 	return true;
 }
 
-static bool send_one(struct agent_process *child, const struct buf *frame)
+static bool agent_send_frame(struct agent_process *child, const struct buf *frame)
 {
 	return send(child->fd, frame->data, frame->len, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
 }
 
-static void flush(struct agent_process *child)
+static void agent_flush_outbox(struct agent_process *child)
 {
 	while (child->outbox) {
 		struct waiting *waiting = child->outbox;
 
-		if (!send_one(child, &waiting->frame)) {
+		if (!agent_send_frame(child, &waiting->frame)) {
 			if (errno != EAGAIN && errno != EINTR)
 				stop_talking(child);
 			return;
@@ -189,12 +189,12 @@ static int32_t on_socket(int32_t fd, int32_t revents, void *context)
 	struct agent_process *child = context;
 
 	if (revents & POLLOUT) {
-		flush(child);
+		agent_flush_outbox(child);
 		if (child->fd >= 0 && !child->outbox)
 			want_write(child, false);
 	}
 	for (int n = 0; n < FRAMES_A_TURN && child->fd >= 0; n++)
-		if (!receive(child))
+		if (!agent_receive_frame(child))
 			break;
 	return 0;
 }
@@ -223,7 +223,7 @@ int agent_process_send(struct agent_process *child, uint16_t type, uint64_t requ
 	child->outbox_tail = &waiting->next;
 	child->outbox_bytes += frame.len;
 	if (child->outbox == waiting)
-		flush(child);
+		agent_flush_outbox(child);
 	if (child->fd < 0)
 		return -EPIPE;
 	if (child->outbox)
@@ -233,7 +233,7 @@ int agent_process_send(struct agent_process *child, uint16_t type, uint64_t requ
 
 /* ---------------------------------------------------------------- death */
 
-static void describe(const siginfo_t *info, char *how, size_t size)
+static void agent_describe_exit(const siginfo_t *info, char *how, size_t size)
 {
 	if (info->si_code != CLD_EXITED)
 		snprintf(how, size, "ended by signal %d", info->si_status);
@@ -251,11 +251,11 @@ static int32_t on_death(int32_t fd, int32_t revents, void *context)
 
 	/* What it said last counts. */
 	for (int n = 0; n < FRAMES_A_TURN && child->fd >= 0; n++)
-		if (!receive(child))
+		if (!agent_receive_frame(child))
 			break;
 	if (waitid(P_PIDFD, (id_t)child->pidfd, &info, WEXITED | WNOHANG) < 0 || info.si_pid == 0)
 		return 0;
-	describe(&info, how, sizeof(how));
+	agent_describe_exit(&info, how, sizeof(how));
 	stop_talking(child);
 	qb_loop_poll_del(child->shell->loop, child->pidfd);
 	child->watched = false;
@@ -304,7 +304,7 @@ int agent_process_spawn(const struct runtime *shell, const struct argv *argv,
 	return 0;
 }
 
-static void end(struct agent_process *child, int how_to_wait)
+static void agent_kill_and_free(struct agent_process *child, int how_to_wait)
 {
 	if (!child)
 		return;
@@ -321,12 +321,12 @@ static void end(struct agent_process *child, int how_to_wait)
 
 void agent_process_free(struct agent_process *child)
 {
-	end(child, 0);
+	agent_kill_and_free(child, 0);
 }
 
 void agent_process_leave(struct agent_process *child)
 {
-	end(child, WNOHANG);
+	agent_kill_and_free(child, WNOHANG);
 }
 
 pid_t agent_process_pid(const struct agent_process *child)

@@ -66,7 +66,7 @@ struct agents {
 	struct runtime_timer restart_timer;
 };
 
-static void check(void *context);
+static void agents_check_deadlines(void *context);
 static void start_vm(void *context);
 
 /* ---------------------------------------------------------------- asks and answers */
@@ -79,7 +79,8 @@ static void check_in(struct agents *agents, uint64_t in_ms)
 	if (agents->check_timer.handle && agents->check_ms <= at_ms)
 		return;
 	agents->check_ms = at_ms;
-	runtime_timer_arm(agents->shell, &agents->check_timer, in_ms, check, agents);
+	runtime_timer_arm(agents->shell, &agents->check_timer, in_ms, agents_check_deadlines,
+			  agents);
 }
 
 static void owed_free(void *value)
@@ -91,7 +92,7 @@ static void owed_free(void *value)
 	free(owed);
 }
 
-static void owe(struct agents *agents, uint64_t id, enum agent_kind kind, uint64_t due_ms)
+static void reply_expect(struct agents *agents, uint64_t id, enum agent_kind kind, uint64_t due_ms)
 {
 	struct owed *owed = mem_new(struct owed);
 
@@ -104,7 +105,7 @@ static void owe_failure(struct agents *agents, uint64_t id, enum agent_kind kind
 {
 	struct owed *owed;
 
-	owe(agents, id, kind, 0);
+	reply_expect(agents, id, kind, 0);
 	owed = idmap_get(&agents->owed, id);
 	owed->text = mem_strndup(text, WIRE_TEXT_MAX);
 	/* A path in it may be anything; the log takes clean text alone. */
@@ -113,7 +114,7 @@ static void owe_failure(struct agents *agents, uint64_t id, enum agent_kind kind
 			*c = '?';
 }
 
-static void answer(struct agents *agents, uint64_t ask, const Wire__AgentReply *reply)
+static void reply_deliver(struct agents *agents, uint64_t ask, const Wire__AgentReply *reply)
 {
 	struct event event = { .kind = EVENT_AGENT_REPLY, .reply = { ask, reply } };
 	struct owed *owed = idmap_remove(&agents->owed, ask);
@@ -130,10 +131,10 @@ static void answer_failed(struct agents *agents, uint64_t ask, const char *text)
 
 	reply.code = WIRE__AGENT_REPLY__CODE__FAILED;
 	reply.text = (char *)text;
-	answer(agents, ask, &reply);
+	reply_deliver(agents, ask, &reply);
 }
 
-static void tell(struct agents *agents, enum event_kind kind)
+static void agents_raise_event(struct agents *agents, enum event_kind kind)
 {
 	struct event event = { .kind = kind };
 
@@ -159,7 +160,7 @@ static void hear_vm_reply(struct agents *agents, uint64_t ask, const Wire__Agent
 	if (owed && owed->kind != AGENT_VM)
 		log_error("agent kind=vm ask=%" PRIu64 " unexpected-reply", ask);
 	else
-		answer(agents, ask, reply);
+		reply_deliver(agents, ask, reply);
 }
 
 static void hear_hello(struct agents *agents, const Wire__AgentHello *hello)
@@ -172,10 +173,10 @@ static void hear_hello(struct agents *agents, const Wire__AgentHello *hello)
 	log_info("agent kind=vm up pid=%d version=%s", (int)agent_process_pid(agents->vm),
 		 hello->version);
 	agents->up = true;
-	tell(agents, EVENT_AGENT_UP);
+	agents_raise_event(agents, EVENT_AGENT_UP);
 }
 
-static char *clean(const char *text, void *context)
+static char *clean_agent_text(const char *text, void *context)
 {
 	(void)context;
 	message_clean((char *)text);
@@ -185,7 +186,7 @@ static char *clean(const char *text, void *context)
 /* These agents speak in no messages: marks are what libvirt, a device or a guest has said. */
 static void take_marks_out(const ProtobufCMessage *body)
 {
-	wire_map_text((ProtobufCMessage *)body, clean, NULL);
+	wire_map_text((ProtobufCMessage *)body, clean_agent_text, NULL);
 }
 
 static void on_vm_frame(void *context, const struct frame_header *header,
@@ -247,7 +248,7 @@ static void on_vm_dead(void *context, const char *how)
 	if (!was_up)
 		return;
 	forget_vm_asks(agents);
-	tell(agents, EVENT_AGENT_DOWN);
+	agents_raise_event(agents, EVENT_AGENT_DOWN);
 }
 
 static void start_vm(void *context)
@@ -270,8 +271,8 @@ static void start_vm(void *context)
 	check_in(agents, CHECK_MS);
 }
 
-static void ask_vm(struct agents *agents, uint64_t id, uint32_t deadline_ms,
-		   const Wire__AgentRequest *request)
+static void ask_vm_agent(struct agents *agents, uint64_t id, uint32_t deadline_ms,
+			 const Wire__AgentRequest *request)
 {
 	uint64_t now = clock_ms();
 	int error = agents->up ? 0 : -EPIPE;
@@ -287,12 +288,13 @@ static void ask_vm(struct agents *agents, uint64_t id, uint32_t deadline_ms,
 			    "it is larger than clusterd's vm agent can be told: make the "
 			    "definition smaller");
 	else
-		owe(agents, id, AGENT_VM, error ? now : now + deadline_ms + AGENTS_OVERDUE_MS);
+		reply_expect(agents, id, AGENT_VM,
+			     error ? now : now + deadline_ms + AGENTS_OVERDUE_MS);
 }
 
 /* ---------------------------------------------------------------- one process for each ask */
 
-static const char *name_of(enum agent_kind kind)
+static const char *agent_kind_name(enum agent_kind kind)
 {
 	return kind == AGENT_RING ? "ring" : kind == AGENT_PROBE ? "probe" : "fence";
 }
@@ -308,7 +310,7 @@ static void on_fence_frame(void *context, const struct frame_header *header,
 	if (fence->kind == AGENT_PROBE)
 		agent_process_signal(fence->child, SIGKILL);
 	take_marks_out(body);
-	answer(fence->agents, fence->ask, (const void *)body);
+	reply_deliver(fence->agents, fence->ask, (const void *)body);
 }
 
 static void on_fence_dead(void *context, const char *how)
@@ -316,7 +318,7 @@ static void on_fence_dead(void *context, const char *how)
 	struct fence *fence = context;
 	struct agents *agents = fence->agents;
 	bool terminated = fence->terminated;
-	const char *name = name_of(fence->kind);
+	const char *name = agent_kind_name(fence->kind);
 	uint64_t ask = fence->ask;
 	char text[300];
 
@@ -329,7 +331,7 @@ static void on_fence_dead(void *context, const char *how)
 	idmap_remove(&agents->fences, ask);
 	free(fence);
 	if (terminated)
-		answer(agents, ask, NULL);
+		reply_deliver(agents, ask, NULL);
 	else
 		answer_failed(agents, ask, text);
 }
@@ -360,7 +362,7 @@ static int start_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 
 	if (is_busy(agents, kind) || idmap_get(&agents->fences, id))
 		return -EBUSY;
-	argv_addf(&argv, "%s/clusterd-agent-%s", agents->dir, name_of(kind));
+	argv_addf(&argv, "%s/clusterd-agent-%s", agents->dir, agent_kind_name(kind));
 	fence = mem_new(struct fence);
 	*fence = (struct fence){
 		.kind = kind, .agents = agents, .ask = id, .end_ms = clock_ms() + deadline_ms
@@ -387,13 +389,13 @@ static void ask_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	char text[300];
 
 	if (!error) {
-		owe(agents, id, kind, clock_ms() + deadline_ms + AGENTS_OVERDUE_MS);
+		reply_expect(agents, id, kind, clock_ms() + deadline_ms + AGENTS_OVERDUE_MS);
 		return;
 	}
-	log_warning("agent kind=%s ask=%" PRIu64 " not-started reason=\"%s\"", name_of(kind), id,
-		    strerror(-error));
+	log_warning("agent kind=%s ask=%" PRIu64 " not-started reason=\"%s\"",
+		    agent_kind_name(kind), id, strerror(-error));
 	snprintf(text, sizeof(text), "%.150s/clusterd-agent-%s could not be started: %s",
-		 agents->dir, name_of(kind),
+		 agents->dir, agent_kind_name(kind),
 		 error == -EBUSY ? "too many are at work" : strerror(-error));
 	owe_failure(agents, id, kind, text);
 }
@@ -455,7 +457,7 @@ static void check_vm(struct agents *agents, uint64_t now)
 		agents->overdue_ms = 0;
 }
 
-static void check(void *context)
+static void agents_check_deadlines(void *context)
 {
 	struct agents *agents = context;
 	uint64_t now = clock_ms(), next = now + CHECK_MS;
@@ -474,7 +476,7 @@ static void check(void *context)
 			log_warning("agent kind=vm ask=%" PRIu64 " no-answer", owed->id);
 			agents->overdue_ms = now;
 		}
-		answer(agents, owed->id, NULL);
+		reply_deliver(agents, owed->id, NULL);
 	}
 	check_vm(agents, now);
 	now = clock_ms();
@@ -487,9 +489,9 @@ void agents_ask(struct agents *agents, uint64_t id, enum agent_kind kind, uint32
 	if (kind == AGENT_VOLUME)
 		volume_agents_order(agents->volumes, id, request);
 	else if (idmap_count(&agents->owed) >= AGENTS_ASKS_MAX)
-		owe(agents, id, kind, 0);
+		reply_expect(agents, id, kind, 0);
 	else if (kind == AGENT_VM)
-		ask_vm(agents, id, deadline_ms, request);
+		ask_vm_agent(agents, id, deadline_ms, request);
 	else
 		ask_fence(agents, id, kind, deadline_ms, request);
 	wipe_request(request);

@@ -22,7 +22,7 @@ enum { WORD_MAX = 256 };
 /* ---------------------------------------------------------------- nodes */
 
 /* The next word up to a comma; false at the end. */
-static bool next_word(const char **at, char *word, size_t size)
+static bool next_node_field(const char **at, char *word, size_t size)
 {
 	size_t len = strcspn(*at, ",");
 
@@ -42,7 +42,7 @@ static bool take_link(struct bootstrap_node *node, const char *address)
 	       text_copy(node->links[node->links_n++], sizeof(node->links[0]), address) == 0;
 }
 
-static bool take_option(struct bootstrap_node *node, const char *word)
+static bool parse_node_option(struct bootstrap_node *node, const char *word)
 {
 	if (strncmp(word, "link=", 5) == 0)
 		return take_link(node, word + 5);
@@ -57,7 +57,7 @@ static bool take_option(struct bootstrap_node *node, const char *word)
 	return true;
 }
 
-static bool parse(const char *text, struct bootstrap_node *node)
+static bool parse_node_spec(const char *text, struct bootstrap_node *node)
 {
 	const char *at = strchr(text, '=');
 	char word[WORD_MAX];
@@ -70,14 +70,15 @@ static bool parse(const char *text, struct bootstrap_node *node)
 		return false;
 	node->id = (uint32_t)id;
 	at++;
-	if (!next_word(&at, word, sizeof(word)) || !text_valid_name(word, sizeof(node->name) - 1))
+	if (!next_node_field(&at, word, sizeof(word)) ||
+	    !text_valid_name(word, sizeof(node->name) - 1))
 		return false;
 	snprintf(node->name, sizeof(node->name), "%.63s", word);
-	if (!next_word(&at, word, sizeof(word)) || !text_valid_address(word))
+	if (!next_node_field(&at, word, sizeof(word)) || !text_valid_address(word))
 		return false;
 	snprintf(node->address, sizeof(node->address), "%s", word);
-	while (next_word(&at, word, sizeof(word)))
-		if (!take_option(node, word))
+	while (next_node_field(&at, word, sizeof(word)))
+		if (!parse_node_option(node, word))
 			return false;
 	return true;
 }
@@ -87,7 +88,7 @@ int bootstrap_add_node(struct bootstrap *genesis, const char *text, char *ret_wh
 	struct bootstrap_node node = { 0 };
 	const char *flaw;
 
-	if (!parse(text, &node)) {
+	if (!parse_node_spec(text, &node)) {
 		snprintf(ret_why, size, "'%.100s' is no node: write ID=NAME,ADDRESS[,domain=X]"
 			 "[,link=ADDRESS][,learner][,witness] with Corosync's node id, 1 to %d",
 			 text, GENESIS_NODES_MAX);

@@ -99,7 +99,7 @@ void cluster_query_free(struct cluster_query *survey)
 
 /* ---------------------------------------------------------------- this node's part */
 
-static void tell(const struct subject *subject, const Wire__Seen *seen)
+static void query_send_answer(const struct subject *subject, const Wire__Seen *seen)
 {
 	subject->survey->ops->send(subject->survey->context, FRAME_SEEN, &seen->base);
 }
@@ -111,11 +111,11 @@ static void tell_why(const struct subject *subject, const char *why)
 	log_error("agent kind=survey failed reason=\"%s\"", why);
 	seen.subject = subject->id;
 	seen.why = (char *)why;
-	tell(subject, &seen);
+	query_send_answer(subject, &seen);
 }
 
-static void on_frame(void *context, const struct frame_header *header,
-		     const ProtobufCMessage *body)
+static void on_query_frame(void *context, const struct frame_header *header,
+			   const ProtobufCMessage *body)
 {
 	struct look *look = context;
 	const Wire__AgentReply *reply = (const void *)body;
@@ -123,12 +123,12 @@ static void on_frame(void *context, const struct frame_header *header,
 	if (header->type != FRAME_AGENT_REPLY || !reply->seen || look->has_answered)
 		return;
 	look->has_answered = true;
-	tell(look->subject, reply->seen);
+	query_send_answer(look->subject, reply->seen);
 	/* All that it was there for; what hangs below it ends with it, when it can. */
 	agent_process_signal(look->child, SIGKILL);
 }
 
-static void on_dead(void *context, const char *how)
+static void on_query_agent_exit(void *context, const char *how)
 {
 	struct look *look = context;
 	const struct subject *subject = look->subject;
@@ -147,9 +147,9 @@ static void on_child_time(void *context)
 	agent_process_signal(look->child, SIGKILL);
 }
 
-static int spawn(struct look *look)
+static int query_spawn_agent(struct look *look)
 {
-	static const struct agent_process_ops ops = { on_frame, on_dead };
+	static const struct agent_process_ops ops = { on_query_frame, on_query_agent_exit };
 	const struct subject *subject = look->subject;
 	const struct cluster_query *survey = subject->survey;
 	_cleanup_(argv_free) struct argv argv = { 0 };
@@ -165,14 +165,14 @@ static int spawn(struct look *look)
 }
 
 /* NULL: none can be begun, which has been told. */
-static struct look *begin(struct subject *subject)
+static struct look *query_begin_probe(struct subject *subject)
 {
 	const struct cluster_query *survey = subject->survey;
 	struct look *look = mem_new(struct look);
 	int error;
 
 	look->subject = subject;
-	error = spawn(look);
+	error = query_spawn_agent(look);
 	if (error) {
 		free(look);
 		tell_why(subject, strerror(-error));
@@ -212,7 +212,7 @@ static void look_into(struct subject *subject, const Wire__Drill *drill)
 	const struct cluster_query *survey = subject->survey;
 	_cleanup_(wire_freep) Wire__Survey *body = NULL;
 	Wire__AgentRequest request = WIRE__AGENT_REQUEST__INIT;
-	struct look *look = is_at_it(subject) ? NULL : begin(subject);
+	struct look *look = is_at_it(subject) ? NULL : query_begin_probe(subject);
 
 	if (!look)
 		return;
@@ -243,7 +243,8 @@ static void on_end(void *context)
 	subject->survey->ops->news(subject->survey->context);
 }
 
-static uint64_t ask(struct cluster_query *survey, Wire__Survey__Subject subject, Wire__Drill *drill)
+static uint64_t query_broadcast(struct cluster_query *survey, Wire__Survey__Subject subject,
+				Wire__Drill *drill)
 {
 	Wire__Survey body = WIRE__SURVEY__INIT;
 
@@ -260,7 +261,7 @@ static uint64_t ask(struct cluster_query *survey, Wire__Survey__Subject subject,
 
 uint64_t cluster_query_begin(struct cluster_query *survey, Wire__Survey__Subject subject)
 {
-	return ask(survey, subject, NULL);
+	return query_broadcast(survey, subject, NULL);
 }
 
 uint64_t cluster_query_join(struct cluster_query *survey, Wire__Survey__Subject subject)
@@ -281,7 +282,7 @@ bool cluster_query_may_drill(const struct cluster_query *survey, const Wire__Dri
 
 uint64_t cluster_query_begin_drill(struct cluster_query *survey, Wire__Drill *drill)
 {
-	return ask(survey, WIRE__SURVEY__SUBJECT__DRILL, drill);
+	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__DRILL, drill);
 }
 
 const Wire__Seen *cluster_query_answer(const struct cluster_query *survey,
@@ -306,7 +307,7 @@ bool cluster_query_is_over(const struct cluster_query *survey, Wire__Survey__Sub
 	return true;
 }
 
-static void keep(struct cluster_query *survey, uint32_t node, const Wire__Seen *seen)
+static void query_store_answer(struct cluster_query *survey, uint32_t node, const Wire__Seen *seen)
 {
 	struct subject *subject;
 
@@ -350,6 +351,6 @@ bool cluster_query_hear(struct cluster_query *survey, const struct event_frame *
 	}
 	if (frame->header->type != FRAME_SEEN)
 		return false;
-	keep(survey, frame->sender, (const void *)frame->body);
+	query_store_answer(survey, frame->sender, (const void *)frame->body);
 	return true;
 }

@@ -42,7 +42,7 @@ const struct process_group_counts *process_group_counts(const struct process_gro
 	return &group->counts;
 }
 
-static const char *reason(cs_error_t error)
+static const char *corosync_error_text(cs_error_t error)
 {
 	switch (error) {
 	case CS_ERR_LIBRARY:
@@ -90,7 +90,7 @@ void process_group_break_off(struct process_group *group, const char *what, cs_e
 	if (group->broken)
 		return;
 	log_error("corosync lost during=%s error=%d reason=\"%s\"", what, (int)error,
-		  reason(error));
+		  corosync_error_text(error));
 	group->broken = true;
 	connect_later(group);
 }
@@ -184,7 +184,7 @@ static void connect_now(void *context)
 	}
 	if (group->connect_ms == 0)
 		log_warning("corosync does not answer error=%d reason=\"%s\"", (int)error,
-			    reason(error));
+			    corosync_error_text(error));
 	/* While a ring forms, joining is refused for a moment; that needs no new connection. */
 	if (error != CS_ERR_TRY_AGAIN || !group->connected)
 		tear_down(group);

@@ -36,7 +36,7 @@ static void send_later(struct process_group *group)
 }
 
 /* The first frames of the outbox that fit into one message. */
-static size_t gather(const struct process_group *group, struct iovec parts[PARTS_MAX])
+static size_t outbox_gather(const struct process_group *group, struct iovec parts[PARTS_MAX])
 {
 	size_t n = 0, bytes = 0;
 
@@ -84,7 +84,7 @@ static void send_outbox(struct process_group *group)
 {
 	while (group->outbox && !group->send_waits) {
 		struct iovec parts[PARTS_MAX];
-		size_t n = gather(group, parts);
+		size_t n = outbox_gather(group, parts);
 		cs_error_t error = send_parts(group, parts, n);
 
 		if (error == CS_ERR_TRY_AGAIN) {
@@ -106,7 +106,7 @@ static void send_outbox(struct process_group *group)
  * Each message is a turn of Corosync's: what is sent after the first one, until all that is ready
  * now had its turn in the loop, goes as one.
  */
-static void collect(struct process_group *group)
+static void outbox_defer_send(struct process_group *group)
 {
 	group->send_waits = true;
 	runtime_timer_arm(group->shell, &group->send_timer, 0, send_on, group);
@@ -135,5 +135,5 @@ void process_group_send(struct process_group *group, struct buf *frame)
 		return;
 	send_outbox(group);
 	if (!group->broken && !group->send_waits)
-		collect(group);
+		outbox_defer_send(group);
 }

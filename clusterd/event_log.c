@@ -97,7 +97,7 @@ void event_log_waiting(struct event_log *tell)
 	tell->waits = false;
 }
 
-static const char *words_of(const char *text, struct buf *words)
+static const char *event_words(const char *text, struct buf *words)
 {
 	message_words(text ? text : "", words);
 	return buf_str(words);
@@ -107,7 +107,7 @@ static void tell_standing(struct event_log *tell, const struct core_standing *st
 			  const struct state *state)
 {
 	_cleanup_(buf_free) struct buf words = { 0 };
-	const char *why = words_of(standing->why_not, &words);
+	const char *why = event_words(standing->why_not, &words);
 	bool opened = standing->open && (!tell->open || standing->epoch != tell->epoch ||
 					 standing->leader != tell->leader);
 	bool was_open = tell->open;

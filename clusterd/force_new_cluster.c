@@ -144,7 +144,7 @@ static void say_time(const struct forcing *forcing, uint64_t wall_ms, FILE *out)
 	fprintf(out, "\n");
 }
 
-static void add_name(struct buf *list, const char *name)
+static void append_to_name_list(struct buf *list, const char *name)
 {
 	buf_printf(list, "%s%s", list->len ? ", " : "", name);
 }
@@ -162,7 +162,7 @@ static void say_voters(const struct forcing *forcing, FILE *out)
 
 	for (size_t i = 0; i < cluster->n_voters; i++)
 		if (cluster->voters[i] != forcing->node)
-			add_name(&all, node_name(state, cluster->voters[i]));
+			append_to_name_list(&all, node_name(state, cluster->voters[i]));
 	say_list("other voters", &all, out);
 }
 
@@ -174,7 +174,7 @@ static void say_nodes(const struct forcing *forcing, FILE *out)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		add_name(node->state == WIRE__NODE__STATE__UP ? &up : &rest, node->name);
+		append_to_name_list(node->state == WIRE__NODE__STATE__UP ? &up : &rest, node->name);
 	}
 	say_list("last up", &up, out);
 	say_list("last not up", &rest, out);
@@ -267,7 +267,7 @@ void force_new_cluster_tell_key(const struct forcing *forcing, const char *path,
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
 
 		if (!is_opened(seal, fence))
-			add_name(&names, fence->name);
+			append_to_name_list(&names, fence->name);
 	}
 	if (names.len)
 		fprintf(out, "%s.\nWithout it these fence devices have no password, and prove "

@@ -99,8 +99,8 @@ static int judge_stranger(const struct core *core, bool marked, enum hook_barrie
 }
 
 /* 1, 0 or -ENOENT as core_may_run; -EINVAL: not understood, which is a no; -EAGAIN: not yet. */
-static int judge(const struct core *core, const json_t *request, enum hook_barrier barrier,
-		 char *why, size_t size)
+static int hook_decide(const struct core *core, const json_t *request, enum hook_barrier barrier,
+		       char *why, size_t size)
 {
 	const char *verb = json_string_value(json_object_get(request, "do"));
 	const char *uuid = json_string_value(json_object_get(request, "uuid"));
@@ -132,7 +132,7 @@ size_t hook_answer(const struct core *core, const void *data, size_t size,
 {
 	json_t *request = json_loadb(data, size, JSON_REJECT_DUPLICATES, NULL), *json;
 	char why[WHY_SIZE] = "";
-	int verdict = judge(core, request, barrier, why, sizeof(why));
+	int verdict = hook_decide(core, request, barrier, why, sizeof(why));
 	const char *uuid = json_string_value(json_object_get(request, "uuid"));
 	const char *op = json_string_value(json_object_get(request, "op"));
 	bool ok = verdict == 1 || verdict == -ENOENT;
@@ -155,7 +155,7 @@ size_t hook_answer(const struct core *core, const void *data, size_t size,
 }
 
 /* False: not without a barrier. */
-static bool answer(struct caller *caller, enum hook_barrier barrier)
+static bool hook_send_reply(struct caller *caller, enum hook_barrier barrier)
 {
 	char reply[HOOK_REPLY_MAX];
 	size_t size = hook_answer(caller->hook->core, caller->question, caller->size, barrier,
@@ -175,7 +175,7 @@ bool hook_take_answer(struct hook *hook, uint64_t tag, const Wire__Verdict *verd
 	for (size_t i = 0; i < HOOK_CLIENTS_MAX; i++)
 		if (hook->callers[i].fd >= 0 && hook->callers[i].tag == tag) {
 			hook->callers[i].tag = 0;
-			answer(&hook->callers[i], passed ? HOOK_PASSED : HOOK_HELD);
+			hook_send_reply(&hook->callers[i], passed ? HOOK_PASSED : HOOK_HELD);
 		}
 	return true;
 }
@@ -212,7 +212,7 @@ static int32_t on_caller(int32_t fd, int32_t revents, void *context)
 	}
 	/* Of one that is cut nothing is understood. */
 	caller->size = (size_t)size <= sizeof(caller->question) ? (size_t)size : 0;
-	if (!answer(caller, HOOK_NOT_ASKED))
+	if (!hook_send_reply(caller, HOOK_NOT_ASKED))
 		ask_for_barrier(caller);
 	return 0;
 }

@@ -54,8 +54,8 @@ static void write_gathered(void)
 	}
 }
 
-static void put(const char *format, ...) __attribute__((format(printf, 1, 2)));
-static void put(const char *format, ...)
+static void gathered_printf(const char *format, ...) __attribute__((format(printf, 1, 2)));
+static void gathered_printf(const char *format, ...)
 {
 	size_t room = GATHERED_MAX - the_log.gathered_n;
 	va_list args;
@@ -77,12 +77,12 @@ static void write_line(int32_t target, struct qb_log_callsite *site, struct time
 
 	(void)target;
 	if (the_log.to_journal) {
-		put("<%d>%s\n", site->priority, text);
+		gathered_printf("<%d>%s\n", site->priority, text);
 	} else {
 		if (localtime_r(&at->tv_sec, &tm))
 			strftime(stamp, sizeof(stamp), "%Y-%m-%dT%H:%M:%S", &tm);
-		put("%s.%03ld %-7s %s\n", stamp, at->tv_nsec / 1000000,
-		    conf_level_word(site->priority), text);
+		gathered_printf("%s.%03ld %-7s %s\n", stamp, at->tv_nsec / 1000000,
+				conf_level_word(site->priority), text);
 	}
 	if (!the_log.gathers || the_log.gathered_n > GATHERED_MAX - 2 * LINE_MAX_BYTES)
 		write_gathered();

@@ -43,7 +43,7 @@ static void on_fatal(void *context, const char *why)
 	loop_end(loop, LOOP_EXIT_FAILED);
 }
 
-static void leave(struct loop *loop, const struct update *update)
+static void loop_leave(struct loop *loop, const struct update *update)
 {
 	const char *why = update->leave_why ? update->leave_why : "";
 
@@ -68,7 +68,7 @@ static void leave(struct loop *loop, const struct update *update)
 
 /* ---------------------------------------------------------------- carrying out */
 
-static void persist(struct loop *loop, struct update *update)
+static void loop_submit_writes(struct loop *loop, struct update *update)
 {
 	int error;
 
@@ -165,9 +165,9 @@ static void tell_beating(struct loop *loop, const struct update *update)
 	loop_end(loop, LOOP_EXIT_FAILED);
 }
 
-static void carry_out(struct loop *loop, struct update *update)
+static void loop_carry_out_update(struct loop *loop, struct update *update)
 {
-	persist(loop, update);
+	loop_submit_writes(loop, update);
 	for (size_t i = 0; i < update->frames_n; i++)
 		process_group_send(loop->group, &update->frames[i]);
 	tell_beating(loop, update);
@@ -181,7 +181,7 @@ static void carry_out(struct loop *loop, struct update *update)
 			control_answer(loop->operator, update->answers[i].tag,
 				       update->answers[i].verdict);
 	set_deadline(loop, update->deadline_ms);
-	leave(loop, update);
+	loop_leave(loop, update);
 }
 
 static const char *event_name(enum event_kind kind)
@@ -210,7 +210,7 @@ static void on_settled(void *context)
 	event_log_waiting(loop->tell);
 }
 
-static void tell(struct loop *loop)
+static void loop_publish_events(struct loop *loop)
 {
 	bool news;
 
@@ -269,7 +269,7 @@ static void add_peers(void *context, Wire__Survey *survey)
 	peers_add(core_state(loop->core), standing.members, store_node(loop->store), survey);
 }
 
-static uint32_t node_of(void *context)
+static uint32_t loop_own_node(void *context)
 {
 	struct loop *loop = context;
 
@@ -306,10 +306,10 @@ static void on_event(void *context, struct event *event)
 	event->wall_ms = clock_wall_ms();
 	core_step(loop->core, event, &loop->update);
 	note_gap(loop, event);
-	carry_out(loop, &loop->update);
+	loop_carry_out_update(loop, &loop->update);
 	update_reset(&loop->update);
 	loop->stepping = false;
-	tell(loop);
+	loop_publish_events(loop);
 	log_stall_end(begun, event_name(event->kind));
 }
 
@@ -362,7 +362,7 @@ static void on_alarm(int number)
 	_exit(LOOP_EXIT_CLEAN);
 }
 
-static int32_t on_stop(int32_t number, void *context)
+static int32_t on_stop_signal(int32_t number, void *context)
 {
 	struct loop *loop = context;
 	struct event event = { .kind = EVENT_LEAVE };
@@ -422,7 +422,7 @@ static void watch_signals(struct loop *loop)
 	const struct {
 		int number;
 		qb_loop_signal_dispatch_fn call;
-	} all[] = { { SIGTERM, on_stop }, { SIGINT, on_stop }, { SIGUSR1, on_usr1 },
+	} all[] = { { SIGTERM, on_stop_signal }, { SIGINT, on_stop_signal }, { SIGUSR1, on_usr1 },
 		    { SIGHUP, on_hup } };
 
 	signal(SIGPIPE, SIG_IGN);
@@ -449,10 +449,10 @@ static bool is_behind(void *context)
 	return !loop->group || process_group_is_behind(loop->group);
 }
 
-static int start(struct loop *loop, char *why, size_t size)
+static int loop_set_up(struct loop *loop, char *why, size_t size)
 {
-	static const struct cluster_query_ops ops = { send_survey, cluster_of, node_of, add_peers,
-						      on_survey_news };
+	static const struct cluster_query_ops ops = { send_survey, cluster_of, loop_own_node,
+						      add_peers, on_survey_news };
 	struct control_config config = {
 		.run_dir = loop->conf->run_dir,
 		.secret_key = loop->conf->secret_key,
@@ -502,7 +502,7 @@ static int start(struct loop *loop, char *why, size_t size)
 	return 0;
 }
 
-static void stop(struct loop *loop)
+static void loop_tear_down(struct loop *loop)
 {
 	char why[LOOP_WHY_SIZE];
 
@@ -538,13 +538,13 @@ int loop_run(const struct conf *conf, struct store *store)
 
 	update_init(&loop.update);
 	loop.shell = (struct runtime){ qb_loop_create(), on_event, on_fatal, &loop };
-	error = start(&loop, why, sizeof(why));
+	error = loop_set_up(&loop, why, sizeof(why));
 	if (error) {
 		log_error("fatal reason=\"%s\"", why[0] ? why : strerror(-error));
 		loop.exit = loop_exit_of(error, LOOP_EXIT_FAILED);
 	} else
 		qb_loop_run(loop.shell.loop);
-	stop(&loop);
+	loop_tear_down(&loop);
 	log_info("stopped exit=%d", loop.exit);
 	return loop.exit;
 }

@@ -74,7 +74,7 @@ static const char usage[] =
 	"  -V, --version\n"
 	"  -h, --help\n";
 
-static int complain(const char *why)
+static int config_error(const char *why)
 {
 	fprintf(stderr, "clusterd: %s\n", why);
 	return LOOP_EXIT_CONFIG;
@@ -118,15 +118,15 @@ static int parse_options(int argc, char **argv, struct options *options)
 			break;
 		case 'N':
 			if (bootstrap_add_node(&options->genesis, optarg, why, sizeof(why)) < 0)
-				return complain(why);
+				return config_error(why);
 			break;
 		case 'r':
 			if (bootstrap_set_ring(&options->genesis, optarg, why, sizeof(why)) < 0)
-				return complain(why);
+				return config_error(why);
 			break;
 		case 'm':
 			if (bootstrap_set_network(&options->genesis, optarg, why, sizeof(why)) < 0)
-				return complain(why);
+				return config_error(why);
 			break;
 		case 'F':
 			options->force = true;
@@ -153,20 +153,21 @@ static int parse_options(int argc, char **argv, struct options *options)
 			fputs(usage, stdout);
 			return 0;
 		default:
-			return complain("see clusterd --help");
+			return config_error("see clusterd --help");
 		}
 	}
 	if (optind < argc)
-		return complain("there is an argument too many: see clusterd --help");
+		return config_error("there is an argument too many: see clusterd --help");
 	if (!options->init && (options->genesis.name || options->genesis.nodes_n ||
 			       options->genesis.token_ms || options->genesis.migration_network))
-		return complain("--name, --node, --ring and --migration-network belong to --init");
+		return config_error(
+			"--name, --node, --ring and --migration-network belong to --init");
 	if (options->init + options->force + (options->restore != NULL) > 1)
-		return complain("--init, --force-new-cluster and --restore exclude each other");
+		return config_error("--init, --force-new-cluster and --restore exclude each other");
 	if (options->yes && !options->force && !options->restore)
-		return complain("--yes belongs to --force-new-cluster or --restore");
+		return config_error("--yes belongs to --force-new-cluster or --restore");
 	if (options->as && !options->restore)
-		return complain("--as belongs to --restore");
+		return config_error("--as belongs to --restore");
 	return -1;
 }
 
@@ -182,7 +183,7 @@ static int read_conf(const struct options *options, struct conf *conf)
 	if (error != -EINVAL)
 		snprintf(why, sizeof(why), "%s cannot be read: %s", options->conf,
 			 strerror(-error));
-	return complain(why);
+	return config_error(why);
 }
 
 /* What is in memory may be a secret: no core file, no debugger of others. */
@@ -208,7 +209,7 @@ static int make_dir(const char *path, mode_t mode)
 	} else if (errno == EEXIST)
 		return 0;
 	snprintf(why, sizeof(why), "%s cannot be made: %s", path, strerror(errno));
-	return complain(why);
+	return config_error(why);
 }
 
 /* Held until the process ends, however it ends. */
@@ -231,7 +232,7 @@ static int lock_instance(const char *state_dir)
 		snprintf(why, sizeof(why), "%s cannot be locked: %s", path, strerror(errno));
 	if (fd >= 0)
 		close(fd);
-	complain(why);
+	config_error(why);
 	/* The other one may be about to end: worth another try. */
 	return taken ? LOOP_EXIT_FAILED : LOOP_EXIT_CONFIG;
 }
@@ -245,7 +246,7 @@ static int open_store(const struct conf *conf, bool init, struct store **ret)
 
 	if (!error)
 		return 0;
-	complain(why);
+	config_error(why);
 	if (error == -EBUSY)
 		return LOOP_EXIT_FAILED;
 	if (error == -EPROTO || error == -ENOTSUP)
@@ -268,10 +269,10 @@ static int make_key(const char *path)
 	if (error == 0 || error == -EEXIST)
 		return 0;
 	snprintf(why, sizeof(why), "the key file %s cannot be made: %s", path, strerror(-error));
-	return complain(why);
+	return config_error(why);
 }
 
-static int init(const struct conf *conf, const struct bootstrap *genesis)
+static int main_init(const struct conf *conf, const struct bootstrap *genesis)
 {
 	uint32_t voters[GENESIS_VOTERS_MAX];
 	struct store *store = NULL;
@@ -283,19 +284,19 @@ static int init(const struct conf *conf, const struct bootstrap *genesis)
 	/* Before anything is made. */
 	if (bootstrap_voters(genesis, voters, &voters_n, why, sizeof(why)) < 0 ||
 	    bootstrap_check_place(genesis, process_group_ask_node(), host, why, sizeof(why)) < 0)
-		return complain(why);
+		return config_error(why);
 	result = open_store(conf, true, &store);
 	if (result)
 		return result;
 	error = bootstrap_check_store(store, why, sizeof(why));
 	if (error)
-		complain(why);
+		config_error(why);
 	/* Without the key nothing begins: what is half done could not be done again. */
 	result = error == -EEXIST ? (int)EXIT_HAS_CLUSTER
 		 : error	  ? (int)LOOP_EXIT_CONFIG
 				  : make_key(conf->secret_key);
 	if (!result && bootstrap_write(genesis, store, why, sizeof(why)) < 0)
-		result = complain(why);
+		result = config_error(why);
 	store_close(store);
 	if (result)
 		return result;
@@ -340,7 +341,7 @@ static int ask_for_name(const struct forcing *forcing, const struct conf *conf,
 	}
 	snprintf(why, sizeof(why), "this is cluster %s, and not %.100s: nothing was changed",
 		 force_new_cluster_name(forcing), options->yes);
-	return complain(why);
+	return config_error(why);
 }
 
 static int write_forced(struct forcing *forcing, char *why, size_t size)
@@ -359,7 +360,7 @@ static int end_forced(const char *name)
 	return 0;
 }
 
-static int force(const struct conf *conf, const struct options *options)
+static int main_force(const struct conf *conf, const struct options *options)
 {
 	struct forcing *forcing = NULL;
 	struct store *store = NULL;
@@ -371,7 +372,7 @@ static int force(const struct conf *conf, const struct options *options)
 	if (access(why, F_OK) < 0) {
 		snprintf(why, sizeof(why), "there is no store in %s to go on with: choose another "
 			 "node, or a backup (--restore)", conf->state_dir);
-		return complain(why);
+		return config_error(why);
 	}
 	result = open_store(conf, true, &store);
 	if (result)
@@ -379,19 +380,19 @@ static int force(const struct conf *conf, const struct options *options)
 	snprintf(command, sizeof(command), "clusterd%s%s --force-new-cluster",
 		 options->conf_given ? " -c " : "", options->conf_given ? options->conf : "");
 	if (force_new_cluster_new(store, false, &forcing, why, sizeof(why)) < 0)
-		result = complain(why);
+		result = config_error(why);
 	else
 		result = ask_for_name(forcing, conf, options, command);
 	if (result < 0)
 		result = write_forced(forcing, why, sizeof(why)) < 0
-				 ? complain(why)
+				 ? config_error(why)
 				 : end_forced(force_new_cluster_name(forcing));
 	force_new_cluster_free(forcing);
 	store_close(store);
 	return result;
 }
 
-static int restore(const struct conf *conf, const struct options *options)
+static int main_restore(const struct conf *conf, const struct options *options)
 {
 	char why[WHY_SIZE + 400], command[WHY_SIZE], host[HOST_NAME_SIZE] = "";
 	struct restore_here here = { .node = process_group_ask_node(), .host = host };
@@ -405,16 +406,16 @@ static int restore(const struct conf *conf, const struct options *options)
 		 options->restore, options->as ? " --as " : "", options->as ? options->as : "");
 	if (restore_open(conf->state_dir, options->restore, options->as, &here, &restore, why,
 			 sizeof(why)) < 0)
-		return complain(why);
+		return config_error(why);
 	result = ask_for_name(restore_forcing(restore), conf, options, command);
 	if (result < 0 && (write_forced(restore_forcing(restore), why, sizeof(why)) < 0 ||
 			   restore_finish(restore, why, sizeof(why)) < 0))
-		result = complain(why);
+		result = config_error(why);
 	restore_free(restore);
 	return result < 0 ? end_forced(options->yes) : result;
 }
 
-static int run(const struct conf *conf)
+static int main_run(const struct conf *conf)
 {
 	char path[PATH_SIZE];
 	struct store *store = NULL;
@@ -448,10 +449,10 @@ int main(int argc, char **argv)
 	if (!result)
 		result = lock_instance(conf.state_dir);
 	if (!result)
-		result = options.init	   ? init(&conf, &options.genesis)
-			 : options.force   ? force(&conf, &options)
-			 : options.restore ? restore(&conf, &options)
-					   : run(&conf);
+		result = options.init	   ? main_init(&conf, &options.genesis)
+			 : options.force   ? main_force(&conf, &options)
+			 : options.restore ? main_restore(&conf, &options)
+					   : main_run(&conf);
 	log_close();
 	return result;
 }

@@ -46,7 +46,7 @@ static void remove_dir(const char *dir)
 	rmdir(dir);
 }
 
-static int sync_path(const char *path)
+static int fsync_path(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), error = 0;
 
@@ -127,7 +127,7 @@ struct nodes {
 	struct buf list;		/* "n1 (1), n2 (2)" */
 };
 
-static void take_node(void *context, const Wire__Node *node)
+static void restore_note_node(void *context, const Wire__Node *node)
 {
 	struct nodes *nodes = context;
 
@@ -176,14 +176,14 @@ static int check_place(struct nodes *nodes, const struct restore_here *here, cha
 }
 
 /* Corosync's id of the node is that of the record with its name. ret_why comes empty. */
-static int become(struct restore *restore, const char *as, const struct restore_here *here,
-		  char *ret_why, size_t size)
+static int restore_take_identity(struct restore *restore, const char *as,
+				 const struct restore_here *here, char *ret_why, size_t size)
 {
 	struct nodes nodes = { .as = as, .here_id = here->node,
 			       .made_on_id = store_node(restore->store) };
 	int error = store_renew_disk_id(restore->store);
 
-	force_new_cluster_each_node(restore->store, take_node, &nodes);
+	force_new_cluster_each_node(restore->store, restore_note_node, &nodes);
 	/* One that is damaged, or of no cluster, is refused as that by who reads it next. */
 	if (!error && nodes.list.len) {
 		error = check_place(&nodes, here, ret_why, size);
@@ -214,7 +214,7 @@ static int open_it(struct restore *restore, const char *path, const char *as,
 			 error == -EBADMSG ? ", it is damaged or none of a cluster" : "", why);
 		return error;
 	}
-	error = become(restore, as, here, why, sizeof(why));
+	error = restore_take_identity(restore, as, here, why, sizeof(why));
 	if (!error)
 		error = force_new_cluster_new(restore->store, true, &restore->forcing, why,
 					      sizeof(why));
@@ -303,7 +303,7 @@ static int close_store(struct restore *restore)
 	if (lstat(path, &st) == 0 && st.st_size > 0)
 		return -EIO;
 	snprintf(path, sizeof(path), "%s/cluster.db", restore->dir);
-	return sync_path(path);
+	return fsync_path(path);
 }
 
 int restore_finish(struct restore *restore, char *ret_why, size_t size)
@@ -316,7 +316,7 @@ int restore_finish(struct restore *restore, char *ret_why, size_t size)
 	if (!error && rename(from, to) < 0)
 		error = -errno;
 	if (!error)
-		error = sync_path(restore->state_dir);
+		error = fsync_path(restore->state_dir);
 	if (error)
 		snprintf(ret_why, size, "The restored store cannot be moved to %s: %s", to,
 			 strerror(-error));

@@ -51,7 +51,7 @@ static int check_file(int fd, const char *path, char *ret_why, size_t size)
 	return 0;
 }
 
-static int read_key(const char *path, uint8_t key[SEAL_KEY_SIZE], char *ret_why, size_t size)
+static int read_key_file(const char *path, uint8_t key[SEAL_KEY_SIZE], char *ret_why, size_t size)
 {
 	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	int error;
@@ -82,7 +82,7 @@ int secrets_load(const char *path, struct secrets **ret, char *ret_why, size_t s
 	struct secrets *seal;
 	int error;
 
-	error = read_key(path, key, ret_why, size);
+	error = read_key_file(path, key, ret_why, size);
 	if (error)
 		return error;
 	seal = mem_new(struct secrets);

@@ -20,7 +20,7 @@ struct beating {
 	Wire__BeatsState *state;	/* as the core was told last */
 };
 
-static void look(void *context)
+static void poll_selffence_state(void *context)
 {
 	struct beating *beating = context;
 	struct event event = { .kind = EVENT_AGENT_NEWS };
@@ -29,7 +29,7 @@ static void look(void *context)
 		state_file_read(beating->run_dir, NOTE_BEATS_STATE, &wire__beats_state__descriptor);
 
 	runtime_timer_fired(&beating->timer);
-	runtime_timer_arm(beating->shell, &beating->timer, LOOK_MS, look, beating);
+	runtime_timer_arm(beating->shell, &beating->timer, LOOK_MS, poll_selffence_state, beating);
 	if (!state)
 		return;
 	/* Twice a second it is another one, and nobody here reads it. */
@@ -70,7 +70,8 @@ int selffence_files_tell(struct beating *beating, const Wire__BeatsOrder *order)
 	int error;
 
 	if (order->on && !beating->timer.handle)
-		runtime_timer_arm(beating->shell, &beating->timer, LOOK_MS, look, beating);
+		runtime_timer_arm(beating->shell, &beating->timer, LOOK_MS, poll_selffence_state,
+				  beating);
 	snprintf(path, sizeof(path), "%s/" NOTE_LEASE_OVER, beating->run_dir);
 	/* Who had lost a lease may have been stopped since; this node has none any more. */
 	if (!order->session)

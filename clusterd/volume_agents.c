@@ -31,7 +31,7 @@ struct volume_agents {
 	struct idmap all;		/* by volume */
 };
 
-static void restart(void *context);
+static void volume_agent_restart(void *context);
 
 struct volume_agents *volume_agents_new(const struct runtime *shell, const char *dir)
 {
@@ -63,7 +63,7 @@ void volume_agents_free(struct volume_agents *agents)
 
 /* ---------------------------------------------------------------- what it says */
 
-static void tell(struct volume_agent *agent, const Wire__AgentNews *news)
+static void volume_news_deliver(struct volume_agent *agent, const Wire__AgentNews *news)
 {
 	struct event event = { .kind = EVENT_AGENT_NEWS, .news = news };
 
@@ -79,8 +79,8 @@ static void log_refusal(uint64_t volume, const char *text)
 		  buf_str(&words));
 }
 
-static void on_frame(void *context, const struct frame_header *header,
-		     const ProtobufCMessage *body)
+static void on_volume_frame(void *context, const struct frame_header *header,
+			    const ProtobufCMessage *body)
 {
 	struct volume_agent *agent = context;
 	const Wire__AgentReply *reply = (const void *)body;
@@ -91,7 +91,7 @@ static void on_frame(void *context, const struct frame_header *header,
 	/* It speaks for its own volume, and for nothing else. */
 	if (header->type == FRAME_AGENT_NEWS && news->body_case == WIRE__AGENT_NEWS__BODY_VOLUME &&
 	    news->volume->volume == agent->volume)
-		tell(agent, news);
+		volume_news_deliver(agent, news);
 }
 
 /* ---------------------------------------------------------------- its life */
@@ -103,11 +103,11 @@ static void restart_later(struct volume_agent *agent)
 	agent->restart_ms = settled || !agent->restart_ms ? RESTART_MIN_MS : agent->restart_ms * 2;
 	if (agent->restart_ms > RESTART_MAX_MS)
 		agent->restart_ms = RESTART_MAX_MS;
-	runtime_timer_arm(agent->agents->shell, &agent->restart_timer, agent->restart_ms, restart,
-			  agent);
+	runtime_timer_arm(agent->agents->shell, &agent->restart_timer, agent->restart_ms,
+			  volume_agent_restart, agent);
 }
 
-static void on_dead(void *context, const char *how)
+static void on_volume_agent_exit(void *context, const char *how)
 {
 	struct volume_agent *agent = context;
 
@@ -117,9 +117,9 @@ static void on_dead(void *context, const char *how)
 	restart_later(agent);
 }
 
-static void start(struct volume_agent *agent)
+static void volume_agent_start(struct volume_agent *agent)
 {
-	static const struct agent_process_ops ops = { on_frame, on_dead };
+	static const struct agent_process_ops ops = { on_volume_frame, on_volume_agent_exit };
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	int error;
 
@@ -134,20 +134,20 @@ static void start(struct volume_agent *agent)
 	restart_later(agent);
 }
 
-static void restart(void *context)
+static void volume_agent_restart(void *context)
 {
 	struct volume_agent *agent = context;
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	Wire__VolumeNews volume = WIRE__VOLUME_NEWS__INIT;
 
 	runtime_timer_fired(&agent->restart_timer);
-	start(agent);
+	volume_agent_start(agent);
 	if (!agent->child)
 		return;
 	volume.volume = agent->volume;
 	news.body_case = WIRE__AGENT_NEWS__BODY_VOLUME;
 	news.volume = &volume;
-	tell(agent, &news);
+	volume_news_deliver(agent, &news);
 }
 
 /* ---------------------------------------------------------------- orders */
@@ -162,7 +162,7 @@ static struct volume_agent *agent_of(struct volume_agents *agents, uint64_t volu
 	agent->agents = agents;
 	agent->volume = volume;
 	idmap_put(&agents->all, volume, agent);
-	start(agent);
+	volume_agent_start(agent);
 	return agent;
 }
 

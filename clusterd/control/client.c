@@ -147,7 +147,7 @@ static ssize_t send_unsent(struct client *client)
 	return sendmsg(client->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-static void flush(struct client *client)
+static void client_flush(struct client *client)
 {
 	if (!client->unsent || client->dead)
 		return;
@@ -177,7 +177,7 @@ static bool send_record(struct client *client, json_t *record)
 	client->unsent_size = json_dumpb(record, client->unsent, size, JSON_COMPACT);
 	json_decref(record);
 	client->since_ms = clock_ms();
-	flush(client);
+	client_flush(client);
 	return true;
 }
 
@@ -269,7 +269,7 @@ static bool takes_pages(const struct client *client)
 	return client->state == READING && !client->unsent && !client->dead;
 }
 
-static void pump(struct client *client)
+static void client_send_pages(struct client *client)
 {
 	struct control *operator= client->operator;
 	const struct read_source source = {
@@ -297,7 +297,7 @@ static void pump(struct client *client)
 
 void control_client_go_on(struct client *client)
 {
-	pump(client);
+	client_send_pages(client);
 	if (client->dead || client->waits_us)
 		return;
 	control_client_listen(client);
@@ -371,7 +371,7 @@ static int write_command(struct client *client, const json_t *request, Wire__Com
 }
 
 static void __attribute__((format(printf, 2, 3)))
-warn(struct client *client, const char *format, ...)
+client_warn(struct client *client, const char *format, ...)
 {
 	_cleanup_(freep) char *text = NULL;
 	va_list args;
@@ -400,8 +400,8 @@ static int rename_disks(struct client *client, const struct disk_users_answer *a
 	wire_free(client->command);
 	client->command = command;
 	for (size_t i = 0; i < answer->names_n; i++)
-		warn(client, MSG_VM_DISK_RENAMED, answer->names[i].passing,
-		     answer->names[i].lasting);
+		client_warn(client, MSG_VM_DISK_RENAMED, answer->names[i].passing,
+			    answer->names[i].lasting);
 	return 0;
 }
 
@@ -415,7 +415,7 @@ static void on_disks_known(void *context, const struct disk_users_answer *answer
 		return;
 	}
 	if (answer->doubt)
-		warn(client, MSG_VM_DISKS_UNCHECKED, answer->doubt);
+		client_warn(client, MSG_VM_DISKS_UNCHECKED, answer->doubt);
 	if (answer->names_n && rename_disks(client, answer, &refusal) < 0)
 		send_refusal(client, &refusal, NULL);
 	else
@@ -575,7 +575,7 @@ static bool id_is_fine(const json_t *id)
 	       json_integer_value(id) <= INT64_C(1) << 53;
 }
 
-static void handle(struct client *client, const json_t *request)
+static void client_handle_request(struct client *client, const json_t *request)
 {
 	const char *verb = json_string_value(json_object_get(request, "do"));
 	json_t *id = json_object_get(request, "id");
@@ -610,7 +610,7 @@ static void refuse_size(struct client *client, size_t size)
 			      OPERATOR_REQUEST_MAX / 1024);
 }
 
-static void receive(struct client *client)
+static void client_receive(struct client *client)
 {
 	static char data[OPERATOR_REQUEST_MAX];
 	uint64_t begun_us = clock_us();
@@ -635,7 +635,7 @@ static void receive(struct client *client)
 	if ((size_t)size > sizeof(data))
 		refuse_size(client, (size_t)size);
 	else
-		handle(client, request);
+		client_handle_request(client, request);
 	json_decref(request);
 }
 
@@ -651,10 +651,10 @@ int32_t control_client_on_event(int32_t fd, int32_t revents, void *context)
 		return 0;
 	}
 	if (revents & POLLOUT)
-		flush(client);
+		client_flush(client);
 	if (!client->dead && client->state == IDLE && !client->unsent && revents & POLLIN) {
 		if (has_turn(client))
-			receive(client);
+			client_receive(client);
 	} else if (!client->dead && !(revents & POLLOUT))
 		listen_for(client, 0);
 	else if (!client->dead)

@@ -287,7 +287,7 @@ static uint64_t digest_asked(const json_t *request)
 }
 
 /* By its number, which the client may have given, and what it asks for. */
-static int identify(struct command_builder *writing)
+static int command_identify(struct command_builder *writing)
 {
 	bool plan;
 
@@ -307,7 +307,7 @@ static bool is_answered(const struct command_builder *writing)
 	return before && before->asked == writing->asked;
 }
 
-static int make(struct command_builder *writing, const char *verb)
+static int command_build_body(struct command_builder *writing, const char *verb)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
 		if (strcmp(verbs[i].verb, verb) == 0)
@@ -315,7 +315,7 @@ static int make(struct command_builder *writing, const char *verb)
 	return REFUSE(writing, "bad-request", MSG_REQUEST_UNKNOWN, verb);
 }
 
-static int finish(struct command_builder *writing)
+static int command_finish(struct command_builder *writing)
 {
 	const struct command_source *source = writing->source;
 	_cleanup_(buf_free) struct buf packed = { 0 };
@@ -354,11 +354,11 @@ int command_make(const char *verb, const json_t *request, const struct command_s
 	int error;
 
 	writing.command = wire_new(&wire__command__descriptor);
-	error = identify(&writing);
+	error = command_identify(&writing);
 	if (!error && !is_answered(&writing))
-		error = make(&writing, verb);
+		error = command_build_body(&writing, verb);
 	if (!error)
-		error = finish(&writing);
+		error = command_finish(&writing);
 	if (error) {
 		wire_free(writing.command);
 		return error;

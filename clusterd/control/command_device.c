@@ -26,7 +26,7 @@ static bool is_target(const char *text)
 	       strspn(text + 2, "abcdefghijklmnopqrstuvwxyz") == len - 2;
 }
 
-static const Wire__Disk *find_disk(const Wire__Essence *essence, const char *target)
+static const Wire__Disk *disk_by_target(const Wire__Essence *essence, const char *target)
 {
 	for (size_t i = 0; essence && i < essence->n_disks; i++)
 		if (strcasecmp(essence->disks[i]->target, target) == 0)
@@ -39,7 +39,7 @@ static void choose_target(const struct hardware_change *changing, char ret[HARDW
 {
 	snprintf(ret, HARDWARE_TARGET_SIZE, "vda");
 	while ((domain_edit_find(changing->hardware, DISK, ret, NULL) ||
-		find_disk(changing->runs, ret)) &&
+		disk_by_target(changing->runs, ret)) &&
 	       ret[2] < 'z')
 		ret[2]++;
 }
@@ -90,14 +90,14 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 	error = check_source(changing, changing->vm->essence, ret->path);
 	if (error || !hardware_change_is_live(changing))
 		return error;
-	if (find_disk(changing->runs, ret->target))
+	if (disk_by_target(changing->runs, ret->target))
 		return REFUSE(writing, "exists", MSG_VM_RUNS_WITH_TARGET, changing->vm->name,
 			      ret->target);
 	return check_source(changing, changing->runs, ret->path);
 }
 
 /* What the guest gets is what the definition has from then on. */
-static int plug(struct hardware_change *changing, hardware_kind kind, const char *device)
+static int device_plug(struct hardware_change *changing, hardware_kind kind, const char *device)
 {
 	_cleanup_(domain_edit_freep) struct hardware *after = NULL;
 	_cleanup_(buf_free) struct buf xml = { 0 };
@@ -133,13 +133,13 @@ int command_disk_add(struct command_builder *writing)
 	buf_printf(&changing.text,
 		   hardware_change_waits(&changing) ? MSG_VM_DISK_ADDED_NEXT : MSG_VM_DISK_ADDED,
 		   disk.target, disk.path);
-	return plug(&changing, DISK, disk.target);
+	return device_plug(&changing, DISK, disk.target);
 }
 
 /* What it consists of; "" if it is an empty drive. */
-static const char *source_of(const Wire__Essence *essence, const char *target)
+static const char *disk_source(const Wire__Essence *essence, const char *target)
 {
-	const Wire__Disk *disk = find_disk(essence, target);
+	const Wire__Disk *disk = disk_by_target(essence, target);
 
 	return disk ? disk->source : "";
 }
@@ -147,12 +147,12 @@ static const char *source_of(const Wire__Essence *essence, const char *target)
 /* After an edit that waits for a start, the guest may have another one in that place. */
 static bool runs_with_another(const struct hardware_change *changing, const char *target)
 {
-	return hardware_change_is_live(changing) && find_disk(changing->runs, target) &&
-	       strcmp(source_of(changing->runs, target),
-		      source_of(changing->vm->essence, target)) != 0;
+	return hardware_change_is_live(changing) && disk_by_target(changing->runs, target) &&
+	       strcmp(disk_source(changing->runs, target),
+		      disk_source(changing->vm->essence, target)) != 0;
 }
 
-static int unplug(struct hardware_change *changing, hardware_kind kind, const char *device)
+static int device_unplug(struct hardware_change *changing, hardware_kind kind, const char *device)
 {
 	domain_edit_remove(changing->hardware, kind, device);
 	changing_guest(changing, kind, device);
@@ -176,15 +176,15 @@ int command_disk_remove(struct command_builder *writing)
 			      changing.vm->name);
 	if (runs_with_another(&changing, target))
 		return REFUSE(writing, "wrong-state", MSG_VM_RUNS_WITH_OTHER_DISK,
-			      changing.vm->name, target, source_of(changing.runs, target));
-	source = source_of(changing.vm->essence, target);
+			      changing.vm->name, target, disk_source(changing.runs, target));
+	source = disk_source(changing.vm->essence, target);
 	if (*source)
 		buf_printf(&stays, MSG_VM_DISK_STAYS, source);
 	buf_printf(&changing.text,
 		   hardware_change_waits(&changing) ? MSG_VM_DISK_REMOVED_NEXT
 						    : MSG_VM_DISK_REMOVED,
 		   target, buf_str(&stays));
-	return unplug(&changing, DISK, target);
+	return device_unplug(&changing, DISK, target);
 }
 
 /* ---------------------------------------------------------------- network cards */
@@ -282,7 +282,7 @@ int command_nic_add(struct command_builder *writing)
 	buf_printf(&changing.text,
 		   hardware_change_waits(&changing) ? MSG_VM_NIC_ADDED_NEXT : MSG_VM_NIC_ADDED,
 		   nic.mac, nic.kind, nic.source);
-	return plug(&changing, NIC, nic.mac);
+	return device_plug(&changing, NIC, nic.mac);
 }
 
 int command_nic_remove(struct command_builder *writing)
@@ -302,5 +302,5 @@ int command_nic_remove(struct command_builder *writing)
 	buf_printf(&changing.text,
 		   hardware_change_waits(&changing) ? MSG_VM_NIC_REMOVED_NEXT : MSG_VM_NIC_REMOVED,
 		   mac);
-	return unplug(&changing, NIC, mac);
+	return device_unplug(&changing, NIC, mac);
 }

@@ -112,7 +112,7 @@ static int change_targets(struct command_builder *writing, Wire__Fence *fence)
 
 /* ---------------------------------------------------------------- its secret */
 
-static bool is_in(const char *lines, const char *key)
+static bool params_have_key(const char *lines, const char *key)
 {
 	while (*lines) {
 		_cleanup_(freep) char *name = mem_strndup(lines, strcspn(lines, "=\n"));
@@ -132,7 +132,7 @@ static void append_lines(struct buf *out, const char *lines, const char *but)
 		size_t len = strcspn(lines, "\n"), key_len = strcspn(lines, "=\n");
 		_cleanup_(freep) char *key = mem_strndup(lines, key_len);
 
-		if (key_len + 1 < len && !fence_param_lie(key) && !is_in(but, key)) {
+		if (key_len + 1 < len && !fence_param_lie(key) && !params_have_key(but, key)) {
 			buf_append(out, lines, len);
 			buf_append_byte(out, '\n');
 		}
@@ -159,7 +159,7 @@ static int open_secret(struct command_builder *writing, const Wire__Fence *fence
 	return 0;
 }
 
-static void wipe(struct buf *clear)
+static void plaintext_wipe(struct buf *clear)
 {
 	if (clear->data)
 		explicit_bzero(clear->data, clear->cap);
@@ -170,7 +170,7 @@ static void wipe(struct buf *clear)
 static int change_secret(struct command_builder *writing, Wire__Fence *fence)
 {
 	/* All the room at once: a buf that grows leaves copies behind in freed memory. */
-	_cleanup_(wipe) struct buf old = { 0 }, all = { 0 };
+	_cleanup_(plaintext_wipe) struct buf old = { 0 }, all = { 0 };
 	const char *given = NULL;
 
 	if (command_fence_secret(writing, &given))

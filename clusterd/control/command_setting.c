@@ -20,7 +20,7 @@ static const char *const keys[] = { "no_verify",  "no_tty",	"no_sanity",	      "
 				    "known_hosts_verify", "sshauth", "socket",	      "mode",
 				    "proxy" };
 
-static bool is_one_of(const char *word, size_t len, const char *const *words, size_t n)
+static bool word_is_listed(const char *word, size_t len, const char *const *words, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (strlen(words[i]) == len && memcmp(words[i], word, len) == 0)
@@ -33,12 +33,12 @@ static int check_uri(struct command_builder *writing, const char *uri)
 	const char *end = strstr(uri, "://"), *key = strchr(uri, '?');
 
 	/* Whether it is an address at all, apply says. */
-	if (end && !is_one_of(uri, (size_t)(end - uri), schemes, ARRAY_SIZE(schemes)))
+	if (end && !word_is_listed(uri, (size_t)(end - uri), schemes, ARRAY_SIZE(schemes)))
 		return REFUSE(writing, "invalid", MSG_REQUEST_SCHEME, (int)(end - uri), uri);
 	while (key && *key) {
 		size_t len = strcspn(++key, "=&;");
 
-		if (len && !is_one_of(key, len, keys, ARRAY_SIZE(keys)))
+		if (len && !word_is_listed(key, len, keys, ARRAY_SIZE(keys)))
 			return REFUSE(writing, "invalid", MSG_REQUEST_URI_KEY, (int)len, key);
 		key += strcspn(key, "&;");
 	}

@@ -57,7 +57,7 @@ int command_definition(struct command_builder *writing, const char *xml, const W
 	return 0;
 }
 
-static char *canonical(const struct domain *domain)
+static char *canonical_xml(const struct domain *domain)
 {
 	struct buf xml = { 0 };
 
@@ -65,7 +65,7 @@ static char *canonical(const struct domain *domain)
 	return buf_steal_str(&xml);
 }
 
-static int take_words(struct command_builder *writing, Wire__Vm *vm, enum affinity key)
+static int take_affinity_words(struct command_builder *writing, Wire__Vm *vm, enum affinity key)
 {
 	const char *words = command_text(writing, affinity_keys[key]);
 
@@ -133,7 +133,7 @@ static int take_vm_keys(struct command_builder *writing, Wire__Vm *vm)
 		error = command_take_nodes(writing, "preferred_owners", &vm->n_preferred_owners,
 					   &vm->preferred_owners);
 	for (int i = 0; i < AFFINITIES && !error; i++)
-		error = take_words(writing, vm, (enum affinity)i);
+		error = take_affinity_words(writing, vm, (enum affinity)i);
 	if (!error)
 		error = take_after(writing, vm);
 	if (!error)
@@ -193,7 +193,7 @@ int command_vm_add(struct command_builder *writing)
 		return error;
 	wire_set(&add->vm->name, domain_name(domain));
 	wire_set(&add->vm->uuid, domain_uuid(domain));
-	add->vm->xml = canonical(domain);
+	add->vm->xml = canonical_xml(domain);
 	add->vm->essence = wire_dup(&domain_essence(domain)->base);
 	return 0;
 }
@@ -238,7 +238,7 @@ int command_vm_edit(struct command_builder *writing)
 	    strcmp(domain_name(domain), vm->name) != 0)
 		return REFUSE(writing, "invalid", MSG_VM_NAME_STAYS, vm->name);
 	wire_set(&edit->name, vm->name);
-	edit->xml = canonical(domain);
+	edit->xml = canonical_xml(domain);
 	edit->essence = wire_dup(&domain_essence(domain)->base);
 	return 0;
 }

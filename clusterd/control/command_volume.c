@@ -11,7 +11,8 @@
 #include "messages/volume.h"
 
 /* Where it goes, and whose it is; NULL: the command has no room for one. */
-static ProtobufCBinaryData *place_of(const Wire__Command *command, const char **ret_volume)
+static ProtobufCBinaryData *volume_secret_field(const Wire__Command *command,
+						const char **ret_volume)
 {
 	Wire__Volume *volume;
 
@@ -44,7 +45,7 @@ int command_volume_secret(struct command_builder *writing)
 {
 	char name[SEAL_NAME_SIZE], *password;
 	const char *volume = NULL;
-	ProtobufCBinaryData *place = place_of(writing->command, &volume);
+	ProtobufCBinaryData *place = volume_secret_field(writing->command, &volume);
 	int error;
 
 	/* The log has no secrets in clear. */

@@ -319,7 +319,7 @@ const struct vm_load *derived_vm_load(const struct view_source *source, const Wi
 		       : NULL;
 }
 
-static uint64_t memory_of(const Wire__NodeFacts *facts)
+static uint64_t node_memory_mib(const Wire__NodeFacts *facts)
 {
 	return facts->memory_mib;
 }
@@ -335,7 +335,8 @@ static uint64_t max_vcpus_of(const Wire__NodeFacts *facts)
 }
 
 /* The most that any node has that can run VMs, up or not; 0 if one of them has not told. */
-static uint64_t most(const struct state *state, uint64_t (*of)(const Wire__NodeFacts *facts))
+static uint64_t largest_of_nodes(const struct state *state,
+				 uint64_t (*of)(const Wire__NodeFacts *facts))
 {
 	uint64_t found = 0;
 
@@ -357,7 +358,7 @@ int64_t derived_memory_max(const struct state *state, const Wire__Essence *essen
 	enum plan_resource memory = node_usage_memory_of(essence);
 	int64_t found = 0, has[PLAN_RESOURCES];
 
-	if (!most(state, memory_of))
+	if (!largest_of_nodes(state, node_memory_mib))
 		return -1;
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
@@ -372,7 +373,8 @@ int64_t derived_memory_max(const struct state *state, const Wire__Essence *essen
 int derived_size(const struct state *state, const char *name, const Wire__Essence *essence,
 		 struct buf *out)
 {
-	uint64_t cpus = most(state, cpus_of), max_vcpus = most(state, max_vcpus_of);
+	uint64_t cpus = largest_of_nodes(state, cpus_of),
+		 max_vcpus = largest_of_nodes(state, max_vcpus_of);
 	int64_t memory_mib = derived_memory_max(state, essence);
 	const char *pages = essence->page_mib == 0   ? ""
 			    : essence->page_mib == 2 ? MSG_VM_PAGES_2M

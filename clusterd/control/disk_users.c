@@ -201,7 +201,7 @@ static void collect_for(struct question *question, const Wire__Disk *disk,
 }
 
 /* Of those that it gets; what it has was judged before. */
-static void collect(struct question *question, const struct state *state)
+static void question_collect_pairs(struct question *question, const struct state *state)
 {
 	const char *name = "";
 	const Wire__Essence *wanted = essence_of(question->command, &name);
@@ -226,7 +226,7 @@ static void collect(struct question *question, const struct state *state)
 
 /* ---------------------------------------------------------------- its process */
 
-static void finish(struct question *question, const char *refusal, const char *doubt)
+static void question_finish(struct question *question, const char *refusal, const char *doubt)
 {
 	const struct disk_users_answer answer = { refusal, doubt, question->names,
 						  question->names_n };
@@ -243,7 +243,7 @@ static void finish(struct question *question, const char *refusal, const char *d
 }
 
 /* The next page: of one disk, and of as many others as fit. */
-static int ask(struct question *question)
+static int question_send_page(struct question *question)
 {
 	_cleanup_(freep) char **others =
 		mem_new_array(char *, wire_list_max(&wire__same_disk__descriptor, "others"));
@@ -268,7 +268,7 @@ static int ask(struct question *question)
 	return agent_process_send(question->child, FRAME_AGENT_REQUEST, 1, &request.base);
 }
 
-static void refuse(struct question *question, const struct pair *pair)
+static void question_refuse(struct question *question, const struct pair *pair)
 {
 	char why[WHY_SIZE];
 
@@ -277,7 +277,7 @@ static void refuse(struct question *question, const struct pair *pair)
 	else
 		snprintf(why, sizeof(why), MSG_VM_DISK_IN_USE_AS, pair->disk, pair->vm,
 			 pair->other);
-	finish(question, why, NULL);
+	question_finish(question, why, NULL);
 }
 
 /* Each page of a disk tells it again. */
@@ -292,8 +292,8 @@ static void hear_name(struct question *question, const char *passing, const char
 		(struct disk_name){ passing, mem_strdup(lasting) };
 }
 
-static void on_frame(void *context, const struct frame_header *header,
-		     const ProtobufCMessage *body)
+static void on_question_frame(void *context, const struct frame_header *header,
+			      const ProtobufCMessage *body)
 {
 	struct question *question = context;
 	const Wire__AgentReply *reply = (const void *)body;
@@ -302,22 +302,24 @@ static void on_frame(void *context, const struct frame_header *header,
 		return;
 	hear_name(question, question->pairs[question->answered].disk, reply->lasting);
 	if (reply->same_disk && reply->same_disk <= question->asked - question->answered) {
-		refuse(question, &question->pairs[question->answered + reply->same_disk - 1]);
+		question_refuse(question,
+				&question->pairs[question->answered + reply->same_disk - 1]);
 	} else {
 		question->answered = question->asked;
-		if (question->answered < question->pairs_n && ask(question) == 0)
+		if (question->answered < question->pairs_n && question_send_page(question) == 0)
 			return;
-		finish(question, NULL,
-		       question->answered < question->pairs_n ? MSG_VM_DISKS_UNASKED : NULL);
+		question_finish(question, NULL,
+				question->answered < question->pairs_n ? MSG_VM_DISKS_UNASKED
+								       : NULL);
 	}
 	agent_process_signal(question->child, SIGKILL);
 }
 
-static void on_dead(void *context, const char *how)
+static void on_question_agent_exit(void *context, const char *how)
 {
 	struct question *question = context;
 
-	finish(question, NULL, question->done ? how : NULL);
+	question_finish(question, NULL, question->done ? how : NULL);
 	question_free(question);
 }
 
@@ -327,21 +329,21 @@ static void on_time(void *context)
 
 	runtime_timer_fired(&question->timer);
 	agent_process_signal(question->child, SIGKILL);
-	finish(question, NULL, question->done ? MSG_VM_DISK_SILENT : NULL);
+	question_finish(question, NULL, question->done ? MSG_VM_DISK_SILENT : NULL);
 }
 
-static bool begin(struct question *question)
+static bool question_begin(struct question *question)
 {
-	static const struct agent_process_ops ops = { on_frame, on_dead };
+	static const struct agent_process_ops ops = { on_question_frame, on_question_agent_exit };
 	const struct disk_users *users = question->users;
 	_cleanup_(argv_free) struct argv argv = { 0 };
 
 	argv_addf(&argv, "%s/clusterd-agent-probe", users->dir);
 	return agent_process_spawn(users->shell, &argv, &ops, question, &question->child) == 0 &&
-	       ask(question) == 0;
+	       question_send_page(question) == 0;
 }
 
-static size_t count(const struct disk_users *users)
+static size_t question_count(const struct disk_users *users)
 {
 	size_t n = 0;
 
@@ -355,7 +357,7 @@ static void on_no_process(void *context)
 	struct question *question = context;
 
 	runtime_timer_fired(&question->timer);
-	finish(question, NULL, MSG_VM_NO_DISK_PROCESS);
+	question_finish(question, NULL, MSG_VM_NO_DISK_PROCESS);
 	question_free(question);
 }
 
@@ -372,14 +374,14 @@ bool disk_users_ask(struct disk_users *users, const struct state *state, uint32_
 	question->users = users;
 	question->command = wire_dup(&command->base);
 	question->node = node;
-	collect(question, state);
+	question_collect_pairs(question, state);
 	if (!question->pairs_n) {
 		question_free(question);
 		return false;
 	}
 	question->done = done;
 	question->context = context;
-	begun = count(users) < DISK_USERS_LOOKS_MAX && begin(question);
+	begun = question_count(users) < DISK_USERS_LOOKS_MAX && question_begin(question);
 	question->next = users->questions;
 	users->questions = question;
 	runtime_timer_arm(users->shell, &question->timer, begun ? DISK_USERS_MS : 0,

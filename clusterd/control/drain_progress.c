@@ -27,8 +27,8 @@ static uint64_t needs_ms(const struct view_source *source, const Wire__Vm *vm, u
 	return ms > spent_ms ? ms - spent_ms : 1;
 }
 
-static void add_vm(const struct view_source *source, const Wire__Node *node, const Wire__Vm *vm,
-		   struct move_time *pace)
+static void drain_estimate_add_vm(const struct view_source *source, const Wire__Node *node,
+				  const Wire__Vm *vm, struct move_time *pace)
 {
 	bool queued = vm->queued && vm->queued->how == WIRE__VM_MOVE__HOW__LIVE;
 	uint32_t from = (uint32_t)node->id, to = 0;
@@ -55,7 +55,7 @@ bool drain_course(const struct view_source *source, const Wire__Node *node,
 		if (!drain_waits_for(node, vm))
 			continue;
 		ret->left++;
-		add_vm(source, node, vm, &pace);
+		drain_estimate_add_vm(source, node, vm, &pace);
 	}
 	/* One may have come since, whose migration had begun before. */
 	if (ret->vms < ret->left)

@@ -101,7 +101,8 @@ typedef const char *blocked_fn(const struct state *state, uint64_t ready, const 
 			       const Wire__Node *node, char *room, size_t size);
 
 /* {node: why}, of those nodes that would take others. */
-static json_t *barred(const struct view_source *source, const Wire__Vm *vm, blocked_fn *blocked)
+static json_t *barred_nodes_json(const struct view_source *source, const Wire__Vm *vm,
+				 blocked_fn *blocked)
 {
 	const struct state *state = source->state;
 	json_t *json = json_object();
@@ -119,7 +120,7 @@ static json_t *barred(const struct view_source *source, const Wire__Vm *vm, bloc
 	return json;
 }
 
-static json_t *names_of(const struct state *state, uint64_t nodes)
+static json_t *node_names_json(const struct state *state, uint64_t nodes)
 {
 	json_t *names = json_array();
 
@@ -128,7 +129,7 @@ static json_t *names_of(const struct state *state, uint64_t nodes)
 	return names;
 }
 
-static json_t *preferred(const struct state *state, const Wire__Vm *vm)
+static json_t *preferred_owners_json(const struct state *state, const Wire__Vm *vm)
 {
 	json_t *names = json_array();
 
@@ -138,7 +139,7 @@ static json_t *preferred(const struct state *state, const Wire__Vm *vm)
 	return names;
 }
 
-static const char *priority(const Wire__Vm *vm)
+static const char *priority_name(const Wire__Vm *vm)
 {
 	return vm->priority == WIRE__VM__PRIORITY__HIGH	 ? "high"
 	       : vm->priority == WIRE__VM__PRIORITY__LOW ? "low"
@@ -185,9 +186,9 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 	const Wire__Vm *vm = record;
 	const struct state *state = source->state;
 	uint64_t on = node_usage_on(vm, vm), owner = on & plan_bit(vm->owner);
-	json_t *json = json_pack("{s:s, s:s}", "name", vm->name, "priority", priority(vm));
-	json_t *starts = barred(source, vm, place_start_blocked);
-	json_t *moves = barred(source, vm, place_blocked);
+	json_t *json = json_pack("{s:s, s:s}", "name", vm->name, "priority", priority_name(vm));
+	json_t *starts = barred_nodes_json(source, vm, place_start_blocked);
+	json_t *moves = barred_nodes_json(source, vm, place_blocked);
 
 	set_number(json, "id", (int64_t)vm->id);
 	if (source->busy.loads)
@@ -197,7 +198,7 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 	if (owner)
 		json_object_set_new(json, "node", json_string(derived_name(state, vm->owner)));
 	if (on & ~owner)
-		json_object_set_new(json, "also", names_of(state, on & ~owner));
+		json_object_set_new(json, "also", node_names_json(state, on & ~owner));
 	if (!on && vm->wanted == WIRE__VM__WANTED__STOPPED)
 		json_object_set_new(json, "stopped", json_true());
 	for (int key = 0; key < AFFINITIES; key++) {
@@ -212,7 +213,7 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 	if (vm->drain)
 		json_object_set_new(json, "drain", json_string(drain_words[vm->drain]));
 	if (vm->n_preferred_owners)
-		json_object_set_new(json, "preferred", preferred(state, vm));
+		json_object_set_new(json, "preferred", preferred_owners_json(state, vm));
 	/* Without barred_moves, what bars a start bars a move. */
 	if (!json_equal(starts, moves))
 		json_object_set(json, "barred_moves", moves);

@@ -298,7 +298,7 @@ static bool is_kind(const Wire__Disk *disk, const char *kind)
 	return strcmp(disk->kind, kind) == 0;
 }
 
-static bool on_volume(const struct state *state, const char *path)
+static bool path_is_on_volume(const struct state *state, const char *path)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
@@ -319,7 +319,7 @@ static bool is_stray(const struct state *state, const Wire__Disk *disk)
 {
 	return disk->source[0] && !disk->readonly &&
 	       (is_kind(disk, "file") || is_kind(disk, "dir") || is_kind(disk, "volume")) &&
-	       !on_volume(state, disk->source);
+	       !path_is_on_volume(state, disk->source);
 }
 
 static bool has_passing_name(const struct state *state, const Wire__Disk *disk)
@@ -331,7 +331,7 @@ static bool has_passing_name(const struct state *state, const Wire__Disk *disk)
 static bool is_device(const struct state *state, const Wire__Disk *disk)
 {
 	return disk->source[0] && is_kind(disk, "block") && !has_passing_name(state, disk) &&
-	       !on_volume(state, disk->source);
+	       !path_is_on_volume(state, disk->source);
 }
 
 /* What the page cache of one node has, another one does not see. */

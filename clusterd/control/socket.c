@@ -82,7 +82,7 @@ static void check_client(struct client *client, uint64_t now)
 		control_client_drop(client);
 }
 
-static void sweep(void *context)
+static void clients_sweep(void *context)
 {
 	struct control *operator= context;
 	struct client **at = &operator->clients;
@@ -103,7 +103,7 @@ static void sweep(void *context)
 	}
 	if (operator->clients)
 		runtime_timer_arm(operator->shell, &operator->check_timer, CHECK_MS,
-				  sweep, operator);
+				  clients_sweep, operator);
 }
 
 static void add_client(struct control *operator, int fd, const struct unix_peer *peer)
@@ -128,26 +128,26 @@ static void add_client(struct control *operator, int fd, const struct unix_peer 
 	}
 	if (!operator->check_timer.handle)
 		runtime_timer_arm(operator->shell, &operator->check_timer, CHECK_MS,
-				  sweep, operator);
+				  clients_sweep, operator);
 }
 
-static bool is_full(const struct control *operator, const struct unix_peer * peer)
+static bool clients_are_at_limit(const struct control *operator, const struct unix_peer * peer)
 {
 	return operator->clients_n >= OPERATOR_CLIENTS_MAX ||
 	       (!peer->trusted && operator->strangers_n >= OPERATOR_STRANGERS_MAX);
 }
 
-static void greet(struct control *operator, int fd, const struct unix_peer *peer)
+static void client_admit(struct control *operator, int fd, const struct unix_peer *peer)
 {
 	_cleanup_(freep) char *text = NULL;
 	json_t *full;
 
 	/* Those that went away only wait for the sweep. */
-	if (is_full(operator, peer)) {
+	if (clients_are_at_limit(operator, peer)) {
 		runtime_timer_stop(operator->shell, &operator->check_timer);
-		sweep(operator);
+		clients_sweep(operator);
 	}
-	if (!is_full(operator, peer)) {
+	if (!clients_are_at_limit(operator, peer)) {
 		add_client(operator, fd, peer);
 		return;
 	}
@@ -169,7 +169,7 @@ static int32_t on_listener(int32_t fd, int32_t revents, void *context)
 	for (int n = 0; n < ACCEPTS_A_TURN; n++) {
 		if (unix_socket_accept(operator->listener, operator->group, &peer, &client) < 0)
 			break;
-		greet(operator, client, &peer);
+		client_admit(operator, client, &peer);
 	}
 	return 0;
 }

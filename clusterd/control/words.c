@@ -11,7 +11,7 @@
 #include "messages/message.h"
 #include "messages/vm.h"
 
-static json_t *words_of(const char *text)
+static json_t *message_text_json(const char *text)
 {
 	_cleanup_(buf_free) struct buf words = { 0 };
 
@@ -19,12 +19,12 @@ static json_t *words_of(const char *text)
 	return json_string(buf_str(&words));
 }
 
-static json_t *value_of(const struct message_arg *arg)
+static json_t *message_arg_json(const struct message_arg *arg)
 {
 	_cleanup_(freep) char *value = mem_printf("%.*s", (int)arg->size, arg->value);
 
 	return arg->is_number ? json_integer((json_int_t)strtoull(value, NULL, 10))
-			      : words_of(value);
+			      : message_text_json(value);
 }
 
 /* "args" or "reason_args" is short for the name of a field and the word behind it. */
@@ -48,16 +48,16 @@ static void show_text(json_t *json, const char *field, const char *text)
 			_cleanup_(freep) char *one =
 				mem_printf("%.*s", (int)strcspn(name, " "), name);
 
-			json_object_set_new(args, one, value_of(&message.args[i]));
+			json_object_set_new(args, one, message_arg_json(&message.args[i]));
 		}
 		set_beside(json, field, "message", json_string(message.key));
 		set_beside(json, field, "args", args);
 	}
-	json_object_set_new(json, field, words_of(text));
+	json_object_set_new(json, field, message_text_json(text));
 }
 
 /* What clusterctl knows by its key, where version 1.0 has written the sentence. */
-static bool restore(const char *field, const json_t *value, struct buf *out)
+static bool restore_old_message(const char *field, const json_t *value, struct buf *out)
 {
 	static const char *const messages[] = {
 		MSG_VM_NOT_STARTED, MSG_VM_STOPPED, MSG_FENCE_LATE, MSG_FENCE_NO_ANSWER,
@@ -89,7 +89,7 @@ static void show_fields(json_t *json)
 
 		if (is_message(value))
 			show_text(json, field, json_string_value(value));
-		else if (restore(field, value, &restored))
+		else if (restore_old_message(field, value, &restored))
 			show_text(json, field, buf_str(&restored));
 		else
 			words_show(value);
@@ -106,7 +106,7 @@ void words_show(json_t *json)
 		show_fields(json);
 	json_array_foreach(json, i, value) {
 		if (is_message(value))
-			json_array_set_new(json, i, words_of(json_string_value(value)));
+			json_array_set_new(json, i, message_text_json(json_string_value(value)));
 		else
 			words_show(value);
 	}
@@ -120,13 +120,14 @@ void words_only(json_t *json)
 	for (void *at = json_object_iter(json); at; at = json_object_iter_next(json, at)) {
 		value = json_object_iter_value(at);
 		if (is_message(value))
-			json_object_iter_set_new(json, at, words_of(json_string_value(value)));
+			json_object_iter_set_new(json, at,
+						 message_text_json(json_string_value(value)));
 		else
 			words_only(value);
 	}
 	json_array_foreach(json, i, value) {
 		if (is_message(value))
-			json_array_set_new(json, i, words_of(json_string_value(value)));
+			json_array_set_new(json, i, message_text_json(json_string_value(value)));
 		else
 			words_only(value);
 	}

@@ -131,7 +131,7 @@ static uint64_t next_id(const struct state *state, uint32_t table)
 	return id + 1;
 }
 
-static void forget_oldest(struct apply *apply, uint32_t table, size_t max)
+static void trim_table(struct apply *apply, uint32_t table, size_t max)
 {
 	while (state_count(apply->state, table) > max) {
 		uint64_t id;
@@ -160,7 +160,7 @@ static void put_event(struct apply *apply, Wire__Event__Severity severity, uint6
 	event.text = text;
 	event.op = op;
 	apply_put(apply, &event);
-	forget_oldest(apply, WIRE__TABLE__TABLE_EVENT, EVENTS_MAX);
+	trim_table(apply, WIRE__TABLE__TABLE_EVENT, EVENTS_MAX);
 	free(text);
 }
 
@@ -253,7 +253,7 @@ bool apply_op_running(struct apply *apply, uint64_t op)
 	return record && record->outcome == WIRE__OPERATION__OUTCOME__RUNNING;
 }
 
-static void add_mark(Wire__Operation *op, const char *what, uint32_t node, uint64_t at_ms)
+static void op_add_mark(Wire__Operation *op, const char *what, uint32_t node, uint64_t at_ms)
 {
 	Wire__Mark *mark;
 
@@ -275,7 +275,7 @@ void apply_op_mark(struct apply *apply, uint64_t id, const char *what, uint32_t 
 
 	if (!op)
 		return;
-	add_mark(op, what, node, at_ms);
+	op_add_mark(op, what, node, at_ms);
 	apply_commit(apply, op);
 }
 
@@ -286,7 +286,7 @@ void apply_op_marks(struct apply *apply, uint64_t id, Wire__Mark **marks, size_t
 	if (!op)
 		return;
 	for (size_t i = 0; i < marks_n; i++)
-		add_mark(op, marks[i]->what, marks[i]->node, marks[i]->at_ms);
+		op_add_mark(op, marks[i]->what, marks[i]->node, marks[i]->at_ms);
 	apply_commit(apply, op);
 }
 
@@ -381,7 +381,7 @@ void apply_vm_op_new(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind ki
 
 /* ------------------------------------------------------------------ entries */
 
-static const Wire__Request *answered(struct state *state, uint64_t request)
+static const Wire__Request *answered_request(struct state *state, uint64_t request)
 {
 	return request ? state_get(state, WIRE__TABLE__TABLE_REQUEST, request) : NULL;
 }
@@ -393,7 +393,7 @@ static void forget_request(struct apply *apply)
 			  state_request_oldest(apply->state)->id, apply->update);
 }
 
-static void remember(struct apply *apply, Wire__Verdict *verdict)
+static void remember_verdict(struct apply *apply, Wire__Verdict *verdict)
 {
 	Wire__Request request = WIRE__REQUEST__INIT;
 
@@ -425,7 +425,7 @@ static bool is_of_level(struct apply *apply)
 	return false;
 }
 
-static void carry_out(struct apply *apply)
+static void dispatch_command(struct apply *apply)
 {
 	unsigned body = (unsigned)apply->command->body_case;
 
@@ -477,7 +477,7 @@ static void carry_out_whole(struct apply *apply)
 	size_t persists_n = apply->update->persists_n;
 
 	state_begin(apply->state);
-	carry_out(apply);
+	dispatch_command(apply);
 	note_beyond(apply);
 	state_end(apply->state, apply->broken[0] != '\0');
 	if (!apply->broken[0])
@@ -515,7 +515,7 @@ Wire__Verdict *apply_try(struct state *state, const Wire__Command *command)
 
 	update_init(&update);
 	state_begin(state);
-	carry_out(&apply);
+	dispatch_command(&apply);
 	note_beyond(&apply);
 	if (apply.broken[0])
 		apply_refuse(&apply, WIRE__VERDICT__CODE__INVALID, MSG_CLUSTER_WOULD_LEAVE,
@@ -550,7 +550,7 @@ void apply_command(struct state *state, const Wire__Command *command, uint64_t i
 		.index = index,
 		.code = WIRE__VERDICT__CODE__OK,
 	};
-	const Wire__Request *before = command ? answered(state, command->request) : NULL;
+	const Wire__Request *before = command ? answered_request(state, command->request) : NULL;
 
 	*ret_request = command ? command->request : 0;
 	if (before && before->asked != command->asked) {
@@ -569,7 +569,7 @@ void apply_command(struct state *state, const Wire__Command *command, uint64_t i
 		carry_out_whole(&apply);
 		*ret_verdict = verdict_of(&apply);
 		if (command->request && !is_barrier(command))
-			remember(&apply, *ret_verdict);
+			remember_verdict(&apply, *ret_verdict);
 	}
 	state_set_position(state, index, epoch);
 	{

@@ -50,7 +50,7 @@ static bool check_fits(const Wire__Command *command, uint64_t index)
 }
 
 /* With another disk this node was another one, whose word says nothing about this state. */
-static void vouch(struct core *core, const Wire__Command *command)
+static void digest_note_vouched(struct core *core, const Wire__Command *command)
 {
 	struct digest_vote *digests = &core->digests;
 
@@ -67,7 +67,7 @@ static void vouch_by(struct core *core, uint64_t index, const struct buf *packed
 
 	if (command && command->body_case == WIRE__COMMAND__BODY_CHECK &&
 	    check_fits(command, index))
-		vouch(core, command);
+		digest_note_vouched(core, command);
 }
 
 /* From the newest one on: what is at or below what it has vouched for is about older ones yet. */
@@ -139,7 +139,7 @@ void digest_vote_hear(struct core *core, const Wire__Command *command, uint64_t 
 
 	if (!check_fits(command, index))
 		return;
-	vouch(core, command);
+	digest_note_vouched(core, command);
 	compare_own(core, command, epoch);
 	if (check->index < digests->index)
 		return;
@@ -170,7 +170,7 @@ static uint64_t own_digest(const struct core *core)
 }
 
 /* The lowest of some nodes; there is one. */
-static uint32_t lowest(uint64_t nodes)
+static uint32_t lowest_node(uint64_t nodes)
 {
 	return (uint32_t)__builtin_ctzll(nodes) + 1;
 }
@@ -181,18 +181,18 @@ static uint64_t others_than(const struct digest_vote *digests, uint64_t digest)
 	uint64_t nodes = 0;
 
 	for (uint64_t left = digests->told; left; left &= left - 1)
-		if (digests->digests[lowest(left)] != digest)
+		if (digests->digests[lowest_node(left)] != digest)
 			nodes |= left & -left;
 	return nodes;
 }
 
 /* Is there a digest that differs from another one, or from this node's? */
-static bool differ(const struct digest_vote *digests, uint64_t own)
+static bool digests_differ(const struct digest_vote *digests, uint64_t own)
 {
 	uint64_t one = own;
 
 	for (uint64_t left = digests->told; left && one == 0; left &= left - 1)
-		one = digests->digests[lowest(left)];
+		one = digests->digests[lowest_node(left)];
 	return others_than(digests, one) != 0;
 }
 
@@ -216,18 +216,18 @@ static uint64_t with_new_disks(const struct core *core)
  * Voters whose digests count: copies of another node's only where no voter can object. Who is
  * outvoted gives up its disk, so those who do it must have a majority of the disks that vote.
  */
-static uint64_t counted(const struct core *core)
+static uint64_t counted_voters(const struct core *core)
 {
 	const struct digest_vote *digests = &core->digests;
 	uint64_t voters = voters_of(core) & ~with_new_disks(core), told = voters & digests->told;
 	uint64_t missing = (core->standing.epoch_nodes | digests->disputed) & voters & ~told;
-	bool same = told && !(told & others_than(digests, digests->digests[lowest(told)]));
+	bool same = told && !(told & others_than(digests, digests->digests[lowest_node(told)]));
 
 	return voters & (missing || !same ? digests->independent : digests->told);
 }
 
 /* How many voters have to say the same: more than half of all, or one of two that is alone. */
-static int enough(const struct core *core)
+static int votes_needed(const struct core *core)
 {
 	return core->standing.alone ? 1 : __builtin_popcountll(voters_of(core)) / 2 + 1;
 }
@@ -236,7 +236,7 @@ static int enough(const struct core *core)
  * Is a voter alone with its word? A node that began with an empty disk has applied that voter's
  * log: if it has something else, the voter may be wrong as well. To start over would end the same.
  */
-static bool is_in_doubt(const struct core *core, uint64_t digest)
+static bool digest_is_in_doubt(const struct core *core, uint64_t digest)
 {
 	const struct digest_vote *digests = &core->digests;
 	uint64_t others = others_than(digests, digest) & digests->independent,
@@ -252,13 +252,14 @@ static bool is_in_doubt(const struct core *core, uint64_t digest)
 static bool find_majority(const struct core *core, uint64_t *ret_digest)
 {
 	const struct digest_vote *digests = &core->digests;
-	uint64_t nodes = counted(core);
+	uint64_t nodes = counted_voters(core);
 
 	for (uint64_t left = nodes; left; left &= left - 1) {
-		uint64_t digest = digests->digests[lowest(left)];
+		uint64_t digest = digests->digests[lowest_node(left)];
 		uint64_t same = nodes & ~others_than(digests, digest);
 
-		if (__builtin_popcountll(same) >= enough(core) && !is_in_doubt(core, digest)) {
+		if (__builtin_popcountll(same) >= votes_needed(core) &&
+		    !digest_is_in_doubt(core, digest)) {
 			*ret_digest = digest;
 			return true;
 		}
@@ -268,7 +269,8 @@ static bool find_majority(const struct core *core, uint64_t *ret_digest)
 
 /* ---------------------------------------------------------------- asking and telling */
 
-static void propose(struct core *core, uint64_t index, uint64_t digest, struct update *update)
+static void digest_propose(struct core *core, uint64_t index, uint64_t digest,
+			   struct update *update)
 {
 	Wire__CheckDigest check = WIRE__CHECK_DIGEST__INIT;
 
@@ -313,7 +315,7 @@ static uint64_t ask_at_ms(const struct core *core, uint64_t index)
 }
 
 /* The leader asks everybody by telling its own, in an epoch of which everybody has an entry. */
-static void ask(struct core *core, struct update *update)
+static void digest_begin_vote(struct core *core, struct update *update)
 {
 	struct digest_vote *digests = &core->digests;
 	uint64_t index = state_index(core->state), at_ms = ask_at_ms(core, index);
@@ -329,10 +331,10 @@ static void ask(struct core *core, struct update *update)
 	digests->asked_index = index;
 	digests->asked_epoch = core->standing.epoch;
 	update_wake(update, core->now_ms + TELL_AGAIN_MS);
-	propose(core, index, state_digest(core->state), update);
+	digest_propose(core, index, state_digest(core->state), update);
 }
 
-static void tell(struct core *core, uint64_t own, struct update *update)
+static void digest_report_own(struct core *core, uint64_t own, struct update *update)
 {
 	struct digest_vote *digests = &core->digests;
 
@@ -347,7 +349,7 @@ static void tell(struct core *core, uint64_t own, struct update *update)
 	digests->proposed_ms = core->now_ms;
 	digests->epoch = core->standing.epoch;
 	update_wake(update, core->now_ms + TELL_AGAIN_MS);
-	propose(core, digests->index, own, update);
+	digest_propose(core, digests->index, own, update);
 }
 
 /* A log that is trimmed must not be without a word of its voter's own. */
@@ -386,7 +388,7 @@ static void append_sides(const struct core *core, struct buf *text)
 	const struct digest_vote *digests = &core->digests;
 
 	for (uint64_t left = digests->told; left;) {
-		uint64_t same = left & ~others_than(digests, digests->digests[lowest(left)]);
+		uint64_t same = left & ~others_than(digests, digests->digests[lowest_node(left)]);
 
 		left &= ~same;
 		append_some(core, "", same, left ? " against " : "", text);
@@ -401,7 +403,7 @@ static void append_sides(const struct core *core, struct buf *text)
 }
 
 /* The leader says it for all, once an epoch: what was proposed in an older one may be lost. */
-static void note(struct core *core, const char *text, struct update *update)
+static void digest_propose_note(struct core *core, const char *text, struct update *update)
 {
 	Wire__Note body = WIRE__NOTE__INIT;
 
@@ -422,7 +424,7 @@ static void note_outvoted(struct core *core, uint64_t nodes, struct update *upda
 
 	append_names(core, nodes, &names);
 	snprintf(text, sizeof(text), MSG_CLUSTER_COPY_OUTVOTED, (const char *)names.data);
-	note(core, text, update);
+	digest_propose_note(core, text, update);
 }
 
 /*
@@ -441,7 +443,7 @@ static void say_dispute(struct core *core, struct update *update)
 	append_sides(core, &sides);
 	snprintf(digests->why, sizeof(digests->why), MSG_CLUSTER_COPIES_DIFFER, buf_str(&sides));
 	if (core->standing.open && all_have_told(core) && update->leave == LEAVE_NO)
-		note(core, digests->why, update);
+		digest_propose_note(core, digests->why, update);
 }
 
 bool digest_vote_trusted(const struct core *core)
@@ -462,7 +464,8 @@ uint64_t digest_vote_sound(const struct core *core)
 }
 
 /* The digest of the majority is known. */
-static void judge(struct core *core, uint64_t own, uint64_t majority, struct update *update)
+static void digest_follow_majority(struct core *core, uint64_t own, uint64_t majority,
+				   struct update *update)
 {
 	struct digest_vote *digests = &core->digests;
 
@@ -498,33 +501,33 @@ static void look_for_dispute(struct core *core, uint64_t own, struct update *upd
 {
 	struct digest_vote *digests = &core->digests;
 
-	if (differ(digests, own))
+	if (digests_differ(digests, own))
 		digests->disputed |= digests->told | vm_phase_bit(core->node);
 	/*
 	 * A node that was not ready when the others agreed needs to hear it from a majority, too.
 	 */
 	if (digests->disputed || digests->agreed != core->standing.epoch || digests->waiting)
-		tell(core, own, update);
+		digest_report_own(core, own, update);
 }
 
-static void run(struct core *core, struct update *update)
+static void digest_vote_step(struct core *core, struct update *update)
 {
 	struct digest_vote *digests = &core->digests;
 	uint64_t own = own_digest(core), majority;
 
-	ask(core, update);
+	digest_begin_vote(core, update);
 	/* Answers of older epochs say nothing about the nodes that are here. */
 	if (!core->standing.open || digests->index == 0 ||
 	    digests->index_epoch != core->standing.epoch)
 		return;
 	if (find_majority(core, &majority))
-		judge(core, own, majority, update);
+		digest_follow_majority(core, own, majority, update);
 	else
 		look_for_dispute(core, own, update);
 	/* Each tells once in an epoch, also when the others agree without it. */
 	if (update->leave == LEAVE_NO &&
 	    (must_vouch(core) || !(digest_vote_sound(core) & vm_phase_bit(core->node))))
-		tell(core, own, update);
+		digest_report_own(core, own, update);
 }
 
 void digest_vote_run(struct core *core, struct update *update)
@@ -533,7 +536,7 @@ void digest_vote_run(struct core *core, struct update *update)
 
 	if (!reconcile_queue_begin(core, RECONCILER_CENSUS, update))
 		return;
-	run(core, update);
+	digest_vote_step(core, update);
 	say_dispute(core, update);
 	reconcile_queue_end(core, RECONCILER_CENSUS, update);
 	/* The judgement comes after that, and decides whether to ask again. */

@@ -93,7 +93,7 @@ static const Wire__Vm *vm_of(const struct core *core, const Wire__DomainRef *ref
 	return *ref->uuid ? state_vm_named(core->state, ref->uuid) : NULL;
 }
 
-static void replace(char **field, const char *value)
+static void replace_string(char **field, const char *value)
 {
 	free(*field);
 	*field = mem_strdup(value);
@@ -116,8 +116,8 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	duty->state = news->state;
 	duty->cause = news->cause;
 	duty->job = news->job;
-	replace(&duty->reason, news->reason);
-	replace(&duty->text, news->text);
+	replace_string(&duty->reason, news->reason);
+	replace_string(&duty->text, news->text);
 	if (news->state == WIRE__DOMAIN_NEWS__STATE__ABSENT) {
 		wire_free(steal_ptr(duty->live));
 		wire_free(steal_ptr(duty->needs));
@@ -126,7 +126,7 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	if (news->live) {
 		wire_free(duty->live);
 		duty->live = wire_dup(&news->live->base);
-		replace(&duty->live_xml, news->live_xml);
+		replace_string(&duty->live_xml, news->live_xml);
 		wire_free(duty->needs);
 		duty->needs = news->needs ? wire_dup(&news->needs->base) : NULL;
 	}
@@ -229,8 +229,8 @@ static void ask_over(struct core *core, struct local_vm *duty, unsigned slot,
 	done->op = was.op;
 	done->code = reply->code;
 	done->at_ms = core->now_ms;
-	replace(&done->text, reply->text);
-	replace(&done->chain, reply->chain);
+	replace_string(&done->text, reply->text);
+	replace_string(&done->chain, reply->chain);
 	if (reply->domain)
 		learn_domain(core, reply->domain);
 }
@@ -291,15 +291,15 @@ static void run_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 		duty->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
 		duty->state_ms = core->now_ms;
 		duty->job = false;
-		replace(&duty->text, "its process is gone");
-		replace(&duty->reason, "");
+		replace_string(&duty->text, "its process is gone");
+		replace_string(&duty->reason, "");
 	}
 	turn.duty = duty;
 	exec_run(&turn);
 }
 
 /* Forgets VMs that were removed, once nothing is under way for them. */
-static void forget_removed(struct core *core)
+static void forget_removed_vms(struct core *core)
 {
 	struct idmap *vms = &core->executor->vms, *progress = &core->progress;
 	size_t count = state_count(core->state, WIRE__TABLE__TABLE_VM);
@@ -396,7 +396,7 @@ void executor_run(struct core *core, struct update *update)
 		return;
 	}
 	exec_report_self(core, update);
-	forget_removed(core);
+	forget_removed_vms(core);
 	exec_run_watch(core, update);
 	if (!core_self(core)) {
 		exec_retire_self_fence(core, update);
@@ -457,7 +457,8 @@ static bool has_right(const struct core *core, const Wire__Vm *vm, const struct 
 	return false;
 }
 
-static void say_why_not(const struct core *core, const Wire__Vm *vm, char *ret_why, size_t size)
+static void explain_start_refusal(const struct core *core, const Wire__Vm *vm, char *ret_why,
+				  size_t size)
 {
 	if (vm->owner == core->node)
 		snprintf(ret_why, size, "%s is managed by clusterd, which has it on this node and "
@@ -484,6 +485,6 @@ int executor_may_run(const struct core *core, const char *uuid, enum core_right 
 	duty = idmap_get(&core->executor->vms, vm->id);
 	if (has_right(core, vm, duty, right) && !(duty && duty->dropped == vm->generation))
 		return 1;
-	say_why_not(core, vm, ret_why, size);
+	explain_start_refusal(core, vm, ret_why, size);
 	return 0;
 }

@@ -67,7 +67,7 @@ void leader_rest(struct core *core)
 	reconcile_queue_rest(core, RECONCILER_CONDUCT);
 }
 
-static void conduct(struct core *core, struct update *update)
+static void leader_run_tasks(struct core *core, struct update *update)
 {
 	const Wire__Halt *halt = state_cluster(core->state)->halt;
 	struct leader *leader = core->leader;
@@ -103,7 +103,7 @@ void leader_run(struct core *core, struct update *update)
 	if (!leading) {
 		leader_rest(core);
 	} else if (reconcile_queue_begin(core, RECONCILER_CONDUCT, update)) {
-		conduct(core, update);
+		leader_run_tasks(core, update);
 		reconcile_queue_end(core, RECONCILER_CONDUCT, update);
 	}
 }

@@ -79,7 +79,7 @@ static void call_all(struct reconciler *chore)
 	timers_clear(&roll->timers);
 }
 
-static void add(struct dirty_vms *roll, uint64_t vm)
+static void roll_add_vm(struct dirty_vms *roll, uint64_t vm)
 {
 	if (roll->all || (roll->n && roll->ids[roll->n - 1] == vm))
 		return;
@@ -90,10 +90,10 @@ static void add(struct dirty_vms *roll, uint64_t vm)
 	roll->ids[roll->n++] = vm;
 }
 
-static void call(struct reconciler *chore, uint64_t vm)
+static void chore_queue_vm(struct reconciler *chore, uint64_t vm)
 {
 	chore->news |= TOPIC_VM;
-	add(&chore->roll, vm);
+	roll_add_vm(&chore->roll, vm);
 }
 
 void reconcile_queue_hear(struct reconcile_queue *queue, uint64_t topics)
@@ -109,14 +109,14 @@ void reconcile_queue_hear_record(struct reconcile_queue *queue, uint64_t vm)
 {
 	for (size_t i = 0; i < CHORES; i++)
 		if (topics_of_vms[i])
-			call(&queue->chores[i], vm);
+			chore_queue_vm(&queue->chores[i], vm);
 }
 
 void reconcile_queue_hear_vm(struct reconcile_queue *queue, uint64_t vm)
 {
 	for (size_t i = 0; i < CHORES; i++)
 		if (topics_of_vms[i] & TOPIC_VM)
-			call(&queue->chores[i], vm);
+			chore_queue_vm(&queue->chores[i], vm);
 }
 
 void reconcile_queue_hear_vms(struct reconcile_queue *queue)
@@ -212,7 +212,7 @@ uint64_t *reconcile_queue_take_vms(struct core *core, enum reconciler_id id, siz
 		return all_vms(core->state, ret_n);
 	}
 	while (timers_take(&roll->timers, core->now_ms, &vm))
-		add(roll, vm);
+		roll_add_vm(roll, vm);
 	*ret_n = sort_once_each(roll->ids, roll->n);
 	ids = roll->ids;
 	for (size_t i = 0; i < *ret_n; i++)
@@ -234,5 +234,5 @@ void reconcile_queue_end_vm(struct core *core, enum reconciler_id id, const stru
 
 	timers_set(&chore->roll.timers, turn->vm, update_wakes_together(update, turn->outer_ms));
 	if (core->queue.acts != turn->acts)
-		call(chore, turn->vm);
+		chore_queue_vm(chore, turn->vm);
 }

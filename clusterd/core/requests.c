@@ -46,7 +46,8 @@ static void pending_free(void *value)
 	free(pending);
 }
 
-static void refuse(uint64_t tag, Wire__Verdict__Code code, const char *text, struct update *update)
+static void request_refuse(uint64_t tag, Wire__Verdict__Code code, const char *text,
+			   struct update *update)
 {
 	Wire__Verdict *verdict = wire_new(&wire__verdict__descriptor);
 
@@ -72,7 +73,7 @@ static bool can_send(struct core *core, const Wire__Vm *vm, char *why, size_t si
 }
 
 /* Where it is, and where its memory cannot be sent. */
-static uint64_t unreachable(const struct core *core, const Wire__Vm *vm, Wire__VmMove__How how)
+static uint64_t excluded_targets(const struct core *core, const Wire__Vm *vm, Wire__VmMove__How how)
 {
 	uint64_t nodes = vm_phase_bit(vm->owner);
 
@@ -94,7 +95,7 @@ static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, W
 		return WIRE__VERDICT__CODE__NOT_READY;
 	if (!move->to) {
 		move->to = place_one(core->state, &core->loads, ready, vm,
-				     unreachable(core, vm, move->how), why, size);
+				     excluded_targets(core, vm, move->how), why, size);
 		if (!move->to)
 			return WIRE__VERDICT__CODE__NO_CAPACITY;
 	} else if (!place_fits(core->state, &core->loads, ready, vm, move->to, why, size)) {
@@ -212,8 +213,8 @@ static bool is_above(const struct core *core, const Wire__Command *command, char
 }
 
 /* Refuses before anything is changed. */
-static Wire__Verdict__Code prepare(struct core *core, Wire__Command *command, char *why,
-				   size_t size)
+static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *command, char *why,
+					   size_t size)
 {
 	const Wire__Vm *vm;
 
@@ -291,11 +292,11 @@ static void refuse_large(uint64_t tag, const char *field, struct update *update)
 		snprintf(why, sizeof(why), MSG_REQUEST_FIELD_TOO_LARGE, field);
 	else
 		snprintf(why, sizeof(why), MSG_REQUEST_TOO_LARGE);
-	refuse(tag, WIRE__VERDICT__CODE__LIMIT, why, update);
+	request_refuse(tag, WIRE__VERDICT__CODE__LIMIT, why, update);
 }
 
-static Wire__Verdict__Code judge(struct core *core, const struct pending *pending,
-				 Wire__Command *command, char *why, size_t size)
+static Wire__Verdict__Code request_check(struct core *core, const struct pending *pending,
+					 Wire__Command *command, char *why, size_t size)
 {
 	if (pending->heard)
 		say_alive(core, pending->node, why, size);
@@ -304,7 +305,7 @@ static Wire__Verdict__Code judge(struct core *core, const struct pending *pendin
 	else if (core->outside[0])
 		snprintf(why, size, MSG_REQUEST_NOTHING_CHANGED, core->outside);
 	else if (!is_above(core, command, why, size))
-		return prepare(core, command, why, size);
+		return request_prepare(core, command, why, size);
 	return WIRE__VERDICT__CODE__WRONG_STATE;
 }
 
@@ -316,7 +317,7 @@ static void say_way_back(const struct core *core, const Wire__Command *command, 
 		drain_say_away(core->state, command->node_resume->name, why, size);
 }
 
-static Wire__Verdict *foretell(struct core *core, const Wire__Command *command)
+static Wire__Verdict *request_foretell(struct core *core, const Wire__Command *command)
 {
 	Wire__Verdict *verdict = admission_foretell(core->state, &core->loads,
 						    core->standing.ready_nodes, command);
@@ -330,8 +331,8 @@ static Wire__Verdict *foretell(struct core *core, const Wire__Command *command)
 }
 
 /* Is the command to be proposed, and what should be said of it? */
-static Wire__Verdict__Code admit(struct core *core, const Wire__Command *command,
-				 struct pending *pending, char *why, size_t size)
+static Wire__Verdict__Code request_admit(struct core *core, const Wire__Command *command,
+					 struct pending *pending, char *why, size_t size)
 {
 	if (!admission_judge(core->state, &core->loads, core->standing.ready_nodes, command, why,
 			     size))
@@ -363,18 +364,18 @@ static bool prepare_pending(struct core *core, struct pending *pending, struct u
 	command = wire_parse(&wire__command__descriptor, pending->command.data,
 			     pending->command.len);
 	lower_essence(core, command);
-	code = judge(core, pending, command, why, sizeof(why));
+	code = request_check(core, pending, command, why, sizeof(why));
 	core_sign(core, command);
 	pending->prepared = true;
 	buf_reset(&pending->command);
 	if (code == WIRE__VERDICT__CODE__OK && pending->plan) {
-		update_answer(update, pending->tag, foretell(core, command));
+		update_answer(update, pending->tag, request_foretell(core, command));
 		return false;
 	}
 	if (code == WIRE__VERDICT__CODE__OK)
-		code = admit(core, command, pending, why, sizeof(why));
+		code = request_admit(core, command, pending, why, sizeof(why));
 	if (code != WIRE__VERDICT__CODE__OK) {
-		refuse(pending->tag, code, why, update);
+		request_refuse(pending->tag, code, why, update);
 		return false;
 	}
 	if (wire_command_pack(command, &pending->command, &field) == 0)
@@ -391,7 +392,7 @@ void requests_take(struct core *core, const struct event_client *client, struct 
 
 	if (idmap_count(&core->pendings) >= PENDINGS_MAX || client->command->request == 0 ||
 	    idmap_get(&core->pendings, client->command->request)) {
-		refuse(client->tag, WIRE__VERDICT__CODE__BUSY, MSG_REQUEST_BUSY, update);
+		request_refuse(client->tag, WIRE__VERDICT__CODE__BUSY, MSG_REQUEST_BUSY, update);
 		return;
 	}
 	command = wire_dup(&client->command->base);
@@ -417,7 +418,7 @@ void requests_take(struct core *core, const struct event_client *client, struct 
 	wire_free(command);
 }
 
-static void give_up(struct core *core, size_t position, struct update *update)
+static void request_give_up(struct core *core, size_t position, struct update *update)
 {
 	struct pending *pending = idmap_at(&core->pendings, position, NULL);
 	bool unknown = pending->epoch || pending->vouched;
@@ -430,11 +431,11 @@ static void give_up(struct core *core, size_t position, struct update *update)
 	else
 		snprintf(text, sizeof(text), MSG_REQUEST_NOTHING_CHANGED,
 			 core->standing.why_not ? core->standing.why_not : MSG_CLUSTER_NO_QUORUM);
-	refuse(pending->tag,
-	       unknown	      ? WIRE__VERDICT__CODE__UNKNOWN_OUTCOME
-	       : pending->heard ? WIRE__VERDICT__CODE__WRONG_STATE
-				: WIRE__VERDICT__CODE__NO_QUORUM,
-	       text, update);
+	request_refuse(pending->tag,
+		       unknown          ? WIRE__VERDICT__CODE__UNKNOWN_OUTCOME
+		       : pending->heard ? WIRE__VERDICT__CODE__WRONG_STATE
+					: WIRE__VERDICT__CODE__NO_QUORUM,
+		       text, update);
 	idmap_remove(&core->pendings, pending->request);
 	pending_free(pending);
 }
@@ -449,7 +450,8 @@ static uint64_t limit_of(const struct pending *pending)
 /*
  * The node that is said to be off is the other of two voters, and the reason why no epoch is open.
  */
-static void vouch(struct core *core, struct pending *pending, struct update *update)
+static void request_vouch_for_peer(struct core *core, struct pending *pending,
+				   struct update *update)
 {
 	_cleanup_(wire_freep) Wire__Command *command = wire_parse(
 		&wire__command__descriptor, pending->command.data, pending->command.len);
@@ -489,11 +491,11 @@ void requests_run(struct core *core, struct update *update)
 		pending->heard |= pending->node && is_heard(core, pending->node);
 		/* In the next epoch its record may still be that of who was lost. */
 		if (pending->heard && pending->prepared) {
-			give_up(core, i, update);
+			request_give_up(core, i, update);
 			continue;
 		}
 		if (!core->standing.open && pending->vouches)
-			vouch(core, pending, update);
+			request_vouch_for_peer(core, pending, update);
 		/* Many may have waited for the epoch: the others have their turn at once. */
 		judge = open && !pending->prepared && !is_too_early(core, pending, update);
 		if (judge && judged++ >= JUDGED_MAX) {
@@ -507,7 +509,7 @@ void requests_run(struct core *core, struct update *update)
 		if (open && pending->prepared)
 			propose_pending(core, pending, update);
 		if (core->now_ms >= pending->since_ms + limit_ms)
-			give_up(core, i, update);
+			request_give_up(core, i, update);
 		else
 			update_wake(update, pending->since_ms + limit_ms);
 	}

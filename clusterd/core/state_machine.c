@@ -70,14 +70,14 @@ static uint32_t on_level(void *above)
 	return feature_level(core->state);
 }
 
-static int hex(char c)
+static int hex_digit_value(char c)
 {
 	if (c >= '0' && c <= '9')
 		return c - '0';
 	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-static bool read_uuid(const char *text, uint8_t ret_uuid[16])
+static bool parse_cluster_uuid(const char *text, uint8_t ret_uuid[16])
 {
 	size_t n = 0;
 
@@ -86,7 +86,8 @@ static bool read_uuid(const char *text, uint8_t ret_uuid[16])
 			c++;
 			continue;
 		}
-		ret_uuid[n++] = (uint8_t)((hex(c[0]) & 15) << 4 | (hex(c[1]) & 15));
+		ret_uuid[n++] =
+			(uint8_t)((hex_digit_value(c[0]) & 15) << 4 | (hex_digit_value(c[1]) & 15));
 		c += 2;
 	}
 	return n == 16;
@@ -97,7 +98,7 @@ bool machine_cluster(void *above, uint8_t ret_uuid[16])
 	struct core *core = above;
 	const Wire__Cluster *cluster = state_cluster(core->state);
 
-	return cluster && read_uuid(cluster->uuid, ret_uuid);
+	return cluster && parse_cluster_uuid(cluster->uuid, ret_uuid);
 }
 
 static const char *on_name(void *above, uint32_t node)
@@ -115,7 +116,8 @@ static bool on_before(void *above, size_t i, uint8_t ret_uuid[16])
 
 	if (!forced || i > forced->n_earlier)
 		return false;
-	return read_uuid(i == forced->n_earlier ? forced->before : forced->earlier[i], ret_uuid);
+	return parse_cluster_uuid(i == forced->n_earlier ? forced->before : forced->earlier[i],
+				  ret_uuid);
 }
 
 static void on_snap_begin(void *above)

@@ -8,7 +8,7 @@
 #include "wire/message.h"
 
 /* Room for one more element, zeroed; it is the last one. */
-static void *grow(void *array, size_t *n, size_t *cap, size_t size)
+static void *array_push_zeroed(void *array, size_t *n, size_t *cap, size_t size)
 {
 	char *base = array;
 
@@ -47,8 +47,8 @@ void update_reset(struct update *update)
 
 void update_frame(struct update *update, struct buf *frame)
 {
-	update->frames = grow(update->frames, &update->frames_n, &update->frames_cap,
-			      sizeof(*update->frames));
+	update->frames = array_push_zeroed(update->frames, &update->frames_n, &update->frames_cap,
+					   sizeof(*update->frames));
 	update->frames[update->frames_n - 1] = *frame;
 	*frame = (struct buf){ 0 };
 }
@@ -57,8 +57,8 @@ struct persist *update_persist(struct update *update, enum persist_kind kind)
 {
 	struct persist *persist;
 
-	update->persists = grow(update->persists, &update->persists_n, &update->persists_cap,
-				sizeof(*update->persists));
+	update->persists = array_push_zeroed(update->persists, &update->persists_n,
+					     &update->persists_cap, sizeof(*update->persists));
 	persist = &update->persists[update->persists_n - 1];
 	persist->kind = kind;
 	return persist;
@@ -90,8 +90,8 @@ struct ask *update_ask(struct update *update, enum agent_kind agent)
 {
 	struct ask *ask;
 
-	update->asks = grow(update->asks, &update->asks_n, &update->asks_cap,
-			    sizeof(*update->asks));
+	update->asks = array_push_zeroed(update->asks, &update->asks_n, &update->asks_cap,
+					 sizeof(*update->asks));
 	ask = &update->asks[update->asks_n - 1];
 	ask->agent = agent;
 	return ask;
@@ -99,15 +99,15 @@ struct ask *update_ask(struct update *update, enum agent_kind agent)
 
 void update_cancel(struct update *update, uint64_t ask)
 {
-	update->cancels = grow(update->cancels, &update->cancels_n, &update->cancels_cap,
-			       sizeof(*update->cancels));
+	update->cancels = array_push_zeroed(update->cancels, &update->cancels_n,
+					    &update->cancels_cap, sizeof(*update->cancels));
 	update->cancels[update->cancels_n - 1] = ask;
 }
 
 void update_answer(struct update *update, uint64_t tag, Wire__Verdict *verdict)
 {
-	update->answers = grow(update->answers, &update->answers_n, &update->answers_cap,
-			       sizeof(*update->answers));
+	update->answers = array_push_zeroed(update->answers, &update->answers_n,
+					    &update->answers_cap, sizeof(*update->answers));
 	update->answers[update->answers_n - 1] = (struct answer){ .tag = tag, .verdict = verdict };
 }
 

@@ -57,7 +57,7 @@ static int open_connections(struct copying *copying, const char *path)
 	return store_error_of(result);
 }
 
-static int open_file(struct copying *copying)
+static int copy_open_file(struct copying *copying)
 {
 	char path[STORE_PATH_BYTES + 24];
 	int error;
@@ -87,7 +87,7 @@ static int end_log(struct copying *copying)
 }
 
 /* The store ends the daemon when it finds no room: a copy must never be what takes it. */
-static int check_room(struct copying *copying)
+static int copy_check_room(struct copying *copying)
 {
 	struct store *store = copying->store;
 	uint64_t pages = 0, left;
@@ -143,7 +143,7 @@ static int check_version(struct store *copy)
 }
 
 /* As it is opened and read when it is restored: structure, schema, checksums and sums. */
-static int check(sqlite3 *db)
+static int copy_verify(sqlite3 *db)
 {
 	struct store copy = { .db = db };
 	char found[STORE_WHY_BYTES];
@@ -187,7 +187,7 @@ static void copying_free(struct copying *copying)
 }
 
 /* The last thing that its thread does with it. */
-static void over(struct copying *copying, int error)
+static void copy_publish_result(struct copying *copying, int error)
 {
 	struct store *store = copying->store;
 
@@ -226,21 +226,21 @@ static void *check_copy(void *context)
 	int error;
 
 	sqlite3_progress_handler(copying->again, 10000, is_to_end, copying);
-	error = check(copying->again);
+	error = copy_verify(copying->again);
 	if (!error && fstat(copying->result.fd, &st) < 0)
 		error = -errno;
 	if (!error)
 		copying->result.size = (uint64_t)st.st_size;
-	over(copying, error);
+	copy_publish_result(copying, error);
 	return NULL;
 }
 
-static int begin(struct copying *copying)
+static int copy_begin(struct copying *copying)
 {
-	int error = open_file(copying);
+	int error = copy_open_file(copying);
 
 	if (!error)
-		error = check_room(copying);
+		error = copy_check_room(copying);
 	if (error)
 		return error;
 	copying->backup = sqlite3_backup_init(copying->to, "main", copying->store->db, "main");
@@ -248,10 +248,10 @@ static int begin(struct copying *copying)
 }
 
 /* -EAGAIN: there is more. */
-static int step(struct copying *copying)
+static int copy_pages(struct copying *copying)
 {
 	uint64_t until_ms = clock_ms() + TURN_MS;
-	int result, error = check_room(copying);
+	int result, error = copy_check_room(copying);
 
 	if (error)
 		return error;
@@ -262,7 +262,7 @@ static int step(struct copying *copying)
 }
 
 /* All pages are there: no batch comes between that and what is said of them. */
-static int finish(struct copying *copying)
+static int copy_finish(struct copying *copying)
 {
 	const struct store_writer *writer = copying->store->writer;
 	int error = store_error_of(sqlite3_backup_finish(steal_ptr(copying->backup)));
@@ -287,19 +287,19 @@ void store_copy_turn(struct store *store)
 	int error = is_cancelled(copying) ? -ECANCELED : 0;
 
 	if (!error && copying->state == WANTED) {
-		error = begin(copying);
+		error = copy_begin(copying);
 		pthread_mutex_lock(&store->lock);
 		copying->state = COPYING;
 		pthread_mutex_unlock(&store->lock);
 	}
 	if (!error)
-		error = step(copying);
+		error = copy_pages(copying);
 	if (error == -EAGAIN)
 		return;
 	if (!error)
-		error = finish(copying);
+		error = copy_finish(copying);
 	if (error)
-		over(copying, error);
+		copy_publish_result(copying, error);
 }
 
 bool store_copy_is_due(const struct store *store)
@@ -322,7 +322,7 @@ static bool is_over(const struct copying *copying)
 }
 
 /* One that was cancelled and has ended is taken away when somebody looks. */
-static void sweep(struct store *store)
+static void copy_free_cancelled(struct store *store)
 {
 	struct copying *copying = NULL;
 
@@ -339,7 +339,7 @@ int store_backup_begin(struct store *store)
 	struct copying *copying;
 
 	assert(store->started);
-	sweep(store);
+	copy_free_cancelled(store);
 	if (store->copying)
 		return -EBUSY;
 	copying = mem_new(struct copying);
@@ -357,7 +357,7 @@ int store_backup_poll(struct store *store, struct store_backup *ret, char *ret_w
 	struct copying *copying;
 	int error = 0;
 
-	sweep(store);
+	copy_free_cancelled(store);
 	pthread_mutex_lock(&store->lock);
 	copying = store->copying;
 	if (!copying || copying->cancelled)
@@ -386,5 +386,5 @@ void store_backup_cancel(struct store *store)
 	if (store->copying)
 		store->copying->cancelled = true;
 	pthread_mutex_unlock(&store->lock);
-	sweep(store);
+	copy_free_cancelled(store);
 }

@@ -107,7 +107,7 @@ static int count_wal(void *context, sqlite3 *db, const char *name, int pages)
 }
 
 /* The file is made here and not by SQLite, because it must never be open for others. */
-static int open_file(struct store *store)
+static int open_database(struct store *store)
 {
 	char path[STORE_PATH_BYTES + 16];
 	int fd, result;
@@ -194,7 +194,7 @@ int store_settle(struct store *store)
  * Is there room for what is to come? A node that joins and ends at its first write, again and
  * again, would make the others begin a new epoch each time; without room it does not join.
  */
-static int check_room(struct store *store)
+static int check_free_space(struct store *store)
 {
 	char path[STORE_PATH_BYTES + 8];
 	int fd, error;
@@ -214,10 +214,10 @@ static int prepare_file(struct store *store, const struct store_schema *schema, 
 			size_t size)
 {
 	bool empty = false;
-	int error = check_room(store);
+	int error = check_free_space(store);
 
 	if (!error)
-		error = open_file(store);
+		error = open_database(store);
 	if (error)
 		return error;
 	/* A file that is wrong is kept as it was found, together with its log. */

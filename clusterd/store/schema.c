@@ -136,7 +136,7 @@ uint64_t store_random_id(void)
 	return id & INT64_MAX ? id & INT64_MAX : 1;
 }
 
-static int create(struct store *store, const struct store_schema *schema)
+static int schema_create(struct store *store, const struct store_schema *schema)
 {
 	int error = store_run(store, "BEGIN IMMEDIATE");
 
@@ -150,8 +150,8 @@ static int create(struct store *store, const struct store_schema *schema)
 }
 
 /* SQL that cannot be carried out is our mistake, not damage: the store is not to be lost for it. */
-static int step(struct store *store, const struct store_schema *schema, uint64_t version,
-		char *ret_found, size_t size)
+static int schema_migrate_one(struct store *store, const struct store_schema *schema,
+			      uint64_t version, char *ret_found, size_t size)
 {
 	int error = store_run(store, schema->migrations[version - 1]);
 	int result = sqlite3_errcode(store->db) & 0xff;
@@ -163,13 +163,13 @@ static int step(struct store *store, const struct store_schema *schema, uint64_t
 	return -ENOTSUP;
 }
 
-static int migrate(struct store *store, const struct store_schema *schema, uint64_t version,
-		   char *ret_found, size_t size)
+static int schema_migrate(struct store *store, const struct store_schema *schema, uint64_t version,
+			  char *ret_found, size_t size)
 {
 	int error = store_run(store, "BEGIN IMMEDIATE");
 
 	for (uint64_t i = version; !error && i < schema->version; i++)
-		error = step(store, schema, i, ret_found, size);
+		error = schema_migrate_one(store, schema, i, ret_found, size);
 	/* What steps make of sound tables is always the same, and tests hold that it is this. */
 	if (!error)
 		error = check_columns(store, schema, ret_found, size);
@@ -180,7 +180,7 @@ static int migrate(struct store *store, const struct store_schema *schema, uint6
 	return error ? error : store_run(store, "COMMIT");
 }
 
-static int read_all(struct store *store)
+static int read_all_pages(struct store *store)
 {
 	_cleanup_(freep) uint8_t *page = mem_array(1, STORE_PAGE_BYTES);
 	sqlite3_file *file = NULL;
@@ -201,7 +201,7 @@ static int read_all(struct store *store)
  * daemon runs: what could be looked at then without stopping the writer is the page cache, which
  * says nothing of the disk, and what the daemon works with is in memory.
  */
-static int check(struct store *store, char *ret_found, size_t size)
+static int check_pages(struct store *store, char *ret_found, size_t size)
 {
 	char again[64] = "";
 	int error = store_ask_text(store, "PRAGMA quick_check(1)", ret_found, size);
@@ -211,7 +211,7 @@ static int check(struct store *store, char *ret_found, size_t size)
 		return error;
 	}
 	/* A page that could not be read is told like one that is wrong, and need not be lost. */
-	error = read_all(store);
+	error = read_all_pages(store);
 	if (!error)
 		error = store_ask_text(store, "PRAGMA quick_check(1)", again, sizeof(again));
 	if (!error)
@@ -232,18 +232,18 @@ int store_schema_bring(struct store *store, const struct store_schema *schema, c
 	if (empty)
 		error = store_settle(store);
 	if (empty)
-		return error ? error : create(store, schema);
+		return error ? error : schema_create(store, schema);
 	if (version > schema->version) {
 		snprintf(ret_found, size, "its schema is %" PRIu64 ", this clusterd knows %u",
 			 version, schema->version);
 		return -EPROTO;
 	}
-	error = check(store, ret_found, size);
+	error = check_pages(store, ret_found, size);
 	if (!error && version == schema->version)
 		error = check_columns(store, schema, ret_found, size);
 	if (!error && version < schema->version)
 		error = store_settle(store);
 	if (!error && version < schema->version)
-		error = migrate(store, schema, version, ret_found, size);
+		error = schema_migrate(store, schema, version, ret_found, size);
 	return error;
 }

@@ -70,7 +70,7 @@ int store_write_now(struct store *store, const struct persist *persists, size_t 
  * frames that may be nearly the same, and where power cut that off it looks like damage
  * (wal.c).
  */
-static int checkpoint(struct store *store)
+static int checkpoint_wal(struct store *store)
 {
 	int result = sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL,
 					       NULL);
@@ -102,7 +102,7 @@ void store_tell(struct store *store)
 }
 
 /* Everything that waits. Called with the lock held. */
-static struct batch *take_all(struct store *store)
+static struct batch *batches_take(struct store *store)
 {
 	struct batch *batches = store->head;
 
@@ -113,7 +113,7 @@ static struct batch *take_all(struct store *store)
 }
 
 /* The same; waits for it. NULL: nothing came for a while, or a copy has its turn. */
-static struct batch *take(struct store *store)
+static struct batch *batches_await(struct store *store)
 {
 	struct timespec until = clock_deadline(IDLE_MS);
 
@@ -123,10 +123,10 @@ static struct batch *take(struct store *store)
 		else if (pthread_cond_timedwait(&store->work, &store->lock, &until) == ETIMEDOUT)
 			break;
 	}
-	return take_all(store);
+	return batches_take(store);
 }
 
-static void finish(struct store *store, const struct batch *batches, int error)
+static void batches_finish(struct store *store, const struct batch *batches, int error)
 {
 	if (error)
 		store_freeze(store, true);
@@ -149,14 +149,14 @@ static int write_round(struct store *store, struct batch *batches, bool busy)
 
 	if (batches) {
 		error = write_batches(store, batches);
-		finish(store, batches, error);
+		batches_finish(store, batches, error);
 		free_batches(batches);
 	}
 	if (!error && (store->wal_pages >= WAL_PAGES_MAX ||
 		       (idle && store->wal_pages >= WAL_PAGES_IDLE)))
-		error = checkpoint(store);
+		error = checkpoint_wal(store);
 	if (error)
-		finish(store, NULL, error);
+		batches_finish(store, NULL, error);
 	return error;
 }
 
@@ -169,7 +169,7 @@ static void *write_for_ever(void *context)
 
 	while (!error && !last) {
 		pthread_mutex_lock(&store->lock);
-		batches = take(store);
+		batches = batches_await(store);
 		last = store->closing && !batches;
 		copy = store_copy_is_due(store);
 		pthread_mutex_unlock(&store->lock);
@@ -186,7 +186,7 @@ int store_write_round(struct store *store)
 
 	assert(!store->started && !store->failed);
 	pthread_mutex_lock(&store->lock);
-	batches = take_all(store);
+	batches = batches_take(store);
 	pthread_mutex_unlock(&store->lock);
 	return write_round(store, batches, false);
 }

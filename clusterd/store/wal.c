@@ -46,27 +46,28 @@ struct wal {
 	uint8_t frame[FRAME];
 };
 
-static uint32_t word(const uint8_t *at, bool big)
+static uint32_t wal_word(const uint8_t *at, bool big)
 {
 	return big ? (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3]
 		   : (uint32_t)at[3] << 24 | (uint32_t)at[2] << 16 | (uint32_t)at[1] << 8 | at[0];
 }
 
-static struct sums sum(const struct wal *wal, struct sums from, const uint8_t *data, size_t size)
+static struct sums wal_checksum(const struct wal *wal, struct sums from, const uint8_t *data,
+				size_t size)
 {
 	for (size_t i = 0; i < size; i += 8) {
-		from.a += word(data + i, wal->big) + from.b;
-		from.b += word(data + i + 4, wal->big) + from.a;
+		from.a += wal_word(data + i, wal->big) + from.b;
+		from.b += wal_word(data + i + 4, wal->big) + from.a;
 	}
 	return from;
 }
 
-static struct sums stored(const uint8_t *at)
+static struct sums stored_sums(const uint8_t *at)
 {
-	return (struct sums){ word(at, true), word(at + 4, true) };
+	return (struct sums){ wal_word(at, true), wal_word(at + 4, true) };
 }
 
-static bool same(struct sums one, struct sums other)
+static bool sums_equal(struct sums one, struct sums other)
 {
 	return one.a == other.a && one.b == other.b;
 }
@@ -75,7 +76,8 @@ static bool same(struct sums one, struct sums other)
 
 static struct sums sum_frame(const struct wal *wal, struct sums before)
 {
-	return sum(wal, sum(wal, before, wal->frame, 8), wal->frame + FRAME_HEADER, PAGE);
+	return wal_checksum(wal, wal_checksum(wal, before, wal->frame, 8),
+			    wal->frame + FRAME_HEADER, PAGE);
 }
 
 static bool of_this_log(const struct wal *wal)
@@ -85,13 +87,13 @@ static bool of_this_log(const struct wal *wal)
 
 static bool is_commit(const struct wal *wal)
 {
-	return of_this_log(wal) && word(wal->frame + 4, true) != 0;
+	return of_this_log(wal) && wal_word(wal->frame + 4, true) != 0;
 }
 
 static bool frame_right(const struct wal *wal, struct sums before)
 {
-	return word(wal->frame, true) != 0 && of_this_log(wal) &&
-	       same(sum_frame(wal, before), stored(wal->frame + 16));
+	return wal_word(wal->frame, true) != 0 && of_this_log(wal) &&
+	       sums_equal(sum_frame(wal, before), stored_sums(wal->frame + 16));
 }
 
 /* -ENODATA: the file ends before. */
@@ -136,7 +138,7 @@ static bool one_bit_missing(const struct wal *wal, sqlite3_int64 number, struct 
 		at -= 8;
 		for (unsigned i = 0; i < 64; i++) {
 			struct sums of = i < 32 ? of_x : of_y;
-			uint32_t have = word(wal->frame + at + (i < 32 ? 0 : 4), wal->big);
+			uint32_t have = wal_word(wal->frame + at + (i < 32 ? 0 : 4), wal->big);
 			uint32_t bit = UINT32_C(1) << i % 32, add = have & bit ? -bit : bit;
 
 			if (missing.a != add * of.a || missing.b != add * of.b)
@@ -154,9 +156,11 @@ static bool one_bit_missing(const struct wal *wal, sqlite3_int64 number, struct 
 
 static bool one_bit_wrong(const struct wal *wal, sqlite3_int64 number, struct sums before)
 {
-	struct sums computed = sum_frame(wal, before), is = stored(wal->frame + 16);
-	int salt = __builtin_popcount(word(wal->frame + 8, true) ^ word(wal->header + 16, true)) +
-		   __builtin_popcount(word(wal->frame + 12, true) ^ word(wal->header + 20, true));
+	struct sums computed = sum_frame(wal, before), is = stored_sums(wal->frame + 16);
+	int salt = __builtin_popcount(wal_word(wal->frame + 8, true) ^
+				      wal_word(wal->header + 16, true)) +
+		   __builtin_popcount(wal_word(wal->frame + 12, true) ^
+				      wal_word(wal->header + 20, true));
 	int sums = __builtin_popcount(computed.a ^ is.a) + __builtin_popcount(computed.b ^ is.b);
 
 	if (salt + sums == 1)
@@ -181,7 +185,7 @@ static int judge_rest(struct wal *wal, sqlite3_int64 number, struct sums before)
 	return error == -ENODATA ? 0 : error;
 }
 
-static int judge(struct wal *wal)
+static int wal_verify(struct wal *wal)
 {
 	struct sums before;
 	int error = store_error_of(wal->file->pMethods->xRead(wal->file, wal->header, HEADER, 0));
@@ -189,9 +193,10 @@ static int judge(struct wal *wal)
 	if (error)
 		return error;
 	wal->big = wal->header[3] & 1;
-	before = sum(wal, (struct sums){ 0 }, wal->header, HEADER - 8);
-	if ((word(wal->header, true) & ~1u) != 0x377f0682 || word(wal->header + 8, true) != PAGE ||
-	    !same(before, stored(wal->header + 24)))
+	before = wal_checksum(wal, (struct sums){ 0 }, wal->header, HEADER - 8);
+	if ((wal_word(wal->header, true) & ~1u) != 0x377f0682 ||
+	    wal_word(wal->header + 8, true) != PAGE ||
+	    !sums_equal(before, stored_sums(wal->header + 24)))
 		return -EBADMSG;
 	for (sqlite3_int64 number = 0;; number++) {
 		error = read_frame(wal, number);
@@ -199,12 +204,12 @@ static int judge(struct wal *wal)
 			return error == -ENODATA ? 0 : error;
 		if (!frame_right(wal, before))
 			return judge_rest(wal, number, before);
-		before = stored(wal->frame + 16);
+		before = stored_sums(wal->frame + 16);
 	}
 }
 
 /* Its file, and the size of it; 0 if there is none. */
-static int find(struct store *store, struct wal *wal)
+static int wal_find_file(struct store *store, struct wal *wal)
 {
 	int result = sqlite3_file_control(store->db, "main", SQLITE_FCNTL_JOURNAL_POINTER,
 					  &wal->file);
@@ -217,10 +222,10 @@ static int find(struct store *store, struct wal *wal)
 int store_wal_check(struct store *store, bool *ret_empty)
 {
 	_cleanup_(freep) struct wal *wal = mem_new(struct wal);
-	int error = find(store, wal);
+	int error = wal_find_file(store, wal);
 
 	if (!error && wal->size > HEADER)
-		error = judge(wal);
+		error = wal_verify(wal);
 	if (!error)
 		*ret_empty = wal->size == 0;
 	return error;
@@ -229,7 +234,7 @@ int store_wal_check(struct store *store, bool *ret_empty)
 int store_wal_renew(struct store *store)
 {
 	_cleanup_(freep) struct wal *wal = mem_new(struct wal);
-	int result = SQLITE_OK, error = find(store, wal);
+	int result = SQLITE_OK, error = wal_find_file(store, wal);
 
 	if (error || wal->size == 0)
 		return error;
@@ -248,7 +253,7 @@ int store_wal_make_room(struct store *store)
 	static const uint8_t zeros[ROOM];
 	_cleanup_(freep) struct wal *wal = mem_new(struct wal);
 	sqlite3_int64 end = HEADER + (sqlite3_int64)store->wal_pages * FRAME;
-	int error = find(store, wal);
+	int error = wal_find_file(store, wal);
 
 	if (error || store->wal_pages == 0 || wal->size - end >= ROOM_MIN)
 		return error;
@@ -258,7 +263,7 @@ int store_wal_make_room(struct store *store)
 int store_wal_sync(struct store *store)
 {
 	_cleanup_(freep) struct wal *wal = mem_new(struct wal);
-	int error = find(store, wal);
+	int error = wal_find_file(store, wal);
 
 	if (error || !wal->file || !wal->file->pMethods)
 		return error;

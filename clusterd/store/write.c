@@ -86,7 +86,7 @@ uint64_t store_row_digest(uint32_t table, uint64_t id, uint32_t crc)
 
 /* ---------------------------------------------------------------- statements */
 
-static int prepare(sqlite3 *db, const char *sql, sqlite3_stmt **ret)
+static int statement_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **ret)
 {
 	return store_error_of(sqlite3_prepare_v3(db, sql, -1,
 						 SQLITE_PREPARE_PERSISTENT, ret, NULL));
@@ -101,7 +101,7 @@ static int find_fields(sqlite3 *db, uint32_t number, struct table *table, struct
 	int error;
 
 	snprintf(sql, sizeof(sql), "SELECT * FROM %s LIMIT 0", names[number]);
-	error = prepare(db, sql, &all);
+	error = statement_prepare(db, sql, &all);
 	for (int i = 0; !error && type && i < sqlite3_column_count(all); i++) {
 		const char *name = sqlite3_column_name(all, i);
 		const ProtobufCFieldDescriptor *field =
@@ -129,22 +129,22 @@ static int prepare_table(sqlite3 *db, uint32_t number, struct table *table)
 	for (size_t i = 0; i < table->fields_n; i++)
 		buf_append_str(&sql, ", ?");
 	buf_append_byte(&sql, ')');
-	error = prepare(db, buf_str(&sql), &table->put);
+	error = statement_prepare(db, buf_str(&sql), &table->put);
 	if (error)
 		return error;
 	buf_reset(&sql);
 	buf_printf(&sql, "SELECT id, crc FROM %s WHERE id = ?", names[number]);
-	error = prepare(db, buf_str(&sql), &table->get);
+	error = statement_prepare(db, buf_str(&sql), &table->get);
 	if (error)
 		return error;
 	buf_reset(&sql);
 	buf_printf(&sql, "DELETE FROM %s WHERE id = ?", names[number]);
-	error = prepare(db, buf_str(&sql), &table->del);
+	error = statement_prepare(db, buf_str(&sql), &table->del);
 	if (error)
 		return error;
 	buf_reset(&sql);
 	buf_printf(&sql, "DELETE FROM %s", names[number]);
-	return prepare(db, buf_str(&sql), &table->wipe);
+	return statement_prepare(db, buf_str(&sql), &table->wipe);
 }
 
 static int prepare_all(struct store_writer *writer)
@@ -164,7 +164,7 @@ static int prepare_all(struct store_writer *writer)
 	int error = 0;
 
 	for (size_t i = 0; !error && i < ARRAY_SIZE(statements); i++)
-		error = prepare(writer->db, statements[i].sql, statements[i].statement);
+		error = statement_prepare(writer->db, statements[i].sql, statements[i].statement);
 	for (uint32_t i = 1; !error && i < ARRAY_SIZE(names); i++)
 		error = prepare_table(writer->db, i, &writer->tables[i]);
 	return error;
@@ -206,7 +206,7 @@ void store_writer_free(struct store_writer *writer)
 	free(writer);
 }
 
-static int run(sqlite3_stmt *statement)
+static int statement_run(sqlite3_stmt *statement)
 {
 	int result = sqlite3_step(statement);
 
@@ -227,7 +227,7 @@ static int write_number(sqlite3_stmt *statement, enum store_number which, uint64
 	sqlite3_bind_text(statement, 1, keys[which], -1, SQLITE_STATIC);
 	sqlite3_bind_int64(statement, 2, (sqlite3_int64)value);
 	sqlite3_bind_int64(statement, 3, crc_of_number(which, value));
-	return run(statement);
+	return statement_run(statement);
 }
 
 static int put_number(struct store_writer *writer, enum store_number which, uint64_t value)
@@ -264,7 +264,7 @@ static int take_number(sqlite3_stmt *row, bool sealed, uint64_t *numbers, unsign
 static int read_numbers(sqlite3 *db, bool sealed, uint64_t numbers[STORE_NUMBERS], unsigned *found)
 {
 	sqlite3_stmt *rows = NULL;
-	int result, error = prepare(db, "SELECT key, value, crc FROM meta", &rows);
+	int result, error = statement_prepare(db, "SELECT key, value, crc FROM meta", &rows);
 
 	while (!error && (result = sqlite3_step(rows)) != SQLITE_DONE) {
 		error = store_error_of(result);
@@ -327,7 +327,7 @@ int store_seal_numbers(sqlite3 *db, uint64_t disk_id, uint64_t records, uint64_t
 		numbers[which] = sums[which];
 	}
 	if (!error)
-		error = prepare(db, PUT_NUMBER, &statement);
+		error = statement_prepare(db, PUT_NUMBER, &statement);
 	for (enum store_number which = 0; !error && which < STORE_NUMBERS; which++)
 		error = store_error_of(write_number(statement, which, numbers[which]));
 	sqlite3_finalize(statement);
@@ -337,7 +337,7 @@ int store_seal_numbers(sqlite3 *db, uint64_t disk_id, uint64_t records, uint64_t
 /* ---------------------------------------------------------------- carrying over */
 
 /* The rows that it finds or removes are taken out of the sum. */
-static int take_out(sqlite3_stmt *statement, uint64_t number, uint32_t table, uint64_t *sum)
+static int subtract_rows(sqlite3_stmt *statement, uint64_t number, uint32_t table, uint64_t *sum)
 {
 	int result;
 
@@ -351,13 +351,13 @@ static int take_out(sqlite3_stmt *statement, uint64_t number, uint32_t table, ui
 	return result == SQLITE_DONE ? SQLITE_OK : result;
 }
 
-static int append(struct store_writer *writer, const struct persist *persist)
+static int write_entry(struct store_writer *writer, const struct persist *persist)
 {
 	uint64_t *sum = &writer->numbers[STORE_ENTRIES];
 	sqlite3_stmt *statement = writer->append;
 	uint32_t crc = store_entry_crc(persist->index, persist->epoch, persist->data.data,
 				       persist->data.len);
-	int result = take_out(writer->get, persist->index, 0, sum);
+	int result = subtract_rows(writer->get, persist->index, 0, sum);
 
 	if (result != SQLITE_OK)
 		return result;
@@ -367,7 +367,7 @@ static int append(struct store_writer *writer, const struct persist *persist)
 	sqlite3_bind_int64(statement, 3, crc);
 	sqlite3_bind_blob64(statement, 4, persist->data.data ? persist->data.data : (void *)"",
 			    persist->data.len, SQLITE_STATIC);
-	return run(statement);
+	return statement_run(statement);
 }
 
 static void bind_enum(sqlite3_stmt *statement, int at, const ProtobufCFieldDescriptor *field,
@@ -426,15 +426,15 @@ static int put_row(struct table *table, uint32_t number, const struct persist *p
 	sqlite3_bind_int64(table->put, 2, crc);
 	sqlite3_bind_blob64(table->put, 3, persist->data.data ? persist->data.data : (void *)"",
 			    persist->data.len, SQLITE_STATIC);
-	return run(table->put);
+	return statement_run(table->put);
 }
 
-static int put(struct store_writer *writer, const struct persist *persist)
+static int write_record(struct store_writer *writer, const struct persist *persist)
 {
 	uint64_t *sum = &writer->numbers[STORE_RECORDS];
 	struct table *table = &writer->tables[persist->table];
 	uint32_t crc = crc32c(persist->data.data, persist->data.len);
-	int result = take_out(table->get, persist->id, persist->table, sum);
+	int result = subtract_rows(table->get, persist->id, persist->table, sum);
 
 	if (result != SQLITE_OK)
 		return result;
@@ -443,24 +443,24 @@ static int put(struct store_writer *writer, const struct persist *persist)
 }
 
 /* In two steps: with RETURNING, SQLite makes a table of its own for the answer each time. */
-static int del(struct store_writer *writer, const struct persist *persist)
+static int delete_record(struct store_writer *writer, const struct persist *persist)
 {
 	struct table *table = &writer->tables[persist->table];
-	int result = take_out(table->get, persist->id, persist->table,
-			      &writer->numbers[STORE_RECORDS]);
+	int result = subtract_rows(table->get, persist->id, persist->table,
+				   &writer->numbers[STORE_RECORDS]);
 
 	if (result != SQLITE_OK)
 		return result;
 	sqlite3_bind_int64(table->del, 1, (sqlite3_int64)persist->id);
-	return run(table->del);
+	return statement_run(table->del);
 }
 
-static int wipe(struct store_writer *writer)
+static int wipe_tables(struct store_writer *writer)
 {
-	int result = run(writer->wipe_log);
+	int result = statement_run(writer->wipe_log);
 
 	for (size_t i = 1; result == SQLITE_OK && i < ARRAY_SIZE(writer->tables); i++)
-		result = run(writer->tables[i].wipe);
+		result = statement_run(writer->tables[i].wipe);
 	writer->numbers[STORE_ENTRIES] = writer->numbers[STORE_RECORDS] = 0;
 	writer->numbers[STORE_APPLIED_INDEX] = writer->numbers[STORE_APPLIED_EPOCH] = 0;
 	return result;
@@ -483,23 +483,25 @@ int store_writer_persist(struct store_writer *writer, const struct persist *pers
 		writer->numbers[STORE_TOGETHER_VOTERS] = persist->index;
 		return SQLITE_OK;
 	case PERSIST_CUT:
-		return take_out(writer->cut, persist->value, 0, &writer->numbers[STORE_ENTRIES]);
+		return subtract_rows(writer->cut, persist->value, 0,
+				     &writer->numbers[STORE_ENTRIES]);
 	case PERSIST_APPEND:
-		return append(writer, persist);
+		return write_entry(writer, persist);
 	case PERSIST_TRIM:
-		return take_out(writer->trim, persist->value, 0, &writer->numbers[STORE_ENTRIES]);
+		return subtract_rows(writer->trim, persist->value, 0,
+				     &writer->numbers[STORE_ENTRIES]);
 	case PERSIST_PUT:
 		assert(table > 0 && table < ARRAY_SIZE(names));
-		return put(writer, persist);
+		return write_record(writer, persist);
 	case PERSIST_DEL:
 		assert(table > 0 && table < ARRAY_SIZE(names));
-		return del(writer, persist);
+		return delete_record(writer, persist);
 	case PERSIST_APPLIED:
 		writer->numbers[STORE_APPLIED_INDEX] = persist->value;
 		writer->numbers[STORE_APPLIED_EPOCH] = persist->epoch;
 		return SQLITE_OK;
 	case PERSIST_WIPE:
-		return wipe(writer);
+		return wipe_tables(writer);
 	}
 	assert(!"a known kind of persist");
 	return SQLITE_MISUSE;

@@ -12,7 +12,7 @@
 #include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
 
-static uint64_t nodes_of(const struct ring *ring)
+static uint64_t ring_node_mask(const struct ring *ring)
 {
 	uint64_t nodes = 0;
 
@@ -35,7 +35,7 @@ void apply_ring_follow(struct apply *apply)
 	if (sum == before->sum && before->version)
 		return;
 	cluster = apply_edit_cluster(apply);
-	cluster->ring->nodes = nodes_of(&ring);
+	cluster->ring->nodes = ring_node_mask(&ring);
 	/* The first nodes of a cluster have the file from the one that created it. */
 	if (!cluster->ring->version)
 		cluster->ring->members = cluster->ring->nodes;
@@ -154,7 +154,7 @@ bool apply_ring_forgets(struct apply *apply, const Wire__Node *node)
 
 /* ------------------------------------------------------------------ addresses */
 
-static bool is_taken(struct apply *apply, const Wire__Node *node, const char *link)
+static bool link_is_taken(struct apply *apply, const Wire__Node *node, const char *link)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *other = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
@@ -205,7 +205,7 @@ static bool links_fit(struct apply *apply, const Wire__Node *node, char *const *
 	}
 	for (size_t i = 0; i < n; i++)
 		if (!apply_address_ok(apply, (uint32_t)node->id, links[i]) ||
-		    !is_kind(apply, node, i, links[i]) || is_taken(apply, node, links[i]))
+		    !is_kind(apply, node, i, links[i]) || link_is_taken(apply, node, links[i]))
 			return false;
 	return true;
 }
@@ -256,7 +256,7 @@ void apply_ring_report(struct apply *apply)
 /* ------------------------------------------------------------------ in force */
 
 /* Corosync may begin there now, with this file or a later one. */
-static void admit(struct apply *apply, uint32_t id)
+static void announce_node_in_ring(struct apply *apply, uint32_t id)
 {
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, id, MSG_NODE_IN_COROSYNC);
 }
@@ -283,5 +283,5 @@ void apply_ring_force(struct apply *apply)
 	apply_commit(apply, cluster);
 	for (uint32_t id = 1; id <= RING_NODES_MAX; id++)
 		if (joined & vm_phase_bit(id))
-			admit(apply, id);
+			announce_node_in_ring(apply, id);
 }

@@ -13,7 +13,7 @@
 #include "clusterd/core/state/apply_context.h"
 #include "messages/cluster.h"
 
-static const Wire__RingNode *find(const Wire__RingBegin *begin, uint64_t id)
+static const Wire__RingNode *find_ring_node(const Wire__RingBegin *begin, uint64_t id)
 {
 	for (size_t i = 0; i < begin->n_nodes; i++)
 		if (begin->nodes[i]->id == id)
@@ -39,7 +39,7 @@ static bool nodes_fit(struct apply *apply, const Wire__RingBegin *begin)
 	for (size_t i = 0; i < n; i++) {
 		const Wire__Node *node = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (find(begin, node->id))
+		if (find_ring_node(begin, node->id))
 			continue;
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_COROSYNC_NODE_MISSING,
 			     node->name, (unsigned)node->id, node->name);
@@ -47,7 +47,7 @@ static bool nodes_fit(struct apply *apply, const Wire__RingBegin *begin)
 	}
 	for (size_t i = 0; i < begin->n_nodes; i++)
 		if (!state_node(apply->state, begin->nodes[i]->id) ||
-		    find(begin, begin->nodes[i]->id) != begin->nodes[i]) {
+		    find_ring_node(begin, begin->nodes[i]->id) != begin->nodes[i]) {
 			apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_COROSYNC_NODE_UNKNOWN,
 				     begin->nodes[i]->id);
 			return false;

@@ -14,7 +14,7 @@ bool apply_has(const struct apply *apply, uint32_t feature)
 	return feature_level(apply->state) >= feature;
 }
 
-static bool is_named(const Wire__FeatureRaise *raise, const char *name)
+static bool is_left_behind(const Wire__FeatureRaise *raise, const char *name)
 {
 	for (size_t i = 0; i < raise->n_leave_behind; i++)
 		if (strcmp(raise->leave_behind[i], name) == 0)
@@ -64,7 +64,7 @@ static bool all_know(struct apply *apply, const Wire__FeatureRaise *raise)
 		bool knows = feature_known_by(node) >= raise->level;
 
 		knowing += knows && state_voter(apply->state, (uint32_t)node->id);
-		if (!knows && !is_named(raise, node->name))
+		if (!knows && !is_left_behind(raise, node->name))
 			say_lacking(node, &lacking);
 	}
 	if (lacking.len)

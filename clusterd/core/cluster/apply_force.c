@@ -98,7 +98,7 @@ static bool was_saved(const Wire__Vm *vm)
  * Given up, it is looked for and taken over where it runs, but not started: without its memory only
  * an administrator may want that.
  */
-static bool is_given_up(const Wire__Vm *vm)
+static bool vm_stays_failed(const Wire__Vm *vm)
 {
 	return vm->phase == PHASE(FAILED) ||
 	       (was_saved(vm) && vm->wanted != WIRE__VM__WANTED__STOPPED &&
@@ -119,7 +119,7 @@ static void void_image(struct apply *apply, Wire__Vm *vm, bool given_up)
 static void void_vm(struct apply *apply, const Wire__Vm *record)
 {
 	Wire__Vm *vm = apply_edit_vm(apply, record->id);
-	bool given_up = is_given_up(vm);
+	bool given_up = vm_stays_failed(vm);
 
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, MSG_CLUSTER_FORCED_OUTCOME);
 	if (vm->phase != PHASE(FAILED))
@@ -287,7 +287,7 @@ static void begin_cluster(struct apply *apply)
 	apply_commit(apply, cluster);
 }
 
-static void tell(struct apply *apply)
+static void announce_force(struct apply *apply)
 {
 	const Wire__Force *force = apply->command->force;
 
@@ -301,17 +301,17 @@ static void tell(struct apply *apply)
  * A log has no gaps. So this is none that a leader could bring into it, but the one that was
  * written into a store while nobody used it.
  */
-static bool leaps(const struct apply *apply)
+static bool index_leaps(const struct apply *apply)
 {
 	return apply->index >= state_index(apply->state) + FORCE_JUMP;
 }
 
-static bool fits(const struct apply *apply)
+static bool force_is_valid(const struct apply *apply)
 {
 	const Wire__Force *force = apply->command->force;
 	const Wire__Cluster *cluster = state_cluster(apply->state);
 
-	return leaps(apply) && force->disk_id && force->cluster[0] &&
+	return index_leaps(apply) && force->disk_id && force->cluster[0] &&
 	       state_node(apply->state, force->node) &&
 	       strcmp(force->before, cluster->uuid) == 0 &&
 	       strcmp(force->cluster, cluster->uuid) != 0;
@@ -319,7 +319,7 @@ static bool fits(const struct apply *apply)
 
 void apply_force(struct apply *apply)
 {
-	if (!fits(apply)) {
+	if (!force_is_valid(apply)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_CLUSTER_FORCE_IN_LOG);
 		return;
 	}
@@ -340,7 +340,7 @@ void apply_force(struct apply *apply)
 	}
 	void_operations(apply);
 	apply_incidents_void(apply);
-	tell(apply);
+	announce_force(apply);
 }
 
 void apply_force_heard(struct apply *apply, uint32_t node)

@@ -219,7 +219,7 @@ static void remove_node(struct apply *apply, const Wire__Node *node, const char 
 }
 
 /* Removes a node that is leaving and votes no more. */
-static void finish(struct apply *apply, const Wire__Node *record)
+static void finish_node_removal(struct apply *apply, const Wire__Node *record)
 {
 	Wire__Node *node = apply_edit_node(apply, record->id);
 	char why[WIRE_TEXT_MAX];
@@ -242,7 +242,7 @@ void apply_leaving_finish(struct apply *apply)
 
 		if (node && node->leaving[0] && !state_voter(apply->state, id) &&
 		    !volume_held_by(apply->state, node))
-			finish(apply, node);
+			finish_node_removal(apply, node);
 	}
 }
 
@@ -276,7 +276,7 @@ void apply_node_remove(struct apply *apply)
 		if (volume_held_by(apply->state, record))
 			apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_NODE_HAS_VOLUMES, name);
 		else
-			finish(apply, record);
+			finish_node_removal(apply, record);
 		return;
 	}
 	if (is_last(apply->state, record->id)) {

@@ -29,7 +29,8 @@ const Wire__Node *apply_replaced(struct apply *apply)
 /* ---------------------------------------------------------------- whether */
 
 /* Can nothing happen there any more? The same as for a node that is removed. */
-static bool is_gone(struct apply *apply, const Wire__Node *old, char *ret_why, size_t size)
+static bool node_is_replaceable(struct apply *apply, const Wire__Node *old, char *ret_why,
+				size_t size)
 {
 	const Wire__Volume *volume = volume_held_by(apply->state, old);
 
@@ -68,7 +69,7 @@ bool apply_replace_fits(struct apply *apply, const Wire__Node *old)
 			     name);
 		return false;
 	}
-	if (is_gone(apply, old, why, sizeof(why)))
+	if (node_is_replaceable(apply, old, why, sizeof(why)))
 		return true;
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, "%s", why);
 	return false;

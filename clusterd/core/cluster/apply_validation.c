@@ -25,7 +25,7 @@ struct list {
 	size_t n, more;
 };
 
-static void add(struct list *list, const char *name)
+static void name_list_add(struct list *list, const char *name)
 {
 	list->n++;
 	if (list->text.len < LIST_BYTES)
@@ -84,7 +84,7 @@ static void tell_result(struct apply *apply, const Wire__Validation *validation,
 		failed += validation->results[i]->failed;
 		if (last ? !was_so(apply->state, last, validation->results[i])
 			 : validation->results[i]->failed)
-			add(&fresh, validation->results[i]->check);
+			name_list_add(&fresh, validation->results[i]->check);
 	}
 	buf_printf(&text, MSG_CLUSTER_VALIDATED, validation->who, validation->passed,
 		   validation->n_results - failed, failed);
@@ -97,7 +97,7 @@ static void tell_result(struct apply *apply, const Wire__Validation *validation,
 	buf_free(&fresh.text);
 }
 
-static void add_node(size_t *n, uint32_t **nodes, uint32_t node)
+static void node_list_add(size_t *n, uint32_t **nodes, uint32_t node)
 {
 	if (record_has_node(*nodes, *n, node) || *n == WIRE_LIST_MAX)
 		return;
@@ -142,10 +142,10 @@ static void keep_absent(const struct apply *apply, const Wire__Validation *last,
 			result = result_of(validation, was->check);
 			if (!result)
 				return;
-			add_node(&result->n_nodes, &result->nodes, node);
+			node_list_add(&result->n_nodes, &result->nodes, node);
 			if (!record_has_node(was->failing, was->n_failing, node))
 				continue;
-			add_node(&result->n_failing, &result->failing, node);
+			node_list_add(&result->n_failing, &result->failing, node);
 			result->failed = true;
 		}
 	}
@@ -219,7 +219,7 @@ static void tell_changes(struct apply *apply, const Wire__Measure *measure,
 	text_format_ms(ago, now_ms > measure->at_ms ? now_ms - measure->at_ms : 0);
 	for (size_t i = 0; i < report->n_changes; i++)
 		if (!is_told(measure, report->changes[i]))
-			add(&fresh, report->changes[i]);
+			name_list_add(&fresh, report->changes[i]);
 	if (fresh.n && report->next_ms)
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, apply->command->node,
 				 MSG_NODE_VALIDATED_CHANGED, ago, list_str(&fresh));
@@ -246,7 +246,7 @@ static bool may_tell(const struct apply *apply, const Wire__Measure *measure)
  * The node's libvirt was away, for example: the baseline before holds on, and it is compared with
  * that.
  */
-static bool is_late(const struct apply *apply, const Wire__Measure *measure)
+static bool measure_is_late(const struct apply *apply, const Wire__Measure *measure)
 {
 	return apply->command->measure_report->next_ms && apply->clock_ms > measure->until_ms;
 }
@@ -262,7 +262,7 @@ void apply_measure_report(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_CLUSTER_VALIDATION_OLD);
 		return;
 	}
-	if (is_late(apply, before)) {
+	if (measure_is_late(apply, before)) {
 		measure = *before;
 		measure.next_ms = measure.boot_id = measure.until_ms = 0;
 		apply_put(apply, &measure);

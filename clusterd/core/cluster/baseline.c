@@ -16,13 +16,14 @@ enum { TRAITS_BYTES = 16 * 1024 };
 
 /* ------------------------------------------------------------------ what a node is like */
 
-static void add_text(struct findings *findings, const char *name, const char *text)
+static void add_text_finding(struct findings *findings, const char *name, const char *text)
 {
 	if (*text)
 		findings_add(findings, name, "", "%s", text);
 }
 
-static void add_names(struct findings *findings, const char *name, char *const *names, size_t n)
+static void add_names_finding(struct findings *findings, const char *name, char *const *names,
+			      size_t n)
 {
 	_cleanup_(freep) char *text = text_join((const char *const *)names, n, " ");
 
@@ -32,20 +33,20 @@ static void add_names(struct findings *findings, const char *name, char *const *
 /* Nothing is known of what libvirt has while it does not answer. */
 static void add_facts(struct findings *findings, const Wire__NodeFacts *facts)
 {
-	add_text(findings, "kernel", facts->kernel_version);
-	add_text(findings, "clusterd", facts->daemon_version);
+	add_text_finding(findings, "kernel", facts->kernel_version);
+	add_text_finding(findings, "clusterd", facts->daemon_version);
 	findings_add(findings, "cpus", "", "%u", facts->cpus);
 	findings_add(findings, "huge-pages", "", "%llu MiB",
 		     (unsigned long long)(facts->pages_2m_mib + facts->pages_1g_mib));
-	add_names(findings, "bridges", facts->bridges, facts->n_bridges);
+	add_names_finding(findings, "bridges", facts->bridges, facts->n_bridges);
 	if (!facts->agent_ok)
 		return;
-	add_text(findings, "libvirt", facts->libvirt_version);
-	add_text(findings, "qemu", facts->qemu_version);
-	add_text(findings, "machines", facts->machines);
-	add_text(findings, "kvm", facts->kvm ? "yes" : "no");
-	add_text(findings, "uefi", facts->uefi ? "yes" : "no");
-	add_names(findings, "networks", facts->networks, facts->n_networks);
+	add_text_finding(findings, "libvirt", facts->libvirt_version);
+	add_text_finding(findings, "qemu", facts->qemu_version);
+	add_text_finding(findings, "machines", facts->machines);
+	add_text_finding(findings, "kvm", facts->kvm ? "yes" : "no");
+	add_text_finding(findings, "uefi", facts->uefi ? "yes" : "no");
+	add_names_finding(findings, "networks", facts->networks, facts->n_networks);
 }
 
 static void add_seen(struct findings *findings, const Wire__Seen *seen)

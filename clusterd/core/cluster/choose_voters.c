@@ -12,7 +12,7 @@ enum { NODE_MAX = 64, FIVE_FROM = 5 };
 /* ---------------------------------------------------------------- what is there */
 
 /* Is it wanted as a voter? */
-static bool stays(const Wire__Node *node)
+static bool is_eligible(const Wire__Node *node)
 {
 	return !node->leaving[0] && !node->no_vote && !node->replaced;
 }
@@ -21,7 +21,7 @@ static bool is_wanted_voter(const struct state *state, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
 
-	return node && stays(node);
+	return node && is_eligible(node);
 }
 
 /* Can each of the nodes that may vote be switched off? Who votes already only needs a device. */
@@ -32,9 +32,10 @@ static bool all_have_devices(const struct state *state)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (stays(node) && !(both_vote && state_voter(state, (uint32_t)node->id)
-					     ? node_device(state, node->id)
-					     : node_proving_device(state, (uint32_t)node->id)))
+		if (is_eligible(node) &&
+		    !(both_vote && state_voter(state, (uint32_t)node->id)
+			      ? node_device(state, node->id)
+			      : node_proving_device(state, (uint32_t)node->id)))
 			return false;
 	}
 	return true;
@@ -46,7 +47,7 @@ size_t choose_voters_wanted(const struct state *state)
 	size_t nodes = 0;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++)
-		nodes += stays(state_at(state, WIRE__TABLE__TABLE_NODE, i));
+		nodes += is_eligible(state_at(state, WIRE__TABLE__TABLE_NODE, i));
 	if (!wanted)
 		wanted = nodes >= FIVE_FROM ? 5 : 3;
 	if (nodes >= 3)
@@ -55,7 +56,7 @@ size_t choose_voters_wanted(const struct state *state)
 }
 
 /* Is the node's log that of the others, and its disk the one that it reported with? */
-static bool here(const struct state *state, const struct voter_candidates *sight, uint32_t id)
+static bool is_present(const struct state *state, const struct voter_candidates *sight, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
 
@@ -64,13 +65,13 @@ static bool here(const struct state *state, const struct voter_candidates *sight
 }
 
 /* Could it vote? */
-static bool able(const struct state *state, const struct voter_candidates *sight, uint32_t id)
+static bool can_vote(const struct state *state, const struct voter_candidates *sight, uint32_t id)
 {
-	return here(state, sight, id) && stays(state_node(state, id));
+	return is_present(state, sight, id) && is_eligible(state_node(state, id));
 }
 
 /* How many of the nodes are in the domain of this one, itself included. One without is alone. */
-static size_t crowd(const struct state *state, uint64_t nodes, uint32_t id)
+static size_t count_in_domain(const struct state *state, uint64_t nodes, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
 	size_t n = 1;
@@ -91,8 +92,9 @@ static uint32_t choose_new(const struct state *state, const struct voter_candida
 	uint32_t best = 0;
 
 	for (uint32_t id = 1; id <= NODE_MAX; id++)
-		if (!(voters & vm_phase_bit(id)) && able(state, sight, id) &&
-		    (!best || crowd(state, stay, id) < crowd(state, stay, best)))
+		if (!(voters & vm_phase_bit(id)) && can_vote(state, sight, id) &&
+		    (!best ||
+		     count_in_domain(state, stay, id) < count_in_domain(state, stay, best)))
 			best = id;
 	return best;
 }
@@ -103,10 +105,10 @@ static unsigned worth_less(const struct state *state, const struct voter_candida
 {
 	const Wire__Node *node = state_node(state, id);
 
-	return (unsigned)((!node || !stays(node)) << 10 |
+	return (unsigned)((!node || !is_eligible(node)) << 10 |
 			  ((sight->dead & vm_phase_bit(id)) != 0) << 9 |
-			  !able(state, sight, id) << 8) +
-	       (unsigned)crowd(state, voters, id);
+			  !can_vote(state, sight, id) << 8) +
+	       (unsigned)count_in_domain(state, voters, id);
 }
 
 static uint32_t choose_worst(const struct state *state, const struct voter_candidates *sight,
@@ -125,8 +127,8 @@ static uint32_t choose_worst(const struct state *state, const struct voter_candi
 /* ---------------------------------------------------------------- the steps */
 
 /* These nodes, those that vote already with the disks they have now on record. */
-static bool make(const struct voters *present, const struct voter_candidates *sight, uint64_t nodes,
-		 struct voters *ret)
+static bool voters_build(const struct voters *present, const struct voter_candidates *sight,
+			 uint64_t nodes, struct voters *ret)
 {
 	*ret = (struct voters){ .index = present->index };
 	for (uint32_t id = 1; id <= NODE_MAX; id++) {
@@ -146,13 +148,13 @@ static bool make(const struct voters *present, const struct voter_candidates *si
 }
 
 /* A voter that is here with another disk than it became one with; of those that stay, or go. */
-static bool renew(const struct state *state, const struct voter_candidates *sight, bool stay,
-		  struct voters *voters, char *ret_why, size_t size)
+static bool voters_renew_disk(const struct state *state, const struct voter_candidates *sight,
+			      bool stay, struct voters *voters, char *ret_why, size_t size)
 {
 	for (size_t i = 0; i < voters->n; i++) {
 		uint32_t id = voters->nodes[i];
 
-		if (!here(state, sight, id) || able(state, sight, id) != stay ||
+		if (!is_present(state, sight, id) || can_vote(state, sight, id) != stay ||
 		    sight->disks[id] == voters->disks[i])
 			continue;
 		voters->disks[i] = sight->disks[id];
@@ -170,11 +172,11 @@ static uint32_t to_replace(const struct state *state, const struct voter_candida
 	const Wire__Node *node = state_node(state, id);
 
 	*ret_new = choose_new(state, sight, voters, voters & ~vm_phase_bit(id));
-	return !node || !stays(node) || (sight->dead & vm_phase_bit(id)) ? id : 0;
+	return !node || !is_eligible(node) || (sight->dead & vm_phase_bit(id)) ? id : 0;
 }
 
-static bool replace(const struct state *state, const struct voter_candidates *sight,
-		    uint64_t *nodes, char *ret_why, size_t size)
+static bool voters_replace_one(const struct state *state, const struct voter_candidates *sight,
+			       uint64_t *nodes, char *ret_why, size_t size)
 {
 	uint32_t heir, id = to_replace(state, sight, *nodes, &heir);
 	const Wire__Node *node = state_node(state, id);
@@ -189,8 +191,8 @@ static bool replace(const struct state *state, const struct voter_candidates *si
 	return true;
 }
 
-static bool grow(const struct state *state, const struct voter_candidates *sight, uint64_t *nodes,
-		 char *ret_why, size_t size)
+static bool voters_grow(const struct state *state, const struct voter_candidates *sight,
+			uint64_t *nodes, char *ret_why, size_t size)
 {
 	size_t n = (size_t)__builtin_popcountll(*nodes), wanted = choose_voters_wanted(state);
 	size_t to = n + 1 + n % 2;
@@ -216,8 +218,8 @@ static bool grow(const struct state *state, const struct voter_candidates *sight
 	return true;
 }
 
-static bool shrink(const struct state *state, const struct voter_candidates *sight, uint64_t *nodes,
-		   char *ret_why, size_t size)
+static bool voters_shrink(const struct state *state, const struct voter_candidates *sight,
+			  uint64_t *nodes, char *ret_why, size_t size)
 {
 	size_t n = (size_t)__builtin_popcountll(*nodes), wanted = choose_voters_wanted(state);
 	uint32_t worst = choose_worst(state, sight, *nodes);
@@ -232,17 +234,18 @@ static bool shrink(const struct state *state, const struct voter_candidates *sig
 }
 
 /* While all are here: one in the largest crowd gives way to a node that is in a smaller one. */
-static bool spread(const struct state *state, const struct voter_candidates *sight, uint64_t *nodes,
-		   char *ret_why, size_t size)
+static bool voters_spread(const struct state *state, const struct voter_candidates *sight,
+			  uint64_t *nodes, char *ret_why, size_t size)
 {
 	uint32_t id = choose_worst(state, sight, *nodes), heir;
 	uint64_t rest = *nodes & ~vm_phase_bit(id);
 
 	for (uint32_t voter = 1; voter <= NODE_MAX; voter++)
-		if ((*nodes & vm_phase_bit(voter)) && !able(state, sight, voter))
+		if ((*nodes & vm_phase_bit(voter)) && !can_vote(state, sight, voter))
 			return false;
 	heir = choose_new(state, sight, *nodes, rest);
-	if (!heir || crowd(state, rest | vm_phase_bit(heir), heir) >= crowd(state, *nodes, id))
+	if (!heir || count_in_domain(state, rest | vm_phase_bit(heir), heir) >=
+			     count_in_domain(state, *nodes, id))
 		return false;
 	*nodes = rest | vm_phase_bit(heir);
 	snprintf(ret_why, size, MSG_VOTERS_DOMAIN, node_name(state, heir), node_name(state, id));
@@ -256,27 +259,27 @@ static bool can_agree(const struct state *state, const struct voter_candidates *
 	size_t n = 0;
 
 	for (size_t i = 0; i < voters->n; i++)
-		n += here(state, sight, voters->nodes[i]) &&
+		n += is_present(state, sight, voters->nodes[i]) &&
 		     sight->disks[voters->nodes[i]] == voters->disks[i];
 	return n >= voters_majority(voters);
 }
 
-static bool choose(const struct state *state, const struct voter_candidates *sight,
-		   struct voters *ret_voters, char *ret_why, size_t size)
+static bool voters_choose_change(const struct state *state, const struct voter_candidates *sight,
+				 struct voters *ret_voters, char *ret_why, size_t size)
 {
 	struct voters present = *ret_voters;
 	uint64_t nodes;
 
-	if (renew(state, sight, true, ret_voters, ret_why, size))
+	if (voters_renew_disk(state, sight, true, ret_voters, ret_why, size))
 		return true;
 	nodes = voters_nodes(&present);
-	if (!shrink(state, sight, &nodes, ret_why, size) &&
-	    !replace(state, sight, &nodes, ret_why, size) &&
-	    !grow(state, sight, &nodes, ret_why, size) &&
-	    !spread(state, sight, &nodes, ret_why, size))
+	if (!voters_shrink(state, sight, &nodes, ret_why, size) &&
+	    !voters_replace_one(state, sight, &nodes, ret_why, size) &&
+	    !voters_grow(state, sight, &nodes, ret_why, size) &&
+	    !voters_spread(state, sight, &nodes, ret_why, size))
 		/* Nobody takes the place of one that is to go: until then its disk counts. */
-		return renew(state, sight, false, ret_voters, ret_why, size);
-	return make(&present, sight, nodes, ret_voters);
+		return voters_renew_disk(state, sight, false, ret_voters, ret_why, size);
+	return voters_build(&present, sight, nodes, ret_voters);
 }
 
 bool choose_voters_next(const struct state *state, const struct voter_candidates *sight,
@@ -284,6 +287,7 @@ bool choose_voters_next(const struct state *state, const struct voter_candidates
 {
 	state_voters(state, ret_voters);
 	/* Until each of them took part once, nobody knows what their disks hold. */
-	return voters_known(ret_voters) && choose(state, sight, ret_voters, ret_why, size) &&
+	return voters_known(ret_voters) &&
+	       voters_choose_change(state, sight, ret_voters, ret_why, size) &&
 	       can_agree(state, sight, ret_voters);
 }

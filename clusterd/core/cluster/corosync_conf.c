@@ -11,7 +11,7 @@
 #include "clusterd/core/state/record.h"
 #include "messages/cluster.h"
 
-static void add_node(struct ring *ring, const Wire__Node *node)
+static void ring_append_node(struct ring *ring, const Wire__Node *node)
 {
 	struct ring_node *to = &ring->nodes[ring->nodes_n++];
 
@@ -23,7 +23,7 @@ static void add_node(struct ring *ring, const Wire__Node *node)
 }
 
 /* The node's Corosync may be in the ring: that goes on where clusterd was stopped. */
-static bool is_there(const Wire__Node *node)
+static bool may_be_in_ring(const Wire__Node *node)
 {
 	return !node->replaced && (node->state == WIRE__NODE__STATE__UP ||
 				   node->state == WIRE__NODE__STATE__DAEMON_DOWN ||
@@ -41,7 +41,7 @@ static bool may_run(const Wire__Node *node)
 
 static bool is_going(const Wire__Node *node)
 {
-	return node->replaced || ((node->leaving[0] || node->gone) && !is_there(node));
+	return node->replaced || ((node->leaving[0] || node->gone) && !may_be_in_ring(node));
 }
 
 static bool is_member(const Wire__Ring *ring, const Wire__Node *node)
@@ -90,7 +90,7 @@ bool ring_on_record(const struct state *state, struct ring *ret_ring)
 
 		if (!(left & vm_phase_bit((uint32_t)node->id)) &&
 		    ret_ring->nodes_n < RING_NODES_MAX)
-			add_node(ret_ring, node);
+			ring_append_node(ret_ring, node);
 	}
 	return true;
 }
@@ -128,10 +128,11 @@ void ring_look(const struct state *state, struct ring_view *ret_sight)
 		/* The node is in no ring yet. */
 		if (!is_member(ring, node))
 			continue;
-		if (disk != ring->version && (is_there(node) || (adds && (ring->nodes & bit))))
+		if (disk != ring->version &&
+		    (may_be_in_ring(node) || (adds && (ring->nodes & bit))))
 			sight.lacking |= bit;
 		else if (running != ring->version &&
-			 (is_there(node) || (adds && (ring->nodes & bit) && may_run(node))))
+			 (may_be_in_ring(node) || (adds && (ring->nodes & bit) && may_run(node))))
 			sight.behind |= bit;
 	}
 	*ret_sight = sight;
@@ -162,7 +163,7 @@ uint32_t ring_reloader(const struct state *state)
 
 static void say_missing(const Wire__Node *node, struct buf *out)
 {
-	if (is_there(node))
+	if (may_be_in_ring(node))
 		buf_printf(out, MSG_NODE_START_CLUSTERD, node->name);
 	else if (node->state == WIRE__NODE__STATE__NEW)
 		buf_printf(out, MSG_NODE_NOT_STARTED, node->name, node->name);
@@ -170,7 +171,7 @@ static void say_missing(const Wire__Node *node, struct buf *out)
 		buf_printf(out, MSG_NODE_AWAY_UNKNOWING, node->name, node->name);
 }
 
-static void say(const Wire__Node *node, bool lacks, struct buf *out)
+static void explain_conf_wait(const Wire__Node *node, bool lacks, struct buf *out)
 {
 	if (node->state != WIRE__NODE__STATE__UP)
 		say_missing(node, out);
@@ -197,7 +198,7 @@ char *ring_why_not(const struct state *state)
 			continue;
 		if (out.len)
 			buf_append_str(&out, "; ");
-		say(node, sight.lacking != 0, &out);
+		explain_conf_wait(node, sight.lacking != 0, &out);
 	}
 	if (!out.len && ring->in_force == ring->version)
 		return NULL;

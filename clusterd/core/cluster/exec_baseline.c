@@ -62,7 +62,7 @@ bool exec_baseline_reply(struct core *core, uint64_t ask, const Wire__AgentReply
 	return true;
 }
 
-static void ask(struct core *core, struct update *update)
+static void baseline_ask_probe(struct core *core, struct update *update)
 {
 	struct ask *ask = core_ask(core, AGENT_PROBE, ASK_MS, update);
 
@@ -83,7 +83,7 @@ static bool is_current(const struct core *core, const Wire__Measure *measure)
 	       found->next_ms == (is_due(core, measure) ? measure->next_ms : 0);
 }
 
-static bool is_on_record(const struct core *core, const Wire__Measure *measure)
+static bool baseline_is_recorded(const struct core *core, const Wire__Measure *measure)
 {
 	return !is_due(core, measure) &&
 	       baseline_has_changes(measure, core->executor->measure.found);
@@ -93,39 +93,39 @@ static bool is_on_record(const struct core *core, const Wire__Measure *measure)
  * A bridge that is made anew is away for a moment, and a program that is slow tells nothing: what
  * is seen counts when it is seen twice.
  */
-static uint64_t pause_ms(const struct core *core, const Wire__Measure *measure)
+static uint64_t baseline_pause_ms(const struct core *core, const Wire__Measure *measure)
 {
 	const struct baseline_task *duty = &core->executor->measure;
 
 	if (!duty->found)
 		return duty->looked_ms ? AGAIN_MS : 0;
 	if (is_current(core, measure))
-		return duty->sure || is_on_record(core, measure) ? LATER_MS : AGAIN_MS;
+		return duty->sure || baseline_is_recorded(core, measure) ? LATER_MS : AGAIN_MS;
 	/* The last report became the baseline. */
 	return !is_due(core, measure) && duty->found->next_ms == measure->at_ms ? LATER_MS : 0;
 }
 
-static void look(struct core *core, const Wire__Measure *measure, struct update *update)
+static void baseline_poll(struct core *core, const Wire__Measure *measure, struct update *update)
 {
-	uint64_t due_ms = core->executor->measure.looked_ms + pause_ms(core, measure);
+	uint64_t due_ms = core->executor->measure.looked_ms + baseline_pause_ms(core, measure);
 
 	if (!knows_itself(core))
 		return;
 	if (core->now_ms >= due_ms)
-		ask(core, update);
+		baseline_ask_probe(core, update);
 	else
 		update_wake(update, due_ms);
 }
 
 /* ------------------------------------------------------------------ telling */
 
-static bool is_news(const struct core *core, const Wire__Measure *measure)
+static bool baseline_needs_report(const struct core *core, const Wire__Measure *measure)
 {
 	return core->executor->measure.sure && is_current(core, measure) &&
-	       !is_on_record(core, measure);
+	       !baseline_is_recorded(core, measure);
 }
 
-static void tell(struct core *core, struct update *update)
+static void baseline_report_send(struct core *core, struct update *update)
 {
 	struct baseline_task *duty = &core->executor->measure;
 
@@ -141,10 +141,10 @@ void exec_run_baseline(struct core *core, struct update *update)
 	if (!reconcile_queue_begin(core, RECONCILER_MEASURE, update))
 		return;
 	if (measure && !core->executor->measure.ask && (measure->at_ms || is_due(core, measure))) {
-		if (is_news(core, measure))
-			tell(core, update);
+		if (baseline_needs_report(core, measure))
+			baseline_report_send(core, update);
 		else
-			look(core, measure, update);
+			baseline_poll(core, measure, update);
 	}
 	reconcile_queue_end(core, RECONCILER_MEASURE, update);
 }

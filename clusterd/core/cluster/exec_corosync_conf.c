@@ -109,8 +109,8 @@ static Wire__RingOrder *order_of(const struct ring *ring)
 	return order;
 }
 
-static void ask(struct core *core, const struct ring *ring, bool install, bool reload,
-		struct update *update)
+static void ring_ask_agent(struct core *core, const struct ring *ring, bool install, bool reload,
+			   struct update *update)
 {
 	struct ring_task *duty = &core->executor->ring;
 	struct ask *ask = core_ask(core, AGENT_RING, ASK_MS, update);
@@ -133,7 +133,7 @@ static void ask(struct core *core, const struct ring *ring, bool install, bool r
 }
 
 /* Until the next look: each is a process, and may go on for as long as somebody is away. */
-static uint64_t pause_ms(const struct core *core, const struct ring *ring, uint32_t stranger)
+static uint64_t ring_pause_ms(const struct core *core, const struct ring *ring, uint32_t stranger)
 {
 	const Wire__RingSeen *seen = core->executor->ring.seen;
 
@@ -180,8 +180,8 @@ static bool may_reload(struct core *core, uint32_t stranger, struct update *upda
 	return false;
 }
 
-static void look(struct core *core, const struct ring *ring, uint32_t stranger,
-		 struct update *update)
+static void ring_poll(struct core *core, const struct ring *ring, uint32_t stranger,
+		      struct update *update)
 {
 	const struct ring_task *duty = &core->executor->ring;
 	uint64_t due_ms = 0;
@@ -191,17 +191,17 @@ static void look(struct core *core, const struct ring *ring, uint32_t stranger,
 		return;
 	reload = may_reload(core, stranger, update);
 	if (!reload && duty->seen && duty->seen_version == ring->version)
-		due_ms = duty->looked_ms + pause_ms(core, ring, stranger);
+		due_ms = duty->looked_ms + ring_pause_ms(core, ring, stranger);
 	if (core->now_ms >= due_ms)
-		ask(core, ring, !stranger, reload, update);
+		ring_ask_agent(core, ring, !stranger, reload, update);
 	else
 		update_wake(update, due_ms);
 }
 
 /* ------------------------------------------------------------------ telling */
 
-static void tell(struct core *core, const struct ring *ring, uint32_t stranger,
-		 struct update *update)
+static void ring_report_send(struct core *core, const struct ring *ring, uint32_t stranger,
+			     struct update *update)
 {
 	struct ring_task *duty = &core->executor->ring;
 	const Wire__NodeRing *before = core_self(core)->ring_file;
@@ -239,8 +239,8 @@ void exec_run_ring(struct core *core, struct update *update)
 		return;
 	if (ring_on_record(core->state, &ring)) {
 		stranger = find_stranger(core);
-		tell(core, &ring, stranger, update);
-		look(core, &ring, stranger, update);
+		ring_report_send(core, &ring, stranger, update);
+		ring_poll(core, &ring, stranger, update);
 	}
 	reconcile_queue_end(core, RECONCILER_RING, update);
 }

@@ -101,8 +101,8 @@ static uint64_t next_epoch(const struct core *core)
 	return (promised > epoch ? promised : epoch) + FORCE_JUMP;
 }
 
-static int pack(const struct core *core, const struct force_order *order,
-		const struct force_end *end, struct buf *ret_packed)
+static int force_pack_command(const struct core *core, const struct force_order *order,
+			      const struct force_end *end, struct buf *ret_packed)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__Force force = WIRE__FORCE__INIT;
@@ -135,7 +135,7 @@ static void persist_all(const struct state *state, struct update *update)
 }
 
 /* A store that was read from its beginning: nothing of it stays but what is written here. */
-static void persist(const struct core *core, const Wire__Entry *entry, struct update *update)
+static void force_persist(const struct core *core, const Wire__Entry *entry, struct update *update)
 {
 	struct persist *persist;
 
@@ -169,7 +169,7 @@ int core_force(struct core *core, const struct force_order *order, struct update
 		return r;
 	entry.index = end.index + FORCE_JUMP;
 	entry.epoch = next_epoch(core);
-	if (pack(core, order, &end, &packed) < 0 || entry.index > ROUND_NUMBER_MAX ||
+	if (force_pack_command(core, order, &end, &packed) < 0 || entry.index > ROUND_NUMBER_MAX ||
 	    entry.epoch > ROUND_NUMBER_MAX) {
 		snprintf(ret_why, size, "The first entry of the new cluster cannot be made");
 		return -EINVAL;
@@ -186,6 +186,6 @@ int core_force(struct core *core, const struct force_order *order, struct update
 	}
 	wire_free(verdict);
 	if (!r)
-		persist(core, &entry, update);
+		force_persist(core, &entry, update);
 	return r;
 }

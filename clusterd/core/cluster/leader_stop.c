@@ -27,8 +27,8 @@ struct halting {
 };
 
 /* Memory for which there is no volume is given up. */
-static void stop(struct core *core, const struct halting *halting, const Wire__Vm *vm,
-		 struct update *update)
+static void halt_stop_vm(struct core *core, const struct halting *halting, const Wire__Vm *vm,
+			 struct update *update)
 {
 	_cleanup_(freep) char *image = NULL;
 	Wire__VmStep step = WIRE__VM_STEP__INIT;
@@ -68,10 +68,11 @@ static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *
 	}
 	/* If its hardware is being changed, that is over soon. */
 	if (runs && acts && vm->action != WIRE__VM__ACTION__CHANGE)
-		stop(core, halting, vm, update);
+		halt_stop_vm(core, halting, vm, update);
 }
 
-static void end(struct core *core, const struct halting *halting, struct update *update)
+static void halt_propose_end(struct core *core, const struct halting *halting,
+			     struct update *update)
 {
 	const Wire__Vm *vm = halting->stays;
 	Wire__DrainEnd body = WIRE__DRAIN_END__INIT;
@@ -117,6 +118,6 @@ void leader_stop(struct core *core, struct update *update)
 			halt_vm(core, &halting, vm, update);
 	}
 	if (!halting.busy)
-		end(core, &halting, update);
+		halt_propose_end(core, &halting, update);
 	free(stops);
 }

@@ -6,7 +6,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/volume.h"
 
-static struct voter_candidates see(struct core *core, struct update *update)
+static struct voter_candidates gather_voter_candidates(struct core *core, struct update *update)
 {
 	uint64_t patience_ms = state_setting_number(core->state, SET_VOTERS_REPLACE_S) * 1000;
 	struct voter_candidates sight = {
@@ -49,7 +49,7 @@ void leader_leaving(struct core *core, struct update *update)
 
 void leader_voters(struct core *core, struct update *update)
 {
-	struct voter_candidates sight = see(core, update);
+	struct voter_candidates sight = gather_voter_candidates(core, update);
 	Wire__VotersSet set = WIRE__VOTERS_SET__INIT;
 	struct voters next;
 	char why[400];

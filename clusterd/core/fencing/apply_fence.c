@@ -23,7 +23,7 @@ enum {
 	WHY_SIZE = 500,
 };
 
-static Wire__FenceTarget *target_of(const Wire__Fence *fence, uint32_t node)
+static Wire__FenceTarget *find_fence_target(const Wire__Fence *fence, uint32_t node)
 {
 	for (size_t i = 0; i < fence->n_targets; i++)
 		if (fence->targets[i]->node == node)
@@ -66,7 +66,7 @@ void apply_fence_test(struct apply *apply)
 	}
 	if (node == 0)
 		node = fence->targets[0]->node;
-	if (!target_of(fence, node)) {
+	if (!find_fence_target(fence, node)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_FENCE_NOT_FOR_NODE,
 			     fence->name, node_name(apply->state, node));
 		return;
@@ -88,7 +88,7 @@ void apply_fence_test(struct apply *apply)
 	record_free(op);
 }
 
-static bool fencing(struct apply *apply, uint32_t node)
+static bool is_being_fenced(struct apply *apply, uint32_t node)
 {
 	for (size_t i = 0; i < state_running_count(apply->state); i++) {
 		const Wire__Operation *op = state_running_at(apply->state, i);
@@ -167,7 +167,7 @@ void apply_fence_begin(struct apply *apply)
 	const Wire__FenceBegin *begin = apply->command->fence_begin;
 	const Wire__Node *node = state_node(apply->state, begin->node);
 	const Wire__Fence *fence = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, begin->device);
-	const Wire__FenceTarget *target = fence ? target_of(fence, begin->node) : NULL;
+	const Wire__FenceTarget *target = fence ? find_fence_target(fence, begin->node) : NULL;
 	const char *why = NULL;
 	Wire__Operation *op;
 
@@ -175,7 +175,7 @@ void apply_fence_begin(struct apply *apply)
 	    !state_node(apply->state, begin->executor) ||
 	    (!was_tried_out(node, begin) &&
 	     !node_may_be_fenced(node, begin->status_only || begin->on)) ||
-	    node->incarnation != begin->incarnation || fencing(apply, begin->node)) {
+	    node->incarnation != begin->incarnation || is_being_fenced(apply, begin->node)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_FENCE_NOT_NEEDED);
 		return;
 	}
@@ -212,13 +212,13 @@ void apply_fences_forget(struct apply *apply, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *record = state_at(apply->state, WIRE__TABLE__TABLE_FENCE, i);
-		const Wire__FenceTarget *target = target_of(record, node);
+		const Wire__FenceTarget *target = find_fence_target(record, node);
 		Wire__Fence *fence;
 
 		if (!target || target->n_told == 0)
 			continue;
 		fence = record_copy(&record->base);
-		target_of(fence, node)->n_told = 0;
+		find_fence_target(fence, node)->n_told = 0;
 		state_put(apply->state, WIRE__TABLE__TABLE_FENCE, fence->id, &fence->base,
 			  apply->update);
 		record_free(fence);
@@ -226,12 +226,12 @@ void apply_fences_forget(struct apply *apply, uint32_t node)
 }
 
 /* Remembers why the device gave no proof; false: that has been told, and nothing has changed. */
-static bool is_news(struct apply *apply, const Wire__Operation *op, const char *text)
+static bool record_fence_failure(struct apply *apply, const Wire__Operation *op, const char *text)
 {
 	const Wire__Fence *record = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, op->device);
 	_cleanup_(freep) char *kept = record_keep_text(text, feature_level(apply->state));
 	uint64_t digest = digest_bytes(kept, strlen(kept));
-	Wire__FenceTarget *target = record ? target_of(record, op->node) : NULL;
+	Wire__FenceTarget *target = record ? find_fence_target(record, op->node) : NULL;
 	bool news = true;
 	Wire__Fence *fence;
 
@@ -240,7 +240,7 @@ static bool is_news(struct apply *apply, const Wire__Operation *op, const char *
 	if (!target || (!news && target->told_asked == op->status_only))
 		return news;
 	fence = record_copy(&record->base);
-	target = target_of(fence, op->node);
+	target = find_fence_target(fence, op->node);
 	target->told_asked = op->status_only;
 	if (news && target->n_told == TOLD_MAX)
 		memmove(target->told, target->told + 1, --target->n_told * sizeof(digest));
@@ -277,7 +277,7 @@ static void forget_likes(struct apply *apply, const Wire__Operation *op,
 static void note_test(struct apply *apply, Wire__Fence *fence, uint32_t node, bool good,
 		      const char *text)
 {
-	Wire__FenceTarget *target = target_of(fence, node);
+	Wire__FenceTarget *target = find_fence_target(fence, node);
 
 	fence->tested_ms = target->tested_ms = good ? apply->command->time_ms : 0;
 	target->failed_ms = good ? 0 : apply->command->time_ms;
@@ -289,7 +289,7 @@ static void note_test(struct apply *apply, Wire__Fence *fence, uint32_t node, bo
 static void device_fails(struct apply *apply, const Wire__Operation *op, const char *text)
 {
 	const Wire__Fence *record = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, op->device);
-	const Wire__FenceTarget *target = record ? target_of(record, op->node) : NULL;
+	const Wire__FenceTarget *target = record ? find_fence_target(record, op->node) : NULL;
 	Wire__Fence *fence;
 
 	if (!target || (target->failed_ms && !target->switched_ms))
@@ -297,7 +297,7 @@ static void device_fails(struct apply *apply, const Wire__Operation *op, const c
 	fence = record_copy(&record->base);
 	note_test(apply, fence, op->node, false, text);
 	/* The device may have had no power itself: that is no finding of a test either. */
-	target_of(fence, op->node)->switched_ms = 0;
+	find_fence_target(fence, op->node)->switched_ms = 0;
 	state_put(apply->state, WIRE__TABLE__TABLE_FENCE, fence->id, &fence->base, apply->update);
 	record_free(fence);
 }
@@ -334,7 +334,7 @@ static void no_proof(struct apply *apply, const Wire__Operation *op,
 	}
 	if (message_is(text, MSG_FENCE_ON))
 		text = MSG_FENCE_SAYS_ON;
-	if (is_news(apply, op, text))
+	if (record_fence_failure(apply, op, text))
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, op->node, MSG_FENCE_NO_PROOF,
 				 node_name(apply->state, op->to), text);
 	else
@@ -370,8 +370,8 @@ static void proof_of_death(struct apply *apply, const Wire__Node *record,
 }
 
 /* The node was off before: that is no event, but VMs need not wait for its inventory. */
-static void still_off(struct apply *apply, const Wire__Node *record, const Wire__Operation *op,
-		      const char *text)
+static void renew_off_proof(struct apply *apply, const Wire__Node *record,
+			    const Wire__Operation *op, const char *text)
 {
 	Wire__Node *node = record_copy(&record->base);
 
@@ -387,7 +387,7 @@ static void still_off(struct apply *apply, const Wire__Node *record, const Wire_
 static void tell_test(struct apply *apply, const Wire__Operation *op, const Wire__Fence *before,
 		      bool good, const char *text)
 {
-	const Wire__FenceTarget *target = target_of(before, op->node);
+	const Wire__FenceTarget *target = find_fence_target(before, op->node);
 	const char *node = node_name(apply->state, op->node);
 
 	if (good && target->failed_ms)
@@ -407,7 +407,7 @@ static void tell_test(struct apply *apply, const Wire__Operation *op, const Wire
 static void device_works(struct apply *apply, const Wire__Operation *op, const char *text)
 {
 	const Wire__Fence *record = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, op->device);
-	const Wire__FenceTarget *target = record ? target_of(record, op->node) : NULL;
+	const Wire__FenceTarget *target = record ? find_fence_target(record, op->node) : NULL;
 	Wire__Fence *fence;
 
 	if (!target || (op->status_only && (target->tested_ms || target->unswitched_ms)))
@@ -418,8 +418,8 @@ static void device_works(struct apply *apply, const Wire__Operation *op, const c
 		note_test(apply, fence, op->node, true, text);
 	}
 	if (!op->status_only) {
-		target_of(fence, op->node)->switched_ms = apply->command->time_ms;
-		target_of(fence, op->node)->unswitched_ms = 0;
+		find_fence_target(fence, op->node)->switched_ms = apply->command->time_ms;
+		find_fence_target(fence, op->node)->unswitched_ms = 0;
 	}
 	state_put(apply->state, WIRE__TABLE__TABLE_FENCE, fence->id, &fence->base, apply->update);
 	record_free(fence);
@@ -435,13 +435,13 @@ void apply_fence_switched(struct apply *apply, const Wire__Operation *op, bool g
 		device_works(apply, op, text);
 		return;
 	}
-	if (!record || !target_of(record, op->node))
+	if (!record || !find_fence_target(record, op->node))
 		return;
 	fence = record_copy(&record->base);
 	tell_test(apply, op, record, false, text);
 	note_test(apply, fence, op->node, false, text);
-	target_of(fence, op->node)->switched_ms = 0;
-	target_of(fence, op->node)->unswitched_ms = apply->command->time_ms;
+	find_fence_target(fence, op->node)->switched_ms = 0;
+	find_fence_target(fence, op->node)->unswitched_ms = apply->command->time_ms;
 	state_put(apply->state, WIRE__TABLE__TABLE_FENCE, fence->id, &fence->base, apply->update);
 	record_free(fence);
 }
@@ -451,7 +451,7 @@ void apply_node_off(struct apply *apply, const Wire__Node *node, const Wire__Ope
 {
 	device_works(apply, op, how);
 	if (node->state == WIRE__NODE__STATE__OFF)
-		still_off(apply, node, op, how);
+		renew_off_proof(apply, node, op, how);
 	else
 		proof_of_death(apply, node, op, how);
 }
@@ -501,10 +501,10 @@ static void test_result(struct apply *apply, const Wire__Operation *op,
 	Wire__Fence *fence;
 	char why[WHY_SIZE];
 
-	if (!record || !target_of(record, op->node) || (op->first && !result->ok))
+	if (!record || !find_fence_target(record, op->node) || (op->first && !result->ok))
 		return;
 	fence = record_copy(&record->base);
-	target = target_of(fence, op->node);
+	target = find_fence_target(fence, op->node);
 	target->wrong_ms = wrong_since(apply, op, result, target);
 	if (result->ok && (target->wrong_ms || target->unswitched_ms)) {
 		say_wrong(apply, fence, target, result->off && was_up(apply, op), why, sizeof(why));
@@ -525,7 +525,7 @@ static void test_result(struct apply *apply, const Wire__Operation *op,
 static bool is_believed(struct apply *apply, const Wire__Operation *op)
 {
 	const Wire__Fence *fence = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, op->device);
-	const Wire__FenceTarget *target = fence ? target_of(fence, op->node) : NULL;
+	const Wire__FenceTarget *target = fence ? find_fence_target(fence, op->node) : NULL;
 
 	return target && !target->wrong_ms;
 }
@@ -549,12 +549,12 @@ void apply_fence_elsewhere(struct apply *apply, const Wire__Operation *op, const
 	const Wire__Fence *record = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, op->device);
 	Wire__Fence *fence;
 
-	if (!record || !target_of(record, op->node))
+	if (!record || !find_fence_target(record, op->node))
 		return;
 	fence = record_copy(&record->base);
-	target_of(fence, op->node)->wrong_ms = apply->clock_ms + FENCE_INHERITED + 1;
-	target_of(fence, op->node)->switched_ms = 0;
-	target_of(fence, op->node)->unswitched_ms = apply->command->time_ms;
+	find_fence_target(fence, op->node)->wrong_ms = apply->clock_ms + FENCE_INHERITED + 1;
+	find_fence_target(fence, op->node)->switched_ms = 0;
+	find_fence_target(fence, op->node)->unswitched_ms = apply->command->time_ms;
 	note_test(apply, fence, op->node, false, text);
 	state_put(apply->state, WIRE__TABLE__TABLE_FENCE, fence->id, &fence->base, apply->update);
 	record_free(fence);

@@ -32,7 +32,7 @@ static void close_incident(struct apply *apply, Wire__Incident *incident)
 	record_free(incident);
 }
 
-static uint64_t since(const struct apply *apply, const Wire__Incident *incident)
+static uint64_t incident_age_ms(const struct apply *apply, const Wire__Incident *incident)
 {
 	return apply->clock_ms > incident->clock_ms ? apply->clock_ms - incident->clock_ms : 1;
 }
@@ -56,7 +56,7 @@ static bool is_lesser(const Wire__Incident *incident)
 	return incident->kind != WIRE__INCIDENT__KIND__LOST;
 }
 
-static void add_vm(Wire__Incident *incident, const Wire__Vm *vm)
+static void incident_add_vm(Wire__Incident *incident, const Wire__Vm *vm)
 {
 	Wire__IncidentVm *row;
 
@@ -75,7 +75,7 @@ static void add_vm(Wire__Incident *incident, const Wire__Vm *vm)
  * The oldest one that is over; there are never as many open ones as nodes and more, or as nodes'
  * ways to volumes. Lesser ones and others are counted apart.
  */
-static void forget_oldest(struct apply *apply, bool lesser)
+static void forget_oldest_incident(struct apply *apply, bool lesser)
 {
 	size_t all = state_count(apply->state, WIRE__TABLE__TABLE_INCIDENT), n = 0;
 
@@ -108,8 +108,9 @@ static uint64_t next_id(const struct state *state)
  * missing_ms: for how long it has been so. With a volume, only VMs that have a disk there are
  * listed.
  */
-static Wire__Incident *begin(struct apply *apply, Wire__Incident__Kind kind, const Wire__Node *node,
-			     const Wire__Volume *volume, uint64_t missing_ms)
+static Wire__Incident *incident_create(struct apply *apply, Wire__Incident__Kind kind,
+				       const Wire__Node *node, const Wire__Volume *volume,
+				       uint64_t missing_ms)
 {
 	Wire__Incident *incident = wire_new(&wire__incident__descriptor);
 
@@ -128,17 +129,17 @@ static Wire__Incident *begin(struct apply *apply, Wire__Incident__Kind kind, con
 
 		if (!vm->unmanaged && vm_holds(vm, (uint32_t)node->id) &&
 		    (!volume || volume_has_disk_of(volume, vm)))
-			add_vm(incident, vm);
+			incident_add_vm(incident, vm);
 	}
 	return incident;
 }
 
-static void begun(struct apply *apply, Wire__Incident *incident)
+static void incident_store_new(struct apply *apply, Wire__Incident *incident)
 {
 	bool lesser = is_lesser(incident);
 
 	close_incident(apply, incident);
-	forget_oldest(apply, lesser);
+	forget_oldest_incident(apply, lesser);
 	/* On record, for else each daemon would measure by a clock that is late by another time. */
 	cluster_clock_begin(apply->state, apply->clock_ms, state_cluster(apply->state)->clock_entry,
 			    apply->update);
@@ -157,13 +158,13 @@ void apply_incident_begin(struct apply *apply, const Wire__Node *node, const cha
 	    incident_open(apply->state, (uint32_t)node->id, WIRE__INCIDENT__KIND__LOST, 0))
 		return;
 	apply_incident_end(apply, (uint32_t)node->id, WIRE__INCIDENT__END__WENT_ON, reason);
-	incident = begin(apply, WIRE__INCIDENT__KIND__LOST, node, NULL, missing_ms);
+	incident = incident_create(apply, WIRE__INCIDENT__KIND__LOST, node, NULL, missing_ms);
 	record_text(&incident->reason, reason);
 	/* The record still has the node's state before it was lost. */
 	incident->excused = disarm_left_ms(apply->state, apply->clock_ms) != 0 ||
 			    state_node(apply->state, (uint32_t)node->id)->state ==
 				    WIRE__NODE__STATE__LEFT;
-	begun(apply, incident);
+	incident_store_new(apply, incident);
 }
 
 void apply_node_down(struct apply *apply)
@@ -177,9 +178,10 @@ void apply_node_down(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_FENCE_NODE_MOVED_ON);
 		return;
 	}
-	incident = begin(apply, WIRE__INCIDENT__KIND__DAEMON_DOWN, node, NULL, down->down_ms);
+	incident = incident_create(apply, WIRE__INCIDENT__KIND__DAEMON_DOWN, node, NULL,
+				   down->down_ms);
 	keep_text(apply, &incident->reason, node->reason);
-	begun(apply, incident);
+	incident_store_new(apply, incident);
 }
 
 void apply_incident_storage(struct apply *apply, const Wire__Node *node, const Wire__Volume *volume,
@@ -190,10 +192,11 @@ void apply_incident_storage(struct apply *apply, const Wire__Node *node, const W
 	if (incident_open(apply->state, (uint32_t)node->id, WIRE__INCIDENT__KIND__STORAGE_LOST,
 			  volume->id))
 		return;
-	incident = begin(apply, WIRE__INCIDENT__KIND__STORAGE_LOST, node, volume, missing_ms);
-	incident->cut_ms = since(apply, incident);
+	incident = incident_create(apply, WIRE__INCIDENT__KIND__STORAGE_LOST, node, volume,
+				   missing_ms);
+	incident->cut_ms = incident_age_ms(apply, incident);
 	record_textf(&incident->reason, MSG_INCIDENT_NO_VOLUME, volume->name);
-	begun(apply, incident);
+	incident_store_new(apply, incident);
 }
 
 /* ------------------------------------------------------------------ it goes on */
@@ -230,7 +233,7 @@ void apply_incident_tried(struct apply *apply, const Wire__Operation *op, bool o
 	incident = record_copy(&record->base);
 	row = try_like(incident, fence ? fence->name : "", op->status_only);
 	if (row) {
-		row->last_ms = since(apply, incident);
+		row->last_ms = incident_age_ms(apply, incident);
 		if (!row->times++)
 			row->first_ms = op->clock_ms > incident->clock_ms
 						? op->clock_ms - incident->clock_ms
@@ -252,7 +255,7 @@ static void note_freed(struct apply *apply, const Wire__Incident *record)
 
 		if (row->free_ms || !vm || vm_holds(vm, incident->node))
 			continue;
-		row->free_ms = since(apply, incident);
+		row->free_ms = incident_age_ms(apply, incident);
 		news = true;
 	}
 	if (news)
@@ -305,7 +308,7 @@ void apply_incident_pulse(struct apply *apply, uint32_t node, const char *volume
 	incident = record_copy(&record->base);
 	if (*volume)
 		record_text(&incident->pulse, volume);
-	incident->pulse_ms = *volume ? 0 : since(apply, incident);
+	incident->pulse_ms = *volume ? 0 : incident_age_ms(apply, incident);
 	close_incident(apply, incident);
 }
 
@@ -332,7 +335,7 @@ void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node)
 		incident = record_copy(&record->base);
 		row = row_of(incident, vm);
 		row->node = node;
-		row->up_ms = since(apply, incident);
+		row->up_ms = incident_age_ms(apply, incident);
 		close_incident(apply, incident);
 	}
 }
@@ -358,7 +361,7 @@ static void note_on(struct apply *apply, uint32_t node)
 {
 	Wire__Incident *incident = record_copy(&incident_of(apply->state, node)->base);
 
-	incident->on_ms = since(apply, incident);
+	incident->on_ms = incident_age_ms(apply, incident);
 	close_incident(apply, incident);
 }
 
@@ -417,7 +420,7 @@ static void end_one(struct apply *apply, const Wire__Incident *record, Wire__Inc
 	Wire__Incident *incident = record_copy(&record->base);
 
 	incident->end = end;
-	incident->end_ms = since(apply, incident);
+	incident->end_ms = incident_age_ms(apply, incident);
 	incident->excused |= disarm_left_ms(apply->state, apply->clock_ms) != 0;
 	keep_text(apply, &incident->text, text);
 	close_incident(apply, incident);

@@ -41,7 +41,7 @@ const Wire__Node *power_test_in_doubt(const struct state *state)
 	return NULL;
 }
 
-static void put(struct apply *apply, Wire__Node *node)
+static void power_test_store_node(struct apply *apply, Wire__Node *node)
 {
 	state_put(apply->state, WIRE__TABLE__TABLE_NODE, node->id, &node->base, apply->update);
 	record_free(node);
@@ -93,7 +93,7 @@ static bool is_empty(struct apply *apply, const Wire__Node *node)
 	return false;
 }
 
-static bool is_well(struct apply *apply, const Wire__Node *other)
+static bool other_node_allows_test(struct apply *apply, const Wire__Node *other)
 {
 	if (other->rehearsal) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_POWER_TEST_OTHER_RUNS,
@@ -111,7 +111,8 @@ static bool is_well(struct apply *apply, const Wire__Node *other)
 static bool others_are_well(struct apply *apply, const Wire__Node *node)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++)
-		if (!is_well(apply, state_at(apply->state, WIRE__TABLE__TABLE_NODE, i)))
+		if (!other_node_allows_test(apply,
+					    state_at(apply->state, WIRE__TABLE__TABLE_NODE, i)))
 			return false;
 	if (state_cluster(apply->state)->n_voters > 1 ||
 	    !state_voter(apply->state, (uint32_t)node->id))
@@ -185,7 +186,8 @@ static uint64_t lives_of_others(const struct state *state, uint64_t node)
 	return lives;
 }
 
-static void begin(struct apply *apply, const Wire__Node *record, const Wire__Fence *fence)
+static void power_test_begin(struct apply *apply, const Wire__Node *record,
+			     const Wire__Fence *fence)
 {
 	Wire__Rehearsal rehearsal = WIRE__REHEARSAL__INIT;
 	Wire__Node *node = record_copy(&record->base);
@@ -208,7 +210,7 @@ static void begin(struct apply *apply, const Wire__Node *record, const Wire__Fen
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, (uint32_t)node->id,
 			 fence ? MSG_POWER_TEST_BEGUN : MSG_POWER_TEST_RESET_BEGUN,
 			 fence ? fence->name : MSG_POWER_TEST_WATCHDOG, apply->command->who);
-	put(apply, node);
+	power_test_store_node(apply, node);
 }
 
 void apply_node_rehearse(struct apply *apply)
@@ -226,7 +228,7 @@ void apply_node_rehearse(struct apply *apply)
 	else if (is_calm(apply) && is_empty(apply, node) && others_are_well(apply, node) &&
 		 (asked->device[0] ? (fence = find_device(apply, node, asked->device)) != NULL
 				   : has_watchdog(apply, node)))
-		begin(apply, node, fence);
+		power_test_begin(apply, node, fence);
 }
 
 /* ------------------------------------------------------------------ it goes on */
@@ -245,7 +247,7 @@ void apply_power_test_told(struct apply *apply, const Wire__Operation *op)
 	node->rehearsal->off = result->off;
 	node->rehearsal->ordered = apply_fence_was_told(result);
 	record_text(&node->rehearsal->text, result->text);
-	put(apply, node);
+	power_test_store_node(apply, node);
 	/* The last thing: it puts another record into the place of this one. */
 	apply_op_marks(apply, op->id, result->marks, result->n_marks);
 }
@@ -260,7 +262,7 @@ void apply_power_test_unheard(struct apply *apply, uint32_t executor)
 			continue;
 		node = state_open(apply->state, WIRE__TABLE__TABLE_NODE, op->node);
 		node->rehearsal->told_ms = apply->clock_ms + 1;
-		put(apply, node);
+		power_test_store_node(apply, node);
 	}
 }
 
@@ -292,13 +294,13 @@ void apply_power_test_on(struct apply *apply, uint32_t id, bool ok)
 	if (!ok && node->state != WIRE__NODE__STATE__UP)
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, id,
 				 MSG_POWER_TEST_ON_REPEATED, apply->command->fence_result->text);
-	put(apply, node);
+	power_test_store_node(apply, node);
 }
 
 /* ------------------------------------------------------------------ it is over */
 
 /* The caller puts the record back. */
-static void finish(struct apply *apply, Wire__Node *node, bool good, const char *text)
+static void power_test_finish(struct apply *apply, Wire__Node *node, bool good, const char *text)
 {
 	if (apply_op_running(apply, node->rehearsal->op))
 		apply_op_end(apply, node->rehearsal->op,
@@ -319,8 +321,8 @@ static const char *device_name(const struct apply *apply, const Wire__Operation 
 }
 
 /* How long the test took, by a wall clock, for people. */
-static const char *took(const struct apply *apply, const Wire__Operation *op,
-			char ret[TEXT_QUANTITY_SIZE])
+static const char *power_test_duration(const struct apply *apply, const Wire__Operation *op,
+				       char ret[TEXT_QUANTITY_SIZE])
 {
 	uint64_t now_ms = apply->command->time_ms;
 
@@ -339,7 +341,7 @@ void apply_power_test_end(struct apply *apply, uint32_t id, const char *why)
 		apply_op_end(apply, node->rehearsal->op, WIRE__OPERATION__OUTCOME__CANCELLED,
 			     "%s", why);
 	record_message((ProtobufCMessage **)&node->rehearsal, NULL);
-	put(apply, node);
+	power_test_store_node(apply, node);
 }
 
 /* A device that was not told to act, as far as is known, has not failed. */
@@ -350,7 +352,8 @@ static void is_no_proof(struct apply *apply, const Wire__Rehearsal *rehearsal,
 		apply_fence_switched(apply, op, false, why);
 }
 
-static void switched(struct apply *apply, Wire__Node *node, const Wire__Operation *op)
+static void power_test_judge_switch(struct apply *apply, Wire__Node *node,
+				    const Wire__Operation *op)
 {
 	const Wire__Rehearsal *rehearsal = node->rehearsal;
 	bool good = rehearsal->off && !rehearsal->left;
@@ -359,7 +362,7 @@ static void switched(struct apply *apply, Wire__Node *node, const Wire__Operatio
 	if (good) {
 		apply_fence_switched(apply, op, true, rehearsal->text);
 		snprintf(text, sizeof(text), MSG_POWER_TEST_GOOD, device_name(apply, op),
-			 took(apply, op, time));
+			 power_test_duration(apply, op, time));
 	} else if (rehearsal->left) {
 		is_no_proof(apply, rehearsal, op, MSG_POWER_TEST_NODE_SHUT_DOWN);
 		snprintf(text, sizeof(text), MSG_POWER_TEST_CLEAN, device_name(apply, op));
@@ -368,7 +371,7 @@ static void switched(struct apply *apply, Wire__Node *node, const Wire__Operatio
 		snprintf(text, sizeof(text), MSG_POWER_TEST_UNCONFIRMED, device_name(apply, op),
 			 rehearsal->text);
 	}
-	finish(apply, node, good, text);
+	power_test_finish(apply, node, good, text);
 }
 
 /* Whether by its watchdog: a person can boot a machine, too, and so can its fence device. */
@@ -384,14 +387,15 @@ static void was_reset(struct apply *apply, Wire__Node *node, const Wire__Operati
 		node->unreset_ms = 0;
 	}
 	if (alone)
-		snprintf(text, sizeof(text), MSG_POWER_TEST_RESET, took(apply, op, time));
+		snprintf(text, sizeof(text), MSG_POWER_TEST_RESET,
+			 power_test_duration(apply, op, time));
 	else
 		snprintf(text, sizeof(text), MSG_POWER_TEST_NO_RESET,
 			 rehearsal->left  ? MSG_POWER_TEST_SHUT_DOWN
 			 : rehearsal->ons ? MSG_POWER_TEST_SWITCHED_ON
 					  : MSG_POWER_TEST_BOOTED,
-			 took(apply, op, time));
-	finish(apply, node, alone, text);
+			 power_test_duration(apply, op, time));
+	power_test_finish(apply, node, alone, text);
 }
 
 void apply_power_test_back(struct apply *apply, Wire__Node *node, bool has_booted)
@@ -402,11 +406,11 @@ void apply_power_test_back(struct apply *apply, Wire__Node *node, bool has_boote
 		return;
 	op = state_operation(apply->state, node->rehearsal->op);
 	if (!has_booted)
-		finish(apply, node, false, MSG_POWER_TEST_RAN_ON);
+		power_test_finish(apply, node, false, MSG_POWER_TEST_RAN_ON);
 	else if (op && op->kind == WIRE__OPERATION__KIND__RESET_TEST)
 		was_reset(apply, node, op);
 	else if (op)
-		switched(apply, node, op);
+		power_test_judge_switch(apply, node, op);
 	else
 		record_message((ProtobufCMessage **)&node->rehearsal, NULL);
 }
@@ -447,7 +451,7 @@ static void ran_on(struct apply *apply, Wire__Node *node, const Wire__Operation 
 		snprintf(text, sizeof(text), MSG_POWER_TEST_NOT_OFF, device_name(apply, op),
 			 rehearsal->text, rehearsal->ordered ? "" : MSG_POWER_TEST_AGAIN);
 	}
-	finish(apply, node, false, text);
+	power_test_finish(apply, node, false, text);
 }
 
 static const char *away_text(const Wire__Node *node)
@@ -468,13 +472,13 @@ static void stays_away(struct apply *apply, Wire__Node *node)
 	bool on = node->rehearsal->on_ms != 0;
 	const char *text = away_text(node);
 
-	finish(apply, node, false, text);
+	power_test_finish(apply, node, false, text);
 	if (node->state != WIRE__NODE__STATE__DAEMON_DOWN)
 		apply_incident_away(apply, node, text, on);
 }
 
 /* The node has left the ring, and its device reports it off: that proves as much as in earnest. */
-static void is_gone(struct apply *apply, const Wire__Node *node)
+static void power_test_prove_off(struct apply *apply, const Wire__Node *node)
 {
 	const Wire__Rehearsal *rehearsal = node->rehearsal;
 	const Wire__Operation *record = state_operation(apply->state, rehearsal->op);
@@ -504,7 +508,7 @@ void apply_rehearsal_step(struct apply *apply)
 		return;
 	}
 	if (step->gone) {
-		is_gone(apply, record);
+		power_test_prove_off(apply, record);
 		return;
 	}
 	node = record_copy(&record->base);
@@ -513,5 +517,5 @@ void apply_rehearsal_step(struct apply *apply)
 		ran_on(apply, node, op);
 	else
 		stays_away(apply, node);
-	put(apply, node);
+	power_test_store_node(apply, node);
 }

@@ -91,7 +91,7 @@ static Wire__Node *open_proposer(struct apply *apply)
 	return NULL;
 }
 
-static void put(struct apply *apply, Wire__Node *node)
+static void self_fence_store_node(struct apply *apply, Wire__Node *node)
 {
 	state_put(apply->state, WIRE__TABLE__TABLE_NODE, node->id, &node->base, apply->update);
 	record_free(node);
@@ -99,7 +99,7 @@ static void put(struct apply *apply, Wire__Node *node)
 
 /* ------------------------------------------------------------------ the node's own steps */
 
-static const char *begin(struct apply *apply, Wire__Node *node)
+static const char *session_begin(struct apply *apply, Wire__Node *node)
 {
 	Wire__SelfFence fence = WIRE__SELF_FENCE__INIT;
 	struct voters voters;
@@ -119,7 +119,7 @@ static const char *begin(struct apply *apply, Wire__Node *node)
 	return NULL;
 }
 
-static const char *arm(struct apply *apply, Wire__Node *node)
+static const char *session_arm(struct apply *apply, Wire__Node *node)
 {
 	const Wire__SelfFence *told = apply->command->self_fence_set->state;
 	Wire__SelfFence *fence = node->self_fence;
@@ -154,11 +154,11 @@ static const char *take_step(struct apply *apply, Wire__Node *node)
 	const Wire__SelfFenceSet *set = apply->command->self_fence_set;
 
 	if (set->what == WIRE__SELF_FENCE_SET__WHAT__BEGIN)
-		return begin(apply, node);
+		return session_begin(apply, node);
 	if (!node->self_fence || node->self_fence->session != set->session)
 		return MSG_SELF_FENCE_OTHER_SESSION;
 	if (set->what == WIRE__SELF_FENCE_SET__WHAT__ARM)
-		return arm(apply, node);
+		return session_arm(apply, node);
 	if (set->what != WIRE__SELF_FENCE_SET__WHAT__END)
 		return MSG_SELF_FENCE_NO_STEP;
 	record_message((ProtobufCMessage **)&node->self_fence, NULL);
@@ -174,7 +174,7 @@ void apply_self_fence_set(struct apply *apply)
 		return;
 	why = take_step(apply, node);
 	if (!why) {
-		put(apply, node);
+		self_fence_store_node(apply, node);
 		return;
 	}
 	apply_refuse(apply, WIRE__VERDICT__CODE__STALE, "%s", why);
@@ -238,6 +238,6 @@ void apply_self_fence_forget(struct apply *apply, uint32_t voter)
 			continue;
 		node = record_copy(&record->base);
 		node->self_fence->silent &= ~vm_phase_bit(voter);
-		put(apply, node);
+		self_fence_store_node(apply, node);
 	}
 }

@@ -29,7 +29,7 @@ void exec_fence_free(void *value)
 }
 
 /* Agents answer in their own words. Those that the core goes by become messages. */
-static void take_words(char **text)
+static void restore_agent_message(char **text)
 {
 	static const char *const messages[] = { MSG_FENCE_OFF, MSG_FENCE_ON,
 						MSG_FENCE_MARK_OFF_ASKED, MSG_FENCE_LATE };
@@ -48,9 +48,9 @@ Wire__AgentReply *exec_fence_answer(const Wire__AgentReply *reply)
 
 	if (!answer)
 		return NULL;
-	take_words(&answer->text);
+	restore_agent_message(&answer->text);
 	for (size_t i = 0; i < answer->n_marks; i++)
-		take_words(&answer->marks[i]->what);
+		restore_agent_message(&answer->marks[i]->what);
 	return answer;
 }
 
@@ -98,8 +98,8 @@ static bool says_dead(const struct fence_task *duty, const Wire__Operation *op)
  * The device reports the node off, and others saw it write a moment ago: one of the two will
  * change.
  */
-static bool is_in_doubt(const struct core *core, const struct fence_task *duty,
-			const Wire__Operation *op)
+static bool off_report_is_in_doubt(const struct core *core, const struct fence_task *duty,
+				   const Wire__Operation *op)
 {
 	const Wire__Node *node = state_node(core->state, op->node);
 
@@ -209,7 +209,7 @@ static void tell_fence(struct core *core, struct fence_task *duty, const Wire__O
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__FenceResult result = WIRE__FENCE_RESULT__INIT;
 	_cleanup_(buf_free) struct buf misfire = { 0 };
-	bool in_doubt = is_in_doubt(core, duty, op);
+	bool in_doubt = off_report_is_in_doubt(core, duty, op);
 	bool is_other;
 
 	if (says_dead(duty, op) &&
@@ -327,7 +327,7 @@ static void drop_fence(struct core *core, struct fence_task *duty, struct update
  * The node is in the ring again, so its death is not needed any more. The device may still do what
  * it was told already.
  */
-static void spare(struct core *core, struct fence_task *duty, struct update *update)
+static void fence_spare_node(struct core *core, struct fence_task *duty, struct update *update)
 {
 	update_cancel(update, duty->ask);
 	duty->over = true;
@@ -354,7 +354,7 @@ static void run_fence(struct core *core, const Wire__Operation *op, struct updat
 	}
 	if (!duty->over && op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only &&
 	    core_in_ring(core, op->node))
-		spare(core, duty, update);
+		fence_spare_node(core, duty, update);
 	if (duty->over) {
 		update_wake(update, duty->over_ms + CORE_FENCE_ANSWER_MS);
 		tell_fence(core, duty, op, update);

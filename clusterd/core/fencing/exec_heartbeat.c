@@ -22,7 +22,7 @@ bool exec_sees_heartbeat(const struct core *core, uint32_t node)
 	return find_pulse(core, node) != 0;
 }
 
-static bool said_lately(struct core *core, struct update *update)
+static bool heartbeat_reported_lately(struct core *core, struct update *update)
 {
 	struct executor *executor = core->executor;
 
@@ -36,7 +36,8 @@ static bool said_lately(struct core *core, struct update *update)
 	return false;
 }
 
-static void tell(struct core *core, const Wire__Node *node, uint64_t volume, struct update *update)
+static void heartbeat_report_send(struct core *core, const Wire__Node *node, uint64_t volume,
+				  struct update *update)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__NodePulse pulse = WIRE__NODE_PULSE__INIT;
@@ -73,9 +74,9 @@ void exec_tell_heartbeats(struct core *core, struct update *update)
 		if (is_known == (volume != 0) || !may_have_pulse(core, node, in_ring))
 			continue;
 		/* All are reported at once: a whole rack may be isolated. */
-		if (is_first && said_lately(core, update))
+		if (is_first && heartbeat_reported_lately(core, update))
 			return;
 		is_first = false;
-		tell(core, node, volume, update);
+		heartbeat_report_send(core, node, volume, update);
 	}
 }

@@ -163,7 +163,7 @@ static void add_voters(const struct core *core, Wire__BeatsOrder *order)
 }
 
 /* Takes the order, and gives it if it is another one than the last. */
-static void give(struct core *core, Wire__BeatsOrder *order, struct update *update)
+static void self_fence_send_order(struct core *core, Wire__BeatsOrder *order, struct update *update)
 {
 	struct buf packed = { 0 };
 
@@ -196,7 +196,7 @@ static Wire__BeatsOrder *new_order(const struct core *core)
 void exec_retire_self_fence(struct core *core, struct update *update)
 {
 	if (core->outside[0])
-		give(core, new_order(core), update);
+		self_fence_send_order(core, new_order(core), update);
 }
 
 /* An administrator wants to see that its watchdog works (power_test.h). */
@@ -229,12 +229,12 @@ void exec_order_self_fence(struct core *core, struct update *update)
 		order->starve = is_to_be_reset(core, self);
 		add_guests(core, order);
 	}
-	give(core, order, update);
+	self_fence_send_order(core, order, update);
 }
 
 /* ------------------------------------------------------------------ what it tells */
 
-static bool said_lately(struct core *core, struct update *update)
+static bool step_proposed_lately(struct core *core, struct update *update)
 {
 	struct executor *executor = core->executor;
 
@@ -255,7 +255,7 @@ static void take_step(struct core *core, Wire__SelfFenceSet__What what, Wire__Se
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__SelfFenceSet set = WIRE__SELF_FENCE_SET__INIT;
 
-	if (said_lately(core, update))
+	if (step_proposed_lately(core, update))
 		return;
 	set.what = what;
 	set.session = fence ? fence->session : 0;
@@ -267,7 +267,8 @@ static void take_step(struct core *core, Wire__SelfFenceSet__What what, Wire__Se
 	core_propose(core, &command, update);
 }
 
-static void arm(struct core *core, const Wire__BeatsState *beats, struct update *update)
+static void self_fence_propose_arm(struct core *core, const Wire__BeatsState *beats,
+				   struct update *update)
 {
 	Wire__SelfFence state = WIRE__SELF_FENCE__INIT;
 
@@ -340,7 +341,7 @@ static void run_own(struct core *core, struct update *update)
 	else if (beats && !fence->lease_ms &&
 		 (*beats->why ? strcmp(beats->why, fence->why) != 0
 			      : beats->lease_ms && beats->watchdog_ms))
-		arm(core, beats, update);
+		self_fence_propose_arm(core, beats, update);
 }
 
 static bool is_silent(const struct core *core, const Wire__Node *node)
@@ -376,7 +377,7 @@ static void run_others(struct core *core, struct update *update)
 
 		if (!is_awaited_here(core, node) || !is_silent(core, node))
 			continue;
-		if (is_first && said_lately(core, update))
+		if (is_first && step_proposed_lately(core, update))
 			return;
 		is_first = false;
 		tell_silence(core, node, update);

@@ -382,7 +382,7 @@ static bool awaits_executor(const struct core *core, const Wire__Operation *op)
 	       op->kind == WIRE__OPERATION__KIND__POWER_ON || power_test_is_asked(core->state, op);
 }
 
-static const char *reason_of(const Wire__Operation *op)
+static const char *executor_gone_reason(const Wire__Operation *op)
 {
 	switch (op->kind) {
 	case WIRE__OPERATION__KIND__FENCE_TEST:
@@ -412,7 +412,7 @@ void leader_tests(struct core *core, struct update *update)
 			return;
 		result.op = op->id;
 		result.unasked = true;
-		result.text = (char *)reason_of(op);
+		result.text = (char *)executor_gone_reason(op);
 		command.body_case = WIRE__COMMAND__BODY_FENCE_RESULT;
 		command.fence_result = &result;
 		core_propose(core, &command, update);

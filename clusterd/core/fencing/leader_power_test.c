@@ -21,8 +21,8 @@ static bool has_come(const struct core *core, uint64_t clock_ms, struct update *
 	return now_ms >= clock_ms;
 }
 
-static void propose(struct core *core, const Wire__Node *node, struct watched_node *watched,
-		    bool gone, struct update *update)
+static void power_test_propose_step(struct core *core, const Wire__Node *node,
+				    struct watched_node *watched, bool gone, struct update *update)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__RehearsalStep step = WIRE__REHEARSAL_STEP__INIT;
@@ -82,8 +82,9 @@ static bool other_is_missing(const struct core *core, const Wire__Node *node)
  * to be on again, and at once if it is a node. The test waits for it, as no node is fenced
  * meanwhile.
  */
-static void stays(struct core *core, const Wire__Node *node, struct watched_node *watched,
-		  const Wire__Operation *op, struct update *update)
+static void power_test_node_stays_up(struct core *core, const Wire__Node *node,
+				     struct watched_node *watched, const Wire__Operation *op,
+				     struct update *update)
 {
 	const Wire__Rehearsal *rehearsal = node->rehearsal;
 	bool is_missing = other_is_missing(core, node);
@@ -94,7 +95,7 @@ static void stays(struct core *core, const Wire__Node *node, struct watched_node
 	if (op && op->device && (!rehearsal->ons || (is_missing && !rehearsal->on_ms)))
 		switch_on(core, node, watched, op, update);
 	else if (!is_missing)
-		propose(core, node, watched, false, update);
+		power_test_propose_step(core, node, watched, false, update);
 }
 
 void leader_power_test(struct core *core, const Wire__Node *node, struct watched_node *watched,
@@ -108,16 +109,16 @@ void leader_power_test(struct core *core, const Wire__Node *node, struct watched
 	if (!rehearsal || !rehearsal->told_ms)
 		return;
 	if (has_come(core, rehearsal->until_ms, update)) {
-		propose(core, node, watched, false, update);
+		power_test_propose_step(core, node, watched, false, update);
 		return;
 	}
 	op = state_operation(core->state, rehearsal->op);
 	rest_ms = op && op->device ? REST_MS : RESETS_MS;
 	if (watched->in_ring)
-		stays(core, node, watched, op, update);
+		power_test_node_stays_up(core, node, watched, op, update);
 	else if (node->state == WIRE__NODE__STATE__LOST && rehearsal->off &&
 		 !node_is_beating(core->state, node))
-		propose(core, node, watched, true, update);
+		power_test_propose_step(core, node, watched, true, update);
 	else if ((node->state == WIRE__NODE__STATE__LOST ||
 		  node->state == WIRE__NODE__STATE__OFF) &&
 		 (!rehearsal->on_ms || has_come(core, rehearsal->on_ms + RESETS_MS, update)) &&

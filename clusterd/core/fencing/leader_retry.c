@@ -6,7 +6,7 @@
 
 enum { NODES_MAX = 64 };
 
-static const Wire__FenceTarget *target_of(const Wire__Fence *fence, uint32_t node)
+static const Wire__FenceTarget *find_retry_target(const Wire__Fence *fence, uint32_t node)
 {
 	for (size_t t = 0; t < fence->n_targets; t++)
 		if (fence->targets[t]->node == node)
@@ -23,7 +23,7 @@ size_t leader_devices(const struct state *state, uint32_t node,
 	*ret_wrong = NULL;
 	for (size_t i = 0; i < count && n < FENCE_DEVICES_MAX; i++) {
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
-		const Wire__FenceTarget *target = target_of(fence, node);
+		const Wire__FenceTarget *target = find_retry_target(fence, node);
 
 		if (target && !target->wrong_ms)
 			ret_devices[n++] = fence;
@@ -72,7 +72,7 @@ uint64_t leader_newest_device(const struct core *core, uint32_t node, uint64_t s
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *fence = state_at(core->state, WIRE__TABLE__TABLE_FENCE, i);
 
-		if (target_of(fence, node) && fence->id > since)
+		if (find_retry_target(fence, node) && fence->id > since)
 			since = fence->id;
 	}
 	return since;

@@ -36,13 +36,13 @@ static void forget_proof(struct two_node_fence *two_node)
 	two_node->proof = (struct peer_off_proof){ 0 };
 }
 
-static bool is_alone(const struct core *core)
+static bool runs_alone(const struct core *core)
 {
 	return core->standing.open && core->standing.alone;
 }
 
 /* Is the proof still true, as far as this node can tell? */
-static bool holds(const struct core *core, const struct peer_off_proof *proof)
+static bool proof_still_holds(const struct core *core, const struct peer_off_proof *proof)
 {
 	if (is_member(core, proof->node) || (core->standing.open && !core->standing.alone))
 		return false;
@@ -57,16 +57,16 @@ static void keep_proof(struct core *core, struct update *update)
 
 	if (!proof->node)
 		return;
-	if (is_alone(core) && !proof->used)
+	if (runs_alone(core) && !proof->used)
 		proof->base = core->standing.applied;
-	if (is_alone(core) && !proof->used)
+	if (runs_alone(core) && !proof->used)
 		proof->missing_ms = core->now_ms - proof->since_ms;
-	proof->used |= is_alone(core);
+	proof->used |= runs_alone(core);
 	/* The proof's age counts from the end of the epoch, which shows in the step after it. */
-	if (is_alone(core) || proof->in_use)
+	if (runs_alone(core) || proof->in_use)
 		proof->good_ms = core->now_ms;
-	proof->in_use = is_alone(core);
-	if (!holds(core, proof))
+	proof->in_use = runs_alone(core);
+	if (!proof_still_holds(core, proof))
 		forget_proof(&core->two_node);
 	else if (!core->standing.open)
 		update_wake(update, proof->good_ms + CORE_FENCE_ANSWER_MS);
@@ -106,7 +106,7 @@ static void doubt_proof(struct core *core)
  * heartbeat of a node that is off is over before the proof is. A proof that has opened an epoch
  * stays one.
  */
-static bool is_in_doubt(const struct two_node_fence *two_node)
+static bool peer_proof_is_in_doubt(const struct two_node_fence *two_node)
 {
 	return two_node->proof.node && two_node->proof.node == two_node->other &&
 	       !two_node->proof.used && (two_node->is_beating || two_node->proof.doubted);
@@ -115,7 +115,7 @@ static bool is_in_doubt(const struct two_node_fence *two_node)
 /* ------------------------------------------------------------------ on record */
 
 /* The entry is applied, or the leader has asked the device anew. */
-static bool is_on_record(const struct core *core, const struct peer_off_proof *proof)
+static bool proof_is_recorded(const struct core *core, const struct peer_off_proof *proof)
 {
 	const struct state *state = core->state;
 
@@ -144,17 +144,17 @@ static bool was_told_lately(struct core *core, struct update *update)
 	return true;
 }
 
-static void tell(struct core *core, struct update *update)
+static void propose_went_alone(struct core *core, struct update *update)
 {
 	struct peer_off_proof *proof = &core->two_node.proof;
 	const Wire__Node *node = state_node(core->state, proof->node);
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__WentAlone went = WIRE__WENT_ALONE__INIT;
 
-	if (!proof->node || !proof->used || proof->told || !is_alone(core) ||
+	if (!proof->node || !proof->used || proof->told || !runs_alone(core) ||
 	    !core->standing.ready)
 		return;
-	proof->told = !node || is_on_record(core, proof);
+	proof->told = !node || proof_is_recorded(core, proof);
 	if (proof->told || was_told_lately(core, update))
 		return;
 	went.node = proof->node;
@@ -296,7 +296,7 @@ static const Wire__Node *who_is_tried(const struct core *core)
 	return tried && core_in_ring(core, (uint32_t)tried->id) ? tried : NULL;
 }
 
-static void take_answer(struct core *core, struct update *update)
+static void take_device_answer(struct core *core, struct update *update)
 {
 	struct two_node_fence *two_node = &core->two_node;
 	const Wire__Fence *fence =
@@ -459,7 +459,7 @@ static void say_entitled(const struct core *core, const char *other, struct buf 
 		buf_printf(text, MSG_TWO_NODES_DISARMED, other, buf_str(&word));
 	else if (two_node->is_beating && core->now_ms < isolated_until_ms(core))
 		buf_printf(text, MSG_TWO_NODES_ISOLATED, other);
-	else if (is_in_doubt(two_node))
+	else if (peer_proof_is_in_doubt(two_node))
 		say_doubt(core, other, text);
 	else if (who_is_tried(core))
 		buf_printf(text, MSG_TWO_NODES_TEST, who_is_tried(core)->name, other,
@@ -496,7 +496,7 @@ static void say_why(struct core *core)
 
 	two_node->why[0] = '\0';
 	if (!core->standing.awaited || core->standing.awaited != two_node->other ||
-	    (two_node->proof.node && !is_in_doubt(two_node)))
+	    (two_node->proof.node && !peer_proof_is_in_doubt(two_node)))
 		return;
 	say_state(core, other, &state);
 	buf_printf(&text, MSG_TWO_NODES_NO_QUORUM, node_name(core->state, core->node), other, other,
@@ -593,15 +593,15 @@ void two_node_fence_run(struct core *core, struct update *update)
 		drop_call(two_node, update);
 	} else {
 		if (two_node->answered) {
-			take_answer(core, update);
+			take_device_answer(core, update);
 			doubt_proof(core);
 		}
 		if (!two_node->ask && !two_node->proof.node &&
 		    core->standing.awaited == two_node->other)
 			begin_call(core, update);
 	}
-	replica_other_is_off(core->replica, is_in_doubt(two_node) ? 0 : two_node->proof.node,
-			     update);
-	tell(core, update);
+	replica_other_is_off(core->replica,
+			     peer_proof_is_in_doubt(two_node) ? 0 : two_node->proof.node, update);
+	propose_went_alone(core, update);
 	say_why(core);
 }

@@ -22,7 +22,7 @@ _Static_assert(WIRE_RECORD_MAX + 32 <= SNAP_ROOM, "any record fits");
 
 /* ---------------------------------------------------------------- who needs what */
 
-static bool behind(const struct view_change *round, uint32_t node)
+static bool node_is_behind(const struct view_change *round, uint32_t node)
 {
 	const struct hello *hello = &round->hello[node - 1];
 
@@ -32,7 +32,7 @@ static bool behind(const struct view_change *round, uint32_t node)
 /* The node's state ends below the oldest entry that the source still has. */
 static bool needs_snap(const struct view_change *round, uint32_t node)
 {
-	return behind(round, node) && round->hello[node - 1].applied + 1 <
+	return node_is_behind(round, node) && round->hello[node - 1].applied + 1 <
 				      round->hello[round->source - 1].first_index;
 }
 
@@ -60,7 +60,7 @@ static uint64_t first_needed(const struct replica *replica)
 		/* The snapshot is the source's state as it was at HELLO. */
 		if (needs_snap(round, node))
 			applied = round->hello[round->source - 1].applied;
-		if (behind(round, node) && applied + 1 < first)
+		if (node_is_behind(round, node) && applied + 1 < first)
 			first = applied + 1;
 	}
 	return first <= round->base && first > oldest ? first - 1 : first;
@@ -126,7 +126,7 @@ static bool send_snap_chunk(struct replica *replica, struct update *update)
 }
 
 /* Sends on, as far as what was sent before has been delivered. */
-static void pump(struct replica *replica, struct update *update)
+static void catch_up_send_chunks(struct replica *replica, struct update *update)
 {
 	struct catch_up *sync = &replica->sync;
 
@@ -160,7 +160,7 @@ void catch_up_begin(struct replica *replica, struct update *update)
 		sync->snapping = true;
 	}
 	sync->sending = true;
-	pump(replica, update);
+	catch_up_send_chunks(replica, update);
 }
 
 void catch_up_end(struct replica *replica)
@@ -174,12 +174,12 @@ static void delivered_back(struct replica *replica, struct update *update)
 {
 	if (replica->sync.in_flight > 0)
 		replica->sync.in_flight--;
-	pump(replica, update);
+	catch_up_send_chunks(replica, update);
 }
 
 /* ---------------------------------------------------------------- those behind */
 
-static void lose(struct replica *replica, uint64_t now_ms)
+static void catch_up_mark_lost(struct replica *replica, uint64_t now_ms)
 {
 	replica->refused++;
 	replica->sync.lost = true;
@@ -274,18 +274,18 @@ void catch_up_take_log(struct replica *replica, const struct delivery *delivery)
 	if (!for_me(replica, delivery))
 		return;
 	if (sync->want_snap || chunk->seq != sync->log_seq++) {
-		lose(replica, delivery->now_ms);
+		catch_up_mark_lost(replica, delivery->now_ms);
 		return;
 	}
 	for (size_t i = 0; i < chunk->n_entries; i++) {
 		if (take_entry(replica, chunk->entries[i], delivery) < 0) {
-			lose(replica, delivery->now_ms);
+			catch_up_mark_lost(replica, delivery->now_ms);
 			return;
 		}
 	}
 	finish_if_equal(replica, delivery);
 	if (chunk->last && replica->round.phase == PHASE_SYNC)
-		lose(replica, delivery->now_ms);
+		catch_up_mark_lost(replica, delivery->now_ms);
 }
 
 static bool snap_fits(const struct replica *replica, const Wire__SnapChunk *chunk)
@@ -316,7 +316,7 @@ static void swap_in(struct replica *replica, const struct delivery *delivery)
 				  sync->snap_digest, delivery->update) < 0) {
 		/* Nothing here is wrong for it, and another source may be better. */
 		delivery->update->persists_n = before;
-		lose(replica, delivery->now_ms);
+		catch_up_mark_lost(replica, delivery->now_ms);
 		return;
 	}
 	rlog_restart(&replica->log, sync->snap_index, sync->snap_epoch, replica->batch,
@@ -337,7 +337,7 @@ void catch_up_take_snap(struct replica *replica, const struct delivery *delivery
 	if (!for_me(replica, delivery) || !sync->want_snap)
 		return;
 	if (!snap_fits(replica, chunk)) {
-		lose(replica, delivery->now_ms);
+		catch_up_mark_lost(replica, delivery->now_ms);
 		return;
 	}
 	if (chunk->seq == 0) {
@@ -347,7 +347,7 @@ void catch_up_take_snap(struct replica *replica, const struct delivery *delivery
 	}
 	sync->snap_seq++;
 	if (config->ops->snap_chunk(config->above, chunk) < 0)
-		lose(replica, delivery->now_ms);
+		catch_up_mark_lost(replica, delivery->now_ms);
 	else if (chunk->last)
 		swap_in(replica, delivery);
 }

@@ -45,8 +45,8 @@ static void wait_in_line(struct replica *replica, const void *command, size_t si
 	waiting->bytes += size;
 }
 
-static void append(struct replica *replica, const void *command, size_t size,
-		   struct update *update)
+static void append_command(struct replica *replica, const void *command, size_t size,
+			   struct update *update)
 {
 	if (replica->round.phase == PHASE_SYNC) {
 		wait_in_line(replica, command, size, update);
@@ -66,7 +66,7 @@ void commit_open(struct replica *replica, struct update *update)
 	command.body_case = WIRE__COMMAND__BODY_NOOP;
 	command.noop = &noop;
 	wire_pack(&command.base, &packed);
-	append(replica, packed.data, packed.len, update);
+	append_command(replica, packed.data, packed.len, update);
 }
 
 void commit_forget(struct replica *replica)
@@ -85,12 +85,13 @@ void commit_flush(struct replica *replica, struct update *update)
 
 	assert(replica->round.phase != PHASE_SYNC);
 	for (size_t i = 0; i < waiting->n; i++)
-		append(replica, waiting->commands[i].data, waiting->commands[i].len, update);
+		append_command(replica, waiting->commands[i].data, waiting->commands[i].len,
+			       update);
 	commit_forget(replica);
 }
 
 /* The index of the last entry delivered in this epoch, whether it waits or is in the log. */
-static uint64_t tail(const struct replica *replica)
+static uint64_t last_delivered_index(const struct replica *replica)
 {
 	if (replica->round.phase == PHASE_SYNC)
 		return replica->round.base + replica->waiting.n;
@@ -131,7 +132,7 @@ void commit_take_append(struct replica *replica, const struct delivery *delivery
 		replica->refused++;
 		return;
 	}
-	append(replica, body->command.data, body->command.len, delivery->update);
+	append_command(replica, body->command.data, body->command.len, delivery->update);
 }
 
 /* ---------------------------------------------------------------- acknowledging */
@@ -187,7 +188,7 @@ void commit_take_ack(struct replica *replica, const struct delivery *delivery)
 
 	/* Nobody can have what was not delivered yet, nor acknowledge before READY. */
 	if (!round->open || !(round->ready & node_bit(delivery->sender)) ||
-	    index <= round->base || index > tail(replica)) {
+	    index <= round->base || index > last_delivered_index(replica)) {
 		replica->refused++;
 		return;
 	}
@@ -201,7 +202,7 @@ void commit_take_ack(struct replica *replica, const struct delivery *delivery)
 
 /* ---------------------------------------------------------------- committing */
 
-static void apply(struct replica *replica, struct update *update)
+static void apply_committed(struct replica *replica, struct update *update)
 {
 	const struct replica_config *config = &replica->config;
 
@@ -252,7 +253,7 @@ void commit_advance(struct replica *replica, struct update *update)
 			break;
 		assert(index <= rlog_last(&replica->log));
 		replica->committed = index;
-		apply(replica, update);
+		apply_committed(replica, update);
 	} while (!replica->gone && reconfigure_settle(round, replica->committed));
 	two_node_note_together(replica, update);
 	rlog_trim(&replica->log, trim_limit(replica), update);

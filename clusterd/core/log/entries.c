@@ -12,7 +12,7 @@ void rlog_init(struct rlog *log, size_t keep)
 	*log = (struct rlog){ .keep = keep ? keep : RLOG_KEEP };
 }
 
-static struct rlog_entry *held(const struct rlog *log, size_t position)
+static struct rlog_entry *entry_at_position(const struct rlog *log, size_t position)
 {
 	assert(position < log->n);
 	return &log->entries[log->head + position];
@@ -20,7 +20,7 @@ static struct rlog_entry *held(const struct rlog *log, size_t position)
 
 static void drop_front(struct rlog *log)
 {
-	struct rlog_entry *entry = held(log, 0);
+	struct rlog_entry *entry = entry_at_position(log, 0);
 
 	log->bytes -= entry->command.len;
 	log->below++;
@@ -32,7 +32,7 @@ static void drop_front(struct rlog *log)
 
 static void drop_back(struct rlog *log)
 {
-	struct rlog_entry *entry = held(log, log->n - 1);
+	struct rlog_entry *entry = entry_at_position(log, log->n - 1);
 
 	log->bytes -= entry->command.len;
 	buf_free(&entry->command);
@@ -70,7 +70,7 @@ const struct rlog_entry *rlog_at(const struct rlog *log, uint64_t index)
 {
 	if (index <= log->below || index > rlog_last(log))
 		return NULL;
-	return held(log, index - log->below - 1);
+	return entry_at_position(log, index - log->below - 1);
 }
 
 uint64_t rlog_epoch(const struct rlog *log, uint64_t index)
@@ -87,7 +87,7 @@ uint64_t rlog_durable(const struct rlog *log, uint64_t batch)
 	size_t n = log->n;
 
 	/* Batches rise with the index, and what is not on disk yet is a short end. */
-	while (n > 0 && held(log, n - 1)->batch > batch)
+	while (n > 0 && entry_at_position(log, n - 1)->batch > batch)
 		n--;
 	return log->below + n;
 }
@@ -95,7 +95,7 @@ uint64_t rlog_durable(const struct rlog *log, uint64_t batch)
 /* ---------------------------------------------------------------- changing */
 
 /* Room behind the last entry; the room in front, left by trims, is used first. */
-static void make_room(struct rlog *log)
+static void entries_make_room(struct rlog *log)
 {
 	if (log->head + log->n < log->cap)
 		return;
@@ -108,13 +108,14 @@ static void make_room(struct rlog *log)
 	log->entries = mem_resize(log->entries, log->cap, sizeof(*log->entries));
 }
 
-static void add(struct rlog *log, uint64_t epoch, const void *command, size_t size, uint64_t batch)
+static void entries_push(struct rlog *log, uint64_t epoch, const void *command, size_t size,
+			 uint64_t batch)
 {
 	struct rlog_entry *entry;
 
-	make_room(log);
+	entries_make_room(log);
 	log->n++;
-	entry = held(log, log->n - 1);
+	entry = entry_at_position(log, log->n - 1);
 	*entry = (struct rlog_entry){ .epoch = epoch, .batch = batch };
 	buf_append(&entry->command, command, size);
 	log->bytes += size;
@@ -132,15 +133,15 @@ static void persist_entry(const struct rlog *log, uint64_t index, struct update 
 
 void rlog_load(struct rlog *log, uint64_t epoch, const void *command, size_t size)
 {
-	add(log, epoch, command, size, 0);
+	entries_push(log, epoch, command, size, 0);
 }
 
 void rlog_append(struct rlog *log, uint64_t epoch, const void *command, size_t size,
 		 uint64_t batch, struct update *update)
 {
-	assert(log->n == 0 || held(log, log->n - 1)->batch <= batch);
+	assert(log->n == 0 || entry_at_position(log, log->n - 1)->batch <= batch);
 	assert(epoch >= rlog_epoch(log, rlog_last(log)));
-	add(log, epoch, command, size, batch);
+	entries_push(log, epoch, command, size, batch);
 	persist_entry(log, rlog_last(log), update);
 }
 
@@ -154,7 +155,7 @@ void rlog_cut(struct rlog *log, uint64_t above, struct update *update)
 	update_persist(update, PERSIST_CUT)->value = above;
 }
 
-static bool beyond(const struct rlog *log, size_t keep, size_t keep_bytes)
+static bool entries_exceed(const struct rlog *log, size_t keep, size_t keep_bytes)
 {
 	return log->n > keep || log->bytes > keep_bytes;
 }
@@ -163,9 +164,9 @@ void rlog_trim(struct rlog *log, uint64_t applied, struct update *update)
 {
 	uint64_t below = log->below;
 
-	if (!beyond(log, log->keep + log->keep / 8, RLOG_KEEP_BYTES + RLOG_KEEP_BYTES / 8))
+	if (!entries_exceed(log, log->keep + log->keep / 8, RLOG_KEEP_BYTES + RLOG_KEEP_BYTES / 8))
 		return;
-	while (beyond(log, log->keep, RLOG_KEEP_BYTES) && log->below < applied)
+	while (entries_exceed(log, log->keep, RLOG_KEEP_BYTES) && log->below < applied)
 		drop_front(log);
 	if (log->below != below)
 		update_persist(update, PERSIST_TRIM)->value = rlog_first(log);
@@ -183,7 +184,7 @@ void rlog_restart(struct rlog *log, uint64_t index, uint64_t epoch, uint64_t bat
 		rlog_stand(log, index, epoch);
 	}
 	for (size_t i = 0; i < log->n; i++) {
-		held(log, i)->batch = batch;
+		entry_at_position(log, i)->batch = batch;
 		persist_entry(log, rlog_first(log) + i, update);
 	}
 }

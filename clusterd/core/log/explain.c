@@ -9,7 +9,7 @@
 
 /* Why nothing is open here, in words for an administrator. */
 
-static const char *name_of(const struct replica *replica, uint32_t node)
+static const char *replica_node_name(const struct replica *replica, uint32_t node)
 {
 	return replica->config.ops->name(replica->config.above, node);
 }
@@ -22,7 +22,7 @@ static void say_nodes(const struct replica *replica, uint64_t nodes, struct buf 
 	for (uint64_t left = nodes; left; left &= left - 1) {
 		const char *before = left == nodes ? "" : left & (left - 1) ? ", " : " and ";
 
-		buf_printf(text, "%s%s", before, name_of(replica, nodes_lowest(left)));
+		buf_printf(text, "%s%s", before, replica_node_name(replica, nodes_lowest(left)));
 	}
 }
 
@@ -68,7 +68,7 @@ static void say_unable(const struct replica *replica, struct buf *text)
 	const struct view_change *round = &replica->round;
 
 	for (uint64_t left = round->heard & ~round->able.nodes; left; left &= left - 1) {
-		buf_printf(text, MSG_QUORUM_UNABLE, name_of(replica, nodes_lowest(left)));
+		buf_printf(text, MSG_QUORUM_UNABLE, replica_node_name(replica, nodes_lowest(left)));
 		view_change_say_left_out(round, nodes_lowest(left), "there", text);
 	}
 }
@@ -166,7 +166,8 @@ static void say_phase(const struct replica *replica, struct buf *text)
 			break;
 		}
 		if (!missing) {
-			buf_printf(text, MSG_QUORUM_ANSWERED, name_of(replica, round->id.node));
+			buf_printf(text, MSG_QUORUM_ANSWERED,
+				   replica_node_name(replica, round->id.node));
 			break;
 		}
 		nodes = name_nodes(replica, missing);
@@ -187,7 +188,7 @@ static void say_phase(const struct replica *replica, struct buf *text)
 			say_contradicted(replica, text);
 			break;
 		}
-		buf_printf(text, MSG_QUORUM_COPYING, name_of(replica, round->source),
+		buf_printf(text, MSG_QUORUM_COPYING, replica_node_name(replica, round->source),
 			   replica->sync.lost ? MSG_QUORUM_COPY_AGAIN : "");
 		break;
 	case PHASE_STORE:

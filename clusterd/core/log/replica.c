@@ -238,7 +238,7 @@ static const struct handler *handler_find(uint16_t type)
 }
 
 /* Is the frame from another cluster? A node without one speaks to everybody. */
-static bool foreign(const struct replica *replica, const struct frame_header *header)
+static bool frame_is_foreign(const struct replica *replica, const struct frame_header *header)
 {
 	static const uint8_t empty[sizeof(header->cluster)];
 	uint8_t own[sizeof(header->cluster)];
@@ -306,7 +306,7 @@ void replica_frame(struct replica *replica, const struct event *event, struct up
 		replica->refused++;
 		return;
 	}
-	if (foreign(replica, frame->header)) {
+	if (frame_is_foreign(replica, frame->header)) {
 		/* This one names another cluster than the sender's. */
 		if (frame->header->type != FRAME_SUPERSEDED)
 			view_change_take_foreigner(replica, &delivery);

@@ -9,7 +9,7 @@
  */
 
 /* The other of the two present voters; 0: this node is none of two, or not with its disk. */
-static uint32_t other_of(const struct replica *replica, struct voters *ret_voters)
+static uint32_t other_voter(const struct replica *replica, struct voters *ret_voters)
 {
 	const struct replica_config *config = &replica->config;
 
@@ -49,7 +49,7 @@ bool two_node_entitled(const struct replica *replica)
 	/* Most nodes have noted neither, and need not look further. */
 	if (!replica->together && !replica->alone)
 		return false;
-	return other_of(replica, &voters) &&
+	return other_voter(replica, &voters) &&
 	       (is_together(replica, &voters) || is_holder(replica, &voters));
 }
 

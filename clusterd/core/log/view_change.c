@@ -56,7 +56,7 @@ static const struct sm_state phases[] = {
 _Static_assert(ARRAY_SIZE(phases) == PHASE_READY + 1, "a row for each phase");
 
 /* The invariant of every phase. */
-static void invariant(const struct replica *replica)
+static void round_invariant(const struct replica *replica)
 {
 	const struct view_change *round = &replica->round;
 	const struct rlog *log = &replica->log;
@@ -79,12 +79,12 @@ static void invariant(const struct replica *replica)
 	       (rlog_last(log) == round->base ? round->base_epoch : round->epoch));
 }
 
-static void move(struct replica *replica, enum phase next, uint64_t now_ms)
+static void round_move_to(struct replica *replica, enum phase next, uint64_t now_ms)
 {
 	assert(sm_may_move(phases, ARRAY_SIZE(phases), replica->round.phase, next));
 	replica->round.phase = next;
 	view_change_progress(replica, now_ms);
-	invariant(replica);
+	round_invariant(replica);
 }
 
 bool view_change_same(const struct frame_round *a, const struct frame_round *b)
@@ -102,7 +102,7 @@ uint64_t view_change_awaited(const struct replica *replica)
 }
 
 /* How many others start a round rather than this node. */
-static unsigned int rank(const struct replica *replica)
+static unsigned int starter_rank(const struct replica *replica)
 {
 	uint64_t lower = node_bit(replica->config.node) - 1;
 
@@ -118,7 +118,7 @@ static uint64_t patience_ms(const struct replica *replica)
 	switch (round->phase) {
 	case PHASE_IDLE:
 	case PHASE_HELLO:
-		return (uint64_t)TAKEOVER_MS * (1 + rank(replica));
+		return (uint64_t)TAKEOVER_MS * (1 + starter_rank(replica));
 	case PHASE_OUT:
 		/*
 		 * This node's version keeps it out. Only another daemon, here or there, changes
@@ -196,14 +196,14 @@ static void tell_superseded(struct replica *replica, struct update *update)
 	}
 }
 
-static void idle(struct replica *replica, uint64_t now_ms, struct update *update)
+static void round_go_idle(struct replica *replica, uint64_t now_ms, struct update *update)
 {
 	forget_round(replica);
 	replica->restart_at_ms = 0;
-	move(replica, PHASE_IDLE, now_ms);
+	round_move_to(replica, PHASE_IDLE, now_ms);
 	if (!(replica->members & node_bit(replica->config.node)) || replica->superseders)
 		replica->retry_at_ms = 0;
-	else if (rank(replica) == 0)
+	else if (starter_rank(replica) == 0)
 		view_change_start(replica, update);
 }
 
@@ -211,11 +211,11 @@ static void idle(struct replica *replica, uint64_t now_ms, struct update *update
 static void start_if_first(struct replica *replica, struct update *update)
 {
 	if (replica->round.phase == PHASE_IDLE && !replica->round.starting &&
-	    !replica->superseders && rank(replica) == 0)
+	    !replica->superseders && starter_rank(replica) == 0)
 		view_change_start(replica, update);
 }
 
-static uint64_t nodes_of(struct replica *replica, const uint32_t *list, size_t n)
+static uint64_t member_mask(struct replica *replica, const uint32_t *list, size_t n)
 {
 	uint64_t nodes = 0;
 
@@ -234,8 +234,8 @@ void view_change_view(struct replica *replica, const struct event *event, struct
 	uint64_t before = replica->members;
 
 	replica->stranger = 0;
-	replica->members = nodes_of(replica, event->view.members, event->view.members_n);
-	replica->ring = nodes_of(replica, event->view.ring, event->view.ring_n);
+	replica->members = member_mask(replica, event->view.members, event->view.members_n);
+	replica->ring = member_mask(replica, event->view.ring, event->view.ring_n);
 	/* The word of the other node's device from before says nothing any more. */
 	if (replica->other_off && (replica->members & node_bit(replica->other_off)))
 		replica->other_off = 0;
@@ -248,7 +248,7 @@ void view_change_view(struct replica *replica, const struct event *event, struct
 	replica->retries = 0;
 	replica->foreigners = 0;
 	replica->superseders &= replica->members;
-	idle(replica, event->now_ms, update);
+	round_go_idle(replica, event->now_ms, update);
 	tell_superseded(replica, update);
 }
 
@@ -273,7 +273,7 @@ void view_change_take_start(struct replica *replica, const struct delivery *deli
 	forget_round(replica);
 	round->id = header->round;
 	round->begun_ms = delivery->now_ms;
-	move(replica, PHASE_HELLO, delivery->now_ms);
+	round_move_to(replica, PHASE_HELLO, delivery->now_ms);
 	/* Writes that are on their way to disk by now count, this very step included. */
 	round->hello_batch = replica->batch - 1 + (delivery->update->persists_n > 0);
 	if (replica->durable >= round->hello_batch)
@@ -408,23 +408,23 @@ void view_change_take_close(struct replica *replica, const struct delivery *deli
 		return;
 	}
 	if (!(round->heard & node_bit(replica->config.node))) {
-		move(replica, PHASE_OUT, delivery->now_ms);
+		round_move_to(replica, PHASE_OUT, delivery->now_ms);
 		return;
 	}
 	round->able = view_change_able(round);
 	if (!view_change_quorate(round)) {
-		move(replica, PHASE_WAIT, delivery->now_ms);
+		round_move_to(replica, PHASE_WAIT, delivery->now_ms);
 		return;
 	}
 	if (!(round->able.nodes & node_bit(replica->config.node))) {
-		move(replica, PHASE_OUT, delivery->now_ms);
+		round_move_to(replica, PHASE_OUT, delivery->now_ms);
 		return;
 	}
 	if (!view_change_decide(round)) {
-		move(replica, PHASE_WAIT, delivery->now_ms);
+		round_move_to(replica, PHASE_WAIT, delivery->now_ms);
 		return;
 	}
-	move(replica, PHASE_SYNC, delivery->now_ms);
+	round_move_to(replica, PHASE_SYNC, delivery->now_ms);
 	if (replica_applied(replica) > round->base ||
 	    (replica_applied(replica) == round->base &&
 	     rlog_epoch(log, round->base) != round->base_epoch)) {
@@ -468,7 +468,7 @@ void view_change_synced(struct replica *replica, uint64_t now_ms, struct update 
 	update_persist(update, PERSIST_PROMISE)->value = round->epoch;
 	two_node_promised(replica, update);
 	round->ready_batch = replica->batch;
-	move(replica, PHASE_STORE, now_ms);
+	round_move_to(replica, PHASE_STORE, now_ms);
 	commit_flush(replica, update);
 }
 
@@ -497,7 +497,7 @@ void view_change_take_ready(struct replica *replica, const struct delivery *deli
 	check_open(replica, delivery->update);
 	two_node_note_together(replica, delivery->update);
 	view_change_progress(replica, delivery->now_ms);
-	invariant(replica);
+	round_invariant(replica);
 }
 
 void view_change_persisted(struct replica *replica, uint64_t now_ms, struct update *update)
@@ -514,14 +514,14 @@ void view_change_persisted(struct replica *replica, uint64_t now_ms, struct upda
 	}
 	if (round->phase == PHASE_STORE && replica->durable >= round->ready_batch) {
 		commit_say_ready(replica, now_ms, update);
-		move(replica, PHASE_READY, now_ms);
+		round_move_to(replica, PHASE_READY, now_ms);
 		commit_advance(replica, update);
 	}
 }
 
 /* ---------------------------------------------------------------- once more */
 
-static void ask_again(struct replica *replica, struct update *update)
+static void round_retry(struct replica *replica, struct update *update)
 {
 	Wire__Rejoin body = WIRE__REJOIN__INIT;
 
@@ -563,24 +563,24 @@ void view_change_take_superseded(struct replica *replica, const struct delivery 
 		return;
 	replica->superseders |= node_bit(delivery->sender);
 	replica->foreigners |= node_bit(delivery->sender);
-	idle(replica, delivery->now_ms, delivery->update);
+	round_go_idle(replica, delivery->now_ms, delivery->update);
 	/* There it is to be known whose this node is, which says nothing else any more. */
 	replica_send(replica, FRAME_REJOIN, &body.base, delivery->update);
 }
 
-static bool due(uint64_t at_ms, uint64_t now_ms)
+static bool timer_is_due(uint64_t at_ms, uint64_t now_ms)
 {
 	return at_ms != 0 && now_ms >= at_ms;
 }
 
 void view_change_tick(struct replica *replica, uint64_t now_ms, struct update *update)
 {
-	if (due(replica->round.close_at_ms, now_ms))
+	if (timer_is_due(replica->round.close_at_ms, now_ms))
 		send_close(replica, update);
-	if (due(replica->restart_at_ms, now_ms))
+	if (timer_is_due(replica->restart_at_ms, now_ms))
 		view_change_start(replica, update);
-	if (due(replica->retry_at_ms, now_ms)) {
-		ask_again(replica, update);
+	if (timer_is_due(replica->retry_at_ms, now_ms)) {
+		round_retry(replica, update);
 		view_change_progress(replica, now_ms);
 	}
 	two_node_start_again(replica, update);

@@ -216,7 +216,7 @@ static bool lost_its_disk(const struct view_change *round, const struct voters *
  * heard in this round with the old one all the same, it lives. That is about these two: the new
  * voters of a change that is under way still need their own majority.
  */
-static bool is_left_alone(const struct view_change *round, const struct voter_sets *electorate)
+static bool voter_may_go_alone(const struct view_change *round, const struct voter_sets *electorate)
 {
 	const struct voters *voters = &electorate->voters[0];
 	uint32_t one = nodes_lowest(electorate->counted[0]), other;
@@ -252,7 +252,7 @@ void view_change_electorate(const struct view_change *round, uint32_t source,
 	for (size_t i = 0; hello && i < hello->pending_n; i++)
 		if (!round->voters_by || hello->pending[i].index > round->voters.index)
 			electorate_add(ret, round, &hello->pending[i]);
-	if (is_left_alone(round, ret))
+	if (voter_may_go_alone(round, ret))
 		ret->needed[0] = 1;
 }
 
@@ -309,8 +309,8 @@ static uint64_t next_epoch(const struct view_change *round)
 }
 
 /* Does a majority hold what this node's log excludes? They found out when it was the source. */
-static bool outvoted(const struct view_change *round, const struct voter_sets *electorate,
-		     uint32_t node)
+static bool log_is_outvoted(const struct view_change *round, const struct voter_sets *electorate,
+			    uint32_t node)
 {
 	uint64_t against = 0;
 
@@ -345,7 +345,7 @@ static uint32_t decide_source(const struct view_change *round)
 
 	view_change_electorate_so_far(round, &electorate);
 	for (uint64_t left = round->able.nodes; left; left &= left - 1)
-		if (outvoted(round, &electorate, nodes_lowest(left)))
+		if (log_is_outvoted(round, &electorate, nodes_lowest(left)))
 			candidates &= ~node_bit(nodes_lowest(left));
 	return choose_source(round, candidates ? candidates : round->able.nodes);
 }

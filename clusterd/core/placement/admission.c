@@ -23,7 +23,7 @@
 enum { SETS_MAX = 2016, EFFORT = 1000 * 1000 };
 
 /* The VM that the command is about, if it can take room or places from others; else NULL. */
-static const char *subject(const Wire__Command *command)
+static const char *affected_vm_name(const Wire__Command *command)
 {
 	switch (command->body_case) {
 	case WIRE__COMMAND__BODY_VM_ADD:
@@ -59,7 +59,7 @@ struct loss {
 	bool proven;			/* all cases were looked at */
 };
 
-static size_t homeless(const struct failover_set *sets, size_t n)
+static size_t count_homeless(const struct failover_set *sets, size_t n)
 {
 	size_t sum = 0;
 
@@ -68,7 +68,7 @@ static size_t homeless(const struct failover_set *sets, size_t n)
 	return sum;
 }
 
-static size_t lost(const struct failover_set *sets, size_t n)
+static size_t count_lost(const struct failover_set *sets, size_t n)
 {
 	size_t sum = 0;
 
@@ -81,8 +81,8 @@ static size_t lost(const struct failover_set *sets, size_t n)
  * The same sets of nodes as things are now. Where no VM at all would find a place, the request
  * takes nothing away that anybody relies on.
  */
-static void compare(const struct state *state, const struct loads *loads, uint64_t ready,
-		    const struct failover_set *after, size_t n, struct loss *ret)
+static void compare_headroom(const struct state *state, const struct loads *loads, uint64_t ready,
+			     const struct failover_set *after, size_t n, struct loss *ret)
 {
 	_cleanup_(freep) struct failover_set *before = mem_dup(after, n * sizeof(*after));
 	struct projected_usage now;
@@ -91,8 +91,8 @@ static void compare(const struct state *state, const struct loads *loads, uint64
 	projected_make(state, loads, ready, &now);
 	n = failover_check_look(now.board, before, n, EFFORT);
 	projected_free(&now);
-	if (homeless(after, n) <= homeless(before, n) ||
-	    (lost(before, n) && homeless(before, n) == lost(before, n)))
+	if (count_homeless(after, n) <= count_homeless(before, n) ||
+	    (count_lost(before, n) && count_homeless(before, n) == count_lost(before, n)))
 		return;
 	while (after[i].homeless <= before[i].homeless)
 		i++;
@@ -117,7 +117,7 @@ static size_t look_at_sets(const struct state *state, struct projected_usage *ou
 	looked = failover_check_look(outlook->board, sets, n, EFFORT);
 	ret->losses = losses;
 	ret->proven = all && looked == n;
-	ret->open = homeless(sets, looked);
+	ret->open = count_homeless(sets, looked);
 	return looked;
 }
 
@@ -129,11 +129,11 @@ static void look_at_loss(const struct state *state, const struct loads *loads, u
 	size_t looked = look_at_sets(state, after, node, sets, ret);
 
 	if (ret->open)
-		compare(state, loads, ready, sets, looked, ret);
+		compare_headroom(state, loads, ready, sets, looked, ret);
 	if (!ret->worse)
 		return;
 	ret->vm = after->layout.vms[ret->set.vm].vm;
-	ret->refused = subject(command) &&
+	ret->refused = affected_vm_name(command) &&
 		       strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "refuse") == 0;
 }
 
@@ -194,7 +194,7 @@ void admission_stands(const struct state *state, const struct loads *loads, uint
 /* ------------------------------------------------------------------ requests */
 
 /* Where the VM will be; 0: nowhere. */
-static uint32_t node_of(const struct projected_usage *after, const Wire__Vm *vm)
+static uint32_t projected_node(const struct projected_usage *after, const Wire__Vm *vm)
 {
 	uint64_t on = after->board->on[node_usage_at(&after->layout, vm->id)];
 
@@ -205,7 +205,7 @@ bool admission_judge(struct state *state, const struct loads *loads, uint64_t re
 		     const Wire__Command *command, char *ret_why, size_t size)
 {
 	_cleanup_(wire_freep) Wire__Verdict *verdict = NULL;
-	const char *name = subject(command);
+	const char *name = affected_vm_name(command);
 	const Wire__Vm *vm = NULL;
 	struct projected_usage after;
 	struct loss loss;
@@ -222,7 +222,7 @@ bool admission_judge(struct state *state, const struct loads *loads, uint64_t re
 		return true;
 	}
 	projected_make(state, loads, ready, &after);
-	node = node_of(&after, vm);
+	node = projected_node(&after, vm);
 	state_end(state, true);
 	look_at_loss(state, loads, ready, command, &after, node, &loss);
 	if (loss.worse)
@@ -282,7 +282,7 @@ static void say_node(const struct state *state, struct projected_usage *after, c
 static uint32_t say_place(const struct state *state, const struct loads *loads, uint64_t ready,
 			  struct projected_usage *after, const Wire__Vm *vm, struct buf *text)
 {
-	uint32_t node = node_of(after, vm);
+	uint32_t node = projected_node(after, vm);
 	char why[600] = "";
 
 	if (node && node != vm->owner) {
@@ -316,7 +316,7 @@ Wire__Verdict *admission_foretell(struct state *state, const struct loads *loads
 {
 	Wire__Verdict *verdict = apply_try(state, command);
 	_cleanup_(buf_free) struct buf text = { 0 };
-	const char *name = subject(command);
+	const char *name = affected_vm_name(command);
 	const Wire__Vm *vm = name ? state_vm_named(state, name) : NULL;
 	char why[WIRE_TEXT_MAX];
 	struct projected_usage after;

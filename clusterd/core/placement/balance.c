@@ -52,7 +52,7 @@ void balance_note(Wire__Vm *vm, uint32_t from, uint64_t clock_ms)
 }
 
 /* How many more may be moved in this hour. */
-static unsigned budget(const struct balance_view *view)
+static unsigned moves_left_this_hour(const struct balance_view *view)
 {
 	uint64_t left = state_setting_number(view->state, SET_BALANCE_MOVES_PER_HOUR);
 
@@ -76,12 +76,12 @@ struct scene {
 	unsigned wait;			/* thousandths that a VM may have to wait */
 };
 
-static unsigned thousandths(const struct state *state, enum setting_id percent)
+static unsigned setting_permille(const struct state *state, enum setting_id percent)
 {
 	return (unsigned)state_setting_number(state, percent) * 10;
 }
 
-static bool rests(const struct balance_view *view, const Wire__Vm *vm)
+static bool vm_is_resting(const struct balance_view *view, const Wire__Vm *vm)
 {
 	struct offload_past past = past_of(vm);
 
@@ -93,7 +93,8 @@ static bool may_move(const struct balance_view *view, const Wire__Vm *vm)
 {
 	return vm->phase == WIRE__VM__PHASE__RUN && vm->n_maybe == 1 && !vm->queued &&
 	       vm->wanted != WIRE__VM__WANTED__STOPPED && !vm->unmanaged && !vm->no_ha &&
-	       !vm->no_balance && vm->action == WIRE__VM__ACTION__NO_ACTION && !rests(view, vm);
+	       !vm->no_balance && vm->action == WIRE__VM__ACTION__NO_ACTION &&
+	       !vm_is_resting(view, vm);
 }
 
 /* Over the slowest link that it may go by. */
@@ -111,7 +112,7 @@ static uint32_t move_ms(const struct state *state, const Wire__Vm *vm, const str
 	return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
-static void add_vm(struct scene *scene, size_t i)
+static void scene_add_vm(struct scene *scene, size_t i)
 {
 	const struct state *state = scene->view->state;
 	const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
@@ -145,7 +146,7 @@ static void add_vm(struct scene *scene, size_t i)
 	scene->judged++;
 }
 
-static void add_node(struct scene *scene, size_t i)
+static void scene_add_node(struct scene *scene, size_t i)
 {
 	struct plan_node *node = &scene->layout.nodes[i];
 	const struct balance_view *view = scene->view;
@@ -223,10 +224,10 @@ size_t balance_moves(const struct balance_view *view, struct balance_move *ret, 
 {
 	struct scene scene = {
 		.view = view,
-		.relief = { .high = thousandths(view->state, SET_BALANCE_HIGH_PERCENT),
-			    .low = thousandths(view->state, SET_BALANCE_LOW_PERCENT),
-			    .moves = budget(view) },
-		.wait = thousandths(view->state, SET_BALANCE_WAIT_PERCENT),
+		.relief = { .high = setting_permille(view->state, SET_BALANCE_HIGH_PERCENT),
+			    .low = setting_permille(view->state, SET_BALANCE_LOW_PERCENT),
+			    .moves = moves_left_this_hour(view) },
+		.wait = setting_permille(view->state, SET_BALANCE_WAIT_PERCENT),
 	};
 	size_t n;
 
@@ -236,9 +237,9 @@ size_t balance_moves(const struct balance_view *view, struct balance_move *ret, 
 	scene.vms = mem_new_array(struct offload_vm, scene.layout.cluster.vms_n);
 	scene.relief.vms = scene.vms;
 	for (size_t i = 0; i < scene.layout.cluster.vms_n; i++)
-		add_vm(&scene, i);
+		scene_add_vm(&scene, i);
 	for (size_t i = 0; i < scene.layout.cluster.nodes_n; i++)
-		add_node(&scene, i);
+		scene_add_node(&scene, i);
 	n = plan_moves(&scene, ret, max);
 	free(scene.vms);
 	node_usage_done(&scene.layout);

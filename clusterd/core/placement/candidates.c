@@ -39,7 +39,7 @@ static bool same_cpu(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
 	       strcmp(a->cpu_models, b->cpu_models) == 0;
 }
 
-static bool alike(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
+static bool facts_are_alike(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
 {
 	return same_cpu(a, b) && strcmp(a->machines, b->machines) == 0 &&
 	       strcmp(a->emulator, b->emulator) == 0 &&
@@ -61,7 +61,7 @@ static size_t find_kinds(const struct state *state, uint64_t ready, struct kind 
 
 		if (place_unfit(ready, node, room, sizeof(room)))
 			continue;
-		while (k < n && !alike(ret[k].one->facts, node->facts))
+		while (k < n && !facts_are_alike(ret[k].one->facts, node->facts))
 			k++;
 		if (k == n)
 			ret[n++] = (struct kind){ .one = node };
@@ -117,7 +117,7 @@ static void find_rare(struct question *q)
 	}
 }
 
-static int compare(const void *a, const void *b)
+static int compare_strings(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
@@ -136,10 +136,10 @@ static void find_lacks(struct question *q)
 			q->lacks[q->lacks_n++] = facts->lacks[i];
 	}
 	if (n > 1)
-		qsort(q->lacks, n, sizeof(*q->lacks), compare);
+		qsort(q->lacks, n, sizeof(*q->lacks), compare_strings);
 }
 
-static uint64_t add_text(uint64_t digest, const char *text)
+static uint64_t digest_with_text(uint64_t digest, const char *text)
 {
 	return digest_add(digest, text, strlen(text) + 1);
 }
@@ -148,19 +148,19 @@ static uint64_t add_text(uint64_t digest, const char *text)
 static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 {
 	const Wire__Essence *essence = vm->essence;
-	uint64_t digest = add_text(digest_start(), vm->cpu);
+	uint64_t digest = digest_with_text(digest_start(), vm->cpu);
 	const char *name;
 	size_t at = 0;
 
 	if (!essence)
 		return digest_finish(digest);
-	digest = add_text(digest, essence->virt_type);
-	digest = add_text(digest, essence->cpu);
-	digest = add_text(digest, essence->machine);
-	digest = add_text(digest, essence->emulator);
+	digest = digest_with_text(digest, essence->virt_type);
+	digest = digest_with_text(digest, essence->cpu);
+	digest = digest_with_text(digest, essence->machine);
+	digest = digest_with_text(digest, essence->emulator);
 	for (size_t i = 0; i < essence->n_nics; i++) {
-		digest = add_text(digest, essence->nics[i]->kind);
-		digest = add_text(digest, essence->nics[i]->source);
+		digest = digest_with_text(digest, essence->nics[i]->kind);
+		digest = digest_with_text(digest, essence->nics[i]->source);
 	}
 	for (size_t v = 0; v < q->rare_n; v++)
 		for (size_t d = 0; d < essence->n_disks; d++)
@@ -168,16 +168,16 @@ static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 				digest = digest_add_u64(digest, q->rare[v]->id);
 	for (size_t d = 0; d < essence->n_disks; d++)
 		if (domain_path_is_passing(essence->disks[d]->source))
-			digest = digest_add_u64(add_text(digest, essence->disks[d]->source),
+			digest = digest_add_u64(digest_with_text(digest, essence->disks[d]->source),
 						host_resource_wrote(q->state, vm));
 	while (q->lacks_n && (name = host_resource_next(essence, &at)))
 		if (host_resource_is_in(q->lacks, q->lacks_n, name))
-			digest = add_text(digest, name);
+			digest = digest_with_text(digest, name);
 	name = q->lacks_n ? host_resource_template(vm) : NULL;
-	return digest_finish(name ? add_text(digest, name) : digest);
+	return digest_finish(name ? digest_with_text(digest, name) : digest);
 }
 
-static uint64_t ask(const struct question *q, const Wire__Vm *vm)
+static uint64_t compute_able_nodes(const struct question *q, const Wire__Vm *vm)
 {
 	Wire__Vm anywhere = *vm;	/* with all that the record has, which is not touched */
 	uint64_t nodes = 0;
@@ -193,18 +193,18 @@ static uint64_t ask(const struct question *q, const Wire__Vm *vm)
 	return nodes;
 }
 
-static uint64_t able(struct question *q, const Wire__Vm *vm)
+static uint64_t able_nodes(struct question *q, const Wire__Vm *vm)
 {
 	uint64_t needs = needs_of(q, vm);
 	struct known *answer = &q->answers[needs % ANSWERS];
 
 	if (!answer->used || answer->needs != needs)
-		*answer = (struct known){ true, needs, ask(q, vm) };
+		*answer = (struct known){ true, needs, compute_able_nodes(q, vm) };
 	return answer->nodes;
 }
 
 /* The nodes that the administrator allows. */
-static uint64_t allowed(const Wire__Vm *vm)
+static uint64_t allowed_nodes(const Wire__Vm *vm)
 {
 	uint64_t nodes = 0;
 
@@ -231,7 +231,7 @@ uint64_t candidates_find(const struct state *state, uint64_t ready, uint64_t *re
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
-		ret_nodes[i] = allowed(vm) & able(q, vm) & ~vm->unfit_nodes;
+		ret_nodes[i] = allowed_nodes(vm) & able_nodes(q, vm) & ~vm->unfit_nodes;
 	}
 	free(q->rare);
 	free(q->lacks);

@@ -58,7 +58,7 @@ static void hear_guest(struct loads *loads, const Wire__Vm *vm, uint32_t window_
 }
 
 /* Forgets VMs that were removed. */
-static void forget_removed(struct loads *loads, const struct state *state)
+static void forget_removed_loads(struct loads *loads, const struct state *state)
 {
 	uint64_t id;
 
@@ -92,7 +92,7 @@ void loads_hear(struct loads *loads, const struct state *state, uint32_t node,
 		if (vm && vm->owner == node)
 			hear_guest(loads, vm, window_ms, told->guests[i], now_ms);
 	}
-	forget_removed(loads, state);
+	forget_removed_loads(loads, state);
 }
 
 const struct node_load *loads_node(const struct loads *loads, const struct state *state,

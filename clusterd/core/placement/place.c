@@ -19,7 +19,7 @@
 #include "placement/place.h"
 #include "wire/limits.h"
 
-static bool listed(char *const *names, size_t n, const char *name)
+static bool name_is_listed(char *const *names, size_t n, const char *name)
 {
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(names[i], name) == 0)
@@ -30,7 +30,7 @@ static bool listed(char *const *names, size_t n, const char *name)
 /* A list that is full may lack some that are there: then the start tells. */
 static bool has_net(char *const *names, size_t n, const char *name)
 {
-	return n >= WIRE_LIST_MAX || listed(names, n, name);
+	return n >= WIRE_LIST_MAX || name_is_listed(names, n, name);
 }
 
 /* The first bridge or network of the VM that the node lacks. */
@@ -58,7 +58,7 @@ static const char *missing_volume(const struct state *state, const Wire__Essence
 	for (size_t v = 0; v < state_count(state, WIRE__TABLE__TABLE_VOLUME); v++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, v);
 
-		if (listed(facts->volumes, facts->n_volumes, volume->name))
+		if (name_is_listed(facts->volumes, facts->n_volumes, volume->name))
 			continue;
 		if (volume_has_part_of(volume, essence)) {
 			snprintf(room, size, MSG_PLACE_NO_VOLUME, volume->name, volume->target);
@@ -108,9 +108,9 @@ static const char *other_disk(const struct state *state, const Wire__Vm *vm,
 }
 
 /* The first thing that its definition names and the node does not have. */
-static const char *missing(const struct state *state, const Wire__Vm *vm,
-			   const Wire__Essence *essence, const Wire__NodeFacts *facts, char *room,
-			   size_t size)
+static const char *missing_requirement(const struct state *state, const Wire__Vm *vm,
+				       const Wire__Essence *essence, const Wire__NodeFacts *facts,
+				       char *room, size_t size)
 {
 	const char *why = missing_net(essence, facts, room, size);
 
@@ -146,8 +146,9 @@ const char *place_unfit(uint64_t ready, const Wire__Node *node, char *room, size
 }
 
 /* All that does not depend on whether it has to start there or goes on; is: as what. */
-static const char *blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
-			   const Wire__Essence *is, const Wire__Node *node, char *room, size_t size)
+static const char *node_blocks_vm(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+				  const Wire__Essence *is, const Wire__Node *node, char *room,
+				  size_t size)
 {
 	const char *why = place_unfit(ready, node, room, size);
 	const Wire__NodeFacts *facts = node->facts;
@@ -160,11 +161,11 @@ static const char *blocked(const struct state *state, uint64_t ready, const Wire
 		return MSG_PLACE_NO_DEFINITION;
 	if (strcmp(is->virt_type, "kvm") == 0 && !facts->kvm)
 		return MSG_PLACE_NO_KVM;
-	return missing(state, vm, is, facts, room, size);
+	return missing_requirement(state, vm, is, facts, room, size);
 }
 
 /* The node has said so itself, when it was to start the VM. */
-static const char *unfit(const Wire__Vm *vm, const Wire__Node *node, char *room, size_t size)
+static const char *unfit_reason(const Wire__Vm *vm, const Wire__Node *node, char *room, size_t size)
 {
 	if (!(vm->unfit_nodes & vm_phase_bit((uint32_t)node->id)))
 		return NULL;
@@ -177,16 +178,16 @@ static const char *unfit(const Wire__Vm *vm, const Wire__Node *node, char *room,
 const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 				const Wire__Node *node, char *room, size_t size)
 {
-	const char *why = blocked(state, ready, vm, vm->essence, node, room, size);
+	const char *why = node_blocks_vm(state, ready, vm, vm->essence, node, room, size);
 
 	if (!why)
 		why = cpu_start_blocked(vm, node, room, size);
-	return why ? why : unfit(vm, node, room, size);
+	return why ? why : unfit_reason(vm, node, room, size);
 }
 
 /* Devices that the VM has from its node stay there. */
-static const char *tied(const Wire__Vm *vm, const Wire__Essence *runs, const Wire__Node *node,
-			char *room, size_t size)
+static const char *tied_reason(const Wire__Vm *vm, const Wire__Essence *runs,
+			       const Wire__Node *node, char *room, size_t size)
 {
 	const char *device = runs && node->id != vm->owner ? host_resource_tie(runs) : NULL;
 
@@ -210,9 +211,9 @@ const char *place_blocked(const struct state *state, uint64_t ready, const Wire_
 	/* A VM that runs has no need of such a node. */
 	if (node->quarantine && vm->phase != WIRE__VM__PHASE__SAVED)
 		return MSG_PLACE_QUARANTINE;
-	why = blocked(state, ready, vm, runs, node, room, size);
+	why = node_blocks_vm(state, ready, vm, runs, node, room, size);
 	if (!why)
-		why = tied(vm, runs, node, room, size);
+		why = tied_reason(vm, runs, node, room, size);
 	return why ? why : cpu_move_blocked(state, vm, node, room, size);
 }
 
@@ -278,7 +279,7 @@ static void say_short(int resource, int64_t left, int64_t takes, char *room, siz
 }
 
 /* The first resource of which too little is left; PLAN_HARD: there is enough of all. */
-static int lacking(const int64_t *left, const int64_t *takes)
+static int lacking_resource(const int64_t *left, const int64_t *takes)
 {
 	int r = 0;
 
@@ -307,9 +308,9 @@ static void say_judged(const struct state *state, const struct node_usage *layou
  * Every node with the reason it lost, in one sentence. board: with all others in their places; may:
  * the nodes that the planner was told of, for one that goes on there (moves) or starts.
  */
-static void explain(const struct state *state, const struct node_usage *layout,
-		    struct assignment *board, uint64_t ready, const Wire__Vm *vm, uint64_t may,
-		    bool moves, char *ret_why, size_t size)
+static void explain_no_node(const struct state *state, const struct node_usage *layout,
+			    struct assignment *board, uint64_t ready, const Wire__Vm *vm,
+			    uint64_t may, bool moves, char *ret_why, size_t size)
 {
 	struct explain_node judged[PLAN_NODES];
 	_cleanup_(buf_free) struct buf nodes = { 0 };
@@ -336,7 +337,7 @@ static void explain(const struct state *state, const struct node_usage *layout,
 }
 
 /* The VM would rather stay there than be on one of its preferred owners. */
-static void prefer(struct plan_vm *vm, uint32_t node)
+static void prefer_node(struct plan_vm *vm, uint32_t node)
 {
 	for (size_t i = PLAN_PREFERRED - 1; i > 0; i--)
 		vm->preferred[i] = vm->preferred[i - 1];
@@ -367,8 +368,9 @@ static void explain_unplaced(const struct state *state, const struct node_usage 
 		vm = as_it_leaves(leavers);
 	}
 	*place = (struct placement_request){ .vm = vm.id };
-	explain(state, layout, board, ready, &vm, leavers ? planned->moves : planned->starts,
-		leavers != NULL, place->why, sizeof(place->why));
+	explain_no_node(state, layout, board, ready, &vm,
+			leavers ? planned->moves : planned->starts, leavers != NULL, place->why,
+			sizeof(place->why));
 }
 
 /* VMs for which there is no room elsewhere go back to nodes that they were to avoid. */
@@ -399,9 +401,9 @@ static void plan_again(struct assignment *board, struct node_usage *layout, cons
  * Asks the planner for those VMs, whose masks are in the layout. leavers: as above; again: by
  * position, the nodes that a VM is to avoid while another has room, or NULL.
  */
-static void plan(const struct state *state, uint64_t ready, struct node_usage *layout,
-		 const struct placement_place *restart, const struct evicted_vm *leavers,
-		 const uint64_t *again, struct placement_request *ret_places)
+static void run_planner(const struct state *state, uint64_t ready, struct node_usage *layout,
+			const struct placement_place *restart, const struct evicted_vm *leavers,
+			const uint64_t *again, struct placement_request *ret_places)
 {
 	struct assignment *board = assignment_new(&layout->cluster);
 	struct plan plan = { 0 };
@@ -471,16 +473,16 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 		if (vms[i]->tries + 1 >= tries)
 			again[wanted[i]] &= ~avoid;
 		if (stay && stay[i])
-			prefer(&layout.vms[wanted[i]], stay[i]);
+			prefer_node(&layout.vms[wanted[i]], stay[i]);
 	}
-	plan(state, ready, &layout, &restart, NULL, again, ret_places);
+	run_planner(state, ready, &layout, &restart, NULL, again, ret_places);
 	node_usage_done(&layout);
 	free(again);
 	free(wanted);
 }
 
 /* Room that waits for migrations is taken. */
-static void promise(const struct state *state, struct node_usage *layout)
+static void reserve_queued_moves(const struct state *state, struct node_usage *layout)
 {
 	for (size_t i = 0; i < layout->cluster.vms_n; i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
@@ -524,7 +526,7 @@ void place_leavers(const struct state *state, const struct loads *loads, uint64_
 	struct node_usage layout;
 
 	node_usage_make(state, loads, NULL, &layout);
-	promise(state, &layout);
+	reserve_queued_moves(state, &layout);
 	for (size_t i = 0; i < n; i++) {
 		uint64_t mask = nodes_for(state, ready, &leavers[i]);
 
@@ -537,7 +539,7 @@ void place_leavers(const struct state *state, const struct loads *loads, uint64_
 		/* Where it waits to go to is promised to nobody but itself. */
 		layout.vms[leaving[i]].on = node_usage_on(leavers[i].vm, NULL);
 	}
-	plan(state, ready, &layout, &restart, leavers, NULL, ret_places);
+	run_planner(state, ready, &layout, &restart, leavers, NULL, ret_places);
 	node_usage_done(&layout);
 	free(leaving);
 }
@@ -558,8 +560,8 @@ uint32_t place_one(const struct state *state, const struct loads *loads, uint64_
 	placement_place_plan(board, &(struct placement_place){ .vms = &at, .vms_n = 1 }, &plan);
 	node = plan.steps_n ? plan.steps[0].to : 0;
 	if (!node)
-		explain(state, &layout, board, ready, vm, layout.vms[at].starts, false, ret_why,
-			size);
+		explain_no_node(state, &layout, board, ready, vm, layout.vms[at].starts, false,
+				ret_why, size);
 	plan_free(&plan);
 	assignment_free(board);
 	node_usage_done(&layout);
@@ -574,7 +576,7 @@ bool place_has_room(const struct state *state, const struct loads *loads, const 
 
 	node_usage_left(state, loads, node, vm, left);
 	node_usage_takes(state, loads, vm, takes);
-	r = lacking(left, takes);
+	r = lacking_resource(left, takes);
 	if (r < PLAN_HARD)
 		say_short(r, left[r], takes[r], room, size);
 	return r == PLAN_HARD;
@@ -648,7 +650,7 @@ static bool has_room_for_more(const struct state *state, const struct loads *loa
 	node_usage_takes(state, loads, next, more);
 	for (r = 0; r < PLAN_RESOURCES; r++)
 		more[r] -= before[r];
-	r = lacking(left, more);
+	r = lacking_resource(left, more);
 	other = r < PLAN_HARD ? roomy_node(state, loads, ready, next) : NULL;
 	if (r == PLAN_HARD || (waits && other))
 		return true;
@@ -668,11 +670,11 @@ static const char *newly_missing(const struct state *state, const Wire__Vm *vm,
 				 const Wire__Essence *next, const Wire__NodeFacts *facts,
 				 char *room, size_t size)
 {
-	const char *lacks = missing(state, vm, next, facts, room, size), *lacked = NULL;
+	const char *lacks = missing_requirement(state, vm, next, facts, room, size), *lacked = NULL;
 	char before[CPU_WHY_SIZE];
 
 	if (lacks && vm->essence)
-		lacked = missing(state, vm, vm->essence, facts, before, sizeof(before));
+		lacked = missing_requirement(state, vm, vm->essence, facts, before, sizeof(before));
 	return lacks && lacked && strcmp(lacks, lacked) == 0 ? NULL : lacks;
 }
 

@@ -12,7 +12,7 @@
 enum { START_EFFORT = 20 * 1000 };
 
 /* Nodes with VMs to lose; one whose daemon is away runs its VMs. */
-static uint64_t alive(const struct state *state)
+static uint64_t nodes_running_vms(const struct state *state)
 {
 	uint64_t nodes = 0;
 
@@ -101,7 +101,7 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 	uint64_t *candidates = mem_new_array(uint64_t, n);
 
 	node_usage_make(state, loads, NULL, &ret->layout);
-	ret->alive = alive(state);
+	ret->alive = nodes_running_vms(state);
 	ret->taking = candidates_find(state, ready, candidates);
 	for (size_t v = 0; v < n; v++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, v);

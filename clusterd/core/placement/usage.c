@@ -11,7 +11,7 @@
 #include "clusterd/core/vm/host_resources.h"
 
 /* An agent may tell any number: more than there can be counts as that, and sums stay numbers. */
-static int64_t bounded(uint64_t told)
+static int64_t clamp_amount(uint64_t told)
 {
 	return told < PLAN_ANY ? (int64_t)told : PLAN_ANY - 1;
 }
@@ -22,7 +22,7 @@ struct terms {
 	int64_t vcpu_ratio;
 };
 
-static struct terms terms(const struct state *state)
+static struct terms usage_terms(const struct state *state)
 {
 	return (struct terms){
 		.overhead_mib = (int64_t)state_setting_number(state, SET_PLACEMENT_OVERHEAD_MIB),
@@ -32,26 +32,26 @@ static struct terms terms(const struct state *state)
 	};
 }
 
-static void has(const Wire__Node *node, struct terms terms, int64_t *ret)
+static void node_capacity(const Wire__Node *node, struct terms terms, int64_t *ret)
 {
 	static const Wire__NodeFacts nothing = WIRE__NODE_FACTS__INIT;
 	const Wire__NodeFacts *facts = node->facts ? node->facts : &nothing;
 
 	memset(ret, 0, PLAN_RESOURCES * sizeof(*ret));
-	ret[PLAN_MEMORY] = bounded(facts->memory_mib);
-	ret[PLAN_PAGES_2M] = bounded(facts->pages_2m_mib);
-	ret[PLAN_PAGES_1G] = bounded(facts->pages_1g_mib);
+	ret[PLAN_MEMORY] = clamp_amount(facts->memory_mib);
+	ret[PLAN_PAGES_2M] = clamp_amount(facts->pages_2m_mib);
+	ret[PLAN_PAGES_1G] = clamp_amount(facts->pages_1g_mib);
 	ret[PLAN_VCPUS] = terms.vcpu_ratio
-				  ? bounded(facts->cpus * (uint64_t)terms.vcpu_ratio)
+				  ? clamp_amount(facts->cpus * (uint64_t)terms.vcpu_ratio)
 				  : PLAN_ANY;
 }
 
 void node_usage_has(const struct state *state, const Wire__Node *node, int64_t ret[PLAN_RESOURCES])
 {
-	has(node, terms(state), ret);
+	node_capacity(node, usage_terms(state), ret);
 }
 
-static int64_t larger(int64_t a, int64_t b)
+static int64_t larger_amount(int64_t a, int64_t b)
 {
 	return a > b ? a : b;
 }
@@ -68,8 +68,8 @@ static void add_guest(const Wire__Essence *essence, int64_t *takes)
 {
 	enum plan_resource memory = node_usage_memory_of(essence);
 
-	takes[memory] = larger(takes[memory], bounded(essence->memory_mib));
-	takes[PLAN_VCPUS] = larger(takes[PLAN_VCPUS], essence->vcpus);
+	takes[memory] = larger_amount(takes[memory], clamp_amount(essence->memory_mib));
+	takes[PLAN_VCPUS] = larger_amount(takes[PLAN_VCPUS], essence->vcpus);
 }
 
 static int64_t cpu_of(const struct vm_load *load)
@@ -90,11 +90,11 @@ int64_t node_usage_cpu(const struct loads *loads, const Wire__Vm *vm)
  */
 enum { BEYOND_STEP_MIB = 128 };
 
-static int64_t beyond(const struct vm_load *load, const Wire__Vm *vm, int64_t reckoned)
+static int64_t excess_resident_mib(const struct vm_load *load, const Wire__Vm *vm, int64_t reckoned)
 {
 	const Wire__Essence *essence = vm_in_force(vm);
 	bool known = load && vm->n_maybe && essence && load->of_mib == essence->memory_mib;
-	int64_t resident = known ? bounded(load->resident_mib) : 0;
+	int64_t resident = known ? clamp_amount(load->resident_mib) : 0;
 
 	return resident <= reckoned ? 0
 				    : (resident - reckoned + BEYOND_STEP_MIB - 1) /
@@ -107,8 +107,8 @@ static int64_t beyond(const struct vm_load *load, const Wire__Vm *vm, int64_t re
  * foreseen: room for both. All that it may have counts, whatever its balloon holds of it: the guest
  * can take that back at any time. Memory that is being added may be there already.
  */
-static void takes(const Wire__Vm *vm, struct terms terms, const struct vm_load *load, bool foreseen,
-		  int64_t *ret)
+static void vm_demand(const Wire__Vm *vm, struct terms terms, const struct vm_load *load,
+		      bool foreseen, int64_t *ret)
 {
 	bool starts = vm->phase == WIRE__VM__PHASE__OFF && vm->n_maybe == 0;
 	const Wire__Essence *runs = starts ? NULL : vm->live;
@@ -121,24 +121,25 @@ static void takes(const Wire__Vm *vm, struct terms terms, const struct vm_load *
 		add_guest(vm->essence, ret);
 	if (vm->change)
 		add_guest(vm->change->essence, ret);
-	memory = larger(ret[PLAN_MEMORY], larger(ret[PLAN_PAGES_2M], ret[PLAN_PAGES_1G]));
+	memory = larger_amount(ret[PLAN_MEMORY],
+			       larger_amount(ret[PLAN_PAGES_2M], ret[PLAN_PAGES_1G]));
 	/* QEMU's own needs are ordinary memory, whatever the guest's is. */
 	ret[PLAN_MEMORY] += terms.overhead_mib + memory / 100 * terms.overhead_percent;
-	ret[PLAN_MEMORY] = bounded((uint64_t)(ret[PLAN_MEMORY] +
-					      beyond(load, vm, ret[PLAN_MEMORY])));
+	ret[PLAN_MEMORY] = clamp_amount(
+		(uint64_t)(ret[PLAN_MEMORY] + excess_resident_mib(load, vm, ret[PLAN_MEMORY])));
 	ret[PLAN_CPU] = cpu_of(load);
 }
 
 void node_usage_takes(const struct state *state, const struct loads *loads, const Wire__Vm *vm,
 		      int64_t ret[PLAN_RESOURCES])
 {
-	takes(vm, terms(state), loads_last_of_vm(loads, vm->id), false, ret);
+	vm_demand(vm, usage_terms(state), loads_last_of_vm(loads, vm->id), false, ret);
 }
 
 void node_usage_takes_next(const struct state *state, const struct loads *loads, const Wire__Vm *vm,
 			   int64_t ret[PLAN_RESOURCES])
 {
-	takes(vm, terms(state), loads_last_of_vm(loads, vm->id), true, ret);
+	vm_demand(vm, usage_terms(state), loads_last_of_vm(loads, vm->id), true, ret);
 }
 
 int64_t node_usage_others(const struct loads *loads, const Wire__Node *node)
@@ -171,16 +172,16 @@ uint64_t node_usage_on(const Wire__Vm *vm, const Wire__Vm *judged)
 void node_usage_left(const struct state *state, const struct loads *loads, const Wire__Node *node,
 		     const Wire__Vm *judged, int64_t ret[PLAN_RESOURCES])
 {
-	struct terms by = terms(state);
+	struct terms by = usage_terms(state);
 	int64_t of_vm[PLAN_RESOURCES];
 
-	has(node, by, ret);
+	node_capacity(node, by, ret);
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
 		if (!(node_usage_on(vm, judged) & plan_bit((uint32_t)node->id)))
 			continue;
-		takes(vm, by, loads_last_of_vm(loads, vm->id), false, of_vm);
+		vm_demand(vm, by, loads_last_of_vm(loads, vm->id), false, of_vm);
 		for (int r = 0; r < PLAN_RESOURCES; r++)
 			ret[r] -= of_vm[r];
 	}
@@ -204,13 +205,13 @@ static int64_t cpu_for_vms(const struct state *state, const Wire__Node *node)
 	return node->facts && balance_mode(state) != BALANCE_OFF ? node->facts->cpus * high : 0;
 }
 
-static void add_node(struct node_usage *layout, const struct state *state,
-		     const struct loads *loads, const Wire__Node *node, struct terms terms)
+static void layout_add_node(struct node_usage *layout, const struct state *state,
+			    const struct loads *loads, const Wire__Node *node, struct terms terms)
 {
 	struct plan_node *ret = &layout->nodes[layout->cluster.nodes_n++];
 
 	*ret = (struct plan_node){ .node = (uint32_t)node->id };
-	has(node, terms, ret->has);
+	node_capacity(node, terms, ret->has);
 	if (!loads)
 		return;
 	ret->has[PLAN_CPU] = cpu_for_vms(state, node);
@@ -240,11 +241,11 @@ void node_usage_make(const struct state *state, const struct loads *loads, const
 		     struct node_usage *ret)
 {
 	size_t vms_n = state_count(state, WIRE__TABLE__TABLE_VM);
-	struct terms by = terms(state);
+	struct terms by = usage_terms(state);
 
 	*ret = (struct node_usage){ .vms = mem_new_array(struct plan_vm, vms_n) };
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++)
-		add_node(ret, state, loads, state_at(state, WIRE__TABLE__TABLE_NODE, i), by);
+		layout_add_node(ret, state, loads, state_at(state, WIRE__TABLE__TABLE_NODE, i), by);
 	for (size_t i = 0; i < vms_n; i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 		struct plan_vm *to = &ret->vms[i];
@@ -252,7 +253,7 @@ void node_usage_make(const struct state *state, const struct loads *loads, const
 		to->vm = vm->id;
 		to->priority = node_usage_priority(vm);
 		to->on = node_usage_on(vm, judged);
-		takes(vm, by, loads_last_of_vm(loads, vm->id), false, to->takes);
+		vm_demand(vm, by, loads_last_of_vm(loads, vm->id), false, to->takes);
 		for (size_t p = 0; p < vm->n_preferred_owners && p < PLAN_PREFERRED; p++)
 			to->preferred[p] = vm->preferred_owners[p];
 	}

@@ -119,7 +119,8 @@ static uint32_t *case_of(const ProtobufCMessage *message, const ProtobufCFieldDe
 }
 
 /* Without values: it is as an older version would have left it. */
-static struct place place_of(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
+static struct place field_values(const ProtobufCMessage *message,
+				 const ProtobufCFieldDescriptor *field)
 {
 	char *member = (char *)message + field->offset;
 	struct place place = { .values = member, .step = size_of_value(field) };
@@ -161,7 +162,7 @@ uint32_t feature_needed(const ProtobufCMessage *message)
 
 	for (unsigned i = 0; i < type->n_fields && needed != UINT32_MAX; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];
-		struct place place = place_of(message, field);
+		struct place place = field_values(message, field);
 		uint32_t level = place.n ? level_of_field(type, field->id) : FEATURE_FIRST;
 
 		if (level > needed)
@@ -197,7 +198,7 @@ static void empty_value(const ProtobufCFieldDescriptor *field, void *value)
 
 static void empty_field(ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
 {
-	struct place place = place_of(message, field);
+	struct place place = field_values(message, field);
 
 	for (size_t i = 0; i < place.n; i++)
 		empty_value(field, (void *)value_at(&place, i));
@@ -236,7 +237,7 @@ void feature_strip(ProtobufCMessage *message, uint32_t level)
 	empty_unknown(message);
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];
-		struct place place = place_of(message, field);
+		struct place place = field_values(message, field);
 
 		if (level_of_field(type, field->id) > level) {
 			empty_field(message, field);

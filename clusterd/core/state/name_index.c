@@ -25,7 +25,7 @@ static struct name **bucket_of(const struct name_index *names, uint64_t hash)
 	return &names->buckets[hash & (names->buckets_n - 1)];
 }
 
-static void put(struct name_index *names, struct name *name)
+static void bucket_insert(struct name_index *names, struct name *name)
 {
 	struct name **bucket = bucket_of(names, name->hash);
 
@@ -33,7 +33,7 @@ static void put(struct name_index *names, struct name *name)
 	*bucket = name;
 }
 
-static void grow(struct name_index *names)
+static void buckets_grow(struct name_index *names)
 {
 	struct name_index old = *names;
 
@@ -42,7 +42,7 @@ static void grow(struct name_index *names)
 	for (size_t i = 0; i < old.buckets_n; i++)
 		for (struct name *name = old.buckets[i], *next; name; name = next) {
 			next = name->next;
-			put(names, name);
+			bucket_insert(names, name);
 		}
 	free(old.buckets);
 }
@@ -52,9 +52,9 @@ void name_index_add(struct name_index *names, const char *text, uint64_t id)
 	struct name *name = mem_new(struct name);
 
 	if (names->n == names->buckets_n)
-		grow(names);
+		buckets_grow(names);
 	*name = (struct name){ .text = text, .hash = hash_of(text), .id = id };
-	put(names, name);
+	bucket_insert(names, name);
 	names->n++;
 }
 

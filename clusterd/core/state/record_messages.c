@@ -34,7 +34,7 @@ static char *look_for(const char *text, void *context)
 	return NULL;
 }
 
-static char *map(const char *text, void *context)
+static char *map_message_text(const char *text, void *context)
 {
 	return message_any(text, strlen(text)) ? record_keep_text(text, *(uint32_t *)context)
 					       : NULL;
@@ -50,6 +50,6 @@ void *record_keep_messages(const ProtobufCMessage *record, uint32_t level)
 	if (!any)
 		return NULL;
 	copy = wire_dup(record);
-	wire_map_text(copy, map, &level);
+	wire_map_text(copy, map_message_text, &level);
 	return copy;
 }

@@ -29,13 +29,13 @@ char **affinity_words(Wire__Vm *vm, enum affinity key)
 	return words[key];
 }
 
-static const char *words_of(const Wire__Vm *vm, enum affinity key)
+static const char *affinity_list(const Wire__Vm *vm, enum affinity key)
 {
 	return *affinity_words((Wire__Vm *)vm, key);
 }
 
 /* The first word of a list, with its length; *rest is what follows. NULL behind the last. */
-static const char *next_word(const char **rest, size_t *ret_len)
+static const char *affinity_next_word(const char **rest, size_t *ret_len)
 {
 	const char *word = *rest;
 
@@ -46,12 +46,12 @@ static const char *next_word(const char **rest, size_t *ret_len)
 	return word;
 }
 
-static bool has_word(const char *words, const char *word, size_t len)
+static bool affinity_list_has(const char *words, const char *word, size_t len)
 {
 	const char *other;
 	size_t other_len;
 
-	while ((other = next_word(&words, &other_len)) != NULL)
+	while ((other = affinity_next_word(&words, &other_len)) != NULL)
 		if (other_len == len && memcmp(other, word, len) == 0)
 			return true;
 	return false;
@@ -62,10 +62,11 @@ bool affinity_valid(const char *words)
 	const char *rest = words, *word;
 	size_t n = 0, len;
 
-	while ((word = next_word(&rest, &len)) != NULL) {
+	while ((word = affinity_next_word(&rest, &len)) != NULL) {
 		char name[AFFINITY_WORD_MAX + 1];
 
-		if (len > AFFINITY_WORD_MAX || ++n > AFFINITY_WORDS || has_word(rest, word, len))
+		if (len > AFFINITY_WORD_MAX || ++n > AFFINITY_WORDS ||
+		    affinity_list_has(rest, word, len))
 			return false;
 		memcpy(name, word, len);
 		name[len] = '\0';
@@ -121,10 +122,10 @@ static void add_tie(struct ties *ties, struct tie tie)
 static void add_words(struct ties *ties, const Wire__Vm *vm, uint32_t at)
 {
 	for (int key = 0; key < AFFINITIES; key++) {
-		const char *rest = words_of(vm, (enum affinity)key), *word;
+		const char *rest = affinity_list(vm, (enum affinity)key), *word;
 		size_t len;
 
-		while ((word = next_word(&rest, &len)) != NULL)
+		while ((word = affinity_next_word(&rest, &len)) != NULL)
 			add_tie(ties, (struct tie){ (enum affinity)key, word, len, at });
 	}
 }
@@ -297,8 +298,8 @@ const Wire__Vm *affinity_against(const struct state *state, const Wire__Vm *vm, 
 
 		if (other->id == vm->id || !(node_usage_on(other, vm) & plan_bit(node)))
 			continue;
-		while ((word = next_word(&rest, &len)) != NULL)
-			if (has_word(other->apart, word, len)) {
+		while ((word = affinity_next_word(&rest, &len)) != NULL)
+			if (affinity_list_has(other->apart, word, len)) {
 				memcpy(ret_word, word, len);
 				ret_word[len] = '\0';
 				return other;

@@ -18,7 +18,7 @@ static void name_nodes(struct apply *apply, uint64_t nodes, char *ret_text, size
 						node_name(apply->state, node));
 }
 
-static bool changed(const Wire__Vm *vm)
+static bool has_outside_change(const Wire__Vm *vm)
 {
 	return vm->chain_seen[0] || vm->changed_outside[0];
 }
@@ -49,7 +49,7 @@ static void accept_not_running(struct apply *apply, Wire__Vm *vm)
 /* What is accepted must be clear: the word for one thing is none for another. */
 static bool take_word(struct apply *apply, Wire__Vm *vm, Wire__VmAccept__What what)
 {
-	bool change = changed(vm) && what != WIRE__VM_ACCEPT__WHAT__NOT_RUNNING;
+	bool change = has_outside_change(vm) && what != WIRE__VM_ACCEPT__WHAT__NOT_RUNNING;
 	bool look = location_check_awaited(vm) && what != WIRE__VM_ACCEPT__WHAT__CHANGED;
 
 	if (change && look)

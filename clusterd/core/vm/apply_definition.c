@@ -51,17 +51,17 @@ static void refuse_large(struct apply *apply, const char *name, size_t size)
 }
 
 /* A disk has one writer, unless all who have it say that it is shared. */
-static bool clash(const Wire__Disk *a, const Wire__Disk *b)
+static bool disks_clash(const Wire__Disk *a, const Wire__Disk *b)
 {
 	return a->source[0] && strcmp(a->source, b->source) == 0 && domain_disks_clash(a, b);
 }
 
-static const Wire__Disk *clashing(const Wire__Essence *a, const Wire__Essence *b)
+static const Wire__Disk *find_clashing_disk(const Wire__Essence *a, const Wire__Essence *b)
 {
 	size_t pairs = b ? a->n_disks * b->n_disks : 0;
 
 	for (size_t p = 0; p < pairs; p++)
-		if (clash(a->disks[p % a->n_disks], b->disks[p / a->n_disks]))
+		if (disks_clash(a->disks[p % a->n_disks], b->disks[p / a->n_disks]))
 			return a->disks[p % a->n_disks];
 	return NULL;
 }
@@ -70,11 +70,11 @@ static const Wire__Disk *clashing(const Wire__Essence *a, const Wire__Essence *b
 static const Wire__Disk *disk_of_other(const Wire__Essence *essence, const Wire__Vm *other)
 {
 	bool lives = other->n_maybe || other->phase == WIRE__VM__PHASE__SAVED;
-	const Wire__Disk *disk = clashing(essence, other->essence);
+	const Wire__Disk *disk = find_clashing_disk(essence, other->essence);
 
 	if (!disk && lives)
-		disk = clashing(essence, other->live);
-	return disk || !other->change ? disk : clashing(essence, other->change->essence);
+		disk = find_clashing_disk(essence, other->live);
+	return disk || !other->change ? disk : find_clashing_disk(essence, other->change->essence);
 }
 
 static bool disks_free(struct apply *apply, const char *name, const Wire__Essence *essence)
@@ -233,8 +233,8 @@ static Wire__Essence *with_chains(const Wire__Essence *essence, const Wire__Esse
 	return whole;
 }
 
-static bool has_room(struct apply *apply, const Wire__Vm *vm, const char *xml,
-		     const Wire__Essence *essence)
+static bool definition_has_room(struct apply *apply, const Wire__Vm *vm, const char *xml,
+				const Wire__Essence *essence)
 {
 	Wire__Essence *whole = with_chains(essence, vm->essence);
 	bool fits = definition_fits(apply, vm, xml, whole);
@@ -256,7 +256,7 @@ bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t dige
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_EDIT_MIGRATING, vm->name);
 		return false;
 	}
-	return apply_vm_unchanging(apply, vm) && has_room(apply, vm, xml, essence) &&
+	return apply_vm_unchanging(apply, vm) && definition_has_room(apply, vm, xml, essence) &&
 	       disks_free(apply, vm->name, essence);
 }
 

@@ -60,7 +60,7 @@ static bool can_begin(struct apply *apply, const Wire__Vm *vm)
 	return false;
 }
 
-static bool has_room(struct apply *apply, const Wire__Vm *vm, const Wire__VmChange *change)
+static bool hotplug_has_room(struct apply *apply, const Wire__Vm *vm, const Wire__VmChange *change)
 {
 	size_t size = protobuf_c_message_get_packed_size(&change->base);
 
@@ -71,7 +71,7 @@ static bool has_room(struct apply *apply, const Wire__Vm *vm, const Wire__VmChan
 	return false;
 }
 
-static void begin(struct apply *apply, Wire__Vm *vm, const Wire__VmChange *change)
+static void hotplug_begin(struct apply *apply, Wire__Vm *vm, const Wire__VmChange *change)
 {
 	apply_vm_op_new(apply, vm, WIRE__OPERATION__KIND__CHANGE, 0);
 	record_message((ProtobufCMessage **)&vm->change, &change->base);
@@ -96,13 +96,13 @@ void apply_vm_change(struct apply *apply)
 		return;
 	if (!apply_vm_redefinable(apply, vm, change->digest, change->xml, change->essence) ||
 	    !is_as_seen(apply, vm, change) ||
-	    (change->how && (!can_begin(apply, vm) || !has_room(apply, vm, change)))) {
+	    (change->how && (!can_begin(apply, vm) || !hotplug_has_room(apply, vm, change)))) {
 		record_free(vm);
 		return;
 	}
 	apply->id = vm->id;
 	if (change->how)
-		begin(apply, vm, change);
+		hotplug_begin(apply, vm, change);
 	else
 		at_once(apply, vm, change);
 	apply_vm_close(apply, vm);

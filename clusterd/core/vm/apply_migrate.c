@@ -143,8 +143,8 @@ static void becomes_quick(struct apply *apply, uint64_t id)
 }
 
 /* Its operation is under way; it may move. */
-static void begin(struct apply *apply, Wire__Vm *vm, uint32_t id, Wire__VmMove__How how,
-		  const char *given)
+static void migration_begin(struct apply *apply, Wire__Vm *vm, uint32_t id, Wire__VmMove__How how,
+			    const char *given)
 {
 	const Wire__Node *to = state_node(apply->state, id);
 	bool live = how == WIRE__VM_MOVE__HOW__LIVE;
@@ -246,7 +246,7 @@ const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep 
 	}
 	record_message((ProtobufCMessage **)&vm->queued, NULL);
 	apply_op_mark(apply, vm->op, MSG_VM_MARK_TURN, vm->owner, apply->command->time_ms);
-	begin(apply, vm, queued->to, queued->how, step->image);
+	migration_begin(apply, vm, queued->to, queued->how, step->image);
 	return NULL;
 }
 
@@ -388,7 +388,7 @@ static bool may_plan(struct apply *apply, const Wire__Vm *vm)
 }
 
 /* Nothing of the VM changes by it. */
-static void plan(struct apply *apply, Wire__Vm *vm, uint32_t to)
+static void migration_begin_plan(struct apply *apply, Wire__Vm *vm, uint32_t to)
 {
 	apply_vm_op_new(apply, vm, WIRE__OPERATION__KIND__PLAN, to);
 	vm->action = WIRE__VM__ACTION__PLAN;
@@ -426,7 +426,7 @@ void apply_vm_move(struct apply *apply)
 	if (!move->plan && !(move->drain && stays_away(apply, vm)))
 		vm->away_from = move->drain ? vm->owner : 0;
 	if (move->plan) {
-		plan(apply, vm, move->to);
+		migration_begin_plan(apply, vm, move->to);
 		apply_vm_close(apply, vm);
 		return;
 	}
@@ -439,7 +439,7 @@ void apply_vm_move(struct apply *apply)
 	if (!move->drain && queue_is_free(apply->state, &load, vm->owner, move->to) &&
 	    !(load.to_leave & vm_phase_bit(vm->owner)) &&
 	    !(load.to_come & vm_phase_bit(move->to))) {
-		begin(apply, vm, move->to, move->how, move->image);
+		migration_begin(apply, vm, move->to, move->how, move->image);
 	} else {
 		wait_for_turn(vm, move);
 		queue_say(apply->state, vm, apply->text, sizeof(apply->text));

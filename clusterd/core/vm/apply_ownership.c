@@ -44,8 +44,8 @@ static void memory_lost(struct apply *apply, Wire__Vm *vm, enum vm_phase before,
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, "%s", vm->detail);
 }
 
-static void stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase before, bool death,
-		    const char *why)
+static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase before, bool death,
+			      const char *why)
 {
 	apply_image_unused(apply, vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
@@ -91,7 +91,7 @@ static void after_gone(struct apply *apply, Wire__Vm *vm, enum vm_phase_gone gon
 	case VM_PHASE_GONE_WAIT:
 		return;
 	case VM_PHASE_GONE_STOPPED:
-		stopped(apply, vm, before, death, why);
+		handle_vm_stopped(apply, vm, before, death, why);
 		return;
 	case VM_PHASE_GONE_GIVE_UP:
 		memory_lost(apply, vm, before, why);
@@ -174,7 +174,7 @@ bool apply_vm_two_places(struct apply *apply, Wire__Vm *vm, const Wire__Node *no
 	vm->from = vm->to = 0;
 	record_textf(&vm->detail, MSG_VM_TWO_COPIES, from, to);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, "%s", vm->detail);
-	stopped(apply, vm, VM_PHASE_ABORTING, false, vm->detail);
+	handle_vm_stopped(apply, vm, VM_PHASE_ABORTING, false, vm->detail);
 	return true;
 }
 
@@ -350,7 +350,7 @@ void apply_vm_tell_waiting(struct apply *apply, Wire__Vm *vm)
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, vm->detail);
 }
 
-static const char *step(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *s)
+static const char *take_leader_step(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *s)
 {
 	if (s->settled) {
 		vm->tries = 0;
@@ -398,7 +398,7 @@ void apply_vm_step(struct apply *apply)
 		record_free(vm);
 		return;
 	}
-	why = step(apply, vm, s);
+	why = take_leader_step(apply, vm, s);
 	if (why) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, "%s", why);
 		record_free(vm);

@@ -123,7 +123,7 @@ static bool on_running(struct apply *apply, const struct report *report)
 }
 
 /* It is not what somebody wanted, and what is to be done is known. */
-static void stopped(struct apply *apply, const struct report *report)
+static void note_disk_pause(struct apply *apply, const struct report *report)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	Wire__Vm *vm = report->vm;
@@ -146,14 +146,14 @@ static bool on_paused(struct apply *apply, const struct report *report)
 	if (vm->wanted == WIRE__VM__WANTED__PAUSED)
 		end_asked(apply, vm);
 	else if (disk_pause_by_disk(report->r->pause_reason))
-		stopped(apply, report);
+		note_disk_pause(apply, report);
 	else
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_PAUSED_ON,
 			       node_name(apply->state, report->id), report->r->pause_reason);
 	return true;
 }
 
-static const char *text_of(const Wire__VmReport *r)
+static const char *report_text(const Wire__VmReport *r)
 {
 	return r->text[0] ? r->text : MSG_VM_CAUSE_UNKNOWN;
 }
@@ -165,7 +165,7 @@ static bool has_run(Wire__Vm__Phase phase)
 }
 
 /* The guest ended while it was to run: by itself, or against everybody's will. */
-static void ended(struct apply *apply, Wire__Vm *vm, const struct report *report)
+static void handle_guest_end(struct apply *apply, Wire__Vm *vm, const struct report *report)
 {
 	const Wire__VmReport *r = report->r;
 
@@ -177,9 +177,10 @@ static void ended(struct apply *apply, Wire__Vm *vm, const struct report *report
 	}
 	if (r->cause != WIRE__VM_REPORT__CAUSE__GUEST_SHUTDOWN)
 		vm->tries++;
-	record_textf(&vm->detail, MSG_VM_ENDED_ON, node_name(apply->state, report->id), text_of(r));
+	record_textf(&vm->detail, MSG_VM_ENDED_ON, node_name(apply->state, report->id),
+		     report_text(r));
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_ENDED_ON,
-		       node_name(apply->state, report->id), text_of(r));
+		       node_name(apply->state, report->id), report_text(r));
 }
 
 /* All that may run it have failed: from now on each of them is tried once more. */
@@ -207,19 +208,20 @@ static void start_failed(struct apply *apply, Wire__Vm *vm, const struct report 
 	/* A saved one is given up when all have failed. */
 	if (!vm->image[0]) {
 		vm->tried_nodes = next_round(apply, vm);
-		apply_start_failed(apply, vm, report->id, unfit, text_of(r));
+		apply_start_failed(apply, vm, report->id, unfit, report_text(r));
 	}
-	record_textf(&vm->detail, MSG_VM_AT_NODE, node_name(apply->state, report->id), text_of(r));
+	record_textf(&vm->detail, MSG_VM_AT_NODE, node_name(apply->state, report->id),
+		     report_text(r));
 	if (r->cause == WIRE__VM_REPORT__CAUSE__CHAIN_CHANGED)
 		record_textf(&vm->detail, MSG_VM_DISKS_CHANGED, node_name(apply->state, report->id),
 			     r->text, vm->name);
 	record_text(&vm->chain_seen, r->chain);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_NOT_STARTED,
-		       node_name(apply->state, report->id), text_of(r));
+		       node_name(apply->state, report->id), report_text(r));
 }
 
 /* No other node would fare better: leave it to the administrator. */
-static void hopeless(struct apply *apply, Wire__Vm *vm)
+static void fail_without_retry(struct apply *apply, Wire__Vm *vm)
 {
 	if (vm->phase != PHASE(OFF))
 		return;
@@ -229,7 +231,7 @@ static void hopeless(struct apply *apply, Wire__Vm *vm)
 }
 
 /* A node that has no right to it has looked, and it is not there. */
-static bool looked(struct apply *apply, const struct report *report)
+static bool note_absent_on_node(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
 
@@ -249,13 +251,13 @@ static bool on_absent(struct apply *apply, const struct report *report)
 	const char *why = report->r->text[0] ? report->r->text : MSG_VM_ENDED;
 
 	if (!vm_holds(vm, report->id))
-		return looked(apply, report);
+		return note_absent_on_node(apply, report);
 	if (owner && has_run(before))
-		ended(apply, vm, report);
+		handle_guest_end(apply, vm, report);
 	if (report->from && before == PHASE(SAVING))
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_ENDED_MIGRATING,
 			       node_name(apply->state, report->id), node_name(apply->state, vm->to),
-			       text_of(report->r));
+			       report_text(report->r));
 	if (owner && (before == PHASE(STARTING) || before == PHASE(RESTORING)))
 		start_failed(apply, vm, report);
 	if (handed_over && report->r->course)
@@ -266,7 +268,7 @@ static bool on_absent(struct apply *apply, const struct report *report)
 	if (before == PHASE(STARTING) &&
 	    (report->r->cause == WIRE__VM_REPORT__CAUSE__CHAIN_CHANGED ||
 	     report->r->cause == WIRE__VM_REPORT__CAUSE__REFUSED))
-		hopeless(apply, vm);
+		fail_without_retry(apply, vm);
 	return true;
 }
 
@@ -487,7 +489,7 @@ static bool on_action(struct apply *apply, const struct report *report)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RESTARTED_INSIDE);
 	else
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_NOT_RESTARTED,
-			       text_of(report->r));
+			       report_text(report->r));
 	vm->action = WIRE__VM__ACTION__NO_ACTION;
 	apply_vm_op_end(apply, vm,
 			done ? WIRE__OPERATION__OUTCOME__DONE : WIRE__OPERATION__OUTCOME__FAILED,
@@ -527,7 +529,7 @@ static report_fn *const reports[] = {
 };
 
 /* From the node's present daemon, and about the right it holds now? */
-static bool counts(struct apply *apply, const struct report *report)
+static bool report_is_current(struct apply *apply, const struct report *report)
 {
 	const Wire__VmReport *r = report->r;
 
@@ -551,7 +553,7 @@ void apply_vm_report(struct apply *apply)
 	report.owner = vm->owner == id;
 	report.from = vm->from == id;
 	report.to = vm->to == id;
-	if (!counts(apply, &report) || what >= sizeof(reports) / sizeof(reports[0]) ||
+	if (!report_is_current(apply, &report) || what >= sizeof(reports) / sizeof(reports[0]) ||
 	    !reports[what] || !reports[what](apply, &report)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_STALE);
 		record_free(vm);

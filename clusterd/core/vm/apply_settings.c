@@ -291,7 +291,7 @@ static const struct {
 	{ "ready", apply_vm_set_ready },
 };
 
-static bool change(struct apply *apply, Wire__Vm *vm, const Wire__Param *param)
+static bool change_vm_setting(struct apply *apply, Wire__Vm *vm, const Wire__Param *param)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
 		if (strcmp(sets[i].key, param->key) == 0)
@@ -343,7 +343,7 @@ void apply_vm_set(struct apply *apply)
 	if (!vm)
 		return;
 	for (size_t i = 0; i < set->n_changes; i++)
-		if (!change(apply, vm, set->changes[i])) {
+		if (!change_vm_setting(apply, vm, set->changes[i])) {
 			record_free(vm);
 			return;
 		}

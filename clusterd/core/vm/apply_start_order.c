@@ -14,7 +14,7 @@
 
 /* ------------------------------------------------------------------ what can be set */
 
-static bool has_id(const uint64_t *ids, size_t n, uint64_t id)
+static bool id_is_listed(const uint64_t *ids, size_t n, uint64_t id)
 {
 	for (size_t i = 0; i < n; i++)
 		if (ids[i] == id)
@@ -32,7 +32,7 @@ static void replace_after(Wire__Vm *vm, const uint64_t *ids, size_t n)
 }
 
 /* One more of those that it names; each once. */
-static bool add_name(struct apply *apply, const char *name, uint64_t *ids, size_t *n)
+static bool add_predecessor(struct apply *apply, const char *name, uint64_t *ids, size_t *n)
 {
 	const Wire__Vm *other = state_vm_named(apply->state, name);
 
@@ -40,7 +40,7 @@ static bool add_name(struct apply *apply, const char *name, uint64_t *ids, size_
 		apply_refuse(apply, WIRE__VERDICT__CODE__NO_SUCH, MSG_VM_AFTER_NO_SUCH, name);
 		return false;
 	}
-	if (has_id(ids, *n, other->id))
+	if (id_is_listed(ids, *n, other->id))
 		return true;
 	if (*n == ORDER_AFTER_MAX) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__LIMIT, MSG_VM_AFTER_TOO_MANY,
@@ -59,7 +59,7 @@ bool apply_vm_set_after(struct apply *apply, Wire__Vm *vm, const char *value)
 	size_t n = 0;
 
 	while ((name = strsep(&rest, ",")) != NULL)
-		if (*name && !add_name(apply, name, ids, &n))
+		if (*name && !add_predecessor(apply, name, ids, &n))
 			return false;
 	replace_after(vm, ids, n);
 	if (!order_is_circle(apply->state, vm, why, sizeof(why)))
@@ -114,7 +114,7 @@ bool apply_vm_order_ok(struct apply *apply, const Wire__Vm *vm)
 	}
 	for (size_t i = 0; i < vm->n_after; i++)
 		if (!state_vm(apply->state, vm->after[i]) ||
-		    has_id(vm->after, i, vm->after[i])) {
+		    id_is_listed(vm->after, i, vm->after[i])) {
 			apply_refuse(apply, WIRE__VERDICT__CODE__NO_SUCH, MSG_VM_AFTER_GONE,
 				     vm->name);
 			return false;
@@ -151,7 +151,7 @@ void apply_vm_order_forget(struct apply *apply, const Wire__Vm *removed)
 		const Wire__Vm *record = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
 		Wire__Vm *vm;
 
-		if (!has_id(record->after, record->n_after, removed->id))
+		if (!id_is_listed(record->after, record->n_after, removed->id))
 			continue;
 		vm = state_open(apply->state, WIRE__TABLE__TABLE_VM, record->id);
 		drop_after(vm, removed->id);

@@ -39,7 +39,7 @@ void apply_starts_forget(Wire__Vm *vm)
 }
 
 /* What it has and can do; not how it is at this moment. */
-static Wire__NodeFacts *equipment(const Wire__NodeFacts *facts)
+static Wire__NodeFacts *copy_equipment(const Wire__NodeFacts *facts)
 {
 	Wire__NodeFacts *copy = wire_dup(&facts->base);
 
@@ -53,8 +53,8 @@ static Wire__NodeFacts *equipment(const Wire__NodeFacts *facts)
 
 bool apply_facts_differ(const Wire__NodeFacts *before, const Wire__NodeFacts *now)
 {
-	_cleanup_(wire_freep) Wire__NodeFacts *had = before ? equipment(before) : NULL;
-	_cleanup_(wire_freep) Wire__NodeFacts *has = equipment(now);
+	_cleanup_(wire_freep) Wire__NodeFacts *had = before ? copy_equipment(before) : NULL;
+	_cleanup_(wire_freep) Wire__NodeFacts *has = copy_equipment(now);
 
 	return !had || !wire_equal(&had->base, &has->base);
 }
@@ -96,7 +96,7 @@ void apply_starts_removed(struct apply *apply, Wire__Vm *vm, uint32_t node)
 		begin_anew(apply, vm, node, MSG_VM_NODE_REMOVED);
 }
 
-static void ask_again(struct apply *apply, Wire__Vm *vm, uint32_t node)
+static void retry_on_changed_node(struct apply *apply, Wire__Vm *vm, uint32_t node)
 {
 	if (forget_node(vm, node) || vm->phase == WIRE__VM__PHASE__FAILED)
 		begin_anew(apply, vm, node, MSG_VM_NODE_CHANGED);
@@ -113,7 +113,7 @@ void apply_node_changed(struct apply *apply, uint32_t node)
 		if (!given_up && !((vm->failed_nodes | vm->unfit_nodes) & vm_phase_bit(node)))
 			continue;
 		copy = apply_vm_open(apply, vm->id);
-		ask_again(apply, copy, node);
+		retry_on_changed_node(apply, copy, node);
 		apply_vm_close(apply, copy);
 	}
 }

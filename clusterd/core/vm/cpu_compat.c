@@ -53,7 +53,7 @@ bool cpu_mode_valid(const struct state *state, const char *value)
 
 /* ------------------------------------------------------------------ starts */
 
-static bool is_known(const Wire__Node *node)
+static bool cpu_is_known(const Wire__Node *node)
 {
 	return node->facts && node->facts->cpu_features[0];
 }
@@ -66,7 +66,7 @@ static bool is_kvm(const Wire__Vm *vm)
 /* What the node told is what KVM gives, if it has that; emulated processors are others. */
 static bool is_told_of(const Wire__Node *node, const Wire__Vm *vm)
 {
-	return is_known(node) && vm->essence && is_kvm(vm) == node->facts->kvm;
+	return cpu_is_known(node) && vm->essence && is_kvm(vm) == node->facts->kvm;
 }
 
 /* Those that have told of such processors. For free(). */
@@ -79,7 +79,7 @@ static struct cpu *cpus_of(const struct state *state, bool kvm, size_t *ret_n)
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		const Wire__NodeFacts *facts = node->facts;
 
-		if (is_known(node) && !node->witness && facts->kvm == kvm)
+		if (cpu_is_known(node) && !node->witness && facts->kvm == kvm)
 			cpus[n++] = (struct cpu){ facts->cpu_vendor, facts->cpu_model,
 						  facts->cpu_features, facts->cpu_basic,
 						  facts->cpu_known, facts->address_bits };
@@ -104,7 +104,7 @@ static uint32_t bits_of_all(const struct state *state, const Wire__NodeFacts *fa
 	return cpu_address_bits(cpus, n, facts->cpu_vendor);
 }
 
-static Wire__CpuGiven *give(const struct cpu_choice *choice)
+static Wire__CpuGiven *cpu_given_new(const struct cpu_choice *choice)
 {
 	Wire__CpuGiven *given = wire_new(&wire__cpu_given__descriptor);
 
@@ -126,9 +126,9 @@ static Wire__CpuGiven *model_given(const struct state *state, const Wire__Vm *vm
 	switch (cpu_mode_of(vm)) {
 	case CPU_CLUSTER:
 		return cpu_baseline(state, node->facts->cpu_vendor, node->facts->kvm, &choice)
-			       ? give(&choice) : NULL;
+			       ? cpu_given_new(&choice) : NULL;
 	case CPU_2008R2:
-		return cpu_2008r2(node->facts->cpu_vendor, &choice) ? give(&choice) : NULL;
+		return cpu_2008r2(node->facts->cpu_vendor, &choice) ? cpu_given_new(&choice) : NULL;
 	case CPU_OFF:
 		given = wire_new(&wire__cpu_given__descriptor);
 		given->host = true;
@@ -293,7 +293,7 @@ static Wire__Needs needs_of(const struct state *state, const Wire__Vm *vm)
 
 	if (vm->needs)
 		return *vm->needs;
-	if (node && is_known(node)) {
+	if (node && cpu_is_known(node)) {
 		needs.cpu_vendor = node->facts->cpu_vendor;
 		needs.cpu_features = node->facts->cpu_features;
 	}

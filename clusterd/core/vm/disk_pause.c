@@ -7,18 +7,18 @@
 #include "domain/volume_path.h"
 #include "messages/vm.h"
 
-static bool is_full(const char *reason)
+static bool reason_is_no_space(const char *reason)
 {
 	return strcmp(reason, "nospace") == 0;
 }
 
 bool disk_pause_by_disk(const char *reason)
 {
-	return is_full(reason) || strcmp(reason, "ioerror") == 0;
+	return reason_is_no_space(reason) || strcmp(reason, "ioerror") == 0;
 }
 
 /* The first that is named. What runs may have others than its definition. */
-static const Wire__Disk *find_disk(const Wire__Essence *essence, const char *disks)
+static const Wire__Disk *first_named_disk(const Wire__Essence *essence, const char *disks)
 {
 	size_t len = strcspn(disks, " ");
 
@@ -44,16 +44,17 @@ static const Wire__Volume *volume_of(const struct state *state, const char *path
 void disk_pause_explain(const struct state *state, const Wire__Vm *vm, const char *reason,
 			const char *disks, struct buf *out)
 {
-	const Wire__Disk *disk = find_disk(vm->live, disks);
+	const Wire__Disk *disk = first_named_disk(vm->live, disks);
 	_cleanup_(buf_free) struct buf where = { 0 };
 	const Wire__Volume *volume;
 
 	if (!disk)
-		disk = find_disk(vm->essence, disks);
+		disk = first_named_disk(vm->essence, disks);
 	volume = disk ? volume_of(state, disk->source) : NULL;
 	if (disk)
 		buf_printf(&where, MSG_VM_WHICH_DISK, disk->target, disk->source);
 	if (volume)
 		buf_printf(&where, MSG_VM_ON_VOLUME, volume->name);
-	buf_printf(out, is_full(reason) ? MSG_VM_DISK_FULL : MSG_VM_DISK_ERROR, buf_str(&where));
+	buf_printf(out, reason_is_no_space(reason) ? MSG_VM_DISK_FULL : MSG_VM_DISK_ERROR,
+		   buf_str(&where));
 }

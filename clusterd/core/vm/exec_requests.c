@@ -80,7 +80,7 @@ static Wire__AgentRequest *new_ask(struct vm_context *turn, unsigned slot, enum 
 	return request;
 }
 
-static uint32_t seconds(const struct vm_context *turn, enum setting_id setting)
+static uint32_t setting_as_ms(const struct vm_context *turn, enum setting_id setting)
 {
 	return (uint32_t)(state_setting_number(turn->core->state, setting) * 1000);
 }
@@ -112,7 +112,7 @@ void exec_ask_start(struct vm_context *turn)
 	Wire__AgentRequest *request;
 	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
 
-	request = new_ask(turn, SLOT_MAIN, ASK_START, seconds(turn, SET_VM_START_TIMEOUT_S));
+	request = new_ask(turn, SLOT_MAIN, ASK_START, setting_as_ms(turn, SET_VM_START_TIMEOUT_S));
 	wire_set(&start->xml, turn->vm->xml);
 	wire_set(&start->chain_accepted, turn->vm->chain_accepted);
 	wire_set(&start->last_chain, turn->vm->chain_last);
@@ -133,7 +133,7 @@ void exec_ask_start(struct vm_context *turn)
 void exec_ask_stop(struct vm_context *turn)
 {
 	uint32_t grace_s = turn->vm->stop_timeout_s;
-	uint32_t grace_ms = grace_s ? grace_s * 1000 : seconds(turn, SET_VM_STOP_TIMEOUT_S);
+	uint32_t grace_ms = grace_s ? grace_s * 1000 : setting_as_ms(turn, SET_VM_STOP_TIMEOUT_S);
 	Wire__DomStop *stop = wire_new(&wire__dom_stop__descriptor);
 	Wire__AgentRequest *request;
 
@@ -277,7 +277,7 @@ void exec_ask_hand_over(struct vm_context *turn)
 void exec_ask_save(struct vm_context *turn)
 {
 	Wire__AgentRequest *request =
-		new_ask(turn, SLOT_MAIN, ASK_SAVE, seconds(turn, SET_VM_SAVE_TIMEOUT_S));
+		new_ask(turn, SLOT_MAIN, ASK_SAVE, setting_as_ms(turn, SET_VM_SAVE_TIMEOUT_S));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_SAVE;
 	request->save = wire_new(&wire__dom_save__descriptor);
@@ -291,7 +291,7 @@ void exec_ask_save(struct vm_context *turn)
 void exec_ask_restore(struct vm_context *turn)
 {
 	Wire__AgentRequest *request =
-		new_ask(turn, SLOT_MAIN, ASK_RESTORE, seconds(turn, SET_VM_SAVE_TIMEOUT_S));
+		new_ask(turn, SLOT_MAIN, ASK_RESTORE, setting_as_ms(turn, SET_VM_SAVE_TIMEOUT_S));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_RESTORE;
 	request->restore = wire_new(&wire__dom_restore__descriptor);
@@ -320,7 +320,7 @@ void exec_ask_change(struct vm_context *turn)
 
 /* ------------------------------------------------------------------ reports */
 
-static bool said_lately(struct vm_context *turn, Wire__VmReport__What what)
+static bool vm_reported_lately(struct vm_context *turn, Wire__VmReport__What what)
 {
 	struct local_vm *duty = turn->duty;
 	struct core *core = turn->core;
@@ -389,7 +389,7 @@ void exec_report(struct vm_context *turn, Wire__VmReport__What what, Wire__VmRep
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
 	const struct exec_done *start = exec_done(turn, ASK_START);
 
-	if (said_lately(turn, what))
+	if (vm_reported_lately(turn, what))
 		return;
 	report.what = what;
 	report.cause = cause;
@@ -411,7 +411,7 @@ void exec_report_action(struct vm_context *turn, Wire__VmReport__What what, cons
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
 	char difference[WIRE_TEXT_MAX + 1] = "";
 
-	if (said_lately(turn, what))
+	if (vm_reported_lately(turn, what))
 		return;
 	if (expected && duty->live) {
 		if (!turn->vm->pending_restart)
@@ -433,7 +433,7 @@ void exec_report_ready(struct vm_context *turn)
 {
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
 
-	if (said_lately(turn, WIRE__VM_REPORT__WHAT__READY_NOW))
+	if (vm_reported_lately(turn, WIRE__VM_REPORT__WHAT__READY_NOW))
 		return;
 	report.what = WIRE__VM_REPORT__WHAT__READY_NOW;
 	report.ready = turn->vm->ready;

@@ -31,22 +31,22 @@ enum { LEASE_MS = 90000 };
 /* Between two tries to let a guest go on that a disk has stopped. */
 enum { RETRY_MIN_MS = 2000, RETRY_MAX_MS = 30000 };
 
-static bool is(const struct vm_context *turn, Wire__DomainNews__State state)
+static bool domain_is(const struct vm_context *turn, Wire__DomainNews__State state)
 {
 	return turn->duty->state == state;
 }
 
-static bool absent(const struct vm_context *turn)
+static bool is_absent(const struct vm_context *turn)
 {
-	return is(turn, STATE(ABSENT));
+	return domain_is(turn, STATE(ABSENT));
 }
 
-static bool me(const struct vm_context *turn, uint32_t node)
+static bool is_self(const struct vm_context *turn, uint32_t node)
 {
 	return turn->core->node == node;
 }
 
-static const char *text_of(const struct vm_context *turn, const struct exec_done *done)
+static const char *result_text(const struct vm_context *turn, const struct exec_done *done)
 {
 	if (done && done->text && *done->text)
 		return done->text;
@@ -60,7 +60,7 @@ static bool paused_by_move(const struct vm_context *turn)
 					       "postcopy", "api-error" };
 	const char *reason = turn->duty->reason;
 
-	if (!is(turn, STATE(PAUSED)) && !is(turn, STATE(COMPLETE)))
+	if (!domain_is(turn, STATE(PAUSED)) && !domain_is(turn, STATE(COMPLETE)))
 		return false;
 	for (size_t i = 0; reason && i < sizeof(reasons) / sizeof(reasons[0]); i++)
 		if (strcmp(reasons[i], reason) == 0)
@@ -77,7 +77,7 @@ static void ask_once(struct vm_context *turn, unsigned slot, enum exec_request k
 /* A copy that has no part in the phase: away with it, and say so. */
 static void no_part(struct vm_context *turn)
 {
-	if (absent(turn)) {
+	if (is_absent(turn)) {
 		if (!exec_busy(turn, SLOT_MAIN))
 			exec_report_absent(turn, CAUSE(KILLED), MSG_VM_REMOVED_COPY);
 		return;
@@ -152,30 +152,30 @@ static bool may_run_elsewhere(struct vm_context *turn)
 	return true;
 }
 
-static void starting(struct vm_context *turn)
+static void phase_starting(struct vm_context *turn)
 {
 	const struct exec_done *done = exec_done(turn, ASK_START);
 	struct executor *executor = turn->core->executor;
 
-	if (is(turn, STATE(RUNNING))) {
+	if (domain_is(turn, STATE(RUNNING))) {
 		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 		return;
 	}
 	if (exec_busy(turn, SLOT_MAIN))
 		return;
-	if (turn->vm->look && absent(turn)) {
+	if (turn->vm->look && is_absent(turn)) {
 		give_back(turn);
 		return;
 	}
-	if (done && absent(turn)) {
+	if (done && is_absent(turn)) {
 		/* Started, and gone again before anybody was told: that is a death, too. */
 		if (done->code == WIRE__AGENT_REPLY__CODE__OK)
-			exec_report_absent(turn, turn->duty->cause, text_of(turn, NULL));
+			exec_report_absent(turn, turn->duty->cause, result_text(turn, NULL));
 		else
-			exec_report_absent(turn, start_cause(done), text_of(turn, done));
+			exec_report_absent(turn, start_cause(done), result_text(turn, done));
 		return;
 	}
-	if (!absent(turn)) {
+	if (!is_absent(turn)) {
 		/* Half made by an agent that died: begin again from nothing. */
 		ask_once(turn, SLOT_SIDE, ASK_KILL);
 		return;
@@ -196,8 +196,8 @@ static void starting(struct vm_context *turn)
  */
 static void tell_started(struct vm_context *turn)
 {
-	if (turn->vm->phase == WIRE__VM__PHASE__STARTING && me(turn, turn->vm->owner) &&
-	    is(turn, STATE(RUNNING)))
+	if (turn->vm->phase == WIRE__VM__PHASE__STARTING && is_self(turn, turn->vm->owner) &&
+	    domain_is(turn, STATE(RUNNING)))
 		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 }
 
@@ -252,7 +252,7 @@ static uint64_t retry_at_ms(const struct vm_context *turn)
  * Whether the storage is back, or has room, only a write can tell: so the guest is let go on, which
  * begins with the one that failed.
  */
-static void retry(struct vm_context *turn)
+static void retry_paused_write(struct vm_context *turn)
 {
 	uint64_t at_ms = retry_at_ms(turn);
 
@@ -281,12 +281,12 @@ static void run_paused(struct vm_context *turn)
 			    disk_pause_by_disk(reason) ? turn->duty->text : "");
 	else if (disk_pause_by_disk(reason) && vm->wanted == WIRE__VM__WANTED__RUNNING &&
 		 turn->duty->dropped != vm->generation && !vm->change)
-		retry(turn);
+		retry_paused_write(turn);
 }
 
-static void run(struct vm_context *turn)
+static void phase_run(struct vm_context *turn)
 {
-	if (!me(turn, turn->vm->owner)) {
+	if (!is_self(turn, turn->vm->owner)) {
 		no_part(turn);
 		return;
 	}
@@ -299,7 +299,7 @@ static void run(struct vm_context *turn)
 		run_paused(turn);
 		break;
 	case STATE(ABSENT):
-		exec_report_absent(turn, turn->duty->cause, text_of(turn, NULL));
+		exec_report_absent(turn, turn->duty->cause, result_text(turn, NULL));
 		return;
 	default:
 		break;
@@ -323,13 +323,13 @@ static void gone_off(struct vm_context *turn)
 	exec_report_absent(turn, CAUSE(KILLED), done && *done->text ? done->text : MSG_VM_STOPPED);
 }
 
-static void stopping(struct vm_context *turn)
+static void phase_stopping(struct vm_context *turn)
 {
-	if (!me(turn, turn->vm->owner)) {
+	if (!is_self(turn, turn->vm->owner)) {
 		no_part(turn);
 		return;
 	}
-	if (absent(turn)) {
+	if (is_absent(turn)) {
 		gone_off(turn);
 		return;
 	}
@@ -350,7 +350,7 @@ static bool move_again(struct vm_context *turn, const struct exec_done *done)
 	const struct local_vm *duty = turn->duty;
 
 	if (done->code != WIRE__AGENT_REPLY__CODE__FAILED || turn->vm->cancel ||
-	    !is(turn, STATE(RUNNING)) || duty->moves >= MOVES_MAX ||
+	    !domain_is(turn, STATE(RUNNING)) || duty->moves >= MOVES_MAX ||
 	    done->at_ms >= duty->moved_ms + MOVE_BEGINS_MS)
 		return false;
 	if (turn->core->now_ms >= done->at_ms + MOVE_PAUSE_MS)
@@ -384,7 +384,7 @@ static void source_gone(struct vm_context *turn, const struct exec_done *done)
 
 	if (!word_may_come(turn))
 		exec_report_absent(turn, turn->duty->cause,
-				   handed_over ? MSG_VM_HANDED_OVER : text_of(turn, done));
+				   handed_over ? MSG_VM_HANDED_OVER : result_text(turn, done));
 }
 
 static void copying_source(struct vm_context *turn)
@@ -395,7 +395,7 @@ static void copying_source(struct vm_context *turn)
 		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
 	if (exec_busy(turn, SLOT_MAIN))
 		return;
-	if (absent(turn)) {
+	if (is_absent(turn)) {
 		source_gone(turn, done);
 		return;
 	}
@@ -408,7 +408,7 @@ static void copying_source(struct vm_context *turn)
 			    done && done->code == WIRE__AGENT_REPLY__CODE__HOPELESS
 				    ? CAUSE(HOPELESS)
 				    : CAUSE(UNKNOWN),
-			    done ? text_of(turn, done) : MSG_VM_CANCELLED);
+			    done ? result_text(turn, done) : MSG_VM_CANCELLED);
 		return;
 	}
 	if (turn->duty->job)
@@ -421,7 +421,7 @@ static void copying_destination(struct vm_context *turn)
 {
 	struct local_vm *duty = turn->duty;
 
-	if (is(turn, STATE(COMPLETE))) {
+	if (domain_is(turn, STATE(COMPLETE))) {
 		exec_report(turn, SAYS(READY), CAUSE(UNKNOWN), "");
 		return;
 	}
@@ -436,43 +436,43 @@ static void copying_destination(struct vm_context *turn)
 	 * the agent has not told of yet, it will have by then.
 	 */
 	if (turn->core->now_ms < duty->alone_ms + COMPLETE_GRACE_MS &&
-	    !(absent(turn) && duty->cause == CAUSE(INCOMING_LOST)))
+	    !(is_absent(turn) && duty->cause == CAUSE(INCOMING_LOST)))
 		update_wake(turn->update, duty->alone_ms + COMPLETE_GRACE_MS);
-	else if (absent(turn))
+	else if (is_absent(turn))
 		exec_report_absent(turn, CAUSE(INCOMING_LOST), MSG_VM_COPY_GONE);
 	else
 		ask_once(turn, SLOT_SIDE, ASK_KILL);
 }
 
-static void copying(struct vm_context *turn)
+static void phase_copying(struct vm_context *turn)
 {
-	if (me(turn, turn->vm->from))
+	if (is_self(turn, turn->vm->from))
 		copying_source(turn);
-	else if (me(turn, turn->vm->to))
+	else if (is_self(turn, turn->vm->to))
 		copying_destination(turn);
 	else
 		no_part(turn);
 }
 
-static void go(struct vm_context *turn)
+static void phase_go(struct vm_context *turn)
 {
 	const struct exec_done *done = exec_done(turn, ASK_HAND_OVER);
 
-	if (me(turn, turn->vm->to)) {
-		if (absent(turn))
-			exec_report_absent(turn, CAUSE(INCOMING_LOST), text_of(turn, NULL));
+	if (is_self(turn, turn->vm->to)) {
+		if (is_absent(turn))
+			exec_report_absent(turn, CAUSE(INCOMING_LOST), result_text(turn, NULL));
 		return;
 	}
-	if (!me(turn, turn->vm->from)) {
+	if (!is_self(turn, turn->vm->from)) {
 		no_part(turn);
 		return;
 	}
-	if (absent(turn)) {
+	if (is_absent(turn)) {
 		source_gone(turn, done);
 		return;
 	}
 	if (done && done->code == WIRE__AGENT_REPLY__CODE__RAN_ON)
-		exec_report(turn, SAYS(GO_REFUSED), CAUSE(UNKNOWN), text_of(turn, done));
+		exec_report(turn, SAYS(GO_REFUSED), CAUSE(UNKNOWN), result_text(turn, done));
 	else if (!exec_busy(turn, SLOT_SIDE) && !exec_too_soon(turn, ASK_HAND_OVER))
 		exec_ask_hand_over(turn);
 }
@@ -489,7 +489,7 @@ static void copying_deaf(struct vm_context *turn)
 
 	if (exec_busy(turn, SLOT_MAIN))
 		return;
-	if (absent(turn))
+	if (is_absent(turn))
 		source_gone(turn, done);
 	else if (!done || done->code != WIRE__AGENT_REPLY__CODE__OK)
 		exec_report(turn, SAYS(MOVE_FAILED), CAUSE(UNKNOWN),
@@ -500,26 +500,26 @@ void exec_run_deaf(struct vm_context *turn)
 {
 	const Wire__Vm *vm = turn->vm;
 
-	if (vm->unmanaged || !me(turn, vm->from))
+	if (vm->unmanaged || !is_self(turn, vm->from))
 		return;
 	if (vm->phase == WIRE__VM__PHASE__GO)
-		go(turn);
-	else if (vm->phase == WIRE__VM__PHASE__COPYING && me(turn, vm->owner))
+		phase_go(turn);
+	else if (vm->phase == WIRE__VM__PHASE__COPYING && is_self(turn, vm->owner))
 		copying_deaf(turn);
 }
 
-static void resuming(struct vm_context *turn)
+static void phase_resuming(struct vm_context *turn)
 {
-	if (!me(turn, turn->vm->owner)) {
+	if (!is_self(turn, turn->vm->owner)) {
 		no_part(turn);
 		return;
 	}
-	if (is(turn, STATE(RUNNING)))
+	if (domain_is(turn, STATE(RUNNING)))
 		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
-	else if (absent(turn))
-		exec_report_absent(turn, CAUSE(INCOMING_LOST), text_of(turn, NULL));
-	else if (!is(turn, STATE(COMPLETE)) && !is(turn, STATE(PAUSED)) &&
-		 !is(turn, STATE(INCOMING)))
+	else if (is_absent(turn))
+		exec_report_absent(turn, CAUSE(INCOMING_LOST), result_text(turn, NULL));
+	else if (!domain_is(turn, STATE(COMPLETE)) && !domain_is(turn, STATE(PAUSED)) &&
+		 !domain_is(turn, STATE(INCOMING)))
 		return;
 	else if (turn->vm->wanted == WIRE__VM__WANTED__PAUSED)
 		/* It is here, and it is to stay paused: not even for a moment does it run. */
@@ -528,14 +528,14 @@ static void resuming(struct vm_context *turn)
 		ask_once(turn, SLOT_MAIN, ASK_RESUME);
 }
 
-static void aborting(struct vm_context *turn)
+static void phase_aborting(struct vm_context *turn)
 {
-	if (!me(turn, turn->vm->from)) {
+	if (!is_self(turn, turn->vm->from)) {
 		no_part(turn);
 		return;
 	}
-	if (absent(turn))
-		exec_report_absent(turn, turn->duty->cause, text_of(turn, NULL));
+	if (is_absent(turn))
+		exec_report_absent(turn, turn->duty->cause, result_text(turn, NULL));
 	else if (turn->duty->job)
 		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
 	else if (paused_by_move(turn) && turn->vm->wanted == WIRE__VM__WANTED__RUNNING)
@@ -548,10 +548,10 @@ static void save_over(struct vm_context *turn, const struct exec_done *done)
 {
 	if (done->code == WIRE__AGENT_REPLY__CODE__OK)
 		exec_report(turn, SAYS(SAVED), CAUSE(UNKNOWN), "");
-	else if (absent(turn))
-		exec_report_absent(turn, CAUSE(CRASHED), text_of(turn, done));
+	else if (is_absent(turn))
+		exec_report_absent(turn, CAUSE(CRASHED), result_text(turn, done));
 	else
-		exec_report(turn, SAYS(SAVE_FAILED), CAUSE(UNKNOWN), text_of(turn, done));
+		exec_report(turn, SAYS(SAVE_FAILED), CAUSE(UNKNOWN), result_text(turn, done));
 }
 
 /* No result by its deadline is no end, nor is a connection to libvirt that was lost. */
@@ -574,20 +574,20 @@ static void end_save(struct vm_context *turn, const struct exec_done *done)
 
 	if (exec_busy(turn, SLOT_SIDE))
 		return;
-	if (!absent(turn) && (!asked || turn->duty->job))
+	if (!is_absent(turn) && (!asked || turn->duty->job))
 		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
-	else if (is(turn, STATE(RUNNING)) || is(turn, STATE(PAUSED)))
+	else if (domain_is(turn, STATE(RUNNING)) || domain_is(turn, STATE(PAUSED)))
 		exec_report(turn, SAYS(SAVE_FAILED), CAUSE(UNKNOWN),
 			    done->text && *done->text ? done->text : MSG_VM_SAVE_TIMEOUT);
-	else if (absent(turn) && !exec_too_soon(turn, ASK_SAVE))
+	else if (is_absent(turn) && !exec_too_soon(turn, ASK_SAVE))
 		exec_ask_save(turn);
 }
 
-static void saving(struct vm_context *turn)
+static void phase_saving(struct vm_context *turn)
 {
 	const struct exec_done *done = exec_done(turn, ASK_SAVE);
 
-	if (!me(turn, turn->vm->from)) {
+	if (!is_self(turn, turn->vm->from)) {
 		no_part(turn);
 		return;
 	}
@@ -606,11 +606,11 @@ static void saving(struct vm_context *turn)
 		exec_ask_save(turn);
 }
 
-static void restoring(struct vm_context *turn)
+static void phase_restoring(struct vm_context *turn)
 {
 	const struct exec_done *done = exec_done(turn, ASK_RESTORE);
 
-	if (!me(turn, turn->vm->owner)) {
+	if (!is_self(turn, turn->vm->owner)) {
 		no_part(turn);
 		return;
 	}
@@ -620,10 +620,10 @@ static void restoring(struct vm_context *turn)
 		return;
 	if (!done)
 		exec_ask_restore(turn);
-	else if (done->code == WIRE__AGENT_REPLY__CODE__OK && !absent(turn))
+	else if (done->code == WIRE__AGENT_REPLY__CODE__OK && !is_absent(turn))
 		exec_report(turn, SAYS(RESTORED), CAUSE(UNKNOWN), "");
-	else if (absent(turn))
-		exec_report_absent(turn, CAUSE(START_FAILED), text_of(turn, done));
+	else if (is_absent(turn))
+		exec_report_absent(turn, CAUSE(START_FAILED), result_text(turn, done));
 	else
 		ask_once(turn, SLOT_SIDE, ASK_KILL);
 }
@@ -632,17 +632,17 @@ static void restoring(struct vm_context *turn)
 
 static void (*const handlers[])(struct vm_context *turn) = {
 	[WIRE__VM__PHASE__OFF] = no_part,
-	[WIRE__VM__PHASE__STARTING] = starting,
-	[WIRE__VM__PHASE__RUN] = run,
-	[WIRE__VM__PHASE__STOPPING] = stopping,
-	[WIRE__VM__PHASE__COPYING] = copying,
-	[WIRE__VM__PHASE__GO] = go,
-	[WIRE__VM__PHASE__RESUMING] = resuming,
-	[WIRE__VM__PHASE__ABORTING] = aborting,
-	[WIRE__VM__PHASE__SAVING] = saving,
+	[WIRE__VM__PHASE__STARTING] = phase_starting,
+	[WIRE__VM__PHASE__RUN] = phase_run,
+	[WIRE__VM__PHASE__STOPPING] = phase_stopping,
+	[WIRE__VM__PHASE__COPYING] = phase_copying,
+	[WIRE__VM__PHASE__GO] = phase_go,
+	[WIRE__VM__PHASE__RESUMING] = phase_resuming,
+	[WIRE__VM__PHASE__ABORTING] = phase_aborting,
+	[WIRE__VM__PHASE__SAVING] = phase_saving,
 	[WIRE__VM__PHASE__SAVED] = no_part,
-	[WIRE__VM__PHASE__RESTORING] = restoring,
-	[WIRE__VM__PHASE__CONSUMED] = resuming,
+	[WIRE__VM__PHASE__RESTORING] = phase_restoring,
+	[WIRE__VM__PHASE__CONSUMED] = phase_resuming,
 	[WIRE__VM__PHASE__FAILED] = no_part,
 };
 
@@ -654,16 +654,16 @@ static void run_unknown(struct vm_context *turn)
 {
 	const Wire__Vm *vm = turn->vm;
 
-	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && me(turn, vm->owner))
-		stopping(turn);
+	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && is_self(turn, vm->owner))
+		phase_stopping(turn);
 }
 
 void exec_run(struct vm_context *turn)
 {
 	const Wire__Vm *vm = turn->vm;
-	bool here = !absent(turn) && !is(turn, STATE(UNKNOWN));
+	bool here = !is_absent(turn) && !domain_is(turn, STATE(UNKNOWN));
 
-	if (is(turn, STATE(UNKNOWN))) {
+	if (domain_is(turn, STATE(UNKNOWN))) {
 		run_unknown(turn);
 		return;
 	}
@@ -686,7 +686,7 @@ void exec_run(struct vm_context *turn)
 	}
 	if ((unsigned)vm->phase >= sizeof(handlers) / sizeof(handlers[0]))
 		return;
-	if (vm->phase == WIRE__VM__PHASE__STARTING && !me(turn, vm->owner))
+	if (vm->phase == WIRE__VM__PHASE__STARTING && !is_self(turn, vm->owner))
 		no_part(turn);
 	else
 		handlers[vm->phase](turn);

@@ -26,7 +26,7 @@ static bool is_device(const Wire__Nic *nic)
 	return strcmp(nic->kind, "hostdev") == 0;
 }
 
-static bool begins(const char *text, const char *with)
+static bool has_prefix(const char *text, const char *with)
 {
 	return strncmp(text, with, strlen(with)) == 0;
 }
@@ -34,7 +34,7 @@ static bool begins(const char *text, const char *with)
 /* The file behind a port of a guest, which libvirt makes, but for its directory. */
 static const char *file_of(const char *name)
 {
-	return begins(name, "file /") ? name + strlen("file ") : NULL;
+	return has_prefix(name, "file /") ? name + strlen("file ") : NULL;
 }
 
 /* Of a line of domain/hardware_devices.c, which ends in a digest if it was too long. */
@@ -46,11 +46,11 @@ static const char *of_device(const char *line)
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
 		const char *name = line + strlen(kinds[i]);
 
-		if (!begins(line, kinds[i]) || strstr(line, " ~"))
+		if (!has_prefix(line, kinds[i]) || strstr(line, " ~"))
 			continue;
-		if (begins(line, "serial ") || begins(line, "parallel "))
+		if (has_prefix(line, "serial ") || has_prefix(line, "parallel "))
 			return file_of(name) ? name : NULL;
-		return begins(name, "optional ") ? NULL : name;
+		return has_prefix(name, "optional ") ? NULL : name;
 	}
 	return NULL;
 }
@@ -84,14 +84,14 @@ const char *host_resource_running_loader(const Wire__Vm *vm)
 	return vm->live && vm->live->loader[0] ? vm->live->loader : NULL;
 }
 
-static int compare(const void *a, const void *b)
+static int compare_resource_names(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 bool host_resource_is_in(char *const *names, size_t n, const char *name)
 {
-	return n && bsearch(&name, names, n, sizeof(*names), compare);
+	return n && bsearch(&name, names, n, sizeof(*names), compare_resource_names);
 }
 
 /*
@@ -101,7 +101,7 @@ bool host_resource_is_in(char *const *names, size_t n, const char *name)
  */
 static bool is_made_for_start(const struct state *state, const char *name)
 {
-	if (!begins(name, "/dev/") && !file_of(name))
+	if (!has_prefix(name, "/dev/") && !file_of(name))
 		return false;
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
@@ -136,7 +136,8 @@ const char *host_resource_missing(const struct state *state, const Wire__Essence
 			snprintf(room, size, MSG_VM_NODE_LACKS_DIRECTORY, file_of(name));
 		else
 			snprintf(room, size,
-				 begins(name, "pci ") ? MSG_VM_NODE_LACKS_PCI : MSG_VM_NODE_LACKS,
+				 has_prefix(name, "pci ") ? MSG_VM_NODE_LACKS_PCI
+							  : MSG_VM_NODE_LACKS,
 				 name);
 		record_line(room, size);
 		return room;
@@ -146,7 +147,7 @@ const char *host_resource_missing(const struct state *state, const Wire__Essence
 
 static bool is_tie(const char *name)
 {
-	return begins(name, "pci ") || begins(name, "usb ") || begins(name, "mdev ");
+	return has_prefix(name, "pci ") || has_prefix(name, "usb ") || has_prefix(name, "mdev ");
 }
 
 const char *host_resource_next_tie(const Wire__Essence *essence, size_t *at)
@@ -217,7 +218,7 @@ uint32_t host_resource_wrote(const struct state *state, const Wire__Vm *vm)
 static bool is_same_disk(const char *there, const char *here)
 {
 	static const char by_id[] = "/dev/disk/by-id/";
-	bool are_ids = begins(there, by_id) && begins(here, by_id);
+	bool are_ids = has_prefix(there, by_id) && has_prefix(here, by_id);
 
 	return strcmp(there, here) == 0 ||
 	       (are_ids && wwid_same(there + strlen(by_id), here + strlen(by_id)));
@@ -243,7 +244,7 @@ const char *host_resource_other_disk(const struct state *state, const Wire__Vm *
 
 /* ------------------------------------------------------------------ of all of them */
 
-static bool on_volume(const struct state *state, const char *name)
+static bool resource_is_on_volume(const struct state *state, const char *name)
 {
 	const char *path = file_of(name) ? file_of(name) : name;
 
@@ -262,7 +263,7 @@ bool host_resource_is_any(const struct state *state, const Wire__Vm *vm)
 	size_t at = 0;
 
 	while (vm->essence && (name = host_resource_next(vm->essence, &at)))
-		if (!on_volume(state, name))
+		if (!resource_is_on_volume(state, name))
 			return true;
 	return false;
 }
@@ -274,9 +275,9 @@ struct names_found {
 };
 
 /* name: NULL is fine. */
-static void add_name(struct names_found *found, const char *name)
+static void add_resource_name(struct names_found *found, const char *name)
 {
-	if (!name || on_volume(found->state, name))
+	if (!name || resource_is_on_volume(found->state, name))
 		return;
 	if (found->n == found->cap) {
 		found->cap = found->cap ? 2 * found->cap : 16;
@@ -286,7 +287,7 @@ static void add_name(struct names_found *found, const char *name)
 }
 
 /* Sorted; some of them several times. */
-static size_t collect(const struct state *state, const char ***ret)
+static size_t collect_resource_names(const struct state *state, const char ***ret)
 {
 	struct names_found found = { .state = state };
 
@@ -298,19 +299,19 @@ static size_t collect(const struct state *state, const char ***ret)
 		if (vm->unmanaged)
 			continue;
 		while (vm->essence && (name = host_resource_next(vm->essence, &at)))
-			add_name(&found, name);
-		add_name(&found, host_resource_template(vm));
-		add_name(&found, host_resource_running_loader(vm));
+			add_resource_name(&found, name);
+		add_resource_name(&found, host_resource_template(vm));
+		add_resource_name(&found, host_resource_running_loader(vm));
 	}
 	if (found.n > 1)
-		qsort(found.names, found.n, sizeof(*found.names), compare);
+		qsort(found.names, found.n, sizeof(*found.names), compare_resource_names);
 	*ret = found.names;
 	return found.n;
 }
 
 static int compare_back(const void *a, const void *b)
 {
-	return compare(b, a);
+	return compare_resource_names(b, a);
 }
 
 struct names_room {
@@ -342,7 +343,7 @@ void host_resource_names(const struct state *state, size_t bytes, char ***ret, s
 {
 	struct names_room room = { wire_list_max(&wire__watch__descriptor, "local"), bytes };
 	const char **names;
-	size_t n = collect(state, &names);
+	size_t n = collect_resource_names(state, &names);
 	char **at = *ret = mem_new_array(char *, room.names);
 
 	take_names(names, n, false, &room, &at);

@@ -12,8 +12,8 @@
 /* The same advice is not given again for so long. */
 enum { ADVISE_AGAIN_MS = 6 * 3600 * 1000 };
 
-static void move(struct core *core, const Wire__Vm *vm, const struct balance_move *wanted,
-		 struct update *update)
+static void balance_propose_move(struct core *core, const Wire__Vm *vm,
+				 const struct balance_move *wanted, struct update *update)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__VmMove body = WIRE__VM_MOVE__INIT;
@@ -39,8 +39,8 @@ static uint64_t busy_nodes(const struct balance_move *moves, size_t n)
 	return nodes;
 }
 
-static void advise(struct core *core, const struct balance_move *moves, size_t n,
-		   struct update *update)
+static void balance_propose_advice(struct core *core, const struct balance_move *moves, size_t n,
+				   struct update *update)
 {
 	struct leader *leader = core->leader;
 	const Wire__Vm *vm = state_vm(core->state, moves[0].vm);
@@ -84,7 +84,7 @@ void leader_balance(struct core *core, struct update *update)
 	update_wake(update, core->now_ms + every_ms);
 	n = balance_moves(&view, moves, BALANCE_MOVES_MAX);
 	if (n && mode == BALANCE_RECOMMEND)
-		advise(core, moves, n, update);
+		balance_propose_advice(core, moves, n, update);
 	for (size_t i = 0; i < n && mode == BALANCE_AUTOMATIC; i++)
-		move(core, state_vm(core->state, moves[i].vm), &moves[i], update);
+		balance_propose_move(core, state_vm(core->state, moves[i].vm), &moves[i], update);
 }

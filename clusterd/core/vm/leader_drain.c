@@ -82,8 +82,8 @@ static void say_stays(struct drain *drain, const char *why)
  * It cannot leave. If the node is about to be switched off it is stopped, and runs again where
  * there is room, or when the node is back.
  */
-static void stay(struct core *core, struct drain *drain, const Wire__Vm *vm, const char *why,
-		 struct update *update)
+static void drain_cannot_move(struct core *core, struct drain *drain, const Wire__Vm *vm,
+			      const char *why, struct update *update)
 {
 	if (!drain->node->drain->shutdown || vm->unmanaged) {
 		say_stays(drain, why);
@@ -96,7 +96,7 @@ static void stay(struct core *core, struct drain *drain, const Wire__Vm *vm, con
 /* ---- which ones ---- */
 
 /* When its time is up, one that should go live goes by way of a file. */
-static Wire__Vm__Drain way_of(const struct drain *drain, const Wire__Vm *vm)
+static Wire__Vm__Drain drain_method(const struct drain *drain, const Wire__Vm *vm)
 {
 	return drain->stage == DRAIN_QUICK && vm->drain == WIRE__VM__DRAIN__LIVE
 		       ? WIRE__VM__DRAIN__QUICK
@@ -135,7 +135,7 @@ static bool may_try(const struct core *core, const struct drain *drain, const Wi
 
 	if (leaver->tries < TRIES)
 		return true;
-	if (way_of(drain, vm) != WIRE__VM__DRAIN__LIVE)
+	if (drain_method(drain, vm) != WIRE__VM__DRAIN__LIVE)
 		return false;
 	left = place_movable(core->state, ready, vm) & ~leaver->tried & ~vm_phase_bit(vm->owner);
 	return left != 0;
@@ -157,47 +157,47 @@ static const char *last_try(const struct state *state, const struct drain *drain
 }
 
 /* It was tried often enough. */
-static void give_up(struct core *core, struct drain *drain, const Wire__Vm *vm,
-		    struct update *update)
+static void drain_give_up_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
+			     struct update *update)
 {
 	const char *how = last_try(core->state, drain, vm);
 	char why[2 * WIRE_TEXT_MAX], no_place[400] = "";
 
 	/* Without a place for its memory not one of them has begun. */
-	if (way_of(drain, vm) == WIRE__VM__DRAIN__QUICK)
+	if (drain_method(drain, vm) == WIRE__VM__DRAIN__QUICK)
 		free(stale_image_place(core->state, vm, no_place, sizeof(no_place)));
 	if (*no_place)
 		how = no_place;
 	snprintf(why, sizeof(why), *how ? MSG_VM_TRIED_IN_VAIN_WHY : MSG_VM_TRIED_IN_VAIN, vm->name,
 		 leaver_of(core, drain, vm->id)->tries, how);
-	stay(core, drain, vm, why, update);
+	drain_cannot_move(core, drain, vm, why, update);
 }
 
-static void look_at(struct core *core, struct drain *drain, const Wire__Vm *vm,
-		    struct update *update)
+static void drain_check_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
+			   struct update *update)
 {
 	const struct leaver *leaver = leaver_of(core, drain, vm->id);
 	char why[WIRE_NAME_MAX + 100];
 
 	if (vm->unmanaged) {
 		snprintf(why, sizeof(why), MSG_VM_IS_UNMANAGED, vm->name);
-		stay(core, drain, vm, why, update);
+		drain_cannot_move(core, drain, vm, why, update);
 	} else if (!is_settled(drain, vm)) {
 		drain->busy++;
 	} else if (vm->drain == WIRE__VM__DRAIN__LEAVE) {
-		stay(core, drain, vm, "", update);
+		drain_cannot_move(core, drain, vm, "", update);
 	} else if (core->now_ms < leaver->next_ms) {
 		update_wake(update, leaver->next_ms);
 		if (is_stuck(core, drain, vm, leaver))
-			stay(core, drain, vm, leaver->why, update);
+			drain_cannot_move(core, drain, vm, leaver->why, update);
 		else
 			drain->busy++;
 	} else if (may_try(core, drain, vm, leaver)) {
 		drain->vms[drain->vms_n++] = (struct evicted_vm){ .vm = vm,
-								  .way = way_of(drain, vm),
+								  .way = drain_method(drain, vm),
 								  .shun = leaver->tried };
 	} else if (drain->stage == DRAIN_QUICK || !drain->node->drain->until_ms) {
-		give_up(core, drain, vm, update);
+		drain_give_up_vm(core, drain, vm, update);
 	} else {
 		drain->busy++;		/* until the next stage */
 	}
@@ -213,7 +213,7 @@ static void propose_move(struct core *core, const struct drain *drain, const Wir
 	Wire__VmMove move = WIRE__VM_MOVE__INIT;
 	char who[WIRE_NAME_MAX + 64], why[400];
 
-	if (way_of(drain, vm) == WIRE__VM__DRAIN__QUICK) {
+	if (drain_method(drain, vm) == WIRE__VM__DRAIN__QUICK) {
 		image = stale_image_place(core->state, vm, why, sizeof(why));
 		move.how = WIRE__VM_MOVE__HOW__QUICK;
 		move.image = image ? image : (char *)"";
@@ -228,8 +228,8 @@ static void propose_move(struct core *core, const struct drain *drain, const Wir
 	core_propose(core, &command, update);
 }
 
-static void send_one(struct core *core, const struct drain *drain, const Wire__Vm *vm, uint32_t to,
-		     struct update *update)
+static void drain_evict_vm(struct core *core, const struct drain *drain, const Wire__Vm *vm,
+			   uint32_t to, struct update *update)
 {
 	struct leaver *leaver = leaver_of(core, drain, vm->id);
 
@@ -240,7 +240,7 @@ static void send_one(struct core *core, const struct drain *drain, const Wire__V
 	leaver->next_ms = core->now_ms + AGAIN_MS;
 	update_wake(update, leaver->next_ms);
 	/* Then it is one that is to run and does not; this node takes none. */
-	if (way_of(drain, vm) == WIRE__VM__DRAIN__STOP)
+	if (drain_method(drain, vm) == WIRE__VM__DRAIN__STOP)
 		leader_step(core, vm, WIRE__VM__PHASE__STOPPING, 0, "", false, update);
 	else
 		propose_move(core, drain, vm, to, update);
@@ -260,7 +260,7 @@ static void wait_for_place(struct core *core, struct drain *drain,
 	leaver->next_ms = core->now_ms + LOOK_MS;
 	update_wake(update, leaver->next_ms);
 	if (is_stuck(core, drain, vm, leaver))
-		stay(core, drain, vm, place->why, update);
+		drain_cannot_move(core, drain, vm, place->why, update);
 	else
 		drain->busy++;
 }
@@ -278,14 +278,15 @@ static void send_all(struct core *core, struct drain *drain, struct update *upda
 			continue;
 		}
 		drain->busy++;
-		send_one(core, drain, state_vm(core->state, places[i].vm), places[i].node, update);
+		drain_evict_vm(core, drain, state_vm(core->state, places[i].vm), places[i].node,
+			       update);
 	}
 	free(places);
 }
 
 /* ---- the end ---- */
 
-static void end(struct core *core, const struct drain *drain, struct update *update)
+static void drain_propose_end(struct core *core, const struct drain *drain, struct update *update)
 {
 	struct watched_node *watched = &core->leader->nodes[drain->node->id];
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -351,12 +352,12 @@ static void conduct_drain(struct core *core, const Wire__Node *node, struct upda
 		}
 		drain.there++;
 		if (acts)
-			look_at(core, &drain, vm, update);
+			drain_check_vm(core, &drain, vm, update);
 	}
 	if (acts)
 		send_all(core, &drain, update);
 	if (drain.there == 0 || (acts && drain.busy == 0))
-		end(core, &drain, update);
+		drain_propose_end(core, &drain, update);
 	free(drain.vms);
 }
 

@@ -71,7 +71,7 @@ uint64_t leader_restart_pause_ms(uint32_t tries)
 }
 
 /* Is that on record already as what keeps it? */
-static bool says(const struct core *core, const Wire__Vm *vm, const char *why)
+static bool detail_is_recorded(const struct core *core, const Wire__Vm *vm, const char *why)
 {
 	return record_keeps(vm->detail, why, feature_level(core->state));
 }
@@ -95,7 +95,7 @@ static bool waits_for_look(struct core *core, const Wire__Vm *vm, struct members
 	if (!leader_lasted(core, *since_ms, LOOK_PATIENCE_MS, update))
 		return true;
 	location_check_why(core->state, sight, vm, why, sizeof(why));
-	if (!says(core, vm, why))
+	if (!detail_is_recorded(core, vm, why))
 		leader_step(core, vm, vm->phase, 0, why, false, update);
 	return true;
 }
@@ -114,7 +114,7 @@ static bool looked_for(struct core *core, const Wire__Vm *vm, struct update *upd
  * Right before it is started: are the nodes that are off for it, off now? There was no room,
  * or something else to wait for, since that was proven: then their devices are asked once more.
  */
-static bool still_off(struct core *core, const Wire__Vm *vm, struct update *update)
+static bool off_proofs_are_fresh(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	struct membership_view sight = { 0 };
 	uint64_t missing;
@@ -135,7 +135,7 @@ static bool still_off(struct core *core, const Wire__Vm *vm, struct update *upda
 static bool propose_on(struct core *core, const Wire__Vm *vm, Wire__Vm__Phase next, uint32_t node,
 		       const char *detail, struct update *update)
 {
-	if (!still_off(core, vm, update))
+	if (!off_proofs_are_fresh(core, vm, update))
 		return false;
 	leader_step(core, vm, next, node, detail, false, update);
 	return true;
@@ -156,7 +156,7 @@ static bool is_restored(const Wire__Vm *vm)
 }
 
 /* Often enough, and on every node that could have it; unless it did start, and then ended. */
-static bool is_given_up(const struct core *core, const Wire__Vm *vm)
+static bool tries_are_used_up(const struct core *core, const Wire__Vm *vm)
 {
 	return vm->tries >= state_setting_number(core->state, SET_RESTART_TRIES_TOTAL) &&
 	       (!vm->failed_nodes || !place_may_come(core->state, core->standing.ready_nodes, vm,
@@ -176,7 +176,7 @@ static bool wants_start(struct core *core, const Wire__Vm *vm, struct update *up
 	watched = watch_vm(core, vm);
 	if (!looked_for(core, vm, update))
 		return false;
-	if (is_given_up(core, vm)) {
+	if (tries_are_used_up(core, vm)) {
 		leader_step(core, vm, WIRE__VM__PHASE__FAILED, 0,
 			    vm->detail[0] ? vm->detail : MSG_VM_TOO_MANY_FAILURES, false, update);
 		return false;
@@ -196,7 +196,7 @@ static uint32_t stay_on(const struct core *core, const Wire__Vm *vm)
 	return vm->last_node;
 }
 
-static uint64_t shun(const struct core *core, const Wire__Vm *vm)
+static uint64_t nodes_to_avoid(const struct core *core, const Wire__Vm *vm)
 {
 	uint64_t nodes = vm->tried_nodes;
 
@@ -276,7 +276,7 @@ static bool start_placed(struct core *core, struct start_queue *turns,
 	}
 	if (!place->node) {
 		/* Also told for those who wait until it has been tried. */
-		if (!says(core, vm, place->why) || !vm->begun_ms)
+		if (!detail_is_recorded(core, vm, place->why) || !vm->begun_ms)
 			leader_step(core, vm, WIRE__VM__PHASE__OFF, 0, place->why, false, update);
 		return false;
 	}
@@ -333,7 +333,7 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 		if (!vm || !wants_start(core, vm, update))
 			continue;
 		starts.vms[starts.n] = vm;
-		starts.shuns[starts.n] = shun(core, vm);
+		starts.shuns[starts.n] = nodes_to_avoid(core, vm);
 		starts.stays[starts.n++] = stay_on(core, vm);
 	}
 	core->leader->starting = starts.n && placed_lately(core, starts.n, update);
@@ -383,7 +383,7 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 			    vm->cold_start_on_lost_save ? WIRE__VM__PHASE__OFF
 							: WIRE__VM__PHASE__FAILED,
 			    0, vm->detail[0] ? vm->detail : why, false, update);
-	else if (!says(core, vm, why) || !vm->begun_ms)
+	else if (!detail_is_recorded(core, vm, why) || !vm->begun_ms)
 		leader_step(core, vm, WIRE__VM__PHASE__SAVED, 0, why, false, update);
 }
 
@@ -406,7 +406,7 @@ static void conduct_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 }
 
 /* Removed ones; asked for only when there must be some. */
-static void forget_removed(struct core *core)
+static void unwatch_removed_vms(struct core *core)
 {
 	struct idmap *vms = &core->leader->vms;
 
@@ -478,7 +478,7 @@ void leader_vms(struct core *core, struct update *update)
 	size_t n;
 	uint64_t *ids = take_vms(core, &n);
 
-	forget_removed(core);
+	unwatch_removed_vms(core);
 	start_vms(core, ids, n, update);
 	for (size_t i = 0; i < n; i++) {
 		const Wire__Vm *vm = state_vm(core->state, ids[i]);

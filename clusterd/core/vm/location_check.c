@@ -28,13 +28,13 @@ static bool cannot_have(const Wire__Node *node)
  * Another machine has its place: nothing ran there by then, nobody is to start it again, and its
  * device is for the other one. It is on record for its vote alone.
  */
-static bool is_gone(const Wire__Node *node)
+static bool node_is_replaced(const Wire__Node *node)
 {
 	return node->replaced;
 }
 
 /* Asked after all that could look had looked: what was off before may have been on since. */
-static bool still_off(const Wire__Node *node, const Wire__Vm *vm)
+static bool proven_off_since_check(const Wire__Node *node, const Wire__Vm *vm)
 {
 	return node->state == WIRE__NODE__STATE__OFF && node->proven > vm->look &&
 	       node->proven > vm->looked_at;
@@ -63,7 +63,8 @@ uint64_t location_check_missing(const struct state *state, const Wire__Vm *vm)
 	for (size_t i = 0; vm->look && i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (!is_gone(node) && !cannot_have(node) && !still_off(node, vm))
+		if (!node_is_replaced(node) && !cannot_have(node) &&
+		    !proven_off_since_check(node, vm))
 			missing |= vm_phase_bit((uint32_t)node->id) & ~vm->looked;
 	}
 	return missing | location_check_doubted(state, 0, vm);
@@ -78,7 +79,7 @@ uint64_t location_check_missing_now(const struct state *state, struct membership
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		uint64_t bit = vm_phase_bit((uint32_t)node->id);
 
-		if (is_gone(node))
+		if (node_is_replaced(node))
 			continue;
 		missing |= vm->looked & bit & ~sight.said;
 		if (!node->witness && cannot_have(node))

@@ -9,7 +9,7 @@
 #include "messages/vm.h"
 
 /* The one that memory is sent to; NULL: it has told of none. */
-static const Wire__NetAddress *told(const struct state *state, const Wire__Node *node)
+static const Wire__NetAddress *reported_address(const struct state *state, const Wire__Node *node)
 {
 	const char *network = state_setting(state, SET_MIGRATION_NETWORK);
 
@@ -26,7 +26,7 @@ static const Wire__NetAddress *told(const struct state *state, const Wire__Node 
 const char *network_address(const struct state *state, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
-	const Wire__NetAddress *address = told(state, node);
+	const Wire__NetAddress *address = reported_address(state, node);
 
 	if (!node || (!address && *state_setting(state, SET_MIGRATION_NETWORK)))
 		return NULL;
@@ -35,7 +35,7 @@ const char *network_address(const struct state *state, uint32_t id)
 
 bool network_is_fast(const struct state *state, uint32_t id)
 {
-	const Wire__NetAddress *address = told(state, state_node(state, id));
+	const Wire__NetAddress *address = reported_address(state, state_node(state, id));
 
 	return address && address->fast;
 }

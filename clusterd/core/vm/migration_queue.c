@@ -19,7 +19,7 @@ static void add_load(struct queue_load *load, uint32_t from, uint32_t to)
 }
 
 /* One that is gone sends nothing, whatever is to become of the VM. */
-static bool sends(const struct state *state, uint32_t id)
+static bool source_is_up(const struct state *state, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
 
@@ -42,7 +42,7 @@ void queue_load(const struct state *state, struct queue_load *ret)
 		if (vm->queued) {
 			ret->to_leave |= vm_phase_bit(vm->owner);
 			ret->to_come |= vm_phase_bit(vm->queued->to);
-		} else if (vm->phase == WIRE__VM__PHASE__COPYING && sends(state, vm->from)) {
+		} else if (vm->phase == WIRE__VM__PHASE__COPYING && source_is_up(state, vm->from)) {
 			add_load(ret, vm->from, vm->to);
 		} else if (vm->phase == WIRE__VM__PHASE__SAVING) {
 			add_load(ret, vm->from, 0);
@@ -76,14 +76,15 @@ bool queue_may_follow(const struct state *state, const struct queue_load *load, 
 {
 	struct queue_load without = *load;
 
-	if (last->phase != WIRE__VM__PHASE__COPYING || last->from != from || !sends(state, from))
+	if (last->phase != WIRE__VM__PHASE__COPYING || last->from != from ||
+	    !source_is_up(state, from))
 		return false;
 	without.out[from]--;
 	without.in[last->to]--;
 	return queue_is_free(state, &without, from, to);
 }
 
-static uint64_t memory_of(const Wire__Vm *vm)
+static uint64_t vm_memory_mib(const Wire__Vm *vm)
 {
 	const Wire__Essence *essence = vm->live ? vm->live : vm->essence;
 
@@ -96,18 +97,18 @@ struct turn_of {
 	bool late;
 };
 
-static int compare(const void *a, const void *b)
+static int compare_queued_moves(const void *a, const void *b)
 {
 	const struct turn_of *x = a, *y = b;
 
 	if (x->late != y->late)
 		return x->late ? -1 : 1;
-	if (!x->late && memory_of(x->vm) != memory_of(y->vm))
-		return memory_of(x->vm) < memory_of(y->vm) ? -1 : 1;
+	if (!x->late && vm_memory_mib(x->vm) != vm_memory_mib(y->vm))
+		return vm_memory_mib(x->vm) < vm_memory_mib(y->vm) ? -1 : 1;
 	return x->vm->op < y->vm->op ? -1 : x->vm->op > y->vm->op;
 }
 
-static bool is_late(const struct state *state, const Wire__Vm *vm, uint64_t wall_ms)
+static bool has_waited_long(const struct state *state, const Wire__Vm *vm, uint64_t wall_ms)
 {
 	const Wire__Operation *op = state_operation(state, vm->op);
 
@@ -140,9 +141,9 @@ size_t queue_turns(const struct state *state, const Wire__Vm *const *vms, size_t
 	uint64_t follows;
 
 	for (size_t i = 0; i < n; i++)
-		order[i] = (struct turn_of){ vms[i], is_late(state, vms[i], wall_ms) };
+		order[i] = (struct turn_of){ vms[i], has_waited_long(state, vms[i], wall_ms) };
 	if (n > 1)
-		qsort(order, n, sizeof(order[0]), compare);
+		qsort(order, n, sizeof(order[0]), compare_queued_moves);
 	if (n)
 		queue_load(state, &load);
 	for (size_t i = 0; i < n; i++) {
@@ -169,7 +170,7 @@ void queue_say(const struct state *state, const Wire__Vm *vm, char *ret_text, si
 		return;
 	}
 	queue_load(state, &load);
-	if (!sends(state, to) || !sends(state, from))
+	if (!source_is_up(state, to) || !source_is_up(state, from))
 		why = MSG_VM_TURN_NODE_DOWN;
 	else if (load.restarting & vm_phase_bit(to))
 		why = MSG_VM_TURN_RESTARTS;

@@ -6,7 +6,7 @@
 #include "base/text.h"
 
 /* What follows the first part of a text, if it begins with that; else NULL. */
-static const char *behind(const char *text, const char *first)
+static const char *skip_prefix(const char *text, const char *first)
 {
 	size_t len = strlen(first);
 
@@ -43,7 +43,7 @@ static bool parse_tcp(const char *text, struct ready *ret)
 
 bool ready_parse(const char *text, struct ready *ret)
 {
-	const char *delay = behind(text, "delay:"), *tcp = behind(text, "tcp:");
+	const char *delay = skip_prefix(text, "delay:"), *tcp = skip_prefix(text, "tcp:");
 	struct ready ready = { .kind = READY_STARTED };
 	bool known = !*text || strcmp(text, "started") == 0;
 

@@ -117,18 +117,18 @@ struct walk {
 	size_t *queue, n;
 };
 
-static bool find(const struct state *state, uint64_t vm, size_t *ret_at)
+static bool find_vm_position(const struct state *state, uint64_t vm, size_t *ret_at)
 {
 	*ret_at = state_lower(state, WIRE__TABLE__TABLE_VM, vm);
 	return state_vm(state, vm) != NULL;
 }
 
-static void visit(struct walk *walk, const Wire__Vm *vm, size_t from)
+static void visit_predecessors(struct walk *walk, const Wire__Vm *vm, size_t from)
 {
 	for (size_t i = 0; i < vm->n_after; i++) {
 		size_t at;
 
-		if (!find(walk->state, vm->after[i], &at) || walk->from[at])
+		if (!find_vm_position(walk->state, vm->after[i], &at) || walk->from[at])
 			continue;
 		walk->from[at] = from + 1;
 		walk->queue[walk->n++] = at;
@@ -170,12 +170,13 @@ bool order_is_circle(const struct state *state, const Wire__Vm *vm, char *ret_wh
 		.queue = mem_new_array(size_t, n),
 	};
 	/* One that is not there yet is named by nobody. */
-	bool is_there = find(state, vm->id, &own);
+	bool is_there = find_vm_position(state, vm->id, &own);
 
 	if (is_there)
-		visit(&walk, vm, own);
+		visit_predecessors(&walk, vm, own);
 	for (size_t i = 0; i < walk.n && !walk.from[own]; i++)
-		visit(&walk, state_at(state, WIRE__TABLE__TABLE_VM, walk.queue[i]), walk.queue[i]);
+		visit_predecessors(&walk, state_at(state, WIRE__TABLE__TABLE_VM, walk.queue[i]),
+				   walk.queue[i]);
 	is_there &= walk.n && walk.from[own];
 	if (is_there)
 		say_circle(&walk, own, ret_why, size);
@@ -192,7 +193,7 @@ static bool is_to_stop(const Wire__Vm *vm)
 	       vm->phase != PHASE(SAVED);
 }
 
-static int compare(const void *a, const void *b)
+static int compare_stop_order(const void *a, const void *b)
 {
 	const struct order_stop *x = a, *y = b;
 
@@ -211,7 +212,7 @@ static void find_levels(const struct state *state, uint32_t *levels)
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
 		for (size_t a = 0; a < vm->n_after && is_to_stop(vm); a++)
-			if (find(state, vm->after[a], &at))
+			if (find_vm_position(state, vm->after[a], &at))
 				named[at]++;
 	}
 	for (size_t i = 0; i < n; i++)
@@ -221,7 +222,7 @@ static void find_levels(const struct state *state, uint32_t *levels)
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, queue[i]);
 
 		for (size_t a = 0; a < vm->n_after; a++) {
-			if (!find(state, vm->after[a], &at))
+			if (!find_vm_position(state, vm->after[a], &at))
 				continue;
 			if (levels[at] <= levels[queue[i]])
 				levels[at] = levels[queue[i]] + 1;
@@ -248,7 +249,7 @@ size_t order_to_stop(const struct state *state, struct order_stop **ret_stops)
 			stops[n++] = (struct order_stop){ vm->id, levels[i] };
 	}
 	if (n > 1)
-		qsort(stops, n, sizeof(stops[0]), compare);
+		qsort(stops, n, sizeof(stops[0]), compare_stop_order);
 	free(levels);
 	*ret_stops = stops;
 	return n;

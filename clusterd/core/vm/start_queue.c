@@ -20,14 +20,14 @@ static unsigned priority_of(unsigned rank)
 	return rank / 2;
 }
 
-static size_t position(const struct start_queue *turns, const Wire__Vm *vm)
+static size_t vm_position(const struct start_queue *turns, const Wire__Vm *vm)
 {
 	return state_lower(turns->state, WIRE__TABLE__TABLE_VM, vm->id);
 }
 
 static unsigned rank_of(const struct start_queue *turns, const Wire__Vm *vm)
 {
-	return turns->ranks[position(turns, vm)];
+	return turns->ranks[vm_position(turns, vm)];
 }
 
 /* ---------------------------------------------------------------- who is important */
@@ -49,7 +49,7 @@ static void pass_on(struct start_queue *turns, size_t *queue, unsigned priority)
 
 		for (size_t a = 0; a < vm->n_after; a++) {
 			const Wire__Vm *other = state_vm(state, vm->after[a]);
-			size_t at = other ? position(turns, other) : 0;
+			size_t at = other ? vm_position(turns, other) : 0;
 
 			if (!other)
 				continue;
@@ -187,14 +187,14 @@ static const Wire__Volume *full_volume(const struct start_queue *turns, const Wi
 	return NULL;
 }
 
-static bool is_full(const struct start_queue *turns, uint32_t node)
+static bool node_starts_at_limit(const struct start_queue *turns, uint32_t node)
 {
 	return turns->on_node[node] >= state_setting_number(turns->state, SET_VM_STARTS_PER_NODE);
 }
 
 bool start_queue_full(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
 {
-	return is_full(turns, node) || full_volume(turns, vm);
+	return node_starts_at_limit(turns, node) || full_volume(turns, vm);
 }
 
 /* Nodes that could take it, as far as that is simple, and start as many as they may. */
@@ -208,7 +208,7 @@ static bool are_full(const struct start_queue *turns, const Wire__Vm *vm)
 		if (node->state != WIRE__NODE__STATE__UP || !node_takes_vms(node) ||
 		    !vm_allows_node(vm, (uint32_t)node->id))
 			continue;
-		if (!is_full(turns, (uint32_t)node->id))
+		if (!node_starts_at_limit(turns, (uint32_t)node->id))
 			return false;
 		any = true;
 	}

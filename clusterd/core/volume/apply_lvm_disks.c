@@ -24,7 +24,7 @@ static bool need_disks(struct apply *apply, const Wire__Volume *volume)
 }
 
 /* Disks that go have their room until they are gone. Its owner may have yet to tell the size. */
-static bool has_room(struct apply *apply, const Wire__Volume *volume, uint64_t mib)
+static bool volume_has_room(struct apply *apply, const Wire__Volume *volume, uint64_t mib)
 {
 	char wanted[TEXT_QUANTITY_SIZE], there[TEXT_QUANTITY_SIZE];
 	uint64_t used = 0, left;
@@ -39,7 +39,7 @@ static bool has_room(struct apply *apply, const Wire__Volume *volume, uint64_t m
 	return false;
 }
 
-static Wire__VolumeDisk *find(Wire__Volume *volume, const char *name)
+static Wire__VolumeDisk *find_lvm_disk(Wire__Volume *volume, const char *name)
 {
 	for (size_t i = 0; i < volume->n_disks; i++)
 		if (strcmp(volume->disks[i]->name, name) == 0)
@@ -60,7 +60,7 @@ static void refuse_other(struct apply *apply, const Wire__Volume *volume,
 
 static bool may_add(struct apply *apply, Wire__Volume *volume, const char *name, uint64_t mib)
 {
-	const Wire__VolumeDisk *other = find(volume, name);
+	const Wire__VolumeDisk *other = find_lvm_disk(volume, name);
 	char why[600];
 
 	if (volume_check_disk(name, why, sizeof(why)) < 0)
@@ -71,7 +71,7 @@ static bool may_add(struct apply *apply, Wire__Volume *volume, const char *name,
 		apply_refuse(apply, WIRE__VERDICT__CODE__LIMIT, MSG_VOLUME_DISKS_LIMIT,
 			     volume->name, VOLUME_DISKS_MAX);
 	else
-		return has_room(apply, volume, mib);
+		return volume_has_room(apply, volume, mib);
 	return false;
 }
 
@@ -104,7 +104,7 @@ bool apply_disks_add(struct apply *apply, Wire__Volume *volume, const char *valu
 	return true;
 }
 
-static bool is_free(struct apply *apply, const Wire__Volume *volume, uint64_t id)
+static bool disk_id_is_free(struct apply *apply, const Wire__Volume *volume, uint64_t id)
 {
 	for (size_t i = 0; i < volume->n_disks; i++)
 		if (volume->disks[i]->id == id) {
@@ -134,7 +134,7 @@ bool apply_disks_adopt(struct apply *apply, Wire__Volume *volume, const char *va
 			     value);
 		return false;
 	}
-	if (!is_free(apply, volume, id) || !apply_disks_add(apply, volume, wanted))
+	if (!disk_id_is_free(apply, volume, id) || !apply_disks_add(apply, volume, wanted))
 		return false;
 	disk = volume->disks[volume->n_disks - 1];
 	disk->id = id;
@@ -149,7 +149,7 @@ bool apply_disks_adopt(struct apply *apply, Wire__Volume *volume, const char *va
 bool apply_disks_drop(struct apply *apply, Wire__Volume *volume, const char *value)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s", volume->target, value);
-	Wire__VolumeDisk *disk = find(volume, value);
+	Wire__VolumeDisk *disk = find_lvm_disk(volume, value);
 	const Wire__Vm *user = lvm_disks_user(apply->state, path);
 
 	if (!need_disks(apply, volume))
@@ -172,7 +172,8 @@ bool apply_disks_drop(struct apply *apply, Wire__Volume *volume, const char *val
 	return true;
 }
 
-static void tell(struct apply *apply, const Wire__Volume *volume, const Wire__VolumeDisk *disk)
+static void announce_lvm_disk(struct apply *apply, const Wire__Volume *volume,
+			      const Wire__VolumeDisk *disk)
 {
 	char size[TEXT_QUANTITY_SIZE];
 
@@ -223,13 +224,13 @@ bool apply_disks_settle(struct apply *apply, Wire__Volume *volume)
 		any |= disk->state == WIRE__VOLUME_DISK__STATE__GOING ||
 		       disk->state == WIRE__VOLUME_DISK__STATE__MADE;
 		if (disk->state == WIRE__VOLUME_DISK__STATE__GOING && !kept) {
-			tell(apply, volume, disk);
+			announce_lvm_disk(apply, volume, disk);
 			wire_free(disk);
 			continue;
 		}
 		if (disk->state == WIRE__VOLUME_DISK__STATE__MADE) {
 			disk->state = WIRE__VOLUME_DISK__STATE__THERE;
-			tell(apply, volume, disk);
+			announce_lvm_disk(apply, volume, disk);
 		}
 		volume->disks[n++] = disk;
 	}

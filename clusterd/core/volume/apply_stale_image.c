@@ -10,7 +10,7 @@
 #include "wire/limits.h"
 #include "wire/message.h"
 
-static void take_out(Wire__Volume *volume, size_t at)
+static void image_list_remove(Wire__Volume *volume, size_t at)
 {
 	wire_free(volume->leftovers[at]);
 	volume->n_leftovers--;
@@ -26,20 +26,20 @@ static void tell_forgotten(struct apply *apply, const char *path, const char *wh
 		    why, path);
 }
 
-static void forget_oldest(struct apply *apply, Wire__Volume *volume)
+static void forget_oldest_image(struct apply *apply, Wire__Volume *volume)
 {
 	_cleanup_(freep) char *path = stale_image_path(volume, volume->leftovers[0]->name);
 
 	tell_forgotten(apply, path, MSG_VOLUME_IMAGE_TOO_MANY);
-	take_out(volume, 0);
+	image_list_remove(volume, 0);
 }
 
-static void add(struct apply *apply, Wire__Volume *volume, const char *name)
+static void image_list_add(struct apply *apply, Wire__Volume *volume, const char *name)
 {
 	Wire__Leftover *leftover = wire_new(&wire__leftover__descriptor);
 
 	if (volume->n_leftovers >= wire_list_max(&wire__volume__descriptor, "leftovers"))
-		forget_oldest(apply, volume);
+		forget_oldest_image(apply, volume);
 	wire_set(&leftover->name, name);
 	volume->leftovers =
 		mem_resize(volume->leftovers, volume->n_leftovers + 1, sizeof(*volume->leftovers));
@@ -54,7 +54,7 @@ void apply_image_unused(struct apply *apply, Wire__Vm *vm)
 	if (volume && *name && strlen(name) <= WIRE_NAME_MAX) {
 		Wire__Volume *copy = apply_edit_volume(apply, volume->id);
 
-		add(apply, copy, name);
+		image_list_add(apply, copy, name);
 		apply_put(apply, copy);
 	} else if (vm->image[0]) {
 		tell_forgotten(apply, vm->image, MSG_VOLUME_IMAGE_NO_VOLUME);
@@ -93,7 +93,8 @@ static void note_failed(struct apply *apply, const Wire__Volume *volume, Wire__L
 }
 
 /* True: it is gone. */
-static bool note(struct apply *apply, const Wire__Volume *volume, Wire__Leftover *leftover)
+static bool note_image_report(struct apply *apply, const Wire__Volume *volume,
+			      Wire__Leftover *leftover)
 {
 	switch (apply->command->leftover_report->what) {
 	case WIRE__LEFTOVER_REPORT__WHAT__REMOVED:
@@ -108,7 +109,7 @@ static bool note(struct apply *apply, const Wire__Volume *volume, Wire__Leftover
 }
 
 /* Where it stands in the list; its end if it is not there. */
-static size_t find(const Wire__Volume *volume, const char *name)
+static size_t image_list_find(const Wire__Volume *volume, const char *name)
 {
 	size_t at = 0;
 
@@ -123,7 +124,7 @@ void apply_leftover_report(struct apply *apply)
 	const Wire__Node *node = state_node(apply->state, apply->command->node);
 	const Wire__Volume *volume =
 		state_get(apply->state, WIRE__TABLE__TABLE_VOLUME, report->volume);
-	size_t at = volume ? find(volume, report->name) : 0;
+	size_t at = volume ? image_list_find(volume, report->name) : 0;
 	Wire__Volume *copy;
 
 	if (!node || node->boot_id != apply->command->boot_id ||
@@ -132,7 +133,7 @@ void apply_leftover_report(struct apply *apply)
 		return;
 	}
 	copy = apply_edit_volume(apply, volume->id);
-	if (note(apply, copy, copy->leftovers[at]))
-		take_out(copy, at);
+	if (note_image_report(apply, copy, copy->leftovers[at]))
+		image_list_remove(copy, at);
 	apply_put(apply, copy);
 }

@@ -19,7 +19,7 @@ enum { VOLUMES_MAX = 64 };		/* NodeFacts and Watch list them all: WIRE_LIST_MAX 
 _Static_assert((int)VOLUMES_MAX <= (int)WIRE_LIST_MAX, "agents can be told of all volumes");
 
 /* The volume that shares files with that path; NULL: none does. */
-static const Wire__Volume *overlapping(struct apply *apply, const char *target)
+static const Wire__Volume *overlapping_volume(struct apply *apply, const char *target)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(apply->state, WIRE__TABLE__TABLE_VOLUME, i);
@@ -129,7 +129,7 @@ static bool may_add(struct apply *apply, const Wire__Volume *given)
 		apply_refuse(apply, WIRE__VERDICT__CODE__EXISTS, MSG_VOLUME_EXISTS, given->name);
 		return false;
 	}
-	other = overlapping(apply, given->target);
+	other = overlapping_volume(apply, given->target);
 	if (other) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__EXISTS, MSG_VOLUME_OVERLAPS, given->target,
 			     other->name, other->target);
@@ -381,7 +381,8 @@ static bool set_secret(struct apply *apply, Wire__Volume *volume, const Protobuf
 	return chap_ok(apply, iscsi);
 }
 
-static bool change(struct apply *apply, Wire__Volume *volume, const Wire__Param *change)
+static bool change_volume_setting(struct apply *apply, Wire__Volume *volume,
+				  const Wire__Param *change)
 {
 	static const struct {
 		const char *key;
@@ -434,7 +435,7 @@ void apply_volume_set(struct apply *apply)
 	}
 	volume = apply_edit_volume(apply, record->id);
 	for (size_t i = 0; i < set->n_changes; i++)
-		if (!change(apply, volume, set->changes[i]))
+		if (!change_volume_setting(apply, volume, set->changes[i]))
 			return;
 	if (!set_secret(apply, volume, &set->secret))
 		return;

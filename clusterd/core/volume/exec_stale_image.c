@@ -18,7 +18,7 @@ enum {
 	PAUSE_MAX_MS = 600000,
 };
 
-static void forget(struct stale_image_task *duty)
+static void image_task_reset(struct stale_image_task *duty)
 {
 	wire_free(steal_ptr(duty->about));
 	wire_free(steal_ptr(duty->reply));
@@ -28,7 +28,7 @@ static void forget(struct stale_image_task *duty)
 
 void exec_stale_image_free(void *value)
 {
-	forget(value);
+	image_task_reset(value);
 	free(value);
 }
 
@@ -37,7 +37,7 @@ void exec_forget_stale_images(struct executor *executor)
 	struct stale_image_task *duty;
 
 	idmap_each (&executor->leftovers, i, duty)
-		forget(duty);
+		image_task_reset(duty);
 }
 
 bool exec_stale_image_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
@@ -70,7 +70,7 @@ static void ask_drop(struct core *core, struct stale_image_task *duty, const Wir
 	duty->about = wire_dup(&leftover->base);
 }
 
-static Wire__LeftoverReport__What outcome(const Wire__AgentReply *reply)
+static Wire__LeftoverReport__What removal_outcome(const Wire__AgentReply *reply)
 {
 	if (reply && reply->code == WIRE__AGENT_REPLY__CODE__OK)
 		return WIRE__LEFTOVER_REPORT__WHAT__REMOVED;
@@ -79,7 +79,8 @@ static Wire__LeftoverReport__What outcome(const Wire__AgentReply *reply)
 	return WIRE__LEFTOVER_REPORT__WHAT__FAILED;
 }
 
-static void tell(struct core *core, struct stale_image_task *duty, struct update *update)
+static void image_report_send(struct core *core, struct stale_image_task *duty,
+			      struct update *update)
 {
 	Wire__LeftoverReport report = WIRE__LEFTOVER_REPORT__INIT;
 
@@ -87,7 +88,7 @@ static void tell(struct core *core, struct stale_image_task *duty, struct update
 		return;
 	report.volume = duty->volume;
 	report.name = duty->about->name;
-	report.what = outcome(duty->reply);
+	report.what = removal_outcome(duty->reply);
 	report.text = duty->reply ? duty->reply->text : (char *)MSG_VOLUME_IMAGE_NO_ANSWER;
 	core_propose_body(core, &report.base, update);
 }
@@ -102,7 +103,7 @@ static bool is_current(const Wire__Volume *volume, const Wire__Leftover *about)
 }
 
 /* The one that failed least, of those whose turn it is here; NULL: none. */
-static const Wire__Leftover *choose(const struct core *core, const Wire__Volume *volume)
+static const Wire__Leftover *choose_next_image(const struct core *core, const Wire__Volume *volume)
 {
 	uint64_t nodes = stale_image_nodes(core->state, volume);
 	const Wire__Leftover *best = NULL;
@@ -117,7 +118,7 @@ static const Wire__Leftover *choose(const struct core *core, const Wire__Volume 
 	return best;
 }
 
-static uint64_t pause_ms(uint32_t failures)
+static uint64_t removal_pause_ms(uint32_t failures)
 {
 	uint64_t ms = PAUSE_MS;
 
@@ -126,22 +127,22 @@ static uint64_t pause_ms(uint32_t failures)
 	return failures == 0 ? 0 : ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS;
 }
 
-static void begin(struct core *core, struct stale_image_task *duty, const Wire__Volume *volume,
-		  struct update *update)
+static void image_removal_begin(struct core *core, struct stale_image_task *duty,
+				const Wire__Volume *volume, struct update *update)
 {
-	const Wire__Leftover *leftover = choose(core, volume);
+	const Wire__Leftover *leftover = choose_next_image(core, volume);
 	uint64_t due_ms;
 
 	if (!leftover)
 		return;
-	due_ms = duty->over_ms ? duty->over_ms + pause_ms(leftover->failures) : 0;
+	due_ms = duty->over_ms ? duty->over_ms + removal_pause_ms(leftover->failures) : 0;
 	if (core->now_ms < due_ms)
 		update_wake(update, due_ms);
 	else
 		ask_drop(core, duty, volume, leftover, update);
 }
 
-static void run_volume(struct core *core, const Wire__Volume *volume, struct update *update)
+static void image_task_run(struct core *core, const Wire__Volume *volume, struct update *update)
 {
 	struct stale_image_task *duty = idmap_get(&core->executor->leftovers, volume->id);
 
@@ -155,14 +156,14 @@ static void run_volume(struct core *core, const Wire__Volume *volume, struct upd
 	if (duty->ask)
 		return;
 	if (duty->about && !is_current(volume, duty->about))
-		forget(duty);
+		image_task_reset(duty);
 	if (duty->about)
-		tell(core, duty, update);
+		image_report_send(core, duty, update);
 	else
-		begin(core, duty, volume, update);
+		image_removal_begin(core, duty, volume, update);
 }
 
-static void forget_removed(struct core *core)
+static void forget_removed_image_tasks(struct core *core)
 {
 	struct idmap *executor = &core->executor->leftovers;
 
@@ -179,8 +180,8 @@ void exec_run_stale_images(struct core *core, struct update *update)
 {
 	if (!reconcile_queue_begin(core, RECONCILER_LEFTOVERS, update))
 		return;
-	forget_removed(core);
+	forget_removed_image_tasks(core);
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++)
-		run_volume(core, state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i), update);
+		image_task_run(core, state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i), update);
 	reconcile_queue_end(core, RECONCILER_LEFTOVERS, update);
 }

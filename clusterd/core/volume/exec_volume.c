@@ -198,7 +198,7 @@ static void list_leases(const struct core *core, const Wire__Volume *volume,
 }
 
 /* The part of a volume's record that does not change as things go. */
-static Wire__Volume *definition(const Wire__Volume *volume)
+static Wire__Volume *copy_volume_definition(const Wire__Volume *volume)
 {
 	Wire__Volume less = *volume;
 
@@ -296,7 +296,7 @@ static Wire__VolumeOrder *make_order(const struct core *core, const Wire__Volume
 	Wire__VolumeOrder *order = wire_new(&wire__volume_order__descriptor);
 	const Wire__Cluster *cluster = state_cluster(core->state);
 
-	order->volume = definition(volume);
+	order->volume = copy_volume_definition(volume);
 	wire_set(&order->cluster, cluster->uuid);
 	order->node = core->node;
 	say_goal(core, volume, spent, order);
@@ -361,8 +361,8 @@ static bool is_to_renew(struct core *core, struct volume_task *duty, struct upda
  * A volume that is mounted from before a new cluster was forced stays so, until this node has a
  * right in the new one: GFS2 may wait for nodes that are gone, and would hang.
  */
-static bool is_left_alone(const struct core *core, const Wire__Volume *volume,
-			  const struct volume_task *duty)
+static bool keeps_old_mount(const struct core *core, const Wire__Volume *volume,
+			    const struct volume_task *duty)
 {
 	const Wire__Node *self = state_node(core->state, core->node);
 
@@ -451,7 +451,8 @@ static bool owner_has_news(const struct core *core, const Wire__Volume *volume,
 		volume_ends_take_over(volume, duty->news->faults) || room_is_news(volume, duty));
 }
 
-static bool is_news(const struct core *core, const Wire__Volume *volume, struct volume_task *duty)
+static bool volume_needs_report(const struct core *core, const Wire__Volume *volume,
+				struct volume_task *duty)
 {
 	const Wire__VolumeMember *member = volume_member(volume, core->node);
 
@@ -473,14 +474,14 @@ static bool is_news(const struct core *core, const Wire__Volume *volume, struct 
 	       resize_is_news(volume, member, duty->news);
 }
 
-static void report(struct core *core, const Wire__Volume *volume, struct volume_task *duty,
-		   struct update *update)
+static void volume_report_send(struct core *core, const Wire__Volume *volume,
+			       struct volume_task *duty, struct update *update)
 {
 	const Wire__VolumeMember *member = volume_member(volume, core->node);
 	const Wire__VolumeNews *news = current_news(duty);
 	Wire__VolumeReport report = WIRE__VOLUME_REPORT__INIT;
 
-	if (!news || !is_news(core, volume, duty))
+	if (!news || !volume_needs_report(core, volume, duty))
 		return;
 	if (core_said_lately(core, &duty->said_ms, &duty->said_epoch, REPEAT_MS, update))
 		return;
@@ -571,7 +572,7 @@ static void end_agent(struct core *core, uint64_t id, struct update *update)
 	ask_order(core, order, update);
 }
 
-static void forget_removed(struct core *core, struct update *update)
+static void forget_removed_volumes(struct core *core, struct update *update)
 {
 	struct idmap *executor = &core->executor->volumes;
 
@@ -588,7 +589,7 @@ static void forget_removed(struct core *core, struct update *update)
 	}
 }
 
-static void run_volume(struct core *core, const Wire__Volume *volume, struct update *update)
+static void volume_task_run(struct core *core, const Wire__Volume *volume, struct update *update)
 {
 	struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
 
@@ -604,19 +605,19 @@ static void run_volume(struct core *core, const Wire__Volume *volume, struct upd
 		reconcile_queue_hear_vms(&core->queue);
 	}
 	duty->size_mib = volume->size_mib;
-	if (is_left_alone(core, volume, duty))
+	if (keeps_old_mount(core, volume, duty))
 		return;
 	tell_agent(core, volume, duty, update);
-	report(core, volume, duty, update);
+	volume_report_send(core, volume, duty, update);
 }
 
 void exec_run_volumes(struct core *core, struct update *update)
 {
 	if (!reconcile_queue_begin(core, RECONCILER_VOLUMES, update))
 		return;
-	forget_removed(core, update);
+	forget_removed_volumes(core, update);
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++)
-		run_volume(core, state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i), update);
+		volume_task_run(core, state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i), update);
 	exec_tell_heartbeats(core, update);
 	reconcile_queue_end(core, RECONCILER_VOLUMES, update);
 }
@@ -647,13 +648,13 @@ bool exec_keeps_leases(struct core *core, struct update *update)
 
 /* ---------------------------------------------------------------- where guests can be */
 
-static int compare_names(const void *a, const void *b)
+static int compare_volume_names(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* An order that changes something else does not take it away until there is news of that. */
-static bool is_usable(const struct core *core, const Wire__Volume *volume)
+static bool volume_is_usable_here(const struct core *core, const Wire__Volume *volume)
 {
 	const struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
 
@@ -688,9 +689,9 @@ void exec_volumes_there(const struct core *core, Wire__NodeFacts *facts)
 	for (size_t i = 0; i < all; i++) {
 		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (volume_is_mounted(volume) && is_usable(core, volume))
+		if (volume_is_mounted(volume) && volume_is_usable_here(core, volume))
 			facts->volumes[n++] = mem_strdup(volume->name);
 	}
-	qsort(facts->volumes, n, sizeof(*facts->volumes), compare_names);
+	qsort(facts->volumes, n, sizeof(*facts->volumes), compare_volume_names);
 	facts->n_volumes = n;
 }

@@ -42,8 +42,8 @@ static Wire__VolumeStep__What what_of(enum volume_step step)
 	}
 }
 
-static const char *reason_of(const struct core *core, const Wire__Volume *volume,
-			     const struct volume_decision *decision)
+static const char *volume_step_reason(const struct core *core, const Wire__Volume *volume,
+				      const struct volume_decision *decision)
 {
 	const Wire__Node *owner = volume->owner ? state_node(core->state, volume->owner) : NULL;
 	const Wire__Node *node = state_node(core->state, decision->node);
@@ -68,8 +68,8 @@ static uint64_t digest_of(const Wire__VolumeStep *step)
 	return digest_finish(digest_add_u64(digest, (uint64_t)step->state));
 }
 
-static void propose(struct core *core, const Wire__Volume *volume,
-		    const struct volume_decision *decision, struct update *update)
+static void volume_propose_step(struct core *core, const Wire__Volume *volume,
+				const struct volume_decision *decision, struct update *update)
 {
 	const Wire__VolumeMember *member = volume_member(volume, decision->node);
 	struct watched_volume *watched = watched_volume(core, volume->id);
@@ -82,7 +82,7 @@ static void propose(struct core *core, const Wire__Volume *volume,
 	step.node = decision->node;
 	step.admission = member ? member->admission : 0;
 	step.state = (Wire__Volume__State)decision->state;
-	step.reason = (char *)reason_of(core, volume, decision);
+	step.reason = (char *)volume_step_reason(core, volume, decision);
 	if (decision->step == VOLUME_STEP_CUT && watched->lost_ms[decision->node])
 		step.missing_ms = core->now_ms - watched->lost_ms[decision->node];
 	digest = digest_of(&step);
@@ -144,7 +144,7 @@ static void find_stranded(struct core *core, const Wire__Volume *volume, struct 
 }
 
 /* Nobody is cut off whom the network may hide. Who took leave is gone on purpose. */
-static void spare(const struct core *core, struct volume_node *nodes, size_t n)
+static void spare_lost_nodes(const struct core *core, struct volume_node *nodes, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		nodes[i].lost &= state_node(core->state, nodes[i].id)->state !=
@@ -182,10 +182,10 @@ void leader_volumes(struct core *core, struct update *update)
 		if (view.cuts)
 			find_stranded(core, volume, nodes, view.nodes_n, update);
 		if (core_is_disarmed(core, update))
-			spare(core, nodes, view.nodes_n);
+			spare_lost_nodes(core, nodes, view.nodes_n);
 		spare_isolated(core, nodes, view.nodes_n, update);
 		decision = volume_decide(&view);
 		if (decision.step != VOLUME_STEP_NOTHING)
-			propose(core, volume, &decision, update);
+			volume_propose_step(core, volume, &decision, update);
 	}
 }

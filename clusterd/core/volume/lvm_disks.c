@@ -38,7 +38,7 @@ const Wire__VolumeDisk *lvm_disks_at(const Wire__Volume *volume, const char *pat
 
 /* ---------------------------------------------------------------- VMs */
 
-static bool needs(const Wire__Disk *disk, const char *path)
+static bool disk_needs_path(const Wire__Disk *disk, const char *path)
 {
 	for (size_t i = 0; i < disk->n_chain; i++)
 		if (strcmp(disk->chain[i], path) == 0)
@@ -46,10 +46,10 @@ static bool needs(const Wire__Disk *disk, const char *path)
 	return strcmp(disk->source, path) == 0;
 }
 
-static bool names(const Wire__Essence *essence, const char *path)
+static bool definition_needs_path(const Wire__Essence *essence, const char *path)
 {
 	for (size_t i = 0; essence && i < essence->n_disks; i++)
-		if (needs(essence->disks[i], path))
+		if (disk_needs_path(essence->disks[i], path))
 			return true;
 	return false;
 }
@@ -59,8 +59,9 @@ const Wire__Vm *lvm_disks_user(const struct state *state, const char *path)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
-		if (names(vm->essence, path) || names(vm->live, path) ||
-		    (vm->change && names(vm->change->essence, path)))
+		if (definition_needs_path(vm->essence, path) ||
+		    definition_needs_path(vm->live, path) ||
+		    (vm->change && definition_needs_path(vm->change->essence, path)))
 			return vm;
 	}
 	return NULL;
@@ -121,7 +122,7 @@ bool lvm_disks_fit(const struct state *state, const Wire__Essence *essence, char
 
 /* ---------------------------------------------------------------- owners */
 
-static bool is_wanted(const Wire__Volume *volume, uint64_t disk)
+static bool lvm_disk_is_wanted(const Wire__Volume *volume, uint64_t disk)
 {
 	for (size_t i = 0; i < volume->n_disks; i++)
 		if (volume->disks[i]->state == WIRE__VOLUME_DISK__STATE__WANTED &&
@@ -133,9 +134,9 @@ static bool is_wanted(const Wire__Volume *volume, uint64_t disk)
 bool lvm_disks_are_news(const Wire__Volume *volume, const Wire__VolumeNews *news)
 {
 	for (size_t i = 0; i < news->n_made && !resize_is_wanted(volume); i++)
-		if (is_wanted(volume, news->made[i]))
+		if (lvm_disk_is_wanted(volume, news->made[i]))
 			return true;
-	for (size_t i = 0; i < volume->n_members && is_wanted(volume, 0); i++)
+	for (size_t i = 0; i < volume->n_members && lvm_disk_is_wanted(volume, 0); i++)
 		if (volume->members[i]->node == volume->owner)
 			return resize_is_other_reason(volume->members[i]->reason, news->reason);
 	return false;

@@ -66,7 +66,7 @@ char *stale_image_place(const struct state *state, const Wire__Vm *vm, char *ret
 	return NULL;
 }
 
-static bool reaches(const Wire__Node *node, const Wire__Volume *volume)
+static bool node_reaches_volume(const Wire__Node *node, const Wire__Volume *volume)
 {
 	const Wire__NodeFacts *facts = node->facts;
 
@@ -85,14 +85,14 @@ uint64_t stale_image_nodes(const struct state *state, const Wire__Volume *volume
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (reaches(node, volume))
+		if (node_reaches_volume(node, volume))
 			nodes |= vm_phase_bit((uint32_t)node->id);
 	}
 	return nodes;
 }
 
 /* The first of them after so many others, going round. */
-static uint32_t pick(uint64_t nodes, uint32_t after)
+static uint32_t nth_node(uint64_t nodes, uint32_t after)
 {
 	if (!nodes)
 		return 0;
@@ -107,10 +107,10 @@ uint32_t stale_image_turn(uint64_t nodes, const Wire__Leftover *leftover)
 	uint64_t again = nodes & leftover->failed;
 
 	if (fresh)
-		return pick(fresh, 0);
+		return nth_node(fresh, 0);
 	if (again)
-		return pick(again, leftover->failures % (uint32_t)__builtin_popcountll(again));
-	return pick(nodes, 0);
+		return nth_node(again, leftover->failures % (uint32_t)__builtin_popcountll(again));
+	return nth_node(nodes, 0);
 }
 
 bool stale_image_is_gone(uint64_t nodes, const Wire__Leftover *leftover)

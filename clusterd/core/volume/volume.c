@@ -444,8 +444,9 @@ static bool is_helpless(const Wire__Volume *volume, const Wire__VolumeMember *me
 		volume->format == WIRE__VOLUME__FORMAT__TAKE_OVER);
 }
 
-static struct volume_node look_at(const struct state *state, const Wire__Volume *volume,
-				  const Wire__Node *node, uint64_t ready, bool lost)
+static struct volume_node describe_volume_node(const struct state *state,
+					       const Wire__Volume *volume, const Wire__Node *node,
+					       uint64_t ready, bool lost)
 {
 	const Wire__VolumeMember *member = volume_member(volume, (uint32_t)node->id);
 	struct volume_node ret = {
@@ -489,7 +490,7 @@ void volume_view_fill(const struct state *state, const Wire__Volume *volume, uin
 	for (size_t i = 0; i < n && i < VOLUME_NODES_MAX; i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		room[ret->nodes_n++] =
-			look_at(state, volume, node, ready, !half_lost && is_lost(node, ring));
+		room[ret->nodes_n++] = describe_volume_node(state, volume, node, ready,
+							    !half_lost && is_lost(node, ring));
 	}
 }
