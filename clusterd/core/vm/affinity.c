@@ -205,7 +205,7 @@ static void make_rules(struct ties *ties, struct affinity_rules *ret)
 }
 
 /*
- * One that is bound to its node cannot follow the others, nor wait until they come to it: they may
+ * A VM that is bound to its node cannot follow the others, nor wait until they come to it: they may
  * run elsewhere since that node was away. So with it they are together where that costs no place.
  */
 static void loosen_bound(const struct state *state, struct affinity_rules *rules)
@@ -267,7 +267,7 @@ bool affinity_possible(const struct state *state, const Wire__Vm *changed, char 
 	bool is_new = !state_vm(state, changed->id), possible;
 	struct plan_vm *vms;
 
-	/* Only by being with others can it bring any into conflict. */
+	/* Only by being with others can the VM bring any into conflict. */
 	if (!*changed->together)
 		return true;
 	find_words(state, changed, &ties);

@@ -17,7 +17,7 @@ enum affinity {
 	AFFINITY_TOGETHER,		/* always on one node */
 	AFFINITY_NEAR,			/* the same, where that costs no VM its place */
 	AFFINITIES,
-	AFFINITY_DEVICE = AFFINITIES /* no words of anybody: what host_resource_next_tie() tells */
+	AFFINITY_DEVICE = AFFINITIES /* no VM setting: what host_resource_next_tie() tells */
 };
 enum { AFFINITY_WORDS = 8, AFFINITY_WORD_MAX = 30 };
 enum { AFFINITY_DEVICE_MAX = 41 };	/* "mdev UUID" */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An administrator's word for what the cluster cannot find out by itself. */
+/* An administrator's confirmation of what the cluster cannot find out by itself. */
 #include <stdio.h>
 
 #include "clusterd/core/state/apply_context.h"
@@ -46,7 +46,7 @@ static void accept_not_running(struct apply *apply, Wire__Vm *vm)
 		       apply->command->who, nodes[0] ? nodes : "any node");
 }
 
-/* What is accepted must be clear: the word for one thing is none for another. */
+/* The request must say what it accepts: accepting one thing does not accept another. */
 static bool take_word(struct apply *apply, Wire__Vm *vm, Wire__VmAccept__What what)
 {
 	bool change = has_outside_change(vm) && what != WIRE__VM_ACCEPT__WHAT__NOT_RUNNING;

@@ -50,7 +50,7 @@ static void refuse_large(struct apply *apply, const char *name, size_t size)
 			     STATE_VMS_BYTES / 1024 / 1024);
 }
 
-/* A disk has one writer, unless all who have it say that it is shared. */
+/* A disk has one writer, unless all its users mark it as shared. */
 static bool disks_clash(const Wire__Disk *a, const Wire__Disk *b)
 {
 	return a->source[0] && strcmp(a->source, b->source) == 0 && domain_disks_clash(a, b);
@@ -66,7 +66,10 @@ static const Wire__Disk *find_clashing_disk(const Wire__Essence *a, const Wire__
 	return NULL;
 }
 
-/* What it is defined with, what it has as long as it runs or is saved, and what it is to get. */
+/*
+ * Looks at the other VM's definition, at its disks while it runs or is saved, and at those it is to
+ * get.
+ */
 static const Wire__Disk *disk_of_other(const Wire__Essence *essence, const Wire__Vm *other)
 {
 	bool lives = other->n_maybe || other->phase == WIRE__VM__PHASE__SAVED;
@@ -100,7 +103,7 @@ static bool disks_free(struct apply *apply, const char *name, const Wire__Essenc
 	return true;
 }
 
-/* Whoever asked knew their names; one may have been removed since. */
+/* The proposer resolved their names; one may have been removed since. */
 static bool nodes_there(struct apply *apply, const uint32_t *nodes, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
@@ -212,7 +215,7 @@ void apply_vm_add(struct apply *apply)
 		       MSG_VM_ADDED, apply->command->who);
 }
 
-/* Only a guest that runs tells what its images are built on. The caller frees it. */
+/* Only a guest that runs reports its backing files. The caller frees it. */
 static Wire__Essence *with_chains(const Wire__Essence *essence, const Wire__Essence *before)
 {
 	Wire__Essence *whole = record_copy(&essence->base);
@@ -262,10 +265,10 @@ bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t dige
 
 static void take_definition(Wire__Vm *vm, const char *xml, const Wire__Essence *essence)
 {
-	/* Of the same images it is still known what was below them. */
+	/* The backing files stay known if the images are the same. */
 	if (!vm->essence || !domain_images_equal(vm->essence, essence))
 		record_text(&vm->chain_last, "");
-	/* Whoever could not run what it was before may do this one. */
+	/* A node that could not run the old definition may run this one. */
 	apply_starts_forget(vm);
 	free(vm->xml == (char *)protobuf_c_empty_string ? NULL : vm->xml);
 	vm->xml = mem_strdup(xml);
@@ -368,7 +371,7 @@ void apply_vm_remove(struct apply *apply)
 	record_free(vm);
 }
 
-/* For its owner's word about what runs there; NULL: refused. */
+/* Opens the VM for its owner's report of the running definition; NULL: refused. */
 static Wire__Vm *open_owned(struct apply *apply, uint64_t id, uint64_t generation)
 {
 	Wire__Vm *vm = apply_vm_open(apply, id);
@@ -397,7 +400,7 @@ void apply_vm_needs(struct apply *apply)
 	apply_vm_close(apply, vm);
 }
 
-/* It runs as it is on record, which may not tell yet what its images are built on. */
+/* The VM runs as on record, but the record may still lack its backing files. */
 static void learn_chains(struct apply *apply, Wire__Vm *vm, const Wire__Essence *live)
 {
 	Wire__Essence *whole = with_chains(vm->essence, live);
@@ -448,7 +451,7 @@ void apply_vm_live(struct apply *apply)
 
 	if (!vm)
 		return;
-	/* What it runs as is being changed: that is told at the end. */
+	/* During a hardware change the running definition is reported at the end. */
 	if (apply_vm_unchanging(apply, vm)) {
 		apply_vm_runs_as(apply, vm, live);
 		apply_vm_close(apply, vm);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes that are emptied, and take VMs again. Who goes where, leader_drain.c says. */
+/* Draining and resuming nodes. leader_drain.c decides which VM goes where. */
 #include <stdio.h>
 
 #include "clusterd/core/state/apply_context.h"
@@ -58,7 +58,7 @@ void apply_node_drain(struct apply *apply)
 				 MSG_VM_DRAIN_BEGUN, apply->command->who);
 	}
 	apply->op = node->drain->op;
-	/* Who had it empty before the shutdown wants it to stay so. */
+	/* A node that was drained before the shutdown stays drained. */
 	if (asked->shutdown && !record->drained)
 		node->until_boot = true;
 	else if (!asked->shutdown)
@@ -91,7 +91,7 @@ void apply_drain_end(struct apply *apply)
 		apply_stop_end(apply, end);
 		return;
 	}
-	/* Somebody may have called it off, or a VM have been given to it meanwhile. */
+	/* The drain may have been cancelled, or the node given a VM meanwhile. */
 	if (!record || !record->drain || record->drain->op != end->op ||
 	    (end->empty && count_leavers(apply->state, record)))
 		return;
@@ -106,7 +106,7 @@ void apply_drain_end(struct apply *apply)
 	close_node(apply, node);
 }
 
-/* Who comes back, or never left, is not away. */
+/* A VM that comes back, or never left, is not away. */
 static bool forgets_way_back(const struct apply *apply, const Wire__Vm *vm, uint32_t node,
 			     bool failback)
 {
@@ -124,7 +124,10 @@ unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback)
 		bool forgets = forgets_way_back(apply, record, node, failback), leaves;
 		Wire__Vm *vm;
 
-		/* Not begun yet; be it from here, or from where it was sent to. */
+		/*
+		 * A queued migration of the drain: from this node, or from the one that the VM was
+		 * sent to.
+		 */
 		leaves = record->queued && record->queued->drain &&
 			 (record->owner == node || (forgets && failback));
 		if (!forgets && !leaves)

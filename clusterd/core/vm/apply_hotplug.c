@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Changes of a VM's hardware. Of one that is off, or is to have it from its next start on, the
- * definition changes and that is all. Of one that runs, the change is put beside its definition,
- * its owner carries it out, and with the word that it is done the definition changes, too.
- * Whatever comes in between, the definition stays as it was.
+ * Changes of a VM's hardware. If the VM is off, or gets the change at its next start, only the
+ * definition changes. If it runs, the change is stored beside its definition and its owner carries
+ * it out; the definition changes when the owner reports success. After any interruption the
+ * definition stays as it was.
  */
 #include <stdio.h>
 #include <string.h>
@@ -26,7 +26,7 @@ bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm)
 	return false;
 }
 
-/* Who asked has seen it running, and it was; or off. */
+/* The VM must still be running, or off, as the proposer saw it. */
 static bool is_as_seen(struct apply *apply, const Wire__Vm *vm, const Wire__VmChange *change)
 {
 	if (change->waits || apply_vm_is_off(vm) == !change->how)
@@ -35,7 +35,7 @@ static bool is_as_seen(struct apply *apply, const Wire__Vm *vm, const Wire__VmCh
 	return false;
 }
 
-/* What runs can be changed only where somebody can do it, and nothing else is being done. */
+/* A running VM can be changed only if its owner can act and no other operation is under way. */
 static bool can_begin(struct apply *apply, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = state_node(apply->state, vm->owner);
@@ -122,7 +122,7 @@ void apply_vm_change_drop(Wire__Vm *vm)
 	Wire__Essence *live = record_copy(vm->live ? &vm->live->base : &vm->essence->base);
 	size_t before = live->n_disks;
 
-	/* The guest may have its new disk, which nobody else may get then. */
+	/* The guest may have its new disk, which no other VM may get then. */
 	for (size_t i = 0; vm->n_maybe && i < soon->n_disks; i++) {
 		if (has_disk(live, soon->disks[i]))
 			continue;
@@ -130,7 +130,8 @@ void apply_vm_change_drop(Wire__Vm *vm)
 		live->disks[live->n_disks++] = record_copy(&soon->disks[i]->base);
 	}
 	/*
-	 * By this digest its owner sees that it has to tell what is so (exec_running_definition.c).
+	 * By this digest the owner sees that it must report the running definition
+	 * (exec_running_definition.c).
 	 */
 	live->digest = 0;
 	if (live->n_disks > before)
@@ -158,7 +159,7 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_HARDWARE_CHANGED_BY,
 		       change->text, op ? op->reason : "");
 	text = mem_printf(MSG_VM_HARDWARE_CHANGED, vm->name, change->text);
-	/* It may have waited for a start with what it runs with now. */
+	/* The VM may have waited for a restart to get what it now runs with. */
 	if (live && live->digest == vm->essence->digest)
 		vm->pending_restart = false;
 	if (report->live)

@@ -21,7 +21,7 @@
 /* ------------------------------------------------------------------ what is against it */
 
 /*
- * The volume is chosen by the proposer, who may have been too early for it; an agent writes there
+ * The volume is chosen by the proposer, which may have been too early for it; an agent writes there
  * as root, so it is never taken from anywhere else. The file gets a name that no file ever had:
  * what was left of another one may still be on its way to be removed. NULL, or for the caller to
  * free.
@@ -76,7 +76,7 @@ static bool nodes_ok(struct apply *apply, const Wire__Vm *vm, uint32_t id)
 	return true;
 }
 
-/* Who asked has looked, too; but things may have changed since. */
+/* The proposer has checked too, but things may have changed since. */
 static bool can_go_on(struct apply *apply, const Wire__Vm *vm, const Wire__Node *to,
 		      Wire__VmMove__How how)
 {
@@ -132,7 +132,7 @@ static bool may_move(struct apply *apply, const Wire__Vm *vm, uint32_t id, Wire_
 
 /* ------------------------------------------------------------------ it begins */
 
-/* It was asked for as a live one. */
+/* The migration was requested as a live one. */
 static void becomes_quick(struct apply *apply, uint64_t id)
 {
 	Wire__Operation *op = state_open(apply->state, WIRE__TABLE__TABLE_OPERATION, id);
@@ -142,7 +142,7 @@ static void becomes_quick(struct apply *apply, uint64_t id)
 	record_free(op);
 }
 
-/* Its operation is under way; it may move. */
+/* The VM's operation is under way, and the VM may move. */
 static void migration_begin(struct apply *apply, Wire__Vm *vm, uint32_t id, Wire__VmMove__How how,
 			    const char *given)
 {
@@ -178,7 +178,7 @@ const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 
 	if (!halt || !halt->save)
 		return MSG_VM_SAVE_UNWANTED;
-	/* One may have been found since this was proposed. */
+	/* A second copy may have been found since this was proposed. */
 	if (vm->n_maybe != 1)
 		return MSG_VM_SAVE_SECOND_COPY;
 	image = new_image(apply, vm, given);
@@ -226,7 +226,7 @@ const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep 
 	/* Another one may have been asked for since this was found. */
 	if (!queued || queued->to != step->node || vm->op != step->op)
 		return MSG_VM_NO_SUCH_TURN;
-	/* Nobody has asked for it, for all that is known. */
+	/* No running operation asks for this migration. */
 	if (!apply_op_running(apply, vm->op)) {
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, "");
 		return NULL;
@@ -239,7 +239,7 @@ const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep 
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_TURN_FAILED,
 			       node_name(apply->state, queued->to), apply->text);
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, apply->text);
-		/* That was the step. */
+		/* The step itself has succeeded. */
 		apply->code = WIRE__VERDICT__CODE__OK;
 		apply->text[0] = '\0';
 		return NULL;
@@ -267,7 +267,7 @@ static void learn_speed(struct apply *apply, uint32_t from, uint32_t to, uint64_
 		node->links[i]->node = to;
 		node->links[i]->bytes_s = bytes_s;
 	}
-	/* One that was slow for another reason does not decide it. */
+	/* A moving average: one migration that was slow for another reason does not decide. */
 	node->links[i]->bytes_s = node->links[i]->bytes_s / 4 * 3 + bytes_s / 4;
 	state_put(apply->state, WIRE__TABLE__TABLE_NODE, node->id, &node->base, apply->update);
 	record_free(node);
@@ -315,12 +315,12 @@ void apply_vm_course(struct apply *apply, const Wire__Vm *vm, const Wire__Progre
 	record_message((ProtobufCMessage **)&op->course, &course->base);
 	state_put(apply->state, WIRE__TABLE__TABLE_OPERATION, op->id, &op->base, apply->update);
 	record_free(op);
-	/* What is held back says little of the link. */
+	/* A throttled migration says little about the link. */
 	if (course->rate && !state_setting_number(apply->state, SET_MIGRATION_BANDWIDTH_MIB_S))
 		learn_speed(apply, vm->from, vm->to, course->rate);
 }
 
-/* Its turn may have come long after it was asked for. */
+/* The migration's turn may have come long after the request. */
 static uint64_t begun_ms(const Wire__Operation *op)
 {
 	for (size_t i = 0; i < op->n_marks; i++)
@@ -339,7 +339,9 @@ static void say_foreseen(uint64_t ms, char *ret_text, size_t size)
 		snprintf(ret_text, size, MSG_VM_FORESEEN, text_format_ms(text, ms));
 }
 
-/* The clocks of both nodes are in it: where they contradict each other, nothing is said. */
+/*
+ * The times come from the clocks of both nodes: where they contradict each other, nothing is said.
+ */
 void apply_vm_say_course(const struct apply *apply, const Wire__Vm *vm, char *ret_text, size_t size)
 {
 	const Wire__Operation *op = vm->op ? state_operation(apply->state, vm->op) : NULL;
@@ -435,7 +437,7 @@ void apply_vm_move(struct apply *apply)
 							      : WIRE__OPERATION__KIND__QUICK,
 			move->to);
 	queue_load(apply->state, &load);
-	/* Who asked has looked whether it fits; of a drain that is seen when its turn comes. */
+	/* The proposer has checked that the VM fits; for a drain that is checked at its turn. */
 	if (!move->drain && queue_is_free(apply->state, &load, vm->owner, move->to) &&
 	    !(load.to_leave & vm_phase_bit(vm->owner)) &&
 	    !(load.to_come & vm_phase_bit(move->to))) {
@@ -471,7 +473,9 @@ bool apply_vm_send(struct apply *apply, Wire__Vm *vm, uint32_t to)
 	return true;
 }
 
-/* Whether it has begun, only that node knows: nobody is to wait for its word now. */
+/*
+ * Only the source knows whether it has begun: the client does not wait for a source that is not up.
+ */
 static void call_off(struct apply *apply, Wire__Vm *vm)
 {
 	const Wire__Node *source = state_node(apply->state, vm->from);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who may run a VM: what the leader's steps, a node's death and its word that a VM is not there
- * do to owner, maybe and phase. maybe grows here by commit before a node may act, and shrinks only
- * by that node's own report, by proof of death of that incarnation, or when it is cut off from all
- * of the VM's disks.
+ * The right to run a VM: what the leader's steps, a node's death and its report that a VM is not
+ * there do to owner, maybe and phase. maybe grows here by commit before a node may act, and shrinks
+ * only by that node's own report, by proof of death of that incarnation, or when it is cut off from
+ * all of the VM's disks.
  */
 #include <stdio.h>
 
@@ -75,7 +75,7 @@ static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase b
 	/* A start that was asked for meanwhile begins only now. */
 	if (before == VM_PHASE_STOPPING && vm->op)
 		return;
-	/* It ran: what kept it from starting before that is over. */
+	/* The VM ran: its earlier failed starts no longer count. */
 	if (death && before == VM_PHASE_RUN)
 		vm->tries = vm->tried_nodes = 0;
 	if (death || before != VM_PHASE_STARTING)
@@ -120,7 +120,7 @@ static void after_gone(struct apply *apply, Wire__Vm *vm, enum vm_phase_gone gon
 	}
 }
 
-/* Its source has handed it over and is gone, and the copy ended before it was let go on. */
+/* The source has handed the VM over and is gone, and the copy ended before it was resumed. */
 static void lost_on_arrival(struct apply *apply, Wire__Vm *vm, uint32_t node, const char *why)
 {
 	record_textf(&vm->detail, MSG_VM_ENDED_ARRIVING, node_name(apply->state, node),
@@ -178,7 +178,10 @@ bool apply_vm_two_places(struct apply *apply, Wire__Vm *vm, const Wire__Node *no
 	return true;
 }
 
-/* If somebody's word alone has said so, it may be wrong: until it runs elsewhere, that is known. */
+/*
+ * Only an administrator said that the node is off, perhaps wrongly: note that until the VM runs
+ * elsewhere.
+ */
 static void note_vouched(const struct apply *apply, Wire__Vm *vm, uint32_t node)
 {
 	const Wire__Node *record = state_node(apply->state, node);
@@ -239,7 +242,7 @@ void apply_looks_forget(struct apply *apply, uint32_t node)
 
 /* ------------------------------------------------------------------ the leader's steps */
 
-/* Also one that became a witness since it was chosen. */
+/* Also a node that became a witness since it was chosen. */
 static const char *not_fit(const Wire__Node *node)
 {
 	if (!node || node->state != WIRE__NODE__STATE__UP)

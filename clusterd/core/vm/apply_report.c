@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the nodes' reports about a VM do to its record. Each kind has a handler. */
+/* Applies the nodes' reports about a VM to its record. Each kind has a handler. */
 #include <stdio.h>
 #include <string.h>
 
@@ -87,7 +87,7 @@ static void found_at_owner(const struct report *report)
 		location_check_begin(report->vm, 0);
 }
 
-/* It runs or stands still as was asked; a migration that waits for its turn goes on waiting. */
+/* The VM runs or is paused as requested; a migration that waits for its turn goes on waiting. */
 static void end_asked(struct apply *apply, Wire__Vm *vm)
 {
 	if (!vm->queued)
@@ -122,7 +122,7 @@ static bool on_running(struct apply *apply, const struct report *report)
 	return true;
 }
 
-/* It is not what somebody wanted, and what is to be done is known. */
+/* The pause was not requested, and its remedy is known. */
 static void note_disk_pause(struct apply *apply, const struct report *report)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -158,13 +158,13 @@ static const char *report_text(const Wire__VmReport *r)
 	return r->text[0] ? r->text : MSG_VM_CAUSE_UNKNOWN;
 }
 
-/* It runs, or was let go on at the end of a move and may have run: no other copy is left. */
+/* The VM runs, or was resumed at the end of a move and may have run: no other copy is left. */
 static bool has_run(Wire__Vm__Phase phase)
 {
 	return phase == PHASE(RUN) || phase == PHASE(RESUMING) || phase == PHASE(CONSUMED);
 }
 
-/* The guest ended while it was to run: by itself, or against everybody's will. */
+/* The guest ended while it was to run: by itself, or by a failure. */
 static void handle_guest_end(struct apply *apply, Wire__Vm *vm, const struct report *report)
 {
 	const Wire__VmReport *r = report->r;
@@ -183,7 +183,7 @@ static void handle_guest_end(struct apply *apply, Wire__Vm *vm, const struct rep
 		       node_name(apply->state, report->id), report_text(r));
 }
 
-/* All that may run it have failed: from now on each of them is tried once more. */
+/* All nodes that may run the VM have failed: from now on each of them is tried once more. */
 static uint64_t next_round(struct apply *apply, const Wire__Vm *vm)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
@@ -202,7 +202,7 @@ static void start_failed(struct apply *apply, Wire__Vm *vm, const struct report 
 	const Wire__VmReport *r = report->r;
 	bool unfit = r->cause == WIRE__VM_REPORT__CAUSE__UNFIT;
 
-	/* What it cannot run it is not asked for again: that needs no end. */
+	/* An unfit node is not asked again, so such tries need no limit. */
 	vm->tries += !unfit;
 	vm->tried_nodes |= vm_phase_bit(report->id);
 	/* A saved one is given up when all have failed. */
@@ -296,15 +296,15 @@ static bool is_found(const Wire__Vm *vm, const struct report *report)
 	return vm->phase == PHASE(OFF) && !report->r->pause_reason[0];
 }
 
-/* A copy turned up where none may be: nobody else may start until it is gone. */
+/* A copy turned up where none may be: no other node may start the VM until it is gone. */
 static bool on_present(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
 	bool found = is_found(vm, report);
 
 	/*
-	 * While it was not the cluster's it may have been moved: the holder has yet to say. And
-	 * one that can write no more is in nobody's way: its node ends it.
+	 * While it was unmanaged it may have been moved: the holder has yet to report. A copy that
+	 * can write no more is harmless: its node ends it.
 	 */
 	if (vm_holds(vm, report->id) || (vm->look && vm->n_maybe) ||
 	    volume_walls(apply->state, vm, report->id))
@@ -352,7 +352,7 @@ static bool on_ready(struct apply *apply, const struct report *report)
 	return true;
 }
 
-/* Whoever cancelled it wants no other cause. */
+/* A cancelled migration needs no other cause. */
 static void move_ended(struct apply *apply, const Wire__Vm *vm, const char *how, const char *why)
 {
 	const char *from = node_name(apply->state, vm->from), *to = node_name(apply->state, vm->to);
@@ -365,7 +365,7 @@ static void move_ended(struct apply *apply, const Wire__Vm *vm, const char *how,
 			       how, from, to, from, why);
 }
 
-/* Its limits do not allow a live migration: then it is saved and restored, if that is set. */
+/* If its limits do not allow a live migration, the VM is saved and restored, if that is set. */
 static bool goes_on_by_file(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r)
 {
 	Wire__Vm__Queued queued = WIRE__VM__QUEUED__INIT;
@@ -423,7 +423,7 @@ static bool on_saved(struct apply *apply, const struct report *report)
 	vm->last_node = report->id;
 	vm->cancel = false;
 	vm->seen = WIRE__VM__SEEN__NOTHING;
-	/* Its turn to come back is yet to come; then it is as ready as it was. */
+	/* The VM's turn to be restored is yet to come; then it is as ready as it was. */
 	vm->begun_ms = 0;
 	apply_op_marks(apply, vm->op, report->r->marks, report->r->n_marks);
 	apply_op_mark(apply, vm->op, MSG_VM_MARK_SAVED, report->id, apply->command->time_ms);
@@ -443,14 +443,14 @@ static bool on_save_failed(struct apply *apply, const struct report *report)
 			vm->cancel ? WIRE__OPERATION__OUTCOME__CANCELLED
 				   : WIRE__OPERATION__OUTCOME__FAILED,
 			vm->cancel ? MSG_VM_NOT_MIGRATED : report->r->text);
-	/* It was paused to be saved, and perhaps nobody was there to let it go on. */
+	/* It was paused to be saved, and perhaps no daemon was there to resume it. */
 	vm->unpause = vm->wanted == WIRE__VM__WANTED__RUNNING &&
 		      vm->seen == WIRE__VM__SEEN__ACTIVE;
 	vm->cancel = false;
 	vm->generation++;
 	vm->from = vm->to = 0;
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
-	/* It was to be saved because all are to be off: then without its memory. */
+	/* The VM was to be saved for a halt: now it stops without its memory. */
 	if (state_cluster(apply->state)->halt)
 		apply_vm_move_to(apply, vm, VM_PHASE_STOPPING);
 	return true;

@@ -130,7 +130,7 @@ static bool set_quick(struct apply *apply, Wire__Vm *vm, const char *value)
 	if (!yes_no(apply, "quick_if_needed", value, &yes))
 		return false;
 	vm->quick_if_needed = yes;
-	/* One that was asked for live, and still waits to be saved, is not to be. */
+	/* A migration that was requested as live, and still waits to be saved, is dropped. */
 	if (!yes && vm->queued && vm->queued->how == WIRE__VM_MOVE__HOW__QUICK &&
 	    apply_op_running(apply, vm->op) &&
 	    state_operation(apply->state, vm->op)->kind == WIRE__OPERATION__KIND__LIVE)
@@ -300,7 +300,7 @@ static bool change_vm_setting(struct apply *apply, Wire__Vm *vm, const Wire__Par
 	return false;
 }
 
-/* Whatever was done to it while it was not the cluster's, nobody told the cluster. */
+/* The cluster does not know what happened to the VM while it was unmanaged. */
 static void begin_anew(struct apply *apply, Wire__Vm *vm)
 {
 	location_check_begin(vm, apply->index);
@@ -315,7 +315,7 @@ static void begin_anew(struct apply *apply, Wire__Vm *vm)
 	apply_image_unused(apply, vm);
 }
 
-/* What is under way is nobody's any more, and not to be made up for when it is managed again. */
+/* Pending work is dropped, and not resumed when the VM is managed again. */
 static void let_go(struct apply *apply, Wire__Vm *vm)
 {
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_SET_UNMANAGED);

@@ -31,7 +31,7 @@ static void replace_after(Wire__Vm *vm, const uint64_t *ids, size_t n)
 	vm->n_after = n;
 }
 
-/* One more of those that it names; each once. */
+/* Adds a VM to those that this one starts after; each once. */
 static bool add_predecessor(struct apply *apply, const char *name, uint64_t *ids, size_t *n)
 {
 	const Wire__Vm *other = state_vm_named(apply->state, name);
@@ -78,7 +78,7 @@ static bool ready_ok(struct apply *apply, const char *value)
 	return false;
 }
 
-/* Without that wire no agent in the guest is ever heard. */
+/* Without that channel the guest agent cannot be reached. */
 static bool has_agent_wire(const Wire__Essence *essence)
 {
 	for (size_t i = 0; essence && i < essence->n_devices; i++)
@@ -96,7 +96,7 @@ bool apply_vm_set_ready(struct apply *apply, Wire__Vm *vm, const char *value)
 {
 	if (!ready_ok(apply, value))
 		return false;
-	/* What was found out was another thing, and there is time for this one from now on. */
+	/* The last result was for another check, and this one's timeout begins now. */
 	if (strcmp(vm->ready, apply_ready_word(value)) != 0 && vm->phase == WIRE__VM__PHASE__RUN)
 		apply_vm_order_begin(apply, vm);
 	record_text(&vm->ready, apply_ready_word(value));
@@ -190,7 +190,7 @@ void apply_vm_order_try(const struct apply *apply, Wire__Vm *vm)
 		vm->begun_ms = apply->clock_ms + 1;
 }
 
-/* Nodes whose word about their VMs is in the records. */
+/* Nodes whose report about their VMs is in the records. */
 static uint64_t nodes_up(const struct state *state)
 {
 	uint64_t nodes = 0;
@@ -234,7 +234,7 @@ const char *apply_vm_order_start(struct apply *apply, Wire__Vm *vm)
 {
 	struct start_order_view sight = { .clock_ms = apply->clock_ms, .heard = UINT64_MAX };
 
-	/* Which nodes are here, the leader sees before it is in the records. */
+	/* The leader sees which nodes are here before the records do. */
 	if (order_awaited(apply->state, vm, sight, NULL))
 		return MSG_VM_STEP_AWAITED;
 	sight.heard = nodes_up(apply->state);

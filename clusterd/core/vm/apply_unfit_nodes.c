@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which nodes a VM could not be started on. That holds until a node has changed: it booted, or what
- * it tells of itself is another. Then it is asked again, also where all had been given up.
+ * The nodes on which a VM could not be started. The mark holds until a node has booted, or reports
+ * other facts. Then it is asked again, also where all had been given up.
  */
 #include <stdio.h>
 
@@ -25,7 +25,7 @@ void apply_start_failed(struct apply *apply, Wire__Vm *vm, uint32_t node, bool u
 		return;
 	vm->unfit_nodes |= vm_phase_bit(node);
 	vm->unfit_by = node;
-	/* What libvirt says may have several lines, and more than there is room for. */
+	/* libvirt's message may have several lines, and be too long. */
 	snprintf(line, sizeof(line), "%s", why);
 	record_line(line, sizeof(line));
 	record_text(&vm->unfit_text, line);
@@ -38,7 +38,7 @@ void apply_starts_forget(Wire__Vm *vm)
 	record_text(&vm->unfit_text, "");
 }
 
-/* What it has and can do; not how it is at this moment. */
+/* The node's equipment, without its momentary state. */
 static Wire__NodeFacts *copy_equipment(const Wire__NodeFacts *facts)
 {
 	Wire__NodeFacts *copy = wire_dup(&facts->base);

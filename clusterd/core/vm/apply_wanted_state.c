@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is wanted of a VM: that it runs, stops or pauses. */
+/* The wanted state of a VM: running, stopped or paused. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "messages/vm.h"
 #include "wire/vm_action.h"
 
-/* It waits to be restored, and need not: it is to start without its memory. */
+/* The VM waits to be restored, and need not: it is to start without its memory. */
 static bool is_cold_start(const struct apply *apply, const Wire__Vm *vm,
 			  const Wire__VmWant *want)
 {
@@ -46,7 +46,7 @@ static void new_op(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind
 	apply_vm_op_new(apply, vm, kind, 0);
 }
 
-/* The node that has it cannot do anything with it now: nor can anybody else before its death. */
+/* The owner cannot act on the VM now, and no other node can before the owner's death. */
 static bool is_away(struct apply *apply, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = vm->owner ? state_node(apply->state, vm->owner) : NULL;
@@ -54,7 +54,7 @@ static bool is_away(struct apply *apply, const Wire__Vm *vm)
 	return owner && owner->state != WIRE__NODE__STATE__UP;
 }
 
-/* It is wanted to run already, and whether it does nobody knows. */
+/* The VM is wanted to run already, and whether it does is unknown. */
 static void refuse_unknown(struct apply *apply, const Wire__Vm *vm)
 {
 	apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_VM_UNKNOWN_IF_RUNNING, vm->name,
@@ -102,7 +102,7 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 		return;
 	}
 	new_op(apply, vm, WIRE__OPERATION__KIND__START);
-	/* What was found out for an earlier start may be long ago. */
+	/* The location check of an earlier start may be out of date. */
 	if (vm->look)
 		location_check_begin(vm, apply->index);
 	if (vm->phase == WIRE__VM__PHASE__FAILED || is_cold_start(apply, vm, want)) {
@@ -118,7 +118,7 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 	vm->hurried = want->now;
 	if (vm->phase == WIRE__VM__PHASE__OFF)
 		apply_vm_order_reset(vm);
-	/* Whoever waits for it waits for the start that follows. */
+	/* VMs that wait for this one wait for its next start. */
 	if (is_stopping(vm))
 		apply_vm_order_begin(apply, vm);
 	record_text(&vm->detail, "");
@@ -160,7 +160,7 @@ static void want_paused(struct apply *apply, Wire__Vm *vm)
 	vm->wanted = WIRE__VM__WANTED__PAUSED;
 	vm->unpause = false;
 	if (vm->seen == WIRE__VM__SEEN__SUSPENDED) {
-		/* One that its disk has stopped does not go on by itself any more. */
+		/* A VM that its disk has paused no longer resumes by itself. */
 		record_text(&vm->detail, "");
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_ALREADY_PAUSED, vm->name);
 		return;
@@ -208,7 +208,7 @@ static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action acti
 	vm->action_op = vm->op;
 }
 
-/* A saved VM has nobody who could stop it: what is given up is its memory. */
+/* No node can stop a saved VM: its saved memory is discarded. */
 static void discard_image(struct apply *apply, Wire__Vm *vm)
 {
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_STOPPED_SAVED,
@@ -220,7 +220,7 @@ static void discard_image(struct apply *apply, Wire__Vm *vm)
 	apply_vm_move_to(apply, vm, VM_PHASE_OFF);
 }
 
-/* Who wanted it is asked later, when the operation is long forgotten. */
+/* The event still names the user when the operation is long forgotten. */
 static void tell_asked(struct apply *apply, const Wire__Vm *vm, Wire__Operation__Kind kind)
 {
 	const struct vm_action *action = vm_action_of_kind(kind);
@@ -267,7 +267,7 @@ void apply_vm_want(struct apply *apply)
 		want_running(apply, vm, want);
 	if (apply->op)
 		tell_asked(apply, vm, state_operation(apply->state, apply->op)->kind);
-	/* Whether and when, nobody knows: no operator is to wait for that. */
+	/* It is unknown whether and when this takes effect, so the client does not wait. */
 	if (apply->op && is_away(apply, vm)) {
 		apply->op = 0;
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_TAKES_EFFECT,

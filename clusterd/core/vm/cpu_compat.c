@@ -63,13 +63,13 @@ static bool is_kvm(const Wire__Vm *vm)
 	return vm->essence && strcmp(vm->essence->virt_type, "kvm") == 0;
 }
 
-/* What the node told is what KVM gives, if it has that; emulated processors are others. */
+/* A node with KVM reports KVM's processor; emulated processors differ. */
 static bool is_told_of(const Wire__Node *node, const Wire__Vm *vm)
 {
 	return cpu_is_known(node) && vm->essence && is_kvm(vm) == node->facts->kvm;
 }
 
-/* Those that have told of such processors. For free(). */
+/* The nodes that have reported such processors. For free(). */
 static struct cpu *cpus_of(const struct state *state, bool kvm, size_t *ret_n)
 {
 	size_t count = state_count(state, WIRE__TABLE__TABLE_NODE), n = 0;
@@ -155,7 +155,9 @@ static Wire__CpuGiven *cpu_given(const struct state *state, const Wire__Vm *vm,
 	return given;
 }
 
-/* Of all nodes that it may run on, as far as they have told: those that are away as well. */
+/*
+ * The machine types of all nodes that the VM may run on, as far as reported, absent nodes included.
+ */
 static char *machines_of_all(const struct state *state, const Wire__Vm *vm, const char *own)
 {
 	char *all = mem_strdup(own);
@@ -249,7 +251,7 @@ static const char *lacks_machine(const Wire__Vm *vm, const char *machine, const 
 	const Wire__NodeFacts *facts = node->facts;
 	const char *emulator = vm->essence ? vm->essence->emulator : "";
 
-	/* One with a QEMU of its own has that one's machine types. */
+	/* A VM with a QEMU of its own has that one's machine types. */
 	if (!machine[0] || !facts || !facts->machines[0] ||
 	    cpu_set_has(facts->machines, machine) ||
 	    (emulator[0] && strcmp(emulator, facts->emulator) != 0))
@@ -285,7 +287,7 @@ const char *cpu_start_blocked(const Wire__Vm *vm, const Wire__Node *node, char *
 
 /* ------------------------------------------------------------------ moves */
 
-/* What it needs; not having told, it may have seen all that its node has. */
+/* The guest's needs; without a report, it may have seen all that its node has. */
 static Wire__Needs needs_of(const struct state *state, const Wire__Vm *vm)
 {
 	const Wire__Node *node = state_node(state, vm->owner ? vm->owner : vm->last_node);
@@ -300,7 +302,7 @@ static Wire__Needs needs_of(const struct state *state, const Wire__Vm *vm)
 	return needs;
 }
 
-/* One that is saved has proven that it could leave. */
+/* A saved VM has proven that it could leave. */
 const char *cpu_tied(const Wire__Vm *vm, char *room, size_t size)
 {
 	if (vm->phase != WIRE__VM__PHASE__RUN || !vm->needs || !is_kvm(vm) ||
@@ -319,8 +321,8 @@ static const char *way_out(const Wire__Vm *vm)
 }
 
 /*
- * Features that its own node does not tell of either it has by a way that these sets do not know;
- * libvirt looks at them when it is moved. For free().
+ * Features that the VM's own node does not report either come by a way that these sets do not know;
+ * libvirt checks them at the migration. For free().
  */
 static char *missing_features(const struct state *state, const Wire__Vm *vm,
 			      const Wire__Needs *needs, const Wire__NodeFacts *facts)

@@ -4,9 +4,8 @@
 
 /*
  * The processors of the cluster's VMs (migrate/cpu_features.h): with which one a VM is started,
- * where it can be started with that, and where it can go on while it runs. All from what the nodes
- * have told last, also those that are away, and from what the VM's own node told of it when it
- * started.
+ * where it can be started with that, and where it can go on while it runs. All by the last reports
+ * of the nodes, absent ones too, and by the report of the VM's own node when it started.
  */
 
 #include <stdbool.h>
@@ -34,28 +33,25 @@ const char *cpu_mode_word(const Wire__Vm *vm);
 bool cpu_mode_valid(const struct state *state, const char *value);
 
 /*
- * What it is to be started with there; NULL: what its definition says. For wire_free(). The machine
- * type is the newest that all nodes have, where that is not the node's own newest: while they are
- * upgraded one after the other, guests go on moving in both directions.
+ * The processor that the VM starts with there; NULL: as in its definition. For wire_free(). The
+ * machine type is the newest that all nodes have, where that is not the node's own newest: while
+ * they are upgraded one after the other, guests go on moving in both directions.
  */
 Wire__CpuGiven *cpu_for_start(const struct state *state, const Wire__Vm *vm,
 			      const Wire__Node *node);
 
 /*
- * What all nodes of a vendor can give by KVM, or all that have none can emulate; false: there is
- * none, or none that told. Free with cpu_choice_free().
+ * The processor that all nodes of a vendor can give by KVM, or all that have none can emulate;
+ * false: there is none, or none that reported. Free with cpu_choice_free().
  */
 bool cpu_baseline(const struct state *state, const char *vendor, bool kvm, struct cpu_choice *ret);
-/*
- * What a guest that runs would have after a stop and a start, and has not now: the set of features,
- * "" for none. For free().
- */
+/* The features that a running guest would gain by a stop and a start; "" for none. For free(). */
 char *cpu_to_gain(const struct state *state, const Wire__Vm *vm);
 
 /*
- * While libvirt does not answer, a node tells nothing of its processor, nor of libvirt itself: it
+ * While libvirt does not answer, a node reports nothing of its processor, nor of libvirt itself: it
  * has those that it had, and is no other node (apply_unfit_nodes.c) when libvirt is back. before:
- * what it told then, or NULL.
+ * its previous facts, or NULL.
  */
 void cpu_keep_facts(Wire__NodeFacts *facts, const Wire__NodeFacts *before);
 

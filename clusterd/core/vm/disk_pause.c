@@ -17,7 +17,7 @@ bool disk_pause_by_disk(const char *reason)
 	return reason_is_no_space(reason) || strcmp(reason, "ioerror") == 0;
 }
 
-/* The first that is named. What runs may have others than its definition. */
+/* The first disk that is named. A running guest may have other disks than its definition. */
 static const Wire__Disk *first_named_disk(const Wire__Essence *essence, const char *disks)
 {
 	size_t len = strcspn(disks, " ");

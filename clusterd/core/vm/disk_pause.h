@@ -13,7 +13,7 @@
 #include "base/buf.h"
 #include "clusterd/core/state/state.h"
 
-/* reason: of a pause, as the agent tells it. */
+/* reason: of a pause, as the agent reports it. */
 bool disk_pause_by_disk(const char *reason);
 
 /* Which disk it is, on which volume, and what to do. disks: by target, "vda vdb"; may be empty. */

@@ -3,8 +3,8 @@
 #define CLUSTERD_CORE_VM_DRAIN_H
 
 /*
- * What the record of a node that is drained says of its VMs. Each has its own way out (Vm.drain):
- * most go live; some are saved and restored, or shut down and started anew, or stay.
+ * The VMs of a node that is being drained. Each has its own way out (Vm.drain): most go live; some
+ * are saved and restored, or shut down and started anew, or stay.
  */
 
 #include <stdbool.h>
@@ -17,7 +17,7 @@ enum { DRAIN_WORDS = 4 };
 extern const char *const drain_words[DRAIN_WORDS];
 
 /*
- * What those that go live have to put up with. With a deadline the last third of the time is for
+ * The stages of a drain for live migrations. With a deadline the last third of the time is for
  * longer pauses than their limits allow; after it they go by way of a file, which is worse still.
  * next_ms: wall clock when the next stage begins, 0 = it does not.
  */
@@ -26,14 +26,16 @@ enum drain_stage drain_stage(const Wire__Node *node, uint64_t wall_ms, uint64_t 
 /* The pause that is allowed then, at least: few connections outlast more. */
 enum { DRAIN_PAUSE_MS = 30000 };
 
-/* It is set to stay, and nobody waits for it to go: not so if the node is to be switched off. */
+/*
+ * The VM is set to stay, and the drain does not wait for it, unless the node is to be switched off.
+ */
 bool drain_leaves(const Wire__Node *node, const Wire__Vm *vm);
-/* It is, or may be, on the node, and has to go before that is empty. */
+/* The VM is, or may be, on the node, and has to go before that is empty. */
 bool drain_waits_for(const Wire__Node *node, const Wire__Vm *vm);
 
 /*
- * What whoever has the node of that name take VMs again, without those that left it, should know:
- * how these come back. Else, or if there are none, "".
+ * A hint for a resume of the named node without failback: how the VMs that left it come back. Else,
+ * or if there are none, "".
  */
 void drain_say_away(const struct state *state, const char *name, char *ret, size_t size);
 

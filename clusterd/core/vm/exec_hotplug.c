@@ -5,7 +5,7 @@
  */
 #include "clusterd/core/executor_private.h"
 
-/* The record then has a disk that it may have got: what is so is to be told at once. */
+/* The record then has a disk that the guest may have got: report the running definition at once. */
 static void report_failed(struct vm_context *turn, const char *text)
 {
 	turn->duty->live_reported = 0;

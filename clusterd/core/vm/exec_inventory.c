@@ -21,7 +21,7 @@ enum {
 	LOCAL_BYTES = 8 * 1024,
 };
 
-/* What a VM counts for in the next Watch. */
+/* A VM's share in the next Watch. */
 struct watch_rank {
 	unsigned rank;
 	uint64_t part;			/* of it in executor->watched */
@@ -38,7 +38,7 @@ static unsigned watch_rank(const struct core *core, const Wire__Vm *vm)
 		return RANK_LOOK;
 	if (look && duty->looked != vm->look)
 		return RANK_AGAIN;
-	/* Those that are to start, too: they may run already. */
+	/* VMs that are to start, too: they may run already. */
 	if (held || location_check_sought(vm) || vm_is_to_start(vm))
 		return RANK_REST;
 	return RANKS;
@@ -55,7 +55,7 @@ static void forget_rank(struct executor *executor, uint64_t vm)
 	free(rank);
 }
 
-/* What of it decides about the next Watch: that it is the cluster's, and what it names. */
+/* The parts of a VM that decide about the next Watch: that it is managed, and what it names. */
 static uint64_t watch_part(const struct core *core, const Wire__Vm *vm)
 {
 	const char *const firmware[] = { host_resource_template(vm),
@@ -126,8 +126,8 @@ static unsigned first_rank(const struct core *core)
 }
 
 /*
- * Did the agent tell of all that this node holds? Not only news can make it so: the VM that the
- * last Watch had no place for may be held no more.
+ * Did the agent report all that this node holds? Not only news can make it so: the VM that the last
+ * Watch had no place for may be held no more.
  */
 static void take_inventory(struct core *core)
 {
@@ -151,8 +151,8 @@ void exec_forget_watch(struct core *core)
 }
 
 /*
- * Of what makes a new Watch necessary: other volumes, other VMs that are the cluster's, or other
- * things that they name; that loads are told more often or less.
+ * A digest of all that needs a new Watch: the volumes, the managed VMs, the things that they name,
+ * and the interval of load reports.
  */
 static uint64_t watch_digest(const struct core *core)
 {
@@ -180,7 +180,7 @@ static Wire__DomainRef *domain_ref(const Wire__Vm *vm)
 	return ref;
 }
 
-/* What does not fit comes with the next one; the agent knows it by its mark if it runs. */
+/* A VM that does not fit comes with the next one; the agent knows it by its mark if it runs. */
 static void watch_domains(struct core *core, Wire__Watch *watch)
 {
 	size_t n = state_count(core->state, WIRE__TABLE__TABLE_VM), bytes = 0;

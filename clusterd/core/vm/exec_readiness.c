@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node finds out of a guest that runs here: whether it is ready, by Vm.ready. */
+/* Checks whether a guest on this node is ready, by Vm.ready. */
 #include <string.h>
 
 #include "base/digest.h"
@@ -17,7 +17,10 @@ static uint64_t again_ms(const struct local_vm *duty, const struct exec_done *do
 	return done->at_ms + (pause_ms < AGAIN_MAX_MS ? pause_ms : AGAIN_MAX_MS);
 }
 
-/* Has it, since it was asked the way that is set now? If not, it is asked again in a while. */
+/*
+ * Has the guest answered since it was asked in the way that is set now? If not, it is asked again
+ * in a while.
+ */
 static bool has_answered(struct vm_context *turn, const struct ready *ready)
 {
 	uint64_t way = digest_bytes(turn->vm->ready, strlen(turn->vm->ready));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node's duties ask of the vm agent and tell the cluster about a VM. */
+/* The executor's requests to the vm agent, and its reports about a VM to the cluster. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,7 +85,7 @@ static uint32_t setting_as_ms(const struct vm_context *turn, enum setting_id set
 	return (uint32_t)(state_setting_number(turn->core->state, setting) * 1000);
 }
 
-/* Of volumes that somebody, or the cluster itself, vouches for. */
+/* The paths of volumes that are declared shared, or that the cluster mounts. */
 static void shared_paths(const struct state *state, char ***ret, size_t *ret_n)
 {
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VOLUME);
@@ -158,7 +158,7 @@ static char *fill_in(const char *pattern, const char *address)
 			  address, is_ipv6 ? "]" : "", hole + 2);
 }
 
-/* That may end a live migration; a longer one if the node that it leaves has to be empty soon. */
+/* The longest downtime of a live migration; longer if the source has to be empty soon. */
 static uint32_t longest_pause_ms(const struct core *core, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = state_node(core->state, vm->owner);
@@ -197,7 +197,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	migrate->bandwidth_mib_s =
 		(uint32_t)state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S);
 	migrate->max_blackout_ms = longest_pause_ms(core, vm);
-	/* Who allows a guest less than others are given is to get that. */
+	/* A VM's own lower limit takes precedence. */
 	migrate->max_downtime_ms =
 		vm->max_blackout_ms && vm->max_blackout_ms < downtime_ms ? vm->max_blackout_ms
 									 : downtime_ms;
@@ -312,7 +312,7 @@ void exec_ask_change(struct vm_context *turn)
 {
 	Wire__AgentRequest *request = new_ask(turn, SLOT_CHANGE, ASK_CHANGE, CHANGE_MS);
 
-	/* What it runs as is told anew. */
+	/* The running definition is reported anew. */
 	wire_free(steal_ptr(turn->duty->live));
 	request->body_case = WIRE__AGENT_REQUEST__BODY_CHANGE;
 	request->change = wire_dup(&turn->vm->change->how->base);
@@ -352,7 +352,7 @@ static void propose_report(struct vm_context *turn, Wire__VmReport *report)
 	core_propose(turn->core, &command, turn->update);
 }
 
-/* How the migration went that has just ended here; NULL: nobody saw. */
+/* How the migration went that has just ended here; NULL: not observed. */
 static Wire__Progress *take_course(const struct vm_context *turn)
 {
 	const Wire__Progress *last = core_progress(turn->core, turn->vm->id);

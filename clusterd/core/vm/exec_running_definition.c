@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node tells of a guest that runs here: as what it runs, and what that needs. */
+/* This node's report of a running guest: its running definition, and what that needs. */
 #include <string.h>
 
 #include "clusterd/core/executor_private.h"
@@ -68,7 +68,7 @@ static void tell_definition(struct vm_context *turn)
 
 /*
  * By its live definition; where that does not name a processor, or its vendor, it has its node's.
- * False: nothing was read yet, or there is nothing to tell.
+ * False: nothing was read yet, or there is nothing to report.
  */
 static bool needs_now(const struct vm_context *turn, Wire__Needs *ret)
 {
@@ -89,8 +89,8 @@ static bool needs_now(const struct vm_context *turn, Wire__Needs *ret)
 }
 
 /*
- * Once for each start: what moves on with it stays what it was. But an older version may have told
- * of CPU_TIE where the guest's clock has a fixed rate, with which it may go.
+ * Once for each start: what moves on with it stays what it was. But an older version may have
+ * reported CPU_TIE where the guest's clock has a fixed rate, with which it may go.
  */
 static bool is_told(const struct vm_context *turn, const Wire__Needs *now)
 {

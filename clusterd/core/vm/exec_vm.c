@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What this node does in each phase of a VM in which it has a part. Each handler compares
- * the record with what the agent sees and does the next thing that is missing.
+ * This node's work in each phase of a VM in which it has a part. Each handler compares the record
+ * with what the agent sees and does the next thing that is missing.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -22,11 +22,11 @@
 
 /* A destination whose source has handed over is given so long to turn out complete. */
 enum { COMPLETE_GRACE_MS = 10000 };
-/* That a source handed over may be told so long after it is gone. */
+/* A source may report its handover so long after its guest is gone. */
 enum { WORD_GRACE_MS = 2000 };
 /* A move that fails within the first second is tried again, twice. */
 enum { MOVES_MAX = 3, MOVE_BEGINS_MS = 1000, MOVE_PAUSE_MS = 500 };
-/* For the leases of one that is to be started: whoever has them may have to be cut off first. */
+/* For the leases of a VM that is to start: their holder may have to be cut off first. */
 enum { LEASE_MS = 90000 };
 /* Between two tries to let a guest go on that a disk has stopped. */
 enum { RETRY_MIN_MS = 2000, RETRY_MAX_MS = 30000 };
@@ -112,8 +112,8 @@ static void give_back(struct vm_context *turn)
 }
 
 /*
- * On LUNs its leases come first: they hold even where the log is wrong. Who had it may need a
- * moment to drop his.
+ * On LUNs its leases come first: they hold even where the log is wrong. The previous owner may need
+ * a moment to drop its own.
  */
 static bool has_leases(struct vm_context *turn)
 {
@@ -135,8 +135,8 @@ static bool has_leases(struct vm_context *turn)
 }
 
 /*
- * Who had it was called off by somebody, and is back: that may have come between the leader's
- * decision and now.
+ * The previous owner was declared off by an administrator and is back, perhaps only since the
+ * leader's decision.
  */
 static bool may_run_elsewhere(struct vm_context *turn)
 {
@@ -168,7 +168,7 @@ static void phase_starting(struct vm_context *turn)
 		return;
 	}
 	if (done && is_absent(turn)) {
-		/* Started, and gone again before anybody was told: that is a death, too. */
+		/* Started, and gone again before it was reported: that is a death, too. */
 		if (done->code == WIRE__AGENT_REPLY__CODE__OK)
 			exec_report_absent(turn, turn->duty->cause, result_text(turn, NULL));
 		else
@@ -191,8 +191,8 @@ static void phase_starting(struct vm_context *turn)
 }
 
 /*
- * It was set managed=no before its start was told of. Untold, it would be taken for half made when
- * it is managed again, however long it has run, and be killed if it is paused then.
+ * The VM was set managed=no before its start was reported. Without the report it would be taken for
+ * half made when it is managed again, however long it has run, and be killed if it is paused then.
  */
 static void tell_started(struct vm_context *turn)
 {
@@ -249,8 +249,8 @@ static uint64_t retry_at_ms(const struct vm_context *turn)
 }
 
 /*
- * Whether the storage is back, or has room, only a write can tell: so the guest is let go on, which
- * begins with the one that failed.
+ * Only a write can show whether the storage is back or has room: so the guest is resumed, and
+ * repeats the write that failed.
  */
 static void retry_paused_write(struct vm_context *turn)
 {
@@ -269,7 +269,10 @@ static void run_paused(struct vm_context *turn)
 	const Wire__Vm *vm = turn->vm;
 	const char *reason = turn->duty->reason ? turn->duty->reason : "";
 
-	/* What comes back after this node has called it gone is not what it had a right to. */
+	/*
+	 * A guest that comes back after this node reported it gone is not the one that it had a
+	 * right to.
+	 */
 	if (turn->duty->dropped != vm->generation && vm->wanted == WIRE__VM__WANTED__RUNNING &&
 	    (vm->unpause || paused_by_move(turn))) {
 		ask_once(turn, SLOT_MAIN, ASK_RESUME);
@@ -361,7 +364,7 @@ static bool move_again(struct vm_context *turn, const struct exec_done *done)
 }
 
 /*
- * The guest is gone from its source. Whether it has run there since it was copied, the agent knows
+ * The guest is gone from its source. The agent learns whether it has run there since it was copied
  * from the hand-over, from libvirt's event, or from the end of the move, whichever comes first.
  */
 static bool word_may_come(struct vm_context *turn)
@@ -432,8 +435,8 @@ static void copying_destination(struct vm_context *turn)
 		duty->alone_ms = turn->core->now_ms;
 	}
 	/*
-	 * The source handed over what is complete here. What is not by then never will be; and what
-	 * the agent has not told of yet, it will have by then.
+	 * The source hands over only a complete copy. By the end of the grace the agent has
+	 * reported one, or there will be none.
 	 */
 	if (turn->core->now_ms < duty->alone_ms + COMPLETE_GRACE_MS &&
 	    !(is_absent(turn) && duty->cause == CAUSE(INCOMING_LOST)))
@@ -522,7 +525,7 @@ static void phase_resuming(struct vm_context *turn)
 		 !domain_is(turn, STATE(INCOMING)))
 		return;
 	else if (turn->vm->wanted == WIRE__VM__WANTED__PAUSED)
-		/* It is here, and it is to stay paused: not even for a moment does it run. */
+		/* The guest is here and is to stay paused: it does not run even for a moment. */
 		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	else
 		ask_once(turn, SLOT_MAIN, ASK_RESUME);
@@ -562,8 +565,8 @@ static bool may_save_on(const struct vm_context *turn, const struct exec_done *d
 }
 
 /*
- * The phase may only end when nobody makes the file any more, and a guest that is gone may have
- * been saved whole. So what is under way is called off, and a save that is done is told by asking
+ * The phase may only end when nothing writes the file any more, and a guest that is gone may have
+ * been saved whole. So a running save is cancelled, and a save that is done is found by asking
  * again.
  */
 static void end_save(struct vm_context *turn, const struct exec_done *done)
@@ -673,8 +676,8 @@ void exec_run(struct vm_context *turn)
 	}
 	if (!vm_holds(vm, turn->core->node)) {
 		/*
-		 * What was cut off from its disks is worth nothing any more. While it was not the
-		 * cluster's it may have been moved: its holder tells.
+		 * A guest that was cut off from its disks is useless. An unmanaged VM may have been
+		 * moved: its holder reports that.
 		 */
 		if (here && volume_walls(turn->core->state, vm, turn->core->node))
 			ask_once(turn, SLOT_SIDE, ASK_KILL);

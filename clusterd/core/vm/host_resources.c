@@ -37,7 +37,9 @@ static const char *file_of(const char *name)
 	return has_prefix(name, "file /") ? name + strlen("file ") : NULL;
 }
 
-/* Of a line of domain/hardware_devices.c, which ends in a digest if it was too long. */
+/*
+ * The resource in a line of domain/hardware_devices.c, which ends in a digest if it was too long.
+ */
 static const char *of_device(const char *line)
 {
 	static const char *const kinds[] = { "hostdev ", "kernel ",  "initrd ",
@@ -97,7 +99,7 @@ bool host_resource_is_in(char *const *names, size_t n, const char *name)
 /*
  * A disk that is a device may be there only while its VM runs: a hook of libvirt's activates the
  * volume, or logs in to it; or makes the directory for a log. If no node has it, that is taken to
- * be so, and the start tells.
+ * be so, and the start finds out.
  */
 static bool is_made_for_start(const struct state *state, const char *name)
 {
@@ -170,7 +172,7 @@ const char *host_resource_tie(const Wire__Essence *essence)
 	return host_resource_next_tie(essence, &at);
 }
 
-/* ------------------------------------------------------------------ who wrote a disk last */
+/* ------------------------------------------------------------------ last writer of a disk */
 
 /* A start that failed counts as the last node, too; but where its restart began it has run. */
 static uint32_t node_before(const struct state *state, const Wire__Vm *vm)

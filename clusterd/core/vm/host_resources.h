@@ -8,8 +8,8 @@
  * directory of a file that its serial port is written to. A disk that another node wrote last is
  * lacking, too, where there is only another one by its name. Each node looks for all that is named
  * by any VM, and its facts say what of that it lacks: shared things, which all have, cost nothing,
- * and the list changes only when something comes or goes. What a node has not looked for yet keeps
- * no VM from it: then the start tells.
+ * and the list changes only when something comes or goes. A resource that a node has not looked for
+ * yet keeps no VM from it: then the start tells.
  */
 
 #include <stdbool.h>
@@ -24,7 +24,10 @@
  */
 const char *host_resource_next(const Wire__Essence *essence, size_t *at);
 
-/* Of which its first start makes the variables of its firmware; NULL: there is none, or was one. */
+/*
+ * The template from which the first start makes the firmware's variables; NULL: there is none, or
+ * the VM has started before.
+ */
 const char *host_resource_template(const Wire__Vm *vm);
 /* The firmware with which it runs, which it needs where it goes on; NULL: there is none. */
 const char *host_resource_running_loader(const Wire__Vm *vm);
@@ -41,25 +44,25 @@ const char *host_resource_missing(const struct state *state, const Wire__Essence
 /* Is that a disk that the VM writes? */
 bool host_resource_is_written(const Wire__Essence *essence, const char *name);
 
-/* As Vm.ran_on: that node is removed, and who gets its id is another one. */
+/* As Vm.ran_on: that node is removed, and a later node with its id is another one. */
 enum { LOCAL_NODE_GONE = 255 };
 /* The node that wrote the VM's disks, as they are named now, last; 0: none, or it is not known. */
 uint32_t host_resource_ran_on(const struct state *state, const Wire__Vm *vm);
-/* It names something that lies on no volume. */
+/* The VM names something that lies on no volume. */
 bool host_resource_is_any(const struct state *state, const Wire__Vm *vm);
 /* Another one than that node did. */
 bool host_resource_ran_elsewhere(const struct state *state, const Wire__Vm *vm, uint32_t node);
 
 /*
- * What that node calls by a name like /dev/sdb: "/dev/disk/by-id/wwn-0x6001"; "": that has changed
- * since a VM ran with it there. NULL: it has not told.
+ * The node's lasting name for one like /dev/sdb: "/dev/disk/by-id/wwn-0x6001"; "": that has
+ * changed since a VM ran with it there. NULL: it has not reported.
  */
 const char *host_resource_disk_name(const Wire__NodeFacts *facts, const char *passing);
 /* The node that writes its disks, or did so last; 0: there is none, or it is not known. */
 uint32_t host_resource_wrote(const struct state *state, const Wire__Vm *vm);
 /*
  * The first disk that another node wrote by a name like /dev/sdb, which is another disk's on the
- * node with these facts; NULL: none, as far as both have told.
+ * node with these facts; NULL: none, as far as both have reported.
  */
 const char *host_resource_other_disk(const struct state *state, const Wire__Vm *vm,
 				     const Wire__Essence *essence, const Wire__NodeFacts *facts);
@@ -73,8 +76,8 @@ const char *host_resource_next_tie(const Wire__Essence *essence, size_t *at);
 const char *host_resource_tie(const Wire__Essence *essence);
 
 /*
- * What the VMs name outside of volumes, for the list of a Watch: each once, at most so many bytes.
- * What does not fit is not looked for.
+ * The resources that VMs name outside of volumes, for the list of a Watch: each once, at most so
+ * many bytes. The rest is not looked for.
  */
 void host_resource_names(const struct state *state, size_t bytes, char ***ret, size_t *ret_n);
 /* The places among these names of disks that another node than this one wrote last, ascending. */

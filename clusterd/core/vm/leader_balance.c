@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* VMs leave nodes that have been too busy for a while, or somebody is told which ones should. */
+/* VMs leave nodes that have been too busy for a while, or an event says which ones should. */
 #include "clusterd/core/leader_private.h"
 
 #include <stdio.h>
@@ -29,7 +29,7 @@ static void balance_propose_move(struct core *core, const Wire__Vm *vm,
 	core_propose(core, &command, update);
 }
 
-/* Which nodes are too busy; whom it would help to move may change with every window. */
+/* The nodes that are too busy; the best VM to move may change with every window. */
 static uint64_t busy_nodes(const struct balance_move *moves, size_t n)
 {
 	uint64_t nodes = 0;
@@ -77,7 +77,7 @@ void leader_balance(struct core *core, struct update *update)
 	uint32_t every_ms = loads_report_ms(core->state);
 	size_t n;
 
-	/* Not before all have told anew what comes of the last ones. */
+	/* Wait until all nodes have reported the effect of the last moves. */
 	if (mode == BALANCE_OFF || !leader_lasted(core, leader->balanced_ms, every_ms, update))
 		return;
 	leader->balanced_ms = core->now_ms;

@@ -79,7 +79,7 @@ static void say_stays(struct drain *drain, const char *why)
 }
 
 /*
- * It cannot leave. If the node is about to be switched off it is stopped, and runs again where
+ * The VM cannot leave. If the node is about to be switched off it is stopped, and runs again where
  * there is room, or when the node is back.
  */
 static void drain_cannot_move(struct core *core, struct drain *drain, const Wire__Vm *vm,
@@ -103,7 +103,10 @@ static Wire__Vm__Drain drain_method(const struct drain *drain, const Wire__Vm *v
 		       : vm->drain;
 }
 
-/* It runs there, and nothing else is being done to it; but that it waits to go live, when late. */
+/*
+ * The VM runs on the node and has no other operation, except a queued live migration once time is
+ * up.
+ */
 static bool is_settled(const struct drain *drain, const Wire__Vm *vm)
 {
 	return vm->owner == drain->node->id && vm->phase == WIRE__VM__PHASE__RUN &&
@@ -114,8 +117,8 @@ static bool is_settled(const struct drain *drain, const Wire__Vm *vm)
 }
 
 /*
- * No place was found for it for so long that none is waited for. While there is time left, room may
- * come; but not for one that is bound to its node, and nobody holds up a machine that goes off.
+ * The VM has had no place for too long to wait any more. While there is time left, room may
+ * come; but not for one that is bound to its node, and no VM holds up a machine that goes off.
  */
 static bool is_stuck(const struct core *core, const struct drain *drain, const Wire__Vm *vm,
 		     const struct leaver *leaver)
@@ -156,7 +159,7 @@ static const char *last_try(const struct state *state, const struct drain *drain
 	return "";
 }
 
-/* It was tried often enough. */
+/* The VM was tried often enough. */
 static void drain_give_up_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
 			     struct update *update)
 {
@@ -239,7 +242,7 @@ static void drain_evict_vm(struct core *core, const struct drain *drain, const W
 	free(steal_ptr(leaver->why));
 	leaver->next_ms = core->now_ms + AGAIN_MS;
 	update_wake(update, leaver->next_ms);
-	/* Then it is one that is to run and does not; this node takes none. */
+	/* Once stopped, the VM is started elsewhere, since this node takes none. */
 	if (drain_method(drain, vm) == WIRE__VM__DRAIN__STOP)
 		leader_step(core, vm, WIRE__VM__PHASE__STOPPING, 0, "", false, update);
 	else

@@ -34,7 +34,7 @@ static void propose_turn(struct core *core, const Wire__Vm *vm, uint64_t follows
 	leader_propose_step(core, vm, &step, update);
 }
 
-/* What happens at its source decides about more than the migration. */
+/* Trouble at the source decides about more than the migration. */
 static bool can_begin(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	uint32_t id = vm->queued->to;
@@ -51,7 +51,7 @@ static bool can_begin(struct core *core, const Wire__Vm *vm, struct update *upda
 	return false;
 }
 
-/* Whose copies are about to end, by what was heard last. */
+/* The VMs whose copies are about to end, by the last reports. */
 static size_t find_ending(struct core *core, const Wire__Vm **ret)
 {
 	size_t n = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Of VMs that are to start, whose turn it is: what this leader adds to start_queue.h. */
+/* The turns of VMs that are to start: what this leader adds to start_queue.h. */
 #include "clusterd/core/leader_private.h"
 
 #include "clusterd/core/state/record.h"

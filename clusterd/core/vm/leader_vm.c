@@ -70,13 +70,13 @@ uint64_t leader_restart_pause_ms(uint32_t tries)
 	return pauses[tries < 3 ? tries : 3];
 }
 
-/* Is that on record already as what keeps it? */
+/* Is that reason already the VM's detail on record? */
 static bool detail_is_recorded(const struct core *core, const Wire__Vm *vm, const char *why)
 {
 	return record_keeps(vm->detail, why, feature_level(core->state));
 }
 
-/* By what is seen, is somebody's word missing? Says for whom it waits, after a while. */
+/* Is a node's report missing, by this view? After a while, says which nodes the VM waits for. */
 static bool waits_for_look(struct core *core, const Wire__Vm *vm, struct membership_view sight,
 			   uint64_t *since_ms, struct update *update)
 {
@@ -141,7 +141,7 @@ static bool propose_on(struct core *core, const Wire__Vm *vm, Wire__Vm__Phase ne
 	return true;
 }
 
-/* Nobody waits for its nodes any more; the next one who does is given his time. */
+/* The VM no longer waits for nodes; its next wait begins with the full time. */
 static void forget_look(struct core *core, const Wire__Vm *vm)
 {
 	struct watched_vm *watched = vm->look ? idmap_get(&core->leader->vms, vm->id) : NULL;
@@ -206,8 +206,8 @@ static uint64_t nodes_to_avoid(const struct core *core, const Wire__Vm *vm)
 }
 
 /*
- * Have that many been placed just now? What was proposed then is on its way. Placing them once
- * more when nothing has changed comes to the same, and counts as nothing.
+ * Have that many been placed just now? Those proposals are on their way. Placing them once more
+ * when nothing has changed comes to the same, and counts as nothing.
  */
 static bool placed_lately(struct core *core, size_t n, struct update *update)
 {
@@ -237,9 +237,9 @@ struct starts {
 };
 
 /*
- * Lower priorities have no claim to room yet. Whoever waits for another VM has: it is kept for him,
- * and where it was kept before: nodes are busier or less with each report, and those who find no
- * room would be told another sentence each time. False: nobody can start now.
+ * Lower priorities have no claim to room yet. A VM that waits for another has one, and keeps the
+ * same node: loads vary with each report, and VMs without room would get another reason each time.
+ * False: no VM can start now.
  */
 static bool keep_those_due(struct core *core, struct start_queue *turns, struct starts *starts)
 {
@@ -275,7 +275,7 @@ static bool start_placed(struct core *core, struct start_queue *turns,
 		return false;
 	}
 	if (!place->node) {
-		/* Also told for those who wait until it has been tried. */
+		/* Also recorded for the VMs that wait until this one has been tried. */
 		if (!detail_is_recorded(core, vm, place->why) || !vm->begun_ms)
 			leader_step(core, vm, WIRE__VM__PHASE__OFF, 0, place->why, false, update);
 		return false;
@@ -299,7 +299,7 @@ static void place_starts(struct core *core, struct starts *starts, struct update
 			  starts->n, starts->shuns, starts->stays, places);
 	else
 		starts->n = 0;
-	/* Whom others wait for goes first. */
+	/* VMs that others wait for go first. */
 	for (size_t i = 0; i < 2 * starts->n; i++) {
 		const struct placement_request *place = &places[i % starts->n];
 
@@ -312,7 +312,7 @@ static void place_starts(struct core *core, struct starts *starts, struct update
 	free(places);
 }
 
-/* Those that still keep a VM from its start are found again. */
+/* Proofs that still keep a VM from its start are found again. */
 static void forget_old_proofs(struct core *core)
 {
 	for (uint32_t id = 1; id <= 64; id++)
@@ -346,7 +346,7 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 	free(starts.stays);
 }
 
-/* Somebody who is not there now may restore it. An older version gives it up all the same. */
+/* An absent node may restore it. An older version gives it up all the same. */
 static bool waits_for_restore(const struct core *core, const Wire__Vm *vm)
 {
 	return feature_level(core->state) >= FEATURE_UNFIT_NODES &&
@@ -358,7 +358,7 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 {
 	const uint32_t first[] = { vm->to, vm->last_node };
 	uint64_t ready = core->standing.ready_nodes;
-	/* Why it does not go where it was sent, if nobody has tried. */
+	/* Why it does not go where it was sent, if no node has tried. */
 	char why[900], not_there[900] = "";
 	uint32_t node;
 
@@ -422,7 +422,7 @@ static void unwatch_removed_vms(struct core *core)
 }
 
 /*
- * Those for which room or somebody's look is waited for: about them everything matters. And those
+ * Notes the VMs that wait for room or a location check, for which every change matters, and those
  * whose migration waits for its turn.
  */
 static void note_waiting(struct core *core, uint64_t id)
@@ -440,7 +440,7 @@ static void note_waiting(struct core *core, uint64_t id)
 		idmap_remove(queued, id);
 }
 
-/* Those that are due, and with them all that wait. */
+/* The VMs that are due, and with them all that wait. */
 static uint64_t *take_vms(struct core *core, size_t *ret_n)
 {
 	const struct idmap *waiting = &core->leader->waiting;

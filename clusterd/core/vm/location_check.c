@@ -25,8 +25,8 @@ static bool cannot_have(const Wire__Node *node)
 }
 
 /*
- * Another machine has its place: nothing ran there by then, nobody is to start it again, and its
- * device is for the other one. It is on record for its vote alone.
+ * Another machine has its place: nothing ran there by then, it is never to be started again, and
+ * its device is for the other one. It is on record for its vote alone.
  */
 static bool node_is_replaced(const Wire__Node *node)
 {
@@ -113,7 +113,7 @@ static bool no_libvirt(const Wire__Node *node)
 	return node->state == WIRE__NODE__STATE__UP && node->facts && !node->facts->agent_ok;
 }
 
-/* Of one whose record is that it is off. */
+/* For a node that is on record as off. */
 static const char *why_not_off(const struct state *state, struct membership_view sight,
 			       const Wire__Node *node)
 {
@@ -126,7 +126,7 @@ static const char *why_not_off(const struct state *state, struct membership_view
 	return MSG_VM_CHECK_OFF_UNPROVEN;
 }
 
-/* What keeps a node from looking, and what to do about it. */
+/* Explains why a node cannot look, and what to do about it. */
 static void why_not(const struct state *state, struct membership_view sight, const Wire__Node *node,
 		    char *ret_why, size_t size)
 {

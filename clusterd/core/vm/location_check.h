@@ -41,7 +41,7 @@
 /* A new look begins with the log entry of that index, or it ends (0). */
 void location_check_begin(Wire__Vm *vm, uint64_t index);
 
-/* What a leader sees of the nodes now, bit n-1 each; the log learns of it a moment later. */
+/* The leader's present view of the nodes, bit n-1 each; the log learns of it a moment later. */
 struct membership_view {
 	uint64_t ready;			/* their daemons are in the open epoch */
 	uint64_t said;			/* and are the ones whose words are in the log */
@@ -50,32 +50,34 @@ struct membership_view {
 };
 
 /*
- * Nodes that had the VM and are off by somebody's word alone, and yet were seen on since, or are
- * among `seen`: bit n-1. It may run there, and whether it does they have yet to say.
+ * Nodes that had the VM and are off by an administrator's word alone, and yet were seen on since,
+ * or are among `seen`: bit n-1. It may run there, and they have yet to report whether it does.
  */
 uint64_t location_check_doubted(const struct state *state, uint64_t seen, const Wire__Vm *vm);
-/* That in words, for people. */
+/* The same in words, for people. */
 void location_check_say_doubted(const struct state *state, uint64_t doubted, char *ret_why,
 				size_t size);
-/* Nodes whose word is missing by the log, bit n-1; 0: it may be started. */
+/* Nodes whose report is missing by the log, bit n-1; 0: it may be started. */
 uint64_t location_check_missing(const struct state *state, const Wire__Vm *vm);
-/* The same, and those whose word holds no more by what is seen. */
+/* The same, and nodes whose report no longer holds by this view. */
 uint64_t location_check_missing_now(const struct state *state, struct membership_view sight,
 				    const Wire__Vm *vm);
 /* May it run somewhere though it is to be started or was given up? */
 bool location_check_sought(const Wire__Vm *vm);
-/* Is it to be started or restored as soon as nobody is missing? */
+/* Is it to be started or restored as soon as no node's report is missing? */
 bool location_check_awaited(const Wire__Vm *vm);
 /* Is this node to look for it? A node that may hold it says whether it does, all others do when
  * it is sought. */
 bool location_check_due(const Wire__Vm *vm, uint32_t node);
 
-/* Who is missing and why, and what to do, as one clean line for Vm.detail. */
+/* Which nodes are missing and why, and what to do, as one clean line for Vm.detail. */
 void location_check_why(const struct state *state, struct membership_view sight, const Wire__Vm *vm,
 			char *ret_why, size_t size);
 /* Is that what a detail on record says? Nodes may have answered since, or others may be missing. */
 bool location_check_is_why(const char *detail);
-/* Does it wait for a node that cannot look as it is, so that it will not be over in a moment? */
+/*
+ * Does the VM wait for a node that cannot look as it is, so that it will not be over in a moment?
+ */
 bool location_check_hangs(const struct state *state, struct membership_view sight,
 			  const Wire__Vm *vm);
 

@@ -8,7 +8,7 @@
 #include "clusterd/core/state/record.h"
 #include "messages/vm.h"
 
-/* The one that memory is sent to; NULL: it has told of none. */
+/* The node's address for migrations; NULL: it has reported none. */
 static const Wire__NetAddress *reported_address(const struct state *state, const Wire__Node *node)
 {
 	const char *network = state_setting(state, SET_MIGRATION_NETWORK);

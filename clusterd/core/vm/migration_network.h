@@ -3,9 +3,9 @@
 #define CLUSTERD_CORE_VM_MIGRATION_NETWORK_H
 
 /*
- * Which way guests' memory goes. Without migration.network it goes to the address of the other
- * node; with it, to the address that this one has in that network, and by the own one there: from
- * what the nodes tell of their interfaces, so nobody has to write down addresses.
+ * The route of guests' memory. Without migration.network it goes to the address of the other node;
+ * with it, between the addresses of both nodes in that network. These come from the interfaces that
+ * the nodes report, so no addresses need to be configured.
  */
 
 #include <stdbool.h>
@@ -14,7 +14,7 @@
 
 #include "clusterd/core/state/state.h"
 
-/* Where a node is sent memory; NULL: it has no address in that network. */
+/* A node's address for migrations; NULL: it has no address in that network. */
 const char *network_address(const struct state *state, uint32_t node);
 /* Is its interface there one of 25 Gbit/s or more? */
 bool network_is_fast(const struct state *state, uint32_t node);

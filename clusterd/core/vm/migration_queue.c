@@ -18,7 +18,7 @@ static void add_load(struct queue_load *load, uint32_t from, uint32_t to)
 	load->in[to] += to != 0;
 }
 
-/* One that is gone sends nothing, whatever is to become of the VM. */
+/* A node that is gone sends nothing, whatever is to become of the VM. */
 static bool source_is_up(const struct state *state, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
@@ -91,7 +91,7 @@ static uint64_t vm_memory_mib(const Wire__Vm *vm)
 	return essence ? essence->memory_mib : 0;
 }
 
-/* Those that have waited for long go first, in the order in which they were asked for. */
+/* Migrations that have waited for long go first, in the order in which they were asked for. */
 struct turn_of {
 	const Wire__Vm *vm;
 	bool late;
@@ -115,7 +115,7 @@ static bool has_waited_long(const struct state *state, const Wire__Vm *vm, uint6
 	return op && wall_ms > op->begun_ms + LONG_MS;
 }
 
-/* Is it its turn, and whom does it follow? */
+/* Is it its turn, and which migration does it follow? */
 static bool may_begin(const struct state *state, const struct queue_load *load, const Wire__Vm *vm,
 		      const Wire__Vm *const *ending, size_t ending_n, uint64_t *ret_follows)
 {

@@ -26,7 +26,7 @@
 
 #include "clusterd/core/state/state.h"
 
-/* What keeps the links busy. */
+/* The load on the links. */
 struct queue_load {
 	uint16_t out[65], in[65];	/* moves under way, by node */
 	uint64_t restarting;		/* bit n-1: VMs are restarted on node n */
@@ -48,14 +48,14 @@ struct queue_turn {
 	uint64_t follows;	/* the VM whose copy is about to end; 0: none is in its way */
 };
 /*
- * Of VMs that wait, those whose turn it is at that time (wall clock), in order; returns how many.
- * All of vms have queued. The copies of ending are about to end.
+ * The waiting VMs whose turn it is at that time (wall clock), in order; returns how many. All of
+ * vms have queued. The copies of ending are about to end.
  */
 size_t queue_turns(const struct state *state, const Wire__Vm *const *vms, size_t n,
 		   const Wire__Vm *const *ending, size_t ending_n, uint64_t wall_ms,
 		   struct queue_turn *ret);
 
-/* What a VM waits for that has queued: a clause. */
+/* A clause that says what a queued VM waits for. */
 void queue_say(const struct state *state, const Wire__Vm *vm, char *ret_text, size_t size);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 
-/* What follows the first part of a text, if it begins with that; else NULL. */
+/* The text behind the prefix; NULL if it does not begin with that. */
 static const char *skip_prefix(const char *text, const char *first)
 {
 	size_t len = strlen(first);
@@ -13,7 +13,7 @@ static const char *skip_prefix(const char *text, const char *first)
 	return strncmp(text, first, len) == 0 ? text + len : NULL;
 }
 
-/* No name: whoever resolves names may be one of the VMs that are yet to start. */
+/* No name: the name server may be one of the VMs that are yet to start. */
 static bool is_ip(const char *address)
 {
 	return text_valid_address(address) &&

@@ -4,7 +4,7 @@
 
 /*
  * When a VM that runs is ready, so that others which need it may start: the words of Vm.ready.
- * Who waits for whom is for start_order.h.
+ * start_order.h says which VM waits for which.
  */
 
 #include <stdbool.h>

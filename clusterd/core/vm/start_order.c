@@ -13,9 +13,9 @@
 
 #define PHASE(x) WIRE__VM__PHASE__##x
 
-/* ---------------------------------------------------------------- who is waited for */
+/* ---------------------------------------------------------------- awaited VMs */
 
-/* It is in a node's memory, though it may stand still while it is moved. */
+/* The VM is in a node's memory, though it may stand still while it is moved. */
 static bool has_begun(const Wire__Vm *vm)
 {
 	return vm->phase == PHASE(RUN) ||
@@ -23,7 +23,7 @@ static bool has_begun(const Wire__Vm *vm)
 		vm->phase != PHASE(RESTORING));
 }
 
-/* It runs for all that is on record, on a node of which nothing is heard. */
+/* By the records the VM runs, but its node is silent. */
 static bool is_away(const Wire__Vm *vm, struct start_order_view sight)
 {
 	return has_begun(vm) && vm->owner && !(sight.heard & vm_phase_bit(vm->owner));
@@ -113,7 +113,7 @@ void order_say(const struct state *state, const Wire__Vm *awaited, struct start_
 /* A walk from a VM to those that it names, and on to theirs; by position in the table. */
 struct walk {
 	const struct state *state;
-	size_t *from;			/* who named it first, plus 1; 0 = nobody yet */
+	size_t *from;			/* the VM that named it first, plus 1; 0 = none yet */
 	size_t *queue, n;
 };
 
@@ -169,7 +169,7 @@ bool order_is_circle(const struct state *state, const Wire__Vm *vm, char *ret_wh
 		.from = mem_new_array(size_t, n),
 		.queue = mem_new_array(size_t, n),
 	};
-	/* One that is not there yet is named by nobody. */
+	/* No VM can name one that is not on record yet. */
 	bool is_there = find_vm_position(state, vm->id, &own);
 
 	if (is_there)

@@ -4,17 +4,17 @@
 
 /*
  * Start order: a VM names others after which it starts (Vm.after). It waits until each of them that
- * is wanted to run does so and is ready (readiness.h). That orders, and starts nobody: one that is
- * wanted stopped, or is not the cluster's, is not waited for.
+ * is wanted to run does so and is ready (readiness.h). This only orders, and starts no VM: one that
+ * is wanted stopped, or is not the cluster's, is not waited for.
  *
  * No VM keeps others from starting for ever. One that is not ready restart.ready_timeout_s after it
  * began to run (and after the delay that it is given for that), or after its own turn to start had
  * come and it could not, is late; the start of one that was given up has failed for good. Both are
- * waited for no more, and whoever starts without them says so.
+ * waited for no more, and a VM that starts without them says so.
  *
  * All of that is in the records and in the cluster's clock (clusterd/core/state/cluster_clock.h):
  * apply holds it, so that no start that was proposed a moment too early gets through, and a new
- * leader has nothing to learn. How many start at a time, and who of several first, is for
+ * leader has nothing to learn. How many start at a time, and which of several first, is for
  * start_queue.h.
  */
 
@@ -26,19 +26,19 @@
 
 enum { ORDER_AFTER_MAX = 16 };		/* VMs that one can name */
 
-/* What is known beside the records. */
+/* Knowledge beyond the records. */
 struct start_order_view {
 	uint64_t clock_ms;		/* the cluster's clock now */
 	uint64_t heard;			/* bit n-1: what is on record as running on node n runs */
 };
 
 enum order_standing {
-	ORDER_READY,			/* or nobody has to wait for it */
+	ORDER_READY,			/* or no VM has to wait for it */
 	ORDER_AWAITED,
 	ORDER_LATE,
 	ORDER_GIVEN_UP,
 };
-/* Of a VM that others name. ret_late_ms: on the clock, when it will be late; 0: nobody knows. */
+/* For a VM that others name. ret_late_ms: on the clock, when it will be late; 0: unknown. */
 enum order_standing order_standing(const struct state *state, const Wire__Vm *vm,
 				   struct start_order_view sight, uint64_t *ret_late_ms);
 
@@ -48,7 +48,7 @@ enum order_standing order_standing(const struct state *state, const Wire__Vm *vm
  */
 const Wire__Vm *order_awaited(const struct state *state, const Wire__Vm *vm,
 			      struct start_order_view sight, uint64_t *until_ms);
-/* What is missing of the one that is waited for: a clause. */
+/* A clause that says what the awaited VM still lacks. */
 void order_say(const struct state *state, const Wire__Vm *awaited, struct start_order_view sight,
 	       char *ret_text, size_t size);
 

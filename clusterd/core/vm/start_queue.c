@@ -30,9 +30,9 @@ static unsigned rank_of(const struct start_queue *turns, const Wire__Vm *vm)
 	return turns->ranks[vm_position(turns, vm)];
 }
 
-/* ---------------------------------------------------------------- who is important */
+/* ---------------------------------------------------------------- priorities */
 
-/* Whoever is named by one of that priority has it at least, and passes it on. */
+/* A VM that is named by one of that priority has it at least, and passes it on. */
 static void pass_on(struct start_queue *turns, size_t *queue, unsigned priority)
 {
 	const struct state *state = turns->state;
@@ -91,7 +91,7 @@ static void note_until(struct start_queue *turns, uint64_t until_ms)
 		turns->until_ms = until_ms;
 }
 
-/* Has it a place for its start? */
+/* Does the VM hold a place for its start? */
 static bool is_starting(struct start_queue *turns, const Wire__Vm *vm)
 {
 	uint64_t timeout_ms = state_setting_number(turns->state, SET_VM_START_TIMEOUT_S) * 1000;

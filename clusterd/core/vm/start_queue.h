@@ -9,14 +9,14 @@
  *
  *	more important ones go first: lower priorities begin when higher ones run. A VM is as
  *	important as those that wait for it. Only its first try holds others up, and only if
- *	nothing but its turn is missing: whoever has no room, or does not start, waits by himself.
+ *	nothing but its turn is missing: a VM that has no room, or does not start, waits alone.
  *
  *	a node starts vm.starts_per_node at a time,
  *
  *	and all nodes together volume.starts of those with disks on one volume.
  *
  * A place is free again when the start has ended, well or not, or has taken longer than
- * vm.start_timeout_s. What a migration brings needs none.
+ * vm.start_timeout_s. A VM that arrives by migration needs none.
  *
  * The turns are made from the records, so any node can say what a VM waits for.
  */
@@ -50,10 +50,10 @@ bool start_queue_later(const struct start_queue *turns, const Wire__Vm *vm);
 bool start_queue_named(const struct start_queue *turns, const Wire__Vm *vm);
 /* Is there no place for one more on its volumes, or on that node? */
 bool start_queue_full(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node);
-/* It starts there: its places are taken. */
+/* The VM starts on that node: its places are taken. */
 void start_queue_take(struct start_queue *turns, const Wire__Vm *vm, uint32_t node);
 
-/* What a VM that is to start waits for, as a clause; "" if it is none of these. */
+/* A clause that says what a VM waits for before its start; "" if it is none of these. */
 void start_queue_say(const struct start_queue *turns, const Wire__Vm *vm, char *ret_text,
 		     size_t size);
 
