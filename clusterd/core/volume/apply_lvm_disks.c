@@ -23,7 +23,10 @@ static bool need_disks(struct apply *apply, const Wire__Volume *volume)
 	return false;
 }
 
-/* Disks that go have their room until they are gone. Its owner may have yet to tell the size. */
+/*
+ * Disks that go have their room until they are gone. The volume owner may have yet to report the
+ * size.
+ */
 static bool volume_has_room(struct apply *apply, const Wire__Volume *volume, uint64_t mib)
 {
 	char wanted[TEXT_QUANTITY_SIZE], there[TEXT_QUANTITY_SIZE];
@@ -118,7 +121,7 @@ static bool disk_id_is_free(struct apply *apply, const Wire__Volume *volume, uin
 
 /*
  * "web1/vda.raw:20480:12": disk12 is on the LUN, and whole, but a log that was lost knew of it. So
- * nobody makes it, and a guest may have it open.
+ * no node makes it, and a guest may have it open.
  */
 bool apply_disks_adopt(struct apply *apply, Wire__Volume *volume, const char *value)
 {
@@ -220,7 +223,7 @@ bool apply_disks_settle(struct apply *apply, Wire__Volume *volume)
 	for (size_t i = 0; i < volume->n_disks; i++) {
 		Wire__VolumeDisk *disk = volume->disks[i];
 
-		/* One that is only being made has no part in this. */
+		/* A disk that is only being made has no part in this. */
 		any |= disk->state == WIRE__VOLUME_DISK__STATE__GOING ||
 		       disk->state == WIRE__VOLUME_DISK__STATE__MADE;
 		if (disk->state == WIRE__VOLUME_DISK__STATE__GOING && !kept) {

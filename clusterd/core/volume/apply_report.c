@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reports of nodes about volumes: who reaches them, whose key is gone, how much room there is. */
+/* Reports of nodes about volumes: their access, removed keys, how much room there is. */
 #include <inttypes.h>
 
 #include "clusterd/core/fencing/proof.h"
@@ -9,7 +9,7 @@
 #include "messages/volume.h"
 #include "wire/utf8.h"
 
-/* Returns whose key it was, bit n-1; 0: nobody's, or that was known. */
+/* Returns the node whose key it was, bit n-1; 0: none, or known already. */
 static uint64_t note_cut(struct apply *apply, Wire__Volume *volume, uint64_t key)
 {
 	for (size_t i = 0; i < volume->n_members; i++) {
@@ -29,8 +29,8 @@ static uint64_t note_cut(struct apply *apply, Wire__Volume *volume, uint64_t key
 }
 
 /*
- * The owner has seen that the LUN names this cluster, lets only those write who have a key, and
- * that nobody else has one. That it is mounted somewhere would prove nothing of that.
+ * The owner has seen that the LUN names this cluster, lets only nodes with a key write, and has no
+ * other keys. A mount somewhere would prove nothing of that.
  */
 static void note_taken(struct apply *apply, Wire__Volume *volume, const Wire__VolumeReport *report)
 {
@@ -101,7 +101,7 @@ static void tell_access(struct apply *apply, const Wire__Volume *volume,
 			    access);
 }
 
-/* Unless who was to follow is gone by now. */
+/* Unless the successor is gone by now. */
 static void hand_over(struct apply *apply, Wire__Volume *volume)
 {
 	const Wire__VolumeMember *next = volume_member(volume, volume->next);
@@ -157,7 +157,10 @@ void apply_volume_report(struct apply *apply)
 		return;
 	}
 	volume = apply_edit_volume(apply, record->id);
-	/* A key that is gone is gone, whoever saw to it, and whether he coordinates already. */
+	/*
+	 * A removed key counts whichever node removed it, even one that is not the volume owner
+	 * yet.
+	 */
 	for (size_t i = 0; i < report->n_cut; i++)
 		cut |= note_cut(apply, volume, report->cut[i]);
 	if (volume->owner == apply->command->node && report->epoch == volume->epoch)

@@ -57,7 +57,7 @@ bool apply_resize_want(struct apply *apply, Wire__Volume *volume, const char *va
 	return apply_resize_wish(apply, volume);
 }
 
-/* All have said what they see, and it is not the same. */
+/* All nodes have reported the LUN's size, and they disagree. */
 static void tell_who_sees_less(struct apply *apply, const Wire__Volume *volume)
 {
 	char there[TEXT_QUANTITY_SIZE], here[TEXT_QUANTITY_SIZE];

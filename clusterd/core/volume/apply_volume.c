@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Commands about volumes: which there are, who may write, who owns them. */
+/* Commands about volumes: adding and removing them, write rights, owners. */
 #include <string.h>
 
 #include "base/cleanup.h"
@@ -329,7 +329,7 @@ static bool set_failover(struct apply *apply, Wire__Volume *volume, const char *
 	return true;
 }
 
-/* By the word of who knows that no machine of the cluster before needs it. */
+/* An administrator confirms that no machine of the previous cluster needs the volume. */
 static bool set_take_over(struct apply *apply, Wire__Volume *volume, const char *value)
 {
 	static const char *const words[] = { "yes" };
@@ -349,7 +349,7 @@ static bool set_take_over(struct apply *apply, Wire__Volume *volume, const char 
 	return true;
 }
 
-/* "" = the array asks nobody. */
+/* "" = the array needs no CHAP login. */
 static bool set_user(struct apply *apply, Wire__Volume *volume, const char *value)
 {
 	struct volume_iscsi way = volume_way(volume);
@@ -457,7 +457,10 @@ void apply_volume_give(struct apply *apply, Wire__Volume *volume, uint32_t node,
 	bool may_work =
 		lvm_disks_are_all(volume) || volume->format != WIRE__VOLUME__FORMAT__NO_FORMAT;
 
-	/* Until it says that it has stopped: whatever it said before, it may be about to begin. */
+	/*
+	 * The old owner counts as working until it reports that it has stopped: it may be about to
+	 * begin.
+	 */
 	if (may_work && volume->owner && volume->owner != node)
 		volume_member_make(volume, volume->owner)->works = true;
 	volume->owner = node;
@@ -690,7 +693,7 @@ static bool take_from_list(Wire__Volume *volume, uint32_t node)
 	return n < before;
 }
 
-/* An empty list means all nodes. Whether it is to be for all is for people to say. */
+/* An empty list means all nodes. Only an administrator may open a volume to all. */
 void apply_volumes_leave(struct apply *apply, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VOLUME); i++) {

@@ -93,7 +93,7 @@ static void image_report_send(struct core *core, struct stale_image_task *duty,
 	core_propose_body(core, &report.base, update);
 }
 
-/* Does it stand on record as it did when it was asked for? If not, a report was heard. */
+/* Is the stale image on record as it was at the request? If not, a report was applied. */
 static bool is_current(const Wire__Volume *volume, const Wire__Leftover *about)
 {
 	for (size_t i = 0; i < volume->n_leftovers; i++)

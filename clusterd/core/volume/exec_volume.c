@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How each volume is to be on this node, and what is so: told to its agent, and to the log. */
+/*
+ * The wanted and the actual state of each volume on this node: orders to its agent, reports to the
+ * log.
+ */
 #include "clusterd/core/executor_private.h"
 
 #include <errno.h>
@@ -178,7 +181,7 @@ static bool may_have_lease(const struct core *core, const struct volume_task *du
 			 (duty->news && has_lease(duty->news, vm->id))));
 }
 
-/* If there are too many, nobody loses the one that it has to another one. */
+/* If there are too many, a VM that has a lease does not lose it to another. */
 static void list_leases(const struct core *core, const Wire__Volume *volume,
 			Wire__VolumeOrder *order)
 {
@@ -269,7 +272,7 @@ static int compare_sizes(const void *a, const void *b)
 	return x->id < y->id ? -1 : x->id > y->id;
 }
 
-/* The smallest come first: who waits for one does not wait for a large one. */
+/* The smallest come first, so that a small disk does not wait for a large one. */
 static void list_disks_to_make(const Wire__Volume *volume, Wire__VolumeOrder *order)
 {
 	_cleanup_(freep) const Wire__VolumeDisk **wanted =
@@ -330,8 +333,8 @@ static void ask_order(struct core *core, const Wire__VolumeOrder *order, struct 
 }
 
 /*
- * The storage has forgotten this node, or somebody has cut it off. The agent cannot tell, and does
- * not register again by itself; but here is an open epoch that has this key on record.
+ * The storage has forgotten this node, or another node has cut it off. The agent cannot tell, and
+ * does not register again by itself; but here is an open epoch that has this key on record.
  */
 static bool has_lost_key(struct volume_task *duty)
 {
@@ -445,7 +448,7 @@ static bool owner_has_news(const struct core *core, const Wire__Volume *volume,
 	for (size_t i = 0; i < duty->news->n_cut; i++)
 		if (is_cutting(core, volume, duty->news->cut[i]))
 			return true;
-	/* Only of who coordinates it is that taken down. */
+	/* These are recorded only from the volume owner. */
 	return duty->news->owned &&
 	       (lvm_disks_are_news(volume, duty->news) ||
 		volume_ends_take_over(volume, duty->news->faults) || room_is_news(volume, duty));
@@ -465,7 +468,7 @@ static bool volume_needs_report(const struct core *core, const Wire__Volume *vol
 	if (duty->news->access != WIRE__VOLUME_MEMBER__ACCESS__DIRECT && duty->news->reason[0] &&
 	    !member->reason[0])
 		return true;
-	/* So may be what is the matter although it works, or that it is no more. */
+	/* A problem with a volume that still works is news too, and so is its end. */
 	if (duty->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT &&
 	    !duty->news->reason[0] != !member->reason[0])
 		return true;
@@ -561,7 +564,7 @@ static bool has_part(const struct core *core, const Wire__Volume *volume)
 		volume_is_for(volume, state_node(core->state, core->node)));
 }
 
-/* One without a volume ends its agent. */
+/* An order without a volume ends its agent. */
 static void end_agent(struct core *core, uint64_t id, struct update *update)
 {
 	_cleanup_(wire_freep) Wire__VolumeOrder *order =

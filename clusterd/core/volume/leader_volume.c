@@ -86,7 +86,7 @@ static void volume_propose_step(struct core *core, const Wire__Volume *volume,
 	if (decision->step == VOLUME_STEP_CUT && watched->lost_ms[decision->node])
 		step.missing_ms = core->now_ms - watched->lost_ms[decision->node];
 	digest = digest_of(&step);
-	/* Only the same one waits. */
+	/* Only a repetition of the same step waits. */
 	if (watched->digest != digest)
 		watched->proposed_ms = 0;
 	if (leader_proposed_lately(core, &watched->proposed_ms, update))
@@ -96,9 +96,9 @@ static void volume_propose_step(struct core *core, const Wire__Volume *volume,
 }
 
 /*
- * Also a file system that has given up there, whose guests wait for what never comes. And who may
- * write by the log, but not by the LUN, as after a volume was taken over: it gets another key when
- * it has let go what it had.
+ * Also a file system that has given up there, whose guests wait for what never comes. And a node
+ * that may write by the log, but not by the LUN, as after a volume was taken over: it gets another
+ * key when it has let go what it had.
  */
 static bool has_lost(const Wire__Volume *volume, const struct volume_node *node)
 {
@@ -143,7 +143,7 @@ static void find_stranded(struct core *core, const Wire__Volume *volume, struct 
 	}
 }
 
-/* Nobody is cut off whom the network may hide. Who took leave is gone on purpose. */
+/* No node that the network may hide is cut off. A node that left in order is gone on purpose. */
 static void spare_lost_nodes(const struct core *core, struct volume_node *nodes, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
@@ -154,8 +154,8 @@ static void spare_lost_nodes(const struct core *core, struct volume_node *nodes,
 }
 
 /*
- * Nor who may only be cut off from the others, while he has time to come back; nor who is back in
- * the ring, and will speak, or be called daemon-down.
+ * Nor is a node that may only be isolated, during its grace; nor one that is back in the ring, and
+ * will report or become daemon-down.
  */
 static void spare_isolated(struct core *core, struct volume_node *nodes, size_t n,
 			   struct update *update)

@@ -11,19 +11,20 @@
  *	WANTED	its owner makes it, and empties it: no other one waits for that
  *	MADE	each node that may use the volume takes it up
  *	THERE	a guest with it can start on any of them
- *	GOING	each node lets it go; when all have, its owner removes it. Who cannot, as somebody
- *		uses it there, says so, and others that are made do not wait for that
+ *	GOING	each node lets it go; when all have, its owner removes it. A node that still uses
+ *		it reports that, and other disks that are made do not wait for it
  *
- * What all nodes have a part in, after MADE and GOING, goes by wishes that are counted as those to
- * grow are (resize.h).
+ * The steps of all nodes, after MADE and GOING, go by wishes that are counted as those to grow are
+ * (resize.h).
  *
  * One that is on the LUN and not on record, as a log was lost, is taken in as MADE.
  *
- * What was taken from one disk is given to another. So nobody may still have it: a node that does
- * not answer is waited for, until it is cut off.
+ * The space of a removed disk goes to another. So no node may still have it: a node that does not
+ * answer is waited for, until it is cut off.
  *
- * Only the owner changes what is on the LUN, and two who did that would ruin it. Who was the owner
- * may still be at it: the next one begins when that one has said that it is not, or is cut off.
+ * Only the owner changes what is on the LUN, and two nodes doing that would ruin it. The previous
+ * owner may still be at it: the next one begins when that one has said that it is not, or is cut
+ * off.
  */
 
 #include <stdbool.h>

@@ -32,7 +32,7 @@ bool resize_is_using(const Wire__VolumeMember *member);
 /* The size, in MiB, that all nodes should see: the largest that one of them does. */
 uint64_t resize_goal(const Wire__Volume *volume);
 
-/* The node may use it, and does not see all of the LUN, or has not said. */
+/* The node may use it, and does not see all of the LUN, or has not reported. */
 bool resize_waits_for(const Wire__Volume *volume, const Wire__VolumeMember *member);
 
 /* 2. is over: its owner may make the file system as large. */
@@ -45,7 +45,7 @@ bool resize_may_fill(const Wire__Volume *volume);
 bool resize_is_news(const Wire__Volume *volume, const Wire__VolumeMember *member,
 		    const Wire__VolumeNews *news);
 
-/* Is it another reason than the one on record? That holds as much as fits into it. */
+/* Is it another reason than the one on record? The record holds only as much as fits. */
 bool resize_is_other_reason(const char *known, const char *now);
 
 #endif

@@ -34,7 +34,7 @@ char *stale_image_path(const Wire__Volume *volume, const char *name)
 	return mem_printf("%s%s%s", volume->target, directory, name);
 }
 
-/* One that it has a disk on, or else the first; of those that have files. */
+/* Among volumes with files: one that the VM has a disk on, or else the first. */
 static const Wire__Volume *volume_for(const struct state *state, const Wire__Vm *vm)
 {
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VOLUME);

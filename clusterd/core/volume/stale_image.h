@@ -9,7 +9,7 @@
  *
  * It can be removed at any time and by any node, however late. Its name has the log entry in it
  * that began the save, so no record will ever name it again. And the phase SAVING ends only when
- * nothing is being saved any more, so nobody makes the file anew. A restore that comes too late
+ * nothing is being saved any more, so nothing makes the file anew. A restore that comes too late
  * fails without it; it had no right to run the guest anyway.
  */
 

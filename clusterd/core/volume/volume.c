@@ -127,7 +127,7 @@ const Wire__Vm *volume_user(const struct state *state, const Wire__Volume *volum
 	return NULL;
 }
 
-/* ---------------------------------------------------------------- who writes no more */
+/* ---------------------------------------------------------------- nodes cut off */
 
 /* A right that is not known to be over is one. */
 static bool may_hold(const Wire__VolumeMember *member)
@@ -161,7 +161,7 @@ static const char *is_open_question(const struct state *state, const struct core
 	return standing->disputed;
 }
 
-/* Others may have admitted whom they like since, and not by keys of this cluster. */
+/* Others may have registered any node since, and not by keys of this cluster. */
 bool volume_is_of_before(const struct state *state, const Wire__Volume *volume)
 {
 	const Wire__Forced *forced = state_cluster(state)->forced;
@@ -243,7 +243,7 @@ static const char *may_write_to(const struct state *state, const Wire__Volume *v
 	return NULL;
 }
 
-/* Nobody else has its locks, or waits for them. */
+/* No other node has its locks, or waits for them. */
 static bool is_for_that_alone(const Wire__Volume *volume, uint32_t node)
 {
 	return volume->n_nodes == 1 && volume->nodes[0] == node;
@@ -272,7 +272,7 @@ bool volume_locks_bind(const struct state *state, uint32_t node)
 	return false;
 }
 
-/* Somebody is there who can own the volume, and so cuts off who is dead (csv/rights.h). */
+/* Another node is up that can own the volume, and so cuts off dead nodes (csv/rights.h). */
 static bool is_cut_by_others(const struct state *state, const Wire__Volume *volume, uint32_t node)
 {
 	for (size_t i = 0; i < volume->n_members; i++) {
@@ -322,7 +322,7 @@ const char *volume_may_write(const struct state *state, const struct core_standi
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 		const struct volume_kind *kind = volume_kind(volume->driver);
 
-		/* Where nobody can be cut off, nobody waits for that. */
+		/* Where no node can be cut off, nothing waits for that. */
 		if (!has_locks(kind) || is_for_that_alone(volume, node))
 			continue;
 		asked = true;
@@ -416,8 +416,8 @@ static unsigned owned_by(const struct state *state, uint32_t node)
 }
 
 /*
- * Also one that took leave and is gone since. Its guests are not suspected for long, but here the
- * others wait for its locks, and without Corosync it cannot go on with its own.
+ * Also a node that left in order and is gone since. Its guests are not suspected for long, but here
+ * the others wait for its locks, and without Corosync it cannot go on with its own.
  */
 static bool is_lost(const Wire__Node *node, uint64_t ring)
 {

@@ -3,7 +3,7 @@
 #define CLUSTERD_CORE_VOLUME_VOLUME_H
 
 /*
- * The small questions that everybody asks of a volume's record, and the record as the volume
+ * The small questions that all modules ask of a volume's record, and the record as the volume
  * machine (csv/rights.h) sees it.
  */
 
@@ -15,7 +15,7 @@
 #include "csv/iscsi_target.h"
 #include "csv/rights.h"
 
-/* The cluster mounts it, and says who may have it. Others are there by themselves. */
+/* The cluster mounts it, and says which nodes may have it. Others are there by themselves. */
 bool volume_is_mounted(const Wire__Volume *volume);
 
 /* How its LUN is reached, borrowed from the record and without the password; all 0: by itself. */
@@ -33,7 +33,7 @@ Wire__VolumeMember *volume_member_make(Wire__Volume *volume, uint32_t node);
 enum { VOLUME_REASON_MAX = 300 };
 char *volume_keep_reason(const char *said, uint32_t level);
 
-/* With which the member registers, and is cut off. */
+/* The key with which the member registers, and is cut off. */
 uint64_t volume_member_key(const struct state *state, const Wire__VolumeMember *member);
 
 /* Is that node one of those that are to have it? */
@@ -41,19 +41,22 @@ bool volume_is_for(const Wire__Volume *volume, const Wire__Node *node);
 
 /*
  * Is it from before a new cluster was forced, and was not taken over since? Its LUN still names the
- * cluster before, whose nodes may write there; nobody of this one can.
+ * cluster before, whose nodes may write there; no node of this one can.
  */
 bool volume_is_of_before(const struct state *state, const Wire__Volume *volume);
 /* The same of a LUN, which can be taken over, and is used for nothing new before that. */
 bool volume_is_untaken(const struct state *state, const Wire__Volume *volume);
-/* Nor has anybody said that it is to be: no key of this cluster was ever registered there. */
+/* Nor was a takeover requested: no key of this cluster was ever registered there. */
 bool volume_is_foreign(const struct state *state, const Wire__Volume *volume);
 /*
  * Another one that is untaken, because of which this one's mount may wait: DLM has one answer for
  * all file systems, about a node that is gone. NULL: there is none.
  */
 const Wire__Volume *volume_waits_for(const struct state *state, const Wire__Volume *volume);
-/* Is it taken over when its owner says that it owns it, with these faults (csv/faults.h)? */
+/*
+ * Is the volume taken over when its owner reports that it owns it, with these faults
+ * (csv/faults.h)?
+ */
 bool volume_ends_take_over(const Wire__Volume *volume, uint32_t faults);
 
 /* A disk, or another file that the VM writes: without its firmware variables it would boot anew. */
@@ -69,8 +72,8 @@ const Wire__Vm *volume_user(const struct state *state, const Wire__Volume *volum
 
 /*
  * The first volume for whose sake the node cannot be forgotten yet: it may write there, and has to
- * let go or be cut off. Who is proven off is not waited for, nor, where nobody can be cut off, who
- * is gone. NULL: none.
+ * let go or be cut off. A node that is proven off is not waited for, nor one that is gone where no
+ * node can be cut off. NULL: none.
  */
 const Wire__Volume *volume_held_by(const struct state *state, const Wire__Node *node);
 
@@ -79,17 +82,17 @@ bool volume_locks_bind(const struct state *state, uint32_t node);
 
 /*
  * DLM asks: can nothing that this node did before reach a file system that others share by a LUN?
- * It is proven off, or has no right to any: cut off, let go, or never had. Who is there and about
- * to have one joins DLM by itself, and is waited for; who lost the volume, but not the cluster,
- * cannot have one before it has let go of the old one. NULL, or why not, in words (static). The
- * standing is that of the core whose state it is.
+ * It is proven off, or has no right to any: cut off, let go, or never had. A node that is up and
+ * about to have one joins DLM by itself, and is waited for; one that lost the volume, but not the
+ * cluster, cannot have one before it has let go of the old one. NULL, or why not, in words
+ * (static). The standing is that of the core whose state it is.
  */
 const char *volume_may_write(const struct state *state, const struct core_standing *standing,
 			     uint32_t node);
 
 /*
  * Is the node cut off from every disk of the VM, so that a guest which still runs there writes to
- * none? Then it may be started elsewhere, whatever became of that node. That is so for as long as
+ * none? Then it may be started elsewhere, whatever became of that node. This holds for as long as
  * that guest can live: before the node gets a new right it has let go, or booted.
  */
 bool volume_walls(const struct state *state, const Wire__Vm *vm, uint32_t node);
@@ -97,14 +100,15 @@ bool volume_walls(const struct state *state, const Wire__Vm *vm, uint32_t node);
 /*
  * May that node make an empty volume of the LUN, if it was said so? It owns it, and no other one
  * may still be at it, as it is away, or was the owner and has not said yet that it has stopped:
- * that one could write over the new volume later. What is taken over stays as it is, so that nobody
- * is waited for: who is away is cut off after it.
+ * that one could write over the new volume later. A volume that is taken over stays as it is, so no
+ * node is waited for: an absent one is cut off after it.
  */
 bool volume_may_format(const struct state *state, const Wire__Volume *volume, uint32_t node);
 
 /*
  * The input of the rules in csv/rights.h. ready, ring: bit n-1 = node n does what the log says, is
- * in the ring; nobody is taken for lost while half of the cluster or more is. room holds the nodes.
+ * in the ring; no node is taken for lost while half of the cluster or more is. room holds the
+ * nodes.
  */
 enum { VOLUME_NODES_MAX = 64 };
 void volume_view_fill(const struct state *state, const Wire__Volume *volume, uint64_t ready,
