@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * An administrator confirms that a node is off, for example when its fence device has died with it.
- * That proves as much as a device does, for the node's present incarnation. The proposer has
+ * This proves as much as a device does, for the node's present incarnation. The proposer has
  * checked that the node is not in the ring (clusterd/core/requests.c).
  */
 #include <stdio.h>
@@ -40,7 +40,7 @@ static void say_what_follows(struct apply *apply, const Wire__Node *node, struct
 		buf_append_str(text, MSG_FENCE_NO_VMS);
 }
 
-/* One of two voters goes on alone by this word, which has proven the node off already. */
+/* One of two voters goes on alone by this confirmation, which has proven the node off already. */
 static bool is_the_life(const Wire__Node *node, uint64_t incarnation)
 {
 	return !incarnation || incarnation == node->incarnation ||

@@ -308,7 +308,10 @@ static bool hand_on(Wire__Fence *fence, uint32_t from, uint32_t to)
 			continue;
 		fence->targets[i]->node = to;
 		forget_answers(fence->targets[i]);
-		/* It would report the old machine off for ever, while guests run on the new one. */
+		/*
+		 * The device would report the old machine off for ever, while guests run on the new
+		 * one.
+		 */
 		fence->targets[i]->wrong_ms = FENCE_INHERITED;
 		was = true;
 	}

@@ -22,7 +22,7 @@ static void close_cluster(struct apply *apply, Wire__Cluster *cluster)
 	record_free(cluster);
 }
 
-/* Calls that are under way are ended, too: nobody wants any more what they would do. */
+/* Calls that are under way are ended, too: their effect is no longer wanted. */
 static void end_fencing(struct apply *apply)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
@@ -52,7 +52,7 @@ void apply_cluster_disarm(struct apply *apply)
 	disarm.who = apply->command->who;
 	disarm.reason = given->reason;
 	record_message((ProtobufCMessage **)&cluster->disarm, &disarm.base);
-	/* All count from there: who has been up for less would take it to be longer. */
+	/* All nodes count from here: one with less uptime would take it to be longer. */
 	cluster->clock_ms = apply->clock_ms;
 	close_cluster(apply, cluster);
 	end_fencing(apply);

@@ -203,7 +203,7 @@ void apply_fence_begin(struct apply *apply)
 	if (begin->status_only)
 		return;
 	cluster_clock_begin(apply->state, apply->clock_ms, apply->index, apply->update);
-	/* The last thing: it puts another record into the place of this one. */
+	/* Comes last: it replaces this record. */
 	not_held_back(apply, node);
 }
 
@@ -225,7 +225,9 @@ void apply_fences_forget(struct apply *apply, uint32_t node)
 	}
 }
 
-/* Remembers why the device gave no proof; false: that has been told, and nothing has changed. */
+/*
+ * Remembers why the device gave no proof; false: that has been reported, and nothing has changed.
+ */
 static bool record_fence_failure(struct apply *apply, const Wire__Operation *op, const char *text)
 {
 	const Wire__Fence *record = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, op->device);
@@ -326,7 +328,7 @@ static void no_proof(struct apply *apply, const Wire__Operation *op,
 	apply_incident_tried(apply, &tried, false, text);
 	if (!op->status_only && !result->unasked)
 		device_fails(apply, op, text);
-	/* Its heartbeat says the same. */
+	/* The node's heartbeat says the same. */
 	if (message_is(text, MSG_FENCE_ON) &&
 	    node_is_isolated(apply->state, state_node(apply->state, op->node))) {
 		forget_likes(apply, op, WIRE__OPERATION__OUTCOME__FAILED, text);
@@ -530,7 +532,7 @@ static bool is_believed(struct apply *apply, const Wire__Operation *op)
 	return target && !target->wrong_ms;
 }
 
-/* The call of a device by which a node was found off last; NULL: nobody knows any more. */
+/* The call of a device by which a node was found off last; NULL: no longer known. */
 static const Wire__Operation *proof_of(struct apply *apply, const Wire__Node *node)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_OPERATION); i++) {
@@ -625,7 +627,7 @@ void apply_fence_result(struct apply *apply)
 		no_proof(apply, op, result);
 	else if (is_believed(apply, op) && node && node_may_be_fenced(node, op->status_only) &&
 		 node->incarnation == op->incarnation) {
-		/* Nobody had to cut its power. */
+		/* The node was off already. */
 		op->status_only |= message_is(result->text, MSG_FENCE_OFF);
 		apply_proof(apply, &(struct proof){ PROOF_DEVICE, op->node, result->text, op });
 	}

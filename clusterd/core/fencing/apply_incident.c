@@ -85,7 +85,7 @@ static void forget_oldest_incident(struct apply *apply, bool lesser)
 		const Wire__Incident *incident =
 			state_at(apply->state, WIRE__TABLE__TABLE_INCIDENT, i);
 
-		/* Twice as many, and nobody waits for what has not come of the first ones. */
+		/* With twice as many, even those whose VMs do not run yet are dropped. */
 		if (is_lesser(incident) != lesser || incident->end == WIRE__INCIDENT__END__OPEN ||
 		    (n <= 2 * INCIDENTS_MAX && !incident_is_over(apply->state, incident)))
 			continue;

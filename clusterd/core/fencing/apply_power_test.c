@@ -248,7 +248,7 @@ void apply_power_test_told(struct apply *apply, const Wire__Operation *op)
 	node->rehearsal->ordered = apply_fence_was_told(result);
 	record_text(&node->rehearsal->text, result->text);
 	power_test_store_node(apply, node);
-	/* The last thing: it puts another record into the place of this one. */
+	/* Comes last: it replaces this record. */
 	apply_op_marks(apply, op->id, result->marks, result->n_marks);
 }
 
@@ -374,7 +374,10 @@ static void power_test_judge_switch(struct apply *apply, Wire__Node *node,
 	power_test_finish(apply, node, good, text);
 }
 
-/* Whether by its watchdog: a person can boot a machine, too, and so can its fence device. */
+/*
+ * Decides whether the watchdog reset the node: a person can boot a machine, too, and so can its
+ * fence device.
+ */
 static void was_reset(struct apply *apply, Wire__Node *node, const Wire__Operation *op)
 {
 	const Wire__Rehearsal *rehearsal = node->rehearsal;

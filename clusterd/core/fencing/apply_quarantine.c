@@ -34,7 +34,7 @@ static unsigned count_isolations(const struct apply *apply, const Wire__Node *no
 	return n;
 }
 
-/* With this one, would half of those that run VMs be there? */
+/* With this node, would half of the nodes that run VMs be in quarantine? */
 static bool would_be_half(const struct state *state)
 {
 	size_t hosts = 0, there = 1;

@@ -60,7 +60,7 @@ static bool was_alone(const struct apply *apply, const Wire__Node *node)
 }
 
 /*
- * Counts each session once, whether the others tell it first, by its silence, or the node itself.
+ * Counts each session once, whether the others report it first, by its silence, or the node itself.
  */
 static void count_end(struct apply *apply, Wire__Node *node, uint64_t session)
 {

@@ -106,7 +106,7 @@ static bool off_report_is_in_doubt(const struct core *core, const struct fence_t
 	return says_dead(duty, op) && node && node_is_beating(core->state, node);
 }
 
-/* ------------------------------------------------------------------ who was hit */
+/* ------------------------------------------------------------------ wrong node hit */
 
 void exec_hear_probe(struct core *core, const Wire__Command *command, uint64_t epoch)
 {
@@ -124,9 +124,9 @@ void exec_hear_probe(struct core *core, const Wire__Command *command, uint64_t e
 }
 
 /*
- * Corosync's token stops at a node that has no power. So whatever is sent once an entry of ours
- * has come around arrives only where all who are in the ring now were there after the device had
- * acted; and if it has hit one of them, the epoch ends before that.
+ * Corosync's token stops at a node that has no power. So a message sent once an entry of ours has
+ * come around arrives only where all nodes now in the ring were there after the device had acted;
+ * and if it has hit one of them, the epoch ends before that.
  */
 static bool has_gone_around(struct core *core, struct fence_task *duty, struct update *update)
 {
@@ -248,8 +248,8 @@ static void tell_fence(struct core *core, struct fence_task *duty, const Wire__O
 }
 
 /*
- * All was well when it was asked for: is it still? If that is long ago, the device may have been
- * told already, and what it has hit may just be up again.
+ * Are the conditions of the request still met? If the request is old, the device may have been told
+ * already, and what it has hit may just be up again.
  */
 static const char *reason_not_to_try(const struct core *core, const Wire__Operation *op)
 {
@@ -374,8 +374,8 @@ static bool to_be_made(const struct core *core, const Wire__Operation *op)
 }
 
 /*
- * Somebody else may have found the node off meanwhile, and it may have booted and run guests
- * again: an order to cut its power that is still under way would strike it then.
+ * Another node may have found the node off meanwhile, and it may have booted and run guests again:
+ * an order to cut its power that is still under way would strike it then.
  */
 static void forget_fences(struct core *core, struct update *update)
 {
@@ -398,7 +398,7 @@ void exec_end_fences(struct core *core, struct update *update)
 	for (size_t i = idmap_count(fences); i-- > 0;) {
 		struct fence_task *duty = idmap_at(fences, i, NULL);
 
-		/* An answer that has just come may still be told when the next epoch opens. */
+		/* An answer that has just come may still be reported when the next epoch opens. */
 		if (!duty->over)
 			drop_fence(core, duty, update);
 	}

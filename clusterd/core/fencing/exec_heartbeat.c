@@ -4,7 +4,7 @@
 
 enum { REPEAT_MS = 1000 };
 
-/* The first volume on which this node sees its heartbeat move; 0: there is none. */
+/* The first volume on which this node sees that node's heartbeat move; 0: there is none. */
 static uint64_t find_pulse(const struct core *core, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {

@@ -232,7 +232,7 @@ void exec_order_self_fence(struct core *core, struct update *update)
 	self_fence_send_order(core, order, update);
 }
 
-/* ------------------------------------------------------------------ what it tells */
+/* ------------------------------------------------------------------ its reports */
 
 static bool step_proposed_lately(struct core *core, struct update *update)
 {
@@ -283,8 +283,8 @@ static void self_fence_propose_arm(struct core *core, const Wire__BeatsState *be
 }
 
 /*
- * Could the others hold a majority without this node, and prove anything of it? If not, nobody
- * gains by a session, and at the next death it would end guests for nothing.
+ * Could the others hold a majority without this node, and prove anything of it? If not, a session
+ * is useless, and at the next death it would end guests for nothing.
  */
 static bool is_heard_by_enough(const struct core *core)
 {

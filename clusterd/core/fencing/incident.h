@@ -11,13 +11,13 @@
  * that are not over.
  *
  * Two lesser ones are told the same way, of nodes that are there. They begin late, for most such
- * things are over before anybody could do something, and events tell of those:
+ * things are over before a person could act, and events tell of those:
  *
  *	daemon-down	no clusterd has run there for INCIDENT_DOWN_MS. systemd has started one that
  *			crashed by then, and an upgrade is over. Nothing is fenced, guests run on.
  *	storage-lost	it alone does not reach a volume, for so long that it is cut off from it
  *			(STRANDED_MS in leader_volume.c), which moves its VMs. Until then a path
- *			may come back, and where nobody reaches the volume it is no fault of a node.
+ *			may come back, and a volume that no node reaches is no fault of a node.
  *
  * The last INCIDENTS_MAX of these are kept, too: they push no lost node out of the list. A node
  * that is lost after all has an incident of that, and these end.
@@ -41,7 +41,7 @@ const Wire__Incident *incident_of(const struct state *state, uint32_t node);
 /* The one of that kind that has not ended; of a volume if it is about one, else 0. NULL: none. */
 const Wire__Incident *incident_open(const struct state *state, uint32_t node,
 				    Wire__Incident__Kind kind, uint64_t volume);
-/* Is it to be on record that no clusterd runs there, if that lasts? */
+/* Does the node get a daemon-down incident if this lasts? */
 bool incident_of_down_is_due(const struct state *state, const Wire__Node *node);
 /* An administrator's answer for a node that is lost now. */
 Wire__Incident__Answer incident_answer(const struct state *state, uint32_t node);

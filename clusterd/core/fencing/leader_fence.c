@@ -133,8 +133,8 @@ static bool holds_up_vote(const struct core *core, const Wire__Node *node)
 
 /*
  * Another machine may soon take its place, which wants a proof that it is off
- * (clusterd/core/cluster/apply_replace.c): nobody should have to give his word for what its device
- * knows.
+ * (clusterd/core/cluster/apply_replace.c): an administrator should not have to confirm what its
+ * device knows.
  */
 static bool may_be_replaced(struct core *core, const Wire__Node *node,
 			    const struct watched_node *watched, struct update *update)
@@ -272,8 +272,8 @@ static void note_budget(struct core *core, const Wire__Node *node, struct watche
 }
 
 /*
- * Is its power to be cut, or its device only to be asked, because it may be off? Beyond the budget
- * that is until there is room again. Apply has the last word about the budget.
+ * Is the node's power to be cut, or its device only to be asked, because it may be off? Beyond the
+ * budget that is until there is room again. Apply has the last word about the budget.
  */
 static bool may_power_off(struct core *core, const Wire__Node *node, struct watched_node *watched,
 			  const Wire__Fence *fence, struct update *update)

@@ -12,7 +12,7 @@
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/state/cluster_clock.h"
 
-/* Longer than a device's word that it is off is good for (clusterd/core/vm/location_check.h). */
+/* Longer than a device's report of "off" stays valid (clusterd/core/vm/location_check.h). */
 enum { REST_MS = 15000 };
 
 /* Was the device told to cut its power? Perhaps it did, and its answer was lost. */

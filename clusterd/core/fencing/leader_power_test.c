@@ -6,7 +6,7 @@
 #include "clusterd/core/fencing/power_test.h"
 
 enum {
-	STAYS_MS = 60000,		/* who was to be off for so long, and is here, is on */
+	STAYS_MS = 60000,		/* a node still here so long after the order is on */
 	REST_MS = 15000,		/* as in leader_power_on.c */
 	AGAIN_MS = 30000,
 };

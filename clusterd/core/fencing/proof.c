@@ -77,7 +77,7 @@ static bool is_managed(const struct state *state, const Wire__Vm *vm, uint32_t n
 static const struct {
 	const char *why;	/* the VMs run there no more; NULL: the node is off */
 	apply_frees_fn *frees;	/* these VMs; NULL: all */
-	/* The next source from source->next on; NULL: nobody can count on any. */
+	/* The next source from source->next on; NULL: no reliable one. */
 	bool (*next)(const struct state *state, const Wire__Node *node,
 		     struct proof_source *source);
 	const char *label;

@@ -31,7 +31,7 @@ enum proof_kind {
 struct proof {
 	enum proof_kind kind;
 	uint32_t node;
-	const char *how;	/* of a node that is off: who or what said so, in words, … */
+	const char *how;	/* for a node that is off: the source, in words, … */
 	const Wire__Operation *op; /* … when asked by this one; NULL: it is put on record as one */
 };
 

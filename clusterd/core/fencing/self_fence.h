@@ -38,7 +38,7 @@ enum {
 };
 uint64_t self_fence_pause_ms(const Wire__Node *node, uint64_t clock_ms);
 
-/* Does it end its VMs itself when it is cut off? */
+/* Does the node end its VMs itself when it is cut off? */
 bool self_fence_has_lease(const Wire__Node *node);
 /*
  * Would the others know, without any device, when they are gone? Not if its watchdog was to reset

@@ -348,7 +348,7 @@ static void begin_call(struct core *core, struct update *update)
 	if (two_node->retry_ms > begin_ms)
 		begin_ms = two_node->retry_ms;
 	if (core->now_ms < begin_ms) {
-		/* The reason for the wait is another one then, which is told. */
+		/* The wait then has another reason, which is reported. */
 		if (core->now_ms < isolated_until_ms(core))
 			begin_ms = isolated_until_ms(core);
 		update_wake(update, begin_ms);
@@ -370,7 +370,7 @@ static void begin_call(struct core *core, struct update *update)
 
 /*
  * An administrator says that the other is off. Nothing of the log says so yet, for no epoch is
- * open: that comes first, and then the same word is committed in it.
+ * open: that comes first, and then the same confirmation is committed in it.
  */
 bool two_node_fence_vouch(struct core *core, uint32_t other, const char *who, struct update *update)
 {

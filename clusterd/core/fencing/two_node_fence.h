@@ -49,7 +49,7 @@
 
 struct core;
 
-/* A device's word that the other is off. */
+/* A device's report that the other voter is off. */
 struct peer_off_proof {
 	uint32_t node;			/* 0: there is none */
 	uint64_t since_ms;		/* it was missing then */
@@ -69,7 +69,7 @@ struct peer_off_proof {
 struct two_node_fence {
 	uint64_t begun_ms;		/* this daemon's first step */
 	uint64_t seen;			/* nodes in the ring since */
-	uint32_t other;			/* who is missing; 0 = nobody that this is about */
+	uint32_t other;			/* the missing voter; 0 = none */
 	uint64_t since_ms;		/* since when */
 	struct cluster_clock clock;     /* counts from what is on record, in no epoch either */
 	uint64_t armed_ms;		/* the end of the last disarm (disarm.h); 0 = none */
@@ -78,7 +78,7 @@ struct two_node_fence {
 	uint64_t beat_ms, ring_ms;	/* until when; 0 = never, since it is missing */
 	uint64_t ask, device;		/* a call under way; 0 = none is */
 	bool status_only;
-	uint64_t told;			/* who was in the ring when a device was told to act, … */
+	uint64_t told;			/* the ring when a device was told to act, … */
 	uint64_t hit;			/* … and went since: from then on it is only asked */
 	bool doubted;			/* as of its proof, when it began */
 	bool answered;			/* that ended */

@@ -26,7 +26,7 @@ static const Wire__IncidentTry *orders_of(const Wire__Incident *incident, const 
 
 /*
  * Was it lost after the device had been told to switch that node off? The incident has no row of an
- * order whose outcome nobody has heard, and operations are forgotten.
+ * order with an unknown outcome, and operations are forgotten.
  */
 static bool went_after_order(const struct state *state, const Wire__Node *node,
 			     const Wire__Fence *fence, const Wire__Incident *lost)
