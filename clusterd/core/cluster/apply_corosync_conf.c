@@ -46,7 +46,7 @@ void apply_ring_follow(struct apply *apply)
 
 /* ------------------------------------------------------------------ one change at a time */
 
-/* Nobody has joined with that version yet: without the node that it adds it can be in force. */
+/* No node has joined with that version yet: without the node that it adds it can be in force. */
 static const Wire__Node *last_added(struct apply *apply)
 {
 	const Wire__Ring *ring = state_cluster(apply->state)->ring;

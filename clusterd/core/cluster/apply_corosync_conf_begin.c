@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * corosync.conf was written by administrators, and is clusterd's from now on (corosync_conf.h).
- * What Corosync works with is taken over as it is: so nothing changes for it, and no node has to
- * leave the ring.
+ * Corosync's running configuration is taken over as it is: so nothing changes for it, and no node
+ * has to leave the ring.
  */
 #include "clusterd/core/cluster/corosync_conf.h"
 

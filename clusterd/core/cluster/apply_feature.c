@@ -53,7 +53,7 @@ static void say_lacking(const Wire__Node *node, struct buf *text)
 		buf_printf(text, MSG_NODE_NEVER_REPORTED, node->name);
 }
 
-/* Every node must know the level, by what it told last, or be left behind by its name. */
+/* Every node must know the level, by its last report, or be left behind by its name. */
 static bool all_know(struct apply *apply, const Wire__FeatureRaise *raise)
 {
 	_cleanup_(buf_free) struct buf lacking = { 0 };

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One node goes on alone (force.h): what is on record is what was so at some time before, and what
- * is so now nobody knows. Each kind of record is left as what this one log can vouch for.
+ * One node goes on alone (force.h): the records describe some earlier time, and the present is
+ * unknown. Each kind of record is left as what this one log can vouch for.
  *
  * Why no VM runs twice for it. Before, a VM could be only where Vm.maybe said, and that was true as
- * long as nobody could add to it without this log. Now others can have: so maybe, which says who
- * may hold a VM *and that all others do not*, would claim what is not known, and it is emptied.
- * Nobody is let off by that. In its place the VM is looked for as one that was not the cluster's
- * (clusterd/core/vm/location_check.h), and it is started only when each node on record that has
- * libvirt, those of the old maybe among them, has said since by commit, from its present daemon,
- * that it is not there, or has been proven off after that. These are the two proofs by which a node
- * leaves maybe, asked of more nodes, and later. A right that was given before does not count any
- * more, by its generation, nor does any word of a daemon from before, by its boot id; a kernel that
- * boots anew proves nothing about VMs, as nobody knows any more which one it follows. The one other
- * way is an administrator's vm accept. What the records cannot tell of is a node that was added
- * after this log ended: clusterd(8) says what to do about those.
+ * long as no node could add to it without this log. Now others can have: so maybe, which says which
+ * nodes may hold a VM *and that all others do not*, would claim what is not known, and it is
+ * emptied. No node is let off by that. In its place the VM is looked for as one that was not the
+ * cluster's (clusterd/core/vm/location_check.h), and it is started only when each node on record
+ * that has libvirt, those of the old maybe among them, has said since by commit, from its present
+ * daemon, that it is not there, or has been proven off after that. These are the two proofs by
+ * which a node leaves maybe, asked of more nodes, and later. A right that was given before does not
+ * count any more, by its generation, nor does any word of a daemon from before, by its boot id; a
+ * kernel that boots anew proves nothing about VMs, as its predecessor is unknown. The one other way
+ * is an administrator's vm accept. The records cannot know a node that was added after this log
+ * ended: clusterd(8) says what to do about those.
  *
  * A VM that is found is taken over as it is, and never shut down for being unwanted by records that
  * may be days old. For a VM that may be out there, no power is cut: devices are asked, not told.
@@ -39,7 +39,9 @@
 
 #define PHASE(x) WIRE__VM__PHASE__##x
 
-/* More than the longest window of the budget of fencing; and than anybody has disks made. */
+/*
+ * More than the longest window of the budget of fencing; and than the disks that any cluster makes.
+ */
 enum { CLOCK_LEAP_MS = 2 * 86400 * 1000, DISKS_LEAP = 1 << 24, EARLIER_MAX = 8 };
 
 /* ------------------------------------------------------------------ nodes */
@@ -73,7 +75,7 @@ static void void_node(struct apply *apply, const Wire__Node *record)
 	node->freeze_ms = node->proven = 0;
 	node->pulse = 0;
 	node->told_agent = false;
-	/* Nobody knows whether the node held that lease to the end: its silence proves nothing. */
+	/* The node may not have held that lease to the end: its silence proves nothing. */
 	record_message((ProtobufCMessage **)&node->self_fence, NULL);
 	record_message((ProtobufCMessage **)&node->rehearsal, NULL);
 	record_text(&node->reason, self ? MSG_NODE_FORCED_NOT_STARTED : MSG_NODE_FORCED_NOT_SEEN);
@@ -153,7 +155,7 @@ void apply_force_found(struct apply *apply, Wire__Vm *vm)
 	bool paused = reason[0] && !disk_pause_by_disk(reason);
 	Wire__Vm__Wanted wanted = paused ? WIRE__VM__WANTED__PAUSED : WIRE__VM__WANTED__RUNNING;
 
-	/* Somebody has asked for something since, and that holds. */
+	/* A request made since then takes precedence. */
 	if (!forced || vm->look != forced->index)
 		return;
 	if (vm->wanted == wanted || (paused && vm->wanted != WIRE__VM__WANTED__STOPPED))
@@ -298,8 +300,8 @@ static void announce_force(struct apply *apply)
 }
 
 /*
- * A log has no gaps. So this is none that a leader could bring into it, but the one that was
- * written into a store while nobody used it.
+ * A log has no gaps. So no leader appended this entry: it was written into a store that was not in
+ * use.
  */
 static bool index_leaps(const struct apply *apply)
 {

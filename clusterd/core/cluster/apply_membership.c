@@ -30,7 +30,7 @@ static const char *run_by(const struct state *state, const Wire__Vm *vm, const W
 	return NULL;
 }
 
-/* Nobody looks for one that is to be off, or is managed=no: then only what is known counts. */
+/* No node looks for a VM that is to be off or is managed=no: then only its known holders count. */
 static const char *kept_by(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
 {
 	return vm_holds(vm, (uint32_t)node->id) || location_check_sought(vm)
@@ -44,7 +44,7 @@ static const char *held_by(const struct state *state, const Wire__Vm *vm, const 
 
 	if (run)
 		return run;
-	/* When it is managed again, nobody would look for it on a node that is gone. */
+	/* When it is managed again, a removed node could not be searched for it. */
 	if (vm->unmanaged && node->state != WIRE__NODE__STATE__NEW)
 		return MSG_NODE_VM_UNMANAGED;
 	return NULL;
@@ -299,7 +299,7 @@ void apply_node_remove(struct apply *apply)
 	node->drained = true;
 	record_text(&node->leaving, who);
 	apply_commit(apply, node);
-	/* One that does not vote may be about to: the leader removes it (leader_leaving). */
+	/* A node that does not vote may be about to: the leader removes it (leader_leaving). */
 	if (is_voter)
 		snprintf(apply->text, sizeof(apply->text), MSG_NODE_LEAVING_VOTER, name, name);
 	else

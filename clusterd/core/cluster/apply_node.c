@@ -40,7 +40,7 @@ static void node_move(struct apply *apply, Wire__Node *node, Wire__Node__State n
 		apply_looks_forget(apply, (uint32_t)node->id);
 	if (next == WIRE__NODE__STATE__LOST)
 		return;
-	/* The node was heard of again: nobody is to cut its power any more. */
+	/* The node was heard of again: cancel its fencing. */
 	node->pulse = 0;
 	apply_fencing_over(apply, (uint32_t)node->id);
 }
@@ -113,13 +113,13 @@ static void new_kernel(struct apply *apply, Wire__Node *node)
 }
 
 /*
- * Another daemon than the one whose reports counted speaks for the node. Where the kernel is the
- * same, the one before ended; that it would, it has said, or else something went wrong there.
+ * A new daemon reports for the node. If the kernel is the same, the previous daemon ended: either
+ * it announced that, or something went wrong there.
  */
 static void new_daemon(struct apply *apply, Wire__Node *node, bool same_kernel)
 {
 	apply_looks_forget(apply, (uint32_t)node->id);
-	/* The node may have got libvirt while nobody told of it. */
+	/* The node may have got libvirt while it sent no reports. */
 	if (node->facts)
 		node->facts->no_libvirt = false;
 	if (same_kernel && node->boot_id && !node->freeze_ms)
@@ -128,7 +128,7 @@ static void new_daemon(struct apply *apply, Wire__Node *node, bool same_kernel)
 	node->freeze_ms = 0;
 }
 
-/* known: this daemon has told facts before, so that what is another now has changed. */
+/* known: this daemon has reported facts before, so a difference is a change. */
 static void take_facts(struct apply *apply, Wire__Node *node, const Wire__NodeFacts *facts,
 		       bool known)
 {
@@ -193,7 +193,7 @@ void apply_node_report(struct apply *apply)
 		new_kernel(apply, node);
 	else if (!node->boot_id) /* as a proof of its death left it, whatever was seen since */
 		apply_fence_lied(apply, node);
-	/* Some of the others may have said that they would never hear that session again. */
+	/* Other nodes may have promised to ignore that session for good. */
 	if (!same_kernel || node->state == WIRE__NODE__STATE__LOST ||
 	    (node->self_fence && node->self_fence->silent))
 		record_message((ProtobufCMessage **)&node->self_fence, NULL);
@@ -270,7 +270,7 @@ static bool leave_out(struct apply *apply, Wire__Node *node)
 	return true;
 }
 
-/* May the leader say so? What is off can only be found to be on again. */
+/* May the leader say so? A node that is off can only be found to be on again. */
 static bool may_become(const Wire__Node *node, Wire__Node__State next)
 {
 	if (node->state == next)
@@ -297,7 +297,7 @@ void apply_node_verdict(struct apply *apply)
 	}
 	node_move(apply, node, verdict->state, verdict->reason);
 	if (node->rehearsal && verdict->state == WIRE__NODE__STATE__LOST) {
-		/* Nobody waits for its silence: that it was to end its guests would be counted. */
+		/* Nothing waits for its silence: its self-fencing would be counted against it. */
 		record_message((ProtobufCMessage **)&node->self_fence, NULL);
 		apply_power_test_gone(apply, node);
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, verdict->node,
@@ -370,7 +370,7 @@ bool apply_address_ok(struct apply *apply, uint32_t id, const char *value)
 	return true;
 }
 
-/* A node that takes VMs is not about to go: a removal that waits is called off. */
+/* A node that takes VMs is not about to go: a removal that waits is cancelled. */
 static bool set_placement(struct apply *apply, Wire__Node *node, const char *value)
 {
 	static const char *const words[] = { "yes", "no" };

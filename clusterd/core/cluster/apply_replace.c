@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A machine is gone for good, and another one takes its place. That is a node of its own, with its
- * own id: whatever the old machine still has, on its disk, in corosync.conf or as its right to a
- * LUN, means the old one, and lets it do nothing. What administrators said of it is for the new
- * one.
+ * own id: all that the old machine still has, on its disk, in corosync.conf or as its right to a
+ * LUN, means the old one, and lets it do nothing. Its settings pass to the new one.
  */
 #include <stdio.h>
 #include <string.h>
@@ -34,7 +33,7 @@ static bool node_is_replaceable(struct apply *apply, const Wire__Node *old, char
 {
 	const Wire__Volume *volume = volume_held_by(apply->state, old);
 
-	/* Nobody would look any more for VMs that run there, the cluster's or not. */
+	/* VMs that run there, managed or not, would no longer be looked for. */
 	if (old->state == WIRE__NODE__STATE__LOST) {
 		snprintf(ret_why, size, MSG_NODE_REPLACE_LOST, old->name, old->name);
 		return false;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The halt: all VMs are off because the nodes are to be. Each stays wanted as it was, so that what
- * ran runs again afterwards: when somebody says so, or when a node has booted anew while all are
- * off. Who is stopped when, leader_stop.c says.
+ * ran runs again afterwards: on request, or when a node has booted anew while all are off.
+ * leader_stop.c decides the order.
  */
 #include <stdio.h>
 
@@ -28,7 +28,7 @@ void apply_cluster_stop(struct apply *apply)
 	Wire__Cluster *cluster = apply_edit_cluster(apply);
 	Wire__Halt halt = WIRE__HALT__INIT;
 
-	/* One that is over may have left some that could not be stopped then. */
+	/* A finished halt may have left VMs that could not be stopped then. */
 	if (!cluster->halt || cluster->halt->over) {
 		halt.op = apply_op_begin(apply, WIRE__OPERATION__KIND__HALT, NULL, 0, 0,
 					 apply->command->who);
@@ -87,7 +87,7 @@ void apply_stop_booted(struct apply *apply, uint32_t node)
 	Wire__Cluster *cluster;
 	char why[WIRE_NAME_MAX + 64];
 
-	/* One that is new, or was just booting, says nothing about the others. */
+	/* A node that is new, or was just booting, says nothing about the others. */
 	if (!halt || !(halt->up & vm_phase_bit(node)))
 		return;
 	if (halt->over || all_are_off(apply->state)) {

@@ -44,7 +44,7 @@ static const char *list_str(struct list *list)
 
 /* ------------------------------------------------------------------ what was found */
 
-/* One that has never taken part was not well before: it only shares what others have. */
+/* A node that has never taken part was not well before: it only shares what others have. */
 static bool are_among(const struct state *state, const uint32_t *nodes, size_t n,
 		      const uint32_t *others, size_t others_n)
 {

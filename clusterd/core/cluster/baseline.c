@@ -63,7 +63,7 @@ static void add_traits(struct findings *findings, const Wire__Measure *measure)
 			     measure->traits[i]->value);
 }
 
-/* ------------------------------------------------------------------ what it tells */
+/* ------------------------------------------------------------------ its report */
 
 static int compare_traits(const void *a, const void *b)
 {

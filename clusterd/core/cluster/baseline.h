@@ -9,10 +9,10 @@
  *
  * When a validation is kept, all nodes that are up have to say how they are; until then, the
  * measure before holds. It has to be the same daemon that says it: one that began later may speak
- * for another kernel. So who was away, or is new, is measured by the next validation.
+ * for another kernel. So a node that was away, or is new, is measured by the next validation.
  *
  * From then on each node looks at itself when its daemon begins and each hour (exec_baseline.c),
- * and tells what is otherwise if that is not on record. The log says each difference once.
+ * and reports drift that is not on record. The log says each difference once.
  */
 
 #include "clusterd/core/state/state.h"

@@ -11,7 +11,7 @@ enum { NODE_MAX = 64, FIVE_FROM = 5 };
 
 /* ---------------------------------------------------------------- what is there */
 
-/* Is it wanted as a voter? */
+/* Is the node wanted as a voter? */
 static bool is_eligible(const Wire__Node *node)
 {
 	return !node->leaving[0] && !node->no_vote && !node->replaced;
@@ -24,7 +24,7 @@ static bool is_wanted_voter(const struct state *state, uint32_t id)
 	return node && is_eligible(node);
 }
 
-/* Can each of the nodes that may vote be switched off? Who votes already only needs a device. */
+/* Can each of the nodes that may vote be switched off? A present voter only needs a device. */
 static bool all_have_devices(const struct state *state)
 {
 	bool both_vote = state_cluster(state)->n_voters == 2;
@@ -126,7 +126,7 @@ static uint32_t choose_worst(const struct state *state, const struct voter_candi
 
 /* ---------------------------------------------------------------- the steps */
 
-/* These nodes, those that vote already with the disks they have now on record. */
+/* Builds the set of these nodes; present voters keep the disks that they have on record. */
 static bool voters_build(const struct voters *present, const struct voter_candidates *sight,
 			 uint64_t nodes, struct voters *ret)
 {
@@ -164,7 +164,7 @@ static bool voters_renew_disk(const struct state *state, const struct voter_cand
 	return false;
 }
 
-/* One whose vote is to go, and the node that takes it; 0 in ret_new: there is none. */
+/* The voter whose vote is to go, and the node that takes it; 0 in ret_new: there is none. */
 static uint32_t to_replace(const struct state *state, const struct voter_candidates *sight,
 			   uint64_t voters, uint32_t *ret_new)
 {
@@ -277,7 +277,7 @@ static bool voters_choose_change(const struct state *state, const struct voter_c
 	    !voters_replace_one(state, sight, &nodes, ret_why, size) &&
 	    !voters_grow(state, sight, &nodes, ret_why, size) &&
 	    !voters_spread(state, sight, &nodes, ret_why, size))
-		/* Nobody takes the place of one that is to go: until then its disk counts. */
+		/* No node replaces a voter that is to go: until it does, its disk counts. */
 		return voters_renew_disk(state, sight, false, ret_voters, ret_why, size);
 	return voters_build(&present, sight, nodes, ret_voters);
 }
@@ -286,7 +286,7 @@ bool choose_voters_next(const struct state *state, const struct voter_candidates
 			struct voters *ret_voters, char *ret_why, size_t size)
 {
 	state_voters(state, ret_voters);
-	/* Until each of them took part once, nobody knows what their disks hold. */
+	/* The voters' disks are unknown until each voter has taken part once. */
 	return voters_known(ret_voters) &&
 	       voters_choose_change(state, sight, ret_voters, ret_why, size) &&
 	       can_agree(state, sight, ret_voters);

@@ -3,14 +3,14 @@
 #define CLUSTERD_CORE_CLUSTER_CHOOSE_VOTERS_H
 
 /*
- * Chooses who should vote. A cluster has 1, 2, 3 or 5 voters. `cluster.voters` says 3, 5 or auto,
- * which is 5 from five nodes on; with fewer nodes there are as many as can be. They are spread over
+ * Chooses the voters. A cluster has 1, 2, 3 or 5 voters. `cluster.voters` says 3, 5 or auto, which
+ * is 5 from five nodes on; with fewer nodes there are as many as can be. They are spread over
  * failure domains, as far as nodes are there for it. Nodes that are set vote=no do not count.
  *
  * Two of them vote both if the death of each can be proven by a fence device, for then either goes
  * on alone (clusterd/core/log/replica.h); else one of two, because each of two would stop the
  * cluster when it fails. From then on both vote for as long as each has a device, whatever becomes
- * of a test of it: who votes should not change while a power switch is out of order.
+ * of a test of it: the voters should not change while a power switch is out of order.
  *
  * One step at a time, each one change of voters (clusterd/core/log/voters.h), the first that is
  * due:
@@ -20,7 +20,7 @@
  *	makes room for another node;
  *	there are more or fewer, towards the number that should be;
  *	one in a crowded domain makes room for a node in another, while all are here;
- *	one that is to go while nobody takes its place is one with the new disk that it has.
+ *	one that is to go while no node takes its place is one with the new disk that it has.
  *
  * Only a node that is ready, whose log and state are those of the others, becomes a voter. While
  * one of two is alone, the other one's vote goes to another node, or goes because an administrator
@@ -37,7 +37,7 @@
 struct voter_candidates {
 	/* In the open epoch with a copy that is right, and their records are of this life. */
 	uint64_t ready;
-	uint64_t dead;			/* proven dead, and for so long that nobody waits */
+	uint64_t dead;			/* proven dead, and too long ago to wait */
 	uint64_t disks[65];		/* by node, of those that are ready */
 	bool alone;			/* the open epoch is without the other of two voters */
 };

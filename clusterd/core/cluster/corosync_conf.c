@@ -50,10 +50,9 @@ static bool is_member(const Wire__Ring *ring, const Wire__Node *node)
 }
 
 /*
- * One that is away and to be removed, or gone for good, is no part of it any more when another one
- * is added: its vote may wait for that one, which in turn would wait for it. Until then it may come
- * back.
- * One that was replaced never is again: the other machine may have its address.
+ * A node that is away and to be removed, or gone for good, is no part of the ring any more when
+ * another one is added: its vote may wait for that one, which in turn would wait for it. Until then
+ * it may come back. A replaced node never is again: the other machine may have its address.
  */
 static uint64_t find_left(const struct state *state)
 {
@@ -155,7 +154,7 @@ uint32_t ring_reloader(const struct state *state)
 			first = (uint32_t)node->id;
 		helps |= (sight.behind & vm_phase_bit((uint32_t)node->id)) != 0;
 	}
-	/* For one whose clusterd does not run nobody could say that it did. */
+	/* A node without a running clusterd could not report the reload. */
 	return !sight.lacking && helps ? first : 0;
 }
 

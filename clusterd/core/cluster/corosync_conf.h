@@ -16,7 +16,7 @@
  *	- so is one that is lost and not proven off, whose Corosync may not have read it;
  *	- Corosync may begin on the new node when a version with it is in force, no sooner.
  *
- * A version that only forgets somebody does no harm to who is off, and does not wait for him.
+ * A version that only drops a node does no harm to a node that is off, and does not wait for it.
  *
  * Only a cluster that was begun so has a ring on record (clusterd --init --ring), or one that has
  * got it from Corosync (apply_corosync_conf_begin.c).
@@ -30,8 +30,8 @@
 
 /* How far the last version is. Sets are bits, node n is bit n - 1. */
 struct ring_view {
-	uint64_t lacking;	/* who has to have the file and does not: nobody may reload it */
-	uint64_t behind;	/* who has it, and whose Corosync does not work with it yet */
+	uint64_t lacking;	/* nodes that lack the file: no node may reload it */
+	uint64_t behind;	/* nodes that have it, but have not reloaded it */
 };
 
 /* False: the cluster has none. The strings are those of the records. */
@@ -46,10 +46,13 @@ uint32_t ring_reloader(const struct state *state);
 
 /*
  * The nodes that do not work with the last version, and what to do about it. The caller frees it;
- * NULL: it is in force, and nobody lacks it.
+ * NULL: it is in force, and no node lacks it.
  */
 char *ring_why_not(const struct state *state);
-/* The same of who is not up, so that no node can be added. but: does not count; NULL: all do. */
+/*
+ * The same for nodes that are not up, so that no node can be added. but: does not count; NULL: all
+ * do.
+ */
 char *ring_who_is_missing(const struct state *state, const Wire__Node *but);
 
 #endif

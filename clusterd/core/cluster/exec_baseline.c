@@ -74,7 +74,7 @@ static void baseline_ask_probe(struct core *core, struct update *update)
 	core->executor->measure.ask = ask->id;
 }
 
-/* Is what was found about the measure that holds, and all that is to be told? */
+/* Are the findings about the present baseline, and complete? */
 static bool is_current(const struct core *core, const Wire__Measure *measure)
 {
 	const Wire__MeasureReport *found = core->executor->measure.found;
@@ -90,8 +90,8 @@ static bool baseline_is_recorded(const struct core *core, const Wire__Measure *m
 }
 
 /*
- * A bridge that is made anew is away for a moment, and a program that is slow tells nothing: what
- * is seen counts when it is seen twice.
+ * A bridge that is made anew is away for a moment, and a program that is slow reports nothing: a
+ * finding counts when it is seen twice.
  */
 static uint64_t baseline_pause_ms(const struct core *core, const Wire__Measure *measure)
 {

@@ -20,7 +20,7 @@ enum {
 	ASK_MS = 10000,    /* an agent has so long */
 	SOON_MS = 1000,    /* between two looks while Corosync is to read it, … */
 	AGAIN_MS = 5000,   /* … when it could not be written, … */
-	LATER_MS = 300000, /* … and else: somebody may have changed it */
+	LATER_MS = 300000, /* … and else: it may have been edited */
 	REPEAT_MS = 1000,
 };
 
@@ -59,7 +59,10 @@ bool exec_ring_reply(struct core *core, uint64_t ask, const Wire__AgentReply *re
 	duty->ask = 0;
 	duty->looked_ms = core->now_ms;
 	seen = reply && reply->ring ? wire_dup(&reply->ring->base) : no_answer(core);
-	/* Why Corosync did not read it was said when it was to, and holds until it has. */
+	/*
+	 * Corosync's reason for not reading the file came with the reload, and holds until it has
+	 * read it.
+	 */
 	if (duty->seen && duty->seen->disk == duty->version && seen->disk == duty->version &&
 	    !seen->same && !seen->why[0])
 		wire_set(&seen->why, duty->seen->why);
@@ -72,8 +75,8 @@ bool exec_ring_reply(struct core *core, uint64_t ask, const Wire__AgentReply *re
 /* ------------------------------------------------------------------ asking */
 
 /*
- * Somebody is in Corosync's ring and not on record, for he was removed, or replaced. He may stay as
- * long as he likes, but a Corosync that does not know him must not be there with him.
+ * A node that was removed or replaced is still in Corosync's ring. It may stay, but must not share
+ * the ring with a Corosync that does not know it.
  */
 static uint32_t find_stranger(const struct core *core)
 {
@@ -132,18 +135,18 @@ static void ring_ask_agent(struct core *core, const struct ring *ring, bool inst
 	}
 }
 
-/* Until the next look: each is a process, and may go on for as long as somebody is away. */
+/* Until the next look: each is a process, and may go on for as long as a node is away. */
 static uint64_t ring_pause_ms(const struct core *core, const struct ring *ring, uint32_t stranger)
 {
 	const Wire__RingSeen *seen = core->executor->ring.seen;
 
 	if (seen->disk != ring->version && !stranger)
 		return seen->why[0] ? AGAIN_MS : SOON_MS;
-	/* The file is read somewhere just now, or nothing changes but by somebody's hand. */
+	/* A node is reloading the file just now; otherwise only a manual edit changes anything. */
 	return !seen->same && ring_reloader(core->state) ? SOON_MS : LATER_MS;
 }
 
-/* Every node in the ring reads its file then, also one of which nothing was heard yet. */
+/* Every node in the ring reads its file then, also one that has not reported yet. */
 static bool all_have_it(const struct core *core)
 {
 	const Wire__Ring *ring = state_cluster(core->state)->ring;
@@ -246,9 +249,9 @@ void exec_run_ring(struct core *core, struct update *update)
 }
 
 /*
- * Once for each daemon that finds itself removed: a file that somebody has written by hand stays,
- * and whoever starts Corosync with it means that. One that was added again needs its Corosync, also
- * while it still has its old store.
+ * Once for each daemon that finds itself removed: a file written by hand afterwards stays, since
+ * starting Corosync with it is deliberate. One that was added again needs its Corosync, also while
+ * it still has its old store.
  */
 void exec_leave_ring(struct core *core, struct update *update)
 {

@@ -44,8 +44,8 @@ static bool facts_stale(const struct core *core, const Wire__Node *self)
 }
 
 /*
- * The first word of a node that has just booted frees the VMs that it had. It says at once
- * what the node can take, so that they need not all go elsewhere; but it does not wait long.
+ * The first report of a node that has just booted frees the VMs that it had. It says at once what
+ * the node can take, so that they need not all go elsewhere; but it does not wait long.
  */
 static bool facts_are_near(struct core *core, const Wire__Node *self, struct update *update)
 {

@@ -92,7 +92,7 @@ int core_force_load(struct core *core, struct force_end *ret_end, char *ret_why,
 
 /* ---------------------------------------------------------------- going on with it */
 
-/* Above all that anybody can have promised, or called an epoch. */
+/* Above every epoch that any node can have promised or opened. */
 static uint64_t next_epoch(const struct core *core)
 {
 	uint64_t promised = replica_promised(core->replica), epoch;

@@ -8,15 +8,15 @@
  * cluster with a new uuid and itself as the only voter. It is the administrator's word alone that
  * allows it, for nothing tells a node that is gone from one that is only not seen.
  *
- * What it has is the past. The others may have gone on without it, for days: so they may run any
- * VM, have saved and moved them, and have counted on. The entry Force (apply_force.c) therefore
+ * Its records are old. The others may have gone on without it, for days: so they may run any VM,
+ * have saved and moved them, and have counted on. The entry Force (apply_force.c) therefore
  *
  *   - lies beyond all that the others can have counted to: index and epoch leap by FORCE_JUMP, and
  *     so do incarnations and generations. Nothing that is numbered by them (rights, records, looks,
  *     files of saved memory) can be taken for something of the cluster before;
  *   - takes away what is known of all nodes and VMs, this node's own included;
- *   - is the only entry of its log: whoever joins gets the state whole, and none of a log that the
- *     cluster before may have continued in another way.
+ *   - is the only entry of its log: a node that joins gets the state whole, and none of a log
+ *     that the cluster before may have continued in another way.
  *
  * The members of the cluster before are foreign to this one by the uuid, as it is to them.
  */
@@ -36,7 +36,7 @@ struct force_order {
 	bool restore;			/* the store is that of a backup, with a new disk id */
 };
 
-/* Where the log ends that it goes on from. */
+/* The end of the log that the cluster goes on from. */
 struct force_end {
 	uint64_t index;
 	uint64_t wall_ms;		/* of its last entry; 0 = not known */

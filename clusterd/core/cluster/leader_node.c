@@ -27,7 +27,7 @@ void leader_watch_node(struct core *core, const Wire__Node *node)
 	watched->was_back |= in_ring && watched->was_out;
 	watched->was_back &= node->state == WIRE__NODE__STATE__LOST ||
 			     node->state == WIRE__NODE__STATE__DAEMON_DOWN;
-	/* How old a proof is that came while this node did not lead, nobody knows. */
+	/* A proof that came while this node did not lead has an unknown age. */
 	if (watched->proven != node->proven)
 		watched->proven_ms = core->leader->watching && watched->since_ms ? core->now_ms : 0;
 	watched->proven = node->proven;
@@ -55,8 +55,8 @@ static void propose_verdict(struct core *core, const Wire__Node *node, struct wa
 }
 
 /*
- * When power comes back everywhere, nodes are not equally fast. One that this leader has not
- * seen yet is given time to boot: cutting its power in the middle would help nobody.
+ * When power comes back everywhere, nodes are not equally fast. One that this leader has not seen
+ * yet is given time to boot: cutting its power in the middle would not help.
  */
 static bool joined_or_late(struct core *core, uint32_t node, struct update *update)
 {
@@ -111,7 +111,7 @@ void leader_quarantine(struct core *core, const Wire__Node *node, struct watched
 	core_propose_body(core, &end.base, update);
 }
 
-/* Reports a daemon that has been down for long. What is over sooner is told by events alone. */
+/* Reports a daemon that has been down for long. Shorter outages only cause events. */
 static void note_down(struct core *core, const Wire__Node *node, struct watched_node *watched,
 		      struct update *update)
 {
