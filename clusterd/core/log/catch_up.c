@@ -20,7 +20,7 @@ enum {
 _Static_assert(WIRE_COMMAND_MAX + ENTRY_OVERHEAD + 64 <= FRAME_BODY_MAX, "any entry fits");
 _Static_assert(WIRE_RECORD_MAX + 32 <= SNAP_ROOM, "any record fits");
 
-/* ---------------------------------------------------------------- who needs what */
+/* ---------------------------------------------------------------- what members lack */
 
 static bool node_is_behind(const struct view_change *round, uint32_t node)
 {
@@ -45,8 +45,8 @@ static bool anybody_needs_snap(const struct view_change *round)
 }
 
 /*
- * The first entry that somebody behind may lack; above the base if nobody does. And the one before
- * it, if it is there, for whoever has applied it to compare.
+ * The first entry that a lagging member may lack; above the base if none does. And the one before
+ * it, if it is there, for members that have applied it to compare.
  */
 static uint64_t first_needed(const struct replica *replica)
 {
@@ -152,7 +152,7 @@ void catch_up_begin(struct replica *replica, struct update *update)
 	if (round->source != replica->config.node)
 		return;
 	sync->next = first_needed(replica);
-	/* Below what is held only if a HELLO contradicts itself; nobody can be helped then. */
+	/* Below what is held only if a HELLO contradicts itself; no catch-up is possible then. */
 	if (sync->next < rlog_first(&replica->log))
 		return;
 	if (anybody_needs_snap(round)) {

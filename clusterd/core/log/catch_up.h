@@ -3,15 +3,15 @@
 #define CLUSTERD_CORE_LOG_CATCH_UP_H
 
 /*
- * A sync brings the logs of those behind to the source's, by one stream of chunks for all of
- * them: a snapshot of the source's state if somebody lags behind its oldest log entry, and
- * then log entries up to the base of the round. What a member already has is compared, what
- * contradicts the source is cut, from there on and not before: an entry that is the source's
- * may have been acknowledged by this member, and must at no moment be missing from its disk.
+ * A sync brings the logs of those behind to the source's, by one stream of chunks for all of them:
+ * a snapshot of the source's state if a member lags behind its oldest log entry, and then log
+ * entries up to the base of the round. Entries that a member already has are compared; those that
+ * contradict the source are cut, from there on and not before: an entry that is the source's may
+ * have been acknowledged by this member, and must at no moment be missing from its disk.
  *
- * Neither side does more than a chunk at a time: the source packs the next one when one of those
- * it has sent comes back, though its state goes on changing as soon as the epoch is open; who
- * receives puts each aside, ready to become the state and the batch for the disk.
+ * Neither side does more than a chunk at a time: the source packs the next one when one of those it
+ * has sent comes back, though its state goes on changing as soon as the epoch is open; a receiver
+ * puts each aside, ready to become the state and the batch for the disk.
  */
 
 #include <stdbool.h>

@@ -11,9 +11,9 @@
 #include "wire/limits.h"
 
 /*
- * An open epoch. The index of an entry is its place in the delivery order, so every member
- * finds the same one; none is sent. What is delivered between OPEN and the end of a member's
- * own sync waits in memory and is appended then.
+ * An open epoch. The index of an entry is its place in the delivery order, so every member finds
+ * the same one; none is sent. Entries delivered between OPEN and the end of a member's own sync
+ * wait in memory and are appended then.
  */
 
 enum {
@@ -186,7 +186,7 @@ void commit_take_ack(struct replica *replica, const struct delivery *delivery)
 	uint64_t index = ((const Wire__Ack *)delivery->body)->index;
 	uint64_t *acked = &round->acked[delivery->sender - 1];
 
-	/* Nobody can have what was not delivered yet, nor acknowledge before READY. */
+	/* No member can have an undelivered entry, nor acknowledge before READY. */
 	if (!round->open || !(round->ready & node_bit(delivery->sender)) ||
 	    index <= round->base || index > last_delivered_index(replica)) {
 		replica->refused++;

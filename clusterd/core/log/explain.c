@@ -34,7 +34,7 @@ static char *name_nodes(const struct replica *replica, uint64_t nodes)
 	return buf_steal_str(&text);
 }
 
-/* Voters of whose disk nobody knows yet. */
+/* Voters whose disk is not known yet. */
 static uint64_t new_voters(const struct voters *voters)
 {
 	uint64_t nodes = 0;
@@ -95,7 +95,7 @@ static void say_lack(const struct replica *replica, const struct voter_sets *ele
 		_cleanup_(freep) char *nodes = name_nodes(replica, forgetful);
 
 		buf_printf(text, MSG_QUORUM_OTHER_DISK, nodes);
-		/* There is nobody left to wait for. */
+		/* There is no voter left to wait for. */
 		if (!(voters & ~round->able.nodes))
 			buf_append_str(text, MSG_QUORUM_OLD_DISK);
 	}
@@ -205,7 +205,7 @@ static void say_phase(const struct replica *replica, struct buf *text)
 	}
 }
 
-/* Nobody here can tell which of the two clusters is the one to go on with. */
+/* This node cannot tell which of the two clusters is the one to go on with. */
 static void say_foreigners(const struct replica *replica, uint64_t nodes, struct buf *text)
 {
 	_cleanup_(freep) char *names = name_nodes(replica, nodes);
@@ -213,7 +213,7 @@ static void say_foreigners(const struct replica *replica, uint64_t nodes, struct
 	buf_printf(text, MSG_QUORUM_FOREIGN, names, nodes_count(nodes) == 1 ? "s" : "");
 }
 
-/* By the word of its administrator it is the newer one, and may run any VM by now. */
+/* Its administrator declared that cluster the newer one, and may run any VM by now. */
 static void say_superseded(const struct replica *replica, uint64_t nodes, struct buf *text)
 {
 	_cleanup_(freep) char *names = name_nodes(replica, nodes);
@@ -235,7 +235,7 @@ void view_change_why(const struct replica *replica, char *ret_why, size_t size)
 		say_foreigners(replica, replica->foreigners & ~replica->superseders, &text);
 	if (replica->stranger)
 		buf_printf(&text, MSG_QUORUM_STRANGER, replica->stranger, REPLICA_NODE_MAX);
-	/* Within a mark it would be no text any more, and nobody would be shown it. */
+	/* A cut within a mark would make the text invalid, and it would not be shown. */
 	snprintf(ret_why, size, "%.*s", (int)wire_text_fit(buf_str(&text), size - 1),
 		 buf_str(&text));
 }

@@ -81,7 +81,7 @@ int replica_load_done(struct replica *replica)
 	replica->config.ops->position(replica->config.above, &index, &epoch);
 	if (log->n == 0)
 		rlog_stand(log, index, epoch);
-	/* With such numbers nobody would take its HELLO. */
+	/* With such numbers no member would take its HELLO. */
 	if (replica->promised > ROUND_NUMBER_MAX || epoch > ROUND_NUMBER_MAX ||
 	    rlog_last(log) > ROUND_NUMBER_MAX ||
 	    rlog_epoch(log, rlog_last(log)) > ROUND_NUMBER_MAX)
@@ -237,7 +237,7 @@ static const struct handler *handler_find(uint16_t type)
 	return &handlers[type];
 }
 
-/* Is the frame from another cluster? A node without one speaks to everybody. */
+/* Is the frame from another cluster? A node without one speaks to all clusters. */
 static bool frame_is_foreign(const struct replica *replica, const struct frame_header *header)
 {
 	static const uint8_t empty[sizeof(header->cluster)];
@@ -249,7 +249,10 @@ static bool frame_is_foreign(const struct replica *replica, const struct frame_h
 	return memcmp(header->cluster, own, sizeof(own)) != 0;
 }
 
-/* While this cluster rests for another, nobody is; whoever speaks for this one is of it again. */
+/*
+ * While this cluster rests for another, no frame is; a node that speaks for this cluster belongs to
+ * it again.
+ */
 static bool may_be_heard(struct replica *replica, const struct event *event)
 {
 	if (!replica->superseders || event->frame.header->type == FRAME_SUPERSEDED)
@@ -370,7 +373,9 @@ void replica_standing(const struct replica *replica, struct replica_standing *re
 
 	*ret_standing = (struct replica_standing){
 		.open = open,
-		/* Not before the others know it, too: they would say that nobody works here. */
+		/*
+		 * Not before the others know it, too: they would say that this node does not act.
+		 */
 		.ready = open && round->phase == PHASE_READY &&
 			 (round->ready & node_bit(replica->config.node)),
 		.epoch = open ? round->epoch : 0,

@@ -6,12 +6,12 @@
  * A replica is this node's part in the replicated log: rounds, epochs, the log itself, and
  * which entries are committed. It knows nothing about what entries mean.
  *
- * Each membership change starts a round: SYNC_START, HELLO from everybody, CLOSE, log or
- * snapshot chunks from the source (highest last epoch, then last index), READY when promise
- * and log are on disk, and the epoch opens at a majority of voters READY. In an open epoch
- * APPEND gives an entry its index by delivery order; a member that is READY puts it on disk
- * and then ACKs; committed = on disk at a majority of voters, and above the epoch's base. A
- * member that is not READY neither acks nor reads the commit index.
+ * Each membership change starts a round: SYNC_START, HELLO from all members, CLOSE, log or snapshot
+ * chunks from the source (highest last epoch, then last index), READY when promise and log are on
+ * disk, and the epoch opens at a majority of voters READY. In an open epoch APPEND gives an entry
+ * its index by delivery order; a member that is READY puts it on disk and then ACKs; committed = on
+ * disk at a majority of voters, and above the epoch's base. A member that is not READY neither acks
+ * nor reads the commit index.
  *
  * Sources: EVS (Moser et al. 1994) for what CPG gives; Raft (Ongaro 2014) §5.3-5.4 for the
  * log. Simulated with random faults in tests/sim.
@@ -32,10 +32,9 @@ struct replica;
 /* The state machine above the replica, as the replica uses it. */
 struct replica_ops {
 	/*
-	 * Apply a committed entry; called in index order, once for each. Afterwards the
-	 * position is that of the entry. What changed, and PERSIST_APPLIED, go into the
-	 * update, or into that of a later step. May set update->leave: then nothing more is
-	 * applied.
+	 * Apply a committed entry; called in index order, once for each. Afterwards the position is
+	 * that of the entry. The changes, and PERSIST_APPLIED, go into the update, or into that of
+	 * a later step. May set update->leave: then nothing more is applied.
 	 */
 	void (*apply)(void *above, const Wire__Entry *entry, struct update *update);
 	/*
@@ -132,9 +131,9 @@ int replica_propose(struct replica *replica, const struct buf *command, uint64_t
 		    struct update *update);
 
 /*
- * Two voters. What is committed needs both disks, so each has everything, unless the other one
- * went on alone meanwhile; and that one does so only after this one was seen off by its power
- * device. So a voter is entitled to go on alone, once the other is seen off, if
+ * Two voters. A commit needs both disks, so each has everything, unless the other one went on alone
+ * meanwhile; and that one does so only after this one was seen off by its power device. So a voter
+ * is entitled to go on alone, once the other is seen off, if
  *
  *	- it has seen an epoch of both OPEN, or went on alone, since its machine was switched on,
  *	  and had this disk all the time since (together); or
@@ -142,7 +141,7 @@ int replica_propose(struct replica *replica, const struct buf *command, uint64_t
  *	  that the other cannot have been in an open epoch since.
  *
  * It is as entitled to go on with the other's node, if that is here and has another disk: what the
- * old one held is held here, and nobody acts by it any more. Should it be put back, it is not
+ * old one held is held here, and no node acts by it any more. Should it be put back, it is not
  * entitled: another disk had its place meanwhile.
  *
  * tests/models/two_node.pml is this rule, checked. `other` was seen off, and has been no member
@@ -158,7 +157,7 @@ struct replica_standing {
 	uint64_t members, ring;		/* sets of nodes: bit n-1 = node n */
 	uint64_t epoch_nodes;		/* that take part in the open epoch, 0 = none is open */
 	uint64_t ready_nodes;		/* of those, the ones that are READY */
-	uint64_t left_out;		/* members who are kept out: by their version, or foreign */
+	uint64_t left_out;		/* members kept out: by their version, or foreign */
 	uint64_t foreign;		/* of those, the ones that belong to another cluster */
 	uint16_t protocol;		/* of the frames of the open epoch, 0 = none is open */
 	uint64_t refused;		/* frames that were not as they must be, ever */

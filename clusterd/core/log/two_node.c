@@ -4,7 +4,7 @@
 /*
  * One of two voters goes on without the other: which one may, and what is on disk about it. The
  * rule stands in replica.h, and is checked in tests/models/two_node.pml. Whether a round goes on by
- * it follows from its HELLOs (view_decide.c); that the other is off, the core finds out
+ * it follows from its HELLOs (view_decide.c); the core finds out that the other is off
  * (clusterd/core/fencing/two_node_fence.c).
  */
 
@@ -30,8 +30,8 @@ static bool is_together(const struct replica *replica, const struct voters *vote
 
 /*
  * This node's last promise was to be alone, so the other cannot have been in an open epoch since.
- * That its log has an entry of that epoch does not matter: it had all when it promised, and power
- * may fail between the two.
+ * Its log need not have an entry of that epoch: it had all when it promised, and power may fail
+ * between the two.
  */
 static bool is_holder(const struct replica *replica, const struct voters *voters)
 {
@@ -43,7 +43,7 @@ bool two_node_entitled(const struct replica *replica)
 {
 	struct voters voters;
 
-	/* A log that excludes another's is one of two, and nobody can tell which is right. */
+	/* A log that excludes another's is one of two, and no node can tell which is right. */
 	if (replica->against)
 		return false;
 	/* Most nodes have noted neither, and need not look further. */

@@ -26,14 +26,14 @@
  * All that is decided at CLOSE follows from the HELLOs alone, which every member has seen in
  * the same order, and not from what a member knows besides.
  *
- * Whoever's view is no longer that of the others is harmless: it waits for frames of a round
+ * A member whose view is no longer that of the others is harmless: it waits for frames of a round
  * that it does not get, and sends none that counts.
  */
 
 enum {
 	LATE_MS = 2000,			/* for HELLO, after a majority answered */
-	RESTART_MS = 2000,		/* between rounds in one view that somebody asks for */
-	TAKEOVER_MS = 3000,		/* times the rank: nobody starts or closes a round */
+	RESTART_MS = 2000,		/* between requested rounds in one view */
+	TAKEOVER_MS = 3000,		/* times the rank: no member starts or closes a round */
 	REJOIN_MS = 5000,		/* left out: ask for a new round */
 	STALL_MS = 10000,		/* nothing moves on between CLOSE and OPEN */
 	RETRY_MAX_MS = 60000,
@@ -126,7 +126,7 @@ static uint64_t patience_ms(const struct replica *replica)
 		 */
 		if (round->able.nodes)
 			return 0;
-		/* As long as the disk is what it waits for, a new round would be as useless. */
+		/* While this member waits for its disk, a new round would be as useless. */
 		return round->said_hello ? REJOIN_MS : 0;
 	case PHASE_SYNC:
 		return replica->sync.lost || round->contradicted ? REJOIN_MS : STALL_MS;
@@ -236,7 +236,7 @@ void view_change_view(struct replica *replica, const struct event *event, struct
 	replica->stranger = 0;
 	replica->members = member_mask(replica, event->view.members, event->view.members_n);
 	replica->ring = member_mask(replica, event->view.ring, event->view.ring_n);
-	/* The word of the other node's device from before says nothing any more. */
+	/* An earlier report of the other node's device no longer counts. */
 	if (replica->other_off && (replica->members & node_bit(replica->other_off)))
 		replica->other_off = 0;
 	/* The round goes on, though there may be fewer to wait for. */
@@ -265,7 +265,7 @@ void view_change_take_start(struct replica *replica, const struct delivery *deli
 		return;
 	}
 	/*
-	 * Usually the lowest member's. Whoever's it is: names are unique, and all members see
+	 * Usually the lowest member's. Any member's will do: names are unique, and all members see
 	 * the same one last.
 	 */
 	if (view_change_same(&header->round, &round->id))
@@ -557,14 +557,17 @@ void view_change_take_superseded(struct replica *replica, const struct delivery 
 	Wire__Rejoin body = WIRE__REJOIN__INIT;
 	uint8_t cluster[16];
 
-	/* An empty node is of no cluster; and by its own word a node would rest for ever. */
+	/* An empty node is of no cluster; and by its own frame a node would rest for ever. */
 	if (!replica->config.ops->cluster(replica->config.above, cluster) ||
 	    delivery->sender == replica->config.node)
 		return;
 	replica->superseders |= node_bit(delivery->sender);
 	replica->foreigners |= node_bit(delivery->sender);
 	round_go_idle(replica, delivery->now_ms, delivery->update);
-	/* There it is to be known whose this node is, which says nothing else any more. */
+	/*
+	 * The other cluster must learn which one this node belongs to, and this node sends nothing
+	 * else any more.
+	 */
 	replica_send(replica, FRAME_REJOIN, &body.base, delivery->update);
 }
 

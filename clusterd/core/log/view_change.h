@@ -3,7 +3,7 @@
 #define CLUSTERD_CORE_LOG_VIEW_CHANGE_H
 
 /*
- * The inside of a replica, shared by the files that make it up and by nobody else:
+ * The inside of a replica, shared by the files that make it up and by no others:
  *
  *	replica.c	life, frames in and out, standing
  *	view_change.c		views and rounds, up to the open epoch
@@ -41,7 +41,7 @@ struct hello {
 	uint32_t other_off;			/* which is off; 0 = not known to be */
 	uint16_t proto_min, proto_max;
 	uint32_t feature_max, feature_level;
-	char version[32];			/* of its program; "" = not told */
+	char version[32];			/* of its program; "" = unknown */
 };
 
 /* The nodes that were heard and can take part together, and in which protocol. */
@@ -56,7 +56,7 @@ struct compatible_members {
  * known to be committed, the new ones as well.
  */
 struct voter_sets {
-	size_t n;				/* 0: nobody knows a cluster */
+	size_t n;				/* 0: no member knows a cluster */
 	struct voters voters[2];		/* the change is the second */
 	/* The voters of each set that take part with the disk they became voters with. */
 	uint64_t counted[2];
@@ -76,14 +76,14 @@ struct view_change {
 	uint64_t close_at_ms;			/* opener: a majority answered, the rest is late */
 	uint64_t heard;				/* whose HELLO came */
 	struct hello hello[REPLICA_NODE_MAX];
-	/* As the member knows them that has applied most of all who answered. */
+	/* As known to the member that has applied the most, among those that answered. */
 	struct voters voters;
 	uint64_t voters_applied;
-	uint32_t voters_by;			/* 0 = nobody knows a cluster */
+	uint32_t voters_by;			/* 0 = no member knows a cluster */
 
 	/* decided by CLOSE, the same on every member */
 	struct compatible_members able;			/* nodes 0: not closed yet */
-	uint64_t nodes;				/* who takes part */
+	uint64_t nodes;				/* the participants */
 	/* Then it follows the log: of a READY member, all that was delivered. */
 	struct voter_sets electorate;
 	uint32_t source;
@@ -120,7 +120,7 @@ struct replica {
 	uint64_t foreigners;			/* members of another cluster */
 	uint64_t superseders;			/* of those: of one forced from this one */
 	uint32_t sequence;			/* of the last round started here */
-	uint64_t restart_at_ms;			/* somebody asked for a new round */
+	uint64_t restart_at_ms;			/* a member asked for a new round */
 	uint64_t retry_at_ms;			/* then do not wait any longer */
 	unsigned int retries;
 	uint64_t against;			/* sources whose logs this one contradicts */
@@ -189,18 +189,18 @@ void view_change_take_hello(struct replica *replica, const struct delivery *deli
 void view_change_take_close(struct replica *replica, const struct delivery *delivery);
 void view_change_take_ready(struct replica *replica, const struct delivery *delivery);
 void view_change_take_rejoin(struct replica *replica, const struct delivery *delivery);
-/* The sender has said itself that it is of another cluster. */
+/* The sender has reported that it belongs to another cluster. */
 void view_change_take_foreigner(struct replica *replica, const struct delivery *delivery);
 /*
- * The sender goes on with a cluster that was forced from this one. What that has started since,
- * this one cannot know: it rests for as long as the sender is a member.
+ * The sender goes on with a cluster that was forced from this one. This one cannot know what that
+ * has started since: it rests for as long as the sender is a member.
  */
 void view_change_take_superseded(struct replica *replica, const struct delivery *delivery);
 /*
- * This node holds what the source's log excludes: some disk was turned back. Which of the two
- * is right, only a majority can tell. If the epoch opens without this node, it starts over; if it
- * does not, the next round knows who contradicts whom, and may take another source. All such
- * sources are remembered until this log is a source's: else two of them would alternate for ever.
+ * This node holds what the source's log excludes: some disk was turned back. Only a majority can
+ * tell which is right. If the epoch opens without this node, it starts over; if it does not, the
+ * next round knows which logs conflict, and may take another source. All such sources are
+ * remembered until this log is a source's: else two of them would alternate for ever.
  */
 void view_change_contradict(struct replica *replica, const char *what,
 			    const struct delivery *delivery);
@@ -218,13 +218,13 @@ uint64_t view_change_awaited(const struct replica *replica);
 
 /* Does a HELLO make sense at all? */
 bool view_change_hello_fits(const Wire__Hello *body);
-/* Takes the voters from a HELLO, unless somebody who applied more has told of them. */
+/* Takes the voters from a HELLO, unless a member that applied more has reported them. */
 void view_change_learn_voters(struct view_change *round, uint32_t node, const Wire__Hello *body);
 /*
- * Versions may differ. A member must know the feature level that anybody here has applied: it
- * would apply entries otherwise than the rest. Of these, who has a protocol in common takes part;
- * where there is none common to all, the one with most voters goes on, and if that leaves a choice,
- * with most nodes, and then the highest. Whoever is left out waits for another view.
+ * Versions may differ. A member must know the feature level that any member has applied: else it
+ * would apply entries otherwise than the rest. Among these, members with a common protocol take
+ * part; where there is none common to all, the one with most voters goes on, and if that leaves a
+ * choice, with most nodes, and then the highest. A member that is left out waits for another view.
  */
 struct compatible_members view_change_able(const struct view_change *round);
 /* Voters that answered and can take part, with the disk they became voters with. */
@@ -234,11 +234,11 @@ void view_change_electorate(const struct view_change *round, uint32_t source,
 			    struct voter_sets *ret);
 /* The nodes have a majority of each set of voters. */
 bool electorate_has(const struct voter_sets *electorate, uint64_t nodes);
-/* The same if the newest log that was told of so far is the source's. */
+/* The same if the newest log that was reported so far is the source's. */
 void view_change_electorate_so_far(const struct view_change *round, struct voter_sets *ret);
-/* Do the nodes that answered decide something, by what they told so far? */
+/* Do the nodes that answered decide something, by their HELLOs so far? */
 bool view_change_quorate(const struct view_change *round);
-/* The same at CLOSE; and then who takes part, the source, its last entry, the epoch. */
+/* The same at CLOSE; and then the participants, the source, its last entry, the epoch. */
 bool view_change_decide(struct view_change *round);
 
 /* ---------------------------------------------------------------- two_node.c */
@@ -251,7 +251,7 @@ bool two_node_in(const struct view_change *round);
 void two_node_promised(struct replica *replica, struct update *update);
 /* Notes that an epoch of both voters is open, in this boot of the machine. */
 void two_node_note_together(struct replica *replica, struct update *update);
-/* A snapshot takes the place of log and state: what was said of these is no more. */
+/* A snapshot takes the place of log and state: the notes about these are dropped. */
 void two_node_forget(struct replica *replica, struct update *update);
 /* A round that waits may go on by what is known now. */
 void two_node_start_again(struct replica *replica, struct update *update);

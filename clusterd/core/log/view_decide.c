@@ -105,7 +105,7 @@ static uint64_t counted_of(const struct view_change *round, const struct voters 
 
 /* ---------------------------------------------------------------- versions */
 
-/* The cluster's feature level: what anybody here has applied. It never falls. */
+/* The cluster's feature level: the highest that any member has applied. It never falls. */
 static uint32_t level_of(const struct view_change *round)
 {
 	uint32_t level = 0;
@@ -153,7 +153,7 @@ static bool is_better(const struct view_change *round, const struct compatible_m
 	return a->protocol > b->protocol;
 }
 
-/* The best protocol is the highest of somebody: above it there would be fewer, below it no more. */
+/* The best protocol is some member's highest: above it there would be fewer, below it no more. */
 struct compatible_members view_change_able(const struct view_change *round)
 {
 	struct compatible_members best = { .level = level_of(round) };
@@ -211,10 +211,10 @@ static bool lost_its_disk(const struct view_change *round, const struct voters *
 }
 
 /*
- * One of just two voters is here with its disk, and has told that it may go on without the other's
- * (replica.h): nobody acts by that one, since its node is off, or here with another disk. If it was
- * heard in this round with the old one all the same, it lives. That is about these two: the new
- * voters of a change that is under way still need their own majority.
+ * One of just two voters is here with its disk, and has reported that it may go on without the
+ * other's (replica.h): that disk is not in use, since its node is off, or here with another disk.
+ * If it was heard in this round with the old one all the same, it lives. This concerns only these
+ * two: the new voters of a change that is under way still need their own majority.
  */
 static bool voter_may_go_alone(const struct view_change *round, const struct voter_sets *electorate)
 {
@@ -233,7 +233,7 @@ static bool voter_may_go_alone(const struct view_change *round, const struct vot
 }
 
 /*
- * An entry that any node has applied is committed. A change in the source's log that nobody has
+ * An entry that any node has applied is committed. A change in the source's log that no node has
  * applied may be committed or not: the old voters must agree that nothing else was, and the new
  * ones will have to go on with it. Changes in other logs say nothing: if they were committed, they
  * are in the source's as well.
@@ -246,7 +246,7 @@ void view_change_electorate(const struct view_change *round, uint32_t source,
 	*ret = (struct voter_sets){ 0 };
 	if (round->voters_by)
 		electorate_add(ret, round, &round->voters);
-	/* The first change of all is in a log, and those who voted before it are here unknown. */
+	/* The first change of all is in a log, and the voters before it are unknown here. */
 	else if (!hello || hello->pending_n < 2)
 		return;
 	for (size_t i = 0; hello && i < hello->pending_n; i++)
@@ -265,8 +265,8 @@ bool electorate_has(const struct voter_sets *electorate, uint64_t nodes)
 }
 
 /*
- * The newest log: last epoch, then last index. Of equals the one that goes back farthest: who is
- * behind goes on from a state of its own then, and needs no copy of another one
+ * The newest log: last epoch, then last index. Among equals the one that goes back farthest: a
+ * lagging member goes on from a state of its own then, and needs no copy of another one
  * (clusterd/core/digest_vote.h).
  */
 static bool is_better_source(const struct hello *a, const struct hello *b)
@@ -292,7 +292,7 @@ static uint32_t choose_source(const struct view_change *round, uint64_t candidat
 	return best;
 }
 
-/* Above every epoch that anybody here has promised or seen. */
+/* Above every epoch that any member has promised or seen. */
 static uint64_t next_epoch(const struct view_change *round)
 {
 	uint64_t epoch = 0;
@@ -334,9 +334,9 @@ bool view_change_quorate(const struct view_change *round)
 }
 
 /*
- * The newest log has all that was ever committed, if no disk was turned back. Where one was, those
- * who hold what a majority excludes must not keep all others from going on. If that is everybody,
- * no log is better than the newest one.
+ * The newest log has all that was ever committed, if no disk was turned back. Where one was,
+ * members that hold what a majority excludes must not keep all others from going on. If that is all
+ * of them, no log is better than the newest one.
  */
 static uint32_t decide_source(const struct view_change *round)
 {

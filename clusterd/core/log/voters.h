@@ -9,7 +9,7 @@
  * itself and all above it need a majority of the old voters and one of the new ones, until it is
  * committed; then the new ones are alone (joint consensus, Ongaro 2014 §4.3, in one entry).
  *
- * Who proposes a change has applied the one before. So a second one in a log proves that the first
+ * A proposer of a change has applied the one before. So a second one in a log proves that the first
  * is committed, and never more than two sets of voters have a say.
  *
  * A voter is a node with the disk it became one with. With another disk it has forgotten what it
