@@ -54,7 +54,7 @@ struct loss {
 	bool open;			/* VMs would have no place … */
 	bool worse;			/* … and more of them than before; the first such case: */
 	struct failover_set set;
-	uint64_t vm;			/* who has none then */
+	uint64_t vm;			/* a VM without a place then */
 	bool refused;			/* that is not to be */
 	bool proven;			/* all cases were looked at */
 };
@@ -78,8 +78,8 @@ static size_t count_lost(const struct failover_set *sets, size_t n)
 }
 
 /*
- * The same sets of nodes as things are now. Where no VM at all would find a place, the request
- * takes nothing away that anybody relies on.
+ * Compares with the same sets of nodes as things are now. Where no VM at all would find a place,
+ * the request takes no headroom away.
  */
 static void compare_headroom(const struct state *state, const struct loads *loads, uint64_t ready,
 			     const struct failover_set *after, size_t n, struct loss *ret)
@@ -109,7 +109,7 @@ static size_t look_at_sets(const struct state *state, struct projected_usage *ou
 	size_t n, looked;
 
 	*ret = (struct loss){ 0 };
-	/* Nobody is left to take them, whatever is asked for. */
+	/* No node is left to take them, whatever the request. */
 	if (strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "off") == 0 || losses == 0 ||
 	    (unsigned)__builtin_popcountll(outlook->taking) <= losses)
 		return 0;
@@ -139,7 +139,7 @@ static void look_at_loss(const struct state *state, const struct loads *loads, u
 
 /* ------------------------------------------------------------------ in words */
 
-/* The one that is added is not there any more. */
+/* A VM that was only added on trial is no longer in the state. */
 static const char *vm_name(const struct state *state, const Wire__Command *command, uint64_t id)
 {
 	const Wire__Vm *vm = state_vm(state, id);
@@ -245,7 +245,7 @@ static void add_part(struct buf *text, const char *format, ...)
 	va_end(args);
 }
 
-/* Where it would be if it was to choose. */
+/* The node that the VM would choose. */
 static uint32_t best_node(struct assignment *board, uint32_t vm, enum plan_reason *ret_reason)
 {
 	uint64_t on = board->on[vm];

@@ -30,8 +30,8 @@ Wire__Verdict *admission_foretell(struct state *state, const struct loads *loads
 				  const Wire__Command *command);
 
 /*
- * The same of things as they are: who would have no place, and if which nodes died; "" if all
- * would, or if by the settings nobody asks.
+ * The same for the present state: which VM would have no place if which nodes died; "" if all would
+ * have one, or if the settings turn the check off.
  */
 void admission_stands(const struct state *state, const struct loads *loads, uint64_t ready,
 		      char *ret_why, size_t size);

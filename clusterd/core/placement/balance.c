@@ -123,7 +123,7 @@ static void scene_add_vm(struct scene *scene, size_t i)
 	struct load_report lately;
 
 	ret->leaves = vm_phase_moving((enum vm_phase)vm->phase) ? vm->from : 0;
-	/* The load of a VM that is not heard of counts as its node's own. */
+	/* The load of a VM without a report counts as its node's own. */
 	scene->layout.vms[i].takes[PLAN_CPU] = 0;
 	if (!load)
 		return;

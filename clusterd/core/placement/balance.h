@@ -4,7 +4,7 @@
 
 /*
  * Balance: which VMs should leave nodes that have been too busy for a while, by the settings
- * balance.* and what nodes have told (load_reports.h). From records to the planner
+ * balance.* and the nodes' reports (load_reports.h). From records to the planner
  * (placement/offload.h), and back in words. A function of what it is given: all nodes come to the
  * same.
  */

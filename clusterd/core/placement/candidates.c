@@ -144,7 +144,7 @@ static uint64_t digest_with_text(uint64_t digest, const char *text)
 	return digest_add(digest, text, strlen(text) + 1);
 }
 
-/* All of it that place_start_blocked() reads, but for who may run it. */
+/* All of it that place_start_blocked() reads, except the allowed nodes. */
 static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 {
 	const Wire__Essence *essence = vm->essence;

@@ -3,7 +3,7 @@
 #define CLUSTERD_CORE_PLACEMENT_LOAD_REPORTS_H
 
 /*
- * Reports of what nodes and VMs use. Every node tells all others, several times in each window
+ * Reports of what nodes and VMs use. Every node reports to all others, several times in each window
  * (balance.window_s), in the one order of the group; so all know the same, and a new leader knows
  * what the last one did. They are kept in memory alone and are no part of the state: apply may not
  * ask.
@@ -13,7 +13,7 @@
 #include "clusterd/core/state/state.h"
 #include "placement/load.h"
 
-/* As told last; NULL: nothing yet. */
+/* The last report; NULL: nothing yet. */
 struct node_load {
 	struct load load;
 	Wire__Load *told;		/* without its guests */
@@ -33,7 +33,7 @@ struct loads {
 
 void loads_free(struct loads *loads);
 
-/* A node has told. Of a guest that two nodes have, its owner's word counts. */
+/* Takes a node's load report. If two nodes have a guest, its owner's report counts. */
 void loads_hear(struct loads *loads, const struct state *state, uint32_t node,
 		const Wire__Load *told, uint64_t now_ms);
 
@@ -44,8 +44,8 @@ const struct vm_load *loads_vm(const struct loads *loads, const struct state *st
 			       uint64_t now_ms);
 
 /*
- * The same whatever the time is, for whoever decides where VMs go: what was heard last is the best
- * guess, and one that starts again will do what it did. NULL: nothing was heard, or loads is NULL.
+ * The same at any age, for placement: the last report is the best guess, and a restarted VM will
+ * behave as before. NULL: no report, or loads is NULL.
  */
 const struct node_load *loads_last_of_node(const struct loads *loads, uint32_t node);
 const struct vm_load *loads_last_of_vm(const struct loads *loads, uint64_t vm);
@@ -53,7 +53,7 @@ const struct vm_load *loads_last_of_vm(const struct loads *loads, uint64_t vm);
 /* The part of a guest's memory that goes along when it moves: not what it has never touched. */
 uint64_t loads_touched_mib(const struct vm_load *load, const Wire__Vm *vm);
 
-/* How long a window is, and so often nodes tell. */
+/* The length of a window, and the interval of reports. */
 uint32_t loads_window_ms(const struct state *state);
 uint32_t loads_report_ms(const struct state *state);
 

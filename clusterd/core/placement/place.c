@@ -27,7 +27,7 @@ static bool name_is_listed(char *const *names, size_t n, const char *name)
 	return false;
 }
 
-/* A list that is full may lack some that are there: then the start tells. */
+/* A list that is full may lack some that are there: then the start finds out. */
 static bool has_net(char *const *names, size_t n, const char *name)
 {
 	return n >= WIRE_LIST_MAX || name_is_listed(names, n, name);
@@ -145,7 +145,7 @@ const char *place_unfit(uint64_t ready, const Wire__Node *node, char *room, size
 	return NULL;
 }
 
-/* All that does not depend on whether it has to start there or goes on; is: as what. */
+/* All obstacles that are the same for a start and a migration; is: the definition to check. */
 static const char *node_blocks_vm(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 				  const Wire__Essence *is, const Wire__Node *node, char *room,
 				  size_t size)
@@ -164,7 +164,7 @@ static const char *node_blocks_vm(const struct state *state, uint64_t ready, con
 	return missing_requirement(state, vm, is, facts, room, size);
 }
 
-/* The node has said so itself, when it was to start the VM. */
+/* The node reported that itself when it was to start the VM. */
 static const char *unfit_reason(const Wire__Vm *vm, const Wire__Node *node, char *room, size_t size)
 {
 	if (!(vm->unfit_nodes & vm_phase_bit((uint32_t)node->id)))
@@ -260,7 +260,7 @@ static const char *left_out(const struct state *state, const Wire__Vm *vm, uint3
 		       : MSG_PLACE_NO_ADDRESS;
 }
 
-/* How much of what a node gives is told. */
+/* The units in which a node's resources are shown. */
 static const struct {
 	const char *unit, *of;
 } words_for[PLAN_HARD] = {
@@ -536,7 +536,7 @@ void place_leavers(const struct state *state, const struct loads *loads, uint64_
 		if (leavers[i].way == WIRE__VM__DRAIN__STOP)
 			node_usage_takes_next(state, loads, leavers[i].vm,
 					      layout.vms[leaving[i]].takes);
-		/* Where it waits to go to is promised to nobody but itself. */
+		/* The room at its queued target is promised to this VM alone. */
 		layout.vms[leaving[i]].on = node_usage_on(leavers[i].vm, NULL);
 	}
 	run_planner(state, ready, &layout, &restart, leavers, NULL, ret_places);
@@ -582,7 +582,7 @@ bool place_has_room(const struct state *state, const struct loads *loads, const 
 	return r == PLAN_HARD;
 }
 
-/* Somebody wants it there by name: others that must be together with it can follow. */
+/* The request names that node: others that must be together with it can follow. */
 static const char *must_be_apart(const struct state *state, const Wire__Vm *vm, uint32_t node,
 				 char *room, size_t size)
 {

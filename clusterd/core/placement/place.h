@@ -3,9 +3,9 @@
 #define CLUSTERD_CORE_PLACEMENT_PLACE_H
 
 /*
- * From records to the planner and back: which nodes a VM may run on, with the reason for
- * each that it may not, and where the planner puts it. Memory decides who has room, and how busy
- * processors are who of these is chosen (usage.h has what becomes of loads).
+ * From records to the planner and back: which nodes a VM may run on, with the reason for each that
+ * it may not, and where the planner puts it. Memory decides which nodes have room, and CPU load
+ * which of these is chosen (usage.h has what becomes of loads).
  */
 
 #include <stdbool.h>
@@ -47,7 +47,7 @@ struct placement_request {
 };
 
 /*
- * Places VMs that nobody holds. ready: nodes whose daemons are in the open epoch (bit n-1);
+ * Places VMs that no node holds. ready: nodes whose daemons are in the open epoch (bit n-1);
  * shun[i]: nodes to avoid for the i-th VM while another has room, as all do with those in
  * quarantine; stay[i]: node to prefer.
  */
@@ -55,7 +55,7 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *shun, const uint32_t *stay,
 	       struct placement_request *ret_places);
 
-/* One that runs, and is to leave its node that way. shun: as above. */
+/* A VM that runs, and is to leave its node that way. shun: as above. */
 struct evicted_vm {
 	const Wire__Vm *vm;
 	Wire__Vm__Drain way;

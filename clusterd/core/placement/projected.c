@@ -8,7 +8,7 @@
 #include "clusterd/core/state/record.h"
 #include "placement/place.h"
 
-/* For those that are yet to start: after a cold start these are many, and no plan is made here. */
+/* For VMs that are yet to start: after a cold start these are many, and no plan is made here. */
 enum { START_EFFORT = 20 * 1000 };
 
 /* Nodes with VMs to lose; one whose daemon is away runs its VMs. */

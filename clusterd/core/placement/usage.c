@@ -10,7 +10,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
 
-/* An agent may tell any number: more than there can be counts as that, and sums stay numbers. */
+/* An agent may report any number: it is clamped, so that sums do not overflow. */
 static int64_t clamp_amount(uint64_t told)
 {
 	return told < PLAN_ANY ? (int64_t)told : PLAN_ANY - 1;
@@ -84,9 +84,9 @@ int64_t node_usage_cpu(const struct loads *loads, const Wire__Vm *vm)
 
 /*
  * Ordinary memory that a QEMU has beyond that is in use, whatever was reckoned. In steps, so that
- * VMs which wait for room are not told another sentence with each report. The next QEMU of the VM
+ * VMs which wait for room do not get another reason with each report. The next QEMU of the VM
  * begins anew; and one that is given less than the last one is not held against that until it is
- * heard of.
+ * reported.
  */
 enum { BEYOND_STEP_MIB = 128 };
 
@@ -150,8 +150,8 @@ int64_t node_usage_others(const struct loads *loads, const Wire__Node *node)
 }
 
 /*
- * Room is kept for migrations that wait for their turn: what was asked for earlier goes first.
- * Whatever has to start goes before all of them.
+ * Room is kept for migrations that wait for their turn: earlier requests go first. A VM that has to
+ * start goes before all of them.
  */
 static bool is_kept(const Wire__Vm *waiting, const Wire__Vm *judged)
 {
