@@ -127,7 +127,7 @@ bool apply_node_unbound(struct apply *apply, const Wire__Node *node, const char 
 /* The same, but VMs may stay bound to the node. */
 bool apply_node_vacant(struct apply *apply, const Wire__Node *node, const char *what,
 		       char *ret_why, size_t size);
-/* The same, but for VMs that nobody looks for: the node stays in the cluster. */
+/* The same, except for VMs that are not looked for: the node stays in the cluster. */
 bool apply_node_idle(struct apply *apply, const Wire__Node *node, const char *what, char *ret_why,
 		     size_t size);
 /* Is there such a node, and may records name it because it was not replaced? Refuses nothing. */
@@ -206,7 +206,7 @@ bool apply_fence_was_told(const Wire__FenceResult *result);
 void apply_fence_lied(struct apply *apply, const Wire__Node *node);
 
 /*
- * apply_device.c: the devices of a replaced node are for the new one. Their word counts after a
+ * apply_device.c: the devices of a replaced node are for the new one. Their reports count after a
  * test while that is up, for they may still switch the old machine.
  */
 void apply_fences_inherit(struct apply *apply, uint32_t from, uint32_t to);
@@ -231,7 +231,7 @@ void apply_power_test_on(struct apply *apply, uint32_t node, bool ok);
 void apply_power_test_gone(struct apply *apply, Wire__Node *node);
 /* A node is back, and has booted or ran on. Nothing if it is not being tested. */
 void apply_power_test_back(struct apply *apply, Wire__Node *node, bool has_booted);
-/* The test is called off, if there is one. */
+/* The test is cancelled, if there is one. */
 void apply_power_test_end(struct apply *apply, uint32_t node, const char *why);
 
 /*
@@ -361,13 +361,13 @@ void apply_vm_gone(struct apply *apply, Wire__Vm *vm, uint32_t node, enum vm_end
 typedef bool apply_frees_fn(const struct state *state, const Wire__Vm *vm, uint32_t node);
 void apply_node_gone(struct apply *apply, uint32_t node, apply_frees_fn *frees, const char *why);
 /*
- * The node holds the VM, and by the record it did not. True if nobody may run the VM any more for
- * that (migrate/phase.h), which is told.
+ * The node holds the VM, and by the record it did not. True if no node may run the VM any more for
+ * that (migrate/phase.h), which is reported.
  */
 bool apply_vm_two_places(struct apply *apply, Wire__Vm *vm, const Wire__Node *node);
 /*
- * An administrator had said that the node was off, and its daemon speaks. If the node has lived on,
- * the VMs that it had and that run nowhere yet may be there: they are looked for.
+ * An administrator had said that the node was off, and its daemon reports. If the node has lived
+ * on, the VMs that it had and that run nowhere yet may be there: they are looked for.
  */
 void apply_vouched_speaks(struct apply *apply, uint32_t node, bool lives_on);
 /* No daemon stands behind what the node said of VMs that it looked for. */
@@ -392,12 +392,12 @@ void apply_volumes_boot(struct apply *apply, uint32_t node);
 void apply_volumes_leave(struct apply *apply, uint32_t node);
 /* The node's place is taken: volumes that were for it are for the other one. */
 void apply_volumes_inherit(struct apply *apply, uint32_t from, uint32_t to);
-/* The node was called off, which counted as a new life, and lives on. */
+/* The node was declared off, which counted as a new incarnation, but is still running. */
 void apply_volumes_live_on(struct apply *apply, const Wire__Node *node);
 
 /* apply_stale_image.c: the record forgets its file of saved memory, which is stale then. */
 void apply_image_unused(struct apply *apply, Wire__Vm *vm);
-/* The volume is being removed: events name its stale images, which nobody will remove. */
+/* The volume is being removed: events name its stale images, which no node will remove. */
 void apply_stale_images_forget(struct apply *apply, const Wire__Volume *volume);
 
 /* apply_resize.c: "size=lun" is asked for (resize.h). */

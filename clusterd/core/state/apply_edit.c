@@ -62,7 +62,9 @@ static bool vm_settle(struct apply *apply, Wire__Vm *vm)
 				MSG_VM_STOPPED_IN_QUEUE);
 	if (vm->change && vm->action != WIRE__VM__ACTION__CHANGE)
 		apply_vm_change_drop(vm);
-	/* A snapshot must be able to carry it; what runs there the owner can tell again. */
+	/*
+	 * A snapshot must be able to carry it; the owner can report the running definition again.
+	 */
 	if (protobuf_c_message_get_packed_size(&vm->base) > WIRE_RECORD_MAX ||
 	    state_bytes(apply->state, WIRE__TABLE__TABLE_VM) > STATE_LIVE_BYTES)
 		record_message((ProtobufCMessage **)&vm->live, NULL);

@@ -33,8 +33,8 @@ Wire__Vm *apply_edit_vm_named(struct apply *apply, const char *name);
 /*
  * Puts a record back, with what follows from any change of a VM or a volume. A VM that breaks the
  * invariant of its phase is not put back: then the whole command changes nothing, and is refused
- * when its handler is through. One command that nobody thought of must not end the daemons of all
- * nodes, at each of their starts again.
+ * when its handler is through. One unforeseen command must not end the daemons of all nodes, at
+ * each of their starts again.
  */
 void apply_commit(struct apply *apply, void *record);
 

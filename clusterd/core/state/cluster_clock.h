@@ -3,23 +3,23 @@
 #define CLUSTERD_CORE_STATE_CLUSTER_CLOCK_H
 
 /*
- * The cluster's clock counts the milliseconds that have passed, for what nobody's wall clock may
- * decide: the window of the fence budget. Wall clocks may be days ahead or behind and jump; they
- * are for display.
+ * The cluster's clock counts the milliseconds that have passed, for what no wall clock may decide:
+ * the window of the fence budget. Wall clocks may be days ahead or behind and jump; they are for
+ * display.
  *
  * Each daemon counts on from the clock on record, by how long its kernel has been up
- * (CLOCK_BOOTTIME, which nobody can set) since it learned that. The clock had come to that by then;
+ * (CLOCK_BOOTTIME, which cannot be set) since it learned that. The clock had come to that by then;
  * so what a daemon counts is never more than what has passed, but for a kernel that is too fast.
  * Each command says what its proposer counts, and the clock on record is the highest of these.
  *
  * A power-off puts the clock on record as its command has it, with its entry, and from there on all
- * count anew, each from when it has applied that. What a command says counts only if its proposer
- * had done so. Thus neither what passed before the power-off, whoever tells of it and when, nor the
- * time until it was committed counts as if it had passed since.
+ * count anew, each from when it has applied that. A command's clock counts only if its proposer had
+ * done so. Thus neither what passed before the power-off, whichever node reports it and when, nor
+ * the time until it was committed counts as if it had passed since.
  *
- * The clock may be slow, by what passed while nobody was up who is up now, or before a power-off by
- * one who did not know of it. That is the safe side: an older power-off counts for longer, for one
- * window more at the most. In a new epoch voters say something at once
+ * The clock may be slow, by what passed while none of the present nodes was up, or before a
+ * power-off by a node that did not know of it. That is the safe side: an older power-off counts for
+ * longer, for one window more at the most. In a new epoch voters say something at once
  * (clusterd/core/digest_vote.h), so what passed in a quiet one is not forgotten when a daemon is
  * restarted.
  */
@@ -38,8 +38,8 @@ struct cluster_clock {
 };
 
 /*
- * To be told whenever the state may have changed, and only what is known to be right: what one says
- * by a wrong record all others would count by.
+ * Call this whenever the state may have changed, and only with a state that is known to be right:
+ * all nodes would count by a clock from a wrong record.
  */
 void cluster_clock_learn(struct cluster_clock *elapsed, const struct state *state, uint64_t up_ms);
 /* The present time; 0: nothing is counted yet. */
@@ -47,7 +47,7 @@ uint64_t cluster_clock_now(const struct cluster_clock *elapsed, uint64_t up_ms);
 /* How long the kernel will have been up when it counts clock_ms, which it does not yet. */
 uint64_t cluster_clock_until(const struct cluster_clock *elapsed, uint64_t clock_ms);
 
-/* The clock by a state and by somebody who counts from that entry. */
+/* The clock by a state and by a daemon that counts from that entry. */
 uint64_t cluster_clock_at(const struct state *state, uint64_t clock_ms, uint64_t entry);
 
 /* For apply: the command has come to that. */

@@ -10,11 +10,11 @@
  * an older version may still come back. It never falls.
  *
  * To add one: a line in the enum, which is a level of its own, or that of other features which are
- * not released yet; `max` in feature_table.c; there a line for each new field and each new value
- * of an enum of the schema that apply is to read; and `if (apply_has(apply, FEATURE_X))` around
- * what is new. Whatever in a command is above the level is refused, the same on all members,
- * whether a version knows it or not; so a record never holds what one of them does not know. Only
- * a change of voters is taken at every level, by what all versions know of it
+ * not released yet; `max` in feature_table.c; there a line for each new field and each new value of
+ * an enum of the schema that apply is to read; and `if (apply_has(apply, FEATURE_X))` around what
+ * is new. Any part of a command that is above the level is refused, the same on all members,
+ * whether a version knows it or not; so a record never holds what one of them does not know. Only a
+ * change of voters is taken at every level, by what all versions know of it
  * (clusterd/core/log/voters.h).
  */
 
@@ -28,7 +28,7 @@ enum feature {
 	FEATURE_FIRST = 1,	/* all that the first version could do */
 	/* Level 2 is not released yet: whatever apply learns until then is a line here, = 2. */
 	FEATURE_SECOND = 2,
-	FEATURE_GONE = 2,	/* who is gone for good keeps no other node from being added */
+	FEATURE_GONE = 2,	/* a node that is gone for good blocks no additions */
 	FEATURE_EMULATED = 2,	/* what KVM emulates anyway keeps no guest from a node */
 	FEATURE_RAN_ON = 2,	/* a VM's record says which node wrote its disks last */
 	/*
@@ -65,9 +65,9 @@ extern const struct feature_table feature_table;
 
 /* The level of a state; 0 if it has no cluster. */
 uint32_t feature_level(const struct state *state);
-/* The highest level that a node's daemon has told to know; 0: it has told nothing yet. */
+/* The highest level that a node's daemon has reported; 0: no report yet. */
 uint32_t feature_known_by(const Wire__Node *node);
-/* The highest level that all nodes know, by what they told last; 0 without a cluster. */
+/* The highest level that all nodes know, by their last reports; 0 without a cluster. */
 uint32_t feature_possible(const struct state *state);
 
 /* The lowest level at which all of it is known; UINT32_MAX: part of it is not known here at all. */

@@ -3,8 +3,8 @@
 #define CLUSTERD_CORE_STATE_RECORD_H
 
 /*
- * Editing records: a private copy is opened, changed with these helpers, and put back into
- * the state by apply. Also the small questions that everybody asks of a record.
+ * Editing records: a private copy is opened, changed with these helpers, and put back into the
+ * state by apply. Also the small questions that all modules ask of a record.
  */
 
 #include <stdbool.h>
@@ -51,7 +51,7 @@ void vm_release(Wire__Vm *vm, uint32_t node);
 /*
  * The backing files that the VM's next start is to find below its disks, now that it runs as this;
  * "" = any. Where it waits for a start with other disks, the present ones say nothing of them,
- * unless somebody changed these meanwhile.
+ * unless these were changed meanwhile.
  */
 void vm_chain_next(const Wire__Vm *vm, const Wire__Essence *live,
 		   char ret[DOMAIN_CHAIN_DIGEST_SIZE]);
@@ -68,14 +68,14 @@ void node_say_gone(const Wire__NodeGone *gone, char *ret_text, size_t size);
 
 /*
  * Only a lost node is powered off. One that left, was never here or was off may at least be asked
- * for: that it is off proves what it proves of any other.
+ * for: being off proves the same for it as for any other.
  */
 bool node_may_be_fenced(const Wire__Node *node, bool status_only);
 
 /*
  * FenceTarget.wrong_ms of a device that was for the machine whose place the node took: it may
- * switch that one still, and proves nothing until somebody has seen that it does not, and a test
- * says on (FenceTest.seen). It called nobody off wrongly.
+ * switch that one still, and proves nothing until an administrator has seen that it does not, and a
+ * test says on (FenceTest.seen). It has reported no node off wrongly.
  */
 enum { FENCE_INHERITED = 1 };
 bool fence_is_inherited(const Wire__Fence *fence, uint32_t node);
@@ -91,7 +91,7 @@ const Wire__Fence *node_proving_device(const struct state *state, uint32_t node)
 
 /*
  * Nothing was heard of it since a new cluster was forced (clusterd/core/cluster/force.h): what it
- * has, nobody knows.
+ * runs is unknown.
  */
 bool node_is_unheard(const struct state *state, uint32_t node);
 
@@ -99,10 +99,10 @@ bool node_is_unheard(const struct state *state, uint32_t node);
 const Wire__Fence *node_device(const struct state *state, uint64_t node);
 
 /*
- * Half of the cluster or more, gone for one cause: then the cause is not those nodes, and they
- * are not fenced. Looks at the ring (bit n-1 = node n) as well, because verdicts are committed
- * one by one, and the first of them must not be acted on as if it were alone. Who was switched off
- * by way of a test has a cause of its own.
+ * Half of the cluster or more, gone for one cause: then the cause is not those nodes, and they are
+ * not fenced. Looks at the ring (bit n-1 = node n) as well, because verdicts are committed one by
+ * one, and the first of them must not be acted on as if it were alone. A node switched off by a
+ * test has a cause of its own.
  */
 bool half_is_lost(const struct state *state, uint64_t ring);
 
@@ -112,7 +112,7 @@ bool half_is_lost(const struct state *state, uint64_t ring);
  */
 bool node_may_hold_managed(const struct state *state, uint32_t node);
 
-/* Is it off, and nobody's, and to be started? */
+/* Is the VM off, without an owner, and to be started? */
 bool vm_is_to_start(const Wire__Vm *vm);
 
 /* Nodes that may ever run this VM by the administrator's will. */

@@ -17,7 +17,7 @@
 void *record_keep_messages(const ProtobufCMessage *record, uint32_t level);
 /* The same of one text, which the caller frees. */
 char *record_keep_text(const char *text, uint32_t level);
-/* Is it what a record has in that field? It has less than WIRE_TEXT_MAX. */
+/* Does the record's field hold that text? The field keeps less than WIRE_TEXT_MAX. */
 bool record_keeps(const char *field, const char *text, uint32_t level);
 
 #endif

@@ -82,12 +82,9 @@ extern const size_t settings_n;
 const struct setting *setting_named(const char *name, uint64_t *ret_id);
 /* The value as a number: a bool is 0 or 1, and what is neither is 0. */
 uint64_t setting_number(const char *value);
-/* Is the setting there at a feature level? Below, it has its default, and nobody may set it. */
+/* Is the setting there at a feature level? Below, it has its default, and cannot be set. */
 bool setting_is_there(const struct setting *setting, uint32_t level);
-/*
- * The one of that level which somebody meant who wrote another name, or only a part of it; NULL:
- * nobody knows.
- */
+/* The setting of that level that a misspelt or partial name probably means; NULL: none. */
 const struct setting *setting_near(const char *name, uint32_t level);
 /* 0, or -EINVAL and a sentence. */
 int setting_check(const struct setting *setting, const char *value, char *ret_why, size_t size);

@@ -22,10 +22,10 @@ struct state;
 
 /*
  * How large it may become. A node that lags behind gets all of it: in chunks
- * (clusterd/core/log/catch_up.c), then as one batch of its store (clusterd/store/store.h). What an
- * administrator adds is refused beyond STATE_VMS_BYTES. A VM's record then grows by less than 8
- * KiB, and by what runs there if that differs, which is left out beyond STATE_LIVE_BYTES. The other
- * tables have limits of their own that leave them far below the rest.
+ * (clusterd/core/log/catch_up.c), then as one batch of its store (clusterd/store/store.h).
+ * Additions by an administrator are refused beyond STATE_VMS_BYTES. A VM's record then grows by
+ * less than 8 KiB, and by what runs there if that differs, which is left out beyond
+ * STATE_LIVE_BYTES. The other tables have limits of their own that leave them far below the rest.
  */
 enum {
 	STATE_VMS_MAX = 10000,
@@ -95,7 +95,7 @@ void state_del(struct state *state, uint32_t table, uint64_t id, struct update *
 void state_begin(struct state *state);
 void state_end(struct state *state, bool undo);
 /*
- * Since begin a record was put that is beyond a limit, which nobody could load: the name of its
+ * Since begin a record was put that is beyond a limit, which no node could load: the name of its
  * table, and of the field; both static. False: none was. The end must undo it.
  */
 bool state_beyond(const struct state *state, const char **ret_table, const char **ret_field);
@@ -116,9 +116,9 @@ struct state_changes state_take_changes(struct state *state);
 
 /*
  * A snapshot: all records as they are at its begin, to be read one by one in the order of tables
- * and ids while the state goes on changing. What is put or deleted before it was read is kept for
- * it, and nothing else. A state has one at a time: the next begin ends it, and so does the end of
- * the state.
+ * and ids while the state goes on changing. A record that is put or deleted before it was read is
+ * kept for it, and nothing else. A state has one at a time: the next begin ends it, and so does the
+ * end of the state.
  */
 void state_snap_begin(struct state *state);
 void state_snap_end(struct state *state);

@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_CORE_STATE_STATE_PRIVATE_H
 #define CLUSTERD_CORE_STATE_STATE_PRIVATE_H
 
-/* The parts of a state, for those who write it (state.c), read it and take snapshots of it. */
+/* The parts of a state, for the files that write it (state.c), read it and take snapshots of it. */
 
 #include "clusterd/core/state/name_index.h"
 #include "clusterd/core/state/state.h"
@@ -12,7 +12,7 @@ enum { TABLES = WIRE__TABLE__TABLE_MEASURE + 1 };
 /* The bytes are what is digested, stored and sent. Most records are of the past: hardly read. */
 struct row {
 	const ProtobufCMessageDescriptor *type;
-	ProtobufCMessage *record;	/* once somebody has asked for it; else NULL */
+	ProtobufCMessage *record;	/* once it was asked for; else NULL */
 	struct buf packed;		/* of the bytes below: only to be read */
 	uint64_t digest;
 	uint64_t since;			/* so many snapshots had begun when it was added */
@@ -53,7 +53,7 @@ struct state {
 	struct voters voters;
 	uint64_t index, epoch, digest;
 
-	uint64_t changed;		/* tables, since somebody asked; and which VMs */
+	uint64_t changed;		/* tables, since the last query; and which VMs */
 	uint64_t *vms;
 	size_t vms_n, vms_cap;
 

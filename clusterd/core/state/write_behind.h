@@ -3,8 +3,8 @@
 #define CLUSTERD_CORE_STATE_WRITE_BEHIND_H
 
 /*
- * Records follow from entries, and those are durable before they are applied: so nobody waits for
- * a record to be on disk. What apply has changed is held here for a moment, and then written
+ * Records follow from entries, and those are durable before they are applied: so nothing waits for
+ * a record to be on disk. The changes of apply are held here for a moment, and then written
  * together, each record once however often it was written to meanwhile. A daemon that ends before
  * has a state on its disk that is behind its log, and applies again what is missing.
  *
