@@ -431,7 +431,7 @@ static void dispatch_command(struct apply *apply)
 
 	if (body == WIRE__COMMAND__BODY_NOOP || body == WIRE__COMMAND__BODY_CHECK)
 		return;
-	/* By a change of voters the replicas count already, and do not ask what level it is of. */
+	/* The replicas already count by a change of voters, whatever its feature level. */
 	if (body != WIRE__COMMAND__BODY_VOTERS_SET && !is_of_level(apply))
 		return;
 	if (body >= sizeof(handlers) / sizeof(handlers[0]) || !handlers[body]) {
@@ -446,7 +446,7 @@ static void dispatch_command(struct apply *apply)
 	apply_ring_follow(apply);
 }
 
-/* The event is told once for as long as nothing else happens, however often it is tried. */
+/* The event is recorded once for as long as nothing else happens, however often it is tried. */
 static void tell_broken(struct apply *apply)
 {
 	size_t count = state_count(apply->state, WIRE__TABLE__TABLE_EVENT);

@@ -22,8 +22,8 @@ void apply_entry(struct state *state, const Wire__Entry *entry, struct update *u
 		 Wire__Verdict **ret_verdict, uint64_t *ret_request);
 
 /*
- * Applies a command as if it was the next entry, and tells its verdict. The state is as it would be
- * then, until state_end(state, true), which must follow before anything else changes it. The
+ * Applies a command as if it was the next entry, and returns its verdict. The state is as it would
+ * be then, until state_end(state, true), which must follow before anything else changes it. The
  * verdict is owned by the caller.
  */
 Wire__Verdict *apply_try(struct state *state, const Wire__Command *command);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reports of agents that go to everybody, in one order, but into no record: progress and loads. */
+/*
+ * Reports of agents that go to all members, in one order, but into no record: progress and loads.
+ */
 #include <string.h>
 
 #include "clusterd/core/core_private.h"

@@ -26,7 +26,7 @@ enum {
 	LONG_CLOSED_MS = 5000,		/* without an open epoch: more than a failure takes */
 	REJOIN_GRACE_MS = 15000,	/* then the others have so long to come back, too */
 	REJOIN_SUM_MS = 60000,		/* and no longer, however often the network goes away */
-	FREEZE_AGAIN_MS = 1000, /* peers that may not have heard are told again */
+	FREEZE_AGAIN_MS = 1000, /* repeats the notice that peers may have missed */
 	LEAVE_MS = 4000,        /* a clean leave is tried for so long */
 };
 
@@ -168,8 +168,8 @@ int core_genesis(const Wire__Command *genesis, struct update *update)
 /* ------------------------------------------------------------------ leaving */
 
 /*
- * Peers must not take a stop for a death: they are told first, for a bounded time. Leases that this
- * node needs no more are dropped in what is left of it.
+ * Peers must not take a stop for a death: they are notified first, for a bounded time. Leases that
+ * this node needs no more are dropped in the rest of that time.
  */
 static void run_leave(struct core *core, struct update *update)
 {
@@ -242,8 +242,8 @@ static void on_event(struct core *core, const struct event *event, struct update
 }
 
 /*
- * Did most voters leave the ring at once? That was the network, as when a switch starts anew. Of
- * two voters one is always missing then, and that is what its own rules are for
+ * Did most voters leave the ring at once? Then the network failed, as when a switch restarts. With
+ * two voters one is always missing then, so they have their own rules
  * (clusterd/core/fencing/two_node_fence.h).
  */
 static bool few_are_here(const struct core *core)

@@ -40,8 +40,8 @@ void core_free(struct core *core);
  * epochs that it opened alone and together with the other of two voters, the position of the state
  * tables, the records in any order, the log entries in ascending order without a gap. A record that
  * cannot be read is -EBADMSG; the others follow all the same, for only core_load_done knows what to
- * make of it. That returns -EBADMSG when these do not fit together (a damaged store; the caller
- * sets it aside and starts with an empty one); -EPROTO if they may well, for a newer version: the
+ * make of it. It returns -EBADMSG when these do not fit together (a damaged store; the caller sets
+ * it aside and starts with an empty one); -EPROTO if they may well, for a newer version: the
  * cluster's feature level is beyond what is known here; else 0.
  */
 void core_load_promise(struct core *core, uint64_t promised);
@@ -70,7 +70,7 @@ void core_standing(const struct core *core, struct core_standing *ret_standing);
 
 /*
  * For frames that are no affair of the core: what one to all members begins with, false without an
- * open epoch; and whether one came from a member of this cluster, as anybody may send some.
+ * open epoch; and whether one came from a member of this cluster, as any node may send some.
  */
 bool core_frame_header(const struct core *core, uint16_t type, struct frame_header *ret);
 bool core_is_from_member(const struct core *core, const struct event_frame *frame);
@@ -95,9 +95,9 @@ enum core_right { RIGHT_START, RIGHT_RESTORE, RIGHT_INCOMING };
 int core_may_run(const struct core *core, const char *uuid, enum core_right right,
 		 char *ret_why, size_t size);
 
-/* The last progress of a move that was heard of, from any node; NULL if none. */
+/* The last reported progress of a migration, from any node; NULL if none. */
 const Wire__Progress *core_progress(const struct core *core, uint64_t vm);
-/* By that, its memory will have been copied in a few seconds. */
+/* By that report, the VM's memory will have been copied in a few seconds. */
 bool core_is_ending(const struct core *core, uint64_t vm);
 
 /* The load of nodes and VMs, as far as it is known here; valid until the next step. */

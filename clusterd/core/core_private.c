@@ -89,7 +89,7 @@ bool core_in_ring(const struct core *core, uint32_t node)
 	return (core->standing.ring & vm_phase_bit(node)) != 0;
 }
 
-/* A daemon that has seen no epoch yet tells nobody what it counts, but a disarm ends there, too. */
+/* A daemon that has seen no epoch yet does not report its clock, but a disarm ends there, too. */
 uint64_t core_clock_ms(const struct core *core)
 {
 	const struct cluster_clock *elapsed =

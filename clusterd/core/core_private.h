@@ -23,8 +23,8 @@ struct pending {
 	uint64_t since_ms;
 	uint64_t epoch;			/* in which it was proposed last; 0 = never */
 	bool prepared;			/* judged and filled in by what this node knows */
-	bool barrier;			/* it changes nothing, and who waits for it is soon gone */
-	bool plan;			/* only what would come of it is told: never proposed */
+	bool barrier;			/* it changes nothing, and its client is soon gone */
+	bool plan;			/* only its outcome is reported: never proposed */
 	uint32_t node;			/* that is said to be off; 0: none is */
 	bool vouches;			/* that may be why no epoch is open (two_node_fence.h) */
 	bool vouched;			/* that was taken: one may be opened by it */
@@ -42,7 +42,7 @@ struct core {
 	struct state *incoming;		/* snapshot being received, else NULL */
 	struct update incoming_puts;	/* its records, as the store will get them */
 	struct write_behind behind;     /* what was applied and the store does not have yet */
-	struct state *pile;		/* states that nobody needs any more */
+	struct state *pile;		/* states that are no longer needed */
 	struct replica *replica;
 	struct replica_standing standing;
 	struct executor *executor;
@@ -73,7 +73,7 @@ bool machine_cluster(void *above, uint8_t ret_uuid[16]);
 /* A part of what snapshots have left behind is freed; wakes for the rest. */
 void machine_clear_away(struct core *core, struct update *update);
 
-/* broadcast.c: tells everybody what is meant for them. */
+/* broadcast.c: sends the reports that are meant for all members. */
 void broadcast_send(struct core *core, const Wire__AgentNews *news, struct update *update);
 /* False: it is a frame for others. */
 bool broadcast_hear(struct core *core, const struct event_frame *frame);
@@ -82,25 +82,27 @@ void broadcast_keep_progress(struct core *core, uint64_t vm, const Wire__Progres
 
 /* requests.c */
 void requests_take(struct core *core, const struct event_client *client, struct update *update);
-/* One was applied, from here or elsewhere: the verdict goes to the client that waits for it. */
+/*
+ * A command was applied, from here or elsewhere: the verdict goes to the client that waits for it.
+ */
 void requests_answer(struct core *core, const Wire__Command *command, const Wire__Verdict *verdict,
 		     struct update *update);
 /* Proposes again and gives up, as time passes. */
 void requests_run(struct core *core, struct update *update);
 void requests_free(struct core *core);
 
-/* core_private.c: who proposes the command, and how much time has passed there. */
+/* core_private.c: fills in the command's proposer and its clock. */
 void core_sign(const struct core *core, Wire__Command *command);
 /*
- * Fills in proposer and time, packs and multicasts. Nothing waits for the outcome. What is above
- * the cluster's feature level is left out.
+ * Fills in proposer and time, packs and multicasts. Nothing waits for the outcome. Fields above the
+ * cluster's feature level are left out.
  */
 void core_propose(struct core *core, Wire__Command *command, struct update *update);
 /* The same for a body alone, such as &report.base of a Wire__NodeReport. */
 void core_propose_body(struct core *core, ProtobufCMessage *body, struct update *update);
 /*
- * Was the same said less than repeat_ms ago, in this epoch? Arms a wake-up then; else notes that it
- * is said at this moment.
+ * Was the same reported less than repeat_ms ago, in this epoch? Arms a wake-up then; else notes
+ * that it is reported at this moment.
  */
 bool core_said_lately(const struct core *core, uint64_t *said_ms, uint64_t *said_epoch,
 		      uint64_t repeat_ms, struct update *update);
@@ -124,8 +126,8 @@ bool core_in_ring(const struct core *core, uint32_t node);
  */
 uint64_t core_clock_ms(const struct core *core);
 /*
- * Nobody is to be fenced (clusterd/core/fencing/disarm.h), for so long; the second arms a wake-up
- * for its end.
+ * How long fencing stays disarmed (clusterd/core/fencing/disarm.h); the second arms a wake-up for
+ * its end.
  */
 uint64_t core_disarmed_ms(const struct core *core);
 bool core_is_disarmed(const struct core *core, struct update *update);

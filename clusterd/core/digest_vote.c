@@ -49,7 +49,7 @@ static bool check_fits(const Wire__Command *command, uint64_t index)
 	       check->index < index && check->digest != 0;
 }
 
-/* With another disk this node was another one, whose word says nothing about this state. */
+/* With another disk this node was another one, whose digest says nothing about this state. */
 static void digest_note_vouched(struct core *core, const Wire__Command *command)
 {
 	struct digest_vote *digests = &core->digests;
@@ -110,8 +110,8 @@ static uint64_t digest_at(const struct core *core, uint64_t index)
 }
 
 /*
- * Notes whether a node's copy is the same as this one, by what it told. Whether this one is right,
- * a majority says.
+ * Notes whether a node's copy is the same as this one, by its digest. A majority decides whether
+ * this one is right.
  */
 static void compare_own(struct core *core, const Wire__Command *command, uint64_t epoch)
 {
@@ -158,7 +158,7 @@ void digest_vote_hear(struct core *core, const Wire__Command *command, uint64_t 
 		digests->independent |= vm_phase_bit(command->node);
 	if (check->waiting)
 		digests->waiting |= vm_phase_bit(command->node);
-	/* Disputes of older epochs may have been settled since: nobody here knows. */
+	/* Disputes of older epochs may have been settled without this node's knowledge. */
 	if (epoch == core->standing.epoch)
 		digests->disputed |= check->disputed & voters_of(core);
 	digests->digests[command->node] = check->digest;
@@ -175,7 +175,7 @@ static uint32_t lowest_node(uint64_t nodes)
 	return (uint32_t)__builtin_ctzll(nodes) + 1;
 }
 
-/* Nodes that have told another digest than this one. */
+/* Nodes that have reported another digest than this one. */
 static uint64_t others_than(const struct digest_vote *digests, uint64_t digest)
 {
 	uint64_t nodes = 0;
@@ -213,8 +213,8 @@ static uint64_t with_new_disks(const struct core *core)
 }
 
 /*
- * Voters whose digests count: copies of another node's only where no voter can object. Who is
- * outvoted gives up its disk, so those who do it must have a majority of the disks that vote.
+ * Voters whose digests count: copies of another node's only where no voter can object. An outvoted
+ * node gives up its disk, so the winners must have a majority of the disks that vote.
  */
 static uint64_t counted_voters(const struct core *core)
 {
@@ -233,7 +233,7 @@ static int votes_needed(const struct core *core)
 }
 
 /*
- * Is a voter alone with its word? A node that began with an empty disk has applied that voter's
+ * Is a voter alone with its digest? A node that began with an empty disk has applied that voter's
  * log: if it has something else, the voter may be wrong as well. To start over would end the same.
  */
 static bool digest_is_in_doubt(const struct core *core, uint64_t digest)
@@ -242,13 +242,13 @@ static bool digest_is_in_doubt(const struct core *core, uint64_t digest)
 	uint64_t others = others_than(digests, digest) & digests->independent,
 		 own = own_digest(core);
 
-	/* This node may not have told yet. */
+	/* This node may not have reported yet. */
 	if (own && own != digest && !digests->copied)
 		others |= vm_phase_bit(core->node);
 	return core->standing.alone && (others & with_new_disks(core));
 }
 
-/* The digest that a majority of the voters has told; false if there is none. */
+/* The digest that a majority of the voters has reported; false if there is none. */
 static bool find_majority(const struct core *core, uint64_t *ret_digest)
 {
 	const struct digest_vote *digests = &core->digests;
@@ -314,7 +314,7 @@ static uint64_t ask_at_ms(const struct core *core, uint64_t index)
 	return index >= digests->asked_index + CHECK_ENTRIES ? 0 : digests->asked_ms + CHECK_MS;
 }
 
-/* The leader asks everybody by telling its own, in an epoch of which everybody has an entry. */
+/* The leader begins a vote with its own digest, in an epoch of which all members have an entry. */
 static void digest_begin_vote(struct core *core, struct update *update)
 {
 	struct digest_vote *digests = &core->digests;
@@ -352,7 +352,7 @@ static void digest_report_own(struct core *core, uint64_t own, struct update *up
 	digest_propose(core, digests->index, own, update);
 }
 
-/* A log that is trimmed must not be without a word of its voter's own. */
+/* A trimmed log must still hold a digest of its own voter. */
 static bool must_vouch(const struct core *core)
 {
 	const struct digest_vote *digests = &core->digests;
@@ -382,7 +382,7 @@ static void append_some(const struct core *core, const char *before, uint64_t no
 		buf_printf(text, "%s%s%s", before, (const char *)names.data, after);
 }
 
-/* Lists which nodes have told the same, so that a person can see who is right. */
+/* Lists which nodes reported the same digest, so that a person can see which side is right. */
 static void append_sides(const struct core *core, struct buf *text)
 {
 	const struct digest_vote *digests = &core->digests;
@@ -496,7 +496,7 @@ static void digest_follow_majority(struct core *core, uint64_t own, uint64_t maj
 		digests->outvoted = 0;
 }
 
-/* There may be none: too few have told so far, or copies differ. */
+/* There may be none: too few have reported so far, or copies differ. */
 static void look_for_dispute(struct core *core, uint64_t own, struct update *update)
 {
 	struct digest_vote *digests = &core->digests;
@@ -524,7 +524,7 @@ static void digest_vote_step(struct core *core, struct update *update)
 		digest_follow_majority(core, own, majority, update);
 	else
 		look_for_dispute(core, own, update);
-	/* Each tells once in an epoch, also when the others agree without it. */
+	/* Each node reports once in an epoch, also when the others agree without it. */
 	if (update->leave == LEAVE_NO &&
 	    (must_vouch(core) || !(digest_vote_sound(core) & vm_phase_bit(core->node))))
 		digest_report_own(core, own, update);

@@ -7,19 +7,19 @@
  * their digests are equal; else a disk, a memory or this program is at fault somewhere, or a disk
  * was turned back to an older copy. The leader commits the digest of its copy (CHECK), first thing
  * in each epoch and regularly after that. In a new epoch every voter commits its own for the same
- * index; later only if somebody differs, or was not there then and says that it waits for it. What
- * a majority of voters has is right: a member that differs sets its store aside and starts over
+ * index; later only if a node differs, or was not there then and says that it waits for it. The
+ * copy of a majority of voters is right: a member that differs sets its store aside and starts over
  * from the others. It is never more than a minority that does so, and never on the word of the
- * leader alone. Each node tells once in an epoch, for who has not told the same as the majority may
- * be about to do so: the votes should not go to it.
+ * leader alone. Each node reports once in an epoch, for one that has not reported the majority's
+ * digest may be about to do so: the votes should not go to it.
  *
  * A copy's word does not count either. A voter that took another node's snapshot has what that node
  * has, right or wrong, and says nothing about it: its digest counts only if all voters of the
  * epoch, and all whose copies were known to differ, have told the same. Once copies were found
- * equal in an epoch, it is a voter like all others. Whoever applied the entries to a state of its
- * own is one anyway.
+ * equal in an epoch, it is a voter like all others. A node that applied the entries to a state of
+ * its own is one anyway.
  *
- * What a node is outlives its daemon, and no mark is needed for it. A snapshot takes the place of
+ * A node's status outlives its daemon, and no mark is needed for it. A snapshot takes the place of
  * the log as well; so in a log that does not go back to the beginning must be a CHECK, about what
  * is in it, with which this very disk spoke for itself. Voters see to it that there always is one.
  *
@@ -42,16 +42,16 @@ struct digest_vote {
 	uint64_t own[CENSUS_KEPT];	/* by index, modulo CENSUS_KEPT; 0 = not known */
 	uint64_t index;			/* which is asked about; 0 = none yet */
 	uint64_t index_epoch;		/* epoch of the CHECK that asked about it first */
-	uint64_t agreed;		/* last epoch in which a majority told what is here */
-	uint64_t sound, sound_epoch;	/* nodes that told in it the same as this one has */
+	uint64_t agreed;		/* last epoch in which a majority had this digest */
+	uint64_t sound, sound_epoch;	/* nodes that reported this node's digest in it */
 	uint64_t asked_ms, asked_index, asked_epoch;	/* leader: its last CHECK */
-	uint64_t told;			/* nodes that have told theirs */
+	uint64_t told;			/* nodes that have reported theirs */
 	uint64_t waiting;		/* of those, the ones that wait for a majority */
 	uint64_t independent;		/* of those, the ones that copied no other node's state */
 	uint64_t entries;		/* CHECKs about it */
 	uint64_t digests[65];		/* by node, of those */
-	uint64_t proposed_ms, epoch;	/* when and in which epoch this node told it last */
-	uint64_t disputed;		/* whose copies differ, while no majority tells the right */
+	uint64_t proposed_ms, epoch;	/* when and in which epoch this node sent it last */
+	uint64_t disputed;		/* nodes that differ, while no majority decides */
 	char why[900];                  /* then: what administrators are told; "": nothing */
 	uint64_t outvoted, outvoted_epoch;	/* nodes that differed last, and when */
 	uint64_t noted;			/* epoch in which an event was asked for; 0 = in none */
@@ -68,9 +68,11 @@ void digest_vote_copied(struct digest_vote *digests, uint64_t index, uint64_t di
 /* A committed CHECK, in this entry; one about no index below it is ignored. */
 void digest_vote_hear(struct core *core, const Wire__Command *command, uint64_t index,
 		      uint64_t epoch);
-/* Asks, tells, judges, and leaves when outvoted. Once a step. */
+/* Asks, reports, judges, and leaves when outvoted. Once a step. */
 void digest_vote_run(struct core *core, struct update *update);
-/* Nodes that have told in the open epoch what this one has: if it is trusted, what is right. */
+/*
+ * Nodes that reported this node's digest in the open epoch: the right one, if this node is trusted.
+ */
 uint64_t digest_vote_sound(const struct core *core);
 /* May this node act on its copy of the state? Without an open epoch: on what it had. */
 bool digest_vote_trusted(const struct core *core);

@@ -22,7 +22,7 @@ enum event_kind {
 	EVENT_PERSISTED,	/* every batch up to .persisted is on disk */
 	EVENT_AGENT_UP,		/* the vm agent was started anew: nothing it knew counts */
 	EVENT_AGENT_DOWN,	/* the vm agent died; asks under way there have no answer */
-	EVENT_AGENT_NEWS,	/* the vm agent tells something by itself */
+	EVENT_AGENT_NEWS,	/* the vm agent reports unasked */
 	EVENT_AGENT_REPLY,	/* an agent's answer to an ask */
 	EVENT_CLIENT,		/* an operator asks for a change */
 	EVENT_LEAVE,		/* the daemon is asked to stop: leave cleanly */
@@ -35,9 +35,9 @@ struct event_view {
 	const uint32_t *ring;
 	size_t ring_n;
 	/*
-	 * Set when Corosync told of the ring alone, without a change of the group: the order
-	 * of messages goes on. Never guess it from equal lists: a member may leave and come
-	 * back in one step, and what was delivered before is then not the same for all.
+	 * Set when Corosync reported the ring alone, without a change of the group: the order of
+	 * messages goes on. Never guess it from equal lists: a member may leave and come back in
+	 * one step, and what was delivered before is then not the same for all.
 	 */
 	bool ring_only;
 };
@@ -60,7 +60,7 @@ struct event_reply {
  */
 struct event_client {
 	uint64_t tag;				/* returned with the answer */
-	const Wire__Command *command;		/* request id, who, time and body filled in */
+	const Wire__Command *command;		/* request id, caller, time and body filled in */
 	bool plan;				/* only say what would come of it */
 };
 

@@ -165,8 +165,8 @@ void executor_news(struct core *core, const Wire__AgentNews *news, struct update
 		if (core->memory_mib)
 			executor->facts->memory_mib = core->memory_mib;
 		/*
-		 * Everybody waits for this one, or a VM is about to be put where it cannot start:
-		 * it need not wait for the pause after the last.
+		 * The cluster waits for this report, or a VM is about to be put where it cannot
+		 * start: it need not wait for the pause after the last.
 		 */
 		if ((news->whole && !executor->whole) || executor->facts->n_lacks > lacks)
 			executor->report_ms = 0;
@@ -197,7 +197,7 @@ void executor_news(struct core *core, const Wire__AgentNews *news, struct update
 
 /* ------------------------------------------------------------------ replies */
 
-/* There is room for another one, whichever waits for it. */
+/* There is room for another start, for any VM that waits. */
 static void start_over(struct core *core)
 {
 	struct executor *executor = core->executor;
@@ -285,7 +285,7 @@ static void run_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 		return;
 	duty = executor_vm(core->executor, vm->id);
 	if (!duty->known) {
-		/* After the inventory, what was not told of is not there. */
+		/* After the inventory, a VM that was not reported is absent. */
 		duty->known = true;
 		duty->state = WIRE__DOMAIN_NEWS__STATE__ABSENT;
 		duty->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
@@ -426,8 +426,9 @@ void executor_run(struct core *core, struct update *update)
 /* ------------------------------------------------------------------ the hook's question */
 
 /*
- * A record alone may be old: on the disk of a node that was away, or where it lags. Who was asked
- * to start the guest was so by this daemon, in an open epoch, and is asked still.
+ * A record alone may be old: on the disk of a node that was away, or where it lags. So this daemon
+ * must have asked the agent to start the guest, in an open epoch, and the request must still be
+ * open.
  */
 static bool is_asked(const struct local_vm *duty, const Wire__Vm *vm, enum exec_request kind)
 {

@@ -67,10 +67,10 @@ struct local_vm {
 	uint64_t state_ms;		/* when state changed last */
 	Wire__Essence *live;
 	char *live_xml;
-	uint64_t live_reported, live_epoch;	/* digest that was told last, in which epoch */
+	uint64_t live_reported, live_epoch;	/* digest that was sent last, in which epoch */
 	uint64_t live_ms;			/* and when */
 	Wire__Needs *needs;			/* NULL: not known */
-	uint64_t needs_epoch, needs_ms;		/* when it was told last */
+	uint64_t needs_epoch, needs_ms;		/* when it was sent last */
 	uint64_t lease_generation, lease_ms;	/* of its wait for leases, and since when */
 	uint64_t ready_way;			/* digest of the Vm.ready by which it was asked */
 
@@ -92,7 +92,7 @@ struct fence_task {
 	Wire__AgentReply *reply;	/* once over; NULL: no answer */
 	const char *instead;		/* why nothing was asked, or NULL */
 	uint64_t said_ms, said_epoch;
-	uint64_t ring;			/* who was in it when the device was asked */
+	uint64_t ring;			/* its nodes when the device was asked */
 	uint64_t probe_ms, probe_epoch;	/* an entry that goes around before "off" is believed, … */
 	uint64_t probed_epoch;		/* … and has done so; 0 = not yet */
 };
@@ -106,7 +106,7 @@ struct stale_image_task {
 	uint64_t said_ms, said_epoch;
 };
 
-/* A volume that the cluster mounts, as its agent here was told and tells. */
+/* A volume that the cluster mounts: the last order to its agent here, and the agent's news. */
 struct volume_task {
 	Wire__VolumeOrder *order;	/* the last one; NULL: none yet */
 	Wire__VolumeNews *news;		/* the same */
@@ -127,7 +127,7 @@ struct ring_task {
 	Wire__RingSeen *seen;		/* the last answer; NULL: none yet */
 	uint64_t seen_version;		/* that it is about */
 	uint64_t looked_ms, reloaded_ms;
-	unsigned reloads;		/* in a row, that did not help everybody yet */
+	unsigned reloads;		/* in a row, that did not reach all nodes yet */
 	bool left;			/* this node was removed, and the agent told to leave */
 	uint64_t said_ms, said_epoch;
 };
@@ -145,20 +145,20 @@ struct baseline_task {
 enum { UNANSWERED_MS = 1000 };
 
 /*
- * In which order VMs are named when one Watch cannot name all of them. What this node holds
- * comes first: unnamed, it would be taken to be gone. RANK_AGAIN was asked for and not told.
+ * In which order VMs are named when one Watch cannot name all of them. VMs that this node holds
+ * come first: unnamed, they would be taken to be gone. RANK_AGAIN was asked for and not reported.
  */
 enum { RANK_HELD, RANK_LOOK, RANK_AGAIN, RANK_REST, RANKS };
 
 struct executor {
 	struct idmap vms;		/* by VM id: struct duty */
 	bool agent_up;
-	bool inventory;			/* it told of all that this node held */
+	bool inventory;			/* it reported all that this node held */
 	uint64_t watch;			/* ask id of the last Watch */
 	uint64_t watch_again_ms;	/* it had no answer: not before then */
 	uint64_t watch_digest;		/* of what that Watch is about */
 	uint64_t watch_ms;		/* when it was asked */
-	bool watch_told;		/* all that it names was told of */
+	bool watch_told;		/* all that it names was reported */
 	bool watch_over;		/* it was answered */
 	Wire__NodeFacts *facts;
 	bool whole;			/* facts name the volumes, since the agent came up */
@@ -173,8 +173,8 @@ struct executor {
 	struct idmap leftovers;		/* by volume: struct leftover_duty */
 	struct idmap volumes;		/* by volume: struct volume_duty */
 	uint64_t grown_ms;		/* when one of them was seen to have grown; 0 = never */
-	Wire__BeatsState *beats;	/* as clusterd-beat told it last; NULL: not yet */
-	struct buf beats_order;		/* as it was told last, packed */
+	Wire__BeatsState *beats;	/* clusterd-beat's last report; NULL: not yet */
+	struct buf beats_order;		/* the last order, packed */
 	uint64_t beats_ms, beats_epoch;	/* of the last proposal about that */
 	uint64_t beats_lost;		/* the last session that has ended its guests; 0 = none */
 	uint64_t pulse_ms, pulse_epoch;	/* and of others' heartbeats on volumes */
@@ -199,10 +199,10 @@ void exec_report_self(struct core *core, struct update *update);
 
 /*
  * clusterd/core/vm/exec_inventory.c: tells a new agent which domains are ours; again when these or
- * the volumes change, and as long as there is one to look for that it has not told of.
+ * the volumes change, and as long as there is one to look for that it has not reported.
  */
 void exec_run_watch(struct core *core, struct update *update);
-/* The last Watch has no answer, or a bad one: what it named was not told. */
+/* The last Watch has no answer, or a bad one: what it named was not reported. */
 void exec_forget_watch(struct core *core);
 void exec_watch_free(struct executor *executor);
 
@@ -212,14 +212,14 @@ void exec_watch_free(struct executor *executor);
  */
 void exec_run_fences(struct core *core, struct update *update);
 /*
- * Ends those that are under way: a node that may not act cuts nobody's power. What is still to
- * be done is asked for again by exec_run_fences().
+ * Ends those that are under way: a node that may not act must not fence. Unfinished calls are asked
+ * for again by exec_run_fences().
  */
 void exec_end_fences(struct core *core, struct update *update);
 /* A command was applied, from an entry of that epoch. */
 void exec_hear_probe(struct core *core, const Wire__Command *command, uint64_t epoch);
 void exec_fence_free(void *value);
-/* A copy of what an agent has answered, for whoever goes by its words; NULL of NULL. */
+/* A copy of an agent's reply, for callers that test its text; NULL for NULL. */
 Wire__AgentReply *exec_fence_answer(const Wire__AgentReply *reply);
 
 /*
@@ -243,34 +243,37 @@ void exec_volume_news(struct core *core, const Wire__VolumeNews *news);
 int exec_check_leases(const struct core *core, const Wire__Vm *vm, char *ret_why, size_t size);
 /*
  * For a daemon that is about to leave: has leases dropped of VMs that are gone from this node, and
- * tells whether there may still be some. They would keep these VMs from starting elsewhere until it
- * runs here again.
+ * returns whether there may still be some. They would keep these VMs from starting elsewhere until
+ * it runs here again.
  */
 bool exec_keeps_leases(struct core *core, struct update *update);
 /*
- * clusterd/core/fencing/exec_heartbeat.c: who has left the totem ring and still writes to one of
- * them.
+ * clusterd/core/fencing/exec_heartbeat.c: reports nodes that left the ring and still write to a
+ * volume.
  */
 void exec_tell_heartbeats(struct core *core, struct update *update);
 /* Does this node see its heartbeat move on a volume, also while no epoch is open? */
 bool exec_sees_heartbeat(const struct core *core, uint32_t node);
-/* Names those that guests can use here now, in the place of what was said of them before. */
+/* Names the volumes that guests can use here now, replacing the earlier list. */
 void exec_volumes_there(const struct core *core, Wire__NodeFacts *facts);
 void exec_volume_free(void *value);
 
-/* clusterd/core/vm/exec_running_definition.c: tells as what a guest runs here, if that is news. */
+/*
+ * clusterd/core/vm/exec_running_definition.c: reports a guest's running definition, if that is
+ * news.
+ */
 void exec_tell_live(struct vm_context *turn);
 /* Can the definition with which a guest runs take the place of this one? */
 bool exec_may_adopt(const struct local_vm *duty, const Wire__Essence *essence);
 
 /*
- * clusterd/core/vm/exec_hotplug.c: has the hardware of a guest changed that runs here, and tells
- * how that went.
+ * clusterd/core/vm/exec_hotplug.c: changes the hardware of a guest that runs here, and reports the
+ * result.
  */
 void exec_change(struct vm_context *turn);
 
 /*
- * clusterd/core/vm/exec_readiness.c: finds out whether a guest that runs here is ready, and tells
+ * clusterd/core/vm/exec_readiness.c: finds out whether a guest that runs here is ready, and reports
  * it.
  */
 void exec_tell_ready(struct vm_context *turn);
@@ -289,7 +292,7 @@ void exec_retire_self_fence(struct core *core, struct update *update);
 void exec_self_fence_news(struct core *core, const Wire__BeatsState *state);
 /*
  * This machine is about to be reset, since what its guests wrote may still be on its way to a disk.
- * Until then nobody must hear that they are gone.
+ * Until then they must not be reported gone.
  */
 bool exec_is_doomed(const struct core *core);
 void exec_self_fence_free(struct executor *executor);
@@ -333,7 +336,7 @@ void exec_ask_ready(struct vm_context *turn, const struct ready *ready);
 void exec_ask_change(struct vm_context *turn);
 /* How an ask of this kind and the VM's present generation ended; NULL if it did not yet. */
 const struct exec_done *exec_done(const struct vm_context *turn, enum exec_request kind);
-/* Has it failed so lately that it should not be repeated yet? Arms a wake-up. */
+/* Did the request fail so recently that it should not be repeated yet? Arms a wake-up. */
 bool exec_too_soon(struct vm_context *turn, enum exec_request kind);
 
 /* Reports. The same one is not proposed twice within a second in one epoch. */

@@ -45,7 +45,7 @@ static void conduct_nodes(struct core *core, struct update *update)
 	}
 }
 
-/* Proposals of an older epoch may never have been heard. */
+/* Proposals of an older epoch may never have been delivered. */
 static void forget_proposals(struct leader *leader)
 {
 	struct watched_volume *volume;

@@ -57,16 +57,19 @@ struct leader {
 	bool place_again;		/* something has changed since */
 	uint64_t place_wake_ms;		/* if not, this is when they are to be placed again */
 	uint64_t voters_ms;		/* other voters were proposed last */
-	uint64_t leaving_ms;		/* and that who leaves is removed */
+	uint64_t leaving_ms;		/* and the removal of a leaving node */
 	uint64_t balanced_ms;		/* it was looked whether nodes are too busy */
-	uint64_t advised, advised_ms;	/* nodes that were told to be too busy, and when last */
+	uint64_t advised, advised_ms;	/* nodes that were reported as too busy, and when last */
 	uint64_t halted_ms;		/* that all VMs are off was proposed last */
 	uint64_t tests_ms;		/* a fence test without an executor was ended last */
 	uint64_t armed_ms;		/* that the cluster is armed again was proposed last */
 	uint64_t ring_ms;		/* and that corosync.conf is in force */
 };
 
-/* A node that could look has answered by then: it is asked about, and whoever waits is told. */
+/*
+ * A node that can look has answered by then; after that its device is asked, and the wait is
+ * reported.
+ */
 enum { LOOK_PATIENCE_MS = 5000 };
 
 /* leader_private.c: was it proposed a moment ago? Else takes note that it is now. */
@@ -106,7 +109,7 @@ void leader_quarantine(struct core *core, const Wire__Node *node, struct watched
 /*
  * clusterd/core/fencing/leader_retry.c: the next attempt at its power. Device and executor change
  * each time, since either may be why it failed, and in the end each node has tried each device. No
- * device: there is none, or only `wrong`, which switches another machine; or nobody is here to ask
+ * device: there is none, or only `wrong`, which switches another machine; or no node is here to ask
  * it.
  */
 enum { FENCE_DEVICES_MAX = 64 };
@@ -186,7 +189,7 @@ void leader_step(struct core *core, const Wire__Vm *vm, Wire__Vm__Phase next, ui
 
 /* clusterd/core/vm/leader_start_queue.c: whose turn it is to start, until start_queue_forget(). */
 void leader_learn_turns(struct core *core, struct start_queue *ret, struct update *update);
-/* Somebody waits for his: arms a wake-up for when time alone makes it his. */
+/* A VM waits for its turn: arms a wake-up for when time alone brings it. */
 void leader_wait_for_turns(struct core *core, const struct start_queue *turns,
 			   struct update *update);
 
@@ -200,7 +203,7 @@ void leader_stop(struct core *core, struct update *update);
 /* clusterd/core/vm/leader_balance.c: VMs leave nodes that are too busy. */
 void leader_balance(struct core *core, struct update *update);
 
-/* clusterd/core/volume/leader_volume.c: who may write to volumes, and who owns them. */
+/* clusterd/core/volume/leader_volume.c: write rights and owners of volumes. */
 void leader_volumes(struct core *core, struct update *update);
 
 /*

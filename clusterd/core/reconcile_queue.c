@@ -19,7 +19,7 @@ static const uint64_t topics_of[CHORES] = {
 			       TOPIC_TABLE(VM) | TOPIC_TABLE(FENCE) | TOPIC_TABLE(VOLUME) |
 			       TOPIC_TABLE(OPERATION) | TOPIC_STANDING | TOPIC_COPIES | TOPIC_OWN |
 			       TOPIC_LOADS | TOPIC_VM | TOPIC_ENDING | TOPIC_TABLE(INCIDENT),
-	/* The cluster's record has the feature level: what that has no place for is not told. */
+	/* The cluster's record has the feature level: facts above it are not reported. */
 	[RECONCILER_SELF] = TOPIC_TABLE(CLUSTER) | TOPIC_TABLE(NODE) | TOPIC_TABLE(VOLUME) |
 			    TOPIC_HERE | TOPIC_OWN,
 	[RECONCILER_WATCH] =

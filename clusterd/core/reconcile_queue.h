@@ -20,11 +20,11 @@
  * There are more VMs than all else, so those chores that go through them have a roll: the VMs
  * that are due, by the same rules for each of them.
  *
- * What a chore owes for this: what it reads besides the time it was given must be a topic of it;
+ * A chore has these duties: what it reads besides the time it was given must be a topic of it;
  * where it compares with the time it must ask to be woken when the comparison will turn out
- * differently; and a run that did nothing must leave it such that the next would find the same.
- * An eager core (core.h) runs all chores at each step. That this comes to the same, tests/trace
- * holds in every test.
+ * differently; and a run that did nothing must leave it such that the next would find the same. An
+ * eager core (core.h) runs all chores at each step. tests/trace checks in every test that the
+ * result is the same.
  */
 
 #include <stdbool.h>
@@ -60,7 +60,7 @@ enum reconciler_id {
 #define TOPIC_VM (UINT64_C(1) << 36)		/* a VM is on its roll */
 #define TOPIC_COPIES (UINT64_C(1) << 37)	/* whose copies are known to be right */
 #define TOPIC_ENDING (UINT64_C(1) << 38)	/* a live migration is about to end */
-#define TOPIC_LOADS (UINT64_C(1) << 39)		/* what nodes tell of theirs: load_reports.h */
+#define TOPIC_LOADS (UINT64_C(1) << 39)		/* the nodes' loads: load_reports.h */
 #define TOPIC_ALL UINT64_MAX
 
 /* The VMs that a reconciler is to look at. */

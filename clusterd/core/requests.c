@@ -27,11 +27,14 @@ enum {
 	NO_EPOCH_MS = 5000,		/* a client waits so long for an epoch to open */
 	OUTCOME_MS = 20000,		/* and so long for its command to be applied */
 	BARRIER_MS = 1500,		/* libvirt's hook waits for 2 s (agents/hook/main.c) */
-	ON_RECORD_MS = 4500,		/* until then it is on record who is lost */
+	ON_RECORD_MS = 4500,		/* the longest wait for a loss to be on record */
 	JUDGED_MAX = 4,			/* in one step, for each may take some ms */
 };
 
-/* A node that can be heard is not dead, whoever says so: the log learns of it a moment later. */
+/*
+ * A node that can be heard is not dead, whatever the request says: the log learns of it a moment
+ * later.
+ */
 static bool is_heard(const struct core *core, uint32_t node)
 {
 	return core_in_ring(core, node) || (core->standing.members & vm_phase_bit(node));
@@ -72,7 +75,7 @@ static bool can_send(struct core *core, const Wire__Vm *vm, char *why, size_t si
 	return false;
 }
 
-/* Where it is, and where its memory cannot be sent. */
+/* The VM's own node, and the nodes that its memory cannot be sent to. */
 static uint64_t excluded_targets(const struct core *core, const Wire__Vm *vm, Wire__VmMove__How how)
 {
 	uint64_t nodes = vm_phase_bit(vm->owner);
@@ -150,7 +153,10 @@ static Wire__Verdict__Code prepare_test(struct core *core, Wire__FenceTest *test
 	return WIRE__VERDICT__CODE__NOT_READY;
 }
 
-/* An older daemon that has just come back has not told so by commit yet: only that is seen here. */
+/*
+ * An older daemon that has just come back has not committed its report yet: only this check sees
+ * it.
+ */
 static Wire__Verdict__Code prepare_raise(struct core *core, const Wire__FeatureRaise *raise,
 					 char *why, size_t size)
 {
@@ -166,7 +172,7 @@ static Wire__Verdict__Code prepare_raise(struct core *core, const Wire__FeatureR
 	return WIRE__VERDICT__CODE__OK;
 }
 
-/* The word is about the life that the node had when it was given. */
+/* The confirmation is about the incarnation that the node had when it was given. */
 static void prepare_dead(const struct core *core, Wire__NodeDead *dead)
 {
 	const Wire__Node *node = state_node_named(core->state, dead->name);
@@ -189,7 +195,9 @@ static Wire__Essence *essence_in(const Wire__Command *command)
 	}
 }
 
-/* Leaves out parts of a definition that are new to an older version: nobody has asked for them. */
+/*
+ * Leaves out parts of a definition that are new to an older version: the user did not ask for them.
+ */
 static void lower_essence(const struct core *core, const Wire__Command *command)
 {
 	Wire__Essence *essence = essence_in(command);
@@ -243,10 +251,7 @@ static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *com
 	case WIRE__COMMAND__BODY_FEATURE_RAISE:
 		return prepare_raise(core, command->feature_raise, why, size);
 	case WIRE__COMMAND__BODY__NOT_SET:
-		/*
-		 * The request was answered when it came in, so nobody has made the command once
-		 * more.
-		 */
+		/* The request was answered when it came in, so the command was not built again. */
 		snprintf(why, size, MSG_REQUEST_ANSWER_FORGOTTEN);
 		return WIRE__VERDICT__CODE__STALE;
 	default:
@@ -466,7 +471,10 @@ static void request_vouch_for_peer(struct core *core, struct pending *pending,
 	pending->vouches = !pending->vouched;
 }
 
-/* The records follow a moment after what all see: then the word about that node can be taken. */
+/*
+ * The records follow a moment after membership: only then can the confirmation for that node be
+ * taken.
+ */
 static bool is_too_early(const struct core *core, const struct pending *pending,
 			 struct update *update)
 {
@@ -489,7 +497,7 @@ void requests_run(struct core *core, struct update *update)
 		bool judge;
 
 		pending->heard |= pending->node && is_heard(core, pending->node);
-		/* In the next epoch its record may still be that of who was lost. */
+		/* In the next epoch its record may still show it as lost. */
 		if (pending->heard && pending->prepared) {
 			request_give_up(core, i, update);
 			continue;

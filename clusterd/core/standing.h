@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_CORE_STANDING_H
 #define CLUSTERD_CORE_STANDING_H
 
-/* Standing: where a node stands in its cluster, as the core tells it. */
+/* Standing: where a node stands in its cluster, as the core reports it. */
 
 #include <stdbool.h>
 #include <stdint.h>

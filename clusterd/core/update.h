@@ -95,7 +95,7 @@ void update_persist_cut(struct update *update, size_t n);
 /* All persists of another update, after those that are there; that one has none then. */
 void update_persist_all(struct update *update, struct update *from);
 struct ask *update_ask(struct update *update, enum agent_kind agent);
-/* An ask of AGENT_FENCE that is under way does nothing more, and nobody waits for its answer. */
+/* An ask of AGENT_FENCE that is under way does nothing more, and its answer is not awaited. */
 void update_cancel(struct update *update, uint64_t ask);
 void update_answer(struct update *update, uint64_t tag, Wire__Verdict *verdict);
 /* Makes sure that a tick comes no later than at_ms. */
