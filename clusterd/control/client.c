@@ -38,7 +38,7 @@ static void listen_for(struct client *client, int events)
 			 control_client_on_event);
 }
 
-/* Whoever waits mostly says nothing more until it is answered; what it says then is left there. */
+/* A waiting client rarely sends more before its answer; any such data stays in the socket. */
 void control_client_listen(struct client *client)
 {
 	if (client->unsent)
@@ -331,7 +331,7 @@ static void begin_reading(struct client *client, const char *verb, const json_t 
 
 /* ---------------------------------------------------------------- changes */
 
-/* As the fence agent process looks for them (agents/fence/call.c). */
+/* The folders that the fence agent process searches (agents/fence/call.c). */
 static const char *const fence_dirs[] = { "/usr/sbin", "/sbin", NULL };
 
 static void hand_in(struct client *client)
@@ -384,7 +384,7 @@ client_warn(struct client *client, const char *format, ...)
 	json_array_append_new(client->warnings, json_string(text));
 }
 
-/* It is still the same change: what was asked for counts when it is asked for again. */
+/* The change stays the same: a repeated request is compared with the original one. */
 static int rename_disks(struct client *client, const struct disk_users_answer *answer,
 			struct api_error *ret_refusal)
 {
@@ -455,7 +455,7 @@ static json_t *warnings_of(const struct client *client, const Wire__Verdict *ver
 	return warnings;
 }
 
-/* What only a good answer has. */
+/* Adds the fields that only a successful answer has. */
 static void add_to_answer(const struct client *client, const Wire__Verdict *verdict, json_t *data)
 {
 	const struct state *state = core_state(client->operator->core);
@@ -629,7 +629,7 @@ static void client_receive(struct client *client)
 		json_decref(request);
 		request = NULL;
 	}
-	/* There may have been a secret in it. */
+	/* The request may have held a secret. */
 	explicit_bzero(data, (size_t)size < sizeof(data) ? (size_t)size : sizeof(data));
 	end_turn(client, begun_us);
 	if ((size_t)size > sizeof(data))

@@ -174,7 +174,7 @@ int command_only_keys(struct command_builder *writing, const char *const *keys)
 
 /* ---------------------------------------------------------------- command */
 
-/* What operators may say; everything else in the schema is between daemons. */
+/* The commands that operators may send; everything else in the schema is between daemons. */
 static const char *const bodies[] = {
 	"vm_remove", "vm_set", "vm_want", "vm_move", "vm_cancel", "vm_accept", "fence_remove",
 	"fence_test", "volume_add", "volume_remove", "volume_set", "setting_set", "node_set",
@@ -270,8 +270,8 @@ static int add_to_digest(const char *data, size_t size, void *digest)
 }
 
 /*
- * What tells a request from another one with its number. Not the command: it has what was drawn
- * or looked up for it. A secret is left out, for the digest would help to guess it.
+ * Distinguishes two requests with the same number. The command would not do: it contains random and
+ * looked-up values. A secret is left out, for the digest would help to guess it.
  */
 static uint64_t digest_asked(const json_t *request)
 {
@@ -286,7 +286,7 @@ static uint64_t digest_asked(const json_t *request)
 	return digest_finish(digest);
 }
 
-/* By its number, which the client may have given, and what it asks for. */
+/* Identifies a request by its number, which the client may have given, and its content. */
 static int command_identify(struct command_builder *writing)
 {
 	bool plan;
@@ -298,7 +298,7 @@ static int command_identify(struct command_builder *writing)
 	return command_take_id(writing, "request", &writing->id);
 }
 
-/* What has come of it since must not be taken for a reason to refuse it now. */
+/* The effects of a request must not cause its repetition to be refused. */
 static bool is_answered(const struct command_builder *writing)
 {
 	const Wire__Request *before = state_get(writing->source->state, WIRE__TABLE__TABLE_REQUEST,

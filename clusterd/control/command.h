@@ -3,9 +3,9 @@
 #define CLUSTERD_CONTROL_COMMAND_H
 
 /*
- * Makes a command of the log out of an operator's request: checks who may ask for what,
- * reads definitions, seals secrets. What it refuses it refuses with a sentence; what can
- * only be judged in order (names taken, states) is left to apply.
+ * Makes a command of the log out of an operator's request: checks who may ask for what, reads
+ * definitions, seals secrets. Each refusal has a sentence. Checks that depend on the order of the
+ * log (names taken, states) are left to apply.
  */
 
 #include <stdbool.h>

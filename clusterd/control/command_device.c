@@ -34,7 +34,7 @@ static const Wire__Disk *disk_by_target(const Wire__Essence *essence, const char
 	return NULL;
 }
 
-/* What runs may still have what the definition has no more: then that is taken, too. */
+/* Also avoids targets that the running guest still has, but the definition does not. */
 static void choose_target(const struct hardware_change *changing, char ret[HARDWARE_TARGET_SIZE])
 {
 	snprintf(ret, HARDWARE_TARGET_SIZE, "vda");
@@ -96,7 +96,7 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 	return check_source(changing, changing->runs, ret->path);
 }
 
-/* What the guest gets is what the definition has from then on. */
+/* The guest gets the device as the new definition has it. */
 static int device_plug(struct hardware_change *changing, hardware_kind kind, const char *device)
 {
 	_cleanup_(domain_edit_freep) struct hardware *after = NULL;
@@ -136,7 +136,7 @@ int command_disk_add(struct command_builder *writing)
 	return device_plug(&changing, DISK, disk.target);
 }
 
-/* What it consists of; "" if it is an empty drive. */
+/* The disk's source; "" for an empty drive. */
 static const char *disk_source(const Wire__Essence *essence, const char *target)
 {
 	const Wire__Disk *disk = disk_by_target(essence, target);

@@ -161,7 +161,7 @@ int command_fence_agent(struct command_builder *writing, const char *agent)
 	const Wire__Node *node = state_node(source->state, source->node);
 	char path[PATH_SIZE];
 
-	/* What is no name of an agent, apply refuses. */
+	/* Apply refuses an invalid agent name. */
 	if (strncmp(agent, "fence_", 6) != 0 || !text_valid_name(agent, WIRE_NAME_MAX))
 		return 0;
 	for (const char *const *dir = source->fence_dirs; *dir; dir++) {

@@ -23,7 +23,7 @@ static void drop_param(Wire__Fence *fence, size_t i)
 		(fence->n_params - i) * sizeof(*fence->params));
 }
 
-/* What calls are not given anyway, from before it was refused. */
+/* Drops parameters that were stored before they were refused; calls never get them anyway. */
 static void drop_lies(Wire__Fence *fence)
 {
 	for (size_t i = fence->n_params; i > 0; i--)
@@ -31,7 +31,7 @@ static void drop_lies(Wire__Fence *fence)
 			drop_param(fence, i - 1);
 }
 
-/* Whether it had it, also by its other name. */
+/* Returns whether the device had the parameter, also by its other name. */
 static bool forget_param(Wire__Fence *fence, const char *key)
 {
 	size_t before = fence->n_params;
@@ -140,7 +140,7 @@ static void append_lines(struct buf *out, const char *lines, const char *but)
 	}
 }
 
-/* As text; "" if it has none. */
+/* The device's secret as text; "" if it has none. */
 static int open_secret(struct command_builder *writing, const Wire__Fence *fence, struct buf *ret)
 {
 	_cleanup_(secrets_freep) struct secrets *seal = NULL;

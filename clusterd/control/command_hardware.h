@@ -25,12 +25,12 @@ int hardware_change_begin(struct command_builder *writing, const char *const *ke
 			  struct hardware_change *ret);
 void hardware_change_end(struct hardware_change *changing);
 
-/* It runs and is changed now. */
+/* The VM runs and is changed now. */
 bool hardware_change_is_live(const struct hardware_change *changing);
-/* It runs, and is changed at its next start. */
+/* The VM runs, and is changed at its next start. */
 bool hardware_change_waits(const struct hardware_change *changing);
 
-/* What is to be done to the guest, for the caller to fill in; NULL: nothing, by now. */
+/* The change to the running guest, for the caller to fill in; NULL: it is not live. */
 Wire__DomChange *changing_guest(const struct hardware_change *changing, hardware_kind kind,
 				const char *device);
 /* The definition becomes what it is to be, as the cluster keeps it, if it takes it. */

@@ -54,20 +54,20 @@ int command_only_keys(struct command_builder *writing, const char *const *keys);
 /* The VM that "name" names. */
 int command_take_vm(struct command_builder *writing, const Wire__Vm **ret);
 /*
- * A definition that the cluster takes for that VM, whose uuid it gets if it has none. What lies on
- * a volume of the cluster is not local.
+ * A definition that the cluster takes for that VM, whose uuid it gets if it has none. A file on a
+ * volume of the cluster is not local.
  */
 struct domain;
 int command_definition(struct command_builder *writing, const char *xml, const Wire__Vm *vm,
 		       struct domain **ret);
 
-/* Seals a secret for whoever has that name (clusterd/secrets.h). */
+/* Seals a secret for the device or volume of that name (clusterd/secrets.h). */
 int command_seal(struct command_builder *writing, const char *name, const char *secret,
 		 ProtobufCBinaryData *ret);
 
 /*
- * What a request says of a fence device: one parameter of its agent; a node that it fences; its
- * secret, as lines key=value, NULL if none is given; and whether the agent is on this node.
+ * The parts of a request about a fence device: one parameter of its agent; a node that it fences;
+ * its secret, as lines key=value, NULL if none is given; and whether the agent is on this node.
  */
 int command_fence_param(struct command_builder *writing, const char *key, const json_t *value);
 int command_fence_target(struct command_builder *writing, const json_t *json,
@@ -81,7 +81,7 @@ int command_volume_secret(struct command_builder *writing);
 /* Refuses what would have a node run a program. */
 int command_check_setting(struct command_builder *writing, const Wire__SettingSet *set);
 
-/* What makes the command of a request; each is one verb. */
+/* These build the command of a request, one for each verb. */
 int command_vm_add(struct command_builder *writing);
 int command_vm_edit(struct command_builder *writing);
 int command_vm_size(struct command_builder *writing);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Settings that could have a node run a program of somebody's choice. */
+/* Settings that could have a node run a program of the client's choice. */
 #include "clusterd/control/command_private.h"
 
 #include <errno.h>
@@ -32,7 +32,7 @@ static int check_uri(struct command_builder *writing, const char *uri)
 {
 	const char *end = strstr(uri, "://"), *key = strchr(uri, '?');
 
-	/* Whether it is an address at all, apply says. */
+	/* Apply checks whether it is an address at all. */
 	if (end && !word_is_listed(uri, (size_t)(end - uri), schemes, ARRAY_SIZE(schemes)))
 		return REFUSE(writing, "invalid", MSG_REQUEST_SCHEME, (int)(end - uri), uri);
 	while (key && *key) {

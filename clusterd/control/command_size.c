@@ -7,7 +7,10 @@
 #include "clusterd/control/derived_state.h"
 #include "messages/vm.h"
 
-/* One of the two: what it has, and what it may have without a start. All 0: it stays as it is. */
+/*
+ * Memory or processors: the present amount, and the most without a restart. All 0: it stays as it
+ * is.
+ */
 struct amount {
 	uint32_t now, max;
 };

@@ -145,7 +145,10 @@ static int take_vm_keys(struct command_builder *writing, Wire__Vm *vm)
 	return error;
 }
 
-/* With room for what it may get while it runs. Of what is no definition domain_read() says why. */
+/*
+ * With room for devices that are added while the VM runs. domain_read() reports an invalid
+ * definition later.
+ */
 static char *with_ports(const char *xml)
 {
 	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
@@ -169,7 +172,7 @@ int command_vm_add(struct command_builder *writing)
 	_cleanup_(freep) char *roomy = NULL;
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);
 	char uuid[SHELL_UUID_SIZE];
-	bool keep_names = false;	/* is for who renames disks (command_disk_name.h) */
+	bool keep_names = false;	/* for the code that renames disks (command_disk_name.h) */
 	const char *xml;
 	int error;
 
@@ -198,7 +201,10 @@ int command_vm_add(struct command_builder *writing)
 	return 0;
 }
 
-/* The digest that apply compares is of the text; what the edit began with may be told by either. */
+/*
+ * The digest that apply compares is of the text; the client may name the edit's base by either
+ * digest.
+ */
 static int check_digest(struct command_builder *writing, const Wire__Vm *vm, uint64_t *ret)
 {
 	uint64_t of_text = digest_bytes(vm->xml, strlen(vm->xml)), told = 0;

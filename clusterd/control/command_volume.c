@@ -10,7 +10,7 @@
 #include "csv/iscsi_target.h"
 #include "messages/volume.h"
 
-/* Where it goes, and whose it is; NULL: the command has no room for one. */
+/* The field for the secret, and its volume; NULL: the command has no such field. */
 static ProtobufCBinaryData *volume_secret_field(const Wire__Command *command,
 						const char **ret_volume)
 {

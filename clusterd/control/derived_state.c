@@ -34,7 +34,7 @@ const char *derived_name(const struct state *state, uint32_t node)
 
 	if (record)
 		return record->name;
-	/* What is told of the past has nodes that were removed since; the last one with that id. */
+	/* Old records name nodes that were removed since: take the last one with that id. */
 	for (size_t i = cluster && node ? cluster->n_gone : 0; i-- > 0;)
 		if (cluster->gone[i]->id == node)
 			return cluster->gone[i]->name;
@@ -61,7 +61,7 @@ uint64_t derived_as_of(const struct view_source *source)
 
 /* ---------------------------------------------------------------- nodes */
 
-/* Nobody has said of it yet that it is gone; that its daemon is not here, all see. */
+/* The node is not on record as gone yet, but its daemon is not a member. */
 static bool is_unseen(const struct view_source *source, const Wire__Node *node)
 {
 	return node->id != source->node && !has_bit(source->standing.members, node->id);
@@ -120,7 +120,7 @@ static const Wire__Operation *last_fencing(const struct state *state, const Wire
 	return NULL;
 }
 
-/* What its silence says about its VMs; false: nothing, and never will. */
+/* Explains what the node's silence proves about its VMs; false: nothing, now or later. */
 static bool say_self_fence(const Wire__Node *node, char *ret, size_t size)
 {
 	const Wire__SelfFence *fence = node->self_fence;
@@ -137,7 +137,7 @@ static bool say_self_fence(const Wire__Node *node, char *ret, size_t size)
 	return true;
 }
 
-/* It may only be cut off, and is left alone for now; false: it is not. */
+/* The node may only be isolated, and is not fenced yet; false: it is not. */
 static bool say_isolation(const struct view_source *source, const Wire__Node *node, char *ret,
 			  size_t size)
 {
@@ -252,7 +252,7 @@ static void why_node_lost(const struct view_source *source, const Wire__Node *no
 	snprintf(ret_why, size, "%s; %s", node->reason, fenced);
 }
 
-/* One of the cluster before a forced one does not come by itself. */
+/* A node of the cluster before a forced one does not rejoin by itself. */
 static void add_way_back(const Wire__Node *node, char *why, size_t size)
 {
 	size_t len = strlen(why);
@@ -334,7 +334,7 @@ static uint64_t max_vcpus_of(const Wire__NodeFacts *facts)
 	return facts->max_vcpus;
 }
 
-/* The most that any node has that can run VMs, up or not; 0 if one of them has not told. */
+/* The largest value among the nodes that can run VMs, up or not; 0 if one has not reported. */
 static uint64_t largest_of_nodes(const struct state *state,
 				 uint64_t (*of)(const Wire__NodeFacts *facts))
 {
@@ -398,7 +398,7 @@ int derived_size(const struct state *state, const char *name, const Wire__Essenc
 
 /* ---------------------------------------------------------------- VMs */
 
-/* Nobody can say how a VM is while the node that has it is silent. */
+/* A VM's state is unknown while its owner is silent. */
 static const Wire__Node *silent_owner(const struct view_source *source, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = vm->owner ? state_node(source->state, vm->owner) : NULL;
@@ -520,7 +520,7 @@ static void why_silent(const struct view_source *source, const Wire__Node *owner
 			 derived_node_state(source, owner));
 }
 
-/* Nodes that can look do so in a moment; one that waits for more has that said as its detail. */
+/* Nodes that can look do so in a moment; a VM that waits longer says so in its detail. */
 static bool waits_long(const struct view_source *source, const Wire__Vm *vm)
 {
 	return location_check_is_why(vm->detail) ||
@@ -569,7 +569,7 @@ bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char
 	const Wire__Vm *awaited;
 
 	ret_why[0] = '\0';
-	/* While the cluster is stopped nobody has a turn. */
+	/* While the cluster is stopped no VM has a turn. */
 	if (!source->standing.open || !vm_is_to_start(vm) || derived_vm_sought(source, vm) ||
 	    (cluster && cluster->halt))
 		return false;

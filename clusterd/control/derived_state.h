@@ -15,7 +15,7 @@
 #include "clusterd/core/core.h"
 #include "wire/limits.h"
 
-/* What is looked at, from where, and when. */
+/* The state that is shown, the node that shows it, and the time. */
 struct view_source {
 	const struct state *state;
 	struct core_standing standing;
@@ -33,7 +33,7 @@ struct view_source {
 
 enum { JUDGE_NODES = 64 };
 
-/* What a node or a VM uses, as it was told lately; NULL: that is not known. */
+/* The recently reported load of a node or a VM; NULL: unknown. */
 const struct node_load *derived_node_load(const struct view_source *source, const Wire__Node *node);
 const struct vm_load *derived_vm_load(const struct view_source *source, const Wire__Vm *vm);
 
@@ -44,13 +44,13 @@ enum { JUDGE_WHY_SIZE = WIRE_TEXT_MAX + 300 };
 const char *derived_name(const struct state *state, uint32_t node);
 
 /*
- * Without an open epoch: the wall clock time up to which the state is what the cluster agreed
- * on, which is when this node last took part in that; 0 if nobody knows. With one: 0, so that
- * what does not change reads the same each time.
+ * Without an open epoch: the wall clock time up to which the state is what the cluster agreed on,
+ * which is when this node last took part in that; 0 if unknown. With one: 0, so that what does not
+ * change reads the same each time.
  */
 uint64_t derived_as_of(const struct view_source *source);
 
-/* It is up, and its daemon is seen. */
+/* The node is up, and its daemon is a member. */
 bool derived_node_here(const struct view_source *source, const Wire__Node *node);
 /* In words of clusterctl(8): "up", "up, drained", "daemon-down", "not seen". */
 const char *derived_node_state(const struct view_source *source, const Wire__Node *node);
@@ -60,29 +60,32 @@ uint64_t derived_node_unseen(const struct view_source *source, const Wire__Node 
 void derived_node_why(const struct view_source *source, const Wire__Node *node, char *ret_why,
 		      size_t size);
 
-/* Whether what a node told of itself is so; if not, when it was, wall clock: 0 = nobody knows. */
+/*
+ * Whether a node's reported facts are current; if not, when they were, by the wall clock: 0 =
+ * unknown.
+ */
 bool derived_facts_current(const struct view_source *source, const Wire__Node *node);
 uint64_t derived_facts_as_of(const struct view_source *source, const Wire__Node *node);
 
 /*
- * What is wrong with the size of a VM, as a sentence: -ENOSPC if no node could ever run it, -EDOM
- * if none has so much, 0 and nothing if all is well, or a node has not told what it has.
+ * Checks the size of a VM, with a sentence: -ENOSPC if no node could ever run it, -EDOM if none has
+ * so much, 0 and nothing if all is well, or a node has not reported its size.
  */
 int derived_size(const struct state *state, const char *name, const Wire__Essence *essence,
 		 struct buf *out);
 
 /*
- * The most memory that a node has for VMs, be it up or not, in huge pages for one that wants these;
- * -1 = one has not told.
+ * The most memory that a node has for VMs, be it up or not, in huge pages for a VM that wants
+ * these; -1 = a node has not reported.
  */
 int64_t derived_memory_max(const struct state *state, const Wire__Essence *essence);
 
-/* Nobody runs it, nor is about to. */
+/* No node runs the VM or is about to. */
 bool derived_vm_at_rest(const Wire__Vm *vm);
 /*
- * Is what the records say of VMs what is so, as far as the cluster knows? Without an open epoch
- * others may have done anything since, or this node's kernel may be another one; but while an epoch
- * merely gives way to the next, and a majority of the voters is here, nobody does.
+ * Are the records of VMs current, as far as the cluster knows? Without an open epoch other nodes
+ * may have done anything since, or this node's kernel may be another one; but while an epoch merely
+ * gives way to the next, and a majority of the voters is here, no node acts.
  */
 bool derived_knows(const struct view_source *source);
 
@@ -95,21 +98,18 @@ const char *derived_vm_state(const struct view_source *source, const Wire__Vm *v
 /* The state it had when that was known last; "": it is known, or its node alone is silent. */
 const char *derived_vm_last_known(const struct view_source *source, const Wire__Vm *vm);
 /*
- * Of one that is unknown: what it was last, or what is with the node that does not speak, and
- * what to do. Else "".
+ * For a VM in an unknown state: its last state, or what is wrong with its silent node, and what to
+ * do. Else "".
  */
 void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		    size_t size);
-/*
- * Why it is not as it should be, by its record; but whom it waits for until it may be started is
- * told as it is now.
- */
+/* Why the VM is not as wanted, by its record; but what its start waits for is given as of now. */
 void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, char *ret_detail,
 		       size_t size);
 
 /*
- * Of one that is to start and whose turn has not come: a clause that says what it waits for. False:
- * that is not so, or nothing is known.
+ * For a VM that waits for its turn to start: a clause that says what it waits for. False: it does
+ * not wait, or nothing is known.
  */
 bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		      size_t size);

@@ -23,7 +23,7 @@ struct pair {
 	char *vm, *other;		/* "": there is none, and its name alone is asked for */
 };
 
-/* It is there until its process is dead: of one that hangs in the kernel nobody waits for that. */
+/* A question exists until its process is dead; nothing waits for one that hangs in the kernel. */
 struct question {
 	struct question *next;
 	struct disk_users *users;
@@ -31,12 +31,12 @@ struct question {
 	uint32_t node;
 	struct pair *pairs;		/* those of one disk are neighbours */
 	size_t pairs_n;
-	size_t asked, answered;		/* … the process was asked about, and has told of */
+	size_t asked, answered;		/* … the process was asked about, and has answered */
 	struct disk_name *names;
 	size_t names_n;
 	struct agent_process *child;
 	struct runtime_timer timer;
-	disk_users_fn *done;		/* NULL: nobody waits for it */
+	disk_users_fn *done;		/* NULL: no caller waits */
 	void *context;
 };
 
@@ -122,7 +122,7 @@ static bool has_so(const Wire__Essence *essence, const Wire__Disk *disk)
 	return false;
 }
 
-/* By a name that another node gave it, which ran the VM: what is called so here is another disk. */
+/* The disk was named on another node that ran the VM: here that name means another disk. */
 static bool is_of_elsewhere(const struct question *question, const struct state *state,
 			    const Wire__Vm *own, const Wire__Disk *disk)
 {
@@ -145,7 +145,7 @@ static void add_pair(struct question *question, const Wire__Disk *disk, const ch
 		(struct pair){ disk->source, mem_strdup(vm), mem_strdup(other) };
 }
 
-/* Its images are read by the guest that has the newer ones which are built on them. */
+/* A guest also reads the backing files of its images. */
 static void add_chain(struct question *question, const Wire__Disk *disk, const char *vm,
 		      const Wire__Disk *of)
 {
@@ -155,8 +155,8 @@ static void add_chain(struct question *question, const Wire__Disk *disk, const c
 }
 
 /*
- * By which it can be seen here. elsewhere: the node on which a VM has it, whose /dev/sdb is another
- * one; NULL: it is this one. NULL: nobody knows.
+ * The disk's name on this node; NULL: unknown. elsewhere: the node on which a VM has the disk,
+ * whose /dev/sdb is another one; NULL: this node.
  */
 static const char *name_here(const Wire__Disk *disk, const Wire__Node *elsewhere)
 {
@@ -167,7 +167,7 @@ static const char *name_here(const Wire__Disk *disk, const Wire__Node *elsewhere
 	return name && *name && domain_disk_has_path(disk) ? name : NULL;
 }
 
-/* Those that have the same name are refused by apply, which needs no look at them. */
+/* Apply refuses disks with the same name, and needs no probe for them. */
 static void add_pairs(struct question *question, const Wire__Disk *disk, const Wire__Vm *vm,
 		      const Wire__Essence *essence, const Wire__Node *elsewhere)
 {
@@ -200,7 +200,7 @@ static void collect_for(struct question *question, const Wire__Disk *disk,
 	}
 }
 
-/* Of those that it gets; what it has was judged before. */
+/* Only for disks that the VM gains; its present ones were checked before. */
 static void question_collect_pairs(struct question *question, const struct state *state)
 {
 	const char *name = "";
@@ -280,7 +280,7 @@ static void question_refuse(struct question *question, const struct pair *pair)
 	question_finish(question, why, NULL);
 }
 
-/* Each page of a disk tells it again. */
+/* Each page of a disk repeats its lasting name. */
 static void hear_name(struct question *question, const char *passing, const char *lasting)
 {
 	size_t n = question->names_n;

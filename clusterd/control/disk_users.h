@@ -5,10 +5,10 @@
 /*
  * Disk users: has another VM a disk already that a definition is to get, by whatever name?
  *
- * Apply compares names, which mean the same on all nodes. That /dev/sdb is
- * /dev/disk/by-id/wwn-0x6001, or that a link leads to an image, can be seen on a node alone, and
- * looking may block: so a process of its own does it (migrate/libvirt/same_disk.h) before the
- * command is handed in. What this node does not see is known by its name alone.
+ * Apply compares names, which mean the same on all nodes. Only a node can see that /dev/sdb is
+ * /dev/disk/by-id/wwn-0x6001, or that a link leads to an image, and looking may block: so a process
+ * of its own does it (migrate/libvirt/same_disk.h) before the command is handed in. A disk that
+ * this node does not see is known by its name alone.
  */
 
 #include <stdbool.h>
@@ -19,7 +19,7 @@
 struct disk_users;
 
 enum {
-	DISK_USERS_MS = 5000,		/* for the process; then nobody knows */
+	DISK_USERS_MS = 5000,		/* for the process; then the answer is unknown */
 	DISK_USERS_LOOKS_MAX = 8,	/* at once, with those that hang in the kernel */
 };
 
@@ -43,7 +43,7 @@ typedef void disk_users_fn(void *context, const struct disk_users_answer *answer
 /* dir: where agents are. All borrowed. */
 struct disk_users *disk_users_new(const struct runtime *shell, const char *dir,
 				  const char *libvirt_uri);
-/* Nobody is told any more. NULL is fine. */
+/* No callback runs any more. NULL is fine. */
 void disk_users_free(struct disk_users *users);
 
 /*
@@ -52,7 +52,7 @@ void disk_users_free(struct disk_users *users);
  */
 bool disk_users_ask(struct disk_users *users, const struct state *state, uint32_t node,
 		    const Wire__Command *command, disk_users_fn *done, void *context);
-/* Whoever asked with that context is not told any more. */
+/* Callbacks with that context do not run any more. */
 void disk_users_forget(struct disk_users *users, const void *context);
 
 #endif

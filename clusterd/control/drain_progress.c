@@ -57,7 +57,7 @@ bool drain_course(const struct view_source *source, const Wire__Node *node,
 		ret->left++;
 		drain_estimate_add_vm(source, node, vm, &pace);
 	}
-	/* One may have come since, whose migration had begun before. */
+	/* A VM may have arrived since, by a migration that had begun before. */
 	if (ret->vms < ret->left)
 		ret->vms = ret->left;
 	ret->ms = move_time_all(&pace);

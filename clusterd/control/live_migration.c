@@ -6,7 +6,7 @@
 #include "clusterd/core/state/record.h"
 #include "messages/vm.h"
 
-/* By what a line of domain/hardware_devices.c begins with. */
+/* Goes by the start of a line of domain/hardware_devices.c. */
 static const char *device_obstacle(const Wire__Essence *essence)
 {
 	static const struct {

@@ -3,8 +3,8 @@
 #define CLUSTERD_CONTROL_LIVE_MIGRATION_H
 
 /*
- * Live: what keeps a VM that runs from being moved so, though another node could take it. What QEMU
- * lets go or not depends on its guest, too, so that it is told, and tried all the same.
+ * Obstacles to the live migration of a running VM, though another node could take it. QEMU's
+ * decision also depends on the guest, so an obstacle is reported and the migration is still tried.
  */
 
 #include "base/buf.h"

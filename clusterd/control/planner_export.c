@@ -50,7 +50,7 @@ static json_t *links_of(const struct state *state, uint32_t from)
 }
 
 /*
- * With its VMs, which the planner takes away from that again
+ * Includes the node's VMs, which the planner subtracts again
  * (clusterctl/plan/cluster_model_read.c).
  */
 static int64_t busy_processors(const struct view_source *source, const Wire__Node *node)

@@ -40,9 +40,9 @@ struct client {
 	struct read_request *reading;
 	uint64_t tag;			/* of the change it waits for; 0: it is not handed in yet */
 	Wire__Command *command;		/* that change until then */
-	json_t *request;		/* … as it was asked for; NULL: nobody looks at disks */
+	json_t *request;		/* … as it was asked for; NULL: no disk check */
 	bool plan;			/* it is only to be judged */
-	json_t *warnings;		/* to be said with its answer; NULL: none */
+	json_t *warnings;		/* sent with its answer; NULL: none */
 	char *unsent;			/* one record that did not fit into the socket */
 	size_t unsent_size;
 	int unsent_fd;			/* goes with it; -1: none does */
@@ -69,7 +69,7 @@ struct control {
 	size_t clients_n, strangers_n;
 	uint64_t next_tag;
 	struct runtime_timer check_timer;
-	struct disk_users *disk_users;	/* NULL: nobody looks */
+	struct disk_users *disk_users;	/* NULL: disks are not checked */
 	struct rate_limit turns;	/* of strangers */
 	struct runtime_timer turn_timer;
 };
@@ -90,12 +90,12 @@ void control_client_answer(struct client *client, const Wire__Verdict *verdict);
 void control_client_backed_up(struct client *client);
 /* Reads on: as many pages as it takes, not more than its turn; woken again for the next. */
 void control_client_go_on(struct client *client);
-/* It has a turn, for which it had to wait. */
+/* The client gets the turn that it waited for. */
 void control_client_take_turn(struct client *client);
-/* Somebody waits for a turn. */
+/* A client waits for its turn. */
 void control_wait_turn(struct control *operator);
 
-/* Of the loop: the client can be read from or written to, or is gone. */
+/* Called by the loop: the client can be read from or written to, or is gone. */
 int32_t control_client_on_event(int32_t fd, int32_t revents, void *context);
 
 #endif

@@ -14,7 +14,7 @@
 #include "fence/unsafe_param.h"
 #include "messages/fence.h"
 
-/* Nobody wants it started elsewhere. */
+/* The VM is not meant to fail over. */
 static const char *not_meant(const Wire__Vm *vm)
 {
 	bool is_off = vm->phase == WIRE__VM__PHASE__OFF || vm->phase == WIRE__VM__PHASE__FAILED;
@@ -26,7 +26,7 @@ static const char *not_meant(const Wire__Vm *vm)
 	return vm->wanted == WIRE__VM__WANTED__STOPPED && is_off ? MSG_PROTECT_OFF : NULL;
 }
 
-/* What is in its own way: its node's death would not be followed by a start. */
+/* Why the VM's own state would prevent a start after its node's death. */
 static const char *not_running(const struct view_source *source, const Wire__Vm *vm)
 {
 	if (vm->wanted == WIRE__VM__WANTED__STOPPED)
@@ -42,7 +42,7 @@ static const char *not_running(const struct view_source *source, const Wire__Vm 
 	return source->standing.open ? NULL : MSG_PROTECT_NO_QUORUM;
 }
 
-/* What is in the way of a proof through this device. */
+/* Explains why this device cannot give a proof. */
 static void say_device(const struct state *state, const Wire__Fence *fence, uint32_t node,
 		       bool has_failed, char *ret_why, size_t size)
 {
@@ -145,7 +145,7 @@ void protect_node(const struct state *state, uint32_t node, char *ret_why, size_
 		snprintf(ret_why, size, MSG_PROTECT_NO_RESET, record->name);
 }
 
-/* Could somebody else open the password of its device? */
+/* Could another node decrypt the password of the owner's fence device? */
 static bool others_have_key(const struct view_source *source, const Wire__Node *owner,
 			    char *ret_why, size_t size)
 {
@@ -204,7 +204,7 @@ static size_t voters_present(const struct view_source *source, uint64_t among)
 	return n;
 }
 
-/* Of two that are in an open epoch together, either may go on alone once the other is off. */
+/* If two voters share an open epoch, either may go on alone once the other is off. */
 static size_t voters_needed(const struct view_source *source)
 {
 	size_t n = state_cluster(source->state)->n_voters;
@@ -214,7 +214,7 @@ static size_t voters_needed(const struct view_source *source)
 }
 
 /*
- * Would those who are left still decide, and act? Why not is the same for the VMs of all nodes
+ * Would the remaining nodes still decide, and act? The reason is the same for the VMs of all nodes
  * whose loss is too much, so that it is one cause.
  */
 static bool others_can_act(const struct view_source *source, const Wire__Node *owner,
@@ -312,8 +312,8 @@ static bool path_is_on_volume(const struct state *state, const char *path)
 
 /*
  * A file that no volume vouches for, by its path or by libvirt's pool and volume: another node may
- * have one of that name, but not what the guest wrote into this one. Of those that are only read,
- * nodes tell whether they have them.
+ * have one of that name, but not what the guest wrote into this one. Nodes report whether they have
+ * read-only files.
  */
 static bool is_stray(const struct state *state, const Wire__Disk *disk)
 {
@@ -327,14 +327,14 @@ static bool has_passing_name(const struct state *state, const Wire__Disk *disk)
 	return domain_path_is_passing(disk->source) && !disk->cdrom;
 }
 
-/* Whether another node has the same device under that name nothing tells. */
+/* Nothing shows whether another node has the same device under that name. */
 static bool is_device(const struct state *state, const Wire__Disk *disk)
 {
 	return disk->source[0] && is_kind(disk, "block") && !has_passing_name(state, disk) &&
 	       !path_is_on_volume(state, disk->source);
 }
 
-/* What the page cache of one node has, another one does not see. */
+/* A node does not see the page cache of another. */
 static bool is_cached(const struct state *state, const Wire__Disk *disk)
 {
 	return disk->source[0] && !disk->readonly && !is_kind(disk, "network") &&
@@ -372,7 +372,7 @@ bool protect_advise(const struct state *state, const Wire__Vm *vm, size_t which,
 	_cleanup_(buf_free) struct buf names = { 0 };
 	size_t n = 0;
 
-	/* One that is bound to its node need not be anywhere else. */
+	/* A VM that is bound to its node need not be anywhere else. */
 	for (size_t i = 0; vm->essence && !vm->no_ha && i < vm->essence->n_disks; i++) {
 		const Wire__Disk *disk = vm->essence->disks[i];
 

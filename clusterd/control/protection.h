@@ -14,8 +14,8 @@
 #include "clusterd/control/derived_state.h"
 
 /*
- * NOT_MEANT: nobody wants that. Why as a few words, but for PROTECTED. Room on the other nodes is
- * not looked at.
+ * NOT_MEANT: no failover is wanted. The reason is a few words, except for PROTECTED. Room on the
+ * other nodes is not looked at.
  */
 enum protection { PROTECTED, NOT_PROTECTED, PROTECTION_NOT_MEANT };
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
@@ -23,8 +23,8 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 
 /*
  * Why the death of a node could not be proven though there is a device for it, as the last test of
- * that failed, or its watchdog did not reset it: whoever runs VMs there next should know; or why it
- * can prove nobody's. Else "".
+ * that failed, or its watchdog did not reset it; or why it can prove no other node's death. This
+ * matters before VMs run there again. Else "".
  */
 void protect_node(const struct state *state, uint32_t node, char *ret_why, size_t size);
 
@@ -36,8 +36,8 @@ void protect_node(const struct state *state, uint32_t node, char *ret_why, size_
 void protect_voters(const struct view_source *source, char *ret_why, size_t size);
 
 /*
- * What an administrator should mend of a VM's disks, one sentence of each kind: whether there is
- * that one, and the sentence behind what is in out.
+ * Advice on a VM's disks, one sentence of each kind. Returns whether that kind applies, and appends
+ * its sentence to out.
  */
 enum { PROTECT_ADVICES = 4 };
 bool protect_advise(const struct state *state, const Wire__Vm *vm, size_t which, struct buf *out);

@@ -52,7 +52,7 @@ struct verb {
 	const struct view_table *view;
 	json_t *(*make)(const struct view_source *source, const void *record);
 	Wire__Survey__Subject subject;	/* of what all nodes are asked */
-	bool changes;			/* it is for who may change the cluster */
+	bool changes;			/* needs the right to change the cluster */
 };
 
 struct read_request {
@@ -100,7 +100,7 @@ static size_t size_of(const json_t *json)
 	return json_dumpb(json, NULL, 0, JSON_COMPACT);
 }
 
-/* What is larger than a record may be loses its largest parts, and says so. */
+/* An item that is too large for a record loses its largest parts, and says so. */
 static void make_fit(json_t *item)
 {
 	static const char *const parts[] = { "xml", "live", "essence", "facts", "marks",
@@ -178,7 +178,7 @@ static void begin_events(struct read_request *reading, const struct state *state
 		reading->next = reading->after + 1;
 		return;
 	}
-	/* With none of the past asked for, only what comes is followed. */
+	/* If no past events are asked for, only new ones follow. */
 	if (count > 0 && reading->limit == 0)
 		reading->next = record_id(state_at(state, WIRE__TABLE__TABLE_EVENT, count - 1)) + 1;
 	else if (count > reading->limit)
@@ -299,8 +299,9 @@ static int page_vm(struct read_request *reading, const struct view_source *sourc
 }
 
 /*
- * With the mark: libvirt's hook then knows whose guest it is, whoever starts it and whether this
- * daemon answers or not. Generation 0 is nobody's right. What comes back is read without it.
+ * With the mark: libvirt's hook then knows whose guest it is, however it is started and whether
+ * this daemon answers or not. Generation 0 gives no right. The mark is dropped when the XML comes
+ * back.
  */
 static void marked_xml(const Wire__Vm *vm, const char *xml, struct buf *out)
 {
@@ -401,7 +402,10 @@ static json_t *answer_of(const struct read_request *reading, const struct view_s
 	return json;
 }
 
-/* A witness has no volumes, who is away cannot be asked, and a drill is for those that it names. */
+/*
+ * A witness has no volumes, an absent node cannot be asked, and a drill is for the nodes that it
+ * names.
+ */
 static bool is_asked(const struct read_request *reading, const struct view_source *source,
 		     const Wire__Node *node)
 {
@@ -463,8 +467,8 @@ static int page_survey(struct read_request *reading, const struct view_source *s
 }
 
 /*
- * Also of a volume that is yet to be made: its LUN is empty, and not for that. What a drill has
- * left there may go, as the volume has to wait for it.
+ * Also refuses the LUN of a volume that is yet to be made: it is empty, but reserved. A drill's
+ * leftovers there may go, as the volume has to wait for it.
  */
 static int page_drill(struct read_request *reading, const struct view_source *source,
 		      json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)

@@ -29,23 +29,23 @@ int refuse_vm(struct api_error *refusal, const char *name);
 
 struct cluster_query;
 
-/* What is read. */
+/* The source of the answers. */
 struct read_source {
 	const struct core *core;
 	uint32_t node;		/* own id */
 	uint64_t wall_ms;	/* now */
 	uint64_t closed_ms;	/* as in derived_state.h */
 	const uint64_t *unseen_ms;
-	struct cluster_query *survey;	/* NULL: nobody can ask for LUNs */
-	bool behind;		/* Corosync has told more than the core has heard */
-	bool stranger;		/* who asks may not change anything, and learns no secret */
+	struct cluster_query *survey;	/* NULL: no queries for LUNs */
+	bool behind;		/* Corosync has delivered more than the core has read */
+	bool stranger;		/* the client may change nothing, and learns no secret */
 	uint64_t page_ms;	/* after so long a page of a list ends; 0: when it is full */
 };
 
 struct read_request;
 
 bool read_request_knows(const char *verb);
-/* False: it is for who may change the cluster, though it goes into no record. */
+/* False: the verb needs the right to change the cluster, though it changes no record. */
 bool read_request_is_for_all(const char *verb);
 
 /* -EINVAL with a refusal: keys that are missing, unknown or of a wrong type. */

@@ -142,7 +142,7 @@ static void client_admit(struct control *operator, int fd, const struct unix_pee
 	_cleanup_(freep) char *text = NULL;
 	json_t *full;
 
-	/* Those that went away only wait for the sweep. */
+	/* Clients that went away only wait for the sweep. */
 	if (clients_are_at_limit(operator, peer)) {
 		runtime_timer_stop(operator->shell, &operator->check_timer);
 		clients_sweep(operator);

@@ -7,7 +7,7 @@
  * Questions are answered from the core's state at once, in pages; changes become
  * EVENT_CLIENT and are answered when the core answers.
  *
- * Clients are bounded in number, in size and in time; whoever does not read is closed.
+ * Clients are bounded in number, in size and in time; one that does not read is closed.
  */
 
 #include <stdbool.h>
@@ -21,7 +21,7 @@ struct cluster_query;
 
 enum {
 	OPERATOR_CLIENTS_MAX = 64,
-	OPERATOR_STRANGERS_MAX = 48,	/* of them; the rest is kept for those who may change */
+	OPERATOR_STRANGERS_MAX = 48,	/* of them; the rest is kept for trusted clients */
 	OPERATOR_REQUEST_MAX = 64 * 1024,
 	OPERATOR_RECORD_MAX = 60 * 1024,
 	OPERATOR_ANSWER_MS = 30000,	/* then the outcome of a change is unknown */
@@ -34,12 +34,12 @@ enum {
 struct control_config {
 	const char *run_dir;
 	const char *secret_key;
-	struct cluster_query *survey;	/* NULL: nobody can ask for LUNs */
+	struct cluster_query *survey;	/* NULL: no queries for LUNs */
 	const char *agent_dir;	/* NULL: disks are known by their names alone */
 	const char *libvirt_uri;
-	bool read_all;		/* everybody may read */
+	bool read_all;		/* every user may read */
 	uint64_t boot_id;
-	/* Has Corosync told more than the core has heard? NULL: never. */
+	/* Has Corosync delivered more than the core has read? NULL: never. */
 	bool (*is_behind)(void *context);
 	void *context;
 };
@@ -53,7 +53,7 @@ void control_free(struct control *operator);
 /* Until then every request is answered with not-ready. */
 void control_set_core(struct control *operator, const struct core * core, uint32_t node);
 
-/* What backups are made of; started, and there until control_free. */
+/* The store for backups; started, and there until control_free. */
 void control_set_store(struct control *operator, struct store * store);
 /* After each store_poll: a backup may be made. */
 void control_store_told(struct control *operator);
@@ -61,10 +61,13 @@ void control_store_told(struct control *operator);
 /* The core's answer to an EVENT_CLIENT; unknown tags are of clients that went away. */
 void control_answer(struct control *operator, uint64_t tag, const Wire__Verdict *verdict);
 
-/* After each step of the core: it may have lost touch with the cluster, and when is told. */
+/*
+ * After each step of the core: it may have lost touch with the cluster, and the time of that is
+ * noted.
+ */
 void control_stepped(struct control *operator);
 
-/* There are new events: for those who follow them. */
+/* Sends new events to the clients that follow them. */
 void control_news(struct control *operator);
 
 #endif

@@ -15,12 +15,12 @@
 
 #include "clusterd/control/derived_state.h"
 
-/* What a value is in JSON. */
+/* The JSON type of a value. */
 enum view_type {
 	TEXT,
 	TEXTS, /* an array of them */
 	WORD,  /* one of those that the schema has */
-	ID,    /* a text, "0x…": nobody counts with it */
+	ID,    /* a text, "0x…": not for arithmetic */
 	NUMBER,
 	NUMBERS,
 	BOOLEAN,
@@ -50,7 +50,7 @@ struct view_table {
 	const char *title;                        /* its heading in doc/operator.md */
 	const ProtobufCMessageDescriptor *record; /* NULL: a function makes the whole object */
 	const struct view_field *fields;
-	/* What clusterd keeps for itself. Version 1.0 has shown it, so it stays; NULL: nothing. */
+	/* Internal fields. Version 1.0 showed them, so they stay; NULL: none. */
 	const struct view_field *internal;
 	const struct view_table *like;
 };
@@ -84,7 +84,7 @@ void view_set_bool(json_t *object, const char *name, bool yes);
 /* For view_field.make. */
 json_t *view_text(const char *text);
 json_t *view_number(uint64_t number);
-/* Left out: whoever asks for the object adds the field. */
+/* Left out: the caller adds the field. */
 json_t *view_added(const struct view *view);
 json_t *view_current(const struct view *view);
 json_t *view_as_of(const struct view *view);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators see of the answers to a question to all nodes, and of the last validation. */
+/* The operator's view of the answers to a question to all nodes, and of the last validation. */
 #include "clusterd/control/view.h"
 
 static const struct view_field lun_fields[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators see of events and incidents. */
+/* The operator's view of events and incidents. */
 #include "clusterd/control/view.h"
 
 #include <stdio.h>

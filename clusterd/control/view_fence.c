@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators see of a fence device. */
+/* The operator's view of a fence device. */
 #include "clusterd/control/view.h"
 
 static const struct view_field param_fields[] = {

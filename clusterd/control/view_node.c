@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators see of a node. */
+/* The operator's view of a node. */
 #include "clusterd/control/view.h"
 
 #include "base/cleanup.h"
@@ -361,7 +361,7 @@ static json_t *view_node_ring_file(const struct view *view)
 	return json;
 }
 
-/* Where guests' memory is sent to, if by migration.network. */
+/* The address for guests' memory, if migration.network is set. */
 static json_t *view_node_migration_address(const struct view *view)
 {
 	const struct state *state = view->source->state;

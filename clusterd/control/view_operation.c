@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators see of an operation, and of a migration's progress. */
+/* The operator's view of an operation, and of a migration's progress. */
 #include "clusterd/control/view.h"
 
 #include "clusterd/core/state/record.h"

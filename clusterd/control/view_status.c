@@ -18,7 +18,7 @@
 
 enum { LIST_MAX = 20, WARNINGS_MAX = 10, WORD_SIZE = 40 };
 
-/* What there is to say of VMs, for which each of them is looked at once. */
+/* Totals over all VMs, gathered in one pass. */
 struct status_vms {
 	uint64_t protected, power_loss;
 	json_t *phases, *states, *last_known, *unprotected;
@@ -347,7 +347,7 @@ static json_t *status_unprotected(const struct view *view)
 
 /* ---------------------------------------------------------------- status */
 
-/* What is known without a quorum says nothing about it. */
+/* Without quorum the records say nothing about headroom. */
 static json_t *status_room(const struct view *view)
 {
 	const struct view_source *source = view->source;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators see of a VM. */
+/* The operator's view of a VM. */
 #include "clusterd/control/view.h"
 
 #include "base/cleanup.h"
@@ -262,7 +262,7 @@ static json_t *view_vm_cpu(const struct view *view)
 	return view_text(cpu_mode_word(view->record));
 }
 
-/* By name: their ids say nothing to anybody. */
+/* By name: ids mean nothing to a reader. */
 static json_t *view_vm_after(const struct view *view)
 {
 	const Wire__Vm *vm = view->record;

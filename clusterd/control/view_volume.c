@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators see of a volume. */
+/* The operator's view of a volume. */
 #include "clusterd/control/view.h"
 
 #include <string.h>
@@ -16,7 +16,7 @@ enum { WORD_SIZE = 40 };
 /* ---------------------------------------------------------------- a node's way to it */
 
 /*
- * What a node that is not up last said of its access no longer holds. NULL: it does, or the daemon
+ * The last reported access of a node that is not up no longer holds. NULL: it does, or the daemon
  * alone is down, and the node has not booted since.
  */
 static const char *view_member_access(const struct view *view, const char **ret_reason)
@@ -161,7 +161,7 @@ static bool view_node_reports(const Wire__Node *node, const Wire__Volume *volume
 	return false;
 }
 
-/* The nodes that run VMs and can look, by what they have last said. */
+/* The nodes that run VMs and can look, by their last reports. */
 static json_t *view_volume_nodes(const struct view *view, bool there)
 {
 	const struct state *state = view->source->state;

@@ -56,7 +56,7 @@ static void show_text(json_t *json, const char *field, const char *text)
 	json_object_set_new(json, field, message_text_json(text));
 }
 
-/* What clusterctl knows by its key, where version 1.0 has written the sentence. */
+/* Restores the messages that clusterctl knows by key, where version 1.0 wrote the sentence. */
 static bool restore_old_message(const char *field, const json_t *value, struct buf *out)
 {
 	static const char *const messages[] = {
