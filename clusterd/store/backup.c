@@ -76,8 +76,8 @@ static int copy_open_file(struct copying *copying)
 }
 
 /*
- * Its header is the store's, and says that there is a write-ahead log. There is none, and whoever
- * looks into the copy is not to make one (sqlite.org/fileformat2.html, 1.3.3).
+ * Its header is the store's, and says that there is a write-ahead log. There is none, and a reader
+ * of the copy is not to make one (sqlite.org/fileformat2.html, 1.3.3).
  */
 static int end_log(struct copying *copying)
 {
@@ -142,7 +142,7 @@ static int check_version(struct store *copy)
 	return error;
 }
 
-/* As it is opened and read when it is restored: structure, schema, checksums and sums. */
+/* Reads the copy as a restore would: structure, schema, checksums and sums. */
 static int copy_verify(sqlite3 *db)
 {
 	struct store copy = { .db = db };
@@ -186,7 +186,7 @@ static void copying_free(struct copying *copying)
 	free(copying);
 }
 
-/* The last thing that its thread does with it. */
+/* The last use of the copy by its thread. */
 static void copy_publish_result(struct copying *copying, int error)
 {
 	struct store *store = copying->store;
@@ -321,7 +321,7 @@ static bool is_over(const struct copying *copying)
 	return copying->state == DONE || copying->state == FAILED;
 }
 
-/* One that was cancelled and has ended is taken away when somebody looks. */
+/* A cancelled copy that has ended is freed at the next call. */
 static void copy_free_cancelled(struct store *store)
 {
 	struct copying *copying = NULL;

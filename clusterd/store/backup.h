@@ -28,14 +28,14 @@ struct store_backup {
 	uint64_t index, epoch;		/* of the last entry that is applied in it */
 };
 
-/* Of a store that was started. -EBUSY: one is being made. */
+/* The store must be started. -EBUSY: a backup is being made. */
 int store_backup_begin(struct store *store);
 /*
- * What has become of it; asked when store_fd is readable. -EAGAIN: it is being made; -ENOENT: there
+ * The backup's result; asked when store_fd is readable. -EAGAIN: it is being made; -ENOENT: there
  * is none; else 0, or -errno with a sentence, and it is over.
  */
 int store_backup_poll(struct store *store, struct store_backup *ret, char *ret_why, size_t size);
-/* Nobody waits for it any more. It ends by itself, and the next one can be begun after that. */
+/* Abandons the backup. It ends by itself, and the next one can be begun after that. */
 void store_backup_cancel(struct store *store);
 
 #endif

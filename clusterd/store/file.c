@@ -170,11 +170,11 @@ void store_freeze(struct store *store, bool yes)
 }
 
 /*
- * What was read is not on disk yet for that: a daemon that was killed, or whose fsync failed, may
- * have left a transaction that only the page cache knows. Nobody has been told of it, but who
- * reads it takes it for durable. Moved out of the log and synced it is. The log is written anew
- * before, because a later fsync does not bring back what one that failed has lost, and without it
- * a database that is half brought up would be nothing.
+ * Readable data need not be on disk: a daemon that was killed, or whose fsync failed, may have left
+ * a transaction that only the page cache knows. It was never reported, but a reader takes it for
+ * durable. A checkpoint and a sync make it so. The log is written anew before, because a later
+ * fsync does not bring back what one that failed has lost, and without it a database that is half
+ * brought up would be nothing.
  */
 int store_settle(struct store *store)
 {
@@ -269,9 +269,9 @@ static int move_file(const char *dir, const char *suffix, const char *to)
 }
 
 /*
- * The database goes first: without its log it could pass for an older one that is whole. A log
- * that is left alone is removed by SQLite. "-shm" is not there with exclusive locking, but may be
- * left by somebody's sqlite3 shell.
+ * The database goes first: without its log it could pass for an older one that is whole. A log that
+ * is left alone is removed by SQLite. "-shm" is not there with exclusive locking, but may be left
+ * by an sqlite3 shell.
  */
 int store_set_aside(const char *dir, char *ret_name, size_t size)
 {

@@ -3,7 +3,7 @@
 
 static int load_record(void *context, uint32_t table, uint64_t id, const void *data, size_t size)
 {
-	/* Whether one that cannot be read is damaged, core_load_done knows. */
+	/* core_load_done decides whether an unreadable record is damage. */
 	core_load_record(context, table, id, data, size);
 	return 0;
 }

@@ -2,8 +2,10 @@
 #ifndef CLUSTERD_STORE_PRIVATE_H
 #define CLUSTERD_STORE_PRIVATE_H
 
-/* What the files of the store share: the file (file.c), its write-ahead log (wal.c),
- * its tables (schema.c), reading it (read.c), and the thread that writes (store.c). */
+/*
+ * Shared by the files of the store: the file (file.c), its write-ahead log (wal.c), its tables
+ * (schema.c), reading it (read.c), and the thread that writes (store.c).
+ */
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -41,9 +43,8 @@ struct store {
 };
 
 /*
- * What the thread does with all that was submitted, or, if nothing was, when nothing comes for a
- * while: without a thread, for a simulator. After an error store_poll tells it, and there is no
- * other round.
+ * One round of the writer without a thread, for a simulator: writes all that was submitted, or else
+ * does the idle work. After an error store_poll reports it, and there is no other round.
  */
 int store_write_round(struct store *store);
 
@@ -55,7 +56,7 @@ int store_ask(struct store *store, const char *sql, uint64_t *ret);
 /* Opens or makes the file in store->dir and its writer. Errors as store_open. */
 int store_open_file(struct store *store, const struct store_schema *schema, char *ret_why,
 		    size_t size);
-/* Of a file that is open and not written to: -EBADMSG if its log is spoiled, not cut off. */
+/* For a file that is open and not written to: -EBADMSG if its log is spoiled, not cut off. */
 int store_wal_check(struct store *store, bool *ret_empty);
 /* Writes what is in it once more, and syncs it. */
 int store_wal_renew(struct store *store);
@@ -78,7 +79,7 @@ void store_copy_turn(struct store *store);
 void store_copy_free(struct store *store);
 /* Wakes the loop: there is something to poll for. */
 void store_tell(struct store *store);
-/* Of a disk; never 0. */
+/* A random disk id; never 0. */
 uint64_t store_random_id(void);
 /* Makes durable what can be read, and the log empty. */
 int store_settle(struct store *store);

@@ -56,7 +56,7 @@ static int read_version(struct store *store, uint64_t *ret_version, bool *ret_em
 		return error;
 	*ret_version = version;
 	*ret_empty = version == 0 && mark == 0 && tables == 0;
-	/* One that only newer SQLites may write is none of ours, whose file can be written. */
+	/* The file is writable, so a read-only database has a newer SQLite's format: not ours. */
 	if (!sqlite3_db_readonly(store->db, "main") &&
 	    (*ret_empty || (version > 0 && version <= 255 && mark == store_schema_mark(version))))
 		return 0;
@@ -106,7 +106,7 @@ static int digest_expected(const struct store_schema *schema, uint64_t *ret_dige
 /*
  * SQLite keeps tables as the text that made them, without a checksum, and takes "INTEGER xRIMARY
  * KEY" for a type: rows that are replaced would then be there twice. Tables of SQLite's own are
- * there once somebody has let it ANALYZE, and no damage.
+ * there after an ANALYZE, and are no damage.
  */
 static int check_columns(struct store *store, const struct store_schema *schema, char *ret_found,
 			 size_t size)
@@ -170,7 +170,9 @@ static int schema_migrate(struct store *store, const struct store_schema *schema
 
 	for (uint64_t i = version; !error && i < schema->version; i++)
 		error = schema_migrate_one(store, schema, i, ret_found, size);
-	/* What steps make of sound tables is always the same, and tests hold that it is this. */
+	/*
+	 * Migrations of sound tables always give the same result, and tests check that it is this.
+	 */
 	if (!error)
 		error = check_columns(store, schema, ret_found, size);
 	if (!error)
@@ -210,7 +212,9 @@ static int check_pages(struct store *store, char *ret_found, size_t size)
 		ret_found[0] = '\0';
 		return error;
 	}
-	/* A page that could not be read is told like one that is wrong, and need not be lost. */
+	/*
+	 * A page that could not be read is reported like one that is wrong, and need not be lost.
+	 */
 	error = read_all_pages(store);
 	if (!error)
 		error = store_ask_text(store, "PRAGMA quick_check(1)", again, sizeof(again));
@@ -228,7 +232,7 @@ int store_schema_bring(struct store *store, const struct store_schema *schema, c
 
 	if (error)
 		return error;
-	/* What power cut off in the log is gone before anything is written behind it. */
+	/* A log tail cut off by a power loss is removed before anything is written behind it. */
 	if (empty)
 		error = store_settle(store);
 	if (empty)

@@ -8,10 +8,9 @@
  * the order they were submitted, each whole or not at all.
  *
  * One thread of its own writes: it takes everything submitted since its last commit as one
- * transaction (WAL, synchronous=FULL: one fsync) and reports through a descriptor, so a
- * slow disk never stops the loop.
- * Anything that goes wrong while writing is final: an fsync that failed is never tried again,
- * because what it lost nobody knows.
+ * transaction (WAL, synchronous=FULL: one fsync) and reports through a descriptor, so a slow disk
+ * never stops the loop. Anything that goes wrong while writing is final: an fsync that failed is
+ * never tried again, because what it lost is unknown.
  *
  * Life: store_open, then store_write_now or reading, then store_start; after that only
  * store_submit, store_poll and store_close.
@@ -33,7 +32,7 @@ enum {
 
 /*
  * Opens cluster.db in dir or makes an empty one; one of an older version is brought to this one.
- * What can be read from it afterwards is durable. -EBADMSG: damaged (quick_check, tables and their
+ * All that can be read afterwards is durable. -EBADMSG: damaged (quick_check, tables and their
  * columns, checksums); set it aside with store_set_aside and open again. -EPROTO: made by a newer
  * version. -ENOTSUP: SQL of a migration of ours cannot be carried out on it; it is as it was.
  * -EBUSY: another process has it. -ENOSPC: less than STORE_ROOM is free there. -EIO, -ENOMEM: says
@@ -52,7 +51,7 @@ int store_set_aside(const char *dir, char *ret_name, size_t size);
 enum { STORE_ASIDE_KEPT = 3 };
 /*
  * Removes what was set aside before the newest STORE_ASIDE_KEPT, by the times in their names;
- * `kept`, a path, is none of those that go. Other files stay. `removed` is told the name of each.
+ * `kept`, a path, is none of those that go. Other files stay. `removed` gets the name of each.
  */
 void store_thin_out(const char *dir, const char *kept,
 		    void (*removed)(void *context, const char *name), void *context);
@@ -61,7 +60,7 @@ void store_thin_out(const char *dir, const char *kept,
 
 uint64_t store_disk_id(const struct store *store);	/* random, of this file; never 0 */
 uint64_t store_promised(const struct store *store);
-/* What PERSIST_ALONE and PERSIST_TOGETHER wrote last; 0, 0: nothing. */
+/* The last values of PERSIST_ALONE and PERSIST_TOGETHER; 0, 0: none. */
 void store_alone(const struct store *store, uint64_t *ret_epoch, uint64_t *ret_voters);
 void store_together(const struct store *store, uint64_t *ret_boot, uint64_t *ret_voters);
 void store_applied(const struct store *store, uint64_t *ret_index, uint64_t *ret_epoch);
@@ -91,7 +90,7 @@ int store_write_now(struct store *store, const struct persist *persists, size_t 
 /* ---- the writing thread */
 
 int store_start(struct store *store);
-/* Readable when store_poll has something to tell. */
+/* Readable when store_poll has something to report. */
 int store_fd(const struct store *store);
 
 /*

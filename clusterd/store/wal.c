@@ -8,12 +8,12 @@
  *
  *	header | frames of T1, commit | frames of T2, commit | ...
  *
- * Each transaction is synced before the next one is written, and the header before any frame. So
- * a header that is wrong before frames is damage, and so is a frame that is wrong if the end of its
+ * Each transaction is synced before the next one is written, and the header before any frame. So a
+ * header that is wrong before frames is damage, and so is a frame that is wrong if the end of its
  * transaction and a frame after that are there, by the salts they have in common with the header.
  * (A log that was cut off is emptied before anything is written, and then has other salts: so what
- * is there of one log was written once.) Of the last transaction, a frame of which all but one bit
- * is right was not cut off either. What is not found: more than that wrong in the last transaction,
+ * is there of one log was written once.) In the last transaction, a frame of which all but one bit
+ * is right was not cut off either. This does not find more than that wrong in the last transaction,
  * or in the mark of the end of the one before it.
  */
 #include "clusterd/store/private.h"
@@ -109,7 +109,7 @@ static int read_frame(struct wal *wal, sqlite3_int64 number)
 /* A sector of which nothing was written is zero; so is one that had but one bit, without it. */
 static bool sector_empty(const struct wal *wal, sqlite3_int64 number, size_t at)
 {
-	/* Of the frame, in its first sector. */
+	/* The frame's offset in its first sector. */
 	size_t begin = (size_t)((HEADER + number * FRAME) % SECTOR);
 	size_t from = (begin + at) / SECTOR * SECTOR, to = from + SECTOR;
 
@@ -208,7 +208,7 @@ static int wal_verify(struct wal *wal)
 	}
 }
 
-/* Its file, and the size of it; 0 if there is none. */
+/* Finds the log's file and its size; 0 if there is none. */
 static int wal_find_file(struct store *store, struct wal *wal)
 {
 	int result = sqlite3_file_control(store->db, "main", SQLITE_FCNTL_JOURNAL_POINTER,

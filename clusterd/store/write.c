@@ -382,7 +382,7 @@ static void bind_enum(sqlite3_stmt *statement, int at, const ProtobufCFieldDescr
 		sqlite3_bind_int(statement, at, number);
 }
 
-/* Whatever is not one text, number or enum stays NULL: the columns are only for reading. */
+/* A field that is not one text, number or enum stays NULL: the columns are only for reading. */
 static void bind_field(sqlite3_stmt *statement, int at, const ProtobufCFieldDescriptor *field,
 		       const ProtobufCMessage *record)
 {

@@ -67,10 +67,10 @@ const char *store_table_name(uint32_t table);
 /* One more than the highest table number. */
 uint32_t store_tables_end(void);
 
-/* What a row adds to its sum. table 0: an entry of the log. */
+/* A row's share of its sum. table 0: an entry of the log. */
 uint64_t store_row_digest(uint32_t table, uint64_t id, uint32_t crc);
 
-/* What the column crc holds. */
+/* The value of the column crc. */
 uint32_t store_entry_crc(uint64_t index, uint64_t epoch, const void *command, size_t size);
 
 #endif
