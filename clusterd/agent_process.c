@@ -40,8 +40,8 @@ struct agent_process {
 /* ---------------------------------------------------------------- birth */
 
 /*
- * Between fork and exec only what is safe while the storage thread may hold locks. The
- * kernel ends the child with the daemon: an agent without one would act for nobody.
+ * Only async-signal-safe calls between fork and exec: the storage thread may hold locks. The kernel
+ * ends the child with the daemon, since an agent is useless without it.
  */
 static void become_agent(int fd, pid_t daemon, char *const *argv, char *const *environment)
 {
@@ -97,7 +97,7 @@ static int start_process(const struct argv *argv, pid_t *ret_pid, int *ret_fd)
 		close(pair[1]);
 		return error;
 	}
-	/* Also here, so that a signal to the group never comes too early. */
+	/* The parent does this too, so that a signal to the group never comes too early. */
 	setpgid(*ret_pid, *ret_pid);
 	close(pair[1]);
 	*ret_fd = pair[0];
@@ -249,7 +249,7 @@ static int32_t on_death(int32_t fd, int32_t revents, void *context)
 	siginfo_t info = { 0 };
 	char how[80];
 
-	/* What it said last counts. */
+	/* Read the agent's last frames first. */
 	for (int n = 0; n < FRAMES_A_TURN && child->fd >= 0; n++)
 		if (!agent_receive_frame(child))
 			break;
@@ -260,7 +260,7 @@ static int32_t on_death(int32_t fd, int32_t revents, void *context)
 	qb_loop_poll_del(child->shell->loop, child->pidfd);
 	child->watched = false;
 	runtime_close_fd(&child->pidfd);
-	/* What it started has nobody to answer to. */
+	/* Its children are orphans now. */
 	kill(-child->pid, SIGKILL);
 	child->pid = 0;
 	child->ops->dead(child->context, how);

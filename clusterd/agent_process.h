@@ -24,7 +24,7 @@ struct agent_process_ops {
 	/* A frame came. Borrowed. The child must not be freed in here. */
 	void (*frame)(void *context, const struct frame_header *header,
 		      const ProtobufCMessage *body);
-	/* It is dead and reaped; how is a sentence. It may be freed in here. */
+	/* The agent is dead and reaped; how is a sentence. The callback may free it. */
 	void (*dead)(void *context, const char *how);
 };
 
@@ -36,7 +36,7 @@ int agent_process_spawn(const struct runtime *shell, const struct argv *argv,
 void agent_process_free(struct agent_process *child);
 /*
  * The same, but one that hangs in the kernel is not waited for: it ends when it can. For when
- * clusterd ends, as nobody reaps it before.
+ * clusterd ends, as nothing reaps it before.
  */
 void agent_process_leave(struct agent_process *child);
 

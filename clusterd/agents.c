@@ -152,7 +152,7 @@ static void wipe_request(Wire__AgentRequest *request)
 
 /* ---------------------------------------------------------------- vm agent */
 
-/* That a machine is off, none but the fence agent that was asked can say. */
+/* Only the fence agent that was asked may report a machine off. */
 static void hear_vm_reply(struct agents *agents, uint64_t ask, const Wire__AgentReply *reply)
 {
 	const struct owed *owed = idmap_get(&agents->owed, ask);
@@ -183,7 +183,7 @@ static char *clean_agent_text(const char *text, void *context)
 	return NULL;
 }
 
-/* These agents speak in no messages: marks are what libvirt, a device or a guest has said. */
+/* These agents send no messages: any marks come from libvirt, a device or a guest. */
 static void take_marks_out(const ProtobufCMessage *body)
 {
 	wire_map_text((ProtobufCMessage *)body, clean_agent_text, NULL);
@@ -282,7 +282,7 @@ static void ask_vm_agent(struct agents *agents, uint64_t id, uint32_t deadline_m
 	if (error)
 		log_warning("agent kind=vm ask=%" PRIu64 " not-sent reason=\"%s\"", id,
 			    strerror(-error));
-	/* What passes is asked again; this would be the same for ever. */
+	/* A passing error is retried; these two would repeat for ever. */
 	if (error == -EMSGSIZE || error == -EBADMSG)
 		owe_failure(agents, id, AGENT_VM,
 			    "it is larger than clusterd's vm agent can be told: make the "
@@ -306,7 +306,7 @@ static void on_fence_frame(void *context, const struct frame_header *header,
 
 	if (header->type != FRAME_AGENT_REPLY || header->request != fence->ask)
 		return;
-	/* It would go on until the end of its socket; what hangs below it ends with it. */
+	/* The probe would run until its socket closes; its hung children end with it. */
 	if (fence->kind == AGENT_PROBE)
 		agent_process_signal(fence->child, SIGKILL);
 	take_marks_out(body);
@@ -337,8 +337,8 @@ static void on_fence_dead(void *context, const char *how)
 }
 
 /*
- * One that hangs in the kernel stays, whatever its deadline was: a disk that hangs must not use up
- * what is there for fence calls.
+ * An agent that hangs in the kernel outlives its deadline: a hung disk must not use up the
+ * processes that fence calls need.
  */
 static bool is_busy(const struct agents *agents, enum agent_kind kind)
 {
@@ -370,7 +370,7 @@ static int start_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	error = agent_process_spawn(agents->shell, &argv, &ops, fence, &fence->child);
 	if (!error)
 		error = agent_process_send(fence->child, FRAME_AGENT_REQUEST, id, &request->base);
-	/* One that has ended already: its death says how. */
+	/* The agent has ended already: its exit reports how. */
 	if (error == -EPIPE)
 		error = 0;
 	if (error) {
@@ -446,7 +446,7 @@ static void check_vm(struct agents *agents, uint64_t now)
 		agent_process_signal(agents->vm, SIGKILL);
 		agents->born_ms = now;
 	}
-	/* Overdue and not a word since then. */
+	/* A reply is overdue, and the agent has been silent since. */
 	if (agents->up && agents->overdue_ms && now - agents->heard_ms >= SILENT_MS) {
 		log_error("agent kind=vm pid=%d silent_ms=%" PRIu64,
 			  (int)agent_process_pid(agents->vm), now - agents->heard_ms);

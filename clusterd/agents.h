@@ -3,10 +3,9 @@
 #define CLUSTERD_AGENTS_H
 
 /*
- * The agents are the processes that may block in the daemon's place: one for libvirt that
- * is kept running, one for each fence call. Whatever becomes of them, every ask gets
- * exactly one EVENT_AGENT_REPLY, or, for the vm agent, an EVENT_AGENT_DOWN in its place; or
- * none, when it was cancelled.
+ * The agents are the processes that may block in the daemon's place: one for libvirt that is kept
+ * running, one for each fence call. Even if they die, every ask gets exactly one EVENT_AGENT_REPLY,
+ * or, for the vm agent, an EVENT_AGENT_DOWN in its place; or none, when it was cancelled.
  *
  *   vm agent:   started again 0.1 to 5 s after its death; EVENT_AGENT_UP when it has said
  *               hello; killed when it says nothing at all for 60 s while asks are overdue,

@@ -270,8 +270,8 @@ static const char *link_of(const struct bootstrap_node *node, size_t link)
 }
 
 /*
- * Corosync would refuse the file. Of nodes that come later
- * clusterd/core/cluster/apply_corosync_conf.c says the same.
+ * Corosync would refuse the file. clusterd/core/cluster/apply_corosync_conf.c checks the same for
+ * later nodes.
  */
 static int check_links(const struct bootstrap *genesis, char *ret_why, size_t size)
 {

@@ -50,8 +50,8 @@ int bootstrap_check_place(const struct bootstrap *genesis, uint32_t node, const 
 			  char *ret_why, size_t size);
 
 /*
- * Who votes: 1, 3 or 5 of those that are no learners, lowest ids first; ascending. -EINVAL with
- * a sentence if all are learners.
+ * The voters: 1, 3 or 5 of the nodes that are no learners, lowest ids first; ascending. -EINVAL
+ * with a sentence if all are learners.
  */
 int bootstrap_voters(const struct bootstrap *genesis, uint32_t voters[GENESIS_VOTERS_MAX],
 		     size_t *ret_n, char *ret_why, size_t size);

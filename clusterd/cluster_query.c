@@ -15,8 +15,8 @@
 enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__DRILL + 1, LOOKS_MAX = 4 };
 
 /*
- * One process, for one question. It is there until it is dead, which may take as long as its disk
- * does: nobody waits for that.
+ * One process for one question. It exists until the process is dead, which may take as long as its
+ * disk hangs; nothing waits for that.
  */
 struct look {
 	struct look *next;
@@ -44,7 +44,7 @@ struct cluster_query {
 	const struct cluster_query_ops *ops;
 	void *context;
 	struct subject subjects[SUBJECTS];
-	uint32_t run;				/* whose drill the nodes are at, as all hear it */
+	uint32_t run;				/* the current drill, the same on all nodes */
 	uint64_t run_ms;			/* when its last step was asked for; 0: none */
 };
 
@@ -74,7 +74,7 @@ static void look_free(struct look *look)
 		at = &(*at)->next;
 	*at = look->next;
 	runtime_timer_stop(look->subject->survey->shell, &look->timer);
-	/* It is dead, or clusterd ends. */
+	/* The agent is dead, or clusterd ends. */
 	agent_process_leave(look->child);
 	free(look);
 }
@@ -124,7 +124,7 @@ static void on_query_frame(void *context, const struct frame_header *header,
 		return;
 	look->has_answered = true;
 	query_send_answer(look->subject, reply->seen);
-	/* All that it was there for; what hangs below it ends with it, when it can. */
+	/* The agent has done its job; its hung children end with it when they can. */
 	agent_process_signal(look->child, SIGKILL);
 }
 
@@ -164,7 +164,7 @@ static int query_spawn_agent(struct look *look)
 	return agent_process_spawn(survey->shell, &argv, &ops, look, &look->child);
 }
 
-/* NULL: none can be begun, which has been told. */
+/* NULL: the probe could not be started, which has been reported. */
 static struct look *query_begin_probe(struct subject *subject)
 {
 	const struct cluster_query *survey = subject->survey;
@@ -185,8 +185,8 @@ static struct look *query_begin_probe(struct subject *subject)
 }
 
 /*
- * Who asks while it looks gets the same answer. But each step of a drill is a question of its own,
- * and there is none while the one before may still write.
+ * A query that arrives during a probe shares its answer. But each step of a drill is a question of
+ * its own, and there is none while the one before may still write.
  */
 static bool is_at_it(const struct subject *subject)
 {
@@ -219,7 +219,7 @@ static void look_into(struct subject *subject, const Wire__Drill *drill)
 	body = wire_new(&wire__survey__descriptor);
 	wire_set(&body->cluster, survey->ops->cluster(survey->context));
 	body->subject = subject->id;
-	/* All hear the question at the same moment, but for some milliseconds. */
+	/* All nodes receive the query within a few milliseconds. */
 	body->heard_ms = clock_wall_ms();
 	if (subject->id == WIRE__SURVEY__SUBJECT__PORTS ||
 	    subject->id == WIRE__SURVEY__SUBJECT__SPEED)
@@ -229,11 +229,11 @@ static void look_into(struct subject *subject, const Wire__Drill *drill)
 	request.deadline_ms = SURVEY_LOOK_MS;
 	request.body_case = WIRE__AGENT_REQUEST__BODY_SURVEY;
 	request.survey = body;
-	/* One that takes nothing is about to die, and says so. */
+	/* An agent that takes no request is about to exit, which is reported. */
 	agent_process_send(look->child, FRAME_AGENT_REQUEST, 1, &request.base);
 }
 
-/* ---------------------------------------------------------------- who asks */
+/* ---------------------------------------------------------------- asking */
 
 static void on_end(void *context)
 {
@@ -252,7 +252,7 @@ static uint64_t query_broadcast(struct cluster_query *survey, Wire__Survey__Subj
 	body.drill = drill;
 	if (!survey->ops->send(survey->context, FRAME_SURVEY, &body.base))
 		return 0;
-	/* Of two who ask, the last one's end is that of both. */
+	/* Two overlapping queries both end when the later one does. */
 	runtime_timer_arm(survey->shell, &survey->subjects[subject].end_timer, SURVEY_MS, on_end,
 			  &survey->subjects[subject]);
 	survey->subjects[subject].asked_ms = clock_ms();
@@ -321,7 +321,10 @@ static void query_store_answer(struct cluster_query *survey, uint32_t node, cons
 	survey->ops->news(survey->context);
 }
 
-/* A drill is for those that it names. Of two that begin at once all hear the same one first. */
+/*
+ * A drill is for the nodes that it names. If two begin at once, all nodes receive the same one
+ * first.
+ */
 static bool is_for_us(struct cluster_query *survey, const Wire__Survey *asked)
 {
 	const Wire__Drill *drill = asked->drill;

@@ -5,10 +5,10 @@
 /*
  * A survey asks all nodes about one subject, for an operator: which LUNs they see
  * (agents/volume/scan_luns.h), or what they are and how they are set up (validate/probe). Or it has
- * some of them do a step of a drill (csv/driver/reservation_test.h). Each answers to all; what it
- * said last is kept in memory, and goes into no record. On each node one process looks into a
- * subject at a time, whoever asks, and is ended when its time is over; one that hangs in the kernel
- * is left to that.
+ * some of them do a step of a drill (csv/driver/reservation_test.h). Each answers to all; its last
+ * answer is kept in memory, and goes into no record. On each node one process looks into a subject
+ * at a time, however many ask, and is ended when its time is over; one that hangs in the kernel is
+ * left to that.
  */
 
 #include <stdbool.h>
@@ -50,17 +50,17 @@ void cluster_query_free(struct cluster_query *survey);
 uint64_t cluster_query_begin(struct cluster_query *survey, Wire__Survey__Subject subject);
 /*
  * The same for strangers, who all together have the nodes look at a subject once in
- * SURVEY_SHARED_MS, and not at all where somebody else has just done so.
+ * SURVEY_SHARED_MS, and not at all if another client has just asked.
  */
 uint64_t cluster_query_join(struct cluster_query *survey, Wire__Survey__Subject subject);
-/* False: the nodes are at the drill of somebody else. */
+/* False: the nodes are busy with another drill. */
 bool cluster_query_may_drill(const struct cluster_query *survey, const Wire__Drill *drill);
 /* The same for the nodes that are to do a step of a drill; drill is borrowed for the call. */
 uint64_t cluster_query_begin_drill(struct cluster_query *survey, Wire__Drill *drill);
 /* Have all these nodes answered since then (bit n-1), or is it too late for that? */
 bool cluster_query_is_over(const struct cluster_query *survey, Wire__Survey__Subject subject,
 			   uint64_t since_ms, uint64_t nodes);
-/* What a node has said since then; NULL: nothing. */
+/* A node's answer since then; NULL: none. */
 const Wire__Seen *cluster_query_answer(const struct cluster_query *survey,
 				       Wire__Survey__Subject subject, uint64_t since_ms,
 				       uint32_t node);

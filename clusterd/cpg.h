@@ -29,8 +29,8 @@ enum {
 };
 
 /*
- * Starts to connect; nothing is told to the sink before the loop runs. node_known is
- * called with our node id each time Corosync was reached, before the view that follows.
+ * Starts to connect; nothing goes to the sink before the loop runs. node_known is called with our
+ * node id each time Corosync was reached, before the view that follows.
  */
 struct process_group *process_group_new(const struct runtime *shell,
 					void (*node_known)(void *context, uint32_t node),
@@ -45,15 +45,15 @@ void process_group_free(struct process_group *group);
 void process_group_send(struct process_group *group, struct buf *frame);
 
 /*
- * Whether Corosync has told, or is about to tell, more than the core has heard. A daemon that was
- * stopped for a while is, and must not answer what others decide by.
+ * Whether Corosync has delivered, or is about to deliver, more than the core has read. A daemon
+ * that was stopped for a while is behind, and must not answer what others decide by.
  */
 bool process_group_is_behind(const struct process_group *group);
 
-/* What Corosync calls this node, asked once and without joining anything; 0 = it does not run. */
+/* This node's Corosync id, asked once and without joining anything; 0 = it does not run. */
 uint32_t process_group_ask_node(void);
 
-/* Of the daemon's life, for status. */
+/* Counts since the daemon started, for status. */
 struct process_group_counts {
 	uint64_t sent, received, bad, busy, lost;
 };

@@ -3,10 +3,10 @@
 #define CLUSTERD_CPG_PRIVATE_H
 
 /*
- * What the files of the group share:
+ * Shared by the files of the process group:
  *
  *	cpg.c		the connection to Corosync, from its first try to its end
- *	cpg_receive.c	what Corosync tells, and how the core hears of it
+ *	cpg_receive.c	Corosync's messages, and their way to the core
  *	cpg_send.c	what is sent
  */
 
@@ -59,14 +59,14 @@ struct process_group {
 };
 
 /*
- * Only marks: the caller may be in the middle of an update or of a dispatch. What is in the
- * inbox is of the time before and may be dropped, as if the connection had gone earlier.
+ * Only marks: the caller may be in the middle of an update or of a dispatch. The inbox is from the
+ * time before and may be dropped, as if the connection had gone earlier.
  */
 void process_group_break_off(struct process_group *group, const char *what, cs_error_t error);
 
 /* For libcpg; the group is the context of its handle. They fill the inbox. */
 extern const cpg_model_v1_data_t process_group_inbox_model;
-/* Tells the core what is in the inbox, in slices: everybody else in the loop has a turn between. */
+/* Passes the inbox to the core in slices; the rest of the loop has a turn in between. */
 void process_group_work_inbox(struct process_group *group);
 void process_group_drop_inbox(struct process_group *group);
 /* The members as they stand here. */

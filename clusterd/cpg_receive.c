@@ -15,7 +15,7 @@ enum {
 	BAD_EVERY_MS = 60000,
 };
 
-/* What Corosync told, in its order. */
+/* Corosync's messages, in their order. */
 enum item_kind { ITEM_FRAME, ITEM_MEMBERS, ITEM_RING };
 struct item {
 	struct item *next;
@@ -26,7 +26,7 @@ struct item {
 	_Alignas(uint32_t) uint8_t bytes[];	/* of the frame, or node ids ascending */
 };
 
-/* ---------------------------------------------------------------- what Corosync tells */
+/* ---------------------------------------------------------------- from Corosync */
 
 static uint32_t *item_nodes(struct item *item)
 {
@@ -181,7 +181,10 @@ static void tell_frame(struct process_group *group, const struct item *item)
 		frame_body_free(body);
 		error = -ENOMSG;
 	}
-	/* Of an epoch that this daemon takes no part in, for its version: the status says so. */
+	/*
+	 * The frame is from an epoch that this daemon's version keeps it out of: the status says
+	 * so.
+	 */
 	if (error == -EPROTONOSUPPORT) {
 		log_debug("frame of another protocol sender=%u", item->sender);
 		return;

@@ -29,7 +29,7 @@ uint64_t disk_history_of(const char *run_dir, uint64_t disk_id)
 	if (tenure.disk_id == disk_id)
 		return tenure.number;
 	tenure = (struct tenure){ disk_id, runtime_random() };
-	/* What is written in part is nobody's. */
+	/* A partly written file must not count. */
 	unlink(path);
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd >= 0) {

@@ -29,7 +29,7 @@ struct forcing {
 
 /* ---------------------------------------------------------------- reading */
 
-/* Its daemon start and kernel are nobody's: it never takes a step. */
+/* Its boot ids belong to no real daemon or kernel: this core never takes a step. */
 static struct core *new_core(const struct store *store, uint32_t node)
 {
 	const struct core_config config = {

@@ -4,7 +4,7 @@
 
 /*
  * Force makes the store of a stopped daemon that of a new cluster with this node as its only voter
- * (clusterd/core/cluster/force.h): `clusterd --force-new-cluster`. Before that is meant, it is told
+ * (clusterd/core/cluster/force.h): `clusterd --force-new-cluster`. Before the confirmation it shows
  * what there is to go on with, and what is given up.
  */
 
@@ -35,15 +35,15 @@ void force_new_cluster_each_node(struct store *store,
 				 void (*each)(void *context, const Wire__Node *node),
 				 void *context);
 
-/* Of the cluster that it goes on from. */
+/* The name of the cluster that it goes on from. */
 const char *force_new_cluster_name(const struct forcing *forcing);
 /* For an administrator: what there is, what will be, what is lost. command: how it is done. */
 void force_new_cluster_tell(const struct forcing *forcing, uint64_t wall_ms, const char *command,
 			    FILE *out);
 
 /*
- * Of one that was forced before: that, when and as what, and what it means to do it again. Returns
- * whether there was anything to be said.
+ * For a cluster that was forced before: prints when and as what, and what it means to do it again.
+ * Returns whether anything was printed.
  */
 bool force_new_cluster_tell_again(const struct forcing *forcing, FILE *out);
 

@@ -205,12 +205,12 @@ static int32_t on_caller(int32_t fd, int32_t revents, void *context)
 
 	if (size < 0 && (errno == EAGAIN || errno == EINTR))
 		return 0;
-	/* Who asks again before there is an answer is none of ours. */
+	/* A caller that asks again before its answer is not our hook. */
 	if (size <= 0 || caller->tag) {
 		hang_up(caller);
 		return 0;
 	}
-	/* Of one that is cut nothing is understood. */
+	/* A truncated question is not understood at all. */
 	caller->size = (size_t)size <= sizeof(caller->question) ? (size_t)size : 0;
 	if (!hook_send_reply(caller, HOOK_NOT_ASKED))
 		ask_for_barrier(caller);
@@ -219,7 +219,7 @@ static int32_t on_caller(int32_t fd, int32_t revents, void *context)
 
 /* ---------------------------------------------------------------- callers */
 
-/* A free place; the oldest caller gives way when he had his time. */
+/* A free place; the oldest caller gives way when its time is over. */
 static struct caller *find_place(struct hook *hook)
 {
 	struct caller *oldest = &hook->callers[0];

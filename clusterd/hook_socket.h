@@ -26,14 +26,14 @@ void hook_free(struct hook *hook);
 /* Until then nothing may come to life. */
 void hook_set_core(struct hook *hook, const struct core *core);
 
-/* False: the tag is of somebody else. Else who waits for that barrier is answered. */
+/* False: the tag is not the hook's. Else the caller that waits for that barrier is answered. */
 bool hook_take_answer(struct hook *hook, uint64_t tag, const Wire__Verdict *verdict);
 
-/* What is known of the barrier of a question. */
+/* The state of a question's barrier. */
 enum hook_barrier {
 	HOOK_NOT_ASKED,
 	HOOK_PASSED,		/* all is applied here that was committed when it was asked */
-	HOOK_HELD,		/* that cannot be told */
+	HOOK_HELD,		/* that is unknown */
 };
 
 /*

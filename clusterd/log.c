@@ -46,7 +46,7 @@ static void write_gathered(void)
 
 		if (n < 0 && errno == EINTR)
 			continue;
-		/* Whoever was to read it is gone. */
+		/* The reader is gone. */
 		if (n <= 0)
 			return;
 		at += n;
@@ -88,7 +88,7 @@ static void write_line(int32_t target, struct qb_log_callsite *site, struct time
 		write_gathered();
 }
 
-/* Without a blackbox nobody would write them in a crash. */
+/* Without a blackbox nothing would write them in a crash. */
 void log_gather(void)
 {
 	the_log.gathers = the_log.blackbox;

@@ -44,8 +44,8 @@ void log_line(int level, const char *function, const char *file, uint32_t line,
 #define log_debug(...) log_line(LOG_DEBUG, __func__, __FILE__, __LINE__, __VA_ARGS__)
 
 /*
- * A stall is time the loop spent in one piece. Anything longer than LOG_STALL_MS is told
- * with what it was: nothing in the daemon may block.
+ * A stall is time the loop spent in one piece. Anything longer than LOG_STALL_MS is logged with
+ * what it was: nothing in the daemon may block.
  */
 enum { LOG_STALL_MS = 50 };
 void log_stall_end(uint64_t begun, const char *what);

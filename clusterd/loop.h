@@ -13,7 +13,7 @@
 #include "conf/conf.h"
 #include "clusterd/store/store.h"
 
-/* What the process ends with; systemd starts it again after all but CONFIG, unless told to stop. */
+/* The exit status; systemd starts it again after all but CONFIG, unless told to stop. */
 enum loop_exit {
 	LOOP_EXIT_CLEAN = 0,
 	LOOP_EXIT_CONFIG = 78,	/* EX_CONFIG: an administrator has to act */

@@ -3,7 +3,7 @@
 #define CLUSTERD_LOOP_PRIVATE_H
 
 /*
- * What the files of the loop share:
+ * Shared by the files of the loop:
  *
  *	loop.c		what wakes the daemon, and what is done then
  *	loop_core.c	how its core is made from the store
@@ -53,13 +53,13 @@ void loop_end(struct loop *loop, int exit);
 /* The store is readable: something is durable, or has failed. */
 int32_t loop_on_durable(int32_t fd, int32_t revents, void *context);
 
-/* 0, or what is to be said before the end; why may stay empty. */
+/* 0, or an error that ends the daemon; why may stay empty. */
 int loop_start_core(struct loop *loop, uint32_t node, char *why, size_t size);
-/* Of the group: Corosync says who this node is. */
+/* Called by the process group when Corosync has given this node's id. */
 void loop_on_node_known(void *context, uint32_t node);
-/* What to end with: with another version of clusterd it starts; else trying again may do. */
+/* The exit status for an error: some need another version of clusterd; else a retry may do. */
 enum loop_exit loop_exit_of(int error, enum loop_exit other);
-/* A damaged store gets another name, for whoever wants to look at it. */
+/* Renames a damaged store, so that it can be examined. */
 int loop_set_aside(const char *dir, char *why, size_t size);
 
 #endif

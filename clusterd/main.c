@@ -186,7 +186,7 @@ static int read_conf(const struct options *options, struct conf *conf)
 	return config_error(why);
 }
 
-/* What is in memory may be a secret: no core file, no debugger of others. */
+/* Memory may hold secrets: no core file, no debugger of others. */
 static void shut_windows(void)
 {
 	const struct rlimit none = { 0, 0 };
@@ -312,7 +312,7 @@ static int main_init(const struct conf *conf, const struct bootstrap *genesis)
 	return 0;
 }
 
-/* Who is at the keyboard, as far as can be told; one word, for events. */
+/* The user at the keyboard, as far as can be told; one word, for events. */
 static void name_caller(char *ret, size_t size)
 {
 	const char *user = getenv("SUDO_USER");

@@ -121,7 +121,7 @@ static int check_head(const char *file, const char *path, char *ret_why, size_t 
 /* ---------------------------------------------------------------- what is in it */
 
 struct nodes {
-	const char *as;			/* looked for; NULL: nobody */
+	const char *as;			/* looked for; NULL: none */
 	uint32_t as_id, here_id, made_on_id;
 	char here[WIRE_NAME_MAX + 1], made_on[WIRE_NAME_MAX + 1];
 	struct buf list;		/* "n1 (1), n2 (2)" */
@@ -184,7 +184,7 @@ static int restore_take_identity(struct restore *restore, const char *as,
 	int error = store_renew_disk_id(restore->store);
 
 	force_new_cluster_each_node(restore->store, restore_note_node, &nodes);
-	/* One that is damaged, or of no cluster, is refused as that by who reads it next. */
+	/* The next reader refuses a store that is damaged or has no cluster. */
 	if (!error && nodes.list.len) {
 		error = check_place(&nodes, here, ret_why, size);
 		if (!error && as)

@@ -17,7 +17,7 @@
 
 struct restore;
 
-/* What tells which node this machine is. */
+/* The facts that identify this machine's node. */
 struct restore_here {
 	uint32_t node;		/* Corosync's id of it; 0 = Corosync does not run */
 	const char *host;	/* its host name; "": not known */
@@ -34,7 +34,7 @@ int restore_open(const char *state_dir, const char *path, const char *as,
 /* Without restore_finish nothing is left of it. NULL is fine. */
 void restore_free(struct restore *restore);
 
-/* To be told of, and written. The restore's. */
+/* The forcing to show and to write; the restore owns it. */
 struct forcing *restore_forcing(struct restore *restore);
 /* After force_new_cluster_write: makes it the store, durably. */
 int restore_finish(struct restore *restore, char *ret_why, size_t size);

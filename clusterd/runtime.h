@@ -3,10 +3,10 @@
 #define CLUSTERD_RUNTIME_H
 
 /*
- * What the parts of the shell share: the libqb loop they wait in, and where the events go
- * that they make. The sink fills in the time of an event, steps the core
- * and carries the update out, which comes back to the parts; so a part calls the sink only
- * from the loop, never from a call that carries an update out.
+ * The parts of the shell share the libqb loop they wait in, and where the events go that they make.
+ * The sink fills in the time of an event, steps the core and carries the update out, which comes
+ * back to the parts; so a part calls the sink only from the loop, never from a call that carries an
+ * update out.
  *
  * All of it has libqb's highest priority: the loop goes round in vain once in three times for what
  * has the next one.
@@ -42,7 +42,7 @@ struct runtime_timer {
 void runtime_timer_arm(const struct runtime *shell, struct runtime_timer *timer, uint64_t in_ms,
 		       void (*fire)(void *context), void *context);
 void runtime_timer_stop(const struct runtime *shell, struct runtime_timer *timer);
-/* To be said by fire() first: libqb's handle is spent. */
+/* fire() must call this first: libqb's handle is spent. */
 void runtime_timer_fired(struct runtime_timer *timer);
 
 void runtime_close_fd(int *fd);	/* closes it unless negative; sets it to -1 */

@@ -3,9 +3,8 @@
 #define CLUSTERD_SECRETS_H
 
 /*
- * A seal is the cluster's key for secrets: what it seals (AES-256-GCM) can be kept and
- * sent by everybody, and opened only by a node that has the key file, only under the name
- * it was sealed for.
+ * A seal is the cluster's key for secrets: what it seals (AES-256-GCM) can be kept and sent by any
+ * node, and opened only by a node that has the key file, only under the name it was sealed for.
  *
  * Sealed: version byte 1, nonce 12 bytes, ciphertext, tag 16 bytes. The name goes in as
  * associated data. Nonces are random; a cluster seals far fewer than the 2^32 messages
@@ -20,16 +19,19 @@
 
 struct secrets;
 
-/* What the password of a volume's array is sealed for; a fence device cannot have such a name. */
+/*
+ * The name under which the password of a volume's array is sealed; a fence device cannot have such
+ * a name.
+ */
 enum { SEAL_NAME_SIZE = 140 };
 void secrets_name_volume(const char *volume, char ret[SEAL_NAME_SIZE]);
 
 enum { SEAL_KEY_SIZE = 32, SEAL_OVERHEAD = 1 + 12 + 16, SEAL_CLEAR_MAX = 4000 };
 
 /*
- * Reads the key: a file of exactly 32 bytes, owned by root (or by who runs this), mode
- * 0400 or 0600. A sentence in ret_why when it is not: -ENOENT there is none, -EPERM
- * owner or mode, -EINVAL size.
+ * Reads the key: a file of exactly 32 bytes, owned by root (or by the effective user), mode 0400 or
+ * 0600. A sentence in ret_why when it is not: -ENOENT there is none, -EPERM owner or mode, -EINVAL
+ * size.
  */
 int secrets_load(const char *path, struct secrets **ret, char *ret_why, size_t size);
 void secrets_free(struct secrets *seal);

@@ -17,7 +17,7 @@ struct beating {
 	const struct runtime *shell;
 	const char *run_dir;
 	struct runtime_timer timer;
-	Wire__BeatsState *state;	/* as the core was told last */
+	Wire__BeatsState *state;	/* as last passed to the core */
 };
 
 static void poll_selffence_state(void *context)
@@ -32,7 +32,7 @@ static void poll_selffence_state(void *context)
 	runtime_timer_arm(beating->shell, &beating->timer, LOOK_MS, poll_selffence_state, beating);
 	if (!state)
 		return;
-	/* Twice a second it is another one, and nobody here reads it. */
+	/* The deadline changes twice a second, and clusterd does not read it. */
 	state->deadline_ms = 0;
 	if (beating->state && wire_equal(&state->base, &beating->state->base)) {
 		wire_free(state);
@@ -73,12 +73,12 @@ int selffence_files_tell(struct beating *beating, const Wire__BeatsOrder *order)
 		runtime_timer_arm(beating->shell, &beating->timer, LOOK_MS, poll_selffence_state,
 				  beating);
 	snprintf(path, sizeof(path), "%s/" NOTE_LEASE_OVER, beating->run_dir);
-	/* Who had lost a lease may have been stopped since; this node has none any more. */
+	/* An agent that lost a lease may have been stopped since; this node has none any more. */
 	if (!order->session)
 		unlink(path);
 	error = state_file_write(beating->run_dir, NOTE_BEATS_ORDER, &order->base);
 	snprintf(path, sizeof(path), "%s/" NOTE_BEATS_ORDER, beating->run_dir);
-	/* Where nothing is to be held, and nothing was, nobody waits for that. */
+	/* Where nothing is to be held, and nothing was, nothing waits for the file. */
 	if (!error || order->on || order->session || access(path, F_OK) == 0)
 		return error;
 	log_warning("beats reason=\"%s cannot be written: %s\"", path, strerror(-error));

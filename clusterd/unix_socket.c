@@ -53,7 +53,7 @@ static void name_user(struct unix_peer *peer)
 
 static int bind_and_listen(int fd, const struct sockaddr_un *address, mode_t mode, long group)
 {
-	/* Nobody can connect before listen(), so the mode is right from the first moment. */
+	/* No client can connect before listen(), so the mode is right from the first moment. */
 	if (bind(fd, (const struct sockaddr *)address, sizeof(*address)) < 0)
 		return -errno;
 	if (group != LOCAL_GROUP_NONE && chown(address->sun_path, (uid_t)-1, (gid_t)group) < 0)
@@ -64,8 +64,8 @@ static int bind_and_listen(int fd, const struct sockaddr_un *address, mode_t mod
 }
 
 /*
- * A socket that somebody listens on cannot be told from one that was left behind but by knocking.
- * A full backlog and another kind of socket are somebody, too.
+ * Only a connection attempt tells a served socket from one left behind. A full backlog and another
+ * kind of socket count as served, too.
  */
 static bool is_served(const struct sockaddr_un *address)
 {

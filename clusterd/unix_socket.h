@@ -3,8 +3,8 @@
 #define CLUSTERD_UNIX_SOCKET_H
 
 /*
- * A local socket is where programs of this machine reach the daemon: AF_UNIX,
- * SOCK_SEQPACKET, one record a message, and the kernel says who is at the other end.
+ * A local socket is where programs of this machine reach the daemon: AF_UNIX, SOCK_SEQPACKET, one
+ * record a message, and the kernel says which user is at the other end.
  */
 
 #include <stdbool.h>
@@ -22,8 +22,8 @@ struct unix_peer {
 long unix_socket_group(const char *name);
 
 /*
- * Listens at path, after removing a socket that a daemon before left there. group: who
- * shall own it, or LOCAL_GROUP_NONE. -EADDRINUSE: somebody listens there, and goes on to.
+ * Listens at path, after removing a socket that a daemon before left there. group: the socket's
+ * group, or LOCAL_GROUP_NONE. -EADDRINUSE: another process listens there, and keeps the socket.
  */
 int unix_socket_listen(const char *path, mode_t mode, long group, int *ret_fd);
 

@@ -88,7 +88,7 @@ static void on_volume_frame(void *context, const struct frame_header *header,
 
 	if (header->type == FRAME_AGENT_REPLY && reply->code != WIRE__AGENT_REPLY__CODE__OK)
 		log_refusal(agent->volume, reply->text);
-	/* It speaks for its own volume, and for nothing else. */
+	/* An agent reports on its own volume, and for nothing else. */
 	if (header->type == FRAME_AGENT_NEWS && news->body_case == WIRE__AGENT_NEWS__BODY_VOLUME &&
 	    news->volume->volume == agent->volume)
 		volume_news_deliver(agent, news);

@@ -4,8 +4,8 @@
 
 /*
  * The agents of volumes: one process for each, started by the first order for it and ended by one
- * without a driver. What becomes of an order is told as news. One that has died is started again
- * 0.1 to 5 s later; that it knows no order, is news as well: of order 0.
+ * without a driver. The result of an order comes as news. One that has died is started again 0.1 to
+ * 5 s later; that it knows no order, is news as well: of order 0.
  */
 
 #include "clusterd/runtime.h"
