@@ -75,7 +75,7 @@ static bool is_reachable(const struct ifaddrs *entry)
 	       !IN6_IS_ADDR_LINKLOCAL(&address->ipv6.sin6_addr);
 }
 
-static Wire__NetAddress *make(const struct ifaddrs *entry)
+static Wire__NetAddress *address_from_interface(const struct ifaddrs *entry)
 {
 	Wire__NetAddress *made = wire_new(&wire__net_address__descriptor);
 	char text[INTERFACE_ADDRESS_SIZE] = "";
@@ -101,7 +101,7 @@ void addresses_list(Wire__NetAddress ***list, size_t *n)
 	*n = 0;
 	for (const struct ifaddrs *one = all; one && *n < WIRE_LIST_MAX; one = one->ifa_next)
 		if (is_reachable(one))
-			(*list)[(*n)++] = make(one);
+			(*list)[(*n)++] = address_from_interface(one);
 	freeifaddrs(all);
 }
 

@@ -106,7 +106,7 @@ static int flush_locked(struct channel *channel)
 	return r == -EAGAIN ? 0 : r;
 }
 
-static int enqueue(struct channel *channel, struct buf *frame)
+static int channel_enqueue_frame(struct channel *channel, struct buf *frame)
 {
 	struct packet *packet;
 	uint64_t one = 1;
@@ -134,7 +134,7 @@ int channel_send(struct channel *channel, enum frame_type type, uint64_t request
 	pthread_mutex_lock(&channel->lock);
 	r = channel->first ? -EAGAIN : send_packet(channel->fd, &frame);
 	if (r == -EAGAIN)
-		r = enqueue(channel, &frame);
+		r = channel_enqueue_frame(channel, &frame);
 	pthread_mutex_unlock(&channel->lock);
 	return r;
 }

@@ -10,7 +10,7 @@
 
 enum { PAUSE_MAX_MS = 50 };
 
-static bool is_named(long pid, const char *name)
+static bool process_has_name(long pid, const char *name)
 {
 	char path[64], found[32] = "";
 	FILE *file;
@@ -34,7 +34,7 @@ static bool kill_children(const char *harmless)
 
 	while (children && fscanf(children, "%ld", &pid) == 1) {
 		kill((pid_t)pid, SIGKILL);
-		any |= !is_named(pid, harmless);
+		any |= !process_has_name(pid, harmless);
 	}
 	if (children)
 		fclose(children);

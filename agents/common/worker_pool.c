@@ -62,7 +62,7 @@ static struct job *take_first(struct lane *lane)
 	return job;
 }
 
-static void take_out(struct job **list, struct job *job)
+static void job_list_remove(struct job **list, struct job *job)
 {
 	while (*list != job)
 		list = &(*list)->next;
@@ -96,7 +96,7 @@ static bool run_job(struct lane *lane, struct job *job, struct libvirt_connectio
 	pthread_mutex_unlock(&lane->pool->lock);
 	job->run(job, link);
 	pthread_mutex_lock(&lane->pool->lock);
-	take_out(&lane->running, job);
+	job_list_remove(&lane->running, job);
 	was_late = job->is_late;
 	if (was_late)
 		lane->stuck--;
@@ -106,7 +106,7 @@ static bool run_job(struct lane *lane, struct job *job, struct libvirt_connectio
 	return !was_late;
 }
 
-static void *work(void *context)
+static void *worker_thread(void *context)
 {
 	struct lane *lane = context;
 	struct libvirt_connection link = { .uri = lane->pool->uri };
@@ -135,14 +135,14 @@ static void add_thread(struct lane *lane)
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	r = pthread_create(&thread, &attr, work, lane);
+	r = pthread_create(&thread, &attr, worker_thread, lane);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attr);
 	lane->threads += r == 0;
 }
 
 /* Sees to it that somebody takes what waits. Lock held. */
-static void wake(struct lane *lane)
+static void lane_wake_worker(struct lane *lane)
 {
 	if (lane->queued > lane->idle && lane->threads - lane->stuck < lane->limit)
 		add_thread(lane);
@@ -158,7 +158,7 @@ static unsigned stuck_locked(const struct pool *pool)
 	return stuck;
 }
 
-static int submit(struct pool *pool, struct lane *lane, struct job *job, bool anyway)
+static int lane_submit_job(struct pool *pool, struct lane *lane, struct job *job, bool anyway)
 {
 	int r = 0;
 
@@ -171,7 +171,7 @@ static int submit(struct pool *pool, struct lane *lane, struct job *job, bool an
 		*lane->last = job;
 		lane->last = &job->next;
 		lane->queued++;
-		wake(lane);
+		lane_wake_worker(lane);
 	}
 	pthread_mutex_unlock(&pool->lock);
 	return r;
@@ -179,12 +179,12 @@ static int submit(struct pool *pool, struct lane *lane, struct job *job, bool an
 
 int pool_submit(struct pool *pool, enum pool_lane lane, struct job *job)
 {
-	return submit(pool, &pool->lanes[lane], job, false);
+	return lane_submit_job(pool, &pool->lanes[lane], job, false);
 }
 
 int pool_submit_anyway(struct pool *pool, enum pool_lane lane, struct job *job)
 {
-	return submit(pool, &pool->lanes[lane], job, true);
+	return lane_submit_job(pool, &pool->lanes[lane], job, true);
 }
 
 static bool is_due(const struct lane *lane, const struct job *job, uint64_t now_ms,
@@ -243,7 +243,7 @@ uint64_t pool_check(struct pool *pool, uint64_t now_ms)
 		give_up_queued(&pool->lanes[i], now_ms, &next_ms);
 		give_up_running(&pool->lanes[i], now_ms, &next_ms);
 		if (pool->lanes[i].queued)
-			wake(&pool->lanes[i]);
+			lane_wake_worker(&pool->lanes[i]);
 	}
 	pthread_mutex_unlock(&pool->lock);
 	return next_ms;

@@ -23,7 +23,7 @@ enum {
 };
 
 /* -ENOENT: there is none. Of one that is too long, so much as shows that it is none of ours. */
-static int read_file(const char *path, struct buf *out)
+static int conf_file_read_text(const char *path, struct buf *out)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), r = 0;
 	ssize_t n = 1;
@@ -41,7 +41,7 @@ static int read_file(const char *path, struct buf *out)
 	return r;
 }
 
-static int write_file(const char *path, const char *text)
+static int conf_file_write_text(const char *path, const char *text)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644), r = 0;
 	size_t len = strlen(text);
@@ -63,7 +63,7 @@ static int write_file(const char *path, const char *text)
 	return r;
 }
 
-static int sync_path(const char *path)
+static int conf_path_sync(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), r = 0;
 
@@ -81,7 +81,7 @@ static int sync_folder(const char *path)
 
 	snprintf(folder, sizeof(folder), "%s", path);
 	*strrchr(folder, '/') = '\0';
-	return sync_path(folder);
+	return conf_path_sync(folder);
 }
 
 /* ---------------------------------------------------------------- what Corosync says to it */
@@ -108,7 +108,7 @@ static bool is_accepted(const char *corosync, const char *path, const char *text
 
 	/* Else only the system's log would get to know why not. */
 	buf_printf(&tested, "%slogging {\n\tto_stderr: yes\n}\n", text);
-	r = write_file(path, buf_str(&tested));
+	r = conf_file_write_text(path, buf_str(&tested));
 	if (r < 0) {
 		snprintf(ret_why, size, "%s cannot be written: %s", path, strerror(-r));
 		return false;
@@ -127,11 +127,11 @@ static bool is_accepted(const char *corosync, const char *path, const char *text
 /* ---------------------------------------------------------------- in its place */
 
 /* An administrator may have put his own file away by that name. */
-static int keep(const char *path, const char *before)
+static int conf_file_back_up(const char *path, const char *before)
 {
 	_cleanup_(buf_free) struct buf there = { 0 };
 	uint64_t version;
-	int r = read_file(before, &there);
+	int r = conf_file_read_text(before, &there);
 
 	if (r == 0 && ring_origin(buf_str(&there), &version) != RING_OURS)
 		return 0;
@@ -140,15 +140,15 @@ static int keep(const char *path, const char *before)
 }
 
 /* A second name for the old one, and then the first name for the new one. */
-static int replace(const char *path, const char *next, const char *text, bool is_there)
+static int conf_file_replace(const char *path, const char *next, const char *text, bool is_there)
 {
 	char before[PATH_SIZE + 8];
 	int r;
 
 	snprintf(before, sizeof(before), "%s.before", path);
-	r = write_file(next, text);
+	r = conf_file_write_text(next, text);
 	if (r == 0 && is_there)
-		r = keep(path, before);
+		r = conf_file_back_up(path, before);
 	if (r == 0 && rename(next, path) < 0)
 		r = -errno;
 	return r < 0 ? r : sync_folder(path);
@@ -162,7 +162,7 @@ uint64_t conf_file_install(const char *path, const struct ring *want, enum conf_
 	char next[PATH_SIZE + 8];
 	enum ring_origin origin;
 	uint64_t version;
-	int r = read_file(path, &there);
+	int r = conf_file_read_text(path, &there);
 
 	*ret_why = '\0';
 	if (r < 0 && r != -ENOENT) {
@@ -171,7 +171,7 @@ uint64_t conf_file_install(const char *path, const struct ring *want, enum conf_
 	}
 	if (r == 0 && strcmp(buf_str(&there), text) == 0) {
 		/* Whoever put it there may have been ended before it was on the disk. */
-		r = sync_path(path);
+		r = conf_path_sync(path);
 		if (r == 0)
 			r = sync_folder(path);
 		if (r < 0)
@@ -190,7 +190,7 @@ uint64_t conf_file_install(const char *path, const struct ring *want, enum conf_
 		return version;
 	snprintf(next, sizeof(next), "%s.next", path);
 	if (is_accepted(corosync, next, text, ret_why, size)) {
-		r = replace(path, next, text, r == 0);
+		r = conf_file_replace(path, next, text, r == 0);
 		if (r == 0)
 			return want->version;
 		snprintf(ret_why, size, "%s cannot be written: %s", path, strerror(-r));
@@ -204,7 +204,7 @@ bool conf_file_retire(const char *path, char *ret_why, size_t size)
 	_cleanup_(buf_free) struct buf there = { 0 };
 	char away[PATH_SIZE + 9];
 	uint64_t version;
-	int r = read_file(path, &there);
+	int r = conf_file_read_text(path, &there);
 
 	*ret_why = '\0';
 	if (r < 0 || ring_origin(buf_str(&there), &version) != RING_OURS)

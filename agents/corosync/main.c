@@ -78,7 +78,8 @@ static void free_running(struct ring *ring)
 }
 
 /* What is not written down is the one that Corosync has by itself. */
-static bool is_set(cmap_handle_t config, const char *key, const char *own, const char *wanted)
+static bool cmap_key_has_value(cmap_handle_t config, const char *key, const char *own,
+			       const char *wanted)
 {
 	char *text = text_at(config, key);
 	bool so = strcmp(text ? text : own, wanted) == 0;
@@ -100,9 +101,9 @@ static bool read_running(struct ring *ring)
 	ring->name = name ? name : strdup("");
 	ring->token_ms = number_at(config, "totem.token");
 	ring->coefficient_ms = number_at(config, "totem.token_coefficient");
-	ring->foreign = !is_set(config, "totem.transport", "knet", RING_TRANSPORT) ||
-			!is_set(config, "totem.crypto_cipher", "none", RING_CIPHER) ||
-			!is_set(config, "totem.crypto_hash", "none", RING_HASH);
+	ring->foreign = !cmap_key_has_value(config, "totem.transport", "knet", RING_TRANSPORT) ||
+			!cmap_key_has_value(config, "totem.crypto_cipher", "none", RING_CIPHER) ||
+			!cmap_key_has_value(config, "totem.crypto_hash", "none", RING_HASH);
 	while (ring->nodes_n < RING_NODES_MAX &&
 	       read_node(config, (unsigned)ring->nodes_n, &ring->nodes[ring->nodes_n]))
 		ring->nodes_n++;
@@ -112,7 +113,7 @@ static bool read_running(struct ring *ring)
 }
 
 /* On all nodes, each its own file. That it went well shows in what they work with then. */
-static void reload(char *ret_why, size_t size)
+static void corosync_reload(char *ret_why, size_t size)
 {
 	corosync_cfg_handle_t handle;
 	cs_error_t error = corosync_cfg_initialize(&handle, NULL);
@@ -131,7 +132,7 @@ static void reload(char *ret_why, size_t size)
  * The cluster has removed this node: the others forget it when its Corosync has left them, and with
  * the file that it had it must not begin again, for a node that was away then would hear it alone.
  */
-static void leave(char *ret_why, size_t size)
+static void corosync_leave_ring(char *ret_why, size_t size)
 {
 	corosync_cfg_handle_t handle;
 
@@ -183,8 +184,8 @@ static enum conf_install how_to_install(const Wire__RingOrder *order, const stru
 	return !order->install ? RING_LOOK : takes_over ? RING_TAKE_OVER : RING_INSTALL;
 }
 
-static int answer(struct channel *channel, uint64_t id, const Wire__AgentRequest *request,
-		  void *context)
+static int ring_request_answer(struct channel *channel, uint64_t id,
+			       const Wire__AgentRequest *request, void *context)
 {
 	const Wire__RingOrder *order = request->ring;
 	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
@@ -198,12 +199,12 @@ static int answer(struct channel *channel, uint64_t id, const Wire__AgentRequest
 		return SERVE_DONE;
 	take_order(order, &want);
 	if (order->leave)
-		leave(why, sizeof(why));
+		corosync_leave_ring(why, sizeof(why));
 	else
 		seen.disk = conf_file_install(RING_FILE, &want, how_to_install(order, &want),
 					      RING_COROSYNC, why, sizeof(why));
 	if (order->reload && seen.disk == want.version)
-		reload(why, sizeof(why));
+		corosync_reload(why, sizeof(why));
 	if (read_running(&running))
 		seen.same = ring_same(&running, &want);
 	if (running.name && seen.disk == want.version && strcmp(running.name, want.name) != 0)
@@ -248,7 +249,7 @@ int main(int argc, char **argv)
 				"by clusterd, which talks to it on descriptor 3)\n");
 		return 2;
 	}
-	r = serve_requests(channel, "ring", answer, NULL);
+	r = serve_requests(channel, "ring", ring_request_answer, NULL);
 	if (r < 0 && r != -EPIPE)
 		fprintf(stderr, "agent kind=ring ended reason=\"%s\"\n", strerror(-r));
 	channel_free(channel);

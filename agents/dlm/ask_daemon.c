@@ -50,7 +50,7 @@ bool dlm_judge(const char *reply, size_t len, char ret_why[DLM_WHY_SIZE])
 }
 
 /* What a hung daemon costs is bounded by the socket's own times. */
-static int connect_to(const char *path)
+static int daemon_socket_connect(const char *path)
 {
 	const struct timeval limit = { .tv_sec = ANSWER_S };
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
@@ -74,7 +74,7 @@ static int connect_to(const char *path)
 static bool ask_once(const char *path, uint32_t node, char ret_why[DLM_WHY_SIZE])
 {
 	char request[80], reply[REPLY_MAX];
-	int fd = connect_to(path), len;
+	int fd = daemon_socket_connect(path), len;
 	ssize_t n = -1;
 
 	if (fd < 0) {

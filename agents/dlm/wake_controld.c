@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 /* Where dlm_controld waits for dlm_tool and mounts; the name has no file. Nothing is said there. */
-static void knock(void)
+static void controld_connect_once(void)
 {
 	static const char door[] = "\0dlmc_sock";
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
@@ -30,6 +30,6 @@ void dlm_wake_at_end(void)
 		return;
 	/* Readable once dlm_controld can learn how that process ended, and no sooner. */
 	if (poll(&ended, 1, DLM_WAKE_MS) > 0)
-		knock();
+		controld_connect_once();
 	_exit(0);
 }

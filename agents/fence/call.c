@@ -144,7 +144,7 @@ int fence_input(const Wire__FenceCall *call, const char *action, struct buf *out
 
 /* ---------------------------------------------------------------- masking */
 
-static void wipe(struct buf *secret)
+static void secret_erase(struct buf *secret)
 {
 	if (secret->data)
 		explicit_bzero(secret->data, secret->cap);
@@ -191,7 +191,8 @@ static void mark_secret(const char *text, size_t len, const char *secret, size_t
 }
 
 /* Two values may overlap in the text: nothing of either may stay, so all are looked for first. */
-static char *mask(const char *text, size_t len, const void *secret, size_t secret_len, bool cut)
+static char *secrets_mask(const char *text, size_t len, const void *secret, size_t secret_len,
+			  bool cut)
 {
 	_cleanup_(freep) bool *hidden = mem_new_array(bool, len);
 	struct buf out = { 0 };
@@ -207,7 +208,7 @@ static char *mask(const char *text, size_t len, const void *secret, size_t secre
 
 char *fence_mask(const char *text, size_t len, const void *secret, size_t secret_len)
 {
-	return mask(text, len, secret, secret_len, false);
+	return secrets_mask(text, len, secret, secret_len, false);
 }
 
 /* ---------------------------------------------------------------- steps */
@@ -225,7 +226,7 @@ struct talk {
 	char **params; /* where those that the metadata name go; NULL: nobody asks */
 };
 
-static void add_mark(struct talk *talk, const char *what)
+static void timeline_add_mark(struct talk *talk, const char *what)
 {
 	Wire__AgentReply *reply = talk->reply;
 	Wire__Mark *mark = wire_new(&wire__mark__descriptor);
@@ -282,7 +283,7 @@ const char *fence_last_line(char *text)
 char *fence_quote(const char *text, size_t len, const void *secret, size_t secret_len)
 {
 	_cleanup_(freep) char *clean =
-		mask(text, len, secret, secret_len, len >= FENCE_OUTPUT_MAX);
+		secrets_mask(text, len, secret, secret_len, len >= FENCE_OUTPUT_MAX);
 
 	for (char *c = clean; *c; c++) {
 		if (((unsigned char)*c < ' ' && *c != '\n') || (unsigned char)*c > '~')
@@ -291,7 +292,7 @@ char *fence_quote(const char *text, size_t len, const void *secret, size_t secre
 	return mem_strndup(fence_skip_time(fence_last_line(clean)), FENCE_QUOTE_MAX);
 }
 
-static char *quote(const struct talk *talk, const struct run_result *result)
+static char *fence_output_quote(const struct talk *talk, const struct run_result *result)
 {
 	const struct buf *from = result->errors.len ? &result->errors : &result->output;
 	const Wire__FenceCall *call = talk->call;
@@ -324,10 +325,10 @@ static bool says_off(const struct run_result *result)
 }
 
 /* ret_text: why it is not done, or what is missing for a proof that it is off; else untouched. */
-static enum said judge(const struct talk *talk, const struct run_result *result, const char *action,
-		       char **ret_text)
+static enum said fence_result_judge(const struct talk *talk, const struct run_result *result,
+				    const char *action, char **ret_text)
 {
-	_cleanup_(freep) char *said = quote(talk, result);
+	_cleanup_(freep) char *said = fence_output_quote(talk, result);
 
 	if (result->timed_out) {
 		*ret_text = mem_printf("no answer within %u ms", timeout_ms(talk));
@@ -357,7 +358,7 @@ static bool says_already_off(const struct run_result *result)
 	       memmem(result->output.data, result->output.len, "Already OFF", 11) != NULL;
 }
 
-/* Takes running. ret_text is NULL before, and as judge() leaves it afterwards. */
+/* Takes running. ret_text is NULL before, and as fence_result_judge() leaves it afterwards. */
 static enum said finish_step(struct talk *talk, struct running *running, const char *action,
 			     char **ret_text)
 {
@@ -370,14 +371,14 @@ static enum said finish_step(struct talk *talk, struct running *running, const c
 	fence_input(talk->call, action, &input);
 	r = run_finish(running, input.data, input.len, timeout_ms(talk) - talk->spent_ms, &result);
 	talk->spent_ms = 0;
-	wipe(&input);
-	add_mark(talk, mark);
+	secret_erase(&input);
+	timeline_add_mark(talk, mark);
 	if (r < 0) {
 		*ret_text = mem_printf("it could not be given its input: %s", strerror(-r));
 		return SAID_NOTHING;
 	}
 	talk->was_off |= strcmp(action, "off") == 0 && says_already_off(&result);
-	said = judge(talk, &result, action, ret_text);
+	said = fence_result_judge(talk, &result, action, ret_text);
 	talk->bare = said == SAID_OFF && *ret_text;
 	return said;
 }
@@ -415,7 +416,7 @@ static enum fence_kind judge_metadata(const struct talk *talk, const struct run_
 	const char *metadata = buf_str(&result->output);
 	_cleanup_(freep) char *text = NULL;
 
-	if (judge(talk, result, "metadata", &text) == SAID_DONE) {
+	if (fence_result_judge(talk, result, "metadata", &text) == SAID_DONE) {
 		if (talk->params)
 			*talk->params = fence_metadata_params(metadata, result->output.len);
 		return fence_metadata_kind(talk->call->agent, metadata, result->output.len,
@@ -433,7 +434,7 @@ static enum fence_kind find_kind(struct talk *talk, struct running *running, cha
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	int r = run_finish(running, input, strlen(input), timeout_ms(talk), &result);
 
-	add_mark(talk, "metadata ended");
+	timeline_add_mark(talk, "metadata ended");
 	if (r < 0) {
 		*ret_why = mem_printf("%s: %s", talk->call->agent, strerror(-r));
 		return FENCE_KIND_UNKNOWN;
@@ -536,7 +537,7 @@ static void do_off(struct talk *talk)
 		set_not_run(talk, -r);
 		return;
 	}
-	add_mark(talk, "off asked");
+	timeline_add_mark(talk, "off asked");
 	off_said = finish_step(talk, off, "off", &off_text);
 	status_said = finish_step(talk, status, "status", &status_text);
 	judge_off(talk, off_said, off_text, status_said, status_text);
@@ -569,7 +570,7 @@ static void do_one(struct talk *talk, const char *action)
 		  text);
 }
 
-static void act(struct talk *talk)
+static void fence_action_run(struct talk *talk)
 {
 	switch (talk->call->action) {
 	case WIRE__FENCE_CALL__ACTION__OFF_VERIFIED:
@@ -593,7 +594,7 @@ static void find_and_act(struct talk *talk)
 
 	talk->path = find_agent(talk->call->agent);
 	if (talk->path) {
-		act(talk);
+		fence_action_run(talk);
 		return;
 	}
 	text = mem_printf(
@@ -655,7 +656,7 @@ Wire__AgentReply *fence_call(const Wire__FenceCall *call, const int stop_fds[2])
 			  "device, and add it again");
 	else
 		find_and_act(&talk);
-	wipe(&input);
+	secret_erase(&input);
 	free(talk.path);
 	return talk.reply;
 }

@@ -64,7 +64,7 @@ static void block_signals(sigset_t *ret_set)
 	sigprocmask(SIG_BLOCK, ret_set, NULL);
 }
 
-static int serve(struct channel *channel, int signals)
+static int fence_request_serve(struct channel *channel, int signals)
 {
 	_cleanup_(wire_freep) Wire__AgentRequest *request = NULL;
 	_cleanup_(wire_freep) Wire__AgentReply *reply = NULL;
@@ -95,7 +95,7 @@ static int serve(struct channel *channel, int signals)
 	return r < 0 ? r : serve_flush(channel);
 }
 
-static int work(const sigset_t *set)
+static int fence_worker_run(const sigset_t *set)
 {
 	struct channel *channel;
 	int signals = signalfd(-1, set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -106,7 +106,7 @@ static int work(const sigset_t *set)
 				"descriptor 3\n");
 		return 2;
 	}
-	r = signals < 0 ? -EMFILE : serve(channel, signals);
+	r = signals < 0 ? -EMFILE : fence_request_serve(channel, signals);
 	if (r < 0 && r != -EPIPE && r != -EINTR)
 		fprintf(stderr, "agent kind=fence ended reason=\"%s\"\n", strerror(-r));
 	channel_free(channel);
@@ -117,7 +117,7 @@ static int work(const sigset_t *set)
  * Passes on what it is told until the worker has ended, and ends what that left. It keeps the
  * channel open meanwhile: the daemon takes its end for the end of the call.
  */
-static int keep(pid_t worker, const sigset_t *set)
+static int fence_worker_supervise(pid_t worker, const sigset_t *set)
 {
 	sigset_t all = *set;
 	int status = 0, number;
@@ -156,10 +156,10 @@ int main(int argc, char **argv)
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	worker = fork();
 	if (worker != 0)
-		return worker < 0 ? 1 : keep(worker, &set);
+		return worker < 0 ? 1 : fence_worker_supervise(worker, &set);
 	/* A group of its own: what kills the keeper's group must leave this one to tidy up. */
 	setpgid(0, 0);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	return getppid() == keeper ? work(&set) : 1;
+	return getppid() == keeper ? fence_worker_run(&set) : 1;
 }

@@ -36,7 +36,7 @@ struct actions {
 	bool automatic; /* a node must be let in again */
 };
 
-static bool is_set(xmlNode *node, const char *name)
+static bool xml_flag_is_set(xmlNode *node, const char *name)
 {
 	xmlChar *value = xmlGetProp(node, BAD_CAST name);
 	bool set = value && strcmp((const char *)value, "0") != 0 &&
@@ -55,8 +55,8 @@ static void take_action(xmlNode *node, struct actions *actions)
 	actions->off |= strcmp(name, "off") == 0;
 	actions->status |= strcmp(name, "status") == 0;
 	actions->reboot |= strcmp(name, "reboot") == 0;
-	actions->automatic |= strcmp(name, "on") == 0 &&
-			      (is_set(node, "automatic") || is_set(node, "on_target"));
+	actions->automatic |= strcmp(name, "on") == 0 && (xml_flag_is_set(node, "automatic") ||
+							  xml_flag_is_set(node, "on_target"));
 	xmlFree(property);
 }
 
@@ -104,7 +104,7 @@ char *fence_metadata_params(const char *metadata, size_t size)
 	return buf_steal_str(&params);
 }
 
-static char *judge(const char *agent, const struct actions *actions)
+static char *metadata_check_actions(const char *agent, const struct actions *actions)
 {
 	if (!actions->off || !actions->status)
 		return mem_printf("%s cannot switch a node off and tell that it is off: " WANTED,
@@ -132,7 +132,7 @@ enum fence_kind fence_metadata_kind(const char *agent, const char *metadata, siz
 				      "whether it switches power", agent);
 		return FENCE_KIND_UNKNOWN;
 	}
-	why = judge(agent, &actions);
+	why = metadata_check_actions(agent, &actions);
 	if (!why)
 		return FENCE_KIND_POWER;
 	*ret_why = why;

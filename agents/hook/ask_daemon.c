@@ -66,7 +66,7 @@ bool hook_announces(const char *operation)
 
 /* ---------------------------------------------------------------- the definition */
 
-static const char *find(const char *from, const char *end, const char *what)
+static const char *xml_find_text(const char *from, const char *end, const char *what)
 {
 	return from && from < end ? memmem(from, (size_t)(end - from), what, strlen(what)) : NULL;
 }
@@ -74,7 +74,7 @@ static const char *find(const char *from, const char *end, const char *what)
 /* A number of our mark's element, which ends at end, a '>'. */
 static uint64_t number_in(const char *element, const char *end, const char *attribute)
 {
-	const char *at = find(element, end, attribute);
+	const char *at = xml_find_text(element, end, attribute);
 
 	return at ? strtoull(at + strlen(attribute), NULL, 10) : 0;
 }
@@ -104,7 +104,7 @@ static size_t uuid_length(const char *text, size_t max)
 
 int hook_read_xml(const char *xml, size_t len, struct hook_guest *ret)
 {
-	const char *end = xml + len, *uuid = find(xml, end, "<uuid>"), *from, *to, *mark;
+	const char *end = xml + len, *uuid = xml_find_text(xml, end, "<uuid>"), *from, *to, *mark;
 
 	if (!uuid || end - uuid < (ptrdiff_t)(strlen("<uuid>") + HOOK_UUID_SIZE))
 		return -EBADMSG;
@@ -113,9 +113,9 @@ int hook_read_xml(const char *xml, size_t len, struct hook_guest *ret)
 		return -EBADMSG;
 	*ret = (struct hook_guest){ .marked = false };
 	memcpy(ret->uuid, uuid, HOOK_UUID_SIZE - 1);
-	from = find(xml, end, "<metadata>");
-	to = find(from, end, "</metadata>");
-	mark = to ? find(from, to, namespace) : NULL;
+	from = xml_find_text(xml, end, "<metadata>");
+	to = xml_find_text(from, end, "</metadata>");
+	mark = to ? xml_find_text(from, to, namespace) : NULL;
 	if (mark) {
 		ret->marked = true;
 		read_mark(mark, from, to, ret);
@@ -125,7 +125,7 @@ int hook_read_xml(const char *xml, size_t len, struct hook_guest *ret)
 
 /* ---------------------------------------------------------------- the question */
 
-static bool wait_for(int fd, short events, uint64_t deadline_ms)
+static bool socket_wait(int fd, short events, uint64_t deadline_ms)
 {
 	for (;;) {
 		uint64_t now_ms = clock_ms();
@@ -138,7 +138,7 @@ static bool wait_for(int fd, short events, uint64_t deadline_ms)
 }
 
 /* A daemon whose backlog is full answers EAGAIN, which no poll tells the end of. */
-static int connect_to(const char *path, uint64_t deadline_ms)
+static int hook_socket_connect(const char *path, uint64_t deadline_ms)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	int fd, r;
@@ -160,8 +160,8 @@ static int connect_to(const char *path, uint64_t deadline_ms)
 	return fd;
 }
 
-static int exchange(int fd, const struct hook_question *q, char *reply, size_t size,
-		    size_t *ret_len)
+static int hook_question_exchange(int fd, const struct hook_question *q, char *reply, size_t size,
+				  size_t *ret_len)
 {
 	uint64_t deadline_ms = q->deadline_ms;
 	char request[200];
@@ -170,11 +170,11 @@ static int exchange(int fd, const struct hook_question *q, char *reply, size_t s
 			   "{\"do\":\"may-run\",\"uuid\":\"%s\",\"op\":\"%s\",\"marked\":%s}",
 			   q->uuid, q->what, q->marked ? "true" : "false");
 
-	if (!wait_for(fd, POLLOUT, deadline_ms))
+	if (!socket_wait(fd, POLLOUT, deadline_ms))
 		return -ETIMEDOUT;
 	if (send(fd, request, (size_t)len, MSG_NOSIGNAL) < 0)
 		return -errno;
-	if (!wait_for(fd, POLLIN, deadline_ms))
+	if (!socket_wait(fd, POLLIN, deadline_ms))
 		return -ETIMEDOUT;
 	n = recv(fd, reply, size, 0);
 	if (n <= 0)
@@ -207,13 +207,13 @@ enum hook_answer hook_ask(const char *path, const struct hook_question *q, char 
 {
 	char reply[REPLY_MAX];
 	size_t len = 0;
-	int fd = connect_to(path, q->deadline_ms), r;
+	int fd = hook_socket_connect(path, q->deadline_ms), r;
 
 	if (fd < 0) {
 		snprintf(ret_why, why_size, "%s: %s", path, strerror(-fd));
 		return HOOK_NO_ANSWER;
 	}
-	r = exchange(fd, q, reply, sizeof(reply), &len);
+	r = hook_question_exchange(fd, q, reply, sizeof(reply), &len);
 	close(fd);
 	if (r < 0) {
 		snprintf(ret_why, why_size, "%s: %s", path, strerror(-r));

@@ -55,7 +55,7 @@ static char *read_input(size_t *ret_len, uint64_t deadline_ms)
 	return NULL;
 }
 
-static int refuse(const char *why)
+static int hook_refuse(const char *why)
 {
 	fprintf(stderr, "%s\n", why);
 	return 1;
@@ -74,7 +74,7 @@ static int decide_alone(bool marked, const char *why)
 		 "elsewhere; systemctl restart clusterd, or remove clusterd's element from its "
 		 "metadata",
 		 why);
-	return refuse(text);
+	return hook_refuse(text);
 }
 
 /* This node has lost its lease: its guests are ended, and others may start them. */
@@ -87,7 +87,7 @@ static bool is_over(const char *dir)
 }
 
 /* What libvirt is to make of the guest here, if not what it was elsewhere. */
-static void adapt(const char *operation, const char *xml, size_t len)
+static void hook_adapt_xml(const char *operation, const char *xml, size_t len)
 {
 	_cleanup_(buf_free) struct buf changed = { 0 };
 
@@ -96,8 +96,8 @@ static void adapt(const char *operation, const char *xml, size_t len)
 }
 
 /* wrong: in clusterd.conf, which names the directory; or "". */
-static int ask(const char *operation, const char *question, const char *dir, const char *wrong,
-	       uint64_t deadline_ms)
+static int hook_ask_permission(const char *operation, const char *question, const char *dir,
+			       const char *wrong, uint64_t deadline_ms)
 {
 	const char *announced;
 	char path[PATH_SIZE], why[600] = "";
@@ -108,10 +108,12 @@ static int ask(const char *operation, const char *question, const char *dir, con
 	_cleanup_(freep) char *xml = read_input(&len, deadline_ms);
 
 	if (!xml || hook_read_xml(xml, len, &guest) < 0)
-		return refuse("clusterd's hook could not read the definition that libvirt gave it");
+		return hook_refuse(
+			"clusterd's hook could not read the definition that libvirt gave it");
 	if (guest.marked && is_over(dir))
-		return refuse("this node was cut off from the others, which may have started this "
-			      "VM elsewhere: it starts here again once they are heard");
+		return hook_refuse(
+			"this node was cut off from the others, which may have started this "
+			"VM elsewhere: it starts here again once they are heard");
 	q.uuid = guest.uuid;
 	q.marked = guest.marked;
 	announced = hook_announces(operation) ? NULL : hook_announced(dir, &guest);
@@ -126,14 +128,14 @@ static int ask(const char *operation, const char *question, const char *dir, con
 	if (answer == HOOK_NO_ANSWER)
 		return decide_alone(q.marked, *wrong ? wrong : why);
 	if (answer != HOOK_MAY)
-		return refuse(why);
+		return hook_refuse(why);
 	if (guest.marked)
-		adapt(operation, xml, len);
+		hook_adapt_xml(operation, xml, len);
 	return 0;
 }
 
 /* Nothing is asked then: it has ended. */
-static int forget(const char *dir, uint64_t deadline_ms)
+static int hook_forget_guest(const char *dir, uint64_t deadline_ms)
 {
 	struct hook_guest guest;
 	size_t len = 0;
@@ -155,6 +157,6 @@ int main(int argc, char **argv)
 		return 0;
 	conf_of_node(&conf, wrong);
 	if (!question)
-		return forget(conf.run_dir, deadline_ms);
-	return ask(argv[2], question, conf.run_dir, wrong, deadline_ms);
+		return hook_forget_guest(conf.run_dir, deadline_ms);
+	return hook_ask_permission(argv[2], question, conf.run_dir, wrong, deadline_ms);
 }

@@ -119,8 +119,8 @@ static void measure_speed(const struct probe_place *place, const Wire__Survey *s
 			probe_speed(place, &peers[i], findings);
 }
 
-static void look(const struct probe_place *place, const Wire__Survey *survey,
-		 struct findings *findings)
+static void probes_run(const struct probe_place *place, const Wire__Survey *survey,
+		       struct findings *findings)
 {
 	switch (survey->subject) {
 	case WIRE__SURVEY__SUBJECT__NETWORK:
@@ -164,7 +164,7 @@ static void set_clean(char **field, const char *text)
 	wire_set(field, copy);
 }
 
-static Wire__Seen *tell(Wire__Survey__Subject subject, const struct findings *findings)
+static Wire__Seen *findings_to_reply(Wire__Survey__Subject subject, const struct findings *findings)
 {
 	Wire__Seen *seen = wire_new(&wire__seen__descriptor);
 	size_t most = wire_list_max(&wire__seen__descriptor, "findings");
@@ -194,8 +194,8 @@ static int answer_same_disk(struct channel *channel, uint64_t id, const Wire__Sa
 }
 
 /* The daemon ends this process when it has heard enough. */
-static int answer(struct channel *channel, uint64_t id, const Wire__AgentRequest *request,
-		  void *context)
+static int probe_request_answer(struct channel *channel, uint64_t id,
+				const Wire__AgentRequest *request, void *context)
 {
 	const struct probe_place *place = context;
 	const Wire__Survey *survey = request->survey;
@@ -209,8 +209,8 @@ static int answer(struct channel *channel, uint64_t id, const Wire__AgentRequest
 		return 0;
 	if (survey->subject == WIRE__SURVEY__SUBJECT__HOST)
 		findings_add(&findings, "clock", "", "%llu", (unsigned long long)survey->heard_ms);
-	look(place, survey, &findings);
-	reply.seen = tell(survey->subject, &findings);
+	probes_run(place, survey, &findings);
+	reply.seen = findings_to_reply(survey->subject, &findings);
 	r = channel_send(channel, FRAME_AGENT_REPLY, id, &reply.base);
 	wire_free(reply.seen);
 	return r;
@@ -226,7 +226,7 @@ static int tell_people(const struct probe_place *place)
 	/* But for LUNS, which are another agent's, and what is a load. */
 	for (int i = WIRE__SURVEY__SUBJECT__HOST; i <= WIRE__SURVEY__SUBJECT__ECHO; i++) {
 		survey.subject = (Wire__Survey__Subject)i;
-		look(place, &survey, &findings);
+		probes_run(place, &survey, &findings);
 	}
 	for (size_t i = 0; i < findings.n; i++)
 		printf("%s\t%s\t%s\n", findings.items[i].name, findings.items[i].of,
@@ -253,7 +253,7 @@ int main(int argc, char **argv)
 				"3)\n");
 		return 2;
 	}
-	r = serve_requests(channel, "probe", answer, &place);
+	r = serve_requests(channel, "probe", probe_request_answer, &place);
 	if (r < 0 && r != -EPIPE)
 		fprintf(stderr, "agent kind=probe ended reason=\"%s\"\n", strerror(-r));
 	channel_free(channel);

@@ -95,7 +95,7 @@ static void learn_times(struct heartbeat_cpg *group)
 	cmap_finalize(handle);
 }
 
-static cs_error_t speak(struct heartbeat_cpg *group, cpg_handle_t handle)
+static cs_error_t heartbeat_multicast(struct heartbeat_cpg *group, cpg_handle_t handle)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
 	struct iovec part;
@@ -126,7 +126,7 @@ static cs_error_t listen_for(cpg_handle_t handle, int fd, uint64_t until_ms)
 }
 
 /* Until Corosync ends, or is not to be understood. */
-static void stay(struct heartbeat_cpg *group, cpg_handle_t handle)
+static void heartbeat_group_serve(struct heartbeat_cpg *group, cpg_handle_t handle)
 {
 	uint64_t next_ms = 0, times_ms = 0;
 	cs_error_t error;
@@ -141,7 +141,7 @@ static void stay(struct heartbeat_cpg *group, cpg_handle_t handle)
 			times_ms = now_ms + TIMES_MS;
 		}
 		if (now_ms >= next_ms) {
-			error = speak(group, handle);
+			error = heartbeat_multicast(group, handle);
 			next_ms = now_ms + BEATS_EVERY_MS;
 		}
 		if (error == CS_OK)
@@ -150,7 +150,7 @@ static void stay(struct heartbeat_cpg *group, cpg_handle_t handle)
 	fprintf(stderr, "beat corosync-lost error=%d\n", (int)error);
 }
 
-static void *run(void *context)
+static void *heartbeat_group_thread(void *context)
 {
 	struct heartbeat_cpg *group = context;
 	cpg_callbacks_t calls = { .cpg_deliver_fn = on_deliver, .cpg_confchg_fn = on_members };
@@ -162,7 +162,7 @@ static void *run(void *context)
 		if (cpg_initialize(&handle, &calls) == CS_OK) {
 			if (cpg_context_set(handle, group) == CS_OK &&
 			    cpg_join(handle, &name) == CS_OK)
-				stay(group, handle);
+				heartbeat_group_serve(group, handle);
 			cpg_finalize(handle);
 			set_ring(group, 0);
 		}
@@ -180,7 +180,7 @@ int heartbeat_cpg_start(struct heartbeat_cpg *group)
 	/* All of it is locked into memory. */
 	pthread_attr_init(&small);
 	pthread_attr_setstacksize(&small, STACK_SIZE);
-	r = pthread_create(&thread, &small, run, group);
+	r = pthread_create(&thread, &small, heartbeat_group_thread, group);
 	pthread_attr_destroy(&small);
 	if (r == 0)
 		pthread_detach(thread);

@@ -32,7 +32,7 @@ struct search {
 	int found;
 };
 
-static bool is_ours(const struct search *search, const char *uuid)
+static bool guest_is_listed(const struct search *search, const char *uuid)
 {
 	for (size_t i = 0; i < search->n; i++)
 		if (strcasecmp(search->uuids[i], uuid) == 0)
@@ -41,7 +41,7 @@ static bool is_ours(const struct search *search, const char *uuid)
 }
 
 /* The number may have become another process' since the guest was seen: looked at once more. */
-static void end(const char *uuid, pid_t pid)
+static void guest_process_kill(const char *uuid, pid_t pid)
 {
 	_cleanup_(freep) char *text = mem_array(1, CMDLINE_MAX);
 	char path[PATH_SIZE];
@@ -57,24 +57,24 @@ static void end(const char *uuid, pid_t pid)
 	close(fd);
 }
 
-static void see(void *context, const char *uuid, pid_t pid)
+static void guest_process_visit(void *context, const char *uuid, pid_t pid)
 {
 	struct search *search = context;
 
-	if (!is_ours(search, uuid))
+	if (!guest_is_listed(search, uuid))
 		return;
 	search->found++;
 	if (!search->kill)
 		return;
 	late_write_note(uuid, pid);
-	end(uuid, pid);
+	guest_process_kill(uuid, pid);
 }
 
 int kill_guests_count(char *const *uuids, size_t n)
 {
 	struct search search = { .uuids = uuids, .n = n };
 
-	return qemu_process_each(see, &search) ? search.found : -EIO;
+	return qemu_process_each(guest_process_visit, &search) ? search.found : -EIO;
 }
 
 /*
@@ -166,8 +166,8 @@ bool kill_guests_end(char *const *uuids, size_t n)
 	 * In this order: what is starting or ending in one look is seen by the next one, or is
 	 * gone.
 	 */
-	return qemu_process_each(see, &search) && !search.found && !starts && !any_is_ending() &&
-	       !late_write_is_left(NULL);
+	return qemu_process_each(guest_process_visit, &search) && !search.found && !starts &&
+	       !any_is_ending() && !late_write_is_left(NULL);
 }
 
 static bool is_network(const char *type)

@@ -70,7 +70,7 @@ struct beating {
 
 static volatile sig_atomic_t stop;
 
-static void on_stop(int number)
+static void selffence_on_stop(int number)
 {
 	(void)number;
 	stop = 1;
@@ -119,7 +119,7 @@ static void tell_feeder(struct beating *beating, uint32_t timeout_s, uint64_t un
 /* ------------------------------------------------------------------ the session */
 
 /* Nobody believes anything of it any more, or nobody did yet. */
-static void drop(struct beating *beating)
+static void session_drop(struct beating *beating)
 {
 	tell_feeder(beating, 0, 0);
 	lease_drop(&beating->group.beats);
@@ -128,7 +128,7 @@ static void drop(struct beating *beating)
 	beating->state.session = beating->state.lease_ms = 0;
 }
 
-static void begin(struct beating *beating)
+static void session_begin(struct beating *beating)
 {
 	const Wire__BeatsOrder *order = beating->order;
 	uint64_t lease_ms = lease_length_ms(beating->group.ring_ms);
@@ -170,7 +170,7 @@ static uint64_t feed_until_ms(struct beating *beating)
 }
 
 /* The watchdog guards a lease from when that is held for the first time. */
-static void hold(struct beating *beating)
+static void watchdog_guard_lease(struct beating *beating)
 {
 	struct lease_state *beats = &beating->group.beats;
 
@@ -203,13 +203,13 @@ static void keep_session(struct beating *beating, uint64_t now_ms)
 		return;
 	if (beating->order->session != beating->state.session) {
 		if (beating->state.session)
-			drop(beating);
+			session_drop(beating);
 		if (beating->order->session && !stop)
-			begin(beating);
+			session_begin(beating);
 	}
 	lease_pass(beats, now_ms);
 	if (beats->phase == BEATS_HELD)
-		hold(beating);
+		watchdog_guard_lease(beating);
 	/* Why the daemon is to end it, though it is held: then it is dropped here. */
 	if (beats->phase == BEATS_HELD && stop)
 		snprintf(beating->facts.why, sizeof(beating->facts.why),
@@ -358,7 +358,7 @@ static bool is_to_beat(const struct beating *beating)
 }
 
 /* Goes on with the session that the process before this one had. */
-static void resume(struct beating *beating)
+static void session_resume(struct beating *beating)
 {
 	_cleanup_(wire_freep) Wire__BeatsState *before =
 		state_file_read(beating->dir, NOTE_BEATS_STATE, &wire__beats_state__descriptor);
@@ -368,7 +368,7 @@ static void resume(struct beating *beating)
 	for (size_t i = 0; before && i < before->n_silent; i++)
 		lease_silenced(beats, before->silent[i]->node, before->silent[i]->session);
 	if (!before || strcmp(before->cluster, beating->order->cluster) != 0) {
-		drop(beating);
+		session_drop(beating);
 		return;
 	}
 	if (!before->session || !before->lease_ms || !before->voters || !before->deadline_ms)
@@ -427,7 +427,7 @@ static void set_voters(struct beating *beating)
 	lease_set_disks(&beating->group.beats, order->disk, disks);
 }
 
-static void turn(struct beating *beating)
+static void selffence_turn(struct beating *beating)
 {
 	pthread_mutex_t *lock = &beating->group.lock;
 	bool over;
@@ -454,7 +454,7 @@ static void turn(struct beating *beating)
 }
 
 /* False: the watchdog's process is gone. */
-static bool rest(void)
+static bool selffence_wait(void)
 {
 	struct pollfd p = { .fd = WATCHDOG_FD };
 
@@ -462,7 +462,7 @@ static bool rest(void)
 }
 
 /* The one before may still be there, in a call that hangs: what it says it must not forget. */
-static bool is_alone(const struct beating *beating)
+static bool selffence_take_lock(const struct beating *beating)
 {
 	static int fd = -1;
 	char path[PATH_SIZE];
@@ -475,12 +475,12 @@ static bool is_alone(const struct beating *beating)
 
 static int begin_beating(struct beating *beating)
 {
-	while (!is_alone(beating))
-		if (!rest())
+	while (!selffence_take_lock(beating))
+		if (!selffence_wait())
 			return -EPIPE;
 	read_order(beating);
 	while (!is_to_beat(beating)) {
-		if (!rest())
+		if (!selffence_wait())
 			return -EPIPE;
 		if (stop)
 			exit(WATCHDOG_EXIT_DONE);
@@ -488,7 +488,7 @@ static int begin_beating(struct beating *beating)
 	}
 	lease_init(&beating->group.beats, beating->order->node, clock_ms());
 	beating->state.cluster = mem_strdup(beating->order->cluster);
-	resume(beating);
+	session_resume(beating);
 	return heartbeat_cpg_start(&beating->group);
 }
 
@@ -504,7 +504,7 @@ static void come_first(void)
 int main(int argc, char **argv)
 {
 	static struct beating beating = { .group = { .lock = PTHREAD_MUTEX_INITIALIZER } };
-	struct sigaction action = { .sa_handler = on_stop };
+	struct sigaction action = { .sa_handler = selffence_on_stop };
 	struct conf conf = { 0 };
 	char wrong[CONF_WHY_SIZE];
 	int r;
@@ -530,7 +530,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "beat ended reason=\"%s\"\n", strerror(-r));
 		return 1;
 	}
-	while (rest())
-		turn(&beating);
+	while (selffence_wait())
+		selffence_turn(&beating);
 	return 1;
 }

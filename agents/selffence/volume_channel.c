@@ -19,13 +19,14 @@ enum { AGAIN_MS = 1000, PACKETS_MAX = 2 * BEATS_NODES };
 
 /* ---------------------------------------------------------------- which there are to be */
 
-static void forget(struct volume_carrier *carrier)
+static void carrier_forget_args(struct volume_carrier *carrier)
 {
 	for (size_t i = 0; i < BEAT_DETOUR_ARGS; i++)
 		free(steal_ptr(carrier->args[i]));
 }
 
-static bool is_same(const struct volume_carrier *carrier, char *const args[BEAT_DETOUR_ARGS])
+static bool carrier_has_args(const struct volume_carrier *carrier,
+			     char *const args[BEAT_DETOUR_ARGS])
 {
 	for (size_t i = 0; i < BEAT_DETOUR_ARGS; i++)
 		if (!carrier->args[i] != !args[i] ||
@@ -35,12 +36,12 @@ static bool is_same(const struct volume_carrier *carrier, char *const args[BEAT_
 }
 
 /* One that hangs in the kernel stays until that lets it go, and no other one takes its place. */
-static void set(struct volume_carrier *carrier, char *args[BEAT_DETOUR_ARGS])
+static void carrier_configure(struct volume_carrier *carrier, char *args[BEAT_DETOUR_ARGS])
 {
-	if (!is_same(carrier, args)) {
+	if (!carrier_has_args(carrier, args)) {
 		if (carrier->pid)
 			kill(carrier->pid, SIGKILL);
-		forget(carrier);
+		carrier_forget_args(carrier);
 		memcpy(carrier->args, args, sizeof(carrier->args));
 		return;
 	}
@@ -67,13 +68,13 @@ void volume_channel_order(struct volume_channel *detour, const char *run_dir,
 			args[7] = mem_printf("%u", volume->last);
 			args[8] = mem_printf("%llu", (unsigned long long)volume->key);
 		}
-		set(&detour->carriers[i], args);
+		carrier_configure(&detour->carriers[i], args);
 	}
 }
 
 /* ---------------------------------------------------------------- their lives */
 
-static void start(struct volume_carrier *carrier)
+static void carrier_start(struct volume_carrier *carrier)
 {
 	posix_spawn_file_actions_t actions;
 	int ends[2];
@@ -92,7 +93,7 @@ static void start(struct volume_carrier *carrier)
 		close(ends[0]);
 }
 
-static void keep(struct volume_carrier *carrier, uint64_t now_ms)
+static void carrier_keep_running(struct volume_carrier *carrier, uint64_t now_ms)
 {
 	if (carrier->pid && waitpid(carrier->pid, NULL, WNOHANG) != 0) {
 		close(carrier->socket);
@@ -101,14 +102,14 @@ static void keep(struct volume_carrier *carrier, uint64_t now_ms)
 	}
 	if (carrier->pid || !carrier->args[0] || now_ms < carrier->ended_ms + AGAIN_MS)
 		return;
-	start(carrier);
+	carrier_start(carrier);
 	if (!carrier->pid)
 		carrier->ended_ms = now_ms;
 }
 
 /* ---------------------------------------------------------------- what they carry */
 
-static void take(const struct volume_carrier *carrier, struct lease_state *beats)
+static void carrier_receive(const struct volume_carrier *carrier, struct lease_state *beats)
 {
 	struct heartbeat beat;
 
@@ -119,7 +120,7 @@ static void take(const struct volume_carrier *carrier, struct lease_state *beats
 	}
 }
 
-static void tell(struct volume_channel *detour, bool is_used)
+static void detour_log_use(struct volume_channel *detour, bool is_used)
 {
 	if (is_used && !detour->is_used)
 		fprintf(stderr, "beat goes-by-volumes reason=\"there is no majority of the voters "
@@ -136,17 +137,17 @@ void volume_channel_turn(struct volume_channel *detour, struct heartbeat_cpg *gr
 	bool is_apart, writes, has_any = false;
 
 	for (size_t i = 0; i < ARRAY_SIZE(detour->carriers); i++) {
-		keep(&detour->carriers[i], now_ms);
+		carrier_keep_running(&detour->carriers[i], now_ms);
 		has_any |= detour->carriers[i].args[0] != NULL;
 	}
 	pthread_mutex_lock(&group->lock);
 	for (size_t i = 0; i < ARRAY_SIZE(detour->carriers); i++)
 		if (detour->carriers[i].pid)
-			take(&detour->carriers[i], &group->beats);
+			carrier_receive(&detour->carriers[i], &group->beats);
 	is_apart = lease_is_apart(&group->beats);
 	writes = lease_write(&group->beats, now_ms, &beat);
 	pthread_mutex_unlock(&group->lock);
-	tell(detour, is_apart && has_any);
+	detour_log_use(detour, is_apart && has_any);
 	/* One that hangs has its socket full, and is given nothing. */
 	for (size_t i = 0; writes && i < ARRAY_SIZE(detour->carriers); i++)
 		if (detour->carriers[i].pid)

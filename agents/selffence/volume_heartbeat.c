@@ -53,7 +53,7 @@ int volume_heartbeat_lock(const char *run_dir, uint64_t volume, bool alone)
 	return fd;
 }
 
-static void leave(struct volume *volume)
+static void heartbeat_volume_close(struct volume *volume)
 {
 	mailbox_close(volume->words);
 	volume->words = NULL;
@@ -63,7 +63,7 @@ static void leave(struct volume *volume)
 	volume->has_looked = false;
 }
 
-static int enter(struct volume *volume)
+static int heartbeat_volume_open(struct volume *volume)
 {
 	if (volume->words)
 		return 0;
@@ -72,11 +72,11 @@ static int enter(struct volume *volume)
 				: mailbox_open(&lun_path_here, &volume->place, &volume->words);
 }
 
-static void make_room(struct volume *volume)
+static void heartbeat_reserve_room(struct volume *volume)
 {
-	if (volume->place.where[0] == '/' && enter(volume) == 0)
+	if (volume->place.where[0] == '/' && heartbeat_volume_open(volume) == 0)
 		mailbox_make_room(volume->words, volume->node);
-	leave(volume);
+	heartbeat_volume_close(volume);
 }
 
 /* The newest beat that it was given. False: none within that time. */
@@ -100,7 +100,7 @@ static bool take_newest(int timeout_ms, struct heartbeat *ret)
  * What stands there at the first look may be of a year ago, and repeat times of this machine from
  * before a boot. It says nothing before it has become another one.
  */
-static int look(struct volume *volume)
+static int heartbeats_read(struct volume *volume)
 {
 	size_t n = 0;
 	int r = mailbox_read(volume->words, volume->last, volume->room, &n);
@@ -123,15 +123,15 @@ static int look(struct volume *volume)
 	return r;
 }
 
-static int turn(struct volume *volume, const struct heartbeat *beat)
+static int heartbeats_exchange(struct volume *volume, const struct heartbeat *beat)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
-	int r = enter(volume);
+	int r = heartbeat_volume_open(volume);
 
 	heartbeat_pack(beat, &text);
 	if (r == 0)
 		r = mailbox_write(volume->words, volume->node, text.data, text.len);
-	return r < 0 ? r : look(volume);
+	return r < 0 ? r : heartbeats_read(volume);
 }
 
 static const char *why_not(int error)
@@ -144,7 +144,7 @@ static const char *why_not(int error)
 }
 
 /* A LUN has fewer paths than there are processes for them. */
-static void tell(struct volume *volume, int error)
+static void heartbeat_log_error(struct volume *volume, int error)
 {
 	if (error && error != volume->error && !(error == -ENOENT && volume->place.path))
 		fprintf(stderr, "beat volume=%llu path=%zu not-usable reason=\"%s\"\n",
@@ -186,18 +186,18 @@ int volume_heartbeat_main(int argc, char **argv)
 		return 2;
 	}
 	volume.room = mem_new_array(struct mailbox_slot, volume.last);
-	make_room(&volume);
+	heartbeat_reserve_room(&volume);
 	for (;;) {
 		int r;
 
 		if (!take_newest(volume.words ? IDLE_MS : ROOM_MS, &beat)) {
-			make_room(&volume);
+			heartbeat_reserve_room(&volume);
 			continue;
 		}
-		r = turn(&volume, &beat);
-		tell(&volume, r);
+		r = heartbeats_exchange(&volume, &beat);
+		heartbeat_log_error(&volume, r);
 		if (r < 0)
-			leave(&volume);
+			heartbeat_volume_close(&volume);
 		poll(NULL, 0, r < 0 ? AGAIN_MS : TURN_MS);
 	}
 }

@@ -41,7 +41,7 @@ bool watchdog_goes_on(uint32_t options, const char *identity)
 	return (options & WDIOF_MAGICCLOSE) || strncmp(identity, "IPMI", sizeof("IPMI")) == 0;
 }
 
-static int refuse(int fd, int error, struct watchdog_facts *facts)
+static int watchdog_open_fail(int fd, int error, struct watchdog_facts *facts)
 {
 	if (fd >= 0)
 		watchdog_device_close(fd);
@@ -74,14 +74,14 @@ int watchdog_device_open(uint32_t timeout_s, struct watchdog_facts *ret)
 	    !watchdog_goes_on(info.options, (const char *)info.identity)) {
 		snprintf(ret->why, sizeof(ret->why), DEVICE " is switched off when who feeds it "
 			 "dies, so it guards nothing: use another one, or softdog");
-		return refuse(fd, -EOPNOTSUPP, ret);
+		return watchdog_open_fail(fd, -EOPNOTSUPP, ret);
 	}
 	snprintf(ret->device, sizeof(ret->device), "%.32s", (const char *)info.identity);
 	if (ioctl(fd, WDIOC_SETTIMEOUT, &wanted) < 0 || ioctl(fd, WDIOC_GETTIMEOUT, &got) < 0 ||
 	    got != (int)timeout_s) {
 		snprintf(ret->why, sizeof(ret->why), "%s in " DEVICE " does not take a timeout of "
 			 "%u s: use another one, or softdog", ret->device, (unsigned)timeout_s);
-		return refuse(fd, -ERANGE, ret);
+		return watchdog_open_fail(fd, -ERANGE, ret);
 	}
 	ret->timeout_ms = timeout_s * 1000;
 	ret->weak = strcmp(ret->device, "Software Watchdog") == 0;

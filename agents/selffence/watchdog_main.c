@@ -40,7 +40,7 @@ struct feeder {
 
 static volatile sig_atomic_t stop;
 
-static void on_stop(int number)
+static void feeder_on_stop(int number)
 {
 	(void)number;
 	stop = 1;
@@ -112,7 +112,7 @@ static void reap_child(struct feeder *feeder)
 	feeder->ended_ms = clock_ms();
 }
 
-static void obey(struct feeder *feeder, const struct watchdog_order *order)
+static void feeder_apply_order(struct feeder *feeder, const struct watchdog_order *order)
 {
 	feeder->until_ms = order->until_ms;
 	feeder->told_hungry = false;
@@ -127,13 +127,13 @@ static void hear_child(struct feeder *feeder)
 	struct watchdog_order order;
 
 	while (recv(feeder->socket, &order, sizeof(order), 0) == sizeof(order)) {
-		obey(feeder, &order);
+		feeder_apply_order(feeder, &order);
 		if (send(feeder->socket, &feeder->facts, sizeof(feeder->facts), MSG_NOSIGNAL) < 0)
 			return;
 	}
 }
 
-static void feed(struct feeder *feeder)
+static void feeder_feed_watchdog(struct feeder *feeder)
 {
 	if (feeder->device < 0)
 		return;
@@ -158,14 +158,14 @@ static void come_first(void)
 		fprintf(stderr, "watchdog no-priority reason=\"%s\"\n", strerror(errno));
 }
 
-static void turn(struct feeder *feeder)
+static void feeder_turn(struct feeder *feeder)
 {
 	struct pollfd p = { .fd = feeder->child ? feeder->socket : -1, .events = POLLIN };
 
 	poll(&p, 1, feeder->child ? WATCHDOG_FEED_MS : AGAIN_MS);
 	if (feeder->child && (p.revents & POLLIN))
 		hear_child(feeder);
-	feed(feeder);
+	feeder_feed_watchdog(feeder);
 	if (feeder->child)
 		reap_child(feeder);
 	else if (clock_ms() >= feeder->ended_ms + AGAIN_MS)
@@ -183,7 +183,7 @@ int main(int argc, char **argv)
 	struct feeder feeder = {
 		.device = -1,
 	};
-	struct sigaction action = { .sa_handler = on_stop };
+	struct sigaction action = { .sa_handler = feeder_on_stop };
 
 	sigaction(SIGTERM, &action, NULL);
 	sigaction(SIGINT, &action, NULL);
@@ -191,7 +191,7 @@ int main(int argc, char **argv)
 		return 1;
 	come_first();
 	while (!feeder.is_over)
-		turn(&feeder);
+		feeder_turn(&feeder);
 	switch_off(&feeder);
 	return 0;
 }

@@ -220,7 +220,7 @@ static bool may_have_chain(const Wire__Disk *disk)
 	       strcmp(disk->format, "raw") != 0;
 }
 
-static int read_disk(Wire__Disk *disk, uint64_t timeout_ms, char *ret_why, size_t why_size)
+static int disk_read_chain(Wire__Disk *disk, uint64_t timeout_ms, char *ret_why, size_t why_size)
 {
 	enum chain_header header = CHAIN_NOT_QCOW2;
 	int r = read_header(disk->source, &header);
@@ -257,7 +257,7 @@ int chain_read(Wire__Disk *const *disks, size_t n, uint64_t timeout_ms, struct c
 		if (!disks[i]->cdrom && !disks[i]->readonly)
 			r = chain_check_place(disks[i]->source, clustered, why, sizeof(why));
 		if (r == 0 && may_have_chain(disks[i]))
-			r = read_disk(now.disks[i], timeout_ms, why, sizeof(why));
+			r = disk_read_chain(now.disks[i], timeout_ms, why, sizeof(why));
 		if (r < 0) {
 			disk_error_say(disks[i], "this node", why, ret_why, why_size);
 			return r;

@@ -27,15 +27,15 @@ struct capabilities {
 
 /* ---------------------------------------------------------------- XML */
 
-static xmlDocPtr parse(const char *xml)
+static xmlDocPtr capabilities_parse_xml(const char *xml)
 {
 	return xmlReadMemory(xml, (int)strlen(xml), NULL, NULL,
 			     XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
 }
 
 /* Calls once for each node that is found. */
-static void each(xmlDocPtr doc, const char *path, void (*call)(xmlNodePtr node, void *context),
-		 void *context)
+static void xpath_for_each(xmlDocPtr doc, const char *path,
+			   void (*call)(xmlNodePtr node, void *context), void *context)
 {
 	xmlXPathContextPtr xpath = doc ? xmlXPathNewContext(doc) : NULL;
 	xmlXPathObjectPtr found =
@@ -47,7 +47,7 @@ static void each(xmlDocPtr doc, const char *path, void (*call)(xmlNodePtr node, 
 	xmlXPathFreeContext(xpath);
 }
 
-static void take_text(xmlNodePtr node, void *context)
+static void node_copy_text(xmlNodePtr node, void *context)
 {
 	char **text = context;
 	xmlChar *content = xmlNodeGetContent(node);
@@ -63,7 +63,7 @@ static void take_max(xmlNodePtr node, void *context)
 	uint32_t *most = context;
 	uint64_t number;
 
-	take_text(node, &text);
+	node_copy_text(node, &text);
 	if (text_parse_uint(text, 0, UINT32_MAX, &number) == 0 && number > *most)
 		*most = (uint32_t)number;
 }
@@ -78,7 +78,7 @@ static void take_name(xmlNodePtr node, void *context)
 	struct names *names = context;
 	char *name = NULL;
 
-	take_text(node, &name);
+	node_copy_text(node, &name);
 	if (!text_valid_name(name, WIRE_NAME_MAX)) {
 		free(name);
 		return;
@@ -93,7 +93,7 @@ static char *names_at(xmlDocPtr doc, const char *path)
 	struct names names = { 0 };
 	char *set;
 
-	each(doc, path, take_name, &names);
+	xpath_for_each(doc, path, take_name, &names);
 	set = cpu_set((const char *const *)names.names, names.n);
 	while (names.n > 0)
 		free(names.names[--names.n]);
@@ -128,7 +128,7 @@ static char *models_of(xmlDocPtr doc, const char *vendor)
 struct capabilities *capabilities_parse(const char *domain, const char *host, bool kvm)
 {
 	struct capabilities *capabilities;
-	xmlDocPtr doc = parse(domain);
+	xmlDocPtr doc = capabilities_parse_xml(domain);
 
 	if (!doc)
 		return NULL;
@@ -141,23 +141,23 @@ struct capabilities *capabilities_parse(const char *domain, const char *host, bo
 		.host_uuid = mem_strdup(""),
 		.kvm = kvm,
 	};
-	each(doc, "/domainCapabilities/cpu/mode[@name='host-model']", take_cpu,
-	     &capabilities->cpu);
-	each(doc, "/domainCapabilities/path", take_text, &capabilities->emulator);
-	each(doc, "/domainCapabilities/os/enum[@name='firmware']/value[text()='efi']",
-	     take_presence, &capabilities->uefi);
+	xpath_for_each(doc, "/domainCapabilities/cpu/mode[@name='host-model']", take_cpu,
+		       &capabilities->cpu);
+	xpath_for_each(doc, "/domainCapabilities/path", node_copy_text, &capabilities->emulator);
+	xpath_for_each(doc, "/domainCapabilities/os/enum[@name='firmware']/value[text()='efi']",
+		       take_presence, &capabilities->uefi);
 	capabilities->models = models_of(doc, capabilities->cpu.vendor);
 	capabilities->known = names_at(
 		doc, "/domainCapabilities/cpu/mode[@name='custom']/model/text()");
 	xmlFreeDoc(doc);
-	doc = parse(host);
-	each(doc, "/capabilities/guest/arch//machine/@maxCpus", take_max,
-	     &capabilities->max_vcpus);
-	each(doc, "/capabilities/host/uuid", take_text, &capabilities->host_uuid);
+	doc = capabilities_parse_xml(host);
+	xpath_for_each(doc, "/capabilities/guest/arch//machine/@maxCpus", take_max,
+		       &capabilities->max_vcpus);
+	xpath_for_each(doc, "/capabilities/host/uuid", node_copy_text, &capabilities->host_uuid);
 	/* libvirt from 8.7 on, which can also give them. An emulated processor has its own. */
 	if (kvm)
-		each(doc, "/capabilities/host/cpu/maxphysaddr/@bits", take_max,
-		     &capabilities->address_bits);
+		xpath_for_each(doc, "/capabilities/host/cpu/maxphysaddr/@bits", take_max,
+			       &capabilities->address_bits);
 	capabilities->machines = names_at(
 		doc, "/capabilities/guest/arch//machine/text() | "
 		     "/capabilities/guest/arch//machine/@canonical");
@@ -238,7 +238,7 @@ void capabilities_tell(const struct capabilities *capabilities, Wire__NodeFacts 
 
 Wire__Needs *capabilities_needs(virConnectPtr conn, const char *live_xml)
 {
-	xmlDocPtr doc = parse(live_xml);
+	xmlDocPtr doc = capabilities_parse_xml(live_xml);
 	struct cpu_model cpu = { 0 };
 	_cleanup_(freep) char *virt_type = NULL, *machine = NULL, *basic = NULL, *all = NULL,
 			 *features = NULL;
@@ -246,11 +246,12 @@ Wire__Needs *capabilities_needs(virConnectPtr conn, const char *live_xml)
 	bool has_rate = false;
 	Wire__Needs *needs = NULL;
 
-	each(doc, "/domain/@type", take_text, &virt_type);
-	each(doc, "/domain/os/type/@machine", take_text, &machine);
-	each(doc, "/domain/cpu", take_cpu, &cpu);
-	each(doc, "/domain/clock/timer[@name='tsc']/@frequency", take_presence, &has_rate);
-	each(doc, "/domain/cpu/maxphysaddr/@bits", take_max, &address_bits);
+	xpath_for_each(doc, "/domain/@type", node_copy_text, &virt_type);
+	xpath_for_each(doc, "/domain/os/type/@machine", node_copy_text, &machine);
+	xpath_for_each(doc, "/domain/cpu", take_cpu, &cpu);
+	xpath_for_each(doc, "/domain/clock/timer[@name='tsc']/@frequency", take_presence,
+		       &has_rate);
+	xpath_for_each(doc, "/domain/cpu/maxphysaddr/@bits", take_max, &address_bits);
 	xmlFreeDoc(doc);
 	if (virt_type && machine && cpu.model && *cpu.model)
 		basic = cpu_xml_basic(conn, virt_type, cpu.model);

@@ -22,7 +22,7 @@ void cpu_xml_free(struct cpu_model *processor)
 	*processor = (struct cpu_model){ 0 };
 }
 
-static xmlNodePtr child(xmlNodePtr parent, const char *name)
+static xmlNodePtr cpu_xml_child(xmlNodePtr parent, const char *name)
 {
 	xmlNodePtr node = parent->children;
 
@@ -31,7 +31,7 @@ static xmlNodePtr child(xmlNodePtr parent, const char *name)
 	return node;
 }
 
-static char *text_of(xmlNodePtr node)
+static char *cpu_xml_text(xmlNodePtr node)
 {
 	xmlChar *text = node ? xmlNodeGetContent(node) : NULL;
 	char *copy = mem_strdup(text ? (const char *)text : "");
@@ -88,8 +88,8 @@ static const char *const told[] = { "require", "force", "disable", "forbid", NUL
 void cpu_xml_read(xmlNodePtr element, struct cpu_model *ret)
 {
 	*ret = (struct cpu_model){
-		.vendor = text_of(child(element, "vendor")),
-		.model = text_of(child(element, "model")),
+		.vendor = cpu_xml_text(cpu_xml_child(element, "vendor")),
+		.model = cpu_xml_text(cpu_xml_child(element, "model")),
 		.require = features_of(element, there),
 		.disable = features_of(element, not_there),
 	};

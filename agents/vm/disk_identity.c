@@ -19,7 +19,8 @@
  * A note is a link that leads nowhere, "/dev/sdb=/dev/disk/by-id/wwn-0x6001": it is there whole or
  * not at all. Where none can be kept the guest starts as it did before.
  */
-static void keep(const char *dir, const char *path, const char *disk, const char *lasting)
+static void disk_note_write(const char *dir, const char *path, const char *disk,
+			    const char *lasting)
 {
 	_cleanup_(freep) char *note = mem_printf("%s=%s", disk, lasting);
 
@@ -30,7 +31,7 @@ static void keep(const char *dir, const char *path, const char *disk, const char
 }
 
 /* What that name led to last, for free(); NULL: it is not known, or was of another name. */
-static char *recall(const char *path, const char *disk)
+static char *disk_note_read(const char *path, const char *disk)
 {
 	char note[PATH_MAX];
 	ssize_t n = readlink(path, note, sizeof(note));
@@ -41,12 +42,12 @@ static char *recall(const char *path, const char *disk)
 		       : NULL;
 }
 
-static int check(const char *dir, const char *root, const char *uuid, const Wire__Disk *disk,
-		 char *ret_why, size_t why_size)
+static int disk_identity_verify(const char *dir, const char *root, const char *uuid,
+				const Wire__Disk *disk, char *ret_why, size_t why_size)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s-%s", dir, uuid, disk->target);
 	_cleanup_(freep) char *lasting = stable_name_name(root, disk->source);
-	_cleanup_(freep) char *before = recall(path, disk->source);
+	_cleanup_(freep) char *before = disk_note_read(path, disk->source);
 
 	if (lasting && before && !stable_name_is(root, before, disk->source)) {
 		snprintf(ret_why, why_size,
@@ -57,7 +58,7 @@ static int check(const char *dir, const char *root, const char *uuid, const Wire
 		return -ESTALE;
 	}
 	if (lasting && !before)
-		keep(dir, path, disk->source, lasting);
+		disk_note_write(dir, path, disk->source, lasting);
 	/* It has a name that lasts by now. */
 	if (!lasting && !domain_path_is_passing(disk->source))
 		unlink(path);
@@ -71,7 +72,7 @@ int disk_identity_check(const char *dir, const char *root, const char *uuid,
 
 	for (size_t i = 0; i < n && r == 0; i++)
 		if (domain_disk_is_written(disks[i]))
-			r = check(dir, root, uuid, disks[i], ret_why, why_size);
+			r = disk_identity_verify(dir, root, uuid, disks[i], ret_why, why_size);
 	return r;
 }
 
@@ -83,7 +84,7 @@ bool disk_identity_doubts(const char *dir, const char *root, const char *disk)
 
 	while (notes && !doubts && (entry = readdir(notes))) {
 		_cleanup_(freep) char *path = mem_printf("%s/%s", dir, entry->d_name);
-		_cleanup_(freep) char *before = recall(path, disk);
+		_cleanup_(freep) char *before = disk_note_read(path, disk);
 
 		doubts = before && !stable_name_is(root, before, disk);
 	}

@@ -18,7 +18,7 @@ struct address {
 
 /* ------------------------------------------------------------------ addresses */
 
-static bool read_text(const char *text, size_t len, struct address *ret)
+static bool address_parse(const char *text, size_t len, struct address *ret)
 {
 	char copy[INET6_ADDRSTRLEN];
 
@@ -94,7 +94,7 @@ static bool needs_another(const struct address *wanted, const struct ifaddrs *he
 
 /* ------------------------------------------------------------------ the definition */
 
-static const char *find(const char *from, const char *end, const char *what)
+static const char *graphics_find_text(const char *from, const char *end, const char *what)
 {
 	return from ? memmem(from, (size_t)(end - from), what, strlen(what)) : NULL;
 }
@@ -102,11 +102,11 @@ static const char *find(const char *from, const char *end, const char *what)
 /* The end of an element that begins here, with all that is in it. */
 static const char *end_of_graphics(const char *start, const char *end)
 {
-	const char *tag = find(start, end, ">");
+	const char *tag = graphics_find_text(start, end, ">");
 
 	if (!tag || tag[-1] == '/')
 		return tag;
-	return find(tag, end, "</graphics>");
+	return graphics_find_text(tag, end, "</graphics>");
 }
 
 /* The next value of an attribute that is an address, within its quotes. */
@@ -116,7 +116,7 @@ static const char *next_value(const char *from, const char *end, size_t *ret_len
 	const char *value = NULL, *quote;
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		const char *found = find(from, end, names[i]);
+		const char *found = graphics_find_text(from, end, names[i]);
 
 		if (found && (!value || found + strlen(names[i]) < value))
 			value = found + strlen(names[i]);
@@ -135,7 +135,7 @@ bool graphics_address_adapt(const char *xml, size_t len, const struct ifaddrs *h
 {
 	const char *end = xml + len, *written = xml, *at = xml;
 
-	while ((at = find(at, end, "<graphics "))) {
+	while ((at = graphics_find_text(at, end, "<graphics "))) {
 		const char *stop = end_of_graphics(at, end), *value;
 		size_t n;
 
@@ -145,7 +145,8 @@ bool graphics_address_adapt(const char *xml, size_t len, const struct ifaddrs *h
 			char other[INET6_ADDRSTRLEN];
 			struct address wanted;
 
-			if (!read_text(value, n, &wanted) || !needs_another(&wanted, here, other))
+			if (!address_parse(value, n, &wanted) ||
+			    !needs_another(&wanted, here, other))
 				continue;
 			buf_append(out, written, (size_t)(value - written));
 			buf_append_str(out, other);
@@ -164,7 +165,7 @@ bool graphics_address_adapt_here(const char *xml, size_t len, struct buf *out)
 	struct ifaddrs *here;
 	bool changed;
 
-	if (!find(xml, xml + len, "<graphics ") || getifaddrs(&here) < 0)
+	if (!graphics_find_text(xml, xml + len, "<graphics ") || getifaddrs(&here) < 0)
 		return false;
 	changed = graphics_address_adapt(xml, len, here, out);
 	freeifaddrs(here);

@@ -66,7 +66,7 @@ static void end_watch(struct watch *w)
 	free(w);
 }
 
-static void *watch(void *context)
+static void *handover_watch_thread(void *context)
 {
 	struct watch *w = context;
 	bool stood;
@@ -96,7 +96,7 @@ void guest_watch_standstill(struct agent *agent, struct guest *guest, virConnect
 	w->move = guest->move;
 	pthread_mutex_unlock(&agent->lock);
 	/* Without it the hand-over waits for libvirt's word. */
-	if (pthread_create(&thread, NULL, watch, w) == 0)
+	if (pthread_create(&thread, NULL, handover_watch_thread, w) == 0)
 		pthread_detach(thread);
 	else
 		end_watch(w);

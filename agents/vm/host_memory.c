@@ -12,7 +12,7 @@
  * What the node itself needs: 2 GiB or a twentieth, whichever is more, but never more than a
  * quarter, or nothing would be left on a small machine that somebody tries this on.
  */
-static uint64_t reserve(uint64_t mib)
+static uint64_t host_reserve_mib(uint64_t mib)
 {
 	uint64_t part = mib / 20 > 2048 ? mib / 20 : 2048;
 
@@ -33,7 +33,7 @@ static uint64_t total_kib(const char *root)
 	return total;
 }
 
-static uint64_t read_number(const char *root, const char *pool, const char *name)
+static uint64_t hugepages_read_number(const char *root, const char *pool, const char *name)
 {
 	_cleanup_(freep) char *path =
 		mem_printf("%s/sys/kernel/mm/hugepages/%s/%s", root, pool, name);
@@ -51,8 +51,8 @@ static uint64_t read_number(const char *root, const char *pool, const char *name
 /* Pages beyond the pool's own come and go with who uses them. */
 static uint64_t pool_pages(const char *root, const char *pool)
 {
-	uint64_t all = read_number(root, pool, "nr_hugepages");
-	uint64_t surplus = read_number(root, pool, "surplus_hugepages");
+	uint64_t all = hugepages_read_number(root, pool, "nr_hugepages");
+	uint64_t surplus = hugepages_read_number(root, pool, "surplus_hugepages");
 
 	return surplus < all ? all - surplus : 0;
 }
@@ -86,6 +86,6 @@ void host_memory_gather(const char *root, Wire__NodeFacts *facts)
 {
 	uint64_t total = total_kib(root) / 1024, pools = gather_pools(root, facts);
 
-	facts->memory_mib = total - reserve(total);
+	facts->memory_mib = total - host_reserve_mib(total);
 	facts->memory_mib -= pools < facts->memory_mib ? pools : facts->memory_mib;
 }

@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "migrate/libvirt/local_disk.h"
 
-static bool is_gone(const char *root, const char *path)
+static bool resource_path_is_gone(const char *root, const char *path)
 {
 	_cleanup_(freep) char *whole = mem_printf("%s%s", root, path);
 	struct stat st;
@@ -34,7 +34,7 @@ static bool lacks_pci(const char *root, const char *address)
 	return !strstr(driver, "vfio");
 }
 
-static bool has_id(const char *root, const char *device, const char *file, const char *id)
+static bool device_has_id(const char *root, const char *device, const char *file, const char *id)
 {
 	_cleanup_(freep) char *path =
 		mem_printf("%s/sys/bus/usb/devices/%s/%s", root, device, file);
@@ -58,8 +58,8 @@ static bool lacks_usb(const char *root, const char *ids)
 	bool found = false;
 
 	while (dir && !found && (entry = readdir(dir)))
-		found = has_id(root, entry->d_name, "idVendor", ids) &&
-			has_id(root, entry->d_name, "idProduct", ids + 5);
+		found = device_has_id(root, entry->d_name, "idVendor", ids) &&
+			device_has_id(root, entry->d_name, "idProduct", ids + 5);
 	if (dir)
 		closedir(dir);
 	return !found;
@@ -70,7 +70,7 @@ static bool lacks_directory(const char *root, const char *file)
 {
 	_cleanup_(freep) char *path = mem_strndup(file, (size_t)(strrchr(file, '/') - file));
 
-	return is_gone(root, path);
+	return resource_path_is_gone(root, path);
 }
 
 static bool is_file_of_port(const char *name)
@@ -83,7 +83,7 @@ bool host_resource_is_lacking(const char *root, const char *name)
 	_cleanup_(freep) char *mdev = NULL;
 
 	if (name[0] == '/')
-		return is_gone(root, name);
+		return resource_path_is_gone(root, name);
 	if (is_file_of_port(name))
 		return lacks_directory(root, name + strlen("file "));
 	if (strncmp(name, "pci ", 4) == 0)
@@ -93,7 +93,7 @@ bool host_resource_is_lacking(const char *root, const char *name)
 	if (strncmp(name, "mdev ", 5) != 0)
 		return false;
 	mdev = mem_printf("/sys/bus/mdev/devices/%s", name + 5);
-	return is_gone(root, mdev);
+	return resource_path_is_gone(root, mdev);
 }
 
 bool host_resource_is_disk(const char *name)
@@ -109,5 +109,5 @@ bool host_resource_is_lacking_disk(virConnectPtr conn, const char *name, bool be
 
 	if (!path)
 		return unknown || before;
-	return is_gone("", path) || (elsewhere && local_disk_is(path, shared, n));
+	return resource_path_is_gone("", path) || (elsewhere && local_disk_is(path, shared, n));
 }

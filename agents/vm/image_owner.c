@@ -56,7 +56,7 @@ static bool is_left_to_libvirt(void)
 }
 
 /* As libvirt does: what a file system does not allow may not be needed there. */
-static void give(const char *path, uid_t user, gid_t group)
+static void image_chown(const char *path, uid_t user, gid_t group)
 {
 	struct stat st;
 
@@ -100,9 +100,9 @@ size_t image_owner_give(virConnectPtr conn, const Wire__Disk *const *disks, size
 	if (!capabilities || !image_owner_of_qemu(capabilities, &user, &group))
 		return 0;
 	for (size_t i = 0; i < n; i++) {
-		give(disks[i]->source, user, group);
+		image_chown(disks[i]->source, user, group);
 		for (size_t c = 0; c < disks[i]->n_chain; c++)
-			give(disks[i]->chain[c], user, group);
+			image_chown(disks[i]->chain[c], user, group);
 		ret_targets[i] = disks[i]->target;
 	}
 	return n;

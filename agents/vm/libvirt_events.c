@@ -220,7 +220,7 @@ static bool keep_once(struct agent *agent)
 	return true;
 }
 
-static void *keep(void *context)
+static void *event_connection_thread(void *context)
 {
 	long backoff_ms = BACKOFF_MIN_MS;
 
@@ -242,7 +242,7 @@ int vm_link_start(struct agent *agent)
 	int r = connection_loop_start();
 
 	if (r == 0)
-		r = -pthread_create(&thread, NULL, keep, agent);
+		r = -pthread_create(&thread, NULL, event_connection_thread, agent);
 	if (r == 0)
 		pthread_detach(thread);
 	return r;

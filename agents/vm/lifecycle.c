@@ -29,8 +29,8 @@ enum {
 	PRESS_MS = 10000,  /* a guest that boots does not hear the first time */
 };
 
-static void finish(struct request *request, struct libvirt_connection *link,
-		   const struct outcome *outcome)
+static void lifecycle_request_finish(struct request *request, struct libvirt_connection *link,
+				     const struct outcome *outcome)
 {
 	request_finish(request, link, request_code(outcome->code), outcome->text, NULL);
 }
@@ -342,7 +342,7 @@ void vm_do_kill(struct request *request, struct libvirt_connection *link)
 	set_ending(request, true);
 	lifecycle_off(NULL, request->guest->uuid, POWER_OFF_AT_ONCE, KILL_MS, &outcome);
 	if (outcome.code != OUTCOME_OK) {
-		finish(request, link, &outcome);
+		lifecycle_request_finish(request, link, &outcome);
 		return;
 	}
 	guest_queue_look(request->agent, request->guest, (struct guest_look){ 0 });
@@ -368,7 +368,7 @@ static void do_simply(struct request *request, struct libvirt_connection *link,
 		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
 	else
 		power(conn, request->guest->uuid, &outcome);
-	finish(request, link, &outcome);
+	lifecycle_request_finish(request, link, &outcome);
 }
 
 void vm_do_pause(struct request *request, struct libvirt_connection *link)
@@ -377,7 +377,7 @@ void vm_do_pause(struct request *request, struct libvirt_connection *link)
 }
 
 /* Nobody is told that it runs before it is clear that it goes on. */
-static void retry(struct request *request, struct libvirt_connection *link)
+static void run_retry(struct request *request, struct libvirt_connection *link)
 {
 	struct outcome outcome;
 	char why[VM_WHY_SIZE];
@@ -391,13 +391,13 @@ static void retry(struct request *request, struct libvirt_connection *link)
 		lifecycle_retry(conn, request->guest->uuid, &outcome);
 		guest_unlock(request->guest);
 	}
-	finish(request, link, &outcome);
+	lifecycle_request_finish(request, link, &outcome);
 }
 
 void vm_do_resume(struct request *request, struct libvirt_connection *link)
 {
 	if (request->body->resume->retry)
-		retry(request, link);
+		run_retry(request, link);
 	else
 		do_simply(request, link, lifecycle_resume);
 }
@@ -423,10 +423,10 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 		hotplug_run(conn, request->guest->uuid, change, &request->answered, &outcome);
 	/* First as what it runs now, then that it is done: the daemon wants both by then. */
 	guest_tell_live(request->agent, request->guest, link);
-	finish(request, link, &outcome);
+	lifecycle_request_finish(request, link, &outcome);
 }
 
-static void reboot(struct request *request, struct libvirt_connection *link)
+static void guest_reboot(struct request *request, struct libvirt_connection *link)
 {
 	bool by_agent = vm_press_begin(request->agent, request->guest);
 
@@ -442,7 +442,7 @@ void vm_do_action(struct request *request, struct libvirt_connection *link)
 		do_simply(request, link, lifecycle_reset);
 		break;
 	case WIRE__VM__ACTION__REBOOT:
-		reboot(request, link);
+		guest_reboot(request, link);
 		break;
 	case WIRE__VM__ACTION__PLAN:
 		vm_do_plan(request, link);

@@ -58,7 +58,7 @@ static uint64_t keep_time(struct agent *agent, uint64_t *unsure_ms)
 	return next_ms < now_ms + TURN_MS ? next_ms : now_ms + TURN_MS;
 }
 
-static void serve(struct agent *agent)
+static void vm_agent_serve(struct agent *agent)
 {
 	struct pollfd fds[3];
 	uint64_t next_ms, now_ms, rung, unsure_ms = 0;
@@ -118,7 +118,7 @@ int agent_run(const char *uri, const char *key)
 	serve_hello(agent->channel, "vm");
 	r = vm_link_start(agent);
 	if (r == 0)
-		serve(agent);
+		vm_agent_serve(agent);
 	/* Threads may be anywhere in libvirt; what they began there is libvirtd's to end. */
 	return r;
 }

@@ -13,7 +13,7 @@
 #include "wire/json.h"
 #include "wire/message.h"
 
-static int tell(const char *uri)
+static int node_facts_print(const char *uri)
 {
 	Wire__NodeFacts *facts = vm_facts_alone(uri);
 	json_t *json = wire_to_json(&facts->base, true);
@@ -30,7 +30,7 @@ int main(int argc, char **argv)
 	int r;
 
 	if (argc == 4 && strcmp(argv[1], "--uri") == 0 && strcmp(argv[3], "--tell") == 0)
-		return tell(argv[2]);
+		return node_facts_print(argv[2]);
 	if ((argc != 3 && !has_key) || strcmp(argv[1], "--uri") != 0) {
 		fprintf(stderr, "usage: clusterd-agent-vm --uri URI [--key FILE | --tell] (without "
 				"--tell it is started by clusterd, which talks to it on descriptor "

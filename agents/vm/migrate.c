@@ -31,8 +31,8 @@ enum {
 	MOVES_INACTIVE = 10, /* QEMU's version, see migrate/libvirt/block_inactive.h */
 };
 
-static void finish(struct request *request, struct libvirt_connection *link,
-		   const struct outcome *outcome)
+static void migrate_request_finish(struct request *request, struct libvirt_connection *link,
+				   const struct outcome *outcome)
 {
 	request_finish(request, link, request_code(outcome->code), outcome->text, NULL);
 }
@@ -93,7 +93,7 @@ static bool check_active(struct request *request, struct libvirt_connection *lin
 
 	if (stand.held) {
 		outcome_set(&outcome, OUTCOME_FAILED, "libvirt does not say how it is");
-		finish(request, link, &outcome);
+		migrate_request_finish(request, link, &outcome);
 		return false;
 	}
 	if (!stand.torn && (stand.ran || !would_end(conn, request->guest->uuid)))
@@ -104,7 +104,7 @@ static bool check_active(struct request *request, struct libvirt_connection *lin
 		    stand.torn ? "it is paused, its last live migration failed"
 			       : "it came here paused, by a live migration",
 		    request->body->domain->name);
-	finish(request, link, &outcome);
+	migrate_request_finish(request, link, &outcome);
 	return false;
 }
 
@@ -412,7 +412,7 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 			    r == -ESRCH   ? "it is not here"
 			    : r == -EBUSY ? "it is being moved or saved already"
 					  : strerror(-r));
-		finish(request, link, &outcome);
+		migrate_request_finish(request, link, &outcome);
 		return;
 	}
 	begun = run_move(request, conn, &outcome);
@@ -424,7 +424,7 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 		outcome_set(&outcome, OUTCOME_OK, "handed over");
 	if (begun && outcome.code != OUTCOME_OK)
 		note_failed(request, link, stand.paused);
-	finish(request, link, &outcome);
+	migrate_request_finish(request, link, &outcome);
 }
 
 /* ---------------------------------------------------------------- hand-over */
@@ -558,7 +558,7 @@ void vm_do_hand_over(struct request *request, struct libvirt_connection *link)
 		end_source(request, link, &outcome);
 	/* One that was gone before may have been ended by libvirt, which then says so, and how. */
 	if (outcome.code != OUTCOME_OK) {
-		finish(request, link, &outcome);
+		migrate_request_finish(request, link, &outcome);
 		return;
 	}
 	/*
@@ -584,7 +584,7 @@ void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 	atomic_store(&request->guest->cancel, true);
 	pthread_mutex_unlock(&request->agent->lock);
 	migrate_abort(conn, request->guest->uuid, &outcome);
-	finish(request, link, &outcome);
+	migrate_request_finish(request, link, &outcome);
 }
 
 /* ---------------------------------------------------------------- by way of a file */
@@ -613,7 +613,7 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	if (!conn || !check_active(request, link, conn, look_how_it_stands(request, link)))
 		return;
 	if (ask->leaves && !vm_may_leave(request, conn, &way, &outcome)) {
-		finish(request, link, &outcome);
+		migrate_request_finish(request, link, &outcome);
 		return;
 	}
 	pthread_mutex_lock(&agent->lock);
@@ -622,7 +622,7 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	if (r < 0) {
 		outcome_set(&outcome, OUTCOME_TIMEOUT,
 			    "it is being moved or saved still; what became of that is not known");
-		finish(request, link, &outcome);
+		migrate_request_finish(request, link, &outcome);
 		return;
 	}
 	saved_memory_save(conn, guest->uuid, ask->path, &guest->cancel, &outcome);
@@ -632,7 +632,7 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	pthread_mutex_lock(&agent->lock);
 	guest->jobs--;
 	pthread_mutex_unlock(&agent->lock);
-	finish(request, link, &outcome);
+	migrate_request_finish(request, link, &outcome);
 }
 
 void vm_do_restore(struct request *request, struct libvirt_connection *link)
@@ -649,7 +649,7 @@ void vm_do_restore(struct request *request, struct libvirt_connection *link)
 				     &outcome);
 		guest_made(request->agent, request->guest);
 	}
-	finish(request, link, &outcome);
+	migrate_request_finish(request, link, &outcome);
 	guest_queue_look(request->agent, request->guest, (struct guest_look){ .live = true });
 }
 
@@ -666,12 +666,12 @@ void vm_do_drop_image(struct request *request, struct libvirt_connection *link)
 	if (busy) {
 		outcome_set(&outcome, OUTCOME_FAILED, "%d removals are under way already",
 			    DROPS_MAX);
-		finish(request, link, &outcome);
+		migrate_request_finish(request, link, &outcome);
 		return;
 	}
 	saved_memory_drop(request->body->drop_image->path, &outcome);
 	pthread_mutex_lock(&agent->lock);
 	agent->drops--;
 	pthread_mutex_unlock(&agent->lock);
-	finish(request, link, &outcome);
+	migrate_request_finish(request, link, &outcome);
 }

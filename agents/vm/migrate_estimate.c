@@ -34,8 +34,8 @@ static void say_figures(const struct forecast_input *input, char *ret_text, size
 }
 
 /* One sentence for people: how it will go, or what is against it and what to do. */
-static void say(const char *name, const struct forecast_input *input,
-		const struct forecast *forecast, char *ret_text, size_t size)
+static void estimate_describe(const char *name, const struct forecast_input *input,
+			      const struct forecast *forecast, char *ret_text, size_t size)
 {
 	char figures[200], copy[TEXT_QUANTITY_SIZE], pause[TEXT_QUANTITY_SIZE];
 	char limit[TEXT_QUANTITY_SIZE];
@@ -86,8 +86,8 @@ static struct forecast_input input_of(const Wire__DomMigrate *ask, virDomainPtr 
  * What a guest changes in one second is mostly enough to know that all will be well. To know how
  * long a pause it needs, it is not: a small part of its memory may be all that it ever changes.
  */
-static void reckon(virDomainPtr domain, bool closely, const atomic_bool *cancel,
-		   struct forecast_input *input, struct forecast *ret)
+static void estimate_measure(virDomainPtr domain, bool closely, const atomic_bool *cancel,
+			     struct forecast_input *input, struct forecast *ret)
 {
 	dirty_rate_sample(domain, 1, cancel, input);
 	forecast(input, ret);
@@ -120,13 +120,14 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	if (copy_ms < LONG_MS)
 		forecast(&input, &ahead);
 	else
-		reckon(domain, sure || copy_ms >= VERY_LONG_MS, &request->guest->cancel, &input,
-		       &ahead);
+		estimate_measure(domain, sure || copy_ms >= VERY_LONG_MS, &request->guest->cancel,
+				 &input, &ahead);
 	*ret_ahead = ahead;
 	if (ahead.verdict == FORECAST_GOOD || ahead.verdict == FORECAST_LONGER_PAUSE || !sure)
 		return true;
 	ret->code = OUTCOME_HOPELESS;
-	say(request->body->domain->name, &input, &ahead, ret->text, sizeof(ret->text));
+	estimate_describe(request->body->domain->name, &input, &ahead, ret->text,
+			  sizeof(ret->text));
 	return false;
 }
 
@@ -163,8 +164,8 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 	guessed = !input.bandwidth;
 	if (guessed)
 		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
-	reckon(domain, true, &request->answered, &input, &ahead);
-	say(request->body->domain->name, &input, &ahead, text, sizeof(text));
+	estimate_measure(domain, true, &request->answered, &input, &ahead);
+	estimate_describe(request->body->domain->name, &input, &ahead, text, sizeof(text));
 	len = strlen(text);
 	if (!input.dirtied_n)
 		len += (size_t)snprintf(text + len, sizeof(text) - len,

@@ -44,7 +44,7 @@ struct local_job {
 	bool begun;
 };
 
-static void add(Wire__NodeFacts *found, const char *name)
+static void missing_add_name(Wire__NodeFacts *found, const char *name)
 {
 	found->lacks = mem_resize(found->lacks, found->n_lacks + 1, sizeof(char *));
 	found->lacks[found->n_lacks++] = mem_strdup(name);
@@ -70,7 +70,7 @@ static void note_disk_name(Wire__NodeFacts *found, const char *name)
 	add_disk_name(found, mem_printf("%s=%s", name, lasting));
 }
 
-static int compare(const void *a, const void *b)
+static int missing_compare_names(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
@@ -97,7 +97,7 @@ static bool was_lacking(struct local_job *look, const char *name)
 	found = look->agent->local->found;
 	pthread_mutex_unlock(&look->agent->lock);
 	return found->n_lacks &&
-	       bsearch(&name, found->lacks, found->n_lacks, sizeof(char *), compare);
+	       bsearch(&name, found->lacks, found->n_lacks, sizeof(char *), missing_compare_names);
 }
 
 static Wire__NodeFacts *find_lacks(struct local_job *look, struct libvirt_connection *link)
@@ -121,10 +121,10 @@ static Wire__NodeFacts *find_lacks(struct local_job *look, struct libvirt_connec
 			    ? host_resource_is_lacking_disk(conn, name, was_lacking(look, name),
 							    elsewhere, shared, shared_n)
 			    : host_resource_is_lacking("", name))
-			add(found, name);
+			missing_add_name(found, name);
 	}
 	if (found->n_lacks > 1)
-		qsort(found->lacks, found->n_lacks, sizeof(char *), compare);
+		qsort(found->lacks, found->n_lacks, sizeof(char *), missing_compare_names);
 	free(shared);
 	return found;
 }
@@ -170,7 +170,7 @@ static void free_look(struct job *job)
 	free(look);
 }
 
-static void look(struct agent *agent)
+static void missing_queue_check(struct agent *agent)
 {
 	struct local_job *look;
 	Wire__Watch *wanted = NULL;
@@ -231,14 +231,14 @@ bool vm_local_gather(struct agent *agent, Wire__NodeFacts *facts)
 	uint64_t until_ms = clock_ms() + SOON_MS;
 	bool current;
 
-	look(agent);
+	missing_queue_check(agent);
 	while (!has_looked(agent) && clock_ms() < until_ms) {
 		clock_sleep(2);
-		look(agent);
+		missing_queue_check(agent);
 	}
 	pthread_mutex_lock(&agent->lock);
 	for (size_t i = 0; i < agent->local->found->n_lacks; i++)
-		add(facts, agent->local->found->lacks[i]);
+		missing_add_name(facts, agent->local->found->lacks[i]);
 	for (size_t i = 0; i < agent->local->found->n_disk_names; i++)
 		add_disk_name(facts, mem_strdup(agent->local->found->disk_names[i]));
 	current = agent->local->current;

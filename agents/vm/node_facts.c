@@ -57,12 +57,12 @@ struct vm_facts *vm_facts_new(void)
 
 /* ---------------------------------------------------------------- sorted lists of names */
 
-static int compare_names(const void *a, const void *b)
+static int facts_compare_names(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static void add_name(char ***list, size_t *n, const char *name)
+static void facts_add_name(char ***list, size_t *n, const char *name)
 {
 	size_t len = strlen(name);
 
@@ -88,7 +88,7 @@ static void clear_names(char ***list, size_t *n)
 static void sort_names(char **list, size_t *n)
 {
 	if (*n > 1)
-		qsort(list, *n, sizeof(*list), compare_names);
+		qsort(list, *n, sizeof(*list), facts_compare_names);
 	while (*n > WIRE_LIST_MAX)
 		free(list[--*n]);
 }
@@ -107,7 +107,7 @@ static void gather_bridges(Wire__NodeFacts *facts)
 
 		snprintf(path, sizeof(path), "/sys/class/net/%s/bridge", entry->d_name);
 		if (entry->d_name[0] != '.' && stat(path, &st) == 0)
-			add_name(&facts->bridges, &facts->n_bridges, entry->d_name);
+			facts_add_name(&facts->bridges, &facts->n_bridges, entry->d_name);
 	}
 	if (dir)
 		closedir(dir);
@@ -183,7 +183,8 @@ static void gather_networks(Wire__NodeFacts *facts, virConnectPtr conn)
 
 	clear_names(&facts->networks, &facts->n_networks);
 	for (int i = 0; i < n; i++) {
-		add_name(&facts->networks, &facts->n_networks, virNetworkGetName(networks[i]));
+		facts_add_name(&facts->networks, &facts->n_networks,
+			       virNetworkGetName(networks[i]));
 		virNetworkFree(networks[i]);
 	}
 	free(networks);
@@ -347,7 +348,7 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 
 		whole &= volume->looked || late;
 		if (volume->there_ms && now_ms - volume->there_ms < VOLUME_LATE_MS)
-			add_name(&facts->volumes, &facts->n_volumes, volume->name);
+			facts_add_name(&facts->volumes, &facts->n_volumes, volume->name);
 	}
 	pthread_mutex_unlock(&agent->lock);
 	sort_names(facts->volumes, &facts->n_volumes);
@@ -408,7 +409,7 @@ static bool is_able(struct agent *agent, char why[VM_WHY_SIZE])
 }
 
 /* What began before that which was told last is older news. */
-static void tell(struct agent *agent, Wire__NodeFacts *facts, uint64_t n, bool whole)
+static void node_facts_send(struct agent *agent, Wire__NodeFacts *facts, uint64_t n, bool whole)
 {
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	Wire__NodeFacts *old;
@@ -474,7 +475,7 @@ static void run_gather(struct job *job, struct libvirt_connection *link)
 		gather_libvirt(agent, facts, conn, fresh);
 	/* If libvirt has come since, the gathering that this queued tells all of it. */
 	if (asked || !is_able(agent, why))
-		tell(agent, facts, n, whole);
+		node_facts_send(agent, facts, n, whole);
 }
 
 static void gather_is_late(struct job *job)
@@ -538,7 +539,7 @@ void vm_facts_tell_lacks(struct agent *agent)
 	clear_names(&facts->lacks, &facts->n_lacks);
 	clear_names(&facts->disk_names, &facts->n_disk_names);
 	vm_local_gather(agent, facts);
-	tell(agent, facts, n, whole);
+	node_facts_send(agent, facts, n, whole);
 }
 
 /* With another verdict: nothing here may block. */
@@ -550,7 +551,7 @@ static void tell_verdict(struct agent *agent)
 
 	if (facts->memory_mib == 0)
 		gather_kernel(agent->key, facts);
-	tell(agent, facts, n, whole);
+	node_facts_send(agent, facts, n, whole);
 	wire_free(facts);
 }
 

@@ -69,7 +69,7 @@ struct vm_sweep *vm_sweep_new(void)
 
 /* ---------------------------------------------------------------- who is there */
 
-static struct found *find(const struct pass *pass, const char *uuid)
+static struct found *pass_find_guest(const struct pass *pass, const char *uuid)
 {
 	for (size_t i = 0; i < pass->found_n; i++)
 		if (strncasecmp(pass->found[i].guest->uuid, uuid, DOMAIN_UUID_SIZE - 1) == 0)
@@ -79,7 +79,7 @@ static struct found *find(const struct pass *pass, const char *uuid)
 
 static void note_process(void *context, const char *uuid, pid_t pid)
 {
-	struct found *found = find(context, uuid);
+	struct found *found = pass_find_guest(context, uuid);
 
 	if (found)
 		found->pid = pid;
@@ -290,7 +290,7 @@ static void count_guest(struct pass *pass, const struct found *found, uint64_t n
 	usage_delta_add(&guest->tally, &usage, now_ms);
 }
 
-static void count(struct pass *pass, struct vm_sweep *sweep, uint64_t now_ms, bool whole)
+static void pass_count_usage(struct pass *pass, struct vm_sweep *sweep, uint64_t now_ms, bool whole)
 {
 	bool any = whole || !sweep->node.first_ms;
 
@@ -304,7 +304,7 @@ static void count(struct pass *pass, struct vm_sweep *sweep, uint64_t now_ms, bo
 	net_counters_free(&pass->traffic);
 }
 
-static void report(struct pass *pass, struct vm_sweep *sweep)
+static void pass_report_load(struct pass *pass, struct vm_sweep *sweep)
 {
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	_cleanup_(wire_freep) Wire__Load *load = node_load(&sweep->node);
@@ -330,12 +330,12 @@ static void count_and_report(struct pass *pass, struct vm_sweep *sweep)
 	uint64_t now_ms = clock_ms();
 	bool due = now_ms >= sweep->reported_ms + sweep->report_ms;
 
-	count(pass, sweep, now_ms, due);
+	pass_count_usage(pass, sweep, now_ms, due);
 	if (!due)
 		return;
 	sweep->reported_ms = now_ms;
 	if (usage_delta_is_known(&sweep->node))
-		report(pass, sweep);
+		pass_report_load(pass, sweep);
 }
 
 /* ---------------------------------------------------------------- the sweep */
@@ -345,7 +345,7 @@ struct sweep_job {
 	struct agent *agent;
 };
 
-static void look_at(struct agent *agent, struct guest *guest)
+static void poll_queue_look(struct agent *agent, struct guest *guest)
 {
 	guest_queue_look(agent, guest, (struct guest_look){ .live = true });
 }
@@ -360,7 +360,7 @@ static void sweep_with(struct pass *pass, virConnectPtr conn)
 	for (int i = 0; i < n; i++) {
 		char uuid[VIR_UUID_STRING_BUFLEN];
 		struct found *found = virDomainGetUUIDString(records[i]->dom, uuid) == 0
-					      ? find(pass, uuid)
+					      ? pass_find_guest(pass, uuid)
 					      : NULL;
 
 		if (found)
@@ -368,7 +368,7 @@ static void sweep_with(struct pass *pass, virConnectPtr conn)
 	}
 	for (size_t i = 0; i < pass->found_n; i++)
 		if (n < 0 || !whole || !is_as_told(pass, i))
-			look_at(pass->agent, pass->found[i].guest);
+			poll_queue_look(pass->agent, pass->found[i].guest);
 	if (n >= 0)
 		virDomainStatsRecordListFree(records);
 }
@@ -391,7 +391,7 @@ static void run_sweep(struct job *job, struct libvirt_connection *link)
 	} else {
 		qemu_process_each(note_process, &pass);
 		for (size_t i = 0; i < pass.found_n; i++)
-			look_at(agent, pass.found[i].guest);
+			poll_queue_look(agent, pass.found[i].guest);
 	}
 	count_and_report(&pass, sweep);
 	free(pass.found);

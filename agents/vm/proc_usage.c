@@ -11,7 +11,7 @@
 enum { FILE_SIZE = 4096, PATH_SIZE = 64, US = 1000000 };
 
 /* The begin of a small file, as text. */
-static int read_file(const char *path, char text[FILE_SIZE])
+static int proc_read_text(const char *path, char text[FILE_SIZE])
 {
 	size_t len = qemu_process_read_file(path, text, FILE_SIZE - 1);
 
@@ -47,7 +47,7 @@ static int read_stat(pid_t pid, struct usage *ret)
 	const char *name_end;
 
 	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	if (read_file(path, text) < 0)
+	if (proc_read_text(path, text) < 0)
 		return -ESRCH;
 	name_end = strrchr(text, ')');
 	if (!name_end ||
@@ -65,7 +65,7 @@ static void read_io(pid_t pid, struct usage *ret)
 	char path[PATH_SIZE], text[FILE_SIZE];
 
 	snprintf(path, sizeof(path), "/proc/%d/io", (int)pid);
-	if (read_file(path, text) < 0)
+	if (proc_read_text(path, text) < 0)
 		return;
 	ret->read_bytes = number_after(text, "read_bytes:");
 	ret->written_bytes = number_after(text, "write_bytes:");
@@ -100,7 +100,7 @@ static uint64_t pressure_us(const char *of)
 	unsigned long long us = 0;
 
 	snprintf(path, sizeof(path), "/proc/pressure/%s", of);
-	total = read_file(path, text) < 0 ? NULL : strstr(text, "total=");
+	total = proc_read_text(path, text) < 0 ? NULL : strstr(text, "total=");
 	return total && sscanf(total, "total=%llu", &us) == 1 ? us : 0;
 }
 
@@ -109,7 +109,7 @@ int usage_of_node(struct usage *ret)
 	unsigned long long user, nice, system, idle, iowait, irq, softirq, steal;
 	char stat[FILE_SIZE], memory[FILE_SIZE];
 
-	if (read_file("/proc/stat", stat) < 0 || read_file("/proc/meminfo", memory) < 0)
+	if (proc_read_text("/proc/stat", stat) < 0 || proc_read_text("/proc/meminfo", memory) < 0)
 		return -EIO;
 	/* What the hypervisor below took away was not to be had, either. */
 	if (sscanf(stat, "cpu %llu %llu %llu %llu %llu %llu %llu %llu", &user, &nice, &system,

@@ -27,7 +27,7 @@ static bool is_trusted(int program)
 	       !(st.st_mode & (S_IWGRP | S_IWOTH));
 }
 
-static unsigned ask(int program)
+static unsigned qemu_ask_version(int program)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	_cleanup_(argv_free) struct argv argv = { 0 };
@@ -51,7 +51,7 @@ unsigned qemu_version_of(pid_t pid)
 	program = open(path, O_PATH | O_CLOEXEC);
 	if (program < 0)
 		return 0;
-	version = is_trusted(program) ? ask(program) : 0;
+	version = is_trusted(program) ? qemu_ask_version(program) : 0;
 	close(program);
 	return version;
 }

@@ -19,7 +19,7 @@
 enum { CONNECT_MS = 1000, PING_S = 2, SPARE_MS = 5000 };
 
 /* The connection is there, or was refused, by then. 0, or -errno. */
-static int wait_for(int fd, int timeout_ms)
+static int connect_wait(int fd, int timeout_ms)
 {
 	struct pollfd wait = { .fd = fd, .events = POLLOUT };
 	socklen_t size = sizeof(int);
@@ -44,7 +44,7 @@ int vm_ready_connect(const char *address, uint32_t port, int timeout_ms)
 	if (fd < 0 || connect(fd, to->ai_addr, to->ai_addrlen) < 0)
 		r = -errno;
 	if (r == -EINPROGRESS)
-		r = wait_for(fd, timeout_ms);
+		r = connect_wait(fd, timeout_ms);
 	if (fd >= 0)
 		close(fd);
 	freeaddrinfo(to);
@@ -52,7 +52,8 @@ int vm_ready_connect(const char *address, uint32_t port, int timeout_ms)
 }
 
 /* An agent that is not there in time leaves libvirt as it was. */
-static bool ping(struct request *request, struct libvirt_connection *link, char why[VM_WHY_SIZE])
+static bool guest_agent_ping(struct request *request, struct libvirt_connection *link,
+			     char why[VM_WHY_SIZE])
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	_cleanup_(freep) char *answer = NULL;
@@ -85,7 +86,7 @@ void vm_do_ready(struct request *request, struct libvirt_connection *link)
 		is_ready = r == 0;
 		snprintf(why, sizeof(why), "%s", r ? strerror(-r) : "");
 	} else {
-		is_ready = ping(request, link, why);
+		is_ready = guest_agent_ping(request, link, why);
 	}
 	reply->code = is_ready ? WIRE__AGENT_REPLY__CODE__OK : WIRE__AGENT_REPLY__CODE__FAILED;
 	vm_set_text(&reply->text, why);

@@ -249,14 +249,14 @@ static void queue_some(struct agent *agent, bool (*filter)(const struct guest *)
 	}
 }
 
-static bool any(const struct guest *guest)
+static bool match_any_guest(const struct guest *guest)
 {
 	return true;
 }
 
 void guest_queue_all(struct agent *agent, struct guest_look how)
 {
-	queue_some(agent, any, how);
+	queue_some(agent, match_any_guest, how);
 }
 
 void guest_queue_unsure(struct agent *agent)
@@ -297,7 +297,7 @@ void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,
 /* ---------------------------------------------------------------- strangers */
 
 /* Makes a domain known if it bears our mark. */
-static struct guest *adopt(struct agent *agent, virDomainPtr domain)
+static struct guest *domain_adopt(struct agent *agent, virDomainPtr domain)
 {
 	Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
 	struct domain_mark mark;
@@ -321,7 +321,7 @@ int guest_adopt_all(struct agent *agent, virConnectPtr conn, struct libvirt_conn
 		struct guest *guest = NULL;
 
 		if (virDomainGetUUIDString(domains[i], uuid) == 0 && !guest_find(agent, uuid))
-			guest = adopt(agent, domains[i]);
+			guest = domain_adopt(agent, domains[i]);
 		if (guest && link)
 			guest_tell_watch(agent, guest, 0, link);
 		else if (guest)
@@ -348,7 +348,7 @@ static void run_stranger(struct job *job, struct libvirt_connection *link)
 
 	if (!guest && agent_connect(stranger->agent, link, &conn, why) == 0 &&
 	    connection_domain(conn, stranger->uuid, &domain) == 0)
-		guest = adopt(stranger->agent, domain);
+		guest = domain_adopt(stranger->agent, domain);
 	if (guest)
 		guest_queue_look(stranger->agent, guest, (struct guest_look){ .settle = true });
 }

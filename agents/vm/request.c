@@ -184,7 +184,7 @@ static void free_request(struct job *job)
 	free(request);
 }
 
-static const char *prepare(struct request *request, const struct handler *handler)
+static const char *request_prepare(struct request *request, const struct handler *handler)
 {
 	const Wire__DomainRef *ref = request->body->domain;
 
@@ -216,7 +216,7 @@ void vm_request(struct agent *agent, uint64_t id, Wire__AgentRequest *body)
 		.id = id,
 		.body = body,
 	};
-	wrong = prepare(request, handler);
+	wrong = request_prepare(request, handler);
 	if (wrong) {
 		answer_plainly(request, WIRE__AGENT_REPLY__CODE__REFUSED, wrong);
 		free_request(&request->job);

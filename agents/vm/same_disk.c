@@ -15,7 +15,7 @@ static void close_link(virConnectPtr *conn)
 		virConnectClose(*conn);
 }
 
-static void ignore_error(void *context, virErrorPtr error)
+static void xml_ignore_error(void *context, virErrorPtr error)
 {
 }
 
@@ -28,7 +28,7 @@ static virConnectPtr open_link(const Wire__SameDisk *request)
 		asks |= request->others[i][0] && request->others[i][0] != '/';
 	if (!asks)
 		return NULL;
-	virSetErrorFunc(NULL, ignore_error);
+	virSetErrorFunc(NULL, xml_ignore_error);
 	return virConnectOpenReadOnly(request->libvirt_uri);
 }
 

@@ -14,7 +14,7 @@
 
 #define STATUS_DIR "/run/libvirt/qemu"
 
-static void look_at(struct agent *agent, const char *name, size_t len)
+static void status_file_queue_look(struct agent *agent, const char *name, size_t len)
 {
 	struct guest *guest = NULL;
 
@@ -40,7 +40,7 @@ static void on_written(int watch, int fd, int events, void *context)
 		size_t len = note->len ? strlen(note->name) : 0;
 
 		if (len > strlen(end) && strcmp(note->name + len - strlen(end), end) == 0)
-			look_at(context, note->name, len - strlen(end));
+			status_file_queue_look(context, note->name, len - strlen(end));
 		at += (ssize_t)(sizeof(*note) + note->len);
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/usage_delta.h"
 
-static uint32_t rate(uint64_t first, uint64_t last, uint64_t first_ms, uint64_t last_ms)
+static uint32_t counter_rate(uint64_t first, uint64_t last, uint64_t first_ms, uint64_t last_ms)
 {
 	uint64_t rate = last > first && last_ms > first_ms ? (last - first) / (last_ms - first_ms)
 							   : 0;
@@ -11,7 +11,7 @@ static uint32_t rate(uint64_t first, uint64_t last, uint64_t first_ms, uint64_t 
 
 void usage_delta_add(struct usage_delta *tally, const struct usage *usage, uint64_t now_ms)
 {
-	uint32_t now = rate(tally->last.cpu_us, usage->cpu_us, tally->last_ms, now_ms);
+	uint32_t now = counter_rate(tally->last.cpu_us, usage->cpu_us, tally->last_ms, now_ms);
 
 	if (usage->cpu_us < tally->last.cpu_us) {
 		*tally = (struct usage_delta){ 0 };
@@ -39,5 +39,5 @@ void usage_delta_begin(struct usage_delta *tally)
 
 uint32_t usage_delta_rate(const struct usage_delta *tally, uint64_t first, uint64_t last)
 {
-	return rate(first, last, tally->first_ms, tally->last_ms);
+	return counter_rate(first, last, tally->first_ms, tally->last_ms);
 }

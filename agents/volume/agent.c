@@ -117,7 +117,7 @@ static Wire__VolumeNews *news_of(const struct volume_agent *agent,
 }
 
 /* How long a write took, and less than a hundredth of its size, are no news by themselves. */
-static bool is_news(const Wire__VolumeNews *told, Wire__VolumeNews *news)
+static bool volume_report_differs(const Wire__VolumeNews *told, Wire__VolumeNews *news)
 {
 	uint32_t write_us = news->write_us;
 	uint64_t free_mib = news->free_mib, far;
@@ -142,7 +142,7 @@ static uint64_t pulse_ms(const struct volume_agent *agent)
 }
 
 /* Returns when time alone may make news. */
-static uint64_t tell(struct volume_agent *agent, uint64_t now_ms)
+static uint64_t volume_report_send(struct volume_agent *agent, uint64_t now_ms)
 {
 	Wire__AgentNews body = WIRE__AGENT_NEWS__INIT;
 	struct reconcile_report from;
@@ -153,7 +153,7 @@ static uint64_t tell(struct volume_agent *agent, uint64_t now_ms)
 		return UINT64_MAX;
 	news = news_of(agent, &from);
 	news->beating = heartbeat_watch_moving(&agent->watch, pulse_ms(agent), now_ms, &again_ms);
-	if (now_ms < agent->tell_ms && !is_news(agent->told, news)) {
+	if (now_ms < agent->tell_ms && !volume_report_differs(agent->told, news)) {
 		wire_free(news);
 		return again_ms;
 	}
@@ -354,8 +354,8 @@ static int take_lock(struct volume_agent *agent, uint64_t volume, char why[VOLUM
 }
 
 /* -EINVAL and a sentence; nothing was done then. */
-static int check(struct volume_agent *agent, const Wire__VolumeOrder *order,
-		 const struct volume_driver **ret_driver, char why[VOLUME_WHY_SIZE])
+static int volume_order_check(struct volume_agent *agent, const Wire__VolumeOrder *order,
+			      const struct volume_driver **ret_driver, char why[VOLUME_WHY_SIZE])
 {
 	const Wire__Volume *volume = order->volume;
 	const struct volume_driver *driver =
@@ -434,7 +434,7 @@ static int take_order(struct volume_agent *agent, Wire__VolumeOrder *order,
 	struct reconcile_order next;
 	struct volume_spec spec;
 	char *secret;
-	int r = check(agent, order, &driver, why);
+	int r = volume_order_check(agent, order, &driver, why);
 
 	if (r < 0)
 		return r;
@@ -556,8 +556,9 @@ static uint64_t timeout_of(const struct volume_agent *agent, const struct reconc
 }
 
 /* What failed the same way before is no news. */
-static bool is_known(const struct volume_agent *agent, const struct reconcile_step *step,
-		     const struct reconcile_end *end)
+static bool step_error_is_repeated(const struct volume_agent *agent,
+				   const struct reconcile_step *step,
+				   const struct reconcile_end *end)
 {
 	const struct reconcile_record *last = &agent->reconciler.records[step->what];
 
@@ -578,7 +579,7 @@ static void log_end(const struct volume_agent *agent, const struct reconcile_ste
 	if ((!end->error && is_routine(step->what)) ||
 	    (end->error == -EAGAIN && step->what == RECONCILE_MAKE))
 		return;
-	if (step->what == RECONCILE_LOOK || is_known(agent, step, end))
+	if (step->what == RECONCILE_LOOK || step_error_is_repeated(agent, step, end))
 		return;
 	message_words(end->why, &why);
 	fprintf(stderr, "agent kind=volume volume=%s step=%s result=%s reason=\"%s\"\n",
@@ -673,7 +674,8 @@ static uint64_t check_calls(struct volume_agent *agent, uint64_t now_ms)
 	return next_ms;
 }
 
-static void begin(struct volume_agent *agent, const struct reconcile_step *step, uint64_t now_ms)
+static void volume_step_begin(struct volume_agent *agent, const struct reconcile_step *step,
+			      uint64_t now_ms)
 {
 	struct reconcile_end end = { 0 };
 	size_t i = 0;
@@ -705,7 +707,7 @@ static uint64_t make_it_so(struct volume_agent *agent, uint64_t now_ms)
 
 		if (step.what == RECONCILE_NOTHING)
 			return step.when_ms;
-		begin(agent, &step, now_ms);
+		volume_step_begin(agent, &step, now_ms);
 	}
 	return UINT64_MAX;
 }
@@ -729,7 +731,7 @@ static int wait_for_something(struct volume_agent *agent, uint64_t until_ms)
 	return channel_flush(agent->channel);
 }
 
-static void serve(struct volume_agent *agent)
+static void volume_agent_serve(struct volume_agent *agent)
 {
 	int r = 0;
 
@@ -739,7 +741,7 @@ static void serve(struct volume_agent *agent)
 		look_around(agent);
 		calls_ms = check_calls(agent, now_ms);
 		steps_ms = make_it_so(agent, now_ms);
-		news_ms = tell(agent, now_ms);
+		news_ms = volume_report_send(agent, now_ms);
 		steps_ms = news_ms < steps_ms ? news_ms : steps_ms;
 		r = wait_for_something(agent, calls_ms < steps_ms ? calls_ms : steps_ms);
 		if (r == 0)
@@ -757,7 +759,7 @@ int volume_agent_run(const struct volume_options *options)
 	if (r < 0)
 		return r;
 	serve_hello(agent.channel, "volume");
-	serve(&agent);
+	volume_agent_serve(&agent);
 	/* Keepers see that this process has gone, and end what still runs; mounts stay. */
 	for (size_t i = 0; i < CALLS_MAX; i++)
 		volume_call_free(agent.calls[i]);

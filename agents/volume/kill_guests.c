@@ -26,7 +26,7 @@ static bool is_used_by(const struct eviction *eviction, pid_t pid)
 				  : mounts_is_used_by(eviction->spec->path, pid);
 }
 
-static void evict(void *context, const char *uuid, pid_t pid)
+static void guest_evict(void *context, const char *uuid, pid_t pid)
 {
 	struct eviction *eviction = context;
 	int r;
@@ -49,7 +49,7 @@ int volume_evict(const struct volume_driver *driver, const struct volume_spec *s
 		.driver = driver, .spec = spec, .why = why, .is_over = true
 	};
 
-	if (!qemu_process_each(evict, &eviction)) {
+	if (!qemu_process_each(guest_evict, &eviction)) {
 		snprintf(why, VOLUME_WHY_SIZE, MSG_VOLUME_NO_PROCESSES);
 		return -EIO;
 	}

@@ -43,7 +43,8 @@ void latency_file_remove(const char *run_dir, uint64_t volume)
 
 /* ---------------------------------------------------------------- for who asks */
 
-static void add(Wire__Seen *seen, const char *name, uint64_t volume, const char *value)
+static void latency_add_finding(Wire__Seen *seen, const char *name, uint64_t volume,
+				const char *value)
 {
 	Wire__Finding *finding;
 	char of[24];
@@ -64,7 +65,7 @@ static void add_number(Wire__Seen *seen, const char *name, uint64_t volume, uint
 	char value[24];
 
 	snprintf(value, sizeof(value), "%" PRIu64, number);
-	add(seen, name, volume, value);
+	latency_add_finding(seen, name, volume, value);
 }
 
 static void add_note(Wire__Seen *seen, const Wire__VolumePace *note)
@@ -80,7 +81,7 @@ static void add_note(Wire__Seen *seen, const Wire__VolumePace *note)
 	for (unsigned i = 0; i < 64; i++)
 		if (note->beating >> i & 1)
 			buf_printf(&nodes, "%s%u", nodes.len ? " " : "", i + 1);
-	add(seen, "volume-beats", note->volume, buf_str(&nodes));
+	latency_add_finding(seen, "volume-beats", note->volume, buf_str(&nodes));
 	add_number(seen, "volume-owner", note->volume, note->owner);
 }
 

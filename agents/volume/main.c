@@ -11,7 +11,7 @@
 #include "agents/volume/agent.h"
 #include "base/text.h"
 
-static bool take_option(struct volume_options *options, const char *name, const char *value)
+static bool volume_option_parse(struct volume_options *options, const char *name, const char *value)
 {
 	if (strcmp(name, "--run-dir") == 0) {
 		options->run_dir = value;
@@ -36,7 +36,7 @@ int main(int argc, char **argv)
 	int r;
 
 	for (int i = 1; ok && i < argc; i += 2)
-		ok = take_option(&options, argv[i], argv[i + 1]);
+		ok = volume_option_parse(&options, argv[i], argv[i + 1]);
 	if (!ok) {
 		fprintf(stderr,
 			"usage: clusterd-agent-volume [--run-dir DIR] [--period MS] "

@@ -13,7 +13,7 @@
 
 enum { FINDINGS = 4 };
 
-static void add(Wire__Seen *seen, const char *name, const char *value)
+static void test_add_finding(Wire__Seen *seen, const char *name, const char *value)
 {
 	Wire__Finding *finding = wire_new(&wire__finding__descriptor);
 	_cleanup_(freep) char *text = mem_strndup(value, wire_text_fit(value, WIRE_STRING_MAX));
@@ -24,7 +24,7 @@ static void add(Wire__Seen *seen, const char *name, const char *value)
 	seen->findings[seen->n_findings++] = finding;
 }
 
-static uint32_t other_of(const Wire__Survey *survey)
+static uint32_t survey_other_node(const Wire__Survey *survey)
 {
 	const Wire__Drill *drill = survey->drill;
 
@@ -52,18 +52,18 @@ Wire__Seen *trying_do(const struct lun_place *place, const Wire__Survey *survey)
 					   .cluster = survey->cluster,
 					   .wwid = survey->drill->wwid,
 					   .node = survey->node,
-					   .other = other_of(survey),
+					   .other = survey_other_node(survey),
 					   .run = survey->drill->run };
 	r = reservation_test_do(&drill, survey->drill->what, &no_abort, why);
 	snprintf(turn, sizeof(turn), "%u", survey->drill->turn);
 	seen->findings = mem_new_array(Wire__Finding *, FINDINGS);
-	add(seen, "result", reservation_test_word(r));
-	add(seen, "turn", turn);
+	test_add_finding(seen, "result", reservation_test_word(r));
+	test_add_finding(seen, "turn", turn);
 	/* A finding is short, and on no record: it has the words alone. */
 	message_words(why, &words);
 	if (r < 0)
-		add(seen, "why", buf_str(&words));
+		test_add_finding(seen, "why", buf_str(&words));
 	if (no_abort)
-		add(seen, "no-abort", "yes");
+		test_add_finding(seen, "no-abort", "yes");
 	return seen;
 }

@@ -120,7 +120,7 @@ static void look_into(const struct scan_place *place, const char *path, const ch
 /* ---------------------------------------------------------------- all of them */
 
 /* Not the one of dm-multipath, which may keep who reads waiting for a path. "" if none is up. */
-static const char *path_of(const struct lun_device *device)
+static const char *lun_scan_path(const struct lun_device *device)
 {
 	for (size_t i = 0; i < device->paths_n; i++)
 		if (device->paths[i].up)
@@ -128,10 +128,10 @@ static const char *path_of(const struct lun_device *device)
 	return "";
 }
 
-static void begin(const struct scan_place *place, const struct lun_device *device,
-		  const char *cluster, struct look *look)
+static void lun_scan_begin(const struct scan_place *place, const struct lun_device *device,
+			   const char *cluster, struct look *look)
 {
-	_cleanup_(freep) char *path = mem_printf("%s/dev/%s", place->root, path_of(device));
+	_cleanup_(freep) char *path = mem_printf("%s/dev/%s", place->root, lun_scan_path(device));
 	struct found found = { 0 };
 	pid_t parent = getpid();
 	int pipe[2];
@@ -157,7 +157,7 @@ static void begin(const struct scan_place *place, const struct lun_device *devic
 		look->answer = pipe[0];
 }
 
-static void hear(struct look *look, Wire__SeenLun *lun)
+static void lun_scan_collect(struct look *look, Wire__SeenLun *lun)
 {
 	struct found found;
 
@@ -177,7 +177,7 @@ static void hear(struct look *look, Wire__SeenLun *lun)
 }
 
 /* Who hangs in the kernel ends when that lets go, and is not waited for. */
-static void give_up(struct look *look, Wire__SeenLun *lun)
+static void lun_scan_abort(struct look *look, Wire__SeenLun *lun)
 {
 	kill(look->pid, SIGKILL);
 	waitpid(look->pid, NULL, WNOHANG);
@@ -204,15 +204,16 @@ static void hear_all(struct look *looks, Wire__Seen *seen, uint64_t end_ms)
 			break;
 		for (size_t i = 0; i < seen->n_luns; i++)
 			if (fds[i].fd >= 0 && fds[i].revents)
-				hear(&looks[i], seen->luns[i]);
+				lun_scan_collect(&looks[i], seen->luns[i]);
 	}
 	for (size_t i = 0; i < seen->n_luns; i++)
 		if (looks[i].answer >= 0)
-			give_up(&looks[i], seen->luns[i]);
+			lun_scan_abort(&looks[i], seen->luns[i]);
 }
 
 /* From the disk's own words, which may be anything. */
-static void read_text(const char *root, const char *disk, const char *attribute, char **ret)
+static void lun_read_attribute(const char *root, const char *disk, const char *attribute,
+			       char **ret)
 {
 	char text[64] = "";
 
@@ -271,7 +272,7 @@ static void read_session(const char *root, const char *disk, Wire__SeenLun *lun)
 		closedir(dir);
 }
 
-static Wire__SeenLun *describe(const char *root, struct lun_device *device)
+static Wire__SeenLun *lun_describe(const char *root, struct lun_device *device)
 {
 	Wire__SeenLun *lun = wire_new(&wire__seen_lun__descriptor);
 
@@ -282,9 +283,9 @@ static Wire__SeenLun *describe(const char *root, struct lun_device *device)
 	lun->size_mib = device->size >> 20;
 	lun->paths = (uint32_t)device->paths_n;
 	lun->paths_up = (uint32_t)device->paths_up;
-	read_text(root, device->paths[0].name, "device/vendor", &lun->vendor);
-	read_text(root, device->paths[0].name, "device/model", &lun->model);
-	read_text(root, device->paths[0].name, "queue/write_cache", &lun->cache);
+	lun_read_attribute(root, device->paths[0].name, "device/vendor", &lun->vendor);
+	lun_read_attribute(root, device->paths[0].name, "device/model", &lun->model);
+	lun_read_attribute(root, device->paths[0].name, "queue/write_cache", &lun->cache);
 	lun->command_s = read_seconds(root, device->paths[0].name, "device/timeout");
 	read_session(root, device->paths[0].name, lun);
 	if (!device->paths_up)
@@ -320,8 +321,8 @@ Wire__Seen *seen_look(const struct scan_place *place, const char *cluster, uint6
 			seen->left_out++;
 			continue;
 		}
-		begin(place, &devices[i], cluster, &looks[seen->n_luns]);
-		seen->luns[seen->n_luns++] = describe(place->root, &devices[i]);
+		lun_scan_begin(place, &devices[i], cluster, &looks[seen->n_luns]);
+		seen->luns[seen->n_luns++] = lun_describe(place->root, &devices[i]);
 	}
 	hear_all(looks, seen, end_ms);
 	return seen;

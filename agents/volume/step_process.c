@@ -79,8 +79,8 @@ static int call_driver(const struct volume_driver *driver, const struct volume_s
 	return plain[step->what] ? plain[step->what](spec, why) : 0;
 }
 
-static void work(const struct volume_driver *driver, const struct volume_spec *spec,
-		 const struct reconcile_step *step, int out)
+static void step_worker_run(const struct volume_driver *driver, const struct volume_spec *spec,
+			    const struct reconcile_step *step, int out)
 {
 	struct volume_status status = { 0 };
 	struct answer answer = { 0 };
@@ -128,8 +128,9 @@ static void let_go_of_all_but(int fd)
 	close_range((unsigned)fd + 1, ~0U, 0);
 }
 
-static void keep(const struct volume_driver *driver, const struct volume_spec *spec,
-		 const struct reconcile_step *step, int out, pid_t agent)
+static void step_worker_supervise(const struct volume_driver *driver,
+				  const struct volume_spec *spec, const struct reconcile_step *step,
+				  int out, pid_t agent)
 {
 	sigset_t set, none;
 	pid_t worker;
@@ -153,7 +154,7 @@ static void keep(const struct volume_driver *driver, const struct volume_spec *s
 	if (worker == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		sigprocmask(SIG_SETMASK, &none, NULL);
-		work(driver, spec, step, out);
+		step_worker_run(driver, spec, step, out);
 	}
 	close(out);
 	status = worker < 0 ? -1 : await_worker(worker, &set);
@@ -175,7 +176,7 @@ int volume_call_start(const struct volume_driver *driver, const struct volume_sp
 		return -errno;
 	pid = fork();
 	if (pid == 0)
-		keep(driver, spec, step, pipe[1], agent);
+		step_worker_supervise(driver, spec, step, pipe[1], agent);
 	close(pipe[1]);
 	pidfd = pid < 0 ? -1 : pidfd_open(pid, 0);
 	if (pidfd < 0) {
@@ -210,7 +211,7 @@ const struct reconcile_step *volume_call_step(const struct volume_call *call)
 }
 
 /* A text that ended before its room did, made fit to be told. */
-static bool take_text(char *to, const char *from, size_t size)
+static bool step_copy_text(char *to, const char *from, size_t size)
 {
 	if (strnlen(from, size) == size || text_copy(to, size, from) < 0)
 		return false;
@@ -218,7 +219,7 @@ static bool take_text(char *to, const char *from, size_t size)
 	return true;
 }
 
-static bool take_answer(const struct answer *from, struct reconcile_end *ret)
+static bool step_copy_answer(const struct answer *from, struct reconcile_end *ret)
 {
 	struct reconcile_end end = {
 		.error = from->error,
@@ -243,8 +244,8 @@ static bool take_answer(const struct answer *from, struct reconcile_end *ret)
 	    from->formatted > 1 || from->mounted > 1 || from->owned > 1 || from->lacks_path > 1 ||
 	    from->paths_up > from->paths || from->free_mib > from->size_mib)
 		return false;
-	if (!take_text(end.status.wwid, from->wwid, sizeof(from->wwid)) ||
-	    !take_text(end.why, from->why, sizeof(from->why)))
+	if (!step_copy_text(end.status.wwid, from->wwid, sizeof(from->wwid)) ||
+	    !step_copy_text(end.why, from->why, sizeof(from->why)))
 		return false;
 	if (from->rivals.n > LEASE_RIVALS_MAX)
 		return false;
@@ -258,13 +259,13 @@ static bool take_answer(const struct answer *from, struct reconcile_end *ret)
 	return true;
 }
 
-static void fail(struct reconcile_end *end, int error, const char *what, const char *how)
+static void step_set_error(struct reconcile_end *end, int error, const char *what, const char *how)
 {
 	*end = (struct reconcile_end){ .error = error };
 	snprintf(end->why, sizeof(end->why), MSG_VOLUME_STEP_FAILED, what, how);
 }
 
-static void reap(struct volume_call *call, struct reconcile_end *ret)
+static void step_process_reap(struct volume_call *call, struct reconcile_end *ret)
 {
 	const char *what = reconcile_name(call->step.what);
 	char room[sizeof(struct answer) + 1], how[160];
@@ -276,18 +277,18 @@ static void reap(struct volume_call *call, struct reconcile_end *ret)
 		;
 	if (n == (ssize_t)sizeof(answer)) {
 		memcpy(&answer, room, sizeof(answer));
-		if (!take_answer(&answer, ret))
-			fail(ret, -EPROTO, what, MSG_VOLUME_STEP_NO_SENSE);
+		if (!step_copy_answer(&answer, ret))
+			step_set_error(ret, -EPROTO, what, MSG_VOLUME_STEP_NO_SENSE);
 	} else if (n > 0) {
-		fail(ret, -EPROTO, what, MSG_VOLUME_STEP_NO_LENGTH);
+		step_set_error(ret, -EPROTO, what, MSG_VOLUME_STEP_NO_LENGTH);
 	} else if (call->is_killed) {
 		snprintf(how, sizeof(how), MSG_VOLUME_STEP_TIMED_OUT,
 			 (unsigned)((call->timeout_ms + 999) / 1000));
-		fail(ret, -ETIMEDOUT, what, how);
+		step_set_error(ret, -ETIMEDOUT, what, how);
 	} else {
 		snprintf(how, sizeof(how), MSG_VOLUME_STEP_DIED,
 			 WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
-		fail(ret, -EIO, what, how);
+		step_set_error(ret, -EIO, what, how);
 	}
 }
 
@@ -297,7 +298,7 @@ enum volume_call_state volume_call_check(struct volume_call *call, uint64_t now_
 	struct pollfd fd = { .fd = call->pidfd, .events = POLLIN };
 
 	if (poll(&fd, 1, 0) > 0) {
-		reap(call, ret_end);
+		step_process_reap(call, ret_end);
 		return VOLUME_CALL_ENDED;
 	}
 	if (now_ms >= call->due_ms && !call->is_killed) {
