@@ -17,18 +17,18 @@ struct name {
 	size_t len;
 };
 
-static struct name first(const char *set)
+static struct name set_first_name(const char *set)
 {
 	return (struct name){ set, strcspn(set, " ") };
 }
 
-static const char *rest(struct name name)
+static const char *set_after_name(struct name name)
 {
 	return name.at + name.len + (name.at[name.len] == ' ');
 }
 
 /* An end comes after every name. */
-static int compare(struct name a, struct name b)
+static int feature_compare(struct name a, struct name b)
 {
 	size_t least = a.len < b.len ? a.len : b.len;
 	int order;
@@ -39,7 +39,7 @@ static int compare(struct name a, struct name b)
 	return order ? order : (a.len > b.len) - (a.len < b.len);
 }
 
-static void add(struct buf *out, struct name name)
+static void set_append_name(struct buf *out, struct name name)
 {
 	if (out->len)
 		buf_append_byte(out, ' ');
@@ -47,42 +47,42 @@ static void add(struct buf *out, struct name name)
 }
 
 /* What is only in a, in both, only in b: as wanted. */
-static char *merge(const char *a, const char *b, bool only_a, bool both, bool only_b)
+static char *sets_merge(const char *a, const char *b, bool only_a, bool both, bool only_b)
 {
 	struct buf out = { 0 };
 
 	while (*a || *b) {
-		struct name x = first(a), y = first(b);
-		int order = compare(x, y);
+		struct name x = set_first_name(a), y = set_first_name(b);
+		int order = feature_compare(x, y);
 
 		if (order < 0 ? only_a : order == 0 && both)
-			add(&out, x);
+			set_append_name(&out, x);
 		else if (order > 0 && only_b)
-			add(&out, y);
+			set_append_name(&out, y);
 		if (order <= 0)
-			a = rest(x);
+			a = set_after_name(x);
 		if (order >= 0)
-			b = rest(y);
+			b = set_after_name(y);
 	}
 	return buf_steal_str(&out);
 }
 
 char *cpu_set_and(const char *a, const char *b)
 {
-	return merge(a, b, false, true, false);
+	return sets_merge(a, b, false, true, false);
 }
 
 char *cpu_set_or(const char *a, const char *b)
 {
-	return merge(a, b, true, true, true);
+	return sets_merge(a, b, true, true, true);
 }
 
 char *cpu_set_minus(const char *a, const char *b)
 {
-	return merge(a, b, true, false, false);
+	return sets_merge(a, b, true, false, false);
 }
 
-static int compare_names(const void *a, const void *b)
+static int feature_sort_compare(const void *a, const void *b)
 {
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
@@ -95,10 +95,10 @@ char *cpu_set(const char *const *names, size_t n)
 	for (size_t i = 0; i < n; i++)
 		sorted[i] = names[i];
 	if (n > 1)
-		qsort(sorted, n, sizeof(*sorted), compare_names);
+		qsort(sorted, n, sizeof(*sorted), feature_sort_compare);
 	for (size_t i = 0; i < n; i++)
 		if (*sorted[i] && (i == 0 || strcmp(sorted[i], sorted[i - 1]) != 0))
-			add(&out, (struct name){ sorted[i], strlen(sorted[i]) });
+			set_append_name(&out, (struct name){ sorted[i], strlen(sorted[i]) });
 	return buf_steal_str(&out);
 }
 
@@ -106,7 +106,7 @@ size_t cpu_set_size(const char *set)
 {
 	size_t n = 0;
 
-	for (; *set; set = rest(first(set)))
+	for (; *set; set = set_after_name(set_first_name(set)))
 		n++;
 	return n;
 }
@@ -115,8 +115,8 @@ bool cpu_set_has(const char *set, const char *name)
 {
 	size_t len = strlen(name);
 
-	for (; *set; set = rest(first(set)))
-		if (first(set).len == len && memcmp(set, name, len) == 0)
+	for (; *set; set = set_after_name(set_first_name(set)))
+		if (set_first_name(set).len == len && memcmp(set, name, len) == 0)
 			return true;
 	return false;
 }
@@ -166,9 +166,9 @@ void cpu_choice_free(struct cpu_choice *choice)
 	*choice = (struct cpu_choice){ 0 };
 }
 
-static size_t distance(const char *a, const char *b)
+static size_t sets_distance(const char *a, const char *b)
 {
-	_cleanup_(freep) char *differing = merge(a, b, true, false, true);
+	_cleanup_(freep) char *differing = sets_merge(a, b, true, false, true);
 
 	return cpu_set_size(differing);
 }
@@ -176,8 +176,8 @@ static size_t distance(const char *a, const char *b)
 /* With equal distances the first name wins, so that all nodes choose the same. */
 static bool is_nearer(const struct cpu *cpu, const struct cpu *than, const char *features)
 {
-	size_t a = distance(cpu->basic, features);
-	size_t b = distance(than->basic, features);
+	size_t a = sets_distance(cpu->basic, features);
+	size_t b = sets_distance(than->basic, features);
 
 	return a < b || (a == b && strcmp(cpu->model, than->model) < 0);
 }

@@ -17,7 +17,7 @@ enum { RECKONED_MS = 250 };
 enum { FIRST_LOOKS = 10 };
 
 /* a * b / c without overflow, as far as the result has room. */
-static uint64_t scale(uint64_t a, uint64_t b, uint64_t c)
+static uint64_t multiply_divide(uint64_t a, uint64_t b, uint64_t c)
 {
 	unsigned __int128 product = (unsigned __int128)a * b / c;
 
@@ -26,18 +26,18 @@ static uint64_t scale(uint64_t a, uint64_t b, uint64_t c)
 
 static uint64_t copy_ms(uint64_t bytes, uint64_t bandwidth)
 {
-	return scale(bytes, 1000, bandwidth);
+	return multiply_divide(bytes, 1000, bandwidth);
 }
 
 /* On the line through both, ms being behind them. */
-static uint64_t extend(struct forecast_point from, struct forecast_point to, uint64_t ms)
+static uint64_t line_extrapolate(struct forecast_point from, struct forecast_point to, uint64_t ms)
 {
 	uint64_t more = to.bytes > from.bytes ? to.bytes - from.bytes : 0;
 
-	return to.bytes + scale(more, ms - to.ms, to.ms - from.ms);
+	return to.bytes + multiply_divide(more, ms - to.ms, to.ms - from.ms);
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t smaller_of(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
 }
@@ -55,13 +55,14 @@ static uint64_t dirtied_in(const struct forecast_input *input, uint64_t ms)
 
 		assert(next.ms > to.ms);
 		if (ms <= next.ms && i == 0)
-			return least(scale(next.bytes, ms, next.ms), input->memory);
+			return smaller_of(multiply_divide(next.bytes, ms, next.ms), input->memory);
 		if (ms <= next.ms)
-			return least(least(extend(from, to, ms), next.bytes), input->memory);
+			return smaller_of(smaller_of(line_extrapolate(from, to, ms), next.bytes),
+					  input->memory);
 		from = to;
 		to = next;
 	}
-	return to.ms ? least(extend(from, to, ms), input->memory) : 0;
+	return to.ms ? smaller_of(line_extrapolate(from, to, ms), input->memory) : 0;
 }
 
 void forecast(const struct forecast_input *input, struct forecast *ret)
@@ -81,7 +82,7 @@ void forecast(const struct forecast_input *input, struct forecast *ret)
 	}
 	ret->pause_ms = pause_ms;
 	if (pause_ms > input->pause_ms) {
-		ret->pause_ms = scale(pause_ms, MARGIN, 100);
+		ret->pause_ms = multiply_divide(pause_ms, MARGIN, 100);
 		ret->verdict = ret->pause_ms <= input->blackout_ms ? FORECAST_LONGER_PAUSE
 								   : FORECAST_PAUSE_TOO_LONG;
 	}
@@ -109,7 +110,7 @@ enum progress_verdict migration_progress_pass(struct migration_progress *course,
 		patience_ms = STUCK_MS;
 	if (!bandwidth || now_ms - course->least_ms < patience_ms)
 		return COURSE_GOES_ON;
-	*ret_pause_ms = scale(copy_ms(left, bandwidth), MARGIN, 100);
+	*ret_pause_ms = multiply_divide(copy_ms(left, bandwidth), MARGIN, 100);
 	return *ret_pause_ms <= blackout_ms ? COURSE_NEEDS_PAUSE : COURSE_HOPELESS;
 }
 
@@ -139,8 +140,8 @@ void migration_progress_pause_pass(struct progress_pause *pause, uint64_t now_ms
 uint64_t migration_progress_pause_next(const struct progress_pause *pause, uint64_t now_ms)
 {
 	if (pause->ms == 0)
-		return least(pause->most_ms, FIRST_PAUSE_MS);
+		return smaller_of(pause->most_ms, FIRST_PAUSE_MS);
 	if (!pause->near || pause->ms >= pause->most_ms || now_ms < pause->since_ms + LINGER_MS)
 		return pause->ms;
-	return least(pause->most_ms, pause->ms * 2);
+	return smaller_of(pause->most_ms, pause->ms * 2);
 }

@@ -25,7 +25,7 @@ const struct sm_state vm_phases[VM_PHASES] = {
 
 _Static_assert(sizeof(vm_phases) / sizeof(vm_phases[0]) == VM_PHASES, "a row a phase");
 
-static bool holds(const struct vm_phase_state *op, uint32_t node)
+static bool phase_node_holds(const struct vm_phase_state *op, uint32_t node)
 {
 	return (op->maybe & vm_phase_bit(node)) != 0;
 }
@@ -41,29 +41,39 @@ const char *vm_phase_broken(const struct vm_phase_state *op)
 	case VM_PHASE_STARTING:
 	case VM_PHASE_RUN:
 	case VM_PHASE_STOPPING:
-		return !holds(op, op->owner) ? "the owner is one of those who may hold it" : NULL;
+		return !phase_node_holds(op, op->owner)
+			       ? "the owner is one of those who may hold it"
+			       : NULL;
 	case VM_PHASE_COPYING:
 	case VM_PHASE_ABORTING:
-		if (op->from == op->to || !holds(op, op->to))
+		if (op->from == op->to || !phase_node_holds(op, op->to))
 			return "the destination may hold it";
 		if (op->owner == 0)
-			return holds(op, op->from) ? "the source owns it while it is there" : NULL;
-		return op->owner != op->from || !holds(op, op->from) ? "the source owns it" : NULL;
+			return phase_node_holds(op, op->from)
+				       ? "the source owns it while it is there"
+				       : NULL;
+		return op->owner != op->from || !phase_node_holds(op, op->from)
+			       ? "the source owns it"
+			       : NULL;
 	case VM_PHASE_GO:
-		if (op->owner != op->to || !holds(op, op->to))
+		if (op->owner != op->to || !phase_node_holds(op, op->to))
 			return "the destination owns it";
-		return !holds(op, op->from) ? "the source has yet to die" : NULL;
+		return !phase_node_holds(op, op->from) ? "the source has yet to die" : NULL;
 	case VM_PHASE_RESUMING:
-		if (op->owner != op->to || !holds(op, op->to))
+		if (op->owner != op->to || !phase_node_holds(op, op->to))
 			return "the destination owns it";
-		return holds(op, op->from) ? "the source is gone" : NULL;
+		return phase_node_holds(op, op->from) ? "the source is gone" : NULL;
 	case VM_PHASE_SAVING:
 		if (op->from == op->to)
 			return "it is moved to another node";
-		return op->owner != op->from || !holds(op, op->from) ? "the source owns it" : NULL;
+		return op->owner != op->from || !phase_node_holds(op, op->from)
+			       ? "the source owns it"
+			       : NULL;
 	case VM_PHASE_RESTORING:
 	case VM_PHASE_CONSUMED:
-		return op->owner != op->to || !holds(op, op->to) ? "the destination owns it" : NULL;
+		return op->owner != op->to || !phase_node_holds(op, op->to)
+			       ? "the destination owns it"
+			       : NULL;
 	case VM_PHASES:
 		break;
 	}
@@ -92,7 +102,7 @@ void vm_phase_move(struct vm_phase_state *op, enum vm_phase next)
 	(void)why;
 }
 
-static enum vm_phase_gone stop(struct vm_phase_state *op)
+static enum vm_phase_gone phase_stop(struct vm_phase_state *op)
 {
 	op->owner = 0;
 	vm_phase_move(op, VM_PHASE_OFF);
@@ -101,15 +111,15 @@ static enum vm_phase_gone stop(struct vm_phase_state *op)
 
 static enum vm_phase_gone back_to_source(struct vm_phase_state *op)
 {
-	if (!holds(op, op->from))
-		return stop(op);
+	if (!phase_node_holds(op, op->from))
+		return phase_stop(op);
 	op->owner = op->from;
 	vm_phase_move(op, VM_PHASE_RUN);
 	return VM_PHASE_GONE_BACK;
 }
 
 /* The guest may have run on after it was copied: its disks may be newer than the copy. */
-static enum vm_phase_gone give_up(struct vm_phase_state *op)
+static enum vm_phase_gone phase_give_up(struct vm_phase_state *op)
 {
 	op->owner = 0;
 	if (op->phase != VM_PHASE_ABORTING)
@@ -132,11 +142,11 @@ static enum vm_phase_gone source_gone(struct vm_phase_state *op, bool handed_ove
 	switch (op->phase) {
 	case VM_PHASE_COPYING:
 	case VM_PHASE_GO:
-		return handed_over ? handed_over_by_source(op) : give_up(op);
+		return handed_over ? handed_over_by_source(op) : phase_give_up(op);
 	case VM_PHASE_ABORTING:
-		return give_up(op);
+		return phase_give_up(op);
 	case VM_PHASE_SAVING:
-		return stop(op);
+		return phase_stop(op);
 	default:
 		return VM_PHASE_GONE_NOTHING;
 	}
@@ -151,7 +161,7 @@ static enum vm_phase_gone destination_gone(struct vm_phase_state *op)
 		return back_to_source(op);
 	case VM_PHASE_RESUMING:
 	case VM_PHASE_CONSUMED:
-		return stop(op);
+		return phase_stop(op);
 	case VM_PHASE_RESTORING:
 		/* vCPUs never ran there: the memory in the image is still the newest. */
 		op->owner = 0;
@@ -164,14 +174,14 @@ static enum vm_phase_gone destination_gone(struct vm_phase_state *op)
 
 enum vm_phase_gone vm_phase_node_gone(struct vm_phase_state *op, uint32_t node, bool handed_over)
 {
-	if (!holds(op, node))
+	if (!phase_node_holds(op, node))
 		return VM_PHASE_GONE_NOTHING;
 	op->maybe &= ~vm_phase_bit(node);
 	switch (op->phase) {
 	case VM_PHASE_STARTING:
 	case VM_PHASE_RUN:
 	case VM_PHASE_STOPPING:
-		return op->owner == node ? stop(op) : VM_PHASE_GONE_NOTHING;
+		return op->owner == node ? phase_stop(op) : VM_PHASE_GONE_NOTHING;
 	case VM_PHASE_OFF:
 	case VM_PHASE_SAVED:
 	case VM_PHASE_FAILED:

@@ -19,7 +19,7 @@
 enum { KEEPALIVE_INTERVAL_S = 1, KEEPALIVE_COUNT = 3 };
 
 /* libvirt prints errors to stderr unless somebody listens. */
-static void ignore_error(void *context, virErrorPtr error)
+static void libvirt_ignore_error(void *context, virErrorPtr error)
 {
 	(void)context;
 	(void)error;
@@ -46,7 +46,7 @@ int connection_loop_start(void)
 
 	if (virInitialize() < 0 || virEventRegisterDefaultImpl() < 0)
 		return -EIO;
-	virSetErrorFunc(NULL, ignore_error);
+	virSetErrorFunc(NULL, libvirt_ignore_error);
 	/* Without any timer the loop would not notice what is added before its first turn. */
 	if (virEventAddTimeout(1000, ignore_timer, NULL, NULL) < 0)
 		return -EIO;
@@ -86,7 +86,7 @@ static void free_turns(void *context)
 	free(turns);
 }
 
-static int wait_for(int bell, int timeout_ms)
+static int bell_wait(int bell, int timeout_ms)
 {
 	struct pollfd p = { .fd = bell, .events = POLLIN };
 	int n = poll(&p, 1, timeout_ms);
@@ -110,7 +110,7 @@ int connection_loop_wait(int timeout_ms)
 		r = -EIO;
 		free_turns(turns);
 	} else {
-		r = wait_for(bell, timeout_ms);
+		r = bell_wait(bell, timeout_ms);
 	}
 	close(bell);
 	return r;

@@ -41,7 +41,7 @@ static const struct cause *cause_of(const char *said)
 }
 
 /* Is the path in it, as a whole? They quote paths with these. */
-static bool names(const char *said, const char *path)
+static bool error_names_path(const char *said, const char *path)
 {
 	size_t len = strlen(path);
 	const char *at = len ? strstr(said, path) : NULL;
@@ -68,7 +68,7 @@ static void fold_lines(char *text)
 void disk_error_say(const Wire__Disk *disk, const char *where, const char *said, char *ret,
 		    size_t size)
 {
-	bool itself = !names_any_path(said) || names(said, disk->source);
+	bool itself = !names_any_path(said) || error_names_path(said, disk->source);
 	const struct cause *cause = cause_of(said);
 
 	snprintf(ret, size, "%sdisk %s (%s) %s%s%s%s%s (%s)",
@@ -78,12 +78,12 @@ void disk_error_say(const Wire__Disk *disk, const char *where, const char *said,
 	fold_lines(ret);
 }
 
-static bool is_named(const Wire__Disk *disk, const char *said)
+static bool error_names_disk(const Wire__Disk *disk, const char *said)
 {
-	bool named = names(said, disk->source);
+	bool named = error_names_path(said, disk->source);
 
 	for (size_t i = 0; i < disk->n_chain && !named; i++)
-		named = names(said, disk->chain[i]);
+		named = error_names_path(said, disk->chain[i]);
 	return named;
 }
 
@@ -91,7 +91,7 @@ void disk_error_explain(Wire__Disk *const *disks, size_t n, const char *where, c
 			char *ret, size_t size)
 {
 	for (size_t i = 0; i < n; i++)
-		if (is_named(disks[i], said)) {
+		if (error_names_disk(disks[i], said)) {
 			disk_error_say(disks[i], where, said, ret, size);
 			return;
 		}

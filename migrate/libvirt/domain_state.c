@@ -150,8 +150,8 @@ static void judge_running(virDomainPtr domain, const struct domain_state_hint *h
 		sight->job = job.type != VIR_DOMAIN_JOB_NONE;
 }
 
-static void judge(virDomainPtr domain, const char *uuid, const struct domain_state_hint *hint,
-		  struct domain_state *sight)
+static void domain_state_judge(virDomainPtr domain, const char *uuid,
+			       const struct domain_state_hint *hint, struct domain_state *sight)
 {
 	int state, reason;
 	unsigned id;
@@ -197,7 +197,7 @@ void domain_state_take(virConnectPtr conn, const char *why, const char *uuid,
 	int r = conn ? connection_domain(conn, uuid, &domain) : -EIO;
 
 	if (r == 0)
-		judge(domain, uuid, hint, &sight);
+		domain_state_judge(domain, uuid, hint, &sight);
 	else if (r == -ENOENT)
 		look_for_process(uuid, &sight);
 	else

@@ -175,7 +175,7 @@ static void await_end(int pidfd, struct outcome *ret)
  * it can write any more once its threads end; the guest need not stand still until its memory is
  * freed.
  */
-static void finish(int pidfd, pid_t pid, const struct handover *h, struct outcome *ret)
+static void handover_end_source(int pidfd, pid_t pid, const struct handover *h, struct outcome *ret)
 {
 	int r = qemu_process_end(pidfd, pid, h->timeout_ms);
 
@@ -193,7 +193,7 @@ static void finish(int pidfd, pid_t pid, const struct handover *h, struct outcom
  * libvirtd may be about to resume it. But a long pause may have been allowed: then it is about to
  * end it, as a rule, and would do so after we have called it the guest. So it gets a moment.
  */
-static bool is_late(const struct handover *h, struct outcome *ret)
+static bool handover_is_late(const struct handover *h, struct outcome *ret)
 {
 	uint64_t now_ms = clock_ms();
 
@@ -207,7 +207,7 @@ static bool is_late(const struct handover *h, struct outcome *ret)
 	return true;
 }
 
-static void leave(int pidfd, struct outcome *ret, const char *why)
+static void handover_leave_source(int pidfd, struct outcome *ret, const char *why)
 {
 	qemu_process_thaw(pidfd);
 	outcome_set(ret, OUTCOME_RAN_ON, "the source was left as it is: %s", why);
@@ -231,20 +231,20 @@ static void end_source(int pidfd, pid_t pid, const struct handover *h, bool hear
 		return;
 	}
 	if (has_stood(h, pid) && !h->ran_on(h->context, true)) {
-		finish(pidfd, pid, h, ret);
+		handover_end_source(pidfd, pid, h, ret);
 		return;
 	}
 	if (!heard)
 		outcome_set(ret, OUTCOME_TIMEOUT, "libvirt does not say how the source is");
-	if (!heard || is_late(h, ret)) {
+	if (!heard || handover_is_late(h, ret)) {
 		qemu_process_thaw(pidfd);
 		return;
 	}
 	doubt = find_doubt(h, pid);
 	if (doubt)
-		leave(pidfd, ret, doubt);
+		handover_leave_source(pidfd, ret, doubt);
 	else
-		finish(pidfd, pid, h, ret);
+		handover_end_source(pidfd, pid, h, ret);
 }
 
 void handover_run(virConnectPtr conn, const struct handover *h, struct outcome *ret)

@@ -27,7 +27,7 @@ struct changing {
 	struct outcome *outcome;
 };
 
-static void fail(const struct changing *changing, const char *what)
+static void hotplug_fail(const struct changing *changing, const char *what)
 {
 	const char *why = connection_error();
 	enum outcome_code code =
@@ -51,7 +51,7 @@ static enum there look_for(const struct changing *changing, struct buf *ret_xml)
 	char why[DOMAIN_WHY_SIZE];
 
 	if (!xml) {
-		fail(changing, "libvirt does not say what it has");
+		hotplug_fail(changing, "libvirt does not say what it has");
 		return NOT_KNOWN;
 	}
 	if (domain_edit_read(xml, strlen(xml), &live, why, sizeof(why)) < 0) {
@@ -85,7 +85,7 @@ static bool is_the_one(const struct changing *changing, const char *there)
 	return same;
 }
 
-static void add_device(const struct changing *changing)
+static void hotplug_attach(const struct changing *changing)
 {
 	_cleanup_(buf_free) struct buf xml = { 0 };
 	enum there there = look_for(changing, &xml);
@@ -98,7 +98,7 @@ static void add_device(const struct changing *changing)
 		return;
 	if (virDomainAttachDeviceFlags(changing->domain, changing->change->xml,
 				       VIR_DOMAIN_AFFECT_LIVE) < 0)
-		fail(changing, "it cannot be added while it runs");
+		hotplug_fail(changing, "it cannot be added while it runs");
 }
 
 /* False: it will not go. One that was asked to go before is on its way. */
@@ -108,8 +108,8 @@ static bool ask_to_go(const struct changing *changing, const char *xml)
 	    connection_error_code() == VIR_ERR_DEVICE_MISSING ||
 	    strstr(connection_error(), "already in the process of unplug"))
 		return true;
-	fail(changing, "it cannot be taken out while it runs, but at its next start "
-	     "(--next-start)");
+	hotplug_fail(changing, "it cannot be taken out while it runs, but at its next start "
+			       "(--next-start)");
 	return false;
 }
 
@@ -147,7 +147,7 @@ static bool set_vcpus(const struct changing *changing)
 	if (!wanted || virDomainGetVcpusFlags(changing->domain, VIR_DOMAIN_AFFECT_LIVE) == wanted ||
 	    virDomainSetVcpusFlags(changing->domain, (unsigned)wanted, VIR_DOMAIN_AFFECT_LIVE) == 0)
 		return true;
-	fail(changing, "the number of its vCPUs cannot be changed while it runs");
+	hotplug_fail(changing, "the number of its vCPUs cannot be changed while it runs");
 	return false;
 }
 
@@ -165,7 +165,7 @@ static bool add_module(const struct changing *changing)
 		 changing->change->memory_mib - max_mib);
 	if (virDomainAttachDeviceFlags(changing->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0)
 		return true;
-	fail(changing, "memory cannot be added while it runs");
+	hotplug_fail(changing, "memory cannot be added while it runs");
 	return false;
 }
 
@@ -174,7 +174,7 @@ static bool has_memory(const struct changing *changing, uint64_t *ret_mib)
 	virDomainInfo info;
 
 	if (virDomainGetInfo(changing->domain, &info) < 0) {
-		fail(changing, "libvirt does not say how much memory it has");
+		hotplug_fail(changing, "libvirt does not say how much memory it has");
 		return false;
 	}
 	*ret_mib = (info.memory + KIB / 2) / KIB;
@@ -216,7 +216,7 @@ static bool set_memory(const struct changing *changing)
 		return true;
 	if (virDomainSetMemoryFlags(changing->domain, change->memory_mib * KIB,
 				    VIR_DOMAIN_AFFECT_LIVE) < 0) {
-		fail(changing, "its memory cannot be changed while it runs");
+		hotplug_fail(changing, "its memory cannot be changed while it runs");
 		return false;
 	}
 	if (wait_for_balloon(changing, &mib))
@@ -250,14 +250,14 @@ void hotplug_run(virConnectPtr conn, const char *uuid, const Wire__DomChange *ch
 
 	outcome_set(ret, OUTCOME_OK, "%s", "");
 	if (connection_domain(conn, uuid, &domain) < 0) {
-		fail(&changing, "libvirt does not say how it is");
+		hotplug_fail(&changing, "libvirt does not say how it is");
 		return;
 	}
 	changing.domain = domain;
 	if (change->kind == WIRE__DOM_CHANGE__KIND__SIZE)
 		set_size(&changing);
 	else if (*change->xml)
-		add_device(&changing);
+		hotplug_attach(&changing);
 	else
 		remove_device(&changing);
 }

@@ -18,8 +18,8 @@
 enum { RETRY_LOOKS = 20, RETRY_LOOK_MS = 50 };
 
 /* 0 and the domain; else the outcome is set. */
-static int find(virConnectPtr conn, const char *uuid, virDomainPtr *ret_domain,
-		struct outcome *outcome)
+static int domain_look_up(virConnectPtr conn, const char *uuid, virDomainPtr *ret_domain,
+			  struct outcome *outcome)
 {
 	int r = connection_domain(conn, uuid, ret_domain);
 
@@ -31,7 +31,7 @@ static int find(virConnectPtr conn, const char *uuid, virDomainPtr *ret_domain,
 }
 
 /* What the call said, as an outcome. */
-static void report(int r, struct outcome *outcome)
+static void outcome_from_call(int r, struct outcome *outcome)
 {
 	if (r == 0)
 		outcome_set(outcome, OUTCOME_OK, "%s", "");
@@ -103,10 +103,10 @@ int lifecycle_hears(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	int state, reason;
 
-	if (find(conn, uuid, &domain, ret) < 0)
+	if (domain_look_up(conn, uuid, &domain, ret) < 0)
 		return -1;
 	if (virDomainGetState(domain, &state, &reason, 0) < 0) {
-		report(-1, ret);
+		outcome_from_call(-1, ret);
 		return -1;
 	}
 	if (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED) {
@@ -126,9 +126,9 @@ void lifecycle_button(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 
-	if (find(conn, uuid, &domain, ret) < 0)
+	if (domain_look_up(conn, uuid, &domain, ret) < 0)
 		return;
-	report(virDomainShutdownFlags(domain, VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN), ret);
+	outcome_from_call(virDomainShutdownFlags(domain, VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN), ret);
 	/* It may be off by itself in the meantime. */
 	if (ret->code == OUTCOME_FAILED && virDomainIsActive(domain) == 0)
 		ret->code = OUTCOME_ABSENT;
@@ -143,7 +143,7 @@ void lifecycle_ask_agent(virConnectPtr conn, const char *uuid, int life)
 }
 
 /* 0: libvirt has ended it or never had it. */
-static int destroy(virConnectPtr conn, const char *uuid, struct outcome *ret)
+static int domain_destroy(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	int r = connection_domain(conn, uuid, &domain);
@@ -186,7 +186,8 @@ static void end_wholly(virConnectPtr conn, const char *uuid, enum lifecycle_off 
 		    conn ? "libvirt has not ended it" : "libvirtd does not answer");
 	if (how == POWER_OFF_AT_ONCE && end_process(uuid, timeout_ms, "", ret) < 0)
 		return;
-	if (conn && destroy(conn, uuid, &why) == 0 && qemu_process_find(uuid, &pid) == -ESRCH)
+	if (conn && domain_destroy(conn, uuid, &why) == 0 &&
+	    qemu_process_find(uuid, &pid) == -ESRCH)
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	else
 		end_process(uuid, timeout_ms, why.text, ret);
@@ -209,13 +210,13 @@ void lifecycle_pause(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	int state, reason;
 
-	if (find(conn, uuid, &domain, ret) < 0)
+	if (domain_look_up(conn, uuid, &domain, ret) < 0)
 		return;
 	if (virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED)
 		outcome_set(ret, OUTCOME_OK, "it was paused already (%s)",
 			    domain_state_pause_reason(reason));
 	else
-		report(virDomainSuspend(domain), ret);
+		outcome_from_call(virDomainSuspend(domain), ret);
 }
 
 void lifecycle_resume(virConnectPtr conn, const char *uuid, struct outcome *ret)
@@ -224,13 +225,13 @@ void lifecycle_resume(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	_cleanup_(freep) char *error = NULL;
 	int state = VIR_DOMAIN_NOSTATE, reason = 0;
 
-	if (find(conn, uuid, &domain, ret) < 0)
+	if (domain_look_up(conn, uuid, &domain, ret) < 0)
 		return;
 	/* Resuming one that runs is no error to libvirt; success alone proves no life. */
 	if (virDomainResume(domain) < 0)
 		error = strdup(connection_error());
 	if (virDomainGetState(domain, &state, &reason, 0) < 0)
-		report(-1, ret);
+		outcome_from_call(-1, ret);
 	else if (state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED)
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	else if (state == VIR_DOMAIN_SHUTOFF)
@@ -246,7 +247,7 @@ void lifecycle_retry(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	int state = VIR_DOMAIN_NOSTATE, reason = 0;
 
-	if (find(conn, uuid, &domain, ret) < 0)
+	if (domain_look_up(conn, uuid, &domain, ret) < 0)
 		return;
 	if (virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
 	    reason != VIR_DOMAIN_PAUSED_IOERROR) {
@@ -258,7 +259,7 @@ void lifecycle_retry(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	for (int i = 0; i < RETRY_LOOKS && ret->code == OUTCOME_OK; i++) {
 		clock_sleep(RETRY_LOOK_MS);
 		if (virDomainGetState(domain, &state, &reason, 0) < 0)
-			report(-1, ret);
+			outcome_from_call(-1, ret);
 		else if (state == VIR_DOMAIN_PAUSED)
 			outcome_set(ret, OUTCOME_FAILED, "its disk stopped it again");
 	}
@@ -268,22 +269,22 @@ void lifecycle_reset(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 
-	if (find(conn, uuid, &domain, ret) == 0)
-		report(virDomainReset(domain, 0), ret);
+	if (domain_look_up(conn, uuid, &domain, ret) == 0)
+		outcome_from_call(virDomainReset(domain, 0), ret);
 }
 
 void lifecycle_reboot(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 
-	if (find(conn, uuid, &domain, ret) == 0)
-		report(virDomainReboot(domain, VIR_DOMAIN_REBOOT_DEFAULT), ret);
+	if (domain_look_up(conn, uuid, &domain, ret) == 0)
+		outcome_from_call(virDomainReboot(domain, VIR_DOMAIN_REBOOT_DEFAULT), ret);
 }
 
 void lifecycle_reboot_button(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 
-	if (find(conn, uuid, &domain, ret) == 0)
-		report(virDomainReboot(domain, VIR_DOMAIN_REBOOT_ACPI_POWER_BTN), ret);
+	if (domain_look_up(conn, uuid, &domain, ret) == 0)
+		outcome_from_call(virDomainReboot(domain, VIR_DOMAIN_REBOOT_ACPI_POWER_BTN), ret);
 }

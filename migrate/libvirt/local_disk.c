@@ -22,7 +22,7 @@ enum { DEVICE_SIZE = 24, DEPTH_MAX = 8 };
 /* ---------------------------------------------------------------- devices */
 
 /* One line of a file in the device's directory; "": there is none. */
-static void read_line(const char *directory, const char *name, char *ret, size_t size)
+static void device_read_line(const char *directory, const char *name, char *ret, size_t size)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s", directory, name);
 
@@ -64,7 +64,7 @@ static bool is_raid_adapter(const char *root, const char *directory)
 		return false;
 	adapter = mem_printf("%s/sys/class/scsi_host/%.*s", root, (int)strcspn(host + 1, "/"),
 			     host + 1);
-	read_line(adapter, "proc_name", driver, sizeof(driver));
+	device_read_line(adapter, "proc_name", driver, sizeof(driver));
 	return has_any(driver, drivers, ARRAY_SIZE(drivers)) ||
 	       (has_any(driver, mixed, ARRAY_SIZE(mixed)) && is_own_volume(directory));
 }
@@ -82,7 +82,7 @@ static enum local_disk_place place_of_nvme(const char *directory)
 		_cleanup_(freep) char *name = mem_printf("%s/transport", entry->d_name);
 		char transport[20];
 
-		read_line(above, name, transport, sizeof(transport));
+		device_read_line(above, name, transport, sizeof(transport));
 		if (transport[0])
 			place = strcmp(transport, "pcie") == 0 ? OWN_HERE : OWN_NETWORK;
 	}
@@ -98,7 +98,7 @@ static bool is_emulated(const char *directory)
 					      "Elastic Block Store" };
 	char model[60];
 
-	read_line(directory, "device/model", model, sizeof(model));
+	device_read_line(directory, "device/model", model, sizeof(model));
 	return has_any(model, models, ARRAY_SIZE(models));
 }
 
@@ -111,7 +111,7 @@ static enum local_disk_place place_of_disk(const char *root, const char *directo
 					    "/block/zram", "/block/zd" };
 	char file[512];
 
-	read_line(directory, "loop/backing_file", file, sizeof(file));
+	device_read_line(directory, "loop/backing_file", file, sizeof(file));
 	if (file[0])
 		return local_disk_is(file, NULL, 0) ? OWN_HERE : OWN_UNKNOWN;
 	if (has_any(directory, network, ARRAY_SIZE(network)))
@@ -151,7 +151,7 @@ static bool any_part(const struct question *question, const char *directory, uns
 
 		if (entry->d_name[0] == '.')
 			continue;
-		read_line(parts, name, device, sizeof(device));
+		device_read_line(parts, name, device, sizeof(device));
 		*ret_any = true;
 		found = any_disk(question, device, depth + 1);
 	}
@@ -169,7 +169,7 @@ static bool any_disk(const struct question *question, const char *device, unsign
 
 	if (!directory || depth > DEPTH_MAX)
 		return false;
-	read_line(directory, "partition", partition, sizeof(partition));
+	device_read_line(directory, "partition", partition, sizeof(partition));
 	if (partition[0])
 		*strrchr(directory, '/') = '\0';
 	/* It names the disk below as its part, but another node has the data, too. */
@@ -179,14 +179,14 @@ static bool any_disk(const struct question *question, const char *device, unsign
 	return any ? found : question->is_so(question, directory);
 }
 
-static bool is_same(const struct question *question, const char *directory)
+static bool device_matches(const struct question *question, const char *directory)
 {
 	return strcmp(question->directory, directory) == 0;
 }
 
 static bool is_here(const struct question *question, const char *directory)
 {
-	struct question same = { question->root, is_same, .directory = directory };
+	struct question same = { question->root, device_matches, .directory = directory };
 
 	return place_of_disk(question->root, directory) == OWN_HERE ||
 	       any_disk(&same, question->system, 0);
@@ -225,7 +225,7 @@ static dev_t device_below(const char *path, dev_t device)
 		: device;
 }
 
-static enum local_disk_place place_of(dev_t device)
+static enum local_disk_place device_place(dev_t device)
 {
 	char name[DEVICE_SIZE], system[DEVICE_SIZE] = "";
 	struct stat top;
@@ -271,7 +271,7 @@ static bool is_own_file(const char *path, const struct stat *st)
 {
 	/* Behind a socket, of vhost-user, may be anything. */
 	return S_ISREG(st->st_mode) && find_for_one(path) &&
-	       place_of(device_below(path, st->st_dev)) != OWN_NETWORK;
+	       device_place(device_below(path, st->st_dev)) != OWN_NETWORK;
 }
 
 /* text: as it was named; real: without links. */
@@ -291,7 +291,8 @@ bool local_disk_is(const char *path, const char *const *shared, size_t n)
 	if (!real || stat(real, &st) < 0)
 		return false;
 	/* The volumes last: one that hangs is to stop no guest that has nothing there. */
-	return (S_ISBLK(st.st_mode) ? place_of(st.st_rdev) == OWN_HERE : is_own_file(real, &st)) &&
+	return (S_ISBLK(st.st_mode) ? device_place(st.st_rdev) == OWN_HERE
+				    : is_own_file(real, &st)) &&
 	       !is_vouched_for(path, real, &st, shared, n);
 }
 
@@ -302,7 +303,7 @@ static const struct for_one *find_moving(const char *path)
 	struct stat st;
 
 	return fs && !fs->stays && stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
-			       place_of(device_below(path, st.st_dev)) != OWN_HERE
+			       device_place(device_below(path, st.st_dev)) != OWN_HERE
 		       ? fs
 		       : NULL;
 }

@@ -332,8 +332,8 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
  * How it gets on says nothing yet, and its time has not begun. A speed that is set before libvirt
  * hands its own to QEMU, with which the copy begins, would be forgotten for that.
  */
-static void hold(struct watcher *w, virDomainPtr domain, virTypedParameterPtr params, int n,
-		 uint64_t now_ms)
+static void migration_hold(struct watcher *w, virDomainPtr domain, virTypedParameterPtr params,
+			   int n, uint64_t now_ms)
 {
 	uint64_t processed = param_u64(params, n, VIR_DOMAIN_JOB_MEMORY_PROCESSED);
 
@@ -360,7 +360,7 @@ static void look_at_job(struct watcher *w, virDomainPtr domain)
 	w->moved_ms += clock_ms() - asked_ms;
 	if (r == 0 && type != VIR_DOMAIN_JOB_NONE) {
 		if (w->held)
-			hold(w, domain, params, n, clock_ms());
+			migration_hold(w, domain, params, n, clock_ms());
 		else
 			note_progress(w, domain, params, n, clock_ms());
 	}
@@ -447,7 +447,7 @@ static bool wait_for_end(struct watcher *w)
 	return ended;
 }
 
-static void *watch(void *context)
+static void *migration_watch_thread(void *context)
 {
 	struct watcher *w = context;
 
@@ -479,7 +479,7 @@ static int watcher_start(struct watcher *w, const struct migration *move, bool h
 		w->lost_ms = w->begun_ms;
 	if (w->pause.most_ms)
 		set_pause(w, domain, migration_progress_pause_next(&w->pause, w->begun_ms));
-	r = pthread_create(&w->thread, NULL, watch, w);
+	r = pthread_create(&w->thread, NULL, migration_watch_thread, w);
 	if (r != 0)
 		connection_close(&w->link);
 	return -r;
@@ -501,7 +501,7 @@ static unsigned move_flags(const struct migration *move, bool unsafe)
 	       (unsafe ? VIR_MIGRATE_UNSAFE : 0);
 }
 
-static int migrate(virDomainPtr domain, const struct migration *move, bool held, bool unsafe)
+static int migration_call(virDomainPtr domain, const struct migration *move, bool held, bool unsafe)
 {
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
@@ -539,14 +539,15 @@ static int migrate_patiently(virDomainPtr domain, const struct migration *move, 
 	uint64_t end_ms = clock_ms() + PUT_AWAY_MS;
 	int r;
 
-	while ((r = migrate(domain, move, held, unsafe)) < 0 && still_put_away() &&
+	while ((r = migration_call(domain, move, held, unsafe)) < 0 && still_put_away() &&
 	       clock_ms() < end_ms && !atomic_load(move->cancel))
 		clock_sleep(50);
 	return r;
 }
 
 /* libvirt refused for want of shared storage: do we know better? */
-static int overrule(virDomainPtr domain, const struct migration *move, struct outcome *ret)
+static int unsafe_refusal_overrule(virDomainPtr domain, const struct migration *move,
+				   struct outcome *ret)
 {
 	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
 	char why[sizeof(ret->text)];
@@ -667,7 +668,7 @@ void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret
 	}
 	r = migrate_patiently(domain, move, held, false);
 	if (r < 0 && connection_error_code() == VIR_ERR_MIGRATE_UNSAFE) {
-		if (overrule(domain, move, ret) < 0) {
+		if (unsafe_refusal_overrule(domain, move, ret) < 0) {
 			watcher_stop(&watcher);
 			return;
 		}

@@ -21,7 +21,8 @@ static bool is_at_or_below(const char *path, const char *directory)
 }
 
 /* The uppermost mount that a path is on: where, and what. False: there is none. */
-static bool find(const char *list, const char *path, char **ret_directory, char **ret_source)
+static bool mount_find_uppermost(const char *list, const char *path, char **ret_directory,
+				 char **ret_source)
 {
 	_cleanup_(freep) char *line = mem_array(1, LINE_SIZE);
 	FILE *file = setmntent(list, "re");
@@ -46,7 +47,7 @@ char *mount_list_real(const char *list, const char *path)
 {
 	_cleanup_(freep) char *directory = NULL, *source = NULL;
 
-	if (find(list, path, &directory, &source) && strcmp(directory, path) == 0)
+	if (mount_find_uppermost(list, path, &directory, &source) && strcmp(directory, path) == 0)
 		return mem_strdup(path);
 	return realpath(path, NULL);
 }
@@ -56,7 +57,7 @@ char *mount_list_source(const char *list, const char *path)
 	_cleanup_(freep) char *directory = NULL;
 	char *source;
 
-	find(list, path, &directory, &source);
+	mount_find_uppermost(list, path, &directory, &source);
 	return source;
 }
 

@@ -25,7 +25,7 @@ struct same {
 };
 
 /* Takes text. */
-static void add(struct same *same, char *text, bool is_below)
+static void identity_add(struct same *same, char *text, bool is_below)
 {
 	if (same->n < SIGNS_MAX)
 		same->signs[same->n++] = (struct sign){ text, is_below };
@@ -36,7 +36,7 @@ static void add(struct same *same, char *text, bool is_below)
 /* ---------------------------------------------------------------- names */
 
 /* "//" and "/./" mean nothing. */
-static char *plain(const char *path)
+static char *path_normalize(const char *path)
 {
 	char *text = mem_strdup(path), *to = text;
 
@@ -51,14 +51,14 @@ static char *plain(const char *path)
 	return text;
 }
 
-static void add_names(struct same *same, const char *path)
+static void identity_add_names(struct same *same, const char *path)
 {
 	static const char by_id[] = "/dev/disk/by-id/";
-	char *text = plain(path);
+	char *text = path_normalize(path);
 
 	if (strncmp(text, by_id, strlen(by_id)) == 0)
-		add(same, mem_strdup(text + strlen(by_id)), false);
-	add(same, text, false);
+		identity_add(same, mem_strdup(text + strlen(by_id)), false);
+	identity_add(same, text, false);
 }
 
 /* ---------------------------------------------------------------- devices */
@@ -86,14 +86,16 @@ static void add_wwid(struct same *same, const char *disk, const char *partition,
 	const char *wwid = *scsi ? scsi : nvme;
 
 	if (is_unique(wwid))
-		add(same, *partition ? mem_printf("%s-part%s", wwid, partition) : mem_strdup(wwid),
-		    is_below);
+		identity_add(same,
+			     *partition ? mem_printf("%s-part%s", wwid, partition)
+					: mem_strdup(wwid),
+			     is_below);
 }
 
-static void add_file(struct same *same, const struct stat *st, bool is_below)
+static void identity_add_file(struct same *same, const struct stat *st, bool is_below)
 {
-	add(same, mem_printf("file %ju %ju", (uintmax_t)st->st_dev, (uintmax_t)st->st_ino),
-	    is_below);
+	identity_add(same, mem_printf("file %ju %ju", (uintmax_t)st->st_dev, (uintmax_t)st->st_ino),
+		     is_below);
 }
 
 /* Of a loop device. */
@@ -103,10 +105,11 @@ static void add_backing(struct same *same, const char *directory)
 	struct stat st;
 
 	if (*file && stat(file, &st) == 0 && S_ISREG(st.st_mode))
-		add_file(same, &st, true);
+		identity_add_file(same, &st, true);
 }
 
-static void add_device(struct same *same, const char *root, const char *device, unsigned depth);
+static void identity_add_device(struct same *same, const char *root, const char *device,
+				unsigned depth);
 
 static void add_parts(struct same *same, const char *root, const char *directory, unsigned depth)
 {
@@ -120,14 +123,15 @@ static void add_parts(struct same *same, const char *root, const char *directory
 									: line_of(parts, name);
 
 		if (device && *device)
-			add_device(same, root, device, depth + 1);
+			identity_add_device(same, root, device, depth + 1);
 	}
 	if (dir)
 		closedir(dir);
 }
 
 /* Named "8:16", as /sys has it. */
-static void add_device(struct same *same, const char *root, const char *device, unsigned depth)
+static void identity_add_device(struct same *same, const char *root, const char *device,
+				unsigned depth)
 {
 	_cleanup_(freep) char *link = mem_printf("%s/sys/dev/block/%s", root, device);
 	_cleanup_(freep) char *directory = realpath(link, NULL);
@@ -135,13 +139,13 @@ static void add_device(struct same *same, const char *root, const char *device, 
 						     : mem_strdup("");
 	_cleanup_(freep) char *disk = NULL;
 
-	add(same, mem_strdup(device), depth > 0);
+	identity_add(same, mem_strdup(device), depth > 0);
 	if (!directory || depth > DEPTH_MAX)
 		return;
 	if (*partition) {
 		*strrchr(directory, '/') = '\0';
 		disk = line_of(directory, "dev");
-		add(same, steal_ptr(disk), true);
+		identity_add(same, steal_ptr(disk), true);
 		add_wwid(same, directory, "", true);
 	}
 	add_wwid(same, directory, partition, depth > 0);
@@ -159,15 +163,15 @@ struct same *same_disk_look(const char *root, virConnectPtr conn, const char *na
 	_cleanup_(freep) char *path = local_disk_path(conn, name, &unknown);
 	struct stat st;
 
-	add_names(same, path ? path : name);
+	identity_add_names(same, path ? path : name);
 	if (!path || stat(path, &st) < 0)
 		return same;
 	if (S_ISREG(st.st_mode))
-		add_file(same, &st, false);
+		identity_add_file(same, &st, false);
 	if (!S_ISBLK(st.st_mode))
 		return same;
 	device = mem_printf("%u:%u", major(st.st_rdev), minor(st.st_rdev));
-	add_device(same, root, device, 0);
+	identity_add_device(same, root, device, 0);
 	return same;
 }
 

@@ -69,7 +69,7 @@ static void parent_of(const char *path, char *out)
 	snprintf(out, PATH_SIZE, "%.*s", (int)(strrchr(path, '/') - path), path);
 }
 
-static int sync_path(const char *path, int flags)
+static int image_path_sync(const char *path, int flags)
 {
 	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
 
@@ -83,7 +83,7 @@ static int sync_parent(const char *path)
 	char dir[PATH_SIZE];
 
 	parent_of(path, dir);
-	return sync_path(dir, O_DIRECTORY);
+	return image_path_sync(dir, O_DIRECTORY);
 }
 
 /* Durable, as what is in it will have to be. */
@@ -123,7 +123,7 @@ static bool can_write_direct(const char *path)
 }
 
 /* 0: it is there; -ENOENT: nothing of it is; -EIO: cannot be told. */
-static int is_there(virConnectPtr conn, const char *uuid)
+static int guest_is_present(virConnectPtr conn, const char *uuid)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	pid_t pid;
@@ -146,7 +146,7 @@ static void judge_saved(const char *path, const char *error, struct outcome *ret
 	int r = saved_memory_look(path, &state);
 
 	if (r == 0 && state == IMAGE_COMPLETE) {
-		r = sync_path(path, 0);
+		r = image_path_sync(path, 0);
 		if (r == 0)
 			r = sync_parent(path);
 		if (r == 0 && stat(path, &st) < 0)
@@ -220,7 +220,7 @@ static int pause_first(virDomainPtr domain, struct halt *ret)
 	return 0;
 }
 
-static int save(virDomainPtr domain, const char *path)
+static int memory_save(virDomainPtr domain, const char *path)
 {
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
@@ -244,13 +244,13 @@ static void remove_partial(const char *path)
 		unlink(path);
 }
 
-/* Once it is saved, its process only has to end. As is_there(). */
+/* Once it is saved, its process only has to end. As guest_is_present(). */
 static int await_end(virConnectPtr conn, const char *uuid)
 {
 	uint64_t end_ms = clock_ms() + END_MS;
 	int r;
 
-	while ((r = is_there(conn, uuid)) == 0 && clock_ms() < end_ms)
+	while ((r = guest_is_present(conn, uuid)) == 0 && clock_ms() < end_ms)
 		clock_sleep(20);
 	return r;
 }
@@ -323,12 +323,12 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 			r = pause_first(domain, &halt);
 		/* libvirt may have hung meanwhile, and somebody given up. */
 		if (r == 0 && !atomic_load(cancel)) {
-			r = save(domain, path);
+			r = memory_save(domain, path);
 			saved = r == 0;
 		}
 	}
 	error = mem_strdup(r < 0 ? connection_error() : "");
-	r = saved ? await_end(conn, uuid) : is_there(conn, uuid);
+	r = saved ? await_end(conn, uuid) : guest_is_present(conn, uuid);
 	if (r == -ENOENT) {
 		judge_saved(path, error, ret);
 		remove_partial(path);
@@ -345,7 +345,7 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 	}
 }
 
-static int restore(virConnectPtr conn, const char *path)
+static int memory_restore(virConnectPtr conn, const char *path)
 {
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
@@ -378,7 +378,7 @@ static void end_remains(virConnectPtr conn, const char *uuid)
 }
 
 /* From here on nobody may take the image for fresh, whatever happens to us. */
-static void consume(const char *path, const char *consumed, struct outcome *ret)
+static void image_consume(const char *path, const char *consumed, struct outcome *ret)
 {
 	int r = 0;
 
@@ -445,7 +445,7 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 		return;
 	}
 	snprintf(consumed, sizeof(consumed), "%s.consumed", path);
-	r = is_there(conn, uuid);
+	r = guest_is_present(conn, uuid);
 	if (r == -EIO) {
 		outcome_set(ret, OUTCOME_FAILED, "whether the guest is here cannot be told: %s",
 			    connection_error());
@@ -454,7 +454,7 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 	if (r == -ENOENT) {
 		if (choose_image(path, consumed, &from, ret) < 0)
 			return;
-		if (restore(conn, from) < 0) {
+		if (memory_restore(conn, from) < 0) {
 			say_not_restored(conn, from, ret);
 			end_remains(conn, uuid);
 			return;
@@ -463,7 +463,7 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 		outcome_set(ret, OUTCOME_FAILED, "a copy of it is here that was not restored");
 		return;
 	}
-	consume(path, consumed, ret);
+	image_consume(path, consumed, ret);
 	if (ret->code != OUTCOME_OK)
 		end_remains(conn, uuid);
 }

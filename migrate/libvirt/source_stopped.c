@@ -9,7 +9,7 @@
 enum { WATCH_MS = 2000 };
 
 /* It has ended. Whether the last look was in time or not, the kernel has counted. */
-static bool stood(const struct vcpu_clock *meter, uint64_t seen_ms)
+static bool source_stood_to_end(const struct vcpu_clock *meter, uint64_t seen_ms)
 {
 	uint64_t ns;
 
@@ -18,8 +18,9 @@ static bool stood(const struct vcpu_clock *meter, uint64_t seen_ms)
 				ns <= (uint64_t)PROCESS_VCPU_SLACK_NS * meter->n));
 }
 
-static bool watch(pid_t pid, const struct qemu_process_vcpus *since, const struct vcpu_clock *meter,
-		  bool (*goes_on)(void *context), void *context)
+static bool source_watch_vcpus(pid_t pid, const struct qemu_process_vcpus *since,
+			       const struct vcpu_clock *meter, bool (*goes_on)(void *context),
+			       void *context)
 {
 	uint64_t begun_ms = clock_ms(), seen_ms = 0, now_ms;
 
@@ -29,7 +30,7 @@ static bool watch(pid_t pid, const struct qemu_process_vcpus *since, const struc
 
 		/* All its virtual CPUs end at the same time. */
 		if (r == -ESRCH || (r == 0 && now.ending > 0))
-			return stood(meter, seen_ms);
+			return source_stood_to_end(meter, seen_ms);
 		if (r < 0 || !qemu_process_vcpus_stood(since, &now))
 			return false;
 		/* One that is about to run has not used any time yet. */
@@ -48,7 +49,7 @@ bool source_stopped_to_end(pid_t pid, const struct qemu_process_vcpus *since,
 
 	/* Before the first look, which tells what was before. Without it looks have to do. */
 	vcpu_time_open(pid, &meter);
-	is_stood = watch(pid, since, &meter, goes_on, context);
+	is_stood = source_watch_vcpus(pid, since, &meter, goes_on, context);
 	vcpu_time_close(&meter);
 	return is_stood;
 }

@@ -15,7 +15,7 @@
  * The best first. The name of a map is that of a volume of LVM, which lasts, or one that multipathd
  * has made up.
  */
-static size_t rank(const char *name)
+static size_t name_rank(const char *name)
 {
 	static const char *const best[] = { "wwn-", "scsi-3", "nvme-eui.", "nvme-uuid.",
 					    "dm-uuid-mpath-", "dm-name-", "dm-uuid-", "" };
@@ -40,7 +40,7 @@ static bool leads_to(const char *directory, const char *name, const char *device
 /* Of two that are as good, the same one each time. */
 static bool is_better(const char *name, const char *than)
 {
-	size_t a = rank(name), b = than ? rank(than) : rank(".");
+	size_t a = name_rank(name), b = than ? name_rank(than) : name_rank(".");
 
 	return a < b || (a == b && than && strcmp(name, than) < 0);
 }
