@@ -9,13 +9,13 @@
 #include "domain/metadata.h"
 #include "domain/xml_tree.h"
 
-static bool starts(const char *text, const char *with)
+static bool text_begins_with(const char *text, const char *with)
 {
 	return text && strncmp(text, with, strlen(with)) == 0;
 }
 
 /* Every child of that name, should there be several where one is meant. */
-static void drop_children(xmlNode *parent, const char *name)
+static void canonical_drop_children(xmlNode *parent, const char *name)
 {
 	xmlNode *child;
 
@@ -62,8 +62,8 @@ static void clean_labels(xmlNode *domain)
 		if (!dom_attr_is(label, "type", "dynamic") ||
 		    (!dom_child(label, "label") && !dom_child(label, "imagelabel")))
 			continue;
-		drop_children(label, "label");
-		drop_children(label, "imagelabel");
+		canonical_drop_children(label, "label");
+		canonical_drop_children(label, "imagelabel");
 		if (!label->children)
 			dom_drop(label);
 	}
@@ -78,7 +78,7 @@ static void clean_firmware(xmlNode *domain)
 	xmlNode *os = dom_child(domain, "os");
 
 	if (dom_child(os, "loader") && !dom_attr(os, "firmware"))
-		drop_children(os, "firmware");
+		canonical_drop_children(os, "firmware");
 }
 
 /* libvirt's own default, filled in when the domain starts. */
@@ -89,7 +89,7 @@ static void clean_resource(xmlNode *domain)
 
 	if (!partition || strcmp(dom_text(partition), "/machine") != 0)
 		return;
-	drop_children(resource, "partition");
+	canonical_drop_children(resource, "partition");
 	if (!resource->children)
 		dom_drop(resource);
 }
@@ -101,7 +101,7 @@ static void clean_alias(xmlNode *device)
 
 	for (xmlNode *alias = dom_child(device, "alias"); alias; alias = next) {
 		next = dom_next(alias, "alias");
-		if (!starts(dom_attr(alias, "name"), "ua-"))
+		if (!text_begins_with(dom_attr(alias, "name"), "ua-"))
 			dom_drop(alias);
 	}
 }
@@ -111,7 +111,7 @@ static void clean_disk(xmlNode *disk)
 	xmlNode *source = dom_child(disk, "source");
 	xmlNode *target = dom_child(disk, "target");
 
-	drop_children(disk, "mirror");
+	canonical_drop_children(disk, "mirror");
 	if (source)
 		dom_drop_attr(source, "index");
 	if (target)
@@ -121,7 +121,7 @@ static void clean_disk(xmlNode *disk)
 	 * for ever, whatever became of the images in the meantime.
 	 */
 	if (dom_attr(xmlDocGetRootElement(disk->doc), "id"))
-		drop_children(disk, "backingStore");
+		canonical_drop_children(disk, "backingStore");
 }
 
 static bool is_tap_of_a_run(const char *name)
@@ -129,7 +129,7 @@ static bool is_tap_of_a_run(const char *name)
 	static const char *const given[] = { "vnet", "macvtap", "macvlan", "vif" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(given); i++)
-		if (starts(name, given[i]))
+		if (text_begins_with(name, given[i]))
 			return true;
 	return false;
 }

@@ -90,7 +90,7 @@ static int check_name(struct reading *reading)
 	return 0;
 }
 
-static int hex(char c)
+static int hex_digit_value(char c)
 {
 	if (c >= '0' && c <= '9')
 		return c - '0';
@@ -113,9 +113,9 @@ static int parse_uuid(const char *text, char ret[DOMAIN_UUID_SIZE])
 			continue;
 		if (form[n] == '-')
 			uuid[n++] = '-';
-		if (hex(*text) < 0 || n == sizeof(form) - 1)
+		if (hex_digit_value(*text) < 0 || n == sizeof(form) - 1)
 			return -EINVAL;
-		uuid[n++] = "0123456789abcdef"[hex(*text)];
+		uuid[n++] = "0123456789abcdef"[hex_digit_value(*text)];
 	}
 	if (n != sizeof(form) - 1)
 		return -EINVAL;

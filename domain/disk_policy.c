@@ -13,7 +13,7 @@
 /* ---------------------------------------------------------------- disks */
 
 /* The file or device that a disk is; NULL: it is a drive for media, or something else. */
-static const char *path_of(const xmlNode *disk)
+static const char *disk_source_path(const xmlNode *disk)
 {
 	const xmlNode *source = dom_child(disk, "source");
 	const char *device = dom_attr(disk, "device"), *type = dom_attr(disk, "type");
@@ -27,7 +27,7 @@ static const char *path_of(const xmlNode *disk)
 
 static bool is_on_volume(const xmlNode *disk, const struct domain_rules *rules)
 {
-	const char *path = path_of(disk);
+	const char *path = disk_source_path(disk);
 
 	return path && domain_path_on_volume(path, rules->volumes, rules->volumes_n, NULL);
 }
@@ -106,7 +106,7 @@ void disk_policy_keep_cache(xmlNode *domain)
 {
 	for (xmlNode *disk = dom_child(dom_child(domain, "devices"), "disk"); disk;
 	     disk = dom_next(disk, "disk"))
-		if (path_of(disk))
+		if (disk_source_path(disk))
 			set_absent(driver_of(disk), "cache", "default");
 }
 
@@ -117,12 +117,12 @@ static const char *first_on_volume(const xmlNode *domain, const struct domain_ru
 	for (const xmlNode *disk = dom_child(dom_child(domain, "devices"), "disk"); disk;
 	     disk = dom_next(disk, "disk"))
 		if (is_on_volume(disk, rules) && !dom_attr_is(disk, "type", "block"))
-			return path_of(disk);
+			return disk_source_path(disk);
 	return NULL;
 }
 
 /* In a directory of the VM's own it needs no name of its own. */
-static char *beside(const char *disk, const char *name)
+static char *path_beside_disk(const char *disk, const char *name)
 {
 	_cleanup_(freep) char *directory = mem_strndup(disk, (size_t)(strrchr(disk, '/') - disk));
 	const char *last = strrchr(directory, '/');
@@ -140,6 +140,6 @@ void disk_policy_nvram(xmlNode *domain, const char *name, const struct domain_ru
 
 	if (!disk || !unnamed || *unnamed)
 		return;
-	path = beside(disk, name);
+	path = path_beside_disk(disk, name);
 	dom_set_text(nvram ? nvram : dom_add_after(dom_child(os, "type"), "nvram"), path);
 }

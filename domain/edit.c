@@ -65,7 +65,7 @@ refuse(char *ret_why, size_t why_size, const char *format, ...)
 	return refusal_give(&why, ret_why, why_size);
 }
 
-static void drop(xmlNode *node)
+static void edit_drop_node(xmlNode *node)
 {
 	if (node)
 		dom_drop(node);
@@ -101,7 +101,7 @@ static void set_mib(xmlNode *node, uint64_t mib)
 	set_number(node, NULL, mib * 1024);
 }
 
-static uint64_t mib_of(const struct hardware *hardware, const char *name)
+static uint64_t edit_memory_mib(const struct hardware *hardware, const char *name)
 {
 	uint64_t mib = 0;
 
@@ -126,7 +126,7 @@ static uint64_t in_modules(const struct hardware *hardware, unsigned *ret_n)
 
 static int set_max(struct hardware *hardware, uint64_t mib, char *ret_why, size_t why_size)
 {
-	uint64_t limit = mib_of(hardware, "maxMemory");
+	uint64_t limit = edit_memory_mib(hardware, "maxMemory");
 	unsigned cells, modules;
 	uint64_t added = in_modules(hardware, &modules);
 	xmlNode *cell = numa_cell(hardware, &cells);
@@ -156,12 +156,12 @@ int domain_edit_set_memory(struct hardware *hardware, uint64_t max_mib, uint64_t
 	int r = 0;
 
 	assert(max && now_mib && now_mib <= max_mib);
-	if (max_mib != mib_of(hardware, "memory"))
+	if (max_mib != edit_memory_mib(hardware, "memory"))
 		r = set_max(hardware, max_mib, ret_why, why_size);
 	if (r < 0)
 		return r;
 	if (now_mib == max_mib) {
-		drop(now);
+		edit_drop_node(now);
 		return 0;
 	}
 	if (!now)
@@ -181,7 +181,7 @@ bool domain_edit_has_slot(const struct hardware *hardware, uint64_t mib)
 	numa_cell(hardware, &cells);
 	return text && text_parse_uint(text, 1, UINT32_MAX, &slots) == 0 && modules < slots &&
 	       cells > 0 && mib > 0 && mib % MODULE_MIB == 0 &&
-	       mib_of(hardware, "memory") + mib <= mib_of(hardware, "maxMemory");
+	       edit_memory_mib(hardware, "memory") + mib <= edit_memory_mib(hardware, "maxMemory");
 }
 
 void domain_edit_add_memory(struct hardware *hardware, uint64_t mib)
@@ -193,8 +193,8 @@ void domain_edit_add_memory(struct hardware *hardware, uint64_t mib)
 	dom_set_text(dom_add_first(target, "node"), "0");
 	size = dom_add_first(target, "size");
 	set_mib(size, mib);
-	set_mib(dom_child(hardware->root, "memory"), mib_of(hardware, "memory") + mib);
-	drop(dom_child(hardware->root, "currentMemory"));
+	set_mib(dom_child(hardware->root, "memory"), edit_memory_mib(hardware, "memory") + mib);
+	edit_drop_node(dom_child(hardware->root, "currentMemory"));
 }
 
 /* ---------------------------------------------------------------- vCPUs */
@@ -248,7 +248,7 @@ int domain_edit_set_vcpus(struct hardware *hardware, uint32_t max, uint32_t now,
 	if (now < max)
 		set_number(vcpu, "current", now);
 	/* Which of them are there: that follows from their number. */
-	drop(dom_child(hardware->root, "vcpus"));
+	edit_drop_node(dom_child(hardware->root, "vcpus"));
 	return 0;
 }
 
@@ -261,7 +261,8 @@ static const struct {
 	[WIRE__DOM_CHANGE__KIND__NIC] = { "interface", "mac", "address" },
 };
 
-static xmlNode *find(const struct hardware *hardware, hardware_kind kind, const char *name)
+static xmlNode *edit_find_device(const struct hardware *hardware, hardware_kind kind,
+				 const char *name)
 {
 	xmlNode *at;
 
@@ -279,14 +280,14 @@ static xmlNode *find(const struct hardware *hardware, hardware_kind kind, const 
 bool domain_edit_find(const struct hardware *hardware, hardware_kind kind, const char *name,
 		      struct buf *out)
 {
-	xmlNode *device = find(hardware, kind, name);
+	xmlNode *device = edit_find_device(hardware, kind, name);
 
 	if (device && out)
 		dom_write(device, out);
 	return device;
 }
 
-static void source_of(const xmlNode *device, hardware_kind kind, struct buf *out)
+static void device_describe_source(const xmlNode *device, hardware_kind kind, struct buf *out)
 {
 	const char *type = dom_attr(device, "type"), *source;
 
@@ -301,23 +302,23 @@ static void source_of(const xmlNode *device, hardware_kind kind, struct buf *out
 bool domain_edit_same(const struct hardware *a, const struct hardware *b, hardware_kind kind,
 		      const char *name)
 {
-	const xmlNode *x = find(a, kind, name), *y = find(b, kind, name);
+	const xmlNode *x = edit_find_device(a, kind, name), *y = edit_find_device(b, kind, name);
 	_cleanup_(buf_free) struct buf x_source = { 0 }, y_source = { 0 };
 
 	if (!x || !y)
 		return false;
-	source_of(x, kind, &x_source);
-	source_of(y, kind, &y_source);
+	device_describe_source(x, kind, &x_source);
+	device_describe_source(y, kind, &y_source);
 	return strcmp(buf_str(&x_source), buf_str(&y_source)) == 0;
 }
 
 void domain_edit_remove(struct hardware *hardware, hardware_kind kind, const char *name)
 {
-	drop(find(hardware, kind, name));
+	edit_drop_node(edit_find_device(hardware, kind, name));
 }
 
 /* Behind the others of its kind, so that these keep their places. */
-static xmlNode *add_device(struct hardware *hardware, const char *element)
+static xmlNode *edit_insert_device(struct hardware *hardware, const char *element)
 {
 	xmlNode *last = NULL;
 
@@ -327,7 +328,7 @@ static xmlNode *add_device(struct hardware *hardware, const char *element)
 }
 
 /* "sda" is on SATA where others of its kind are: the guest has a driver for that. */
-static const char *bus_of(const struct hardware *hardware, const char *target)
+static const char *bus_for_target(const struct hardware *hardware, const char *target)
 {
 	for (const xmlNode *at = dom_child(hardware->devices, "disk"); at;
 	     at = dom_next(at, "disk")) {
@@ -342,9 +343,9 @@ static const char *bus_of(const struct hardware *hardware, const char *target)
 
 void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *disk)
 {
-	const char *bus = bus_of(hardware, disk->target);
+	const char *bus = bus_for_target(hardware, disk->target);
 	bool block = disk->is_device || strncmp(disk->path, "/dev/", 5) == 0;
-	xmlNode *device = add_device(hardware, "disk"), *part;
+	xmlNode *device = edit_insert_device(hardware, "disk"), *part;
 
 	dom_set_attr(device, "type", block ? "block" : "file");
 	dom_set_attr(device, "device", "disk");
@@ -382,7 +383,7 @@ void domain_edit_rename_disk(struct hardware *hardware, const char *from, const 
 
 void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic)
 {
-	xmlNode *device = add_device(hardware, "interface");
+	xmlNode *device = edit_insert_device(hardware, "interface");
 
 	dom_set_attr(device, "type", nic->kind);
 	dom_set_attr(dom_add_first(device, "model"), "type", nic->model);
@@ -405,7 +406,7 @@ void domain_edit_spare_ports(struct hardware *hardware)
 			return;
 	/* The root, which libvirt adds, has the index 0. */
 	for (unsigned i = 1; i <= SPARE_PORTS; i++) {
-		xmlNode *port = add_device(hardware, "controller");
+		xmlNode *port = edit_insert_device(hardware, "controller");
 
 		dom_set_attr(port, "type", "pci");
 		set_number(port, "index", i);

@@ -20,13 +20,13 @@ enum { PROCESSOR = 3, MEMORY = 4, NETWORK_CARD = 10, DISK = 17, PASSTHROUGH = 32
 
 /* ---------------------------------------------------------------- names without namespaces */
 
-static bool is(const xmlNode *node, const char *name)
+static bool element_is(const xmlNode *node, const char *name)
 {
 	return node->type == XML_ELEMENT_NODE && strcasecmp((const char *)node->name, name) == 0;
 }
 
 /* The element after this one, in the order of the text, below root; NULL after the last. */
-static const xmlNode *following(const xmlNode *root, const xmlNode *node)
+static const xmlNode *element_following(const xmlNode *root, const xmlNode *node)
 {
 	const xmlNode *next = dom_element(node);
 
@@ -41,8 +41,8 @@ static const xmlNode *following(const xmlNode *root, const xmlNode *node)
 static const xmlNode *next_of(const xmlNode *root, const xmlNode *node, const char *name)
 {
 	do
-		node = following(root, node);
-	while (node && !is(node, name));
+		node = element_following(root, node);
+	while (node && !element_is(node, name));
 	return node;
 }
 
@@ -54,26 +54,26 @@ static const char *attr_of(const xmlNode *node, const char *name)
 	return "";
 }
 
-static const char *text_of(const xmlNode *parent, const char *name)
+static const char *ovf_child_text(const xmlNode *parent, const char *name)
 {
 	for (const xmlNode *node = dom_element(parent); node; node = dom_element_next(node))
-		if (is(node, name))
+		if (element_is(node, name))
 			return dom_text(node);
 	return "";
 }
 
-static uint64_t number_of(const xmlNode *parent, const char *name, uint64_t max)
+static uint64_t ovf_child_number(const xmlNode *parent, const char *name, uint64_t max)
 {
 	uint64_t number = 0;
 
-	return text_parse_uint(text_of(parent, name), 1, max, &number) < 0 ? 0 : number;
+	return text_parse_uint(ovf_child_text(parent, name), 1, max, &number) < 0 ? 0 : number;
 }
 
 /* ---------------------------------------------------------------- disks */
 
 /* The <File> of that id, and the <Disk> that an item of the hardware means. */
-static const xmlNode *with(const xmlNode *root, const char *element, const char *attr,
-			   const char *value)
+static const xmlNode *element_with_attr(const xmlNode *root, const char *element, const char *attr,
+					const char *value)
 {
 	const xmlNode *node = root;
 
@@ -84,7 +84,7 @@ static const xmlNode *with(const xmlNode *root, const char *element, const char 
 }
 
 /* oVirt says what its guests have, as QEMU does. */
-static const char *bus_of(const xmlNode *disk)
+static const char *ovf_disk_bus(const xmlNode *disk)
 {
 	static const struct {
 		const char *told, *bus;
@@ -102,18 +102,21 @@ static const char *bus_of(const xmlNode *disk)
 /* "ovf:/disk/vmdisk1", or what oVirt has: the name of its file. */
 static const char *id_of(const xmlNode *item)
 {
-	const char *resource = text_of(item, "HostResource"), *slash = strrchr(resource, '/');
+	const char *resource = ovf_child_text(item, "HostResource"),
+		   *slash = strrchr(resource, '/');
 
 	return slash ? slash + 1 : resource;
 }
 
 static const xmlNode *disk_of(const xmlNode *root, const xmlNode *item)
 {
-	const xmlNode *disk = with(root, "Disk", "diskId", id_of(item));
+	const xmlNode *disk = element_with_attr(root, "Disk", "diskId", id_of(item));
 
 	if (!disk)
-		disk = with(root, "Disk", "fileRef", text_of(item, "HostResource"));
-	return disk ? disk : with(root, "Disk", "diskId", text_of(item, "InstanceId"));
+		disk = element_with_attr(root, "Disk", "fileRef",
+					 ovf_child_text(item, "HostResource"));
+	return disk ? disk
+		    : element_with_attr(root, "Disk", "diskId", ovf_child_text(item, "InstanceId"));
 }
 
 static bool is_packed(const xmlNode *file)
@@ -123,21 +126,21 @@ static bool is_packed(const xmlNode *file)
 	return *how && strcasecmp(how, "identity") != 0;
 }
 
-static int add_disk(const xmlNode *root, const xmlNode *item, struct foreign_vm *ret,
-		    struct buf *why)
+static int ovf_add_disk(const xmlNode *root, const xmlNode *item, struct foreign_vm *ret,
+			struct buf *why)
 {
 	const char *id = id_of(item), *file;
 	const xmlNode *disk = disk_of(root, item), *reference;
 	int r;
 
 	file = disk ? attr_of(disk, "fileRef") : id;
-	reference = with(root, "File", "id", file);
+	reference = element_with_attr(root, "File", "id", file);
 	if (!reference && disk && !*file) {
 		foreign_vm_say(ret, "an empty disk of it (%s) is left out", id);
 		return 0;
 	}
 	r = foreign_vm_add_disk(ret, id, reference ? attr_of(reference, "href") : file,
-				bus_of(disk), why);
+				ovf_disk_bus(disk), why);
 	if (r == 0)
 		ret->disks[ret->disks_n - 1].packed = is_packed(reference);
 	return r;
@@ -155,10 +158,11 @@ static bool is_before(const xmlNode *root, const xmlNode *one, const xmlNode *ot
 
 	if (is_boot_disk(root, one) != is_boot_disk(root, other))
 		return is_boot_disk(root, one);
-	return *text_of(one, "Parent") &&
-	       strcmp(text_of(one, "Parent"), text_of(other, "Parent")) == 0 &&
-	       text_parse_uint(text_of(one, "AddressOnParent"), 0, UINT32_MAX, &its) == 0 &&
-	       text_parse_uint(text_of(other, "AddressOnParent"), 0, UINT32_MAX, &others) == 0 &&
+	return *ovf_child_text(one, "Parent") &&
+	       strcmp(ovf_child_text(one, "Parent"), ovf_child_text(other, "Parent")) == 0 &&
+	       text_parse_uint(ovf_child_text(one, "AddressOnParent"), 0, UINT32_MAX, &its) == 0 &&
+	       text_parse_uint(ovf_child_text(other, "AddressOnParent"), 0, UINT32_MAX, &others) ==
+		       0 &&
 	       its < others;
 }
 
@@ -184,10 +188,10 @@ static void add_slot(const xmlNode *root, const xmlNode *item, struct slots *slo
 /* ---------------------------------------------------------------- the rest of the hardware */
 
 /* "byte * 2^20", "MegaBytes", "MB", … */
-static uint64_t mib_of(const xmlNode *item)
+static uint64_t ovf_memory_mib(const xmlNode *item)
 {
-	const char *unit = text_of(item, "AllocationUnits");
-	uint64_t number = number_of(item, "VirtualQuantity", UINT64_MAX >> 20);
+	const char *unit = ovf_child_text(item, "AllocationUnits");
+	uint64_t number = ovf_child_number(item, "VirtualQuantity", UINT64_MAX >> 20);
 
 	if (strstr(unit, "2^30") || strcasestr(unit, "giga") || strcasecmp(unit, "GB") == 0)
 		number *= 1024;
@@ -200,14 +204,15 @@ static uint64_t mib_of(const xmlNode *item)
 
 static void add_processors(const xmlNode *item, struct foreign_vm *ret)
 {
-	uint64_t sockets = number_of(item, "num_of_sockets", VCPUS_MAX);
-	uint64_t cores = number_of(item, "cpu_per_socket", VCPUS_MAX);
+	uint64_t sockets = ovf_child_number(item, "num_of_sockets", VCPUS_MAX);
+	uint64_t cores = ovf_child_number(item, "cpu_per_socket", VCPUS_MAX);
 
 	if (!cores)
-		cores = number_of(item, "CoresPerSocket", VCPUS_MAX);
+		cores = ovf_child_number(item, "CoresPerSocket", VCPUS_MAX);
 	ret->cores = (uint32_t)cores;
-	ret->vcpus = (uint32_t)(sockets && cores ? sockets * cores
-						 : number_of(item, "VirtualQuantity", VCPUS_MAX));
+	ret->vcpus =
+		(uint32_t)(sockets && cores ? sockets * cores
+					    : ovf_child_number(item, "VirtualQuantity", VCPUS_MAX));
 }
 
 /* VirtualBox has them in a list of its own: <Adapter slot="0" enabled="true" MACAddress="…">. */
@@ -230,33 +235,34 @@ static const char *mac_of_adapter(const xmlNode *system, size_t nth)
 static int add_nic(const xmlNode *system, const xmlNode *item, struct foreign_vm *ret,
 		   struct buf *why)
 {
-	const char *mac = text_of(item, "Address"), *model = text_of(item, "ResourceSubType");
+	const char *mac = ovf_child_text(item, "Address"),
+		   *model = ovf_child_text(item, "ResourceSubType");
 	int r;
 
 	if (!*mac)
-		mac = text_of(item, "MACAddress");
+		mac = ovf_child_text(item, "MACAddress");
 	if (!*mac)
 		mac = mac_of_adapter(system, ret->nics_n);
 	/* Where oVirt has virtio it says 3. */
-	r = foreign_vm_add_nic(ret, mac, text_of(item, "Connection"),
+	r = foreign_vm_add_nic(ret, mac, ovf_child_text(item, "Connection"),
 			       strcmp(model, "3") == 0 ? "virtio" : NULL, why);
 	/* In the words of oVirt and of VMware. */
 	if (r == 0)
 		ret->nics[ret->nics_n - 1].unplugged =
-			strcasecmp(text_of(item, "Linked"), "false") == 0 ||
-			strcasecmp(text_of(item, "AutomaticAllocation"), "false") == 0;
+			strcasecmp(ovf_child_text(item, "Linked"), "false") == 0 ||
+			strcasecmp(ovf_child_text(item, "AutomaticAllocation"), "false") == 0;
 	return r;
 }
 
 static int add_item(const xmlNode *system, const xmlNode *item, struct foreign_vm *ret,
 		    struct buf *why)
 {
-	switch (number_of(item, "ResourceType", UINT32_MAX)) {
+	switch (ovf_child_number(item, "ResourceType", UINT32_MAX)) {
 	case PROCESSOR:
 		add_processors(item, ret);
 		return 0;
 	case MEMORY:
-		ret->memory_mib = mib_of(item);
+		ret->memory_mib = ovf_memory_mib(item);
 		return 0;
 	case NETWORK_CARD:
 		return add_nic(system, item, ret, why);
@@ -270,16 +276,17 @@ static int add_item(const xmlNode *system, const xmlNode *item, struct foreign_v
 
 static bool is_item(const xmlNode *node)
 {
-	return is(node, "Item") || is(node, "StorageItem") || is(node, "EthernetPortItem");
+	return element_is(node, "Item") || element_is(node, "StorageItem") ||
+	       element_is(node, "EthernetPortItem");
 }
 
 /* The size that it has if nobody chooses another one; "" if there is but one. */
 static const char *configuration_of(const xmlNode *root)
 {
-	const xmlNode *found = with(root, "Configuration", "default", "true");
+	const xmlNode *found = element_with_attr(root, "Configuration", "default", "true");
 
 	if (!found)
-		found = with(root, "Configuration", "default", "1");
+		found = element_with_attr(root, "Configuration", "default", "1");
 	return attr_of(found ? found : next_of(root, root, "Configuration"), "id");
 }
 
@@ -306,9 +313,9 @@ static bool is_chosen(const xmlNode *item, const char *configuration)
 /* VMware has it as a pair of key and value, VirtualBox and oVirt as elements of their own. */
 static void read_firmware(const xmlNode *system, struct foreign_vm *ret)
 {
-	const xmlNode *config = with(system, "Config", "key", "firmware");
+	const xmlNode *config = element_with_attr(system, "Config", "key", "firmware");
 	const xmlNode *firmware = next_of(system, system, "Firmware");
-	uint64_t bios = number_of(system, "BiosType", 4);
+	uint64_t bios = ovf_child_number(system, "BiosType", 4);
 
 	ret->uefi = strcasecmp(attr_of(config, "value"), "efi") == 0 ||
 		    strncasecmp(attr_of(firmware, "type"), "EFI", 3) == 0 || bios >= 3;
@@ -324,23 +331,23 @@ static int read_items(const xmlNode *root, const xmlNode *system, struct foreign
 	struct slots slots = { 0 };
 	int r = 0;
 
-	for (const xmlNode *at = system; r == 0 && (at = following(system, at)) != NULL;) {
+	for (const xmlNode *at = system; r == 0 && (at = element_following(system, at)) != NULL;) {
 		if (!is_item(at) || !is_chosen(at, configuration))
 			continue;
-		if (number_of(at, "ResourceType", UINT32_MAX) == DISK)
+		if (ovf_child_number(at, "ResourceType", UINT32_MAX) == DISK)
 			add_slot(root, at, &slots);
 		else
 			r = add_item(system, at, ret, why);
 	}
 	for (size_t i = 0; r == 0 && i < slots.n; i++)
-		r = add_disk(root, slots.items[i], ret, why);
+		r = ovf_add_disk(root, slots.items[i], ret, why);
 	return r;
 }
 
 static int read_system(const xmlNode *root, const xmlNode *system, struct foreign_vm *ret,
 		       struct buf *why)
 {
-	const char *name = text_of(system, "Name");
+	const char *name = ovf_child_text(system, "Name");
 	int r = read_items(root, system, ret, why);
 
 	ret->name = mem_strdup(*name ? name : attr_of(system, "id"));
@@ -355,7 +362,7 @@ static int read_envelope(const xmlNode *root, struct foreign_vm *ret, struct buf
 	const char *element = next_of(root, root, "VirtualSystem") ? "VirtualSystem" : "Content";
 	const xmlNode *system = next_of(root, root, element);
 
-	if (!is(root, "Envelope") || !system) {
+	if (!element_is(root, "Envelope") || !system) {
 		buf_append_str(why, "it is no OVF description of a guest");
 		return -EINVAL;
 	}

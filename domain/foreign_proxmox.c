@@ -38,7 +38,7 @@ static char *part_of(const char *value, const char *key)
 	return mem_strdup("");
 }
 
-static uint32_t number_of(const struct key_value *lines, const char *key, uint64_t max)
+static uint32_t proxmox_number(const struct key_value *lines, const char *key, uint64_t max)
 {
 	uint64_t number = 1;
 
@@ -48,7 +48,7 @@ static uint32_t number_of(const struct key_value *lines, const char *key, uint64
 }
 
 /* A guest has drivers for what it ran with, and QEMU is the same there. */
-static const char *bus_of(const struct key_value *lines, const char *name)
+static const char *proxmox_disk_bus(const struct key_value *lines, const char *name)
 {
 	const char *controller = key_value_get(lines, "scsihw");
 
@@ -59,8 +59,8 @@ static const char *bus_of(const struct key_value *lines, const char *name)
 	return strncmp(name, "ide", 3) == 0 ? "ide" : "sata";
 }
 
-static int read_disk(const struct key_value *lines, const char *name, struct foreign_vm *ret,
-		     struct buf *why)
+static int proxmox_read_disk(const struct key_value *lines, const char *name,
+			     struct foreign_vm *ret, struct buf *why)
 {
 	const char *value = key_value_get(lines, "%s", name);
 	_cleanup_(freep) char *file = part_of(value, NULL), *media = part_of(value, "media");
@@ -73,7 +73,8 @@ static int read_disk(const struct key_value *lines, const char *name, struct for
 			       strstr(file, "cloudinit") ? ": what it has set up stays" : "");
 		return 0;
 	}
-	return foreign_vm_add_disk(ret, name, *told ? told : file, bus_of(lines, name), why);
+	return foreign_vm_add_disk(ret, name, *told ? told : file, proxmox_disk_bus(lines, name),
+				   why);
 }
 
 /* boot: order=scsi0;net0, or bootdisk: scsi0 as it was before. The caller frees it. */
@@ -93,18 +94,19 @@ static char *boot_disk(const struct key_value *lines)
 	return mem_strdup(key_value_get(lines, "bootdisk"));
 }
 
-static int read_disks(const struct key_value *lines, struct foreign_vm *ret, struct buf *why)
+static int proxmox_read_disks(const struct key_value *lines, struct foreign_vm *ret,
+			      struct buf *why)
 {
 	static const char *const buses[] = { "virtio", "scsi", "sata", "ide" };
 	_cleanup_(freep) char *boots = boot_disk(lines);
-	int r = *boots ? read_disk(lines, boots, ret, why) : 0;
+	int r = *boots ? proxmox_read_disk(lines, boots, ret, why) : 0;
 
 	for (size_t bus = 0; bus < ARRAY_SIZE(buses); bus++)
 		for (unsigned i = 0; r == 0 && i < UNITS; i++) {
 			_cleanup_(freep) char *name = mem_printf("%s%u", buses[bus], i);
 
 			if (strcmp(name, boots) != 0)
-				r = read_disk(lines, name, ret, why);
+				r = proxmox_read_disk(lines, name, ret, why);
 		}
 	return r;
 }
@@ -184,7 +186,7 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 		foreign_vm_tell_variables(ret);
 }
 
-static void read_uuid(const struct key_value *lines, struct foreign_vm *ret)
+static void proxmox_read_uuid(const struct key_value *lines, struct foreign_vm *ret)
 {
 	_cleanup_(freep) char *uuid = part_of(key_value_get(lines, "smbios1"), "uuid");
 
@@ -207,13 +209,13 @@ int foreign_vm_proxmox(const char *text, struct foreign_vm *ret, struct buf *why
 	if (text_parse_uint(memory, 1, MEMORY_MIB_MAX, &described.memory_mib) < 0)
 		described.memory_mib = 512;	/* which is what it has there if it is not told */
 	described.name = mem_strdup(key_value_get(&lines, "name"));
-	read_uuid(&lines, &described);
-	described.cores = number_of(&lines, "cores", VCPUS_MAX);
-	described.vcpus = described.cores * number_of(&lines, "sockets", SOCKETS_MAX);
+	proxmox_read_uuid(&lines, &described);
+	described.cores = proxmox_number(&lines, "cores", VCPUS_MAX);
+	described.vcpus = described.cores * proxmox_number(&lines, "sockets", SOCKETS_MAX);
 	described.uefi = strcmp(key_value_get(&lines, "bios"), "ovmf") == 0;
 	described.bios = !described.uefi;
 	described.machine = strstr(key_value_get(&lines, "machine"), "q35") ? "q35" : "pc";
-	r = read_disks(&lines, &described, why);
+	r = proxmox_read_disks(&lines, &described, why);
 	if (r == 0)
 		r = read_nics(&lines, &described, why);
 	tell_rest(&lines, &described);

@@ -23,7 +23,7 @@ bool foreign_vm_is_vmx(const char *text)
 }
 
 /* Quotes, line ends and the like stand in it as |22. The caller frees it. */
-static char *unescaped(const char *value)
+static char *vmx_unescape(const char *value)
 {
 	static const char digits[] = "0123456789abcdef";
 	char *text = mem_strdup(value), *to = text;
@@ -40,7 +40,7 @@ static char *unescaped(const char *value)
 	return text;
 }
 
-static bool ends(const char *text, const char *with)
+static bool text_has_suffix(const char *text, const char *with)
 {
 	size_t n = strlen(text), m = strlen(with);
 
@@ -48,29 +48,30 @@ static bool ends(const char *text, const char *with)
 }
 
 /* 0 if it is not told, or no number. */
-static uint64_t number_of(const struct key_value *lines, const char *key, uint64_t max)
+static uint64_t vmx_number(const struct key_value *lines, const char *key, uint64_t max)
 {
 	uint64_t number = 0;
 
 	return text_parse_uint(key_value_get(lines, "%s", key), 1, max, &number) < 0 ? 0 : number;
 }
 
-static int read_disk(const struct key_value *lines, const char *name, struct foreign_vm *ret,
-		     struct buf *why)
+static int vmx_read_disk(const struct key_value *lines, const char *name, struct foreign_vm *ret,
+			 struct buf *why)
 {
 	const char *type = key_value_get(lines, "%s.deviceType", name);
 	const char *present = key_value_get(lines, "%s.present", name);
-	_cleanup_(freep) char *file = unescaped(key_value_get(lines, "%s.fileName", name));
+	_cleanup_(freep) char *file = vmx_unescape(key_value_get(lines, "%s.fileName", name));
 
 	/* VMware always says it; who writes such a file by hand may not. */
-	if ((*present && !key_value_is_on(present)) || (!*present && !ends(file, ".vmdk")))
+	if ((*present && !key_value_is_on(present)) ||
+	    (!*present && !text_has_suffix(file, ".vmdk")))
 		return 0;
-	if (strcasestr(type, "cdrom") || ends(file, ".iso")) {
-		if (ends(file, ".iso"))
+	if (strcasestr(type, "cdrom") || text_has_suffix(file, ".iso")) {
+		if (text_has_suffix(file, ".iso"))
 			foreign_vm_say(ret, "its drive %s with %s is left out", name, file);
 		return 0;
 	}
-	if (!ends(file, ".vmdk")) {
+	if (!text_has_suffix(file, ".vmdk")) {
 		foreign_vm_say(ret, "%s (%s) is left out: it is no disk in a file", name,
 			       *file ? file : type);
 		return 0;
@@ -78,12 +79,12 @@ static int read_disk(const struct key_value *lines, const char *name, struct for
 	return foreign_vm_add_disk(ret, name, file, NULL, why);
 }
 
-static int read_disks(const struct key_value *lines, struct foreign_vm *ret, struct buf *why)
+static int vmx_read_disks(const struct key_value *lines, struct foreign_vm *ret, struct buf *why)
 {
 	static const char *const buses[] = { "scsi", "sata", "nvme", "ide" };
 	const char *first = key_value_get(lines, "bios.hddOrder");
 	_cleanup_(freep) char *boots = mem_strndup(first, strcspn(first, ","));
-	int r = *boots ? read_disk(lines, boots, ret, why) : 0;
+	int r = *boots ? vmx_read_disk(lines, boots, ret, why) : 0;
 
 	for (size_t bus = 0; bus < ARRAY_SIZE(buses); bus++)
 		for (unsigned i = 0; r == 0 && i < CONTROLLERS * UNITS; i++) {
@@ -91,7 +92,7 @@ static int read_disks(const struct key_value *lines, struct foreign_vm *ret, str
 								 i % UNITS);
 
 			if (strcmp(name, boots) != 0)
-				r = read_disk(lines, name, ret, why);
+				r = vmx_read_disk(lines, name, ret, why);
 		}
 	return r;
 }
@@ -119,7 +120,7 @@ static int read_nics(const struct key_value *lines, struct foreign_vm *ret, stru
 			mac = key_value_get(lines, "ethernet%u.generatedAddress", i);
 		if (!*network)
 			network = key_value_get(lines, "ethernet%u.connectionType", i);
-		name = unescaped(network);
+		name = vmx_unescape(network);
 		r = foreign_vm_add_nic(ret, mac, name, NULL, why);
 		if (r == 0)
 			ret->nics[ret->nics_n - 1].unplugged = is_unplugged(lines, i);
@@ -159,7 +160,7 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
  * "56 4d 12 34 56 78 9a bc-de f0 …": bytes as they stand in the table of the firmware, where a uuid
  * has the first three of its fields the other way round. The guest sees the same uuid then.
  */
-static void read_uuid(const struct key_value *lines, struct foreign_vm *ret)
+static void vmx_read_uuid(const struct key_value *lines, struct foreign_vm *ret)
 {
 	static const int order[] = { 6, 4, 2, 0, 11, 9, 16, 14 };
 	char bytes[DESCRIBED_UUID_SIZE], turned[DESCRIBED_UUID_SIZE], *to = turned;
@@ -187,16 +188,16 @@ int foreign_vm_vmx(const char *text, struct foreign_vm *ret, struct buf *why)
 		buf_append_str(why, "it is encrypted: remove the encryption there first");
 		return -EINVAL;
 	}
-	described.name = unescaped(key_value_get(&lines, "displayName"));
-	read_uuid(&lines, &described);
-	described.memory_mib = number_of(&lines, "memsize", MEMORY_MIB_MAX);
-	described.vcpus = (uint32_t)number_of(&lines, "numvcpus", VCPUS_MAX);
-	described.cores = (uint32_t)number_of(&lines, "cpuid.coresPerSocket", VCPUS_MAX);
+	described.name = vmx_unescape(key_value_get(&lines, "displayName"));
+	vmx_read_uuid(&lines, &described);
+	described.memory_mib = vmx_number(&lines, "memsize", MEMORY_MIB_MAX);
+	described.vcpus = (uint32_t)vmx_number(&lines, "numvcpus", VCPUS_MAX);
+	described.cores = (uint32_t)vmx_number(&lines, "cpuid.coresPerSocket", VCPUS_MAX);
 	if (!described.vcpus)
 		described.vcpus = 1;
 	described.uefi = strcasecmp(key_value_get(&lines, "firmware"), "efi") == 0;
 	described.bios = !described.uefi;
-	r = read_disks(&lines, &described, why);
+	r = vmx_read_disks(&lines, &described, why);
 	if (r == 0)
 		r = read_nics(&lines, &described, why);
 	tell_rest(&lines, &described);

@@ -41,7 +41,7 @@ bool domain_essence_equal(const Wire__Essence *a, const Wire__Essence *b)
 
 /* ---------------------------------------------------------------- difference */
 
-static void item(struct buf *out)
+static void list_begin_item(struct buf *out)
 {
 	if (out->len)
 		buf_append_str(out, "; ");
@@ -57,7 +57,7 @@ static void diff_text(struct buf *out, const char *what, const char *name, const
 {
 	if (strcmp(old, new) == 0)
 		return;
-	item(out);
+	list_begin_item(out);
 	buf_printf(out, "%s%s %s -> %s", what, name, or_none(old), or_none(new));
 }
 
@@ -70,7 +70,7 @@ static void diff_source(struct buf *out, const Wire__Disk *old, const Wire__Disk
 {
 	if (strcmp(old->source, new->source) == 0)
 		return;
-	item(out);
+	list_begin_item(out);
 	buf_printf(out, "disk %s: %s -> %s", old->target, or_none(old->source),
 		   or_none(new->source));
 	for (size_t i = 0; i < new->n_chain; i++)
@@ -96,7 +96,7 @@ static void diff_disk(struct buf *out, const Wire__Disk *old, const Wire__Disk *
 
 static void disk_alone(struct buf *out, const Wire__Disk *disk, const char *what)
 {
-	item(out);
+	list_begin_item(out);
 	buf_printf(out, "disk %s %s (%s)", disk->target, what, or_none(disk->source));
 }
 
@@ -111,14 +111,14 @@ static void diff_nic(struct buf *out, const Wire__Nic *old, const Wire__Nic *new
 
 static void nic_alone(struct buf *out, const Wire__Nic *nic, const char *what)
 {
-	item(out);
+	list_begin_item(out);
 	buf_printf(out, "nic %s %s (%s%s%s)", or_none(nic->mac), what, nic->kind,
 		   *nic->source ? " " : "", nic->source);
 }
 
 static void device_alone(struct buf *out, const char *device, const char *what)
 {
-	item(out);
+	list_begin_item(out);
 	buf_printf(out, "device %s: %s", what, device);
 }
 
@@ -177,22 +177,22 @@ static void diff_devices(struct buf *out, const Wire__Essence *a, const Wire__Es
 static void diff_numbers(struct buf *out, const Wire__Essence *a, const Wire__Essence *b)
 {
 	if (a->memory_mib != b->memory_mib) {
-		item(out);
+		list_begin_item(out);
 		buf_printf(out, "memory %" PRIu64 " -> %" PRIu64 " MiB", a->memory_mib,
 			   b->memory_mib);
 	}
 	if (a->vcpus != b->vcpus) {
-		item(out);
+		list_begin_item(out);
 		buf_printf(out, "vcpus %" PRIu32 " -> %" PRIu32, a->vcpus, b->vcpus);
 	}
 	if (a->page_mib != b->page_mib) {
-		item(out);
+		list_begin_item(out);
 		buf_printf(out, "huge pages %" PRIu32 " -> %" PRIu32 " MiB", a->page_mib,
 			   b->page_mib);
 	}
 }
 
-static void cut(const struct buf *text, char *out, size_t size)
+static void text_copy_cut(const struct buf *text, char *out, size_t size)
 {
 	static const char more[] = " ...";
 	size_t n;
@@ -220,7 +220,7 @@ void domain_essence_diff(const Wire__Essence *record, const Wire__Essence *live,
 		  hardware_read_machine_family(live->machine, new));
 	diff_devices(&text, record, live);
 	if (size > 0)
-		cut(&text, out, size);
+		text_copy_cut(&text, out, size);
 }
 
 /* ---------------------------------------------------------------- chains */
@@ -273,18 +273,18 @@ static int by_target(const void *a, const void *b)
 }
 
 /* Each text with its end, so that no two lists run into the same bytes. */
-static uint64_t add_text(uint64_t digest, const char *text)
+static uint64_t digest_add_text(uint64_t digest, const char *text)
 {
 	return digest_add(digest, text, strlen(text) + 1);
 }
 
-static uint64_t add_disk(uint64_t digest, const Wire__Disk *disk)
+static uint64_t digest_add_disk(uint64_t digest, const Wire__Disk *disk)
 {
-	digest = add_text(digest, disk->target);
-	digest = add_text(digest, disk->source);
+	digest = digest_add_text(digest, disk->target);
+	digest = digest_add_text(digest, disk->source);
 	digest = digest_add_u64(digest, disk->n_chain);
 	for (size_t i = 0; i < disk->n_chain; i++)
-		digest = add_text(digest, disk->chain[i]);
+		digest = digest_add_text(digest, disk->chain[i]);
 	return digest;
 }
 
@@ -303,6 +303,6 @@ void domain_chain_digest(Wire__Disk *const *disks, size_t n, char out[DOMAIN_CHA
 		return;
 	qsort(sorted, counted, sizeof(sorted[0]), by_target);
 	for (size_t i = 0; i < counted; i++)
-		digest = add_disk(digest, sorted[i]);
+		digest = digest_add_disk(digest, sorted[i]);
 	snprintf(out, DOMAIN_CHAIN_DIGEST_SIZE, "%016" PRIx64, digest_finish(digest));
 }

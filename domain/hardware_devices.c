@@ -17,7 +17,7 @@
 enum { LINE_MAX_BYTES = 500 }; /* below the limit of wire/limits.h, with room for the mark */
 
 /* A word more, nothing if it is missing. */
-static void word(struct buf *out, const char *text)
+static void line_add_word(struct buf *out, const char *text)
 {
 	if (text && *text)
 		buf_printf(out, " %s", text);
@@ -25,7 +25,7 @@ static void word(struct buf *out, const char *text)
 
 static void word_or(struct buf *out, const char *text, const char *other)
 {
-	word(out, text && *text ? text : other);
+	line_add_word(out, text && *text ? text : other);
 }
 
 /* ---------------------------------------------------------------- character devices */
@@ -49,9 +49,9 @@ static void character_end(const xmlNode *device, struct buf *out)
 		return;
 	for (const xmlNode *source = dom_child(device, "source"); source;
 	     source = dom_next(source, "source")) {
-		word(out, dom_attr(source, "path"));
-		word(out, dom_attr(source, "host"));
-		word(out, dom_attr(source, "service"));
+		line_add_word(out, dom_attr(source, "path"));
+		line_add_word(out, dom_attr(source, "host"));
+		line_add_word(out, dom_attr(source, "service"));
 	}
 }
 
@@ -67,7 +67,7 @@ static void line_channel(const xmlNode *device, struct buf *out)
 	bool agent = dom_attr_is(device, "type", "spicevmc") ||
 		     dom_attr_is(device, "type", "qemu-vdagent");
 
-	word(out, dom_attr(device, "type"));
+	line_add_word(out, dom_attr(device, "type"));
 	word_or(out, dom_of(device, "target", "type"), "virtio");
 	word_or(out, dom_of(device, "target", "name"), agent ? "com.redhat.spice.0" : NULL);
 	if (!dom_attr_is(device, "type", "unix"))
@@ -95,7 +95,7 @@ static bool line_console(const xmlNode *device, struct buf *out)
 		return true;
 	}
 	word_or(out, dom_attr(device, "type"), "pty");
-	word(out, dom_of(device, "target", "type"));
+	line_add_word(out, dom_of(device, "target", "type"));
 	character_end(device, out);
 	return true;
 }
@@ -111,10 +111,10 @@ static bool line_input(const xmlNode *device, struct buf *out)
 
 	if (bus ? strcmp(bus, "ps2") == 0 : basic)
 		return false;
-	word(out, type);
+	line_add_word(out, type);
 	word_or(out, bus, type && strcmp(type, "tablet") == 0 ? "usb" : NULL);
-	word(out, dom_of(device, "source", "evdev"));
-	word(out, dom_of(device, "source", "dev"));
+	line_add_word(out, dom_of(device, "source", "evdev"));
+	line_add_word(out, dom_of(device, "source", "dev"));
 	return true;
 }
 
@@ -122,7 +122,7 @@ static void line_graphics(const xmlNode *device, struct buf *out)
 {
 	const char *port = dom_attr(device, "port");
 
-	word(out, dom_attr(device, "type"));
+	line_add_word(out, dom_attr(device, "type"));
 	if (port && *port != '-' && strcmp(port, "0") != 0 &&
 	    !dom_attr_is(device, "autoport", "yes"))
 		buf_printf(out, " port %s", port);
@@ -135,7 +135,7 @@ static bool line_video(const xmlNode *device, struct buf *out)
 
 	if (!model || strcmp(model, "cirrus") == 0 || strcmp(model, "vga") == 0)
 		return false;
-	word(out, model);
+	line_add_word(out, model);
 	return true;
 }
 
@@ -144,7 +144,7 @@ static bool line_watchdog(const xmlNode *device, struct buf *out)
 {
 	if (dom_attr_is(device, "model", "itco"))
 		return false;
-	word(out, dom_attr(device, "model"));
+	line_add_word(out, dom_attr(device, "model"));
 	word_or(out, dom_attr(device, "action"), "reset");
 	return true;
 }
@@ -152,7 +152,7 @@ static bool line_watchdog(const xmlNode *device, struct buf *out)
 static void line_rng(const xmlNode *device, struct buf *out)
 {
 	word_or(out, dom_attr(device, "model"), "virtio");
-	word(out, dom_of(device, "backend", "model"));
+	line_add_word(out, dom_of(device, "backend", "model"));
 }
 
 static void line_panic(const xmlNode *device, struct buf *out)
@@ -162,22 +162,22 @@ static void line_panic(const xmlNode *device, struct buf *out)
 
 static void line_tpm(const xmlNode *device, struct buf *out)
 {
-	word(out, dom_of(device, "backend", "type"));
+	line_add_word(out, dom_of(device, "backend", "type"));
 }
 
 static void line_memory(const xmlNode *device, struct buf *out)
 {
 	uint64_t mib = 0;
 
-	word(out, dom_attr(device, "model"));
+	line_add_word(out, dom_attr(device, "model"));
 	hardware_read_memory_mib(dom_child(dom_child(device, "target"), "size"), &mib);
 	buf_printf(out, " %" PRIu64 " MiB", mib);
 }
 
 static void line_filesystem(const xmlNode *device, struct buf *out)
 {
-	word(out, dom_of(device, "source", "dir"));
-	word(out, dom_of(device, "target", "dir"));
+	line_add_word(out, dom_of(device, "source", "dir"));
+	line_add_word(out, dom_of(device, "target", "dir"));
 }
 
 /* The address of the host's device tells it apart; its other <address> is the guest's. */
@@ -193,38 +193,38 @@ static void line_hostdev(const xmlNode *device, struct buf *out)
 
 	/* Where it is not there, the guest starts without it. */
 	if (dom_attr_is(source, "startupPolicy", "optional"))
-		word(out, "optional");
+		line_add_word(out, "optional");
 	if (host_devices_name(device, &name)) {
-		word(out, buf_str(&name));
+		line_add_word(out, buf_str(&name));
 		return;
 	}
-	word(out, dom_attr(device, "mode"));
-	word(out, dom_attr(device, "type"));
+	line_add_word(out, dom_attr(device, "mode"));
+	line_add_word(out, dom_attr(device, "type"));
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-		word(out, dom_attr(address, parts[i]));
-	word(out, dom_attr(adapter, "name"));
-	word(out, dom_of(source, "vendor", "id"));
-	word(out, dom_of(source, "product", "id"));
+		line_add_word(out, dom_attr(address, parts[i]));
+	line_add_word(out, dom_attr(adapter, "name"));
+	line_add_word(out, dom_of(source, "vendor", "id"));
+	line_add_word(out, dom_of(source, "product", "id"));
 }
 
 static void line_redirdev(const xmlNode *device, struct buf *out)
 {
-	word(out, dom_attr(device, "bus"));
-	word(out, dom_attr(device, "type"));
+	line_add_word(out, dom_attr(device, "bus"));
+	line_add_word(out, dom_attr(device, "type"));
 }
 
 static void line_lease(const xmlNode *device, struct buf *out)
 {
-	word(out, dom_text(dom_child(device, "lockspace")));
-	word(out, dom_text(dom_child(device, "key")));
+	line_add_word(out, dom_text(dom_child(device, "lockspace")));
+	line_add_word(out, dom_text(dom_child(device, "key")));
 }
 
 static void line_other(const xmlNode *device, struct buf *out)
 {
-	word(out, dom_attr(device, "mode"));
-	word(out, dom_attr(device, "type"));
-	word(out, dom_attr(device, "model"));
-	word(out, dom_attr(device, "name"));
+	line_add_word(out, dom_attr(device, "mode"));
+	line_add_word(out, dom_attr(device, "type"));
+	line_add_word(out, dom_attr(device, "model"));
+	line_add_word(out, dom_attr(device, "name"));
 }
 
 /* Lines that always count end in `line`; those of the other kind say whether they do. */
@@ -277,7 +277,7 @@ static bool device_line(const xmlNode *device, struct buf *out)
 }
 
 /* A line that is too long keeps its start, and the digest of the whole. */
-static void shorten(struct buf *line)
+static void line_shorten(struct buf *line)
 {
 	uint64_t digest = digest_bytes(line->data, line->len);
 
@@ -287,9 +287,9 @@ static void shorten(struct buf *line)
 	buf_printf(line, " ~%016" PRIx64, digest);
 }
 
-static void add(Wire__Essence *essence, struct buf *line)
+static void device_line_add(Wire__Essence *essence, struct buf *line)
 {
-	shorten(line);
+	line_shorten(line);
 	hardware_read_line(&essence->devices, &essence->n_devices, buf_str(line));
 }
 
@@ -305,7 +305,7 @@ static void hardware_read_boot(const xmlNode *domain, Wire__Essence *essence)
 		if (!file)
 			continue;
 		buf_printf(&line, "%s %s", files[i], dom_text(file));
-		add(essence, &line);
+		device_line_add(essence, &line);
 	}
 }
 
@@ -323,7 +323,7 @@ void hardware_read_devices(const xmlNode *domain, Wire__Essence *essence)
 		_cleanup_(buf_free) struct buf line = { 0 };
 
 		if (device_line(at, &line))
-			add(essence, &line);
+			device_line_add(essence, &line);
 	}
 	if (essence->n_devices)
 		qsort(essence->devices, essence->n_devices, sizeof(char *), by_text);

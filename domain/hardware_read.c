@@ -242,7 +242,7 @@ static void hardware_read_nics(const xmlNode *domain, Wire__Essence *essence)
 
 /* ---------------------------------------------------------------- other state */
 
-static bool on_volume(const char *path, const struct domain_rules *rules)
+static bool path_is_shared(const char *path, const struct domain_rules *rules)
 {
 	return rules && domain_path_on_volume(path, rules->volumes, rules->volumes_n, NULL);
 }
@@ -252,7 +252,7 @@ static void add_local(Wire__Essence *essence, const struct domain_rules *rules, 
 {
 	_cleanup_(freep) char *line = NULL;
 
-	if (*path && on_volume(path, rules)) {
+	if (*path && path_is_shared(path, rules)) {
 		hardware_read_line(&essence->state, &essence->n_state, path);
 		return;
 	}

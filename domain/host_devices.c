@@ -37,7 +37,7 @@ bool host_devices_to_host(const xmlNode *device, struct buf *what)
 }
 
 /* "0x1f" or "31"; what is missing is 0, as libvirt has it. */
-static bool read_number(const char *text, unsigned long max, unsigned long *ret)
+static bool address_read_number(const char *text, unsigned long max, unsigned long *ret)
 {
 	char *end = NULL;
 
@@ -50,10 +50,10 @@ static bool name_pci(const xmlNode *address, struct buf *name)
 	unsigned long domain, bus, slot, function;
 
 	if (!dom_attr(address, "bus") ||
-	    !read_number(dom_attr(address, "domain"), 0xffff, &domain) ||
-	    !read_number(dom_attr(address, "bus"), 0xff, &bus) ||
-	    !read_number(dom_attr(address, "slot"), 0x1f, &slot) ||
-	    !read_number(dom_attr(address, "function"), 7, &function))
+	    !address_read_number(dom_attr(address, "domain"), 0xffff, &domain) ||
+	    !address_read_number(dom_attr(address, "bus"), 0xff, &bus) ||
+	    !address_read_number(dom_attr(address, "slot"), 0x1f, &slot) ||
+	    !address_read_number(dom_attr(address, "function"), 7, &function))
 		return false;
 	buf_printf(name, "pci %04lx:%02lx:%02lx.%lx", domain, bus, slot, function);
 	return true;
@@ -64,8 +64,8 @@ static bool name_usb(const xmlNode *source, struct buf *name)
 {
 	unsigned long vendor, product;
 
-	if (!read_number(dom_of(source, "vendor", "id"), 0xffff, &vendor) ||
-	    !read_number(dom_of(source, "product", "id"), 0xffff, &product) || !vendor)
+	if (!address_read_number(dom_of(source, "vendor", "id"), 0xffff, &vendor) ||
+	    !address_read_number(dom_of(source, "product", "id"), 0xffff, &product) || !vendor)
 		return false;
 	buf_printf(name, "usb %04lx:%04lx", vendor, product);
 	return true;

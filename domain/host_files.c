@@ -6,7 +6,7 @@
 #include "domain/volume_path.h"
 #include "domain/xml_tree.h"
 
-static bool on_volume(const struct import_target *home, const char *path)
+static bool file_is_on_volume(const struct import_target *home, const char *path)
 {
 	return domain_path_on_volume(path, home->volumes, home->volumes_n, NULL);
 }
@@ -24,7 +24,7 @@ static void leave_tables(xmlNode *domain, const struct import_target *home, stru
 
 	for (xmlNode *table = dom_child(acpi, "table"); table; table = next) {
 		next = dom_next(table, "table");
-		if (on_volume(home, dom_text(table)))
+		if (file_is_on_volume(home, dom_text(table)))
 			continue;
 		buf_printf(said, "its ACPI table %s, a file of that host, is left out: if Windows "
 				 "has its licence from there, put that on a volume\n",
@@ -45,7 +45,7 @@ static void leave_bios(xmlNode *domain, const struct import_target *home, struct
 	xmlNode *os = dom_child(domain, "os"), *loader = dom_child(os, "loader");
 	const char *path = dom_text(loader);
 
-	if (!*path || dom_attr_is(loader, "type", "pflash") || on_volume(home, path))
+	if (!*path || dom_attr_is(loader, "type", "pflash") || file_is_on_volume(home, path))
 		return;
 	buf_printf(said, "its %s %s is left out: it gets that of each node\n",
 		   is_uefi(path) ? "UEFI firmware" : "BIOS", path);
@@ -66,7 +66,7 @@ static void leave_roms(xmlNode *domain, const struct import_target *home, struct
 		xmlNode *rom = dom_child(at, "rom");
 		const char *path = dom_attr(rom, "file");
 
-		if (!path || !*path || on_volume(home, path))
+		if (!path || !*path || file_is_on_volume(home, path))
 			continue;
 		buf_printf(said, "the ROM %s of its <%s> is left out: it gets QEMU's own\n", path,
 			   (const char *)at->name);

@@ -30,7 +30,7 @@ static const char *or_nothing(const char *text)
 	return text ? text : "";
 }
 
-static bool drop_children(xmlNode *parent, const char *name)
+static bool host_drop_children(xmlNode *parent, const char *name)
 {
 	bool any = false;
 	xmlNode *child;
@@ -110,9 +110,9 @@ static void leave_filters(struct leaving *leaving)
 		if (dom_child(at, "filterref") && !is_common_filter(filter)) {
 			say(leaving, "the network filter %s of its card is left out: it is one of "
 				     "that host", filter);
-			drop_children(at, "filterref");
+			host_drop_children(at, "filterref");
 		}
-		if (drop_children(at, "script"))
+		if (host_drop_children(at, "script"))
 			say(leaving, "the script %s for its network card is left out",
 			    or_nothing(script));
 	}
@@ -129,7 +129,7 @@ static void leave_listening(struct leaving *leaving)
 			continue;
 		say(leaving, "its screen no longer listens on the network %s of that host, but "
 			     "where libvirt on a node does by itself", network);
-		drop_children(at, "listen");
+		host_drop_children(at, "listen");
 		dom_drop_attr(at, "listen");
 	}
 }
@@ -151,7 +151,7 @@ static void leave_desktop(struct leaving *leaving)
 	for (xmlNode *at = dom_child(leaving->devices, "graphics"); at; at = next) {
 		next = dom_next(at, "graphics");
 		if (dom_attr_is(dom_child(at, "gl"), "enable", "yes"))
-			drew = drop_children(at, "gl");
+			drew = host_drop_children(at, "gl");
 		if (dom_attr_is(at, "type", "egl-headless")) {
 			drew = true;
 			dom_drop(at);
@@ -164,7 +164,7 @@ static void leave_desktop(struct leaving *leaving)
 		return;
 	say(leaving, "its screen does without the graphics card of that host");
 	for (xmlNode *at = dom_child(leaving->devices, "video"); at; at = dom_next(at, "video"))
-		drop_children(dom_child(at, "model"), "acceleration");
+		host_drop_children(dom_child(at, "model"), "acceleration");
 }
 
 static void leave_sound(struct leaving *leaving)
@@ -232,10 +232,10 @@ static void leave_tuning(struct leaving *leaving)
 {
 	xmlNode *io = dom_child(leaving->domain, "blkiotune");
 	xmlNode *cpu = dom_child(leaving->domain, "cputune");
-	bool any = drop_children(io, "device");
+	bool any = host_drop_children(io, "device");
 
-	any |= drop_children(cpu, "cachetune");
-	any |= drop_children(cpu, "memorytune");
+	any |= host_drop_children(cpu, "cachetune");
+	any |= host_drop_children(cpu, "memorytune");
 	if (any)
 		say(leaving, "limits that name disks or caches of that host are left out");
 	if (io && !io->children)
@@ -248,7 +248,7 @@ static void leave_pages(struct leaving *leaving)
 {
 	xmlNode *backing = dom_child(leaving->domain, "memoryBacking");
 
-	if (leaving->home->huge_pages || !drop_children(backing, "hugepages"))
+	if (leaving->home->huge_pages || !host_drop_children(backing, "hugepages"))
 		return;
 	say(leaving, "its memory is not in huge pages: no node has any");
 	if (!backing->children)

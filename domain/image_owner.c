@@ -11,7 +11,7 @@
 
 #define LABEL "seclabel"
 
-static xmlNode *source_of(const xmlNode *domain, const char *target)
+static xmlNode *disk_source_by_target(const xmlNode *domain, const char *target)
 {
 	for (xmlNode *disk = dom_child(dom_child(domain, "devices"), "disk"); disk;
 	     disk = dom_next(disk, "disk"))
@@ -33,7 +33,7 @@ bool image_owner_is_named(const xmlNode *domain, const char *target)
 {
 	const xmlNode *of_all = label_of(domain);
 
-	return label_of(source_of(domain, target)) || dom_child(of_all, "label") ||
+	return label_of(disk_source_by_target(domain, target)) || dom_child(of_all, "label") ||
 	       dom_child(of_all, "baselabel") || dom_attr_is(of_all, "relabel", "no") ||
 	       dom_attr_is(of_all, "type", "none");
 }
@@ -43,7 +43,7 @@ void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets
 	_cleanup_(buf_free) struct buf kept = { 0 };
 
 	for (size_t i = 0; i < n; i++) {
-		xmlNode *source = source_of(domain, targets[i]), *label;
+		xmlNode *source = disk_source_by_target(domain, targets[i]), *label;
 
 		if (!source || image_owner_is_named(domain, targets[i]))
 			continue;
@@ -63,7 +63,7 @@ void image_owner_take_back(xmlNode *domain, const xmlNode *mark)
 	char *rest = copy, *target;
 
 	while ((target = strsep(&rest, " "))) {
-		xmlNode *label = label_of(source_of(domain, target));
+		xmlNode *label = label_of(disk_source_by_target(domain, target));
 
 		if (label && dom_attr_is(label, "relabel", "no"))
 			dom_drop(label);

@@ -40,7 +40,7 @@ say(struct untying *untying, const char *format, ...)
 	buf_append_byte(untying->said, '\n');
 }
 
-static bool drop_children(xmlNode *parent, const char *name)
+static bool import_drop_children(xmlNode *parent, const char *name)
 {
 	bool any = false;
 	xmlNode *child;
@@ -58,7 +58,7 @@ static void drop_if_empty(xmlNode *node)
 		dom_drop(node);
 }
 
-static bool on_volume(const char *path, const struct import_target *home)
+static bool import_is_on_volume(const char *path, const struct import_target *home)
 {
 	return domain_path_on_volume(path, home->volumes, home->volumes_n, NULL);
 }
@@ -140,7 +140,7 @@ static void drop_told_uuid(xmlNode *root)
 void domain_import_set_uuid(struct foreign *foreign, const char *uuid)
 {
 	drop_told_uuid(foreign->root);
-	drop_children(foreign->root, "uuid");
+	import_drop_children(foreign->root, "uuid");
 	if (*uuid)
 		dom_set_text(dom_add_after(dom_child(foreign->root, "name"), "uuid"), uuid);
 }
@@ -151,7 +151,7 @@ static void put_on_bridge(xmlNode *nic, const char *bridge)
 	static const char *const others[] = { "source", "virtualport", "vlan", "backend" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-		drop_children(nic, others[i]);
+		import_drop_children(nic, others[i]);
 	dom_set_attr(nic, "type", "bridge");
 	dom_drop_attr(nic, "managed");
 	dom_drop_attr(nic, "trustGuestRxFilters");
@@ -203,7 +203,7 @@ void domain_import_set_nic(struct foreign *foreign, size_t at, const char *bridg
 
 void domain_import_drop_mac(struct foreign *foreign, size_t at)
 {
-	drop_children(nic_at(foreign, at), "mac");
+	import_drop_children(nic_at(foreign, at), "mac");
 }
 
 void domain_import_unplug_nic(struct foreign *foreign, size_t at)
@@ -212,7 +212,7 @@ void domain_import_unplug_nic(struct foreign *foreign, size_t at)
 
 	if (!nic)
 		return;
-	drop_children(nic, "link");
+	import_drop_children(nic, "link");
 	dom_set_attr(dom_add_first(nic, "link"), "state", "down");
 }
 
@@ -240,11 +240,11 @@ static void untie_run(struct untying *untying)
 
 static void untie_labels(struct untying *untying)
 {
-	bool any = drop_children(untying->root, "seclabel");
+	bool any = import_drop_children(untying->root, "seclabel");
 
 	for (xmlNode *disk = dom_child(untying->devices, "disk"); disk;
 	     disk = dom_next(disk, "disk"))
-		any |= drop_children(dom_child(disk, "source"), "seclabel");
+		any |= import_drop_children(dom_child(disk, "source"), "seclabel");
 	if (any)
 		say(untying, "security labels are left out: each node gives its own");
 }
@@ -256,11 +256,11 @@ static void untie_emulator(struct untying *untying)
 	if (!emulator)
 		return;
 	say(untying, "the emulator %s is left out: each node has its own", dom_text(emulator));
-	drop_children(untying->devices, "emulator");
+	import_drop_children(untying->devices, "emulator");
 }
 
 /* Is it one of the words? */
-static bool has_word(const char *words, const char *word)
+static bool words_contain(const char *words, const char *word)
 {
 	size_t len = strlen(word);
 
@@ -273,7 +273,7 @@ static bool has_word(const char *words, const char *word)
 static bool known_everywhere(const struct import_target *home, const char *machine)
 {
 	for (size_t i = 0; i < home->machines_n; i++)
-		if (!has_word(home->machines[i], machine))
+		if (!words_contain(home->machines[i], machine))
 			return false;
 	return true;
 }
@@ -302,14 +302,14 @@ static void untie_pinning(struct untying *untying)
 	static const char *const pins[] = { "vcpupin", "emulatorpin", "iothreadpin" };
 	xmlNode *vcpu = dom_child(untying->root, "vcpu");
 	xmlNode *tune = dom_child(untying->root, "cputune");
-	bool any = drop_children(untying->root, "numatune");
+	bool any = import_drop_children(untying->root, "numatune");
 
 	if (dom_attr(vcpu, "cpuset")) {
 		dom_drop_attr(vcpu, "cpuset");
 		any = true;
 	}
 	for (size_t i = 0; tune && i < ARRAY_SIZE(pins); i++)
-		any |= drop_children(tune, pins[i]);
+		any |= import_drop_children(tune, pins[i]);
 	drop_if_empty(tune);
 	if (any)
 		say(untying, "what binds it to certain processors of that host is left out");
@@ -317,7 +317,7 @@ static void untie_pinning(struct untying *untying)
 
 static void untie_resource(struct untying *untying)
 {
-	if (drop_children(untying->root, "resource"))
+	if (import_drop_children(untying->root, "resource"))
 		say(untying, "the control group of that host is left out");
 }
 
@@ -333,7 +333,7 @@ static void untie_cpu(struct untying *untying)
 	if (!cpu || !*defined)
 		return;
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		drop_children(cpu, names[i]);
+		import_drop_children(cpu, names[i]);
 	for (size_t i = 0; i < ARRAY_SIZE(attrs); i++)
 		dom_drop_attr(cpu, attrs[i]);
 	drop_if_empty(cpu);
@@ -421,7 +421,7 @@ static void untie_host_devices(struct untying *untying)
 /* virt-v2v gives one to every guest. It wants a module of the node, and a number that is free. */
 static void untie_vsock(struct untying *untying)
 {
-	if (drop_children(untying->devices, "vsock"))
+	if (import_drop_children(untying->devices, "vsock"))
 		say(untying, "its socket to the host (<vsock>) is left out: other nodes may not "
 			     "have it");
 }
@@ -454,8 +454,8 @@ static void untie_waiting_port(struct untying *untying, xmlNode *port)
 		return;
 	say(untying, "its <%s> listened on %s, an address of that host, and leads nowhere now",
 	    (const char *)port->name, dom_attr(source, "host"));
-	drop_children(port, "source");
-	drop_children(port, "protocol");
+	import_drop_children(port, "source");
+	import_drop_children(port, "protocol");
 	dom_set_attr(port, "type", "pty");
 }
 
@@ -475,7 +475,7 @@ static void untie_ports(struct untying *untying)
 		if (!dom_is(at, "serial") && !dom_is(at, "parallel") && !dom_is(at, "console") &&
 		    !dom_is(at, "channel"))
 			continue;
-		if (drop_children(at, "log"))
+		if (import_drop_children(at, "log"))
 			say(untying, "the log file of its <%s> is left out",
 			    (const char *)at->name);
 		if (!path || !leads_to_host(at))
@@ -484,7 +484,7 @@ static void untie_ports(struct untying *untying)
 		if (!dom_attr_is(dom_child(at, "source"), "mode", "bind"))
 			say(untying, "its <%s> led to %s, and leads nowhere now",
 			    (const char *)at->name, path);
-		drop_children(at, "source");
+		import_drop_children(at, "source");
 		if (!dom_is(at, "channel"))
 			dom_set_attr(at, "type", "pty");
 	}
@@ -501,7 +501,7 @@ static void untie_graphics(struct untying *untying)
 			say(untying, "its screen no longer listens on %s, an address of that host, "
 				     "but where libvirt on a node does by itself",
 			    listen ? listen : dom_attr(at, "listen"));
-			drop_children(at, "listen");
+			import_drop_children(at, "listen");
 			dom_drop_attr(at, "listen");
 		}
 		if (port && *port != '-' && !dom_attr_is(at, "autoport", "yes")) {
@@ -537,12 +537,12 @@ static void untie_media(struct untying *untying)
 	     disk = dom_next(disk, "disk")) {
 		const char *source = local_source(disk);
 
-		if (!is_removable(disk) || !*source || on_volume(source, untying->home))
+		if (!is_removable(disk) || !*source || import_is_on_volume(source, untying->home))
 			continue;
 		say(untying, "%s is taken out of the drive %s: it lies on no volume", source,
 		    or_nothing(dom_of(disk, "target", "dev")));
-		drop_children(disk, "source");
-		drop_children(disk, "backingStore");
+		import_drop_children(disk, "source");
+		import_drop_children(disk, "backingStore");
 	}
 }
 
@@ -567,7 +567,7 @@ void domain_import_untie(struct foreign *foreign, const struct import_target *ho
 static bool known_somewhere(const struct import_target *home, const char *machine)
 {
 	for (size_t i = 0; i < home->machines_n; i++)
-		if (has_word(home->machines[i], machine))
+		if (words_contain(home->machines[i], machine))
 			return true;
 	return home->machines_n == 0;
 }
@@ -577,7 +577,7 @@ const char *domain_import_stray_kernel(const struct foreign *foreign,
 {
 	const char *kernel = dom_text(dom_child(dom_child(foreign->root, "os"), "kernel"));
 
-	return on_volume(kernel, home) ? "" : kernel;
+	return import_is_on_volume(kernel, home) ? "" : kernel;
 }
 
 int domain_import_check(const struct foreign *foreign, const struct import_target *home,
@@ -615,7 +615,8 @@ bool domain_import_stray_disk(const struct foreign *foreign, const struct import
 	     disk = dom_next(disk, "disk")) {
 		const char *source = local_source(disk);
 
-		if (position++ < *at || is_removable(disk) || !*source || on_volume(source, home))
+		if (position++ < *at || is_removable(disk) || !*source ||
+		    import_is_on_volume(source, home))
 			continue;
 		*at = position;
 		ret->target = or_nothing(dom_of(disk, "target", "dev"));
@@ -655,8 +656,8 @@ void domain_import_move_disk(struct foreign *foreign, const char *target, const 
 
 	if (!disk)
 		return;
-	drop_children(disk, "source");
-	drop_children(disk, "backingStore");
+	import_drop_children(disk, "source");
+	import_drop_children(disk, "backingStore");
 	dom_set_attr(disk, "type", "file");
 	dom_set_attr(dom_add_first(disk, "source"), "file", path);
 	driver = dom_child(disk, "driver");
@@ -689,7 +690,7 @@ const char *domain_import_stray_nvram(const struct foreign *foreign,
 		return NULL;
 	if (!*path)
 		path = dom_text(nvram);
-	return *path && on_volume(path, home) ? NULL : path;
+	return *path && import_is_on_volume(path, home) ? NULL : path;
 }
 
 const char *domain_import_loader(const struct foreign *foreign)
@@ -725,7 +726,7 @@ void domain_import_move_nvram(struct foreign *foreign, const char *path, bool as
 	if (!as_is && loader) {
 		bool secure = dom_attr_is(loader, "secure", "yes");
 
-		drop_children(os, "loader");
+		import_drop_children(os, "loader");
 		if (secure)
 			dom_set_attr(dom_add_first(os, "loader"), "secure", "yes");
 		else if (!dom_child(os, "firmware"))
@@ -735,7 +736,7 @@ void domain_import_move_nvram(struct foreign *foreign, const char *path, bool as
 		dom_set_attr(os, "firmware", "efi");
 		need_acpi(foreign->root);
 	}
-	drop_children(os, "nvram");
+	import_drop_children(os, "nvram");
 	dom_set_text(dom_add_first(os, "nvram"), path);
 }
 

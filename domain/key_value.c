@@ -11,7 +11,7 @@
 
 #define SPACE " \t\r"
 
-static char *trimmed(const char *text, size_t n)
+static char *copy_trimmed(const char *text, size_t n)
 {
 	while (n > 0 && strchr(SPACE, *text)) {
 		text++;
@@ -40,8 +40,8 @@ void key_value_read(const char *text, char separator, struct key_value *ret)
 			continue;
 		ret->items = mem_resize(ret->items, ret->n + 1, sizeof(*ret->items));
 		ret->items[ret->n++] = (struct line){
-			trimmed(text, (size_t)(at - text)),
-			trimmed(at + 1, len - (size_t)(at + 1 - text)),
+			copy_trimmed(text, (size_t)(at - text)),
+			copy_trimmed(at + 1, len - (size_t)(at + 1 - text)),
 		};
 	}
 }

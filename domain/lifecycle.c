@@ -5,7 +5,7 @@
 
 #include "domain/xml_tree.h"
 
-static bool is(const xmlNode *element, const char *action)
+static bool action_is(const xmlNode *element, const char *action)
 {
 	const char *text = dom_text(element);
 
@@ -17,10 +17,10 @@ void lifecycle_for_start(xmlNode *domain)
 	xmlNode *reboot = dom_child(domain, "on_reboot");
 	xmlNode *off = dom_child(domain, "on_poweroff"), *crash = dom_child(domain, "on_crash");
 
-	if (reboot && !is(reboot, "restart"))
+	if (reboot && !action_is(reboot, "restart"))
 		dom_set_text(reboot, "restart");
-	if (off && (is(off, "preserve") || is(off, "rename-restart")))
+	if (off && (action_is(off, "preserve") || action_is(off, "rename-restart")))
 		dom_set_text(off, "destroy");
-	if (crash && is(crash, "rename-restart"))
+	if (crash && action_is(crash, "rename-restart"))
 		dom_set_text(crash, "restart");
 }

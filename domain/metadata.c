@@ -24,7 +24,7 @@ static bool is_mark(const xmlNode *node)
 	       strcmp((const char *)node->name, "vm") == 0;
 }
 
-static int read_number(const xmlNode *mark, const char *name, uint64_t *ret)
+static int mark_read_number(const xmlNode *mark, const char *name, uint64_t *ret)
 {
 	const char *text = dom_attr(mark, name);
 
@@ -35,8 +35,8 @@ static int read_number(const xmlNode *mark, const char *name, uint64_t *ret)
 
 static int read_mark(const xmlNode *mark, struct domain_mark *ret)
 {
-	if (read_number(mark, "id", &ret->vm) < 0 ||
-	    read_number(mark, "generation", &ret->generation) < 0)
+	if (mark_read_number(mark, "id", &ret->vm) < 0 ||
+	    mark_read_number(mark, "generation", &ret->generation) < 0)
 		return -EBADMSG;
 	return 0;
 }
@@ -113,7 +113,7 @@ static xmlNode *metadata_element(xmlNode *domain)
 	return before ? dom_add_after(before, "metadata") : dom_add_first(domain, "metadata");
 }
 
-static xmlNode *add_mark(xmlNode *domain, uint64_t vm, uint64_t generation)
+static xmlNode *metadata_add_mark(xmlNode *domain, uint64_t vm, uint64_t generation)
 {
 	xmlNode *mark = dom_add_first(metadata_element(domain), "vm");
 	char number[24];
@@ -161,7 +161,7 @@ int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generat
 	lifecycle_for_start(root);
 	if (name)
 		set_name(root, name);
-	mark = add_mark(root, vm, generation);
+	mark = metadata_add_mark(root, vm, generation);
 	if (cpu && (cpu->host || *cpu->model))
 		cpu_give(root, mark, cpu);
 	if (cpu && *cpu->machine)

@@ -10,7 +10,7 @@
 
 enum { LETTERS = 26 };
 
-static const char *bus_of(const struct vm_template *fresh, size_t disk)
+static const char *template_disk_bus(const struct vm_template *fresh, size_t disk)
 {
 	return fresh->buses[disk] ? fresh->buses[disk] : fresh->virtio ? "virtio" : "sata";
 }
@@ -18,7 +18,7 @@ static const char *bus_of(const struct vm_template *fresh, size_t disk)
 /* The first letter of its name: "sda", also of SATA. */
 static char letter_of(const struct vm_template *fresh, size_t disk)
 {
-	const char *bus = bus_of(fresh, disk);
+	const char *bus = template_disk_bus(fresh, disk);
 
 	return strcmp(bus, "virtio") == 0 ? 'v' : strcmp(bus, "ide") == 0 ? 'h' : 's';
 }
@@ -39,7 +39,8 @@ void template_target(const struct vm_template *fresh, size_t disk, char ret[FRES
 }
 
 /* As the value of an attribute, or as a text. */
-static void put(struct buf *out, const char *before, const char *text, const char *after)
+static void xml_put_escaped(struct buf *out, const char *before, const char *text,
+			    const char *after)
 {
 	buf_append_str(out, before);
 	for (; *text; text++) {
@@ -58,9 +59,9 @@ static void put(struct buf *out, const char *before, const char *text, const cha
 static void put_machine(const struct vm_template *fresh, struct buf *out)
 {
 	buf_printf(out, "<domain type='%s'>\n", fresh->kvm ? "kvm" : "qemu");
-	put(out, "  <name>", fresh->name, "</name>\n");
+	xml_put_escaped(out, "  <name>", fresh->name, "</name>\n");
 	if (fresh->uuid && *fresh->uuid)
-		put(out, "  <uuid>", fresh->uuid, "</uuid>\n");
+		xml_put_escaped(out, "  <uuid>", fresh->uuid, "</uuid>\n");
 	/* virt-v2v reads it, too, and takes every unit for this one. */
 	buf_printf(out, "  <memory unit='KiB'>%" PRIu64 "</memory>\n", fresh->memory_mib * 1024);
 	buf_printf(out, "  <vcpu>%" PRIu32 "</vcpu>\n", fresh->vcpus);
@@ -72,7 +73,7 @@ static void put_machine(const struct vm_template *fresh, struct buf *out)
 		buf_append_str(out, "    <firmware>\n"
 				    "      <feature enabled='no' name='secure-boot'/>\n"
 				    "    </firmware>\n");
-		put(out, "    <nvram>", fresh->nvram, "</nvram>\n");
+		xml_put_escaped(out, "    <nvram>", fresh->nvram, "</nvram>\n");
 	}
 	/* By kind, for whoever puts disks in later. */
 	if (fresh->disks_n == 0)
@@ -105,8 +106,9 @@ static void put_disk(const struct vm_template *fresh, size_t disk, struct buf *o
 	buf_append_str(out, "    <disk type='file' device='disk'>\n");
 	buf_printf(out, "      <driver name='qemu' type='%s' cache='none'/>\n",
 		   fresh->disks[disk].format);
-	put(out, "      <source file='", fresh->disks[disk].path, "'/>\n");
-	buf_printf(out, "      <target dev='%s' bus='%s'/>\n", target, bus_of(fresh, disk));
+	xml_put_escaped(out, "      <source file='", fresh->disks[disk].path, "'/>\n");
+	buf_printf(out, "      <target dev='%s' bus='%s'/>\n", target,
+		   template_disk_bus(fresh, disk));
 	if (disk == 0)
 		buf_append_str(out, "      <boot order='1'/>\n");
 	buf_append_str(out, "    </disk>\n");
@@ -118,7 +120,7 @@ static void put_cdrom(const struct vm_template *fresh, struct buf *out)
 		return;
 	buf_append_str(out, "    <disk type='file' device='cdrom'>\n"
 			    "      <driver name='qemu' type='raw'/>\n");
-	put(out, "      <source file='", fresh->cdrom, "'/>\n");
+	xml_put_escaped(out, "      <source file='", fresh->cdrom, "'/>\n");
 	buf_append_str(out, "      <target dev='sda' bus='sata'/>\n"
 			    "      <readonly/>\n"
 			    "    </disk>\n");
@@ -143,8 +145,8 @@ static void put_nic(const struct vm_template *fresh, const struct template_nic *
 
 	buf_append_str(out, "    <interface type='bridge'>\n");
 	if (nic->mac && *nic->mac)
-		put(out, "      <mac address='", nic->mac, "'/>\n");
-	put(out, "      <source bridge='", nic->bridge, "'/>\n");
+		xml_put_escaped(out, "      <mac address='", nic->mac, "'/>\n");
+	xml_put_escaped(out, "      <source bridge='", nic->bridge, "'/>\n");
 	buf_printf(out, "      <model type='%s'/>\n", nic->model ? nic->model : usual);
 	if (nic->unplugged)
 		buf_append_str(out, "      <link state='down'/>\n");
@@ -163,7 +165,7 @@ static void put_network(const struct vm_template *fresh, struct buf *out)
 static void put_controllers(const struct vm_template *fresh, struct buf *out)
 {
 	for (size_t i = 0; i < fresh->disks_n; i++)
-		if (strcmp(bus_of(fresh, i), "scsi") == 0) {
+		if (strcmp(template_disk_bus(fresh, i), "scsi") == 0) {
 			buf_append_str(out, "    <controller type='scsi' model='virtio-scsi'/>\n");
 			return;
 		}

@@ -28,14 +28,14 @@ static void *sure_realloc(void *memory, size_t size)
 	return mem_resize(memory, size, 1);
 }
 
-static void *need(void *memory)
+static void *xml_need_memory(void *memory)
 {
 	if (!memory)
 		abort();
 	return memory;
 }
 
-static const xmlChar *x(const char *text)
+static const xmlChar *xml_chars(const char *text)
 {
 	return (const xmlChar *)text;
 }
@@ -84,9 +84,9 @@ static void first_error(void *parser, xmlError *error)
 }
 
 /* NULL with a sentence in why. */
-static xmlDoc *parse(const char *xml, size_t size, struct buf *why)
+static xmlDoc *xml_parse(const char *xml, size_t size, struct buf *why)
 {
-	xmlParserCtxt *parser = need(xmlNewParserCtxt());
+	xmlParserCtxt *parser = xml_need_memory(xmlNewParserCtxt());
 	xmlDoc *doc;
 
 	parser->_private = why;
@@ -129,7 +129,7 @@ static bool is_layout(const xmlNode *node, bool among_elements)
 }
 
 /* The space around a name or a number means nothing, nor does that around a description. */
-static void trim(xmlNode *text)
+static void xml_trim_text(xmlNode *text)
 {
 	const char *start = (const char *)text->content;
 	const char *first = start + strspn(start, SPACE);
@@ -144,7 +144,7 @@ static void trim(xmlNode *text)
 	}
 	if (n == strlen(start))
 		return;
-	trimmed = need(xmlStrndup(x(first), (int)n));
+	trimmed = xml_need_memory(xmlStrndup(xml_chars(first), (int)n));
 	xmlNodeSetContent(text, trimmed);
 	xmlFree(trimmed);
 }
@@ -165,13 +165,13 @@ void dom_tidy(xmlNode *element)
 	/* What a comment had parted is one text again, or its second half would be lost. */
 	for (xmlNode *node = element->children; node && node->next;) {
 		if (node->type == XML_TEXT_NODE && node->next->type == XML_TEXT_NODE)
-			need(xmlTextMerge(node, node->next));
+			xml_need_memory(xmlTextMerge(node, node->next));
 		else
 			node = node->next;
 	}
 	if (element->children && !element->children->next &&
 	    element->children->type == XML_TEXT_NODE)
-		trim(element->children);
+		xml_trim_text(element->children);
 }
 
 int dom_read_any(const char *xml, size_t size, size_t max, xmlDoc **ret, struct buf *why)
@@ -183,7 +183,7 @@ int dom_read_any(const char *xml, size_t size, size_t max, xmlDoc **ret, struct 
 	r = check_bytes(xml, size, max, why);
 	if (r < 0)
 		return r;
-	doc = parse(xml, size, why);
+	doc = xml_parse(xml, size, why);
 	if (!doc)
 		return -EBADMSG;
 	/* What is well-formed has one. */
@@ -218,7 +218,7 @@ void dom_free(xmlDoc *doc)
 
 void dom_write(xmlNode *element, struct buf *out)
 {
-	xmlBuffer *text = need(xmlBufferCreate());
+	xmlBuffer *text = xml_need_memory(xmlBufferCreate());
 
 	if (xmlNodeDump(text, element->doc, element, 0, 1) < 0)
 		abort();
@@ -231,7 +231,8 @@ void dom_write(xmlNode *element, struct buf *out)
 
 bool dom_is(const xmlNode *node, const char *name)
 {
-	return node->type == XML_ELEMENT_NODE && !node->ns && xmlStrEqual(node->name, x(name));
+	return node->type == XML_ELEMENT_NODE && !node->ns &&
+	       xmlStrEqual(node->name, xml_chars(name));
 }
 
 static xmlNode *first_named(xmlNode *node, const char *name)
@@ -269,7 +270,7 @@ xmlNode *dom_element_next(const xmlNode *node)
 }
 
 /* Without entities a value or a text is one node; reading merged what was split. */
-static const char *content(const xmlNode *child)
+static const char *xml_node_content(const xmlNode *child)
 {
 	return child && is_text(child) && child->content ? (const char *)child->content : "";
 }
@@ -281,14 +282,14 @@ const char *dom_attr(const xmlNode *node, const char *name)
 	if (!node)
 		return NULL;
 	for (attr = node->properties; attr; attr = attr->next)
-		if (!attr->ns && xmlStrEqual(attr->name, x(name)))
-			return content(attr->children);
+		if (!attr->ns && xmlStrEqual(attr->name, xml_chars(name)))
+			return xml_node_content(attr->children);
 	return NULL;
 }
 
 const char *dom_text(const xmlNode *node)
 {
-	return content(node ? node->children : NULL);
+	return xml_node_content(node ? node->children : NULL);
 }
 
 const char *dom_of(const xmlNode *parent, const char *child, const char *name)
@@ -307,17 +308,17 @@ bool dom_attr_is(const xmlNode *node, const char *name, const char *value)
 
 void dom_set_attr(xmlNode *node, const char *name, const char *value)
 {
-	need(xmlSetNsProp(node, NULL, x(name), x(value)));
+	xml_need_memory(xmlSetNsProp(node, NULL, xml_chars(name), xml_chars(value)));
 }
 
 void dom_drop_attr(xmlNode *node, const char *name)
 {
-	xmlUnsetNsProp(node, NULL, x(name));
+	xmlUnsetNsProp(node, NULL, xml_chars(name));
 }
 
 void dom_set_text(xmlNode *node, const char *text)
 {
-	xmlChar *escaped = need(xmlEncodeSpecialChars(node->doc, x(text)));
+	xmlChar *escaped = xml_need_memory(xmlEncodeSpecialChars(node->doc, xml_chars(text)));
 
 	xmlNodeSetContent(node, escaped);
 	xmlFree(escaped);
@@ -325,38 +326,38 @@ void dom_set_text(xmlNode *node, const char *text)
 
 xmlNode *dom_add_first(xmlNode *parent, const char *name)
 {
-	xmlNode *node = need(xmlNewDocNode(parent->doc, NULL, x(name), NULL));
+	xmlNode *node = xml_need_memory(xmlNewDocNode(parent->doc, NULL, xml_chars(name), NULL));
 
 	if (parent->children)
-		return need(xmlAddPrevSibling(parent->children, node));
-	return need(xmlAddChild(parent, node));
+		return xml_need_memory(xmlAddPrevSibling(parent->children, node));
+	return xml_need_memory(xmlAddChild(parent, node));
 }
 
 xmlNode *dom_add_after(xmlNode *sibling, const char *name)
 {
-	xmlNode *node = need(xmlNewDocNode(sibling->doc, NULL, x(name), NULL));
+	xmlNode *node = xml_need_memory(xmlNewDocNode(sibling->doc, NULL, xml_chars(name), NULL));
 
-	return need(xmlAddNextSibling(sibling, node));
+	return xml_need_memory(xmlAddNextSibling(sibling, node));
 }
 
-static xmlNode *copy(const xmlNode *node, xmlDoc *doc)
+static xmlNode *xml_copy_node(const xmlNode *node, xmlDoc *doc)
 {
-	return need(xmlDocCopyNode((xmlNode *)node, doc, 1));
+	return xml_need_memory(xmlDocCopyNode((xmlNode *)node, doc, 1));
 }
 
 xmlNode *dom_copy_into(xmlNode *parent, const xmlNode *node)
 {
-	return need(xmlAddChild(parent, copy(node, parent->doc)));
+	return xml_need_memory(xmlAddChild(parent, xml_copy_node(node, parent->doc)));
 }
 
 xmlNode *dom_copy_after(xmlNode *sibling, const xmlNode *node)
 {
-	return need(xmlAddNextSibling(sibling, copy(node, sibling->doc)));
+	return xml_need_memory(xmlAddNextSibling(sibling, xml_copy_node(node, sibling->doc)));
 }
 
 void dom_set_namespace(xmlNode *node, const char *prefix, const char *href)
 {
-	xmlSetNs(node, need(xmlNewNs(node, x(href), x(prefix))));
+	xmlSetNs(node, xml_need_memory(xmlNewNs(node, xml_chars(href), xml_chars(prefix))));
 }
 
 void dom_drop(xmlNode *node)
