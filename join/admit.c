@@ -14,10 +14,10 @@ struct answer {
 	size_t size;
 };
 
-static bool refuse(const struct answer *answer, const char *format, ...)
+static bool admit_refuse(const struct answer *answer, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-static bool refuse(const struct answer *answer, const char *format, ...)
+static bool admit_refuse(const struct answer *answer, const char *format, ...)
 {
 	va_list args;
 
@@ -42,16 +42,18 @@ static bool speaks_as_we(const struct join_request *applicant, const struct admi
 {
 	if (applicant->protocol_max < cluster->protocol_min ||
 	    applicant->protocol_min > cluster->protocol_max)
-		return refuse(answer,
-			      "clusterd %s here and clusterd %s of the cluster have no protocol in "
-			      "common: install the version of the cluster here",
-			      applicant->version, cluster->version);
+		return admit_refuse(
+			answer,
+			"clusterd %s here and clusterd %s of the cluster have no protocol in "
+			"common: install the version of the cluster here",
+			applicant->version, cluster->version);
 	if (applicant->feature_max < cluster->feature_level)
-		return refuse(answer,
-			      "clusterd %s here knows feature levels up to %u, and cluster %s is "
-			      "at level %u: install clusterd %s here",
-			      applicant->version, (unsigned)applicant->feature_max, cluster->name,
-			      (unsigned)cluster->feature_level, cluster->version);
+		return admit_refuse(
+			answer,
+			"clusterd %s here knows feature levels up to %u, and cluster %s is "
+			"at level %u: install clusterd %s here",
+			applicant->version, (unsigned)applicant->feature_max, cluster->name,
+			(unsigned)cluster->feature_level, cluster->version);
 	return true;
 }
 
@@ -59,22 +61,25 @@ static bool is_sound(const struct join_request *applicant, const struct admit_cl
 		     const struct answer *answer)
 {
 	if (!text_valid_name(applicant->name, NAME_MAX_BYTES))
-		return refuse(answer,
-			      "'%.100s' is no name for a node: give --name with letters, digits, "
-			      "'.', '_' and '-'",
-			      applicant->name);
+		return admit_refuse(
+			answer,
+			"'%.100s' is no name for a node: give --name with letters, digits, "
+			"'.', '_' and '-'",
+			applicant->name);
 	for (size_t i = 0; i < applicant->links_n; i++)
 		if (!text_valid_address(applicant->links[i]) ||
 		    text_address_flaw(applicant->links[i]))
-			return refuse(answer,
-				      "other nodes cannot reach this one by the address %.100s: "
-				      "give --link with one that they can",
-				      applicant->links[i]);
+			return admit_refuse(
+				answer,
+				"other nodes cannot reach this one by the address %.100s: "
+				"give --link with one that they can",
+				applicant->links[i]);
 	if (applicant->links_n < cluster->links_n || applicant->links_n == 0)
-		return refuse(answer,
-			      "the nodes of cluster %s have %zu links each, and this one would "
-			      "have %zu: give --link for each",
-			      cluster->name, cluster->links_n, applicant->links_n);
+		return admit_refuse(
+			answer,
+			"the nodes of cluster %s have %zu links each, and this one would "
+			"have %zu: give --link for each",
+			cluster->name, cluster->links_n, applicant->links_n);
 	return true;
 }
 
@@ -91,7 +96,7 @@ static bool has_their_family(const struct join_request *applicant,
 
 	for (size_t i = 0; other && i < other->links_n && i < applicant->links_n; i++)
 		if (is_ipv6(applicant->links[i]) != is_ipv6(other->links[i]))
-			return refuse(
+			return admit_refuse(
 				answer,
 				"%s cannot be on one link with %s of node %s: give --link with "
 				"an %s address",
@@ -125,19 +130,20 @@ static bool has_their_network(const struct join_request *applicant,
 	for (size_t i = 0; i < applicant->addresses_n; i++)
 		if (text_in_network(applicant->addresses[i], cluster->network))
 			return true;
-	return refuse(answer,
-		      "guests of cluster %s move by the network %s (migration.network), and this "
-		      "machine has no address there: give it one; or, if it is to be a witness, "
-		      "first add it there as one: clusterctl node add %s --address %s%s%s%s%s "
-		      "--witness",
-		      cluster->name, cluster->network, applicant->name, applicant->links[0],
-		      has_two ? " --link " : "", has_two ? applicant->links[0] : "",
-		      has_two ? " --link " : "", has_two ? applicant->links[1] : "");
+	return admit_refuse(
+		answer,
+		"guests of cluster %s move by the network %s (migration.network), and this "
+		"machine has no address there: give it one; or, if it is to be a witness, "
+		"first add it there as one: clusterctl node add %s --address %s%s%s%s%s "
+		"--witness",
+		cluster->name, cluster->network, applicant->name, applicant->links[0],
+		has_two ? " --link " : "", has_two ? applicant->links[0] : "",
+		has_two ? " --link " : "", has_two ? applicant->links[1] : "");
 }
 
 /* ---- who there is ---- */
 
-static bool has_address(const struct admit_node *node, const char *address)
+static bool node_has_address(const struct admit_node *node, const char *address)
 {
 	if (text_same_address(node->address, address))
 		return true;
@@ -159,7 +165,7 @@ static const struct admit_node *node_at(const struct join_request *applicant,
 	for (size_t i = 0; i < cluster->nodes_n; i++)
 		for (size_t j = 0; j < applicant->links_n; j++)
 			if (!gives_way(applicant, &cluster->nodes[i]) &&
-			    has_address(&cluster->nodes[i], applicant->links[j])) {
+			    node_has_address(&cluster->nodes[i], applicant->links[j])) {
 				*ret_link = applicant->links[j];
 				return &cluster->nodes[i];
 			}
@@ -167,7 +173,7 @@ static const struct admit_node *node_at(const struct join_request *applicant,
 }
 
 /* As it was added, be it by this token, by one before, or by hand. */
-static bool is_same(const struct join_request *applicant, const struct admit_node *node)
+static bool applicant_is_node(const struct join_request *applicant, const struct admit_node *node)
 {
 	if (strcmp(node->name, applicant->name) != 0 ||
 	    !text_same_address(node->address, applicant->links[0]) ||
@@ -179,19 +185,20 @@ static bool is_same(const struct join_request *applicant, const struct admit_nod
 	return true;
 }
 
-static bool is_free(const struct join_request *applicant, const struct admit_cluster *cluster,
-		    const struct answer *answer)
+static bool applicant_is_unique(const struct join_request *applicant,
+				const struct admit_cluster *cluster, const struct answer *answer)
 {
 	const struct admit_node *node = node_called(cluster, applicant->name);
 	const char *link = NULL;
 
 	if (*applicant->replaces && !node_called(cluster, applicant->replaces))
-		return refuse(answer,
-			      "cluster %s has no node %.100s whose place this one could take: "
-			      "clusterctl node list there shows all",
-			      cluster->name, applicant->replaces);
+		return admit_refuse(
+			answer,
+			"cluster %s has no node %.100s whose place this one could take: "
+			"clusterctl node list there shows all",
+			cluster->name, applicant->replaces);
 	if (node && !gives_way(applicant, node))
-		return refuse(
+		return admit_refuse(
 			answer,
 			"cluster %s has a node %s already, at %s: give this one another --name, "
 			"or, if that one is gone for good and this one takes its place, --replace "
@@ -199,14 +206,15 @@ static bool is_free(const struct join_request *applicant, const struct admit_clu
 			cluster->name, node->name, node->address, node->name);
 	node = node_at(applicant, cluster, &link);
 	if (node)
-		return refuse(answer,
-			      "%s is the address of node %s of cluster %s: give --link with one of "
-			      "this machine's own, or, if %s is gone for good and this one takes "
-			      "its place, --replace %s",
-			      link, node->name, cluster->name, node->name, node->name);
+		return admit_refuse(
+			answer,
+			"%s is the address of node %s of cluster %s: give --link with one of "
+			"this machine's own, or, if %s is gone for good and this one takes "
+			"its place, --replace %s",
+			link, node->name, cluster->name, node->name, node->name);
 	if (cluster->nodes_n >= NODES_MAX)
-		return refuse(answer, "cluster %s is full: it has %zu nodes", cluster->name,
-			      cluster->nodes_n);
+		return admit_refuse(answer, "cluster %s is full: it has %zu nodes", cluster->name,
+				    cluster->nodes_n);
 	return true;
 }
 
@@ -223,17 +231,18 @@ enum admission admit(const struct join_request *applicant, const struct admit_cl
 		const struct admit_node *node = &cluster->nodes[i];
 		bool known = applicant->known_as == node->id;
 
-		if (is_same(applicant, node) && (known || node->fresh)) {
+		if (applicant_is_node(applicant, node) && (known || node->fresh)) {
 			*ret_id = node->id;
 			return ADMIT_AGAIN;
 		}
 		if (known) {
-			refuse(&answer,
-			       "this machine was added as %s at %s by the same token: join with "
-			       "that name and its links, or clusterctl node remove %s there first",
-			       node->name, node->address, node->name);
+			admit_refuse(
+				&answer,
+				"this machine was added as %s at %s by the same token: join with "
+				"that name and its links, or clusterctl node remove %s there first",
+				node->name, node->address, node->name);
 			return ADMIT_NO;
 		}
 	}
-	return is_free(applicant, cluster, &answer) ? ADMIT_NEW : ADMIT_NO;
+	return applicant_is_unique(applicant, cluster, &answer) ? ADMIT_NEW : ADMIT_NO;
 }

@@ -33,7 +33,7 @@ void token_write(const struct token *token, char ret[TOKEN_TEXT_SIZE])
 }
 
 /* -1: none of ours. Capitals are fine, for tokens that were written down. */
-static int value_of(char letter)
+static int token_letter_value(char letter)
 {
 	const char *at;
 
@@ -52,7 +52,7 @@ int token_read(const char *text, struct token *ret)
 	if (strnlen(text, TOKEN_TEXT_SIZE) != TOKEN_TEXT_SIZE - 1)
 		return -EINVAL;
 	for (; *text; text++) {
-		int value = value_of(*text);
+		int value = token_letter_value(*text);
 
 		if (value < 0)
 			return -EINVAL;

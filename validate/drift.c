@@ -100,14 +100,14 @@ static bool is_as_much(const char *then, const char *now)
 	return (a > b ? a - b : b - a) * 100 <= (a > b ? a : b);
 }
 
-static bool is_same(const struct trait *trait, const char *then, const char *now)
+static bool trait_is_same(const struct trait *trait, const char *then, const char *now)
 {
 	return strcmp(then, now) == 0 || (trait->way == AMOUNT && is_as_much(then, now));
 }
 
 /* There may be several of one kind, like the ports of a card: one of them was so then. */
-static const struct finding *find(const struct findings *then, const struct finding *now,
-				  const struct trait *trait)
+static const struct finding *baseline_find(const struct findings *then, const struct finding *now,
+					   const struct trait *trait)
 {
 	const struct finding *found = NULL;
 
@@ -116,14 +116,14 @@ static const struct finding *find(const struct findings *then, const struct find
 
 		if (strcmp(one->name, now->name) != 0 || strcmp(one->of, now->of) != 0)
 			continue;
-		if (is_same(trait, one->value, now->value))
+		if (trait_is_same(trait, one->value, now->value))
 			return one;
 		found = one;
 	}
 	return found;
 }
 
-static bool is_well(const struct finding *finding)
+static bool finding_is_well(const struct finding *finding)
 {
 	return strcmp(finding->value, "yes") == 0;
 }
@@ -134,7 +134,8 @@ static bool is_less(const char *a, const char *b)
 }
 
 /* What all differences of one thing begin with. */
-static void begin(struct buf *words, const struct trait *trait, const struct finding *finding)
+static void drift_begin_text(struct buf *words, const struct trait *trait,
+			     const struct finding *finding)
 {
 	buf_append_str(words, trait->what);
 	if (*finding->of)
@@ -147,18 +148,18 @@ static void tell_value(const struct trait *trait, const struct finding *then,
 {
 	_cleanup_(buf_free) struct buf words = { 0 };
 
-	if (is_same(trait, then->value, now->value) || is_well(now))
+	if (trait_is_same(trait, then->value, now->value) || finding_is_well(now))
 		return;
 	if (trait->way == AMOUNT) {
 		findings_add(changes, trait->finding, "", "%s: %s than %.70s", trait->what,
 			     is_less(now->value, then->value) ? "less" : "more", then->value);
 		return;
 	}
-	begin(&words, trait, now);
-	if (*now->of || is_well(then))
+	drift_begin_text(&words, trait, now);
+	if (*now->of || finding_is_well(then))
 		buf_append_byte(&words, ':');
 	buf_printf(&words, " %.70s", now->value);
-	if (!is_well(then))
+	if (!finding_is_well(then))
 		buf_printf(&words, " (was %.70s)", then->value);
 	findings_add(changes, trait->finding, now->of, "%s", buf_str(&words));
 }
@@ -169,7 +170,7 @@ void drift_compare(const struct findings *then, const struct findings *now,
 	for (size_t i = 0; i < now->n; i++) {
 		const struct finding *is = &now->items[i];
 		const struct trait *trait = trait_of(is->name);
-		const struct finding *was = trait ? find(then, is, trait) : NULL;
+		const struct finding *was = trait ? baseline_find(then, is, trait) : NULL;
 
 		if (!was)
 			continue;
@@ -183,7 +184,7 @@ void drift_compare(const struct findings *then, const struct findings *now,
 	}
 }
 
-static bool is_known(const struct findings *now, const struct finding *finding)
+static bool finding_is_known(const struct findings *now, const struct finding *finding)
 {
 	for (size_t i = 0; i < now->n; i++)
 		if (strcmp(now->items[i].name, finding->name) == 0 &&
@@ -198,9 +199,9 @@ bool drift_is_open(const struct findings *then, const struct findings *now, cons
 		_cleanup_(buf_free) struct buf words = { 0 };
 		const struct trait *trait = trait_of(then->items[i].name);
 
-		if (!trait || is_known(now, &then->items[i]))
+		if (!trait || finding_is_known(now, &then->items[i]))
 			continue;
-		begin(&words, trait, &then->items[i]);
+		drift_begin_text(&words, trait, &then->items[i]);
 		if (strncmp(change, buf_str(&words), words.len) == 0 &&
 		    (change[words.len] == ' ' || change[words.len] == ':'))
 			return true;

@@ -100,17 +100,18 @@ static bool is_open(enum reservation_result result)
 }
 
 /* Nor does a LUN that is not to be touched say anything of the array. */
-static bool says(const struct reservation_answer *answer)
+static bool answer_is_conclusive(const struct reservation_answer *answer)
 {
 	return !is_open(answer->result) && answer->result != EXERCISE_UNFIT;
 }
 
-static void blame(const struct reservation_script *exercise, const struct turn *turn, unsigned i,
-		  const struct reservation_answer *answer, struct reservation_script_end *end)
+static void test_blame(const struct reservation_script *exercise, const struct turn *turn,
+		       unsigned i, const struct reservation_answer *answer,
+		       struct reservation_script_end *end)
 {
 	const char *name = exercise->names[i];
 
-	end->result = says(answer) ? EXERCISE_FAILED : answer->result;
+	end->result = answer_is_conclusive(answer) ? EXERCISE_FAILED : answer->result;
 	if (answer->result == EXERCISE_SILENT)
 		snprintf(end->why, sizeof(end->why), "%s gave no answer in time (%s)%s%s", name,
 			 turn->what, *answer->why ? ": " : "", answer->why);
@@ -125,7 +126,7 @@ static void blame(const struct reservation_script *exercise, const struct turn *
 }
 
 /* To see what is on a LUN takes a busy node a while. It changes nothing: so ask again. */
-static bool is_late(const struct turn *turn, const struct reservation_answer now[2])
+static bool turn_is_late(const struct turn *turn, const struct reservation_answer now[2])
 {
 	if (strcmp(turn->what, "look") != 0)
 		return false;
@@ -143,15 +144,16 @@ static bool take_turn(const struct reservation_script *exercise, const struct tu
 	do {
 		memset(now, 0, sizeof(now));
 		exercise->act(exercise->context, turn->what, turn->who, now);
-	} while (is_late(turn, now) && ++looks < LOOKS);
+	} while (turn_is_late(turn, now) && ++looks < LOOKS);
 	/* One that says nothing of the array makes what the other one says worth nothing, too. */
 	for (int is_said = 0; is_said < 2; is_said++) {
 		for (unsigned i = 0; i < 2 && is_good; i++) {
 			if (!(turn->who >> i & 1))
 				continue;
-			is_good = is_said ? is_as_wanted(turn, i, now, last) : says(&now[i]);
+			is_good = is_said ? is_as_wanted(turn, i, now, last)
+					  : answer_is_conclusive(&now[i]);
 			if (!is_good)
-				blame(exercise, turn, i, &now[i], end);
+				test_blame(exercise, turn, i, &now[i], end);
 		}
 	}
 	for (unsigned i = 0; i < 2; i++) {

@@ -15,15 +15,15 @@ enum { WORDS_SHOWN = 8, LINKS = 8 };
 
 /* ---------------------------------------------------------------- saying */
 
-static void note(struct check_verdict *verdict, enum check_result result)
+static void verdict_note(struct check_verdict *verdict, enum check_result result)
 {
 	if (result > verdict->result)
 		verdict->result = result;
 }
 
-static void say(struct check_verdict *verdict, const char *format, ...)
+static void verdict_append(struct check_verdict *verdict, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-static void say(struct check_verdict *verdict, const char *format, ...)
+static void verdict_append(struct check_verdict *verdict, const char *format, ...)
 {
 	va_list args;
 
@@ -34,15 +34,15 @@ static void say(struct check_verdict *verdict, const char *format, ...)
 	va_end(args);
 }
 
-static void blame(struct check_verdict *verdict, enum check_result result, size_t node)
+static void verdict_blame(struct check_verdict *verdict, enum check_result result, size_t node)
 {
-	note(verdict, result);
+	verdict_note(verdict, result);
 	if (result > CHECK_PASS)
 		verdict->nodes[result] |= BIT(node);
 }
 
 /* "n1, n2" */
-static void add_names(struct buf *out, const struct cluster_facts *site, uint64_t nodes)
+static void append_node_names(struct buf *out, const struct cluster_facts *site, uint64_t nodes)
 {
 	const char *between = "";
 
@@ -67,7 +67,8 @@ struct walk {
 	const struct finding *finding;
 };
 
-static bool walk(const struct check *check, const struct cluster_facts *site, struct walk *at)
+static bool check_next_finding(const struct check *check, const struct cluster_facts *site,
+			       struct walk *at)
 {
 	for (; at->node < site->nodes_n; at->node++, at->next = 0) {
 		const struct node_findings *node = &site->nodes[at->node];
@@ -96,7 +97,7 @@ static size_t group_up(const struct check *check, const struct cluster_facts *si
 	struct walk at = { 0 };
 	size_t n = 0, i;
 
-	while (walk(check, site, &at)) {
+	while (check_next_finding(check, site, &at)) {
 		for (i = 0; i < n; i++)
 			if (strcmp(groups[i].of, at.finding->of) == 0 &&
 			    strcmp(groups[i].value, at.finding->value) == 0)
@@ -113,19 +114,19 @@ static size_t group_up(const struct check *check, const struct cluster_facts *si
 
 /* ---------------------------------------------------------------- of each node by itself */
 
-static void accuse(const struct check *check, const struct cluster_facts *site,
-		   const struct group *group, enum check_result result,
-		   struct check_verdict *verdict)
+static void verdict_blame_group(const struct check *check, const struct cluster_facts *site,
+				const struct group *group, enum check_result result,
+				struct check_verdict *verdict)
 {
 	_cleanup_(buf_free) struct buf names = { 0 };
 
-	note(verdict, result);
+	verdict_note(verdict, result);
 	if (result <= CHECK_PASS)
 		return;
 	verdict->nodes[result] |= group->nodes;
-	add_names(&names, site, group->nodes);
-	say(verdict, "%s: %s%s%s%s", buf_str(&names), group->of, *group->of ? ": " : "",
-	    group->value, unit_of(check));
+	append_node_names(&names, site, group->nodes);
+	verdict_append(verdict, "%s: %s%s%s%s", buf_str(&names), group->of, *group->of ? ": " : "",
+		       group->value, unit_of(check));
 }
 
 void judge_trouble(const struct check *check, const struct cluster_facts *site,
@@ -135,8 +136,9 @@ void judge_trouble(const struct check *check, const struct cluster_facts *site,
 	size_t n = group_up(check, site, &groups);
 
 	for (size_t i = 0; i < n; i++)
-		accuse(check, site, &groups[i],
-		       strcmp(groups[i].value, "yes") == 0 ? CHECK_PASS : check->level, verdict);
+		verdict_blame_group(check, site, &groups[i],
+				    strcmp(groups[i].value, "yes") == 0 ? CHECK_PASS : check->level,
+				    verdict);
 }
 
 static void judge_number(const struct check *check, const struct cluster_facts *site, bool is_most,
@@ -152,8 +154,11 @@ static void judge_number(const struct check *check, const struct cluster_facts *
 		bool warns = check->warn && (is_most ? number >= check->warn
 						     : number <= check->warn);
 
-		accuse(check, site, &groups[i],
-		       fails ? CHECK_FAIL : warns ? CHECK_WARN : CHECK_PASS, verdict);
+		verdict_blame_group(check, site, &groups[i],
+				    fails   ? CHECK_FAIL
+				    : warns ? CHECK_WARN
+					    : CHECK_PASS,
+				    verdict);
 	}
 }
 
@@ -175,9 +180,9 @@ void judge_speed(const struct check *check, const struct cluster_facts *site,
 	judge_number(check, site, false, verdict);
 	if (verdict->result != CHECK_PASS)
 		return;
-	for (struct walk at = { 0 }; walk(check, site, &at);)
-		say(verdict, "%s to %s: %s%s", site->nodes[at.node].name, at.finding->of,
-		    at.finding->value, unit_of(check));
+	for (struct walk at = { 0 }; check_next_finding(check, site, &at);)
+		verdict_append(verdict, "%s to %s: %s%s", site->nodes[at.node].name, at.finding->of,
+			       at.finding->value, unit_of(check));
 }
 
 void judge_tried(const struct check *check, const struct cluster_facts *site,
@@ -194,16 +199,17 @@ void judge_tried(const struct check *check, const struct cluster_facts *site,
 		bool is_date = *groups[i].value >= '0' && *groups[i].value <= '9';
 
 		others &= ~groups[i].nodes;
-		accuse(check, site, &groups[i], is_date ? CHECK_PASS : check->level, verdict);
+		verdict_blame_group(check, site, &groups[i], is_date ? CHECK_PASS : check->level,
+				    verdict);
 	}
 	if (verdict->result != CHECK_PASS)
 		return;
-	for (struct walk at = { 0 }; walk(check, site, &at);)
-		say(verdict, "%s: %s%s%s", site->nodes[at.node].name, at.finding->of,
-		    *at.finding->of ? " " : "", at.finding->value);
-	add_names(&names, site, others);
+	for (struct walk at = { 0 }; check_next_finding(check, site, &at);)
+		verdict_append(verdict, "%s: %s%s%s", site->nodes[at.node].name, at.finding->of,
+			       *at.finding->of ? " " : "", at.finding->value);
+	append_node_names(&names, site, others);
 	if (others)
-		say(verdict, "never tried: %s", buf_str(&names));
+		verdict_append(verdict, "never tried: %s", buf_str(&names));
 }
 
 /* ---------------------------------------------------------------- of nodes beside each other */
@@ -243,13 +249,13 @@ static void say_group(const struct cluster_facts *site, const struct check *chec
 {
 	_cleanup_(buf_free) struct buf names = { 0 };
 
-	add_names(&names, site, group->nodes);
-	say(verdict, "%s%s%s%s on %s", group->of, *group->of ? ": " : "", group->value,
-	    unit_of(check), buf_str(&names));
+	append_node_names(&names, site, group->nodes);
+	verdict_append(verdict, "%s%s%s%s on %s", group->of, *group->of ? ": " : "", group->value,
+		       unit_of(check), buf_str(&names));
 }
 
 /* The nodes that the check is about. */
-static uint64_t nodes_of(const struct check *check, const struct cluster_facts *site)
+static uint64_t check_nodes(const struct check *check, const struct cluster_facts *site)
 {
 	uint64_t nodes = 0;
 
@@ -266,18 +272,18 @@ void judge_same(const struct check *check, const struct cluster_facts *site,
 	size_t n = group_up(check, site, &groups);
 
 	for (size_t i = 0; i < n; i++) {
-		note(verdict, CHECK_PASS);
+		verdict_note(verdict, CHECK_PASS);
 		/* A machine may have two cards of a kind that differ, if all machines have. */
 		if (groups[i].nodes == owners_of(groups, n, groups[i].of))
 			continue;
-		note(verdict, check->level);
+		verdict_note(verdict, check->level);
 		if (check->level > CHECK_PASS)
 			verdict->nodes[check->level] |= odd_ones(groups, n, groups[i].of);
 		say_group(site, check, &groups[i], verdict);
 	}
-	if (n == 1 && groups[0].nodes == nodes_of(check, site))
-		say(verdict, "%s%s%s%s", groups[0].of, *groups[0].of ? ": " : "", groups[0].value,
-		    unit_of(check));
+	if (n == 1 && groups[0].nodes == check_nodes(check, site))
+		verdict_append(verdict, "%s%s%s%s", groups[0].of, *groups[0].of ? ": " : "",
+			       groups[0].value, unit_of(check));
 	else if (n == 1)
 		say_group(site, check, &groups[0], verdict);
 }
@@ -291,11 +297,12 @@ void judge_distinct(const struct check *check, const struct cluster_facts *site,
 	for (size_t i = 0; i < n; i++) {
 		bool is_shared = groups[i].nodes & (groups[i].nodes - 1);
 
-		accuse(check, site, &groups[i], is_shared ? check->level : CHECK_PASS, verdict);
+		verdict_blame_group(check, site, &groups[i], is_shared ? check->level : CHECK_PASS,
+				    verdict);
 	}
 }
 
-static bool has_word(const char *set, const char *word, size_t len)
+static bool set_has_word(const char *set, const char *word, size_t len)
 {
 	for (const char *at = set; *at; at += strspn(at, " ")) {
 		size_t here = strcspn(at, " ");
@@ -308,12 +315,12 @@ static bool has_word(const char *set, const char *word, size_t len)
 }
 
 /* Adds words that the others have and this one lacks, each only once. */
-static size_t add_missing(const char *own, const char *theirs, struct buf *out, size_t n)
+static size_t append_missing_words(const char *own, const char *theirs, struct buf *out, size_t n)
 {
 	for (const char *at = theirs; *at; at += strspn(at, " ")) {
 		size_t len = strcspn(at, " ");
 
-		if (!has_word(own, at, len) && !has_word(buf_str(out), at, len)) {
+		if (!set_has_word(own, at, len) && !set_has_word(buf_str(out), at, len)) {
 			buf_append_str(out, out->len ? " " : "");
 			buf_append(out, at, len);
 			n++;
@@ -334,27 +341,29 @@ void judge_set(const struct check *check, const struct cluster_facts *site,
 
 		if (!own || (check->of_hosts && site->nodes[i].is_witness))
 			continue;
-		note(verdict, CHECK_PASS);
+		verdict_note(verdict, CHECK_PASS);
 		for (size_t k = 0; k < site->nodes_n; k++) {
 			const char *theirs =
 				findings_value(&site->nodes[k].findings, check->finding);
 
 			if (theirs && !(check->of_hosts && site->nodes[k].is_witness))
-				n = add_missing(own, theirs, &missing, n);
+				n = append_missing_words(own, theirs, &missing, n);
 		}
 		if (!n)
 			continue;
-		blame(verdict, check->level, i);
+		verdict_blame(verdict, check->level, i);
 		if (n > WORDS_SHOWN)
-			say(verdict, "%s lacks %zu that others have", site->nodes[i].name, n);
+			verdict_append(verdict, "%s lacks %zu that others have",
+				       site->nodes[i].name, n);
 		else
-			say(verdict, "%s lacks %s", site->nodes[i].name, buf_str(&missing));
+			verdict_append(verdict, "%s lacks %s", site->nodes[i].name,
+				       buf_str(&missing));
 	}
 }
 
 /* ---------------------------------------------------------------- clocks */
 
-static int compare(const void *a, const void *b)
+static int numbers_compare(const void *a, const void *b)
 {
 	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
@@ -369,24 +378,25 @@ void judge_clock(const struct check *check, const struct cluster_facts *site,
 	struct walk at = { 0 };
 	size_t n = 0;
 
-	while (n < SITE_NODES_MAX && walk(check, site, &at))
+	while (n < SITE_NODES_MAX && check_next_finding(check, site, &at))
 		clocks[n++] = strtoull(at.finding->value, NULL, 10);
 	if (n < 2)
 		return;
-	qsort(clocks, n, sizeof(*clocks), compare);
-	note(verdict, CHECK_PASS);
+	qsort(clocks, n, sizeof(*clocks), numbers_compare);
+	verdict_note(verdict, CHECK_PASS);
 	low = clocks[(n - 1) / 2];
 	high = clocks[n / 2];
-	for (at = (struct walk){ 0 }; walk(check, site, &at);) {
+	for (at = (struct walk){ 0 }; check_next_finding(check, site, &at);) {
 		uint64_t clock = strtoull(at.finding->value, NULL, 10);
 		uint64_t from = clock > low ? low : high;
 		uint64_t off = clock > from ? clock - from : from - clock;
 
 		if (off < check->warn)
 			continue;
-		blame(verdict, off >= check->fail ? CHECK_FAIL : CHECK_WARN, at.node);
-		say(verdict, "%s is %" PRIu64 ".%" PRIu64 " s %s", site->nodes[at.node].name,
-		    off / 1000, off / 100 % 10, clock > from ? "ahead" : "behind");
+		verdict_blame(verdict, off >= check->fail ? CHECK_FAIL : CHECK_WARN, at.node);
+		verdict_append(verdict, "%s is %" PRIu64 ".%" PRIu64 " s %s",
+			       site->nodes[at.node].name, off / 1000, off / 100 % 10,
+			       clock > from ? "ahead" : "behind");
 	}
 }
 
@@ -398,7 +408,7 @@ void judge_kvm(const struct check *check, const struct cluster_facts *site,
 	uint64_t with = 0, without = 0;
 	struct walk at = { 0 };
 
-	while (walk(check, site, &at))
+	while (check_next_finding(check, site, &at))
 		*(strcmp(at.finding->value, "yes") == 0 ? &with : &without) |= BIT(at.node);
 	if (!with && !without)
 		return;
@@ -406,7 +416,7 @@ void judge_kvm(const struct check *check, const struct cluster_facts *site,
 	verdict->nodes[verdict->result] = without;
 	if (!without)
 		return;
-	add_names(&verdict->detail, site, without);
+	append_node_names(&verdict->detail, site, without);
 	buf_append_str(&verdict->detail, ": no KVM, so guests are emulated, which is very slow");
 }
 
@@ -415,17 +425,17 @@ void judge_autostart(const struct check *check, const struct cluster_facts *site
 {
 	struct walk at = { 0 };
 
-	note(verdict, CHECK_PASS);
-	while (walk(check, site, &at)) {
+	verdict_note(verdict, CHECK_PASS);
+	while (check_next_finding(check, site, &at)) {
 		for (size_t i = 0; i < site->findings.n; i++) {
 			const struct finding *vm = &site->findings.items[i];
 
 			if (strcmp(vm->name, "vm") != 0 ||
 			    strcmp(vm->value, at.finding->value) != 0)
 				continue;
-			blame(verdict, check->level, at.node);
-			say(verdict, "%s: libvirt starts %s at boot", site->nodes[at.node].name,
-			    vm->value);
+			verdict_blame(verdict, check->level, at.node);
+			verdict_append(verdict, "%s: libvirt starts %s at boot",
+				       site->nodes[at.node].name, vm->value);
 		}
 	}
 }
@@ -457,11 +467,11 @@ void judge_proofs(const struct check *check, const struct cluster_facts *site,
 			only = findings->items[k].of;
 			n++;
 		}
-		blame(verdict, n == 0 ? CHECK_FAIL : n == 1 ? CHECK_WARN : CHECK_PASS, i);
+		verdict_blame(verdict, n == 0 ? CHECK_FAIL : n == 1 ? CHECK_WARN : CHECK_PASS, i);
 		if (n == 0)
-			say(verdict, "%s: none", site->nodes[i].name);
+			verdict_append(verdict, "%s: none", site->nodes[i].name);
 		else if (n == 1)
-			say(verdict, "%s: only %s", site->nodes[i].name, only);
+			verdict_append(verdict, "%s: only %s", site->nodes[i].name, only);
 	}
 }
 
@@ -481,8 +491,8 @@ static uint64_t token_of(const struct cluster_facts *site, const struct walk *at
 	return token ? strtoull(token, NULL, 10) : 0;
 }
 
-static enum check_result rate(const struct check *check, const struct cluster_facts *site,
-			      const struct walk *at, enum measure measure)
+static enum check_result finding_rate(const struct check *check, const struct cluster_facts *site,
+				      const struct walk *at, enum measure measure)
 {
 	uint64_t number = strtoull(at->finding->value, NULL, 10);
 	uint64_t turns = measure == MEASURE_TURN ? site->nodes_n : 1;
@@ -555,13 +565,13 @@ static void judge_link(const struct check *check, const struct cluster_facts *si
 	uint64_t token_ms = 0;
 	size_t to;
 
-	for (struct walk at = { 0 }; walk(check, site, &at);) {
-		enum check_result result = rate(check, site, &at, measure);
+	for (struct walk at = { 0 }; check_next_finding(check, site, &at);) {
+		enum check_result result = finding_rate(check, site, &at, measure);
 		uint64_t number = strtoull(at.finding->value, NULL, 10);
 
 		if (result == CHECK_NONE || !read_way(site, at.finding, link, &to))
 			continue;
-		note(verdict, CHECK_PASS);
+		verdict_note(verdict, CHECK_PASS);
 		token_ms = token_of(site, &at);
 		count_end(&ends[at.node], to, number, result);
 		count_end(&ends[to], at.node, number, result);
@@ -569,19 +579,19 @@ static void judge_link(const struct check *check, const struct cluster_facts *si
 	for (size_t i = 0; i < site->nodes_n; i++) {
 		if (!is_to_blame(&ends[i]))
 			continue;
-		blame(verdict, ends[i].result, i);
-		say(verdict, "%s, link %lu: ", site->nodes[i].name, link);
+		verdict_blame(verdict, ends[i].result, i);
+		verdict_append(verdict, "%s, link %lu: ", site->nodes[i].name, link);
 		say_measure(check, ends[i].worst, token_ms, measure, verdict);
 	}
-	for (struct walk at = { 0 }; walk(check, site, &at);) {
-		enum check_result result = rate(check, site, &at, measure);
+	for (struct walk at = { 0 }; check_next_finding(check, site, &at);) {
+		enum check_result result = finding_rate(check, site, &at, measure);
 
 		if (result <= CHECK_PASS || !read_way(site, at.finding, link, &to) ||
 		    is_to_blame(&ends[at.node]) || is_to_blame(&ends[to]))
 			continue;
-		blame(verdict, result, at.node);
-		blame(verdict, result, to);
-		say(verdict, "%s, %s: ", site->nodes[at.node].name, at.finding->of);
+		verdict_blame(verdict, result, at.node);
+		verdict_blame(verdict, result, to);
+		verdict_append(verdict, "%s, %s: ", site->nodes[at.node].name, at.finding->of);
 		say_measure(check, strtoull(at.finding->value, NULL, 10), token_ms, measure,
 			    verdict);
 	}
@@ -628,7 +638,7 @@ static uint64_t best_of(const struct check *check, const struct cluster_facts *s
 	struct walk at = { 0 };
 	uint64_t best = 0;
 
-	while (walk(check, site, &at)) {
+	while (check_next_finding(check, site, &at)) {
 		uint64_t size = strtoull(at.finding->value, NULL, 10);
 
 		if (is_beside(like, at.finding) && (!from || *from == at.node) && size > best)
@@ -644,18 +654,18 @@ void judge_mtu(const struct check *check, const struct cluster_facts *site,
 	bool are_small = false;
 
 	for (int turn = 0; turn < 2 && !are_small; turn++) {
-		for (struct walk at = { 0 }; walk(check, site, &at);) {
+		for (struct walk at = { 0 }; check_next_finding(check, site, &at);) {
 			uint64_t size = strtoull(at.finding->value, NULL, 10);
 			uint64_t best = best_of(check, site, at.finding, NULL);
 
-			note(verdict, CHECK_PASS);
+			verdict_note(verdict, CHECK_PASS);
 			if (!size || size == best ||
 			    (!turn && best_of(check, site, at.finding, &at.node) == best))
 				continue;
 			are_small = true;
-			blame(verdict, check->level, at.node);
-			say(verdict, "%s, %s: %" PRIu64 " bytes, elsewhere %" PRIu64,
-			    site->nodes[at.node].name, at.finding->of, size, best);
+			verdict_blame(verdict, check->level, at.node);
+			verdict_append(verdict, "%s, %s: %" PRIu64 " bytes, elsewhere %" PRIu64,
+				       site->nodes[at.node].name, at.finding->of, size, best);
 		}
 	}
 }
@@ -675,10 +685,10 @@ void judge_ports(const struct check *check, const struct cluster_facts *site,
 		size_t len = strcspn(groups[i].of, ":");
 		bool is_reached = false;
 
-		note(verdict, CHECK_PASS);
+		verdict_note(verdict, CHECK_PASS);
 		if (strcmp(groups[i].value, "yes") == 0)
 			continue;
-		add_names(&names, site, nodes);
+		append_node_names(&names, site, nodes);
 		for (size_t k = 0; k < n; k++)
 			is_reached |= strcmp(groups[k].of, groups[i].of) == 0 &&
 				      strcmp(groups[k].value, "yes") == 0;
@@ -686,9 +696,10 @@ void judge_ports(const struct check *check, const struct cluster_facts *site,
 			if (strlen(site->nodes[k].name) == len &&
 			    strncmp(site->nodes[k].name, groups[i].of, len) == 0)
 				nodes = BIT(k);
-		note(verdict, check->level);
+		verdict_note(verdict, check->level);
 		verdict->nodes[check->level] |= nodes;
-		say(verdict, "%s: %s to %s", groups[i].of, groups[i].value, buf_str(&names));
+		verdict_append(verdict, "%s: %s to %s", groups[i].of, groups[i].value,
+			       buf_str(&names));
 	}
 }
 
@@ -714,6 +725,7 @@ void judge_names(const struct check *check, const struct cluster_facts *site,
 		for (size_t k = 0; is_unknown(&groups[i]) && k < n; k++)
 			is_good &= is_unknown(&groups[k]) ||
 				   strcmp(groups[k].of, groups[i].of) != 0;
-		accuse(check, site, &groups[i], is_good ? CHECK_PASS : check->level, verdict);
+		verdict_blame_group(check, site, &groups[i], is_good ? CHECK_PASS : check->level,
+				    verdict);
 	}
 }

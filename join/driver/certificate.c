@@ -25,7 +25,7 @@ DEFINE_CLEANUP(gnutls_x509_crt_t, gnutls_x509_crt_deinit);
 DEFINE_CLEANUP(gnutls_x509_crq_t, gnutls_x509_crq_deinit);
 DEFINE_CLEANUP(gnutls_pubkey_t, gnutls_pubkey_deinit);
 
-static int fail(struct buf *why, const char *what, int error)
+static int certificate_fail(struct buf *why, const char *what, int error)
 {
 	buf_printf(why, "%s: %s", what, gnutls_strerror(error));
 	return -EIO;
@@ -39,7 +39,7 @@ void certificate_wipe(struct buf *key)
 }
 
 /* Takes what GnuTLS has allocated over. */
-static void take(gnutls_datum_t *from, struct buf *to)
+static void datum_move_to_buf(gnutls_datum_t *from, struct buf *to)
 {
 	buf_reserve(to, from->size);
 	buf_append(to, from->data, from->size);
@@ -67,12 +67,12 @@ int certificate_make_key(struct buf *ret_key, struct buf *why)
 		error = gnutls_x509_privkey_export2_pkcs8(key, GNUTLS_X509_FMT_PEM, NULL,
 							  GNUTLS_PKCS_PLAIN, &pem);
 	if (error < 0)
-		return fail(why, "a key cannot be made", error);
-	take(&pem, ret_key);
+		return certificate_fail(why, "a key cannot be made", error);
+	datum_move_to_buf(&pem, ret_key);
 	return 0;
 }
 
-static int read_key(const struct buf *pem, gnutls_x509_privkey_t *ret)
+static int private_key_import(const struct buf *pem, gnutls_x509_privkey_t *ret)
 {
 	const gnutls_datum_t datum = datum_of(pem);
 	int error = gnutls_x509_privkey_init(ret);
@@ -97,7 +97,7 @@ static int set_name(gnutls_x509_crt_t crt, const char *name)
 					     (unsigned)strlen(name));
 }
 
-static int begin(const char *name, gnutls_x509_crt_t *ret)
+static int certificate_begin(const char *name, gnutls_x509_crt_t *ret)
 {
 	time_t now = (time_t)(clock_wall_ms() / 1000);
 	int error = gnutls_x509_crt_init(ret);
@@ -122,8 +122,8 @@ static int set_key_id(gnutls_x509_crt_t crt)
 	return error < 0 ? error : gnutls_x509_crt_set_subject_key_id(crt, id, size);
 }
 
-static int finish(gnutls_x509_crt_t crt, gnutls_x509_crt_t issuer, gnutls_x509_privkey_t key,
-		  struct buf *ret)
+static int certificate_finish(gnutls_x509_crt_t crt, gnutls_x509_crt_t issuer,
+			      gnutls_x509_privkey_t key, struct buf *ret)
 {
 	gnutls_datum_t pem = { 0 };
 	int error = set_key_id(crt);
@@ -133,7 +133,7 @@ static int finish(gnutls_x509_crt_t crt, gnutls_x509_crt_t issuer, gnutls_x509_p
 	if (error >= 0)
 		error = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &pem);
 	if (error >= 0)
-		take(&pem, ret);
+		datum_move_to_buf(&pem, ret);
 	return error;
 }
 
@@ -143,10 +143,10 @@ static int make_own(const char *name, bool is_ca, const struct buf *key_pem, str
 {
 	_cleanup_(gnutls_x509_privkey_deinitp) gnutls_x509_privkey_t key = NULL;
 	_cleanup_(gnutls_x509_crt_deinitp) gnutls_x509_crt_t crt = NULL;
-	int error = read_key(key_pem, &key);
+	int error = private_key_import(key_pem, &key);
 
 	if (error >= 0)
-		error = begin(name, &crt);
+		error = certificate_begin(name, &crt);
 	if (error >= 0)
 		error = gnutls_x509_crt_set_key(crt, key);
 	if (error >= 0)
@@ -154,7 +154,7 @@ static int make_own(const char *name, bool is_ca, const struct buf *key_pem, str
 	if (error >= 0)
 		error = gnutls_x509_crt_set_key_usage(crt, is_ca ? GNUTLS_KEY_KEY_CERT_SIGN
 								 : GNUTLS_KEY_DIGITAL_SIGNATURE);
-	return error < 0 ? error : finish(crt, crt, key, ret);
+	return error < 0 ? error : certificate_finish(crt, crt, key, ret);
 }
 
 int certificate_make_ca(const char *cluster, const struct buf *key, struct buf *ret,
@@ -162,14 +162,15 @@ int certificate_make_ca(const char *cluster, const struct buf *key, struct buf *
 {
 	int error = make_own(cluster, true, key, ret);
 
-	return error < 0 ? fail(why, "the certificate of the CA cannot be made", error) : 0;
+	return error < 0 ? certificate_fail(why, "the certificate of the CA cannot be made", error)
+			 : 0;
 }
 
 int certificate_make_own(const struct buf *key, struct buf *ret, struct buf *why)
 {
 	int error = make_own("clusterd", false, key, ret);
 
-	return error < 0 ? fail(why, "a certificate cannot be made", error) : 0;
+	return error < 0 ? certificate_fail(why, "a certificate cannot be made", error) : 0;
 }
 
 /* ---- requests ---- */
@@ -179,7 +180,7 @@ int certificate_ask(const char *name, const struct buf *key_pem, struct buf *ret
 	_cleanup_(gnutls_x509_privkey_deinitp) gnutls_x509_privkey_t key = NULL;
 	_cleanup_(gnutls_x509_crq_deinitp) gnutls_x509_crq_t request = NULL;
 	gnutls_datum_t pem = { 0 };
-	int error = read_key(key_pem, &key);
+	int error = private_key_import(key_pem, &key);
 
 	if (error >= 0)
 		error = gnutls_x509_crq_init(&request);
@@ -195,8 +196,8 @@ int certificate_ask(const char *name, const struct buf *key_pem, struct buf *ret
 	if (error >= 0)
 		error = gnutls_x509_crq_export2(request, GNUTLS_X509_FMT_PEM, &pem);
 	if (error < 0)
-		return fail(why, "the request for a certificate cannot be made", error);
-	take(&pem, ret);
+		return certificate_fail(why, "the request for a certificate cannot be made", error);
+	datum_move_to_buf(&pem, ret);
 	return 0;
 }
 
@@ -224,7 +225,8 @@ int certificate_read_request(const void *request, size_t len, uint8_t ret_pin[CE
 
 	if (error >= 0)
 		error = gnutls_pubkey_get_key_id(key, GNUTLS_KEYID_USE_SHA256, ret_pin, &size);
-	return error < 0 ? fail(why, "the request for a certificate is not good", error) : 0;
+	return error < 0 ? certificate_fail(why, "the request for a certificate is not good", error)
+			 : 0;
 }
 
 static int set_address(gnutls_x509_crt_t crt, const char *address)
@@ -258,25 +260,26 @@ static int set_subject(gnutls_x509_crt_t crt, const struct certificate_subject *
 	return error;
 }
 
-static int sign(const struct buf *ca_pem, const struct buf *key_pem, gnutls_pubkey_t subject_key,
-		const struct certificate_subject *subject, struct buf *ret)
+static int certificate_issue(const struct buf *ca_pem, const struct buf *key_pem,
+			     gnutls_pubkey_t subject_key, const struct certificate_subject *subject,
+			     struct buf *ret)
 {
 	_cleanup_(gnutls_x509_privkey_deinitp) gnutls_x509_privkey_t key = NULL;
 	_cleanup_(gnutls_x509_crt_deinitp) gnutls_x509_crt_t ca = NULL, crt = NULL;
 	const gnutls_datum_t datum = datum_of(ca_pem);
-	int error = read_key(key_pem, &key);
+	int error = private_key_import(key_pem, &key);
 
 	if (error >= 0)
 		error = gnutls_x509_crt_init(&ca);
 	if (error >= 0)
 		error = gnutls_x509_crt_import(ca, &datum, GNUTLS_X509_FMT_PEM);
 	if (error >= 0)
-		error = begin(subject->name, &crt);
+		error = certificate_begin(subject->name, &crt);
 	if (error >= 0)
 		error = gnutls_x509_crt_set_pubkey(crt, subject_key);
 	if (error >= 0)
 		error = set_subject(crt, subject);
-	return error < 0 ? error : finish(crt, ca, key, ret);
+	return error < 0 ? error : certificate_finish(crt, ca, key, ret);
 }
 
 int certificate_sign(const struct buf *ca, const struct buf *ca_key, const void *request,
@@ -287,6 +290,6 @@ int certificate_sign(const struct buf *ca, const struct buf *ca_key, const void 
 	int error = read_request(request, len, &key);
 
 	if (error >= 0)
-		error = sign(ca, ca_key, key, subject, ret);
-	return error < 0 ? fail(why, "the certificate cannot be signed", error) : 0;
+		error = certificate_issue(ca, ca_key, key, subject, ret);
+	return error < 0 ? certificate_fail(why, "the certificate cannot be signed", error) : 0;
 }

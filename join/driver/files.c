@@ -46,7 +46,7 @@ static int sync_folder(const char *path)
 
 /* ---- files ---- */
 
-static int fill(int fd, const uint8_t *data, size_t len, mode_t mode, uid_t owner)
+static int file_fill(int fd, const uint8_t *data, size_t len, mode_t mode, uid_t owner)
 {
 	if (fchmod(fd, mode) < 0 || (owner != (uid_t)-1 && fchown(fd, owner, (gid_t)-1) < 0))
 		return -errno;
@@ -77,7 +77,7 @@ int files_write(const char *path, const void *data, size_t len, mode_t mode, uid
 	fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0)
 		return -errno;
-	error = fill(fd, data, len, mode, owner);
+	error = file_fill(fd, data, len, mode, owner);
 	if (!error && rename(part, path) < 0)
 		error = -errno;
 	if (error)

@@ -76,7 +76,7 @@ static int go_on(const struct tls *tls, ssize_t answer, uint64_t end_ms)
 
 /* ---- beginning ---- */
 
-static int shake(struct tls *tls, uint64_t end_ms, struct buf *why)
+static int tls_handshake(struct tls *tls, uint64_t end_ms, struct buf *why)
 {
 	int answer, error;
 
@@ -90,7 +90,7 @@ static int shake(struct tls *tls, uint64_t end_ms, struct buf *why)
 	return 0;
 }
 
-static int begin(struct tls *tls, unsigned flags)
+static int tls_session_begin(struct tls *tls, unsigned flags)
 {
 	int error = gnutls_init(&tls->session, flags | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL);
 
@@ -125,12 +125,12 @@ int tls_answer(int fd, const struct buf *certificate, const struct buf *key, uin
 		error = gnutls_certificate_set_x509_key_mem(tls->credentials, &certificate_of,
 							    &key_of, GNUTLS_X509_FMT_PEM);
 	if (error >= 0)
-		error = begin(tls, GNUTLS_SERVER);
+		error = tls_session_begin(tls, GNUTLS_SERVER);
 	if (error < 0) {
 		buf_append_str(why, gnutls_strerror(error));
 		return -EPROTO;
 	}
-	error = shake(tls, end_ms, why);
+	error = tls_handshake(tls, end_ms, why);
 	if (!error)
 		*ret = steal_ptr(tls);
 	return error;
@@ -180,12 +180,12 @@ int tls_ask(int fd, const uint8_t *pin, size_t pin_len, uint64_t end_ms, struct 
 	int error = gnutls_certificate_allocate_credentials(&tls->credentials);
 
 	if (error >= 0)
-		error = begin(tls, GNUTLS_CLIENT);
+		error = tls_session_begin(tls, GNUTLS_CLIENT);
 	if (error < 0) {
 		buf_append_str(why, gnutls_strerror(error));
 		return -EPROTO;
 	}
-	error = shake(tls, end_ms, why);
+	error = tls_handshake(tls, end_ms, why);
 	if (!error && !is_pinned(tls, pin, pin_len))
 		error = -EKEYREJECTED;
 	if (!error)
@@ -216,7 +216,7 @@ int tls_send(struct tls *tls, uint16_t type, const ProtobufCMessage *body, uint6
 	return error;
 }
 
-static int receive(struct tls *tls, struct buf *frame, size_t want, uint64_t end_ms)
+static int tls_receive_bytes(struct tls *tls, struct buf *frame, size_t want, uint64_t end_ms)
 {
 	int error = 0;
 
@@ -241,12 +241,12 @@ int tls_receive(struct tls *tls, uint16_t type, uint64_t end_ms, ProtobufCMessag
 	int error;
 
 	buf_reserve(&frame, TOO_MUCH);
-	error = receive(tls, &frame, FRAME_HEADER_SIZE, end_ms);
+	error = tls_receive_bytes(tls, &frame, FRAME_HEADER_SIZE, end_ms);
 	if (!error)
 		size = frame_first(frame.data, TOO_MUCH);
 	/* If it does not begin like a frame, the decoder can say why without the rest. */
 	if (!error && size < TOO_MUCH)
-		error = receive(tls, &frame, size, end_ms);
+		error = tls_receive_bytes(tls, &frame, size, end_ms);
 	if (!error)
 		error = frame_decode(frame.data, frame.len, &header, &body);
 	if (error)

@@ -32,7 +32,7 @@ static void find_space(const char *dir, struct findings *findings)
 			     (uint64_t)about.f_bavail * about.f_frsize / (1024 * 1024));
 }
 
-static int compare(const void *a, const void *b)
+static int write_times_compare(const void *a, const void *b)
 {
 	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
@@ -59,11 +59,11 @@ static void find_write(const char *dir, struct findings *findings)
 	if (fd < 0)
 		return;
 	close(fd);
-	qsort(took, WRITES, sizeof(*took), compare);
+	qsort(took, WRITES, sizeof(*took), write_times_compare);
 	findings_add(findings, "write", "", "%" PRIu64, took[WRITES / 2]);
 }
 
-static void *look(void *context)
+static void *disk_probe_run(void *context)
 {
 	struct disk *disk = context;
 
@@ -80,7 +80,7 @@ void probe_disk(const struct probe_place *place, struct findings *findings)
 	pthread_t thread;
 
 	disk->dir = mem_strdup(place->state_dir);
-	if (pthread_create(&thread, NULL, look, disk) != 0)
+	if (pthread_create(&thread, NULL, disk_probe_run, disk) != 0)
 		return;
 	if (pthread_clockjoin_np(thread, NULL, CLOCK_MONOTONIC, &until) != 0) {
 		findings_add(findings, "write", "", "%d", PROBE_DISK_MS);

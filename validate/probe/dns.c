@@ -84,7 +84,7 @@ static char *look_for_address(const struct inquiry *inquiry)
 	return NULL;
 }
 
-static void *look(void *context)
+static void *dns_probe_run(void *context)
 {
 	struct inquiry *inquiry = context;
 
@@ -103,8 +103,8 @@ void probe_names(const struct probe_peer *peers, size_t n, struct findings *find
 
 	for (size_t i = 0; i < n; i++) {
 		inquiries[i] = (struct inquiry){ .peers = peers, .n = n, .about = i };
-		inquiries[i].runs =
-			pthread_create(&inquiries[i].thread, NULL, look, &inquiries[i]) == 0;
+		inquiries[i].runs = pthread_create(&inquiries[i].thread, NULL, dns_probe_run,
+						   &inquiries[i]) == 0;
 	}
 	for (size_t i = 0; i < n; i++) {
 		struct inquiry *one = &inquiries[i];

@@ -38,7 +38,7 @@ struct own {
 };
 
 /* A machine may answer for one of its cards by another one. */
-static bool is_ours(const struct ifaddrs *cards, const uint8_t mac[ETH_ALEN])
+static bool mac_is_ours(const struct ifaddrs *cards, const uint8_t mac[ETH_ALEN])
 {
 	for (; cards; cards = cards->ifa_next) {
 		const struct sockaddr_ll *link = (const void *)cards->ifa_addr;
@@ -81,7 +81,7 @@ static size_t find_own(const struct ifaddrs *cards, struct own own[OWN_MAX])
 	return n;
 }
 
-static void ask(const struct ifaddrs *cards, const struct own *own)
+static void arp_ask(const struct ifaddrs *cards, const struct own *own)
 {
 	struct ether_arp packet = { .ea_hdr = { htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN,
 						sizeof(own->address), htons(ARPOP_REQUEST) } };
@@ -102,7 +102,7 @@ static void ask(const struct ifaddrs *cards, const struct own *own)
 }
 
 /* Finds machines that claim the address, in an answer or in a question of their own. */
-static void hear(const struct ifaddrs *cards, struct own *own, struct findings *findings)
+static void arp_receive(const struct ifaddrs *cards, struct own *own, struct findings *findings)
 {
 	struct ether_arp packet;
 
@@ -112,7 +112,7 @@ static void hear(const struct ifaddrs *cards, struct own *own, struct findings *
 
 		if (own->is_told || packet.ea_hdr.ar_pro != htons(ETH_P_IP) ||
 		    memcmp(packet.arp_spa, &own->address, sizeof(own->address)) != 0 ||
-		    is_ours(cards, mac))
+		    mac_is_ours(cards, mac))
 			continue;
 		own->is_told = true;
 		inet_ntop(AF_INET, &own->address, address, sizeof(address));
@@ -138,11 +138,11 @@ static void find_v4(struct findings *findings)
 		uint64_t end = clock_ms() + BETWEEN_MS, now;
 
 		for (size_t i = 0; i < n; i++)
-			ask(cards, &own[i]);
+			arp_ask(cards, &own[i]);
 		while ((now = clock_ms()) < end) {
 			poll(fds, n, (int)(end - now));
 			for (size_t i = 0; i < n; i++)
-				hear(cards, &own[i], findings);
+				arp_receive(cards, &own[i], findings);
 		}
 	}
 	for (size_t i = 0; i < n; i++)

@@ -29,7 +29,7 @@ static uint32_t own_id(cmap_handle_t config)
 	return cmap_get_uint32(config, key, &id) == CS_OK ? id : 0;
 }
 
-static uint32_t number_of(cmap_handle_t stats, uint32_t node, uint32_t link, const char *what)
+static uint32_t link_statistic(cmap_handle_t stats, uint32_t node, uint32_t link, const char *what)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	uint32_t number = 0;
@@ -59,10 +59,10 @@ static void find_link(cmap_handle_t stats, uint32_t node, uint32_t link, bool is
 	findings_add(findings, "link", of, "%s", is_up ? "yes" : "no answer");
 	if (!is_up)
 		return;
-	findings_add(findings, "mtu", of, "%" PRIu32, number_of(stats, node, link, "mtu"));
+	findings_add(findings, "mtu", of, "%" PRIu32, link_statistic(stats, node, link, "mtu"));
 }
 
-static bool is_same(const struct sockaddr *a, const struct sockaddr *b)
+static bool address_is_same(const struct sockaddr *a, const struct sockaddr *b)
 {
 	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
 	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
@@ -87,7 +87,7 @@ static char *card_of(const char *address)
 	if (getifaddrs(&cards) != 0)
 		cards = NULL;
 	for (const struct ifaddrs *card = cards; card && !name; card = card->ifa_next)
-		if (card->ifa_addr && is_same(card->ifa_addr, wanted->ai_addr))
+		if (card->ifa_addr && address_is_same(card->ifa_addr, wanted->ai_addr))
 			name = mem_strdup(card->ifa_name);
 	if (cards)
 		freeifaddrs(cards);
@@ -170,7 +170,7 @@ uint32_t probe_average_us(uint32_t node, uint32_t link)
 
 	if (cmap_initialize_map(&stats, CMAP_MAP_STATS) != CS_OK)
 		return 0;
-	us = number_of(stats, node, link, "latency_ave");
+	us = link_statistic(stats, node, link, "latency_ave");
 	cmap_finalize(stats);
 	return us;
 }

@@ -156,7 +156,7 @@ static uint16_t sum_of(const struct packet *packet)
 	return (uint16_t)~(sum + (sum >> 16));
 }
 
-static void send_one(const struct echo *echo, size_t i, uint16_t number)
+static void echo_send_one(const struct echo *echo, size_t i, uint16_t number)
 {
 	struct way *way = &echo->ways[i];
 	bool is_v4 = way->to.any.sa_family == AF_INET;
@@ -186,7 +186,7 @@ static uint64_t heard_ns(struct msghdr *message)
 	return clock_ns(CLOCK_REALTIME);
 }
 
-static void hear(const struct echo *echo, int fd)
+static void echo_receive(const struct echo *echo, int fd)
 {
 	for (;;) {
 		uint8_t bytes[128], control[128];
@@ -217,8 +217,8 @@ static void hear_until(const struct echo *echo, uint64_t end_ns)
 
 	while ((now = clock_ns(CLOCK_MONOTONIC)) < end_ns) {
 		poll(fds, 2, (int)((end_ns - now) / 1000000) + 1);
-		hear(echo, echo->v4);
-		hear(echo, echo->v6);
+		echo_receive(echo, echo->v4);
+		echo_receive(echo, echo->v6);
 	}
 }
 
@@ -250,7 +250,7 @@ static uint16_t send_some(const struct echo *echo, uint16_t first, uint16_t n, u
 	for (; sent < n && clock_ns(CLOCK_MONOTONIC) < end_ns; sent++) {
 		for (size_t i = 0; i < echo->n; i++)
 			if (echo->ways[i].to.any.sa_family != AF_UNSPEC)
-				send_one(echo, i, first + sent);
+				echo_send_one(echo, i, first + sent);
 		next += pace_ms * 1000000;
 		hear_until(echo, next);
 	}
@@ -267,7 +267,7 @@ static unsigned rate_fast(const struct echo *echo, const struct way *way)
 }
 
 /* A firewall may let so many pass in a second, and a bad cable knows no seconds. */
-static bool is_in_doubt(const struct echo *echo, const struct way *way)
+static bool loss_is_in_doubt(const struct echo *echo, const struct way *way)
 {
 	unsigned lost = rate_fast(echo, way);
 
@@ -277,14 +277,14 @@ static bool is_in_doubt(const struct echo *echo, const struct way *way)
 	       count_lost(way, FAST, echo->slow) * 1000 / echo->slow < lost / 4;
 }
 
-static void run(struct echo *echo)
+static void echo_run(struct echo *echo)
 {
 	uint64_t end_ns = clock_ns(CLOCK_MONOTONIC) + UINT64_C(1000000) * LONGEST_MS;
 	bool is_clear = true;
 
 	echo->fast = send_some(echo, 0, FAST, FAST_MS, end_ns - UINT64_C(1000000) * LATE_MS);
 	for (size_t i = 0; i < echo->n; i++)
-		is_clear &= !is_in_doubt(echo, &echo->ways[i]) ||
+		is_clear &= !loss_is_in_doubt(echo, &echo->ways[i]) ||
 			    rate_fast(echo, &echo->ways[i]) >= MOST;
 	if (!is_clear)
 		echo->slow = send_some(echo, FAST, SLOW, SLOW_MS, end_ns);
@@ -292,14 +292,15 @@ static void run(struct echo *echo)
 
 /* ---------------------------------------------------------------- what it means */
 
-static int compare(const void *a, const void *b)
+static int round_trips_compare(const void *a, const void *b)
 {
 	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
 	return x < y ? -1 : x > y;
 }
 
-static void tell(const struct echo *echo, const struct way *way, struct findings *findings)
+static void echo_add_findings(const struct echo *echo, const struct way *way,
+			      struct findings *findings)
 {
 	_cleanup_(freep) char *of = mem_printf("link %" PRIu32 " to %" PRIu32, way->link,
 					       way->node);
@@ -323,9 +324,9 @@ static void tell(const struct echo *echo, const struct way *way, struct findings
 			findings_add(findings, "latency", of, "%" PRIu32, average_us);
 		return;
 	}
-	qsort(took, n, sizeof(*took), compare);
+	qsort(took, n, sizeof(*took), round_trips_compare);
 	findings_add(findings, "latency", of, "%" PRIu64, took[n / 2] / 1000);
-	if (is_in_doubt(echo, way)) {
+	if (loss_is_in_doubt(echo, way)) {
 		findings_add(findings, "pings", of, "%u", rate_fast(echo, way));
 		return;
 	}
@@ -346,9 +347,9 @@ void probe_echo(struct findings *findings)
 	cmap_finalize(config);
 	open_sockets(&echo);
 	if (echo.n)
-		run(&echo);
+		echo_run(&echo);
 	for (size_t i = 0; i < echo.n; i++)
-		tell(&echo, &echo.ways[i], findings);
+		echo_add_findings(&echo, &echo.ways[i], findings);
 	if (echo.v4 >= 0)
 		close(echo.v4);
 	if (echo.v6 >= 0)

@@ -21,8 +21,8 @@ struct calls {
 	size_t n;
 };
 
-static void add(struct calls *calls, const struct probe_peer *peer, const struct probe_port *port,
-		uint16_t number)
+static void port_add_call(struct calls *calls, const struct probe_peer *peer,
+			  const struct probe_port *port, uint16_t number)
 {
 	if (calls->n == KNOCK_MAX)
 		return;
@@ -55,14 +55,14 @@ static void add_all(const char *root, const struct probe_peer *peer, struct call
 	for (size_t i = 0; i < peer->ports_n; i++) {
 		const struct probe_port *port = &peer->ports[i];
 
-		add(calls, peer, port, port->port ? port->port : first);
+		port_add_call(calls, peer, port, port->port ? port->port : first);
 		if (!port->port && last != first)
-			add(calls, peer, port, last);
+			port_add_call(calls, peer, port, last);
 	}
 }
 
 /* Between guests that move nobody listens for them, so that a refusal has come through. */
-static const char *text_of(const struct tcp_syn *knock, const char *use)
+static const char *port_result_text(const struct tcp_syn *knock, const char *use)
 {
 	if (knock->answer == KNOCK_SILENT)
 		return "no answer";
@@ -84,7 +84,7 @@ void probe_ports(const struct probe_place *place, const struct probe_peer *peers
 
 		if (calls.knocks[i].answer != KNOCK_UNKNOWN)
 			findings_add(findings, "port", of, "%s",
-				     text_of(&calls.knocks[i], calls.uses[i]));
+				     port_result_text(&calls.knocks[i], calls.uses[i]));
 	}
 	free(calls.knocks);
 	free(calls.peers);

@@ -224,7 +224,7 @@ static void find_libvirt(const char *root, struct findings *findings)
 	}
 }
 
-static int compare_names(const void *a, const void *b)
+static int system_compare_names(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
@@ -243,7 +243,7 @@ static void find_guest_firmware(const char *root, struct findings *findings)
 	if (dir)
 		closedir(dir);
 	if (n)
-		qsort(names, n, sizeof(*names), compare_names);
+		qsort(names, n, sizeof(*names), system_compare_names);
 	for (size_t i = 0; i < n; i++) {
 		buf_printf(&set, "%s%s", i ? " " : "", names[i]);
 		free(names[i]);

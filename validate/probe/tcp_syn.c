@@ -108,7 +108,7 @@ static uint32_t add_up(uint32_t sum, const void *data, size_t size)
 }
 
 /* For IPv6 the kernel does it. The way decides which address of ours it is sent from. */
-static bool seal(struct tcphdr *header, const struct sockaddr_in *to)
+static bool syn_set_checksum(struct tcphdr *header, const struct sockaddr_in *to)
 {
 	const struct sockaddr_in somewhere = { AF_INET, htons(9), to->sin_addr, { 0 } };
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -133,7 +133,7 @@ static bool seal(struct tcphdr *header, const struct sockaddr_in *to)
 }
 
 /* No way there is no answer, too. */
-static void knock(const struct door *door, const struct tcp_syn *at, size_t i)
+static void syn_send(const struct door *door, const struct tcp_syn *at, size_t i)
 {
 	struct tcphdr header = {
 		.th_sport = door->port,
@@ -146,7 +146,7 @@ static void knock(const struct door *door, const struct tcp_syn *at, size_t i)
 	union address to;
 
 	if (!address_read(at->address, &to) ||
-	    (door->family == AF_INET && !seal(&header, &to.v4)))
+	    (door->family == AF_INET && !syn_set_checksum(&header, &to.v4)))
 		return;
 	sendto(door->fd, &header, sizeof(header), 0, &to.any, address_size(door->family));
 }
@@ -163,8 +163,8 @@ static bool is_from(const union address *from, const char *address)
 }
 
 /* True: one more has answered. */
-static bool take(const uint8_t *packet, size_t size, const union address *from,
-		 struct tcp_syn *knocks, size_t n)
+static bool syn_take_answer(const uint8_t *packet, size_t size, const union address *from,
+			    struct tcp_syn *knocks, size_t n)
 {
 	size_t skip = from->any.sa_family == AF_INET && size ? (packet[0] & 15) * 4U : 0;
 	struct tcphdr header;
@@ -181,7 +181,7 @@ static bool take(const uint8_t *packet, size_t size, const union address *from,
 	return true;
 }
 
-static size_t take_all(const struct door *door, struct tcp_syn *knocks, size_t n)
+static size_t syn_receive_answers(const struct door *door, struct tcp_syn *knocks, size_t n)
 {
 	uint8_t packet[PACKET_MAX];
 	union address from;
@@ -195,7 +195,7 @@ static size_t take_all(const struct door *door, struct tcp_syn *knocks, size_t n
 			continue;
 		if (got < 0)
 			return taken;
-		taken += take(packet, (size_t)got, &from, knocks, n);
+		taken += syn_take_answer(packet, (size_t)got, &from, knocks, n);
 	}
 }
 
@@ -222,13 +222,13 @@ static void wait_for_answers(const struct door doors[2], struct tcp_syn *knocks,
 	while (left && (now = clock_ms()) < end_ms) {
 		for (size_t i = 0; now >= again_ms && i < n; i++)
 			if (knocks[i].answer == KNOCK_SILENT)
-				knock(door_to(doors, knocks[i].address), &knocks[i], i);
+				syn_send(door_to(doors, knocks[i].address), &knocks[i], i);
 		if (now >= again_ms)
 			again_ms = now + AGAIN_MS;
 		poll(fds, 2, AGAIN_MS / 2);
 		for (size_t i = 0; i < 2; i++)
 			if (doors[i].fd >= 0)
-				left -= take_all(&doors[i], knocks, n);
+				left -= syn_receive_answers(&doors[i], knocks, n);
 	}
 }
 

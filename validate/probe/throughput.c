@@ -94,7 +94,7 @@ static uint64_t take_until(int fd, uint64_t end_ms)
 	return bytes;
 }
 
-static void take_all(int fd)
+static void stream_receive(int fd)
 {
 	uint64_t begun_ms = clock_ms(), bytes;
 	struct count count;
@@ -109,14 +109,14 @@ static void take_all(int fd)
 		take_until(fd, clock_ms() + END_MS);
 }
 
-static void *receive(void *context)
+static void *receiver_thread(void *context)
 {
 	const struct receiver *receiver = context;
 	struct pollfd caller = { .fd = receiver->fd, .events = POLLIN };
 	int fd = poll(&caller, 1, MEET_MS) > 0 ? accept(receiver->fd, NULL, NULL) : -1;
 
 	if (fd >= 0) {
-		take_all(fd);
+		stream_receive(fd);
 		close(fd);
 	}
 	return NULL;
@@ -133,7 +133,7 @@ static bool is_greeted(int fd)
 }
 
 /* A socket, or -errno: why nobody is there who takes it. */
-static int meet(const union address *to)
+static int receiver_connect(const union address *to)
 {
 	uint64_t end_ms = clock_ms() + MEET_MS;
 	int error;
@@ -179,7 +179,8 @@ static bool send_all(int fd, struct count *ret)
 
 /* ---------------------------------------------------------------- what it means */
 
-static void tell(const char *name, const struct count *count, struct findings *findings)
+static void speed_add_finding(const char *name, const struct count *count,
+			      struct findings *findings)
 {
 	uint64_t mib = count->bytes * 1000 / (count->ms ? count->ms : 1) / MIB;
 
@@ -189,11 +190,11 @@ static void tell(const char *name, const struct count *count, struct findings *f
 		findings_add(findings, "speed", name, "less than 1 MiB/s");
 }
 
-static void measure(const char *name, const union address *to, struct findings *findings)
+static void speed_measure(const char *name, const union address *to, struct findings *findings)
 {
 	const unsigned port = ports[PORT_SPEED].first;
 	struct count count;
-	int fd = meet(to);
+	int fd = receiver_connect(to);
 
 	if (fd < 0) {
 		findings_add(findings, "speed", name, "not measured, %s at TCP %u",
@@ -201,13 +202,13 @@ static void measure(const char *name, const union address *to, struct findings *
 		return;
 	}
 	if (send_all(fd, &count))
-		tell(name, &count, findings);
+		speed_add_finding(name, &count, findings);
 	else
 		findings_add(findings, "speed", name, "the data did not arrive in time");
 	close(fd);
 }
 
-static const struct probe_port *memory_of(const struct probe_peer *peer)
+static const struct probe_port *peer_memory_port(const struct probe_peer *peer)
 {
 	for (size_t i = 0; i < peer->ports_n; i++)
 		if (strcmp(peer->ports[i].use, ports[PORT_MEMORY].use) == 0)
@@ -225,7 +226,7 @@ static bool is_of_guests(const char *root, const struct probe_port *memory, uint
 void probe_speed(const struct probe_place *place, const struct probe_peer *next,
 		 struct findings *findings)
 {
-	const struct probe_port *memory = memory_of(next);
+	const struct probe_port *memory = peer_memory_port(next);
 	const uint16_t port = ports[PORT_SPEED].first;
 	struct receiver receiver;
 	union address to;
@@ -238,8 +239,8 @@ void probe_speed(const struct probe_place *place, const struct probe_peer *next,
 	}
 	set_port(&to, port);
 	receiver.fd = listen_at(to.any.sa_family, port);
-	if (pthread_create(&receiver.thread, NULL, receive, &receiver) == 0) {
-		measure(next->name, &to, findings);
+	if (pthread_create(&receiver.thread, NULL, receiver_thread, &receiver) == 0) {
+		speed_measure(next->name, &to, findings);
 		pthread_join(receiver.thread, NULL);
 	}
 	if (receiver.fd >= 0)
