@@ -175,7 +175,7 @@ void assignment_free(struct assignment *board)
 
 /* ---- where VMs are ---- */
 
-static void count(struct assignment *board, const int64_t *takes, uint64_t mask, int sign)
+static void usage_add(struct assignment *board, const int64_t *takes, uint64_t mask, int sign)
 {
 	for (; mask; mask &= mask - 1) {
 		int64_t *used = board->use.used[__builtin_ctzll(mask)];
@@ -228,7 +228,7 @@ static int64_t part_measured(const struct assignment *board, uint32_t n, const i
  */
 enum { FULL = 1 << 20 };
 
-static int64_t burden(const struct assignment *board, uint32_t node, const int64_t *takes)
+static int64_t node_burden(const struct assignment *board, uint32_t node, const int64_t *takes)
 {
 	int64_t measured = part_measured(board, node, takes);
 
@@ -237,7 +237,7 @@ static int64_t burden(const struct assignment *board, uint32_t node, const int64
 }
 
 /* Emptier ones first, of equals the lower number. */
-static bool before(const struct assignment_use *use, uint8_t a, uint8_t b)
+static bool node_is_emptier(const struct assignment_use *use, uint8_t a, uint8_t b)
 {
 	return use->burden[a] != use->burden[b] ? use->burden[a] < use->burden[b] : a < b;
 }
@@ -252,12 +252,12 @@ static void sort_in(struct assignment *board, uint64_t changed)
 		uint8_t node = (uint8_t)__builtin_ctzll(changed);
 		size_t i = 0;
 
-		use->burden[node] = burden(board, node + 1u, nothing);
+		use->burden[node] = node_burden(board, node + 1u, nothing);
 		while (order[i] != node)
 			i++;
-		for (; i > 0 && before(use, node, order[i - 1]); i--)
+		for (; i > 0 && node_is_emptier(use, node, order[i - 1]); i--)
 			order[i] = order[i - 1];
-		for (; i + 1 < PLAN_NODES && before(use, order[i + 1], node); i++)
+		for (; i + 1 < PLAN_NODES && node_is_emptier(use, order[i + 1], node); i++)
 			order[i] = order[i + 1];
 		order[i] = node;
 	}
@@ -276,7 +276,7 @@ void assignment_reset(struct assignment *board)
 	memset(board->rule, 0, of->rules_n * sizeof(*board->rule));
 	for (uint32_t v = 0; v < of->vms_n; v++) {
 		board->on[v] = of->vms[v].on;
-		count(board, of->vms[v].takes, board->on[v], +1);
+		usage_add(board, of->vms[v].takes, board->on[v], +1);
 		count_member(board, v, board->on[v], +1);
 	}
 	sort_in(board, UINT64_MAX);
@@ -287,8 +287,8 @@ void assignment_set(struct assignment *board, uint32_t vm, uint64_t on)
 	const int64_t *takes = board->of->vms[vm].takes;
 	uint64_t was = board->on[vm];
 
-	count(board, takes, was & ~on, -1);
-	count(board, takes, on & ~was, +1);
+	usage_add(board, takes, was & ~on, -1);
+	usage_add(board, takes, on & ~was, +1);
 	sort_in(board, was ^ on);
 	count_member(board, vm, was, -1);
 	count_member(board, vm, on, +1);
@@ -302,7 +302,7 @@ void assignment_lift(struct assignment *board, const uint32_t *vms, size_t n)
 	for (size_t i = 0; i < n; i++) {
 		uint64_t *on = &board->on[vms[i]];
 
-		count(board, board->of->vms[vms[i]].takes, *on, -1);
+		usage_add(board, board->of->vms[vms[i]].takes, *on, -1);
 		count_member(board, vms[i], *on, -1);
 		changed |= *on;
 		*on = 0;
@@ -345,7 +345,7 @@ int assignment_lacks(const struct assignment *board, uint32_t node, const int64_
 	return r;
 }
 
-static bool fits(const struct assignment *board, uint32_t node, const int64_t *takes)
+static bool node_has_room(const struct assignment *board, uint32_t node, const int64_t *takes)
 {
 	return assignment_lacks(board, node, takes, nothing) == PLAN_HARD;
 }
@@ -355,7 +355,7 @@ uint64_t assignment_fitting(struct assignment *board, const int64_t *takes, uint
 	uint64_t fitting = 0;
 
 	for (uint64_t left = among & board->nodes; left; left &= left - 1) {
-		if (fits(board, plan_lowest(left), takes))
+		if (node_has_room(board, plan_lowest(left), takes))
 			fitting |= left & -left;
 		board->evaluations++;
 	}
@@ -385,9 +385,9 @@ uint32_t assignment_emptiest(struct assignment *board, const int64_t *takes, uin
 		if (!(among & plan_bit(node)))
 			continue;
 		board->evaluations++;
-		if (!fits(board, node, takes))
+		if (!node_has_room(board, node, takes))
 			continue;
-		then = burden(board, node, takes);
+		then = node_burden(board, node, takes);
 		if (then < least || (then == least && node < best)) {
 			least = then;
 			best = node;
@@ -397,8 +397,8 @@ uint32_t assignment_emptiest(struct assignment *board, const int64_t *takes, uin
 }
 
 /* Nodes that have as many of the rule's other VMs as that, or more. */
-static uint64_t having(const struct assignment *board, const struct assignment_rule *rule,
-		       uint32_t vm, int32_t others)
+static uint64_t nodes_having_peers(const struct assignment *board,
+				   const struct assignment_rule *rule, uint32_t vm, int32_t others)
 {
 	uint64_t found = 0;
 
@@ -420,8 +420,8 @@ uint64_t assignment_keeping(const struct assignment *board, uint32_t r, uint32_t
 	if (!others)
 		return among;
 	if (board->of->rules[r].apart)
-		return among & ~(board->on[vm] ? having(board, rule, vm, 1) : rule->on);
-	all = having(board, rule, vm, others);
+		return among & ~(board->on[vm] ? nodes_having_peers(board, rule, vm, 1) : rule->on);
+	all = nodes_having_peers(board, rule, vm, others);
 	/* They are not together. One that is nowhere joins any of them, the rest stays. */
 	if (!all)
 		all = board->on[vm] ? board->on[vm] : rule->on;

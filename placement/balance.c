@@ -64,18 +64,18 @@ static struct cost cost_of(const struct assignment *board, const struct scales *
 	return cost;
 }
 
-static struct cost sum(struct cost a, struct cost b, int sign)
+static struct cost cost_add(struct cost a, struct cost b, int sign)
 {
 	return (struct cost){ a.over + sign * b.over, a.even + sign * b.even };
 }
 
-static bool less(struct cost a, struct cost b)
+static bool cost_is_less(struct cost a, struct cost b)
 {
 	return a.over != b.over ? a.over < b.over : a.even < b.even;
 }
 
 /* A gain, without what is too little to count. */
-static struct cost rounded(const struct scales *scales, struct cost gain)
+static struct cost gain_rounded(const struct scales *scales, struct cost gain)
 {
 	if (gain.over < 0 && gain.over > -scales->pays.over)
 		gain.over = 0;
@@ -91,7 +91,7 @@ static struct cost learn_costs(const struct assignment *board, struct scales *sc
 		uint32_t i = plan_lowest(left) - 1;
 
 		scales->now[i] = cost_of(board, scales, i, nothing, 0);
-		cost = sum(cost, scales->now[i], 1);
+		cost = cost_add(cost, scales->now[i], 1);
 	}
 	return cost;
 }
@@ -109,10 +109,11 @@ static void try_vm(struct assignment *board, const struct scales *scales, uint32
 	const struct plan_vm *of = &board->of->vms[vm];
 	uint64_t on = board->on[vm];
 	uint32_t from = plan_lowest(on) - 1;
-	struct cost freed = sum(cost_of(board, scales, from, of->takes, -1), scales->now[from], -1);
+	struct cost freed =
+		cost_add(cost_of(board, scales, from, of->takes, -1), scales->now[from], -1);
 
 	/* The move gains at most what it frees. */
-	if (!less(rounded(scales, freed), best->gain))
+	if (!cost_is_less(gain_rounded(scales, freed), best->gain))
 		return;
 	to &= of->moves & ~on;
 	if (assignment_has_rules(board, vm)) {
@@ -121,10 +122,12 @@ static void try_vm(struct assignment *board, const struct scales *scales, uint32
 	}
 	for (; to; to &= to - 1) {
 		uint32_t i = plan_lowest(to) - 1;
-		struct cost gain = sum(cost_of(board, scales, i, of->takes, 1), scales->now[i], -1);
+		struct cost gain =
+			cost_add(cost_of(board, scales, i, of->takes, 1), scales->now[i], -1);
 
-		gain = rounded(scales, sum(gain, freed, 1));
-		if (less(gain, best->gain) && assignment_fitting(board, of->takes, plan_bit(i + 1)))
+		gain = gain_rounded(scales, cost_add(gain, freed, 1));
+		if (cost_is_less(gain, best->gain) &&
+		    assignment_fitting(board, of->takes, plan_bit(i + 1)))
 			*best = (struct shift){ vm, i + 1, gain };
 	}
 }
@@ -144,7 +147,7 @@ static struct shift best_shift(struct assignment *board, const struct scales *sc
 }
 
 /* n nodes in their order by fullness, beginning with the first one. */
-static uint64_t some(const struct assignment *board, size_t n, int first, int step)
+static uint64_t nodes_by_fullness(const struct assignment *board, size_t n, int first, int step)
 {
 	uint64_t found = 0;
 
@@ -167,8 +170,8 @@ static bool shift_one(struct assignment *board, struct scales *scales)
 	scales->pays = (struct cost){ all.over / parts * PAYS + 1, all.even / parts * PAYS + 1 };
 	if (scales->pays.even < least)
 		scales->pays.even = least;
-	shift = best_shift(board, scales, some(board, HOT, PLAN_NODES - 1, -1),
-			   some(board, COOL, 0, 1));
+	shift = best_shift(board, scales, nodes_by_fullness(board, HOT, PLAN_NODES - 1, -1),
+			   nodes_by_fullness(board, COOL, 0, 1));
 	if (!shift.to)
 		shift = best_shift(board, scales, board->nodes, board->nodes);
 	if (shift.to)

@@ -43,7 +43,7 @@ static void put_all(struct assignment *board, const uint64_t *on, uint64_t nodes
 }
 
 /* The capacity that a node takes with it when it is switched off, and the cost of emptying it. */
-static int64_t price(const struct job *job, uint8_t node)
+static int64_t node_price(const struct job *job, uint8_t node)
 {
 	return job->real->node[node].has[PLAN_MEMORY] + job->real->use.used[node][PLAN_MEMORY];
 }
@@ -53,7 +53,7 @@ static void set_order(struct job *job)
 	for (uint8_t n = 0; n < PLAN_NODES; n++) {
 		size_t i = n;
 
-		for (; i > 0 && price(job, job->order[i - 1]) > price(job, n); i--)
+		for (; i > 0 && node_price(job, job->order[i - 1]) > node_price(job, n); i--)
 			job->order[i] = job->order[i - 1];
 		job->order[i] = n;
 	}
@@ -76,7 +76,7 @@ static bool is_calm(const struct job *job, const struct plan *plan)
 }
 
 /* All of its VMs go, or none. */
-static bool empty(struct job *job, uint64_t node)
+static bool node_empty(struct job *job, uint64_t node)
 {
 	struct placement_place restart = { .vms = job->vms, .move = true };
 	struct plan plan = { 0 };
@@ -111,7 +111,7 @@ static unsigned empty_some(struct job *job, unsigned most)
 	for (size_t i = 0; i < PLAN_NODES && n < most; i++) {
 		uint64_t node = plan_bit(job->order[i] + 1u);
 
-		n += (node & job->all) && empty(job, node);
+		n += (node & job->all) && node_empty(job, node);
 	}
 	return n;
 }
@@ -161,7 +161,7 @@ static void empty_most(struct job *job, struct failover_check *ret_cover)
 }
 
 /* A VM that was moved several times goes to its last place at once: no VM leaves that node. */
-static void tell(struct job *job, struct plan *plan)
+static void consolidate_write_plan(struct job *job, struct plan *plan)
 {
 	for (size_t i = 0; i < job->steps.steps_n; i++) {
 		uint32_t vm = job->steps.steps[i].vm;
@@ -188,7 +188,7 @@ uint64_t consolidate_plan(struct assignment *board, const struct consolidate *co
 	job.was = mem_dup(board->on, job.cluster.vms_n * sizeof(*job.was));
 	job.vms = mem_new_array(uint32_t, job.cluster.vms_n);
 	empty_most(&job, ret_cover);
-	tell(&job, plan);
+	consolidate_write_plan(&job, plan);
 	plan->evaluations += board->evaluations - before + job.board->evaluations;
 	assignment_free(job.board);
 	plan_free(&job.steps);

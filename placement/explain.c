@@ -11,13 +11,13 @@ struct question {
 	enum plan_reason reason;
 };
 
-static bool keeps(const struct question *q, uint32_t rule, uint32_t node)
+static bool node_keeps_rule(const struct question *q, uint32_t rule, uint32_t node)
 {
 	return assignment_keeping(q->board, rule, q->vm, plan_bit(node));
 }
 
 /* Another VM of the rule that is on that node, or is on others only if `there` is false. */
-static uint32_t other_of(const struct question *q, uint32_t r, uint32_t node, bool there)
+static uint32_t rule_other_vm(const struct question *q, uint32_t r, uint32_t node, bool there)
 {
 	const struct plan_rule *rule = &q->board->of->rules[r];
 
@@ -31,7 +31,8 @@ static uint32_t other_of(const struct question *q, uint32_t r, uint32_t node, bo
 }
 
 /* The first rule of this kind that the VM would break on the node, and would not where it goes. */
-static bool breaks(const struct question *q, uint32_t node, bool must, struct explain_node *ret)
+static bool node_breaks_rule(const struct question *q, uint32_t node, bool must,
+			     struct explain_node *ret)
 {
 	const struct assignment *board = q->board;
 
@@ -39,19 +40,20 @@ static bool breaks(const struct question *q, uint32_t node, bool must, struct ex
 		uint32_t r = board->ties[t];
 		const struct plan_rule *rule = &board->of->rules[r];
 
-		if (rule->must != must || keeps(q, r, node) || (!must && !keeps(q, r, q->chosen)))
+		if (rule->must != must || node_keeps_rule(q, r, node) ||
+		    (!must && !node_keeps_rule(q, r, q->chosen)))
 			continue;
 		ret->verdict = !must	    ? JUDGE_BREAKS_RULE
 			       : rule->apart ? JUDGE_APART
 					     : JUDGE_TOGETHER;
 		ret->rule = r;
-		ret->other = other_of(q, r, node, rule->apart);
+		ret->other = rule_other_vm(q, r, node, rule->apart);
 		return true;
 	}
 	return false;
 }
 
-static bool is_full(const struct question *q, uint32_t node, struct explain_node *ret)
+static bool node_is_full(const struct question *q, uint32_t node, struct explain_node *ret)
 {
 	static const int64_t nothing[PLAN_RESOURCES];
 	int r = assignment_lacks(q->board, node, q->unit->takes, nothing);
@@ -65,7 +67,7 @@ static bool is_full(const struct question *q, uint32_t node, struct explain_node
 	return true;
 }
 
-static void judge(const struct question *q, uint32_t node, struct explain_node *ret)
+static void node_explain(const struct question *q, uint32_t node, struct explain_node *ret)
 {
 	*ret = (struct explain_node){ .node = node, .verdict = JUDGE_RULED_OUT };
 	ret->fullness =
@@ -73,11 +75,11 @@ static void judge(const struct question *q, uint32_t node, struct explain_node *
 	if (!(q->unit->may & plan_bit(node)))
 		return;
 	ret->verdict = JUDGE_OUT_OF_IT;
-	if (!(q->board->nodes & plan_bit(node)) || breaks(q, node, true, ret) ||
-	    is_full(q, node, ret))
+	if (!(q->board->nodes & plan_bit(node)) || node_breaks_rule(q, node, true, ret) ||
+	    node_is_full(q, node, ret))
 		return;
 	ret->verdict = JUDGE_CHOSEN;
-	if (node == q->chosen || breaks(q, node, false, ret))
+	if (node == q->chosen || node_breaks_rule(q, node, false, ret))
 		return;
 	ret->verdict = q->reason == PLAN_IS_PREFERRED ? JUDGE_LESS_PREFERRED : JUDGE_FULLER;
 }
@@ -95,7 +97,7 @@ uint32_t placement_explain_vm(struct assignment *board, uint32_t vm, bool move,
 	q.unit = units.all;
 	q.chosen = vm_group_choose(board, q.unit, &q.reason);
 	for (size_t i = 0; i < board->of->nodes_n; i++)
-		judge(&q, board->of->nodes[i].node, &ret[i]);
+		node_explain(&q, board->of->nodes[i].node, &ret[i]);
 	assignment_set(board, vm, on);
 	vm_groups_free(&units);
 	return q.chosen;

@@ -44,8 +44,8 @@ static void find_lost(struct question *q, uint64_t dead)
 }
 
 /* How many have no place if these die; the first of them. */
-static size_t missing(struct question *q, uint64_t dead, uint64_t effort, uint32_t *ret_vm,
-		      bool *ret_gave_up)
+static size_t count_unplaced(struct question *q, uint64_t dead, uint64_t effort, uint32_t *ret_vm,
+			     bool *ret_gave_up)
 {
 	struct placement_place restart = { .vms = q->lost, .vms_n = q->wanted_n, .effort = effort };
 	struct plan plan = { 0 };
@@ -77,7 +77,7 @@ struct sets {
 };
 
 /* n over k, which is n at most; CASES + 1 for anything above that. */
-static size_t over(size_t n, size_t k)
+static size_t binomial_capped(size_t n, size_t k)
 {
 	size_t ways = 1;
 
@@ -137,7 +137,7 @@ static bool first_set(const struct assignment *board, uint64_t alive, unsigned l
 	*ret_all = true;
 	if (losses == 0 || losses > sets->nodes_n)
 		return false;
-	while (over(sets->nodes_n, losses) > CASES) {
+	while (binomial_capped(sets->nodes_n, losses) > CASES) {
 		leave_out_emptiest(board, sets);
 		*ret_all = false;
 	}
@@ -166,9 +166,9 @@ void failover_check_run(struct assignment *board, uint64_t alive, unsigned losse
 		size_t n;
 
 		find_lost(&question, dead);
-		n = missing(&question, dead, QUICK, &vm, &gave_up);
+		n = count_unplaced(&question, dead, QUICK, &vm, &gave_up);
 		if (n && gave_up && second_looks++ < SECOND_LOOKS)
-			n = missing(&question, dead, RESTART_EFFORT, &vm, &gave_up);
+			n = count_unplaced(&question, dead, RESTART_EFFORT, &vm, &gave_up);
 		ret->proven &= !n || !gave_up;
 		ret->cases++;
 		if (n && ret->cases_open++ == 0) {
@@ -228,8 +228,8 @@ size_t failover_check_look(struct assignment *board, struct failover_set *sets, 
 	for (i = 0; i < n && board->evaluations < enough; i++) {
 		find_lost(&question, sets[i].nodes);
 		sets[i].lost = question.wanted_n;
-		sets[i].homeless = missing(&question, sets[i].nodes, QUICK, &sets[i].vm,
-					   &sets[i].gave_up);
+		sets[i].homeless = count_unplaced(&question, sets[i].nodes, QUICK, &sets[i].vm,
+						  &sets[i].gave_up);
 	}
 	free(question.lost);
 	node_vms_free(&question.tenants);

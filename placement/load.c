@@ -9,7 +9,7 @@ bool load_is_known(const struct load *load, uint32_t window_ms, uint64_t now_ms)
 	return load->last_ms && now_ms >= load->last_ms && now_ms - load->last_ms <= window_ms / 2;
 }
 
-static struct load_report filling(const struct load *load)
+static struct load_report load_current_average(const struct load *load)
 {
 	return (struct load_report){ (uint32_t)(load->cpu / load->reports), load->peak,
 				     (uint32_t)(load->wait / load->reports) };
@@ -18,7 +18,7 @@ static struct load_report filling(const struct load *load)
 static void begin_next(struct load *load, uint64_t now_ms)
 {
 	memmove(load->full + 1, load->full, sizeof(load->full) - sizeof(*load->full));
-	load->full[0] = filling(load);
+	load->full[0] = load_current_average(load);
 	load->full_n += load->full_n < LOAD_WINDOWS;
 	load->begun_ms = now_ms;
 	load->cpu = load->wait = load->reports = load->peak = 0;
@@ -38,7 +38,7 @@ void load_add(struct load *load, const struct load_report *report, uint32_t wind
 		begin_next(load, now_ms);
 }
 
-static uint32_t lower(uint32_t a, uint32_t b)
+static uint32_t lower_of(uint32_t a, uint32_t b)
 {
 	return a < b ? a : b;
 }
@@ -51,9 +51,9 @@ struct load_report load_least(const struct load *load, unsigned n)
 	if (load->full_n < n)
 		return (struct load_report){ 0 };
 	for (unsigned i = 1; i < n; i++) {
-		least.cpu = lower(least.cpu, load->full[i].cpu);
-		least.peak = lower(least.peak, load->full[i].peak);
-		least.wait = lower(least.wait, load->full[i].wait);
+		least.cpu = lower_of(least.cpu, load->full[i].cpu);
+		least.peak = lower_of(least.peak, load->full[i].peak);
+		least.wait = lower_of(least.wait, load->full[i].wait);
 	}
 	return least;
 }
@@ -70,6 +70,6 @@ struct load_report load_lately(const struct load *load)
 	}
 	/* One that has just begun says little beside full ones. */
 	if (!n)
-		return load->reports ? filling(load) : (struct load_report){ 0 };
+		return load->reports ? load_current_average(load) : (struct load_report){ 0 };
 	return (struct load_report){ (uint32_t)(cpu / n), peak, (uint32_t)(wait / n) };
 }

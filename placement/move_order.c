@@ -18,8 +18,8 @@ static bool can_go(struct assignment *board, uint32_t vm, uint32_t to)
 	return assignment_fitting(board, board->of->vms[vm].takes, node);
 }
 
-static void go(struct assignment *board, struct move *move, uint32_t to, enum plan_reason reason,
-	       struct plan *plan)
+static void move_add_step(struct assignment *board, struct move *move, uint32_t to,
+			  enum plan_reason reason, struct plan *plan)
 {
 	struct plan_step step = { .vm = move->vm, .from = move->from, .to = to,
 				  .kind = PLAN_MOVE, .reason = reason };
@@ -37,7 +37,7 @@ static bool go_all_that_can(struct assignment *board, struct move *moves, size_t
 
 	for (size_t i = 0; i < *n; i++)
 		if (can_go(board, moves[i].vm, moves[i].to)) {
-			go(board, &moves[i], moves[i].to, PLAN_EVENS, plan);
+			move_add_step(board, &moves[i], moves[i].to, PLAN_EVENS, plan);
 			any = true;
 		} else {
 			moves[left++] = moves[i];
@@ -73,7 +73,7 @@ static bool step_aside(struct assignment *board, struct move *moves, size_t n, s
 	if (!best)
 		return false;
 	best->aside = true;
-	go(board, best, best_to, PLAN_CLEARS_WAY, plan);
+	move_add_step(board, best, best_to, PLAN_CLEARS_WAY, plan);
 	return true;
 }
 

@@ -22,7 +22,7 @@ static int64_t cost_of(const struct offload_vm *vm, int64_t does)
 }
 
 /* The load that it would have if it never had to wait. */
-static int64_t unhindered(const struct offload_vm *vm, int64_t does)
+static int64_t load_unhindered(const struct offload_vm *vm, int64_t does)
 {
 	uint32_t wait = vm->wait < WAIT_MOST ? vm->wait : WAIT_MOST;
 
@@ -53,21 +53,21 @@ static int64_t load_of(const struct scene *scene, uint32_t node)
 }
 
 /* How much is above so many thousandths of what it has. */
-static int64_t above(const struct scene *scene, uint32_t node, unsigned part)
+static int64_t load_above(const struct scene *scene, uint32_t node, unsigned part)
 {
 	return load_of(scene, node) - scene->board->node[node - 1].has[PLAN_CPU] * part / 1000;
 }
 
 /* How much more it can take, whatever those do that are on their way. */
-static int64_t spare(const struct scene *scene, uint32_t node)
+static int64_t node_spare(const struct scene *scene, uint32_t node)
 {
 	return scene->board->node[node - 1].has[PLAN_CPU] * scene->low / 1000 -
 	       done_by(scene, node) - scene->peaks[node - 1];
 }
 
-static void comes(struct scene *scene, uint32_t vm, uint64_t nodes)
+static void peaks_add_vm(struct scene *scene, uint32_t vm, uint64_t nodes)
 {
-	int64_t more = unhindered(&scene->relief->vms[vm], scene->relief->vms[vm].peak) -
+	int64_t more = load_unhindered(&scene->relief->vms[vm], scene->relief->vms[vm].peak) -
 		       scene->board->of->vms[vm].takes[PLAN_CPU];
 
 	for (; nodes && more > 0; nodes &= nodes - 1)
@@ -88,7 +88,7 @@ static void set_scene(struct assignment *board, const struct offload *relief, st
 		if (leaves)
 			ret->leaving[plan_lowest(leaves) - 1] += board->of->vms[v].takes[PLAN_CPU];
 		ret->left |= leaves;
-		comes(ret, v, board->on[v] & ~leaves);
+		peaks_add_vm(ret, v, board->on[v] & ~leaves);
 	}
 }
 
@@ -101,25 +101,25 @@ struct rescue {
 };
 
 /* The node that will have the most to spare then, in parts of what it has. */
-static uint32_t calmest(struct scene *scene, uint32_t vm, uint64_t among)
+static uint32_t calmest_node(struct scene *scene, uint32_t vm, uint64_t among)
 {
 	struct assignment *board = scene->board;
 	const struct plan_vm *of = &board->of->vms[vm];
 	const struct offload_vm *with = &scene->relief->vms[vm];
-	int64_t peak = unhindered(with, with->peak), most = -1;
+	int64_t peak = load_unhindered(with, with->peak), most = -1;
 	uint64_t on = board->on[vm], open = 0;
 	uint32_t best = 0;
 
 	among &= of->moves & ~on & ~with->left & board->nodes;
 	for (; among; among &= among - 1)
-		if (spare(scene, plan_lowest(among)) >= peak)
+		if (node_spare(scene, plan_lowest(among)) >= peak)
 			open |= among & -among;
 	open = assignment_fitting(board, of->takes, assignment_ruled(board, vm, open));
 	open = assignment_liked(board, vm, open | on) & ~on;
 	for (; open; open &= open - 1) {
 		uint32_t node = plan_lowest(open);
 		int64_t part = assignment_part(&board->node[node - 1], PLAN_CPU,
-					       spare(scene, node) - peak);
+					       node_spare(scene, node) - peak);
 
 		if (part > most) {
 			most = part;
@@ -136,13 +136,13 @@ static int64_t relief_of(const struct scene *scene, uint32_t vm, uint32_t from,
 	const struct offload_vm *with = &scene->relief->vms[vm];
 	int64_t does = scene->board->of->vms[vm].takes[PLAN_CPU], relieved = 0, more = 0;
 
-	if ((scene->relief->hot & plan_bit(from)) && above(scene, from, scene->high) > 0) {
-		relieved = above(scene, from, scene->low);
+	if ((scene->relief->hot & plan_bit(from)) && load_above(scene, from, scene->high) > 0) {
+		relieved = load_above(scene, from, scene->low);
 		relieved = relieved < does ? relieved : does;
 	}
 	/* The others wait less then, too: that is seen before the next one goes. */
 	if (with->waits && !(scene->left & plan_bit(from)))
-		more = unhindered(with, does) - does;
+		more = load_unhindered(with, does) - does;
 	*ret_reason = more > relieved ? PLAN_WAITS : PLAN_RELIEVES;
 	return relieved + more;
 }
@@ -161,7 +161,7 @@ static void try_vm(struct scene *scene, uint32_t vm, uint32_t from, uint64_t to,
 	cost = cost_of(with, scene->board->of->vms[vm].takes[PLAN_CPU]);
 	if (benefit < PAYS * cost || benefit - cost <= best->gain)
 		return;
-	node = calmest(scene, vm, to);
+	node = calmest_node(scene, vm, to);
 	if (node)
 		*best = (struct rescue){ vm, node, benefit - cost, reason };
 }
@@ -177,23 +177,23 @@ static struct rescue best_rescue(struct scene *scene)
 	return best;
 }
 
-static uint32_t thousandths(const struct scene *scene, uint32_t node)
+static uint32_t load_thousandths(const struct scene *scene, uint32_t node)
 {
 	int64_t has = scene->board->node[node - 1].has[PLAN_CPU];
 
 	return has > 0 ? (uint32_t)(load_of(scene, node) * 1000 / has) : 0;
 }
 
-static void carry_out(struct scene *scene, const struct rescue *rescue, struct plan *plan)
+static void offload_write_plan(struct scene *scene, const struct rescue *rescue, struct plan *plan)
 {
 	uint32_t from = plan_lowest(scene->board->on[rescue->vm]);
 	struct plan_step step = { .vm = rescue->vm, .from = from, .to = rescue->to,
 				  .kind = PLAN_MOVE, .reason = rescue->reason };
 
-	step.load_before = thousandths(scene, from);
+	step.load_before = load_thousandths(scene, from);
 	assignment_set(scene->board, rescue->vm, plan_bit(rescue->to));
-	step.load_after = thousandths(scene, from);
-	comes(scene, rescue->vm, plan_bit(rescue->to));
+	step.load_after = load_thousandths(scene, from);
+	peaks_add_vm(scene, rescue->vm, plan_bit(rescue->to));
 	scene->left |= plan_bit(from);
 	plan_add_step(plan, &step);
 }
@@ -209,7 +209,7 @@ void offload_plan(struct assignment *board, const struct offload *relief, struct
 
 		if (!best.to)
 			break;
-		carry_out(&scene, &best, plan);
+		offload_write_plan(&scene, &best, plan);
 	}
 	node_vms_free(&scene.tenants);
 	plan->evaluations += board->evaluations - before;

@@ -16,7 +16,7 @@ static int64_t left_over(const struct assignment *board, const struct vm_group *
 }
 
 /* Where it leaves least; 0 if it fits nowhere. */
-static uint32_t snuggest(struct assignment *board, const struct vm_group *unit)
+static uint32_t tightest_node(struct assignment *board, const struct vm_group *unit)
 {
 	uint32_t best = 0;
 
@@ -29,10 +29,11 @@ static uint32_t snuggest(struct assignment *board, const struct vm_group *unit)
 	return best;
 }
 
-static bool seat(struct pack *pack, struct vm_group *unit, int pushes);
+static bool unit_seat(struct pack *pack, struct vm_group *unit, int pushes);
 
 /* Puts the unit where another one sits, if that one then finds a place. */
-static bool push(struct pack *pack, struct vm_group *unit, struct vm_group *other, int pushes)
+static bool unit_displace(struct pack *pack, struct vm_group *unit, struct vm_group *other,
+			  int pushes)
 {
 	struct assignment *board = pack->board;
 	uint32_t node = other->node;
@@ -42,7 +43,7 @@ static bool push(struct pack *pack, struct vm_group *unit, struct vm_group *othe
 	if (vm_group_open(board, unit, plan_bit(node))) {
 		vm_group_sit(board, unit, node, PLAN_IS_SNUG);
 		unit->busy = true;
-		if (seat(pack, other, pushes - 1)) {
+		if (unit_seat(pack, other, pushes - 1)) {
 			unit->busy = false;
 			return true;
 		}
@@ -53,9 +54,9 @@ static bool push(struct pack *pack, struct vm_group *unit, struct vm_group *othe
 	return false;
 }
 
-static bool seat(struct pack *pack, struct vm_group *unit, int pushes)
+static bool unit_seat(struct pack *pack, struct vm_group *unit, int pushes)
 {
-	uint32_t node = snuggest(pack->board, unit);
+	uint32_t node = tightest_node(pack->board, unit);
 
 	if (node) {
 		vm_group_sit(pack->board, unit, node, PLAN_IS_SNUG);
@@ -73,7 +74,7 @@ static bool seat(struct pack *pack, struct vm_group *unit, int pushes)
 		if (assignment_lacks(pack->board, other->node, unit->takes, other->takes) !=
 		    PLAN_HARD)
 			continue;
-		if (push(pack, unit, other, pushes))
+		if (unit_displace(pack, unit, other, pushes))
 			return true;
 	}
 	return false;
@@ -91,7 +92,7 @@ struct seats {
 	bool lost;			/* … or not even who had a seat */
 };
 
-static void remember(const struct pack *pack, struct seats *seats)
+static void pack_remember_seats(const struct pack *pack, struct seats *seats)
 {
 	seats->vms = 0;
 	seats->size = 0;
@@ -113,7 +114,7 @@ static void remember(const struct pack *pack, struct seats *seats)
 }
 
 /* More of them; if as many, smaller ones, which leave more to those that come after. */
-static bool better(const struct seats *a, const struct seats *b)
+static bool packing_is_better(const struct seats *a, const struct seats *b)
 {
 	return a->vms != b->vms ? a->vms > b->vms : a->size < b->size;
 }
@@ -153,14 +154,14 @@ static void seat_descending(struct pack *pack)
 {
 	for (size_t i = pack->from; i < pack->to; i++)
 		if (pack->wanted[i])
-			seat(pack, &pack->units[i], PUSHES);
+			unit_seat(pack, &pack->units[i], PUSHES);
 }
 
 static void seat_ascending(struct pack *pack)
 {
 	for (size_t i = pack->to; i-- > pack->from;)
 		if (pack->wanted[i] && !pack->units[i].node)
-			seat(pack, &pack->units[i], PUSHES);
+			unit_seat(pack, &pack->units[i], PUSHES);
 }
 
 /* Seats all anew, the largest first: who had a seat, and of the others the ones from `first`. */
@@ -173,7 +174,7 @@ static bool seat_anew(struct pack *pack, size_t first)
 		size_t u = pack->by_size[i];
 
 		if (pack->wanted[u] && (u < pack->from || u >= first))
-			all = seat(pack, &pack->units[u], PUSHES);
+			all = unit_seat(pack, &pack->units[u], PUSHES);
 	}
 	return all;
 }
@@ -228,7 +229,7 @@ static void learn_sizes(struct pack *pack)
 static void learn_wanted(struct pack *pack, struct seats *sitting)
 {
 	pack->wanted = mem_new_array(bool, pack->to);
-	remember(pack, sitting);
+	pack_remember_seats(pack, sitting);
 	rise_from(pack, 0);
 	for (size_t i = 0; i < pack->to; i++) {
 		const struct vm_group *unit = &pack->units[i];
@@ -241,7 +242,7 @@ static void learn_wanted(struct pack *pack, struct seats *sitting)
 			pack->wanted[i] = vm_group_open(pack->board, unit, UINT64_MAX);
 	}
 	return_to(pack, sitting);
-	remember(pack, sitting);
+	pack_remember_seats(pack, sitting);
 }
 
 /* In one way after the other, until all sit. */
@@ -253,15 +254,15 @@ static void find_seats(struct pack *pack, struct seats *best)
 	struct seats start = seats_make(pack->to), now = seats_make(pack->to);
 
 	rise_from(pack, pack->from);
-	remember(pack, &start);
-	remember(pack, best);
+	pack_remember_seats(pack, &start);
+	pack_remember_seats(pack, best);
 	for (size_t way = 0; way < ARRAY_SIZE(ways) && !best->all; way++) {
 		return_to(pack, &start);
 		pack->limit = pack->board->evaluations + pack->effort;
 		ways[way](pack);
-		remember(pack, &now);
-		if (!now.lost && better(&now, best))
-			remember(pack, best);
+		pack_remember_seats(pack, &now);
+		if (!now.lost && packing_is_better(&now, best))
+			pack_remember_seats(pack, best);
 	}
 	return_to(pack, best);
 	pack->gave_up &= !best->all;

@@ -86,7 +86,7 @@ static uint32_t find_room(struct job *job, const struct vm_group *unit, int stop
 	return node;
 }
 
-static void make_room(struct job *job, struct vm_group *unit)
+static void unit_make_room(struct job *job, struct vm_group *unit)
 {
 	uint32_t node = 0;
 
@@ -124,7 +124,7 @@ static void seat_a_part(struct job *job, struct vm_group *unit)
 }
 
 /* Now that all have a place who can have one, packed ones look for a better one. */
-static void settle(struct job *job)
+static void units_improve_seats(struct job *job)
 {
 	for (size_t i = 0; i < job->units.n; i++) {
 		struct vm_group *unit = &job->units.all[i];
@@ -137,7 +137,7 @@ static void settle(struct job *job)
 }
 
 /* Units that wait for room to be made, or ones that do not. */
-static void tell(struct job *job, uint64_t touched, bool waits)
+static void place_write_plan(struct job *job, uint64_t touched, bool waits)
 {
 	for (size_t i = 0; i < job->units.n; i++) {
 		const struct vm_group *unit = &job->units.all[i];
@@ -167,14 +167,14 @@ static void tell_all(struct job *job)
 
 	for (size_t i = 0; i < job->room.steps_n; i++)
 		touched |= plan_bit(job->room.steps[i].from) | plan_bit(job->room.steps[i].to);
-	tell(job, touched, false);
+	place_write_plan(job, touched, false);
 	for (size_t i = 0; i < job->room.steps_n; i++)
 		plan_add_step(job->plan, &job->room.steps[i]);
-	tell(job, touched, true);
+	place_write_plan(job, touched, true);
 }
 
 /* VMs without a new place stay where they are. */
-static void stay(struct job *job)
+static void unplaced_stay(struct job *job)
 {
 	for (size_t i = 0; i < job->units.n; i++) {
 		const struct vm_group *unit = &job->units.all[i];
@@ -196,7 +196,7 @@ static void seat_all(struct job *job)
 		seat_class(job, from, to);
 		for (size_t i = from; i < to; i++)
 			if (!all[i].node)
-				make_room(job, &all[i]);
+				unit_make_room(job, &all[i]);
 		for (size_t i = from; i < to; i++)
 			if (!all[i].node)
 				seat_a_part(job, &all[i]);
@@ -221,10 +221,10 @@ void placement_place_plan(struct assignment *board, const struct placement_place
 	if (restart->room != RESTART_TOUCHES_NONE)
 		node_vms_find(board, &job.tenants);
 	seat_all(&job);
-	settle(&job);
+	units_improve_seats(&job);
 	tell_all(&job);
 	if (restart->move)
-		stay(&job);
+		unplaced_stay(&job);
 	board->nodes = nodes;
 	plan->evaluations += board->evaluations - before;
 	plan_free(&job.room);

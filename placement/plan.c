@@ -9,7 +9,7 @@
 #include "base/mem.h"
 
 /* Room for one more. */
-static void *grown(void *array, size_t n, size_t *room, size_t size)
+static void *array_grow(void *array, size_t n, size_t *room, size_t size)
 {
 	if (n < *room)
 		return array;
@@ -19,14 +19,15 @@ static void *grown(void *array, size_t n, size_t *room, size_t size)
 
 void plan_add_step(struct plan *plan, const struct plan_step *step)
 {
-	plan->steps = grown(plan->steps, plan->steps_n, &plan->steps_room, sizeof(*plan->steps));
+	plan->steps =
+		array_grow(plan->steps, plan->steps_n, &plan->steps_room, sizeof(*plan->steps));
 	plan->steps[plan->steps_n++] = *step;
 }
 
 void plan_add_unplaced(struct plan *plan, uint32_t vm)
 {
-	plan->unplaced = grown(plan->unplaced, plan->unplaced_n, &plan->unplaced_room,
-			       sizeof(*plan->unplaced));
+	plan->unplaced = array_grow(plan->unplaced, plan->unplaced_n, &plan->unplaced_room,
+				    sizeof(*plan->unplaced));
 	plan->unplaced[plan->unplaced_n++] = vm;
 }
 

@@ -18,7 +18,7 @@ struct way {
 };
 
 /* As assignment_lacks(); with that much less on it. */
-static int lacks(const struct way *way, const int64_t *less)
+static int node_lacks(const struct way *way, const int64_t *less)
 {
 	return assignment_lacks(way->board, way->node, way->unit->takes, less);
 }
@@ -27,11 +27,11 @@ static int lacks_now(const struct way *way)
 {
 	static const int64_t nothing[PLAN_RESOURCES];
 
-	return lacks(way, nothing);
+	return node_lacks(way, nothing);
 }
 
 /* Where a VM that runs could go on and would be least full; 0: nowhere. */
-static uint32_t refuge(const struct way *way, uint32_t vm)
+static uint32_t refuge_node(const struct way *way, uint32_t vm)
 {
 	const struct plan_vm *of = &way->board->of->vms[vm];
 	uint64_t open = of->moves & ~plan_bit(way->node);
@@ -45,17 +45,17 @@ static uint32_t refuge(const struct way *way, uint32_t vm)
 }
 
 /* Is it better to send this one than that one, when the node lacks r? */
-static bool better(const struct way *way, uint32_t vm, uint32_t than, int r)
+static bool victim_is_better(const struct way *way, uint32_t vm, uint32_t than, int r)
 {
 	const int64_t *takes = way->board->of->vms[vm].takes;
 	const int64_t *others = way->board->of->vms[than].takes;
 	int priority = assignment_priority(way->board, vm),
 	    other = assignment_priority(way->board, than);
-	bool suffices = lacks(way, takes) == PLAN_HARD;
+	bool suffices = node_lacks(way, takes) == PLAN_HARD;
 
 	if (way->stops != INT_MIN && priority != other)
 		return priority < other;
-	if (suffices != (lacks(way, others) == PLAN_HARD))
+	if (suffices != (node_lacks(way, others) == PLAN_HARD))
 		return suffices;
 	/* The smallest that is enough; if none is, the largest. */
 	return suffices ? takes[r] < others[r] : takes[r] > others[r];
@@ -69,11 +69,11 @@ static bool may_go(const struct way *way, uint32_t vm, int r)
 	if (board->on[vm] != plan_bit(way->node) || !board->of->vms[vm].takes[r] ||
 	    board->bundle[vm] == board->bundle[way->unit->vms[0]])
 		return false;
-	return way->stops == INT_MIN ? refuge(way, vm) != 0
+	return way->stops == INT_MIN ? refuge_node(way, vm) != 0
 				     : assignment_priority(board, vm) < way->stops;
 }
 
-static bool send_one(struct way *way, int r)
+static bool victim_send_away(struct way *way, int r)
 {
 	const struct node_vms *tenants = way->tenants;
 	struct plan_step step = { .vm = UINT32_MAX, .from = way->node, .kind = PLAN_STOP,
@@ -83,14 +83,15 @@ static bool send_one(struct way *way, int r)
 		uint32_t vm = tenants->vms[i];
 
 		way->board->evaluations++;
-		if ((step.vm == UINT32_MAX || better(way, vm, step.vm, r)) && may_go(way, vm, r))
+		if ((step.vm == UINT32_MAX || victim_is_better(way, vm, step.vm, r)) &&
+		    may_go(way, vm, r))
 			step.vm = vm;
 	}
 	if (step.vm == UINT32_MAX)
 		return false;
 	if (way->stops == INT_MIN) {
 		step.kind = PLAN_MOVE;
-		step.to = refuge(way, step.vm);
+		step.to = refuge_node(way, step.vm);
 	}
 	assignment_set(way->board, step.vm, plan_bit(step.to));
 	plan_add_step(way->plan, &step);
@@ -107,7 +108,7 @@ static void take_back(struct way *way, size_t i)
 }
 
 /* Ones that went before a larger one did may be able to stay after all. */
-static void spare(struct way *way)
+static void victims_spare(struct way *way)
 {
 	for (size_t i = way->first; i < way->plan->steps_n;) {
 		struct plan_step step = way->plan->steps[i];
@@ -122,7 +123,7 @@ static void spare(struct way *way)
 	}
 }
 
-static void undo(struct way *way)
+static void preempt_undo(struct way *way)
 {
 	while (way->plan->steps_n > way->first)
 		take_back(way, way->plan->steps_n - 1);
@@ -133,11 +134,11 @@ static bool clear_node(struct way *way)
 	int r;
 
 	while ((r = lacks_now(way)) != PLAN_HARD)
-		if (!send_one(way, r)) {
-			undo(way);
+		if (!victim_send_away(way, r)) {
+			preempt_undo(way);
 			return false;
 		}
-	spare(way);
+	victims_spare(way);
 	return true;
 }
 
@@ -146,7 +147,7 @@ struct price {
 	int64_t mib;
 };
 
-static struct price price(const struct way *way)
+static struct price preempt_price(const struct way *way)
 {
 	struct price price = { INT_MIN, 0 };
 
@@ -162,7 +163,7 @@ static struct price price(const struct way *way)
 	return price;
 }
 
-static bool cheaper(struct price a, struct price b)
+static bool price_is_lower(struct price a, struct price b)
 {
 	return a.priority != b.priority ? a.priority < b.priority : a.mib < b.mib;
 }
@@ -181,11 +182,11 @@ uint32_t preempt_make(struct assignment *board, const struct node_vms *tenants,
 		way.node = plan_lowest(open);
 		if (!clear_node(&way))
 			continue;
-		if (cheaper(price(&way), least)) {
-			least = price(&way);
+		if (price_is_lower(preempt_price(&way), least)) {
+			least = preempt_price(&way);
 			best = way.node;
 		}
-		undo(&way);
+		preempt_undo(&way);
 	}
 	way.node = best;
 	if (best)

@@ -7,7 +7,7 @@
 #include "placement/assignment.h"
 
 /* The rule by which the VM is in its bundle. */
-static uint32_t binding(const struct assignment *board, uint32_t vm)
+static uint32_t binding_rule(const struct assignment *board, uint32_t vm)
 {
 	for (uint32_t t = board->ties_of[vm];; t++) {
 		const struct plan_rule *rule = &board->of->rules[board->ties[t]];
@@ -29,7 +29,7 @@ static bool two_of_one(const struct assignment *board, uint32_t r, uint32_t *fir
 
 		found = *met;
 		if (found)
-			*ret = (struct rules_conflict){ r, binding(board, vm), *met - 1, vm };
+			*ret = (struct rules_conflict){ r, binding_rule(board, vm), *met - 1, vm };
 		*met = vm + 1;
 	}
 	for (size_t i = 0; i < rule->vms_n; i++)

@@ -117,7 +117,8 @@ void vm_groups_free(struct vm_groups *units)
 }
 
 /* By masks and rules; some of them may be full. */
-static uint64_t permitted(struct assignment *board, const struct vm_group *unit, uint64_t among)
+static uint64_t permitted_nodes(struct assignment *board, const struct vm_group *unit,
+				uint64_t among)
 {
 	uint64_t open = unit->may & board->nodes & among;
 
@@ -128,12 +129,12 @@ static uint64_t permitted(struct assignment *board, const struct vm_group *unit,
 
 uint64_t vm_group_open(struct assignment *board, const struct vm_group *unit, uint64_t among)
 {
-	return assignment_fitting(board, unit->takes, permitted(board, unit, among));
+	return assignment_fitting(board, unit->takes, permitted_nodes(board, unit, among));
 }
 
 /* The first preferred one of these, by the most important VM that prefers any; 0: there is none. */
-static uint32_t preferred(const struct assignment *board, const struct vm_group *unit,
-			  uint64_t open)
+static uint32_t preferred_node(const struct assignment *board, const struct vm_group *unit,
+			       uint64_t open)
 {
 	for (size_t i = 0; i < unit->vms_n; i++) {
 		const uint32_t *nodes = board->of->vms[unit->vms[i]].preferred;
@@ -148,7 +149,7 @@ static uint32_t preferred(const struct assignment *board, const struct vm_group 
 uint32_t vm_group_choose(struct assignment *board, const struct vm_group *unit,
 			 enum plan_reason *ret_reason)
 {
-	uint64_t open = permitted(board, unit, UINT64_MAX);
+	uint64_t open = permitted_nodes(board, unit, UINT64_MAX);
 	uint32_t node;
 
 	*ret_reason = PLAN_IS_ROOMIEST;
@@ -158,7 +159,7 @@ uint32_t vm_group_choose(struct assignment *board, const struct vm_group *unit,
 	open = assignment_fitting(board, unit->takes, open);
 	for (size_t i = 0; i < unit->vms_n; i++)
 		open = assignment_liked(board, unit->vms[i], open);
-	node = preferred(board, unit, open);
+	node = preferred_node(board, unit, open);
 	if (node)
 		*ret_reason = PLAN_IS_PREFERRED;
 	return node ? node : assignment_emptiest(board, unit->takes, open);
