@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* Adds an argument and takes it over. */
-static void take(struct argv *a, char *argument)
+static void argv_append_owned(struct argv *a, char *argument)
 {
 	if (a->count + 1 >= a->cap) {
 		size_t cap = a->cap ? a->cap * 2 : 16;
@@ -25,7 +25,7 @@ static void take(struct argv *a, char *argument)
 void argv_add(struct argv *a, const char *argument)
 {
 	assert(argument);
-	take(a, mem_strdup(argument));
+	argv_append_owned(a, mem_strdup(argument));
 }
 
 void argv_addf(struct argv *a, const char *format, ...)
@@ -33,7 +33,7 @@ void argv_addf(struct argv *a, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	take(a, mem_vprintf(format, args));
+	argv_append_owned(a, mem_vprintf(format, args));
 	va_end(args);
 }
 

@@ -13,7 +13,7 @@ enum { SMALLEST_CAP = 64 };
 /* Far above anything we hold, far below where the arithmetic ends. */
 #define MOST_BYTES ((size_t)PTRDIFF_MAX / 2)
 
-static void check(const struct buf *b)
+static void buf_assert_valid(const struct buf *b)
 {
 	assert(b->data ? b->len < b->cap : b->len == 0 && b->cap == 0);
 }
@@ -22,7 +22,7 @@ uint8_t *buf_reserve(struct buf *b, size_t extra)
 {
 	size_t wanted, cap;
 
-	check(b);
+	buf_assert_valid(b);
 	assert(extra < MOST_BYTES - b->len);
 	wanted = b->len + extra + 1;
 	if (wanted > b->cap) {
@@ -75,7 +75,7 @@ void buf_printf(struct buf *b, const char *format, ...)
 
 void buf_consume(struct buf *b, size_t n)
 {
-	check(b);
+	buf_assert_valid(b);
 	assert(n <= b->len);
 	if (n == 0)
 		return;
@@ -86,7 +86,7 @@ void buf_consume(struct buf *b, size_t n)
 
 void buf_truncate(struct buf *b, size_t len)
 {
-	check(b);
+	buf_assert_valid(b);
 	assert(len <= b->len);
 	b->len = len;
 	if (b->data)
@@ -95,7 +95,7 @@ void buf_truncate(struct buf *b, size_t len)
 
 const char *buf_str(const struct buf *b)
 {
-	check(b);
+	buf_assert_valid(b);
 	return b->data ? (const char *)b->data : "";
 }
 

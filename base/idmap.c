@@ -36,7 +36,7 @@ size_t idmap_lower_bound(const struct idmap *map, uint64_t id)
 }
 
 /* The slot of id, NULL if there is none; its position, or where it would go, in *ret_index. */
-static struct idmap_slot *find(const struct idmap *map, uint64_t id, size_t *ret_index)
+static struct idmap_slot *idmap_find_slot(const struct idmap *map, uint64_t id, size_t *ret_index)
 {
 	size_t index = idmap_lower_bound(map, id);
 
@@ -49,13 +49,13 @@ static struct idmap_slot *find(const struct idmap *map, uint64_t id, size_t *ret
 void *idmap_get(const struct idmap *map, uint64_t id)
 {
 	size_t index;
-	const struct idmap_slot *slot = find(map, id, &index);
+	const struct idmap_slot *slot = idmap_find_slot(map, id, &index);
 
 	return slot ? slot->value : NULL;
 }
 
 /* For one more behind the last; room in front, left by removed ones, is used first. */
-static void make_room(struct idmap *map)
+static void idmap_make_room(struct idmap *map)
 {
 	struct idmap_slot *base;
 
@@ -75,7 +75,7 @@ static void make_room(struct idmap *map)
 void *idmap_put(struct idmap *map, uint64_t id, void *value)
 {
 	size_t index;
-	struct idmap_slot *slot = find(map, id, &index);
+	struct idmap_slot *slot = idmap_find_slot(map, id, &index);
 	void *replaced;
 
 	assert(value);
@@ -84,7 +84,7 @@ void *idmap_put(struct idmap *map, uint64_t id, void *value)
 		slot->value = value;
 		return replaced;
 	}
-	make_room(map);
+	idmap_make_room(map);
 	slot = &map->slots[index];
 	memmove(slot + 1, slot, (map->count - index) * sizeof(*slot));
 	*slot = (struct idmap_slot){ .id = id, .value = value };
@@ -95,7 +95,7 @@ void *idmap_put(struct idmap *map, uint64_t id, void *value)
 void *idmap_remove(struct idmap *map, uint64_t id)
 {
 	size_t index;
-	struct idmap_slot *slot = find(map, id, &index);
+	struct idmap_slot *slot = idmap_find_slot(map, id, &index);
 	void *removed;
 
 	if (!slot)

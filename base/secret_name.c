@@ -6,7 +6,7 @@
 
 #include "base/cleanup.h"
 
-static bool is_one_of(const char *name, size_t len, const char *const *words, size_t words_n)
+static bool name_is_one_of(const char *name, size_t len, const char *const *words, size_t words_n)
 {
 	for (size_t i = 0; i < words_n; i++)
 		if (strlen(words[i]) == len && strncasecmp(name, words[i], len) == 0)
@@ -14,7 +14,7 @@ static bool is_one_of(const char *name, size_t len, const char *const *words, si
 	return false;
 }
 
-static bool contains(const char *name, size_t len, const char *part)
+static bool name_contains(const char *name, size_t len, const char *part)
 {
 	size_t part_len = strlen(part);
 
@@ -24,7 +24,7 @@ static bool contains(const char *name, size_t len, const char *part)
 	return false;
 }
 
-static bool ends(const char *name, size_t len, const char *end)
+static bool name_ends_with(const char *name, size_t len, const char *end)
 {
 	size_t end_len = strlen(end);
 
@@ -39,13 +39,13 @@ bool secret_name(const char *name, size_t len)
 					     "api_key", "apikey",     "api-key", "private_key",
 					     "private-key", "community" };
 
-	if (ends(name, len, "_script") || ends(name, len, "-script") || ends(name, len, "_file") ||
-	    ends(name, len, "-file"))
+	if (name_ends_with(name, len, "_script") || name_ends_with(name, len, "-script") ||
+	    name_ends_with(name, len, "_file") || name_ends_with(name, len, "-file"))
 		return false;
-	if (is_one_of(name, len, whole, ARRAY_SIZE(whole)))
+	if (name_is_one_of(name, len, whole, ARRAY_SIZE(whole)))
 		return true;
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-		if (contains(name, len, parts[i]))
+		if (name_contains(name, len, parts[i]))
 			return true;
 	return false;
 }

@@ -47,7 +47,7 @@ static const char *check_state(const struct sm_state *table, size_t n, uint64_t 
 }
 
 /* All states that can be reached from a set, the set included. */
-static uint64_t reachable(const struct sm_state *table, size_t n, uint64_t from)
+static uint64_t states_reachable(const struct sm_state *table, size_t n, uint64_t from)
 {
 	uint64_t seen = from, before;
 
@@ -81,12 +81,12 @@ const char *sm_check_table(const struct sm_state *table, size_t n, uint64_t star
 		if (table[i].final)
 			finals |= SM_BIT(i);
 	}
-	reached = reachable(table, n, starts);
+	reached = states_reachable(table, n, starts);
 	for (unsigned i = 0; i < n; i++) {
 		*ret_state = i;
 		if (!(reached & SM_BIT(i)))
 			return "is never reached";
-		if (finals && !(reachable(table, n, SM_BIT(i)) & finals))
+		if (finals && !(states_reachable(table, n, SM_BIT(i)) & finals))
 			return "never comes to a final state";
 	}
 	return NULL;

@@ -24,7 +24,7 @@ static void put_at(struct timers *timers, size_t place, struct timer *timer)
 }
 
 /* To where it belongs, from a place whose surroundings are in order but for this one. */
-static void settle(struct timers *timers, struct timer *timer)
+static void timer_sift(struct timers *timers, struct timer *timer)
 {
 	size_t place = timer->place;
 
@@ -46,18 +46,18 @@ static void settle(struct timers *timers, struct timer *timer)
 	put_at(timers, place, timer);
 }
 
-static void drop(struct timers *timers, struct timer *timer)
+static void timer_remove(struct timers *timers, struct timer *timer)
 {
 	struct timer *last = timers->heap[--timers->count];
 
 	if (last != timer) {
 		put_at(timers, timer->place, last);
-		settle(timers, last);
+		timer_sift(timers, last);
 	}
 	free(idmap_remove(&timers->ids, timer->id));
 }
 
-static struct timer *add(struct timers *timers, uint64_t id)
+static struct timer *timer_add(struct timers *timers, uint64_t id)
 {
 	struct timer *timer = mem_new(struct timer);
 
@@ -77,13 +77,13 @@ void timers_set(struct timers *timers, uint64_t id, uint64_t at_ms)
 
 	if (!at_ms) {
 		if (timer)
-			drop(timers, timer);
+			timer_remove(timers, timer);
 		return;
 	}
 	if (!timer)
-		timer = add(timers, id);
+		timer = timer_add(timers, id);
 	timer->at_ms = at_ms;
-	settle(timers, timer);
+	timer_sift(timers, timer);
 }
 
 uint64_t timers_next_ms(const struct timers *timers)
@@ -96,7 +96,7 @@ bool timers_take(struct timers *timers, uint64_t now_ms, uint64_t *ret_id)
 	if (!timers->count || timers->heap[0]->at_ms > now_ms)
 		return false;
 	*ret_id = timers->heap[0]->id;
-	drop(timers, timers->heap[0]);
+	timer_remove(timers, timers->heap[0]);
 	return true;
 }
 

@@ -53,7 +53,7 @@ static bool may_part_thousands(const char *whole, size_t whole_len, size_t len)
 	return len == 3 && !(whole_len == 1 && *whole == '0');
 }
 
-static bool read_number(const char **at, struct quantity *ret)
+static bool quantity_read_number(const char **at, struct quantity *ret)
 {
 	const char *whole = *at;
 	size_t len = strspn(whole, digits), more = 0;
@@ -82,7 +82,7 @@ static bool read_quantity(const char **at, struct quantity *ret)
 	size_t len = 0;
 
 	skip_blanks(at);
-	if (!read_number(at, ret))
+	if (!quantity_read_number(at, ret))
 		return false;
 	skip_blanks(at);
 	while ((*at)[len] && !strchr(" \t0123456789.,", (*at)[len]))
@@ -97,8 +97,8 @@ static bool read_quantity(const char **at, struct quantity *ret)
 }
 
 /* 0: there is no such unit, or it is too much. Rounded up to a whole one of step. */
-static uint64_t count(const struct quantity *quantity, const struct unit *units, size_t n,
-		      uint64_t step)
+static uint64_t quantity_in_steps(const struct quantity *quantity, const struct unit *units,
+				  size_t n, uint64_t step)
 {
 	uint64_t value;
 
@@ -129,7 +129,7 @@ static char *mend_size(const char *typed)
 
 	if (!read_quantity(&typed, &quantity) || *typed)
 		return NULL;
-	bytes = count(&quantity, units, ARRAY_SIZE(units), MIB);
+	bytes = quantity_in_steps(&quantity, units, ARRAY_SIZE(units), MIB);
 	for (size_t i = 0; bytes && i < ARRAY_SIZE(written); i++)
 		if (bytes % written[i].factor == 0)
 			return mem_printf("%" PRIu64 "%s", bytes / written[i].factor,
@@ -159,7 +159,7 @@ static char *mend_time(const char *typed)
 
 		if (!read_quantity(&typed, &quantity))
 			return NULL;
-		ms = count(&quantity, units, ARRAY_SIZE(units), 1);
+		ms = quantity_in_steps(&quantity, units, ARRAY_SIZE(units), 1);
 		if (!ms || __builtin_add_overflow(all_ms, ms, &all_ms))
 			return NULL;
 	} while (*typed);
@@ -169,7 +169,7 @@ static char *mend_time(const char *typed)
 
 /* ---------------------------------------------------------------- words */
 
-static bool is_one_of(const char *typed, const char *const *words)
+static bool input_is_one_of(const char *typed, const char *const *words)
 {
 	for (; *words; words++)
 		if (strcasecmp(typed, *words) == 0)
@@ -184,9 +184,9 @@ static char *mend_yes_no(const char *typed)
 	static const char *const no[] = { "no", "n", "false", "off", "0", "disabled", "disable",
 					  NULL };
 
-	if (is_one_of(typed, yes))
+	if (input_is_one_of(typed, yes))
 		return mem_strdup("yes");
-	return is_one_of(typed, no) ? mem_strdup("no") : NULL;
+	return input_is_one_of(typed, no) ? mem_strdup("no") : NULL;
 }
 
 /* ---------------------------------------------------------------- addresses */
@@ -286,7 +286,7 @@ static bool read_mib(const char *typed, uint64_t *ret)
 }
 
 /* "80 %", "100MB/s" without what the unit has behind its number anyway. */
-static char *without(const char *typed, const char *end)
+static char *input_strip_suffix(const char *typed, const char *end)
 {
 	size_t len = strlen(typed), n = strlen(end);
 
@@ -299,7 +299,7 @@ static char *without(const char *typed, const char *end)
 
 bool input_is_bits(const char *unit, const char *typed)
 {
-	_cleanup_(freep) char *bare = without(typed, "/s");
+	_cleanup_(freep) char *bare = input_strip_suffix(typed, "/s");
 	size_t len = strlen(bare);
 
 	return strcmp(unit, "MiB/s") == 0 && len > 0 && bare[len - 1] == 'b';
@@ -307,7 +307,8 @@ bool input_is_bits(const char *unit, const char *typed)
 
 char *input_in_units(const char *unit, const char *typed)
 {
-	_cleanup_(freep) char *bare = without(typed, strcmp(unit, "%") == 0 ? "%" : "/s");
+	_cleanup_(freep) char *bare =
+		input_strip_suffix(typed, strcmp(unit, "%") == 0 ? "%" : "/s");
 	uint64_t number = 0;
 	bool good = false;
 

@@ -56,7 +56,7 @@ void conf_free(struct conf *conf)
 
 /* Each takes a value or answers with what a good one looks like. */
 
-static void set(char **to, const char *value)
+static void conf_set_text(char **to, const char *value)
 {
 	free(*to);
 	*to = mem_strdup(value);
@@ -67,7 +67,7 @@ static const char *take_path(char **to, const char *value)
 {
 	if (value[0] != '/' || strlen(value) > CONF_PATH_MAX)
 		return "give an absolute path of at most 90 characters";
-	set(to, value);
+	conf_set_text(to, value);
 	return NULL;
 }
 
@@ -85,7 +85,7 @@ static const char *take_agent_dir(struct conf *conf, const char *value)
 {
 	if (value[0] != '/')
 		return "give an absolute path";
-	set(&conf->agent_dir, value);
+	conf_set_text(&conf->agent_dir, value);
 	return NULL;
 }
 
@@ -93,7 +93,7 @@ static const char *take_secret_key(struct conf *conf, const char *value)
 {
 	if (value[0] != '/')
 		return "give an absolute path";
-	set(&conf->secret_key, value);
+	conf_set_text(&conf->secret_key, value);
 	return NULL;
 }
 
@@ -101,7 +101,7 @@ static const char *take_libvirt_uri(struct conf *conf, const char *value)
 {
 	if (!strstr(value, "://"))
 		return "give a libvirt address like qemu:///system";
-	set(&conf->libvirt_uri, value);
+	conf_set_text(&conf->libvirt_uri, value);
 	return NULL;
 }
 
@@ -163,8 +163,8 @@ _Static_assert(ARRAY_SIZE(keys) <= CONF_KEYS_MAX, "a place for the line of each 
 /* ---------------------------------------------------------------- file */
 
 /* The first complaint counts. */
-__attribute__((format(printf, 2, 3)))
-static void complain(struct reading *reading, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void conf_complain(struct reading *reading,
+								const char *format, ...)
 {
 	va_list args;
 	int n;
@@ -190,7 +190,8 @@ static void complain_about_key(struct reading *reading, const char *name)
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		names[i] = keys[i].name;
 	known = text_join(names, ARRAY_SIZE(keys), ", ");
-	complain(reading, "there is no key '%s': remove the line or use one of %s", name, known);
+	conf_complain(reading, "there is no key '%s': remove the line or use one of %s", name,
+		      known);
 }
 
 /* "/var/lib/x # mine" would be a directory of that name, with an empty store in it. */
@@ -207,28 +208,33 @@ static int take_key(struct reading *reading, size_t key, const char *value)
 	const char *remedy;
 
 	if (reading->given[key]) {
-		complain(reading, "%s was given in line %d already: remove one of the two lines",
-			 keys[key].name, reading->given[key]);
+		conf_complain(reading,
+			      "%s was given in line %d already: remove one of the two lines",
+			      keys[key].name, reading->given[key]);
 		return 0;
 	}
 	reading->given[key] = reading->line;
 	if (has_comment(value)) {
-		complain(reading, "%s = %s is not possible: a comment may not follow a value, give "
-			 "it a line of its own", keys[key].name, value);
+		conf_complain(reading,
+			      "%s = %s is not possible: a comment may not follow a value, give "
+			      "it a line of its own",
+			      keys[key].name, value);
 		return 0;
 	}
 	remedy = keys[key].take(reading->conf, value);
 	if (remedy)
-		complain(reading, "%s = %s is not possible: %s", keys[key].name, value, remedy);
+		conf_complain(reading, "%s = %s is not possible: %s", keys[key].name, value,
+			      remedy);
 	return !remedy;
 }
 
-static int take(void *user, const char *section, const char *name, const char *value)
+static int conf_take_entry(void *user, const char *section, const char *name, const char *value)
 {
 	struct reading *reading = user;
 
 	if (strcmp(section, "clusterd") != 0) {
-		complain(reading, "'%s' stands in no section: write [clusterd] above it", name);
+		conf_complain(reading, "'%s' stands in no section: write [clusterd] above it",
+			      name);
 		return 0;
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -250,12 +256,12 @@ static void check_section(struct reading *reading, const char *line)
 		line++;
 	end = *line == '[' ? strchr(line, ']') : NULL;
 	if (end && (end - line != 9 || memcmp(line, "[clusterd", 9) != 0))
-		complain(reading, "there is no section %.*s: the only one is [clusterd]",
-			 (int)(end + 1 - line), line);
+		conf_complain(reading, "there is no section %.*s: the only one is [clusterd]",
+			      (int)(end + 1 - line), line);
 }
 
 /* inih does not tell lines to its callers, so they are counted where it reads them. */
-static char *read_line(char *line, int size, void *user)
+static char *conf_read_line(char *line, int size, void *user)
 {
 	struct reading *reading = user;
 	size_t len;
@@ -265,7 +271,8 @@ static char *read_line(char *line, int size, void *user)
 	reading->line++;
 	len = strlen(line);
 	if (len > CONF_LINE_MAX || (len > 0 && line[len - 1] != '\n' && !feof(reading->file))) {
-		complain(reading, "the line is too long: at most %d characters", CONF_LINE_MAX);
+		conf_complain(reading, "the line is too long: at most %d characters",
+			      CONF_LINE_MAX);
 		return NULL;
 	}
 	check_section(reading, line);
@@ -289,14 +296,14 @@ int conf_read(struct conf *conf, const char *path, char *ret_why, size_t size)
 		return -errno;
 	ini_allow_multiline = false;
 	ini_allow_inline_comments = false;
-	result = ini_parse_stream(read_line, &reading, take, &reading);
+	result = ini_parse_stream(conf_read_line, &reading, conf_take_entry, &reading);
 	if (reading.bad)
 		return -EINVAL;
 	if (ferror(file))
 		return -EIO;
 	if (result != 0) {
 		reading.line = result;
-		complain(&reading, "not understood: write [clusterd], then lines key = value");
+		conf_complain(&reading, "not understood: write [clusterd], then lines key = value");
 		return -EINVAL;
 	}
 	return 0;

@@ -13,7 +13,7 @@
 
 enum { PATH_SIZE = 300, NOTE_MAX = 4 * 1024 * 1024 };
 
-static int write_file(const char *path, const struct buf *text)
+static int state_file_write_text(const char *path, const struct buf *text)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
 	ssize_t n;
@@ -37,7 +37,7 @@ int state_file_write(const char *dir, const char *name, const ProtobufCMessage *
 	snprintf(path, sizeof(path), "%s/%s", dir, name);
 	snprintf(next, sizeof(next), "%s.next", path);
 	wire_pack(message, &text);
-	r = write_file(next, &text);
+	r = state_file_write_text(next, &text);
 	if (r == 0 && rename(next, path) < 0)
 		r = -errno;
 	if (r < 0)

@@ -82,7 +82,7 @@ static uint64_t echoed_by_majority(const struct lease_state *beats)
 	return newest;
 }
 
-static void prolong(struct lease_state *beats, uint64_t now_ms)
+static void lease_prolong(struct lease_state *beats, uint64_t now_ms)
 {
 	uint64_t at = echoed_by_majority(beats);
 
@@ -107,12 +107,12 @@ static void hear_echo(struct lease_state *beats, const struct heartbeat *beat, u
 	if (echo->sent_ms > now_ms)
 		return;
 	*at = echo->sent_ms;
-	prolong(beats, now_ms);
+	lease_prolong(beats, now_ms);
 }
 
 /* By whichever way. is_voter: what it repeats counts, if it votes. */
-static void take(struct lease_state *beats, const struct heartbeat *beat, bool is_voter,
-		 uint64_t now_ms)
+static void lease_take_heartbeat(struct lease_state *beats, const struct heartbeat *beat,
+				 bool is_voter, uint64_t now_ms)
 {
 	struct heartbeat_echo *heard;
 	size_t i = beat->node - 1;
@@ -134,7 +134,7 @@ void lease_hear(struct lease_state *beats, const struct heartbeat *beat, uint64_
 	if (beat->node < 1 || beat->node > BEATS_NODES)
 		return;
 	beats->spoke_ms[beat->node - 1] = now_ms;
-	take(beats, beat, true, now_ms);
+	lease_take_heartbeat(beats, beat, true, now_ms);
 }
 
 void lease_set_ring(struct lease_state *beats, uint64_t members)
@@ -182,7 +182,7 @@ bool lease_write(struct lease_state *beats, uint64_t now_ms, struct heartbeat *r
 	lease_say(beats, now_ms, ret);
 	ret->disk = beats->disk;
 	/* It is one of its voters, also without a Corosync that would bring it its own beat. */
-	take(beats, ret, true, now_ms);
+	lease_take_heartbeat(beats, ret, true, now_ms);
 	return true;
 }
 
@@ -190,7 +190,7 @@ void lease_read(struct lease_state *beats, const struct heartbeat *beat, uint64_
 {
 	if (beat->node < 1 || beat->node > BEATS_NODES || !uses_volumes(beats, now_ms))
 		return;
-	take(beats, beat, beat->disk == beats->disks[beat->node - 1], now_ms);
+	lease_take_heartbeat(beats, beat, beat->disk == beats->disks[beat->node - 1], now_ms);
 }
 
 uint64_t lease_present(const struct lease_state *beats, uint64_t now_ms)

@@ -29,14 +29,14 @@ static const char *const names[][2] = {
 	{ "cmd_prompt", "command_prompt" },
 };
 
-static char plain(char c)
+static char param_fold_char(char c)
 {
 	return c == '-' ? '_' : (char)tolower((unsigned char)c);
 }
 
-static bool is_same(const char *a, const char *b)
+static bool param_names_equal(const char *a, const char *b)
 {
-	while (*a && plain(*a) == plain(*b)) {
+	while (*a && param_fold_char(*a) == param_fold_char(*b)) {
 		a++;
 		b++;
 	}
@@ -46,7 +46,7 @@ static bool is_same(const char *a, const char *b)
 const char *fence_param_lie(const char *name)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(lies); i++)
-		if (is_same(name, lies[i].name))
+		if (param_names_equal(name, lies[i].name))
 			return lies[i].when;
 	return NULL;
 }
@@ -54,12 +54,12 @@ const char *fence_param_lie(const char *name)
 static const char *newer_name(const char *name)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (is_same(name, names[i][0]))
+		if (param_names_equal(name, names[i][0]))
 			return names[i][1];
 	return name;
 }
 
 bool fence_param_same(const char *a, const char *b)
 {
-	return is_same(newer_name(a), newer_name(b));
+	return param_names_equal(newer_name(a), newer_name(b));
 }

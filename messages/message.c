@@ -74,7 +74,7 @@ static size_t mark_size(const char *at, const char *end)
 }
 
 /* Behind what begins at a mark, or the end where text was cut. ret_close: its own last mark. */
-static const char *skip(const char *at, const char *end, const char **ret_close)
+static const char *message_skip(const char *at, const char *end, const char **ret_close)
 {
 	int depth = 0;
 
@@ -114,9 +114,9 @@ static void name_args(struct parsed *parsed)
 }
 
 /* Of the message that begins there; returns what follows it. */
-static const char *parse(const char *at, const char *end, struct parsed *ret)
+static const char *message_parse(const char *at, const char *end, struct parsed *ret)
 {
-	const char *next = skip(at, end, &ret->close);
+	const char *next = message_skip(at, end, &ret->close);
 	struct message *message = &ret->message;
 
 	message->args_n = 0;
@@ -136,7 +136,7 @@ static const char *parse(const char *at, const char *end, struct parsed *ret)
 			continue;
 		}
 		arg->is_number = is_mark(at, ret->close, MESSAGE_NUMBER);
-		at = skip(at, ret->close, &close);
+		at = message_skip(at, ret->close, &close);
 		arg->value = begin;
 		arg->size = (size_t)(close - begin);
 		message->args_n += message->args_n + 1 < MESSAGE_ARGS_MAX;
@@ -151,7 +151,7 @@ static const char *parse(const char *at, const char *end, struct parsed *ret)
 
 typedef void say_fn(const struct parsed *parsed, struct buf *out);
 
-static void walk(const char *at, size_t size, say_fn *say, struct buf *out)
+static void message_walk(const char *at, size_t size, say_fn *say, struct buf *out)
 {
 	const char *end = at + size;
 
@@ -159,7 +159,7 @@ static void walk(const char *at, size_t size, say_fn *say, struct buf *out)
 		struct parsed parsed;
 
 		if (is_mark(at, end, MESSAGE_BEGIN)) {
-			const char *next = parse(at, end, &parsed);
+			const char *next = message_parse(at, end, &parsed);
 
 			if (parsed.number) {
 				say(&parsed, out);
@@ -179,7 +179,7 @@ static void walk(const char *at, size_t size, say_fn *say, struct buf *out)
 static void say_arg(const struct parsed *parsed, size_t i, say_fn *say, struct buf *out)
 {
 	if (i < parsed->message.args_n)
-		walk(parsed->message.args[i].value, parsed->message.args[i].size, say, out);
+		message_walk(parsed->message.args[i].value, parsed->message.args[i].size, say, out);
 }
 
 static void say_packed(const struct parsed *parsed, struct buf *out)
@@ -212,7 +212,7 @@ static void say_format(const struct parsed *parsed, say_fn *say, struct buf *out
 	for (size_t i = 0; at < end && !is_mark(at, end, MESSAGE_END);) {
 		if (is_arg(at, end)) {
 			say_arg(parsed, i++, say, out);
-			at = skip(at, end, &close);
+			at = message_skip(at, end, &close);
 			continue;
 		}
 		at += at[0] == '%' && at[1] == '%';
@@ -223,7 +223,8 @@ static void say_format(const struct parsed *parsed, say_fn *say, struct buf *out
 static void say_released(const struct parsed *parsed, struct buf *out)
 {
 	if (parsed->has_words)
-		walk(parsed->body, (size_t)(parsed->close - parsed->body), say_released, out);
+		message_walk(parsed->body, (size_t)(parsed->close - parsed->body), say_released,
+			     out);
 	else if (parsed->row)
 		say_format(parsed, say_released, out);
 	else
@@ -248,7 +249,7 @@ static bool is_value(const struct message_arg *arg, const char *value)
 }
 
 /* The brace that closes the one before. */
-static const char *closing(const char *at, const char *end)
+static const char *closing_brace(const char *at, const char *end)
 {
 	for (int depth = 0; at < end; at++) {
 		depth += (*at == '{') - (*at == '}');
@@ -259,7 +260,8 @@ static const char *closing(const char *at, const char *end)
 }
 
 /* {name}, {name:one|many}, {name?words, if it has a value}. */
-static void fill(const struct parsed *parsed, const char *at, const char *end, struct buf *out)
+static void message_fill(const struct parsed *parsed, const char *at, const char *end,
+			 struct buf *out)
 {
 	while (at < end) {
 		const char *close, *name = at + 1;
@@ -270,7 +272,7 @@ static void fill(const struct parsed *parsed, const char *at, const char *end, s
 			buf_append_byte(out, (uint8_t)*at++);
 			continue;
 		}
-		close = closing(name, end);
+		close = closing_brace(name, end);
 		size = strcspn(name, ":?}");
 		i = find_arg(&parsed->message, name, size);
 		arg = &parsed->message.args[i];
@@ -281,12 +283,12 @@ static void fill(const struct parsed *parsed, const char *at, const char *end, s
 			const char *one = name + size + 1, *many = one + strcspn(one, "|");
 
 			if (is_value(arg, "1"))
-				fill(parsed, one, many, out);
+				message_fill(parsed, one, many, out);
 			else
-				fill(parsed, many + 1, close, out);
+				message_fill(parsed, many + 1, close, out);
 		} else if (name[size] == '?') {
 			if (arg->size && !is_value(arg, "0"))
-				fill(parsed, name + size + 1, close, out);
+				message_fill(parsed, name + size + 1, close, out);
 		} else {
 			say_arg(parsed, i, say_words, out);
 		}
@@ -298,11 +300,11 @@ static void say_words(const struct parsed *parsed, struct buf *out)
 	const struct row *row = parsed->row;
 
 	if (!row && parsed->has_words)
-		walk(parsed->body, (size_t)(parsed->close - parsed->body), say_words, out);
+		message_walk(parsed->body, (size_t)(parsed->close - parsed->body), say_words, out);
 	else if (!row)
 		say_unknown(parsed, say_words, out);
 	else if (*row->words)
-		fill(parsed, row->words, row->words + strlen(row->words), out);
+		message_fill(parsed, row->words, row->words + strlen(row->words), out);
 	else
 		say_format(parsed, say_words, out);
 }
@@ -338,7 +340,7 @@ static void say_all(const char *text, say_fn *say, struct buf *out)
 	if (depth_of(text, end) > DEPTH_MAX)
 		say_bare(text, end, out);
 	else
-		walk(text, (size_t)(end - text), say, out);
+		message_walk(text, (size_t)(end - text), say, out);
 }
 
 void message_pack(const char *text, struct buf *out)
@@ -386,7 +388,7 @@ bool message_read(const char *text, struct message *ret)
 
 	if (!is_mark(text, end, MESSAGE_BEGIN))
 		return false;
-	parse(text, end, &parsed);
+	message_parse(text, end, &parsed);
 	*ret = parsed.message;
 	return parsed.row != NULL;
 }
@@ -401,7 +403,7 @@ static void end_arg(const char *mark, const char *text, size_t size, struct buf 
 }
 
 /* Is the sentence what printf can have made of that format? out: the same with its marks. */
-static bool matches(const char *text, const char *format, struct buf *out)
+static bool format_matches(const char *text, const char *format, struct buf *out)
 {
 	const char *at = strchr(format, ':') + 1, *end = at + strlen(at) - MARK, *close;
 	const char *after_arg = NULL;	/* its mark */
@@ -414,7 +416,7 @@ static bool matches(const char *text, const char *format, struct buf *out)
 		if (is_arg(at, end)) {
 			end_arg(after_arg, text, 0, out);
 			after_arg = at;
-			at = skip(at, end, &close);
+			at = message_skip(at, end, &close);
 			continue;
 		}
 		while (at + size < end && !is_arg(at + size, end))
@@ -440,7 +442,7 @@ bool message_restore(const char *text, const char *message, struct buf *out)
 {
 	size_t before = out->len;
 
-	if (matches(text, message, out))
+	if (format_matches(text, message, out))
 		return true;
 	buf_truncate(out, before);
 	return false;
@@ -453,14 +455,14 @@ bool message_is(const char *text, const char *message)
 	struct parsed one, other;
 
 	if (!is_mark(text, end, MESSAGE_BEGIN))
-		return matches(text, message, &restored);
-	parse(text, end, &one);
-	parse(message, message + strlen(message), &other);
+		return format_matches(text, message, &restored);
+	message_parse(text, end, &one);
+	message_parse(message, message + strlen(message), &other);
 	return one.number == other.number;
 }
 
 /* How much of the text makes up to max bytes of words. */
-static size_t fit(const char *text, size_t max)
+static size_t message_fitting_size(const char *text, size_t max)
 {
 	const char *end = text + strlen(text), *at = text;
 
@@ -500,7 +502,7 @@ static void close_marks(const char *at, const char *end, struct buf *out)
 char *message_cut(const char *text, size_t max)
 {
 	struct buf out = { 0 };
-	size_t size = fit(text, max);
+	size_t size = message_fitting_size(text, max);
 
 	buf_append(&out, text, size);
 	close_marks(text, text + size, &out);

@@ -49,7 +49,7 @@ static void close_fd(int *fd)
 
 enum group { OWN_GROUP, OWN_SESSION, OUR_GROUP };
 
-static int limit(int resource, uint64_t value)
+static int rlimit_set(int resource, uint64_t value)
 {
 	const struct rlimit limit = { .rlim_cur = value, .rlim_max = value };
 
@@ -85,7 +85,8 @@ execute(const struct run *run, char *const *words, enum group group, const int f
 	for (int i = 0; ok && i < 3; i++)
 		ok = dup2(fds[i], i) == i && fcntl(i, F_SETFD, 0) == 0;
 	close_range(3, ~0U, 0);
-	if (ok && limit(RLIMIT_AS, run->memory_bytes) == 0 && limit(RLIMIT_CPU, run->cpu_s) == 0 &&
+	if (ok && rlimit_set(RLIMIT_AS, run->memory_bytes) == 0 &&
+	    rlimit_set(RLIMIT_CPU, run->cpu_s) == 0 &&
 	    (!run->directory || chdir(run->directory) == 0))
 		execvpe(words[0], words, run->keeps_environment ? environ : environment);
 	*ret_error = errno;
@@ -93,7 +94,7 @@ execute(const struct run *run, char *const *words, enum group group, const int f
 }
 
 /* No signal is handled in a child that has our memory. */
-static int spawn(const struct run *run, enum group group, const int fds[3], pid_t *ret_pid)
+static int child_spawn(const struct run *run, enum group group, const int fds[3], pid_t *ret_pid)
 {
 	char *const *words = argv_items(run->argv);
 	volatile int error = 0;
@@ -129,9 +130,10 @@ int run_start(const struct run *run, struct running **ret)
 	if (pipe2(in, O_CLOEXEC) < 0 || pipe2(out, O_CLOEXEC) < 0 || pipe2(err, O_CLOEXEC) < 0)
 		r = -errno;
 	if (r == 0 && run->talks)
-		r = spawn(run, OWN_GROUP, (int[]){ in[0], STDERR_FILENO, STDERR_FILENO }, &pid);
+		r = child_spawn(run, OWN_GROUP, (int[]){ in[0], STDERR_FILENO, STDERR_FILENO },
+				&pid);
 	else if (r == 0)
-		r = spawn(run, OWN_GROUP, (int[]){ in[0], out[1], err[1] }, &pid);
+		r = child_spawn(run, OWN_GROUP, (int[]){ in[0], out[1], err[1] }, &pid);
 	if (r == 0 && (pidfd = pidfd_open(pid, 0)) < 0) {
 		r = -errno;
 		kill(-pid, SIGKILL);
@@ -154,7 +156,7 @@ int run_start(const struct run *run, struct running **ret)
 
 /* ---------------------------------------------------------------- life */
 
-static void take_text(int *fd, struct buf *to, size_t max)
+static void pipe_read_text(int *fd, struct buf *to, size_t max)
 {
 	char chunk[CHUNK];
 	ssize_t n = read(*fd, chunk, sizeof(chunk));
@@ -176,20 +178,20 @@ static void take_output(struct running *child, const struct pollfd fds[2],
 	_cleanup_(buf_free) struct buf heard = { 0 };
 
 	if (fds[0].revents && run->heard) {
-		take_text(&child->out, &heard, CHUNK);
+		pipe_read_text(&child->out, &heard, CHUNK);
 		run->heard(run->context, buf_str(&heard));
 	} else if (fds[0].revents) {
-		take_text(&child->out, &result->output, run->output_max);
+		pipe_read_text(&child->out, &result->output, run->output_max);
 	}
 	if (fds[1].revents)
-		take_text(&child->err, &result->errors, run->errors_max);
+		pipe_read_text(&child->err, &result->errors, run->errors_max);
 }
 
 /*
  * Reads the output from before its end. A process that still holds a pipe open is not waited for,
  * nor read for ever if it goes on writing.
  */
-static void drain(struct running *child, struct run_result *result)
+static void child_drain_output(struct running *child, struct run_result *result)
 {
 	for (int i = 0; i < DRAIN_TURNS; i++) {
 		struct pollfd fds[2] = {
@@ -209,7 +211,8 @@ static int stop_fd(const struct running *child, int i)
 }
 
 /* Until it ended; -ETIMEDOUT, -ECANCELED. */
-static int attend(struct running *child, uint64_t end_ms, bool stoppable, struct run_result *result)
+static int child_attend(struct running *child, uint64_t end_ms, bool stoppable,
+			struct run_result *result)
 {
 	for (;;) {
 		int left_ms = clock_until(end_ms);
@@ -230,7 +233,7 @@ static int attend(struct running *child, uint64_t end_ms, bool stoppable, struct
 		}
 		take_output(child, fds, result);
 		if (fds[2].revents) {
-			drain(child, result);
+			child_drain_output(child, result);
 			return 0;
 		}
 		if (fds[3].revents || fds[4].revents)
@@ -238,7 +241,7 @@ static int attend(struct running *child, uint64_t end_ms, bool stoppable, struct
 	}
 }
 
-static void reap(struct running *child, struct run_result *result)
+static void child_reap(struct running *child, struct run_result *result)
 {
 	siginfo_t info = { 0 };
 
@@ -252,7 +255,7 @@ static void reap(struct running *child, struct run_result *result)
 static void end_and_free(struct running *child, struct run_result *result)
 {
 	kill(-child->pid, SIGKILL);
-	reap(child, result);
+	child_reap(child, result);
 	close_fd(&child->in);
 	close_fd(&child->out);
 	close_fd(&child->err);
@@ -310,11 +313,12 @@ int run_finish(struct running *child, const void *input, size_t len, uint64_t ti
 	/* One that has no input yet has done nothing that it could want to tidy up. */
 	if (stop) {
 		result.timed_out = true;
-	} else if (attend(child, end_ms, true, &result) < 0) {
+	} else if (child_attend(child, end_ms, true, &result) < 0) {
 		result.timed_out = true;
 		kill(-child->pid, SIGTERM);
-		attend(child, clock_ms() + (child->run.term_ms ? child->run.term_ms : RUN_TERM_MS),
-		       false, &result);
+		child_attend(child,
+			     clock_ms() + (child->run.term_ms ? child->run.term_ms : RUN_TERM_MS),
+			     false, &result);
 	}
 	end_and_free(child, &result);
 	result.took_ms = clock_ms() - begun_ms;
@@ -348,7 +352,7 @@ int run_at_terminal(const struct argv *argv)
 	pid_t pid;
 
 	sigaction(SIGINT, &ignore, &before);
-	r = spawn(&run, OUR_GROUP, (int[]){ 0, 1, 2 }, &pid);
+	r = child_spawn(&run, OUR_GROUP, (int[]){ 0, 1, 2 }, &pid);
 	while (r == 0 && waitpid(pid, &status, 0) < 0)
 		r = errno == EINTR ? 0 : -errno;
 	sigaction(SIGINT, &before, NULL);
@@ -363,11 +367,11 @@ int run_detached(const struct argv *argv, size_t max, struct buf *ret_output)
 
 	r = null < 0 || pipe2(out, O_CLOEXEC) < 0 ? -errno : 0;
 	if (r == 0)
-		r = spawn(&run, OWN_SESSION, (int[]){ null, out[1], out[1] }, &pid);
+		r = child_spawn(&run, OWN_SESSION, (int[]){ null, out[1], out[1] }, &pid);
 	close_fd(&null);
 	close_fd(&out[1]);
 	while (r == 0 && out[0] >= 0)
-		take_text(&out[0], ret_output, max);
+		pipe_read_text(&out[0], ret_output, max);
 	close_fd(&out[0]);
 	return r;
 }

@@ -82,13 +82,13 @@ bool frame_type_is_always(uint16_t type)
 
 /* ---------------------------------------------------------------- little endian */
 
-static void put(uint8_t *at, uint64_t value, size_t bytes)
+static void frame_put_uint(uint8_t *at, uint64_t value, size_t bytes)
 {
 	for (size_t i = 0; i < bytes; i++)
 		at[i] = (uint8_t)(value >> (8 * i));
 }
 
-static uint64_t get(const uint8_t *at, size_t bytes)
+static uint64_t frame_get_uint(const uint8_t *at, size_t bytes)
 {
 	uint64_t value = 0;
 
@@ -98,7 +98,7 @@ static uint64_t get(const uint8_t *at, size_t bytes)
 }
 
 /* Covers header and body, with zeros in place of the checksum itself. */
-static uint32_t checksum(const uint8_t *frame, size_t size)
+static uint32_t frame_checksum(const uint8_t *frame, size_t size)
 {
 	static const uint8_t zero[4];
 	uint32_t crc = crc32c(frame, AT_CRC);
@@ -111,32 +111,32 @@ static void header_write(uint8_t *at, const struct frame_header *header, size_t 
 {
 	memset(at, 0, FRAME_HEADER_SIZE);
 	memcpy(at + AT_MAGIC, magic, sizeof(magic));
-	put(at + AT_PROTOCOL, header->protocol ? header->protocol : FRAME_PROTOCOL_ALWAYS,
-	    2);
-	put(at + AT_TYPE, header->type, 2);
-	put(at + AT_LENGTH, length, 4);
+	frame_put_uint(at + AT_PROTOCOL,
+		       header->protocol ? header->protocol : FRAME_PROTOCOL_ALWAYS, 2);
+	frame_put_uint(at + AT_TYPE, header->type, 2);
+	frame_put_uint(at + AT_LENGTH, length, 4);
 	memcpy(at + AT_CLUSTER, header->cluster, sizeof(header->cluster));
-	put(at + AT_ROUND_NODE, header->round.node, 4);
-	put(at + AT_ROUND_SEQUENCE, header->round.sequence, 4);
-	put(at + AT_ROUND_BOOT_ID, header->round.boot_id, 8);
-	put(at + AT_EPOCH, header->epoch, 8);
-	put(at + AT_BOOT_ID, header->boot_id, 8);
-	put(at + AT_REQUEST, header->request, 8);
+	frame_put_uint(at + AT_ROUND_NODE, header->round.node, 4);
+	frame_put_uint(at + AT_ROUND_SEQUENCE, header->round.sequence, 4);
+	frame_put_uint(at + AT_ROUND_BOOT_ID, header->round.boot_id, 8);
+	frame_put_uint(at + AT_EPOCH, header->epoch, 8);
+	frame_put_uint(at + AT_BOOT_ID, header->boot_id, 8);
+	frame_put_uint(at + AT_REQUEST, header->request, 8);
 }
 
 static void header_read(const uint8_t *at, struct frame_header *ret)
 {
 	*ret = (struct frame_header){
-		.protocol = (uint16_t)get(at + AT_PROTOCOL, 2),
-		.type = (uint16_t)get(at + AT_TYPE, 2),
+		.protocol = (uint16_t)frame_get_uint(at + AT_PROTOCOL, 2),
+		.type = (uint16_t)frame_get_uint(at + AT_TYPE, 2),
 		.round = {
-			.node = (uint32_t)get(at + AT_ROUND_NODE, 4),
-			.sequence = (uint32_t)get(at + AT_ROUND_SEQUENCE, 4),
-			.boot_id = get(at + AT_ROUND_BOOT_ID, 8),
+			.node = (uint32_t)frame_get_uint(at + AT_ROUND_NODE, 4),
+			.sequence = (uint32_t)frame_get_uint(at + AT_ROUND_SEQUENCE, 4),
+			.boot_id = frame_get_uint(at + AT_ROUND_BOOT_ID, 8),
 		},
-		.epoch = get(at + AT_EPOCH, 8),
-		.boot_id = get(at + AT_BOOT_ID, 8),
-		.request = get(at + AT_REQUEST, 8),
+		.epoch = frame_get_uint(at + AT_EPOCH, 8),
+		.boot_id = frame_get_uint(at + AT_BOOT_ID, 8),
+		.request = frame_get_uint(at + AT_REQUEST, 8),
 	};
 	memcpy(ret->cluster, at + AT_CLUSTER, sizeof(ret->cluster));
 }
@@ -160,7 +160,7 @@ int frame_encode(const struct frame_header *header, const ProtobufCMessage *body
 	out->len += FRAME_HEADER_SIZE;
 	wire_pack(body, out);
 	frame = out->data + start;
-	put(frame + AT_CRC, checksum(frame, FRAME_HEADER_SIZE + length), 4);
+	frame_put_uint(frame + AT_CRC, frame_checksum(frame, FRAME_HEADER_SIZE + length), 4);
 	return 0;
 }
 
@@ -179,14 +179,15 @@ static int frame_check(const uint8_t *frame, size_t size)
 	if (size < FRAME_HEADER_SIZE || memcmp(frame + AT_MAGIC, magic, sizeof(magic)) != 0)
 		return -EBADMSG;
 	/* Before everything that another protocol may have changed. */
-	if (!can_read(get(frame + AT_PROTOCOL, 2), (uint16_t)get(frame + AT_TYPE, 2)))
+	if (!can_read(frame_get_uint(frame + AT_PROTOCOL, 2),
+		      (uint16_t)frame_get_uint(frame + AT_TYPE, 2)))
 		return -EPROTONOSUPPORT;
-	length = get(frame + AT_LENGTH, 4);
+	length = frame_get_uint(frame + AT_LENGTH, 4);
 	if (length > FRAME_BODY_MAX)
 		return -EMSGSIZE;
 	if (size != FRAME_HEADER_SIZE + length)
 		return -EBADMSG;
-	return get(frame + AT_CRC, 4) == checksum(frame, size) ? 0 : -EBADMSG;
+	return frame_get_uint(frame + AT_CRC, 4) == frame_checksum(frame, size) ? 0 : -EBADMSG;
 }
 
 int frame_decode(const void *data, size_t size, struct frame_header *ret_header,
@@ -200,7 +201,7 @@ int frame_decode(const void *data, size_t size, struct frame_header *ret_header,
 	r = frame_check(frame, size);
 	if (r < 0)
 		return r;
-	type = frame_body_descriptor((uint16_t)get(frame + AT_TYPE, 2));
+	type = frame_body_descriptor((uint16_t)frame_get_uint(frame + AT_TYPE, 2));
 	if (!type)
 		return -ENOMSG;
 	r = wire_unpack(type, frame + FRAME_HEADER_SIZE, size - FRAME_HEADER_SIZE, &body);
@@ -217,9 +218,10 @@ size_t frame_first(const void *data, size_t size)
 	uint64_t length;
 
 	if (size <= FRAME_HEADER_SIZE || memcmp(frame + AT_MAGIC, magic, sizeof(magic)) != 0 ||
-	    !can_read(get(frame + AT_PROTOCOL, 2), (uint16_t)get(frame + AT_TYPE, 2)))
+	    !can_read(frame_get_uint(frame + AT_PROTOCOL, 2),
+		      (uint16_t)frame_get_uint(frame + AT_TYPE, 2)))
 		return size;
-	length = get(frame + AT_LENGTH, 4);
+	length = frame_get_uint(frame + AT_LENGTH, 4);
 	return length < size - FRAME_HEADER_SIZE ? FRAME_HEADER_SIZE + (size_t)length : size;
 }
 

@@ -106,7 +106,7 @@ void wire_enum_explain(const ProtobufCEnumDescriptor *type, const char *field, c
 /* ---------------------------------------------------------------- out */
 
 /* jansson answers NULL for want of memory, and nobody here could go on without it. */
-static json_t *need(json_t *json)
+static json_t *json_need_memory(json_t *json)
 {
 	if (!json)
 		abort();
@@ -118,9 +118,9 @@ static json_t *u64_to_json(uint64_t value, bool as_name)
 	char hex[2 + 16 + 1];
 
 	if (!as_name && value <= INT64_MAX)
-		return need(json_integer((json_int_t)value));
+		return json_need_memory(json_integer((json_int_t)value));
 	snprintf(hex, sizeof(hex), "0x%016" PRIx64, value);
-	return need(json_string(hex));
+	return json_need_memory(json_string(hex));
 }
 
 static json_t *bytes_to_json(const ProtobufCBinaryData *bytes)
@@ -132,7 +132,7 @@ static json_t *bytes_to_json(const ProtobufCBinaryData *bytes)
 		buf_append_byte(&hex, (uint8_t)digits[bytes->data[i] >> 4]);
 		buf_append_byte(&hex, (uint8_t)digits[bytes->data[i] & 15]);
 	}
-	return need(json_string(buf_str(&hex)));
+	return json_need_memory(json_string(buf_str(&hex)));
 }
 
 static json_t *string_to_json(const char *text)
@@ -140,15 +140,16 @@ static json_t *string_to_json(const char *text)
 	json_t *json = json_string(text ? text : "");
 
 	/* Only text that never passed wire_check() can be refused. */
-	return json ? json : need(json_string("(not UTF-8)"));
+	return json ? json : json_need_memory(json_string("(not UTF-8)"));
 }
 
 static json_t *enum_to_json(const ProtobufCEnumDescriptor *type, int value)
 {
 	char word[WORD_MAX];
 
-	return wire_enum_word(type, value, word, sizeof(word)) ? need(json_string(word)) :
-								  need(json_integer(value));
+	return wire_enum_word(type, value, word, sizeof(word))
+		       ? json_need_memory(json_string(word))
+		       : json_need_memory(json_integer(value));
 }
 
 static json_t *value_to_json(const ProtobufCFieldDescriptor *field, const void *member,
@@ -158,9 +159,9 @@ static json_t *value_to_json(const ProtobufCFieldDescriptor *field, const void *
 
 	switch (field->type) {
 	case PROTOBUF_C_TYPE_BOOL:
-		return need(json_boolean(*(const protobuf_c_boolean *)member));
+		return json_need_memory(json_boolean(*(const protobuf_c_boolean *)member));
 	case PROTOBUF_C_TYPE_UINT32:
-		return need(json_integer(*(const uint32_t *)member));
+		return json_need_memory(json_integer(*(const uint32_t *)member));
 	case PROTOBUF_C_TYPE_UINT64:
 		return u64_to_json(*(const uint64_t *)member, is_opaque(field));
 	case PROTOBUF_C_TYPE_ENUM:
@@ -171,7 +172,7 @@ static json_t *value_to_json(const ProtobufCFieldDescriptor *field, const void *
 		return bytes_to_json(member);
 	case PROTOBUF_C_TYPE_MESSAGE:
 		child = *(ProtobufCMessage *const *)member;
-		return child ? wire_to_json(child, defaults) : need(json_null());
+		return child ? wire_to_json(child, defaults) : json_need_memory(json_null());
 	default:
 		assert(!"a field type the schema does not use");
 		abort();
@@ -223,7 +224,7 @@ static bool is_default(const ProtobufCFieldDescriptor *field, const void *member
 static json_t *list_to_json(const ProtobufCFieldDescriptor *field, const char *first, size_t n,
 			    bool defaults)
 {
-	json_t *list = need(json_array());
+	json_t *list = json_need_memory(json_array());
 
 	for (size_t i = 0; i < n; i++) {
 		const char *member = first + i * json_field_size(field);
@@ -258,7 +259,7 @@ static json_t *field_to_json(const ProtobufCMessage *message,
 json_t *wire_to_json(const ProtobufCMessage *message, bool defaults)
 {
 	const ProtobufCMessageDescriptor *type = message->descriptor;
-	json_t *object = need(json_object());
+	json_t *object = json_need_memory(json_object());
 
 	for (unsigned int i = 0; i < type->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];

@@ -51,7 +51,7 @@ complain(const struct place *place, const char *format, ...)
 	return -EINVAL;
 }
 
-static const char *kind(const json_t *json)
+static const char *json_kind_name(const json_t *json)
 {
 	static const char *const names[] = {
 		[JSON_OBJECT] = "an object", [JSON_ARRAY] = "a list", [JSON_STRING] = "a text",
@@ -64,7 +64,7 @@ static const char *kind(const json_t *json)
 
 static int wrong_type(const struct place *place, const char *wanted, const json_t *got)
 {
-	return complain(place, "expected %s, got %s", wanted, kind(got));
+	return complain(place, "expected %s, got %s", wanted, json_kind_name(got));
 }
 
 static int unknown_key(const struct place *place, const ProtobufCMessageDescriptor *type,
@@ -92,7 +92,7 @@ static int unknown_word(const struct place *place, const ProtobufCEnumDescriptor
 	return complain(place, "%s", buf_str(&why));
 }
 
-static int digit(char c)
+static int digit_value(char c)
 {
 	if (c >= '0' && c <= '9')
 		return c - '0';
@@ -112,9 +112,9 @@ static int u64_from_hex(const char *text, uint64_t *ret)
 	if (n < 3 || n > 18 || text[0] != '0' || text[1] != 'x')
 		return -EINVAL;
 	for (size_t i = 2; i < n; i++) {
-		if (digit(text[i]) < 0)
+		if (digit_value(text[i]) < 0)
 			return -EINVAL;
-		value = value << 4 | (uint64_t)digit(text[i]);
+		value = value << 4 | (uint64_t)digit_value(text[i]);
 	}
 	*ret = value;
 	return 0;
@@ -171,9 +171,9 @@ static int bytes_from_json(const struct place *place, const json_t *json, Protob
 		return complain(place, "bytes need two hex digits each");
 	data = mem_array(n / 2 + 1, 1);
 	for (size_t i = 0; i < n; i++) {
-		if (digit(hex[i]) < 0)
+		if (digit_value(hex[i]) < 0)
 			return complain(place, "not a hex digit at position %zu", i + 1);
-		data[i / 2] = (uint8_t)(data[i / 2] << 4 | digit(hex[i]));
+		data[i / 2] = (uint8_t)(data[i / 2] << 4 | digit_value(hex[i]));
 	}
 	ret->len = n / 2;
 	ret->data = steal_ptr(data);

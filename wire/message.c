@@ -9,7 +9,7 @@
 #include "wire/limits.h"
 #include "wire/utf8.h"
 
-static void *take(void *context, size_t size)
+static void *message_allocate(void *context, size_t size)
 {
 	return mem_resize(NULL, size ? size : 1, 1);
 }
@@ -20,7 +20,7 @@ static void give_back(void *context, void *memory)
 }
 
 /* Ends the process when memory is out; what it gives can be freed by the default one. */
-static ProtobufCAllocator allocator = { take, give_back, NULL };
+static ProtobufCAllocator allocator = { message_allocate, give_back, NULL };
 
 void *wire_new(const ProtobufCMessageDescriptor *type)
 {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* The bytes of the character at text[0] if it is well formed within size, else 0. */
-static size_t character(const unsigned char *text, size_t size, uint32_t *ret_code)
+static size_t utf8_decode(const unsigned char *text, size_t size, uint32_t *ret_code)
 {
 	static const uint32_t lowest[] = { 0, 0, 0x80, 0x800, 0x10000 };
 	size_t need = text[0] < 0x80 ? 1 : text[0] < 0xc0 ? 0 : text[0] < 0xe0 ? 2 :
@@ -26,7 +26,7 @@ static size_t character(const unsigned char *text, size_t size, uint32_t *ret_co
 }
 
 /* Eight bytes that are printable ASCII? All of them at once: definitions are long. */
-static bool is_plain(const unsigned char *text)
+static bool is_printable_ascii(const unsigned char *text)
 {
 	const uint64_t ones = UINT64_C(0x0101010101010101), high = ones * 0x80;
 	uint64_t eight, too_low, too_high;
@@ -43,10 +43,10 @@ static bool starts_plain(const unsigned char *text, size_t size)
 	unsigned char eight[sizeof(uint64_t)];
 
 	if (size >= sizeof(eight))
-		return is_plain(text);
+		return is_printable_ascii(text);
 	memset(eight, ' ', sizeof(eight));
 	memcpy(eight, text, size);
-	return is_plain(eight);
+	return is_printable_ascii(eight);
 }
 
 bool wire_text_ok(const char *text, size_t size, bool lines)
@@ -59,7 +59,7 @@ bool wire_text_ok(const char *text, size_t size, bool lines)
 		n = size < sizeof(uint64_t) ? size : sizeof(uint64_t);
 		if (starts_plain(at, n))
 			continue;
-		n = character(at, size, &code);
+		n = utf8_decode(at, size, &code);
 		if (n == 0)
 			return false;
 		if (lines && (code == '\n' || code == '\t'))
@@ -92,7 +92,7 @@ void wire_text_mend(char *text)
 	for (size_t n; size > 0; text += n, size -= n) {
 		uint32_t code;
 
-		n = character((const unsigned char *)text, size, &code);
+		n = utf8_decode((const unsigned char *)text, size, &code);
 		if (n == 0 || !wire_text_ok(text, n, true)) {
 			n = n ? n : 1;
 			memset(text, ' ', n);
