@@ -34,7 +34,7 @@ void reconcile_init(struct volume_reconciler *steps, const struct reconcile_kind
 /* ---------------------------------------------------------------- what is so */
 
 /* Guests should find the volume here, and this node may write to it. */
-static bool is_wanted(const struct volume_reconciler *s)
+static bool volume_is_wanted(const struct volume_reconciler *s)
 {
 	return s->order.mount && (s->order.key || !s->kind.mounts);
 }
@@ -50,7 +50,7 @@ static bool is_cut_off(const struct volume_reconciler *s)
  */
 static bool is_mounted(const struct volume_reconciler *s)
 {
-	if (!s->kind.mounts && !is_wanted(s))
+	if (!s->kind.mounts && !volume_is_wanted(s))
 		return !s->is_released;
 	return !s->is_seen || s->is_unsure || s->status.mounted;
 }
@@ -148,7 +148,7 @@ void reconcile_order(struct volume_reconciler *s, const struct reconcile_order *
 	s->has_order = true;
 	s->is_fresh = s->is_told = s->look_counts = false;
 	s->look_ms = now_ms;
-	if (is_wanted(s))
+	if (volume_is_wanted(s))
 		s->is_released = false;
 }
 
@@ -164,7 +164,7 @@ void reconcile_heartbeats(struct volume_reconciler *s, bool are_there)
 
 /* ---------------------------------------------------------------- what is next */
 
-static bool has_id(const uint64_t *ids, size_t n, uint64_t id)
+static bool id_is_listed(const uint64_t *ids, size_t n, uint64_t id)
 {
 	for (size_t i = 0; i < n; i++)
 		if (ids[i] == id)
@@ -174,7 +174,7 @@ static bool has_id(const uint64_t *ids, size_t n, uint64_t id)
 
 static bool is_done(const struct volume_reconciler *s, uint64_t victim)
 {
-	return has_id(s->done_cut, s->done_cut_n, victim);
+	return id_is_listed(s->done_cut, s->done_cut_n, victim);
 }
 
 /* 0: no victim. Without its own registered key a node cannot cut off another one. */
@@ -242,7 +242,7 @@ static bool is_to_fill(const struct volume_reconciler *s)
 /* Asking a LUN that does not answer would only hang. */
 static bool is_to_grow(const struct volume_reconciler *s)
 {
-	return s->order.key && is_wanted(s) && !s->silent_ms &&
+	return s->order.key && volume_is_wanted(s) && !s->silent_ms &&
 	       (sees_less(s) || is_to_fill(s) || s->keeps);
 }
 
@@ -257,7 +257,7 @@ static uint64_t next_disk(const struct volume_reconciler *s)
 	for (size_t i = 0; i < n; i++) {
 		uint64_t disk = s->order.make[(s->make_next + i) % n];
 
-		if (!has_id(s->made, s->made_n, disk))
+		if (!id_is_listed(s->made, s->made_n, disk))
 			return disk;
 	}
 	return 0;
@@ -285,7 +285,7 @@ static enum reconcile_target next_change(const struct volume_reconciler *s)
 
 	if (is_cut_off(s))
 		return RECONCILE_NOTHING;
-	if (!is_wanted(s) && (is_mounted(s) || !s->order.attach))
+	if (!volume_is_wanted(s) && (is_mounted(s) || !s->order.attach))
 		return next_down(s);
 	if (s->is_dead)
 		return RECONCILE_NOTHING;
@@ -299,13 +299,13 @@ static enum reconcile_target next_change(const struct volume_reconciler *s)
 		return what;
 	if (s->kind.has_lun && s->order.key && s->status.key != s->order.key)
 		return RECONCILE_NOTHING;
-	if (is_wanted(s) && !s->status.mounted)
+	if (volume_is_wanted(s) && !s->status.mounted)
 		return next_to_mount(s);
 	if (!s->kind.has_lun)
 		return RECONCILE_NOTHING;
 	if (s->order.key && s->order.own && !s->status.owned)
 		return RECONCILE_OWN;
-	if (s->order.key && is_wanted(s) && !reconcile_has_leases(s))
+	if (s->order.key && volume_is_wanted(s) && !reconcile_has_leases(s))
 		return RECONCILE_LEASE;
 	/* The missing size may only be visible behind the missing portal. */
 	if (is_to_grow(s) && !(s->status.lacks_path && s->records[RECONCILE_GROW].error))
@@ -333,7 +333,7 @@ static bool may_change(const struct volume_reconciler *s, enum reconcile_target 
 		return false;
 	/* Else GROW could find nothing to remove, and the disk be made after that. */
 	if (s->records[RECONCILE_MAKE].running && what != RECONCILE_LEASE &&
-	    !(what == RECONCILE_GROW && has_id(s->order.make, s->order.make_n, s->making)))
+	    !(what == RECONCILE_GROW && id_is_listed(s->order.make, s->order.make_n, s->making)))
 		return false;
 	return s->is_fresh ||
 	       (what == RECONCILE_UNMOUNT && s->is_told && s->records[RECONCILE_LOOK].error);
@@ -341,7 +341,7 @@ static bool may_change(const struct volume_reconciler *s, enum reconcile_target 
 
 static bool may_make(const struct volume_reconciler *s)
 {
-	return s->is_fresh && !is_cut_off(s) && !s->is_dead && is_wanted(s) &&
+	return s->is_fresh && !is_cut_off(s) && !s->is_dead && volume_is_wanted(s) &&
 	       !count_blocking(s, true) && !s->records[RECONCILE_MAKE].running;
 }
 
@@ -533,7 +533,7 @@ static void add_done(uint64_t id, const uint64_t *ordered, size_t ordered_n, uin
 	size_t n = 0;
 
 	for (size_t i = 0; i < ordered_n; i++)
-		if (ordered[i] == id || has_id(done, *done_n, ordered[i]))
+		if (ordered[i] == id || id_is_listed(done, *done_n, ordered[i]))
 			now[n++] = ordered[i];
 	memcpy(done, now, n * sizeof(now[0]));
 	*done_n = n;
@@ -574,7 +574,7 @@ static void change_ended(struct volume_reconciler *s, enum reconcile_target what
 	} else if (what == RECONCILE_UNMOUNT && is_sure) {
 		s->status.mounted = s->is_stale = s->is_unsure = false;
 		s->is_seen = true;
-		s->is_released = !is_wanted(s);
+		s->is_released = !volume_is_wanted(s);
 	}
 	s->is_fresh = s->look_counts = false;
 	s->is_settling = true;
@@ -686,7 +686,7 @@ static bool is_of_others(const struct volume_reconciler *s)
 static enum volume_access access_of(const struct volume_reconciler *s, uint64_t now_ms)
 {
 	const struct reconcile_record *record = &s->records[next_change(s)];
-	bool is_to_be = is_wanted(s) || s->order.attach;
+	bool is_to_be = volume_is_wanted(s) || s->order.attach;
 
 	if (is_cut_off(s))
 		return VOLUME_IS_FENCED;
@@ -731,7 +731,7 @@ static uint32_t faults_of(const struct volume_reconciler *s)
 	return s->is_dead ? faults | VOLUME_WITHDRAWN : faults;
 }
 
-static const char *reason_of(const struct volume_reconciler *s)
+static const char *reconcile_reason(const struct volume_reconciler *s)
 {
 	const struct reconcile_record *change = &s->records[next_change(s)];
 	const struct reconcile_record *look = &s->records[RECONCILE_LOOK],
@@ -778,7 +778,7 @@ bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 		.order = s->order.number,
 		.access = access_of(s, now_ms),
 		.faults = faults_of(s),
-		.reason = reason_of(s),
+		.reason = reconcile_reason(s),
 		.key = is_cut_off(s) ? 0 : s->status.key,
 		.owned = s->order.own && !is_cut_off(s) &&
 			 (s->kind.has_lun ? s->status.owned : s->status.mounted),
@@ -793,7 +793,7 @@ bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 		if (is_done(s, s->order.cut[i]))
 			news.cut[news.cut_n++] = s->order.cut[i];
 	for (size_t i = 0; i < s->order.make_n; i++)
-		if (has_id(s->made, s->made_n, s->order.make[i]))
+		if (id_is_listed(s->made, s->made_n, s->order.make[i]))
 			news.made[news.made_n++] = s->order.make[i];
 	/* A hanging call, for which the next look waits, may itself wait for a cut. */
 	if (!s->has_order || ((!s->is_told || s->is_settling) &&

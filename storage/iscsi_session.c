@@ -94,8 +94,8 @@ static int explain_exit(const struct run_result *result, const char *portal, cha
 
 /* ---------------------------------------------------------------- iscsiadm */
 
-static void add_node(struct argv *argv, const struct iscsi_place *place, const char *target,
-		     const char *portal)
+static void argv_add_node(struct argv *argv, const struct iscsi_place *place, const char *target,
+			  const char *portal)
 {
 	argv_add_all(argv, place->iscsiadm ? place->iscsiadm : "/usr/sbin/iscsiadm", "-m", "node",
 		     "-T", target, "-p", portal, NULL);
@@ -119,7 +119,7 @@ static int run_iscsiadm(const struct argv *argv, const char *portal, int fine, c
 
 /* ---------------------------------------------------------------- sessions */
 
-static int read_text(const char *path, char *ret, size_t size)
+static int sysfs_read_text(const char *path, char *ret, size_t size)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	ssize_t n;
@@ -142,7 +142,7 @@ static int read_attribute(const char *root, const char *class, const char *name,
 	_cleanup_(freep) char *path =
 		mem_printf("%s/sys/class/%s/%s/%s", root, class, name, attribute);
 
-	return read_text(path, ret, size);
+	return sysfs_read_text(path, ret, size);
 }
 
 /* A session that ends meanwhile is skipped. */
@@ -217,7 +217,7 @@ static void set_failover(const char *root, const struct iscsi_session *session, 
 	int fd;
 
 	/* "off" waits for ever. */
-	if (read_text(path, now, sizeof(now)) < 0 ||
+	if (sysfs_read_text(path, now, sizeof(now)) < 0 ||
 	    text_parse_uint(now, 0, UINT32_MAX, &seconds) < 0 || seconds >= failover_s)
 		return;
 	snprintf(wanted, sizeof(wanted), "%u", failover_s);
@@ -300,7 +300,7 @@ void iscsi_write_record(const char *record, const struct volume_iscsi *iscsi, ui
 /* The directories of open-iscsi's records; Debian's 2.1.11 uses the second. */
 static const char *const databases[] = { "/etc/iscsi", "/var/lib/iscsi" };
 
-static char *database(const char *root)
+static char *node_database_path(const char *root)
 {
 	char *path = mem_printf("%s%s", root, databases[1]);
 
@@ -354,7 +354,7 @@ static void remove_fresh(const char *root, const char *target)
 static int replace_record(const char *root, const char *target, const char *path,
 			  const struct buf *text)
 {
-	_cleanup_(freep) char *fresh = NULL, *dir = database(root);
+	_cleanup_(freep) char *fresh = NULL, *dir = node_database_path(root);
 	char head[FRESH_SIZE];
 	int fd, r = 0;
 
@@ -380,7 +380,7 @@ static int adjust_record(const char *root, const char *path, const struct volume
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
 	char *record = mem_new_array(char, RECORD_MAX);
-	int r = read_text(path, record, RECORD_MAX);
+	int r = sysfs_read_text(path, record, RECORD_MAX);
 
 	if (r == 0) {
 		iscsi_write_record(record, iscsi, failover_s, &text);
@@ -400,7 +400,7 @@ static int adjust_record(const char *root, const char *path, const struct volume
 static int adjust_records(const char *root, const struct volume_iscsi *iscsi, const char *portal,
 			  uint32_t failover_s)
 {
-	_cleanup_(freep) char *records = database(root);
+	_cleanup_(freep) char *records = node_database_path(root);
 	_cleanup_(freep) char *dir = mem_printf("%s/nodes/%s", records, iscsi->target);
 	char address[ISCSI_ADDRESS_SIZE], head[ISCSI_ADDRESS_SIZE + 8];
 	struct dirent **names = NULL, **ifaces;
@@ -440,13 +440,13 @@ static int adjust_records(const char *root, const struct volume_iscsi *iscsi, co
 static int make_record(const struct iscsi_place *place, const struct volume_iscsi *iscsi,
 		       const char *portal, uint32_t failover_s, char *why)
 {
-	_cleanup_(freep) char *records = database(place->root);
+	_cleanup_(freep) char *records = node_database_path(place->root);
 	int r = adjust_records(place->root, iscsi, portal, failover_s);
 
 	if (r == -ENOENT) {
 		_cleanup_(argv_free) struct argv argv = { 0 };
 
-		add_node(&argv, place, iscsi->target, portal);
+		argv_add_node(&argv, place, iscsi->target, portal);
 		argv_add_all(&argv, "-o", "new", NULL);
 		r = run_iscsiadm(&argv, portal, 0, why);
 		if (r < 0)
@@ -473,7 +473,7 @@ static void begin_login(const struct iscsi_place *place, const struct volume_isc
 	struct run run = { .argv = &argv, .errors_max = 1000 };
 	int r;
 
-	add_node(&argv, place, iscsi->target, portal);
+	argv_add_node(&argv, place, iscsi->target, portal);
 	argv_add(&argv, "--login");
 	r = run_start(&run, &ret->running);
 	if (r < 0) {
@@ -596,14 +596,14 @@ int iscsi_logout(const struct iscsi_place *place, const struct volume_iscsi *isc
 		_cleanup_(argv_free) struct argv out = { 0 }, forget = { 0 };
 
 		/* 21: there is no such record. */
-		add_node(&out, place, iscsi->target, iscsi->portals[i]);
+		argv_add_node(&out, place, iscsi->target, iscsi->portals[i]);
 		argv_add(&out, "--logout");
 		r = run_iscsiadm(&out, iscsi->portals[i], 21, why);
 		if (r < 0) {
 			worst = r;
 			continue;
 		}
-		add_node(&forget, place, iscsi->target, iscsi->portals[i]);
+		argv_add_node(&forget, place, iscsi->target, iscsi->portals[i]);
 		argv_add_all(&forget, "-o", "delete", NULL);
 		r = run_iscsiadm(&forget, iscsi->portals[i], 21, why);
 		if (r < 0)
@@ -620,7 +620,7 @@ int iscsi_rescan(const struct iscsi_place *place, const struct volume_iscsi *isc
 		_cleanup_(argv_free) struct argv argv = { 0 };
 		int failed;
 
-		add_node(&argv, place, iscsi->target, iscsi->portals[i]);
+		argv_add_node(&argv, place, iscsi->target, iscsi->portals[i]);
 		argv_add(&argv, "--rescan");
 		failed = run_iscsiadm(&argv, iscsi->portals[i], 21, why);
 		if (failed < 0)

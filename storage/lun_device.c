@@ -43,7 +43,7 @@ int lun_device_read(const char *root, const char *name, const char *attribute, c
 	return text_copy(ret, size, text);
 }
 
-static uint64_t read_number(const char *root, const char *name, const char *attribute)
+static uint64_t device_read_number(const char *root, const char *name, const char *attribute)
 {
 	char text[32] = "";
 	uint64_t n = 0;
@@ -54,7 +54,7 @@ static uint64_t read_number(const char *root, const char *name, const char *attr
 	return n;
 }
 
-static int visible(const struct dirent *entry)
+static int entry_is_visible(const struct dirent *entry)
 {
 	return entry->d_name[0] != '.';
 }
@@ -64,7 +64,7 @@ static int visible(const struct dirent *entry)
 static struct dirent **names_in(const char *path, int *ret_n)
 {
 	struct dirent **names = NULL;
-	int n = scandir(path, &names, visible, versionsort);
+	int n = scandir(path, &names, entry_is_visible, versionsort);
 
 	*ret_n = n < 0 ? -errno : n;
 	return names;
@@ -80,7 +80,7 @@ static void free_names(struct dirent **names, int n)
 /* ---------------------------------------------------------------- WWIDs */
 
 /* Merges several blanks in a name (t10.ATA disk…), so that people can type it. */
-static void squeeze(char *text)
+static void blanks_squeeze(char *text)
 {
 	char *to = text;
 
@@ -98,7 +98,7 @@ static int read_wwid(const char *root, const char *name, char ret[VOLUME_WWID_SI
 		r = lun_device_read(root, name, "wwid", ret, VOLUME_WWID_SIZE);
 	if (r < 0)
 		return r;
-	squeeze(ret);
+	blanks_squeeze(ret);
 	return *ret ? 0 : -ENOENT;
 }
 
@@ -233,20 +233,20 @@ static void add_path(const char *root, const char *name, struct lun_device *devi
 	device->paths_n++;
 	if (!*device->map)
 		find_map(root, name, device->map);
-	device->read_only |= read_number(root, name, "ro") != 0;
+	device->read_only |= device_read_number(root, name, "ro") != 0;
 	/* A path that has not been read again may report an older size. */
-	if (device->paths_n == 1 || read_number(root, name, "size") * SECTOR < device->size)
-		device->size = read_number(root, name, "size") * SECTOR;
+	if (device->paths_n == 1 || device_read_number(root, name, "size") * SECTOR < device->size)
+		device->size = device_read_number(root, name, "size") * SECTOR;
 }
 
-static void complete(const char *root, struct lun_device *device)
+static void device_complete(const char *root, struct lun_device *device)
 {
 	for (size_t i = 0; i < device->paths_n && !*device->use; i++)
 		find_any_use(root, device->paths[i].name, device->map, device->use,
 			     sizeof(device->use));
 	if (!*device->map)
 		return;
-	device->size = read_number(root, device->map, "size") * SECTOR;
+	device->size = device_read_number(root, device->map, "size") * SECTOR;
 	if (!*device->use)
 		find_use(root, device->map, "", device->use, sizeof(device->use));
 }
@@ -279,7 +279,7 @@ int lun_device_list(const char *root, struct lun_device **ret, size_t *ret_n)
 	}
 	free_names(names, n);
 	for (size_t i = 0; i < devices_n; i++)
-		complete(root, &devices[i]);
+		device_complete(root, &devices[i]);
 	*ret = devices;
 	*ret_n = devices_n;
 	return 0;

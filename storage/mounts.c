@@ -27,7 +27,7 @@ static bool is_octal(char c)
 }
 
 /* Blanks, line ends and backslashes are written \040 and so on. */
-static void unescape(char *text)
+static void mountinfo_unescape(char *text)
 {
 	char *to = text;
 
@@ -44,7 +44,7 @@ static void unescape(char *text)
 }
 
 /* The next word; NULL: there is none. */
-static char *next_word(char **rest)
+static char *mountinfo_next_word(char **rest)
 {
 	char *word = *rest, *end = strchr(word, ' ');
 
@@ -65,23 +65,23 @@ bool mount_entry_parse(char *line, struct mount_entry *ret)
 	char *words[6], *tail[3], *word, *rest = line;
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-		words[i] = next_word(&rest);
+		words[i] = mountinfo_next_word(&rest);
 		if (!words[i])
 			return false;
 	}
 	do {
-		word = next_word(&rest);
+		word = mountinfo_next_word(&rest);
 		if (!word)
 			return false;
 	} while (strcmp(word, "-") != 0);
 	for (size_t i = 0; i < ARRAY_SIZE(tail); i++) {
-		tail[i] = next_word(&rest);
+		tail[i] = mountinfo_next_word(&rest);
 		if (!tail[i])
 			return false;
-		unescape(tail[i]);
+		mountinfo_unescape(tail[i]);
 	}
-	unescape(words[3]);
-	unescape(words[4]);
+	mountinfo_unescape(words[3]);
+	mountinfo_unescape(words[4]);
 	*ret = (struct mount_entry){ .line = line,
 				     .device = words[2],
 				     .root = words[3],

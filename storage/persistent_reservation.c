@@ -285,7 +285,7 @@ static int find_keys(struct scsi *scsi, uint64_t key, uint64_t other, bool *ret_
  * Removes the victim's key and aborts its commands. A conflict is no answer yet: the victim's key
  * or our own is gone.
  */
-static int preempt(struct scsi *scsi, uint64_t key, uint64_t victim, bool *ret_no_abort)
+static int pr_preempt_key(struct scsi *scsi, uint64_t key, uint64_t victim, bool *ret_no_abort)
 {
 	int r = pr_out(scsi, OUT_PREEMPT_AND_ABORT, key, victim, false);
 
@@ -324,7 +324,7 @@ int pr_cut(struct scsi *scsi, uint64_t key, uint64_t victim, bool *ret_no_abort)
 		/* Without a reservation, a node without a key could write. */
 		r = pr_reserve(scsi, key);
 		if (r == 0)
-			r = preempt(scsi, key, victim, &no_abort);
+			r = pr_preempt_key(scsi, key, victim, &no_abort);
 		if (r == 0)
 			r = verify_cut(scsi, key, victim);
 		if (r != -EAGAIN)

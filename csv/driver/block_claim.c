@@ -16,7 +16,7 @@
 
 enum { BEHIND_SIZE = 1 << 20 }; /* where all kinds have their super block or label */
 
-static bool is_on_record(const struct volume_spec *spec, uint64_t volume)
+static bool volume_is_on_record(const struct volume_spec *spec, uint64_t volume)
 {
 	for (size_t i = 0; i < spec->volumes_n; i++)
 		if (spec->volumes[i] == volume)
@@ -32,7 +32,7 @@ static bool is_missed(const struct volume_spec *spec, const struct lun_content *
 		      const struct registrations *found)
 {
 	return content->owner == LUN_OTHER_VOLUME &&
-	       (spec->volumes_n ? is_on_record(spec, content->volume) : found->others > 0);
+	       (spec->volumes_n ? volume_is_on_record(spec, content->volume) : found->others > 0);
 }
 
 static int judge_content(const struct volume_spec *spec, const struct lun_content *content,

@@ -73,7 +73,7 @@ bool device_users_has(pid_t pid, device_users_match means, const void *context)
 	return process_has_disk("", pid, means, context, false);
 }
 
-static void read_name(const char *root, pid_t pid, char ret[OPENER_NAME_SIZE])
+static void process_read_name(const char *root, pid_t pid, char ret[OPENER_NAME_SIZE])
 {
 	_cleanup_(freep) char *path = mem_printf("%s/proc/%d/comm", root, (int)pid);
 	FILE *file = fopen(path, "re");
@@ -116,7 +116,7 @@ static pid_t find_process(const char *root, device_users_match means, const void
 		    !process_has_disk(root, pid, means, context, ret_name != NULL))
 			continue;
 		if (ret_name)
-			read_name(root, pid, ret_name);
+			process_read_name(root, pid, ret_name);
 		found = ret_name && looks_at_all(ret_name) ? 0 : pid;
 	}
 	if (proc)

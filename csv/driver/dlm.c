@@ -172,7 +172,7 @@ static bool has_lockspaces(void)
 	return found;
 }
 
-static int systemctl(const char *verb, char *why)
+static int dlm_systemctl(const char *verb, char *why)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	_cleanup_(argv_free) struct argv argv = { 0 };
@@ -219,15 +219,15 @@ int dlm_prepare(const char *run_dir, char *why)
 		return -EBUSY;
 	}
 	if (!is_running())
-		return systemctl("start", why);
+		return dlm_systemctl("start", why);
 	if (r == 0)
-		return dlm_is_outdated(run_dir) && !has_lockspaces() ? systemctl("restart", why)
+		return dlm_is_outdated(run_dir) && !has_lockspaces() ? dlm_systemctl("restart", why)
 								     : 0;
 	r = -EBUSY;
 	if (has_lockspaces())
 		snprintf(why, VOLUME_WHY_SIZE, MSG_DLM_HAS_OTHERS);
 	else
-		r = systemctl("restart", why);
+		r = dlm_systemctl("restart", why);
 	/* Otherwise the next call would believe that dlm_controld already uses the file. */
 	if (r < 0)
 		unlink("/etc/dlm/dlm.conf");

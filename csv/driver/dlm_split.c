@@ -23,7 +23,7 @@ static const char conf_path[] = "/etc/corosync/corosync.conf";
 /* ---------------------------------------------------------------- corosync.conf */
 
 /* The number behind "KEY:" in a line; 0: there is none. */
-static unsigned number_of(const char *line, const char *key)
+static unsigned line_number_after(const char *line, const char *key)
 {
 	size_t len = strlen(key);
 	unsigned number = 0;
@@ -41,9 +41,9 @@ bool dlm_is_for_two(const char *conf)
 
 	for (const char *line = conf; line; line = strchr(line, '\n')) {
 		line += *line == '\n';
-		nodes += number_of(line, "nodeid") > 0;
-		if (number_of(line, "two_node"))
-			two_node = number_of(line, "two_node");
+		nodes += line_number_after(line, "nodeid") > 0;
+		if (line_number_after(line, "two_node"))
+			two_node = line_number_after(line, "two_node");
 	}
 	return nodes == 2 && two_node == 1;
 }

@@ -64,7 +64,7 @@ static int name_table(const struct volume_spec *spec, char ret[TABLE_SIZE], char
  * The cluster may have had another name when it made the file system: a mount gives the present
  * one.
  */
-static bool is_named(const struct volume_spec *spec, const char *table)
+static bool lock_table_matches(const struct volume_spec *spec, const char *table)
 {
 	const char *colon = strchr(table, ':');
 
@@ -105,7 +105,7 @@ static int gfs2_is_whole(const struct volume_spec *spec, struct lun *lun)
 	char found[GFS2_LOCKNAME_LEN + 1];
 	int r = read_table(lun, found);
 
-	return r < 0 ? r : is_named(spec, found);
+	return r < 0 ? r : lock_table_matches(spec, found);
 }
 
 static int gfs2_admit(const struct volume_spec *spec, char *why)
@@ -134,7 +134,7 @@ static bool has_withdrawn(const struct volume_spec *spec)
 	bool found = false;
 
 	while (dir && !found && (entry = readdir(dir)))
-		found = is_named(spec, entry->d_name) && says_withdrawn(entry->d_name);
+		found = lock_table_matches(spec, entry->d_name) && says_withdrawn(entry->d_name);
 	if (dir)
 		closedir(dir);
 	return found;
@@ -291,7 +291,7 @@ static int has_file_system(const struct volume_spec *spec, const struct lun_devi
 		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_NOT_READ, device->wwid, strerror(-r));
 		return r;
 	}
-	if (is_named(spec, found))
+	if (lock_table_matches(spec, found))
 		return 1;
 	if (!*found || force)
 		return 0;

@@ -51,7 +51,7 @@ void lun_close(struct lun *lun)
 	free(lun);
 }
 
-static int open_file(const char *path, bool to_read, struct lun **ret)
+static int lun_open_device_file(const char *path, bool to_read, struct lun **ret)
 {
 	struct scsi *scsi;
 	uint64_t size;
@@ -73,12 +73,12 @@ static int open_file(const char *path, bool to_read, struct lun **ret)
 
 int lun_open(const char *path, struct lun **ret)
 {
-	return open_file(path, false, ret);
+	return lun_open_device_file(path, false, ret);
 }
 
 int lun_open_to_read(const char *path, struct lun **ret)
 {
-	return open_file(path, true, ret);
+	return lun_open_device_file(path, true, ret);
 }
 
 /* READ CAPACITY (16), SBC-3 5.16. */
@@ -132,7 +132,7 @@ struct scsi *lun_scsi(struct lun *lun)
 /* ---------------------------------------------------------------- transfers */
 
 /* READ (16) and WRITE (16), SBC-3 5.15 and 5.33; FUA: the data is on the medium afterwards. */
-static int transfer(struct lun *lun, uint64_t offset, size_t size, bool writes)
+static int lun_transfer(struct lun *lun, uint64_t offset, size_t size, bool writes)
 {
 	struct scsi_command command = {
 		.cdb = { writes ? 0x8A : 0x88, writes ? 0x08 : 0 },
@@ -169,7 +169,7 @@ static int transfer_chunk(struct lun *lun, uint64_t offset, size_t size, bool wr
 	if (offset > lun->size || size > lun->size - offset)
 		return -ENOSPC;
 	return lun->fd >= 0 ? transfer_file(lun, offset, size, writes)
-			    : transfer(lun, offset, size, writes);
+			    : lun_transfer(lun, offset, size, writes);
 }
 
 int lun_read(struct lun *lun, uint64_t offset, uint8_t *ret, size_t size)

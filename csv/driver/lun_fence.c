@@ -40,7 +40,7 @@ static int mark_alone(struct lun *lun, uint32_t node, uint64_t victim)
 }
 
 /* Several processes of this node write the same block. */
-static int mark(struct lun *lun, uint32_t node, uint64_t victim)
+static int lun_mark_cut_off(struct lun *lun, uint32_t node, uint64_t victim)
 {
 	uint64_t at = lun_area_cuts_offset(node);
 	int r = lun_lock(lun, at, AREA_BLOCK, true);
@@ -89,7 +89,7 @@ int lun_cut(struct lun *lun, uint32_t node, uint64_t key, uint64_t victim, bool 
 
 	if (node < 1 || node > AREA_NODES || !victim || key == victim)
 		return -EINVAL;
-	r = mark(lun, node, victim);
+	r = lun_mark_cut_off(lun, node, victim);
 	if (r == 0)
 		r = cut_older(lun, key, victim);
 	if (r == 0)
@@ -98,7 +98,7 @@ int lun_cut(struct lun *lun, uint32_t node, uint64_t key, uint64_t victim, bool 
 	 * An older call that hung on another path holds no lock on this one, and may have restored
 	 * the old block: then the mark is written again.
 	 */
-	return r < 0 ? r : mark(lun, node, victim);
+	return r < 0 ? r : lun_mark_cut_off(lun, node, victim);
 }
 
 int lun_check_key(struct lun *lun, uint64_t key)
@@ -123,7 +123,7 @@ int lun_check_key(struct lun *lun, uint64_t key)
 	return r;
 }
 
-static bool is_in(uint64_t key, const uint64_t *keys, size_t n)
+static bool key_is_listed(uint64_t key, const uint64_t *keys, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (keys[i] == key)
@@ -139,7 +139,7 @@ int lun_find_returned(struct lun *lun, const uint64_t *admitted, size_t admitted
 	int r = pr_read_keys(lun_scsi(lun), keys, PR_KEYS_MAX, &n, NULL);
 
 	for (size_t i = 0; r == 0 && !found && i < n && i < PR_KEYS_MAX; i++) {
-		if (is_in(keys[i], admitted, admitted_n))
+		if (key_is_listed(keys[i], admitted, admitted_n))
 			continue;
 		r = lun_check_key(lun, keys[i]);
 		if (r == -EBADE)

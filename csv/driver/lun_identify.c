@@ -35,7 +35,7 @@ static bool is_empty(const uint8_t *data, size_t size)
 
 /* ---------------------------------------------------------------- what others leave */
 
-static const char *value_of(blkid_probe probe, const char *name)
+static const char *probe_value(blkid_probe probe, const char *name)
 {
 	const char *value = NULL;
 
@@ -43,10 +43,10 @@ static const char *value_of(blkid_probe probe, const char *name)
 }
 
 /* Describes the data to the administrator. A label is foreign text. */
-static void describe(blkid_probe probe, char ret[LUN_WHAT_SIZE], bool *ret_partitions)
+static void content_describe(blkid_probe probe, char ret[LUN_WHAT_SIZE], bool *ret_partitions)
 {
-	const char *type = value_of(probe, "TYPE"), *label = value_of(probe, "LABEL");
-	const char *usage = value_of(probe, "USAGE"), *table = value_of(probe, "PTTYPE");
+	const char *type = probe_value(probe, "TYPE"), *label = probe_value(probe, "LABEL");
+	const char *usage = probe_value(probe, "USAGE"), *table = probe_value(probe, "PTTYPE");
 	bool files = usage && strcmp(usage, "filesystem") == 0;
 
 	*ret_partitions = !type;
@@ -74,7 +74,7 @@ static int probe_copy(int fd, char ret[LUN_WHAT_SIZE], bool *ret_partitions)
 	blkid_probe_enable_partitions(probe, 1);
 	r = blkid_probe_set_device(probe, fd, 0, 0) < 0 ? -1 : blkid_do_safeprobe(probe);
 	if (r == 0)
-		describe(probe, ret, ret_partitions);
+		content_describe(probe, ret, ret_partitions);
 	else if (r == -2)
 		snprintf(ret, LUN_WHAT_SIZE, "signatures of several kinds");
 	blkid_free_probe(probe);
@@ -112,8 +112,8 @@ static enum lun_owner judge_header(const struct lun_header *header, const char *
 }
 
 /* Judges the first 8 MiB, if the whole LUN was not formatted by another system. */
-static void judge(const uint8_t *head, const char *cluster, uint64_t volume, bool known,
-		  struct lun_content *ret)
+static void lun_head_judge(const uint8_t *head, const char *cluster, uint64_t volume, bool known,
+			   struct lun_content *ret)
 {
 	struct lun_header header;
 	int r = lun_area_decode_header(head + AREA_HEADER, &header);
@@ -153,7 +153,7 @@ int lun_identify(struct lun *lun, const char *cluster, uint64_t volume, struct l
 		return r;
 	/* A file system on the whole LUN may have left our header. */
 	if (r == 0 || partitions)
-		judge(head, cluster, volume, r != 0, &content);
+		lun_head_judge(head, cluster, volume, r != 0, &content);
 	/* The description ends up in messages, and a guest may have written the label. */
 	message_clean(content.what);
 	*ret = content;
@@ -161,7 +161,7 @@ int lun_identify(struct lun *lun, const char *cluster, uint64_t volume, struct l
 }
 
 /* UEFI 2.10, 5.2.3: one entry, of a type that keeps other systems away. */
-static void protect(uint8_t sector[AREA_BLOCK])
+static void protective_mbr_fill(uint8_t sector[AREA_BLOCK])
 {
 	uint8_t *entry = sector + 446;
 
@@ -183,7 +183,7 @@ int lun_check(struct lun *lun, const char *cluster, uint64_t volume)
 
 	if (r < 0)
 		return r;
-	protect(first);
+	protective_mbr_fill(first);
 	if (memcmp(block, first, sizeof(block)) != 0)
 		return -EEXIST;
 	r = lun_read(lun, AREA_HEADER, block, sizeof(block));
@@ -213,7 +213,7 @@ int lun_format(struct lun *lun, const struct lun_header *header)
 		r = lun_write(lun, 0, nothing, AREA_SIZE);
 	if (r < 0)
 		return r;
-	protect(nothing);
+	protective_mbr_fill(nothing);
 	r = lun_write(lun, 0, nothing, AREA_BLOCK);
 	return r < 0 ? r : lun_write(lun, AREA_HEADER, block, sizeof(block));
 }

@@ -46,7 +46,7 @@ static int read_keys(struct lun *lun, const struct lun_node *who, uint64_t **ret
 }
 
 /* The nodes of these keys. */
-static uint64_t nodes_of(struct vm_lease_keys keys)
+static uint64_t nodes_of_keys(struct vm_lease_keys keys)
 {
 	uint64_t nodes = 0;
 
@@ -71,7 +71,7 @@ static int find_lease(struct lun *lun, const struct lun_node *who, const char *v
 	if (r < 0)
 		return r;
 	keys.keys = read;
-	nodes = nodes_of(keys);
+	nodes = nodes_of_keys(keys);
 	r = -ENOENT;
 	for (uint32_t node = 1; node <= AREA_NODES && r == -ENOENT; node++) {
 		if (!(nodes & bit_of(node)))

@@ -98,7 +98,7 @@ static int make_partition(const struct lun_device *device, const char *disk, uin
 
 /* ---------------------------------------------------------------- map */
 
-static int dmsetup(const char *verb, const char *name, const char *table)
+static int dmsetup_run(const char *verb, const char *name, const char *table)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	_cleanup_(argv_free) struct argv argv = { 0 };
@@ -151,9 +151,9 @@ static int make_map(const char *below, const char *name, uint64_t length,
 		return r;
 	snprintf(table, sizeof(table), "0 %llu linear %s %d\n", (unsigned long long)length / SECTOR,
 		 number, AREA_SIZE / SECTOR);
-	r = dmsetup(there ? "load" : "create", name, table);
+	r = dmsetup_run(there ? "load" : "create", name, table);
 	if (r == 0 && there)
-		r = dmsetup("resume", name, NULL);
+		r = dmsetup_run("resume", name, NULL);
 	return r < 0 || find_map(below, name, ret) ? r : -ENODEV;
 }
 
@@ -253,7 +253,7 @@ int lun_partition_remove(const struct lun_device *device, const char *name)
 
 	name_map(name, map);
 	if (*device->map && find_map(device->map, map, made))
-		worst = dmsetup("remove", map, NULL);
+		worst = dmsetup_run("remove", map, NULL);
 	for (size_t i = 0; i < device->paths_n; i++) {
 		const char *disk = device->paths[i].name;
 		int r = is_parted(disk) ? tell_kernel(device, disk, BLKPG_DEL_PARTITION, 0) : 0;

@@ -103,7 +103,7 @@ static int find_links(const struct volume_spec *spec, char *why)
 	return -EEXIST;
 }
 
-static char *path_of(const struct volume_spec *spec, const struct volume_disk *disk)
+static char *lvm_disk_path(const struct volume_spec *spec, const struct volume_disk *disk)
 {
 	return mem_printf("%s/%s", spec->path, disk->name);
 }
@@ -111,7 +111,7 @@ static char *path_of(const struct volume_spec *spec, const struct volume_disk *d
 static int link_disk(const struct volume_spec *spec, const struct volume_disk *disk,
 		     const char *name)
 {
-	_cleanup_(freep) char *path = path_of(spec, disk);
+	_cleanup_(freep) char *path = lvm_disk_path(spec, disk);
 	_cleanup_(freep) char *above = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
 	char file[DEVICE_FILE_SIZE], is[DEVICE_FILE_SIZE];
 	ssize_t n = readlink(path, is, sizeof(is) - 1);
@@ -129,7 +129,7 @@ static int link_disk(const struct volume_spec *spec, const struct volume_disk *d
 
 static void unlink_disk(const struct volume_spec *spec, const struct volume_disk *disk)
 {
-	_cleanup_(freep) char *path = path_of(spec, disk);
+	_cleanup_(freep) char *path = lvm_disk_path(spec, disk);
 
 	unlink(path);
 	*strrchr(path, '/') = '\0';
@@ -142,7 +142,7 @@ static int remount_links(const struct volume_spec *spec, unsigned long flags)
 		     "mode=0755,size=64k") < 0 ? -errno : 0;
 }
 
-static bool is_usable(const struct lvm_group_active *active, size_t n, uint64_t id)
+static bool active_disk_is_usable(const struct lvm_group_active *active, size_t n, uint64_t id)
 {
 	for (size_t i = 0; i < n; i++)
 		if (active[i].id == id && active[i].usable)
@@ -178,7 +178,7 @@ static int make_links(const struct volume_spec *spec, const char *name, char *wh
 	lvm_group_find_active("", name, &active, &n);
 	for (size_t i = 0; r >= 0 && i < spec->disks_n; i++) {
 		const struct volume_disk *disk = &spec->disks[i];
-		bool is_here = is_usable(active, n, disk->id);
+		bool is_here = active_disk_is_usable(active, n, disk->id);
 
 		if (is_for_use(disk) && is_here)
 			r = link_disk(spec, disk, name);
@@ -210,7 +210,7 @@ static int activate_missing(const struct volume_spec *spec, const struct lvm_gro
 	for (size_t i = 0; i < spec->disks_n; i++) {
 		const struct volume_disk *disk = &spec->disks[i];
 
-		if (is_for_use(disk) && !is_usable(active, active_n, disk->id))
+		if (is_for_use(disk) && !active_disk_is_usable(active, active_n, disk->id))
 			missing[n++] = disk->id;
 	}
 	return lvm_group_activate(group, missing, n, why);
@@ -234,7 +234,7 @@ static int release_disk(const struct volume_spec *spec, const char *group, uint6
  * Deactivates the disks to be removed, or with all every disk of this node. A disk that the cluster
  * does not know may be a guest's from a lost log: it stays, and lvm_look() reports it.
  */
-static int deactivate(const struct volume_spec *spec, bool all, char *why)
+static int disks_deactivate(const struct volume_spec *spec, bool all, char *why)
 {
 	_cleanup_(freep) struct lvm_group_active *active = NULL;
 	char name[GROUP_NAME_SIZE], later[VOLUME_WHY_SIZE];
@@ -396,7 +396,7 @@ static int lvm_format(const struct volume_spec *spec, bool force, char *why)
 static int lvm_follow(const struct volume_spec *spec, char *why)
 {
 	char later[VOLUME_WHY_SIZE] = "";
-	int r = find_any(spec, why), kept = r > 0 ? deactivate(spec, false, later) : 0;
+	int r = find_any(spec, why), kept = r > 0 ? disks_deactivate(spec, false, later) : 0;
 
 	if (kept < 0 && kept != -EBUSY) {
 		memcpy(why, later, sizeof(later));
@@ -463,7 +463,7 @@ static int lvm_unmount(const struct volume_spec *spec, bool force, char *why)
 		block_drop_paths(&device);
 	if (force)
 		lvm_give_up(spec);
-	r = deactivate(spec, true, why);
+	r = disks_deactivate(spec, true, why);
 	if (r < 0)
 		return r;
 	if (find_links(spec, later) != 1 || umount2(spec->path, UMOUNT_NOFOLLOW) == 0)
@@ -511,7 +511,7 @@ static int lvm_take_leases(const struct volume_spec *spec, struct vm_lease_holde
 /* Disks of a mount that was given up would keep the LUN here. */
 static int lvm_detach(const struct volume_spec *spec, char *why)
 {
-	int r = deactivate(spec, true, why);
+	int r = disks_deactivate(spec, true, why);
 
 	return r < 0 ? r : block_detach(spec, why);
 }

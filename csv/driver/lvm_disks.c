@@ -175,8 +175,8 @@ static int resize_group(const struct volume_spec *spec, const struct lun_device 
 	return r < 0 ? r : lvm_group_resize(group, why);
 }
 
-static const struct lvm_group_disk *find_disk(const struct lvm_group_disk *disks, size_t n,
-					      uint64_t id)
+static const struct lvm_group_disk *disk_find_by_id(const struct lvm_group_disk *disks, size_t n,
+						    uint64_t id)
 {
 	for (size_t i = 0; i < n; i++)
 		if (disks[i].id == id)
@@ -198,7 +198,7 @@ int lvm_make(const struct volume_spec *spec, const struct lvm_group *group, uint
 		return -ENOENT;
 	}
 	r = lvm_group_list(group, &disks, &n, why);
-	return r < 0 ? r : make_disk(spec, group, wanted, find_disk(disks, n, disk), why);
+	return r < 0 ? r : make_disk(spec, group, wanted, disk_find_by_id(disks, n, disk), why);
 }
 
 int lvm_settle(const struct volume_spec *spec, const struct lun_device *device,
@@ -213,6 +213,6 @@ int lvm_settle(const struct volume_spec *spec, const struct lun_device *device,
 	for (size_t i = 0; r == 0 && i < spec->disks_n; i++)
 		if (spec->disks[i].going && !spec->spares_disks)
 			r = remove_disk(spec, group, &spec->disks[i],
-					find_disk(disks, n, spec->disks[i].id), why);
+					disk_find_by_id(disks, n, spec->disks[i].id), why);
 	return r;
 }

@@ -55,7 +55,7 @@ static void begin_command(const struct lvm_group *group, const char *verb, bool 
 }
 
 /* The first line of the output that is no warning, with the reason. */
-static const char *reason_of(struct buf *errors)
+static const char *lvm_error_reason(struct buf *errors)
 {
 	char *rest = (char *)errors->data, *line;
 
@@ -83,11 +83,11 @@ static int run_lvm(const struct argv *argv, struct buf *ret_output, char *why)
 	snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_FAILED, argv->items[1],
 		 r < 0              ? strerror(-r)
 		 : result.timed_out ? MSG_PROGRAM_TIMED_OUT
-				    : reason_of(&result.errors));
+				    : lvm_error_reason(&result.errors));
 	return r < 0 ? r : result.timed_out ? -ETIMEDOUT : -EIO;
 }
 
-static void add_disk(struct argv *argv, const struct lvm_group *group, uint64_t disk)
+static void argv_add_disk(struct argv *argv, const struct lvm_group *group, uint64_t disk)
 {
 	argv_addf(argv, "%s/disk%" PRIu64, group->name, disk);
 }
@@ -179,7 +179,7 @@ int lvm_group_remove(const struct lvm_group *group, uint64_t disk, char *why)
 
 	begin_command(group, "lvremove", true, &argv);
 	argv_add(&argv, "--yes");
-	add_disk(&argv, group, disk);
+	argv_add_disk(&argv, group, disk);
 	return run_lvm(&argv, NULL, why);
 }
 
@@ -192,7 +192,7 @@ int lvm_group_mark(const struct lvm_group *group, const struct lvm_group_disk *d
 	if (*disk->mark)
 		argv_add_all(&argv, "--deltag", disk->mark, NULL);
 	argv_add_all(&argv, "--addtag", mark, NULL);
-	add_disk(&argv, group, disk->id);
+	argv_add_disk(&argv, group, disk->id);
 	return run_lvm(&argv, NULL, why);
 }
 
@@ -224,7 +224,7 @@ int lvm_group_deactivate(const char *name, uint64_t disk, char *why)
 		return 0;
 	buf_append_byte(&result.errors, 0);
 	snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_NOT_DEACTIVATED,
-		 r < 0 ? strerror(-r) : reason_of(&result.errors));
+		 r < 0 ? strerror(-r) : lvm_error_reason(&result.errors));
 	return r < 0 ? r : result.timed_out ? -ETIMEDOUT : -EBUSY;
 }
 
@@ -245,7 +245,7 @@ static bool parse_active(const char *text, const char *name, uint64_t *ret)
 }
 
 /* Without a table a device has no size, and a suspended one does not answer. */
-static bool is_usable(const char *root, const char *device)
+static bool mapping_is_usable(const char *root, const char *device)
 {
 	char size[32], suspended[32];
 
@@ -272,7 +272,7 @@ void lvm_group_find_active(const char *root, const char *name, struct lvm_group_
 		    !parse_active(text, name, &one.id) ||
 		    text_copy(one.device, sizeof(one.device), entry->d_name) < 0)
 			continue;
-		one.usable = is_usable(root, one.device);
+		one.usable = mapping_is_usable(root, one.device);
 		found = mem_resize(found, n + 1, sizeof(*found));
 		found[n++] = one;
 	}
@@ -319,7 +319,7 @@ static int read_sector(struct reader *reader, uint64_t offset, uint8_t *ret)
 }
 
 /* The beginning of the text, with a 0 at the end. -ENOENT: there is none. */
-static int read_text(struct lun *lun, char ret[TEXT_SIZE + 1])
+static int lvm_read_metadata(struct lun *lun, char ret[TEXT_SIZE + 1])
 {
 	_cleanup_(freep) struct reader *reader = mem_new(struct reader);
 	uint8_t sector[SECTOR];
@@ -361,7 +361,7 @@ int lvm_group_read(struct lun *lun, const char *name, uint64_t *ret_mib,
 {
 	_cleanup_(freep) char *text = mem_array(1, TEXT_SIZE + 1);
 	char found[GROUP_NAME_SIZE] = "";
-	int r = read_text(lun, text);
+	int r = lvm_read_metadata(lun, text);
 
 	if (r == 0) {
 		size_t n = strcspn(text, " {");

@@ -18,7 +18,7 @@
 #include "messages/volume.h"
 
 /* context: the name of a disk, or the common beginning of several, with a dash at its end. */
-static bool is_named(dev_t number, const void *context)
+static bool mapping_has_name(dev_t number, const void *context)
 {
 	const char *name = context;
 	char path[80], text[DEVICE_FILE_SIZE] = "";
@@ -42,7 +42,7 @@ bool lvm_is_used_by(const struct volume_spec *spec, pid_t pid)
 
 	lvm_group_name(spec->id, group);
 	snprintf(all, sizeof(all), "%s-", group);
-	return device_users_has(pid, is_named, all);
+	return device_users_has(pid, mapping_has_name, all);
 }
 
 pid_t lvm_find_user(const struct volume_spec *spec, uint64_t disk)
@@ -51,7 +51,7 @@ pid_t lvm_find_user(const struct volume_spec *spec, uint64_t disk)
 
 	lvm_group_name(spec->id, group);
 	lvm_group_disk_file(group, disk, file);
-	return device_users_find(is_named, strrchr(file, '/') + 1);
+	return device_users_find(mapping_has_name, strrchr(file, '/') + 1);
 }
 
 /* ---------------------------------------------------------------- strays */
@@ -94,7 +94,7 @@ static bool find_link(const struct volume_spec *spec, const char *file, char ret
 	return found;
 }
 
-static uint64_t mib_of(const char *device)
+static uint64_t device_size_mib(const char *device)
 {
 	uint64_t sectors = 0;
 	char text[32];
@@ -121,7 +121,7 @@ bool lvm_find_stray(const struct volume_spec *spec, char *why)
 		lvm_group_disk_file(group, id, file);
 		if (find_link(spec, file, name))
 			snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_STRAY, (int)user, id, spec->name,
-				 name, mib_of(active[i].device), id);
+				 name, device_size_mib(active[i].device), id);
 		else
 			snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_STRAY_NAMELESS, (int)user, id,
 				 group);

@@ -124,7 +124,7 @@ static int reopen_directory(struct mailbox *mailbox)
 	return 0;
 }
 
-static int open_file(const struct mailbox *mailbox, uint32_t node, int flags)
+static int mailbox_file_open(const struct mailbox *mailbox, uint32_t node, int flags)
 {
 	char name[NAME_SIZE];
 
@@ -133,9 +133,10 @@ static int open_file(const struct mailbox *mailbox, uint32_t node, int flags)
 }
 
 /* The file always has the same size, so that a full volume needs no new space. */
-static int write_file(const struct mailbox *mailbox, uint32_t node, const uint8_t block[AREA_BLOCK])
+static int mailbox_file_write(const struct mailbox *mailbox, uint32_t node,
+			      const uint8_t block[AREA_BLOCK])
 {
-	int fd = open_file(mailbox, node, O_WRONLY | O_CREAT), r = 0;
+	int fd = mailbox_file_open(mailbox, node, O_WRONLY | O_CREAT), r = 0;
 	ssize_t n;
 
 	if (fd < 0)
@@ -151,9 +152,10 @@ static int write_file(const struct mailbox *mailbox, uint32_t node, const uint8_
 }
 
 /* Opening a file shows the writes of others (nfs(5), cto). A missing file is no message. */
-static int read_file(const struct mailbox *mailbox, uint32_t node, uint8_t block[AREA_BLOCK])
+static int mailbox_file_read(const struct mailbox *mailbox, uint32_t node,
+			     uint8_t block[AREA_BLOCK])
 {
-	int fd = open_file(mailbox, node, O_RDONLY), r = 0;
+	int fd = mailbox_file_open(mailbox, node, O_RDONLY), r = 0;
 
 	memset(block, 0, AREA_BLOCK);
 	if (fd < 0)
@@ -175,11 +177,11 @@ int mailbox_make_room(struct mailbox *mailbox, uint32_t node)
 
 	if (mailbox->lun || faccessat(mailbox->dir, ".clusterd", F_OK, 0) < 0)
 		return 0;
-	fd = open_file(mailbox, node, O_RDONLY);
+	fd = mailbox_file_open(mailbox, node, O_RDONLY);
 	is_there = fd >= 0 && fstat(fd, &file) == 0 && file.st_size >= AREA_BLOCK;
 	if (fd >= 0)
 		close(fd);
-	return is_there ? 0 : write_file(mailbox, node, nothing);
+	return is_there ? 0 : mailbox_file_write(mailbox, node, nothing);
 }
 
 int mailbox_write(struct mailbox *mailbox, uint32_t node, const void *data, size_t size)
@@ -201,7 +203,7 @@ int mailbox_write(struct mailbox *mailbox, uint32_t node, const void *data, size
 		return r;
 	return mailbox->lun
 		       ? lun_write(mailbox->lun, lun_area_slot_offset(node), block, sizeof(block))
-		       : write_file(mailbox, node, block);
+		       : mailbox_file_write(mailbox, node, block);
 }
 
 int mailbox_read(struct mailbox *mailbox, uint32_t last, struct mailbox_slot *ret, size_t *ret_n)
@@ -220,7 +222,7 @@ int mailbox_read(struct mailbox *mailbox, uint32_t last, struct mailbox_slot *re
 		uint8_t *block = blocks + (size_t)(node - 1) * AREA_BLOCK;
 
 		if (!mailbox->lun)
-			r = read_file(mailbox, node, block);
+			r = mailbox_file_read(mailbox, node, block);
 		/* A message that is being written is read the next time. */
 		if (r == 0 && lun_area_decode_slot(block, &ret[n]) == 0 && ret[n].node == node &&
 		    strcmp(ret[n].cluster, mailbox->place.cluster) == 0)

@@ -204,7 +204,7 @@ bool multipath_says_ok(const char *reply)
 	return strcmp(reply, "ok\n") == 0 || strcmp(reply, "ok") == 0;
 }
 
-static bool is_taken(const char *const words[WORDS_MAX])
+static bool multipathd_accepts(const char *const words[WORDS_MAX])
 {
 	_cleanup_(buf_free) struct buf reply = { 0 };
 
@@ -226,7 +226,7 @@ int multipath_tell_key(const struct lun_device *device, uint64_t key, bool lasts
 	/* A map that is gone is not waited for. */
 	for (uint64_t end_ms = clock_ms() + KEY_MS; *wwid && clock_ms() <= end_ms;
 	     clock_sleep(KEY_PAUSE_MS))
-		if (is_taken(set) && is_taken(use))
+		if (multipathd_accepts(set) && multipathd_accepts(use))
 			return 0;
 	snprintf(why, VOLUME_WHY_SIZE, MSG_MULTIPATH_NO_KEY, device->wwid);
 	return -EIO;
