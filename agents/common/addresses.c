@@ -24,7 +24,7 @@ union address {
 	struct sockaddr_in6 ipv6;
 };
 
-/* By its driver, which says -1 or nothing if it does not know. */
+/* Asks its driver, which reports -1 or nothing if it does not know the speed. */
 static bool is_fast(const char *interface)
 {
 	char path[64 + IF_NAMESIZE];
@@ -105,7 +105,7 @@ void addresses_list(Wire__NetAddress ***list, size_t *n)
 	freeifaddrs(all);
 }
 
-/* To connect a datagram socket sends nothing, but looks for the route. */
+/* Connecting a datagram socket sends nothing, but looks up the route. */
 int addresses_source(const char *to, char ret_source[INTERFACE_ADDRESS_SIZE])
 {
 	union address address = { 0 };

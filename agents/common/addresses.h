@@ -11,13 +11,13 @@
 enum { INTERFACE_ADDRESS_SIZE = INET6_ADDRSTRLEN };
 
 /*
- * Puts those of interfaces that are up in the place of the list, in the kernel's order: of a
- * network, the one that it sends from is the first. None that only this machine or its link knows.
- * What cannot be read leaves it as it is.
+ * Replaces the list by the addresses of interfaces that are up, in the kernel's order: in each
+ * network the source address comes first. Addresses local to this machine or its link are left out.
+ * If they cannot be read, the list stays as it is.
  */
 void addresses_list(Wire__NetAddress ***list, size_t *n);
 
-/* By which address the routes lead to an IP address. 0 or -errno. */
+/* The source address that the routes choose for an IP address. 0 or -errno. */
 int addresses_source(const char *to, char ret_source[INTERFACE_ADDRESS_SIZE]);
 
 /* The network interface that has that source: eth0. 0 or -errno. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Channel: an agent's end of the socket to its daemon (descriptor 3).
+ * An agent's end of the socket to its daemon (descriptor 3).
  *
  * Every packet is one frame. Any thread may send; what the socket does not take at once waits in a
  * queue, in order, until the main thread sees that it can be written. The queue has a bound: an
- * agent whose daemon no longer reads has nobody to work for and is better started anew than
- * silently forgetful.
+ * agent whose daemon no longer reads is of no use, and had better restart than drop frames
+ * silently.
  */
 #ifndef AGENTS_COMMON_CHANNEL_H
 #define AGENTS_COMMON_CHANNEL_H
@@ -19,7 +19,7 @@
 enum {
 	CHANNEL_FD = 3,
 	CHANNEL_QUEUE_MAX = 16 * 1024 * 1024, /* bytes */
-	CHANNEL_CLUTTER_MAX = 256 * 1024,     /* bytes; above it, progress is not worth a place */
+	CHANNEL_CLUTTER_MAX = 256 * 1024,     /* bytes; above it, progress is not queued */
 };
 
 struct channel;

@@ -23,7 +23,7 @@ int serve_hello(struct channel *channel, const char *kind)
 	return channel_send(channel, FRAME_AGENT_NEWS, 0, &news.base);
 }
 
-/* Until there is something to read or room to write, which it uses. */
+/* Waits until the socket is readable, or writable, and then writes what is queued. */
 static int wait_for_socket(struct channel *channel)
 {
 	struct pollfd fds[2];

@@ -2,7 +2,7 @@
 #ifndef AGENTS_COMMON_SERVE_H
 #define AGENTS_COMMON_SERVE_H
 
-/* What agents have in common at their end of the socket to the daemon. */
+/* The common code of agents at their end of the socket to the daemon. */
 
 #include <stdint.h>
 
@@ -12,7 +12,7 @@
 /* Each agent's first frame: its kind, version and pid. Errors as channel_send() has them. */
 int serve_hello(struct channel *channel, const char *kind);
 
-/* Until all that was sent is written, before the process ends. -ETIMEDOUT, -EPIPE */
+/* Waits until all that was sent is written, before the process ends. -ETIMEDOUT, -EPIPE */
 int serve_flush(struct channel *channel);
 
 /*

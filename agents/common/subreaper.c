@@ -51,7 +51,7 @@ void subreaper_end(const char *harmless)
 
 		while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
 			;
-		/* Whoever was killed may have left others, which are there now. */
+		/* A killed process may have left children, which are ours now. */
 		if (pid < 0 || (!any && !kill_children(harmless)))
 			return;
 		clock_sleep(pause_ms);

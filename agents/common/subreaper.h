@@ -8,9 +8,8 @@
 #define AGENTS_COMMON_SUBREAPER_H
 
 /*
- * Kills and reaps all children of this thread, until there are none. Waits for what the kernel
- * holds, as long as that takes; but not for processes of that name, which change nothing. NULL:
- * there are no such.
+ * Kills and reaps all children of this thread, until there are none. Waits without limit for those
+ * that hang in the kernel, except for harmless ones of that name (NULL: none).
  */
 void subreaper_end(const char *harmless);
 

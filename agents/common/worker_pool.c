@@ -86,7 +86,7 @@ static struct job *wait_for_job(struct lane *lane)
 	return take_first(lane);
 }
 
-/* Runs one job, lock held before and after. False: it came back from being stuck. */
+/* Runs one job, lock held before and after. False: the thread was stuck. */
 static bool run_job(struct lane *lane, struct job *job, struct libvirt_connection *link)
 {
 	bool was_late;
@@ -113,7 +113,7 @@ static void *worker_thread(void *context)
 	struct job *job;
 
 	pthread_mutex_lock(&lane->pool->lock);
-	/* One that was stuck has been replaced. */
+	/* A thread that was stuck has been replaced. */
 	while ((job = wait_for_job(lane)) && run_job(lane, job, &link))
 		;
 	lane->threads--;
@@ -122,7 +122,7 @@ static void *worker_thread(void *context)
 	return NULL;
 }
 
-/* Without one, what waits is given up when it is due, and tried again at each look until then. */
+/* If no thread can be started, each check tries again until the waiting jobs are due. */
 static void add_thread(struct lane *lane)
 {
 	pthread_attr_t attr;
@@ -141,7 +141,7 @@ static void add_thread(struct lane *lane)
 	lane->threads += r == 0;
 }
 
-/* Sees to it that somebody takes what waits. Lock held. */
+/* Makes sure that a worker takes the waiting job. Lock held. */
 static void lane_wake_worker(struct lane *lane)
 {
 	if (lane->queued > lane->idle && lane->threads - lane->stuck < lane->limit)
@@ -203,7 +203,7 @@ static bool is_due(const struct lane *lane, const struct job *job, uint64_t now_
 	return false;
 }
 
-/* What nobody has begun yet is not begun any more. */
+/* A job that no worker has begun will not be begun any more. */
 static void give_up_queued(struct lane *lane, uint64_t now_ms, uint64_t *next_ms)
 {
 	struct job **at = &lane->first;

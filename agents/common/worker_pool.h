@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Pool: threads for work that may block, so that nothing else has to.
+ * Threads for work that may block, so that nothing else has to.
  *
  * Four lanes: short work (calls that return soon), starts, long work (moves, saves, waiting for a
  * guest to shut down), and pings of guest agents, which may not answer; so that neither a
  * failover's starts nor a drain's moves nor guests that boot keep the short work waiting. Without
  * the long work they are not more than libvirtd's 20 workers, and of the long work only moves,
  * saves and a few guest agents (agents/vm/shutdown_request.c) keep one of these waiting. Each
- * worker has its own link to libvirtd. A job that is not done when it is due is given up: whoever
- * waits for it is told, its thread is left to itself and counted as stuck until it comes back, and
+ * worker has its own link to libvirtd. A job that is not done when it is due is given up: its
+ * late() is called, its thread is left to itself and counted as stuck until it comes back, and
  * another takes its place.
  */
 #ifndef AGENTS_COMMON_WORKER_POOL_H
@@ -33,13 +33,13 @@ struct pool;
 
 /* Embedded first in what the job is about. */
 struct job {
-	/* Set by who submits it. */
+	/* Set by the submitter. */
 	uint64_t due_ms;  /* clock_ms(); 0: never */
 	bool hangs_along; /* due, too, as soon as POOL_STUCK_MAX threads are stuck */
 	void (*run)(struct job *job, struct libvirt_connection *link); /* in a worker */
 	void (*late)(struct job *job); /* once, from pool_check(); run() may still be going on */
 	void (*free)(struct job *job); /* when it was run, or never will be */
-	/* The pool's. */
+	/* Private to the pool. */
 	struct job *next;
 	bool is_late;
 };

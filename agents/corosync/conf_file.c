@@ -22,7 +22,10 @@ enum {
 	SAID_MAX = 4096,
 };
 
-/* -ENOENT: there is none. Of one that is too long, so much as shows that it is none of ours. */
+/*
+ * -ENOENT: there is none. A file that is too long is read only far enough to show that it is not
+ * ours.
+ */
 static int conf_file_read_text(const char *path, struct buf *out)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), r = 0;
@@ -49,7 +52,7 @@ static int conf_file_write_text(const char *path, const char *text)
 
 	if (fd < 0)
 		return -errno;
-	/* Nothing in it is secret, and the daemon's mask has all files be so. */
+	/* The file holds no secret, but the daemon's umask would make it private. */
 	fchmod(fd, 0644);
 	n = write(fd, text, len);
 	if (n < 0)
@@ -84,9 +87,11 @@ static int sync_folder(const char *path)
 	return conf_path_sync(folder);
 }
 
-/* ---------------------------------------------------------------- what Corosync says to it */
+/* ---------------------------------------------------------------- Corosync's check of it */
 
-/* Of "Dec 22 06:31:18 error   [MAIN  ] parse error in config: …" what follows the bracket. */
+/*
+ * Takes the text behind the bracket of "Dec 22 06:31:18 error   [MAIN  ] parse error in config: …".
+ */
 static void take_reason(const char *said, char *ret_why, size_t size)
 {
 	const char *from = strstr(said, "] ");
@@ -95,7 +100,7 @@ static void take_reason(const char *said, char *ret_why, size_t size)
 	snprintf(ret_why, size, "Corosync refuses it: %.*s", (int)strcspn(from, "\n"), from);
 }
 
-/* It reads the file and its key as at a start, and ends. */
+/* Corosync reads the file and its key as at a start, and exits. */
 static bool is_accepted(const char *corosync, const char *path, const char *text, char *ret_why,
 			size_t size)
 {
@@ -106,7 +111,7 @@ static bool is_accepted(const char *corosync, const char *path, const char *text
 	bool accepted;
 	int r;
 
-	/* Else only the system's log would get to know why not. */
+	/* Otherwise the reason would go to the system's log only. */
 	buf_printf(&tested, "%slogging {\n\tto_stderr: yes\n}\n", text);
 	r = conf_file_write_text(path, buf_str(&tested));
 	if (r < 0) {
@@ -124,9 +129,9 @@ static bool is_accepted(const char *corosync, const char *path, const char *text
 	return accepted;
 }
 
-/* ---------------------------------------------------------------- in its place */
+/* ---------------------------------------------------------------- installing it */
 
-/* An administrator may have put his own file away by that name. */
+/* An administrator may have saved a file under that name. */
 static int conf_file_back_up(const char *path, const char *before)
 {
 	_cleanup_(buf_free) struct buf there = { 0 };
@@ -139,7 +144,7 @@ static int conf_file_back_up(const char *path, const char *before)
 	return link(path, before) < 0 ? -errno : 0;
 }
 
-/* A second name for the old one, and then the first name for the new one. */
+/* Links the old file to a second name, then renames the new one over the first. */
 static int conf_file_replace(const char *path, const char *next, const char *text, bool is_there)
 {
 	char before[PATH_SIZE + 8];
@@ -170,7 +175,7 @@ uint64_t conf_file_install(const char *path, const struct ring *want, enum conf_
 		return 0;
 	}
 	if (r == 0 && strcmp(buf_str(&there), text) == 0) {
-		/* Whoever put it there may have been ended before it was on the disk. */
+		/* The process that put it there may have ended before it was on disk. */
 		r = conf_path_sync(path);
 		if (r == 0)
 			r = sync_folder(path);

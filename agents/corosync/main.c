@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * clusterd-agent-ring: brings this node's corosync.conf to what the daemon asks for on descriptor
- * 3, has Corosync read it if it is told to, says how both are then, and ends. With --tell it writes
- * to stdout which nodes Corosync here knows, for people.
+ * 3, has Corosync read it on request, reports the state of both, and ends. With --tell it writes to
+ * stdout which nodes Corosync here knows, for people.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -39,7 +39,7 @@ static uint32_t number_at(cmap_handle_t config, const char *key)
 	return cmap_get_uint32(config, key, &number) == CS_OK ? number : 0;
 }
 
-/* Its strings are the caller's to free. False: there is none at that place. */
+/* The caller frees the strings. False: there is no node at that index. */
 static bool read_node(cmap_handle_t config, unsigned place, struct ring_node *node)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -77,7 +77,7 @@ static void free_running(struct ring *ring)
 	}
 }
 
-/* What is not written down is the one that Corosync has by itself. */
+/* A key that is not set has Corosync's default. */
 static bool cmap_key_has_value(cmap_handle_t config, const char *key, const char *own,
 			       const char *wanted)
 {
@@ -88,7 +88,7 @@ static bool cmap_key_has_value(cmap_handle_t config, const char *key, const char
 	return so;
 }
 
-/* As it runs, whatever the file says by now. False: Corosync does not run. */
+/* The running configuration, which may differ from the file. False: Corosync does not run. */
 static bool read_running(struct ring *ring)
 {
 	cmap_handle_t config;
@@ -112,7 +112,7 @@ static bool read_running(struct ring *ring)
 	return true;
 }
 
-/* On all nodes, each its own file. That it went well shows in what they work with then. */
+/* Every node reloads its own file. Success shows in the running configuration. */
 static void corosync_reload(char *ret_why, size_t size)
 {
 	corosync_cfg_handle_t handle;
@@ -129,8 +129,8 @@ static void corosync_reload(char *ret_why, size_t size)
 }
 
 /*
- * The cluster has removed this node: the others forget it when its Corosync has left them, and with
- * the file that it had it must not begin again, for a node that was away then would hear it alone.
+ * The cluster has removed this node. The others forget it when its Corosync has left. Corosync must
+ * not restart with the old file, because a node that was away at the time would hear only this one.
  */
 static void corosync_leave_ring(char *ret_why, size_t size)
 {
@@ -162,7 +162,7 @@ static void take_order(const Wire__RingOrder *order, struct ring *ret)
 	}
 }
 
-/* All else it takes from the file while it runs. */
+/* A running Corosync takes everything but the name from the file. */
 static void say_other_name(const struct ring *running, char *ret_why, size_t size)
 {
 	snprintf(ret_why, size,
@@ -171,7 +171,7 @@ static void say_other_name(const struct ring *running, char *ret_why, size_t siz
 		 running->name);
 }
 
-/* Before the first one is in force the file may be an administrator's, and is his if it differs. */
+/* Until the first version is in force, a file that differs counts as an administrator's. */
 static enum conf_install how_to_install(const Wire__RingOrder *order, const struct ring *want)
 {
 	struct ring running;

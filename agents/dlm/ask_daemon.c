@@ -49,7 +49,7 @@ bool dlm_judge(const char *reply, size_t len, char ret_why[DLM_WHY_SIZE])
 	return yes;
 }
 
-/* What a hung daemon costs is bounded by the socket's own times. */
+/* The socket's timeouts bound the wait for a hung daemon. */
 static int daemon_socket_connect(const char *path)
 {
 	const struct timeval limit = { .tv_sec = ANSWER_S };

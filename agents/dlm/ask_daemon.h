@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Dlm ask: the question of dlm_controld to the daemon, without the process around it: can that node
- * write no more? Only then may others have its locks. Whatever is not a clear yes is a no.
+ * Puts dlm_controld's question to the daemon: can that node write no more? Only then may others
+ * have its locks. Anything but a clear yes is a no.
  */
 #ifndef AGENTS_DLM_ASK_DAEMON_H
 #define AGENTS_DLM_ASK_DAEMON_H
@@ -12,7 +12,10 @@
 
 enum { DLM_WHY_SIZE = 600 };
 
-/* What dlm_controld writes (dlm.conf(5)): "node=2", a line for each. False: it names no node. */
+/*
+ * Parses the input from dlm_controld (dlm.conf(5)): "node=2", a line for each. False: it names no
+ * node.
+ */
 bool dlm_read_node(const char *input, uint32_t *ret_node);
 
 /* Whether a reply of the daemon is a yes. ret_why: its sentence, if it is not. */

@@ -11,9 +11,9 @@
 
 enum { LOOKS = 3, LOOK_MS = 10000 };
 
-/* A node that has booted anew says so sooner: then dlm_controld ends this process. */
+/* A node that has rebooted shows that sooner: then dlm_controld ends this process. */
 enum { PROOF_MS = 3000 };
-/* Corosync needs it to tell that a node is gone. */
+/* Corosync needs this long to report that a node is gone. */
 enum { LEAVE_MS = 250 };
 
 /* A busy dlm_controld takes its time. One that never answers must not hold up the fence. */
@@ -51,7 +51,7 @@ bool dlm_expel(const char *path, uint32_t node, char ret_why[DLM_WHY_SIZE])
 	status = ask_status();
 	if (!dlm_has_member(status, node))
 		return true;
-	/* It has booted anew. To say yes would be an answer to its next failure. */
+	/* The node has rebooted. A yes would be taken as the answer to its next failure. */
 	if (!dlm_has_split_member(status, node)) {
 		snprintf(ret_why, DLM_WHY_SIZE, "it takes part, and DLM wants no fence any more");
 		return false;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Dlm expel: a node leaves DLM before it is called fenced. After a short split it may take part
- * again. A dlm_controld that hears "fenced" then begins anew with that node, throws it out, and
- * takes its own next word for refused: "skip N is nacked" (match_change() in dlm_controld/cpg.c).
- * It gives nobody a lock any more.
+ * Makes a node leave DLM before it is reported as fenced. After a short split the node may take
+ * part again. A dlm_controld that gets "fenced" then begins anew with that node, throws it out, and
+ * takes its own next message for refused: "skip N is nacked" (match_change() in
+ * dlm_controld/cpg.c). It then grants no more locks.
  */
 #ifndef AGENTS_DLM_EXPEL_MEMBER_H
 #define AGENTS_DLM_EXPEL_MEMBER_H

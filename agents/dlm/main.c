@@ -4,12 +4,12 @@
  *
  * It is the program of fence_all in /etc/dlm/dlm.conf. dlm_controld writes node=N and fail_time=T
  * to stdin, and takes the exit status 0 as proof: then the others get the node's locks, replay its
- * journal and write. So there is no 0 without the cluster's word, nor before that node's own
- * dlm_controld has gone (expel_member.h). Nobody is fenced here; that the cluster does by itself.
+ * journal and write. So there is no 0 without the cluster's confirmation, nor before that node's
+ * own dlm_controld has gone (expel_member.h). This program fences no node; the cluster does that.
  *
  * After a failure dlm_controld asks on another node, on each of them once, and then never again:
- * all would wait for those locks for ever. So this has no end but a yes. If the node joins anew,
- * dlm_controld kills who asks.
+ * all would wait for those locks for ever. So this program ends only with a yes. If the node joins
+ * anew, dlm_controld kills it.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -24,7 +24,7 @@
 
 enum { TELL_MS = 60000, EVERY_MS = 250, INPUT_MS = 5000, INPUT_MAX = 4096, PATH_SIZE = 200 };
 
-/* Until its end, or until nothing comes any more. */
+/* Reads to the end of the input, or until nothing more comes. */
 static void read_input(char ret[INPUT_MAX])
 {
 	struct pollfd p = { .fd = 0, .events = POLLIN };
@@ -54,7 +54,7 @@ int main(void)
 	snprintf(path, sizeof(path), "%s/operator.sock", conf.run_dir);
 	while (!dlm_ask(path, node, TELL_MS, EVERY_MS, why) || !dlm_expel(path, node, why)) {
 		fprintf(stderr, "clusterd-dlm-fence: node %u: %s\n", node, why);
-		/* Nobody is left who wants to know. */
+		/* The parent, which wanted the answer, is gone. */
 		if (getppid() != parent)
 			return 1;
 	}

@@ -9,7 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Where dlm_controld waits for dlm_tool and mounts; the name has no file. Nothing is said there. */
+/* dlm_controld listens there for dlm_tool and mounts; the name has no file. No data is sent. */
 static void controld_connect_once(void)
 {
 	static const char door[] = "\0dlmc_sock";

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Dlm wake: dlm_controld looks once a second whether the program that it asked has ended. Until
- * then all nodes wait for the dead one's locks. It looks at once whenever somebody comes to its
- * door, so there somebody knocks when this process has ended.
+ * Wakes dlm_controld, which checks only once a second whether the program that it asked has ended.
+ * Until then all nodes wait for the dead node's locks. A new connection makes it check at once, so
+ * one is opened when this process has ended.
  */
 #ifndef AGENTS_DLM_WAKE_CONTROLD_H
 #define AGENTS_DLM_WAKE_CONTROLD_H

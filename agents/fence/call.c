@@ -68,8 +68,8 @@ static int add_line(struct buf *out, const char *key, const char *value)
 }
 
 /*
- * What devices on record have been given all the same. Some agents take uuid for the machine that
- * is meant, whatever plug the node has: for two nodes that would be one machine.
+ * Parameters that devices on record have, but that are not passed on. Some agents prefer uuid to
+ * the node's plug, so that two nodes would be one machine.
  */
 static bool is_left_out(const Wire__FenceCall *call, const char *key)
 {
@@ -126,9 +126,8 @@ int fence_input(const Wire__FenceCall *call, const char *action, struct buf *out
 	if (r == 0)
 		r = add_line(out, "action", action);
 	/*
-	 * After an order many agents sleep 2 to 10 s before they look, on the chance. Their next
-	 * step is to look every second until it is so, and then we look once more: nothing is
-	 * gained by it.
+	 * After an order many agents sleep 2 to 10 s before they check. That gains nothing: they
+	 * then check every second until the order is done, and we check once more.
 	 */
 	if (r == 0 && !has_param(call, "power_wait"))
 		r = add_line(out, "power_wait", "0");
@@ -190,7 +189,7 @@ static void mark_secret(const char *text, size_t len, const char *secret, size_t
 	}
 }
 
-/* Two values may overlap in the text: nothing of either may stay, so all are looked for first. */
+/* Two values may overlap in the text: all are marked first, so that no part of either stays. */
 static char *secrets_mask(const char *text, size_t len, const void *secret, size_t secret_len,
 			  bool cut)
 {
@@ -219,11 +218,11 @@ struct talk {
 	const Wire__FenceCall *call;
 	const int *stop_fds;
 	char *path;
-	uint32_t spent_ms; /* of the order's time, for finding out what it is given to */
-	bool was_off; /* when it was told to be */
+	uint32_t spent_ms; /* of the order's time, to find the kind of agent */
+	bool was_off; /* already, when the order came */
 	bool bare;    /* its status said off by the exit status alone */
 	Wire__AgentReply *reply;
-	char **params; /* where those that the metadata name go; NULL: nobody asks */
+	char **params; /* gets those that the metadata name; NULL: not wanted */
 };
 
 static void timeline_add_mark(struct talk *talk, const char *what)
@@ -306,9 +305,9 @@ static uint32_t timeout_ms(const struct talk *talk)
 }
 
 /*
- * Most agents say it in so many words (fencing.py.py, fence_action()), though FenceAgentAPI.md asks
- * for the exit status alone. That is also the one of bad arguments, and of an interpreter that
- * cannot read its script; but then the order to switch off fails, too.
+ * Most agents say it in so many words (fencing.py, fence_action()), though FenceAgentAPI.md asks
+ * for the exit status alone. That status also results from bad arguments, and from an interpreter
+ * that cannot read its script; but then the order to switch off fails, too.
  */
 static bool says_off(const struct run_result *result)
 {
@@ -348,9 +347,9 @@ static enum said fence_result_judge(const struct talk *talk, const struct run_re
 }
 
 /*
- * Who switched it off by hand may have his hands in it: what the cluster has not switched off it
- * does not switch on again. ClusterLabs' agents look before they act, and say it (fencing.py,
- * fence_action()); where another one does not, it counts as switched off.
+ * If someone powered the server off by hand, they may be working inside it: the cluster never
+ * powers on what it did not power off. ClusterLabs' agents check before they act, and report it
+ * (fencing.py, fence_action()); with other agents the cluster counts as having powered it off.
  */
 static bool says_already_off(const struct run_result *result)
 {
@@ -383,7 +382,7 @@ static enum said finish_step(struct talk *talk, struct running *running, const c
 	return said;
 }
 
-/* That it is off it says of other machines, too: to be a proof, the order must have gone well. */
+/* The agent reports off for unknown machines, too: a proof also needs an order that succeeded. */
 static bool wants_order(const struct talk *talk)
 {
 	return talk->bare || fence_metadata_wants_order(talk->call->agent);
@@ -398,7 +397,7 @@ static void set_reply(struct talk *talk, Wire__AgentReply__Code code, const char
 	wire_set(&talk->reply->text, cut);
 }
 
-/* Neither was answered: most often both for the same reason. */
+/* Both the order and the status failed, most often for the same reason. */
 static char *say_both_failed(const char *off_text, const char *status_text)
 {
 	if (strcmp(off_text, status_text) == 0)
@@ -409,7 +408,7 @@ static char *say_both_failed(const char *off_text, const char *status_text)
 
 /* ---------------------------------------------------------------- what kind of agent it is */
 
-/* What it wrote then, or why that is not known. */
+/* Judges the metadata that the agent wrote, or explains why there are none. */
 static enum fence_kind judge_metadata(const struct talk *talk, const struct run_result *result,
 				      char **ret_why)
 {
@@ -445,7 +444,7 @@ static enum fence_kind find_kind(struct talk *talk, struct running *running, cha
 
 /* ---------------------------------------------------------------- orders and questions */
 
-/* The order has been given, well or badly; only what status says now counts. */
+/* The order was given, with or without success; only the status counts now. */
 static void judge_off(struct talk *talk, enum said off, const char *off_text, enum said status,
 		      const char *status_text)
 {
@@ -491,8 +490,8 @@ static void set_not_run(struct talk *talk, int error)
 }
 
 /*
- * Starts the agent, and finds out first whether it switches power: another one is told nothing.
- * An interpreter takes its time to begin, so both do at once. False: the reply says why not.
+ * Starts the agent, and finds out first whether it switches power: any other kind gets no input. An
+ * interpreter takes its time to begin, so both start at once. False: the reply says why not.
  */
 static bool start_known(struct talk *talk, struct running **ret)
 {
@@ -530,7 +529,7 @@ static void do_off(struct talk *talk)
 
 	if (!start_known(talk, &off))
 		return;
-	/* It begins while the other one acts. */
+	/* The status process starts up while the order runs. */
 	r = start_step(talk, FENCE_OUTPUT_MAX, &status);
 	if (r < 0) {
 		run_drop(off);

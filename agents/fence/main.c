@@ -4,8 +4,8 @@
  * ends. With --kind AGENT it only says whether that fence agent switches power: which parameters it
  * takes then, each on a line, or why it does not.
  *
- * It is two processes, so that a power device is told nothing more once the call is over, even
- * if one of them is killed: the worker makes the call, and its keeper outlives it for as long as
+ * It is two processes, so that a power device gets no more orders once the call is over, even if
+ * one of them is killed: the worker makes the call, and its keeper outlives it for as long as
  * anything is left that the worker started. When the keeper is killed, the worker ends the call.
  */
 #include <errno.h>
@@ -79,9 +79,9 @@ static int fence_request_serve(struct channel *channel, int signals)
 	if (request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE) {
 		reply = fence_call(request->fence, stop_fds);
 		/*
-		 * Nothing of it may switch a node off when this call has been answered: what
-		 * the kernel holds is waited for, and the daemon gives the call up when its time
-		 * is over.
+		 * No leftover process may switch a node off when this call has been answered: a
+		 * process that hangs in the kernel is waited for, and the daemon gives the call up
+		 * when its time is over.
 		 */
 		subreaper_end(NULL);
 		if (request->fence->secret.data)
@@ -114,8 +114,8 @@ static int fence_worker_run(const sigset_t *set)
 }
 
 /*
- * Passes on what it is told until the worker has ended, and ends what that left. It keeps the
- * channel open meanwhile: the daemon takes its end for the end of the call.
+ * Forwards signals until the worker has ended, and ends what that left. It keeps the channel open
+ * meanwhile: the daemon takes the channel's end for the end of the call.
  */
 static int fence_worker_supervise(pid_t worker, const sigset_t *set)
 {
@@ -157,7 +157,10 @@ int main(int argc, char **argv)
 	worker = fork();
 	if (worker != 0)
 		return worker < 0 ? 1 : fence_worker_supervise(worker, &set);
-	/* A group of its own: what kills the keeper's group must leave this one to tidy up. */
+	/*
+	 * A process group of its own: a kill of the keeper's group must leave the worker to tidy
+	 * up.
+	 */
 	setpgid(0, 0);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);

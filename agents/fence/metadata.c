@@ -16,7 +16,7 @@ enum { NAME_MAX_LEN = 63 };
 
 #define WANTED "clusterd takes only agents that switch power, such as fence_ipmilan"
 
-/* Their metadata are those of power switches, and they are none. */
+/* These agents have the metadata of power switches, but switch no power. */
 static const struct {
 	const char *agent, *what;
 } impostors[] = {

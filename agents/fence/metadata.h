@@ -15,7 +15,7 @@
 
 enum fence_kind {
 	FENCE_KIND_POWER,
-	FENCE_KIND_OTHER,   /* what it says proves nothing */
+	FENCE_KIND_OTHER,   /* its status proves nothing */
 	FENCE_KIND_UNKNOWN, /* neither does this, until its metadata can be read */
 };
 
@@ -24,15 +24,15 @@ enum {
 };
 
 /*
- * Of the agent of that name, which wrote that when it was asked for its metadata. ret_why is a
- * sentence, which the caller frees, unless it is of FENCE_KIND_POWER.
+ * The kind of the named agent, by the metadata that it wrote. Except for FENCE_KIND_POWER, ret_why
+ * is a sentence, which the caller frees.
  */
 enum fence_kind fence_metadata_kind(const char *agent, const char *metadata, size_t size,
 				    char **ret_why);
 
 /*
- * Of fence_virtd `status` says off also of a VM that it does not know, as after it was renamed or
- * moved; but then the order to switch it off fails. So only both together are a proof.
+ * With fence_virtd, `status` also reports off for a VM that it does not know, as after it was
+ * renamed or moved; but then the order to switch it off fails. So only both together are a proof.
  */
 bool fence_metadata_wants_order(const char *agent);
 

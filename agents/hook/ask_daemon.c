@@ -25,8 +25,10 @@ enum {
 	PATH_SIZE = 200,
 };
 
-/* The same as in domain/metadata.h; this program stays free of an XML library, which would cost
- * more time than everything else it does. A test holds the two together. */
+/*
+ * The same as in domain/metadata.h; this program stays free of an XML library, which would cost
+ * more time than everything else it does. A test checks that they are equal.
+ */
 static const char namespace[] = "https://clusterd.example/xmlns/domain/1";
 
 static const struct {
@@ -137,7 +139,7 @@ static bool socket_wait(int fd, short events, uint64_t deadline_ms)
 	}
 }
 
-/* A daemon whose backlog is full answers EAGAIN, which no poll tells the end of. */
+/* A daemon whose backlog is full answers EAGAIN, and poll() cannot wait for that to end. */
 static int hook_socket_connect(const char *path, uint64_t deadline_ms)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };

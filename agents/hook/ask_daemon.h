@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Hook ask: the question of libvirt's qemu hook to the daemon, without the process around it.
+ * The question of libvirt's qemu hook to the daemon, without the process around it.
  *
- * libvirt 9.0 calls the hook, each within some milliseconds (tried out):
- *	cold start	prepare, start, started
- *	incoming move	migrate, prepare, start, started	(on the destination)
- *	restore		restore, prepare, start, started
- * "prepare" and "start" look the same in all three, with the same arguments. What came before them
- * is kept in a file beside the daemon's socket, so that a start can be told from the end of a move:
- * a node that may receive a guest may not for that start a second, fresh copy of it. A move or a
- * restore that fails early, as for want of a disk, gets no further than its announcement. What is
- * announced bears the mark of the guest as it was started last, a cold start a new one: by that
- * the cluster's next start is not taken for the end of what failed before.
+ * libvirt 9.0 calls the hook, each within some milliseconds (tried out): cold start prepare, start,
+ * started incoming move migrate, prepare, start, started (on the destination) restore restore,
+ * prepare, start, started "prepare" and "start" look the same in all three, with the same
+ * arguments. The operation before them is noted in a file beside the daemon's socket, so that a
+ * start can be told from the end of a move: a node that may receive a guest may not for that start
+ * a second, fresh copy of it. A move or a restore that fails early, as for want of a disk, gets no
+ * further than its announcement. What is announced bears the mark of the guest as it was started
+ * last, a cold start a new one: by that the cluster's next start is not taken for the end of what
+ * failed before.
  */
 #ifndef AGENTS_HOOK_ASK_DAEMON_H
 #define AGENTS_HOOK_ASK_DAEMON_H
@@ -34,7 +33,7 @@ bool hook_ends(const char *operation);
 struct hook_guest {
 	char uuid[HOOK_UUID_SIZE];
 	bool marked;             /* it bears our mark */
-	uint64_t vm, generation; /* in that mark; 0: not to be found there */
+	uint64_t vm, generation; /* in that mark; 0: not found there */
 };
 
 /*
@@ -57,7 +56,7 @@ struct hook_question {
 enum hook_answer hook_ask(const char *path, const struct hook_question *question, char *ret_why,
 			  size_t why_size);
 
-/* What such an answer says, whatever it is; ret_why is left alone if it is HOOK_MAY. */
+/* Judges the daemon's answer, which may be anything; ret_why is untouched for HOOK_MAY. */
 enum hook_answer hook_judge(const char *reply, size_t len, char *ret_why, size_t why_size);
 
 /*

@@ -28,7 +28,7 @@
 
 enum { LIMIT_MS = 2000, PATH_SIZE = 150 };
 
-/* What libvirt writes to us, as far as there is time and place. NULL: not within those. */
+/* Reads libvirt's input. NULL: it exceeds the limit of time or size. */
 static char *read_input(size_t *ret_len, uint64_t deadline_ms)
 {
 	char *text = malloc(HOOK_XML_MAX + 1);
@@ -61,7 +61,7 @@ static int hook_refuse(const char *why)
 	return 1;
 }
 
-/* Nobody there who knows. Only what was the cluster's before can be told to be so. */
+/* No daemon answers. Only the mark shows that a guest belongs to the cluster. */
 static int decide_alone(bool marked, const char *why)
 {
 	char text[900];
@@ -86,7 +86,7 @@ static bool is_over(const char *dir)
 	return access(path, F_OK) == 0;
 }
 
-/* What libvirt is to make of the guest here, if not what it was elsewhere. */
+/* Writes the definition that libvirt is to use here, if it differs from the one that came. */
 static void hook_adapt_xml(const char *operation, const char *xml, size_t len)
 {
 	_cleanup_(buf_free) struct buf changed = { 0 };
@@ -95,7 +95,7 @@ static void hook_adapt_xml(const char *operation, const char *xml, size_t len)
 		fwrite(changed.data, 1, changed.len, stdout);
 }
 
-/* wrong: in clusterd.conf, which names the directory; or "". */
+/* wrong: the error in clusterd.conf, which names the directory; or "". */
 static int hook_ask_permission(const char *operation, const char *question, const char *dir,
 			       const char *wrong, uint64_t deadline_ms)
 {
@@ -134,7 +134,7 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 	return 0;
 }
 
-/* Nothing is asked then: it has ended. */
+/* The guest has ended, so the daemon is not asked. */
 static int hook_forget_guest(const char *dir, uint64_t deadline_ms)
 {
 	struct hook_guest guest;

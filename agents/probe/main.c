@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * clusterd-agent-probe --state-dir DIR: looks once into what the daemon asks for on descriptor 3,
- * what this node is or how it reaches the others, or whether two names are one disk here, says so,
- * and ends. With --tell it writes all of
- * that to stdout, for people.
+ * what this node is or how it reaches the others, or whether two names are one disk here, reports
+ * it, and ends. With --tell it writes all of that to stdout, for people.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -22,7 +21,7 @@
 #include "wire/message.h"
 #include "wire/schema.pb-c.h"
 
-/* Never freed: who still looks up a name at the end reads on until the process is gone. */
+/* Never freed: a thread that still looks up a name reads it until the process is gone. */
 static const struct probe_peer *peers_of(const Wire__Survey *request)
 {
 	static struct probe_peer *peers;
@@ -44,7 +43,7 @@ static const struct probe_peer *peers_of(const Wire__Survey *request)
 	return peers;
 }
 
-/* One of what each waits for others, and so is done at the same time. */
+/* One of the probes that wait for other nodes, and therefore run in parallel. */
 struct errand {
 	void (*run)(struct errand *errand);
 	const struct probe_place *place;
@@ -153,7 +152,7 @@ static void probes_run(const struct probe_place *place, const Wire__Survey *surv
 
 /* ---------------------------------------------------------------- for the daemon */
 
-/* What devices and files say may be anything; frames take clean texts of some length. */
+/* Text from devices and files may be anything; frames take only clean text of limited length. */
 static void set_clean(char **field, const char *text)
 {
 	_cleanup_(freep) char *copy = mem_strndup(text, WIRE_STRING_MAX);
@@ -193,7 +192,7 @@ static int answer_same_disk(struct channel *channel, uint64_t id, const Wire__Sa
 	return channel_send(channel, FRAME_AGENT_REPLY, id, &reply.base);
 }
 
-/* The daemon ends this process when it has heard enough. */
+/* The daemon ends this process when it has all the answers that it needs. */
 static int probe_request_answer(struct channel *channel, uint64_t id,
 				const Wire__AgentRequest *request, void *context)
 {

@@ -12,9 +12,8 @@
 #include "process/clock.h"
 
 /*
- * The same for every cluster: while nodes go over to a forced one, those that are still of the old
- * one need their echoes. The numbers of its sessions are all lower
- * (clusterd/core/cluster/apply_force.c).
+ * The same for every cluster: while nodes go over to a forced one, those still in the old one need
+ * their echoes. The numbers of its sessions are all lower (clusterd/core/cluster/apply_force.c).
  */
 #define GROUP "clusterd-beat"
 
@@ -25,7 +24,7 @@ enum {
 	STACK_SIZE = 512 * 1024,
 };
 
-/* ------------------------------------------------------------------ what is said */
+/* ------------------------------------------------------------------ messages */
 
 static struct heartbeat_cpg *group_of(cpg_handle_t handle)
 {
@@ -57,7 +56,7 @@ static void set_ring(struct heartbeat_cpg *group, uint64_t members)
 	pthread_mutex_unlock(&group->lock);
 }
 
-/* Once a ring has formed: until then nobody knows who is in the next one. */
+/* Called once a ring has formed: until then the members of the next one are unknown. */
 static void on_members(cpg_handle_t handle, const struct cpg_name *name,
 		       const struct cpg_address *members, size_t members_n,
 		       const struct cpg_address *left, size_t left_n,
@@ -78,7 +77,9 @@ static void on_members(cpg_handle_t handle, const struct cpg_name *name,
 
 /* ------------------------------------------------------------------ Corosync */
 
-/* After a death the token is missed first, and then the dead node's word (corosync.conf(5)). */
+/*
+ * After a death the token is missed first, and then the dead node's consensus (corosync.conf(5)).
+ */
 static void learn_times(struct heartbeat_cpg *group)
 {
 	cmap_handle_t handle;
@@ -108,7 +109,7 @@ static cs_error_t heartbeat_multicast(struct heartbeat_cpg *group, cpg_handle_t 
 	heartbeat_pack(&beat, &text);
 	part = (struct iovec){ text.data, text.len };
 	error = cpg_mcast_joined(handle, CPG_TYPE_AGREED, &part, 1);
-	/* While a ring forms nothing is taken: the next one says it all. */
+	/* While a ring forms Corosync takes no message; the next heartbeat replaces this one. */
 	return error == CS_ERR_TRY_AGAIN ? CS_OK : error;
 }
 
@@ -125,7 +126,7 @@ static cs_error_t listen_for(cpg_handle_t handle, int fd, uint64_t until_ms)
 	return error == CS_ERR_TRY_AGAIN && !(p.revents & (POLLHUP | POLLERR)) ? CS_OK : error;
 }
 
-/* Until Corosync ends, or is not to be understood. */
+/* Runs until Corosync ends, or cannot be understood. */
 static void heartbeat_group_serve(struct heartbeat_cpg *group, cpg_handle_t handle)
 {
 	uint64_t next_ms = 0, times_ms = 0;
@@ -177,7 +178,7 @@ int heartbeat_cpg_start(struct heartbeat_cpg *group)
 	pthread_t thread;
 	int r;
 
-	/* All of it is locked into memory. */
+	/* The whole stack is locked into memory. */
 	pthread_attr_init(&small);
 	pthread_attr_setstacksize(&small, STACK_SIZE);
 	r = pthread_create(&thread, &small, heartbeat_group_thread, group);

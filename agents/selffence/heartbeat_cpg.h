@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Beat group: where nodes tell each other their beats, a process group of Corosync beside that of
- * the daemons. It has a thread of its own, for Corosync may hang; who shares the beats with it must
- * hold the lock.
+ * Exchanges heartbeats in a Corosync process group beside that of the daemons. It has its own
+ * thread, because Corosync may hang; other threads need the lock to use the heartbeats.
  */
 #ifndef AGENTS_SELFFENCE_HEARTBEAT_CPG_H
 #define AGENTS_SELFFENCE_HEARTBEAT_CPG_H

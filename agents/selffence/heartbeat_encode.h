@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Beat said: a beat as bytes, by Corosync or on a volume. */
+/* Encodes a heartbeat as bytes, for Corosync or a volume. */
 #ifndef AGENTS_SELFFENCE_HEARTBEAT_ENCODE_H
 #define AGENTS_SELFFENCE_HEARTBEAT_ENCODE_H
 
@@ -10,7 +10,7 @@
 #include "fence/lease.h"
 
 void heartbeat_pack(const struct heartbeat *beat, struct buf *out);
-/* False: it is none. */
+/* False: the bytes are no heartbeat. */
 bool heartbeat_unpack(const void *data, size_t size, struct heartbeat *ret);
 
 #endif

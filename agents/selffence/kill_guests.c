@@ -40,7 +40,7 @@ static bool guest_is_listed(const struct search *search, const char *uuid)
 	return false;
 }
 
-/* The number may have become another process' since the guest was seen: looked at once more. */
+/* The pid may have been reused since the guest was seen, so it is checked again. */
 static void guest_process_kill(const char *uuid, pid_t pid)
 {
 	_cleanup_(freep) char *text = mem_array(1, CMDLINE_MAX);
@@ -115,8 +115,8 @@ static bool any_is_ending(void)
 }
 
 /*
- * Until it becomes QEMU it is a copy of libvirt's daemon, by name too. That daemon's own number is
- * in driver.pid.
+ * Until it becomes QEMU the process is a copy of libvirt's daemon, by name too. That daemon's own
+ * pid is in driver.pid.
  */
 static bool is_starting(const char *dir, const char *file)
 {
@@ -144,7 +144,7 @@ bool kill_guests_any_starts(const char *dir)
 	_cleanup_(closedirp) DIR *files = opendir(dir);
 	struct dirent *entry;
 
-	/* libvirt has started none since the machine did. */
+	/* libvirt has started no guest since the boot. */
 	if (!files && errno == ENOENT)
 		return false;
 	while (files && (errno = 0, entry = readdir(files))) {
@@ -163,8 +163,8 @@ bool kill_guests_end(char *const *uuids, size_t n)
 	bool starts = kill_guests_any_starts(LIBVIRT_DIR);
 
 	/*
-	 * In this order: what is starting or ending in one look is seen by the next one, or is
-	 * gone.
+	 * In this order: a process that is starting or ending in one pass is seen by the next one,
+	 * or is gone.
 	 */
 	return qemu_process_each(guest_process_visit, &search) && !search.found && !starts &&
 	       !any_is_ending() && !late_write_is_left(NULL);
@@ -178,7 +178,7 @@ static bool is_network(const char *type)
 	for (size_t i = 0; i < ARRAY_SIZE(types); i++)
 		if (strcmp(type, types[i]) == 0)
 			return true;
-	/* Of those that a process serves, nothing more is known. */
+	/* Nothing more is known about file systems that a process serves. */
 	return strncmp(type, "fuse.", 5) == 0 && strcmp(type, "fuse.lxcfs") != 0;
 }
 

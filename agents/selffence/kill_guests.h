@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Beat guests: the guests on this node that end when it has lost its lease. */
+/* Kills the guests of this node when it has lost its lease. */
 #ifndef AGENTS_SELFFENCE_KILL_GUESTS_H
 #define AGENTS_SELFFENCE_KILL_GUESTS_H
 

@@ -3,8 +3,8 @@
  * clusterd-beat: holds this node's lease, and ends its guests when it is lost (fence/lease.h).
  *
  * clusterd-watchdog starts it and feeds the machine's watchdog for as long as this says. The daemon
- * tells by a file how things are to be, and learns by another one how they are; neither needs the
- * other to run. Once the lease is over
+ * writes its order to one file, and reads the state from another; neither needs the other to run.
+ * Once the lease is over
  *
  *	no guest with the cluster's mark can come to life any more (agents/hook/main.c),
  *	those that the cluster has on this node are killed; others are left alone,
@@ -105,7 +105,7 @@ static void tell_feeder(struct beating *beating, uint32_t timeout_s, uint64_t un
 
 	if (until_ms == beating->fed_until_ms && timeout_s)
 		return;
-	/* Without it nobody feeds: it has ended, and begins with a process like this one. */
+	/* The feeder has ended, so the watchdog is not fed. It restarts with a new child. */
 	if (send(WATCHDOG_FD, &order, sizeof(order), MSG_NOSIGNAL) != sizeof(order) ||
 	    poll(&p, 1, FEEDER_MS) <= 0 ||
 	    recv(WATCHDOG_FD, &facts, sizeof(facts), 0) != sizeof(facts)) {
@@ -118,7 +118,7 @@ static void tell_feeder(struct beating *beating, uint32_t timeout_s, uint64_t un
 
 /* ------------------------------------------------------------------ the session */
 
-/* Nobody believes anything of it any more, or nobody did yet. */
+/* No other node relies on the session any more, or none did yet. */
 static void session_drop(struct beating *beating)
 {
 	tell_feeder(beating, 0, 0);
@@ -133,7 +133,7 @@ static void session_begin(struct beating *beating)
 	const Wire__BeatsOrder *order = beating->order;
 	uint64_t lease_ms = lease_length_ms(beating->group.ring_ms);
 
-	/* It begins when Corosync has told its times. */
+	/* The session begins when Corosync's timeouts are known. */
 	if (!beating->group.ring_ms || !order->voters)
 		return;
 	beating->state.session = order->session;
@@ -149,7 +149,7 @@ static void session_begin(struct beating *beating)
 
 /*
  * An administrator may want to see that the machine is reset, where no guest of the cluster can be:
- * then the watchdog is not fed, whatever the lease is. It is again if that does not happen.
+ * then the watchdog is not fed, whatever the lease is. It is fed again if no reset comes.
  */
 static uint64_t feed_until_ms(struct beating *beating)
 {
@@ -177,7 +177,7 @@ static void watchdog_guard_lease(struct beating *beating)
 	tell_feeder(beating, WATCHDOG_TIMEOUT_S, feed_until_ms(beating));
 	if (beating->facts.timeout_ms)
 		beating->state.lease_ms = (uint32_t)beats->lease_ms;
-	/* Of one that was held before this process began, others may believe what is to follow. */
+	/* Other nodes may rely on a lease that was held before this process began. */
 	if (beating->state.lease_ms)
 		return;
 	fprintf(stderr, "beat no-lease reason=\"%s\"\n", beating->facts.why);
@@ -193,12 +193,12 @@ static void look_for_silence(struct beating *beating, uint64_t now_ms)
 				order->suspects[i]->session, order->suspects[i]->silent_ms, now_ms);
 }
 
-/* What it has begun stays as it is until the order names another session. */
+/* A session that has begun stays as it is until the order names another one. */
 static void keep_session(struct beating *beating, uint64_t now_ms)
 {
 	struct lease_state *beats = &beating->group.beats;
 
-	/* Whatever is on record by now: only the reset ends it. */
+	/* Only the reset ends this, whatever the records hold by now. */
 	if (beating->state.doomed)
 		return;
 	if (beating->order->session != beating->state.session) {
@@ -220,7 +220,7 @@ static void keep_session(struct beating *beating, uint64_t now_ms)
 			 "Corosync's token or consensus has become longer");
 }
 
-/* ------------------------------------------------------------------ what it tells */
+/* ------------------------------------------------------------------ the state file */
 
 static void write_state(struct beating *beating)
 {
@@ -248,7 +248,7 @@ static void write_state(struct beating *beating)
 	if (text.len == beating->written.len &&
 	    memcmp(text.data, beating->written.data, text.len) == 0)
 		return;
-	/* What others are told of silence must be here first: they read it from this file. */
+	/* A silence must be on file before others learn of it: they read it from this file. */
 	if (state_file_write(beating->dir, NOTE_BEATS_STATE, &state->base) < 0) {
 		fprintf(stderr, "beat ended reason=\"%s/" NOTE_BEATS_STATE " cannot be written\"\n",
 			beating->dir);
@@ -262,9 +262,9 @@ static void write_state(struct beating *beating)
 /* ------------------------------------------------------------------ when it is over */
 
 /*
- * Guests run that are to be killed. What they have written to a network file system is sent again
- * and again by the kernel, whoever has ended: then the watchdog is not fed any more. That must be
- * known before they are gone, also to a process after this one, which would find none.
+ * Guests run that are to be killed. Their writes to a network file system are resent by the kernel
+ * even after they have ended: then the watchdog is not fed any more. That must be known before they
+ * are gone, also to a process after this one, which would find none.
  */
 static void see_writes(struct beating *beating)
 {
@@ -276,7 +276,7 @@ static void see_writes(struct beating *beating)
 	pthread_mutex_unlock(&beating->group.lock);
 	fprintf(stderr, "beat machine-is-reset reason=\"guests ran here, and what they wrote to a "
 		"network file system may still be on its way\"\n");
-	/* The sooner the better: it may hear of the others again meanwhile. */
+	/* The sooner the better: the node may reach the others again meanwhile. */
 	tell_feeder(beating, WATCHDOG_TIMEOUT_S, clock_ms());
 }
 
@@ -346,8 +346,8 @@ static bool read_order(struct beating *beating)
 }
 
 /*
- * Others may need its echoes. Who has begun since the machine did goes on, also when the cluster is
- * another one that has no sessions yet.
+ * Others may need its echoes. A node that has sent heartbeats since its boot goes on, also when the
+ * cluster is another one that has no sessions yet.
  */
 static bool is_to_beat(const struct beating *beating)
 {
@@ -364,7 +364,7 @@ static void session_resume(struct beating *beating)
 		state_file_read(beating->dir, NOTE_BEATS_STATE, &wire__beats_state__descriptor);
 	struct lease_state *beats = &beating->group.beats;
 
-	/* Whatever the cluster is: a node that is still of the old one may send the same again. */
+	/* For any cluster: a node that is still in the old one may send the same again. */
 	for (size_t i = 0; before && i < before->n_silent; i++)
 		lease_silenced(beats, before->silent[i]->node, before->silent[i]->session);
 	if (!before || strcmp(before->cluster, beating->order->cluster) != 0) {
@@ -461,7 +461,7 @@ static bool selffence_wait(void)
 	return poll(&p, 1, TURN_MS) <= 0;
 }
 
-/* The one before may still be there, in a call that hangs: what it says it must not forget. */
+/* The previous process may still hang in a call; this one must not miss what it reports. */
 static bool selffence_take_lock(const struct beating *beating)
 {
 	static int fd = -1;
@@ -513,7 +513,7 @@ int main(int argc, char **argv)
 		come_first();
 		return volume_heartbeat_main(argc, argv);
 	}
-	/* By its descriptor it was started, and is called so. */
+	/* The process was started by a descriptor, and is named after that. */
 	prctl(PR_SET_NAME, "clusterd-beat");
 	sigaction(SIGTERM, &action, NULL);
 	sigaction(SIGINT, &action, NULL);

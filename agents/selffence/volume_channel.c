@@ -17,7 +17,7 @@
 
 enum { AGAIN_MS = 1000, PACKETS_MAX = 2 * BEATS_NODES };
 
-/* ---------------------------------------------------------------- which there are to be */
+/* ---------------------------------------------------------------- the wanted carriers */
 
 static void carrier_forget_args(struct volume_carrier *carrier)
 {
@@ -35,7 +35,7 @@ static bool carrier_has_args(const struct volume_carrier *carrier,
 	return true;
 }
 
-/* One that hangs in the kernel stays until that lets it go, and no other one takes its place. */
+/* A carrier that hangs in the kernel stays until it returns, and is not replaced. */
 static void carrier_configure(struct volume_carrier *carrier, char *args[BEAT_DETOUR_ARGS])
 {
 	if (!carrier_has_args(carrier, args)) {
@@ -148,7 +148,7 @@ void volume_channel_turn(struct volume_channel *detour, struct heartbeat_cpg *gr
 	writes = lease_write(&group->beats, now_ms, &beat);
 	pthread_mutex_unlock(&group->lock);
 	detour_log_use(detour, is_apart && has_any);
-	/* One that hangs has its socket full, and is given nothing. */
+	/* A carrier that hangs has a full socket, and gets nothing. */
 	for (size_t i = 0; writes && i < ARRAY_SIZE(detour->carriers); i++)
 		if (detour->carriers[i].pid)
 			send(detour->carriers[i].socket, &beat, sizeof(beat),

@@ -23,7 +23,7 @@ struct volume_carrier {
 	char *args[BEAT_DETOUR_ARGS];	/* [0] NULL: there is to be none */
 	pid_t pid;			/* 0: none */
 	int socket;
-	uint64_t ended_ms;		/* when it did */
+	uint64_t ended_ms;		/* when it ended */
 };
 
 /* All 0: none yet. */
@@ -32,7 +32,7 @@ struct volume_channel {
 	bool is_used;
 };
 
-/* Which there are to be. */
+/* Sets the carriers that are wanted. */
 void volume_channel_order(struct volume_channel *detour, const char *run_dir,
 			  const Wire__BeatsOrder *order);
 

@@ -34,9 +34,9 @@ struct volume {
 	int lock;			/* -1: it is closed */
 	struct mailbox *words;
 	struct mailbox_slot *room;
-	uint64_t seen_ms[BEATS_NODES];	/* what each has said last */
+	uint64_t seen_ms[BEATS_NODES];	/* of each node's last heartbeat */
 	bool has_looked;
-	int error;			/* the last one, which was told */
+	int error;			/* the last one, which was logged */
 };
 
 int volume_heartbeat_lock(const char *run_dir, uint64_t volume, bool alone)
@@ -90,15 +90,15 @@ static bool take_newest(int timeout_ms, struct heartbeat *ret)
 		return false;
 	while ((n = recv(BEAT_VOLUME_FD, ret, sizeof(*ret), MSG_DONTWAIT)) == sizeof(*ret))
 		has_one = true;
-	/* Who started it is gone. */
+	/* The parent is gone. */
 	if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
 		exit(0);
 	return has_one;
 }
 
 /*
- * What stands there at the first look may be of a year ago, and repeat times of this machine from
- * before a boot. It says nothing before it has become another one.
+ * The first heartbeat read may be a year old, and echo times of this machine from before a boot. It
+ * counts only once it has changed.
  */
 static int heartbeats_read(struct volume *volume)
 {

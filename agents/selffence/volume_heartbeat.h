@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Beat volume: one way by which beats go on a volume when there is no majority (fence/lease.h): a
+ * Carries heartbeats over one route to a volume when there is no majority (fence/lease.h): a
  * directory, or one path to a LUN.
  *
  * It is a process of its own, as it may hang for as long as its storage does: clusterd-beat,
@@ -14,17 +14,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A socket to who started it, on which each packet is a struct beat. */
+/* A socket to the parent; each packet is a struct beat. */
 enum { BEAT_VOLUME_FD = 3 };
 
 /*
- * RUN_DIR/beats-ID is locked, together with others of its kind, by who has that volume open for
- * this. Who is to let go of it locks it alone (agents/volume/agent.c): then nothing is written
- * there. Returns what has to be closed, or -1.
+ * Each process that has the volume open for heartbeats holds a shared lock on RUN_DIR/beats-ID. The
+ * agent that releases the volume locks it exclusively (agents/volume/agent.c): then nothing is
+ * written there. Returns a descriptor to close, or -1.
  */
 int volume_heartbeat_lock(const char *run_dir, uint64_t volume, bool alone);
 
-/* clusterd-beat RUN_DIR CLUSTER NODE VOLUME WHERE PATH LAST KEY. Ends with who started it. */
+/* clusterd-beat RUN_DIR CLUSTER NODE VOLUME WHERE PATH LAST KEY. Ends with its parent. */
 int volume_heartbeat_main(int argc, char **argv);
 
 #endif

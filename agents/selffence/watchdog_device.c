@@ -91,7 +91,7 @@ int watchdog_device_open(uint32_t timeout_s, struct watchdog_facts *ret)
 
 void watchdog_device_feed(int fd)
 {
-	/* Any byte but 'V'. What fails now is tried again soon. */
+	/* Any byte but 'V'. A failed write is repeated soon. */
 	if (write(fd, "", 1) < 0)
 		return;
 }

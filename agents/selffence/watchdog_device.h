@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Watchdog device: the kernel's watchdog timer, which resets the machine when it is not fed
+ * The kernel's watchdog timer, which resets the machine when it is not fed
  * (Documentation/watchdog/watchdog-api.rst of Linux).
  */
 #ifndef AGENTS_SELFFENCE_WATCHDOG_DEVICE_H
@@ -13,13 +13,13 @@ struct watchdog_facts {
 	uint32_t timeout_ms;		/* as the device has it; 0: it is not open */
 	bool weak;			/* a timer of the kernel, which dies with that */
 	char device[48];		/* its name for itself */
-	char why[200];			/* why it is not open, for people; "": nobody wanted it */
+	char why[200];			/* why it is not open, for people; "": not wanted */
 };
 
 /*
- * From now on it wants to be fed. Its descriptor; or -errno, why, and it runs no more: one that has
- * another timeout than this, that cannot be switched off again, or that would be by the death of
- * who feeds it, is not taken.
+ * Opens the watchdog, which must be fed from now on. Returns its descriptor; or -errno and why,
+ * with the watchdog off. A device is refused if it has another timeout, cannot be switched off
+ * again, or stops when its feeder dies.
  */
 int watchdog_device_open(uint32_t timeout_s, struct watchdog_facts *ret);
 void watchdog_device_feed(int fd);
@@ -28,7 +28,7 @@ void watchdog_device_close(int fd);
 
 /* ---------------------------------------------------------------- parts, for tests */
 
-/* Does it, by WDIOC_GETSUPPORT, run on when who feeds it dies? */
+/* Does it, by WDIOC_GETSUPPORT, run on when its feeder dies? */
 bool watchdog_goes_on(uint32_t options, const char *identity);
 
 #endif

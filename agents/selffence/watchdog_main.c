@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clusterd-watchdog: feeds the machine's watchdog, and is all that does.
+ * clusterd-watchdog: feeds the machine's watchdog, as the only process.
  *
  * It must not be late while the machine is busy, nor hang, nor want for memory: so it is locked
  * into memory, runs before all ordinary processes, allocates nothing, uses no library but libc, and
- * knows nothing of clusters. Until when to feed it is told by clusterd-beat, its child, which may
- * hang or die: then it is started anew, and if nothing is heard in time the machine is reset. The
- * daemon may come and go meanwhile.
+ * knows nothing of clusters. Its child clusterd-beat orders until when to feed. The child may hang
+ * or die: then it is restarted, and if no order comes in time the machine is reset. The daemon may
+ * come and go meanwhile.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -34,7 +34,7 @@ struct feeder {
 	int program;			/* the file that was there at the beginning */
 	pid_t child;			/* 0: none */
 	int socket;
-	uint64_t ended_ms;		/* when it did */
+	uint64_t ended_ms;		/* when it ended */
 	bool is_over;
 };
 
@@ -96,7 +96,7 @@ static void switch_off(struct feeder *feeder)
 	feeder->facts = (struct watchdog_facts){ 0 };
 }
 
-/* Whatever it was told last holds on: a child that is started anew has its time. */
+/* The last order stays in force, which gives a restarted child its time. */
 static void reap_child(struct feeder *feeder)
 {
 	int status = 0;
@@ -147,7 +147,7 @@ static void feeder_feed_watchdog(struct feeder *feeder)
 	feeder->told_hungry = true;
 }
 
-/* Beside all that wants the processor and memory; what fails here makes it weaker, not wrong. */
+/* Takes precedence for processor and memory; a failure here makes it weaker, not wrong. */
 static void come_first(void)
 {
 	const struct sched_param first = { .sched_priority = 1 };
@@ -173,7 +173,7 @@ static void feeder_turn(struct feeder *feeder)
 	/* A socket whose other end is gone wakes us at once, until its process can be reaped. */
 	if (feeder->child && (p.revents & POLLHUP))
 		poll(NULL, 0, 1);
-	/* Repeated, as it may just have begun; it ends when it may. */
+	/* Repeated, as the child may just have started; it ends when it may. */
 	if (stop && feeder->child)
 		kill(feeder->child, SIGTERM);
 }

@@ -22,7 +22,7 @@
 
 enum { GFS2_MAGIC = 0x01161970 }; /* linux/gfs2_ondisk.h */
 enum { OUTPUT_MAX = 1024 * 1024, ERRORS_MAX = 1000, CHAIN_MAX = 64 };
-/* As clusterctl has them when it reads an image: one can be made to take much more. */
+/* The limits that clusterctl uses to read an image: a crafted one can take much more. */
 enum { CPU_S = 30, MEMORY_BYTES = 1024 * 1024 * 1024 };
 
 static const char qemu_img[] = "/usr/bin/qemu-img";
@@ -118,8 +118,8 @@ int chain_check_data(const char *json, size_t size, const Wire__Disk *disk, cons
 }
 
 /*
- * Nodes are cut off from GFS2, and from disks that are devices, whose links are in memory. Of all
- * else nothing is promised; and it may be mounted further below.
+ * Nodes are cut off from GFS2, and from disks that are devices, whose links are in memory. Other
+ * file systems promise nothing, and may be mounted further below.
  */
 static bool is_whole(const struct stat *root, const struct statfs *fs, const struct stat *file)
 {
@@ -142,7 +142,7 @@ int chain_check_place(const char *path, const char *directory, char *ret_why, si
 		return 0;
 	n = strlen(directory) + 1;
 	volume = mem_strndup(path, n + strcspn(path + n, "/"));
-	/* What is not there is said by who opens it. */
+	/* A missing file is reported by the code that opens it. */
 	if (stat(path, &file) < 0 || stat(volume, &root) < 0 || statfs(volume, &fs) < 0 ||
 	    is_whole(&root, &fs, &file))
 		return 0;
@@ -158,7 +158,7 @@ int chain_check_state(const char *xml, char *ret_why, size_t why_size)
 	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
 	int r = 0;
 
-	/* One that cannot be read is refused by who reads all of it. */
+	/* A definition that cannot be read is refused by the code that reads all of it. */
 	if (domain_essence_read(xml, strlen(xml), NULL, &essence, ret_why, why_size) < 0)
 		return 0;
 	for (size_t i = 0; r == 0 && i < essence->n_state; i++)

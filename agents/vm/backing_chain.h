@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Chain: the backing files below a guest's disks, as they are now.
+ * The backing files below a guest's disks, as they are now.
  *
- * A disk whose chain is another than when the guest ran last has been snapshotted, merged or
- * rebased by somebody, and the definition on record may name an image that is no longer the newest:
- * starting from it would destroy data. Raw images have no chain and are not even opened, whatever a
- * guest wrote into their first bytes; of qcow2 images the header is read, and only for those that
- * have a backing file qemu-img is asked.
+ * A disk whose chain has changed since the guest last ran has been snapshotted, merged or rebased,
+ * and the definition on record may name an image that is no longer the newest: starting from it
+ * would destroy data. Raw images have no chain and are not even opened, whatever a guest wrote into
+ * their first bytes; only the header of a qcow2 image is read, and only for those that have a
+ * backing file qemu-img is asked.
  */
 #ifndef AGENTS_VM_BACKING_CHAIN_H
 #define AGENTS_VM_BACKING_CHAIN_H
@@ -35,13 +35,13 @@ int chain_read(Wire__Disk *const *disks, size_t n, uint64_t timeout_ms, struct c
 
 /*
  * Whether a guest that runs may get that device, as libvirt is told of it: -errno with a sentence
- * as above. What is no disk may.
+ * as above. Devices other than disks are allowed.
  */
 int chain_check_device(const char *xml, uint64_t timeout_ms, char *ret_why, size_t why_size);
 
 /*
- * Whether now is what is expected: what an administrator accepted, else what ran last, else what
- * the definition declares. Where nothing is known anything is fine.
+ * Whether the present chain is the expected one: that which an administrator accepted, else that of
+ * the last run, else that of the definition. Where nothing is known anything is fine.
  */
 bool chain_is_expected(const char *now, const char *accepted, const char *last,
 		       Wire__Disk *const *declared, size_t n);
@@ -53,16 +53,16 @@ int chain_check_state(const char *xml, char *ret_why, size_t why_size);
  * Whether what a guest writes to by that path lies on the volume whose path it is, if that is one
  * below the directory. A link may lead elsewhere, where a node that was cut off from the volume
  * goes on writing, and its guest is started elsewhere all the same. -EXDEV and a sentence: it does
- * not. Where nobody is cut off, links may lead anywhere.
+ * not. Where no node is cut off, links may lead anywhere.
  */
 int chain_check_place(const char *path, const char *directory, char *ret_why, size_t why_size);
 
-/* What a qcow2 header says. */
+/* The meaning of a qcow2 header. */
 enum chain_header { CHAIN_NONE, CHAIN_BELOW, CHAIN_NOT_QCOW2 };
 enum { CHAIN_HEADER_SIZE = 104 };
 enum chain_header chain_judge_header(const uint8_t *data, size_t size);
 
-/* The files below the first one in what qemu-img says; -EBADMSG. */
+/* The files below the first one in qemu-img's output; -EBADMSG. */
 int chain_parse(const char *json, size_t size, Wire__Disk *into);
 
 /*

@@ -87,7 +87,7 @@ static void take_name(xmlNodePtr node, void *context)
 	names->names[names->n++] = name;
 }
 
-/* A set that is too long to be told says nothing, rather than part of it. */
+/* A set that is too long to report is left out as a whole. */
 static char *names_at(xmlDocPtr doc, const char *path)
 {
 	struct names names = { 0 };
@@ -195,7 +195,7 @@ static void read_features(struct capabilities *capabilities, virConnectPtr conn)
 	capabilities->features = cpu_xml_features(&capabilities->cpu, basic);
 }
 
-/* What this QEMU can really give to a guest here, with KVM if there is any. */
+/* The features that this QEMU can really give to a guest here, with KVM if there is any. */
 struct capabilities *capabilities_read(virConnectPtr conn)
 {
 	static const char *const types[] = { "kvm", "qemu" };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Capabilities: what a guest can have on this node, by libvirt and QEMU. It changes only with them.
+ * The features that libvirt and QEMU offer a guest on this node. They change only with these two.
  */
 #ifndef AGENTS_VM_CAPABILITIES_H
 #define AGENTS_VM_CAPABILITIES_H
@@ -18,12 +18,12 @@ struct capabilities;
 struct capabilities *capabilities_read(virConnectPtr conn);
 void capabilities_free(struct capabilities *capabilities);
 
-/* Says it in the node's facts. */
+/* Adds them to the node's facts. */
 void capabilities_tell(const struct capabilities *capabilities, Wire__NodeFacts *facts);
 
 /*
- * What a guest that runs needs wherever it goes on, by its live definition; NULL: that does not
- * say, as when it has its node's own processor. For wire_free().
+ * The needs of a running guest on any destination, by its live definition; NULL: that does not say,
+ * as when it has its node's own processor. For wire_free().
  */
 Wire__Needs *capabilities_needs(virConnectPtr conn, const char *live_xml);
 

@@ -52,8 +52,8 @@ static bool is_policy(xmlNodePtr feature, const char *const *policies)
 }
 
 /*
- * What begins with vmx- tells how guests can be run within the guest: there are some hundred of
- * them, and vmx says whether.
+ * Features that begin with vmx- describe nested virtualization. There are about a hundred, and vmx
+ * alone shows whether it works.
  */
 static char *features_of(xmlNodePtr element, const char *const *policies)
 {
@@ -95,7 +95,7 @@ void cpu_xml_read(xmlNodePtr element, struct cpu_model *ret)
 	};
 }
 
-/* Expanded, a model is told with all its features: those that this node lacks as disabled. */
+/* Expanded, a model is listed with all its features: those that this node lacks as disabled. */
 char *cpu_xml_basic(virConnectPtr conn, const char *virt_type, const char *model)
 {
 	_cleanup_(freep) char *cpu = mem_printf(

@@ -30,7 +30,9 @@ static void disk_note_write(const char *dir, const char *path, const char *disk,
 		fprintf(stderr, "disk name=%s unnoted: %m\n", disk);
 }
 
-/* What that name led to last, for free(); NULL: it is not known, or was of another name. */
+/*
+ * The disk that the name last led to, for free(); NULL: unknown, or the note is about another name.
+ */
 static char *disk_note_read(const char *path, const char *disk)
 {
 	char note[PATH_MAX];
@@ -59,7 +61,7 @@ static int disk_identity_verify(const char *dir, const char *root, const char *u
 	}
 	if (lasting && !before)
 		disk_note_write(dir, path, disk->source, lasting);
-	/* It has a name that lasts by now. */
+	/* The disk has a stable name by now. */
 	if (!lasting && !domain_path_is_passing(disk->source))
 		unlink(path);
 	return 0;

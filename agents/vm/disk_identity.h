@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Disk memory: which disk a guest had here when it was started last, by a name like /dev/sdb, which
+ * Remembers which disk a guest had here when it was started last, by a name like /dev/sdb, which
  * may be another one's after a boot (migrate/libvirt/stable_name.h).
  */
 #ifndef AGENTS_VM_DISK_IDENTITY_H
@@ -14,8 +14,8 @@
 #define DISK_MEMORY_DIR CLUSTERD_STATE_DIR "/disks"
 
 /*
- * 0: those that it writes are the same, or were not seen before, and are kept in mind in dir.
- * -ESTALE with a sentence: one of them is another one. root: "" or a directory with its devices.
+ * 0: the disks that it writes are the same, or were not seen before, and are noted in dir. -ESTALE
+ * with a sentence: one of them is another one. root: "" or a directory with its devices.
  */
 int disk_identity_check(const char *dir, const char *root, const char *uuid,
 			Wire__Disk *const *disks, size_t n, char *ret_why, size_t why_size);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The domains the agent knows: looking at one, telling what is true about it. */
+/* The domains that the agent knows: looks at one, and reports its true state. */
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
@@ -74,7 +74,7 @@ static bool uuid_ok(const char *uuid)
 	return !form[n] && !uuid[n];
 }
 
-/* Of one that others made out of a guest of ours it may be longer than news can be. */
+/* The name of a domain that others made from a guest of ours may be too long for a report. */
 static char *fit_name(const char *name)
 {
 	char *fit = mem_strndup(name, wire_text_fit(name, WIRE_NAME_MAX));
@@ -120,7 +120,7 @@ void guest_unlock(struct guest *guest)
 	pthread_mutex_unlock(&guest->order);
 }
 
-/* What is known of its end: libvirt's last word about it, and what we did. */
+/* The evidence about its end: libvirt's last event, and our own action. */
 struct ending {
 	int stopped;
 	bool ordered, handed_over, copy_lost;
@@ -190,7 +190,7 @@ static void note_absent(struct agent *agent, struct guest *guest)
 	guest->live_told = false;
 }
 
-/* Whatever its last move came to, it is not at its end. */
+/* The guest runs, so it is not at the end of a move, whatever the last one came to. */
 static void note_ran(struct agent *agent, struct guest *guest)
 {
 	pthread_mutex_lock(&agent->lock);
@@ -202,7 +202,7 @@ static void note_ran(struct agent *agent, struct guest *guest)
 static void note_present(struct agent *agent, struct guest *guest, const struct domain_state *sight)
 {
 	if (sight->libvirt_id != guest->present_id) {
-		/* Another life: what is known of the last one's end says nothing about it. */
+		/* A new life: the end of the last one is no evidence about it. */
 		pthread_mutex_lock(&agent->lock);
 		guest->stopped = -1;
 		guest->ending = guest->handed_over = false;
@@ -270,7 +270,7 @@ static struct domain_state not_there(void)
 
 /*
  * libvirt takes a moment to notice that a process has ended, or seconds if that has much memory to
- * free, and tells of it until then as it was. After a hand-over that would be a second copy.
+ * free, and reports it until then as it was. After a hand-over that would be a second copy.
  */
 static bool is_only_remembered(struct agent *agent, struct guest *guest,
 			       const struct domain_state *sight)
@@ -339,7 +339,7 @@ void guest_doubt_locked(struct guest *guest, const char *why)
 	guest->told = false;
 }
 
-/* ---------------------------------------------------------------- telling */
+/* ---------------------------------------------------------------- reports */
 
 static const Wire__DomainNews__State states[] = {
 	[SIGHT_ABSENT] = WIRE__DOMAIN_NEWS__STATE__ABSENT,

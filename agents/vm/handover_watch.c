@@ -3,7 +3,8 @@
  * The source of a live move, watched from the moment at which the move stopped it. A guest that
  * stood still to its end has handed over, whatever ended it: libvirt, which says so 200 ms later,
  * or something that the move has nothing to do with, which would cost it its memory otherwise.
- * Where libvirtd itself went away in that moment, what it wrote says what it could not.
+ * Where libvirtd itself went away in that moment, its log and status file replace the missing
+ * event.
  */
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -13,7 +14,7 @@
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/source_stopped.h"
 
-/* For our event loop to tell us what has come; libvirt's own word comes after 200. */
+/* For our event loop to deliver pending events; libvirt's own comes after 200 ms. */
 enum { TAKE_MS = 100 };
 
 struct watch {
@@ -23,7 +24,7 @@ struct watch {
 	struct vm_move move; /* as it was when it began */
 };
 
-/* Nothing speaks against it, neither what events told nor that some may have been missed. */
+/* No event contradicts the standstill, and no event can have been missed. */
 static bool goes_on_locked(const struct watch *w)
 {
 	const struct agent *agent = w->agent;
@@ -46,8 +47,8 @@ static bool goes_on(void *context)
 }
 
 /*
- * If libvirt has let it go on just before its end, the event is on its way: libvirtd tells what it
- * had to tell before it answers on the same connection, the second time at the latest.
+ * If libvirt has let it go on just before its end, the event is on its way: libvirtd sends pending
+ * events before it answers on the same connection, the second time at the latest.
  */
 static bool hear_out(virConnectPtr events)
 {
@@ -71,7 +72,7 @@ static void *handover_watch_thread(void *context)
 	struct watch *w = context;
 	bool stood;
 
-	/* Of this thread alone. It does next to nothing, but has to do it in time. */
+	/* For this thread alone, which does next to nothing, but has to do it in time. */
 	setpriority(PRIO_PROCESS, 0, -20);
 	stood = source_stopped_to_end(w->move.pid, &w->move.vcpus, goes_on, w);
 	stood = stood && hear_out(w->events);
@@ -95,16 +96,16 @@ void guest_watch_standstill(struct agent *agent, struct guest *guest, virConnect
 	pthread_mutex_lock(&agent->lock);
 	w->move = guest->move;
 	pthread_mutex_unlock(&agent->lock);
-	/* Without it the hand-over waits for libvirt's word. */
+	/* Without the thread the hand-over waits for libvirt's event. */
 	if (pthread_create(&thread, NULL, handover_watch_thread, w) == 0)
 		pthread_detach(thread);
 	else
 		end_watch(w);
 }
 
-/* ---------------------------------------------------------------- what nobody heard */
+/* ---------------------------------------------------------------- missed events */
 
-/* Empty: every event was heard, or there was no move since it was seen to run. */
+/* Empty: every event was received, or there was no move since it was seen to run. */
 static struct final_status copy_unheard(const struct agent *agent, const struct guest *guest)
 {
 	const struct final_status *word = &guest->last_word;

@@ -9,8 +9,8 @@
 #include "base/mem.h"
 
 /*
- * What the node itself needs: 2 GiB or a twentieth, whichever is more, but never more than a
- * quarter, or nothing would be left on a small machine that somebody tries this on.
+ * The memory that the node itself needs: 2 GiB or a twentieth, whichever is more, but never more
+ * than a quarter, or nothing would be left on a small test machine.
  */
 static uint64_t host_reserve_mib(uint64_t mib)
 {
@@ -48,7 +48,7 @@ static uint64_t hugepages_read_number(const char *root, const char *pool, const 
 	return number;
 }
 
-/* Pages beyond the pool's own come and go with who uses them. */
+/* Surplus pages come and go with the processes that use them. */
 static uint64_t pool_pages(const char *root, const char *pool)
 {
 	uint64_t all = hugepages_read_number(root, pool, "nr_hugepages");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Memory: how much of it a node has for guests, ordinary and in huge pages. */
+/* The memory that a node has for guests, ordinary and in huge pages. */
 #ifndef AGENTS_VM_HOST_MEMORY_H
 #define AGENTS_VM_HOST_MEMORY_H
 

@@ -55,7 +55,7 @@ static bool is_left_to_libvirt(void)
 	return image_owner_is_dynamic(conf);
 }
 
-/* As libvirt does: what a file system does not allow may not be needed there. */
+/* As in libvirt, a refusal is no error: that file system may not need the change. */
 static void image_chown(const char *path, uid_t user, gid_t group)
 {
 	struct stat st;

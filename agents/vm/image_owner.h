@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Owner: gives a guest's images to QEMU's user, once and for good, in the place of libvirt.
+ * Gives a guest's images to QEMU's user, once and for good, in the place of libvirt.
  *
- * libvirt gives them back when the guest ends, or when it hears of that: a node that was cut off
+ * libvirt gives them back when the guest ends, or when it learns of that: a node that was cut off
  * may do so long after the guest was started elsewhere, and an NFS server then refuses what it
  * writes. So libvirt is to leave the owner of shared images alone (domain/image_owner.h).
  */
@@ -34,7 +34,7 @@ size_t image_owner_give(virConnectPtr conn, const Wire__Disk *const *disks, size
 
 /* QEMU's user by libvirt's capabilities; false: they do not tell. */
 bool image_owner_of_qemu(const char *capabilities, uid_t *ret_user, gid_t *ret_group);
-/* What qemu.conf says of dynamic_ownership; without a word it is on. */
+/* The value of dynamic_ownership in qemu.conf; the default is on. */
 bool image_owner_is_dynamic(const char *conf);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The Watch: which domains are the cluster's; each of them is told of. */
+/* The Watch request: it lists the cluster's domains, and each of them is reported. */
 #include <stdio.h>
 #include <string.h>
 
@@ -34,7 +34,7 @@ static void tell_inventory(struct agent *agent, uint64_t watch)
 	agent_send_news(agent, &news);
 }
 
-/* Each guest that is listed, and each that bears our mark, is told. False: libvirt is silent. */
+/* Reports each guest that is listed or bears our mark. False: libvirt does not answer. */
 static bool tell_guests(struct request *request, struct libvirt_connection *link,
 			char why[VM_WHY_SIZE])
 {
@@ -59,8 +59,8 @@ static bool tell_guests(struct request *request, struct libvirt_connection *link
 }
 
 /*
- * Who is told that the inventory is done takes every guest of ours that was not told of to be
- * gone: it is said only when that is so.
+ * Once the inventory is done, the daemon takes every unreported guest of ours for gone. So it is
+ * reported as done only when that is true.
  */
 void vm_do_watch(struct request *request, struct libvirt_connection *link)
 {

@@ -2,7 +2,7 @@
 /*
  * The event connection: kept open by a thread of its own, opened anew when it breaks.
  *
- * An event only says where to look: what is told is always what a look finds afterwards. The one
+ * An event only says where to look: a report always holds what a look finds afterwards. The one
  * exception is what cannot be found out later: why a guest stopped, and the moment at which a move
  * suspended it.
  */
@@ -52,7 +52,7 @@ static void note_event(struct agent *agent, struct guest *guest, virConnectPtr c
 	if (event == VIR_DOMAIN_EVENT_STOPPED)
 		guest->stopped = detail;
 	if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_RESUMED) {
-		guest->stopped = -1; /* told late, that was an earlier life's */
+		guest->stopped = -1; /* a late event of an earlier life */
 		guest->handed_over = false;
 	}
 	if (event == VIR_DOMAIN_EVENT_RESUMED)

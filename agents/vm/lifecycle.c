@@ -51,7 +51,7 @@ static uint64_t time_left(const struct request *request)
 
 /* ---------------------------------------------------------------- start */
 
-/* No guest may have such a disk, or nobody can tell. */
+/* No guest may have such a disk, or it cannot be checked. */
 static void refuse_disk(struct request *request, struct libvirt_connection *link, int error,
 			const char *why)
 {
@@ -86,7 +86,7 @@ static bool check_chain(struct request *request, struct libvirt_connection *link
 			    "might destroy newer data", ret);
 		return false;
 	}
-	/* What an administrator has accepted is right, whatever else is there. */
+	/* A chain that an administrator has accepted is right, whatever else is there. */
 	if (!start->restart || strcmp(ret->digest, start->chain_accepted) == 0 ||
 	    overlay_check(request->body->domain->name, start->disks, start->n_disks, why,
 			  sizeof(why)) == 0)
@@ -123,7 +123,10 @@ static void say_own(virConnectPtr conn, const Wire__Disk *own, char *ret, size_t
 		 advice);
 }
 
-/* False: answered. What it wrote last is on another node, or another disk, under the same name. */
+/*
+ * False: answered. The guest's latest data are on another node, or another disk, under the same
+ * name.
+ */
 static bool check_own(struct request *request, struct libvirt_connection *link, virConnectPtr conn)
 {
 	const Wire__DomStart *start = request->body->start;
@@ -143,7 +146,7 @@ static bool check_own(struct request *request, struct libvirt_connection *link, 
 	return false;
 }
 
-/* What libvirt is told to start; false: answered. */
+/* The definition for libvirt to start; false: answered. */
 static bool make_definition(struct request *request, struct libvirt_connection *link,
 			    struct buf *xml)
 {
@@ -184,7 +187,10 @@ static void start_it(struct request *request, virConnectPtr conn, const struct b
 	const Wire__DomainRef *ref = request->body->domain;
 	_cleanup_(buf_free) struct buf adapted = { 0 };
 
-	/* Given up while its disks were looked at: nobody expects it any more. */
+	/*
+	 * The request was given up while the disks were checked: the daemon no longer expects a
+	 * start.
+	 */
 	if (atomic_load(&request->answered))
 		outcome_set(ret, OUTCOME_TIMEOUT, "%s", "");
 	else
@@ -228,7 +234,8 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 
 /* ---------------------------------------------------------------- stop */
 
-/* What is there is known before its end is ordered, else the order would count for its next life.
+/*
+ * The guest is looked at before its end is ordered, else the order would count for its next life.
  */
 static void look_first(struct request *request, struct libvirt_connection *link)
 {
@@ -239,7 +246,7 @@ static void look_first(struct request *request, struct libvirt_connection *link)
 	guest_unlock(request->guest);
 }
 
-/* libvirt may have lost it, and its process runs on: then nobody can press its button. */
+/* libvirt may have lost the guest while its process runs on: then its button cannot be pressed. */
 static bool is_lost(struct request *request, struct outcome *ret)
 {
 	if (ret->code != OUTCOME_ABSENT ||
@@ -288,7 +295,7 @@ static void end_now(struct request *request, struct libvirt_connection *link,
 	lifecycle_off(conn, request->guest->uuid, how, KILL_MS, ret);
 }
 
-/* What end_now() found, with how it came to that. */
+/* The outcome of end_now(), with what led to it. */
 static void end_after(struct request *request, struct libvirt_connection *link, const char *what)
 {
 	struct outcome outcome;
@@ -330,9 +337,8 @@ void vm_do_stop(struct request *request, struct libvirt_connection *link)
 }
 
 /*
- * The process before anything else, and the answer as soon as that is gone: libvirt may hang. It
- * tidies up by itself when it sees the monitor's end, within some milliseconds; asked to, it sleeps
- * 200.
+ * Kills the process first, and answers as soon as it is gone: libvirt may hang. libvirt tidies up
+ * by itself when it sees the monitor's end, within some milliseconds; asked to, it sleeps 200.
  */
 void vm_do_kill(struct request *request, struct libvirt_connection *link)
 {
@@ -376,7 +382,7 @@ void vm_do_pause(struct request *request, struct libvirt_connection *link)
 	do_simply(request, link, lifecycle_pause);
 }
 
-/* Nobody is told that it runs before it is clear that it goes on. */
+/* The guest is not reported as running before it is clear that it goes on. */
 static void run_retry(struct request *request, struct libvirt_connection *link)
 {
 	struct outcome outcome;
@@ -421,7 +427,7 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
 	else
 		hotplug_run(conn, request->guest->uuid, change, &request->answered, &outcome);
-	/* First as what it runs now, then that it is done: the daemon wants both by then. */
+	/* The live definition is reported before the answer: the daemon wants both by then. */
 	guest_tell_live(request->agent, request->guest, link);
 	lifecycle_request_finish(request, link, &outcome);
 }

@@ -21,7 +21,7 @@ enum {
 	UNSURE_MS = 1000, /* between two looks at what does not last */
 };
 
-/* All that is there; -EPIPE: the daemon is gone. */
+/* Takes all pending frames; -EPIPE: the daemon is gone. */
 static int take_frames(struct agent *agent)
 {
 	for (;;) {
@@ -44,7 +44,7 @@ static int take_frames(struct agent *agent)
 	}
 }
 
-/* What has to be done by now; returns when to look again. */
+/* Does the work that is due; returns when to look again. */
 static uint64_t keep_time(struct agent *agent, uint64_t *unsure_ms)
 {
 	uint64_t now_ms = clock_ms(), next_ms = pool_check(agent->pool, now_ms);

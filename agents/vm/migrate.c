@@ -23,10 +23,10 @@ enum {
 	GONE_MS = 10000,
 	LOOK_MS = 1000, /* for a look of another thread to end */
 	LOCK_MS = 20,   /* a look that takes longer is held up by libvirt */
-	STOOD_TRIES = 30, /* of 1 ms: who watched its end is as far as we are, but for events */
+	STOOD_TRIES = 30, /* of 1 ms: the standstill watcher lags only by its events */
 	CLOSING_MS = 35000, /* a libvirtd that ends takes 30 s at most for what it has begun */
 	NEAR_MS = 5000,     /* a move that has no more to go than this is worth waiting for */
-	NOTICE_MS = 2000,   /* for us to be told that the other connection is lost, too */
+	NOTICE_MS = 2000,   /* for the loss of the other connection to show, too */
 	CLOSING_LOOK_MS = 20,
 	MOVES_INACTIVE = 10, /* QEMU's version, see migrate/libvirt/block_inactive.h */
 };
@@ -49,7 +49,7 @@ static virConnectPtr connect_or_finish(struct request *request, struct libvirt_c
 	return NULL;
 }
 
-/* What a look finds before its memory is taken away. */
+/* The guest's state before its memory is taken away. */
 struct stand {
 	bool paused;
 	bool ran;  /* in this life, certainly */
@@ -69,14 +69,14 @@ static struct stand look_how_it_stands(struct request *request, struct libvirt_c
 	guest_look_locked(request->agent, guest, link);
 	stand.paused = guest->last.state == SIGHT_PAUSED;
 	stand.ran = guest->ran_id >= 0 && guest->ran_id == guest->last.libvirt_id;
-	/* What cannot be seen now has not run for all that is known. */
+	/* A guest that cannot be seen now has not run, as far as is known. */
 	stand.torn = guest->torn_id >= 0 && (guest->last.state == SIGHT_UNKNOWN ||
 					     guest->torn_id == guest->last.libvirt_id);
 	guest_unlock(guest);
 	return stand;
 }
 
-/* Newer ones know by themselves. But the source of a failed move none of them moves again. */
+/* Newer QEMUs handle inactive disks. But none moves the source of a failed move again. */
 static bool would_end(virConnectPtr conn, const char *uuid)
 {
 	pid_t pid;
@@ -159,12 +159,12 @@ static void tell_progress(void *context, const struct migrate_progress *p)
 	request->guest->move.last = *p;
 	move = request->guest->move;
 	pthread_mutex_unlock(&request->agent->lock);
-	/* How it went is told at the hand-over, and would be forgotten for this. */
+	/* Progress is reported at the hand-over; this report would overwrite it. */
 	if (!move.suspended)
 		send_progress(request, &move, 0);
 }
 
-/* Before its end is told: how the move went is told with that. */
+/* Called before the guest's end is reported, because that report includes the move's figures. */
 static void tell_course(struct request *request)
 {
 	uint64_t now_ms = clock_ms();
@@ -224,8 +224,8 @@ static bool end_move(struct request *request, bool over)
 }
 
 /*
- * As many as may go at once began before it and still copy. They have the link to themselves until
- * the last of their memory is there, for then their guests stand still.
+ * A move is held while the allowed number of earlier moves still copy. They have the link to
+ * themselves until the last of their memory is there, for then their guests stand still.
  */
 static bool is_held(void *context)
 {
@@ -268,7 +268,7 @@ bool vm_may_leave(struct request *request, virConnectPtr conn, const struct vm_w
 
 	if (connection_domain(conn, request->guest->uuid, &domain) == 0)
 		xml = virDomainGetXMLDesc(domain, 0);
-	/* One that is gone, or cannot be asked, is found to be so by who moves it. */
+	/* If the guest is gone or cannot be asked, the move itself finds that out. */
 	if (!xml || (migrate_judge_own(conn, xml, (const char *const *)way->shared, way->shared_n,
 				       why, sizeof(why)) != -EPERM &&
 		     (!way->live || migrate_judge_snapshots(domain, why, sizeof(why)) == 0)))
@@ -336,9 +336,9 @@ static void note_failed(struct request *request, struct libvirt_connection *link
 
 /*
  * libvirtd waits for a move that is under way before it goes, and takes no orders meanwhile. So
- * only one that is about to end gets there; the destination drops what has come of the others.
- * Gives how long it is waited for, 0: it is not. What is left of a pass says nothing of how many
- * follow, and a short move may be over before anything is known of its speed.
+ * only a move that is about to end gets there; the destination drops what has come of the others.
+ * Gives how long it is waited for, 0: it is not. The rest of a pass does not show how many follow,
+ * and a short move may be over before anything is known of its speed.
  */
 static uint64_t worth_ms(struct request *request)
 {
@@ -374,8 +374,8 @@ static bool is_closing(struct agent *agent, unsigned life, uint64_t since_ms)
 /*
  * A libvirtd that is stopped closes its connections, and then ends what it has begun. So the move
  * is under way until another one answers, which has called off what was not at its end by then.
- * Gives whether it went away. One that hangs ends nothing. What it has on record the next one
- * removes, so that is read in time.
+ * Gives whether it went away. A libvirtd that hangs ends nothing. The next one removes the status
+ * file, so that is read in time.
  */
 static bool outlast_libvirtd(struct request *request, virConnectPtr conn)
 {
@@ -499,8 +499,8 @@ static bool has_stood(struct agent *agent, struct guest *guest, pid_t *ret_pid)
 }
 
 /*
- * Mostly libvirt has begun to end it by now. What is left of it has nothing more to do, and
- * libvirt, busy with it, nothing to say.
+ * Mostly libvirt has begun to end it by now. The rest of the process does nothing any more, and
+ * libvirt is too busy with it to answer.
  */
 static bool has_ended(struct request *request)
 {
@@ -511,8 +511,8 @@ static bool has_ended(struct request *request)
 }
 
 /*
- * That the source was let go on is believed of a libvirtd that answers. One that has gone may have
- * ended the move instead, or be about to: what became of it the next one settles.
+ * Only a libvirtd that answers is believed to have resumed the source. One that has gone may have
+ * ended the move instead, or be about to: the next one settles the result.
  */
 static void doubt_refusal(struct request *request, virConnectPtr conn, struct outcome *outcome)
 {
@@ -530,7 +530,7 @@ static void doubt_refusal(struct request *request, virConnectPtr conn, struct ou
 			    "libvirtd has ended; whether it let the source go on is not known yet");
 }
 
-/* A libvirtd that is away says nothing, but may not be needed for it. */
+/* An absent libvirtd cannot be asked, but may not be needed. */
 static void end_source(struct request *request, struct libvirt_connection *link,
 		       struct outcome *ret)
 {
@@ -540,7 +540,7 @@ static void end_source(struct request *request, struct libvirt_connection *link,
 	if (agent_connect(request->agent, link, &conn, why) < 0)
 		conn = NULL;
 	run_hand_over(request, conn, ret);
-	/* Or it has while libvirt was asked. */
+	/* Or the source has ended while libvirt was asked. */
 	if (ret->code != OUTCOME_OK && has_ended(request))
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	else if (ret->code == OUTCOME_RAN_ON)
@@ -556,13 +556,13 @@ void vm_do_hand_over(struct request *request, struct libvirt_connection *link)
 	tell_course(request);
 	if (!has_ended(request))
 		end_source(request, link, &outcome);
-	/* One that was gone before may have been ended by libvirt, which then says so, and how. */
+	/* A source that was gone before may have been ended by libvirt, which then reports how. */
 	if (outcome.code != OUTCOME_OK) {
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
 	/*
-	 * The destination waits for this word, so libvirt is not asked: it keeps the domain
+	 * The destination waits for this answer, so libvirt is not asked: it keeps the domain
 	 * locked for 200 ms while it ends a process that is gone already.
 	 */
 	if (guest_lock(request->guest, LOCK_MS) == 0) {

@@ -83,8 +83,8 @@ static struct forecast_input input_of(const Wire__DomMigrate *ask, virDomainPtr 
 }
 
 /*
- * What a guest changes in one second is mostly enough to know that all will be well. To know how
- * long a pause it needs, it is not: a small part of its memory may be all that it ever changes.
+ * A sample of one second mostly shows that the move will go well. It does not show how much
+ * downtime the guest needs: a small part of its memory may be all that it ever changes.
  */
 static void estimate_measure(virDomainPtr domain, bool closely, const atomic_bool *cancel,
 			     struct forecast_input *input, struct forecast *ret)
@@ -113,10 +113,10 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	input = input_of(ask, domain);
 	if (!input.bandwidth)
 		return true;
-	/* How fast the link is today is only known for sure if it is held back. */
+	/* The link's present speed is certain only if it is limited. */
 	sure = input.bandwidth == (uint64_t)ask->bandwidth_mib_s << 20;
 	copy_ms = input.memory / (input.bandwidth / 1000 + 1);
-	/* What is over soon tells by itself how much it changes: a look is to cost little of it. */
+	/* A short move shows the dirty rate by itself: a sample must cost little of its time. */
 	if (copy_ms < LONG_MS)
 		forecast(&input, &ahead);
 	else

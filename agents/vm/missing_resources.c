@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What VMs name that lies on no volume: which of it this node lacks. */
+/* Finds which of the resources that VMs name outside of volumes this node lacks. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,7 +57,7 @@ static void add_disk_name(Wire__NodeFacts *found, char *text)
 	found->disk_names[found->n_disk_names++] = text;
 }
 
-/* What others have to know before a guest goes on there by that name. */
+/* Notes what other nodes must know before a guest goes there with a disk of that name. */
 static void note_disk_name(Wire__NodeFacts *found, const char *name)
 {
 	_cleanup_(freep) char *lasting = stable_name_name("", name);
@@ -156,7 +156,7 @@ static void ignore_late(struct job *job)
 {
 }
 
-/* One that waited for a thread until it was due has not begun: the next may. */
+/* A job that was due before it got a thread has not begun: the next one may. */
 static void free_look(struct job *job)
 {
 	struct local_job *look = (struct local_job *)job;
@@ -195,7 +195,7 @@ static void missing_queue_check(struct agent *agent)
 		free_look(&look->job);
 }
 
-/* Nobody looks any more, and it was for all that is wanted now. */
+/* No look is under way, and the last one covered all that is wanted now. */
 static bool has_looked(struct agent *agent)
 {
 	bool looked;
@@ -206,7 +206,7 @@ static bool has_looked(struct agent *agent)
 	return looked;
 }
 
-/* ---------------------------------------------------------------- what is told */
+/* ---------------------------------------------------------------- reports */
 
 void vm_local_watch(struct agent *agent, const Wire__Watch *watch)
 {

@@ -54,7 +54,7 @@ void net_counters_read(struct net_counters *ret)
 	FILE *file = fopen("/proc/net/dev", "re");
 	size_t size = 0;
 
-	/* It is a text without zero bytes: all of it is one. */
+	/* The text has no zero bytes, so one call reads all of it. */
 	if (file && getdelim(&text, &size, '\0', file) < 0)
 		free(steal_ptr(text));
 	if (file)
@@ -81,7 +81,7 @@ void net_counters_of_guest(const struct net_counters *traffic, const struct doma
 		found = bsearch(&wanted, traffic->all, traffic->n, sizeof(wanted), by_name);
 		if (!found)
 			continue;
-		/* What the node receives from a tap is what the guest has sent. */
+		/* The node receives from a tap what the guest has sent. */
 		*ret_received += cards[i].direct ? found->received : found->sent;
 		*ret_sent += cards[i].direct ? found->sent : found->received;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the node can do and what it has: NodeFacts, told when they change. */
+/* The node's abilities and resources: NodeFacts, reported when they change. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -41,7 +41,7 @@ struct vm_facts {
 	bool queued, fresh;
 	bool able, able_known; /* as told last */
 	uint64_t watched_ms;   /* the first Watch came; 0: not yet */
-	bool told_whole;       /* what was told last names the volumes of a Watch */
+	bool told_whole;       /* the last report names the volumes of a Watch */
 	struct capabilities *known; /* the last that were read; NULL: not yet */
 };
 
@@ -82,8 +82,8 @@ static void clear_names(char ***list, size_t *n)
 }
 
 /*
- * Of more than can be told the first ones, so that they are the same next time. A full list is
- * known not to name all (clusterd/core/placement/place.c).
+ * A list that is too long keeps its first names, so that it is the same next time. A full list is
+ * known to be incomplete (clusterd/core/placement/place.c).
  */
 static void sort_names(char **list, size_t *n)
 {
@@ -145,7 +145,7 @@ static void gather_kernel(const char *key, Wire__NodeFacts *facts)
 
 /* ---------------------------------------------------------------- of libvirt */
 
-/* Reads them anew if need be, and tells what is known. Two gatherings may be under way. */
+/* Reads them anew if need be, and reports what is known. Two gatherings may be under way. */
 static void tell_capabilities(struct agent *agent, Wire__NodeFacts *facts, virConnectPtr conn,
 			      bool fresh)
 {
@@ -263,7 +263,7 @@ static void ignore_late(struct job *job)
 {
 }
 
-/* One that waited for a thread until it was due has not begun: the next may. */
+/* A job that was due before it got a thread has not begun: the next one may. */
 static void free_volume_look(struct job *job)
 {
 	struct volume_job *look = (struct volume_job *)job;
@@ -340,7 +340,7 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 	whole = vm_local_gather(agent, facts);
 	now_ms = clock_ms();
 	pthread_mutex_lock(&agent->lock);
-	/* What hangs must not keep the node from all the rest. */
+	/* A volume that hangs must not hold back the node's other facts. */
 	late = now_ms >= agent->facts->watched_ms + VOLUME_FIRST_MS;
 	whole = agent->facts->watched_ms && (whole || late);
 	for (size_t i = 0; i < agent->facts->volumes_n; i++) {
@@ -355,7 +355,10 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 	return whole;
 }
 
-/* Replaces the list. One that is being looked at is left to itself: its job still points to it. */
+/*
+ * Replaces the list. A volume that is being looked at is left to itself: its job still points to
+ * it.
+ */
 void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 {
 	struct vm_volume **volumes = mem_new_array(struct vm_volume *, watch->n_volumes);
@@ -391,7 +394,7 @@ void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 	vm_facts_queue(agent, false);
 }
 
-/* ---------------------------------------------------------------- telling */
+/* ---------------------------------------------------------------- reports */
 
 /* Whether requests can be carried out now; else why not. */
 static bool is_able(struct agent *agent, char why[VM_WHY_SIZE])
@@ -408,7 +411,7 @@ static bool is_able(struct agent *agent, char why[VM_WHY_SIZE])
 	return connected && stuck < POOL_STUCK_MAX;
 }
 
-/* What began before that which was told last is older news. */
+/* A gathering that began before the last reported one is out of date. */
 static void node_facts_send(struct agent *agent, Wire__NodeFacts *facts, uint64_t n, bool whole)
 {
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
@@ -473,7 +476,7 @@ static void run_gather(struct job *job, struct libvirt_connection *link)
 	asked = agent_connect(agent, link, &conn, why) == 0;
 	if (asked)
 		gather_libvirt(agent, facts, conn, fresh);
-	/* If libvirt has come since, the gathering that this queued tells all of it. */
+	/* If libvirt has come since, the gathering that this queued reports all of it. */
 	if (asked || !is_able(agent, why))
 		node_facts_send(agent, facts, n, whole);
 }
@@ -513,7 +516,7 @@ void vm_facts_queue(struct agent *agent, bool fresh)
 	}
 }
 
-/* What was told last, to be told with something changed. Free with wire_free(). */
+/* A copy of the last report, to change and send again. Free with wire_free(). */
 static Wire__NodeFacts *told_last(struct agent *agent, uint64_t *ret_n, bool *ret_whole)
 {
 	Wire__NodeFacts *facts;
@@ -561,7 +564,7 @@ void vm_facts_check(struct agent *agent, uint64_t now_ms)
 	bool able = is_able(agent, why), changed, due;
 
 	pthread_mutex_lock(&agent->lock);
-	/* Becoming able is told by the gathering that follows: with what libvirt says. */
+	/* Becoming able is reported by the gathering that follows: with libvirt's facts. */
 	changed = agent->facts->able_known ? agent->facts->able && !able
 					   : !able && now_ms > agent->facts->born_ms + PATIENCE_MS;
 	due = now_ms >= agent->facts->gathered_ms + GATHER_MS ||

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The sweep: every ten seconds, is each guest still as it was told, and what has it used? One call
- * to libvirt and one pass over /proc for all of them; only those that look otherwise are looked at.
+ * The sweep: every ten seconds, is each guest still as reported, and what has it used? One call to
+ * libvirt and one pass over /proc for all of them; only those that look otherwise are looked at.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -55,7 +55,7 @@ struct pass {
 	struct found *found; /* in the order of the table */
 	size_t found_n;
 	unsigned turn;
-	struct net_counters traffic; /* of the node, if anybody's is counted in this sweep */
+	struct net_counters traffic; /* of the node, if any guest's is counted in this sweep */
 };
 
 struct vm_sweep *vm_sweep_new(void)
@@ -67,7 +67,7 @@ struct vm_sweep *vm_sweep_new(void)
 	return sweep;
 }
 
-/* ---------------------------------------------------------------- who is there */
+/* ---------------------------------------------------------------- the guests */
 
 static struct found *pass_find_guest(const struct pass *pass, const char *uuid)
 {
@@ -101,7 +101,7 @@ static void list_guests(struct pass *pass)
 	pthread_mutex_unlock(&agent->lock);
 }
 
-/* ---------------------------------------------------------------- is it as it was told? */
+/* ---------------------------------------------------------------- is it as reported? */
 
 static int state_of(const virDomainStatsRecord *record, const char *name)
 {
@@ -120,15 +120,15 @@ static bool is_same_state(const struct domain_state *told, const virDomainStatsR
 	if (state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED ||
 	    state == VIR_DOMAIN_PMSUSPENDED)
 		return told->state == SIGHT_RUNNING;
-	/* One that lacks room is looked at each time: libvirt calls that an I/O error, too. */
+	/* A guest that lacks space is looked at each time: libvirt calls that an I/O error, too. */
 	return state == VIR_DOMAIN_PAUSED && told->state == SIGHT_PAUSED &&
 	       strcmp(told->reason, domain_state_pause_reason(state_of(record, "state.reason"))) ==
 		       0;
 }
 
 /*
- * Of an external snapshot libvirt tells no event at all: the definition is compared, too. That
- * costs more than all else together, so not all of them are at once.
+ * libvirt sends no event for an external snapshot, so the definition is compared, too. That costs
+ * more than all else together, so not for all guests at once.
  */
 static bool is_same_definition(const struct guest *guest, const virDomainStatsRecord *record)
 {
@@ -161,7 +161,7 @@ static bool is_as_told(const struct pass *pass, size_t i)
 	struct guest *guest = found->guest;
 	bool same;
 
-	/* Somebody looks at it at this moment. */
+	/* Another thread is looking at the guest. */
 	if (guest_lock(guest, 0) < 0)
 		return true;
 	if (found->record && is_definition_due(pass, i))
@@ -185,15 +185,15 @@ static uint32_t kib_s(const struct usage_delta *tally, uint64_t first, uint64_t 
 }
 
 /*
- * The same of a network. Which cards a guest has may have been learnt only since the first reading,
- * and what went through them before was not in that time.
+ * The same for a network. A guest's cards may have been learnt only since the first reading, and
+ * what went through them before was not in that time.
  */
 static uint32_t traffic_kib_s(const struct usage_delta *tally, uint64_t first, uint64_t last)
 {
 	return first ? kib_s(tally, first, last) : 0;
 }
 
-/* Of all its virtual CPUs, on average. */
+/* The average over all its virtual CPUs. */
 static uint32_t wait_of(const struct usage_delta *tally)
 {
 	unsigned cpus = tally->last.cpus;

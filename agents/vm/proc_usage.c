@@ -10,7 +10,7 @@
 
 enum { FILE_SIZE = 4096, PATH_SIZE = 64, US = 1000000 };
 
-/* The begin of a small file, as text. */
+/* The beginning of a small file, as text. */
 static int proc_read_text(const char *path, char text[FILE_SIZE])
 {
 	size_t len = qemu_process_read_file(path, text, FILE_SIZE - 1);
@@ -111,7 +111,7 @@ int usage_of_node(struct usage *ret)
 
 	if (proc_read_text("/proc/stat", stat) < 0 || proc_read_text("/proc/meminfo", memory) < 0)
 		return -EIO;
-	/* What the hypervisor below took away was not to be had, either. */
+	/* Time that the hypervisor below has stolen was not available, either. */
 	if (sscanf(stat, "cpu %llu %llu %llu %llu %llu %llu %llu %llu", &user, &nice, &system,
 		   &idle, &iowait, &irq, &softirq, &steal) != 8)
 		return -EIO;

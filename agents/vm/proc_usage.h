@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Usage: what a guest's process, or the whole node, has used since it began, from the kernel's
- * books in /proc. Two readings and the time between them are a load.
+ * Reads from /proc what a guest's process, or the whole node, has used since it began. Two readings
+ * and the time between them are a load.
  *
- * libvirt tells the same, but asks QEMU for some of it: 2 ms of its time for each guest, of which
+ * libvirt reports the same, but asks QEMU for some of it: 2 ms of its time for each guest, of which
  * this takes a twentieth.
  */
 #ifndef AGENTS_VM_PROC_USAGE_H

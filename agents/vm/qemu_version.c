@@ -18,7 +18,10 @@ unsigned qemu_version_read(const char *said)
 	return sscanf(said, "QEMU emulator version %u.%u", &major, &minor) == 2 ? major : 0;
 }
 
-/* Whoever has broken out of a guest is QEMU's user, and may run what he likes; we do not run it. */
+/*
+ * An attacker who has broken out of a guest is QEMU's user and can run any program; we must not run
+ * it.
+ */
 static bool is_trusted(int program)
 {
 	struct stat st;

@@ -77,7 +77,7 @@ void vm_do_ready(struct request *request, struct libvirt_connection *link)
 	bool is_ready;
 	int r;
 
-	/* One that began late would be taken for a call that hangs. */
+	/* A ping that began late would be taken for a call that hangs. */
 	if (clock_ms() + SPARE_MS > request->job.due_ms) {
 		is_ready = false;
 		snprintf(why, sizeof(why), "others were asked first");

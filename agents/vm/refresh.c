@@ -74,7 +74,10 @@ static void note_cards(struct agent *agent, struct guest *guest, const char *xml
 	pthread_mutex_unlock(&agent->lock);
 }
 
-/* None is started so (domain/disk_policy.h), but one that was found, or runs for long, may be. */
+/*
+ * No guest is started with io_uring (domain/disk_policy.h), but one that was found, or has run for
+ * long, may use it.
+ */
 static void note_writes(const char *uuid, const char *xml)
 {
 	pid_t pid;
@@ -83,7 +86,7 @@ static void note_writes(const char *uuid, const char *xml)
 		late_write_note(uuid, pid);
 }
 
-/* Tells the essence of what runs, if it is another than was told last. */
+/* Reports the hardware of the running guest, if it differs from the last report. */
 static void tell_live_locked(struct agent *agent, struct guest *guest,
 			     struct libvirt_connection *link)
 {
@@ -181,7 +184,7 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	guest_unlock(guest);
 }
 
-/* What is hung says nothing; the facts tell that. It may never have begun. */
+/* A look that hangs reports nothing; the node's facts show that. It may never have begun. */
 static void look_is_late(struct job *job)
 {
 	struct look_job *look = (struct look_job *)job;
@@ -266,7 +269,7 @@ void guest_queue_unsure(struct agent *agent)
 
 /* ---------------------------------------------------------------- a Watch */
 
-/* Nothing of it can be read: another thread has it. */
+/* The guest cannot be read: another thread holds it. */
 static void tell_unknown(struct agent *agent, struct guest *guest)
 {
 	_cleanup_(wire_freep) Wire__DomainNews *news = guest_news_about(agent, guest);
@@ -290,7 +293,7 @@ void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,
 	news->watch = watch;
 	guest_send_news(agent, news);
 	guest_unlock(guest);
-	/* What it runs as is told again, too. */
+	/* Its live definition is reported again, too. */
 	guest_queue_look(agent, guest, (struct guest_look){ .live = true });
 }
 

@@ -43,7 +43,7 @@ bool request_answer(struct request *request, Wire__AgentReply *reply)
 		return false;
 	r = channel_send(request->agent->channel, FRAME_AGENT_REPLY, request->id, &reply->base);
 	if (r == -EMSGSIZE || r == -EBADMSG) {
-		/* Something in it is larger than may be; the answer itself counts. */
+		/* A part of the answer is too large; the answer itself still counts. */
 		Wire__AgentReply bare = WIRE__AGENT_REPLY__INIT;
 
 		bare.code = reply->code;
@@ -63,7 +63,7 @@ static void answer_plainly(struct request *request, Wire__AgentReply__Code code,
 	request_answer(request, reply);
 }
 
-/* Also when the answer comes too late: then what is true is told all the same. */
+/* Even if the answer comes too late, the true state is reported. */
 static void answer_with_news(struct request *request, Wire__AgentReply *reply)
 {
 	if (atomic_load(&request->answered)) {
@@ -161,7 +161,10 @@ static void run_request(struct job *job, struct libvirt_connection *link)
 	if (!handler->without_libvirt && agent_connect(request->agent, link, &conn, why) < 0)
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
 	else if (atomic_load(&request->answered))
-		/* Given up while libvirt was waited for: a save that begins now, nobody expects. */
+		/*
+		 * The request was given up while libvirt was awaited: the daemon expects no save
+		 * now.
+		 */
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__TIMEOUT, "", NULL);
 	else
 		handler->run(request, link);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Same disk: which of many names is another one of a disk on this node? */
+/* Finds which of many names leads to the same disk on this node as a given one. */
 #ifndef AGENTS_VM_SAME_DISK_H
 #define AGENTS_VM_SAME_DISK_H
 

@@ -5,7 +5,7 @@
  *
  * Once its agent was asked, libvirt waits up to a minute for the end of the guest, and one of the
  * 20 workers of libvirtd waits with it. So a few guests at a time are asked that way; when many are
- * to end, the others hear the power button first, and their agents as soon as it is their turn.
+ * to end, the others get the power button first, and their agents as soon as it is their turn.
  */
 #include <stdlib.h>
 

@@ -43,7 +43,7 @@ static bool read_backing(int fd, char ret[NAME_SIZE])
 	return true;
 }
 
-/* Names are told from the directory of the image that has them. */
+/* Names are relative to the directory of the image that holds them. */
 static bool leads_to(const char *directory, const char *name, const struct stat *image)
 {
 	_cleanup_(freep) char *path =

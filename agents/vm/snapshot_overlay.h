@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Overlay: an image that is built on another one, and was written after it.
+ * Finds an overlay: an image that is built on another one, and was written after it.
  *
  * A snapshot of a guest that runs gives it a new file to write to, built on the one that it had. If
- * its node dies before the cluster has heard of that, the record still names the old one, and a
- * guest that starts from there has lost what it wrote since. The new file tells: it names the old
- * one, and is younger. What was merged back is older than the image that it was merged into.
+ * its node dies before the cluster has learnt of that, the record still names the old one, and a
+ * guest that starts from there has lost what it wrote since. The new file shows it: it names the
+ * old one, and is younger. A file that was merged back is older than the image that it was merged
+ * into.
  */
 #ifndef AGENTS_VM_SNAPSHOT_OVERLAY_H
 #define AGENTS_VM_SNAPSHOT_OVERLAY_H

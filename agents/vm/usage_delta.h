@@ -22,8 +22,8 @@ bool usage_delta_is_known(const struct usage_delta *tally);
 void usage_delta_begin(struct usage_delta *tally);
 
 /*
- * Of counters, how much was counted per millisecond: of microseconds, thousandths. The peak is
- * never below what usage_delta_rate() gives for the whole time.
+ * A counter's increase per millisecond; for microseconds that is thousandths. The peak is never
+ * below what usage_delta_rate() gives for the whole time.
  */
 uint32_t usage_delta_rate(const struct usage_delta *tally, uint64_t first, uint64_t last);
 

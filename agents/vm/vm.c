@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the files of the vm agent have in common. */
+/* Helpers that the files of the vm agent share. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

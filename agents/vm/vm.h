@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Vm: what the parts of the vm agent share. For agents/vm/ alone.
+ * The types and functions that the parts of the vm agent share. For agents/vm/ alone.
  *
- * Threads: the main one reads requests and keeps the time (loop.c); libvirt's event loop calls
- * back (libvirt_events.c) and may not block; the keeper opens the connection that events come from;
- * workers (agents/common/worker_pool.h) do the rest. Nobody waits for another but through the pool
- * and the locks below.
+ * Threads: the main one reads requests and keeps the time (loop.c); libvirt's event loop calls back
+ * (libvirt_events.c) and may not block; the keeper opens the connection that events come from;
+ * workers (agents/common/worker_pool.h) do the rest. Threads wait for each other only through the
+ * pool and the locks below.
  *
  * Locks, in this order: guest->order, agent->lock. Neither is held while libvirt is called, except
- * guest->order around a look, so that what is told of one domain is in order.
+ * guest->order around a look, so that the reports about one domain are in order.
  */
 #ifndef AGENTS_VM_VM_H
 #define AGENTS_VM_VM_H
@@ -40,7 +40,7 @@ enum {
 	VM_LOOK_MS = 30000, /* a look that takes longer is stuck */
 };
 
-/* What the event loop saw of a move away from here; decides the hand-over. */
+/* The events of a move away from here; they decide the hand-over. */
 struct vm_move {
 	bool active; /* libvirt's job is ours and has not returned */
 	bool paused_before, suspended, resumed;
@@ -48,7 +48,7 @@ struct vm_move {
 	pid_t pid;
 	uint64_t suspended_ms;
 	uint64_t asked_ms; /* when we were first asked to hand it over; 0: not yet */
-	struct migrate_progress last; /* as it was told */
+	struct migrate_progress last; /* as it was reported */
 	struct forecast ahead;     /* before it began; all 0: nothing was foreseen */
 	struct qemu_process_vcpus vcpus; /* when they were stopped, or else when it began */
 	unsigned life; /* agent->life when it began; another one: events were missed */
@@ -57,7 +57,7 @@ struct vm_move {
 
 struct guest {
 	char uuid[DOMAIN_UUID_SIZE];
-	pthread_mutex_t order; /* of looks and of what they tell */
+	pthread_mutex_t order; /* of looks and their reports */
 
 	/* under agent->lock */
 	uint64_t vm, generation;
@@ -76,8 +76,8 @@ struct guest {
 	struct domain_nic *cards; /* by the last definition of it that was read … */
 	size_t cards_n;
 	uint64_t balloon_mib; /* … of which its balloon leaves it so much; 0: all */
-	enum domain_state_kind state; /* as told last */
-	pthread_cond_t changed; /* state did */
+	enum domain_state_kind state; /* as reported last */
+	pthread_cond_t changed; /* signalled when state changes */
 
 	/* under order */
 	bool told;
@@ -89,7 +89,7 @@ struct guest {
 	bool copy_lost; /* it went while its memory was arriving */
 	int torn_id;    /* of one that stood still after a live move failed, and has since */
 	bool live_told;
-	uint64_t live_digest; /* of what was told */
+	uint64_t live_digest; /* of the last report */
 	uint64_t live_raw;    /* of the XML it was read from: most often nothing has changed */
 
 	struct usage_delta tally; /* the sweep's alone */
@@ -131,7 +131,7 @@ struct agent {
 
 /* ---- vm.c */
 
-/* Ends the process when the daemon cannot be told any more; r is what channel_send() gave. */
+/* Ends the process when the daemon cannot be reached any more; r is what channel_send() gave. */
 void agent_sent(const struct agent *agent, int r);
 void agent_send_news(struct agent *agent, const Wire__AgentNews *news);
 
@@ -162,43 +162,43 @@ void vm_status_watch(struct agent *agent);
 /* The domain with that uuid; NULL if it is unknown. */
 struct guest *guest_find(struct agent *agent, const char *uuid);
 /*
- * The same, made known if it is not; its ids are those of ref. NULL: its uuid is none. When there
- * is no place for another one, full of those that are long gone, the agent ends: the next one
+ * The same, made known if it is not; its ids are those of ref. NULL: the uuid is invalid. When
+ * there is no place for another one, full of those that are long gone, the agent ends: the next one
  * begins with none.
  */
 struct guest *guest_of(struct agent *agent, const Wire__DomainRef *ref);
 
 /*
- * In a worker: looks, and gives the news to tell; to be sent before guest_unlock(). Between, nobody
- * else tells anything about it. -EBUSY: another look hangs.
+ * In a worker: looks, and gives the news to report; to be sent before guest_unlock(). Until then no
+ * other thread reports on it. -EBUSY: another look hangs.
  */
 int guest_lock(struct guest *guest, uint64_t timeout_ms);
 void guest_unlock(struct guest *guest);
 void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_connection *link);
-/* News of that domain that say nothing yet; free with wire_free(). */
+/* An empty report about that domain; free with wire_free(). */
 Wire__DomainNews *guest_news_about(struct agent *agent, struct guest *guest);
-/* What the last look found; free with wire_free(). Notes that it is told. */
+/* The result of the last look; free with wire_free(). Notes it as reported. */
 Wire__DomainNews *guest_news_locked(struct agent *agent, struct guest *guest);
 /*
- * A call that makes it begins: what was told of it holds no more, and until the call is over,
- * which guest_made() says, it is not told that it is not here. -EBUSY: another look hangs.
+ * A call that creates the guest begins: the last report is void, and the guest is not reported as
+ * absent until guest_made() ends the call. -EBUSY: another look hangs.
  */
 int guest_making(struct agent *agent, struct guest *guest);
 void guest_made(struct agent *agent, struct guest *guest);
 /* Its process is known to be gone, whatever libvirt still makes of it. */
 void guest_gone_locked(struct agent *agent, struct guest *guest);
-/* What was seen last holds no more. */
+/* The result of the last look is void. */
 void guest_doubt_locked(struct guest *guest, const char *why);
 void guest_tell_locked(struct agent *agent, struct guest *guest, bool forced);
 void guest_send_news(struct agent *agent, Wire__DomainNews *domain);
 
-/* Waits until the state told last is ABSENT; false: not until then. */
+/* Waits until the state reported last is ABSENT; false: not in time. */
 bool guest_wait_absent(struct agent *agent, struct guest *guest, uint64_t until_ms);
 
 /* ---- refresh.c: when domains are looked at */
 
 /*
- * Queues a look: what is true is told if it is news; forced: anyway; live: the essence of the
+ * Queues a look: the state is reported if it changed; forced: anyway; live: the essence of the
  * running definition too; settle: something is about to change, look again until it has.
  */
 struct guest_look {
@@ -213,20 +213,20 @@ void guest_queue_unsure(struct agent *agent);
 void guest_queue_stranger(struct agent *agent, const char *uuid);
 /*
  * In a worker: makes every running domain known that bears our mark. With a link each of them is
- * told before this returns, without one soon after. -EIO: libvirt does not say which there are.
+ * reported before this returns, without one soon after. -EIO: libvirt does not say which there are.
  */
 int guest_adopt_all(struct agent *agent, virConnectPtr conn, struct libvirt_connection *link);
-/* In a worker: tells as what it runs, be it news or not. */
+/* In a worker: reports its live definition, changed or not. */
 void guest_tell_live(struct agent *agent, struct guest *guest, struct libvirt_connection *link);
-/* Looks and tells, as the answer to a Watch; UNKNOWN when another look hangs. */
+/* Looks and reports, as the answer to a Watch; UNKNOWN when another look hangs. */
 void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,
 		      struct libvirt_connection *link);
 
-/* ---- poll.c: are all still as they were told, and what do they use? */
+/* ---- poll.c: are all still as reported, and what do they use? */
 struct vm_sweep *vm_sweep_new(void);
 /* From the main thread, now and then: queues the next sweep when it is due. */
 void vm_sweep_check(struct agent *agent, uint64_t now_ms);
-/* So often the load is told; 0: the usual. */
+/* Sets how often the load is reported; 0: the default. */
 void vm_sweep_report_every(struct agent *agent, uint32_t ms);
 
 /* ---- request.c */
@@ -258,7 +258,7 @@ Wire__AgentReply__Code request_code(enum outcome_code code);
 /* ---- handover_watch.c */
 
 /*
- * A move has just stopped it, as was heard on that connection. Notes handed_over if it stands still
+ * A move has just stopped it, by an event on that connection. Notes handed_over if it stands still
  * from now on until it is gone.
  */
 void guest_watch_standstill(struct agent *agent, struct guest *guest, virConnectPtr events);
@@ -283,7 +283,7 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link);
 
 struct vm_way {
 	bool live; /* else by a file */
-	char *const *shared; /* paths that somebody vouches for */
+	char *const *shared; /* paths that are declared shared */
 	size_t shared_n;
 };
 /* Whether it can go to another node at all; false with the reason in ret. */
@@ -327,24 +327,28 @@ int vm_ready_connect(const char *address, uint32_t port, int timeout_ms);
 /* ---- node_facts.c */
 
 struct vm_facts *vm_facts_new(void);
-/* What an agent would tell of this node but for volumes, without one. For wire_free(). */
+/* The facts of this node except for volumes, without an agent. For wire_free(). */
 Wire__NodeFacts *vm_facts_alone(const char *uri);
-/* What a Watch says. */
+/* Takes the list of a Watch. */
 void vm_facts_watch(struct agent *agent, const Wire__Watch *watch);
 /*
  * In a worker, before a Watch is answered: a VM that is new starts as soon as all nodes have looked
  * for it, and by then it must be known which of them lack what it names.
  */
 void vm_facts_tell_lacks(struct agent *agent);
-/* Queues their gathering; fresh: what libvirt can do may have changed. Told when they differ. */
+/*
+ * Queues their gathering; fresh: what libvirt can do may have changed. Reported when they differ.
+ */
 void vm_facts_queue(struct agent *agent, bool fresh);
-/* From the main thread, now and then: tells at once when the agent is no longer, or again, able. */
+/*
+ * From the main thread, now and then: reports at once when the agent is no longer, or again, able.
+ */
 void vm_facts_check(struct agent *agent, uint64_t now_ms);
 
 /* ---- missing_resources.c */
 
 struct vm_local *vm_local_new(void);
-/* What a Watch wants looked for. */
+/* Takes the names that a Watch wants looked for. */
 void vm_local_watch(struct agent *agent, const Wire__Watch *watch);
 /* In a worker: looks, and puts what is lacking into the facts; false: that is not known yet. */
 bool vm_local_gather(struct agent *agent, Wire__NodeFacts *facts);

@@ -28,7 +28,7 @@
 #include "wire/message.h"
 #include "wire/schema.pb-c.h"
 
-/* One of each lane, and what hangs. */
+/* One call for each lane, and those that hang. */
 enum { CALLS_MAX = 5 + 2 * RECONCILE_LATE_MAX + 1, TURN_MS = 1000, FILL_MS = 930000 };
 /* A heartbeat that was not seen for so long is not merely late. */
 enum { VOLUME_HEARD_MS = 30000 };
@@ -49,7 +49,7 @@ struct volume_agent {
 	struct lun_place place;
 	struct volume_spec spec; /* points into order and secret, and to place */
 	char *secret;
-	unsigned login; /* counts those that there were to the LUN */
+	unsigned login; /* counts the logins to the LUN */
 
 	struct volume_reconciler reconciler;
 	struct heartbeat_watch watch; /* of all nodes */
@@ -58,10 +58,10 @@ struct volume_agent {
 	bool is_late[CALLS_MAX];
 
 	Wire__VolumeNews *told;
-	uint64_t tell_ms; /* when it is told again, news or not */
+	uint64_t tell_ms; /* when it is reported again, changed or not */
 };
 
-/* ---------------------------------------------------------------- telling */
+/* ---------------------------------------------------------------- reports */
 
 static void say_leases(const struct volume_agent *agent, Wire__VolumeNews *news)
 {
@@ -168,7 +168,7 @@ static uint64_t volume_report_send(struct volume_agent *agent, uint64_t now_ms)
 
 /* ---------------------------------------------------------------- orders */
 
-/* No byte of 0 in it: it is written into lines by those who use it. */
+/* The secret must have no zero byte: its users write it into lines. */
 static char *secret_of(const Wire__VolumeOrder *order)
 {
 	return order->secret.len ? mem_strndup((const char *)order->secret.data, order->secret.len)
@@ -235,7 +235,7 @@ static bool is_held(const struct volume_agent *agent, uint64_t vm)
 	return false;
 }
 
-/* With the same key it still has what it had. */
+/* With the same key the node keeps the leases that it had. */
 static struct vm_lease_claim *claims_of(const struct volume_agent *agent,
 					const Wire__VolumeOrder *order)
 {
@@ -308,8 +308,8 @@ static struct reconcile_order steps_order_of(const Wire__VolumeOrder *from)
 
 /*
  * Without a majority clusterd-beat writes there, too (agents/selffence/volume_heartbeat.h), and one
- * of its writes may hang. So what this node is to let go of it is kept from. False: one is still
- * there.
+ * of its writes may hang. So it is kept off a volume that this node is to release. False: a writer
+ * is still there.
  */
 static bool keep_beats_off(struct volume_agent *agent)
 {
@@ -325,7 +325,7 @@ static bool keep_beats_off(struct volume_agent *agent)
 	return agent->beats_lock >= 0;
 }
 
-/* What lives of an agent before this one has the lock: it may still write, or mount. */
+/* Leftover processes of an earlier agent hold the lock: they may still write, or mount. */
 static void look_around(struct volume_agent *agent)
 {
 	if (agent->lock < 0)
@@ -386,7 +386,7 @@ static int volume_order_check(struct volume_agent *agent, const Wire__VolumeOrde
 	return 0;
 }
 
-/* Does it say another way to the LUN, or another password? */
+/* Does the order name another way to the LUN, or another password? */
 static bool is_another_way(const struct volume_agent *agent, const Wire__VolumeOrder *next,
 			   const char *secret)
 {
@@ -473,7 +473,7 @@ static int take_order(struct volume_agent *agent, Wire__VolumeOrder *order,
 	return 0;
 }
 
-/* Of a process that is there for this alone: nothing else waits for it. */
+/* Runs in a process that exists for this alone: nothing else waits for it. */
 static void answer_survey(struct volume_agent *agent, uint64_t id, const Wire__Survey *survey)
 {
 	const struct scan_place here = { "", lun_open_to_read };
@@ -513,7 +513,7 @@ static void take_request(struct volume_agent *agent, uint64_t id, Wire__AgentReq
 	wire_free(request);
 }
 
-/* All that is there; -EPIPE: the daemon is gone. */
+/* Takes all pending frames; -EPIPE: the daemon is gone. */
 static int take_frames(struct volume_agent *agent)
 {
 	for (;;) {
@@ -555,7 +555,7 @@ static uint64_t timeout_of(const struct volume_agent *agent, const struct reconc
 	return step->what == RECONCILE_LOOK ? agent->options->patience_ms : timeouts_ms[step->what];
 }
 
-/* What failed the same way before is no news. */
+/* A step that failed in the same way before is not logged again. */
 static bool step_error_is_repeated(const struct volume_agent *agent,
 				   const struct reconcile_step *step,
 				   const struct reconcile_end *end)
@@ -565,7 +565,7 @@ static bool step_error_is_repeated(const struct volume_agent *agent,
 	return end->error && last->error == end->error && strcmp(last->why, end->why) == 0;
 }
 
-/* Done again and again, as long as all is well; who was evicted is told by itself. */
+/* These steps repeat as long as all is well; an eviction is logged separately. */
 static bool is_routine(enum reconcile_target what)
 {
 	return what == RECONCILE_EVICT || what == RECONCILE_TALLY;
@@ -595,7 +595,7 @@ static bool is_rival(const struct vm_lease_holders *rivals, uint64_t vm)
 	return false;
 }
 
-/* After an error nobody knows which it has. Of an older order they may be others. */
+/* After an error the node's leases are unknown. Those of an older order may be others. */
 static void take_leases(struct volume_agent *agent, const struct reconcile_step *step,
 			const struct reconcile_end *end)
 {
@@ -616,7 +616,7 @@ static void take_leases(struct volume_agent *agent, const struct reconcile_step 
 		agent->claims[i].held = !is_rival(&end->rivals, agent->claims[i].vm);
 }
 
-/* Of a look that hung nobody knows more than that its write took so long at least. */
+/* A look that hung shows only that its write took at least so long. */
 static void take_pace(struct volume_agent *agent, const struct reconcile_step *step,
 		      const struct reconcile_end *end, uint64_t now_ms)
 {
@@ -636,7 +636,7 @@ static void take_pace(struct volume_agent *agent, const struct reconcile_step *s
 		agent->told ? agent->told->epoch : 0, now_ms);
 }
 
-/* What has ended, or should have. Returns when to look again. */
+/* Handles the calls that have ended or are overdue. Returns when to look again. */
 static uint64_t check_calls(struct volume_agent *agent, uint64_t now_ms)
 {
 	static const struct reconcile_end hung = { .error = -ETIMEDOUT };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Volume agent: keeps one volume on this node as it was ordered to be, and tells how it is.
+ * Keeps one volume on this node as it was ordered to be, and reports its state.
  *
  * One thread, which touches no storage: every step is a call (step_process.h). Which one is next is
  * decided in csv/reconcile.h.

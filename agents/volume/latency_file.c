@@ -41,7 +41,7 @@ void latency_file_remove(const char *run_dir, uint64_t volume)
 	unlink(path);
 }
 
-/* ---------------------------------------------------------------- for who asks */
+/* ---------------------------------------------------------------- queries */
 
 static void latency_add_finding(Wire__Seen *seen, const char *name, uint64_t volume,
 				const char *value)
@@ -93,7 +93,7 @@ void latency_file_find(const char *run_dir, uint64_t now_ms, Wire__Seen *seen)
 	while (dir && (entry = readdir(dir))) {
 		_cleanup_(wire_freep) Wire__VolumePace *note = NULL;
 
-		/* One that is being written has another end. */
+		/* A file that is being written has another suffix. */
 		if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0 &&
 		    !strchr(entry->d_name, '.'))
 			note = state_file_read(run_dir, entry->d_name,

@@ -11,7 +11,7 @@
 #include "csv/latency.h"
 #include "wire/schema.pb-c.h"
 
-/* One that is older is of an agent that has gone. */
+/* An older file is from an agent that has gone. */
 enum { PACE_NOTE_MS = 60000 };
 
 /*
@@ -21,13 +21,13 @@ enum { PACE_NOTE_MS = 60000 };
 void latency_file_write(const char *run_dir, uint64_t volume, const struct latency_window *latency,
 			uint64_t beating, uint64_t owner, uint64_t now_ms);
 
-/* For who writes no more. */
+/* For an agent that writes no more. */
 void latency_file_remove(const char *run_dir, uint64_t volume);
 
 /*
- * Of all volumes that have one, as findings about their ids: "volume-writes", how many there were,
- * and "volume-late", how many were; after enough of them "volume-typical" and "volume-slow" in us;
- * "volume-beats", the nodes; "volume-owner", the epoch.
+ * Reads the files of all volumes, as findings about their ids: "volume-writes", how many there
+ * were, and "volume-late", how many were; after enough of them "volume-typical" and "volume-slow"
+ * in us; "volume-beats", the nodes; "volume-owner", the epoch.
  */
 void latency_file_find(const char *run_dir, uint64_t now_ms, Wire__Seen *seen);
 

@@ -28,7 +28,7 @@
 #include "wire/message.h"
 #include "wire/utf8.h"
 
-/* What goes through the pipe, in one write of less than PIPE_BUF. */
+/* The result that goes through the pipe, in one write of less than PIPE_BUF. */
 struct found {
 	uint32_t content;
 	uint32_t no_reservations, no_abort;
@@ -38,12 +38,12 @@ struct found {
 
 struct look {
 	pid_t pid;
-	int answer; /* -1: it was not looked into, or has been heard */
+	int answer; /* -1: it was not read, or has answered */
 };
 
 /* ---------------------------------------------------------------- one LUN */
 
-/* Others may have nothing on it yet, and hold it all the same. */
+/* Other nodes may hold the LUN although it is still empty. */
 static int read_keys(struct lun *lun, const char *cluster, struct found *found)
 {
 	_cleanup_(freep) uint64_t *keys = mem_new_array(uint64_t, PR_KEYS_MAX);
@@ -82,7 +82,7 @@ static void take_content(const struct lun_content *content, struct found *found)
 
 	if (content->owner == LUN_OURS || content->owner == LUN_OTHER_VOLUME)
 		found->volume = content->volume;
-	/* Whoever has registered says more than what is on it. */
+	/* Registered keys mean more than the LUN's content. */
 	if (found->content == WIRE__SEEN_LUN__CONTENT__FOREIGN &&
 	    content->owner != LUN_OTHER_CLUSTER)
 		return;
@@ -119,7 +119,10 @@ static void look_into(const struct scan_place *place, const char *path, const ch
 
 /* ---------------------------------------------------------------- all of them */
 
-/* Not the one of dm-multipath, which may keep who reads waiting for a path. "" if none is up. */
+/*
+ * A single path, not the dm-multipath device, which may block a reader until a path is back. "" if
+ * none is up.
+ */
 static const char *lun_scan_path(const struct lun_device *device)
 {
 	for (size_t i = 0; i < device->paths_n; i++)
@@ -137,7 +140,7 @@ static void lun_scan_begin(const struct scan_place *place, const struct lun_devi
 	int pipe[2];
 
 	*look = (struct look){ .answer = -1 };
-	/* What the kernel knows to be away would only hang. */
+	/* A LUN that the kernel knows to be away would only hang. */
 	if (!device->paths_up || pipe2(pipe, O_CLOEXEC) < 0)
 		return;
 	look->pid = fork();
@@ -176,7 +179,7 @@ static void lun_scan_collect(struct look *look, Wire__SeenLun *lun)
 	waitpid(look->pid, NULL, 0);
 }
 
-/* Who hangs in the kernel ends when that lets go, and is not waited for. */
+/* A process that hangs in the kernel ends when it returns, and is not waited for. */
 static void lun_scan_abort(struct look *look, Wire__SeenLun *lun)
 {
 	kill(look->pid, SIGKILL);
@@ -211,7 +214,7 @@ static void hear_all(struct look *looks, Wire__Seen *seen, uint64_t end_ms)
 			lun_scan_abort(&looks[i], seen->luns[i]);
 }
 
-/* From the disk's own words, which may be anything. */
+/* The text comes from the disk, and may be anything. */
 static void lun_read_attribute(const char *root, const char *disk, const char *attribute,
 			       char **ret)
 {
@@ -293,7 +296,7 @@ static Wire__SeenLun *lun_describe(const char *root, struct lun_device *device)
 	return lun;
 }
 
-/* SPC-4 table 143: 0 is a disk. What has no such type (NVMe) is one. */
+/* SPC-4 table 143: 0 is a disk. A device without such a type (NVMe) is one, too. */
 static bool is_disk(const char *root, const struct lun_device *device)
 {
 	char type[8] = "0";

@@ -33,7 +33,10 @@ struct volume_call {
 	bool is_killed, is_late;
 };
 
-/* What goes through the pipe, in one write of less than PIPE_BUF. A bool could have odd values. */
+/*
+ * The result that goes through the pipe, in one write of less than PIPE_BUF. A bool could have odd
+ * values.
+ */
 struct answer {
 	int32_t error;
 	uint8_t attached, formatted, mounted, owned, lacks_path;
@@ -47,7 +50,7 @@ _Static_assert(sizeof(struct answer) < PIPE_BUF, "it is written whole");
 
 /* ---------------------------------------------------------------- the worker */
 
-/* What a kind of volume does not need is done. */
+/* A step that this kind of volume does not need counts as done. */
 static int call_driver(const struct volume_driver *driver, const struct volume_spec *spec,
 		       const struct reconcile_step *step, struct volume_status *status,
 		       struct vm_lease_holders *rivals, char *why)
@@ -118,8 +121,8 @@ static int await_worker(pid_t worker, const sigset_t *set)
 }
 
 /*
- * What may hang and holds nothing up keeps nothing of the agent's: by its lock the next agent would
- * take it for a change that hangs.
+ * A process that may hang but blocks nothing keeps no descriptor of the agent: by its lock the next
+ * agent would take it for a change that hangs.
  */
 static void let_go_of_all_but(int fd)
 {
@@ -210,7 +213,7 @@ const struct reconcile_step *volume_call_step(const struct volume_call *call)
 	return &call->step;
 }
 
-/* A text that ended before its room did, made fit to be told. */
+/* Copies a text, ended within its room, and cleans it for a report. */
 static bool step_copy_text(char *to, const char *from, size_t size)
 {
 	if (strnlen(from, size) == size || text_copy(to, size, from) < 0)

@@ -36,7 +36,7 @@ enum volume_call_state { VOLUME_CALL_RUNS, VOLUME_CALL_LATE, VOLUME_CALL_ENDED }
 
 /*
  * How far it is; ends it when its time is over. ret_when_ms is when to ask again. ENDED fills
- * ret_end, and it is to be freed then; -ETIMEDOUT: it was killed; -EPROTO: what it said makes no
+ * ret_end, and it is to be freed then; -ETIMEDOUT: it was killed; -EPROTO: its answer makes no
  * sense; -EIO: it died.
  */
 enum volume_call_state volume_call_check(struct volume_call *call, uint64_t now_ms,
