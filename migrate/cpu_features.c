@@ -46,7 +46,7 @@ static void set_append_name(struct buf *out, struct name name)
 	buf_append(out, name.at, name.len);
 }
 
-/* What is only in a, in both, only in b: as wanted. */
+/* Selects the names that are only in a, in both, or only in b. */
 static char *sets_merge(const char *a, const char *b, bool only_a, bool both, bool only_b)
 {
 	struct buf out = { 0 };
@@ -148,7 +148,7 @@ const char *cpu_emulated(const char *vendor)
 	return strcmp(vendor, "AMD") == 0 || strcmp(vendor, "Hygon") == 0 ? intels : "";
 }
 
-/* What a guest may have of that, wherever it is to go on. */
+/* The part of these features that a guest may have, wherever it is to go on. */
 static char *without_never(const char *features, const char *vendor)
 {
 	_cleanup_(freep) char *fit = cpu_set_minus(features, never);

@@ -23,7 +23,7 @@
 char *cpu_set(const char *const *names, size_t n);
 char *cpu_set_and(const char *a, const char *b);
 char *cpu_set_or(const char *a, const char *b);
-/* What is in a and not in b. */
+/* The features that are in a and not in b. */
 char *cpu_set_minus(const char *a, const char *b);
 size_t cpu_set_size(const char *set);
 bool cpu_set_has(const char *set, const char *name);
@@ -36,7 +36,7 @@ bool cpu_set_has(const char *set, const char *name);
  */
 #define CPU_TIE "invtsc"
 
-/* What a node can give to a guest: libvirt's host-model there. */
+/* The processor that a node can give to a guest: libvirt's host-model there. */
 struct cpu {
 	const char *vendor;		/* libvirt's name: Intel, AMD, Hygon */
 	const char *model;		/* libvirt's name; it stands for a family and a stepping */
@@ -46,7 +46,7 @@ struct cpu {
 	uint32_t address_bits;		/* of physical addresses; 0 = not told */
 };
 
-/* What a guest is to have: what the model's name implies, and these, but not those. */
+/* The features that a guest is to have: what the model's name implies, and these, but not those. */
 struct cpu_choice {
 	char *vendor, *model;
 	char *require, *disable;
@@ -67,8 +67,8 @@ bool cpu_common(const struct cpu *nodes, size_t n, const char *vendor, struct cp
  */
 uint32_t cpu_address_bits(const struct cpu *nodes, size_t n, const char *vendor);
 /*
- * What KVM emulates on that vendor's processors, whichever they are. QEMU gives it to a guest that
- * comes along with it, though the node does not offer it.
+ * The features that KVM emulates on that vendor's processors, whichever they are. QEMU gives them
+ * to a guest that arrives with them, though the node does not offer them.
  */
 const char *cpu_emulated(const char *vendor);
 

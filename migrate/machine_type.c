@@ -26,7 +26,7 @@ static bool read_version(const char *text, uint64_t *ret)
 	return true;
 }
 
-/* What its versions begin with. */
+/* The prefix of its versions. */
 static char *stem_of(const char *defined)
 {
 	if (!*defined || strcmp(defined, "pc") == 0)

@@ -7,7 +7,7 @@
 enum { PASSES_MAX = 50 };
 /* Per cent of the computed pause, so that the pause that is set is never slightly too short. */
 enum { MARGIN = 120 };
-/* What is left does not fall for so long, at least, before it is taken not to fall. */
+/* The remaining memory must fail to shrink for so long before it counts as stuck. */
 enum { STUCK_MS = 1000 };
 /* The first pause, and how long it is tried before it may be twice as long. */
 enum { FIRST_PAUSE_MS = 30, LINGER_MS = 200 };
@@ -43,8 +43,8 @@ static uint64_t smaller_of(uint64_t a, uint64_t b)
 }
 
 /*
- * What is dirtied in that time, at most: it grows ever more slowly, for more and more of it is
- * dirtied twice. So behind each point it is below the line that leads there, and below the next.
+ * The most memory that is dirtied in that time: it grows ever more slowly, for more and more of it
+ * is dirtied twice. So behind each point it is below the line that leads there, and below the next.
  */
 static uint64_t dirtied_in(const struct forecast_input *input, uint64_t ms)
 {

@@ -92,7 +92,7 @@ struct progress_pause {
 /* At the beginning of each pass but the first: what is left then is all that there is. */
 void migration_progress_pause_pass(struct progress_pause *pause, uint64_t now_ms, uint64_t left,
 				   uint64_t bandwidth);
-/* What it should be; ms if it is right as it is. */
+/* The right limit; ms if it is right as it is. */
 uint64_t migration_progress_pause_next(const struct progress_pause *pause, uint64_t now_ms);
 
 #endif

@@ -212,7 +212,7 @@ bool vm_phase_node_found(struct vm_phase_state *op, uint32_t node)
 
 uint32_t vm_phase_runner(const struct vm_phase_state *op)
 {
-	/* At GO the source is frozen and the destination waits: nobody. */
+	/* At GO the source is frozen and the destination waits: neither runs. */
 	switch (op->phase) {
 	case VM_PHASE_GO:
 	case VM_PHASE_SAVED:

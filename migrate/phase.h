@@ -67,7 +67,7 @@ enum vm_phase {
 
 extern const struct sm_state vm_phases[VM_PHASES];
 
-/* Node numbers are 1..64; 0 is nobody. maybe has bit n-1 for node n. */
+/* Node numbers are 1..64; 0 is none. maybe has bit n-1 for node n. */
 struct vm_phase_state {
 	enum vm_phase phase;
 	uint32_t owner, from, to;
@@ -112,7 +112,7 @@ enum vm_phase_gone vm_phase_node_gone(struct vm_phase_state *op, uint32_t node, 
 /*
  * A node holds the VM that by the record did not. Puts it into maybe. True if it is the source of a
  * live move and was gone: what it has now may have written to the disks, and no copy of the memory
- * may run any more. Then nobody owns the VM; it is OFF, and each of them has to be proven gone.
+ * may run any more. Then no node owns the VM; it is OFF, and each of them has to be proven gone.
  */
 bool vm_phase_node_found(struct vm_phase_state *op, uint32_t node);
 

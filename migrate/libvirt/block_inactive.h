@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Inactive: whether QEMU would end a paused guest, if its memory were taken away once more.
+ * Tells whether QEMU would end a paused guest, if its memory were taken away once more.
  *
  * A live migration lets the block devices be taken into use at the destination only when the guest
- * goes on (libvirt switches on QEMU's late-block-activate, always). One that stays paused there has
- * them inactive, and QEMU below 10 fails an assertion when a migration or a save makes them
+ * goes on (libvirt switches on QEMU's late-block-activate, always). A guest that stays paused there
+ * has them inactive, and QEMU below 10 fails an assertion when a migration or a save makes them
  * inactive a second time: the memory is lost. Only QEMU's "cont" activates them. Restoring from a
- * file does at once. From QEMU 10 on such a guest is moved and saved as any other: whoever asks
- * here also asks which one it runs in.
+ * file does at once. From QEMU 10 on such a guest is moved and saved as any other: the caller also
+ * checks the guest's QEMU version.
  */
 #ifndef MIGRATE_LIBVIRT_BLOCK_INACTIVE_H
 #define MIGRATE_LIBVIRT_BLOCK_INACTIVE_H
@@ -17,10 +17,10 @@
 #include <libvirt/libvirt.h>
 
 /*
- * Told from libvirt's reason for the pause and from the process alone, so it holds whatever was
- * restarted, and whoever resumed the guest. True also when that cannot be told, and of one that has
- * run for some milliseconds only. No such guest: false. Of the source of a failed move it says
- * nothing.
+ * Judged from libvirt's reason for the pause and from the process alone, so it holds after any
+ * restart, and however the guest was resumed. True also when that cannot be told, and for a guest
+ * that has run for some milliseconds only. No such guest: false. It does not cover the source of a
+ * failed move.
  */
 bool inactive_is(virConnectPtr conn, const char *uuid);
 

@@ -18,7 +18,7 @@
 
 enum { KEEPALIVE_INTERVAL_S = 1, KEEPALIVE_COUNT = 3 };
 
-/* libvirt prints errors to stderr unless somebody listens. */
+/* libvirt prints errors to stderr unless a handler is set. */
 static void libvirt_ignore_error(void *context, virErrorPtr error)
 {
 	(void)context;
@@ -142,7 +142,7 @@ void connection_close(struct libvirt_connection *link)
 	link->conn = NULL;
 }
 
-/* Of a hook that refused, libvirt first tells its whole environment. */
+/* When a hook refuses, libvirt's message begins with the hook's whole environment. */
 static const char *skip_to_sentence(const char *message)
 {
 	static const char exit_status[] = "unexpected exit status ";
@@ -152,7 +152,7 @@ static const char *skip_to_sentence(const char *message)
 	return at && at[2] ? at + 2 : message;
 }
 
-/* Of one that refused without a word, its name is all that helps. */
+/* When a hook refuses without a message, only its name helps. */
 static bool name_hook(const char *message, char *ret, size_t size)
 {
 	const char *path = strstr(message, "/libvirt/hooks/");

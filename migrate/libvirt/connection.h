@@ -25,8 +25,8 @@ struct libvirt_connection {
 /* Starts libvirt's event loop in a thread of its own; once, before the first connection. */
 int connection_loop_start(void);
 /*
- * Waits until everybody was told of the events that have come before this call. Not in the loop's
- * own thread, which has to be running. -ETIMEDOUT after so long; or what the system said.
+ * Waits until all callbacks have got the events that have come before this call. Not in the loop's
+ * own thread, which has to be running. -ETIMEDOUT after so long; or the system's error.
  */
 int connection_loop_wait(int timeout_ms);
 
@@ -34,11 +34,11 @@ int connection_loop_wait(int timeout_ms);
 int connection_get(struct libvirt_connection *link, virConnectPtr *ret_conn);
 void connection_close(struct libvirt_connection *link);
 
-/* What libvirt said about the last call of this thread that failed; good until the next call. */
+/* libvirt's message about the last call of this thread that failed; good until the next call. */
 const char *connection_error(void);
 /*
- * Of a message of libvirt's what is worth telling: not the environment of a hook that refused, nor
- * the times in QEMU's sentences, which make each of them look like a new one.
+ * The useful part of a message of libvirt: not the environment of a hook that refused, nor the
+ * times in QEMU's sentences, which make each of them look like a new one.
  */
 void connection_sentence(const char *message, bool of_hook, char *ret, size_t size);
 /* Its code, VIR_ERR_... */

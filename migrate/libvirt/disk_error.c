@@ -57,7 +57,7 @@ static bool names_any_path(const char *said)
 	return strstr(said, "'/") || strstr(said, "\"/") || strstr(said, "[/");
 }
 
-/* QEMU's take more lines than one. */
+/* QEMU's messages take several lines. */
 static void fold_lines(char *text)
 {
 	for (char *c = text; *c; c++)

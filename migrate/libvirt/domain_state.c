@@ -14,7 +14,7 @@
 
 /*
  * A virtual CPU that never ran has used 0.5 ms; one that ran for 50 ms in an idle guest under TCG
- * 12 ms. The limit only decides for a guest that nobody watched arriving.
+ * 12 ms. The limit only decides for a guest whose arrival was not watched.
  */
 enum { NEVER_RAN_NS = 3 * 1000 * 1000 };
 enum { DISKS_NAMED = 8 };
@@ -93,7 +93,7 @@ static bool never_ran(const char *uuid)
 	       vcpus.most_ns < NEVER_RAN_NS;
 }
 
-/* libvirt has one reason for all errors; QEMU knows of each disk whether it lacked room. */
+/* libvirt has one reason for all errors; QEMU knows for each disk whether it lacked room. */
 static void name_disks(virDomainPtr domain, struct domain_state *sight)
 {
 	virDomainDiskError errors[DISKS_NAMED];

@@ -2,8 +2,9 @@
 /*
  * The true state of one guest on this node, from libvirt and the kernel.
  *
- * ABSENT is said only when libvirt answered that it has no such domain running and no process of it
- * exists. The guest is then started elsewhere, so everything that could not be told is UNKNOWN.
+ * ABSENT is reported only when libvirt answered that it has no such domain running and no process
+ * of it exists. The guest is then started elsewhere, so everything that could not be told is
+ * UNKNOWN.
  *
  * A destination in libvirt 9.0 (tried out): while memory still arrives it is paused and
  * virDomainGetJobInfo() fails with "only on the source host"; when complete (VIR_MIGRATE_PAUSED) it
@@ -35,7 +36,7 @@ struct domain_state {
 	char text[300];     /* of UNKNOWN: why; of ioerror, nospace: disks, "vda vdb"; else "" */
 };
 
-/* What the caller knows already; saves calls that may block. */
+/* Facts that the caller has already; they save calls that may block. */
 struct domain_state_hint {
 	int arrived_id; /* libvirt_id that was INCOMING and has not run since; -1: none */
 	bool job;       /* we have a job on it: do not ask QEMU, it may be busy */

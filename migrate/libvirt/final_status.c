@@ -37,14 +37,14 @@ void final_status_mark(struct final_status *mark, const char *name, pid_t pid)
 	mark->log = mem_printf("%s/%s.log", logs, name);
 	mark->record = mem_printf("%s/%s.xml", records, name);
 	mark->pid = pid;
-	/* Where there is none, libvirt makes it with the first line. */
+	/* If there is no log, libvirt creates it with the first line. */
 	if (stat(mark->log, &st) == 0)
 		mark->from = (uint64_t)st.st_size;
 	else if (errno != ENOENT)
 		final_status_forget(mark);
 }
 
-/* What libvirt writes begins with the time, 2026-01-31 10:20:30.123+0000: , QEMU's lines do not. */
+/* libvirt's lines begin with the time, 2026-01-31 10:20:30.123+0000: , QEMU's lines do not. */
 static const char *skip_time(const char *line, size_t len)
 {
 	static const char form[] = "0000-00-00 00:00:00.000+0000: ";
@@ -65,7 +65,7 @@ static bool begins_with(const char *at, const char *end, const char *with)
 
 /*
  * Where libvirtd was killed in the midst of it, the next one says once more that it ended it, for
- * another reason. Where it was started again, what was said before is about an earlier life.
+ * another reason. If the guest was started again, the earlier lines are about an earlier life.
  */
 bool final_status_says_migrated(const char *log, size_t len)
 {

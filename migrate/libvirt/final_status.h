@@ -2,15 +2,15 @@
 /*
  * Reads what libvirt wrote when it ended a guest, or was about to.
  *
- * An event is heard by those who listen at that moment. A libvirtd that is stopped parts with its
- * clients first, and ends what it has begun after that; one that is killed tells nobody what it was
- * at. But before it ends a process it writes into the log why, and "migrated" in one case alone:
- * the destination has said that it has the whole guest, and the one here has stood still since its
- * memory was complete.
+ * An event reaches only the clients that are connected at that moment. A libvirtd that is stopped
+ * parts with its clients first, and ends what it has begun after that; one that is killed reports
+ * nothing. But before it ends a process it writes into the log why, and "migrated" in one case
+ * alone: the destination has said that it has the whole guest, and the one here has stood still
+ * since its memory was complete.
  *
  * Before that it puts on record that this one is to end, "confirm3", so that the next libvirtd does
  * not let it go on either. With a viewer connected by SPICE seconds go by between the two. The next
- * one removes the record, and says of the end what it says of any.
+ * one removes the record, and logs the end like any other.
  */
 #ifndef MIGRATE_LIBVIRT_FINAL_STATUS_H
 #define MIGRATE_LIBVIRT_FINAL_STATUS_H
@@ -36,7 +36,7 @@ void final_status_forget(struct final_status *mark);
  * that cannot be read.
  */
 bool final_status_is_migrated(const struct final_status *mark);
-/* The same, of that piece of a log, and of a record. */
+/* The same, for that piece of a log, and for a record. */
 bool final_status_says_migrated(const char *log, size_t len);
 bool final_status_says_confirmed(const char *record, size_t len, pid_t pid);
 

@@ -22,7 +22,7 @@
 enum {
 	ANSWER_MS = 150, /* for libvirt to say what it thinks */
 	LOOK_MS = 5,	 /* between two looks at the process meanwhile */
-	ENDING_MS = 50,	 /* for one that ends: a large one takes seconds, and who asks may know */
+	ENDING_MS = 50,	 /* for one that ends: a large one takes seconds; the caller may know */
 	FREEZE_MS = 500,
 };
 
@@ -42,8 +42,8 @@ struct question {
 enum answer { ANSWER_NONE = 1, ANSWER_NO, ANSWER_YES, ANSWER_GONE };
 
 /*
- * Does libvirt take it for stopped by the move? One that ends cuts the question off, and may end
- * the move, and the source with it, after that.
+ * Does libvirt take it for stopped by the move? A libvirtd that ends cuts the question off, and may
+ * end the move, and the source with it, after that.
  */
 static enum answer hear_libvirt(const struct question *q)
 {
@@ -140,7 +140,7 @@ static enum answer consult_libvirt(virConnectPtr conn, const struct handover *h,
 
 /* ---------------------------------------------------------------- what the kernel knows */
 
-/* Without its disks, which the move took from it, nothing has let it go on, nor libvirt. */
+/* The move took its disks, and it still lacks them: nothing has resumed it, not even libvirt. */
 static bool has_stood(const struct handover *h, pid_t pid)
 {
 	return pid == h->pid && h->could_write && write_lock_is_held(pid) == 0;
@@ -213,7 +213,7 @@ static void handover_leave_source(int pidfd, struct outcome *ret, const char *wh
 	outcome_set(ret, OUTCOME_RAN_ON, "the source was left as it is: %s", why);
 }
 
-/* heard: libvirt takes it for stopped by the move. */
+/* heard: libvirt takes the source for stopped by the move. */
 static void end_source(int pidfd, pid_t pid, const struct handover *h, bool heard,
 		       struct outcome *ret)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Handover: the end of the source once the destination owns the guest.
+ * Ends the source once the destination owns the guest.
  *
  * The destination holds the complete memory, paused, and its ownership is committed; it may run as
  * soon as the source cannot. Waiting for libvirt to end the source costs 200 ms; a SIGKILL costs 5.
@@ -23,9 +23,9 @@
 struct handover {
 	const char *uuid;
 	pid_t pid;             /* of its process when the move began */
-	bool suspended;        /* libvirt told that the move stopped its virtual CPUs */
+	bool suspended;        /* libvirt reported that the move stopped its vCPUs */
 	bool paused_before;    /* they were stopped before the move began */
-	uint64_t suspended_ms; /* clock_ms() when that was told */
+	uint64_t suspended_ms; /* clock_ms() of that report */
 	struct qemu_process_vcpus vcpus; /* what they had run by then */
 	bool could_write;      /* it had its disks when the move began (write_lock.h) */
 	uint64_t asked_ms;     /* the same when we were first asked to hand it over */

@@ -23,7 +23,7 @@ enum {
 struct changing {
 	virDomainPtr domain;
 	const Wire__DomChange *change;
-	const atomic_bool *given_up; /* nobody waits for it any more */
+	const atomic_bool *given_up; /* the caller waits no more */
 	struct outcome *outcome;
 };
 
@@ -63,7 +63,7 @@ static enum there look_for(const struct changing *changing, struct buf *ret_xml)
 		       : NOT_THERE;
 }
 
-/* The one that was to be added, by an ask before; or another one under the same name. */
+/* Is it the device that an earlier request added, or another one under the same name? */
 static bool is_the_one(const struct changing *changing, const char *there)
 {
 	const Wire__DomChange *change = changing->change;
@@ -101,7 +101,7 @@ static void hotplug_attach(const struct changing *changing)
 		hotplug_fail(changing, "it cannot be added while it runs");
 }
 
-/* False: it will not go. One that was asked to go before is on its way. */
+/* False: the device will not go. One that was asked to go before is on its way. */
 static bool ask_to_go(const struct changing *changing, const char *xml)
 {
 	if (virDomainDetachDeviceFlags(changing->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0 ||
@@ -113,7 +113,7 @@ static bool ask_to_go(const struct changing *changing, const char *xml)
 	return false;
 }
 
-/* One that was just booting did not hear it: it is asked again. */
+/* A guest that was booting has missed the request, so it is repeated. */
 static void remove_device(const struct changing *changing)
 {
 	uint64_t until_ms = clock_ms() + STILL_MS, again_ms = 0;
@@ -151,7 +151,7 @@ static bool set_vcpus(const struct changing *changing)
 	return false;
 }
 
-/* What it may have grows by one module. */
+/* The guest's maximum memory grows by one module. */
 static bool add_module(const struct changing *changing)
 {
 	uint64_t max_mib = virDomainGetMaxMemory(changing->domain) / KIB;
@@ -181,7 +181,7 @@ static bool has_memory(const struct changing *changing, uint64_t *ret_mib)
 	return true;
 }
 
-/* True: it has it. False: it has stood still on the way, or libvirt does not tell. */
+/* True: the guest has that size. False: it stalled on the way, or libvirt does not report it. */
 static bool wait_for_balloon(const struct changing *changing, uint64_t *ret_mib)
 {
 	uint64_t before_mib = 0, moved_ms = clock_ms();

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Plug: the hardware of a guest changes while it runs.
+ * Changes the hardware of a running guest.
  *
- * What is there is compared with what is wanted, so the same may be asked for any number of times,
- * also after whoever asked before has died. Taking something away needs the guest: it gives memory
- * to its balloon, and lets a device go, when it likes. It is waited for as long as it gets on with
- * that.
+ * The present hardware is compared with the wanted one, so the same may be asked for any number of
+ * times, also after the previous caller has died. Taking something away needs the guest: it gives
+ * memory to its balloon, and lets a device go, when it likes. It is waited for as long as it gets
+ * on with that.
  */
 #ifndef MIGRATE_LIBVIRT_HOTPLUG_H
 #define MIGRATE_LIBVIRT_HOTPLUG_H

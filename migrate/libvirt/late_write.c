@@ -73,7 +73,7 @@ size_t late_write_count(const char *lines, const char *inode)
 	return n;
 }
 
-/* Calls with what each open file of the process says of itself. */
+/* Calls with the fdinfo of each open file of the process. */
 static void each_file(pid_t pid, void (*see)(void *context, const char *text), void *context)
 {
 	char path[PATH_SIZE], text[FDINFO_SIZE];
@@ -116,7 +116,7 @@ void late_write_note(const char *uuid, pid_t pid)
 
 	snprintf(note.uuid, sizeof(note.uuid), "%s", uuid);
 	each_file(pid, add_inodes, &note);
-	/* One that is ending shows no files any more: what was noted before holds. */
+	/* A process that is ending shows no files any more: the earlier note holds. */
 	if (!note.n)
 		return;
 	pthread_mutex_lock(&lock);
@@ -147,7 +147,7 @@ static void count_guest(void *context, const char *uuid, pid_t pid)
 	each_file(pid, count_file, context);
 }
 
-/* Guests that share a disk lock it, too: of locks that they have there is one fewer to explain. */
+/* Guests that share a disk lock it, too: each lock that they hold is one fewer to explain. */
 static bool is_written(const char *locks, const char *inode)
 {
 	struct count held = { .inode = inode };
@@ -173,7 +173,7 @@ static char *read_locks(void)
 	return locks;
 }
 
-/* What has ended is forgotten: whoever locks the image from then on is another one. */
+/* A finished write is forgotten: a later lock on the image belongs to another process. */
 bool late_write_is_left(const char *uuid)
 {
 	_cleanup_(freep) char *locks = NULL;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Late write: does a QEMU process that is gone still write?
+ * Does a QEMU process that is gone still write?
  *
  * A process waits for its writes before it goes, but not for those that it has handed to io_uring:
  * while a path hangs it is gone, and what it wrote lands on the disk once that is back. By then the
@@ -25,7 +25,7 @@ void late_write_note(const char *uuid, pid_t pid);
  */
 bool late_write_is_left(const char *uuid);
 
-/* What is said then. */
+/* The text that reports such a write. */
 extern const char late_write_text[];
 
 /* Waits until none is; -ETIMEDOUT. */

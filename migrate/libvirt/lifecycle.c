@@ -30,7 +30,7 @@ static int domain_look_up(virConnectPtr conn, const char *uuid, virDomainPtr *re
 	return r;
 }
 
-/* What the call said, as an outcome. */
+/* Turns the result of the call into an outcome. */
 static void outcome_from_call(int r, struct outcome *outcome)
 {
 	if (r == 0)
@@ -159,7 +159,7 @@ static int domain_destroy(virConnectPtr conn, const char *uuid, struct outcome *
 	return -EIO;
 }
 
-/* The kernel's way. 0: no process is left. */
+/* Kills the process without libvirt. 0: no process is left. */
 static int end_process(const char *uuid, uint64_t timeout_ms, const char *why, struct outcome *ret)
 {
 	int r = qemu_process_kill(uuid, timeout_ms);

@@ -91,7 +91,7 @@ static enum local_disk_place place_of_nvme(const char *directory)
 	return place;
 }
 
-/* What a hypervisor or a cloud shows as a disk of the machine, it may show to others as well. */
+/* A hypervisor or a cloud may show the same disk to other machines as well. */
 static bool is_emulated(const char *directory)
 {
 	static const char *const models[] = { "QEMU", "VBOX", "VMware Virtual",
@@ -102,7 +102,7 @@ static bool is_emulated(const char *directory)
 	return has_any(model, models, ARRAY_SIZE(models));
 }
 
-/* By the way that leads to it. */
+/* Judges by the path that leads to the disk. */
 static enum local_disk_place place_of_disk(const char *root, const char *directory)
 {
 	static const char *const network[] = { "/session", "/rport-", "/block/drbd", "/block/nbd",
@@ -135,7 +135,7 @@ struct question {
 
 static bool any_disk(const struct question *question, const char *device, unsigned depth);
 
-/* Is it so of a disk that this one is made of? ret_any: it is made of some. */
+/* Does it hold for a disk that this one is made of? ret_any: it is made of some. */
 static bool any_part(const struct question *question, const char *directory, unsigned depth,
 		     bool *ret_any)
 {
@@ -238,7 +238,7 @@ static enum local_disk_place device_place(dev_t device)
 
 /* ---------------------------------------------------------------- files */
 
-/* That one machine alone can have mounted, to write there. */
+/* File systems that only one machine can mount for writing. */
 static const struct for_one {
 	unsigned long magic;
 	const char *name;
@@ -264,8 +264,8 @@ static const struct for_one *find_for_one(const char *path)
 }
 
 /*
- * A file system on a LUN may be mounted by the node that takes over: what is there then is the
- * same. Not so the one that the node runs from.
+ * A file system on a LUN may be mounted by the node that takes over: it finds the same data. The
+ * file system that the node runs from is the exception.
  */
 static bool is_own_file(const char *path, const struct stat *st)
 {

@@ -5,9 +5,9 @@
  * Two nodes may each have a file /var/lib/libvirt/images/web1.raw, or a volume /dev/vg0/web1, and a
  * guest that comes from the one finds foreign data on the other. A name tells nothing of that; the
  * file system and the device below it do: ext4 is mounted by one node at a time, and a disk in the
- * node's own case is written by no other. Whatever is not known to be so counts as shared: NFS, a
- * LUN, a file system of FUSE, a disk of which nobody can say where it is. Whether /dev/sdb is the
- * same LUN on two nodes only both can tell (stable_name.h).
+ * node's own case is written by no other. Anything not known to be local counts as shared: NFS, a
+ * LUN, a file system of FUSE, a disk of unknown location. Whether /dev/sdb is the same LUN on two
+ * nodes only both can tell (stable_name.h).
  */
 #ifndef MIGRATE_LIBVIRT_LOCAL_DISK_H
 #define MIGRATE_LIBVIRT_LOCAL_DISK_H
@@ -20,15 +20,15 @@
 #include "wire/schema.pb-c.h"
 
 /*
- * shared: paths that somebody vouches for, as volumes of the cluster. What lies there is nobody's
- * own, if links do not lead elsewhere. False also for what is not there. May block as long as a
- * mount does.
+ * shared: paths that are declared shared, such as volumes of the cluster. A file there is not
+ * local, unless links lead elsewhere. False also for a missing file. May block as long as a mount
+ * does.
  */
 bool local_disk_is(const char *path, const char *const *shared, size_t n);
 
 /*
- * What to do about it, for who reads that it is so: "put it on a volume …". ext4 or ZFS on a disk
- * of which nobody can say where it is may be one that is mounted on one node after the other.
+ * Advice for the user about a local disk: "put it on a volume …". ext4 or ZFS on a disk of unknown
+ * location may be one that is mounted on one node after the other.
  */
 enum { OWN_ADVICE_SIZE = 500 };
 void local_disk_advise(const char *path, char *ret, size_t size);

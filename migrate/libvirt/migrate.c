@@ -30,7 +30,7 @@
 enum {
 	PUT_AWAY_MS = 1500,
 	POLL_MS = 50,
-	TELL_MS = 250, /* between two words about progress */
+	TELL_MS = 250, /* between two progress reports */
 	LAST_WORD_MS = 1000, /* the abort comes this long before the deadline */
 	START_MS = 120000,   /* for the destination's QEMU, as vm.start_timeout_s */
 	MAX_PARAMS = 8,
@@ -56,7 +56,7 @@ struct watcher {
 	bool ended;
 
 	enum abort_reason aborted;
-	uint64_t aborted_ms; /* when the job was last told */
+	uint64_t aborted_ms; /* when the abort was last sent */
 	uint64_t moved_ms;   /* when the figures last changed */
 	uint64_t processed, remaining;
 
@@ -103,11 +103,11 @@ static bool skips_page_cache(const Wire__Disk *disk)
 	return strcmp(disk->cache, "none") == 0 || strcmp(disk->cache, "directsync") == 0;
 }
 
-/* The one thing against a live move that is none against a quick one, which ends the process. */
+/* The only obstacle to a live move that does not hinder a quick one, which ends the process. */
 static const char cached[] =
 	"does not have cache='none', so that what the other node reads may be stale";
 
-/* What stands against moving this disk, which is at path here; NULL: nothing. */
+/* The obstacle to moving this disk, which is at path here; NULL: none. */
 static const char *judge_disk(const Wire__Disk *disk, const char *path, const char *const *paths,
 			      size_t n)
 {
@@ -249,7 +249,7 @@ static unsigned long full_speed(const struct migration *move)
 	return move->bandwidth_mib_s ? move->bandwidth_mib_s : any_mib_s;
 }
 
-/* Where libvirt refuses, QEMU goes on with the one that it has. */
+/* If libvirt refuses, QEMU keeps its present downtime limit. */
 static void set_pause(struct watcher *w, virDomainPtr domain, uint64_t pause_ms)
 {
 	virDomainMigrateSetMaxDowntime(domain, pause_ms, 0);
@@ -329,8 +329,8 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 }
 
 /*
- * How it gets on says nothing yet, and its time has not begun. A speed that is set before libvirt
- * hands its own to QEMU, with which the copy begins, would be forgotten for that.
+ * The progress of a held move means nothing yet, and its time has not begun. A speed that is set
+ * before libvirt hands its own to QEMU, with which the copy begins, would be forgotten for that.
  */
 static void migration_hold(struct watcher *w, virDomainPtr domain, virTypedParameterPtr params,
 			   int n, uint64_t now_ms)
@@ -398,8 +398,8 @@ static enum abort_reason must_abort(const struct watcher *w, uint64_t now_ms)
 /*
  * The call that is watched ends with its own connection. Ours may be lost while that lives on, and
  * is opened anew; but only when the other one has outlived it, for to open one to a libvirtd that
- * hangs has no end, and we are waited for. To share the other one is no way: when libvirtd hangs,
- * libvirt 9.0 ends but one of two calls on a connection.
+ * hangs has no end, and we are waited for. Sharing the other one does not work: when libvirtd
+ * hangs, libvirt 9.0 ends but one of two calls on a connection.
  */
 static bool reaches_libvirt(struct watcher *w, virConnectPtr *ret_conn)
 {
@@ -427,7 +427,7 @@ static void watch_once(struct watcher *w)
 	look_at_job(w, domain);
 	now_ms = clock_ms();
 	w->aborted = must_abort(w, now_ms);
-	/* Told too early, before the job began, it has no effect: tell again. */
+	/* An abort before the job began has no effect: send it again. */
 	if (w->aborted != ABORT_NONE && now_ms > w->aborted_ms + 500) {
 		virDomainAbortJob(domain);
 		w->aborted_ms = now_ms;
@@ -566,7 +566,10 @@ static int unsafe_refusal_overrule(virDomainPtr domain, const struct migration *
 
 const char *migrate_tls_advice(bool tls, const char *error)
 {
-	/* What the monitor and the stream say; libvirt's own TLS (connect_uri) says neither. */
+	/*
+	 * Words in errors of the monitor and the stream; libvirt's own TLS (connect_uri) has
+	 * neither.
+	 */
 	static const char *const signs[] = { "'object-add'", "TLS channel" };
 
 	for (size_t i = 0; tls && i < ARRAY_SIZE(signs); i++) {
@@ -583,7 +586,7 @@ const char *migrate_tls_advice(bool tls, const char *error)
 	return "";
 }
 
-/* Here its disks are open: what cannot be opened is so where it was to go. */
+/* The guest's disks are open here, so a disk that cannot be opened is at the destination. */
 static void say_failed(virDomainPtr domain, const struct migration *move, const char *error,
 		       struct outcome *ret)
 {
@@ -623,7 +626,7 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 		      struct outcome *ret)
 {
 	bool active = virDomainIsActive(domain) == 1;
-	/* Who wishes it may also have aborted the job, faster than the watcher. */
+	/* The thread that cancels may have aborted the job itself, before the watcher. */
 	bool cancelled = w->aborted == ABORT_CANCEL || atomic_load(w->move->cancel);
 	pid_t pid;
 	bool process = qemu_process_find(w->move->uuid, &pid) != -ESRCH;

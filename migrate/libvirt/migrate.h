@@ -36,7 +36,7 @@ struct migration {
 	const char *connect_uri; /* the other node's libvirtd */
 	const char *data_uri;    /* where memory goes */
 	const char *target;      /* address there to listen on; "": what it is set to */
-	const char *host;        /* whom its certificate is for; "": the one in data_uri */
+	const char *host;        /* the name in its certificate; "": that in data_uri */
 	bool tls;
 	uint32_t bandwidth_mib_s; /* 0: no limit */
 	uint32_t max_downtime_ms; /* 0: QEMU's */
@@ -75,7 +75,7 @@ void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret);
 int migrate_judge_own(virConnectPtr conn, const char *live_xml, const char *const *shared_paths,
 		      size_t n, char *ret_why, size_t why_size);
 
-/* The first that libvirt has of it on record, by name, for free(); NULL: there is none. */
+/* The name of the guest's first snapshot on libvirt's record, for free(); NULL: there is none. */
 char *migrate_snapshot(virDomainPtr domain);
 /*
  * Whether libvirt would move it live: not while it has snapshots of it on record, which are on this
@@ -85,8 +85,8 @@ char *migrate_snapshot(virDomainPtr domain);
 int migrate_judge_snapshots(virDomainPtr domain, char *ret_why, size_t why_size);
 
 /*
- * Whether libvirt's refusal to move without shared storage may be overruled: of each disk that the
- * guest writes, the files must lie on one of the paths declared shared, and be opened past the page
+ * Whether libvirt's refusal to move without shared storage may be overruled: the files of each disk
+ * that the guest writes must lie on one of the paths declared shared, and be opened past the page
  * cache. -EPERM with a sentence that names the disk, and what to do if it is the cache; name is the
  * guest's. conn tells where disks of libvirt's pools are, and may be NULL.
  */
@@ -94,8 +94,8 @@ int migrate_judge_unsafe(virConnectPtr conn, const char *name, const char *live_
 			 const char *const *shared_paths, size_t n, char *ret_why, size_t why_size);
 
 /*
- * What to put before libvirt's error when a move failed: "" or what it was that wants
- * certificates, and which, because libvirt names at most one file and never says whose. Static.
+ * A prefix for libvirt's error after a failed move: "", or which part wants which certificates,
+ * because libvirt names at most one file and never says whose. Static.
  */
 const char *migrate_tls_advice(bool tls, const char *error);
 

@@ -140,7 +140,7 @@ static bool thread_matches(const char *pid, const char *uuid, char *text)
 	struct dirent *entry;
 	_cleanup_(closedirp) DIR *tasks = NULL;
 
-	/* Whatever its state: it has given up its memory before it is a zombie. */
+	/* In any state: a process gives up its memory before it is a zombie. */
 	snprintf(path, sizeof(path), "/proc/%.12s/stat", pid);
 	if (!read_stat(path, &stat) || stat.threads < 2)
 		return false;
@@ -257,10 +257,10 @@ int qemu_process_wait(int pidfd, uint64_t timeout_ms)
 }
 
 /*
- * All that it has, and none has its memory any more, so that it is not found (qemu_process_find()).
- * One that was killed gets no new ones (copy_process() of kernel/fork.c). But the list of them
- * breaks off, or leaves some out, where one goes while it is read (next_tid() of fs/proc/base.c):
- * so they are counted. What cannot be read has not ended, for all that is known.
+ * Whether all its threads are ending and have given up their memory, so that it is not found
+ * (qemu_process_find()). A killed process gets no new ones (copy_process() of kernel/fork.c). But
+ * the list of them breaks off, or leaves some out, where one goes while it is read (next_tid() of
+ * fs/proc/base.c): so they are counted. A thread that cannot be read counts as not ended.
  */
 static bool threads_ended(pid_t pid)
 {
@@ -336,8 +336,8 @@ struct vcpu {
 };
 
 /*
- * One thread's books; false if it is no virtual CPU. KVM has a stopped one read out its registers
- * and counters, as often as somebody asks for them: only time within the guest proves anything.
+ * One thread's statistics; false if it is no virtual CPU. KVM has a stopped one read out its
+ * registers and counters, on every request: only time within the guest proves anything.
  */
 static bool read_vcpu(pid_t pid, const char *task, struct vcpu *ret)
 {

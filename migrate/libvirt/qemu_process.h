@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Process: the QEMU process of a guest, as the kernel knows it.
+ * The QEMU process of a guest, as the kernel knows it.
  *
  * libvirt may be hung, restarted or mistaken; what can write a disk is a process, and the kernel
  * tells the truth about those. A guest's process is one whose command line has "-uuid UUID" and
@@ -26,7 +26,7 @@ bool qemu_process_cmdline_waits(const char *cmdline, size_t len);
 int qemu_process_find(const char *uuid, pid_t *ret_pid);
 
 /*
- * Tells of every guest's process, in one pass; uuid as its command line has it. One that is ending
+ * Reports every guest's process, in one pass; uuid as its command line has it. One that is ending
  * may be left out. False: /proc could not be read to its end.
  */
 bool qemu_process_each(void (*tell)(void *context, const char *uuid, pid_t pid), void *context);
@@ -56,8 +56,9 @@ int qemu_process_kill(const char *uuid, uint64_t timeout_ms);
 bool qemu_process_is_arrival(pid_t pid);
 
 /*
- * What its virtual CPUs have run since they exist, from the scheduler's books: in total, and the
- * one that ran most. -ESRCH: no process or no such threads; anything else: could not be told.
+ * The time that its virtual CPUs have run since they exist, from the scheduler's statistics: in
+ * total, and the one that ran most. -ESRCH: no process or no such threads; anything else: could not
+ * be told.
  */
 struct qemu_process_vcpus {
 	uint64_t total_ns, most_ns;
@@ -70,12 +71,12 @@ struct qemu_process_vcpus {
 };
 int qemu_process_vcpus_read(pid_t pid, struct qemu_process_vcpus *ret);
 
-/* The threads that they are. How many there are, max at most; or -errno. */
+/* The threads of its virtual CPUs. Returns how many there are, max at most; or -errno. */
 int qemu_process_vcpu_threads(pid_t pid, pid_t *ret, size_t max);
 
 /*
- * What each that stands still may use: KVM has the thread itself read out its registers. Seen under
- * TCG: nothing at all, over 1.5 s; a guest that ran for 20 ms used more than 10.
+ * The time that each stopped virtual CPU may use: KVM has the thread itself read out its registers.
+ * Seen under TCG: nothing at all, over 1.5 s; a guest that ran for 20 ms used more than 10.
  */
 enum { PROCESS_VCPU_SLACK_NS = 500 * 1000 };
 /* Have they stood still between two such readings, but for that slack? */

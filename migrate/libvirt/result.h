@@ -17,7 +17,7 @@ enum outcome_code {
 	OUTCOME_ABSENT, /* the guest is gone and nothing is left of it */
 	OUTCOME_TIMEOUT,
 	OUTCOME_REFUSED,   /* it was not even tried */
-	OUTCOME_CANCELLED, /* given up because somebody asked for that; as it was before */
+	OUTCOME_CANCELLED, /* given up on request; it is as it was before */
 	OUTCOME_RAN_ON,    /* the source ran again, or may have: nothing was ended */
 	OUTCOME_HOPELESS,  /* not within the limits that were given; it is as it was before */
 	OUTCOME_UNFIT,     /* this node cannot run it as it is defined; it is as it was before */

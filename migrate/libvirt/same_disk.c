@@ -19,7 +19,7 @@ enum { SIGNS_MAX = 64, DEPTH_MAX = 8, LINE_SIZE = 200 };
 struct same {
 	struct sign {
 		char *text;
-		bool is_below;		/* of what it is made of, or a part of */
+		bool is_below;		/* of a device below it, or of its whole disk */
 	} signs[SIGNS_MAX];
 	size_t n;
 };
@@ -98,7 +98,7 @@ static void identity_add_file(struct same *same, const struct stat *st, bool is_
 		     is_below);
 }
 
-/* Of a loop device. */
+/* Adds the backing file of a loop device. */
 static void add_backing(struct same *same, const char *directory)
 {
 	_cleanup_(freep) char *file = line_of(directory, "loop/backing_file");
@@ -182,7 +182,7 @@ void same_disk_free(struct same *same)
 	free(same);
 }
 
-/* What both are made of, or parts of, may be divided between them. */
+/* A device that lies below both may be divided between them. */
 bool same_disk_is(const struct same *a, const struct same *b)
 {
 	for (size_t i = 0; i < a->n; i++)

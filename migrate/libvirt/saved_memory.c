@@ -167,7 +167,7 @@ static void judge_saved(const char *path, const char *error, struct outcome *ret
 			    state == IMAGE_NONE ? "missing" : "incomplete", error);
 }
 
-/* What a user can do something about comes first. */
+/* Causes that a user can mend come first. */
 static void judge_failed(const char *path, const char *error, uint64_t free_before, bool cancelled,
 			 struct outcome *ret)
 {
@@ -195,16 +195,16 @@ static uint64_t free_bytes(const char *path)
 	return statvfs(dir, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
 }
 
-/* Of which life of the guest it is, if it was we who paused it. */
+/* The life of the guest in which we paused it, if we did. */
 struct halt {
 	bool ours;
 	unsigned id;
 };
 
 /*
- * By an order of its own. libvirtd that dies when the image is complete, and before it has ended
- * the guest, lets it go on when it is back if it was stopped for being saved, and the image would
- * be older than its disks; what was stopped before stays so.
+ * Pauses the guest by a separate call. A libvirtd that dies when the image is complete, and before
+ * it has ended the guest, lets it go on when it is back if it was stopped for being saved, and the
+ * image would be older than its disks; a guest that was paused before stays so.
  */
 static int pause_first(virDomainPtr domain, struct halt *ret)
 {
@@ -235,7 +235,7 @@ static int memory_save(virDomainPtr domain, const char *path)
 	return r;
 }
 
-/* The guest is gone. What a save that failed left behind is of no use, and may be large. */
+/* The guest is gone. The file of a failed save is of no use, and may be large. */
 static void remove_partial(const char *path)
 {
 	enum saved_memory_state state;
@@ -257,8 +257,8 @@ static int await_end(virConnectPtr conn, const char *uuid)
 
 /*
  * Complete or not, the image must be gone for good before the guest runs on, and its disks with it.
- * If it cannot go on, whoever wants it to run sees that. A save may come back very late: what is
- * here by then may be another life, and another one's to let run.
+ * If it cannot go on, the code that wants it running sees that. A save may come back very late: the
+ * guest here may be another life by then, which is not ours to resume.
  */
 static void go_on(virConnectPtr conn, const char *uuid, const char *path,
 		  const struct halt *halt)
@@ -278,7 +278,7 @@ static bool was_begun(const char *path)
 	return lstat(path, &st) == 0;
 }
 
-/* Of the guest, which is here. If it came to nothing, QEMU may not survive another one. */
+/* The guest is still here. If a save was begun and failed, QEMU may not survive another one. */
 static void judge_begun(virConnectPtr conn, virDomainPtr domain, const char *uuid,
 			const char *path, struct outcome *ret)
 {
@@ -321,7 +321,7 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 		}
 		if (!atomic_load(cancel))
 			r = pause_first(domain, &halt);
-		/* libvirt may have hung meanwhile, and somebody given up. */
+		/* libvirt may have hung meanwhile, and the caller given up. */
 		if (r == 0 && !atomic_load(cancel)) {
 			r = memory_save(domain, path);
 			saved = r == 0;
@@ -357,7 +357,7 @@ static int memory_restore(virConnectPtr conn, const char *path)
 	return r;
 }
 
-/* What libvirt said, and if that is about a disk, which. */
+/* Reports libvirt's error, and the disk if it is about one. */
 static void say_not_restored(virConnectPtr conn, const char *path, struct outcome *ret)
 {
 	_cleanup_(freep) char *said = mem_strdup(connection_error());
@@ -377,7 +377,7 @@ static void end_remains(virConnectPtr conn, const char *uuid)
 	qemu_process_kill(uuid, 5000);
 }
 
-/* From here on nobody may take the image for fresh, whatever happens to us. */
+/* From here on the image must never count as fresh, even if this process dies. */
 static void image_consume(const char *path, const char *consumed, struct outcome *ret)
 {
 	int r = 0;
@@ -414,8 +414,8 @@ static int choose_image(const char *path, const char *consumed, const char **ret
 }
 
 /*
- * It was restored here before. What has run is newer than any image, and must not be ended for one;
- * what has not, and is no restored one, is a copy that some move left behind.
+ * The guest was restored here before. A guest that has run is newer than any image, and must not be
+ * ended for one. A guest that has neither run nor been restored is a copy that a move left behind.
  */
 static bool was_restored(virConnectPtr conn, const char *uuid)
 {

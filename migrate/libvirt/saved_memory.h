@@ -44,7 +44,7 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 void saved_memory_drop(const char *path, struct outcome *ret);
 
 enum saved_memory_state { IMAGE_NONE, IMAGE_PARTIAL, IMAGE_COMPLETE };
-/* What the file's first bytes say; -errno: cannot be told. */
+/* Judges the file by its first bytes; -errno: cannot be told. */
 int saved_memory_look(const char *path, enum saved_memory_state *ret);
 
 /* Whether a path is of the form VOLUME/.clusterd/state/NAME, without "." or "..". */

@@ -33,7 +33,7 @@ static bool source_watch_vcpus(pid_t pid, const struct qemu_process_vcpus *since
 			return source_stood_to_end(meter, seen_ms);
 		if (r < 0 || !qemu_process_vcpus_stood(since, &now))
 			return false;
-		/* One that is about to run has not used any time yet. */
+		/* A virtual CPU that is about to run has not used any time yet. */
 		if (!now.awake)
 			seen_ms = now_ms;
 		clock_sleep(1);

@@ -17,10 +17,10 @@
 /*
  * Looks every millisecond, for two seconds at most: libvirtd, cut off from the destination, lets
  * the guest go on after that. True: it is gone or ending, and stood still to then, by the count of
- * the kernel (vcpu_time.h) or because it was seen to at most STANDSTILL_UNSEEN_MS before. What an
- * idle one did in 0.5 ms of processor time is not known (qemu_process_vcpus_stood()), so who asks
- * has to listen to libvirt as well. False: it ran, or it cannot be told, or is still there, or
- * goes_on() says that it is over.
+ * the kernel (vcpu_time.h) or because it was seen to at most STANDSTILL_UNSEEN_MS before. The work
+ * of an idle guest within 0.5 ms of processor time goes unseen (qemu_process_vcpus_stood()), so the
+ * caller has to watch libvirt's events as well. False: it ran, or it cannot be told, or is still
+ * there, or goes_on() says that it is over.
  */
 enum { STANDSTILL_UNSEEN_MS = 5 };
 bool source_stopped_to_end(pid_t pid, const struct qemu_process_vcpus *since,

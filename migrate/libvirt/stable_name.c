@@ -37,7 +37,7 @@ static bool leads_to(const char *directory, const char *name, const char *device
 	return real && strcmp(real, device) == 0;
 }
 
-/* Of two that are as good, the same one each time. */
+/* Between two equally good names the choice is always the same. */
 static bool is_better(const char *name, const char *than)
 {
 	size_t a = name_rank(name), b = than ? name_rank(than) : name_rank(".");

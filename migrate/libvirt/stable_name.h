@@ -6,9 +6,9 @@
 #include <stdbool.h>
 
 /*
- * What udev calls a disk with a passing name (domain/volume_path.h): "/dev/disk/by-id/wwn-0x6001",
- * for free(). NULL: the name lasts, there is no such device, or it has no other name. root: "" or a
- * directory with its files.
+ * udev's stable name for a disk with a passing name (domain/volume_path.h):
+ * "/dev/disk/by-id/wwn-0x6001", for free(). NULL: the name lasts, there is no such device, or it
+ * has no other name. root: "" or a directory with its files.
  */
 char *stable_name_name(const char *root, const char *path);
 

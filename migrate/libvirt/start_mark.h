@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Mark: by which right a guest that runs here was started, as libvirt keeps it.
+ * Reads the mark of a running guest: the right by which it was started, as libvirt keeps it.
  *
  * It is asked for alone, not with the whole definition: for that libvirt 11.0 to 11.4 waits for
  * QEMU, which does not answer while a guest arrives, for half a minute.

@@ -67,7 +67,7 @@ char *storage_pool_path(virConnectPtr conn, const char *name, bool *ret_unknown)
 	char *path = volume ? virStorageVolGetPath(volume) : NULL;
 	int error = conn && in && !path ? connection_error_code() : VIR_ERR_OK;
 
-	/* Of a pool that is not active libvirt starts no guest, either. */
+	/* libvirt starts no guest from an inactive pool, either. */
 	*ret_unknown = error == VIR_ERR_NO_STORAGE_POOL || error == VIR_ERR_NO_STORAGE_VOL ||
 		       error == VIR_ERR_OPERATION_INVALID;
 	if (volume)

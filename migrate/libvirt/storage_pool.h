@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Storage pool: disks by the names that libvirt has for them, "POOL/VOLUME". */
+/* Finds disks by the names that libvirt has for them, "POOL/VOLUME". */
 #ifndef MIGRATE_LIBVIRT_STORAGE_POOL_H
 #define MIGRATE_LIBVIRT_STORAGE_POOL_H
 

@@ -3,7 +3,7 @@
  * Measures the processor time that a guest's virtual CPUs use from now on.
  *
  * The data of /proc about a thread go with it. A counter of the kernel's (perf_event_open(2)) can
- * be read after its end as well, so that nobody has to look in time.
+ * be read after its end as well, so that no reading has to come in time.
  */
 #ifndef MIGRATE_LIBVIRT_VCPU_TIME_H
 #define MIGRATE_LIBVIRT_VCPU_TIME_H

@@ -25,7 +25,7 @@ bool write_lock_is_line(const char *line)
 	       first <= WRITE_BYTE && last >= WRITE_BYTE;
 }
 
-/* What was closed meanwhile has no lock; all else that cannot be read may have one. */
+/* A file that was closed meanwhile has no lock; any other unreadable one may have one. */
 static int has_lock(const char *path)
 {
 	_cleanup_(fclosep) FILE *info = fopen(path, "re");

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Write lock: whether QEMU may write to the disks of a guest, told by the kernel alone.
+ * Tells whether QEMU may write to the disks of a guest, by the kernel alone.
  *
  * QEMU locks a byte of each image for what it may do with it, and gives the one for writing up when
- * a migration has taken all of the guest's memory away. Whatever lets the guest go on after that
- * ("cont") takes it again first, and a pause keeps it. So who had it before a move, and has it no
+ * a migration has taken all of the guest's memory away. Resuming the guest after that ("cont")
+ * takes it again first, and a pause keeps it. So a QEMU that had it before a move, and has it no
  * more, has not run since its memory was complete at the destination.
  *
  * Source: raw_apply_lock_bytes() of block/file-posix.c and migration_completion(), QEMU 7.2.
