@@ -94,7 +94,7 @@ static void clean_resource(xmlNode *domain)
 		dom_drop(resource);
 }
 
-/* Aliases that begin with ua- were chosen by somebody, all others number what is there. */
+/* Aliases that begin with ua- were chosen by a user; all others only number the devices. */
 static void clean_alias(xmlNode *device)
 {
 	xmlNode *next;

@@ -19,7 +19,7 @@ const char *cpu_defined(const xmlNode *domain)
 
 	if (!mode || strcmp(mode, "custom") == 0)
 		return dom_text(dom_child(cpu, "model"));
-	/* Tools write the mode without being asked; nobody names features without a reason. */
+	/* Tools write the mode without being asked; features are named only on purpose. */
 	return dom_child(cpu, "feature") ? mode : "";
 }
 

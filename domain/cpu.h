@@ -3,9 +3,9 @@
 #define DOMAIN_CPU_H
 
 /*
- * The processor in a definition. What a guest is started with may be another one than its
- * definition names; then that one stands in our mark, so that the definition can be read back from
- * the running domain as it was. For use inside of domain/ only.
+ * The processor in a definition. A guest may be started with another processor than its definition
+ * names; then the defined one stands in our mark, so that the definition can be read back from the
+ * running domain as it was. For use inside of domain/ only.
  *
  *	<clusterd:vm id="12" generation="3" cpu="given">
  *	  <cpu mode="host-passthrough"/>
@@ -17,8 +17,8 @@
 #include "wire/schema.pb-c.h"
 
 /*
- * What the definition says of it, if it is meant: its model, or the mode if it names features for
- * that; "" if it leaves all to others. As dom_text().
+ * The processor that the definition chooses: its model, or the mode if it names features for that;
+ * "" if it leaves all to others. As dom_text().
  */
 const char *cpu_defined(const xmlNode *domain);
 

@@ -32,7 +32,7 @@ struct domain {
 	struct buf canonical;
 };
 
-/* What the checks below share. Each returns 0, or -EINVAL with a sentence in why. */
+/* The shared state of the checks below. Each returns 0, or -EINVAL with a sentence in why. */
 struct reading {
 	xmlNode *root;
 	const struct domain_rules *rules;
@@ -224,7 +224,7 @@ static int check_pages(struct reading *reading)
 	return 0;
 }
 
-/* What goes past libvirt cannot be seen, so neither can what it needs. */
+/* Arguments that bypass libvirt cannot be checked, nor can their needs. */
 static int check_foreign(struct reading *reading)
 {
 	for (const xmlNode *at = dom_element(reading->root); at; at = dom_element_next(at)) {
@@ -372,7 +372,7 @@ static int add_macs(struct reading *reading)
 
 /* ---------------------------------------------------------------- the whole */
 
-/* What can be done about it, by the words of hardware_read.c. */
+/* The remedy, by the words of hardware_read.c. */
 static const char *mend_local(const char *state)
 {
 	if (strncmp(state, "NVRAM", 5) == 0)

@@ -3,8 +3,8 @@
 #define DOMAIN_DEFINITION_H
 
 /*
- * A domain is a libvirt definition that has been read and found fit for the cluster. What
- * is refused is refused with a sentence for the administrator: what, why, what to do.
+ * A domain is a libvirt definition that has been read and found fit for the cluster. A refusal
+ * comes with a sentence for the administrator: what, why, what to do.
  *
  * Nothing outside of the text is ever looked at: no network, no entities, no DTD.
  */

@@ -32,7 +32,7 @@ static bool is_on_volume(const xmlNode *disk, const struct domain_rules *rules)
 	return path && domain_path_on_volume(path, rules->volumes, rules->volumes_n, NULL);
 }
 
-/* "default" is a choice, too: who writes it wants what libvirt has for that. */
+/* "default" is a choice, too: it asks for libvirt's default. */
 static void set_absent(xmlNode *driver, const char *name, const char *value)
 {
 	if (!dom_attr(driver, name))

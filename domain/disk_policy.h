@@ -3,10 +3,9 @@
 #define DOMAIN_DISK_POLICY_H
 
 /*
- * Policy: what a definition says of the files of a guest that lie on volumes: how its disks deal
- * with the page cache and with errors, and where its firmware keeps its variables. What is not
- * written down is put as it has to be; what somebody chose is never changed. For use inside of
- * domain/ only.
+ * The policy for the files of a guest that lie on volumes: how its disks deal with the page cache
+ * and with errors, and where its firmware keeps its variables. Missing values are filled in; a
+ * user's choice is never changed. For use inside of domain/ only.
  */
 
 #include <libxml/tree.h>
@@ -24,7 +23,7 @@
 int disk_policy_disks(const xmlNode *domain, const struct domain_rules *rules, struct buf *why);
 
 /*
- * What QEMU writes by io_uring may land after its process is gone, when the guest already runs
+ * QEMU's writes by io_uring may land after its process is gone, when the guest already runs
  * elsewhere; so it writes by Linux' own asynchronous I/O or, where that does not go with the cache
  * mode, by threads.
  */

@@ -358,7 +358,7 @@ void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *dis
 	part = dom_add_first(device, "driver");
 	dom_set_attr(part, "name", "qemu");
 	dom_set_attr(part, "type", disk->format);
-	/* What goes through the page cache of a node cannot be moved live. */
+	/* A disk that uses a node's page cache cannot be moved live. */
 	dom_set_attr(part, "cache", "none");
 	/* Such writes would wait for room to be found, and what is set aside is not given back. */
 	if (disk->room == HARDWARE_ROOM_FULL)

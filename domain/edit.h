@@ -80,8 +80,8 @@ void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic);
 
 /*
  * A q35 machine has a port for each device, and libvirt makes no more than a definition needs: then
- * none can be added while it runs. This gives it spare ones, unless somebody has put its devices
- * into places already.
+ * none can be added while it runs. This gives it spare ones, unless its devices have addresses
+ * already.
  */
 void domain_edit_spare_ports(struct hardware *hardware);
 

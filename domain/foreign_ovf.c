@@ -280,7 +280,7 @@ static bool is_item(const xmlNode *node)
 	       element_is(node, "EthernetPortItem");
 }
 
-/* The size that it has if nobody chooses another one; "" if there is but one. */
+/* The default size; "" if there is only one. */
 static const char *configuration_of(const xmlNode *root)
 {
 	const xmlNode *found = element_with_attr(root, "Configuration", "default", "true");

@@ -55,7 +55,7 @@ void foreign_vm_free(struct foreign_vm *described);
 bool foreign_vm_is_vmx(const char *text);
 bool foreign_vm_is_proxmox(const char *text);
 
-/* For those who read one: a disk, or a network card, is added; -E2BIG with a sentence. */
+/* For the readers of formats: adds a disk, or a network card; -E2BIG with a sentence. */
 int foreign_vm_add_disk(struct foreign_vm *described, const char *label, const char *file,
 			const char *bus, struct buf *why);
 int foreign_vm_add_nic(struct foreign_vm *described, const char *mac, const char *network,
@@ -66,7 +66,7 @@ void foreign_vm_say(struct foreign_vm *described, const char *format, ...)
 void foreign_vm_set_uuid(struct foreign_vm *described, const char *text);
 /* Its memory lies in a file there, and its disks lack what that holds: -EINVAL with a sentence. */
 int foreign_vm_is_suspended(struct buf *why);
-/* That what its UEFI firmware has stored does not come along. */
+/* Notes that the variables of its UEFI firmware do not come along. */
 void foreign_vm_tell_variables(struct foreign_vm *described);
 
 #endif

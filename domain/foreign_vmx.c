@@ -62,7 +62,7 @@ static int vmx_read_disk(const struct key_value *lines, const char *name, struct
 	const char *present = key_value_get(lines, "%s.present", name);
 	_cleanup_(freep) char *file = vmx_unescape(key_value_get(lines, "%s.fileName", name));
 
-	/* VMware always says it; who writes such a file by hand may not. */
+	/* VMware always writes it; a file written by hand may lack it. */
 	if ((*present && !key_value_is_on(present)) ||
 	    (!*present && !text_has_suffix(file, ".vmdk")))
 		return 0;

@@ -274,7 +274,7 @@ const char *hardware_read_nvram(const xmlNode *domain)
 	return or_else(dom_of(nvram, "source", "file"), dom_text(nvram));
 }
 
-/* What is no path names a file of QEMU's own. */
+/* A value that is no path names a file of QEMU's own. */
 static void hardware_read_firmware(const xmlNode *domain, Wire__Essence *essence)
 {
 	const xmlNode *os = dom_child(domain, "os");
@@ -334,7 +334,7 @@ const char *hardware_read_machine_family(const char *machine, char out[COLLECT_F
 	return out;
 }
 
-/* What the digest leaves out is said in hardware.h. */
+/* hardware.h lists what the digest leaves out. */
 static uint64_t essence_digest(const Wire__Essence *essence)
 {
 	_cleanup_(wire_freep) Wire__Essence *copy = wire_dup(&essence->base);

@@ -27,7 +27,7 @@ int hardware_read_vcpus(const xmlNode *domain, uint32_t *ret);
  */
 int hardware_read_page_mib(const xmlNode *domain, uint32_t *ret);
 
-/* What a disk holds, appended to out: a path, "iscsi:NAME", "POOL/VOLUME"; nothing if empty. */
+/* Appends a disk's source to out: a path, "iscsi:NAME", "POOL/VOLUME"; nothing if empty. */
 void hardware_read_disk_source(const xmlNode *source, const char *type, struct buf *out);
 
 /*

@@ -12,12 +12,12 @@
 
 #include "base/buf.h"
 
-/* What ties it, as a few words; false if nothing does. */
+/* Names in a few words what ties it; false if nothing does. */
 bool host_devices_to_host(const xmlNode *device, struct buf *what);
 
 /*
- * What such a device is called on each node that has one: "pci 0000:81:00.0", "usb 1234:5678" or
- * "mdev UUID"; false: nothing that would mean the same elsewhere.
+ * The name of such a device on each node that has one: "pci 0000:81:00.0", "usb 1234:5678" or "mdev
+ * UUID"; false: nothing that would mean the same elsewhere.
  */
 bool host_devices_name(const xmlNode *device, struct buf *name);
 

@@ -64,7 +64,7 @@ const char *host_specific_machine(const char *machine)
 
 /*
  * libvirt from 9.1 on writes it into every q35 machine, which has it anyhow, and older ones do not
- * know it. What it does is the default.
+ * know it. Its action is the default.
  */
 static void leave_watchdog(struct leaving *leaving)
 {
@@ -88,7 +88,7 @@ static void leave_watchdog(struct leaving *leaving)
 	}
 }
 
-/* libvirt brings these to every host; others are somebody's own. */
+/* libvirt brings these to every host; others are a user's own. */
 static bool is_common_filter(const char *name)
 {
 	static const char *const starts[] = { "allow-", "no-", "clean-traffic",
@@ -274,7 +274,7 @@ static void tell_encryption(struct leaving *leaving)
 			     "whose processor does that");
 }
 
-/* It needs them wherever it runs, and nobody but its owner has them. */
+/* It needs them wherever it runs, and only its owner has them. */
 static void tell_secrets(struct leaving *leaving)
 {
 	for (const xmlNode *disk = dom_child(leaving->devices, "disk"); disk;

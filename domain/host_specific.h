@@ -16,7 +16,7 @@
 /* Takes it out, or makes it general; a line in said for each. */
 void host_specific_leave(xmlNode *domain, const struct import_target *home, struct buf *said);
 
-/* What each QEMU calls that machine type, in its own version: pc, q35; NULL: it is another one. */
+/* The alias of that machine type in every QEMU version: pc, q35; NULL: it is another one. */
 const char *host_specific_machine(const char *machine);
 
 #endif

@@ -20,7 +20,7 @@ static xmlNode *disk_source_by_target(const xmlNode *domain, const char *target)
 	return NULL;
 }
 
-/* What a disk's source or the domain says of files' owners, and not of SELinux or AppArmor. */
+/* The label of a disk's source or of the domain for file ownership, not for SELinux or AppArmor. */
 static xmlNode *label_of(const xmlNode *element)
 {
 	for (xmlNode *label = dom_child(element, LABEL); label; label = dom_next(label, LABEL))

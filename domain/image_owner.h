@@ -20,11 +20,11 @@
 #include <stddef.h>
 
 /*
- * Whether the definition says itself who owns that disk's image, or those of all disks: libvirt
- * sees to it. What libvirt chose and wrote down is no such word.
+ * Whether the definition itself names the owner of that disk's image, or those of all disks:
+ * libvirt sees to it. An owner that libvirt chose and wrote down does not count.
  */
 bool image_owner_is_named(const xmlNode *domain, const char *target);
-/* Disks by target; where the definition says itself who owns one, that holds. */
+/* Disks by target; where the definition itself names an owner, that holds. */
 void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets, size_t n);
 /* Undoes that; nothing if the mark tells of nothing. */
 void image_owner_take_back(xmlNode *domain, const xmlNode *mark);

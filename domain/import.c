@@ -22,7 +22,7 @@ struct foreign {
 	xmlNode *root, *devices;
 };
 
-/* What the steps of domain_import_untie() share. */
+/* The shared state of the steps of domain_import_untie(). */
 struct untying {
 	xmlNode *root, *devices;
 	const struct import_target *home;
@@ -124,7 +124,7 @@ const char *domain_import_uuid(const struct foreign *foreign)
 	return dom_text(dom_child(foreign->root, "uuid"));
 }
 
-/* What the firmware is told to say of the machine has it once more, and must say the same. */
+/* The firmware's description of the machine repeats the uuid, and must agree with it. */
 static void drop_told_uuid(xmlNode *root)
 {
 	for (xmlNode *info = dom_child(root, "sysinfo"); info; info = dom_next(info, "sysinfo")) {
@@ -519,7 +519,7 @@ static bool is_removable(const xmlNode *disk)
 	return dom_attr_is(disk, "device", "cdrom") || dom_attr_is(disk, "device", "floppy");
 }
 
-/* What it is on that host: a path, or POOL/VOLUME; "" for nothing, or a disk on the network. */
+/* Its source on that host: a path, or POOL/VOLUME; "" for nothing, or a disk on the network. */
 static const char *local_source(const xmlNode *disk)
 {
 	static const char *const names[] = { "file", "dev", "dir", "volume" };

@@ -4,9 +4,8 @@
 
 /*
  * A foreign definition is what libvirt wrote of a domain on a host that is no node of the cluster.
- * What ties it to that host is taken out of it or put so that it holds on every node; each such
- * change is told, none is made without a word. Whether the cluster would take the rest is for
- * domain_read() to say.
+ * Its ties to that host are removed, or changed so that it holds on every node; each such change is
+ * reported. Whether the cluster would take the rest is for domain_read() to say.
  */
 
 #include <stdbool.h>

@@ -11,8 +11,8 @@
 
 /*
  * In a definition that is started, a reboot is one. virt-install writes on_reboot='destroy' while
- * it installs a guest, and oVirt always: there somebody else starts it again. Seen from here, such
- * a reboot is no other end than that of a guest which shut itself down. 'preserve' and
+ * it installs a guest, and oVirt always: there another program starts it again. Seen from here,
+ * such a reboot is no other end than that of a guest which shut itself down. 'preserve' and
  * 'rename-restart', which QEMU's driver does not take, become what comes closest. The rest is left
  * as it is: see lifecycle_hears() for on_poweroff='restart'.
  */

@@ -41,7 +41,7 @@ static int read_mark(const xmlNode *mark, struct domain_mark *ret)
 	return 0;
 }
 
-/* *ret_found NULL: there is none. Two marks are as good as none: nobody knows which one holds. */
+/* ret_found NULL: there is none. Two marks are as good as none: it is unknown which one holds. */
 static int find_mark(const xmlNode *domain, xmlNode **ret_found)
 {
 	xmlNode *found = NULL;

@@ -53,12 +53,15 @@ int domain_mark_read(const char *element, struct domain_mark *ret);
 int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generation,
 		     const char *name, const Wire__CpuGiven *cpu, struct buf *out);
 
-/* Whether such a definition says itself who owns the image of that disk (domain/image_owner.h). */
+/*
+ * Whether such a definition itself names the owner of the image of that disk
+ * (domain/image_owner.h).
+ */
 bool domain_names_owner(const char *xml, size_t size, const char *target);
 
 /*
- * Appends such a definition with a word to libvirt that it leaves alone who owns the images of
- * these disks (domain/image_owner.h). -ENOENT: it has no mark; else as above.
+ * Appends such a definition with an order to libvirt to keep the owner of the images of these disks
+ * (domain/image_owner.h). -ENOENT: it has no mark; else as above.
  */
 int domain_keep_owner(const char *xml, size_t size, const char *const *targets, size_t n,
 		      struct buf *out);

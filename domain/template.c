@@ -75,7 +75,7 @@ static void put_machine(const struct vm_template *fresh, struct buf *out)
 				    "    </firmware>\n");
 		xml_put_escaped(out, "    <nvram>", fresh->nvram, "</nvram>\n");
 	}
-	/* By kind, for whoever puts disks in later. */
+	/* By kind, for disks that are added later. */
 	if (fresh->disks_n == 0)
 		buf_append_str(out, "    <boot dev='hd'/>\n"
 				    "    <boot dev='cdrom'/>\n"
@@ -126,7 +126,7 @@ static void put_cdrom(const struct vm_template *fresh, struct buf *out)
 			    "    </disk>\n");
 }
 
-/* What a guest that knows virtio can make use of: its agent, and good random numbers. */
+/* Devices for a guest that knows virtio: its agent, and good random numbers. */
 static void put_helpers(const struct vm_template *fresh, struct buf *out)
 {
 	if (fresh->virtio)

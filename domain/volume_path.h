@@ -3,8 +3,8 @@
 #define DOMAIN_VOLUME_PATH_H
 
 /*
- * A path is judged by its text alone: whether it lies on one of the cluster's volumes.
- * What symbolic links make of it on a node is not known here.
+ * A path is judged by its text alone: whether it lies on one of the cluster's volumes. The target
+ * of its symbolic links on a node is not known here.
  */
 
 #include <stdbool.h>

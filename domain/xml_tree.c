@@ -162,7 +162,7 @@ void dom_tidy(xmlNode *element)
 		else if (node->type == XML_ELEMENT_NODE)
 			dom_tidy(node);
 	}
-	/* What a comment had parted is one text again, or its second half would be lost. */
+	/* Text that a comment had split is one text again, or its second half would be lost. */
 	for (xmlNode *node = element->children; node && node->next;) {
 		if (node->type == XML_TEXT_NODE && node->next->type == XML_TEXT_NODE)
 			xml_need_memory(xmlTextMerge(node, node->next));
@@ -186,7 +186,7 @@ int dom_read_any(const char *xml, size_t size, size_t max, xmlDoc **ret, struct 
 	doc = xml_parse(xml, size, why);
 	if (!doc)
 		return -EBADMSG;
-	/* What is well-formed has one. */
+	/* A well-formed document has a root. */
 	dom_tidy(xmlDocGetRootElement(doc));
 	*ret = doc;
 	return 0;

@@ -23,7 +23,7 @@
  * -EBADMSG with a sentence in why.
  */
 int dom_read(const char *xml, size_t size, size_t max, xmlDoc **ret, struct buf *why);
-/* The same of any other root, for who understands it. */
+/* The same for any other root, which the caller interprets. */
 int dom_read_any(const char *xml, size_t size, size_t max, xmlDoc **ret, struct buf *why);
 void dom_free(xmlDoc *doc);
 static inline void dom_freep(xmlDoc **doc)
