@@ -141,7 +141,7 @@ static bool has_their_network(const struct join_request *applicant,
 		has_two ? " --link " : "", has_two ? applicant->links[1] : "");
 }
 
-/* ---- who there is ---- */
+/* ---- the nodes ---- */
 
 static bool node_has_address(const struct admit_node *node, const char *address)
 {

@@ -47,7 +47,7 @@ enum admission {
 	ADMIT_AGAIN, /* it is on record already, as it would be now: *ret_id */
 };
 
-/* ret_why: of ADMIT_NO, a sentence for whoever sits at that machine. */
+/* ret_why: with ADMIT_NO, a sentence for the administrator of that machine. */
 enum admission admit(const struct join_request *applicant, const struct admit_cluster *cluster,
 		     uint32_t *ret_id, char *ret_why, size_t size);
 

@@ -3,9 +3,9 @@
 #define VALIDATE_CHECK_H
 
 /*
- * A check is one question about a cluster: which finding answers it, who judges that, why it
- * matters, and what to do. All of them are in the table of checks.c; their judges compare the nodes
- * and know nothing else.
+ * A check is one question about a cluster: which finding answers it, which function judges that,
+ * why it matters, and what to do. All of them are in the table of checks.c; their judges compare
+ * the nodes and know nothing else.
  */
 
 #include <stdbool.h>
@@ -16,7 +16,7 @@
 #include "validate/finding.h"
 
 enum check_result {
-	CHECK_NONE,		/* nobody has told what it takes, or there is nothing to judge */
+	CHECK_NONE,		/* no node reported it, or there is nothing to judge */
 	CHECK_PASS,
 	CHECK_WARN,		/* the cluster works, and less well than it could */
 	CHECK_FAIL,		/* something of what it promises does not hold */
@@ -40,7 +40,7 @@ void cluster_facts_free(struct cluster_facts *site);
 
 struct check_verdict {
 	enum check_result result;	/* the worst */
-	uint64_t nodes[CHECK_FAIL + 1];	/* by result, whom a warning or failure is about: bit i */
+	uint64_t nodes[CHECK_FAIL + 1];	/* by result, the nodes that it is about: bit i */
 	struct buf detail;		/* what was found, for people */
 };
 void check_verdict_free(struct check_verdict *verdict);

@@ -15,7 +15,7 @@ enum way {
 	VALUE,		/* any other one; but "yes" is always good */
 	AMOUNT,		/* the kernel keeps a little more or less of it for itself at each boot */
 	NAMES,		/* one that has come or gone */
-	NAMES_KEPT,	/* one that is gone: new ones come with each version, and hurt nobody */
+	NAMES_KEPT,	/* one that is gone: new ones come with each version, and do no harm */
 };
 
 static const struct trait {
@@ -133,7 +133,7 @@ static bool is_less(const char *a, const char *b)
 	return strtoull(a, NULL, 10) < strtoull(b, NULL, 10);
 }
 
-/* What all differences of one thing begin with. */
+/* The common beginning of all differences of one thing. */
 static void drift_begin_text(struct buf *words, const struct trait *trait,
 			     const struct finding *finding)
 {

@@ -3,9 +3,9 @@
 #define VALIDATE_DRIFT_H
 
 /*
- * Drift is what is otherwise on a node than when it was validated: a version, a setting, hardware.
- * Which findings count stands in the table of drift.c: those that stay as they are until somebody
- * changes something. What is not known now, or was not known then, is no difference.
+ * Drift is a change on a node since it was validated: a version, a setting, hardware. Which
+ * findings count stands in the table of drift.c: those that stay as they are until an administrator
+ * changes something. A value that is unknown now, or was then, is no difference.
  */
 
 #include <stdbool.h>

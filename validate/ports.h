@@ -26,11 +26,11 @@ struct port {
 	const char *protocol;		/* "TCP" */
 	uint16_t first, last;		/* unless it is set otherwise */
 	const char *use;
-	const char *when;		/* it has to be open, and who looks whether it is */
+	const char *when;		/* when it has to be open, and what checks it */
 };
 extern const struct port ports[PORTS_N];
 
-/* Adds all of them, for who sets up a firewall: "UDP 5405-5406 for Corosync, TCP …". */
+/* Adds all of them, for setting up a firewall: "UDP 5405-5406 for Corosync, TCP …". */
 void ports_say(struct buf *out);
 
 /*

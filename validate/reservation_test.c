@@ -93,7 +93,7 @@ static bool is_as_wanted(const struct turn *turn, unsigned i,
 	return false;
 }
 
-/* Whether it was carried out, nobody knows, or whether it will be. */
+/* It is unknown whether the step was carried out, or still will be. */
 static bool is_open(enum reservation_result result)
 {
 	return result == EXERCISE_SILENT || result == EXERCISE_UNKNOWN;
@@ -170,7 +170,7 @@ static void add_why(struct reservation_script_end *end, const char *name, const 
 	snprintf(end->why + used, sizeof(end->why) - used, "; %s%s", name, text);
 }
 
-/* lost: who has made a write of which nothing is known. */
+/* lost: the nodes with a write whose result is unknown. */
 static void keep_out(const struct reservation_script *exercise, unsigned lost,
 		     struct reservation_script_end *end)
 {
@@ -213,7 +213,7 @@ void reservation_script_run(const struct reservation_script *exercise,
 	}
 	/*
 	 * Each takes its own key away, and then one of them all that is left. The first is also for
-	 * a LUN of which somebody makes a volume meanwhile: it has to wait for that.
+	 * a LUN that is made a volume meanwhile: it has to wait for that.
 	 */
 	exercise->act(exercise->context, "leave", BOTH, ignored);
 	if (ret->result != EXERCISE_UNFIT)

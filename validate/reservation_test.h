@@ -30,7 +30,7 @@ enum reservation_result reservation_script_result_named(const char *word);
 
 struct reservation_answer {
 	enum reservation_result result;
-	bool no_abort;		/* who was cut off was so without PREEMPT AND ABORT */
+	bool no_abort;		/* a node was cut off without PREEMPT AND ABORT */
 	char why[EXERCISE_WHY_SIZE];
 };
 

@@ -225,7 +225,7 @@ static uint64_t owners_of(const struct group *groups, size_t n, const char *of)
 	return owners;
 }
 
-/* What most have is taken to be meant; of equal ones, and of a single one, none is. */
+/* The majority's value counts as intended; with a tie, or a single node, none does. */
 static uint64_t odd_ones(const struct group *groups, size_t n, const char *of)
 {
 	uint64_t owners = owners_of(groups, n, of), all = 0, most = 0;
@@ -477,7 +477,7 @@ void judge_proofs(const struct check *check, const struct cluster_facts *site,
 
 /* ---------------------------------------------------------------- ways between nodes */
 
-/* What is measured, and so against what. */
+/* The quantity that is measured, which decides its limits. */
 enum measure {
 	MEASURE_NUMBER,
 	MEASURE_TURN,			/* a token has that before it on its way round all nodes */
@@ -507,7 +507,7 @@ static enum check_result finding_rate(const struct check *check, const struct cl
 	return number * turns * check->warn >= token_ms * 1000 ? CHECK_WARN : CHECK_PASS;
 }
 
-/* One end of ways, of one link: who is at the others. Both ends measure there and back. */
+/* One end of ways, of one link: the nodes at the other ends. Both ends measure there and back. */
 struct end {
 	uint64_t peers, bad;
 	uint64_t worst;
@@ -672,7 +672,9 @@ void judge_mtu(const struct check *check, const struct cluster_facts *site,
 
 /* ---------------------------------------------------------------- names and ports of others */
 
-/* "n3: TCP 16514, …": who is reached by nobody keeps all out; else it is who does not reach. */
+/*
+ * "n3: TCP 16514, …": a node that no other reaches is blamed; else the node that cannot reach it.
+ */
 void judge_ports(const struct check *check, const struct cluster_facts *site,
 		 struct check_verdict *verdict)
 {

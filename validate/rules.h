@@ -28,8 +28,8 @@ rules_fn judge_speed;
 /* Milliseconds of wall clocks, all read at one moment: none is off by `warn` from most of them. */
 rules_fn judge_clock;
 /*
- * The date when somebody has seen it work last; else what was wrong then. Dates are told, and who
- * has none.
+ * The date when it was last seen to work; else what was wrong then. Reports the dates, and the
+ * nodes without one.
  */
 rules_fn judge_tried;
 /* Processors that run guests: missing on all nodes is slow, on some a fault. */
@@ -46,7 +46,7 @@ rules_fn judge_proofs;
 rules_fn judge_loss, judge_latency, judge_gap;
 /* The largest packets that pass, "link 0 to n2": the same on all ways of a link. */
 rules_fn judge_mtu;
-/* "n2: TCP 16514, …": "yes" is good; to blame is who keeps out all, or who does not get out. */
+/* "n2: TCP 16514, …": "yes" is good; blames a node that keeps all out, or cannot get out. */
 rules_fn judge_ports;
 /* "yes" is good, and so are "not found" and "no answer in time" if no node finds that name. */
 rules_fn judge_names;

@@ -26,7 +26,7 @@ int certificate_make_ca(const char *cluster, const struct buf *key, struct buf *
 /* One that signs itself, for a key that is thrown away soon. */
 int certificate_make_own(const struct buf *key, struct buf *ret, struct buf *why);
 
-/* A request for a certificate, which proves that who asks has the key. */
+/* A request for a certificate, which proves that the requester has the key. */
 int certificate_ask(const char *name, const struct buf *key, struct buf *ret, struct buf *why);
 
 /* Returns the pin of the key in a request, if its signature is good. */

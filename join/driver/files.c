@@ -65,7 +65,7 @@ static int file_fill(int fd, const uint8_t *data, size_t len, mode_t mode, uid_t
 
 int files_write(const char *path, const void *data, size_t len, mode_t mode, uid_t owner)
 {
-	/* A name that nobody else gives his files: what has it is of a run that was cut off. */
+	/* No other program uses such a name: a file that has it is from an interrupted run. */
 	_cleanup_(freep) char *part = mem_printf("%s.clusterctl-new", path);
 	_cleanup_(closep) int fd = -1;
 	int error = make_folders(path);

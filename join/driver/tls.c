@@ -62,7 +62,7 @@ static int wait_socket(const struct tls *tls, uint64_t end_ms)
 	return n < 0 && errno != EINTR ? -errno : 0;
 }
 
-/* What an answer of GnuTLS means: 0 is "once more". */
+/* Interprets a result of GnuTLS: 0 is "once more". */
 static int go_on(const struct tls *tls, ssize_t answer, uint64_t end_ms)
 {
 	if (answer == GNUTLS_E_AGAIN || answer == GNUTLS_E_INTERRUPTED)
@@ -136,7 +136,7 @@ int tls_answer(int fd, const struct buf *certificate, const struct buf *key, uin
 	return error;
 }
 
-/* ---- whom we talk to ---- */
+/* ---- the peer ---- */
 
 static int pin_of(const gnutls_datum_t *certificate, gnutls_x509_crt_fmt_t format,
 		  uint8_t ret[CERTIFICATE_PIN_SIZE])
@@ -161,7 +161,7 @@ int tls_pin(const struct buf *certificate, uint8_t ret[CERTIFICATE_PIN_SIZE])
 	return pin_of(&datum, GNUTLS_X509_FMT_PEM, ret);
 }
 
-/* That it has the key of its certificate the handshake has proven; which one, the pin says. */
+/* The handshake has proven that the peer has its certificate's key; the pin says which key. */
 static bool is_pinned(const struct tls *tls, const uint8_t *pin, size_t pin_len)
 {
 	uint8_t theirs[CERTIFICATE_PIN_SIZE];

@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "validate/probe/files.h"
 
-/* What it says of itself by the kernel's interface of ethtool; "" if that is nothing. */
+/* Its firmware version by the kernel's interface of ethtool; "" if that is nothing. */
 static void read_firmware(int fd, const char *card, struct ethtool_drvinfo *info)
 {
 	struct ifreq request = { 0 };

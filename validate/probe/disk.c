@@ -17,7 +17,7 @@
 
 enum { WRITES = 9, WRITE_SIZE = 4096 };
 
-/* Freed by nobody: a thread that hangs may still want it, and the process ends soon. */
+/* Never freed: a thread that hangs may still want it, and the process ends soon. */
 struct disk {
 	char *dir;
 	struct findings findings;
@@ -39,7 +39,7 @@ static int write_times_compare(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-/* The one in the middle: a single slow one is nobody's fault. */
+/* The median: a single slow write is no fault. */
 static void find_write(const char *dir, struct findings *findings)
 {
 	static const char data[WRITE_SIZE];

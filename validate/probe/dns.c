@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "process/clock.h"
 
-/* For all together. A name service that nobody reaches takes 10 s by itself: resolv.conf(5). */
+/* For all together. An unreachable name service takes 10 s by itself: resolv.conf(5). */
 enum { NAMES_MS = 2000 };
 
 struct inquiry {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Two machines with one address. For IPv4 the network is asked who has ours, in a way that changes
- * nobody's mind about it (RFC 5227, 2.1.1); for IPv6 the kernel did that when it got the address.
+ * Two machines with one address. For IPv4 the network is probed for ours, in a way that changes no
+ * ARP cache (RFC 5227, 2.1.1); for IPv6 the kernel did that when it got the address.
  */
 #include "validate/probe/probe.h"
 

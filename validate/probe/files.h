@@ -10,7 +10,7 @@
 
 /* All of a file, without the line end behind it; NULL if it cannot be read. For free(). */
 char *file_text(const char *root, const char *path);
-/* What stands behind "key:" or "key =" in the first such line, without blanks around it. */
+/* The text behind "key:" or "key =" in the first such line, without blanks around it. */
 char *file_field(const char *text, const char *key);
 /* The last part of where a link leads; NULL if it is none. */
 char *file_link(const char *root, const char *path);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What becomes of packets on each way to each other node: small ones are sent there at one pace,
- * and the kernels send them back (ICMP). Corosync only tells an average since it runs.
+ * Measures packets on each way to each other node: small ones are sent there at one pace, and the
+ * kernels send them back (ICMP). Corosync only reports an average since it runs.
  */
 #include "validate/probe/probe.h"
 
@@ -68,8 +68,8 @@ static uint64_t clock_ns(clockid_t clock)
 /* ---------------------------------------------------------------- where to */
 
 /*
- * In corosync.conf there may be the name of a host. What Corosync took it for stands with the
- * members: "r(0) ip(10.0.0.1) r(1) ip(10.1.0.1) ".
+ * In corosync.conf there may be the name of a host. The address that Corosync resolved stands with
+ * the members: "r(0) ip(10.0.0.1) r(1) ip(10.1.0.1) ".
  */
 static void find_address(cmap_handle_t config, const char *text, struct way *way)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which ports of the other nodes are reached: what a firewall drops is seen by who knocks. */
+/* Finds which ports of the other nodes are reached: only the sender sees what a firewall drops. */
 #include "validate/probe/probe.h"
 
 #include <stdlib.h>
@@ -61,7 +61,7 @@ static void add_all(const char *root, const struct probe_peer *peer, struct call
 	}
 }
 
-/* Between guests that move nobody listens for them, so that a refusal has come through. */
+/* Nothing listens there between migrations, so a refusal shows that the port is reachable. */
 static const char *port_result_text(const struct tcp_syn *knock, const char *use)
 {
 	if (knock->answer == KNOCK_SILENT)

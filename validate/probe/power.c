@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * By what others may switch this machine: its own BMC, as it can be asked from within, and the name
- * that a host of virtual machines has for it. So it is seen whose power a fence device cuts, and
- * nobody has to be switched off for that.
+ * Finds how others can switch this machine's power: its own BMC, as it can be asked from within,
+ * and the name that a host of virtual machines has for it. This shows which node a fence device
+ * controls, without switching one off.
  */
 #include "validate/probe/probe.h"
 
@@ -55,7 +55,7 @@ static bool ask_channel(const char *channel, struct findings *findings)
 	return true;
 }
 
-/* By whom they are used, makers decide: these are seen. */
+/* Vendors use different channels; these have been seen. */
 static void find_bmc(struct findings *findings)
 {
 	static const char *const channels[] = { "1", "2", "3", "8" };

@@ -4,8 +4,8 @@
 
 /*
  * Probes find out what this node is and how it is set up: findings for the judges of
- * validate/checks.c. They change nothing but a file of their own, which is gone afterwards. What
- * could not be found out is left out. They may block, so they run in a process with a deadline
+ * validate/checks.c. They change nothing but a file of their own, which is gone afterwards. Unknown
+ * facts are left out. They may block, so they run in a process with a deadline
  * (agents/probe/main.c).
  */
 
@@ -32,8 +32,8 @@ bool probe_bmc_address(const char *answer, struct findings *findings);
 /* Where guests are led to by them. */
 void probe_bridges(const struct probe_place *place, struct findings *findings);
 /*
- * Free room, and how long a write takes. A disk that hangs is told as one that takes PROBE_DISK_MS,
- * and keeps nobody waiting for longer; its thread stays.
+ * Free room, and how long a write takes. A disk that hangs is reported as one that takes
+ * PROBE_DISK_MS, and delays the probe no longer; its thread stays.
  */
 enum { PROBE_DISK_MS = 3000 };
 void probe_disk(const struct probe_place *place, struct findings *findings);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How the system is set up, and who else is at work on it. */
+/* How the system is set up, and which other services work on it. */
 #include "validate/probe/probe.h"
 
 #include <errno.h>
@@ -26,7 +26,7 @@ enum {
 	GUEST_FIRMWARE_MAX = 20
 };
 
-/* The kernel knows whether somebody disciplines its clock, whoever that is. */
+/* The kernel knows whether any service disciplines its clock. */
 static void find_time_service(struct findings *findings)
 {
 	struct timex timex = { 0 };
@@ -177,9 +177,9 @@ static char *first_word(const char *value)
 }
 
 /*
- * What somebody has set, if it is not what is so anyway. For the user and the group that is up to
- * who has built libvirt: the line that is commented out in the file as it comes names it. Without
- * that line it is Debian's.
+ * The value that is set, if it differs from the default. For the user and the group the default
+ * depends on libvirt's build: the line that is commented out in the file as it comes names it.
+ * Without that line it is Debian's.
  */
 static char *what_is_set(const char *text, const char *key)
 {
@@ -248,7 +248,7 @@ static void find_guest_firmware(const char *root, struct findings *findings)
 		buf_printf(&set, "%s%s", i ? " " : "", names[i]);
 		free(names[i]);
 	}
-	/* That there is none, libvirt says, which knows other places, too. */
+	/* libvirt, which knows other places too, reports when there is none. */
 	if (n)
 		findings_add(findings, "guest-firmware", "", "%s", buf_str(&set));
 }

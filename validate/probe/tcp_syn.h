@@ -14,8 +14,8 @@
 
 enum tcp_syn_answer {
 	KNOCK_UNKNOWN,			/* it could not be tried */
-	KNOCK_SILENT,			/* again and again: somebody drops it on the way */
-	KNOCK_REFUSED,			/* nobody listens there, or a firewall says so */
+	KNOCK_SILENT,			/* again and again: it is dropped on the way */
+	KNOCK_REFUSED,			/* nothing listens there, or a firewall says so */
 	KNOCK_OPEN,
 };
 

@@ -35,7 +35,7 @@ enum {
 
 static const char greeting[] = "clusterd measures";
 
-/* What has arrived by the end, as who received it tells it: big-endian. */
+/* The receiver's count of what has arrived by the end: big-endian. */
 struct count {
 	uint64_t bytes, ms;
 };
@@ -62,7 +62,7 @@ static void set_port(union address *address, uint16_t port)
 		address->v6.sin6_port = htons(port);
 }
 
-/* ---------------------------------------------------------------- who is sent to */
+/* ---------------------------------------------------------------- the receiver */
 
 static int listen_at(int family, uint16_t port)
 {
@@ -122,7 +122,7 @@ static void *receiver_thread(void *context)
 	return NULL;
 }
 
-/* ---------------------------------------------------------------- who sends */
+/* ---------------------------------------------------------------- the sender */
 
 static bool is_greeted(int fd)
 {
@@ -132,7 +132,7 @@ static bool is_greeted(int fd)
 	       memcmp(text, greeting, sizeof(text)) == 0;
 }
 
-/* A socket, or -errno: why nobody is there who takes it. */
+/* A socket, or -errno: why no receiver takes the data. */
 static int receiver_connect(const union address *to)
 {
 	uint64_t end_ms = clock_ms() + MEET_MS;
@@ -171,7 +171,7 @@ static bool send_all(int fd, struct count *ret)
 	set_patience(fd, END_MS + GREET_MS);
 	if (recv(fd, &count, sizeof(count), MSG_WAITALL) != sizeof(count))
 		return false;
-	/* On a slow way there is more to come, which nobody needs. */
+	/* On a slow way more data are queued, which are not needed. */
 	setsockopt(fd, SOL_SOCKET, SO_LINGER, &none, sizeof(none));
 	*ret = (struct count){ be64toh(count.bytes), be64toh(count.ms) };
 	return true;
@@ -216,7 +216,9 @@ static const struct probe_port *peer_memory_port(const struct probe_peer *peer)
 	return NULL;
 }
 
-/* Somebody may have given VMs that port; disks go by the range also where memory does not. */
+/*
+ * An administrator may have given VMs that port; disks go by the range also where memory does not.
+ */
 static bool is_of_guests(const char *root, const struct probe_port *memory, uint16_t port)
 {
 	return memory->port == port || (port >= probe_memory_port(root, false) &&
