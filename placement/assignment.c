@@ -58,7 +58,7 @@ static void learn_rules(struct assignment *board)
 	free(next);
 }
 
-/* Shortens the way there, for whoever asks next. */
+/* Shortens the path for the next lookup. */
 static uint32_t first_of(uint32_t *bundle, uint32_t vm)
 {
 	while (bundle[vm] != vm)

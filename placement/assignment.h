@@ -23,8 +23,8 @@ struct assignment_rule {
 };
 
 /*
- * What VMs and the nodes themselves use; and the nodes by how full they are, the emptiest first, as
- * n-1 of node n.
+ * The usage of VMs and of the nodes themselves; and the nodes by how full they are, the emptiest
+ * first, as n-1 of node n.
  */
 struct assignment_use {
 	int64_t used[PLAN_NODES][PLAN_RESOURCES];
@@ -41,7 +41,7 @@ struct assignment {
 	uint64_t *on;			/* by VM, as in struct plan_vm */
 	struct assignment_rule *rule;
 	uint32_t *bundle;		/* by VM: the first of those that must be together */
-	uint64_t *turn;			/* by VM: who has the lower one is placed first */
+	uint64_t *turn;			/* by VM: the lower one is placed first */
 	uint32_t *ties, *ties_of;	/* rules of VM v: ties[ties_of[v] … ties_of[v + 1] - 1] */
 	uint64_t evaluations;		/* of a VM for a node, so far */
 };
@@ -110,7 +110,7 @@ uint64_t assignment_fitting(struct assignment *board, const int64_t *takes, uint
 int64_t assignment_fullness(const struct assignment *board, uint32_t node, const int64_t *takes);
 /*
  * The node that has all of this left and would be least full with it; 0: none has. By memory, and
- * by what is measured the more the scarcer that is: who is full by that is the last choice.
+ * by what is measured the more the scarcer that is: a node that is full by that is the last choice.
  */
 uint32_t assignment_emptiest(struct assignment *board, const int64_t *takes, uint64_t among);
 

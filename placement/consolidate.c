@@ -118,7 +118,7 @@ static unsigned empty_some(struct job *job, unsigned most)
 
 /* ---- how many ---- */
 
-/* To whom so many losses could not leave a node that may run it, they still cannot. */
+/* A VM that so many losses could not leave without a permitted node must keep that margin. */
 static bool has_choice(const struct job *job, uint32_t vm)
 {
 	uint64_t starts = job->cluster.vms[vm].starts, on = job->board->on[vm];

@@ -11,7 +11,7 @@
 
 /* In this order; what is asked first decides. */
 enum explain_verdict {
-	JUDGE_RULED_OUT,		/* whoever made the masks of the VM knows why */
+	JUDGE_RULED_OUT,		/* the caller, which made the VM's masks, knows why */
 	JUDGE_OUT_OF_IT,		/* no VM may be placed there */
 	JUDGE_APART,			/* another VM is there from which it must be apart … */
 	JUDGE_TOGETHER,			/* … or not there, with which it must be together */

@@ -9,10 +9,12 @@
 
 /* All pairs of 64 nodes are 2016, all threes of 24 are 2024. */
 enum { CASES = 4096, QUICK = 20 * 1000, SECOND_LOOKS = 8 };
-/* Some hundred milliseconds: then, with an open case found, nobody waits for the number of them. */
+/*
+ * Some hundred milliseconds: then, with an open case found, the exact number is not worth the wait.
+ */
 enum { ENOUGH = 50 * 1000 * 1000 };
 
-/* What is asked of each case. */
+/* The question that each case answers. */
 struct question {
 	struct assignment *board;
 	struct node_vms tenants;

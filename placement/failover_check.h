@@ -26,8 +26,8 @@ void failover_check_run(struct assignment *board, uint64_t alive, unsigned losse
 			struct failover_check *ret);
 
 /*
- * The same set by set, for who compares two boards and cannot wait for all: a set of nodes, and
- * what their death at once would leave.
+ * The same set by set, for a caller that compares two boards and cannot wait for all: a set of
+ * nodes, and what their death at once would leave.
  */
 struct failover_set {
 	uint64_t nodes;

@@ -31,7 +31,7 @@ struct load {
 	struct load_report full[LOAD_WINDOWS];	/* the latest first */
 };
 
-/* now_ms: by any clock that nobody sets, always the same one. */
+/* now_ms: by any clock that is never set, always the same one. */
 void load_add(struct load *load, const struct load_report *report, uint32_t window_ms,
 	      uint64_t now_ms);
 

@@ -38,7 +38,7 @@ struct scene {
 	unsigned high, low;
 	int64_t leaving[PLAN_NODES];	/* of n-1: what it will be rid of … */
 	int64_t peaks[PLAN_NODES];	/* … and what those that come can do beyond their average */
-	uint64_t left;			/* nodes that somebody is leaving */
+	uint64_t left;			/* nodes that a VM is leaving */
 };
 
 /* With all that are on it, and whatever else it does. */

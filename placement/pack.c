@@ -88,8 +88,8 @@ struct seats {
 	enum plan_reason *reason;
 	size_t vms;			/* that sit, of those that are to */
 	int64_t size;			/* of these, in all */
-	bool all;			/* who is wanted sits … */
-	bool lost;			/* … or not even who had a seat */
+	bool all;			/* all wanted units sit … */
+	bool lost;			/* … or not even those that had a seat */
 };
 
 static void pack_remember_seats(const struct pack *pack, struct seats *seats)
@@ -164,7 +164,7 @@ static void seat_ascending(struct pack *pack)
 			unit_seat(pack, &pack->units[i], PUSHES);
 }
 
-/* Seats all anew, the largest first: who had a seat, and of the others the ones from `first`. */
+/* Seats all anew, the largest first: the units that had a seat, and the others from `first`. */
 static bool seat_anew(struct pack *pack, size_t first)
 {
 	bool all = true;

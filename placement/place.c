@@ -123,7 +123,7 @@ static void seat_a_part(struct job *job, struct vm_group *unit)
 		plan_add_unplaced(job->plan, unit->vms[i]);
 }
 
-/* Now that all have a place who can have one, packed ones look for a better one. */
+/* Once all units that can have a place have one, packed ones look for a better one. */
 static void units_improve_seats(struct job *job)
 {
 	for (size_t i = 0; i < job->units.n; i++) {
@@ -160,7 +160,7 @@ static void place_write_plan(struct job *job, uint64_t touched, bool waits)
 	}
 }
 
-/* Room can take minutes to be made. Nobody waits for that where he does not go. */
+/* Making room can take minutes. A VM that goes elsewhere does not wait for that. */
 static void tell_all(struct job *job)
 {
 	uint64_t touched = 0;

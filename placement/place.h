@@ -24,7 +24,7 @@ enum placement_room {
 struct placement_place {
 	const uint32_t *vms;		/* in any order; they are nowhere now, unless they … */
 	size_t vms_n;
-	bool move;			/* … run, and are to go away: those nodes take nobody */
+	bool move;			/* … run, and are to go away: those nodes take no VM */
 	enum placement_room room;
 	uint64_t effort;		/* evaluations for each way of packing; 0: the usual */
 };
