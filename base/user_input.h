@@ -22,20 +22,19 @@ enum input_kind {
 	TYPED_MAC,     /* "52-54-00-12-34-56", "5254.0012.3456" -> "52:54:00:12:34:56" */
 };
 
-/* The caller frees it. NULL: it is good as it is, or nobody can say what is meant. */
+/* The caller frees it. NULL: it is good as it is, or its meaning is unclear. */
 char *input_mend(enum input_kind kind, const char *typed);
 
 /*
- * What is to be typed instead of a value that is neither good nor can be mended, as a clause:
- * "5 of what? write 5K, 5M or 5G"; NULL: nothing is known about it. Static or in room, which has
- * TYPED_WHY_SIZE bytes.
+ * The advice for a value that is neither good nor can be mended, as a clause: "5 of what? write 5K,
+ * 5M or 5G"; NULL: nothing is known about it. Static or in room, which has TYPED_WHY_SIZE bytes.
  */
 enum { TYPED_WHY_SIZE = 200 };
 const char *input_explain(enum input_kind kind, const char *typed, char room[TYPED_WHY_SIZE]);
 
 /*
  * The same for a number of units, "s", "ms", "MiB", "MiB/s" or "%": in seconds "5min" is "300". The
- * caller frees it. NULL: it is a number, has another unit, or nobody can say what is meant.
+ * caller frees it. NULL: it is a number, has another unit, or its meaning is unclear.
  */
 char *input_in_units(const char *unit, const char *typed);
 /* "1Gb/s" where MiB/s are wanted. */

@@ -39,8 +39,8 @@ void conf_free(struct conf *conf);
 int conf_read(struct conf *conf, const char *path, char *ret_why, size_t size);
 
 /*
- * For those who look for the daemon: the defaults, and what of this node's own file is understood.
- * ret_why: what is wrong in it; "": nothing.
+ * For clients of the daemon: the defaults, and the valid part of this node's own file. ret_why:
+ * what is wrong in it; "": nothing.
  */
 enum { CONF_WHY_SIZE = 400 };
 void conf_of_node(struct conf *conf, char ret_why[CONF_WHY_SIZE]);

@@ -55,7 +55,7 @@ void lease_pass(struct lease_state *beats, uint64_t now_ms)
 void lease_say(const struct lease_state *beats, uint64_t now_ms, struct heartbeat *ret)
 {
 	*ret = (struct heartbeat){ .node = beats->node, .sent_ms = now_ms };
-	/* Nobody need repeat what cannot prolong anything any more. */
+	/* A lease that is over cannot be prolonged, so its times need no echo. */
 	if (beats->phase != BEATS_OVER)
 		ret->session = beats->session;
 	for (size_t i = 0; i < BEATS_NODES; i++)
@@ -88,7 +88,7 @@ static void lease_prolong(struct lease_state *beats, uint64_t now_ms)
 
 	if (!at || at + beats->lease_ms <= beats->deadline_ms)
 		return;
-	/* What comes too late for a lease begins none, or it would be over at once. */
+	/* An echo that comes too late begins no lease, which would be over at once. */
 	if (beats->phase == BEATS_SEEKING && at + beats->lease_ms <= now_ms + BEATS_END_MS)
 		return;
 	beats->deadline_ms = at + beats->lease_ms;

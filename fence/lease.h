@@ -39,13 +39,13 @@ enum {
 	BEATS_EVERY_MS = 500,
 	BEATS_END_MS = 2000,		/* before the deadline, for ending guests */
 	BEATS_MARGIN_MS = 3000,		/* beside that for clocks: a reset, a guest's last start */
-	BEATS_LAG_MS = 3000,		/* so far behind the others is who does not speak */
+	BEATS_LAG_MS = 3000,		/* a node so far behind the others counts as silent */
 	BEATS_LEASE_MAX_MS = 240000,
-	BEATS_OUTAGE_MS = 10000,	/* who was apart for less had only to find its ring */
+	BEATS_OUTAGE_MS = 10000,	/* a node apart for less had only to find its ring */
 	BEATS_BACK_MS = 60000,		/* until the last port of a switch is up, with STP, too */
 };
 
-/* What one node has said of a session: the newest time that was heard. */
+/* One node's echo of a session: the newest time that it has received. */
 struct heartbeat_echo {
 	uint64_t session;		/* 0: nothing was heard */
 	uint64_t sent_ms;		/* by the clock of whose session it is */
@@ -78,8 +78,8 @@ struct lease_state {
 	uint64_t heard_ms[BEATS_NODES];
 	uint64_t spoke_ms[BEATS_NODES];	/* the last beat of each, with a session or without */
 	uint64_t silent[BEATS_NODES];	/* of each node, the newest that is never repeated */
-	uint64_t ring;			/* who is in its ring, and beats */
-	uint64_t electorate;		/* who votes in the cluster; 0: not known */
+	uint64_t ring;			/* nodes in its ring that send heartbeats */
+	uint64_t electorate;		/* the cluster's voters; 0: not known */
 	uint64_t apart_ms;		/* since when it is apart; 0: it is not */
 	uint64_t back_ms;		/* until then it uses volumes all the same */
 	uint64_t disk, disks[BEATS_NODES]; /* its own; that of each voter, as the log has it */
@@ -93,7 +93,7 @@ void lease_init(struct lease_state *beats, uint32_t node, uint64_t now_ms);
 void lease_begin(struct lease_state *beats, uint64_t session, uint64_t voters, uint64_t lease_ms);
 /* The same one after the process was started anew: it was held until then, or is over. */
 void lease_resume(struct lease_state *beats, uint64_t deadline_ms, bool over);
-/* Only when nobody believes anything of the session any more, by the log. */
+/* Only when, by the log, no node relies on the session any more. */
 void lease_drop(struct lease_state *beats);
 
 /* OVER, although it might have been held on. */
@@ -101,9 +101,9 @@ void lease_give_up(struct lease_state *beats);
 
 /* Makes OVER of HELD in time. Call it before all others that take the time. */
 void lease_pass(struct lease_state *beats, uint64_t now_ms);
-/* What to send now. */
+/* The heartbeat to send now. */
 void lease_say(const struct lease_state *beats, uint64_t now_ms, struct heartbeat *ret);
-/* What came from another node or from this one. */
+/* Takes a heartbeat from another node or from this one. */
 void lease_hear(struct lease_state *beats, const struct heartbeat *beat, uint64_t now_ms);
 
 /* The other nodes in its ring that send heartbeats, by Corosync; and the voters, by the log. */
@@ -111,20 +111,22 @@ void lease_set_ring(struct lease_state *beats, uint64_t members);
 void lease_set_electorate(struct lease_state *beats, uint64_t voters);
 /*
  * A node that was removed may be on still, and another machine have its number by now. On a volume
- * both could write: so only who has the voter's disk repeats anything there. disks: [n - 1] of node
- * n; 0: none.
+ * both could write: so only the machine that has the voter's disk repeats anything there. disks: [n
+ * - 1] of node n; 0: none.
  */
 void lease_set_disks(struct lease_state *beats, uint64_t own, const uint64_t disks[BEATS_NODES]);
-/* There is no majority where it is: nobody there can prove that a node has been silent. */
+/* There is no majority where it is: no node there can prove that a node has been silent. */
 bool lease_is_apart(const struct lease_state *beats);
-/* What to write on volumes now. False: nothing, as it is not apart, nor was a moment ago. */
+/*
+ * The heartbeat to write on volumes now. False: nothing, as it is not apart, nor was a moment ago.
+ */
 bool lease_write(struct lease_state *beats, uint64_t now_ms, struct heartbeat *ret);
 /* A heartbeat found on a volume, however old. A node that writes none ignores it. */
 void lease_read(struct lease_state *beats, const struct heartbeat *beat, uint64_t now_ms);
 
 /*
- * The other nodes that beat, and so would repeat its times: bit n-1 = node n. While a ring forms
- * nobody is heard, and all count that were there before, for half a lease.
+ * The other nodes that beat, and so would repeat its times: bit n-1 = node n. While a ring forms no
+ * node is heard, and all count that were there before, for half a lease.
  */
 uint64_t lease_present(const struct lease_state *beats, uint64_t now_ms);
 
@@ -145,7 +147,7 @@ void lease_silenced(struct lease_state *beats, uint32_t node, uint64_t session);
 uint64_t lease_length_ms(uint64_t ring_ms);
 /*
  * How long a voter has heard nothing when the lease is over and the machine reset, also if the
- * watchdog was fed once more at that moment, or when who feeds it died a while later.
+ * watchdog was fed once more at that moment, or when its feeder died a while later.
  */
 uint64_t lease_silent_ms(uint64_t lease_ms, uint64_t watchdog_ms);
 

@@ -113,7 +113,7 @@ static void name_args(struct parsed *parsed)
 	}
 }
 
-/* Of the message that begins there; returns what follows it. */
+/* Parses the message that begins there; returns what follows it. */
 static const char *message_parse(const char *at, const char *end, struct parsed *ret)
 {
 	const char *next = message_skip(at, end, &ret->close);
@@ -194,7 +194,7 @@ static void say_packed(const struct parsed *parsed, struct buf *out)
 	buf_append_str(out, MESSAGE_END);
 }
 
-/* Of a later version: what it is about may still be read out of it. */
+/* A message of a later version: its arguments may still show what it is about. */
 static void say_unknown(const struct parsed *parsed, say_fn *say, struct buf *out)
 {
 	buf_printf(out, "message %u of a later version", parsed->number);
@@ -323,7 +323,7 @@ static size_t depth_of(const char *at, const char *end)
 	return most;
 }
 
-/* So many marks within each other are nobody's message, and would take much time and stack. */
+/* No real message nests so many marks, and they would take much time and stack. */
 static void say_bare(const char *at, const char *end, struct buf *out)
 {
 	for (size_t size; at < end; at += size) {
@@ -481,7 +481,7 @@ static size_t message_fitting_size(const char *text, size_t max)
 	return (size_t)(at - text);
 }
 
-/* What is left open in the text. */
+/* Closes the marks that are left open in the text. */
 static void close_marks(const char *at, const char *end, struct buf *out)
 {
 	const char *open[DEPTH_MAX];
@@ -522,7 +522,7 @@ static bool makes_same(make_fn *make, const char *one, const char *other)
 
 bool message_same(const char *one, const char *other)
 {
-	/* One that was cut has other words when they are made of what was packed. */
+	/* A message that was cut has other words when they are made from its packed form. */
 	return strcmp(one, other) == 0 || makes_same(message_pack, one, other) ||
 	       makes_same(message_released, one, other);
 }

@@ -5,7 +5,7 @@
 /*
  * A message: a sentence that carries its number and its arguments along.
  *
- * MSG_X, of a row in one of the *.def, is a format for printf. What printf makes of it has marks
+ * MSG_X, of a row in one of the *.def, is a format for printf. The output of printf has marks
  * around the sentence and around each argument, so any function that passes text on passes the data
  * on, and a message can be the argument of another one. Three things are made of that text:
  *
@@ -68,7 +68,7 @@ struct message {
 	size_t args_n;
 	struct message_arg args[MESSAGE_ARGS_MAX];
 };
-/* False: it begins with none that is known here. What ret has points into text. */
+/* False: the text begins with no message that is known here. ret points into text. */
 bool message_read(const char *text, struct message *ret);
 
 /* Takes the marks out of text that comes from elsewhere, in place. */

@@ -11,7 +11,7 @@
 #include <time.h>
 
 /*
- * Since the machine booted, for all that is measured or waited for. Nobody can set this clock, and
+ * Since the machine booted, for all that is measured or waited for. This clock cannot be set, and
  * it goes on while the machine sleeps.
  */
 uint64_t clock_ms(void);

@@ -251,7 +251,7 @@ static void child_reap(struct running *child, struct run_result *result)
 	result->status = info.si_status;
 }
 
-/* Its whole group: what it started has nobody to answer to. */
+/* Its whole group: the processes that it started would be left without a parent. */
 static void end_and_free(struct running *child, struct run_result *result)
 {
 	kill(-child->pid, SIGKILL);

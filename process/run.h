@@ -4,8 +4,8 @@
  *
  * The program gets its own process group, its input on stdin, and no descriptor of ours except
  * three. Its output is kept up to a limit; the rest is read and dropped, so that a full pipe never
- * stops it. What it leaves running is ended with it. Secrets belong into its input: everybody can
- * read its arguments.
+ * stops it. Processes that it leaves running are ended with it. Secrets belong into its input:
+ * everybody can read its arguments.
  */
 #ifndef PROCESS_RUN_H
 #define PROCESS_RUN_H
@@ -34,7 +34,9 @@ struct run {
 	uint64_t term_ms;       /* in place of RUN_TERM_MS */
 	bool keeps_environment; /* ours; otherwise it has PATH and LC_ALL only */
 	bool is_private;        /* the files it makes are for their owner alone */
-	/* Sent to it when the thread that started it ends, which then nobody else would tell it. */
+	/*
+	 * Sent to the program when the thread that started it ends; it would not notice otherwise.
+	 */
 	int death_signal;
 	const char *directory; /* in which it runs; NULL: ours */
 	bool talks;            /* to people: all that it writes goes to our stderr */

@@ -3,8 +3,8 @@
 #define WIRE_COMMAND_H
 
 /*
- * A command is an entry of the log: who wants what changed. It is packed once by its
- * proposer and stays these bytes on every member.
+ * A command is an entry of the log: a change and its proposer. It is packed once by its proposer
+ * and stays these bytes on every member.
  */
 
 #include "wire/message.h"

@@ -17,7 +17,7 @@
 
 enum { WORD_MAX = 64 };
 
-/* 64-bit values that name something: nobody counts with them, and half exceed a JSON integer. */
+/* 64-bit values that name something: they are not counted with, and half exceed a JSON integer. */
 static const char *const opaque[] = { "boot_id", "digest", "disk_id", "request" };
 
 static const struct {
@@ -105,7 +105,7 @@ void wire_enum_explain(const ProtobufCEnumDescriptor *type, const char *field, c
 
 /* ---------------------------------------------------------------- out */
 
-/* jansson answers NULL for want of memory, and nobody here could go on without it. */
+/* jansson returns NULL when memory runs out, which ends the process. */
 static json_t *json_need_memory(json_t *json)
 {
 	if (!json)

@@ -145,7 +145,7 @@ void wire_set(char **field, const char *text)
 {
 	char *old = *field;
 
-	/* An empty text is the library's own "", which nobody may free. */
+	/* An empty text is the library's own "", which must not be freed. */
 	*field = text && *text ? mem_strdup(text) : (char *)protobuf_c_empty_string;
 	if (old != (char *)protobuf_c_empty_string)
 		free(old);

@@ -40,9 +40,9 @@ void wire_pack(const ProtobufCMessage *message, struct buf *out);
 void *wire_parse(const ProtobufCMessageDescriptor *type, const void *data, size_t size);
 
 /*
- * The same for who only looks at it and is soon done: it lives in the room, which is a local of
- * his, and only what is large takes memory from malloc. { 0 } is an empty one; nothing in it is
- * freed before all of it is.
+ * The same for a caller that only reads it and is soon done: it lives in the room, which is a local
+ * of the caller, and only what is large takes memory from malloc. { 0 } is an empty one; nothing in
+ * it is freed before all of it is.
  *
  *	_cleanup_(wire_room_free) struct wire_room room = { 0 };
  */
@@ -67,7 +67,8 @@ bool wire_equal(const ProtobufCMessage *a, const ProtobufCMessage *b);
 
 /*
  * Gives each text field of the message, and of those in it, to map(), which returns another text
- * from malloc for it, or NULL to leave it as it is. What is longer than the field may be is cut.
+ * from malloc for it, or NULL to leave it as it is. Text that is longer than the field may be is
+ * cut.
  */
 void wire_map_text(ProtobufCMessage *message, char *(*map)(const char *text, void *context),
 		   void *context);

@@ -16,7 +16,7 @@ struct vm_action {
 	const char *word; /* clusterctl vm WORD; events have it, too */
 	const char *done; /* what clusterctl says afterwards; %s becomes the VM's name */
 	Wire__Operation__Kind kind;
-	Wire__Vm__Wanted wanted; /* by whoever asks for it, from then on */
+	Wire__Vm__Wanted wanted; /* the wanted state of the VM from then on */
 	/*
 	 * An order to the vm agent, once, for a VM that runs; NO_ACTION: the node does what it
 	 * takes to have the VM as it is wanted.
