@@ -102,7 +102,7 @@ static int read_wwid(const char *root, const char *name, char ret[VOLUME_WWID_SI
 	return *ret ? 0 : -ENOENT;
 }
 
-/* ---------------------------------------------------------------- who uses it */
+/* ---------------------------------------------------------------- its users */
 
 /* The mount point of the device with that number (8:16); "" if there is none. */
 static void find_mount(const char *root, const char *number, char *ret, size_t size)

@@ -55,7 +55,7 @@ int block_is_of_before(const struct volume_spec *spec, struct lun *lun);
 int block_is_left_over(const struct volume_spec *spec, const struct lun_device *device,
 		       struct lun *lun);
 
-/* ---- who may write ---- */
+/* ---- write rights ---- */
 
 struct registrations {
 	size_t mine;			/* one for each path */
