@@ -2,15 +2,16 @@
 /*
  * The question of libvirt's qemu hook to the daemon, without the process around it.
  *
- * libvirt 9.0 calls the hook, each within some milliseconds (tried out): cold start prepare, start,
- * started incoming move migrate, prepare, start, started (on the destination) restore restore,
- * prepare, start, started "prepare" and "start" look the same in all three, with the same
- * arguments. The operation before them is noted in a file beside the daemon's socket, so that a
- * start can be told from the end of a move: a node that may receive a guest may not for that start
- * a second, fresh copy of it. A move or a restore that fails early, as for want of a disk, gets no
- * further than its announcement. What is announced bears the mark of the guest as it was started
- * last, a cold start a new one: by that the cluster's next start is not taken for the end of what
- * failed before.
+ * libvirt 9.0 calls the hook, each within some milliseconds (tried out):
+ *	cold start	prepare, start, started
+ *	incoming move	migrate, prepare, start, started	(on the destination)
+ *	restore		restore, prepare, start, started
+ * "prepare" and "start" look the same in all three, with the same arguments. The operation before
+ * them is noted in a file beside the daemon's socket, so that a start can be told from the end of a
+ * move: a node that may receive a guest may not for that start a second, fresh copy of it. A move
+ * or a restore that fails early, as for want of a disk, gets no further than its announcement. An
+ * announcement bears the mark of the guest as it was started last, a cold start a new one: by that
+ * the cluster's next start is not taken for the end of what failed before.
  */
 #ifndef AGENTS_HOOK_ASK_DAEMON_H
 #define AGENTS_HOOK_ASK_DAEMON_H
