@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_FAULT_NTH_H
-#define TESTS_FAULT_NTH_H
+#ifndef TESTS_FAULT_FAIL_ALLOCATION_H
+#define TESTS_FAULT_FAIL_ALLOCATION_H
 
 /*
  * The nth allocation fails: of this thread, from malloc, calloc and realloc, whoever calls them,

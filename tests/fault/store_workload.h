@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_FAULT_LOAD_H
-#define TESTS_FAULT_LOAD_H
+#ifndef TESTS_FAULT_STORE_WORKLOAD_H
+#define TESTS_FAULT_STORE_WORKLOAD_H
 
 /*
  * A load is what a core could ask of a store, by dice, beside a disk that does the same at once: a

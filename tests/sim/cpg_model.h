@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_EVS_H
-#define TESTS_SIM_EVS_H
+#ifndef TESTS_SIM_CPG_MODEL_H
+#define TESTS_SIM_CPG_MODEL_H
 
 /*
  * An evs is Corosync's closed process group as a model of what it promises (extended virtual

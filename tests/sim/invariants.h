@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_TRUTH_H
-#define TESTS_SIM_TRUTH_H
+#ifndef TESTS_SIM_INVARIANTS_H
+#define TESTS_SIM_INVARIANTS_H
 
 /*
  * The truth is what no node knows and all of them must not contradict. Held after every event:

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_TRUTH_PRIVATE_H
-#define TESTS_SIM_TRUTH_PRIVATE_H
+#ifndef TESTS_SIM_INVARIANTS_PRIVATE_H
+#define TESTS_SIM_INVARIANTS_PRIVATE_H
 
 /*
  * What the files of the truth share:

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_ORACLE_H
-#define TESTS_SIM_ORACLE_H
+#ifndef TESTS_SIM_LOG_INVARIANTS_H
+#define TESTS_SIM_LOG_INVARIANTS_H
 
 /*
  * The oracle knows what the nodes of a swarm cannot: the truth, which is what any of them has

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_RIG_H
-#define TESTS_SIM_RIG_H
+#ifndef TESTS_SIM_ONE_REPLICA_H
+#define TESTS_SIM_ONE_REPLICA_H
 
 /*
  * A rig holds one replica, node 2 of three, with a disk and a toy above it. The test plays the

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_SWARM_H
-#define TESTS_SIM_SWARM_H
+#ifndef TESTS_SIM_REPLICA_CLUSTER_H
+#define TESTS_SIM_REPLICA_CLUSTER_H
 
 /*
  * A swarm is a cluster of replicas in one process: real replicas, real frames, with a model

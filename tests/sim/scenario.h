@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_PLAY_H
-#define TESTS_SIM_PLAY_H
+#ifndef TESTS_SIM_SCENARIO_H
+#define TESTS_SIM_SCENARIO_H
 
 /*
  * A play is one run of a world that can be shown again: a seed, a size, and either the faults that

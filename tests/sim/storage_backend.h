@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_MEDIUM_H
-#define TESTS_SIM_MEDIUM_H
+#ifndef TESTS_SIM_STORAGE_BACKEND_H
+#define TESTS_SIM_STORAGE_BACKEND_H
 
 /*
  * A medium is what keeps a machine's disk. The disk (disk.h) says what is on it, for the truth to

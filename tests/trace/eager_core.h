@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_TRACE_TWIN_H
-#define TESTS_TRACE_TWIN_H
+#ifndef TESTS_TRACE_EAGER_CORE_H
+#define TESTS_TRACE_EAGER_CORE_H
 
 /*
  * A twin of a core is another one that is told the same and is eager: at each step it looks at

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_BENCH_H
-#define TESTS_UNIT_BENCH_H
+#ifndef TESTS_UNIT_APPLY_FIXTURE_H
+#define TESTS_UNIT_APPLY_FIXTURE_H
 
 /*
  * A bench is a bare state to which commands are applied one by one, as from the daemons of its

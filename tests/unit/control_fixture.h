@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_SMALL_H
-#define TESTS_UNIT_SMALL_H
+#ifndef TESTS_UNIT_CONTROL_FIXTURE_H
+#define TESTS_UNIT_CONTROL_FIXTURE_H
 
 /*
  * A small cluster is a core with records in it, for tests of what operators are told and may

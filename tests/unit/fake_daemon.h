@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_STAGE_H
-#define TESTS_UNIT_STAGE_H
+#ifndef TESTS_UNIT_FAKE_DAEMON_H
+#define TESTS_UNIT_FAKE_DAEMON_H
 
 /*
  * A stage is clusterctl as a whole against a daemon that follows a script: a process of its own

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_TREE_H
-#define TESTS_UNIT_TREE_H
+#ifndef TESTS_UNIT_FAKE_ROOT_H
+#define TESTS_UNIT_FAKE_ROOT_H
 
 /* A tree is a directory of its own that looks like a machine's root, as far as a test needs one. */
 

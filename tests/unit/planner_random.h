@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_MADE_H
-#define TESTS_UNIT_MADE_H
+#ifndef TESTS_UNIT_PLANNER_RANDOM_H
+#define TESTS_UNIT_PLANNER_RANDOM_H
 
 /*
  * A made cluster is a small one for the planner, made up from a seed: whatever the headers of

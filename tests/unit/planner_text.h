@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_DRAWN_H
-#define TESTS_UNIT_DRAWN_H
+#ifndef TESTS_UNIT_PLANNER_TEXT_H
+#define TESTS_UNIT_PLANNER_TEXT_H
 
 /*
  * A drawn cluster is one for the planner that a test writes in a line, and so are plans.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_CELLAR_H
-#define TESTS_UNIT_CELLAR_H
+#ifndef TESTS_UNIT_STORE_DIR_H
+#define TESTS_UNIT_STORE_DIR_H
 
 /* A cellar is a folder with a store in it, for tests of what is left there. */
 

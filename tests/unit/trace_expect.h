@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_STORY_H
-#define TESTS_UNIT_STORY_H
+#ifndef TESTS_UNIT_TRACE_EXPECT_H
+#define TESTS_UNIT_TRACE_EXPECT_H
 
 /* What a world did, compared word for word with what is expected. */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_UNIT_SHELF_H
-#define TESTS_UNIT_SHELF_H
+#ifndef TESTS_UNIT_VOLUME_FIXTURE_H
+#define TESTS_UNIT_VOLUME_FIXTURE_H
 
 /* A shelf is a cluster of three nodes with one volume, data1 at /clusterstorage/data1. */
 
