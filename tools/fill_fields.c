@@ -137,7 +137,8 @@ int main(int argc, char **argv)
 {
 	bool check = argc == 3 && strcmp(argv[1], "--check") == 0;
 	const char *path = argc > 1 ? argv[argc - 1] : "";
-	struct buf old = { 0 }, new = { 0 };
+	_cleanup_(buf_free) struct buf old = { 0 };
+	_cleanup_(buf_free) struct buf new = { 0 };
 	FILE *file;
 
 	if (!read_page(path, &old)) {
