@@ -4,6 +4,32 @@
 #include "domain/definition.h"
 #include "domain/xml_tree.h"
 
+static void drop_children(xmlNode *parent, const char *name)
+{
+	xmlNode *child;
+
+	while ((child = dom_child(parent, name)))
+		dom_drop(child);
+}
+
+/* Ignition, cloud-init, kickstart and systemd get passwords and keys by these. */
+static void drop_guest_input(xmlNode *root)
+{
+	xmlNode *next;
+
+	drop_children(dom_child(root, "os"), "cmdline");
+	for (xmlNode *at = dom_child(root, "sysinfo"); at; at = dom_next(at, "sysinfo")) {
+		drop_children(at, "entry");
+		drop_children(at, "oemStrings");
+	}
+	/* It is in QEMU's namespace. */
+	for (xmlNode *at = root->children; at; at = next) {
+		next = at->next;
+		if (at->type == XML_ELEMENT_NODE && xmlStrEqual(at->name, BAD_CAST "commandline"))
+			dom_drop(at);
+	}
+}
+
 int domain_blank(const char *xml, size_t size, struct buf *out)
 {
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
@@ -23,6 +49,7 @@ int domain_blank(const char *xml, size_t size, struct buf *out)
 		if (cookies)
 			dom_drop(cookies);
 	}
+	drop_guest_input(root);
 	dom_write(root, out);
 	return 0;
 }

@@ -10,7 +10,13 @@
 static void test_blank(void)
 {
 	static const char xml[] =
-		"<domain type='kvm'><name>a</name><devices>"
+		"<domain type='kvm'><name>a</name>"
+		"<os><type>hvm</type><cmdline>ks.password=s3cret4</cmdline></os>"
+		"<sysinfo type='fwcfg'><entry name='opt/com.coreos/config'>s3cret5</entry>"
+		"</sysinfo><sysinfo type='smbios'><system><entry name='serial'>17</entry></system>"
+		"<oemStrings><entry>io.systemd.credential:a=s3cret6</entry></oemStrings></sysinfo>"
+		"<q:commandline xmlns:q='http://libvirt.org/schemas/domain/qemu/1.0'>"
+		"<q:arg value='name=opt/a,string=s3cret7'/></q:commandline><devices>"
 		"<graphics type='vnc' port='-1' passwd='s3cret1' "
 		"passwdValidTo='2030-01-01T00:00:00'/>"
 		"<disk type='network'><source protocol='https' name='x'><host name='h'/>"
@@ -23,6 +29,7 @@ static void test_blank(void)
 	CU_ASSERT_PTR_NULL(strstr(buf_str(&out), "s3cret"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), "<graphics type=\"vnc\" port=\"-1\" "));
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), "<target dev=\"vda\"/>"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), ">17</entry>"));
 	buf_reset(&out);
 	CU_ASSERT_EQUAL(domain_blank("<domain", 7, &out), -EBADMSG);
 	CU_ASSERT_EQUAL(out.len, 0);
