@@ -78,7 +78,7 @@ static void add_data(const Wire__Vm *vm, const Wire__Essence *essence, char *roo
 	if (!message_is(room, MSG_VM_NODE_LACKS) || !message_read(room, &lacks) || !lacks.args_n)
 		return;
 	snprintf(name, sizeof(name), "%.*s", (int)lacks.args[0].size, lacks.args[0].value);
-	if (vm->chain_last[0] && host_resource_is_written(essence, name))
+	if (host_resource_has_run(vm) && host_resource_is_written(essence, name))
 		snprintf(room + len, size - len, MSG_PLACE_LAST_DATA);
 }
 

@@ -295,7 +295,8 @@ void apply_vm_change_drop(Wire__Vm *vm);
 bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t digest,
 			  const char *xml, const Wire__Essence *essence);
 /* The VM has another definition from its next start on. */
-void apply_vm_redefine(Wire__Vm *vm, const char *xml, const Wire__Essence *essence);
+void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
+		       const Wire__Essence *essence);
 /* The record gets this definition, whatever runs. */
 void apply_vm_take_definition(Wire__Vm *vm, const char *xml, const Wire__Essence *essence);
 /* The owner reports the definition with which the VM runs. */

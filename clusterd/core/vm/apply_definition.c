@@ -9,7 +9,9 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "domain/hardware.h"
@@ -288,7 +290,35 @@ bool apply_vm_is_off(const Wire__Vm *vm)
 	return vm->phase == WIRE__VM__PHASE__OFF || vm->phase == WIRE__VM__PHASE__FAILED;
 }
 
-void apply_vm_redefine(Wire__Vm *vm, const char *xml, const Wire__Essence *essence)
+/* The definition writes a file that the running guest has left behind by a snapshot. */
+static bool writes_backing_file(const Wire__Essence *essence, const Wire__Essence *live)
+{
+	for (size_t i = 0; live && i < live->n_disks; i++)
+		for (size_t j = 0; j < live->disks[i]->n_chain; j++)
+			if (host_resource_is_written(essence, live->disks[i]->chain[j]))
+				return true;
+	return false;
+}
+
+/* A change of one disk must not end what guards the data of the others. */
+static void take_edited_disks(struct apply *apply, Wire__Vm *vm, const char *xml,
+			      const Wire__Essence *essence)
+{
+	_cleanup_(freep) char *chain = mem_strdup(vm->chain_last);
+	bool guards = apply_has(apply, FEATURE_RAN_ON) && vm->essence &&
+		      !domain_images_equal(vm->essence, essence);
+
+	if (guards)
+		vm->ran_on = host_resource_keeps_disk(apply->state, vm->essence, essence)
+				     ? host_resource_ran_on(apply->state, vm)
+				     : 0;
+	apply_vm_take_definition(vm, xml, essence);
+	if (guards && writes_backing_file(essence, vm->live))
+		record_text(&vm->chain_last, chain);
+}
+
+void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
+		       const Wire__Essence *essence)
 {
 	bool off = apply_vm_is_off(vm);
 
@@ -296,7 +326,7 @@ void apply_vm_redefine(Wire__Vm *vm, const char *xml, const Wire__Essence *essen
 		record_message((ProtobufCMessage **)&vm->live, &vm->essence->base);
 	if (off)
 		record_text(&vm->detail, "");
-	apply_vm_take_definition(vm, xml, essence);
+	take_edited_disks(apply, vm, xml, essence);
 	vm->pending_restart = !off && essence->digest != (vm->live ? vm->live->digest : 0);
 	if (!vm->pending_restart)
 		record_message((ProtobufCMessage **)&vm->live, NULL);
@@ -313,7 +343,7 @@ void apply_vm_edit(struct apply *apply)
 		record_free(vm);
 		return;
 	}
-	apply_vm_redefine(vm, edit->xml, edit->essence);
+	apply_vm_redefine(apply, vm, edit->xml, edit->essence);
 	apply->id = vm->id;
 	if (vm->pending_restart)
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_CHANGED_AT_RESTART, vm->name,

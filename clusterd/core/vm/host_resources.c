@@ -183,12 +183,17 @@ static uint32_t node_before(const struct state *state, const Wire__Vm *vm)
 									    : vm->last_node;
 }
 
+bool host_resource_has_run(const Wire__Vm *vm)
+{
+	return vm->ran_on || vm->chain_last[0];
+}
+
 uint32_t host_resource_ran_on(const struct state *state, const Wire__Vm *vm)
 {
 	uint32_t node = vm->ran_on ? vm->ran_on : node_before(state, vm);
 
-	/* Since its disks have these names it has not run, or that node is no more. */
-	return vm->chain_last[0] && node && state_node(state, node) ? node : 0;
+	/* It has not run since its disks have these names, or that node is no more. */
+	return host_resource_has_run(vm) && node && state_node(state, node) ? node : 0;
 }
 
 bool host_resource_ran_elsewhere(const struct state *state, const Wire__Vm *vm, uint32_t node)
@@ -267,6 +272,20 @@ bool host_resource_is_any(const struct state *state, const Wire__Vm *vm)
 	while (vm->essence && (name = host_resource_next(vm->essence, &at)))
 		if (!resource_is_on_volume(state, name))
 			return true;
+	return false;
+}
+
+bool host_resource_keeps_disk(const struct state *state, const Wire__Essence *before,
+			      const Wire__Essence *after)
+{
+	for (size_t i = 0; i < before->n_disks; i++) {
+		const Wire__Disk *disk = before->disks[i];
+
+		if (domain_disk_is_written(disk) && domain_disk_has_path(disk) &&
+		    !resource_is_on_volume(state, disk->source) &&
+		    host_resource_is_written(after, disk->source))
+			return true;
+	}
 	return false;
 }
 

@@ -46,12 +46,17 @@ bool host_resource_is_written(const Wire__Essence *essence, const char *name);
 
 /* As Vm.ran_on: that node is removed, and a later node with its id is another one. */
 enum { LOCAL_NODE_GONE = 255 };
+/* The VM has run with the disks that it has now, or with some of them that lie on no volume. */
+bool host_resource_has_run(const Wire__Vm *vm);
 /* The node that wrote the VM's disks, as they are named now, last; 0: none, or it is not known. */
 uint32_t host_resource_ran_on(const struct state *state, const Wire__Vm *vm);
-/* The VM names something that lies on no volume. */
-bool host_resource_is_any(const struct state *state, const Wire__Vm *vm);
 /* Another one than that node did. */
 bool host_resource_ran_elsewhere(const struct state *state, const Wire__Vm *vm, uint32_t node);
+/* The VM names something that lies on no volume. */
+bool host_resource_is_any(const struct state *state, const Wire__Vm *vm);
+/* Both definitions write one disk that lies on no volume. */
+bool host_resource_keeps_disk(const struct state *state, const Wire__Essence *before,
+			      const Wire__Essence *after);
 
 /*
  * The node's lasting name for one like /dev/sdb: "/dev/disk/by-id/wwn-0x6001"; "": that has
