@@ -69,6 +69,7 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/migrate.c \
 	%D%/vm/migrate_estimate.c \
 	%D%/vm/missing_resources.c \
+	%D%/vm/own_disks.c \
 	%D%/vm/net_counters.c \
 	%D%/vm/net_counters.h \
 	%D%/vm/node_facts.c \

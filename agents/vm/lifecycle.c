@@ -13,6 +13,7 @@
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
+#include "domain/hardware.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/hotplug.h"
 #include "migrate/libvirt/lifecycle.h"
@@ -20,6 +21,7 @@
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 #include "wire/limits.h"
+#include "wire/message.h"
 
 enum {
 	CHAIN_MS = 10000,  /* for qemu-img */
@@ -66,12 +68,53 @@ static void say_changed(struct request *request, struct libvirt_connection *link
 	request_finish(request, link, WIRE__AGENT_REPLY__CODE__CHAIN_CHANGED, why, chain->digest);
 }
 
+/* Makes a disk in a pool of libvirt the file or device that it is on this node. */
+static void resolve_disk(virConnectPtr conn, Wire__Disk *disk)
+{
+	_cleanup_(freep) char *path = NULL;
+	bool unknown;
+
+	if (strcmp(disk->kind, "volume") == 0 && domain_disk_has_path(disk))
+		path = local_disk_path(conn, disk->source, &unknown);
+	/* Without a path libvirt refuses the start, or the pool is one of a network. */
+	if (!path || path[0] != '/')
+		return;
+	wire_set(&disk->source, path);
+	wire_set(&disk->kind, strncmp(path, "/dev/", strlen("/dev/")) == 0 ? "block" : "file");
+}
+
+/* The disks of the chain have their paths; its digest is of the names that the definition has. */
+static int read_start_chain(const Wire__DomStart *start, virConnectPtr conn, struct chain *ret,
+			    char *ret_why, size_t why_size)
+{
+	_cleanup_(wire_freep) Wire__DomStart *copy = wire_dup(&start->base);
+	_cleanup_(freep) Wire__Disk *named = NULL;
+	_cleanup_(freep) Wire__Disk **list = NULL;
+	int r;
+
+	for (size_t i = 0; i < copy->n_disks; i++)
+		resolve_disk(conn, copy->disks[i]);
+	r = chain_read(copy->disks, copy->n_disks, CHAIN_MS, ret, ret_why, why_size);
+	if (r < 0 || ret->n == 0)
+		return r;
+	named = mem_new_array(Wire__Disk, ret->n);
+	list = mem_new_array(Wire__Disk *, ret->n);
+	for (size_t i = 0; i < ret->n; i++) {
+		named[i] = *ret->disks[i];
+		named[i].source = start->disks[i]->source;
+		list[i] = &named[i];
+	}
+	domain_chain_digest(list, ret->n, ret->digest);
+	return 0;
+}
+
 /* False: answered, it may not start. */
-static bool check_chain(struct request *request, struct libvirt_connection *link, struct chain *ret)
+static bool check_chain(struct request *request, struct libvirt_connection *link,
+			virConnectPtr conn, struct chain *ret)
 {
 	const Wire__DomStart *start = request->body->start;
 	char why[WIRE_TEXT_MAX + 1];
-	int r = chain_read(start->disks, start->n_disks, CHAIN_MS, ret, why, sizeof(why));
+	int r = read_start_chain(start, conn, ret, why, sizeof(why));
 
 	if (r == 0)
 		r = chain_check_state(start->xml, why, sizeof(why));
@@ -86,13 +129,30 @@ static bool check_chain(struct request *request, struct libvirt_connection *link
 			    "might destroy newer data", ret);
 		return false;
 	}
+	return true;
+}
+
+/* False: answered. A snapshot that the cluster has not heard of has newer data than a disk. */
+static bool check_overlays(struct request *request, struct libvirt_connection *link,
+			   const struct chain *chain)
+{
+	const Wire__DomStart *start = request->body->start;
+	char why[WIRE_TEXT_MAX + 1];
+
 	/* A chain that an administrator has accepted is right, whatever else is there. */
-	if (!start->restart || strcmp(ret->digest, start->chain_accepted) == 0 ||
-	    overlay_check(request->body->domain->name, start->disks, start->n_disks, why,
-			  sizeof(why)) == 0)
+	if (strcmp(chain->digest, start->chain_accepted) == 0)
 		return true;
-	say_changed(request, link, why, ret);
-	return false;
+	for (size_t i = 0; i < chain->n; i++) {
+		const char *path = chain->disks[i]->source;
+
+		if (domain_disk_is_written(start->disks[i]) && path[0] == '/' &&
+		    overlay_check(request->body->domain->name, start->disks[i], path, why,
+				  sizeof(why)) < 0) {
+			say_changed(request, link, why, chain);
+			return false;
+		}
+	}
+	return true;
 }
 
 /* False: answered. By another uuid another guest would be started, which may run elsewhere. */
@@ -211,13 +271,14 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	struct outcome outcome;
 	virConnectPtr conn;
 
-	if (!check_chain(request, link, &chain) || !make_definition(request, link, &xml))
+	if (!make_definition(request, link, &xml))
 		return;
 	if (agent_connect(request->agent, link, &conn, why) < 0) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
 		return;
 	}
-	if (!check_own(request, link, conn))
+	if (!check_chain(request, link, conn, &chain) || !check_own(request, link, conn) ||
+	    !check_overlays(request, link, &chain))
 		return;
 	give_images(start, &chain, conn, &xml);
 	if (guest_making(request->agent, request->guest) < 0) {

@@ -226,6 +226,16 @@ void vm_local_watch(struct agent *agent, const Wire__Watch *watch)
 	wire_free(old);
 }
 
+Wire__Watch *vm_local_watched(struct agent *agent)
+{
+	Wire__Watch *copy;
+
+	pthread_mutex_lock(&agent->lock);
+	copy = wire_dup(&agent->local->wanted->base);
+	pthread_mutex_unlock(&agent->lock);
+	return copy;
+}
+
 bool vm_local_gather(struct agent *agent, Wire__NodeFacts *facts)
 {
 	uint64_t until_ms = clock_ms() + SOON_MS;

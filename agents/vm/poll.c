@@ -222,7 +222,7 @@ static void tell_snapshot(const struct guest *guest, size_t *room, Wire__GuestLo
 	*room -= size;
 }
 
-/* room: bytes for names of snapshots. */
+/* room: bytes for what few guests have: names of snapshots, and own disks. */
 static Wire__GuestLoad *guest_load(struct agent *agent, const struct found *found, size_t *room)
 {
 	Wire__GuestLoad *load = wire_new(&wire__guest_load__descriptor);
@@ -239,6 +239,8 @@ static Wire__GuestLoad *guest_load(struct agent *agent, const struct found *foun
 					     tally->last.received_bytes);
 	load->sent_kib_s = traffic_kib_s(tally, tally->first.sent_bytes, tally->last.sent_bytes);
 	load->balloon_mib = balloon_mib(agent, found->guest);
+	load->own_disk = *room >= FIELD_BYTES && atomic_load(&found->guest->has_own_disk);
+	*room -= load->own_disk ? FIELD_BYTES : 0;
 	tell_snapshot(found->guest, room, load);
 	return load;
 }
@@ -393,6 +395,8 @@ static void run_sweep(struct job *job, struct libvirt_connection *link)
 		for (size_t i = 0; i < pass.found_n; i++)
 			poll_queue_look(agent, pass.found[i].guest);
 	}
+	if (pass.found_n && pass.turn % DEFINITION_TURNS == 0)
+		vm_own_disks_queue(agent);
 	count_and_report(&pass, sweep);
 	free(pass.found);
 	pthread_mutex_unlock(&sweep->lock);

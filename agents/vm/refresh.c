@@ -71,6 +71,8 @@ static void note_cards(struct agent *agent, struct guest *guest, const char *xml
 	guest->cards = cards;
 	guest->cards_n = n;
 	guest->balloon_mib = live->memory_now_mib;
+	wire_free(guest->live);
+	guest->live = wire_dup(&live->base);
 	pthread_mutex_unlock(&agent->lock);
 }
 

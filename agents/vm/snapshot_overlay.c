@@ -102,24 +102,19 @@ char *overlay_find(const char *image)
 	return found;
 }
 
-int overlay_check(const char *name, Wire__Disk *const *disks, size_t n, char *ret_why,
+int overlay_check(const char *name, const Wire__Disk *disk, const char *path, char *ret_why,
 		  size_t why_size)
 {
-	for (size_t i = 0; i < n; i++) {
-		const Wire__Disk *disk = disks[i];
-		_cleanup_(freep) char *newer = NULL;
+	_cleanup_(freep) char *newer = overlay_find(path);
+	_cleanup_(freep) char *real = newer ? NULL : realpath(path, NULL);
 
-		if (disk->readonly || disk->cdrom || strcmp(disk->kind, "file") != 0)
-			continue;
-		newer = overlay_find(disk->source);
-		if (!newer)
-			continue;
-		snprintf(ret_why, why_size,
-			 "disk %s (%.200s) is older than %.200s, which is built on it, as a "
-			 "snapshot leaves it: the guest wrote there last; to start it from there, "
-			 "name that file in its definition (clusterctl vm edit %s)", disk->target,
-			 disk->source, newer, name);
-		return -ESTALE;
-	}
-	return 0;
+	if (real && strcmp(real, path) != 0)
+		newer = overlay_find(real);
+	if (!newer)
+		return 0;
+	snprintf(ret_why, why_size,
+		 "disk %s (%.200s) is older than %.200s, which is built on it, as a snapshot "
+		 "leaves it: the guest wrote there last; to start it from there, name that file in "
+		 "its definition (clusterctl vm edit %s)", disk->target, disk->source, newer, name);
+	return -ESTALE;
 }

@@ -20,10 +20,10 @@
 char *overlay_find(const char *image);
 
 /*
- * -ESTALE with a sentence if there is one on a disk that the guest writes, and is a file. name: the
- * guest's.
+ * -ESTALE with a sentence if there is one beside path, or beside the file that path is a link to.
+ * name: the guest's. path: where the disk is on this node, however the definition names it.
  */
-int overlay_check(const char *name, Wire__Disk *const *disks, size_t n, char *ret_why,
+int overlay_check(const char *name, const Wire__Disk *disk, const char *path, char *ret_why,
 		  size_t why_size);
 
 #endif

@@ -76,6 +76,8 @@ struct guest {
 	struct domain_nic *cards; /* by the last definition of it that was read … */
 	size_t cards_n;
 	uint64_t balloon_mib; /* … of which its balloon leaves it so much; 0: all */
+	Wire__Essence *live;  /* … and its hardware; NULL: none was read */
+	atomic_bool has_own_disk; /* own_disks.c */
 	enum domain_state_kind state; /* as reported last */
 	pthread_cond_t changed; /* signalled when state changes */
 
@@ -126,6 +128,7 @@ struct agent {
 	pthread_mutex_t watch_lock; /* one Watch at a time */
 	struct vm_facts *facts;
 	struct vm_local *local;
+	atomic_bool looks_for_own_disks;
 	struct vm_sweep *sweep;
 };
 
@@ -352,5 +355,12 @@ struct vm_local *vm_local_new(void);
 void vm_local_watch(struct agent *agent, const Wire__Watch *watch);
 /* In a worker: looks, and puts what is lacking into the facts; false: that is not known yet. */
 bool vm_local_gather(struct agent *agent, Wire__NodeFacts *facts);
+/* A copy of the names and volumes of the last Watch. */
+Wire__Watch *vm_local_watched(struct agent *agent);
+
+/* ---- own_disks.c */
+
+/* Has guest->has_own_disk brought up to date, by a job that may block. */
+void vm_own_disks_queue(struct agent *agent);
 
 #endif

@@ -344,10 +344,17 @@ static bool is_cached(const struct state *state, const Wire__Disk *disk)
 static bool has_all_disks(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 			  size_t size)
 {
+	const struct vm_load *load = derived_vm_load(source, vm);
+
 	for (size_t i = 0; vm->essence && i < vm->essence->n_disks; i++) {
 		if (!is_stray(source->state, vm->essence->disks[i]))
 			continue;
 		snprintf(ret_why, size, MSG_PROTECT_DISK_ELSEWHERE, vm->essence->disks[i]->target);
+		return false;
+	}
+	/* Only the VM's node sees where a path on a volume really leads. */
+	if (load && load->told && load->told->own_disk) {
+		snprintf(ret_why, size, "%s", MSG_PROTECT_DISK_LINKED);
 		return false;
 	}
 	return true;

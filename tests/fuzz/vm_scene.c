@@ -357,7 +357,7 @@ void chain_free(struct chain *chain)
 	(void)chain;
 }
 
-int overlay_check(const char *name, Wire__Disk *const *disks, size_t n, char *ret_why,
+int overlay_check(const char *name, const Wire__Disk *disk, const char *path, char *ret_why,
 		  size_t why_size)
 {
 	return 0;

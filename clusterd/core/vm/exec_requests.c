@@ -99,13 +99,6 @@ static void shared_paths(const struct state *state, char ***ret, size_t *ret_n)
 	}
 }
 
-static bool is_restart(const struct vm_context *turn)
-{
-	const Wire__Operation *op = state_operation(turn->core->state, turn->vm->op);
-
-	return op && op->kind == WIRE__OPERATION__KIND__RESTART;
-}
-
 void exec_ask_start(struct vm_context *turn)
 {
 	const Wire__Essence *essence = turn->vm->essence;
@@ -122,7 +115,6 @@ void exec_ask_start(struct vm_context *turn)
 				   state_node(turn->core->state, turn->core->node));
 	for (size_t i = 0; i < start->n_disks; i++)
 		start->disks[i] = wire_dup(&essence->disks[i]->base);
-	start->restart = is_restart(turn);
 	start->elsewhere =
 		host_resource_ran_elsewhere(turn->core->state, turn->vm, turn->core->node);
 	shared_paths(turn->core->state, &start->shared_paths, &start->n_shared_paths);

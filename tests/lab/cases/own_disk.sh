@@ -52,11 +52,22 @@ chmod +x "$scratch/editor"
 refused 1 "belongs to VM own-path.*two guests that write to one disk destroy it" lab exec n1 env EDITOR="$scratch/editor" \
 	TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit own-pool
 
+note "a link on a volume leads to a file of the node"
+lab exec n1 sh -c "truncate -s 16M $images/own-link.raw && ln -s $images/own-link.raw /clusterstorage/own-link.raw"
+set_for_now balance.window_s 10
+add_own own-link file "file='/clusterstorage/own-link.raw'"
+is_linked() { vm_of own-link 'd["protected"]' | tee /dev/stderr | grep 'storage of its node alone' >/dev/null; }
+until_true "it counts as not protected" is_linked
+done_ ctl vm stop own-link --force
+
 note "its node dies: it waits for that"
 waits() { detail "$1" | tee /dev/stderr | grep -E "n2 $lacks" >/dev/null; }
 via=n2
 lab kill n1
 for name in own-path own-pool; do until_true "it is said what $name waits for" waits $name; done
+note "one more disk changes nothing of that"
+done_ ctl vm disk add own-path shared:1M
+always 10 "own-path waits" waits own-path
 for name in own-path own-pool; do silent $name; done
 lab start n1
 for name in own-path own-pool; do

@@ -38,16 +38,30 @@ until_true "all are up" all_up
 
 note "the cluster did not hear of one: nothing is started from the older file"
 # As after a death in that very moment: the record still names the old one.
-done_ ctl vm stop $name --force
 qemu-img create -q -f qcow2 -u -b three.qcow2 -F qcow2 "$disks/four.qcow2" 16M
 touch -d 'next hour' "$disks/four.qcow2"
-start_on $name n2
-lab exec n2 virsh destroy $name >/dev/null
+lab exec "$(owner $name)" virsh destroy $name >/dev/null
 until_true "it is said why it is held" is_held
 equal "its state" failed "$(state $name)"
-done_ ctl vm accept --changed $name
-rm "$disks/four.qcow2"
+refused 1 "four.qcow2, which is built on it" ctl vm start $name
+equal "its state after a start" failed "$(state $name)"
 count=$(ticks $name)
+done_ ctl vm accept --changed $name
+done_ ctl vm start $name
+until_true "it ticks" is_booted $name "$count"
+rm "$disks/four.qcow2"
+
+note "edits that wait for the next start hide no snapshot, wherever its file is"
+mkdir "$disks/aside"
+done_ ctl vm disk add $name shared:1M --next-start
+snapshot five --disk-only --atomic --no-metadata --diskspec vda,file=/clusterstorage/$name/aside/five.qcow2
+runs_with() { vm_of $name 'd["live"]["disks"][0]["source"]' | tee /dev/stderr | grep "/$1.qcow2$" >/dev/null; }
+until_true "the cluster knows of it" runs_with five
+done_ ctl vm disk add $name shared:1M --next-start
+done_ ctl vm stop $name --force
+refused 1 "not those of its last run" ctl vm start $name
+count=$(ticks $name)
+done_ ctl vm accept --changed $name
 done_ ctl vm start $name
 until_true "it ticks" is_booted $name "$count"
 
@@ -68,3 +82,27 @@ ticks_on $name
 done_ lab exec "$here" virsh snapshot-delete $name before-upgrade --metadata
 done_ ctl vm migrate $name $to --live
 ticks_on $name
+done_ ctl vm stop $name --force
+
+note "a disk that is named by pool and volume has its chain, too"
+name=pooled
+disks=$lab_dir/shared/$name
+mkdir "$disks"
+qemu-img create -q -f qcow2 "$disks/base.qcow2" 16M
+qemu-img create -q -f qcow2 -u -b /clusterstorage/$name/base.qcow2 -F qcow2 "$disks/three.qcow2" 16M
+for node in $(nodes); do
+	done_ lab exec "$node" virsh pool-create-as $name dir --target /clusterstorage/$name
+done
+guests+=("$name")
+lab guest $name | sed "s|<disk type='file'|<disk type='volume'|; s|type='raw'|type='qcow2'|
+	s|<source file='[^']*'/>|<source pool='$name' volume='three.qcow2'/>|" >"$scratch/$name.xml"
+done_ ctl vm add - --no-wait --stopped <"$scratch/$name.xml"
+start_on $name n2
+has_run() { [[ -n $(vm_of $name 'd["chain_last"]') ]]; }
+until_true "its chain is on record" has_run
+start_anew $name
+qemu-img create -q -f qcow2 -u -b three.qcow2 -F qcow2 "$disks/four.qcow2" 16M
+touch -d 'next hour' "$disks/four.qcow2"
+lab exec "$(owner $name)" virsh destroy $name >/dev/null
+until_true "it is said why it is held" is_held
+for node in $(nodes); do done_ lab exec "$node" virsh pool-destroy $name; done

@@ -75,8 +75,8 @@ static void test_finds(void)
 
 static void test_checks(void)
 {
-	Wire__Disk disk = WIRE__DISK__INIT, *disks[] = { &disk };
-	_cleanup_(freep) char *path = NULL;
+	Wire__Disk disk = WIRE__DISK__INIT;
+	_cleanup_(freep) char *path = NULL, *link = NULL;
 	char why[600] = "";
 
 	fake_root_make(root);
@@ -84,14 +84,18 @@ static void test_checks(void)
 	put("snap", "base", 1001);
 	path = mem_printf("%s/base", root);
 	disk.target = (char *)"vda";
-	disk.kind = (char *)"file";
-	disk.source = path;
-	CU_ASSERT_EQUAL(overlay_check("web1", disks, 1, why, sizeof(why)), -ESTALE);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "disk vda ("));
+	disk.source = (char *)"pool/base";
+	CU_ASSERT_EQUAL(overlay_check("web1", &disk, path, why, sizeof(why)), -ESTALE);
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "disk vda (pool/base)"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "/snap, which is built on it"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "clusterctl vm edit web1"));
-	disk.readonly = true;
-	CU_ASSERT_EQUAL(overlay_check("web1", disks, 1, why, sizeof(why)), 0);
+	/* By a link from another directory. */
+	put("links/other", NULL, 1000);
+	fake_root_link(root, "links/disk", "../base");
+	link = mem_printf("%s/links/disk", root);
+	CU_ASSERT_EQUAL(overlay_check("web1", &disk, link, why, sizeof(why)), -ESTALE);
+	put("base", NULL, 1002);
+	CU_ASSERT_EQUAL(overlay_check("web1", &disk, link, why, sizeof(why)), 0);
 	fake_root_remove(root);
 }
 

@@ -124,7 +124,8 @@ static void test_chain(void)
 			0);
 	CU_ASSERT_EQUAL(run("qemu-io", "-c", "write 0 64k", top, NULL), 0);
 	expect(top, "");
-	CU_ASSERT_EQUAL(run("qemu-img", "rebase", "-u", "-b", "absent", "-F", "raw", base, NULL), 0);
+	CU_ASSERT_EQUAL(run("qemu-img", "rebase", "-u", "-b", "absent", "-F", "raw", base, NULL),
+			0);
 	cut(top, 512);
 	expect(top, MISSING);
 	CU_ASSERT_EQUAL(run("rm", "-r", directory, NULL), 0);
