@@ -178,7 +178,7 @@ register_shared() {
 
 # Every node is up, its agent speaks to libvirt and has seen the volume.
 product_is_ready() {
-	clusterctl n1 node list --json 2>&1 | tee "$dir/clusterctl.log" | python3 -c '
+	clusterctl n1 node list --json 2>&1 | tee "$dir/clusterctl.log" | /usr/bin/python3 -IS -c '
 import json, sys
 sys.exit(not all(n["state"] == "up" and n["facts"] and n["facts"]["agent_ok"] and
                  "shared" in n["facts"]["volumes"] for n in json.load(sys.stdin)))' 2>/dev/null

@@ -94,9 +94,10 @@ done_() { # COMMAND...: it ends with 0, else the case fails with what it said.
 	[[ $status == 0 ]] || fail "'${*:1:8}' ended with $status: ${said:0:400}"
 }
 
-# field EXPRESSION: of the JSON document on standard input, called d.
+# field EXPRESSION: of the JSON document on standard input, called d. Cases poll by this, and the
+# python3 of the PATH may be a wrapper that takes five times as long to begin.
 field() {
-	python3 -c 'import json, sys
+	/usr/bin/python3 -IS -c 'import json, sys
 d = json.load(sys.stdin)
 v = eval(sys.argv[1], {"d": d})
 print(v if not isinstance(v, bool) else str(v).lower())' "$1"
