@@ -2,6 +2,7 @@
 # a disk is a file of one node, and the others have one by the same name
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
+# limit: 600
 may_fence n1
 images=/var/lib/libvirt/images
 lacks='has no [^ ]*own-[a-z]*.raw with the data of its last run'

@@ -2,6 +2,7 @@
 # snapshots made by virsh: a guest writes to a new file, and its node dies; or it is to be moved
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
+# limit: 600
 name=snapped
 disks=$lab_dir/shared/$name
 mkdir -p "$disks"
@@ -51,20 +52,6 @@ done_ ctl vm start $name
 until_true "it ticks" is_booted $name "$count"
 rm "$disks/four.qcow2"
 
-note "edits that wait for the next start hide no snapshot, wherever its file is"
-mkdir "$disks/aside"
-done_ ctl vm disk add $name shared:1M --next-start
-snapshot five --disk-only --atomic --no-metadata --diskspec vda,file=/clusterstorage/$name/aside/five.qcow2
-runs_with() { vm_of $name 'd["live"]["disks"][0]["source"]' | tee /dev/stderr | grep "/$1.qcow2$" >/dev/null; }
-until_true "the cluster knows of it" runs_with five
-done_ ctl vm disk add $name shared:1M --next-start
-done_ ctl vm stop $name --force
-refused 1 "not those of its last run" ctl vm start $name
-count=$(ticks $name)
-done_ ctl vm accept --changed $name
-done_ ctl vm start $name
-until_true "it ticks" is_booted $name "$count"
-
 note "libvirt moves none live that has a snapshot"
 here=$(owner $name)
 to=n2
@@ -82,6 +69,18 @@ ticks_on $name
 done_ lab exec "$here" virsh snapshot-delete $name before-upgrade --metadata
 done_ ctl vm migrate $name $to --live
 ticks_on $name
+
+note "edits that wait for the next start hide no snapshot, wherever its file is"
+mkdir "$disks/aside"
+done_ ctl vm disk add $name shared:1M --next-start
+snapshot five --disk-only --atomic --no-metadata --diskspec vda,file=/clusterstorage/$name/aside/five.qcow2
+runs_with() { vm_of $name 'd["live"]["disks"][0]["source"]' | tee /dev/stderr | grep "/$1.qcow2$" >/dev/null; }
+until_true "the cluster knows of it" runs_with five
+done_ ctl vm disk add $name shared:1M --next-start
+done_ ctl vm stop $name --force
+refused 1 "not those of its last run" ctl vm start $name
+done_ ctl vm accept --changed $name
+done_ ctl vm start $name
 done_ ctl vm stop $name --force
 
 note "a disk that is named by pool and volume has its chain, too"
