@@ -96,6 +96,10 @@ static void put_machine(const struct vm_template *fresh, struct buf *out)
 			   fresh->vcpus / fresh->cores, fresh->cores);
 	if (fresh->windows)
 		buf_append_str(out, hyperv_clock(fresh->kvm));
+	/* A guest that sleeps serves nobody, and cannot be moved. */
+	buf_append_str(out, "  <pm>\n"
+			    "    <suspend-to-mem enabled='no'/>\n"
+			    "  </pm>\n");
 }
 
 static void put_disk(const struct vm_template *fresh, size_t disk, struct buf *out)

@@ -271,6 +271,7 @@ bool vm_may_leave(struct request *request, virConnectPtr conn, const struct vm_w
 	/* If the guest is gone or cannot be asked, the move itself finds that out. */
 	if (!xml || (migrate_judge_own(conn, xml, (const char *const *)way->shared, way->shared_n,
 				       why, sizeof(why)) != -EPERM &&
+		     migrate_judge_awake(domain, why, sizeof(why)) == 0 &&
 		     (!way->live || migrate_judge_snapshots(domain, why, sizeof(why)) == 0)))
 		return true;
 	outcome_set(ret, OUTCOME_REFUSED, "it cannot leave: %s", why);

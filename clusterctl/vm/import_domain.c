@@ -180,8 +180,7 @@ static bool adoption_check_name(const struct adoption *adoption, struct ctl_erro
 	like = import_name_like(adoption->name);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 				    "the name '%s' is not good here, and a guest that runs keeps "
-				    "its "
-				    "name: on %s, %svirsh domrename '%s' %s%s, and import that",
+				    "its name: on %s, %svirsh domrename '%s' %s%s, and import that",
 				    adoption->name, adoption->node,
 				    runs ? "shut it down, " : "", adoption->name,
 				    *like ? like : "NAME", runs ? ", start it" : "");

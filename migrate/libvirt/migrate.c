@@ -193,6 +193,19 @@ int migrate_judge_snapshots(virDomainPtr domain, char *ret_why, size_t why_size)
 	return -EPERM;
 }
 
+int migrate_judge_awake(virDomainPtr domain, char *ret_why, size_t why_size)
+{
+	int state, reason;
+
+	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_PMSUSPENDED)
+		return 0;
+	snprintf(ret_why, why_size,
+		 "the guest has put itself to sleep, and cannot be moved so: wake it on its node "
+		 "(virsh dompmwakeup %s) and switch sleep off in it, or stop it",
+		 virDomainGetName(domain));
+	return -EPERM;
+}
+
 int migrate_judge_unsafe(virConnectPtr conn, const char *name, const char *live_xml,
 			 const char *const *shared_paths, size_t n, char *ret_why, size_t why_size)
 {

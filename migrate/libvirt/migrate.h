@@ -85,6 +85,12 @@ char *migrate_snapshot(virDomainPtr domain);
 int migrate_judge_snapshots(virDomainPtr domain, char *ret_why, size_t why_size);
 
 /*
+ * The same for a guest that sleeps (ACPI S3). libvirt's migration of one never ends, and cannot be
+ * aborted.
+ */
+int migrate_judge_awake(virDomainPtr domain, char *ret_why, size_t why_size);
+
+/*
  * Whether libvirt's refusal to move without shared storage may be overruled: the files of each disk
  * that the guest writes must lie on one of the paths declared shared, and be opened past the page
  * cache. -EPERM with a sentence that names the disk, and what to do if it is the cache; name is the

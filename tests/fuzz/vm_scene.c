@@ -392,6 +392,11 @@ int migrate_judge_own(virConnectPtr conn, const char *live_xml, const char *cons
 	return 0;
 }
 
+int migrate_judge_awake(virDomainPtr domain, char *ret_why, size_t why_size)
+{
+	return 0;
+}
+
 int migrate_judge_snapshots(virDomainPtr domain, char *ret_why, size_t why_size)
 {
 	return 0;

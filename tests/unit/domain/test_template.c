@@ -58,6 +58,7 @@ static void test_plain(void)
 	CU_ASSERT_EQUAL_FATAL(essence->n_nics, 1);
 	CU_ASSERT_STRING_EQUAL(essence->nics[0]->model, "e1000e");
 	CU_ASSERT_EQUAL(essence->n_local_state, 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), "<suspend-to-mem enabled='no'/>"));
 	CU_ASSERT_EQUAL_FATAL(essence->n_state, 1);
 	CU_ASSERT_STRING_EQUAL(essence->state[0], "/v/web1/nvram.raw");
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), "firmware='efi'"));
