@@ -35,6 +35,11 @@ done_ ctl vm migrate $name n1
 ticks_on $name
 equal "its boot after a migration" "$one_boot" "$(boot $name)"
 
+note "a guest that runs by a name with a blank"
+lab guest blank | sed 's|<name>blank<|<name>Home Assistant<|' | lab exec n2 virsh create --paused /dev/stdin >/dev/null
+refused 1 "virsh domrename 'Home Assistant' Home-Assistant" ctl vm import --from n2 'Home Assistant'
+done_ lab exec n2 virsh destroy 'Home Assistant'
+
 note "a definition of another host, whose disk is a VMDK there: it boots from a copy"
 lab guest $name-xml | sed "s|/clusterstorage/disks/$name-xml.raw|$images/x.vmdk|; s|type='raw'|type='vmdk'|" \
 	>"$scratch/other.xml"

@@ -9,6 +9,9 @@ for name in death-low death-medium death-high; do
 	add_on $name n3 --set priority="${name#death-}" --set owners=n2,n3
 done
 add_on death-else n1
+# A BMC is the only proof here, and loses its power with its node.
+is_listed_so() { ctl vm list | tee /dev/stderr | grep '^death-else .* not on power loss' >/dev/null; }
+until_true "it is said what the VM is not protected from" is_listed_so
 first_event=$(last_event)
 
 counts=()
