@@ -533,6 +533,37 @@ static void test_described(void)
 		 "scsi0:1 (/vmfs/volumes/two/web/image.vmdk) would both be copied from", NULL);
 }
 
+/* Proxmox VE numbers disks per storage, so two of them have one name. */
+static void test_two_storages(void)
+{
+	static const struct exchange add[] = {
+		{ ASK("vm"), { NO_VM } },
+		{ ASK("vm-add"), { ADDED } },
+		{ ASK("vms"), { OK("[{\"id\":5,\"name\":\"two\"}]") } },
+		{ 0 },
+	};
+	_cleanup_(freep) char *fast = NULL, *slow = NULL, *line = NULL, *named = NULL;
+	_cleanup_(freep) char *first = NULL, *second = NULL;
+
+	set_up();
+	if (!has_tools())
+		return;
+	fast = make_image("qcow2");
+	slow = mem_printf("%s/slow-image.raw", fake_daemon_directory);
+	CU_ASSERT_EQUAL(run("truncate", "-s", "2M", slow, NULL), 0);
+	write_text("100.conf", "name: two\nmemory: 64\nscsi0: fast:image\nscsi1: slow:image\n");
+	line = mem_printf("vm import %s/100.conf", fake_daemon_directory);
+	scenario(line, NULL, 1, NULL,
+		 "scsi0 (fast:image) and scsi1 (slow:image) would both be copied from", NULL);
+	CU_ASSERT_FALSE(exists("two"));
+	named = mem_printf("%s %s %s", line, fast, slow);
+	scenario(named, NULL, 0, NULL, "two is added", add);
+	first = path_of("two/sda.raw");
+	second = path_of("two/sdb.raw");
+	CU_ASSERT_EQUAL(run("qemu-img", "compare", "-F", "raw", fast, first, NULL), 0);
+	CU_ASSERT_EQUAL(run("cmp", slow, second, NULL), 0);
+}
+
 #define TWIN                                                                                       \
 	"[{\"id\":3,\"name\":\"web1\","                                                            \
 	"\"uuid\":\"34124d56-7856-bc9a-def0-123456789abc\","                                       \
@@ -834,6 +865,7 @@ UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_
 	  { "networks", test_networks }, { "bridges", test_bridges },
 	  { "in place", test_in_place }, { "archive", test_archive },
 	  { "described", test_described }, { "identity", test_identity },
+	  { "two storages", test_two_storages },
 	  { "disks are copied", test_disks_are_copied },
 	  { "images", test_images }, { "windows", test_windows },
 	  { "name is taken", test_name_is_taken },
