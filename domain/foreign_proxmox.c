@@ -10,18 +10,7 @@
 
 enum { UNITS = 31, MEMORY_MIB_MAX = 64 * 1024 * 1024, VCPUS_MAX = 4096, SOCKETS_MAX = 64 };
 
-bool foreign_vm_is_proxmox(const char *text)
-{
-	static const char *const usual[] = { "ostype", "scsihw", "smbios1", "bootdisk", "net0",
-					     "scsi0", "virtio0", "sata0", "ide0", "vmgenid" };
-	_cleanup_(key_value_free) struct key_value lines = { 0 };
-	size_t n = 0;
-
-	key_value_read(text, ':', &lines);
-	for (size_t i = 0; i < ARRAY_SIZE(usual); i++)
-		n += *key_value_get(&lines, "%s", usual[i]) != '\0';
-	return n >= 2 || (n && *key_value_get(&lines, "memory"));
-}
+static const char *const disk_buses[] = { "virtio", "scsi", "sata", "ide" };
 
 /* "a,b=c,d=e": the value of b; without a key the first word. The caller frees it. */
 static char *part_of(const char *value, const char *key)
@@ -36,6 +25,32 @@ static char *part_of(const char *value, const char *key)
 		at += strcspn(at, ",");
 	}
 	return mem_strdup("");
+}
+
+/* STORAGE:NAME, which the "scsi0: Adaptec: reset" of a kernel's log is not. */
+static bool names_volume(const char *value)
+{
+	_cleanup_(freep) char *first = part_of(value, NULL), *told = part_of(value, "file");
+	const char *volume = *told ? told : first, *colon = strchr(volume, ':');
+
+	return colon && colon > volume && colon[1] && !strpbrk(volume, " \t");
+}
+
+bool foreign_vm_is_proxmox(const char *text)
+{
+	static const char *const usual[] = { "ostype", "scsihw", "smbios1", "bootdisk", "net0",
+					     "scsi0", "virtio0", "sata0", "ide0", "vmgenid" };
+	_cleanup_(key_value_free) struct key_value lines = { 0 };
+	size_t n = 0;
+
+	key_value_read(text, ':', &lines);
+	for (size_t bus = 0; bus < ARRAY_SIZE(disk_buses); bus++)
+		for (unsigned i = 0; i < UNITS; i++)
+			if (names_volume(key_value_get(&lines, "%s%u", disk_buses[bus], i)))
+				return true;
+	for (size_t i = 0; i < ARRAY_SIZE(usual); i++)
+		n += *key_value_get(&lines, "%s", usual[i]) != '\0';
+	return n >= 2 || (n && *key_value_get(&lines, "memory"));
 }
 
 static uint32_t proxmox_number(const struct key_value *lines, const char *key, uint64_t max)
@@ -97,13 +112,12 @@ static char *boot_disk(const struct key_value *lines)
 static int proxmox_read_disks(const struct key_value *lines, struct foreign_vm *ret,
 			      struct buf *why)
 {
-	static const char *const buses[] = { "virtio", "scsi", "sata", "ide" };
 	_cleanup_(freep) char *boots = boot_disk(lines);
 	int r = *boots ? proxmox_read_disk(lines, boots, ret, why) : 0;
 
-	for (size_t bus = 0; bus < ARRAY_SIZE(buses); bus++)
+	for (size_t bus = 0; bus < ARRAY_SIZE(disk_buses); bus++)
 		for (unsigned i = 0; r == 0 && i < UNITS; i++) {
-			_cleanup_(freep) char *name = mem_printf("%s%u", buses[bus], i);
+			_cleanup_(freep) char *name = mem_printf("%s%u", disk_buses[bus], i);
 
 			if (strcmp(name, boots) != 0)
 				r = proxmox_read_disk(lines, name, ret, why);
