@@ -211,12 +211,15 @@ int foreign_vm_proxmox(const char *text, struct foreign_vm *ret, struct buf *why
 {
 	_cleanup_(key_value_free) struct key_value lines = { 0 };
 	struct foreign_vm described = { 0 };
-	const char *memory;
+	const char *memory, *arch;
 	int r;
 
 	key_value_read(text, ':', &lines);
 	if (strcmp(key_value_get(&lines, "lock"), "suspended") == 0)
 		return foreign_vm_is_suspended(why);
+	arch = key_value_get(&lines, "arch");
+	if (*arch && strcmp(arch, "x86_64") != 0)
+		return foreign_vm_is_not_x86(arch, why);
 	memory = key_value_get(&lines, "memory");
 	if (strncmp(memory, "current=", 8) == 0)
 		memory += 8;

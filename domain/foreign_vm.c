@@ -102,6 +102,12 @@ int foreign_vm_is_suspended(struct buf *why)
 	return -EINVAL;
 }
 
+int foreign_vm_is_not_x86(const char *processor, struct buf *why)
+{
+	buf_printf(why, "it is a machine with a processor %s: only x86_64 is imported", processor);
+	return -EINVAL;
+}
+
 void foreign_vm_tell_variables(struct foreign_vm *described)
 {
 	foreign_vm_say(described,

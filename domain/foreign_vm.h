@@ -66,6 +66,8 @@ void foreign_vm_say(struct foreign_vm *described, const char *format, ...)
 void foreign_vm_set_uuid(struct foreign_vm *described, const char *text);
 /* Its memory lies in a file there, and its disks lack what that holds: -EINVAL with a sentence. */
 int foreign_vm_is_suspended(struct buf *why);
+/* It is made for that processor, which no node has: -EINVAL with a sentence. */
+int foreign_vm_is_not_x86(const char *processor, struct buf *why);
 /* Notes that the variables of its UEFI firmware do not come along. */
 void foreign_vm_tell_variables(struct foreign_vm *described);
 

@@ -184,6 +184,8 @@ int foreign_vm_vmx(const char *text, struct foreign_vm *ret, struct buf *why)
 	key_value_read(text, '=', &lines);
 	if (*key_value_get(&lines, "checkpoint.vmState"))
 		return foreign_vm_is_suspended(why);
+	if (strncasecmp(key_value_get(&lines, "guestOS"), "arm-", 4) == 0)
+		return foreign_vm_is_not_x86("aarch64", why);
 	if (*key_value_get(&lines, "encryption.keySafe")) {
 		buf_append_str(why, "it is encrypted: remove the encryption there first");
 		return -EINVAL;

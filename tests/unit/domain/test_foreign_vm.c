@@ -80,6 +80,8 @@ static void test_vmx(void)
 		  "it is suspended: let it go on there and shut it down, or what it has not "
 		  "written "
 		  "yet is lost" },
+		{ "guestOS = \"arm-debian12-64\"\n",
+		  "it is a machine with a processor aarch64: only x86_64 is imported" },
 		{ "encryption.keySafe = \"vmware:key\"\n",
 		  "it is encrypted: remove the encryption there first" },
 	};
@@ -128,6 +130,9 @@ static void test_proxmox(void)
 		  "02:11:22:33:44:77 on vmbr2, pcnet\n"
 		  "02:11:22:33:44:88 on vmbr2, e1000\n"
 		  "its card on vmbr1 gets all VLANs of its bridge, not 210;310 alone\n" },
+		{ "arch: aarch64\nbios: ovmf\nscsi0: local:vm-100-disk-0\n",
+		  "it is a machine with a processor aarch64: only x86_64 is imported" },
+		{ "arch: x86_64\nname: a\n", "a: 512 MiB, 1/1, bios pc\n" },
 		{ "lock: suspended\nname: a\nvmstate: local-lvm:vm-100-state-suspend\n",
 		  "it is suspended: let it go on there and shut it down, or what it has not "
 		  "written yet is lost" },
