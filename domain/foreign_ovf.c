@@ -126,6 +126,13 @@ static bool is_packed(const xmlNode *file)
 	return *how && strcasecmp(how, "identity") != 0;
 }
 
+static uint64_t chunk_bytes_of(const xmlNode *file)
+{
+	uint64_t bytes = 0;
+
+	return text_parse_uint(attr_of(file, "chunkSize"), 1, UINT64_MAX, &bytes) < 0 ? 0 : bytes;
+}
+
 static int ovf_add_disk(const xmlNode *root, const xmlNode *item, struct foreign_vm *ret,
 			struct buf *why)
 {
@@ -139,11 +146,19 @@ static int ovf_add_disk(const xmlNode *root, const xmlNode *item, struct foreign
 		foreign_vm_say(ret, "an empty disk of it (%s) is left out", id);
 		return 0;
 	}
+	/* Such a file holds only what differs from its parent, and need not say so itself. */
+	if (element_with_attr(root, "Disk", "diskId", attr_of(disk, "parentRef"))) {
+		buf_printf(why, "its disk %s has snapshots: delete them there, and export it again",
+			   id);
+		return -EINVAL;
+	}
 	r = foreign_vm_add_disk(ret, id, reference ? attr_of(reference, "href") : file,
 				ovf_disk_bus(disk), why);
-	if (r == 0)
-		ret->disks[ret->disks_n - 1].packed = is_packed(reference);
-	return r;
+	if (r < 0)
+		return r;
+	ret->disks[ret->disks_n - 1].packed = is_packed(reference);
+	ret->disks[ret->disks_n - 1].chunk_bytes = chunk_bytes_of(reference);
+	return 0;
 }
 
 static bool is_boot_disk(const xmlNode *root, const xmlNode *item)

@@ -21,6 +21,7 @@ struct foreign_vm_disk {
 	char *file;		/* as it stands there: a name, a path, or STORAGE:NAME */
 	const char *bus;	/* ide, sata, scsi or virtio; NULL: one of another hypervisor */
 	bool packed;		/* by gzip */
+	uint64_t chunk_bytes;	/* its file was cut into pieces of that size; 0: not told */
 };
 
 struct foreign_vm_nic {

@@ -5,10 +5,12 @@
 #include "base/mem.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 struct place {
 	const char *description;
@@ -105,4 +107,51 @@ int import_files_find(const char *description, const struct ova *ova, const char
 	int r = disk_file_find(&place, last_part(disk), ret);
 
 	return r == -ENOENT ? disk_file_find(&place, plain, ret) : r;
+}
+
+/* By that name and end, as it stands there or as an URL means it. */
+static bool named_file_find(const struct place *place, const char *name, const char *end,
+			    struct import_files *ret)
+{
+	_cleanup_(freep) char *plain = from_url(last_part(name));
+
+	return disk_file_try(place, last_part(name), end, ret) ||
+	       disk_file_try(place, plain, end, ret);
+}
+
+static bool begins_as_image(const struct import_files *file)
+{
+	static const char *const marks[] = { "KDMV", "COWD", "# Disk DescriptorFile", "QFI\xfb" };
+	int fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	char head[32];
+	ssize_t n = fd < 0 ? -1 : pread(fd, head, sizeof(head), (off_t)file->offset);
+
+	if (fd >= 0)
+		close(fd);
+	for (size_t i = 0; i < ARRAY_SIZE(marks); i++)
+		if (n >= (ssize_t)strlen(marks[i]) && memcmp(head, marks[i], strlen(marks[i])) == 0)
+			return true;
+	return false;
+}
+
+static uint64_t piece_bytes(const struct place *place, const struct import_files *file)
+{
+	struct stat st;
+
+	return place->ova || stat(file->path, &st) < 0 ? file->size : (uint64_t)st.st_size;
+}
+
+bool import_files_has_snapshots(const char *description, const struct ova *ova, const char *disk,
+				uint64_t chunk_bytes)
+{
+	const struct place place = { description, ova };
+	struct import_files first = { 0 }, second = { 0 };
+	/* A chunk may begin with a header by chance: a streamed VMDK repeats it at its end. */
+	bool has = named_file_find(&place, disk, ".000000000", &first) &&
+		   named_file_find(&place, disk, ".000000001", &second) &&
+		   piece_bytes(&place, &first) != chunk_bytes && begins_as_image(&second);
+
+	free(first.path);
+	free(second.path);
+	return has;
 }

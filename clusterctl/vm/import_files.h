@@ -6,13 +6,15 @@
  *
  * Such a name is a path of another host, or one of an URL ("Web%201.vmdk"). The file may have got
  * another end since (qemu-img convert), or a number: VMware cuts a disk into web1.vmdk.000000000,
- * web1.vmdk.000000001, …, and now and then leaves the first one by itself.
+ * web1.vmdk.000000001, …, and now and then leaves the first one by itself. Snapshots are numbered
+ * in the same way, but each is an image of its own: joined, they would read as the oldest.
  */
 #ifndef CLUSTERCTL_VM_IMPORT_FILES_H
 #define CLUSTERCTL_VM_IMPORT_FILES_H
 
 #include "clusterctl/vm/ova.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct import_files {
@@ -26,5 +28,9 @@ struct import_files {
  */
 int import_files_find(const char *description, const struct ova *ova, const char *disk,
 		      struct import_files *ret);
+
+/* Whether the numbered files of a disk are snapshots. chunk_bytes: as described; 0: not told. */
+bool import_files_has_snapshots(const char *description, const struct ova *ova, const char *disk,
+				uint64_t chunk_bytes);
 
 #endif

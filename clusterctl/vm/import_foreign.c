@@ -48,6 +48,11 @@ static int description_parse(struct reading *reading, const struct buf *text, st
 	}
 }
 
+static const struct ova *archive_of(const struct reading *reading)
+{
+	return reading->brought == BROUGHT_OVA ? &reading->ova : NULL;
+}
+
 /* ---- its disks ---- */
 
 /* cat joins the pieces into which VMware has cut a disk. */
@@ -69,10 +74,18 @@ static bool description_find_disk(struct reading *reading, size_t i, struct buf 
 				  struct ctl_error *ret_error)
 {
 	const struct foreign_vm_disk *disk = &reading->described.disks[i];
-	int r = import_files_find(reading->path,
-				  reading->brought == BROUGHT_OVA ? &reading->ova : NULL,
-				  disk->file, &reading->told.disks[i]);
+	const struct ova *ova = archive_of(reading);
+	int r;
 
+	/* Also if a file of the disk's own name lies there: it may be these, joined. */
+	if (import_files_has_snapshots(reading->path, ova, disk->file, disk->chunk_bytes)) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "its disk %s has snapshots: delete them there, and "
+					    "export it again, into an empty directory",
+					    disk->file);
+		return false;
+	}
+	r = import_files_find(reading->path, ova, disk->file, &reading->told.disks[i]);
 	if (r == -ENOENT)
 		buf_printf(missing, "%s%s (%s)", missing->len ? ", " : "", disk->label, disk->file);
 	else if (r < 0)

@@ -238,6 +238,11 @@ static void test_ovf(void)
 		  "<Disk diskId='2' fileRef='b' boot='True'/><Content><Name>ov</Name>"
 		  SLOT("1", "", "") SLOT("2", "", "") "</Content></Envelope>",
 		  "ov: 0 MiB, 0/0, ? ?\n2 b ?\n1 a ?\n" },
+		/* A disk that holds only what differs from another. */
+		{ "<Envelope" SPACES "><Disk diskId='1' fileRef='a'/>"
+		  "<Disk diskId='2' fileRef='b' parentRef='1'/><VirtualSystem>" SLOT("2", "", "")
+		  "</VirtualSystem></Envelope>",
+		  "its disk 2 has snapshots: delete them there, and export it again" },
 		{ "<Envelope><VirtualSystem/><VirtualSystem/></Envelope>",
 		  "it describes several guests: import the disks of each, one after the other, "
 		  "with "

@@ -500,6 +500,52 @@ static void test_archive(void)
 	scenario(line, NULL, 1, NULL, "the archive is damaged or cut off: bring it again", NULL);
 }
 
+#define OVF_OF(file)                                                                               \
+	"<Envelope><File id='f' " file "/><Disk diskId='d' fileRef='f'/><VirtualSystem>"           \
+	"<Name>it</Name><Item><ResourceType>17</ResourceType><HostResource>d</HostResource>"       \
+	"</Item></VirtualSystem></Envelope>"
+
+/* Runs a line of the shell in the directory of the files that are brought. */
+static void prepare(const char *line)
+{
+	CU_ASSERT_EQUAL(run("env", "-C", fake_daemon_directory, "sh", "-ec", line, NULL), 0);
+}
+
+static void import_brought(const char *file, const char *options, int exit, const char *err,
+			   const struct exchange *more)
+{
+	_cleanup_(freep) char *line =
+		mem_printf("vm import %s/%s --bus sata%s", fake_daemon_directory, file, options);
+
+	scenario(line, NULL, exit, strstr(options, "--print") ? "<domain" : NULL, err, more);
+}
+
+/* Chunks are joined by cat. Snapshots have the same names, and joined they are the oldest. */
+static void test_snapshots(void)
+{
+	set_up();
+	if (!has_tools())
+		return;
+	free(make_image("vmdk"));
+	write_text("s.ovf", OVF_OF("href='s.vmdk'"));
+	prepare("cp image.vmdk s.vmdk.000000000; cp image.vmdk s.vmdk.000000001;"
+		"tar -cf s.ova s.ovf s.vmdk.0*");
+	import_brought("s.ovf", "", 1, "its disk s.vmdk has snapshots: delete them there", NULL);
+	import_brought("s.ova", "", 1, "its disk s.vmdk has snapshots: delete them there", NULL);
+	prepare("cat s.vmdk.0* >s.vmdk");
+	import_brought("s.ovf", "", 1, "its disk s.vmdk has snapshots", NULL);
+
+	write_text("c.ovf", OVF_OF("href='c.vmdk'"));
+	prepare("split -d -a 9 -b 64K image.vmdk c.vmdk.");
+	import_brought("c.ovf", "", 1, "is in several pieces: join them", NULL);
+	prepare("cat c.vmdk.0* >c.vmdk");
+	import_brought("c.ovf", " --print", 0, "sda: ", NULL);
+	/* A chunk that begins like an image. */
+	write_text("c.ovf", OVF_OF("href='c.vmdk' chunkSize='65536'"));
+	prepare("rm c.vmdk; printf KDMV >c.vmdk.000000001");
+	import_brought("c.ovf", "", 1, "is in several pieces: join them", NULL);
+}
+
 /* Disks are found beside the description, or are named, and never where it says. */
 static void test_described(void)
 {
@@ -865,7 +911,7 @@ UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_
 	  { "networks", test_networks }, { "bridges", test_bridges },
 	  { "in place", test_in_place }, { "archive", test_archive },
 	  { "described", test_described }, { "identity", test_identity },
-	  { "two storages", test_two_storages },
+	  { "two storages", test_two_storages }, { "snapshots", test_snapshots },
 	  { "disks are copied", test_disks_are_copied },
 	  { "images", test_images }, { "windows", test_windows },
 	  { "name is taken", test_name_is_taken },
