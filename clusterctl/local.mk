@@ -192,6 +192,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/new_vm.h \
 	%D%/vm/ova.c \
 	%D%/vm/ova.h \
+	%D%/vm/ovf_manifest.c \
+	%D%/vm/ovf_manifest.h \
 	%D%/vm/staging.c \
 	%D%/vm/staging.h \
 	%D%/vm/vhd.c \

@@ -119,6 +119,14 @@ static bool named_file_find(const struct place *place, const char *name, const c
 	       disk_file_try(place, plain, end, ret);
 }
 
+bool import_files_find_exact(const char *description, const struct ova *ova, const char *name,
+			     struct import_files *ret)
+{
+	const struct place place = { description, ova };
+
+	return named_file_find(&place, name, "", ret);
+}
+
 static bool begins_as_image(const struct import_files *file)
 {
 	static const char *const marks[] = { "KDMV", "COWD", "# Disk DescriptorFile", "QFI\xfb" };

@@ -29,6 +29,10 @@ struct import_files {
 int import_files_find(const char *description, const struct ova *ova, const char *disk,
 		      struct import_files *ret);
 
+/* The same for a file that has just that name. In an archive, size 0 is an empty one. */
+bool import_files_find_exact(const char *description, const struct ova *ova, const char *name,
+			     struct import_files *ret);
+
 /* Whether the numbered files of a disk are snapshots. chunk_bytes: as described; 0: not told. */
 bool import_files_has_snapshots(const char *description, const struct ova *ova, const char *disk,
 				uint64_t chunk_bytes);

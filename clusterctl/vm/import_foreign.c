@@ -6,14 +6,18 @@
  * (clusterctl/vm/import_files.h), or they are named behind it, in its order.
  */
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/import_files.h"
 #include "clusterctl/vm/ova.h"
+#include "clusterctl/vm/ovf_manifest.h"
 #include "domain/definition.h"
+#include "process/clock.h"
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct reading {
@@ -208,6 +212,138 @@ static bool find_bridges(struct reading *reading, struct ctl_error *ret_error)
 	return true;
 }
 
+/* ---- its manifest ---- */
+
+static bool is_same_file(const struct import_files *one, const struct import_files *other)
+{
+	struct stat its, others;
+
+	return one->path && one->offset == other->offset && stat(one->path, &its) == 0 &&
+	       stat(other->path, &others) == 0 && its.st_dev == others.st_dev &&
+	       its.st_ino == others.st_ino;
+}
+
+/* Disks that are named stand in for those of the export, which then do not matter. */
+static bool entry_matters(const struct reading *reading, const struct ovf_manifest_entry *entry)
+{
+	const char *dot = strrchr(entry->name, '.');
+
+	if (!cli_word(reading->import->call, 1) || (dot && strcasecmp(dot, ".ovf") == 0))
+		return true;
+	/* The checksum of a compressed disk is not that of the unpacked one. */
+	for (size_t i = 0; i < reading->described.disks_n; i++)
+		if (!reading->described.disks[i].packed &&
+		    is_same_file(&entry->file, &reading->told.disks[i]))
+			return true;
+	return false;
+}
+
+/* Whether it is a later piece of a disk, of which the first was taken for the whole. */
+static bool entry_is_lost_piece(const struct reading *reading,
+				const struct ovf_manifest_entry *entry)
+{
+	const char *dot = strrchr(entry->name, '.');
+	_cleanup_(freep) char *name = NULL;
+	struct import_files first = { 0 };
+	bool is = false;
+
+	if (!dot || strlen(dot + 1) != 9 || strspn(dot + 1, "0123456789") != 9)
+		return false;
+	name = mem_printf("%.*s.000000000", (int)(dot - entry->name), entry->name);
+	if (import_files_find_exact(reading->path, archive_of(reading), name, &first))
+		for (size_t i = 0; i < reading->described.disks_n; i++)
+			is |= is_same_file(&first, &reading->told.disks[i]);
+	free(first.path);
+	return is;
+}
+
+static bool entry_check(const struct reading *reading, const struct ovf_manifest *manifest,
+			const struct ovf_manifest_entry *entry, struct ctl_error *ret_error)
+{
+	char size[TEXT_QUANTITY_SIZE];
+	int r;
+
+	if (!entry->file.path && entry_is_lost_piece(reading, entry)) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "%s is missing, a piece of a disk that %s lists: bring "
+					    "it again",
+					    entry->name, manifest->name);
+		return false;
+	}
+	if (!entry->file.path) {
+		ctl_say("- %s, which its manifest lists, is not here", entry->name);
+		return true;
+	}
+	ctl_say("Checking %s (%s)", entry->name, text_format_bytes(size, entry->bytes));
+	r = ovf_manifest_check(entry);
+	if (r == -EBADMSG)
+		*ret_error = ctl_error_make(
+			EXIT_FAILED, "invalid",
+			"%s does not have the checksum that %s gives: bring it again; if it was "
+			"changed on purpose, %sremove its line there%s",
+			entry->name, manifest->name,
+			archive_of(reading) ? "unpack the archive with tar -xf, " : "",
+			archive_of(reading) ? ", and import the .ovf" : "");
+	else if (r < 0)
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s cannot be checked: %s",
+					    entry->name, strerror(-r));
+	return r == 0;
+}
+
+static void say_unchecked(const struct reading *reading, const struct ovf_manifest *manifest)
+{
+	if (manifest->unread_n)
+		ctl_say("Warning: %s has lines that are no checksum by SHA1, SHA256 or SHA512: %zu "
+			"left out.",
+			manifest->name, manifest->unread_n);
+	for (size_t i = 0; i < reading->described.disks_n; i++) {
+		bool is_listed = false;
+
+		for (size_t j = 0; !is_listed && j < manifest->entries_n; j++)
+			is_listed = is_same_file(&manifest->entries[j].file,
+						 &reading->told.disks[i]);
+		if (!is_listed || reading->described.disks[i].packed)
+			ctl_say("Warning: the file for its disk %s is not checked: %s has no "
+				"checksum of it.",
+				reading->described.disks[i].file, manifest->name);
+	}
+}
+
+/* Nothing is written yet, so Ctrl-C may end clusterctl at any point of this. */
+static bool check_manifest(struct reading *reading, struct ctl_error *ret_error)
+{
+	_cleanup_(ovf_manifest_free) struct ovf_manifest manifest = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct import *import = reading->import;
+
+	if ((reading->brought != BROUGHT_OVA && reading->brought != BROUGHT_OVF) ||
+	    strcmp(reading->path, "-") == 0 || cli_has(import->call, "print"))
+		return true;
+	if (ovf_manifest_read(reading->path, archive_of(reading), &manifest, &why) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", reading->path,
+					    buf_str(&why));
+		return false;
+	}
+	if (!manifest.name)
+		return true;
+	/* The usual refusals need not wait until all disks are read. */
+	import->name = reading->told.name;
+	if (!import_choose_volume(import, cli_value(import->call, "volume"), ret_error) ||
+	    !import_check_name(import, ret_error))
+		return false;
+	/* The daemon closes a connection that is idle for long. */
+	ctl_disconnect(import->ctl);
+	for (size_t i = 0; i < manifest.entries_n; i++)
+		if (entry_matters(reading, &manifest.entries[i]) &&
+		    !entry_check(reading, &manifest, &manifest.entries[i], ret_error))
+			return false;
+	say_unchecked(reading, &manifest);
+	/* --timeout is for the cluster, not for the reading. */
+	if (import->ctl->timeout_ms)
+		import->ctl->end_ms = clock_ms() + import->ctl->timeout_ms;
+	return true;
+}
+
 /* ---- the whole ---- */
 
 static bool description_read(struct reading *reading, const struct buf *text,
@@ -224,7 +360,7 @@ static bool description_read(struct reading *reading, const struct buf *text,
 	reading->told.name =
 		import_choose_name(reading->import, reading->described.name, ret_error);
 	return reading->told.name && find_disks(reading, ret_error) &&
-	       find_bridges(reading, ret_error);
+	       find_bridges(reading, ret_error) && check_manifest(reading, ret_error);
 }
 
 int import_described(struct import *import, enum file_type brought, const char *path,

@@ -203,29 +203,31 @@ static bool has_suffix(const char *text, const char *with)
 	return n >= m && strcasecmp(text + n - m, with) == 0;
 }
 
+const struct ova_file *ova_find_end(const struct ova *ova, const char *end)
+{
+	/* macOS adds a file ._NAME for each, with what only macOS knows of it. */
+	for (size_t i = 0; i < ova->files_n; i++)
+		if (has_suffix(ova->files[i].name, end) &&
+		    strncmp(last_part(ova->files[i].name), "._", 2) != 0)
+			return &ova->files[i];
+	return NULL;
+}
+
 int ova_text(const char *path, const struct ova *ova, const char *end, size_t max, struct buf *ret,
 	     struct buf *why)
 {
-	for (size_t i = 0; i < ova->files_n; i++) {
-		const struct ova_file *file = &ova->files[i];
-		int fd;
-		ssize_t n;
+	const struct ova_file *file = ova_find_end(ova, end);
+	int fd = file && file->size <= max ? open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY) : -1;
 
-		/* macOS adds a file ._NAME for each, with what only macOS knows of it. */
-		if (!has_suffix(file->name, end) || strncmp(last_part(file->name), "._", 2) == 0)
-			continue;
-		if (file->size > max)
-			break;
-		fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-		n = fd < 0 ? -1
-			   : pread(fd, buf_reserve(ret, file->size), file->size,
-				   (off_t)file->offset);
-		if (fd >= 0)
-			close(fd);
-		if (n != (ssize_t)file->size)
-			break;
-		ret->len += (size_t)n;
-		return 0;
+	if (fd >= 0) {
+		ssize_t n =
+			pread(fd, buf_reserve(ret, file->size), file->size, (off_t)file->offset);
+
+		close(fd);
+		if (n == (ssize_t)file->size) {
+			ret->len += (size_t)n;
+			return 0;
+		}
 	}
 	buf_printf(why,
 		   "it is an archive without a description of a guest (%s): unpack it with "

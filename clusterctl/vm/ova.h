@@ -30,6 +30,9 @@ void ova_free(struct ova *ova);
 /* By its name, or the last part of that; NULL: there is none. */
 const struct ova_file *ova_find(const struct ova *ova, const char *name);
 
+/* The first file that ends so (.mf); NULL: there is none. */
+const struct ova_file *ova_find_end(const struct ova *ova, const char *end);
+
 /* The text of the first file that ends so (.ovf), at most max bytes. -EINVAL with a sentence. */
 int ova_text(const char *path, const struct ova *ova, const char *end, size_t max, struct buf *ret,
 	     struct buf *why);

@@ -546,6 +546,62 @@ static void test_snapshots(void)
 	import_brought("c.ovf", "", 1, "is in several pieces: join them", NULL);
 }
 
+/* A file that differs from the manifest is refused before anything is copied. */
+static void test_manifest(void)
+{
+	static const char *const writers[] = {
+		"sha1sum --tag m.ovf m.vmdk | sed 's/$/\\r/' >m.mf",
+		"sha256sum --tag m.ovf m.vmdk | sed 's/ (/(/; s/ = \\(.*\\)/= \\U\\1/' >m.mf",
+		"sha512sum --tag m.ovf m.vmdk | sed s/SHA/SHA2-/ >m.mf",
+	};
+	static const struct exchange is_free[] = { { ASK("vm"), { NO_VM } }, { 0 } };
+	static const struct exchange taken[] = { { ASK("vm"), { OK(VM1) } }, { 0 } };
+	static const struct exchange add[] = {
+		{ ASK("vm"), { NO_VM } },
+		{ ASK("vm"), { NO_VM } },
+		{ ASK("vm-add"), { ADDED } },
+		{ ASK("vms"), { OK("[{\"id\":5,\"name\":\"it\"}]") } },
+		{ 0 },
+	};
+	static const char differs[] = "m.vmdk does not have the checksum that";
+	_cleanup_(freep) char *image = NULL, *other = NULL, *same = NULL;
+
+	set_up();
+	if (!has_tools())
+		return;
+	image = make_image("vmdk");
+	write_text("m.ovf", OVF_OF("href='m.vmdk'"));
+	for (size_t i = 0; i < ARRAY_SIZE(writers); i++) {
+		prepare("cp image.vmdk m.vmdk");
+		prepare(writers[i]);
+		prepare("tar -cf m.ova m.ovf m.vmdk m.mf");
+		import_brought(i ? "m.ova" : "m.ovf", "", 0, "Checking m.vmdk", add);
+		prepare("rm -r data1/it; LC_ALL=C sed -i s/guest/ghost/ m.vmdk;"
+			"tar -cf m.ova m.ovf m.mf m.vmdk");
+		import_brought("m.ovf", "", 1, differs, is_free);
+		import_brought("m.ova", "", 1, differs, is_free);
+		CU_ASSERT_FALSE(exists("it"));
+	}
+	import_brought("m.ova", "", 1, "there is a VM 'it' already", taken);
+	import_brought("m.ova", " --print", 0, "sda: ", NULL);
+	/* A disk that is named is checked if it is that of the export. */
+	same = mem_printf(" %s/./m.vmdk", fake_daemon_directory);
+	other = mem_printf(" %s", image);
+	import_brought("m.ovf", same, 1, differs, is_free);
+	import_brought("m.ovf", other, 0, "its disk m.vmdk is not checked", add);
+	prepare("rm -r data1/it; echo >>m.ovf");
+	import_brought("m.ovf", "", 1, "m.ovf does not have the checksum", is_free);
+	prepare("md5sum --tag m.vmdk >m.mf");
+	import_brought("m.ovf", "", 0, "no checksum by SHA1, SHA256 or SHA512: 1 left out", add);
+	prepare("rm -r data1/it; mv m.vmdk m.vmdk.000000000; echo >m.vmdk.000000001;"
+		"sha1sum --tag m.vmdk.0* >m.mf; rm m.vmdk.000000001");
+	import_brought("m.ovf", "", 1, "m.vmdk.000000001 is missing", is_free);
+	prepare("truncate -s 1M m.mf");
+	import_brought("m.ovf", "", 1, "cannot be read: it is too large", NULL);
+	prepare("rm m.mf; mkfifo m.mf");
+	import_brought("m.ovf", "", 1, "cannot be read: it is no plain file", NULL);
+}
+
 /* Disks are found beside the description, or are named, and never where it says. */
 static void test_described(void)
 {
@@ -912,7 +968,7 @@ UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_
 	  { "in place", test_in_place }, { "archive", test_archive },
 	  { "described", test_described }, { "identity", test_identity },
 	  { "two storages", test_two_storages }, { "snapshots", test_snapshots },
-	  { "disks are copied", test_disks_are_copied },
+	  { "manifest", test_manifest }, { "disks are copied", test_disks_are_copied },
 	  { "images", test_images }, { "windows", test_windows },
 	  { "name is taken", test_name_is_taken },
 	  { "refused at the end", test_refused_at_the_end }, { "killed", test_killed },
