@@ -87,6 +87,7 @@ static void read_extra(struct reader *reader, uint8_t type, uint64_t size)
 	if (n <= 0)
 		return;
 	text.len = (size_t)n;
+	text.data[text.len] = 0;
 	if (type == 'x') {
 		read_pax(reader, buf_str(&text));
 	} else {
@@ -226,6 +227,7 @@ int ova_text(const char *path, const struct ova *ova, const char *end, size_t ma
 		close(fd);
 		if (n == (ssize_t)file->size) {
 			ret->len += (size_t)n;
+			ret->data[ret->len] = 0;
 			return 0;
 		}
 	}
