@@ -29,6 +29,12 @@ because() {
 	fail "$what" "the lines above should say why" "The logs: $*"
 }
 
+# For what this machine does not have: run-tests skips the case, with that line.
+unavailable() {
+	printf 'lab: %s\n' "$*" >&2
+	exit 77
+}
+
 misuse() {
 	printf 'lab: %s\n     See: lab --help\n' "$1" >&2
 	exit 2
@@ -76,7 +82,7 @@ lab_open() {
 		fail "$dir is not ours" "it belongs to another user" "Choose another with -d"
 	settings=$dir/settings
 	walls=${LAB_WALLS:-netns}
-	storage= confined=
+	storage='' confined='' other_nodes='' other_root=''
 	if [[ -e $settings ]]; then
 		# shellcheck disable=SC1090
 		. "$settings"
@@ -171,6 +177,15 @@ node_names() {
 
 node_address() {
 	printf '10.77.0.%d' "${1#n}"
+}
+
+is_other_debian() { # NODE
+	[[ " $other_nodes " == *" $1 "* ]]
+}
+
+# What stands before /usr and /etc of the node's Debian: nothing, if that is the machine's.
+debian_of() { # NODE
+	! is_other_debian "$1" || printf '%s' "$other_root"
 }
 
 bmc_port() {

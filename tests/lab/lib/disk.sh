@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A node's disk before its first boot: its /etc and /var. The rest of /etc is
-# the machine's, by symbolic links.
+# that of its Debian, by symbolic links.
 
 capabilities=var/cache/libvirt/qemu/capabilities
 
@@ -16,7 +16,8 @@ write_disk() {
 		write_storage_conf "$node"
 	fi
 	[[ -z $confined ]] || mkdir "$disk/etc/apparmor.d"
-	for entry in /etc/*; do
+	for entry in "$(debian_of "$node")"/etc/*; do
+		entry=/etc/${entry##*/}
 		[[ -e $disk$entry ]] || ln -s "/.machine-etc/${entry##*/}" "$disk$entry"
 	done
 	rm -f "$disk"/etc/{hostname,hosts,machine-id,clusterd}

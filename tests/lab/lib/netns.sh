@@ -20,12 +20,40 @@ up_option() {
 		[[ ${2:-} =~ ^[12]$ ]] || misuse "--links wants 1 or 2"
 		links=$2
 		;;
+	--other-debian)
+		[[ -n ${2:-} ]] || misuse "--other-debian wants a node"
+		other_nodes+="${other_nodes:+ }$2"
+		;;
 	--emulated) emulated=yes words=1 ;;
 	*) return 1 ;;
 	esac
 }
 
-check_options() { :; }
+check_options() {
+	local node
+	for node in $other_nodes; do
+		need_node "$node"
+	done
+	[[ -z $other_nodes ]] || need_other_debian
+}
+
+# The root that tools/on-debian keeps; a lab only reads it. All nodes run the one build, so that must
+# do with the libraries there: one of Debian 12 does on 13, one of 13 wants a newer libc than 12 has.
+need_other_debian() {
+	local release=13 program libraries said
+	local clusterd=${LAB_BUILD:-$lab_home/../..}/clusterd/clusterd
+	! grep -qsx 'VERSION_ID="13"' /etc/os-release || release=12
+	other_root=$(readlink -m "$cache/debian-$release/root")
+	for program in sbin/{corosync,libvirtd,fence_ipmilan} bin/{virsh,qemu-system-x86_64}; do
+		[[ -x $other_root/usr/$program ]] ||
+			unavailable "needs Debian $release with ${program#*/} in $other_root:" \
+				"tools/on-debian $release tools/setup run lab"
+	done
+	[[ -x $clusterd ]] || return 0
+	libraries=$other_root/usr/lib/x86_64-linux-gnu
+	said=$("$libraries/ld-linux-x86-64.so.2" --library-path "$libraries" "$clusterd" --version 2>&1) ||
+		unavailable "this build does not run on Debian $release: $(head -n 1 <<<"${said//"$clusterd: "/}")"
+}
 
 # The self-test: the ticking guest's kernel must reach its first program under KVM. In a virtual
 # machine even that try can hang the machine, so there it is made only with LAB_KVM=run.
@@ -71,5 +99,8 @@ enter_node() { # NODE PID COMMAND...
 # What clusterd is told of a node's memory, which is the machine's.
 told_memory_mib() { echo "$memory_mib"; }
 
-# Where the cache keeps what libvirt found out about QEMU, which depends on the processor.
-capabilities_of() { echo capabilities; }
+# Where the cache keeps what libvirt found out about QEMU, which depends on the processor, and on
+# the release of both.
+capabilities_of() { # NODE
+	echo "capabilities$(! is_other_debian "$1" || echo -other-debian)"
+}

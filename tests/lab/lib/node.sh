@@ -73,8 +73,13 @@ build_root() {
 			mount --rbind "/$entry" "$entry"
 		fi
 	done
+	if is_other_debian "$node"; then
+		# /bin, /lib and /sbin are links into it. The lab and the build may lie in /usr/src.
+		mount --bind "$other_root/usr" usr
+		mount --rbind -o ro /usr/src usr/src
+	fi
 	mount -o remount,bind,ro usr
-	mount --bind /etc .machine-etc
+	mount --bind "$(debian_of "$node")/etc" .machine-etc
 	mount -o remount,bind,ro .machine-etc
 	mount --bind "$place/etc" etc
 	mount --bind "$place/var" var
