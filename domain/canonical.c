@@ -150,13 +150,31 @@ static void clean_interface(xmlNode *interface)
 	}
 }
 
-/* The socket that libvirt makes has the number of one run in its path. */
+/*
+ * The socket that libvirt makes has the number of one run in its path: channel/target/domain-5-web1
+ * on Debian 12, channel/5-web1 on 13.
+ */
+static bool is_socket_of_a_run(const char *path)
+{
+	static const char *const before[] = { "/qemu/channel/", "/qemu/channel/target/" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(before); i++) {
+		const char *at = strstr(path, before[i]);
+		const char *run = at ? at + strlen(before[i]) : "";
+		size_t digits = strspn(run, "0123456789");
+
+		if (digits && run[digits] == '-' && strchr(run, '/'))
+			return true;
+	}
+	return strstr(path, "/channel/target/domain-");
+}
+
 static bool is_end_of_a_run(const xmlNode *device, const xmlNode *source)
 {
 	const char *path = dom_attr(source, "path");
 
 	return path && (dom_attr_is(device, "type", "pty") ||
-			(dom_is(device, "channel") && strstr(path, "/channel/target/domain-")));
+			(dom_is(device, "channel") && is_socket_of_a_run(path)));
 }
 
 /* serial, parallel, console, channel */

@@ -144,6 +144,21 @@ static void set_machine(xmlNode *domain, const char *machine)
 		dom_set_attr(type, "machine", machine);
 }
 
+/*
+ * Every q35 has this watchdog. libvirt from 9.1 on writes it into the definition, by which it gets
+ * on record; the libvirt of Debian 12 does not know it, and would refuse the start.
+ */
+static void drop_implied_watchdog(xmlNode *root)
+{
+	for (xmlNode *at = dom_child(dom_child(root, "devices"), "watchdog"); at;
+	     at = dom_next(at, "watchdog"))
+		if (dom_attr_is(at, "model", "itco") &&
+		    (!dom_attr(at, "action") || dom_attr_is(at, "action", "reset"))) {
+			dom_drop(at);
+			return;
+		}
+}
+
 int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generation,
 		     const char *name, const Wire__CpuGiven *cpu, struct buf *out)
 {
@@ -159,6 +174,7 @@ int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generat
 	root = xmlDocGetRootElement(doc);
 	canonical_clean(root);
 	lifecycle_for_start(root);
+	drop_implied_watchdog(root);
 	if (name)
 		set_name(root, name);
 	mark = metadata_add_mark(root, vm, generation);

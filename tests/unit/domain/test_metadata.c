@@ -152,6 +152,49 @@ static void test_reboots(void)
 	}
 }
 
+/* A definition that a newer libvirt has completed starts on an older one. */
+static void test_implied_watchdog(void)
+{
+	static const char format[] = "<domain><name>a</name><devices><watchdog model='i6300esb'/>"
+				     "<watchdog model='itco' action='%s'/></devices></domain>";
+	_cleanup_(freep) char *implied = mem_printf(format, "reset");
+	_cleanup_(freep) char *chosen = mem_printf(format, "none");
+	_cleanup_(buf_free) struct buf out = { 0 };
+
+	CU_ASSERT_EQUAL(domain_for_start(implied, strlen(implied), 1, 1, NULL, NULL, &out), 0);
+	CU_ASSERT_PTR_NULL(strstr(buf_str(&out), "itco"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), "i6300esb"));
+	buf_reset(&out);
+	CU_ASSERT_EQUAL(domain_for_start(chosen, strlen(chosen), 1, 1, NULL, NULL, &out), 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), "itco"));
+}
+
+/* Each libvirt forgets the paths of sockets only in the form in which it makes them itself. */
+static void test_sockets(void)
+{
+	static const struct {
+		const char *path;
+		bool kept;
+	} cases[] = {
+		{ "/var/lib/libvirt/qemu/channel/target/domain-5-a/agent.0", false },
+		{ "/var/lib/libvirt/qemu/channel/target/5-a/agent.0", false },
+		{ "/run/libvirt/qemu/channel/15-a/agent.0", false },
+		{ "/run/libvirt/qemu/channel/5-a.socket", true },
+		{ "/run/mine/5-a/agent.0", true },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(freep) char *xml =
+			mem_printf("<domain><name>a</name><devices><channel type='unix'>"
+				   "<source mode='bind' path='%s'/></channel></devices></domain>",
+				   cases[i].path);
+		_cleanup_(buf_free) struct buf out = { 0 };
+
+		CU_ASSERT_EQUAL(domain_for_start(xml, strlen(xml), 1, 1, NULL, NULL, &out), 0);
+		CU_ASSERT_EQUAL(strstr(buf_str(&out), cases[i].path) != NULL, cases[i].kept);
+	}
+}
+
 static void test_for_start_refused(void)
 {
 	_cleanup_(buf_free) struct buf xml = { 0 };
@@ -173,4 +216,5 @@ static void test_for_start_refused(void)
 
 UNIT_MAIN("domain/metadata", { "read", test_read }, { "real", test_real },
 	  { "for_start", test_for_start }, { "reboots", test_reboots },
+	  { "implied watchdog", test_implied_watchdog }, { "sockets", test_sockets },
 	  { "for_start_refused", test_for_start_refused })
