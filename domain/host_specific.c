@@ -274,24 +274,29 @@ static void tell_encryption(struct leaving *leaving)
 			     "whose processor does that");
 }
 
-/* It needs them wherever it runs, and only its owner has them. */
-static void tell_secrets(struct leaving *leaving)
+static void tell_secrets_in(struct leaving *leaving, const xmlNode *disk, const xmlNode *holder)
 {
-	for (const xmlNode *disk = dom_child(leaving->devices, "disk"); disk;
-	     disk = dom_next(disk, "disk")) {
-		const xmlNode *source = dom_child(disk, "source");
-		const xmlNode *auth = dom_child(source, "auth");
-		const xmlNode *secret = dom_child(auth ? auth : dom_child(disk, "auth"), "secret");
+	static const char *const uses[] = { "auth", "encryption" };
 
-		if (!secret)
-			secret = dom_child(dom_child(source, "encryption"), "secret");
-		if (secret)
+	for (size_t i = 0; i < ARRAY_SIZE(uses); i++)
+		for (const xmlNode *secret = dom_child(dom_child(holder, uses[i]), "secret");
+		     secret; secret = dom_next(secret, "secret"))
 			say(leaving, "its disk %s needs the secret %s: each node's libvirt has to "
 				     "know it (virsh secret-define)",
 			    or_nothing(dom_of(disk, "target", "dev")),
 			    dom_attr(secret, "uuid") ? dom_attr(secret, "uuid")
 						     : or_nothing(dom_attr(secret, "usage")));
-	}
+}
+
+/* It needs them wherever it runs, and only its owner has them. */
+static void tell_secrets(struct leaving *leaving)
+{
+	for (const xmlNode *disk = dom_child(leaving->devices, "disk"); disk;
+	     disk = dom_next(disk, "disk"))
+		for (const xmlNode *at = disk; at; at = dom_child(at, "backingStore")) {
+			tell_secrets_in(leaving, disk, at);
+			tell_secrets_in(leaving, disk, dom_child(at, "source"));
+		}
 }
 
 void host_specific_leave(xmlNode *domain, const struct import_target *home, struct buf *said)

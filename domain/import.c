@@ -606,6 +606,30 @@ static xmlNode *disk_named(const struct foreign *foreign, const char *target)
 	return disk;
 }
 
+/* What stands between the bytes of a source and the guest, in words; NULL: nothing. */
+static const char *wrapping_of(const xmlNode *holder)
+{
+	const xmlNode *source = dom_child(holder, "source");
+
+	if (dom_child(source, "encryption") || dom_child(holder, "encryption"))
+		return "encrypted (<encryption>)";
+	return dom_child(source, "slices") ? "a part of a file (<slices>)" : NULL;
+}
+
+/* The same of the files that a copy merges into one. */
+static const char *wrapping_below(const xmlNode *holder)
+{
+	const char *wrapping = NULL;
+
+	while (holder && !wrapping) {
+		wrapping = wrapping_of(dom_child(dom_child(holder, "source"), "dataStore"));
+		holder = dom_child(holder, "backingStore");
+		if (!wrapping)
+			wrapping = wrapping_of(holder);
+	}
+	return wrapping;
+}
+
 bool domain_import_stray_disk(const struct foreign *foreign, const struct import_target *home,
 			      size_t *at, struct import_disk *ret)
 {
@@ -622,6 +646,9 @@ bool domain_import_stray_disk(const struct foreign *foreign, const struct import
 		ret->target = or_nothing(dom_of(disk, "target", "dev"));
 		ret->path = *source == '/' ? source : "";
 		ret->format = or_nothing(dom_of(disk, "driver", "type"));
+		/* Raw is what libvirt takes; a guess by content could unpack it. */
+		if (!*ret->format && wrapping_of(disk))
+			ret->format = "raw";
 		return true;
 	}
 	return false;
@@ -649,6 +676,41 @@ bool domain_import_lies_in(const struct foreign *foreign, const char *directory)
 	return false;
 }
 
+int domain_import_check_copy(const struct foreign *foreign, const char *target, const char *format,
+			     struct buf *why)
+{
+	const xmlNode *disk = disk_named(foreign, target);
+	const char *from = dom_of(disk, "driver", "type");
+	const char *own = wrapping_of(disk), *below = wrapping_below(disk);
+
+	if (below || (own && from && strcmp(from, "raw") != 0))
+		buf_printf(why,
+			   "its disk %s %s %s, which a copy keeps only of a single raw file: put "
+			   "its files on a volume as they are, and write their paths into the "
+			   "definition",
+			   target, own ? "is" : "builds on an image that is", own ? own : below);
+	else if (own && format && strcmp(format, "raw") != 0)
+		buf_printf(why, "its disk %s is %s, which only a raw copy keeps: leave out "
+			   "--format", target, own);
+	else
+		return 0;
+	return -EINVAL;
+}
+
+/* The copy has the same bytes, so the guest needs the same to make sense of them. */
+static void replace_source(xmlNode *disk, const char *path)
+{
+	const xmlNode *old = dom_child(disk, "source");
+	xmlNode *source = dom_add_first(disk, "source"), *other;
+
+	dom_set_attr(source, "file", path);
+	for (const xmlNode *at = old ? dom_element(old) : NULL; at; at = dom_element_next(at))
+		if (dom_is(at, "encryption") || dom_is(at, "slices"))
+			dom_copy_into(source, at);
+	while ((other = dom_next(source, "source")))
+		dom_drop(other);
+}
+
 void domain_import_move_disk(struct foreign *foreign, const char *target, const char *path,
 			     const char *format)
 {
@@ -656,10 +718,9 @@ void domain_import_move_disk(struct foreign *foreign, const char *target, const 
 
 	if (!disk)
 		return;
-	import_drop_children(disk, "source");
+	replace_source(disk, path);
 	import_drop_children(disk, "backingStore");
 	dom_set_attr(disk, "type", "file");
-	dom_set_attr(dom_add_first(disk, "source"), "file", path);
 	driver = dom_child(disk, "driver");
 	if (!driver)
 		driver = dom_add_first(disk, "driver");

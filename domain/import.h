@@ -94,7 +94,13 @@ bool domain_import_stray_disk(const struct foreign *foreign, const struct import
 const char *domain_import_volume(const struct foreign *foreign, const struct import_target *home);
 /* Whether any disk of it lies in that directory. */
 bool domain_import_lies_in(const struct foreign *foreign, const char *directory);
-/* From now on that disk is this file. */
+/*
+ * Whether the guest would find the same in a copy of that disk; -EINVAL with a sentence. format:
+ * that of the copy; NULL: raw stays raw.
+ */
+int domain_import_check_copy(const struct foreign *foreign, const char *target, const char *format,
+			     struct buf *why);
+/* From now on that disk is this file. Its <encryption> and <slices> stay. */
 void domain_import_move_disk(struct foreign *foreign, const char *target, const char *path,
 			     const char *format);
 

@@ -126,6 +126,19 @@ static bool is_meant(const struct import *import, const struct foreign *foreign)
 	return confirm_can_ask("--yes") && confirm_ask("Copy that into the guest?", NULL);
 }
 
+static bool copy_disk(struct import *import, const struct foreign *foreign,
+		      const struct import_disk *disk, const char *format,
+		      struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (domain_import_check_copy(foreign, disk->target, format, &why) == 0)
+		return import_add_copy(import, disk->target, disk->path,
+				       *disk->format ? disk->format : NULL, format, ret_error);
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
+	return false;
+}
+
 /* Copies the disks that other nodes could not reach; false with advice about them. */
 static bool copy_disks(struct import *import, struct foreign *foreign, const char *format,
 		       struct ctl_error *ret_error)
@@ -135,12 +148,10 @@ static bool copy_disks(struct import *import, struct foreign *foreign, const cha
 	size_t at = 0;
 
 	while (domain_import_stray_disk(foreign, &import->home, &at, &disk)) {
-		const char *from = *disk.format ? disk.format : NULL;
-
 		if (!import->volume || !*disk.path)
 			buf_printf(&strays, "%s%s (%s)", strays.len ? ", " : "", disk.target,
 				   *disk.path ? disk.path : "in a storage pool of that host");
-		else if (!import_add_copy(import, disk.target, disk.path, from, format, ret_error))
+		else if (!copy_disk(import, foreign, &disk, format, ret_error))
 			return false;
 	}
 	if (strays.len == 0)

@@ -293,6 +293,10 @@ static void test_elsewhere(void)
 		{ "<domain><os><type machine='pc-i440fx-jammy-hpb'/></os></domain>", "it becomes "
 										     "pc",
 		  "jammy" },
+		{ DEVICES("<disk><encryption><secret uuid='8'/></encryption><target dev='vdb'/>"
+			  "</disk>"), "its disk vdb needs the secret 8" },
+		{ DEVICES("<disk><source><auth><secret uuid='7'/></auth><encryption>"
+			  "<secret uuid='8'/></encryption></source></disk>"), "the secret 8" },
 		{ "<domain><os><type machine=''/></os></domain>", "", "machine" },
 	};
 
@@ -403,6 +407,54 @@ static void test_checked(void)
 	}
 }
 
+#define VDA(inside) DEVICES("<disk type='file'>" inside "<target dev='vda'/></disk>")
+#define SOURCE(inside) "<source file='/old'>" inside "</source>"
+#define RAW "<driver type='raw'/>"
+#define QCOW2 "<driver type='qcow2'/>"
+#define LUKS "<encryption format='luks'><secret uuid='7'/></encryption>"
+#define SLICE "<slices><slice type='storage' offset='512' size='1024'/></slices>"
+
+/* No guest gets ciphertext, or more of a file than it had. */
+static void test_wrapped(void)
+{
+	static const struct {
+		const char *xml, *format, *why, *kept;
+	} cases[] = {
+		{ VDA(RAW SOURCE(LUKS)), NULL, NULL, "<secret uuid=\"7\"/>" },
+		{ VDA(RAW SOURCE("") LUKS), "raw", NULL, "<secret uuid=\"7\"/>" },
+		{ VDA(SOURCE(SLICE)), NULL, NULL, "offset=\"512\" size=\"1024\"" },
+		{ VDA(RAW SOURCE(LUKS)), "qcow2", "vda is encrypted (<encryption>), which only" },
+		{ VDA(RAW SOURCE("") LUKS), "qcow2", "leave out --format" },
+		{ VDA(RAW SOURCE(SLICE)), "qcow2", "vda is a part of a file" },
+		{ VDA(QCOW2 SOURCE(SLICE)), "raw", "only of a single raw file" },
+		{ VDA(QCOW2 SOURCE(LUKS)), NULL, "only of a single raw file" },
+		{ VDA(QCOW2 SOURCE("") "<backingStore><backingStore>" SOURCE(LUKS)
+		      "</backingStore></backingStore>"), NULL, "builds on an image that is encr" },
+		{ VDA(QCOW2 SOURCE("<dataStore>" SOURCE(SLICE) "</dataStore>")), NULL,
+		  "builds on" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(domain_import_freep) struct foreign *foreign = read_ok(cases[i].xml);
+		_cleanup_(buf_free) struct buf why = { 0 }, xml = { 0 };
+		int r = domain_import_check_copy(foreign, "vda", cases[i].format, &why);
+		struct import_disk disk;
+		size_t at = 0;
+
+		CU_ASSERT_EQUAL(r, cases[i].why ? -EINVAL : 0);
+		if (cases[i].why) {
+			CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), cases[i].why));
+			continue;
+		}
+		CU_ASSERT_TRUE_FATAL(domain_import_stray_disk(foreign, &home, &at, &disk));
+		CU_ASSERT_STRING_EQUAL(disk.format, "raw");
+		domain_import_move_disk(foreign, "vda", "/new", "raw");
+		domain_import_write(foreign, &xml);
+		CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), cases[i].kept));
+		CU_ASSERT_PTR_NULL(strstr(buf_str(&xml), "/old"));
+	}
+}
+
 static void test_refused(void)
 {
 	struct foreign *foreign = NULL;
@@ -445,4 +497,5 @@ UNIT_MAIN("domain/import", { "identity", test_identity },
 	  { "left alone", test_left_alone }, { "elsewhere", test_elsewhere },
 	  { "checked", test_checked }, { "host files", test_host_files },
 	  { "kernel", test_kernel },
+	  { "wrapped disks", test_wrapped },
 	  { "refused", test_refused })
