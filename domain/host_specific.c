@@ -134,6 +134,80 @@ static void leave_listening(struct leaving *leaving)
 	}
 }
 
+/* TLS for SPICE is set up in qemu.conf, with certificates of that host. */
+static bool drop_spice_tls(xmlNode *graphics)
+{
+	const char *port = dom_attr(graphics, "port"), *tls = dom_attr(graphics, "tlsPort");
+	bool had = tls && *tls != '-' && !dom_attr_is(graphics, "autoport", "yes");
+	xmlNode *next;
+
+	if (tls && (!port || *port == '-'))
+		dom_set_attr(graphics, "autoport", "yes");
+	dom_drop_attr(graphics, "tlsPort");
+	if (dom_attr_is(graphics, "defaultMode", "secure")) {
+		dom_drop_attr(graphics, "defaultMode");
+		had = true;
+	}
+	for (xmlNode *at = dom_child(graphics, "channel"); at; at = next) {
+		next = dom_next(at, "channel");
+		if (!dom_attr_is(at, "mode", "secure"))
+			continue;
+		dom_drop(at);
+		had = true;
+	}
+	return had;
+}
+
+/* oVirt locks a screen with a password that has expired, and sets a new one for each viewer. */
+static bool drop_ticket(xmlNode *graphics)
+{
+	const char *until = dom_attr(graphics, "passwdValidTo");
+
+	if (!until ||
+	    (strncmp(until, "1970-", 5) != 0 && !dom_attr_is(graphics, "passwd", "*****")))
+		return false;
+	dom_drop_attr(graphics, "passwd");
+	dom_drop_attr(graphics, "passwdValidTo");
+	dom_drop_attr(graphics, "connected");
+	return true;
+}
+
+/* A screen that has lost its protection must not be open to the network. */
+static void stop_listening_everywhere(struct leaving *leaving, xmlNode *graphics)
+{
+	const char *address = dom_of(graphics, "listen", "address");
+
+	if (!address)
+		address = or_nothing(dom_attr(graphics, "listen"));
+	if (strcmp(address, "0.0.0.0") != 0 && strcmp(address, "::") != 0)
+		return;
+	say(leaving, "its screen therefore no longer listens on all addresses, but where libvirt "
+		     "on a node does by itself");
+	host_drop_children(graphics, "listen");
+	dom_drop_attr(graphics, "listen");
+}
+
+static void leave_protection(struct leaving *leaving)
+{
+	for (xmlNode *at = dom_child(leaving->devices, "graphics"); at;
+	     at = dom_next(at, "graphics")) {
+		bool tls = dom_attr_is(at, "type", "spice") && drop_spice_tls(at);
+		bool ticket = drop_ticket(at);
+
+		if (tls)
+			say(leaving, "its SPICE screen no longer demands TLS, which was set up on "
+				     "that host");
+		if (ticket)
+			say(leaving, "the expired password of its screen is left out: it would let "
+				     "nobody in");
+		else if (dom_attr(at, "passwdValidTo"))
+			say(leaving, "the password of its screen lets nobody in after %s "
+				     "(passwdValidTo)", dom_attr(at, "passwdValidTo"));
+		if (tls || ticket)
+			stop_listening_everywhere(leaving, at);
+	}
+}
+
 static void make_vnc(xmlNode *graphics)
 {
 	while (graphics->properties)
@@ -303,8 +377,8 @@ void host_specific_leave(xmlNode *domain, const struct import_target *home, stru
 {
 	static void (*const steps[])(struct leaving *leaving) = {
 		leave_placement, leave_tuning, leave_pages, leave_clock, leave_watchdog,
-		leave_filters, leave_listening, leave_desktop, leave_sound, leave_directories,
-		leave_random, tell_encryption, tell_secrets,
+		leave_filters, leave_listening, leave_protection, leave_desktop, leave_sound,
+		leave_directories, leave_random, tell_encryption, tell_secrets,
 	};
 	struct leaving leaving = { .domain = domain, .devices = dom_child(domain, "devices"),
 				   .home = home, .said = said };

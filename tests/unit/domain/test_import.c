@@ -297,6 +297,22 @@ static void test_elsewhere(void)
 			  "</disk>"), "its disk vdb needs the secret 8" },
 		{ DEVICES("<disk><source><auth><secret uuid='7'/></auth><encryption>"
 			  "<secret uuid='8'/></encryption></source></disk>"), "the secret 8" },
+		{ DEVICES("<graphics type='spice' defaultMode='secure'/>"), "no longer demands TLS",
+		  "secure" },
+		{ DEVICES("<graphics type='spice' passwd='x'><channel name='main' mode='secure'/>"
+			  "<channel name='inputs' mode='secure'/></graphics>"),
+		  "no longer demands TLS", "channel", "passwd=\"x\"" },
+		{ DEVICES("<graphics type='spice' tlsPort='5901'/>"), "no longer demands TLS",
+		  "tlsPort", "autoport=\"yes\"" },
+		{ DEVICES("<graphics type='spice' autoport='yes' tlsPort='-1' listen='::'/>"), "",
+		  "tlsPort", "listen" },
+		{ DEVICES("<graphics type='vnc' passwd='x' passwdValidTo='1970-01-01T00:00:01'/>"),
+		  "the expired password", "passwd" },
+		{ DEVICES("<graphics type='vnc' passwd='*****' passwdValidTo='2018-01-01T00:00:01'>"
+			  "<listen type='address' address='0.0.0.0'/></graphics>"),
+		  "no longer listens on all addresses", "listen" },
+		{ DEVICES("<graphics type='vnc' passwd='x' passwdValidTo='2099-01-01T00:00:01'/>"),
+		  "lets nobody in after 2099", NULL, "passwd=\"x\"" },
 		{ "<domain><os><type machine=''/></os></domain>", "", "machine" },
 	};
 
