@@ -692,9 +692,35 @@ int domain_import_check_copy(const struct foreign *foreign, const char *target, 
 	else if (own && format && strcmp(format, "raw") != 0)
 		buf_printf(why, "its disk %s is %s, which only a raw copy keeps: leave out "
 			   "--format", target, own);
+	else if (dom_child(disk, "shareable") && format && strcmp(format, "raw") != 0)
+		buf_printf(why, "its disk %s is shared (<shareable/>), which only a raw file can "
+			   "be: leave out --format", target);
 	else
 		return 0;
 	return -EINVAL;
+}
+
+void domain_import_suit_copy(struct foreign *foreign, const char *target, const char *format,
+			     struct buf *said)
+{
+	xmlNode *disk = disk_named(foreign, target), *driver = dom_child(disk, "driver");
+	bool tuned;
+
+	if (dom_attr_is(disk, "device", "lun")) {
+		dom_set_attr(disk, "device", "disk");
+		dom_drop_attr(disk, "sgio");
+		dom_drop_attr(disk, "rawio");
+		buf_printf(said, "its disk %s was a LUN, and is an ordinary disk now: it has "
+			   "another serial number, and takes no SCSI reservations\n", target);
+	}
+	if (!driver || strcmp(format, "qcow2") == 0)
+		return;
+	tuned = import_drop_children(driver, "metadata_cache");
+	tuned |= dom_attr(driver, "discard_no_unref") != NULL;
+	dom_drop_attr(driver, "discard_no_unref");
+	if (tuned)
+		buf_printf(said, "the settings for qcow2 of its disk %s are left out: the copy is "
+			   "%s\n", target, format);
 }
 
 /* The copy has the same bytes, so the guest needs the same to make sense of them. */

@@ -100,6 +100,9 @@ bool domain_import_lies_in(const struct foreign *foreign, const char *directory)
  */
 int domain_import_check_copy(const struct foreign *foreign, const char *target, const char *format,
 			     struct buf *why);
+/* Takes out of that disk what a file of this format cannot have; a line in said for each. */
+void domain_import_suit_copy(struct foreign *foreign, const char *target, const char *format,
+			     struct buf *said);
 /* From now on that disk is this file. Its <encryption> and <slices> stay. */
 void domain_import_move_disk(struct foreign *foreign, const char *target, const char *path,
 			     const char *format);

@@ -170,12 +170,16 @@ static bool copy_disks(struct import *import, struct foreign *foreign, const cha
 
 static void move_disks(struct import *import, struct foreign *foreign)
 {
+	_cleanup_(buf_free) struct buf said = { 0 };
+
 	for (size_t i = 0; i < import->copies_n; i++) {
 		const struct import_copy *copy = &import->copies[i];
 		_cleanup_(freep) char *path = import_place(import, copy->file);
 
+		domain_import_suit_copy(foreign, copy->what, copy->format, &said);
 		domain_import_move_disk(foreign, copy->what, path, copy->format);
 	}
+	import_say_lines(&said);
 }
 
 /* ---- its firmware ---- */

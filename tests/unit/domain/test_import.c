@@ -442,6 +442,7 @@ static void test_wrapped(void)
 		{ VDA(RAW SOURCE(LUKS)), "qcow2", "vda is encrypted (<encryption>), which only" },
 		{ VDA(RAW SOURCE("") LUKS), "qcow2", "leave out --format" },
 		{ VDA(RAW SOURCE(SLICE)), "qcow2", "vda is a part of a file" },
+		{ VDA(RAW SOURCE("") "<shareable/>"), "qcow2", "vda is shared" },
 		{ VDA(QCOW2 SOURCE(SLICE)), "raw", "only of a single raw file" },
 		{ VDA(QCOW2 SOURCE(LUKS)), NULL, "only of a single raw file" },
 		{ VDA(QCOW2 SOURCE("") "<backingStore><backingStore>" SOURCE(LUKS)
@@ -468,6 +469,37 @@ static void test_wrapped(void)
 		domain_import_write(foreign, &xml);
 		CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), cases[i].kept));
 		CU_ASSERT_PTR_NULL(strstr(buf_str(&xml), "/old"));
+	}
+}
+
+#define LUN DEVICES("<disk type='block' device='lun' sgio='filtered' rawio='yes'>" \
+		    "<source dev='/dev/x'><reservations managed='yes'/></source>" \
+		    "<target dev='vda'/></disk>")
+#define TUNED VDA("<driver type='qcow2' discard_no_unref='on'><metadata_cache/></driver>")
+
+/* libvirt refuses a file that is a LUN, and a raw one with settings for qcow2. */
+static void test_copy_suits(void)
+{
+	static const struct {
+		const char *xml, *format, *said, *there, *gone[3];
+	} cases[] = {
+		{ LUN, "raw", "vda was a LUN", "device=\"disk\"", { "sgio", "rawio", "reserv" } },
+		{ TUNED, "raw", "settings for qcow2", "\"raw\"", { "metadata_cache", "unref" } },
+		{ TUNED, "qcow2", "", "metadata_cache" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(domain_import_freep) struct foreign *foreign = read_ok(cases[i].xml);
+		_cleanup_(buf_free) struct buf said = { 0 }, xml = { 0 };
+
+		domain_import_suit_copy(foreign, "vda", cases[i].format, &said);
+		domain_import_move_disk(foreign, "vda", "/new", cases[i].format);
+		domain_import_write(foreign, &xml);
+		CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&said), cases[i].said));
+		CU_ASSERT_EQUAL(said.len == 0, !*cases[i].said);
+		CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), cases[i].there));
+		for (size_t j = 0; j < ARRAY_SIZE(cases[i].gone) && cases[i].gone[j]; j++)
+			CU_ASSERT_PTR_NULL(strstr(buf_str(&xml), cases[i].gone[j]));
 	}
 }
 
@@ -514,4 +546,5 @@ UNIT_MAIN("domain/import", { "identity", test_identity },
 	  { "checked", test_checked }, { "host files", test_host_files },
 	  { "kernel", test_kernel },
 	  { "wrapped disks", test_wrapped },
+	  { "copy suits", test_copy_suits },
 	  { "refused", test_refused })
