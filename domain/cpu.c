@@ -40,6 +40,29 @@ static void add_features(xmlNode *cpu, const char *set, const char *policy)
 	}
 }
 
+/* libvirt takes qemu-system-i386 for it, unless another emulator is named. */
+static bool is_emulated_i686(const xmlNode *domain)
+{
+	const char *emulator = dom_text(dom_child(dom_child(domain, "devices"), "emulator"));
+
+	return dom_attr_is(domain, "type", "qemu") &&
+	       dom_attr_is(dom_child(dom_child(domain, "os"), "type"), "arch", "i686") &&
+	       (!*emulator || strstr(emulator, "i386"));
+}
+
+/* That emulator lacks these, and libvirt starts no model that has them. */
+static void disable_64_bits(xmlNode *cpu)
+{
+	xmlNode *next;
+
+	for (xmlNode *at = dom_child(cpu, "feature"); at; at = next) {
+		next = dom_next(at, "feature");
+		if (dom_attr_is(at, "name", "lm") || dom_attr_is(at, "name", "syscall"))
+			dom_drop(at);
+	}
+	add_features(cpu, "lm syscall", "disable");
+}
+
 static void name_model(xmlNode *cpu, const Wire__CpuGiven *given)
 {
 	xmlNode *model;
@@ -94,6 +117,8 @@ void cpu_give(xmlNode *domain, xmlNode *mark, const Wire__CpuGiven *given)
 	name_addresses(cpu, given->address_bits);
 	if (!given->host)
 		name_model(cpu, given);
+	if (!given->host && is_emulated_i686(domain))
+		disable_64_bits(cpu);
 	dom_set_attr(mark, "cpu", GIVEN);
 	if (!defined)
 		return;

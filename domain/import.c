@@ -259,6 +259,21 @@ static void untie_emulator(struct untying *untying)
 	import_drop_children(untying->devices, "emulator");
 }
 
+/*
+ * The cluster's processor has 64 bits, and runs a system of 32 bits as well. UEFI does not: one of
+ * 64 bits would not find the boot loader.
+ */
+static void untie_arch(struct untying *untying)
+{
+	xmlNode *os = dom_child(untying->root, "os"), *type = dom_child(os, "type");
+
+	if (!dom_attr_is(type, "arch", "i686") || dom_attr_is(os, "firmware", "efi") ||
+	    dom_attr_is(dom_child(os, "loader"), "type", "pflash"))
+		return;
+	dom_set_attr(type, "arch", "x86_64");
+	say(untying, "its architecture i686 becomes x86_64, which runs a system of 32 bits, too");
+}
+
 /* Is it one of the words? */
 static bool words_contain(const char *words, const char *word)
 {
@@ -550,7 +565,7 @@ void domain_import_untie(struct foreign *foreign, const struct import_target *ho
 			 struct buf *said)
 {
 	static void (*const steps[])(struct untying *untying) = {
-		untie_run, untie_labels, untie_emulator, untie_machine, untie_pinning,
+		untie_run, untie_labels, untie_emulator, untie_arch, untie_machine, untie_pinning,
 		untie_resource, untie_cpu, untie_foreign, untie_host_devices, untie_vsock,
 		untie_waiting_ports, untie_ports, untie_graphics, untie_media, untie_tpm,
 		untie_errors,

@@ -97,4 +97,30 @@ static void test_machine(void)
 	CU_ASSERT_PTR_NULL(strstr(buf_str(&out), "<cpu"));
 }
 
-UNIT_MAIN("domain/cpu", { "given", test_given }, { "machine", test_machine })
+static void test_i686(void)
+{
+	static const struct {
+		const char *type, *arch;
+		bool narrowed;
+	} cases[] = { { "qemu", "i686", true }, { "qemu", "x86_64" }, { "kvm", "i686" } };
+	Wire__CpuGiven given = WIRE__CPU_GIVEN__INIT;
+
+	given.model = (char *)"qemu64";
+	given.require = (char *)"lm";
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(buf_free) struct buf xml = { 0 }, start = { 0 };
+		const char *text;
+
+		buf_printf(&xml, "<domain type='%s'><os><type arch='%s'>hvm</type></os></domain>",
+			   cases[i].type, cases[i].arch);
+		CU_ASSERT_EQUAL(domain_for_start(buf_str(&xml), xml.len, 1, 1, NULL, &given,
+						 &start), 0);
+		text = buf_str(&start);
+		CU_ASSERT_EQUAL(!!strstr(text, "\"disable\" name=\"lm\""), cases[i].narrowed);
+		CU_ASSERT_EQUAL(!!strstr(text, "\"disable\" name=\"syscall\""), cases[i].narrowed);
+		CU_ASSERT_EQUAL(!strstr(text, "\"require\" name=\"lm\""), cases[i].narrowed);
+	}
+}
+
+UNIT_MAIN("domain/cpu", { "i686", test_i686 },
+	  { "given", test_given }, { "machine", test_machine })

@@ -313,6 +313,10 @@ static void test_elsewhere(void)
 		  "no longer listens on all addresses", "listen" },
 		{ DEVICES("<graphics type='vnc' passwd='x' passwdValidTo='2099-01-01T00:00:01'/>"),
 		  "lets nobody in after 2099", NULL, "passwd=\"x\"" },
+		{ "<domain><os><type arch='i686'/></os></domain>", "i686 becomes x86_64", "i686",
+		  "arch=\"x86_64\"" },
+		{ "<domain><os firmware='efi'><type arch='i686'/></os></domain>", "", NULL,
+		  "i686" },
 		{ "<domain><os><type machine=''/></os></domain>", "", "machine" },
 	};
 
