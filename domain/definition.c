@@ -162,6 +162,49 @@ static int check_type(struct reading *reading)
 	return 0;
 }
 
+/* Adds an amount to *mib; the unit is that of where. memory serves to read it. */
+static int add_amount(xmlNode *memory, const char *amount, const xmlNode *where, uint64_t *mib)
+{
+	const char *unit = dom_attr(where, "unit");
+	uint64_t more;
+
+	dom_set_text(memory, amount ? amount : "");
+	dom_set_attr(memory, "unit", unit ? unit : "KiB");
+	if (hardware_read_memory_mib(memory, &more) < 0 || __builtin_add_overflow(*mib, more, mib))
+		return -EINVAL;
+	return 0;
+}
+
+/* As libvirt does: without <memory>, it has that of its NUMA cells and memory modules. */
+static int add_memory(struct reading *reading)
+{
+	xmlNode *root = reading->root, *memory;
+	const xmlNode *at = dom_child(dom_child(dom_child(root, "cpu"), "numa"), "cell");
+	char number[24];
+	uint64_t mib = 0;
+	int r = 0;
+
+	if (!at || dom_child(root, "memory"))
+		return 0;
+	memory = dom_add_after(dom_child(root, "uuid"), "memory");
+	for (; at && r == 0; at = dom_next(at, "cell"))
+		if (!dom_attr_is(at, "memory", "0"))
+			r = add_amount(memory, dom_attr(at, "memory"), at, &mib);
+	for (at = dom_child(dom_child(root, "devices"), "memory"); at && r == 0;
+	     at = dom_next(at, "memory")) {
+		const xmlNode *size = dom_child(dom_child(at, "target"), "size");
+
+		r = add_amount(memory, dom_text(size), size, &mib);
+	}
+	if (r < 0 || mib == 0)
+		return refuse(reading, "the definition has no <memory>, and its NUMA cells and "
+			      "memory modules do not add up to any: say how much it gets");
+	snprintf(number, sizeof(number), "%" PRIu64, mib);
+	dom_set_text(memory, number);
+	dom_set_attr(memory, "unit", "MiB");
+	return 0;
+}
+
 static int check_memory(struct reading *reading)
 {
 	const xmlNode *element = dom_child(reading->root, "memory");
@@ -423,9 +466,9 @@ static int check_size(struct reading *reading)
 
 /* In this order: what comes later builds on what was found good before. */
 static int (*const checks[])(struct reading *reading) = {
-	check_single, check_type, check_name, check_uuid, check_memory, check_vcpus, check_pages,
-	check_foreign, check_numbers, check_host_devices, check_disks, set_policies, add_macs,
-	check_essence, check_size,
+	check_single, check_type, check_name, check_uuid, add_memory, check_memory, check_vcpus,
+	check_pages, check_foreign, check_numbers, check_host_devices, check_disks, set_policies,
+	add_macs, check_essence, check_size,
 };
 
 int domain_read(const char *xml, size_t size, const struct domain_rules *rules,

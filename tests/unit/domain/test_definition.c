@@ -15,6 +15,7 @@
 #define MEM "<memory unit='MiB'>512</memory><vcpu>2</vcpu>"
 #define OS "<os><type>hvm</type></os>"
 #define DEVICES(devices) HEAD MEM OS "<devices>" devices "</devices></domain>"
+#define CELLS(cells) HEAD OS "<cpu><numa>" cells "</numa></cpu>"
 #define DISK(target) "<disk type='file'><source file='/v/a.raw'/><target dev='" target "'/></disk>"
 
 static const char *const volumes[] = { "/clusterstorage/data1" };
@@ -93,6 +94,9 @@ static void test_refused(void)
 		{ "<domain type='kvm'>" OS "<name>a</name><uuid>" UUID "0</uuid></domain>",
 		  "the uuid" },
 		{ HEAD OS "</domain>", "has no <memory>" },
+		{ CELLS("<cell memory='1024'/><cell/>") "</domain>", "do not add up" },
+		{ CELLS("<cell memory='0'/>") "</domain>", "do not add up" },
+		{ CELLS("<cell memory='5' unit='GiB'/>") "</domain>", "5120 MiB of memory" },
 		{ HEAD OS "<memory>0</memory></domain>", "<memory> is \"0 \"" },
 		{ HEAD OS "<memory>-1</memory></domain>", "<memory> is \"-1 \"" },
 		{ HEAD OS "<memory unit='MiBs'>1</memory></domain>", "<memory> is \"1 MiBs\"" },
@@ -177,6 +181,10 @@ static void test_taken(void)
 	static const char *const cases[] = {
 		HEAD MEM OS "</domain>",
 		HEAD "<memory>524288</memory>" OS "</domain>",
+		CELLS("<cell memory='262144'/><cell memory='0'/><cell memory='256' unit='MiB'/>")
+		"</domain>",
+		CELLS("<cell memory='262144'/>") "<devices><memory model='dimm'><target>"
+		"<size unit='MiB'>256</size></target></memory></devices></domain>",
 		DEVICES(DISK("vda") DISK("vdb")),
 		DEVICES("<disk type='file' device='cdrom'><target dev='sda'/></disk>"),
 		DEVICES("<disk type='block' device='floppy'><target dev='fda'/></disk>"),
