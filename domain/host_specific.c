@@ -290,6 +290,55 @@ static void leave_random(struct leaving *leaving)
 	}
 }
 
+/* ---------------------------------------------------------------- what newer libvirts know */
+
+/*
+ * The lists are those of libvirt 9.0, the oldest that a node may have. A guest boots without the
+ * others, and with them it would not start on such a node.
+ */
+static bool is_among(const char *name, const char *const *names, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+static void leave_new_sound(struct leaving *leaving)
+{
+	static const char *const known[] = { "sb16", "es1370", "pcspk", "ac97",
+					     "ich6", "ich7",   "ich9",  "usb" };
+	xmlNode *next;
+
+	for (xmlNode *at = dom_child(leaving->devices, "sound"); at; at = next) {
+		const char *model = dom_attr(at, "model");
+
+		next = dom_next(at, "sound");
+		if (!model || is_among(model, known, ARRAY_SIZE(known)))
+			continue;
+		say(leaving, "its sound card (%s) is left out: not every libvirt knows it", model);
+		dom_drop(at);
+	}
+}
+
+static void leave_new_hyperv(struct leaving *leaving)
+{
+	static const char *const known[] = {
+		"relaxed", "vapic", "spinlocks", "vpindex", "runtime", "synic", "stimer", "reset",
+		"vendor_id", "frequencies", "reenlightenment", "tlbflush", "ipi", "evmcs", "avic",
+	};
+	xmlNode *hyperv = dom_child(dom_child(leaving->domain, "features"), "hyperv"), *next;
+
+	for (xmlNode *at = hyperv ? dom_element(hyperv) : NULL; at; at = next) {
+		next = dom_element_next(at);
+		if (is_among((const char *)at->name, known, ARRAY_SIZE(known)))
+			continue;
+		say(leaving, "the Hyper-V feature %s is left out: not every libvirt knows it",
+		    (const char *)at->name);
+		dom_drop(at);
+	}
+}
+
 /* ---------------------------------------------------------------- what the host does for it */
 
 static void leave_placement(struct leaving *leaving)
@@ -378,7 +427,8 @@ void host_specific_leave(xmlNode *domain, const struct import_target *home, stru
 	static void (*const steps[])(struct leaving *leaving) = {
 		leave_placement, leave_tuning, leave_pages, leave_clock, leave_watchdog,
 		leave_filters, leave_listening, leave_protection, leave_desktop, leave_sound,
-		leave_directories, leave_random, tell_encryption, tell_secrets,
+		leave_directories, leave_random, leave_new_sound, leave_new_hyperv,
+		tell_encryption, tell_secrets,
 	};
 	struct leaving leaving = { .domain = domain, .devices = dom_child(domain, "devices"),
 				   .home = home, .said = said };

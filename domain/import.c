@@ -101,6 +101,20 @@ void domain_import_write(const struct foreign *foreign, struct buf *out)
 	dom_write(foreign->root, out);
 }
 
+void domain_import_write_for_trial(const struct foreign *foreign, struct buf *out)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = xmlCopyDoc(foreign->doc, 1);
+	struct foreign copy = { .doc = doc, .root = xmlDocGetRootElement(doc) };
+	xmlNode *devices = dom_child(copy.root, "devices"), *usb = dom_child(devices, "controller");
+
+	domain_import_rename(&copy, "imported");
+	while (usb && !dom_attr_is(usb, "type", "usb"))
+		usb = dom_next(usb, "controller");
+	if (devices && !usb)
+		dom_set_attr(dom_add_first(devices, "controller"), "type", "usb");
+	domain_import_write(&copy, out);
+}
+
 /* ---------------------------------------------------------------- changes that are asked for */
 
 const char *domain_import_name(const struct foreign *foreign)

@@ -2,6 +2,8 @@
 /* vm import of a definition that another host's libvirt wrote. */
 #include "base/argv.h"
 #include "base/mem.h"
+#include "clusterctl/cli/subprocess.h"
+#include "clusterctl/cli/table.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
@@ -11,6 +13,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -256,6 +259,63 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 	return true;
 }
 
+/* ---- what libvirt says of it ---- */
+
+static bool write_for_libvirt(const struct foreign *foreign, int fd)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+
+	domain_import_write_for_trial(foreign, &text);
+	return write(fd, text.data, text.len) == (ssize_t)text.len;
+}
+
+/*
+ * Why this machine's libvirt cannot read it, for the caller to free; NULL: it can, or cannot be
+ * asked. The test driver has the parser of the real one, and lives only in that virsh: it needs no
+ * daemon, no disks and no rights. The definition may hold passwords, so it is in no file.
+ */
+static char *libvirt_objection(const struct foreign *foreign)
+{
+	static const char failed[] = "error: Failed to define domain", cause[] = "\nerror: ";
+	_cleanup_(subprocess_free) struct subprocess tool = { .limits = { .time_ms = 30000 } };
+	int fd = subprocess_is_there("virsh") ? memfd_create("definition", MFD_CLOEXEC) : -1;
+	const char *said = NULL;
+	_cleanup_(freep) char *line = NULL;
+
+	if (fd < 0)
+		return NULL;
+	argv_add_all(&tool.words, "env", "LC_ALL=C", "virsh", "-q", "-c", "test:///default",
+		     "define", NULL);
+	argv_addf(&tool.words, "/proc/%d/fd/%d", (int)getpid(), fd);
+	if (write_for_libvirt(foreign, fd) && subprocess_run(&tool) == -ECHILD)
+		said = strstr(buf_str(&tool.err), failed);
+	close(fd);
+	said = said ? strstr(said, cause) : NULL;
+	if (!said)
+		return NULL;
+	said += strlen(cause);
+	line = mem_printf("%.*s", (int)strcspn(said, "\n"), said);
+	return table_clean(line);
+}
+
+/* Another node may have a newer libvirt, so --stopped gets past it. */
+static bool libvirt_reads(const struct import *import, const struct foreign *foreign,
+			  struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *objection = libvirt_objection(foreign);
+
+	if (!objection)
+		return true;
+	if (cli_has(import->call, "stopped") || cli_has(import->call, "print")) {
+		ctl_say("Warning: libvirt here does not take the definition: %s", objection);
+		return true;
+	}
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "libvirt here does not take the definition (%s): change that "
+				    "in the file, or import it with --stopped", objection);
+	return false;
+}
+
 /* ---- the whole ---- */
 
 /* A kernel that is here under that name is taken to be on all nodes. */
@@ -347,5 +407,8 @@ int import_definition(struct import *import, const char *path, const char *xml)
 		return ctl_fail(import->ctl, &error);
 	domain_import_write(foreign, &text);
 	import->xml = buf_steal_str(&text);
+	if (import->has_place &&
+	    (!import_check_definition(import, &error) || !libvirt_reads(import, foreign, &error)))
+		return ctl_fail(import->ctl, &error);
 	return import_carry_out(import);
 }

@@ -317,6 +317,11 @@ static void test_elsewhere(void)
 		  "arch=\"x86_64\"" },
 		{ "<domain><os firmware='efi'><type arch='i686'/></os></domain>", "", NULL,
 		  "i686" },
+		{ DEVICES("<sound model='virtio'/><sound model='ich9'/>"), "sound card (virtio)",
+		  "virtio", "ich9" },
+		{ "<domain><features><hyperv><xmm_input state='on'/><emsr_bitmap state='on'/>"
+		  "<avic state='on'/></hyperv></features></domain>", "Hyper-V feature xmm_input",
+		  "emsr_bitmap", "avic" },
 		{ "<domain><os><type machine=''/></os></domain>", "", "machine" },
 	};
 
@@ -507,6 +512,25 @@ static void test_copy_suits(void)
 	}
 }
 
+/* The test driver must not refuse what the one for QEMU takes. */
+static void test_trial(void)
+{
+	_cleanup_(domain_import_freep) struct foreign *bare =
+		read_ok("<domain><name>test</name><devices><redirdev/></devices></domain>");
+	_cleanup_(domain_import_freep) struct foreign *none =
+		read_ok(DEVICES("<controller type='scsi'/><controller type='usb' model='none'/>"));
+	_cleanup_(buf_free) struct buf trial = { 0 }, real = { 0 }, without = { 0 };
+
+	domain_import_write_for_trial(bare, &trial);
+	CU_ASSERT_PTR_NULL(strstr(buf_str(&trial), "<name>test<"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&trial), "<controller type=\"usb\"/>"));
+	domain_import_write(bare, &real);
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&real), "<name>test<"));
+	CU_ASSERT_PTR_NULL(strstr(buf_str(&real), "controller"));
+	domain_import_write_for_trial(none, &without);
+	CU_ASSERT_PTR_NULL(strstr(buf_str(&without), "<controller type=\"usb\"/>"));
+}
+
 static void test_refused(void)
 {
 	struct foreign *foreign = NULL;
@@ -551,4 +575,5 @@ UNIT_MAIN("domain/import", { "identity", test_identity },
 	  { "kernel", test_kernel },
 	  { "wrapped disks", test_wrapped },
 	  { "copy suits", test_copy_suits },
+	  { "trial", test_trial },
 	  { "refused", test_refused })
