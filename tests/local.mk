@@ -203,7 +203,7 @@ TESTS += %D%/fault/powercut
 check_PROGRAMS += %D%/fault/fail_every
 %C%_fault_fail_every_SOURCES = %D%/fault/fail_every.c
 %C%_fault_fail_every_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=abort,--wrap=core_step,--wrap=apply_command \
-	-Wl,--wrap=twin_differs
+	-Wl,--wrap=eager_core_differs
 %C%_fault_fail_every_LDADD = %D%/fault/libfault.a %D%/trace/libtrace.a $(DAEMON_LIBS) $(DAEMON_EXT)
 TESTS += %D%/fault/fail_every
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Everyn lets each allocation fail, in turn, of the step in which a core first does something:
+ * Lets each allocation fail, in turn, of the step in which a core first does something:
  * applies a command of each kind, takes a frame or an event of each kind, a snapshot among them.
  * The process ends there and nowhere else. What it had said or asked for in that step never was;
  * what is on its disk is that of the steps before. It is started again, and held is that
@@ -24,6 +24,7 @@
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
 #include "tests/fault/fail_allocation.h"
+#include "tests/trace/eager_core.h"
 #include "tests/trace/world_private.h"
 #include "wire/command.h"
 #include "wire/json.h"
@@ -65,10 +66,10 @@ void __wrap_apply_command(struct state *state, const Wire__Command *command, uin
 			  uint64_t *ret_request);
 
 /* Twins prove something else, and one of a core that died would not know. */
-const char *__wrap_twin_differs(struct core *twin, const struct event *event,
-				const struct update *update);
-const char *__wrap_twin_differs(struct core *twin, const struct event *event,
-				const struct update *update)
+const char *__wrap_eager_core_differs(struct core *twin, eager_core_step *step,
+				      const struct event *event, const struct update *update);
+const char *__wrap_eager_core_differs(struct core *twin, eager_core_step *step,
+				      const struct event *event, const struct update *update)
 {
 	return NULL;
 }
