@@ -25,7 +25,7 @@ enum { TWINS = 8, SHOWN_MAX = 20 };
  * States of the released version, each with the position and digest of the state here that it
  * equals. The nodes of a test apply the same entries one after the other: few states need a copy.
  */
-static struct eager_core {
+static struct twin {
 	struct released *state;
 	uint64_t index, epoch, digest;
 } twins[TWINS];
@@ -67,20 +67,20 @@ static void report_counts(void)
 
 /* ---------------------------------------------------------------- equal states */
 
-static void twin_drop(struct eager_core *twin)
+static void twin_drop(struct twin *twin)
 {
 	released_free(twin->state);
 	twin->state = NULL;
 }
 
-static void twin_place(struct eager_core *twin, const struct state *state)
+static void twin_place(struct twin *twin, const struct state *state)
 {
 	twin->index = state_index(state);
 	twin->epoch = state_epoch(state);
 	twin->digest = state_digest(state);
 }
 
-static void twin_copy(struct eager_core *twin, const struct state *state)
+static void twin_copy(struct twin *twin, const struct state *state)
 {
 	twin->state = released_new();
 	for (uint32_t table = 1; state_table_descriptor(table); table++)
@@ -95,9 +95,9 @@ static void twin_copy(struct eager_core *twin, const struct state *state)
 	twin_place(twin, state);
 }
 
-static struct eager_core *twin_of(const struct state *state)
+static struct twin *twin_of(const struct state *state)
 {
-	struct eager_core *twin;
+	struct twin *twin;
 
 	for (twin = twins; twin < twins + TWINS; twin++)
 		if (twin->state && twin->index == state_index(state) &&
@@ -210,7 +210,7 @@ static void print_entry(FILE *file, uint64_t index, const struct released_bytes 
 /* ---------------------------------------------------------------- entries */
 
 /* Has the released version apply it, too. state is as this version left it. */
-static void compare(struct eager_core *twin, const struct state *state, uint64_t index,
+static void compare(struct twin *twin, const struct state *state, uint64_t index,
 		    uint64_t epoch, const struct released_bytes *command,
 		    const Wire__Verdict *verdict)
 {
@@ -246,7 +246,7 @@ void __wrap_apply_entry(struct state *state, const Wire__Entry *entry, struct up
 			Wire__Verdict **ret_verdict, uint64_t *ret_request)
 {
 	const struct released_bytes command = { entry->command.data, entry->command.len };
-	struct eager_core *twin = feature_level(state) <= FEATURE_FIRST ? twin_of(state) : NULL;
+	struct twin *twin = feature_level(state) <= FEATURE_FIRST ? twin_of(state) : NULL;
 
 	__real_apply_entry(state, entry, update, ret_verdict, ret_request);
 	if (twin && feature_level(state) <= FEATURE_FIRST)
@@ -258,7 +258,7 @@ void __wrap_apply_command(struct state *state, const Wire__Command *command, uin
 			  uint64_t *ret_request)
 {
 	static uint8_t unreadable[] = { 0xff };
-	struct eager_core *twin = feature_level(state) <= FEATURE_FIRST ? twin_of(state) : NULL;
+	struct twin *twin = feature_level(state) <= FEATURE_FIRST ? twin_of(state) : NULL;
 	struct released_bytes bytes = { unreadable, sizeof(unreadable) };
 	_cleanup_(buf_free) struct buf packed = { 0 };
 
