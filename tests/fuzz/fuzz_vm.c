@@ -266,6 +266,7 @@ static void end(void)
 		fuzz_must(agent->guests[i]->jobs == 0, "a move that never ends");
 		free(agent->guests[i]->name);
 		free(agent->guests[i]->cards);
+		wire_free(agent->guests[i]->live);
 		final_status_forget(&agent->guests[i]->last_word);
 		free(agent->guests[i]);
 	}
