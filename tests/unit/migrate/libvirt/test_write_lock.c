@@ -62,7 +62,23 @@ static void talk(struct machine *machine, const char *order, const char *answer)
 	fflush(machine->to);
 	do {
 		CU_ASSERT_FATAL(getline(&line, &size, machine->from) > 0);
+		CU_ASSERT_FATAL(!strstr(line, "{\"error\""));
 	} while (!strstr(line, answer));
+}
+
+/* QEMU tells of the end of a migration a moment before it takes other orders. */
+static void wait_until_migrated(struct machine *machine)
+{
+	_cleanup_(freep) char *line = NULL;
+	size_t size = 0;
+
+	do {
+		fputs("{\"execute\":\"query-status\"}\n", machine->to);
+		fflush(machine->to);
+		do {
+			CU_ASSERT_FATAL(getline(&line, &size, machine->from) > 0);
+		} while (!strstr(line, "\"running\":"));
+	} while (!strstr(line, "postmigrate"));
 }
 
 static void test_qemu(void)
@@ -87,6 +103,7 @@ static void test_qemu(void)
 		       "[{\"capability\":\"events\",\"state\":true}]}}", "return");
 	talk(&machine, "{\"execute\":\"migrate\",\"arguments\":{\"uri\":\"exec:cat >/dev/null\"}}",
 	     "\"completed\"");
+	wait_until_migrated(&machine);
 	CU_ASSERT_EQUAL(write_lock_is_held(machine.pid), 0);
 	talk(&machine, "{\"execute\":\"cont\"}", "return");
 	CU_ASSERT_EQUAL(write_lock_is_held(machine.pid), 1);
