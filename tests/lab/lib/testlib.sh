@@ -158,12 +158,18 @@ add_on() {
 }
 
 # An emulated processor now and then leaves a guest that boots in a page fault without end: its kernel is at
-# the page that it misses. A reset is all it takes, and no affair of the cluster's.
+# the page that it misses. Or it loses an interrupt: the guest halts for ever with that one in service. A
+# reset is all it takes, and no affair of the cluster's.
 reset_if_stuck() { # NAME
 	local node registers
 	node=$(owner "$1")
 	registers=$(lab exec "$node" virsh qemu-monitor-command "$1" --hmp info registers) || return 0
-	[[ $registers =~ RIP=([0-9a-f]+).*CPL=0 && $registers == *"CR2=${BASH_REMATCH[1]}"* ]] || return 0
+	if [[ $registers == *HLT=1* ]]; then
+		[[ $(lab exec "$node" virsh qemu-monitor-command "$1" --hmp info lapic) =~ ISR[[:space:]]+[0-9] ]] ||
+			return 0
+	else
+		[[ $registers =~ RIP=([0-9a-f]+).*CPL=0 && $registers == *"CR2=${BASH_REMATCH[1]}"* ]] || return 0
+	fi
 	lab exec "$node" virsh reset "$1"
 }
 is_booted() { # NAME TICKS-BEFORE
