@@ -32,6 +32,7 @@ enum {
 };
 
 struct vm_facts {
+	pthread_mutex_t sending; /* before agent->lock */
 	/* under agent->lock */
 	Wire__NodeFacts *told;
 	struct vm_volume **volumes; /* never freed while a look at one may be under way */
@@ -49,6 +50,7 @@ struct vm_facts *vm_facts_new(void)
 {
 	struct vm_facts *facts = mem_new(struct vm_facts);
 
+	pthread_mutex_init(&facts->sending, NULL);
 	facts->born_ms = clock_ms();
 	facts->fresh = true;
 	xmlInitParser();
@@ -412,7 +414,8 @@ static bool is_able(struct agent *agent, char why[VM_WHY_SIZE])
 }
 
 /* A gathering that began before the last reported one is out of date. */
-static void node_facts_send(struct agent *agent, Wire__NodeFacts *facts, uint64_t n, bool whole)
+static void node_facts_send_locked(struct agent *agent, Wire__NodeFacts *facts, uint64_t n,
+				   bool whole)
 {
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	Wire__NodeFacts *old;
@@ -444,6 +447,17 @@ static void node_facts_send(struct agent *agent, Wire__NodeFacts *facts, uint64_
 	news.facts = facts;
 	news.whole = whole;
 	agent_send_news(agent, &news);
+}
+
+/*
+ * Reports leave in the order in which they are noted as told. Otherwise the daemon keeps the older
+ * of two for good: facts that are the same as those told last are not sent again.
+ */
+static void node_facts_send(struct agent *agent, Wire__NodeFacts *facts, uint64_t n, bool whole)
+{
+	pthread_mutex_lock(&agent->facts->sending);
+	node_facts_send_locked(agent, facts, n, whole);
+	pthread_mutex_unlock(&agent->facts->sending);
 }
 
 struct facts_job {
