@@ -68,7 +68,7 @@ lab kill n1
 for name in own-path own-pool; do until_true "it is said what $name waits for" waits $name; done
 note "one more disk changes nothing of that"
 done_ ctl vm disk add own-path shared:1M
-always 10 "own-path waits" waits own-path
+until_true "own-path waits as before" waits own-path
 for name in own-path own-pool; do silent $name; done
 lab start n1
 for name in own-path own-pool; do
