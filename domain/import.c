@@ -635,7 +635,7 @@ static xmlNode *disk_named(const struct foreign *foreign, const char *target)
 	return disk;
 }
 
-/* What stands between the bytes of a source and the guest, in words; NULL: nothing. */
+/* Names the layer between the bytes of a source and the guest; NULL: there is none. */
 static const char *wrapping_of(const xmlNode *holder)
 {
 	const xmlNode *source = dom_child(holder, "source");

@@ -8,7 +8,7 @@
 /* Asks for the one of that name; NULL after an error. */
 json_t *volume_named(struct ctl *ctl, const char *name, struct ctl_error *ret_error);
 
-/* What a volume that a forced cluster has inherited waits for, or "". The caller frees it. */
+/* Says why a volume that a forced cluster has inherited waits, or "". The caller frees it. */
 char *volume_waits(const json_t *volume);
 
 /* The obstacles that nodes report; the caller frees the text. */

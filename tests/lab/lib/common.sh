@@ -183,7 +183,7 @@ is_other_debian() { # NODE
 	[[ " $other_nodes " == *" $1 "* ]]
 }
 
-# What stands before /usr and /etc of the node's Debian: nothing, if that is the machine's.
+# The prefix of /usr and /etc of the node's Debian: empty, if that is the machine's.
 debian_of() { # NODE
 	! is_other_debian "$1" || printf '%s' "$other_root"
 }
