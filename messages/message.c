@@ -52,7 +52,15 @@ static const struct row *find_row(uint32_t number)
 
 static bool is_mark(const char *at, const char *end, const char *mark)
 {
-	return end - at >= MARK && memcmp(at, mark, MARK) == 0;
+	return end - at >= MARK && *at == *mark && memcmp(at, mark, MARK) == 0;
+}
+
+/* Where the next mark may be, else the end. All begin with the same byte, which is rare. */
+static const char *next_mark(const char *at, const char *end)
+{
+	const char *found = at < end ? memchr(at, MESSAGE_BEGIN[0], (size_t)(end - at)) : NULL;
+
+	return found ? found : end;
 }
 
 static bool is_arg(const char *at, const char *end)
@@ -78,7 +86,7 @@ static const char *message_skip(const char *at, const char *end, const char **re
 {
 	int depth = 0;
 
-	for (; at < end; at++) {
+	for (; (at = next_mark(at, end)) < end; at++) {
 		if (is_mark(at, end, MESSAGE_BEGIN) || is_arg(at, end))
 			depth++;
 		else if (is_mark(at, end, MESSAGE_END) || is_mark(at, end, MESSAGE_END_ARG))
@@ -171,7 +179,10 @@ static void message_walk(const char *at, size_t size, say_fn *say, struct buf *o
 			   is_mark(at, end, MESSAGE_END)) {
 			at += MARK;
 		} else {
-			buf_append_byte(out, (uint8_t)*at++);
+			const char *next = next_mark(at + 1, end);
+
+			buf_append(out, at, (size_t)(next - at));
+			at = next;
 		}
 	}
 }
@@ -313,7 +324,7 @@ static size_t depth_of(const char *at, const char *end)
 {
 	size_t depth = 0, most = 0;
 
-	for (; at < end; at++) {
+	for (; (at = next_mark(at, end)) < end; at++) {
 		if (is_mark(at, end, MESSAGE_BEGIN) || is_arg(at, end))
 			depth++;
 		else if (is_mark(at, end, MESSAGE_END) || is_mark(at, end, MESSAGE_END_ARG))
@@ -364,8 +375,7 @@ bool message_any(const char *text, size_t size)
 {
 	const char *end = text + size, *at = text;
 
-	/* Its first byte is rare, and soon found in a long definition. */
-	while ((at = memchr(at, MESSAGE_BEGIN[0], (size_t)(end - at))))
+	while ((at = next_mark(at, end)) < end)
 		if (is_mark(at++, end, MESSAGE_BEGIN))
 			return true;
 	return false;

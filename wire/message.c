@@ -151,13 +151,14 @@ void wire_set(char **field, const char *text)
 		free(old);
 }
 
-static void map_one(char **text, size_t max, char *(*map)(const char *, void *), void *context)
+static void map_one(char **text, const ProtobufCMessageDescriptor *type, const char *field,
+		    char *(*map)(const char *, void *), void *context)
 {
 	char *other = *text && **text ? map(*text, context) : NULL;
 
 	if (!other)
 		return;
-	other[wire_text_fit(other, max)] = '\0';
+	other[wire_text_fit(other, wire_field_max(type, field))] = '\0';
 	wire_set(text, other);
 	free(other);
 }
@@ -187,8 +188,7 @@ void wire_map_text(ProtobufCMessage *message, char *(*map)(const char *text, voi
 			continue;
 		for (size_t k = 0; k < count_values(message, field); k++)
 			if (field->type == PROTOBUF_C_TYPE_STRING)
-				map_one((char **)&values[k],
-					wire_field_max(message->descriptor, field->name), map,
+				map_one((char **)&values[k], message->descriptor, field->name, map,
 					context);
 			else if (values[k])
 				wire_map_text(values[k], map, context);
