@@ -44,7 +44,8 @@ LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words %D%/tools/test-checkers
-TESTS = $(unit_tests) $(checkers)
+# The simulator takes longest, and so begins first.
+TESTS = %D%/sim/check-sim $(unit_tests) $(checkers)
 dist_check_SCRIPTS += $(checkers)
 AM_TESTS_ENVIRONMENT = \
 	CC='$(CC)'; export CC; \
@@ -163,7 +164,7 @@ check_PROGRAMS += %D%/sim/repsim
 %C%_sim_repsim_LDADD = %D%/sim/libsim.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS) \
 	$(COMMON_EXT)
 TESTS += %D%/sim/repsim
-checkers += %D%/sim/check-sim
+dist_check_SCRIPTS += %D%/sim/check-sim
 EXTRA_DIST += %D%/sim/README.md %D%/sim/mutants %D%/sim/campaign %D%/regress
 
 # What one core costs; see tests/bench.
