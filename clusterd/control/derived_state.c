@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "clusterd/control/drain_progress.h"
+#include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/quarantine.h"
@@ -265,6 +266,9 @@ static void add_way_back(const Wire__Node *node, char *why, size_t size)
 void derived_node_why(const struct view_source *source, const Wire__Node *node, char *ret_why,
 		      size_t size)
 {
+	const Wire__Node *away =
+		node->leaving[0] ? ring_removal_waits_for(source->state, node) : NULL;
+
 	snprintf(ret_why, size, "%s", node->reason);
 	if (node->state == WIRE__NODE__STATE__UP) {
 		ret_why[0] = '\0';
@@ -281,6 +285,8 @@ void derived_node_why(const struct view_source *source, const Wire__Node *node, 
 		snprintf(ret_why, size, MSG_NODE_TAKES_NO_PART, node->left_out);
 	if (node->rehearsal)
 		snprintf(ret_why, size, MSG_NODE_IN_TEST, (unsigned long long)node->rehearsal->op);
+	if (away)
+		snprintf(ret_why, size, MSG_NODE_REMOVAL_WAITS, node->name, away->name);
 	if (node->gone)
 		snprintf(ret_why, size, MSG_NODE_GONE_FOR_GOOD, node->name);
 	if (node->replaced)

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/host_resources.h"
@@ -241,7 +242,8 @@ void apply_leaving_finish(struct apply *apply)
 		const Wire__Node *node = state_node(apply->state, id);
 
 		if (node && node->leaving[0] && !state_voter(apply->state, id) &&
-		    !volume_held_by(apply->state, node))
+		    !volume_held_by(apply->state, node) &&
+		    !ring_removal_waits_for(apply->state, node))
 			finish_node_removal(apply, node);
 	}
 }
@@ -263,6 +265,7 @@ void apply_node_remove(struct apply *apply)
 	const Wire__Node *record = state_node_named(apply->state, name);
 	const char *who = apply->command->who[0] ? apply->command->who : "clusterd";
 	char why[WIRE_TEXT_MAX];
+	const Wire__Node *away;
 	Wire__Node *node;
 	bool is_voter;
 
@@ -270,11 +273,15 @@ void apply_node_remove(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__NO_SUCH, MSG_NODE_NO_SUCH, name);
 		return;
 	}
+	away = ring_removal_waits_for(apply->state, record);
 	/* The leader knows that this one is leaving: changes of voters that name it came before. */
 	if (!apply->command->request && record->leaving[0] &&
 	    !state_voter(apply->state, (uint32_t)record->id)) {
 		if (volume_held_by(apply->state, record))
 			apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_NODE_HAS_VOLUMES, name);
+		else if (away)
+			apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_NODE_REMOVAL_WAITS,
+				     name, away->name);
 		else
 			finish_node_removal(apply, record);
 		return;
@@ -300,7 +307,10 @@ void apply_node_remove(struct apply *apply)
 	record_text(&node->leaving, who);
 	apply_commit(apply, node);
 	/* A node that does not vote may be about to: the leader removes it (leader_leaving). */
-	if (is_voter)
+	if (away)
+		snprintf(apply->text, sizeof(apply->text), MSG_NODE_REMOVAL_WAITS, name,
+			 away->name);
+	else if (is_voter)
 		snprintf(apply->text, sizeof(apply->text), MSG_NODE_LEAVING_VOTER, name, name);
 	else
 		snprintf(apply->text, sizeof(apply->text), MSG_NODE_REMOVED_SOON, name);

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "messages/cluster.h"
 
@@ -156,6 +157,28 @@ uint32_t ring_reloader(const struct state *state)
 	}
 	/* A node without a running clusterd could not report the reload. */
 	return !sight.lacking && helps ? first : 0;
+}
+
+static bool may_return(const Wire__Ring *ring, const Wire__Node *node)
+{
+	return !may_be_in_ring(node) && !node->replaced && !node->gone &&
+	       node->state != WIRE__NODE__STATE__NEW &&
+	       (ring->nodes & vm_phase_bit((uint32_t)node->id));
+}
+
+const Wire__Node *ring_removal_waits_for(const struct state *state, const Wire__Node *node)
+{
+	const Wire__Ring *ring = state_cluster(state)->ring;
+
+	if (!ring || feature_level(state) < FEATURE_REMOVAL_WAITS || !may_return(ring, node))
+		return NULL;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (other->id != node->id && !other->leaving[0] && may_return(ring, other))
+			return other;
+	}
+	return NULL;
 }
 
 /* ------------------------------------------------------------------ in words */

@@ -16,7 +16,8 @@
  *	- so is one that is lost and not proven off, whose Corosync may not have read it;
  *	- Corosync may begin on the new node when a version with it is in force, no sooner.
  *
- * A version that only drops a node does no harm to a node that is off, and does not wait for it.
+ * A version that only drops a node does no harm to a node that is off, and does not wait for it,
+ * unless the dropped node is away as well: see ring_removal_waits_for().
  *
  * Only a cluster that was begun so has a ring on record (clusterd --init --ring), or one that has
  * got it from Corosync (apply_corosync_conf_begin.c).
@@ -54,5 +55,11 @@ char *ring_why_not(const struct state *state);
  * do.
  */
 char *ring_who_is_missing(const struct state *state, const Wire__Node *but);
+/*
+ * The node whose return the removal of `node` waits for; NULL: none. A node that is away cannot
+ * learn that it was removed, and another that is away keeps a file that has it. Started together,
+ * the two form a ring that never merges with the others', so neither would ever learn.
+ */
+const Wire__Node *ring_removal_waits_for(const struct state *state, const Wire__Node *node);
 
 #endif

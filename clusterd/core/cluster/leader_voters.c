@@ -2,6 +2,7 @@
 #include "clusterd/core/leader_private.h"
 
 #include "clusterd/core/cluster/choose_voters.h"
+#include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/digest_vote.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/volume.h"
@@ -37,7 +38,7 @@ void leader_leaving(struct core *core, struct update *update)
 		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
 
 		if (!node->leaving[0] || state_voter(core->state, (uint32_t)node->id) ||
-		    volume_held_by(core->state, node))
+		    volume_held_by(core->state, node) || ring_removal_waits_for(core->state, node))
 			continue;
 		if (!begun && leader_proposed_lately(core, &core->leader->leaving_ms, update))
 			return;

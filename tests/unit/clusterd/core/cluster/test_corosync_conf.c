@@ -629,6 +629,75 @@ static void test_removed_while_one_is_off(void)
 	world_free(world);
 }
 
+static bool has_node(struct world *world, uint32_t id)
+{
+	return state_node(core_state(world_core(world, 1)), id) != NULL;
+}
+
+static struct world *remove_one_of_two_that_are_off(void)
+{
+	struct world *world = world_new_with_ring(4);
+
+	raise_level(world);
+	for (unsigned node = 3; node <= 4; node++) {
+		world_kill_node(world, node);
+		world_settle(world, 60000);
+	}
+	remove_node(world, "n4");
+	world_settle(world, 60000);
+	CU_ASSERT_TRUE(has_node(world, 4));
+	CU_ASSERT_EQUAL(ring_of(world)->nodes, 15);
+	world_story(world);
+	return world;
+}
+
+/* At level 2 no two nodes that are away keep a file that the others have left behind. */
+static void test_removal_waits_for_other(void)
+{
+	struct world *world = remove_one_of_two_that_are_off();
+
+	world_start_node(world, 3);
+	world_settle(world, 60000);
+	CU_ASSERT_FALSE(has_node(world, 4));
+	CU_ASSERT_TRUE(is_in_force(world));
+	CU_ASSERT_EQUAL(who_works(world), 7);
+	world_free(world);
+}
+
+static void test_removal_waits_for_itself(void)
+{
+	struct world *world = remove_one_of_two_that_are_off();
+
+	world_start_node(world, 4);
+	world_settle(world, 60000);
+	CU_ASSERT_FALSE(has_node(world, 4));
+	CU_ASSERT_PTR_NOT_NULL(strstr(world_story(world), "n4: corosync.conf is put away"));
+	world_free(world);
+}
+
+static void test_removal_of_gone_node(void)
+{
+	struct world *world = remove_one_of_two_that_are_off();
+
+	CU_ASSERT_STRING_EQUAL(set_node(world, "n4", "gone", "yes"), "");
+	world_settle(world, 30000);
+	CU_ASSERT_FALSE(has_node(world, 4));
+	CU_ASSERT_TRUE(is_in_force(world));
+	world_free(world);
+}
+
+/* Nodes that the others have forgotten cannot disturb them. */
+static void test_removal_of_both(void)
+{
+	struct world *world = remove_one_of_two_that_are_off();
+
+	remove_node(world, "n3");
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(ring_of(world)->nodes, 3);
+	CU_ASSERT_TRUE(is_in_force(world));
+	world_free(world);
+}
+
 /* The others must not forget it while it is in the ring with them. */
 static void test_removed_one_stays(void)
 {
@@ -768,5 +837,9 @@ UNIT_MAIN("clusterd/core/cluster/corosync_conf",
 	  { "no answer", test_no_answer }, { "sum", test_sum },
 	  { "said too early", test_said_too_early },
 	  { "removed while one is off", test_removed_while_one_is_off },
+	  { "removal waits for the other node", test_removal_waits_for_other },
+	  { "removal waits for the node itself", test_removal_waits_for_itself },
+	  { "removal of a node that is gone", test_removal_of_gone_node },
+	  { "removal of both nodes that are off", test_removal_of_both },
 	  { "a removed one stays", test_removed_one_stays }, { "a full disk", test_full_disk },
 	  { "deaths", test_deaths }, { "links", test_links })
