@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Administrators: they furnish a cluster, ask for things at random, ask again when nobody answers,
- * at another node and with the same request, and sometimes although somebody did.
+ * Simulated administrators: they set up a cluster and send random requests. They repeat a request
+ * at another node if it gets no answer, and sometimes although it got one.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -159,7 +159,7 @@ static bool in_vain(const struct world *world, const Wire__Command *command)
 	       state_count(invariants_state(world->invariants), WIRE__TABLE__TABLE_NODE) == 1;
 }
 
-/* What was refused is asked for anew, if it must be. */
+/* A refused request is repeated if it is necessary. */
 static void refused(struct world *world, uint32_t node, struct request *request,
 		    Wire__Verdict__Code code)
 {
@@ -167,7 +167,7 @@ static void refused(struct world *world, uint32_t node, struct request *request,
 	bool must = request->must && code != WIRE__VERDICT__CODE__EXISTS &&
 		    code != WIRE__VERDICT__CODE__NO_SUCH && !in_vain(world, command);
 
-	/* What a memory says in which a bit has turned is wrong for a moment. */
+	/* A node with a flipped bit in memory may answer wrongly for a moment. */
 	if (request->told && !world->machines[node].turned &&
 	    invariants_is_known(world->invariants, node, request->number))
 		world_fail(world, "n%u refuses a request that is done, as it knows", node);
@@ -304,7 +304,7 @@ static Wire__Command *want(const char *name, Wire__Vm__Wanted wanted, bool force
 	return COMMAND(VM_WANT, body);
 }
 
-/* Of one that runs; else it is refused. */
+/* Changes a VM; this is refused unless it runs. */
 static Wire__Command *change(const char *name, uint32_t memory_mib)
 {
 	Wire__VmChange *body = wire_new(&wire__vm_change__descriptor);
@@ -521,7 +521,7 @@ static Wire__Command *some_wish(struct rng *rng, const char *name)
 	return want(name, WIRE__VM__WANTED__RUNNING, false, WIRE__VM__ACTION__RESET, false);
 }
 
-/* Whose device one would like to be rid of: one that is just being asked, if there is one. */
+/* The node whose device is to be removed: one that is being fenced, if there is one. */
 static uint32_t some_suspect(struct world *world, struct rng *rng)
 {
 	const struct state *state = invariants_state(world->invariants);
@@ -578,7 +578,7 @@ static Wire__Command *some_validation(const struct world *world, struct rng *rng
 	return COMMAND(VALIDATION_KEEP, keep);
 }
 
-/* Who is said to be off is: this one has looked. */
+/* This administrator checks that a node is off before confirming it. */
 static Wire__Command *some_word(struct world *world, struct rng *rng)
 {
 	const struct state *state = invariants_state(world->invariants);
@@ -691,7 +691,7 @@ static bool runs_at(const struct world *world, const Wire__Vm *vm)
 		vm->seen == WIRE__VM__SEEN__SUSPENDED);
 }
 
-/* What an administrator would do about it now, NULL: nothing; or wait, if it is not well. */
+/* An administrator's remedy for the VM. NULL: none; or wait, if it is not well. */
 static Wire__Command *remedy(struct world *world, const Wire__Vm *vm, bool *ret_well)
 {
 	*ret_well = false;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Administrators who add nodes and remove them, and say which ones may vote. */
+/* Simulated administrators add and remove nodes, and set which ones may vote. */
 #include <stdio.h>
 
 #include "base/cleanup.h"
@@ -11,8 +11,8 @@
 #include "wire/message.h"
 
 enum {
-	STEP_US = 3000000,		/* so often somebody looks how far a removal is */
-	/* What becomes of the machine of a node that was removed. */
+	STEP_US = 3000000,		/* interval of checks on a removal's progress */
+	/* The fate of a removed node's machine. */
 	REMOVAL_RENEWS = 1,		/* it gets an empty disk and is added again */
 	REMOVAL_SWITCHES_OFF = 2,	/* else it runs on, or goes */
 	REPLACED_MS = 60000,		/* for one whose place was taken, to be no node any more */
@@ -76,7 +76,7 @@ void admin_add_node(struct world *world, uint32_t id, uint64_t draw)
 	if (state_node_gone(state, id, machine->disk->id) && (draw >> 16 & 3) &&
 	    invariants_voters_stand(world->invariants))
 		machine_replace_disk(machine);
-	/* What it may have of corosync.conf is of the time before it was removed. */
+	/* Its corosync.conf, if it has one, dates from before its removal. */
 	if (world->config.ring)
 		ring_leave(machine);
 	machine->spare = false;
@@ -137,7 +137,7 @@ static Wire__Command *unbind(const Wire__Vm *vm, uint32_t node, bool *ret_bound)
 	return NULL;
 }
 
-/* What has to be done first; NULL: nothing can be, at the moment. */
+/* The command that must come first; NULL: none is possible at the moment. */
 static Wire__Command *next_step(const struct state *state, const Wire__Node *node)
 {
 	uint32_t id = (uint32_t)node->id;
@@ -173,7 +173,7 @@ void admin_removal_due(struct world *world, uint32_t id)
 
 	if (!(admin->going & node_bit(id)))
 		return;
-	/* Whoever looks at the others' list of nodes sees it there for as long. */
+	/* The other nodes still list it until then. */
 	if (!node && !invariants_voters_stand(world->invariants)) {
 		world_due(world, DUE_REMOVAL, 0, STEP_US, 0, id);
 		return;
@@ -197,7 +197,7 @@ void admin_adds_vm(struct world *world, const char *uuid)
 			host_guest_ends(world->machines[id].host, uuid, false);
 }
 
-/* ---------------------------------------------------------------- who votes */
+/* ---------------------------------------------------------------- voters */
 
 void admin_change_node(struct world *world, uint32_t id, uint64_t draw)
 {

@@ -3,12 +3,12 @@
 #define TESTS_SIM_ADMIN_PRIVATE_H
 
 /*
- * What the files of the administrators share:
+ * Shared by the files of the simulated administrators:
  *
  *	admin.c			how they ask; guests, settings, power devices
  *	admin_node.c		nodes that are added, removed, replaced
  *	admin_version.c		the feature level, and what only a higher one knows
- *	admin_unmanaged.c	guests that somebody runs by hand for a while
+ *	admin_unmanaged.c	guests that are run by hand for a while
  */
 
 #include "tests/sim/world_private.h"
@@ -43,7 +43,7 @@ Wire__Command *admin_set(const char *name, const char *value);
 /* To node 0: wherever there is room. */
 Wire__Command *admin_move(const char *vm, uint32_t to, bool quick);
 
-/* Nobody goes on with them. */
+/* Abandons all loans. */
 void admin_end_loans(struct admin *admin);
 
 /* After all faults: false if something about the nodes is not as it should be yet. */

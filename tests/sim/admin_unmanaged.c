@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Administrators who take a guest from the cluster, run it by hand, and give it back; and others
- * who have not heard of that, at a node that has not, either.
+ * Simulated administrators take a guest from the cluster, run it by hand, and give it back; others
+ * act unaware of that, at a node that is unaware, too.
  */
 #include <stdlib.h>
 
@@ -58,7 +58,7 @@ static uint32_t some_other(struct world *world, uint32_t node)
 	return node;
 }
 
-/* For a while nothing reaches one of the others, who does not hear of it in time. */
+/* One of the other nodes receives nothing for a while, and learns of it late. */
 static void give_back(struct world *world, struct loan *loan, const Wire__Vm *vm, uint64_t number)
 {
 	struct machine *late;
@@ -90,7 +90,7 @@ void admin_loan_due(struct world *world, uint64_t number)
 		give_back(world, loan, vm, number);
 		return;
 	}
-	/* Whoever is not told that it is done waits for it no longer than others do. */
+	/* An administrator who gets no confirmation waits no longer than others do. */
 	if (loan->step == 0)
 		destroy_everywhere(world, vm);
 	else

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Administrators who raise the feature level, or ask for what only a higher one knows. */
+/* Simulated administrators raise the feature level, or ask for features of a higher one. */
 #include <stdio.h>
 
 #include "base/mem.h"

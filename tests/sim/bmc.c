@@ -14,7 +14,7 @@ struct call {
 	uint64_t ask;
 	bool status;
 	bool on;		/* it is to be switched on */
-	bool orphan;		/* nobody waits for it; what the device was told goes on */
+	bool orphan;		/* no caller waits; the device still carries out its order */
 	bool acted;		/* the device has done what it does */
 	bool seen_off;		/* and saw then that it is off, whatever has become of it since */
 	uint64_t deadline_us;
@@ -60,8 +60,8 @@ void bmc_miswire(struct bmc *bmc, uint32_t node, uint32_t machine, uint64_t for_
 }
 
 /*
- * Of two voters without an epoch a device decides who goes on alone: one that speaks of another
- * machine would let both, and there is nothing to hold then. So these have the right cables.
+ * With two voters and no epoch, a device decides which goes on alone: a miswired one would let
+ * both, and no invariant would hold. So these have the right cables.
  */
 static uint32_t wired_to(const struct bmc *bmc, uint32_t executor, uint32_t node)
 {
@@ -166,7 +166,7 @@ static void answer(struct bmc *bmc, const struct call *call, Wire__AgentReply__C
 	world_input(machine, &input);
 }
 
-/* Something the device was told already is done, whoever has lost interest; a call is not begun. */
+/* The device carries out an order that it has, even if the caller is gone; no call is begun. */
 static void act(struct bmc *bmc, struct call *call)
 {
 	struct world *world = bmc->world;
@@ -186,7 +186,7 @@ static void act(struct bmc *bmc, struct call *call)
 	if (target->power && call->target == call->node)
 		invariants_cut(world->invariants, &world->machines[call->executor], call->target);
 	machine_power_off(target);
-	/* Somebody comes and switches it on again, one day. */
+	/* An administrator switches it on again some time later. */
 	machine_power_on(target,
 			 world->healed || slow ? 5000 : world_some(world, 5000, 120000));
 }
@@ -202,7 +202,7 @@ static void say(struct bmc *bmc, uint64_t number)
 	bool on = bmc->world->machines[call.target].power && !call.seen_off;
 
 	over(bmc, number);
-	/* What it was told to do it does: whether the machine boots it does not see. */
+	/* The device carries out its order; it cannot see whether the machine boots. */
 	if (call.on)
 		answer(bmc, &call, WIRE__AGENT_REPLY__CODE__ON, "on");
 	else if (!call.status && on)

@@ -16,9 +16,9 @@ enum bmc_mode {
 	BMC_WORKS,
 	BMC_FAILS,	/* says no */
 	BMC_HANGS,	/* says nothing */
-	BMC_LATE,	/* does it, and says so when nobody waits any more */
+	BMC_LATE,	/* does it, and answers after the caller gave up */
 	BMC_IDLE,	/* says that it did, but did not: a status tells */
-	BMC_SLOW,	/* takes its time, and says late what it saw, while somebody still waits */
+	BMC_SLOW,	/* reports late what it saw, while the caller still waits */
 	BMC_MODES
 };
 

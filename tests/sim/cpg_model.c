@@ -212,7 +212,7 @@ bool cpg_model_deliver(struct cpg_model *cpg, uint32_t node)
 
 /* ---------------------------------------------------------------- new views */
 
-/* How far those who leave a view together get in it: as far as one of them has, or further. */
+/* Members that leave a view together deliver at least as far as any one of them has. */
 static size_t cut_of(struct cpg_model *cpg, const struct view *view, uint64_t together)
 {
 	size_t cut = 0;
@@ -230,7 +230,7 @@ static void deliver_until(struct cpg_model *cpg, uint32_t node, const struct vie
 {
 	struct member *member = member_of(cpg, node);
 
-	/* What it does about a message may be the end of it. */
+	/* A member may crash while it handles a message. */
 	while (member->up && member->view == view && member->next < cut)
 		cpg_model_deliver(cpg, node);
 }

@@ -3,17 +3,17 @@
 #define TESTS_SIM_CPG_MODEL_H
 
 /*
- * An evs is Corosync's closed process group as a model of what it promises (extended virtual
- * synchrony, Moser et al. 1994), and of no more:
+ * A model of the guarantees of Corosync's closed process group (extended virtual synchrony, Moser
+ * et al. 1994), and of nothing else:
  *
  * - A view has members and one order of messages, the same for all of them; each member
  *   delivers at its own pace, its own messages too.
- * - Members that go from one view to the next together deliver the same messages of the old
- *   one. Others may have delivered fewer or more: a node cut off may have delivered messages
- *   of its own that nobody else ever gets.
+ * - Members that go from one view to the next together deliver the same messages of the old one.
+ *   Others may have delivered fewer or more: a node cut off may have delivered messages of its own
+ *   that no other node ever gets.
  * - A message not yet in the order when the view changes gets its place in the next one.
- * - A node that crashes stays a member until the view changes. A member may be a ghost, that
- *   never says anything.
+ * - A node that crashes stays a member until the view changes. A member may be a ghost, that never
+ *   sends anything.
  *
  * Nodes are 1 … n, sets of them bits (node n is bit n - 1).
  */
@@ -30,7 +30,9 @@ enum { CPG_MODEL_NODES_MAX = 64 };
 
 struct cpg_model;
 
-/* One for all who get it, decoded once. Who needs it for longer than a call takes a reference. */
+/*
+ * A message is shared by all receivers and decoded once. Take a reference to keep it after a call.
+ */
 struct cpg_model_message {
 	uint32_t refs, sender;
 	struct buf frame;
@@ -73,7 +75,7 @@ bool cpg_model_deliver(struct cpg_model *cpg, uint32_t node);
  */
 void cpg_model_regroup(struct cpg_model *cpg, const uint32_t *of, bool spare, uint64_t ghosts,
 		       uint64_t ring_too);
-/* Of the node's view. */
+/* The members of the node's view. */
 uint64_t cpg_model_members(const struct cpg_model *cpg, uint32_t node);
 
 #endif

@@ -16,7 +16,7 @@
 
 enum { DISK_TABLES = 16 };
 
-/* What is on a disk changes no more: its copies have the same. */
+/* An entry on a disk is immutable, so copies of the disk share it. */
 struct disk_entry {
 	uint64_t index, epoch;
 	struct buf command;
@@ -42,15 +42,15 @@ struct disk {
 	struct idmap records[DISK_TABLES];	/* of struct disk_record, by id */
 	struct disk_batch *queue;
 	size_t queued, queue_cap;
-	bool removed;				/* a cut or a wipe was synced; for who looks */
+	bool removed;				/* a cut or a wipe was synced; for the invariants */
 	const char *wrong;			/* what no store would have been asked for */
 };
 
 struct disk *disk_new(uint64_t id);
 void disk_free(struct disk *disk);
-/* What is synced. */
+/* A copy of the synced content. */
 struct disk *disk_copy(const struct disk *disk);
-/* What would be synced if the n oldest batches were. */
+/* A copy as if the n oldest batches were synced, too. */
 struct disk *disk_copy_with(const struct disk *disk, size_t n);
 
 /* Queues the persists of an update and takes their data. */

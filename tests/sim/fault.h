@@ -36,7 +36,7 @@ enum fault_kind {
 	FAULT_LIBVIRT,  /* libvirtd hangs for a ms */
 	FAULT_RESTART,  /* libvirtd is started again */
 	FAULT_GUEST,    /* guest a dies (b = 0), or shuts down by itself */
-	FAULT_HAND,     /* somebody does b to guest a with other tools */
+	FAULT_HAND,     /* b is done to guest a with other tools */
 	FAULT_REFUSE,   /* the hypervisor fails at what is in a, for b ms */
 	FAULT_DEVICE,   /* the node's power device is in mode a for b ms */
 	FAULT_WIRING,   /* it is that of another machine for 64 b ms; a: which */
@@ -71,7 +71,7 @@ struct fault {
 };
 
 /*
- * What is drawn from a seed: how often each kind happens, and how far apart they are. of_stores:
+ * The mix that a seed draws: how often each kind happens, and how far apart they are. of_stores:
  * those of a store, too.
  */
 struct fault_mix {

@@ -36,7 +36,7 @@ bool host_is_stuck(const struct host *host)
 	return host->world->now_us < host->stuck_us;
 }
 
-/* Told to fail at it, and it does, mostly. */
+/* True if it was made to fail at this and does, as it mostly will. */
 bool host_refuses(struct host *host, unsigned what)
 {
 	return host->world->now_us < host->failing_us && (host->failures & what) &&
@@ -114,7 +114,7 @@ uint64_t host_memory(const struct host *host, const char *uuid)
 	return guest ? guest->memory : 0;
 }
 
-/* libvirt tells at once, mostly; what it does not tell is seen when the agent looks again. */
+/* libvirt mostly sends an event at once; without one the agent's next check finds the change. */
 void host_look_soon(struct host *host, const struct guest *guest)
 {
 	uint64_t in_us = world_permille(host->world, 20)

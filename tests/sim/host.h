@@ -4,7 +4,7 @@
 
 /*
  * A host is a node's hypervisor as a model, libvirt and QEMU, with the vm agent in front of it: it
- * answers what the daemon asks and tells what becomes of guests. Each thing takes its steps, and
+ * answers what the daemon asks and reports what becomes of guests. Each thing takes its steps, and
  * between any two of them everything else may happen: guests die, libvirt hangs, the agent is
  * killed while libvirt goes on, the link between two hosts breaks in the middle of a move.
  *
@@ -17,7 +17,7 @@
 
 #include "clusterd/core/update.h"
 
-/* What a hypervisor can be told to fail at: bits. */
+/* The actions that a hypervisor can be made to fail: bits. */
 enum host_failure {
 	HOST_STARTS = 1, HOST_MOVES = 2, HOST_SAVES = 4, HOST_RESTORES = 8, HOST_DROPS = 16,
 	HOST_REPLIES = 32,	/* the source does not hear how its move ended */
@@ -54,16 +54,16 @@ size_t host_end_guests(struct host *host, char *const *uuids, size_t uuids_n);
 /* A guest ends: by itself, or because its process dies. False: it does not run here. */
 bool host_guest_ends(struct host *host, const char *uuid, bool shutdown);
 /*
- * Somebody uses virsh. Starting asks the hook, as always, and is not tried for a guest that runs
- * elsewhere and is not the cluster's: whoever may do that, may also destroy it. Whether it is the
- * cluster's by now, the hook may have to wait for. A copy is
- * what a move that nobody knows of leaves behind, where the cluster has none.
+ * An administrator uses virsh. A start asks the hook, as always. It is not tried for an unmanaged
+ * guest that runs elsewhere: a person who may do that may also destroy the guest. The hook may have
+ * to wait to learn whether the guest is managed by now. A copy is the remnant of a migration
+ * unknown to the cluster, on a node where the cluster has none.
  */
 enum host_hand { HAND_DESTROY, HAND_SUSPEND, HAND_RESUME, HAND_START, HAND_COPY, HANDS };
 void host_by_hand(struct host *host, enum host_hand what, const Wire__Vm *vm);
 /* The daemon says that a barrier was passed, or that it was not. */
 void host_barrier(struct host *host, uint64_t barrier, bool passed);
-/* Who reaches whom has changed. */
+/* The connectivity between hosts has changed. */
 void host_link_changed(struct host *host);
 /* Its process exists here, in any form. */
 bool host_has(const struct host *host, const char *uuid);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The vm agent of a host: what it is asked, what becomes of that, and what it says. */
+/* The vm agent of a host: its requests, their progress, and its reports. */
 #include "tests/sim/host_private.h"
 
 #include <assert.h>
@@ -42,7 +42,7 @@ static void describe(const struct host *host, const struct guest *guest, Wire__D
 	ret->text = (char *)(ret->state == STATE(ABSENT) ? "its process ended" : "");
 }
 
-/* What could not be told is looked at again as soon as it can. */
+/* A guest that could not be reported is checked again as soon as libvirt answers. */
 static void look_when_it_answers(struct host *host, const struct guest *guest)
 {
 	if (host_is_hung(host))
@@ -51,7 +51,7 @@ static void look_when_it_answers(struct host *host, const struct guest *guest)
 			  host_slot_of(host, guest));
 }
 
-/* What a daemon that stands still is told it takes in later. */
+/* A frozen daemon receives its reports later. */
 static void note_told(struct host *host, const struct guest *guest, const Wire__DomainNews *news)
 {
 	struct guest *known = &host->guests[host_slot_of(host, guest)];
@@ -185,7 +185,7 @@ void host_agent_up(struct host *host)
 {
 	host->stuck_us = 0;
 	host->told_hung = false;
-	/* Why something ended, only who saw it knows. */
+	/* Only the agent that saw a guest end knows the cause. */
 	for (size_t i = 0; i < host->guests_n; i++)
 		host->guests[i].cause = CAUSE(UNKNOWN);
 	if (host_is_hung(host))
@@ -240,7 +240,7 @@ static void reply(struct host *host, struct job *job, Wire__AgentReply__Code cod
 	world_input(host->machine, &input);
 }
 
-/* The same without a word about the guest: nobody has looked at it. */
+/* The same without the guest's state, which was not checked. */
 static void reply_bare(struct host *host, struct job *job, Wire__AgentReply__Code code,
 		       const char *text)
 {
@@ -256,7 +256,7 @@ static void reply_bare(struct host *host, struct job *job, Wire__AgentReply__Cod
 	world_input(host->machine, &input);
 }
 
-/* Whatever libvirt did is over; the job is gone after that. */
+/* libvirt has finished; this frees the job. */
 void job_done(struct host *host, struct job *job, Wire__AgentReply__Code code, const char *text)
 {
 	const Wire__DomainRef *domain = job->request->domain;
@@ -313,7 +313,7 @@ static void do_watch(struct host *host, struct job *job)
 		job_done(host, job, CODE(FAILED), "libvirt does not answer");
 		return;
 	}
-	/* What is told may be the end of the daemon, and of its asks. */
+	/* A report may end the daemon, and its requests with it. */
 	idmap_remove(&host->jobs, job->number);
 	for (size_t i = 0; i < watch->n_domains; i++)
 		guest_know(host, watch->domains[i]);
@@ -429,7 +429,7 @@ void host_agent_down(struct host *host)
 	}
 }
 
-/* What libvirt was doing it does no more; what it had given up half done it tidies up. */
+/* libvirt stops the job, and cleans up what it had abandoned half done. */
 static void lose_job(struct host *host, struct job *job)
 {
 	struct guest *guest = job_subject(host, job);

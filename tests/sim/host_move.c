@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Guests that are moved, live or by way of a file. */
+/* Migrations of guests, live or through a file. */
 #include "tests/sim/host_private.h"
 
 #include <stdlib.h>
@@ -62,7 +62,7 @@ static void hold_processor(struct host *to, const struct guest *guest)
 			   guest->name, to->node);
 }
 
-/* What a guest may be paused for at all, it may not exceed as any guest may. */
+/* A guest's limit on its whole pause also caps the downtime that all guests are allowed. */
 static void hold_pause(struct host *host, const Wire__DomMigrate *migrate)
 {
 	if (migrate->max_blackout_ms == 1 && migrate->max_downtime_ms > 1)
@@ -206,7 +206,7 @@ void job_cancel(struct host *host, struct job *job)
 
 /* ---------------------------------------------------------------- by way of a file */
 
-/* What the agent knows of its end, which is not that it was saved. */
+/* The agent knows why the guest ended, and it was not by being saved. */
 static bool ended_otherwise(const struct guest *guest)
 {
 	return guest && guest->cause != CAUSE(UNKNOWN) && guest->cause != CAUSE(KILLED);
@@ -259,7 +259,7 @@ void job_save(struct host *host, struct job *job)
 }
 
 /*
- * As migrate/libvirt/saved_memory.c tells: a copy that a move left behind has not run, and is none.
+ * As in migrate/libvirt/saved_memory.c: a copy left by a migration has not run, and does not count.
  */
 static bool was_restored(const struct guest *guest)
 {
@@ -279,7 +279,7 @@ void job_restore(struct host *host, struct job *job)
 	if (guest_is_here(guest) && guest->state != STATE(UNKNOWN)) {
 		bool restored = was_restored(guest);
 
-		/* What has run is newer than the image. */
+		/* A guest that has run is newer than its image. */
 		if (restored && memory)
 			invariants_image_consume(invariants, path);
 		job_done(host, job, restored ? CODE(OK) : CODE(FAILED), "it is here already");

@@ -11,7 +11,7 @@
 
 static void start_by_hand(struct host *host, const Wire__Vm *vm);
 
-/* Somebody is impatient. */
+/* An impatient administrator tries a start by hand. */
 static void try_by_hand(struct host *host, uint64_t vm)
 {
 	const Wire__Vm *record = state_vm(invariants_state(host->world->invariants), vm);
@@ -167,7 +167,7 @@ static void begin_by_hand(struct host *host, const Wire__Vm *vm)
 	guest_begin(host, guest, STATE(RUNNING), "");
 }
 
-/* Nobody starts by hand what runs already, as far as he may know. */
+/* An administrator does not start by hand a guest that is known to run already. */
 static bool may_try(const struct host *host, const Wire__Vm *vm)
 {
 	return !host_has(host, vm->uuid) &&
@@ -226,7 +226,7 @@ static void copy_by_hand(struct host *host, const Wire__Vm *vm)
 	guest->by_hand = true;
 }
 
-/* Nobody looks for copies on a witness, or on a machine that is no node. */
+/* The cluster does not look for copies on a witness, or on a machine that is no node. */
 static bool runs_guests(const struct host *host)
 {
 	const Wire__Node *node = state_node(invariants_state(host->world->invariants), host->node);

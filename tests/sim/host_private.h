@@ -3,10 +3,10 @@
 #define TESTS_SIM_HOST_PRIVATE_H
 
 /*
- * What the files of a host share:
+ * Shared by the files of a host:
  *
  *	host.c		its guests, and how libvirt and they end
- *	host_agent.c	the vm agent: what it is asked, what becomes of that, and what it says
+ *	host_agent.c	the vm agent: its requests, their progress, and its reports
  *	host_power.c	guests that are started, stopped, paused, resumed
  *	host_move.c	guests that are moved, live or by way of a file
  */
@@ -37,14 +37,14 @@ struct guest {
 	uint64_t handed;		/* the stamp of a copy of it that was complete elsewhere */
 	uint64_t job;			/* libvirt's job on it, 0 = none */
 	uint32_t from;			/* of one that comes in */
-	bool by_hand;			/* a copy that nobody asked for */
+	bool by_hand;			/* a copy the cluster did not order */
 	Wire__DomainNews__State told;	/* to the daemon, which has taken it in */
 	uint64_t told_life, told_ms;	/* of which process, and when */
 };
 
 /* Something that the agent was asked for; libvirt may go on with it when the agent is gone. */
 struct job {
-	uint64_t number, ask;		/* ask 0: nobody waits for an answer */
+	uint64_t number, ask;		/* ask 0: no answer is awaited */
 	Wire__AgentRequest *request;
 	unsigned step;
 	uint64_t life;			/* of the guest's process */
@@ -63,7 +63,7 @@ struct host {
 	uint64_t failing_us;
 	uint64_t hung_us;		/* libvirt does not answer until then */
 	bool told_hung;
-	uint64_t barrier;		/* that somebody who starts a guest waits for; 0: nobody */
+	uint64_t barrier;		/* a start by hand waits for it; 0: none */
 	char starting[40];		/* which guest that is */
 	uint64_t stuck_us;		/* nor does the agent */
 };
@@ -72,7 +72,7 @@ struct host {
 
 bool host_is_hung(const struct host *host);
 bool host_is_stuck(const struct host *host);
-/* Told to fail at it, and it does, mostly. */
+/* True if it was made to fail at this and does, as it mostly will. */
 bool host_refuses(struct host *host, unsigned what);
 struct guest *guest_find(struct host *host, const char *uuid);
 /* The same; one that was not known is from now on, and not here. */
@@ -107,7 +107,7 @@ struct guest *job_subject(struct host *host, const struct job *job);
 void host_tell_making(struct host *host, const struct guest *guest);
 /* Its copy is about to end, for all that is known. */
 void host_tell_ending(struct host *host, const Wire__DomainRef *domain);
-/* What libvirt's hook asks the daemon, and what that says at once. */
+/* The daemon's immediate answer to libvirt's hook. */
 enum hook_word { HOOK_NO, HOOK_YES, HOOK_BEHIND_BARRIER };
 enum hook_word host_hook_asks(struct host *host, const char *uuid, enum core_right right);
 /* For a job, which is not put off: behind the barrier all is known that is committed by now. */
@@ -126,7 +126,7 @@ void job_cancel(struct host *host, struct job *job);
 void job_save(struct host *host, struct job *job);
 void job_restore(struct host *host, struct job *job);
 void job_drop(struct host *host, struct job *job);
-/* Of a move: the source keeps its guest. */
+/* Aborts a migration: the source keeps its guest. */
 void job_give_up_move(struct host *host, struct job *job, const char *why);
 void guest_power_off(struct host *host, struct guest *guest, const char *how);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The log and the states: what was applied once stays, and is the same everywhere. */
+/* Invariants of the log and the states: an applied entry stays, and is the same everywhere. */
 #include "tests/sim/invariants_private.h"
 
 #include <inttypes.h>
@@ -88,7 +88,7 @@ static void check_budget(struct invariants *invariants, uint64_t begun)
 			   used, budget);
 }
 
-/* What a report or a step says. */
+/* The content of a report or a step, as text. */
 static const char *detail_of(const Wire__Command *command, char ret[80])
 {
 	const ProtobufCEnumValue *what = NULL;
@@ -127,7 +127,7 @@ static void tell_entry(struct invariants *invariants, const Wire__Entry *entry,
 		   detail_of(command, detail), *verdict->text ? ": " : "", verdict->text);
 }
 
-/* Who may have a guest is a node. */
+/* Every possible holder of a guest is a node on record. */
 static void check_holders(struct invariants *invariants)
 {
 	const struct state *state = invariants->state;
@@ -174,9 +174,9 @@ static void note_nodes(struct invariants *invariants)
 }
 
 /*
- * The leader has seen for a while that half of the nodes are gone: then the cause is elsewhere.
- * What an epoch before this one left in the log, it could not know, nor that one which had left
- * cleanly was called lost just then: who is to ask the device sees to that (exec_fence.c).
+ * The leader has seen for a while that half of the nodes are gone: then the cause is elsewhere. It
+ * could not know what an earlier epoch left in the log, nor that a node which had left cleanly was
+ * just declared lost: the executor of the fence covers that (exec_fence.c).
  */
 static void check_half(struct invariants *invariants, uint64_t begun, uint64_t epoch,
 		       uint32_t learner)
@@ -186,7 +186,7 @@ static void check_half(struct invariants *invariants, uint64_t begun, uint64_t e
 	uint32_t leader = core ? core->standing.leader : 0;
 	const struct machine *machine = &invariants->world->machines[leader];
 
-	/* One that is over at once tells what one of two voters did, who does not ask for that. */
+	/* An operation that ends at once only records what one of two voters did unasked. */
 	if (!op || op->kind != WIRE__OPERATION__KIND__FENCE || op->status_only ||
 	    op->outcome != WIRE__OPERATION__OUTCOME__RUNNING || op->index != invariants->n ||
 	    invariants_is_approved(invariants->state, op->node) || !leader || !machine->core ||
@@ -292,9 +292,8 @@ void invariants_turned(struct invariants *invariants, struct machine *machine)
 }
 
 /*
- * A bit has turned in its memory, or in that of whoever had one turned and sent a snapshot. Nothing
- * of it may survive, so that node is as good as lost; with too many of those, nobody knows what is
- * right.
+ * A bit has flipped in its memory, or in that of a node that sent it a snapshot. None of that state
+ * may survive, so the node is as good as lost; with too many such nodes the right state is unknown.
  */
 static void differs(struct invariants *invariants, struct machine *machine, uint64_t index)
 {
@@ -352,7 +351,7 @@ static void find_disks(struct invariants *invariants)
 		invariants->world->hopeless = true;
 }
 
-/* What was applied in this step, wherever it is in the log still. */
+/* Checks the entries applied in this step, as far as they are still in the log. */
 static void check_applied(struct invariants *invariants, struct machine *machine)
 {
 	const struct rlog *log = &machine->core->replica->log;
@@ -377,7 +376,7 @@ static void check_applied(struct invariants *invariants, struct machine *machine
 	invariants_check_guests(invariants);
 }
 
-/* What was committed before this epoch is in the log of a node that is ready in it. */
+/* A node that is ready in an epoch has all entries committed before it. */
 static void check_log(struct invariants *invariants, const struct machine *machine, uint64_t epoch)
 {
 	const struct rlog *log = &machine->core->replica->log;
@@ -403,7 +402,7 @@ static bool is_durable(const struct disk *disk, const struct view_change *round)
 	       (disk->applied >= round->base || disk_epoch(disk, round->base) == round->base_epoch);
 }
 
-/* What is on its disk now counts; what becomes of it later, those who hear READY cannot know. */
+/* Its disk counts as it is now; the receivers of READY cannot know of later changes. */
 static void note_ready(struct invariants *invariants, const struct machine *machine)
 {
 	const struct view_change *round = &machine->core->replica->round;
@@ -454,8 +453,8 @@ static bool was_ready(const struct invariants *invariants, const struct view_cha
 }
 
 /*
- * Nobody decides without a majority of those who vote, however many others there are; but for one
- * of two, of which invariants_two_node.c knows.
+ * No epoch opens without a majority of the voters, however many other members there are;
+ * invariants_two_node.c covers the exception, one of two.
  */
 static void check_opened(struct invariants *invariants, const struct view_change *round)
 {

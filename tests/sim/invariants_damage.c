@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Proofs of death: who is proven off was off since its device was asked, unless that device is
- * another machine's. Then nobody can know better, and VMs may run twice, until the node is heard of
- * again. From then on the device proves nothing any more, what the node has from before goes, or is
- * taken over where nobody else runs it, and each guest runs once again.
+ * Proofs of death: a node proven off was off since its device was asked, unless that device is
+ * another machine's. Then the cluster cannot know better, and VMs may run twice until the node is
+ * back. From then on the device proves nothing, the node's old guests are ended, or taken over if
+ * no other node runs them, and each guest runs once again.
  */
 #include "tests/sim/invariants_private.h"
 
@@ -80,7 +80,7 @@ static void check_proof(struct invariants *invariants, const Wire__Node *node)
 	struct lie *lie = &invariants->lies[node->id];
 	uint64_t asked_us;
 
-	/* Somebody has said so, of the life that the record had. */
+	/* An administrator has confirmed it, for the boot that was on record. */
 	if (op && !op->device) {
 		if (machine->power && strcmp(machine->boot_id, node->kernel_boot_id) == 0)
 			world_fail(invariants->world, "n%u is said to be off, and runs",
@@ -108,7 +108,7 @@ static void check_proof(struct invariants *invariants, const Wire__Node *node)
 			   "n%u is proven off, and was on since its device was asked", machine->id);
 	else if (strcmp(node->kernel_boot_id, machine->boot_id) == 0)
 		deceived(invariants, machine->id, op->device);
-	/* Else the kernel that is on record has ended, and the one after it was not heard of. */
+	/* Else the kernel that is on record has ended, and the one after it has not reported. */
 }
 
 static void heard(struct invariants *invariants, const Wire__Node *node)
@@ -125,7 +125,7 @@ static void heard(struct invariants *invariants, const Wire__Node *node)
 			   node->id);
 }
 
-/* Somebody has removed it, or a test has found it right. */
+/* The device was removed, or a test has shown it to be right. */
 static bool is_cleared(const struct invariants *invariants, uint32_t node)
 {
 	const Wire__FenceTarget *target = target_of(invariants, invariants->lies[node].by, node);

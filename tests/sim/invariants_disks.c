@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the disks hold, if everything else were gone. */
+/* Invariants of the disks: what they must hold if everything else were lost. */
 #include "tests/sim/invariants_private.h"
 
 #include <inttypes.h>
@@ -118,7 +118,7 @@ static bool all_majorities(const struct invariants *invariants, const struct vot
 	return true;
 }
 
-/* Of two voters one is left with its disk; 0: no. */
+/* The one of two voters that is left with its disk; 0: none. */
 static uint32_t one_of_two(const struct invariants *invariants)
 {
 	struct voters voters;
@@ -130,8 +130,8 @@ static uint32_t one_of_two(const struct invariants *invariants)
 }
 
 /*
- * That one goes on without the other's disk, if it has all and has noted what shows that: that it
- * was alone last, or that it was so, or with the other, since it has power.
+ * The remaining voter goes on without the other's disk if it has all entries and a note that shows
+ * it: it was alone last, or it was alone or with the other since it got power.
  */
 static bool one_suffices(const struct invariants *invariants)
 {
@@ -209,9 +209,9 @@ static bool pending_could_agree(const struct invariants *invariants, const struc
 }
 
 /*
- * Which disks the voters have, a node that starts knows from its records, which are written a
- * little after the log: one that is new counts for nothing before, should the power fail
- * everywhere. So in whatever majority comes back, one has to know.
+ * A starting node knows the voters' disks from its records, which are written a little after the
+ * log. If the power fails everywhere before that, a new disk does not count. So every majority that
+ * may come back needs a node that knows.
  */
 static bool disks_are_known(const struct invariants *invariants)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Guests, their disks, and the images of their memory. */
+/* Invariants of guests, their disks, and the images of their memory. */
 #include "tests/sim/invariants_private.h"
 
 #include <assert.h>
@@ -17,7 +17,7 @@ static void truth_check_held(struct invariants *invariants, struct guest_truth *
 	if (!vm || vm->unmanaged)
 		guest->outside |= guest->runs;
 	else if (vm->look)
-		/* Since it is the cluster's again, nobody has looked there. */
+		/* That node was not checked since the VM became managed again. */
 		guest->outside |= guest->runs & location_check_missing(invariants->state, vm);
 	for (uint64_t left = guest->runs; left; left &= left - 1)
 		if (vm && vm_holds(vm, nodes_lowest(left)))
@@ -62,7 +62,7 @@ uint64_t invariants_runs(struct invariants *invariants, uint32_t node, const cha
 {
 	struct guest_truth *guest = invariants_guest(invariants, uuid);
 
-	/* Nobody can hold it to anything. */
+	/* No invariant applies to a stray guest. */
 	if (guest->stray & node_bit(node))
 		return ++invariants->last_stamp;
 	if (guest->runs)

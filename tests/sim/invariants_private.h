@@ -3,15 +3,15 @@
 #define TESTS_SIM_INVARIANTS_PRIVATE_H
 
 /*
- * What the files of the truth share:
+ * Shared by the files of the invariants:
  *
  *	invariants.c		the log and the states
  *	invariants_disks.c	what the disks hold, if everything else were gone
  *	invariants_two_node.c	two voters, of which one goes on alone
  *	invariants_guests.c	guests, their disks, and the images of their memory
- *	invariants_requests.c	what nodes want done, and what they say is done
+ *	invariants_requests.c	the requests and reports of nodes
  *	invariants_records.c	VMs on record, and what is believed of them
- *	invariants_damage.c	who is proven off, and by whose device
+ *	invariants_damage.c	nodes proven off, and by which device
  */
 
 #include "tests/sim/invariants.h"
@@ -19,7 +19,7 @@
 
 enum {
 	INVARIANTS_IMAGES = 256,
-	LONG_US = 5000000,  /* what has been so for so long is known to all whom it concerns */
+	LONG_US = 5000000,  /* after so long, all nodes concerned know a fact */
 	SHORT_US = 1000000, /* what was decided before that is on record */
 };
 
@@ -43,18 +43,18 @@ struct guest_truth {
 	char uuid[40];
 	uint64_t disk;            /* stamp of what was written last */
 	uint64_t runs;            /* bit n-1: on node n */
-	uint64_t outside;         /* of those, the ones that were not the cluster's meanwhile */
+	uint64_t outside;         /* of those, the ones that were unmanaged meanwhile */
 	Wire__Vm__Phase phase;    /* as it is on record */
 	uint64_t held;            /* may have it, as is on record */
 	uint64_t begun, begun_us; /* Vm.begun_ms, and when it came to that */
 	uint64_t stray;           /* in any form, on node n, which is proven off and ran on */
 };
 
-/* Of a node. */
+/* A wrong proof of one node's death. */
 struct lie {
 	uint64_t proven; /* as it is on record */
 	bool up;
-	uint64_t answered_us; /* another machine's device called it off last */
+	uint64_t answered_us; /* another machine's device last reported it off */
 	bool told;            /* it is proven off, and has run on since */
 	uint64_t heard;       /* the entry by which it was up again; 0 = none yet */
 	bool known;           /* and that the device is not its own */
@@ -74,15 +74,15 @@ struct invariants {
 	struct entry *entries; /* entry i has index i + 1 */
 	size_t n, cap;
 	struct idmap requests; /* by request: index of its entry */
-	struct idmap epochs;   /* by epoch: struct frame_round of who opened it */
-	struct idmap wrong;    /* by digest, of states with a turned bit: who had it */
+	struct idmap epochs;   /* by epoch: struct frame_round that opened it */
+	struct idmap wrong;    /* by digest, of states with a turned bit: the node */
 	uint64_t last_epoch;
 	size_t nodes;                /* on record */
 	uint64_t nodes_us;           /* when there were others last */
-	uint64_t disks_index;        /* entry that told last which disk a voter has */
+	uint64_t disks_index;        /* last entry that named a voter's disk */
 	size_t lost;                 /* nodes, by their records */
 	uint64_t lost_us;            /* when that changed last */
-	struct voters voters_before; /* whom the present ones replaced; n 0: nobody */
+	struct voters voters_before; /* the previous voters; n 0: none */
 	uint64_t seen_index[WORLD_NODES + 1], seen_epoch[WORLD_NODES + 1];
 	uint64_t ready_us[WORLD_NODES + 1];              /* since when it is READY; 0 = it is not */
 	struct frame_round ready_round[WORLD_NODES + 1]; /* in which round it was, last */
@@ -110,7 +110,7 @@ uint64_t invariants_countable(const struct invariants *invariants);
 void invariants_may_be_hopeless(struct invariants *invariants);
 /* A majority that came back would know all that is committed, and of each epoch. */
 void invariants_check_disks(struct invariants *invariants);
-/* Two voters: who is alone in an open epoch, or may come to be, has all, and is the only one. */
+/* Two voters: one that is or may become alone in an open epoch has all, and is the only one. */
 void invariants_check_alone(struct invariants *invariants, const struct machine *machine);
 /* One of two voters asks a power device, in no epoch. */
 void invariants_check_shot(struct invariants *invariants, const struct machine *machine,
@@ -118,10 +118,10 @@ void invariants_check_shot(struct invariants *invariants, const struct machine *
 /* Each guest runs where the log lets it. */
 void invariants_check_guests(struct invariants *invariants);
 struct guest_truth *invariants_guest(struct invariants *invariants, const char *uuid);
-/* An entry was applied: nobody begins with what another may have, and what it says is so. */
+/* An entry was applied: no node starts a VM that another may have, and its reports are true. */
 void invariants_check_records(struct invariants *invariants, const Wire__Entry *entry,
 			      const Wire__Verdict *verdict);
-/* An entry was applied: whom it takes for dead is. */
+/* An entry was applied: every node that it declares dead is dead. */
 void invariants_check_proofs(struct invariants *invariants);
 /* An administrator wants its power cut, whatever else is lost. */
 bool invariants_is_approved(const struct state *state, uint32_t node);

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * VMs on record: nobody begins with one that another node may have, and what is believed of one is
- * so.
- */
+/* Invariants of VM records: no node starts a VM that another may have, and the records are true. */
 #include "tests/sim/invariants_private.h"
 
 #include "clusterd/core/fencing/incident.h"
@@ -18,7 +15,7 @@ static bool was_idle(Wire__Vm__Phase phase)
 	return phase == PHASE(OFF) || phase == PHASE(FAILED) || phase == PHASE(SAVED);
 }
 
-/* Who may have had it before it got into that phase. */
+/* Checks the nodes that may have had it before it entered that phase. */
 static void check_begin(struct invariants *invariants, const struct guest_truth *guest,
 			const Wire__Vm *vm)
 {
@@ -47,7 +44,7 @@ static bool is_awaited(struct invariants *invariants, const Wire__Vm *vm)
 	if (vm->wanted != WIRE__VM__WANTED__RUNNING || vm->unmanaged ||
 	    vm->phase == PHASE(FAILED) || (runs && (!*vm->ready || vm->is_ready)))
 		return false;
-	/* That it had begun may have been learned late. */
+	/* The cluster may have learned late that it had started. */
 	return !vm->begun_ms || invariants->world->now_us + LONG_US < guest->begun_us + timeout_us;
 }
 
@@ -79,7 +76,7 @@ static void check_report(struct invariants *invariants, const Wire__Command *com
 	const ProtobufCEnumValue *what = protobuf_c_enum_descriptor_get_value(
 		&wire__vm_report__what__descriptor, (int)report->what);
 
-	/* What a look is still to find was made by hand. */
+	/* A guest that a location check has yet to find was started by hand. */
 	if (vm && !vm->unmanaged && !vm->look && !invariants->lies[command->node].told &&
 	    host_contradicts(invariants->world->machines[command->node].host, vm->uuid,
 			     report->what, machine_true_ms(command->time_ms)))

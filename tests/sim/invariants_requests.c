@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What nodes want done, and what they say is done. */
+/* Invariants of the requests that nodes make, and of the results that they report. */
 #include "tests/sim/invariants_private.h"
 
 #include <inttypes.h>
@@ -84,7 +84,7 @@ void invariants_asked(struct invariants *invariants, struct machine *machine, co
 	case WIRE__AGENT_REQUEST__BODY_RESUME:
 	case WIRE__AGENT_REQUEST__BODY_MIGRATE:
 	case WIRE__AGENT_REQUEST__BODY_SAVE:
-		/* Who was called off does not know yet what others were given since. */
+		/* A node wrongly reported off does not know yet what others were given since. */
 		if ((!vm || !vm_holds(vm, machine->id)) && !invariants->lies[machine->id].told)
 			world_fail(invariants->world,
 				   "n%u wants %s to run, save or move, and the log "
@@ -111,7 +111,7 @@ static bool is_ordered(const struct machine *executor, uint32_t node, Wire__Oper
 	return false;
 }
 
-/* A node that is tried out has nothing that could be lost. */
+/* A node in a power test has nothing that could be lost. */
 static void check_empty(struct invariants *invariants, const struct machine *executor,
 			uint32_t node)
 {
@@ -151,7 +151,7 @@ void invariants_cut(struct invariants *invariants, const struct machine *executo
 	if (standing.ring & node_bit(node))
 		world_fail(world, "n%u cuts the power of n%u, which it sees in the ring",
 			   executor->id, node);
-	/* What it could not have heard of by now. */
+	/* The node cannot have learned of a recent change yet. */
 	if (target->core && invariants->ready_us[node] &&
 	    world->now_us > invariants->ready_us[node] + LONG_US && !machine_frozen(target) &&
 	    standing.open)

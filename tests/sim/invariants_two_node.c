@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Two voters, of which one goes on alone: by what is known here of boots and epochs, and not by
- * what the node has noted of them.
+ * Invariants for two voters of which one goes on alone. They use the true boots and epochs, not the
+ * node's notes.
  */
 #include "tests/sim/invariants_private.h"
 
@@ -16,7 +16,7 @@ static bool is_ready(const struct machine *machine)
 	       machine->core->replica->round.phase == PHASE_READY;
 }
 
-/* Whatever was committed, its log has it. */
+/* Its log has every committed entry. */
 static bool has_all(const struct invariants *invariants, const struct machine *machine)
 {
 	const struct rlog *log = &machine->core->replica->log;
@@ -36,7 +36,7 @@ static bool may_go_alone(const struct invariants *invariants, const struct machi
 		invariants->to_be_alone[machine->id] >= invariants->last_epoch);
 }
 
-/* By what that disk held, nobody acts any more. */
+/* No node acts any more on the content of a lost disk. */
 static bool has_its_disk(const struct invariants *invariants, const struct voters *voters,
 			 uint32_t node)
 {

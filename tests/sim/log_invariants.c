@@ -47,7 +47,7 @@ static void check_majorities(struct replica_cluster *cluster, const struct voter
 
 /*
  * If the mains failed now: the voters would have to hold the last entry that was ever committed,
- * and with it all others; and those before them, that they are voters no more.
+ * and with it all others; and their predecessors, that they are no longer voters.
  */
 static void check_disks(struct replica_cluster *cluster)
 {
@@ -115,7 +115,7 @@ static void check_state(struct replica_cluster *cluster, struct replica_cluster_
 		replica_cluster_fail(cluster, "n%u: another state at %" PRIu64, node->id, index);
 }
 
-/* What was committed before this epoch is in the log of a node that is ready in it. */
+/* A node that is ready in an epoch has all entries committed before it. */
 static void check_log(struct replica_cluster *cluster, struct replica_cluster_node *node,
 		      uint64_t epoch)
 {
@@ -154,7 +154,7 @@ static void check_epoch(struct replica_cluster *cluster, struct replica_cluster_
 		replica_cluster_fail(cluster, "epoch %" PRIu64 " was opened twice", round->epoch);
 	if (round->phase != PHASE_READY)
 		return;
-	/* What it has not applied yet it may know from others. */
+	/* It may know from others of entries that it has not applied yet. */
 	if (node->toy->voters.index > round->electorate.voters[0].index ||
 	    (node->toy->voters.index < round->electorate.voters[0].index &&
 	     node->replica->committed >= round->electorate.voters[0].index))

@@ -3,8 +3,8 @@
 #define TESTS_SIM_LOG_INVARIANTS_H
 
 /*
- * The oracle knows what the nodes of a swarm cannot: the truth, which is what any of them has
- * applied first. It looks into disks and replicas and fails the swarm when something is wrong.
+ * The log invariants know what the nodes of a replica cluster cannot: each entry as it was first
+ * applied. They inspect disks and replicas, and fail the run when something is wrong.
  */
 
 #include "tests/sim/replica_cluster.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Power, daemons, agents, clocks, disks. */
+/* The model of a machine: power, daemons, agents, clocks, disks. */
 #include "tests/sim/world_private.h"
 
 #include <assert.h>
@@ -400,8 +400,8 @@ void machine_persist(struct machine *machine, struct update *update)
 }
 
 /*
- * What failed is perhaps there, and perhaps not, as a whole. The daemon ends, and systemd starts it
- * again; or power is gone.
+ * The failed batch may or may not be on disk, but only as a whole. The daemon ends, and systemd
+ * starts it again; or power is gone.
  */
 static void disk_failed(struct machine *machine, enum storage_backend_fault fault)
 {
@@ -416,7 +416,7 @@ static void disk_failed(struct machine *machine, enum storage_backend_fault faul
 		daemon_ends(machine, 0, STORAGE_BACKEND_CLOSED, RESTART_MS);
 }
 
-/* False: the daemon is no more. */
+/* False: the daemon has ended. */
 static bool write_disk(struct machine *machine)
 {
 	struct storage_backend *backend = machine->backend;
@@ -500,7 +500,7 @@ bool machine_turn_back(struct machine *machine)
 	bool was_lost = machine->lost;
 
 	assert(!machine->core);
-	/* Of two voters one alone decides, by what its disk says: with an old one nothing holds. */
+	/* One of two voters decides alone, by its disk: with an old disk no invariant holds. */
 	if (world->founders == 2)
 		return false;
 	if (!machine->copy || !invariants_is_settled(world->invariants, old) ||

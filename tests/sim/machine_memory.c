@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Memory that does not keep what was put there: records of a node's state, and what it sends. */
+/* Memory faults: bits flip in the records of a node's state, and in what it sends. */
 #include "tests/sim/world_private.h"
 
 #include <assert.h>
@@ -25,8 +25,8 @@ static void flip(uint8_t *data, size_t size, struct rng *rng)
 /* ---------------------------------------------------------------- a record */
 
 /*
- * Who votes is left as it is: a node that counts by others decides by others, and nobody can tell.
- * So is what no record can be: a daemon that meets it ends.
+ * The voters stay unchanged: a node would decide by the wrong ones, undetectably. Impossible
+ * records are avoided too: they end the daemon.
  */
 static bool is_subtle(const struct state *state, const struct voters *before, uint64_t digest)
 {
@@ -59,7 +59,7 @@ static bool turn_bit(struct state *state, uint32_t table, size_t position, struc
 	return false;
 }
 
-/* Of the history alone, if the node acts by the others just now. */
+/* history: only in events, since the node acts on the other records just now. */
 static bool turn_some_bit(struct state *state, bool history, struct rng *rng)
 {
 	static const uint32_t tables[] = {
@@ -98,7 +98,7 @@ void machine_turn(struct machine *machine)
 	struct rng rng = { machine->turn_draw };
 	bool was_lost = machine->lost;
 
-	/* What it has compared with others it acts by, until they compare again. */
+	/* It acts on a state that it has compared with others until they compare again. */
 	if (!standing->open || !standing->ready || (begun && rng_next(&rng) % 2) ||
 	    machine->runs != &version_this)
 		return;

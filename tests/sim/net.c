@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who reaches whom, and when Corosync finds out. */
+/* The network model: which nodes reach each other, and when Corosync finds out. */
 #include "tests/sim/world_private.h"
 
 #include "clusterd/core/log/view_change.h"
@@ -137,7 +137,7 @@ static void spread(struct world *world, uint32_t *ret_of)
 		ret_of[id - 1] = machine->side;
 		if (world->storm_n && rng_below(&world->rng, 4) == 0)
 			ret_of[id - 1] = 100 + rng_below(&world->rng, 2);
-		/* Who stands still is missed by all others. */
+		/* All others lose a frozen node. */
 		if (machine->power && (world->now_us < machine->suspended_us ||
 				       world->now_us < machine->ringless_us))
 			ret_of[id - 1] = 200 + id;
@@ -161,7 +161,7 @@ static void tell_ring(struct machine *machine, const uint32_t *of)
 	world_input(machine, &input);
 }
 
-/* What waited for a token. */
+/* Sends the frames that waited for a token. */
 static void send_again(struct machine *machine)
 {
 	struct world *world = machine->world;

@@ -3,10 +3,10 @@
 #define TESTS_SIM_ONE_REPLICA_H
 
 /*
- * A rig holds one replica, node 2 of three, with a disk and a toy above it. The test plays the
- * other members: it hands in frames as the group would and looks at what the replica answers. It
- * may also look into the replica, which is why view_change.h comes along. What cannot be is a
- * failed assertion of CUnit.
+ * This fixture holds one replica, node 2 of three, with a disk and a toy above it. The test plays
+ * the other members: it hands in frames as the group would and looks at what the replica answers.
+ * It may also look into the replica, which is why view_change.h comes along. An impossible state
+ * fails a CUnit assertion.
  */
 
 #include <stdbool.h>
@@ -35,10 +35,10 @@ struct one_replica {
 /* With entry 1 applied; or with an empty disk. */
 void one_replica_init(struct one_replica *self, bool empty);
 void one_replica_free(struct one_replica *self);
-/* The replica alone, above the rig's toy, with nothing loaded; the caller frees it. */
+/* The replica alone, above the fixture's toy, with nothing loaded; the caller frees it. */
 struct replica *one_replica_make(struct one_replica *self);
 
-/* One step. What came of it is in rig->update until the next. */
+/* One step. Its result is in self->update until the next. */
 void one_replica_happen(struct one_replica *self, struct event *event);
 void one_replica_view(struct one_replica *self, const uint32_t *members, size_t n);
 void one_replica_tick(struct one_replica *self, uint64_t after_ms);

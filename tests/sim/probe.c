@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How each machine is set up: every second time that it is switched on, otherwise. */
+/* The model of each machine's configuration, which changes at every second boot. */
 #include "tests/sim/world_private.h"
 
 #include "base/mem.h"

@@ -20,7 +20,7 @@ static const struct cpu kinds[] = {
 	{ "Theirs", "Other", "a b c h", "a b c", "" },
 };
 
-/* What a guest was shown when it started last. */
+/* The processor that a guest was shown at its last start. */
 struct shown {
 	char uuid[40];
 	char *vendor, *features;

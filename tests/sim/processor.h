@@ -5,7 +5,7 @@
 /*
  * Processors of machines, of several generations and now and then of another vendor, and what of
  * them each guest has been shown. A guest whose memory goes on where something of that is missing
- * would crash: that is never to happen. In half of the worlds nobody tells of processors.
+ * would crash: that is never to happen. In half of the worlds no agent reports processors.
  */
 
 #include <stdbool.h>
@@ -20,15 +20,17 @@ struct world;
 struct processors *processors_new(uint64_t seed);
 void processors_free(struct processors *processors);
 
-/* What the machine's agent tells of it. The texts stay the processors'. */
+/* The processor facts that the machine's agent reports. The texts stay the processors'. */
 void processor_tell(const struct processors *processors, uint32_t machine, Wire__NodeFacts *facts);
 
-/* It is started anew. given NULL: with all that the machine has. False: it cannot be given that. */
+/*
+ * The guest starts cold. given NULL: with all that the machine has. False: it cannot be given that.
+ */
 bool processor_start(struct processors *processors, uint32_t machine, const char *uuid,
 		     const Wire__CpuGiven *given);
 /* Its memory is to go on there: is all there that it was shown? */
 bool processor_suits(const struct processors *processors, uint32_t machine, const char *uuid);
-/* What the agent tells that it needs; false: nothing. The texts stay the processors'. */
+/* The guest's needs as the agent reports them; false: none. The texts stay the processors'. */
 bool processor_needs(const struct processors *processors, const char *uuid, Wire__Needs *ret);
 
 #endif

@@ -17,26 +17,26 @@ enum due_kind {
 	DUE_SYNC,	/* the node's store has put a batch on disk */
 	DUE_TICK,	/* the daemon's deadline has come */
 	DUE_THAW,	/* what was frozen goes on */
-	DUE_REGROUP,	/* Corosync has found out who is there */
-	DUE_POWER,	/* somebody switches the node on */
+	DUE_REGROUP,	/* Corosync has found the new members */
+	DUE_POWER,	/* the node is switched on */
 	DUE_DAEMON,	/* systemd starts the daemon again */
 	DUE_AGENT,	/* the daemon starts its vm agent again */
 	DUE_JOB,	/* the next step of something that libvirt or the agent does */
-	DUE_LOOK,	/* the agent looks at a guest, and tells */
+	DUE_LOOK,	/* the agent checks a guest, and reports */
 	DUE_GUEST,	/* a copy that was coming in has lost its source */
 	DUE_LIBVIRT,	/* the agent notices that libvirt does not answer, or does again */
 	DUE_OVERDUE,	/* an ask of the daemon has had no answer in time */
 	DUE_DEVICE,	/* a power device acts, or answers */
 	DUE_FAULT,	/* the next one of the list */
 	DUE_ASK,	/* an administrator repeats a request */
-	DUE_REMOVAL,	/* somebody looks how far the removal of a node is */
+	DUE_REMOVAL,	/* a removal's progress is checked */
 	DUE_STRIKE,	/* something happens to a guest on its way */
-	DUE_LOAN,	/* somebody who has taken a guest from the cluster does the next thing */
-	DUE_BEAT,	/* the node tells the others that it is there */
-	DUE_HEAR,	/* and one of them hears it, late */
-	DUE_RING,	/* corosync.conf is written, or read anew */
+	DUE_LOAN,	/* the next step with a guest run by hand */
+	DUE_BEAT,	/* the node sends a heartbeat */
+	DUE_HEAR,	/* and another receives it, late */
+	DUE_RING,	/* corosync.conf is written, or reread */
 	DUE_PROBE,	/* it was looked how the machine is set up */
-	DUE_WATCHDOG,	/* nobody has fed it: the machine is reset */
+	DUE_WATCHDOG,	/* it was not fed: the machine is reset */
 	DUE_KINDS
 };
 

@@ -532,7 +532,7 @@ void replica_cluster_gather(struct replica_cluster *cluster)
 	cpg_model_regroup(cluster->cpg, of, false, 0, 0);
 }
 
-/* Of these voters, those on whose disk the node's present one is on record. */
+/* Counts those of these voters whose disk has the node's present disk on record. */
 static size_t known_by(struct replica_cluster *cluster, const struct voters *voters, uint32_t id)
 {
 	size_t n = 0;
@@ -565,7 +565,7 @@ static bool can_spare(struct replica_cluster *cluster, const struct voters *vote
 	return lost <= voters->n - majority;
 }
 
-/* Voters who may not know yet that others took their place. */
+/* Voters that may not know yet that they were replaced. */
 static bool still_believed(struct replica_cluster *cluster)
 {
 	const struct voters *voters = &cluster->voters;

@@ -3,16 +3,16 @@
 #define TESTS_SIM_REPLICA_CLUSTER_H
 
 /*
- * A swarm is a cluster of replicas in one process: real replicas, real frames, with a model
- * of the group, of the disks and of time. It knows the truth, which no node does, and holds
- * it against every node after every event:
+ * A cluster of replicas in one process: real replicas, real frames, with a model of the group, of
+ * the disks and of time. It knows the truth, which no node does, and checks it on every node after
+ * every event:
  *
- *	- what was committed once stays, at its index, for ever, even if all power fails now and
+ *	- a committed entry stays, at its index, for ever, even if all power fails now and
  *	  just a majority of voters comes back; and a change of voters, if that is a majority of
  *	  the voters before it;
  *	- an epoch is opened by one round only, and holds all that was committed before it;
  *	- commands are applied in order, and states at the same index are the same;
- *	- a replica and the state above it agree on who the voters are;
+ *	- a replica and the state above it agree on the voters;
  *	- no node is told to leave.
  */
 
@@ -38,7 +38,7 @@ struct replica_cluster_node {
 	uint64_t boot_id;
 	uint64_t deadline_ms; /* 0 = none */
 	struct disk *disk;
-	bool lost; /* the disk is empty, and perhaps nobody knows it yet */
+	bool lost; /* the disk is empty, perhaps still unnoticed */
 	struct toy *toy;
 	struct replica *replica;
 	uint64_t told_epoch, told_commit; /* for the trace */
@@ -71,13 +71,13 @@ struct replica_cluster {
 	struct replica_cluster_truth *invariants; /* entry 1, 2, … */
 	size_t truth_n, truth_cap;
 	struct voters voters;        /* the last ones that are committed */
-	struct voters voters_before; /* whom they replaced */
+	struct voters voters_before; /* the voters that they replaced */
 	struct replica_cluster_change *changes;
 	size_t changes_n, changes_cap;
-	struct idmap epochs; /* who opened which */
+	struct idmap epochs; /* the round that opened each */
 	uint64_t last_id;    /* for boot ids, disk ids, requests */
 	struct replica_cluster_counts counts;
-	struct buf *trace; /* told what happens, if set */
+	struct buf *trace; /* records what happens, if set */
 	char wrong[200];   /* the first thing found wrong; "" = nothing */
 };
 
@@ -124,7 +124,7 @@ void replica_cluster_run(struct replica_cluster *cluster, uint64_t until_ms);
 void replica_cluster_gather(struct replica_cluster *cluster);
 /*
  * This node's disk may be lost too: with it, those whose new disk no majority knows are still a
- * minority of each set of voters that may have a say, and somebody else knows of the cluster.
+ * minority of each set of voters that may have a say, and another node knows of the cluster.
  */
 bool replica_cluster_may_wipe(struct replica_cluster *cluster, uint32_t id);
 

@@ -79,7 +79,7 @@ static void begin(struct sim *sim)
 	if (rng_below(&cluster->rng, 4) == 0) {
 		replica_cluster_genesis(
 			cluster, UINT64_C(1) << rng_below(&cluster->rng, cluster->voters_n), false);
-		/* The loss of a disk is most dangerous before anybody knows whose it was. */
+		/* The loss of a disk is most dangerous before any node has it on record. */
 		sim->mix.wipe *= 2;
 	} else {
 		replica_cluster_genesis(cluster, all_nodes(cluster), true);
@@ -158,7 +158,7 @@ static void some_work(struct sim *sim, uint32_t node)
 			return;
 }
 
-/* As a leader would who replaces a node or its disk; or as nobody in his senses would. */
+/* As a leader would to replace a node or its disk; or in a way that no leader would. */
 static bool change_voters(struct sim *sim, uint32_t node)
 {
 	struct replica_cluster *cluster = &sim->cluster;

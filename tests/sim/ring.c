@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * corosync.conf of each machine, and which nodes its Corosync knows. What is held: nobody is in the
- * ring with somebody who does not know him, for the real one never comes to rest then.
+ * corosync.conf of each machine, and which nodes its Corosync knows. Invariant: nodes in one ring
+ * all know each other; otherwise the real Corosync never settles.
  */
 #include "tests/sim/world_private.h"
 
@@ -63,7 +63,7 @@ static uint64_t heard_by(const struct world *world, uint32_t id)
 	return heard;
 }
 
-/* Of those that one of them hears, each knows each. */
+/* All nodes that one node hears know each other. */
 static void check(struct world *world)
 {
 	for (uint32_t id = 1; world->config.ring && id <= world->nodes; id++) {
@@ -134,7 +134,7 @@ void ring_ask(struct machine *machine, const struct ask *ask)
 		  world_some(machine->world, 1000, 200000), machine->daemon_life, ask->id);
 }
 
-/* Whoever is in the ring reads his own file. */
+/* Each node in the ring reads its own file. */
 static void reload(struct machine *machine, const Wire__RingOrder *order)
 {
 	struct world *world = machine->world;
@@ -188,7 +188,7 @@ bool ring_is_in_force(struct world *world)
 
 	if (!ring)
 		return true;
-	/* A removal may have come to its end when nobody looked any more. */
+	/* A removal may have ended after its administrator stopped checking. */
 	for (uint32_t id = 1; id <= world->nodes; id++)
 		if (world->machines[id].power &&
 		    !state_node(invariants_state(world->invariants), id))

@@ -3,8 +3,8 @@
 #define TESTS_SIM_SCENARIO_H
 
 /*
- * A play is one run of a world that can be shown again: a seed, a size, and either the faults that
- * the seed draws or a list of them. As a file:
+ * A scenario is one run of a world that can be shown again: a seed, a size, and either the faults
+ * that the seed draws or a list of them. As a file:
  *
  *	# what it is about
  *	nodes 3
@@ -39,7 +39,7 @@ struct outcome {
 };
 
 /*
- * Runs it, heals it, and says how it went. story NULL: none is told. Where the faults are drawn
+ * Runs it, heals it, and says how it went. story NULL: none is written. Where the faults are drawn
  * they are added to record, if that is not NULL.
  */
 void scenario_run(const struct scenario *scenario, struct buf *story, struct fault_list *record,
@@ -52,8 +52,8 @@ void scenario_write(const struct scenario *scenario, struct buf *out);
 int scenario_read(const char *path, struct scenario *ret_play, unsigned *ret_line);
 
 /*
- * Of a play that goes wrong, one that goes wrong in the same way with as few faults as can be found
- * in so many runs. Two ways are the same if the sentences differ in numbers only.
+ * Shrinks a failing scenario to as few faults as fail in the same way, within so many runs. Two
+ * ways are the same if the sentences differ in numbers only.
  */
 void scenario_shrink(const struct scenario *scenario, const char *wrong, unsigned runs,
 		     struct scenario *ret_play);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clusterd-beat and clusterd-watchdog of each machine, around the real lease (fence/lease.h). They
- * outlive its daemon, and end with its power. What they tell each other may be lost, or come late.
- * In half of the worlds there is a volume by which they speak, too, when there is no majority.
+ * A model of clusterd-beat and clusterd-watchdog of each machine, around the real lease
+ * (fence/lease.h). They outlive its daemon, and end with its power. Their heartbeats may be lost,
+ * or come late. In half of the worlds there is a volume that carries heartbeats, too, when there is
+ * no majority.
  */
 #include "tests/sim/world_private.h"
 
@@ -25,7 +26,7 @@ enum {
 	KNOWN_US = 4000000, /* after it is lost, a majority is known to be */
 };
 
-/* What a node has said, on its way to another one. */
+/* A heartbeat on its way to another node. */
 struct flight {
 	struct heartbeat said;
 	uint32_t to;
@@ -69,7 +70,7 @@ static size_t list_silent(const struct lease_state *beats, Wire__BeatsSuspect *r
 	return n;
 }
 
-/* To each daemon what it has not heard yet. */
+/* Sends each daemon the news that it does not have yet. */
 static void tell(struct machine *machine)
 {
 	const struct lease_state *beats = &machine->beats;
@@ -104,7 +105,7 @@ static void tell(struct machine *machine)
 
 /* ---------------------------------------------------------------- the others */
 
-/* Without a token nobody can speak. */
+/* Without a token no node can send. */
 static bool hears(const struct world *world, const struct machine *from, uint32_t to)
 {
 	const struct machine *machine = &world->machines[to];
@@ -159,7 +160,7 @@ static bool has_volume(const struct world *world)
 	return world->config.seed & 1;
 }
 
-/* That of before, while another one forms. */
+/* The previous ring stays in view while another one forms. */
 static void see_ring(struct machine *machine)
 {
 	const struct world *world = machine->world;
@@ -220,8 +221,8 @@ static void note_turn(struct machine *machine)
 }
 
 /*
- * Nobody could have started its guests, as there was no majority. Then it is to end them only if so
- * many voters stood still, or the volume did, that it could not know.
+ * No node could have started its guests, as there was no majority. Then it is to end them only if
+ * so many voters stood still, or the volume did, that it could not know.
  */
 static void judge_end(const struct machine *machine)
 {
@@ -294,7 +295,7 @@ void beat_power_off(struct machine *machine)
 	machine->beats_life = machine->beats_us = 0;
 }
 
-/* Nobody feeds the watchdog meanwhile. */
+/* The watchdog is not fed meanwhile. */
 void beat_suspended(struct machine *machine)
 {
 	if (machine->beats.phase != BEATS_NONE)

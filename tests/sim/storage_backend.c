@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The disk itself: nothing is to be done for it, and what fails is what was asked to. */
+/* The storage backend of the model disk: it does no work, and fails only on request. */
 #include "tests/sim/storage_backend.h"
 
 #include <stdlib.h>
@@ -15,7 +15,7 @@ int storage_backend_load(const struct disk *disk, const struct build *build, str
 	build->load_alone(core, disk->alone, disk->alone_voters);
 	build->load_together(core, disk->together, disk->together_voters);
 	build->load_applied(core, disk->applied, disk->applied_epoch);
-	/* One that cannot be read is counted, and told of at the end. */
+	/* One that cannot be read is counted, and reported at the end. */
 	for (uint32_t table = 0; table < DISK_TABLES; table++)
 		for (size_t i = 0; i < idmap_count(&disk->records[table]); i++) {
 			uint64_t id;

@@ -3,16 +3,17 @@
 #define TESTS_SIM_STORAGE_BACKEND_H
 
 /*
- * A medium is what keeps a machine's disk. The disk (disk.h) says what is on it, for the truth to
- * look at; a medium with the daemon's own store has to hold just that, and says so if it does not.
+ * A storage backend keeps a machine's disk. The disk (disk.h) says what is on it, for the
+ * invariants; a backend with the daemon's own store has to hold just that, and says so if it does
+ * not.
  *
  *	storage_backend_model	the disk itself
  *	storage_backend_sqlite	the store of the daemon, SQLite and all, on files that lose power
  *
  * How much of what was written is there after an end is for the world to say, so that the same seed
- * is the same run with both; how the rest was cut off is for the medium. But with a fault of its
- * own (enum storage_backend_fault) a medium says it: then the machine has another disk beside its
- * own, which may be there instead.
+ * is the same run with both; how the rest was cut off is for the backend. But with a fault of its
+ * own (enum storage_backend_fault) a backend decides it: then the machine has another disk beside
+ * its own, which may be there instead.
  */
 
 #include <stdbool.h>
@@ -23,7 +24,7 @@
 #include "tests/sim/rng.h"
 #include "tests/trace/build.h"
 
-/* What happens at the next write; or, of reads, when a daemon begins. */
+/* The fault at the next write or, for reads, at the next start of a daemon. */
 enum storage_backend_fault {
 	STORAGE_BACKEND_WELL,
 	STORAGE_BACKEND_WRITE, /* EIO */
@@ -54,17 +55,17 @@ struct storage_backend {
 
 struct storage_backend_kind {
 	const char *name;
-	/* Before the first medium of a world. */
+	/* Before the first backend of a world. */
 	void (*begin)(uint64_t seed);
 	/* Empty; the id is that of the disk. */
 	struct storage_backend *(*create)(uint32_t node, uint64_t seed);
 	void (*free)(struct storage_backend *backend);
-	/* What `clusterd --init` writes. False: wrong. */
+	/* Writes what `clusterd --init` writes. False: wrong. */
 	bool (*found)(struct storage_backend *backend, uint64_t id, const struct persist *persists,
 		      size_t n);
 	/*
 	 * A daemon begins: which of the disks is there? other: what may be there instead, or NULL.
-	 * may_lose: STORAGE_BACKEND_DAMAGED may be told; then the medium is empty and has the
+	 * may_lose: STORAGE_BACKEND_DAMAGED may be returned; then the backend is empty and has the
 	 * disk's id.
 	 */
 	enum storage_backend_found (*open)(struct storage_backend *backend, const struct disk *disk,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's own store as a medium: each machine has a crashfs, and SQLite with the store above
- * it. What the store's thread does is done here when the world's clock says that it is done.
+ * The daemon's own store as a storage backend: each machine has a crashfs, with SQLite and the
+ * store above it. The work of the store's thread is done here, at the time that the world's clock
+ * sets.
  */
 #include "tests/sim/storage_backend.h"
 
@@ -21,8 +22,8 @@ struct real {
 	struct crashfs *fs;
 	struct crashfs_copy *copy; /* NULL: none */
 	struct store *store;       /* NULL: no daemon */
-	uint64_t durable;          /* as the store has told */
-	bool failed;               /* so it has told */
+	uint64_t durable;          /* as the store has reported */
+	bool failed;               /* the store has reported that */
 };
 
 static struct real *real_of(struct storage_backend *backend)
@@ -265,7 +266,9 @@ static void submit(struct real *real, const struct disk *disk, size_t from, size
 
 enum told { TOLD_DONE, TOLD_FAILED, TOLD_BOTH };
 
-/* As the loop hears of it. A store that fails has written nothing: it was one transaction. */
+/*
+ * Polls the store as the loop does. A store that fails has written nothing: it was one transaction.
+ */
 static enum told poll_store(struct real *real, char *why, size_t size)
 {
 	uint64_t before = real->durable;

@@ -41,7 +41,7 @@ extern const struct replica_ops toy_ops;
 
 struct toy *toy_new(void);
 void toy_free(struct toy *toy);
-/* What a disk holds of it. */
+/* Loads it from a disk. */
 void toy_load(struct toy *toy, const struct disk *disk);
 
 /* The first entry of a log: voters are 1 … n; disks may be NULL. */

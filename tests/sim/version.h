@@ -4,8 +4,8 @@
 
 /*
  * A version is a clusterd as it may be installed on a node of a world: this one, or another that
- * was built with names of its own (tests/next). Of both, whoever only looks at a state or at what
- * a core holds can do so with the functions of this one.
+ * was built with names of its own (tests/next). Code that only reads a state or a core of either
+ * can use the functions of this version.
  */
 
 #include "clusterd/core/apply.h"

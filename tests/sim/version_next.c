@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The next version (tests/next), as the simulator installs it. */
 #include "tests/next/build.h"
 #include "tests/next/next.h"
 #include "tests/sim/version.h"

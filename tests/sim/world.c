@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is due, one thing after the other; and what a daemon takes and wants. */
+/* The world's event loop, and the input and output of each daemon. */
 #include "tests/sim/world_private.h"
 
 #include <assert.h>
@@ -345,7 +345,7 @@ static void thaw_due(struct machine *machine)
 	world_thaw(machine);
 }
 
-/* What a machine does, a machine that stands still does later. */
+/* A frozen machine handles its events later. */
 static bool put_off(struct machine *machine, const struct due *due)
 {
 	struct due later = *due;

@@ -6,14 +6,14 @@
  * A world is a whole cluster in one process: real cores, and around them machines with power,
  * clocks and disks, a network, hypervisors, power devices and administrators. All of it comes from
  * one seed and one list of faults, so that the same two give the same run, event by event. The
- * world knows the truth, which no node does, and holds it against every node after every event
+ * world knows the truth, which no node does, and checks it on every node after every event
  * (invariants.h).
  *
- * What is real: core_step() and everything behind it, the frame codec, the schema, the hook's
- * question. What is a model:
+ * The real parts: core_step() and everything behind it, the frame codec, the schema, the hook's
+ * question. The models:
  *
- *	evs	Corosync's group
- *	net	who reaches whom, and who notices when
+ *	cpg	Corosync's group
+ *	net	connectivity, and when a change is noticed
  *	disk	the store
  *	host	libvirt, QEMU and the vm agent
  *	bmc	power devices
@@ -68,9 +68,9 @@ void world_run(struct world *world, uint64_t events, const struct fault_source *
  */
 void world_heal(struct world *world);
 
-/* What is wrong, in a sentence; NULL if nothing is. */
+/* The violation, in a sentence; NULL if there is none. */
 const char *world_wrong(const struct world *world);
-/* Of all that has happened: equal for equal runs. */
+/* A digest of all that has happened: equal for equal runs. */
 uint64_t world_digest(const struct world *world);
 const struct world_counts *world_counts(const struct world *world);
 uint64_t world_now_ms(const struct world *world);

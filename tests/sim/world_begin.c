@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How a world begins. */
+/* Sets up a world. */
 #include "tests/sim/world_private.h"
 
 #include <stdio.h>
@@ -65,7 +65,7 @@ static uint32_t some_spares(const struct world_config *config)
 	return config->nodes + n <= WORLD_NODES ? n : 0;
 }
 
-/* As few that who is behind gets a snapshot, in half of the worlds; drawn apart, too. */
+/* In half of the worlds, a log so short that a lagging node gets a snapshot; drawn apart, too. */
 static uint64_t some_log(const struct world_config *config)
 {
 	struct rng rng = { config->seed ^ UINT64_C(0x10941) };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is done to a world from outside: a function for each kind, by what they are about. */
+/* Injects faults into a world: a function for each kind, grouped by topic. */
 #include "tests/sim/world_private.h"
 
 #include <inttypes.h>
@@ -326,7 +326,7 @@ static void do_upgrade(struct world *world, struct machine *machine, uint64_t a,
 
 /* ---------------------------------------------------------------- all of them */
 
-/* machine: the one that the fault names; or nobody. */
+/* machine: the one that the fault names, if any. */
 typedef void do_fn(struct world *world, struct machine *machine, uint64_t a, uint64_t b);
 
 static do_fn *const doers[] = {

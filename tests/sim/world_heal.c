@@ -45,7 +45,7 @@ static void mend(struct world *world)
 	}
 }
 
-/* Whose version is too old takes no part, and says so; then it gets another one. */
+/* A node whose version is too old stays out and reports that; then it gets another one. */
 static void renew_version(struct machine *machine)
 {
 	struct core_standing standing;
@@ -96,7 +96,7 @@ static bool together(struct world *world)
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		const struct machine *machine = &world->machines[node->id];
 
-		/* What was installed runs from its next start on, and may be too old. */
+		/* An installed version runs from the next start on, and may be too old. */
 		if (!machine->core || !machine->agent || machine_is_too_old(machine) ||
 		    machine->version != machine->runs)
 			return false;
@@ -111,9 +111,9 @@ static bool together(struct world *world)
 }
 
 /*
- * A state has turned while others had theirs from another node, and were not compared since, or had
- * a new disk without a vote: these do not count, and of the others no majority has the right one.
- * Only a person can tell then.
+ * A bit has flipped in one state, while other nodes had theirs from a snapshot and were not
+ * compared since, or had a new disk without a vote. These do not count, and no majority of the rest
+ * has the right state. Only a person can decide then.
  */
 static bool nobody_can_tell(const struct world *world)
 {
@@ -248,7 +248,7 @@ void world_heal(struct world *world)
 	world->healed = true;
 	mend(world);
 	if (!reached(world, together, GATHER_S)) {
-		/* Who waits for a person does not fill the logs meanwhile (digest_vote.c). */
+		/* Nodes that wait for a person do not fill the logs meanwhile (digest_vote.c). */
 		if (nobody_can_tell(world))
 			check_rest(world, 0);
 		else
@@ -269,7 +269,7 @@ void world_heal(struct world *world)
 		return;
 	}
 	compare_once_more(world);
-	/* A CHECK a minute or so; a report of facts; no more. */
+	/* A CHECK a minute or so; a report of facts; nothing else. */
 	check_rest(world, 40 + 4 * world->nodes);
 	invariants_all(world->invariants);
 	invariants_check_strays(world->invariants);

@@ -3,21 +3,21 @@
 #define TESTS_SIM_WORLD_PRIVATE_H
 
 /*
- * What the files of a world share:
+ * Shared by the files of a world:
  *
- *	world.c				what is due, one thing after the other; the daemon's side
+ *	world.c				the event loop; the daemon's side
  *	world_begin.c			how a world begins
- *	world_faults.c			what is done to it
- *	world_migration_faults.c	what happens to moves
+ *	world_faults.c			faults from outside
+ *	world_migration_faults.c	faults during migrations
  *	world_heal.c			how it heals
  *	machine.c			power, daemons, agents, clocks, disks
- *	machine_memory.c		what does not keep what was put there
+ *	machine_memory.c		memory faults
  *	storage_backend*.c		what a disk is kept in
- *	net.c				who reaches whom, and when Corosync finds out
+ *	net.c				connectivity, and when Corosync finds out
  *	host*.c				libvirt, QEMU and the vm agent of a node (host_private.h)
  *	bmc.c				power devices
  *	selffence_model.c		leases, and watchdogs
- *	ring.c				corosync.conf, and who knows whom by it
+ *	ring.c				corosync.conf, and the nodes that each copy lists
  *	admin*.c			administrators (admin_private.h)
  *	invariants*.c			what must hold after every event
  */
@@ -77,7 +77,7 @@ struct machine {
 	struct disk *other;		/* what may be there instead of the disk; NULL: nothing */
 	bool other_lost;		/* what `lost` is then */
 	bool flipped;			/* a bit of it: the daemon may find it damaged */
-	uint64_t fault_ms, fault_draw;	/* of the next fault of the medium */
+	uint64_t fault_ms, fault_draw;	/* of the next fault of the backend */
 	uint64_t synced_us;
 	bool rested;			/* nothing was written for a while, before what is now */
 	bool lost;			/* it was lost, or turned back, and is not up to date yet */
@@ -91,7 +91,7 @@ struct machine {
 	uint32_t slow_ms;
 
 	uint32_t side;			/* of the network */
-	bool stalled;			/* the token is lost: nobody there can send */
+	bool stalled;			/* the token is lost: no node there can send */
 	uint64_t told_ring, ring_us;	/* since when it is that */
 	uint64_t read_ring;		/* that its daemon knows of: frozen, it reads it later */
 	uint64_t lag_us, lag_until_us;	/* messages reach it that much later, until then */
@@ -115,7 +115,7 @@ struct machine {
 	struct heartbeat word;		/* what it has written on the volume that all share */
 };
 
-/* What is to happen to a guest on its way; vm 0: nothing. */
+/* A fault planned for a guest's migration; vm 0: none. */
 struct strike {
 	uint64_t vm, draw;
 };
@@ -127,7 +127,7 @@ struct world {
 	uint64_t last_id;
 	struct queue queue;
 	uint32_t nodes, founders, voters;	/* machines; of these, nodes at the beginning */
-	struct machine machines[WORLD_NODES + 1];	/* by node; 0 is nobody */
+	struct machine machines[WORLD_NODES + 1];	/* by node; 0 is unused */
 	struct cpg_model *cpg;
 	uint64_t regroup_us;		/* when views change next; 0 = they do not */
 	uint32_t storm_n;
@@ -139,7 +139,7 @@ struct world {
 	struct idmap beats;		/* that come late, by number */
 	uint64_t beats_sent;
 	uint64_t joined_us;		/* when a majority of the voters was together last */
-	uint64_t mute_us;		/* when the volume has last failed somebody */
+	uint64_t mute_us;		/* when the volume has last failed a node */
 	struct admin *admin;
 	struct processors *processors;
 	struct invariants *invariants;
@@ -149,7 +149,7 @@ struct world {
 	bool faulty;			/* there is one */
 	struct strike strike;
 	uint64_t digest;
-	bool hopeless;			/* too many have such: nobody knows the right one */
+	bool hopeless;			/* too many have such: the right one is unknown */
 	bool healed;			/* no chance of failures any more */
 	uint64_t log_keep;		/* entries that logs keep; 0: as the daemon has it */
 	uint32_t place_us, sync_us, job_ms;	/* how fast things are here */
@@ -160,7 +160,7 @@ struct world {
 /* ---------------------------------------------------------------- world.c */
 
 void world_fail(struct world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* A line of the story, if one is told. */
+/* A line of the story, if one is written. */
 void world_tell(struct world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
 uint64_t world_new_id(struct world *world);
 /* In so many microseconds. */
@@ -174,7 +174,7 @@ static inline bool world_permille(struct world *world, uint32_t n)
 }
 /* Takes over what is in it. A daemon that does not run never gets it. */
 void world_input(struct machine *machine, struct input *input);
-/* What waited for a daemon that stood still. */
+/* Delivers the input that waited for a frozen daemon. */
 void world_thaw(struct machine *machine);
 void input_free(struct input *input);
 bool world_step(struct world *world);
@@ -201,7 +201,7 @@ void world_strike_due(struct machine *machine, uint64_t id, uint64_t draw);
 
 void machine_init(struct world *world, uint32_t id);
 void machine_free(struct machine *machine);
-/* Of its own clock. */
+/* By the machine's own clock. */
 uint64_t machine_boot_ms(const struct machine *machine);
 uint64_t machine_wall_ms(const struct machine *machine);
 /* The true time when any machine's wall clock showed that: it is wrong by whole jumps. */
@@ -250,7 +250,7 @@ void net_init(struct world *world);
 void net_send(struct machine *machine, struct update *update);
 void net_place_due(struct machine *machine, uint64_t life);
 void net_deliver_due(struct machine *machine, uint64_t life);
-/* Who is there has changed: Corosync finds out after that time, if not before. */
+/* The connectivity has changed: Corosync finds out after that time, if not before. */
 void net_changed(struct world *world, uint64_t in_us);
 /* The same, and until then the token is lost for all on that machine's side. */
 void net_broken(struct machine *machine);
@@ -299,7 +299,7 @@ void admin_add_node(struct world *world, uint32_t id, uint64_t draw);
 void admin_change_node(struct world *world, uint32_t id, uint64_t draw);
 void admin_remove_node(struct world *world, uint32_t id, uint64_t patience_ms, uint64_t how);
 void admin_removal_due(struct world *world, uint32_t id);
-/* A guest is added, so it was ended before on machines that are no nodes: nobody looks there. */
+/* A guest is added, so it was ended before on machines that are no nodes: they are not checked. */
 void admin_adds_vm(struct world *world, const char *uuid);
 /* Wherever there is room; quick: saved and restored. */
 void admin_send_away(struct world *world, const Wire__Vm *vm, bool quick);
@@ -312,11 +312,11 @@ void admin_upgrade(struct world *world, uint32_t node, uint64_t draw);
 void admin_daemon_gone(struct world *world, uint32_t node);
 /* Asks for what a cluster needs to begin with: devices, a volume, guests. */
 void admin_furnish(struct world *world);
-/* What is not done yet, nobody wants any more. */
+/* Drops all requests that are not done yet. */
 void admin_give_up(struct world *world);
 /* Asks for what is so already: an entry more. */
 void admin_touch(struct world *world);
-/* After all faults: every guest is to run, or to be off if nobody wants it. False: not yet. */
+/* After all faults: every guest is to run, or to be off if it is not wanted. False: not yet. */
 bool admin_restore(struct world *world);
 
 #endif
