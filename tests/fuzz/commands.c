@@ -52,7 +52,7 @@ static const char *const base[] = {
 	VM("db", "3"),
 };
 
-/* Of what a story may do next; %u is a VM's id or such. */
+/* Commands for the next steps of a story; %u is a VM's id or such. */
 #define STEP(vm, phase, next, node)                                                                \
 	"{'vm_step':{'vm':" vm ",'phase':'" phase "','next':'" next "','node':" node "}}"
 
@@ -109,7 +109,7 @@ static const char *const stories[][12] = {
 	  "{'fence_begin':{'node':3,'incarnation':2,'device':8,'executor':1,'on':true}}",
 	  "{'fence_result':{'op':19,'text':'on','ok':true}}",
 	  "{'rehearsal_step':{'node':3,'op':15}}" },
-	/* A node is lost, and an administrator has his say. */
+	/* A node is lost, and an administrator intervenes. */
 	{ "{'cluster_disarm':{'for_s':60,'reason':'r'}}",
 	  "{'node_verdict':{'node':1,'incarnation':1,'state':'lost','reason':'r'}}",
 	  "{'fence_begin':{'node':1,'incarnation':1,'device':6,'executor':2}}",

@@ -14,7 +14,7 @@
 
 enum { COMMANDS_NODES = 3, COMMANDS_BOOT = 0x60 };
 
-/* What a disk holds of that cluster: its position, and each record. */
+/* That cluster as a disk holds it: its position, and each record. */
 struct commands_position {
 	uint64_t index, epoch, digest;
 };
@@ -33,7 +33,7 @@ void commands_put(const char *json, struct buf *out);
 void commands_pack(const char *json, struct buf *out);
 /* Nodes 2 and 3 alone vote: a command for the base. */
 extern const char commands_two_voters[];
-/* The n-th of several stories, each some blocks; false if there are no more. */
+/* The n-th of several stories, each some blocks; false if there is none. */
 bool commands_story(unsigned int n, struct buf *out);
 
 #endif

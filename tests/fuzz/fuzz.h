@@ -18,7 +18,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* Appends the n-th seed to out; false if there are no more. */
+/* Appends the n-th seed to out; false if there is none. */
 bool fuzz_seed(unsigned int n, struct buf *out);
 
 /*

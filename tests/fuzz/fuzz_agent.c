@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What agents tell a real core, in an epoch that is open: news and replies with any number, text
-// and id in them. What it proposes is committed, so that what agents say gets into the records.
-// Members come and go, and where two vote, a device's word lets one of them go on alone. An input
-// is a script (fuzz.h).
+// Fuzzes agents' input to a real core in an open epoch: news and replies with any number, text and
+// id in them. Its proposals are committed, so that the input gets into the records. Members come
+// and go, and where two vote, a device's answer lets one of them go on alone. An input is a script
+// (fuzz.h).
 //
 // Covers: clusterd/core/executor.c clusterd/core/vm/exec_vm.c clusterd/core/vm/exec_inventory.c
 // clusterd/core/fencing/exec_fence.c clusterd/core/cluster/exec_report.c
@@ -25,7 +25,7 @@ const unsigned int fuzz_rounds = 400;
 
 enum { THINGS_MAX = 60, FIRST_VM = 9, VMS = 3, SETTLE_MAX = 6, OF_MEMBERS = 0x80 };
 
-/* What comes out of the decoder is within its limits; so is what is made here. */
+/* The decoder keeps messages within their limits, so those made here must keep them, too. */
 static void tell(struct member *member, struct event *event, const ProtobufCMessage *message)
 {
 	if (!message || wire_check(message, NULL) == 0)
@@ -190,14 +190,14 @@ static void do_commit(struct member *member, struct fuzz_in *in)
 	member_commit(member, block.data, block.size);
 }
 
-/* What it proposed is committed by the others, too. */
+/* The others commit its proposals, too. */
 static void settle(struct member *member)
 {
 	for (int i = 0; i < SETTLE_MAX && (member->update.frames_n || i == 0); i++) {
 		member_echo(member);
 		member_persist(member);
 		member_echo(member);
-		/* What it has sent since must not be lost to what comes from others. */
+		/* Frames from others must not displace those that it has sent since. */
 		if (member->update.frames_n == 0)
 			member_acks(member);
 	}
@@ -251,7 +251,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct member member, same;
 
 	scenario(&member, in, false);
-	/* What it does not look at again would have come to the same. */
+	/* Skipping what has not changed must not alter the outcome. */
 	if (size % 4 == 0) {
 		scenario(&same, in, size % 8);
 		fuzz_must(same.digest == member.digest, "the same events, another outcome");
@@ -268,7 +268,7 @@ enum {
 	VIEW = OF_MEMBERS, OPEN,
 };
 
-/* What happens between commits, by a letter. */
+/* The events between commits, by letter. */
 static const struct {
 	char letter;
 	uint8_t bytes[8], size;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What is read from a LUN: our records there, leases among whatever a table holds, and the sense
-// data of a unit. The first byte chooses the kind; with its highest bit the checksum is made right.
+// Fuzzes data read from a LUN: our records there, leases among whatever a table holds, and the
+// sense data of a unit. The first byte chooses the kind; with its highest bit the checksum is made
+// right.
 //
 // Covers: csv/lun_layout.c csv/vm_lease.c storage/scsi.c
 #include "tests/fuzz/fuzz.h"

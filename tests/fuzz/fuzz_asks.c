@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What becomes of the daemon's asks, whatever its agents say, in whatever order and however late:
-// frames with any bytes, answers to what was not asked, deaths. An input is a script (fuzz.h).
+// Fuzzes the answers to the daemon's requests to its agents, in any order and however late: frames
+// with any bytes, answers to what was not asked, deaths. An input is a script (fuzz.h).
 //
 // The processes, the timers and the clock are in this file, instead of agent_process.c and
 // runtime.c.
@@ -181,7 +181,7 @@ void agent_process_signal(struct agent_process *child, int number)
 		child->signalled = number;
 }
 
-/* ---------------------------------------------------------------- what the core hears */
+/* ---------------------------------------------------------------- input to the core */
 
 static void hear_answer(uint64_t id, const Wire__AgentReply *reply)
 {
@@ -338,7 +338,7 @@ static void pass(struct agents *agents, struct fuzz_in *in)
 
 /* ---------------------------------------------------------------- a whole input */
 
-/* Who is killed dies; then nothing is owed any more. */
+/* Killed children exit; then no answer is outstanding. */
 static void come_to_an_end(void)
 {
 	for (int turn = 0; turn < 40; turn++) {

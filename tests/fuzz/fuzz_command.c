@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// Entries of the log as they may come from a disk or another member, and what applying them does
-// to the records. An input is a list of blocks, each a packed command. The log leaps to a Force
-// that has a boot id, as in the store of who wrote it; one without came as all others do.
+// Fuzzes log entries from a disk or another member, and their effect on the records. An input is a
+// list of blocks, each a packed command. The log leaps to a Force that has a boot id, as in the
+// store of the node that wrote it; one without came as all others do.
 //
 // Covers: wire/command.c clusterd/core/apply.c clusterd/core/cluster/apply_node.c
 // clusterd/core/vm/apply_definition.c clusterd/core/vm/apply_settings.c
@@ -29,7 +29,7 @@ const unsigned int fuzz_rounds = 1500;
 
 enum { COMMANDS_MAX = 40 };
 
-/* What can be unpacked can be packed, and is then the same. */
+/* An unpacked command packs again to the same. */
 static void check_again(const Wire__Command *command)
 {
 	_cleanup_(wire_room_free) struct wire_room room = { 0 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// clusterd.conf.
+// Fuzzes the parser of clusterd.conf.
 //
 // Covers: conf/conf.c
 #include "tests/fuzz/fuzz.h"
@@ -61,7 +61,7 @@ static void check_file(const char *path)
 
 	fuzz_must(r == read_once(path, &two, again), "another result the second time");
 	fuzz_must(r == 0 || r == -EINVAL, "another error than promised");
-	/* Of one with a mistake in it others than the daemon take the rest. */
+	/* Programs other than the daemon use the rest of a file that has a mistake. */
 	check_taken(&one);
 	fuzz_must(same(&one, &two), "another configuration the second time");
 	if (r < 0) {

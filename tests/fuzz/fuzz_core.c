@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// Frames of rounds, of the log and of snapshots, views, time and disks, given to a real core in any
-// order, by members and strangers; then it must still find together with honest ones. An input is
-// a script (fuzz.h): how it begins, then one thing after the other.
+// Fuzzes frames of rounds, of the log and of snapshots, views, time and disks, given to a real core
+// in any order, by members and strangers; then it must still open an epoch with honest ones. An
+// input is a script (fuzz.h): how it begins, then one thing after the other.
 //
 // Covers: clusterd/core/log/replica.c clusterd/core/log/view_change.c clusterd/core/log/catch_up.c
 // clusterd/core/log/commit.c clusterd/core/log/view_decide.c clusterd/core/state_machine.c
@@ -211,7 +211,7 @@ static void do_frame(struct member *member, struct fuzz_in *in)
 	struct event event = { .kind = EVENT_FRAME };
 	ProtobufCMessage *body;
 
-	/* Of this cluster, of none and of another. */
+	/* The frame names this cluster, none or another. */
 	if (how % 16 == 1)
 		header.cluster[0] = 0x99;
 	else if (how % 16 > 1)
@@ -230,7 +230,7 @@ static void do_frame(struct member *member, struct fuzz_in *in)
 	body = make_body(member, type, sender, in);
 	if (!body)
 		return;
-	/* What is beyond a limit the decoder has refused. */
+	/* The decoder would have refused a body beyond its limits. */
 	if (wire_check(body, NULL) == 0) {
 		event.frame = (struct event_frame){ sender, &header, body };
 		member_take(member, &event);
@@ -332,7 +332,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct member member, same;
 
 	scenario(&member, in, false);
-	/* What it does not look at again would have come to the same. */
+	/* Skipping what has not changed must not alter the outcome. */
 	if (size % 4 == 0) {
 		scenario(&same, in, size % 8);
 		fuzz_must(same.digest == member.digest, "the same events, another outcome");
@@ -458,7 +458,7 @@ bool fuzz_seed(unsigned int n, struct buf *out)
 		buf_append(out, (const uint8_t[]){ ECHO, PERSIST, OPEN, 2 }, 4);
 		return true;
 	case 8:
-		/* Of two voters one is left. */
+		/* One of two voters is left. */
 		buf_append_byte(out, COMMIT);
 		commands_put(commands_two_voters, out);
 		buf_append(out, (const uint8_t[]){ OPEN, 3, VIEW, 2, 6, ECHO, TICK, 0, VIEW, 2, 2,

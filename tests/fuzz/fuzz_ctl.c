@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// clusterctl as a whole, with a daemon that answers whatever it likes: one that is newer, or
+// Fuzzes clusterctl as a whole, with a daemon that answers whatever it likes: one that is newer, or
 // hostile. An input is a script (fuzz.h): the command line, then what comes back, record by record.
 //
-// The daemon is in this process, behind connect() and send(), and time passes only where somebody
-// sleeps: so nothing is waited for.
+// The daemon is in this process, behind connect() and send(), and time passes only in calls that
+// sleep: so nothing is waited for.
 //
 // Covers: clusterctl/client/connection.c clusterctl/client/session.c clusterctl/report/show.c
 // clusterctl/cli/table.c clusterctl/report/health.c clusterctl/cmd/status.c clusterctl/cmd/vm.c
@@ -60,7 +60,7 @@ static const char *const lines[] = {
 
 static struct {
 	struct fuzz_in script;
-	int peer;		/* the daemon's end; -1: nobody is connected */
+	int peer;		/* the daemon's end; -1: not connected */
 	uint64_t now_ms;
 	unsigned int asked;
 	unsigned int terminals;
@@ -107,7 +107,7 @@ int connect(int fd, const struct sockaddr *address, socklen_t size)
 
 static void tell(const char *text, size_t size)
 {
-	/* What the socket does not take is lost, as with a daemon that is killed. */
+	/* Text that the socket does not take is lost, as when a daemon is killed. */
 	syscall(SYS_sendto, stage.peer, text, size, MSG_DONTWAIT | MSG_NOSIGNAL, NULL, 0);
 }
 
@@ -136,7 +136,7 @@ static bool tell_record(json_int_t id, int seq)
 	return more && !(how & 8);
 }
 
-/* What was not the end of a reply is followed by one, so that nobody waits. */
+/* Ends an unfinished reply, so that clusterctl does not wait. */
 static void tell_end(json_int_t id, int seq)
 {
 	_cleanup_(freep) char *record =
@@ -167,7 +167,7 @@ ssize_t send(int fd, const void *data, size_t size, int flags)
 
 /* ---------------------------------------------------------------- what is said */
 
-/* What clusterctl itself says to a terminal: colours, and where a line begins anew. */
+/* Removes a terminal sequence of clusterctl's own: a colour, or the restart of a line. */
 static void take_out(char *text, const char *sequence)
 {
 	for (char *at = text; (at = strstr(at, sequence));)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// Definitions as anybody may hand them in. What is taken must survive being stored, started
-// and compared.
+// Fuzzes definitions from users. An accepted one must survive being stored, started and compared.
 //
 // Covers: domain/definition.c domain/xml_tree.c domain/hardware_read.c domain/hardware_devices.c
 // domain/hardware.c domain/canonical.c domain/metadata.c domain/import.c
@@ -100,7 +99,7 @@ static struct foreign *read_foreign(const char *xml, size_t size)
 	return foreign;
 }
 
-/* What was taken off its host is still a definition, and there is no more to take off. */
+/* An imported definition is still valid, and a second import finds nothing to remove. */
 static void check_foreign(const char *xml, size_t size)
 {
 	static const struct import_target home = { 0 };

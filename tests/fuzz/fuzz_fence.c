@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What fence agents write, and the calls that they are given. An input is a script (fuzz.h): the
-// secret, what an agent wrote, its metadata, its name, a plug, how its runs end, and parameters.
-// No agent is run: run.c is here.
+// Fuzzes the output of fence agents, and the calls that they are given. An input is a script
+// (fuzz.h): the secret, what an agent wrote, its metadata, its name, a plug, how its runs end, and
+// parameters. No agent is run: run.c is here.
 //
 // Covers: agents/fence/call.c agents/fence/metadata.c
 #include "tests/fuzz/fuzz.h"
@@ -165,7 +165,7 @@ static bool is_action(const char *input, size_t len, const char *action)
 	return memmem(input, len, line, strlen(line));
 }
 
-/* What was ordered and what the device said of it, as far as it may be believed. */
+/* Notes the order and the device's answer, as far as that is credible. */
 static void note_run(const char *input, size_t len, const struct run_result *result)
 {
 	bool answered = result->exited && !result->timed_out;
@@ -196,7 +196,7 @@ int run_finish(struct running *running, const void *input, size_t len, uint64_t 
 
 	run_drop(running);
 	if (how % 16 == 15) {
-		/* How much of it was heard, nobody knows. */
+		/* It is unknown how much of the input the agent read. */
 		if (is_action(input, len, "off"))
 			stage.ordered = true;
 		return -EPIPE;
@@ -287,7 +287,7 @@ static void check_input(const Wire__FenceCall *call)
 			  memcmp(again.data, out.data, out.len) == 0, "another input");
 }
 
-/* Of a daemon that is not ours, too: its name may be a path, its action none. */
+/* Also calls that our daemon never sends: a path as the agent's name, or no action. */
 static Wire__FenceCall *take_call(struct fuzz_in *in, const struct fuzz_in *secret,
 				  const char *agent)
 {

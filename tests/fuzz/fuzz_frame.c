@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// The frame decoder, and what is done with every message it lets through. The first byte of an
-// input chooses: 0 takes the rest as a whole frame, any other as the body of that type, behind
-// a header that is right.
+// Fuzzes the frame decoder, and what is done with every message it lets through. The first byte of
+// an input chooses: 0 takes the rest as a whole frame, any other as the body of that type, behind a
+// header that is right.
 //
 // Covers: wire/frame.c wire/message.c wire/limits.c
 #include "tests/fuzz/fuzz.h"
@@ -39,7 +39,7 @@ static void check_json(const ProtobufCMessage *body)
 	json_decref(json);
 }
 
-/* What was decoded can be encoded, and is then the same. */
+/* A decoded frame encodes again to the same. */
 static void check_again(const struct frame_header *header, const ProtobufCMessage *body)
 {
 	_cleanup_(buf_free) struct buf frame = { 0 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What libvirt's hook reads from libvirt, from the daemon and from its own files, and what the
-// daemon reads from the hook. The first byte of an input chooses.
+// Fuzzes what libvirt's hook reads from libvirt, from the daemon and from its own files, and what
+// the daemon reads from the hook. The first byte of an input chooses.
 //
 // The other end of each socket is in this process, behind connect(), send(), open(), libqb's loop
 // and unix_socket.h; nothing is waited for.
@@ -131,7 +131,7 @@ static void try_question(struct fuzz_in in)
 /* ---------------------------------------------------------------- the hook asks */
 
 static struct {
-	int peer;	/* the daemon's end; -1: nobody is connected */
+	int peer;	/* the daemon's end; -1: not connected */
 	int error;	/* of connect() */
 	bool hangs_up;
 	struct fuzz_in reply;
@@ -236,7 +236,7 @@ int unlink(const char *path)
 	return 0;
 }
 
-/* What is announced is found again by the same guest, with the same mark, and by no other. */
+/* Only the same guest with the same mark finds an announcement again. */
 static void check_announced(struct hook_guest guest, const char *question)
 {
 	const char *found;
@@ -343,7 +343,7 @@ int unix_socket_accept(int listener, long group, struct unix_peer *ret_peer, int
 	return 0;
 }
 
-/* Whatever is ready is looked at, as the loop does. */
+/* Serves every descriptor that is ready, as the loop does. */
 static void turn(void)
 {
 	for (size_t i = 1; i < WATCHED_MAX; i++)
@@ -351,7 +351,7 @@ static void turn(void)
 			side.watched[i].call(side.watched[i].fd, 0, side.watched[i].context);
 }
 
-/* Each question got one answer; who may not ask gets none. */
+/* Each question got one answer; a client that may not ask gets none. */
 static void check_reply(int client, bool asked)
 {
 	char reply[HOOK_REPLY_MAX + 1];

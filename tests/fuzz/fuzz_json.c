@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// JSON as anybody may hand it in, into any message of the schema. The first byte chooses which.
+// Fuzzes JSON from users, read into any message of the schema. The first byte chooses which.
 //
 // Covers: wire/json.c wire/json_parse.c wire/limits.c
 #include "tests/fuzz/fuzz.h"

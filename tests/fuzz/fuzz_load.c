@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What a store holds, damaged: it is refused, or is a state that a core can go on with, alone as a
-// new cluster, too. An input is a script (fuzz.h): what is changed on a good disk, how it goes on,
-// then what is committed after that.
+// Fuzzes the content of a store: it is refused, or is a state that a core can go on with, alone as
+// a new cluster, too. An input is a script (fuzz.h): what is changed on a good disk, how it goes
+// on, then what is committed after that.
 //
 // Covers: clusterd/core/state/state.c clusterd/core/core.c clusterd/core/log/entries.c
 // clusterd/core/log/replica.c clusterd/core/cluster/force.c clusterd/core/cluster/apply_force.c
@@ -63,7 +63,7 @@ static void change_byte(struct disk *disk, struct fuzz_in *in)
 	}
 }
 
-/* A field that is told once more holds what was told last. */
+/* A repeated field holds its last value. */
 static void add_field(struct disk *disk, struct fuzz_in *in)
 {
 	struct buf *record;
@@ -235,7 +235,7 @@ static const struct {
 } numbers[] = {
 	{ WIRE__TABLE__TABLE_VM, 23, 2, 20, 0 },   /* runs nowhere */
 	{ WIRE__TABLE__TABLE_VM, 23, 99, 20, 2 },  /* in a phase that there is not */
-	{ WIRE__TABLE__TABLE_VM, 23, 4, 25, 0 },   /* moves to nobody */
+	{ WIRE__TABLE__TABLE_VM, 23, 4, 25, 0 },   /* moves to no node */
 	{ WIRE__TABLE__TABLE_VM, 20, 100, 11, 99 }, /* is that of no node */
 	{ WIRE__TABLE__TABLE_VM, 1, 77, 6, 50 },   /* has another id */
 	{ WIRE__TABLE__TABLE_VM, 26, 5, 23, 8 },   /* saves without an image */

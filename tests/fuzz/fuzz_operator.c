@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What arrives on the operator socket, of somebody who may change things and of one who may only
-// read, or not even that. An input is a script (fuzz.h): who it is, then one block a request.
+// Fuzzes requests on the operator socket, from clients with write access, read access or none. An
+// input is a script (fuzz.h): the client's rights, then one block a request.
 //
 // Covers: clusterd/control/client.c clusterd/control/read.c
 // clusterd/control/command.c clusterd/control/command_vm.c
@@ -177,7 +177,7 @@ static size_t take_records(struct desk *desk, const json_t *id)
 	return n;
 }
 
-/* What is asked of the core must be fit for the log, and no more than an operator may. */
+/* A command for the core must be fit for the log, and allowed to an operator. */
 static void check_command(struct desk *desk)
 {
 	static const unsigned int allowed[] = {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// The small parsers of what agents read: headers of images, qemu-img's JSON, command lines of
-// processes, libvirt's capabilities, libvirt's and QEMU's errors, paths, names and quantities. The
-// first byte of an input chooses; texts end at a zero byte. qemu-img is not run: run_program() is
-// here.
+// Fuzzes the small parsers of what agents read: headers of images, qemu-img's JSON, command lines
+// of processes, libvirt's capabilities, libvirt's and QEMU's errors, paths, names and quantities.
+// The first byte of an input chooses; texts end at a zero byte. qemu-img is not run: run_program()
+// is here.
 //
 // Covers: agents/vm/backing_chain.c agents/vm/capabilities.c base/text.c
 // clusterctl/client/secret_input.c domain/volume_path.c migrate/libvirt/disk_error.c
@@ -35,7 +35,7 @@ const unsigned int fuzz_rounds = 20000;
 
 static const char uuid[] = "00000000-0000-4000-8000-000000000001";
 
-/* What says that nothing is below may be believed without asking anybody. */
+/* A header that shows no backing file can be trusted without further checks. */
 static void try_header(struct fuzz_in in)
 {
 	enum chain_header judged = chain_judge_header(in.data, in.size);
@@ -128,7 +128,7 @@ static void try_disk(struct fuzz_in in)
 	fuzz_must((r == 0) == !*why && (r == 0 || !*chain.digest), "no reason, or no digest");
 	fuzz_must(*chain.digest || r < 0 || disk->cdrom || !*disk->source, "no digest");
 	fuzz_must(!strpbrk(why, "\n\r"), "more than one line");
-	/* What nobody has looked at is taken for one without anything below. */
+	/* A disk that is not inspected counts as having no backing file. */
 	if (strcmp(disk->format, "raw") == 0 || !*disk->format || disk->cdrom)
 		fuzz_must(r == 0 && qemu_img.runs == 0, "a raw disk was looked at");
 	if (r == 0 && qemu_img.runs == 1)
@@ -229,7 +229,7 @@ static void try_capabilities(struct fuzz_in in)
 	capabilities_free(capabilities);
 }
 
-/* Whatever a text is made of, it can be mended; and nothing of a clean one is changed. */
+/* Any text can be mended, and a clean one stays unchanged. */
 static void try_mend(struct fuzz_in in)
 {
 	_cleanup_(freep) char *text = mem_strndup(in.size ? (const char *)in.data : "", in.size);
@@ -246,7 +246,7 @@ static void try_mend(struct fuzz_in in)
 	}
 }
 
-/* What an administrator pipes in as secrets. */
+/* Secrets that an administrator pipes in. */
 static void try_secret(struct fuzz_in in)
 {
 	static int fd = -1;

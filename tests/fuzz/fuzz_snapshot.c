@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// Snapshots of clusters, and what is planned for those that are taken. An input that begins with
-// '{' is the document; of any other one a document is made, so that most of them are taken.
+// Fuzzes snapshots of clusters, and the plans for accepted ones. An input that begins with '{' is
+// the document; of any other one a document is made, so that most of them are taken.
 //
 // Each plan is carried out step by step, by rules that are written down here once more: after each
-// step no node has given more than it has, nobody is where it may not be, and no two are together
+// step no node has given more than it has, no VM is where it may not be, and no two are together
 // that must be apart.
 //
 // Covers: clusterctl/plan/json_strict.c clusterctl/plan/cluster_model.c
@@ -307,7 +307,7 @@ bool fuzz_seed(unsigned int n, struct buf *out)
 		"{\"name\":\"r\",\"kind\":\"apart\",\"must\":false,\"groups\":[\"g\"],\"vms\":"
 		"[\"b\"]}]}",
 		"{\"nodes\":[{\"name\":\"n1\",\"memory_mib\":4096}],\"vms\":[{\"name\":\"a\"}]}",
-		/* Of these a document is made. */
+		/* Bytes from which a document is made. */
 		"\2\5\1\1\1abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyz",
 		"\5\15\3\2\1ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789abcdefghijklmnopqrstuvwxyz",
 	};

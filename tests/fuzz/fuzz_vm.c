@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 //
-// What the daemon asks its vm agent, from the frame to the answer, while libvirt, its events and
-// the time do what they like (vm_scene.h). An input is a script (fuzz.h) of requests and of what
-// happens between them; what libvirt says comes from the rest of it, byte by byte.
+// Fuzzes the daemon's requests to its vm agent, from the frame to the answer, while libvirt, its
+// events and the time do what they like (vm_scene.h). An input is a script (fuzz.h) of requests and
+// of what happens between them; what libvirt says comes from the rest of it, byte by byte.
 //
 // Covers: agents/vm/request.c agents/vm/migrate_estimate.c agents/vm/lifecycle.c
 // agents/vm/migrate.c agents/vm/guest.c agents/vm/refresh.c agents/vm/inventory.c agents/vm/vm.c
@@ -27,7 +27,7 @@ const unsigned int fuzz_rounds = 1500;
 
 enum { STEPS_MAX = 24, DEADLINE_MAX_MS = 100000, FRAMES_MAX = 20000 };
 
-/* ---------------------------------------------------------------- what the daemon hears */
+/* ---------------------------------------------------------------- input to the daemon */
 
 static bool is_gone(const char *uuid)
 {
@@ -210,7 +210,7 @@ static void event(struct fuzz_in *in)
 static void pass_time(struct fuzz_in *in)
 {
 	scene.now_ms += fuzz_number(in) % (2 * DEADLINE_MAX_MS);
-	/* As the sweep does with those that are not as they were told. */
+	/* As the poll does with guests that differ from their last report. */
 	if (fuzz_byte(in) & 1)
 		guest_queue_all(scene.agent, (struct guest_look){ .live = true });
 	guest_queue_unsure(scene.agent);

@@ -288,7 +288,7 @@ static void hear_simple(struct member *member, uint32_t sender, uint16_t type, u
 	wire_free(body);
 }
 
-/* What another one says of itself that is as the base has it. */
+/* A HELLO from another member whose position is that of the base. */
 static void hear_hello(struct member *member, uint32_t sender)
 {
 	struct commands_position position = commands_position();
@@ -502,7 +502,7 @@ static void new_view(struct process_group *group)
 	}
 }
 
-/* Whoever leaves is started again, with nothing if its store is of no use. */
+/* A node that leaves is restarted, empty if its store is unusable. */
 static bool start_again(struct process_group *group)
 {
 	bool any = false;

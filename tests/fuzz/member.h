@@ -4,8 +4,8 @@
 
 /*
  * A member is a real core, node 2 of the cluster of commands.h, with a disk. The target plays all
- * the others: Corosync, members, agents, operators. After each step it is looked at whether what
- * the core wants done can be done at all; what is found wrong ends the process.
+ * the others: Corosync, members, agents, operators. Each step is followed by a check that the
+ * core's requests are feasible; a violation ends the process.
  */
 
 #include <stdbool.h>
@@ -39,7 +39,7 @@ struct member {
 /* With the base of commands.h on its disk, or with nothing; not eager. */
 void member_init(struct member *member, uint32_t node, bool empty);
 void member_free(struct member *member);
-/* What its disk holds, into a core of a daemon that was started anew. 0, or core_load_done(). */
+/* Loads its disk into a new core, as after a restart. 0, or core_load_done(). */
 int member_start(struct member *member);
 
 /* One step; nothing once it is gone. now_ms of the event is filled in. */
@@ -61,19 +61,19 @@ void member_echo(struct member *member);
 void member_open(struct member *member, bool leads);
 /* The others have on disk what it has. */
 void member_acks(struct member *member);
-/* A packed command is appended and committed by all who take part. */
+/* A packed command is appended and committed by all members. */
 void member_commit(struct member *member, const void *command, size_t size);
 
 /* The others say that they have the same records: without, nothing is decided. */
 void member_agree(struct member *member);
 
-/* In a moment the records on its disk are those that it has; what people are told is clean. */
+/* In a moment the records on its disk are those that it has; texts for people are clean. */
 void member_check(struct member *member);
 
 /*
- * Two honest members, from the base, and this one, started anew if it left: with all there and
- * nothing lost the epoch must open for it, unless it was made to believe that the others' disks
- * are not theirs.
+ * Two honest members, from the base, and this one, restarted if it left: with all there and nothing
+ * lost the epoch must open for it, unless it was made to believe that the others' disks are not
+ * theirs.
  */
 void member_rejoin(struct member *member);
 

@@ -63,7 +63,7 @@ static struct asked *must_be_asked(Wire__AgentRequest__BodyCase kind, const char
 	return asked;
 }
 
-/* What has been told since it was heard last may be of any look since then. */
+/* News since the last report may come from any check since then. */
 static void note_gone(const char *uuid, bool gone)
 {
 	unsigned int i = 0;
@@ -129,7 +129,7 @@ bool scene_run_one(void)
 	return true;
 }
 
-/* Whoever waits here lets others work. */
+/* A waiting thread lets the other jobs run. */
 int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex,
 			   const struct timespec *until)
 {
@@ -258,7 +258,7 @@ int connection_get(struct libvirt_connection *link, virConnectPtr *ret_conn)
 	return 0;
 }
 
-/* What libvirt may say of what failed; not every byte of it is fit for others. */
+/* An error text as libvirt may give it; not every byte is fit to pass on. */
 const char *connection_error(void)
 {
 	static char text[4000];
@@ -314,7 +314,7 @@ int qemu_process_find(const char *uuid, pid_t *ret_pid)
 	const struct guest *guest = guest_find(scene.agent, uuid);
 	uint8_t how = fuzz_below(&scene.script, 4);
 
-	/* Of one that was handed over, that is proof, whatever libvirt remembers. */
+	/* A missing process proves that a handed-over guest is gone, whatever libvirt remembers. */
 	if (how == 3 && guest && guest->handed_over)
 		note_gone(uuid, true);
 	*ret_pid = 1000;
@@ -576,7 +576,7 @@ void dirty_rate_sample(virDomainPtr domain, unsigned seconds, const atomic_bool 
 		};
 }
 
-/* While it lasts, others work, and its progress is told. */
+/* While it lasts, others work, and its progress is reported. */
 void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret)
 {
 	struct migrate_progress progress = { 0 };

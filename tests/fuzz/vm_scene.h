@@ -3,10 +3,10 @@
 #define TESTS_FUZZ_VM_SCENE_H
 
 /*
- * A scene is what the vm agent stands in when it is fuzzed: a libvirt that says what the input
- * says, orders that are written down and judged by what was asked, jobs that run in turn, and time
- * that passes when it is waited for. It takes the place of what calls libvirt and looks at
- * processes (migrate/libvirt, backing_chain.c, poll.c), of the threads and of the node's facts
+ * A scene surrounds the vm agent when it is fuzzed: a libvirt that says what the input says, orders
+ * that are written down and judged by what was asked, jobs that run in turn, and time that passes
+ * when it is waited for. It takes the place of what calls libvirt and looks at processes
+ * (migrate/libvirt, backing_chain.c, poll.c), of the threads and of the node's facts
  * (worker_pool.c, node_facts.c).
  */
 
@@ -52,7 +52,7 @@ struct asked *scene_asked_for(Wire__AgentRequest__BodyCase kind, const char *uui
 /* One job that waits, in its turn; some are given up before they begin, or while they run. */
 bool scene_run_one(void);
 
-/* What the daemon is told, judged. The target's own, which is called while things are done. */
+/* Checks the messages to the daemon. The target's own, which is called while things are done. */
 void scene_hear_all(void);
 
 #endif
