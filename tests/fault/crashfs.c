@@ -131,7 +131,7 @@ static struct change *add_change(struct inode *inode)
 	return &inode->changes[inode->changes_n++];
 }
 
-/* Of what was not synced some is there, whatever its order was. */
+/* A random part of the unsynced writes survives, regardless of their order. */
 static void settle_by_chance(struct inode *inode)
 {
 	uint32_t lost = rng_below(&inode->fs->rng, 1001), torn = rng_below(&inode->fs->rng, 500);

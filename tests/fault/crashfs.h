@@ -6,7 +6,7 @@
  * A crashfs is the file system of one store under test, in memory, which knows what was synced.
  * SQLite sees all of them as its default VFS; what the store asks of the system itself (open, fsync
  * of the folder, rename …) is taken to them by the linker's --wrap, for names below CRASHFS_DIR:
- * each has a folder there, which tells it from the others. So the store is as it is in the daemon.
+ * each has a folder there, which identifies it. So the store is as it is in the daemon.
  *
  * At a loss of power each write since the last sync of its file is kept, lost, or torn at 512
  * bytes, each by itself; names that were made, moved or removed since the last sync of the folder
@@ -76,7 +76,7 @@ void crashfs_restore(struct crashfs *fs, const struct crashfs_copy *copy);
 /* Only the file of that name: "cluster.db", "cluster.db-wal"; not there in the copy: removed. */
 void crashfs_restore_file(struct crashfs *fs, const struct crashfs_copy *copy, const char *name);
 void crashfs_copy_free(struct crashfs_copy *copy);
-/* What was set aside is removed, as by an administrator who has seen enough of it. */
+/* Removes the files that were set aside, as an administrator would. */
 void crashfs_forget_damaged(struct crashfs *fs);
 size_t crashfs_size(struct crashfs *fs, const char *name);	/* 0: not there */
 /* False: its sector is zero now. */

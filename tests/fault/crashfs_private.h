@@ -2,8 +2,10 @@
 #ifndef TESTS_FAULT_CRASHFS_PRIVATE_H
 #define TESTS_FAULT_CRASHFS_PRIVATE_H
 
-/* What the parts of the crashfs share: files (crashfs.c), SQLite's view of them (crashfs_vfs.c),
- * the store's own calls and its thread (crashfs_wrap.c). */
+/*
+ * Shared by the parts of the crashfs: files (crashfs.c), SQLite's view of them (crashfs_vfs.c), the
+ * store's own calls and its thread (crashfs_wrap.c).
+ */
 
 #include "base/buf.h"
 #include "tests/fault/crashfs.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* SQLite's view of a crashfs: its default VFS. */
 #include "tests/fault/crashfs_private.h"
 #include "tests/fault/fail_allocation.h"
 
@@ -14,7 +15,7 @@ struct handle {
 	struct inode *inode;
 };
 
-/* Files without a name are in the one that was used last: nobody sees them but who made them. */
+/* Nameless files go to the crashfs that was used last: only their creator sees them. */
 static struct crashfs *used_last;
 
 static struct crashfs *fs_of(const char *path, const char **ret_name)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What --wrap=NAME takes from the store's own objects to here. */
+/* The system calls of the store's own objects, redirected here by --wrap=NAME. */
 #include "tests/fault/crashfs_private.h"
 
 #include <assert.h>

@@ -76,7 +76,7 @@ static void watch(bool yes)
 
 #else
 
-/* The C library's own, under the names it has for those who replace malloc. */
+/* The C library's allocator, under the names that it offers to replacements of malloc. */
 void *__libc_malloc(size_t size);
 void *__libc_calloc(size_t n, size_t size);
 void *__libc_realloc(void *memory, size_t size);

@@ -3,9 +3,8 @@
 #define TESTS_FAULT_FAIL_ALLOCATION_H
 
 /*
- * The nth allocation fails: of this thread, from malloc, calloc and realloc, whoever calls them,
- * libraries too. With a sanitizer, which has an allocator of its own, only those of base/mem.h and
- * of SQLite.
+ * Makes this thread's nth malloc, calloc or realloc fail, also in libraries. With a sanitizer,
+ * which has an allocator of its own, only those of base/mem.h and of SQLite.
  *
  * Memory that cannot be had ends the process by abort(). The linker's --wrap=abort brings it here
  * instead, and it goes on where fail_allocation_try was called, as the process that comes next;

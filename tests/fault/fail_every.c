@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Lets each allocation fail, in turn, of the step in which a core first does something:
- * applies a command of each kind, takes a frame or an event of each kind, a snapshot among them.
- * The process ends there and nowhere else. What it had said or asked for in that step never was;
- * what is on its disk is that of the steps before. It is started again, and held is that
+ * Lets each allocation fail, in turn, of the step in which a core first does something: applies a
+ * command of each kind, takes a frame or an event of each kind, a snapshot among them. The process
+ * ends there and nowhere else. Its messages and requests of that step are lost; its disk holds the
+ * steps before. It is started again, and the test checks that
  *
  *  - the cluster comes together, all states at one index are the same, and nothing happens twice
  *    (the world looks after every event, tests/trace);
- *  - what was acknowledged is there.
+ *  - all acknowledged commands are there.
  *
  * The story is the same for each of them: where it has come to the step, a child process goes on.
  */
@@ -124,7 +124,7 @@ static void die(struct step *step)
 	step->update->leave_why = "out of memory";
 }
 
-/* In the child. What comes of it is seen when the story goes on. */
+/* In the child. The effects show when the story goes on. */
 static void fail_in_step(struct step *step, unsigned key, unsigned n)
 {
 	unsigned count;
@@ -265,7 +265,7 @@ static void pass(uint64_t ms)
 	}
 }
 
-/* What an administrator, or the daemon there, asks at a node, with ' for ". */
+/* Submits a command of an administrator or the daemon at a node, with ' for ". */
 static void ask_at(unsigned node, const char *text)
 {
 	_cleanup_(freep) char *copy = mem_strdup(text);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Everyn_parse lets each allocation fail, in turn, of what reads something from outside: requests
- * of operators as JSON, answers to them, definitions of VMs as XML, secrets. jansson, libxml2,
- * gnutls and libprotobuf-c have no memory then either. Held is that the process ends in the one
- * way, or that what comes out is what comes out with memory, or a refusal; never half of it.
+ * Fails each allocation in turn in the code that reads outside input: requests of operators as
+ * JSON, answers to them, definitions of VMs as XML, secrets. jansson, libxml2, gnutls and
+ * libprotobuf-c have no memory then either. The process must abort, or give the same result as with
+ * memory, or refuse; it never gives half a result.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +46,7 @@ static struct {
 	struct buf out;
 } now;
 
-/* Of the run that had all memory. */
+/* The result of the run in which no allocation failed. */
 static struct {
 	size_t size;
 	char text[RESULT_MAX];
@@ -242,7 +242,7 @@ static void act(void *context)
 	now.task->act(&now.out);
 }
 
-/* In a process of its own, so that libraries begin anew, too. */
+/* In its own process, so that libraries start afresh, too. */
 static void learn(void)
 {
 	pid_t pid = fork();

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Everyn_store lets each allocation, and each read, write and sync fail in turn, of one thing that
- * is done with a store: each kind of write, a snapshot, genesis, force, making it, opening it after
- * a crash, bringing it up from an older schema, filling a core from it. Held is that
+ * Fails each allocation, read, write and sync in turn, in one action on a store: each kind of
+ * write, a snapshot, bootstrap, force, making it, opening it after a crash, bringing it up from an
+ * older schema, filling a core from it. The test checks that
  *
  *  - it ends in the one way in which memory ends a process, or is refused with an error that is not
  *    damage, or is done;
- *  - what was refused is not half done: what is read then is what was there before, and it can be
- *    done again; nothing leaks (with a sanitizer);
+ *  - a refused action is not half done: the content is unchanged, and the action can be repeated;
+ *    nothing leaks (with a sanitizer);
  *  - after a restart all of it is there, or nothing.
  */
 #include <errno.h>
@@ -47,7 +47,7 @@ enum { CREATE_SIZE = 8192, WHY_SIZE = 400, MEMORY = CRASHFS_KINDS, CHILD_S = 60 
 
 struct task {
 	const char *name;
-	/* What was there before, in a crashfs that is empty. */
+	/* Creates the initial content in an empty crashfs. */
 	void (*before)(void);
 	/* Done with an open store, or with none and opens it. */
 	int (*act)(struct store **store);
@@ -441,7 +441,7 @@ static void check_after(unsigned fault, unsigned n, bool died)
 	uint64_t digest;
 
 	if (died) {
-		/* What it held is nobody's any more. */
+		/* Releases everything that the process held. */
 		crashfs_kill(fs);
 		crashfs_boot(fs);
 	} else {

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Powercut runs the real store on a crashfs: batches as of a daemon, whose process or power ends at
- * any point, on a disk that fails and lies. A cycle is one life of a store: it is opened, read,
- * written to, and ends in one of many ways. Held each time:
+ * any point, on a disk that fails and lies. A cycle is one run of a store: it is opened, read,
+ * written to, and ends in one of many ways. Checked each time:
  *
- *  - nothing that the store told to be durable is lost, and what was read when it was opened is;
- *  - what is there is what the first so many batches made, each whole;
- *  - damage is told as such (-EBADMSG), and then an empty store takes its place; a disk that failed
- *    is not told as damage, and a store that is whole is never thrown away;
- *  - after the first failure nothing is told durable any more, for ever.
+ *  - nothing that the store reported as durable is lost, and all that was read at opening is
+ *    durable;
+ *  - the content is that of the first n batches, each whole;
+ *  - damage is reported as such (-EBADMSG), and then an empty store takes its place; a disk that
+ *    failed is not reported as damage, and a store that is whole is never thrown away;
+ *  - after the first failure nothing is ever reported as durable again.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -37,8 +38,8 @@ struct run {
 	struct rng rng;
 	struct disk model;		/* all that was submitted */
 	uint64_t disk_id;		/* 0: none was read yet */
-	uint64_t seq, durable;		/* batches of this life; told */
-	uint64_t before_last[2];	/* transaction told of, and the one before it */
+	uint64_t seq, durable;		/* batches of this cycle; those reported */
+	uint64_t before_last[2];	/* transaction reported last, and the one before it */
 	/* Digests: [0] as it was opened, [i] after batch i. */
 	uint64_t *states;
 	size_t states_cap;
@@ -54,9 +55,9 @@ static struct {
 
 static struct crashfs *fs;
 
-/* What the store said last of a failure. */
+/* The store's last error message. */
 static char last_why[WHY_SIZE];
-/* What was damaged last. */
+/* The last damage done. */
 static char last_damage[200];
 
 static _Noreturn void wrong(const struct run *run, const char *what)
@@ -73,7 +74,7 @@ static uint32_t dice(struct run *run, uint32_t n)
 
 /* ---------------------------------------------------------------- schemas */
 
-/* What will come one day: the tables are changed, and their contents moved. */
+/* A future migration: it changes the tables and moves their contents. */
 static const char *const future[NEWER] = {
 	"ALTER TABLE vm ADD COLUMN colour TEXT; UPDATE vm SET colour = 'red';"
 	"CREATE TABLE extra (id INTEGER PRIMARY KEY, text TEXT);"
@@ -141,7 +142,7 @@ static bool ever_was(const struct run *run, uint64_t digest)
 	return false;
 }
 
-/* A life begins with what was read: from now on that is durable. */
+/* A cycle begins with the content that was read: from now on that is durable. */
 static void begin_with(struct run *run, struct disk *disk)
 {
 	disk_wipe(&run->model);
@@ -198,7 +199,7 @@ static bool is_empty(const struct disk *disk)
 	return store_workload_digest(disk) == store_workload_digest(&empty);
 }
 
-/* A store that nobody has damaged is opened: what it holds is what it should. */
+/* An undamaged store was opened: checks its content. */
 static void check_whole(struct run *run, const struct disk *disk)
 {
 	count.checked++;
@@ -235,7 +236,7 @@ static struct store *open_at_last(struct run *run)
 			return store;
 		}
 		if (!error) {
-			/* What it read was there, and power failed after it. */
+			/* The content that it read must survive the power failure that follows. */
 			check_whole(run, &disk);
 			begin_with(run, &disk);
 			store_close(store);
@@ -247,7 +248,7 @@ static struct store *open_at_last(struct run *run)
 	}
 }
 
-/* ---------------------------------------------------------------- a life */
+/* ---------------------------------------------------------------- a cycle */
 
 static void poll_store(struct run *run, struct store *store)
 {
@@ -365,7 +366,7 @@ static void end_life(struct run *run, struct store *store)
 	crashfs_wait();
 	poll_store(run, store);
 	if (crashfs_calm(fs) && !crashfs_is_off(fs) && dice(run, 2)) {
-		/* The fault is over: whatever the store has told holds. */
+		/* The fault is over: everything that the store has reported holds. */
 		submit(run, store, false);
 		crashfs_wait();
 		poll_store(run, store);
@@ -389,7 +390,7 @@ static void plan_faults(struct run *run)
 
 enum allowed { NOT_LESS, WITHOUT_END, ANYTHING_WHOLE };
 
-/* What was damaged and not noticed does no harm either when it is written to. */
+/* Undetected damage does no harm either when the store is written to. */
 static void write_on(struct run *run, struct store *store, struct disk *disk)
 {
 	struct disk again;
@@ -457,7 +458,7 @@ static size_t where(struct run *run, const char *name, size_t size)
 {
 	uint32_t region = strcmp(name, "cluster.db") == 0 && size > 8192 ? dice(run, 6) : 5;
 
-	/* Of it, its versions. */
+	/* The file's header, mostly its version fields. */
 	if (region == 0)
 		return dice(run, 2) ? 60 + dice(run, 12) : dice(run, 100);
 	if (region == 1)

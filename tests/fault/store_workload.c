@@ -70,7 +70,7 @@ static void promise(struct batch *batch)
 	done(batch, persist);
 }
 
-/* Of a cluster of two: one goes on alone, and they are together again. */
+/* A cluster of two: one node goes on alone, then both are together again. */
 static void part(struct batch *batch)
 {
 	struct persist *persist = add(batch, PERSIST_ALONE);

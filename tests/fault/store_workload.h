@@ -3,8 +3,8 @@
 #define TESTS_FAULT_STORE_WORKLOAD_H
 
 /*
- * A load is what a core could ask of a store, by dice, beside a disk that does the same at once: a
- * model of what the store has to hold.
+ * Random writes that a core could ask of a store, applied also to a model disk that shows what the
+ * store must hold.
  */
 
 #include "clusterd/store/store.h"
@@ -20,7 +20,7 @@ void store_workload_free(struct persist *persists, size_t n);
 
 /* All that the store holds but its disk id. 0 or what reading said. */
 int store_workload_read(struct store *store, struct disk *ret);
-/* Of everything but the disk id. */
+/* A digest of everything but the disk id. */
 uint64_t store_workload_digest(const struct disk *disk);
 
 #endif
