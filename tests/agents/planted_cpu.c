@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The vm agent of a node that has processors of its own, for the lab, whose nodes are one machine.
- * What it tells of the node is what libvirt says, but for the host-model in /etc/lab/cpu.xml, if
- * that is there; and of the machine's load the part of the node's own guests.
+ * It reports libvirt's facts, but the host-model from /etc/lab/cpu.xml if that exists, and only the
+ * load of the node's own guests.
  */
 #include <stdio.h>
 #include <stdlib.h>

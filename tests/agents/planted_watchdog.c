@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The watchdog of a node that has none: clusterd-watchdog-planted is clusterd-watchdog, with these
- * in the place of the device. What it would have seen of it is in PLACE, a directory of the node:
+ * functions in place of the device. They keep the device's state in PLACE, a directory of the node:
  *
  *	watchdog	is there while the device is open; its time is that of the last feed
  *	watchdog.fired	once that was too long ago, which is found at the next feed
  *
- * A node of namespaces cannot be reset by its own processes, so who wants to know whether it would
- * have been looks at these.
+ * A node of namespaces cannot reset itself, so tests read these files to learn whether it would
+ * have been reset.
  */
 #include <fcntl.h>
 #include <stdio.h>

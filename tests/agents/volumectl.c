@@ -5,7 +5,7 @@
  *
  *	verbs	look format format-force take-over attach admit mount own cut unmount
  *		unmount-force detach grow-device grow-file-system
- *		rights: who may write to the device path, as the LUN has it
+ *		rights: the LUN's write rights, by the device path
  *	names	driver name path wwid target portal (again for each) lun user cluster node nodes
  *		admission victim victim-admission failover before
  *

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What one core costs, in time and memory: the leader of a cluster of so many nodes and VMs. It is
- * a real one, with a store that is made up; of the other nodes there is nothing but the frames
- * that they would send. One more real core joins in the end, with an empty disk, for a snapshot.
- * See tests/bench/README.md.
+ * Measures the time and memory of one core: the leader of a cluster of a given size. It is a real
+ * one, with a store that is made up; of the other nodes there is nothing but the frames that they
+ * would send. One more real core joins in the end, with an empty disk, for a snapshot. See
+ * tests/bench/README.md.
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -74,7 +74,7 @@ static uint64_t now_ns(void)
 	return clock_ns(CLOCK_MONOTONIC);
 }
 
-/* Of this process alone, whatever else the machine does; for steps beside which asking is cheap. */
+/* CPU time of this process alone; for steps that take much longer than reading this clock. */
 static uint64_t worked_ns(void)
 {
 	return clock_ns(CLOCK_PROCESS_CPUTIME_ID);
@@ -174,7 +174,7 @@ static uint64_t node_mib(const struct fixture *fixture)
 	       3;
 }
 
-/* What it can give to guests: as many machine types as a QEMU of today has. */
+/* The node's facts, with as many machine types as a current QEMU has. */
 static void tell_facts(const struct fixture *fixture, Wire__NodeFacts *ret,
 		       struct buf *ret_machines)
 {
@@ -697,7 +697,7 @@ static void measure(uint32_t nodes, uint32_t vms)
 	free(fixture.commit.ns);
 }
 
-/* In a process of its own, so that its memory can be told. */
+/* In a process of its own, so that its memory can be measured. */
 static int measure_apart(uint32_t nodes, uint32_t vms)
 {
 	int status = -1;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A day of a cluster's processors, once for each way to look after them: nobody does; whoever is
- * above 80 % now is relieved at once; and as the planner does it. See tests/bench/README.md.
+ * Simulates a day of CPU load under three policies: no balancing, relieving any node above 80 % at
+ * once, and the planner's. See tests/bench/README.md.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -60,7 +60,7 @@ static void make_nodes(struct day *day, uint64_t cpu, uint64_t memory)
 	}
 }
 
-/* Whoever placed them knew their memory, and not what they would do. */
+/* Places the VMs by memory alone, without knowing their future load. */
 static void place(struct day *day)
 {
 	struct assignment *board = assignment_new(&day->cluster);
@@ -106,7 +106,7 @@ static void begin(struct day *day, uint32_t vms_n)
 
 /* ---- a sample ---- */
 
-/* What VMs want, and what of it they get where that is more than there is. */
+/* Computes the VMs' demand, and their share of it on overloaded nodes. */
 static void live(struct day *day, uint32_t sample, struct result *result)
 {
 	const uint32_t *wants = day->traces + sample * day->cluster.vms_n;
@@ -143,7 +143,7 @@ static void report(struct load *load, const struct load_report *report, uint32_t
 			 (uint64_t)sample * SAMPLE_MS + i * SAMPLE_MS / REPORTS);
 }
 
-/* What is known of all when the sample is over; instant: of nothing but that. */
+/* The loads known at the end of the sample; instant: from this sample alone. */
 static void learn(struct day *day, uint32_t sample, bool instant, struct offload *relief)
 {
 	const uint32_t *wants = day->traces + sample * day->cluster.vms_n;

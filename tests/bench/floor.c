@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What nothing on this machine can be faster than: a message of Corosync's that comes back to its
- * sender, an fdatasync, and what of both any replicated commit needs. One line for each, in
- * microseconds. See tests/bench/README.md.
+ * Measures this machine's lower bounds: a Corosync message back to its sender, an fdatasync, and
+ * the combination that any replicated commit needs. One line for each, in microseconds. See
+ * tests/bench/README.md.
  */
 #include <fcntl.h>
 #include <stdbool.h>
@@ -180,7 +180,7 @@ static int sync_new(struct log *log)
 	return tell(log, &log->synced, sizeof(log->synced));
 }
 
-/* Which a majority has. */
+/* The last index that a majority has. */
 static uint64_t committed(const struct log *log)
 {
 	const uint64_t *acked = log->acked;

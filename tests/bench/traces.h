@@ -3,9 +3,9 @@
 #define TESTS_BENCH_TRACES_H
 
 /*
- * What the processors of many VMs do in a day, made up from a seed, and the like of what was
- * measured on PlanetLab: 12 % on average, most VMs nearly idle and a few busy for hours, each as it
- * was five minutes ago but for a little, with bursts, and more of it by day than by night.
+ * A day of CPU load for many VMs, generated from a seed and modelled on measurements of PlanetLab:
+ * 12 % on average, most VMs nearly idle and a few busy for hours, little change within five
+ * minutes, some bursts, and more load by day than by night.
  */
 
 #include <stdint.h>

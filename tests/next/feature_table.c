@@ -4,7 +4,7 @@
 
 #define FEATURE_MAX FEATURE_NEXT
 
-/* The schema is that of tests/next/schema.sed only where it is compiled anew. */
+/* The schema is that of tests/next/schema.sed only where it is recompiled. */
 #ifdef WITH_NEXT_SCHEMA
 #define FEATURE_MORE_FIELDS \
 	{ &wire__vm__descriptor, 900, FEATURE_NEXT }, \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the next version does otherwise, once the cluster is at its level. */
+/* The behaviour of the next version that differs once the cluster is at its level. */
 #include <string.h>
 
 #include "clusterd/core/core_private.h"

@@ -88,7 +88,10 @@ static void twin_copy(struct twin *twin, const struct state *state)
 			uint64_t id;
 			const struct buf *packed = state_packed(state, table, i, &id);
 
-			/* What that version cannot read is missing there, and will be reported. */
+			/*
+			 * Records that the released version cannot read are missing, and will be
+			 * reported.
+			 */
 			(void)released_load(twin->state, table, id, packed->data, packed->len);
 		}
 	released_set_position(twin->state, state_index(state), state_epoch(state));
@@ -140,7 +143,7 @@ static void print_json(FILE *file, const char *whose, const json_t *json)
 	fprintf(file, "    %-9s %s\n", whose, text);
 }
 
-/* Of a message that both have, only the fields that differ. */
+/* Prints only the differing fields of a message that both have. */
 static void print_both(FILE *file, const ProtobufCMessageDescriptor *type,
 		       struct released_bytes released, struct released_bytes here)
 {
