@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding the addresses at which other machines reach this one. */
 #include "agents/common/addresses.h"
 
 #include <errno.h>

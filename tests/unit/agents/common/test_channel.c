@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the frame channel between the daemon and an agent. */
 #include "agents/common/channel.h"
 
 #include <errno.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests an agent's main loop, and when it ends. */
 #include "agents/common/serve.h"
 
 #include <errno.h>

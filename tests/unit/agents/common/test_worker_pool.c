@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the pool of threads for calls that may block. */
 #include "agents/common/worker_pool.h"
 
 #include <errno.h>
@@ -99,7 +100,7 @@ static void test_lanes(void)
 	CU_ASSERT_TRUE(becomes(&freed, POOL_SHORT_MAX + 7));
 }
 
-/* What hangs is told of once, and what waits behind it goes on in its place. */
+/* A hanging job is reported once, and the jobs behind it go on. */
 static void test_stuck(void)
 {
 	struct pool *pool = pool_new("test:///default");
@@ -136,7 +137,7 @@ static void test_stuck(void)
 	CU_ASSERT_EQUAL(late, POOL_SHORT_MAX);
 }
 
-/* A move may take a day, but not of a libvirt that answers nobody any more. */
+/* A migration may take a day, but not if libvirt has stopped answering altogether. */
 static void test_hangs_along(void)
 {
 	struct pool *pool = pool_new("test:///default");
@@ -162,7 +163,7 @@ static void test_hangs_along(void)
 	CU_ASSERT_EQUAL(pool_stuck(pool), 0);
 }
 
-/* What nobody has begun by its deadline is not begun any more. */
+/* A job that has not begun by its deadline never begins. */
 static void test_never_begun(void)
 {
 	struct pool *pool = pool_new("test:///default");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* corosync.conf on a disk: written whole, the old one kept, and nobody's work overwritten. */
+/* Tests corosync.conf on disk: written whole, the old one kept, no foreign edit overwritten. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -92,7 +92,7 @@ static void test_versions(void)
 	expect(place.path, &first);
 	CU_ASSERT_EQUAL(stat(place.path, &file), 0);
 	CU_ASSERT_EQUAL(file.st_mode & 0777, 0644);
-	/* Only looked at, it stays. */
+	/* A mere check leaves it as it is. */
 	CU_ASSERT_EQUAL(conf_file_install(place.path, &second, false, TAKES, why, sizeof(why)), 1);
 	expect(place.path, &first);
 	CU_ASSERT_EQUAL(conf_file_install(place.path, &second, true, TAKES, why, sizeof(why)), 9);
@@ -136,7 +136,7 @@ static void test_of_others(void)
 	end(&place);
 }
 
-/* Of a node that was removed: one that is ours is put away, and no other one. */
+/* On a removed node the file is put away, but only if it is ours. */
 static void test_retire(void)
 {
 	struct place place;
@@ -159,7 +159,7 @@ static void test_retire(void)
 	end(&place);
 }
 
-/* What is there stays whole. */
+/* The existing file stays whole. */
 static void test_cannot(void)
 {
 	struct ring second = first;
@@ -208,7 +208,7 @@ static void test_refused(void)
 	end(&place);
 }
 
-/* He has put his own file away by the name that ours gets. */
+/* An administrator has saved a file under the name of our backup. */
 static void test_before_of_others(void)
 {
 	struct ring second = first;

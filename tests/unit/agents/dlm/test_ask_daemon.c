@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the program that answers dlm_controld's fence requests. */
 #include "agents/dlm/ask_daemon.h"
 
 #include <poll.h>
@@ -113,7 +114,7 @@ static void test_waits(void)
 	fake_root_remove(root);
 }
 
-/* Who is at the door finds that the process has ended. */
+/* A client that connects finds that the process has ended. */
 static void test_wakes(void)
 {
 	static const char door[] = "\0dlmc_sock";

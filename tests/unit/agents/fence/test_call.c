@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests calls of fence agents: input, secrets, refusals and proofs. */
 #include "agents/fence/call.h"
 
 #include <errno.h>
@@ -183,7 +184,10 @@ static void test_quote_cut(void)
 #define ON(how) "\t<action name=\"on\"" how "/>\n"
 #define REST ACTION("monitor") ACTION("metadata") ACTION("validate-all")
 
-/* As fence-agents 4.12 write them. What cannot be understood is no proof that power is switched. */
+/*
+ * As fence-agents 4.12 write them. Metadata that cannot be understood is no proof that the agent
+ * switches power.
+ */
 static void test_kinds(void)
 {
 	static const struct {
@@ -269,7 +273,7 @@ static void test_params(void)
 	}
 }
 
-/* What may not be called is refused before anything is run. */
+/* A forbidden call is refused before anything is run. */
 static void test_refusals(void)
 {
 	const int stop_fds[2] = { -1, -1 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests how libvirt's hook reads its input and asks the daemon. */
 #include "agents/hook/ask_daemon.h"
 
 #include <errno.h>
@@ -133,7 +134,7 @@ static void test_announcements(void)
 	rmdir(dir);
 }
 
-/* What was announced failed before its start: the next cold start is not the end of it. */
+/* An announced action failed before its start: the next cold start does not complete it. */
 static void test_announced_of_another_run(void)
 {
 	static const struct hook_guest announced = { .uuid = UUID, .vm = 12, .generation = 3 };
@@ -150,7 +151,7 @@ static void test_announced_of_another_run(void)
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		CU_ASSERT_PTR_NULL(hook_announced(dir, &others[i]));
 	CU_ASSERT_STRING_EQUAL(hook_announced(dir, &announced), "restore");
-	/* Nor of a guest that was started before it was the cluster's, and so is unmarked. */
+	/* Nor of a guest that was started before it was managed, and so is unmarked. */
 	hook_announce(dir, &stranger, "incoming");
 	CU_ASSERT_PTR_NULL(hook_announced(dir, &announced));
 	CU_ASSERT_STRING_EQUAL(hook_announced(dir, &stranger), "incoming");

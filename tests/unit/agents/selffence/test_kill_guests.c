@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What else a node that is cut off must know before it says that its guests are gone. */
+/* Tests what else a self-fencing node must check before it reports its guests gone. */
 #include "agents/selffence/kill_guests.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Three nodes that are alone, and a directory that they share: real processes carry their beats. */
+/* Tests heartbeats between three nodes that share only a directory, with real processes. */
 #include "agents/selffence/volume_channel.h"
 
 #include <poll.h>
@@ -100,7 +100,7 @@ static void await_closed(const struct node *node)
 	}
 }
 
-static void test_detour(void)
+static void test_heartbeats_by_volume(void)
 {
 	_cleanup_(freep) char *ours = NULL, *room = NULL;
 	pid_t hangs, dead;
@@ -118,7 +118,7 @@ static void test_detour(void)
 		lease_set_ring(&nodes[i].group.beats, 0);
 	await_longer_lease();
 
-	/* As if its storage did not answer: whoever calls is not held up, and one is enough. */
+	/* As if its storage did not answer: the caller is not held up, and one is enough. */
 	hangs = nodes[1].detour.carriers[0].pid;
 	kill(hangs, SIGSTOP);
 	for (int i = 0; i < 1000; i++)
@@ -150,9 +150,10 @@ static void test_detour(void)
 
 int main(int argc, char **argv)
 {
-	static const struct unit_test tests[] = { { "detour", test_detour } };
+	static const struct unit_test tests[] = {
+	  { "heartbeats_by_volume", test_heartbeats_by_volume } };
 
-	/* Of that name are those that it starts itself. */
+	/* The processes that the test starts itself have that name. */
 	if (strcmp(argv[0], "clusterd-beat") == 0)
 		return volume_heartbeat_main(argc, argv);
 	return unit_run("agents/selffence/volume_channel", tests, ARRAY_SIZE(tests), argc, argv);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests whether a watchdog is known to outlive its feeder. */
 #include "agents/selffence/watchdog_device.h"
 
 #include <linux/watchdog.h>
 
 #include "tests/unit/unit.h"
 
-/* One that the death of its feeder switches off guards nothing. */
+/* A watchdog that stops when its feeder dies guards nothing. */
 static void test_goes_on(void)
 {
 	CU_ASSERT(watchdog_goes_on(WDIOF_SETTIMEOUT | WDIOF_MAGICCLOSE, "iTCO_wdt"));

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the checks of a guest disk's backing files. */
 #include "agents/vm/backing_chain.h"
 
 #include <errno.h>
@@ -83,16 +84,16 @@ static void test_expected(void)
 	/* Nothing is known. */
 	CU_ASSERT_TRUE(chain_is_expected(b, "", "", &plain, 1));
 	CU_ASSERT_TRUE(chain_is_expected(b, "", "", NULL, 0));
-	/* What ran last, before what is declared. */
+	/* The chain of the last run takes precedence over the declared one. */
 	CU_ASSERT_TRUE(chain_is_expected(b, "", b, &plain, 1));
 	CU_ASSERT_FALSE(chain_is_expected("other", "", b, &plain, 1));
 	CU_ASSERT_FALSE(chain_is_expected(b, "", "other", &declared, 1));
-	/* What was accepted, before both. */
+	/* An accepted chain takes precedence over both. */
 	CU_ASSERT_TRUE(chain_is_expected("new", "new", b, &declared, 1));
 	CU_ASSERT_TRUE(chain_is_expected(b, "new", b, &declared, 1));
 	CU_ASSERT_FALSE(chain_is_expected("other", "new", b, &declared, 1));
 	CU_ASSERT_FALSE(chain_is_expected("other", "new", "", &plain, 1));
-	/* What is declared. */
+	/* The declared chain. */
 	CU_ASSERT_TRUE(chain_is_expected(b, "", "", &declared, 1));
 	CU_ASSERT_FALSE(chain_is_expected("other", "", "", &declared, 1));
 }
@@ -113,7 +114,7 @@ static void test_read(void)
 	CU_ASSERT_EQUAL_FATAL(chain_read(&disk, 1, 1000, &now, why, sizeof(why)), 0);
 	CU_ASSERT_EQUAL(now.n, 1);
 	CU_ASSERT_STRING_EQUAL(now.disks[0]->source, path);
-	/* What the record says of its chain is not what is there. */
+	/* The chain on record differs from the real one. */
 	CU_ASSERT_EQUAL(now.disks[0]->n_chain, 0);
 	chain_free(&now);
 	wire_set(&disk->source, "/nowhere/to/be/found");
@@ -167,7 +168,7 @@ static int check_data(const char *directory, const char *data, char why[600])
 	return chain_check_data(json, strlen(json), disk, "/tmp", why, 600);
 }
 
-/* Who is cut off from an image must not go on writing to its data. */
+/* A node that is cut off from an image must not go on writing to its data. */
 static void test_data_file(void)
 {
 	char directory[] = "/tmp/clusterd-chain-XXXXXX", why[600] = "";
@@ -184,7 +185,7 @@ static void test_data_file(void)
 	CU_ASSERT_EQUAL(check_data(directory, "missing.raw", why), -EXDEV);
 	CU_ASSERT_EQUAL(check_data(directory, "/proc/version", why), -EXDEV);
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "/proc/version"));
-	/* What nobody is cut off from is nobody's business. */
+	/* Storage from which no node is cut off is not checked. */
 	CU_ASSERT_EQUAL(check_data("/srv", "/proc/version", why), 0);
 	unlink(image);
 	unlink(data);
@@ -216,7 +217,7 @@ static void test_place(void)
 	CU_ASSERT_EQUAL(chain_check_place(link, directory, why, sizeof(why)), -EXDEV);
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "vdb.raw leads to another place"));
 	CU_ASSERT_EQUAL(chain_check_place(by_up, directory, why, sizeof(why)), -EXDEV);
-	/* What nobody is cut off from is nobody's business. */
+	/* Storage from which no node is cut off is not checked. */
 	CU_ASSERT_EQUAL(chain_check_place(link, "/srv", why, sizeof(why)), 0);
 	/* Neither in memory nor GFS2. */
 	CU_ASSERT_EQUAL(chain_check_place("/proc/self/exe", "/proc", why, sizeof(why)), 0);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading a node's facts from libvirt's capabilities. */
 #include "agents/vm/capabilities.h"
 
 #include <stdlib.h>
@@ -31,7 +32,7 @@
 	"<domain type='kvm'><machine maxCpus='1'>isapc</machine></domain></arch></guest>"          \
 	"</capabilities>"
 
-static void test_told(void)
+static void test_reported(void)
 {
 	struct capabilities *capabilities = capabilities_parse(DOMAIN_XML, HOST_XML, true);
 	_cleanup_(wire_freep) Wire__NodeFacts *facts = wire_new(&wire__node_facts__descriptor);
@@ -51,7 +52,7 @@ static void test_told(void)
 	capabilities_free(capabilities);
 }
 
-/* What is not said is not known. */
+/* Facts that libvirt omits stay unknown. */
 static void test_unknown(void)
 {
 	static const char *const hosts[] = {
@@ -102,5 +103,5 @@ static void test_processor(void)
 	cpu_xml_free(&cpu);
 }
 
-UNIT_MAIN("agents/vm/capabilities", { "told", test_told }, { "unknown", test_unknown },
+UNIT_MAIN("agents/vm/capabilities", { "reported", test_reported }, { "unknown", test_unknown },
 	  { "processor", test_processor })

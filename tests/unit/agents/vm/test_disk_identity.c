@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests detecting that a disk's name leads to another device after a boot. */
 #include "agents/vm/disk_identity.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 
 #define UUID "0a11b3a2-6a1c-4d0f-8e59-7a1a6d2d9a10"
 
-/* What udev says after a boot: the LUN one is called so now. */
+/* udev's links after a boot: the LUN "one" now has this device name. */
 static void boot(const char *root, const char *one)
 {
 	_cleanup_(freep) char *link = mem_printf("%s/dev/disk/by-id/wwn-one", root);
@@ -47,7 +48,7 @@ static void test_boot(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "ran here last, which was /dev/disk/by-id/wwn-one: "));
 	CU_ASSERT(disk_identity_doubts(dir, root, "/dev/sda"));
 	CU_ASSERT(!disk_identity_doubts(dir, root, "/dev/sdb"));
-	/* What is only read, and what is called otherwise by now. */
+	/* A read-only disk, and a disk that has another name by now. */
 	disk.readonly = true;
 	CU_ASSERT_EQUAL(disk_identity_check(dir, root, UUID, disks, 1, why, sizeof(why)), 0);
 	disk.readonly = false;

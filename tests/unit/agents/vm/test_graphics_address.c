@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests adapting a screen's listen address to the node. */
 #include "agents/vm/graphics_address.h"
 
 #include <arpa/inet.h>
@@ -103,7 +104,7 @@ static void test_adapted(void)
 	}
 }
 
-/* Whatever is cut off somewhere is left alone, and nothing behind its end is read. */
+/* A truncated text is left alone, and nothing behind its end is read. */
 static void test_cut_off(void)
 {
 	static const char whole[] = BEGIN "<graphics type='vnc' listen='10.77.0.1'>"

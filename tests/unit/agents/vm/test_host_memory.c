@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading the host memory that is available to guests. */
 #include "agents/vm/host_memory.h"
 
 #include "tests/unit/fake_root.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the check for files and devices that a node lacks. */
 #include "agents/vm/host_resources.h"
 
 #include <stdio.h>
@@ -55,7 +56,7 @@ static void test_lacking(void)
 	fake_root_remove(root);
 }
 
-/* Without libvirt nobody knows where its pools are: what was known of their disks holds. */
+/* Without libvirt the place of its pools is unknown: the last result for their disks holds. */
 static void test_pool(void)
 {
 	CU_ASSERT(host_resource_is_disk("default/a") && !host_resource_is_disk("file /var/log/a"));

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding QEMU's user, and the choice of an image's owner. */
 #include "agents/vm/image_owner.h"
 
 #include <stdio.h>

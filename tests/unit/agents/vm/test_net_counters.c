@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What went through network cards, from the kernel's list. */
+/* Tests reading the byte counters of network cards from the kernel's list. */
 #include "agents/vm/net_counters.h"
 
 #include "tests/unit/unit.h"

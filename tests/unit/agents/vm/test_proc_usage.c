@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What was used: readings of /proc, and what comes of them between two reports. */
+/* Tests usage readings from /proc, and their difference between two reports. */
 #include <errno.h>
 #include <unistd.h>
 
@@ -32,7 +32,7 @@ static void test_rates(void)
 	CU_ASSERT_EQUAL(tally.peak, 100);
 }
 
-/* A guest that was started anew has counted less than the one before. */
+/* A restarted guest has lower counters than the one before. */
 static void test_another_life(void)
 {
 	struct usage_delta tally = { 0 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading QEMU's version. */
 #include "agents/vm/qemu_version.h"
 
 #include <signal.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding one disk under two names. */
 #include "agents/vm/same_disk.h"
 
 #include <stdio.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding and checking the overlays of snapshots. */
 #include "agents/vm/snapshot_overlay.h"
 
 #include <errno.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the vm agent's requests and reports, on libvirt's test driver. */
 #include "agents/vm/vm.h"
 
 #include <errno.h>
@@ -57,7 +58,7 @@ static void *hear(enum frame_type type)
 	return body;
 }
 
-/* Who copies a guest of ours by hand copies its mark, too, and may name the copy as he likes. */
+/* A copy of our guest made by hand has its mark, too, and may have any name. */
 static void test_long_name(void)
 {
 	Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
@@ -174,7 +175,7 @@ static Wire__AgentReply *ask_xml(struct libvirt_connection *link, size_t descrip
 	return hear(FRAME_AGENT_REPLY);
 }
 
-/* What is larger than can be told is not told as nothing. */
+/* A definition that is too large to report is not reported as empty. */
 static void test_large_xml(void)
 {
 	struct libvirt_connection link = { .uri = "test:///default",
@@ -195,8 +196,8 @@ static void test_large_xml(void)
 }
 
 /*
- * It was given up while libvirt was asked how the guest stands: the daemon has called it off since,
- * says that the guest runs on, and must not lose it to a save that begins after all.
+ * The save was given up while libvirt was asked for the guest's state: the daemon has cancelled it,
+ * reports the guest as running, and must not lose it to a save that begins after all.
  */
 static void test_save_given_up(void)
 {
@@ -234,8 +235,8 @@ static void test_save_given_up(void)
 }
 
 /*
- * libvirt goes on telling of a source that has handed over while its memory is freed. No look may
- * take it for there, be it the first one since.
+ * libvirt still lists a source that has handed over while its memory is freed. No check may count
+ * it as present, not even the first one since.
  */
 static void test_handed_over(void)
 {
@@ -268,7 +269,7 @@ static void test_handed_over(void)
 	end();
 }
 
-/* Who listens is ready, though nobody has accepted yet. */
+/* A listening port counts as ready before any connection is accepted. */
 static void test_ready_connect(void)
 {
 	struct sockaddr_in address = { .sin_family = AF_INET,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The volume agent over its socket, and single calls of a driver that misbehaves. */
+/* Tests the volume agent over its socket, and single calls of a driver that misbehaves. */
 #include "agents/volume/agent.h"
 
 #include <errno.h>
@@ -340,7 +340,7 @@ static void test_calls(void)
 		CU_ASSERT_PTR_NOT_NULL(strstr(said_words(end.why), cases[i].why));
 		CU_ASSERT_EQUAL(end.status.attached, end.error == 0);
 	}
-	/* What a driver does not have is not needed; but nobody is cut off by saying so. */
+	/* A step that a driver lacks is not needed; but a cut-off that it lacks fails. */
 	CU_ASSERT_EQUAL(call(GOOD, RECONCILE_ATTACH, PATIENCE_MS).error, 0);
 	CU_ASSERT_EQUAL(call(GOOD, RECONCILE_CUT, PATIENCE_MS).error, -ENOTSUP);
 	CU_ASSERT_EQUAL(call(GOOD, RECONCILE_GROW, PATIENCE_MS).error, -ENOTSUP);
@@ -367,7 +367,7 @@ static void test_leaves_nothing(void)
 }
 
 /*
- * Who reads by a path that swallows commands hangs in the kernel, and the call has ended all the
+ * A reader on a path that swallows commands hangs in the kernel, and the call has ended all the
  * same. A process that is traced stays like that, too, when it was killed, until its tracer lets it
  * go.
  */
@@ -375,7 +375,7 @@ static void test_leaves_reader(void)
 {
 	set_stage();
 	CU_ASSERT_EQUAL(call(LEAVES_READER, RECONCILE_LOOK, PATIENCE_MS).error, 0);
-	/* Some machines let nobody trace. */
+	/* Some machines forbid tracing. */
 	if (!stage->is_traced)
 		return;
 	CU_ASSERT_EQUAL(kill(stage->left, 0), 0);
@@ -539,7 +539,7 @@ static Wire__VolumeNews await(struct daemon *daemon, Wire__VolumeMember__Access 
 	}
 }
 
-/* What it says first of the last order. */
+/* Its first report on the last order. */
 static Wire__VolumeMember__Access await_any(struct daemon *daemon)
 {
 	for (;;) {
@@ -591,7 +591,7 @@ static void test_dir(void)
 	end(&daemon);
 }
 
-/* A look that hangs is ended, and told; a new agent finds what the last one left. */
+/* A check that hangs is ended and reported; a new agent finds what the last one left. */
 static void test_hanging_volume(void)
 {
 	struct daemon daemon;
@@ -615,7 +615,7 @@ static void test_hanging_volume(void)
 }
 
 /* A write of clusterd-beat hangs there: it is let go after that, and nothing is written then. */
-static void test_beats_there(void)
+static void test_heartbeat_hangs(void)
 {
 	struct daemon daemon;
 	int heartbeats;
@@ -639,7 +639,7 @@ static void test_beats_there(void)
 	end(&daemon);
 }
 
-/* It tells how large the LUN is, whatever others see, and grows when it is told to. */
+/* It reports the LUN's size, whatever others see, and grows on order. */
 static void test_grows(void)
 {
 	struct daemon daemon;
@@ -685,7 +685,7 @@ static void test_makes(void)
 	end(&daemon);
 }
 
-/* Whose LUN was never asked, as no process could be had for it, has not let go of any disk. */
+/* A LUN was never asked, as no process could be started for it: no disk counts as released. */
 static void test_never_asked(void)
 {
 	struct daemon daemon;
@@ -701,7 +701,7 @@ static void test_never_asked(void)
 	end(&daemon);
 }
 
-/* Who leaves waits for that: none is left of a VM that is gone from here. */
+/* A leaving node waits for this: no lease remains of a VM that is gone from here. */
 static void test_drops_leases(void)
 {
 	struct daemon daemon;
@@ -718,8 +718,8 @@ static void test_drops_leases(void)
 	end(&daemon);
 }
 
-/* Whose heartbeat moves is told, and that it does so no more. */
-static void test_beating(void)
+/* The agent reports which heartbeats move, and when they stop. */
+static void test_heartbeat_moves(void)
 {
 	struct daemon daemon;
 
@@ -738,7 +738,7 @@ UNIT_MAIN("agents/volume/agent", { "calls", test_calls }, { "hangs", test_hangs 
 	  { "leaves_nothing", test_leaves_nothing },
 	  { "leaves_reader", test_leaves_reader }, { "dir", test_dir },
 	  { "hanging_volume", test_hanging_volume }, { "evict", test_evict },
-	  { "beats_there", test_beats_there },
+	  { "heartbeat_hangs", test_heartbeat_hangs },
 	  { "grows", test_grows }, { "makes", test_makes },
 	  { "never_asked", test_never_asked }, { "drops_leases", test_drops_leases },
-	  { "beating", test_beating })
+	  { "heartbeat_moves", test_heartbeat_moves })

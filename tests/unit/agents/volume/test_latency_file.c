@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests publishing a volume's write latency in a file. */
 #include "agents/volume/latency_file.h"
 
 #include <stdio.h>

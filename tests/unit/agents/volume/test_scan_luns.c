@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is told of LUNs that a node sees: of a real target, and of one that hangs beside it. */
+/* Tests the report on the LUNs that a node sees: a real target, and one that hangs beside it. */
 #include "agents/volume/scan_luns.h"
 
 #include <errno.h>
@@ -114,7 +114,7 @@ static void test_content(void)
 	check_one(root, WIRE__SEEN_LUN__CONTENT__VOLUME, "volume data1", 7);
 	format(THEIRS);
 	check_one(root, WIRE__SEEN_LUN__CONTENT__FOREIGN, "volume data1 of cluster " THEIRS, 0);
-	/* Nothing is on it any more, but somebody holds it. */
+	/* It is empty now, but a key is still registered. */
 	CU_ASSERT_EQUAL_FATAL(open_disk("/sda", &lun), 0);
 	format(OURS);
 	CU_ASSERT_EQUAL(pr_register(lun_scsi(lun), reservation_key_make(THEIRS, 1, 1)), 0);
