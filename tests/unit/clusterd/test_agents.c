@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Supervision of agents with real processes: this program is also the agents. Started under
- * the name of one, it behaves as the file "behaviour" beside it says.
+ * Tests the supervision of agents with real processes: this program is also the agents. Started
+ * under the name of one, it behaves as the file "behaviour" beside it says.
  */
 #include "clusterd/agents.h"
 #include "tests/unit/unit.h"
@@ -59,7 +59,7 @@ static void say_facts(void)
 	say(FRAME_AGENT_NEWS, 0, &news.base);
 }
 
-/* What it was asked, told back: the secret for a fence call, the XML for a start. */
+/* Echoes the request: the secret for a fence call, the XML for a start. */
 static void reply(uint64_t request, const Wire__AgentRequest *asked)
 {
 	Wire__AgentReply answer = WIRE__AGENT_REPLY__INIT;
@@ -99,8 +99,8 @@ static bool surroundings_are_clean(void)
 }
 
 /*
- * One that has told somebody of its own to act, in STRIKE_MS. Whoever holds the fifo's other end
- * reads that it began, that it struck, and the end when nothing of it is left.
+ * An agent that has told a child of its own to act, in STRIKE_MS. The fifo's reader sees that it
+ * began, that it acted, and the end when none of its processes is left.
  */
 static void work_for_long(const char *self)
 {
@@ -415,7 +415,7 @@ static void test_fence_hangs(void)
 	world_close(&world);
 }
 
-/* Reads until it is that much; false: all who wrote are gone. */
+/* Reads until it is that much; false: all writers are gone. */
 static bool read_fifo(struct world *world, int fd, size_t len, struct buf *to)
 {
 	uint64_t begun = clock_ms();

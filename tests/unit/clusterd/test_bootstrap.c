@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the first entry of a new cluster's log. */
 #include "clusterd/bootstrap.h"
 #include "clusterd/core/core.h"
 #include "clusterd/core/state/settings.h"

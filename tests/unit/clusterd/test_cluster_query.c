@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A survey of one node, with the real agent; what it sends comes back, as from the group. */
+/*
+ * Tests a cluster query on one node, with the real agent; its frames come back as from the group.
+ */
 #include "clusterd/cluster_query.h"
 
 #include <string.h>
@@ -29,7 +31,7 @@ static struct stage {
 	bool is_at_work;
 } stage;
 
-/* In place of libc's: who hangs in the kernel is not dead for minutes, and the loop goes on. */
+/* Replaces libc's: a process stuck in the kernel takes minutes to die, and the loop goes on. */
 pid_t waitpid(pid_t pid, int *status, int options)
 {
 	if (stage.is_at_work && !(options & WNOHANG))
@@ -138,7 +140,7 @@ static void test_answer(void)
 	CU_ASSERT_STRING_EQUAL(seen->why, "");
 	CU_ASSERT_TRUE(cluster_query_is_over(stage.survey, LUNS, since_ms, BIT(SELF)));
 	CU_ASSERT_PTR_NULL(cluster_query_answer(stage.survey, LUNS, since_ms, OTHER));
-	/* What was said before the question is no answer to it. */
+	/* A report from before the question is no answer to it. */
 	CU_ASSERT_PTR_NULL(cluster_query_answer(stage.survey, LUNS, clock_ms() + 1, SELF));
 	end();
 }
@@ -161,7 +163,7 @@ static void test_host(void)
 	end();
 }
 
-/* Who is asked how the others are reached is told who they are. */
+/* The agent that checks the ports of the other nodes is given their list. */
 static void test_ports(void)
 {
 	const Wire__Seen *seen;
@@ -179,7 +181,7 @@ static void test_ports(void)
 	end();
 }
 
-/* Who has answered is not dead at once, and answers no second question. */
+/* An agent that has answered does not exit at once, and answers no second question. */
 static void test_again(void)
 {
 	uint64_t since_ms;
@@ -194,8 +196,8 @@ static void test_again(void)
 	end();
 }
 
-/* Of a LUN that is not there: the real agent says so, on the nodes that were named. */
-static void test_drill(void)
+/* A missing LUN: the real agent reports that, on the nodes that were named. */
+static void test_reservation_test(void)
 {
 	uint32_t nodes[] = { OTHER };
 	Wire__Drill drill = WIRE__DRILL__INIT;
@@ -267,7 +269,7 @@ static void test_two_drills(void)
 	CU_ASSERT_TRUE(cluster_query_may_drill(stage.survey, &other));
 	CU_ASSERT_NOT_EQUAL(cluster_query_begin_drill(stage.survey, &drill), 0);
 	CU_ASSERT_FALSE(cluster_query_may_drill(stage.survey, &other));
-	/* It was asked for at the same moment: nobody answers, and it changes nothing. */
+	/* It was asked for at the same moment: no node answers, and it changes nothing. */
 	nodes[0] = SELF;
 	CU_ASSERT_NOT_EQUAL(cluster_query_begin_drill(stage.survey, &other), 0);
 	CU_ASSERT_EQUAL(stage.sent, 2);
@@ -290,7 +292,7 @@ static void test_no_agent(void)
 	end();
 }
 
-/* Strangers get what was found for somebody else just now; who may change the cluster asks anew. */
+/* Unprivileged users get another client's recent result; an administrator gets a new one. */
 static void test_join(void)
 {
 	uint64_t since_ms, joined_ms;
@@ -315,7 +317,7 @@ static void test_cut_off(void)
 }
 
 UNIT_MAIN("clusterd/cluster_query", { "answer", test_answer }, { "host", test_host },
-	  { "ports", test_ports }, { "again", test_again }, { "drill", test_drill },
-	  { "hangs", test_hangs }, { "two drills", test_two_drills },
-	  { "no agent", test_no_agent }, { "join", test_join },
+	  { "ports", test_ports }, { "again", test_again },
+	  { "reservation_test", test_reservation_test }, { "hangs", test_hangs },
+	  { "two drills", test_two_drills }, { "no agent", test_no_agent }, { "join", test_join },
 	  { "cut off", test_cut_off })

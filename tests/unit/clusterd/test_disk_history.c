@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests numbering the periods for which a disk is this machine's. */
 #include "clusterd/disk_history.h"
 
 #include <stdio.h>
@@ -7,7 +8,7 @@
 
 #include "tests/unit/unit.h"
 
-static void test_tenure(void)
+static void test_history(void)
 {
 	char dir[] = "/tmp/clusterd-test-tenure-XXXXXX", path[100];
 	uint64_t first, second, third;
@@ -22,7 +23,7 @@ static void test_tenure(void)
 	third = disk_history_of(dir, 11);
 	CU_ASSERT_NOT_EQUAL(third, first);
 	CU_ASSERT_EQUAL(disk_history_of(dir, 11), third);
-	/* What is torn says nothing. */
+	/* A torn file counts as none. */
 	snprintf(path, sizeof(path), "%s/tenure", dir);
 	CU_ASSERT_EQUAL(truncate(path, 9), 0);
 	CU_ASSERT_NOT_EQUAL(disk_history_of(dir, 11), third);
@@ -32,4 +33,4 @@ static void test_tenure(void)
 	CU_ASSERT_NOT_EQUAL(disk_history_of(dir, 11), disk_history_of(dir, 11));
 }
 
-UNIT_MAIN("clusterd/disk_history", { "tenure", test_tenure })
+UNIT_MAIN("clusterd/disk_history", { "history", test_history })

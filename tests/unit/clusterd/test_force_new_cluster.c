@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A node that goes on alone, by its own store or by a backup. */
+/* Tests forcing a node to go on alone, from its own store or from a backup. */
 #include "clusterd/restore.h"
 
 #include <errno.h>
@@ -440,7 +440,7 @@ static void no_file(void)
 	snprintf(backup, sizeof(backup), "/dev/null");
 }
 
-/* Nothing is changed by what cannot be restored, and it is told why. */
+/* A file that cannot be restored changes nothing, and the error says why. */
 static void test_bad_files(void)
 {
 	static const struct {

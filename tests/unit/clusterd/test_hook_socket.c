@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What libvirt's hook is told: whether a guest may come to life here. */
+/* Tests the answers to libvirt's hook: whether a guest may start here. */
 #include <stdio.h>
 #include <string.h>
 
@@ -38,8 +38,8 @@ static bool may_run(struct world *world, unsigned node, const char *vm, bool mar
 }
 
 /*
- * A guest of nobody's may be started by hand, but where it is out of step a node cannot know that
- * it is nobody's still: it may be managed and run elsewhere by now.
+ * An unmanaged guest may be started by hand, but a node that is out of step cannot know that it
+ * still is unmanaged: it may be managed and run elsewhere by now.
  */
 static void test_unmanaged(void)
 {
@@ -84,7 +84,7 @@ static void test_lagging(void)
 		entries = state_count(core_state(world_core(world, 3)),
 				      WIRE__TABLE__TABLE_REQUEST);
 		CU_ASSERT_TRUE(may_run(world, 3, "web1", true));
-		/* That asked for nothing which is to be remembered. */
+		/* The question left no request on record. */
 		CU_ASSERT_EQUAL(state_count(core_state(world_core(world, 3)),
 					    WIRE__TABLE__TABLE_REQUEST), entries);
 		world_lag(world, 3, lags_ms[i]);
@@ -95,8 +95,8 @@ static void test_lagging(void)
 	}
 }
 
-/* By its own word no guest can be there: a libvirt that came since is told of before it has any. */
-static void test_nobody_looks(void)
+/* By the node's own report no guest can be there: a new libvirt is reported before it has any. */
+static void test_unchecked_node(void)
 {
 	struct world *world = world_new_led_by_witness(3);
 
@@ -115,8 +115,8 @@ static void test_nobody_looks(void)
 }
 
 /*
- * A node died while it was to start a guest, and another one runs that since. By what is on its
- * disk it has the right to start it still: that counts for nothing before it is asked to anew.
+ * A node died while it was to start a guest, and another one runs that since. Its disk still shows
+ * the right to start the guest, which counts for nothing until the start is requested again.
  */
 static void test_right_of_before(void)
 {
@@ -148,8 +148,8 @@ static void test_right_of_before(void)
 }
 
 /*
- * The source was handed over, and the copy is gone, which its node has told, but nobody has heard
- * yet: what libvirt makes anew now is not what it had a right to.
+ * The source was handed over and the copy is gone; its node has reported that, but no other knows
+ * yet. A guest that libvirt creates now is not covered by the old right.
  */
 static void test_right_given_up(void)
 {
@@ -197,7 +197,7 @@ static void test_asked_before(void)
 }
 
 UNIT_MAIN("clusterd/hook_socket", { "a guest that is managed=no", test_unmanaged },
-	  { "a node that lags", test_lagging }, { "where nobody looks", test_nobody_looks },
+	  { "a node that lags", test_lagging }, { "unchecked node", test_unchecked_node },
 	  { "a right of before", test_right_of_before },
 	  { "asked before", test_asked_before },
 	  { "a right that was given up", test_right_given_up })

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lines that are kept until they are written as one piece: whatever happens, none is lost. */
+/* Tests log lines that are buffered and written as one piece: none is ever lost. */
 #include "clusterd/log.h"
 
 #include <glob.h>
@@ -18,7 +18,7 @@ enum { PIECES_MAX = 4, PIECE_MAX = 4096 };
 
 static char pieces[PIECES_MAX][PIECE_MAX];
 
-/* Of a process of its own, each write is a piece. How many? */
+/* Runs talk in its own process, where each write is one piece. How many? */
 static size_t listen_to(void (*talk)(void))
 {
 	int pair[2];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's loop with a real store and in a group of its own: what it makes of a store that it
- * cannot go on with, at the start and while it runs.
+ * Tests the daemon's loop, with a real store and in a group of its own, when the store is unusable
+ * at the start or becomes so later.
  */
 #include "clusterd/loop.h"
 
@@ -34,7 +34,7 @@ struct process_group {
 	const struct runtime *shell;
 	void (*node_known)(void *context, uint32_t node);
 	void *context;
-	struct runtime_timer timer;	/* armed while there is something to tell */
+	struct runtime_timer timer;	/* armed while there is something to report */
 	bool view;
 	struct buf frames[FRAMES_MAX];
 	size_t first, n;
@@ -42,7 +42,7 @@ struct process_group {
 
 /* Once the first entry of the epoch is acknowledged. */
 static void (*when_open)(struct process_group *group);
-/* Promises and entries that were told to be on disk since the disk failed. */
+/* Promises and entries that were reported to be on disk since the disk failed. */
 static unsigned acknowledged;
 static bool broken, leave_early;
 
@@ -184,7 +184,7 @@ static void house_close(struct house *house)
 	}
 	closedir(dir);
 	rmdir(house->dir);
-	/* Of a leave that might have hung. */
+	/* Cancels the alarm that guarded against a hanging leave. */
 	alarm(0);
 }
 
@@ -254,7 +254,7 @@ static void test_good(void)
 	house_close(&house);
 }
 
-/* After the level was raised, somebody has gone back to this version: nothing is lost for that. */
+/* After the level was raised, the node was downgraded to this version: nothing is lost for that. */
 static void test_newer(void)
 {
 	struct house house;
@@ -298,8 +298,8 @@ static void fail_disk(struct process_group *group)
 }
 
 /*
- * What could not be written is not acknowledged, nothing is tried again, and the daemon ends: it
- * is started anew, and goes on from what its disk holds.
+ * A failed write is neither acknowledged nor retried, and the daemon ends: it is restarted, and
+ * goes on from what its disk holds.
  */
 static void test_disk_fails(void)
 {
@@ -354,8 +354,8 @@ static mode_t mode_of(const char *dir, const char *name)
 }
 
 /*
- * Everybody may enter run_dir, so each socket keeps out by itself whom it is not for. Whoever comes
- * to the operator's is judged there, by the kernel's word.
+ * Any user may enter run_dir, so each socket restricts access by itself. The operator socket checks
+ * its clients by the kernel's credentials.
  */
 static void test_modes(void)
 {

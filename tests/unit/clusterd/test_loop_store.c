@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the daemon's loop does when its store fails, at any write: a daemon of a cluster of one,
- * with its core, its sockets and its store, whose thread writes to a disk in memory that fails when
- * it is asked to. Only Corosync is replaced, by a group of one that hears itself.
+ * Tests the daemon's loop when its store fails, at any write: a daemon of a cluster of one, with
+ * its core, its sockets and its store, whose thread writes to a disk in memory that fails when it
+ * is asked to. Only Corosync is replaced, by a group of one that hears itself.
  */
 #include "clusterd/loop.h"
 #include "tests/unit/unit.h"
@@ -35,7 +35,7 @@ static struct {
 	struct buf frames[FRAMES_MAX];
 	size_t frames_n;
 
-	/* What was submitted: digests of what is there with the first so many batches. */
+	/* The submitted batches: digests of the content after each of them. */
 	struct disk model;
 	uint64_t digests[BATCHES_MAX];
 	size_t submitted, refuse;	/* the batch that finds the queue full; 0: none */
@@ -213,7 +213,10 @@ static struct store *open_store(void)
 	return store;
 }
 
-/* One life, from what is on the disk. fault: at the nth of its kind, so many times; nth 0: none. */
+/*
+ * One run of the daemon, from what is on the disk. fault: at the nth of its kind, so many times;
+ * nth 0: none.
+ */
 static int live(enum crashfs_fault fault, unsigned nth, unsigned times)
 {
 	struct store *store = open_store();
@@ -233,7 +236,7 @@ static int live(enum crashfs_fault fault, unsigned nth, unsigned times)
 	return exit;
 }
 
-/* Of the batches all are there that the core was told of, in order, and each as a whole. */
+/* All batches reported to the core are there, in order, and each as a whole. */
 static void check_disk(bool all)
 {
 	struct store *store = open_store();
@@ -262,7 +265,7 @@ static void test_leaves_cleanly(void)
 	end();
 }
 
-/* Whatever fails, and when: the daemon ends, and the next one finds what it knew to be there. */
+/* After any failure at any time the daemon ends, and the next one finds all that was durable. */
 static void test_disk_fails(void)
 {
 	static const enum crashfs_fault faults[] = { CRASHFS_WRITE, CRASHFS_FULL, CRASHFS_SYNC };
@@ -300,7 +303,7 @@ static void test_queue_is_full(void)
 	test.refuse = 3;
 	CU_ASSERT_EQUAL(live(CRASHFS_POWER, 0, 0), LOOP_EXIT_STORE);
 	CU_ASSERT_EQUAL(test.submitted, 2);
-	/* What was taken is written all the same. */
+	/* The accepted batches are written all the same. */
 	check_disk(true);
 	end();
 }

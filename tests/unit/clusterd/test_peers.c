@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which ports of the others a node is to reach, by what is on record of them. */
+/* Tests which ports of the other nodes a node must reach, according to their records. */
 #include "clusterd/peers.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the key file, and encrypting secrets with it. */
 #include "clusterd/secrets.h"
 #include "tests/unit/unit.h"
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests listening on a Unix socket whose path may be taken. */
 #include "clusterd/unix_socket.h"
 #include "tests/unit/unit.h"
 
@@ -39,7 +40,7 @@ static int knock(int type)
 	return -1;
 }
 
-/* What a daemon left behind is in nobody's way. */
+/* A socket left behind by a daemon is no obstacle. */
 static void test_left_behind(void)
 {
 	int first = -1, second = -1, client;
@@ -56,7 +57,7 @@ static void test_left_behind(void)
 	close_dir();
 }
 
-/* Who listens keeps the socket, and is still reached through it. */
+/* A listening process keeps the socket, and is still reached through it. */
 static void test_served(void)
 {
 	struct unix_peer peer;
@@ -66,7 +67,7 @@ static void test_served(void)
 	CU_ASSERT_EQUAL_FATAL(unix_socket_listen(path, 0600, LOCAL_GROUP_NONE, &first), 0);
 	CU_ASSERT_EQUAL(unix_socket_listen(path, 0600, LOCAL_GROUP_NONE, &second), -EADDRINUSE);
 	CU_ASSERT_EQUAL(second, -1);
-	/* The knock that looked, and one of ours. */
+	/* The probing connection, and one of ours. */
 	CU_ASSERT_EQUAL(unix_socket_accept(first, LOCAL_GROUP_NONE, &peer, &accepted), 0);
 	close(accepted);
 	client = knock(SOCK_SEQPACKET);
@@ -104,7 +105,7 @@ static void test_served_otherwise(void)
 	close_dir();
 }
 
-/* A file that is no socket is nobody's to remove. */
+/* A file that is no socket is never removed. */
 static void test_no_socket(void)
 {
 	FILE *file;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One client on the operator socket. */
+/* Tests one client on the operator socket. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +56,7 @@ static void run(struct desk *desk, uint64_t ms)
 	qb_loop_run(desk->shell.loop);
 }
 
-/* Of root's rights nothing is left when the daemon sees who it is. */
+/* The client has dropped root's rights when the daemon reads its credentials. */
 static void connect_stranger(struct desk *desk)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
@@ -73,7 +73,7 @@ static void connect_stranger(struct desk *desk)
 		CU_ASSERT_EQUAL_FATAL(seteuid(0), 0);
 }
 
-/* Where the agents are, for who looks at disks; NULL: nobody does. */
+/* The directory of the agents, for inspecting disks; NULL: no inspection. */
 static const char *agent_dir;
 
 static void desk_open(struct desk *desk)
@@ -142,7 +142,7 @@ static uint64_t used_ms(void)
 	       (uint64_t)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1000;
 }
 
-/* One who follows the events and has them all costs nothing until there is another one. */
+/* A client that follows the events and has them all costs nothing until the next one. */
 static void test_follow_is_quiet(void)
 {
 	struct desk desk;
@@ -168,7 +168,7 @@ static void test_follow_is_quiet(void)
 	desk_close(&desk);
 }
 
-/* Who may read everything may not fill the network of all nodes. */
+/* The right to read everything is no right to load the network of all nodes. */
 static void test_stranger(void)
 {
 	static const struct {
@@ -215,7 +215,7 @@ static json_t *answer_to(struct desk *desk, const char *request)
 	return all;
 }
 
-/* A screen's password is for those who may use the guest. */
+/* A screen's password is for users who may use the guest. */
 static void test_secrets(void)
 {
 	static const char *const requests[] = { "{\"id\":1,\"do\":\"vm\",\"name\":\"web0\"}",
@@ -303,7 +303,7 @@ static void take_client(void *context, struct event *event)
 	*(struct asked *)context = (struct asked){ true, event->client.plan, event->client.tag };
 }
 
-/* What is only to be planned must never get lost on the way. */
+/* The request to plan only must never get lost on the way. */
 static void test_plan(void)
 {
 	static const char *const requests[] = {
@@ -374,7 +374,7 @@ static char *request_with(const char *verb, const char *root, const char *name, 
 			  "</domain>\"}", root, name, more);
 }
 
-/* Whatever it is called: with the real agent, which looks at real files. */
+/* A disk is recognised under any name: with the real agent, which inspects real files. */
 static void test_disks_of_others(void)
 {
 	static const struct {
@@ -390,7 +390,7 @@ static void test_disks_of_others(void)
 		{ "vm-add", "link", "<shareable/>", false, "agents", "belongs to VM web0" },
 		{ "vm-add", "link", "<shareable/>", true, "agents", NULL },
 		{ "vm-add", "link", "<readonly/>", false, "agents", "belongs to VM web0" },
-		/* Nobody can look. */
+		/* No agent can inspect it. */
 		{ "vm-add", "link", "", false, "/nonexistent", NULL },
 	};
 	char root[FAKE_ROOT_SIZE];
@@ -430,7 +430,7 @@ static void hear_nothing(void *context, const struct disk_users_answer *answer)
 {
 }
 
-/* What another node calls /dev/sdb says nothing of the disk that is called so here. */
+/* Another node's /dev/sdb says nothing about the disk of that name here. */
 static void test_disk_of_another_node(void)
 {
 	for (uint32_t node = 1; node <= 2; node++) {
@@ -469,8 +469,8 @@ static void test_disk_of_another_node(void)
 	}
 }
 
-/* But that node has told which one it is. */
-static void test_disk_told(void)
+/* But that node has reported which disk it is. */
+static void test_disk_reported(void)
 {
 	static char *names[] = {
 		(char *)"/dev/sdb=/dev/disk/by-id/wwn-0x60014051234567890abcdef012345678"
@@ -506,8 +506,8 @@ static void test_disk_told(void)
 	agent_dir = NULL;
 }
 
-/* Who goes away meanwhile is not missed. */
-static void test_disks_of_nobody(void)
+/* A client that disconnects meanwhile does no harm. */
+static void test_disks_client_gone(void)
 {
 	_cleanup_(freep) char *request = NULL;
 	char root[FAKE_ROOT_SIZE];
@@ -633,7 +633,7 @@ static void test_backup(void)
 	desk_close(&desk);
 }
 
-/* Whoever asked is gone, or asks twice, or for something else; the next one gets his. */
+/* The client is gone, or asks twice, or for something else; the next one gets its backup. */
 static void test_backup_refused(void)
 {
 	struct cellar cellar;
@@ -665,6 +665,6 @@ UNIT_MAIN("clusterd/control/client", { "follow_is_quiet", test_follow_is_quiet }
 	  { "too_large", test_too_large }, { "strangers_wait", test_strangers_wait },
 	  { "plan", test_plan }, { "disks_of_others", test_disks_of_others },
 	  { "disk_of_another_node", test_disk_of_another_node },
-	  { "disk_told", test_disk_told },
-	  { "disks_of_nobody", test_disks_of_nobody },
+	  { "disk_reported", test_disk_reported },
+	  { "disks_client_gone", test_disks_client_gone },
 	  { "backup", test_backup }, { "backup_refused", test_backup_refused })

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes that operators ask for: what becomes a command, and what is refused. */
+/* Tests operators' change requests: which become commands, and which are refused. */
 #include "clusterd/control/command.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
@@ -125,7 +125,7 @@ static uint64_t asked(struct core *core, const char *text)
 	return digest;
 }
 
-/* What was done is not refused when it is repeated, though it could not be done now. */
+/* A completed request is not refused when it is repeated, though it could not be done now. */
 static void test_repeated(void)
 {
 	static const char text[] = "{'do':'vm-edit','name':'db','xml':'<a/>','request':'0x7'}";
@@ -275,7 +275,7 @@ static void test_words(void)
 	core_free(core);
 }
 
-/* What is not there is said in one way, by whatever is asked. */
+/* Every request reports a missing object in the same words. */
 static void test_same_words(void)
 {
 	static const char text[] =
@@ -309,7 +309,7 @@ static void test_same_words(void)
 	core_free(core);
 }
 
-/* What this node would not find when it had to fence is refused; other nonsense is for apply. */
+/* An agent that this node would not find when fencing is refused; apply checks the rest. */
 static void test_fence_agent(void)
 {
 	static const struct {
@@ -427,7 +427,7 @@ static void check_param(const Wire__Fence *fence, size_t i, const char *key, con
 	CU_ASSERT_STRING_EQUAL(fence->params[i]->value, value);
 }
 
-/* What is not named stays: other parameters, other secrets, other nodes. */
+/* Values that are not named stay: other parameters, other secrets, other nodes. */
 static void test_fence_set(void)
 {
 	static const char password[] = "{'do':'fence-set','name':'bmc','secret':'password=neu'}";
@@ -557,8 +557,8 @@ static void test_volume_secret(void)
 	core_free(core);
 }
 
-/* By which a device would call a node off that lives. */
-static void test_fence_lies(void)
+/* Parameters that would make a device report a running node as off. */
+static void test_fence_unsafe_param(void)
 {
 	static const char *const given[] = {
 		"'params':{'missing_as_off':'1'}",
@@ -614,7 +614,7 @@ static void test_vm_add(void)
 	core_free(core);
 }
 
-/* What no node could ever run is not taken, nor waits for one that can. */
+/* A VM that no node could ever run is refused; it does not wait for one that can. */
 static void test_too_large(void)
 {
 	static const char *const requests[] = {
@@ -655,7 +655,7 @@ static Wire__Vm *add_xml(struct core *core, const char *xml, Wire__Command **ret
 	return (*ret)->vm_add->vm;
 }
 
-/* A definition is told with a mark, by which libvirt's hook knows it; taken back, it has none. */
+/* A definition is shown with a mark, by which libvirt's hook knows it; taken back, it has none. */
 static void test_marked(void)
 {
 	static const char plain[] =
@@ -750,7 +750,7 @@ UNIT_MAIN("clusterd/control/command", { "connect uri", test_connect_uri },
 	  { "refused commands", test_refused_commands },
 	  { "words", test_words }, { "same words", test_same_words },
 	  { "fence-add", test_fence_add },
-	  { "fence agent", test_fence_agent }, { "fence lies", test_fence_lies },
+	  { "fence agent", test_fence_agent }, { "fence unsafe param", test_fence_unsafe_param },
 	  { "fence-set", test_fence_set }, { "fence-set refused", test_fence_set_refused },
 	  { "volume secret", test_volume_secret },
 	  { "vm-add", test_vm_add }, { "vm after", test_vm_after },

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests giving disks their stable names in operators' requests. */
 #include "clusterd/control/command_disk_name.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators ask for about the hardware of a VM, and what becomes of it. */
+/* Tests operators' requests about the hardware of a VM. */
 #include "clusterd/control/command.h"
 #include "domain/definition.h"
 #include "tests/unit/control_fixture.h"
@@ -184,7 +184,7 @@ static void test_devices(void)
 	end(&scene);
 }
 
-/* What was taken out for its next start is in the guest until then, and in the way there. */
+/* A device removed for the next start is in the guest until then, and in the way there. */
 static void test_behind(void)
 {
 	static const char guest[] =

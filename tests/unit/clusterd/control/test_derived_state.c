@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What operators are told of a node or a VM that no record says by itself: states, and why. */
+/* Tests the states and reasons shown for a node or a VM that no record holds by itself. */
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/unit.h"
@@ -62,7 +62,7 @@ static void load_fencing(struct core *core, Wire__Operation__Outcome outcome, co
 
 enum device { NO_DEVICE, UNUSED, ACTS, FAILED };
 
-/* A VM nobody can say anything about is told with the cause, and with what helps. */
+/* A VM in an unknown state is shown with the cause and the remedy. */
 static void test_vm_unknown(void)
 {
 	static const struct {
@@ -130,7 +130,7 @@ static void test_vm_unknown(void)
 		derived_vm_why(&source, &vm, why, sizeof(why));
 		CU_ASSERT_STRING_EQUAL(said_words(why),
 				       cases[i].closed ? "last known: failed; no quorum" : "");
-		/* Nothing of it can run there: nobody fences it, whatever there is. */
+		/* No VM can run there: it is not fenced, whatever devices exist. */
 		derived_node_why(&source, state_node(core_state(core), 4), node_why,
 				 sizeof(node_why));
 		if (cases[i].state == WIRE__NODE__STATE__LOST)
@@ -230,7 +230,7 @@ static void test_vm_between(void)
 	core_free(core);
 }
 
-/* For whom a VM waits is told as it is now, whatever was written down when. */
+/* The node that a VM waits for is shown as it is now, not as it was recorded. */
 static void test_vm_waits(void)
 {
 	static const char old[] = "waits until n9 has looked whether it runs there already: it is "
@@ -284,7 +284,7 @@ static void test_vm_waits(void)
 	}
 }
 
-/* Stopped is only what nobody runs; where nobody has looked, that is not known. */
+/* A VM is stopped only if no node runs it; with a node unchecked, that is unknown. */
 static void test_vm_sought(void)
 {
 	static const struct {
@@ -373,7 +373,7 @@ static void test_node_unseen(void)
 	core_free(core);
 }
 
-/* Which try comes next, and when; none of what is not to be tried, or is given up. */
+/* The next try and its time; none for a VM that is not to be tried, or is given up. */
 static void test_vm_retry(void)
 {
 	static const struct {
@@ -390,7 +390,7 @@ static void test_vm_retry(void)
 		  4, 50000 },
 		{ { WANTED, .tries = 3, .since_ms = 900000 }, false, true,
 		  4, 0 },
-		/* The clock of who wrote it down is ahead of ours. */
+		/* The clock of the node that recorded it is ahead of ours. */
 		{ { WANTED, .tries = 2, .since_ms = 1005000 }, false, true,
 		  3, 10000 },
 		{ { WANTED, .tries = 4, .since_ms = 1000000 }, false,
@@ -564,7 +564,7 @@ static void test_member(void)
 	core_free(core);
 }
 
-/* What a node told of itself is as old as the last that was heard of it. */
+/* A node's facts are as old as the last contact with it. */
 static void test_facts(void)
 {
 	static const struct {
@@ -622,7 +622,10 @@ static void load_node(struct core *core, uint32_t id, uint32_t max_vcpus, bool w
 	control_fixture_load(core, WIRE__TABLE__TABLE_NODE, id, &node.base);
 }
 
-/* Refused is only what no node could run; what none has is told; what is not known is neither. */
+/*
+ * Only a VM that no node could run is refused; a size that none has is reported; an unknown one is
+ * neither.
+ */
 static void test_size(void)
 {
 	static const struct {
@@ -728,7 +731,7 @@ static void test_vm_turn(void)
 		vm->n_after = 1;
 		derived_vm_detail(&source, vm, detail, sizeof(detail));
 		CU_ASSERT_STRING_EQUAL(said_words(detail), cases[i].told);
-		/* The cluster is stopped: it waits for that, and for nobody else. */
+		/* The cluster is stopped: it waits for that, and for nothing else. */
 		cluster.id = 1;
 		cluster.halt = &halt;
 		control_fixture_load(core, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);

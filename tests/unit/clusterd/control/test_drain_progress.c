@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the progress that operators see of a drain. */
 #include "clusterd/control/drain_progress.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
@@ -57,7 +58,7 @@ static void load_vm(struct core *core, uint64_t id, uint64_t memory_mib, uint32_
 	control_fixture_load(core, WIRE__TABLE__TABLE_VM, id, &vm.base);
 }
 
-static void test_course(void)
+static void test_progress(void)
 {
 	static const struct {
 		uint32_t to;
@@ -110,7 +111,7 @@ static void test_nothing_known(void)
 	load_vm(core, 201, 2 * GIB, 3, WIRE__VM__DRAIN__LIVE);
 	derived_node_why(&source, state_node(source.state, 1), why, sizeof(why));
 	CU_ASSERT_STRING_EQUAL(said_words(why), "1 of 5 VMs has yet to leave it");
-	/* Who holds it back knows how fast it goes at most. */
+	/* A bandwidth limit gives the highest possible speed. */
 	control_fixture_setting(core, "migration.bandwidth_mib_s", "32");
 	derived_node_why(&source, state_node(source.state, 1), why, sizeof(why));
 	CU_ASSERT_STRING_EQUAL(said_words(why),
@@ -118,5 +119,5 @@ static void test_nothing_known(void)
 	core_free(core);
 }
 
-UNIT_MAIN("clusterd/control/drain_progress", { "course", test_course },
+UNIT_MAIN("clusterd/control/drain_progress", { "progress", test_progress },
 	  { "nothing_known", test_nothing_known })

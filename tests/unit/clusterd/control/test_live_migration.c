@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which obstacles to a live migration are reported. */
 #include "clusterd/control/live_migration.h"
 
 #include <string.h>
@@ -21,7 +22,7 @@ static void hear(struct loads *loads, const struct state *state, const Wire__Vm 
 	loads_hear(loads, state, vm->owner, &load, 1000);
 }
 
-/* What the definition tells, and libvirt; of one that is off nothing matters. */
+/* Obstacles from the definition and from libvirt; none matters for a VM that is off. */
 static void test_obstacles(void)
 {
 	static const struct {

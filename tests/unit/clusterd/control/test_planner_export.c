@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What clusterctl plan is told of a cluster is what the cluster itself plans with. */
+/* Tests that clusterctl plan gets the same input that the cluster itself plans with. */
 #include "clusterd/control/planner_export.h"
 
 #include <stdio.h>
@@ -69,7 +69,7 @@ static void load_vm(struct core *core, struct rng *rng, uint64_t id)
 	control_fixture_load(core, WIRE__TABLE__TABLE_VM, id, &vm.base);
 }
 
-/* Of what VMs have in common clusterctl makes rules (clusterctl/plan/cluster_model_live.c). */
+/* clusterctl makes rules from what VMs have in common (clusterctl/plan/cluster_model_live.c). */
 static json_t *vm_without_rules(const struct view_source *source, const Wire__Vm *vm)
 {
 	json_t *json = planner_export_of_vm(source, vm);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Whether VMs start elsewhere if their server loses its power, and its BMC with it. */
+/* Tests whether VMs start elsewhere if their server loses its power, and its BMC with it. */
 #include "clusterd/control/power_loss.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"

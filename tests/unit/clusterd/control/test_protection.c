@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Whether a VM would be started elsewhere if its node died, and why not. */
+/* Tests whether a VM would be started elsewhere if its node died, and why not. */
 #include "clusterd/control/protection.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
@@ -55,7 +55,7 @@ static void load_learner(struct core *core, uint32_t id)
 #define STATE(x) WIRE__NODE__STATE__##x
 #define UP_BOTH STATE(UP), STATE(UP)
 
-/* What differs from a VM that runs well on n1, in a cluster of three that are all up. */
+/* The differences from a VM that runs well on n1, in a cluster of three that are all up. */
 struct protection_case {
 	Wire__Vm vm;
 	Wire__Node__State n1, n2;
@@ -130,7 +130,7 @@ static void test_protected(void)
 		  "n1 is lost and not proven off" },
 		{ { RUNS, .owner = 1 }, STATE(LEFT), STATE(UP), 0, 0, 0, 0, 3, NOT_PROTECTED,
 		  "n1 has left: nobody would notice its death soon" },
-		/* Nobody to take it, or to decide it. */
+		/* No node can take it, or decide that. */
 		{ { RUNS, .owner = 1, .possible_owners = only_n1, .n_possible_owners = 1 }, UP_BOTH,
 		  0, 0, 0, 0, 3, NOT_PROTECTED, "only one node may run it" },
 		{ { RUNS, .owner = 1 }, UP_BOTH, 1, 0, 0, 0, 3, NOT_PROTECTED,
@@ -151,8 +151,8 @@ static void test_protected(void)
 }
 
 /*
- * One device whose last test was good will do, and nothing else: neither a second one that nobody
- * has tested, nor the test of another plug of the same device.
+ * One device whose last test was good will do, and nothing else: neither a second, untested one,
+ * nor the test of another plug of the same device.
  */
 static void test_devices(void)
 {
@@ -199,7 +199,7 @@ static void test_devices(void)
 			CU_ASSERT_EQUAL(protect_judge(&source, &vm, why, sizeof(why)),
 					*cases[i].why[id - 1] ? NOT_PROTECTED : PROTECTED);
 			CU_ASSERT_STRING_EQUAL(said_words(why), cases[i].why[id - 1]);
-			/* Of the node itself, only what has failed. */
+			/* The node's own reason names only failures. */
 			protect_node(source.state, id, why, sizeof(why));
 			CU_ASSERT_STRING_EQUAL(said_words(why),
 					       strstr(cases[i].why[id - 1], " failed ")
@@ -210,7 +210,7 @@ static void test_devices(void)
 	}
 }
 
-/* That was begun then. */
+/* Loads a power-off that began at that time. */
 static void load_power_off(struct core *core, uint64_t ms)
 {
 	Wire__Operation op = WIRE__OPERATION__INIT;
@@ -354,7 +354,9 @@ static void check_disk(const struct disk_case *c)
 	core_free(core);
 }
 
-/* A guest whose disk only one node may have is not called protected, and its adder is told. */
+/*
+ * A guest whose disk only one node may have is not called protected, and adding it gives a warning.
+ */
 static void test_disks(void)
 {
 	static char stray[] = "/var/lib/a.img", missing[] = "/var/lib/a.iso",
@@ -423,7 +425,7 @@ static void test_warnings(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(json_string_value(json_array_get(warnings, 0))),
 				      "disks vda (/a), vdb (/b) lie on no volume"));
 	json_decref(view);
-	/* Of many disks only some are named. */
+	/* Only some of many disks are named. */
 	vm = *state_vm_named(source.state, "web0");
 	essence = *vm.essence;
 	essence.disks = disks;
@@ -510,7 +512,7 @@ static void test_armed(void)
 	source = control_fixture_source(core);
 	CU_ASSERT_EQUAL(protect_judge(&source, &vm, why, sizeof(why)), PROTECTED);
 
-	/* A second proof that is none is told of, though the first one is good. */
+	/* A second proof that does not work is reported, though the first one is good. */
 	load_fence(core, 90, "bmc1", (enum test[]){ GOOD, NO_TARGET });
 	protect_node(core_state(core), 1, why, sizeof(why));
 	CU_ASSERT_STRING_EQUAL(said_words(why), "");
@@ -523,8 +525,8 @@ static void test_armed(void)
 	core_free(core);
 }
 
-/* Of a device that has a parameter on record which calls are not given. */
-static void test_lies(void)
+/* A device has a parameter on record that is withheld from calls. */
+static void test_unsafe_param(void)
 {
 	struct core *core = control_fixture_core(0, 0);
 	Wire__Param ip = WIRE__PARAM__INIT, lie = WIRE__PARAM__INIT, *params[] = { &ip, &lie };
@@ -555,6 +557,6 @@ static void test_lies(void)
 UNIT_MAIN("clusterd/control/protection", { "two nodes", test_two_nodes },
 	  { "armed", test_armed },
 	  { "protected", test_protected },
-	  { "devices", test_devices }, { "lies", test_lies },
+	  { "devices", test_devices }, { "unsafe_param", test_unsafe_param },
 	  { "protected of half", test_protected_of_half }, { "disks", test_disks },
 	  { "warnings", test_warnings })

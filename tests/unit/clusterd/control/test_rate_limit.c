@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the limit on the daemon's time that clients may use. */
 #include "clusterd/control/rate_limit.h"
 
 #include "tests/unit/unit.h"
@@ -25,7 +26,7 @@ static void test_share(void)
 	CU_ASSERT(used_us > SECONDS * 1000000 / TURNS_SHARE - 4 * PAGE_US);
 }
 
-/* Who looks once in a while never waits. */
+/* A client that asks only now and then never waits. */
 static void test_burst(void)
 {
 	struct rate_limit turns = { 0 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Questions of operators: what is understood, what is refused, and lists in pages. */
+/* Tests operators' queries: which are understood, which are refused, and lists in pages. */
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/unit.h"
 
@@ -224,7 +224,7 @@ static void test_volume_of_gone_nodes(void)
 	}
 }
 
-/* Who has a volume is what the nodes say that can look; of a witness nobody asks that. */
+/* The nodes that can check report whether they have a volume; a witness is not asked. */
 static void test_volume_nodes(void)
 {
 	struct core *core = control_fixture_core(0, 0);
@@ -255,8 +255,8 @@ static void test_volume_nodes(void)
 	core_free(core);
 }
 
-/* Arrays are tried out on LUNs that are no volume's, by whatever name, and not by everybody. */
-static void test_drill(void)
+/* Reservation tests run only on LUNs of no volume, under any name, and not for every user. */
+static void test_reservation_test(void)
 {
 	static const struct {
 		const char *text, *code;
@@ -267,7 +267,7 @@ static void test_drill(void)
 		/* A volume has to wait for that. */
 		{ "{'do':'drill','drill':{'wwid':'naa.6001000000000001','what':'leave'}}",
 		  "no-quorum" },
-		/* It would be done, if there were anybody to ask. */
+		/* It would be done if there were a quorum. */
 		{ "{'do':'drill','drill':{'wwid':'naa.2','what':'look'}}", "no-quorum" },
 	};
 	struct core *core = control_fixture_core(0, 0);
@@ -289,7 +289,7 @@ static void test_drill(void)
 	core_free(core);
 }
 
-/* Without an epoch what is told is of when there was one; it is said in every view. */
+/* Without an epoch the answers date from the last one; every view says so. */
 static void test_as_of(void)
 {
 	struct core *core = control_fixture_core(1, 10);
@@ -316,7 +316,7 @@ static void test_as_of(void)
 	core_free(core);
 }
 
-/* What an operation is about and where it is done are the same words for every kind of it. */
+/* Every kind of operation names its subject and its place in the same words. */
 static void test_operations(void)
 {
 	static const struct {
@@ -362,14 +362,14 @@ static void test_operations(void)
 	core_free(core);
 }
 
-/* Of an edit that waits, what the next start will change. */
+/* Checks the size that a pending edit gives at the next start. */
 static void check_size(const json_t *size, json_int_t memory_mib, json_int_t vcpus)
 {
 	CU_ASSERT_EQUAL(json_integer_value(json_object_get(size, "memory_mib")), memory_mib);
 	CU_ASSERT_EQUAL(json_integer_value(json_object_get(size, "vcpus")), vcpus);
 }
 
-/* What an edit will change is never told as what is so. */
+/* A pending edit is never shown as the present state. */
 static void test_pending(void)
 {
 	struct core *core = control_fixture_core(1, 10);
@@ -433,9 +433,10 @@ static void test_validated(void)
 	core_free(core);
 }
 
-UNIT_MAIN("clusterd/control/read", { "pages", test_pages }, { "drill", test_drill },
-	  { "xml in parts", test_xml_in_parts }, { "bad questions", test_bad_questions },
-	  { "events", test_events }, { "follow", test_follow }, { "no secrets", test_no_secrets },
+UNIT_MAIN("clusterd/control/read", { "pages", test_pages },
+	  { "reservation_test", test_reservation_test }, { "xml in parts", test_xml_in_parts },
+	  { "bad questions", test_bad_questions }, { "events", test_events },
+	  { "follow", test_follow }, { "no secrets", test_no_secrets },
 	  { "volume nodes", test_volume_nodes },
 	  { "volume of gone nodes", test_volume_of_gone_nodes }, { "as of", test_as_of },
 	  { "operations", test_operations }, { "pending", test_pending },

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The public view: its tables, what follows them, and what the released version has shown. */
+/* Tests the public view: its tables, what follows them, and the released version's output. */
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/data.h"
 #include "tests/unit/unit.h"
@@ -227,7 +227,7 @@ static void check_answers(const json_t *line)
 	core_free(core);
 }
 
-/* Of what is no record, and what that version did not show of it. */
+/* Checks a message that is no record, and its fields that the released version did not show. */
 static void check_part(const json_t *line)
 {
 	const struct {

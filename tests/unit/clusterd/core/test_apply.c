@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rules of apply that decide about double running, one by one, on a bare state. */
+/* Tests apply's rules that keep a VM from running twice, one by one, on a bare state. */
 #include <string.h>
 
 #include "tests/unit/apply_fixture.h"
@@ -77,14 +77,14 @@ static void leave(struct fixture *fixture, uint64_t boot_id)
 	CU_ASSERT_EQUAL(fixture_apply(fixture, 2, boot_id, &command), 0);
 }
 
-/* A daemon that comes back without having taken leave is told of, once for each. */
+/* A daemon that comes back after an unclean exit is reported, once for each. */
 static void test_unclean_end(void)
 {
 	struct fixture *fixture = fixture_new();
 
 	CU_ASSERT_EQUAL(unclean_ends(fixture), 0); /* all are new */
 	fixture_report_node(fixture, 2, 202, "first boot");
-	CU_ASSERT_EQUAL(unclean_ends(fixture), 1); /* back before anybody noticed */
+	CU_ASSERT_EQUAL(unclean_ends(fixture), 1); /* back before it was noticed */
 	fixture_report_node(fixture, 2, 202, "first boot");
 	CU_ASSERT_EQUAL(unclean_ends(fixture), 1); /* new facts */
 	fixture_verdict(fixture, 2, WIRE__NODE__STATE__DAEMON_DOWN);
@@ -107,7 +107,7 @@ static void test_unclean_end(void)
 	fixture_free(fixture);
 }
 
-/* What a node told before it booted says nothing about what it has now. */
+/* A node's facts from before its boot say nothing about what it has now. */
 static void test_old_facts(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -193,7 +193,7 @@ static void test_requests(void)
 	op = fixture_vm(fixture)->op;
 	CU_ASSERT_EQUAL(fixture_apply(fixture, 3, 103, &command), 0); /* asked again, done once */
 	CU_ASSERT_EQUAL(fixture_vm(fixture)->op, op);
-	/* Another one with its number is not done, nor told that it was; the first one still is. */
+	/* Another one with its number is not done, nor reported as done; the first one still is. */
 	want.action = WIRE__VM__ACTION__REBOOT;
 	command.asked = 5;
 	CU_ASSERT_EQUAL(fixture_apply(fixture, 1, 101, &command), WIRE__VERDICT__CODE__INVALID);
@@ -223,7 +223,7 @@ static void test_old_action(void)
 	fixture_free(fixture);
 }
 
-/* Nobody carries it out any more, so nobody would ever end it. */
+/* No node carries it out any more, so it would never end. */
 static void test_unmanaged(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -238,7 +238,7 @@ static void test_unmanaged(void)
 	fixture_free(fixture);
 }
 
-/* Its device is asked, and no more. */
+/* Only asks its device for the status. */
 static int ask_off(struct fixture *fixture, uint32_t node, bool off)
 {
 	const Wire__Operation *op;
@@ -249,7 +249,7 @@ static int ask_off(struct fixture *fixture, uint32_t node, bool off)
 	return r ? r : fixture_end_fence(fixture, op->id, off);
 }
 
-/* Without the word of each node that could have it, no leader starts it, whatever it believes. */
+/* Without a report from each node that could have it, no leader starts it, whatever it believes. */
 static void test_look(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -281,11 +281,11 @@ static void test_look(void)
 	CU_ASSERT_EQUAL(fixture_step_vm(fixture, WIRE__VM__PHASE__STARTING, 1), STALE);
 	op = fixture_begin_fence(fixture, 2);
 	CU_ASSERT_EQUAL(fixture_end_fence(fixture, op, true), 0);
-	/* But what the other one saw before it booted anew is of no use. */
+	/* But what the other one saw before it rebooted is of no use. */
 	fixture_report_node(fixture, 3, 203, "second boot");
 	CU_ASSERT_EQUAL(fixture_step_vm(fixture, WIRE__VM__PHASE__STARTING, 1), STALE);
 	CU_ASSERT_EQUAL(fixture_look(fixture, 3), 0);
-	/* Nor what a daemon saw that is there no more to forbid a start. */
+	/* Nor what a daemon saw that is no longer there to forbid a start. */
 	fixture_report_node(fixture, 3, 303, "second boot");
 	CU_ASSERT_EQUAL(fixture_vm(fixture)->looked, 1);
 	CU_ASSERT_EQUAL(fixture_look(fixture, 3), 0);
@@ -323,7 +323,7 @@ static int accept(struct fixture *fixture, Wire__VmAccept__What what)
 	return fixture_apply(fixture, 1, 101, &command);
 }
 
-/* The word that its disks are right is none that it runs nowhere, nor the other way round. */
+/* Confirming that its disks are right does not confirm that it runs nowhere, nor vice versa. */
 static void test_accept(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -372,7 +372,7 @@ static int cancel(struct fixture *fixture)
 	return fixture_apply(fixture, 1, 101, &command);
 }
 
-/* Who cannot hear of it does not keep anybody waiting. */
+/* A source that cannot learn of it holds nothing up. */
 static void test_source_is_away(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -395,7 +395,7 @@ static void test_source_is_away(void)
 
 #define SAYS(part) CU_ASSERT_PTR_NOT_NULL(strstr(fixture->text, part))
 
-/* What is asked of a VM whose node is away is noted, and may be taken back; or it is refused. */
+/* A request for a VM whose node is away is noted, and may be taken back; or it is refused. */
 static void test_owner_is_away(void)
 {
 	static const Wire__Vm__Wanted running = WIRE__VM__WANTED__RUNNING;
@@ -465,7 +465,7 @@ static void test_old_image(void)
 	fixture_free(fixture);
 }
 
-/* Nobody could carry it out before it is resumed. */
+/* It could not be carried out before the VM is resumed. */
 static void test_paused_reset(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -521,7 +521,7 @@ static void test_texts(void)
 	fixture_free(fixture);
 }
 
-/* While it was not the cluster's it may have run, and written to its disks. */
+/* While it was unmanaged it may have run, and written to its disks. */
 static void test_image_from_before(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -573,7 +573,7 @@ static void test_unmanaged_refused(void)
 	fixture_free(fixture);
 }
 
-/* What was asked of it before it was set managed=no does not strike it when it is managed again. */
+/* An action requested before managed=no is not carried out when the VM is managed again. */
 static void test_action_from_before(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -598,7 +598,7 @@ static void test_action_from_before(void)
 	fixture_free(fixture);
 }
 
-/* Nobody who asked for a start is told that it is done by the end of the run before. */
+/* The end of the previous run does not complete a request to start. */
 static void test_start_while_stopping(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -635,7 +635,7 @@ static void test_stop_of_a_start(void)
 	fixture_free(fixture);
 }
 
-/* What is no more in use keeps no volume. */
+/* An image that is no longer in use keeps no volume. */
 static void test_image_of_a_stopped(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -660,7 +660,7 @@ static void test_image_of_a_stopped(void)
 	fixture_free(fixture);
 }
 
-/* What is said to do can be done. */
+/* The advice in the refusal works. */
 static void test_remove_unmanaged(void)
 {
 	struct fixture *fixture = fixture_new();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What administrators give, and is taken or refused: definitions, devices, volumes. */
+/* Tests which definitions, devices and volumes from administrators are taken or refused. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,7 +53,7 @@ static void test_one_disk(void)
 	fixture_free(fixture);
 }
 
-/* An agent writes the image as root: nowhere but on a volume, whoever names the place. */
+/* An agent writes the image as root: nowhere but on a volume, whichever node names the place. */
 static void test_image(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -73,7 +73,7 @@ static void test_image(void)
 	fixture_free(fixture);
 }
 
-/* What the lists of the agents' frames cannot hold must not be in the records. */
+/* The records must not hold more than the lists in the agents' frames can. */
 static void test_volumes(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -173,7 +173,7 @@ static void test_words(void)
 	fixture_free(fixture);
 }
 
-/* What is said of a word is kept with the request: no character of it may be cut in two. */
+/* A text that quotes a word is kept with the request: no character may be cut in two. */
 static void test_cut(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -302,7 +302,7 @@ static int add_large(struct fixture *fixture, unsigned number, size_t xml_size)
 	return code;
 }
 
-/* What no node that lags behind could ever be given is not taken. */
+/* A state too large to send to a lagging node is refused. */
 static void test_full(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -319,7 +319,7 @@ static void test_full(void)
 	fixture_free(fixture);
 }
 
-/* What is added to a device's record later has room. */
+/* A device's record keeps room for later additions. */
 static void test_large_device(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -382,7 +382,7 @@ static void test_timeouts(void)
 	fixture_free(fixture);
 }
 
-/* Who edits a VM that runs is told that it does not follow at once, and what to do. */
+/* Editing a running VM gives a note that it does not follow at once, and what to do. */
 static void test_edit_pending(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -398,7 +398,7 @@ static void test_edit_pending(void)
 	fixture_free(fixture);
 }
 
-/* Of a file that is on two volumes nobody could say which one it needs. */
+/* A file on two volumes would leave it unclear which one the VM needs. */
 static void test_volumes_apart(void)
 {
 	static const struct {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What was proposed by what is no longer so, or by somebody who has no say any more, changes
- * nothing, whatever its proposer knew: two commands may have been on their way at once.
+ * Tests that a command changes nothing if its premise is outdated or its proposer has lost its
+ * authority, whatever the proposer knew: two commands may be in flight at once.
  */
 #include "clusterd/core/state/record.h"
 #include "tests/unit/apply_fixture.h"
@@ -91,7 +91,7 @@ static void test_restore_held(void)
 	fixture_free(fixture);
 }
 
-/* It runs where nobody may have it, and perhaps on another node, too. */
+/* It runs where it must not, and perhaps on another node, too. */
 static void test_found_held(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -116,7 +116,7 @@ static void test_move_held(void)
 	fixture_free(fixture);
 }
 
-/* What was decided about a node before it booted anew says nothing about it. */
+/* A decision about a node from before its reboot no longer applies. */
 static void test_old_incarnation(void)
 {
 	struct fixture *fixture = fixture_new();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Copies of the state that differ: who starts over, and what happens meanwhile. */
+/* Tests copies of the state that differ: which node starts over, and what happens meanwhile. */
 #include <stdio.h>
 #include <string.h>
 
@@ -34,14 +34,14 @@ static struct world *with_guest(unsigned nodes)
 	return world;
 }
 
-/* What is wrong shows at the next change, wherever that is made. */
+/* The difference shows at the next change, wherever that is made. */
 static void spoil(struct world *world, unsigned node)
 {
 	world_spoil(world, node);
 	world_want(world, "web1", WIRE__VM__WANTED__RUNNING);
 }
 
-/* Whoever it is, its guest runs on, and it has the others' copy afterwards. */
+/* On any node the guest runs on, and the node has the others' copy afterwards. */
 static void expect_one_to_start_over(unsigned nodes, unsigned wrong)
 {
 	struct world *world = with_guest(nodes);
@@ -81,13 +81,13 @@ static void test_leader(void)
 	expect_one_to_start_over(3, 1);
 }
 
-/* A node without a vote is judged, and judges nobody. */
+/* A node without a vote is judged, and judges no other. */
 static void test_learner(void)
 {
 	expect_one_to_start_over(4, 4);
 }
 
-/* Two against each other: nobody starts over, nobody decides, until a third one tells. */
+/* Two against each other: neither starts over or decides until a third one reports. */
 static void test_dispute(unsigned wrong)
 {
 	struct world *world = with_guest(3);
@@ -101,7 +101,7 @@ static void test_dispute(unsigned wrong)
 	world_settle(world, LONG_MS);
 	CU_ASSERT_PTR_NOT_NULL(disputed_on(world, 1));
 	CU_ASSERT_PTR_NOT_NULL(disputed_on(world, 2));
-	/* What else may run there by hand, nobody can tell. */
+	/* It is unknown what else may run there by hand. */
 	CU_ASSERT_FALSE(core_in_step(world_core(world, 1), why, sizeof(why)));
 	CU_ASSERT_STRING_EQUAL(why, "the nodes' copies of the cluster's state differ");
 	CU_ASSERT_EQUAL(world_events(world, 1, "copies of the cluster's state differ"), 1);
@@ -127,8 +127,8 @@ static void test_dispute(unsigned wrong)
 }
 
 /*
- * Who was away for long can still tell: those who wait for it write nothing, so their logs go back
- * to where it is.
+ * A node that was away for long can still decide it: the waiting nodes write nothing, so their logs
+ * reach back to its position.
  */
 static void test_dispute_is_quiet(void)
 {
@@ -184,7 +184,7 @@ static void restart(struct world *world, unsigned node)
 	world_settle(world, 2000);
 }
 
-/* What only its memory has wrong a node has right again once it has read its disk. */
+/* A node whose state is wrong only in memory is right again once it has read its disk. */
 static void test_restart_ends_a_dispute(void)
 {
 	struct world *world = with_guest(3);
@@ -318,7 +318,9 @@ static void test_check_of_the_future(void)
 
 /* ---------------------------------------------------------------- copies */
 
-/* So many entries that the oldest are gone from the logs: whoever needs them gets a snapshot. */
+/*
+ * So many entries that the oldest are gone from the logs: a node that needs them gets a snapshot.
+ */
 static void trim_logs(struct world *world)
 {
 	while (state_index(core_state(world_core(world, 1))) < 11500) {
@@ -349,7 +351,7 @@ static void expect_dispute(struct world *world)
 	}
 }
 
-/* That is said of the dispute on a node, about another one. */
+/* Expects this text about another node in a node's account of the dispute. */
 static void expect_word(struct world *world, unsigned node, const char *before, unsigned about,
 			const char *after)
 {
@@ -363,10 +365,10 @@ static void expect_word(struct world *world, unsigned node, const char *before, 
 }
 
 /*
- * With a new disk a node has no vote, and no word against a voter's copy: if that one gave up its
- * disk as well, there would be no quorum ever again, with all nodes here.
+ * With a new disk a node has no vote, and does not count against a voter's copy: if that one gave
+ * up its disk as well, there would be no quorum ever again, with all nodes here.
  */
-static void test_new_disk_has_no_word(void)
+static void test_new_disk_has_no_vote(void)
 {
 	for (unsigned wrong = 2; wrong <= 3; wrong++) {
 		struct world *world = with_guest(3);
@@ -394,9 +396,9 @@ static void test_new_disk_has_no_word(void)
 }
 
 /*
- * n1 and the one that is right are against each other when the third comes with nothing of its
- * own, or comes with it. What that has then is a copy of n1's wrong one: the right one is not
- * outvoted by it.
+ * n1 and the one that is right are against each other when the third comes with nothing of its own,
+ * or comes with it. The third then has a copy of n1's wrong state, which does not outvote the right
+ * one.
  */
 static void dispute_with_a_copy(struct world *world, unsigned right, unsigned copy, bool at_once)
 {
@@ -417,7 +419,7 @@ static void dispute_with_a_copy(struct world *world, unsigned right, unsigned co
 	CU_ASSERT_EQUAL(world_events(world, copy, "what never happened"), 1);
 	expect_word(world, right, "n1, ", copy, " against ");
 	expect_word(world, right, "; what ", copy, " took from another node does not count)");
-	/* A daemon that begins anew does not turn the copy into anything else. */
+	/* A restart of its daemon does not turn the copy into anything else. */
 	restart(world, copy);
 	expect_dispute(world);
 	/* Nor is anything settled while the right one is away, though the copy never saw it. */
@@ -429,7 +431,9 @@ static void dispute_with_a_copy(struct world *world, unsigned right, unsigned co
 		expect_word(world, copy, "; missing: ", right, ")");
 	world_start_daemon(world, right);
 	expect_dispute(world);
-	/* What n1 has on disk is right. It speaks for itself, though its log has no beginning. */
+	/*
+	 * The state on n1's disk is right. It speaks for itself, though its log has no beginning.
+	 */
 	restart(world, 1);
 	CU_ASSERT_TRUE(world_until(world, "daemon ends"));
 	world_settle(world, 2000);
@@ -478,8 +482,8 @@ static void hear(struct core *core, uint32_t node, const struct says *says)
 		digest_vote_hear(core, &command, index + 1, core->standing.epoch);
 }
 
-/* What node 1 makes of what three voters have told, all three of them in the epoch or not. */
-static void test_whose_word_counts(void)
+/* Node 1's conclusion from the reports of three voters, all of them in the epoch or not. */
+static void test_which_reports_count(void)
 {
 	static const struct {
 		const char *what;
@@ -543,7 +547,7 @@ static void load(struct core *core, uint64_t index, const Wire__Command *command
 }
 
 /* A node's log begins above entry 5, with a CHECK: is its state its own? */
-static void test_word_in_the_log(void)
+static void test_check_in_the_log(void)
 {
 	static const struct {
 		const char *what;
@@ -585,7 +589,7 @@ static void test_word_in_the_log(void)
 	}
 }
 
-/* A log without a beginning does not make its node a copy: the node's own word is in it. */
+/* A log without a beginning does not make its node a copy: the node's own report is in it. */
 static void test_long_logs(void)
 {
 	struct world *world = with_guest(3);
@@ -604,7 +608,7 @@ static void test_long_logs(void)
 	world_free(world);
 }
 
-/* Where nobody objects, a copy is as good as any; and afterwards it votes like all others. */
+/* Without an objection a copy is as good as any; and afterwards it votes like all others. */
 static void test_copy_votes_again(void)
 {
 	struct world *world = with_one_far_behind();
@@ -637,15 +641,16 @@ static void test_in_step(void)
 	world_start_daemon(world, 2);
 	while (!core_in_step(world_core(world, 2), why, sizeof(why)) && world_step(world))
 		;
-	/* It has told that it is there. */
+	/* It has reported that it is there. */
 	CU_ASSERT_TRUE(core_in_step(world_core(world, 2), why, sizeof(why)));
 	CU_ASSERT_PTR_NOT_NULL(core_self(world_core(world, 2)));
 	world_free(world);
 }
 
 /*
- * Who comes late to an epoch and leads it from then on answers what was asked, and asks anew: both
- * are committed at once. Its copy is known to be right all the same: else it would get no vote.
+ * A node that joins an epoch late and then leads it answers the open question and asks a new one:
+ * both are committed at once. Its copy is known to be right all the same: else it would get no
+ * vote.
  */
 static void test_sound(void)
 {
@@ -677,12 +682,12 @@ UNIT_MAIN("clusterd/core/digest_vote", { "sound", test_sound }, { "a member diff
 	  { "two against each other", test_two_against_each_other },
 	  { "a dispute is quiet", test_dispute_is_quiet },
 	  { "a restart ends a dispute", test_restart_ends_a_dispute },
-	  { "a new disk has no word", test_new_disk_has_no_word },
+	  { "new disk has no vote", test_new_disk_has_no_vote },
 	  { "two of five", test_all_but_one_are_wrong }, { "old copies", test_old_copies },
 	  { "two old sources", test_two_old_sources },
 	  { "a copy of a wrong copy", test_copy_of_a_wrong_copy },
-	  { "whose word counts", test_whose_word_counts },
-	  { "word in the log", test_word_in_the_log }, { "long logs", test_long_logs },
+	  { "which reports count", test_which_reports_count },
+	  { "check in the log", test_check_in_the_log }, { "long logs", test_long_logs },
 	  { "a copy votes again", test_copy_votes_again },
 	  { "of the future", test_check_of_the_future },
 	  { "in_step", test_in_step })

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Worlds in which anything happens at any time, for what the scripted ones do not come to. Each
+ * Tests the reconcile queue in random worlds, for cases that the scripted ones do not reach. Each
  * core has its eager twin beside it (tests/trace/eager_core.h), and the world ends the test when
  * these differ in anything.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Two versions in one cluster: this one, and the next (tests/next), each as it was compiled. After
- * every event the world compares the digests of their states.
+ * Tests two versions in one cluster: this one, and the next (tests/next), each as it was compiled.
+ * After every event the world compares the digests of their states.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +16,7 @@
 #include "tests/unit/unit.h"
 #include "wire/command.h"
 
-/* What is said of this version, and of a cluster at the level of the next one. */
+/* The texts about this version, and about a cluster at the level of the next one. */
 #define KNOWS_THIS "knows 2"
 #define AT_NEXT "at feature level 3 now"
 static_assert(FEATURE_NEXT == 3, "the two texts above name the levels");
@@ -76,7 +76,7 @@ static const char *raise_to(struct world *world, unsigned node, uint32_t level, 
 	return world_ask(world, node, &command);
 }
 
-/* Does what a node's agent of the next version tells besides stand in its record? */
+/* Is the extra fact of the next version's agent in the node's record? */
 static bool has_next_fact(struct world *world, unsigned node)
 {
 	const struct state *state = state_of(world, 1);
@@ -89,7 +89,7 @@ static bool has_next_fact(struct world *world, unsigned node)
 	return record->facts && record->facts->base.n_unknown_fields > 0;
 }
 
-/* All agree, nobody was fenced, and all guests run, each where it may. */
+/* All agree, no node was fenced, and all guests run, each where it may. */
 static void expect_well(struct world *world, const char *const *vms, size_t n)
 {
 	world_settle(world, 60000);
@@ -185,7 +185,7 @@ static void upgrade_under_load(unsigned nodes, unsigned seed)
 		crash(world, done & 1 ? node : other);
 		move_about(world, turn++);
 		world_settle(world, 60000);
-		/* What only some know, nobody does, and all say it alike. */
+		/* No node uses a feature that only some know, and all answer alike. */
 		CU_ASSERT_TRUE(says(world_set(world, "a", "note", "hello"), "note"));
 		CU_ASSERT_FALSE(world_events(world, node, "note: hello"));
 		CU_ASSERT_FALSE(has_next_fact(world, node));
@@ -281,7 +281,7 @@ static void test_old_one_comes_back(void)
 	CU_ASSERT_EQUAL(world->machines[3].disk.index, index);
 	CU_ASSERT_EQUAL(world->machines[3].disk.id, disk);
 	CU_ASSERT_EQUAL(world_events(world, 1, "takes no part, guests run on"), 1);
-	/* What is on record is over when the daemon is. */
+	/* The reason on record is cleared when the daemon ends. */
 	world_kill_daemon(world, 3);
 	world_settle(world, 30000);
 	CU_ASSERT_STRING_EQUAL(state_node(state_of(world, 1), 3)->left_out, "");
@@ -316,7 +316,7 @@ static void test_old_leader_and_new_disk(void)
 	world_free(world);
 }
 
-/* Without a majority that knows the level, nobody goes on, and says so. */
+/* Without a majority that knows the level no node goes on, and each reports that. */
 static void test_too_few_know(void)
 {
 	struct world *world = begin(3);
@@ -368,9 +368,9 @@ static void test_left_behind(void)
 	world_free(world);
 }
 
-/* ------------------------------------------------------------------ what nobody should propose */
+/* ------------------------------------------------------------------ forbidden proposals */
 
-/* Of what is on its way from a node, the last command becomes another one; false: there is none. */
+/* Replaces the last command in flight from a node; false: there is none. */
 static bool exchange(struct world *world, unsigned node, const struct buf *command)
 {
 	for (size_t i = world->last; i-- > world->first;) {
@@ -411,7 +411,7 @@ static void send_bytes(struct world *world, unsigned node, const struct buf *com
 }
 
 /* An older daemon is back, and has not said so by commit, when the level is raised. */
-static void test_raised_before_it_was_told(void)
+static void test_raised_before_its_report(void)
 {
 	struct world *world = begin(3);
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -521,7 +521,7 @@ static void make_above_level(unsigned which, struct buf *out)
 
 enum { ABOVE_LEVEL = 4 };
 
-/* What is above the level and in the log all the same changes nothing, whoever can read it. */
+/* An entry above the level changes nothing, even on nodes that can read it. */
 static void test_above_the_level(void)
 {
 	struct world *world = begin(3);
@@ -584,5 +584,5 @@ UNIT_MAIN("clusterd/core/versions", { "rolling upgrade", test_rolling_upgrade },
 	  { "old one comes back", test_old_one_comes_back },
 	  { "old leader and new disk", test_old_leader_and_new_disk },
 	  { "too few know", test_too_few_know }, { "left behind", test_left_behind },
-	  { "raised before it was told", test_raised_before_it_was_told },
+	  { "raised before its report", test_raised_before_its_report },
 	  { "above the level", test_above_the_level }, { "same verdicts", test_same_verdicts })

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests backups of an open store. */
 #include "clusterd/store/backup.h"
 
 #include <errno.h>
@@ -151,7 +152,7 @@ static void test_whole(void)
 	remove_dirs();
 }
 
-/* What is wrong on the disk of this node is no backup of it. */
+/* A store that is damaged on this node's disk yields no backup. */
 static void test_damaged(void)
 {
 	struct store *store = begin();
@@ -183,7 +184,7 @@ static void test_damaged(void)
 	remove_dirs();
 }
 
-/* Whoever asked is gone; nothing is left, and the next one gets one. */
+/* The client is gone; nothing is left, and the next client gets a backup. */
 static void test_cancelled(void)
 {
 	struct store *store = begin();

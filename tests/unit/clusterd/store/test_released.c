@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a released version has stored: tests/unit/data/released, made by it on a running cluster. */
+/* Tests opening a released version's store: tests/unit/data/released, from a running cluster. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -106,7 +106,7 @@ static int replay(void *context, uint64_t index, uint64_t epoch, const void *dat
 	return 0;
 }
 
-/* How many records differ; the first one is told, as text of both. */
+/* How many records differ; the first one is printed, as text of both. */
 static size_t differences(const struct state *was, const struct state *is)
 {
 	size_t n = 0;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests upgrading the store's schema from every earlier version. */
 #include "clusterd/store/schema.h"
 #include "tests/unit/data.h"
 #include "tests/unit/unit.h"
@@ -85,7 +86,7 @@ static int list_entry(void *context, uint64_t index, uint64_t epoch, const void 
 	return 0;
 }
 
-/* What is in every old store of the tests. */
+/* Expects the content that every old store of the tests has. */
 static void expect_content(struct store *store)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
@@ -211,7 +212,7 @@ static void test_tables_damaged(void)
 	}
 }
 
-/* Somebody looked into it with sqlite3, and SQLite has noted what helps it there. */
+/* It was opened with sqlite3, and SQLite has added tables of its own. */
 static void test_tables_of_sqlite(void)
 {
 	struct store *store = NULL;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the store: writing, reading, its thread, crashes and damage. */
 #include "clusterd/store/store.h"
 #include "tests/unit/unit.h"
 
@@ -134,7 +135,7 @@ static int same_bytes(void *context, uint32_t table, uint64_t id, const void *da
 	return 0;
 }
 
-/* What another version put into a record comes back as it was, whatever the columns show. */
+/* Another version's fields in a record come back unchanged, whatever the columns show. */
 static void test_unknown_fields(void)
 {
 	static const uint8_t newer[] = { 0xa0, 0x1f, 0x07, 0xaa, 0x1f, 0x02, 'h', 'i' };
@@ -300,7 +301,7 @@ static void test_thread(void)
 	for (uint64_t seq = 1; seq <= 500; seq++)
 		submit(store, seq);
 	CU_ASSERT_EQUAL(wait_durable(store, 500), 500);
-	/* What is submitted last is written by close. */
+	/* Closing writes the last batch. */
 	submit(store, 501);
 	store_close(store);
 	store = open_store();
@@ -380,7 +381,7 @@ static void submit_record(struct store *store, uint64_t seq)
 	CU_ASSERT_EQUAL(store_submit(store, persists, 1, seq), 0);
 }
 
-/* What follows from the log waits for an entry, but not for ever, nor longer than the store. */
+/* Records that follow from the log wait for an entry, but not for ever, nor past the close. */
 static void test_records_alone(void)
 {
 	_cleanup_(buf_free) struct buf records = { 0 };
@@ -407,8 +408,8 @@ static void test_records_alone(void)
 }
 
 /*
- * A process that is killed at any moment leaves each batch whole or not at all, and none
- * missing that it had told of.
+ * A process that is killed at any moment leaves each batch whole or not at all, and none missing
+ * that it had reported.
  */
 static void write_until_killed(int told)
 {
@@ -530,7 +531,7 @@ static void test_damaged_page(void)
 	remove_dir();
 }
 
-/* Only the check of all pages sees it: which file it is and what is wrong is told. */
+/* Only the check of all pages sees it: the error names the file and the damage. */
 static void test_damaged_leaf(void)
 {
 	char path[100], name[300], why[400] = "";
@@ -626,7 +627,7 @@ static void test_opened_twice(void)
 	remove_dir();
 }
 
-/* A write that failed is told for ever, and nothing is told durable after it. */
+/* A failed write is reported for ever, and nothing is reported durable after it. */
 static void test_failed_write(void)
 {
 	struct store *store;
@@ -720,7 +721,7 @@ static void list_removed(void *context, const char *name)
 	buf_printf(context, "%s ", name);
 }
 
-/* As many are kept as help anybody, with all their files; and nothing of somebody else's goes. */
+/* As many are kept as are useful, with all their files; and no foreign file is removed. */
 static void test_thin_out(void)
 {
 	static const char *const names[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes that are not as they were validated any more say so, once. */
+/* Tests that a node reports drift from its baseline, once. */
 #include <string.h>
 
 #include "tests/trace/world.h"
@@ -23,7 +23,7 @@ static bool has_corosync(struct world *world, unsigned node, const char *version
 	return false;
 }
 
-/* The first n nodes have told all about themselves. */
+/* The first n nodes have reported all their facts. */
 static void validate_some(struct world *world, size_t n)
 {
 	uint32_t nodes[] = { 1, 2, 3, 4 };
@@ -90,7 +90,7 @@ static void test_measured(void)
 	world_free(world);
 }
 
-static void test_said_once(void)
+static void test_reported_once(void)
 {
 	struct world *world = validated();
 
@@ -103,7 +103,7 @@ static void test_said_once(void)
 	restart(world, 2);
 	CU_ASSERT_EQUAL(told(world), 1);
 
-	/* Nobody restarts anything. */
+	/* Nothing is restarted. */
 	world_set_up(world, 3, "3.1.9");
 	world_settle(world, HOUR_MS + TWO_LOOKS_MS);
 	CU_ASSERT_EQUAL(told(world), 2);
@@ -114,7 +114,7 @@ static void test_said_once(void)
 	world_free(world);
 }
 
-static void test_measured_anew(void)
+static void test_measured_again(void)
 {
 	struct world *world = validated();
 
@@ -124,14 +124,14 @@ static void test_measured_anew(void)
 	validate(world);
 	CU_ASSERT_EQUAL(measure(world, 2)->n_changes, 0);
 	world_settle(world, HOUR_MS + TWO_LOOKS_MS);
-	/* That of n2 was said before; of n3 nobody has heard yet. */
+	/* The drift of n2 was reported before; that of n3 is not known yet. */
 	CU_ASSERT_EQUAL(told(world), 1);
 	CU_ASSERT_EQUAL(world_events(world, 1, "was validated as it is now"), 1);
 	CU_ASSERT_EQUAL(world_events(world, 1, "Corosync 3.1.9 (was 3.1.7)"), 1);
 	world_free(world);
 }
 
-/* Who was away is compared with the validation in which he took part. */
+/* A node that was away is compared with the validation in which it took part. */
 static void test_away(void)
 {
 	struct world *world = validated();
@@ -163,7 +163,10 @@ static void test_silent(void)
 	world_free(world);
 }
 
-/* Its libvirt goes just after it was validated. What is there when it is back, nobody has seen. */
+/*
+ * Its libvirt goes just after it was validated. Its state after libvirt's return was never
+ * validated.
+ */
 static void test_late(void)
 {
 	struct world *world = validated();
@@ -184,7 +187,7 @@ static void test_late(void)
 	world_free(world);
 }
 
-/* Which of two wall clocks is right does not matter. */
+/* It does not matter which of two wall clocks is right. */
 static void test_clocks(void)
 {
 	struct world *world = world_new(3);
@@ -210,7 +213,7 @@ static void test_busy_then(void)
 	world_free(world);
 }
 
-/* What cannot be read for some time is still as it was told. */
+/* A value that cannot be read for some time stays as it was reported. */
 static void test_busy_later(void)
 {
 	struct world *world = validated();
@@ -229,7 +232,7 @@ static void test_busy_later(void)
 	world_free(world);
 }
 
-/* What another daemon says, or of another validation, counts for nothing. */
+/* A report from another daemon, or about another validation, is ignored. */
 static void test_stale(void)
 {
 	struct world *world = validated();
@@ -276,7 +279,7 @@ static void test_removed(void)
 }
 
 UNIT_MAIN("clusterd/core/cluster/baseline", { "measured", test_measured },
-	  { "said once", test_said_once }, { "measured anew", test_measured_anew },
+	  { "reported once", test_reported_once }, { "measured again", test_measured_again },
 	  { "away", test_away }, { "silent", test_silent }, { "late", test_late },
 	  { "clocks", test_clocks }, { "busy then", test_busy_then },
 	  { "busy later", test_busy_later }, { "stale", test_stale }, { "removed", test_removed })

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* corosync.conf through the log: who has it, when it is reloaded, and what waits for whom. */
+/* Tests corosync.conf through the log: its distribution, its reload, and the order of steps. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -89,7 +89,7 @@ static const Wire__Ring *ring_of(struct world *world)
 	return state_cluster(core_state(world_core(world, 1)))->ring;
 }
 
-/* Which nodes work with the last version: bit n-1 = node n. */
+/* The nodes that work with the last version: bit n-1 = node n. */
 static uint64_t who_works(struct world *world)
 {
 	uint64_t nodes = 0;
@@ -218,7 +218,7 @@ static void test_added(void)
 	world_free(world);
 }
 
-/* Of four n4 was removed and is added again, and n3 went off before it could take the file. */
+/* Four nodes: n4 was removed and is added again, and n3 went off before it got the file. */
 static struct world *begin_with_one_off(void)
 {
 	struct world *world = begin_without_n4();
@@ -236,7 +236,7 @@ static struct world *begin_with_one_off(void)
 	return world;
 }
 
-/* No device is asked about a node that nobody waits for, but after some minutes. */
+/* If nothing waits for a node, its device is asked only after some minutes. */
 static void confirm_dead(struct world *world, const char *node)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -248,7 +248,7 @@ static void confirm_dead(struct world *world, const char *node)
 	world_ask(world, 1, &command);
 }
 
-/* Who only asks whether it could hears the same, and nothing is changed. */
+/* A dry run gets the same answer, and changes nothing. */
 static void foretell(struct world *world, Wire__Command *command, Wire__Verdict__Code code)
 {
 	const struct state *state = core_state(world_core(world, 1));
@@ -329,7 +329,7 @@ static const char *replace_node(struct world *world, const char *node, unsigned 
 	return world_ask(world, 1, &command);
 }
 
-/* It says what to do first: whoever removed the node that is gone would lose what is for it. */
+/* It says what to do first: removing the node that is gone would lose its configuration. */
 static void test_replaced_one_at_a_time(void)
 {
 	struct world *world = begin_with_one_off();
@@ -374,7 +374,7 @@ static void test_replaced_both(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(replace_node(world, "n3", 5), "n4 is away"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(set_node(world, "n2", "gone", "yes"), "is still there"));
 	set_node(world, "n4", "gone", "yes");
-	/* As long as nobody has joined it may be found again. */
+	/* As long as no replacement has joined it may be found again. */
 	set_node(world, "n4", "gone", "no");
 	CU_ASSERT_FALSE(state_node(state, 4)->gone);
 	set_node(world, "n4", "gone", "yes");
@@ -425,7 +425,7 @@ static void test_added_while_one_is_off(void)
 	world_settle(world, 20000);
 	CU_ASSERT_TRUE(is_in_force(world));
 	CU_ASSERT_EQUAL(who_works(world), 7);
-	/* Who is off already has to come back first; so has the new one. */
+	/* A node that is off already has to come back first; so has the new one. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(add_node(world, 5, NULL), "n4 was added, and has yet to be"));
 	remove_node(world, "n4");
 	world_kill_node(world, 3);
@@ -437,10 +437,10 @@ static void test_added_while_one_is_off(void)
 }
 
 /*
- * So it goes on when that one is to be no node any more, though its vote waits for the new one; or
- * when the new one is none.
+ * So it goes on when that node is removed, though its vote waits for the new one; or when the new
+ * one is removed.
  */
-static void test_gives_up_who_is_off(void)
+static void test_gives_up_off_node(void)
 {
 	for (unsigned way = 0; way < 2; way++) {
 		struct world *world = begin_with_one_off();
@@ -481,7 +481,7 @@ static void test_leaving_and_back(void)
 	world_free(world);
 }
 
-/* An id is not given again before all have forgotten whom it was; nor is anybody removed. */
+/* An id is not reused before all nodes have forgotten its last owner; nor is a node removed. */
 static void test_one_at_a_time(void)
 {
 	struct world *world = world_new_with_ring(4);
@@ -493,12 +493,12 @@ static void test_one_at_a_time(void)
 	world_settle(world, 10000);
 	CU_ASSERT_PTR_NOT_NULL(strstr(add_node(world, 4, "10.0.0.9"), "is not in force yet"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(remove_node(world, "n3"), "is not in force yet"));
-	/* But for whom it waits: he may be beyond help. */
+	/* The node that it waits for is the exception: it may be beyond repair. */
 	CU_ASSERT_PTR_NULL(strstr(remove_node(world, "n2"), "is not in force yet"));
 	world_free(world);
 }
 
-/* Nobody can say for it that Corosync has read the file: more reloads do not help. */
+/* Only its daemon can report that Corosync has read the file: more reloads do not help. */
 static void test_daemon_down(void)
 {
 	struct world *world = begin_without_n4();
@@ -542,7 +542,7 @@ static void test_refused(void)
 	world_free(world);
 }
 
-/* What it had is still there, and it is said once. */
+/* Its old file is still there, and that is reported once. */
 static void test_no_answer(void)
 {
 	struct world *world = begin_without_n4();
@@ -581,8 +581,8 @@ static void test_sum(void)
 	CU_ASSERT_NOT_EQUAL(ring_sum(&ring), 0x1f5d618e);
 }
 
-/* Whoever says so: apply looks for itself. */
-static void test_said_too_early(void)
+/* Apply checks for itself, whichever node reports it. */
+static void test_forced_too_early(void)
 {
 	struct world *world = begin_without_n4();
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -607,7 +607,7 @@ static void test_said_too_early(void)
 	world_free(world);
 }
 
-/* Nobody is harmed by one who knows too many: all goes on, and it gets the file when it is back. */
+/* A node that lists too many nodes does no harm: all goes on, and it gets the file on return. */
 static void test_removed_while_one_is_off(void)
 {
 	struct world *world = world_new_with_ring(4);
@@ -757,7 +757,7 @@ static void test_full_disk(void)
 	world_free(world);
 }
 
-/* Whatever dies, and whenever: it goes on. */
+/* The change goes on after any failure at any time. */
 static void test_deaths(void)
 {
 	for (unsigned steps = 0; steps < 120; steps += 3) {
@@ -803,7 +803,7 @@ static void test_links(void)
 		strstr(add_node(world, 4, "fd00::4"), "all are IPv4, or all are IPv6"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(add_node(world, 4, "n4.example"), "is no IP address"));
 	TRACE_EXPECT(world, "");
-	/* Not all have it, so it is in nobody's file. */
+	/* Not all nodes have it, so it is in no node's file. */
 	CU_ASSERT_STRING_EQUAL(set_node(world, "n2", "link", "10.0.0.2,10.1.0.2"), "");
 	CU_ASSERT_STRING_EQUAL(set_node(world, "n1", "link", "10.0.0.1,10.1.0.1"), "");
 	world_settle(world, 5000);
@@ -831,11 +831,11 @@ UNIT_MAIN("clusterd/core/cluster/corosync_conf",
 	  { "replaced both", test_replaced_both },
 	  { "cut off before Corosync has read it", test_cut_off_before_reload },
 	  { "added while one is off", test_added_while_one_is_off },
-	  { "gives up who is off", test_gives_up_who_is_off },
+	  { "gives up off node", test_gives_up_off_node },
 	  { "leaving and back", test_leaving_and_back }, { "one at a time", test_one_at_a_time },
 	  { "daemon down", test_daemon_down }, { "refused", test_refused },
 	  { "no answer", test_no_answer }, { "sum", test_sum },
-	  { "said too early", test_said_too_early },
+	  { "forced too early", test_forced_too_early },
 	  { "removed while one is off", test_removed_while_one_is_off },
 	  { "removal waits for the other node", test_removal_waits_for_other },
 	  { "removal waits for the node itself", test_removal_waits_for_itself },

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One node goes on alone: what is left of each kind of record, and stories of what comes then. */
+/* Tests forcing one node to go on alone: what is left of each kind of record, and what follows. */
 #include "clusterd/core/cluster/force.h"
 
 #include <errno.h>
@@ -23,7 +23,7 @@ enum { LONG_MS = 3600 * 1000 };
 
 static const char uuid[] = "10000000-0000-4000-8000-000000000000";
 
-/* ---------------------------------------------------------------- apply, on a bench */
+/* ---------------------------------------------------------------- apply, on a bare state */
 
 static int force_as(struct fixture *fixture, uint64_t leap, const char *before, uint32_t node)
 {
@@ -119,7 +119,7 @@ static void test_nodes(void)
 	CU_ASSERT_EQUAL(fixture_end_fence(fixture, fixture_begin_fence(fixture, 2), true), 0);
 	CU_ASSERT_EQUAL(node_of(fixture, 2)->state, NODE(OFF));
 	force(fixture);
-	/* It is proven off no more: others may have switched it on. */
+	/* It is no longer proven off: others may have switched it on. */
 	CU_ASSERT_EQUAL(node_of(fixture, 2)->state, NODE(LOST));
 	CU_ASSERT_EQUAL(node_of(fixture, 2)->proven, 0);
 	CU_ASSERT_EQUAL(node_of(fixture, 3)->state, NODE(LOST));
@@ -144,8 +144,8 @@ static void test_nodes(void)
 	fixture_free(fixture);
 }
 
-/* Whoever spoke before has no say any more. */
-static void test_old_words(void)
+/* Reports from before the force no longer count. */
+static void test_old_reports(void)
 {
 	struct fixture *fixture = fixture_new();
 	uint64_t generation = fixture_vm(fixture)->generation;
@@ -266,7 +266,7 @@ static struct fixture *begin_saved(bool saved)
 	return fixture;
 }
 
-/* Memory from before is never restored, its file is nobody's to remove, and nothing starts. */
+/* Memory from before is never restored, no node may remove its file, and nothing starts. */
 static void test_vm_saved(void)
 {
 	for (unsigned saved = 0; saved < 2; saved++) {
@@ -282,7 +282,7 @@ static void test_vm_saved(void)
 		CU_ASSERT(has_event(fixture, "its saved memory in /v/one/.clusterd/state/"));
 		CU_ASSERT_EQUAL(last_op(fixture)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
 		CU_ASSERT_EQUAL(node_of(fixture, 2)->facts->agent_ok, false);
-		/* Where somebody restored it, it is found. */
+		/* If it was restored by hand, it is found there. */
 		if (saved)
 			find(fixture, "");
 		fixture_free(fixture);
@@ -536,7 +536,7 @@ static void test_others_boot(void)
 	TRACE_EXPECT(world, "");
 	core_standing(world_core(world, 3), &standing);
 	CU_ASSERT(!standing.open);
-	/* The administrator goes back to the cluster before, and nobody is in the way. */
+	/* The administrator goes back to the cluster before, and nothing is in the way. */
 	world_kill_node(world, 1);
 	world_settle(world, 60000);
 	core_standing(world_core(world, 3), &standing);
@@ -561,7 +561,7 @@ static void test_two_begun(void)
 	world_settle(world, 30000);
 	CU_ASSERT_STRING_EQUAL(node_at(world, 1, 2)->left_out, "");
 	world_start_daemon(world, 2);
-	/* At once: who has just started the other one looks now. */
+	/* At once: the administrator who just started the other one looks now. */
 	world_settle(world, 1000);
 	CU_ASSERT_PTR_NOT_NULL(strstr(node_at(world, 1, 2)->left_out, "belongs to another"));
 	world_free(world);
@@ -603,7 +603,7 @@ static void test_restored(void)
 	world_free(world);
 }
 
-/* It can be done again, also before anybody came back. */
+/* It can be done again, also before any node came back. */
 static void test_twice(void)
 {
 	struct world *world = begin();
@@ -644,7 +644,7 @@ static void test_nothing(void)
 }
 
 UNIT_MAIN("clusterd/core/cluster/force", { "cluster", test_cluster }, { "refused", test_refused },
-	  { "nodes", test_nodes }, { "old_words", test_old_words }, { "vm_runs", test_vm_runs },
+	  { "nodes", test_nodes }, { "old_reports", test_old_reports }, { "vm_runs", test_vm_runs },
 	  { "vm_unwanted", test_vm_unwanted }, { "vm_stopped_since", test_vm_stopped_since },
 	  { "vm_saved", test_vm_saved }, { "vm_moves", test_vm_moves }, { "fencing", test_fencing },
 	  { "replaced", test_replaced }, { "unmanaged", test_unmanaged },

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes that are added, removed, replaced, or become witnesses; and who votes then. */
+/* Tests adding, removing and replacing nodes, making witnesses, and the resulting voters. */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +21,7 @@
 #define LIMIT WIRE__VERDICT__CODE__LIMIT
 #define DENIED WIRE__VERDICT__CODE__DENIED
 
-/* ---------------------------------------------------------------- apply, on a bench */
+/* ---------------------------------------------------------------- apply, on a bare state */
 
 static Wire__Command *adding(const char *name, const char *address, uint32_t id)
 {
@@ -210,7 +210,7 @@ static void test_remove_refused(void)
 			WRONG_STATE);
 	CU_ASSERT_FALSE(state_node(fixture->state, 3)->witness);
 
-	/* One that is not the cluster's runs there, perhaps, and nobody would look later. */
+	/* An unmanaged VM may run there, and no later check would find it. */
 	vm->look = 0;
 	vm->unmanaged = true;
 	state_put(fixture->state, WIRE__TABLE__TABLE_VM, vm->id, &vm->base, &update);
@@ -332,7 +332,7 @@ static void test_change_too_late(void)
 	fixture_free(fixture);
 }
 
-/* That a VM was not on a node says nothing about another one that gets the id. */
+/* A VM's absence from a node says nothing about another node that gets the id. */
 static void test_looks_of_removed_node(void)
 {
 	static const uint32_t others[] = { 1, 2 };
@@ -403,7 +403,7 @@ static void test_disks_of_removed_node(void)
 	fixture_free(fixture);
 }
 
-/* Whoever gets the id of a removed node does not come with its disk. */
+/* A node that gets the id of a removed one does not inherit its disk. */
 static void test_id_again(void)
 {
 	static const uint32_t others[] = { 1, 2 };
@@ -512,7 +512,7 @@ static struct fixture *begin_with_n2_off(void)
 	return fixture;
 }
 
-/* What was said of the old machine is for the new one; what the old one says counts no more. */
+/* The old machine's configuration passes to the new one; the old one's reports no longer count. */
 static void test_replace(void)
 {
 	static const uint32_t others[] = { 1, 3 };
@@ -598,8 +598,8 @@ static void test_replaced_is_off(void)
 }
 
 /*
- * "on" and "off" are what the device "bmc" answers when it is asked for the node. seen: somebody
- * has looked which machine it switches.
+ * "on" and "off" are what the device "bmc" answers when it is asked for the node. seen: an
+ * administrator has checked which machine it switches.
  */
 static void test_device(struct fixture *fixture, uint32_t node, const char *answer, bool seen)
 {
@@ -843,7 +843,7 @@ static void test_store_of_a_removed_node(void)
 		strstr(said_words(state_node(state, 4)->reason), "move the store away"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(outside(world, 4), "is to be new and came with the store of "
 							 "n4"));
-	/* It was told once: nothing more is written. */
+	/* It was reported once: nothing more is written. */
 	index = state_index(state);
 	world_settle(world, DEAD_MS);
 	CU_ASSERT_EQUAL(state_index(state), index);
@@ -924,8 +924,8 @@ static void test_dead_voter_without_guests(void)
 }
 
 /*
- * Four of seven members, with two of the five voters: they decide nothing and do nothing. What
- * runs there runs on, what was on the others stays down, and nobody's power is cut.
+ * Four of seven members, with two of the five voters: they decide nothing and do nothing. Their VMs
+ * run on, the VMs of the others stay down, and no node is powered off.
  */
 static void test_members_without_voters(void)
 {
@@ -981,8 +981,8 @@ static bool wait_for_n4(struct world *world)
 }
 
 /*
- * Whoever was to prove a node's death is removed, or has never been of the cluster: somebody else
- * does it, though its daemon is here.
+ * The executor of a fence is removed, or was never in the cluster: another node takes over, though
+ * its daemon is here.
  */
 static void test_executor_removed(void)
 {

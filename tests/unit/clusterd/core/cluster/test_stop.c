@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The cluster is stopped as a whole, and comes back; a node is, and its VMs are not lost. */
+/* Tests stopping and restarting the whole cluster, and stopping a node without losing its VMs. */
 #include <string.h>
 
 #include "tests/trace/world.h"
@@ -70,7 +70,7 @@ static void test_stopped(void)
 	CU_ASSERT_EQUAL(world_runs(world, "db") + world_runs(world, "web"), 0);
 	CU_ASSERT(halt(world)->over);
 	CU_ASSERT_EQUAL(world_events(world, 2, "all VMs are off: the nodes can be switched"), 1);
-	/* Whoever is switched off now is not fenced. */
+	/* A node that is switched off now is not fenced. */
 	world_story(world);
 	world_kill_node(world, 3);
 	world_settle(world, 120000);
@@ -116,7 +116,7 @@ static void test_saved(void)
 	cold_start(true);
 }
 
-/* What cannot be saved is shut down; what is away is named, and not waited for for ever. */
+/* A VM that cannot be saved is shut down; an absent one is named, and not awaited for ever. */
 static void test_cannot(void)
 {
 	struct world *world = world_with_three();
@@ -165,7 +165,7 @@ static const char *shut_down(struct world *world, unsigned node)
 	return ask(world, command);
 }
 
-/* What can leave a node that is switched off does; what is bound to it stops, and comes back. */
+/* VMs leave a node that is switched off if they can; those bound to it stop, and come back. */
 static void test_node(void)
 {
 	struct world *world = world_with_three();

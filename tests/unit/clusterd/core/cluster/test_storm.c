@@ -320,7 +320,7 @@ static void blow(struct storm *storm)
 	}
 }
 
-/* Those that are not on record are off: nobody would look for guests there. */
+/* Machines that are not on record are off: the cluster would not look for guests there. */
 static void start_others(struct storm *storm, unsigned alone)
 {
 	const struct state *state = core_state(world_core(storm->world, alone));
@@ -404,7 +404,7 @@ static void storm_of(uint64_t seed, bool forced, bool self_fence, bool tells)
 		force(&storm);
 		blow(&storm);
 	}
-	/* Whoever is fenced in between is switched on again. */
+	/* A node that is fenced in between is switched on again. */
 	for (unsigned i = 0; i < 3; i++) {
 		mend(&storm, 0);
 		world_settle(storm.world, i < 2 ? MEND_MS : LONG_MS);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a validation found is on record on all nodes, and the next one takes its place. */
+/* Tests that a validation's findings are on record on all nodes until the next one. */
 #include <string.h>
 
 #include "tests/trace/world.h"
@@ -67,14 +67,14 @@ static void test_kept(void)
 		CU_ASSERT_EQUAL_FATAL(validation->n_results, 1);
 		CU_ASSERT_STRING_EQUAL(validation->results[0]->check, "system.clock");
 		CU_ASSERT_TRUE(validation->results[0]->failed);
-		/* When it was and who did it, the log says. */
+		/* Its time and its author come from the log. */
 		CU_ASSERT_TRUE(validation->at_ms > 1);
 		CU_ASSERT_STRING_NOT_EQUAL(validation->who, "nobody");
 	}
 	world_free(world);
 }
 
-/* What has been found before is no news. */
+/* An earlier finding is not new. */
 static void test_news(void)
 {
 	struct world *world = world_new(3);
@@ -93,7 +93,7 @@ static void test_news(void)
 	world_free(world);
 }
 
-/* Whoever reads of the first one in the morning has nothing to compare it with. */
+/* The first validation has nothing to be compared with. */
 static void test_first(void)
 {
 	struct world *world = world_new(3);
@@ -104,7 +104,7 @@ static void test_first(void)
 	world_free(world);
 }
 
-/* What one node has is known; that another one has it, too, is not. */
+/* A finding on one node is known; the same on another node is new. */
 static void test_spreads(void)
 {
 	struct world *world = world_new(3);
@@ -122,14 +122,14 @@ static void test_spreads(void)
 	keep_of(world, "system.space", 1, 2);
 	keep_of(world, "system.space", 0, 2);
 	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 2);
-	/* No more than a warning now, but of one that had nothing. */
+	/* Only a warning now, but on a node that had no finding. */
 	keep_of(world, "system.space", 1, 1);
 	keep_of(world, "system.space", 0, 3);
 	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 4);
 	world_free(world);
 }
 
-/* What the others have had for long is no news when one more node has it from its first day. */
+/* An old finding of the other nodes is not new when an added node has it from its first day. */
 static void test_newcomer(void)
 {
 	struct world *world = world_new(3);
@@ -138,13 +138,13 @@ static void test_newcomer(void)
 	keep_from(world, "system.swap", 0, 2, 1, 2);
 	keep_of(world, "system.swap", 0, 3);
 	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 0);
-	/* It has failed for nobody yet. */
+	/* It has not failed on any node yet. */
 	keep_of(world, "system.swap", 1, 3);
 	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time: system.swap"), 1);
 	world_free(world);
 }
 
-/* Nor is what a node had before it was away for a time, though nobody else has it. */
+/* Nor is a finding that a node had before it was away for a time, though no other has it. */
 static void test_back(void)
 {
 	struct world *world = world_new(3);

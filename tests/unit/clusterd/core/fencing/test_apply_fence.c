@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rules of apply about fencing: what proves a death, what the budget allows, what is told. */
+/* Tests apply's rules for fencing: proofs of death, the budget, and the events. */
 #include <stdio.h>
 #include <string.h>
 
@@ -34,7 +34,7 @@ static void test_fence(void)
 	CU_ASSERT_FALSE(vm_holds(fixture_vm(fixture), 2));
 	CU_ASSERT_EQUAL(state_node(fixture->state, 2)->state, WIRE__NODE__STATE__OFF);
 	CU_ASSERT_EQUAL(fixture_verdict(fixture, 2, WIRE__NODE__STATE__LOST), STALE);
-	/* What the dead daemon had on its way counts no more. */
+	/* Commands in flight from the dead daemon no longer count. */
 	CU_ASSERT_EQUAL(fixture_report_vm(fixture, 2, 102, 1, WIRE__VM_REPORT__WHAT__PRESENT),
 			STALE);
 	fixture_free(fixture);
@@ -90,7 +90,7 @@ static void test_fence_budget(void)
 	fixture_free(fixture);
 }
 
-/* Who was to be fenced is another one by now: the order was given to the one before. */
+/* The node is another one by now: the fence order was for the one before. */
 static void test_order_for_another(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -148,7 +148,7 @@ static size_t fail_fence(struct fixture *fixture, bool status_only, const char *
 	return state_count(fixture->state, WIRE__TABLE__TABLE_EVENT) - before;
 }
 
-/* A device that cannot be reached is told of once, and again when that changes. */
+/* A device that cannot be reached is reported once, and again when that changes. */
 static void test_fence_silence(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -167,11 +167,11 @@ static void test_fence_silence(void)
 		CU_ASSERT_EQUAL(
 			fail_fence(fixture, false, i % 2 ? "no route to host" : "wrong password"),
 			0);
-	/* Only asked now; and then told to act again. */
+	/* Only asked now; and then ordered to act again. */
 	CU_ASSERT_EQUAL(fail_fence(fixture, true, "no route to host"), 1);
 	CU_ASSERT_EQUAL(fail_fence(fixture, true, "no route to host"), 0);
 	CU_ASSERT_EQUAL(fail_fence(fixture, false, "no route to host"), 1);
-	/* It is back and lost anew: all of that is news. */
+	/* It is back and lost again: all of that is reported again. */
 	fixture_report_node(fixture, 2, 202, "first boot");
 	fixture_verdict(fixture, 2, WIRE__NODE__STATE__LOST);
 	CU_ASSERT_EQUAL(fail_fence(fixture, false, "no route to host"), 2);
@@ -181,7 +181,7 @@ static void test_fence_silence(void)
 	fixture_free(fixture);
 }
 
-/* The leader of the moment has node 2 powered off; it comes back. What the leader was told. */
+/* The leader of the moment has node 2 powered off; it comes back. Returns the leader's verdict. */
 static int fence_by(struct fixture *fixture, uint32_t leader)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -223,7 +223,7 @@ static void test_wrong_clock(void)
 			fixture->passed_ms += WINDOW_MS / 2;
 			CU_ASSERT_EQUAL(fence_by(fixture, 1), STALE);
 			CU_ASSERT_EQUAL(fence_by(fixture, 3), STALE);
-			fixture->wrong_ms[1] = wrongs[k]; /* somebody set it */
+			fixture->wrong_ms[1] = wrongs[k]; /* set by hand */
 			CU_ASSERT_EQUAL(fence_by(fixture, 1), STALE);
 			fixture->passed_ms += WINDOW_MS / 2;
 			CU_ASSERT_EQUAL(fence_by(fixture, 3), 0);
@@ -271,7 +271,7 @@ static void test_budget_lowered(void)
 	fixture_free(fixture);
 }
 
-/* Uptimes begin anew with each boot, and a leader that has just booted counts on with the rest. */
+/* Uptimes restart with each boot, and a leader that has just booted counts on with the rest. */
 static void test_booted_leader(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -283,7 +283,7 @@ static void test_booted_leader(void)
 	fixture_report_node(fixture, 3, 303, "second boot");
 	CU_ASSERT_EQUAL(fence_by(fixture, 3), STALE);
 	fixture->passed_ms += WINDOW_MS;
-	/* By its own word alone. */
+	/* By its own clock alone. */
 	CU_ASSERT(cluster_clock_now(&fixture->elapsed[3], fixture_up_ms(fixture, 3)) >=
 		  DAY_MS + WINDOW_MS);
 	CU_ASSERT_EQUAL(fence_by(fixture, 3), 0);
@@ -291,16 +291,16 @@ static void test_booted_leader(void)
 }
 
 /*
- * What passed before a power-off does not count as if it had passed since: not when it is told by
- * one who was away at that time, and has counted on while the others had to begin anew.
+ * Time before a power-off does not count as time since, even if a node reports it that was away
+ * then and kept counting while the others had to start over.
  */
-static void test_told_later(void)
+static void test_reported_later(void)
 {
 	struct fixture *fixture = fixture_new();
 
 	CU_ASSERT_EQUAL(set_budget(fixture, "1"), 0);
 	fixture->passed_ms = DAY_MS;
-	/* All were down for a day but node 3, which nobody could hear. */
+	/* All were down for a day but node 3, which no node could reach. */
 	fixture->away[3] = true;
 	fixture->booted_ms[1] = fixture->booted_ms[2] = fixture->passed_ms;
 	fixture_report_node(fixture, 1, 301, "second boot of 1");
@@ -317,10 +317,10 @@ static void test_told_later(void)
 }
 
 /*
- * Nor when it is told by one who was there all the time but had nothing to say, while the leader
- * has just booted and counts on from what is on record.
+ * Nor if a node reports it that was there all the time but silent, while the leader has just booted
+ * and counts on from the record.
  */
-static void test_told_by_the_quiet(void)
+static void test_reported_by_quiet_node(void)
 {
 	struct fixture *fixture = fixture_new();
 
@@ -352,7 +352,9 @@ static void test_committed_late(void)
 		CU_ASSERT_EQUAL(set_budget(fixture, "1"), 0);
 		fixture->passed_ms = DAY_MS;
 		fixture->late_ms = LATE_MS;
-		/* What is told with it, last of all that node 2 is back, is late as well. */
+		/*
+		 * The reports that come with it are late as well, last of all that node 2 is back.
+		 */
 		CU_ASSERT_EQUAL(fence_by(fixture, 1), 0);
 		fixture->late_ms = 0;
 		fixture->passed_ms += WINDOW_MS - 3 * LATE_MS;
@@ -397,9 +399,9 @@ static int go_alone(struct fixture *fixture, uint64_t boot_id)
 
 /*
  * One of two voters goes on alone, with a new daemon, which says so before it has reported: for a
- * while no epoch was open. That while is before the power-off, whoever tells of it later.
+ * while no epoch was open. This time lies before the power-off, whichever node reports it later.
  */
-static void test_told_after_going_alone(void)
+static void test_reported_after_going_alone(void)
 {
 	static const uint32_t tellers[] = { 1, 3 };
 
@@ -491,7 +493,7 @@ static void test_texts_of_fencing(void)
 	}
 }
 
-/* Of "bmc"; 0: its first node. Returns the operation. */
+/* Tests "bmc"; 0: its first node. Returns the operation. */
 static uint64_t begin_test(struct fixture *fixture, uint32_t node)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -576,7 +578,7 @@ static const Wire__FenceTarget *tested(struct fixture *fixture, size_t i)
 	return state_fence_named(fixture->state, "bmc")->targets[i];
 }
 
-/* What is known of a device is known of one plug, and goes with the device. */
+/* A test result applies to one plug, and is removed with the device. */
 static void test_tested(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -613,7 +615,7 @@ static void raise_level(struct fixture *fixture)
 	record_free(cluster);
 }
 
-/* Another agent, or no more than another password; returns the verdict. */
+/* Another agent, or just another password; returns the verdict. */
 static int change_device(struct fixture *fixture, const char *agent, uint64_t replaces)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -649,14 +651,14 @@ static void test_changed(void)
 	CU_ASSERT(!tested(fixture, 0)->tested_ms);
 	CU_ASSERT_EQUAL(state_operation(fixture->state, op)->outcome,
 			WIRE__OPERATION__OUTCOME__CANCELLED);
-	/* Somebody else, who saw the old one, is told. */
+	/* A second administrator, who saw the old one, is refused. */
 	CU_ASSERT_EQUAL(change_device(fixture, "fence_y", id), STALE);
 	CU_ASSERT_STRING_EQUAL(state_fence_named(fixture->state, "bmc")->agent, "fence_x");
 	CU_ASSERT_EQUAL(fixture_end_fence(fixture, fixture_begin_fence(fixture, 2), true), 0);
 	fixture_free(fixture);
 }
 
-/* Whoever has mended the password of one that failed reads whether it is good now. */
+/* After the password of a failed device is corrected, the result shows whether it works now. */
 static void test_mended(void)
 {
 	for (int mended = 0; mended <= 1; mended++) {
@@ -700,7 +702,7 @@ static void check_told_tests(bool with_messages)
 	CU_ASSERT(fixture_has_event(fixture, told[1]));
 	CU_ASSERT_EQUAL(test_device(fixture, 0, "off"), 1);
 	CU_ASSERT(fixture_has_event(fixture, told[2]));
-	/* Of two nodes each has its own story. */
+	/* Each of two nodes has its own history. */
 	replace_device(fixture);
 	CU_ASSERT_EQUAL(test_device(fixture, 2, "no route"), 1);
 	CU_ASSERT_EQUAL(test_device(fixture, 3, "no route"), 1);
@@ -708,7 +710,7 @@ static void check_told_tests(bool with_messages)
 	fixture_free(fixture);
 }
 
-static void test_told_tests(void)
+static void test_device_events(void)
 {
 	check_told_tests(false);
 	check_told_tests(true);
@@ -771,7 +773,7 @@ static void test_off_before_lost(void)
 	fixture_free(fixture);
 }
 
-/* It is in the ring again: whoever is on the way to cut its power is called back. */
+/* It is in the ring again: a pending power-off is cancelled. */
 static void test_back_without_clusterd(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -869,7 +871,7 @@ static int add_device(struct fixture *fixture, const char *name, const char *por
 	return fixture_apply(fixture, 1, 101, &command);
 }
 
-/* What one plug says is about one node. */
+/* A plug's answer is about one node. */
 static void test_one_plug(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -887,8 +889,8 @@ static void test_one_plug(void)
 	fixture_free(fixture);
 }
 
-/* It was called off and is here with the kernel it had: the device is no proof any more. */
-static void test_called_off(void)
+/* It was reported off and is back with the same kernel: the device no longer proves anything. */
+static void test_wrongly_off(void)
 {
 	struct fixture *fixture = fixture_new();
 
@@ -941,16 +943,16 @@ UNIT_MAIN("clusterd/core/fencing/apply_fence", { "fence", test_fence },
 	  { "other_device", test_other_device }, { "order_for_another", test_order_for_another },
 	  { "budget_among_many", test_budget_among_many }, { "fence_silence", test_fence_silence },
 	  { "wrong_clock", test_wrong_clock }, { "budget_lowered", test_budget_lowered },
-	  { "booted_leader", test_booted_leader }, { "told_later", test_told_later },
-	  { "told_by_the_quiet", test_told_by_the_quiet },
+	  { "booted_leader", test_booted_leader }, { "reported_later", test_reported_later },
+	  { "reported_by_quiet_node", test_reported_by_quiet_node },
 	  { "committed_late", test_committed_late },
-	  { "told_after_going_alone", test_told_after_going_alone }, { "jump", test_jump },
+	  { "reported_after_going_alone", test_reported_after_going_alone }, { "jump", test_jump },
 	  { "fence_left", test_fence_left }, { "texts_of_fencing", test_texts_of_fencing },
-	  { "tested", test_tested }, { "changed", test_changed }, { "told_tests", test_told_tests },
-	  { "messages", test_messages },
+	  { "tested", test_tested }, { "changed", test_changed },
+	  { "device_events", test_device_events }, { "messages", test_messages },
 	  { "mended", test_mended }, { "device_works", test_device_works },
 	  { "off_before_lost", test_off_before_lost },
 	  { "back_without_clusterd", test_back_without_clusterd },
 	  { "back_to_leave", test_back_to_leave }, { "removed_device", test_removed_device },
 	  { "off_before_up", test_off_before_up }, { "one_plug", test_one_plug },
-	  { "called_off", test_called_off }, { "fails_in_earnest", test_fails_in_earnest })
+	  { "wrongly_off", test_wrongly_off }, { "fails_in_earnest", test_fails_in_earnest })

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of nodes that are cut off, with fence.self: whose guests end, and where they start. */
+/* Tests fence.self on nodes that are cut off: which guests end, and where they start. */
 #include <stdio.h>
 #include <string.h>
 
@@ -94,7 +94,7 @@ static void test_cut_off(void)
 	world_free(world);
 }
 
-/* What they wrote may still be on its way: the VMs start elsewhere once the machine was reset. */
+/* Their writes may still be on its way: the VMs start elsewhere once the machine was reset. */
 static void test_late_writes(void)
 {
 	struct world *world = begin(3);
@@ -123,7 +123,7 @@ static void test_just_enough(void)
 	world_kill_node(world, 1);
 	world_settle(world, 10000);
 	CU_ASSERT_PTR_NULL(fence_of(world, 3, 3));
-	/* What is known of the dead one's lease still counts. */
+	/* The last knowledge of the dead node's lease still counts. */
 	world_settle(world, 30000);
 	CU_ASSERT_EQUAL(world_events(world, 3, "has ended its guests, proven"), 1);
 	world_kill_node(world, 2);
@@ -150,7 +150,9 @@ static void test_no_daemon(void)
 	world_start_daemon(world, 3);
 	world_settle(world, 5000);
 	CU_ASSERT_EQUAL(world_runs(world, vm), 3);
-	/* Who leaves cleanly holds none any more, so that Corosync may be stopped as well. */
+	/*
+	 * A node that leaves cleanly gives up its lease, so that Corosync may be stopped as well.
+	 */
 	world_stop_daemon(world, 3);
 	world_settle(world, 1000);
 	CU_ASSERT_FALSE(is_armed(world, 3));
@@ -160,7 +162,7 @@ static void test_no_daemon(void)
 	world_free(world);
 }
 
-/* The setting is off if nobody has set it, and then the loss of all others ends nothing. */
+/* The setting is off by default, and then the loss of all others ends nothing. */
 static void test_off(void)
 {
 	struct world *world = begin(3);
@@ -210,7 +212,7 @@ static void test_disarmed(void)
 	world_free(world);
 }
 
-/* What was so when the others were last heard, or a backup was made, proves nothing of them now. */
+/* The state at the last contact with the others, or of a backup, proves nothing about them now. */
 static void test_force(void)
 {
 	struct world *world = begin(3);
@@ -281,7 +283,7 @@ static uint64_t key_on(struct world *world, unsigned node)
 	return volume_member_key(state, volume_member(volume_fixture_volume(world, node), node));
 }
 
-/* By what beats go when there is no majority: of a LUN not what is mounted from it. */
+/* The heartbeats' path without a majority: the LUN itself, not its mounted file system. */
 static void test_volumes(void)
 {
 	static const char *const places[][2] = {
@@ -304,7 +306,7 @@ static void test_volumes(void)
 		CU_ASSERT_STRING_EQUAL(order->volumes[1]->place, places[i][1]);
 		CU_ASSERT_EQUAL(order->volumes[1]->last, 3);
 		CU_ASSERT_EQUAL(order->volumes[1]->key, i ? 0 : key_on(world, 2));
-		/* What it is to let go of it does not touch: its agent waits for that. */
+		/* It does not touch a volume that it must release: its agent waits for that. */
 		CU_ASSERT_STRING_EQUAL(volume_fixture_set(world, 1, "want", "offline"), "");
 		while (world->machines[2].ordered->n_volumes == 2)
 			world_tick(world);

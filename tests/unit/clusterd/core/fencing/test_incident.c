@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories in which an administrator has a say: a node is off, is not to be fenced, or is. */
+/* Tests an administrator's decisions in an incident: confirm a node off, deny or allow a fence. */
 #include <stdio.h>
 #include <string.h>
 
@@ -96,7 +96,7 @@ static struct world *begin(unsigned nodes)
 	return world;
 }
 
-/* ------------------------------------------------------------------ a word as a proof */
+/* ------------------------------------------------------------------ confirmation as a proof */
 
 /* Its power device has died with it. */
 static void test_confirm(void)
@@ -130,7 +130,7 @@ static void test_confirm(void)
 	CU_ASSERT_EQUAL(incident->vms[0]->node, world_runs(world, "a"));
 	CU_ASSERT(incident_is_over(state_of(world), incident));
 
-	/* It was for that life of it alone. */
+	/* It was for that incarnation alone. */
 	world_start_node(world, 3);
 	world_settle(world, 30000);
 	CU_ASSERT(is_in_state(world, 3, WIRE__NODE__STATE__UP));
@@ -154,7 +154,7 @@ static void test_confirm_for_look(void)
 	confirm(world, 1, "n3");
 	world_settle(world, 30000);
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "new"), 0);
-	/* It may be on again since: for the next one somebody has to look once more. */
+	/* It may be on again since: the next VM needs a new confirmation. */
 	world_add_vm(world, "newer", 512);
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(world_runs(world, "newer"), 0);
@@ -164,7 +164,7 @@ static void test_confirm_for_look(void)
 	world_free(world);
 }
 
-/* Of two voters, the one that is left has no quorum in which that could be committed. */
+/* The last of two voters has no quorum in which that could be committed. */
 static void test_confirm_of_two(void)
 {
 	struct world *world = begin(2);
@@ -174,7 +174,7 @@ static void test_confirm_of_two(void)
 	world_kill_node(world, 2);
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(world_runs(world, "a"), 0);
-	/* As clusterctl does, of the life that it has seen. */
+	/* As clusterctl does, for the incarnation that it has seen. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(confirm_life(world, 1, "n2",
 						   state_node(state_of(world), 2)->incarnation),
 				      "n2 is taken for off"));
@@ -189,8 +189,8 @@ static void test_confirm_of_two(void)
 }
 
 /*
- * Somebody says that n3 is off, and is wrong. After so many ticks more everybody is cut off from
- * everybody, and n3, with VM a, is about to be back.
+ * An administrator wrongly confirms that n3 is off. After so many more ticks all nodes are cut off
+ * from each other, and n3, with VM a, is about to be back.
  */
 static struct world *begin_wrong(unsigned ticks)
 {
@@ -223,7 +223,7 @@ static const Wire__Vm *vm_a(struct world *world)
 	return state_vm_named(state_of(world), "a");
 }
 
-/* The word is on its way when the node is back: in the next epoch nobody says it again. */
+/* The confirmation is in flight when the node is back: it is not repeated in the next epoch. */
 static void test_overtaken(void)
 {
 	struct world *world = begin_wrong(0);
@@ -266,7 +266,7 @@ static void test_overtaken_late(void)
 	CU_ASSERT(ticks > 5);
 }
 
-/* Its clusterd does not run there: nobody can say what does, and that is what the VM waits for. */
+/* Its clusterd does not run: it is unknown what runs there, and the VM waits for that. */
 static void test_overtaken_silent(void)
 {
 	struct world *world = begin_wrong(1);
@@ -288,7 +288,7 @@ static void test_overtaken_silent(void)
 	world_free(world);
 }
 
-/* It is lost once more before it has spoken: the word from before is none about that. */
+/* It is lost once more before it has reported: the earlier confirmation does not cover that. */
 static void test_overtaken_lost(void)
 {
 	for (int device = 0; device <= 1; device++) {
@@ -315,8 +315,8 @@ static void test_overtaken_lost(void)
 	}
 }
 
-/* Nobody can keep a word from being wrong; but it is found out, and told. */
-static void test_wrong_word(void)
+/* A wrong confirmation cannot be prevented, but it is detected and reported. */
+static void test_wrong_confirmation(void)
 {
 	struct fixture *fixture = fixture_new();
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -365,7 +365,7 @@ static void test_disarm(void)
 	CU_ASSERT(incident_is_over(state_of(world), incident));
 	TRACE_EXPECT(world, "");
 
-	/* Who is still lost when the time is over is dealt with then. */
+	/* A node that is still lost when the time is over is fenced then. */
 	world_split(world, 1 << 2);
 	world_settle(world, 300000);
 	CU_ASSERT(world_has_power(world, 3));
@@ -402,8 +402,8 @@ static const char *why_not(struct world *world, unsigned node)
 }
 
 /*
- * Of two voters, neither shoots the other when no epoch is open; and then one of them does, also if
- * its daemon has not seen an epoch.
+ * Neither of two voters fences the other while disarmed and no epoch is open; afterwards one does,
+ * even if its daemon has not seen an epoch.
  */
 static void test_disarm_two(void)
 {
@@ -424,7 +424,7 @@ static void test_disarm_two(void)
 	world_free(world);
 }
 
-/* Both are armed at the same moment, and one still waits for the other to shoot first. */
+/* Both are armed at the same moment, and one still waits for the other to fence first. */
 static void test_armed_two(void)
 {
 	struct world *world = begin(2);
@@ -440,7 +440,7 @@ static void test_armed_two(void)
 	world_free(world);
 }
 
-/* Its owner wants it off before it runs again: that he starts it later is another story. */
+/* The VM is stopped before it runs again: a later start is not part of the incident. */
 static void test_stopped(void)
 {
 	struct world *world = begin(3);
@@ -496,7 +496,7 @@ static void test_answers(void)
 	world_free(world);
 }
 
-/* Nobody is told that its power is cut where that is not done. */
+/* No power-off is announced where none is done. */
 static void test_nothing_to_cut(void)
 {
 	struct world *world = begin(3);
@@ -554,7 +554,7 @@ static void test_on_again(void)
 	world_free(world);
 }
 
-/* What keeps it from the ring does so still: whoever waits for it is told what to do. */
+/* It is still kept from the ring: the administrator is told what to do. */
 static void test_on_in_vain(void)
 {
 	struct world *world = begin(3);
@@ -570,8 +570,8 @@ static void test_on_in_vain(void)
 }
 
 /*
- * It has died for good, and is switched off again by somebody: its device knows that, so another
- * machine can take its place without anybody's word. Nor is one needed for a node without VMs.
+ * It has died for good, and is switched off again by hand: its device knows that, so another
+ * machine can replace it without a confirmation. Nor is one needed for a node without VMs.
  */
 static void test_dead_for_good(void)
 {
@@ -597,7 +597,7 @@ static void test_dead_for_good(void)
 	world_free(world);
 }
 
-/* Somebody has switched it off, or is about to work on it. */
+/* An administrator has switched it off, or is about to work on it. */
 static void test_off_by_hand(void)
 {
 	for (int drained = 0; drained <= 1; drained++) {
@@ -651,7 +651,7 @@ static void test_answer_ends(void)
 	fixture_free(fixture);
 }
 
-/* ------------------------------------------------------------------ nobody is lost */
+/* ------------------------------------------------------------------ no node is lost */
 
 static size_t incidents(struct world *world)
 {
@@ -670,7 +670,7 @@ static void test_down(void)
 	struct world *world = begin(3);
 	const Wire__Incident *incident;
 
-	/* systemd starts it anew. */
+	/* systemd restarts it. */
 	world_kill_daemon(world, 3);
 	world_settle(world, 20000);
 	CU_ASSERT(is_in_state(world, 3, WIRE__NODE__STATE__DAEMON_DOWN));
@@ -690,7 +690,7 @@ static void test_down(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(answer(world, incident->id, true), "n3 was not lost"));
 	CU_ASSERT(world_has(world, "a", 3));
 
-	/* Nobody starts it again before its node has told. */
+	/* It is not restarted before its node has reported. */
 	world_guest_dies(world, "a", WIRE__VM_REPORT__CAUSE__CRASHED);
 	world_settle(world, 30000);
 	CU_ASSERT_EQUAL(world_runs(world, "a"), 0);
@@ -724,7 +724,7 @@ static void test_down_and_lost(void)
 	CU_ASSERT_PTR_EQUAL(incident, newest(world));
 	CU_ASSERT_EQUAL(incident->end, WIRE__INCIDENT__END__OFF);
 	CU_ASSERT_NOT_EQUAL(incident->vms[0]->up_ms, 0);
-	/* It is switched on, and nobody starts clusterd there. */
+	/* It is switched on, and clusterd is not started there. */
 	world_start_node(world, 3);
 	world_kill_daemon(world, 3);
 	world_settle(world, 120000);
@@ -795,7 +795,7 @@ static void test_kept(void)
 UNIT_MAIN("clusterd/core/fencing/incident", { "a word is a proof", test_confirm },
 	  { "a word for who cannot look", test_confirm_for_look },
 	  { "a word about one of two", test_confirm_of_two },
-	  { "a word overtaken", test_overtaken }, { "a wrong word", test_wrong_word },
+	  { "a word overtaken", test_overtaken }, { "wrong confirmation", test_wrong_confirmation },
 	  { "a word overtaken late", test_overtaken_late },
 	  { "a word overtaken, and nobody speaks", test_overtaken_silent },
 	  { "a word overtaken, and lost again", test_overtaken_lost },

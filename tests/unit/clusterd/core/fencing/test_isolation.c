@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of nodes that are cut off from the others, and still write to the volume they share. */
+/* Tests isolated nodes: cut off from the others, they still write to the shared volume. */
 #include <string.h>
 
 #include "clusterd/core/fencing/incident.h"
@@ -10,7 +10,7 @@
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
 
-/* On storage from which nobody can be cut off: its node must be proven off. */
+/* On storage from which no node can be cut off: its node must be proven off. */
 #define OTHER "/clusterstorage/shared/a.raw"
 
 enum { ALL = 0x7f, GRACE_MS = 10000, MOMENT_MS = 2000 };
@@ -123,7 +123,7 @@ static void test_flaps(void)
 }
 
 /* Its heartbeat was seen a moment before it died: that is found out, and the grace is over. */
-static void test_pulse_stops(void)
+static void test_heartbeat_stops(void)
 {
 	struct world *world = begin();
 
@@ -140,7 +140,7 @@ static void test_pulse_stops(void)
 
 static void test_no_grace(void)
 {
-	/* Nobody sees it; or it is to have none. */
+	/* No node sees its heartbeat; or the grace is set to 0. */
 	for (int seen = 0; seen <= 1; seen++) {
 		struct world *world = begin();
 
@@ -183,7 +183,7 @@ static void answer_incident(struct world *world, unsigned node, bool approve)
 	world_ask(world, 1, &command);
 }
 
-/* What was found out last about the power of a lost node. */
+/* The latest result about the power of a lost node. */
 static const Wire__IncidentTry *last_try(struct world *world, unsigned node)
 {
 	const Wire__Incident *incident = incident_of(state_of(world), node);
@@ -260,7 +260,7 @@ static const char *confirm_dead(struct world *world, const char *name)
 	return world_ask(world, 1, &command);
 }
 
-/* Nobody can vouch that it is off while others see it write. */
+/* It cannot be confirmed off while others see it write. */
 static void test_not_dead(void)
 {
 	struct world *world = begin();
@@ -277,8 +277,8 @@ static void test_not_dead(void)
 	world_free(world);
 }
 
-/* Who saw it last is dead, too, and cannot say that it has stopped. */
-static void test_seer_dies(void)
+/* The node that saw it last is dead, too, and cannot report that it has stopped. */
+static void test_observer_dies(void)
 {
 	struct world *world = volume_fixture_fill(world_new(5), "lvm");
 
@@ -300,7 +300,7 @@ static void test_seer_dies(void)
 	world_free(world);
 }
 
-/* Who leads sees no volume: the others tell it in time. */
+/* The leader sees no volume: the others report to it in time. */
 static void test_led_by_witness(void)
 {
 	struct world *world = volume_fixture_fill(world_new_led_by_witness(4), "lvm");
@@ -323,9 +323,9 @@ static void test_led_by_witness(void)
 
 UNIT_MAIN("clusterd/core/fencing/isolation", { "returns", test_returns },
 	  { "grace ends", test_grace_ends }, { "flaps", test_flaps },
-	  { "pulse stops", test_pulse_stops }, { "no grace", test_no_grace },
+	  { "heartbeat stops", test_heartbeat_stops }, { "no grace", test_no_grace },
 	  { "found off", test_found_off },
 	  { "approved", test_approved },
 	  { "wrong plug", test_wrong_plug }, { "not dead", test_not_dead },
-	  { "seer dies", test_seer_dies }, { "has locks", test_has_locks },
+	  { "observer dies", test_observer_dies }, { "has locks", test_has_locks },
 	  { "led by a witness", test_led_by_witness })

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of fencing: whose power is cut, what proves a death, and why it is not done. */
+/* Tests fencing by the leader: which node is powered off, what proves a death, and refusals. */
 #include <stdio.h>
 #include <string.h>
 
@@ -57,7 +57,7 @@ static void set(struct world *world, const char *name, const char *value)
 	world_ask(world, 1, &command);
 }
 
-/* Beyond the budget nobody's power is cut; it is said why, and it goes on when that is raised. */
+/* Beyond the budget no node is powered off; the reason is shown, and a higher budget resumes it. */
 static void test_budget(void)
 {
 	struct world *world = world_new(3);
@@ -206,7 +206,7 @@ static void test_fence_test_first(void)
 	world_free(world);
 }
 
-/* What a node hears from its own device says nothing of who is to fence it. */
+/* A node's answer from its own device says nothing about the node that is to fence it. */
 static void test_fence_test_from_another(void)
 {
 	struct world *world = world_new(2);
@@ -312,7 +312,7 @@ static void test_each_device_from_each_node(void)
 /*
  * n1 was to fence n3 and went down before it did; n3 booted by itself and was up again. Much later
  * clusterd and Corosync are stopped on n3, guests run on there, and n1 is repaired: the order that
- * it finds in the log is about a life of n3 that is long over.
+ * it finds in the log is about an incarnation of n3 that is long over.
  */
 static void test_order_of_an_earlier_life(void)
 {
@@ -355,7 +355,7 @@ static void test_device(struct world *world, const char *name)
 	world_settle(world, 1000);
 }
 
-/* What it calls off, while the node is up, is another machine; so it proves nothing. */
+/* A device that reports off while the node is up switches another machine: it proves nothing. */
 static void test_another_machine(void)
 {
 	struct world *world = world_new(3);
@@ -411,7 +411,7 @@ static uint64_t begin_to_fence(struct world *world)
 	return op->id;
 }
 
-/* Whoever loses its majority cuts nobody's power any more: the others have a say in it now. */
+/* A node that loses its majority powers off no other node: the others decide now. */
 static void test_fence_cut_off(void)
 {
 	struct world *world = world_new(3);
@@ -427,7 +427,7 @@ static void test_fence_cut_off(void)
 	world_free(world);
 }
 
-/* What is still to be done after an epoch that closed is begun anew. */
+/* Work that is unfinished when an epoch closes begins again. */
 static void test_fence_again(void)
 {
 	struct world *world = world_new(3);
@@ -439,7 +439,9 @@ static void test_fence_again(void)
 	world_free(world);
 }
 
-/* An answer that could not be told for an hour says nothing about now: n1 is asked for again. */
+/*
+ * An answer that could not be reported for an hour says nothing about now: n1 is asked for again.
+ */
 static void test_old_answer(void)
 {
 	struct world *world = world_new(3);
@@ -458,7 +460,7 @@ static void test_old_answer(void)
 	world_free(world);
 }
 
-/* An operation that somebody ended is over for its executor, too, in the midst of an epoch. */
+/* An operation that another node ended is over for its executor, too, within an epoch. */
 static void test_fence_is_over(void)
 {
 	struct world *world = world_new(3);
@@ -492,7 +494,7 @@ static void test_fence_leaves(void)
 	world_free(world);
 }
 
-/* Nobody would start a guest elsewhere that the cluster leaves alone: its node keeps its power. */
+/* An unmanaged guest would not be started elsewhere: its node keeps its power. */
 static void test_unmanaged_is_left_alone(void)
 {
 	struct world *world = world_new(3);
@@ -506,7 +508,7 @@ static void test_unmanaged_is_left_alone(void)
 	world_free(world);
 }
 
-/* Of the first event with this text; 0: there is none. */
+/* Finds the first event with this text; 0: there is none. */
 static uint64_t event_with(struct world *world, const char *text)
 {
 	const struct state *state = core_state(world_core(world, 1));
@@ -548,7 +550,7 @@ static void test_unmanaged_meanwhile(void)
 	CU_ASSERT(crossed > 0);
 }
 
-/* Half of the nodes are dead: nobody's power is cut, but their devices say that they are off. */
+/* Half of the nodes are dead: none is powered off, but their devices say that they are off. */
 static void test_half_is_off(void)
 {
 	struct world *world = world_new(4);
@@ -605,7 +607,7 @@ static void raise_level(struct world *world)
 
 /*
  * The device of n4 is that of n5, too. Both say off, and n4 runs on. n5 is switched off once,
- * however often somebody switches it on again.
+ * however often it is switched on again.
  */
 static void check_same_machine(bool with_messages)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories in which somebody wants to see that a node's device or watchdog does what it is for. */
+/* Tests power tests, which show that a node's fence device or watchdog works. */
 #include <stdio.h>
 #include <string.h>
 
@@ -101,7 +101,7 @@ static size_t incidents(struct world *world)
 	return state_count(core_state(world_core(world, 1)), WIRE__TABLE__TABLE_INCIDENT);
 }
 
-/* Off, seen to be gone, on and up; and nobody has missed it. */
+/* Off, seen to be gone, on and up; and it was never counted as lost. */
 static void test_switched(void)
 {
 	for (unsigned nodes = 2; nodes <= 4; nodes++) {
@@ -190,7 +190,7 @@ static const char *add_stopped(struct world *world, const char *name)
 
 /*
  * A VM that is not managed binds no node that is only switched off for a while, wherever it runs;
- * nor does one that was never to run, for which nobody looks.
+ * nor does one that was never to run, which is not searched for.
  */
 static void test_unbound(void)
 {
@@ -203,7 +203,7 @@ static void test_unbound(void)
 	world_free(world);
 }
 
-/* Who was to cut its power, or to switch it on again, dies at any moment: it is on in the end. */
+/* The node that was to power it off or on dies at any moment: it is on in the end. */
 static void test_executor_dies(void)
 {
 	for (unsigned steps = 0; steps < 120; steps += 3) {
@@ -224,15 +224,15 @@ static void test_executor_dies(void)
 		CU_ASSERT_NOT_EQUAL(state_operation(core_state(world_core(world, 1)), op)->outcome,
 				    WIRE__OPERATION__OUTCOME__RUNNING);
 		CU_ASSERT_EQUAL(incidents(world), 0);
-		/* Of the device that tells nothing. */
+		/* This says nothing about the device. */
 		CU_ASSERT_EQUAL(target_of(world, "bmc-n4")->failed_ms, 0);
 		CU_ASSERT_EQUAL(target_of(world, "bmc-n4")->unswitched_ms, 0);
 		world_free(world);
 	}
 }
 
-/* It was told nothing, so nothing is held against it. */
-static void test_not_told(void)
+/* The device got no order, so nothing is held against it. */
+static void test_no_order(void)
 {
 	struct world *world = begin(3);
 	uint64_t op;
@@ -275,7 +275,7 @@ static void test_no_proof(void)
 	world_free(world);
 }
 
-/* What it did once says nothing any more when it has failed in earnest. */
+/* An earlier success no longer counts once it has failed in a real fence. */
 static void test_fails_in_earnest(void)
 {
 	struct world *world = begin(3);
@@ -306,7 +306,7 @@ static void test_another_machine(void)
 	world_settle(world, 120000);
 	TRACE_EXPECT(world, "power of n3 on, by n1\n");
 	CU_ASSERT(ended(world, op, FAILED, "switches another machine, which is on again"));
-	/* That one is on, as the device says from now on: it is another machine's all the same. */
+	/* The device now reports that machine as on, but is another machine's all the same. */
 	world_miswire(world, 3, false);
 	test_device(world, "bmc-n3");
 	CU_ASSERT_NOT_EQUAL(target_of(world, "bmc-n3")->wrong_ms, 0);
@@ -317,7 +317,7 @@ static void test_another_machine(void)
 }
 
 /* It hits another node, and does not say so in time. */
-static void test_late_word(void)
+static void test_late_answer(void)
 {
 	struct world *world = begin(3);
 
@@ -336,7 +336,7 @@ static void test_late_word(void)
 
 /*
  * The last two nodes have each other's device, as cables are swapped. The one that goes off has a
- * VM, and is on again while nobody is fenced: its device would hit the one that is tried out.
+ * VM, and is on again while no node is fenced: its device would hit the one that is tested.
  */
 static void test_swapped(void)
 {
@@ -366,7 +366,7 @@ static void test_swapped(void)
 	}
 }
 
-/* Of two it hits the one that gives the order: the other does not shoot, and waits for a person. */
+/* With two nodes it hits the executor: the other does not fence, and waits for a person. */
 static void test_swapped_of_two(void)
 {
 	struct world *world = begin(2);
@@ -387,8 +387,8 @@ static void test_swapped_of_two(void)
 }
 
 /*
- * It is the device of the node that gives the order, which nobody hears of any more. When the other
- * one is cut off with a VM, nobody is switched off by it, nor is it believed.
+ * The device is that of the executor, which is not heard from again. When the other node is cut off
+ * with a VM, the device is neither used nor trusted.
  */
 static void test_own_device(void)
 {
@@ -415,8 +415,8 @@ static void test_own_device(void)
 }
 
 /*
- * Two vote, and the third node is tried out: the device hits one of the two, whose own device would
- * hit the third. The other one asks, and shoots nobody.
+ * Two vote, and the third node is tested: the device hits one of the two, whose own device would
+ * hit the third. The other one asks, and fences no node.
  */
 static void test_swapped_with_third(void)
 {
@@ -485,7 +485,7 @@ static void test_on_in_vain(void)
 	world_free(world);
 }
 
-/* It has gone, and is not up yet: that keeps nobody from fencing another node. */
+/* It has gone, and is not up yet: that does not prevent fencing another node. */
 static void test_others_are_fenced(void)
 {
 	for (unsigned in_order = 0; in_order <= 1; in_order++) {
@@ -542,7 +542,7 @@ static void test_button(void)
 }
 
 /* It says off, and later the node is cut off from the others: that proves nothing. */
-static void test_old_word(void)
+static void test_old_answer(void)
 {
 	struct world *world = begin(3);
 
@@ -562,7 +562,7 @@ static void test_old_word(void)
 	world_free(world);
 }
 
-/* Somebody gives it VMs again too soon: none comes before it is up. */
+/* It is resumed too soon: no VM comes before it is up. */
 static void test_no_vm_there(void)
 {
 	struct world *world = begin(3);
@@ -610,7 +610,7 @@ static void test_reset(void)
 	world_free(world);
 }
 
-/* Somebody boots it in that moment: that was not its watchdog. */
+/* It is booted by hand at that moment: that was not its watchdog. */
 static void test_booted(void)
 {
 	struct world *world = begin_armed();
@@ -628,7 +628,7 @@ static void test_booted(void)
 	world_free(world);
 }
 
-/* It was reset, and only its clusterd does not begin: nobody is sent to switch it on. */
+/* It was reset, and only its clusterd does not start: there is no advice to switch it on. */
 static void test_reset_alone(void)
 {
 	struct world *world = begin_armed();
@@ -649,7 +649,7 @@ static void test_reset_alone(void)
 	world_free(world);
 }
 
-/* A boot mends no watchdog: nobody counts on such a one before it has reset its node. */
+/* A boot mends no watchdog: it is not trusted before it has reset its node. */
 static void test_not_reset(void)
 {
 	struct world *world = begin_armed();
@@ -679,13 +679,13 @@ static void test_not_reset(void)
 
 UNIT_MAIN("clusterd/core/fencing/power_test", { "switched off and on", test_switched },
 	  { "refused", test_refused }, { "unbound", test_unbound },
-	  { "the executor dies", test_executor_dies }, { "not told", test_not_told },
+	  { "the executor dies", test_executor_dies }, { "no order", test_no_order },
 	  { "no proof", test_no_proof }, { "fails in earnest", test_fails_in_earnest },
-	  { "another machine", test_another_machine }, { "late word", test_late_word },
+	  { "another machine", test_another_machine }, { "late answer", test_late_answer },
 	  { "swapped", test_swapped }, { "swapped of two", test_swapped_of_two },
 	  { "own device", test_own_device }, { "swapped with a third", test_swapped_with_third },
 	  { "others are fenced", test_others_are_fenced }, { "stays off", test_stays_off },
 	  { "on in vain", test_on_in_vain }, { "button", test_button },
-	  { "old word", test_old_word }, { "no VM there", test_no_vm_there },
+	  { "old answer", test_old_answer }, { "no VM there", test_no_vm_there },
 	  { "reset", test_reset }, { "reset alone", test_reset_alone }, { "booted", test_booted },
 	  { "not reset", test_not_reset })

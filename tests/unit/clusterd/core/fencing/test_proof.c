@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What would prove the death of a node: of n1, which bmc1 can fence. */
+/* Tests which proofs of death are available for a node: n1, which bmc1 can fence. */
 #include "clusterd/core/fencing/proof.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of nodes that are cut off from the others again and again. */
+/* Tests the quarantine of nodes that are cut off from the others repeatedly. */
 #include <string.h>
 
 #include "clusterd/core/fencing/quarantine.h"
@@ -62,7 +62,7 @@ static const char *ask_node(struct world *world, const char *name, bool resume)
 	return world_ask(world, 1, &command);
 }
 
-/* The third time within an hour; it keeps what it has, and gets no more. */
+/* The third time within an hour; it keeps its VMs, and gets no new ones. */
 static void test_third_time(void)
 {
 	struct world *world = begin();
@@ -123,7 +123,7 @@ static void test_no_other_place(void)
 	world_free(world);
 }
 
-/* What was long ago does not count. */
+/* Old failures do not count. */
 static void test_seldom(void)
 {
 	struct world *world = begin();
@@ -186,7 +186,7 @@ static void test_stopped(void)
 	world_free(world);
 }
 
-/* Somebody says that it is well: what was before does not count any more. */
+/* An administrator resumes it: earlier failures no longer count. */
 static void test_resumed(void)
 {
 	struct world *world = begin();
@@ -232,7 +232,7 @@ static void test_not_half(void)
 	world_free(world);
 }
 
-/* Somebody works on the network. */
+/* An administrator works on the network. */
 static void test_disarmed(void)
 {
 	struct world *world = begin();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rules of apply about leases: who may arm one, and whose silence proves what. */
+/* Tests apply's rules for leases: which node may arm one, and what silence proves. */
 #include "clusterd/core/fencing/self_fence.h"
 
 #include "base/cleanup.h"
@@ -79,7 +79,7 @@ static void test_steps(void)
 	CU_ASSERT_EQUAL(step(fixture, 2, WHAT(END), session - 1, 0), STALE);
 	CU_ASSERT_EQUAL(step(fixture, 2, WHAT(END), session, 0), 0);
 	CU_ASSERT_PTR_NULL(fence_of(fixture, 2));
-	/* What was on its way when the session ended arms no other one. */
+	/* A command in flight when the session ended arms no other session. */
 	CU_ASSERT_EQUAL(step(fixture, 2, WHAT(BEGIN), 0, 0), 0);
 	CU_ASSERT_EQUAL(step(fixture, 2, WHAT(ARM), session, 9000), STALE);
 	session = fence_of(fixture, 2)->session;
@@ -129,7 +129,7 @@ static void test_not_armed(void)
 	fixture_free(fixture);
 }
 
-/* A voter that has booted may repeat the node's beats again, and so prolong its lease. */
+/* A voter that has booted may repeat the node's heartbeats again, and so prolong its lease. */
 static void test_forgetful_voter(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -140,7 +140,7 @@ static void test_forgetful_voter(void)
 	fixture_report_node(fixture, 1, 201, "second boot");
 	CU_ASSERT_EQUAL(silent(fixture, 3, 103, session), 0);
 	CU_ASSERT(vm_holds(fixture_vm(fixture), 2));
-	/* A daemon that began anew on the same kernel has what it needs. */
+	/* A daemon that restarted on the same kernel has what it needs. */
 	fixture_report_node(fixture, 3, 303, "first boot");
 	CU_ASSERT_EQUAL(silent(fixture, 1, 201, session), 0);
 	CU_ASSERT_FALSE(vm_holds(fixture_vm(fixture), 2));
@@ -214,7 +214,7 @@ static int begin_after(struct fixture *fixture, uint64_t lost)
 	return fixture_apply(fixture, 2, 102, &command);
 }
 
-/* What makes a node end its guests again and again is not to do so for ever. */
+/* A node that fences itself repeatedly must not go on doing so for ever. */
 static void test_brake(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -278,7 +278,7 @@ static void test_outages(void)
 	fixture_free(fixture);
 }
 
-/* Nobody says that it is well: after a time it is tried again. */
+/* Without an administrator's action it is tried again after a time. */
 static void test_pause_ends(void)
 {
 	struct fixture *fixture = fixture_new();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of two voters: when one of them goes on alone, and when it waits. */
+/* Tests two voters: when one of them goes on alone, and when it waits. */
 #include <stdio.h>
 #include <string.h>
 
@@ -113,7 +113,7 @@ static void test_cut(void)
 		CU_ASSERT(!world_has_power(world, other));
 		snprintf(line, sizeof(line), "power of n%u off", cases[i].survivor);
 		CU_ASSERT_PTR_NULL(strstr(world_story(world), line));
-		/* It boots before the link is mended: it has been shot, and waits. */
+		/* It boots before the link is mended: it has been fenced, and waits. */
 		world_start_node(world, other);
 		world_settle(world, 100000);
 		CU_ASSERT(is_open(world, cases[i].survivor));
@@ -186,12 +186,12 @@ static void test_isolated(void)
 	world_free(world);
 }
 
-/* Who is to shoot second waits as long after the grace as without one, whoever is dead. */
+/* The node that fences second waits as long after the grace as without one, whichever is dead. */
 static void test_isolated_second(void)
 {
 	struct world *world = begin_beating("lvm");
 
-	/* It cannot shoot, and is alive. */
+	/* It cannot fence, and is alive. */
 	world_fence_fails(world, "no answer");
 	world_split(world, 1);
 	pass(world, GRACE_MS + DELAY_MS - MOMENT_MS);
@@ -228,7 +228,7 @@ static void test_isolated_unequally(void)
 	world_free(world);
 }
 
-/* Its heartbeat stops; or others would wait for its locks; or nobody is to have a grace. */
+/* Its heartbeat stops; or others would wait for its locks; or the grace is set to 0. */
 static void test_not_isolated(void)
 {
 	for (int why = 0; why < 3; why++) {
@@ -248,7 +248,7 @@ static void test_not_isolated(void)
 	}
 }
 
-/* A network that comes and goes, and lets nobody speak, has an end. */
+/* The grace ends even if the network flaps and no node can send. */
 static void test_isolated_again(void)
 {
 	struct world *world = begin_beating("lvm");
@@ -269,7 +269,7 @@ static void test_isolated_again(void)
 	world_free(world);
 }
 
-/* Nobody's word is good for one that is seen to write. */
+/* A node that is seen to write cannot be confirmed off. */
 static void test_isolated_vouched(void)
 {
 	struct world *world = begin_beating("gfs2");
@@ -305,7 +305,7 @@ static void test_isolated_miswired(void)
 		CU_ASSERT_FALSE(is_open(world, 1) || is_open(world, 2));
 	}
 	CU_ASSERT(have_power(world));
-	/* Its word gets old, and it is asked anew. */
+	/* Its answer gets old, and it is asked again. */
 	pass(world, MOMENT_MS);
 	CU_ASSERT(waits_because(world, 1, "bmc-n2 says that n2 is off, but its heartbeat"));
 	world_kill_node(world, 2);
@@ -315,7 +315,7 @@ static void test_isolated_miswired(void)
 	world_free(world);
 }
 
-/* Who was alone last goes on alone after a boot, too; who was not waits. */
+/* The node that was alone last goes on alone after a boot, too; the other waits. */
 static void test_boots(void)
 {
 	struct world *world = begin(1, 0);
@@ -341,7 +341,7 @@ static void test_boots(void)
 	world_start_node(world, 2);
 	world_settle(world, 20000);
 	CU_ASSERT(is_open(world, 1) && is_open(world, 2));
-	/* Both have been in one epoch since: it is the holder no more. */
+	/* Both have been in one epoch since: it is no longer the holder. */
 	world_kill_node(world, 1);
 	world_kill_node(world, 2);
 	world_start_node(world, 1);
@@ -392,7 +392,7 @@ static void test_holder_waits_for_a_boot(void)
 	world_free(world);
 }
 
-/* What a daemon knew of the machine's boot, the next one knows. */
+/* A restarted daemon knows as much about the machine's boot as the one before. */
 static void test_daemon_restarts(void)
 {
 	struct world *world = begin(2, 0);
@@ -410,7 +410,7 @@ static void test_daemon_restarts(void)
 	world_free(world);
 }
 
-/* It is back before the round without it is closed: that round is nobody's. */
+/* It is back before the round without it is closed: that round is void. */
 static void test_back_too_early(void)
 {
 	for (unsigned steps = 0; steps < 12; steps++) {
@@ -472,8 +472,8 @@ static void test_no_answer(void)
 	world_free(world);
 }
 
-/* Each has shot the other: both wait for each other, and go on together. */
-static void test_both_shot(void)
+/* Each has fenced the other: both wait for each other, and go on together. */
+static void test_both_fenced(void)
 {
 	struct world *world = begin(1, 2);
 
@@ -515,7 +515,7 @@ static void test_clean_leave(void)
 	world_free(world);
 }
 
-/* A node without a device is not two's: nobody else may vote. */
+/* Two voters need a device each: without one, only a single node votes. */
 static void test_devices_make_voters(void)
 {
 	struct world *world = begin(1, 0);
@@ -564,8 +564,8 @@ static void test_device(struct world *world, unsigned from, const char *device)
 }
 
 /*
- * n2 is cut off with a VM, and its device switches off the third node, which does not vote. That is
- * no proof for n1, and is done once, however often somebody switches the third on again.
+ * n2 is cut off with a VM, and its device switches off the third node, which does not vote. This is
+ * no proof for n1, and is done once, however often the third is switched on again.
  */
 static void test_third_is_hit(void)
 {
@@ -631,7 +631,7 @@ static void test_third_becomes_voter(void)
 	CU_ASSERT(pending > 3);
 }
 
-/* Of one of two the disk is lost: the other has everything, and takes the node back. */
+/* One of two nodes loses its disk: the other has everything, and takes the node back. */
 static void test_new_disk(void)
 {
 	for (unsigned gone = 1; gone <= 2; gone++) {
@@ -652,7 +652,7 @@ static void test_new_disk(void)
 	}
 }
 
-/* Who was switched on since the two were together cannot know whether the lost disk knew more. */
+/* A node that booted since the two were together cannot know whether the lost disk knew more. */
 static void test_new_disk_after_boot(void)
 {
 	struct world *world = begin(1, 0);
@@ -692,7 +692,7 @@ static void test_old_disk_is_back(void)
 		world_start_daemon(world, gone);
 		world_settle(world, 60000);
 		CU_ASSERT(waits_because(world, gone, "it was not together with n"));
-		/* The one that it had last may know more than anybody. */
+		/* The one that it had last may know more than any other. */
 		world_start_node(world, other);
 		world_settle(world, 60000);
 		CU_ASSERT(waits_because(world, gone, "old disk may have known more: put it back"));
@@ -760,7 +760,7 @@ UNIT_MAIN("clusterd/core/fencing/two_node_fence", { "power fails", test_power_fa
 	  { "holder waits for a boot", test_holder_waits_for_a_boot },
 	  { "daemon restarts", test_daemon_restarts }, { "back too early", test_back_too_early },
 	  { "ready is not open", test_ready_is_not_open }, { "no answer", test_no_answer },
-	  { "both shot", test_both_shot }, { "clean leave", test_clean_leave },
+	  { "both fenced", test_both_fenced }, { "clean leave", test_clean_leave },
 	  { "devices make voters", test_devices_make_voters },
 	  { "wrong second voter", test_wrong_second_voter },
 	  { "wrong copy alone", test_wrong_copy_alone }, { "new disk", test_new_disk },

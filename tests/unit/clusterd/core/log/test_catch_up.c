@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One replica that is behind: what it takes from the log of the source, and when. */
+/* Tests a replica that is behind: what it takes from the log of the source, and when. */
 #include "clusterd/core/log/catch_up.h"
 
 #include <stdio.h>
@@ -59,7 +59,7 @@ static const char *persists(const struct one_replica *self)
 	return buf_str(&text);
 }
 
-/* What is the source's stays; what is not goes, and only then. */
+/* Entries that the source has stay; the others go, and only then. */
 static void test_cut_at_the_difference(void)
 {
 	struct one_replica self;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests a replica's log: append, cut, trim, and its writes to disk. */
 #include "clusterd/core/log/entries.h"
 
 #include <inttypes.h>
@@ -28,7 +29,7 @@ static void fill(uint64_t last, uint64_t epoch)
 		rlog_append(&log_under_test, epoch, "x", 1, i, &update);
 }
 
-/* What the disk is asked for, since the last time: "append 1:2 cut 0" */
+/* The requests to the disk since the last call: "append 1:2 cut 0" */
 static const char *asked(void)
 {
 	static const char *const names[] = { "promise", "cut", "append", "trim" };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One replica and how a round begins: who says HELLO, and what CLOSE decides of it. */
+/* Tests how a round begins for one replica: the HELLOs, and what CLOSE decides from them. */
 #include "clusterd/core/log/view_change.h"
 
 #include <stdio.h>
@@ -162,7 +162,10 @@ static void test_close_decides(void)
 	}
 }
 
-/* The newest log is that of node 1, then that of node 3; who is against whom, bit n-1 = node n. */
+/*
+ * The newest log is that of node 1, then that of node 3; against: the contradicted nodes, bit n-1 =
+ * node n.
+ */
 static void test_contradicted_sources(void)
 {
 	static const struct {
@@ -197,7 +200,10 @@ static void test_contradicted_sources(void)
 	}
 }
 
-/* Who needs an older entry than the source has must copy its state, and says nothing of its own. */
+/*
+ * A node that needs an older entry than the source has must copy its state, and reports nothing of
+ * its own.
+ */
 static void test_farthest_back_of_equals(void)
 {
 	static const struct {
@@ -231,7 +237,7 @@ static void test_farthest_back_of_equals(void)
 	}
 }
 
-/* Voters are what the one knows that has applied most, whoever is the source. */
+/* The voters come from the member that has applied most, whichever is the source. */
 static void test_voters_of_the_most_applied(void)
 {
 	static uint32_t old[] = { 1, 2, 3 }, new[] = { 2, 3 };
@@ -262,7 +268,7 @@ static void test_voters_of_the_most_applied(void)
 
 /*
  * Node 1 knows its own disk only. Node 2, with an empty one, may have lost another, on which was
- * what it acknowledged to node 3: without node 3 nobody could tell.
+ * what it acknowledged to node 3: without node 3 that cannot be ruled out.
  */
 static void test_young_cluster(void)
 {
@@ -355,7 +361,7 @@ static void test_old_copy(void)
 	old_copy(2);
 }
 
-/* Between the last answer and the CLOSE nobody is missing. */
+/* Between the last answer and the CLOSE no member is missing. */
 static void test_all_answered(void)
 {
 	Wire__Hello body = one_replica_hello(1, 1, 1, 11);

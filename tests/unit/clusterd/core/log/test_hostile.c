@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One replica among members that say whatever they like. */
+/* Tests one replica among members that send arbitrary frames. */
 #include "clusterd/core/log/replica.h"
 
 #include <stdlib.h>
@@ -83,7 +83,7 @@ static void hostile_frame(struct one_replica *self, struct rng *rng)
 	wire_free(body);
 }
 
-/* Whatever the others say, this one does not fall over. */
+/* No frame from the others crashes this replica. */
 static void test_hostile(void)
 {
 	size_t opened = 0, left = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rounds of members whose versions differ: who takes part, who is left out, and what is said. */
+/* Tests rounds with mixed versions: which members take part, which stay out, and the reasons. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -28,7 +28,7 @@ static void answer(struct one_replica *self, uint32_t node, const struct version
 }
 
 /* This node is node 2. It speaks protocol 1 alone, and knows feature level 1. */
-static void test_who_takes_part(void)
+static void test_participants(void)
 {
 	static const struct {
 		const char *what;
@@ -127,7 +127,7 @@ static void test_left_out_is_quiet(void)
 	one_replica_free(&self);
 }
 
-/* Whoever knows of the newest log, but cannot take part, is not the source of it. */
+/* A member that has the newest log but cannot take part is not the source. */
 static void test_source_is_able(void)
 {
 	struct one_replica self;
@@ -146,7 +146,9 @@ static void test_source_is_able(void)
 	one_replica_free(&self);
 }
 
-/* What members meet by is the same in all versions; the rest is of the round's protocol. */
+/*
+ * The frames by which members meet are the same in all versions; the rest use the round's protocol.
+ */
 static void test_frames_carry_the_protocol(void)
 {
 	struct one_replica self;
@@ -173,7 +175,7 @@ static void test_frames_carry_the_protocol(void)
 	one_replica_free(&self);
 }
 
-UNIT_MAIN("clusterd/core/log/mixed_versions", { "who takes part", test_who_takes_part },
+UNIT_MAIN("clusterd/core/log/mixed_versions", { "participants", test_participants },
 	  { "left out is quiet", test_left_out_is_quiet },
 	  { "source is able", test_source_is_able },
 	  { "frames carry the protocol", test_frames_carry_the_protocol })

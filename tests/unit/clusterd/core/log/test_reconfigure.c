@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The hardware of a VM changes: its definition and what runs, both or neither. */
+/* Tests changing a VM's hardware: its definition and its guest change, both or neither. */
 #include <stdio.h>
 #include <string.h>
 
@@ -46,7 +46,7 @@ static int change(struct fixture *fixture, const struct wish *wish)
 	return fixture_apply(fixture, 1, 101, &command);
 }
 
-/* runs: the digest of what it runs as, by its owner's word; 0: nothing is told of that. */
+/* runs: the digest of its running definition, as its owner reports it; 0: not reported. */
 static int report(struct fixture *fixture, Wire__VmReport__What what, uint64_t op, uint64_t runs)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -88,7 +88,7 @@ static void test_done(void)
 	op = fixture_vm(fixture)->op;
 	CU_ASSERT_EQUAL(operation(fixture, op)->kind, WIRE__OPERATION__KIND__CHANGE);
 	CU_ASSERT_STRING_NOT_EQUAL(fixture_vm(fixture)->xml, "<domain>new</domain>");
-	/* Of another one nobody waits for. */
+	/* A report on another operation, which nothing waits for. */
 	CU_ASSERT_EQUAL(report(fixture, SAYS(ACTION_DONE), op + 1, 0), STALE);
 	CU_ASSERT_EQUAL(report(fixture, SAYS(ACTION_DONE), op, 1212), 0);
 	CU_ASSERT_STRING_EQUAL(fixture_vm(fixture)->xml, "<domain>new, with addresses</domain>");
@@ -98,7 +98,7 @@ static void test_done(void)
 	CU_ASSERT_EQUAL(operation(fixture, op)->outcome, WIRE__OPERATION__OUTCOME__DONE);
 	CU_ASSERT_STRING_EQUAL(operation(fixture, op)->text, "a has the disk vdb");
 	CU_ASSERT_FALSE(fixture_has_event(fixture, "changed outside"));
-	/* It is told once more. */
+	/* It is reported once more. */
 	CU_ASSERT_EQUAL(report(fixture, SAYS(ACTION_DONE), op, 1212), STALE);
 	fixture_free(fixture);
 }
@@ -118,7 +118,7 @@ static void test_failed(void)
 	fixture_free(fixture);
 }
 
-/* What was asked is not on record, whatever became of it in the guest. */
+/* The requested change is not on record, whatever became of it in the guest. */
 static void test_cut_short(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -174,7 +174,7 @@ static void test_stale(void)
 	/* Seen off, and it runs; of another definition. */
 	CU_ASSERT_EQUAL(change(fixture, &(struct wish){ .memory_mib = 1024 }), STALE);
 	CU_ASSERT_EQUAL(change(fixture, &(struct wish){ .running = true, .digest = 5 }), STALE);
-	/* One without what is to change is none. */
+	/* A change request without a change is invalid. */
 	CU_ASSERT_EQUAL(fixture_want(fixture, WIRE__VM__WANTED__RUNNING, WIRE__VM__ACTION__CHANGE),
 			WIRE__VERDICT__CODE__INVALID);
 	CU_ASSERT_EQUAL(fixture_vm(fixture)->action, WIRE__VM__ACTION__NO_ACTION);
@@ -211,7 +211,7 @@ static void test_waiting(void)
 	fixture_free(fixture);
 }
 
-/* Whoever has a disk, or is about to, or has it as long as it runs, is its only writer. */
+/* A VM that has a disk, is about to, or has it as long as it runs, is its only writer. */
 static int add_vm(struct fixture *fixture, const char *source)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -243,7 +243,7 @@ static void test_one_writer(void)
 	CU_ASSERT_EQUAL(add_vm(fixture, "/v/b.raw"), WIRE__VERDICT__CODE__INVALID);
 	CU_ASSERT_EQUAL(report(fixture, SAYS(ACTION_DONE), fixture_vm(fixture)->op, 0), 0);
 	CU_ASSERT_EQUAL(add_vm(fixture, "/v/b.raw"), WIRE__VERDICT__CODE__INVALID);
-	/* Its definition has it no more, but the guest does. */
+	/* Its definition no longer has it, but the guest does. */
 	CU_ASSERT_EQUAL(change(fixture, &(struct wish){ .waits = true, .memory_mib = 600 }), 0);
 	CU_ASSERT_EQUAL(fixture_vm(fixture)->essence->n_disks, 0);
 	CU_ASSERT_EQUAL(add_vm(fixture, "/v/b.raw"), WIRE__VERDICT__CODE__INVALID);
@@ -278,7 +278,7 @@ static int runs_as(struct fixture *fixture, const char *source, const char *belo
 	return fixture_apply(fixture, 2, 102, &command);
 }
 
-/* Whether the guest has got its new disk is not known, until its owner tells or it is off. */
+/* Whether the guest has got its new disk is not known, until its owner reports or it is off. */
 static void test_may_have(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -302,7 +302,7 @@ static void test_may_have(void)
 
 /*
  * It is to start with other disks: of these nothing is known, so they are no reason to refuse that.
- * But if somebody puts a file before one that it has, that is.
+ * A new backing file under one of its present disks is a reason.
  */
 static void test_other_disks(void)
 {
@@ -356,7 +356,7 @@ static void test_story(void)
 	world_free(world);
 }
 
-/* n1 tells as what its guest runs. */
+/* n1 reports the running definition of its guest. */
 static void tell_live(struct world *world, uint64_t digest)
 {
 	const Wire__Vm *vm = world_vm(world, "web1");
@@ -377,7 +377,9 @@ static void tell_live(struct world *world, uint64_t digest)
 	world_news(world, 1, &news);
 }
 
-/* A disk that it did not get is not held against it for as long as its owner told nothing new. */
+/*
+ * A disk that it did not get is not held against it for as long as its owner reported nothing new.
+ */
 static void test_failed_again(void)
 {
 	struct world *world = with_guest();
@@ -397,7 +399,7 @@ static void test_failed_again(void)
 	world_free(world);
 }
 
-/* Whoever dies in the middle: it is done once, and then on record. */
+/* Any process may die in the middle: the change is done once, and then on record. */
 static void test_deaths(void)
 {
 	enum { OWNER, AGENT, LEADER, WAYS };
@@ -429,7 +431,7 @@ static void test_deaths(void)
 		}
 }
 
-/* It starts elsewhere as it was, or as it was to be, and who asked is told which. */
+/* It starts elsewhere as it was, or as it was to be, and the client is told which. */
 static void test_node_dies(void)
 {
 	unsigned done = 0;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One replica among members played by the test: what it loads, whom it hears, what it commits.
- * Its rounds: test_hello.c, test_catch_up.c. Stories of whole clusters: test_view_change.c.
+ * Tests one replica among members played by the test: what it loads, which frames it accepts, what
+ * it commits. Its rounds: test_hello.c, test_catch_up.c. Stories of whole clusters:
+ * test_view_change.c.
  */
 #include "clusterd/core/log/replica.h"
 
@@ -62,7 +63,7 @@ static void test_load(void)
 	}
 }
 
-/* ---------------------------------------------------------------- who and when */
+/* ---------------------------------------------------------------- senders and timing */
 
 static void test_strangers(void)
 {
@@ -187,7 +188,7 @@ static void test_commit(void)
 	CU_ASSERT_EQUAL(standing.epoch_nodes, 7);
 	CU_ASSERT_PTR_NULL(standing.why_not);
 	CU_ASSERT_EQUAL(standing.committed, 1);
-	/* Nobody can have what was not delivered; node 3 is not READY; an index of 0. */
+	/* No node can have an undelivered entry; node 3 is not READY; an index of 0. */
 	ack.index = 3;
 	one_replica_frame(&self, 1, FRAME_ACK, 2, &ack.base);
 	ack.index = 2;
@@ -238,7 +239,7 @@ static void test_commit_of_older_epoch(void)
 	one_replica_free(&self);
 }
 
-/* Somebody may have gone and come back in between, with all that it knew gone. */
+/* A member may have left and come back in between, and lost all that it knew. */
 static void test_same_members_again(void)
 {
 	struct one_replica self;
@@ -295,7 +296,7 @@ static void test_ready_until_heard(void)
 	one_replica_simple(&self, 1, FRAME_CLOSE, 0);
 	one_replica_persisted(&self);
 	CU_ASSERT_STRING_EQUAL(one_replica_sent(&self), "ready");
-	/* That one is lost. */
+	/* This frame is lost. */
 	one_replica_simple(&self, 1, FRAME_READY, 2);
 	CU_ASSERT_FALSE(self.update.opened);
 	one_replica_simple(&self, 3, FRAME_READY, 2);
@@ -304,7 +305,7 @@ static void test_ready_until_heard(void)
 		strstr(one_replica_why_not(&self), "have yet to hear that this node"));
 	one_replica_persisted(&self);
 	CU_ASSERT_STRING_EQUAL(one_replica_sent(&self), "ack");
-	/* Nobody takes an acknowledgement of a node that is not ready. */
+	/* No member takes an acknowledgement of a node that is not ready. */
 	one_replica_tick(&self, 2000);
 	CU_ASSERT_STRING_EQUAL(one_replica_sent(&self), "ready");
 	one_replica_echo(&self);

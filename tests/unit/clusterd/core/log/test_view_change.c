@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rounds and epochs of small clusters, told as stories: "time node what". */
+/* Tests rounds and epochs of small clusters, as traces of "time node what". */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #include "tests/unit/said.h"
 #include "tests/unit/unit.h"
 
-/* What happened since the last story. */
+/* Compares the trace since the last call. */
 static void story(struct replica_cluster *cluster, int line, const char *expected)
 {
 	const char *told = buf_str(cluster->trace);
@@ -31,7 +31,7 @@ static void begin(struct replica_cluster *cluster, struct buf *trace, uint64_t k
 	cluster->trace = trace;
 }
 
-/* The same, with epoch 2 open and entry 2 committed; the story of that is not told. */
+/* The same, with epoch 2 open and entry 2 committed; that is left out of the trace. */
 static void begin_open(struct replica_cluster *cluster, struct buf *trace)
 {
 	begin(cluster, trace, 7);

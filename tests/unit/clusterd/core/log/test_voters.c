@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who votes: what counts as a change, whose majorities decide, and who should be chosen. */
+/* Tests voters: what counts as a change, which majorities decide, and which nodes are chosen. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -111,14 +111,14 @@ static void tell(struct one_replica *self, uint32_t node, const struct told *tol
 }
 
 /*
- * The voters are 1, 2 and 3. Entry 6 makes them 1, 2 and 4, entry 8 makes them 1, 4 and 5. The rig
- * is node 2, which has nothing but entry 1, and plays no part.
+ * The voters are 1, 2 and 3. Entry 6 makes them 1, 2 and 4, entry 8 makes them 1, 4 and 5. The
+ * replica under test is node 2, which has nothing but entry 1, and plays no part.
  */
 static void test_electorate(void)
 {
 	static const struct {
 		const char *what;
-		struct told one, four; /* node 1, and node 4 or nobody */
+		struct told one, four; /* node 1, and node 4 or none */
 		size_t n;
 		uint64_t old, new;
 		bool decides;
@@ -174,8 +174,8 @@ static void test_electorate(void)
 }
 
 /*
- * Nobody here has applied even the first entry: of two members whose logs hold a change to them
- * and one more, nobody knows whom it replaces, and whether these would have agreed.
+ * No member here has applied even the first entry. Two members' logs hold a change to them and one
+ * more node: neither knows which voters it replaces, or whether these would have agreed.
  */
 static void test_unknown_predecessors(void)
 {
@@ -205,8 +205,8 @@ static void load_change(struct one_replica *self, uint64_t index, uint64_t after
 	CU_ASSERT_EQUAL(replica_load_entry(self->replica, index, 1, packed.data, packed.len), 0);
 }
 
-/* Of the changes in its log that it has not applied a member tells the last two. */
-static void test_pending_told(void)
+/* A member reports the last two unapplied changes in its log. */
+static void test_pending_reported(void)
 {
 	_cleanup_(buf_free) struct buf genesis = { 0 };
 	static const uint64_t disks[] = { 11, 12, 13 };
@@ -338,14 +338,14 @@ static void test_both_majorities(void)
 	CU_ASSERT_EQUAL(self.replica->committed, 2); /* of the new ones only node 2 has it */
 	replica_standing(self.replica, &standing);
 	CU_ASSERT_EQUAL(standing.leader, 1);
-	append(&self, 99, pair, disks, 2); /* entry 4 is none: nobody chose it */
+	append(&self, 99, pair, disks, 2); /* entry 4 is none: it was not chosen */
 	CU_ASSERT_EQUAL(self.replica->round.electorate.n, 2);
 	ack(&self, 3, 3);
 	CU_ASSERT_EQUAL(self.replica->committed, 3);
 	CU_ASSERT_EQUAL(self.replica->round.electorate.n, 1);
 	CU_ASSERT_EQUAL(self.toy->voters.index, 3);
 	ack(&self, 1, 4);
-	CU_ASSERT_EQUAL(self.replica->committed, 3); /* node 1 votes no more */
+	CU_ASSERT_EQUAL(self.replica->committed, 3); /* node 1 no longer votes */
 	ack(&self, 3, 4);
 	CU_ASSERT_EQUAL(self.replica->committed, 4);
 	replica_standing(self.replica, &standing);
@@ -353,7 +353,7 @@ static void test_both_majorities(void)
 	one_replica_free(&self);
 }
 
-/* ---------------------------------------------------------------- who should vote */
+/* ---------------------------------------------------------------- choice of voters */
 
 static void put(struct state *state, uint32_t table, uint64_t id, const ProtobufCMessage *record)
 {
@@ -365,8 +365,8 @@ static void put(struct state *state, uint32_t table, uint64_t id, const Protobuf
 }
 
 /*
- * Of the voters 1 and 2, chosen by entry 7, node 1 is here with node 3, which does not vote, and
- * says that the other one is off.
+ * Entry 7 chose voters 1 and 2. Node 1 is here with node 3, which does not vote, and reports that
+ * the other voter is off.
  */
 static void test_left_alone(void)
 {
@@ -374,7 +374,7 @@ static void test_left_alone(void)
 		const char *what;
 		uint32_t other_off;
 		uint64_t index, disk, heard, other_disk;
-		uint32_t heir;		/* a change is under way: who is to take its place */
+		uint32_t heir;		/* a change is under way: its successor */
 		bool decides;
 	} cases[] = {
 		{ "it is off", 2, 7, 11, 5, 0, 0, true },
@@ -658,7 +658,7 @@ static void test_elect(void)
 UNIT_MAIN("clusterd/core/log/voters", { "what is a change of voters", test_read },
 	  { "whose majorities decide", test_electorate },
 	  { "whom the first change replaces", test_unknown_predecessors },
-	  { "changes in a log are told", test_pending_told },
+	  { "pending reported", test_pending_reported },
 	  { "changes in a log that cannot be", test_pending_that_cannot_be },
 	  { "when a change may be proposed", test_timely },
 	  { "both majorities, then the new one", test_both_majorities },

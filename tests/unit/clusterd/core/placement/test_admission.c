@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests warnings and refusals for commands that cost the cluster its headroom. */
 #include <stdio.h>
 #include <string.h>
 
@@ -83,7 +84,7 @@ static void test_breaks(void)
 	settle(world);
 	CU_ASSERT(world_has(world, "c", 3));
 	CU_ASSERT_STRING_EQUAL(stands(world), "if n3 died, c would have no place" CURE);
-	/* Now that nobody has a place, there is nothing to lose … */
+	/* Now that no VM has a place, there is nothing to lose … */
 	CU_ASSERT_STRING_EQUAL(add(world, "d", SMALL), "");
 	settle(world);
 	/* … but this one has one. */
@@ -122,7 +123,7 @@ static void test_off(void)
 	}
 }
 
-/* Whatever decides about its place or size. */
+/* Changes to any setting that affects its place or size. */
 static void test_changed(void)
 {
 	struct world *world = world_with_two();
@@ -194,7 +195,7 @@ static void test_two_losses(void)
 	world_free(world);
 }
 
-/* Where one node is left nobody can do anything about that. */
+/* With one node left nothing can be done about that. */
 static void test_one_left(void)
 {
 	struct world *world = world_new(2);
@@ -246,7 +247,7 @@ static void plan_vms(struct world *world)
 	CU_ASSERT_STRING_EQUAL(warned(world), "if n1 died, a would have no place" CURE);
 }
 
-/* What would be refused is. */
+/* A plan is refused if the command would be. */
 static void plan_refused(struct world *world)
 {
 	world_move(world, "a", 2, WIRE__VM_MOVE__HOW__LIVE);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes that are too busy for long: what is recommended, what is moved, and what is not. */
+/* Tests balancing of nodes that stay too busy: what is recommended, moved, or left. */
 #include <string.h>
 
 #include "clusterd/core/placement/balance.h"
@@ -9,7 +9,7 @@
 
 enum { CPUS = 8, MINUTE_MS = 60000 };
 
-/* What a VM does, in thousandths of a processor, and how long it waits, wherever it is. */
+/* A VM's load, in thousandths of a processor, and how long it waits, wherever it is. */
 struct work {
 	const char *vm;
 	uint32_t cpu, wait;
@@ -141,7 +141,7 @@ static void test_left_alone(void)
 	world_free(world);
 }
 
-/* Its node is half idle, but it has to wait: for somebody who has pinned his processors, say. */
+/* Its node is half idle, but it has to wait: for a guest with pinned processors, say. */
 static void test_waits(void)
 {
 	static const struct work waits[] = { { "a", 2000, 0 }, { "d", 1000, 400 }, { "b", 500, 0 },
@@ -156,7 +156,7 @@ static void test_waits(void)
 	world_free(world);
 }
 
-/* Whoever leads next has heard all that the last one did. */
+/* The next leader has all load reports that the last one had. */
 static void test_next_leader(void)
 {
 	static const struct work works[] = { { "b", 4500, 0 }, { "e", 3000, 0 }, { "c", 500, 0 } };
@@ -188,7 +188,7 @@ static void test_restarted(void)
 	}
 }
 
-/* What a QEMU really has is no room for others, until it gives it back. */
+/* Memory that a QEMU really uses is no room for others until it gives it back. */
 static void test_waits_for_room(void)
 {
 	static const struct work grown = { "c", 100, 0, 1400 }, shrunk = { "c", 100, 0, 512 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which nodes are candidates for a VM. */
 #include "clusterd/core/placement/candidates.h"
 
 #include <stdio.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the placement of VMs from the cluster's records and loads. */
 #include "clusterd/core/placement/place.h"
 
 #include <stdio.h>
@@ -203,7 +204,7 @@ static void test_firmware(void)
 	}
 }
 
-/* A node tells as many bridges as there is room for, and may have others all the same. */
+/* A node reports as many bridges as there is room for, and may have others all the same. */
 static void test_bridges(void)
 {
 	char names[WIRE_LIST_MAX][16], *bridges[WIRE_LIST_MAX];
@@ -263,7 +264,7 @@ static void test_nonsense(void)
 	}
 }
 
-/* QEMU needs 256 MiB and a hundredth beside the guest's memory, if nobody has set it otherwise. */
+/* QEMU needs 256 MiB and a hundredth beside the guest's memory, by default. */
 static void test_overhead(void)
 {
 	struct state *state = state_new();
@@ -296,7 +297,7 @@ static void test_moved(void)
 	state_free(state);
 }
 
-/* A drain takes along what runs; one that it starts anew gets what it was given since. */
+/* A drain moves a VM at its running size; one that it restarts gets its edited size. */
 static void test_drained(void)
 {
 	struct state *state = state_without_overhead();
@@ -317,7 +318,7 @@ static void test_drained(void)
 	state_free(state);
 }
 
-/* If its node dies it starts anew: then it needs what it was given since. */
+/* If its node dies it restarts: then it needs its edited size. */
 static void test_foreseen(void)
 {
 	struct state *state = state_without_overhead();
@@ -449,7 +450,7 @@ static void test_huge_pages(void)
 				      "it has 0 MiB free in huge pages of 1 GiB of the 1024 "
 				      "MiB it needs"));
 	vm = in_pages(state, vm, 2);
-	/* What another one has of them is not free. */
+	/* Huge pages that another VM has are not free. */
 	set(state, SET_PLACEMENT_OVERHEAD_MIB, "0");
 	in_pages(state, put_vm(state, 11, 1, 512, 512), 2);
 	CU_ASSERT_EQUAL(place_one(state, NULL, 1, vm, 0, why, sizeof(why)), 0);
@@ -486,7 +487,7 @@ static int64_t needs(const struct state *state, const struct loads *loads, const
 	return takes[PLAN_MEMORY];
 }
 
-/* What its QEMU has beyond its need is taken, too; what it has not touched yet is not free. */
+/* Memory that its QEMU uses beyond its need is taken, too; untouched memory is not free. */
 static void test_resident(void)
 {
 	static const struct {
@@ -512,7 +513,7 @@ static void test_resident(void)
 	CU_ASSERT(place_fits(state, NULL, 1, new, 1, why, sizeof(why)));
 	CU_ASSERT_FALSE(place_fits(state, &loads, 1, new, 1, why, sizeof(why)));
 	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), "2560 MiB free of the 3000 MiB"));
-	/* Its next QEMU begins anew, and may be given less. */
+	/* Its next QEMU starts afresh, and may be given less. */
 	vm = put_vm(state, 10, 0, 1024, 0);
 	CU_ASSERT_EQUAL(needs(state, &loads, vm), 1024);
 	vm = put_vm(state, 10, 1, 256, 256);
@@ -523,7 +524,7 @@ static void test_resident(void)
 	state_free(state);
 }
 
-/* Where it goes by what is measured, started anew and moved away from n3. */
+/* Checks its place by measured load, when it is started and when it is moved away from n3. */
 static void check_place(const struct state *state, const struct loads *loads, uint32_t starts,
 			uint32_t moves)
 {
@@ -557,14 +558,14 @@ static void test_busy(void)
 	check_place(state, &loads, 1, 1);
 	hear(&loads, state, 1, 9900, 10, 9800, 512);
 	check_place(state, &loads, 2, 2);
-	/* What else keeps it busy is the same to them. */
+	/* Load that does not come from VMs counts the same. */
 	loads_free(&loads);
 	hear(&loads, state, 1, 9900, 0, 0, 0);
 	check_place(state, &loads, 2, 2);
 	set(state, SET_BALANCE_MODE, "off");
 	check_place(state, &loads, 1, 1);
 	set(state, SET_BALANCE_MODE, "recommend");
-	/* Nobody stays without a place for that. */
+	/* Load alone leaves no VM without a place. */
 	put_vm(state, 11, 2, 3200, 3200);
 	check_place(state, &loads, 1, 1);
 	loads_free(&loads);
@@ -629,7 +630,7 @@ static void test_not_all_to_one(void)
 	state_free(state);
 }
 
-/* Of a guest in huge pages nobody tells what it has touched of them. */
+/* No report says how much of its huge pages a guest has touched. */
 static void test_touched(void)
 {
 	struct state *state = state_without_overhead();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Records are changed by commits alone, in their order. */
+/* Tests that only commits change records, in their order. */
 #include "clusterd/core/state/apply_edit.h"
 
 #include "clusterd/core/state/apply_context.h"

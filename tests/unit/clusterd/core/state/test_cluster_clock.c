@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How much time has passed, by a cluster in which hardly anybody says anything. */
+/* Tests how a mostly idle cluster measures elapsed time. */
 #include "clusterd/core/state/cluster_clock.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
@@ -39,7 +39,7 @@ static void test_quiet(void)
 		}
 }
 
-/* What is wrong in one copy of the state, nobody counts by. */
+/* No node counts by a value that is wrong in one copy of the state. */
 static void test_wrong_record(void)
 {
 	struct world *world = world_new(3);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The feature level: who may raise it and when, and that it alone decides what apply does. */
+/* Tests the feature level: when it may be raised, and that it alone decides what apply does. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -246,7 +246,7 @@ static void test_records_keep_what_is_not_known(void)
 	fixture_free(fixture);
 }
 
-/* What a newer agent tells is cut to what the level has a place for. */
+/* A newer agent's report is cut to the fields of the level. */
 static void test_strip(void)
 {
 	_cleanup_(buf_free) struct buf packed = { 0 };

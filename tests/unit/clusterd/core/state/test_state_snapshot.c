@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A state is copied bit by bit to others while it goes on changing. */
+/* Tests copying a state to others piece by piece while it goes on changing. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -42,7 +42,7 @@ static void del(struct state *state, uint32_t table, uint64_t id)
 	update_reset(&update);
 }
 
-/* What comes next of the snapshot, as "5 a": the id and the text of an event. "": nothing. */
+/* The next record of the snapshot, as "5 a": the id and the text of an event. "": nothing. */
 static const char *next(struct state *state)
 {
 	static char said[300];
@@ -142,7 +142,7 @@ static Wire__SnapChunk *fill(struct core *from, uint32_t seq, bool *more)
 	return chunk;
 }
 
-/* What a disk would have of it is the state that was copied. */
+/* The update would put the copied state on a disk. */
 static void expect_disk(const struct update *update, uint64_t digest)
 {
 	struct core *core = new_core();
@@ -245,7 +245,7 @@ static void test_dropped_on_both_sides(void)
 	machine_ops.snap_drop(to);
 	CU_ASSERT_EQUAL(state_snap_kept(from->state), 0);
 	CU_ASSERT_EQUAL(to->incoming_puts.persists_n, 0);
-	/* What belonged to the one that was dropped is none of the next one. */
+	/* A chunk of the dropped snapshot is no part of the next one. */
 	chunk->seq = 1;
 	CU_ASSERT_EQUAL(machine_ops.snap_chunk(to, chunk), -EBADMSG);
 	wire_free(chunk);
@@ -288,7 +288,7 @@ static void test_other_digest(void)
 	core_free(to);
 }
 
-/* States that nobody needs go so much at a time, the last one on the pile with the rest. */
+/* Unused states go so much at a time, the last one on the pile with the rest. */
 static void test_cleared_bit_by_bit(void)
 {
 	struct state *pile = NULL;

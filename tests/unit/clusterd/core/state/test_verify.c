@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a store holds must be such as apply leaves it, or it is damaged. */
+/* Tests that a store counts as damaged if it holds what apply cannot produce. */
 #include "clusterd/core/state/verify.h"
 
 #include <errno.h>
@@ -91,7 +91,7 @@ static void test_good(void)
 	r.vm.maybe = maybe;
 	r.vm.n_maybe = 1;
 	CU_ASSERT_EQUAL(load(&r), 0);
-	/* Of a newer version. */
+	/* A setting of a newer version. */
 	r.setting.id = 5000;
 	r.setting.value = (char *)"whatever";
 	CU_ASSERT_EQUAL(load(&r), 0);
@@ -184,7 +184,7 @@ static void test_damaged(void)
 	expect_all(feature_table.max, -EBADMSG);
 }
 
-/* What looks like damage may be what a newer version wrote: it is not to be lost for that. */
+/* Apparent damage may be the writing of a newer version, and must not be discarded. */
 static void test_of_a_newer_version(void)
 {
 	struct records r = good();

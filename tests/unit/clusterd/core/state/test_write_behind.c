@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What was applied is written a moment later, each record once, and never after its entries go. */
+/* Tests that applied records are written a moment later, once each, and before their entries go. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +30,7 @@ static void applied(struct write_behind *behind, uint64_t index)
 	persist->epoch = 1;
 }
 
-/* What a run at that time writes, as "vm 3 text, vm 4 gone, at 7". */
+/* The writes of a run at that time, as "vm 3 text, vm 4 gone, at 7". */
 static const char *run(struct write_behind *behind, uint64_t index, uint64_t now_ms, bool now)
 {
 	static char said[400];

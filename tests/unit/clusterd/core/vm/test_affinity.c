@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the rules apart and together. */
 #include "clusterd/core/vm/affinity.h"
 
 #include <stdio.h>

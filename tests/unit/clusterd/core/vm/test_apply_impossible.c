@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Copies of a VM where none may be, and commands that would leave a record nobody can act on. */
+/* Tests copies of a VM where none may be, and commands that would leave an unusable record. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@
 #define CAUSE(x) WIRE__VM_REPORT__CAUSE__##x
 #define BOTH (vm_phase_bit(2) | vm_phase_bit(3))
 
-/* Of the VM's present generation. */
+/* Reports for the VM's present generation. */
 static int say(struct fixture *fixture, uint32_t node, Wire__VmReport__What what)
 {
 	return fixture_report_vm(fixture, node, 100 + node, fixture_vm(fixture)->generation, what);
@@ -56,8 +56,8 @@ static Wire__Event__Severity severity_of(const struct fixture *fixture, const ch
 }
 
 /*
- * The source has a copy again: nobody may run the VM, and it is started when both have said that
- * they have none.
+ * The source has a copy again: no node may run the VM, and it is started when both have reported
+ * that they have none.
  */
 static void turns_up(struct fixture *fixture)
 {
@@ -74,7 +74,7 @@ static void turns_up(struct fixture *fixture)
 	CU_ASSERT_EQUAL(severity_of(fixture, text), WIRE__EVENT__SEVERITY__ERROR);
 	CU_ASSERT_EQUAL(state_operation(fixture->state, op)->outcome,
 			WIRE__OPERATION__OUTCOME__FAILED);
-	/* What the destination says of the right that it had counts no more. */
+	/* The destination's reports under its old right no longer count. */
 	CU_ASSERT_EQUAL(fixture_report_vm(fixture, 3, 103, generation, SAYS(RUNNING)), STALE);
 	CU_ASSERT_EQUAL(fixture_step_vm(fixture, WIRE__VM__PHASE__STARTING, 1), STALE);
 	CU_ASSERT_EQUAL(say(fixture, 3, SAYS(ABSENT)), 0);
@@ -166,7 +166,7 @@ static struct state *copy(const struct state *state)
 	return new;
 }
 
-/* What a store has after it. */
+/* Applies the update's writes, as a store would. */
 static void persist_into(struct state *stored, const struct update *update)
 {
 	struct update none;
@@ -214,7 +214,7 @@ static int boot(struct fixture *fixture, uint64_t request)
 
 /*
  * A record beyond its limits, which no store could be loaded with: the command that would leave it
- * changes nothing. Here one got it into memory behind everybody's back.
+ * changes nothing. Here the test has put it into memory directly.
  */
 static void test_beyond(void)
 {
@@ -267,7 +267,7 @@ static void test_all_or_nothing(void)
 				    "the rule \"the source is gone\": this is a fault of clusterd, "
 				    "please report it"),
 			WIRE__EVENT__SEVERITY__ERROR);
-	/* It is tried again and again, and told once. The answer is kept as any other is. */
+	/* It is tried again and again, and reported once. The answer is kept as any other is. */
 	CU_ASSERT_EQUAL(boot(fixture, 77), WIRE__VERDICT__CODE__INVALID);
 	CU_ASSERT_EQUAL(state_count(fixture->state, WIRE__TABLE__TABLE_EVENT), events + 1);
 	CU_ASSERT_EQUAL(boot(fixture, 77), WIRE__VERDICT__CODE__INVALID);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whatever is said of a VM in whatever phase it is in, its record stays one that the machine of
- * migrate/phase.h allows: each state that the commands of a few nodes lead to is met by all that
- * nodes may report, operators may ask, the leader may decide and nodes may go through.
+ * Tests that a VM's record stays within the machine of migrate/phase.h. Each state that the
+ * commands of a few nodes reach is met with every node's report, operator's request, leader's
+ * decision and change of a node.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,7 +144,7 @@ static bool is_held(enum vm_phase phase)
 	return phase != VM_PHASE_OFF && phase != VM_PHASE_FAILED && phase != VM_PHASE_SAVED;
 }
 
-/* What of it does not hold, in words; NULL. proven: nodes of which it is proven what they have. */
+/* The violated rule, in words; NULL: none. proven: nodes of which it is proven what they have. */
 static const char *wrong_after(const struct before *before, const struct fixture *fixture, int code,
 			       uint64_t proven)
 {
@@ -498,7 +498,7 @@ static void name_place(const struct fixture *fixture, char *ret_key, size_t size
 		 (unsigned long long)vm_holders(vm), vm->unmanaged, vm->look != 0, away > 0);
 }
 
-/* Takes the bench. */
+/* Takes ownership of the fixture. */
 static void remember(struct fixture *fixture)
 {
 	struct place *place = &places[places_n];

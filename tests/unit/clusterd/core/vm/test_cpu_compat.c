@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which processor a guest is given, and where it can migrate. */
 #include "clusterd/core/vm/cpu_compat.h"
 
 #include <stdlib.h>
@@ -20,7 +21,7 @@ static void put(struct state *state, uint32_t table, uint64_t id, const Protobuf
 	update_reset(&update);
 }
 
-/* away: it is off, and told this before. */
+/* away: it is off, and reported this before. */
 static void put_node(struct state *state, uint32_t id, const char *vendor, const char *model,
 		     const char *features, const char *basic, bool away)
 {
@@ -112,7 +113,7 @@ static void test_given(void)
 	}
 }
 
-/* What is said of n1 … n4, each with a line. */
+/* Expects the verdicts on n1 … n4, a line each. */
 static void moves(const char *features, const char *expected)
 {
 	struct state *state = cluster(false);
@@ -153,7 +154,7 @@ static void test_moves(void)
 	moves(NULL, unknown);
 }
 
-/* By KVM, with invtsc: what an older version gave. It can go nowhere until it is started anew. */
+/* By KVM, with invtsc: what an older version gave. It can go nowhere until it is restarted. */
 static void test_tied(void)
 {
 	struct state *state = cluster(false);
@@ -184,7 +185,7 @@ static void has_bits(struct state *state, uint32_t id, uint32_t bits)
 	record_free(node);
 }
 
-/* Their addresses: the least of all that have told, or, with cpu=off, the node's own. */
+/* Their addresses: the least of all that have reported, or, with cpu=off, the node's own. */
 static void test_addresses(void)
 {
 	struct state *state = cluster(false);
@@ -215,7 +216,7 @@ static void test_addresses(void)
 	state_free(state);
 }
 
-/* On AMD's processors KVM has a register of Intel's, whether a node tells of it or not. */
+/* On AMD's processors KVM has a register of Intel's, whether a node reports it or not. */
 static void test_emulated(void)
 {
 	struct state *state = state_new();
@@ -319,7 +320,7 @@ static void test_machine(void)
 	state_free(state);
 }
 
-/* libvirt is gone for a moment; when it is back, what is told then counts. */
+/* libvirt is gone for a moment; when it is back, its new report counts. */
 static void test_kept(void)
 {
 	char *networks[] = { (char *)"default", (char *)"lab" }, *others[] = { (char *)"lab" };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests draining and resuming nodes in a whole cluster. */
 #include <stdio.h>
 #include <string.h>
 
@@ -156,7 +157,7 @@ static void test_own_ways(void)
 	CU_ASSERT_STRING_EQUAL(drain_op(world)->text, "n1 is empty");
 	CU_ASSERT_EQUAL(world_events(world, 2, "is shut down, to start elsewhere: n1 is drained"),
 			1);
-	/* Who is not to move while it runs does not come back so either. */
+	/* A VM that may not migrate live does not come back live either. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(resume(world, 1, true), "1 of them come back"));
 	world_settle(world, 30000);
 	CU_ASSERT(world_has(world, "a", 1));
@@ -220,7 +221,7 @@ static void test_left(void)
 	world_free(world);
 }
 
-/* Whoever leads next goes on. */
+/* The next leader goes on. */
 static void test_leader_dies(void)
 {
 	struct world *world = world_with_six();
@@ -292,7 +293,7 @@ static void test_only_live(void)
 	world_free(world);
 }
 
-/* The time is on record: who leads next keeps to it. */
+/* The time is on record: the next leader keeps to it. */
 static void test_deadline_of_others(void)
 {
 	struct world *world = world_with_six();
@@ -359,7 +360,7 @@ static void test_each_destination(void)
 	world_free(world);
 }
 
-/* What is told of its last try is of this drain, and names what has to be done. */
+/* The report on its last try is about this drain, and names what has to be done. */
 static void test_nowhere_to_save(void)
 {
 	struct world *world = world_with_six();
@@ -383,7 +384,7 @@ static void test_nowhere_to_save(void)
 	world_free(world);
 }
 
-/* Each try was called off: that one failed long before is no reason. */
+/* Each try was cancelled: a failure long before is not the reason. */
 static void test_old_failure(void)
 {
 	struct world *world = world_with_six();
@@ -414,7 +415,7 @@ static void test_old_failure(void)
 	world_free(world);
 }
 
-static void test_called_off(void)
+static void test_cancelled(void)
 {
 	struct world *world = world_with_six();
 
@@ -449,7 +450,7 @@ static void move(struct world *world, const char *vm, unsigned to)
 	world_settle(world, 30000);
 }
 
-/* Whoever has forgotten --failback asks for it a moment later; what was moved since stays there. */
+/* A forgotten --failback can be asked for a moment later; VMs moved since stay where they are. */
 static void test_second_thought(void)
 {
 	struct world *world = world_with_six();
@@ -519,6 +520,6 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "in_vain", test_in_vain },
 	  { "each_destination", test_each_destination },
 	  { "nowhere_to_save", test_nowhere_to_save },
-	  { "old_failure", test_old_failure }, { "called_off", test_called_off },
+	  { "old_failure", test_old_failure }, { "cancelled", test_cancelled },
 	  { "second_thought", test_second_thought }, { "through_two", test_through_two },
 	  { "first_level", test_first_level })

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a core asks of its vm agent, when that is much, and when there is no answer. One core
+ * Tests a core's requests to its vm agent, when they are many and when there is no answer. One core
  * alone, the only voter: its own frames are delivered to it, and its disk is never late.
  */
 #include <stdio.h>
@@ -104,11 +104,11 @@ static void load(struct alone *alone, uint32_t table, uint64_t id, const Protobu
 	buf_free(&packed);
 }
 
-/* What is on the disk of a node that is alone. */
+/* The disk content of a node that is alone. */
 struct scene {
 	size_t vms, large;	    /* the last ones are too large for it */
 	Wire__Vm__Phase phase;
-	const char *kernel_boot_id; /* that it told last; "" for none */
+	const char *kernel_boot_id; /* that it reported last; "" for none */
 };
 
 static void load_vms(struct alone *alone, const struct scene *scene)
@@ -313,7 +313,7 @@ static void take_inventory(struct alone *alone)
 }
 
 /*
- * The guests that one Watch cannot name are released before the next one is due, by the word that
+ * The guests that one Watch cannot name are released before the next one is due, by the report that
  * this machine has booted: nothing is left to ask for, and they are started.
  */
 static void test_watch_released(void)
@@ -343,7 +343,7 @@ static void test_no_answer(void)
 	CU_ASSERT_EQUAL(pass(alone, 1000), 1);
 	CU_ASSERT_EQUAL(alone->request->body_case, WIRE__AGENT_REQUEST__BODY_WATCH);
 	take_inventory(alone);
-	/* The guest is gone, so it is started anew; that ask is not answered, either. */
+	/* The guest is gone, so it is restarted; that request is not answered, either. */
 	pass(alone, 20000);
 	CU_ASSERT_EQUAL_FATAL(alone->request->body_case, WIRE__AGENT_REQUEST__BODY_START);
 	before = alone->asks;
@@ -406,7 +406,7 @@ static void test_runs_already(void)
 	alone_free(alone);
 }
 
-/* Why a VM does not start is told, whatever libvirt said, and only once. */
+/* The reason that a VM does not start is reported once, whatever libvirt said. */
 static void test_foreign_text(void)
 {
 	for (unsigned shift = 0; shift < 3; shift++) {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A fault at every step: each scenario is run again and again, and something dies one step
- * later each time. Whatever it was, afterwards the guest runs exactly once (the world checks
- * after every event that it never ran twice), nothing is stuck, and nobody was fenced for
- * less than losing its node.
+ * A fault at every step: each scenario is run again and again, and something dies one step later
+ * each time. After any fault the guest runs exactly once (the world checks after every event that
+ * it never ran twice), nothing is stuck, and no node was fenced for less than losing its node.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The end of a live move: the copy runs only if its source has said that the guest stood still
- * there since it was copied. Where the source is gone without that word, the guest may have run on
- * and its disks may be newer than the copy; then it is started again from its disks.
+ * Tests the end of a live migration: the copy runs only if its source has said that the guest stood
+ * still there since it was copied. Where the source is gone without that word, the guest may have
+ * run on and its disks may be newer than the copy; then it is started again from its disks.
  */
 #include <stdio.h>
 #include <string.h>
@@ -128,7 +128,7 @@ static void test_libvirt_ends_it(void)
 	expect_moved(world, "n1: web1 ends\nn2: web1 runs\n");
 }
 
-/* It was handed over, but nobody is left who knows. */
+/* It was handed over, but no process is left that knows. */
 static void test_agent_forgets(void)
 {
 	struct world *world = moved_to(PHASE(GO));
@@ -154,8 +154,8 @@ static struct world *copied_slowly(void)
 }
 
 /*
- * libvirtd is restarted at the source. The old one ends the move while nobody listens; what it has
- * written about that is word enough, and the guest does not wait for the next one.
+ * libvirtd is restarted at the source. The old one ends the migration while no client listens; its
+ * written status is proof enough, and the guest does not wait for the next one.
  */
 static void test_libvirtd_restarts(void)
 {
@@ -173,7 +173,7 @@ static void test_libvirtd_restarts(void)
 	expect_moved(world, "");
 }
 
-/* The same, but the destination tells of the copy only when all that is over. */
+/* The same, but the destination reports the copy only when all that is over. */
 static void test_libvirtd_was_faster(void)
 {
 	struct world *world = copied_slowly();
@@ -211,8 +211,8 @@ static void test_libvirtd_hangs(void)
 	world_free(world);
 }
 
-/* The source is gone in the right way before the destination's agent has told of the copy. */
-static void test_destination_told_late(void)
+/* The source is gone in the right way before the destination's agent has reported the copy. */
+static void test_destination_is_late(void)
 {
 	struct world *world = world_new(3);
 
@@ -233,7 +233,7 @@ static void test_destination_told_late(void)
 	expect_moved(world, "n2: web1 runs\n");
 }
 
-/* The copy ends before its node has told of it, and the source is gone: nothing is left. */
+/* The copy ends before its node has reported it, and the source is gone: nothing is left. */
 static void test_ends_on_arrival(void)
 {
 	struct world *world = moved_to(PHASE(COPYING));
@@ -250,7 +250,9 @@ static void test_ends_on_arrival(void)
 	world_free(world);
 }
 
-/* The last copy ends before its node has said that it runs: its memory is gone, which is told. */
+/*
+ * The last copy ends before its node has said that it runs: its memory is gone, which is reported.
+ */
 static void test_last_copy_ends(void)
 {
 	static const struct {
@@ -283,5 +285,5 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "libvirtd_restarts", test_libvirtd_restarts },
 	  { "libvirtd_was_faster", test_libvirtd_was_faster },
 	  { "libvirtd_hangs", test_libvirtd_hangs },
-	  { "destination_told_late", test_destination_told_late },
+	  { "destination_is_late", test_destination_is_late },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })

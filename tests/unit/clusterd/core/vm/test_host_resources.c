@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests VMs that need files or devices of their node. */
 #include "clusterd/core/vm/host_resources.h"
 
 #include <stdlib.h>
@@ -11,7 +12,7 @@
 #include "tests/unit/unit.h"
 #include "wire/message.h"
 
-/* Of a VM with all kinds of devices. */
+/* The resources of a VM with all kinds of devices. */
 struct planner_random {
 	Wire__Disk disks[5], *disk[5];
 	Wire__Nic nics[2], *nic[2];
@@ -186,7 +187,7 @@ static void free_names(char **names, size_t n)
 	free(names);
 }
 
-/* What lies on a volume is looked for there, and what two VMs name only once. */
+/* A file on a volume is looked for there, and one that two VMs name only once. */
 static void test_names(void)
 {
 	struct state *state = state_new();
@@ -231,7 +232,7 @@ static void test_names(void)
 	state_free(state);
 }
 
-/* /dev/sdb is the same LUN on n2 and another one on n3; n4 has told nothing. */
+/* /dev/sdb is the same LUN on n2 and another one on n3; n4 has reported nothing. */
 static void test_disk_names(void)
 {
 	static const struct {
@@ -288,7 +289,7 @@ static void test_disk_names(void)
 	}
 }
 
-/* Who wrote a disk last, at both levels; and how a node is told that it was another one. */
+/* The node that wrote a disk last, at both levels; and how a node learns that it was another. */
 static void test_elsewhere(void)
 {
 	struct state *state = state_new();
@@ -340,7 +341,7 @@ static void test_elsewhere(void)
 	CU_ASSERT(!host_resource_ran_elsewhere(state, &vm, 2));
 	vm.ran_on = 1;
 	CU_ASSERT(host_resource_ran_elsewhere(state, &vm, 2));
-	/* That node was removed. */
+	/* The node was removed. */
 	vm.ran_on = 3;
 	CU_ASSERT(!host_resource_ran_elsewhere(state, &vm, 2));
 	state_free(state);
@@ -408,7 +409,7 @@ static void test_made_for_start(void)
 
 #define GPU "pci 0000:81:00.0"
 
-/* It runs where such a device is, stays there while it runs, and is started anew on another one. */
+/* It runs where such a device is, stays there while it runs, and is restarted on another one. */
 static void test_tied(void)
 {
 	struct world *world = world_new(3);

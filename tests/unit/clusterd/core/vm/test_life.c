@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of a whole cluster, told by what happens to guests and power. */
+/* Tests the life of VMs in a whole cluster, by what happens to guests and power. */
 #include <stdio.h>
 #include <string.h>
 
@@ -43,7 +43,7 @@ static const char *stop_by_force(struct world *world, const char *vm)
 	return world_ask(world, 1, &command);
 }
 
-/* libvirt knows nothing of it any more: it is left alone until somebody wants its end. */
+/* libvirt knows nothing of it any more: it is left alone until it is to be stopped. */
 static void test_forgotten(void)
 {
 	for (int force = 0; force <= 1; force++) {
@@ -85,7 +85,7 @@ static void test_live(void)
 	TRACE_EXPECT(world, "");
 	CU_ASSERT_EQUAL(world_runs(world, "web1"), 2);
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->phase, WIRE__VM__PHASE__RUN);
-	/* What passes within a second is not worth a failure. */
+	/* A problem that passes within a second is not worth a failure. */
 	world_move(world, "web1", 3, WIRE__VM_MOVE__HOW__LIVE);
 	world_settle(world, 200);
 	world_fail_moves(world, NULL);
@@ -94,7 +94,7 @@ static void test_live(void)
 	world_free(world);
 }
 
-/* Whoever waits for a start that cannot be is told why, and the VM stays wanted. */
+/* A client that waits for an impossible start gets the reason, and the VM stays wanted. */
 static void test_no_room(void)
 {
 	struct world *world = world_new(3);
@@ -191,7 +191,7 @@ static void test_quick(void)
 	world_free(world);
 }
 
-/* Nobody tried it where it was sent: the operation says why. */
+/* It was not tried where it was sent: the operation says why. */
 static void test_quick_elsewhere(void)
 {
 	struct world *world = world_new(3);
@@ -246,7 +246,7 @@ static const Wire__NodeFacts *facts_of(struct world *world, unsigned node)
 	return state_node(core_state(world_core(world, 1)), node)->facts;
 }
 
-/* Whoever sees that a node that has booted takes guests may send one there at once. */
+/* As soon as a booted node is shown to take guests, one can be sent there. */
 static void test_booted_node(void)
 {
 	struct world *world = world_new(3);
@@ -314,7 +314,7 @@ static void test_cold_start(void)
 	world_free(world);
 }
 
-/* All alone for a while; two meet first: the third is waited for, and nobody is fenced. */
+/* All alone for a while; two meet first: the third is waited for, and no node is fenced. */
 static void test_partition_heals(void)
 {
 	struct world *world = world_new(3);
@@ -334,7 +334,7 @@ static void test_partition_heals(void)
 	world_free(world);
 }
 
-/* The same for a moment, as when a switch is started anew. */
+/* The same for a moment, as when a switch restarts. */
 static void test_network_blinks(void)
 {
 	struct world *world = world_new(3);
@@ -371,7 +371,7 @@ static void test_network_flickers(void)
 	world_free(world);
 }
 
-/* Who was back between two outages is waited for after each of them. */
+/* A node that was back between two outages is waited for after each of them. */
 static void test_network_blinks_again(void)
 {
 	static const uint32_t pauses_ms[] = { 50000, 20000, 60000 };
@@ -546,7 +546,7 @@ static void flap(struct world *world, unsigned seconds)
 	}
 }
 
-/* What is waited for comes to pass all the same: a pause after failures, the time of who left. */
+/* Timers still expire: the pause after failures, and the grace of a node that left. */
 static void test_flapping_node(void)
 {
 	struct world *world = world_new(3);
@@ -575,7 +575,7 @@ static void test_flapping_node(void)
 	world_free(world);
 }
 
-/* Two administrators at two nodes, and by chance one number: each hears what became of his own. */
+/* Two administrators at two nodes use one request number by chance: each gets the right result. */
 static void test_same_number(void)
 {
 	struct world *world = world_new(3);
@@ -647,8 +647,10 @@ static void tell_processor(struct world *world, const char *features)
 	world_settle(world, 60000);
 }
 
-/* An older version said that it cannot be moved; this one knows better. Else it is told once. */
-static void test_needs_told_again(void)
+/*
+ * An older version said that it cannot be moved; this one knows better. Else it is reported once.
+ */
+static void test_needs_sent_again(void)
 {
 	struct world *world = world_new(3);
 
@@ -663,7 +665,7 @@ static void test_needs_told_again(void)
 	world_free(world);
 }
 
-UNIT_MAIN("clusterd/core/vm/life", { "needs_told_again", test_needs_told_again },
+UNIT_MAIN("clusterd/core/vm/life", { "needs_sent_again", test_needs_sent_again },
 	  { "back_where_it_failed", test_back_where_it_failed },
 	  { "start_stop", test_start_stop }, { "forgotten", test_forgotten }, { "live", test_live },
 	  { "no_room", test_no_room }, { "paused_move", test_paused_move },

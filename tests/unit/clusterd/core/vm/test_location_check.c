@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A guest that was not the cluster's may run somewhere already: stories of how that is found. */
+/* Tests how a guest is found that was unmanaged and may run somewhere already. */
 #include <stdio.h>
 #include <string.h>
 
@@ -49,8 +49,8 @@ static void test_runs_there(void)
 }
 
 /*
- * It stands still when it is found. What a move left behind is removed; the guest itself never is,
- * whatever stopped it, and goes on where libvirt only failed to let it.
+ * It stands still when it is found. The remnant of a migration is removed; the guest itself never
+ * is, whatever stopped it, and goes on where libvirt only failed to let it.
  */
 static void test_paused_there(void)
 {
@@ -129,8 +129,8 @@ static void test_without_libvirt(void)
 }
 
 /*
- * A node that takes VMs had no libvirt when it was heard of last, and got one while nobody told of
- * it: with its daemon stopped, killed, or there again without a word of its agent.
+ * A node that takes VMs had no libvirt when it was heard of last, and got one without reporting it:
+ * with its daemon stopped, killed, or there again without a word of its agent.
  */
 static void test_got_libvirt(void)
 {
@@ -181,7 +181,7 @@ static void test_agent_down(void)
 	CU_ASSERT(world_waits_for(world, "a", "the vm agent is being restarted"));
 	CU_ASSERT_EQUAL(last_op(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
 	CU_ASSERT_PTR_NOT_NULL(strstr(last_op(world)->text, "waits until n3"));
-	/* Asked for again: it is told again, and nothing starts. */
+	/* Asked for again: it is reported again, and nothing starts. */
 	world_want(world, "a", WIRE__VM__WANTED__RUNNING);
 	world_settle(world, 10000);
 	CU_ASSERT_EQUAL(last_op(world)->kind, WIRE__OPERATION__KIND__START);
@@ -225,7 +225,7 @@ static void test_daemon_down(void)
 	world_free(world);
 }
 
-/* A node that is off runs nothing, and its device can say so; nobody cuts its power for it. */
+/* A node that is off runs nothing, and its device can say so; no node is powered off for it. */
 static void test_off(void)
 {
 	struct world *world = world_new(3);
@@ -278,7 +278,7 @@ static void test_cut_off(void)
 	world_free(world);
 }
 
-/* Nothing can be found out: an administrator's word is taken for what it is. */
+/* Nothing can be found out: an administrator's confirmation is accepted as such. */
 static void test_vouched(void)
 {
 	struct world *world = world_new(3);
@@ -328,7 +328,7 @@ static void test_boots_meanwhile(void)
 	world_free(world);
 }
 
-/* Moved by hand while it was managed=no: taken over where it is, whoever speaks first. */
+/* Moved by hand while it was managed=no: taken over where it is, whichever node reports first. */
 static void test_moved_by_hand(void)
 {
 	for (unsigned turn = 0; turn < 6; turn++) {
@@ -378,7 +378,7 @@ static void test_repaired_by_hand(void)
 	world_free(world);
 }
 
-/* The cluster's own is started again at once, whoever could not look for it now. */
+/* A managed VM is restarted at once, even if some nodes cannot look for it now. */
 static void test_failover(void)
 {
 	struct world *world = world_new(5);
@@ -432,16 +432,18 @@ static void network_splits(struct world *world, unsigned node)
 
 static bool ends_well(struct world *world, fault_fn *fault, unsigned node)
 {
-	/* Whoever has it may be fenced once it is the cluster's; nobody who only has to look. */
+	/*
+	 * A node that has it may be fenced once it is managed; one that only has to look may not.
+	 */
 	if (node == 3 && (fault == node_dies || fault == network_splits))
 		return world_runs(world, "a") && world_vm(world, "a")->n_maybe == 1;
 	return world_has(world, "a", 3) && !strstr(world_story(world), "power of n3");
 }
 
 /*
- * It runs on n3, whose agent is down when it is added and then comes back. Something dies, one
- * step later each time, after the first or after the second of these. The world sees to it
- * that it never runs twice. False once there are no more steps.
+ * It runs on n3, whose agent is down when it is added and then comes back. Something dies, one step
+ * later each time, after the first or after the second of these. The world sees to it that it never
+ * runs twice. False after the last step.
  */
 static bool run(fault_fn *fault, unsigned node, unsigned steps, bool agent_is_back)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What was found out about a guest that was not the cluster's does not hold for ever. */
+/* Tests that the result of a location check for an unmanaged guest expires. */
 #include <stdio.h>
 #include <string.h>
 
@@ -45,7 +45,9 @@ static struct world *world_with_one_off(void)
 
 /* ------------------------------------------------------------------ off */
 
-/* Its device says that it still is: so the next VM starts at once, and nothing is told twice. */
+/*
+ * Its device says that it still is: so the next VM starts at once, and nothing is reported twice.
+ */
 static void test_still_off(void)
 {
 	struct world *world = world_with_one_off();
@@ -88,7 +90,7 @@ static void test_off_is_on(void)
 	world_free(world);
 }
 
-/* At once: before anybody has said that the node is not off any more. */
+/* At once: before any node has reported that the node is no longer off. */
 static void test_off_is_on_now(void)
 {
 	struct world *world = world_with_one_off();
@@ -105,7 +107,7 @@ static void test_off_is_on_now(void)
 	world_free(world);
 }
 
-/* Who leads from now on has never seen it out of the ring: that takes longer, and is as safe. */
+/* The new leader has never seen it out of the ring: that takes longer, and is as safe. */
 static void test_off_is_on_new_leader(void)
 {
 	struct world *world = world_with_one_off();
@@ -126,7 +128,7 @@ static void test_off_is_on_new_leader(void)
 	world_free(world);
 }
 
-/* Switched on where nobody sees it, while another node is waited for. */
+/* Switched on unnoticed, while another node is waited for. */
 static void test_off_is_on_unseen(void)
 {
 	struct world *world = world_with_one_off();
@@ -186,7 +188,7 @@ static void test_off_before_others_looked(void)
 	world_free(world);
 }
 
-/* n4 is proven off in its turn, and nobody has yet said that n5 is not off any more. */
+/* n4 is proven off in its turn, and no node has yet reported that n5 is no longer off. */
 static void test_off_before_others_were_off(void)
 {
 	struct world *world = world_with_one_on_again(0);
@@ -325,7 +327,7 @@ static void test_asked_again(void)
 	world_free(world);
 }
 
-/* Whoever saved it had it: nobody has to look for it any more. */
+/* The node that saved it had it: no node has to look for it any more. */
 static void test_saved(void)
 {
 	struct world *world = world_new(3);
@@ -391,7 +393,7 @@ static void test_asked_in_vain(void)
 	events = count(world, WIRE__TABLE__TABLE_EVENT);
 	CU_ASSERT(entries_of_an_hour(world) < HOUR_ENTRIES / 4);
 	CU_ASSERT_EQUAL(count(world, WIRE__TABLE__TABLE_EVENT), events);
-	/* Nobody waits for the next time: there is a new reason to ask. */
+	/* It does not wait for the next try: there is a new reason to ask. */
 	world_kill_node(world, 3);
 	world_story(world);
 	world_add_vm(world, "b", 512);
@@ -400,7 +402,7 @@ static void test_asked_in_vain(void)
 	world_free(world);
 }
 
-/* One that was given up waits for nobody until it is asked for. */
+/* One that was given up waits for no node until it is asked for. */
 static void test_given_up(void)
 {
 	struct world *world = world_new(3);
@@ -424,7 +426,7 @@ static void test_given_up(void)
 
 /*
  * The proof that n3 is off came at once, but there is no room for the guest for an hour. Then n3 is
- * switched on where nobody sees it, a is started there, and there is room again.
+ * switched on unnoticed, a is started there, and there is room again.
  */
 static void test_off_and_no_room(void)
 {
@@ -463,7 +465,7 @@ static void test_off_and_no_room(void)
  * n2 has looked. Its clusterd restarts, and the guest is started there while it is away. All others
  * have looked; the new clusterd is READY before it has reported.
  */
-static void test_word_of_the_last_daemon(void)
+static void test_report_of_last_daemon(void)
 {
 	struct world *world = world_new(3);
 
@@ -485,8 +487,8 @@ static void test_word_of_the_last_daemon(void)
 }
 
 /*
- * It was given to n1, which had not begun to start it when it was set managed=no. Whoever started
- * it elsewhere meanwhile did so with every right.
+ * It was given to n1, which had not begun to start it when it was set managed=no. A start elsewhere
+ * in the meantime was legitimate.
  */
 static void test_given_before(void)
 {
@@ -550,7 +552,7 @@ static void test_off_by_another_leader(void)
 	world_free(world);
 }
 
-/* The same, but it runs where it was given to, and somebody has paused it there. */
+/* The same, but it runs where it was given to, and was paused there by hand. */
 static void test_paused_before(void)
 {
 	struct world *world = world_new(3);
@@ -586,7 +588,7 @@ static void test_paused_before(void)
 UNIT_MAIN("clusterd/core/vm/location_check_stale", { "off_and_no_room", test_off_and_no_room },
 	  { "given_before", test_given_before }, { "paused_before", test_paused_before },
 	  { "off_by_another_leader", test_off_by_another_leader },
-	  { "word_of_the_last_daemon", test_word_of_the_last_daemon },
+	  { "report_of_last_daemon", test_report_of_last_daemon },
 	  { "still_off", test_still_off }, { "off_is_on", test_off_is_on },
 	  { "off_is_on_now", test_off_is_on_now },
 	  { "off_is_on_new_leader", test_off_is_on_new_leader },

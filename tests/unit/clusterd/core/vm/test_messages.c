@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is on record of a VM's story: sentences at level 1, messages from level 2 on. */
+/* Tests the texts on record about a VM: sentences at level 1, messages from level 2 on. */
 #include "messages/vm.h"
 
 #include "clusterd/control/words.h"
@@ -33,7 +33,7 @@ static struct world *tell_story(uint32_t level)
 	return world;
 }
 
-/* The level does not matter to who reads it. */
+/* The level does not matter to the reader. */
 static void check_failure(const Wire__Event *event)
 {
 	json_t *json = wire_to_json(&event->base, true), *args;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Migrations take turns: core/vm/migration_queue.h. */
+/* Tests that migrations take turns: core/vm/migration_queue.h. */
 #include <string.h>
 
 #include "clusterd/core/placement/place.h"
@@ -111,7 +111,7 @@ static void test_next_follows(void)
 	world_free(world);
 }
 
-/* What is asked of a VM that waits takes the place of its migration; to look at it does not. */
+/* A request for a waiting VM replaces its migration; a request to look at it does not. */
 static void test_something_else_is_asked(void)
 {
 	struct world *world = begin();
@@ -135,7 +135,7 @@ static void test_something_else_is_asked(void)
 	world_free(world);
 }
 
-/* The guest dies, and is started anew: where it was to go does not matter any more. */
+/* The guest dies, and is restarted: where it was to go does not matter any more. */
 static void test_guest_dies(void)
 {
 	struct world *world = begin();
@@ -152,7 +152,9 @@ static void test_guest_dies(void)
 	world_free(world);
 }
 
-/* Nobody waits for a node that is gone. Its VMs are started first, and then the others moved. */
+/*
+ * No migration waits for a node that is gone. Its VMs are started first, and then the others moved.
+ */
 static void test_node_dies(void)
 {
 	struct world *world = begin();
@@ -220,7 +222,7 @@ static void test_guest_ends(void)
 	world_free(world);
 }
 
-/* Nobody moves to a node whose daemon stays away, and the others do not wait for that. */
+/* No VM moves to a node whose daemon stays away, and the others do not wait for that. */
 static void test_daemon_is_away(void)
 {
 	struct world *world = begin();
@@ -291,7 +293,7 @@ static void test_hopeless_waits(void)
 	const struct state *state;
 	char room[300];
 
-	/* Of 4096 MiB. */
+	/* The node has 4096 MiB. */
 	put(world, "mid", 1500, 1);
 	put(world, "big", 2000, 1);
 	world_fail_moves(world, "hopeless");
@@ -340,7 +342,7 @@ static void test_hopeless_ends(void)
 	}
 }
 
-/* The leader dies before it is saved, or its source's daemon: who comes next goes on with it. */
+/* The leader dies before it is saved, or its source's daemon: the successor goes on with it. */
 static void test_hopeless_daemons(void)
 {
 	for (unsigned node = 1; node <= 2; node++) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Any two machines of tests/unit/data/processors as the nodes of a cluster. */
+/* Tests any two machines of tests/unit/data/processors as the nodes of a cluster. */
 #include "clusterd/core/vm/cpu_compat.h"
 
 #include <stdio.h>
@@ -28,7 +28,7 @@ static struct model models[MODELS];
 static struct machine machines[MACHINES];
 static size_t models_n, machines_n;
 
-/* What follows in the file follows in the order of names. */
+/* The file lists the names in sorted order. */
 static void join(char **set, const char *more)
 {
 	char *before = *set;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which VM starts after which: core/vm/start_order.h, core/vm/readiness.h. */
+/* Tests which VM starts after which: core/vm/start_order.h, core/vm/readiness.h. */
 #include "clusterd/core/vm/start_order.h"
 
 #include <stdio.h>
@@ -119,7 +119,7 @@ static void test_standing(void)
 	Wire__Vm vm = vm_after(1, none);
 
 	CU_ASSERT_EQUAL(stands(&vm, 0, 1), ORDER_READY);
-	/* Its node is not here: whether it runs nobody knows, however long that lasts. */
+	/* Its node is not here: it is unknown whether it runs, however long that lasts. */
 	CU_ASSERT_EQUAL(stands(&vm, 10 * TIMEOUT_MS, 0), ORDER_AWAITED);
 	vm.ready = (char *)"agent";
 	CU_ASSERT_EQUAL(stands(&vm, TIMEOUT_MS - 1, 1), ORDER_AWAITED);
@@ -171,7 +171,7 @@ static void test_circle(void)
 	put_after(state, 2, 1, 0);
 	put_after(state, 3, 1, 0);
 	put_after(state, 4, 2, 3);
-	/* A diamond is none. */
+	/* A diamond is no cycle. */
 	expect_circle(state, 4, 2, 3, "");
 	expect_circle(state, 5, 4, 0, "");
 	expect_circle(state, 1, 1, 0, "v1 would wait for itself: v1 starts after v1");
@@ -180,7 +180,7 @@ static void test_circle(void)
 		      "after v1");
 	expect_circle(state, 3, 2, 4, "v3 would wait for itself: v3 starts after v4, v4 starts "
 				      "after v3");
-	/* What it named before does not count. */
+	/* Its earlier dependencies do not count. */
 	expect_circle(state, 2, 0, 0, "");
 	state_free(state);
 }
@@ -290,7 +290,7 @@ static void test_restart(void)
 	world_kill_node(world, 3);
 	world_start_node(world, 2);
 	world_settle(world, 20000);
-	/* Half of the cluster was lost, so nobody was powered off: it is seen that n3 is off. */
+	/* Half of the cluster was lost, so no node was powered off: it is seen that n3 is off. */
 	CU_ASSERT(world_until(world, "n2: db starts"));
 	CU_ASSERT_PTR_NULL(strstr(world_story(world), "app starts"));
 	pass(world, 60000);
@@ -306,7 +306,7 @@ static void test_restart(void)
 	world_free(world);
 }
 
-/* db never gets ready; its time is in the records, whoever leads. */
+/* db never gets ready; its time is in the records, whichever node leads. */
 static void test_late(void)
 {
 	struct world *world = begin();
@@ -332,7 +332,7 @@ static void test_late(void)
 	world_free(world);
 }
 
-/* Whoever has failed himself meanwhile waits as long, and not for ever. */
+/* A VM that has itself failed meanwhile waits as long, and not for ever. */
 static void test_late_for_a_failed_one(void)
 {
 	struct world *world = begin();
@@ -370,7 +370,7 @@ static void load(struct world *world, unsigned node, uint32_t cpu)
 	world_load(world, node, &load);
 }
 
-/* Room is kept for app, on one node or another; who finds none is told so once. */
+/* Room is kept for app, on one node or another; a VM that finds none is told so once. */
 static void test_kept_room(void)
 {
 	struct world *world = world_new(2);
@@ -409,7 +409,7 @@ static const char *start_now(struct world *world, const char *vm)
 	return world_ask(world, 1, &command);
 }
 
-/* Whoever is asked to start waits, too, and the request with him; unless it is meant. */
+/* A VM that is asked to start waits, too, and the request with it; unless it is forced. */
 static void test_asked(void)
 {
 	struct world *world = begin();
@@ -421,7 +421,7 @@ static void test_asked(void)
 	world_want(world, "web", WIRE__VM__WANTED__STOPPED);
 	world_settle(world, 3000);
 	world_want(world, "web", WIRE__VM__WANTED__RUNNING);
-	/* app is not wanted, and holds up nobody. */
+	/* app is not wanted, and holds up no VM. */
 	CU_ASSERT(world_until(world, "web starts"));
 	world_want(world, "app", WIRE__VM__WANTED__RUNNING);
 	pass(world, 20000);

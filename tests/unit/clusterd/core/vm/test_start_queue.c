@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts take turns: core/vm/start_queue.h. */
+/* Tests that starts take turns: core/vm/start_queue.h. */
 #include "clusterd/core/vm/start_queue.h"
 
 #include <stdio.h>
@@ -82,7 +82,7 @@ static void put_starting(struct state *state, uint64_t id)
 	put(state, vm);
 }
 
-/* What it waits for; its turn has come if that is nothing. */
+/* Expects the reason that it waits; "": its turn has come. */
 static void expect(const struct state *state, uint64_t clock_ms, uint64_t id, const char *text)
 {
 	struct start_order_view sight = { .clock_ms = clock_ms, .heard = UINT64_MAX };
@@ -112,7 +112,7 @@ static void test_volume(void)
 	hurried.hurried = true;
 	put(state, hurried);
 	expect(state, 0, 4, FULL);
-	/* They hang, and nobody knows for how long. */
+	/* They hang for an unknown time. */
 	expect(state, START_MS, 3, FULL);
 	expect(state, START_MS + 1, 3, "");
 	state_free(state);
@@ -151,7 +151,7 @@ static void test_waves(void)
 	state_free(state);
 }
 
-/* Whoever an important one waits for is as important, and so are those that he waits for. */
+/* A VM inherits the priority of those that wait for it, and passes it on to those it waits for. */
 static void test_inherited(void)
 {
 	static const char first[] = "waits for its turn: v1 goes first, by its priority or that of "
@@ -187,7 +187,7 @@ static size_t count_starting(struct world *world)
 	return n;
 }
 
-/* Of six on n3 four are important or not, and one node is left that starts two at a time. */
+/* n3 has six VMs, four with a priority set; one node is left, which starts two at a time. */
 static void test_restart(void)
 {
 	static const char *const names[] = { "a", "b", "c", "d", "e", "f" };

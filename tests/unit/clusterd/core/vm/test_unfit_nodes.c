@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What one node cannot start is no verdict on the VM: the others are asked, and who has changed. */
+/*
+ * Tests that a start failing on one node is no verdict on the VM: other nodes are tried, and so is
+ * one that has changed.
+ */
 #include "clusterd/core/state/feature.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
@@ -76,7 +79,7 @@ static void test_node_is_back(void)
 	world_free(world);
 }
 
-/* Who could not run it has been mended, which took a boot. */
+/* The node that could not run it has been mended, which took a boot. */
 static void test_node_has_changed(void)
 {
 	struct world *world = new_world(FEATURE_SECOND);
@@ -215,7 +218,7 @@ static void test_only_one_failed(void)
 	world_free(world);
 }
 
-/* One that is started anew is the same libvirt: a VM whose start ends it is not tried for ever. */
+/* A restarted libvirt counts as the same: a VM whose start ends it is not tried for ever. */
 static void test_libvirt_restarts(void)
 {
 	struct world *world = new_world(FEATURE_SECOND);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When a file of saved memory becomes a leftover, and what it takes to be none any more. */
+/* Tests when a file of saved memory becomes a stale image, and when it stops being one. */
 #include <stdio.h>
 #include <string.h>
 
@@ -146,7 +146,7 @@ static void is_removed(struct fixture *fixture)
 	CU_ASSERT_EQUAL(remove_vm(fixture), 0);
 }
 
-/* Somebody restored it by hand, while it was not the cluster's. */
+/* It was restored by hand while it was unmanaged. */
 static void is_found(struct fixture *fixture)
 {
 	CU_ASSERT_EQUAL(fixture_set_managed(fixture, "no"), 0);
@@ -232,7 +232,9 @@ static void test_still_needed(void)
 	fixture_free(fixture);
 }
 
-/* No two saves have one file, whatever their proposers thought, even of a VM that is added anew. */
+/*
+ * No two saves have one file, whatever their proposers thought, even of a VM that is added again.
+ */
 static void test_names(void)
 {
 	struct fixture *fixture = begin_saving();
@@ -247,7 +249,7 @@ static void test_names(void)
 	fixture_free(fixture);
 }
 
-/* ------------------------------------------------------------------ how it is none any more */
+/* ------------------------------------------------------------------ end of a stale image */
 
 static int report(struct fixture *fixture, uint32_t node, uint64_t boot_id,
 		  Wire__LeftoverReport__What what)
@@ -285,7 +287,7 @@ static void test_removed(void)
 	fixture_free(fixture);
 }
 
-/* That one node does not find it is no evidence; that no node does is. */
+/* A file missing on one node is no evidence; missing on all nodes it is. */
 static void test_absent(void)
 {
 	struct fixture *fixture = begin_left();
@@ -306,7 +308,7 @@ static void test_absent(void)
 	fixture_free(fixture);
 }
 
-/* More of them than there is room for: the oldest is told of, and no request is refused. */
+/* More of them than there is room for: the oldest is reported, and no request is refused. */
 static void test_full(void)
 {
 	struct fixture *fixture = begin_left();
@@ -352,7 +354,7 @@ static void test_volume_removed(void)
 	fixture_free(fixture);
 }
 
-/* Nobody has files removed by adding a volume. */
+/* Adding a volume cannot be used to have files removed. */
 static void test_given(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -376,7 +378,7 @@ static void test_given(void)
 	fixture_free(fixture);
 }
 
-/* It was paused to be saved. Who had paused it before keeps it so. */
+/* It was paused to be saved. A VM that was paused before stays paused. */
 static void test_goes_on(void)
 {
 	static const Wire__VmReport__What seen[] = { SAYS(RUNNING), SAYS(PAUSED) };

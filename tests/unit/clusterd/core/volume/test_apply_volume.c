@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What single commands do to the record of a volume on a LUN, and to the rights in it. */
+/* Tests what single commands do to the record of a volume on a LUN, and to the rights in it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -135,7 +135,7 @@ static struct fixture *bench_with_volume(void)
 	return fixture;
 }
 
-/* A word given for a right holds as long as that right, whatever is said after it. */
+/* A report about a right holds as long as that right, whatever is reported after it. */
 static void test_let_go(void)
 {
 	struct fixture *fixture = bench_with_volume();
@@ -149,7 +149,7 @@ static void test_let_go(void)
 	report.let_go = false;
 	CU_ASSERT_EQUAL(say(fixture, 2, report), 0);
 	CU_ASSERT_TRUE(volume_member(on(fixture), 2)->let_go);
-	/* Nobody has to finish cutting off who has let go. */
+	/* A cut-off need not be finished for a node that has let go. */
 	CU_ASSERT_EQUAL(step(fixture, STEP(CUT), 2), 0);
 	CU_ASSERT_EQUAL(step(fixture, STEP(ADMIT), 2), 0);
 	CU_ASSERT_EQUAL(volume_member(on(fixture), 2)->admission, admission + 1);
@@ -226,8 +226,8 @@ static void test_forced(void)
 static int remove_named(struct fixture *fixture, const char *name);
 
 /*
- * Who was cut off may have it open still. The record is kept until it has let go, or boots; and the
- * next volume on the LUN gives other keys than those that were cut off.
+ * A node that was cut off may have it open still. The record is kept until it has let go, or boots;
+ * and the next volume on the LUN gives other keys than those that were cut off.
  */
 static void test_cut_off_stays_known(void)
 {
@@ -372,8 +372,8 @@ static void own(struct fixture *fixture, uint32_t faults)
 }
 
 /*
- * The word of who owns the LUN ends that, and not that it is mounted: a mount waits for DLM, and
- * that for the end of this.
+ * The report of the LUN's owner ends that, not a mount: a mount waits for DLM, and DLM for the end
+ * of this.
  */
 static void test_taken(void)
 {
@@ -390,7 +390,7 @@ static void test_taken(void)
 	CU_ASSERT_EQUAL(state_step(fixture, WIRE__VOLUME__STATE__ONLINE), 0);
 	CU_ASSERT_TRUE(volume_is_of_before(fixture->state, on(fixture)));
 	CU_ASSERT_PTR_NOT_NULL(may_write(fixture, 2));
-	/* Somebody of the cluster before has registered again. */
+	/* A node of the previous cluster has registered again. */
 	own(fixture, VOLUME_FOREIGN);
 	CU_ASSERT_TRUE(volume_is_of_before(fixture->state, on(fixture)));
 	own(fixture, 0);
@@ -479,7 +479,7 @@ static void begin_node(struct fixture *fixture)
 	CU_ASSERT_EQUAL(fixture_apply(fixture, 3, 303, &command), 0);
 }
 
-/* It is removed when it can write no more; who gets its id has neither its right nor its key. */
+/* It is removed once it cannot write; the next node with its id gets neither right nor key. */
 static void test_removed(void)
 {
 	struct fixture *fixture = bench_with_volume();
@@ -600,7 +600,7 @@ static void test_taken_beside_disks(void)
 	fixture_free(fixture);
 }
 
-/* Who gets its id is not meant, and a volume that was for it alone is not for all now. */
+/* The next node with its id is not meant, and a volume for it alone is not for all now. */
 static void test_removed_from_lists(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -627,7 +627,7 @@ static void test_removed_from_lists(void)
 	fixture_free(fixture);
 }
 
-/* Who had it last has let it go: then nobody was left to cut it off. */
+/* Its last user has let it go: no node was left to cut that one off. */
 static void test_last(void)
 {
 	struct fixture *fixture = bench_with_volume();
@@ -643,8 +643,8 @@ static void test_last(void)
 }
 
 /*
- * Who owns it next cuts off who is gone before it can coordinate anything: its mount may wait for
- * just that.
+ * The next owner cuts off lost nodes before it coordinates anything: its mount may wait for just
+ * that.
  */
 static void test_cut_first(void)
 {
@@ -688,7 +688,7 @@ static void test_made_by_one(void)
 	CU_ASSERT_EQUAL(say(fixture, 1, report), 0);
 	CU_ASSERT_EQUAL(step(fixture, STEP(OWNER), 2), 0);
 	CU_ASSERT_FALSE(volume_may_format(fixture->state, on(fixture), 2));
-	/* What it said before it knew of the next one counts for nothing. */
+	/* Its report from before it knew of the next one does not count. */
 	report.known = on(fixture)->epoch - 1;
 	CU_ASSERT_EQUAL(say(fixture, 1, report), 0);
 	CU_ASSERT_FALSE(volume_may_format(fixture->state, on(fixture), 2));
@@ -699,7 +699,7 @@ static void test_made_by_one(void)
 	report.works = false;
 	CU_ASSERT_EQUAL(say(fixture, 1, report), 0);
 	CU_ASSERT_TRUE(volume_may_format(fixture->state, on(fixture), 2));
-	/* Who boots is at nothing any more. */
+	/* A node that has booted has no work in progress. */
 	CU_ASSERT_EQUAL(step(fixture, STEP(OWNER), 3), 0);
 	CU_ASSERT_FALSE(volume_may_format(fixture->state, on(fixture), 3));
 	fixture_report_node(fixture, 2, 105, "second boot");
@@ -708,7 +708,7 @@ static void test_made_by_one(void)
 }
 
 /*
- * When DLM begins anywhere it asks for all nodes that have not joined it, and nobody gets a lock
+ * When DLM begins anywhere it asks for all nodes that have not joined it, and no node gets a lock
  * before it has an answer. Some never join.
  */
 static void test_begin_of_dlm(void)
@@ -749,7 +749,7 @@ static void test_cut_off_and_there(void)
 	CU_ASSERT_PTR_NOT_NULL(may_write_from(fixture, 2, 7));
 	cut_off(fixture);
 	CU_ASSERT_PTR_NULL(may_write_from(fixture, 2, 7));
-	/* What has not come here yet may be a new right. */
+	/* An entry that has not arrived here yet may be a new right. */
 	late.committed = 1;
 	CU_ASSERT_PTR_NOT_NULL(volume_may_write(fixture->state, &late, 2));
 	report.let_go = true;
@@ -790,7 +790,7 @@ static void test_unknown_right(void)
 	fixture_free(fixture);
 }
 
-/* Who was to own it next died before the owner let go: that one goes on. */
+/* The next owner died before the present one let go: the present one goes on. */
 static void test_next_dies(void)
 {
 	struct fixture *fixture = bench_with_volume();
@@ -808,7 +808,7 @@ static void test_next_dies(void)
 	fixture_free(fixture);
 }
 
-/* 64 nodes with long stories to tell fit into one record. */
+/* 64 nodes with long reasons fit into one record. */
 static void test_long_reason(void)
 {
 	struct fixture *fixture = bench_with_volume();
@@ -836,7 +836,7 @@ static int vouch(struct fixture *fixture)
 	return fixture_apply(fixture, 1, 101, &command);
 }
 
-/* Somebody's word may be wrong: nobody gets its locks before the storage has cut it off. */
+/* A confirmation may be wrong: no node gets its locks before the storage has cut it off. */
 static void test_vouched(void)
 {
 	struct fixture *fixture = bench_with_volume();
@@ -850,7 +850,7 @@ static void test_vouched(void)
 	fixture_free(fixture);
 }
 
-/* Nobody is left who could cut it off: then the word is all there is. */
+/* No node is left that could cut it off: then the confirmation has to do. */
 static void test_vouched_alone(void)
 {
 	struct fixture *fixture = bench_with_volume();
@@ -866,7 +866,7 @@ static void test_vouched_alone(void)
 	fixture_free(fixture);
 }
 
-/* Its device called it off, but it ran on: what it had is in use there. */
+/* Its device reported it off, but it ran on: what it had is in use there. */
 static void test_lives_on(void)
 {
 	struct fixture *fixture = bench_with_volume();

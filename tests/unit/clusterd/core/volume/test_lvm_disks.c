@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of a cluster that makes and removes disks on a volume without files. */
+/* Tests making and removing disks on a volume without files, in a whole cluster. */
 #include "clusterd/core/volume/lvm_disks.h"
 
 #include <stdio.h>
@@ -83,7 +83,7 @@ static void test_large(void)
 	world_settle(world, 10000);
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "web1"), 0);
 	CU_ASSERT_EQUAL(volume_fixture_volume(world, 1)->n_disks, 2);
-	/* Its next owner goes on with it, when this one is no more at it. */
+	/* Its next owner goes on with it, when this one has stopped. */
 	CU_ASSERT_STRING_EQUAL(volume_fixture_set(world, 2, "owner", "n3"), "");
 	world_settle(world, 10000);
 	CU_ASSERT_EQUAL(volume_fixture_volume(world, 2)->owner, 3);
@@ -140,7 +140,7 @@ static void test_many(void)
 	world_free(world);
 }
 
-/* A log that was lost knew it: nobody makes it, and no other one gets its number. */
+/* A log that was lost knew it: it is not made again, and no other disk gets its number. */
 static void test_adopt(void)
 {
 	struct world *world = volume_fixture_new("lvm");
@@ -222,7 +222,7 @@ static void test_vm(void)
 	world_free(world);
 }
 
-/* By paths alone: who is cut off from the LUN is proven to write to none of the guest's disks. */
+/* By paths alone: a node cut off from the LUN is proven to write to none of the guest's disks. */
 static void test_node_dies(void)
 {
 	struct world *world = volume_fixture_new("lvm");
@@ -244,8 +244,8 @@ static void test_node_dies(void)
 }
 
 /*
- * The owner is at it, and another one becomes the owner at any time, asked for or not: the world
- * ends if the two are ever at it together (tests/trace/host.c).
+ * The owner is at work, and another one becomes the owner at any time, asked for or not: the world
+ * ends if the two are ever at work together (tests/trace/host.c).
  */
 static void test_one_hand(void)
 {
@@ -369,7 +369,7 @@ static void test_chain(void)
 	state_free(with);
 }
 
-/* Who edits a definition does not say what its images are built on. */
+/* An edited definition does not say what its images are built on. */
 static void test_chain_stays(void)
 {
 	Wire__Essence essence = WIRE__ESSENCE__INIT;
@@ -395,7 +395,7 @@ static void test_chain_stays(void)
 }
 
 /* It boots, and its definition is not taken into the record yet. */
-static void test_chain_told(void)
+static void test_chain_reported(void)
 {
 	struct apply apply = { .state = state_with("lvm", "web1/vda.raw") };
 	Wire__Essence essence = WIRE__ESSENCE__INIT;
@@ -438,4 +438,4 @@ UNIT_MAIN("clusterd/core/volume/lvm_disks", { "come-and-go", test_come_and_go },
 	  { "kept", test_kept }, { "refused", test_refused }, { "vm", test_vm },
 	  { "node-dies", test_node_dies }, { "one-hand", test_one_hand }, { "fit", test_fit },
 	  { "chain", test_chain }, { "chain-stays", test_chain_stays },
-	  { "chain-told", test_chain_told }, { "no-files", test_no_files })
+	  { "chain-reported", test_chain_reported }, { "no-files", test_no_files })

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of a cluster whose volume becomes as large as its LUN, while guests use it. */
+/* Tests growing a volume to the size of its LUN while guests use it, in a whole cluster. */
 #include "clusterd/core/volume/resize.h"
 
 #include <stdio.h>
@@ -58,7 +58,7 @@ static void test_grows(void)
 	world_free(world);
 }
 
-/* Who sees less is named, and waited for. */
+/* A node that sees a smaller LUN is named, and waited for. */
 static void test_one_sees_less(void)
 {
 	struct world *world = volume_fixture_new("gfs2");
@@ -160,7 +160,7 @@ static void test_refused(void)
 	world_free(world);
 }
 
-/* What is in the way is told while it is to grow; what was said before is no news. */
+/* An obstacle is reported while the volume is to grow, but not twice. */
 static void test_news(void)
 {
 	static const struct {
@@ -227,7 +227,7 @@ static bool has_event(struct world *world, const char *message, const char *args
 
 /*
  * From level 2 on records have messages and no sentences, also of an agent's reason that they have
- * no room for. What is on record is no news, though the agent says it in other words.
+ * no room for. A reason on record is not new, though the agent gives it in other words.
  */
 static void test_messages(void)
 {

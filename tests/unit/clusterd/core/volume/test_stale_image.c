@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of a whole cluster about the files of saved memory: none is left, none goes too early. */
+/* Tests the files of saved memory in a whole cluster: none is left, none goes too early. */
 #include <stdio.h>
 #include <string.h>
 
@@ -50,7 +50,7 @@ static void fail_drops(struct world *world, const char *why)
 		world_fail_drops(world, n, why);
 }
 
-/* It was saved, and nobody could restore it. */
+/* It was saved, and no node could restore it. */
 static struct world *begin_given_up(void)
 {
 	struct world *world = begin();
@@ -166,7 +166,7 @@ static void test_given_up(void)
 }
 
 /*
- * A node that is off might restore it: that is waited for, and may be called off. At level 1 it is
+ * A node that is off might restore it: that is waited for, and may be cancelled. At level 1 it is
  * given up, as an older version does.
  */
 static void test_no_node_left(void)
@@ -213,7 +213,7 @@ static void test_source_dies(void)
 	world_free(world);
 }
 
-/* A save that takes too long is called off before the move has failed. */
+/* A save that takes too long is cancelled before the move has failed. */
 static void test_late_save(void)
 {
 	struct world *world = begin();
@@ -225,7 +225,7 @@ static void test_late_save(void)
 	CU_ASSERT(world_has(world, "db", 1));
 	CU_ASSERT_FALSE(world_is_saving(world, "db"));
 	CLEAN(world);
-	/* Nor has one that nobody hears of any more, though libvirt goes on with it. */
+	/* Nor has one that is no longer reported on, though libvirt goes on with it. */
 	world_fail_saves(world, "end of file while reading data");
 	world_move(world, "db", 2, QUICK);
 	world_settle(world, 10000);
@@ -236,7 +236,7 @@ static void test_late_save(void)
 	world_free(world);
 }
 
-/* It ends after all before it was called off: the guest is what it saved, not a cold start. */
+/* It ends after all before it was cancelled: the guest is what it saved, not a cold start. */
 static void test_late_save_ends(void)
 {
 	struct world *world = begin();
@@ -266,7 +266,7 @@ static void test_other_node(void)
 	world_free(world);
 }
 
-/* As long as a node that could see it fails, nobody else's word counts; it is told once. */
+/* As long as a node that could see it fails, no other report counts; it is reported once. */
 static void test_failing(void)
 {
 	struct world *world = begin();

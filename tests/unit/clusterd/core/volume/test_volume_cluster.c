@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories of a whole cluster about a volume on a LUN: who may write to it, and who owns it. */
+/* Tests a volume on a LUN in a whole cluster: which nodes may write to it, and which owns it. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -148,7 +148,7 @@ static bool has_secret(struct world *world, const char *secret)
 	return is->len == strlen(secret) && (!is->len || memcmp(is->data, secret, is->len) == 0);
 }
 
-/* A user and a password go together; who changes one of them need not say the other. */
+/* A user and a password go together; one can be changed without giving the other. */
 static void test_chap(void)
 {
 	struct world *world = world_new(3);
@@ -335,7 +335,8 @@ static void test_leaves_no_lease(void)
 
 /*
  * The LUN names the cluster before a forced one, whose nodes may write there for all that is known.
- * So what runs there runs on, nothing starts, and somebody has to say that the volume goes along.
+ * So running VMs run on, nothing starts, and an administrator has to confirm that the volume is
+ * taken over.
  */
 static void test_taken_over(void)
 {
@@ -367,7 +368,7 @@ static void test_taken_over(void)
 	CU_ASSERT_FALSE(volume_is_of_before(core_state(world_core(world, 1)), volume(world, 1)));
 	CU_ASSERT_TRUE(world_has(world, "web1", 1));
 	TRACE_EXPECT(world, "n1: web2 starts\n");
-	/* Who comes back gets it like any other. */
+	/* A node that comes back gets it like any other. */
 	world_new_disk(world, 2);
 	world_start_node(world, 2);
 	world_settle(world, 60000);
@@ -399,7 +400,7 @@ static struct world *begin_forced(bool joined)
 	return world;
 }
 
-/* That it is mounted from before, and waits for its paths, proves nothing of whose the LUN is. */
+/* An old mount that waits for its paths does not prove which cluster owns the LUN. */
 static void test_taken_over_blindly(void)
 {
 	struct world *world = begin_forced(false);
@@ -419,7 +420,7 @@ static void test_taken_over_blindly(void)
 	world_free(world);
 }
 
-/* Who is gone for good before the owner gets to it holds nothing up: it is cut off afterwards. */
+/* A node gone for good before the owner gets to it holds nothing up: it is cut off afterwards. */
 static void test_taken_over_without(void)
 {
 	struct world *world = begin_forced(true);
@@ -450,7 +451,7 @@ static const char *remove_volume(struct world *world)
 	return world_ask(world, 1, &command);
 }
 
-/* The cluster before may keep it: nobody has to take it over to be rid of it. */
+/* The previous cluster may keep it: it can be removed without being taken over. */
 static void test_left_to_others(void)
 {
 	struct world *world = begin_forced(true);
@@ -522,7 +523,7 @@ static void test_stranded(void)
 	CU_ASSERT_EQUAL(right_of(world, 2, 1), RIGHT(ADMITTED));
 	CU_ASSERT_EQUAL(storage_incident(world)->end, WIRE__INCIDENT__END__RETURNED);
 	CU_ASSERT(incident_is_over(core_state(world_core(world, 2)), storage_incident(world)));
-	/* When nobody has a path, the array itself is away, and all wait for it. */
+	/* When no node has a path, the array itself is away, and all wait for it. */
 	for (unsigned n = 1; n <= 3; n++)
 		world_lose_volume(world, n, true);
 	world_settle(world, 60000);
@@ -535,7 +536,7 @@ static void test_stranded(void)
 
 /*
  * By the log it may write there, and the LUN says that it was cut off, as after a volume was taken
- * over: that is no state to stay in. What it had is let go, and it gets another key.
+ * over: that is no state to stay in. It releases what it had, and gets another key.
  */
 static void test_refused(void)
 {
@@ -598,7 +599,7 @@ static void disturb(struct world *world, uint64_t *random)
  * No fence device answers, and all goes wrong in any order. The world sees to it that never two
  * copies of a VM can write; and when all is well again, each VM runs.
  */
-static void test_whatever_happens(void)
+static void test_random_faults(void)
 {
 	size_t restarts = 0;
 
@@ -631,7 +632,7 @@ static void test_whatever_happens(void)
 	CU_ASSERT(restarts > 10);
 }
 
-/* A node whose record says that it writes no more has no key to write with. */
+/* A node whose record says that it no longer writes has no key to write with. */
 static void check_words(struct world *world)
 {
 	for (unsigned n = 1; n <= 3; n++) {
@@ -644,7 +645,7 @@ static void check_words(struct world *world)
 	}
 }
 
-/* Its word that it has let go may come when it is to have the volume again. */
+/* Its report that it has let go may come when it is to have the volume again. */
 static void test_changes_its_mind(void)
 {
 	struct world *world = begin();
@@ -755,7 +756,7 @@ static void test_node_leaves(void)
 	world_free(world);
 }
 
-/* Who knows most. */
+/* The state of the most advanced node. */
 static const struct state *newest(struct world *world)
 {
 	const struct state *newest = NULL;
@@ -770,8 +771,8 @@ static const struct state *newest(struct world *world)
 }
 
 /*
- * DLM gives the locks of a node away as soon as any other one calls it cut off. Who has not read
- * all that Corosync has for it says nothing (process_group_is_behind()).
+ * DLM gives the locks of a node away as soon as any other one calls it cut off. A node that has not
+ * read all that Corosync has for it gives no answer (process_group_is_behind()).
  */
 static void check_proofs(struct world *world, unsigned *proofs)
 {
@@ -801,7 +802,7 @@ static void check_proofs(struct world *world, unsigned *proofs)
 	}
 }
 
-/* Whatever lags behind, nobody calls a node cut off that has been admitted anew. */
+/* However far a node lags, it never reports a node as cut off that has been admitted again. */
 static void test_proofs(void)
 {
 	struct world *world = world_new(5);
@@ -828,7 +829,7 @@ static void test_proofs(void)
 	world_free(world);
 }
 
-/* There is a limit, and who runs into it is told of that. */
+/* There is a limit, and the refusal names it. */
 static void test_too_many(void)
 {
 	struct world *world = begin();
@@ -889,7 +890,7 @@ static bool is_in_order(const struct volume_task *duty, uint64_t vm)
 	return false;
 }
 
-/* Who is not in the order loses its lease: no guest that runs, or has been promised one. */
+/* A VM missing from the order loses its lease: never one that runs, or has been promised one. */
 static void test_keeps_leases_of_many(void)
 {
 	struct world *world = begin();
@@ -923,7 +924,7 @@ static void test_keeps_leases_of_many(void)
 	world_free(world);
 }
 
-/* What is the matter although it works is on record, and no longer than that. */
+/* A complaint about a working volume is on record for as long as it applies. */
 static void test_complaint(void)
 {
 	struct world *world = volume_fixture_new("gfs2");
@@ -948,6 +949,6 @@ UNIT_MAIN("clusterd/core/volume/volume_cluster", { "complaint", test_complaint }
 	  { "taken-over-blindly", test_taken_over_blindly },
 	  { "taken-over-without", test_taken_over_without },
 	  { "left-to-others", test_left_to_others }, { "withdrawn", test_withdrawn },
-	  { "whatever-happens", test_whatever_happens },
+	  { "random-faults", test_random_faults },
 	  { "leaves-and-dies", test_leaves_and_dies }, { "node-leaves", test_node_leaves },
 	  { "changes-its-mind", test_changes_its_mind }, { "proofs", test_proofs })
