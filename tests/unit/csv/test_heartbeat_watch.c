@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests detecting which heartbeats on a volume move. */
 #include "csv/heartbeat_watch.h"
 
 #include "tests/unit/unit.h"

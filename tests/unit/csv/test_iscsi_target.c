@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the checks of iSCSI targets and portals. */
 #include <errno.h>
 #include <string.h>
 

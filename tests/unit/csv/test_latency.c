@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the window of a volume's write latencies. */
 #include "csv/latency.h"
 
 #include "tests/unit/unit.h"
@@ -12,7 +13,7 @@ static void check(const struct latency_window *latency, uint32_t typical_us, uin
 	CU_ASSERT_EQUAL(slow, slow_us);
 }
 
-static void test_tell(void)
+static void test_report(void)
 {
 	struct latency_window latency = { .n = 0 };
 	uint32_t typical, slow;
@@ -28,7 +29,7 @@ static void test_tell(void)
 	check(&latency, 52, 500000);
 }
 
-/* What is long ago counts no more. */
+/* Old writes no longer count. */
 static void test_forgets(void)
 {
 	struct latency_window latency = { .n = 0 };
@@ -53,5 +54,5 @@ static void test_counts(void)
 	CU_ASSERT_EQUAL(latency.late, 1);
 }
 
-UNIT_MAIN("csv/latency", { "tell", test_tell }, { "forgets", test_forgets },
+UNIT_MAIN("csv/latency", { "report", test_report }, { "forgets", test_forgets },
 	  { "counts", test_counts })

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the places and encodings of our records on a LUN. */
 #include "csv/lun_layout.h"
 
 #include <errno.h>
@@ -48,7 +49,7 @@ static void test_header(void)
 	CU_ASSERT_EQUAL(lun_area_decode_header(block, &back), 0);
 }
 
-static void test_beat(void)
+static void test_heartbeat(void)
 {
 	uint8_t block[AREA_BLOCK] = { 0 };
 	struct lun_heartbeat back = { 0 };
@@ -63,7 +64,7 @@ static void test_beat(void)
 	CU_ASSERT_EQUAL(back.time_ms, 13);
 }
 
-static void test_word(void)
+static void test_mailbox(void)
 {
 	struct mailbox_slot word = { CLUSTER, 64, AREA_MESSAGE_MAX, { 0 } }, back;
 	uint8_t block[AREA_BLOCK] = { 0 };
@@ -146,7 +147,7 @@ static void test_damage(void)
 	CU_ASSERT_EQUAL(lun_area_decode_beat(block, &back_beat), -EMEDIUMTYPE);
 }
 
-/* What is on LUNs must stay readable. */
+/* Data already on LUNs must stay readable. */
 static void test_form(void)
 {
 	static const char form[] = "4353564c8255de91"
@@ -163,5 +164,5 @@ static void test_form(void)
 }
 
 UNIT_MAIN("csv/lun_layout", { "places", test_places }, { "header", test_header },
-	  { "beat", test_beat }, { "word", test_word }, { "cuts", test_cuts },
+	  { "heartbeat", test_heartbeat }, { "mailbox", test_mailbox }, { "cuts", test_cuts },
 	  { "lease", test_lease }, { "damage", test_damage }, { "form", test_form })

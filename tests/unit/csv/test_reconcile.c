@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the steps by which a node brings a volume to the ordered state. */
 #include "csv/reconcile.h"
 
 #include <errno.h>
@@ -164,7 +165,7 @@ static void test_orders(void)
 		  "look attach look admit look mount look lease look", VOLUME_DIRECT },
 		{ &lun, { 0 }, { .attach = true, .key = 0xa1 }, "look attach look admit look",
 		  VOLUME_ATTACHED },
-		/* Only its owner makes a volume, if he was told to and there is none. */
+		/* Only its owner makes a volume, if it was told to and there is none. */
 		{ &lun, { 0 }, { .attach = true, .mount = true, .own = true, .key = 0xa1,
 				 .format = true },
 		  "look attach look format look admit look mount look own look lease look",
@@ -187,14 +188,14 @@ static void test_orders(void)
 		  VOLUME_ATTACHED },
 		{ &lun, { .attached = true, .key = 0xa1, .mounted = true }, { 0 },
 		  "look unmount look detach look", VOLUME_DETACHED },
-		/* An agent that begins anew finds what is there. */
+		/* A restarted agent finds what is there. */
 		{ &lun, { .attached = true, .key = 0xa1, .mounted = true, .owned = true },
 		  { .attach = true, .mount = true, .own = true, .key = 0xa1 }, "look lease look",
 		  VOLUME_DIRECT },
 		{ &lun, { .attached = true, .key = 0, .mounted = true },
 		  { .attach = true, .mount = true, .key = 0xa1 }, "look admit look lease look",
 		  VOLUME_DIRECT },
-		/* What was mounted with an old key may still have writes under way. */
+		/* A mount made with an old key may still have writes under way. */
 		{ &lun, { .attached = true, .key = 0xa0, .mounted = true },
 		  { .attach = true, .mount = true, .key = 0xa1 },
 		  "look unmount look admit look mount look lease look", VOLUME_DIRECT },
@@ -239,7 +240,7 @@ static void test_news_of_order(void)
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_ATTACHED);
 }
 
-/* What came out of a change is told when it was seen. */
+/* The result of a change is reported once it was seen. */
 static void test_news_of_change(void)
 {
 	static const enum reconcile_target steps[] = { RECONCILE_LOOK, RECONCILE_MOUNT,
@@ -295,7 +296,7 @@ static void test_cut_off(void)
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_DIRECT);
 }
 
-/* What is seen without a key does not make one good that was cut off before. */
+/* A check without a key does not revalidate a key that was cut off before. */
 static void test_cut_off_stays(void)
 {
 	struct reconcile_order next = all;
@@ -381,7 +382,7 @@ static void test_untaken(void)
 	order(&world, &next);
 	expect(&world, "look mount look lease look");
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_DIRECT);
-	/* Who does not own it waits. */
+	/* A node that does not own it waits. */
 	begin(&world, &lun);
 	world.status.formatted = true;
 	next.own = false;
@@ -390,7 +391,7 @@ static void test_untaken(void)
 	expect(&world, "look attach look admit look");
 }
 
-/* They are taken once for each set of VMs, and anew with another key. */
+/* They are taken once for each set of VMs, and again with another key. */
 static void test_leases(void)
 {
 	struct reconcile_order next = all;
@@ -418,7 +419,7 @@ static void test_leases(void)
 	CU_ASSERT_TRUE(reconcile_has_leases(&world.steps));
 }
 
-/* Who takes them sees to it that all is there: a mount that was ended may have left that undone. */
+/* Taking them also completes the setup: an aborted mount may have left that undone. */
 static void test_leases_after_mount(void)
 {
 	struct reconcile_order next = all;
@@ -437,7 +438,7 @@ static void test_leases_after_mount(void)
 	expect(&world, "look mount look own look lease look");
 }
 
-/* What still runs there is ended, again and again, whatever else hangs, and nothing else waits. */
+/* Guests still running there are ended repeatedly, whatever else hangs, and nothing else waits. */
 static void test_evict(void)
 {
 	struct reconcile_order next = all;
@@ -493,7 +494,7 @@ static void test_tally(void)
 	expect(&world, "look unmount look");
 }
 
-/* Who took the key away is not known: only a newer order says that it is still ours. */
+/* It is unknown which node removed the key: only a newer order shows that it is still ours. */
 static void test_lost_key(void)
 {
 	struct reconcile_order next = all;
@@ -511,7 +512,7 @@ static void test_lost_key(void)
 	CU_ASSERT_EQUAL(news(&world).key, 0xa1);
 }
 
-/* One that was there once is not made anew because it is not seen for a moment. */
+/* One that was there once is not made again because it is not seen for a moment. */
 static void test_formatted_once(void)
 {
 	struct reconcile_order next = { .number = 2,
@@ -576,7 +577,7 @@ static void test_pauses(void)
 	CU_ASSERT_EQUAL(pauses[n - 1], RECONCILE_PAUSE_MAX_MS);
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_NO_ACCESS);
 	CU_ASSERT_STRING_EQUAL(news(&world).reason, "mount failed");
-	/* What is ordered anew is tried at once. */
+	/* A new order is tried at once. */
 	world.errors[RECONCILE_MOUNT] = 0;
 	order(&world, &(struct reconcile_order){ .number = 2, .mount = true, .key = 0xa2 });
 	turn(&world);
@@ -607,7 +608,7 @@ static void test_refused(void)
 	next.login++;
 	order(&world, &next);
 	expect(&world, "look attach look");
-	/* Of a LUN that is not empty its owner says so, and stays it. */
+	/* The owner reports a LUN that is not empty, and stays its owner. */
 	begin(&world, &lun);
 	world.errors[RECONCILE_FORMAT] = -EEXIST;
 	next = all;
@@ -705,7 +706,7 @@ static void test_silence(void)
 	CU_ASSERT_EQUAL(news(&world).faults, 0);
 }
 
-/* What does not answer is let go by force; until no look hangs, one could still write. */
+/* A volume that does not answer is released by force; a hanging check could still write. */
 static void test_silent_goes(void)
 {
 	struct world world;
@@ -727,7 +728,7 @@ static void test_silent_goes(void)
 }
 
 /* A write of clusterd-beat hangs there, too: only the unmount by force can end it. */
-static void test_beats_hang(void)
+static void test_heartbeat_hangs(void)
 {
 	struct world world;
 
@@ -748,7 +749,7 @@ static void test_beats_hang(void)
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_DETACHED);
 }
 
-/* Who has seen nothing yet goes by the list of mounts. */
+/* A node that has seen nothing yet goes by the list of mounts. */
 static void test_silent_from_the_start(void)
 {
 	for (int is_there = 0; is_there < 2; is_there++) {
@@ -787,7 +788,7 @@ static void test_cut(void)
 	pass(&world, RECONCILE_PAUSE_MS + 100);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.trace, "cut cut"));
 	CU_ASSERT_EQUAL(news(&world).cut_n, 2);
-	/* What is done stays so, in whatever order it is named. */
+	/* Finished cut-offs stay finished, in whatever order they are named. */
 	next.number = 2;
 	next.cut[0] = 0xc1;
 	next.cut[1] = 0xd1;
@@ -797,7 +798,7 @@ static void test_cut(void)
 	order(&world, &next);
 	expect(&world, "cut look");
 	CU_ASSERT_EQUAL(news(&world).cut_n, 3);
-	/* Somebody was faster than we. */
+	/* Another node was faster. */
 	next.number = 3;
 	next.cut[0] = 0xe1;
 	world.errors[RECONCILE_CUT] = -EBADE;
@@ -834,7 +835,7 @@ static void test_forgotten(void)
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_DIRECT);
 }
 
-/* It waits until another node is cut off. That it is must be told while the mount goes on. */
+/* It waits until another node is cut off. The cut-off must be reported while the mount goes on. */
 static void test_cut_during_mount(void)
 {
 	const struct reconcile_order first = {
@@ -904,7 +905,7 @@ static void test_grow(void)
 	CU_ASSERT_EQUAL(news(&world).grown, 1);
 	pass(&world, 3 * PERIOD_MS);
 	CU_ASSERT_PTR_NULL(strstr(world.trace, "grow"));
-	/* Who does not own it fills nothing. */
+	/* A node that does not own it grows nothing. */
 	go_up(&world, &lun);
 	world.status.lun_mib = 8192;
 	next.own = false;
@@ -963,7 +964,7 @@ static void test_too_small_to_mount(void)
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_DIRECT);
 }
 
-/* That takes long: looks go on, guests can start, others are cut off; but it is not let go. */
+/* Growing takes long: checks go on, guests can start, others are cut off; but it is not let go. */
 static void test_looks_while_it_grows(void)
 {
 	struct reconcile_order next = wish(2, 8192, true);
@@ -998,7 +999,7 @@ static void test_looks_while_it_grows(void)
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_ATTACHED);
 }
 
-/* Who has yet to let go of one says so, and tries again; other errors say nothing. */
+/* A node that has yet to release a disk reports that, and retries; other errors say nothing. */
 static void test_disks_in_use(void)
 {
 	struct reconcile_order next = wish(2, 0, false);
@@ -1024,7 +1025,7 @@ static void test_disks_in_use(void)
 	CU_ASSERT_FALSE(news(&world).keeps);
 }
 
-/* Another one is its owner by the order, and has to wait until this one is no more at it. */
+/* Another one is its owner by the order, and has to wait until this one has finished. */
 static void test_still_works(void)
 {
 	struct reconcile_order next = wish(2, 8192, true);
@@ -1054,7 +1055,7 @@ static void test_still_works(void)
 	CU_ASSERT_FALSE(news(&world).works);
 }
 
-/* What fails for a while is tried again, and runs when another one is the owner already. */
+/* A step that fails for a while is retried, and runs when another node is the owner already. */
 static void test_still_makes(void)
 {
 	static const struct reconcile_kind *const kinds[] = { &lun, &disks };
@@ -1130,7 +1131,10 @@ static void end_make(struct world *world, uint64_t disk, int error)
 	world->now_ms += RECONCILE_PAUSE_MS;
 }
 
-/* One after the other; who is not done after its turn, or cannot be made, waits for the rest. */
+/*
+ * One after the other; a disk that is not done after its turn, or cannot be made, waits for the
+ * rest.
+ */
 static void test_makes(void)
 {
 	struct reconcile_order next = with_disks(2, (uint64_t[]){ 7, 8, 9 }, 3);
@@ -1315,7 +1319,7 @@ UNIT_MAIN("csv/reconcile", { "orders", test_orders }, { "news_of_order", test_ne
 	  { "refused", test_refused }, { "lacks_way", test_lacks_way },
 	  { "mount_hangs", test_mount_hangs },
 	  { "leftover", test_leftover },
-	  { "silence", test_silence }, { "beats_hang", test_beats_hang },
+	  { "silence", test_silence }, { "heartbeat_hangs", test_heartbeat_hangs },
 	  { "silent_goes", test_silent_goes },
 	  { "silent_from_the_start", test_silent_from_the_start }, { "cut", test_cut },
 	  { "cut_during_mount", test_cut_during_mount }, { "grow", test_grow },

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests making and reading reservation keys. */
 #include "csv/reservation_key.h"
 
 #include "tests/unit/unit.h"
@@ -18,7 +19,7 @@ static void test_make(void)
 	CU_ASSERT_EQUAL(key, reservation_key_make(OURS, 7, 3 + 0x10000));
 }
 
-static void test_whose(void)
+static void test_owner(void)
 {
 	CU_ASSERT_TRUE(reservation_key_is_ours(reservation_key_make(OURS, 64, 0xFFFF), OURS));
 	CU_ASSERT_FALSE(reservation_key_is_ours(reservation_key_make(THEIRS, 64, 0xFFFF), OURS));
@@ -27,7 +28,7 @@ static void test_whose(void)
 }
 
 /* No volume takes it for one of its own. */
-static void test_drill(void)
+static void test_for_tests(void)
 {
 	uint64_t key = reservation_key_make_test(OURS, 7, 3);
 
@@ -51,5 +52,5 @@ static void test_older(void)
 	CU_ASSERT_FALSE(reservation_key_is_older(0, key));
 }
 
-UNIT_MAIN("csv/reservation_key", { "make", test_make }, { "whose", test_whose },
-	  { "older", test_older }, { "drill", test_drill })
+UNIT_MAIN("csv/reservation_key", { "make", test_make }, { "owner", test_owner },
+	  { "older", test_older }, { "for_tests", test_for_tests })

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The volume machine among nodes that do what they are told: what is decided, in which order, and
- * what must never be.
+ * Tests the volume state machine with obedient nodes: its decisions, their order, its invariants.
  */
 #include "csv/rights.h"
 
@@ -68,7 +67,7 @@ static void carry_out(struct world *world, const struct volume_decision *d)
 	}
 }
 
-/* What nodes that are here do with their part of the record. */
+/* The nodes that are present act on their part of the record. */
 static void obey(struct world *world)
 {
 	const struct volume_node *owner =
@@ -131,7 +130,7 @@ static void expect(struct world *world, const char *expected)
 	}
 }
 
-/* Of a LUN that nobody reaches all can be let go, though its owner can cut nobody off there. */
+/* A LUN that no node reaches can be released by all, though its owner can cut none off there. */
 static void test_never_reached(void)
 {
 	struct volume_decision d;
@@ -153,7 +152,7 @@ static void test_never_reached(void)
 		CU_ASSERT_EQUAL(d.node, id);
 		carry_out(&world, &d);
 	}
-	/* With nobody left to cut off it lets go itself. */
+	/* With no node left to cut off it lets go itself. */
 	node(&world, 2)->let_go = true;
 	node(&world, 2)->access = VOLUME_DETACHED;
 	expect(&world, "gone2 offline");
@@ -173,7 +172,7 @@ static void test_making(void)
 	CU_ASSERT_EQUAL(volume_decide(&world.view).step, VOLUME_STEP_NOTHING);
 	node(&world, 1)->lost = true;
 	expect(&world, "owner2 cut1");
-	/* Of one that is made already, anybody can be the owner. */
+	/* Any node can own a volume that is made already. */
 	begin(&world);
 	expect(&world, "admit1 owner1 admit2 admit3 online");
 	node(&world, 1)->access = VOLUME_NO_ACCESS;
@@ -186,7 +185,7 @@ static void test_life(void)
 
 	begin(&world);
 	expect(&world, "admit1 owner1 admit2 admit3 online");
-	/* One dies, and is cut off; when it has booted, it is admitted anew. */
+	/* One dies, and is cut off; when it has booted, it is admitted again. */
 	node(&world, 2)->here = false;
 	node(&world, 2)->lost = true;
 	expect(&world, "cut2");
@@ -212,15 +211,15 @@ static void test_alone(void)
 	begin(&world);
 	node(&world, 2)->here = node(&world, 3)->here = false;
 	expect(&world, "admit1 owner1 online");
-	/* It dies: nobody can cut it off but who is admitted first. */
+	/* It dies: another node must be admitted first to cut it off. */
 	node(&world, 1)->here = false;
 	node(&world, 1)->lost = true;
 	node(&world, 2)->here = true;
 	expect(&world, "admit2 owner2 cut1");
 }
 
-/* Who was to cut it off is gone for good: it is the only one that could do so. */
-static void test_nobody_cuts(void)
+/* The node that was to cut it off is gone for good, and no other could do so. */
+static void test_no_node_cuts(void)
 {
 	struct world world;
 
@@ -234,7 +233,7 @@ static void test_nobody_cuts(void)
 	expect(&world, "admit2 owner2 cut1");
 }
 
-/* What it has let go it does not take up again: it gets a new right. */
+/* It does not reuse a right that it has let go: it gets a new one. */
 static void test_let_go(void)
 {
 	struct world world;
@@ -265,7 +264,7 @@ static void test_untaken(void)
 	expect(&world, "cut2");
 }
 
-/* A server of files cuts nobody off: only who is dead or has let go is out of it. */
+/* A file server cuts no node off: only one that is dead or has let go is out of it. */
 static void test_without_cutting(void)
 {
 	struct world world;
@@ -289,8 +288,8 @@ static uint32_t draw(struct world *world, uint32_t below)
 	return (uint32_t)(world->random >> 33) % below;
 }
 
-/* Whatever becomes of nodes, those that are here and well have it in the end, and one owns it. */
-static void test_whatever_happens(void)
+/* After any events, the nodes that are here and well have it in the end, and one owns it. */
+static void test_random_faults(void)
 {
 	struct world world;
 
@@ -361,7 +360,7 @@ static void test_stranded(void)
 
 UNIT_MAIN("csv/rights", { "never reached", test_never_reached }, { "making", test_making },
 	  { "life", test_life }, { "alone", test_alone },
-	  { "nobody-cuts", test_nobody_cuts }, { "let-go", test_let_go },
+	  { "no-node-cuts", test_no_node_cuts }, { "let-go", test_let_go },
 	  { "untaken", test_untaken }, { "stranded", test_stranded },
 	  { "without-cutting", test_without_cutting },
-	  { "whatever-happens", test_whatever_happens })
+	  { "random-faults", test_random_faults })

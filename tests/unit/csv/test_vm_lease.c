@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding VM leases and their holders in a LUN's tables. */
 #include "csv/vm_lease.h"
 
 #include <errno.h>

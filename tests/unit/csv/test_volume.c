@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the checks of a volume's description and of its disks. */
 #include <errno.h>
 
 #include "csv/volume.h"

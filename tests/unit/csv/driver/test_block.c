@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What nodes do to a LUN that each of them reaches by two paths. */
+/* Tests what nodes do to a LUN that each of them reaches by two paths. */
 #include "csv/driver/block.h"
 
 #include <assert.h>
@@ -97,7 +97,7 @@ static void end(void)
 	fake_root_remove(scene.root);
 }
 
-/* Of the node whose turn it is, with its first key. */
+/* The spec of the node whose turn it is, with its first key. */
 static struct volume_spec spec_of(uint32_t node)
 {
 	scene.node = node;
@@ -163,7 +163,7 @@ static void test_made(void)
 
 /*
  * A backup that is older than a volume was restored: there is no record of it, and its guests run
- * on. Whoever wants a new volume there would wipe it.
+ * on. A new volume there would wipe it.
  */
 static void test_younger_than_backup(void)
 {
@@ -184,7 +184,7 @@ static void test_younger_than_backup(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(scene.why), "holds volume data1 from before"));
 	spec = spec_of(2);
 	CU_ASSERT_EQUAL(block_prove(&spec, scene.why), 0);
-	/* When nobody is registered any more, it is for who says so. */
+	/* Once no key is registered, it can be claimed by force. */
 	for (uint32_t node = 1; node <= 2; node++)
 		for (size_t i = 0; i < PATHS; i++)
 			scene.unit->nexus[nexus_of(node, i)].key = 0;
@@ -241,7 +241,7 @@ static int cut_off(uint32_t by, uint64_t key)
 	return r;
 }
 
-/* Its array was tried out, and that was cut off: no other cluster has a hand in it. */
+/* A reservation test on it was interrupted: no other cluster has a hand in it. */
 static void test_tried_out(void)
 {
 	struct volume_spec spec;
@@ -256,7 +256,7 @@ static void test_tried_out(void)
 	end();
 }
 
-/* A program that watches disks keeps nobody from anything. */
+/* A program that watches disks blocks nothing. */
 static void test_watched(void)
 {
 	char number[DISK_NUMBER_SIZE];
@@ -275,7 +275,7 @@ static void test_watched(void)
 	end();
 }
 
-/* One that is offline has no keys there, and stays as it is, whatever anybody says. */
+/* One that is offline has no keys there, and stays as it is, even with force. */
 static void test_on_record(void)
 {
 	static const uint64_t both[] = { VOLUME, VOLUME + 1 };
@@ -360,7 +360,7 @@ static unsigned make_beside(unsigned turns, bool had_others)
 	return rival.registered;
 }
 
-/* Who was called dead while it made a volume changes nothing of what others have made since. */
+/* A node declared dead while it made a volume changes nothing that others have made since. */
 static void test_made_by_another(void)
 {
 	for (int had_others = 0; had_others <= 1; had_others++) {
@@ -388,7 +388,9 @@ static void test_used_before(void)
 	CU_ASSERT_PTR_NOT_NULL(
 		strstr(said_words(scene.why), "part of clusterd_5-disk12 on this node since"));
 	CU_ASSERT_EQUAL(scene.unit->nexus[nexus_of(3, 0)].key, 0);
-	/* What kpartx made by itself is no use of it; nor is what a volume stood on. */
+	/*
+	 * A mapping that kpartx made by itself does not count as use; nor does one under a volume.
+	 */
 	put("dm-9", "dm/uuid", "part1-mpath-360000000000000000e00000000010001");
 	CU_ASSERT_EQUAL(block_admit(&spec, is_whole, scene.why), 0);
 	spec = spec_of(4);
@@ -425,7 +427,7 @@ static void test_renamed(void)
 
 /*
  * One path of two swallows what it is sent, and the kernel holds it to be up: by the other one all
- * goes on, and whoever died is cut off.
+ * goes on, and a dead node is cut off.
  */
 static void test_swallows(void)
 {
@@ -458,8 +460,8 @@ static void test_swallows(void)
 }
 
 /*
- * Guests keep the path busy on which the volume stands, and nobody uses the other one, which
- * answers at once: nothing is lost. It is when one read has had no answer for long.
+ * Guests keep the path busy on which the volume stands, and the other one is idle and answers at
+ * once: nothing is lost. It is when one read has had no answer for long.
  */
 static void test_busy(void)
 {
@@ -496,8 +498,8 @@ static void put_map(void)
 	put("dm-none", "size", "65536");
 }
 
-/* Who has mounted the volume tells multipathd the key until it takes it, whatever went wrong. */
-static void test_untold(void)
+/* A node with the volume mounted gives multipathd the key until it takes it, whatever failed. */
+static void test_key_resent(void)
 {
 	struct volume_status status = { .mounted = true };
 	struct volume_spec spec;
@@ -614,7 +616,7 @@ static void test_many_paths(void)
 	CU_ASSERT_EQUAL(block_look(&spec, is_whole, stands_on, &status, scene.why), 0);
 	CU_ASSERT_EQUAL(status.faults, 0);
 	CU_ASSERT_EQUAL(status.key, spec.key);
-	/* Nor is it lost if it is the volume's; but nobody gets a key by some of them only. */
+	/* Nor is it lost if it is the volume's; but no node gets a key by some of them only. */
 	spec.wwid = other_wwid;
 	status = (struct volume_status){ .mounted = true };
 	CU_ASSERT_EQUAL(block_look(&spec, is_whole, stands_on, &status, scene.why), 0);
@@ -658,6 +660,6 @@ UNIT_MAIN("csv/driver/block", { "made", test_made }, { "renamed", test_renamed }
 	  { "on record", test_on_record }, { "made by another", test_made_by_another },
 	  { "used before", test_used_before },
 	  { "swallows", test_swallows }, { "busy", test_busy }, { "slow", test_slow },
-	  { "untold", test_untold }, { "forgets", test_forgets },
+	  { "key_resent", test_key_resent }, { "forgets", test_forgets },
 	  { "comes up", test_comes_up }, { "in reserve", test_in_reserve },
 	  { "many paths", test_many_paths })

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests writing and checking DLM's configuration, and its members. */
 #include "csv/driver/dlm.h"
 
 #include <errno.h>
@@ -53,7 +54,7 @@ static void test_judged(void)
 	}
 }
 
-/* Where Corosync does not run there is none, and who asks is told so. */
+/* Without Corosync there is no name, and the caller gets the reason. */
 static void test_cluster(void)
 {
 	char name[DLM_CLUSTER_MAX + 1] = "untouched", why[VOLUME_WHY_SIZE] = "";

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the header, heartbeats, leases and keys on a LUN. */
 #include "csv/driver/lun.h"
 
 #include <errno.h>
@@ -116,7 +117,7 @@ static void test_identify(void)
 	end(&scene);
 }
 
-/* A member of a RAID of version 1.0, which is told by its end. */
+/* A member of a RAID of version 1.0, which is recognised by its end. */
 static void put_raid(uint8_t *data)
 {
 	static const uint8_t magic[] = { 0xFC, 0x4E, 0x2B, 0xA9 };
@@ -158,12 +159,12 @@ static void test_identify_others(void)
 	put_partitions(scene.unit->data);
 	check_content(&scene, CLUSTER, 7, LUN_OURS, "volume data1 of cluster " CLUSTER);
 
-	/* Somebody made a file system of the whole LUN, and our header is still there. */
+	/* A file system was made on the whole LUN, and our header is still there. */
 	memset(scene.unit->data, 0, 4096);
 	put_ext4(scene.unit->data);
 	check_content(&scene, CLUSTER, 7, LUN_IN_USE, "ext4 file system named web");
 
-	/* What is at the end is seen, and gone once it is formatted; a guest may have it then. */
+	/* A signature at the end is seen, and gone after formatting; a guest may have it then. */
 	memset(scene.unit->data, 0, SIZE);
 	put_raid(scene.unit->data);
 	check_content(&scene, CLUSTER, 7, LUN_IN_USE, "linux_raid_member");
@@ -226,7 +227,7 @@ static void test_small(void)
 
 /* ---------------------------------------------------------------- heartbeats */
 
-static void test_beats(void)
+static void test_heartbeats(void)
 {
 	struct scene scene = begin();
 	struct lun_heartbeat heartbeats[AREA_NODES], beat = { .node = 3, .counter = 1 };
@@ -331,7 +332,7 @@ static void test_lease_of_a_forgetful_unit(void)
 	end(&scene);
 }
 
-/* Its node booted, was admitted anew, and lost before it reached the LUN again. */
+/* Its node booted, was admitted again, and lost before it reached the LUN again. */
 static void test_older_key(void)
 {
 	struct scene scene = begin();
@@ -354,7 +355,7 @@ static void test_older_key(void)
 	end(&scene);
 }
 
-/* A node goes on with the volume as another cluster; the others write no more. */
+/* A node goes on with the volume as another cluster; the others can no longer write. */
 static void test_take_over(void)
 {
 	static const char *const before[] = { "11111111-9dad-11d1-80b4-00c04fd430c8", CLUSTER };
@@ -380,7 +381,10 @@ static void test_take_over(void)
 	CU_ASSERT_EQUAL(who_has(&scene, VM), 0);
 	/* Again it is as it was. */
 	CU_ASSERT_EQUAL(lun_take_over(scene.lun[1], 1, key, before, 2, &next), 0);
-	/* A unit that has forgotten all keys, and who may write: nobody else, from then on. */
+	/*
+	 * A unit that has forgotten all keys and its reservation: no other node writes from then
+	 * on.
+	 */
 	scene.unit->no_persist = true;
 	fake_lun_restart(scene.unit);
 	CU_ASSERT_EQUAL(pr_register(lun_scsi(scene.lun[1]), key), 0);
@@ -411,7 +415,7 @@ static void test_late_key(void)
 	end(&scene);
 }
 
-/* What a node has mounted from another cluster's time is known by its last heartbeat. */
+/* A node's last heartbeat shows that it has a mount from another cluster's time. */
 static void test_has_written(void)
 {
 	struct scene scene = begin();
@@ -432,7 +436,7 @@ static void test_has_written(void)
 	end(&scene);
 }
 
-/* It came late, and its node does not know: who coordinates sees it, and cuts it off again. */
+/* It came late, and its node does not know: the volume owner sees it, and cuts it off again. */
 static void test_returned_key(void)
 {
 	struct scene scene = begin();
@@ -510,7 +514,7 @@ static void test_mark_on_its_way(void)
 UNIT_MAIN("csv/driver/lun", { "mark on its way", test_mark_on_its_way },
 	  { "identify", test_identify },
 	  { "identify others", test_identify_others }, { "file", test_file },
-	  { "small", test_small }, { "beats", test_beats }, { "lease", test_lease },
+	  { "small", test_small }, { "heartbeats", test_heartbeats }, { "lease", test_lease },
 	  { "lease of a cut node", test_lease_of_a_cut_node }, { "lease moves", test_lease_moves },
 	  { "lease of a forgetful unit", test_lease_of_a_forgetful_unit },
 	  { "lease full", test_lease_full }, { "late key", test_late_key },

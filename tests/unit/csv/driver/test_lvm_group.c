@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Groups made by the real LVM, on loop devices; nothing is activated, which would take a kernel
- * with device-mapper.
+ * Tests groups made by the real LVM, on loop devices; nothing is activated, which would take a
+ * kernel with device-mapper.
  */
 #include "csv/driver/lvm_group.h"
 
@@ -34,7 +34,7 @@ struct fixture {
 	char why[VOLUME_WHY_SIZE];
 };
 
-/* It goes by itself when nobody has it open. -1: there are none here. */
+/* The device goes away when its last user closes it. -1: there are none here. */
 static int open_loop(int file, uint64_t offset, char *ret, size_t size)
 {
 	struct loop_config config = { .fd = (uint32_t)file, .info = {
@@ -44,7 +44,7 @@ static int open_loop(int file, uint64_t offset, char *ret, size_t size)
 	for (int i = 0; control >= 0 && fd < 0 && i < TRIES; i++) {
 		snprintf(ret, size, "/dev/loop%d", ioctl(control, LOOP_CTL_GET_FREE));
 		fd = open(ret, O_RDWR | O_CLOEXEC);
-		/* Somebody else may have been faster. */
+		/* Another process may have been faster. */
 		if (fd >= 0 && ioctl(fd, LOOP_CONFIGURE, &config) < 0) {
 			close(fd);
 			fd = -1;
@@ -140,7 +140,7 @@ static void test_life(void)
 	free(steal_ptr(one));
 	CU_ASSERT_EQUAL(count(&fixture, &one), 1);
 	CU_ASSERT_STRING_EQUAL(one[0].mark, "web1/vda.raw");
-	/* Of the second one the cluster knows, and the group does not. */
+	/* The cluster knows of the second one, and the group does not. */
 	CU_ASSERT_EQUAL(lvm_group_activate(&fixture.group, wanted, 2, fixture.why), 0);
 	CU_ASSERT_EQUAL(lvm_group_activate(&fixture.group, wanted + 1, 1, fixture.why), 0);
 	CU_ASSERT_EQUAL(lvm_group_add(&fixture.group, 12, 4, fixture.why), -EIO);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What nodes say to each other by a directory, and by each path to a LUN. */
+/* Tests messages between nodes through a directory, and through each path to a LUN. */
 #include "csv/driver/mailbox.h"
 
 #include <errno.h>
@@ -58,7 +58,7 @@ static void say_and_hear(const struct lun_place *disks, const struct mailbox_pla
 	mailbox_close(words);
 }
 
-/* What was open is hidden then: all others are where the volume is. */
+/* The mount hides the open file: all other nodes use the volume. */
 static void mounted_later(const struct mailbox_place *place)
 {
 	_cleanup_(freep) char *where = mem_printf("%s/volume", place->where);
@@ -158,7 +158,7 @@ static void test_lun(void)
 	}
 	unit = fake_lun_new(SIZE);
 
-	/* It is nobody's. */
+	/* It belongs to no cluster. */
 	CU_ASSERT_EQUAL_FATAL(open_disk("/dev/sdb", false, &lun), 0);
 	CU_ASSERT_EQUAL(pr_register(lun_scsi(lun), KEY), 0);
 	refuse(&disks, &place, -EEXIST);
@@ -168,12 +168,12 @@ static void test_lun(void)
 	place.volume++;
 	refuse(&disks, &place, -EEXIST);
 	place.volume--;
-	/* Somebody has made a file system of all of it, which leaves the header where it is. */
+	/* A file system was made on all of it, which leaves the header where it is. */
 	CU_ASSERT_EQUAL(lun_read(lun, 0, block, sizeof(block)), 0);
 	CU_ASSERT_EQUAL(lun_write(lun, 0, (const uint8_t *)other, sizeof(block)), 0);
 	refuse(&disks, &place, -EEXIST);
 	CU_ASSERT_EQUAL(lun_write(lun, 0, block, sizeof(block)), 0);
-	/* The others have taken its right away; who holds no right has none either. */
+	/* The others have taken its right away; a node without a key has none either. */
 	CU_ASSERT_EQUAL(pr_register(lun_scsi(lun), KEY + 1), 0);
 	refuse(&disks, &place, -EBADE);
 	CU_ASSERT_EQUAL(pr_register(lun_scsi(lun), 0), 0);

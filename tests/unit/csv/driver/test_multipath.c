@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests multipath's configuration, and reading multipathd's replies. */
 #include "csv/driver/multipath.h"
 
 #include <errno.h>
@@ -102,7 +103,7 @@ static void test_below(void)
 	fake_root_remove(root);
 }
 
-/* What only the kernel has failed is used again without a word to who registers keys. */
+/* multipathd registers no key again on a path that only the kernel has failed. */
 static void test_given_up(void)
 {
 	static const char paths[] = "sda:active:ready\nsdb:failed:faulty\nsdba:failed:ready\n"
@@ -137,7 +138,7 @@ static void test_ok(void)
 	CU_ASSERT(!multipath_says_ok(""));
 }
 
-/* What 0.9.4 and 0.11.1 say; who says nothing has not forgotten it. */
+/* Replies of 0.9.4 and 0.11.1; no reply does not mean that the key is missing. */
 static void test_lacks_key(void)
 {
 	static const struct {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Nodes that share a LUN and do not hear of each other: they take VMs, cut each other off, lose
- * their path, crash and come back, at any command. Each node is a thread, but only one runs at a
- * time: at each of its commands it may have to wait while others go on. One seed, one run.
+ * Tests nodes that share a LUN and do not hear of each other: they take VMs, cut each other off,
+ * lose their path, crash and come back, at any command. Each node is a thread, but only one runs at
+ * a time: at each of its commands it may have to wait while others go on. One seed, one run.
  *
- * What must hold: a VM has one node that can write; who was cut off writes nothing more.
+ * Invariants: a VM has one node that can write; a node that was cut off writes nothing more.
  */
 #include <assert.h>
 #include <errno.h>
@@ -38,7 +38,7 @@ struct player {
 	bool runs[VMS];  /* it believes to have the lease */
 	bool crashed;    /* its commands end nowhere, until it comes back */
 	bool outside;    /* it has not come back yet, and does nothing else */
-	bool cut;        /* somebody has proven that */
+	bool cut;        /* another node has proven that */
 	uint64_t writes; /* of it, at that time */
 };
 
@@ -51,7 +51,7 @@ struct game {
 	uint32_t wrong; /* things that must not be */
 };
 
-/* Which of them this thread is; 0 for the one that leads the game. */
+/* This thread's number; 0 for the one that leads the game. */
 static _Thread_local uint32_t self;
 
 static void wrong(struct game *game, const char *what, uint32_t node, uint32_t other)
@@ -133,7 +133,7 @@ static void cut(struct player *player)
 	game->cuts++;
 }
 
-/* What it still runs it keeps. */
+/* It keeps the leases of VMs that it still runs. */
 static void drop(struct player *player)
 {
 	struct vm_lease_claim claims[VMS];

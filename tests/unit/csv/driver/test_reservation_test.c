@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Two nodes try out an array, turn by turn: a LUN in memory with its faults, and a real target. */
+/*
+ * Tests the reservation test with two nodes in turn: on a faulty LUN in memory, and a real target.
+ */
 #include "csv/driver/reservation_test.h"
 
 #include <errno.h>
@@ -28,17 +30,17 @@ enum { SIZE = 16 << 20, PATHS = 2, NODES = 2, FOR_EVER = 1000, RUN = 0xFFFF };
 static struct stage {
 	char root[FAKE_ROOT_SIZE];
 	struct lun_place place;
-	unsigned node;			/* who is at it: 0, 1 */
+	unsigned node;			/* the acting node: 0, 1 */
 	struct fake_lun *lun;		/* NULL: the real one */
 	struct tgtd array;
 	struct scsi *sessions[NODES];
-	int left;			/* turns until who has them taken dies */
+	int left;			/* turns until their caller dies */
 	int late;			/* looks that are not answered in time */
 } stage;
 
 /* ---------------------------------------------------------------- the nodes */
 
-/* The kernel's session outlives who uses it. */
+/* The kernel's session outlives its user. */
 static int session_run(void *context, const struct scsi_command *command, struct scsi_sense *ret)
 {
 	return scsi_run(context, command, ret);
@@ -167,7 +169,7 @@ static void test_good(void)
 	end();
 }
 
-static void test_cuts_nobody_off(void)
+static void test_no_cut_off(void)
 {
 	struct fake_lun *lun = fake_lun_new(SIZE);
 
@@ -192,7 +194,7 @@ static void test_late(void)
 	end();
 }
 
-/* Whatever is registered and reserved when it is cut off, the next one is as good as the first. */
+/* An interrupted test may leave any keys and reservation; the next is as good as the first. */
 static void test_dies(void)
 {
 	static const int turns[] = { 4, 10, 19 };
@@ -211,7 +213,7 @@ static void test_dies(void)
 	end();
 }
 
-/* It would be carried out when the LUN is somebody's: until that is over the array refuses it. */
+/* It would be carried out when the LUN is in use: until that is over the array refuses it. */
 static void test_write_hangs(void)
 {
 	struct fake_lun *lun = fake_lun_new(SIZE);
@@ -232,7 +234,7 @@ static void test_write_hangs(void)
 }
 
 /* The array is not to blame for that. */
-static void test_says_nothing(void)
+static void test_inconclusive(void)
 {
 	struct fake_lun *lun = fake_lun_new(SIZE / 2);
 
@@ -266,7 +268,7 @@ static void test_opened(void)
 	end();
 }
 
-/* What is not ours to try out is as it was afterwards. */
+/* A LUN that we may not test is unchanged afterwards. */
 static void test_unfit(void)
 {
 	static const struct lun_header header = { OTHER, 7, "data1" };
@@ -351,9 +353,9 @@ static void test_target(void)
 }
 
 UNIT_MAIN("csv/driver/reservation_test", { "good", test_good },
-	  { "cuts nobody off", test_cuts_nobody_off }, { "late", test_late },
+	  { "no cut off", test_no_cut_off }, { "late", test_late },
 	  { "dies", test_dies },
-	  { "write hangs", test_write_hangs }, { "says nothing", test_says_nothing },
+	  { "write hangs", test_write_hangs }, { "inconclusive", test_inconclusive },
 	  { "opened", test_opened }, { "unfit", test_unfit },
 	  { "leaves others alone", test_leaves_others_alone },
 	  { "target", test_target })

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What speaks to a LUN, against a real target. tgt knows no PREEMPT AND ABORT, persists nothing,
- * and forgets a registration when its session ends: all that must be lived with.
+ * Tests the code that speaks to a LUN against a real target. tgt knows no PREEMPT AND ABORT,
+ * persists nothing, and forgets a registration when its session ends: all that must be lived with.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -149,7 +149,10 @@ static void test_cut(void)
 	end(a, b);
 }
 
-/* In a process of its own: registers, says so, waits for the word, cuts. Its exit status tells. */
+/*
+ * In its own process: registers, reports that, waits for the signal, cuts. The exit status is the
+ * result.
+ */
 static pid_t fork_duellist(const char *initiator, uint64_t own, uint64_t other, int ready, int go)
 {
 	pid_t pid = fork();
@@ -194,7 +197,7 @@ static void test_race(void)
 	tgtd_end(&array);
 }
 
-/* After a new login the same key is registered anew, and can be cut off whole. */
+/* After a new login the same key is registered again, and can be cut off whole. */
 static void test_login_again(void)
 {
 	struct scsi *a, *b;
@@ -282,7 +285,7 @@ static void test_lun(void)
 	tgtd_end(&array);
 }
 
-/* One of two nodes goes on as another cluster, and the other one writes no more. */
+/* One of two nodes goes on as another cluster, and the other one can no longer write. */
 static void test_take_over(void)
 {
 	static const char *const before[] = { CLUSTER };
