@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the processor and machine type in the XML that a guest starts with. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,7 +24,7 @@ static void read_into(const char *xml, struct buf *out, char model[64])
 	snprintf(model, 64, "%s", domain_essence(domain)->cpu);
 }
 
-/* What is started has the processor that is given; read back, the one that was defined. */
+/* The started XML has the given processor; read back, it has the defined one. */
 static void gives(const char *defined, const char *model, const Wire__CpuGiven *given,
 		  const char *expected)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which definitions are accepted, and their canonical form. */
 #include "domain/definition.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a definition gets for its files on volumes, as domain_read() gives it. */
+/* Tests the defaults that domain_read() gives a definition for its files on volumes. */
 #include <errno.h>
 #include <string.h>
 
@@ -50,7 +50,7 @@ static void expect(const char *xml, bool bound, const char *has, const char *lac
 
 static void test_disks(void)
 {
-	/* What is not said is set … */
+	/* A missing attribute is set … */
 	expect(GUEST(BIOS, DISK("", "/v/a.raw")), false,
 	       "<driver name=\"qemu\" cache=\"none\" error_policy=\"stop\" "
 	       "rerror_policy=\"stop\"/>",
@@ -66,7 +66,7 @@ static void test_disks(void)
 			   "<target dev='sda'/></disk>"), false, NULL, "<driver");
 }
 
-/* What a guest runs with is not called something else by the next edit. */
+/* The next edit does not change the values that a guest runs with. */
 static void test_runs(void)
 {
 	static const char xml[] = GUEST(BIOS, DISK("<driver name='qemu'/>", "/v/a.raw"));
@@ -114,7 +114,7 @@ static void test_nvram(void)
 	expect(GUEST("<os><type>hvm</type><firmware><feature enabled='no' name='secure-boot'/>"
 		     "</firmware><loader type='pflash'>/x</loader><nvram>/v/x</nvram></os>", ""),
 	       false, "<loader", "<firmware");
-	/* Variables that there are, are not left behind without a word. */
+	/* Existing variables are not left behind silently. */
 	CU_ASSERT_PTR_NULL(keep(GUEST("<os firmware='efi'><type>hvm</type><nvram>/w/x</nvram></os>",
 				      DISK("", "/v/web1.raw")), false, why));
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "(NVRAM /w/x)"));

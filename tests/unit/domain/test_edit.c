@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests editing a definition's memory, processors and devices. */
 #include "domain/edit.h"
 
 #include <errno.h>
@@ -60,7 +61,7 @@ static void test_memory(void)
 	char why[DOMAIN_WHY_SIZE];
 
 	CU_ASSERT_EQUAL(domain_edit_set_memory(hardware, 2048, 1024, why, sizeof(why)), 0);
-	/* What need not change is left as somebody wrote it. */
+	/* A value that need not change is left as it was written. */
 	CU_ASSERT(has(hardware, "<memory unit=\"GiB\">2</memory>"));
 	less = result(hardware);
 	CU_ASSERT_EQUAL(domain_essence(less)->memory_mib, 2048);
@@ -94,7 +95,7 @@ static void test_modules(void)
 	CU_ASSERT_EQUAL(domain_essence(after)->memory_mib, 4096);
 	CU_ASSERT_EQUAL(domain_essence(after)->n_devices, 2);
 
-	/* What is not in modules is in the cell. */
+	/* Memory that is not in modules is in the cell. */
 	CU_ASSERT_EQUAL(domain_edit_set_memory(hardware, 5120, 5120, why, sizeof(why)), 0);
 	CU_ASSERT(has(hardware, "memory=\"3145728\""));
 	CU_ASSERT_EQUAL(domain_edit_set_memory(hardware, 2048, 2048, why, sizeof(why)), -EINVAL);

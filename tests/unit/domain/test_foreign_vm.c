@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Guests as VMware, Proxmox VE and writers of OVF describe them. */
+/* Tests reading guests as VMware, Proxmox VE and writers of OVF describe them. */
 #include "domain/foreign_vm.h"
 
 #include <inttypes.h>
@@ -184,7 +184,7 @@ static void test_ovf(void)
 		  " on VM Network, ?\n"
 		  "the variables of its UEFI firmware stay on that host: if it does not find its "
 		  "system, choose the boot loader once in the firmware's menu\n" },
-		/* Of several sizes that which is meant, within its bounds. */
+		/* The default among several sizes is taken, within its bounds. */
 		{ "<Envelope><DeploymentOptionSection><Configuration id='s'/>"
 		  "<Configuration id='m' default='true'/><Configuration id='l'/>"
 		  "</DeploymentOptionSection><VirtualSystem><Name>fw</Name>"

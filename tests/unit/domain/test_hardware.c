@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading and comparing the hardware of definitions. */
 #include "domain/hardware.h"
 
 #include <errno.h>
@@ -314,7 +315,7 @@ static void test_memory(void)
 	}
 }
 
-/* Which ones libvirt has chosen is no change. */
+/* The ones that libvirt has chosen are no change. */
 static void test_firmware(void)
 {
 	static const char plain[] = "<domain type='kvm'><os firmware='efi'/></domain>";

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a disk gets at its start alone: its way of writing, and nobody who takes it away. */
+/*
+ * Tests what a disk gets only at its start: its way of writing, and a label that keeps its owner.
+ */
 #include <errno.h>
 #include <string.h>
 
@@ -50,17 +52,17 @@ static void test_kept(void)
 	CU_ASSERT_EQUAL_FATAL(domain_keep_owner(buf_str(&start), start.len, targets, 4, &kept), 0);
 	CU_ASSERT_EQUAL(count(buf_str(&kept), "<seclabel model=\"dac\" relabel=\"no\"/>"), 3);
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&kept), "owner=\"vda vdb\""));
-	/* What somebody else has written down stays, and what is ours does not. */
+	/* Labels written by others stay, and ours do not. */
 	read_into(buf_str(&kept), &after);
 	CU_ASSERT_EQUAL(count(buf_str(&after), "model=\"dac\""), 1);
 	CU_ASSERT_EQUAL(count(buf_str(&after), "model=\"selinux\""), 1);
 	CU_ASSERT_PTR_NULL(strstr(buf_str(&after), "owner="));
-	/* Without our mark nobody would take it back. */
+	/* Without our mark it would never be taken back. */
 	CU_ASSERT_EQUAL(domain_keep_owner(buf_str(&before), before.len, targets, 4, &kept),
 			-ENOENT);
 }
 
-/* libvirt sees to it where somebody is named, and not where it only wrote down its own choice. */
+/* libvirt sees to it where a user is named, and not where it only wrote down its own choice. */
 static void test_named(void)
 {
 	static const struct {

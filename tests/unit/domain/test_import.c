@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests freeing an imported definition from its old host. */
 #include "domain/import.h"
 
 #include <errno.h>
@@ -37,7 +38,7 @@ static struct foreign *read_shop(void)
 	return read_ok(buf_str(&xml));
 }
 
-/* Each change is told, in a line of its own. */
+/* Each change is reported, in a line of its own. */
 static void test_untied(void)
 {
 	static const char expected[] =
@@ -74,12 +75,12 @@ static void test_untied(void)
 		printf("%s", buf_str(&said));
 	CU_ASSERT_FALSE(domain_import_loses_tpm(foreign));
 
-	/* What was put right needs it no more. */
+	/* A corrected definition needs no second correction. */
 	domain_import_untie(foreign, &home, &again);
 	CU_ASSERT_STRING_EQUAL(buf_str(&again), "");
 }
 
-/* What the cluster then takes: the guest's own is there, nothing of the host is. */
+/* The definition that the cluster takes: all of the guest's own, nothing of the host's. */
 static void test_result(void)
 {
 	static const char *const gone[] = {
@@ -210,7 +211,7 @@ static void test_windows(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&told_xml), "<domain type=\"qemu\">"));
 }
 
-/* What nobody asked to be changed stays without a word. */
+/* A definition that needs no change stays, without a remark. */
 static void test_left_alone(void)
 {
 	static const char *const cases[] = {
@@ -238,7 +239,7 @@ static void test_left_alone(void)
 	}
 }
 
-/* What only its host has, alone in a definition, and the line that says what became of it. */
+/* Each host-specific item, alone in a definition, and the line that says what became of it. */
 static void test_elsewhere(void)
 {
 	static const struct {
@@ -344,7 +345,7 @@ static void test_elsewhere(void)
 static void test_host_files(void)
 {
 	static const struct {
-		const char *xml, *said, *gone; /* what is in it no more */
+		const char *xml, *said, *gone; /* gone: no longer in it */
 	} cases[] = {
 		{ "<domain><os><acpi><table type='slic'>/srv/slic.bin</table></acpi></os></domain>",
 		  "its ACPI table /srv/slic.bin, a file of that host, is left out: if Windows has "
@@ -406,7 +407,7 @@ static void test_kernel(void)
 	CU_ASSERT_STRING_EQUAL(domain_import_stray_kernel(away, &home), "/boot/vmlinuz");
 }
 
-/* What no line can mend is said before anything is copied. */
+/* A problem that no line can mend is reported before anything is copied. */
 static void test_checked(void)
 {
 	static const struct {
@@ -541,7 +542,7 @@ static void test_refused(void)
 	CU_ASSERT_PTR_NULL(foreign);
 }
 
-/* What the firmware says of the machine has the uuid once more, and libvirt wants both alike. */
+/* The firmware's system information repeats the uuid, and libvirt wants both alike. */
 static void test_identity(void)
 {
 	static const char xml[] =

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the cluster's mark in a definition, and the XML for a start. */
 #include "domain/metadata.h"
 
 #include <errno.h>
@@ -73,7 +74,7 @@ static size_t count(const char *text, const char *what)
 	return n;
 }
 
-/* What is started bears the mark, and the live domain tells it. */
+/* A started guest bears the mark, and the live domain shows it. */
 static void test_real(void)
 {
 	static const char *const files[] = {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding a running guest's network cards as interfaces of its node. */
 #include "domain/nics.h"
 
 #include <stdlib.h>

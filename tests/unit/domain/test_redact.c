@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests blanking secrets in a definition. */
 #include "domain/redact.h"
 
 #include <errno.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the definitions of new VMs. */
 #include "domain/template.h"
 
 #include <string.h>
@@ -85,7 +86,7 @@ static void test_virtio(void)
 	CU_ASSERT_PTR_NULL(strstr(buf_str(&xml), "nvram"));
 }
 
-/* What only KVM has is asked of no other. */
+/* Features that only KVM has are asked of no other hypervisor. */
 static void test_windows(void)
 {
 	struct vm_template fresh = { .name = "web1",
@@ -105,7 +106,7 @@ static void test_windows(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), "<hyperv>"));
 }
 
-/* Of two cards the second has its cable out, also after virt-v2v, which forgets that. */
+/* The second of two cards has its cable out, also after virt-v2v, which forgets that. */
 static void test_cable(void)
 {
 	static const struct template_nic nics[] = { { .bridge = "br0" },

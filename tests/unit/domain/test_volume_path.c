@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests judging whether a path lies on a volume. */
 #include "domain/volume_path.h"
 
 #include <stdio.h>
