@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests sets of processor features, and the processor common to nodes. */
 #include "migrate/cpu_features.h"
 
 #include <stdlib.h>
@@ -6,7 +7,7 @@
 
 #include "tests/unit/unit.h"
 
-/* Shortened, but each as libvirt 9.0 tells it in its kind. */
+/* Shortened, but each as libvirt 9.0 reports it in its kind. */
 static const struct cpu haswell = {
 	"Intel", "Haswell-noTSX", "abm aes avx avx2 erms fpu hypervisor sse2 ssse3 vmx xsave",
 	"aes avx avx2 erms fpu sse2 ssse3 xsave", "",
@@ -56,7 +57,7 @@ static void is_choice(struct cpu_choice *choice, const char *model, const char *
 	cpu_choice_free(choice);
 }
 
-/* Two generations: what the older one has, under its name, whichever is told first. */
+/* Two generations: what the older one has, under its name, whichever is given first. */
 static void test_common(void)
 {
 	const struct cpu nodes[] = { skylake, rome, haswell };

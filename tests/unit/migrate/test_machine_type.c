@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests choosing the newest version of a machine type. */
 #include "migrate/machine_type.h"
 
 #include <stdlib.h>
@@ -23,7 +24,7 @@ static void test_newest(void)
 	newest("pc", "pc-i440fx-10.0");
 	newest("q35", "pc-q35-8.0");
 	newest("virt", "virt-7.2");
-	/* What has no versions, or is one. */
+	/* Types that have no versions, or are one. */
 	newest("microvm", "none");
 	newest("pc-q35-7.2", "none");
 	newest("s390-ccw-virtio", "none");

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the forecast of a live migration's duration and downtime. */
 #include "migrate/migration_forecast.h"
 
 #include "tests/unit/unit.h"
@@ -43,7 +44,7 @@ static void test_rates(void)
 			       (unsigned long long)said.pause_ms);
 			CU_FAIL("forecast");
 		}
-		/* What is allowed ends it. */
+		/* A longer allowed downtime ends it. */
 		input.blackout_ms = 2000;
 		forecast(&input, &said);
 		CU_ASSERT_EQUAL(said.verdict, cases[i].verdict == FORECAST_GOOD
@@ -88,7 +89,7 @@ static enum progress_verdict course(const uint64_t *mib, size_t n, uint64_t blac
 	return COURSE_GOES_ON;
 }
 
-static void test_course(void)
+static void test_progress(void)
 {
 	static const uint64_t falls[] = { 1000, 500, 400, 320, 250, 200, 160, 120, 90, 70, 50 };
 	static const uint64_t stays[] = { 200, 130, 125 };
@@ -106,7 +107,7 @@ static void test_course(void)
 	CU_ASSERT_EQUAL(course(burst, ARRAY_SIZE(burst), 1000, &pause_ms), COURSE_GOES_ON);
 }
 
-/* What is told just after it was held back is how it was held. */
+/* The first report after throttling still shows the throttled speed. */
 static void test_speed(void)
 {
 	struct migration_progress_speed speed = { 0 }, held = { .let_go_ms = 1000 };
@@ -161,4 +162,4 @@ static void test_pause(void)
 }
 
 UNIT_MAIN("migrate/migration_forecast", { "rates", test_rates }, { "extremes", test_extremes },
-	  { "course", test_course }, { "speed", test_speed }, { "pause", test_pause })
+	  { "progress", test_progress }, { "speed", test_speed }, { "pause", test_pause })

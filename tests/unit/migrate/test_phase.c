@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the state machine of a VM's phases. */
 #include "migrate/phase.h"
 #include "tests/unit/unit.h"
 
@@ -114,7 +115,7 @@ static void test_gone(void)
 		  VM_PHASE_GONE_GIVE_UP,
 		  VM_PHASE_ABORTING,
 		  0 },
-		/* It was to stay, and the copy is being destroyed: the word comes too late. */
+		/* It was to stay, and the copy is being destroyed: the report comes too late. */
 		{ { VM_PHASE_ABORTING, 1, 1, 2, BOTH },
 		  1,
 		  true,
@@ -146,7 +147,7 @@ static void test_gone(void)
 		  VM_PHASE_OFF,
 		  0 },
 		{ { VM_PHASE_GO, 2, 1, 2, BOTH }, 3, false, VM_PHASE_GONE_NOTHING, VM_PHASE_GO, 2 },
-		/* Nobody but the source can hand over. */
+		/* Only the source can hand over. */
 		{ { VM_PHASE_RUN, 1, 0, 0, BIT(1) },
 		  1,
 		  true,
@@ -207,7 +208,7 @@ static void go_and_turn_up(const struct vm_phase_state *op)
 			CU_ASSERT_EQUAL(found.maybe, op->maybe | BIT(node));
 			CU_ASSERT_EQUAL(found.phase, back ? VM_PHASE_OFF : op->phase);
 			CU_ASSERT_EQUAL(found.owner, back ? 0 : op->owner);
-			/* Whoever holds it by the record is no news. */
+			/* A node that holds it by the record is no news. */
 			CU_ASSERT_FALSE(back && (op->maybe & BIT(node)));
 		}
 }
@@ -217,7 +218,7 @@ static void test_each(void)
 	CU_ASSERT(each_allowed(go_and_turn_up) > 1000);
 }
 
-/* What is not allowed changes nothing. */
+/* A forbidden transition changes nothing. */
 static void test_try(void)
 {
 	struct vm_phase_state op = { VM_PHASE_OFF, 0, 0, 0, 0 };
@@ -232,7 +233,7 @@ static void test_try(void)
 	CU_ASSERT_EQUAL(op.phase, VM_PHASE_STARTING);
 }
 
-/* Nobody runs it while the right changes hands. */
+/* No node runs it while the right changes hands. */
 static void test_runner(void)
 {
 	CU_ASSERT_EQUAL(vm_phase_runner(&(struct vm_phase_state){ VM_PHASE_COPYING, 1, 1, 2,
@@ -256,7 +257,7 @@ static void forbidden(void *context)
 	(void)context;
 	op.owner = 2;
 	op.maybe = BIT(2);
-	vm_phase_move(&op, VM_PHASE_CONSUMED); /* an image nobody restored cannot be consumed */
+	vm_phase_move(&op, VM_PHASE_CONSUMED); /* an unrestored image cannot be consumed */
 }
 
 static void unowned(void *context)

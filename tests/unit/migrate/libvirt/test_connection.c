@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the connection to libvirt: error texts and the event loop. */
 #include <stdatomic.h>
 
 #include "base/cleanup.h"
@@ -51,7 +52,7 @@ static int count(virConnectPtr conn, virDomainPtr domain, int event, int detail,
 	return 0;
 }
 
-/* Every event is told before the wait for it ends, however often. */
+/* Every event is delivered before the wait for it ends, however often. */
 static void test_loop_wait(void)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests explaining libvirt's and QEMU's errors about disks. */
 #include "migrate/libvirt/disk_error.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading how a migration ended from libvirt's files. */
 #include "migrate/libvirt/final_status.h"
 
 #include <stdio.h>
@@ -29,7 +30,7 @@ static void test_judged(void)
 		{ MIGRATED AT "shutting down, reason=daemon\n", true },
 		{ AT "shutting down, reason=destroyed\n", false },
 		{ AT "shutting down, reason=daemon\n", false },
-		/* Of the life before. */
+		/* From the previous run. */
 		{ MIGRATED AT "starting up libvirt version: 9.0.0\n", false },
 		{ MIGRATED AT "starting up libvirt version: 9.0.0\n" MIGRATED, true },
 		/* Not written to the end, or not by libvirt. */
@@ -74,7 +75,7 @@ static void test_confirmed(void)
 		{ STATUS("1234", JOB("migration in", "confirm3")), false },
 		{ STATUS("1234", "<job type='none' async='none'/>"), false },
 		{ STATUS("1234", ""), false },
-		/* Of the life before, or after. */
+		/* From the previous run, or the next. */
 		{ STATUS("12345", JOB("migration out", "confirm3")), false },
 		{ "<domstatus pid='1234'><job async='migration out' phase='confirm3'/>", false },
 		{ "", false },
@@ -97,7 +98,7 @@ static void write_log(const char *path, const char *how, const char *text)
 	fclose(file);
 }
 
-/* What was written before the move began is about another one. */
+/* Lines written before the migration began are about another one. */
 static void test_marked(void)
 {
 	char path[] = "/tmp/last-word-XXXXXX";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What libvirt answers is ours here; the process that it is asked about is a real one. */
+/* Tests the handover with a fake libvirt; the process that it is asked about is a real one. */
 #include "migrate/libvirt/handover.h"
 
 #include <stdio.h>
@@ -79,7 +79,7 @@ static void test_lost(void)
 	h.suspended_ms = h.asked_ms = clock_ms();
 	said = (virError){ .code = VIR_ERR_INTERNAL_ERROR, .domain = VIR_FROM_RPC };
 	for (int i = 0; i < 20; i++) {
-		/* That it was stopped is an event, which may have been lost as well. */
+		/* Its stop is an event, which may have been lost as well. */
 		h.suspended = i % 2;
 		handover_run(conn, &h, &outcome);
 		CU_ASSERT_EQUAL(outcome.code, OUTCOME_TIMEOUT);
@@ -94,7 +94,7 @@ static void test_lost(void)
 	virConnectClose(conn);
 }
 
-/* Nobody has told that the move stopped it, and libvirtd is away: the locks of its disks tell. */
+/* No event said that the migration stopped it, and libvirtd is away: its disk locks show it. */
 static void test_locks(void)
 {
 	char uuid[37];

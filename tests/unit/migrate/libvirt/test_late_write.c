@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests detecting writes that outlive their guest. */
 #include "migrate/libvirt/late_write.h"
 
 #include <errno.h>
@@ -82,7 +83,7 @@ static void test_left(void)
 	close(fd);
 	CU_ASSERT_EQUAL(late_write_wait(UUID, 1000), 0);
 	CU_ASSERT(!late_write_is_left(NULL));
-	/* The guest's next life, elsewhere: that is none of the old one's writes. */
+	/* The guest's next run, elsewhere: that is none of the old one's writes. */
 	fd = take(path);
 	CU_ASSERT(!late_write_is_left(NULL));
 	CU_ASSERT(!late_write_is_left(UUID));

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* On libvirt's test driver, which keeps domains in this process. */
+/*
+ * Tests starting and stopping guests on libvirt's test driver, which keeps domains in this process.
+ */
 #include "migrate/libvirt/lifecycle.h"
 
 #include <string.h>
@@ -51,7 +53,7 @@ static bool runs(virConnectPtr conn)
 
 /*
  * The mark is that of the start for as long as the guest lives, wherever it is moved to. So an
- * order of a later right than that finds what it did not start, and an order that is told twice
+ * order of a later right than that finds what it did not start, and an order that is sent twice
  * what it did.
  */
 static void test_start_of_what_is_there(void)
@@ -97,7 +99,7 @@ static void test_stranger(void)
 }
 
 /*
- * What this libvirt cannot make of a definition is said of this node alone: REFUSED would be a
+ * A definition that this libvirt cannot use is reported for this node alone: REFUSED would be a
  * verdict on the VM.
  */
 static void test_unfit_here(void)

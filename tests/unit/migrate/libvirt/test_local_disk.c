@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests distinguishing a node's local disks from shared ones. */
 #include "migrate/libvirt/local_disk.h"
 
 #include <fcntl.h>
@@ -57,7 +58,7 @@ static void put_disks(const char *root)
 	put_device(root, "8:48", PCI "/host4/rport-4:0-1/target4:0:0/4:0:0:1/block/sdd");
 	put_device(root, "147:0", "virtual/block/drbd0");
 	put_part(root, "drbd0", "sda3", "8:3");
-	/* Nobody can say: other machines may be connected to the same box of disks. */
+	/* Unknown: other machines may be connected to the same box of disks. */
 	put_device(root, "8:64", PCI "/host5/port-5:0/end_device-5:0/block/sde");
 	fake_root_put(root, "sys/class/scsi_host/host5/proc_name", "mpt3sas\n");
 	/* The adapter's own volume; a single disk, and arrays outside, as two drivers show them. */
@@ -71,7 +72,7 @@ static void put_disks(const char *root)
 	put_device(root, "254:0", PCI "/virtio3/block/vda");
 	put_device(root, "254:2", PCI "/virtio3/block/vda/vda2");
 	fake_root_put(root, "sys/devices/" PCI "/virtio3/block/vda/vda2/partition", "2\n");
-	/* Emulated, so that nobody can say either. */
+	/* Emulated, so unknown as well. */
 	put_device(root, "65:0", PCI "/ata2/host8/block/sdq");
 	fake_root_put(root, "sys/devices/" PCI "/ata2/host8/block/sdq/device/model",
 		      "VBOX HARDDISK   \n");
@@ -89,7 +90,7 @@ static void put_disks(const char *root)
 	put_part(root, "dm-2", "dm-1", "253:1");
 	put_device(root, "253:3", "virtual/block/dm-3");
 	put_part(root, "dm-3", "vda2", "254:2");
-	/* Of itself, which nothing real is. */
+	/* A device that consists of itself, as no real one does. */
 	put_device(root, "253:9", "virtual/block/dm-9");
 	put_part(root, "dm-9", "dm-9", "253:9");
 }
@@ -132,7 +133,7 @@ static void test_places(void)
 	fake_root_remove(root);
 }
 
-/* On this machine's own file system; what somebody vouches for is shared all the same. */
+/* On this machine's own file system; a path declared as shared is shared all the same. */
 static void test_files(void)
 {
 	char root[FAKE_ROOT_SIZE], file[100], link[100], shared[100], odd[100];
@@ -198,7 +199,7 @@ static void test_volumes_last(void)
 
 static bool is_xfs;
 
-/* In the place of libc's: a file system of memory stands for one on a disk that nobody knows. */
+/* In the place of libc's: a file system of memory stands for one on an unknown disk. */
 int statfs(const char *path, struct statfs *fs)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), r = fd < 0 ? -1 : fstatfs(fd, fs);
@@ -210,7 +211,7 @@ int statfs(const char *path, struct statfs *fs)
 	return r;
 }
 
-/* What several nodes mount at once is destroyed, so that nobody is to say that they share it. */
+/* Mounting it on several nodes at once destroys it, so the advice must not be to share it. */
 static void test_advice(void)
 {
 	static const char *const advices[] = {
@@ -255,7 +256,7 @@ static void test_disks(void)
 	disks[3].target = (char *)"fda";
 	CU_ASSERT_PTR_NULL(local_disk_first(NULL, list, 4, NULL, 0));
 	CU_ASSERT_PTR_NULL(local_disk_first(NULL, list, 3, NULL, 0));
-	/* Without libvirt nobody knows where its pools are. */
+	/* Without libvirt the place of its pools is unknown. */
 	disks[3].kind = (char *)"volume";
 	disks[3].source = (char *)"default/a";
 	CU_ASSERT_PTR_NULL(local_disk_first(NULL, list, 4, NULL, 0));

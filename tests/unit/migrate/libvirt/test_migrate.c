@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the checks before a live migration, and the advice on its errors. */
 #include "migrate/libvirt/migrate.h"
 
 #include <errno.h>
@@ -20,7 +21,7 @@ static char *definition(const char *disk)
 			  disk);
 }
 
-/* Of disks in DIR/shared, DIR/local and DIR/link, which leads from shared to local. */
+/* The disks are in DIR/shared, DIR/local and DIR/link, which leads from shared to local. */
 static void test_judges(void)
 {
 	static const struct {
@@ -143,7 +144,7 @@ static void test_tls_advice(void)
 	}
 }
 
-/* Of the connection to the other libvirtd, whatever the memory goes by. */
+/* Errors of the connection to the other libvirtd, whichever way the memory goes. */
 static void test_connection_advice(void)
 {
 	static const char *const errors[] = {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests resolving paths by the list of mounts. */
 #include "migrate/libvirt/mount_list.h"
 
 #include <stdio.h>
@@ -42,7 +43,7 @@ static void test_source(void)
 	CU_ASSERT_PTR_NULL(none);
 }
 
-/* /nowhere/nfs is not there at all: whoever looked would find nothing. */
+/* /nowhere/nfs is not there at all: a lookup would find nothing. */
 static void test_real(void)
 {
 	_cleanup_(freep) char *file = NULL, *link = NULL, *to = NULL, *real = NULL, *led = NULL;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests recognising a process as a QEMU that libvirt started. */
 #include "migrate/libvirt/process_origin.h"
 
 #include <stdio.h>
@@ -82,7 +83,7 @@ static void test_origin(void)
 		if (process_origin_may_be_libvirt(root, PID) != cases[i].may)
 			CU_FAIL(cases[i].what);
 	}
-	/* The user of qemu.conf owns this directory; whether there is one, nobody knows without. */
+	/* The user of qemu.conf owns this directory; without it the user is unknown. */
 	write_file("proc/4711/status", cases[1].status);
 	write_file("run/libvirt/qemu/a.pid", "1\n");
 	directory = mem_printf("%s/var/lib/libvirt/qemu", root);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding, watching and killing QEMU processes. */
 #include "migrate/libvirt/qemu_process.h"
 
 #include <errno.h>
@@ -64,7 +65,7 @@ static void test_waiting(void)
 	CU_ASSERT(!qemu_process_cmdline_waits("", 0));
 }
 
-/* Of this run alone: another one on this machine must not find, and kill, what is ours. */
+/* A uuid for this run alone: another run on this machine must not find and kill our processes. */
 static const char *own_uuid(void)
 {
 	static char uuid[37];
@@ -111,7 +112,7 @@ static void count(void *context, const char *uuid, pid_t pid)
 	*(int *)context += strcasecmp(uuid, own_uuid()) == 0;
 }
 
-/* Only root can be somebody else for a while. */
+/* Only root can be another user for a while. */
 static void test_strangers(void)
 {
 	enum { NOBODY = 65534 };
@@ -141,7 +142,7 @@ static void test_finds_and_kills(void)
 	CU_ASSERT_EQUAL_FATAL(qemu_process_find(own_uuid(), &found), 0);
 	CU_ASSERT_EQUAL(found, pid);
 	CU_ASSERT_EQUAL(qemu_process_kill(own_uuid(), PATIENCE_MS), 0);
-	/* Dead, though nobody has reaped it. */
+	/* Dead, though not yet reaped. */
 	CU_ASSERT_EQUAL(qemu_process_find(own_uuid(), &found), -ESRCH);
 	waitpid(pid, NULL, 0);
 }
@@ -174,7 +175,7 @@ static void test_headless(void)
 	waitpid(pid, NULL, 0);
 }
 
-/* Threads are told by their names; a stopped one uses nothing. */
+/* Threads are recognised by their names; a stopped one uses nothing. */
 static void test_virtual_cpus(void)
 {
 	struct qemu_process_vcpus before, after;
@@ -244,7 +245,7 @@ static void test_ends(void)
 	close(pidfd);
 }
 
-/* Once it is killed nobody may take it for one that runs on, whatever cannot be read by then. */
+/* Once it is killed it must not count as running, whatever cannot be read by then. */
 static void test_ends_unseen(void)
 {
 	pid_t pid, child = start("memory = bytearray(b'x') * (64 << 20)\n"
@@ -265,7 +266,7 @@ static void test_ends_unseen(void)
 	close(pidfd);
 }
 
-/* What a thread of KVM does besides running the guest proves nothing. */
+/* Work of a KVM thread outside the guest proves nothing. */
 static void test_never_in_the_guest(void)
 {
 	struct qemu_process_vcpus vcpus = { 0 };
@@ -284,7 +285,7 @@ static void test_never_in_the_guest(void)
 	CU_ASSERT(vcpus.most_ns >= 50 * 1000 * 1000);
 	CU_ASSERT_FALSE(vcpus.ran);
 	CU_ASSERT_EQUAL(qemu_process_kill(own_uuid(), PATIENCE_MS), 0);
-	/* What cannot be read may be one. */
+	/* A process that cannot be read may be one. */
 	waitpid(child, NULL, 0);
 	CU_ASSERT_TRUE(qemu_process_is_arrival(pid));
 }
@@ -307,7 +308,7 @@ static bool look(void *context)
 	return w->looks < 100;
 }
 
-/* One life, killed after so many looks. Does it count as having stood still to its end? */
+/* One process, killed after so many looks. Does it count as having stood still to its end? */
 static bool stood_to_end(const char *what_it_does, int killed_at, unsigned late_ms)
 {
 	char script[300];

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests whether two paths lead to the same disk. */
 #include "migrate/libvirt/same_disk.h"
 
 #include <stdio.h>
@@ -72,7 +73,7 @@ static void test_files(void)
 	fake_root_remove(root);
 }
 
-/* With its node /b/NAME; false: only root may make that. Nobody opens it. */
+/* With its node /b/NAME; false: only root may make that. It is never opened. */
 static bool put_device(const char *root, unsigned major, unsigned minor, const char *directory)
 {
 	const char *name = strrchr(directory, '/') + 1;

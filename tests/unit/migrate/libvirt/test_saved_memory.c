@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests checking and removing files of saved memory. */
 #include "migrate/libvirt/saved_memory.h"
 
 #include <stdio.h>
@@ -100,7 +101,7 @@ static void test_drop(void)
 	CU_ASSERT_EQUAL(unlink(other), 0);
 	saved_memory_drop(path, &outcome);
 	CU_ASSERT_EQUAL(outcome.code, OUTCOME_ABSENT);
-	/* What cannot be removed is not called absent. */
+	/* A file that cannot be removed is not reported absent. */
 	mkdir(path, 0700);
 	saved_memory_drop(path, &outcome);
 	CU_ASSERT_EQUAL(outcome.code, OUTCOME_FAILED);
@@ -122,7 +123,7 @@ static void silent(void *context, virErrorPtr error)
 {
 }
 
-/* Without an answer of libvirt's nobody knows whether the guest is here: that is no failure yet. */
+/* Without libvirt's answer it is unknown whether the guest is here: that is no failure yet. */
 static void test_lost_libvirt(void)
 {
 	char dir[] = "/tmp/clusterd-image-XXXXXX", path[100];

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the stable names of block devices. */
 #include "migrate/libvirt/stable_name.h"
 
 #include <stdio.h>

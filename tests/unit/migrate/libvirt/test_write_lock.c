@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A real QEMU, whose memory is taken away and which is let go on, as a failed move does. */
+/*
+ * Tests write locks with a real QEMU that is migrated away and resumed, as in a failed migration.
+ */
 #include "migrate/libvirt/write_lock.h"
 
 #include <fcntl.h>
@@ -66,7 +68,7 @@ static void talk(struct machine *machine, const char *order, const char *answer)
 	} while (!strstr(line, answer));
 }
 
-/* QEMU tells of the end of a migration a moment before it takes other orders. */
+/* QEMU reports the end of a migration a moment before it takes other orders. */
 static void wait_until_migrated(struct machine *machine)
 {
 	_cleanup_(freep) char *line = NULL;
