@@ -18,7 +18,7 @@ uint64_t fixture_up_ms(const struct fixture *fixture, uint32_t node)
 	return 1 + fixture->passed_ms - fixture->booted_ms[node];
 }
 
-/* All who are there have applied it. */
+/* All nodes that are present have applied it. */
 static void learn(struct fixture *fixture)
 {
 	for (uint32_t node = 1; node <= 3; node++)

@@ -3,9 +3,9 @@
 #define TESTS_UNIT_APPLY_FIXTURE_H
 
 /*
- * A bench is a bare state to which commands are applied one by one, as from the daemons of its
- * nodes. Nodes n1 to n3 are up, with boot ids 101 to 103 and the kernel "first boot"; VM a runs
- * on node 2; the device "bmc" fences node 2. Where no node is named, it is node 1 that proposes.
+ * This fixture is a bare state to which commands are applied one by one, as from the daemons of its
+ * nodes. Nodes n1 to n3 are up, with boot ids 101 to 103 and the kernel "first boot"; VM a runs on
+ * node 2; the device "bmc" fences node 2. Where no node is named, it is node 1 that proposes.
  */
 
 #include <stdbool.h>
@@ -48,7 +48,7 @@ uint64_t fixture_up_ms(const struct fixture *fixture, uint32_t node);
 /* A node's daemon speaks; of VM a. */
 void fixture_report_node(struct fixture *fixture, uint32_t node, uint64_t boot_id,
 			 const char *kernel);
-/* It names the volume, as those do who can take VMs. */
+/* The node reports the volume, as nodes do that can take VMs. */
 void fixture_tell_volume(struct fixture *fixture, uint32_t node, const char *volume);
 int fixture_report_vm(struct fixture *fixture, uint32_t node, uint64_t boot_id, uint64_t generation,
 		      Wire__VmReport__What what);

@@ -3,9 +3,9 @@
 #define TESTS_UNIT_CONTROL_FIXTURE_H
 
 /*
- * A small cluster is a core with records in it, for tests of what operators are told and may
- * ask: n1 and n2 are up, n3 is a witness, and bmc1 can fence n1. Further records are loaded over
- * it; one that is there already is replaced.
+ * This fixture is a core with records in it, for tests of what operators are told and may ask: n1
+ * and n2 are up, n3 is a witness, and bmc1 can fence n1. Further records are loaded over it; one
+ * that is there already is replaced.
  */
 
 #include <stddef.h>

@@ -287,7 +287,7 @@ static struct outcome run_on_terminal(const char *line)
 		fflush(NULL);
 		_exit(status);
 	}
-	/* EIO: nobody has the other side open, not yet or not any more. */
+	/* EIO: the other side is not open, not yet or not any more. */
 	while ((n = read(terminal, part, sizeof(part))) > 0 || !ended) {
 		if (n > 0) {
 			buf_append(&said, part, (size_t)n);

@@ -3,8 +3,8 @@
 #define TESTS_UNIT_FAKE_DAEMON_H
 
 /*
- * A stage is clusterctl as a whole against a daemon that follows a script: a process of its own
- * that speaks the protocol of doc/operator.md on a real socket. The script says which request
+ * This fixture runs clusterctl as a whole against a daemon that follows a script: a process of its
+ * own that speaks the protocol of doc/operator.md on a real socket. The script says which request
  * must come next and what is answered; a request that is another one is answered with a failure
  * that says so, and a script that is not played to its end is a failure too.
  */
@@ -76,7 +76,7 @@ extern char fake_daemon_directory[], fake_daemon_socket[];
 
 /* Once for all scenes; those below do it by themselves. */
 void fake_daemon_set_up(void);
-/* Plays one scene, or n of them in turn. What differs is printed, and a failed assertion. */
+/* Plays one scene, or n of them in turn. A difference is printed, and fails an assertion. */
 void fake_daemon_play(const struct scene *scene);
 void fake_daemon_play_all(const struct scene *scenes, size_t n);
 

@@ -31,7 +31,7 @@ static void put(uint8_t *to, size_t size, uint64_t value)
 		to[i - 1] = (uint8_t)value;
 }
 
-/* What a process does to it that was forked by its user is done for all. */
+/* Shared memory: changes by a forked process are visible to all. */
 static void *share(size_t size)
 {
 	void *room = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -15,7 +15,7 @@
 enum { FAKE_NEXUSES = 16, FAKE_ATTENTIONS = 8, FAKE_BLOCK = 512 };
 
 struct fake_nexus {
-	/* What the next commands of this nexus run into. */
+	/* The faults that the next commands of this nexus meet. */
 	bool down;		/* no way there */
 	uint32_t disturbed;	/* so many do not arrive: an error of the path */
 	uint32_t lose;		/* so many are carried out, but not answered */
@@ -40,7 +40,7 @@ struct fake_write {
 struct fake_lun {
 	bool no_abort;		/* it knows no PREEMPT AND ABORT */
 	bool no_list;		/* nor does it tell what it knows */
-	bool no_persist;	/* nor APTPL: it says so, and forgets when it starts anew */
+	bool no_persist;	/* nor APTPL: it says so, and forgets when it restarts */
 	bool persists;		/* by the last registration: all of them outlast a restart */
 	bool wrong_cut;		/* it says that it cut, and did not */
 	bool lets_all_write;	/* whatever is reserved */
@@ -64,7 +64,7 @@ DEFINE_CLEANUP(struct fake_lun *, fake_lun_free);
 
 /* The way of that nexus. To be closed before the unit is freed. */
 struct scsi *fake_lun_open(struct fake_lun *lun, uint32_t nexus);
-/* Another sense to be told before anything is done. */
+/* Queues another sense, to be reported before anything is done. */
 void fake_lun_attention(struct fake_lun *lun, uint32_t nexus, uint8_t code, uint8_t qualifier);
 /* Carries out what it has taken and was not told to abort; a nexus' next command does so, too. */
 void fake_lun_settle(struct fake_lun *lun);

@@ -2,7 +2,10 @@
 #ifndef TESTS_UNIT_FAKE_ROOT_H
 #define TESTS_UNIT_FAKE_ROOT_H
 
-/* A tree is a directory of its own that looks like a machine's root, as far as a test needs one. */
+/*
+ * A fake root is a directory of its own that looks like a machine's root, as far as a test needs
+ * one.
+ */
 
 enum { FAKE_ROOT_SIZE = 32 };
 

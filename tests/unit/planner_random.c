@@ -140,7 +140,7 @@ static void make_rules(struct planner_random *made, const struct planner_random_
 		for (uint32_t v = 0; v < made->cluster.vms_n; v++)
 			if (once_in(made, (uint32_t)made->cluster.vms_n / 3 + 1))
 				members[rule->vms_n++] = v;
-		/* Nobody else takes such ones either. */
+		/* The product refuses conflicting rules, too. */
 		if (rules_conflict(&made->cluster, &conflict))
 			made->cluster.rules_n--;
 	}

@@ -3,9 +3,9 @@
 #define TESTS_UNIT_PLANNER_RANDOM_H
 
 /*
- * A made cluster is a small one for the planner, made up from a seed: whatever the headers of
- * placement permit is met in some of them. And a walk, which carries out a plan step by step and
- * knows nothing of how it was found.
+ * Small random clusters for the planner, made from a seed: whatever the headers of placement permit
+ * is met in some of them. And a walk, which carries out a plan step by step and knows nothing of
+ * how it was found.
  */
 
 #include "placement/assignment.h"

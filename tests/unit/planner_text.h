@@ -3,7 +3,7 @@
 #define TESTS_UNIT_PLANNER_TEXT_H
 
 /*
- * A drawn cluster is one for the planner that a test writes in a line, and so are plans.
+ * A notation in which tests write the planner's clusters and plans in one line.
  *
  *	nodes	"100 80 80"	what nodes 1, 2 and 3 have of memory
  *	VMs	"40@1 30@12^5"	a takes 40 and is on node 1; b is on 1 or 2, and of priority 5

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_STORE_DIR_H
 #define TESTS_UNIT_STORE_DIR_H
 
-/* A cellar is a folder with a store in it, for tests of what is left there. */
+/* A folder with a store in it, for tests of what is left there. */
 
 #include <stddef.h>
 

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_TRACE_EXPECT_H
 #define TESTS_UNIT_TRACE_EXPECT_H
 
-/* What a world did, compared word for word with what is expected. */
+/* Compares a world's trace word for word with the expected one. */
 
 #include <CUnit/CUnit.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_VOLUME_FIXTURE_H
 #define TESTS_UNIT_VOLUME_FIXTURE_H
 
-/* A shelf is a cluster of three nodes with one volume, data1 at /clusterstorage/data1. */
+/* This fixture is a cluster of three nodes with one volume, data1 at /clusterstorage/data1. */
 
 #include "tests/trace/world.h"
 
@@ -11,7 +11,7 @@ struct world *volume_fixture_new(const char *driver);
 /* The same of a world that is there; returns it. */
 struct world *volume_fixture_fill(struct world *world, const char *driver);
 
-/* What an administrator wants of it, asked of that node; returns why not, or "". */
+/* Sends an administrator's setting to that node; returns why it is refused, or "". */
 const char *volume_fixture_set(struct world *world, unsigned node, const char *key,
 			       const char *value);
 

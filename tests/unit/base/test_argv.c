@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests building argument vectors. */
 #include "base/argv.h"
 #include "tests/unit/unit.h"
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the growing byte buffer. */
 #include "base/buf.h"
 #include "tests/unit/unit.h"
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the CRC-32C checksum. */
 #include "base/crc32c.h"
 #include "tests/unit/unit.h"
 

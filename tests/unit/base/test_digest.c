@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the digests of bytes, numbers and sets. */
 #include "base/digest.h"
 #include "tests/unit/unit.h"
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the ordered map from ids to pointers. */
 #include "base/buf.h"
 #include "base/idmap.h"
 #include "base/mem.h"
@@ -137,7 +138,7 @@ static void test_free_destroys_in_order(void)
 	buf_free(&order);
 }
 
-/* What is forgotten in turn: the room of the first is used again, however long that goes on. */
+/* Ids removed in order: the room of the first is reused, however long that goes on. */
 static void test_in_turn(void)
 {
 	struct idmap m = { 0 };

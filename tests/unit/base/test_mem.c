@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests allocation, and that every failure aborts. */
 #include "base/mem.h"
 #include "tests/unit/unit.h"
 

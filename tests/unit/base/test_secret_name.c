@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which names count as those of secrets. */
 #include "base/secret_name.h"
 
 #include <string.h>

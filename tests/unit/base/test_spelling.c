@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests edit distance and did-you-mean suggestions. */
 #include "base/spelling.h"
 #include "base/cleanup.h"
 #include "tests/unit/unit.h"

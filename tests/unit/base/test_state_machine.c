@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests state machines given as transition tables. */
 #include "base/state_machine.h"
 #include "tests/unit/unit.h"
 

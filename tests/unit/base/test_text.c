@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests validating and parsing names, addresses and quantities. */
 #include "base/text.h"
 #include "tests/unit/unit.h"
 

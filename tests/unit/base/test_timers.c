@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the set of timers, ordered by time and id. */
 #include "base/timers.h"
 #include "tests/unit/unit.h"
 
@@ -59,7 +60,7 @@ static void test_one_time_for_an_id(void)
 	timers_clear(&t);
 }
 
-/* Against a plain array: set, set anew, remove and take, many times. */
+/* Against a plain array: set, set again, remove and take, many times. */
 static void test_like_a_plain_array(void)
 {
 	enum { IDS = 40 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests converting values as people type them, and explaining mistakes. */
 #include "base/user_input.h"
 
 #include <stdio.h>
@@ -112,7 +113,7 @@ static void test_mend(void)
 	}
 }
 
-/* What was mended is good: it is not mended once more. */
+/* A mended input is valid: it is not mended again. */
 static void test_once(void)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

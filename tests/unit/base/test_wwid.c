@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests comparing WWIDs in their different spellings. */
 #include "base/wwid.h"
 
 #include "base/cleanup.h"

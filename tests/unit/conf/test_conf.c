@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading clusterd.conf. */
 #include "conf/conf.h"
 #include "tests/unit/unit.h"
 
@@ -40,7 +41,7 @@ static void test_defaults(void)
 	CU_ASSERT_TRUE(conf.read_all);
 }
 
-/* A text that is told to be what holds is what was built: directories are those of configure. */
+/* The sample's stated defaults are those of the build: directories are those of configure. */
 static void test_sample(void)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 }, sample = { 0 };
@@ -132,7 +133,7 @@ static void test_refusals(void)
 	}
 }
 
-/* Whoever looks for a daemon that has begun with another file still finds it by what is right. */
+/* A client still finds a daemon started with an earlier file, by the lines that are valid. */
 static void test_rest(void)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 };

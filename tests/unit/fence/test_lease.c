@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the self-fencing lease, in scripted and in random runs. */
 #include "fence/lease.h"
 
 #include <string.h>
@@ -59,7 +60,7 @@ static void test_over(void)
 	say(&a, &c, 7000);
 	lease_pass(&a, 1000 + LEASE - BEATS_END_MS - 1);
 	CU_ASSERT_EQUAL(a.phase, BEATS_HELD);
-	/* What would have saved it comes when its guests are being ended. */
+	/* The answers that would have saved it come while its guests are being ended. */
 	say(&b, &a, 1000 + LEASE - BEATS_END_MS);
 	say(&c, &a, 1000 + LEASE - BEATS_END_MS);
 	CU_ASSERT_EQUAL(a.phase, BEATS_OVER);
@@ -70,7 +71,7 @@ static void test_over(void)
 	CU_ASSERT_EQUAL(a.phase, BEATS_NONE);
 }
 
-/* Of a session that begins: answers to its first beats come when they are worth nothing. */
+/* A new session: the answers to its first heartbeats come too late to count. */
 static void test_late(void)
 {
 	struct lease_state a, b, c;
@@ -106,14 +107,14 @@ static void test_present(void)
 	say(&b, &a, 1000);
 	say(&c, &a, 1000);
 	CU_ASSERT_EQUAL(lease_present(&a, 1000), 6);
-	/* While nobody is heard a ring forms, but not for ever. */
+	/* While no node is heard a ring forms, but not for ever. */
 	CU_ASSERT_EQUAL(lease_present(&a, 1000 + LEASE / 2), 6);
 	CU_ASSERT_EQUAL(lease_present(&a, 1001 + LEASE / 2), 0);
 	say(&b, &a, 1000 + BEATS_LAG_MS);
 	CU_ASSERT_EQUAL(lease_present(&a, 1000 + BEATS_LAG_MS), 6);
 	say(&b, &a, 1001 + BEATS_LAG_MS);
 	CU_ASSERT_EQUAL(lease_present(&a, 1001 + BEATS_LAG_MS), 2);
-	/* Its process begins anew, and has heard nobody yet. */
+	/* Its process restarts, and has heard no node yet. */
 	lease_init(&a, 1, 20000);
 	lease_begin(&a, SESSION, 7, LEASE);
 	lease_resume(&a, 25000, false);
@@ -153,7 +154,7 @@ static void test_silent(void)
 	say(&a, &b, 6001);
 	CU_ASSERT_EQUAL(b.heard[0].sent_ms, 1000);
 	CU_ASSERT_TRUE(lease_is_silent(&b, 1, SESSION, 5000, 6002));
-	/* Who was not there all the time has heard nothing only since it is. */
+	/* A node counts silence only from the time that it started. */
 	CU_ASSERT_FALSE(lease_is_silent(&c, 1, SESSION, 5000, 4999));
 	CU_ASSERT_TRUE(lease_is_silent(&c, 1, SESSION, 5000, 5000));
 	lease_init(&c, 3, 7000);
@@ -173,7 +174,7 @@ static void test_silent(void)
 
 enum { TURN_MS = 500, OUTAGE_MS = 300000 };
 
-/* Whose ring is which, from then on. */
+/* Each node's ring, from that time on. */
 struct rings {
 	uint64_t from_ms, of[3];
 };
@@ -270,7 +271,7 @@ static void test_apart(void)
 	struct heartbeat said;
 
 	begin(&a, &b, &c);
-	/* Who votes is not known yet. */
+	/* The voters are not known yet. */
 	CU_ASSERT_FALSE(lease_is_apart(&a));
 	lease_set_electorate(&a, 0xf);
 	CU_ASSERT_TRUE(lease_is_apart(&a));
@@ -281,14 +282,14 @@ static void test_apart(void)
 	CU_ASSERT_TRUE(lease_is_apart(&a));
 	lease_set_ring(&a, 7);
 	CU_ASSERT_FALSE(lease_is_apart(&a));
-	/* What is read counts as heard, from when it was read. */
+	/* A heartbeat that is read counts as heard, from the time of reading. */
 	lease_set_electorate(&b, 7);
 	lease_say(&a, 1000, &said);
 	lease_read(&b, &said, 4000);
 	CU_ASSERT_EQUAL(b.heard[0].sent_ms, 1000);
 	CU_ASSERT_FALSE(lease_is_silent(&b, 1, SESSION, 5000, 8999));
 	CU_ASSERT_TRUE(lease_is_silent(&b, 1, SESSION, 5000, 9000));
-	/* It would repeat its times no more: that is what the daemon asks. */
+	/* It would no longer repeat its times: that is what the daemon asks. */
 	CU_ASSERT_EQUAL(lease_present(&b, 4000), 0);
 	lease_say(&a, 9001, &said);
 	lease_read(&b, &said, 9001);
@@ -356,7 +357,7 @@ struct scenario {
 	bool cut[NODES][NODES];		/* from, to */
 	struct heartbeat volume[NODES];	/* what each has written there, however long ago */
 	struct mail mail[MAIL];
-	uint32_t silent;		/* on record: who said it of node 1 */
+	uint32_t silent;		/* on record: the nodes that said it of node 1 */
 	bool was_held, is_proven;
 };
 
@@ -432,7 +433,7 @@ static void strike(struct scenario *scenario)
 		memset(scenario->cut, 0, sizeof(scenario->cut));
 }
 
-/* Who is in whose ring is known late, and differently. */
+/* The nodes learn the members of each ring late, and differently. */
 static void use_volume(struct scenario *scenario, size_t i)
 {
 	struct lease_state *beats = &scenario->players[i].beats;

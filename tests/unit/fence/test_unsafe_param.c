@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests recognising fence parameters that could fake a proof. */
 #include "base/cleanup.h"
 #include "fence/unsafe_param.h"
 #include "tests/unit/unit.h"
 
-static void test_lies(void)
+static void test_unsafe(void)
 {
 	static const struct {
 		const char *name;
@@ -30,4 +31,4 @@ static void test_names(void)
 	CU_ASSERT(!fence_param_same("login", "password"));
 }
 
-UNIT_MAIN("fence/unsafe_param", { "lies", test_lies }, { "names", test_names })
+UNIT_MAIN("fence/unsafe_param", { "unsafe", test_unsafe }, { "names", test_names })

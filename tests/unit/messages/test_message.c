@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests encoding numbered messages and rendering them as sentences. */
 #include "messages/message.h"
 
 #include <stdio.h>
@@ -11,7 +12,7 @@
 #include "messages/volume.h"
 #include "tests/unit/unit.h"
 
-/* Rows as the products', in their order: found by halves. */
+/* Rows like the product's, sorted for binary search. */
 static const struct {
 	const char *key, *args, *format, *words;
 	uint32_t number;
@@ -175,7 +176,7 @@ static void test_foreign(void)
 			       "message 999999 of a later version: web1");
 }
 
-/* What was cut within the number of a message says nothing; so does one that is none. */
+/* A text cut within a message's number says nothing; nor does an invalid number. */
 static void test_broken(void)
 {
 	_cleanup_(buf_free) struct buf one = { 0 }, deep = { 0 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the planner's moves that even out the nodes. */
 #include "placement/balance.h"
 #include "placement/move_order.h"
 #include "tests/unit/planner_text.h"

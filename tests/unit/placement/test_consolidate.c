@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the planner's moves that empty nodes. */
 #include "placement/consolidate.h"
 #include "tests/unit/planner_text.h"
 #include "tests/unit/unit.h"
@@ -60,7 +61,7 @@ static void test_nodes(void)
 	}
 }
 
-/* Every step is legal, nobody is on what is empty, and of what stays any one may die. */
+/* Every step is legal, emptied nodes have no VMs, and any one remaining node may die. */
 static void test_any(void)
 {
 	static const struct planner_random_form form = { 8, 40, 3, true, 45 };

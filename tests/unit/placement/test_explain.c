@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the planner's explanation of where a VM can start. */
 #include "placement/explain.h"
 #include "placement/place.h"
 #include "tests/unit/planner_text.h"
@@ -14,7 +15,7 @@ static const char letters[JUDGE_VERDICTS] = {
 	[JUDGE_FULLER] = '-',	 [JUDGE_LESS_PREFERRED] = 'p', [JUDGE_CHOSEN] = '!',
 };
 
-/* What is said of each node if VM a is to start. */
+/* The verdict on each node if VM a is to start. */
 static void test_verdicts(void)
 {
 	static const struct {

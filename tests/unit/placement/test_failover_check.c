@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests whether all VMs still fit after nodes have failed. */
 #include "placement/failover_check.h"
 #include "placement/place.h"
 #include "tests/unit/planner_text.h"
@@ -13,7 +14,7 @@ static void test_cases(void)
 		unsigned losses;
 		size_t cases, open;
 		uint64_t nodes_lost;		/* of the first open case … */
-		uint32_t vm;			/* … who has no place … */
+		uint32_t vm;			/* … the VM without a place … */
 		size_t vms_n;			/* … and how many */
 	} cases[] = {
 		{ "room for all", "60 60 60", "30@1 30@2 30@3", NULL, 1, 3, 0, 0, 0, 0 },
@@ -50,7 +51,7 @@ static void test_cases(void)
 	}
 }
 
-/* A node that takes nobody any more can die all the same, and one that is dead cannot. */
+/* A node that takes no VMs any more can die all the same, and one that is dead cannot. */
 static void test_nodes(void)
 {
 	static struct planner_random made;
@@ -73,7 +74,7 @@ static void test_nodes(void)
 	assignment_free(board);
 }
 
-/* Of 20 nodes any number may be asked for, and each has an answer within a few thousand cases. */
+/* Any number of losses among 20 nodes gets an answer within a few thousand cases. */
 static void test_many_losses(void)
 {
 	static struct plan_node nodes[20];

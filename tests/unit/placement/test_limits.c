@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the headers permit at most, all at once: nothing overflows, nothing takes forever. */
+/* Tests the planner at all its limits at once: nothing overflows, nothing takes forever. */
 #include "placement/balance.h"
 #include "placement/explain.h"
 #include "placement/failover_check.h"
@@ -36,7 +36,7 @@ static struct plan_cluster make(int64_t has, int64_t takes)
 	return (struct plan_cluster){ nodes, PLAN_NODES, vms, PLAN_VMS, rules, 0 };
 }
 
-/* All of them start anew; returns how many do. */
+/* All of them restart; returns how many do. */
 static size_t start_all(struct assignment *board)
 {
 	const struct placement_place restart = { .vms = all, .vms_n = PLAN_VMS };
@@ -84,7 +84,7 @@ static void test_largest(void)
 	}
 }
 
-/* A rule that somebody wrote for a few VMs, and that all are in. */
+/* A rule that was meant for a few VMs, and that all are in. */
 static void test_rules(void)
 {
 	struct plan_cluster cluster = make(1000, 1);

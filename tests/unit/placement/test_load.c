@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the averages and peaks of measured load. */
 #include "placement/load.h"
 #include "tests/unit/unit.h"
 
@@ -40,7 +41,7 @@ static void test_spike(void)
 	CU_ASSERT_EQUAL(load_least(&load, 2).cpu, 100);
 	CU_ASSERT_EQUAL(load_lately(&load).cpu, (5000 + 100 + 100) / 3);
 	CU_ASSERT_EQUAL(load_lately(&load).peak, 10000);
-	/* What was forgotten is no peak any more; what is not yet in a full window is. */
+	/* A forgotten sample is no peak any more; one that is not yet in a full window is. */
 	now = does(&load, 100, 15, now);
 	CU_ASSERT_EQUAL(load_lately(&load).peak, 200);
 	does(&load, 300, 1, now);

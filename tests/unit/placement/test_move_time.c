@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the estimate of how long a plan's migrations take. */
 #include "placement/move_time.h"
 #include "tests/unit/unit.h"
 
@@ -23,7 +24,7 @@ static void test_all(void)
 	move_time_add(&pace, 1, 2, 10000, 1);
 	move_time_add(&pace, 1, 3, 5200, 1);
 	CU_ASSERT_EQUAL(move_time_all(&pace), 16000);
-	/* What has no node in common with them costs no time, until it is what takes longest. */
+	/* A migration with no node in common with them costs no time, until it is the longest. */
 	move_time_add(&pace, 4, 5, 12000, 1);
 	CU_ASSERT_EQUAL(move_time_all(&pace), 16000);
 	move_time_add(&pace, 6, 5, 12000, 1);
@@ -36,7 +37,7 @@ static void test_all(void)
 	CU_ASSERT_EQUAL(move_time_all(&pace), 50000);
 }
 
-/* Nobody knows the seconds of an hour that has not begun. */
+/* A long estimate is rounded: its seconds would mean nothing. */
 static void test_round(void)
 {
 	static const struct {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the planner's moves that relieve an overloaded node. */
 #include "placement/offload.h"
 #include "tests/unit/planner_text.h"
 #include "tests/unit/unit.h"
@@ -126,7 +127,7 @@ static void test_moves(void)
 	}
 }
 
-/* What an administrator is told. */
+/* The reason that an administrator is given. */
 static void test_why(void)
 {
 	static const struct scenery hot = { "", "100 100", "45@1 50@1", .hot = 1 };
@@ -178,7 +179,7 @@ static void make_up(struct planner_random *made, struct offload_vm *with, struct
 				  .moves = planner_random_chance(made, 8) };
 }
 
-/* No node is above low because of somebody who came, whatever that does. */
+/* No node is above low because of a VM that came, whatever its load. */
 static bool is_calm(const struct assignment *board, const struct offload *relief,
 		    const struct plan_step *step)
 {

@@ -145,7 +145,7 @@ static void test_memory(void)
 
 /*
  * With several resources there are seats of the same number that leave more of one and less of
- * another, and whoever comes later may need either.
+ * another, and a later VM may need either.
  */
 static void test_resources(void)
 {

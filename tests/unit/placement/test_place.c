@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the planner's placement of VMs after a failure or for a drain. */
 #include "placement/place.h"
 #include "tests/unit/planner_text.h"
 #include "tests/unit/unit.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding conflicts between placement rules. */
 #include "placement/rules.h"
 #include "tests/unit/planner_text.h"
 #include "tests/unit/unit.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What holds for every plan: it is carried out step by step, in thousands of small clusters. */
+/* Tests the invariants of every plan by carrying it out stepwise in thousands of small clusters. */
 #include "placement/balance.h"
 #include "placement/move_order.h"
 #include "placement/place.h"
@@ -84,7 +84,7 @@ static void test_restart(void)
 	}
 }
 
-/* Of nodes that take nobody any more, and of VMs that are to go elsewhere from nodes that do. */
+/* Drains nodes that take no VMs any more, and moves single VMs off nodes that do. */
 static void test_drain(void)
 {
 	static struct trial trial;
@@ -111,7 +111,7 @@ static void test_balance(void)
 	static struct trial trial;
 
 	for (uint64_t seed = 1; seed <= CLUSTERS; seed++) {
-		/* So high that nobody is overloaded: then all is about evenness. */
+		/* So high that no node is overloaded: then all is about evenness. */
 		struct balance balance = { .high = seed % 2 ? 4000 : 0,
 					   .moves = (unsigned)seed % 7 };
 		int64_t before, after, bound;
@@ -180,7 +180,7 @@ static void test_one_after_the_other(void)
 	}
 }
 
-/* Whoever hands the VMs over in whatever order: all nodes find the same plan. */
+/* The order of the VMs in the input does not matter: all nodes find the same plan. */
 static void test_any_order(void)
 {
 	static struct trial trial;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the clock and its deadlines. */
 #include "process/clock.h"
 
 #include <limits.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests running programs: output, limits, timeouts and orphans. */
 #include "process/run.h"
 
 #include <errno.h>
@@ -11,7 +12,7 @@
 #include "base/cleanup.h"
 #include "tests/unit/unit.h"
 
-/* In vain for so long, on the busiest machine. */
+/* The longest wait, enough for the busiest machine. */
 enum { LONG_MS = 300000 };
 
 static int run_sh(const char *script, const char *input, uint64_t timeout_ms, size_t max,
@@ -70,7 +71,7 @@ static void test_limits(void)
 	CU_ASSERT_STRING_EQUAL(buf_str(&result.output), "1048576\n30\n");
 }
 
-/* A zombie that nobody has reaped yet is gone, too. */
+/* A zombie that is not yet reaped is gone, too. */
 static bool is_gone(pid_t pid)
 {
 	char path[64], state = 'X';
@@ -140,7 +141,7 @@ static void test_stopped(void)
 	close(fds[0]);
 }
 
-/* What it left running behind it is neither waited for nor left. */
+/* Processes that it left behind are neither waited for nor left running. */
 static void test_orphans(void)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests iSCSI login and logout, with a fake iscsiadm. */
 #include "storage/iscsi_session.h"
 
 #include <arpa/inet.h>
@@ -115,7 +116,7 @@ static void test_login(void)
 	fake_root_remove(stage.root);
 }
 
-/* Since Debian 13 the records are elsewhere, and what lies in the old place counts no more. */
+/* Since Debian 13 the records are elsewhere, and those in the old place no longer count. */
 static void test_moved_records(void)
 {
 	struct stage stage;
@@ -141,7 +142,7 @@ static void test_moved_records(void)
 	fake_root_remove(stage.root);
 }
 
-/* Of a port that nobody listens to, and one that somebody does. */
+/* A closed port, and a listening one. */
 static void test_answers(void)
 {
 	struct sockaddr_in at = { .sin_family = AF_INET,
@@ -161,7 +162,7 @@ static void test_answers(void)
 	close(fd);
 }
 
-/* Who is to have a password and has none does not try without. */
+/* A login that needs a password and has none is not tried without. */
 static void test_no_password(void)
 {
 	struct volume_iscsi without = way;
@@ -240,7 +241,7 @@ static void test_again(void)
 	fake_root_remove(stage.root);
 }
 
-/* Who was killed while it wrote a record has left the password in another file. */
+/* An iscsiadm killed while it wrote a record has left the password in another file. */
 static void test_leaves_no_password(void)
 {
 	char why[VOLUME_WHY_SIZE], path[80], left[FAKE_ROOT_SIZE + 80];

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests finding the devices and paths of a LUN. */
 #include "storage/lun_device.h"
 
 #include <errno.h>

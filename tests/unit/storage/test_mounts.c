@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading the list of mounts, and finding their users. */
 #include "storage/mounts.h"
 
 #include <errno.h>
@@ -93,7 +94,7 @@ static void test_twins(void)
 	if (child == 0)
 		_exit(find_twin(dir, beside));
 	CU_ASSERT_EQUAL(waitpid(child, &status, 0), child);
-	/* Who may not mount anything sees none. */
+	/* A user who may not mount anything sees none. */
 	if (geteuid() == 0 || WEXITSTATUS(status) != 77)
 		CU_ASSERT_EQUAL(status, 0);
 	rmdir(beside);

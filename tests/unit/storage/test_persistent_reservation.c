@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests registering, reserving and cutting off on a fake LUN. */
 #include "storage/persistent_reservation.h"
 
 #include <errno.h>
@@ -95,7 +96,9 @@ static void test_register(void)
 	end(&scene);
 }
 
-/* A command that hung on its way changes nothing when it arrives, for nobody looks any more. */
+/*
+ * A command that hung on its way changes nothing when it arrives, since no caller checks any more.
+ */
 static void test_register_late(void)
 {
 	struct scene scene = begin();
@@ -112,7 +115,7 @@ static void test_register_late(void)
 	end(&scene);
 }
 
-/* Nor does who joins take the place of a key that somebody else has given this path. */
+/* Nor does a joining node replace a key that another has given this path. */
 static void test_join(void)
 {
 	struct scene scene = begin();
@@ -201,7 +204,7 @@ static void test_cut(void)
 	CU_ASSERT_EQUAL(try_write(scene.way[B]), -EBADE);
 	check_keys(scene.way[C], "A");
 
-	/* Gone is gone; and who is cut off cannot cut. */
+	/* Gone is gone; and a node that is cut off cannot cut. */
 	CU_ASSERT_EQUAL(pr_cut(scene.way[A], KEY(A), KEY(B), NULL), 0);
 	CU_ASSERT_EQUAL(pr_cut(scene.way[B], KEY(B), KEY(A), NULL), -EBADE);
 	CU_ASSERT_EQUAL(pr_cut(scene.way[A], KEY(A), KEY(A), NULL), -EINVAL);
@@ -220,7 +223,7 @@ static void test_cut_holder(void)
 	end(&scene);
 }
 
-/* Without a reservation, who has no key could write. */
+/* Without a reservation, a node without a key could write. */
 static void test_cut_unreserved(void)
 {
 	struct scene scene = begin();
@@ -248,7 +251,7 @@ static void test_cut_without_abort(void)
 	end(&scene);
 }
 
-/* What it says of itself, without being cut. */
+/* Reads the capability that the unit reports, without a cut-off. */
 static void test_read_aborts(void)
 {
 	struct scene scene = begin();
@@ -300,7 +303,7 @@ static void test_cut_not_believed(void)
 	end(&scene);
 }
 
-/* Whatever B does between two commands of A: one of them wins. */
+/* B may do anything between two commands of A: one of them wins. */
 struct duel {
 	struct scene *scene;
 	uint32_t left;

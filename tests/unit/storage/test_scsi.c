@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests reading SCSI sense data, and repeating commands. */
 #include "storage/scsi.h"
 
 #include <errno.h>
@@ -122,7 +123,7 @@ static void test_repeats(void)
 	CU_ASSERT_EQUAL(script.at, 4);
 	CU_ASSERT_TRUE(script.last_timeout_ms <= 5000);
 
-	/* What may have been carried out is not repeated by itself. */
+	/* A command that may have been carried out is not repeated automatically. */
 	CU_ASSERT_EQUAL(run_script(lost, 0, &script), -ETIMEDOUT);
 	CU_ASSERT_EQUAL(script.at, 2);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests packing and unpacking commands. */
 #include "wire/command.h"
 
 #include <errno.h>

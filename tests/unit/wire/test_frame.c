@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests encoding and decoding frames, damaged ones too. */
 #include "wire/frame.h"
 
 #include <errno.h>
@@ -151,7 +152,7 @@ static void test_refusals(void)
 	}
 }
 
-/* What passes the checksum but not the limits of wire/limits.h. */
+/* Frames that pass the checksum but not the limits of wire/limits.h. */
 static void test_limits(void)
 {
 	_cleanup_(buf_free) struct buf frame = { 0 };
@@ -262,7 +263,7 @@ static void test_several(void)
 	/* A length beyond the end, whatever there is to it. */
 	memset(all.data + 8, 0xff, 4);
 	CU_ASSERT_EQUAL(frame_first(all.data, all.len), all.len);
-	/* Of another protocol, where a length may stand elsewhere. */
+	/* A frame of another protocol, where a length may stand elsewhere. */
 	memcpy(all.data, one.data, one.len);
 	all.data[6] = FRAME_APPEND;
 	all.data[4] = 99;

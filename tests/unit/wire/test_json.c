@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests converting messages to and from JSON. */
 #include "wire/json.h"
 
 #include <errno.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the limits on texts, lists and nesting in messages. */
 #include "wire/limits.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes what the released version answers to clients, as ./make does anew; for
+ * Writes what the released version answers to clients, when ./make is run again; for
  * tests/unit/clusterd/control/test_view.c. Compiled with the sources and libraries of that version.
  *
  *	answers STORE		a folder with a cluster.db
@@ -67,7 +67,7 @@ static void fill(ProtobufCMessage *message, int word, int depth)
 		const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
 		char *base = (char *)message;
 
-		/* What a report says of a guest's progress is without its name. */
+		/* A report on a guest's progress does not include its name. */
 		if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF ||
 		    field->descriptor == &wire__domain_ref__descriptor)
 			continue;
@@ -160,7 +160,7 @@ static struct set begin(void)
 	return (struct set){ core_new(&config), json_array() };
 }
 
-/* What is no record, and shown as it is: loads, progress, and answers of nodes. */
+/* Messages that are no records, and shown as they are: loads, progress, and answers of nodes. */
 static void tell_part(const ProtobufCMessageDescriptor *type)
 {
 	ProtobufCMessage *message = wire_new(type);
