@@ -60,7 +60,7 @@ void host_pulse(struct host *host, uint64_t nodes);
 void host_rival(struct host *host, unsigned node);
 /* So large is the LUN of a volume there from now on, in MiB; it tells that when it has looked. */
 void host_see_lun(struct host *host, uint64_t mib);
-/* Of its volume, which it reaches all the same; "": it has none. */
+/* A complaint about its volume, which it reaches all the same; "": it has none. */
 void host_complain(struct host *host, const char *text);
 /*
  * Started by other tools; vm 0: not the cluster's so far. By the cluster's mark the agent knows

@@ -207,8 +207,10 @@ const char *world_add_vm(struct world *world, const char *name, unsigned memory_
 /* The same, with an image in its CD-ROM, and a device of its host's; NULL: none. */
 const char *world_add_vm_with(struct world *world, const char *name, const char *image,
 			      const char *device);
-/* The same, with disks at these paths; NULL: no second one. Of those below WORLD_LUN a node can be
- * cut off. */
+/*
+ * The same, with disks at these paths; NULL: no second one. A node can be cut off from the disks
+ * below WORLD_LUN.
+ */
 #define WORLD_LUN "/clusterstorage/data1/"
 const char *world_add_vm_on(struct world *world, const char *name, const char *disk,
 			    const char *second);

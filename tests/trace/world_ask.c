@@ -254,7 +254,7 @@ const char *world_story(struct world *world)
 	return buf_str(&world->told);
 }
 
-/* Of a text that may be a message, in the words of version 1.0. */
+/* Searches a text that may be a message, in the words of version 1.0. */
 static bool says(const char *text, const char *words)
 {
 	_cleanup_(freep) char *said = record_keep_text(text, 1);

@@ -90,7 +90,7 @@ struct world {
 struct event world_event(struct world *world, enum event_kind kind);
 /* Lets the node's core take it, if it has one; carries out what follows, then checks. */
 void world_take(struct world *world, unsigned node, const struct event *event);
-/* Who is there has changed: what is on its way is lost, every daemon gets a view. */
+/* The members have changed: frames in flight are lost, every daemon gets a view. */
 void world_new_view(struct world *world);
 /* The deadline of the core that is due next, UINT64_MAX if none has one. */
 uint64_t world_next_deadline(const struct world *world);
