@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/definition.h"
@@ -367,18 +368,43 @@ void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *dis
 		dom_set_attr(part, "discard", "unmap");
 }
 
-void domain_edit_rename_disk(struct hardware *hardware, const char *from, const char *to)
+static bool take_from_pool(xmlNode *disk, const char *from, const char *to)
+{
+	_cleanup_(buf_free) struct buf name = { 0 };
+	bool block = strncmp(to, "/dev/", strlen("/dev/")) == 0;
+	xmlNode *source = dom_child(disk, "source");
+
+	if (!dom_attr_is(disk, "type", "volume") || !dom_of(disk, "driver", "type"))
+		return false;
+	hardware_read_disk_source(source, "volume", &name);
+	if (strcmp(buf_str(&name), from) != 0)
+		return false;
+	dom_drop_attr(source, "pool");
+	dom_drop_attr(source, "volume");
+	dom_drop_attr(source, "mode");
+	dom_set_attr(disk, "type", block ? "block" : "file");
+	dom_set_attr(source, block ? "dev" : "file", to);
+	return true;
+}
+
+bool domain_edit_rename_disk(struct hardware *hardware, const char *from, const char *to)
 {
 	static const char *const paths[] = { "dev", "file" };
+	bool renamed = false;
 
 	for (xmlNode *disk = dom_child(hardware->devices, "disk"); disk;
 	     disk = dom_next(disk, "disk")) {
 		xmlNode *source = dom_child(disk, "source");
 
-		for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
-			if (dom_attr_is(source, paths[i], from))
-				dom_set_attr(source, paths[i], to);
+		renamed |= take_from_pool(disk, from, to);
+		for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+			if (!dom_attr_is(source, paths[i], from))
+				continue;
+			dom_set_attr(source, paths[i], to);
+			renamed = true;
+		}
 	}
+	return renamed;
 }
 
 void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic)

@@ -67,8 +67,11 @@ struct edit_disk {
 	enum edit_room room;
 };
 void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *disk);
-/* Each disk that is at one path is at the other one. */
-void domain_edit_rename_disk(struct hardware *hardware, const char *from, const char *to);
+/*
+ * Each disk that is at the path or "POOL/VOLUME" `from` is at the path `to`; false: there is none.
+ * A disk in a pool that names no format stays there, for libvirt may take the format from the pool.
+ */
+bool domain_edit_rename_disk(struct hardware *hardware, const char *from, const char *to);
 
 struct edit_nic {
 	const char *kind;		/* bridge, network */

@@ -183,7 +183,9 @@ static Wire__Seen *findings_to_reply(Wire__Survey__Subject subject, const struct
 
 static int answer_same_disk(struct channel *channel, uint64_t id, const Wire__SameDisk *request)
 {
-	_cleanup_(freep) char *lasting = stable_name_name("", request->disk);
+	_cleanup_(freep) char *lasting = request->disk[0] == '/'
+						 ? stable_name_name("", request->disk)
+						 : same_disk_pool_path(request);
 	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
 
 	reply.same_disk = same_disk_find(request);

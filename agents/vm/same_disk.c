@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "migrate/libvirt/same_disk.h"
+#include "migrate/libvirt/storage_pool.h"
 
 DEFINE_CLEANUP(struct same *, same_disk_free);
 
@@ -45,4 +46,13 @@ uint32_t same_disk_find(const Wire__SameDisk *request)
 			return (uint32_t)i + 1;
 	}
 	return 0;
+}
+
+char *same_disk_pool_path(const Wire__SameDisk *request)
+{
+	_cleanup_(close_link) virConnectPtr conn =
+		request->disk[0] != '/' ? open_link(request) : NULL;
+	bool unknown;
+
+	return conn ? storage_pool_path(conn, request->disk, &unknown) : NULL;
 }

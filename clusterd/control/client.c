@@ -388,7 +388,9 @@ client_warn(struct client *client, const char *format, ...)
 static int rename_disks(struct client *client, const struct disk_users_answer *answer,
 			struct api_error *ret_refusal)
 {
-	json_t *renamed = command_rename(client->request, answer->names, answer->names_n);
+	_cleanup_(freep) bool *is_renamed = mem_new_array(bool, answer->names_n);
+	json_t *renamed = command_rename(client->request, core_state(client->operator->core),
+					 answer->names, answer->names_n, is_renamed);
 	Wire__Command *command = NULL;
 	int error = renamed ? write_command(client, renamed, &command, ret_refusal) : 0;
 
@@ -399,9 +401,15 @@ static int rename_disks(struct client *client, const struct disk_users_answer *a
 	command->asked = client->command->asked;
 	wire_free(client->command);
 	client->command = command;
-	for (size_t i = 0; i < answer->names_n; i++)
-		client_warn(client, MSG_VM_DISK_RENAMED, answer->names[i].passing,
-			    answer->names[i].lasting);
+	for (size_t i = 0; i < answer->names_n; i++) {
+		const struct disk_name *name = &answer->names[i];
+
+		if (is_renamed[i])
+			client_warn(client,
+				    name->passing[0] == '/' ? MSG_VM_DISK_RENAMED
+							    : MSG_VM_DISK_FROM_POOL,
+				    name->passing, name->lasting);
+	}
 	return 0;
 }
 

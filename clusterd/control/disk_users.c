@@ -219,7 +219,7 @@ static void question_collect_pairs(struct question *question, const struct state
 			    domain_disks_clash(disk, wanted->disks[i]))
 				add_pair(question, disk, "", wanted->disks[i]->source);
 		collect_for(question, disk, state, own);
-		if (domain_path_is_passing(disk->source))
+		if (domain_path_is_passing(disk->source) || disk->source[0] != '/')
 			add_pair(question, disk, "", "");
 	}
 }

@@ -24,7 +24,8 @@ enum {
 };
 
 /*
- * A disk that has a passing name (domain/volume_path.h) here, and what it is called on all nodes.
+ * A disk that has a passing name (domain/volume_path.h) here, and what it is called on all nodes;
+ * or one in a pool of libvirt, and its path here.
  */
 struct disk_name {
 	const char *passing;

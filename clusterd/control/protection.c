@@ -10,6 +10,7 @@
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/fencing/self_fence.h"
+#include "clusterd/core/volume/volume.h"
 #include "domain/volume_path.h"
 #include "fence/unsafe_param.h"
 #include "messages/fence.h"
@@ -298,18 +299,6 @@ static bool is_kind(const Wire__Disk *disk, const char *kind)
 	return strcmp(disk->kind, kind) == 0;
 }
 
-static bool path_is_on_volume(const struct state *state, const char *path)
-{
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
-		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
-		const char *target = volume->target;
-
-		if (domain_path_on_volume(path, &target, 1, NULL))
-			return true;
-	}
-	return false;
-}
-
 /*
  * A file that no volume vouches for, by its path or by libvirt's pool and volume: another node may
  * have one of that name, but not what the guest wrote into this one. Nodes report whether they have
@@ -319,7 +308,7 @@ static bool is_stray(const struct state *state, const Wire__Disk *disk)
 {
 	return disk->source[0] && !disk->readonly &&
 	       (is_kind(disk, "file") || is_kind(disk, "dir") || is_kind(disk, "volume")) &&
-	       !path_is_on_volume(state, disk->source);
+	       !volume_of_path(state, disk->source);
 }
 
 static bool has_passing_name(const struct state *state, const Wire__Disk *disk)
@@ -331,7 +320,7 @@ static bool has_passing_name(const struct state *state, const Wire__Disk *disk)
 static bool is_device(const struct state *state, const Wire__Disk *disk)
 {
 	return disk->source[0] && is_kind(disk, "block") && !has_passing_name(state, disk) &&
-	       !path_is_on_volume(state, disk->source);
+	       !volume_of_path(state, disk->source);
 }
 
 /* A node does not see the page cache of another. */
@@ -347,9 +336,14 @@ static bool has_all_disks(const struct view_source *source, const Wire__Vm *vm, 
 	const struct vm_load *load = derived_vm_load(source, vm);
 
 	for (size_t i = 0; vm->essence && i < vm->essence->n_disks; i++) {
-		if (!is_stray(source->state, vm->essence->disks[i]))
+		const Wire__Disk *disk = vm->essence->disks[i];
+
+		if (!is_stray(source->state, disk))
 			continue;
-		snprintf(ret_why, size, MSG_PROTECT_DISK_ELSEWHERE, vm->essence->disks[i]->target);
+		snprintf(ret_why, size,
+			 is_kind(disk, "volume") ? MSG_PROTECT_DISK_POOLED
+						 : MSG_PROTECT_DISK_ELSEWHERE,
+			 disk->target);
 		return false;
 	}
 	/* Only the VM's node sees where a path on a volume really leads. */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "domain/volume_path.h"
+#include "clusterd/core/volume/volume.h"
 #include "messages/vm.h"
 
 static bool reason_is_no_space(const char *reason)
@@ -29,18 +29,6 @@ static const Wire__Disk *first_named_disk(const Wire__Essence *essence, const ch
 	return NULL;
 }
 
-static const Wire__Volume *volume_of(const struct state *state, const char *path)
-{
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
-		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
-		const char *target = volume->target;
-
-		if (domain_path_on_volume(path, &target, 1, NULL))
-			return volume;
-	}
-	return NULL;
-}
-
 void disk_pause_explain(const struct state *state, const Wire__Vm *vm, const char *reason,
 			const char *disks, struct buf *out)
 {
@@ -50,7 +38,7 @@ void disk_pause_explain(const struct state *state, const Wire__Vm *vm, const cha
 
 	if (!disk)
 		disk = first_named_disk(vm->essence, disks);
-	volume = disk ? volume_of(state, disk->source) : NULL;
+	volume = disk ? volume_of_path(state, disk->source) : NULL;
 	if (disk)
 		buf_printf(&where, MSG_VM_WHICH_DISK, disk->target, disk->source);
 	if (volume)

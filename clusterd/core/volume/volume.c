@@ -11,11 +11,24 @@
 #include "csv/faults.h"
 #include "csv/reservation_key.h"
 #include "csv/volume.h"
+#include "domain/volume_path.h"
 #include "messages/volume.h"
 #include "wire/message.h"
 #include "wire/utf8.h"
 
 enum { MARKS_MAX = 40 }; /* at the end of a message with others in it */
+
+const Wire__Volume *volume_of_path(const struct state *state, const char *path)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+		const char *target = volume->target;
+
+		if (domain_path_on_volume(path, &target, 1, NULL))
+			return volume;
+	}
+	return NULL;
+}
 
 bool volume_is_mounted(const Wire__Volume *volume)
 {

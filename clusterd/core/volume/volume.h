@@ -18,6 +18,9 @@
 /* The cluster mounts it, and says which nodes may have it. Others are there by themselves. */
 bool volume_is_mounted(const Wire__Volume *volume);
 
+/* The volume on which that path is, by its spelling alone; NULL: none. */
+const Wire__Volume *volume_of_path(const struct state *state, const char *path);
+
 /* How its LUN is reached, borrowed from the record and without the password; all 0: by itself. */
 struct volume_iscsi volume_way(const Wire__Volume *volume);
 

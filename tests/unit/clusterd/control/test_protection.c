@@ -370,7 +370,10 @@ static void test_disks(void)
 	static const struct disk_case cases[] = {
 		{ { .source = on_volume, .cache = none }, "", { 0 }, false },
 		{ { .source = stray, .cache = none }, no, { lies, NULL, NULL }, false },
-		{ { .source = pooled, .kind = pool, .cache = none }, no,
+		{ { .source = pooled, .kind = pool, .cache = none },
+		  "its disk vda is in a pool of libvirt, which may be another place on each node; "
+		  "if that is on a volume, name the disk by its path (virsh vol-path, clusterctl "
+		  "vm edit)",
 		  { "disk vda (default/a.img) lies on no volume of the cluster", NULL, NULL },
 		  false },
 		{ { .source = stray, .cache = none, .readonly = true }, "", { 0 }, false },
