@@ -19,6 +19,17 @@ LAB = TOP / "tests/lab/lab"
 BUILD = Path(os.environ.get("LAB_BUILD", TOP)).resolve()
 LIMIT_S = 120
 
+sys.path.append(str(TOP / "tests/lab/lib"))
+from query import Query
+
+
+class Refused(RuntimeError):
+    """The daemon has answered with an error."""
+
+    def __init__(self, error: dict) -> None:
+        super().__init__(error["text"])
+        self.error = error
+
 
 def now_ms():
     return time.time() * 1000
@@ -65,10 +76,9 @@ def spread(values, digits=3):
     }
 
 
-def event_ms(events, subject, start):
-    """When the first of that kind happened."""
-    return next((int(e["time_ms"]) for e in events
-                 if e["subject"] == subject and e["text"].startswith(start)), None)
+def event_ms(events: list[dict], query: Query) -> int | None:
+    """Returns the time of the first event that matches."""
+    return next((int(e["time_ms"]) for e in query.among(events)), None)
 
 
 def seconds(ms):
@@ -185,7 +195,7 @@ class Lab:
             while True:
                 reply = json.loads(daemon.recv(1 << 17))
                 if not reply["ok"]:
-                    raise RuntimeError(reply["error"]["text"])
+                    raise Refused(reply["error"])
                 part = reply.get("data")
                 data = data + part if isinstance(data, list) else part
                 if reply["last"]:

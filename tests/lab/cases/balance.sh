@@ -7,7 +7,6 @@
 # What is too busy is set by what two guests that never rest get there.
 load_of() { ctl vm show "$1" --json | field "d['load'] and d['load']['$2'] or 0"; }
 is_known() { (($(load_of "$1" cpu) > 0)); }
-is_told() { (($(count_events 'should move to') > 0)); }
 has_left() { ! runs_on busy-a n1 || ! runs_on busy-b n1; }
 
 tell_own_load n1 n2 n3
@@ -25,7 +24,7 @@ low=$(((peak + both) / 2 / 20))
 note "one: $peak, both: $both thousandths of a processor; the limit is $low %"
 set_for_now balance.low_percent $low
 set_for_now balance.high_percent $low
-until_true "it is recommended" is_told
+until_true "it is recommended" happened vm.advice
 runs_on busy-a n1 && runs_on busy-b n1 || fail "one of them was moved without leave"
 
 note "and done, if that is set"
@@ -35,4 +34,4 @@ until_true "busy-a has arrived" settled busy-a
 until_true "busy-b has arrived" settled busy-b
 ticks_on busy-a
 ticks_on busy-b
-equal "migrations for that" 1 "$(count_events 'by balance: n1 has been')"
+equal "migrations for that" 1 "$(count_events vm.migrates-live,vm.migrates-quick by:vm.balance,why:balance.busy,node=n1)"

@@ -96,4 +96,4 @@ done_ ctl vm disk add $name shared:disks/$name-b.qcow2 --next-start
 live_lacks "$name-b.qcow2" || fail "the guest was not left alone"
 start_anew $name
 live_has "$name-b.qcow2" || fail "it has not got the disk at its start"
-equal "what was taken for a change from outside" 0 "$(count_events 'changed outside')"
+equal "what was taken for a change from outside" 0 "$(count_events vm.changed-outside,vm.change-adopted)"

@@ -22,14 +22,14 @@ until_true "n1 and n2 go on" open_on n1
 until_true "cold-a ticks" ticked cold-a "$count_a"
 until_true "cold-b ticks" ticked cold-b "$count_b"
 until_true "n3 is lost" node_is n3 lost
-until_true "its device gives no proof" happened "node n3: no proof that it is off"
+until_true "its device gives no proof" happened fence.no-proof 'node n3'
 always 5 "cold-c is not started without proof" not_running_anywhere
 
 note "the device answers: it is off"
 lab bmc n3 join
 until_true "cold-c runs" runs cold-c
 until_true "cold-c ticks" ticked cold-c "$count_c"
-before "node n3: is off, proven" "vm cold-c: runs on"
+before fence.proven-off 'node n3' -- vm.runs-on 'vm cold-c'
 
 lab start n3
 until_true "all are up" all_up

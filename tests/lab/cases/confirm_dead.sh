@@ -12,7 +12,7 @@ first_event=$(last_event)
 lab bmc n3 cut
 lab kill n3
 until_true "n3 is lost" node_is n3 lost
-until_true "a fencing has failed" happened "node n3: no proof that it is off"
+until_true "a fencing has failed" happened fence.no-proof 'node n3'
 always 20 "it is not restarted without proof" not_running_anywhere
 equal "how the incident stands" "open, n3" "$(told 'd["end"] + ", " + d["name"]')"
 refused 2 "takes 'n3-is-off' here" ctl node confirm-dead n3 --yes n2-is-off
@@ -23,7 +23,7 @@ done_ ctl node confirm-dead n3 --yes n3-is-off
 until_true "n3 is off" node_is n3 off
 until_true "the VM runs" runs word
 until_true "it ticks" ticked word "$count"
-before "confirmed that it is off" "vm word: runs on"
+before fence.confirmed-by 'node n3' -- vm.runs-on 'vm word'
 until_true "the incident is over" test "$(told 'd["over"]')" == true
 story=$(ctl incident show)
 note "$story"

@@ -11,8 +11,7 @@ for node in n1 n2 n3; do
 	kill_agents "$node"
 	kill_daemon "$node"
 	until_true "all are up" all_up
-	until_true "an event says so" \
-		happened "node $node: clusterd restarted after an unclean exit"
+	until_true "an event says so" happened node.unclean-restart "node $node"
 done
 lab service n1 kill clusterd
 lab service n2 kill clusterd

@@ -42,14 +42,16 @@ for name in drain-live drain-quick drain-leave; do
 done
 until_true "drain-stop was started anew" other_boot drain-stop "${first_boot[drain-stop]}"
 equal "where drain-leave is" n1 "$(owner drain-leave)"
-happened 'vm drain-live: live migration n1 -> .* by drain of n1' || fail "drain-live did not go live"
-happened 'vm drain-quick: quick migration n1 -> .* by drain of n1' || fail "drain-quick was not saved"
+happened vm.migrates-live 'vm drain-live' from=n1 by:vm.by-drain,node=n1 || fail "drain-live did not go live"
+happened vm.migrates-quick 'vm drain-quick' from=n1 by:vm.by-drain,node=n1 || fail "drain-quick was not saved"
 
 note "they come back as they went"
 done_ ctl node resume n1 --failback
 until_true "drain-live is back" runs_on drain-live n1
 until_true "drain-quick is back" runs_on drain-quick n1
-equal "quick migrations" 2 "$(count_events 'vm drain-quick: quick migration')"
+equal "quick migrations" 2 "$(count_events vm.migrates-quick 'vm drain-quick')"
+equal "quick migrations that did not end well" 0 \
+	"$(count_events vm.migration-failed,vm.migration-cancelled 'vm drain-quick' kind=quick)"
 equal "the boot of drain-quick" "${first_boot[drain-quick]}" "$(boot drain-quick)"
 for name in $names; do done_ ctl vm stop $name --force; done
 
@@ -62,7 +64,9 @@ has "how far it is" '1 of 1 VMs still has to leave it, which takes about' "$(ctl
 until_true "it has left n1" no_qemu n1 drain-busy
 ticks_on drain-busy
 equal "its boot" "$one_boot" "$(boot drain-busy)"
-happened 'vm drain-busy: quick migration' && fail "it was saved though a pause would have done"
-happened 'more than downtime allows' || fail "it went without a longer pause"
-until_true "the drain is over" happened 'node n1: n1 is empty$'
+equal "quick migrations where a pause would have done" 0 "$(count_events vm.migrates-quick 'vm drain-busy')"
+# The agent's reason is no message.
+happened vm.migration-failed 'vm drain-busy' kind=live 'why~more than downtime allows' ||
+	fail "it went without a longer pause"
+until_true "the drain is over" happened vm.drained 'node n1' node=n1
 done_ ctl node resume n1

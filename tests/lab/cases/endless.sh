@@ -19,7 +19,7 @@ before=$(ticks $name)
 done_ ctl vm migrate $name n2
 until_true "it ticks on n2" ticked_on $name n2 "$before"
 equal "its boot" "$one_boot" "$(boot $name)"
-has "the event" "quick migration instead" "$(ctl events --limit 200 2>&1)"
+happened vm.live-given-up "vm $name" || fail "no event says that the live migration was given up"
 done_ ctl vm migrate $name n1
 
 note "with a longer pause"

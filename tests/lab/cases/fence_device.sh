@@ -17,7 +17,7 @@ first_event=$(last_event)
 note "a second device that fails its test takes nothing away"
 refused 1 'bmc-second is recorded, but protects nothing until it is mended' add_device bmc-second wrong
 equal "whether it is protected" true "$(protected)"
-done_ happened 'device bmc-second cannot prove that n3 is dead, its test from n1 failed: '
+done_ happened fence.test-bad device=bmc-second node=n3 executor=n1
 has "what the list says" 'bmc-second .* failed 20' "$(ctl fence list | grep bmc-second)"
 
 note "the BMC of one node is not that of another"
@@ -47,7 +47,7 @@ note "a password that was changed is told, and the device is tested anew"
 refused 1 'bmc-n3 is recorded, but protects nothing' ctl fence set bmc-n3 --secret-stdin <<<"password=wrong"
 equal "whether it is protected" false "$(protected)"
 done_ ctl fence set bmc-n3 --secret-stdin <<<"password=test"
-done_ happened 'device bmc-n3 can prove again that n3 is dead'
+done_ happened fence.test-good device=bmc-n3 node=n3
 equal "whether it is protected" true "$(protected)"
 
 note "a test that fails, and a good one after it"
@@ -56,6 +56,6 @@ refused 1 'cannot prove that n3 is dead' ctl fence test bmc-n3
 equal "whether it is protected" false "$(protected)"
 lab bmc n3 join
 done_ ctl fence test bmc-n3
-done_ happened 'device bmc-n3 can prove again that n3 is dead'
+done_ happened fence.test-good device=bmc-n3 node=n3
 equal "whether it is protected" true "$(protected)"
-equal "fencings" 0 "$(count_events 'being fenced through')"
+equal "fencings" 0 "$(count_events fence.begun)"

@@ -31,9 +31,9 @@ until_true "n4 is off" node_is n4 off
 equal "whether n4 has power" false "$(is_on n4 && echo true || echo false)"
 until_true "the guest runs elsewhere" runs swapped
 until_true "it ticks there" ticked_on swapped "$(owner swapped)" "$count"
-before "node n4: no proof that it is off: .*n5 went away just then" "node n5: is off, proven"
-before "node n5: is off, proven" "node n4: is off, proven"
-before "node n4: is off, proven" "vm swapped: runs on"
+before fence.no-proof 'node n4' why:fence.cut-other,node=n5 -- fence.proven-off 'node n5'
+before fence.proven-off 'node n5' -- fence.proven-off 'node n4'
+before fence.proven-off 'node n4' -- vm.runs-on 'vm swapped'
 
 note "the devices are put right"
 lab join n4

@@ -63,8 +63,8 @@ equal "the VM that was off" stopped "$(state force-off)"
 
 note "they come back: one with its old store is refused, wiped it joins"
 lab start n2
-until_true "n2 is known to be of another cluster" \
-	eval '[[ $(ctl node show n2 --json | field "d[\"left_out\"]") == *"belongs to another cluster"* ]]'
+is_foreign() { { ctl node show "$1" --json || true; } | has_message d left_out quorum.its-foreign; }
+until_true "n2 is known to be of another cluster" is_foreign n2
 has "what n2 says" 'a new cluster was forced from this one' "$(look n2 | field 'd["standing"]["why_not"]')"
 join_wiped n2
 lab start n3

@@ -5,7 +5,6 @@
 name=found
 nowhere_else() { no_qemu n1 $name && no_qemu n2 $name; }
 n3_is_mute() { [[ $(node_of n3 'd["facts"]["agent_ok"]') == false ]]; }
-waits() { detail $name | tee /dev/stderr | grep "waits until n3 has checked" >/dev/null; }
 lab guest $name >"$scratch/$name.xml"
 guests+=("$name")
 done_ lab exec n3 virsh create /dev/stdin <"$scratch/$name.xml"
@@ -17,7 +16,7 @@ note "libvirt on n3 is away when it is added"
 lab service n3 stop libvirtd
 until_true "n3 says that its libvirt is away" n3_is_mute
 done_ ctl vm add - --no-wait <"$scratch/$name.xml"
-until_true "it waits for n3" waits
+until_true "it waits for n3" detail_is $name vm.waits-for-check node=n3 more=
 refused 1 'waits until n3 has checked .* libvirt does not work' ctl vm start $name
 always 40 "it is started nowhere" nowhere_else
 equal "its state" unknown "$(state $name)"

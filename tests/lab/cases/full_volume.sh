@@ -3,9 +3,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 480
 small=/var/small name=full-volume other=full-volume-not
-event='n1: no room left for its disk vda (.*) on volume small'
 
 mounted() { lab exec n1 mountpoint -q $small; }
+reports() {
+	count_events vm.stands-still node=n1 why:vm.disk-full,disk:vm.which-disk,disk=vda why:vm.on-volume,volume=small
+}
+is_reported() { (($(reports) > 0)); }
 is_stopped() { [[ $(vm_of $name 'd["state"] + " " + d["seen_reason"]') == "paused nospace" ]]; }
 goes_on() { [[ $(vm_of $name 'd["state"]') == running ]]; }
 # All of the disk but its beginning, where the canary lives. Nobody waits for the answer.
@@ -32,7 +35,7 @@ note "it fills the volume, and stands still; the other one does not"
 write_disk
 until_true "it stands still for want of room" is_stopped
 ticks_on $other
-until_true "an event names the disk and the volume" happened "$event"
+until_true "an event names the disk and the volume" is_reported
 has "what vm list says" 'no room left for its disk vda' "$(ctl vm list)"
 silent $name
 
@@ -41,7 +44,7 @@ lab exec n1 mount -o remount,size=32m $small
 until_true "it runs" goes_on
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"
-equal "events about it" 1 "$(count_events "$event")"
+equal "events about it" 1 "$(reports)"
 
 note "who is paused by hand meanwhile stays so, whatever room there is"
 lab exec n1 fallocate --punch-hole --offset 1M --length 14M $small/$name.raw

@@ -129,8 +129,9 @@ done_ ctl vm migrate $name n2 --live --no-wait
 until_true "its memory is under way" is_copied
 hung=$(lab exec n1 cat /run/lab/libvirtd.pid)
 lab exec n1 kill -STOP "$hung"
-is_called_off() { last_move | grep '^failed: libvirtd does not answer'; }
+is_called_off() { last_move | tee /dev/stderr | grep '^failed:' >/dev/null; }
 until_true "the move is called off" is_called_off
+has "why it was called off" '^failed: libvirtd does not answer' "$(last_move)"
 until_true "it is gone from n2" no_qemu n2 $name
 ticks_on $name
 lab exec n1 kill -CONT "$hung"

@@ -15,7 +15,7 @@ define $name "s|</devices>|<disk type='file' device='cdrom'><driver name='qemu' 
 done_ ctl vm add - --no-wait <"$scratch/$name.xml"
 until_true "$name runs on n3" runs_on $name n3
 ticks_on $name
-equal "events of it: added, and runs on n3" 2 "$(count_events "^vm $name: ")"
+equal "events of it: added, and runs on n3" 2 "$(count_events any "vm $name")"
 has "why it is not elsewhere" "no $iso" "$(ctl why-not $name n1)"
 refused 1 "n2 cannot take $name: it has no $iso" ctl vm migrate $name n2
 has "what the node says" "lacks +$iso" "$(ctl node show n2)"

@@ -22,20 +22,19 @@ done_ ctl node set n3 placement=no
 refused 1 'fence device bmc-n3 is for it' ctl node remove n3
 done_ ctl fence remove bmc-n3
 
+knows_its_removal() { { ctl_on "$1" status --json || true; } | has_message 'd["standing"]' outside node.here-removed; }
 note "a voter is removed, and the cluster decides without it"
 done_ ctl node remove n3
 until_true "n3 is gone" gone n3
 until_true "the other two vote, for both have fence devices" vote "1 2"
-until_true "n3 says that it is none of the cluster's" \
-	eval '[[ $(ctl_on n3 status --json | field "d[\"standing\"][\"outside\"]") == *removed* ]]'
+until_true "n3 says that it is none of the cluster's" knows_its_removal n3
 refused 1 'removed it from the cluster' ctl_on n3 settings set fence.budget 4
 lab service n3 restart clusterd
-until_true "nor does a restart change that" \
-	eval '[[ $(ctl_on n3 status --json | field "d[\"standing\"][\"outside\"]") == *removed* ]]'
+until_true "nor does a restart change that" knows_its_removal n3
 
 note "with an empty store it is a node like any other"
 done_ ctl node add n3 --address 10.77.0.3 --id 3
-until_true "its old store is refused" happened 'it has the store of n3, which was removed'
+until_true "its old store is refused" happened node.old-store node=n3
 lab service n3 stop clusterd
 lab exec n3 sh -c 'rm /var/lib/clusterd/cluster.db*'
 lab service n3 start clusterd

@@ -79,17 +79,16 @@ equal "what was done with it" start \
 equal "its process on $new" "$process" "$(qemu_pids $new $pinned)"
 
 note "13 dies: two restart on 12, and the third says what it waits for"
-lacks_machine() { detail $pinned | tee /dev/stderr | grep "has no machine type $machine" >/dev/null; }
 may_fence $new
 last_boot=$(boot $name)
 lab kill $new
 restarts_on $old "$last_boot"
-until_true "$pinned names its machine type" lacks_machine
+until_true "$pinned names its machine type" detail_is $pinned place.none "nodes:vm.node-lacks-machine,machine=$machine"
 equal "its process on $old" "" "$(qemu_pids $old $pinned)"
 # Its definition is the one that libvirt of 13 has completed, and that of 12 must understand it.
-was_tried() { runs_on $plain $old || happened "^vm $plain: not started"; }
+was_tried() { runs_on $plain $old || happened vm.not-started "vm $plain"; }
 until_true "$plain was tried on $old" was_tried
-equal "what kept $plain from starting" "" "$(events | grep "^vm $plain: not started" || true)"
+equal "what kept $plain from starting" "" "$(find_events vm.not-started "vm $plain")"
 lab start $new
 until_true "$pinned runs on $new again" runs_on $pinned $new
 until_true "all are up" all_up

@@ -10,7 +10,8 @@ same_boot_or_told() { # VICTIM HOW
 	now=$(boot move-faults)
 	[[ $now == "$one_boot" ]] && return
 	[[ $1 == *" n2" && $2 == live ]] || fail "its memory was lost"
-	has "what is told" 'ended on n2 while it was being migrated to n3' "$(events)"
+	happened vm.ended-migrating from=n2 to=n3 || happened vm.copy-given-up ended:vm.ended-migrating,from=n2,to=n3 ||
+		fail "no event says why its memory was lost: $(find_events any)"
 	one_boot=$now
 	lost+=("$phase:$victim")
 }

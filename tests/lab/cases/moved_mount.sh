@@ -22,12 +22,15 @@ refused 1 'is on this node alone|with its data|data of its last run' ctl vm migr
 
 note "with the administrator's word, it starts where that is mounted"
 done_ ctl volume add moved dir:/var/moved/vms --declared-shared --no-wait
-lacked_by() { ctl volume list | tee /dev/stderr | grep "^moved .*[^ ] *$1\$" >/dev/null; } # NODES
-until_true "n1 alone has it" lacked_by "n2, n3"
+lacked_by() { # NODES
+	ctl volume list --json | field '[" ".join(v["missing_on"]) for v in d if v["name"] == "moved"][0]' |
+		tee /dev/stderr | grep -x "$1" >/dev/null
+}
+until_true "n1 alone has it" lacked_by "n2 n3"
+has "what volume list says" 'moved .* n2, n3' "$(ctl volume list)"
 via=n2
 lab kill n1
-waits() { detail $name | tee /dev/stderr | grep 'does not reach volume moved' >/dev/null; }
-until_true "it is said what it waits for" waits
+until_true "it is said what it waits for" detail_is $name place.none nodes:place.no-volume,volume=moved
 before=$(ticks $name)
 mount_on n2
 until_true "$name ticks on n2" ticked_on $name n2 "$before"

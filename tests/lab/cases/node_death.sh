@@ -10,8 +10,9 @@ for name in death-low death-medium death-high; do
 done
 add_on death-else n1
 # A BMC is the only proof here, and loses its power with its node.
-is_listed_so() { ctl vm list | tee /dev/stderr | grep '^death-else .* not on power loss' >/dev/null; }
-until_true "it is said what the VM is not protected from" is_listed_so
+lacks_protection() { [[ $(vm_of death-else 'd["protected"]["ok"] and not d["protected"]["power_loss"]') == true ]]; }
+until_true "the VM is protected, but not from a power loss" lacks_protection
+has "what vm list says" 'not on power loss' "$(ctl vm list | grep '^death-else ')"
 first_event=$(last_event)
 
 counts=()
@@ -23,13 +24,13 @@ for name in death-low death-medium death-high; do
 	until_true "$name ticks on n2" ticked_on $name n2 "${counts[i++]}"
 done
 for name in death-low death-medium death-high; do
-	before "node n3: is off, proven" "vm $name: runs on n2"
+	before fence.proven-off 'node n3' -- vm.runs-on "vm $name" node=n2
 done
-before "node n3: lost" "node n3: being fenced through"
-before "node n3: being fenced through" "node n3: is off, proven"
-before "vm death-high: runs on n2" "vm death-medium: runs on n2"
-before "vm death-medium: runs on n2" "vm death-low: runs on n2"
-equal "how often n3 was fenced" 1 "$(count_events '^node n3: being fenced through')"
+before node.lost 'node n3' -- fence.begun 'node n3'
+before fence.begun 'node n3' -- fence.proven-off 'node n3'
+before vm.runs-on 'vm death-high' node=n2 -- vm.runs-on 'vm death-medium' node=n2
+before vm.runs-on 'vm death-medium' node=n2 -- vm.runs-on 'vm death-low' node=n2
+equal "how often n3 was fenced" 1 "$(count_events fence.begun 'node n3')"
 ticks_on death-else
 equal "boots of a guest that had no part in it" 1 "$(boots death-else)"
 

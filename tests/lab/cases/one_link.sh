@@ -19,4 +19,4 @@ for link in 1 2; do
 	until_true "Corosync has it again" link_is $link 'enabled connected'
 done
 equal "boots of its guest" 1 "$(boots one-link)"
-equal "how often n3 was lost" 0 "$(count_events '^node n3: lost')"
+equal "how often n3 was lost" 0 "$(count_events node.lost 'node n3')"

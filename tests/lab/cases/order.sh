@@ -38,27 +38,23 @@ serve_app() {
 	)"
 }
 
-waits() { # NAME PATTERN
-	detail "$1" | tee /dev/stderr | grep -E -- "$2" >/dev/null
-}
-
 # All three have to start again; nothing answers but what is let to.
 in_order() {
 	local count
 	count=$(ticks order-app)
-	until_true "app waits for db" waits order-app "waits for order-db to be ready: no answer on tcp:10.77.0.1:$port"
+	until_true "app waits for db" detail_is order-app vm.waits-port vm=order-db "address=tcp:10.77.0.1:$port"
 	always 3 "neither is started" is_state order-app stopped
 	equal "web" stopped "$(state order-web)"
 	serve_db
 	until_true "app runs" runs order-app
-	until_true "web waits for app" waits order-web "no answer from its guest agent"
+	until_true "web waits for app" detail_is order-web vm.waits-guest-agent vm=order-app
 	until_true "app ticks" ticked order-app "$count" 3
 	equal "web" stopped "$(state order-web)"
 	serve_app
 	until_true "web runs" runs order-web
-	before 'vm order-db: is ready' 'vm order-app: runs on'
-	before 'vm order-app: is ready' 'vm order-web: runs on'
-	equal "starts without another one" 0 "$(count_events 'starts without')"
+	before vm.ready 'vm order-db' -- vm.runs-on 'vm order-app'
+	before vm.ready 'vm order-app' -- vm.runs-on 'vm order-web'
+	equal "starts without another one" 0 "$(count_events vm.starts-without,vm.cold-start)"
 }
 
 add_on order-db n3 --set owners=n2,n3 --set ready=tcp:10.77.0.1:$port
@@ -100,4 +96,4 @@ end_db
 done_ ctl vm stop order-db --force
 done_ ctl vm start order-db
 done_ ctl vm start order-app --now
-equal "starts without another one" 1 "$(count_events 'order-app: starts without order-db')"
+equal "starts without another one" 1 "$(count_events vm.starts-without 'vm order-app' vm=order-db)"

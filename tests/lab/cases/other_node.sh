@@ -16,7 +16,7 @@ lose_spice() { # NODE
 	lab service "$1" restart libvirtd
 	until_true "its libvirt answers" agents_ok
 }
-failed_on() { happened "not started on $1: .*spice"; }
+failed_on() { happened vm.not-started node="$1" why~spice; }
 
 screen="<graphics type='spice' autoport='yes'/><video><model type='vga'/></video>"
 lab guest $name 96 | sed "s|<video><model type='none'/></video>|$screen|" >"$scratch/$name.xml"

@@ -6,7 +6,7 @@
 may_fence n1
 images=/var/lib/libvirt/images
 lacks='has no [^ ]*own-[a-z]*.raw with the data of its last run'
-lacks_disk() { ctl node show "$1" | grep "lacks.*$2" >/dev/null; }
+lacks_disk() { [[ $(node_of "$1" 'd["facts"]["lacks"]') == *"$2"* ]]; } # NODE NAME
 
 for node in n1 n2 n3; do
 	lab exec $node sh -c "mkdir -p $images && truncate -s 16M $images/own-path.raw $images/own-pool.raw
@@ -57,18 +57,22 @@ note "a link on a volume leads to a file of the node"
 lab exec n1 sh -c "truncate -s 16M $images/own-link.raw && ln -s $images/own-link.raw /clusterstorage/own-link.raw"
 set_for_now balance.window_s 10
 add_own own-link file "file='/clusterstorage/own-link.raw'"
-is_linked() { vm_of own-link 'd["protected"]' | tee /dev/stderr | grep 'storage of its node alone' >/dev/null; }
+is_linked() { ctl vm show own-link --json | has_message 'd["protected"]' reason protect.disk-linked; }
 until_true "it counts as not protected" is_linked
 done_ ctl vm stop own-link --force
 
 note "its node dies: it waits for that"
-waits() { detail "$1" | tee /dev/stderr | grep -E "n2 $lacks" >/dev/null; }
+waits() { detail_is "$1" place.none nodes:place.next-node,node=n2,why:vm.node-lacks nodes:place.last-data; }
 via=n2
 lab kill n1
-for name in own-path own-pool; do until_true "it is said what $name waits for" waits $name; done
+for name in own-path own-pool; do
+	until_true "it is said what $name waits for" waits $name
+	has "what $name waits for" "n2 $lacks" "$(detail $name)"
+done
 note "one more disk changes nothing of that"
 done_ ctl vm disk add own-path shared:1M
 until_true "own-path waits as before" waits own-path
+has "what own-path waits for" "n2 $lacks" "$(detail own-path)"
 for name in own-path own-pool; do silent $name; done
 lab start n1
 for name in own-path own-pool; do

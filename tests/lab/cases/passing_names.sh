@@ -81,16 +81,15 @@ until_true "$two ticks" ticked $two 0 3
 add_from $two
 runs_on $two n1
 leave_mark $two
-other='calls another disk /dev/sdb than the one with its data'
-refused 1 "$other" ctl vm migrate $two n2 --live
+refused 1 'has another disk as /dev/sdb than the one with its data' ctl vm migrate $two n2 --live
 
 note "its node dies: it is not started where /dev/sdb is another disk"
 may_fence n1
 via=n2
 lab kill n1
-until_true "n2 knows that n1 is off" happened 'is off, proven'
-says_other() { detail "$two" | tee /dev/stderr | grep "n2 $other" >/dev/null; }
-until_true "it is said why n2 cannot run it" says_other
+until_true "n2 knows that n1 is off" happened fence.proven-off
+until_true "it is said why n2 cannot run it" \
+	detail_is $two place.none nodes:place.next-node,node=n2,why:place.other-disk,name=/dev/sdb
 always 50 "it is not started on n2" no_qemu n2 $two
 done_ ctl vm stop $two --force
 lab start n1

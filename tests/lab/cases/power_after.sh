@@ -11,7 +11,7 @@ until_true "n3 is off" node_is n3 off
 lab join n3
 until_true "n3 is up" node_is n3 up
 until_true "all are up" all_up
-before "node n3: is off, proven" "node n3: is switched on again through bmc-n3"
-before "node n3: is switched on again through bmc-n3" "node n3: is up"
+before fence.proven-off 'node n3' -- incident.power-on 'node n3' device=bmc-n3
+before incident.power-on 'node n3' device=bmc-n3 -- node.up 'node n3'
 until_true "after-a runs elsewhere" runs after-a
 differ "where it is" n3 "$(owner after-a)"

@@ -17,7 +17,7 @@ old=$(boot $name)
 kill_it n2
 until_true "it boots anew" other_boot $name "$old"
 until_true "it runs on n2" runs_on $name n2
-happened "vm $name: ended on n2" || fail "no event tells of the death"
+happened vm.ended-on "vm $name" node=n2 || fail "no event tells of the death"
 
 note "the second: elsewhere"
 old=$(boot $name)
@@ -31,7 +31,7 @@ note "the third: given up, and it says so"
 kill_it "$(owner $name)"
 until_true "it has failed" is_state $name failed
 has "what vm show says" "given up after [0-9]* failed tries; clusterctl vm start $name to try again" "$(ctl vm show $name)"
-happened "vm $name: given up" || fail "no event says that it was given up"
+happened vm.given-up "vm $name" || fail "no event says that it was given up"
 status=0
 ctl status >/dev/null 2>&1 || status=$?
 equal "what clusterctl status ends with" 2 "$status"

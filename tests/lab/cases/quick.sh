@@ -55,7 +55,7 @@ image=$(lab exec n1 find $states -type f -name '*.sav')
 [[ -n $image ]] || fail "the image of a VM that is saved was removed"
 for node in n1 n2 n3; do lab exec $node mount --bind -o ro $states $states; done
 done_ ctl vm remove $name
-until_true "it is told of" happened "could not remove the stale image"
+until_true "it is told of" happened volume.image-not-removed
 for node in n1 n2 n3; do lab exec $node umount $states; done
 lab exec n2 umount $disks
 until_true "the image is gone" no_image

@@ -19,11 +19,13 @@ before=$(boot reboots)
 reboot_inside reboots >/dev/null 2>&1 &
 until_true "it boots anew" other_boot reboots "$before"
 equal "its state" running "$(state reboots)"
-equal "ends" 0 "$(count_events 'reboots: the guest shut itself down')"
+equal "ends" 0 "$(count_events vm.shut-down-inside 'vm reboots')"
 
 note "where powering off would boot it anew"
 add_as stops on_poweroff restart
 done_ ctl vm stop stops
 until_true "it is off" is_off stops
-equal "ends by force" 0 "$(count_events 'stops: .*did not shut down')"
+# The agent's result is no message, and only the operation has it.
+has "how it ended" '^shut down in ' \
+	"$(ctl operation list --json | field '[o["text"] for o in d if o["vm_name"] == "stops" and o["kind"] == "stop"][-1]')"
 equal "boots" 1 "$(boots stops)"

@@ -27,11 +27,11 @@ boot=$(boot_of)
 done_ ctl validate fencing --switch n3 --yes n3
 equal "n3" up "$(node_of n3 'd["state"]')"
 differ "the boot of n3" "$boot" "$(boot_of)"
-before "node n3: is being powered off and on through bmc-n3" "node n3: is off, proven"
-before "node n3: is off, proven" "node n3: is switched on again through bmc-n3"
-before "node n3: is switched on again through bmc-n3" "node n3: was powered off by bmc-n3, and is up again"
-equal "fencings" 0 "$(count_events 'being fenced through')"
-equal "how often it was called lost" 0 "$(count_events 'node n3: lost')"
+before power-test.begun 'node n3' device=bmc-n3 -- fence.proven-off 'node n3'
+before fence.proven-off 'node n3' -- incident.power-on 'node n3' device=bmc-n3
+before incident.power-on 'node n3' device=bmc-n3 -- power-test.good 'node n3' device=bmc-n3
+equal "fencings" 0 "$(count_events fence.begun)"
+equal "how often it was called lost" 0 "$(count_events node.lost 'node n3')"
 has "what is on record" '^pass n3: bmc-n3 20' "$(switched)"
 
 note "who gave the order dies before n3 is on again"

@@ -26,8 +26,8 @@ first_event=$(last_event)
 ctl validate system --reset n3 --yes n3 >"$scratch/reset.log" 2>&1 &
 until_true "n3's watchdog is not fed" is_starving
 boot_anew
-until_true "that is over" happened 'n3: was reset by its watchdog, and is up again'
-equal "how often it was called lost" 0 "$(count_events 'node n3: lost')"
+until_true "that is over" happened power-test.reset 'node n3'
+equal "how often it was called lost" 0 "$(count_events node.lost 'node n3')"
 wait $! || true # another check may fail in a lab
 has "what is on record" 'n3: 20' "$(ctl validate system --json |
 	field "[c['detail'] for c in d['checks'] if c['check'] == 'system.watchdog-reset'][0]")"

@@ -7,7 +7,7 @@ may_fence n3
 # It exits with 1 while anything is to be said.
 ring_of() { (ctl status --json || true) | field "d['cluster']['ring']['$1']"; }
 in_force() { [[ $(ring_of version) == "$(ring_of in_force)" ]]; }
-waits_for() { ring_of why | tee /dev/stderr | grep -- "$1" >/dev/null; }
+rejected_by() { (ctl status --json || true) | has_message 'd["cluster"]["ring"]' why node.conf-not-taken node="$1"; }
 # As Corosync itself has it, whatever the file says: "1 2 3".
 known_to() {
 	lab exec "$1" corosync-cmapctl nodelist 2>/dev/null |
@@ -59,10 +59,11 @@ refused 1 'n3 is away, and would disturb all others' ctl node add n4 --address 1
 lab start n3
 until_true "n3 is up" up n3
 done_ ctl node add n4 --address 10.77.0.4 --id 4
-until_true "n2 says why it does not take it" waits_for 'n2 rejected it: .* was changed by hand'
+until_true "n2 says why it does not take it" rejected_by n2
+has "why n2 rejects it" 'n2 rejected it: .* was changed by hand' "$(ring_of why)"
 knows n1 "1 2 3" || fail "n1 knows n4 before n2 could: $(known_to n1)"
 lab exec n2 mv /etc/corosync/corosync.conf /etc/corosync/corosync.conf.mine
-until_true "all three know n4" happened 'node n4: is known to Corosync on all nodes'
+until_true "all three know n4" happened node.in-corosync 'node n4'
 for node in n1 n2 n3; do
 	knows "$node" "1 2 3 4" || fail "$node does not know n4: $(known_to "$node")"
 done

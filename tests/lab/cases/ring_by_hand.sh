@@ -22,6 +22,6 @@ done
 differ "the file" "$by_hand" "$(file_of n1 "")"
 refused 1 'already writes corosync.conf of this cluster' ctl cluster ring
 equal "the processes of Corosync" "$pids" "$(for node in $(nodes); do corosync_pid "$node"; done)"
-equal "nodes that were lost" 0 "$(count_events ': lost')"
+equal "nodes that were lost" 0 "$(count_events node.lost)"
 done_ ctl vm migrate by-hand n3 --live
 equal "boots of the guest" 1 "$(boots by-hand)"

@@ -64,7 +64,7 @@ equal "the level" 2 "$(level)"
 done_ ctl cluster upgrade --yes
 equal "the level" 3 "$(level)"
 has "what is said of a note" '"ok": *true' "$(set_note $name hello)"
-until_true "an event says so" happened 'note: hello'
+until_true "an event says so" happened any "vm $name" 'text=note: hello'
 
 note "an older version comes back"
 via=n1

@@ -17,7 +17,11 @@ snapshot() { # NAME OPTION...
 }
 disk() { vm_of $name 'd["essence"]["disks"][0]["source"]'; }
 writes_to() { disk | tee /dev/stderr | grep "/$1.qcow2$" >/dev/null; }
-is_held() { detail $name | tee /dev/stderr | grep "is older than .*four.qcow2, which is built on it" >/dev/null; }
+# The agent's reason is no message, so the case waits for the state.
+expect_held() {
+	until_true "the VM has failed" is_state $name failed
+	has "why it is held" "is older than .*four.qcow2, which is built on it" "$(detail $name)"
+}
 runs_elsewhere() { [[ $(state $name) == running && $(owner $name) != "$1" ]]; }
 
 note "the cluster hears of it long before it would look by itself"
@@ -42,8 +46,7 @@ note "the cluster did not hear of one: nothing is started from the older file"
 qemu-img create -q -f qcow2 -u -b three.qcow2 -F qcow2 "$disks/four.qcow2" 16M
 touch -d 'next hour' "$disks/four.qcow2"
 lab exec "$(owner $name)" virsh destroy $name >/dev/null
-until_true "it is said why it is held" is_held
-equal "its state" failed "$(state $name)"
+expect_held
 refused 1 "four.qcow2, which is built on it" ctl vm start $name
 equal "its state after a start" failed "$(state $name)"
 count=$(ticks $name)
@@ -57,8 +60,9 @@ here=$(owner $name)
 to=n2
 [[ $here != n2 ]] || to=n3
 snapshot before-upgrade
-says_so() { ctl why-not $name $to | tee /dev/stderr | grep "not be moved live: .*'before-upgrade'" >/dev/null; }
+says_so() { ctl vm show $name --json | has_message d not_live vm.live-snapshot snapshot=before-upgrade; }
 limit_s=150 until_true "it is said before it is tried" says_so
+has "what why-not says" "not be moved live: .*'before-upgrade'" "$(ctl why-not $name $to)"
 has "the plan of a drain" "$name may not be moved live: .*'before-upgrade'" "$(ctl node drain "$here" --plan 2>&1)"
 has "validate" "$name.*perhaps not live: .*'before-upgrade'" "$(ctl validate cpu 2>&1)"
 for how in --plan --live; do
@@ -103,5 +107,5 @@ start_anew $name
 qemu-img create -q -f qcow2 -u -b three.qcow2 -F qcow2 "$disks/four.qcow2" 16M
 touch -d 'next hour' "$disks/four.qcow2"
 lab exec "$(owner $name)" virsh destroy $name >/dev/null
-until_true "it is said why it is held" is_held
+expect_held
 for node in $(nodes); do done_ lab exec "$node" virsh pool-destroy $name; done

@@ -15,7 +15,7 @@ fails_on_n2() { # HOW...
 	lab exec n2 umount $disks
 	until_true "it runs on n3" runs_on $name n3
 }
-failed_starts() { equal "starts that failed on n2" "$1" "$(count_events "not started on n2")"; }
+failed_starts() { equal "starts that failed on n2" "$1" "$(count_events vm.not-started node=n2)"; }
 
 note "a live migration fails; it is stopped, and started on the node that was to have it"
 fails_on_n2

@@ -76,7 +76,7 @@ until_true "it is stopped" is_state $name stopped
 always 20 "the VM stays off" is_state $name stopped
 equal "what is wanted of it now" stopped "$(vm_of $name 'd["wanted"]')"
 has "why it is stopped" 'shut itself down' "$(detail $name)"
-happened "vm $name: the guest shut itself down" || fail "no event tells of the shutdown"
+happened vm.shut-down-inside "vm $name" || fail "no event tells of the shutdown"
 
 count=$(ticks $name)
 done_ ctl vm start $name

@@ -31,14 +31,15 @@ equal "its boot" "$one_boot" "$(boot $name)"
 
 note "n2 loses its paths, and nothing else: it is cut off, and the guest goes on where there are some"
 may_fence n2
+has_lost_access() { [[ $(member_of data1 n2 'm["access"] in ("paused", "no-access", "fenced") and m["reason"] != ""') == true ]]; }
 before=$(ticks $name)
 lab cut-storage n2
-until_true "volume show says so" access_is data1 n2 '(paused|no-access|fenced):'
-until_true "it is cut off" happened 'volume data1: n2 is cut off'
+until_true "volume show says so" has_lost_access
+until_true "it is cut off" happened volume.cut-off volume=data1 node=n2
 until_true "$name ticks on n1" ticked_on $name n1 "$before"
 writes_on $name data1 n1
 until_true "n2 has ended its own" no_qemu n2 $name
-before "volume data1: n2 is cut off" "vm $name: was on n2"
+before volume.cut-off volume=data1 node=n2 -- vm.was-on "vm $name" node=n2
 
 note "with its paths it has the volume again when it has booted"
 lab join-storage n2

@@ -18,12 +18,12 @@ may_fence n3
 lab bmc n3 cut
 count=$(ticks $name)
 lab cut n3
-until_true "n3 is cut off" happened 'volume data1: n3 is cut off'
+until_true "n3 is cut off" happened volume.cut-off volume=data1 node=n3
 until_true "$name ticks elsewhere" elsewhere
-before "volume data1: n3 is cut off" "vm $name: runs on n[12]"
+before volume.cut-off volume=data1 node=n3 -- vm.runs-on "vm $name" 'node~^n[12]$'
 until_true "n3 has ended its own" no_qemu n3 $name
 until_true "the array has refused what it wrote" refused_by_lun
-equal "proofs of death" 0 "$(count_events 'is off, proven')"
+equal "proofs of death" 0 "$(count_events fence.proven-off)"
 
 note "it comes back, and gets the volume when it has booted"
 lab bmc n3 join

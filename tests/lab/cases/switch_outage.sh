@@ -21,4 +21,4 @@ for node in $(nodes); do
 	equal "boots of the guest on $node" 1 "$(boots "outage-$node")"
 done
 equal "the VM that was off" stopped "$(state outage-off)"
-equal "fencings" 0 "$(count_events 'being fenced through')"
+equal "fencings" 0 "$(count_events fence.begun)"

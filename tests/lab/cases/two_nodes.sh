@@ -25,8 +25,8 @@ via=n2
 until_true "n2 goes on" open_on n2
 until_true "two-a runs on n2" runs_on two-a n2
 until_true "it ticks there" ticked_on two-a n2 "$count"
-before "node n2: goes on alone: n1 " "vm two-a: runs on n2"
-before "node n1: is off, proven" "vm two-a: runs on n2"
+before fence.alone-off,fence.alone-fenced 'node n2' node=n1 -- vm.runs-on 'vm two-a' node=n2
+before fence.proven-off 'node n1' -- vm.runs-on 'vm two-a' node=n2
 equal "boots of the guest on n2" 1 "$(boots two-b)"
 
 note "it comes back, and is one of two again"
@@ -45,13 +45,14 @@ until_true "n2 goes on" open_on n2
 ticks_on two-a
 ticks_on two-b
 equal "its boot" "$one_boot" "$(boot two-a)"
-happened "node n2: goes on alone: n1 was powered off by bmc-n1" || fail "nothing on record"
+happened fence.alone-fenced 'node n2' node=n1 by=bmc-n1 || fail "nothing on record"
 
 note "booted before the link is mended, n1 waits"
 lab start n1
 lab exec n1 ip route add blackhole 10.77.0.2/32
-waits() { { ctl_on n1 status || true; } | tee /dev/stderr | grep "it has not been together with n2" >/dev/null; }
+waits() { { ctl_on n1 status --json || true; } | has_message 'd["standing"]' why_not any text:two-nodes.not-entitled,node=n2; }
 until_true "n1 says why" waits
+has "what status says on n1" 'it has not been together with n2' "$(ctl_on n1 status || true)"
 lab exec n1 ip route del blackhole 10.77.0.2/32
 lab exec n2 ip route del blackhole 10.77.0.1/32
 until_true "both are up" all_up

@@ -131,8 +131,8 @@ for node in n1 n2; do
 done
 equal "one machine, one address" "pass " "$(result network.twins)"
 
-until_true "n3's bridge is told" happened 'node n3: has changed since it was validated .* ago: bridge br7 is new. Run clusterctl validate'
-equal "how often anybody told of a change" 1 "$(count_events 'has changed since it was validated')"
+until_true "n3's bridge is told" happened node.drift 'node n3' 'changes=bridge br7 is new'
+equal "how often anybody told of a change" 1 "$(count_events node.drift)"
 has "what status says" 'changed  n3: no longer as validated' "$(ctl status || true)"
 lab exec n3 ip link delete br7
 

@@ -48,7 +48,7 @@ had=$(owner_of)
 equal "what came of it" "pass " "$(result owners --move-owners)"
 equal "the owner" "$had" "$(owner_of)"
 for node in n1 n2; do
-	happened "volume data1: $node owns it: as asked" || fail "$node was not the owner"
+	happened volume.owner-why volume=data1 node=$node reason:volume.as-asked || fail "$node was not the owner"
 done
 ctl validate storage --move-owners >"$scratch/moves" 2>&1 &
 test=$!

@@ -8,8 +8,7 @@
 place=/clusterstorage/data1
 
 tgt() { nsenter -t "$(cat "$lab_dir/world.pid")" -m -n -p tgtadm --lld iscsi --op "$1" --mode "${@:2}"; }
-is_refused() { ctl volume show data1 | grep -F "CHAP's user or password is wrong"; }
-has_one_way() { ctl volume show data1 | grep -E "^n2 +direct: 1 of 2 paths .* work;"; }
+has_one_way() { access_is data1 n2 direct && volume_reports data1 n2 lun.some-paths-wait up=1 paths=2; }
 
 prepare_nodes n1 n2
 
@@ -56,7 +55,7 @@ done_ tgt bind account --tid 1 --user nodes
 lab cut-storage n2 2
 echo password=wrong-password | done_ ctl volume add data1 --device "$wwid" --lun 1 --user nodes --secret-stdin \
 	--iscsi "$array_iqn@$array_portals" --format-anyway --no-wait
-until_true "volume show says so" is_refused
+until_true "volume show says so" volume_reports data1 any any text:iscsi.node-refused
 echo password=right-password | done_ ctl volume set data1 --secret-stdin
 for node in n1 n2; do
 	until_true "$node reaches it" access_is data1 $node direct
@@ -73,7 +72,7 @@ until_true "n2 has one way" has_one_way
 lab join-storage n2 2
 done_ ctl volume offline data1 --timeout 900s
 done_ ctl volume online data1 --timeout 900s
-until_true "n2 has both" access_is data1 n2 'direct$'
+until_true "n2 has both" has_full_access data1 n2
 
 note "the array loses its power for a moment, while n2 writes"
 done_ lab exec n2 sh -c "while [ ! -e $place/enough ]; do

@@ -16,12 +16,12 @@ may_fence n1
 via=n2
 done_ lab exec n1 pkill -KILL -F /run/lab/dlm.pid
 write_from n2 one
-happened 'volume data1: n1 is cut off' || fail "n2 wrote what n1 had the lock of, and nobody had cut that off"
+happened volume.cut-off volume=data1 node=n1 || fail "n2 wrote what n1 had the lock of, and nobody had cut that off"
 
 note "n1 has the volume again when it has booted"
 if is_on n1; then lab kill n1; fi
 # Before that it would be switched off again.
-until_true "n2 knows that n1 was off" happened 'is off, proven'
+until_true "n2 knows that n1 was off" happened fence.proven-off
 lab start n1
 until_true "both are up" all_up
 until_true "n1 reaches it again" access_is data1 n1 direct

@@ -9,7 +9,6 @@ name=on-lvm
 disks() { ctl volume show data1 --json | field '" ".join(k["name"] + "=" + k["state"] for k in d["disks"])'; }
 has_disks() { disks | tee /dev/stderr | grep -x "$1" >/dev/null; }
 active() { lab exec "$1" sh -c 'ls /dev/mapper | grep -c disk || true'; } # NODE
-tells_stray() { ctl volume show data1 | tee /dev/stderr | grep 'uses disk99 here, which is not on record' >/dev/null; }
 
 prepare_nodes n1 n2
 add_volume data1 --driver lvm
@@ -32,7 +31,8 @@ note "a disk that the cluster does not know is in use: it stays, is told, and ho
 stray=clusterd_$(ctl volume show data1 --json | field 'd["id"]')-disk99
 done_ lab exec n1 dmsetup create "$stray" --table "0 16384 error"
 done_ lab exec n1 sh -c "setsid sleep 3600 </dev/mapper/$stray >/dev/null 2>&1 &"
-until_true "it is told" tells_stray
+until_true "it is told" volume_reports data1 n1 lvm.stray,lvm.stray-nameless number=99
+has "what volume show says" 'uses disk99 here, which is not on record' "$(ctl volume show data1)"
 
 note "it gets a second disk while it runs, which holds nothing of others"
 done_ ctl vm disk add $name data1:8M

@@ -20,19 +20,20 @@ done
 prepare_nodes n1 n2
 add_volume data1
 for node in n1 n2; do
-	until_true "$node reaches it by both paths" access_is data1 $node 'direct$'
+	until_true "$node reaches it by both paths" has_full_access data1 $node
 done
 add_on_volume $name data1 n2
 equal "keys of n2 at the array" 2 "$(keys_of_n2)"
 
+has_one_path() { access_is data1 n2 direct && volume_reports data1 n2 lun.some-paths,lun.some-paths-wait up=1 paths=2; }
 for way in 1 2 1; do
 	note "n2 loses its path $way"
 	keys=$(keys_of_n2)
 	lab cut-storage n2 $way
-	until_true "volume show says so" access_is data1 n2 'direct: 1 of 2 paths'
+	until_true "volume show says so" has_one_path
 	writes_on $name data1 n1
 	lab join-storage n2 $way
-	until_true "it has both again" access_is data1 n2 'direct$'
+	until_true "it has both again" has_full_access data1 n2
 	for turn in 1 2 3 4 5; do
 		writes_on $name data1 n1
 	done

@@ -9,8 +9,7 @@ name=restored
 backup=/run/old.backup
 daemon() { lab exec "$1" "$LAB_BUILD/clusterd/clusterd" "${@:2}"; } # NODE OPTION...
 lose_store() { done_ lab exec "$1" sh -c 'mkdir /run/lost && mv /var/lib/clusterd/cluster.db* /run/lost/'; } # NODE
-waits_for_word() { ctl volume show data1 | tee /dev/stderr | grep 'volume online data1 --take-over' >/dev/null; }
-# How an unknown disk is made known stands behind it.
+# The case types the command that volume show suggests for an unknown disk.
 how_to_adopt() { ctl volume show data1 | grep -o 'adopt=[^ ,;]*'; }
 has_disks() {
 	[[ $(ctl volume show data1 --json | field '" ".join(k["name"] + "=" + k["state"] for k in d["disks"])' |
@@ -49,12 +48,12 @@ until_true "both are up" all_up
 ticks_on $name
 
 note "the volume is of the cluster before, until somebody vouches for that"
-until_true "volume show says so" waits_for_word
+until_true "volume show says so" volume_reports data1 any any text:lun.of-previous,volume=data1
 done_ ctl volume online data1 --take-over --timeout 900s
 until_true "n1 has it" access_is data1 n1 direct
 
 note "its second disk is told as unknown, with what makes it known; then it is found as it runs"
-until_true "that is told" how_to_adopt
+until_true "that is told" volume_reports data1 n1 lvm.stray
 done_ ctl volume set data1 "$(how_to_adopt)"
 until_true "both disks are known" has_disks "$name/vda.raw=there $name/vdb.raw=there"
 until_true "$name is taken over" runs_on $name n1

@@ -29,10 +29,10 @@ until_true "n2's lock manager sees n1 again" dlm_member n2 n1 1
 note "each waits for the other to be fenced: n2 is cut off, and n1 goes on"
 may_fence n2
 done_ ctl arm
-until_true "n2 is cut off" happened 'volume data1: n2 is cut off'
+until_true "n2 is cut off" happened volume.cut-off volume=data1 node=n2
 write_from n1 one
 if is_on n2; then lab kill n2; fi
-until_true "n1 knows that n2 was off" happened 'is off, proven'
+until_true "n1 knows that n2 was off" happened fence.proven-off
 lab start n2
 until_true "both are up" all_up
 until_true "n2 reaches it again" access_is data1 n2 direct

@@ -16,7 +16,9 @@ mend_link() {
 	lab exec n2 ip route del blackhole 10.77.0.1/32
 }
 # status ends with another code than 0 then.
-sees_other_write() { { ctl_on "$1" status || true; } | tee /dev/stderr | grep 'writes its heartbeat to a volume' >/dev/null; }
+sees_other_write() {
+	{ ctl_on "$1" status --json || true; } | has_message 'd["standing"]' why_not any text:two-nodes.isolated
+}
 has_no_power() { ! is_on "$1"; }
 until_true "both vote, for both have fence devices" both_vote
 prepare_nodes n1 n2
@@ -31,7 +33,7 @@ for node in n1 n2; do until_true "$node sees that the other one writes" sees_oth
 mend_link
 until_true "both are up" all_up
 equal "boots of the nodes" "$nodes_before" "$(boots_of_nodes)"
-equal "nodes that went on alone" 0 "$(count_events 'goes on alone')"
+equal "nodes that went on alone" 0 "$(count_events fence.alone-off,fence.alone-fenced)"
 writes_on kept data1 n1
 
 note "it stays away: the one with the guest goes on"
@@ -39,7 +41,7 @@ may_fence n2
 cut_link
 until_true "n2 has no power" has_no_power n2
 until_true "n1 goes on" open_on n1
-happened "node n1: goes on alone: n2 was powered off by bmc-n2" || fail "nothing on record"
+happened fence.alone-fenced 'node n1' node=n2 by=bmc-n2 || fail "nothing on record"
 writes_on kept data1 n1
 equal "boots of its guest" 1 "$(boots kept)"
 

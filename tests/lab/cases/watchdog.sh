@@ -24,7 +24,7 @@ until_true "n3 has been reset" has_booted
 until_true "the VM runs elsewhere" runs watchdog
 differ "where it is" n3 "$(owner watchdog)"
 until_true "it ticks there" ticked_on watchdog "$(owner watchdog)" "$count"
-before "node n3: has ended its guests, proven" "vm watchdog: runs on n[12]"
+before self-fence.proven 'node n3' -- vm.runs-on 'vm watchdog' 'node~^n[12]$'
 lab bmc n3 join
 lab join n3
 until_true "n3 is up" node_is n3 up
@@ -37,7 +37,7 @@ done_ ctl node drain n3
 boot=$(boot_of n3)
 first_event=$(last_event)
 ctl validate system --reset n3 --yes n3 >"$scratch/reset.log" 2>&1 || true # a machine of the lab fails some check
-until_true "that is over" happened 'n3: was reset by its watchdog, and is up again'
+until_true "that is over" happened power-test.reset 'node n3'
 differ "the boot of n3" "$boot" "$(boot_of n3)"
-equal "how often it was called lost" 0 "$(count_events 'node n3: lost')"
+equal "how often it was called lost" 0 "$(count_events node.lost 'node n3')"
 done_ ctl node resume n3

@@ -30,7 +30,7 @@ for name in whole-a whole-b; do
 done
 equal "the VM that was off" stopped "$(state whole-off)"
 
-equal "daemons said to have ended without leave" 0 "$(count_events 'after an unclean exit')"
+equal "daemons said to have ended without leave" 0 "$(count_events node.unclean-restart)"
 
 note "all services stopped, guests and all"
 boot_a=$(boot whole-a)
@@ -44,4 +44,4 @@ until_true "all are up" all_up
 equal "the records" "$records" "$(a_records)"
 ticks_on whole-a
 equal "the boot of a guest that ran on" "$boot_a" "$(boot whole-a)"
-equal "fencings" 0 "$(count_events 'being fenced through')"
+equal "fencings" 0 "$(count_events fence.begun)"

@@ -22,7 +22,7 @@ ticks_on stop-db
 ticks_on stop-web
 equal "boots of stop-db, which went on" 1 "$(boots stop-db)"
 equal "the VM that was off" stopped "$(state stop-idle)"
-equal "fencings" 0 "$(count_events 'being fenced through')"
+equal "fencings" 0 "$(count_events fence.begun)"
 
 note "a node that is switched off sends its VMs away"
 node=$(ctl vm show stop-web --json | field 'd["owner_name"]')

@@ -6,11 +6,14 @@ import subprocess
 from benchlib import Tail, wait_for
 from campaign_faults import fenced_by
 from campaign_plan import DESTINATION, SOURCE, UNPLUGGED
+from query import Query
 
 # A report was under way when its node was struck.
 RACE_MS = 1000
 # The events that tell why memory is gone.
-TOLD = re.compile(r"^(ended on |was on |(n\d+ has )?a copy that the cluster did not start |(its )?saved memory is lost|not started on )")
+TOLD = Query("vm.ended-on,vm.ended-migrating,vm.ended-arriving,vm.copy-given-up,vm.was-on,vm.two-copies,"
+             "vm.cold-start,vm.not-started")
+FENCED = Query("fence.begun")
 CRASH = re.compile(r"^clusterd, pid \d+, ended with status (?!0$|137$|143$)|[Aa]ssertion|Sanitizer|runtime error:"
                    r"|signal[ =](4|6|7|8|11)\b|SIG(ABRT|SEGV|BUS|ILL|FPE)|set aside|store damaged")
 
@@ -104,16 +107,17 @@ class Oracle:
                 explained = may_lose(move, struck, marks, bool(fenced))
             else:
                 explained = guest in was_there and struck_node in fenced
-            told = [e["text"] for e in events if e["subject"] == f"vm {guest}" and e["severity"] != "info"]
+            warnings = [e for e in events if e["subject"] == f"vm {guest}" and e["severity"] != "info"]
+            told = [e["text"] for e in warnings]
             if not explained:
                 raise Wrong(f"{guest} lost its memory, which this fault cannot explain; events: {told}")
-            if not any(TOLD.search(text) for text in told):
+            if not TOLD.among(warnings):
                 raise Wrong(f"{guest} lost its memory, and no event says why; events: {told}")
         return lost
 
     @staticmethod
     def fenced(events):
-        return {e["subject"].removeprefix("node ") for e in events if e["text"].startswith("being fenced")}
+        return {e["subject"].removeprefix("node ") for e in FENCED.among(events)}
 
     def nobody_ran_twice(self):
         for guest in self.guests:

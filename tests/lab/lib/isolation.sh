@@ -46,8 +46,8 @@ n3_ends_its_guest() { # GUEST
 	until_true "the VM runs elsewhere" runs "$1"
 	differ "where it is" n3 "$(owner "$1")"
 	until_true "it ticks there" ticked_on "$1" "$(owner "$1")" "$count"
-	before "node n3: lost" "node n3: has ended its guests, proven"
-	before "node n3: has ended its guests, proven" "vm $1: runs on n[12]"
+	before node.lost 'node n3' -- self-fence.proven 'node n3'
+	before self-fence.proven 'node n3' -- vm.runs-on "vm $1" 'node~^n[12]$'
 }
 
 n3_is_back() {
@@ -70,6 +70,6 @@ outlive_switch() { # GUEST
 	until_true "a minute has passed for $1" ticked "$1" "$count" 600
 	lab switch start
 	until_true "all are up" all_up
-	equal "fencings" 0 "$(count_events 'being fenced through')"
-	equal "nodes that have ended their guests" 0 "$(count_events 'has ended its guests')"
+	equal "fencings" 0 "$(count_events fence.begun)"
+	equal "nodes that have ended their guests" 0 "$(count_events self-fence.proven,self-fence.paused)"
 }

@@ -103,12 +103,20 @@ v = eval(sys.argv[1], {"d": d})
 print(v if not isinstance(v, bool) else str(v).lower())' "$1"
 }
 
+# README.md explains the words of a QUERY.
+query() { /usr/bin/python3 -IS "$lab_home/lib/query.py" "$@"; }
+
+# has_message EXPRESSION FIELD QUERY...: the field matches in an object that the expression selects from
+# the JSON document on standard input.
+has_message() { query field "$@"; }
+
 # ---------------------------------------------------------------- VMs
 
 vm_of() { ctl vm show "$1" --json | field "$2"; }
 state() { vm_of "$1" 'd["state"]'; }
 owner() { vm_of "$1" 'd["owner_name"]'; }
 detail() { vm_of "$1" 'd["detail"]'; }
+detail_is() { ctl vm show "$1" --json | has_message d detail "${@:2}"; } # NAME QUERY...
 
 is_state() {
 	local seen
@@ -373,21 +381,33 @@ nothing_under_way() {
 # ---------------------------------------------------------------- events
 
 last_event() { ctl events --limit 1 --json | field 'max([e["id"] for e in d] + [0])'; }
-# "subject: text" of each event since the case began, oldest first.
-events() {
-	ctl events --limit 1000 --json | field "'\n'.join(e['subject'] + ': ' + e['text'] for e in d if e['id'] > $first_event)"
-}
-happened() { events | grep -- "$1" >/dev/null; }
-count_events() { events | grep -c -- "$1" || true; }
 
-# before ONE OTHER: both happened, the first of ONE ahead of the first of OTHER.
+# find_events QUERY...: prints "ID TIME_MS SUBJECT: TEXT" of each match since the case began, oldest first.
+find_events() { { ctl events --limit 1000 --json || true; } | query events "$first_event" "$@"; }
+
+happened() { # QUERY...
+	local found
+	found=$(find_events "$@") && [[ -n $found ]]
+}
+
+# It prints nothing if the events cannot be read, so that a comparison with 0 fails.
+count_events() { # QUERY...
+	local found
+	found=$(find_events "$@") && { grep -c . <<<"$found" || true; }
+}
+
+# before QUERY... -- QUERY...: both happened, and the first match of one precedes the first of the other.
 before() {
-	local all one other
-	all=$(events)
-	one=$(grep -n -m 1 -- "$1" <<<"$all" | cut -d : -f 1 || true)
-	other=$(grep -n -m 1 -- "$2" <<<"$all" | cut -d : -f 1 || true)
+	local words=() one other
+	while [[ $1 != -- ]]; do
+		words+=("$1")
+		shift
+	done
+	shift
+	one=$(find_events "${words[@]}") other=$(find_events "$@")
+	one=${one%% *} other=${other%% *}
 	[[ -n $one && -n $other ]] && ((one < other)) ||
-		fail "'$1' (event ${one:-none}) did not come before '$2' (event ${other:-none})"
+		fail "'${words[*]}' (event ${one:-none}) did not come before '$*' (event ${other:-none})"
 }
 
 # ---------------------------------------------------------------- settings
@@ -442,12 +462,13 @@ no_crash() {
 }
 
 no_wrong_fence() {
-	local fenced node
-	for fenced in $(events | sed -n 's/^node \([^:]*\): being fenced through .*/\1/p' | sort -u); do
+	local begun fenced node
+	begun=$(find_events fence.begun)
+	for fenced in $(awk -F '[ :]' '{ print $4 }' <<<"$begun" | sort -u); do
 		for node in "${may_be_fenced[@]}"; do
 			[[ $node != "$fenced" ]] || continue 2
 		done
-		fail "$fenced was fenced: $(events | grep "^node $fenced: " | tail -n 3 | paste -sd '|')"
+		fail "$fenced was fenced: $(find_events any "node $fenced" | tail -n 3 | cut -d ' ' -f 3- | paste -sd '|')"
 	done
 }
 

@@ -44,7 +44,17 @@ wwid_of() { # LUN
 	volumectl n1 detach "${way[@]}" >&2
 }
 
-access_is() { ctl volume show "$1" | grep -Eq "^$2 +$3"; } # VOLUME NODE WORD
+member_of() { ctl volume show "$1" --json | field "[$3 for m in d['members'] if m['node_name'] == '$2'][0]"; } # VOLUME NODE EXPRESSION
+access_is() { member_of "$1" "$2" 'm["access"]' | tee /dev/stderr | grep -xE "$3" >/dev/null; } # VOLUME NODE PATTERN
+# The node has direct access, and reports no problem such as a missing path.
+has_full_access() { member_of "$1" "$2" 'm["access"] + m["reason"]' | tee /dev/stderr | grep -x direct >/dev/null; } # VOLUME NODE
+
+# volume_reports VOLUME NODE QUERY...: the reason of that node matches. With NODE "any", that of any node or of the volume.
+volume_reports() {
+	local records="[m for m in d['members'] if m['node_name'] == '$2']"
+	[[ $2 != any ]] || records='[d] + d["members"]'
+	ctl volume show "$1" --json | has_message "$records" reason "${@:3}"
+}
 
 # A new volume on the first LUN, which the lab's nodes reach by both ways. For these and no others:
 # each node more is a journal, and those take long here.
