@@ -61,7 +61,7 @@ def median(values):
 
 
 def percentile(values, percent):
-    """Of sorted values: the smallest that so many of them do not exceed."""
+    """Returns the smallest of the sorted values that this share of them does not exceed."""
     return values[max(0, -(-len(values) * percent // 100) - 1)]
 
 
@@ -86,13 +86,13 @@ def seconds(ms):
 
 
 class Tail:
-    """What a file has got since it was read last."""
+    """Reads the lines that a file has gained since the last read."""
 
     def __init__(self, path):
         self.path, self.read = path, 0
 
     def lines(self):
-        """Whole ones only."""
+        """Returns complete lines only."""
         try:
             with open(self.path, "rb") as file:
                 file.seek(self.read)
@@ -165,7 +165,7 @@ class Lab:
         return words[4:6] == [str(self.dir), node]
 
     def kill(self, node):
-        """Pulls its plug. When that was; the command itself can take a second."""
+        """Pulls the node's plug, and returns when that was; the command itself can take a second."""
         with subprocess.Popen(self.command("kill", node), stdout=subprocess.DEVNULL) as pulling:
             while self.is_on(node) and pulling.poll() is None:
                 time.sleep(0.002)
@@ -182,7 +182,7 @@ class Lab:
         return f"10.77.0.{node[1:]}"
 
     def enter(self, node, *command):
-        """The words of a command that runs in a node without a shell between."""
+        """Returns the command line that runs a command in a node without a shell."""
         return ["nsenter", "-t", str(self.init(node)), "-m", "-u", "-i", "-n", "-p", "--",
                 *map(str, command)]
 

@@ -4,7 +4,7 @@
 # lab: fresh
 # limit: 900
 #
-# What is too busy is set by what two guests that never rest get there.
+# The case derives the limit for a busy node from the load of two guests that never rest.
 load_of() { ctl vm show "$1" --json | field "d['load'] and d['load']['$2'] or 0"; }
 is_known() { (($(load_of "$1" cpu) > 0)); }
 has_left() { ! runs_on busy-a n1 || ! runs_on busy-b n1; }

@@ -13,11 +13,11 @@ guest_xml() { # NAME: it has a balloon, and may have two vCPUs
 live() { lab exec "$(owner $name)" virsh dumpxml $name; }
 live_has() { live | grep -e "$1" >/dev/null; }
 live_lacks() { ! live_has "$1"; }
-# Without the few KiB that the lab's QEMU takes.
+# The result is rounded, because the lab's QEMU takes a few KiB.
 live_mib() { echo $((($(live | sed -n "s/.*<currentMemory unit='KiB'>\([0-9]*\).*/\1/p") + 512) / 1024)); }
 recorded() { ctl vm dumpxml $name; }
 under_way() { [[ $(vm_of $name 'd["change"]') != "" ]]; }
-# What became of the last change.
+# Prints the outcome of the last change.
 last_change() { ctl operation list --json | field '[o["outcome"] + ": " + o["text"] for o in d if o["kind"] == "change"][-1]'; }
 is_over() { [[ $(vm_of $name 'd["op"]') == 0 ]]; }
 

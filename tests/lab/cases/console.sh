@@ -16,7 +16,7 @@ python3 "$lab_home/lib/console.py" "${ctl_n1[@]}" vm console $name -- \
 	fail "$(grep '^console:' "$scratch/console" 2>/dev/null || echo 'see the log')"
 equal "owner" n3 "$(owner $name)"
 
-# Who is thrown out is told so and ends, and does not come back by the next move.
+# A console that is taken over says so and ends. It does not come back at the next migration.
 "${ctl_n1[@]}" vm console $name </dev/null >/dev/null 2>"$scratch/first" &
 first=$!
 until_true "the first console is open" grep -q "^Console of $name on" "$scratch/first"

@@ -38,7 +38,7 @@ for victim in "clusterd n2" "agents n2" "clusterd n1"; do
 	silent daemon-start
 done
 
-# Each of them in each phase: the case move_faults.
+# The case move_faults kills each of them in each phase.
 for case in "live clusterd n2" "quick agents n3"; do
 	how=${case%% *} victim=${case#* }
 	until_true "all are up" all_up

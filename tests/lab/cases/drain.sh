@@ -6,7 +6,7 @@
 declare -A first_boot
 names="drain-live drain-quick drain-stop drain-leave"
 
-# How fast memory goes is seen only when there is enough of it.
+# The speed of a migration can be measured only with enough memory.
 guest_mib=256 guest_options="tick.dirty_mb_s=10 tick.wss_mb=96" add_on drain-live n1 --set drain=live
 for name in drain-quick drain-stop drain-leave; do add_on $name n1 --set drain=${name#drain-}; done
 for name in $names; do first_boot[$name]=$(boot $name); done

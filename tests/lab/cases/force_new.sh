@@ -6,7 +6,7 @@
 may_fence n2 n3
 via=n1
 daemon() { lab exec "$1" "$LAB_BUILD/clusterd/clusterd" "${@:2}"; }
-# It says by its exit that not all is well.
+# The exit status only says that the cluster is not healthy.
 look() { ctl_on "${1:-n1}" status --json || true; }
 voters() { look | field '" ".join(map(str, d["quorum"]["voters"]))'; }
 vote() { [[ $(voters) == "$1" ]]; }

@@ -11,7 +11,7 @@ reports() {
 is_reported() { (($(reports) > 0)); }
 is_stopped() { [[ $(vm_of $name 'd["state"] + " " + d["seen_reason"]') == "paused nospace" ]]; }
 goes_on() { [[ $(vm_of $name 'd["state"]') == running ]]; }
-# All of the disk but its beginning, where the canary lives. Nobody waits for the answer.
+# Writes the whole disk except its beginning, which has the canary. It does not wait for the answer.
 write_disk() {
 	{ printf '\ndd if=/dev/zero of=/dev/vda bs=1M seek=1 count=14; sync\n' |
 		ctl vm console $name --force || true; } >"$scratch/dd" 2>&1 &
@@ -46,7 +46,7 @@ ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"
 equal "events about it" 1 "$(reports)"
 
-note "who is paused by hand meanwhile stays so, whatever room there is"
+note "a VM that is paused by hand meanwhile stays paused, whatever room there is"
 lab exec n1 fallocate --punch-hole --offset 1M --length 14M $small/$name.raw
 lab exec n1 bash -c "head -c 64M /dev/zero >$small/filler" || true
 write_disk

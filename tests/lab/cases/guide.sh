@@ -10,7 +10,7 @@ add_on web1 n3 --set owners=n2,n3
 
 note "a node dies, and what the page shows is what is said"
 first_event=$(last_event)
-# Who asks the device is any of the others.
+# Any of the other nodes may call the fence device.
 even() { tr -s ' ' <<<"$1" | sed -E 's/, from n[12]$/, from one/; s/^ *//'; }
 says() { [[ $'\n'$(even "$(ctl events --limit 100)")$'\n' == *" $(even "$1")"$'\n'* ]]; }
 shown=$(sed -n '/clusterctl events --follow$/,/\$ clusterctl vm list$/s/^    [0-9-]* [0-9:]*  //p' "$doc/first-cluster.md")

@@ -68,7 +68,7 @@ last_move() {
 		field "[o['outcome'] + ': ' + o['text'] for o in d if o['vm_name'] == '$name' and o['kind'] == 'live'][-1]"
 }
 
-# A step may be over before the signal comes: then nothing has happened, and it is tried again.
+# A step may end before the signal arrives. Then nothing has happened, and the case tries again.
 move_with_signal() { # STEP NODE SIGNAL
 	local try
 	for try in {1..10}; do
@@ -82,7 +82,7 @@ move_with_signal() { # STEP NODE SIGNAL
 	fail "libvirt's $1 was over $try times before the signal came"
 }
 
-# And back to n1, for the next one.
+# The VM returns to n1 for the next round.
 same_guest_on() { # NODE
 	until_true "it runs there alone" no_qemu $([[ $1 == n1 ]] && echo n2 || echo n1) $name
 	ticks_on $name
@@ -91,8 +91,8 @@ same_guest_on() { # NODE
 	[[ $1 == n1 ]] || done_ ctl vm migrate $name n1
 }
 
-# The copy is complete, and who keeps the guest is being settled: libvirt's own steps, in the order of
-# migrate/README.md.
+# The copy is complete, and the nodes settle which of them keeps the guest. These are libvirt's own steps, in the
+# order of migrate/README.md.
 for step in "perform3_done n1" "confirm3 n1" "finish3 n2"; do
 	for signal in TERM KILL; do
 		# shellcheck disable=SC2086
@@ -105,7 +105,7 @@ for step in "perform3_done n1" "confirm3 n1" "finish3 n2"; do
 	done
 done
 
-# Slow enough to be in the middle of it.
+# The migration must be slow enough to be caught in the middle.
 set_for_now migration.bandwidth_mib_s 4
 is_copied() { lab exec n1 virsh domjobinfo $name | grep 'Memory processed: *[1-9]'; }
 for node in n1 n2; do
@@ -123,7 +123,7 @@ for node in n1 n2; do
 	done
 done
 
-# It ends nothing, so the guest would stand still at the end of the copy until it answers again.
+# A libvirtd that hangs cancels nothing, so the guest would stay paused at the end of the copy until it answers.
 note "libvirtd on n1 hangs, while $name goes from n1 to n2"
 done_ ctl vm migrate $name n2 --live --no-wait
 until_true "its memory is under way" is_copied

@@ -7,7 +7,7 @@ name=mixed plain=mixed-plain pinned=mixed-pinned
 release() { lab exec "$1" sed -n 's/^VERSION_ID="\(.*\)"/\1/p' /etc/os-release; }
 fact() { node_of "$1" "d['facts']['$2']"; }
 
-# n1 takes no guest: it is asked, and stays.
+# n1 takes no guest: it stays up and answers the commands.
 old=n2 new=n3
 [[ $(release n2) == 12 ]] || old=n3 new=n2
 equal "the releases of $old and $new" "12 13" "$(release $old) $(release $new)"
@@ -85,7 +85,7 @@ lab kill $new
 restarts_on $old "$last_boot"
 until_true "$pinned names its machine type" detail_is $pinned place.none "nodes:vm.node-lacks-machine,machine=$machine"
 equal "its process on $old" "" "$(qemu_pids $old $pinned)"
-# Its definition is the one that libvirt of 13 has completed, and that of 12 must understand it.
+# libvirt of Debian 13 has completed its definition, and libvirt of Debian 12 must understand that.
 was_tried() { runs_on $plain $old || happened vm.not-started "vm $plain"; }
 until_true "$plain was tried on $old" was_tried
 equal "what kept $plain from starting" "" "$(find_events vm.not-started "vm $plain")"

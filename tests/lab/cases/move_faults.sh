@@ -4,7 +4,7 @@
 # limit: 900
 add_on move-faults n2
 one_boot=$(boot move-faults)
-# A source that forgot whether the guest ran on there after it was copied loses its memory, and says so.
+# The guest loses its memory if the source forgot whether it ran on after the copy. An event must say so.
 same_boot_or_told() { # VICTIM HOW
 	local now
 	now=$(boot move-faults)
@@ -16,7 +16,7 @@ same_boot_or_told() { # VICTIM HOW
 	lost+=("$phase:$victim")
 }
 lost=()
-# The hand-over's phases are over in milliseconds: what was met is in the log.
+# The phases of the hand-over last milliseconds. The log shows which of them were caught.
 met=()
 for how in live quick; do
 	phases="copying go resuming"

@@ -4,7 +4,7 @@
 # set: core
 may_fence n3
 set_for_now vm.starts_per_node 1
-# All on n3; when it dies, n2 alone may take them, so the order can be seen.
+# All VMs run on n3. Only n2 may take them when n3 dies, so the order of their starts is visible.
 for name in death-low death-medium death-high; do
 	add_on $name n3 --set priority="${name#death-}" --set owners=n2,n3
 done

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh --links 2
 # set: long
-# Of n3, as Corosync on n1 sees it; of one that is gone it does not say that it is connected.
+# Checks a link of n3 as Corosync on n1 sees it. Corosync does not call a lost link connected.
 link_is() { # LINK WORDS
 	lab exec n1 corosync-cfgtool -n | tee /dev/stderr | grep "LINK: $(($1 - 1)) .*->10\.7[67]\.0\.3) $2 mtu" >/dev/null
 }

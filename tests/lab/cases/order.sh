@@ -6,7 +6,7 @@
 may_fence n3
 port=7654
 
-# What makes db ready: somebody listens on n1. That ends with n1.
+# db is ready when a process listens on n1. That process ends with n1.
 serve_db() {
 	{
 		lab exec n1 python3 -c "import os, signal, socket
@@ -18,7 +18,7 @@ signal.pause()" || true
 # shellcheck disable=SC2016	# the inner shell expands it
 end_db() { lab exec n1 sh -c 'kill "$(cat /run/db.pid)"'; }
 
-# With a wire to a guest agent.
+# This VM has a channel for a guest agent.
 add_app() {
 	lab guest order-app 96 >"$scratch/app.xml"
 	sed -i "s,^ *<memballoon,<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>&," \
@@ -27,8 +27,7 @@ add_app() {
 	done_ ctl vm add "$scratch/app.xml" --stopped "$@"
 }
 
-# What makes app ready: as much of a guest agent as a ping needs. Until libvirt is at the other end,
-# there is nothing to read.
+# app is ready when this minimal guest agent answers a ping. It has nothing to read until libvirt connects.
 serve_app() {
 	ask_guest order-app '^agent-1' "$(tr '\n' ' ' <<-'END'
 		exec 3<>/dev/vport0p1; while :; do read -r l <&3 || { sleep 1; continue; };
@@ -38,7 +37,7 @@ serve_app() {
 	)"
 }
 
-# All three have to start again; nothing answers but what is let to.
+# All three VMs have to start again. Each becomes ready only when the case allows it.
 in_order() {
 	local count
 	count=$(ticks order-app)
@@ -63,7 +62,7 @@ add order-web --stopped --set owners=n2,n3 --set prefer=n3 --set after=order-app
 refused 1 'order-db would wait for itself: order-db starts after order-web' \
 	ctl vm set order-db after=order-web
 
-note "whoever is asked for waits for those before him"
+note "a VM that is started waits for the VMs before it"
 done_ ctl vm start order-app --no-wait
 done_ ctl vm start order-web --no-wait
 in_order
@@ -89,7 +88,7 @@ until_true "all are up" all_up
 until_true "db runs" runs order-db
 in_order
 
-note "who is meant to go ahead does"
+note "a VM that is started with --now does not wait"
 done_ ctl vm stop order-web --force
 done_ ctl vm stop order-app --force
 end_db

@@ -5,7 +5,7 @@
 may_fence n3
 name=needs-spice
 
-# As where nodes are upgraded one by one.
+# This happens when nodes are upgraded one by one.
 lose_spice() { # NODE
 	# shellcheck disable=SC2016	# the inner shell expands it
 	lab exec "$1" sh -c '

@@ -12,7 +12,7 @@ for node in n1 n2 n3; do
 	lab exec $node sh -c "mkdir -p $images && truncate -s 16M $images/own-path.raw $images/own-pool.raw
 		virsh pool-define-as default dir --target $images && virsh pool-start default" >/dev/null
 done
-# Named by its path, by one with a detour, and by libvirt's pool and volume.
+# A definition names its disk by a path, by a path with a detour, or by a libvirt pool and volume.
 add_own() { # NAME TYPE SOURCE
 	guests+=("$1")
 	lab guest "$1" | sed "s|<disk type='file'|<disk type='$2'|; s|<source file='[^']*'/>|<source $3/>|" \

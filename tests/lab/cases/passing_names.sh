@@ -17,7 +17,7 @@ disk_of() { # NODE LUN
 		[ "$(readlink -f "$disk/device" | sed "s/.*://")" != "$0" ] || echo "/dev/${disk##*/}"; done' "$2"
 }
 
-# The first one to be found is sda, if nobody has the name any more.
+# The first disk that is found becomes sda, if that name is free.
 finds_disks() { # NODE LUN LUN
 	# shellcheck disable=SC2016	# the node's shell expands it
 	lab exec "$1" sh -c '
@@ -32,7 +32,7 @@ finds_disks() { # NODE LUN LUN
 links_of() { lab exec "$1" find /dev/disk/by-id -lname "*/${2#/dev/}" -printf '%f\n'; } # NODE DISK
 has_links() { links_of "$1" /dev/sda | grep '^wwn-' && links_of "$1" /dev/sdb | grep '^wwn-'; }
 
-# A guest that ticks, on a device.
+# Defines a ticking guest on a block device.
 on_disk() { # NAME DISK
 	lab guest "$1" | sed "s|type='file'|type='block'|; s|source file='/clusterstorage/[a-z/]*/$1.raw'|source dev='$2'|
 		s|cache='[a-z]*'|cache='none' io='native'|" >"$scratch/$1.xml"

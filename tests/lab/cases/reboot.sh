@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 
-# add_as NAME ELEMENT ACTION: what libvirt is to do then, as its definition has it.
+# add_as NAME ELEMENT ACTION: adds a VM whose definition has that action for that event.
 add_as() {
 	lab guest "$1" 96 | sed "s|<$2>[a-z]*</$2>|<$2>$3</$2>|" >"$scratch/$1.xml"
 	grep -q "<$2>$3</$2>" "$scratch/$1.xml" || fail "the definition does not say $2"

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: long
 # limit: 480
-# It ends with 1 where a check fails.
+# validate exits with 1 if a check fails.
 switched() {
 	{ ctl validate fencing --json || true; } |
 		field "[c['result'] + ' ' + c['detail'] for c in d['checks'] if c['check'] == 'fencing.switched'][0]"
@@ -34,7 +34,7 @@ equal "fencings" 0 "$(count_events fence.begun)"
 equal "how often it was called lost" 0 "$(count_events node.lost 'node n3')"
 has "what is on record" '^pass n3: bmc-n3 20' "$(switched)"
 
-note "who gave the order dies before n3 is on again"
+note "the node that gave the order dies before n3 is on again"
 ctl_on n2 validate fencing --switch n3 --yes n3 >"$scratch/switch.log" 2>&1 &
 until_true "n3 is off" node_is n3 off
 lab service n2 kill clusterd

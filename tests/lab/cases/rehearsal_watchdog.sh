@@ -18,7 +18,7 @@ note "a node of namespaces has no watchdog that could reset it"
 refused 1 'n3 was not reset by its watchdog' ctl validate system --reset n3 --yes n3
 differ "when it did not" 0 "$(node_of n3 'd.get("unreset_ms", 0)')"
 
-note "a boot does not change that; and now the lab resets who is not fed"
+note "a boot does not change that; and now the lab resets a node whose watchdog is not fed"
 boot_anew
 differ "when it did not" 0 "$(node_of n3 'd.get("unreset_ms", 0)')"
 until_true "all nodes hold a lease" armed

@@ -4,11 +4,11 @@
 # set: core
 # lab: fresh -n 4 --create
 may_fence n3
-# It exits with 1 while anything is to be said.
+# status exits with 1 while it has a warning.
 ring_of() { (ctl status --json || true) | field "d['cluster']['ring']['$1']"; }
 in_force() { [[ $(ring_of version) == "$(ring_of in_force)" ]]; }
 rejected_by() { (ctl status --json || true) | has_message 'd["cluster"]["ring"]' why node.conf-not-taken node="$1"; }
-# As Corosync itself has it, whatever the file says: "1 2 3".
+# Prints the nodes that Corosync itself knows, whatever the file says: "1 2 3".
 known_to() {
 	lab exec "$1" corosync-cmapctl nodelist 2>/dev/null |
 		sed -n 's/.*\.nodeid (u32) = //p' | sort -n | paste -sd ' '
@@ -51,7 +51,7 @@ until_true "n3 is up" up n3
 until_true "n3 has the file" same_file n1 n3
 until_true "its Corosync has read it" knows n3 "1 2 3"
 
-note "a node is added while all are up, and who keeps a file of his own is waited for"
+note "a node is added while all are up, and the cluster waits for a node that keeps its own file"
 lab kill n3
 until_true "n3 is away" is_away n3
 lab exec n2 sh -c 'echo "# mine" >>/etc/corosync/corosync.conf'

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh
-# It exits with 1 while anything is to be said.
+# status exits with 1 while it has a warning.
 ring_of() { (ctl status --json || true) | field "d['cluster']['ring']['$1']"; }
 in_force() { [[ $(ring_of version) == "$(ring_of in_force)" ]]; }
 file_of() { lab exec "$1" sha256sum "/etc/corosync/corosync.conf$2" | cut -d ' ' -f 1; }

@@ -3,14 +3,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
 name=rolling
-# Its exit says whether all is well, and that is asked elsewhere.
+# The exit status tells the cluster's health, which other checks cover.
 status() { ctl status "$@" || true; }
 level() { status --json | field 'd["cluster"]["feature_level"]'; }
 possible() { status --json | field 'd["cluster"]["feature_possible"]'; }
 is_possible() { [[ $(possible) == "$1" ]]; }
 left_out() { [[ -n $(node_of "$1" 'd["left_out"]') ]]; }
 
-# install NODE this|next: as a package does it.
+# install_on NODE this|next: installs that version as a package would.
 install_on() {
 	lab service "$1" stop clusterd
 	if [[ $2 == next ]]; then
@@ -21,7 +21,7 @@ install_on() {
 	lab service "$1" start clusterd
 }
 
-# What clusterctl does not know yet: a note of a VM, straight to the daemon. Prints what it says.
+# Sets a VM's note directly at the daemon, because clusterctl does not know notes yet. Prints the answer.
 set_note() {
 	lab exec "$via" python3 -c '
 import json, socket, sys

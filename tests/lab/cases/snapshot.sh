@@ -42,7 +42,7 @@ lab start n1
 until_true "all are up" all_up
 
 note "the cluster did not hear of one: nothing is started from the older file"
-# As after a death in that very moment: the record still names the old one.
+# The record still names the old file, as if the node had died at that moment.
 qemu-img create -q -f qcow2 -u -b three.qcow2 -F qcow2 "$disks/four.qcow2" 16M
 touch -d 'next hour' "$disks/four.qcow2"
 lab exec "$(owner $name)" virsh destroy $name >/dev/null

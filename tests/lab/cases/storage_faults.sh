@@ -6,7 +6,7 @@
 # limit: 2400
 . "$lab_home/lib/volumes.sh"
 name=on-san-too
-# So long all waits, if nothing else is said.
+# The default settings make all I/O wait through outages of this length.
 outages=(5 30)
 [[ ${LAB_LONG:-no} != yes ]] || outages+=(60)
 

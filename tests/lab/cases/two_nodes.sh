@@ -7,7 +7,7 @@ voters() { ctl status --json | field 'd["quorum"]["voters"]'; }
 both_vote() { [[ $(voters) == "[1, 2]" ]]; }
 has_power() { is_on "$1" && echo true || echo false; }
 has_no_power() { ! is_on "$1"; }
-# They reach their power devices still.
+# The nodes still reach their fence devices.
 cut_link() {
 	lab exec n1 ip route add blackhole 10.77.0.2/32
 	lab exec n2 ip route add blackhole 10.77.0.1/32

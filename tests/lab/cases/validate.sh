@@ -4,7 +4,7 @@
 # set: core
 # limit: 600
 failed() { field "'; '.join(c['check'] + ' ' + ' '.join(c['nodes']) for c in d['checks'] if c['result'] == 'fail')"; }
-# "fail n3" of a check; the exit says that something has failed, and is no matter here.
+# Prints a check's result and nodes, such as "fail n3". The exit status of validate does not matter here.
 verdict() { # CHECK
 	field "[c['result'] + ' ' + ' '.join(c['nodes']) for c in d['checks'] if c['check'] == '$1'][0]"
 }
@@ -18,7 +18,7 @@ is_result() { # CHECK RESULT: as it is now
 
 note "a cluster that is well: only what a lab really lacks"
 ctl validate --json >"$scratch/well.json"
-# Of a lab's nodes, the memory that is swapped out is that of the machine below, and so is the disk.
+# The nodes of a lab report the swap and the disk of the machine below.
 may_warn='system.time-service system.swap system.write system.memory-killer inventory.kvm fencing.proofs network.two-links'
 may_warn+=' storage.space storage.slow'
 odd=$(field "' '.join(c['check'] for c in d['checks'] if c['result'] == 'warn' and c['check'] not in '$may_warn'.split())" \

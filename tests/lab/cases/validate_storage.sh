@@ -7,7 +7,7 @@
 . "$lab_home/lib/volumes.sh"
 place=/clusterstorage/data1
 
-# "fail n1 n2" of a check; the exit says that something has failed, and is no matter here.
+# Prints a check's result and nodes, such as "fail n1 n2". The exit status of validate does not matter here.
 result() { # CHECK [OPTION...]
 	{ ctl validate storage --json "${@:2}" || true; } |
 		field "[c['result'] + ' ' + ' '.join(c['nodes']) for c in d['checks'] if c['check'] == 'storage.$1'][0]"
@@ -31,7 +31,7 @@ disk=/dev/$(lab exec n1 sh -c "grep -lxF '$other' /sys/block/sd*/device/wwid" | 
 
 note "an array that is well, but for what tgt really lacks"
 until_true "multipathd knows the keys of both nodes" is_result state "pass "
-# How fast an emulated one is, nobody knows.
+# The speed of an emulated machine is unpredictable.
 { ctl validate storage --json || true; } >"$scratch/well.json"
 equal "alarms" "storage.abort" \
 	"$(field "' '.join(c['check'] for c in d['checks'] if c['result'] in ('warn', 'fail') and
@@ -86,7 +86,7 @@ on_disks n2 queue/write_cache "write through"
 on_disks n2 device/timeout 99
 lab cut-storage n2 2
 until_true "the path is missed" is_result paths "warn n2"
-# Of two nodes nobody knows which one is right.
+# With two nodes, the check cannot tell which one is right.
 equal "the cache" "fail n1 n2" "$(result cache)"
 equal "the timers" "warn n1 n2" "$(result timers)"
 

@@ -20,7 +20,7 @@ happened volume.cut-off volume=data1 node=n1 || fail "n2 wrote what n1 had the l
 
 note "n1 has the volume again when it has booted"
 if is_on n1; then lab kill n1; fi
-# Before that it would be switched off again.
+# If the node started earlier, it would be powered off again.
 until_true "n2 knows that n1 was off" happened fence.proven-off
 lab start n1
 until_true "both are up" all_up

@@ -27,7 +27,7 @@ never_unsafe
 equal "its boot" "$one_boot" "$(boot $name)"
 
 note "a disk that the cluster does not know is in use: it stays, is told, and holds nothing up"
-# It is enough that it can be opened.
+# The device only has to be opened.
 stray=clusterd_$(ctl volume show data1 --json | field 'd["id"]')-disk99
 done_ lab exec n1 dmsetup create "$stray" --table "0 16384 error"
 done_ lab exec n1 sh -c "setsid sleep 3600 </dev/mapper/$stray >/dev/null 2>&1 &"

@@ -7,13 +7,13 @@
 . "$lab_home/lib/volumes.sh"
 name=on-two-paths
 
-# This array forgets a path's key when a node logs in anew: what is written by it before it has one again
-# is refused, and ends the file system. So it is multipathd that has to bring the key along.
-# Of a login that is over it shows the key still, which nobody can use.
+# This array forgets a path's key when a node logs in again. It refuses writes on that path until the key is back,
+# which ends the file system. So multipathd has to register the key. The array still lists the key of an ended
+# login, which no node can use.
 keys_of_n2() { volumectl n1 rights path=/dev/sda | grep -c '^node=2 ' || true; }
 
 for node in n1 n2; do
-	# As Debian installs it, it makes maps only of what it is told of; and writes go by all paths in turn.
+	# With Debian's defaults, multipathd maps only the LUNs that it is told of. Writes use all paths in turn.
 	done_ lab exec $node sh -c 'printf "defaults {\n\tpolling_interval 2\n\tpath_grouping_policy multibus\n}\n" \
 		>/etc/multipath.conf'
 done

@@ -21,7 +21,7 @@ add_volume data1 --driver lvm
 add_on_volume $name data1 n1
 one_boot=$(boot $name)
 
-# The disk of such a node is another machine's directory, and has no files without a name, which a backup needs.
+# Such a node's disk is a directory of another machine. It does not support unnamed files, which a backup needs.
 done_ lab service n1 stop clusterd
 done_ lab exec n1 sh -c 'mkdir /run/store && mount -t tmpfs -o mode=700 store /run/store &&
 	cp -a /var/lib/clusterd/. /run/store && mount --bind /run/store /var/lib/clusterd'

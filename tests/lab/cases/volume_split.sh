@@ -7,7 +7,7 @@
 . "$lab_home/lib/volumes.sh"
 place=/clusterstorage/data1
 
-# As dlm_controld on that node has the other one: 1 is a member.
+# Asks dlm_controld on one node about the other node: 1 means that it is a member.
 dlm_member() { # NODE OTHER 0|1
 	lab exec "$1" dlm_tool status -v | grep -A1 "^nodeid ${2#n}\$" | grep "member=$3"
 }

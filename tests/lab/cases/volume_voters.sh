@@ -6,7 +6,7 @@
 # limit: 2400
 . "$lab_home/lib/volumes.sh"
 both_vote() { [[ $(ctl status --json | field 'd["quorum"]["voters"]') == "[1, 2]" ]]; }
-# They reach their power devices and the LUN still.
+# The nodes still reach their fence devices and the LUN.
 cut_link() {
 	lab exec n1 ip route add blackhole 10.77.0.2/32
 	lab exec n2 ip route add blackhole 10.77.0.1/32
@@ -15,7 +15,7 @@ mend_link() {
 	lab exec n1 ip route del blackhole 10.77.0.2/32
 	lab exec n2 ip route del blackhole 10.77.0.1/32
 }
-# status ends with another code than 0 then.
+# status does not exit with 0 then.
 sees_other_write() {
 	{ ctl_on "$1" status --json || true; } | has_message 'd["standing"]' why_not any text:two-nodes.isolated
 }

@@ -6,7 +6,7 @@
 # limit: 2400
 . "$lab_home/lib/isolation.sh"
 may_fence n3
-# A machine that is reset in between does not say that it will not answer.
+# A machine that is reset meanwhile never answers, and gives no error.
 boot_of() { timeout 60 "$lab_home/lab" -d "$lab_dir" exec "$1" cat /proc/sys/kernel/random/boot_id; }
 has_booted() { local now; now=$(boot_of n3) && [[ -n $now && $now != "$boot" ]]; }
 for node in $(nodes); do done_ lab exec "$node" modprobe softdog; done
@@ -14,7 +14,7 @@ arm_nodes
 has "that softdog is weak" 'Software Watchdog, 5 s .weak' "$(ctl node show n3)"
 add_on watchdog n3
 
-note "who holds the lease hangs, and n3 is cut off with its BMC"
+note "the process that holds the lease hangs, and n3 is cut off with its BMC"
 boot=$(boot_of n3)
 lab bmc n3 cut
 lab exec n3 kill -STOP "$(lab exec n3 pgrep -x clusterd-beat)"

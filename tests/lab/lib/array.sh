@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The array itself, in the world; its LUNs are sparse files. It is kept by the
 # world, and what was written stays when it is started again.
-#   tgt  tgtd, a process: quick, but it knows no PREEMPT AND ABORT, and forgets who has
-#        registered when he logs in anew. Whom it asks for a password (CHAP) is told by
-#        DIR/array/account, "USER PASSWORD", as it starts
+#   tgt  tgtd, a process: quick, but it knows no PREEMPT AND ABORT, and forgets a node's
+#        key when that logs in again. At its start it reads the account for CHAP from
+#        DIR/array/account: "USER PASSWORD"
 #   lio  the kernel's target, hence a small machine of its own: lib/vm/array-init
 set -euo pipefail
 

@@ -25,8 +25,9 @@ class Wrong(Exception):
 def may_lose_live(fault, node_lost, before):
     """migrate/README.md, "Live migration": before(mark) is whether that was not on record yet."""
     if fault.where == SOURCE:
-        # Without its own word that the guest stood still there, no copy may run: it is gone, or the agent
-        # that knew is. libvirtd knows that it ended it because the move was complete, but says so only later.
+        # No copy may run unless the source reports that the guest stayed paused there. It cannot if it, or the
+        # agent that knew, is gone. libvirtd knows that it ended the guest after a complete migration,
+        # but says so only later.
         if node_lost or fault.kind in ("qemu", "agent", "clusterd"):
             return before("source gone")
         return fault.kind == "libvirtd" and not before("ready") and before("source gone")
@@ -60,7 +61,7 @@ def may_lose(move, struck, marks, fenced):
 
 
 class Oracle:
-    """Looks at a lab from outside; what each move is judged by is what came since the last begin()."""
+    """Watches a lab from outside. It judges each move by what has happened since the last begin()."""
 
     def __init__(self, lab, guests, nodes):
         self.lab, self.guests, self.nodes = lab, guests, nodes
@@ -180,7 +181,7 @@ class Oracle:
         return "" if seen == wanted else f"QEMU processes are {seen}, the records say {wanted}"
 
     def different(self):
-        """What two nodes have otherwise on record, or ""."""
+        """Names the records in which two nodes differ, or returns ""."""
         views = {}
         for node in self.nodes:
             views[node] = {what: self.lab.ask(node, do=what) for what in ("vms", "settings", "fences", "volumes")}

@@ -5,10 +5,10 @@
 armed() { [[ $(ctl node list --json | field 'all(((n["self_fence"] or {}).get("lease_ms") or 0) > 0 for n in d)') == true ]]; }
 disarmed() { [[ $(ctl node list --json | field 'not any(n["self_fence"] for n in d)') == true ]]; }
 
-# By the last that its clusterd-beat has said of it.
+# The last line that the node's clusterd-beat has logged about it decides.
 uses_volumes() { [[ $(grep 'beat goes-by-' "$lab_dir/nodes/$1/var/log/watchdog.log" | tail -n 1) == *goes-by-volumes* ]]; } # NODE
 
-# Their own watchdog holds a lease for each node from now on.
+# Turns self-fencing on: each node gets a watchdog and a lease.
 arm_nodes() {
 	local node
 	for node in $(nodes); do
@@ -28,14 +28,14 @@ disarm_nodes() {
 	done
 }
 
-# The planted device of a node of namespaces: it is there while it is open, and tells when it would have fired.
+# A node in namespaces has a mock watchdog. It exists while it is open, and records when it would have fired.
 watchdog_is_open() { lab exec "$1" test -e /run/lab/watchdog; }
 watchdog_is_closed() { ! watchdog_is_open "$1"; }
 not_reset() { # NODE
 	lab exec "$1" test ! -e /run/lab/watchdog.fired || fail "$1 would have been reset"
 }
 
-# Cut off with its BMC, n3 ends its guest itself, and only then that starts elsewhere.
+# n3 is cut off together with its BMC. It ends its guest itself, and only then does the VM start elsewhere.
 n3_ends_its_guest() { # GUEST
 	local count
 	lab bmc n3 cut
@@ -54,7 +54,7 @@ n3_is_back() {
 	lab bmc n3 join
 	lab join n3
 	until_true "n3 is up" node_is n3 up
-	# Else the next time would count as the second one in a row.
+	# Otherwise the next self-fencing would count as the second in a row.
 	done_ ctl node resume n3
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What the cases of tests/lab/cases are written with. A case runs as the one
-# script of a shell with -e; what fails it says why in one line, on descriptor 3.
+# The functions for tests/lab/cases. A case is the only script of a shell with -e. A failure reports its reason in
+# one line on descriptor 3.
 #
 # A case asserts order and safety, never seconds: until_true waits ten times as
 # long as anything here should take.
@@ -25,7 +25,7 @@ fail() {
 	exit 1
 }
 
-# For what this machine does not have; before the case has changed anything.
+# A case calls this if the machine lacks something, and before it has changed anything.
 skip() {
 	printf '%s\n' "$*" >&3
 	note "skipped: $*"
@@ -41,7 +41,7 @@ need_programs() {
 	((${#packages[@]} == 0)) || skip "needs apt install ${packages[*]}"
 }
 
-# until_true WHAT COMMAND...: its output goes to the case's log, the last one to the reason.
+# until_true WHAT COMMAND...: waits until the command succeeds. A failure reports its last output.
 until_true() {
 	local what=$1 end=$((SECONDS + limit_s)) last
 	shift
@@ -53,8 +53,7 @@ until_true() {
 	done
 }
 
-# For as long as a condition could come to be violated: every look must see it.
-# It counts looks, not seconds.
+# The command must succeed each time. This counts attempts, not seconds.
 always() { # LOOKS WHAT COMMAND...
 	local looks=$1 what=$2 i last
 	shift 2
@@ -76,7 +75,7 @@ has() { # WHAT PATTERN SEEN
 	[[ $3 =~ $2 ]] || fail "$1: expected something like '$2', saw '${3:0:400}'"
 }
 
-# refused CODE PATTERN COMMAND...: it ends with that code and says something of that pattern.
+# refused CODE PATTERN COMMAND...: the command exits with that code, and its error output matches.
 refused() {
 	local code=$1 pattern=$2 said status=0
 	shift 2
@@ -94,8 +93,8 @@ done_() { # COMMAND...: it ends with 0, else the case fails with what it said.
 	[[ $status == 0 ]] || fail "'${*:1:8}' ended with $status: ${said:0:400}"
 }
 
-# field EXPRESSION: of the JSON document on standard input, called d. Cases poll by this, and the
-# python3 of the PATH may be a wrapper that takes five times as long to begin.
+# field EXPRESSION: evaluates it with d, the JSON document on standard input. Cases poll with this, and the
+# python3 of the PATH may be a wrapper that takes five times as long to start.
 field() {
 	/usr/bin/python3 -IS -c 'import json, sys
 d = json.load(sys.stdin)
@@ -126,12 +125,12 @@ is_state() {
 runs() { is_state "$1" running; }
 runs_on() { vm_of "$1" 'd["state"] + " on " + d["owner_name"]' | tee /dev/stderr | grep -x "running on $2" >/dev/null; }
 exists() { ctl vm show "$1" >/dev/null; }
-# A VM's operation has ended; or none of any is under way.
+# The VM has no operation in progress.
 settled() { [[ $(vm_of "$1" 'd["phase"] in ("run", "off", "failed")') == true ]]; }
 
 guests=()
 
-# add NAME [OPTION OF vm add...]: with XML from $guest_memory and $guest_cmdline_more.
+# add NAME [OPTION OF vm add...]: the definition follows $guest_mib and $guest_options.
 add() {
 	local name=$1
 	shift
@@ -141,7 +140,7 @@ add() {
 	done_ ctl vm add - --no-wait "$@" <"$scratch/$name.xml"
 }
 
-# The nodes share one machine's processors: each tells only what its own guests use of them.
+# The nodes share one machine's processors, so each reports only the load of its own guests.
 tell_own_load() { # NODE...
 	local node
 	for node; do
@@ -157,7 +156,7 @@ tell_own_load() { # NODE...
 	until_true "all are up" all_up
 }
 
-# Adds it, on that node, and waits until it ticks.
+# Adds the VM, starts it on that node, and waits until it ticks.
 add_on() {
 	local name=$1 node=$2
 	shift 2
@@ -165,9 +164,9 @@ add_on() {
 	start_on "$name" "$node"
 }
 
-# An emulated processor now and then leaves a guest that boots in a page fault without end: its kernel is at
-# the page that it misses. Or it loses an interrupt: the guest halts for ever with that one in service. A
-# reset is all it takes, and no affair of the cluster's.
+# An emulated processor sometimes leaves a booting guest in an endless page fault: its kernel runs at the missing
+# page. Or it loses an interrupt, and the guest halts for ever with that one in service. A reset cures both, and
+# the cluster is not at fault.
 reset_if_stuck() { # NAME
 	local node registers
 	node=$(owner "$1")
@@ -203,9 +202,8 @@ start_anew() { # NAME
 	until_true "$1 ticks" is_booted "$1" "$before"
 }
 
-# ask_guest NAME PATTERN COMMAND: the line of that pattern with which the guest's shell answers, in
-# $answer. The command must not have it in it: the console echoes. That ends with the guest, or with
-# the next question.
+# ask_guest NAME PATTERN COMMAND: sets $answer to the line of the guest's shell that matches. The command itself
+# must not match, because the console echoes it. The console ends with the guest or the next question.
 ask_guest() {
 	local heard
 	heard=$(mktemp "$scratch/console.XXXXXX")	# a new one: what was said earlier is no answer
@@ -215,8 +213,8 @@ ask_guest() {
 	note "$answer"
 }
 
-# What Linux in the guest has read of CPUID. An emulated serial port drops what nobody takes in time:
-# the guest counts its words, and is asked again when some are missing.
+# Reads the CPU flags that Linux sees in the guest. An emulated serial port drops output that is not read in time,
+# so the guest counts its words, and is asked again if some are missing.
 read_flags() {
 	local words=()
 	until ((${#words[@]} > 1)) && [[ ${words[-1]} == words-$((${#words[@]} - 1)) ]]; do
@@ -238,13 +236,13 @@ hides() {
 	done
 }
 
-# A program of the distribution runs there: glibc, other than busybox, takes what the processor offers.
+# A program of the distribution runs in the guest: glibc, unlike busybox, uses the features of the processor.
 has_working_libc() { ask_guest "$1" '^counted-1' 'echo counted-$(echo one line | /usr/bin/wc -l)'; }
 
 # ---------------------------------------------------------------- UEFI
 
-# The firmware's shell takes a carriage return for the end of a line, and needs its time for each.
-# It hears nothing before it is up: who asks asks again.
+# The firmware's shell ends a line with a carriage return, and needs time for each line. It drops input until it
+# is up, so callers must retry.
 ask_shell() { # NAME PATTERN COMMAND...
 	local command console=("$LAB_BUILD/clusterctl/clusterctl" vm console "$1" --force)
 	for command in "${@:3}"; do
@@ -254,7 +252,7 @@ ask_shell() { # NAME PATTERN COMMAND...
 }
 has_shell() { ask_shell "$1" 'Shell>' ''; }
 
-# One of its own variables, which lasts.
+# A firmware variable that persists.
 uefi_variable="setvar LabMark -guid 11111111-2222-3333-4444-555555555555"
 sets_variable() { ask_shell "$1" '2D 2C 2B 2A' "$uefi_variable -bs -rt -nv =0x2a2b2c2d" "$uefi_variable"; }
 has_variable() { ask_shell "$1" '2D 2C 2B 2A' "$uefi_variable"; }
@@ -264,7 +262,7 @@ has_variable() { ask_shell "$1" '2D 2C 2B 2A' "$uefi_variable"; }
 
 tick_log() { echo "$lab_dir/ticks/$1.log"; }
 ticks() { wc -l 2>/dev/null <"$(tick_log "$1")" || echo 0; }
-# ticked NAME LINES [MORE]: more than so many lines since then.
+# ticked NAME LINES [MORE]: the log has grown by at least MORE lines since it had LINES.
 ticked() { (($(ticks "$1") >= $2 + ${3:-1})); }
 ticked_on() { tail -n +$(($3 + 1)) "$(tick_log "$1")" 2>/dev/null | grep "^[0-9]* 10\.78\.0\.${2#n} " >/dev/null; }
 boot() { tail -n 1 "$(tick_log "$1")" | cut -d ' ' -f 4; }
@@ -276,7 +274,7 @@ ticks_on() { # NAME: goes on ticking from now on
 	until_true "$1 goes on ticking" ticked "$1" "$(ticks "$1")" 5
 }
 
-# Silence: no tick arrives while ten looks are taken.
+# No tick arrives during ten checks.
 silent() {
 	local name=$1 before
 	before=$(ticks "$name")
@@ -292,7 +290,7 @@ node_of() { ctl node show "$1" --json | field "$2"; }
 node_is() { node_of "$1" 'd["state"]' | tee /dev/stderr | grep -x "$2" >/dev/null; }
 lost_or_off() { node_of "$1" 'd["state"]' | tee /dev/stderr | grep -xE 'lost|off' >/dev/null; }
 
-# How the daemon there sees the cluster: open or not.
+# These ask whether the daemon on that node takes part and has quorum.
 open_on() { [[ $(ctl_on "$1" status --json | field 'd["standing"]["open"]') == true ]]; }
 closed_on() { [[ $(ctl_on "$1" status --json | field 'd["standing"]["open"]') == false ]]; }
 
@@ -302,12 +300,12 @@ answers() {
 	((status <= 2))
 }
 
-# In the pid namespace of a node: the QEMU processes of a guest, or of all.
+# Lists the QEMU processes of one guest or of all, in the pid namespace of a node.
 qemu_pids() { lab exec "$1" pgrep -f "^[^ ]*qemu-system[^ ]* -name guest=${2:+$2,}" || true; }
 has_qemu() { [[ -n $(qemu_pids "$@") ]]; }
 no_qemu() { [[ -z $(qemu_pids "$@") ]]; }
 
-# As Debian's packages have it: QEMU is a user of its own, with a profile of AppArmor for each guest.
+# Debian's packages run QEMU as its own user, with an AppArmor profile for each guest.
 is_confined() { # NAME NODE
 	local process
 	process=/proc/$(qemu_pids "$2" "$1")
@@ -329,8 +327,8 @@ kill_agents() {
 	done
 }
 
-# arm_kill VM PHASE "clusterd NODE"|"agents NODE"|"libvirtd NODE" [SIGNAL]: when the VM comes to that
-# phase, one of clusterd's or, as libvirt:PHASE, of libvirt's there.
+# arm_kill VM PHASE "clusterd NODE"|"agents NODE"|"libvirtd NODE" [SIGNAL]: sends the signal when the VM reaches
+# that phase. The phase is one of clusterd or, as libvirt:PHASE, of libvirt on that node.
 arm_kill() {
 	local node=${3#* } pids
 	case $3 in
@@ -338,7 +336,7 @@ arm_kill() {
 	libvirtd*) pids=$(lab exec "$node" cat /run/lab/libvirtd.pid) ;;
 	*) pids=$(agent_pids "$node") ;;
 	esac
-	# What the last trap said must not be taken for this one's word.
+	# The output of the previous trap must not be mistaken for that of this one.
 	rm -f "$scratch/kill_at"
 	# shellcheck disable=SC2086
 	python3 "$lab_home/lib/kill_at.py" "$(cat "$lab_dir/nodes/$node/pid")" "$1" "$2" "${4:-KILL}" $pids \
@@ -347,7 +345,7 @@ arm_kill() {
 	until_true "the trap is set" grep -q armed "$scratch/kill_at"
 }
 
-# Whether the phase was met.
+# Succeeds if the trap has caught the phase.
 was_killed() {
 	local status=0
 	wait "$killer" || status=$?
@@ -355,7 +353,7 @@ was_killed() {
 	return $status
 }
 
-# Kills the daemon, and comes back when another one has come up and answers.
+# Kills the daemon, and returns when a new one answers.
 kill_daemon() {
 	local before
 	before=$(clusterd_pid "$1")
@@ -421,11 +419,11 @@ set_for_now() {
 
 # ---------------------------------------------------------------- begin and end
 
-# Nodes whose power-off is right in this case.
+# The case allows these nodes to be fenced.
 may_be_fenced=()
 may_fence() { may_be_fenced+=("$@"); }
 
-# What a node's services have said since the case began.
+# Prints the lines that a log has gained since the case began.
 new_lines() { # FILE
 	local file=$1 from
 	from=$(cat "$scratch/${file//\//_}.length" 2>/dev/null || echo 0)
@@ -449,7 +447,7 @@ case_begin() {
 	first_event=$(last_event)
 }
 
-# Killed (137) by a case or stopped (143, 0) is well; anything else a crash.
+# A case may kill the daemon (137) or stop it (143, 0). Any other exit status is a crash.
 no_crash() {
 	local file bad crash
 	crash='^clusterd, pid [0-9]+, ended with status (13[0-689]|13[0-9][0-9]|[1-9]|1[0-24-9]|[2-9][0-9])$'
@@ -480,7 +478,7 @@ never_two_writers() {
 	done
 }
 
-# The same records on every node.
+# All nodes must have the same records.
 view_of() { # NODE
 	ctl_on "$1" vm list --json
 	ctl_on "$1" settings get --json

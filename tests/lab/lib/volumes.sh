@@ -5,7 +5,7 @@
 readonly array_iqn=iqn.2000-01.test.lab:array
 readonly array_portals=10.79.0.254:3260,10.80.0.254:3260
 
-# What an installed node has: DLM asks clusterd whether a node is cut off, and paths are made one.
+# Sets nodes up like installed ones: DLM asks clusterd whether a node is cut off, and multipath joins the paths.
 prepare_nodes() { # NODE...
 	local node program jobs=()
 	program=$("$LAB_BUILD/tests/agents/volumectl" fence-program)
@@ -29,7 +29,7 @@ prepare_node() { # NODE PROGRAM
 volumectl() { lab exec "$1" "$LAB_BUILD/tests/agents/volumectl" "${@:2}"; } # NODE VERB [NAME=VALUE...]
 readonly array_way=("target=$array_iqn" "portal=${array_portals%,*}" "portal=${array_portals#*,}")
 
-# The LUN's name. The kernel's target makes it of the serial number that it got; else n1 looks.
+# Prints the LUN's wwid. The kernel's target derives it from the serial number; for tgt, n1 looks it up.
 wwid_of() { # LUN
 	local digits way=("${array_way[@]}" "lun=$1" node=1 admission=1)
 	if grep -q '^storage=lio$' "$lab_dir/settings"; then
@@ -56,9 +56,8 @@ volume_reports() {
 	ctl volume show "$1" --json | has_message "$records" reason "${@:3}"
 }
 
-# A new volume on the first LUN, which the lab's nodes reach by both ways. For these and no others:
-# each node more is a journal, and those take long here.
-# What the case before left on the LUN may go.
+# Adds a volume on the first LUN, which the nodes reach by both paths. It is for the lab's nodes only: each
+# further node needs a journal, which is slow to make here. The previous case's data may be overwritten.
 add_volume() { # NAME [OPTION OF volume add...]
 	local node wwid format=--format
 	wwid=$(wwid_of 1)
@@ -71,7 +70,7 @@ add_volume() { # NAME [OPTION OF volume add...]
 	done
 }
 
-# Who writes needs the file's lock, and gets it from who wrote last.
+# A node that writes needs the file's lock, and gets it from the node that wrote last.
 write_from() { # NODE FILE
 	done_ lab exec "$1" sh -c "echo from-$1 >/clusterstorage/data1/$2 && sync /clusterstorage/data1/$2"
 }
@@ -105,22 +104,22 @@ block_of() { # GUEST VOLUME NODE NUMBER
 		tr -d '\0'
 }
 
-# How often the guest has written its first block, as the volume has it: each second, if nothing
-# stands in its way. What it wrote it reads back first, and tells if it was not that.
+# Prints how often the guest has written its first block, as read from the volume. The guest writes each second
+# unless it is blocked. It first reads its last write back, and reports a difference.
 writes() { block_of "$@" 0 | cut -d ' ' -f 3; } # GUEST VOLUME NODE
 wrote_since() { (($(writes "$1" "$2" "$3") > $4)); }
 writes_on() { # GUEST VOLUME NODE
 	until_true "$1 goes on writing" wrote_since "$@" "$(writes "$@")"
 }
 
-# What its kernel has been told by the disk.
+# The guest's kernel has logged no I/O errors.
 no_disk_errors() { # GUEST
 	# shellcheck disable=SC2016	# the guest's shell expands it
 	ask_guest "$1" '^errors-[0-9]*' 'echo errors-$(dmesg | sed -n "/I.O error/p" | /usr/bin/wc -l)'
 	equal "I/O errors that $1 has seen" errors-0 "$answer"
 }
 
-# libvirt says this before it has to be told to migrate all the same.
+# libvirt logs this if it refuses a migration as unsafe.
 never_unsafe() {
 	if grep -h 'Unsafe migration' "$lab_dir"/nodes/*/var/log/libvirtd.log; then
 		fail "libvirt takes it for unsafe to migrate with that disk"
@@ -130,7 +129,7 @@ never_unsafe() {
 has_withdrawn() { [[ $(lab exec "$1" sh -c 'cat /sys/fs/gfs2/*/withdraw') == *1* ]]; } # NODE
 boots_of_nodes() { for node in $(nodes); do lab exec "$node" cat /proc/sys/kernel/random/boot_id; done; }
 
-# The array is away for so long: the guest goes on by itself, and no node has lost anything.
+# The array is away for that long. The guest must go on by itself, and no node may lose anything.
 outlives() { # GUEST VOLUME SECONDS
 	local node nodes_before count
 	nodes_before=$(boots_of_nodes)
