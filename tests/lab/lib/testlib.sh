@@ -43,13 +43,14 @@ need_programs() {
 
 # until_true WHAT COMMAND...: waits until the command succeeds. A failure reports its last output.
 until_true() {
-	local what=$1 end=$((SECONDS + limit_s)) last
+	local what=$1 end=$((SECONDS + limit_s)) looks=0 last
 	shift
 	note "waiting for: $what"
 	until last=$("$@" 2>&1); do
 		((SECONDS < end)) ||
 			fail "$limit_s s in vain for: $what${last:+; last seen: ${last:0:300}}"
-		sleep 0.1
+		# A look starts several programs: a long wait must leave the processors to the nodes.
+		if ((++looks < 4)); then sleep 0.1; else sleep 0.4; fi
 	done
 }
 
