@@ -27,7 +27,7 @@ static void close_dir(void)
 	rmdir(dir);
 }
 
-static int knock(int type)
+static int connect_as(int type)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	int fd = socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -50,7 +50,7 @@ static void test_left_behind(void)
 	close(first);
 	CU_ASSERT_EQUAL(access(path, F_OK), 0);
 	CU_ASSERT_EQUAL_FATAL(unix_socket_listen(path, 0600, LOCAL_GROUP_NONE, &second), 0);
-	client = knock(SOCK_SEQPACKET);
+	client = connect_as(SOCK_SEQPACKET);
 	CU_ASSERT_TRUE(client >= 0);
 	close(client);
 	close(second);
@@ -70,7 +70,7 @@ static void test_served(void)
 	/* The probing connection, and one of ours. */
 	CU_ASSERT_EQUAL(unix_socket_accept(first, LOCAL_GROUP_NONE, &peer, &accepted), 0);
 	close(accepted);
-	client = knock(SOCK_SEQPACKET);
+	client = connect_as(SOCK_SEQPACKET);
 	CU_ASSERT_TRUE(client >= 0);
 	CU_ASSERT_EQUAL(unix_socket_accept(first, LOCAL_GROUP_NONE, &peer, &accepted), 0);
 	close(accepted);
@@ -89,7 +89,7 @@ static void test_served_otherwise(void)
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	CU_ASSERT_EQUAL_FATAL(bind(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
 	CU_ASSERT_EQUAL_FATAL(listen(fd, 1), 0);
-	while (n < 8 && (clients[n] = knock(SOCK_SEQPACKET)) >= 0)
+	while (n < 8 && (clients[n] = connect_as(SOCK_SEQPACKET)) >= 0)
 		n++;
 	CU_ASSERT_TRUE(n < 8);
 	CU_ASSERT_EQUAL(unix_socket_listen(path, 0600, LOCAL_GROUP_NONE, &other), -EADDRINUSE);

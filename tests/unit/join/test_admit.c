@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Two nodes with two links each; who knocks, and what is said. */
+/* Two nodes with two links each; the requests to join, and their answers. */
 #include "join/admit.h"
 #include "tests/unit/unit.h"
 
@@ -32,7 +32,7 @@ static const struct admit_cluster hall1 = {
 	.nodes_n = ARRAY_SIZE(nodes),
 };
 
-struct knock {
+struct attempt {
 	const char *name, *links[3];
 	uint32_t protocol_min, protocol_max, feature_max, known_as;
 	enum admission is;
@@ -41,37 +41,38 @@ struct knock {
 	const char *replaces;
 };
 
-static void knock(const struct knock *knock, const struct admit_cluster *cluster)
+static void check_attempt(const struct attempt *attempt, const struct admit_cluster *cluster)
 {
 	struct join_request applicant = {
-		.name = knock->name,
-		.links = knock->links,
+		.name = attempt->name,
+		.links = attempt->links,
 		.version = "1.9",
-		.protocol_min = knock->protocol_min ? knock->protocol_min : 1,
-		.protocol_max = knock->protocol_max ? knock->protocol_max : 2,
-		.feature_max = knock->feature_max ? knock->feature_max : 4,
-		.known_as = knock->known_as,
-		.replaces = knock->replaces ? knock->replaces : "",
+		.protocol_min = attempt->protocol_min ? attempt->protocol_min : 1,
+		.protocol_max = attempt->protocol_max ? attempt->protocol_max : 2,
+		.feature_max = attempt->feature_max ? attempt->feature_max : 4,
+		.known_as = attempt->known_as,
+		.replaces = attempt->replaces ? attempt->replaces : "",
 	};
 	char why[600] = "";
 	uint32_t id = 0;
 	enum admission is;
 
-	while (applicant.links_n < ARRAY_SIZE(knock->links) && knock->links[applicant.links_n])
+	while (applicant.links_n < ARRAY_SIZE(attempt->links) && attempt->links[applicant.links_n])
 		applicant.links_n++;
 	is = admit(&applicant, cluster, &id, why, sizeof(why));
-	if (is != knock->is || id != knock->id || !strstr(why, knock->why ? knock->why : ""))
-		printf("%s %s: %d, id %u, %s\n", knock->name,
-		       knock->links[0] ? knock->links[0] : "", (int)is, (unsigned)id, why);
-	CU_ASSERT_EQUAL(is, knock->is);
-	CU_ASSERT_EQUAL(id, knock->id);
+	if (is != attempt->is || id != attempt->id ||
+	    !strstr(why, attempt->why ? attempt->why : ""))
+		printf("%s %s: %d, id %u, %s\n", attempt->name,
+		       attempt->links[0] ? attempt->links[0] : "", (int)is, (unsigned)id, why);
+	CU_ASSERT_EQUAL(is, attempt->is);
+	CU_ASSERT_EQUAL(id, attempt->id);
 	CU_ASSERT_EQUAL(*why != '\0', is == ADMIT_NO);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, knock->why ? knock->why : ""));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, attempt->why ? attempt->why : ""));
 }
 
 static void test_all(void)
 {
-	static const struct knock knocks[] = {
+	static const struct attempt attempts[] = {
 		{ "n3", { "10.0.0.3", "10.1.0.3" }, .is = ADMIT_NEW },
 		{ "n3", { "10.0.0.3", "10.1.0.3" }, 3, 9, 7, .is = ADMIT_NEW },
 
@@ -118,8 +119,8 @@ static void test_all(void)
 		{ "n3", { "10.0.0.3", "10.0.0" }, .why = "by the address 10.0.0:" },
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(knocks); i++)
-		knock(&knocks[i], &hall1);
+	for (size_t i = 0; i < ARRAY_SIZE(attempts); i++)
+		check_attempt(&attempts[i], &hall1);
 }
 
 /* It has one address for Corosync, and may have others. */
@@ -186,9 +187,9 @@ static void test_full(void)
 	static struct admit_node many[64];
 	static char names[64][8], addresses[64][16];
 	struct admit_cluster full = hall1;
-	static const struct knock last = { "n65",
-					   { "10.0.0.65" },
-					   .why = "is full: it has 64 nodes" };
+	static const struct attempt last = { "n65",
+					     { "10.0.0.65" },
+					     .why = "is full: it has 64 nodes" };
 
 	for (uint32_t i = 0; i < ARRAY_SIZE(many); i++) {
 		snprintf(names[i], sizeof(names[i]), "n%u", (unsigned)i + 1);
@@ -199,7 +200,7 @@ static void test_full(void)
 	full.nodes = many;
 	full.nodes_n = ARRAY_SIZE(many);
 	full.links_n = 1;
-	knock(&last, &full);
+	check_attempt(&last, &full);
 }
 
 UNIT_MAIN("join/admit", { "all", test_all }, { "network", test_network },

@@ -69,7 +69,7 @@ static int drop(struct scene *scene, uint32_t node)
 	return lun_keep_leases(scene->lun[node], &scene->node[node], &other, 1);
 }
 
-static uint32_t who_has(struct scene *scene, const char *vm)
+static uint32_t lease_holder(struct scene *scene, const char *vm)
 {
 	struct lun_vm_lease lease = { 0 };
 	int r = lun_read_lease(scene->lun[1], &scene->node[1], vm, &lease);
@@ -264,18 +264,18 @@ static void test_lease(void)
 {
 	struct scene scene = begin();
 
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 0);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 0);
 	CU_ASSERT_EQUAL(take(&scene, 2, VM, 0), 0);
 	CU_ASSERT_EQUAL(take(&scene, 2, VM, 0), 0);
 	CU_ASSERT_EQUAL(take(&scene, 2, OTHER, 0), 0);
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 2);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 2);
 	CU_ASSERT_EQUAL(take(&scene, 3, VM, 0), -EBUSY);
 	CU_ASSERT_EQUAL(drop(&scene, 3), 0);
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 2);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 2);
 	CU_ASSERT_EQUAL(drop(&scene, 2), 0);
 	CU_ASSERT_EQUAL(take(&scene, 3, VM, 0), 0);
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 3);
-	CU_ASSERT_EQUAL(who_has(&scene, OTHER), 2);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 3);
+	CU_ASSERT_EQUAL(lease_holder(&scene, OTHER), 2);
 	CU_ASSERT_EQUAL(take(&scene, 3, "no uuid", 0), -EINVAL);
 	end(&scene);
 }
@@ -292,7 +292,7 @@ static void test_lease_of_a_cut_node(void)
 	/* It comes back with another key: what it had is gone. */
 	scene.node[2].key = reservation_key_make(CLUSTER, 2, 2);
 	CU_ASSERT_EQUAL(pr_register(lun_scsi(scene.lun[2]), scene.node[2].key), 0);
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 3);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 3);
 	CU_ASSERT_EQUAL(take(&scene, 2, VM, 0), -EBUSY);
 	end(&scene);
 }
@@ -308,7 +308,7 @@ static void test_lease_moves(void)
 	CU_ASSERT_EQUAL(take(&scene, 3, VM, 1), -EBUSY);
 	CU_ASSERT_EQUAL(take(&scene, 3, VM, 2), -EBUSY);
 	CU_ASSERT_EQUAL(drop(&scene, 1), 0);
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 2);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 2);
 	end(&scene);
 }
 
@@ -342,7 +342,7 @@ static void test_older_key(void)
 				reservation_key_make(CLUSTER, 3, 2), NULL),
 			0);
 	CU_ASSERT_EQUAL(scene.unit->nexus[3].key, 0);
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 0);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 0);
 	CU_ASSERT_EQUAL(take(&scene, 2, VM, 0), 0);
 	/* A newer one is none of that cut's business, nor is another node's. */
 	CU_ASSERT_EQUAL(pr_register(lun_scsi(scene.lun[3]), reservation_key_make(CLUSTER, 3, 3)),
@@ -378,7 +378,7 @@ static void test_take_over(void)
 	CU_ASSERT_EQUAL(lun_beat(scene.lun[2], &(struct lun_heartbeat){ .node = 2 }, NULL), -EBADE);
 	CU_ASSERT_EQUAL(lun_check_key(scene.lun[2], scene.node[2].key), -EBADE);
 	scene.node[1].key = key;
-	CU_ASSERT_EQUAL(who_has(&scene, VM), 0);
+	CU_ASSERT_EQUAL(lease_holder(&scene, VM), 0);
 	/* Again it is as it was. */
 	CU_ASSERT_EQUAL(lun_take_over(scene.lun[1], 1, key, before, 2, &next), 0);
 	/*
