@@ -12,6 +12,7 @@
 #include "clusterd/core/core.h"
 #include "clusterd/core/log/voters.h"
 #include "clusterd/core/state/write_behind.h"
+#include "messages/cluster.h"
 #include "tests/fuzz/commands.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/said.h"
@@ -636,7 +637,8 @@ static bool was_lied_to(const struct process_group *group)
 		struct core_standing standing;
 
 		core_standing(group->all[node]->core, &standing);
-		excluded |= standing.why_not && strstr(standing.why_not, "exclude each other");
+		excluded |= standing.why_not &&
+			    message_is(standing.why_not, MSG_QUORUM_LOGS_DIFFER);
 	}
 	return excluded && group->all[MEMBER_SELF]->disk.index > commands_position().index;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* After the faults: everything is mended, and the cluster comes together and to rest. */
+#include "messages/cluster.h"
 #include "tests/sim/world_private.h"
 
 #include <inttypes.h>
@@ -45,6 +46,15 @@ static void mend(struct world *world)
 	}
 }
 
+/* At any depth. */
+static bool has_message(const char *text, const char *message)
+{
+	for (; (text = strstr(text, MESSAGE_BEGIN)); text++)
+		if (message_is(text, message))
+			return true;
+	return false;
+}
+
 /* A node whose version is too old stays out and reports that; then it gets another one. */
 static void renew_version(struct machine *machine)
 {
@@ -54,7 +64,7 @@ static void renew_version(struct machine *machine)
 		return;
 	if (machine->core) {
 		core_standing(machine->core, &standing);
-		if (!standing.why_not || !strstr(standing.why_not, "feature level"))
+		if (!standing.why_not || !has_message(standing.why_not, MSG_QUORUM_LEVEL_OLD))
 			return;
 	}
 	machine_install(machine, machine->world->config.next, 1000);
