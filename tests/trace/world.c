@@ -230,6 +230,7 @@ static void carry_out(struct world *world, unsigned node, struct update *update)
 		snprintf(line, sizeof(line), "n%u: daemon ends: %s", node, update->leave_why);
 		world_tell(world, line);
 		machine->daemon = false;
+		machine->left = update->leave;
 		if (update->leave == LEAVE_DAMAGED) {
 			disk_wipe(&machine->disk);
 			disk_forget(&machine->disk);

@@ -18,6 +18,7 @@
 
 #include "clusterd/core/core.h"
 #include "tests/trace/build.h"
+#include "tests/unit/said.h"
 
 enum { WORLD_NODES = 7 };
 
@@ -39,8 +40,17 @@ void world_free(struct world *world);
 
 /* What happened so far; emptied by asking. The text is good until the next call. */
 const char *world_story(struct world *world);
-/* How many events have this in their text, as that node has them. */
-size_t world_events(struct world *world, unsigned node, const char *text);
+/* How many events of that node have all of these messages, or any (SAID in tests/unit/said.h). */
+#define world_events(world, node, ...)                                                             \
+	said_events(core_state(world_core(world, node)), SAID(__VA_ARGS__))
+#define world_events_any(world, node, ...)                                                         \
+	said_events_any(core_state(world_core(world, node)), SAID(__VA_ARGS__))
+/* How many are exactly this text, which is no message: a test has put it there. */
+size_t world_own_events(struct world *world, unsigned node, const char *text);
+/* The event that world_spoil() forges. */
+#define WORLD_FORGED_EVENT "what never happened"
+/* How the node's daemon has last ended by itself. */
+enum leave world_left(const struct world *world, unsigned node);
 /* Lets everything happen that is due, then time pass, until nothing changes for idle_ms. */
 void world_settle(struct world *world, uint64_t idle_ms);
 /* One thing happens; false when nothing is due now. For tests that stop in the middle. */
@@ -229,8 +239,10 @@ unsigned world_runs(struct world *world, const char *vm);
 const Wire__Vm *world_vm(struct world *world, const char *vm);
 /* It runs on that node and can be nowhere else. */
 bool world_has(struct world *world, const char *vm, unsigned node);
-/* It is off, for a reason with that text; if not, says what is. */
-bool world_waits_for(struct world *world, const char *vm, const char *text);
+/* It is off, for a reason with these messages (SAID); if not, says what is. */
+#define world_waits_for(world, vm, ...)                                                            \
+	world_is_off(world, vm, said_has(world_vm(world, vm)->detail, SAID(__VA_ARGS__)))
+bool world_is_off(struct world *world, const char *vm, bool has_reason);
 const struct core *world_core(struct world *world, unsigned node);	/* NULL: no daemon */
 bool world_has_power(const struct world *world, unsigned node);
 uint64_t world_now(struct world *world);

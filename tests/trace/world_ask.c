@@ -6,9 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "base/digest.h"
-#include "clusterd/core/state/record_messages.h"
 #include "wire/command.h"
 #include "wire/message.h"
 
@@ -254,15 +252,7 @@ const char *world_story(struct world *world)
 	return buf_str(&world->told);
 }
 
-/* Searches a text that may be a message, in the words of version 1.0. */
-static bool says(const char *text, const char *words)
-{
-	_cleanup_(freep) char *said = record_keep_text(text, 1);
-
-	return strstr(said, words) != NULL;
-}
-
-size_t world_events(struct world *world, unsigned node, const char *text)
+size_t world_own_events(struct world *world, unsigned node, const char *text)
 {
 	const struct state *state = core_state(world_core(world, node));
 	size_t n = 0;
@@ -270,7 +260,7 @@ size_t world_events(struct world *world, unsigned node, const char *text)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_EVENT); i++) {
 		const Wire__Event *event = state_at(state, WIRE__TABLE__TABLE_EVENT, i);
 
-		n += says(event->text, text);
+		n += strcmp(event->text, text) == 0;
 	}
 	return n;
 }
@@ -301,11 +291,11 @@ bool world_has(struct world *world, const char *vm, unsigned node)
 	       record->n_maybe == 1 && world_runs(world, vm) == node;
 }
 
-bool world_waits_for(struct world *world, const char *vm, const char *text)
+bool world_is_off(struct world *world, const char *vm, bool has_reason)
 {
 	const Wire__Vm *record = world_vm(world, vm);
 
-	if (record->phase == WIRE__VM__PHASE__OFF && says(record->detail, text))
+	if (record->phase == WIRE__VM__PHASE__OFF && has_reason)
 		return true;
 	fprintf(stderr, "phase %d: %s\n", record->phase, record->detail);
 	return false;
@@ -314,6 +304,11 @@ bool world_waits_for(struct world *world, const char *vm, const char *text)
 const struct core *world_core(struct world *world, unsigned node)
 {
 	return world->machines[node].core;
+}
+
+enum leave world_left(const struct world *world, unsigned node)
+{
+	return world->machines[node].left;
 }
 
 bool world_has_power(const struct world *world, unsigned node)

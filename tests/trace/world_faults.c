@@ -170,7 +170,7 @@ static void spoil(const struct core *core)
 
 	/* The newest, so that it is not soon forgotten. */
 	event.id = ((const Wire__Event *)state_at(state, WIRE__TABLE__TABLE_EVENT, n - 1))->id;
-	event.text = (char *)"what never happened";
+	event.text = (char *)WORLD_FORGED_EVENT;
 	update_init(&update);
 	state_put(state, WIRE__TABLE__TABLE_EVENT, event.id, &event.base, &update);
 	update_reset(&update);

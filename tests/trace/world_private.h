@@ -26,6 +26,7 @@ struct flight {
 
 struct machine {
 	bool power, daemon;
+	enum leave left;
 	bool miswired; /* its device switches something that is off */
 	unsigned plug; /* or that node; 0: its own */
 	bool silent; /* its agent tells nothing by itself */

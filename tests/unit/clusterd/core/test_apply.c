@@ -2,6 +2,7 @@
 /* Tests apply's rules that keep a VM from running twice, one by one, on a bare state. */
 #include <string.h>
 
+#include "messages/cluster.h"
 #include "tests/unit/apply_fixture.h"
 #include "tests/unit/unit.h"
 
@@ -57,7 +58,7 @@ static size_t unclean_ends(const struct fixture *fixture)
 	for (size_t i = 0; i < state_count(fixture->state, WIRE__TABLE__TABLE_EVENT); i++) {
 		const Wire__Event *event = state_at(fixture->state, WIRE__TABLE__TABLE_EVENT, i);
 
-		if (!strstr(event->text, "ended without taking leave"))
+		if (!message_is(event->text, MSG_NODE_UNCLEAN_RESTART))
 			continue;
 		CU_ASSERT_STRING_EQUAL(event->subject, "node n2");
 		CU_ASSERT_EQUAL(event->severity, WIRE__EVENT__SEVERITY__WARNING);

@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/core_private.h"
+#include "messages/cluster.h"
 #include "tests/trace/world.h"
 #include "tests/unit/said.h"
 #include "tests/unit/unit.h"
@@ -56,8 +57,8 @@ static void expect_one_to_start_over(unsigned nodes, unsigned wrong)
 	world_settle(world, LONG_MS);
 	CU_ASSERT_STRING_EQUAL(world_story(world), "");
 	CU_ASSERT_EQUAL(world_runs(world, "web1"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "what never happened"), 0);
-	CU_ASSERT_TRUE(world_events(world, 1, "differs from that of a majority") > 0);
+	CU_ASSERT_EQUAL(world_own_events(world, 1, WORLD_FORGED_EVENT), 0);
+	CU_ASSERT_TRUE(world_events(world, 1, MSG_CLUSTER_COPY_OUTVOTED) > 0);
 	for (unsigned n = 1; n <= nodes; n++)
 		CU_ASSERT_PTR_NULL(disputed_on(world, n));
 	/* It votes with its new disk as it did with the old one. */
@@ -104,8 +105,10 @@ static void test_dispute(unsigned wrong)
 	/* It is unknown what else may run there by hand. */
 	CU_ASSERT_FALSE(core_in_step(world_core(world, 1), why, sizeof(why)));
 	CU_ASSERT_STRING_EQUAL(why, "the nodes' copies of the cluster's state differ");
-	CU_ASSERT_EQUAL(world_events(world, 1, "copies of the cluster's state differ"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "(n1 against n2; missing: n3)"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_COPIES_DIFFER), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_COPIES_DIFFER,
+				     "sides=n1 against n2; missing: n3"),
+			1);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world_add_vm(world, "web2", 512), "copies of the cluster's"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(world_move(world, "web1", 2, WIRE__VM_MOVE__HOW__LIVE),
 				      "copies of the cluster's"));
@@ -122,7 +125,7 @@ static void test_dispute(unsigned wrong)
 	world_settle(world, LONG_MS);
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "web1"), 0);
 	CU_ASSERT_PTR_NULL(disputed_on(world, 1));
-	CU_ASSERT_EQUAL(world_events(world, 1, "what never happened"), 0);
+	CU_ASSERT_EQUAL(world_own_events(world, 1, WORLD_FORGED_EVENT), 0);
 	world_free(world);
 }
 
@@ -200,7 +203,7 @@ static void test_restart_ends_a_dispute(void)
 	world_settle(world, LONG_MS);
 	for (unsigned n = 1; n <= 2; n++) {
 		CU_ASSERT_PTR_NULL(disputed_on(world, n));
-		CU_ASSERT_EQUAL(world_events(world, n, "what never happened"), 0);
+		CU_ASSERT_EQUAL(world_own_events(world, n, WORLD_FORGED_EVENT), 0);
 	}
 	world_free(world);
 }
@@ -288,9 +291,12 @@ static void test_two_old_sources(void)
 	world_start_daemon(world, 4);
 	world_settle(world, 1000);
 	world_split(world, 0);
-	CU_ASSERT_TRUE(world_until(world, "n1: daemon ends: a majority goes on with a log"));
-	CU_ASSERT_TRUE(world_until(world, "n4: daemon ends") ||
-		       strstr(world_story(world), "n4: daemon ends"));
+	CU_ASSERT_TRUE(world_until(world, "n1: daemon ends"));
+	CU_ASSERT_EQUAL(world_left(world, 1), LEAVE_DAMAGED);
+	CU_ASSERT_TRUE(world_until(world, "n4: daemon ends"));
+	/* An outvoted copy has the same code. */
+	CU_ASSERT_PTR_NOT_NULL(
+		strstr(world_story(world), "n1: daemon ends: a majority goes on with a log"));
 	world_settle(world, 1000);
 	core_standing(world_core(world, 2), &standing);
 	CU_ASSERT_TRUE(standing.open);
@@ -386,7 +392,7 @@ static void test_new_disk_has_no_vote(void)
 		world_settle(world, LONG_MS);
 		for (unsigned n = 1; n <= 3; n++)
 			CU_ASSERT_PTR_NULL(disputed_on(world, n));
-		CU_ASSERT_EQUAL(world_events(world, 1, "what never happened"), 0);
+		CU_ASSERT_EQUAL(world_own_events(world, 1, WORLD_FORGED_EVENT), 0);
 		/* The new disk has a vote by now. */
 		world_kill_node(world, wrong);
 		world_settle(world, 5000);
@@ -415,8 +421,8 @@ static void dispute_with_a_copy(struct world *world, unsigned right, unsigned co
 	world_expect_other_state(world, copy);
 	world_start_daemon(world, copy);
 	expect_dispute(world);
-	CU_ASSERT_EQUAL(world_events(world, right, "what never happened"), 0);
-	CU_ASSERT_EQUAL(world_events(world, copy, "what never happened"), 1);
+	CU_ASSERT_EQUAL(world_own_events(world, right, WORLD_FORGED_EVENT), 0);
+	CU_ASSERT_EQUAL(world_own_events(world, copy, WORLD_FORGED_EVENT), 1);
 	expect_word(world, right, "n1, ", copy, " against ");
 	expect_word(world, right, "; what ", copy, " took from another node does not count)");
 	/* A restart of its daemon does not turn the copy into anything else. */
@@ -440,7 +446,7 @@ static void dispute_with_a_copy(struct world *world, unsigned right, unsigned co
 	CU_ASSERT_PTR_NULL(world_core(world, copy));
 	CU_ASSERT_PTR_NULL(disputed_on(world, 1));
 	CU_ASSERT_PTR_NULL(disputed_on(world, right));
-	CU_ASSERT_EQUAL(world_events(world, 1, "what never happened"), 0);
+	CU_ASSERT_EQUAL(world_own_events(world, 1, WORLD_FORGED_EVENT), 0);
 	world_story(world);
 }
 

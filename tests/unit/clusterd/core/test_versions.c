@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "messages/cluster.h"
 #include "tests/next/build.h"
 #include "tests/next/next.h"
 #include "tests/trace/world_private.h"
@@ -187,7 +188,7 @@ static void upgrade_under_load(unsigned nodes, unsigned seed)
 		world_settle(world, 60000);
 		/* No node uses a feature that only some know, and all answer alike. */
 		CU_ASSERT_TRUE(says(world_set(world, "a", "note", "hello"), "note"));
-		CU_ASSERT_FALSE(world_events(world, node, "note: hello"));
+		CU_ASSERT_FALSE(world_own_events(world, node, "note: hello"));
 		CU_ASSERT_FALSE(has_next_fact(world, node));
 		if (done + 1 < nodes)
 			CU_ASSERT_TRUE(says(raise_to(world, node, FEATURE_NEXT, NULL), KNOWS_THIS));
@@ -202,7 +203,7 @@ static void upgrade_under_load(unsigned nodes, unsigned seed)
 	expect_well(world, guests, ARRAY_SIZE(guests));
 	for (unsigned node = 1; node <= nodes; node++) {
 		CU_ASSERT_EQUAL(feature_level(state_of(world, node)), FEATURE_NEXT);
-		CU_ASSERT_EQUAL(world_events(world, node, "note: hello"), 1);
+		CU_ASSERT_EQUAL(world_own_events(world, node, "note: hello"), 1);
 		CU_ASSERT_TRUE(has_next_fact(world, node));
 	}
 	world_free(world);
@@ -280,7 +281,7 @@ static void test_old_one_comes_back(void)
 	CU_ASSERT_EQUAL(before.epoch, after.epoch);
 	CU_ASSERT_EQUAL(world->machines[3].disk.index, index);
 	CU_ASSERT_EQUAL(world->machines[3].disk.id, disk);
-	CU_ASSERT_EQUAL(world_events(world, 1, "takes no part, guests run on"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_NODE_LEFT_OUT), 1);
 	/* The reason on record is cleared when the daemon ends. */
 	world_kill_daemon(world, 3);
 	world_settle(world, 30000);
@@ -358,7 +359,7 @@ static void test_left_behind(void)
 	CU_ASSERT_TRUE(says(raise_to(world, 1, FEATURE_NEXT, NULL), "(n3 " KNOWS_THIS ")"));
 	CU_ASSERT_TRUE(says(raise_to(world, 1, FEATURE_NEXT, "n2"), "n2 is up"));
 	CU_ASSERT_TRUE(says(raise_to(world, 1, FEATURE_NEXT, "n3"), AT_NEXT));
-	CU_ASSERT_EQUAL(world_events(world, 2, "is left behind"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_NODE_LEFT_BEHIND), 1);
 	world_start_node(world, 3);
 	world_settle(world, 60000);
 	expect_left_out(world, 3);
@@ -443,8 +444,11 @@ static void test_raised_before_its_report(void)
 		world_step(world);
 	CU_ASSERT_EQUAL(feature_known_by(state_node(state_of(world, 1), 3)),
 			FEATURE_NEXT);
-	CU_ASSERT_TRUE(world_until(world, "n3: daemon ends: the cluster's feature level was "
-					  "raised"));
+	CU_ASSERT_TRUE(world_until(world, "n3: daemon ends"));
+	CU_ASSERT_EQUAL(world_left(world, 3), LEAVE_RESYNC);
+	/* An overrun copy of the log has the same code. */
+	CU_ASSERT_PTR_NOT_NULL(strstr(world_story(world),
+				      "n3: daemon ends: the cluster's feature level was raised"));
 	/* It has applied the entry that raised it, as all did, and nothing since. */
 	index = world->machines[3].disk.index;
 	world_settle(world, 60000);

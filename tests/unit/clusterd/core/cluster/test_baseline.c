@@ -2,6 +2,7 @@
 /* Tests that a node reports drift from its baseline, once. */
 #include <string.h>
 
+#include "messages/cluster.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -63,9 +64,9 @@ static struct world *validated(void)
 	return world;
 }
 
-static size_t told(struct world *world)
+static size_t drift_events(struct world *world)
 {
-	return world_events(world, 1, "is no longer as it was validated");
+	return world_events(world, 1, MSG_NODE_DRIFT);
 }
 
 static void test_measured(void)
@@ -86,7 +87,7 @@ static void test_measured(void)
 		CU_ASSERT_TRUE(has_corosync(world, node, node == 2 ? "3.1.8" : "3.1.7"));
 	}
 	world_settle(world, HOUR_MS + TWO_LOOKS_MS);
-	CU_ASSERT_EQUAL(told(world), 0);
+	CU_ASSERT_EQUAL(drift_events(world), 0);
 	world_free(world);
 }
 
@@ -98,19 +99,19 @@ static void test_reported_once(void)
 	restart(world, 2);
 	CU_ASSERT_EQUAL_FATAL(measure(world, 2)->n_changes, 1);
 	CU_ASSERT_STRING_EQUAL(measure(world, 2)->changes[0], "Corosync 3.1.8 (was 3.1.7)");
-	CU_ASSERT_EQUAL(world_events(world, 1, "ago: Corosync 3.1.8 (was 3.1.7). Run clusterctl "
-					       "validate"), 1);
+	CU_ASSERT_EQUAL(
+		world_events(world, 1, MSG_NODE_DRIFT, "changes=Corosync 3.1.8 (was 3.1.7)"), 1);
 	restart(world, 2);
-	CU_ASSERT_EQUAL(told(world), 1);
+	CU_ASSERT_EQUAL(drift_events(world), 1);
 
 	/* Nothing is restarted. */
 	world_set_up(world, 3, "3.1.9");
 	world_settle(world, HOUR_MS + TWO_LOOKS_MS);
-	CU_ASSERT_EQUAL(told(world), 2);
+	CU_ASSERT_EQUAL(drift_events(world), 2);
 	world_set_up(world, 2, NULL);
 	world_settle(world, HOUR_MS + TWO_LOOKS_MS);
 	CU_ASSERT_EQUAL(measure(world, 2)->n_changes, 0);
-	CU_ASSERT_EQUAL(told(world), 2);
+	CU_ASSERT_EQUAL(drift_events(world), 2);
 	world_free(world);
 }
 
@@ -125,9 +126,11 @@ static void test_measured_again(void)
 	CU_ASSERT_EQUAL(measure(world, 2)->n_changes, 0);
 	world_settle(world, HOUR_MS + TWO_LOOKS_MS);
 	/* The drift of n2 was reported before; that of n3 is not known yet. */
-	CU_ASSERT_EQUAL(told(world), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "was validated as it is now"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "Corosync 3.1.9 (was 3.1.7)"), 1);
+	CU_ASSERT_EQUAL(drift_events(world), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_NODE_VALIDATED_CHANGED), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_NODE_VALIDATED_CHANGED,
+				     "changes=Corosync 3.1.9 (was 3.1.7)"),
+			1);
 	world_free(world);
 }
 
@@ -145,7 +148,7 @@ static void test_away(void)
 	world_settle(world, TWO_LOOKS_MS);
 	CU_ASSERT_EQUAL(measure(world, 3)->at_ms, first_ms);
 	CU_ASSERT_TRUE(measure(world, 2)->at_ms > first_ms);
-	CU_ASSERT_EQUAL(told(world), 1);
+	CU_ASSERT_EQUAL(drift_events(world), 1);
 	world_free(world);
 }
 
@@ -182,8 +185,8 @@ static void test_late(void)
 	world_settle(world, 2 * TWO_LOOKS_MS);
 	CU_ASSERT_EQUAL(measure(world, 3)->at_ms, first_ms);
 	CU_ASSERT_EQUAL(measure(world, 3)->next_ms, 0);
-	CU_ASSERT_EQUAL(told(world), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "was validated as it is now"), 0);
+	CU_ASSERT_EQUAL(drift_events(world), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_NODE_VALIDATED_CHANGED), 0);
 	world_free(world);
 }
 
@@ -225,7 +228,7 @@ static void test_busy_later(void)
 	CU_ASSERT_EQUAL(measure(world, 2)->n_changes, 1);
 	world_set_up(world, 2, "3.1.8");
 	restart(world, 2);
-	CU_ASSERT_EQUAL(told(world), 1);
+	CU_ASSERT_EQUAL(drift_events(world), 1);
 	world_set_up(world, 2, NULL);
 	restart(world, 2);
 	CU_ASSERT_EQUAL(measure(world, 2)->n_changes, 0);

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/state/feature.h"
+#include "messages/cluster.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/said.h"
@@ -90,7 +91,7 @@ static const Wire__Ring *ring_of(struct world *world)
 }
 
 /* The nodes that work with the last version: bit n-1 = node n. */
-static uint64_t who_works(struct world *world)
+static uint64_t up_to_date_nodes(struct world *world)
 {
 	uint64_t nodes = 0;
 
@@ -106,10 +107,10 @@ static bool is_in_force(struct world *world)
 	return ring_of(world)->in_force == ring_of(world)->version;
 }
 
-static bool waits_for(struct world *world, const char *text)
+static bool waits_for(struct world *world, const char *const *said)
 {
 	_cleanup_(freep) char *why = ring_why_not(core_state(world_core(world, 1)));
-	bool is_so = why && strstr(said_words(why), text);
+	bool is_so = why && said_has(why, said);
 
 	if (!is_so)
 		fprintf(stderr, "it waits for: %s\n", why ? why : "nothing");
@@ -126,7 +127,7 @@ static struct world *begin_without_n4(void)
 	remove_node(world, "n4");
 	world_settle(world, 30000);
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	world_story(world);
 	return world;
 }
@@ -140,7 +141,7 @@ static void test_begins(void)
 
 	CU_ASSERT_TRUE(is_in_force(world));
 	CU_ASSERT_EQUAL(ring_of(world)->version, 1);
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	/* Copies are compared once; nothing more is to be done, nor said. */
 	world_settle(world, 600000);
 	index = state_index(core_state(world_core(world, 1)));
@@ -206,12 +207,12 @@ static void test_added(void)
 			    "n3: corosync.conf of 4 nodes\n"
 			    "n1 has corosync.conf reloaded\n");
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(world_events(world, 2, "is known to Corosync on all nodes"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_NODE_IN_COROSYNC), 1);
 	world_new_disk(world, 4);
 	world_copy_ring(world, 2, 4);
 	world_start_node(world, 4);
 	world_settle(world, 10000);
-	CU_ASSERT_EQUAL(who_works(world), 15);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 15);
 	CU_ASSERT_EQUAL(state_node(core_state(world_core(world, 2)), 4)->state,
 			WIRE__NODE__STATE__UP);
 	TRACE_EXPECT(world, "");
@@ -232,7 +233,7 @@ static struct world *begin_with_one_off(void)
 	TRACE_EXPECT(world, "n1: corosync.conf of 4 nodes\n"
 			    "n2: corosync.conf of 4 nodes\n");
 	CU_ASSERT_FALSE(is_in_force(world));
-	CU_ASSERT_TRUE(waits_for(world, "n3 is away, and would come back without knowing"));
+	CU_ASSERT_TRUE(waits_for(world, SAID(MSG_NODE_AWAY_UNKNOWING, "node=n3")));
 	return world;
 }
 
@@ -406,12 +407,12 @@ static void test_cut_off_before_reload(void)
 	world_settle(world, 60000);
 	world_fail_ring(world, 2, NULL);
 	world_settle(world, 20000);
-	CU_ASSERT_EQUAL(who_works(world), 3);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 3);
 	CU_ASSERT_FALSE(is_in_force(world));
-	CU_ASSERT_TRUE(waits_for(world, "n3 is away, and would come back without knowing"));
+	CU_ASSERT_TRUE(waits_for(world, SAID(MSG_NODE_AWAY_UNKNOWING, "node=n3")));
 	world_split(world, 0);
 	world_settle(world, 60000);
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	CU_ASSERT_TRUE(is_in_force(world));
 	world_free(world);
 }
@@ -424,7 +425,7 @@ static void test_added_while_one_is_off(void)
 	world_start_node(world, 3);
 	world_settle(world, 20000);
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	/* A node that is off already has to come back first; so has the new one. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(add_node(world, 5, NULL), "n4 was added, and has yet to be"));
 	remove_node(world, "n4");
@@ -448,7 +449,7 @@ static void test_gives_up_off_node(void)
 		remove_node(world, way ? "n3" : "n4");
 		world_settle(world, 10000);
 		CU_ASSERT_TRUE(is_in_force(world));
-		CU_ASSERT_EQUAL(who_works(world), 3);
+		CU_ASSERT_EQUAL(up_to_date_nodes(world), 3);
 		if (way) {
 			/* n4 may begin, and n3 would not know it. */
 			CU_ASSERT_PTR_NOT_NULL(strstr(set_node(world, "n3", "placement", "yes"),
@@ -477,7 +478,8 @@ static void test_leaving_and_back(void)
 	world_fail_ring(world, 2, NULL);
 	world_settle(world, 20000);
 	CU_ASSERT_FALSE(is_in_force(world));
-	CU_ASSERT_TRUE(waits_for(world, "n3 does not take it: its disk is full"));
+	CU_ASSERT_TRUE(waits_for(world,
+				 SAID(MSG_NODE_CONF_NOT_TAKEN, "node=n3", "why=its disk is full")));
 	world_free(world);
 }
 
@@ -514,7 +516,7 @@ static void test_daemon_down(void)
 	TRACE_EXPECT(world, "n3: corosync.conf of 4 nodes\n"
 			    "n1 has corosync.conf reloaded\n");
 	CU_ASSERT_FALSE(is_in_force(world));
-	CU_ASSERT_TRUE(waits_for(world, "clusterd does not run on n2: start it there"));
+	CU_ASSERT_TRUE(waits_for(world, SAID(MSG_NODE_START_CLUSTERD, "node=n2")));
 	world_start_daemon(world, 2);
 	world_settle(world, 10000);
 	CU_ASSERT_TRUE(is_in_force(world));
@@ -534,8 +536,10 @@ static void test_refused(void)
 	for (story = world_story(world); (story = strstr(story, "reloaded\n")); story++)
 		reloads++;
 	CU_ASSERT_TRUE(reloads >= 5 && reloads <= 9);
-	CU_ASSERT_TRUE(waits_for(world, "n1 does not take it: Corosync does not read it"));
-	CU_ASSERT_EQUAL(world_events(world, 1, "does not take a new corosync.conf"), 1);
+	CU_ASSERT_TRUE(waits_for(world,
+				 SAID(MSG_NODE_CONF_NOT_TAKEN, "node=n1",
+				      "why=Corosync does not read it")));
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_NODE_CONF_REFUSED), 1);
 	world_refuse_reload(world, false);
 	world_settle(world, 700000);
 	CU_ASSERT_TRUE(is_in_force(world));
@@ -552,8 +556,10 @@ static void test_no_answer(void)
 	add_node(world, 4, NULL);
 	world_settle(world, 600000);
 	CU_ASSERT_EQUAL(state_node(core_state(world_core(world, 1)), 2)->ring_file->disk, version);
-	CU_ASSERT_TRUE(waits_for(world, "n2 does not take it: its agent cannot do it in time"));
-	CU_ASSERT_EQUAL(world_events(world, 1, "does not take a new corosync.conf"), 1);
+	CU_ASSERT_TRUE(waits_for(world,
+				 SAID(MSG_NODE_CONF_NOT_TAKEN, "node=n2", "why",
+				      MSG_NODE_CONF_AGENT_SLOW)));
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_NODE_CONF_REFUSED), 1);
 	world_free(world);
 }
 
@@ -619,13 +625,13 @@ static void test_removed_while_one_is_off(void)
 	remove_node(world, "n4");
 	world_settle(world, 30000);
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(who_works(world), 3);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 3);
 	world_story(world);
 	world_start_node(world, 3);
 	world_settle(world, 30000);
 	TRACE_EXPECT(world, "n3: corosync.conf of 3 nodes\n"
 			    "n1 has corosync.conf reloaded\n");
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	world_free(world);
 }
 
@@ -660,7 +666,7 @@ static void test_removal_waits_for_other(void)
 	world_settle(world, 60000);
 	CU_ASSERT_FALSE(has_node(world, 4));
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	world_free(world);
 }
 
@@ -707,12 +713,11 @@ static void test_removed_one_stays(void)
 	world_settle(world, 30000);
 	/* It ends by itself, and cannot begin again; unless Corosync does not obey, as here. */
 	TRACE_EXPECT(world, "n4: corosync.conf is put away\n");
-	CU_ASSERT_TRUE(
-		waits_for(world, "the node with id 4, which was removed: stop it there, for good"));
+	CU_ASSERT_TRUE(waits_for(world, SAID(MSG_NODE_REMOVED_IN_RING, "id=4")));
 	world_kill_node(world, 4);
 	world_settle(world, 30000);
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	world_free(world);
 }
 
@@ -745,15 +750,16 @@ static void test_full_disk(void)
 	world_settle(world, 60000);
 	TRACE_EXPECT(world, "n1: corosync.conf of 4 nodes\n"
 			    "n3: corosync.conf of 4 nodes\n");
-	CU_ASSERT_TRUE(waits_for(world, "n2 does not take it: its disk is full"));
-	CU_ASSERT_EQUAL(world_events(world, 1, "does not take a new corosync.conf"), 1);
+	CU_ASSERT_TRUE(waits_for(world,
+				 SAID(MSG_NODE_CONF_NOT_TAKEN, "node=n2", "why=its disk is full")));
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_NODE_CONF_REFUSED), 1);
 	CU_ASSERT_STRING_EQUAL(world_move(world, "web1", 2, WIRE__VM_MOVE__HOW__LIVE), "");
 	world_settle(world, 5000);
 	CU_ASSERT_EQUAL(world_runs(world, "web1"), 2);
 	world_fail_ring(world, 2, NULL);
 	world_settle(world, 10000);
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	world_free(world);
 }
 
@@ -777,7 +783,7 @@ static void test_deaths(void)
 		}
 		world_settle(world, 60000);
 		CU_ASSERT_TRUE(is_in_force(world));
-		CU_ASSERT_EQUAL(who_works(world), 7);
+		CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 		world_free(world);
 	}
 }
@@ -813,7 +819,7 @@ static void test_links(void)
 		strstr(set_node(world, "n3", "link", "10.0.0.3"), "is not in force yet"));
 	world_settle(world, 5000);
 	CU_ASSERT_TRUE(is_in_force(world));
-	CU_ASSERT_EQUAL(who_works(world), 7);
+	CU_ASSERT_EQUAL(up_to_date_nodes(world), 7);
 	CU_ASSERT_PTR_NOT_NULL(
 		strstr(set_node(world, "n3", "link", "10.0.0.3,10.2.0.3"), "take that link away"));
 	world_free(world);

@@ -7,6 +7,9 @@
 #include <string.h>
 
 #include "clusterd/core/state/record.h"
+#include "messages/cluster.h"
+#include "messages/fence.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/apply_fixture.h"
 #include "tests/unit/said.h"
@@ -59,17 +62,6 @@ static const Wire__Operation *last_op(const struct fixture *fixture)
 			state_count(fixture->state, WIRE__TABLE__TABLE_OPERATION) - 1);
 }
 
-static bool has_event(const struct fixture *fixture, const char *text)
-{
-	for (size_t i = 0; i < state_count(fixture->state, WIRE__TABLE__TABLE_EVENT); i++) {
-		const Wire__Event *event = state_at(fixture->state, WIRE__TABLE__TABLE_EVENT, i);
-
-		if (strstr(event->text, text))
-			return true;
-	}
-	return false;
-}
-
 static void test_cluster(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -92,7 +84,8 @@ static void test_cluster(void)
 	CU_ASSERT_EQUAL(cluster->forced->unheard, 6);
 	CU_ASSERT_EQUAL(cluster->forced->node, 1);
 	CU_ASSERT_STRING_EQUAL(cluster->forced->who, "root");
-	CU_ASSERT(has_event(fixture, "a new cluster was forced on n1 by root: it goes on from"));
+	CU_ASSERT(said_events(fixture->state,
+			      SAID(MSG_CLUSTER_FORCED, "node=n1", "who=root", "backup=")));
 	fixture_free(fixture);
 }
 
@@ -135,7 +128,8 @@ static void test_nodes(void)
 	CU_ASSERT(node_is_unheard(fixture->state, 3) && !node_is_unheard(fixture->state, 1));
 	/* The same kernel is no lie of a fence device, and a new one frees nothing. */
 	fixture_report_node(fixture, 2, 202, "first boot");
-	CU_ASSERT_FALSE(has_event(fixture, "but ran on"));
+	CU_ASSERT_FALSE(said_events_any(fixture->state,
+					SAID(MSG_FENCE_CONFIRMED_WRONG, MSG_FENCE_LIED)));
 	CU_ASSERT(!node_is_unheard(fixture->state, 2) && node_is_unheard(fixture->state, 3));
 	fixture_report_node(fixture, 3, 203, "other boot");
 	CU_ASSERT(fixture_has_event(fixture,
@@ -220,7 +214,7 @@ static void test_vm_unwanted(void)
 	CU_ASSERT_EQUAL(fixture_vm(fixture)->wanted, WANTED(STOPPED));
 	find(fixture, "");
 	CU_ASSERT_EQUAL(fixture_vm(fixture)->wanted, WANTED(RUNNING));
-	CU_ASSERT(has_event(fixture, "is left as it was found, running"));
+	CU_ASSERT(said_events(fixture->state, SAID(MSG_CLUSTER_FORCED_VM_FOUND, "state=running")));
 	fixture_free(fixture);
 
 	fixture = fixture_new();
@@ -279,7 +273,9 @@ static void test_vm_saved(void)
 		CU_ASSERT_PTR_NOT_NULL(
 			strstr(fixture_vm(fixture)->detail, "clusterctl vm start a"));
 		CU_ASSERT_EQUAL(state_volume_named(fixture->state, "one")->n_leftovers, 0);
-		CU_ASSERT(has_event(fixture, "its saved memory in /v/one/.clusterd/state/"));
+		CU_ASSERT(said_events(fixture->state,
+				      SAID(MSG_CLUSTER_FORCED_MEMORY_FILE,
+					   "file=/v/one/.clusterd/state/*")));
 		CU_ASSERT_EQUAL(last_op(fixture)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
 		CU_ASSERT_EQUAL(node_of(fixture, 2)->facts->agent_ok, false);
 		/* If it was restored by hand, it is found there. */
@@ -410,7 +406,7 @@ static void test_survivor(void)
 	world_settle(world, 60000);
 	TRACE_EXPECT(world, "n1: b starts\nn1: c starts\n");
 	CU_ASSERT(world_has(world, "a", 1));
-	CU_ASSERT_EQUAL(world_events(world, 1, "a new cluster was forced on n1"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_FORCED, "node=n1"), 1);
 	CU_ASSERT_EQUAL(voters_at(world, 1), 1);
 	/* They come back with other disks. */
 	world_new_disk(world, 2);
@@ -446,7 +442,7 @@ static void test_no_proof(void)
 	world_settle(world, LONG_MS);
 	TRACE_EXPECT(world, "");
 	CU_ASSERT(world_has(world, "a", 1));
-	CU_ASSERT(world_waits_for(world, "b", "waits until n"));
+	CU_ASSERT(world_waits_for(world, "b", MSG_VM_WAITS_FOR_CHECK));
 	/* A new one waits as long: the others may run that, too. */
 	world_add_vm(world, "d", 512);
 	world_settle(world, 30000);
@@ -455,7 +451,7 @@ static void test_no_proof(void)
 	world_accept(world, "d", WIRE__VM_ACCEPT__WHAT__NOT_RUNNING);
 	world_settle(world, 30000);
 	TRACE_EXPECT(world, "n1: b starts\nn1: d starts\n");
-	CU_ASSERT(world_waits_for(world, "c", "waits until n"));
+	CU_ASSERT(world_waits_for(world, "c", MSG_VM_WAITS_FOR_CHECK));
 	world_free(world);
 }
 
@@ -598,7 +594,9 @@ static void test_restored(void)
 	/* By the records it is wanted: it is started once all have looked. */
 	TRACE_EXPECT(world, "n1: b starts\n");
 	CU_ASSERT(world_has(world, "a", 3));
-	CU_ASSERT_EQUAL(world_events(world, 1, "from a backup"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_FORCED, "backup",
+				     MSG_CLUSTER_FORCED_FROM_BACKUP),
+			1);
 	CU_ASSERT_EQUAL(voters_at(world, 1), 3);
 	world_free(world);
 }

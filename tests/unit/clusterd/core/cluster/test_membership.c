@@ -95,17 +95,6 @@ static int bench_voters(struct fixture *fixture, const uint32_t *nodes, size_t n
 	return bench_voters_after(fixture, present.index, nodes, n);
 }
 
-static bool tells(const struct fixture *fixture, const char *text)
-{
-	for (size_t i = 0; i < state_count(fixture->state, WIRE__TABLE__TABLE_EVENT); i++) {
-		const Wire__Event *event = state_at(fixture->state, WIRE__TABLE__TABLE_EVENT, i);
-
-		if (strstr(said_words(event->text), text))
-			return true;
-	}
-	return false;
-}
-
 static int try(struct fixture *fixture, Wire__Command *command, const char *text)
 {
 	int code = fixture_apply(fixture, 1, 101, command);
@@ -251,10 +240,13 @@ static void test_remove_voter(void)
 		CU_ASSERT_EQUAL(bench_voters(fixture, others, 2), 0);
 		CU_ASSERT_FALSE(state_voter(fixture->state, 3));
 		CU_ASSERT_EQUAL(state_node(fixture->state, 3) == NULL, called_off == 0);
-		CU_ASSERT_EQUAL(tells(fixture, "is removed from the cluster"), called_off == 0);
-		CU_ASSERT_EQUAL(tells(fixture, "that was called off"), called_off == 1);
-		CU_ASSERT_EQUAL(tells(fixture, "is not removed: n3 cannot be removed: "
-					       "fence device bmc3"),
+		CU_ASSERT_EQUAL(said_events(fixture->state, SAID(MSG_NODE_REMOVED)) > 0,
+				called_off == 0);
+		CU_ASSERT_EQUAL(said_events(fixture->state, SAID(MSG_NODE_REMOVAL_CANCELLED)) > 0,
+				called_off == 1);
+		CU_ASSERT_EQUAL(said_events(fixture->state,
+					    SAID(MSG_NODE_NOT_REMOVED, "why", MSG_NODE_HAS_DEVICE,
+						 "node=n3", "device=bmc3")) > 0,
 				called_off == 2);
 		fixture_free(fixture);
 	}
@@ -766,9 +758,10 @@ static void test_replace_voter(void)
 	world_settle(world, 5000);
 	CU_ASSERT_EQUAL(voters_on(world, 2), 14);
 	CU_ASSERT_PTR_NULL(state_node(core_state(world_core(world, 2)), 1));
-	CU_ASSERT_EQUAL(world_events(world, 2, "n4 takes the place of n1, which is to be removed"),
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VOTERS_REPLACED, "node=n4", "old=n1", "why",
+				     MSG_VOTERS_OLD_LEAVES),
 			1);
-	CU_ASSERT_EQUAL(world_events(world, 2, "is removed from the cluster by admin"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_NODE_REMOVED, "who=admin"), 1);
 
 	/* It does nothing any more, whether it stays or comes back, and says so. */
 	for (unsigned back = 0; back < 2; back++) {
@@ -837,8 +830,7 @@ static void test_store_of_a_removed_node(void)
 	CU_ASSERT_PTR_NULL(state_node(state, 4));
 	CU_ASSERT_PTR_NOT_NULL(strstr(world_ask(world, 2, adding("new", "10.0.0.9", 4)), "id 4"));
 	world_settle(world, DEAD_MS);
-	CU_ASSERT_EQUAL(world_events(world, 2, "it came with the store of n4, which was removed"),
-			1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_NODE_OLD_STORE, "node=n4"), 1);
 	CU_ASSERT_PTR_NOT_NULL(
 		strstr(said_words(state_node(state, 4)->reason), "move the store away"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(outside(world, 4), "is to be new and came with the store of "
@@ -872,7 +864,9 @@ static void test_lost_disk(void)
 	world_settle(world, 10000);
 	after = voter_disk(world, 1, 2);
 	CU_ASSERT_NOT_EQUAL(after, before);
-	CU_ASSERT_EQUAL(world_events(world, 1, "n1, n2 and n3 vote now: n2 has a new disk"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOTERS_NOW_WHY, "voters=n1, n2 and n3", "why",
+				     MSG_VOTERS_NEW_DISK, "node=n2"),
+			1);
 
 	/* So one of the others may fail. */
 	world_kill_node(world, 1);
@@ -896,7 +890,8 @@ static void test_dead_voter(void)
 	CU_ASSERT_EQUAL(voters_on(world, 2), 7);
 	world_settle(world, DEAD_MS);
 	CU_ASSERT_EQUAL(voters_on(world, 2), 14);
-	CU_ASSERT_EQUAL(world_events(world, 2, "n4 takes the place of n1, which was proven dead"),
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VOTERS_REPLACED, "node=n4", "old=n1", "why",
+				     MSG_VOTERS_OLD_DEAD),
 			1);
 	/* Now another one may fail, and n1 learns when it comes back. */
 	world_kill_node(world, 2);

@@ -2,6 +2,7 @@
 /* Tests stopping and restarting the whole cluster, and stopping a node without losing its VMs. */
 #include <string.h>
 
+#include "messages/cluster.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -69,7 +70,7 @@ static void test_stopped(void)
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(world_runs(world, "db") + world_runs(world, "web"), 0);
 	CU_ASSERT(halt(world)->over);
-	CU_ASSERT_EQUAL(world_events(world, 2, "all VMs are off: the nodes can be switched"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_CLUSTER_VMS_OFF), 1);
 	/* A node that is switched off now is not fenced. */
 	world_story(world);
 	world_kill_node(world, 3);

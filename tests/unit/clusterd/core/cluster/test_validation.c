@@ -2,6 +2,7 @@
 /* Tests that a validation's findings are on record on all nodes until the next one. */
 #include <string.h>
 
+#include "messages/cluster.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -81,15 +82,20 @@ static void test_news(void)
 
 	world_settle(world, 5000);
 	keep(world, "system.swap", false);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 0);
 	keep(world, "system.swap", false);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 0);
 	keep(world, "system.swap", true);
-	CU_ASSERT_EQUAL(world_events(world, 1, "1 failed; new since the last time: system.s"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_VALIDATED, "failed=1",
+				     MSG_CLUSTER_VALIDATED_NEW, "checks=system.swap", "new",
+				     MSG_CLUSTER_SINCE_LAST),
+			1);
 	keep(world, "system.swap", false);
 	keep(world, "system.clock", false);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time: system.clock"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 2);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_VALIDATED_NEW, "checks=system.clock",
+				     "new", MSG_CLUSTER_SINCE_LAST),
+			1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 2);
 	world_free(world);
 }
 
@@ -100,7 +106,9 @@ static void test_first(void)
 
 	world_settle(world, 5000);
 	keep(world, "system.clock", true);
-	CU_ASSERT_EQUAL(world_events(world, 1, "0 warn, 1 failed: system.clock (clusterctl"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_VALIDATED, "warn=0", "failed=1",
+				     MSG_CLUSTER_VALIDATED_NEW, "checks=system.clock"),
+			1);
 	world_free(world);
 }
 
@@ -112,20 +120,22 @@ static void test_spreads(void)
 	world_settle(world, 5000);
 	keep_of(world, "system.space", 1, 1);
 	keep_of(world, "system.space", 1, 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 0);
 	/* Another one is warned of, while the first one still fails; and then it fails as well. */
 	keep_of(world, "system.space", 1, 2);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time: system.space"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_VALIDATED_NEW, "checks=system.space",
+				     "new", MSG_CLUSTER_SINCE_LAST),
+			1);
 	keep_of(world, "system.space", 2, 2);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 2);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 2);
 	/* Less than it was. */
 	keep_of(world, "system.space", 1, 2);
 	keep_of(world, "system.space", 0, 2);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 2);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 2);
 	/* Only a warning now, but on a node that had no finding. */
 	keep_of(world, "system.space", 1, 1);
 	keep_of(world, "system.space", 0, 3);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 4);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 4);
 	world_free(world);
 }
 
@@ -137,10 +147,12 @@ static void test_newcomer(void)
 	world_settle(world, 5000);
 	keep_from(world, "system.swap", 0, 2, 1, 2);
 	keep_of(world, "system.swap", 0, 3);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_SINCE_LAST), 0);
 	/* It has not failed on any node yet. */
 	keep_of(world, "system.swap", 1, 3);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time: system.swap"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_VALIDATED_NEW, "checks=system.swap*",
+				     "new", MSG_CLUSTER_SINCE_LAST),
+			1);
 	world_free(world);
 }
 
@@ -161,11 +173,15 @@ static void test_back(void)
 		CU_ASSERT_TRUE(validation->results[1]->failed);
 	}
 	keep_of(world, "system.swap", 1, 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time: system.swap"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_VALIDATED_NEW, "checks=system.swap*",
+				     "new", MSG_CLUSTER_SINCE_LAST),
+			0);
 	/* Now it was there, and well. */
 	keep_of(world, "system.clock", 0, 2);
 	keep_of(world, "system.swap", 1, 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "new since the last time: system.swap"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CLUSTER_VALIDATED_NEW, "checks=system.swap*",
+				     "new", MSG_CLUSTER_SINCE_LAST),
+			1);
 	world_free(world);
 }
 

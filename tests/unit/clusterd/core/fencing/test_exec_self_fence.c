@@ -5,6 +5,7 @@
 
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/volume/volume.h"
+#include "messages/fence.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/volume_fixture.h"
 #include "tests/unit/trace_expect.h"
@@ -87,7 +88,7 @@ static void test_cut_off(void)
 	CU_ASSERT_EQUAL(world_runs(world, vm), 0);
 	world_settle(world, 6000);
 	CU_ASSERT_TRUE(world_runs(world, vm) == 1 || world_runs(world, vm) == 2);
-	CU_ASSERT_EQUAL(world_events(world, 1, "has ended its guests, proven"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_PROVEN), 1);
 	world_split(world, 0);
 	world_settle(world, 10000);
 	CU_ASSERT_TRUE(is_armed(world, 3));
@@ -125,7 +126,7 @@ static void test_just_enough(void)
 	CU_ASSERT_PTR_NULL(fence_of(world, 3, 3));
 	/* The last knowledge of the dead node's lease still counts. */
 	world_settle(world, 30000);
-	CU_ASSERT_EQUAL(world_events(world, 3, "has ended its guests, proven"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 3, MSG_SELF_FENCE_PROVEN), 1);
 	world_kill_node(world, 2);
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(world_runs(world, vm), 3);
@@ -203,7 +204,7 @@ static void test_disarmed(void)
 	world_settle(world, 200000);
 	CU_ASSERT_PTR_NULL(state_cluster(core_state(world_core(world, 1)))->disarm);
 	CU_ASSERT_EQUAL(world_runs(world, vm), 3);
-	CU_ASSERT_EQUAL(world_events(world, 1, "has ended its guests, proven"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_PROVEN), 0);
 	world_split(world, 0);
 	world_settle(world, 10000);
 	for (unsigned n = 1; n <= 3; n++)
@@ -224,7 +225,7 @@ static void test_force(void)
 	world_settle(world, 60000);
 	CU_ASSERT_PTR_NULL(fence_of(world, 1, 2));
 	CU_ASSERT_PTR_NULL(fence_of(world, 1, 3));
-	CU_ASSERT_EQUAL(world_events(world, 1, "has ended its guests, proven"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_PROVEN), 0);
 	world_free(world);
 }
 
@@ -263,7 +264,7 @@ static void test_brake(void)
 		world_settle(world, 20000);
 		CU_ASSERT_EQUAL(is_armed(world, 3), i == 0);
 	}
-	CU_ASSERT_EQUAL(world_events(world, 1, "has ended its guests itself 2 times in a row"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_PAUSED, "times=2"), 1);
 	world_add_vm(world, "e", 512);
 	world_settle(world, 5000);
 	if (world_runs(world, "e") != 3)

@@ -6,6 +6,8 @@
 #include "base/cleanup.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/incident.h"
+#include "messages/fence.h"
+#include "messages/vm.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/apply_fixture.h"
 #include "tests/unit/said.h"
@@ -121,7 +123,7 @@ static void test_confirm(void)
 	world_settle(world, 30000);
 	CU_ASSERT(is_in_state(world, 3, WIRE__NODE__STATE__OFF));
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "a"), 0);
-	CU_ASSERT_EQUAL(world_events(world, 1, "vouches that it is off"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_CONFIRMED_BY), 1);
 	incident = incident_of(state_of(world), 3);
 	CU_ASSERT_EQUAL(incident->end, WIRE__INCIDENT__END__OFF);
 	CU_ASSERT_EQUAL(incident->n_tries, 2);
@@ -233,7 +235,7 @@ static void test_overtaken(void)
 		world_tick(world);
 	CU_ASSERT_EQUAL(world->verdict->code, WIRE__VERDICT__CODE__UNKNOWN_OUTCOME);
 	world_settle(world, 30000);
-	CU_ASSERT_EQUAL(world_events(world, 1, "vouches that it is off"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_CONFIRMED_BY), 0);
 	CU_ASSERT(is_in_state(world, 3, WIRE__NODE__STATE__UP));
 	CU_ASSERT(world_has(world, "a", 3));
 	world_free(world);
@@ -256,8 +258,8 @@ static void test_overtaken_late(void)
 		}
 		world_split(world, 0);
 		world_settle(world, 30000);
-		CU_ASSERT_EQUAL(world_events(world, 1, "vouches that it is off"), 1);
-		CU_ASSERT_EQUAL(world_events(world, 1, "found running on n3, taken over"), 1);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_CONFIRMED_BY), 1);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_FOUND_ON, "node=n3"), 1);
 		CU_ASSERT(is_in_state(world, 3, WIRE__NODE__STATE__UP));
 		CU_ASSERT(world_has(world, "a", 3));
 		CU_ASSERT_EQUAL(vm_a(world)->vouched, 0);
@@ -372,7 +374,7 @@ static void test_disarm(void)
 	world_settle(world, 1200000);
 	CU_ASSERT_FALSE(world_has_power(world, 3));
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "a"), 0);
-	CU_ASSERT_EQUAL(world_events(world, 1, "is armed again, as its time is over"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_ARMED_IN_TIME), 1);
 	CU_ASSERT_PTR_NULL(state_cluster(state_of(world))->disarm);
 	world_free(world);
 }
@@ -565,7 +567,7 @@ static void test_on_in_vain(void)
 	world_settle(world, 30000);
 	world_add_vm(world, "b", 512);
 	world_settle(world, 30000);
-	CU_ASSERT(world_waits_for(world, "b", "it was switched on again and has not joined"));
+	CU_ASSERT(world_waits_for(world, "b", MSG_VM_CHECK_NOT_JOINED));
 	world_free(world);
 }
 

@@ -5,6 +5,8 @@
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/volume/volume.h"
+#include "messages/cluster.h"
+#include "messages/fence.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/volume_fixture.h"
 #include "tests/unit/trace_expect.h"
@@ -74,8 +76,8 @@ static void test_returns(void)
 	pass(world, GRACE_MS - MOMENT_MS);
 	CU_ASSERT(is_isolated(world, 3));
 	CU_ASSERT(world_has_power(world, 3) && may_write(world, 3));
-	CU_ASSERT_EQUAL(world_events(world, 1, "its heartbeat on volume data1 has moved"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "no proof that it is off"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_ISOLATED, "volume=data1"), 1);
+	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_FENCE_NO_PROOF, MSG_TWO_NODES_PAUSE), 0);
 	incident = incident_of(state_of(world), 3);
 	CU_ASSERT_STRING_EQUAL(incident->pulse, "data1");
 	CU_ASSERT_EQUAL(incident->pulse_ms, 0);
@@ -133,7 +135,7 @@ static void test_heartbeat_stops(void)
 	world_pulse(world, ALL & ~(1u << 2));
 	pass(world, MOMENT_MS);
 	CU_ASSERT_FALSE(world_has_power(world, 3));
-	CU_ASSERT_EQUAL(world_events(world, 1, "has stopped, so it may be dead"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_HEARTBEAT_STOPPED), 1);
 	CU_ASSERT(incident_of(state_of(world), 3)->pulse_ms >= 3000);
 	world_free(world);
 }
@@ -163,7 +165,9 @@ static void test_found_off(void)
 	world_kill_node(world, 3);
 	pass(world, MOMENT_MS);
 	CU_ASSERT_EQUAL(node_of(world, 3)->state, WIRE__NODE__STATE__LOST);
-	CU_ASSERT_EQUAL(world_events(world, 1, "being fenced"), 0);
+	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_FENCE_BEGUN, MSG_FENCE_SPARED,
+					 MSG_NODE_BEING_FENCED),
+			0);
 	world_pulse(world, ALL & ~(1u << 2));
 	pass(world, MOMENT_MS);
 	CU_ASSERT_EQUAL(node_of(world, 3)->state, WIRE__NODE__STATE__OFF);
@@ -205,7 +209,7 @@ static void test_wrong_plug(void)
 	world_miswire(world, 3, true);
 	pass(world, 6 * GRACE_MS);
 	CU_ASSERT_EQUAL(node_of(world, 3)->state, WIRE__NODE__STATE__LOST);
-	CU_ASSERT_EQUAL(world_events(world, 1, "but its heartbeat on a volume moves"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_BEATS_ON), 1);
 	CU_ASSERT(world_has(world, "a", 3));
 	/* Once that is known it is said, however often the device is only asked. */
 	answer_incident(world, 3, false);
@@ -215,7 +219,7 @@ static void test_wrong_plug(void)
 		CU_ASSERT_PTR_NOT_NULL(strstr(last_try(world, 3)->text,
 					      "that device switches another machine"));
 	}
-	CU_ASSERT_EQUAL(world_events(world, 1, "moved a moment ago: it is asked again"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_IN_DOUBT), 1);
 	world_free(world);
 }
 

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "clusterd/core/state/feature.h"
+#include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/said.h"
 #include "tests/unit/trace_expect.h"
@@ -34,7 +36,7 @@ static void test_held_back(void)
 		world_settle(world, 2000);
 		world_start_daemon(world, 1);
 		world_settle(world, 100000);
-		CU_ASSERT_EQUAL(world_events(world, 1, "no fence device is set for it"), 1);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_HELD_NO_DEVICE), 1);
 		CU_ASSERT_PTR_NOT_NULL(strstr(
 			state_node(core_state(world_core(world, 1)), 5)->held_back, "no fence"));
 		world_start_node(world, 5);
@@ -75,7 +77,7 @@ static void test_budget(void)
 	CU_ASSERT_EQUAL(node->state, WIRE__NODE__STATE__LOST);
 	CU_ASSERT_PTR_NOT_NULL(strstr(node->held_back, "not powered off: fence.budget is 0, so "
 						       "its device is only asked"));
-	CU_ASSERT_EQUAL(world_events(world, 1, "fence.budget is 0"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_BUDGET_ZERO), 1);
 	world_settle(world, 300000);
 	world_story(world);
 	/* However long the pauses between the questions are by now. */
@@ -144,7 +146,7 @@ static void test_budget_frees(void)
 			WIRE__NODE__STATE__LOST);
 	CU_ASSERT_PTR_NOT_NULL(strstr(state_node(core_state(world_core(world, 1)), 5)->held_back,
 				      next));
-	CU_ASSERT_EQUAL(world_events(world, 1, "fence.budget allows"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_BUDGET_USED), 1);
 	world_settle(world, 120000);
 	second = power_off_of(world, 5);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(second);
@@ -199,7 +201,7 @@ static void test_fence_test_first(void)
 		op = state_at(state, WIRE__TABLE__TABLE_OPERATION,
 			      state_count(state, WIRE__TABLE__TABLE_OPERATION) - 1);
 		CU_ASSERT_EQUAL(op->outcome, WIRE__OPERATION__OUTCOME__FAILED);
-		CU_ASSERT_EQUAL(world_events(world, 1, "cannot prove that n1 is dead"), failures);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_TEST_BAD, "node=n1"), failures);
 		CU_ASSERT_EQUAL(state_fence_named(state, "bmc-n1")->tested_ms == 0, failures);
 		test.first = false;
 	}
@@ -367,7 +369,7 @@ static void test_another_machine(void)
 	CU_ASSERT_EQUAL(state_fence_named(state, "bmc-n3")->tested_ms, 0);
 	CU_ASSERT_STRING_EQUAL(state_fence_named(state, "bmc-n3")->test_result,
 			       "it called n3 off while that was up: it switches another machine");
-	CU_ASSERT_EQUAL(world_events(world, 1, "device bmc-n3 cannot prove that n3 is dead"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_TEST_BAD, "device=bmc-n3", "node=n3"), 1);
 	world_settle(world, 120000);
 	world_split(world, 1 << 2);
 	world_settle(world, 300000);
@@ -509,14 +511,14 @@ static void test_unmanaged_is_left_alone(void)
 }
 
 /* Finds the first event with this text; 0: there is none. */
-static uint64_t event_with(struct world *world, const char *text)
+static uint64_t first_event(struct world *world, const char *const *any)
 {
 	const struct state *state = core_state(world_core(world, 1));
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_EVENT); i++) {
 		const Wire__Event *event = state_at(state, WIRE__TABLE__TABLE_EVENT, i);
 
-		if (strstr(event->text, text))
+		if (said_has_any(event->text, any))
 			return event->id;
 	}
 	return 0;
@@ -538,8 +540,11 @@ static void test_unmanaged_meanwhile(void)
 				world_tick(world);
 		world_set(world, "a", "managed", "no");
 		world_settle(world, 60000);
-		fenced = event_with(world, "being fenced");
-		unmanaged = event_with(world, "managed=no, by");
+		fenced = first_event(world,
+				     SAID(MSG_FENCE_BEGUN, MSG_FENCE_SPARED,
+					  MSG_NODE_BEING_FENCED));
+		unmanaged = first_event(world,
+					SAID(MSG_VM_SETTING_CHANGED, "key=managed", "value=no"));
 		CU_ASSERT_NOT_EQUAL(unmanaged, 0);
 		if (fenced && unmanaged < fenced) {
 			crossed++;
@@ -560,7 +565,9 @@ static void test_half_is_off(void)
 	world_kill_node(world, 4);
 	world_settle(world, 3600 * 1000);
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "a"), 0);
-	CU_ASSERT_EQUAL(world_events(world, 1, "being fenced"), 0);
+	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_FENCE_BEGUN, MSG_FENCE_SPARED,
+					 MSG_NODE_BEING_FENCED),
+			0);
 	world_free(world);
 }
 

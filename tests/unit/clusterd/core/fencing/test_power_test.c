@@ -8,6 +8,7 @@
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/state/record.h"
+#include "messages/fence.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -399,7 +400,7 @@ static void test_own_device(void)
 	rehearse(world, 1, "n4", "bmc-n4");
 	world_settle(world, 180000);
 	CU_ASSERT(world_has_power(world, 1) && world_has_power(world, 4));
-	CU_ASSERT(world_events(world, 2, "bmc-n4 is taken for that one's device") > 0);
+	CU_ASSERT(world_events(world, 2, MSG_POWER_TEST_OTHER_WENT, "device=bmc-n4") > 0);
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "a"), 0);
 	test_device(world, "bmc-n4");
 	CU_ASSERT_STRING_EQUAL(set_node(world, "n4", "placement", "yes"), "");
@@ -456,7 +457,7 @@ static void test_stays_off(void)
 	op = world_verdict(world)->op;
 	world_settle(world, REHEARSAL_MS - 60000);
 	CU_ASSERT(ended(world, op, WIRE__OPERATION__OUTCOME__RUNNING, ""));
-	CU_ASSERT(world_events(world, 1, "could not be switched on again, which is repeated") > 1);
+	CU_ASSERT(world_events(world, 1, MSG_POWER_TEST_ON_REPEATED) > 1);
 	world_settle(world, 120000);
 	CU_ASSERT(ended(world, op, FAILED, "switch it on at the machine"));
 	CU_ASSERT_EQUAL(node_of(world, 3)->state, WIRE__NODE__STATE__OFF);

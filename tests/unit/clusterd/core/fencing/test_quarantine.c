@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "clusterd/core/fencing/quarantine.h"
+#include "messages/fence.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -80,7 +81,7 @@ static void test_third_time(void)
 	CU_ASSERT_PTR_NULL(node_of(world, 3)->quarantine);
 	flap(world, 3, 1);
 	CU_ASSERT_PTR_NOT_NULL(node_of(world, 3)->quarantine);
-	CU_ASSERT_EQUAL(world_events(world, 1, "then clusterctl node resume n3"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_QUARANTINE_BEGUN, "node=n3"), 1);
 	CU_ASSERT(world_has(world, "a", 3));
 	why = world_move(world, "b", 3, WIRE__VM_MOVE__HOW__LIVE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "in quarantine"));
@@ -89,7 +90,7 @@ static void test_third_time(void)
 	CU_ASSERT_PTR_NOT_NULL(node_of(world, 3)->quarantine);
 	pass(world, 10 * MINUTE_MS);
 	CU_ASSERT_PTR_NULL(node_of(world, 3)->quarantine);
-	CU_ASSERT_EQUAL(world_events(world, 1, "is given VMs again"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_QUARANTINE_OVER), 1);
 	world_free(world);
 }
 
@@ -215,7 +216,7 @@ static void test_drained(void)
 	pass(world, QUARANTINE_MS + MINUTE_MS);
 	CU_ASSERT_PTR_NULL(node_of(world, 3)->quarantine);
 	CU_ASSERT(node_of(world, 3)->drained);
-	CU_ASSERT_EQUAL(world_events(world, 1, "it stays drained"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_QUARANTINE_OVER_DRAINED), 1);
 	world_free(world);
 }
 
@@ -228,7 +229,7 @@ static void test_not_half(void)
 	flap(world, 2, 3);
 	CU_ASSERT_PTR_NOT_NULL(node_of(world, 3)->quarantine);
 	CU_ASSERT_PTR_NULL(node_of(world, 2)->quarantine);
-	CU_ASSERT_EQUAL(world_events(world, 1, "there are not enough others"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_QUARANTINE_NO_ROOM), 1);
 	world_free(world);
 }
 

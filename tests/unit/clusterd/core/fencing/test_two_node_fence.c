@@ -5,6 +5,8 @@
 
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/log/view_change.h"
+#include "messages/cluster.h"
+#include "messages/fence.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/volume_fixture.h"
 #include "tests/unit/said.h"
@@ -25,12 +27,12 @@ static bool is_open(struct world *world, unsigned node)
 	return standing_of(world, node).open;
 }
 
-static bool waits_because(struct world *world, unsigned node, const char *text)
+static bool waits_because(struct world *world, unsigned node, const char *const *said)
 {
 	const char *why_not = standing_of(world, node).why_not;
 	const char *why = said_words(why_not ? why_not : "");
 
-	if (!is_open(world, node) && strstr(why, text))
+	if (!is_open(world, node) && said_has(why, said))
 		return true;
 	fprintf(stderr, "n%u: open %d: %s\n", node, is_open(world, node), why);
 	return false;
@@ -78,8 +80,10 @@ static void test_power_fails(void)
 			 dead, other, other);
 		TRACE_EXPECT(world, expected);
 		CU_ASSERT(is_open(world, other));
-		CU_ASSERT_EQUAL(world_events(world, other, "goes on alone: n"), 1);
-		CU_ASSERT_EQUAL(world_events(world, other, "is off, proven"), 1);
+		CU_ASSERT_EQUAL(world_events_any(world, other, MSG_FENCE_ALONE_FENCED,
+						 MSG_FENCE_ALONE_OFF),
+				1);
+		CU_ASSERT_EQUAL(world_events(world, other, MSG_FENCE_PROVEN_OFF), 1);
 		CU_ASSERT_EQUAL(count_voters(world, other), 2);
 		world_start_node(world, dead);
 		world_settle(world, 20000);
@@ -118,7 +122,7 @@ static void test_cut(void)
 		world_settle(world, 100000);
 		CU_ASSERT(is_open(world, cases[i].survivor));
 		CU_ASSERT(world_has_power(world, cases[i].survivor));
-		CU_ASSERT(waits_because(world, other, "it was not together with n"));
+		CU_ASSERT(waits_because(world, other, SAID(MSG_TWO_NODES_NOT_ENTITLED)));
 		world_split(world, 0);
 		world_settle(world, 20000);
 		CU_ASSERT(is_open(world, 1) && is_open(world, 2));
@@ -166,8 +170,8 @@ static void test_isolated(void)
 	world_split(world, 1);
 	pass(world, GRACE_MS - MOMENT_MS);
 	CU_ASSERT(have_power(world));
-	CU_ASSERT(waits_because(world, 1, "n2 is on, for its heartbeat on a volume moves"));
-	CU_ASSERT(waits_because(world, 2, "n1 is on, for its heartbeat on a volume moves"));
+	CU_ASSERT(waits_because(world, 1, SAID(MSG_TWO_NODES_ISOLATED, "node=n2")));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_TWO_NODES_ISOLATED, "node=n1")));
 	world_split(world, 0);
 	world_settle(world, 30000);
 	CU_ASSERT(is_open(world, 1) && is_open(world, 2));
@@ -195,7 +199,7 @@ static void test_isolated_second(void)
 	world_fence_fails(world, "no answer");
 	world_split(world, 1);
 	pass(world, GRACE_MS + DELAY_MS - MOMENT_MS);
-	CU_ASSERT(waits_because(world, 2, "is asked once fence.delay_s is over"));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_TWO_NODES_DELAY)));
 	world_free(world);
 
 	world = begin_beating("lvm");
@@ -307,7 +311,8 @@ static void test_isolated_miswired(void)
 	CU_ASSERT(have_power(world));
 	/* Its answer gets old, and it is asked again. */
 	pass(world, MOMENT_MS);
-	CU_ASSERT(waits_because(world, 1, "bmc-n2 says that n2 is off, but its heartbeat"));
+	CU_ASSERT(waits_because(world, 1,
+				SAID(MSG_TWO_NODES_BEATS_ON, "device=bmc-n2", "node=n2")));
 	world_kill_node(world, 2);
 	world_pulse(world, 1);
 	pass(world, MOMENT_MS);
@@ -327,17 +332,17 @@ static void test_boots(void)
 	world_start_node(world, 2);
 	world_settle(world, 200000);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(waits_because(world, 2, "no quorum: of the voters n2 and n1, n1 is not here"));
-	CU_ASSERT(waits_because(world, 2, "start n1; only if that is gone for good, force a new "
-					  "cluster here (clusterd --force-new-cluster)"));
+	CU_ASSERT(waits_because(world, 2,
+				SAID(MSG_TWO_NODES_NO_QUORUM, "self=n2", "other=n1",
+				     "missing=n1")));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_TWO_NODES_START, "node=n1")));
 	world_kill_node(world, 2);
 	world_start_node(world, 1);
 	/* It is off: nothing needs to be cut. */
 	world_settle(world, 5000);
 	TRACE_EXPECT(world, "n1: a starts\n");
 	CU_ASSERT(is_open(world, 1));
-	CU_ASSERT_EQUAL(
-		world_events(world, 1, "goes on alone: n2 was off, as is said by bmc-n2"), 2);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_ALONE_OFF, "node=n2", "by=bmc-n2"), 2);
 	world_start_node(world, 2);
 	world_settle(world, 20000);
 	CU_ASSERT(is_open(world, 1) && is_open(world, 2));
@@ -346,7 +351,7 @@ static void test_boots(void)
 	world_kill_node(world, 2);
 	world_start_node(world, 1);
 	world_settle(world, 200000);
-	CU_ASSERT(waits_because(world, 1, "it was not together with n2"));
+	CU_ASSERT(waits_because(world, 1, SAID(MSG_TWO_NODES_NOT_ENTITLED, "node=n2")));
 	world_free(world);
 }
 
@@ -386,7 +391,9 @@ static void test_holder_waits_for_a_boot(void)
 	world_start_node(world, 1);
 	world_settle(world, 50000);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(waits_because(world, 1, "bmc-n2: it is on"));
+	CU_ASSERT(waits_because(world, 1,
+				SAID(MSG_TWO_NODES_FAILED, "device=bmc-n2", "why",
+				     MSG_TWO_NODES_IS_ON)));
 	world_settle(world, 30000);
 	TRACE_EXPECT(world, "power of n2 off, by n1\nn1: a starts\n");
 	world_free(world);
@@ -401,7 +408,7 @@ static void test_daemon_restarts(void)
 	world_settle(world, 30000);
 	/* In the ring, it may only be restarted: its power is not cut. */
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(waits_because(world, 2, "its corosync answers, its clusterd does not"));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_TWO_NODES_ONLY_DAEMON)));
 	world_kill_node(world, 2);
 	world_start_daemon(world, 1);
 	world_settle(world, 5000);
@@ -463,8 +470,10 @@ static void test_no_answer(void)
 	world_kill_node(world, 2);
 	world_settle(world, 300000);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(waits_because(world, 1, "device bmc-n2: cannot be reached; asked again at"));
-	CU_ASSERT(waits_because(world, 1, "or, if that is off, clusterctl node confirm-dead n2"));
+	CU_ASSERT(waits_because(world, 1,
+				SAID(MSG_TWO_NODES_PAUSE, "why", MSG_TWO_NODES_FAILED,
+				     "device=bmc-n2", "why=cannot be reached")));
+	CU_ASSERT(waits_because(world, 1, SAID(MSG_TWO_NODES_WORD, "node=n2")));
 	world_fence_fails(world, NULL);
 	world_settle(world, 130000);
 	TRACE_EXPECT(world, "power of n2 off, by n1\n");
@@ -488,8 +497,8 @@ static void test_both_fenced(void)
 	world_start_node(world, 2);
 	world_settle(world, 300000);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(waits_because(world, 1, "it was not together with n2"));
-	CU_ASSERT(waits_because(world, 2, "it was not together with n1"));
+	CU_ASSERT(waits_because(world, 1, SAID(MSG_TWO_NODES_NOT_ENTITLED, "node=n2")));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_TWO_NODES_NOT_ENTITLED, "node=n1")));
 	world_split(world, 0);
 	world_settle(world, 30000);
 	CU_ASSERT(is_open(world, 1) && is_open(world, 2));
@@ -507,7 +516,9 @@ static void test_clean_leave(void)
 	world_split(world, 1);
 	world_settle(world, 60000);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(waits_because(world, 1, "bmc-n2: it is on"));
+	CU_ASSERT(waits_because(world, 1,
+				SAID(MSG_TWO_NODES_FAILED, "device=bmc-n2", "why",
+				     MSG_TWO_NODES_IS_ON)));
 	world_kill_node(world, 2);
 	world_settle(world, 130000);
 	TRACE_EXPECT(world, "n1: a starts\n");
@@ -532,7 +543,7 @@ static void test_devices_make_voters(void)
 	/* As it was of old: the one that votes goes on, the other one waits. */
 	world_kill_node(world, 1);
 	world_settle(world, 60000);
-	CU_ASSERT(waits_because(world, 2, "no quorum"));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_QUORUM_NONE)));
 	world_free(world);
 }
 
@@ -589,7 +600,7 @@ static void test_third_is_hit(void)
 	world_story(world);
 	world_settle(world, 600000);
 	CU_ASSERT_EQUAL(world_runs(world, "a"), 2);
-	CU_ASSERT(waits_because(world, 1, "n3 went away when it was told to act"));
+	CU_ASSERT(waits_because(world, 1, SAID(MSG_TWO_NODES_HIT, "hit=n3")));
 	world_start_node(world, 3);
 	world_settle(world, 600000);
 	CU_ASSERT(world_has_power(world, 3));
@@ -664,8 +675,8 @@ static void test_new_disk_after_boot(void)
 	world_start_node(world, 1);
 	world_start_node(world, 2);
 	world_settle(world, 60000);
-	CU_ASSERT(waits_because(world, 2, "not with the disk it joined with: n1"));
-	CU_ASSERT(waits_because(world, 2, "clusterd --force-new-cluster"));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_QUORUM_OTHER_DISK, "nodes=n1")));
+	CU_ASSERT(waits_because(world, 2, SAID(MSG_QUORUM_OLD_DISK)));
 	world_free(world);
 }
 
@@ -691,11 +702,11 @@ static void test_old_disk_is_back(void)
 		world_turn_back_disk(world, gone);
 		world_start_daemon(world, gone);
 		world_settle(world, 60000);
-		CU_ASSERT(waits_because(world, gone, "it was not together with n"));
+		CU_ASSERT(waits_because(world, gone, SAID(MSG_TWO_NODES_NOT_ENTITLED)));
 		/* The one that it had last may know more than any other. */
 		world_start_node(world, other);
 		world_settle(world, 60000);
-		CU_ASSERT(waits_because(world, gone, "old disk may have known more: put it back"));
+		CU_ASSERT(waits_because(world, gone, SAID(MSG_QUORUM_OLD_DISK)));
 		world_free(world);
 	}
 }

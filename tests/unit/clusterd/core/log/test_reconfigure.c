@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "messages/vm.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/apply_fixture.h"
 #include "tests/unit/trace_expect.h"
@@ -352,7 +353,8 @@ static void test_story(void)
 	CU_ASSERT_STRING_EQUAL(world_change(world, "web1", "vdc", 512), "");
 	world_settle(world, 3000);
 	is_changed(world, "");
-	CU_ASSERT_EQUAL(world_events(world, 1, "was not changed: no room on its bus"), 1);
+	CU_ASSERT_EQUAL(
+		world_events(world, 1, MSG_VM_HARDWARE_NOT_CHANGED, "why=no room on its bus"), 1);
 	world_free(world);
 }
 

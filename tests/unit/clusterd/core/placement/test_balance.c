@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "clusterd/core/placement/balance.h"
+#include "messages/cluster.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -85,13 +87,15 @@ static void test_recommended(void)
 
 	/* Not for a spike of ten minutes. */
 	pass(world, 10, busy, ARRAY_SIZE(busy));
-	CU_ASSERT_EQUAL(world_events(world, 2, "should move"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ADVICE), 0);
 	pass(world, 12, busy, ARRAY_SIZE(busy));
-	CU_ASSERT_EQUAL(world_events(world, 2, "d should move to n2: n1 has been 93 % busy for "
-					       "15 min, and is 56 % without it"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ADVICE, "vm=d", "node=n2", "more=", "why",
+				     MSG_BALANCE_BUSY, "node=n1", "percent=93", "duration=15 min",
+				     "without=56"),
+			1);
 	/* Once is enough. */
 	pass(world, 60, busy, ARRAY_SIZE(busy));
-	CU_ASSERT_EQUAL(world_events(world, 2, "should move"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ADVICE), 1);
 	CU_ASSERT(world_has(world, "d", 1));
 	world_free(world);
 }
@@ -107,12 +111,16 @@ static void test_moved(void)
 	CU_ASSERT(world_has(world, "d", 2));
 	CU_ASSERT(world_has(world, "a", 1));
 	CU_ASSERT_EQUAL(world_vm(world, "d")->relieved->left, 1);
-	CU_ASSERT_EQUAL(world_events(world, 2, "live migration n1 -> n2, by balance: n1 has been "
-					       "93 % busy"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_MIGRATES_LIVE, "from=n1", "to=n2", "by",
+				     MSG_VM_BALANCE, "why", MSG_BALANCE_BUSY, "node=n1",
+				     "percent=93"),
+			1);
 	/* Now n2 is too busy. It stays for an hour, and does not go back. */
 	pass(world, 30, back, ARRAY_SIZE(back));
 	CU_ASSERT(world_has(world, "d", 2));
-	CU_ASSERT_EQUAL(world_events(world, 2, "by balance"), 2);
+	CU_ASSERT_EQUAL(world_events_any(world, 2, MSG_VM_MIGRATES_LIVE, "by", MSG_VM_BALANCE,
+					 MSG_VM_MIGRATES_QUICK, "by", MSG_VM_BALANCE),
+			2);
 	CU_ASSERT(world_has(world, "b", 1));
 	world_free(world);
 }
@@ -151,8 +159,9 @@ static void test_waits(void)
 	setting(world, "balance.mode", "automatic");
 	pass(world, 22, waits, ARRAY_SIZE(waits));
 	CU_ASSERT(world_has(world, "d", 2));
-	CU_ASSERT_EQUAL(world_events(world, 2, "it has waited for a processor of n1 40 % of the "
-					       "time for 15 min"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_BALANCE_WAITED, "node=n1", "percent=40",
+				     "duration=15 min"),
+			1);
 	world_free(world);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "clusterd/core/state/feature.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -155,8 +156,7 @@ static void test_own_ways(void)
 	CU_ASSERT_EQUAL(last_kind(world, "a"), WIRE__OPERATION__KIND__QUICK);
 	CU_ASSERT_EQUAL(last_kind(world, "d"), WIRE__OPERATION__KIND__RESTART);
 	CU_ASSERT_STRING_EQUAL(drain_op(world)->text, "n1 is empty");
-	CU_ASSERT_EQUAL(world_events(world, 2, "is shut down, to start elsewhere: n1 is drained"),
-			1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_SHUT_DOWN_FOR_DRAIN, "node=n1"), 1);
 	/* A VM that may not migrate live does not come back live either. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(resume(world, 1, true), "1 of them come back"));
 	world_settle(world, 30000);

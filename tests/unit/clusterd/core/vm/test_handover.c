@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -58,9 +59,8 @@ static void expect_given_up(struct world *world, bool ready, const char *told)
 	TRACE_EXPECT(world, told);
 	CU_ASSERT_EQUAL(phase(world), PHASE(RUN));
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->n_maybe, 1);
-	CU_ASSERT_EQUAL(world_events(world, 2, "ended on n1 while it was being moved to n2"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 2, "it may have run on there after it was copied"),
-			ready);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ENDED_MIGRATING, "from=n1", "to=n2"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_COPY_GIVEN_UP), ready);
 	CU_ASSERT_STRING_EQUAL(world_vm(world, "web1")->detail, "");
 	world_free(world);
 }
@@ -71,7 +71,7 @@ static void expect_moved(struct world *world, const char *told)
 	TRACE_EXPECT(world, told);
 	CU_ASSERT_EQUAL(world_runs(world, "web1"), 2);
 	CU_ASSERT_EQUAL(phase(world), PHASE(RUN));
-	CU_ASSERT_EQUAL(world_events(world, 2, "while it was being moved"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ENDED_MIGRATING), 0);
 	world_free(world);
 }
 
@@ -207,7 +207,9 @@ static void test_libvirtd_hangs(void)
 	CU_ASSERT_EQUAL(world_runs(world, "web1"), 1);
 	CU_ASSERT_EQUAL(phase(world), PHASE(RUN));
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->n_maybe, 1);
-	CU_ASSERT_EQUAL(world_events(world, 2, "it stays on n1: libvirtd is gone"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_MIGRATION_FAILED, "stays=n1",
+				     "why=libvirtd is gone"),
+			1);
 	world_free(world);
 }
 
@@ -245,7 +247,7 @@ static void test_ends_on_arrival(void)
 	world_copy_ends(world, "web1", 2, CAUSE(KILLED));
 	settle(world);
 	CU_ASSERT_EQUAL(phase(world), PHASE(RUN));
-	CU_ASSERT_EQUAL(world_events(world, 2, "ended on n2 as it arrived there from n1: "), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ENDED_ARRIVING, "node=n2", "from=n1"), 1);
 	CU_ASSERT_STRING_EQUAL(world_vm(world, "web1")->detail, "");
 	world_free(world);
 }
@@ -274,7 +276,7 @@ static void test_last_copy_ends(void)
 		world_copy_ends(world, "web1", 2, CAUSE(KILLED));
 		settle(world);
 		CU_ASSERT_EQUAL(phase(world), PHASE(RUN));
-		CU_ASSERT_EQUAL(world_events(world, 2, "ended on n2: "), 1);
+		CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ENDED_ON, "node=n2"), 1);
 		world_free(world);
 	}
 }

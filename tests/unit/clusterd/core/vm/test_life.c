@@ -3,6 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "messages/cluster.h"
+#include "messages/fence.h"
+#include "messages/vm.h"
+#include "messages/volume.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -147,14 +151,15 @@ static void test_no_space(void)
 	vm = world_vm(world, "a");
 	CU_ASSERT_STRING_EQUAL(vm->seen_reason, "nospace");
 	CU_ASSERT_PTR_NOT_NULL(strstr(vm->detail, "no room left for its disk"));
-	CU_ASSERT_EQUAL(world_events(world, 1, "stands still on n1: there is no room"), 1);
+	CU_ASSERT_EQUAL(
+		world_events(world, 1, MSG_VM_STANDS_STILL, "node=n1", "why", MSG_VM_DISK_FULL), 1);
 	world_settle(world, 20000);
 	TRACE_EXPECT(world, tries);
 	world_fill_disk(world, "a", false);
 	world_settle(world, 40000);
 	TRACE_EXPECT(world, "n1: a runs\n");
 	CU_ASSERT_STRING_EQUAL(world_vm(world, "a")->detail, "");
-	CU_ASSERT_EQUAL(world_events(world, 1, "runs again on n1"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_RUNS_AGAIN, "node=n1"), 1);
 	world_fill_disk(world, "a", true);
 	world_settle(world, 100);
 	world_want(world, "a", WIRE__VM__WANTED__PAUSED);
@@ -389,7 +394,9 @@ static void test_network_blinks_again(void)
 		world_settle(world, pauses_ms[i]);
 	}
 	TRACE_EXPECT(world, "");
-	CU_ASSERT_EQUAL(world_events(world, 2, "lost: "), 0);
+	CU_ASSERT_EQUAL(world_events_any(world, 2, MSG_NODE_LOST, MSG_INCIDENT_NOT_LOST,
+					 MSG_LUN_HAS_DATA, MSG_GFS2_IS_OTHER, MSG_LVM_OTHER_GROUP),
+			0);
 	CU_ASSERT_EQUAL(world_runs(world, "a"), 1);
 	world_free(world);
 }
@@ -592,7 +599,7 @@ static void test_same_number(void)
 	event.client = (struct event_client){ ++world->tag, &first };
 	world_take(world, 1, &event);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world_ask(world, 2, &second), "asked for something else"));
-	CU_ASSERT_EQUAL(world_events(world, 1, "this"), 1);
+	CU_ASSERT_EQUAL(world_own_events(world, 1, note.text), 1);
 	world_free(world);
 }
 

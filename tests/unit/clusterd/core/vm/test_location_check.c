@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "clusterd/core/vm/location_check.h"
+#include "messages/cluster.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -176,9 +178,8 @@ static void test_agent_down(void)
 	world_add_vm(world, "a", 512);
 	world_settle(world, LONG_MS);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
-	CU_ASSERT(world_waits_for(world, "a",
-				  "waits until n3 has looked whether it runs there already"));
-	CU_ASSERT(world_waits_for(world, "a", "the vm agent is being restarted"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
+	CU_ASSERT(world_waits_for(world, "a", MSG_NODE_VM_AGENT_RESTARTS));
 	CU_ASSERT_EQUAL(last_op(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
 	CU_ASSERT_PTR_NOT_NULL(strstr(last_op(world)->text, "waits until n3"));
 	/* Asked for again: it is reported again, and nothing starts. */
@@ -217,8 +218,8 @@ static void test_daemon_down(void)
 	world_add_vm(world, "a", 512);
 	world_settle(world, LONG_MS);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
-	CU_ASSERT(world_waits_for(world, "a", "its clusterd does not run, start it"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_DOWN));
 	world_start_daemon(world, 3);
 	world_settle(world, 2000);
 	TRACE_EXPECT(world, "n1: a starts\n");
@@ -270,7 +271,7 @@ static void test_cut_off(void)
 	world_add_vm(world, "a", 512);
 	world_settle(world, LONG_MS);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
-	CU_ASSERT(world_waits_for(world, "a", "is lost"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_LOST));
 	world_split(world, 0);
 	world_settle(world, 20000);
 	TRACE_EXPECT(world, "");
@@ -290,7 +291,7 @@ static void test_vouched(void)
 	world_add_vm(world, "a", 512);
 	world_settle(world, LONG_MS);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(world_waits_for(world, "a", "clusterctl vm accept --not-running a"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "vm=a"));
 	CU_ASSERT_STRING_EQUAL(world_accept(world, "a", CHANGED),
 			       "nothing that was changed about a waits to be accepted");
 	CU_ASSERT_STRING_EQUAL(world_accept(world, "a", WAITING),
@@ -311,7 +312,7 @@ static void test_boots_meanwhile(void)
 	world_stop_agent(world, 2);
 	world_add_vm(world, "a", 512);
 	world_settle(world, 10000);
-	CU_ASSERT(world_waits_for(world, "a", "waits until n2 has"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n2", "more="));
 	world_kill_node(world, 3);
 	world_settle(world, 10000);
 	world_run_by_hand(world, 3, "a", false);
@@ -320,7 +321,7 @@ static void test_boots_meanwhile(void)
 	world_settle(world, 10000);
 	world_start_agent(world, 2);
 	world_settle(world, 10000);
-	CU_ASSERT(world_waits_for(world, "a", "waits until n3 has"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
 	world_start_agent(world, 3);
 	world_settle(world, 10000);
 	TRACE_EXPECT(world, "n3: a started by hand\n");

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "messages/cluster.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -82,7 +84,7 @@ static void test_off_is_on(void)
 	world_add_vm(world, "a", 512);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
 	world_start_daemon(world, 3);
 	world_settle(world, 10000);
 	TRACE_EXPECT(world, "");
@@ -103,7 +105,7 @@ static void test_off_is_on_now(void)
 	CU_ASSERT_EQUAL(node_state(world, 3), WIRE__NODE__STATE__OFF);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
 	world_free(world);
 }
 
@@ -120,8 +122,8 @@ static void test_off_is_on_new_leader(void)
 	world_add_vm(world, "a", 512);
 	world_settle(world, 20000);
 	CU_ASSERT_EQUAL(node_state(world, 3), WIRE__NODE__STATE__OFF);
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
-	CU_ASSERT(world_waits_for(world, "a", "is on again without clusterd"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_NO_CLUSTERD));
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(node_state(world, 3), WIRE__NODE__STATE__DAEMON_DOWN);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
@@ -136,7 +138,7 @@ static void test_off_is_on_unseen(void)
 	world_stop_agent(world, 2);
 	world_add_vm(world, "a", 512);
 	world_settle(world, 10000);
-	CU_ASSERT(world_waits_for(world, "a", "n2"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n2"));
 	world_split(world, 4);
 	world_start_node(world, 3);
 	world_kill_daemon(world, 3);
@@ -144,8 +146,8 @@ static void test_off_is_on_unseen(void)
 	world_start_agent(world, 2);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
-	CU_ASSERT(world_waits_for(world, "a", "no fence device says that it still is"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_OFF_UNPROVEN));
 	world_split(world, 0);
 	world_start_daemon(world, 3);
 	world_settle(world, 10000);
@@ -183,8 +185,8 @@ static void test_off_before_others_looked(void)
 	world_split(world, 16);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(world_waits_for(world, "a", "n5 has looked"));
-	CU_ASSERT(world_waits_for(world, "a", "no fence device says that it still is"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n5", "more="));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_OFF_UNPROVEN));
 	world_free(world);
 }
 
@@ -204,12 +206,13 @@ static void test_off_before_others_were_off(void)
 	world_settle(world, 200000);
 	TRACE_EXPECT(world, "");
 	CU_ASSERT_EQUAL(node_state(world, 5), WIRE__NODE__STATE__OFF);
-	CU_ASSERT(world_waits_for(world, "a", "n5 (and 1 more) has looked"));
-	CU_ASSERT(world_waits_for(world, "a", "is on again without clusterd"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n5", "more",
+				  MSG_VM_MORE_NODES, "count=1"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_NO_CLUSTERD));
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "");
 	CU_ASSERT_EQUAL(node_state(world, 4), WIRE__NODE__STATE__OFF);
-	CU_ASSERT(world_waits_for(world, "a", "n5 has looked"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n5", "more="));
 	world_free(world);
 }
 
@@ -222,8 +225,8 @@ static void test_off_vouched(void)
 	world_add_vm(world, "a", 512);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(world_waits_for(world, "a", "no fence device says that it still is"));
-	CU_ASSERT(world_waits_for(world, "a", "clusterctl vm accept --not-running a"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_OFF_UNPROVEN));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "vm=a"));
 	world_accept(world, "a", WIRE__VM_ACCEPT__WHAT__NOT_RUNNING);
 	world_settle(world, 2000);
 	TRACE_EXPECT(world, "n2: a starts\n");
@@ -259,7 +262,7 @@ static void looked_long_ago(enum end end, bool reboot, uint64_t after_ms)
 	world_start_agent(world, 2);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
 	world_start_daemon(world, 3);
 	world_settle(world, 10000);
 	TRACE_EXPECT(world, "");
@@ -291,7 +294,7 @@ static void restarted(uint64_t after_ms)
 	world_start_agent(world, 2);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "");
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
 	world_start_agent(world, 3);
 	world_settle(world, 10000);
 	CU_ASSERT(world_has(world, "a", 3));
@@ -320,7 +323,7 @@ static void test_asked_again(void)
 	world_start_agent(world, 2);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
-	CU_ASSERT(world_waits_for(world, "a", "n3 has looked"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
 	world_start_agent(world, 3);
 	world_settle(world, 10000);
 	CU_ASSERT(world_has(world, "a", 3));
@@ -440,7 +443,7 @@ static void test_off_and_no_room(void)
 	}
 	world_add_vm(world, "a", 1500);
 	world_settle(world, HOUR_MS);
-	CU_ASSERT(world_waits_for(world, "a", "no node can take a"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_PLACE_NONE, "vm=a"));
 	world_split(world, 4);
 	world_start_node(world, 3);
 	world_kill_daemon(world, 3);
@@ -453,7 +456,7 @@ static void test_off_and_no_room(void)
 	}
 	world_settle(world, HOUR_MS);
 	CU_ASSERT_PTR_NULL(strstr(world_story(world), "a starts"));
-	CU_ASSERT(world_waits_for(world, "a", "no fence device says that it still is"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_OFF_UNPROVEN));
 	/* And once it is off again, a starts. */
 	world_kill_node(world, 3);
 	world_settle(world, HOUR_MS);
@@ -538,7 +541,7 @@ static void test_off_by_another_leader(void)
 	world_settle(world, 10000);
 	world_add_vm(world, "a", 1500);
 	world_settle(world, HOUR_MS);
-	CU_ASSERT(world_waits_for(world, "a", "no node can take a"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_PLACE_NONE, "vm=a"));
 	world_split(world, 8);
 	world_start_node(world, 4);
 	world_kill_daemon(world, 4);
@@ -548,7 +551,7 @@ static void test_off_by_another_leader(void)
 	world_story(world);
 	world_settle(world, HOUR_MS);
 	TRACE_EXPECT(world, "n2: c0 shut down\n");
-	CU_ASSERT(world_waits_for(world, "a", "no fence device says that it still is"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_VM_CHECK_OFF_UNPROVEN));
 	world_free(world);
 }
 

@@ -4,6 +4,7 @@
 
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -168,7 +169,7 @@ static void test_node_dies(void)
 	CU_ASSERT(world_has(world, "big", 1));
 	CU_ASSERT(world_has(world, "small", 4));
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "far"), 0);
-	CU_ASSERT_EQUAL(world_events(world, 1, "did not begin when its turn came: n3"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_TURN_FAILED, "why=n3*"), 1);
 	world_free(world);
 }
 
@@ -276,7 +277,7 @@ static void test_hopeless(void)
 	CU_ASSERT(world_has(world, "mid", 2));
 	CU_ASSERT_EQUAL(last_op(world, "mid")->kind, WIRE__OPERATION__KIND__QUICK);
 	expect_end(world, "mid", WIRE__OPERATION__OUTCOME__DONE, "");
-	CU_ASSERT_EQUAL(world_events(world, 1, "so it is saved and restored instead"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_LIVE_GIVEN_UP), 1);
 	CU_ASSERT_EQUAL(world_images(world), 0);
 	/* Any other failure is none of that. */
 	world_fail_moves(world, "no route");

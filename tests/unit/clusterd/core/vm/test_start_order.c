@@ -8,6 +8,7 @@
 
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/readiness.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/said.h"
 #include "tests/unit/trace_expect.h"
@@ -326,8 +327,9 @@ static void test_late(void)
 	/* The cluster's clock may be behind by what it was not told. */
 	CU_ASSERT(world_now(world) >= begun_ms + TIMEOUT_MS);
 	CU_ASSERT(world_now(world) <= begun_ms + TIMEOUT_MS + 30000);
-	CU_ASSERT_EQUAL(world_events(world, 2, "starts without db, which was not ready within "
-					       "10 min"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_STARTS_WITHOUT, "vm=db", "why",
+				     MSG_VM_AWAITED_LATE, "time=10 min"),
+			1);
 	CU_ASSERT(world_until(world, "n2: web starts"));
 	world_free(world);
 }
@@ -357,7 +359,9 @@ static void test_given_up(void)
 	world_fail_starts(world, 2, "its disk is gone");
 	world_settle(world, 120000);
 	CU_ASSERT_EQUAL(world_vm(world, "db")->phase, PHASE(FAILED));
-	CU_ASSERT_EQUAL(world_events(world, 1, "starts without db, which was given up"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_STARTS_WITHOUT, "vm=db", "why",
+				     MSG_VM_AWAITED_GIVEN_UP),
+			1);
 	world_free(world);
 }
 
@@ -450,7 +454,7 @@ static void test_stopping(void)
 	world_want(world, "app", WIRE__VM__WANTED__RUNNING);
 	world_story(world);
 	CU_ASSERT(world_until(world, "app starts"));
-	CU_ASSERT_EQUAL(world_events(world, 1, "starts without db"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_STARTS_WITHOUT, "vm=db"), 0);
 	world_free(world);
 }
 
@@ -477,8 +481,7 @@ static void test_settings(void)
 	CU_ASSERT_STRING_EQUAL(world_remove_vm(world, "db"),
 			       "db is removed; its disks stay. No longer started after it: app, "
 			       "web");
-	CU_ASSERT_EQUAL(world_events(world, 1, "2 VMs are no longer started after it: app, web"),
-			1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_NOT_AFTER, "count=2", "others=app, web"), 1);
 	CU_ASSERT_EQUAL(world_vm(world, "app")->n_after, 0);
 	CU_ASSERT_EQUAL(world_vm(world, "web")->n_after, 1);
 	CU_ASSERT_STRING_EQUAL(world_set(world, "web", "after", ""), "");

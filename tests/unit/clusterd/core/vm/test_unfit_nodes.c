@@ -4,6 +4,9 @@
  * one that has changed.
  */
 #include "clusterd/core/state/feature.h"
+#include "messages/cluster.h"
+#include "messages/vm.h"
+#include "messages/volume.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -34,7 +37,9 @@ static void test_next_node(void)
 		world_fail_starts(world, 2, "unfit: no SPICE");
 		world_kill_node(world, 1);
 		world_settle(world, 10000);
-		CU_ASSERT_EQUAL(world_events(world, 2, "not started on n2: unfit: no SPICE"), 1);
+		CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_NOT_STARTED, "node=n2",
+					     "why=unfit: no SPICE"),
+				1);
 		CU_ASSERT_EQUAL(world_runs(world, "a"), 3);
 		world_free(world);
 	}
@@ -69,10 +74,12 @@ static void test_node_is_back(void)
 	world_fail_starts(world, 3, "unfit: no TPM");
 	world_kill_node(world, 1);
 	world_settle(world, 3600000);
-	CU_ASSERT_EQUAL(world_events(world, 2, "not started on n2"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 2, "not started on n3"), 1);
-	CU_ASSERT(world_waits_for(world, "a", "n2 cannot run it as it is defined"));
-	CU_ASSERT(world_waits_for(world, "a", "n3 cannot run it: unfit: no TPM"));
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_NOT_STARTED, "node=n2"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_NOT_STARTED, "node=n3"), 1);
+	CU_ASSERT(world_waits_for(world, "a", MSG_PLACE_NEXT_NODE, "node=n2", "why",
+				  MSG_PLACE_UNFIT));
+	CU_ASSERT(world_waits_for(world, "a", MSG_PLACE_NEXT_NODE, "node=n3", "why",
+				  MSG_PLACE_UNFIT_WHY, "why=unfit: no TPM"));
 	world_start_node(world, 1);
 	world_settle(world, 10000);
 	CU_ASSERT_EQUAL(world_runs(world, "a"), 1);
@@ -90,7 +97,7 @@ static void test_node_has_changed(void)
 		world_fail_starts(world, node, "unfit: no SPICE");
 	world_want(world, "a", WIRE__VM__WANTED__RUNNING);
 	world_settle(world, 600000);
-	CU_ASSERT_EQUAL(world_events(world, 1, "not started on"), 3);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_NOT_STARTED), 3);
 	CU_ASSERT_EQUAL(world_runs(world, "a"), 0);
 	world_fail_starts(world, 2, NULL);
 	world_settle(world, 600000);
@@ -135,7 +142,8 @@ static void test_not_given_up(void)
 	world_settle(world, 3600000);
 	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__OFF);
 	CU_ASSERT_EQUAL(world_vm(world, "a")->tries, 6);
-	CU_ASSERT(world_waits_for(world, "a", "n2 was tried already"));
+	CU_ASSERT(world_waits_for(world, "a", MSG_PLACE_NEXT_NODE, "node=n2", "why",
+				  MSG_PLACE_TRIED));
 	world_fail_starts(world, 1, "no such file");
 	world_start_node(world, 1);
 	world_settle(world, 3600000);
@@ -145,7 +153,9 @@ static void test_not_given_up(void)
 	world_settle(world, 10000);
 	world_start_node(world, 3);
 	world_settle(world, 100000);
-	CU_ASSERT_EQUAL(world_events(world, 1, "is tried again: n3 has changed"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_TRIED_AGAIN, "node=n3", "why",
+				     MSG_VM_NODE_CHANGED),
+			1);
 	CU_ASSERT_EQUAL(world_runs(world, "a"), 3);
 	world_free(world);
 }
@@ -238,7 +248,9 @@ static void test_libvirt_restarts(void)
 		world_settle(world, 10000);
 		CU_ASSERT(state_node(core_state(world_core(world, 1)), node)->facts->agent_ok);
 	}
-	CU_ASSERT_EQUAL(world_events(world, 1, "is tried again"), 0);
+	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_VM_TRIED_AGAIN, MSG_NODE_UNFENCED_FAILED,
+					 MSG_VOLUME_IMAGE_NOT_REMOVED),
+			0);
 	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__FAILED);
 	world_free(world);
 }

@@ -46,8 +46,10 @@ static void test_come_and_go(void)
 	CU_ASSERT_EQUAL(lvm_disks_at(volume_fixture_volume(world, 2), PATH)->state, STATE(WANTED));
 	world_settle(world, 5000);
 	check_there(world, 3, PATH);
-	CU_ASSERT_EQUAL(world_events(world, 1, "disk web1/vda.raw (20 GiB) is there"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "is as large as its LUN"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_DISK_READY, "disk=web1/vda.raw",
+				     "size=20 GiB"),
+			1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_FILLS_LUN), 0);
 	id = lvm_disks_at(volume_fixture_volume(world, 1), PATH)->id;
 	CU_ASSERT_STRING_EQUAL(volume_fixture_set(world, 2, "disk", "web1/vdb.raw:1"), "");
 	CU_ASSERT_STRING_EQUAL(volume_fixture_set(world, 3, "drop", "web1/vda.raw"), "");

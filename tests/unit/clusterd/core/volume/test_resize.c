@@ -48,13 +48,15 @@ static void test_grows(void)
 	CU_ASSERT_TRUE(resize_is_wanted(volume_fixture_volume(world, 2)));
 	world_settle(world, 5000);
 	check_grown(world, 3, LARGER_MIB);
-	CU_ASSERT_EQUAL(world_events(world, 1, "data1 has grown from 97.6 GiB to 195.3 GiB"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_GROWN, "volume=data1", "from=97.6 GiB",
+				     "to=195.3 GiB"),
+			1);
 	/* Once more, and there is nothing to do. */
 	CU_ASSERT_STRING_EQUAL(volume_fixture_set(world, 2, "size", "lun"), "");
 	world_settle(world, 5000);
 	check_grown(world, 3, LARGER_MIB);
-	CU_ASSERT_EQUAL(world_events(world, 1, "has grown"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "is as large as its LUN: 195.3 GiB"), 2);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_GROWN), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_FILLS_LUN, "size=195.3 GiB"), 2);
 	world_free(world);
 }
 
@@ -72,7 +74,8 @@ static void test_one_sees_less(void)
 	CU_ASSERT_TRUE(resize_waits_for(is, volume_member(is, 3)));
 	CU_ASSERT_FALSE(resize_waits_for(is, volume_member(is, 2)));
 	CU_ASSERT_EQUAL(world_volume_mib(world, 0), HOST_LUN_MIB);
-	CU_ASSERT_EQUAL(world_events(world, 1, "n3 sees 97.6 GiB of its LUN, and others 195.3 GiB"),
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_LUN_SIZES_DIFFER, "node=n3",
+				     "seen=97.6 GiB", "size=195.3 GiB"),
 			1);
 	world_see_lun(world, 3, LARGER_MIB);
 	world_settle(world, 5000);
@@ -255,7 +258,9 @@ static void test_messages(void)
 				level >= FEATURE_MESSAGES);
 		CU_ASSERT_EQUAL(has_event(world, MSG_VOLUME_LUN_SIZES_DIFFER, "node=n3"),
 				level >= FEATURE_MESSAGES);
-		CU_ASSERT_EQUAL(world_events(world, 1, "let the array show it all of that"), 1);
+		CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_VOLUME_LUN_SIZES_DIFFER,
+						 MSG_LUN_SMALLER, MSG_LUN_SMALLER_PATH_DOWN),
+				1);
 		index = index_of(world);
 		world_settle(world, 20000);
 		CU_ASSERT_EQUAL(index_of(world), index);

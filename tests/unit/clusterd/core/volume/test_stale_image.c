@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "clusterd/core/state/feature.h"
+#include "messages/volume.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -278,8 +279,10 @@ static void test_failing(void)
 	world_settle(world, 200000);
 	CU_ASSERT_EQUAL(world_images(world), 1);
 	CU_ASSERT_EQUAL(on_record(world, 1), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "could not be removed by n2: permission denied"), 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "could not be removed by"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_IMAGE_NOT_REMOVED, "node=n2",
+				     "why=permission denied"),
+			1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_IMAGE_NOT_REMOVED), 1);
 	world_fail_drops(world, 3, NULL);
 	world_settle(world, 700000);
 	CLEAN(world);

@@ -9,6 +9,8 @@
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/vm_lease.h"
+#include "messages/cluster.h"
+#include "messages/vm.h"
 #include "messages/volume.h"
 #include "tests/trace/world.h"
 #include "tests/unit/said.h"
@@ -249,7 +251,8 @@ static void test_restarts_by_storage(void)
 	CU_ASSERT_EQUAL(right_of(world, 1, 3), RIGHT(CUT));
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->phase, WIRE__VM__PHASE__RUN);
 	CU_ASSERT_NOT_EQUAL(world_vm(world, "web1")->owner, 3);
-	CU_ASSERT_EQUAL(world_events(world, 1, "n3 is cut off from all its disks"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_NODE_WHY, "node=n3", "why", MSG_VM_CUT_OFF),
+			1);
 	/* Its other disk can be written to from there, for all that is known. */
 	CU_ASSERT_EQUAL(world_vm(world, "web2")->owner, 3);
 	world_split(world, 0);
@@ -262,7 +265,10 @@ static void test_restarts_by_storage(void)
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->n_maybe, 1);
 	CU_ASSERT_EQUAL(world_vm(world, "web2")->phase, WIRE__VM__PHASE__RUN);
 	CU_ASSERT_EQUAL(right_of(world, 1, 3), RIGHT(ADMITTED));
-	CU_ASSERT_EQUAL(world_events(world, 1, "taken over"), 0);
+	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_VM_FOUND_ON, MSG_VOLUME_TAKEN_OVER,
+					 MSG_VOLUME_TAKEN_OVER_WAITS,
+					 MSG_VOLUME_LOCKS_NOT_TAKEN_OVER, MSG_LUN_PATHS_DOWN),
+			0);
 	world_free(world);
 }
 
@@ -513,7 +519,7 @@ static void test_stranded(void)
 	CU_ASSERT_EQUAL(incident->vms[0]->node, world_vm(world, "web1")->owner);
 	CU_ASSERT_EQUAL(right_of(world, 2, 1), RIGHT(CUT));
 	CU_ASSERT_NOT_EQUAL(volume(world, 2)->owner, 1);
-	CU_ASSERT_EQUAL(world_events(world, 1, "it does not reach it any more, and others do"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_LOST_BY_NODE), 1);
 	CU_ASSERT_NOT_EQUAL(world_vm(world, "web1")->owner, 1);
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->phase, WIRE__VM__PHASE__RUN);
 	CU_ASSERT_EQUAL(state_node(core_state(world_core(world, 2)), 1)->state,
@@ -550,7 +556,7 @@ static void test_refused(void)
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(right_of(world, 1, 2), RIGHT(ADMITTED));
 	CU_ASSERT_EQUAL(access_of(world, 2), WIRE__VOLUME_MEMBER__ACCESS__DIRECT);
-	CU_ASSERT_EQUAL(world_events(world, 1, "the volume refuses it, and not others"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_REFUSES_ONE), 1);
 	/* So does its owner. */
 	world_refuse(world, volume(world, 1)->owner);
 	world_settle(world, 60000);
@@ -624,7 +630,7 @@ static void test_random_faults(void)
 				world_start_node(world, n);
 		}
 		world_settle(world, 120000);
-		restarts += world_events(world, 1, "is cut off from all its disks");
+		restarts += world_events(world, 1, MSG_VM_CUT_OFF);
 		CU_ASSERT_NOT_EQUAL(world_runs(world, "web1"), 0);
 		CU_ASSERT_NOT_EQUAL(world_runs(world, "web2"), 0);
 		world_free(world);
@@ -666,14 +672,14 @@ static void test_changes_its_mind(void)
 	world_free(world);
 }
 
-static unsigned warnings(const struct state *state, const char *text)
+static unsigned count_warnings(const struct state *state)
 {
 	unsigned n = 0;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_EVENT); i++) {
 		const Wire__Event *event = state_at(state, WIRE__TABLE__TABLE_EVENT, i);
 
-		n += event->severity != WIRE__EVENT__SEVERITY__INFO && strstr(event->text, text);
+		n += event->severity != WIRE__EVENT__SEVERITY__INFO;
 	}
 	return n;
 }
@@ -694,8 +700,8 @@ static void test_leaves_and_dies(void)
 	CU_ASSERT_EQUAL(right_of(world, 1, 3), RIGHT(CUT));
 	CU_ASSERT_EQUAL(state_node(core_state(world_core(world, 1)), 3)->state,
 			WIRE__NODE__STATE__LEFT);
-	CU_ASSERT_EQUAL(world_events(world, 1, "n3 is cut off"), 1);
-	CU_ASSERT_EQUAL(warnings(core_state(world_core(world, 1)), "cut off"), 0);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VOLUME_CUT_OFF, "node=n3"), 1);
+	CU_ASSERT_EQUAL(count_warnings(core_state(world_core(world, 1))), 0);
 	world_free(world);
 }
 
@@ -752,7 +758,9 @@ static void test_node_leaves(void)
 		world_tick(world);
 	CU_ASSERT_PTR_NULL(state_node(core_state(world_core(world, 1)), 4));
 	CU_ASSERT_EQUAL(right_of(world, 1, 4), RIGHT(NONE));
-	CU_ASSERT_EQUAL(world_events(world, 1, "is not removed"), 0);
+	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_NODE_NOT_REMOVED, MSG_NODE_REMOVAL_CANCELLED,
+					 MSG_VOLUME_IMAGE_FORGOTTEN),
+			0);
 	world_free(world);
 }
 
