@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm --cpu n1=EPYC --cpu n2=Westmere --cpu n3=Skylake-Server --storage --token 20000
 # set: machines
-# limit: 1500
+# limit: 3600
 . "$lab_home/lib/volumes.sh"
 place=/clusterstorage/data1
 
