@@ -32,6 +32,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/client/connection.c \
 	%D%/client/connection.h \
 	%D%/client/json_field.h \
+	%D%/client/json_message.c \
+	%D%/client/json_message.h \
 	%D%/client/normalize.c \
 	%D%/client/normalize.h \
 	%D%/client/secret_input.c \

@@ -141,7 +141,7 @@ static int parse_options(int argc, char **argv, struct options *options)
 			options->yes = optarg;
 			break;
 		case 'C':
-			/* clusterctl join reads it. */
+			/* clusterctl join reads it: the form stays (messages/released.h). */
 			printf("protocols %u to %u, feature levels up to %u\n",
 			       (unsigned)frame_protocols.min, (unsigned)frame_protocols.max,
 			       (unsigned)feature_table.max);

@@ -14,8 +14,11 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/end.def \
 	%D%/fence.def \
 	%D%/fence.h \
+	%D%/marks.h \
 	%D%/message.c \
 	%D%/message.h \
+	%D%/released.c \
+	%D%/released.h \
 	%D%/vm.def \
 	%D%/vm.h \
 	%D%/volume.def \

@@ -7,11 +7,11 @@
 #include "base/cleanup.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/marks.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 
 enum {
-	MARK = sizeof(MESSAGE_BEGIN) - 1,
 	DEPTH_MAX = 32,		/* marks within marks; two for each message within another */
 };
 
@@ -50,24 +50,6 @@ static const struct row *find_row(uint32_t number)
 
 /* ---------------------------------------------------------------- marks */
 
-static bool is_mark(const char *at, const char *end, const char *mark)
-{
-	return end - at >= MARK && *at == *mark && memcmp(at, mark, MARK) == 0;
-}
-
-/* Where the next mark may be, else the end. All begin with the same byte, which is rare. */
-static const char *next_mark(const char *at, const char *end)
-{
-	const char *found = at < end ? memchr(at, MESSAGE_BEGIN[0], (size_t)(end - at)) : NULL;
-
-	return found ? found : end;
-}
-
-static bool is_arg(const char *at, const char *end)
-{
-	return is_mark(at, end, MESSAGE_TEXT) || is_mark(at, end, MESSAGE_NUMBER);
-}
-
 /* With the number behind it, and what ends that. 0: there is no mark. */
 static size_t mark_size(const char *at, const char *end)
 {
@@ -79,27 +61,6 @@ static size_t mark_size(const char *at, const char *end)
 	return is_arg(at, end) || is_mark(at, end, MESSAGE_END_ARG) || is_mark(at, end, MESSAGE_END)
 		       ? MARK
 		       : 0;
-}
-
-/* Behind what begins at a mark, or the end where text was cut. ret_close: its own last mark. */
-static const char *message_skip(const char *at, const char *end, const char **ret_close)
-{
-	int depth = 0;
-
-	for (; (at = next_mark(at, end)) < end; at++) {
-		if (is_mark(at, end, MESSAGE_BEGIN) || is_arg(at, end))
-			depth++;
-		else if (is_mark(at, end, MESSAGE_END) || is_mark(at, end, MESSAGE_END_ARG))
-			depth--;
-		else
-			continue;
-		if (depth == 0) {
-			*ret_close = at;
-			return at + MARK;
-		}
-	}
-	*ret_close = end;
-	return end;
 }
 
 struct parsed {
@@ -403,61 +364,6 @@ bool message_read(const char *text, struct message *ret)
 	return parsed.row != NULL;
 }
 
-static void end_arg(const char *mark, const char *text, size_t size, struct buf *out)
-{
-	if (!mark)
-		return;
-	buf_append(out, mark, MARK);
-	buf_append(out, text, size);
-	buf_append_str(out, MESSAGE_END_ARG);
-}
-
-/* Is the sentence what printf can have made of that format? out: the same with its marks. */
-static bool format_matches(const char *text, const char *format, struct buf *out)
-{
-	const char *at = strchr(format, ':') + 1, *end = at + strlen(at) - MARK, *close;
-	const char *after_arg = NULL;	/* its mark */
-
-	buf_append(out, format, (size_t)(at - format));
-	while (at < end) {
-		size_t size = 0;
-		const char *found;
-
-		if (is_arg(at, end)) {
-			end_arg(after_arg, text, 0, out);
-			after_arg = at;
-			at = message_skip(at, end, &close);
-			continue;
-		}
-		while (at + size < end && !is_arg(at + size, end))
-			size++;
-		found = at + size == end && after_arg && strlen(text) >= size
-				? text + strlen(text) - size
-				: text;
-		found = after_arg ? memmem(found, strlen(found), at, size) : text;
-		if (!found || strncmp(found, at, size) != 0)
-			return false;
-		end_arg(after_arg, text, (size_t)(found - text), out);
-		buf_append(out, at, size);
-		text = found + size;
-		at += size;
-		after_arg = NULL;
-	}
-	end_arg(after_arg, text, strlen(text), out);
-	buf_append_str(out, MESSAGE_END);
-	return after_arg || !*text;
-}
-
-bool message_restore(const char *text, const char *message, struct buf *out)
-{
-	size_t before = out->len;
-
-	if (format_matches(text, message, out))
-		return true;
-	buf_truncate(out, before);
-	return false;
-}
-
 bool message_is(const char *text, const char *message)
 {
 	_cleanup_(buf_free) struct buf restored = { 0 };
@@ -465,7 +371,7 @@ bool message_is(const char *text, const char *message)
 	struct parsed one, other;
 
 	if (!is_mark(text, end, MESSAGE_BEGIN))
-		return format_matches(text, message, &restored);
+		return message_restore(text, message, &restored);
 	message_parse(text, end, &one);
 	message_parse(message, message + strlen(message), &other);
 	return one.number == other.number;

@@ -38,15 +38,12 @@ bool message_any(const char *text, size_t size);
 /* Any mark? Text from elsewhere with one would end or begin what is around it. */
 bool message_has_marks(const char *text, size_t size);
 
-/*
- * Is the text that message, or, as an older version has stored it, its sentence? This is the only
- * place where a sentence is read to decide something.
- */
+/* Is the text that message, or, as an older version has stored it, its sentence? */
 bool message_is(const char *text, const char *message);
 
 /*
  * The text with its marks again, if it is that message as an older version has stored it: appended
- * to out. Else false.
+ * to out. Else false. It is in released.c.
  */
 bool message_restore(const char *text, const char *message, struct buf *out);
 

@@ -149,7 +149,7 @@ static bool is_partition(const char *root, const char *map)
 }
 
 /* name: sdb, or sdb/sdb1. above: a device that may use it; "" = none. */
-static void find_use(const char *root, const char *name, const char *above, char *ret, size_t size)
+static void find_use(const char *root, const char *name, const char *above, struct lun_device *ret)
 {
 	_cleanup_(freep) char *holders = mem_printf("%s/sys/block/%s/holders", root, name);
 	char number[32] = "", what[DEVICE_USE_SIZE - 16];
@@ -157,40 +157,42 @@ static void find_use(const char *root, const char *name, const char *above, char
 	int n;
 
 	if (lun_device_read(root, name, "dev", number, sizeof(number)) == 0)
-		find_mount(root, number, ret, size);
-	if (!*ret)
-		find_swap(root, name, ret, size);
+		find_mount(root, number, ret->use, sizeof(ret->use));
+	if (!*ret->use)
+		find_swap(root, name, ret->use, sizeof(ret->use));
 	names = names_in(holders, &n);
-	for (int i = 0; i < n && !*ret; i++) {
+	for (int i = 0; i < n && !*ret->use; i++) {
 		const char *holder = names[i]->d_name;
 
 		if (strcmp(holder, above) == 0)
 			continue;
 		if (lun_device_read(root, holder, "dm/name", what, sizeof(what)) < 0)
 			snprintf(what, sizeof(what), "%.100s", holder);
-		find_use(root, holder, "", ret, size);
+		find_use(root, holder, "", ret);
 		/* Partitions made by kpartx are like those of the kernel. */
-		if (!*ret && !is_partition(root, holder))
-			snprintf(ret, size, "part of %s", what);
+		if (!*ret->use && !is_partition(root, holder)) {
+			snprintf(ret->use, sizeof(ret->use), "part of %s", what);
+			snprintf(ret->holder, sizeof(ret->holder), "%s", what);
+		}
 	}
 	free_names(names, n);
 }
 
 /* The use of the disk, or of one of its partitions. */
-static void find_any_use(const char *root, const char *name, const char *above, char *ret,
-			 size_t size)
+static void find_any_use(const char *root, const char *name, const char *above,
+			 struct lun_device *ret)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/sys/block/%s", root, name);
 	struct dirent **names;
 	int n;
 
-	find_use(root, name, above, ret, size);
+	find_use(root, name, above, ret);
 	names = names_in(path, &n);
-	for (int i = 0; i < n && !*ret; i++) {
+	for (int i = 0; i < n && !*ret->use; i++) {
 		if (strncmp(names[i]->d_name, name, strlen(name)) == 0) {
 			_cleanup_(freep) char *part = mem_printf("%s/%s", name, names[i]->d_name);
 
-			find_use(root, part, "", ret, size);
+			find_use(root, part, "", ret);
 		}
 	}
 	free_names(names, n);
@@ -242,13 +244,12 @@ static void add_path(const char *root, const char *name, struct lun_device *devi
 static void device_complete(const char *root, struct lun_device *device)
 {
 	for (size_t i = 0; i < device->paths_n && !*device->use; i++)
-		find_any_use(root, device->paths[i].name, device->map, device->use,
-			     sizeof(device->use));
+		find_any_use(root, device->paths[i].name, device->map, device);
 	if (!*device->map)
 		return;
 	device->size = device_read_number(root, device->map, "size") * SECTOR;
 	if (!*device->use)
-		find_use(root, device->map, "", device->use, sizeof(device->use));
+		find_use(root, device->map, "", device);
 }
 
 int lun_device_list(const char *root, struct lun_device **ret, size_t *ret_n)

@@ -38,6 +38,7 @@ struct lun_device {
 	uint64_t size;			/* bytes */
 	bool read_only;
 	char use[DEVICE_USE_SIZE];	/* "mounted at /srv"; "" = not in use on this node */
+	char holder[DEVICE_USE_SIZE];	/* if that use is another block device: its name */
 };
 
 /* -ENOENT: this node does not have the LUN. */

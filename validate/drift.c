@@ -193,7 +193,8 @@ static bool finding_is_known(const struct findings *now, const struct finding *f
 	return false;
 }
 
-bool drift_is_open(const struct findings *then, const struct findings *now, const char *change)
+void drift_unknown_subjects(const struct findings *then, const struct findings *now,
+			    struct findings *subjects)
 {
 	for (size_t i = 0; i < then->n; i++) {
 		_cleanup_(buf_free) struct buf words = { 0 };
@@ -202,9 +203,6 @@ bool drift_is_open(const struct findings *then, const struct findings *now, cons
 		if (!trait || finding_is_known(now, &then->items[i]))
 			continue;
 		drift_begin_text(&words, trait, &then->items[i]);
-		if (strncmp(change, buf_str(&words), words.len) == 0 &&
-		    (change[words.len] == ' ' || change[words.len] == ':'))
-			return true;
+		findings_add(subjects, "", "", "%s", buf_str(&words));
 	}
-	return false;
 }

@@ -22,7 +22,11 @@ bool drift_counts(const char *name);
  */
 void drift_compare(const struct findings *then, const struct findings *now,
 		   struct findings *changes);
-/* Is a difference that was found before about something of which nothing is known now? */
-bool drift_is_open(const struct findings *then, const struct findings *now, const char *change);
+/*
+ * Adds a finding for each thing of the baseline of which nothing is known now. Its value is the
+ * subject with which a difference about that thing begins: "QEMU".
+ */
+void drift_unknown_subjects(const struct findings *then, const struct findings *now,
+			    struct findings *subjects);
 
 #endif

@@ -10,8 +10,16 @@
 
 #include <stddef.h>
 
+/* Values that judges compare, besides "yes". Nodes of all versions send them: they never change. */
+#define FINDING_NOT_FOUND "not found"
+#define FINDING_NO_ANSWER "no answer in time"
+
+enum { FINDING_NO_LINK = -1 };
+
 struct finding {
 	char *name, *of, *value;
+	char *peer;	/* the other node, of a finding about two; else NULL */
+	long link;	/* Corosync's link to the peer, or FINDING_NO_LINK */
 };
 
 /* Owns its texts; { 0 } is an empty one. */
@@ -22,6 +30,8 @@ struct findings {
 
 void findings_add(struct findings *findings, const char *name, const char *of, const char *format,
 		  ...) __attribute__((format(printf, 4, 5)));
+/* Sets peer and link of the finding that was added last. */
+void findings_set_peer(struct findings *findings, const char *peer, long link);
 /* The value of the first one of that name; NULL if there is none. */
 const char *findings_value(const struct findings *findings, const char *name);
 void findings_free(struct findings *findings);

@@ -86,7 +86,7 @@ static bool check_next_finding(const struct check *check, const struct cluster_f
 
 /* The nodes that have one value of one thing. */
 struct group {
-	const char *of, *value;
+	const char *of, *value, *peer;
 	uint64_t nodes;
 };
 
@@ -104,7 +104,8 @@ static size_t group_up(const struct check *check, const struct cluster_facts *si
 				break;
 		if (i == n) {
 			groups = mem_resize(groups, n + 1, sizeof(*groups));
-			groups[n++] = (struct group){ at.finding->of, at.finding->value, 0 };
+			groups[n++] = (struct group){ at.finding->of, at.finding->value,
+						      at.finding->peer, 0 };
 		}
 		groups[i].nodes |= BIT(at.node);
 	}
@@ -529,17 +530,14 @@ static void say_measure(const struct check *check, uint64_t number, uint64_t tok
 			   number / 1000, token_ms);
 }
 
-/* "link 0 to n2": the node there; false: it is of another link, or to none that is known. */
-static bool read_way(const struct cluster_facts *site, const struct finding *finding,
-		     unsigned long link, size_t *ret_to)
+/* The node at the other end; false: it is of another link, or to none that is known. */
+static bool find_peer(const struct cluster_facts *site, const struct finding *finding,
+		      unsigned long link, size_t *ret_to)
 {
-	const char *to = strstr(finding->of, " to ");
-
-	if (!to || strncmp(finding->of, "link ", 5) != 0 ||
-	    strtoul(finding->of + 5, NULL, 10) != link)
+	if (finding->link != (long)link)
 		return false;
 	for (size_t i = 0; i < site->nodes_n; i++) {
-		if (strcmp(site->nodes[i].name, to + 4) != 0)
+		if (strcmp(site->nodes[i].name, finding->peer) != 0)
 			continue;
 		*ret_to = i;
 		return true;
@@ -569,7 +567,7 @@ static void judge_link(const struct check *check, const struct cluster_facts *si
 		enum check_result result = finding_rate(check, site, &at, measure);
 		uint64_t number = strtoull(at.finding->value, NULL, 10);
 
-		if (result == CHECK_NONE || !read_way(site, at.finding, link, &to))
+		if (result == CHECK_NONE || !find_peer(site, at.finding, link, &to))
 			continue;
 		verdict_note(verdict, CHECK_PASS);
 		token_ms = token_of(site, &at);
@@ -586,7 +584,7 @@ static void judge_link(const struct check *check, const struct cluster_facts *si
 	for (struct walk at = { 0 }; check_next_finding(check, site, &at);) {
 		enum check_result result = finding_rate(check, site, &at, measure);
 
-		if (result <= CHECK_PASS || !read_way(site, at.finding, link, &to) ||
+		if (result <= CHECK_PASS || !find_peer(site, at.finding, link, &to) ||
 		    is_to_blame(&ends[at.node]) || is_to_blame(&ends[to]))
 			continue;
 		verdict_blame(verdict, result, at.node);
@@ -622,13 +620,9 @@ void judge_gap(const struct check *check, const struct cluster_facts *site,
 	judge_ways(check, site, MEASURE_ONCE, verdict);
 }
 
-/* Whether both are about the same link: "link 0" of "link 0 to n2". */
-static bool is_beside(const struct finding *a, const struct finding *b)
+static bool is_same_link(const struct finding *a, const struct finding *b)
 {
-	const char *end = strstr(a->of, " to ");
-	size_t len = end ? (size_t)(end - a->of) + 1 : strlen(a->of) + 1;
-
-	return strncmp(a->of, b->of, len) == 0;
+	return a->link == b->link && (a->link != FINDING_NO_LINK || strcmp(a->of, b->of) == 0);
 }
 
 /* The most on any way of that link; from: of one node, or of all. */
@@ -641,7 +635,7 @@ static uint64_t best_of(const struct check *check, const struct cluster_facts *s
 	while (check_next_finding(check, site, &at)) {
 		uint64_t size = strtoull(at.finding->value, NULL, 10);
 
-		if (is_beside(like, at.finding) && (!from || *from == at.node) && size > best)
+		if (is_same_link(like, at.finding) && (!from || *from == at.node) && size > best)
 			best = size;
 	}
 	return best;
@@ -684,7 +678,6 @@ void judge_ports(const struct check *check, const struct cluster_facts *site,
 	for (size_t i = 0; i < n; i++) {
 		_cleanup_(buf_free) struct buf names = { 0 };
 		uint64_t nodes = groups[i].nodes;
-		size_t len = strcspn(groups[i].of, ":");
 		bool is_reached = false;
 
 		verdict_note(verdict, CHECK_PASS);
@@ -695,8 +688,7 @@ void judge_ports(const struct check *check, const struct cluster_facts *site,
 			is_reached |= strcmp(groups[k].of, groups[i].of) == 0 &&
 				      strcmp(groups[k].value, "yes") == 0;
 		for (size_t k = 0; !is_reached && k < site->nodes_n; k++)
-			if (strlen(site->nodes[k].name) == len &&
-			    strncmp(site->nodes[k].name, groups[i].of, len) == 0)
+			if (groups[i].peer && strcmp(site->nodes[k].name, groups[i].peer) == 0)
 				nodes = BIT(k);
 		verdict_note(verdict, check->level);
 		verdict->nodes[check->level] |= nodes;
@@ -707,8 +699,8 @@ void judge_ports(const struct check *check, const struct cluster_facts *site,
 
 static bool is_unknown(const struct group *group)
 {
-	return strcmp(group->value, "not found") == 0 ||
-	       strcmp(group->value, "no answer in time") == 0;
+	return strcmp(group->value, FINDING_NOT_FOUND) == 0 ||
+	       strcmp(group->value, FINDING_NO_ANSWER) == 0;
 }
 
 /*

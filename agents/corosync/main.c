@@ -2,7 +2,7 @@
 /*
  * clusterd-agent-ring: brings this node's corosync.conf to what the daemon asks for on descriptor
  * 3, has Corosync read it on request, reports the state of both, and ends. With --tell it writes to
- * stdout which nodes Corosync here knows, for people.
+ * stdout which nodes Corosync here knows, for people; with --json the same for clusterctl.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -14,6 +14,7 @@
 
 #include <corosync/cfg.h>
 #include <corosync/cmap.h>
+#include <jansson.h>
 
 #include "agents/common/serve.h"
 #include "agents/corosync/conf_file.h"
@@ -216,7 +217,40 @@ static int ring_request_answer(struct channel *channel, uint64_t id,
 	return r < 0 ? r : SERVE_DONE;
 }
 
-static int tell_people(void)
+static void print_text(const struct ring *running)
+{
+	printf("token %" PRIu32 " ms, coefficient %" PRIu32 " ms\n", running->token_ms,
+	       running->coefficient_ms);
+	for (size_t i = 0; i < running->nodes_n; i++)
+		printf("%" PRIu32 " %s %s %s\n", running->nodes[i].id, running->nodes[i].name,
+		       running->nodes[i].links_n > 0 ? running->nodes[i].links[0] : "-",
+		       running->nodes[i].links_n > 1 ? running->nodes[i].links[1] : "-");
+	printf("cluster %s, %s\n", running->name,
+	       running->foreign ? "encrypted otherwise" : "encrypted as by clusterd");
+}
+
+static void print_json(const struct ring *running)
+{
+	json_t *nodes = json_array(), *json;
+
+	for (size_t i = 0; i < running->nodes_n; i++) {
+		const struct ring_node *node = &running->nodes[i];
+		json_t *links = json_array();
+
+		for (size_t k = 0; k < node->links_n; k++)
+			json_array_append_new(links, json_string(node->links[k]));
+		json_array_append_new(nodes, json_pack("{s:i,s:o}", "id", (int)node->id, "links",
+						       links));
+	}
+	json = json_pack("{s:s?,s:b,s:{s:i,s:i,s:o}}", "cluster", running->name, "foreign",
+			 running->foreign, "ring", "token_ms", (int)running->token_ms,
+			 "coefficient_ms", (int)running->coefficient_ms, "nodes", nodes);
+	json_dumpf(json, stdout, 0);
+	putchar('\n');
+	json_decref(json);
+}
+
+static int print_running(void (*print)(const struct ring *running))
 {
 	struct ring running;
 
@@ -224,14 +258,7 @@ static int tell_people(void)
 		fprintf(stderr, "Corosync does not run\n");
 		return 1;
 	}
-	printf("token %" PRIu32 " ms, coefficient %" PRIu32 " ms\n", running.token_ms,
-	       running.coefficient_ms);
-	for (size_t i = 0; i < running.nodes_n; i++)
-		printf("%" PRIu32 " %s %s %s\n", running.nodes[i].id, running.nodes[i].name,
-		       running.nodes[i].links_n > 0 ? running.nodes[i].links[0] : "-",
-		       running.nodes[i].links_n > 1 ? running.nodes[i].links[1] : "-");
-	printf("cluster %s, %s\n", running.name,
-	       running.foreign ? "encrypted otherwise" : "encrypted as by clusterd");
+	print(&running);
 	free_running(&running);
 	return 0;
 }
@@ -242,11 +269,13 @@ int main(int argc, char **argv)
 	int r;
 
 	if (argc == 2 && strcmp(argv[1], "--tell") == 0)
-		return tell_people();
+		return print_running(print_text);
+	if (argc == 2 && strcmp(argv[1], "--json") == 0)
+		return print_running(print_json);
 	signal(SIGPIPE, SIG_IGN);
 	if (argc != 1 || channel_new(CHANNEL_FD, &channel) < 0) {
-		fprintf(stderr, "usage: clusterd-agent-ring [--tell] (without --tell it is started "
-				"by clusterd, which talks to it on descriptor 3)\n");
+		fprintf(stderr, "usage: clusterd-agent-ring [--tell | --json] (without these it is "
+				"started by clusterd, which talks to it on descriptor 3)\n");
 		return 2;
 	}
 	r = serve_requests(channel, "ring", ring_request_answer, NULL);

@@ -78,7 +78,6 @@ static void take_content(const struct lun_content *content, struct found *found)
 		[LUN_OTHER_CLUSTER] = WIRE__SEEN_LUN__CONTENT__FOREIGN,
 		[LUN_IN_USE] = WIRE__SEEN_LUN__CONTENT__OTHER,
 	};
-	char *more;
 
 	if (content->owner == LUN_OURS || content->owner == LUN_OTHER_VOLUME)
 		found->volume = content->volume;
@@ -87,10 +86,10 @@ static void take_content(const struct lun_content *content, struct found *found)
 	    content->owner != LUN_OTHER_CLUSTER)
 		return;
 	found->content = contents[content->owner];
-	memcpy(found->what, content->what, sizeof(found->what));
-	more = strstr(found->what, " of cluster ");
-	if (found->content == WIRE__SEEN_LUN__CONTENT__VOLUME && more)
-		*more = '\0';
+	if (found->content == WIRE__SEEN_LUN__CONTENT__VOLUME)
+		snprintf(found->what, sizeof(found->what), "volume %s", content->name);
+	else
+		memcpy(found->what, content->what, sizeof(found->what));
 }
 
 static void look_into(const struct scan_place *place, const char *path, const char *cluster,

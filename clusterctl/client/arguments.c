@@ -81,9 +81,8 @@ bool arguments_node_id(struct ctl *ctl, const char *name, json_int_t *ret_id,
 	id = ctl_node_id(nodes, name);
 	json_decref(nodes);
 	if (id == 0) {
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "there is no node '%s'; clusterctl node list shows all",
-					    name);
+		*ret_error = ctl_error_no_such(
+			name, "there is no node '%s'; clusterctl node list shows all", name);
 		return false;
 	}
 	*ret_id = id;

@@ -34,10 +34,24 @@ struct ctl_error ctl_error_make(enum ctl_exit exit, const char *code, const char
 	return error;
 }
 
+struct ctl_error ctl_error_no_such(const char *name, const char *format, ...)
+{
+	struct ctl_error error = { .exit = EXIT_NO_SUCH, .code = "no-such" };
+	va_list args;
+
+	va_start(args, format);
+	error.own = mem_vprintf(format, args);
+	va_end(args);
+	error.text = error.own;
+	error.missing = mem_strdup(name);
+	return error;
+}
+
 void ctl_error_free(struct ctl_error *error)
 {
 	json_decref(error->json);
 	free(error->own);
+	free(error->missing);
 	*error = (struct ctl_error){ 0 };
 }
 
@@ -345,7 +359,7 @@ int ctl_fail(struct ctl *ctl, struct ctl_error *error)
 	ctl_say("%s: %s", ctl_cli.program, error->text);
 	print_error(ctl, error);
 	if (exit == EXIT_NO_SUCH)
-		suggest_name(ctl, error->text);
+		suggest_name(ctl, error);
 	if (strcmp(error->code, "invalid") == 0 && ctl->call && ctl->call->command)
 		normalize_explain(ctl->call);
 	ctl_error_free(error);

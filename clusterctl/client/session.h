@@ -49,12 +49,16 @@ struct ctl_error {
 	const char *text; /* the same */
 	json_t *json;     /* what the daemon said, NULL if it said nothing */
 	char *own;        /* the text, where it was made here */
+	char *missing;    /* of ctl_error_no_such(): the name that does not exist */
 };
 void ctl_error_free(struct ctl_error *error);
 
 /* One error from here, formatted. */
 struct ctl_error ctl_error_make(enum ctl_exit exit, const char *code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* The same for a name that does not exist; ctl_fail() suggests a similar one. */
+struct ctl_error ctl_error_no_such(const char *name, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 
 /* Runs the command line and returns the exit; all of main(). */
 int ctl_main(int argc, char **argv);

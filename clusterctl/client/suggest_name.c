@@ -4,6 +4,8 @@
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "base/user_input.h"
+#include "clusterctl/client/json_field.h"
+#include "messages/released.h"
 
 #include <string.h>
 #include <strings.h>
@@ -14,14 +16,30 @@ enum { NAMES_MAX = 1024, KEY_MAX = 64, HINT_MIN = 4 };
 
 struct hint {
 	struct ctl *ctl;
-	const char *sentence;
+	const struct ctl_error *error;
 };
 
-static bool is_quoted(const char *sentence, const char *name)
+/* Whether the error is about that name. */
+static bool is_missing(const struct ctl_error *error, const char *name)
 {
-	_cleanup_(freep) char *quoted = mem_printf("'%s'", name);
+	json_t *args = json_object_get(error->json, "args"), *arg;
+	const char *key;
 
-	return *name && strstr(sentence, quoted);
+	if (!error->json)
+		return error->missing && strcmp(error->missing, name) == 0;
+	if (!*field_text(error->json, "message"))
+		return released_is_missing(error->text, name);
+	json_object_foreach(args, key, arg)
+		if (field_is(args, key, name))
+			return true;
+	return false;
+}
+
+static bool has_suggestion(const struct ctl_error *error)
+{
+	if (*field_text(error->json, "message"))
+		return json_object_get(json_object_get(error->json, "args"), "near");
+	return error->json && released_has_suggestion(error->text);
 }
 
 /*
@@ -78,8 +96,8 @@ static bool try_name(struct hint *hint, enum cli_kind kind, const char *name)
 	json_t *list = NULL;
 	const char *near;
 
-	if (kind == CLI_OPERATION || kind == CLI_INCIDENT ||
-	    !is_quoted(hint->sentence, name) || !ctl_names(hint->ctl, kind, &list))
+	if (kind == CLI_OPERATION || kind == CLI_INCIDENT || !*name ||
+	    !is_missing(hint->error, name) || !ctl_names(hint->ctl, kind, &list))
 		return false;
 	near = near_name(list, kind, name);
 	if (near)
@@ -117,12 +135,12 @@ static bool try_word(struct hint *hint, enum cli_kind kind, const char *word)
 	return key && try_list(hint, key->kind, value);
 }
 
-void suggest_name(struct ctl *ctl, const char *sentence)
+void suggest_name(struct ctl *ctl, const struct ctl_error *error)
 {
-	struct hint hint = { ctl, sentence };
+	struct hint hint = { ctl, error };
 	const struct cli_call *call = ctl->call;
 
-	if (strstr(sentence, "did you mean"))
+	if (has_suggestion(error))
 		return;
 	for (size_t i = 0; call && i < call->words_n; i++) {
 		const struct cli_arg *arg = cli_arg(call->command, i);

@@ -11,9 +11,9 @@
 #include "clusterctl/client/session.h"
 
 /*
- * Suggests on stderr a name that is close to the one that a "no such" sentence quotes ('n9'), if
- * there is one. Asks the daemon for names.
+ * Suggests on stderr a name that is close to the one that a "no such" error is about, if there is
+ * one. Asks the daemon for names.
  */
-void suggest_name(struct ctl *ctl, const char *sentence);
+void suggest_name(struct ctl *ctl, const struct ctl_error *error);
 
 #endif

@@ -19,9 +19,8 @@ json_t *volume_named(struct ctl *ctl, const char *name, struct ctl_error *ret_er
 			found = json_incref(volume);
 	json_decref(volumes);
 	if (!found)
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "there is no volume '%s'; clusterctl volume list shows "
-					    "all", name);
+		*ret_error = ctl_error_no_such(
+			name, "there is no volume '%s'; clusterctl volume list shows all", name);
 	return found;
 }
 

@@ -35,9 +35,10 @@ static bool are_nodes(const json_t *status, const json_t *behind, struct ctl_err
 	json_array_foreach(behind, i, name) {
 		if (is_node(status, json_string_value(name)))
 			continue;
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "there is no node '%s'; clusterctl node list shows all",
-					    json_string_value(name));
+		*ret_error =
+			ctl_error_no_such(json_string_value(name),
+					  "there is no node '%s'; clusterctl node list shows all",
+					  json_string_value(name));
 		return false;
 	}
 	return true;

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterd takes over a hand-written corosync.conf, in the form that Corosync runs with. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
@@ -12,40 +8,20 @@
 #include "clusterctl/report/change.h"
 #include "conf/conf.h"
 
-enum { TELL_MS = 5000, WORD_SIZE = 100 };
+enum { TELL_MS = 5000 };
 
-/* "1 n1 10.0.0.1 -": an id, a name, and an address for each of two links. */
-static void ring_parse_node(const char *line, json_t *nodes)
-{
-	char name[WORD_SIZE], links[2][WORD_SIZE];
-	json_t *addresses;
-	unsigned id;
-
-	if (sscanf(line, "%u %99s %99s %99s", &id, name, links[0], links[1]) != 4)
-		return;
-	addresses = json_array();
-	for (size_t i = 0; i < ARRAY_SIZE(links); i++)
-		if (strcmp(links[i], "-") != 0)
-			json_array_append_new(addresses, json_string(links[i]));
-	json_array_append_new(nodes, json_pack("{s:i,s:o}", "id", (int)id, "links", addresses));
-}
-
-/* Parses the output of clusterd-agent-ring --tell. False: clusterd would write something else. */
-static bool take_ring(const char *said, const char *cluster, json_t **ret_begin,
+/* running: the output of clusterd-agent-ring --json. False: clusterd would write something else. */
+static bool take_ring(const json_t *running, const char *cluster, json_t **ret_begin,
 		      struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *wanted =
-		mem_printf("cluster %s, encrypted as by clusterd\n", cluster);
-	const char *last = strstr(said, "\ncluster ");
-	unsigned token, coefficient;
-	json_t *nodes;
+	json_t *ring = json_object_get(running, "ring");
 
-	if (!last || sscanf(said, "token %u ms, coefficient %u ms", &token, &coefficient) != 2) {
+	if (!json_is_object(ring)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
 					    "Corosync does not say what it works with");
 		return false;
 	}
-	if (strcmp(last + 1, wanted) != 0) {
+	if (!field_is(running, "cluster", cluster) || field_true(running, "foreign")) {
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "wrong-state",
 			"clusterd would write another corosync.conf than the one that is in force; "
@@ -53,12 +29,7 @@ static bool take_ring(const char *said, const char *cluster, json_t **ret_begin,
 			"transport: knet, crypto_cipher: aes256, crypto_hash: sha256", cluster);
 		return false;
 	}
-	nodes = json_array();
-	for (const char *line = strchr(said, '\n'); line && line < last;
-	     line = strchr(line + 1, '\n'))
-		ring_parse_node(line + 1, nodes);
-	*ret_begin = json_pack("{s:i,s:i,s:o}", "token_ms", (int)token, "coefficient_ms",
-			       (int)coefficient, "nodes", nodes);
+	*ret_begin = json_incref(ring);
 	return true;
 }
 
@@ -67,11 +38,13 @@ static bool ask_corosync(const char *cluster, json_t **ret_begin, struct ctl_err
 	_cleanup_(subprocess_free) struct subprocess tool = { .limits.time_ms = TELL_MS };
 	_cleanup_(conf_free) struct conf conf = { 0 };
 	char why[CONF_WHY_SIZE];
+	json_t *running;
+	bool ok;
 	int r;
 
 	conf_of_node(&conf, why);
 	argv_addf(&tool.words, "%s/clusterd-agent-ring", conf.agent_dir);
-	argv_add(&tool.words, "--tell");
+	argv_add(&tool.words, "--json");
 	r = subprocess_run(&tool);
 	if (r < 0) {
 		_cleanup_(freep) char *said = subprocess_why(&tool, r);
@@ -79,7 +52,10 @@ static bool ask_corosync(const char *cluster, json_t **ret_begin, struct ctl_err
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "%s", said);
 		return false;
 	}
-	return take_ring(buf_str(&tool.out), cluster, ret_begin, ret_error);
+	running = json_loads(buf_str(&tool.out), 0, NULL);
+	ok = take_ring(running, cluster, ret_begin, ret_error);
+	json_decref(running);
+	return ok;
 }
 
 int cmd_cluster_ring(struct ctl *ctl, const struct cli_call *call)

@@ -57,8 +57,7 @@ static bool read_nodes(const struct cluster_model *snapshot, const char *names,
 		uint64_t node = plan_bit(cluster_model_node(snapshot, name));
 
 		if (!node) {
-			*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-						    "the snapshot has no node '%s'", name);
+			*ret_error = ctl_error_no_such(name, "the snapshot has no node '%s'", name);
 			return false;
 		}
 		if (ret->kind == PLANNING_DRAIN && !(node & snapshot->up)) {

@@ -31,9 +31,8 @@ static bool setting_find(const json_t *settings, const char *name, json_t **ret,
 			*ret = json_incref(setting);
 			return true;
 		}
-	*ret_error =
-		ctl_error_make(EXIT_NO_SUCH, "no-such",
-			       "there is no setting '%s'; clusterctl settings get shows all", name);
+	*ret_error = ctl_error_no_such(
+		name, "there is no setting '%s'; clusterctl settings get shows all", name);
 	return false;
 }
 

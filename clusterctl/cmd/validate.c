@@ -238,8 +238,8 @@ static bool check_node_exists(const json_t *nodes, const char *node, struct ctl_
 {
 	if (!node || ctl_node_id(nodes, node))
 		return true;
-	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-				    "there is no node '%s'; clusterctl node list shows all", node);
+	*ret_error = ctl_error_no_such(
+		node, "there is no node '%s'; clusterctl node list shows all", node);
 	return false;
 }
 

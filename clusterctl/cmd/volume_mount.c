@@ -16,6 +16,7 @@
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "messages/released.h"
 #include "process/clock.h"
 
 enum {
@@ -285,10 +286,9 @@ static bool add_nodes(struct ctl *ctl, const struct cli_call *call, json_t *volu
 /* Leftovers of an earlier volume may still be on the LUN, and do not count as use. */
 static bool is_used(const json_t *lun)
 {
-	static const char rest[] = "part of clusterd-";
 	const char *use = field_text(lun, "use");
 
-	return *use && strncmp(use, rest, strlen(rest)) != 0;
+	return *use && !released_use_is_own_partition(use);
 }
 
 /*

@@ -30,7 +30,7 @@ static bool why_judge_nodes(struct ctl *ctl, const char *name, struct judged *re
 		return false;
 	vm = cluster_model_vm(ret->snapshot, name);
 	if (vm < 0) {
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "there is no VM '%s'", name);
+		*ret_error = ctl_error_no_such(name, "there is no VM '%s'", name);
 		return false;
 	}
 	board = assignment_new(&ret->snapshot->cluster);
@@ -161,8 +161,7 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 	if (why_judge_nodes(ctl, cli_word(call, 0), &judged, &error)) {
 		node = cluster_model_node(judged.snapshot, name);
 		if (!node)
-			error = ctl_error_make(EXIT_NO_SUCH, "no-such", "there is no node '%s'",
-					       name);
+			error = ctl_error_no_such(name, "there is no node '%s'", name);
 	}
 	while (node && judged.nodes[i].node != node)
 		i++;

@@ -8,6 +8,7 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/join/local_addresses.h"
 #include "join/driver/tls.h"
+#include "messages/released.h"
 #include "process/clock.h"
 #include "wire/frame.h"
 #include "wire/message.h"
@@ -114,8 +115,8 @@ static bool ask_clusterd(Wire__JoinAsk *ask, struct ctl_error *ret_error)
 
 	argv_add_all(&tool.words, "clusterd", "--compatibility", NULL);
 	error = subprocess_run(&tool);
-	if (!error && sscanf(buf_str(&tool.out), "protocols %u to %u, feature levels up to %u",
-			     &ask->protocol_min, &ask->protocol_max, &ask->feature_max) == 3)
+	if (!error && released_parse_compatibility(buf_str(&tool.out), &ask->protocol_min,
+						   &ask->protocol_max, &ask->feature_max))
 		return true;
 	why = subprocess_why(&tool, error);
 	*ret_error = ctl_error_make(EXIT_FAILED, "failed",

@@ -3,7 +3,9 @@
 
 #include "base/mem.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/json_message.h"
 #include "clusterctl/client/wait_operation.h"
+#include "clusterctl/report/fence_hints.h"
 #include "clusterctl/report/fence_test.h"
 #include "clusterctl/report/start_failure.h"
 
@@ -78,7 +80,7 @@ static char *where_it_runs(struct ctl *ctl, const json_t *operation)
 static void report_stopped(const char *name, const json_t *operation)
 {
 	const char *how = field_text(operation, "text");
-	bool is_told = *how && !field_is(operation, "message", "vm.stopped");
+	bool is_told = *how && strcmp(field_message(operation, "text"), "vm.stopped") != 0;
 
 	ctl_say("%s is off%s%s", name, is_told ? ": " : "", is_told ? how : "");
 }
@@ -93,7 +95,7 @@ static void say_done(struct ctl *ctl, const json_t *operation, const struct chan
 		ctl_say("%s", where);
 	else if (*name && field_is(operation, "kind", "stop"))
 		report_stopped(name, operation);
-	else if (*text && *name && !strstr(text, name))
+	else if (*text && *name && !field_message_mentions(operation, "text", name))
 		ctl_say("%s: %s", name, text);
 	else
 		ctl_say("%s", *text ? text : done);
@@ -116,7 +118,7 @@ static void say_not_moved(struct ctl *ctl, const json_t *operation)
 	vm = change_fetch_vm(ctl, name);
 	if (field_is(vm, "state", "running") && field_is(vm, "owner_name", from))
 		ctl_say("%s stays on %s", name, from);
-	if (strstr(field_text(operation, "text"), "unable to connect to server"))
+	if (fence_hints_is_unreachable(field_text(operation, "text")))
 		ctl_say("Check that libvirt on %s is reached from %s; another address: clusterctl "
 			"node set %s address=ADDRESS", field_text(operation, "to_name"), from,
 			field_text(operation, "to_name"));
@@ -159,7 +161,7 @@ static void print_json(struct ctl *ctl, const json_t *verdict, json_t *operation
 	if (operation)
 		json_object_set(document, "operation", operation);
 	if (causes)
-		json_object_set(document, "not_started", causes);
+		json_object_set_new(document, "not_started", start_failure_texts(causes));
 	ctl_print_json(document);
 	ctl->silent = true;
 }

@@ -51,9 +51,8 @@ bool fence_named(struct ctl *ctl, const char *name, json_t **ret, struct ctl_err
 					    "%s has several fence devices: say which of %s", name,
 					    of_node);
 	else
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "there is no fence device '%s'; %s%s", name,
-					    *all ? "there is " : "clusterctl fence add adds one",
-					    all);
+		*ret_error = ctl_error_no_such(name, "there is no fence device '%s'; %s%s", name,
+					       *all ? "there is " : "clusterctl fence add adds one",
+					       all);
 	return false;
 }

@@ -86,3 +86,9 @@ const char *fence_hints_on_starting(const char *said)
 			return starts[i].advice;
 	return NULL;
 }
+
+/* Source: virnetsocket.c of libvirt. Its error code is that of any failed system call. */
+bool fence_hints_is_unreachable(const char *said)
+{
+	return strstr(said, "unable to connect to server");
+}

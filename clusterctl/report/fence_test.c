@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/json_message.h"
 #include "clusterctl/report/fence_hints.h"
 
 /* "139 ms, asked from n2" */
@@ -42,7 +43,7 @@ int fence_test_say(struct ctl *ctl, const json_t *operation, bool looks_back, in
 	const char *device = field_text(operation, "device_name"),
 		   *node = field_text(operation, "node_name"),
 		   *text = field_text(operation, "text");
-	const char *advice = fence_hints_on_fencing(field_text(operation, "message"), text);
+	const char *advice = fence_hints_on_fencing(field_message(operation, "text"), text);
 	_cleanup_(freep) char *how = how_asked(operation);
 
 	if (exit != EXIT_OK) {

@@ -6,7 +6,9 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/json_message.h"
 #include "clusterctl/report/show.h"
+#include "messages/released.h"
 
 #include <stdarg.h>
 
@@ -113,14 +115,12 @@ static void found_vm(struct judging *judging, enum status_exit level, const json
 static bool says_enough(const json_t *standing)
 {
 	const char *key = field_text(standing, "why_not_message");
-	const char *why = field_text(standing, "why_not");
 
 	if (*key)
 		return strcmp(key, "quorum.none") == 0 || strcmp(key, "quorum.one") == 0 ||
 		       strcmp(key, "quorum.few") == 0 || strcmp(key, "quorum.left-out") == 0 ||
 		       strcmp(key, "two-nodes.no-quorum") == 0;
-	return strncmp(why, "no quorum", strlen("no quorum")) == 0 ||
-	       strncmp(why, "left out", strlen("left out")) == 0;
+	return released_lacks_quorum(field_text(standing, "why_not"));
 }
 
 static void judge_quorum(struct judging *judging, const json_t *status)
@@ -220,16 +220,19 @@ static void judge_node(struct judging *judging, const json_t *node)
 			name);
 }
 
-/* Warns of a node that cannot be proven dead, unless a VM's problem has named that already. */
-static void judge_device(struct judging *judging, const json_t *node)
+/* Warns of a node that cannot be proven dead, unless another problem has that reason already. */
+static void judge_device(struct judging *judging, const json_t *status, const json_t *node)
 {
 	const char *why = field_text(node, "unprovable");
 
+	if (!*why || !field_is(node, "state", "up") ||
+	    field_message_mentions(json_object_get(status, "quorum"), "weak", why))
+		return;
 	for (size_t i = 0; i < judging->causes_n; i++)
-		if (strstr(judging->causes[i].one, why))
+		if (strcmp(judging->causes[i].why, why) == 0 ||
+		    strcmp(judging->causes[i].one, why) == 0)
 			return;
-	if (*why && field_is(node, "state", "up"))
-		health_found(judging, STATUS_WARNING, field_text(node, "name"), "%s", why);
+	health_found(judging, STATUS_WARNING, field_text(node, "name"), "%s", why);
 }
 
 static bool state_is_one_of(const char *state, const char *const *states)
@@ -555,7 +558,7 @@ void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
 	json_array_foreach(volumes, i, item)
 		judge_volume(&judging, item);
 	json_array_foreach(nodes, i, item)
-		judge_device(&judging, item);
+		judge_device(&judging, status, item);
 	ret->level = json_array_size(judging.critical)  ? STATUS_CRITICAL
 		     : json_array_size(judging.warning) ? STATUS_WARNING
 							: STATUS_WELL;

@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/json_message.h"
+#include "messages/released.h"
 #include "wire/limits.h"
 
 #include <stdarg.h>
@@ -45,36 +47,12 @@ char *show_vm_retry(const json_t *vm)
 			  text_format_ms(text, (uint64_t)(in_ms + 999) / 1000 * 1000), try, of);
 }
 
-/* Where the brackets begin that end a text; NULL: none do. */
-static const char *last_brackets(const char *text)
-{
-	const char *at = text + strlen(text);
-	size_t depth = 0;
-
-	if (at == text || at[-1] != ')')
-		return NULL;
-	do {
-		at--;
-		depth += *at == ')';
-		depth -= *at == '(';
-	} while (depth && at > text);
-	return depth == 0 && at > text && at[-1] == ' ' ? at : NULL;
-}
-
-/* A driver's message about a disk ends with a quotation in brackets (migrate/libvirt). */
-static size_t len_without_quote(const char *text)
-{
-	const char *disk = strstr(text, "disk "), *quote = last_brackets(text);
-
-	return disk && quote && disk < quote ? (size_t)(quote - text) - 1 : strlen(text);
-}
-
 char *show_brief(const char *text)
 {
-	size_t len = len_without_quote(text);
+	size_t len = released_length_without_quote(text);
 	_cleanup_(freep) char *said = mem_printf("%.*s", (int)len, text);
 	/* Our own sentences are not long and end with the advice, so they are not cut. */
-	bool is_long = len > BRIEF_MAX && !strstr(said, "clusterctl ");
+	bool is_long = len > BRIEF_MAX && !released_has_command(said);
 	size_t fits = is_long ? wire_text_fit(said, BRIEF_MAX) : len;
 
 	while (fits < len && fits > BRIEF_MAX / 2 && said[fits] != ' ')
@@ -152,13 +130,17 @@ char *show_vm_given_up(const json_t *vm, const char *name)
 	return buf_steal_str(&out);
 }
 
-/* A sentence that ends with a command for this VM, with another name there. The caller frees it. */
-static char *rename_vm(const char *text, const char *own, const char *name)
+/* A detail that ends with a command for this VM, with another name there. The caller frees it. */
+static char *rename_vm(const json_t *vm, const char *text, const char *name)
 {
+	_cleanup_(freep) char *arg = field_message_arg(vm, "detail", "vm");
+	const char *own = field_text(vm, "name");
 	size_t len = strlen(text), own_len = strlen(own);
+	bool names_vm = *field_message(vm, "detail") ? strcmp(arg, own) == 0
+						     : released_has_command(text);
 
-	if (!strstr(text, "clusterctl ") || len <= own_len ||
-	    strcmp(text + len - own_len, own) != 0 || text[len - own_len - 1] != ' ')
+	if (!names_vm || len <= own_len || strcmp(text + len - own_len, own) != 0 ||
+	    text[len - own_len - 1] != ' ')
 		return mem_strdup(text);
 	return mem_printf("%.*s%s", (int)(len - own_len), text, name);
 }
@@ -194,7 +176,7 @@ char *show_vm_detail(const json_t *vm, const char *name)
 	_cleanup_(freep) char *retry = show_vm_retry(vm), *given_up = show_vm_given_up(vm, name);
 	_cleanup_(freep) char *paused = show_vm_paused(vm, name);
 	_cleanup_(freep) char *brief = show_brief(field_text(vm, "detail"));
-	_cleanup_(freep) char *renamed = rename_vm(brief, field_text(vm, "name"), name);
+	_cleanup_(freep) char *renamed = rename_vm(vm, brief, name);
 	const char *known = known_detail(vm), *detail = known;
 
 	if (!*known)

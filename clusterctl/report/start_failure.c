@@ -3,8 +3,10 @@
 
 #include "base/mem.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/json_message.h"
 #include "clusterctl/report/fence_hints.h"
 #include "clusterctl/report/show.h"
+#include "messages/released.h"
 
 #include <string.h>
 
@@ -18,17 +20,41 @@ bool start_failure_is_failed(const json_t *operation)
 }
 
 /* A text that begins with a listed one replaces it: the operation's own words may say more. */
-static void add_once(json_t *causes, const char *text)
+static void add_once(json_t *causes, const char *node, const char *text)
 {
-	for (size_t i = 0; i < json_array_size(causes); i++) {
-		const char *cause = json_string_value(json_array_get(causes, i));
+	json_t *cause = json_pack("{s:s,s:s}", "node", node, "text", text);
 
-		if (strncmp(cause, text, strlen(cause)) != 0)
+	for (size_t i = 0; i < json_array_size(causes); i++) {
+		const char *listed = field_text(json_array_get(causes, i), "text");
+
+		if (strncmp(listed, text, strlen(listed)) != 0)
 			continue;
-		json_array_set_new(causes, i, json_string(text));
+		json_array_set_new(causes, i, cause);
 		return;
 	}
-	json_array_append_new(causes, json_string(text));
+	json_array_append_new(causes, cause);
+}
+
+static void add_event(json_t *causes, const json_t *event)
+{
+	_cleanup_(freep) char *node = field_message_arg(event, "text", "node");
+	_cleanup_(freep) char *why = field_message_arg(event, "text", "why");
+	_cleanup_(freep) char *text = mem_printf("%s: %s", node, why);
+
+	add_once(causes, node, text);
+}
+
+static void add_operation(json_t *causes, const json_t *operation)
+{
+	const char *key = field_message(operation, "text"), *text = field_text(operation, "text");
+	_cleanup_(freep) char *node = NULL;
+
+	if (strcmp(key, "vm.at-node") == 0 || strcmp(key, "vm.disks-changed") == 0)
+		node = field_message_arg(operation, "text", "node");
+	else if (!*key)
+		node = mem_printf("%.*s", (int)released_node_length(text), text);
+	if (*text)
+		add_once(causes, node ? node : "", text);
 }
 
 json_t *start_failure_causes(struct ctl *ctl, const json_t *operation)
@@ -41,19 +67,24 @@ json_t *start_failure_causes(struct ctl *ctl, const json_t *operation)
 	if (!ctl_ask_list(ctl, json_pack("{s:s,s:i}", "do", "events", "limit", EVENTS_LOOKED_AT),
 			  &events, &error))
 		ctl_error_free(&error);
-	json_array_foreach(events, i, event) {
-		const json_t *args = json_object_get(event, "args");
-		_cleanup_(freep) char *cause =
-			mem_printf("%s: %s", field_text(args, "node"), field_text(args, "why"));
-
+	json_array_foreach(events, i, event)
 		if (field_number(event, "op") == field_number(operation, "id") &&
-		    field_is(event, "message", "vm.not-started"))
-			add_once(causes, cause);
-	}
+		    strcmp(field_message(event, "text"), "vm.not-started") == 0)
+			add_event(causes, event);
 	json_decref(events);
-	if (*field_text(operation, "text"))
-		add_once(causes, field_text(operation, "text"));
+	add_operation(causes, operation);
 	return causes;
+}
+
+json_t *start_failure_texts(const json_t *causes)
+{
+	json_t *texts = json_array();
+	const json_t *cause;
+	size_t i;
+
+	json_array_foreach(causes, i, cause)
+		json_array_append(texts, json_object_get(cause, "text"));
+	return texts;
 }
 
 /* The VM as it is now; NULL if the query fails. */
@@ -92,18 +123,19 @@ static json_t *join_alike(const json_t *causes)
 	size_t i;
 
 	json_array_foreach(causes, i, cause) {
-		_cleanup_(freep) char *brief = show_brief(json_string_value(cause));
-		char *colon = strstr(brief, ": ");
+		_cleanup_(freep) char *brief = show_brief(field_text(cause, "text"));
+		const char *node = field_text(cause, "node");
+		size_t prefix = strlen(node) + strlen(": ");
+		bool has_node = *node && prefix <= strlen(brief);
+		const char *why = has_node ? brief + prefix : brief;
 
-		if (colon)
-			*colon = '\0';
-		nodes = json_object_get(nodes_of, colon ? colon + 2 : brief);
+		nodes = json_object_get(nodes_of, why);
 		if (!nodes) {
 			nodes = json_array();
-			json_object_set_new(nodes_of, colon ? colon + 2 : brief, nodes);
+			json_object_set_new(nodes_of, why, nodes);
 		}
-		if (colon)
-			json_array_append_new(nodes, json_string(brief));
+		if (has_node)
+			json_array_append_new(nodes, json_string(node));
 	}
 	json_object_foreach(nodes_of, said, nodes) {
 		_cleanup_(freep) char *names = show_texts(nodes);

@@ -9,6 +9,7 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/validate/fence_owner.h"
+#include "messages/released.h"
 
 void facts_sources_free(struct facts_sources *sources)
 {
@@ -72,9 +73,15 @@ static void add_findings(const json_t *said, struct findings *findings)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(json_object_get(said, "findings"), i, one)
+	json_array_foreach(json_object_get(said, "findings"), i, one) {
 		findings_add(findings, field_text(one, "name"), field_text(one, "of"), "%s",
 			     field_text(one, "value"));
+		if (field_is(one, "name", "port")) {
+			_cleanup_(freep) char *peer = released_port_peer(field_text(one, "of"));
+
+			findings_set_peer(findings, peer, FINDING_NO_LINK);
+		}
+	}
 }
 
 /* A node's silence about its links and disks is no sign that they are good. */
@@ -108,21 +115,21 @@ static void add_links(const json_t *nodes, const json_t *said, struct findings *
 	size_t i;
 
 	json_array_foreach(json_object_get(said, "findings"), i, one) {
-		const char *of = field_text(one, "of"), *to = strstr(of, " to ");
-		const json_t *peer = to ? field_with_id(nodes, strtol(to + 4, NULL, 10)) : NULL;
+		const char *name = field_text(one, "name"), *value = field_text(one, "value");
+		_cleanup_(freep) char *of = NULL;
+		const json_t *peer;
+		uint32_t link, id;
 
-		if (to && !field_true(peer, "member"))
+		if (!released_parse_link(field_text(one, "of"), &link, &id)) {
+			findings_add(findings, name, field_text(one, "of"), "%s", value);
 			continue;
-		if (to) {
-			_cleanup_(freep) char *named = mem_printf("%.*s to %s", (int)(to - of), of,
-								  field_text(peer, "name"));
-
-			findings_add(findings, field_text(one, "name"), named, "%s",
-				     field_text(one, "value"));
-		} else {
-			findings_add(findings, field_text(one, "name"), of, "%s",
-				     field_text(one, "value"));
 		}
+		peer = field_with_id(nodes, id);
+		if (!field_true(peer, "member"))
+			continue;
+		of = mem_printf("link %u to %s", (unsigned)link, field_text(peer, "name"));
+		findings_add(findings, name, of, "%s", value);
+		findings_set_peer(findings, field_text(peer, "name"), (long)link);
 	}
 }
 

@@ -146,8 +146,8 @@ bool import_choose_volume(struct import *import, const char *name, struct ctl_er
 					    "the cluster has no volume that the disks could go to: "
 					    "clusterctl volume add adds one");
 	else if (name)
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "there is no volume '%s'; there is %s", name, names);
+		*ret_error = ctl_error_no_such(name, "there is no volume '%s'; there is %s", name,
+					       names);
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "say with --volume where the disks go to: %s", names);

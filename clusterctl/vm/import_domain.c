@@ -305,9 +305,9 @@ static bool open_host(struct adoption *adoption, struct ctl_error *ret_error)
 	char conf_why[CONF_WHY_SIZE];
 
 	if (!ctl_node_id(import->nodes, adoption->node)) {
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "there is no node '%s'; clusterctl node list shows all",
-					    adoption->node);
+		*ret_error = ctl_error_no_such(
+			adoption->node, "there is no node '%s'; clusterctl node list shows all",
+			adoption->node);
 		return false;
 	}
 	conf_of_node(&conf, conf_why);

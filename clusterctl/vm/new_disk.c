@@ -76,13 +76,12 @@ static bool find_volume(const json_t *volumes, const char *name, const json_t **
 		}
 		buf_printf(&names, "%s%s", i ? ", " : "", field_text(volume, "name"));
 	}
-	*ret_error = names.len ? ctl_error_make(EXIT_NO_SUCH, "no-such",
-						"there is no volume '%s'; there is %s", name,
-						buf_str(&names))
-			       : ctl_error_make(EXIT_NO_SUCH, "no-such",
-						"there is no volume '%s', nor any other: "
-						"clusterctl volume add adds one",
-						name);
+	*ret_error = names.len ? ctl_error_no_such(name, "there is no volume '%s'; there is %s",
+						   name, buf_str(&names))
+			       : ctl_error_no_such(name,
+						   "there is no volume '%s', nor any other: "
+						   "clusterctl volume add adds one",
+						   name);
 	return false;
 }
 

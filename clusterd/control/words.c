@@ -7,9 +7,8 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "messages/fence.h"
 #include "messages/message.h"
-#include "messages/vm.h"
+#include "messages/released.h"
 
 static json_t *message_text_json(const char *text)
 {
@@ -59,17 +58,9 @@ static void show_text(json_t *json, const char *field, const char *text)
 /* Restores the messages that clusterctl knows by key, where version 1.0 wrote the sentence. */
 static bool restore_old_message(const char *field, const json_t *value, struct buf *out)
 {
-	static const char *const messages[] = {
-		MSG_VM_NOT_STARTED, MSG_VM_STOPPED, MSG_FENCE_LATE, MSG_FENCE_NO_ANSWER,
-		MSG_FENCE_WRONG_MACHINE, MSG_FENCE_SWITCHES_OTHER, MSG_FENCE_INHERITED_WRONG,
-	};
-	bool found = false;
-
-	if (!json_is_string(value) || (strcmp(field, "text") != 0 && strcmp(field, "detail") != 0))
-		return false;
-	for (size_t i = 0; i < ARRAY_SIZE(messages) && !found; i++)
-		found = message_restore(json_string_value(value), messages[i], out);
-	return found;
+	return json_is_string(value) &&
+	       (strcmp(field, "text") == 0 || strcmp(field, "detail") == 0) &&
+	       released_restore(json_string_value(value), out);
 }
 
 static bool is_message(const json_t *json)

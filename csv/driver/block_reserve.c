@@ -74,9 +74,9 @@ static int explain_missing(const struct volume_spec *spec, struct lun *lun, cons
  */
 static bool is_used_by_others(const struct lun_device *device)
 {
-	static const char partition[] = "part of clusterd-";
+	static const char partition[] = "clusterd-";
 
-	return *device->use && strncmp(device->use, partition, strlen(partition)) != 0;
+	return *device->use && strncmp(device->holder, partition, strlen(partition)) != 0;
 }
 
 int block_is_left_over(const struct volume_spec *spec, const struct lun_device *device,

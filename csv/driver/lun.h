@@ -46,6 +46,7 @@ enum { LUN_WHAT_SIZE = 200 };
 struct lun_content {
 	enum lun_owner owner;
 	uint64_t volume;		/* of LUN_OURS and LUN_OTHER_VOLUME: its id */
+	char name[AREA_NAME_SIZE];	/* and its name */
 	char what[LUN_WHAT_SIZE];	/* "an ext4 file system named root"; "" = empty */
 };
 

@@ -121,6 +121,7 @@ static void lun_head_judge(const uint8_t *head, const char *cluster, uint64_t vo
 	if (r == 0) {
 		ret->owner = judge_header(&header, cluster, volume, ret->what);
 		ret->volume = header.volume;
+		snprintf(ret->name, sizeof(ret->name), "%s", header.name);
 	} else if (r == -EBADMSG || r == -EPROTONOSUPPORT)
 		snprintf(ret->what, sizeof(ret->what), "%s of a clustered volume",
 			 r == -EBADMSG ? "a damaged header" : "a header of a later version");
@@ -156,6 +157,7 @@ int lun_identify(struct lun *lun, const char *cluster, uint64_t volume, struct l
 		lun_head_judge(head, cluster, volume, r != 0, &content);
 	/* The description ends up in messages, and a guest may have written the label. */
 	message_clean(content.what);
+	message_clean(content.name);
 	*ret = content;
 	return 0;
 }

@@ -71,6 +71,7 @@ void disk_error_say(const Wire__Disk *disk, const char *where, const char *said,
 	bool itself = !names_any_path(said) || error_names_path(said, disk->source);
 	const struct cause *cause = cause_of(said);
 
+	/* Records keep this text, and messages/released.c finds the quotation in it. */
 	snprintf(ret, size, "%sdisk %s (%s) %s%s%s%s%s (%s)",
 		 itself ? "" : "a backing file of ", disk->target, disk->source, cause->what,
 		 cause->anywhere ? "" : " on ", cause->anywhere ? "" : where,

@@ -44,7 +44,7 @@ static char *look_for_name(const struct probe_peer *peer)
 	bool is_right = false;
 
 	if (getaddrinfo(peer->name, NULL, &hints, &list) != 0)
-		return mem_strdup("not found");
+		return mem_strdup(FINDING_NOT_FOUND);
 	for (const struct addrinfo *at = list; at && !is_right; at = at->ai_next) {
 		if (getnameinfo(at->ai_addr, at->ai_addrlen, address, sizeof(address), NULL, 0,
 				NI_NUMERICHOST) == 0)
@@ -112,7 +112,7 @@ void probe_names(const struct probe_peer *peers, size_t n, struct findings *find
 		if (!one->runs)
 			continue;
 		if (pthread_clockjoin_np(one->thread, NULL, CLOCK_MONOTONIC, &until) != 0) {
-			findings_add(findings, "name", peers[i].name, "no answer in time");
+			findings_add(findings, "name", peers[i].name, FINDING_NO_ANSWER);
 			all_ended = false;
 			continue;
 		}

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "messages/released.h"
 #include "validate/drift.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -123,6 +124,24 @@ static void take_changes(Wire__MeasureReport *report, const struct findings *cha
 	report->n_changes = n;
 }
 
+/* A difference that was found before stays while nothing is known about its subject. */
+static void keep_open_changes(const Wire__Measure *measure, const struct findings *then,
+			      const struct findings *now, struct findings *changes)
+{
+	_cleanup_(findings_free) struct findings unknown = { 0 };
+
+	drift_unknown_subjects(then, now, &unknown);
+	for (size_t i = 0; i < measure->n_changes; i++) {
+		bool is_open = false;
+
+		for (size_t k = 0; k < unknown.n && !is_open; k++)
+			is_open = released_drift_is_about(measure->changes[i],
+							  unknown.items[k].value);
+		if (is_open)
+			findings_add(changes, "", "", "%s", measure->changes[i]);
+	}
+}
+
 Wire__MeasureReport *measure_report(const Wire__Measure *measure, const Wire__NodeFacts *facts,
 				    const Wire__Seen *seen, bool as_new)
 {
@@ -133,9 +152,8 @@ Wire__MeasureReport *measure_report(const Wire__Measure *measure, const Wire__No
 	add_facts(&now, facts);
 	add_seen(&now, seen);
 	drift_compare(&then, &now, &changes);
-	for (size_t i = 0; !as_new && i < measure->n_changes; i++)
-		if (drift_is_open(&then, &now, measure->changes[i]))
-			findings_add(&changes, "", "", "%s", measure->changes[i]);
+	if (!as_new)
+		keep_open_changes(measure, &then, &now, &changes);
 	report->at_ms = measure->at_ms;
 	take_changes(report, &changes);
 	if (!as_new)

@@ -343,6 +343,14 @@ static void test_errors(void)
 			      { "{\"do\":\"vms\"}", { OK("[" VM1 "," VM2 "]") } } },
 		  .exit = 3,
 		  .err = "clusterctl: no VM 'wbe1'\nDid you mean 'web1'?\n" },
+		/* The name is an argument of the message, whatever its words are. */
+		{ .line = "vm show wbe1",
+		  .script = { { "{\"do\":\"vm\"}",
+				{ NO("no-such", "none\",\"args\":{\"vm\":\"wbe1\"},"
+						"\"message\":\"vm.no-such") } },
+			      { "{\"do\":\"vms\"}", { OK("[" VM1 "]") } } },
+		  .exit = 3,
+		  .err = "clusterctl: none\nDid you mean 'web1'?\n" },
 		{ .line = "vm show web2 --json",
 		  .script = { { "{\"do\":\"vm\"}", { NO("no-such", "no VM 'web2'") } },
 			      { "{\"do\":\"vms\"}", { OK("[]") } } },

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "messages/released.h"
 #include "tests/unit/unit.h"
 #include "validate/drift.h"
 
@@ -98,16 +99,27 @@ static void test_several(void)
 	       "firmware of ixgbe: 3 (was 1)");
 }
 
+static bool is_open(const struct findings *then, const struct findings *now, const char *change)
+{
+	_cleanup_(findings_free) struct findings subjects = { 0 };
+
+	drift_unknown_subjects(then, now, &subjects);
+	for (size_t i = 0; i < subjects.n; i++)
+		if (released_drift_is_about(change, subjects.items[i].value))
+			return true;
+	return false;
+}
+
 static void test_open(void)
 {
 	_cleanup_(findings_free) struct findings then = { 0 }, now = { 0 };
 
 	fill(&then, "corosync = 3.1.7; qemu = 7.2.9; unit corosync = yes; unit clusterd = yes");
 	fill(&now, "qemu = 7.2.9; unit clusterd = yes");
-	CU_ASSERT_TRUE(drift_is_open(&then, &now, "Corosync 3.1.8 (was 3.1.7)"));
-	CU_ASSERT_TRUE(drift_is_open(&then, &now, "start at boot of corosync: it is disabled"));
-	CU_ASSERT_FALSE(drift_is_open(&then, &now, "start at boot of clusterd: it is disabled"));
-	CU_ASSERT_FALSE(drift_is_open(&then, &now, "QEMU 8.2.0 (was 7.2.9)"));
+	CU_ASSERT_TRUE(is_open(&then, &now, "Corosync 3.1.8 (was 3.1.7)"));
+	CU_ASSERT_TRUE(is_open(&then, &now, "start at boot of corosync: it is disabled"));
+	CU_ASSERT_FALSE(is_open(&then, &now, "start at boot of clusterd: it is disabled"));
+	CU_ASSERT_FALSE(is_open(&then, &now, "QEMU 8.2.0 (was 7.2.9)"));
 }
 
 UNIT_MAIN("validate/drift", { "values", test_values }, { "unknown", test_unknown },

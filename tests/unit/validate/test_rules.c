@@ -29,7 +29,9 @@ static struct node_findings *node_of(struct cluster_facts *site, const char *nam
 
 static void add(struct cluster_facts *site, const char *fact)
 {
-	char node[8], name[40], of[80] = "";
+	char node[8], peer[8], name[40], of[80] = "";
+	struct findings *findings;
+	long link;
 	const char *value = strstr(fact, " = ");
 	int end = 0;
 
@@ -37,8 +39,12 @@ static void add(struct cluster_facts *site, const char *fact)
 	CU_ASSERT_EQUAL_FATAL(sscanf(fact, "%7s %39s%n", node, name, &end), 2);
 	if (fact + end < value)
 		snprintf(of, sizeof(of), "%.*s", (int)(value - fact) - end - 1, fact + end + 1);
-	findings_add(strcmp(node, "all") == 0 ? &site->findings : &node_of(site, node)->findings,
-		     name, of, "%s", value + 3);
+	findings = strcmp(node, "all") == 0 ? &site->findings : &node_of(site, node)->findings;
+	findings_add(findings, name, of, "%s", value + 3);
+	if (sscanf(of, "link %ld to %7s", &link, peer) == 2)
+		findings_set_peer(findings, peer, link);
+	else if (strcmp(name, "port") == 0 && sscanf(of, "%7[^:]", peer) == 1)
+		findings_set_peer(findings, peer, FINDING_NO_LINK);
 }
 
 static const struct check *check_named(const char *id)

@@ -427,6 +427,24 @@ static void test_start_failed(void)
 		  .exit = 1,
 		  .err = "(operation 9):\n  n1, n2: disk vda (/srv/a) is not there on this node: "
 			 "mount its storage, or correct its path\n" },
+		/* Version 1.0 sends the sentences alone. */
+		{ .line = "operation wait 9",
+		  .script = { { "{\"do\":\"operation\"}", { START_FAILED } },
+			      { "{\"do\":\"events\"}",
+				{ OK("[{\"op\":9,\"text\":\"not started on n1: no disk\"}]") } },
+			      { "{\"do\":\"vm\"}", { NO("no-such", "gone") } } },
+		  .exit = 1,
+		  .err = "(operation 9):\n  n1, n2: no disk\n" },
+		/* The node is an argument. */
+		{ .line = "operation wait 9",
+		  .script = { { "{\"do\":\"operation\"}",
+				{ OK("{\"id\":9,\"kind\":\"start\",\"vm_name\":\"web1\","
+				     "\"outcome\":\"failed\",\"text\":\"n2: a: b\","
+				     "\"message\":\"vm.at-node\",\"args\":{\"node\":\"n2\"}}") } },
+			      { "{\"do\":\"events\"}", { OK("[" ON("n1", "a: b") "]") } },
+			      { "{\"do\":\"vm\"}", { NO("no-such", "gone") } } },
+		  .exit = 1,
+		  .err = "(operation 9):\n  n1, n2: a: b\n" },
 		/* Only the operation knows what to do about it. */
 		{ .line = "operation wait 9",
 		  .script = { { "{\"do\":\"operation\"}",

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Reads the message in a text field of a record: its key and its arguments, which the daemon sends
+ * beside the text. What a daemon of version 1.0 sends goes through messages/released.h.
+ */
+#ifndef CLUSTERCTL_CLIENT_JSON_MESSAGE_H
+#define CLUSTERCTL_CLIENT_JSON_MESSAGE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* "vm.no-such"; "" if the field has no known message. Borrowed. */
+const char *field_message(const json_t *record, const char *field);
+
+/* A text argument of the message; "" if it has none of that name. The caller frees it. */
+char *field_message_arg(const json_t *record, const char *field, const char *name);
+
+/* Whether an argument of the message contains that value. */
+bool field_message_mentions(const json_t *record, const char *field, const char *value);
+
+#endif
