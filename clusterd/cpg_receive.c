@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Receives messages and changes of members from Corosync's process group, and passes them on. */
 #include "clusterd/cpg_private.h"
 
 #include <errno.h>

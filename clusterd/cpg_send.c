@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sends messages to Corosync's process group, and queues those that it does not take yet. */
 #include "clusterd/cpg_private.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The part of the main loop that opens the store and starts the core. */
 #include "config.h"
 
 #include "clusterd/loop_private.h"

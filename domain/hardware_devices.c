@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Describes the devices of a domain other than disks and NICs, one line each, for comparison. */
 //
 // One line for each device, made only of what an inactive definition says and a running
 // domain says just the same.

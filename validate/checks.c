@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of all checks of clusterctl validate, each with its reason, remedy and rule. */
 #include "validate/check.h"
 
 #include <string.h>

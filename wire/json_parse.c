@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Parses JSON into a message of the schema, and says where it does not fit. */
 #include "wire/json.h"
 
 #include <assert.h>

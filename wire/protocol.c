@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The range of protocols that this version speaks. */
 #include "wire/frame.h"
 
 /*

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes the synopsis and the --help of a command from the table of commands. */
 #include "clusterctl/cli/parse.h"
 
 #include <stdint.h>

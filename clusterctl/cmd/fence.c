@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clusterctl fence list, test and remove. */
 #include "base/buf.h"
 #include "base/mem.h"
 #include "clusterctl/client/arguments.h"

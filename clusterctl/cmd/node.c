@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clusterctl node list, show, set, add and remove. */
 #include <string.h>
 
 #include "base/buf.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clusterctl operation list, show, wait and cancel. */
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/json_field.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clusterctl settings get and set. */
 #include <string.h>
 
 #include "base/mem.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clusterctl volume list, add and remove. */
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/spelling.h"

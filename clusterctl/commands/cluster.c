@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of commands that create, join, validate and back up a cluster. */
 #include "clusterctl/commands/pages.h"
 
 #define LINKS                                                                                      \

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of the commands clusterctl cpu. */
 #include "clusterctl/commands/pages.h"
 
 static const struct cli_command commands[] = {

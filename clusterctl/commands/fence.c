@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of the commands clusterctl fence, disarm, arm and incident. */
 #include "clusterctl/commands/pages.h"
 
 #define NO_TEST                                                                                    \

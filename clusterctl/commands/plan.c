@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of the commands that ask the planner: headroom, balance, plan, why and others. */
 #include "clusterctl/commands/pages.h"
 #include "clusterctl/plan/query.h"
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Collects the facts about firmware for clusterctl validate. */
 #include "clusterctl/validate/facts.h"
 
 #include <string.h>

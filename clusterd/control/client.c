@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* One client of the control socket: reads its requests and writes the answers. */
 #include "clusterd/control/private.h"
 
 #include <errno.h>

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Connects the replicated log to the records: applies committed entries, and sends and takes
+ * snapshots.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

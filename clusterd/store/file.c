@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The SQLite file of the store: opens it, runs statements, and sets a damaged one aside. */
 #include "clusterd/store/private.h"
 
 #include <dirent.h>

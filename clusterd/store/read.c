@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads the store: its single values, the records and the log. */
 #include "clusterd/store/private.h"
 
 #include <assert.h>

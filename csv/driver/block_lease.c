@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes and releases the VM leases of this node on the LUN of a block volume. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>

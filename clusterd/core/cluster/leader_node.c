@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The leader watches the nodes, and proposes that an absent one is lost or has left. */
 #include "clusterd/core/leader_private.h"
 
 #include <string.h>

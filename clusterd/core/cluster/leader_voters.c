@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The leader proposes changes of the voters, and removes the nodes that are leaving. */
 #include "clusterd/core/leader_private.h"
 
 #include "clusterd/core/cluster/choose_voters.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Applies the commands that disarm fencing for a time, and that arm it again. */
 #include "clusterd/core/fencing/disarm.h"
 
 #include <stdio.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Begins and ends the quarantine of a node that fails repeatedly. */
 #include "clusterd/core/fencing/quarantine.h"
 
 #include "clusterd/core/state/apply_context.h"

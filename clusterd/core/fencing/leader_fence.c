@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The leader decides whether and when a lost node is fenced, and records why not yet. It also looks
+ * after the tests of fence devices. leader_retry.c chooses device and executor.
+ */
 #include "clusterd/core/leader_private.h"
 
 #include <stdio.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The functions of state.h that read records. */
 #include "clusterd/core/state/state_private.h"
 
 const ProtobufCMessageDescriptor *state_table_descriptor(uint32_t table)

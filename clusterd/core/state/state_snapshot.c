@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Snapshots of the state: the records as of one entry, read while the state goes on changing. */
 #include "clusterd/core/state/state_private.h"
 
 #include <assert.h>

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The leader empties the nodes that are being drained: it chooses a target and a method for each
+ * VM, and tries again after a failure.
+ */
 #include "clusterd/core/leader_private.h"
 
 #include <stdio.h>

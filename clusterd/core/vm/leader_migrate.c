@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The leader starts the queued migrations whose turn has come (migration_queue.h). */
 #include "clusterd/core/leader_private.h"
 
 #include <stdio.h>

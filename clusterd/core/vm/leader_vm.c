@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The leader proposes the next step of each VM: where and when it is started, restored or stopped.
+ */
 #include "clusterd/core/leader_private.h"
 
 #include <stdio.h>
