@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Collects the facts about firmware for clusterctl validate. */
+/* Finds out for clusterctl validate whether a node has the firmware that its VMs need. */
 #include "clusterctl/validate/facts.h"
 
 #include <string.h>
