@@ -114,7 +114,7 @@ static uint64_t quantity_in_steps(const struct quantity *quantity, const struct 
 	return 0;
 }
 
-static char *mend_size(const char *typed)
+static char *normalize_size(const char *typed)
 {
 	static const struct unit units[] = {
 		{ "K", KIB },	{ "KB", KIB }, { "Ki", KIB }, { "KiB", KIB },
@@ -138,7 +138,7 @@ static char *mend_size(const char *typed)
 }
 
 /* One after the other: 1h30m. */
-static char *mend_time(const char *typed)
+static char *normalize_time(const char *typed)
 {
 	enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 	static const struct unit units[] = {
@@ -177,7 +177,7 @@ static bool input_is_one_of(const char *typed, const char *const *words)
 	return false;
 }
 
-static char *mend_yes_no(const char *typed)
+static char *normalize_yes_no(const char *typed)
 {
 	static const char *const yes[] = { "yes", "y", "true", "on", "1", "enabled", "enable",
 					   NULL };
@@ -197,7 +197,7 @@ static bool is_ip(const char *s)
 }
 
 /* The length of the network that comes with it where it was copied from: ip address show. */
-static char *mend_address(const char *typed)
+static char *normalize_address(const char *typed)
 {
 	const char *slash = strchr(typed, '/');
 	size_t len = slash ? (size_t)(slash - typed) : strlen(typed);
@@ -218,7 +218,7 @@ static char *mend_address(const char *typed)
 	return text_valid_address(address) ? steal_ptr(address) : NULL;
 }
 
-static char *mend_mac(const char *typed)
+static char *normalize_mac(const char *typed)
 {
 	char hex[MAC_DIGITS + 1];
 	size_t n = 0;
@@ -260,29 +260,29 @@ static bool is_good(enum input_kind kind, const char *typed)
 
 char *input_mend(enum input_kind kind, const char *typed)
 {
-	static char *(*const mends[])(const char *typed) = {
-		[TYPED_SIZE] = mend_size,	[TYPED_TIME] = mend_time,
-		[TYPED_YES_NO] = mend_yes_no,	[TYPED_ADDRESS] = mend_address,
-		[TYPED_MAC] = mend_mac,
+	static char *(*const normalizers[])(const char *typed) = {
+		[TYPED_SIZE] = normalize_size,	[TYPED_TIME] = normalize_time,
+		[TYPED_YES_NO] = normalize_yes_no,	[TYPED_ADDRESS] = normalize_address,
+		[TYPED_MAC] = normalize_mac,
 	};
 
-	return is_good(kind, typed) ? NULL : mends[kind](typed);
+	return is_good(kind, typed) ? NULL : normalizers[kind](typed);
 }
 
 /* ---------------------------------------------------------------- numbers of units */
 
 static bool read_ms(const char *typed, uint64_t *ret)
 {
-	_cleanup_(freep) char *mended = mend_time(typed);
+	_cleanup_(freep) char *normalized = normalize_time(typed);
 
-	return text_parse_duration(mended ? mended : typed, ret) == 0;
+	return text_parse_duration(normalized ? normalized : typed, ret) == 0;
 }
 
 static bool read_mib(const char *typed, uint64_t *ret)
 {
-	_cleanup_(freep) char *mended = mend_size(typed);
+	_cleanup_(freep) char *normalized = normalize_size(typed);
 
-	return text_parse_mib(mended ? mended : typed, ret) == 0;
+	return text_parse_mib(normalized ? normalized : typed, ret) == 0;
 }
 
 /* "80 %", "100MB/s" without what the unit has behind its number anyway. */
@@ -362,7 +362,7 @@ static const char *explain_address(const char *typed, char room[TYPED_WHY_SIZE])
 		       "cable alone: give another address of the machine";
 	if (!colon || text_parse_uint(colon + 1, 1, UINT16_MAX, &port) < 0)
 		return NULL;
-	address = text_valid_address(before) ? mem_strdup(before) : mend_address(before);
+	address = text_valid_address(before) ? mem_strdup(before) : normalize_address(before);
 	if (!address)
 		return NULL;
 	snprintf(room, TYPED_WHY_SIZE, "it wants no port: write %.100s", address);

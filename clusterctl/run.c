@@ -102,7 +102,7 @@ static char *socket_path(const struct cli_call *call, char ret_why[CONF_WHY_SIZE
 
 static int run_call(struct cli_call *call)
 {
-	_cleanup_(normalized_free) struct normalized mended = { 0 };
+	_cleanup_(normalized_free) struct normalized normalized = { 0 };
 	char why[CONF_WHY_SIZE];
 	_cleanup_(freep) char *socket = socket_path(call, why);
 	struct ctl ctl = {
@@ -117,9 +117,9 @@ static int run_call(struct cli_call *call)
 	};
 	int exit = EXIT_USAGE;
 
-	normalize_values(call, &mended);
+	normalize_values(call, &normalized);
 	if (parse_timeout(&ctl, cli_value(call, "timeout"))) {
-		normalize_nodes(&ctl, call, &mended);
+		normalize_nodes(&ctl, call, &normalized);
 		exit = call->command->run(&ctl, call);
 	}
 	ctl_close(&ctl);

@@ -101,7 +101,8 @@ static void reply_expect(struct agents *agents, uint64_t id, enum agent_kind kin
 }
 
 /* To be answered as soon as the loop is back: nothing may be answered from within. */
-static void owe_failure(struct agents *agents, uint64_t id, enum agent_kind kind, const char *text)
+static void queue_failure(struct agents *agents, uint64_t id, enum agent_kind kind,
+			  const char *text)
 {
 	struct owed *owed;
 
@@ -284,9 +285,9 @@ static void ask_vm_agent(struct agents *agents, uint64_t id, uint32_t deadline_m
 			    strerror(-error));
 	/* A passing error is retried; these two would repeat for ever. */
 	if (error == -EMSGSIZE || error == -EBADMSG)
-		owe_failure(agents, id, AGENT_VM,
-			    "it is larger than clusterd's vm agent can be told: make the "
-			    "definition smaller");
+		queue_failure(agents, id, AGENT_VM,
+			      "it is larger than clusterd's vm agent can be told: make the "
+			      "definition smaller");
 	else
 		reply_expect(agents, id, AGENT_VM,
 			     error ? now : now + deadline_ms + AGENTS_OVERDUE_MS);
@@ -397,7 +398,7 @@ static void ask_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	snprintf(text, sizeof(text), "%.150s/clusterd-agent-%s could not be started: %s",
 		 agents->dir, agent_kind_name(kind),
 		 error == -EBUSY ? "too many are at work" : strerror(-error));
-	owe_failure(agents, id, kind, text);
+	queue_failure(agents, id, kind, text);
 }
 
 /* ---------------------------------------------------------------- the clock */
@@ -501,7 +502,7 @@ void agents_ask(struct agents *agents, uint64_t id, enum agent_kind kind, uint32
 
 void agents_refuse(struct agents *agents, uint64_t id, enum agent_kind kind, const char *text)
 {
-	owe_failure(agents, id, kind, text);
+	queue_failure(agents, id, kind, text);
 	check_in(agents, 0);
 }
 

@@ -45,10 +45,10 @@ static void tell_event(const Wire__Event *event)
 }
 
 /* A snapshot brings many old ones at once; the last of them will do. */
-static bool tell_events(struct event_log *tell, const struct state *state)
+static bool tell_events(struct event_log *event_log, const struct state *state)
 {
 	size_t count = state_count(state, WIRE__TABLE__TABLE_EVENT);
-	size_t at = state_lower(state, WIRE__TABLE__TABLE_EVENT, tell->last_event + 1);
+	size_t at = state_lower(state, WIRE__TABLE__TABLE_EVENT, event_log->last_event + 1);
 
 	if (at >= count)
 		return false;
@@ -58,13 +58,13 @@ static bool tell_events(struct event_log *tell, const struct state *state)
 	}
 	for (; at < count; at++)
 		tell_event(event_at(state, at));
-	tell->last_event = event_at(state, count - 1)->id;
+	event_log->last_event = event_at(state, count - 1)->id;
 	return true;
 }
 
 /* ---------------------------------------------------------------- standing */
 
-static void tell_open(struct event_log *tell, const struct core_standing *standing,
+static void tell_open(struct event_log *event_log, const struct core_standing *standing,
 		      const struct state *state)
 {
 	const Wire__Node *leader = standing->leader ? state_node(state, standing->leader) : NULL;
@@ -75,26 +75,27 @@ static void tell_open(struct event_log *tell, const struct core_standing *standi
 	sd_notifyf(0, "STATUS=Epoch %" PRIu64 " is open, leader %s", standing->epoch, name);
 }
 
-static void tell_closed(struct event_log *tell, bool was_open)
+static void tell_closed(struct event_log *event_log, bool was_open)
 {
 	if (was_open)
-		log_warning("epoch=%" PRIu64 " closed reason=\"%s\"", tell->epoch, tell->why_not);
+		log_warning("epoch=%" PRIu64 " closed reason=\"%s\"", event_log->epoch,
+			    event_log->why_not);
 	else
-		log_debug("waiting reason=\"%s\"", tell->why_not);
-	tell->waits = true;
-	sd_notifyf(0, "STATUS=%s", tell->why_not);
+		log_debug("waiting reason=\"%s\"", event_log->why_not);
+	event_log->waits = true;
+	sd_notifyf(0, "STATUS=%s", event_log->why_not);
 }
 
-bool event_log_is_waiting(const struct event_log *tell)
+bool event_log_is_waiting(const struct event_log *event_log)
 {
-	return tell->waits && !tell->open;
+	return event_log->waits && !event_log->open;
 }
 
-void event_log_waiting(struct event_log *tell)
+void event_log_waiting(struct event_log *event_log)
 {
-	if (event_log_is_waiting(tell))
-		log_info("waiting reason=\"%s\"", tell->why_not);
-	tell->waits = false;
+	if (event_log_is_waiting(event_log))
+		log_info("waiting reason=\"%s\"", event_log->why_not);
+	event_log->waits = false;
 }
 
 static const char *event_words(const char *text, struct buf *words)
@@ -103,51 +104,51 @@ static const char *event_words(const char *text, struct buf *words)
 	return buf_str(words);
 }
 
-static void tell_standing(struct event_log *tell, const struct core_standing *standing,
+static void tell_standing(struct event_log *event_log, const struct core_standing *standing,
 			  const struct state *state)
 {
 	_cleanup_(buf_free) struct buf words = { 0 };
 	const char *why = event_words(standing->why_not, &words);
-	bool opened = standing->open && (!tell->open || standing->epoch != tell->epoch ||
-					 standing->leader != tell->leader);
-	bool was_open = tell->open;
-	bool closed = !standing->open && (was_open || !tell->told ||
-					  strncmp(why, tell->why_not, WHY_SIZE - 1) != 0);
+	bool opened = standing->open && (!event_log->open || standing->epoch != event_log->epoch ||
+					 standing->leader != event_log->leader);
+	bool was_open = event_log->open;
+	bool closed = !standing->open && (was_open || !event_log->told ||
+					  strncmp(why, event_log->why_not, WHY_SIZE - 1) != 0);
 
-	tell->open = standing->open;
-	tell->leader = standing->leader;
-	snprintf(tell->why_not, sizeof(tell->why_not), "%s", why);
+	event_log->open = standing->open;
+	event_log->leader = standing->leader;
+	snprintf(event_log->why_not, sizeof(event_log->why_not), "%s", why);
 	if (closed)
-		tell_closed(tell, was_open);
-	tell->epoch = standing->epoch;
+		tell_closed(event_log, was_open);
+	event_log->epoch = standing->epoch;
 	if (opened)
-		tell_open(tell, standing, state);
-	tell->told = true;
+		tell_open(event_log, standing, state);
+	event_log->told = true;
 }
 
 /* ---------------------------------------------------------------- life */
 
 struct event_log *event_log_new(const struct core *core)
 {
-	struct event_log *tell = mem_new(struct event_log);
+	struct event_log *event_log = mem_new(struct event_log);
 	const struct state *state = core_state(core);
 	size_t count = state_count(state, WIRE__TABLE__TABLE_EVENT);
 
 	if (count > 0)
-		tell->last_event = event_at(state, count - 1)->id;
-	return tell;
+		event_log->last_event = event_at(state, count - 1)->id;
+	return event_log;
 }
 
-void event_log_free(struct event_log *tell)
+void event_log_free(struct event_log *event_log)
 {
-	free(tell);
+	free(event_log);
 }
 
-bool event_log_step(struct event_log *tell, const struct core *core)
+bool event_log_step(struct event_log *event_log, const struct core *core)
 {
 	struct core_standing standing;
 
 	core_standing(core, &standing);
-	tell_standing(tell, &standing, core_state(core));
-	return tell_events(tell, core_state(core));
+	tell_standing(event_log, &standing, core_state(core));
+	return tell_events(event_log, core_state(core));
 }

@@ -156,7 +156,7 @@ static void set_deadline(struct loop *loop, uint64_t at_ms)
 
 static void tell_beating(struct loop *loop, const struct update *update)
 {
-	int error = update->beats ? selffence_files_tell(loop->beating, update->beats) : 0;
+	int error = update->beats ? selffence_files_tell(loop->selffence, update->beats) : 0;
 
 	if (!error)
 		return;
@@ -490,7 +490,7 @@ static int loop_set_up(struct loop *loop, char *why, size_t size)
 	}
 	loop->agents = agents_new(&loop->shell, loop->conf->agent_dir, loop->conf->libvirt_uri,
 				  loop->conf->secret_key);
-	loop->beating = selffence_files_new(&loop->shell, loop->conf->run_dir);
+	loop->selffence = selffence_files_new(&loop->shell, loop->conf->run_dir);
 	if (node) {
 		error = loop_start_core(loop, node, why, size);
 		if (error)
@@ -509,7 +509,7 @@ static void loop_tear_down(struct loop *loop)
 	/* Leaving the group comes first: the others need not wait for our disk. */
 	process_group_free(loop->group);
 	agents_free(loop->agents);
-	selffence_files_free(loop->beating);
+	selffence_files_free(loop->selffence);
 	cluster_query_free(loop->survey);
 	hook_free(loop->hook);
 	control_free(loop->operator);

@@ -32,7 +32,7 @@ struct loop {
 	struct update update;
 	struct process_group *group;
 	struct agents *agents;
-	struct beating *beating;
+	struct selffence *selffence;
 	struct control *operator;
 	struct hook *hook;
 	struct cluster_query *survey;

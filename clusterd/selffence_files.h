@@ -11,13 +11,13 @@
 #include "clusterd/runtime.h"
 #include "wire/schema.pb-c.h"
 
-struct beating;
+struct selffence;
 
 /* Begins to look for news once there is something to tell; run_dir must last as long as this. */
-struct beating *selffence_files_new(const struct runtime *shell, const char *run_dir);
-void selffence_files_free(struct beating *beating);
+struct selffence *selffence_files_new(const struct runtime *shell, const char *run_dir);
+void selffence_files_free(struct selffence *selffence);
 
 /* 0 or -errno: then guests might start of which that process does not know. */
-int selffence_files_tell(struct beating *beating, const Wire__BeatsOrder *order);
+int selffence_files_tell(struct selffence *selffence, const Wire__BeatsOrder *order);
 
 #endif

@@ -195,7 +195,7 @@ static bool has_to_evict(const struct volume_reconciler *s)
 	return is_mounted(s) && (s->order.evict || is_cut_off(s));
 }
 
-static bool is_to_tally(const struct volume_reconciler *s)
+static bool must_sync_usage(const struct volume_reconciler *s)
 {
 	return s->kind.tallies && s->status.mounted && !s->silent_ms && s->is_fresh &&
 	       !has_to_evict(s) && !s->is_dead;
@@ -355,7 +355,7 @@ struct reconcile_step reconcile_next(const struct volume_reconciler *s, uint64_t
 	const struct reconcile_record *cut = &s->records[RECONCILE_CUT],
 				      *look = &s->records[RECONCILE_LOOK];
 	const struct reconcile_record *evict = &s->records[RECONCILE_EVICT];
-	const struct reconcile_record *tally = &s->records[RECONCILE_TALLY];
+	const struct reconcile_record *sync_usage = &s->records[RECONCILE_TALLY];
 	struct reconcile_step step = { .key = s->order.key,
 				       .leases = s->order.leases,
 				       .grow = s->order.grow,
@@ -378,11 +378,11 @@ struct reconcile_step reconcile_next(const struct volume_reconciler *s, uint64_t
 			return step;
 		step.when_ms = min_ms(step.when_ms, evict->again_ms);
 	}
-	if (is_to_tally(s) && !tally->running && !tally->late) {
+	if (must_sync_usage(s) && !sync_usage->running && !sync_usage->late) {
 		step.what = RECONCILE_TALLY;
-		if (now_ms >= tally->again_ms)
+		if (now_ms >= sync_usage->again_ms)
 			return step;
-		step.when_ms = min_ms(step.when_ms, tally->again_ms);
+		step.when_ms = min_ms(step.when_ms, sync_usage->again_ms);
 	}
 	step.what = RECONCILE_NOTHING;
 	if (count_blocking(s, false))

@@ -416,7 +416,7 @@ static int add_macs(struct reading *reading)
 /* ---------------------------------------------------------------- the whole */
 
 /* The remedy, by the words of hardware_read.c. */
-static const char *mend_local(const char *state)
+static const char *normalize_local(const char *state)
 {
 	if (strncmp(state, "NVRAM", 5) == 0)
 		return "put that on a volume (clusterctl vm import --copy-disks does)";
@@ -435,7 +435,7 @@ static int check_essence(struct reading *reading)
 		return refuse(reading,
 			      "it keeps state on one node (%.200s), which would be missing on "
 			      "another: %s, or bind the VM to its node with ha=no",
-			      essence->local_state[0], mend_local(essence->local_state[0]));
+			      essence->local_state[0], normalize_local(essence->local_state[0]));
 	if (wire_check(&essence->base, &field) < 0) {
 		refusal_field(&reading->why, field);
 		return -EINVAL;

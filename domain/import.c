@@ -23,21 +23,21 @@ struct foreign {
 };
 
 /* The shared state of the steps of domain_import_untie(). */
-struct untying {
+struct import_context {
 	xmlNode *root, *devices;
 	const struct import_target *home;
 	struct buf *said;
 };
 
 static void __attribute__((format(printf, 2, 3)))
-say(struct untying *untying, const char *format, ...)
+say(struct import_context *import_context, const char *format, ...)
 {
 	va_list args;
 
 	va_start(args, format);
-	buf_vprintf(untying->said, format, args);
+	buf_vprintf(import_context->said, format, args);
 	va_end(args);
-	buf_append_byte(untying->said, '\n');
+	buf_append_byte(import_context->said, '\n');
 }
 
 static bool import_drop_children(xmlNode *parent, const char *name)
@@ -242,50 +242,53 @@ void domain_import_emulate(struct foreign *foreign)
 
 /* ---------------------------------------------------------------- the machine */
 
-static void untie_run(struct untying *untying)
+static void adapt_run(struct import_context *import_context)
 {
-	bool ran = dom_attr(untying->root, "id");
+	bool ran = dom_attr(import_context->root, "id");
 
-	canonical_clean(untying->root);
+	canonical_clean(import_context->root);
 	if (ran)
-		say(untying, "it was written down while it ran: the numbers of that run are left "
-			     "out (id, aliases, ptys, taps)");
+		say(import_context,
+		    "it was written down while it ran: the numbers of that run are left "
+		    "out (id, aliases, ptys, taps)");
 }
 
-static void untie_labels(struct untying *untying)
+static void adapt_labels(struct import_context *import_context)
 {
-	bool any = import_drop_children(untying->root, "seclabel");
+	bool any = import_drop_children(import_context->root, "seclabel");
 
-	for (xmlNode *disk = dom_child(untying->devices, "disk"); disk;
+	for (xmlNode *disk = dom_child(import_context->devices, "disk"); disk;
 	     disk = dom_next(disk, "disk"))
 		any |= import_drop_children(dom_child(disk, "source"), "seclabel");
 	if (any)
-		say(untying, "security labels are left out: each node gives its own");
+		say(import_context, "security labels are left out: each node gives its own");
 }
 
-static void untie_emulator(struct untying *untying)
+static void adapt_emulator(struct import_context *import_context)
 {
-	xmlNode *emulator = dom_child(untying->devices, "emulator");
+	xmlNode *emulator = dom_child(import_context->devices, "emulator");
 
 	if (!emulator)
 		return;
-	say(untying, "the emulator %s is left out: each node has its own", dom_text(emulator));
-	import_drop_children(untying->devices, "emulator");
+	say(import_context, "the emulator %s is left out: each node has its own",
+	    dom_text(emulator));
+	import_drop_children(import_context->devices, "emulator");
 }
 
 /*
  * The cluster's processor has 64 bits, and runs a system of 32 bits as well. UEFI does not: one of
  * 64 bits would not find the boot loader.
  */
-static void untie_arch(struct untying *untying)
+static void adapt_arch(struct import_context *import_context)
 {
-	xmlNode *os = dom_child(untying->root, "os"), *type = dom_child(os, "type");
+	xmlNode *os = dom_child(import_context->root, "os"), *type = dom_child(os, "type");
 
 	if (!dom_attr_is(type, "arch", "i686") || dom_attr_is(os, "firmware", "efi") ||
 	    dom_attr_is(dom_child(os, "loader"), "type", "pflash"))
 		return;
 	dom_set_attr(type, "arch", "x86_64");
-	say(untying, "its architecture i686 becomes x86_64, which runs a system of 32 bits, too");
+	say(import_context,
+	    "its architecture i686 becomes x86_64, which runs a system of 32 bits, too");
 }
 
 /* Is it one of the words? */
@@ -308,30 +311,32 @@ static bool known_everywhere(const struct import_target *home, const char *machi
 }
 
 /* Replaces a machine type that nodes may lack: too new, too old, or pc-q35-rhel9.2.0. */
-static void untie_machine(struct untying *untying)
+static void adapt_machine(struct import_context *import_context)
 {
-	xmlNode *type = dom_child(dom_child(untying->root, "os"), "type");
+	xmlNode *type = dom_child(dom_child(import_context->root, "os"), "type");
 	_cleanup_(freep) char *machine = mem_strdup(dom_attr(type, "machine"));
 	const char *general;
 
 	if (machine && !*machine)
 		dom_drop_attr(type, "machine");
-	if (!machine || !*machine || known_everywhere(untying->home, machine))
+	if (!machine || !*machine || known_everywhere(import_context->home, machine))
 		return;
 	general = host_specific_machine(machine);
 	if (!general || strcmp(general, machine) == 0)
 		return;
 	dom_set_attr(type, "machine", general);
-	say(untying, "the machine type %s is not known on all nodes: it becomes %s, in the nodes' "
-		     "own version", machine, general);
+	say(import_context,
+	    "the machine type %s is not known on all nodes: it becomes %s, in the nodes' "
+	    "own version",
+	    machine, general);
 }
 
-static void untie_pinning(struct untying *untying)
+static void adapt_pinning(struct import_context *import_context)
 {
 	static const char *const pins[] = { "vcpupin", "emulatorpin", "iothreadpin" };
-	xmlNode *vcpu = dom_child(untying->root, "vcpu");
-	xmlNode *tune = dom_child(untying->root, "cputune");
-	bool any = import_drop_children(untying->root, "numatune");
+	xmlNode *vcpu = dom_child(import_context->root, "vcpu");
+	xmlNode *tune = dom_child(import_context->root, "cputune");
+	bool any = import_drop_children(import_context->root, "numatune");
 
 	if (dom_attr(vcpu, "cpuset")) {
 		dom_drop_attr(vcpu, "cpuset");
@@ -341,23 +346,23 @@ static void untie_pinning(struct untying *untying)
 		any |= import_drop_children(tune, pins[i]);
 	drop_if_empty(tune);
 	if (any)
-		say(untying, "what binds it to certain processors of that host is left out");
+		say(import_context, "what binds it to certain processors of that host is left out");
 }
 
-static void untie_resource(struct untying *untying)
+static void adapt_resource(struct import_context *import_context)
 {
-	if (import_drop_children(untying->root, "resource"))
-		say(untying, "the control group of that host is left out");
+	if (import_drop_children(import_context->root, "resource"))
+		say(import_context, "the control group of that host is left out");
 }
 
 /* Topology and NUMA cells are the guest's own; model and features are that host's. */
-static void untie_cpu(struct untying *untying)
+static void adapt_cpu(struct import_context *import_context)
 {
 	/* Those of the cache and the addresses are only taken with a model like that host's. */
 	static const char *const names[] = { "model", "vendor", "feature", "cache", "maxphysaddr" };
 	static const char *const attrs[] = { "mode", "match", "check", "migratable" };
-	xmlNode *cpu = dom_child(untying->root, "cpu");
-	_cleanup_(freep) char *defined = mem_strdup(cpu_defined(untying->root));
+	xmlNode *cpu = dom_child(import_context->root, "cpu");
+	_cleanup_(freep) char *defined = mem_strdup(cpu_defined(import_context->root));
 
 	if (!cpu || !*defined)
 		return;
@@ -366,24 +371,27 @@ static void untie_cpu(struct untying *untying)
 	for (size_t i = 0; i < ARRAY_SIZE(attrs); i++)
 		dom_drop_attr(cpu, attrs[i]);
 	drop_if_empty(cpu);
-	say(untying, "the processor %s is left out: it gets what all nodes have (another one: "
-		     "clusterctl vm set NAME cpu=...)", defined);
+	say(import_context,
+	    "the processor %s is left out: it gets what all nodes have (another one: "
+	    "clusterctl vm set NAME cpu=...)",
+	    defined);
 }
 
 /* <qemu:commandline> and the like. */
-static void untie_foreign(struct untying *untying)
+static void adapt_foreign(struct import_context *import_context)
 {
 	xmlNode *next;
 
-	for (xmlNode *at = dom_element(untying->root); at; at = next) {
+	for (xmlNode *at = dom_element(import_context->root); at; at = next) {
 		const char *name = (const char *)at->name;
 
 		next = dom_element_next(at);
 		if (!at->ns || (strcmp(name, "commandline") != 0 && strcmp(name, "override") != 0))
 			continue;
-		say(untying, "QEMU options of its own are left out (<%s:%s>): what they need on a "
-			     "node is not known", or_nothing((const char *)at->ns->prefix),
-		    name);
+		say(import_context,
+		    "QEMU options of its own are left out (<%s:%s>): what they need on a "
+		    "node is not known",
+		    or_nothing((const char *)at->ns->prefix), name);
 		dom_drop(at);
 	}
 }
@@ -391,7 +399,7 @@ static void untie_foreign(struct untying *untying)
 /* ---------------------------------------------------------------- devices */
 
 /* The backend of a TPM whose state would go with its guest; NULL: it has none. */
-static xmlNode *fleeting_tpm(const xmlNode *devices)
+static xmlNode *transient_tpm(const xmlNode *devices)
 {
 	for (xmlNode *tpm = dom_child(devices, "tpm"); tpm; tpm = dom_next(tpm, "tpm")) {
 		xmlNode *backend = dom_child(tpm, "backend");
@@ -403,56 +411,58 @@ static xmlNode *fleeting_tpm(const xmlNode *devices)
 	return NULL;
 }
 
-static void untie_tpm(struct untying *untying)
+static void adapt_tpm(struct import_context *import_context)
 {
 	xmlNode *backend;
 
-	while ((backend = fleeting_tpm(untying->devices)) != NULL) {
+	while ((backend = transient_tpm(import_context->devices)) != NULL) {
 		dom_set_attr(backend, "persistent_state", "yes");
-		say(untying, "what its TPM held stays on that host: have the recovery key of its "
-			     "disk encryption at hand, if it has one");
+		say(import_context,
+		    "what its TPM held stays on that host: have the recovery key of its "
+		    "disk encryption at hand, if it has one");
 	}
 }
 
 /* The cluster has disks stop their guest, which then goes on when the storage is back. */
-static void untie_errors(struct untying *untying)
+static void adapt_errors(struct import_context *import_context)
 {
 	static const char *const names[] = { "error_policy", "rerror_policy" };
 
-	for (xmlNode *disk = dom_child(untying->devices, "disk"); disk;
+	for (xmlNode *disk = dom_child(import_context->devices, "disk"); disk;
 	     disk = dom_next(disk, "disk"))
 		for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
 			const char *policy = dom_of(disk, "driver", names[i]);
 
 			if (!policy || strcmp(policy, "stop") == 0)
 				continue;
-			say(untying, "an error of its disk %s stops it, instead of %s='%s'",
+			say(import_context, "an error of its disk %s stops it, instead of %s='%s'",
 			    or_nothing(dom_of(disk, "target", "dev")), names[i], policy);
 			dom_set_attr(dom_child(disk, "driver"), names[i], "stop");
 		}
 }
 
-static void untie_host_devices(struct untying *untying)
+static void adapt_host_devices(struct import_context *import_context)
 {
 	xmlNode *next;
 
-	for (xmlNode *at = dom_element(untying->devices); at; at = next) {
+	for (xmlNode *at = dom_element(import_context->devices); at; at = next) {
 		_cleanup_(buf_free) struct buf what = { 0 };
 
 		next = dom_element_next(at);
 		if (!host_devices_to_host(at, &what))
 			continue;
-		say(untying, "%s is left out", buf_str(&what));
+		say(import_context, "%s is left out", buf_str(&what));
 		dom_drop(at);
 	}
 }
 
 /* virt-v2v gives one to every guest. It wants a module of the node, and a number that is free. */
-static void untie_vsock(struct untying *untying)
+static void adapt_vsock(struct import_context *import_context)
 {
-	if (import_drop_children(untying->devices, "vsock"))
-		say(untying, "its socket to the host (<vsock>) is left out: other nodes may not "
-			     "have it");
+	if (import_drop_children(import_context->devices, "vsock"))
+		say(import_context,
+		    "its socket to the host (<vsock>) is left out: other nodes may not "
+		    "have it");
 }
 
 static bool leads_to_host(const xmlNode *device)
@@ -473,7 +483,7 @@ static bool is_address_of_host(const char *address)
 }
 
 /* A port that listens on an address of that host would listen on no node. */
-static void untie_waiting_port(struct untying *untying, xmlNode *port)
+static void adapt_waiting_port(struct import_context *import_context, xmlNode *port)
 {
 	const xmlNode *source = dom_child(port, "source");
 
@@ -481,37 +491,38 @@ static void untie_waiting_port(struct untying *untying, xmlNode *port)
 		source = dom_next(source, "source");
 	if (!source || !is_address_of_host(dom_attr(source, "host")))
 		return;
-	say(untying, "its <%s> listened on %s, an address of that host, and leads nowhere now",
+	say(import_context,
+	    "its <%s> listened on %s, an address of that host, and leads nowhere now",
 	    (const char *)port->name, dom_attr(source, "host"));
 	import_drop_children(port, "source");
 	import_drop_children(port, "protocol");
 	dom_set_attr(port, "type", "pty");
 }
 
-static void untie_waiting_ports(struct untying *untying)
+static void adapt_waiting_ports(struct import_context *import_context)
 {
-	for (xmlNode *at = dom_element(untying->devices); at; at = dom_element_next(at))
+	for (xmlNode *at = dom_element(import_context->devices); at; at = dom_element_next(at))
 		if (dom_is(at, "serial") || dom_is(at, "parallel") || dom_is(at, "console"))
-			untie_waiting_port(untying, at);
+			adapt_waiting_port(import_context, at);
 }
 
 /* A file or a socket at the other end of a port is one of that host. */
-static void untie_ports(struct untying *untying)
+static void adapt_ports(struct import_context *import_context)
 {
-	for (xmlNode *at = dom_element(untying->devices); at; at = dom_element_next(at)) {
+	for (xmlNode *at = dom_element(import_context->devices); at; at = dom_element_next(at)) {
 		const char *path = dom_of(at, "source", "path");
 
 		if (!dom_is(at, "serial") && !dom_is(at, "parallel") && !dom_is(at, "console") &&
 		    !dom_is(at, "channel"))
 			continue;
 		if (import_drop_children(at, "log"))
-			say(untying, "the log file of its <%s> is left out",
+			say(import_context, "the log file of its <%s> is left out",
 			    (const char *)at->name);
 		if (!path || !leads_to_host(at))
 			continue;
 		/* libvirt makes the socket of a channel itself, and names it as it likes. */
 		if (!dom_attr_is(dom_child(at, "source"), "mode", "bind"))
-			say(untying, "its <%s> led to %s, and leads nowhere now",
+			say(import_context, "its <%s> led to %s, and leads nowhere now",
 			    (const char *)at->name, path);
 		import_drop_children(at, "source");
 		if (!dom_is(at, "channel"))
@@ -519,23 +530,26 @@ static void untie_ports(struct untying *untying)
 	}
 }
 
-static void untie_graphics(struct untying *untying)
+static void adapt_graphics(struct import_context *import_context)
 {
-	for (xmlNode *at = dom_child(untying->devices, "graphics"); at;
+	for (xmlNode *at = dom_child(import_context->devices, "graphics"); at;
 	     at = dom_next(at, "graphics")) {
 		const char *port = dom_attr(at, "port");
 		const char *listen = dom_of(at, "listen", "address");
 
 		if (is_address_of_host(listen ? listen : dom_attr(at, "listen"))) {
-			say(untying, "its screen no longer listens on %s, an address of that host, "
-				     "but where libvirt on a node does by itself",
+			say(import_context,
+			    "its screen no longer listens on %s, an address of that host, "
+			    "but where libvirt on a node does by itself",
 			    listen ? listen : dom_attr(at, "listen"));
 			import_drop_children(at, "listen");
 			dom_drop_attr(at, "listen");
 		}
 		if (port && *port != '-' && !dom_attr_is(at, "autoport", "yes")) {
-			say(untying, "its screen no longer has port %s, which may be taken on a "
-				     "node: it gets a free one", port);
+			say(import_context,
+			    "its screen no longer has port %s, which may be taken on a "
+			    "node: it gets a free one",
+			    port);
 			dom_drop_attr(at, "port");
 			dom_drop_attr(at, "tlsPort");
 			dom_set_attr(at, "autoport", "yes");
@@ -560,15 +574,16 @@ static const char *local_source(const xmlNode *disk)
 	return "";
 }
 
-static void untie_media(struct untying *untying)
+static void adapt_media(struct import_context *import_context)
 {
-	for (xmlNode *disk = dom_child(untying->devices, "disk"); disk;
+	for (xmlNode *disk = dom_child(import_context->devices, "disk"); disk;
 	     disk = dom_next(disk, "disk")) {
 		const char *source = local_source(disk);
 
-		if (!is_removable(disk) || !*source || import_is_on_volume(source, untying->home))
+		if (!is_removable(disk) || !*source ||
+		    import_is_on_volume(source, import_context->home))
 			continue;
-		say(untying, "%s is taken out of the drive %s: it lies on no volume", source,
+		say(import_context, "%s is taken out of the drive %s: it lies on no volume", source,
 		    or_nothing(dom_of(disk, "target", "dev")));
 		import_drop_children(disk, "source");
 		import_drop_children(disk, "backingStore");
@@ -578,17 +593,17 @@ static void untie_media(struct untying *untying)
 void domain_import_untie(struct foreign *foreign, const struct import_target *home,
 			 struct buf *said)
 {
-	static void (*const steps[])(struct untying *untying) = {
-		untie_run, untie_labels, untie_emulator, untie_arch, untie_machine, untie_pinning,
-		untie_resource, untie_cpu, untie_foreign, untie_host_devices, untie_vsock,
-		untie_waiting_ports, untie_ports, untie_graphics, untie_media, untie_tpm,
-		untie_errors,
+	static void (*const steps[])(struct import_context *import_context) = {
+		adapt_run, adapt_labels, adapt_emulator, adapt_arch, adapt_machine, adapt_pinning,
+		adapt_resource, adapt_cpu, adapt_foreign, adapt_host_devices, adapt_vsock,
+		adapt_waiting_ports, adapt_ports, adapt_graphics, adapt_media, adapt_tpm,
+		adapt_errors,
 	};
-	struct untying untying = { .root = foreign->root, .devices = foreign->devices,
-				   .home = home, .said = said };
+	struct import_context import_context = { .root = foreign->root, .devices = foreign->devices,
+						 .home = home, .said = said };
 
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
-		steps[i](&untying);
+		steps[i](&import_context);
 	host_specific_leave(foreign->root, home, said);
 	host_files_leave(foreign->root, home, said);
 }
@@ -858,5 +873,5 @@ void domain_import_move_nvram(struct foreign *foreign, const char *path, bool as
 
 bool domain_import_loses_tpm(const struct foreign *foreign)
 {
-	return fleeting_tpm(foreign->devices) != NULL;
+	return transient_tpm(foreign->devices) != NULL;
 }

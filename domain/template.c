@@ -10,31 +10,31 @@
 
 enum { LETTERS = 26 };
 
-static const char *template_disk_bus(const struct vm_template *fresh, size_t disk)
+static const char *template_disk_bus(const struct vm_template *spec, size_t disk)
 {
-	return fresh->buses[disk] ? fresh->buses[disk] : fresh->virtio ? "virtio" : "sata";
+	return spec->buses[disk] ? spec->buses[disk] : spec->virtio ? "virtio" : "sata";
 }
 
 /* The first letter of its name: "sda", also of SATA. */
-static char letter_of(const struct vm_template *fresh, size_t disk)
+static char letter_of(const struct vm_template *spec, size_t disk)
 {
-	const char *bus = template_disk_bus(fresh, disk);
+	const char *bus = template_disk_bus(spec, disk);
 
 	return strcmp(bus, "virtio") == 0 ? 'v' : strcmp(bus, "ide") == 0 ? 'h' : 's';
 }
 
-void template_target(const struct vm_template *fresh, size_t disk, char ret[FRESH_TARGET_SIZE])
+void template_target(const struct vm_template *spec, size_t disk, char ret[FRESH_TARGET_SIZE])
 {
 	int before = 0;
 
 	assert(disk < FRESH_DISKS_MAX);
 	for (size_t i = 0; i < disk; i++)
-		before += letter_of(fresh, i) == letter_of(fresh, disk);
+		before += letter_of(spec, i) == letter_of(spec, disk);
 	/* sdz is followed by sdaa. */
 	if (before < LETTERS)
-		snprintf(ret, FRESH_TARGET_SIZE, "%cd%c", letter_of(fresh, disk), 'a' + before);
+		snprintf(ret, FRESH_TARGET_SIZE, "%cd%c", letter_of(spec, disk), 'a' + before);
 	else
-		snprintf(ret, FRESH_TARGET_SIZE, "%cd%c%c", letter_of(fresh, disk),
+		snprintf(ret, FRESH_TARGET_SIZE, "%cd%c%c", letter_of(spec, disk),
 			 'a' + before / LETTERS - 1, 'a' + before % LETTERS);
 }
 
@@ -56,27 +56,27 @@ static void xml_put_escaped(struct buf *out, const char *before, const char *tex
 	buf_append_str(out, after);
 }
 
-static void put_machine(const struct vm_template *fresh, struct buf *out)
+static void put_machine(const struct vm_template *spec, struct buf *out)
 {
-	buf_printf(out, "<domain type='%s'>\n", fresh->kvm ? "kvm" : "qemu");
-	xml_put_escaped(out, "  <name>", fresh->name, "</name>\n");
-	if (fresh->uuid && *fresh->uuid)
-		xml_put_escaped(out, "  <uuid>", fresh->uuid, "</uuid>\n");
+	buf_printf(out, "<domain type='%s'>\n", spec->kvm ? "kvm" : "qemu");
+	xml_put_escaped(out, "  <name>", spec->name, "</name>\n");
+	if (spec->uuid && *spec->uuid)
+		xml_put_escaped(out, "  <uuid>", spec->uuid, "</uuid>\n");
 	/* virt-v2v reads it, too, and takes every unit for this one. */
-	buf_printf(out, "  <memory unit='KiB'>%" PRIu64 "</memory>\n", fresh->memory_mib * 1024);
-	buf_printf(out, "  <vcpu>%" PRIu32 "</vcpu>\n", fresh->vcpus);
-	buf_printf(out, "  <os%s>\n", fresh->nvram ? " firmware='efi'" : "");
+	buf_printf(out, "  <memory unit='KiB'>%" PRIu64 "</memory>\n", spec->memory_mib * 1024);
+	buf_printf(out, "  <vcpu>%" PRIu32 "</vcpu>\n", spec->vcpus);
+	buf_printf(out, "  <os%s>\n", spec->nvram ? " firmware='efi'" : "");
 	buf_printf(out, "    <type arch='x86_64' machine='%s'>hvm</type>\n",
-		   fresh->machine ? fresh->machine : "q35");
+		   spec->machine ? spec->machine : "q35");
 	/* Without secure boot everything starts that did where it comes from. */
-	if (fresh->nvram) {
+	if (spec->nvram) {
 		buf_append_str(out, "    <firmware>\n"
 				    "      <feature enabled='no' name='secure-boot'/>\n"
 				    "    </firmware>\n");
-		xml_put_escaped(out, "    <nvram>", fresh->nvram, "</nvram>\n");
+		xml_put_escaped(out, "    <nvram>", spec->nvram, "</nvram>\n");
 	}
 	/* By kind, for disks that are added later. */
-	if (fresh->disks_n == 0)
+	if (spec->disks_n == 0)
 		buf_append_str(out, "    <boot dev='hd'/>\n"
 				    "    <boot dev='cdrom'/>\n"
 				    "    <boot dev='network'/>\n");
@@ -84,56 +84,56 @@ static void put_machine(const struct vm_template *fresh, struct buf *out)
 			    "  <features>\n"
 			    "    <acpi/>\n"
 			    "    <apic/>\n");
-	if (fresh->windows)
-		buf_append_str(out, hyperv_features(fresh->kvm));
+	if (spec->windows)
+		buf_append_str(out, hyperv_features(spec->kvm));
 	buf_append_str(out, "  </features>\n");
 	/* A Windows for desktops uses no more than two processors, with all their cores. */
-	if (fresh->cores > 1 && fresh->vcpus % fresh->cores == 0)
+	if (spec->cores > 1 && spec->vcpus % spec->cores == 0)
 		buf_printf(out,
 			   "  <cpu>\n"
 			   "    <topology sockets='%" PRIu32 "' cores='%" PRIu32 "' threads='1'/>\n"
 			   "  </cpu>\n",
-			   fresh->vcpus / fresh->cores, fresh->cores);
-	if (fresh->windows)
-		buf_append_str(out, hyperv_clock(fresh->kvm));
+			   spec->vcpus / spec->cores, spec->cores);
+	if (spec->windows)
+		buf_append_str(out, hyperv_clock(spec->kvm));
 	/* A guest that sleeps serves nobody, and cannot be moved. */
 	buf_append_str(out, "  <pm>\n"
 			    "    <suspend-to-mem enabled='no'/>\n"
 			    "  </pm>\n");
 }
 
-static void put_disk(const struct vm_template *fresh, size_t disk, struct buf *out)
+static void put_disk(const struct vm_template *spec, size_t disk, struct buf *out)
 {
 	char target[FRESH_TARGET_SIZE];
 
-	template_target(fresh, disk, target);
+	template_target(spec, disk, target);
 	buf_append_str(out, "    <disk type='file' device='disk'>\n");
 	buf_printf(out, "      <driver name='qemu' type='%s' cache='none'/>\n",
-		   fresh->disks[disk].format);
-	xml_put_escaped(out, "      <source file='", fresh->disks[disk].path, "'/>\n");
+		   spec->disks[disk].format);
+	xml_put_escaped(out, "      <source file='", spec->disks[disk].path, "'/>\n");
 	buf_printf(out, "      <target dev='%s' bus='%s'/>\n", target,
-		   template_disk_bus(fresh, disk));
+		   template_disk_bus(spec, disk));
 	if (disk == 0)
 		buf_append_str(out, "      <boot order='1'/>\n");
 	buf_append_str(out, "    </disk>\n");
 }
 
-static void put_cdrom(const struct vm_template *fresh, struct buf *out)
+static void put_cdrom(const struct vm_template *spec, struct buf *out)
 {
-	if (!fresh->cdrom)
+	if (!spec->cdrom)
 		return;
 	buf_append_str(out, "    <disk type='file' device='cdrom'>\n"
 			    "      <driver name='qemu' type='raw'/>\n");
-	xml_put_escaped(out, "      <source file='", fresh->cdrom, "'/>\n");
+	xml_put_escaped(out, "      <source file='", spec->cdrom, "'/>\n");
 	buf_append_str(out, "      <target dev='sda' bus='sata'/>\n"
 			    "      <readonly/>\n"
 			    "    </disk>\n");
 }
 
 /* Devices for a guest that knows virtio: its agent, and good random numbers. */
-static void put_helpers(const struct vm_template *fresh, struct buf *out)
+static void put_helpers(const struct vm_template *spec, struct buf *out)
 {
-	if (fresh->virtio)
+	if (spec->virtio)
 		buf_append_str(out, "    <channel type='unix'>\n"
 				    "      <target type='virtio' name='org.qemu.guest_agent.0'/>\n"
 				    "    </channel>\n"
@@ -142,10 +142,10 @@ static void put_helpers(const struct vm_template *fresh, struct buf *out)
 				    "    </rng>\n");
 }
 
-static void put_nic(const struct vm_template *fresh, const struct template_nic *nic,
+static void put_nic(const struct vm_template *spec, const struct template_nic *nic,
 		    struct buf *out)
 {
-	const char *usual = fresh->virtio ? "virtio" : "e1000e";
+	const char *usual = spec->virtio ? "virtio" : "e1000e";
 
 	buf_append_str(out, "    <interface type='bridge'>\n");
 	if (nic->mac && *nic->mac)
@@ -157,34 +157,34 @@ static void put_nic(const struct vm_template *fresh, const struct template_nic *
 	buf_append_str(out, "    </interface>\n");
 }
 
-static void put_network(const struct vm_template *fresh, struct buf *out)
+static void put_network(const struct vm_template *spec, struct buf *out)
 {
-	if (fresh->bridge)
-		put_nic(fresh, &(struct template_nic){ .bridge = fresh->bridge }, out);
-	for (size_t i = 0; i < fresh->nics_n; i++)
-		put_nic(fresh, &fresh->nics[i], out);
+	if (spec->bridge)
+		put_nic(spec, &(struct template_nic){ .bridge = spec->bridge }, out);
+	for (size_t i = 0; i < spec->nics_n; i++)
+		put_nic(spec, &spec->nics[i], out);
 }
 
 /* Else libvirt takes one that few guests have a driver for. */
-static void put_controllers(const struct vm_template *fresh, struct buf *out)
+static void put_controllers(const struct vm_template *spec, struct buf *out)
 {
-	for (size_t i = 0; i < fresh->disks_n; i++)
-		if (strcmp(template_disk_bus(fresh, i), "scsi") == 0) {
+	for (size_t i = 0; i < spec->disks_n; i++)
+		if (strcmp(template_disk_bus(spec, i), "scsi") == 0) {
 			buf_append_str(out, "    <controller type='scsi' model='virtio-scsi'/>\n");
 			return;
 		}
 }
 
-void template_write(const struct vm_template *fresh, struct buf *out)
+void template_write(const struct vm_template *spec, struct buf *out)
 {
-	put_machine(fresh, out);
+	put_machine(spec, out);
 	buf_append_str(out, "  <devices>\n");
-	for (size_t i = 0; i < fresh->disks_n; i++)
-		put_disk(fresh, i, out);
-	put_cdrom(fresh, out);
-	put_controllers(fresh, out);
-	put_network(fresh, out);
-	put_helpers(fresh, out);
+	for (size_t i = 0; i < spec->disks_n; i++)
+		put_disk(spec, i, out);
+	put_cdrom(spec, out);
+	put_controllers(spec, out);
+	put_network(spec, out);
+	put_helpers(spec, out);
 	/* A serial console for vm console; a screen, and a pointer that finds its place on it. */
 	buf_append_str(out, "    <serial type='pty'/>\n"
 			    "    <input type='tablet' bus='usb'/>\n"

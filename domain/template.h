@@ -51,8 +51,8 @@ struct vm_template {
 };
 
 /* "sda" or "vda" of the first disk. */
-void template_target(const struct vm_template *fresh, size_t disk, char ret[FRESH_TARGET_SIZE]);
+void template_target(const struct vm_template *spec, size_t disk, char ret[FRESH_TARGET_SIZE]);
 
-void template_write(const struct vm_template *fresh, struct buf *out);
+void template_write(const struct vm_template *spec, struct buf *out);
 
 #endif

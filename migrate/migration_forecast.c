@@ -12,7 +12,7 @@ enum { STUCK_MS = 1000 };
 /* The first pause, and how long it is tried before it may be twice as long. */
 enum { FIRST_PAUSE_MS = 30, LINGER_MS = 200 };
 /* QEMU reckons its speed every 100 ms, and learns of another limit only between two of these. */
-enum { RECKONED_MS = 250 };
+enum { SPEED_UPDATE_MS = 250 };
 /* The very first figures are those of the buffers before the link. */
 enum { FIRST_LOOKS = 10 };
 
@@ -90,25 +90,25 @@ void forecast(const struct forecast_input *input, struct forecast *ret)
 		ret->verdict = FORECAST_TAKES_TOO_LONG;
 }
 
-enum progress_verdict migration_progress_pass(struct migration_progress *course, uint64_t now_ms,
+enum progress_verdict migration_progress_pass(struct migration_progress *progress, uint64_t now_ms,
 					      uint64_t left, uint64_t bandwidth,
 					      uint64_t blackout_ms, uint64_t *ret_pause_ms)
 {
-	unsigned pass = course->passes++;
+	unsigned pass = progress->passes++;
 	uint64_t patience_ms;
 
 	if (pass == 0)
-		course->begun_ms = now_ms;
+		progress->begun_ms = now_ms;
 	/* The first one copies all; how much is left after it is the first that counts. */
-	if (pass < 2 || left < course->least - course->least / 10) {
-		course->least = left;
-		course->least_ms = now_ms;
+	if (pass < 2 || left < progress->least - progress->least / 10) {
+		progress->least = left;
+		progress->least_ms = now_ms;
 		return COURSE_GOES_ON;
 	}
-	patience_ms = (now_ms - course->begun_ms) / 20;
+	patience_ms = (now_ms - progress->begun_ms) / 20;
 	if (patience_ms < STUCK_MS)
 		patience_ms = STUCK_MS;
-	if (!bandwidth || now_ms - course->least_ms < patience_ms)
+	if (!bandwidth || now_ms - progress->least_ms < patience_ms)
 		return COURSE_GOES_ON;
 	*ret_pause_ms = multiply_divide(copy_ms(left, bandwidth), MARGIN, 100);
 	return *ret_pause_ms <= blackout_ms ? COURSE_NEEDS_PAUSE : COURSE_HOPELESS;
@@ -117,7 +117,7 @@ enum progress_verdict migration_progress_pass(struct migration_progress *course,
 uint64_t migration_progress_speed(struct migration_progress_speed *speed, uint64_t now_ms,
 				  uint64_t told)
 {
-	if (told && (!speed->let_go_ms || now_ms >= speed->let_go_ms + RECKONED_MS))
+	if (told && (!speed->let_go_ms || now_ms >= speed->let_go_ms + SPEED_UPDATE_MS))
 		speed->now = speed->now ? speed->now / 4 * 3 + told / 4 : told;
 	return speed->now;
 }

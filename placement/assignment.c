@@ -228,7 +228,7 @@ static int64_t part_measured(const struct assignment *board, uint32_t n, const i
  */
 enum { FULL = 1 << 20 };
 
-static int64_t node_burden(const struct assignment *board, uint32_t node, const int64_t *takes)
+static int64_t node_fullness(const struct assignment *board, uint32_t node, const int64_t *takes)
 {
 	int64_t measured = part_measured(board, node, takes);
 
@@ -239,7 +239,7 @@ static int64_t node_burden(const struct assignment *board, uint32_t node, const 
 /* Emptier ones first, of equals the lower number. */
 static bool node_is_emptier(const struct assignment_use *use, uint8_t a, uint8_t b)
 {
-	return use->burden[a] != use->burden[b] ? use->burden[a] < use->burden[b] : a < b;
+	return use->fullness[a] != use->fullness[b] ? use->fullness[a] < use->fullness[b] : a < b;
 }
 
 /* Nodes that have changed go to their places in the order. */
@@ -252,7 +252,7 @@ static void sort_in(struct assignment *board, uint64_t changed)
 		uint8_t node = (uint8_t)__builtin_ctzll(changed);
 		size_t i = 0;
 
-		use->burden[node] = node_burden(board, node + 1u, nothing);
+		use->fullness[node] = node_fullness(board, node + 1u, nothing);
 		while (order[i] != node)
 			i++;
 		for (; i > 0 && node_is_emptier(use, node, order[i - 1]); i--)
@@ -378,7 +378,7 @@ uint32_t assignment_emptiest(struct assignment *board, const int64_t *takes, uin
 
 	among &= board->nodes;
 	/* With it on them, none gets emptier: once they are fuller than the best, the rest is. */
-	for (size_t i = 0; i < PLAN_NODES && use->burden[use->order[i]] <= least; i++) {
+	for (size_t i = 0; i < PLAN_NODES && use->fullness[use->order[i]] <= least; i++) {
 		uint32_t node = use->order[i] + 1u;
 		int64_t then;
 
@@ -387,7 +387,7 @@ uint32_t assignment_emptiest(struct assignment *board, const int64_t *takes, uin
 		board->evaluations++;
 		if (!node_has_room(board, node, takes))
 			continue;
-		then = node_burden(board, node, takes);
+		then = node_fullness(board, node, takes);
 		if (then < least || (then == least && node < best)) {
 			least = then;
 			best = node;

@@ -28,7 +28,7 @@ struct assignment_rule {
  */
 struct assignment_use {
 	int64_t used[PLAN_NODES][PLAN_RESOURCES];
-	int64_t burden[PLAN_NODES];	/* how full, as it counts for that order */
+	int64_t fullness[PLAN_NODES];	/* how full, as it counts for that order */
 	uint8_t order[PLAN_NODES];
 };
 

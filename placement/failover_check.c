@@ -17,7 +17,7 @@ enum { ENOUGH = 50 * 1000 * 1000 };
 /* The question that each case answers. */
 struct question {
 	struct assignment *board;
-	struct node_vms tenants;
+	struct node_vms node_vms;
 	uint32_t *lost;			/* VMs that are nowhere else */
 	size_t lost_n;
 	size_t wanted_n;		/* the first of them; no other node ever takes the rest */
@@ -30,8 +30,8 @@ static void find_lost(struct question *q, uint64_t dead)
 	for (uint64_t left = dead; left; left &= left - 1) {
 		uint32_t node = plan_lowest(left);
 
-		for (size_t t = q->tenants.first[node - 1]; t < q->tenants.first[node]; t++) {
-			uint32_t vm = q->tenants.vms[t];
+		for (size_t t = q->node_vms.first[node - 1]; t < q->node_vms.first[node]; t++) {
+			uint32_t vm = q->node_vms.vms[t];
 			uint64_t on = q->board->on[vm];
 
 			if (on & ~dead)
@@ -81,16 +81,16 @@ struct sets {
 /* n over k, which is n at most; CASES + 1 for anything above that. */
 static size_t binomial_capped(size_t n, size_t k)
 {
-	size_t ways = 1;
+	size_t combinations = 1;
 
 	/* The same from the other side, where it only grows. */
 	k = k < n - k ? k : n - k;
 	for (size_t i = 0; i < k; i++) {
-		ways = ways * (n - i) / (i + 1);
-		if (ways > CASES)
+		combinations = combinations * (n - i) / (i + 1);
+		if (combinations > CASES)
 			return CASES + 1;
 	}
-	return ways;
+	return combinations;
 }
 
 static void leave_out_emptiest(const struct assignment *board, struct sets *sets)
@@ -159,7 +159,7 @@ void failover_check_run(struct assignment *board, uint64_t alive, unsigned losse
 
 	*ret = (struct failover_check){ 0 };
 	question.lost = mem_new_array(uint32_t, board->of->vms_n);
-	node_vms_find(board, &question.tenants);
+	node_vms_find(board, &question.node_vms);
 	for (more = first_set(board, alive, losses, &sets, &ret->proven); more;
 	     more = next_set(&sets)) {
 		uint64_t dead = set_of(&sets);
@@ -184,7 +184,7 @@ void failover_check_run(struct assignment *board, uint64_t alive, unsigned losse
 		}
 	}
 	free(question.lost);
-	node_vms_free(&question.tenants);
+	node_vms_free(&question.node_vms);
 }
 
 /* ---- set by set ---- */
@@ -226,7 +226,7 @@ size_t failover_check_look(struct assignment *board, struct failover_set *sets, 
 	size_t i;
 
 	question.lost = mem_new_array(uint32_t, board->of->vms_n);
-	node_vms_find(board, &question.tenants);
+	node_vms_find(board, &question.node_vms);
 	for (i = 0; i < n && board->evaluations < enough; i++) {
 		find_lost(&question, sets[i].nodes);
 		sets[i].lost = question.wanted_n;
@@ -234,6 +234,6 @@ size_t failover_check_look(struct assignment *board, struct failover_set *sets, 
 						  &sets[i].gave_up);
 	}
 	free(question.lost);
-	node_vms_free(&question.tenants);
+	node_vms_free(&question.node_vms);
 	return i;
 }

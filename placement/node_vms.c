@@ -22,7 +22,7 @@ void node_vms_find(const struct assignment *board, struct node_vms *ret)
 			ret->vms[next[plan_lowest(board->on[v]) - 1]++] = v;
 }
 
-void node_vms_free(struct node_vms *tenants)
+void node_vms_free(struct node_vms *node_vms)
 {
-	free(tenants->vms);
+	free(node_vms->vms);
 }

@@ -31,10 +31,10 @@ static int64_t load_unhindered(const struct offload_vm *vm, int64_t does)
 
 /* ---- how busy nodes are ---- */
 
-struct scene {
+struct context {
 	struct assignment *board;
-	const struct offload *relief;
-	struct node_vms tenants;		/* as it was before */
+	const struct offload *offload;
+	struct node_vms node_vms;		/* as it was before */
 	unsigned high, low;
 	int64_t leaving[PLAN_NODES];	/* of n-1: what it will be rid of … */
 	int64_t peaks[PLAN_NODES];	/* … and what those that come can do beyond their average */
@@ -42,46 +42,47 @@ struct scene {
 };
 
 /* With all that are on it, and whatever else it does. */
-static int64_t done_by(const struct scene *scene, uint32_t node)
+static int64_t done_by(const struct context *context, uint32_t node)
 {
-	return scene->board->use.used[node - 1][PLAN_CPU];
+	return context->board->use.used[node - 1][PLAN_CPU];
 }
 
-static int64_t load_of(const struct scene *scene, uint32_t node)
+static int64_t load_of(const struct context *context, uint32_t node)
 {
-	return done_by(scene, node) - scene->leaving[node - 1];
+	return done_by(context, node) - context->leaving[node - 1];
 }
 
 /* How much is above so many thousandths of what it has. */
-static int64_t load_above(const struct scene *scene, uint32_t node, unsigned part)
+static int64_t load_above(const struct context *context, uint32_t node, unsigned part)
 {
-	return load_of(scene, node) - scene->board->node[node - 1].has[PLAN_CPU] * part / 1000;
+	return load_of(context, node) - context->board->node[node - 1].has[PLAN_CPU] * part / 1000;
 }
 
 /* How much more it can take, whatever those do that are on their way. */
-static int64_t node_spare(const struct scene *scene, uint32_t node)
+static int64_t node_spare(const struct context *context, uint32_t node)
 {
-	return scene->board->node[node - 1].has[PLAN_CPU] * scene->low / 1000 -
-	       done_by(scene, node) - scene->peaks[node - 1];
+	return context->board->node[node - 1].has[PLAN_CPU] * context->low / 1000 -
+	       done_by(context, node) - context->peaks[node - 1];
 }
 
-static void peaks_add_vm(struct scene *scene, uint32_t vm, uint64_t nodes)
+static void peaks_add_vm(struct context *context, uint32_t vm, uint64_t nodes)
 {
-	int64_t more = load_unhindered(&scene->relief->vms[vm], scene->relief->vms[vm].peak) -
-		       scene->board->of->vms[vm].takes[PLAN_CPU];
+	int64_t more = load_unhindered(&context->offload->vms[vm], context->offload->vms[vm].peak) -
+		       context->board->of->vms[vm].takes[PLAN_CPU];
 
 	for (; nodes && more > 0; nodes &= nodes - 1)
-		scene->peaks[plan_lowest(nodes) - 1] += more;
+		context->peaks[plan_lowest(nodes) - 1] += more;
 }
 
-static void set_scene(struct assignment *board, const struct offload *relief, struct scene *ret)
+static void context_init(struct assignment *board, const struct offload *offload,
+			 struct context *ret)
 {
-	*ret = (struct scene){ .board = board, .relief = relief };
-	ret->high = relief->high ? relief->high : RELIEF_HIGH;
-	ret->low = relief->low ? relief->low : RELIEF_LOW;
-	node_vms_find(board, &ret->tenants);
+	*ret = (struct context){ .board = board, .offload = offload };
+	ret->high = offload->high ? offload->high : RELIEF_HIGH;
+	ret->low = offload->low ? offload->low : RELIEF_LOW;
+	node_vms_find(board, &ret->node_vms);
 	for (uint32_t v = 0; v < board->of->vms_n; v++) {
-		uint64_t leaves = plan_bit(relief->vms[v].leaves) & board->on[v];
+		uint64_t leaves = plan_bit(offload->vms[v].leaves) & board->on[v];
 
 		if (!(board->on[v] & (board->on[v] - 1)))
 			continue;
@@ -101,25 +102,25 @@ struct rescue {
 };
 
 /* The node that will have the most to spare then, in parts of what it has. */
-static uint32_t calmest_node(struct scene *scene, uint32_t vm, uint64_t among)
+static uint32_t calmest_node(struct context *context, uint32_t vm, uint64_t among)
 {
-	struct assignment *board = scene->board;
+	struct assignment *board = context->board;
 	const struct plan_vm *of = &board->of->vms[vm];
-	const struct offload_vm *with = &scene->relief->vms[vm];
+	const struct offload_vm *with = &context->offload->vms[vm];
 	int64_t peak = load_unhindered(with, with->peak), most = -1;
 	uint64_t on = board->on[vm], open = 0;
 	uint32_t best = 0;
 
 	among &= of->moves & ~on & ~with->left & board->nodes;
 	for (; among; among &= among - 1)
-		if (node_spare(scene, plan_lowest(among)) >= peak)
+		if (node_spare(context, plan_lowest(among)) >= peak)
 			open |= among & -among;
 	open = assignment_fitting(board, of->takes, assignment_ruled(board, vm, open));
 	open = assignment_liked(board, vm, open | on) & ~on;
 	for (; open; open &= open - 1) {
 		uint32_t node = plan_lowest(open);
 		int64_t part = assignment_part(&board->node[node - 1], PLAN_CPU,
-					       node_spare(scene, node) - peak);
+					       node_spare(context, node) - peak);
 
 		if (part > most) {
 			most = part;
@@ -130,88 +131,91 @@ static uint32_t calmest_node(struct scene *scene, uint32_t vm, uint64_t among)
 }
 
 /* How much less is done too much, or waited for, when the VM has left its node. */
-static int64_t relief_of(const struct scene *scene, uint32_t vm, uint32_t from,
+static int64_t offload_of(const struct context *context, uint32_t vm, uint32_t from,
 			  enum plan_reason *ret_reason)
 {
-	const struct offload_vm *with = &scene->relief->vms[vm];
-	int64_t does = scene->board->of->vms[vm].takes[PLAN_CPU], relieved = 0, more = 0;
+	const struct offload_vm *with = &context->offload->vms[vm];
+	int64_t does = context->board->of->vms[vm].takes[PLAN_CPU], relieved = 0, more = 0;
 
-	if ((scene->relief->hot & plan_bit(from)) && load_above(scene, from, scene->high) > 0) {
-		relieved = load_above(scene, from, scene->low);
+	if ((context->offload->hot & plan_bit(from)) &&
+	    load_above(context, from, context->high) > 0) {
+		relieved = load_above(context, from, context->low);
 		relieved = relieved < does ? relieved : does;
 	}
 	/* The others wait less then, too: that is seen before the next one goes. */
-	if (with->waits && !(scene->left & plan_bit(from)))
+	if (with->waits && !(context->left & plan_bit(from)))
 		more = load_unhindered(with, does) - does;
 	*ret_reason = more > relieved ? PLAN_WAITS : PLAN_RELIEVES;
 	return relieved + more;
 }
 
-static void try_vm(struct scene *scene, uint32_t vm, uint32_t from, uint64_t to,
+static void try_vm(struct context *context, uint32_t vm, uint32_t from, uint64_t to,
 		   struct rescue *best)
 {
-	const struct offload_vm *with = &scene->relief->vms[vm];
+	const struct offload_vm *with = &context->offload->vms[vm];
 	enum plan_reason reason;
 	int64_t benefit, cost;
 	uint32_t node;
 
-	if (!with->may || with->move_ms >= LASTS_MS || scene->board->on[vm] != plan_bit(from))
+	if (!with->may || with->move_ms >= LASTS_MS || context->board->on[vm] != plan_bit(from))
 		return;
-	benefit = relief_of(scene, vm, from, &reason) * (LASTS_MS - with->move_ms);
-	cost = cost_of(with, scene->board->of->vms[vm].takes[PLAN_CPU]);
+	benefit = offload_of(context, vm, from, &reason) * (LASTS_MS - with->move_ms);
+	cost = cost_of(with, context->board->of->vms[vm].takes[PLAN_CPU]);
 	if (benefit < PAYS * cost || benefit - cost <= best->gain)
 		return;
-	node = calmest_node(scene, vm, to);
+	node = calmest_node(context, vm, to);
 	if (node)
 		*best = (struct rescue){ vm, node, benefit - cost, reason };
 }
 
-static struct rescue best_rescue(struct scene *scene)
+static struct rescue best_rescue(struct context *context)
 {
-	uint64_t calm = ~(scene->relief->hot | scene->relief->pressed);
+	uint64_t calm = ~(context->offload->hot | context->offload->pressed);
 	struct rescue best = { 0 };
 
 	for (uint32_t node = 1; node <= PLAN_NODES; node++)
-		for (size_t t = scene->tenants.first[node - 1]; t < scene->tenants.first[node]; t++)
-			try_vm(scene, scene->tenants.vms[t], node, calm, &best);
+		for (size_t t = context->node_vms.first[node - 1];
+		     t < context->node_vms.first[node]; t++)
+			try_vm(context, context->node_vms.vms[t], node, calm, &best);
 	return best;
 }
 
-static uint32_t load_thousandths(const struct scene *scene, uint32_t node)
+static uint32_t load_thousandths(const struct context *context, uint32_t node)
 {
-	int64_t has = scene->board->node[node - 1].has[PLAN_CPU];
+	int64_t has = context->board->node[node - 1].has[PLAN_CPU];
 
-	return has > 0 ? (uint32_t)(load_of(scene, node) * 1000 / has) : 0;
+	return has > 0 ? (uint32_t)(load_of(context, node) * 1000 / has) : 0;
 }
 
-static void offload_write_plan(struct scene *scene, const struct rescue *rescue, struct plan *plan)
+static void offload_write_plan(struct context *context, const struct rescue *rescue,
+			       struct plan *plan)
 {
-	uint32_t from = plan_lowest(scene->board->on[rescue->vm]);
+	uint32_t from = plan_lowest(context->board->on[rescue->vm]);
 	struct plan_step step = { .vm = rescue->vm, .from = from, .to = rescue->to,
 				  .kind = PLAN_MOVE, .reason = rescue->reason };
 
-	step.load_before = load_thousandths(scene, from);
-	assignment_set(scene->board, rescue->vm, plan_bit(rescue->to));
-	step.load_after = load_thousandths(scene, from);
-	peaks_add_vm(scene, rescue->vm, plan_bit(rescue->to));
-	scene->left |= plan_bit(from);
+	step.load_before = load_thousandths(context, from);
+	assignment_set(context->board, rescue->vm, plan_bit(rescue->to));
+	step.load_after = load_thousandths(context, from);
+	peaks_add_vm(context, rescue->vm, plan_bit(rescue->to));
+	context->left |= plan_bit(from);
 	plan_add_step(plan, &step);
 }
 
-void offload_plan(struct assignment *board, const struct offload *relief, struct plan *plan)
+void offload_plan(struct assignment *board, const struct offload *offload, struct plan *plan)
 {
 	uint64_t before = board->evaluations;
-	struct scene scene;
+	struct context context;
 
-	set_scene(board, relief, &scene);
-	for (unsigned i = 0; i < relief->moves; i++) {
-		struct rescue best = best_rescue(&scene);
+	context_init(board, offload, &context);
+	for (unsigned i = 0; i < offload->moves; i++) {
+		struct rescue best = best_rescue(&context);
 
 		if (!best.to)
 			break;
-		offload_write_plan(&scene, &best, plan);
+		offload_write_plan(&context, &best, plan);
 	}
-	node_vms_free(&scene.tenants);
+	node_vms_free(&context.node_vms);
 	plan->evaluations += board->evaluations - before;
 }
 

@@ -43,7 +43,7 @@ struct offload {
  * board->nodes take VMs: leave out those whose load is not known. Reasons are PLAN_RELIEVES and
  * PLAN_WAITS.
  */
-void offload_plan(struct assignment *board, const struct offload *relief, struct plan *plan);
+void offload_plan(struct assignment *board, const struct offload *offload, struct plan *plan);
 
 /* Has a node with so many thousandths of processors been above `high` for a while? */
 bool offload_is_hot(const struct load *load, int64_t has, unsigned high);

@@ -248,7 +248,7 @@ static void learn_wanted(struct pack *pack, struct seats *sitting)
 /* In one way after the other, until all sit. */
 static void find_seats(struct pack *pack, struct seats *best)
 {
-	static void (*const ways[])(struct pack *) = {
+	static void (*const strategies[])(struct pack *) = {
 		seat_descending, seat_together, seat_ascending,
 	};
 	struct seats start = seats_make(pack->to), now = seats_make(pack->to);
@@ -256,10 +256,10 @@ static void find_seats(struct pack *pack, struct seats *best)
 	rise_from(pack, pack->from);
 	pack_remember_seats(pack, &start);
 	pack_remember_seats(pack, best);
-	for (size_t way = 0; way < ARRAY_SIZE(ways) && !best->all; way++) {
+	for (size_t strategy = 0; strategy < ARRAY_SIZE(strategies) && !best->all; strategy++) {
 		return_to(pack, &start);
 		pack->limit = pack->board->evaluations + pack->effort;
-		ways[way](pack);
+		strategies[strategy](pack);
 		pack_remember_seats(pack, &now);
 		if (!now.lost && packing_is_better(&now, best))
 			pack_remember_seats(pack, best);

@@ -18,7 +18,7 @@ struct job {
 	struct assignment *board;
 	const struct placement_place *restart;
 	struct vm_groups units;
-	struct node_vms tenants;		/* that run, where they may be touched */
+	struct node_vms node_vms;		/* that run, where they may be touched */
 	struct plan room;		/* steps of theirs */
 	struct search moves, stops;
 	uint64_t effort;
@@ -78,7 +78,7 @@ static uint32_t find_room(struct job *job, const struct vm_group *unit, int stop
 		job->plan->gave_up = true;
 		return 0;
 	}
-	node = preempt_make(job->board, &job->tenants, unit, stops, &job->room);
+	node = preempt_make(job->board, &job->node_vms, unit, stops, &job->room);
 	search->evaluations += job->board->evaluations - before;
 	/* With rules it may have been them. */
 	if (!node && !assignment_has_rules(job->board, unit->vms[0]))
@@ -219,7 +219,7 @@ void placement_place_plan(struct assignment *board, const struct placement_place
 	for (size_t i = 0; i < restart->vms_n && restart->move; i++)
 		board->nodes &= ~job.units.was[i];
 	if (restart->room != RESTART_TOUCHES_NONE)
-		node_vms_find(board, &job.tenants);
+		node_vms_find(board, &job.node_vms);
 	seat_all(&job);
 	units_improve_seats(&job);
 	tell_all(&job);
@@ -228,6 +228,6 @@ void placement_place_plan(struct assignment *board, const struct placement_place
 	board->nodes = nodes;
 	plan->evaluations += board->evaluations - before;
 	plan_free(&job.room);
-	node_vms_free(&job.tenants);
+	node_vms_free(&job.node_vms);
 	vm_groups_free(&job.units);
 }

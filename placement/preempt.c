@@ -7,9 +7,9 @@
 #include "base/mem.h"
 
 /* A try to make room on one node. */
-struct way {
+struct attempt {
 	struct assignment *board;
-	const struct node_vms *tenants;
+	const struct node_vms *node_vms;
 	const struct vm_group *unit;
 	uint32_t node;
 	int stops;			/* ones below this priority stop; INT_MIN: they move */
@@ -18,127 +18,128 @@ struct way {
 };
 
 /* As assignment_lacks(); with that much less on it. */
-static int node_lacks(const struct way *way, const int64_t *less)
+static int node_lacks(const struct attempt *attempt, const int64_t *less)
 {
-	return assignment_lacks(way->board, way->node, way->unit->takes, less);
+	return assignment_lacks(attempt->board, attempt->node, attempt->unit->takes, less);
 }
 
-static int lacks_now(const struct way *way)
+static int lacks_now(const struct attempt *attempt)
 {
 	static const int64_t nothing[PLAN_RESOURCES];
 
-	return node_lacks(way, nothing);
+	return node_lacks(attempt, nothing);
 }
 
 /* Where a VM that runs could go on and would be least full; 0: nowhere. */
-static uint32_t refuge_node(const struct way *way, uint32_t vm)
+static uint32_t fallback_node(const struct attempt *attempt, uint32_t vm)
 {
-	const struct plan_vm *of = &way->board->of->vms[vm];
-	uint64_t open = of->moves & ~plan_bit(way->node);
+	const struct plan_vm *of = &attempt->board->of->vms[vm];
+	uint64_t open = of->moves & ~plan_bit(attempt->node);
 
-	if (assignment_has_rules(way->board, vm)) {
-		open = assignment_fitting(way->board, of->takes,
-					  assignment_ruled(way->board, vm, open));
-		open = assignment_liked(way->board, vm, open);
+	if (assignment_has_rules(attempt->board, vm)) {
+		open = assignment_fitting(attempt->board, of->takes,
+					  assignment_ruled(attempt->board, vm, open));
+		open = assignment_liked(attempt->board, vm, open);
 	}
-	return assignment_emptiest(way->board, of->takes, open);
+	return assignment_emptiest(attempt->board, of->takes, open);
 }
 
 /* Is it better to send this one than that one, when the node lacks r? */
-static bool victim_is_better(const struct way *way, uint32_t vm, uint32_t than, int r)
+static bool victim_is_better(const struct attempt *attempt, uint32_t vm, uint32_t than, int r)
 {
-	const int64_t *takes = way->board->of->vms[vm].takes;
-	const int64_t *others = way->board->of->vms[than].takes;
-	int priority = assignment_priority(way->board, vm),
-	    other = assignment_priority(way->board, than);
-	bool suffices = node_lacks(way, takes) == PLAN_HARD;
+	const int64_t *takes = attempt->board->of->vms[vm].takes;
+	const int64_t *others = attempt->board->of->vms[than].takes;
+	int priority = assignment_priority(attempt->board, vm),
+	    other = assignment_priority(attempt->board, than);
+	bool suffices = node_lacks(attempt, takes) == PLAN_HARD;
 
-	if (way->stops != INT_MIN && priority != other)
+	if (attempt->stops != INT_MIN && priority != other)
 		return priority < other;
-	if (suffices != (node_lacks(way, others) == PLAN_HARD))
+	if (suffices != (node_lacks(attempt, others) == PLAN_HARD))
 		return suffices;
 	/* The smallest that is enough; if none is, the largest. */
 	return suffices ? takes[r] < others[r] : takes[r] > others[r];
 }
 
 /* It still is there, does not have to be with the unit, and may give way. */
-static bool may_go(const struct way *way, uint32_t vm, int r)
+static bool may_go(const struct attempt *attempt, uint32_t vm, int r)
 {
-	const struct assignment *board = way->board;
+	const struct assignment *board = attempt->board;
 
-	if (board->on[vm] != plan_bit(way->node) || !board->of->vms[vm].takes[r] ||
-	    board->bundle[vm] == board->bundle[way->unit->vms[0]])
+	if (board->on[vm] != plan_bit(attempt->node) || !board->of->vms[vm].takes[r] ||
+	    board->bundle[vm] == board->bundle[attempt->unit->vms[0]])
 		return false;
-	return way->stops == INT_MIN ? refuge_node(way, vm) != 0
-				     : assignment_priority(board, vm) < way->stops;
+	return attempt->stops == INT_MIN ? fallback_node(attempt, vm) != 0
+					 : assignment_priority(board, vm) < attempt->stops;
 }
 
-static bool victim_send_away(struct way *way, int r)
+static bool victim_send_away(struct attempt *attempt, int r)
 {
-	const struct node_vms *tenants = way->tenants;
-	struct plan_step step = { .vm = UINT32_MAX, .from = way->node, .kind = PLAN_STOP,
-				  .reason = PLAN_MAKES_ROOM, .for_vm = way->unit->vms[0] };
+	const struct node_vms *node_vms = attempt->node_vms;
+	struct plan_step step = { .vm = UINT32_MAX, .from = attempt->node, .kind = PLAN_STOP,
+				  .reason = PLAN_MAKES_ROOM, .for_vm = attempt->unit->vms[0] };
 
-	for (size_t i = tenants->first[way->node - 1]; i < tenants->first[way->node]; i++) {
-		uint32_t vm = tenants->vms[i];
+	for (size_t i = node_vms->first[attempt->node - 1]; i < node_vms->first[attempt->node];
+	     i++) {
+		uint32_t vm = node_vms->vms[i];
 
-		way->board->evaluations++;
-		if ((step.vm == UINT32_MAX || victim_is_better(way, vm, step.vm, r)) &&
-		    may_go(way, vm, r))
+		attempt->board->evaluations++;
+		if ((step.vm == UINT32_MAX || victim_is_better(attempt, vm, step.vm, r)) &&
+		    may_go(attempt, vm, r))
 			step.vm = vm;
 	}
 	if (step.vm == UINT32_MAX)
 		return false;
-	if (way->stops == INT_MIN) {
+	if (attempt->stops == INT_MIN) {
 		step.kind = PLAN_MOVE;
-		step.to = refuge_node(way, step.vm);
+		step.to = fallback_node(attempt, step.vm);
 	}
-	assignment_set(way->board, step.vm, plan_bit(step.to));
-	plan_add_step(way->plan, &step);
+	assignment_set(attempt->board, step.vm, plan_bit(step.to));
+	plan_add_step(attempt->plan, &step);
 	return true;
 }
 
-static void take_back(struct way *way, size_t i)
+static void take_back(struct attempt *attempt, size_t i)
 {
-	struct plan *plan = way->plan;
+	struct plan *plan = attempt->plan;
 
-	assignment_set(way->board, plan->steps[i].vm, plan_bit(way->node));
+	assignment_set(attempt->board, plan->steps[i].vm, plan_bit(attempt->node));
 	for (plan->steps_n--; i < plan->steps_n; i++)
 		plan->steps[i] = plan->steps[i + 1];
 }
 
 /* Ones that went before a larger one did may be able to stay after all. */
-static void victims_spare(struct way *way)
+static void victims_spare(struct attempt *attempt)
 {
-	for (size_t i = way->first; i < way->plan->steps_n;) {
-		struct plan_step step = way->plan->steps[i];
+	for (size_t i = attempt->first; i < attempt->plan->steps_n;) {
+		struct plan_step step = attempt->plan->steps[i];
 
-		assignment_set(way->board, step.vm, plan_bit(way->node));
-		if (lacks_now(way) == PLAN_HARD) {
-			take_back(way, i);
+		assignment_set(attempt->board, step.vm, plan_bit(attempt->node));
+		if (lacks_now(attempt) == PLAN_HARD) {
+			take_back(attempt, i);
 		} else {
-			assignment_set(way->board, step.vm, plan_bit(step.to));
+			assignment_set(attempt->board, step.vm, plan_bit(step.to));
 			i++;
 		}
 	}
 }
 
-static void preempt_undo(struct way *way)
+static void preempt_undo(struct attempt *attempt)
 {
-	while (way->plan->steps_n > way->first)
-		take_back(way, way->plan->steps_n - 1);
+	while (attempt->plan->steps_n > attempt->first)
+		take_back(attempt, attempt->plan->steps_n - 1);
 }
 
-static bool clear_node(struct way *way)
+static bool clear_node(struct attempt *attempt)
 {
 	int r;
 
-	while ((r = lacks_now(way)) != PLAN_HARD)
-		if (!victim_send_away(way, r)) {
-			preempt_undo(way);
+	while ((r = lacks_now(attempt)) != PLAN_HARD)
+		if (!victim_send_away(attempt, r)) {
+			preempt_undo(attempt);
 			return false;
 		}
-	victims_spare(way);
+	victims_spare(attempt);
 	return true;
 }
 
@@ -147,18 +148,18 @@ struct price {
 	int64_t mib;
 };
 
-static struct price preempt_price(const struct way *way)
+static struct price preempt_price(const struct attempt *attempt)
 {
 	struct price price = { INT_MIN, 0 };
 
-	for (size_t i = way->first; i < way->plan->steps_n; i++) {
-		uint32_t vm = way->plan->steps[i].vm;
-		int priority = assignment_priority(way->board, vm);
+	for (size_t i = attempt->first; i < attempt->plan->steps_n; i++) {
+		uint32_t vm = attempt->plan->steps[i].vm;
+		int priority = assignment_priority(attempt->board, vm);
 
-		if (way->stops != INT_MIN && priority > price.priority)
+		if (attempt->stops != INT_MIN && priority > price.priority)
 			price.priority = priority;
 		for (int r = PLAN_MEMORY; r <= PLAN_PAGES_1G; r++)
-			price.mib += way->board->of->vms[vm].takes[r];
+			price.mib += attempt->board->of->vms[vm].takes[r];
 	}
 	return price;
 }
@@ -168,10 +169,10 @@ static bool price_is_lower(struct price a, struct price b)
 	return a.priority != b.priority ? a.priority < b.priority : a.mib < b.mib;
 }
 
-uint32_t preempt_make(struct assignment *board, const struct node_vms *tenants,
+uint32_t preempt_make(struct assignment *board, const struct node_vms *node_vms,
 		      const struct vm_group *unit, int stops, struct plan *plan)
 {
-	struct way way = { board, tenants, unit, 0, stops, plan, plan->steps_n };
+	struct attempt attempt = { board, node_vms, unit, 0, stops, plan, plan->steps_n };
 	struct price least = { INT_MAX, 0 };
 	uint64_t open = unit->may & board->nodes;
 	uint32_t best = 0;
@@ -179,17 +180,17 @@ uint32_t preempt_make(struct assignment *board, const struct node_vms *tenants,
 	for (size_t i = 0; i < unit->vms_n; i++)
 		open = assignment_ruled(board, unit->vms[i], open);
 	for (; open; open &= open - 1) {
-		way.node = plan_lowest(open);
-		if (!clear_node(&way))
+		attempt.node = plan_lowest(open);
+		if (!clear_node(&attempt))
 			continue;
-		if (price_is_lower(preempt_price(&way), least)) {
-			least = preempt_price(&way);
-			best = way.node;
+		if (price_is_lower(preempt_price(&attempt), least)) {
+			least = preempt_price(&attempt);
+			best = attempt.node;
 		}
-		preempt_undo(&way);
+		preempt_undo(&attempt);
 	}
-	way.node = best;
+	attempt.node = best;
 	if (best)
-		clear_node(&way);
+		clear_node(&attempt);
 	return best;
 }

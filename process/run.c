@@ -211,8 +211,8 @@ static int stop_fd(const struct running *child, int i)
 }
 
 /* Until it ended; -ETIMEDOUT, -ECANCELED. */
-static int child_attend(struct running *child, uint64_t end_ms, bool stoppable,
-			struct run_result *result)
+static int child_supervise(struct running *child, uint64_t end_ms, bool stoppable,
+			   struct run_result *result)
 {
 	for (;;) {
 		int left_ms = clock_until(end_ms);
@@ -313,12 +313,12 @@ int run_finish(struct running *child, const void *input, size_t len, uint64_t ti
 	/* One that has no input yet has done nothing that it could want to tidy up. */
 	if (stop) {
 		result.timed_out = true;
-	} else if (child_attend(child, end_ms, true, &result) < 0) {
+	} else if (child_supervise(child, end_ms, true, &result) < 0) {
 		result.timed_out = true;
 		kill(-child->pid, SIGTERM);
-		child_attend(child,
-			     clock_ms() + (child->run.term_ms ? child->run.term_ms : RUN_TERM_MS),
-			     false, &result);
+		child_supervise(
+			child, clock_ms() + (child->run.term_ms ? child->run.term_ms : RUN_TERM_MS),
+			false, &result);
 	}
 	end_and_free(child, &result);
 	result.took_ms = clock_ms() - begun_ms;

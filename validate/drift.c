@@ -11,7 +11,7 @@
 enum { NAME_MAX_BYTES = 120 };
 
 /* How a finding is compared. */
-enum way {
+enum comparison {
 	VALUE,		/* any other one; but "yes" is always good */
 	AMOUNT,		/* the kernel keeps a little more or less of it for itself at each boot */
 	NAMES,		/* one that has come or gone */
@@ -20,7 +20,7 @@ enum way {
 
 static const struct trait {
 	const char *finding, *what;
-	enum way way;
+	enum comparison comparison;
 } traits[] = {
 	{ "kernel", "kernel", VALUE },
 	{ "clusterd", "clusterd", VALUE },
@@ -102,7 +102,7 @@ static bool is_as_much(const char *then, const char *now)
 
 static bool trait_is_same(const struct trait *trait, const char *then, const char *now)
 {
-	return strcmp(then, now) == 0 || (trait->way == AMOUNT && is_as_much(then, now));
+	return strcmp(then, now) == 0 || (trait->comparison == AMOUNT && is_as_much(then, now));
 }
 
 /* There may be several of one kind, like the ports of a card: one of them was so then. */
@@ -150,7 +150,7 @@ static void tell_value(const struct trait *trait, const struct finding *then,
 
 	if (trait_is_same(trait, then->value, now->value) || finding_is_well(now))
 		return;
-	if (trait->way == AMOUNT) {
+	if (trait->comparison == AMOUNT) {
 		findings_add(changes, trait->finding, "", "%s: %s than %.70s", trait->what,
 			     is_less(now->value, then->value) ? "less" : "more", then->value);
 		return;
@@ -174,12 +174,12 @@ void drift_compare(const struct findings *then, const struct findings *now,
 
 		if (!was)
 			continue;
-		if (trait->way < NAMES) {
+		if (trait->comparison < NAMES) {
 			tell_value(trait, was, is, changes);
 			continue;
 		}
 		tell_names(trait, was->value, is->value, "gone", changes);
-		if (trait->way == NAMES)
+		if (trait->comparison == NAMES)
 			tell_names(trait, is->value, was->value, "new", changes);
 	}
 }

@@ -105,11 +105,11 @@ static bool answer_is_conclusive(const struct reservation_answer *answer)
 	return !is_open(answer->result) && answer->result != EXERCISE_UNFIT;
 }
 
-static void test_blame(const struct reservation_script *exercise, const struct turn *turn,
+static void test_blame(const struct reservation_script *script, const struct turn *turn,
 		       unsigned i, const struct reservation_answer *answer,
 		       struct reservation_script_end *end)
 {
-	const char *name = exercise->names[i];
+	const char *name = script->names[i];
 
 	end->result = answer_is_conclusive(answer) ? EXERCISE_FAILED : answer->result;
 	if (answer->result == EXERCISE_SILENT)
@@ -134,7 +134,7 @@ static bool turn_is_late(const struct turn *turn, const struct reservation_answe
 	       ((turn->who & B) && now[1].result == EXERCISE_SILENT);
 }
 
-static bool take_turn(const struct reservation_script *exercise, const struct turn *turn,
+static bool take_turn(const struct reservation_script *script, const struct turn *turn,
 		      enum reservation_result last[2], struct reservation_script_end *end)
 {
 	struct reservation_answer now[2];
@@ -143,7 +143,7 @@ static bool take_turn(const struct reservation_script *exercise, const struct tu
 
 	do {
 		memset(now, 0, sizeof(now));
-		exercise->act(exercise->context, turn->what, turn->who, now);
+		script->act(script->context, turn->what, turn->who, now);
 	} while (turn_is_late(turn, now) && ++looks < LOOKS);
 	/* One that says nothing of the array makes what the other one says worth nothing, too. */
 	for (int is_said = 0; is_said < 2; is_said++) {
@@ -153,7 +153,7 @@ static bool take_turn(const struct reservation_script *exercise, const struct tu
 			is_good = is_said ? is_as_wanted(turn, i, now, last)
 					  : answer_is_conclusive(&now[i]);
 			if (!is_good)
-				test_blame(exercise, turn, i, &now[i], end);
+				test_blame(script, turn, i, &now[i], end);
 		}
 	}
 	for (unsigned i = 0; i < 2; i++) {
@@ -171,7 +171,7 @@ static void add_why(struct reservation_script_end *end, const char *name, const 
 }
 
 /* lost: the nodes with a write whose result is unknown. */
-static void keep_out(const struct reservation_script *exercise, unsigned lost,
+static void keep_out(const struct reservation_script *script, unsigned lost,
 		     struct reservation_script_end *end)
 {
 	static const char *const steps[] = { "join", "cut" };
@@ -181,18 +181,18 @@ static void keep_out(const struct reservation_script *exercise, unsigned lost,
 	for (size_t step = 0; step < ARRAY_SIZE(steps) && is_done; step++) {
 		struct reservation_answer now[2] = { { .result = EXERCISE_SILENT } };
 
-		exercise->act(exercise->context, steps[step], other, now);
+		script->act(script->context, steps[step], other, now);
 		is_done = now[i].result == EXERCISE_DONE;
 	}
 	if (is_done)
-		add_why(end, exercise->names[i], " keeps its write out by a reservation, which "
-						 "the next test takes away");
+		add_why(end, script->names[i], " keeps its write out by a reservation, which "
+					       "the next test takes away");
 	else
 		add_why(end, "", "its write may still be carried out: boot it before anybody uses "
 				 "this LUN");
 }
 
-void reservation_script_run(const struct reservation_script *exercise,
+void reservation_script_run(const struct reservation_script *script,
 			    struct reservation_script_end *ret)
 {
 	struct reservation_answer ignored[2] = { { .result = EXERCISE_SILENT } };
@@ -201,21 +201,21 @@ void reservation_script_run(const struct reservation_script *exercise,
 	size_t i = 0;
 
 	*ret = (struct reservation_script_end){ .result = EXERCISE_DONE };
-	while (i < ARRAY_SIZE(turns) && take_turn(exercise, &turns[i], last, ret))
+	while (i < ARRAY_SIZE(turns) && take_turn(script, &turns[i], last, ret))
 		i++;
 	if (i == ARRAY_SIZE(turns))
 		return;
 	for (unsigned k = 0; k < 2 && strcmp(turns[i].what, "write") == 0; k++)
 		lost |= is_open(last[k]) ? turns[i].who & 1u << k : 0;
 	if (lost) {
-		keep_out(exercise, lost, ret);
+		keep_out(script, lost, ret);
 		return;
 	}
 	/*
 	 * Each takes its own key away, and then one of them all that is left. The first is also for
 	 * a LUN that is made a volume meanwhile: it has to wait for that.
 	 */
-	exercise->act(exercise->context, "leave", BOTH, ignored);
+	script->act(script->context, "leave", BOTH, ignored);
 	if (ret->result != EXERCISE_UNFIT)
-		exercise->act(exercise->context, "tidy", B, ignored);
+		script->act(script->context, "tidy", B, ignored);
 }

@@ -51,7 +51,7 @@ struct reservation_script_end {
 	char why[EXERCISE_WHY_SIZE * 2]; /* "" if it does */
 };
 
-void reservation_script_run(const struct reservation_script *exercise,
+void reservation_script_run(const struct reservation_script *script,
 			    struct reservation_script_end *ret);
 
 #endif

@@ -595,8 +595,8 @@ static void judge_link(const struct check *check, const struct cluster_facts *si
 	}
 }
 
-static void judge_ways(const struct check *check, const struct cluster_facts *site,
-		       enum measure measure, struct check_verdict *verdict)
+static void judge_links(const struct check *check, const struct cluster_facts *site,
+			enum measure measure, struct check_verdict *verdict)
 {
 	for (unsigned long link = 0; link < LINKS; link++)
 		judge_link(check, site, link, measure, verdict);
@@ -605,19 +605,19 @@ static void judge_ways(const struct check *check, const struct cluster_facts *si
 void judge_loss(const struct check *check, const struct cluster_facts *site,
 		struct check_verdict *verdict)
 {
-	judge_ways(check, site, MEASURE_NUMBER, verdict);
+	judge_links(check, site, MEASURE_NUMBER, verdict);
 }
 
 void judge_latency(const struct check *check, const struct cluster_facts *site,
 		   struct check_verdict *verdict)
 {
-	judge_ways(check, site, MEASURE_TURN, verdict);
+	judge_links(check, site, MEASURE_TURN, verdict);
 }
 
 void judge_gap(const struct check *check, const struct cluster_facts *site,
 	       struct check_verdict *verdict)
 {
-	judge_ways(check, site, MEASURE_ONCE, verdict);
+	judge_links(check, site, MEASURE_ONCE, verdict);
 }
 
 static bool is_same_link(const struct finding *a, const struct finding *b)

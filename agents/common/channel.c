@@ -23,7 +23,7 @@ struct packet {
 };
 
 struct channel {
-	int fd, bell;
+	int fd, wakeup;
 	uint8_t *incoming; /* FRAME_MAX + 1 */
 	pthread_mutex_t lock;
 	/* under lock */
@@ -45,11 +45,11 @@ int channel_new(int fd, struct channel **ret)
 		return -errno;
 	channel = mem_new(struct channel);
 	channel->fd = fd;
-	channel->bell = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	channel->wakeup = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	channel->incoming = mem_new_array(uint8_t, FRAME_MAX + 1);
 	channel->last = &channel->first;
 	pthread_mutex_init(&channel->lock, NULL);
-	if (channel->bell < 0) {
+	if (channel->wakeup < 0) {
 		channel_free(channel);
 		return -EMFILE;
 	}
@@ -76,8 +76,8 @@ void channel_free(struct channel *channel)
 	while (channel->first)
 		drop_first(channel);
 	close(channel->fd);
-	if (channel->bell >= 0)
-		close(channel->bell);
+	if (channel->wakeup >= 0)
+		close(channel->wakeup);
 	pthread_mutex_destroy(&channel->lock);
 	free(channel->incoming);
 	free(channel);
@@ -119,7 +119,7 @@ static int channel_enqueue_frame(struct channel *channel, struct buf *frame)
 	*channel->last = packet;
 	channel->last = &packet->next;
 	channel->queued += packet->frame.len;
-	return write(channel->bell, &one, sizeof(one)) < 0 && errno != EAGAIN ? -errno : 0;
+	return write(channel->wakeup, &one, sizeof(one)) < 0 && errno != EAGAIN ? -errno : 0;
 }
 
 int channel_send(struct channel *channel, enum frame_type type, uint64_t request,
@@ -141,12 +141,12 @@ int channel_send(struct channel *channel, enum frame_type type, uint64_t request
 
 bool channel_is_cluttered(struct channel *channel)
 {
-	bool cluttered;
+	bool backlogged;
 
 	pthread_mutex_lock(&channel->lock);
-	cluttered = channel->queued > CHANNEL_CLUTTER_MAX;
+	backlogged = channel->queued > CHANNEL_BACKLOG_MAX;
 	pthread_mutex_unlock(&channel->lock);
-	return cluttered;
+	return backlogged;
 }
 
 int channel_receive(struct channel *channel, struct frame_header *ret_header,
@@ -169,7 +169,7 @@ void channel_poll_fds(struct channel *channel, struct pollfd fds[2])
 	pthread_mutex_lock(&channel->lock);
 	fds[0] = (struct pollfd){ .fd = channel->fd,
 				  .events = (short)(POLLIN | (channel->first ? POLLOUT : 0)) };
-	fds[1] = (struct pollfd){ .fd = channel->bell, .events = POLLIN };
+	fds[1] = (struct pollfd){ .fd = channel->wakeup, .events = POLLIN };
 	pthread_mutex_unlock(&channel->lock);
 }
 
@@ -178,7 +178,7 @@ int channel_flush(struct channel *channel)
 	uint64_t count;
 	int r;
 
-	if (read(channel->bell, &count, sizeof(count)) < 0 && errno != EAGAIN)
+	if (read(channel->wakeup, &count, sizeof(count)) < 0 && errno != EAGAIN)
 		return -errno;
 	pthread_mutex_lock(&channel->lock);
 	r = flush_locked(channel);

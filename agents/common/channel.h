@@ -19,7 +19,7 @@
 enum {
 	CHANNEL_FD = 3,
 	CHANNEL_QUEUE_MAX = 16 * 1024 * 1024, /* bytes */
-	CHANNEL_CLUTTER_MAX = 256 * 1024,     /* bytes; above it, progress is not queued */
+	CHANNEL_BACKLOG_MAX = 256 * 1024,     /* bytes; above it, progress is not queued */
 };
 
 struct channel;
@@ -31,7 +31,7 @@ void channel_free(struct channel *channel);
 /* -EMSGSIZE, -EBADMSG: beyond the schema's limits. -ENOBUFS: the queue is full. -EPIPE. */
 int channel_send(struct channel *channel, enum frame_type type, uint64_t request,
 		 const ProtobufCMessage *body);
-/* Whether more than CHANNEL_CLUTTER_MAX waits. */
+/* Whether more than CHANNEL_BACKLOG_MAX waits. */
 bool channel_is_cluttered(struct channel *channel);
 
 /*

@@ -12,13 +12,13 @@
 /* dlm_controld listens there for dlm_tool and mounts; the name has no file. No data is sent. */
 static void controld_connect_once(void)
 {
-	static const char door[] = "\0dlmc_sock";
+	static const char socket_name[] = "\0dlmc_sock";
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	memcpy(address.sun_path, door, sizeof(door));
+	memcpy(address.sun_path, socket_name, sizeof(socket_name));
 	connect(fd, (struct sockaddr *)&address,
-		(socklen_t)(offsetof(struct sockaddr_un, sun_path) + sizeof(door)));
+		(socklen_t)(offsetof(struct sockaddr_un, sun_path) + sizeof(socket_name)));
 	close(fd);
 }
 

@@ -214,7 +214,7 @@ char *fence_mask(const char *text, size_t len, const void *secret, size_t secret
 
 enum said { SAID_NOTHING, SAID_DONE, SAID_OFF, SAID_LATE };
 
-struct talk {
+struct agent_call {
 	const Wire__FenceCall *call;
 	const int *stop_fds;
 	char *path;
@@ -225,9 +225,9 @@ struct talk {
 	char **params; /* gets those that the metadata name; NULL: not wanted */
 };
 
-static void timeline_add_mark(struct talk *talk, const char *what)
+static void timeline_add_mark(struct agent_call *agent_call, const char *what)
 {
-	Wire__AgentReply *reply = talk->reply;
+	Wire__AgentReply *reply = agent_call->reply;
 	Wire__Mark *mark = wire_new(&wire__mark__descriptor);
 
 	mark->at_ms = clock_wall_ms();
@@ -236,15 +236,15 @@ static void timeline_add_mark(struct talk *talk, const char *what)
 	reply->marks[reply->n_marks++] = mark;
 }
 
-static int start_step(const struct talk *talk, size_t output_max, struct running **ret)
+static int start_step(const struct agent_call *agent_call, size_t output_max, struct running **ret)
 {
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	struct run run = { .argv = &argv,
 			   .output_max = output_max,
 			   .errors_max = FENCE_OUTPUT_MAX,
-			   .stop_fds = { talk->stop_fds[0], talk->stop_fds[1] } };
+			   .stop_fds = { agent_call->stop_fds[0], agent_call->stop_fds[1] } };
 
-	argv_add(&argv, talk->path);
+	argv_add(&argv, agent_call->path);
 	return run_start(&run, ret);
 }
 
@@ -291,17 +291,18 @@ char *fence_quote(const char *text, size_t len, const void *secret, size_t secre
 	return mem_strndup(fence_skip_time(fence_last_line(clean)), FENCE_QUOTE_MAX);
 }
 
-static char *fence_output_quote(const struct talk *talk, const struct run_result *result)
+static char *fence_output_quote(const struct agent_call *agent_call,
+				const struct run_result *result)
 {
 	const struct buf *from = result->errors.len ? &result->errors : &result->output;
-	const Wire__FenceCall *call = talk->call;
+	const Wire__FenceCall *call = agent_call->call;
 
 	return fence_quote(buf_str(from), from->len, call->secret.data, call->secret.len);
 }
 
-static uint32_t timeout_ms(const struct talk *talk)
+static uint32_t timeout_ms(const struct agent_call *agent_call)
 {
-	return talk->call->timeout_ms ? talk->call->timeout_ms : TIMEOUT_DEFAULT_MS;
+	return agent_call->call->timeout_ms ? agent_call->call->timeout_ms : TIMEOUT_DEFAULT_MS;
 }
 
 /*
@@ -324,13 +325,14 @@ static bool says_off(const struct run_result *result)
 }
 
 /* ret_text: why it is not done, or what is missing for a proof that it is off; else untouched. */
-static enum said fence_result_judge(const struct talk *talk, const struct run_result *result,
-				    const char *action, char **ret_text)
+static enum said fence_result_judge(const struct agent_call *agent_call,
+				    const struct run_result *result, const char *action,
+				    char **ret_text)
 {
-	_cleanup_(freep) char *said = fence_output_quote(talk, result);
+	_cleanup_(freep) char *said = fence_output_quote(agent_call, result);
 
 	if (result->timed_out) {
-		*ret_text = mem_printf("no answer within %u ms", timeout_ms(talk));
+		*ret_text = mem_printf("no answer within %u ms", timeout_ms(agent_call));
 		return SAID_LATE;
 	}
 	if (result->exited && result->status == STATUS_ON)
@@ -358,8 +360,8 @@ static bool says_already_off(const struct run_result *result)
 }
 
 /* Takes running. ret_text is NULL before, and as fence_result_judge() leaves it afterwards. */
-static enum said finish_step(struct talk *talk, struct running *running, const char *action,
-			     char **ret_text)
+static enum said finish_step(struct agent_call *agent_call, struct running *running,
+			     const char *action, char **ret_text)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	_cleanup_(buf_free) struct buf input = { 0 };
@@ -367,34 +369,35 @@ static enum said finish_step(struct talk *talk, struct running *running, const c
 	enum said said;
 	int r;
 
-	fence_input(talk->call, action, &input);
-	r = run_finish(running, input.data, input.len, timeout_ms(talk) - talk->spent_ms, &result);
-	talk->spent_ms = 0;
+	fence_input(agent_call->call, action, &input);
+	r = run_finish(running, input.data, input.len,
+		       timeout_ms(agent_call) - agent_call->spent_ms, &result);
+	agent_call->spent_ms = 0;
 	secret_erase(&input);
-	timeline_add_mark(talk, mark);
+	timeline_add_mark(agent_call, mark);
 	if (r < 0) {
 		*ret_text = mem_printf("it could not be given its input: %s", strerror(-r));
 		return SAID_NOTHING;
 	}
-	talk->was_off |= strcmp(action, "off") == 0 && says_already_off(&result);
-	said = fence_result_judge(talk, &result, action, ret_text);
-	talk->bare = said == SAID_OFF && *ret_text;
+	agent_call->was_off |= strcmp(action, "off") == 0 && says_already_off(&result);
+	said = fence_result_judge(agent_call, &result, action, ret_text);
+	agent_call->bare = said == SAID_OFF && *ret_text;
 	return said;
 }
 
 /* The agent reports off for unknown machines, too: a proof also needs an order that succeeded. */
-static bool wants_order(const struct talk *talk)
+static bool wants_order(const struct agent_call *agent_call)
 {
-	return talk->bare || fence_metadata_wants_order(talk->call->agent);
+	return agent_call->bare || fence_metadata_wants_order(agent_call->call->agent);
 }
 
-static void set_reply(struct talk *talk, Wire__AgentReply__Code code, const char *text)
+static void set_reply(struct agent_call *agent_call, Wire__AgentReply__Code code, const char *text)
 {
 	_cleanup_(freep) char *cut = mem_strndup(text, WIRE_TEXT_MAX);
 
 	cut[wire_text_fit(cut, WIRE_TEXT_MAX)] = '\0';
-	talk->reply->code = code;
-	wire_set(&talk->reply->text, cut);
+	agent_call->reply->code = code;
+	wire_set(&agent_call->reply->text, cut);
 }
 
 /* Both the order and the status failed, most often for the same reason. */
@@ -409,55 +412,58 @@ static char *say_both_failed(const char *off_text, const char *status_text)
 /* ---------------------------------------------------------------- what kind of agent it is */
 
 /* Judges the metadata that the agent wrote, or explains why there are none. */
-static enum fence_kind judge_metadata(const struct talk *talk, const struct run_result *result,
-				      char **ret_why)
+static enum fence_kind judge_metadata(const struct agent_call *agent_call,
+				      const struct run_result *result, char **ret_why)
 {
 	const char *metadata = buf_str(&result->output);
 	_cleanup_(freep) char *text = NULL;
 
-	if (fence_result_judge(talk, result, "metadata", &text) == SAID_DONE) {
-		if (talk->params)
-			*talk->params = fence_metadata_params(metadata, result->output.len);
-		return fence_metadata_kind(talk->call->agent, metadata, result->output.len,
+	if (fence_result_judge(agent_call, result, "metadata", &text) == SAID_DONE) {
+		if (agent_call->params)
+			*agent_call->params = fence_metadata_params(metadata, result->output.len);
+		return fence_metadata_kind(agent_call->call->agent, metadata, result->output.len,
 					   ret_why);
 	}
 	*ret_why = mem_printf("metadata: %s, so it is not known whether %s switches power", text,
-			      talk->call->agent);
+			      agent_call->call->agent);
 	return FENCE_KIND_UNKNOWN;
 }
 
 /* Takes running, which has no input yet. */
-static enum fence_kind find_kind(struct talk *talk, struct running *running, char **ret_why)
+static enum fence_kind find_kind(struct agent_call *agent_call, struct running *running,
+				 char **ret_why)
 {
 	static const char input[] = "action=metadata\n";
 	_cleanup_(run_result_free) struct run_result result = { 0 };
-	int r = run_finish(running, input, strlen(input), timeout_ms(talk), &result);
+	int r = run_finish(running, input, strlen(input), timeout_ms(agent_call), &result);
 
-	timeline_add_mark(talk, "metadata ended");
+	timeline_add_mark(agent_call, "metadata ended");
 	if (r < 0) {
-		*ret_why = mem_printf("%s: %s", talk->call->agent, strerror(-r));
+		*ret_why = mem_printf("%s: %s", agent_call->call->agent, strerror(-r));
 		return FENCE_KIND_UNKNOWN;
 	}
-	talk->spent_ms = result.took_ms < timeout_ms(talk) ? (uint32_t)result.took_ms : 0;
-	return judge_metadata(talk, &result, ret_why);
+	agent_call->spent_ms =
+		result.took_ms < timeout_ms(agent_call) ? (uint32_t)result.took_ms : 0;
+	return judge_metadata(agent_call, &result, ret_why);
 }
 
 /* ---------------------------------------------------------------- orders and questions */
 
 /* The order was given, with or without success; only the status counts now. */
-static void judge_off(struct talk *talk, enum said off, const char *off_text, enum said status,
-		      const char *status_text)
+static void judge_off(struct agent_call *agent_call, enum said off, const char *off_text,
+		      enum said status, const char *status_text)
 {
-	bool proves = status == SAID_OFF && (off == SAID_DONE || !wants_order(talk));
+	bool proves = status == SAID_OFF && (off == SAID_DONE || !wants_order(agent_call));
 	_cleanup_(freep) char *text = NULL;
 
-	if (status == SAID_OFF && !proves && talk->bare)
+	if (status == SAID_OFF && !proves && agent_call->bare)
 		text = say_both_failed(off_text, status_text);
 	else if (status == SAID_OFF && !proves)
 		text = mem_printf("the off command failed (%s); that it is off %s also says of a "
-				  "machine that it does not know", off_text, talk->call->agent);
+				  "machine that it does not know",
+				  off_text, agent_call->call->agent);
 	else if (status == SAID_OFF && off == SAID_DONE)
-		text = mem_strdup(talk->was_off ? "off" : "power cut, verified by status");
+		text = mem_strdup(agent_call->was_off ? "off" : "power cut, verified by status");
 	else if (status == SAID_OFF)
 		text = mem_printf("the device reports that it is off; the off command failed (%s)",
 				  off_text);
@@ -474,133 +480,133 @@ static void judge_off(struct talk *talk, enum said off, const char *off_text, en
 	else
 		text = say_both_failed(off_text, status_text);
 	if (proves)
-		set_reply(talk, WIRE__AGENT_REPLY__CODE__OFF, text);
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__OFF, text);
 	else if (off == SAID_LATE || status == SAID_LATE)
-		set_reply(talk, WIRE__AGENT_REPLY__CODE__TIMEOUT, text);
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__TIMEOUT, text);
 	else
-		set_reply(talk, WIRE__AGENT_REPLY__CODE__FAILED, text);
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__FAILED, text);
 }
 
-static void set_not_run(struct talk *talk, int error)
+static void set_not_run(struct agent_call *agent_call, int error)
 {
 	_cleanup_(freep) char *text = mem_printf("%s cannot be run on the node that asks: %s",
-						 talk->call->agent, strerror(error));
+						 agent_call->call->agent, strerror(error));
 
-	set_reply(talk, WIRE__AGENT_REPLY__CODE__FAILED, text);
+	set_reply(agent_call, WIRE__AGENT_REPLY__CODE__FAILED, text);
 }
 
 /*
  * Starts the agent, and finds out first whether it switches power: any other kind gets no input. An
  * interpreter takes its time to begin, so both start at once. False: the reply says why not.
  */
-static bool start_known(struct talk *talk, struct running **ret)
+static bool start_known(struct agent_call *agent_call, struct running **ret)
 {
 	_cleanup_(freep) char *why = NULL;
 	struct running *metadata = NULL, *running = NULL;
 	enum fence_kind kind;
-	int r = start_step(talk, FENCE_KIND_METADATA_MAX, &metadata);
+	int r = start_step(agent_call, FENCE_KIND_METADATA_MAX, &metadata);
 
 	if (r == 0)
-		r = start_step(talk, FENCE_OUTPUT_MAX, &running);
+		r = start_step(agent_call, FENCE_OUTPUT_MAX, &running);
 	if (r < 0) {
 		run_drop(metadata);
-		set_not_run(talk, -r);
+		set_not_run(agent_call, -r);
 		return false;
 	}
-	kind = find_kind(talk, metadata, &why);
+	kind = find_kind(agent_call, metadata, &why);
 	if (kind == FENCE_KIND_POWER) {
 		*ret = running;
 		return true;
 	}
 	run_drop(running);
-	set_reply(talk,
+	set_reply(agent_call,
 		  kind == FENCE_KIND_OTHER ? WIRE__AGENT_REPLY__CODE__REFUSED
 					   : WIRE__AGENT_REPLY__CODE__FAILED,
 		  why);
 	return false;
 }
 
-static void do_off(struct talk *talk)
+static void do_off(struct agent_call *agent_call)
 {
 	_cleanup_(freep) char *off_text = NULL, *status_text = NULL;
 	struct running *off = NULL, *status = NULL;
 	enum said off_said, status_said;
 	int r;
 
-	if (!start_known(talk, &off))
+	if (!start_known(agent_call, &off))
 		return;
 	/* The status process starts up while the order runs. */
-	r = start_step(talk, FENCE_OUTPUT_MAX, &status);
+	r = start_step(agent_call, FENCE_OUTPUT_MAX, &status);
 	if (r < 0) {
 		run_drop(off);
-		set_not_run(talk, -r);
+		set_not_run(agent_call, -r);
 		return;
 	}
-	timeline_add_mark(talk, "off asked");
-	off_said = finish_step(talk, off, "off", &off_text);
-	status_said = finish_step(talk, status, "status", &status_text);
-	judge_off(talk, off_said, off_text, status_said, status_text);
+	timeline_add_mark(agent_call, "off asked");
+	off_said = finish_step(agent_call, off, "off", &off_text);
+	status_said = finish_step(agent_call, status, "status", &status_text);
+	judge_off(agent_call, off_said, off_text, status_said, status_text);
 }
 
-static void do_one(struct talk *talk, const char *action)
+static void do_one(struct agent_call *agent_call, const char *action)
 {
 	_cleanup_(freep) char *why = NULL, *text = NULL;
 	struct running *running = NULL;
 	enum said said;
 
-	if (!start_known(talk, &running))
+	if (!start_known(agent_call, &running))
 		return;
-	said = finish_step(talk, running, action, &why);
+	said = finish_step(agent_call, running, action, &why);
 	if (said == SAID_DONE) {
-		set_reply(talk, WIRE__AGENT_REPLY__CODE__ON, "on");
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__ON, "on");
 		return;
 	}
-	if (said == SAID_OFF && !wants_order(talk)) {
-		set_reply(talk, WIRE__AGENT_REPLY__CODE__OFF, "off");
+	if (said == SAID_OFF && !wants_order(agent_call)) {
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__OFF, "off");
 		return;
 	}
-	if (said == SAID_OFF && !talk->bare)
+	if (said == SAID_OFF && !agent_call->bare)
 		why = mem_printf("off, which %s also says of a machine that it does not know",
-				 talk->call->agent);
+				 agent_call->call->agent);
 	text = mem_printf("the %s command failed (%s)", action, why);
-	set_reply(talk,
+	set_reply(agent_call,
 		  said == SAID_LATE ? WIRE__AGENT_REPLY__CODE__TIMEOUT
 				    : WIRE__AGENT_REPLY__CODE__FAILED,
 		  text);
 }
 
-static void fence_action_run(struct talk *talk)
+static void fence_action_run(struct agent_call *agent_call)
 {
-	switch (talk->call->action) {
+	switch (agent_call->call->action) {
 	case WIRE__FENCE_CALL__ACTION__OFF_VERIFIED:
-		do_off(talk);
+		do_off(agent_call);
 		break;
 	case WIRE__FENCE_CALL__ACTION__STATUS:
-		do_one(talk, "status");
+		do_one(agent_call, "status");
 		break;
 	case WIRE__FENCE_CALL__ACTION__ON:
-		do_one(talk, "on");
+		do_one(agent_call, "on");
 		break;
 	default:
-		set_reply(talk, WIRE__AGENT_REPLY__CODE__REFUSED,
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
 			  "the agent does not know this action");
 	}
 }
 
-static void find_and_act(struct talk *talk)
+static void find_and_act(struct agent_call *agent_call)
 {
 	_cleanup_(freep) char *text = NULL;
 
-	talk->path = find_agent(talk->call->agent);
-	if (talk->path) {
-		fence_action_run(talk);
+	agent_call->path = find_agent(agent_call->call->agent);
+	if (agent_call->path) {
+		fence_action_run(agent_call);
 		return;
 	}
 	text = mem_printf(
 		"%s is not installed on the node that asks: install it there (Debian: apt "
 		"install fence-agents)",
-		talk->call->agent);
-	set_reply(talk, WIRE__AGENT_REPLY__CODE__FAILED, text);
+		agent_call->call->agent);
+	set_reply(agent_call, WIRE__AGENT_REPLY__CODE__FAILED, text);
 }
 
 enum fence_kind fence_call_kind(const char *agent, uint32_t timeout_ms, char **ret_text)
@@ -608,54 +614,54 @@ enum fence_kind fence_call_kind(const char *agent, uint32_t timeout_ms, char **r
 	static const int no_fds[] = { -1, -1 };
 	_cleanup_(freep) char *params = NULL;
 	Wire__FenceCall call = WIRE__FENCE_CALL__INIT;
-	struct talk talk = { .call = &call, .stop_fds = no_fds, .params = &params };
+	struct agent_call agent_call = { .call = &call, .stop_fds = no_fds, .params = &params };
 	enum fence_kind kind = FENCE_KIND_UNKNOWN;
 	struct running *running;
 	int r;
 
 	call.agent = (char *)agent;
 	call.timeout_ms = timeout_ms;
-	talk.path = fence_name_ok(agent) ? find_agent(agent) : NULL;
-	if (!talk.path) {
+	agent_call.path = fence_name_ok(agent) ? find_agent(agent) : NULL;
+	if (!agent_call.path) {
 		*ret_text = mem_printf("there is no fence agent %s on this node", agent);
 		return FENCE_KIND_UNKNOWN;
 	}
-	talk.reply = wire_new(&wire__agent_reply__descriptor);
-	r = start_step(&talk, FENCE_KIND_METADATA_MAX, &running);
+	agent_call.reply = wire_new(&wire__agent_reply__descriptor);
+	r = start_step(&agent_call, FENCE_KIND_METADATA_MAX, &running);
 	if (r < 0)
 		*ret_text = mem_printf("%s: %s", agent, strerror(-r));
 	else
-		kind = find_kind(&talk, running, ret_text);
+		kind = find_kind(&agent_call, running, ret_text);
 	if (kind == FENCE_KIND_POWER)
 		*ret_text = steal_ptr(params);
-	wire_free(talk.reply);
-	free(talk.path);
+	wire_free(agent_call.reply);
+	free(agent_call.path);
 	return kind;
 }
 
 Wire__AgentReply *fence_call(const Wire__FenceCall *call, const int stop_fds[2])
 {
-	struct talk talk = { .call = call,
-			     .stop_fds = stop_fds,
-			     .reply = wire_new(&wire__agent_reply__descriptor) };
+	struct agent_call agent_call = { .call = call,
+					 .stop_fds = stop_fds,
+					 .reply = wire_new(&wire__agent_reply__descriptor) };
 	_cleanup_(buf_free) struct buf input = { 0 };
 
 	if (!fence_name_ok(call->agent)) {
-		set_reply(&talk, WIRE__AGENT_REPLY__CODE__REFUSED,
+		set_reply(&agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
 			  "the name of the fence agent is not of the form fence_NAME");
-		return talk.reply;
+		return agent_call.reply;
 	}
 	if (fence_input(call, "status", &input) < 0)
-		set_reply(&talk, WIRE__AGENT_REPLY__CODE__REFUSED,
+		set_reply(&agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
 			  "a parameter of the fence device has an unfit name, or a value with a "
 			  "line break: remove the device, and add it again");
 	else if (input.len > RUN_INPUT_MAX)
-		set_reply(&talk, WIRE__AGENT_REPLY__CODE__REFUSED,
+		set_reply(&agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
 			  "the parameters of the fence device are longer than 64 KiB: remove the "
 			  "device, and add it again");
 	else
-		find_and_act(&talk);
+		find_and_act(&agent_call);
 	secret_erase(&input);
-	free(talk.path);
-	return talk.reply;
+	free(agent_call.path);
+	return agent_call.reply;
 }

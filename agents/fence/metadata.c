@@ -19,7 +19,7 @@ enum { NAME_MAX_LEN = 63 };
 /* These agents have the metadata of power switches, but switch no power. */
 static const struct {
 	const char *agent, *what;
-} impostors[] = {
+} non_power_agents[] = {
 	{ "fence_aws_vpc_net", "cuts a node off from its network, not from its power" },
 	{ "fence_crosslink", "takes a node that does not answer a ping for dead" },
 	{ "fence_dummy", "switches nothing, it is for tests" },
@@ -122,9 +122,9 @@ enum fence_kind fence_metadata_kind(const char *agent, const char *metadata, siz
 	struct actions actions = { 0 };
 	char *why;
 
-	for (size_t i = 0; i < ARRAY_SIZE(impostors); i++)
-		if (strcmp(agent, impostors[i].agent) == 0) {
-			*ret_why = mem_printf("%s %s: " WANTED, agent, impostors[i].what);
+	for (size_t i = 0; i < ARRAY_SIZE(non_power_agents); i++)
+		if (strcmp(agent, non_power_agents[i].agent) == 0) {
+			*ret_why = mem_printf("%s %s: " WANTED, agent, non_power_agents[i].what);
 			return FENCE_KIND_OTHER;
 		}
 	if (size >= FENCE_KIND_METADATA_MAX || !read_metadata(metadata, size, &actions, &params)) {

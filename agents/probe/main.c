@@ -44,8 +44,8 @@ static const struct probe_peer *peers_of(const Wire__Survey *request)
 }
 
 /* One of the probes that wait for other nodes, and therefore run in parallel. */
-struct errand {
-	void (*run)(struct errand *errand);
+struct probe_job {
+	void (*run)(struct probe_job *probe_job);
 	const struct probe_place *place;
 	const struct probe_peer *peers;
 	size_t peers_n;
@@ -54,38 +54,38 @@ struct errand {
 	bool is_apart;				/* else there is no thread for it */
 };
 
-static void go_for_ports(struct errand *errand)
+static void go_for_ports(struct probe_job *probe_job)
 {
-	probe_ports(errand->place, errand->peers, errand->peers_n, &errand->findings);
+	probe_ports(probe_job->place, probe_job->peers, probe_job->peers_n, &probe_job->findings);
 }
 
-static void go_for_names(struct errand *errand)
+static void go_for_names(struct probe_job *probe_job)
 {
-	probe_names(errand->peers, errand->peers_n, &errand->findings);
+	probe_names(probe_job->peers, probe_job->peers_n, &probe_job->findings);
 }
 
-static void go_for_twins(struct errand *errand)
+static void go_for_twins(struct probe_job *probe_job)
 {
-	probe_twins(errand->place, &errand->findings);
+	probe_twins(probe_job->place, &probe_job->findings);
 }
 
 static void *run_errand(void *context)
 {
-	struct errand *errand = context;
+	struct probe_job *probe_job = context;
 
-	errand->run(errand);
+	probe_job->run(probe_job);
 	return NULL;
 }
 
 static void look_at_peers(const struct probe_place *place, const Wire__Survey *survey,
 			  struct findings *findings)
 {
-	struct errand errands[] = { { .run = go_for_ports }, { .run = go_for_names },
-				    { .run = go_for_twins } };
+	struct probe_job errands[] = { { .run = go_for_ports }, { .run = go_for_names },
+				       { .run = go_for_twins } };
 	const struct probe_peer *peers = peers_of(survey);
 
 	for (size_t i = 0; i < ARRAY_SIZE(errands); i++) {
-		struct errand *one = &errands[i];
+		struct probe_job *one = &errands[i];
 
 		one->place = place;
 		one->peers = peers;
@@ -95,7 +95,7 @@ static void look_at_peers(const struct probe_place *place, const Wire__Survey *s
 			one->run(one);
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(errands); i++) {
-		struct errand *one = &errands[i];
+		struct probe_job *one = &errands[i];
 
 		if (one->is_apart)
 			pthread_join(one->thread, NULL);

@@ -51,10 +51,10 @@ enum {
 	PATH_SIZE = 300,
 };
 
-struct beating {
+struct selffence {
 	const char *dir;
 	struct heartbeat_cpg group;
-	struct volume_channel detour;
+	struct volume_channel volume_channel;
 	Wire__BeatsOrder *order;	/* the last one; NULL: none yet */
 	struct stat order_file;
 	Wire__BeatsState state;		/* as it is to be written; its texts are in facts */
@@ -78,12 +78,12 @@ static void selffence_on_stop(int number)
 
 /* ------------------------------------------------------------------ the gate */
 
-static void set_gate(const struct beating *beating, bool shut)
+static void set_gate(const struct selffence *selffence, bool shut)
 {
 	char path[PATH_SIZE];
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/" NOTE_LEASE_OVER, beating->dir);
+	snprintf(path, sizeof(path), "%s/" NOTE_LEASE_OVER, selffence->dir);
 	if (!shut) {
 		unlink(path);
 		return;
@@ -97,13 +97,13 @@ static void set_gate(const struct beating *beating, bool shut)
 
 /* ------------------------------------------------------------------ the watchdog */
 
-static void tell_feeder(struct beating *beating, uint32_t timeout_s, uint64_t until_ms)
+static void tell_feeder(struct selffence *selffence, uint32_t timeout_s, uint64_t until_ms)
 {
 	const struct watchdog_order order = { .timeout_s = timeout_s, .until_ms = until_ms };
 	struct pollfd p = { .fd = WATCHDOG_FD, .events = POLLIN };
 	struct watchdog_facts facts;
 
-	if (until_ms == beating->fed_until_ms && timeout_s)
+	if (until_ms == selffence->fed_until_ms && timeout_s)
 		return;
 	/* The feeder has ended, so the watchdog is not fed. It restarts with a new child. */
 	if (send(WATCHDOG_FD, &order, sizeof(order), MSG_NOSIGNAL) != sizeof(order) ||
@@ -112,150 +112,150 @@ static void tell_feeder(struct beating *beating, uint32_t timeout_s, uint64_t un
 		fprintf(stderr, "beat ended reason=\"clusterd-watchdog does not answer\"\n");
 		exit(1);
 	}
-	beating->facts = facts;
-	beating->fed_until_ms = until_ms;
+	selffence->facts = facts;
+	selffence->fed_until_ms = until_ms;
 }
 
 /* ------------------------------------------------------------------ the session */
 
 /* No other node relies on the session any more, or none did yet. */
-static void session_drop(struct beating *beating)
+static void session_drop(struct selffence *selffence)
 {
-	tell_feeder(beating, 0, 0);
-	lease_drop(&beating->group.beats);
-	set_gate(beating, false);
-	beating->clean_ms = beating->over_ms = 0;
-	beating->state.session = beating->state.lease_ms = 0;
+	tell_feeder(selffence, 0, 0);
+	lease_drop(&selffence->group.beats);
+	set_gate(selffence, false);
+	selffence->clean_ms = selffence->over_ms = 0;
+	selffence->state.session = selffence->state.lease_ms = 0;
 }
 
-static void session_begin(struct beating *beating)
+static void session_begin(struct selffence *selffence)
 {
-	const Wire__BeatsOrder *order = beating->order;
-	uint64_t lease_ms = lease_length_ms(beating->group.ring_ms);
+	const Wire__BeatsOrder *order = selffence->order;
+	uint64_t lease_ms = lease_length_ms(selffence->group.ring_ms);
 
 	/* The session begins when Corosync's timeouts are known. */
-	if (!beating->group.ring_ms || !order->voters)
+	if (!selffence->group.ring_ms || !order->voters)
 		return;
-	beating->state.session = order->session;
-	beating->facts = (struct watchdog_facts){ 0 };
+	selffence->state.session = order->session;
+	selffence->facts = (struct watchdog_facts){ 0 };
 	if (lease_ms > BEATS_LEASE_MAX_MS) {
-		snprintf(beating->facts.why, sizeof(beating->facts.why),
+		snprintf(selffence->facts.why, sizeof(selffence->facts.why),
 			 "Corosync's token and consensus are too long: a lease would be %llu s",
 			 (unsigned long long)lease_ms / 1000);
 		return;
 	}
-	lease_begin(&beating->group.beats, order->session, order->voters, lease_ms);
+	lease_begin(&selffence->group.beats, order->session, order->voters, lease_ms);
 }
 
 /*
  * An administrator may want to see that the machine is reset, where no guest of the cluster can be:
  * then the watchdog is not fed, whatever the lease is. It is fed again if no reset comes.
  */
-static uint64_t feed_until_ms(struct beating *beating)
+static uint64_t feed_until_ms(struct selffence *selffence)
 {
-	const Wire__BeatsOrder *order = beating->order;
+	const Wire__BeatsOrder *order = selffence->order;
 
 	if (!order->starve) {
-		beating->starved_ms = 0;
-		return beating->group.beats.deadline_ms;
+		selffence->starved_ms = 0;
+		return selffence->group.beats.deadline_ms;
 	}
-	if (!beating->starved_ms && kill_guests_count(order->guests, order->n_guests) != 0)
-		return beating->group.beats.deadline_ms;
-	if (!beating->starved_ms) {
-		beating->starved_ms = clock_ms();
+	if (!selffence->starved_ms && kill_guests_count(order->guests, order->n_guests) != 0)
+		return selffence->group.beats.deadline_ms;
+	if (!selffence->starved_ms) {
+		selffence->starved_ms = clock_ms();
 		fprintf(stderr, "beat machine-is-reset reason=\"an administrator wants to see that "
 			"its watchdog does that\"\n");
 	}
-	return beating->starved_ms;
+	return selffence->starved_ms;
 }
 
 /* The watchdog guards a lease from when that is held for the first time. */
-static void watchdog_guard_lease(struct beating *beating)
+static void watchdog_guard_lease(struct selffence *selffence)
 {
-	struct lease_state *beats = &beating->group.beats;
+	struct lease_state *beats = &selffence->group.beats;
 
-	tell_feeder(beating, WATCHDOG_TIMEOUT_S, feed_until_ms(beating));
-	if (beating->facts.timeout_ms)
-		beating->state.lease_ms = (uint32_t)beats->lease_ms;
+	tell_feeder(selffence, WATCHDOG_TIMEOUT_S, feed_until_ms(selffence));
+	if (selffence->facts.timeout_ms)
+		selffence->state.lease_ms = (uint32_t)beats->lease_ms;
 	/* Other nodes may rely on a lease that was held before this process began. */
-	if (beating->state.lease_ms)
+	if (selffence->state.lease_ms)
 		return;
-	fprintf(stderr, "beat no-lease reason=\"%s\"\n", beating->facts.why);
+	fprintf(stderr, "beat no-lease reason=\"%s\"\n", selffence->facts.why);
 	lease_drop(beats);
 }
 
-static void look_for_silence(struct beating *beating, uint64_t now_ms)
+static void look_for_silence(struct selffence *selffence, uint64_t now_ms)
 {
-	const Wire__BeatsOrder *order = beating->order;
+	const Wire__BeatsOrder *order = selffence->order;
 
 	for (size_t i = 0; i < order->n_suspects; i++)
-		lease_is_silent(&beating->group.beats, order->suspects[i]->node,
+		lease_is_silent(&selffence->group.beats, order->suspects[i]->node,
 				order->suspects[i]->session, order->suspects[i]->silent_ms, now_ms);
 }
 
 /* A session that has begun stays as it is until the order names another one. */
-static void keep_session(struct beating *beating, uint64_t now_ms)
+static void keep_session(struct selffence *selffence, uint64_t now_ms)
 {
-	struct lease_state *beats = &beating->group.beats;
+	struct lease_state *beats = &selffence->group.beats;
 
 	/* Only the reset ends this, whatever the records hold by now. */
-	if (beating->state.doomed)
+	if (selffence->state.doomed)
 		return;
-	if (beating->order->session != beating->state.session) {
-		if (beating->state.session)
-			session_drop(beating);
-		if (beating->order->session && !stop)
-			session_begin(beating);
+	if (selffence->order->session != selffence->state.session) {
+		if (selffence->state.session)
+			session_drop(selffence);
+		if (selffence->order->session && !stop)
+			session_begin(selffence);
 	}
 	lease_pass(beats, now_ms);
 	if (beats->phase == BEATS_HELD)
-		watchdog_guard_lease(beating);
+		watchdog_guard_lease(selffence);
 	/* Why the daemon is to end it, though it is held: then it is dropped here. */
 	if (beats->phase == BEATS_HELD && stop)
-		snprintf(beating->facts.why, sizeof(beating->facts.why),
+		snprintf(selffence->facts.why, sizeof(selffence->facts.why),
 			 "clusterd-watchdog is stopped");
-	else if (beats->phase == BEATS_HELD && beating->group.ring_ms &&
-		 lease_length_ms(beating->group.ring_ms) > beats->lease_ms)
-		snprintf(beating->facts.why, sizeof(beating->facts.why),
+	else if (beats->phase == BEATS_HELD && selffence->group.ring_ms &&
+		 lease_length_ms(selffence->group.ring_ms) > beats->lease_ms)
+		snprintf(selffence->facts.why, sizeof(selffence->facts.why),
 			 "Corosync's token or consensus has become longer");
 }
 
 /* ------------------------------------------------------------------ the state file */
 
-static void write_state(struct beating *beating)
+static void write_state(struct selffence *selffence)
 {
-	const struct lease_state *beats = &beating->group.beats;
-	Wire__BeatsState *state = &beating->state;
+	const struct lease_state *beats = &selffence->group.beats;
+	Wire__BeatsState *state = &selffence->state;
 	_cleanup_(buf_free) struct buf text = { 0 };
 
 	state->deadline_ms = beats->deadline_ms;
 	state->voters = beats->voters;
-	state->watchdog_ms = beating->facts.timeout_ms;
-	state->weak = beating->facts.weak;
-	state->device = beating->facts.device;
-	state->why = state->session ? beating->facts.why : (char *)"";
+	state->watchdog_ms = selffence->facts.timeout_ms;
+	state->weak = selffence->facts.weak;
+	state->device = selffence->facts.device;
+	state->why = state->session ? selffence->facts.why : (char *)"";
 	state->over = beats->phase == BEATS_OVER;
-	state->by_volumes = beats->phase == BEATS_HELD && beating->detour.is_used;
+	state->by_volumes = beats->phase == BEATS_HELD && selffence->volume_channel.is_used;
 	state->present = lease_present(beats, clock_ms());
 	state->n_silent = 0;
 	for (uint32_t i = 0; i < BEATS_NODES; i++)
 		if (beats->silent[i]) {
-			beating->silent[i].node = i + 1;
-			beating->silent[i].session = beats->silent[i];
-			state->silent[state->n_silent++] = &beating->silent[i];
+			selffence->silent[i].node = i + 1;
+			selffence->silent[i].session = beats->silent[i];
+			state->silent[state->n_silent++] = &selffence->silent[i];
 		}
 	wire_pack(&state->base, &text);
-	if (text.len == beating->written.len &&
-	    memcmp(text.data, beating->written.data, text.len) == 0)
+	if (text.len == selffence->written.len &&
+	    memcmp(text.data, selffence->written.data, text.len) == 0)
 		return;
 	/* A silence must be on file before others learn of it: they read it from this file. */
-	if (state_file_write(beating->dir, NOTE_BEATS_STATE, &state->base) < 0) {
+	if (state_file_write(selffence->dir, NOTE_BEATS_STATE, &state->base) < 0) {
 		fprintf(stderr, "beat ended reason=\"%s/" NOTE_BEATS_STATE " cannot be written\"\n",
-			beating->dir);
+			selffence->dir);
 		exit(1);
 	}
-	buf_free(&beating->written);
-	beating->written = text;
+	buf_free(&selffence->written);
+	selffence->written = text;
 	text = (struct buf){ 0 };
 }
 
@@ -266,54 +266,54 @@ static void write_state(struct beating *beating)
  * even after they have ended: then the watchdog is not fed any more. That must be known before they
  * are gone, also to a process after this one, which would find none.
  */
-static void see_writes(struct beating *beating)
+static void see_writes(struct selffence *selffence)
 {
-	if (beating->state.doomed || !kill_guests_may_write_on("/proc/self/mountinfo"))
+	if (selffence->state.doomed || !kill_guests_may_write_on("/proc/self/mountinfo"))
 		return;
-	beating->state.doomed = true;
-	pthread_mutex_lock(&beating->group.lock);
-	write_state(beating);
-	pthread_mutex_unlock(&beating->group.lock);
+	selffence->state.doomed = true;
+	pthread_mutex_lock(&selffence->group.lock);
+	write_state(selffence);
+	pthread_mutex_unlock(&selffence->group.lock);
 	fprintf(stderr, "beat machine-is-reset reason=\"guests ran here, and what they wrote to a "
 		"network file system may still be on its way\"\n");
 	/* The sooner the better: the node may reach the others again meanwhile. */
-	tell_feeder(beating, WATCHDOG_TIMEOUT_S, clock_ms());
+	tell_feeder(selffence, WATCHDOG_TIMEOUT_S, clock_ms());
 }
 
-static void end_guests(struct beating *beating)
+static void end_guests(struct selffence *selffence)
 {
-	const Wire__BeatsOrder *order = beating->order;
+	const Wire__BeatsOrder *order = selffence->order;
 	uint64_t now_ms = clock_ms();
 
-	if (!beating->over_ms) {
-		beating->over_ms = now_ms;
-		set_gate(beating, true);
+	if (!selffence->over_ms) {
+		selffence->over_ms = now_ms;
+		set_gate(selffence, true);
 		fprintf(stderr, "beat lease-over reason=\"no majority of the voters has "
 			"heard this node in time: its guests are ended, as others may start "
 			"them\"\n");
 	}
-	if (now_ms < beating->clean_ms + LOOK_MS)
+	if (now_ms < selffence->clean_ms + LOOK_MS)
 		return;
 	if (kill_guests_count(order->guests, order->n_guests) != 0)
-		see_writes(beating);
-	if (!kill_guests_end(order->guests, order->n_guests) || beating->state.doomed)
+		see_writes(selffence);
+	if (!kill_guests_end(order->guests, order->n_guests) || selffence->state.doomed)
 		return;
-	if (!beating->clean_ms)
+	if (!selffence->clean_ms)
 		fprintf(stderr, "beat guests-ended after_ms=%llu\n",
-			(unsigned long long)(clock_ms() - beating->over_ms));
-	beating->clean_ms = now_ms;
-	if (beating->state.lease_ms)
-		tell_feeder(beating, WATCHDOG_TIMEOUT_S, now_ms + SURE_MS);
+			(unsigned long long)(clock_ms() - selffence->over_ms));
+	selffence->clean_ms = now_ms;
+	if (selffence->state.lease_ms)
+		tell_feeder(selffence, WATCHDOG_TIMEOUT_S, now_ms + SURE_MS);
 }
 
 /* ------------------------------------------------------------------ what the daemon wants */
 
-static bool order_is_new(struct beating *beating)
+static bool order_is_new(struct selffence *selffence)
 {
-	struct stat *before = &beating->order_file, now;
+	struct stat *before = &selffence->order_file, now;
 	char path[PATH_SIZE];
 
-	snprintf(path, sizeof(path), "%s/" NOTE_BEATS_ORDER, beating->dir);
+	snprintf(path, sizeof(path), "%s/" NOTE_BEATS_ORDER, selffence->dir);
 	if (stat(path, &now) < 0 ||
 	    (now.st_ino == before->st_ino && now.st_mtim.tv_sec == before->st_mtim.tv_sec &&
 	     now.st_mtim.tv_nsec == before->st_mtim.tv_nsec))
@@ -323,25 +323,25 @@ static bool order_is_new(struct beating *beating)
 }
 
 /* True: there is a new one. */
-static bool read_order(struct beating *beating)
+static bool read_order(struct selffence *selffence)
 {
 	Wire__BeatsOrder *order;
 
-	if (!order_is_new(beating))
+	if (!order_is_new(selffence))
 		return false;
-	order = state_file_read(beating->dir, NOTE_BEATS_ORDER, &wire__beats_order__descriptor);
+	order = state_file_read(selffence->dir, NOTE_BEATS_ORDER, &wire__beats_order__descriptor);
 	if (!order || order->node < 1 || order->node > BEATS_NODES) {
 		wire_free(order);
 		return false;
 	}
-	if (beating->order && (strcmp(order->cluster, beating->order->cluster) != 0 ||
-			       order->node != beating->order->node)) {
+	if (selffence->order && (strcmp(order->cluster, selffence->order->cluster) != 0 ||
+				 order->node != selffence->order->node)) {
 		fprintf(stderr, "beat ended reason=\"this node is of another cluster now\"\n");
 		exit(1);
 	}
-	wire_free(beating->order);
-	beating->order = order;
-	volume_channel_order(&beating->detour, beating->dir, order);
+	wire_free(selffence->order);
+	selffence->order = order;
+	volume_channel_order(&selffence->volume_channel, selffence->dir, order);
 	return true;
 }
 
@@ -349,35 +349,35 @@ static bool read_order(struct beating *beating)
  * Others may need its echoes. A node that has sent heartbeats since its boot goes on, also when the
  * cluster is another one that has no sessions yet.
  */
-static bool is_to_beat(const struct beating *beating)
+static bool is_to_beat(const struct selffence *selffence)
 {
 	char path[PATH_SIZE];
 
-	snprintf(path, sizeof(path), "%s/" NOTE_BEATS_STATE, beating->dir);
-	return beating->order && (beating->order->on || access(path, F_OK) == 0);
+	snprintf(path, sizeof(path), "%s/" NOTE_BEATS_STATE, selffence->dir);
+	return selffence->order && (selffence->order->on || access(path, F_OK) == 0);
 }
 
 /* Goes on with the session that the process before this one had. */
-static void session_resume(struct beating *beating)
+static void session_resume(struct selffence *selffence)
 {
 	_cleanup_(wire_freep) Wire__BeatsState *before =
-		state_file_read(beating->dir, NOTE_BEATS_STATE, &wire__beats_state__descriptor);
-	struct lease_state *beats = &beating->group.beats;
+		state_file_read(selffence->dir, NOTE_BEATS_STATE, &wire__beats_state__descriptor);
+	struct lease_state *beats = &selffence->group.beats;
 
 	/* For any cluster: a node that is still in the old one may send the same again. */
 	for (size_t i = 0; before && i < before->n_silent; i++)
 		lease_silenced(beats, before->silent[i]->node, before->silent[i]->session);
-	if (!before || strcmp(before->cluster, beating->order->cluster) != 0) {
-		session_drop(beating);
+	if (!before || strcmp(before->cluster, selffence->order->cluster) != 0) {
+		session_drop(selffence);
 		return;
 	}
 	if (!before->session || !before->lease_ms || !before->voters || !before->deadline_ms)
 		return;
 	lease_begin(beats, before->session, before->voters, before->lease_ms);
 	lease_resume(beats, before->deadline_ms, before->over);
-	beating->state.session = before->session;
-	beating->state.lease_ms = before->lease_ms;
-	beating->state.doomed = before->doomed;
+	selffence->state.session = before->session;
+	selffence->state.lease_ms = before->lease_ms;
+	selffence->state.doomed = before->doomed;
 	fprintf(stderr, "beat goes-on session=%llu over=%d\n",
 		(unsigned long long)before->session, before->over);
 }
@@ -389,65 +389,65 @@ static void session_resume(struct beating *beating)
  * gone. So the daemon is to end it first; and if that does not, because there is none or no
  * majority, it ends only when there are no guests, and none can start.
  */
-static bool may_end(struct beating *beating)
+static bool may_end(struct selffence *selffence)
 {
-	struct lease_state *beats = &beating->group.beats;
-	const Wire__BeatsOrder *order = beating->order;
+	struct lease_state *beats = &selffence->group.beats;
+	const Wire__BeatsOrder *order = selffence->order;
 
-	if (!beating->state.lease_ms)
+	if (!selffence->state.lease_ms)
 		return true;
 	if (beats->phase == BEATS_OVER)
-		return beating->clean_ms >= beating->over_ms + LAST_START_MS &&
-		       clock_ms() < beating->clean_ms + 2 * LOOK_MS;
-	if (!beating->stop_ms)
-		beating->stop_ms = clock_ms();
-	if (clock_ms() < beating->stop_ms + DAEMON_MS)
+		return selffence->clean_ms >= selffence->over_ms + LAST_START_MS &&
+		       clock_ms() < selffence->clean_ms + 2 * LOOK_MS;
+	if (!selffence->stop_ms)
+		selffence->stop_ms = clock_ms();
+	if (clock_ms() < selffence->stop_ms + DAEMON_MS)
 		return false;
-	beating->stop_ms = clock_ms();
-	set_gate(beating, true);
+	selffence->stop_ms = clock_ms();
+	set_gate(selffence, true);
 	if (kill_guests_count(order->guests, order->n_guests) == 0) {
 		lease_give_up(beats);
 		return false;
 	}
-	set_gate(beating, false);
+	set_gate(selffence, false);
 	fprintf(stderr, "beat not-stopped reason=\"guests run here, and without a majority nobody "
 		"can be told that they will not end by themselves any more\"\n");
 	return false;
 }
 
 /* As the log has it. */
-static void set_voters(struct beating *beating)
+static void set_voters(struct selffence *selffence)
 {
-	const Wire__BeatsOrder *order = beating->order;
+	const Wire__BeatsOrder *order = selffence->order;
 	uint64_t disks[BEATS_NODES] = { 0 };
 
 	for (size_t i = 0; i < order->n_disks && i < BEATS_NODES; i++)
 		disks[i] = order->disks[i];
-	lease_set_electorate(&beating->group.beats, order->electorate);
-	lease_set_disks(&beating->group.beats, order->disk, disks);
+	lease_set_electorate(&selffence->group.beats, order->electorate);
+	lease_set_disks(&selffence->group.beats, order->disk, disks);
 }
 
-static void selffence_turn(struct beating *beating)
+static void selffence_turn(struct selffence *selffence)
 {
-	pthread_mutex_t *lock = &beating->group.lock;
+	pthread_mutex_t *lock = &selffence->group.lock;
 	bool over;
 
-	read_order(beating);
+	read_order(selffence);
 	pthread_mutex_lock(lock);
-	set_voters(beating);
+	set_voters(selffence);
 	pthread_mutex_unlock(lock);
-	volume_channel_turn(&beating->detour, &beating->group);
+	volume_channel_turn(&selffence->volume_channel, &selffence->group);
 	pthread_mutex_lock(lock);
-	keep_session(beating, clock_ms());
-	look_for_silence(beating, clock_ms());
-	over = beating->group.beats.phase == BEATS_OVER;
+	keep_session(selffence, clock_ms());
+	look_for_silence(selffence, clock_ms());
+	over = selffence->group.beats.phase == BEATS_OVER;
 	pthread_mutex_unlock(lock);
 	if (over)
-		end_guests(beating);
+		end_guests(selffence);
 	pthread_mutex_lock(lock);
-	write_state(beating);
-	if (stop && may_end(beating)) {
-		tell_feeder(beating, 0, 0);
+	write_state(selffence);
+	if (stop && may_end(selffence)) {
+		tell_feeder(selffence, 0, 0);
 		exit(WATCHDOG_EXIT_DONE);
 	}
 	pthread_mutex_unlock(lock);
@@ -462,34 +462,34 @@ static bool selffence_wait(void)
 }
 
 /* The previous process may still hang in a call; this one must not miss what it reports. */
-static bool selffence_take_lock(const struct beating *beating)
+static bool selffence_take_lock(const struct selffence *selffence)
 {
 	static int fd = -1;
 	char path[PATH_SIZE];
 
-	snprintf(path, sizeof(path), "%s/beats.lock", beating->dir);
+	snprintf(path, sizeof(path), "%s/beats.lock", selffence->dir);
 	if (fd < 0)
 		fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	return fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0;
 }
 
-static int begin_beating(struct beating *beating)
+static int begin_beating(struct selffence *selffence)
 {
-	while (!selffence_take_lock(beating))
+	while (!selffence_take_lock(selffence))
 		if (!selffence_wait())
 			return -EPIPE;
-	read_order(beating);
-	while (!is_to_beat(beating)) {
+	read_order(selffence);
+	while (!is_to_beat(selffence)) {
 		if (!selffence_wait())
 			return -EPIPE;
 		if (stop)
 			exit(WATCHDOG_EXIT_DONE);
-		read_order(beating);
+		read_order(selffence);
 	}
-	lease_init(&beating->group.beats, beating->order->node, clock_ms());
-	beating->state.cluster = mem_strdup(beating->order->cluster);
-	session_resume(beating);
-	return heartbeat_cpg_start(&beating->group);
+	lease_init(&selffence->group.beats, selffence->order->node, clock_ms());
+	selffence->state.cluster = mem_strdup(selffence->order->cluster);
+	session_resume(selffence);
+	return heartbeat_cpg_start(&selffence->group);
 }
 
 /* A machine that is busy, or whose disk is away, must not end guests for that. */
@@ -503,7 +503,7 @@ static void come_first(void)
 
 int main(int argc, char **argv)
 {
-	static struct beating beating = { .group = { .lock = PTHREAD_MUTEX_INITIALIZER } };
+	static struct selffence selffence = { .group = { .lock = PTHREAD_MUTEX_INITIALIZER } };
 	struct sigaction action = { .sa_handler = selffence_on_stop };
 	struct conf conf = { 0 };
 	char wrong[CONF_WHY_SIZE];
@@ -520,17 +520,17 @@ int main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	come_first();
 	conf_of_node(&conf, wrong);
-	beating.dir = conf.run_dir;
-	wire__beats_state__init(&beating.state);
-	beating.state.silent = beating.silent_list;
+	selffence.dir = conf.run_dir;
+	wire__beats_state__init(&selffence.state);
+	selffence.state.silent = selffence.silent_list;
 	for (size_t i = 0; i < BEATS_NODES; i++)
-		wire__beats_suspect__init(&beating.silent[i]);
-	r = begin_beating(&beating);
+		wire__beats_suspect__init(&selffence.silent[i]);
+	r = begin_beating(&selffence);
 	if (r < 0) {
 		fprintf(stderr, "beat ended reason=\"%s\"\n", strerror(-r));
 		return 1;
 	}
 	while (selffence_wait())
-		selffence_turn(&beating);
+		selffence_turn(&selffence);
 	return 1;
 }

@@ -21,14 +21,14 @@ enum { AGAIN_MS = 1000, PACKETS_MAX = 2 * BEATS_NODES };
 
 static void carrier_forget_args(struct volume_carrier *carrier)
 {
-	for (size_t i = 0; i < BEAT_DETOUR_ARGS; i++)
+	for (size_t i = 0; i < VOLUME_CHANNEL_ARGS; i++)
 		free(steal_ptr(carrier->args[i]));
 }
 
 static bool carrier_has_args(const struct volume_carrier *carrier,
-			     char *const args[BEAT_DETOUR_ARGS])
+			     char *const args[VOLUME_CHANNEL_ARGS])
 {
-	for (size_t i = 0; i < BEAT_DETOUR_ARGS; i++)
+	for (size_t i = 0; i < VOLUME_CHANNEL_ARGS; i++)
 		if (!carrier->args[i] != !args[i] ||
 		    (args[i] && strcmp(carrier->args[i], args[i]) != 0))
 			return false;
@@ -36,7 +36,7 @@ static bool carrier_has_args(const struct volume_carrier *carrier,
 }
 
 /* A carrier that hangs in the kernel stays until it returns, and is not replaced. */
-static void carrier_configure(struct volume_carrier *carrier, char *args[BEAT_DETOUR_ARGS])
+static void carrier_configure(struct volume_carrier *carrier, char *args[VOLUME_CHANNEL_ARGS])
 {
 	if (!carrier_has_args(carrier, args)) {
 		if (carrier->pid)
@@ -45,17 +45,17 @@ static void carrier_configure(struct volume_carrier *carrier, char *args[BEAT_DE
 		memcpy(carrier->args, args, sizeof(carrier->args));
 		return;
 	}
-	for (size_t i = 0; i < BEAT_DETOUR_ARGS; i++)
+	for (size_t i = 0; i < VOLUME_CHANNEL_ARGS; i++)
 		free(args[i]);
 }
 
-void volume_channel_order(struct volume_channel *detour, const char *run_dir,
+void volume_channel_order(struct volume_channel *volume_channel, const char *run_dir,
 			  const Wire__BeatsOrder *order)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(detour->carriers); i++) {
-		size_t path = i % BEAT_DETOUR_PATHS, n = i / BEAT_DETOUR_PATHS;
+	for (size_t i = 0; i < ARRAY_SIZE(volume_channel->carriers); i++) {
+		size_t path = i % VOLUME_CHANNEL_PATHS, n = i / VOLUME_CHANNEL_PATHS;
 		const Wire__BeatsVolume *volume = n < order->n_volumes ? order->volumes[n] : NULL;
-		char *args[BEAT_DETOUR_ARGS] = { NULL };
+		char *args[VOLUME_CHANNEL_ARGS] = { NULL };
 
 		if (order->on && volume && (path == 0 || volume->place[0] != '/')) {
 			args[0] = mem_strdup("clusterd-beat");
@@ -68,7 +68,7 @@ void volume_channel_order(struct volume_channel *detour, const char *run_dir,
 			args[7] = mem_printf("%u", volume->last);
 			args[8] = mem_printf("%llu", (unsigned long long)volume->key);
 		}
-		carrier_configure(&detour->carriers[i], args);
+		carrier_configure(&volume_channel->carriers[i], args);
 	}
 }
 
@@ -120,37 +120,37 @@ static void carrier_receive(const struct volume_carrier *carrier, struct lease_s
 	}
 }
 
-static void detour_log_use(struct volume_channel *detour, bool is_used)
+static void volume_channel_log_use(struct volume_channel *volume_channel, bool is_used)
 {
-	if (is_used && !detour->is_used)
+	if (is_used && !volume_channel->is_used)
 		fprintf(stderr, "beat goes-by-volumes reason=\"there is no majority of the voters "
 			"here: guests run on while one is heard by a volume\"\n");
-	if (!is_used && detour->is_used)
+	if (!is_used && volume_channel->is_used)
 		fprintf(stderr, "beat goes-by-corosync reason=\"there is a majority again\"\n");
-	detour->is_used = is_used;
+	volume_channel->is_used = is_used;
 }
 
-void volume_channel_turn(struct volume_channel *detour, struct heartbeat_cpg *group)
+void volume_channel_turn(struct volume_channel *volume_channel, struct heartbeat_cpg *group)
 {
 	uint64_t now_ms = clock_ms();
 	struct heartbeat beat;
 	bool is_apart, writes, has_any = false;
 
-	for (size_t i = 0; i < ARRAY_SIZE(detour->carriers); i++) {
-		carrier_keep_running(&detour->carriers[i], now_ms);
-		has_any |= detour->carriers[i].args[0] != NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(volume_channel->carriers); i++) {
+		carrier_keep_running(&volume_channel->carriers[i], now_ms);
+		has_any |= volume_channel->carriers[i].args[0] != NULL;
 	}
 	pthread_mutex_lock(&group->lock);
-	for (size_t i = 0; i < ARRAY_SIZE(detour->carriers); i++)
-		if (detour->carriers[i].pid)
-			carrier_receive(&detour->carriers[i], &group->beats);
+	for (size_t i = 0; i < ARRAY_SIZE(volume_channel->carriers); i++)
+		if (volume_channel->carriers[i].pid)
+			carrier_receive(&volume_channel->carriers[i], &group->beats);
 	is_apart = lease_is_apart(&group->beats);
 	writes = lease_write(&group->beats, now_ms, &beat);
 	pthread_mutex_unlock(&group->lock);
-	detour_log_use(detour, is_apart && has_any);
+	volume_channel_log_use(volume_channel, is_apart && has_any);
 	/* A carrier that hangs has a full socket, and gets nothing. */
-	for (size_t i = 0; writes && i < ARRAY_SIZE(detour->carriers); i++)
-		if (detour->carriers[i].pid)
-			send(detour->carriers[i].socket, &beat, sizeof(beat),
+	for (size_t i = 0; writes && i < ARRAY_SIZE(volume_channel->carriers); i++)
+		if (volume_channel->carriers[i].pid)
+			send(volume_channel->carriers[i].socket, &beat, sizeof(beat),
 			     MSG_NOSIGNAL | MSG_DONTWAIT);
 }

@@ -14,13 +14,13 @@
 #include "wire/schema.pb-c.h"
 
 enum {
-	BEAT_DETOUR_VOLUMES = 2,
-	BEAT_DETOUR_PATHS = MAILBOX_PATHS,
-	BEAT_DETOUR_ARGS = 10,
+	VOLUME_CHANNEL_VOLUMES = 2,
+	VOLUME_CHANNEL_PATHS = MAILBOX_PATHS,
+	VOLUME_CHANNEL_ARGS = 10,
 };
 
 struct volume_carrier {
-	char *args[BEAT_DETOUR_ARGS];	/* [0] NULL: there is to be none */
+	char *args[VOLUME_CHANNEL_ARGS];	/* [0] NULL: there is to be none */
 	pid_t pid;			/* 0: none */
 	int socket;
 	uint64_t ended_ms;		/* when it ended */
@@ -28,15 +28,15 @@ struct volume_carrier {
 
 /* All 0: none yet. */
 struct volume_channel {
-	struct volume_carrier carriers[BEAT_DETOUR_VOLUMES * BEAT_DETOUR_PATHS];
+	struct volume_carrier carriers[VOLUME_CHANNEL_VOLUMES * VOLUME_CHANNEL_PATHS];
 	bool is_used;
 };
 
 /* Sets the carriers that are wanted. */
-void volume_channel_order(struct volume_channel *detour, const char *run_dir,
+void volume_channel_order(struct volume_channel *volume_channel, const char *run_dir,
 			  const Wire__BeatsOrder *order);
 
 /* Ten times a second: takes what they have read, and gives them what is to be written. */
-void volume_channel_turn(struct volume_channel *detour, struct heartbeat_cpg *group);
+void volume_channel_turn(struct volume_channel *volume_channel, struct heartbeat_cpg *group);
 
 #endif

@@ -30,7 +30,7 @@ struct feeder {
 	int device;			/* -1: not open */
 	struct watchdog_facts facts;
 	uint64_t until_ms;
-	bool told_hungry;
+	bool logged_unfed;
 	int program;			/* the file that was there at the beginning */
 	pid_t child;			/* 0: none */
 	int socket;
@@ -115,7 +115,7 @@ static void reap_child(struct feeder *feeder)
 static void feeder_apply_order(struct feeder *feeder, const struct watchdog_order *order)
 {
 	feeder->until_ms = order->until_ms;
-	feeder->told_hungry = false;
+	feeder->logged_unfed = false;
 	if (!order->timeout_s)
 		switch_off(feeder);
 	else if (feeder->device < 0)
@@ -141,10 +141,10 @@ static void feeder_feed_watchdog(struct feeder *feeder)
 		watchdog_device_feed(feeder->device);
 		return;
 	}
-	if (!feeder->told_hungry)
+	if (!feeder->logged_unfed)
 		fprintf(stderr, "watchdog not-fed reason=\"this node has lost its lease, and its "
 			"guests are not known to have ended: the machine is reset\"\n");
-	feeder->told_hungry = true;
+	feeder->logged_unfed = true;
 }
 
 /* Takes precedence for processor and memory; a failure here makes it weaker, not wrong. */

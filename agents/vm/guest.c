@@ -199,9 +199,10 @@ static void note_ran(struct agent *agent, struct guest *guest)
 	pthread_mutex_unlock(&agent->lock);
 }
 
-static void note_present(struct agent *agent, struct guest *guest, const struct domain_state *sight)
+static void note_present(struct agent *agent, struct guest *guest,
+			 const struct domain_state *observed)
 {
-	if (sight->libvirt_id != guest->present_id) {
+	if (observed->libvirt_id != guest->present_id) {
 		/* A new life: the end of the last one is no evidence about it. */
 		pthread_mutex_lock(&agent->lock);
 		guest->stopped = -1;
@@ -209,15 +210,15 @@ static void note_present(struct agent *agent, struct guest *guest, const struct 
 		guest->look_live = true;
 		final_status_forget(&guest->last_word);
 		pthread_mutex_unlock(&agent->lock);
-		guest->present_id = sight->libvirt_id;
+		guest->present_id = observed->libvirt_id;
 		guest->live_told = false;
 		guest->copy_lost = false;
 	}
-	if (sight->state == SIGHT_INCOMING) {
-		guest->arrived_id = sight->libvirt_id;
-	} else if (sight->state == SIGHT_RUNNING) {
+	if (observed->state == SIGHT_INCOMING) {
+		guest->arrived_id = observed->libvirt_id;
+	} else if (observed->state == SIGHT_RUNNING) {
 		guest->arrived_id = guest->torn_id = -1;
-		guest->ran_id = sight->libvirt_id;
+		guest->ran_id = observed->libvirt_id;
 		note_ran(agent, guest);
 	}
 	guest->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
@@ -233,8 +234,8 @@ static bool is_made(struct agent *agent, struct guest *guest)
 	return made;
 }
 
-static void take_sight(struct agent *agent, struct guest *guest, struct libvirt_connection *link,
-		       struct domain_state *ret)
+static void take_domain_state(struct agent *agent, struct guest *guest,
+			      struct libvirt_connection *link, struct domain_state *ret)
 {
 	struct domain_state_hint hint = { .arrived_id = guest->arrived_id };
 	char why[VM_WHY_SIZE];
@@ -248,7 +249,7 @@ static void take_sight(struct agent *agent, struct guest *guest, struct libvirt_
 	domain_state_take(conn, why, guest->uuid, &hint, ret);
 }
 
-static bool same_sight(const struct domain_state *a, const struct domain_state *b)
+static bool same_domain_state(const struct domain_state *a, const struct domain_state *b)
 {
 	return a->state == b->state && a->job == b->job && strcmp(a->reason, b->reason) == 0 &&
 	       strcmp(a->text, b->text) == 0;
@@ -273,11 +274,11 @@ static struct domain_state not_there(void)
  * free, and reports it until then as it was. After a hand-over that would be a second copy.
  */
 static bool is_only_remembered(struct agent *agent, struct guest *guest,
-			       const struct domain_state *sight)
+			       const struct domain_state *observed)
 {
 	pid_t pid;
 
-	return sight->state != SIGHT_ABSENT && sight->state != SIGHT_UNKNOWN &&
+	return observed->state != SIGHT_ABSENT && observed->state != SIGHT_UNKNOWN &&
 	       read_ending(agent, guest).handed_over &&
 	       qemu_process_find(guest->uuid, &pid) == -ESRCH;
 }
@@ -286,20 +287,20 @@ void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_
 {
 	Wire__VmReport__Cause cause = guest->cause;
 	bool made = is_made(agent, guest);
-	struct domain_state sight;
+	struct domain_state observed;
 
-	take_sight(agent, guest, link, &sight);
-	if (is_only_remembered(agent, guest, &sight))
-		sight = not_there();
-	if (sight.state == SIGHT_ABSENT && (made || is_made(agent, guest)))
-		sight = being_made();
-	if (sight.state == SIGHT_ABSENT)
+	take_domain_state(agent, guest, link, &observed);
+	if (is_only_remembered(agent, guest, &observed))
+		observed = not_there();
+	if (observed.state == SIGHT_ABSENT && (made || is_made(agent, guest)))
+		observed = being_made();
+	if (observed.state == SIGHT_ABSENT)
 		note_absent(agent, guest);
-	else if (sight.state != SIGHT_UNKNOWN)
-		note_present(agent, guest, &sight);
-	if (!same_sight(&sight, &guest->last) || cause != guest->cause)
+	else if (observed.state != SIGHT_UNKNOWN)
+		note_present(agent, guest, &observed);
+	if (!same_domain_state(&observed, &guest->last) || cause != guest->cause)
 		guest->told = false;
-	guest->last = sight;
+	guest->last = observed;
 }
 
 int guest_making(struct agent *agent, struct guest *guest)

@@ -174,7 +174,7 @@ static void set_connected(struct agent *agent, bool connected, const char *why)
 	if (before || connected)
 		guest_queue_all(agent, (struct guest_look){ .forced = connected });
 	vm_facts_queue(agent, connected);
-	if (write(agent->bell, &(uint64_t){ 1 }, sizeof(uint64_t)) < 0)
+	if (write(agent->wakeup, &(uint64_t){ 1 }, sizeof(uint64_t)) < 0)
 		return; /* the counter is full: it is ringing */
 }
 

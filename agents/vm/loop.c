@@ -61,18 +61,19 @@ static uint64_t keep_time(struct agent *agent, uint64_t *unsure_ms)
 static void vm_agent_serve(struct agent *agent)
 {
 	struct pollfd fds[3];
-	uint64_t next_ms, now_ms, rung, unsure_ms = 0;
+	uint64_t next_ms, now_ms, wakeups, unsure_ms = 0;
 	int r = 0;
 
 	while (r == 0) {
 		next_ms = keep_time(agent, &unsure_ms);
 		channel_poll_fds(agent->channel, fds);
-		fds[2] = (struct pollfd){ .fd = agent->bell, .events = POLLIN };
+		fds[2] = (struct pollfd){ .fd = agent->wakeup, .events = POLLIN };
 		now_ms = clock_ms();
 		if (poll(fds, 3, next_ms > now_ms ? (int)(next_ms - now_ms) : 0) < 0 &&
 		    errno != EINTR)
 			return;
-		if (fds[2].revents && read(agent->bell, &rung, sizeof(rung)) < 0 && errno != EAGAIN)
+		if (fds[2].revents && read(agent->wakeup, &wakeups, sizeof(wakeups)) < 0 &&
+		    errno != EAGAIN)
 			return;
 		r = channel_flush(agent->channel);
 		if (r == 0)
@@ -86,8 +87,8 @@ static int agent_new(const char *uri, struct agent **ret)
 	int r;
 
 	agent->uri = uri;
-	agent->bell = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	r = agent->bell < 0 ? -errno : channel_new(CHANNEL_FD, &agent->channel);
+	agent->wakeup = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	r = agent->wakeup < 0 ? -errno : channel_new(CHANNEL_FD, &agent->channel);
 	if (r < 0) {
 		free(agent);
 		return r;

@@ -50,30 +50,31 @@ static virConnectPtr connect_or_finish(struct request *request, struct libvirt_c
 }
 
 /* The guest's state before its memory is taken away. */
-struct stand {
+struct guest_state {
 	bool paused;
 	bool ran;  /* in this life, certainly */
 	bool torn; /* see struct guest */
 	bool held; /* it cannot be told: another look hangs */
 };
 
-static struct stand look_how_it_stands(struct request *request, struct libvirt_connection *link)
+static struct guest_state look_how_it_stands(struct request *request,
+					     struct libvirt_connection *link)
 {
 	struct guest *guest = request->guest;
-	struct stand stand = { 0 };
+	struct guest_state guest_state = { 0 };
 
 	if (guest_lock(guest, LOOK_MS) < 0) {
-		stand.held = true;
-		return stand;
+		guest_state.held = true;
+		return guest_state;
 	}
 	guest_look_locked(request->agent, guest, link);
-	stand.paused = guest->last.state == SIGHT_PAUSED;
-	stand.ran = guest->ran_id >= 0 && guest->ran_id == guest->last.libvirt_id;
+	guest_state.paused = guest->last.state == SIGHT_PAUSED;
+	guest_state.ran = guest->ran_id >= 0 && guest->ran_id == guest->last.libvirt_id;
 	/* A guest that cannot be seen now has not run, as far as is known. */
-	stand.torn = guest->torn_id >= 0 && (guest->last.state == SIGHT_UNKNOWN ||
-					     guest->torn_id == guest->last.libvirt_id);
+	guest_state.torn = guest->torn_id >= 0 && (guest->last.state == SIGHT_UNKNOWN ||
+						   guest->torn_id == guest->last.libvirt_id);
 	guest_unlock(guest);
-	return stand;
+	return guest_state;
 }
 
 /* Newer QEMUs handle inactive disks. But none moves the source of a failed move again. */
@@ -87,22 +88,22 @@ static bool would_end(virConnectPtr conn, const char *uuid)
 
 /* False: answered, QEMU would end the guest instead. */
 static bool check_active(struct request *request, struct libvirt_connection *link,
-			 virConnectPtr conn, struct stand stand)
+			 virConnectPtr conn, struct guest_state guest_state)
 {
 	struct outcome outcome;
 
-	if (stand.held) {
+	if (guest_state.held) {
 		outcome_set(&outcome, OUTCOME_FAILED, "libvirt does not say how it is");
 		migrate_request_finish(request, link, &outcome);
 		return false;
 	}
-	if (!stand.torn && (stand.ran || !would_end(conn, request->guest->uuid)))
+	if (!guest_state.torn && (guest_state.ran || !would_end(conn, request->guest->uuid)))
 		return true;
 	outcome_set(&outcome, OUTCOME_REFUSED,
 		    "%s, and has not run since: QEMU would end it if it were moved again; resume "
 		    "it first: clusterctl vm resume %s",
-		    stand.torn ? "it is paused, its last live migration failed"
-			       : "it came here paused, by a live migration",
+		    guest_state.torn ? "it is paused, its last live migration failed"
+				     : "it came here paused, by a live migration",
 		    request->body->domain->name);
 	migrate_request_finish(request, link, &outcome);
 	return false;
@@ -165,7 +166,7 @@ static void tell_progress(void *context, const struct migrate_progress *p)
 }
 
 /* Called before the guest's end is reported, because that report includes the move's figures. */
-static void tell_course(struct request *request)
+static void report_progress(struct request *request)
 {
 	uint64_t now_ms = clock_ms();
 	struct vm_move move;
@@ -259,8 +260,8 @@ static bool leaves_by(const Wire__DomMigrate *ask, struct outcome *ret)
 	return false;
 }
 
-bool vm_may_leave(struct request *request, virConnectPtr conn, const struct vm_way *way,
-		  struct outcome *ret)
+bool vm_may_leave(struct request *request, virConnectPtr conn,
+		  const struct migration_method *method, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	_cleanup_(freep) char *xml = NULL;
@@ -269,10 +270,10 @@ bool vm_may_leave(struct request *request, virConnectPtr conn, const struct vm_w
 	if (connection_domain(conn, request->guest->uuid, &domain) == 0)
 		xml = virDomainGetXMLDesc(domain, 0);
 	/* If the guest is gone or cannot be asked, the move itself finds that out. */
-	if (!xml || (migrate_judge_own(conn, xml, (const char *const *)way->shared, way->shared_n,
-				       why, sizeof(why)) != -EPERM &&
+	if (!xml || (migrate_judge_own(conn, xml, (const char *const *)method->shared,
+				       method->shared_n, why, sizeof(why)) != -EPERM &&
 		     migrate_judge_awake(domain, why, sizeof(why)) == 0 &&
-		     (!way->live || migrate_judge_snapshots(domain, why, sizeof(why)) == 0)))
+		     (!method->live || migrate_judge_snapshots(domain, why, sizeof(why)) == 0)))
 		return true;
 	outcome_set(ret, OUTCOME_REFUSED, "it cannot leave: %s", why);
 	return false;
@@ -282,7 +283,7 @@ bool vm_may_leave(struct request *request, virConnectPtr conn, const struct vm_w
 static bool run_move(struct request *request, virConnectPtr conn, struct outcome *ret)
 {
 	const Wire__DomMigrate *ask = request->body->migrate;
-	struct vm_way way = { true, ask->shared_paths, ask->n_shared_paths };
+	struct migration_method method = { true, ask->shared_paths, ask->n_shared_paths };
 	struct forecast ahead = { 0 };
 	struct migration move = {
 		.libvirt_uri = request->agent->uri,
@@ -305,7 +306,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 		.context = request,
 	};
 
-	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &way, ret) ||
+	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &method, ret) ||
 	    !vm_look_ahead(request, conn, &ahead, ret))
 		return false;
 	move.max_downtime_ms = ahead.verdict == FORECAST_LONGER_PAUSE ? (uint32_t)ahead.pause_ms
@@ -399,15 +400,15 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	virConnectPtr conn = connect_or_finish(request, link);
 	bool begun, outlasted = false;
 	struct outcome outcome;
-	struct stand stand;
+	struct guest_state guest_state;
 	int r;
 
 	if (!conn)
 		return;
-	stand = look_how_it_stands(request, link);
-	if (!check_active(request, link, conn, stand))
+	guest_state = look_how_it_stands(request, link);
+	if (!check_active(request, link, conn, guest_state))
 		return;
-	r = begin_move(request, conn, stand.paused);
+	r = begin_move(request, conn, guest_state.paused);
 	if (r < 0) {
 		outcome_set(&outcome, r == -ESRCH ? OUTCOME_ABSENT : OUTCOME_REFUSED, "%s",
 			    r == -ESRCH   ? "it is not here"
@@ -424,7 +425,7 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	    (outcome.code == OUTCOME_ABSENT || outlasted))
 		outcome_set(&outcome, OUTCOME_OK, "handed over");
 	if (begun && outcome.code != OUTCOME_OK)
-		note_failed(request, link, stand.paused);
+		note_failed(request, link, guest_state.paused);
 	migrate_request_finish(request, link, &outcome);
 }
 
@@ -554,7 +555,7 @@ void vm_do_hand_over(struct request *request, struct libvirt_connection *link)
 {
 	struct outcome outcome = { .code = OUTCOME_OK };
 
-	tell_course(request);
+	report_progress(request);
 	if (!has_ended(request))
 		end_source(request, link, &outcome);
 	/* A source that was gone before may have been ended by libvirt, which then reports how. */
@@ -604,7 +605,7 @@ static bool ended_otherwise(struct agent *agent, struct guest *guest)
 void vm_do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
-	struct vm_way way = { false, ask->shared_paths, ask->n_shared_paths };
+	struct migration_method method = { false, ask->shared_paths, ask->n_shared_paths };
 	virConnectPtr conn = connect_or_finish(request, link);
 	struct agent *agent = request->agent;
 	struct guest *guest = request->guest;
@@ -613,7 +614,7 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 
 	if (!conn || !check_active(request, link, conn, look_how_it_stands(request, link)))
 		return;
-	if (ask->leaves && !vm_may_leave(request, conn, &way, &outcome)) {
+	if (ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) {
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}

@@ -154,9 +154,10 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 			       "libvirt does not say how it is", NULL);
 		return;
 	}
-	if (!vm_may_leave(request, conn,
-			  &(struct vm_way){ true, ask->shared_paths, ask->n_shared_paths },
-			  &outcome)) {
+	if (!vm_may_leave(
+		    request, conn,
+		    &(struct migration_method){ true, ask->shared_paths, ask->n_shared_paths },
+		    &outcome)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED, outcome.text, NULL);
 		return;
 	}

@@ -179,26 +179,26 @@ static bool is_as_told(const struct pass *pass, size_t i)
 
 /* ---------------------------------------------------------------- what it uses */
 
-static uint32_t kib_s(const struct usage_delta *tally, uint64_t first, uint64_t last)
+static uint32_t kib_s(const struct usage_delta *delta, uint64_t first, uint64_t last)
 {
-	return (uint32_t)(usage_delta_rate(tally, first, last) * UINT64_C(1000) / 1024);
+	return (uint32_t)(usage_delta_rate(delta, first, last) * UINT64_C(1000) / 1024);
 }
 
 /*
  * The same for a network. A guest's cards may have been learnt only since the first reading, and
  * what went through them before was not in that time.
  */
-static uint32_t traffic_kib_s(const struct usage_delta *tally, uint64_t first, uint64_t last)
+static uint32_t traffic_kib_s(const struct usage_delta *delta, uint64_t first, uint64_t last)
 {
-	return first ? kib_s(tally, first, last) : 0;
+	return first ? kib_s(delta, first, last) : 0;
 }
 
 /* The average over all its virtual CPUs. */
-static uint32_t wait_of(const struct usage_delta *tally)
+static uint32_t wait_of(const struct usage_delta *delta)
 {
-	unsigned cpus = tally->last.cpus;
+	unsigned cpus = delta->last.cpus;
 
-	return usage_delta_rate(tally, tally->first.cpu_wait_us, tally->last.cpu_wait_us) /
+	return usage_delta_rate(delta, delta->first.cpu_wait_us, delta->last.cpu_wait_us) /
 	       (cpus ? cpus : 1);
 }
 
@@ -226,18 +226,18 @@ static void tell_snapshot(const struct guest *guest, size_t *room, Wire__GuestLo
 static Wire__GuestLoad *guest_load(struct agent *agent, const struct found *found, size_t *room)
 {
 	Wire__GuestLoad *load = wire_new(&wire__guest_load__descriptor);
-	const struct usage_delta *tally = &found->guest->tally;
+	const struct usage_delta *delta = &found->guest->delta;
 
 	load->vm = found->vm;
-	load->cpu = usage_delta_rate(tally, tally->first.cpu_us, tally->last.cpu_us);
-	load->peak = tally->peak > load->cpu ? tally->peak : load->cpu;
-	load->wait = wait_of(tally);
-	load->resident_mib = tally->last.memory_mib;
-	load->read_kib_s = kib_s(tally, tally->first.read_bytes, tally->last.read_bytes);
-	load->written_kib_s = kib_s(tally, tally->first.written_bytes, tally->last.written_bytes);
-	load->received_kib_s = traffic_kib_s(tally, tally->first.received_bytes,
-					     tally->last.received_bytes);
-	load->sent_kib_s = traffic_kib_s(tally, tally->first.sent_bytes, tally->last.sent_bytes);
+	load->cpu = usage_delta_rate(delta, delta->first.cpu_us, delta->last.cpu_us);
+	load->peak = delta->peak > load->cpu ? delta->peak : load->cpu;
+	load->wait = wait_of(delta);
+	load->resident_mib = delta->last.memory_mib;
+	load->read_kib_s = kib_s(delta, delta->first.read_bytes, delta->last.read_bytes);
+	load->written_kib_s = kib_s(delta, delta->first.written_bytes, delta->last.written_bytes);
+	load->received_kib_s = traffic_kib_s(delta, delta->first.received_bytes,
+					     delta->last.received_bytes);
+	load->sent_kib_s = traffic_kib_s(delta, delta->first.sent_bytes, delta->last.sent_bytes);
 	load->balloon_mib = balloon_mib(agent, found->guest);
 	load->own_disk = *room >= FIELD_BYTES && atomic_load(&found->guest->has_own_disk);
 	*room -= load->own_disk ? FIELD_BYTES : 0;
@@ -245,32 +245,32 @@ static Wire__GuestLoad *guest_load(struct agent *agent, const struct found *foun
 	return load;
 }
 
-static Wire__Load *node_load(const struct usage_delta *tally)
+static Wire__Load *node_load(const struct usage_delta *delta)
 {
 	Wire__Load *load = wire_new(&wire__load__descriptor);
-	const struct usage *first = &tally->first, *last = &tally->last;
+	const struct usage *first = &delta->first, *last = &delta->last;
 
 	load->cpus = last->cpus;
-	load->cpu = usage_delta_rate(tally, first->cpu_us, last->cpu_us);
-	load->peak = tally->peak > load->cpu ? tally->peak : load->cpu;
-	load->cpu_wait = usage_delta_rate(tally, first->cpu_wait_us, last->cpu_wait_us);
-	load->memory_wait = usage_delta_rate(tally, first->memory_wait_us, last->memory_wait_us);
-	load->io_wait = usage_delta_rate(tally, first->io_wait_us, last->io_wait_us);
+	load->cpu = usage_delta_rate(delta, first->cpu_us, last->cpu_us);
+	load->peak = delta->peak > load->cpu ? delta->peak : load->cpu;
+	load->cpu_wait = usage_delta_rate(delta, first->cpu_wait_us, last->cpu_wait_us);
+	load->memory_wait = usage_delta_rate(delta, first->memory_wait_us, last->memory_wait_us);
+	load->io_wait = usage_delta_rate(delta, first->io_wait_us, last->io_wait_us);
 	load->free_mib = last->memory_mib;
-	load->received_kib_s = traffic_kib_s(tally, first->received_bytes, last->received_bytes);
-	load->sent_kib_s = traffic_kib_s(tally, first->sent_bytes, last->sent_bytes);
+	load->received_kib_s = traffic_kib_s(delta, first->received_bytes, last->received_bytes);
+	load->sent_kib_s = traffic_kib_s(delta, first->sent_bytes, last->sent_bytes);
 	return load;
 }
 
-static void count_node(struct pass *pass, struct usage_delta *tally, uint64_t now_ms, bool whole)
+static void count_node(struct pass *pass, struct usage_delta *delta, uint64_t now_ms, bool whole)
 {
 	struct usage usage;
 
 	if (usage_of_node(&usage) < 0)
 		return;
-	if (whole || !tally->first_ms)
+	if (whole || !delta->first_ms)
 		net_counters_of_node(&pass->traffic, &usage.received_bytes, &usage.sent_bytes);
-	usage_delta_add(tally, &usage, now_ms);
+	usage_delta_add(delta, &usage, now_ms);
 }
 
 static void count_guest(struct pass *pass, const struct found *found, uint64_t now_ms, bool whole)
@@ -278,9 +278,9 @@ static void count_guest(struct pass *pass, const struct found *found, uint64_t n
 	struct guest *guest = found->guest;
 	struct usage usage;
 
-	whole |= !guest->tally.first_ms;
+	whole |= !guest->delta.first_ms;
 	if (!found->pid || usage_of_guest(found->pid, whole, &usage) < 0) {
-		guest->tally = (struct usage_delta){ 0 };
+		guest->delta = (struct usage_delta){ 0 };
 		return;
 	}
 	if (whole) {
@@ -289,7 +289,7 @@ static void count_guest(struct pass *pass, const struct found *found, uint64_t n
 				      &usage.received_bytes, &usage.sent_bytes);
 		pthread_mutex_unlock(&pass->agent->lock);
 	}
-	usage_delta_add(&guest->tally, &usage, now_ms);
+	usage_delta_add(&guest->delta, &usage, now_ms);
 }
 
 static void pass_count_usage(struct pass *pass, struct vm_sweep *sweep, uint64_t now_ms, bool whole)
@@ -297,7 +297,7 @@ static void pass_count_usage(struct pass *pass, struct vm_sweep *sweep, uint64_t
 	bool any = whole || !sweep->node.first_ms;
 
 	for (size_t i = 0; i < pass->found_n; i++)
-		any |= pass->found[i].pid && !pass->found[i].guest->tally.first_ms;
+		any |= pass->found[i].pid && !pass->found[i].guest->delta.first_ms;
 	if (any)
 		net_counters_read(&pass->traffic);
 	count_node(pass, &sweep->node, now_ms, whole);
@@ -314,12 +314,12 @@ static void pass_report_load(struct pass *pass, struct vm_sweep *sweep)
 
 	load->guests = mem_new_array(Wire__GuestLoad *, LOAD_GUESTS_MAX);
 	for (size_t i = 0; i < pass->found_n && load->n_guests < LOAD_GUESTS_MAX; i++) {
-		struct usage_delta *tally = &pass->found[i].guest->tally;
+		struct usage_delta *delta = &pass->found[i].guest->delta;
 
-		if (usage_delta_is_known(tally))
+		if (usage_delta_is_known(delta))
 			load->guests[load->n_guests++] =
 				guest_load(pass->agent, &pass->found[i], &room);
-		usage_delta_begin(tally);
+		usage_delta_begin(delta);
 	}
 	usage_delta_begin(&sweep->node);
 	news.body_case = WIRE__AGENT_NEWS__BODY_LOAD;

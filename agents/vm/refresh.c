@@ -146,7 +146,7 @@ struct look_job {
 	struct guest *guest;
 };
 
-static struct guest_look take_wishes(struct agent *agent, struct guest *guest)
+static struct guest_look take_look_request(struct agent *agent, struct guest *guest)
 {
 	struct guest_look how;
 
@@ -163,7 +163,7 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	struct look_job *look = (struct look_job *)job;
 	struct agent *agent = look->agent;
 	struct guest *guest = look->guest;
-	struct guest_look how = take_wishes(agent, guest);
+	struct guest_look how = take_look_request(agent, guest);
 
 	if (guest_lock(guest, VM_LOOK_MS) < 0) {
 		guest_queue_look(agent, guest, how);
@@ -191,7 +191,7 @@ static void look_is_late(struct job *job)
 {
 	struct look_job *look = (struct look_job *)job;
 
-	take_wishes(look->agent, look->guest);
+	take_look_request(look->agent, look->guest);
 }
 
 static void free_look(struct job *job)
@@ -224,7 +224,7 @@ void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_loo
 	};
 	if (pool_submit(agent->pool, POOL_SHORT, &look->job) < 0) {
 		free(look);
-		take_wishes(agent, guest);
+		take_look_request(agent, guest);
 	}
 }
 

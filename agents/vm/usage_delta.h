@@ -15,16 +15,16 @@ struct usage_delta {
 };
 
 /* If less was counted than before, it is another life: the tally is empty, and begins anew. */
-void usage_delta_add(struct usage_delta *tally, const struct usage *usage, uint64_t now_ms);
+void usage_delta_add(struct usage_delta *delta, const struct usage *usage, uint64_t now_ms);
 /* There are two readings at least. */
-bool usage_delta_is_known(const struct usage_delta *tally);
+bool usage_delta_is_known(const struct usage_delta *delta);
 /* From now on counts what comes. */
-void usage_delta_begin(struct usage_delta *tally);
+void usage_delta_begin(struct usage_delta *delta);
 
 /*
  * A counter's increase per millisecond; for microseconds that is thousandths. The peak is never
  * below what usage_delta_rate() gives for the whole time.
  */
-uint32_t usage_delta_rate(const struct usage_delta *tally, uint64_t first, uint64_t last);
+uint32_t usage_delta_rate(const struct usage_delta *delta, uint64_t first, uint64_t last);
 
 #endif

@@ -94,7 +94,7 @@ struct guest {
 	uint64_t live_digest; /* of the last report */
 	uint64_t live_raw;    /* of the XML it was read from: most often nothing has changed */
 
-	struct usage_delta tally; /* the sweep's alone */
+	struct usage_delta delta; /* the sweep's alone */
 	char *snapshot;	    /* the same; NULL: none is known */
 };
 
@@ -108,7 +108,7 @@ struct agent {
 	const char *uri, *key;
 	struct channel *channel;
 	struct pool *pool;
-	int bell; /* eventfd: the main thread has something to look at */
+	int wakeup; /* eventfd: the main thread has something to look at */
 
 	pthread_mutex_t lock;
 	/* under lock */
@@ -284,14 +284,14 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link);
 
 /* ---- migrate.c */
 
-struct vm_way {
+struct migration_method {
 	bool live; /* else by a file */
 	char *const *shared; /* paths that are declared shared */
 	size_t shared_n;
 };
 /* Whether it can go to another node at all; false with the reason in ret. */
-bool vm_may_leave(struct request *request, virConnectPtr conn, const struct vm_way *way,
-		  struct outcome *ret);
+bool vm_may_leave(struct request *request, virConnectPtr conn,
+		  const struct migration_method *method, struct outcome *ret);
 
 /* ---- lifecycle.c, migrate.c, inventory.c: one function for each request, called in a worker */
 void vm_do_start(struct request *request, struct libvirt_connection *link);

@@ -387,8 +387,8 @@ static int volume_order_check(struct volume_agent *agent, const Wire__VolumeOrde
 }
 
 /* Does the order name another way to the LUN, or another password? */
-static bool is_another_way(const struct volume_agent *agent, const Wire__VolumeOrder *next,
-			   const char *secret)
+static bool is_other_iscsi_target(const struct volume_agent *agent, const Wire__VolumeOrder *next,
+				  const char *secret)
 {
 	const Wire__Iscsi *was = agent->order ? agent->order->volume->iscsi : NULL;
 	const Wire__Iscsi *is = next->volume->iscsi;
@@ -417,7 +417,7 @@ static void begin_steps(struct volume_agent *agent, const struct volume_driver *
 {
 	const struct reconcile_kind kind = { .has_lun = driver->has_lun,
 					     .mounts = driver->mounts,
-					     .tallies = driver->tally != NULL,
+					     .tallies = driver->sync_usage != NULL,
 					     .has_disks = driver->has_disks };
 	_cleanup_(mount_entry_free) struct mount_entry entry = { 0 };
 
@@ -451,7 +451,7 @@ static int take_order(struct volume_agent *agent, Wire__VolumeOrder *order,
 	if (!agent->order)
 		begin_steps(agent, driver, spec.path);
 	next = steps_order_of(order);
-	agent->login += is_another_way(agent, order, secret);
+	agent->login += is_other_iscsi_target(agent, order, secret);
 	next.login = agent->login;
 	claims = claims_of(agent, order);
 	agent->is_settled &= agent->reconciler.order.key == next.key &&

@@ -58,7 +58,7 @@ static int call_driver(const struct volume_driver *driver, const struct volume_s
 	int (*const plain[RECONCILE_COUNT])(const struct volume_spec *, char *) = {
 		[RECONCILE_ATTACH] = driver->attach, [RECONCILE_ADMIT] = driver->admit,
 		[RECONCILE_MOUNT] = driver->mount,   [RECONCILE_OWN] = driver->own,
-		[RECONCILE_DETACH] = driver->detach, [RECONCILE_TALLY] = driver->tally,
+		[RECONCILE_DETACH] = driver->detach, [RECONCILE_TALLY] = driver->sync_usage,
 	};
 
 	if (step->what == RECONCILE_LOOK)

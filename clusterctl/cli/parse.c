@@ -16,7 +16,7 @@ const char secret_advice[] =
 #include <stdarg.h>
 #include <string.h>
 
-enum { NAMES_MAX = 128, KEY_MAX = 64, MEANT_MAX = 5 };
+enum { NAMES_MAX = 128, KEY_MAX = 64, SUGGESTIONS_MAX = 5 };
 
 struct parser {
 	const struct cli *cli;
@@ -277,17 +277,18 @@ static size_t next_words(struct parser *p, size_t known, char names[][KEY_MAX], 
 /* Suggests whole commands for a word that resembles none of those allowed there. */
 static void end_with_commands(struct parser *p, const char *typed)
 {
-	const struct cli_command *meant[MEANT_MAX];
+	const struct cli_command *suggested[SUGGESTIONS_MAX];
 	struct cli_call *call = p->call;
-	size_t n = synonym_commands(p->cli, call->words, call->words_n, typed, meant, MEANT_MAX);
+	size_t n = synonym_commands(p->cli, call->words, call->words_n, typed, suggested,
+				    SUGGESTIONS_MAX);
 
-	for (size_t i = 0; i < n && i < MEANT_MAX; i++)
+	for (size_t i = 0; i < n && i < SUGGESTIONS_MAX; i++)
 		fprintf(p->err, "%s'%s'",
 			i == 0	     ? "; did you mean "
 			: i + 1 == n ? " or "
 				     : ", ",
-			meant[i]->words);
-	fprintf(p->err, "%s\n", n > MEANT_MAX ? ", …?" : n ? "?" : "");
+			suggested[i]->words);
+	fprintf(p->err, "%s\n", n > SUGGESTIONS_MAX ? ", …?" : n ? "?" : "");
 }
 
 static int unknown_word(struct parser *p)
@@ -404,7 +405,7 @@ static int check_secret(struct parser *p, const char *word)
 static int unknown_key(struct parser *p, const char *key)
 {
 	const struct cli_command *command = p->call->command;
-	const struct cli_key *meant = synonym_key(command, key);
+	const struct cli_key *suggested = synonym_key(command, key);
 	const char *list[NAMES_MAX];
 	size_t n = 0;
 
@@ -412,8 +413,8 @@ static int unknown_key(struct parser *p, const char *key)
 		list[n++] = known->name;
 	parser_complain(p, "unknown key '%s'", key);
 	/* Shows the key's help, because it may mean the opposite. */
-	if (meant)
-		fprintf(p->err, "; did you mean '%s' (%s)?\n", meant->name, meant->help);
+	if (suggested)
+		fprintf(p->err, "; did you mean '%s' (%s)?\n", suggested->name, suggested->help);
 	else
 		end_complaint(p, "", key, list, n);
 	fprintf(p->err, "Keys:");

@@ -65,7 +65,7 @@ static bool is_option(const struct cli *cli, const char *name)
 }
 
 /* –json is --json; a text that begins with a dash stays a text. NULL: it is none. */
-static char *mend_option(const struct cli *cli, const char *word)
+static char *normalize_option(const struct cli *cli, const char *word)
 {
 	const char *name = word;
 	size_t n;
@@ -94,7 +94,7 @@ static const char *find_quote(const char *word)
  * Joins the words up to the closing quote, without the quotes. Returns their number; 0: the quote
  * is not closed.
  */
-static int mend_quoted(char *const *words, int n, char **ret)
+static int normalize_quoted(char *const *words, int n, char **ret)
 {
 	const char *quote = find_quote(words[0]);
 	size_t open = quote ? leading_sign_len(quote, opening, ARRAY_SIZE(opening)) : 0;
@@ -167,10 +167,10 @@ static char *without_nothing(const char *word)
 	return buf_steal_str(&text);
 }
 
-static void typography_mend_word(const struct cli *cli, char *typed, struct typography *ret)
+static void typography_normalize_word(const struct cli *cli, char *typed, struct typography *ret)
 {
 	_cleanup_(freep) char *word = without_nothing(typed);
-	char *option = mend_option(cli, word);
+	char *option = normalize_option(cli, word);
 	const char *rest;
 
 	if (option) {
@@ -194,7 +194,7 @@ void typography_read(const struct cli *cli, int argc, char *const *argv, struct 
 	*ret = (struct typography){ 0 };
 	for (int i = 0; i < argc; i++) {
 		char *quoted = NULL;
-		int n = mend_quoted(argv + i, argc - i, &quoted);
+		int n = normalize_quoted(argv + i, argc - i, &quoted);
 
 		only_words |= strcmp(argv[i], "--") == 0 || strcmp(argv[i], "__complete") == 0;
 		if (only_words || i == 0) {
@@ -206,7 +206,7 @@ void typography_read(const struct cli *cli, int argc, char *const *argv, struct 
 				explicit_bzero(argv[i + k], strlen(argv[i + k]));
 			i += n - 1;
 		} else {
-			typography_mend_word(cli, argv[i], ret);
+			typography_normalize_word(cli, argv[i], ret);
 		}
 	}
 	if (!ret->argv)

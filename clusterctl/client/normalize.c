@@ -13,14 +13,14 @@
 
 enum { KEY_MAX = 64 };
 
-void normalized_free(struct normalized *mended)
+void normalized_free(struct normalized *normalized)
 {
-	while (mended->n)
-		free(mended->words[--mended->n]);
+	while (normalized->n)
+		free(normalized->words[--normalized->n]);
 }
 
 /* NULL: it stays as it is. */
-typedef char *(*mend_fn)(const void *context, enum cli_kind kind, const char *typed);
+typedef char *(*normalize_fn)(const void *context, enum cli_kind kind, const char *typed);
 
 /* ---- one value ---- */
 
@@ -59,7 +59,8 @@ static const char *between_values(enum cli_kind kind, const char *typed)
 	return kind == CLI_ADDRESS || (kind == CLI_NODE && !strchr(typed, '=')) ? "," : "";
 }
 
-static char *mend_each(mend_fn mend, const void *context, enum cli_kind kind, const char *typed)
+static char *normalize_each(normalize_fn normalize, const void *context, enum cli_kind kind,
+			    const char *typed)
 {
 	const char *between = between_values(kind, typed);
 	size_t before = before_value(kind, typed);
@@ -69,10 +70,10 @@ static char *mend_each(mend_fn mend, const void *context, enum cli_kind kind, co
 	buf_append(&out, typed, before);
 	for (const char *at = typed + before;; at++) {
 		_cleanup_(freep) char *one = mem_strndup(at, strcspn(at, between));
-		_cleanup_(freep) char *mended = mend(context, kind, one);
+		_cleanup_(freep) char *normalized = normalize(context, kind, one);
 
-		any |= mended != NULL;
-		buf_append_str(&out, mended ? mended : one);
+		any |= normalized != NULL;
+		buf_append_str(&out, normalized ? normalized : one);
 		at += strlen(one);
 		if (!*at)
 			break;
@@ -84,7 +85,7 @@ static char *mend_each(mend_fn mend, const void *context, enum cli_kind kind, co
 	return NULL;
 }
 
-static char *mend_value(const void *context, enum cli_kind kind, const char *typed)
+static char *normalize_value(const void *context, enum cli_kind kind, const char *typed)
 {
 	enum input_kind typed_kind;
 
@@ -96,7 +97,7 @@ static char *mend_value(const void *context, enum cli_kind kind, const char *typ
 /* ---- words of a key ---- */
 
 /* The one of a key's words that was typed in capitals. */
-static char *mend_case(const char *description, const char *typed)
+static char *normalize_case(const char *description, const char *typed)
 {
 	char word[KEY_MAX];
 
@@ -106,10 +107,10 @@ static char *mend_case(const char *description, const char *typed)
 	return NULL;
 }
 
-static char *mend_pair(mend_fn mend, const void *context, const struct cli_command *command,
-		       const char *typed)
+static char *normalize_pair(normalize_fn normalize, const void *context,
+			    const struct cli_command *command, const char *typed)
 {
-	_cleanup_(freep) char *mended = NULL;
+	_cleanup_(freep) char *normalized = NULL;
 	const struct cli_key *key;
 	char name[KEY_MAX];
 	const char *value, *sent;
@@ -119,36 +120,38 @@ static char *mend_pair(mend_fn mend, const void *context, const struct cli_comma
 	key = cli_key(command, name);
 	if (!key)
 		return NULL;
-	mended = mend_each(mend, context,
-			   strcmp(key->value, "yes|no") == 0 ? CLI_YES_NO : key->kind, value);
-	if (!mended)
-		mended = mend_case(key->value, value);
+	normalized =
+		normalize_each(normalize, context,
+			       strcmp(key->value, "yes|no") == 0 ? CLI_YES_NO : key->kind, value);
+	if (!normalized)
+		normalized = normalize_case(key->value, value);
 	sent = key->old ? key->old : key->name;
-	return mended || strcmp(name, sent) != 0
-		       ? mem_printf("%s=%s", sent, mended ? mended : value)
-		       : NULL;
+	return normalized || strcmp(name, sent) != 0
+			   ? mem_printf("%s=%s", sent, normalized ? normalized : value)
+			   : NULL;
 }
 
 /* ---- all of a call ---- */
 
-static const char *normalized_replace(struct normalized *mended, char *word, const char *typed)
+static const char *normalized_replace(struct normalized *normalized, char *word, const char *typed)
 {
 	if (!word)
 		return typed;
-	mended->words[mended->n++] = word;
+	normalized->words[normalized->n++] = word;
 	return word;
 }
 
-static char *mend_word(mend_fn mend, const void *context, const struct cli_command *command,
-		       enum cli_kind kind, const char *typed)
+static char *normalize_word(normalize_fn normalize, const void *context,
+			    const struct cli_command *command, enum cli_kind kind,
+			    const char *typed)
 {
-	return kind == CLI_KEYS ? mend_pair(mend, context, command, typed)
-				: mend_each(mend, context, kind, typed);
+	return kind == CLI_KEYS ? normalize_pair(normalize, context, command, typed)
+				: normalize_each(normalize, context, kind, typed);
 }
 
 /* Each of the two passes rewrites a word at most once, so there is room for all. */
-static void mend_all(struct cli_call *call, mend_fn mend, const void *context,
-		     struct normalized *mended)
+static void normalize_all(struct cli_call *call, normalize_fn normalize, const void *context,
+			  struct normalized *normalized)
 {
 	const struct cli_command *command = call->command;
 
@@ -156,26 +159,27 @@ static void mend_all(struct cli_call *call, mend_fn mend, const void *context,
 		const struct cli_arg *arg = cli_arg(command, i);
 
 		if (arg)
-			call->words[i] = normalized_replace(
-				mended,
-				mend_word(mend, context, command, arg->kind, call->words[i]),
-				call->words[i]);
+			call->words[i] =
+				normalized_replace(normalized,
+						   normalize_word(normalize, context, command,
+								  arg->kind, call->words[i]),
+						   call->words[i]);
 	}
 	for (size_t i = 0; i < call->given_n; i++) {
 		struct cli_given *given = &call->given[i];
 
 		if (given->value)
-			given->value =
-				normalized_replace(mended,
-						   mend_word(mend, context, command,
-							     given->option->kind, given->value),
-						   given->value);
+			given->value = normalized_replace(
+				normalized,
+				normalize_word(normalize, context, command, given->option->kind,
+					       given->value),
+				given->value);
 	}
 }
 
-void normalize_values(struct cli_call *call, struct normalized *mended)
+void normalize_values(struct cli_call *call, struct normalized *normalized)
 {
-	mend_all(call, mend_value, NULL, mended);
+	normalize_all(call, normalize_value, NULL, normalized);
 }
 
 /* ---- names of nodes ---- */
@@ -208,7 +212,7 @@ static char *host_of(const char *typed, size_t len)
 }
 
 /* The node's name, if only one node can be meant. */
-static char *mend_node(const void *nodes, enum cli_kind kind, const char *typed)
+static char *normalize_node(const void *nodes, enum cli_kind kind, const char *typed)
 {
 	size_t len = strstr(typed, "://") ? strlen(typed) : strcspn(typed, "=");
 	_cleanup_(freep) char *name = host_of(typed, len);
@@ -239,17 +243,17 @@ static char *look_for_odd(const void *context, enum cli_kind kind, const char *t
 	return NULL;
 }
 
-void normalize_nodes(struct ctl *ctl, struct cli_call *call, struct normalized *mended)
+void normalize_nodes(struct ctl *ctl, struct cli_call *call, struct normalized *normalized)
 {
 	struct ctl_error error = { 0 };
 	json_t *nodes = NULL;
 	bool any = false, *found = &any;
 
-	mend_all(call, look_for_odd, &found, mended);
+	normalize_all(call, look_for_odd, &found, normalized);
 	if (!any)
 		return;
 	if (ctl_ask_list(ctl, ctl_request("nodes"), &nodes, &error))
-		mend_all(call, mend_node, nodes, mended);
+		normalize_all(call, normalize_node, nodes, normalized);
 	ctl_error_free(&error);
 	json_decref(nodes);
 }
@@ -273,5 +277,5 @@ void normalize_explain(const struct cli_call *call)
 	struct cli_call copy = *call;
 	struct normalized none = { 0 };
 
-	mend_all(&copy, explain_odd_word, NULL, &none);
+	normalize_all(&copy, explain_odd_word, NULL, &none);
 }

@@ -14,16 +14,16 @@ struct normalized {
 	char *words[CLI_WORDS_MAX + CLI_GIVEN_MAX];
 	size_t n;
 };
-void normalized_free(struct normalized *mended);
+void normalized_free(struct normalized *normalized);
 
 /* All but names. */
-void normalize_values(struct cli_call *call, struct normalized *mended);
+void normalize_values(struct cli_call *call, struct normalized *normalized);
 
 /*
  * Converts names of nodes in capitals, with or without their domain, and addresses of nodes. Asks
  * the daemon for the nodes only if a word has capitals or dots; without an answer, the words stay.
  */
-void normalize_nodes(struct ctl *ctl, struct cli_call *call, struct normalized *mended);
+void normalize_nodes(struct ctl *ctl, struct cli_call *call, struct normalized *normalized);
 
 /* Explains on stderr the form of each value of the call that was not understood. */
 void normalize_explain(const struct cli_call *call);

@@ -106,26 +106,26 @@ int secret_ask(const char *question, struct buf *ret_lines)
 {
 	static const char key[] = "password=";
 	_cleanup_(secret_wipe) struct buf line = { 0 };
-	struct termios loud, quiet;
+	struct termios echoing, quiet;
 	int fd, r;
 
 	fd = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
 	if (fd < 0)
 		return -ENOTTY;
-	if (tcgetattr(fd, &loud) < 0) {
+	if (tcgetattr(fd, &echoing) < 0) {
 		close(fd);
 		return -ENOTTY;
 	}
 	buf_reserve(&line, SECRET_MAX + sizeof(key) + 1);
 	buf_append_str(&line, key);
-	quiet = loud;
+	quiet = echoing;
 	quiet.c_lflag &= ~(tcflag_t)ECHO;
 	/* Signals are off as well: a Ctrl-C here would leave the terminal without echo. */
 	quiet.c_lflag &= ~(tcflag_t)ISIG;
 	tcsetattr(fd, TCSAFLUSH, &quiet);
 	dprintf(fd, "%s", question);
 	r = secret_read_line(fd, &line);
-	tcsetattr(fd, TCSAFLUSH, &loud);
+	tcsetattr(fd, TCSAFLUSH, &echoing);
 	dprintf(fd, "\n");
 	close(fd);
 	if (r == 0 && line.len == strlen(key))

@@ -46,7 +46,7 @@ static bool has_suggestion(const struct ctl_error *error)
  * Names in a series differ by a number: n9 is no misspelt n1, and a user who takes the hint may
  * remove the wrong node. In a very short name, any letter may be the distinguishing one.
  */
-static bool may_be_meant(const char *typed, const char *near)
+static bool may_be_typo(const char *typed, const char *near)
 {
 	size_t typed_n, near_n, i = 0, j = 0;
 
@@ -85,7 +85,7 @@ static const char *near_name(const json_t *list, enum cli_kind kind, const char 
 		    (kind == CLI_NODE && input_same_host(name, names[i])))
 			return names[i];
 	near = spelling_word(name, names, n);
-	return near && may_be_meant(name, near) ? near : NULL;
+	return near && may_be_typo(name, near) ? near : NULL;
 }
 
 /*

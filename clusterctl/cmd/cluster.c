@@ -87,7 +87,7 @@ static int explain_feature_level(const json_t *status, json_int_t level)
 	return highest > level ? EXIT_FAILED : EXIT_OK;
 }
 
-static bool is_meant(const struct cli_call *call, json_int_t from, json_int_t to)
+static bool is_intended(const struct cli_call *call, json_int_t from, json_int_t to)
 {
 	if (cli_has(call, "yes"))
 		return true;
@@ -121,7 +121,7 @@ int cmd_cluster_upgrade(struct ctl *ctl, const struct cli_call *call)
 	}
 	from = field_number(json_object_get(status, "cluster"), "feature_level");
 	to = level_for(status, behind);
-	if (to > from && is_meant(call, from, to)) {
+	if (to > from && is_intended(call, from, to)) {
 		exit = raise_to(ctl, to, behind);
 	} else if (to == from && ctl->json) {
 		/* The daemon answers, so that there is always one document. */

@@ -272,7 +272,7 @@ static void line_of_vm(struct table *table, const json_t *incident, const json_t
 static void print_incident(struct ctl *ctl, const json_t *incident)
 {
 	_cleanup_(table_freep) struct table *head = table_new_plain(2);
-	_cleanup_(table_freep) struct table *story = table_new_plain(2);
+	_cleanup_(table_freep) struct table *timeline = table_new_plain(2);
 	_cleanup_(table_freep) struct table *vms = table_new_plain(2);
 	const char *text = field_text(incident, "text"), *who = field_text(incident, "who");
 	char time[SHOW_TIME_SIZE];
@@ -289,14 +289,14 @@ static void print_incident(struct ctl *ctl, const json_t *incident)
 		show_linef(head, "power-off", "%s by %s", field_text(incident, "answer"), who);
 	table_write(head, stdout, ctl->colour);
 	printf("\n");
-	line_at(story, 0, "%s", field_text(incident, "reason"));
-	line_of_what_is_done(story, incident);
-	line_of_pulse(story, incident);
-	lines_of_tries(story, incident);
+	line_at(timeline, 0, "%s", field_text(incident, "reason"));
+	line_of_what_is_done(timeline, incident);
+	line_of_pulse(timeline, incident);
+	lines_of_tries(timeline, incident);
 	if (!field_is(incident, "end", "open"))
-		line_at(story, field_number(incident, "end_ms"), "%s%s%s", end_of(incident),
+		line_at(timeline, field_number(incident, "end_ms"), "%s%s%s", end_of(incident),
 			*text ? ": " : "", text);
-	table_write(story, stdout, ctl->colour);
+	table_write(timeline, stdout, ctl->colour);
 	json_array_foreach(json_object_get(incident, "vms"), i, vm)
 		line_of_vm(vms, incident, vm);
 	if (i)

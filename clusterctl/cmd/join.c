@@ -22,7 +22,7 @@ struct joining {
 	const struct cli_call *call;
 	struct token token;
 	char mark[17]; /* says which token it is, and not its secret */
-	struct join_client knock;
+	struct join_client client;
 	struct setup setup;
 };
 
@@ -76,12 +76,12 @@ static bool read_token(struct joining *joining, struct ctl_error *ret_error)
  */
 static json_t *wanted_of(const struct joining *joining, struct ctl_error *ret_error)
 {
-	const char *name = cli_value(joining->call, "name"), *address = joining->knock.address;
+	const char *name = cli_value(joining->call, "name"), *address = joining->client.address;
 	json_t *links = NULL;
 
 	if (!name)
-		name = joining->knock.replaces ? joining->knock.replaces
-					       : local_address_host_name();
+		name = joining->client.replaces ? joining->client.replaces
+						: local_address_host_name();
 	if (!local_address_links(joining->call, *address ? address : NULL, &links, ret_error))
 		return NULL;
 	return json_pack("{s:s,s:s,s:s,s:o}", "do", "join", "token", joining->mark, "node", name,
@@ -94,7 +94,7 @@ static bool join_install_files(struct joining *joining, struct ctl_error *ret_er
 	struct setup *setup = &joining->setup;
 
 	return setup_key(setup, &files.key, ret_error) &&
-	       join_client_enter(&joining->knock, field_text(setup->wanted, "node"),
+	       join_client_enter(&joining->client, field_text(setup->wanted, "node"),
 				 json_object_get(setup->wanted, "links"), &files, setup->cluster,
 				 ret_error) &&
 	       setup_certify_qemu(setup, &files, ret_error) &&
@@ -110,13 +110,13 @@ static bool join_enter_cluster(struct joining *joining, json_t **ret_wanted,
 
 	joining->setup.wanted = any;
 	good = setup_look(&joining->setup, ret_error) &&
-	       join_client_open(&joining->knock, ret_error);
+	       join_client_open(&joining->client, ret_error);
 	json_decref(any);
 	if (good)
 		*ret_wanted = wanted_of(joining, ret_error);
 	joining->setup.wanted = *ret_wanted;
 	good = *ret_wanted && join_install_files(joining, ret_error);
-	join_client_close(&joining->knock);
+	join_client_close(&joining->client);
 	return good;
 }
 
@@ -132,9 +132,9 @@ static bool join_run_precheck(struct joining *joining, json_t **ret_validation,
 
 	joining->setup.wanted = any;
 	good = setup_look(&joining->setup, ret_error) &&
-	       join_client_open(&joining->knock, ret_error) &&
+	       join_client_open(&joining->client, ret_error) &&
 	       (wanted = wanted_of(joining, ret_error)) &&
-	       join_client_look(&joining->knock, field_text(wanted, "node"),
+	       join_client_look(&joining->client, field_text(wanted, "node"),
 				json_object_get(wanted, "links"), &fit, joining->setup.cluster,
 				ret_error);
 	joining->setup.wanted = NULL;
@@ -143,7 +143,7 @@ static bool join_run_precheck(struct joining *joining, json_t **ret_validation,
 		*ret_validation = precheck_judge(&fit, joining->setup.conf,
 						 field_text(wanted, "node"), ret_error);
 	}
-	join_client_close(&joining->knock);
+	join_client_close(&joining->client);
 	json_decref(any);
 	json_decref(wanted);
 	return good && *ret_validation;
@@ -341,10 +341,10 @@ int cmd_join(struct ctl *ctl, const struct cli_call *call)
 	struct joining joining = {
 		.ctl = ctl,
 		.call = call,
-		.knock = { .host = cli_word(call, 0),
-			   .token = &joining.token,
-			   .fd = -1,
-			   .replaces = cli_value(call, "replace") },
+		.client = { .host = cli_word(call, 0),
+			    .token = &joining.token,
+			    .fd = -1,
+			    .replaces = cli_value(call, "replace") },
 		.setup = { .root = "", .ctl = ctl, .conf = &conf },
 	};
 	struct ctl_error error = { 0 };

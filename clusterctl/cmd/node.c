@@ -105,7 +105,7 @@ static bool is_armed(const json_t *node)
 }
 
 /* The watchdog failed its last reset test: other nodes no longer count on it to end the VMs. */
-static bool has_dull_watchdog(const json_t *node)
+static bool has_failed_watchdog(const json_t *node)
 {
 	return field_number(node, "unreset_ms") > 0;
 }
@@ -147,7 +147,7 @@ static void line_of_self_fence(struct table *table, const json_t *node)
 			   field_text(fence, "device"),
 			   text_format_ms(watchdog, (uint64_t)field_number(fence, "watchdog_ms")),
 			   field_true(fence, "weak") ? " (weak: it dies with the kernel)" : "",
-			   has_dull_watchdog(node)
+			   has_failed_watchdog(node)
 				   ? "; that did not reset the node when it was tried out, so "
 				     "nobody counts on it"
 				   : "");

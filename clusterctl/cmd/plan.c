@@ -87,7 +87,7 @@ static bool plan_choose_nodes(const struct cluster_model *snapshot, const char *
 enum { ADVISED_MAX = 100 };
 
 /* The state of the command that is being answered. */
-struct telling {
+struct printer {
 	struct ctl *ctl;
 	const struct cluster_model *snapshot;
 	const struct plan_query *planning;
@@ -125,14 +125,14 @@ static void cell_time(struct table *table, const json_t *move)
 	table_cell(table, ms > 0 ? text_format_ms(text, (uint64_t)(ms + 999) / 1000 * 1000) : "");
 }
 
-static void show_moves(const struct telling *telling)
+static void show_moves(const struct printer *printer)
 {
-	bool timed = field_number(telling->json, "about_ms") > 0;
+	bool timed = field_number(printer->json, "about_ms") > 0;
 	const char *const columns[] = {
 		"VM", "STEP", "FROM", "TO", timed ? "TIME" : "WHY", timed ? "WHY" : NULL, NULL
 	};
 	_cleanup_(table_freep) struct table *table = table_new(columns);
-	const json_t *moves = json_object_get(telling->json, "moves"), *move;
+	const json_t *moves = json_object_get(printer->json, "moves"), *move;
 	size_t i;
 
 	json_array_foreach(moves, i, move) {
@@ -148,18 +148,18 @@ static void show_moves(const struct telling *telling)
 			cell_time(table, move);
 		table_cell(table, reason);
 	}
-	table_fit(table, telling->ctl->width);
+	table_fit(table, printer->ctl->width);
 	if (i)
-		table_write(table, stdout, telling->ctl->colour);
+		table_write(table, stdout, printer->ctl->colour);
 }
 
 /* Not cut to the width of the terminal: the end of a reason may be what helps. */
-static void show_unplaced(const struct telling *telling)
+static void show_unplaced(const struct printer *printer)
 {
-	bool stays = telling->planning->kind == PLANNING_DRAIN;
+	bool stays = printer->planning->kind == PLANNING_DRAIN;
 	const char *const columns[] = { stays ? "STAYS" : "NO PLACE", "WHY", NULL };
 	_cleanup_(table_freep) struct table *table = table_new(columns);
-	const json_t *unplaced = json_object_get(telling->json, "unplaced"), *item;
+	const json_t *unplaced = json_object_get(printer->json, "unplaced"), *item;
 	size_t i;
 
 	json_array_foreach(unplaced, i, item) {
@@ -167,15 +167,15 @@ static void show_unplaced(const struct telling *telling)
 		table_cell(table, field_text(item, "why"));
 	}
 	if (i)
-		table_write(table, stdout, telling->ctl->colour);
+		table_write(table, stdout, printer->ctl->colour);
 }
 
 /* How many have no place if it is done in another way. */
-static size_t unplaced_if(const struct telling *telling, enum plan_query_kind kind,
+static size_t unplaced_if(const struct printer *printer, enum plan_query_kind kind,
 			  enum placement_room room)
 {
-	struct cluster_model snapshot = *telling->snapshot;
-	struct plan_query planning = { .kind = kind, .nodes = telling->planning->nodes };
+	struct cluster_model snapshot = *printer->snapshot;
+	struct plan_query planning = { .kind = kind, .nodes = printer->planning->nodes };
 	size_t n;
 
 	snapshot.room = room;
@@ -186,10 +186,10 @@ static size_t unplaced_if(const struct telling *telling, enum plan_query_kind ki
 }
 
 /* "With make_room=move, which moves other VMs, 2 of the 5 have a place." */
-static size_t advise_if(const struct telling *telling, enum plan_query_kind kind,
+static size_t advise_if(const struct printer *printer, enum plan_query_kind kind,
 			enum placement_room room, size_t before, const char *what)
 {
-	size_t all = telling->planning->plan.unplaced_n, n = unplaced_if(telling, kind, room);
+	size_t all = printer->planning->plan.unplaced_n, n = unplaced_if(printer, kind, room);
 
 	if (n >= before)
 		return before;
@@ -202,31 +202,31 @@ static size_t advise_if(const struct telling *telling, enum plan_query_kind kind
 }
 
 /* Advises what would give places to unplaced VMs. If there are many, the cause lies elsewhere. */
-static void plan_print_advice(const struct telling *telling)
+static void plan_print_advice(const struct printer *printer)
 {
-	enum plan_query_kind kind = telling->planning->kind;
-	enum placement_room room = telling->snapshot->room;
-	size_t n = telling->planning->plan.unplaced_n;
+	enum plan_query_kind kind = printer->planning->kind;
+	enum placement_room room = printer->snapshot->room;
+	size_t n = printer->planning->plan.unplaced_n;
 
 	if (n > ADVISED_MAX)
 		n = 0;
-	if (is_about_losses(telling->planning))
+	if (is_about_losses(printer->planning))
 		kind = PLANNING_RESTART;
 	if (n && kind == PLANNING_DRAIN)
-		n = advise_if(telling, PLANNING_RESTART, room, n,
+		n = advise_if(printer, PLANNING_RESTART, room, n,
 			      "Stopped here and started on another node (drain=stop)");
 	if (n && room < RESTART_MOVES)
-		n = advise_if(telling, kind, RESTART_MOVES, n,
+		n = advise_if(printer, kind, RESTART_MOVES, n,
 			      "If others are moved (make_room=move)");
 	if (n && room < RESTART_STOPS)
-		advise_if(telling, kind, RESTART_STOPS, n,
+		advise_if(printer, kind, RESTART_STOPS, n,
 			  "If ones of lower priority are stopped, too (make_room=stop)");
-	if (telling->planning->plan.gave_up)
+	if (printer->planning->plan.gave_up)
 		printf("The search ended at its limit: there may be a place all the same.\n");
 }
 
 /* "1 VM starts, 2 VMs have no place." */
-static void show_summary(const struct telling *telling)
+static void show_summary(const struct printer *printer)
 {
 	static const struct {
 		const char *one, *several;
@@ -237,8 +237,8 @@ static void show_summary(const struct telling *telling)
 		{ "has no place", "have no place" },
 		{ "has to stay", "have to stay" },
 	};
-	const struct plan *plan = &telling->planning->plan;
-	bool stays = telling->planning->kind == PLANNING_DRAIN;
+	const struct plan *plan = &printer->planning->plan;
+	bool stays = printer->planning->kind == PLANNING_DRAIN;
 	size_t n[ARRAY_SIZE(verbs)] = { 0 };
 	const char *before = "";
 
@@ -254,13 +254,13 @@ static void show_summary(const struct telling *telling)
 	}
 	if (*before)
 		printf(".\n");
-	else if (!is_about_losses(telling->planning))
+	else if (!is_about_losses(printer->planning))
 		printf("There is nothing to do.\n");
 }
 
-static void show_open(const struct telling *telling, const json_t *cover)
+static void show_open(const struct printer *printer, const json_t *cover)
 {
-	const char *file = cli_value(telling->ctl->call, "snapshot");
+	const char *file = cli_value(printer->ctl->call, "snapshot");
 	_cleanup_(freep) char *nodes = show_texts(json_object_get(cover, "nodes"));
 	_cleanup_(freep) char *clean = table_clean(file ? file : "");
 	long long vms = field_number(cover, "vms"), open = field_number(cover, "cases_open");
@@ -270,7 +270,7 @@ static void show_open(const struct telling *telling, const json_t *cover)
 	printf("If %s died, %s would have no place", nodes, field_text(cover, "vm"));
 	if (vms > 1)
 		printf(", nor would %lld other VM%s", vms - 1, vms == 2 ? "" : "s");
-	if (telling->snapshot->room != RESTART_TOUCHES_NONE)
+	if (printer->snapshot->room != RESTART_TOUCHES_NONE)
 		printf(", unless others make room");
 	printf(".\n");
 	if (open > 1)
@@ -283,29 +283,29 @@ static void show_open(const struct telling *telling, const json_t *cover)
 	printf("\n");
 }
 
-static void show_time_needed(const struct telling *telling)
+static void show_time_needed(const struct printer *printer)
 {
-	json_int_t ms = field_number(telling->json, "about_ms");
+	json_int_t ms = field_number(printer->json, "about_ms");
 	char text[TEXT_QUANTITY_SIZE];
 
 	if (ms > 0)
 		printf("That takes about %s%s.\n", text_format_ms(text, (uint64_t)ms),
-		       field_true(telling->json, "partly") ? ", not counting those without a time"
+		       field_true(printer->json, "partly") ? ", not counting those without a time"
 							   : "");
 }
 
-static void show_left(const struct telling *telling)
+static void show_left(const struct printer *printer)
 {
-	const json_t *left = json_object_get(telling->json, "left");
+	const json_t *left = json_object_get(printer->json, "left");
 	_cleanup_(freep) char *vms = show_texts(left);
 
 	if (json_array_size(left))
 		printf("Left there, as set with drain=leave: %s\n", vms);
 }
 
-static void show_empty(const struct telling *telling)
+static void show_empty(const struct printer *printer)
 {
-	const json_t *empty = json_object_get(telling->json, "empty");
+	const json_t *empty = json_object_get(printer->json, "empty");
 	_cleanup_(freep) char *nodes = show_texts(empty);
 
 	if (json_array_size(empty))
@@ -314,18 +314,18 @@ static void show_empty(const struct telling *telling)
 		printf("No node can be spared.\n");
 }
 
-static void show_cover(const struct telling *telling)
+static void show_cover(const struct printer *printer)
 {
-	const json_t *cover = json_object_get(telling->json, "admission");
+	const json_t *cover = json_object_get(printer->json, "admission");
 	_cleanup_(freep) char *tied = show_texts(json_object_get(cover, "tied"));
-	unsigned losses = telling->planning->losses;
-	bool proven = telling->planning->cover.proven;
-	const char *other = telling->planning->empty ? "other " : "";
+	unsigned losses = printer->planning->losses;
+	bool proven = printer->planning->cover.proven;
+	const char *other = printer->planning->empty ? "other " : "";
 
 	if (!cover)
 		return;
 	if (!field_true(cover, "covered"))
-		show_open(telling, cover);
+		show_open(printer, cover);
 	else if (losses == 1)
 		printf("Any %snode may die: every VM finds a place on the others.\n", other);
 	else
@@ -339,36 +339,36 @@ static void show_cover(const struct telling *telling)
 }
 
 /* Shows the plan's assumptions, and what is wrong already. */
-static void show_before(const struct telling *telling)
+static void show_before(const struct printer *printer)
 {
 	const json_t *item;
-	size_t i, n = telling->planning->new_n;
+	size_t i, n = printer->planning->new_n;
 
-	json_array_foreach(json_object_get(telling->json, "broken"), i, item)
+	json_array_foreach(json_object_get(printer->json, "broken"), i, item)
 		printf("Broken now: %s.\n", json_string_value(item));
 	if (n)
 		printf("%zu VM%s nowhere yet: taken as started (clusterctl plan place says "
 		       "where).\n", n, n == 1 ? " is" : "s are");
 }
 
-static void plan_print(const struct telling *telling)
+static void plan_print(const struct printer *printer)
 {
-	show_before(telling);
-	show_summary(telling);
-	show_moves(telling);
-	show_time_needed(telling);
-	show_unplaced(telling);
-	plan_print_advice(telling);
-	show_left(telling);
-	show_empty(telling);
-	show_cover(telling);
+	show_before(printer);
+	show_summary(printer);
+	show_moves(printer);
+	show_time_needed(printer);
+	show_unplaced(printer);
+	plan_print_advice(printer);
+	show_left(printer);
+	show_empty(printer);
+	show_cover(printer);
 }
 
 int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *of)
 {
 	const char *file = cli_value(ctl->call, "snapshot");
 	_cleanup_(cluster_model_freep) struct cluster_model *snapshot = NULL;
-	struct telling telling = { .ctl = ctl, .planning = question };
+	struct printer printer = { .ctl = ctl, .planning = question };
 	struct ctl_error error = { 0 };
 	json_t *json;
 	bool good;
@@ -390,9 +390,9 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 		plan_query_add_peak(snapshot, question, json);
 		ctl_print_json(json);
 	} else {
-		telling.snapshot = snapshot;
-		telling.json = json;
-		plan_print(&telling);
+		printer.snapshot = snapshot;
+		printer.json = json;
+		plan_print(&printer);
 		json_decref(json);
 	}
 	exit = cli_has(ctl->call, "now") ? plan_execute(ctl, snapshot, &question->plan)

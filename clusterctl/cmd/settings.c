@@ -84,20 +84,20 @@ static bool word_is_either(const char *word, const char *one, const char *other)
 }
 
 /* on and off are the words of some settings, and yes and no those of others. */
-static char *mend_switch(const char *preset, const char *typed)
+static char *normalize_switch(const char *preset, const char *typed)
 {
-	_cleanup_(freep) char *mended = input_mend(TYPED_YES_NO, typed);
-	const char *yes_no = mended ? mended : typed;
+	_cleanup_(freep) char *normalized = input_mend(TYPED_YES_NO, typed);
+	const char *yes_no = normalized ? normalized : typed;
 
 	if (word_is_either(preset, "yes", "no"))
-		return steal_ptr(mended);
+		return steal_ptr(normalized);
 	if (!word_is_either(preset, "on", "off") || !word_is_either(yes_no, "yes", "no"))
 		return NULL;
 	return mem_strdup(strcmp(yes_no, "yes") == 0 ? "on" : "off");
 }
 
 /* Words are in lower case. */
-static char *mend_word(const char *preset, const char *typed)
+static char *normalize_word(const char *preset, const char *typed)
 {
 	static const char letters[] = "abcdefghijklmnopqrstuvwxyz";
 	char *word;
@@ -111,17 +111,17 @@ static char *mend_word(const char *preset, const char *typed)
 }
 
 /* The value as the cluster takes it, for the caller to free; the cluster judges unclear ones. */
-static char *mend_setting(const json_t *setting, const char *typed)
+static char *normalize_setting(const json_t *setting, const char *typed)
 {
 	const char *preset = field_text(setting, "default"), *unit = field_text(setting, "unit");
-	char *mended;
+	char *normalized;
 
 	if (setting && strcmp(typed, "default") == 0)
 		return mem_strdup(preset);
-	mended = *unit ? input_in_units(unit, typed) : mend_switch(preset, typed);
-	if (!mended && !*unit)
-		mended = mend_word(preset, typed);
-	return mended ? mended : mem_strdup(typed);
+	normalized = *unit ? input_in_units(unit, typed) : normalize_switch(preset, typed);
+	if (!normalized && !*unit)
+		normalized = normalize_word(preset, typed);
+	return normalized ? normalized : mem_strdup(typed);
 }
 
 /* Adds the unit: a user who typed a bare number may have assumed another one. */
@@ -146,7 +146,7 @@ int cmd_settings_set(struct ctl *ctl, const struct cli_call *call)
 	/* An unknown setting is refused with a suggestion. */
 	if (!setting_find(settings, change.name, &setting, &error))
 		ctl_error_free(&error);
-	value = mend_setting(setting, cli_word(call, 1));
+	value = normalize_setting(setting, cli_word(call, 1));
 	if (input_is_bits(field_text(setting, "unit"), value))
 		ctl_say("'%s': a small b is a bit, and 8 of them are a byte: write it in bytes, as "
 			"in 100MB/s", value);

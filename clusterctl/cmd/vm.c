@@ -431,19 +431,19 @@ static json_t *move_request(const struct cli_call *call, json_int_t to, bool mea
 static bool ask_move(struct ctl *ctl, const struct cli_call *call, json_int_t to,
 		     json_t **ret_verdict, struct ctl_error *ret_error)
 {
-	json_t *foretold = NULL;
+	json_t *predicted = NULL;
 	bool ok;
 
 	if (!cli_has(call, "plan"))
 		return ctl_change(ctl, move_request(call, to, false), ret_verdict, ret_error);
-	if (!ctl_change(ctl, change_or_plan(ctl, move_request(call, to, false)), &foretold,
+	if (!ctl_change(ctl, change_or_plan(ctl, move_request(call, to, false)), &predicted,
 			ret_error))
 		return false;
-	ctl_say("%s", field_text(foretold, "text"));
+	ctl_say("%s", field_text(predicted, "text"));
 	ok = ctl_change(ctl, move_request(call, to, true), ret_verdict, ret_error);
 	if (ok)
-		json_object_update_missing(*ret_verdict, foretold);
-	json_decref(foretold);
+		json_object_update_missing(*ret_verdict, predicted);
+	json_decref(predicted);
 	return ok;
 }
 

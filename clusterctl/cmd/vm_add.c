@@ -140,7 +140,7 @@ static bool put_settings(const struct cli_call *call, json_t *request, json_t *l
 }
 
 /* owners=all */
-static void mend_owners(struct ctl *ctl, json_t *request)
+static void normalize_owners(struct ctl *ctl, json_t *request)
 {
 	json_t *owners = json_object_get(request, "possible_owners");
 	const char *first = json_string_value(json_array_get(owners, 0));
@@ -297,7 +297,7 @@ bool definition_try(struct ctl *ctl, const struct cli_call *call, const char *xm
 	json_object_set_new(request, "plan", json_true());
 	json_decref(later);
 	if (ok) {
-		mend_owners(ctl, request);
+		normalize_owners(ctl, request);
 		ok = ctl_change(ctl, request, &verdict, ret_error);
 	} else {
 		json_decref(request);
@@ -314,7 +314,7 @@ int definition_add(struct ctl *ctl, const struct cli_call *call, const char *xml
 
 	*ret_added = false;
 	if (put_settings(call, request, later, &error)) {
-		mend_owners(ctl, request);
+		normalize_owners(ctl, request);
 		exit = vm_add_send(ctl, request, later, ret_added);
 	} else {
 		json_decref(request);

@@ -15,37 +15,38 @@
 
 /* ---- which way ---- */
 
-enum way { WAY_DEFINITION = 1, WAY_IMAGES = 2, WAY_DOMAIN = 4 };
+enum import_mode { IMPORT_DEFINITION = 1, IMPORT_IMAGES = 2, IMPORT_DOMAIN = 4 };
 
 /* The ways that an option applies to; options for all ways are not listed. */
 static const struct {
 	const char *option;
-	unsigned ways;
+	unsigned modes;
 	const char *instead;
-} meant_for[] = {
-	{ "name", WAY_DEFINITION | WAY_IMAGES, "a domain of a node keeps its name; virsh "
+} applies_to[] = {
+	{ "name", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node keeps its name; virsh "
 						 "domrename there changes it while it is off" },
-	{ "copy-disks", WAY_DEFINITION, "disk images go to --volume" },
-	{ "yes", WAY_DEFINITION, "nothing is asked" },
-	{ "volume", WAY_IMAGES, "--copy-disks VOLUME copies the disks of a definition" },
-	{ "memory", WAY_IMAGES, "the definition says it" },
-	{ "vcpus", WAY_IMAGES, "the definition says it" },
-	{ "firmware", WAY_IMAGES, "the definition says it" },
-	{ "bus", WAY_IMAGES, "the definition says it" },
-	{ "network", WAY_DEFINITION | WAY_IMAGES, "a domain of a node stays as it is" },
-	{ "format", WAY_DEFINITION | WAY_IMAGES, "a domain of a node stays as it is" },
+	{ "copy-disks", IMPORT_DEFINITION, "disk images go to --volume" },
+	{ "yes", IMPORT_DEFINITION, "nothing is asked" },
+	{ "volume", IMPORT_IMAGES, "--copy-disks VOLUME copies the disks of a definition" },
+	{ "memory", IMPORT_IMAGES, "the definition says it" },
+	{ "vcpus", IMPORT_IMAGES, "the definition says it" },
+	{ "firmware", IMPORT_IMAGES, "the definition says it" },
+	{ "bus", IMPORT_IMAGES, "the definition says it" },
+	{ "network", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
+	{ "format", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
 };
 
-static bool options_fit(const struct cli_call *call, enum way way, struct ctl_error *ret_error)
+static bool options_fit(const struct cli_call *call, enum import_mode import_mode,
+			struct ctl_error *ret_error)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(meant_for); i++) {
-		if (!cli_has(call, meant_for[i].option) || (meant_for[i].ways & way))
+	for (size_t i = 0; i < ARRAY_SIZE(applies_to); i++) {
+		if (!cli_has(call, applies_to[i].option) || (applies_to[i].modes & import_mode))
 			continue;
 		*ret_error = ctl_error_make(
-			EXIT_USAGE, "invalid", "--%s is not for this: %s", meant_for[i].option,
-			way == WAY_DOMAIN && !(meant_for[i].ways & WAY_DEFINITION)
+			EXIT_USAGE, "invalid", "--%s is not for this: %s", applies_to[i].option,
+			import_mode == IMPORT_DOMAIN && !(applies_to[i].modes & IMPORT_DEFINITION)
 				? "a domain of a node stays as it is"
-				: meant_for[i].instead);
+				: applies_to[i].instead);
 		return false;
 	}
 	return true;
@@ -89,9 +90,9 @@ static bool source_detect_type(const struct cli_call *call, enum file_type *ret,
 	       source_read_text(call, ret_text, ret_error);
 }
 
-static enum way import_way_of(enum file_type brought)
+static enum import_mode import_mode_of(enum file_type brought)
 {
-	return brought == BROUGHT_DEFINITION ? WAY_DEFINITION : WAY_IMAGES;
+	return brought == BROUGHT_DEFINITION ? IMPORT_DEFINITION : IMPORT_IMAGES;
 }
 
 static bool check_single_source(const struct cli_call *call, enum file_type brought,
@@ -139,8 +140,8 @@ static bool source_from_directory(struct cli_call *call, char **ret_file,
 
 int cmd_vm_import(struct ctl *ctl, const struct cli_call *given)
 {
-	struct cli_call mended = *given;
-	const struct cli_call *call = &mended;
+	struct cli_call normalized = *given;
+	const struct cli_call *call = &normalized;
 	struct import import = { .ctl = ctl, .call = call };
 	_cleanup_(freep) char *file = NULL;
 	_cleanup_(buf_free) struct buf text = { 0 };
@@ -155,9 +156,9 @@ int cmd_vm_import(struct ctl *ctl, const struct cli_call *given)
 				       "--from NODE a domain of that node's libvirt");
 		return ctl_fail(ctl, &error);
 	}
-	if ((!is_domain && (!source_from_directory(&mended, &file, &error) ||
+	if ((!is_domain && (!source_from_directory(&normalized, &file, &error) ||
 			    !source_detect_type(call, &brought, &text, &error))) ||
-	    !options_fit(call, is_domain ? WAY_DOMAIN : import_way_of(brought), &error) ||
+	    !options_fit(call, is_domain ? IMPORT_DOMAIN : import_mode_of(brought), &error) ||
 	    !definition_check_settings(call, &error) ||
 	    !check_single_source(call, brought, &error) ||
 	    !import_begin(&import, ctl, call, &error))

@@ -20,19 +20,19 @@
 #include "domain/import.h"
 
 /* What goes and what stays, as paths. */
-struct doomed {
+struct removal {
 	char *name;
 	struct argv files, others, devices;
 	json_t *volumes;
 };
 
-static void doomed_free(struct doomed *doomed)
+static void removal_free(struct removal *removal)
 {
-	free(doomed->name);
-	argv_free(&doomed->files);
-	argv_free(&doomed->others);
-	argv_free(&doomed->devices);
-	json_decref(doomed->volumes);
+	free(removal->name);
+	argv_free(&removal->files);
+	argv_free(&removal->others);
+	argv_free(&removal->devices);
+	json_decref(removal->volumes);
 }
 
 /* ---- what is its own ---- */
@@ -80,20 +80,20 @@ static bool disk_is_own(const json_t *volumes, const char *name, const char *pat
 	return is_in_own_place(volumes, name, path) || is_own_nvram(volumes, name, path);
 }
 
-static void doomed_add_disk(struct doomed *doomed, const json_t *volumes, const char *path)
+static void removal_add_disk(struct removal *removal, const json_t *volumes, const char *path)
 {
 	const json_t *volume;
 
-	if (*path && disk_is_own(volumes, doomed->name, path) &&
+	if (*path && disk_is_own(volumes, removal->name, path) &&
 	    volume_disk_name(volumes, path, &volume))
-		argv_add(&doomed->devices, path);
+		argv_add(&removal->devices, path);
 	else if (*path)
-		argv_add(disk_is_own(volumes, doomed->name, path) ? &doomed->files
-								  : &doomed->others,
+		argv_add(disk_is_own(volumes, removal->name, path) ? &removal->files
+								   : &removal->others,
 			 path);
 }
 
-static bool take_nvram(struct ctl *ctl, struct doomed *doomed, const json_t *volumes,
+static bool take_nvram(struct ctl *ctl, struct removal *removal, const json_t *volumes,
 		       struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
@@ -102,12 +102,12 @@ static bool take_nvram(struct ctl *ctl, struct doomed *doomed, const json_t *vol
 	char why[DOMAIN_WHY_SIZE];
 	const char *nvram;
 
-	if (!definition_get(ctl, doomed->name, &xml, ret_error))
+	if (!definition_get(ctl, removal->name, &xml, ret_error))
 		return false;
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
 		return true;
 	nvram = domain_import_stray_nvram(foreign, &nowhere);
-	doomed_add_disk(doomed, volumes, nvram ? nvram : "");
+	removal_add_disk(removal, volumes, nvram ? nvram : "");
 	return true;
 }
 
@@ -124,9 +124,9 @@ static bool essence_uses_path(const json_t *essence, const char *path)
 }
 
 /* A path to be removed that this VM needs, too; NULL: none. */
-static const char *find_used(const struct doomed *doomed, const json_t *vm)
+static const char *find_used(const struct removal *removal, const json_t *vm)
 {
-	const struct argv *const lists[] = { &doomed->files, &doomed->devices };
+	const struct argv *const lists[] = { &removal->files, &removal->devices };
 
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
 		for (size_t n = 0; n < lists[i]->count; n++)
@@ -137,7 +137,7 @@ static const char *find_used(const struct doomed *doomed, const json_t *vm)
 }
 
 /* Another VM may have been made on top of them. */
-static bool are_unused(struct ctl *ctl, const struct doomed *doomed, struct ctl_error *ret_error)
+static bool are_unused(struct ctl *ctl, const struct removal *removal, struct ctl_error *ret_error)
 {
 	json_t *vms = NULL, *vm;
 	bool ok = ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error);
@@ -147,11 +147,11 @@ static bool are_unused(struct ctl *ctl, const struct doomed *doomed, struct ctl_
 		const char *name = field_text(vm, "name"), *used;
 		json_t *whole = NULL;
 
-		if (!ok || strcmp(name, doomed->name) == 0)
+		if (!ok || strcmp(name, removal->name) == 0)
 			continue;
 		ok = ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &whole,
 				    ret_error);
-		used = ok ? find_used(doomed, whole) : NULL;
+		used = ok ? find_used(removal, whole) : NULL;
 		if (used) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 						    "%s uses %s, too: nothing is removed", name,
@@ -164,8 +164,8 @@ static bool are_unused(struct ctl *ctl, const struct doomed *doomed, struct ctl_
 	return ok;
 }
 
-static bool doomed_collect(struct ctl *ctl, const char *name, struct doomed *doomed,
-			   struct ctl_error *ret_error)
+static bool removal_collect(struct ctl *ctl, const char *name, struct removal *removal,
+			    struct ctl_error *ret_error)
 {
 	json_t *vm = NULL, *volumes = NULL;
 	const json_t *disk;
@@ -174,22 +174,22 @@ static bool doomed_collect(struct ctl *ctl, const char *name, struct doomed *doo
 				 ret_error) &&
 		  ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error);
 
-	doomed->name = mem_strdup(field_text(vm, "name"));
+	removal->name = mem_strdup(field_text(vm, "name"));
 	json_array_foreach (json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
 		if (ok && !field_true(disk, "cdrom"))
-			doomed_add_disk(doomed, volumes, field_text(disk, "source"));
-	ok = ok && take_nvram(ctl, doomed, volumes, ret_error) &&
-	     are_unused(ctl, doomed, ret_error);
+			removal_add_disk(removal, volumes, field_text(disk, "source"));
+	ok = ok && take_nvram(ctl, removal, volumes, ret_error) &&
+	     are_unused(ctl, removal, ret_error);
 	json_decref(vm);
-	doomed->volumes = volumes;
+	removal->volumes = volumes;
 	return ok;
 }
 
 /* A node that does not have the volume would find nothing to remove. */
-static bool are_here(const struct doomed *doomed, struct ctl_error *ret_error)
+static bool are_here(const struct removal *removal, struct ctl_error *ret_error)
 {
-	for (size_t i = 0; i < doomed->files.count; i++) {
-		const char *path = doomed->files.items[i];
+	for (size_t i = 0; i < removal->files.count; i++) {
+		const char *path = removal->files.items[i];
 		_cleanup_(freep) char *place =
 			mem_strndup(path, (size_t)(strrchr(path, '/') - path));
 
@@ -205,16 +205,16 @@ static bool are_here(const struct doomed *doomed, struct ctl_error *ret_error)
 
 /* ---- removing ---- */
 
-static int drop_devices(struct ctl *ctl, const struct doomed *doomed)
+static int drop_devices(struct ctl *ctl, const struct removal *removal)
 {
 	int exit = EXIT_OK;
 
-	for (size_t i = 0; i < doomed->devices.count; i++) {
-		const char *path = doomed->devices.items[i], *name;
+	for (size_t i = 0; i < removal->devices.count; i++) {
+		const char *path = removal->devices.items[i], *name;
 		struct ctl_error error = { 0 };
 		const json_t *volume = NULL;
 
-		name = volume_disk_name(doomed->volumes, path, &volume);
+		name = volume_disk_name(removal->volumes, path, &volume);
 		if (volume_disk_drop(ctl, field_text(volume, "name"), name, &error)) {
 			ctl_say("%s is being removed", path);
 			continue;
@@ -226,12 +226,12 @@ static int drop_devices(struct ctl *ctl, const struct doomed *doomed)
 	return exit;
 }
 
-static int remove_files(struct ctl *ctl, const struct doomed *doomed)
+static int remove_files(struct ctl *ctl, const struct removal *removal)
 {
-	int exit = drop_devices(ctl, doomed);
+	int exit = drop_devices(ctl, removal);
 
-	for (size_t i = 0; i < doomed->files.count; i++) {
-		const char *path = doomed->files.items[i];
+	for (size_t i = 0; i < removal->files.count; i++) {
+		const char *path = removal->files.items[i];
 		_cleanup_(freep) char *place =
 			mem_strndup(path, (size_t)(strrchr(path, '/') - path));
 
@@ -242,12 +242,12 @@ static int remove_files(struct ctl *ctl, const struct doomed *doomed)
 			exit = EXIT_FAILED;
 		}
 		/* Only if nothing else is there. */
-		if (is_in_own_place(doomed->volumes, doomed->name, path))
+		if (is_in_own_place(removal->volumes, removal->name, path))
 			rmdir(place);
 	}
-	for (size_t i = 0; i < doomed->others.count; i++)
+	for (size_t i = 0; i < removal->others.count; i++)
 		ctl_say("%s stays: it lies in no directory of %s on a volume",
-			doomed->others.items[i], doomed->name);
+			removal->others.items[i], removal->name);
 	return exit;
 }
 
@@ -294,7 +294,7 @@ static int remove_alone(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 {
-	_cleanup_(doomed_free) struct doomed doomed = { 0 };
+	_cleanup_(removal_free) struct removal removal = { 0 };
 	struct ctl_error error = { 0 };
 	int exit;
 
@@ -307,16 +307,17 @@ int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 			"away: stop it first");
 		return ctl_fail(ctl, &error);
 	}
-	if (!doomed_collect(ctl, cli_word(call, 0), &doomed, &error) || !are_here(&doomed, &error))
+	if (!removal_collect(ctl, cli_word(call, 0), &removal, &error) ||
+	    !are_here(&removal, &error))
 		return ctl_fail(ctl, &error);
 	exit = remove_vm(ctl, call, true);
 	if (exit != EXIT_OK)
 		return exit;
 	if (!cli_has(call, "plan"))
-		return remove_files(ctl, &doomed);
-	for (size_t i = 0; i < doomed.files.count; i++)
-		ctl_say("%s would be removed", doomed.files.items[i]);
-	for (size_t i = 0; i < doomed.devices.count; i++)
-		ctl_say("%s would be removed", doomed.devices.items[i]);
+		return remove_files(ctl, &removal);
+	for (size_t i = 0; i < removal.files.count; i++)
+		ctl_say("%s would be removed", removal.files.items[i]);
+	for (size_t i = 0; i < removal.devices.count; i++)
+		ctl_say("%s would be removed", removal.devices.items[i]);
 	return exit;
 }

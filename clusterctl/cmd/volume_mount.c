@@ -222,14 +222,14 @@ static int change_and_wait(struct ctl *ctl, const char *body, json_t *fields,
 /* "IQN@ADDRESS:PORT,ADDRESS:PORT": false after a sentence. */
 static bool add_iscsi(const struct cli_call *call, json_t *volume, struct ctl_error *ret_error)
 {
-	const char *way = cli_value(call, "iscsi"), *at = way ? strrchr(way, '@') : NULL;
+	const char *iscsi = cli_value(call, "iscsi"), *at = iscsi ? strrchr(iscsi, '@') : NULL;
 	const char *lun = cli_value(call, "lun"), *user = cli_value(call, "user");
 	_cleanup_(freep) char *portals = NULL;
 	json_t *list = json_array();
 	uint64_t number = 0;
 	char *rest, *portal;
 
-	if ((way && (!at || at == way || !at[1])) ||
+	if ((iscsi && (!at || at == iscsi || !at[1])) ||
 	    (lun && text_parse_uint(lun, 0, 16383, &number) < 0)) {
 		json_decref(list);
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
@@ -237,7 +237,7 @@ static bool add_iscsi(const struct cli_call *call, json_t *volume, struct ctl_er
 					    "--lun NUMBER");
 		return false;
 	}
-	if (!way && (lun || user)) {
+	if (!iscsi && (lun || user)) {
 		json_decref(list);
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "--lun and --user go with --iscsi IQN@ADDRESS:PORT");
@@ -246,10 +246,10 @@ static bool add_iscsi(const struct cli_call *call, json_t *volume, struct ctl_er
 	rest = portals = mem_strdup(at ? at + 1 : "");
 	while (at && (portal = strsep(&rest, ",")))
 		json_array_append_new(list, json_string(portal));
-	if (way)
+	if (iscsi)
 		json_object_set_new(volume, "iscsi",
-				    json_pack("{s:s%,s:O,s:I,s:s}", "target", way,
-					      (size_t)(at - way), "portals", list, "lun",
+				    json_pack("{s:s%,s:O,s:I,s:s}", "target", iscsi,
+					      (size_t)(at - iscsi), "portals", list, "lun",
 					      (json_int_t)number, "user", user ? user : ""));
 	json_decref(list);
 	return true;

@@ -59,28 +59,28 @@ static int connect_to_server(const struct addrinfo *to)
 	return -error;
 }
 
-static void find_address(struct join_client *knock)
+static void find_address(struct join_client *client)
 {
 	struct sockaddr_storage own = { 0 };
 	socklen_t size = sizeof(own);
 
-	if (getsockname(knock->fd, (struct sockaddr *)&own, &size) < 0 ||
-	    getnameinfo((struct sockaddr *)&own, size, knock->address, sizeof(knock->address), NULL,
-			0, NI_NUMERICHOST))
-		knock->address[0] = '\0';
+	if (getsockname(client->fd, (struct sockaddr *)&own, &size) < 0 ||
+	    getnameinfo((struct sockaddr *)&own, size, client->address, sizeof(client->address),
+			NULL, 0, NI_NUMERICHOST))
+		client->address[0] = '\0';
 }
 
-bool join_client_open(struct join_client *knock, struct ctl_error *ret_error)
+bool join_client_open(struct join_client *client, struct ctl_error *ret_error)
 {
 	const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM };
 	struct addrinfo *all = NULL;
 	char port[PORT_SIZE];
 	int fd, error;
 
-	snprintf(port, sizeof(port), "%u", (unsigned)knock->token->port);
-	error = getaddrinfo(knock->host, port, &wanted, &all);
+	snprintf(port, sizeof(port), "%u", (unsigned)client->token->port);
+	error = getaddrinfo(client->host, port, &wanted, &all);
 	if (error) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "%s: %s", knock->host,
+		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "%s: %s", client->host,
 					    gai_strerror(error));
 		return false;
 	}
@@ -89,8 +89,8 @@ bool join_client_open(struct join_client *knock, struct ctl_error *ret_error)
 		fd = connect_to_server(at);
 	freeaddrinfo(all);
 	if (fd >= 0) {
-		knock->fd = fd;
-		find_address(knock);
+		client->fd = fd;
+		find_address(client);
 		return true;
 	}
 	*ret_error = ctl_error_make(
@@ -100,7 +100,7 @@ bool join_client_open(struct join_client *knock, struct ctl_error *ret_error)
 			  "time is over; clusterctl token there makes another"
 			: "%s does not answer at port %s: is the address right, and does no "
 			  "firewall stop that port?",
-		knock->host, port);
+		client->host, port);
 	return false;
 }
 
@@ -136,7 +136,7 @@ static size_t take_texts(const json_t *list, char **texts, size_t max)
 }
 
 /* look: only a precheck. */
-static bool send_ask(const struct join_client *knock, struct tls *tls, const char *name, bool look,
+static bool send_ask(const struct join_client *client, struct tls *tls, const char *name, bool look,
 		     const json_t *links, const struct buf *key, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf request = { 0 }, why = { 0 };
@@ -149,10 +149,10 @@ static bool send_ask(const struct join_client *knock, struct tls *tls, const cha
 		return false;
 	if (certificate_ask(name, key, &request, &why) < 0)
 		return join_client_fail(ret_error, "failed", buf_str(&why));
-	ask.secret = (ProtobufCBinaryData){ TOKEN_SECRET_SIZE, (uint8_t *)knock->token->secret };
+	ask.secret = (ProtobufCBinaryData){ TOKEN_SECRET_SIZE, (uint8_t *)client->token->secret };
 	*(look ? &ask.look_as : &ask.name) = (char *)name;
 	ask.version = (char *)PACKAGE_VERSION;
-	ask.replaces = (char *)(knock->replaces ? knock->replaces : "");
+	ask.replaces = (char *)(client->replaces ? client->replaces : "");
 	ask.request = (ProtobufCBinaryData){ request.len, request.data };
 	ask.links = addresses;
 	ask.n_links = take_texts(links, addresses, ARRAY_SIZE(addresses));
@@ -251,24 +251,24 @@ static bool receive_answers(struct tls *tls, struct setup_files *files, char ret
 }
 
 /* Consumes the connection, also on failure. */
-static int start_handshake(struct join_client *knock, struct tls **ret, struct buf *why)
+static int start_handshake(struct join_client *client, struct tls **ret, struct buf *why)
 {
-	int fd = knock->fd;
+	int fd = client->fd;
 
-	knock->fd = -1;
-	return tls_ask(fd, knock->token->pin, TOKEN_PIN_SIZE, clock_ms() + TURN_MS, ret, why);
+	client->fd = -1;
+	return tls_ask(fd, client->token->pin, TOKEN_PIN_SIZE, clock_ms() + TURN_MS, ret, why);
 }
 
-static bool open_tls(struct join_client *knock, struct tls **ret, struct ctl_error *ret_error)
+static bool open_tls(struct join_client *client, struct tls **ret, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
-	int error = start_handshake(knock, ret, &why);
+	int error = start_handshake(client, ret, &why);
 
 	/* The node stops listening when the token is used up, which may be just now. */
 	if (error == -ECONNRESET) {
-		if (!join_client_open(knock, ret_error))
+		if (!join_client_open(client, ret_error))
 			return false;
-		error = start_handshake(knock, ret, &why);
+		error = start_handshake(client, ret, &why);
 	}
 	if (!error)
 		return true;
@@ -283,29 +283,29 @@ static bool open_tls(struct join_client *knock, struct tls **ret, struct ctl_err
 			"%s takes the connection and says nothing: it is busy with another machine "
 			"that joins, or was cut off; nothing was changed here, repeat this in a "
 			"minute",
-			knock->host);
+			client->host);
 		return false;
 	}
 	*ret_error =
 		ctl_error_make(EXIT_FAILED, "failed", "%s does not speak as a cluster does: %s",
-			       knock->host, why.len ? buf_str(&why) : strerror(-error));
+			       client->host, why.len ? buf_str(&why) : strerror(-error));
 	return false;
 }
 
-void join_client_close(struct join_client *knock)
+void join_client_close(struct join_client *client)
 {
-	if (knock->fd >= 0)
-		close(knock->fd);
-	knock->fd = -1;
+	if (client->fd >= 0)
+		close(client->fd);
+	client->fd = -1;
 }
 
-bool join_client_enter(struct join_client *knock, const char *name, const json_t *links,
+bool join_client_enter(struct join_client *client, const char *name, const json_t *links,
 		       struct setup_files *files, char ret_cluster[64], struct ctl_error *ret_error)
 {
 	_cleanup_(tls_closep) struct tls *tls = NULL;
 
-	return open_tls(knock, &tls, ret_error) &&
-	       send_ask(knock, tls, name, false, links, &files->key, ret_error) &&
+	return open_tls(client, &tls, ret_error) &&
+	       send_ask(client, tls, name, false, links, &files->key, ret_error) &&
 	       receive_answers(tls, files, ret_cluster, ret_error);
 }
 
@@ -329,7 +329,7 @@ static bool handle_precheck_answer(const Wire__JoinAnswer *answer, struct preche
 	       join_client_fail(ret_error, "failed", "the cluster has a name that is too long");
 }
 
-bool join_client_look(struct join_client *knock, const char *name, const json_t *links,
+bool join_client_look(struct join_client *client, const char *name, const json_t *links,
 		      struct precheck *ret, char ret_cluster[64], struct ctl_error *ret_error)
 {
 	_cleanup_(tls_closep) struct tls *tls = NULL;
@@ -340,8 +340,8 @@ bool join_client_look(struct join_client *knock, const char *name, const json_t 
 
 	if (certificate_make_key(&key, &why) < 0)
 		return join_client_fail(ret_error, "failed", buf_str(&why));
-	good = open_tls(knock, &tls, ret_error) &&
-	       send_ask(knock, tls, name, true, links, &key, ret_error);
+	good = open_tls(client, &tls, ret_error) &&
+	       send_ask(client, tls, name, true, links, &key, ret_error);
 	certificate_wipe(&key);
 	while (good && !done) {
 		ProtobufCMessage *answer;

@@ -24,14 +24,14 @@ struct join_client {
 };
 
 /* False with *ret_error: the node does not wait for such a token, or cannot be reached. */
-bool join_client_open(struct join_client *knock, struct ctl_error *ret_error);
-void join_client_close(struct join_client *knock);
+bool join_client_open(struct join_client *client, struct ctl_error *ret_error);
+void join_client_close(struct join_client *client);
 
 /*
  * Joins as a node of that name, with those links and the key in files; the connection is used up by
  * it. True: files has the rest, and ret_cluster the name of the cluster.
  */
-bool join_client_enter(struct join_client *knock, const char *name, const json_t *links,
+bool join_client_enter(struct join_client *client, const char *name, const json_t *links,
 		       struct setup_files *files, char ret_cluster[64],
 		       struct ctl_error *ret_error);
 
@@ -39,7 +39,7 @@ bool join_client_enter(struct join_client *knock, const char *name, const json_t
  * Only asks whether this machine could join, and receives the nodes' facts, for precheck_free().
  * Nothing changes, and the token stays valid.
  */
-bool join_client_look(struct join_client *knock, const char *name, const json_t *links,
+bool join_client_look(struct join_client *client, const char *name, const json_t *links,
 		      struct precheck *ret, char ret_cluster[64], struct ctl_error *ret_error);
 
 #endif

@@ -11,14 +11,14 @@ static const char *const sockets_of_proxy[] = { "virtproxyd.socket", "virtproxyd
 
 static const struct libvirt_units one = {
 	.program = "libvirtd",
-	.door = "libvirtd",
+	.proxy = "libvirtd",
 	.tls = "libvirtd-tls.socket",
 	.sockets = sockets_of_one,
 };
 static const struct libvirt_units modular = {
 	.program = "virtqemud",
-	.door = "virtproxyd",
-	.door_package = "libvirt-daemon-proxy",
+	.proxy = "virtproxyd",
+	.proxy_package = "libvirt-daemon-proxy",
 	.tls = "virtproxyd-tls.socket",
 	.sockets = sockets_of_proxy,
 };

@@ -10,8 +10,8 @@
 
 struct libvirt_units {
 	const char *program;      /* that runs guests; its service has that name */
-	const char *door;         /* that other nodes connect to, perhaps the same */
-	const char *door_package; /* NULL: that of the program */
+	const char *proxy;        /* that other nodes connect to, perhaps the same */
+	const char *proxy_package; /* NULL: that of the program */
 	const char *tls;          /* its socket for other nodes */
 	const char *const
 		*sockets; /* of the door: it cannot listen to one more while these are open */

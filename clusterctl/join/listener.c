@@ -14,23 +14,23 @@
 #include <unistd.h>
 
 enum {
-	SHAKE_MS = 3000, /* for a caller's TLS handshake … */
+	HANDSHAKE_MS = 3000, /* for a caller's TLS handshake … */
 	ASK_MS = 10000,  /* … and for its whole request */
 };
 
-struct stranger {
-	struct doorway *doorway; /* NULL: this place is free */
+struct pending {
+	struct listener *listener; /* NULL: this place is free */
 	int fd;                  /* tls owns the original; this copy is for hanging up */
 	struct in6_addr from;
 };
 
-struct doorway {
+struct listener {
 	const struct buf *certificate, *key;
 	const struct token *token;
 	int callers[2]; /* a pipe of pointers */
 	pthread_mutex_t lock;
 	pthread_cond_t left;
-	struct stranger strangers[DOORWAY_ROOM];
+	struct pending pending[LISTENER_PENDING_MAX];
 };
 
 void listener_caller_free(struct listener_caller *caller)
@@ -62,28 +62,28 @@ static void turn_away(struct tls *tls)
 }
 
 /* The caller has the secret. The pipe has room for a pointer for every possible stranger. */
-static void listener_queue_caller(struct doorway *doorway, struct tls *tls, Wire__JoinAsk *ask)
+static void listener_queue_caller(struct listener *listener, struct tls *tls, Wire__JoinAsk *ask)
 {
 	struct listener_caller *caller = mem_new(struct listener_caller);
 
 	*caller = (struct listener_caller){ .tls = tls, .ask = ask };
-	if (write(doorway->callers[1], &caller, sizeof(caller)) != sizeof(caller))
+	if (write(listener->callers[1], &caller, sizeof(caller)) != sizeof(caller))
 		listener_caller_free(caller);
 }
 
-static void listener_read_request(struct doorway *doorway, int fd)
+static void listener_read_request(struct listener *listener, int fd)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	uint64_t end_ms = clock_ms() + ASK_MS;
 	ProtobufCMessage *ask = NULL;
 	struct tls *tls = NULL;
 
-	if (tls_answer(fd, doorway->certificate, doorway->key, clock_ms() + SHAKE_MS, &tls,
+	if (tls_answer(fd, listener->certificate, listener->key, clock_ms() + HANDSHAKE_MS, &tls,
 		       &why) < 0)
 		return;
 	if (tls_receive(tls, FRAME_JOIN_ASK, end_ms, &ask) == 0) {
-		if (has_secret(doorway->token, (Wire__JoinAsk *)ask)) {
-			listener_queue_caller(doorway, tls, (Wire__JoinAsk *)ask);
+		if (has_secret(listener->token, (Wire__JoinAsk *)ask)) {
+			listener_queue_caller(listener, tls, (Wire__JoinAsk *)ask);
 			return;
 		}
 		turn_away(tls);
@@ -94,40 +94,40 @@ static void listener_read_request(struct doorway *doorway, int fd)
 
 static void *listener_thread_main(void *context)
 {
-	struct stranger *stranger = context;
-	struct doorway *doorway = stranger->doorway;
-	int fd = fcntl(stranger->fd, F_DUPFD_CLOEXEC, 0);
+	struct pending *pending = context;
+	struct listener *listener = pending->listener;
+	int fd = fcntl(pending->fd, F_DUPFD_CLOEXEC, 0);
 
 	if (fd >= 0)
-		listener_read_request(doorway, fd);
-	pthread_mutex_lock(&doorway->lock);
-	close(stranger->fd);
-	stranger->doorway = NULL;
-	pthread_cond_signal(&doorway->left);
-	pthread_mutex_unlock(&doorway->lock);
+		listener_read_request(listener, fd);
+	pthread_mutex_lock(&listener->lock);
+	close(pending->fd);
+	pending->listener = NULL;
+	pthread_cond_signal(&listener->left);
+	pthread_mutex_unlock(&listener->lock);
 	return NULL;
 }
 
 /* ---- all of them ---- */
 
 /* A free place for a stranger from that address; NULL: there is none. The lock is held. */
-static struct stranger *place_for(struct doorway *doorway, const struct in6_addr *from)
+static struct pending *place_for(struct listener *listener, const struct in6_addr *from)
 {
-	struct stranger *place = NULL;
+	struct pending *place = NULL;
 	size_t same = 0;
 
-	for (size_t i = 0; i < DOORWAY_ROOM; i++) {
-		struct stranger *at = &doorway->strangers[i];
+	for (size_t i = 0; i < LISTENER_PENDING_MAX; i++) {
+		struct pending *at = &listener->pending[i];
 
-		if (!at->doorway)
+		if (!at->listener)
 			place = at;
 		else if (memcmp(&at->from, from, sizeof(*from)) == 0)
 			same++;
 	}
-	return same < DOORWAY_ROOM_EACH ? place : NULL;
+	return same < LISTENER_PENDING_PER_HOST ? place : NULL;
 }
 
-static bool listener_start_thread(struct stranger *stranger)
+static bool listener_start_thread(struct pending *pending)
 {
 	pthread_attr_t attributes;
 	pthread_t thread;
@@ -135,7 +135,7 @@ static bool listener_start_thread(struct stranger *stranger)
 
 	pthread_attr_init(&attributes);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-	error = pthread_create(&thread, &attributes, listener_thread_main, stranger);
+	error = pthread_create(&thread, &attributes, listener_thread_main, pending);
 	pthread_attr_destroy(&attributes);
 	return !error;
 }
@@ -152,90 +152,91 @@ static struct in6_addr address_of(const struct sockaddr_storage *from)
 	return address;
 }
 
-void listener_accept(struct doorway *doorway, int listening)
+void listener_accept(struct listener *listener, int listening)
 {
 	struct sockaddr_storage from = { 0 };
 	socklen_t size = sizeof(from);
 	int fd = accept4(listening, (struct sockaddr *)&from, &size, SOCK_CLOEXEC);
 	struct in6_addr address = address_of(&from);
-	struct stranger *place;
+	struct pending *place;
 
 	if (fd < 0)
 		return;
-	pthread_mutex_lock(&doorway->lock);
-	place = place_for(doorway, &address);
+	pthread_mutex_lock(&listener->lock);
+	place = place_for(listener, &address);
 	if (place) {
-		*place = (struct stranger){ .doorway = doorway, .fd = fd, .from = address };
+		*place = (struct pending){ .listener = listener, .fd = fd, .from = address };
 		if (!listener_start_thread(place)) {
-			place->doorway = NULL;
+			place->listener = NULL;
 			place = NULL;
 		}
 	}
 	if (!place)
 		close(fd);
-	pthread_mutex_unlock(&doorway->lock);
+	pthread_mutex_unlock(&listener->lock);
 }
 
-int listener_fd(const struct doorway *doorway)
+int listener_fd(const struct listener *listener)
 {
-	return doorway->callers[0];
+	return listener->callers[0];
 }
 
-struct listener_caller *listener_next(struct doorway *doorway)
+struct listener_caller *listener_next(struct listener *listener)
 {
 	struct listener_caller *caller = NULL;
 
-	return read(doorway->callers[0], &caller, sizeof(caller)) == sizeof(caller) ? caller : NULL;
+	return read(listener->callers[0], &caller, sizeof(caller)) == sizeof(caller) ? caller
+										     : NULL;
 }
 
 /* ---- beginning and end ---- */
 
 int listener_open(const struct buf *certificate, const struct buf *key, const struct token *token,
-		  struct doorway **ret)
+		  struct listener **ret)
 {
-	struct doorway *doorway = mem_new(struct doorway);
+	struct listener *listener = mem_new(struct listener);
 
-	*doorway = (struct doorway){ .certificate = certificate, .key = key, .token = token };
-	if (pipe2(doorway->callers, O_CLOEXEC | O_NONBLOCK) < 0) {
+	*listener = (struct listener){ .certificate = certificate, .key = key, .token = token };
+	if (pipe2(listener->callers, O_CLOEXEC | O_NONBLOCK) < 0) {
 		int error = -errno;
 
-		free(doorway);
+		free(listener);
 		return error;
 	}
-	pthread_mutex_init(&doorway->lock, NULL);
-	pthread_cond_init(&doorway->left, NULL);
-	*ret = doorway;
+	pthread_mutex_init(&listener->lock, NULL);
+	pthread_cond_init(&listener->left, NULL);
+	*ret = listener;
 	return 0;
 }
 
 /* Hangs up on the remaining strangers, which ends their threads. The lock is held. */
-static bool hang_up(struct doorway *doorway)
+static bool hang_up(struct listener *listener)
 {
 	bool any = false;
 
-	for (size_t i = 0; i < DOORWAY_ROOM; i++)
-		if (doorway->strangers[i].doorway) {
-			shutdown(doorway->strangers[i].fd, SHUT_RDWR);
+	for (size_t i = 0; i < LISTENER_PENDING_MAX; i++)
+		if (listener->pending[i].listener) {
+			shutdown(listener->pending[i].fd, SHUT_RDWR);
 			any = true;
 		}
 	return any;
 }
 
-void listener_close(struct doorway *doorway)
+void listener_close(struct listener *listener)
 {
 	struct listener_caller *caller;
 
-	if (!doorway)
+	if (!listener)
 		return;
-	pthread_mutex_lock(&doorway->lock);
-	while (hang_up(doorway))
-		pthread_cond_wait(&doorway->left, &doorway->lock);
-	pthread_mutex_unlock(&doorway->lock);
-	while ((caller = listener_next(doorway)))
+	pthread_mutex_lock(&listener->lock);
+	while (hang_up(listener))
+		pthread_cond_wait(&listener->left, &listener->lock);
+	pthread_mutex_unlock(&listener->lock);
+	while ((caller = listener_next(listener)))
 		listener_caller_free(caller);
-	close(doorway->callers[0]);
-	close(doorway->callers[1]);
-	pthread_cond_destroy(&doorway->left);
-	pthread_mutex_destroy(&doorway->lock);
-	free(doorway);
+	close(listener->callers[0]);
+	close(listener->callers[1]);
+	pthread_cond_destroy(&listener->left);
+	pthread_mutex_destroy(&listener->lock);
+	free(listener);
 }

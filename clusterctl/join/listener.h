@@ -12,11 +12,11 @@
 #include "join/token.h"
 #include "wire/schema.pb-c.h"
 
-struct doorway;
+struct listener;
 
 enum {
-	DOORWAY_ROOM = 64,     /* strangers at a time … */
-	DOORWAY_ROOM_EACH = 4, /* … and of one address: the next one is turned away */
+	LISTENER_PENDING_MAX = 64, /* strangers at a time … */
+	LISTENER_PENDING_PER_HOST = 4, /* … and of one address: the next one is turned away */
 };
 
 /* A caller that has the secret, and its request; for listener_caller_free(). */
@@ -28,15 +28,15 @@ void listener_caller_free(struct listener_caller *caller);
 
 /* The arguments must outlive the listener. -errno. */
 int listener_open(const struct buf *certificate, const struct buf *key, const struct token *token,
-		  struct doorway **ret);
+		  struct listener **ret);
 /* Disconnects the remaining strangers, and returns when the last one is gone. NULL is fine. */
-void listener_close(struct doorway *doorway);
+void listener_close(struct listener *listener);
 
 /* Accepts one from a listening socket, without waiting for it. */
-void listener_accept(struct doorway *doorway, int listening);
+void listener_accept(struct listener *listener, int listening);
 /* Readable when there is a caller. */
-int listener_fd(const struct doorway *doorway);
+int listener_fd(const struct listener *listener);
 /* The caller that has waited longest; NULL: none. */
-struct listener_caller *listener_next(struct doorway *doorway);
+struct listener_caller *listener_next(struct listener *listener);
 
 #endif

@@ -35,12 +35,12 @@ enum {
 	BACKLOG = 16,
 };
 
-struct porter {
+struct join_server {
 	struct ctl *ctl;
 	const char *root;
 	const struct conf *conf;
 	int fd;
-	struct doorway *doorway;
+	struct listener *listener;
 	struct token token;
 	char text[TOKEN_TEXT_SIZE];
 	struct buf key, certificate;
@@ -75,12 +75,12 @@ static int listen_on(uint16_t port)
 	return -EADDRINUSE;
 }
 
-static bool find_port(struct porter *porter, struct ctl_error *ret_error)
+static bool find_port(struct join_server *server, struct ctl_error *ret_error)
 {
 	for (uint16_t i = 0; i < TOKEN_PORTS; i++) {
-		porter->token.port = (uint16_t)(TOKEN_PORT_FIRST + i);
-		porter->fd = listen_on(porter->token.port);
-		if (porter->fd >= 0)
+		server->token.port = (uint16_t)(TOKEN_PORT_FIRST + i);
+		server->fd = listen_on(server->token.port);
+		if (server->fd >= 0)
 			return true;
 	}
 	*ret_error = ctl_error_make(
@@ -91,28 +91,28 @@ static bool find_port(struct porter *porter, struct ctl_error *ret_error)
 	return false;
 }
 
-static bool make_token(struct porter *porter, struct ctl_error *ret_error)
+static bool make_token(struct join_server *server, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	uint8_t pin[CERTIFICATE_PIN_SIZE];
 
-	if (certificate_make_key(&porter->key, &why) < 0 ||
-	    certificate_make_own(&porter->key, &porter->certificate, &why) < 0 ||
-	    tls_pin(&porter->certificate, pin) < 0 ||
-	    getrandom(porter->token.secret, TOKEN_SECRET_SIZE, 0) != TOKEN_SECRET_SIZE) {
+	if (certificate_make_key(&server->key, &why) < 0 ||
+	    certificate_make_own(&server->key, &server->certificate, &why) < 0 ||
+	    tls_pin(&server->certificate, pin) < 0 ||
+	    getrandom(server->token.secret, TOKEN_SECRET_SIZE, 0) != TOKEN_SECRET_SIZE) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "no token can be made: %s",
 					    buf_str(&why));
 		return false;
 	}
-	memcpy(porter->token.pin, pin, TOKEN_PIN_SIZE);
-	token_write(&porter->token, porter->text);
+	memcpy(server->token.pin, pin, TOKEN_PIN_SIZE);
+	token_write(&server->token, server->text);
 	return true;
 }
 
-static bool open_doorway(struct porter *porter, struct ctl_error *ret_error)
+static bool open_listener(struct join_server *server, struct ctl_error *ret_error)
 {
-	int error =
-		listener_open(&porter->certificate, &porter->key, &porter->token, &porter->doorway);
+	int error = listener_open(&server->certificate, &server->key, &server->token,
+				  &server->listener);
 
 	if (error)
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "nobody can be let in: %s",
@@ -121,40 +121,40 @@ static bool open_doorway(struct porter *porter, struct ctl_error *ret_error)
 }
 
 bool join_server_open(struct ctl *ctl, const char *root, const struct conf *conf,
-		      struct porter **ret, struct ctl_error *ret_error)
+		      struct join_server **ret, struct ctl_error *ret_error)
 {
-	struct porter *porter = mem_new(struct porter);
+	struct join_server *server = mem_new(struct join_server);
 
-	*porter = (struct porter){ .ctl = ctl, .root = root, .conf = conf, .fd = -1 };
-	if (find_port(porter, ret_error) && make_token(porter, ret_error) &&
-	    open_doorway(porter, ret_error)) {
-		*ret = porter;
+	*server = (struct join_server){ .ctl = ctl, .root = root, .conf = conf, .fd = -1 };
+	if (find_port(server, ret_error) && make_token(server, ret_error) &&
+	    open_listener(server, ret_error)) {
+		*ret = server;
 		return true;
 	}
-	join_server_close(porter);
+	join_server_close(server);
 	return false;
 }
 
-void join_server_close(struct porter *porter)
+void join_server_close(struct join_server *server)
 {
-	if (porter->fd >= 0)
-		close(porter->fd);
-	listener_close(porter->doorway);
-	certificate_wipe(&porter->key);
-	buf_free(&porter->certificate);
-	explicit_bzero(porter, sizeof(*porter));
-	free(porter);
+	if (server->fd >= 0)
+		close(server->fd);
+	listener_close(server->listener);
+	certificate_wipe(&server->key);
+	buf_free(&server->certificate);
+	explicit_bzero(server, sizeof(*server));
+	free(server);
 }
 
-const char *join_server_token(const struct porter *porter)
+const char *join_server_token(const struct join_server *server)
 {
-	return porter->text;
+	return server->text;
 }
 
 /* ---- one caller ---- */
 
-struct visit {
-	struct porter *porter;
+struct session {
+	struct join_server *server;
 	struct tls *tls;
 	const Wire__JoinAsk *ask;
 	uint64_t end_ms; /* of clock_ms() */
@@ -163,67 +163,67 @@ struct visit {
 	char cluster[64];
 };
 
-static bool visit_refuse(struct visit *visit, const char *why)
+static bool session_refuse(struct session *session, const char *why)
 {
-	snprintf(visit->why, sizeof(visit->why), "%s", why);
+	snprintf(session->why, sizeof(session->why), "%s", why);
 	return false;
 }
 
-static void visit_send_text(struct visit *visit, const char *text, bool refused)
+static void session_send_text(struct session *session, const char *text, bool refused)
 {
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
 
 	answer.text = (char *)text;
 	answer.refused = refused;
-	tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms);
+	tls_send(session->tls, FRAME_JOIN_ANSWER, &answer.base, session->end_ms);
 }
 
 /* ---- its identity ---- */
 
 /* The token belongs to the first machine that was let in. */
-static bool is_its_token(struct visit *visit, uint8_t ret_pin[CERTIFICATE_PIN_SIZE])
+static bool is_its_token(struct session *session, uint8_t ret_pin[CERTIFICATE_PIN_SIZE])
 {
-	const struct porter *porter = visit->porter;
+	const struct join_server *server = session->server;
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	if (certificate_read_request(visit->ask->request.data, visit->ask->request.len, ret_pin,
+	if (certificate_read_request(session->ask->request.data, session->ask->request.len, ret_pin,
 				     &why))
-		return visit_refuse(visit, buf_str(&why));
-	if (porter->node && memcmp(porter->guest, ret_pin, CERTIFICATE_PIN_SIZE) != 0)
-		return visit_refuse(visit,
-				    "another machine has used this token: each is good for one; "
-				    "clusterctl token on a node of the cluster makes the next");
+		return session_refuse(session, buf_str(&why));
+	if (server->node && memcmp(server->guest, ret_pin, CERTIFICATE_PIN_SIZE) != 0)
+		return session_refuse(session,
+				      "another machine has used this token: each is good for one; "
+				      "clusterctl token on a node of the cluster makes the next");
 	return true;
 }
 
 /* ---- what it gets ---- */
 
-static bool visit_sign_request(struct visit *visit, const struct buf *ca, const struct buf *ca_key,
-			       struct buf *ret)
+static bool session_sign_request(struct session *session, const struct buf *ca,
+				 const struct buf *ca_key, struct buf *ret)
 {
 	const struct certificate_subject subject = {
-		.name = visit->ask->name,
-		.addresses = (const char *const *)visit->ask->links,
-		.addresses_n = visit->ask->n_links,
+		.name = session->ask->name,
+		.addresses = (const char *const *)session->ask->links,
+		.addresses_n = session->ask->n_links,
 	};
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	return certificate_sign(ca, ca_key, visit->ask->request.data, visit->ask->request.len,
+	return certificate_sign(ca, ca_key, session->ask->request.data, session->ask->request.len,
 				&subject, ret, &why) == 0 ||
-	       visit_refuse(visit, buf_str(&why));
+	       session_refuse(session, buf_str(&why));
 }
 
 enum { FILES = 8 };
 
 /* All files but corosync.conf, which changes when the machine becomes a node. */
-static bool visit_gather_files(struct visit *visit, struct buf files[FILES + 1])
+static bool session_gather_files(struct session *session, struct buf files[FILES + 1])
 {
 	const struct {
 		Wire__JoinFile__Kind kind;
 		const char *path;
 	} kept[] = {
 		{ WIRE__JOIN_FILE__KIND__AUTHKEY, "/etc/corosync/authkey" },
-		{ WIRE__JOIN_FILE__KIND__SECRET_KEY, visit->porter->conf->secret_key },
+		{ WIRE__JOIN_FILE__KIND__SECRET_KEY, session->server->conf->secret_key },
 		{ WIRE__JOIN_FILE__KIND__CA, "/etc/pki/CA/cacert.pem" },
 		{ WIRE__JOIN_FILE__KIND__CA_KEY, CLUSTERD_CONF_DIR "/ca.key" },
 		{ WIRE__JOIN_FILE__KIND__QEMU_CA, "/etc/pki/qemu/ca-cert.pem" },
@@ -231,21 +231,22 @@ static bool visit_gather_files(struct visit *visit, struct buf files[FILES + 1])
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(kept); i++) {
-		_cleanup_(freep) char *path = mem_printf("%s%s", visit->porter->root, kept[i].path);
+		_cleanup_(freep) char *path =
+			mem_printf("%s%s", session->server->root, kept[i].path);
 		int error = files_read(path, &files[kept[i].kind]);
 
 		if (!error)
 			continue;
-		snprintf(visit->why, sizeof(visit->why),
+		snprintf(session->why, sizeof(session->why),
 			 "%s cannot be read on that node: %s. Nothing was changed; where keys and "
 			 "certificates were made by hand, a node is added by hand: "
 			 "clusterctl-node(8), ADDING A NODE BY HAND",
 			 kept[i].path, strerror(-error));
 		return false;
 	}
-	return visit_sign_request(visit, &files[WIRE__JOIN_FILE__KIND__CA],
-				  &files[WIRE__JOIN_FILE__KIND__CA_KEY],
-				  &files[WIRE__JOIN_FILE__KIND__CERTIFICATE]);
+	return session_sign_request(session, &files[WIRE__JOIN_FILE__KIND__CA],
+				    &files[WIRE__JOIN_FILE__KIND__CA_KEY],
+				    &files[WIRE__JOIN_FILE__KIND__CERTIFICATE]);
 }
 
 /* ---- whether it may ---- */
@@ -282,15 +283,15 @@ static struct admit_node admit_node_of(const json_t *node)
 	return result;
 }
 
-static bool visit_fetch_view(struct visit *visit, struct view *view)
+static bool session_fetch_view(struct session *session, struct view *view)
 {
 	const json_t *cluster, *node;
 	struct ctl_error error = { 0 };
 	size_t i;
 
-	if (!ctl_ask_object(visit->porter->ctl, ctl_request("status"), &view->status, &error) ||
-	    !ctl_ask_list(visit->porter->ctl, ctl_request("nodes"), &view->nodes, &error)) {
-		visit_refuse(visit, error.text);
+	if (!ctl_ask_object(session->server->ctl, ctl_request("status"), &view->status, &error) ||
+	    !ctl_ask_list(session->server->ctl, ctl_request("nodes"), &view->nodes, &error)) {
+		session_refuse(session, error.text);
 		ctl_error_free(&error);
 		return false;
 	}
@@ -320,11 +321,11 @@ static bool visit_fetch_view(struct visit *visit, struct view *view)
 }
 
 /* Nodes are added one at a time, and the last one may only just have come. */
-static bool visit_await_stable_ring(struct visit *visit, struct view *view)
+static bool session_await_stable_ring(struct session *session, struct view *view)
 {
 	uint64_t end_ms = clock_ms() + SETTLE_MS;
 
-	while (!tls_is_over(visit->tls) && visit_fetch_view(visit, view)) {
+	while (!tls_is_over(session->tls) && session_fetch_view(session, view)) {
 		const json_t *cluster = json_object_get(view->status, "cluster");
 
 		if (!*field_text(json_object_get(cluster, "ring"), "why") || clock_ms() >= end_ms)
@@ -337,39 +338,39 @@ static bool visit_await_stable_ring(struct visit *visit, struct view *view)
 }
 
 /* only_ask: nothing is changed, but refusals are the same. */
-static bool visit_add_node(struct visit *visit, const char *name, bool only_ask)
+static bool session_add_node(struct session *session, const char *name, bool only_ask)
 {
 	json_t *links = json_array(), *verdict = NULL, *command;
 	struct ctl_error error = { 0 };
 
-	for (size_t i = 0; i < visit->ask->n_links; i++)
-		json_array_append_new(links, json_string(visit->ask->links[i]));
+	for (size_t i = 0; i < session->ask->n_links; i++)
+		json_array_append_new(links, json_string(session->ask->links[i]));
 	command = json_pack("{s:{s:s,s:s,s:o}}", "node_add", "name", name, "address",
-			    visit->ask->links[0], "ring_links", links);
-	if (*visit->ask->replaces)
+			    session->ask->links[0], "ring_links", links);
+	if (*session->ask->replaces)
 		json_object_set_new(json_object_get(command, "node_add"), "replaces",
-				    json_string(visit->ask->replaces));
-	if (!ctl_change(visit->porter->ctl,
+				    json_string(session->ask->replaces));
+	if (!ctl_change(session->server->ctl,
 			json_pack("{s:s,s:b,s:o}", "do", "command", "plan", only_ask, "command",
 				  command),
 			&verdict, &error)) {
-		visit_refuse(visit, error.text);
+		session_refuse(session, error.text);
 		ctl_error_free(&error);
 		return false;
 	}
-	visit->id = (uint32_t)field_number(verdict, "record");
+	session->id = (uint32_t)field_number(verdict, "record");
 	json_decref(verdict);
-	return visit->id || only_ask ||
-	       visit_refuse(visit, "the cluster did not say which id this node has");
+	return session->id || only_ask ||
+	       session_refuse(session, "the cluster did not say which id this node has");
 }
 
 /*
  * Whether the machine may be added under that name, or has been: visit->id. view: for view_free().
  */
-static enum admission visit_check_admission(struct visit *visit, const char *name,
-					    struct view *view)
+static enum admission session_check_admission(struct session *session, const char *name,
+					      struct view *view)
 {
-	const Wire__JoinAsk *ask = visit->ask;
+	const Wire__JoinAsk *ask = session->ask;
 	const struct join_request applicant = {
 		.name = name,
 		.links = (const char *const *)ask->links,
@@ -380,74 +381,74 @@ static enum admission visit_check_admission(struct visit *visit, const char *nam
 		.protocol_min = ask->protocol_min,
 		.protocol_max = ask->protocol_max,
 		.feature_max = ask->feature_max,
-		.known_as = visit->porter->node,
+		.known_as = session->server->node,
 		.replaces = ask->replaces,
 	};
 
-	if (!visit_await_stable_ring(visit, view))
+	if (!session_await_stable_ring(session, view))
 		return ADMIT_NO;
-	text_copy(visit->cluster, sizeof(visit->cluster), view->cluster.name);
+	text_copy(session->cluster, sizeof(session->cluster), view->cluster.name);
 	if (!json_is_object(json_object_get(json_object_get(view->status, "cluster"), "ring"))) {
-		visit_refuse(visit,
-			     "corosync.conf of this cluster is kept by hand, so a node is added "
-			     "by hand: clusterctl-node(8), ADDING A NODE BY HAND");
+		session_refuse(session,
+			       "corosync.conf of this cluster is kept by hand, so a node is added "
+			       "by hand: clusterctl-node(8), ADDING A NODE BY HAND");
 		return ADMIT_NO;
 	}
-	return admit(&applicant, &view->cluster, &visit->id, visit->why, sizeof(visit->why));
+	return admit(&applicant, &view->cluster, &session->id, session->why, sizeof(session->why));
 }
 
 /* Gathers the files first: a node that is added and gets no files would keep all others out. */
-static bool visit_admit(struct visit *visit, const uint8_t pin[CERTIFICATE_PIN_SIZE],
-			struct buf files[FILES + 1])
+static bool session_admit(struct session *session, const uint8_t pin[CERTIFICATE_PIN_SIZE],
+			  struct buf files[FILES + 1])
 {
 	_cleanup_(view_free) struct view view = { 0 };
-	enum admission admission = visit_check_admission(visit, visit->ask->name, &view);
+	enum admission admission = session_check_admission(session, session->ask->name, &view);
 
-	if (admission == ADMIT_NO || !visit_gather_files(visit, files) ||
-	    (admission == ADMIT_NEW && !visit_add_node(visit, visit->ask->name, false)))
+	if (admission == ADMIT_NO || !session_gather_files(session, files) ||
+	    (admission == ADMIT_NEW && !session_add_node(session, session->ask->name, false)))
 		return false;
-	memcpy(visit->porter->guest, pin, CERTIFICATE_PIN_SIZE);
-	visit->porter->node = visit->id;
+	memcpy(session->server->guest, pin, CERTIFICATE_PIN_SIZE);
+	session->server->node = session->id;
 	return true;
 }
 
 /* ---- the precheck ---- */
 
-static bool visit_send_host(void *context, const Wire__JoinHost *host)
+static bool session_send_host(void *context, const Wire__JoinHost *host)
 {
-	const struct visit *visit = context;
+	const struct session *session = context;
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
 
 	answer.host = (Wire__JoinHost *)host;
-	return tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms) == 0;
+	return tls_send(session->tls, FRAME_JOIN_ANSWER, &answer.base, session->end_ms) == 0;
 }
 
-static void visit_send_findings(struct visit *visit, const json_t *others)
+static void session_send_findings(struct session *session, const json_t *others)
 {
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
 	struct ctl_error error = { 0 };
 
-	visit_send_text(visit, "the nodes of the cluster look at themselves", false);
-	if (!precheck_ask(visit->porter->ctl, others, visit_send_host, visit, &error)) {
-		visit_refuse(visit, error.text);
+	session_send_text(session, "the nodes of the cluster look at themselves", false);
+	if (!precheck_ask(session->server->ctl, others, session_send_host, session, &error)) {
+		session_refuse(session, error.text);
 		ctl_error_free(&error);
 		return;
 	}
-	answer.cluster = visit->cluster;
-	tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms);
+	answer.cluster = session->cluster;
+	tls_send(session->tls, FRAME_JOIN_ANSWER, &answer.base, session->end_ms);
 }
 
 /* Reports whether the machine would be let in, and the nodes' facts; the token stays valid. */
-static void visit_run_precheck(struct visit *visit)
+static void session_run_precheck(struct session *session)
 {
 	_cleanup_(view_free) struct view view = { 0 };
-	const Wire__JoinAsk *ask = visit->ask;
-	enum admission admission = visit_check_admission(visit, ask->look_as, &view);
+	const Wire__JoinAsk *ask = session->ask;
+	enum admission admission = session_check_admission(session, ask->look_as, &view);
 	json_t *node;
 	size_t i;
 
 	if (admission == ADMIT_NO ||
-	    (admission == ADMIT_NEW && !visit_add_node(visit, ask->look_as, true)))
+	    (admission == ADMIT_NEW && !session_add_node(session, ask->look_as, true)))
 		return;
 	/* The node that it replaces is not compared with it. */
 	json_array_foreach(view.nodes, i, node)
@@ -455,22 +456,22 @@ static void visit_run_precheck(struct visit *visit)
 			json_array_remove(view.nodes, i);
 			break;
 		}
-	visit_send_findings(visit, view.nodes);
+	session_send_findings(session, view.nodes);
 }
 
 /* ---- what all others get ---- */
 
 /* Why not all nodes know the new one yet, for the caller to free; NULL: they do. */
-static char *not_in_force(struct visit *visit)
+static char *not_in_force(struct session *session)
 {
 	struct ctl_error error = { 0 };
 	json_t *node = NULL, *status = NULL;
 	char *why = NULL;
 
-	if (!ctl_ask_object(visit->porter->ctl,
-			    json_pack("{s:s,s:s}", "do", "node", "name", visit->ask->name), &node,
+	if (!ctl_ask_object(session->server->ctl,
+			    json_pack("{s:s,s:s}", "do", "node", "name", session->ask->name), &node,
 			    &error) ||
-	    !ctl_ask_object(visit->porter->ctl, ctl_request("status"), &status, &error)) {
+	    !ctl_ask_object(session->server->ctl, ctl_request("status"), &status, &error)) {
 		why = mem_strdup(error.text);
 		ctl_error_free(&error);
 	} else if (!field_true(json_object_get(node, "ring_file"), "in_force")) {
@@ -486,23 +487,24 @@ static char *not_in_force(struct visit *visit)
  * Each node gets a new corosync.conf when a node is added. Corosync on the new node may start only
  * when all nodes know of it: it would break the ring for the others.
  */
-static bool read_corosync_conf(struct visit *visit, struct buf *ret)
+static bool read_corosync_conf(struct session *session, struct buf *ret)
 {
 	_cleanup_(freep) char *path =
-		mem_printf("%s/etc/corosync/corosync.conf", visit->porter->root);
+		mem_printf("%s/etc/corosync/corosync.conf", session->server->root);
 	char *why;
 
-	visit_send_text(visit, "waiting until Corosync on all nodes knows this machine", false);
-	while ((why = not_in_force(visit)) && clock_ms() < visit->end_ms) {
+	session_send_text(session, "waiting until Corosync on all nodes knows this machine", false);
+	while ((why = not_in_force(session)) && clock_ms() < session->end_ms) {
 		free(why);
 		/* Disconnected; the same machine may be calling again. */
-		if (tls_is_over(visit->tls))
+		if (tls_is_over(session->tls))
 			return false;
 		clock_sleep(LOOK_MS / 4);
 	}
-	if (!why && files_read(path, ret) == 0 && corosync_conf_read_node(buf_str(ret), visit->id))
+	if (!why && files_read(path, ret) == 0 &&
+	    corosync_conf_read_node(buf_str(ret), session->id))
 		return true;
-	snprintf(visit->why, sizeof(visit->why),
+	snprintf(session->why, sizeof(session->why),
 		 "the cluster has added this machine, but not all of its nodes know it yet%s%s: "
 		 "put that right, then join again",
 		 why && *why ? ": " : "", why ? why : "");
@@ -512,7 +514,7 @@ static bool read_corosync_conf(struct visit *visit, struct buf *ret)
 
 /* ---- the visit ---- */
 
-static void hand_over(struct visit *visit, const struct buf files[FILES + 1])
+static void hand_over(struct session *session, const struct buf files[FILES + 1])
 {
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
 	Wire__JoinFile all[FILES], *list[FILES];
@@ -525,49 +527,49 @@ static void hand_over(struct visit *visit, const struct buf files[FILES + 1])
 		all[i].body = (ProtobufCBinaryData){ file->len, file->data };
 		list[i] = &all[i];
 	}
-	answer.cluster = visit->cluster;
-	answer.node = visit->id;
+	answer.cluster = session->cluster;
+	answer.node = session->id;
 	answer.n_files = FILES;
 	answer.files = list;
-	tls_send(visit->tls, FRAME_JOIN_ANSWER, &answer.base, visit->end_ms);
+	tls_send(session->tls, FRAME_JOIN_ANSWER, &answer.base, session->end_ms);
 }
 
-static void visit_answer(struct visit *visit)
+static void session_answer(struct session *session)
 {
 	struct buf files[FILES + 1] = { 0 };
 	uint8_t pin[CERTIFICATE_PIN_SIZE];
 
-	if (is_its_token(visit, pin)) {
-		if (*visit->ask->look_as)
-			visit_run_precheck(visit);
-		else if (visit_admit(visit, pin, files) &&
-			 read_corosync_conf(visit, &files[WIRE__JOIN_FILE__KIND__COROSYNC_CONF]))
-			hand_over(visit, files);
+	if (is_its_token(session, pin)) {
+		if (*session->ask->look_as)
+			session_run_precheck(session);
+		else if (session_admit(session, pin, files) &&
+			 read_corosync_conf(session, &files[WIRE__JOIN_FILE__KIND__COROSYNC_CONF]))
+			hand_over(session, files);
 	}
-	if (*visit->why)
-		visit_send_text(visit, visit->why, true);
+	if (*session->why)
+		session_send_text(session, session->why, true);
 	for (size_t i = 0; i < ARRAY_SIZE(files); i++)
 		certificate_wipe(&files[i]);
 }
 
 /* Serves callers with the secret one at a time, since each changes what the next one finds. */
-static void server_serve_caller(struct porter *porter)
+static void server_serve_caller(struct join_server *server)
 {
-	struct listener_caller *caller = listener_next(porter->doorway);
-	struct visit visit = { .porter = porter, .end_ms = clock_ms() + GUEST_MS };
+	struct listener_caller *caller = listener_next(server->listener);
+	struct session session = { .server = server, .end_ms = clock_ms() + GUEST_MS };
 
 	if (!caller)
 		return;
-	visit.tls = caller->tls;
-	visit.ask = caller->ask;
-	visit_answer(&visit);
+	session.tls = caller->tls;
+	session.ask = caller->ask;
+	session_answer(&session);
 	listener_caller_free(caller);
 }
 
 /* ---- all the time ---- */
 
 /* Then the token has done its work. */
-static bool has_joined(struct porter *porter)
+static bool has_joined(struct join_server *server)
 {
 	struct ctl_error error = { 0 };
 	json_t *nodes = NULL;
@@ -575,29 +577,29 @@ static bool has_joined(struct porter *porter)
 	bool joined = false;
 	size_t i;
 
-	if (!porter->node)
+	if (!server->node)
 		return false;
-	if (!ctl_ask_list(porter->ctl, ctl_request("nodes"), &nodes, &error))
+	if (!ctl_ask_list(server->ctl, ctl_request("nodes"), &nodes, &error))
 		ctl_error_free(&error);
 	json_array_foreach(nodes, i, node)
-		joined |= field_number(node, "id") == porter->node && field_is(node, "state", "up");
+		joined |= field_number(node, "id") == server->node && field_is(node, "state", "up");
 	json_decref(nodes);
 	return joined;
 }
 
-void join_server_serve(struct porter *porter, uint64_t end_ms)
+void join_server_serve(struct join_server *server, uint64_t end_ms)
 {
-	struct pollfd at[] = { { .fd = listener_fd(porter->doorway), .events = POLLIN },
-			       { .fd = porter->fd, .events = POLLIN } };
+	struct pollfd at[] = { { .fd = listener_fd(server->listener), .events = POLLIN },
+			       { .fd = server->fd, .events = POLLIN } };
 
-	while (clock_ms() < end_ms && !has_joined(porter)) {
+	while (clock_ms() < end_ms && !has_joined(server)) {
 		int left_ms = clock_until(end_ms);
 
 		if (poll(at, ARRAY_SIZE(at), left_ms < LOOK_MS ? left_ms : LOOK_MS) <= 0)
 			continue;
 		if (at[1].revents)
-			listener_accept(porter->doorway, porter->fd);
+			listener_accept(server->listener, server->fd);
 		if (at[0].revents)
-			server_serve_caller(porter);
+			server_serve_caller(server);
 	}
 }

@@ -15,20 +15,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct porter;
+struct join_server;
 
 /*
  * Listens on the first free port of those for tokens. root stands before each path, "" but in
  * tests; it and conf stay the caller's.
  */
 bool join_server_open(struct ctl *ctl, const char *root, const struct conf *conf,
-		      struct porter **ret, struct ctl_error *ret_error);
-void join_server_close(struct porter *porter);
+		      struct join_server **ret, struct ctl_error *ret_error);
+void join_server_close(struct join_server *server);
 
 /* The token as text (join/token.h). */
-const char *join_server_token(const struct porter *porter);
+const char *join_server_token(const struct join_server *server);
 
 /* Until a machine has joined by the token, or until that moment of clock_ms(). */
-void join_server_serve(struct porter *porter, uint64_t end_ms);
+void join_server_serve(struct join_server *server, uint64_t end_ms);
 
 #endif

@@ -40,7 +40,7 @@ int main(int argc, char **argv)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 };
 	struct ctl ctl = { .conf_why = "" };
-	struct porter *porter = NULL;
+	struct join_server *server = NULL;
 	struct ctl_error error = { 0 };
 	char why[CONF_WHY_SIZE];
 	uint64_t for_ms = 0;
@@ -52,16 +52,16 @@ int main(int argc, char **argv)
 	shut_windows();
 	conf_of_node(&conf, why);
 	ctl.socket = argv[1];
-	if (!join_server_open(&ctl, "", &conf, &porter, &error)) {
+	if (!join_server_open(&ctl, "", &conf, &server, &error)) {
 		fprintf(stderr, "%s\n", error.text);
 		ctl_error_free(&error);
 		return EXIT_FAILED;
 	}
-	puts(join_server_token(porter));
+	puts(join_server_token(server));
 	fflush(stdout);
 	detach_from_parent();
-	join_server_serve(porter, clock_ms() + for_ms);
-	join_server_close(porter);
+	join_server_serve(server, clock_ms() + for_ms);
+	join_server_close(server);
 	ctl_close(&ctl);
 	return EXIT_OK;
 }

@@ -38,11 +38,12 @@ static bool has_packages(struct ctl_error *ret_error)
 	const struct libvirt_units *libvirt = libvirt_units_here();
 	const char *const programs[] = { "clusterd", "corosync", libvirt->program, "systemctl" };
 
-	if (subprocess_is_there(libvirt->program) && !subprocess_is_there(libvirt->door)) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-					    "%s is not installed here, by which other nodes reach "
-					    "%s: install the package %s",
-					    libvirt->door, libvirt->program, libvirt->door_package);
+	if (subprocess_is_there(libvirt->program) && !subprocess_is_there(libvirt->proxy)) {
+		*ret_error =
+			ctl_error_make(EXIT_FAILED, "failed",
+				       "%s is not installed here, by which other nodes reach "
+				       "%s: install the package %s",
+				       libvirt->proxy, libvirt->program, libvirt->proxy_package);
 		return false;
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {

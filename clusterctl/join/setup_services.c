@@ -61,8 +61,8 @@ static bool stop_libvirt(const struct libvirt_units *libvirt, struct ctl_error *
 
 	argv_add_all(&tool.words, "systemctl", "stop", NULL);
 	argv_addf(&tool.words, "%s.service", libvirt->program);
-	if (libvirt->door != libvirt->program)
-		argv_addf(&tool.words, "%s.service", libvirt->door);
+	if (libvirt->proxy != libvirt->program)
+		argv_addf(&tool.words, "%s.service", libvirt->proxy);
 	for (const char *const *socket = libvirt->sockets; *socket; socket++)
 		argv_add(&tool.words, *socket);
 	return !setup_run_tool(&tool, ret_error);

@@ -5,22 +5,22 @@
 #include "clusterctl/report/change.h"
 
 /* Migrations that have begun and were not waited for yet, the oldest first: their verdicts. */
-struct carrying {
+struct execution {
 	struct ctl *ctl;
 	json_t *begun, *names;
 	int exit;
 };
 
-static void await_first(struct carrying *carrying)
+static void await_first(struct execution *execution)
 {
-	struct change change = { .name = json_string_value(json_array_get(carrying->names, 0)),
+	struct change change = { .name = json_string_value(json_array_get(execution->names, 0)),
 				 .done = "%s was moved" };
-	json_t *verdict = json_incref(json_array_get(carrying->begun, 0));
-	int exit = change_finish(carrying->ctl, verdict, &change);
+	json_t *verdict = json_incref(json_array_get(execution->begun, 0));
+	int exit = change_finish(execution->ctl, verdict, &change);
 
-	carrying->exit = exit ? exit : carrying->exit;
-	json_array_remove(carrying->begun, 0);
-	json_array_remove(carrying->names, 0);
+	execution->exit = exit ? exit : execution->exit;
+	json_array_remove(execution->begun, 0);
+	json_array_remove(execution->names, 0);
 }
 
 static json_t *live_move_request(const char *vm, uint32_t to)
@@ -36,42 +36,42 @@ static bool is_too_early(const struct ctl_error *error)
 	       strcmp(error->code, "wrong-state") == 0;
 }
 
-static bool execute_begin_move(struct carrying *carrying, const char *vm, uint32_t to)
+static bool execute_begin_move(struct execution *execution, const char *vm, uint32_t to)
 {
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 
-	while (!ctl_change(carrying->ctl, live_move_request(vm, to), &verdict, &error)) {
-		if (!is_too_early(&error) || !json_array_size(carrying->begun) ||
-		    carrying->exit == EXIT_UNKNOWN) {
-			carrying->exit = ctl_fail(carrying->ctl, &error);
+	while (!ctl_change(execution->ctl, live_move_request(vm, to), &verdict, &error)) {
+		if (!is_too_early(&error) || !json_array_size(execution->begun) ||
+		    execution->exit == EXIT_UNKNOWN) {
+			execution->exit = ctl_fail(execution->ctl, &error);
 			return false;
 		}
 		ctl_error_free(&error);
-		await_first(carrying);
+		await_first(execution);
 	}
-	json_array_append_new(carrying->begun, verdict);
-	json_array_append_new(carrying->names, json_string(vm));
+	json_array_append_new(execution->begun, verdict);
+	json_array_append_new(execution->names, json_string(vm));
 	return true;
 }
 
 int plan_execute(struct ctl *ctl, const struct cluster_model *snapshot, const struct plan *plan)
 {
-	struct carrying carrying = { .ctl = ctl, .begun = json_array(), .names = json_array() };
+	struct execution execution = { .ctl = ctl, .begun = json_array(), .names = json_array() };
 	bool json = ctl->json;
 
 	/* The plan was the only JSON document; progress is printed for people. */
 	ctl->json = false;
-	for (size_t i = 0; i < plan->steps_n && carrying.exit != EXIT_UNKNOWN; i++)
+	for (size_t i = 0; i < plan->steps_n && execution.exit != EXIT_UNKNOWN; i++)
 		if (plan->steps[i].kind == PLAN_MOVE &&
-		    !execute_begin_move(&carrying, snapshot->vm_names[plan->steps[i].vm],
+		    !execute_begin_move(&execution, snapshot->vm_names[plan->steps[i].vm],
 					plan->steps[i].to))
 			break;
 	/* Once one wait is given up, all are. */
-	while (json_array_size(carrying.begun) && carrying.exit != EXIT_UNKNOWN)
-		await_first(&carrying);
+	while (json_array_size(execution.begun) && execution.exit != EXIT_UNKNOWN)
+		await_first(&execution);
 	ctl->json = json;
-	json_decref(carrying.begun);
-	json_decref(carrying.names);
-	return carrying.exit;
+	json_decref(execution.begun);
+	json_decref(execution.names);
+	return execution.exit;
 }

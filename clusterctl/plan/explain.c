@@ -129,7 +129,7 @@ static const struct explain_node *roomiest_full_node(const struct cluster_model 
 	return best;
 }
 
-static bool has_company(const struct assignment *board, uint32_t vm)
+static bool shares_bundle(const struct assignment *board, uint32_t vm)
 {
 	for (uint32_t v = 0; v < board->of->vms_n; v++)
 		if (v != vm && board->bundle[v] == board->bundle[vm])
@@ -140,7 +140,7 @@ static bool has_company(const struct assignment *board, uint32_t vm)
 /* The plan left room on the node for the VM by itself, and did not use it. */
 static void write_room(const struct assignment *board, uint32_t vm, struct buf *out)
 {
-	buf_append_str(out, has_company(board, vm) ?
+	buf_append_str(out, shares_bundle(board, vm) ?
 				    "room for it, and not for all that must be together with it" :
 				    "room for it when all this is done");
 }

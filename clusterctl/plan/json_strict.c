@@ -50,13 +50,13 @@ static const char *longer_one(const char *name, const char *const *fields)
 
 static void explain_field(struct json_strict *strict, const char *name, const char *const *fields)
 {
-	const char *meant = spelling_word(name, fields, count_words(fields));
+	const char *suggested = spelling_word(name, fields, count_words(fields));
 
-	if (!meant)
-		meant = longer_one(name, fields);
-	if (meant)
+	if (!suggested)
+		suggested = longer_one(name, fields);
+	if (suggested)
 		json_strict_fault(strict, "there is no field '%.64s'; did you mean '%s'?", name,
-				  meant);
+				  suggested);
 	else
 		json_strict_fault(strict, "there is no field '%.64s'", name);
 }

@@ -66,7 +66,7 @@ static bool asks_for_cover(const struct plan_query *planning)
 }
 
 /* Without those that a drain leaves where they are. */
-static size_t keep_leavers(const struct cluster_model *snapshot, uint32_t *vms, size_t n)
+static size_t keep_evacuees(const struct cluster_model *snapshot, uint32_t *vms, size_t n)
 {
 	size_t kept = 0;
 
@@ -95,7 +95,7 @@ static void run_restart(const struct cluster_model *snapshot, struct plan_query 
 	if (planning->kind == PLANNING_PLACE || nodes)
 		restart.vms_n = vms_of(planning->board, nodes, vms);
 	if (restart.move)
-		restart.vms_n = keep_leavers(snapshot, vms, restart.vms_n);
+		restart.vms_n = keep_evacuees(snapshot, vms, restart.vms_n);
 	placement_place_plan(planning->board, &restart, &planning->plan);
 	free(vms);
 }

@@ -21,7 +21,7 @@ struct cause {
 	json_t *subjects;
 };
 
-struct judging {
+struct health_check {
 	json_t *critical, *warning;     /* problems */
 	struct cause *causes;
 	size_t causes_n;
@@ -35,22 +35,23 @@ const char *health_word(enum status_exit level)
 	return words[level];
 }
 
-static void add_problem(struct judging *judging, enum status_exit level, const char *subject,
-			const char *text)
+static void add_problem(struct health_check *health_check, enum status_exit level,
+			const char *subject, const char *text)
 {
-	json_array_append_new(level == STATUS_CRITICAL ? judging->critical : judging->warning,
+	json_array_append_new(level == STATUS_CRITICAL ? health_check->critical
+						       : health_check->warning,
 			      json_pack("{s:s,s:s,s:s}", "level", health_word(level), "subject",
 					subject, "text", text));
 }
 
-static struct cause *add_cause(struct judging *judging, enum status_exit level, const char *one,
-			       const char *many, const char *why)
+static struct cause *add_cause(struct health_check *health_check, enum status_exit level,
+			       const char *one, const char *many, const char *why)
 {
 	struct cause *cause;
 
-	judging->causes = mem_resize(judging->causes, judging->causes_n + 1,
-				     sizeof(*judging->causes));
-	cause = &judging->causes[judging->causes_n++];
+	health_check->causes = mem_resize(health_check->causes, health_check->causes_n + 1,
+					  sizeof(*health_check->causes));
+	cause = &health_check->causes[health_check->causes_n++];
 	*cause = (struct cause){ level, mem_strdup(one), mem_strdup(many), mem_strdup(why),
 				 json_array() };
 	return cause;
@@ -58,7 +59,7 @@ static struct cause *add_cause(struct judging *judging, enum status_exit level, 
 
 /* A problem of anything but a VM is a cause of its own. */
 static void __attribute__((format(printf, 4, 5)))
-health_found(struct judging *judging, enum status_exit level, const char *subject,
+health_found(struct health_check *health_check, enum status_exit level, const char *subject,
 	     const char *format, ...)
 {
 	struct cause *cause;
@@ -68,17 +69,17 @@ health_found(struct judging *judging, enum status_exit level, const char *subjec
 	va_start(args, format);
 	text = mem_vprintf(format, args);
 	va_end(args);
-	add_problem(judging, level, subject, text);
-	cause = add_cause(judging, level, text, "", "");
+	add_problem(health_check, level, subject, text);
+	cause = add_cause(health_check, level, text, "", "");
 	json_array_append_new(cause->subjects, json_string(subject));
 	free(text);
 }
 
-static struct cause *cause_of_vms(struct judging *judging, enum status_exit level,
+static struct cause *cause_of_vms(struct health_check *health_check, enum status_exit level,
 				  const char *many, const char *why)
 {
-	for (size_t i = 0; i < judging->causes_n; i++) {
-		struct cause *cause = &judging->causes[i];
+	for (size_t i = 0; i < health_check->causes_n; i++) {
+		struct cause *cause = &health_check->causes[i];
 
 		if (cause->level == level && strcmp(cause->many, many) == 0 &&
 		    strcmp(cause->why, why) == 0)
@@ -91,24 +92,25 @@ static struct cause *cause_of_vms(struct judging *judging, enum status_exit leve
  * one and many: what follows "VM web1 " and "3 VMs ". VMs with the same text share a cause.
  * own_why: the reason for this VM alone, with its name in it.
  */
-static void found_vm_alone(struct judging *judging, enum status_exit level, const json_t *vm,
-			   const char *one, const char *many, const char *why, const char *own_why)
+static void found_vm_alone(struct health_check *health_check, enum status_exit level,
+			   const json_t *vm, const char *one, const char *many, const char *why,
+			   const char *own_why)
 {
 	const char *name = field_text(vm, "name");
 	_cleanup_(freep) char *text =
 		mem_printf("VM %s %s%s%s", name, one, *own_why ? ": " : "", own_why);
-	struct cause *cause = cause_of_vms(judging, level, many, why);
+	struct cause *cause = cause_of_vms(health_check, level, many, why);
 
 	if (!cause)
-		cause = add_cause(judging, level, text, many, why);
-	add_problem(judging, level, name, text);
+		cause = add_cause(health_check, level, text, many, why);
+	add_problem(health_check, level, name, text);
 	json_array_append_new(cause->subjects, json_string(name));
 }
 
-static void found_vm(struct judging *judging, enum status_exit level, const json_t *vm,
+static void found_vm(struct health_check *health_check, enum status_exit level, const json_t *vm,
 		     const char *one, const char *many, const char *why)
 {
-	found_vm_alone(judging, level, vm, one, many, why, why);
+	found_vm_alone(health_check, level, vm, one, many, why, why);
 }
 
 /* No quorum, or left out. A clusterd of version 1.0 gives the words alone. */
@@ -123,7 +125,7 @@ static bool says_enough(const json_t *standing)
 	return released_lacks_quorum(field_text(standing, "why_not"));
 }
 
-static void judge_quorum(struct judging *judging, const json_t *status)
+static void judge_quorum(struct health_check *health_check, const json_t *status)
 {
 	const json_t *standing = json_object_get(status, "standing");
 	const json_t *quorum = json_object_get(status, "quorum");
@@ -131,48 +133,49 @@ static void judge_quorum(struct judging *judging, const json_t *status)
 
 	if (!json_is_object(json_object_get(status, "cluster")))
 		health_found(
-		    judging, STATUS_CRITICAL, "cluster",
+		    health_check, STATUS_CRITICAL, "cluster",
 		    "this node has not learnt of a cluster yet: start clusterd on the nodes that "
 		    "are of one, or begin one with clusterd --init");
 	else if (*field_text(standing, "outside"))
-		health_found(judging, STATUS_CRITICAL, "cluster", "%s",
+		health_found(health_check, STATUS_CRITICAL, "cluster", "%s",
 			     field_text(standing, "outside"));
 	else if (says_enough(standing))
-		health_found(judging, STATUS_CRITICAL, "cluster", "%s%s%s", why, *lease ? "; " : "",
-			     lease);
+		health_found(health_check, STATUS_CRITICAL, "cluster", "%s%s%s", why,
+			     *lease ? "; " : "", lease);
 	else if (field_true(quorum, "have") && !field_true(standing, "open") && *why)
-		health_found(judging, STATUS_CRITICAL, "cluster", "this node cannot act: %s", why);
+		health_found(health_check, STATUS_CRITICAL, "cluster", "this node cannot act: %s",
+			     why);
 	else if (!field_true(quorum, "have") || !field_true(standing, "open"))
-		health_found(judging, STATUS_CRITICAL, "cluster",
+		health_found(health_check, STATUS_CRITICAL, "cluster",
 			     "no quorum: %" JSON_INTEGER_FORMAT
 			     " of %zu voters present, %" JSON_INTEGER_FORMAT " needed%s%s",
 			     field_number(quorum, "present"),
 			     json_array_size(json_object_get(quorum, "voters")),
 			     field_number(quorum, "needed"), *why ? "; " : "", why);
 	else if (*field_text(standing, "disputed"))
-		health_found(judging, STATUS_CRITICAL, "cluster", "%s",
+		health_found(health_check, STATUS_CRITICAL, "cluster", "%s",
 			     field_text(standing, "disputed"));
 }
 
 /* All may be well now, but the next fault would end the quorum. */
-static void judge_voters(struct judging *judging, const json_t *status)
+static void judge_voters(struct health_check *health_check, const json_t *status)
 {
 	const char *weak = field_text(json_object_get(status, "quorum"), "weak");
 
 	if (*weak)
-		health_found(judging, STATUS_WARNING, "cluster", "%s", weak);
+		health_found(health_check, STATUS_WARNING, "cluster", "%s", weak);
 }
 
-static void judge_room(struct judging *judging, const json_t *status)
+static void judge_room(struct health_check *health_check, const json_t *status)
 {
 	const char *room = field_text(status, "room");
 
 	if (*room)
-		health_found(judging, STATUS_WARNING, "cluster", "%s", room);
+		health_found(health_check, STATUS_WARNING, "cluster", "%s", room);
 }
 
 /* Warns until each earlier node has joined the forced cluster or was removed. */
-static void judge_forced(struct judging *judging, const json_t *status)
+static void judge_forced(struct health_check *health_check, const json_t *status)
 {
 	const json_t *forced = json_object_get(json_object_get(status, "cluster"), "forced");
 	const json_t *unheard = json_object_get(forced, "unheard"), *name;
@@ -185,7 +188,7 @@ static void judge_forced(struct judging *judging, const json_t *status)
 	json_array_foreach(unheard, i, name)
 		buf_printf(&names, "%s%s", i ? ", " : "", json_string_value(name));
 	health_found(
-		judging, STATUS_WARNING, "cluster",
+		health_check, STATUS_WARNING, "cluster",
 		"forced anew on %s at %s by %s%s, from entry %" JSON_INTEGER_FORMAT
 		" on: what others did since is not known; not heard of so far: %s (bring them back "
 		"without their old cluster.db, or clusterctl node remove)",
@@ -194,45 +197,46 @@ static void judge_forced(struct judging *judging, const json_t *status)
 		field_number(forced, "last"), buf_str(&names));
 }
 
-static void judge_node(struct judging *judging, const json_t *node)
+static void judge_node(struct health_check *health_check, const json_t *node)
 {
 	const json_t *facts = json_object_get(node, "facts");
 	const char *name = field_text(node, "name"), *why = field_text(node, "why");
 	const char *text = field_text(node, "state_text");
 
 	if (show_node_is_unseen(node))
-		health_found(judging, STATUS_WARNING, name, "node %s is %s", name, why);
+		health_found(health_check, STATUS_WARNING, name, "node %s is %s", name, why);
 	else if (!field_is(node, "state", "up"))
-		health_found(judging, STATUS_WARNING, name, "node %s is %s%s%s", name,
+		health_found(health_check, STATUS_WARNING, name, "node %s is %s%s%s", name,
 			     *text ? text : field_text(node, "state"), *why ? ": " : "", why);
 	else if (json_is_object(facts) && !field_true(facts, "agent_ok") &&
 		 !field_true(node, "witness"))
-		health_found(judging, STATUS_WARNING, name, "node %s cannot run VMs: %s", name,
+		health_found(health_check, STATUS_WARNING, name, "node %s cannot run VMs: %s", name,
 			     why);
 	else if (json_is_object(json_object_get(node, "quarantine")))
-		health_found(judging, STATUS_WARNING, name, "node %s %s", name,
+		health_found(health_check, STATUS_WARNING, name, "node %s %s", name,
 			     field_true(node, "drained") ? "is in quarantine, and drained" : why);
 	else if (field_number(node, "self_fences") > 1)
 		health_found(
-			judging, STATUS_WARNING, name,
+			health_check, STATUS_WARNING, name,
 			"node %s has ended its VMs itself again and again, and does so no more "
 			"(clusterctl node resume)",
 			name);
 }
 
 /* Warns of a node that cannot be proven dead, unless another problem has that reason already. */
-static void judge_device(struct judging *judging, const json_t *status, const json_t *node)
+static void judge_device(struct health_check *health_check, const json_t *status,
+			 const json_t *node)
 {
 	const char *why = field_text(node, "unprovable");
 
 	if (!*why || !field_is(node, "state", "up") ||
 	    field_message_mentions(json_object_get(status, "quorum"), "weak", why))
 		return;
-	for (size_t i = 0; i < judging->causes_n; i++)
-		if (strcmp(judging->causes[i].why, why) == 0 ||
-		    strcmp(judging->causes[i].one, why) == 0)
+	for (size_t i = 0; i < health_check->causes_n; i++)
+		if (strcmp(health_check->causes[i].why, why) == 0 ||
+		    strcmp(health_check->causes[i].one, why) == 0)
 			return;
-	health_found(judging, STATUS_WARNING, field_text(node, "name"), "%s", why);
+	health_found(health_check, STATUS_WARNING, field_text(node, "name"), "%s", why);
 }
 
 static bool state_is_one_of(const char *state, const char *const *states)
@@ -243,12 +247,12 @@ static bool state_is_one_of(const char *state, const char *const *states)
 	return false;
 }
 
-static bool node_is_silent(const struct judging *judging, const char *name)
+static bool node_is_silent(const struct health_check *health_check, const char *name)
 {
 	const json_t *node;
 	size_t i;
 
-	json_array_foreach(judging->nodes, i, node)
+	json_array_foreach(health_check->nodes, i, node)
 		if (field_is(node, "name", name))
 			return field_is(node, "state", "left") ||
 			       field_is(node, "state", "daemon-down");
@@ -266,12 +270,12 @@ static bool is_asked_for(const json_t *vm)
  * or whose node has just died, is stopped or starting while its operation is under way, and that
  * passes. A VM whose start has failed, or that waits for something, is down.
  */
-static enum status_exit level_of_down(const struct judging *judging, const json_t *vm)
+static enum status_exit level_of_down(const struct health_check *health_check, const json_t *vm)
 {
 	bool has_op = field_number(vm, "op"), has_failed = field_number(vm, "tries");
 
-	if (field_is(vm, "state", "unknown") && node_is_silent(judging, field_text(vm,
-										   "owner_name")))
+	if (field_is(vm, "state", "unknown") &&
+	    node_is_silent(health_check, field_text(vm, "owner_name")))
 		return STATUS_WARNING;
 	if (field_is(vm, "state", "stopping") || (field_is(vm, "state", "saved") && has_op))
 		return STATUS_WARNING;
@@ -284,7 +288,7 @@ static enum status_exit level_of_down(const struct judging *judging, const json_
 }
 
 /* A VM that is wanted running, by what it is doing. Returns whether it runs or moves. */
-static bool judge_wanted_vm(struct judging *judging, const json_t *vm)
+static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 {
 	static const char *const alive[] = { "running", "migrating", "saving", "restoring", NULL };
 	const char *state = *field_text(vm, "state") ? field_text(vm, "state") : "unknown";
@@ -295,11 +299,11 @@ static bool judge_wanted_vm(struct judging *judging, const json_t *vm)
 
 	if (state_is_one_of(state, alive))
 		return true;
-	found_vm_alone(judging, level_of_down(judging, vm), vm, one, many, why, own_why);
+	found_vm_alone(health_check, level_of_down(health_check, vm), vm, one, many, why, own_why);
 	return false;
 }
 
-static void judge_place(struct judging *judging, const json_t *vm)
+static void judge_place(struct health_check *health_check, const json_t *vm)
 {
 	const char *which = show_vm_misplaced(vm);
 
@@ -308,48 +312,49 @@ static void judge_place(struct judging *judging, const json_t *vm)
 		_cleanup_(freep) char *one = mem_printf("runs on %s, which is %s", node, which);
 		_cleanup_(freep) char *many = mem_printf("run on %s, which is %s", node, which);
 
-		found_vm(judging, STATUS_WARNING, vm, one, many, "");
+		found_vm(health_check, STATUS_WARNING, vm, one, many, "");
 	}
 }
 
-static void judge_protection(struct judging *judging, const json_t *vm)
+static void judge_protection(struct health_check *health_check, const json_t *vm)
 {
 	const json_t *protected = json_object_get(vm, "protected");
 
 	if (!field_true(protected, "ok") && !json_is_false(json_object_get(protected, "applies")))
-		found_vm(judging, STATUS_WARNING, vm, "is not protected", "are not protected",
+		found_vm(health_check, STATUS_WARNING, vm, "is not protected", "are not protected",
 			 field_text(protected, "reason"));
 }
 
-static void judge_unwanted_vm(struct judging *judging, const json_t *vm, const char *wanted)
+static void judge_unwanted_vm(struct health_check *health_check, const json_t *vm,
+			      const char *wanted)
 {
 	const char *state = field_text(vm, "state");
 	_cleanup_(freep) char *one = mem_printf("should be %s and is %s", wanted, state);
 	_cleanup_(freep) char *many = mem_printf("should be %s and are %s", wanted, state);
 
-	found_vm(judging, STATUS_WARNING, vm, one, many, field_text(vm, "why"));
+	found_vm(health_check, STATUS_WARNING, vm, one, many, field_text(vm, "why"));
 }
 
-static void judge_halt(struct judging *judging, const json_t *status)
+static void judge_halt(struct health_check *health_check, const json_t *status)
 {
 	const json_t *halt = json_object_get(json_object_get(status, "cluster"), "halt");
 	char time[SHOW_TIME_SIZE];
 
 	if (json_is_object(halt))
 		health_found(
-			judging, STATUS_WARNING, "cluster",
+			health_check, STATUS_WARNING, "cluster",
 			"all VMs are stopped, by %s since %s; clusterctl cluster start runs them",
 			field_text(halt, "who"), show_time(time, field_number(halt, "since_ms")));
 }
 
-static void judge_disarm(struct judging *judging, const json_t *status)
+static void judge_disarm(struct health_check *health_check, const json_t *status)
 {
 	const json_t *disarm = json_object_get(json_object_get(status, "cluster"), "disarm");
 	const char *reason = field_text(disarm, "reason");
 	char left[TEXT_QUANTITY_SIZE];
 
 	if (json_is_object(disarm))
-		health_found(judging, STATUS_WARNING, "cluster",
+		health_found(health_check, STATUS_WARNING, "cluster",
 			     "disarmed by %s%s%s: nobody is fenced for %s more (clusterctl arm)",
 			     field_text(disarm, "who"), *reason ? ", for " : "", reason,
 			     text_format_ms(left, (uint64_t)field_number(disarm, "left_ms") / 1000 *
@@ -357,25 +362,25 @@ static void judge_disarm(struct judging *judging, const json_t *status)
 }
 
 /* Without quorum: one line for all of them, whatever each of them did last. */
-static void judge_ring(struct judging *judging, const json_t *status)
+static void judge_ring(struct health_check *health_check, const json_t *status)
 {
 	const json_t *ring = json_object_get(json_object_get(status, "cluster"), "ring");
 
 	if (*field_text(ring, "why"))
-		health_found(judging, STATUS_WARNING, "cluster",
+		health_found(health_check, STATUS_WARNING, "cluster",
 			     "not all nodes work with the last corosync.conf: %s",
 			     field_text(ring, "why"));
 }
 
-static void judge_unsure_vm(struct judging *judging, const json_t *vm)
+static void judge_unsure_vm(struct health_check *health_check, const json_t *vm)
 {
 	if (field_is(vm, "wanted", "running"))
-		found_vm_alone(judging, STATUS_CRITICAL, vm, "should run and is unknown",
+		found_vm_alone(health_check, STATUS_CRITICAL, vm, "should run and is unknown",
 			       "should run and are unknown",
 			       "clusterctl vm list says what is known last", field_text(vm, "why"));
 }
 
-static void judge_vm(struct judging *judging, const json_t *vm)
+static void judge_vm(struct health_check *health_check, const json_t *vm)
 {
 	static const char *const off[] = { "stopped", "stopping", "failed", NULL };
 	const char *state = field_text(vm, "state");
@@ -383,35 +388,35 @@ static void judge_vm(struct judging *judging, const json_t *vm)
 	if (field_true(vm, "unmanaged"))
 		return;
 	if (*field_text(vm, "last_known")) {
-		judge_unsure_vm(judging, vm);
+		judge_unsure_vm(health_check, vm);
 		return;
 	}
 	if (field_is(vm, "wanted", "running")) {
-		bool is_alive = judge_wanted_vm(judging, vm);
+		bool is_alive = judge_wanted_vm(health_check, vm);
 
-		judge_place(judging, vm);
+		judge_place(health_check, vm);
 		/* For a VM that is down, or without quorum, protection is a secondary problem. */
 		if (is_alive && !json_is_false(json_object_get(vm, "current")))
-			judge_protection(judging, vm);
+			judge_protection(health_check, vm);
 	} else if (field_is(vm, "wanted", "stopped")) {
 		if (!state_is_one_of(state, off))
-			judge_unwanted_vm(judging, vm, "off");
+			judge_unwanted_vm(health_check, vm, "off");
 	} else if (strcmp(state, "paused") != 0) {
-		judge_unwanted_vm(judging, vm, "paused");
+		judge_unwanted_vm(health_check, vm, "paused");
 	}
 	if (*field_text(vm, "changed_outside"))
-		found_vm(judging, STATUS_WARNING, vm, "was changed outside of the cluster",
+		found_vm(health_check, STATUS_WARNING, vm, "was changed outside of the cluster",
 			 "were changed outside of the cluster", field_text(vm, "changed_outside"));
 }
 
 /* ---- volumes ---- */
 
-static bool node_is_up(const struct judging *judging, const char *name)
+static bool node_is_up(const struct health_check *health_check, const char *name)
 {
 	const json_t *node;
 	size_t i;
 
-	json_array_foreach(judging->nodes, i, node)
+	json_array_foreach(health_check->nodes, i, node)
 		if (field_is(node, "name", name))
 			return field_is(node, "state", "up");
 	return false;
@@ -429,7 +434,7 @@ static bool name_is_listed(const json_t *names, const char *name)
 }
 
 /* The volume's problems on nodes that are up; the other nodes are reported already. */
-static void judge_ways(struct judging *judging, const json_t *volume)
+static void judge_volume_access(struct health_check *health_check, const json_t *volume)
 {
 	const json_t *missing = json_object_get(volume, "missing_on"), *member, *node;
 	const char *name = field_text(volume, "name");
@@ -440,20 +445,20 @@ static void judge_ways(struct judging *judging, const json_t *volume)
 		const char *where = field_text(member, "node_name");
 		const char *reason = field_text(member, "reason");
 
-		if (!*reason || !node_is_up(judging, where))
+		if (!*reason || !node_is_up(health_check, where))
 			continue;
 		json_array_append_new(told, json_string(where));
-		health_found(judging, STATUS_WARNING, name, "volume %s on %s: %s", name, where,
+		health_found(health_check, STATUS_WARNING, name, "volume %s on %s: %s", name, where,
 			     reason);
 	}
 	json_array_foreach(missing, i, node)
 		if (json_is_string(node) && !name_is_listed(told, json_string_value(node)))
-			health_found(judging, STATUS_WARNING, name, "volume %s is not there on %s",
-				     name, json_string_value(node));
+			health_found(health_check, STATUS_WARNING, name,
+				     "volume %s is not there on %s", name, json_string_value(node));
 	json_decref(told);
 }
 
-static void judge_volume(struct judging *judging, const json_t *volume)
+static void judge_volume(struct health_check *health_check, const json_t *volume)
 {
 	const char *name = field_text(volume, "name"), *reason = field_text(volume, "reason");
 	json_int_t full = field_number(volume, "full_percent");
@@ -464,13 +469,13 @@ static void judge_volume(struct judging *judging, const json_t *volume)
 			field_is(volume, "state", "maintenance")))
 		return;
 	if (field_is(volume, "state", "failed"))
-		health_found(judging, STATUS_CRITICAL, name,
+		health_found(health_check, STATUS_CRITICAL, name,
 			     "volume %s is reached by no node that is up%s%s", name,
 			     *reason ? ": " : "", reason);
 	else
-		judge_ways(judging, volume);
+		judge_volume_access(health_check, volume);
 	if (full >= FULL_PERCENT)
-		health_found(judging, STATUS_WARNING, name,
+		health_found(health_check, STATUS_WARNING, name,
 			     "volume %s is %" JSON_INTEGER_FORMAT " %% full or more", name, full);
 }
 
@@ -501,24 +506,25 @@ static json_t *json_of_cause(const struct cause *cause)
 			 text ? text : cause->one, "subjects", cause->subjects);
 }
 
-static json_t *take_causes(struct judging *judging)
+static json_t *take_causes(struct health_check *health_check)
 {
 	static const enum status_exit levels[] = { STATUS_CRITICAL, STATUS_WARNING };
 	json_t *list = json_array();
 
 	for (size_t l = 0; l < ARRAY_SIZE(levels); l++)
-		for (size_t i = 0; i < judging->causes_n; i++)
-			if (judging->causes[i].level == levels[l])
-				json_array_append_new(list, json_of_cause(&judging->causes[i]));
-	for (size_t i = 0; i < judging->causes_n; i++) {
-		struct cause *cause = &judging->causes[i];
+		for (size_t i = 0; i < health_check->causes_n; i++)
+			if (health_check->causes[i].level == levels[l])
+				json_array_append_new(list,
+						      json_of_cause(&health_check->causes[i]));
+	for (size_t i = 0; i < health_check->causes_n; i++) {
+		struct cause *cause = &health_check->causes[i];
 
 		free(cause->one);
 		free(cause->many);
 		free(cause->why);
 		json_decref(cause->subjects);
 	}
-	free(judging->causes);
+	free(health_check->causes);
 	return list;
 }
 
@@ -540,32 +546,32 @@ static char *first_line(const struct health *health, size_t nodes, size_t vms)
 void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
 		  const json_t *volumes, struct health *ret)
 {
-	struct judging judging = { json_array(), json_array(), NULL, 0, nodes };
+	struct health_check health_check = { json_array(), json_array(), NULL, 0, nodes };
 	const json_t *item;
 	size_t i;
 
-	judge_quorum(&judging, status);
-	judge_forced(&judging, status);
-	judge_halt(&judging, status);
-	judge_disarm(&judging, status);
-	judge_ring(&judging, status);
-	judge_voters(&judging, status);
-	judge_room(&judging, status);
+	judge_quorum(&health_check, status);
+	judge_forced(&health_check, status);
+	judge_halt(&health_check, status);
+	judge_disarm(&health_check, status);
+	judge_ring(&health_check, status);
+	judge_voters(&health_check, status);
+	judge_room(&health_check, status);
 	json_array_foreach(nodes, i, item)
-		judge_node(&judging, item);
+		judge_node(&health_check, item);
 	json_array_foreach(vms, i, item)
-		judge_vm(&judging, item);
+		judge_vm(&health_check, item);
 	json_array_foreach(volumes, i, item)
-		judge_volume(&judging, item);
+		judge_volume(&health_check, item);
 	json_array_foreach(nodes, i, item)
-		judge_device(&judging, status, item);
-	ret->level = json_array_size(judging.critical)  ? STATUS_CRITICAL
-		     : json_array_size(judging.warning) ? STATUS_WARNING
-							: STATUS_WELL;
-	ret->problems = judging.critical;
-	json_array_extend(ret->problems, judging.warning);
-	json_decref(judging.warning);
-	ret->causes = take_causes(&judging);
+		judge_device(&health_check, status, item);
+	ret->level = json_array_size(health_check.critical)  ? STATUS_CRITICAL
+		     : json_array_size(health_check.warning) ? STATUS_WARNING
+							     : STATUS_WELL;
+	ret->problems = health_check.critical;
+	json_array_extend(ret->problems, health_check.warning);
+	json_decref(health_check.warning);
+	ret->causes = take_causes(&health_check);
 	ret->line = first_line(ret, json_array_size(nodes), json_array_size(vms));
 }
 

@@ -253,7 +253,7 @@ static const char *lun_display_name(const struct facts_sources *sources, const j
 	return n > 1 ? wwid : "";
 }
 
-static void add_nature(const char *name, const json_t *lun, struct findings *findings)
+static void add_lun_properties(const char *name, const json_t *lun, struct findings *findings)
 {
 	json_int_t lost_path_s = field_number(lun, "lost_path_s");
 
@@ -335,7 +335,7 @@ void facts_add_storage(const struct facts_sources *sources, const json_t *node,
 		const char *name = lun_display_name(sources, one);
 
 		if (*name)
-			add_nature(name, one, findings);
+			add_lun_properties(name, one, findings);
 	}
 	add_pairs(sources, field_text(node, "name"), findings);
 	add_owners(sources, field_text(node, "name"), findings);

@@ -197,7 +197,7 @@ static bool check_lun_on_nodes(struct pair *pair, const json_t *const there[], s
 /* False: they could not try it out. */
 static bool pair_run_script(struct pair *pair, json_t *pairs, struct reservation_script_end *end)
 {
-	const struct reservation_script exercise = {
+	const struct reservation_script script = {
 		.names = { field_text(pair->nodes[0], "name"), field_text(pair->nodes[1], "name") },
 		.act = pair_run_step,
 		.context = pair,
@@ -205,11 +205,11 @@ static bool pair_run_script(struct pair *pair, json_t *pairs, struct reservation
 	bool is_tried;
 
 	if (pair->ctl->live)
-		ctl_say("%s and %s try out %s …", exercise.names[0], exercise.names[1], pair->lun);
-	reservation_script_run(&exercise, end);
+		ctl_say("%s and %s try out %s …", script.names[0], script.names[1], pair->lun);
+	reservation_script_run(&script, end);
 	is_tried = end->result == EXERCISE_DONE || end->result == EXERCISE_FAILED;
-	json_array_append_new(pairs, json_pack("{s:[s,s],s:s,s:b}", "nodes", exercise.names[0],
-					       exercise.names[1], is_tried ? "why" : "untried",
+	json_array_append_new(pairs, json_pack("{s:[s,s],s:s,s:b}", "nodes", script.names[0],
+					       script.names[1], is_tried ? "why" : "untried",
 					       end->why, "no_abort", end->no_abort));
 	return is_tried;
 }

@@ -113,7 +113,7 @@ static bool is_of_system(const char *path)
 	return is_in_use(path);
 }
 
-static bool is_meant(const struct import *import, const struct foreign *foreign)
+static bool is_intended(const struct import *import, const struct foreign *foreign)
 {
 	_cleanup_(buf_free) struct buf odd = { 0 };
 	struct import_disk disk;
@@ -401,7 +401,7 @@ int import_definition(struct import *import, const char *path, const char *xml)
 					       : why);
 		return ctl_fail(import->ctl, &error);
 	}
-	if (cli_has(import->call, "copy-disks") && !is_meant(import, foreign))
+	if (cli_has(import->call, "copy-disks") && !is_intended(import, foreign))
 		return EXIT_FAILED;
 	if (!definition_prepare(import, foreign, &error))
 		return ctl_fail(import->ctl, &error);

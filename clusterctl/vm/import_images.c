@@ -28,16 +28,16 @@ enum { MEMORY_MIB = 4096, VCPUS = 2, VCPUS_MAX = 4096 };
 /* ---- what is asked for ---- */
 
 static bool guest_read_size(const struct import *import, const struct import_told *told,
-			    struct vm_template *fresh, struct ctl_error *ret_error)
+			    struct vm_template *spec, struct ctl_error *ret_error)
 {
 	const char *memory = cli_value(import->call, "memory");
 	const char *vcpus = cli_value(import->call, "vcpus");
 	uint64_t n = told && told->described->vcpus ? told->described->vcpus : VCPUS;
 
-	fresh->memory_mib = told && told->described->memory_mib ? told->described->memory_mib
-								: MEMORY_MIB;
-	fresh->cores = told && !vcpus ? told->described->cores : 0;
-	if (memory && (text_parse_mib(memory, &fresh->memory_mib) < 0 || !fresh->memory_mib)) {
+	spec->memory_mib = told && told->described->memory_mib ? told->described->memory_mib
+							       : MEMORY_MIB;
+	spec->cores = told && !vcpus ? told->described->cores : 0;
+	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib)) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "--memory is a size like 4G or 512M, not '%s'", memory);
 		return false;
@@ -47,7 +47,7 @@ static bool guest_read_size(const struct import *import, const struct import_tol
 					    "--vcpus is a number from 1 on, not '%s'", vcpus);
 		return false;
 	}
-	fresh->vcpus = (uint32_t)n;
+	spec->vcpus = (uint32_t)n;
 	arguments_warn_vcpus(import->nodes, n);
 	return true;
 }
@@ -73,7 +73,7 @@ static bool guest_read_name(struct import *import, const struct import_told *tol
 
 /* Each on the bus for which the guest has drivers, if that is known and is none of VMware. */
 static bool read_told(struct import *import, const struct import_told *told,
-		      struct vm_template *fresh, const char *format, struct ctl_error *ret_error)
+		      struct vm_template *spec, const char *format, struct ctl_error *ret_error)
 {
 	const struct foreign_vm *described = told->described;
 	bool is_q35 = !described->machine || strcmp(described->machine, "q35") == 0;
@@ -83,20 +83,20 @@ static bool read_told(struct import *import, const struct import_told *told,
 		char target[FRESH_TARGET_SIZE];
 
 		if (!cli_has(import->call, "bus"))
-			fresh->buses[i] = bus && strcmp(bus, "ide") == 0 && is_q35 ? "sata" : bus;
-		template_target(fresh, i, target);
+			spec->buses[i] = bus && strcmp(bus, "ide") == 0 && is_q35 ? "sata" : bus;
+		template_target(spec, i, target);
 		if (!import_add_part(import, target, &told->disks[i], format ? format : "raw",
 				     ret_error))
 			return false;
 	}
-	fresh->disks_n = described->disks_n;
+	spec->disks_n = described->disks_n;
 	/* A guest with virtio for its disks can use the other virtio devices. */
-	fresh->virtio |= fresh->buses[0] && (strcmp(fresh->buses[0], "virtio") == 0 ||
-					     strcmp(fresh->buses[0], "scsi") == 0);
+	spec->virtio |= spec->buses[0] && (strcmp(spec->buses[0], "virtio") == 0 ||
+					   strcmp(spec->buses[0], "scsi") == 0);
 	return true;
 }
 
-static bool read_images(struct import *import, struct vm_template *fresh, const char *format,
+static bool read_images(struct import *import, struct vm_template *spec, const char *format,
 			struct ctl_error *ret_error)
 {
 	const char *path;
@@ -111,12 +111,12 @@ static bool read_images(struct import *import, struct vm_template *fresh, const 
 						    FRESH_DISKS_MAX);
 			return false;
 		}
-		template_target(fresh, n, target);
+		template_target(spec, n, target);
 		if (!import_add_copy(import, target, path, NULL, format ? format : "raw",
 				     ret_error))
 			return false;
 	}
-	fresh->disks_n = n;
+	spec->disks_n = n;
 	return true;
 }
 
@@ -142,13 +142,13 @@ static bool look_at_disk(const struct import *import, const char *firmware, stru
 }
 
 /* The machine around the disks as they will be or, for virt-v2v, as they are now. */
-static char *write_machine(struct import *import, struct vm_template *fresh, bool as_they_are)
+static char *write_machine(struct import *import, struct vm_template *spec, bool as_they_are)
 {
 	struct template_disk disks[FRESH_DISKS_MAX];
 	char *paths[FRESH_DISKS_MAX];
 	struct buf xml = { 0 };
 
-	for (size_t i = 0; i < fresh->disks_n; i++) {
+	for (size_t i = 0; i < spec->disks_n; i++) {
 		const struct import_copy *copy = &import->copies[i];
 
 		const char *path = copy->overlay ? copy->overlay : copy->image.path;
@@ -157,10 +157,10 @@ static char *write_machine(struct import *import, struct vm_template *fresh, boo
 		paths[i] = as_they_are ? mem_strdup(path) : import_place(import, copy->file);
 		disks[i] = (struct template_disk){ paths[i], as_they_are ? format : copy->format };
 	}
-	fresh->disks = disks;
-	template_write(fresh, &xml);
-	fresh->disks = NULL;
-	for (size_t i = 0; i < fresh->disks_n; i++)
+	spec->disks = disks;
+	template_write(spec, &xml);
+	spec->disks = NULL;
+	for (size_t i = 0; i < spec->disks_n; i++)
 		free(paths[i]);
 	return buf_steal_str(&xml);
 }
@@ -169,7 +169,7 @@ static char *write_machine(struct import *import, struct vm_template *fresh, boo
 
 struct guest {
 	struct import import; /* first, so that convert() finds the rest */
-	struct vm_template fresh;
+	struct vm_template spec;
 	struct template_nic nics[DESCRIBED_NICS_MAX];
 };
 
@@ -194,7 +194,7 @@ static bool take_definition(struct import *import, const char *directory,
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
 	_cleanup_(buf_free) struct buf xml = { 0 }, said = { 0 }, text = { 0 };
 	const char *bridge = cli_value(import->call, "network");
-	const struct vm_template *fresh = &((struct guest *)import)->fresh;
+	const struct vm_template *spec = &((struct guest *)import)->spec;
 	const struct import_target nowhere = { 0 };
 	char why[DOMAIN_WHY_SIZE] = "it cannot be read";
 	struct import_disk disk;
@@ -206,12 +206,12 @@ static bool take_definition(struct import *import, const char *directory,
 					    "the definition that %s made: %s", virt_v2v, why);
 		return false;
 	}
-	if (fresh->uuid)
-		domain_import_set_uuid(foreign, fresh->uuid);
+	if (spec->uuid)
+		domain_import_set_uuid(foreign, spec->uuid);
 	if (bridge)
 		domain_import_set_bridge(foreign, bridge);
-	for (size_t i = 0; i < fresh->nics_n; i++)
-		if (fresh->nics[i].unplugged)
+	for (size_t i = 0; i < spec->nics_n; i++)
+		if (spec->nics[i].unplugged)
 			domain_import_unplug_nic(foreign, i);
 	while (domain_import_stray_disk(foreign, &nowhere, &at, &disk)) {
 		_cleanup_(freep) char *target = mem_strdup(disk.target);
@@ -227,9 +227,9 @@ static bool take_definition(struct import *import, const char *directory,
 		domain_import_move_nvram(foreign, place, false);
 	}
 	domain_import_untie(foreign, &import->home, &said);
-	if (!fresh->kvm)
+	if (!spec->kvm)
 		domain_import_emulate(foreign);
-	if (fresh->windows)
+	if (spec->windows)
 		domain_import_suit_windows(foreign);
 	domain_import_write(foreign, &text);
 	free(import->xml);
@@ -289,7 +289,7 @@ static bool convert_guest(struct import *import, const char *directory, struct c
 
 	if (!lay_over(import, directory, ret_error))
 		return false;
-	machine = write_machine(import, &guest->fresh, true);
+	machine = write_machine(import, &guest->spec, true);
 	if (!guest_write_file(source, machine, ret_error))
 		return false;
 	argv_add_all(&tool.words, virt_v2v, "-i", "libvirtxml", source, "-o", "local", "-os",
@@ -333,17 +333,17 @@ static bool take_identity(struct guest *guest, const struct import_told *told,
 
 	if (!told)
 		return true;
-	if ((*told->described->uuid || guest->fresh.nics_n) &&
+	if ((*told->described->uuid || guest->spec.nics_n) &&
 	    !import_ask_vms(import, ret_error))
 		return false;
-	for (size_t i = 0; i < guest->fresh.nics_n; i++)
+	for (size_t i = 0; i < guest->spec.nics_n; i++)
 		if (!identity_keeps_mac(import->vms, guest->nics[i].mac))
 			guest->nics[i].mac = "";
 	if (!*told->described->uuid)
 		ctl_say("- the uuid of its machine is not told: it gets a new one, and licences, "
 			"as that of Windows, may have to be activated again");
 	else if (identity_keeps_uuid(import->vms, told->described->uuid))
-		guest->fresh.uuid = told->described->uuid;
+		guest->spec.uuid = told->described->uuid;
 	return true;
 }
 
@@ -371,10 +371,10 @@ static void add_nics(struct guest *guest, const struct import_told *told)
 				told->bridges[i], told->described->nics[i].mac,
 				told->described->nics[i].model, told->described->nics[i].unplugged
 			};
-	guest->fresh.nics = guest->nics;
-	guest->fresh.nics_n = n;
-	guest->fresh.bridge = n ? NULL : cli_value(guest->import.call, "network");
-	if (!n && !guest->fresh.bridge)
+	guest->spec.nics = guest->nics;
+	guest->spec.nics_n = n;
+	guest->spec.bridge = n ? NULL : cli_value(guest->import.call, "network");
+	if (!n && !guest->spec.bridge)
 		say_no_nic(&guest->import);
 }
 
@@ -395,31 +395,31 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	struct v2v_guest found;
 
 	if (!guest_read_name(import, told, ret_error) ||
-	    !guest_read_size(import, told, &guest->fresh, ret_error) ||
+	    !guest_read_size(import, told, &guest->spec, ret_error) ||
 	    !import_word(import, "format", "raw", "qcow2", &format, ret_error) ||
 	    !import_word(import, "firmware", "uefi", "bios", &firmware, ret_error) ||
 	    !import_word(import, "bus", "sata", "virtio", &bus, ret_error) ||
 	    !import_check_bridge(import, cli_value(import->call, "network"), ret_error) ||
 	    !import_choose_volume(import, cli_value(import->call, "volume"), ret_error))
 		return false;
-	guest->fresh.name = import->name;
-	guest->fresh.kvm = import_has_kvm(import);
-	guest->fresh.machine = told ? told->described->machine : NULL;
-	guest->fresh.virtio = bus && strcmp(bus, "virtio") == 0;
-	if (!(told ? read_told(import, told, &guest->fresh, format, ret_error)
-		   : read_images(import, &guest->fresh, format, ret_error)) ||
+	guest->spec.name = import->name;
+	guest->spec.kvm = import_has_kvm(import);
+	guest->spec.machine = told ? told->described->machine : NULL;
+	guest->spec.virtio = bus && strcmp(bus, "virtio") == 0;
+	if (!(told ? read_told(import, told, &guest->spec, format, ret_error)
+		   : read_images(import, &guest->spec, format, ret_error)) ||
 	    !look_at_disk(import, firmware_of(told, firmware), &found, ret_error))
 		return false;
 	add_nics(guest, told);
 	if (!take_identity(guest, told, ret_error))
 		return false;
-	guest->fresh.windows = found.windows;
+	guest->spec.windows = found.windows;
 	nvram = found.uefi ? import_place(import, "nvram.raw") : NULL;
-	guest->fresh.nvram = nvram;
-	import->xml = write_machine(import, &guest->fresh, false);
+	guest->spec.nvram = nvram;
+	import->xml = write_machine(import, &guest->spec, false);
 	/* virt-v2v asks the disk itself how it boots. */
-	guest->fresh.nvram = NULL;
-	if (!bus && !guest->fresh.buses[0] && is_converted(&found))
+	guest->spec.nvram = NULL;
+	if (!bus && !guest->spec.buses[0] && is_converted(&found))
 		import->convert = convert_guest;
 	return true;
 }

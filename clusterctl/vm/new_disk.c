@@ -44,9 +44,9 @@ static size_t size_length(const char *text)
 static char *disk_size_text(const char *text)
 {
 	_cleanup_(freep) char *size = mem_strndup(text, size_length(text));
-	char *mended = input_mend(TYPED_SIZE, size);
+	char *normalized = input_mend(TYPED_SIZE, size);
 
-	return mended ? mended : steal_ptr(size);
+	return normalized ? normalized : steal_ptr(size);
 }
 
 bool new_disk_is_asked(const char *word)

@@ -21,7 +21,7 @@
 
 enum { MEMORY_MIB = 4096, CPUS = 2, CPUS_MAX = 4096 };
 
-struct composing {
+struct new_vm {
 	struct import import; /* what the cluster has, and the definition */
 	struct new_disks disks;
 	char *name;
@@ -57,33 +57,33 @@ bool new_vm_is_whole(const struct cli_call *call)
 	return machine_option(call) || stat(word, &st) < 0 || !S_ISREG(st.st_mode);
 }
 
-static bool new_vm_read_size(const struct cli_call *call, struct vm_template *fresh,
+static bool new_vm_read_size(const struct cli_call *call, struct vm_template *spec,
 			     struct ctl_error *ret_error)
 {
 	const char *memory = cli_value(call, "memory"), *cpus = cli_value(call, "cpus");
 	uint64_t n = CPUS;
 
-	fresh->memory_mib = MEMORY_MIB;
-	if (memory && (text_parse_mib(memory, &fresh->memory_mib) < 0 || !fresh->memory_mib))
+	spec->memory_mib = MEMORY_MIB;
+	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib))
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "--memory is a size like 4G or 512M, not '%s'", memory);
 	else if (cpus && text_parse_uint(cpus, 1, CPUS_MAX, &n) < 0)
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "--cpus is a number from 1 on, not '%s'", cpus);
 	else {
-		fresh->vcpus = (uint32_t)n;
+		spec->vcpus = (uint32_t)n;
 		return true;
 	}
 	return false;
 }
 
-static bool new_vm_read_disks(struct composing *composing, struct ctl_error *ret_error)
+static bool new_vm_read_disks(struct new_vm *new_vm, struct ctl_error *ret_error)
 {
-	const struct cli_call *call = composing->import.call;
+	const struct cli_call *call = new_vm->import.call;
 
 	for (size_t i = 0; i < call->given_n; i++)
 		if (strcmp(call->given[i].option->name, "disk") == 0 &&
-		    !new_disks_read(&composing->disks, composing->import.volumes,
+		    !new_disks_read(&new_vm->disks, new_vm->import.volumes,
 				    call->given[i].value, ret_error))
 			return false;
 	return true;
@@ -111,14 +111,14 @@ static bool have_uefi(const struct import *import)
 }
 
 /* Where the variables of UEFI will be, for the caller to free; *ret NULL: it boots by BIOS. */
-static bool choose_firmware(const struct composing *composing, char **ret,
+static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 			    struct ctl_error *ret_error)
 {
-	bool able = have_uefi(&composing->import), has_disk = composing->disks.n > 0;
+	bool able = have_uefi(&new_vm->import), has_disk = new_vm->disks.n > 0;
 	const char *wanted;
 
 	*ret = NULL;
-	if (!import_word(&composing->import, "firmware", "uefi", "bios", &wanted, ret_error))
+	if (!import_word(&new_vm->import, "firmware", "uefi", "bios", &wanted, ret_error))
 		return false;
 	if (wanted && strcmp(wanted, "uefi") == 0 && !(able && has_disk)) {
 		*ret_error = ctl_error_make(
@@ -130,7 +130,7 @@ static bool choose_firmware(const struct composing *composing, char **ret,
 		return false;
 	}
 	if (able && has_disk && (!wanted || strcmp(wanted, "uefi") == 0))
-		*ret = new_disks_free_place(&composing->disks, composing->import.volumes, "nvram",
+		*ret = new_disks_free_place(&new_vm->disks, new_vm->import.volumes, "nvram",
 					    "raw");
 	if (able && has_disk && !*ret && wanted && strcmp(wanted, "uefi") == 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
@@ -147,53 +147,53 @@ static bool choose_firmware(const struct composing *composing, char **ret,
 	return true;
 }
 
-static bool find_cdrom(const struct composing *composing, char **ret, struct ctl_error *ret_error)
+static bool find_cdrom(const struct new_vm *new_vm, char **ret, struct ctl_error *ret_error)
 {
-	const char *word = cli_value(composing->import.call, "cdrom");
+	const char *word = cli_value(new_vm->import.call, "cdrom");
 
 	*ret = NULL;
 	if (!word)
 		return true;
-	*ret = new_disk_resolve(composing->import.volumes, word, ret_error);
+	*ret = new_disk_resolve(new_vm->import.volumes, word, ret_error);
 	if (!*ret || access(*ret, R_OK) == 0)
 		return *ret != NULL;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", *ret, strerror(errno));
 	return false;
 }
 
-static char *make_machine(const struct composing *composing, struct ctl_error *ret_error)
+static char *make_machine(const struct new_vm *new_vm, struct ctl_error *ret_error)
 {
-	struct vm_template fresh = { .name = composing->name,
-				     .kvm = import_has_kvm(&composing->import),
-				     .virtio = true };
+	struct vm_template spec = { .name = new_vm->name,
+				    .kvm = import_has_kvm(&new_vm->import),
+				    .virtio = true };
 	_cleanup_(freep) char *nvram = NULL, *cdrom = NULL;
 	struct buf xml = { 0 };
 
-	if (!new_vm_read_size(composing->import.call, &fresh, ret_error) ||
-	    !find_cdrom(composing, &cdrom, ret_error) ||
-	    !choose_firmware(composing, &nvram, ret_error))
+	if (!new_vm_read_size(new_vm->import.call, &spec, ret_error) ||
+	    !find_cdrom(new_vm, &cdrom, ret_error) ||
+	    !choose_firmware(new_vm, &nvram, ret_error))
 		return NULL;
-	arguments_warn_vcpus(composing->import.nodes, fresh.vcpus);
-	fresh.nvram = nvram;
-	fresh.cdrom = cdrom;
-	template_write(&fresh, &xml);
+	arguments_warn_vcpus(new_vm->import.nodes, spec.vcpus);
+	spec.nvram = nvram;
+	spec.cdrom = cdrom;
+	template_write(&spec, &xml);
 	return buf_steal_str(&xml);
 }
 
 /* ---- what is added to it ---- */
 
-static void add_disks(struct composing *composing, struct hardware *hardware)
+static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 {
 	char target[HARDWARE_TARGET_SIZE] = "vda";
 
-	for (size_t i = 0; i < composing->disks.n; i++) {
-		const struct new_disk *made = &composing->disks.disks[i];
+	for (size_t i = 0; i < new_vm->disks.n; i++) {
+		const struct new_disk *made = &new_vm->disks.disks[i];
 		struct edit_disk disk = { .format = made->format, .target = target };
 
 		while (domain_edit_find(hardware, WIRE__DOM_CHANGE__KIND__DISK, target, NULL) &&
 		       target[2] < 'z')
 			target[2]++;
-		new_disks_place(&composing->disks, i, target);
+		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
 		disk.is_device = made->is_device;
 		disk.room = made->thin ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
@@ -222,9 +222,9 @@ static bool add_nic(const struct import *import, struct hardware *hardware, cons
 	return true;
 }
 
-static bool add_hardware(struct composing *composing, struct ctl_error *ret_error)
+static bool add_hardware(struct new_vm *new_vm, struct ctl_error *ret_error)
 {
-	struct import *import = &composing->import;
+	struct import *import = &new_vm->import;
 	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
 	const struct cli_call *call = import->call;
 	char why[DOMAIN_WHY_SIZE];
@@ -234,7 +234,7 @@ static bool add_hardware(struct composing *composing, struct ctl_error *ret_erro
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
 		return false;
 	}
-	add_disks(composing, hardware);
+	add_disks(new_vm, hardware);
 	for (size_t i = 0; i < call->given_n; i++)
 		if (strcmp(call->given[i].option->name, "nic") == 0 &&
 		    !add_nic(import, hardware, call->given[i].value, ret_error))
@@ -247,7 +247,7 @@ static bool add_hardware(struct composing *composing, struct ctl_error *ret_erro
 
 /* ---- the whole ---- */
 
-static bool new_vm_read_name(struct composing *composing, const char *xml,
+static bool new_vm_read_name(struct new_vm *new_vm, const char *xml,
 			     struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
@@ -257,51 +257,51 @@ static bool new_vm_read_name(struct composing *composing, const char *xml,
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
 		return false;
 	}
-	composing->name =
-		mem_strdup(xml ? domain_import_name(foreign) : cli_word(composing->import.call, 0));
-	composing->import.name = composing->disks.vm = composing->name;
-	if (text_valid_name(composing->name, WIRE_NAME_MAX))
+	new_vm->name =
+		mem_strdup(xml ? domain_import_name(foreign) : cli_word(new_vm->import.call, 0));
+	new_vm->import.name = new_vm->disks.vm = new_vm->name;
+	if (text_valid_name(new_vm->name, WIRE_NAME_MAX))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 				    "the name '%s' is not good here: use 1 to %d letters, digits, "
 				    "'.', '_' and '-', a letter or digit first",
-				    composing->name, WIRE_NAME_MAX);
+				    new_vm->name, WIRE_NAME_MAX);
 	return false;
 }
 
 /* All is looked at before anything is made. */
-static bool new_vm_prepare(struct composing *composing, const char *xml,
+static bool new_vm_prepare(struct new_vm *new_vm, const char *xml,
 			   struct ctl_error *ret_error)
 {
-	struct import *import = &composing->import;
+	struct import *import = &new_vm->import;
 
-	if (!new_vm_read_name(composing, xml, ret_error) ||
-	    !new_vm_read_disks(composing, ret_error))
+	if (!new_vm_read_name(new_vm, xml, ret_error) ||
+	    !new_vm_read_disks(new_vm, ret_error))
 		return false;
-	import->xml = xml ? mem_strdup(xml) : make_machine(composing, ret_error);
-	return import->xml && add_hardware(composing, ret_error) &&
+	import->xml = xml ? mem_strdup(xml) : make_machine(new_vm, ret_error);
+	return import->xml && add_hardware(new_vm, ret_error) &&
 	       import_check_definition(import, ret_error) && import_check_name(import, ret_error);
 }
 
-static int new_vm_submit(struct composing *composing)
+static int new_vm_submit(struct new_vm *new_vm)
 {
-	struct import *import = &composing->import;
+	struct import *import = &new_vm->import;
 	bool added;
 	int exit = definition_add(import->ctl, import->call, import->xml, &added);
 
-	if (added || composing->disks.n == 0 || cli_has(import->call, "plan"))
+	if (added || new_vm->disks.n == 0 || cli_has(import->call, "plan"))
 		return exit;
 	if (exit == EXIT_UNKNOWN)
 		ctl_say("%s and what else was made for it stays, for the cluster may have it",
-			composing->disks.disks[0].path);
+			new_vm->disks.disks[0].path);
 	else
-		new_disks_undo(&composing->disks);
+		new_disks_undo(&new_vm->disks);
 	return exit;
 }
 
 int new_vm_make(struct ctl *ctl, const struct cli_call *call, const char *xml)
 {
-	struct composing composing = { 0 };
+	struct new_vm new_vm = { 0 };
 	const char *option = xml ? machine_option(call) : NULL;
 	struct ctl_error error = { 0 };
 	int exit;
@@ -312,14 +312,14 @@ int new_vm_make(struct ctl *ctl, const struct cli_call *call, const char *xml)
 		return ctl_fail(ctl, &error);
 	}
 	if (definition_check_settings(call, &error) &&
-	    import_begin(&composing.import, ctl, call, &error) &&
-	    new_vm_prepare(&composing, xml, &error) &&
-	    (cli_has(call, "plan") || new_disks_make(&composing.disks, ctl, &error)))
-		exit = new_vm_submit(&composing);
+	    import_begin(&new_vm.import, ctl, call, &error) &&
+	    new_vm_prepare(&new_vm, xml, &error) &&
+	    (cli_has(call, "plan") || new_disks_make(&new_vm.disks, ctl, &error)))
+		exit = new_vm_submit(&new_vm);
 	else
 		exit = ctl_fail(ctl, &error);
-	new_disks_free(&composing.disks);
-	import_end(&composing.import);
-	free(composing.name);
+	new_disks_free(&new_vm.disks);
+	import_end(&new_vm.import);
+	free(new_vm.name);
 	return exit;
 }

@@ -207,12 +207,12 @@ static void end_request(struct client *client)
 static void send_refusal(struct client *client, const struct api_error *refusal, json_t *more)
 {
 	json_t *record = new_record(client, true, false), *error = more ? more : json_object();
-	_cleanup_(freep) char *mended = mem_strdup(refusal->text);
+	_cleanup_(freep) char *normalized = mem_strdup(refusal->text);
 	json_t *text;
 
 	/* Part of a text from outside may be cut within a character. */
-	wire_text_mend(mended);
-	text = json_string(mended);
+	wire_text_mend(normalized);
+	text = json_string(normalized);
 	json_object_set_new(error, "code", json_string(refusal->code));
 	json_object_set_new(error, "text", text ? text : json_string("refused"));
 	json_object_set_new(record, "error", error);
@@ -282,7 +282,7 @@ static void client_send_pages(struct client *client)
 		.survey = operator->config.survey,
 		.behind = operator->config.is_behind && operator->config
 				  .is_behind(operator->config.context),
-		.stranger = !client->peer.trusted,
+		.untrusted = !client->peer.trusted,
 		.page_ms = TURN_MS,
 	};
 	uint64_t begun_us = clock_us();

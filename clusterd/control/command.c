@@ -27,57 +27,57 @@ enum { NUMBER_DIGITS = 16 };
 
 /* ---------------------------------------------------------------- keys of a request */
 
-const char *command_text(const struct command_builder *writing, const char *key)
+const char *command_text(const struct command_builder *builder, const char *key)
 {
-	const json_t *value = json_object_get(writing->request, key);
+	const json_t *value = json_object_get(builder->request, key);
 	const char *text = json_string_value(value);
 
 	/* A zero byte would hide what follows it from every check. */
 	return text && strlen(text) == json_string_length(value) ? text : NULL;
 }
 
-bool command_given(const struct command_builder *writing, const char *key)
+bool command_given(const struct command_builder *builder, const char *key)
 {
-	return json_object_get(writing->request, key) != NULL;
+	return json_object_get(builder->request, key) != NULL;
 }
 
-int command_need_text(struct command_builder *writing, const char *key, const char **ret)
+int command_need_text(struct command_builder *builder, const char *key, const char **ret)
 {
-	const char *text = command_text(writing, key);
+	const char *text = command_text(builder, key);
 
 	if (!text || !*text)
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_TEXT, key);
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_TEXT, key);
 	*ret = text;
 	return 0;
 }
 
-int command_take_bool(struct command_builder *writing, const char *key, bool *value)
+int command_take_bool(struct command_builder *builder, const char *key, bool *value)
 {
-	const json_t *json = json_object_get(writing->request, key);
+	const json_t *json = json_object_get(builder->request, key);
 
 	if (json && !json_is_boolean(json))
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_BOOLEAN, key);
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_BOOLEAN, key);
 	if (json)
 		*value = json_is_true(json);
 	return 0;
 }
 
-int command_take_number(struct command_builder *writing, const char *key, uint32_t *value)
+int command_take_number(struct command_builder *builder, const char *key, uint32_t *value)
 {
-	const json_t *json = json_object_get(writing->request, key);
+	const json_t *json = json_object_get(builder->request, key);
 
 	if (json && (!json_is_integer(json) || json_integer_value(json) < 0 ||
 		     json_integer_value(json) > UINT32_MAX))
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_NUMBER, key);
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_NUMBER, key);
 	if (json)
 		*value = (uint32_t)json_integer_value(json);
 	return 0;
 }
 
 /* "0x" and 16 hex digits, or a number; what the reader writes may come back. */
-int command_take_id(struct command_builder *writing, const char *key, uint64_t *value)
+int command_take_id(struct command_builder *builder, const char *key, uint64_t *value)
 {
-	const json_t *json = json_object_get(writing->request, key);
+	const json_t *json = json_object_get(builder->request, key);
 	const char *text = json_string_value(json);
 	char *end = NULL;
 
@@ -93,81 +93,81 @@ int command_take_id(struct command_builder *writing, const char *key, uint64_t *
 		if (*end == '\0' && *value != 0)
 			return 0;
 	}
-	return REFUSE(writing, "bad-request", MSG_REQUEST_NO_HEX, key);
+	return REFUSE(builder, "bad-request", MSG_REQUEST_NO_HEX, key);
 }
 
-int command_take_word(struct command_builder *writing, const char *key,
+int command_take_word(struct command_builder *builder, const char *key,
 		      const ProtobufCEnumDescriptor *type, int *value)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
-	const char *text = command_text(writing, key);
+	const char *text = command_text(builder, key);
 
-	if (!command_given(writing, key))
+	if (!command_given(builder, key))
 		return 0;
 	if (text && wire_enum_value(type, text, value) == 0)
 		return 0;
 	wire_enum_explain(type, key, text ? text : "", &why);
-	return REFUSE(writing, "invalid", "%s", buf_str(&why));
+	return REFUSE(builder, "invalid", "%s", buf_str(&why));
 }
 
-int command_find_node(struct command_builder *writing, const char *name, uint32_t *ret)
+int command_find_node(struct command_builder *builder, const char *name, uint32_t *ret)
 {
-	const Wire__Node *node = name ? state_node_named(writing->source->state, name) : NULL;
+	const Wire__Node *node = name ? state_node_named(builder->source->state, name) : NULL;
 
 	if (!node)
-		return REFUSE(writing, "no-such", MSG_NODE_NO_SUCH, name ? name : "");
+		return REFUSE(builder, "no-such", MSG_NODE_NO_SUCH, name ? name : "");
 	*ret = (uint32_t)node->id;
 	return 0;
 }
 
 /* The keys of vm_set are shorter than those of vm-add. */
-static int refuse_twice(struct command_builder *writing, const char *key, const char *name)
+static int refuse_twice(struct command_builder *builder, const char *key, const char *name)
 {
 	const char *word = strcmp(key, "possible_owners") == 0	  ? "owners"
 			   : strcmp(key, "preferred_owners") == 0 ? "prefer"
 								  : key;
 
-	return REFUSE(writing, "invalid", MSG_REQUEST_NODE_TWICE, word, name);
+	return REFUSE(builder, "invalid", MSG_REQUEST_NODE_TWICE, word, name);
 }
 
 /* A list of node names as node ids. */
-int command_take_nodes(struct command_builder *writing, const char *key, size_t *n,
+int command_take_nodes(struct command_builder *builder, const char *key, size_t *n,
 		       uint32_t **nodes)
 {
-	const json_t *list = json_object_get(writing->request, key);
+	const json_t *list = json_object_get(builder->request, key);
 	int error = 0;
 
 	if (!list)
 		return 0;
 	if (!json_is_array(list) || json_array_size(list) > WIRE_LIST_MAX)
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_NODES, key);
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_NODES, key);
 	*nodes = mem_new_array(uint32_t, json_array_size(list));
 	for (size_t i = 0; !error && i < json_array_size(list); i++) {
 		const char *name = json_string_value(json_array_get(list, i));
 
-		error = command_find_node(writing, name, &(*nodes)[i]);
+		error = command_find_node(builder, name, &(*nodes)[i]);
 		*n = i + 1;
 		for (size_t j = 0; !error && j < i; j++)
 			if ((*nodes)[j] == (*nodes)[i])
-				error = refuse_twice(writing, key, name);
+				error = refuse_twice(builder, key, name);
 	}
 	return error;
 }
 
-int command_only_keys(struct command_builder *writing, const char *const *keys)
+int command_only_keys(struct command_builder *builder, const char *const *keys)
 {
 	const char *name;
 	json_t *value;
 
-	json_object_foreach((json_t *)writing->request, name, value) {
+	json_object_foreach((json_t *)builder->request, name, value) {
 		bool known = strcmp(name, "id") == 0 || strcmp(name, "do") == 0 ||
 			     strcmp(name, "request") == 0 || strcmp(name, "plan") == 0;
 
 		for (size_t i = 0; !known && keys[i]; i++)
 			known = strcmp(name, keys[i]) == 0;
 		if (!known)
-			return REFUSE(writing, "bad-request", MSG_REQUEST_KEY_UNKNOWN,
-				      command_text(writing, "do"), name);
+			return REFUSE(builder, "bad-request", MSG_REQUEST_KEY_UNKNOWN,
+				      command_text(builder, "do"), name);
 	}
 	return 0;
 }
@@ -186,7 +186,7 @@ static const char *const bodies[] = {
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
-static int check_names(struct command_builder *writing, const Wire__Param *change)
+static int check_names(struct command_builder *builder, const Wire__Param *change)
 {
 	_cleanup_(freep) char *copy = mem_strdup(change->value);
 	char *rest = copy, *name;
@@ -196,57 +196,57 @@ static int check_names(struct command_builder *writing, const Wire__Param *chang
 	while ((name = strsep(&rest, ",")) != NULL)
 		for (const char *word = copy; *name && word < name; word += strlen(word) + 1)
 			if (strcmp(word, name) == 0)
-				return refuse_twice(writing, change->key, name);
+				return refuse_twice(builder, change->key, name);
 	return 0;
 }
 
-static int check_changes(struct command_builder *writing, const Wire__VmSet *set)
+static int check_changes(struct command_builder *builder, const Wire__VmSet *set)
 {
 	int error = 0;
 
 	for (size_t i = 0; !error && i < set->n_changes; i++)
-		error = check_names(writing, set->changes[i]);
+		error = check_names(builder, set->changes[i]);
 	return error;
 }
 
-static int make_command(struct command_builder *writing)
+static int make_command(struct command_builder *builder)
 {
 	static const char *const keys[] = { "command", "secret", NULL };
-	json_t *json = json_object_get(writing->request, "command");
+	json_t *json = json_object_get(builder->request, "command");
 	const char *name = json_object_iter_key(json_object_iter(json));
 	ProtobufCMessage *command = NULL;
 	char why[WHY_SIZE];
 	bool allowed = false;
-	int error = command_only_keys(writing, keys);
+	int error = command_only_keys(builder, keys);
 
 	if (error)
 		return error;
 	if (!json_is_object(json) || json_object_size(json) != 1)
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_COMMAND);
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_COMMAND);
 	for (size_t i = 0; i < ARRAY_SIZE(bodies); i++)
 		allowed |= strcmp(bodies[i], name) == 0;
 	if (!allowed)
-		return REFUSE(writing, "bad-request", MSG_REQUEST_COMMAND_RESERVED, name);
+		return REFUSE(builder, "bad-request", MSG_REQUEST_COMMAND_RESERVED, name);
 	error = wire_from_json(json, &wire__command__descriptor, &command, why, sizeof(why));
 	if (error)
-		return REFUSE(writing, "invalid", "%s", why);
-	wire_free(writing->command);
-	writing->command = (Wire__Command *)(void *)command;
+		return REFUSE(builder, "invalid", "%s", why);
+	wire_free(builder->command);
+	builder->command = (Wire__Command *)(void *)command;
 	/* null is the same as nothing. */
-	if (writing->command->body_case == WIRE__COMMAND__BODY__NOT_SET)
-		return REFUSE(writing, "bad-request", MSG_REQUEST_COMMAND_EMPTY, name);
-	if (writing->command->body_case == WIRE__COMMAND__BODY_VM_SET)
-		return check_changes(writing, writing->command->vm_set);
-	if (writing->command->body_case == WIRE__COMMAND__BODY_SETTING_SET)
-		return command_check_setting(writing, writing->command->setting_set);
-	return command_volume_secret(writing);
+	if (builder->command->body_case == WIRE__COMMAND__BODY__NOT_SET)
+		return REFUSE(builder, "bad-request", MSG_REQUEST_COMMAND_EMPTY, name);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_VM_SET)
+		return check_changes(builder, builder->command->vm_set);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_SETTING_SET)
+		return command_check_setting(builder, builder->command->setting_set);
+	return command_volume_secret(builder);
 }
 
 /* ---------------------------------------------------------------- any of them */
 
 static const struct {
 	const char *verb;
-	int (*make)(struct command_builder *writing);
+	int (*make)(struct command_builder *builder);
 } verbs[] = {
 	{ "command", make_command },         { "vm-add", command_vm_add },
 	{ "vm-edit", command_vm_edit },      { "vm-size", command_vm_size },
@@ -287,45 +287,45 @@ static uint64_t digest_asked(const json_t *request)
 }
 
 /* Identifies a request by its number, which the client may have given, and its content. */
-static int command_identify(struct command_builder *writing)
+static int command_identify(struct command_builder *builder)
 {
 	bool plan;
 
-	writing->id = writing->source->random;
-	writing->asked = digest_asked(writing->request);
-	if (command_take_bool(writing, "plan", &plan) < 0)
+	builder->id = builder->source->random;
+	builder->asked = digest_asked(builder->request);
+	if (command_take_bool(builder, "plan", &plan) < 0)
 		return -EINVAL;
-	return command_take_id(writing, "request", &writing->id);
+	return command_take_id(builder, "request", &builder->id);
 }
 
 /* The effects of a request must not cause its repetition to be refused. */
-static bool is_answered(const struct command_builder *writing)
+static bool is_answered(const struct command_builder *builder)
 {
-	const Wire__Request *before = state_get(writing->source->state, WIRE__TABLE__TABLE_REQUEST,
-						writing->id);
+	const Wire__Request *before = state_get(builder->source->state, WIRE__TABLE__TABLE_REQUEST,
+						builder->id);
 
-	return before && before->asked == writing->asked;
+	return before && before->asked == builder->asked;
 }
 
-static int command_build_body(struct command_builder *writing, const char *verb)
+static int command_build_body(struct command_builder *builder, const char *verb)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
 		if (strcmp(verbs[i].verb, verb) == 0)
-			return verbs[i].make(writing);
-	return REFUSE(writing, "bad-request", MSG_REQUEST_UNKNOWN, verb);
+			return verbs[i].make(builder);
+	return REFUSE(builder, "bad-request", MSG_REQUEST_UNKNOWN, verb);
 }
 
-static int command_finish(struct command_builder *writing)
+static int command_finish(struct command_builder *builder)
 {
-	const struct command_source *source = writing->source;
+	const struct command_source *source = builder->source;
 	_cleanup_(buf_free) struct buf packed = { 0 };
-	Wire__Command *command = writing->command;
+	Wire__Command *command = builder->command;
 	const char *field = NULL;
 	Wire__Command *said;
 	int error;
 
-	command->request = writing->id;
-	command->asked = writing->asked;
+	command->request = builder->id;
+	command->asked = builder->asked;
 	command->time_ms = source->wall_ms;
 	command->node = source->node;
 	command->boot_id = source->boot_id;
@@ -333,14 +333,14 @@ static int command_finish(struct command_builder *writing)
 	said = record_keep_messages(&command->base, feature_level(source->state));
 	if (said) {
 		wire_free(command);
-		command = writing->command = said;
+		command = builder->command = said;
 	}
 	error = wire_command_pack(command, &packed, &field);
 	if (error == -EMSGSIZE)
-		return REFUSE(writing, "limit", MSG_REQUEST_FIELD_TOO_LARGE,
+		return REFUSE(builder, "limit", MSG_REQUEST_FIELD_TOO_LARGE,
 			      field ? field : "command");
 	if (error)
-		return REFUSE(writing, "invalid", MSG_REQUEST_FIELD_UNCLEAN,
+		return REFUSE(builder, "invalid", MSG_REQUEST_FIELD_UNCLEAN,
 			      field ? field : "command");
 	return 0;
 }
@@ -348,21 +348,21 @@ static int command_finish(struct command_builder *writing)
 int command_make(const char *verb, const json_t *request, const struct command_source *source,
 		 Wire__Command **ret, struct api_error *ret_refusal)
 {
-	struct command_builder writing = { .source = source,
+	struct command_builder builder = { .source = source,
 					   .request = request,
 					   .refusal = ret_refusal };
 	int error;
 
-	writing.command = wire_new(&wire__command__descriptor);
-	error = command_identify(&writing);
-	if (!error && !is_answered(&writing))
-		error = command_build_body(&writing, verb);
+	builder.command = wire_new(&wire__command__descriptor);
+	error = command_identify(&builder);
+	if (!error && !is_answered(&builder))
+		error = command_build_body(&builder, verb);
 	if (!error)
-		error = command_finish(&writing);
+		error = command_finish(&builder);
 	if (error) {
-		wire_free(writing.command);
+		wire_free(builder.command);
 		return error;
 	}
-	*ret = writing.command;
+	*ret = builder.command;
 	return 0;
 }

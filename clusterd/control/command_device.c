@@ -50,7 +50,7 @@ static int check_source(const struct hardware_change *changing, const Wire__Esse
 {
 	for (size_t i = 0; essence && i < essence->n_disks; i++)
 		if (strcmp(essence->disks[i]->source, path) == 0)
-			return REFUSE(changing->writing, "exists", MSG_VM_HAS_DISK_FILE,
+			return REFUSE(changing->builder, "exists", MSG_VM_HAS_DISK_FILE,
 				      changing->vm->name, path, essence->disks[i]->target);
 	return 0;
 }
@@ -58,40 +58,40 @@ static int check_source(const struct hardware_change *changing, const Wire__Esse
 static int take_disk(struct hardware_change *changing, char free_target[HARDWARE_TARGET_SIZE],
 		     struct edit_disk *ret)
 {
-	struct command_builder *writing = changing->writing;
-	int error = command_need_text(writing, "source", &ret->path);
+	struct command_builder *builder = changing->builder;
+	int error = command_need_text(builder, "source", &ret->path);
 	bool thin = false;
 
 	if (!error)
-		error = command_need_text(writing, "format", &ret->format);
+		error = command_need_text(builder, "format", &ret->format);
 	if (!error)
-		error = command_take_bool(writing, "readonly", &ret->readonly);
+		error = command_take_bool(builder, "readonly", &ret->readonly);
 	if (!error)
-		error = command_take_bool(writing, "thin", &thin);
+		error = command_take_bool(builder, "thin", &thin);
 	if (error)
 		return error;
-	if (command_given(writing, "thin"))
+	if (command_given(builder, "thin"))
 		ret->room = thin ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
-	ret->target = command_text(writing, "target");
+	ret->target = command_text(builder, "target");
 	if (!ret->target || !*ret->target) {
 		choose_target(changing, free_target);
 		ret->target = free_target;
 	}
 	if (ret->path[0] != '/')
-		return REFUSE(writing, "invalid", MSG_VM_DISK_PATH, ret->path);
+		return REFUSE(builder, "invalid", MSG_VM_DISK_PATH, ret->path);
 	if (strcmp(ret->format, "raw") != 0 && strcmp(ret->format, "qcow2") != 0)
-		return REFUSE(writing, "invalid", MSG_VM_DISK_FORMAT, ret->format);
+		return REFUSE(builder, "invalid", MSG_VM_DISK_FORMAT, ret->format);
 	if (!is_target(ret->target))
-		return REFUSE(writing, "invalid", MSG_VM_DISK_TARGET, ret->target);
+		return REFUSE(builder, "invalid", MSG_VM_DISK_TARGET, ret->target);
 	if (domain_edit_find(changing->hardware, DISK, ret->target, NULL))
-		return REFUSE(writing, "exists", MSG_VM_HAS_TARGET, changing->vm->name,
+		return REFUSE(builder, "exists", MSG_VM_HAS_TARGET, changing->vm->name,
 			      ret->target);
-	ret->is_device = lvm_disks_volume_at(writing->source->state, ret->path) != NULL;
+	ret->is_device = lvm_disks_volume_at(builder->source->state, ret->path) != NULL;
 	error = check_source(changing, changing->vm->essence, ret->path);
 	if (error || !hardware_change_is_live(changing))
 		return error;
 	if (disk_by_target(changing->runs, ret->target))
-		return REFUSE(writing, "exists", MSG_VM_RUNS_WITH_TARGET, changing->vm->name,
+		return REFUSE(builder, "exists", MSG_VM_RUNS_WITH_TARGET, changing->vm->name,
 			      ret->target);
 	return check_source(changing, changing->runs, ret->path);
 }
@@ -111,19 +111,19 @@ static int device_plug(struct hardware_change *changing, hardware_kind kind, con
 		return error;
 	if (domain_edit_read(change->xml, strlen(change->xml), &after, why, sizeof(why)) < 0 ||
 	    !domain_edit_find(after, kind, device, &xml))
-		return REFUSE(changing->writing, "invalid", MSG_VM_DEVICE_UNREADABLE);
+		return REFUSE(changing->builder, "invalid", MSG_VM_DEVICE_UNREADABLE);
 	wire_set(&how->xml, buf_str(&xml));
 	return 0;
 }
 
-int command_disk_add(struct command_builder *writing)
+int command_disk_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "source", "format", "target", "readonly",
 					    "thin", "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	char free_target[HARDWARE_TARGET_SIZE];
 	struct edit_disk disk = { 0 };
-	int error = hardware_change_begin(writing, keys, &changing);
+	int error = hardware_change_begin(builder, keys, &changing);
 
 	if (!error)
 		error = take_disk(&changing, free_target, &disk);
@@ -159,23 +159,23 @@ static int device_unplug(struct hardware_change *changing, hardware_kind kind, c
 	return hardware_change_finish(changing);
 }
 
-int command_disk_remove(struct command_builder *writing)
+int command_disk_remove(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "target", "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	_cleanup_(buf_free) struct buf stays = { 0 };
 	const char *target = NULL, *source;
-	int error = hardware_change_begin(writing, keys, &changing);
+	int error = hardware_change_begin(builder, keys, &changing);
 
 	if (!error)
-		error = command_need_text(writing, "target", &target);
+		error = command_need_text(builder, "target", &target);
 	if (error)
 		return error;
 	if (!domain_edit_find(changing.hardware, DISK, target, NULL))
-		return REFUSE(writing, "no-such", MSG_VM_NO_DISK, changing.vm->name, target,
+		return REFUSE(builder, "no-such", MSG_VM_NO_DISK, changing.vm->name, target,
 			      changing.vm->name);
 	if (runs_with_another(&changing, target))
-		return REFUSE(writing, "wrong-state", MSG_VM_RUNS_WITH_OTHER_DISK,
+		return REFUSE(builder, "wrong-state", MSG_VM_RUNS_WITH_OTHER_DISK,
 			      changing.vm->name, target, disk_source(changing.runs, target));
 	source = disk_source(changing.vm->essence, target);
 	if (*source)
@@ -201,39 +201,39 @@ static bool is_mac(const char *text)
 }
 
 /* Two cards with one address disturb each other. */
-static int check_mac(struct command_builder *writing, const char *mac)
+static int check_mac(struct command_builder *builder, const char *mac)
 {
-	const struct state *state = writing->source->state;
+	const struct state *state = builder->source->state;
 
 	if (!is_mac(mac))
-		return REFUSE(writing, "invalid", MSG_VM_MAC_INVALID, mac);
+		return REFUSE(builder, "invalid", MSG_VM_MAC_INVALID, mac);
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
 		for (size_t n = 0; vm->essence && n < vm->essence->n_nics; n++)
 			if (strcasecmp(vm->essence->nics[n]->mac, mac) == 0)
-				return REFUSE(writing, "exists", MSG_VM_MAC_TAKEN, mac, vm->name);
+				return REFUSE(builder, "exists", MSG_VM_MAC_TAKEN, mac, vm->name);
 	}
 	return 0;
 }
 
-static int take_nic(struct command_builder *writing, struct edit_nic *ret)
+static int take_nic(struct command_builder *builder, struct edit_nic *ret)
 {
-	const char *bridge = command_text(writing, "bridge");
-	const char *network = command_text(writing, "network");
-	const char *model = command_text(writing, "model");
+	const char *bridge = command_text(builder, "bridge");
+	const char *network = command_text(builder, "network");
+	const char *model = command_text(builder, "model");
 
 	if (!bridge == !network)
-		return REFUSE(writing, "bad-request", MSG_VM_NIC_WHERE);
+		return REFUSE(builder, "bad-request", MSG_VM_NIC_WHERE);
 	*ret = (struct edit_nic){
 		.kind = bridge ? "bridge" : "network",
 		.source = bridge ? bridge : network,
 		.model = model ? model : "virtio",
-		.mac = command_text(writing, "mac"),
+		.mac = command_text(builder, "mac"),
 	};
 	if (!text_valid_name(ret->model, WIRE_NAME_MAX))
-		return REFUSE(writing, "invalid", MSG_VM_NIC_MODEL, ret->model);
-	return ret->mac ? check_mac(writing, ret->mac) : 0;
+		return REFUSE(builder, "invalid", MSG_VM_NIC_MODEL, ret->model);
+	return ret->mac ? check_mac(builder, ret->mac) : 0;
 }
 
 static bool has_nic(const Wire__Essence *essence, const char *mac)
@@ -251,7 +251,7 @@ static int choose_mac(const struct hardware_change *changing, char free_mac[DOMA
 	uint64_t position = 0;
 
 	if (nic->mac && hardware_change_is_live(changing) && has_nic(changing->runs, nic->mac))
-		return REFUSE(changing->writing, "exists", MSG_VM_RUNS_WITH_MAC, changing->vm->name,
+		return REFUSE(changing->builder, "exists", MSG_VM_RUNS_WITH_MAC, changing->vm->name,
 			      nic->mac);
 	if (nic->mac)
 		return 0;
@@ -263,17 +263,17 @@ static int choose_mac(const struct hardware_change *changing, char free_mac[DOMA
 	return 0;
 }
 
-int command_nic_add(struct command_builder *writing)
+int command_nic_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "bridge", "network", "model", "mac",
 					    "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	char free_mac[DOMAIN_MAC_SIZE];
 	struct edit_nic nic;
-	int error = hardware_change_begin(writing, keys, &changing);
+	int error = hardware_change_begin(builder, keys, &changing);
 
 	if (!error)
-		error = take_nic(writing, &nic);
+		error = take_nic(builder, &nic);
 	if (!error)
 		error = choose_mac(&changing, free_mac, &nic);
 	if (error)
@@ -285,19 +285,19 @@ int command_nic_add(struct command_builder *writing)
 	return device_plug(&changing, NIC, nic.mac);
 }
 
-int command_nic_remove(struct command_builder *writing)
+int command_nic_remove(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "mac", "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	const char *mac = NULL;
-	int error = hardware_change_begin(writing, keys, &changing);
+	int error = hardware_change_begin(builder, keys, &changing);
 
 	if (!error)
-		error = command_need_text(writing, "mac", &mac);
+		error = command_need_text(builder, "mac", &mac);
 	if (error)
 		return error;
 	if (!domain_edit_find(changing.hardware, NIC, mac, NULL))
-		return REFUSE(writing, "no-such", MSG_VM_NO_NIC, changing.vm->name, mac,
+		return REFUSE(builder, "no-such", MSG_VM_NO_NIC, changing.vm->name, mac,
 			      changing.vm->name);
 	buf_printf(&changing.text,
 		   hardware_change_waits(&changing) ? MSG_VM_NIC_REMOVED_NEXT : MSG_VM_NIC_REMOVED,

@@ -24,7 +24,7 @@ static void drop_param(Wire__Fence *fence, size_t i)
 }
 
 /* Drops parameters that were stored before they were refused; calls never get them anyway. */
-static void drop_lies(Wire__Fence *fence)
+static void drop_unsafe_params(Wire__Fence *fence)
 {
 	for (size_t i = fence->n_params; i > 0; i--)
 		if (fence_param_lie(fence->params[i - 1]->key))
@@ -42,7 +42,7 @@ static bool forget_param(Wire__Fence *fence, const char *key)
 	return fence->n_params < before;
 }
 
-static int change_param(struct command_builder *writing, Wire__Fence *fence, const char *key,
+static int change_param(struct command_builder *builder, Wire__Fence *fence, const char *key,
 			const json_t *value)
 {
 	bool is_gone = json_is_null(value) ||
@@ -52,8 +52,8 @@ static int change_param(struct command_builder *writing, Wire__Fence *fence, con
 	if (is_gone)
 		return forget_param(fence, key)
 			       ? 0
-			       : REFUSE(writing, "invalid", MSG_FENCE_NO_PARAM, fence->name, key);
-	if (command_fence_param(writing, key, value))
+			       : REFUSE(builder, "invalid", MSG_FENCE_NO_PARAM, fence->name, key);
+	if (command_fence_param(builder, key, value))
 		return -EINVAL;
 	forget_param(fence, key);
 	param = wire_new(&wire__param__descriptor);
@@ -64,26 +64,26 @@ static int change_param(struct command_builder *writing, Wire__Fence *fence, con
 	return 0;
 }
 
-static int change_params(struct command_builder *writing, Wire__Fence *fence)
+static int change_params(struct command_builder *builder, Wire__Fence *fence)
 {
-	json_t *params = json_object_get(writing->request, "params"), *value;
+	json_t *params = json_object_get(builder->request, "params"), *value;
 	const char *key;
 	int error = 0;
 
 	if (params && !json_is_object(params))
-		return REFUSE(writing, "bad-request", MSG_FENCE_PARAMS_NO_OBJECT);
+		return REFUSE(builder, "bad-request", MSG_FENCE_PARAMS_NO_OBJECT);
 	json_object_foreach(params, key, value)
 		if (!error)
-			error = change_param(writing, fence, key, value);
+			error = change_param(builder, fence, key, value);
 	return error;
 }
 
 /* Another plug for a node that it fences, or one more node. */
-static int change_target(struct command_builder *writing, Wire__Fence *fence, const json_t *json)
+static int change_target(struct command_builder *builder, Wire__Fence *fence, const json_t *json)
 {
 	Wire__FenceTarget *target = wire_new(&wire__fence_target__descriptor);
 
-	if (command_fence_target(writing, json, target)) {
+	if (command_fence_target(builder, json, target)) {
 		wire_free(target);
 		return -EINVAL;
 	}
@@ -98,15 +98,15 @@ static int change_target(struct command_builder *writing, Wire__Fence *fence, co
 	return 0;
 }
 
-static int change_targets(struct command_builder *writing, Wire__Fence *fence)
+static int change_targets(struct command_builder *builder, Wire__Fence *fence)
 {
-	const json_t *targets = json_object_get(writing->request, "targets");
+	const json_t *targets = json_object_get(builder->request, "targets");
 	int error = 0;
 
 	if (targets && !json_is_array(targets))
-		return REFUSE(writing, "bad-request", MSG_FENCE_BAD_TARGETS);
+		return REFUSE(builder, "bad-request", MSG_FENCE_BAD_TARGETS);
 	for (size_t i = 0; !error && i < json_array_size(targets); i++)
-		error = change_target(writing, fence, json_array_get(targets, i));
+		error = change_target(builder, fence, json_array_get(targets, i));
 	return error;
 }
 
@@ -141,7 +141,7 @@ static void append_lines(struct buf *out, const char *lines, const char *but)
 }
 
 /* The device's secret as text; "" if it has none. */
-static int open_secret(struct command_builder *writing, const Wire__Fence *fence, struct buf *ret)
+static int open_secret(struct command_builder *builder, const Wire__Fence *fence, struct buf *ret)
 {
 	_cleanup_(secrets_freep) struct secrets *seal = NULL;
 	char why[WHY_SIZE] = "";
@@ -150,10 +150,10 @@ static int open_secret(struct command_builder *writing, const Wire__Fence *fence
 
 	if (!fence->secret.len)
 		return 0;
-	if (secrets_load(writing->source->secret_key, &seal, why, sizeof(why)) < 0)
-		return REFUSE(writing, "not-ready", "%s", *why ? why : MSG_FENCE_NO_KEY);
+	if (secrets_load(builder->source->secret_key, &seal, why, sizeof(why)) < 0)
+		return REFUSE(builder, "not-ready", "%s", *why ? why : MSG_FENCE_NO_KEY);
 	if (secrets_open(seal, fence->name, fence->secret.data, fence->secret.len, &clear, &size))
-		return REFUSE(writing, "not-ready", MSG_FENCE_OTHER_KEY, fence->name);
+		return REFUSE(builder, "not-ready", MSG_FENCE_OTHER_KEY, fence->name);
 	buf_append(ret, clear, size);
 	secrets_wipe(clear, size);
 	return 0;
@@ -167,70 +167,70 @@ static void plaintext_wipe(struct buf *clear)
 }
 
 /* A new password leaves the other secrets as they are. */
-static int change_secret(struct command_builder *writing, Wire__Fence *fence)
+static int change_secret(struct command_builder *builder, Wire__Fence *fence)
 {
 	/* All the room at once: a buf that grows leaves copies behind in freed memory. */
 	_cleanup_(plaintext_wipe) struct buf old = { 0 }, all = { 0 };
 	const char *given = NULL;
 
-	if (command_fence_secret(writing, &given))
+	if (command_fence_secret(builder, &given))
 		return -EINVAL;
 	if (!given)
 		return 0;
 	buf_reserve(&old, SEAL_CLEAR_MAX + 1);
-	if (open_secret(writing, fence, &old))
+	if (open_secret(builder, fence, &old))
 		return -EINVAL;
 	buf_reserve(&all, old.len + strlen(given) + 2);
 	append_lines(&all, buf_str(&old), given);
 	append_lines(&all, given, "");
 	free(fence->secret.data);
 	fence->secret = (ProtobufCBinaryData){ 0 };
-	return all.len ? command_seal(writing, fence->name, buf_str(&all), &fence->secret) : 0;
+	return all.len ? command_seal(builder, fence->name, buf_str(&all), &fence->secret) : 0;
 }
 
 /* ---------------------------------------------------------------- all of it */
 
-static int find_device(struct command_builder *writing, const Wire__Fence **ret)
+static int find_device(struct command_builder *builder, const Wire__Fence **ret)
 {
 	_cleanup_(freep) char *shown = NULL;
 	const char *name = NULL;
 
-	if (command_need_text(writing, "name", &name))
+	if (command_need_text(builder, "name", &name))
 		return -EINVAL;
-	*ret = state_fence_named(writing->source->state, name);
+	*ret = state_fence_named(builder->source->state, name);
 	if (*ret)
 		return 0;
 	shown = mem_strndup(name, WIRE_NAME_MAX);
-	return REFUSE(writing, "no-such", MSG_FENCE_NO_SUCH, shown);
+	return REFUSE(builder, "no-such", MSG_FENCE_NO_SUCH, shown);
 }
 
-int command_fence_set(struct command_builder *writing)
+int command_fence_set(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "params", "targets", "secret", "timeout_s",
 					    NULL };
 	const Wire__Fence *record = NULL;
 	Wire__FenceAdd *add;
-	int error = command_only_keys(writing, keys);
+	int error = command_only_keys(builder, keys);
 
 	if (!error)
-		error = find_device(writing, &record);
+		error = find_device(builder, &record);
 	if (error)
 		return error;
-	if (json_object_size(json_object_get(writing->request, "params")) == 0 &&
-	    json_array_size(json_object_get(writing->request, "targets")) == 0 &&
-	    !command_given(writing, "secret") && !command_given(writing, "timeout_s"))
-		return REFUSE(writing, "invalid", MSG_FENCE_NOTHING_TO_CHANGE, record->name);
-	add = writing->command->fence_add = wire_new(&wire__fence_add__descriptor);
-	writing->command->body_case = WIRE__COMMAND__BODY_FENCE_ADD;
+	if (json_object_size(json_object_get(builder->request, "params")) == 0 &&
+	    json_array_size(json_object_get(builder->request, "targets")) == 0 &&
+	    !command_given(builder, "secret") && !command_given(builder, "timeout_s"))
+		return REFUSE(builder, "invalid", MSG_FENCE_NOTHING_TO_CHANGE, record->name);
+	add = builder->command->fence_add = wire_new(&wire__fence_add__descriptor);
+	builder->command->body_case = WIRE__COMMAND__BODY_FENCE_ADD;
 	add->replaces = record->id;
 	add->fence = wire_dup(&record->base);
-	error = change_params(writing, add->fence);
-	drop_lies(add->fence);
+	error = change_params(builder, add->fence);
+	drop_unsafe_params(add->fence);
 	if (!error)
-		error = change_targets(writing, add->fence);
+		error = change_targets(builder, add->fence);
 	if (!error)
-		error = command_take_number(writing, "timeout_s", &add->fence->timeout_s);
+		error = command_take_number(builder, "timeout_s", &add->fence->timeout_s);
 	if (!error)
-		error = command_fence_agent(writing, add->fence->agent);
-	return error ? error : change_secret(writing, add->fence);
+		error = command_fence_agent(builder, add->fence->agent);
+	return error ? error : change_secret(builder, add->fence);
 }

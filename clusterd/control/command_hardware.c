@@ -22,7 +22,7 @@ bool hardware_change_waits(const struct hardware_change *changing)
 	return changing->runs && changing->change->waits;
 }
 
-int hardware_change_begin(struct command_builder *writing, const char *const *keys,
+int hardware_change_begin(struct command_builder *builder, const char *const *keys,
 			  struct hardware_change *ret)
 {
 	Wire__VmChange *change = wire_new(&wire__vm_change__descriptor);
@@ -31,14 +31,14 @@ int hardware_change_begin(struct command_builder *writing, const char *const *ke
 	bool waits = false;
 	int error;
 
-	*ret = (struct hardware_change){ .writing = writing, .change = change };
-	writing->command->body_case = WIRE__COMMAND__BODY_VM_CHANGE;
-	writing->command->vm_change = change;
-	error = command_only_keys(writing, keys);
+	*ret = (struct hardware_change){ .builder = builder, .change = change };
+	builder->command->body_case = WIRE__COMMAND__BODY_VM_CHANGE;
+	builder->command->vm_change = change;
+	error = command_only_keys(builder, keys);
 	if (!error)
-		error = command_take_vm(writing, &vm);
+		error = command_take_vm(builder, &vm);
 	if (!error)
-		error = command_take_bool(writing, "next_start", &waits);
+		error = command_take_bool(builder, "next_start", &waits);
 	if (error)
 		return error;
 	ret->vm = vm;
@@ -48,7 +48,7 @@ int hardware_change_begin(struct command_builder *writing, const char *const *ke
 	if (vm->phase != WIRE__VM__PHASE__OFF && vm->phase != WIRE__VM__PHASE__FAILED)
 		ret->runs = vm->live ? vm->live : vm->essence;
 	if (domain_edit_read(vm->xml, strlen(vm->xml), &ret->hardware, why, sizeof(why)) < 0)
-		return REFUSE(writing, "invalid", "%s", why);
+		return REFUSE(builder, "invalid", "%s", why);
 	return 0;
 }
 
@@ -74,7 +74,7 @@ int hardware_change_finish(struct hardware_change *changing)
 	int error;
 
 	domain_edit_write(changing->hardware, &xml);
-	error = command_definition(changing->writing, buf_str(&xml), changing->vm, &domain);
+	error = command_definition(changing->builder, buf_str(&xml), changing->vm, &domain);
 	if (error)
 		return error;
 	domain_canonical(domain, &canonical);

@@ -12,7 +12,7 @@
 #include "domain/edit.h"
 
 struct hardware_change {
-	struct command_builder *writing;
+	struct command_builder *builder;
 	const Wire__Vm *vm;
 	const Wire__Essence *runs;	/* as what it runs; NULL: it is off */
 	struct hardware *hardware;	/* its definition, to be changed */
@@ -21,7 +21,7 @@ struct hardware_change {
 };
 
 /* Takes "name" and "next_start"; keys: all that there may be. */
-int hardware_change_begin(struct command_builder *writing, const char *const *keys,
+int hardware_change_begin(struct command_builder *builder, const char *const *keys,
 			  struct hardware_change *ret);
 void hardware_change_end(struct hardware_change *changing);
 

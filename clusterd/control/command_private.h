@@ -32,64 +32,64 @@ struct command_builder {
 	struct api_error *refusal;
 };
 
-#define REFUSE(writing, ...) (refuse((writing)->refusal, __VA_ARGS__), -EINVAL)
+#define REFUSE(builder, ...) (refuse((builder)->refusal, __VA_ARGS__), -EINVAL)
 
-bool command_given(const struct command_builder *writing, const char *key);
+bool command_given(const struct command_builder *builder, const char *key);
 /* Borrowed from the request; NULL: there is none, or one with a zero byte in it. */
-const char *command_text(const struct command_builder *writing, const char *key);
-int command_need_text(struct command_builder *writing, const char *key, const char **ret);
-int command_take_bool(struct command_builder *writing, const char *key, bool *value);
-int command_take_number(struct command_builder *writing, const char *key, uint32_t *value);
+const char *command_text(const struct command_builder *builder, const char *key);
+int command_need_text(struct command_builder *builder, const char *key, const char **ret);
+int command_take_bool(struct command_builder *builder, const char *key, bool *value);
+int command_take_number(struct command_builder *builder, const char *key, uint32_t *value);
 /* "0x" and 16 hex digits, or a number; what the reader writes may come back. */
-int command_take_id(struct command_builder *writing, const char *key, uint64_t *value);
-int command_take_word(struct command_builder *writing, const char *key,
+int command_take_id(struct command_builder *builder, const char *key, uint64_t *value);
+int command_take_word(struct command_builder *builder, const char *key,
 		      const ProtobufCEnumDescriptor *type, int *value);
 /* A list of node names as node ids, which the caller frees. */
-int command_take_nodes(struct command_builder *writing, const char *key, size_t *n,
+int command_take_nodes(struct command_builder *builder, const char *key, size_t *n,
 		       uint32_t **nodes);
-int command_find_node(struct command_builder *writing, const char *name, uint32_t *ret);
+int command_find_node(struct command_builder *builder, const char *name, uint32_t *ret);
 /* No other keys than these, and those that every request has. Ends with NULL. */
-int command_only_keys(struct command_builder *writing, const char *const *keys);
+int command_only_keys(struct command_builder *builder, const char *const *keys);
 
 /* The VM that "name" names. */
-int command_take_vm(struct command_builder *writing, const Wire__Vm **ret);
+int command_take_vm(struct command_builder *builder, const Wire__Vm **ret);
 /*
  * A definition that the cluster takes for that VM, whose uuid it gets if it has none. A file on a
  * volume of the cluster is not local.
  */
 struct domain;
-int command_definition(struct command_builder *writing, const char *xml, const Wire__Vm *vm,
+int command_definition(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
 		       struct domain **ret);
 
 /* Seals a secret for the device or volume of that name (clusterd/secrets.h). */
-int command_seal(struct command_builder *writing, const char *name, const char *secret,
+int command_seal(struct command_builder *builder, const char *name, const char *secret,
 		 ProtobufCBinaryData *ret);
 
 /*
  * The parts of a request about a fence device: one parameter of its agent; a node that it fences;
  * its secret, as lines key=value, NULL if none is given; and whether the agent is on this node.
  */
-int command_fence_param(struct command_builder *writing, const char *key, const json_t *value);
-int command_fence_target(struct command_builder *writing, const json_t *json,
+int command_fence_param(struct command_builder *builder, const char *key, const json_t *value);
+int command_fence_target(struct command_builder *builder, const json_t *json,
 			 Wire__FenceTarget *target);
-int command_fence_secret(struct command_builder *writing, const char **ret_secret);
-int command_fence_agent(struct command_builder *writing, const char *agent);
+int command_fence_secret(struct command_builder *builder, const char **ret_secret);
+int command_fence_agent(struct command_builder *builder, const char *agent);
 
 /* The "secret" that comes beside a command; only those about volumes have one. */
-int command_volume_secret(struct command_builder *writing);
+int command_volume_secret(struct command_builder *builder);
 
 /* Refuses what would have a node run a program. */
-int command_check_setting(struct command_builder *writing, const Wire__SettingSet *set);
+int command_check_setting(struct command_builder *builder, const Wire__SettingSet *set);
 
 /* These build the command of a request, one for each verb. */
-int command_vm_add(struct command_builder *writing);
-int command_vm_edit(struct command_builder *writing);
-int command_vm_size(struct command_builder *writing);
-int command_disk_add(struct command_builder *writing);
-int command_disk_remove(struct command_builder *writing);
-int command_nic_add(struct command_builder *writing);
-int command_nic_remove(struct command_builder *writing);
-int command_fence_add(struct command_builder *writing);
-int command_fence_set(struct command_builder *writing);
+int command_vm_add(struct command_builder *builder);
+int command_vm_edit(struct command_builder *builder);
+int command_vm_size(struct command_builder *builder);
+int command_disk_add(struct command_builder *builder);
+int command_disk_remove(struct command_builder *builder);
+int command_nic_add(struct command_builder *builder);
+int command_nic_remove(struct command_builder *builder);
+int command_fence_add(struct command_builder *builder);
+int command_fence_set(struct command_builder *builder);
 
 #endif

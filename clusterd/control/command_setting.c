@@ -28,24 +28,24 @@ static bool word_is_listed(const char *word, size_t len, const char *const *word
 	return false;
 }
 
-static int check_uri(struct command_builder *writing, const char *uri)
+static int check_uri(struct command_builder *builder, const char *uri)
 {
 	const char *end = strstr(uri, "://"), *key = strchr(uri, '?');
 
 	/* Apply checks whether it is an address at all. */
 	if (end && !word_is_listed(uri, (size_t)(end - uri), schemes, ARRAY_SIZE(schemes)))
-		return REFUSE(writing, "invalid", MSG_REQUEST_SCHEME, (int)(end - uri), uri);
+		return REFUSE(builder, "invalid", MSG_REQUEST_SCHEME, (int)(end - uri), uri);
 	while (key && *key) {
 		size_t len = strcspn(++key, "=&;");
 
 		if (len && !word_is_listed(key, len, keys, ARRAY_SIZE(keys)))
-			return REFUSE(writing, "invalid", MSG_REQUEST_URI_KEY, (int)len, key);
+			return REFUSE(builder, "invalid", MSG_REQUEST_URI_KEY, (int)len, key);
 		key += strcspn(key, "&;");
 	}
 	return 0;
 }
 
-int command_check_setting(struct command_builder *writing, const Wire__SettingSet *set)
+int command_check_setting(struct command_builder *builder, const Wire__SettingSet *set)
 {
-	return strcmp(set->name, "migration.connect_uri") == 0 ? check_uri(writing, set->value) : 0;
+	return strcmp(set->name, "migration.connect_uri") == 0 ? check_uri(builder, set->value) : 0;
 }

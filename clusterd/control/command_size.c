@@ -15,29 +15,29 @@ struct amount {
 	uint32_t now, max;
 };
 
-static int take_amount(struct command_builder *writing, const char *key, const char *max_key,
+static int take_amount(struct command_builder *builder, const char *key, const char *max_key,
 		       struct amount *ret)
 {
-	int error = command_take_number(writing, key, &ret->now);
+	int error = command_take_number(builder, key, &ret->now);
 
 	if (!error)
-		error = command_take_number(writing, max_key, &ret->max);
-	if (!error && command_given(writing, key) && !ret->now)
-		return REFUSE(writing, "invalid", MSG_VM_SIZE_ZERO, key);
+		error = command_take_number(builder, max_key, &ret->max);
+	if (!error && command_given(builder, key) && !ret->now)
+		return REFUSE(builder, "invalid", MSG_VM_SIZE_ZERO, key);
 	if (!error && ret->max && (!ret->now || ret->now > ret->max))
-		return REFUSE(writing, "invalid", MSG_VM_SIZE_ABOVE_MOST, key, max_key);
+		return REFUSE(builder, "invalid", MSG_VM_SIZE_ABOVE_MOST, key, max_key);
 	return error;
 }
 
 /* No node could ever start it. */
 static int check_nodes(const struct hardware_change *changing, const struct amount *memory)
 {
-	const struct state *state = changing->writing->source->state;
+	const struct state *state = changing->builder->source->state;
 	int64_t most = derived_memory_max(state, changing->vm->essence);
 	uint32_t wanted = memory->max ? memory->max : memory->now;
 
 	if (most >= 0 && wanted > most)
-		return REFUSE(changing->writing, "no-capacity",
+		return REFUSE(changing->builder, "no-capacity",
 			      changing->vm->essence->page_mib ? MSG_VM_SIZE_NO_NODE_PAGES
 							      : MSG_VM_SIZE_NO_NODE,
 			      most);
@@ -88,7 +88,7 @@ static int set_numbers(struct hardware_change *changing, const struct amount *me
 	if (r == 0 && vcpus->now)
 		r = domain_edit_set_vcpus(changing->hardware, vcpus->max, vcpus->now, why,
 					  sizeof(why));
-	return r < 0 ? REFUSE(changing->writing, "invalid", "%s", why) : 0;
+	return r < 0 ? REFUSE(changing->builder, "invalid", "%s", why) : 0;
 }
 
 static void say_memory(struct buf *text, uint64_t now, uint64_t max)
@@ -160,21 +160,21 @@ static void ask_guest(const struct hardware_change *changing, const struct amoun
 	how->vcpus = vcpus->now;
 }
 
-int command_vm_size(struct command_builder *writing)
+int command_vm_size(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "memory_mib", "memory_max_mib", "vcpus",
 					    "vcpus_max", "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	struct amount memory = { 0 }, vcpus = { 0 };
-	int error = hardware_change_begin(writing, keys, &changing);
+	int error = hardware_change_begin(builder, keys, &changing);
 	bool module;
 
 	if (!error)
-		error = take_amount(writing, "memory_mib", "memory_max_mib", &memory);
+		error = take_amount(builder, "memory_mib", "memory_max_mib", &memory);
 	if (!error)
-		error = take_amount(writing, "vcpus", "vcpus_max", &vcpus);
+		error = take_amount(builder, "vcpus", "vcpus_max", &vcpus);
 	if (!error && !memory.now && !vcpus.now)
-		error = REFUSE(writing, "bad-request", MSG_VM_SIZE_MISSING);
+		error = REFUSE(builder, "bad-request", MSG_VM_SIZE_MISSING);
 	if (error)
 		return error;
 	error = check_nodes(&changing, &memory);

@@ -18,26 +18,26 @@
 #include "messages/cluster.h"
 #include "messages/vm.h"
 
-int command_take_vm(struct command_builder *writing, const Wire__Vm **ret)
+int command_take_vm(struct command_builder *builder, const Wire__Vm **ret)
 {
 	const char *name;
-	int error = command_need_text(writing, "name", &name);
-	const Wire__Vm *vm = error ? NULL : state_vm_named(writing->source->state, name);
+	int error = command_need_text(builder, "name", &name);
+	const Wire__Vm *vm = error ? NULL : state_vm_named(builder->source->state, name);
 
 	if (error)
 		return error;
 	if (!vm) {
-		refuse_vm(writing->refusal, name);
+		refuse_vm(builder->refusal, name);
 		return -EINVAL;
 	}
 	*ret = vm;
 	return 0;
 }
 
-int command_definition(struct command_builder *writing, const char *xml, const Wire__Vm *vm,
+int command_definition(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
 		       struct domain **ret)
 {
-	const struct state *state = writing->source->state;
+	const struct state *state = builder->source->state;
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VOLUME);
 	_cleanup_(freep) const char **volumes = mem_new_array(const char *, n);
 	struct domain_rules rules = { .uuid = vm->uuid, .volumes = volumes, .volumes_n = n,
@@ -50,9 +50,9 @@ int command_definition(struct command_builder *writing, const char *xml, const W
 		volumes[i] = ((const Wire__Volume *)state_at(state, WIRE__TABLE__TABLE_VOLUME, i))
 				     ->target;
 	if (domain_read(xml, strlen(xml), &rules, &domain, why, sizeof(why)) < 0)
-		return REFUSE(writing, "invalid", "%s", why);
+		return REFUSE(builder, "invalid", "%s", why);
 	if (derived_size(state, domain_name(domain), domain_essence(domain), &size) == -ENOSPC)
-		return REFUSE(writing, "no-capacity", "%s", buf_str(&size));
+		return REFUSE(builder, "no-capacity", "%s", buf_str(&size));
 	*ret = steal_ptr(domain);
 	return 0;
 }
@@ -65,34 +65,34 @@ static char *canonical_xml(const struct domain *domain)
 	return buf_steal_str(&xml);
 }
 
-static int take_affinity_words(struct command_builder *writing, Wire__Vm *vm, enum affinity key)
+static int take_affinity_words(struct command_builder *builder, Wire__Vm *vm, enum affinity key)
 {
-	const char *words = command_text(writing, affinity_keys[key]);
+	const char *words = command_text(builder, affinity_keys[key]);
 
-	if (!words && command_given(writing, affinity_keys[key]))
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_TEXT, affinity_keys[key]);
+	if (!words && command_given(builder, affinity_keys[key]))
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_TEXT, affinity_keys[key]);
 	if (words)
 		wire_set(affinity_words(vm, key), words);
 	return 0;
 }
 
 /* VMs after which it starts, by name. */
-static int take_after(struct command_builder *writing, Wire__Vm *vm)
+static int take_after(struct command_builder *builder, Wire__Vm *vm)
 {
-	const json_t *list = json_object_get(writing->request, "after");
+	const json_t *list = json_object_get(builder->request, "after");
 
 	if (!list)
 		return 0;
 	if (!json_is_array(list) || json_array_size(list) > ORDER_AFTER_MAX)
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_VMS, "after", ORDER_AFTER_MAX);
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_VMS, "after", ORDER_AFTER_MAX);
 	vm->after = mem_new_array(uint64_t, json_array_size(list));
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const char *name = json_string_value(json_array_get(list, i));
 		const Wire__Vm *other =
-			name ? state_vm_named(writing->source->state, name) : NULL;
+			name ? state_vm_named(builder->source->state, name) : NULL;
 
 		if (!other) {
-			refuse_vm(writing->refusal, name ? name : "");
+			refuse_vm(builder->refusal, name ? name : "");
 			return -EINVAL;
 		}
 		vm->after[vm->n_after++] = other->id;
@@ -100,44 +100,44 @@ static int take_after(struct command_builder *writing, Wire__Vm *vm)
 	return 0;
 }
 
-static int take_ready(struct command_builder *writing, Wire__Vm *vm)
+static int take_ready(struct command_builder *builder, Wire__Vm *vm)
 {
-	const char *ready = command_text(writing, "ready");
+	const char *ready = command_text(builder, "ready");
 
-	if (!ready && command_given(writing, "ready"))
-		return REFUSE(writing, "bad-request", MSG_REQUEST_NO_TEXT, "ready");
+	if (!ready && command_given(builder, "ready"))
+		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_TEXT, "ready");
 	if (ready)
 		wire_set(&vm->ready, ready);
 	return 0;
 }
 
-static int take_vm_keys(struct command_builder *writing, Wire__Vm *vm)
+static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 {
 	bool managed = true, ha = true;
 	int error, wanted = WIRE__VM__WANTED__RUNNING, priority = WIRE__VM__PRIORITY__MEDIUM;
 
-	error = command_take_word(writing, "wanted", &wire__vm__wanted__descriptor, &wanted);
+	error = command_take_word(builder, "wanted", &wire__vm__wanted__descriptor, &wanted);
 	if (!error)
-		error = command_take_word(writing, "priority", &wire__vm__priority__descriptor,
+		error = command_take_word(builder, "priority", &wire__vm__priority__descriptor,
 					  &priority);
 	if (!error)
-		error = command_take_bool(writing, "managed", &managed);
+		error = command_take_bool(builder, "managed", &managed);
 	if (!error)
-		error = command_take_bool(writing, "ha", &ha);
+		error = command_take_bool(builder, "ha", &ha);
 	if (!error)
-		error = command_take_number(writing, "stop_timeout_s", &vm->stop_timeout_s);
+		error = command_take_number(builder, "stop_timeout_s", &vm->stop_timeout_s);
 	if (!error)
-		error = command_take_nodes(writing, "possible_owners", &vm->n_possible_owners,
+		error = command_take_nodes(builder, "possible_owners", &vm->n_possible_owners,
 					   &vm->possible_owners);
 	if (!error)
-		error = command_take_nodes(writing, "preferred_owners", &vm->n_preferred_owners,
+		error = command_take_nodes(builder, "preferred_owners", &vm->n_preferred_owners,
 					   &vm->preferred_owners);
 	for (int i = 0; i < AFFINITIES && !error; i++)
-		error = take_affinity_words(writing, vm, (enum affinity)i);
+		error = take_affinity_words(builder, vm, (enum affinity)i);
 	if (!error)
-		error = take_after(writing, vm);
+		error = take_after(builder, vm);
 	if (!error)
-		error = take_ready(writing, vm);
+		error = take_ready(builder, vm);
 	vm->wanted = (Wire__Vm__Wanted)wanted;
 	vm->priority = (Wire__Vm__Priority)priority;
 	vm->unmanaged = !managed;
@@ -162,7 +162,7 @@ static char *with_ports(const char *xml)
 	return buf_steal_str(&out);
 }
 
-int command_vm_add(struct command_builder *writing)
+int command_vm_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "xml", "wanted", "managed", "ha", "priority",
 					    "possible_owners", "preferred_owners",
@@ -176,22 +176,22 @@ int command_vm_add(struct command_builder *writing)
 	const char *xml;
 	int error;
 
-	writing->command->body_case = WIRE__COMMAND__BODY_VM_ADD;
-	writing->command->vm_add = add;
+	builder->command->body_case = WIRE__COMMAND__BODY_VM_ADD;
+	builder->command->vm_add = add;
 	add->vm = wire_new(&wire__vm__descriptor);
-	error = command_only_keys(writing, keys);
+	error = command_only_keys(builder, keys);
 	if (!error)
-		error = command_take_bool(writing, "keep_names", &keep_names);
+		error = command_take_bool(builder, "keep_names", &keep_names);
 	if (!error)
-		error = take_vm_keys(writing, add->vm);
+		error = take_vm_keys(builder, add->vm);
 	runtime_uuid(uuid);
 	wire_set(&add->vm->uuid, uuid);
 	if (!error)
-		error = command_need_text(writing, "xml", &xml);
+		error = command_need_text(builder, "xml", &xml);
 	if (!error)
 		roomy = with_ports(xml);
 	if (!error)
-		error = command_definition(writing, roomy, add->vm, &domain);
+		error = command_definition(builder, roomy, add->vm, &domain);
 	if (error)
 		return error;
 	wire_set(&add->vm->name, domain_name(domain));
@@ -205,20 +205,20 @@ int command_vm_add(struct command_builder *writing)
  * The digest that apply compares is of the text; the client may name the edit's base by either
  * digest.
  */
-static int check_digest(struct command_builder *writing, const Wire__Vm *vm, uint64_t *ret)
+static int check_digest(struct command_builder *builder, const Wire__Vm *vm, uint64_t *ret)
 {
 	uint64_t of_text = digest_bytes(vm->xml, strlen(vm->xml)), told = 0;
-	int error = command_take_id(writing, "digest", &told);
+	int error = command_take_id(builder, "digest", &told);
 
 	if (error || !told)
 		return error;
 	if (told != of_text && !(vm->essence && told == vm->essence->digest))
-		return REFUSE(writing, "stale", MSG_VM_DEFINITION_STALE, vm->name);
+		return REFUSE(builder, "stale", MSG_VM_DEFINITION_STALE, vm->name);
 	*ret = of_text;
 	return 0;
 }
 
-int command_vm_edit(struct command_builder *writing)
+int command_vm_edit(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "xml", "digest", NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
@@ -227,22 +227,22 @@ int command_vm_edit(struct command_builder *writing)
 	const char *xml;
 	int error;
 
-	writing->command->body_case = WIRE__COMMAND__BODY_VM_EDIT;
-	writing->command->vm_edit = edit;
-	error = command_only_keys(writing, keys);
+	builder->command->body_case = WIRE__COMMAND__BODY_VM_EDIT;
+	builder->command->vm_edit = edit;
+	error = command_only_keys(builder, keys);
 	if (!error)
-		error = command_take_vm(writing, &vm);
+		error = command_take_vm(builder, &vm);
 	if (!error)
-		error = check_digest(writing, vm, &edit->digest);
+		error = check_digest(builder, vm, &edit->digest);
 	if (!error)
-		error = command_need_text(writing, "xml", &xml);
+		error = command_need_text(builder, "xml", &xml);
 	if (!error)
-		error = command_definition(writing, xml, vm, &domain);
+		error = command_definition(builder, xml, vm, &domain);
 	if (error)
 		return error;
 	if (strcmp(domain_uuid(domain), vm->uuid) != 0 ||
 	    strcmp(domain_name(domain), vm->name) != 0)
-		return REFUSE(writing, "invalid", MSG_VM_NAME_STAYS, vm->name);
+		return REFUSE(builder, "invalid", MSG_VM_NAME_STAYS, vm->name);
 	wire_set(&edit->name, vm->name);
 	edit->xml = canonical_xml(domain);
 	edit->essence = wire_dup(&domain_essence(domain)->base);

@@ -41,27 +41,27 @@ static char *password_of(const char *secret)
 	return len && secret[len + (secret[len] == '\n')] == '\0' ? mem_strndup(secret, len) : NULL;
 }
 
-int command_volume_secret(struct command_builder *writing)
+int command_volume_secret(struct command_builder *builder)
 {
 	char name[SEAL_NAME_SIZE], *password;
 	const char *volume = NULL;
-	ProtobufCBinaryData *place = volume_secret_field(writing->command, &volume);
+	ProtobufCBinaryData *place = volume_secret_field(builder->command, &volume);
 	int error;
 
 	/* The log has no secrets in clear. */
 	if (place && place->len)
-		return REFUSE(writing, "invalid", MSG_VOLUME_SECRET_BESIDE);
-	if (!command_given(writing, "secret"))
+		return REFUSE(builder, "invalid", MSG_VOLUME_SECRET_BESIDE);
+	if (!command_given(builder, "secret"))
 		return 0;
 	if (!place)
-		return REFUSE(writing, "invalid", MSG_VOLUME_SECRET_WITHOUT_ISCSI);
-	password = password_of(command_text(writing, "secret"));
+		return REFUSE(builder, "invalid", MSG_VOLUME_SECRET_WITHOUT_ISCSI);
+	password = password_of(command_text(builder, "secret"));
 	if (!password)
-		return REFUSE(writing, "invalid", MSG_VOLUME_SECRET_SYNTAX);
+		return REFUSE(builder, "invalid", MSG_VOLUME_SECRET_SYNTAX);
 	secrets_name_volume(volume, name);
 	error = iscsi_target_secret_ok(password)
-			? command_seal(writing, name, password, place)
-			: REFUSE(writing, "invalid", MSG_VOLUME_SECRET_CHARACTERS,
+			? command_seal(builder, name, password, place)
+			: REFUSE(builder, "invalid", MSG_VOLUME_SECRET_CHARACTERS,
 				 ISCSI_SECRET_MAX);
 	explicit_bzero(password, strlen(password));
 	free(password);

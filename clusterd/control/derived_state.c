@@ -215,7 +215,7 @@ static void why_up(const struct view_source *source, const Wire__Node *node, cha
 		   size_t size)
 {
 	const Wire__NodeFacts *facts = node->facts;
-	struct drain_course course;
+	struct drain_course progress;
 
 	if (is_unseen(source, node))
 		snprintf(ret_why, size,
@@ -226,8 +226,8 @@ static void why_up(const struct view_source *source, const Wire__Node *node, cha
 		snprintf(ret_why, size, "%s",
 			 facts && facts->agent_reason[0] ? facts->agent_reason
 							 : MSG_NODE_NO_VM_AGENT);
-	else if (drain_course(source, node, &course))
-		drain_say(&course, ret_why, size);
+	else if (drain_course(source, node, &progress))
+		drain_say(&progress, ret_why, size);
 	else if (node->drained)
 		snprintf(ret_why, size, MSG_NODE_TAKES_NO_VMS);
 	else if (node->quarantine)
@@ -556,12 +556,12 @@ void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *
 }
 
 static void say_turn(const struct view_source *source, const Wire__Vm *vm,
-		     struct start_order_view sight, char *ret_why, size_t size)
+		     struct start_order_view view, char *ret_why, size_t size)
 {
 	struct start_queue own = { 0 }, *turns = source->turns ? source->turns : &own;
 
 	if (!turns->state)
-		start_queue_learn(source->state, sight, turns);
+		start_queue_learn(source->state, view, turns);
 	start_queue_say(turns, vm, ret_why, size);
 	start_queue_forget(&own);
 }
@@ -569,8 +569,8 @@ static void say_turn(const struct view_source *source, const Wire__Vm *vm,
 bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		      size_t size)
 {
-	struct start_order_view sight = { .clock_ms = source->standing.clock_ms,
-					  .heard = source->sight.said };
+	struct start_order_view view = { .clock_ms = source->standing.clock_ms,
+					 .heard = source->sight.said };
 	const Wire__Cluster *cluster = state_cluster(source->state);
 	const Wire__Vm *awaited;
 
@@ -579,11 +579,11 @@ bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char
 	if (!source->standing.open || !vm_is_to_start(vm) || derived_vm_sought(source, vm) ||
 	    (cluster && cluster->halt))
 		return false;
-	awaited = order_awaited(source->state, vm, sight, NULL);
+	awaited = order_awaited(source->state, vm, view, NULL);
 	if (awaited)
-		order_say(source->state, awaited, sight, ret_why, size);
+		order_say(source->state, awaited, view, ret_why, size);
 	else if (!vm->begun_ms)
-		say_turn(source, vm, sight, ret_why, size);
+		say_turn(source, vm, view, ret_why, size);
 	return ret_why[0] != '\0';
 }
 

@@ -18,7 +18,7 @@ uint64_t drain_memory(const struct view_source *source, const Wire__Vm *vm)
 /* Until a VM that is there is elsewhere; 0: not known, as for all that does not go live. */
 static uint64_t needs_ms(const struct view_source *source, const Wire__Vm *vm, uint32_t to)
 {
-	uint64_t speed = network_outlook(source->state, vm->owner, to);
+	uint64_t speed = network_forecast(source->state, vm->owner, to);
 	uint64_t ms = move_time_of(drain_memory(source, vm), speed), spent_ms;
 
 	if (vm->phase != WIRE__VM__PHASE__COPYING || !ms)
@@ -65,15 +65,15 @@ bool drain_course(const struct view_source *source, const Wire__Node *node,
 	return true;
 }
 
-void drain_say(const struct drain_course *course, char *ret_text, size_t size)
+void drain_say(const struct drain_course *progress, char *ret_text, size_t size)
 {
 	char time[TEXT_QUANTITY_SIZE];
 	char rest[100] = "";
 
-	if (course->ms)
+	if (progress->ms)
 		snprintf(rest, sizeof(rest),
-			 course->partly ? MSG_VM_DRAIN_TAKES_MORE : MSG_VM_DRAIN_TAKES,
-			 text_format_ms(time, course->ms));
-	snprintf(ret_text, size, course->left == 1 ? MSG_VM_DRAIN_LEFT_ONE : MSG_VM_DRAIN_LEFT,
-		 course->left, course->vms, rest);
+			 progress->partly ? MSG_VM_DRAIN_TAKES_MORE : MSG_VM_DRAIN_TAKES,
+			 text_format_ms(time, progress->ms));
+	snprintf(ret_text, size, progress->left == 1 ? MSG_VM_DRAIN_LEFT_ONE : MSG_VM_DRAIN_LEFT,
+		 progress->left, progress->vms, rest);
 }

@@ -21,7 +21,7 @@ struct drain_course {
 bool drain_course(const struct view_source *source, const Wire__Node *node,
 		  struct drain_course *ret);
 /* The same in words: "3 of 12 VMs have yet to leave it, which takes about 2 min". */
-void drain_say(const struct drain_course *course, char *ret_text, size_t size);
+void drain_say(const struct drain_course *progress, char *ret_text, size_t size);
 
 /* The memory of a guest that has to be copied when it moves, in MiB. */
 uint64_t drain_memory(const struct view_source *source, const Wire__Vm *vm);

@@ -41,7 +41,7 @@ static json_t *links_of(const struct state *state, uint32_t from)
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		uint64_t speed = node->id == from || node->witness
 					 ? 0
-					 : network_outlook(state, from, (uint32_t)node->id);
+					 : network_forecast(state, from, (uint32_t)node->id);
 
 		if (speed >> 20)
 			set_number(json, node->name, (int64_t)(speed >> 20));

@@ -16,7 +16,7 @@
 #include "messages/fence.h"
 
 /* The VM is not meant to fail over. */
-static const char *not_meant(const Wire__Vm *vm)
+static const char *why_exempt(const Wire__Vm *vm)
 {
 	bool is_off = vm->phase == WIRE__VM__PHASE__OFF || vm->phase == WIRE__VM__PHASE__FAILED;
 
@@ -102,8 +102,8 @@ static const Wire__Fence *secret_device(const struct state *state)
 }
 
 /* A device for the node with a parameter that calls are not given: it was added before that. */
-static const Wire__Fence *lying_device(const struct state *state, uint32_t node,
-				       const char **ret_param)
+static const Wire__Fence *unsafe_device(const struct state *state, uint32_t node,
+					const char **ret_param)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
@@ -129,14 +129,14 @@ void protect_node(const struct state *state, uint32_t node, char *ret_why, size_
 {
 	const Wire__Node *record = state_node(state, node);
 	const char *param = NULL;
-	const Wire__Fence *lying = lying_device(state, node, &param);
+	const Wire__Fence *unsafe = unsafe_device(state, node, &param);
 
 	ret_why[0] = '\0';
 	if (failed_device(state, node))
 		has_device(state, node, ret_why, size);
-	else if (lying)
-		snprintf(ret_why, size, MSG_PROTECT_UNSAFE_PARAM, lying->name, param,
-			 node_name(state, node), fence_param_lie(param), lying->name, param);
+	else if (unsafe)
+		snprintf(ret_why, size, MSG_PROTECT_UNSAFE_PARAM, unsafe->name, param,
+			 node_name(state, node), fence_param_lie(param), unsafe->name, param);
 	else if (record && lacks_key(record) && secret_device(state))
 		snprintf(ret_why, size, MSG_PROTECT_NO_KEY, record->name);
 	else if (record && record->self_fence && record->self_fence->why[0])
@@ -394,8 +394,8 @@ bool protect_advise(const struct state *state, const Wire__Vm *vm, size_t which,
 /* ---------------------------------------------------------------- all of it */
 
 /* A node that would take it, but for want of room. */
-static bool has_refuge(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
-		       size_t size)
+static bool has_failover_target(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
+				size_t size)
 {
 	const struct state *state = source->state;
 	char first[JUDGE_WHY_SIZE] = "";
@@ -433,16 +433,16 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 			      char *ret_why, size_t size)
 {
 	const Wire__Node *owner = vm->owner ? state_node(source->state, vm->owner) : NULL;
-	const char *meant = not_meant(vm), *why = meant ? meant : not_running(source, vm);
+	const char *exempt = why_exempt(vm), *why = exempt ? exempt : not_running(source, vm);
 
 	snprintf(ret_why, size, "%s", why ? why : "");
-	if (meant)
+	if (exempt)
 		return PROTECTION_NOT_MEANT;
 	if (why || !death_is_provable(source, owner, ret_why, size) ||
 	    !others_have_key(source, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||
 	    !has_all_disks(source, vm, ret_why, size) ||
-	    !has_refuge(source, vm, ret_why, size))
+	    !has_failover_target(source, vm, ret_why, size))
 		return NOT_PROTECTED;
 	return PROTECTED;
 }

@@ -63,7 +63,7 @@ struct read_request {
 	uint64_t operation, after, limit, node;
 	bool has_after, follow;
 	bool begun;
-	bool behind, stranger;		/* during a page: see struct reading_source */
+	bool behind, untrusted;		/* during a page: see struct reading_source */
 	uint64_t end_ms;		/* of the page; 0: none */
 	uint64_t next;			/* id, position or offset to go on from */
 	uint64_t digest;		/* of what is read in parts */
@@ -289,10 +289,10 @@ static int page_vm(struct read_request *reading, const struct view_source *sourc
 
 	if (!vm)
 		return refuse_vm(ret_refusal, reading->name);
-	if (reading->stranger)
+	if (reading->untrusted)
 		domain_blank(vm->xml, strlen(vm->xml), &blank);
 	*ret_data = view_make(&view_vm, source, vm);
-	view_set_text(*ret_data, "xml", reading->stranger ? buf_str(&blank) : vm->xml);
+	view_set_text(*ret_data, "xml", reading->untrusted ? buf_str(&blank) : vm->xml);
 	make_fit(*ret_data);
 	*ret_last = true;
 	return 0;
@@ -322,10 +322,10 @@ static int page_xml(struct read_request *reading, const struct view_source *sour
 
 	if (!vm)
 		return refuse_vm(ret_refusal, reading->name);
-	if (reading->stranger)
+	if (reading->untrusted)
 		domain_blank(vm->xml, strlen(vm->xml), &blank);
 	/* The digest of a text with a secret in it would help to guess that. */
-	text = reading->stranger ? buf_str(&blank) : vm->xml;
+	text = reading->untrusted ? buf_str(&blank) : vm->xml;
 	digest = digest_bytes(text, strlen(text));
 	marked_xml(vm, text, &xml);
 	if ((reading->begun && digest != reading->digest) || reading->next > xml.len) {
@@ -426,8 +426,8 @@ static uint64_t ask_nodes(const struct read_request *reading)
 		return 0;
 	if (reading->drill)
 		return cluster_query_begin_drill(reading->survey, reading->drill);
-	return reading->stranger ? cluster_query_join(reading->survey, reading->verb->subject)
-				 : cluster_query_begin(reading->survey, reading->verb->subject);
+	return reading->untrusted ? cluster_query_join(reading->survey, reading->verb->subject)
+				  : cluster_query_begin(reading->survey, reading->verb->subject);
 }
 
 /* One node in each page, once all have answered, or had time to. */
@@ -687,7 +687,7 @@ int read_request_page(struct read_request *reading, const struct read_source *so
 	struct view_source view = {
 		.state = core_state(source->core), .node = source->node,
 		.wall_ms = source->wall_ms, .closed_ms = source->closed_ms,
-		.sight = core_sight(source->core), .unseen_ms = source->unseen_ms,
+		.sight = core_membership(source->core), .unseen_ms = source->unseen_ms,
 		.busy = core_balance(source->core),
 		.turns = &turns,
 	};
@@ -697,7 +697,7 @@ int read_request_page(struct read_request *reading, const struct read_source *so
 	reading->core = source->core;
 	reading->survey = source->survey;
 	reading->behind = source->behind;
-	reading->stranger = source->stranger;
+	reading->untrusted = source->untrusted;
 	reading->end_ms = source->page_ms ? clock_ms() + source->page_ms : 0;
 	error = reading->verb->page(reading, &view, ret_data, ret_last, ret_refusal);
 	start_queue_forget(&turns);

@@ -38,7 +38,7 @@ struct read_source {
 	const uint64_t *unseen_ms;
 	struct cluster_query *survey;	/* NULL: no queries for LUNs */
 	bool behind;		/* Corosync has delivered more than the core has read */
-	bool stranger;		/* the client may change nothing, and learns no secret */
+	bool untrusted;		/* the client may change nothing, and learns no secret */
 	uint64_t page_ms;	/* after so long a page of a list ends; 0: when it is full */
 };
 

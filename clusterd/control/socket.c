@@ -134,7 +134,7 @@ static void add_client(struct control *operator, int fd, const struct unix_peer 
 static bool clients_are_at_limit(const struct control *operator, const struct unix_peer * peer)
 {
 	return operator->clients_n >= OPERATOR_CLIENTS_MAX ||
-	       (!peer->trusted && operator->strangers_n >= OPERATOR_STRANGERS_MAX);
+	       (!peer->trusted && operator->strangers_n >= CONTROL_UNTRUSTED_MAX);
 }
 
 static void client_admit(struct control *operator, int fd, const struct unix_peer *peer)

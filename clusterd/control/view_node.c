@@ -195,14 +195,14 @@ static json_t *view_node_drain(const struct view *view)
 {
 	const Wire__Node *node = view->record;
 	json_t *json = view_part(&drain_table, view, node->drain);
-	struct drain_course course;
+	struct drain_course progress;
 
-	if (!drain_course(view->source, node, &course))
+	if (!drain_course(view->source, node, &progress))
 		return json;
-	view_set_number(json, "vms", course.vms);
-	view_set_number(json, "left", course.left);
-	view_set_number(json, "about_ms", course.ms);
-	view_set_bool(json, "partly", course.partly);
+	view_set_number(json, "vms", progress.vms);
+	view_set_number(json, "left", progress.left);
+	view_set_number(json, "about_ms", progress.ms);
+	view_set_bool(json, "partly", progress.partly);
 	return json;
 }
 

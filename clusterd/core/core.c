@@ -416,7 +416,7 @@ void core_standing(const struct core *core, struct core_standing *ret_standing)
 	};
 }
 
-struct membership_view core_sight(const struct core *core)
+struct membership_view core_membership(const struct core *core)
 {
 	return leader_view(core);
 }

@@ -76,7 +76,7 @@ bool core_frame_header(const struct core *core, uint16_t type, struct frame_head
 bool core_is_from_member(const struct core *core, const struct event_frame *frame);
 
 /* This node's view of the others, for location checks (clusterd/core/vm/location_check.h). */
-struct membership_view core_sight(const struct core *core);
+struct membership_view core_membership(const struct core *core);
 
 /*
  * This node knows as much as the open epoch began with, its copy of the state is a majority's, and

@@ -19,7 +19,7 @@ enum { CHECK_MS = 60000, CHECK_DISPUTED_MS = 5000, CHECK_ENTRIES = 1000 };
 
 void digest_vote_note(struct digest_vote *digests, uint64_t index, uint64_t digest)
 {
-	digests->own[index % CENSUS_KEPT] = digest;
+	digests->own[index % DIGEST_VOTES_KEPT] = digest;
 }
 
 void digest_vote_copied(struct digest_vote *digests, uint64_t index, uint64_t digest)
@@ -104,9 +104,9 @@ static uint64_t digest_at(const struct core *core, uint64_t index)
 {
 	uint64_t now = state_index(core->state);
 
-	if (index == 0 || index > now || index + CENSUS_KEPT <= now)
+	if (index == 0 || index > now || index + DIGEST_VOTES_KEPT <= now)
 		return 0;
-	return core->digests.own[index % CENSUS_KEPT];
+	return core->digests.own[index % DIGEST_VOTES_KEPT];
 }
 
 /*
@@ -532,14 +532,14 @@ static void digest_vote_step(struct core *core, struct update *update)
 
 void digest_vote_run(struct core *core, struct update *update)
 {
-	struct reconciler *chore = &core->queue.chores[RECONCILER_CENSUS];
+	struct reconciler *reconciler = &core->queue.reconcilers[RECONCILER_DIGEST_VOTE];
 
-	if (!reconcile_queue_begin(core, RECONCILER_CENSUS, update))
+	if (!reconcile_queue_begin(core, RECONCILER_DIGEST_VOTE, update))
 		return;
 	digest_vote_step(core, update);
 	say_dispute(core, update);
-	reconcile_queue_end(core, RECONCILER_CENSUS, update);
+	reconcile_queue_end(core, RECONCILER_DIGEST_VOTE, update);
 	/* The judgement comes after that, and decides whether to ask again. */
-	if ((chore->heard & ~TOPIC_OWN) || update->leave != LEAVE_NO)
-		chore->news |= TOPIC_OWN;
+	if ((reconciler->heard & ~TOPIC_OWN) || update->leave != LEAVE_NO)
+		reconciler->news |= TOPIC_OWN;
 }

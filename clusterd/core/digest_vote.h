@@ -36,10 +36,10 @@
 
 struct core;
 
-enum { CENSUS_KEPT = 4096 };		/* own digests, of the last so many entries */
+enum { DIGEST_VOTES_KEPT = 4096 };	/* own digests, of the last so many entries */
 
 struct digest_vote {
-	uint64_t own[CENSUS_KEPT];	/* by index, modulo CENSUS_KEPT; 0 = not known */
+	uint64_t own[DIGEST_VOTES_KEPT]; /* by index, modulo DIGEST_VOTES_KEPT; 0 = not known */
 	uint64_t index;			/* which is asked about; 0 = none yet */
 	uint64_t index_epoch;		/* epoch of the CHECK that asked about it first */
 	uint64_t agreed;		/* last epoch in which a majority had this digest */

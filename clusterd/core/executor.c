@@ -47,7 +47,7 @@ bool executor_agent_ok(const struct core *core)
 static void forget_agent(struct core *core)
 {
 	struct executor *executor = core->executor;
-	struct local_vm *duty;
+	struct local_vm *local;
 
 	reconcile_queue_hear(&core->queue, TOPIC_HERE | TOPIC_VM);
 	executor->inventory = executor->whole = false;
@@ -56,11 +56,11 @@ static void forget_agent(struct core *core)
 	executor->watch_again_ms = 0;
 	executor->starting = 0;
 	exec_forget_stale_images(executor);
-	idmap_each (&executor->vms, i, duty) {
-		duty->known = false;
-		duty->watch = duty->watch_look = duty->looked = 0;
-		memset(duty->slots, 0, sizeof(duty->slots));
-		memset(duty->quiet_ms, 0, sizeof(duty->quiet_ms));
+	idmap_each (&executor->vms, i, local) {
+		local->known = false;
+		local->watch = local->watch_look = local->looked = 0;
+		memset(local->slots, 0, sizeof(local->slots));
+		memset(local->quiet_ms, 0, sizeof(local->quiet_ms));
 	}
 }
 
@@ -102,33 +102,33 @@ static void replace_string(char **field, const char *value)
 static void learn_domain(struct core *core, const Wire__DomainNews *news)
 {
 	const Wire__Vm *vm = news->domain ? vm_of(core, news->domain) : NULL;
-	struct local_vm *duty;
+	struct local_vm *local;
 
 	if (!vm)
 		return;
 	reconcile_queue_hear_vm(&core->queue, vm->id);
-	duty = executor_vm(core->executor, vm->id);
-	if (!duty->known || duty->state != news->state)
-		duty->state_ms = core->now_ms;
-	if (news->watch && news->watch == duty->watch)
-		duty->looked = duty->watch_look;
-	duty->known = true;
-	duty->state = news->state;
-	duty->cause = news->cause;
-	duty->job = news->job;
-	replace_string(&duty->reason, news->reason);
-	replace_string(&duty->text, news->text);
+	local = executor_vm(core->executor, vm->id);
+	if (!local->known || local->state != news->state)
+		local->state_ms = core->now_ms;
+	if (news->watch && news->watch == local->watch)
+		local->looked = local->watch_look;
+	local->known = true;
+	local->state = news->state;
+	local->cause = news->cause;
+	local->job = news->job;
+	replace_string(&local->reason, news->reason);
+	replace_string(&local->text, news->text);
 	if (news->state == WIRE__DOMAIN_NEWS__STATE__ABSENT) {
-		wire_free(steal_ptr(duty->live));
-		wire_free(steal_ptr(duty->needs));
-		duty->live_reported = duty->needs_epoch = 0;
+		wire_free(steal_ptr(local->live));
+		wire_free(steal_ptr(local->needs));
+		local->live_reported = local->needs_epoch = 0;
 	}
 	if (news->live) {
-		wire_free(duty->live);
-		duty->live = wire_dup(&news->live->base);
-		replace_string(&duty->live_xml, news->live_xml);
-		wire_free(duty->needs);
-		duty->needs = news->needs ? wire_dup(&news->needs->base) : NULL;
+		wire_free(local->live);
+		local->live = wire_dup(&news->live->base);
+		replace_string(&local->live_xml, news->live_xml);
+		wire_free(local->needs);
+		local->needs = news->needs ? wire_dup(&news->needs->base) : NULL;
 	}
 }
 
@@ -209,19 +209,19 @@ static void start_over(struct core *core)
 	executor->crowded = false;
 }
 
-static void ask_over(struct core *core, struct local_vm *duty, unsigned slot,
+static void ask_over(struct core *core, struct local_vm *local, unsigned slot,
 		     const Wire__AgentReply *reply)
 {
-	struct exec_slot was = duty->slots[slot];
-	struct exec_done *done = &duty->done[slot];
+	struct exec_slot was = local->slots[slot];
+	struct exec_done *done = &local->done[slot];
 
-	reconcile_queue_hear_vm(&core->queue, duty->vm);
-	duty->slots[slot] = (struct exec_slot){ 0 };
+	reconcile_queue_hear_vm(&core->queue, local->vm);
+	local->slots[slot] = (struct exec_slot){ 0 };
 	if (was.kind == ASK_START)
 		start_over(core);
 	if (!reply) {
 		/* Perhaps it could not even be sent: asking at once would go round for ever. */
-		duty->quiet_ms[slot] = core->now_ms + UNANSWERED_MS;
+		local->quiet_ms[slot] = core->now_ms + UNANSWERED_MS;
 		return;
 	}
 	done->kind = was.kind;
@@ -237,12 +237,12 @@ static void ask_over(struct core *core, struct local_vm *duty, unsigned slot,
 
 static bool vm_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
 {
-	struct local_vm *duty;
+	struct local_vm *local;
 
-	idmap_each (&core->executor->vms, i, duty)
+	idmap_each (&core->executor->vms, i, local)
 		for (unsigned slot = 0; slot < SLOTS; slot++)
-			if (duty->slots[slot].id == ask) {
-				ask_over(core, duty, slot, reply);
+			if (local->slots[slot].id == ask) {
+				ask_over(core, local, slot, reply);
 				return true;
 			}
 	return false;
@@ -277,25 +277,25 @@ void executor_reply(struct core *core, uint64_t ask, const Wire__AgentReply *rep
 
 static void run_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 {
-	struct local_vm *duty = idmap_get(&core->executor->vms, vm->id);
+	struct local_vm *local = idmap_get(&core->executor->vms, vm->id);
 	bool part = vm_holds(vm, core->node);
-	struct vm_context turn = { .core = core, .update = update, .vm = vm };
+	struct vm_context context = { .core = core, .update = update, .vm = vm };
 
-	if (!part && !duty)
+	if (!part && !local)
 		return;
-	duty = executor_vm(core->executor, vm->id);
-	if (!duty->known) {
+	local = executor_vm(core->executor, vm->id);
+	if (!local->known) {
 		/* After the inventory, a VM that was not reported is absent. */
-		duty->known = true;
-		duty->state = WIRE__DOMAIN_NEWS__STATE__ABSENT;
-		duty->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
-		duty->state_ms = core->now_ms;
-		duty->job = false;
-		replace_string(&duty->text, "its process is gone");
-		replace_string(&duty->reason, "");
+		local->known = true;
+		local->state = WIRE__DOMAIN_NEWS__STATE__ABSENT;
+		local->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
+		local->state_ms = core->now_ms;
+		local->job = false;
+		replace_string(&local->text, "its process is gone");
+		replace_string(&local->reason, "");
 	}
-	turn.duty = duty;
-	exec_run(&turn);
+	context.local = local;
+	exec_run(&context);
 }
 
 /* Forgets VMs that were removed, once nothing is under way for them. */
@@ -306,10 +306,10 @@ static void forget_removed_vms(struct core *core)
 	uint64_t id;
 
 	for (size_t i = idmap_count(vms); idmap_count(vms) > count && i-- > 0;) {
-		const struct local_vm *duty = idmap_at(vms, i, &id);
+		const struct local_vm *local = idmap_at(vms, i, &id);
 
-		if (!state_vm(core->state, id) && !duty->slots[SLOT_MAIN].id &&
-		    !duty->slots[SLOT_SIDE].id && !duty->slots[SLOT_CHANGE].id)
+		if (!state_vm(core->state, id) && !local->slots[SLOT_MAIN].id &&
+		    !local->slots[SLOT_SIDE].id && !local->slots[SLOT_CHANGE].id)
 			exec_free(idmap_remove(vms, id));
 	}
 	for (size_t i = idmap_count(progress); idmap_count(progress) > count && i-- > 0;) {
@@ -350,14 +350,16 @@ static void run_vms(struct core *core, struct update *update)
 /* Reports what has to be said of VMs also while libvirt does not answer. */
 static void run_without_libvirt(struct core *core, struct update *update)
 {
-	struct local_vm *duty;
+	struct local_vm *local;
 
-	idmap_each (&core->executor->vms, i, duty) {
-		const Wire__Vm *vm = state_vm(core->state, duty->vm);
-		struct vm_context turn = { .core = core, .update = update, .vm = vm, .duty = duty };
+	idmap_each (&core->executor->vms, i, local) {
+		const Wire__Vm *vm = state_vm(core->state, local->vm);
+		struct vm_context context = {
+			.core = core, .update = update, .vm = vm, .local = local
+		};
 
 		if (vm)
-			exec_run_deaf(&turn);
+			exec_run_without_libvirt(&context);
 	}
 }
 
@@ -410,7 +412,7 @@ void executor_run(struct core *core, struct update *update)
 	exec_run_ring(core, update);
 	exec_run_baseline(core, update);
 	if (!executor->agent_up || !executor->inventory || !executor->facts ||
-	    exec_is_doomed(core)) {
+	    exec_awaits_reset(core)) {
 		rest_vms(core);
 		return;
 	}
@@ -430,14 +432,14 @@ void executor_run(struct core *core, struct update *update)
  * must have asked the agent to start the guest, in an open epoch, and the request must still be
  * open.
  */
-static bool is_asked(const struct local_vm *duty, const Wire__Vm *vm, enum exec_request kind)
+static bool is_asked(const struct local_vm *local, const Wire__Vm *vm, enum exec_request kind)
 {
-	const struct exec_slot *slot = duty ? &duty->slots[SLOT_MAIN] : NULL;
+	const struct exec_slot *slot = local ? &local->slots[SLOT_MAIN] : NULL;
 
 	return slot && slot->id && slot->kind == kind && slot->generation == vm->generation;
 }
 
-static bool has_right(const struct core *core, const Wire__Vm *vm, const struct local_vm *duty,
+static bool has_right(const struct core *core, const Wire__Vm *vm, const struct local_vm *local,
 		      enum core_right right)
 {
 	bool owner = vm->owner == core->node;
@@ -448,10 +450,10 @@ static bool has_right(const struct core *core, const Wire__Vm *vm, const struct 
 	case RIGHT_START:
 		/* With a look, that right is from before it was managed=no. */
 		return owner && vm->phase == WIRE__VM__PHASE__STARTING && !vm->look &&
-		       is_asked(duty, vm, ASK_START);
+		       is_asked(local, vm, ASK_START);
 	case RIGHT_RESTORE:
 		return owner && vm->phase == WIRE__VM__PHASE__RESTORING &&
-		       is_asked(duty, vm, ASK_RESTORE);
+		       is_asked(local, vm, ASK_RESTORE);
 	case RIGHT_INCOMING:
 		return vm->to == core->node && vm->phase == WIRE__VM__PHASE__COPYING;
 	}
@@ -479,12 +481,12 @@ int executor_may_run(const struct core *core, const char *uuid, enum core_right 
 		     char *ret_why, size_t size)
 {
 	const Wire__Vm *vm = state_vm_named(core->state, uuid);
-	const struct local_vm *duty;
+	const struct local_vm *local;
 
 	if (!vm || vm->unmanaged || strcmp(vm->uuid, uuid) != 0)
 		return -ENOENT;
-	duty = idmap_get(&core->executor->vms, vm->id);
-	if (has_right(core, vm, duty, right) && !(duty && duty->dropped == vm->generation))
+	local = idmap_get(&core->executor->vms, vm->id);
+	if (has_right(core, vm, local, right) && !(local && local->dropped == vm->generation))
 		return 1;
 	explain_start_refusal(core, vm, ret_why, size);
 	return 0;

@@ -8,28 +8,28 @@
 
 struct local_vm *executor_vm(struct executor *executor, uint64_t vm)
 {
-	struct local_vm *duty = idmap_get(&executor->vms, vm);
+	struct local_vm *local = idmap_get(&executor->vms, vm);
 
-	if (duty)
-		return duty;
-	duty = mem_new(struct local_vm);
-	duty->vm = vm;
-	idmap_put(&executor->vms, vm, duty);
-	return duty;
+	if (local)
+		return local;
+	local = mem_new(struct local_vm);
+	local->vm = vm;
+	idmap_put(&executor->vms, vm, local);
+	return local;
 }
 
 void exec_free(void *value)
 {
-	struct local_vm *duty = value;
+	struct local_vm *local = value;
 
-	free(duty->reason);
-	free(duty->text);
-	wire_free(duty->live);
-	wire_free(duty->needs);
-	free(duty->live_xml);
+	free(local->reason);
+	free(local->text);
+	wire_free(local->live);
+	wire_free(local->needs);
+	free(local->live_xml);
 	for (unsigned slot = 0; slot < SLOTS; slot++) {
-		free(duty->done[slot].text);
-		free(duty->done[slot].chain);
+		free(local->done[slot].text);
+		free(local->done[slot].chain);
 	}
-	free(duty);
+	free(local);
 }

@@ -72,7 +72,7 @@ struct local_vm {
 	Wire__Needs *needs;			/* NULL: not known */
 	uint64_t needs_epoch, needs_ms;		/* when it was sent last */
 	uint64_t lease_generation, lease_ms;	/* of its wait for leases, and since when */
-	uint64_t ready_way;			/* digest of the Vm.ready by which it was asked */
+	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
 
 	struct exec_slot slots[SLOTS];
 	struct exec_done done[SLOTS];
@@ -187,12 +187,12 @@ struct vm_context {
 	struct core *core;
 	struct update *update;
 	const Wire__Vm *vm;
-	struct local_vm *duty;
+	struct local_vm *local;
 };
 
 /* The VM as it is known here; a new entry if it was not. */
 struct local_vm *executor_vm(struct executor *executor, uint64_t vm);
-void exec_free(void *duty);
+void exec_free(void *local);
 
 /* clusterd/core/cluster/exec_report.c: the report about this node, when something in it is new. */
 void exec_report_self(struct core *core, struct update *update);
@@ -262,21 +262,21 @@ void exec_volume_free(void *value);
  * clusterd/core/vm/exec_running_definition.c: reports a guest's running definition, if that is
  * news.
  */
-void exec_tell_live(struct vm_context *turn);
+void exec_tell_live(struct vm_context *context);
 /* Can the definition with which a guest runs take the place of this one? */
-bool exec_may_adopt(const struct local_vm *duty, const Wire__Essence *essence);
+bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence);
 
 /*
  * clusterd/core/vm/exec_hotplug.c: changes the hardware of a guest that runs here, and reports the
  * result.
  */
-void exec_change(struct vm_context *turn);
+void exec_change(struct vm_context *context);
 
 /*
  * clusterd/core/vm/exec_readiness.c: finds out whether a guest that runs here is ready, and reports
  * it.
  */
-void exec_tell_ready(struct vm_context *turn);
+void exec_tell_ready(struct vm_context *context);
 
 /*
  * clusterd/core/fencing/exec_self_fence.c: this node's lease, and others' silence
@@ -294,7 +294,7 @@ void exec_self_fence_news(struct core *core, const Wire__BeatsState *state);
  * This machine is about to be reset, since what its guests wrote may still be on its way to a disk.
  * Until then they must not be reported gone.
  */
-bool exec_is_doomed(const struct core *core);
+bool exec_awaits_reset(const struct core *core);
 void exec_self_fence_free(struct executor *executor);
 
 /*
@@ -316,37 +316,37 @@ bool exec_baseline_reply(struct core *core, uint64_t ask, const Wire__AgentReply
 void exec_baseline_free(struct executor *executor);
 
 /* The handler of the VM's phase, for a node that has a part in it. */
-void exec_run(struct vm_context *turn);
+void exec_run(struct vm_context *context);
 /* While libvirt does not answer here: what can be done all the same for a guest that leaves. */
-void exec_run_deaf(struct vm_context *turn);
+void exec_run_without_libvirt(struct vm_context *context);
 
 /*
  * Asks (clusterd/core/vm/exec_requests.c). Busy: one is under way, or had no answer just now. Arms
  * a wake-up.
  */
-bool exec_busy(const struct vm_context *turn, unsigned slot);
-void exec_ask_start(struct vm_context *turn);
-void exec_ask_stop(struct vm_context *turn);
-void exec_ask_simple(struct vm_context *turn, unsigned slot, enum exec_request kind);
-void exec_ask_migrate(struct vm_context *turn);
-void exec_ask_hand_over(struct vm_context *turn);
-void exec_ask_save(struct vm_context *turn);
-void exec_ask_restore(struct vm_context *turn);
-void exec_ask_ready(struct vm_context *turn, const struct ready *ready);
-void exec_ask_change(struct vm_context *turn);
+bool exec_busy(const struct vm_context *context, unsigned slot);
+void exec_ask_start(struct vm_context *context);
+void exec_ask_stop(struct vm_context *context);
+void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_request kind);
+void exec_ask_migrate(struct vm_context *context);
+void exec_ask_hand_over(struct vm_context *context);
+void exec_ask_save(struct vm_context *context);
+void exec_ask_restore(struct vm_context *context);
+void exec_ask_ready(struct vm_context *context, const struct ready *ready);
+void exec_ask_change(struct vm_context *context);
 /* How an ask of this kind and the VM's present generation ended; NULL if it did not yet. */
-const struct exec_done *exec_done(const struct vm_context *turn, enum exec_request kind);
+const struct exec_done *exec_done(const struct vm_context *context, enum exec_request kind);
 /* Did the request fail so recently that it should not be repeated yet? Arms a wake-up. */
-bool exec_too_soon(struct vm_context *turn, enum exec_request kind);
+bool exec_too_soon(struct vm_context *context, enum exec_request kind);
 
 /* Reports. The same one is not proposed twice within a second in one epoch. */
-void exec_report(struct vm_context *turn, Wire__VmReport__What what, Wire__VmReport__Cause cause,
+void exec_report(struct vm_context *context, Wire__VmReport__What what, Wire__VmReport__Cause cause,
 		 const char *text);
 /* expected: what the VM is to run as, if that was to change; the report says as what it does. */
-void exec_report_action(struct vm_context *turn, Wire__VmReport__What what, const char *text,
+void exec_report_action(struct vm_context *context, Wire__VmReport__What what, const char *text,
 			const Wire__Essence *expected);
-void exec_report_ready(struct vm_context *turn);
+void exec_report_ready(struct vm_context *context);
 /* ABSENT; gives up the right to run this generation first. */
-void exec_report_absent(struct vm_context *turn, Wire__VmReport__Cause cause, const char *text);
+void exec_report_absent(struct vm_context *context, Wire__VmReport__Cause cause, const char *text);
 
 #endif

@@ -19,7 +19,7 @@ void leader_free(struct leader *leader)
 	idmap_free(&leader->waiting, NULL);
 	idmap_free(&leader->queued, NULL);
 	idmap_free(&leader->volumes, free);
-	leader_leavers_forget(leader);
+	leader_evacuees_forget(leader);
 	free(leader);
 }
 
@@ -29,7 +29,7 @@ static void watch_nodes(struct core *core)
 		leader_watch_node(core, state_at(core->state, WIRE__TABLE__TABLE_NODE, i));
 }
 
-static void conduct_nodes(struct core *core, struct update *update)
+static void reconcile_nodes(struct core *core, struct update *update)
 {
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
@@ -64,7 +64,7 @@ static void forget_proposals(struct leader *leader)
 void leader_rest(struct core *core)
 {
 	core->leader->watching = false;
-	reconcile_queue_rest(core, RECONCILER_CONDUCT);
+	reconcile_queue_rest(core, RECONCILER_LEADER);
 }
 
 static void leader_run_tasks(struct core *core, struct update *update)
@@ -87,7 +87,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 		leader_balance(core, update);
 	leader_moves(core, update);
 	/* These come last, for VMs that are to start ask for newer proofs. */
-	conduct_nodes(core, update);
+	reconcile_nodes(core, update);
 	leader_volumes(core, update);
 	leader_tests(core, update);
 	leader_voters(core, update);
@@ -102,8 +102,8 @@ void leader_run(struct core *core, struct update *update)
 
 	if (!leading) {
 		leader_rest(core);
-	} else if (reconcile_queue_begin(core, RECONCILER_CONDUCT, update)) {
+	} else if (reconcile_queue_begin(core, RECONCILER_LEADER, update)) {
 		leader_run_tasks(core, update);
-		reconcile_queue_end(core, RECONCILER_CONDUCT, update);
+		reconcile_queue_end(core, RECONCILER_LEADER, update);
 	}
 }

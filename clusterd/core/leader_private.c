@@ -34,31 +34,32 @@ bool leader_acts(const struct core *core, uint32_t node)
 
 struct membership_view leader_view(const struct core *core)
 {
-	struct membership_view sight = { .ready = core->standing.ready_nodes,
-					 .ring = core->standing.ring | core->standing.members };
+	struct membership_view membership = { .ready = core->standing.ready_nodes,
+					      .ring = core->standing.ring |
+						      core->standing.members };
 
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
 
 		if (replica_boot_id(core->replica, (uint32_t)node->id) == node->boot_id)
-			sight.said |= sight.ready & vm_phase_bit((uint32_t)node->id);
+			membership.said |= membership.ready & vm_phase_bit((uint32_t)node->id);
 	}
-	return sight;
+	return membership;
 }
 
 struct membership_view leader_strict_view(const struct core *core, struct update *update)
 {
-	struct membership_view sight = leader_view(core);
+	struct membership_view membership = leader_view(core);
 
 	for (uint32_t id = 1; id <= 64; id++) {
 		const struct watched_node *watched = &core->leader->nodes[id];
 
 		if (!watched->proven_ms || core->now_ms >= watched->proven_ms + PROOF_MS)
-			sight.too_old |= vm_phase_bit(id);
+			membership.too_old |= vm_phase_bit(id);
 		else
 			update_wake(update, watched->proven_ms + PROOF_MS);
 	}
-	return sight;
+	return membership;
 }
 
 void leader_verdict(struct core *core, const Wire__Node *node, struct watched_node *watched,

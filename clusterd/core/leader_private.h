@@ -50,7 +50,7 @@ struct leader {
 	struct idmap vms;
 	struct idmap waiting;		/* by VM id: of those that are to start, or be looked for */
 	struct idmap queued;		/* and of those whose migration waits for its turn */
-	struct idmap leavers;		/* by VM id: sent away from a node that is drained */
+	struct idmap evacuees;		/* by VM id: sent away from a node that is drained */
 	struct idmap volumes;		/* by volume id: struct watched_volume */
 	bool starting;			/* in this run VMs were given places, or are about to be */
 	uint64_t placed_ms;		/* VMs were given their places last */
@@ -195,7 +195,7 @@ void leader_wait_for_turns(struct core *core, const struct start_queue *turns,
 
 /* clusterd/core/vm/leader_drain.c: VMs leave nodes that are to be empty. */
 void leader_drains(struct core *core, struct update *update);
-void leader_leavers_forget(struct leader *leader);
+void leader_evacuees_forget(struct leader *leader);
 
 /* clusterd/core/cluster/leader_stop.c: all VMs are stopped. */
 void leader_stop(struct core *core, struct update *update);

@@ -12,13 +12,13 @@
  * The topics that the reconcilers read. Cluster is the list of voters, which the digest vote
  * counts; all else that is in it changes nothing for those that do not name it.
  */
-static const uint64_t topics_of[CHORES] = {
+static const uint64_t topics_of[RECONCILERS] = {
 	/* The index of the state with everything that was ever told is in each entry. */
-	[RECONCILER_CENSUS] = TOPIC_APPLIED | TOPIC_STANDING | TOPIC_OWN,
-	[RECONCILER_CONDUCT] = TOPIC_TABLE(CLUSTER) | TOPIC_TABLE(SETTING) | TOPIC_TABLE(NODE) |
-			       TOPIC_TABLE(VM) | TOPIC_TABLE(FENCE) | TOPIC_TABLE(VOLUME) |
-			       TOPIC_TABLE(OPERATION) | TOPIC_STANDING | TOPIC_COPIES | TOPIC_OWN |
-			       TOPIC_LOADS | TOPIC_VM | TOPIC_ENDING | TOPIC_TABLE(INCIDENT),
+	[RECONCILER_DIGEST_VOTE] = TOPIC_APPLIED | TOPIC_STANDING | TOPIC_OWN,
+	[RECONCILER_LEADER] = TOPIC_TABLE(CLUSTER) | TOPIC_TABLE(SETTING) | TOPIC_TABLE(NODE) |
+			      TOPIC_TABLE(VM) | TOPIC_TABLE(FENCE) | TOPIC_TABLE(VOLUME) |
+			      TOPIC_TABLE(OPERATION) | TOPIC_STANDING | TOPIC_COPIES | TOPIC_OWN |
+			      TOPIC_LOADS | TOPIC_VM | TOPIC_ENDING | TOPIC_TABLE(INCIDENT),
 	/* The cluster's record has the feature level: facts above it are not reported. */
 	[RECONCILER_SELF] = TOPIC_TABLE(CLUSTER) | TOPIC_TABLE(NODE) | TOPIC_TABLE(VOLUME) |
 			    TOPIC_HERE | TOPIC_OWN,
@@ -45,8 +45,8 @@ static const uint64_t topics_of[CHORES] = {
 };
 
 /* The reconcilers that go through VMs, and the topics that concern each VM. */
-static const uint64_t topics_of_vms[CHORES] = {
-	[RECONCILER_CONDUCT] = TOPIC_TABLE(SETTING) | TOPIC_STANDING,
+static const uint64_t topics_of_vms[RECONCILERS] = {
+	[RECONCILER_LEADER] = TOPIC_TABLE(SETTING) | TOPIC_STANDING,
 	[RECONCILER_WATCH] = TOPIC_VM,
 	[RECONCILER_VMS] = TOPIC_TABLE(SETTING) | TOPIC_TABLE(VOLUME) | TOPIC_STANDING | TOPIC_VM,
 };
@@ -59,64 +59,64 @@ void reconcile_queue_init(struct reconcile_queue *queue)
 
 void reconcile_queue_free(struct reconcile_queue *queue)
 {
-	for (size_t i = 0; i < CHORES; i++) {
-		timers_clear(&queue->chores[i].roll.timers);
-		free(queue->chores[i].roll.ids);
+	for (size_t i = 0; i < RECONCILERS; i++) {
+		timers_clear(&queue->reconcilers[i].dirty.timers);
+		free(queue->reconcilers[i].dirty.ids);
 	}
 }
 
 /* ------------------------------------------------------------------ what has changed */
 
-static void call_all(struct reconciler *chore)
+static void call_all(struct reconciler *reconciler)
 {
-	struct dirty_vms *roll = &chore->roll;
+	struct dirty_vms *dirty = &reconciler->dirty;
 
-	chore->news |= TOPIC_VM;
-	if (roll->all)
+	reconciler->news |= TOPIC_VM;
+	if (dirty->all)
 		return;
-	roll->all = true;
-	roll->n = 0;
-	timers_clear(&roll->timers);
+	dirty->all = true;
+	dirty->n = 0;
+	timers_clear(&dirty->timers);
 }
 
-static void roll_add_vm(struct dirty_vms *roll, uint64_t vm)
+static void dirty_add_vm(struct dirty_vms *dirty, uint64_t vm)
 {
-	if (roll->all || (roll->n && roll->ids[roll->n - 1] == vm))
+	if (dirty->all || (dirty->n && dirty->ids[dirty->n - 1] == vm))
 		return;
-	if (roll->n == roll->cap) {
-		roll->cap = roll->cap ? roll->cap * 2 : 16;
-		roll->ids = mem_resize(roll->ids, roll->cap, sizeof(*roll->ids));
+	if (dirty->n == dirty->cap) {
+		dirty->cap = dirty->cap ? dirty->cap * 2 : 16;
+		dirty->ids = mem_resize(dirty->ids, dirty->cap, sizeof(*dirty->ids));
 	}
-	roll->ids[roll->n++] = vm;
+	dirty->ids[dirty->n++] = vm;
 }
 
-static void chore_queue_vm(struct reconciler *chore, uint64_t vm)
+static void reconciler_queue_vm(struct reconciler *reconciler, uint64_t vm)
 {
-	chore->news |= TOPIC_VM;
-	roll_add_vm(&chore->roll, vm);
+	reconciler->news |= TOPIC_VM;
+	dirty_add_vm(&reconciler->dirty, vm);
 }
 
 void reconcile_queue_hear(struct reconcile_queue *queue, uint64_t topics)
 {
-	for (size_t i = 0; topics && i < CHORES; i++) {
-		queue->chores[i].news |= topics & topics_of[i];
+	for (size_t i = 0; topics && i < RECONCILERS; i++) {
+		queue->reconcilers[i].news |= topics & topics_of[i];
 		if (topics & topics_of_vms[i])
-			call_all(&queue->chores[i]);
+			call_all(&queue->reconcilers[i]);
 	}
 }
 
 void reconcile_queue_hear_record(struct reconcile_queue *queue, uint64_t vm)
 {
-	for (size_t i = 0; i < CHORES; i++)
+	for (size_t i = 0; i < RECONCILERS; i++)
 		if (topics_of_vms[i])
-			chore_queue_vm(&queue->chores[i], vm);
+			reconciler_queue_vm(&queue->reconcilers[i], vm);
 }
 
 void reconcile_queue_hear_vm(struct reconcile_queue *queue, uint64_t vm)
 {
-	for (size_t i = 0; i < CHORES; i++)
+	for (size_t i = 0; i < RECONCILERS; i++)
 		if (topics_of_vms[i] & TOPIC_VM)
-			chore_queue_vm(&queue->chores[i], vm);
+			reconciler_queue_vm(&queue->reconcilers[i], vm);
 }
 
 void reconcile_queue_hear_vms(struct reconcile_queue *queue)
@@ -128,41 +128,42 @@ void reconcile_queue_hear_vms(struct reconcile_queue *queue)
 
 bool reconcile_queue_begin(struct core *core, enum reconciler_id id, struct update *update)
 {
-	struct reconciler *chore = &core->queue.chores[id];
+	struct reconciler *reconciler = &core->queue.reconcilers[id];
 
-	chore->due = chore->news || (chore->wake_ms && core->now_ms >= chore->wake_ms);
-	if (!chore->due && !core->eager) {
-		if (chore->wake_ms)
-			update_wake(update, chore->wake_ms);
+	reconciler->due =
+		reconciler->news || (reconciler->wake_ms && core->now_ms >= reconciler->wake_ms);
+	if (!reconciler->due && !core->eager) {
+		if (reconciler->wake_ms)
+			update_wake(update, reconciler->wake_ms);
 		return false;
 	}
-	chore->heard = chore->news;
-	chore->news = 0;
-	chore->acts = core->queue.acts;
-	chore->outer_ms = update_wakes_apart(update);
+	reconciler->heard = reconciler->news;
+	reconciler->news = 0;
+	reconciler->acts = core->queue.acts;
+	reconciler->outer_ms = update_wakes_apart(update);
 	return true;
 }
 
 void reconcile_queue_end(struct core *core, enum reconciler_id id, struct update *update)
 {
-	struct reconciler *chore = &core->queue.chores[id];
-	uint64_t next_ms = timers_next_ms(&chore->roll.timers);
+	struct reconciler *reconciler = &core->queue.reconcilers[id];
+	uint64_t next_ms = timers_next_ms(&reconciler->dirty.timers);
 
 	if (next_ms)
 		update_wake(update, next_ms);
-	chore->wake_ms = update_wakes_together(update, chore->outer_ms);
-	if (core->queue.acts != chore->acts)
-		chore->news |= TOPIC_OWN;
+	reconciler->wake_ms = update_wakes_together(update, reconciler->outer_ms);
+	if (core->queue.acts != reconciler->acts)
+		reconciler->news |= TOPIC_OWN;
 }
 
 void reconcile_queue_rest(struct core *core, enum reconciler_id id)
 {
-	struct reconciler *chore = &core->queue.chores[id];
+	struct reconciler *reconciler = &core->queue.reconcilers[id];
 
-	chore->wake_ms = 0;
-	chore->news |= topics_of[id];
+	reconciler->wake_ms = 0;
+	reconciler->news |= topics_of[id];
 	if (topics_of_vms[id])
-		call_all(chore);
+		call_all(reconciler);
 }
 
 /* ------------------------------------------------------------------ VMs */
@@ -200,25 +201,25 @@ static size_t sort_once_each(uint64_t *ids, size_t n)
 uint64_t *reconcile_queue_take_vms(struct core *core, enum reconciler_id id, size_t *ret_n,
 				   bool *ret_all)
 {
-	struct reconciler *chore = &core->queue.chores[id];
-	struct dirty_vms *roll = &chore->roll;
+	struct reconciler *reconciler = &core->queue.reconcilers[id];
+	struct dirty_vms *dirty = &reconciler->dirty;
 	uint64_t *ids, vm;
 
-	*ret_all = roll->all || core->eager;
+	*ret_all = dirty->all || core->eager;
 	if (*ret_all) {
-		roll->all = false;
-		roll->n = 0;
-		timers_clear(&roll->timers);
+		dirty->all = false;
+		dirty->n = 0;
+		timers_clear(&dirty->timers);
 		return all_vms(core->state, ret_n);
 	}
-	while (timers_take(&roll->timers, core->now_ms, &vm))
-		roll_add_vm(roll, vm);
-	*ret_n = sort_once_each(roll->ids, roll->n);
-	ids = roll->ids;
+	while (timers_take(&dirty->timers, core->now_ms, &vm))
+		dirty_add_vm(dirty, vm);
+	*ret_n = sort_once_each(dirty->ids, dirty->n);
+	ids = dirty->ids;
 	for (size_t i = 0; i < *ret_n; i++)
-		timers_set(&roll->timers, ids[i], 0);
-	roll->ids = NULL;
-	roll->n = roll->cap = 0;
+		timers_set(&dirty->timers, ids[i], 0);
+	dirty->ids = NULL;
+	dirty->n = dirty->cap = 0;
 	return ids;
 }
 
@@ -230,9 +231,10 @@ struct vm_turn reconcile_queue_begin_vm(struct core *core, uint64_t vm, struct u
 void reconcile_queue_end_vm(struct core *core, enum reconciler_id id, const struct vm_turn *turn,
 			    struct update *update)
 {
-	struct reconciler *chore = &core->queue.chores[id];
+	struct reconciler *reconciler = &core->queue.reconcilers[id];
 
-	timers_set(&chore->roll.timers, turn->vm, update_wakes_together(update, turn->outer_ms));
+	timers_set(&reconciler->dirty.timers, turn->vm,
+		   update_wakes_together(update, turn->outer_ms));
 	if (core->queue.acts != turn->acts)
-		chore_queue_vm(chore, turn->vm);
+		reconciler_queue_vm(reconciler, turn->vm);
 }

@@ -7,23 +7,23 @@
  * each compares what is with what should be, and could be run after every event. Most events change
  * nothing that it reads; then it would find what it found before, and is left out.
  *
- * A chore is one such part. It is due when
+ * A reconciler is one such part. It is due when
  *
  *	something that it reads has changed (the topics of reconcile_queue.c),
  *	or it did something in its last run: what it remembers of that is new to it, too,
  *	or a time has come for which it asked with update_wake() in its last run.
  *
  * While it is not due it still waits for that time, so the update of each step asks for it again.
- * A chore that may not be run at all (no epoch is open, for one) rests: it waits for no time, and
- * begins with everything when it may again.
+ * A reconciler that may not be run at all (no epoch is open, for one) rests: it waits for no time,
+ * and begins with everything when it may again.
  *
- * There are more VMs than all else, so those chores that go through them have a roll: the VMs
+ * There are more VMs than all else, so those reconcilers that go through them keep a list: the VMs
  * that are due, by the same rules for each of them.
  *
- * A chore has these duties: what it reads besides the time it was given must be a topic of it;
+ * A reconciler has these duties: what it reads besides the time it was given must be a topic of it;
  * where it compares with the time it must ask to be woken when the comparison will turn out
  * differently; and a run that did nothing must leave it such that the next would find the same. An
- * eager core (core.h) runs all chores at each step. tests/trace checks in every test that the
+ * eager core (core.h) runs all reconcilers at each step. tests/trace checks in every test that the
  * result is the same.
  */
 
@@ -37,8 +37,8 @@
 struct core;
 
 enum reconciler_id {
-	RECONCILER_CENSUS,
-	RECONCILER_CONDUCT,
+	RECONCILER_DIGEST_VOTE,
+	RECONCILER_LEADER,
 	RECONCILER_SELF,
 	RECONCILER_WATCH,
 	RECONCILER_FENCES,
@@ -48,7 +48,7 @@ enum reconciler_id {
 	RECONCILER_BEATS,
 	RECONCILER_RING,
 	RECONCILER_MEASURE,
-	CHORES
+	RECONCILERS
 };
 
 /* Tables are topics, too: bit n = table n. */
@@ -56,7 +56,7 @@ enum reconciler_id {
 #define TOPIC_APPLIED (UINT64_C(1) << 32)	/* an entry of the log was */
 #define TOPIC_STANDING (UINT64_C(1) << 33)	/* in the epoch, the group and the ring */
 #define TOPIC_HERE (UINT64_C(1) << 34)		/* what only this node knows: of its agents */
-#define TOPIC_OWN (UINT64_C(1) << 35)		/* what the chore itself did last */
+#define TOPIC_OWN (UINT64_C(1) << 35)		/* what the reconciler itself did last */
 #define TOPIC_VM (UINT64_C(1) << 36)		/* a VM is on its roll */
 #define TOPIC_COPIES (UINT64_C(1) << 37)	/* whose copies are known to be right */
 #define TOPIC_ENDING (UINT64_C(1) << 38)	/* a live migration is about to end */
@@ -77,11 +77,11 @@ struct reconciler {
 	bool due;			/* not only run for an eager core: of the present run */
 	uint64_t heard;			/* topics that the present run is for */
 	uint64_t acts, outer_ms;	/* of the core and of the update, when it began */
-	struct dirty_vms roll;
+	struct dirty_vms dirty;
 };
 
 struct reconcile_queue {
-	struct reconciler chores[CHORES];
+	struct reconciler reconcilers[RECONCILERS];
 	uint64_t acts;			/* proposals and asks so far */
 };
 
@@ -97,8 +97,8 @@ void reconcile_queue_hear_vm(struct reconcile_queue *queue, uint64_t vm);
 void reconcile_queue_hear_vms(struct reconcile_queue *queue);
 
 /*
- * True: the chore is to be run, between this and reconcile_queue_end(). If not, its wish for a time
- * is repeated.
+ * True: the reconciler is to be run, between this and reconcile_queue_end(). If not, its wish for a
+ * time is repeated.
  */
 bool reconcile_queue_begin(struct core *core, enum reconciler_id id, struct update *update);
 void reconcile_queue_end(struct core *core, enum reconciler_id id, struct update *update);
@@ -106,7 +106,7 @@ void reconcile_queue_end(struct core *core, enum reconciler_id id, struct update
 void reconcile_queue_rest(struct core *core, enum reconciler_id id);
 
 /*
- * The VMs that the chore is to look at in this run, ascending by id, and how many; the caller
+ * The VMs that the reconciler is to look at in this run, ascending by id, and how many; the caller
  * frees them. Those that were removed are among them, unless ret_all: then it is all there are.
  */
 uint64_t *reconcile_queue_take_vms(struct core *core, enum reconciler_id id, size_t *ret_n,

@@ -322,10 +322,10 @@ static void say_way_back(const struct core *core, const Wire__Command *command, 
 		drain_say_away(core->state, command->node_resume->name, why, size);
 }
 
-static Wire__Verdict *request_foretell(struct core *core, const Wire__Command *command)
+static Wire__Verdict *request_predict(struct core *core, const Wire__Command *command)
 {
-	Wire__Verdict *verdict = admission_foretell(core->state, &core->loads,
-						    core->standing.ready_nodes, command);
+	Wire__Verdict *verdict = admission_predict(core->state, &core->loads,
+						   core->standing.ready_nodes, command);
 	char why[1200] = "";
 
 	if (verdict->code == WIRE__VERDICT__CODE__OK && !*verdict->warning) {
@@ -374,7 +374,7 @@ static bool prepare_pending(struct core *core, struct pending *pending, struct u
 	pending->prepared = true;
 	buf_reset(&pending->command);
 	if (code == WIRE__VERDICT__CODE__OK && pending->plan) {
-		update_answer(update, pending->tag, request_foretell(core, command));
+		update_answer(update, pending->tag, request_predict(core, command));
 		return false;
 	}
 	if (code == WIRE__VERDICT__CODE__OK)

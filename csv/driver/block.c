@@ -264,7 +264,7 @@ int block_tell_paths(const struct volume_spec *spec, const struct lun_device *de
  * Whether the LUN is in use with a key that multipathd does not know: a new path would end that
  * use.
  */
-static bool is_untold(const struct volume_spec *spec)
+static bool has_unknown_key(const struct volume_spec *spec)
 {
 	char why[VOLUME_WHY_SIZE];
 	struct lun_device device;
@@ -316,7 +316,7 @@ int block_attach(const struct volume_spec *spec, char *why)
 	struct lun_device device;
 	int r;
 
-	if (is_untold(spec)) {
+	if (has_unknown_key(spec)) {
 		r = block_tell_late(spec, why);
 		if (r < 0)
 			return r;

@@ -183,7 +183,7 @@ static int has_key(const struct volume_spec *spec, struct lun *lun)
 }
 
 /* Guests would write without a key by a path that comes back, and GFS2 would withdraw. */
-static int check_ways(const struct lun_device *device, size_t n, char *why)
+static int check_paths(const struct lun_device *device, size_t n, char *why)
 {
 	if (!*device->use || n >= device->paths_n)
 		return 0;
@@ -227,11 +227,11 @@ static int take_over(const struct volume_spec *spec, const struct lun_device *de
 		return -EBUSY;
 	}
 	if (r > 0)
-		r = check_ways(device, count_running(device), why);
+		r = check_paths(device, count_running(device), why);
 	if (r == 0)
 		r = block_register(spec, device, lun, &is, why);
 	if (r == 0)
-		r = check_ways(device, is.n, why);
+		r = check_paths(device, is.n, why);
 	if (r < 0)
 		return r;
 	snprintf(header.cluster, sizeof(header.cluster), "%s", spec->cluster);

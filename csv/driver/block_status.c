@@ -123,12 +123,12 @@ static void judge_portals(const struct volume_spec *spec, const struct lun_devic
 	bool lacks = block_by_iscsi(spec) && device->paths_n < spec->iscsi.portals_n;
 	bool has_to_wait = lacks && status->mounted && *device->map;
 
-	bool is_untold =
+	bool has_unknown_key =
 		status->mounted && *device->map && status->key && !block_has_told(spec, device);
 
 	/* block_attach() logs in, and tells multipathd. */
-	status->lacks_path = (lacks && !has_to_wait) || is_untold;
-	if (is_untold && !*why)
+	status->lacks_path = (lacks && !has_to_wait) || has_unknown_key;
+	if (has_unknown_key && !*why)
 		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_KEY_NOT_KNOWN, device->wwid);
 	if (status->paths_up < status->paths && !*why)
 		explain_paths(device->wwid, status, has_to_wait, why);

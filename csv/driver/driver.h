@@ -119,7 +119,7 @@ struct volume_driver {
 	 * Tells the other nodes now and then how much space this one has used on the mounted
 	 * volume.
 	 */
-	int (*tally)(const struct volume_spec *spec, char *why);
+	int (*sync_usage)(const struct volume_spec *spec, char *why);
 	/*
 	 * This node is cut off, and its mount waits for storage in vain: makes all pending requests
 	 * fail, as other nodes may wait for them. Repeated until the volume is unmounted.

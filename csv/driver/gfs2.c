@@ -402,8 +402,8 @@ static int make_place(const char *path)
 /*
  * GFS2 has a thread that tells the other nodes every 30 s what is free. If it is at that when the
  * file system withdraws, both wait for each other for ever, and all nodes for the locks of this one
- * (signal_our_withdraw() of Linux 6.1). So that thread gets an interval of a day, and gfs2_tally()
- * does its work.
+ * (signal_our_withdraw() of Linux 6.1). So that thread gets an interval of a day, and
+ * gfs2_sync_usage() does its work.
  */
 static int gfs2_mount(const struct volume_spec *spec, char *why)
 {
@@ -485,7 +485,7 @@ static int sync_usage(const char *table)
 	return r;
 }
 
-static int gfs2_tally(const struct volume_spec *spec, char *why)
+static int gfs2_sync_usage(const struct volume_spec *spec, char *why)
 {
 	char table[TABLE_SIZE];
 	int r = name_table(spec, table, why), mount;
@@ -575,7 +575,7 @@ const struct volume_driver driver_gfs2 = {
 	.own = block_own,
 	.cut = block_cut,
 	.lease = block_lease,
-	.tally = gfs2_tally,
+	.sync_usage = gfs2_sync_usage,
 	.give_up = gfs2_give_up,
 	.unmount = gfs2_unmount,
 	.detach = block_detach,

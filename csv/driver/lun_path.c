@@ -18,8 +18,8 @@
 #include "csv/lun_layout.h"
 #include "process/clock.h"
 
-enum { IN_VAIN = 0x80 }; /* added to the path's number */
-_Static_assert((int)DEVICE_PATHS_MAX <= (int)IN_VAIN, "a byte tells which path has answered");
+enum { PATH_FAILED = 0x80 }; /* added to the path's number */
+_Static_assert((int)DEVICE_PATHS_MAX <= (int)PATH_FAILED, "a byte tells which path has answered");
 enum answer { NO_ANSWER, GOOD, BAD };
 
 static int open_here(const char *file, bool to_read, struct lun **ret)
@@ -143,7 +143,7 @@ read_by(const struct lun_place *place, const struct lun_device *device, size_t p
 	if (lock >= 0)
 		note_since(lock, 0);
 	if (r < 0)
-		answer |= IN_VAIN;
+		answer |= PATH_FAILED;
 	_exit(write(OUT, &answer, 1) == 1 ? 0 : 1);
 }
 
@@ -175,10 +175,10 @@ static size_t read_answers(int in, size_t asked, enum answer ret[DEVICE_PATHS_MA
 		if (read(in, &answer, 1) != 1)
 			break;
 		asked--;
-		if ((answer & ~IN_VAIN) >= DEVICE_PATHS_MAX)
+		if ((answer & ~PATH_FAILED) >= DEVICE_PATHS_MAX)
 			continue;
-		ret[answer & ~IN_VAIN] = answer & IN_VAIN ? BAD : GOOD;
-		good += !(answer & IN_VAIN);
+		ret[answer & ~PATH_FAILED] = answer & PATH_FAILED ? BAD : GOOD;
+		good += !(answer & PATH_FAILED);
 	}
 	return good;
 }

@@ -21,7 +21,7 @@
 enum { MULTIPATHD_MS = 15000, CONFIG_MAX = 256 * 1024, HEAD_SIZE = 300, INTERVAL_S = 5 };
 enum { KEY_MS = 5000, KEY_PAUSE_MS = 250 };
 /* The limit for calls from a look at the volume. */
-enum { GLANCE_MS = 2000 };
+enum { STATUS_CALL_MS = 2000 };
 
 /* The uuid of multipathd's maps begins like this. */
 static const char map_head[] = "mpath-";
@@ -249,7 +249,7 @@ bool multipath_lacks_key(const struct lun_device *device)
 	const char *const words[WORDS_MAX] = { "getprstatus", "map", device->map };
 	_cleanup_(buf_free) struct buf reply = { 0 };
 
-	return *device->map && ask_multipathd_within(words, GLANCE_MS, &reply) == 0 &&
+	return *device->map && ask_multipathd_within(words, STATUS_CALL_MS, &reply) == 0 &&
 	       multipath_says_no_key(buf_str(&reply));
 }
 

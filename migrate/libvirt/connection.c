@@ -65,7 +65,7 @@ enum { TURNS = 2 };
 
 struct turns {
 	int left;
-	int bell; /* eventfd */
+	int wakeup; /* eventfd */
 };
 
 static void count_turn(int timer, void *context)
@@ -74,7 +74,7 @@ static void count_turn(int timer, void *context)
 
 	if (--turns->left > 0)
 		return;
-	eventfd_write(turns->bell, 1);
+	eventfd_write(turns->wakeup, 1);
 	virEventRemoveTimeout(timer);
 }
 
@@ -82,13 +82,13 @@ static void free_turns(void *context)
 {
 	struct turns *turns = context;
 
-	close(turns->bell);
+	close(turns->wakeup);
 	free(turns);
 }
 
-static int bell_wait(int bell, int timeout_ms)
+static int wakeup_wait(int wakeup, int timeout_ms)
 {
-	struct pollfd p = { .fd = bell, .events = POLLIN };
+	struct pollfd p = { .fd = wakeup, .events = POLLIN };
 	int n = poll(&p, 1, timeout_ms);
 
 	return n > 0 ? 0 : n < 0 ? -errno : -ETIMEDOUT;
@@ -96,23 +96,23 @@ static int bell_wait(int bell, int timeout_ms)
 
 int connection_loop_wait(int timeout_ms)
 {
-	int bell = eventfd(0, EFD_CLOEXEC), r;
+	int wakeup = eventfd(0, EFD_CLOEXEC), r;
 	struct turns *turns;
 
-	if (bell < 0)
+	if (wakeup < 0)
 		return -errno;
 	turns = mem_new(struct turns);
-	*turns = (struct turns){ .left = TURNS, .bell = fcntl(bell, F_DUPFD_CLOEXEC, 3) };
-	if (turns->bell < 0) {
+	*turns = (struct turns){ .left = TURNS, .wakeup = fcntl(wakeup, F_DUPFD_CLOEXEC, 3) };
+	if (turns->wakeup < 0) {
 		r = -errno;
 		free(turns);
 	} else if (virEventAddTimeout(0, count_turn, turns, free_turns) < 0) {
 		r = -EIO;
 		free_turns(turns);
 	} else {
-		r = bell_wait(bell, timeout_ms);
+		r = wakeup_wait(wakeup, timeout_ms);
 	}
-	close(bell);
+	close(wakeup);
 	return r;
 }
 

@@ -48,24 +48,24 @@ const char *domain_state_pause_reason(int reason)
 }
 
 /* libvirt has no such domain running; what has the kernel? */
-static void look_for_process(const char *uuid, struct domain_state *sight)
+static void look_for_process(const char *uuid, struct domain_state *observed)
 {
 	pid_t pid;
 	int r = qemu_process_find(uuid, &pid);
 
 	if (r == -ESRCH && !late_write_is_left(uuid)) {
-		sight->state = SIGHT_ABSENT;
+		observed->state = SIGHT_ABSENT;
 		return;
 	}
-	sight->state = SIGHT_UNKNOWN;
+	observed->state = SIGHT_UNKNOWN;
 	if (r == -ESRCH)
-		snprintf(sight->text, sizeof(sight->text), "%s", late_write_text);
+		snprintf(observed->text, sizeof(observed->text), "%s", late_write_text);
 	else if (r == 0)
-		snprintf(sight->text, sizeof(sight->text),
+		snprintf(observed->text, sizeof(observed->text),
 			 "libvirt has no such domain running, but its QEMU process %d is there",
 			 (int)pid);
 	else
-		snprintf(sight->text, sizeof(sight->text), "/proc cannot be read: %s",
+		snprintf(observed->text, sizeof(observed->text), "/proc cannot be read: %s",
 			 strerror(-r));
 }
 
@@ -94,7 +94,7 @@ static bool never_ran(const char *uuid)
 }
 
 /* libvirt has one reason for all errors; QEMU knows for each disk whether it lacked room. */
-static void name_disks(virDomainPtr domain, struct domain_state *sight)
+static void name_disks(virDomainPtr domain, struct domain_state *observed)
 {
 	virDomainDiskError errors[DISKS_NAMED];
 	int n = virDomainGetDiskErrors(domain, errors, DISKS_NAMED, 0);
@@ -102,90 +102,92 @@ static void name_disks(virDomainPtr domain, struct domain_state *sight)
 
 	for (int i = 0; i < n; i++) {
 		if (errors[i].error == VIR_DOMAIN_DISK_ERROR_NO_SPACE)
-			sight->reason = "nospace";
-		if (len < sizeof(sight->text))
-			len += (size_t)snprintf(sight->text + len, sizeof(sight->text) - len,
+			observed->reason = "nospace";
+		if (len < sizeof(observed->text))
+			len += (size_t)snprintf(observed->text + len, sizeof(observed->text) - len,
 						"%s%.40s", len ? " " : "", errors[i].disk);
 		free(errors[i].disk);
 	}
 }
 
 static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
-			 const struct domain_state_hint *hint, struct domain_state *sight)
+			 const struct domain_state_hint *hint, struct domain_state *observed)
 {
 	virDomainJobInfo job = { .type = VIR_DOMAIN_JOB_NONE };
 
-	sight->state = SIGHT_PAUSED;
-	sight->reason = domain_state_pause_reason(reason);
-	sight->job = hint->job;
+	observed->state = SIGHT_PAUSED;
+	observed->reason = domain_state_pause_reason(reason);
+	observed->job = hint->job;
 	if (hint->job)
 		return;
 	if (virDomainGetJobInfo(domain, &job) < 0) {
 		if (connection_error_code() == VIR_ERR_OPERATION_UNSUPPORTED)
-			sight->state = SIGHT_INCOMING;
-		sight->job = true;
+			observed->state = SIGHT_INCOMING;
+		observed->job = true;
 		return;
 	}
-	sight->job = job.type != VIR_DOMAIN_JOB_NONE;
-	if (!sight->job && reason == VIR_DOMAIN_PAUSED_IOERROR)
-		name_disks(domain, sight);
-	if (sight->job || reason != VIR_DOMAIN_PAUSED_USER)
+	observed->job = job.type != VIR_DOMAIN_JOB_NONE;
+	if (!observed->job && reason == VIR_DOMAIN_PAUSED_IOERROR)
+		name_disks(domain, observed);
+	if (observed->job || reason != VIR_DOMAIN_PAUSED_USER)
 		return;
-	if (hint->arrived_id >= 0 && hint->arrived_id == sight->libvirt_id)
-		sight->state = SIGHT_COMPLETE;
+	if (hint->arrived_id >= 0 && hint->arrived_id == observed->libvirt_id)
+		observed->state = SIGHT_COMPLETE;
 	else if (last_job_was_arrival(domain) && never_ran(uuid))
-		sight->state = SIGHT_COMPLETE;
-	if (sight->state == SIGHT_COMPLETE)
-		sight->reason = "";
+		observed->state = SIGHT_COMPLETE;
+	if (observed->state == SIGHT_COMPLETE)
+		observed->reason = "";
 }
 
 static void judge_running(virDomainPtr domain, const struct domain_state_hint *hint,
-			  struct domain_state *sight)
+			  struct domain_state *observed)
 {
 	virDomainJobInfo job = { .type = VIR_DOMAIN_JOB_NONE };
 
-	sight->state = SIGHT_RUNNING;
-	sight->job = hint->job;
+	observed->state = SIGHT_RUNNING;
+	observed->job = hint->job;
 	if (!hint->job && virDomainGetJobInfo(domain, &job) == 0)
-		sight->job = job.type != VIR_DOMAIN_JOB_NONE;
+		observed->job = job.type != VIR_DOMAIN_JOB_NONE;
 }
 
 static void domain_state_judge(virDomainPtr domain, const char *uuid,
-			       const struct domain_state_hint *hint, struct domain_state *sight)
+			       const struct domain_state_hint *hint, struct domain_state *observed)
 {
 	int state, reason;
 	unsigned id;
 
 	if (virDomainGetState(domain, &state, &reason, 0) < 0) {
 		if (connection_error_code() == VIR_ERR_NO_DOMAIN)
-			look_for_process(uuid, sight);
+			look_for_process(uuid, observed);
 		else
-			snprintf(sight->text, sizeof(sight->text), "%.250s", connection_error());
+			snprintf(observed->text, sizeof(observed->text), "%.250s",
+				 connection_error());
 		return;
 	}
 	id = virDomainGetID(domain);
-	sight->libvirt_id = id == (unsigned)-1 ? -1 : (int)id;
+	observed->libvirt_id = id == (unsigned)-1 ? -1 : (int)id;
 	switch (state) {
 	case VIR_DOMAIN_RUNNING:
 	case VIR_DOMAIN_BLOCKED:
 	case VIR_DOMAIN_PMSUSPENDED: /* asleep by its own will; it can wake at any time */
-		judge_running(domain, hint, sight);
+		judge_running(domain, hint, observed);
 		break;
 	case VIR_DOMAIN_PAUSED:
-		judge_paused(domain, uuid, reason, hint, sight);
+		judge_paused(domain, uuid, reason, hint, observed);
 		break;
 	case VIR_DOMAIN_SHUTDOWN:
-		sight->state = SIGHT_SHUTTING;
+		observed->state = SIGHT_SHUTTING;
 		break;
 	case VIR_DOMAIN_CRASHED: /* kept by on_crash=preserve */
-		sight->state = SIGHT_PAUSED;
-		sight->reason = "crashed";
+		observed->state = SIGHT_PAUSED;
+		observed->reason = "crashed";
 		break;
 	case VIR_DOMAIN_SHUTOFF:
-		look_for_process(uuid, sight);
+		look_for_process(uuid, observed);
 		break;
 	default:
-		snprintf(sight->text, sizeof(sight->text), "libvirt gives it the state %d", state);
+		snprintf(observed->text, sizeof(observed->text), "libvirt gives it the state %d",
+			 state);
 	}
 }
 
@@ -193,14 +195,15 @@ void domain_state_take(virConnectPtr conn, const char *why, const char *uuid,
 		       const struct domain_state_hint *hint, struct domain_state *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
-	struct domain_state sight = { .state = SIGHT_UNKNOWN, .reason = "", .libvirt_id = -1 };
+	struct domain_state observed = { .state = SIGHT_UNKNOWN, .reason = "", .libvirt_id = -1 };
 	int r = conn ? connection_domain(conn, uuid, &domain) : -EIO;
 
 	if (r == 0)
-		domain_state_judge(domain, uuid, hint, &sight);
+		domain_state_judge(domain, uuid, hint, &observed);
 	else if (r == -ENOENT)
-		look_for_process(uuid, &sight);
+		look_for_process(uuid, &observed);
 	else
-		snprintf(sight.text, sizeof(sight.text), "%.250s", conn ? connection_error() : why);
-	*ret = sight;
+		snprintf(observed.text, sizeof(observed.text), "%.250s",
+			 conn ? connection_error() : why);
+	*ret = observed;
 }

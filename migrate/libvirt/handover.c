@@ -36,7 +36,7 @@ struct question {
 	virConnectPtr conn;
 	char uuid[VIR_UUID_STRING_BUFLEN];
 	bool paused_before;
-	int bell; /* eventfd; the answer, which is never 0 */
+	int wakeup; /* eventfd; the answer, which is never 0 */
 };
 
 enum answer { ANSWER_NONE = 1, ANSWER_NO, ANSWER_YES, ANSWER_GONE };
@@ -63,21 +63,21 @@ static void *ask_libvirt(void *context)
 {
 	struct question *q = context;
 
-	eventfd_write(q->bell, hear_libvirt(q));
-	close(q->bell);
+	eventfd_write(q->wakeup, hear_libvirt(q));
+	close(q->wakeup);
 	virConnectClose(q->conn);
 	free(q);
 	return NULL;
 }
 
 /* Takes bell. */
-static int start_asking(virConnectPtr conn, const struct handover *h, int bell)
+static int start_asking(virConnectPtr conn, const struct handover *h, int wakeup)
 {
 	struct question *q = mem_new(struct question);
 	pthread_t thread;
 	int r;
 
-	*q = (struct question){ .conn = conn, .paused_before = h->paused_before, .bell = bell };
+	*q = (struct question){ .conn = conn, .paused_before = h->paused_before, .wakeup = wakeup };
 	snprintf(q->uuid, sizeof(q->uuid), "%s", h->uuid);
 	virConnectRef(conn);
 	r = pthread_create(&thread, NULL, ask_libvirt, q);
@@ -86,7 +86,7 @@ static int start_asking(virConnectPtr conn, const struct handover *h, int bell)
 		return 0;
 	}
 	virConnectClose(conn);
-	close(bell);
+	close(wakeup);
 	free(q);
 	return -r;
 }
@@ -100,14 +100,14 @@ static bool is_ending(pid_t pid)
 	return r == -ESRCH || (r == 0 && vcpus.ending > 0);
 }
 
-static enum answer await_answer(int pidfd, pid_t pid, int bell)
+static enum answer await_answer(int pidfd, pid_t pid, int wakeup)
 {
 	uint64_t end_ms = clock_ms() + ANSWER_MS, now_ms;
 
 	while ((now_ms = clock_ms()) <= end_ms) {
 		struct pollfd fds[2] = {
 			{ .fd = pidfd, .events = POLLIN },
-			{ .fd = bell, .events = POLLIN },
+			{ .fd = wakeup, .events = POLLIN },
 		};
 		eventfd_t said;
 
@@ -115,7 +115,7 @@ static enum answer await_answer(int pidfd, pid_t pid, int bell)
 			break;
 		if (fds[0].revents || is_ending(pid))
 			return ANSWER_GONE;
-		if (fds[1].revents && eventfd_read(bell, &said) == 0)
+		if (fds[1].revents && eventfd_read(wakeup, &said) == 0)
 			return (enum answer)said;
 	}
 	return ANSWER_NONE;
@@ -125,16 +125,16 @@ static enum answer await_answer(int pidfd, pid_t pid, int bell)
 static enum answer consult_libvirt(virConnectPtr conn, const struct handover *h, int pidfd,
 				   pid_t pid)
 {
-	int bell = eventfd(0, EFD_CLOEXEC), theirs = fcntl(bell, F_DUPFD_CLOEXEC, 3);
+	int wakeup = eventfd(0, EFD_CLOEXEC), theirs = fcntl(wakeup, F_DUPFD_CLOEXEC, 3);
 	enum answer answer = ANSWER_NONE;
 
 	if (theirs >= 0 && start_asking(conn, h, theirs) == 0)
-		answer = await_answer(pidfd, pid, bell);
+		answer = await_answer(pidfd, pid, wakeup);
 	/* "No" may be because it was gone by then. */
 	if (answer != ANSWER_YES && qemu_process_wait(pidfd, 0) == 0)
 		answer = ANSWER_GONE;
-	if (bell >= 0)
-		close(bell);
+	if (wakeup >= 0)
+		close(wakeup);
 	return answer;
 }
 

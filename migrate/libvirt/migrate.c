@@ -64,7 +64,7 @@ struct watcher {
 	bool held;
 	uint64_t held_ms;
 	struct migration_progress_speed speed;
-	struct migration_progress course;
+	struct migration_progress progress;
 	uint32_t pass;
 	uint64_t pause_ms; /* that it needs to end */
 	struct progress_pause pause; /* that QEMU may make */
@@ -271,19 +271,19 @@ static void set_pause(struct watcher *w, virDomainPtr domain, uint64_t pause_ms)
 }
 
 /* At the beginning of a pass: will it come to an end by itself? */
-static void judge_course(struct watcher *w, virDomainPtr domain, uint64_t remaining,
-			 uint64_t now_ms)
+static void judge_progress(struct watcher *w, virDomainPtr domain, uint64_t remaining,
+			   uint64_t now_ms)
 {
 	const struct migration *move = w->move;
 	/* It has begun since the last look: half of that time has gone by, as a rule. */
 	uint64_t left = remaining + w->speed.now / 1000 * POLL_MS / 2;
 	enum progress_verdict verdict = migration_progress_pass(
-		&w->course, now_ms, left, w->speed.now, move->max_blackout_ms, &w->pause_ms);
+		&w->progress, now_ms, left, w->speed.now, move->max_blackout_ms, &w->pause_ms);
 
 	/* Before anything else it has to have had the pause that any guest may have. */
 	if (verdict != COURSE_GOES_ON && w->pause.ms < move->max_downtime_ms) {
 		set_pause(w, domain, move->max_downtime_ms);
-		w->course.least_ms = now_ms;
+		w->progress.least_ms = now_ms;
 		return;
 	}
 	switch (verdict) {
@@ -321,14 +321,14 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 	/* Numbers are not begun anew for the next migration of a guest. */
 	if (p.total && p.pass != w->pass) {
 		w->pass = p.pass;
-		judge_course(w, domain, remaining, now_ms);
-		if (w->course.passes > 1)
+		judge_progress(w, domain, remaining, now_ms);
+		if (w->progress.passes > 1)
 			migration_progress_pause_pass(&w->pause, now_ms, remaining, w->speed.now);
 	}
 	pause_ms = migration_progress_pause_next(&w->pause, now_ms);
 	if (pause_ms != w->pause.ms)
 		set_pause(w, domain, pause_ms);
-	if (w->course.passes == 1)
+	if (w->progress.passes == 1)
 		migration_progress_speed_link(&w->speed);
 	p.link_rate = w->speed.link;
 	p.held_ms = w->held_ms;

@@ -421,16 +421,16 @@ static bool was_restored(virConnectPtr conn, const char *uuid)
 {
 	const struct domain_state_hint hint = { .arrived_id = -1 };
 	struct qemu_process_vcpus vcpus;
-	struct domain_state sight;
+	struct domain_state observed;
 	pid_t pid;
 
-	domain_state_take(conn, "", uuid, &hint, &sight);
-	if (sight.state == SIGHT_RUNNING)
+	domain_state_take(conn, "", uuid, &hint, &observed);
+	if (observed.state == SIGHT_RUNNING)
 		return true;
 	if (qemu_process_find(uuid, &pid) < 0 || qemu_process_vcpus_read(pid, &vcpus) < 0)
 		return false;
-	return vcpus.ran || (sight.state == SIGHT_PAUSED && !sight.job &&
-			     strcmp(sight.reason, "migration") == 0);
+	return vcpus.ran || (observed.state == SIGHT_PAUSED && !observed.job &&
+			     strcmp(observed.reason, "migration") == 0);
 }
 
 void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path,

@@ -96,7 +96,7 @@ static char *card_of(const char *address)
 }
 
 /* Links, and those that are two by themselves once more. */
-static int count_ways(cmap_handle_t config, const struct probe_place *place, uint64_t links)
+static int count_links(cmap_handle_t config, const struct probe_place *place, uint64_t links)
 {
 	int ways = __builtin_popcountll(links);
 	uint32_t self = 0;
@@ -159,7 +159,7 @@ void probe_links(const struct probe_place *place, struct findings *findings)
 		cmap_finalize(stats);
 	}
 	if (links)
-		findings_add(findings, "links", "", "%d", count_ways(config, place, links));
+		findings_add(findings, "links", "", "%d", count_links(config, place, links));
 	cmap_finalize(config);
 }
 

@@ -35,7 +35,7 @@ enum {
 	ROOM = 8 * 1024 * 1024
 };
 
-struct way {
+struct route {
 	uint32_t node, link;
 	union address to;		/* of no family: it is not known */
 	uint64_t sent_ns[PACKETS], heard_ns[PACKETS];
@@ -45,11 +45,11 @@ struct packet {
 	/* The same in both versions: RFC 792, RFC 4443. */
 	uint8_t type, code;
 	uint16_t sum, id, number;
-	uint32_t way, mark;
+	uint32_t route, mark;
 };
 
 struct echo {
-	struct way *ways;
+	struct route *routes;
 	size_t n;
 	int v4, v6;
 	uint16_t id;
@@ -71,29 +71,29 @@ static uint64_t clock_ns(clockid_t clock)
  * In corosync.conf there may be the name of a host. The address that Corosync resolved stands with
  * the members: "r(0) ip(10.0.0.1) r(1) ip(10.1.0.1) ".
  */
-static void find_address(cmap_handle_t config, const char *text, struct way *way)
+static void find_address(cmap_handle_t config, const char *text, struct route *route)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1], ring[20];
 	_cleanup_(freep) char *all = NULL;
 	char *at;
 
-	if (address_read(text, &way->to))
+	if (address_read(text, &route->to))
 		return;
-	way->to.any.sa_family = AF_UNSPEC;
-	snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".ip", way->node);
+	route->to.any.sa_family = AF_UNSPEC;
+	snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".ip", route->node);
 	if (cmap_get_string(config, key, &all) != CS_OK)
 		return;
-	snprintf(ring, sizeof(ring), "r(%" PRIu32 ") ip(", way->link);
+	snprintf(ring, sizeof(ring), "r(%" PRIu32 ") ip(", route->link);
 	at = strstr(all, ring);
 	if (!at)
 		return;
 	at += strlen(ring);
 	at[strcspn(at, ")")] = '\0';
-	if (!address_read(at, &way->to))
-		way->to.any.sa_family = AF_UNSPEC;
+	if (!address_read(at, &route->to))
+		route->to.any.sa_family = AF_UNSPEC;
 }
 
-static void find_ways(cmap_handle_t config, struct echo *echo)
+static void find_routes(cmap_handle_t config, struct echo *echo)
 {
 	uint32_t self = UINT32_MAX;
 
@@ -107,15 +107,15 @@ static void find_ways(cmap_handle_t config, struct echo *echo)
 			continue;
 		for (uint32_t link = 0; link < LINKS; link++) {
 			_cleanup_(freep) char *text = NULL;
-			struct way way = { .node = node, .link = link };
+			struct route route = { .node = node, .link = link };
 
 			snprintf(key, sizeof(key), "nodelist.node.%" PRIu32 ".ring%" PRIu32 "_addr",
 				 place, link);
 			if (cmap_get_string(config, key, &text) != CS_OK)
 				continue;
-			find_address(config, text, &way);
-			echo->ways = mem_resize(echo->ways, echo->n + 1, sizeof(way));
-			echo->ways[echo->n++] = way;
+			find_address(config, text, &route);
+			echo->routes = mem_resize(echo->routes, echo->n + 1, sizeof(route));
+			echo->routes[echo->n++] = route;
 		}
 	}
 }
@@ -158,18 +158,21 @@ static uint16_t sum_of(const struct packet *packet)
 
 static void echo_send_one(const struct echo *echo, size_t i, uint16_t number)
 {
-	struct way *way = &echo->ways[i];
-	bool is_v4 = way->to.any.sa_family == AF_INET;
-	struct packet packet = { .type = is_v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST, .id = echo->id,
-				 .number = htons(number), .way = (uint32_t)i, .mark = echo->mark };
+	struct route *route = &echo->routes[i];
+	bool is_v4 = route->to.any.sa_family == AF_INET;
+	struct packet packet = { .type = is_v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST,
+				 .id = echo->id,
+				 .number = htons(number),
+				 .route = (uint32_t)i,
+				 .mark = echo->mark };
 
 	if (is_v4)
 		packet.sum = sum_of(&packet);
 	/* One that could not be sent is as good as lost: the way is the only reason. */
-	sendto(is_v4 ? echo->v4 : echo->v6, &packet, sizeof(packet), 0, &way->to.any,
-	       address_size(way->to.any.sa_family));
+	sendto(is_v4 ? echo->v4 : echo->v6, &packet, sizeof(packet), 0, &route->to.any,
+	       address_size(route->to.any.sa_family));
 	/* Read afterwards: that we were kept waiting before is no delay of the way. */
-	way->sent_ns[number] = clock_ns(CLOCK_REALTIME);
+	route->sent_ns[number] = clock_ns(CLOCK_REALTIME);
 }
 
 /* When the kernel got it, for we may have been kept waiting since. */
@@ -204,9 +207,9 @@ static void echo_receive(const struct echo *echo, int fd)
 			continue;
 		memcpy(&packet, bytes + skip, sizeof(packet));
 		number = ntohs(packet.number);
-		if (packet.id == echo->id && packet.mark == echo->mark && packet.way < echo->n &&
-		    number < PACKETS && !echo->ways[packet.way].heard_ns[number])
-			echo->ways[packet.way].heard_ns[number] = heard_ns(&message);
+		if (packet.id == echo->id && packet.mark == echo->mark && packet.route < echo->n &&
+		    number < PACKETS && !echo->routes[packet.route].heard_ns[number])
+			echo->routes[packet.route].heard_ns[number] = heard_ns(&message);
 	}
 }
 
@@ -222,20 +225,20 @@ static void hear_until(const struct echo *echo, uint64_t end_ns)
 	}
 }
 
-static unsigned count_lost(const struct way *way, uint16_t first, uint16_t n)
+static unsigned count_lost(const struct route *route, uint16_t first, uint16_t n)
 {
 	unsigned lost = 0;
 
 	for (uint16_t i = first; i < first + n; i++)
-		lost += !way->heard_ns[i];
+		lost += !route->heard_ns[i];
 	return lost;
 }
 
 static bool all_heard(const struct echo *echo, uint16_t first, uint16_t n)
 {
 	for (size_t i = 0; i < echo->n; i++)
-		if (echo->ways[i].to.any.sa_family != AF_UNSPEC &&
-		    count_lost(&echo->ways[i], first, n))
+		if (echo->routes[i].to.any.sa_family != AF_UNSPEC &&
+		    count_lost(&echo->routes[i], first, n))
 			return false;
 	return true;
 }
@@ -249,7 +252,7 @@ static uint16_t send_some(const struct echo *echo, uint16_t first, uint16_t n, u
 
 	for (; sent < n && clock_ns(CLOCK_MONOTONIC) < end_ns; sent++) {
 		for (size_t i = 0; i < echo->n; i++)
-			if (echo->ways[i].to.any.sa_family != AF_UNSPEC)
+			if (echo->routes[i].to.any.sa_family != AF_UNSPEC)
 				echo_send_one(echo, i, first + sent);
 		next += pace_ms * 1000000;
 		hear_until(echo, next);
@@ -260,21 +263,21 @@ static uint16_t send_some(const struct echo *echo, uint16_t first, uint16_t n, u
 }
 
 /* Lost packets of 1000, without the first one. */
-static unsigned rate_fast(const struct echo *echo, const struct way *way)
+static unsigned rate_fast(const struct echo *echo, const struct route *route)
 {
-	return echo->fast > 1 ? count_lost(way, 1, echo->fast - 1) * 1000 / (echo->fast - 1U)
+	return echo->fast > 1 ? count_lost(route, 1, echo->fast - 1) * 1000 / (echo->fast - 1U)
 			      : 1000;
 }
 
 /* A firewall may let so many pass in a second, and a bad cable knows no seconds. */
-static bool loss_is_in_doubt(const struct echo *echo, const struct way *way)
+static bool loss_is_in_doubt(const struct echo *echo, const struct route *route)
 {
-	unsigned lost = rate_fast(echo, way);
+	unsigned lost = rate_fast(echo, route);
 
 	if (lost < MANY)
 		return false;
 	return lost >= MOST || echo->slow < SLOW / 2 ||
-	       count_lost(way, FAST, echo->slow) * 1000 / echo->slow < lost / 4;
+	       count_lost(route, FAST, echo->slow) * 1000 / echo->slow < lost / 4;
 }
 
 static void echo_run(struct echo *echo)
@@ -284,8 +287,8 @@ static void echo_run(struct echo *echo)
 
 	echo->fast = send_some(echo, 0, FAST, FAST_MS, end_ns - UINT64_C(1000000) * LATE_MS);
 	for (size_t i = 0; i < echo->n; i++)
-		is_clear &= !loss_is_in_doubt(echo, &echo->ways[i]) ||
-			    rate_fast(echo, &echo->ways[i]) >= MOST;
+		is_clear &= !loss_is_in_doubt(echo, &echo->routes[i]) ||
+			    rate_fast(echo, &echo->routes[i]) >= MOST;
 	if (!is_clear)
 		echo->slow = send_some(echo, FAST, SLOW, SLOW_MS, end_ns);
 }
@@ -299,17 +302,17 @@ static int round_trips_compare(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-static void echo_add_findings(const struct echo *echo, const struct way *way,
+static void echo_add_findings(const struct echo *echo, const struct route *route,
 			      struct findings *findings)
 {
-	_cleanup_(freep) char *of = mem_printf("link %" PRIu32 " to %" PRIu32, way->link,
-					       way->node);
+	_cleanup_(freep) char *of = mem_printf("link %" PRIu32 " to %" PRIu32, route->link,
+					       route->node);
 	uint64_t took[PACKETS], next = 0, gap = 0;
 	unsigned n = 0;
 
 	/* For how long nothing that was sent by then has come back. */
 	for (uint16_t i = echo->fast; i-- > 1;) {
-		uint64_t from = way->sent_ns[i], heard = way->heard_ns[i];
+		uint64_t from = route->sent_ns[i], heard = route->heard_ns[i];
 
 		if (heard)
 			took[n++] = heard > from ? heard - from : 0;
@@ -318,7 +321,7 @@ static void echo_add_findings(const struct echo *echo, const struct way *way,
 	}
 	if (!n) {
 		/* A firewall lets none pass: Corosync says whether the link is up. */
-		uint32_t average_us = probe_average_us(way->node, way->link);
+		uint32_t average_us = probe_average_us(route->node, route->link);
 
 		if (average_us)
 			findings_add(findings, "latency", of, "%" PRIu32, average_us);
@@ -326,12 +329,12 @@ static void echo_add_findings(const struct echo *echo, const struct way *way,
 	}
 	qsort(took, n, sizeof(*took), round_trips_compare);
 	findings_add(findings, "latency", of, "%" PRIu64, took[n / 2] / 1000);
-	if (loss_is_in_doubt(echo, way)) {
-		findings_add(findings, "pings", of, "%u", rate_fast(echo, way));
+	if (loss_is_in_doubt(echo, route)) {
+		findings_add(findings, "pings", of, "%u", rate_fast(echo, route));
 		return;
 	}
 	findings_add(findings, "pings", of, "0");
-	findings_add(findings, "loss", of, "%u", rate_fast(echo, way));
+	findings_add(findings, "loss", of, "%u", rate_fast(echo, route));
 	findings_add(findings, "gap", of, "%" PRIu64, gap / 1000);
 }
 
@@ -343,16 +346,16 @@ void probe_echo(struct findings *findings)
 
 	if (cmap_initialize(&config) != CS_OK)
 		return;
-	find_ways(config, &echo);
+	find_routes(config, &echo);
 	cmap_finalize(config);
 	open_sockets(&echo);
 	if (echo.n)
 		echo_run(&echo);
 	for (size_t i = 0; i < echo.n; i++)
-		echo_add_findings(&echo, &echo.ways[i], findings);
+		echo_add_findings(&echo, &echo.routes[i], findings);
 	if (echo.v4 >= 0)
 		close(echo.v4);
 	if (echo.v6 >= 0)
 		close(echo.v6);
-	free(echo.ways);
+	free(echo.routes);
 }

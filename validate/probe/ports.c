@@ -12,10 +12,10 @@
 #include "validate/probe/files.h"
 #include "validate/probe/tcp_syn.h"
 
-enum { KNOCK_MS = 2500 };
+enum { TCP_SYN_MS = 2500 };
 
 struct calls {
-	struct tcp_syn *knocks;
+	struct tcp_syn *syns;
 	const struct probe_peer **peers;	/* of each */
 	const char **uses;
 	size_t n;
@@ -24,12 +24,12 @@ struct calls {
 static void port_add_call(struct calls *calls, const struct probe_peer *peer,
 			  const struct probe_port *port, uint16_t number)
 {
-	if (calls->n == KNOCK_MAX)
+	if (calls->n == TCP_SYN_MAX)
 		return;
-	calls->knocks = mem_resize(calls->knocks, calls->n + 1, sizeof(*calls->knocks));
+	calls->syns = mem_resize(calls->syns, calls->n + 1, sizeof(*calls->syns));
 	calls->peers = mem_resize(calls->peers, calls->n + 1, sizeof(*calls->peers));
 	calls->uses = mem_resize(calls->uses, calls->n + 1, sizeof(*calls->uses));
-	calls->knocks[calls->n] = (struct tcp_syn){ .address = port->address, .port = number };
+	calls->syns[calls->n] = (struct tcp_syn){ .address = port->address, .port = number };
 	calls->peers[calls->n] = peer;
 	calls->uses[calls->n++] = port->use;
 }
@@ -62,11 +62,11 @@ static void add_all(const char *root, const struct probe_peer *peer, struct call
 }
 
 /* Nothing listens there between migrations, so a refusal shows that the port is reachable. */
-static const char *port_result_text(const struct tcp_syn *knock, const char *use)
+static const char *port_result_text(const struct tcp_syn *syn, const char *use)
 {
-	if (knock->answer == KNOCK_SILENT)
+	if (syn->answer == TCP_SYN_SILENT)
 		return "no answer";
-	return knock->answer == KNOCK_REFUSED && strcmp(use, ports[PORT_LIBVIRT].use) == 0
+	return syn->answer == TCP_SYN_REFUSED && strcmp(use, ports[PORT_LIBVIRT].use) == 0
 		       ? "refused" : "yes";
 }
 
@@ -77,16 +77,16 @@ void probe_ports(const struct probe_place *place, const struct probe_peer *peers
 
 	for (size_t i = 0; i < n; i++)
 		add_all(place->root, &peers[i], &calls);
-	tcp_syn_all(calls.knocks, calls.n, KNOCK_MS);
+	tcp_syn_all(calls.syns, calls.n, TCP_SYN_MS);
 	for (size_t i = 0; i < calls.n; i++) {
 		_cleanup_(freep) char *of = mem_printf("%s: TCP %u, %s", calls.peers[i]->name,
-						       calls.knocks[i].port, calls.uses[i]);
+						       calls.syns[i].port, calls.uses[i]);
 
-		if (calls.knocks[i].answer != KNOCK_UNKNOWN)
+		if (calls.syns[i].answer != TCP_SYN_UNKNOWN)
 			findings_add(findings, "port", of, "%s",
-				     port_result_text(&calls.knocks[i], calls.uses[i]));
+				     port_result_text(&calls.syns[i], calls.uses[i]));
 	}
-	free(calls.knocks);
+	free(calls.syns);
 	free(calls.peers);
 	free(calls.uses);
 }

@@ -23,11 +23,11 @@ enum {
 	WINDOW = 1024,
 	PACKET_MAX = 256
 };
-/* The answer names the number behind ours, and so which knock it is about. */
+/* The answer names the number behind ours, and so which SYN it is about. */
 #define FIRST_NUMBER UINT32_C(0x4b000000)
 
 /* The sockets for one family of addresses. */
-struct door {
+struct raw_socket {
 	int family;
 	int fd;				/* -1: it cannot be used */
 	int holder;			/* keeps the port ours, and listens to nothing */
@@ -37,62 +37,62 @@ struct door {
 /* ---------------------------------------------------------------- sockets */
 
 /* Copies only packets for our port, of all that arrive at this machine. */
-static int listen_only_to(const struct door *door)
+static int listen_only_to(const struct raw_socket *raw_socket)
 {
 	struct sock_filter v4[] = {
 		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),
 		BPF_STMT(BPF_LD | BPF_H | BPF_IND, offsetof(struct tcphdr, th_dport)),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohs(door->port), 0, 1),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohs(raw_socket->port), 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, PACKET_MAX),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
 	/* There the header of IP is gone already: raw(7), ipv6(7). */
 	struct sock_filter v6[] = {
 		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct tcphdr, th_dport)),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohs(door->port), 0, 1),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohs(raw_socket->port), 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, PACKET_MAX),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
 	const struct sock_fprog program = {
-		door->family == AF_INET ? ARRAY_SIZE(v4) : ARRAY_SIZE(v6),
-		door->family == AF_INET ? v4 : v6,
+		raw_socket->family == AF_INET ? ARRAY_SIZE(v4) : ARRAY_SIZE(v6),
+		raw_socket->family == AF_INET ? v4 : v6,
 	};
 
-	return setsockopt(door->fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
+	return setsockopt(raw_socket->fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
 }
 
-static void door_close(struct door *door)
+static void raw_socket_close(struct raw_socket *raw_socket)
 {
-	if (door->fd >= 0)
-		close(door->fd);
-	if (door->holder >= 0)
-		close(door->holder);
-	door->fd = door->holder = -1;
+	if (raw_socket->fd >= 0)
+		close(raw_socket->fd);
+	if (raw_socket->holder >= 0)
+		close(raw_socket->holder);
+	raw_socket->fd = raw_socket->holder = -1;
 }
 
-static void door_open(struct door *door, int family)
+static void raw_socket_open(struct raw_socket *raw_socket, int family)
 {
 	union address own = { .any.sa_family = (sa_family_t)family };
 	const int only = 1, checksum = offsetof(struct tcphdr, th_sum);
 	socklen_t size = address_size(family);
 	bool is_v6 = family == AF_INET6;
 
-	door->family = family;
-	door->holder = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	door->fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP);
-	if (door->holder < 0 || door->fd < 0 ||
-	    (is_v6 && (setsockopt(door->holder, IPPROTO_IPV6, IPV6_V6ONLY, &only,
+	raw_socket->family = family;
+	raw_socket->holder = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	raw_socket->fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP);
+	if (raw_socket->holder < 0 || raw_socket->fd < 0 ||
+	    (is_v6 && (setsockopt(raw_socket->holder, IPPROTO_IPV6, IPV6_V6ONLY, &only,
 				  sizeof(only)) < 0 ||
-		       setsockopt(door->fd, IPPROTO_IPV6, IPV6_CHECKSUM, &checksum,
+		       setsockopt(raw_socket->fd, IPPROTO_IPV6, IPV6_CHECKSUM, &checksum,
 				  sizeof(checksum)) < 0)) ||
-	    bind(door->holder, &own.any, size) < 0 ||
-	    getsockname(door->holder, &own.any, &size) < 0) {
-		door_close(door);
+	    bind(raw_socket->holder, &own.any, size) < 0 ||
+	    getsockname(raw_socket->holder, &own.any, &size) < 0) {
+		raw_socket_close(raw_socket);
 		return;
 	}
-	door->port = is_v6 ? own.v6.sin6_port : own.v4.sin_port;
-	if (listen_only_to(door) < 0)
-		door_close(door);
+	raw_socket->port = is_v6 ? own.v6.sin6_port : own.v4.sin_port;
+	if (listen_only_to(raw_socket) < 0)
+		raw_socket_close(raw_socket);
 }
 
 /* ---------------------------------------------------------------- packets */
@@ -133,10 +133,10 @@ static bool syn_set_checksum(struct tcphdr *header, const struct sockaddr_in *to
 }
 
 /* No way there is no answer, too. */
-static void syn_send(const struct door *door, const struct tcp_syn *at, size_t i)
+static void syn_send(const struct raw_socket *raw_socket, const struct tcp_syn *at, size_t i)
 {
 	struct tcphdr header = {
-		.th_sport = door->port,
+		.th_sport = raw_socket->port,
 		.th_dport = htons(at->port),
 		.th_seq = htonl(FIRST_NUMBER + (uint32_t)i),
 		.th_off = sizeof(header) / 4,
@@ -146,9 +146,10 @@ static void syn_send(const struct door *door, const struct tcp_syn *at, size_t i
 	union address to;
 
 	if (!address_read(at->address, &to) ||
-	    (door->family == AF_INET && !syn_set_checksum(&header, &to.v4)))
+	    (raw_socket->family == AF_INET && !syn_set_checksum(&header, &to.v4)))
 		return;
-	sendto(door->fd, &header, sizeof(header), 0, &to.any, address_size(door->family));
+	sendto(raw_socket->fd, &header, sizeof(header), 0, &to.any,
+	       address_size(raw_socket->family));
 }
 
 static bool is_from(const union address *from, const char *address)
@@ -164,7 +165,7 @@ static bool is_from(const union address *from, const char *address)
 
 /* True: one more has answered. */
 static bool syn_take_answer(const uint8_t *packet, size_t size, const union address *from,
-			    struct tcp_syn *knocks, size_t n)
+			    struct tcp_syn *syns, size_t n)
 {
 	size_t skip = from->any.sa_family == AF_INET && size ? (packet[0] & 15) * 4U : 0;
 	struct tcphdr header;
@@ -174,14 +175,15 @@ static bool syn_take_answer(const uint8_t *packet, size_t size, const union addr
 		return false;
 	memcpy(&header, packet + skip, sizeof(header));
 	i = ntohl(header.th_ack) - FIRST_NUMBER - 1;
-	if (!(header.th_flags & TH_ACK) || i >= n || knocks[i].answer != KNOCK_SILENT ||
-	    header.th_sport != htons(knocks[i].port) || !is_from(from, knocks[i].address))
+	if (!(header.th_flags & TH_ACK) || i >= n || syns[i].answer != TCP_SYN_SILENT ||
+	    header.th_sport != htons(syns[i].port) || !is_from(from, syns[i].address))
 		return false;
-	knocks[i].answer = header.th_flags & TH_RST ? KNOCK_REFUSED : KNOCK_OPEN;
+	syns[i].answer = header.th_flags & TH_RST ? TCP_SYN_REFUSED : TCP_SYN_OPEN;
 	return true;
 }
 
-static size_t syn_receive_answers(const struct door *door, struct tcp_syn *knocks, size_t n)
+static size_t syn_receive_answers(const struct raw_socket *raw_socket, struct tcp_syn *syns,
+				  size_t n)
 {
 	uint8_t packet[PACKET_MAX];
 	union address from;
@@ -189,64 +191,66 @@ static size_t syn_receive_answers(const struct door *door, struct tcp_syn *knock
 
 	for (;;) {
 		socklen_t size = sizeof(from);
-		ssize_t got = recvfrom(door->fd, packet, sizeof(packet), 0, &from.any, &size);
+		ssize_t got = recvfrom(raw_socket->fd, packet, sizeof(packet), 0, &from.any, &size);
 
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got < 0)
 			return taken;
-		taken += syn_take_answer(packet, (size_t)got, &from, knocks, n);
+		taken += syn_take_answer(packet, (size_t)got, &from, syns, n);
 	}
 }
 
 /* ---------------------------------------------------------------- all */
 
-static const struct door *door_to(const struct door doors[2], const char *address)
+static const struct raw_socket *raw_socket_for(const struct raw_socket raw_sockets[2],
+					       const char *address)
 {
 	union address to;
 
 	if (!address_read(address, &to))
 		return NULL;
 	for (size_t i = 0; i < 2; i++)
-		if (doors[i].fd >= 0 && doors[i].family == to.any.sa_family)
-			return &doors[i];
+		if (raw_sockets[i].fd >= 0 && raw_sockets[i].family == to.any.sa_family)
+			return &raw_sockets[i];
 	return NULL;
 }
 
-static void wait_for_answers(const struct door doors[2], struct tcp_syn *knocks, size_t n,
+static void wait_for_answers(const struct raw_socket raw_sockets[2], struct tcp_syn *syns, size_t n,
 			     size_t left, int timeout_ms)
 {
-	struct pollfd fds[] = { { doors[0].fd, POLLIN, 0 }, { doors[1].fd, POLLIN, 0 } };
+	struct pollfd fds[] = { { raw_sockets[0].fd, POLLIN, 0 },
+				{ raw_sockets[1].fd, POLLIN, 0 } };
 	uint64_t end_ms = clock_ms() + (uint64_t)timeout_ms, again_ms = 0, now;
 
 	while (left && (now = clock_ms()) < end_ms) {
 		for (size_t i = 0; now >= again_ms && i < n; i++)
-			if (knocks[i].answer == KNOCK_SILENT)
-				syn_send(door_to(doors, knocks[i].address), &knocks[i], i);
+			if (syns[i].answer == TCP_SYN_SILENT)
+				syn_send(raw_socket_for(raw_sockets, syns[i].address), &syns[i], i);
 		if (now >= again_ms)
 			again_ms = now + AGAIN_MS;
 		poll(fds, 2, AGAIN_MS / 2);
 		for (size_t i = 0; i < 2; i++)
-			if (doors[i].fd >= 0)
-				left -= syn_receive_answers(&doors[i], knocks, n);
+			if (raw_sockets[i].fd >= 0)
+				left -= syn_receive_answers(&raw_sockets[i], syns, n);
 	}
 }
 
-void tcp_syn_all(struct tcp_syn *knocks, size_t n, int timeout_ms)
+void tcp_syn_all(struct tcp_syn *syns, size_t n, int timeout_ms)
 {
-	struct door doors[2];
+	struct raw_socket raw_sockets[2];
 	size_t left = 0;
 
-	assert(n <= KNOCK_MAX);
-	door_open(&doors[0], AF_INET);
-	door_open(&doors[1], AF_INET6);
+	assert(n <= TCP_SYN_MAX);
+	raw_socket_open(&raw_sockets[0], AF_INET);
+	raw_socket_open(&raw_sockets[1], AF_INET6);
 	for (size_t i = 0; i < n; i++) {
-		bool can = door_to(doors, knocks[i].address) != NULL;
+		bool can = raw_socket_for(raw_sockets, syns[i].address) != NULL;
 
-		knocks[i].answer = can ? KNOCK_SILENT : KNOCK_UNKNOWN;
+		syns[i].answer = can ? TCP_SYN_SILENT : TCP_SYN_UNKNOWN;
 		left += can;
 	}
-	wait_for_answers(doors, knocks, n, left, timeout_ms);
-	door_close(&doors[0]);
-	door_close(&doors[1]);
+	wait_for_answers(raw_sockets, syns, n, left, timeout_ms);
+	raw_socket_close(&raw_sockets[0]);
+	raw_socket_close(&raw_sockets[1]);
 }

@@ -13,10 +13,10 @@
 #include <stdint.h>
 
 enum tcp_syn_answer {
-	KNOCK_UNKNOWN,			/* it could not be tried */
-	KNOCK_SILENT,			/* again and again: it is dropped on the way */
-	KNOCK_REFUSED,			/* nothing listens there, or a firewall says so */
-	KNOCK_OPEN,
+	TCP_SYN_UNKNOWN,		/* it could not be tried */
+	TCP_SYN_SILENT,			/* again and again: it is dropped on the way */
+	TCP_SYN_REFUSED,		/* nothing listens there, or a firewall says so */
+	TCP_SYN_OPEN,
 };
 
 struct tcp_syn {
@@ -25,9 +25,9 @@ struct tcp_syn {
 	enum tcp_syn_answer answer;
 };
 
-enum { KNOCK_MAX = 4096 };
+enum { TCP_SYN_MAX = 4096 };
 
 /* All at once; ends with the last answer, or after timeout_ms. Needs the right to raw sockets. */
-void tcp_syn_all(struct tcp_syn *knocks, size_t n, int timeout_ms);
+void tcp_syn_all(struct tcp_syn *syns, size_t n, int timeout_ms);
 
 #endif

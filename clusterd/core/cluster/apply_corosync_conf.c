@@ -61,12 +61,12 @@ static const Wire__Node *last_added(struct apply *apply)
 static bool waits_for_replaced(struct apply *apply)
 {
 	const Wire__Node *old = apply_replaced(apply), *added = last_added(apply);
-	struct ring_view sight;
+	struct ring_view view;
 
 	if (!old || !added)
 		return false;
-	ring_look(apply->state, &sight);
-	if (!(sight.lacking & vm_phase_bit((uint32_t)old->id)))
+	ring_look(apply->state, &view);
+	if (!(view.lacking & vm_phase_bit((uint32_t)old->id)))
 		return false;
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_NODE_GONE_BEFORE, old->name,
 		     added->name, added->name, added->name, old->name, added->name);
@@ -137,12 +137,12 @@ bool apply_ring_may_remove(struct apply *apply, const Wire__Node *node)
 {
 	const Wire__Ring *ring = state_cluster(apply->state)->ring;
 	uint64_t bit = vm_phase_bit((uint32_t)node->id);
-	struct ring_view sight;
+	struct ring_view view;
 
 	if (!ring || node->state != WIRE__NODE__STATE__UP || !(ring->members & bit))
 		return true;
-	ring_look(apply->state, &sight);
-	return ((sight.lacking ? sight.lacking : sight.behind) & bit) || is_in_force(apply);
+	ring_look(apply->state, &view);
+	return ((view.lacking ? view.lacking : view.behind) & bit) || is_in_force(apply);
 }
 
 bool apply_ring_forgets(struct apply *apply, const Wire__Node *node)
@@ -265,13 +265,13 @@ void apply_ring_force(struct apply *apply)
 {
 	const Wire__Cluster *record = state_cluster(apply->state);
 	uint64_t version = apply->command->ring_force->version, nodes, joined;
-	struct ring_view sight;
+	struct ring_view view;
 	Wire__Cluster *cluster;
 
 	if (record->ring)
-		ring_look(apply->state, &sight);
+		ring_look(apply->state, &view);
 	if (!record->ring || record->ring->version != version ||
-	    record->ring->in_force == version || sight.lacking || sight.behind) {
+	    record->ring->in_force == version || view.lacking || view.behind) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_COROSYNC_CONF_NOT_EVERYWHERE);
 		return;
 	}

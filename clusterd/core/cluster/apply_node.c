@@ -308,7 +308,7 @@ void apply_node_verdict(struct apply *apply)
 	if (verdict->state == WIRE__NODE__STATE__LOST)
 		apply_incident_begin(apply, node, verdict->reason, 0);
 	else
-		apply_incident_unanswer(apply, verdict->node);
+		apply_incident_clear_answer(apply, verdict->node);
 	apply_event_node(apply,
 			 verdict->state == WIRE__NODE__STATE__LOST ? WIRE__EVENT__SEVERITY__ERROR
 								   : WIRE__EVENT__SEVERITY__WARNING,

@@ -56,18 +56,18 @@ size_t choose_voters_wanted(const struct state *state)
 }
 
 /* Is the node's log that of the others, and its disk the one that it reported with? */
-static bool is_present(const struct state *state, const struct voter_candidates *sight, uint32_t id)
+static bool is_present(const struct state *state, const struct voter_candidates *view, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
 
-	return node && node->state == WIRE__NODE__STATE__UP && (sight->ready & vm_phase_bit(id)) &&
-	       sight->disks[id] && sight->disks[id] == node->disk_id;
+	return node && node->state == WIRE__NODE__STATE__UP && (view->ready & vm_phase_bit(id)) &&
+	       view->disks[id] && view->disks[id] == node->disk_id;
 }
 
 /* Could it vote? */
-static bool can_vote(const struct state *state, const struct voter_candidates *sight, uint32_t id)
+static bool can_vote(const struct state *state, const struct voter_candidates *view, uint32_t id)
 {
-	return is_present(state, sight, id) && is_eligible(state_node(state, id));
+	return is_present(state, view, id) && is_eligible(state_node(state, id));
 }
 
 /* How many of the nodes are in the domain of this one, itself included. One without is alone. */
@@ -86,13 +86,13 @@ static size_t count_in_domain(const struct state *state, uint64_t nodes, uint32_
 }
 
 /* The node outside of these that would stand least in a crowd among them; 0 = none is able. */
-static uint32_t choose_new(const struct state *state, const struct voter_candidates *sight,
+static uint32_t choose_new(const struct state *state, const struct voter_candidates *view,
 			   uint64_t voters, uint64_t stay)
 {
 	uint32_t best = 0;
 
 	for (uint32_t id = 1; id <= NODE_MAX; id++)
-		if (!(voters & vm_phase_bit(id)) && can_vote(state, sight, id) &&
+		if (!(voters & vm_phase_bit(id)) && can_vote(state, view, id) &&
 		    (!best ||
 		     count_in_domain(state, stay, id) < count_in_domain(state, stay, best)))
 			best = id;
@@ -100,26 +100,26 @@ static uint32_t choose_new(const struct state *state, const struct voter_candida
 }
 
 /* How little a voter is worth, the most significant reason first. */
-static unsigned worth_less(const struct state *state, const struct voter_candidates *sight,
+static unsigned worth_less(const struct state *state, const struct voter_candidates *view,
 			   uint64_t voters, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
 
 	return (unsigned)((!node || !is_eligible(node)) << 10 |
-			  ((sight->dead & vm_phase_bit(id)) != 0) << 9 |
-			  !can_vote(state, sight, id) << 8) +
+			  ((view->dead & vm_phase_bit(id)) != 0) << 9 |
+			  !can_vote(state, view, id) << 8) +
 	       (unsigned)count_in_domain(state, voters, id);
 }
 
-static uint32_t choose_worst(const struct state *state, const struct voter_candidates *sight,
+static uint32_t choose_worst(const struct state *state, const struct voter_candidates *view,
 			     uint64_t voters)
 {
 	uint32_t worst = 0;
 
 	for (uint32_t id = NODE_MAX; id >= 1; id--)
 		if ((voters & vm_phase_bit(id)) &&
-		    (!worst || worth_less(state, sight, voters, id) >
-				       worth_less(state, sight, voters, worst)))
+		    (!worst || worth_less(state, view, voters, id) >
+				       worth_less(state, view, voters, worst)))
 			worst = id;
 	return worst;
 }
@@ -127,12 +127,12 @@ static uint32_t choose_worst(const struct state *state, const struct voter_candi
 /* ---------------------------------------------------------------- the steps */
 
 /* Builds the set of these nodes; present voters keep the disks that they have on record. */
-static bool voters_build(const struct voters *present, const struct voter_candidates *sight,
+static bool voters_build(const struct voters *present, const struct voter_candidates *view,
 			 uint64_t nodes, struct voters *ret)
 {
 	*ret = (struct voters){ .index = present->index };
 	for (uint32_t id = 1; id <= NODE_MAX; id++) {
-		uint64_t disk = sight->disks[id];
+		uint64_t disk = view->disks[id];
 
 		if (!(nodes & vm_phase_bit(id)))
 			continue;
@@ -148,16 +148,16 @@ static bool voters_build(const struct voters *present, const struct voter_candid
 }
 
 /* A voter that is here with another disk than it became one with; of those that stay, or go. */
-static bool voters_renew_disk(const struct state *state, const struct voter_candidates *sight,
+static bool voters_renew_disk(const struct state *state, const struct voter_candidates *view,
 			      bool stay, struct voters *voters, char *ret_why, size_t size)
 {
 	for (size_t i = 0; i < voters->n; i++) {
 		uint32_t id = voters->nodes[i];
 
-		if (!is_present(state, sight, id) || can_vote(state, sight, id) != stay ||
-		    sight->disks[id] == voters->disks[i])
+		if (!is_present(state, view, id) || can_vote(state, view, id) != stay ||
+		    view->disks[id] == voters->disks[i])
 			continue;
-		voters->disks[i] = sight->disks[id];
+		voters->disks[i] = view->disks[id];
 		snprintf(ret_why, size, MSG_VOTERS_NEW_DISK, node_name(state, id));
 		return true;
 	}
@@ -165,33 +165,34 @@ static bool voters_renew_disk(const struct state *state, const struct voter_cand
 }
 
 /* The voter whose vote is to go, and the node that takes it; 0 in ret_new: there is none. */
-static uint32_t to_replace(const struct state *state, const struct voter_candidates *sight,
+static uint32_t to_replace(const struct state *state, const struct voter_candidates *view,
 			   uint64_t voters, uint32_t *ret_new)
 {
-	uint32_t id = choose_worst(state, sight, voters);
+	uint32_t id = choose_worst(state, view, voters);
 	const Wire__Node *node = state_node(state, id);
 
-	*ret_new = choose_new(state, sight, voters, voters & ~vm_phase_bit(id));
-	return !node || !is_eligible(node) || (sight->dead & vm_phase_bit(id)) ? id : 0;
+	*ret_new = choose_new(state, view, voters, voters & ~vm_phase_bit(id));
+	return !node || !is_eligible(node) || (view->dead & vm_phase_bit(id)) ? id : 0;
 }
 
-static bool voters_replace_one(const struct state *state, const struct voter_candidates *sight,
+static bool voters_replace_one(const struct state *state, const struct voter_candidates *view,
 			       uint64_t *nodes, char *ret_why, size_t size)
 {
-	uint32_t heir, id = to_replace(state, sight, *nodes, &heir);
+	uint32_t successor, id = to_replace(state, view, *nodes, &successor);
 	const Wire__Node *node = state_node(state, id);
 
-	if (!id || !heir)
+	if (!id || !successor)
 		return false;
-	*nodes = (*nodes & ~vm_phase_bit(id)) | vm_phase_bit(heir);
-	snprintf(ret_why, size, MSG_VOTERS_REPLACED, node_name(state, heir), node_name(state, id),
+	*nodes = (*nodes & ~vm_phase_bit(id)) | vm_phase_bit(successor);
+	snprintf(ret_why, size, MSG_VOTERS_REPLACED, node_name(state, successor),
+		 node_name(state, id),
 		 !node || node->leaving[0] ? MSG_VOTERS_OLD_LEAVES
 		 : node->no_vote           ? MSG_VOTERS_OLD_NO_VOTE
 					   : MSG_VOTERS_OLD_DEAD);
 	return true;
 }
 
-static bool voters_grow(const struct state *state, const struct voter_candidates *sight,
+static bool voters_grow(const struct state *state, const struct voter_candidates *view,
 			uint64_t *nodes, char *ret_why, size_t size)
 {
 	size_t n = (size_t)__builtin_popcountll(*nodes), wanted = choose_voters_wanted(state);
@@ -202,7 +203,7 @@ static bool voters_grow(const struct state *state, const struct voter_candidates
 	if (to > wanted)
 		to = wanted;
 	for (size_t i = n; i < to; i++) {
-		uint32_t id = choose_new(state, sight, more, more);
+		uint32_t id = choose_new(state, view, more, more);
 
 		if (!id)
 			return false;
@@ -218,76 +219,77 @@ static bool voters_grow(const struct state *state, const struct voter_candidates
 	return true;
 }
 
-static bool voters_shrink(const struct state *state, const struct voter_candidates *sight,
+static bool voters_shrink(const struct state *state, const struct voter_candidates *view,
 			  uint64_t *nodes, char *ret_why, size_t size)
 {
 	size_t n = (size_t)__builtin_popcountll(*nodes), wanted = choose_voters_wanted(state);
-	uint32_t worst = choose_worst(state, sight, *nodes);
+	uint32_t worst = choose_worst(state, view, *nodes);
 
-	if (n <= wanted || (sight->alone && is_wanted_voter(state, worst)))
+	if (n <= wanted || (view->alone && is_wanted_voter(state, worst)))
 		return false;
 	/* From an odd number to the next, but for two. */
 	for (size_t i = 0; i < 2 && n > wanted; i++, n--)
-		*nodes &= ~vm_phase_bit(choose_worst(state, sight, *nodes));
+		*nodes &= ~vm_phase_bit(choose_worst(state, view, *nodes));
 	snprintf(ret_why, size, MSG_VOTERS_ENOUGH, wanted, wanted == 1 ? "is" : "are");
 	return true;
 }
 
 /* While all are here: one in the largest crowd gives way to a node that is in a smaller one. */
-static bool voters_spread(const struct state *state, const struct voter_candidates *sight,
+static bool voters_spread(const struct state *state, const struct voter_candidates *view,
 			  uint64_t *nodes, char *ret_why, size_t size)
 {
-	uint32_t id = choose_worst(state, sight, *nodes), heir;
+	uint32_t id = choose_worst(state, view, *nodes), successor;
 	uint64_t rest = *nodes & ~vm_phase_bit(id);
 
 	for (uint32_t voter = 1; voter <= NODE_MAX; voter++)
-		if ((*nodes & vm_phase_bit(voter)) && !can_vote(state, sight, voter))
+		if ((*nodes & vm_phase_bit(voter)) && !can_vote(state, view, voter))
 			return false;
-	heir = choose_new(state, sight, *nodes, rest);
-	if (!heir || count_in_domain(state, rest | vm_phase_bit(heir), heir) >=
+	successor = choose_new(state, view, *nodes, rest);
+	if (!successor || count_in_domain(state, rest | vm_phase_bit(successor), successor) >=
 			     count_in_domain(state, *nodes, id))
 		return false;
-	*nodes = rest | vm_phase_bit(heir);
-	snprintf(ret_why, size, MSG_VOTERS_DOMAIN, node_name(state, heir), node_name(state, id));
+	*nodes = rest | vm_phase_bit(successor);
+	snprintf(ret_why, size, MSG_VOTERS_DOMAIN, node_name(state, successor),
+		 node_name(state, id));
 	return true;
 }
 
 /* Are enough of them here, with these disks? Else the change would keep all others waiting. */
-static bool can_agree(const struct state *state, const struct voter_candidates *sight,
+static bool can_agree(const struct state *state, const struct voter_candidates *view,
 		      const struct voters *voters)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < voters->n; i++)
-		n += is_present(state, sight, voters->nodes[i]) &&
-		     sight->disks[voters->nodes[i]] == voters->disks[i];
+		n += is_present(state, view, voters->nodes[i]) &&
+		     view->disks[voters->nodes[i]] == voters->disks[i];
 	return n >= voters_majority(voters);
 }
 
-static bool voters_choose_change(const struct state *state, const struct voter_candidates *sight,
+static bool voters_choose_change(const struct state *state, const struct voter_candidates *view,
 				 struct voters *ret_voters, char *ret_why, size_t size)
 {
 	struct voters present = *ret_voters;
 	uint64_t nodes;
 
-	if (voters_renew_disk(state, sight, true, ret_voters, ret_why, size))
+	if (voters_renew_disk(state, view, true, ret_voters, ret_why, size))
 		return true;
 	nodes = voters_nodes(&present);
-	if (!voters_shrink(state, sight, &nodes, ret_why, size) &&
-	    !voters_replace_one(state, sight, &nodes, ret_why, size) &&
-	    !voters_grow(state, sight, &nodes, ret_why, size) &&
-	    !voters_spread(state, sight, &nodes, ret_why, size))
+	if (!voters_shrink(state, view, &nodes, ret_why, size) &&
+	    !voters_replace_one(state, view, &nodes, ret_why, size) &&
+	    !voters_grow(state, view, &nodes, ret_why, size) &&
+	    !voters_spread(state, view, &nodes, ret_why, size))
 		/* No node replaces a voter that is to go: until it does, its disk counts. */
-		return voters_renew_disk(state, sight, false, ret_voters, ret_why, size);
-	return voters_build(&present, sight, nodes, ret_voters);
+		return voters_renew_disk(state, view, false, ret_voters, ret_why, size);
+	return voters_build(&present, view, nodes, ret_voters);
 }
 
-bool choose_voters_next(const struct state *state, const struct voter_candidates *sight,
+bool choose_voters_next(const struct state *state, const struct voter_candidates *view,
 			struct voters *ret_voters, char *ret_why, size_t size)
 {
 	state_voters(state, ret_voters);
 	/* The voters' disks are unknown until each voter has taken part once. */
 	return voters_known(ret_voters) &&
-	       voters_choose_change(state, sight, ret_voters, ret_why, size) &&
-	       can_agree(state, sight, ret_voters);
+	       voters_choose_change(state, view, ret_voters, ret_why, size) &&
+	       can_agree(state, view, ret_voters);
 }

@@ -49,7 +49,7 @@ size_t choose_voters_wanted(const struct state *state);
  * The next step and why, in words; the index is the present voters'. False: none is due, or no node
  * is there for it.
  */
-bool choose_voters_next(const struct state *state, const struct voter_candidates *sight,
+bool choose_voters_next(const struct state *state, const struct voter_candidates *view,
 			struct voters *ret_voters, char *ret_why, size_t size);
 
 #endif

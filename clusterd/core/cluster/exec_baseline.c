@@ -44,21 +44,21 @@ static bool knows_itself(const struct core *core)
 
 bool exec_baseline_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
 {
-	struct baseline_task *duty = &core->executor->measure;
+	struct baseline_task *task = &core->executor->measure;
 	const Wire__Measure *measure = measure_of(core);
 	Wire__MeasureReport *found = NULL;
 
-	if (!duty->ask || duty->ask != ask)
+	if (!task->ask || task->ask != ask)
 		return false;
 	reconcile_queue_hear(&core->queue, TOPIC_HERE);
-	duty->ask = 0;
-	duty->looked_ms = core->now_ms;
+	task->ask = 0;
+	task->looked_ms = core->now_ms;
 	if (reply && reply->seen && measure && knows_itself(core))
 		found = measure_report(measure, core->executor->facts, reply->seen,
 				       is_due(core, measure));
-	duty->sure = found && duty->found && wire_equal(&found->base, &duty->found->base);
-	wire_free(duty->found);
-	duty->found = found;
+	task->sure = found && task->found && wire_equal(&found->base, &task->found->base);
+	wire_free(task->found);
+	task->found = found;
 	return true;
 }
 
@@ -95,14 +95,14 @@ static bool baseline_is_recorded(const struct core *core, const Wire__Measure *m
  */
 static uint64_t baseline_pause_ms(const struct core *core, const Wire__Measure *measure)
 {
-	const struct baseline_task *duty = &core->executor->measure;
+	const struct baseline_task *task = &core->executor->measure;
 
-	if (!duty->found)
-		return duty->looked_ms ? AGAIN_MS : 0;
+	if (!task->found)
+		return task->looked_ms ? AGAIN_MS : 0;
 	if (is_current(core, measure))
-		return duty->sure || baseline_is_recorded(core, measure) ? LATER_MS : AGAIN_MS;
+		return task->sure || baseline_is_recorded(core, measure) ? LATER_MS : AGAIN_MS;
 	/* The last report became the baseline. */
-	return !is_due(core, measure) && duty->found->next_ms == measure->at_ms ? LATER_MS : 0;
+	return !is_due(core, measure) && task->found->next_ms == measure->at_ms ? LATER_MS : 0;
 }
 
 static void baseline_poll(struct core *core, const Wire__Measure *measure, struct update *update)
@@ -127,11 +127,11 @@ static bool baseline_needs_report(const struct core *core, const Wire__Measure *
 
 static void baseline_report_send(struct core *core, struct update *update)
 {
-	struct baseline_task *duty = &core->executor->measure;
+	struct baseline_task *task = &core->executor->measure;
 
-	if (core_said_lately(core, &duty->said_ms, &duty->said_epoch, REPEAT_MS, update))
+	if (core_said_lately(core, &task->said_ms, &task->said_epoch, REPEAT_MS, update))
 		return;
-	core_propose_body(core, &duty->found->base, update);
+	core_propose_body(core, &task->found->base, update);
 }
 
 void exec_run_baseline(struct core *core, struct update *update)

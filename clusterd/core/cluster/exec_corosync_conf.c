@@ -35,40 +35,40 @@ void exec_ring_free(struct executor *executor)
 /* Without an answer, the file is taken to be as it was. */
 static Wire__RingSeen *no_answer(const struct core *core)
 {
-	const struct ring_task *duty = &core->executor->ring;
+	const struct ring_task *task = &core->executor->ring;
 	const Wire__Node *self = core_self(core);
 	Wire__RingSeen *seen = wire_new(&wire__ring_seen__descriptor);
 
-	if (duty->seen)
-		seen->disk = duty->seen->disk;
+	if (task->seen)
+		seen->disk = task->seen->disk;
 	else if (self && self->ring_file)
 		seen->disk = self->ring_file->disk;
-	seen->same = duty->seen && duty->seen->same && duty->seen_version == duty->version;
+	seen->same = task->seen && task->seen->same && task->seen_version == task->version;
 	wire_set(&seen->why, MSG_NODE_CONF_AGENT_SLOW);
 	return seen;
 }
 
 bool exec_ring_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
 {
-	struct ring_task *duty = &core->executor->ring;
+	struct ring_task *task = &core->executor->ring;
 	Wire__RingSeen *seen;
 
-	if (!duty->ask || duty->ask != ask)
+	if (!task->ask || task->ask != ask)
 		return false;
 	reconcile_queue_hear(&core->queue, TOPIC_HERE);
-	duty->ask = 0;
-	duty->looked_ms = core->now_ms;
+	task->ask = 0;
+	task->looked_ms = core->now_ms;
 	seen = reply && reply->ring ? wire_dup(&reply->ring->base) : no_answer(core);
 	/*
 	 * Corosync's reason for not reading the file came with the reload, and holds until it has
 	 * read it.
 	 */
-	if (duty->seen && duty->seen->disk == duty->version && seen->disk == duty->version &&
+	if (task->seen && task->seen->disk == task->version && seen->disk == task->version &&
 	    !seen->same && !seen->why[0])
-		wire_set(&seen->why, duty->seen->why);
-	wire_free(duty->seen);
-	duty->seen = seen;
-	duty->seen_version = duty->version;
+		wire_set(&seen->why, task->seen->why);
+	wire_free(task->seen);
+	task->seen = seen;
+	task->seen_version = task->version;
 	return true;
 }
 
@@ -115,7 +115,7 @@ static Wire__RingOrder *order_of(const struct ring *ring)
 static void ring_ask_agent(struct core *core, const struct ring *ring, bool install, bool reload,
 			   struct update *update)
 {
-	struct ring_task *duty = &core->executor->ring;
+	struct ring_task *task = &core->executor->ring;
 	struct ask *ask = core_ask(core, AGENT_RING, ASK_MS, update);
 
 	ask->request = wire_new(&wire__agent_request__descriptor);
@@ -125,13 +125,13 @@ static void ring_ask_agent(struct core *core, const struct ring *ring, bool inst
 	ask->request->ring->install = install;
 	ask->request->ring->reload = reload;
 	ask->request->ring->take = !state_cluster(core->state)->ring->in_force;
-	duty->ask = ask->id;
-	if (duty->version != ring->version)
-		duty->reloads = 0;
-	duty->version = ring->version;
+	task->ask = ask->id;
+	if (task->version != ring->version)
+		task->reloads = 0;
+	task->version = ring->version;
 	if (reload) {
-		duty->reloaded_ms = core->now_ms;
-		duty->reloads++;
+		task->reloaded_ms = core->now_ms;
+		task->reloads++;
 	}
 }
 
@@ -165,18 +165,18 @@ static bool all_have_it(const struct core *core)
 /* A node that was away comes back with what it had: then it is this node's turn again. */
 static bool may_reload(struct core *core, uint32_t stranger, struct update *update)
 {
-	struct ring_task *duty = &core->executor->ring;
+	struct ring_task *task = &core->executor->ring;
 	uint32_t reloader = ring_reloader(core->state);
 	size_t last = ARRAY_SIZE(reload_ms) - 1;
 	uint64_t due_ms;
 
 	if (!reloader)
-		duty->reloads = 0;
+		task->reloads = 0;
 	if (stranger || reloader != core->node || !all_have_it(core))
 		return false;
-	if (!duty->reloads)
+	if (!task->reloads)
 		return true;
-	due_ms = duty->reloaded_ms + reload_ms[duty->reloads <= last ? duty->reloads - 1 : last];
+	due_ms = task->reloaded_ms + reload_ms[task->reloads <= last ? task->reloads - 1 : last];
 	if (core->now_ms >= due_ms)
 		return true;
 	update_wake(update, due_ms);
@@ -186,15 +186,15 @@ static bool may_reload(struct core *core, uint32_t stranger, struct update *upda
 static void ring_poll(struct core *core, const struct ring *ring, uint32_t stranger,
 		      struct update *update)
 {
-	const struct ring_task *duty = &core->executor->ring;
+	const struct ring_task *task = &core->executor->ring;
 	uint64_t due_ms = 0;
 	bool reload;
 
-	if (duty->ask)
+	if (task->ask)
 		return;
 	reload = may_reload(core, stranger, update);
-	if (!reload && duty->seen && duty->seen_version == ring->version)
-		due_ms = duty->looked_ms + ring_pause_ms(core, ring, stranger);
+	if (!reload && task->seen && task->seen_version == ring->version)
+		due_ms = task->looked_ms + ring_pause_ms(core, ring, stranger);
 	if (core->now_ms >= due_ms)
 		ring_ask_agent(core, ring, !stranger, reload, update);
 	else
@@ -206,18 +206,18 @@ static void ring_poll(struct core *core, const struct ring *ring, uint32_t stran
 static void ring_report_send(struct core *core, const struct ring *ring, uint32_t stranger,
 			     struct update *update)
 {
-	struct ring_task *duty = &core->executor->ring;
+	struct ring_task *task = &core->executor->ring;
 	const Wire__NodeRing *before = core_self(core)->ring_file;
 	Wire__RingReport report = WIRE__RING_REPORT__INIT;
 	Wire__NodeRing told = WIRE__NODE_RING__INIT;
 	_cleanup_(freep) char *kept = NULL;
 	char why[200];
 
-	if (!duty->seen || duty->seen_version != ring->version)
+	if (!task->seen || task->seen_version != ring->version)
 		return;
-	told.disk = duty->seen->disk <= ring->version ? duty->seen->disk : 0;
-	told.running = duty->seen->same ? ring->version : 0;
-	told.why = duty->seen->why;
+	told.disk = task->seen->disk <= ring->version ? task->seen->disk : 0;
+	told.running = task->seen->same ? ring->version : 0;
+	told.why = task->seen->why;
 	if (stranger && told.disk != ring->version) {
 		snprintf(why, sizeof(why), MSG_NODE_REMOVED_IN_RING, stranger);
 		told.why = why;
@@ -226,7 +226,7 @@ static void ring_report_send(struct core *core, const struct ring *ring, uint32_
 	told.why = kept;
 	if (before && wire_equal(&before->base, &told.base))
 		return;
-	if (core_said_lately(core, &duty->said_ms, &duty->said_epoch, REPEAT_MS, update))
+	if (core_said_lately(core, &task->said_ms, &task->said_epoch, REPEAT_MS, update))
 		return;
 	report.version = ring->version;
 	report.ring = &told;
@@ -256,10 +256,10 @@ void exec_run_ring(struct core *core, struct update *update)
 void exec_leave_ring(struct core *core, struct update *update)
 {
 	const Wire__Cluster *cluster = state_cluster(core->state);
-	struct ring_task *duty = &core->executor->ring;
+	struct ring_task *task = &core->executor->ring;
 	struct ask *ask;
 
-	if (duty->left || duty->ask || !cluster || !cluster->ring ||
+	if (task->left || task->ask || !cluster || !cluster->ring ||
 	    state_node(core->state, core->node) ||
 	    !state_node_gone(core->state, core->node, core->disk_id))
 		return;
@@ -269,6 +269,6 @@ void exec_leave_ring(struct core *core, struct update *update)
 	ask->request->body_case = WIRE__AGENT_REQUEST__BODY_RING;
 	ask->request->ring = wire_new(&wire__ring_order__descriptor);
 	ask->request->ring->leave = true;
-	duty->ask = ask->id;
-	duty->left = true;
+	task->ask = ask->id;
+	task->left = true;
 }

@@ -8,12 +8,12 @@ void leader_ring(struct core *core, struct update *update)
 {
 	const Wire__Ring *ring = state_cluster(core->state)->ring;
 	Wire__RingForce force = WIRE__RING_FORCE__INIT;
-	struct ring_view sight;
+	struct ring_view view;
 
 	if (!ring || ring->in_force == ring->version)
 		return;
-	ring_look(core->state, &sight);
-	if (sight.lacking || sight.behind ||
+	ring_look(core->state, &view);
+	if (view.lacking || view.behind ||
 	    leader_proposed_lately(core, &core->leader->ring_ms, update))
 		return;
 	force.version = ring->version;

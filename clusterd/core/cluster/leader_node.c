@@ -12,7 +12,7 @@
 #include "messages/cluster.h"
 
 /* The longest that a node whose power was cut is still taken for a member of the ring. */
-enum { GHOST_MS = 60000 };
+enum { STALE_MEMBER_MS = 60000 };
 
 void leader_watch_node(struct core *core, const Wire__Node *node)
 {
@@ -69,7 +69,7 @@ static bool joined_or_late(struct core *core, uint32_t node, struct update *upda
 static bool is_on_again(struct core *core, const struct watched_node *watched,
 			struct update *update)
 {
-	return watched->was_out || leader_lasted(core, watched->since_ms, GHOST_MS, update);
+	return watched->was_out || leader_lasted(core, watched->since_ms, STALE_MEMBER_MS, update);
 }
 
 static bool is_left_out(const struct core *core, const Wire__Node *node)

@@ -11,23 +11,23 @@
 static struct voter_candidates gather_voter_candidates(struct core *core, struct update *update)
 {
 	uint64_t patience_ms = state_setting_number(core->state, SET_VOTERS_REPLACE_S) * 1000;
-	struct voter_candidates sight = {
+	struct voter_candidates view = {
 		.ready = leader_view(core).said & digest_vote_sound(core),
 		.alone = core->standing.alone,
 	};
 
 	for (uint32_t id = 1; id <= 64; id++)
-		if (sight.ready & vm_phase_bit(id))
-			sight.disks[id] = replica_disk_id(core->replica, id);
+		if (view.ready & vm_phase_bit(id))
+			view.disks[id] = replica_disk_id(core->replica, id);
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
 		uint32_t id = (uint32_t)node->id;
 
 		if (node->state == WIRE__NODE__STATE__OFF && state_voter(core->state, id) &&
 		    leader_lasted(core, core->leader->nodes[id].since_ms, patience_ms, update))
-			sight.dead |= vm_phase_bit(id);
+			view.dead |= vm_phase_bit(id);
 	}
-	return sight;
+	return view;
 }
 
 void leader_leaving(struct core *core, struct update *update)
@@ -51,12 +51,12 @@ void leader_leaving(struct core *core, struct update *update)
 
 void leader_voters(struct core *core, struct update *update)
 {
-	struct voter_candidates sight = gather_voter_candidates(core, update);
+	struct voter_candidates view = gather_voter_candidates(core, update);
 	Wire__VotersSet set = WIRE__VOTERS_SET__INIT;
 	struct voters next;
 	char why[400];
 
-	if (!choose_voters_next(core->state, &sight, &next, why, sizeof(why)) ||
+	if (!choose_voters_next(core->state, &view, &next, why, sizeof(why)) ||
 	    leader_proposed_lately(core, &core->leader->voters_ms, update))
 		return;
 	set.after = next.index;

@@ -512,7 +512,7 @@ static bool may_be_answered(struct apply *apply, const Wire__Incident *incident,
 	return true;
 }
 
-void apply_incident_unanswer(struct apply *apply, uint32_t node)
+void apply_incident_clear_answer(struct apply *apply, uint32_t node)
 {
 	const Wire__Incident *record = incident_of(apply->state, node);
 	Wire__Incident *incident;

@@ -11,10 +11,10 @@
 bool node_is_beating(const struct state *state, const Wire__Node *node)
 {
 	for (size_t i = 0; node->pulse && i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
-		const Wire__Node *seer = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		const Wire__Node *observer = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (seer->state == WIRE__NODE__STATE__UP &&
-		    (node->pulse & vm_phase_bit((uint32_t)seer->id)))
+		if (observer->state == WIRE__NODE__STATE__UP &&
+		    (node->pulse & vm_phase_bit((uint32_t)observer->id)))
 			return true;
 	}
 	return false;

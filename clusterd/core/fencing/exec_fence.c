@@ -88,37 +88,37 @@ uint64_t core_ask_fence(struct core *core, const Wire__Fence *fence, uint32_t no
 	return ask->id;
 }
 
-static bool says_dead(const struct fence_task *duty, const Wire__Operation *op)
+static bool says_dead(const struct fence_task *task, const Wire__Operation *op)
 {
-	return op->kind == WIRE__OPERATION__KIND__FENCE && duty->reply &&
-	       duty->reply->code == WIRE__AGENT_REPLY__CODE__OFF;
+	return op->kind == WIRE__OPERATION__KIND__FENCE && task->reply &&
+	       task->reply->code == WIRE__AGENT_REPLY__CODE__OFF;
 }
 
 /*
  * The device reports the node off, and others saw it write a moment ago: one of the two will
  * change.
  */
-static bool off_report_is_in_doubt(const struct core *core, const struct fence_task *duty,
+static bool off_report_is_in_doubt(const struct core *core, const struct fence_task *task,
 				   const Wire__Operation *op)
 {
 	const Wire__Node *node = state_node(core->state, op->node);
 
-	return says_dead(duty, op) && node && node_is_beating(core->state, node);
+	return says_dead(task, op) && node && node_is_beating(core->state, node);
 }
 
 /* ------------------------------------------------------------------ wrong node hit */
 
 void exec_hear_probe(struct core *core, const Wire__Command *command, uint64_t epoch)
 {
-	struct fence_task *duty;
+	struct fence_task *task;
 
 	if (!command || command->body_case != WIRE__COMMAND__BODY_NOOP ||
 	    command->request || command->node != core->node ||
 	    command->boot_id != core->boot_id)
 		return;
-	idmap_each (&core->executor->fences, i, duty)
-		if (command->asked == duty->op && epoch == duty->probe_epoch) {
-			duty->probed_epoch = epoch;
+	idmap_each (&core->executor->fences, i, task)
+		if (command->asked == task->op && epoch == task->probe_epoch) {
+			task->probed_epoch = epoch;
 			reconcile_queue_hear(&core->queue, TOPIC_HERE);
 		}
 }
@@ -128,23 +128,23 @@ void exec_hear_probe(struct core *core, const Wire__Command *command, uint64_t e
  * come around arrives only where all nodes now in the ring were there after the device had acted;
  * and if it has hit one of them, the epoch ends before that.
  */
-static bool has_gone_around(struct core *core, struct fence_task *duty, struct update *update)
+static bool has_gone_around(struct core *core, struct fence_task *task, struct update *update)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__Noop noop = WIRE__NOOP__INIT;
 
-	if (duty->probed_epoch == core->standing.epoch)
+	if (task->probed_epoch == core->standing.epoch)
 		return true;
-	if (duty->probe_epoch != core->standing.epoch ||
-	    core->now_ms >= duty->probe_ms + REPEAT_MS) {
-		duty->probe_epoch = core->standing.epoch;
-		duty->probe_ms = core->now_ms;
-		command.asked = duty->op;
+	if (task->probe_epoch != core->standing.epoch ||
+	    core->now_ms >= task->probe_ms + REPEAT_MS) {
+		task->probe_epoch = core->standing.epoch;
+		task->probe_ms = core->now_ms;
+		command.asked = task->op;
 		command.body_case = WIRE__COMMAND__BODY_NOOP;
 		command.noop = &noop;
 		core_propose(core, &command, update);
 	}
-	update_wake(update, duty->probe_ms + REPEAT_MS);
+	update_wake(update, task->probe_ms + REPEAT_MS);
 	return false;
 }
 
@@ -164,17 +164,17 @@ static bool is_all_told(const struct core *core, const Wire__Operation *op)
 }
 
 /* Why the device's "off" proves nothing: it may be that of another node. False: it does. */
-static bool is_misfire(const struct core *core, const struct fence_task *duty,
+static bool is_misfire(const struct core *core, const struct fence_task *task,
 		       const Wire__Operation *op, struct buf *why)
 {
 	const Wire__Node *node = state_node(core->state, op->node), *hit = NULL;
 	const Wire__Fence *fence = state_get(core->state, WIRE__TABLE__TABLE_FENCE, op->device);
 
-	if (says_dead(duty, op) && node && fence)
-		hit = wrong_node_hit(core->state, node, fence, core->standing.ring & duty->ring);
+	if (says_dead(task, op) && node && fence)
+		hit = wrong_node_hit(core->state, node, fence, core->standing.ring & task->ring);
 	if (hit)
 		wrong_node_say(hit, fence,
-			       !op->status_only && !message_is(duty->reply->text, MSG_FENCE_OFF),
+			       !op->status_only && !message_is(task->reply->text, MSG_FENCE_OFF),
 			       why);
 	return hit != NULL;
 }
@@ -202,39 +202,39 @@ static bool was_in_doubt(const struct core *core, const Wire__Operation *op)
 }
 
 /* Only OFF proves anything; ON is a good answer to a mere question. */
-static void tell_fence(struct core *core, struct fence_task *duty, const Wire__Operation *op,
+static void tell_fence(struct core *core, struct fence_task *task, const Wire__Operation *op,
 		       struct update *update)
 {
-	const Wire__AgentReply *reply = duty->reply;
+	const Wire__AgentReply *reply = task->reply;
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__FenceResult result = WIRE__FENCE_RESULT__INIT;
 	_cleanup_(buf_free) struct buf misfire = { 0 };
-	bool in_doubt = off_report_is_in_doubt(core, duty, op);
+	bool in_doubt = off_report_is_in_doubt(core, task, op);
 	bool is_other;
 
-	if (says_dead(duty, op) &&
-	    (!has_gone_around(core, duty, update) || !is_all_told(core, op)))
+	if (says_dead(task, op) &&
+	    (!has_gone_around(core, task, update) || !is_all_told(core, op)))
 		return;
-	is_other = is_misfire(core, duty, op, &misfire);
-	if (in_doubt && core->now_ms < duty->over_ms + DOUBT_MS) {
-		update_wake(update, duty->over_ms + DOUBT_MS);
-		return;
-	}
-	if (duty->said_epoch == core->standing.epoch &&
-	    core->now_ms < duty->said_ms + REPEAT_MS) {
-		update_wake(update, duty->said_ms + REPEAT_MS);
+	is_other = is_misfire(core, task, op, &misfire);
+	if (in_doubt && core->now_ms < task->over_ms + DOUBT_MS) {
+		update_wake(update, task->over_ms + DOUBT_MS);
 		return;
 	}
-	duty->said_epoch = core->standing.epoch;
-	duty->said_ms = core->now_ms;
+	if (task->said_epoch == core->standing.epoch &&
+	    core->now_ms < task->said_ms + REPEAT_MS) {
+		update_wake(update, task->said_ms + REPEAT_MS);
+		return;
+	}
+	task->said_epoch = core->standing.epoch;
+	task->said_ms = core->now_ms;
 	result.op = op->id;
 	result.off = reply && reply->code == WIRE__AGENT_REPLY__CODE__OFF;
 	result.off &= !in_doubt && !is_other;
 	result.ok = result.off || (reply && reply->code == WIRE__AGENT_REPLY__CODE__ON &&
 				   op->kind != WIRE__OPERATION__KIND__FENCE);
-	result.unasked = duty->instead != NULL || is_other ||
+	result.unasked = task->instead != NULL || is_other ||
 			 (in_doubt && !was_in_doubt(core, op));
-	result.text = (char *)(duty->instead                ? duty->instead
+	result.text = (char *)(task->instead                ? task->instead
 			       : is_other                   ? buf_str(&misfire)
 			       : in_doubt && result.unasked ? MSG_FENCE_IN_DOUBT
 			       : in_doubt                   ? MSG_FENCE_BEATS_ON
@@ -302,62 +302,62 @@ static Wire__FenceCall__Action action_of(const Wire__Operation *op)
 			       : WIRE__FENCE_CALL__ACTION__OFF_VERIFIED;
 }
 
-static void begin_fence(struct core *core, struct fence_task *duty, const Wire__Operation *op,
+static void begin_fence(struct core *core, struct fence_task *task, const Wire__Operation *op,
 			struct update *update)
 {
-	duty->instead = reason_not_to(core, op);
-	if (duty->instead) {
-		duty->over = true;
-		duty->over_ms = core->now_ms;
+	task->instead = reason_not_to(core, op);
+	if (task->instead) {
+		task->over = true;
+		task->over_ms = core->now_ms;
 	} else
-		duty->ask = core_ask_fence(
+		task->ask = core_ask_fence(
 			core, state_get(core->state, WIRE__TABLE__TABLE_FENCE, op->device),
 			op->node, action_of(op), update);
 }
 
 /* The device is told nothing more, as its work is not wanted any longer. */
-static void drop_fence(struct core *core, struct fence_task *duty, struct update *update)
+static void drop_fence(struct core *core, struct fence_task *task, struct update *update)
 {
-	if (duty->ask && !duty->over)
-		update_cancel(update, duty->ask);
-	exec_fence_free(idmap_remove(&core->executor->fences, duty->op));
+	if (task->ask && !task->over)
+		update_cancel(update, task->ask);
+	exec_fence_free(idmap_remove(&core->executor->fences, task->op));
 }
 
 /*
  * The node is in the ring again, so its death is not needed any more. The device may still do what
  * it was told already.
  */
-static void fence_spare_node(struct core *core, struct fence_task *duty, struct update *update)
+static void fence_spare_node(struct core *core, struct fence_task *task, struct update *update)
 {
-	update_cancel(update, duty->ask);
-	duty->over = true;
-	duty->over_ms = core->now_ms;
-	duty->instead = MSG_FENCE_SPARED;
+	update_cancel(update, task->ask);
+	task->over = true;
+	task->over_ms = core->now_ms;
+	task->instead = MSG_FENCE_SPARED;
 }
 
 static void run_fence(struct core *core, const Wire__Operation *op, struct update *update)
 {
-	struct fence_task *duty = idmap_get(&core->executor->fences, op->id);
+	struct fence_task *task = idmap_get(&core->executor->fences, op->id);
 
 	/* No epoch was open for long, and the machine may be on again: its device is asked anew. */
-	if (duty && duty->over && core->now_ms >= duty->over_ms + CORE_FENCE_ANSWER_MS) {
-		drop_fence(core, duty, update);
-		duty = NULL;
+	if (task && task->over && core->now_ms >= task->over_ms + CORE_FENCE_ANSWER_MS) {
+		drop_fence(core, task, update);
+		task = NULL;
 	}
-	if (!duty) {
-		duty = mem_new(struct fence_task);
-		duty->op = op->id;
-		duty->node = op->node;
-		duty->ring = core->standing.ring;
-		idmap_put(&core->executor->fences, op->id, duty);
-		begin_fence(core, duty, op, update);
+	if (!task) {
+		task = mem_new(struct fence_task);
+		task->op = op->id;
+		task->node = op->node;
+		task->ring = core->standing.ring;
+		idmap_put(&core->executor->fences, op->id, task);
+		begin_fence(core, task, op, update);
 	}
-	if (!duty->over && op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only &&
+	if (!task->over && op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only &&
 	    core_in_ring(core, op->node))
-		fence_spare_node(core, duty, update);
-	if (duty->over) {
-		update_wake(update, duty->over_ms + CORE_FENCE_ANSWER_MS);
-		tell_fence(core, duty, op, update);
+		fence_spare_node(core, task, update);
+	if (task->over) {
+		update_wake(update, task->over_ms + CORE_FENCE_ANSWER_MS);
+		tell_fence(core, task, op, update);
 	}
 }
 
@@ -382,11 +382,11 @@ static void forget_fences(struct core *core, struct update *update)
 	const struct idmap *fences = &core->executor->fences;
 
 	for (size_t i = idmap_count(fences); i-- > 0;) {
-		struct fence_task *duty = idmap_at(fences, i, NULL);
-		const Wire__Operation *op = state_operation(core->state, duty->op);
+		struct fence_task *task = idmap_at(fences, i, NULL);
+		const Wire__Operation *op = state_operation(core->state, task->op);
 
-		if (!op || op->node != duty->node || !to_be_made(core, op))
-			drop_fence(core, duty, update);
+		if (!op || op->node != task->node || !to_be_made(core, op))
+			drop_fence(core, task, update);
 	}
 }
 
@@ -396,11 +396,11 @@ void exec_end_fences(struct core *core, struct update *update)
 
 	reconcile_queue_rest(core, RECONCILER_FENCES);
 	for (size_t i = idmap_count(fences); i-- > 0;) {
-		struct fence_task *duty = idmap_at(fences, i, NULL);
+		struct fence_task *task = idmap_at(fences, i, NULL);
 
 		/* An answer that has just come may still be reported when the next epoch opens. */
-		if (!duty->over)
-			drop_fence(core, duty, update);
+		if (!task->over)
+			drop_fence(core, task, update);
 	}
 }
 

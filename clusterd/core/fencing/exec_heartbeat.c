@@ -9,9 +9,9 @@ static uint64_t find_pulse(const struct core *core, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
-		const struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
+		const struct volume_task *task = idmap_get(&core->executor->volumes, volume->id);
 
-		if (duty && duty->news && (duty->news->beating & vm_phase_bit(node)))
+		if (task && task->news && (task->news->beating & vm_phase_bit(node)))
 			return volume->id;
 	}
 	return 0;

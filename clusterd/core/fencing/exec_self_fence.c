@@ -25,7 +25,7 @@ void exec_self_fence_news(struct core *core, const Wire__BeatsState *state)
 		core->executor->beats_lost = state->session;
 }
 
-bool exec_is_doomed(const struct core *core)
+bool exec_awaits_reset(const struct core *core)
 {
 	return core->executor->beats && core->executor->beats->doomed;
 }
@@ -334,7 +334,7 @@ static void run_own(struct core *core, struct update *update)
 	}
 	if (beats && beats->session != fence->session)
 		beats = NULL;
-	if (exec_is_doomed(core))
+	if (exec_awaits_reset(core))
 		return;
 	if (is_to_end(core, fence, beats))
 		take_step(core, WIRE__SELF_FENCE_SET__WHAT__END, NULL, update);

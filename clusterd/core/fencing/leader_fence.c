@@ -84,8 +84,8 @@ static void note_held_back(struct core *core, const Wire__Node *node, struct wat
 }
 
 /* A fence call whose executor is gone has no result; another node repeats it. */
-static void bury_orphan(struct core *core, const Wire__Operation *op, struct watched_node *watched,
-			struct update *update)
+static void end_orphaned_call(struct core *core, const Wire__Operation *op,
+			      struct watched_node *watched, struct update *update)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__FenceResult result = WIRE__FENCE_RESULT__INIT;
@@ -354,7 +354,7 @@ void leader_fence(struct core *core, const Wire__Node *node, struct watched_node
 	bool may_run_vms;
 
 	if (being_fenced(core, (uint32_t)node->id, &op)) {
-		bury_orphan(core, op, watched, update);
+		end_orphaned_call(core, op, watched, update);
 		return;
 	}
 	/* Once all VMs are off, the nodes are switched off, too. */

@@ -59,7 +59,7 @@ struct loss {
 	bool proven;			/* all cases were looked at */
 };
 
-static size_t count_homeless(const struct failover_set *sets, size_t n)
+static size_t count_unplaced(const struct failover_set *sets, size_t n)
 {
 	size_t sum = 0;
 
@@ -91,8 +91,8 @@ static void compare_headroom(const struct state *state, const struct loads *load
 	projected_make(state, loads, ready, &now);
 	n = failover_check_look(now.board, before, n, EFFORT);
 	projected_free(&now);
-	if (count_homeless(after, n) <= count_homeless(before, n) ||
-	    (count_lost(before, n) && count_homeless(before, n) == count_lost(before, n)))
+	if (count_unplaced(after, n) <= count_unplaced(before, n) ||
+	    (count_lost(before, n) && count_unplaced(before, n) == count_lost(before, n)))
 		return;
 	while (after[i].homeless <= before[i].homeless)
 		i++;
@@ -101,7 +101,7 @@ static void compare_headroom(const struct state *state, const struct loads *load
 }
 
 /* node: to be looked at first, 0: none. Returns how many sets of nodes were. */
-static size_t look_at_sets(const struct state *state, struct projected_usage *outlook,
+static size_t look_at_sets(const struct state *state, struct projected_usage *projected,
 			   uint32_t node, struct failover_set *sets, struct loss *ret)
 {
 	unsigned losses = (unsigned)state_setting_number(state, SET_PLACEMENT_LOSSES);
@@ -111,13 +111,14 @@ static size_t look_at_sets(const struct state *state, struct projected_usage *ou
 	*ret = (struct loss){ 0 };
 	/* No node is left to take them, whatever the request. */
 	if (strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "off") == 0 || losses == 0 ||
-	    (unsigned)__builtin_popcountll(outlook->taking) <= losses)
+	    (unsigned)__builtin_popcountll(projected->taking) <= losses)
 		return 0;
-	n = failover_check_sets(outlook->board, outlook->alive, losses, node, sets, SETS_MAX, &all);
-	looked = failover_check_look(outlook->board, sets, n, EFFORT);
+	n = failover_check_sets(projected->board, projected->alive, losses, node, sets, SETS_MAX,
+				&all);
+	looked = failover_check_look(projected->board, sets, n, EFFORT);
 	ret->losses = losses;
 	ret->proven = all && looked == n;
-	ret->open = count_homeless(sets, looked);
+	ret->open = count_unplaced(sets, looked);
 	return looked;
 }
 
@@ -311,8 +312,8 @@ static void say_cover(const struct loss *loss, struct buf *text)
 			 "others", loss->proven ? "" : "as far as was tried, ", loss->losses);
 }
 
-Wire__Verdict *admission_foretell(struct state *state, const struct loads *loads, uint64_t ready,
-				  const Wire__Command *command)
+Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,
+				 const Wire__Command *command)
 {
 	Wire__Verdict *verdict = apply_try(state, command);
 	_cleanup_(buf_free) struct buf text = { 0 };

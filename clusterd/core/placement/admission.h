@@ -26,8 +26,8 @@ bool admission_judge(struct state *state, const struct loads *loads, uint64_t re
  * The answer that the command would get now: where its VM would be and why, the warning, or what is
  * against it. The caller frees it. The state is as before.
  */
-Wire__Verdict *admission_foretell(struct state *state, const struct loads *loads, uint64_t ready,
-				  const Wire__Command *command);
+Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,
+				 const Wire__Command *command);
 
 /*
  * The same for the present state: which VM would have no place if which nodes died; "" if all would

@@ -66,11 +66,11 @@ static unsigned moves_left_this_hour(const struct balance_view *view)
 
 /* ---- what there is ---- */
 
-struct scene {
+struct context {
 	const struct balance_view *view;
 	struct node_usage layout;
 	struct offload_vm *vms;
-	struct offload relief;
+	struct offload offload;
 	uint64_t known;			/* nodes whose load is */
 	unsigned judged;		/* VMs of which it was looked where they could go */
 	unsigned wait;			/* thousandths that a VM may have to wait */
@@ -112,44 +112,44 @@ static uint32_t move_ms(const struct state *state, const Wire__Vm *vm, const str
 	return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
-static void scene_add_vm(struct scene *scene, size_t i)
+static void context_add_vm(struct context *context, size_t i)
 {
-	const struct state *state = scene->view->state;
+	const struct state *state = context->view->state;
 	const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-	const struct vm_load *load = loads_vm(scene->view->loads, state, vm->id,
-					      scene->view->now_ms);
-	struct offload_vm *ret = &scene->vms[i];
+	const struct vm_load *load = loads_vm(context->view->loads, state, vm->id,
+					      context->view->now_ms);
+	struct offload_vm *ret = &context->vms[i];
 	struct offload_past past = past_of(vm);
 	struct load_report lately;
 
 	ret->leaves = vm_phase_moving((enum vm_phase)vm->phase) ? vm->from : 0;
 	/* The load of a VM without a report counts as its node's own. */
-	scene->layout.vms[i].takes[PLAN_CPU] = 0;
+	context->layout.vms[i].takes[PLAN_CPU] = 0;
 	if (!load)
 		return;
 	lately = load_lately(&load->load);
-	scene->layout.vms[i].takes[PLAN_CPU] = lately.cpu;
+	context->layout.vms[i].takes[PLAN_CPU] = lately.cpu;
 	ret->peak = lately.peak;
 	ret->wait = lately.wait;
-	ret->waits = offload_waits(&load->load, scene->wait);
+	ret->waits = offload_waits(&load->load, context->wait);
 	if (ret->waits)
-		scene->relief.pressed |= plan_bit(vm->owner);
-	ret->may = (ret->waits || (scene->relief.hot & plan_bit(vm->owner))) &&
-		   scene->judged < JUDGED_MOST && may_move(scene->view, vm);
+		context->offload.pressed |= plan_bit(vm->owner);
+	ret->may = (ret->waits || (context->offload.hot & plan_bit(vm->owner))) &&
+		   context->judged < JUDGED_MOST && may_move(context->view, vm);
 	if (!ret->may)
 		return;
 	ret->move_ms = move_ms(state, vm, load);
 	ret->pause_ms = PAUSE_MS;
-	ret->left = offload_left(&past, scene->view->clock_ms);
-	scene->layout.vms[i].moves =
-		place_movable(state, scene->view->ready & ~scene->relief.hot, vm);
-	scene->judged++;
+	ret->left = offload_left(&past, context->view->clock_ms);
+	context->layout.vms[i].moves =
+		place_movable(state, context->view->ready & ~context->offload.hot, vm);
+	context->judged++;
 }
 
-static void scene_add_node(struct scene *scene, size_t i)
+static void context_add_node(struct context *context, size_t i)
 {
-	struct plan_node *node = &scene->layout.nodes[i];
-	const struct balance_view *view = scene->view;
+	struct plan_node *node = &context->layout.nodes[i];
+	const struct balance_view *view = context->view;
 	const struct node_load *load = loads_node(view->loads, view->state, node->node,
 						  view->now_ms);
 
@@ -157,13 +157,13 @@ static void scene_add_node(struct scene *scene, size_t i)
 		return;
 	node->has[PLAN_CPU] = load->told->cpus * INT64_C(1000);
 	node->uses[PLAN_CPU] = load->others;
-	scene->known |= plan_bit(node->node);
+	context->known |= plan_bit(node->node);
 }
 
 /* False: there is none. */
-static bool find_hot(struct scene *scene)
+static bool find_hot(struct context *context)
 {
-	const struct balance_view *view = scene->view;
+	const struct balance_view *view = context->view;
 	const struct vm_load *vm;
 
 	for (uint32_t id = 1; id <= PLAN_NODES; id++) {
@@ -171,49 +171,50 @@ static bool find_hot(struct scene *scene)
 							  view->now_ms);
 
 		if (load && offload_is_hot(&load->load, load->told->cpus * INT64_C(1000),
-					   scene->relief.high))
-			scene->relief.hot |= plan_bit(id);
+					   context->offload.high))
+			context->offload.hot |= plan_bit(id);
 	}
-	if (scene->relief.hot)
+	if (context->offload.hot)
 		return true;
 	idmap_each(&view->loads->vms, i, vm)
-		if (offload_waits(&vm->load, scene->wait))
+		if (offload_waits(&vm->load, context->wait))
 			return true;
 	return false;
 }
 
 /* ---- what comes of it ---- */
 
-static void say_why(const struct scene *scene, const struct plan_step *step, char *why, size_t size)
+static void say_why(const struct context *context, const struct plan_step *step, char *why,
+		    size_t size)
 {
-	const char *from = node_name(scene->view->state, step->from);
+	const char *from = node_name(context->view->state, step->from);
 	char window[TEXT_QUANTITY_SIZE];
-	uint64_t ms = loads_window_ms(scene->view->state) * UINT64_C(3);
+	uint64_t ms = loads_window_ms(context->view->state) * UINT64_C(3);
 
 	text_format_ms(window, ms);
 	if (step->reason == PLAN_WAITS)
-		snprintf(why, size, MSG_BALANCE_WAITED, from, scene->vms[step->vm].wait / 10,
+		snprintf(why, size, MSG_BALANCE_WAITED, from, context->vms[step->vm].wait / 10,
 			 window);
 	else
 		snprintf(why, size, MSG_BALANCE_BUSY, from, step->load_before / 10, window,
 			 step->load_after / 10);
 }
 
-static size_t plan_moves(struct scene *scene, struct balance_move *ret, size_t max)
+static size_t plan_moves(struct context *context, struct balance_move *ret, size_t max)
 {
-	struct assignment *board = assignment_new(&scene->layout.cluster);
+	struct assignment *board = assignment_new(&context->layout.cluster);
 	struct plan plan = { 0 };
 	size_t n;
 
-	board->nodes &= scene->known;
-	offload_plan(board, &scene->relief, &plan);
+	board->nodes &= context->known;
+	offload_plan(board, &context->offload, &plan);
 	n = plan.steps_n < max ? plan.steps_n : max;
 	for (size_t i = 0; i < n; i++) {
 		const struct plan_step *step = &plan.steps[i];
 
-		ret[i] = (struct balance_move){ .vm = scene->layout.vms[step->vm].vm,
+		ret[i] = (struct balance_move){ .vm = context->layout.vms[step->vm].vm,
 						.from = step->from, .to = step->to };
-		say_why(scene, step, ret[i].why, sizeof(ret[i].why));
+		say_why(context, step, ret[i].why, sizeof(ret[i].why));
 	}
 	plan_free(&plan);
 	assignment_free(board);
@@ -222,26 +223,26 @@ static size_t plan_moves(struct scene *scene, struct balance_move *ret, size_t m
 
 size_t balance_moves(const struct balance_view *view, struct balance_move *ret, size_t max)
 {
-	struct scene scene = {
+	struct context context = {
 		.view = view,
-		.relief = { .high = setting_permille(view->state, SET_BALANCE_HIGH_PERCENT),
-			    .low = setting_permille(view->state, SET_BALANCE_LOW_PERCENT),
-			    .moves = moves_left_this_hour(view) },
+		.offload = { .high = setting_permille(view->state, SET_BALANCE_HIGH_PERCENT),
+			     .low = setting_permille(view->state, SET_BALANCE_LOW_PERCENT),
+			     .moves = moves_left_this_hour(view) },
 		.wait = setting_permille(view->state, SET_BALANCE_WAIT_PERCENT),
 	};
 	size_t n;
 
-	if (!scene.relief.moves || !find_hot(&scene))
+	if (!context.offload.moves || !find_hot(&context))
 		return 0;
-	node_usage_make(view->state, view->loads, NULL, &scene.layout);
-	scene.vms = mem_new_array(struct offload_vm, scene.layout.cluster.vms_n);
-	scene.relief.vms = scene.vms;
-	for (size_t i = 0; i < scene.layout.cluster.vms_n; i++)
-		scene_add_vm(&scene, i);
-	for (size_t i = 0; i < scene.layout.cluster.nodes_n; i++)
-		scene_add_node(&scene, i);
-	n = plan_moves(&scene, ret, max);
-	free(scene.vms);
-	node_usage_done(&scene.layout);
+	node_usage_make(view->state, view->loads, NULL, &context.layout);
+	context.vms = mem_new_array(struct offload_vm, context.layout.cluster.vms_n);
+	context.offload.vms = context.vms;
+	for (size_t i = 0; i < context.layout.cluster.vms_n; i++)
+		context_add_vm(&context, i);
+	for (size_t i = 0; i < context.layout.cluster.nodes_n; i++)
+		context_add_node(&context, i);
+	n = plan_moves(&context, ret, max);
+	free(context.vms);
+	node_usage_done(&context.layout);
 	return n;
 }

@@ -9,7 +9,7 @@
 #include "wire/message.h"
 
 enum { REPORTS = 5 };			/* in a window */
-enum { WAVERS_MIB = 128 };
+enum { JITTER_MIB = 128 };
 
 static void vm_load_free(void *value)
 {
@@ -50,7 +50,7 @@ static void hear_guest(struct loads *loads, const Wire__Vm *vm, uint32_t window_
 	}
 	load_add(&load->load, &report, window_ms, now_ms);
 	if (told->resident_mib > load->resident_mib ||
-	    load->resident_mib - told->resident_mib > WAVERS_MIB)
+	    load->resident_mib - told->resident_mib > JITTER_MIB)
 		load->resident_mib = told->resident_mib;
 	load->of_mib = vm_in_force(vm) ? vm_in_force(vm)->memory_mib : 0;
 	wire_free(load->told);

@@ -345,31 +345,31 @@ static void prefer_node(struct plan_vm *vm, uint32_t node)
 }
 
 /* A VM that is started anew has no memory to be taken along. */
-static Wire__Vm as_it_leaves(const struct evicted_vm *leaver)
+static Wire__Vm as_it_leaves(const struct evicted_vm *evacuee)
 {
-	Wire__Vm vm = *leaver->vm;
+	Wire__Vm vm = *evacuee->vm;
 
-	if (leaver->way == WIRE__VM__DRAIN__STOP)
+	if (evacuee->way == WIRE__VM__DRAIN__STOP)
 		vm.phase = WIRE__VM__PHASE__OFF;
 	return vm;
 }
 
-/* leavers: the VM is among them, or they are NULL. */
+/* evacuees: the VM is among them, or they are NULL. */
 static void explain_unplaced(const struct state *state, const struct node_usage *layout,
 			     struct assignment *board, uint64_t ready, uint32_t at,
-			     const struct evicted_vm *leavers, struct placement_request *place)
+			     const struct evicted_vm *evacuees, struct placement_request *place)
 {
 	const struct plan_vm *planned = &layout->vms[at];
 	Wire__Vm vm = *(const Wire__Vm *)state_at(state, WIRE__TABLE__TABLE_VM, at);
 
-	if (leavers) {
-		while (leavers->vm->id != vm.id)
-			leavers++;
-		vm = as_it_leaves(leavers);
+	if (evacuees) {
+		while (evacuees->vm->id != vm.id)
+			evacuees++;
+		vm = as_it_leaves(evacuees);
 	}
 	*place = (struct placement_request){ .vm = vm.id };
 	explain_no_node(state, layout, board, ready, &vm,
-			leavers ? planned->moves : planned->starts, leavers != NULL, place->why,
+			evacuees ? planned->moves : planned->starts, evacuees != NULL, place->why,
 			sizeof(place->why));
 }
 
@@ -398,11 +398,11 @@ static void plan_again(struct assignment *board, struct node_usage *layout, cons
 }
 
 /*
- * Asks the planner for those VMs, whose masks are in the layout. leavers: as above; again: by
+ * Asks the planner for those VMs, whose masks are in the layout. evacuees: as above; again: by
  * position, the nodes that a VM is to avoid while another has room, or NULL.
  */
 static void run_planner(const struct state *state, uint64_t ready, struct node_usage *layout,
-			const struct placement_place *restart, const struct evicted_vm *leavers,
+			const struct placement_place *restart, const struct evicted_vm *evacuees,
 			const uint64_t *again, struct placement_request *ret_places)
 {
 	struct assignment *board = assignment_new(&layout->cluster);
@@ -415,7 +415,7 @@ static void run_planner(const struct state *state, uint64_t ready, struct node_u
 		ret_places[i] = (struct placement_request){ .vm = layout->vms[plan.steps[i].vm].vm,
 							    .node = plan.steps[i].to };
 	for (size_t i = 0; i < plan.unplaced_n; i++)
-		explain_unplaced(state, layout, board, ready, plan.unplaced[i], leavers,
+		explain_unplaced(state, layout, board, ready, plan.unplaced[i], evacuees,
 				 &ret_places[plan.steps_n + i]);
 	plan_free(&plan);
 	assignment_free(board);
@@ -438,15 +438,15 @@ static uint64_t in_quarantine(const struct state *state)
  * The best of the nodes that it may have: one in quarantine comes before one that the VM is to
  * avoid.
  */
-static uint64_t best_of(uint64_t mask, uint64_t shun, uint64_t quarantine)
+static uint64_t best_of(uint64_t mask, uint64_t avoided, uint64_t quarantine)
 {
-	if (mask & ~shun & ~quarantine)
-		return mask & ~shun & ~quarantine;
-	return mask & ~shun ? mask & ~shun : mask;
+	if (mask & ~avoided & ~quarantine)
+		return mask & ~avoided & ~quarantine;
+	return mask & ~avoided ? mask & ~avoided : mask;
 }
 
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
-	       const Wire__Vm *const *vms, size_t n, const uint64_t *shun, const uint32_t *stay,
+	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
 	       struct placement_request *ret_places)
 {
 	uint64_t *again = mem_new_array(uint64_t, state_count(state, WIRE__TABLE__TABLE_VM));
@@ -459,13 +459,13 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 	node_usage_make(state, loads, NULL, &layout);
 	for (size_t i = 0; i < n; i++) {
 		uint64_t mask = allowed_nodes(state, ready, vms[i]);
-		uint64_t avoid = shun ? shun[i] : 0;
+		uint64_t avoid = avoided ? avoided[i] : 0;
 
 		/* The VM has been tried often enough where it failed. */
 		if (vms[i]->tries >= tries)
 			mask &= ~vms[i]->failed_nodes;
 
-		node_usage_heed_devices(&layout, state, vms[i]);
+		node_usage_check_devices(&layout, state, vms[i]);
 		wanted[i] = node_usage_at(&layout, vms[i]->id);
 		layout.vms[wanted[i]].starts = best_of(mask, avoid, quarantine);
 		again[wanted[i]] = mask & ~layout.vms[wanted[i]].starts;
@@ -509,16 +509,17 @@ uint64_t place_movable(const struct state *state, uint64_t ready, const Wire__Vm
 
 /* Live it needs a way for its memory. */
 static uint64_t nodes_for(const struct state *state, uint64_t ready,
-			  const struct evicted_vm *leaver)
+			  const struct evicted_vm *evacuee)
 {
-	Wire__Vm vm = as_it_leaves(leaver);
+	Wire__Vm vm = as_it_leaves(evacuee);
 
-	return leaver->way == WIRE__VM__DRAIN__LIVE ? place_movable(state, ready, &vm)
-						    : allowed_nodes(state, ready, &vm);
+	return evacuee->way == WIRE__VM__DRAIN__LIVE ? place_movable(state, ready, &vm)
+						     : allowed_nodes(state, ready, &vm);
 }
 
 void place_leavers(const struct state *state, const struct loads *loads, uint64_t ready,
-		   const struct evicted_vm *leavers, size_t n, struct placement_request *ret_places)
+		   const struct evicted_vm *evacuees, size_t n,
+		   struct placement_request *ret_places)
 {
 	uint32_t *leaving = mem_new_array(uint32_t, n);
 	struct placement_place restart = { .vms = leaving, .vms_n = n, .move = true };
@@ -528,18 +529,18 @@ void place_leavers(const struct state *state, const struct loads *loads, uint64_
 	node_usage_make(state, loads, NULL, &layout);
 	reserve_queued_moves(state, &layout);
 	for (size_t i = 0; i < n; i++) {
-		uint64_t mask = nodes_for(state, ready, &leavers[i]);
+		uint64_t mask = nodes_for(state, ready, &evacuees[i]);
 
-		node_usage_heed_devices(&layout, state, leavers[i].vm);
-		leaving[i] = node_usage_at(&layout, leavers[i].vm->id);
-		layout.vms[leaving[i]].moves = best_of(mask, leavers[i].shun, quarantine);
-		if (leavers[i].way == WIRE__VM__DRAIN__STOP)
-			node_usage_takes_next(state, loads, leavers[i].vm,
+		node_usage_check_devices(&layout, state, evacuees[i].vm);
+		leaving[i] = node_usage_at(&layout, evacuees[i].vm->id);
+		layout.vms[leaving[i]].moves = best_of(mask, evacuees[i].avoided, quarantine);
+		if (evacuees[i].way == WIRE__VM__DRAIN__STOP)
+			node_usage_takes_next(state, loads, evacuees[i].vm,
 					      layout.vms[leaving[i]].takes);
 		/* The room at its queued target is promised to this VM alone. */
-		layout.vms[leaving[i]].on = node_usage_on(leavers[i].vm, NULL);
+		layout.vms[leaving[i]].on = node_usage_on(evacuees[i].vm, NULL);
 	}
-	run_planner(state, ready, &layout, &restart, leavers, NULL, ret_places);
+	run_planner(state, ready, &layout, &restart, evacuees, NULL, ret_places);
 	node_usage_done(&layout);
 	free(leaving);
 }
@@ -553,7 +554,7 @@ uint32_t place_one(const struct state *state, const struct loads *loads, uint64_
 	uint32_t at, node;
 
 	node_usage_make(state, loads, vm, &layout);
-	node_usage_heed_devices(&layout, state, vm);
+	node_usage_check_devices(&layout, state, vm);
 	at = node_usage_at(&layout, vm->id);
 	layout.vms[at].starts = allowed_nodes(state, ready, vm) & ~not;
 	board = assignment_new(&layout.cluster);

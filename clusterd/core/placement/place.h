@@ -52,18 +52,18 @@ struct placement_request {
  * quarantine; stay[i]: node to prefer.
  */
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
-	       const Wire__Vm *const *vms, size_t n, const uint64_t *shun, const uint32_t *stay,
+	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
 	       struct placement_request *ret_places);
 
-/* A VM that runs, and is to leave its node that way. shun: as above. */
+/* A VM that runs, and is to leave its node that way. avoided: as above. */
 struct evicted_vm {
 	const Wire__Vm *vm;
 	Wire__Vm__Drain way;
-	uint64_t shun;
+	uint64_t avoided;
 };
 /* Other nodes for them. Those that must be together go together. */
 void place_leavers(const struct state *state, const struct loads *loads, uint64_t ready,
-		   const struct evicted_vm *leavers, size_t n,
+		   const struct evicted_vm *evacuees, size_t n,
 		   struct placement_request *ret_places);
 
 /* One VM, away from the nodes of `not`. 0 and why if there is no place. */

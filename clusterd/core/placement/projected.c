@@ -53,18 +53,18 @@ static uint64_t goes_to(const Wire__Vm *vm)
 }
 
 /* VMs that are nowhere, or on nodes that are gone, start. */
-static void start_rest(struct projected_usage *outlook, const struct state *state)
+static void start_rest(struct projected_usage *projected, const struct state *state)
 {
-	uint32_t *vms = mem_new_array(uint32_t, outlook->layout.cluster.vms_n);
+	uint32_t *vms = mem_new_array(uint32_t, projected->layout.cluster.vms_n);
 	struct placement_place restart = { .vms = vms, .effort = START_EFFORT };
 	struct plan plan = { 0 };
 
-	for (uint32_t v = 0; v < outlook->layout.cluster.vms_n; v++)
-		if (!outlook->board->on[v] &&
+	for (uint32_t v = 0; v < projected->layout.cluster.vms_n; v++)
+		if (!projected->board->on[v] &&
 		    projected_counts(state_at(state, WIRE__TABLE__TABLE_VM, v)))
 			vms[restart.vms_n++] = v;
 	if (restart.vms_n)
-		placement_place_plan(outlook->board, &restart, &plan);
+		placement_place_plan(projected->board, &restart, &plan);
 	plan_free(&plan);
 	free(vms);
 }
@@ -73,17 +73,17 @@ static void start_rest(struct projected_usage *outlook, const struct state *stat
  * All are where they will be. If a node dies its VMs start anew, with what they were given since:
  * that is to be had.
  */
-static void foresee_restarts(struct projected_usage *outlook, const struct state *state,
+static void project_restarts(struct projected_usage *projected, const struct state *state,
 			     const struct loads *loads)
 {
-	for (size_t v = 0; v < outlook->layout.cluster.vms_n; v++) {
+	for (size_t v = 0; v < projected->layout.cluster.vms_n; v++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, v);
 
-		outlook->layout.vms[v].on = outlook->board->on[v];
-		node_usage_takes_next(state, loads, vm, outlook->layout.vms[v].takes);
+		projected->layout.vms[v].on = projected->board->on[v];
+		node_usage_takes_next(state, loads, vm, projected->layout.vms[v].takes);
 	}
-	assignment_free(outlook->board);
-	outlook->board = assignment_new(&outlook->layout.cluster);
+	assignment_free(projected->board);
+	projected->board = assignment_new(&projected->layout.cluster);
 }
 
 static bool any_waits_for_restart(const struct state *state)
@@ -109,17 +109,17 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 		ret->layout.vms[v].on = goes_to(vm) & ret->alive;
 		ret->layout.vms[v].starts = projected_counts(vm) ? candidates[v] : 0;
 		if (!ret->layout.vms[v].on && ret->layout.vms[v].starts)
-			node_usage_heed_devices(&ret->layout, state, vm);
+			node_usage_check_devices(&ret->layout, state, vm);
 	}
 	ret->board = assignment_new(&ret->layout.cluster);
 	start_rest(ret, state);
 	if (any_waits_for_restart(state))
-		foresee_restarts(ret, state, loads);
+		project_restarts(ret, state, loads);
 	free(candidates);
 }
 
-void projected_free(struct projected_usage *outlook)
+void projected_free(struct projected_usage *projected)
 {
-	assignment_free(outlook->board);
-	node_usage_done(&outlook->layout);
+	assignment_free(projected->board);
+	node_usage_done(&projected->layout);
 }

@@ -20,7 +20,7 @@ struct projected_usage {
 /* The outlook must stay where it is in memory. The state may change meanwhile. */
 void projected_make(const struct state *state, const struct loads *loads, uint64_t ready,
 		    struct projected_usage *ret);
-void projected_free(struct projected_usage *outlook);
+void projected_free(struct projected_usage *projected);
 
 /* The VM runs, or is to run, and the cluster sees to that. */
 bool projected_counts(const Wire__Vm *vm);

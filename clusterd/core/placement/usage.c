@@ -221,17 +221,17 @@ static void layout_add_node(struct node_usage *layout, const struct state *state
 static void learn_rules(struct node_usage *layout, const struct state *state, bool devices)
 {
 	affinity_learn(state, devices, &layout->rules);
-	layout->heeds_devices = devices;
+	layout->checks_devices = devices;
 	layout->cluster.rules = layout->rules.rules;
 	layout->cluster.rules_n = layout->rules.rules_n;
 }
 
-void node_usage_heed_devices(struct node_usage *layout, const struct state *state,
-			     const Wire__Vm *vm)
+void node_usage_check_devices(struct node_usage *layout, const struct state *state,
+			      const Wire__Vm *vm)
 {
 	const Wire__Essence *essence = vm_in_force(vm);
 
-	if (layout->heeds_devices || !essence || !host_resource_tie(essence))
+	if (layout->checks_devices || !essence || !host_resource_tie(essence))
 		return;
 	affinity_forget(&layout->rules);
 	learn_rules(layout, state, true);

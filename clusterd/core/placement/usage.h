@@ -53,7 +53,7 @@ struct node_usage {
 	struct plan_node nodes[PLAN_NODES];
 	struct plan_vm *vms;
 	struct affinity_rules rules;
-	bool heeds_devices;
+	bool checks_devices;
 };
 void node_usage_make(const struct state *state, const struct loads *loads, const Wire__Vm *judged,
 		     struct node_usage *ret);
@@ -61,8 +61,8 @@ void node_usage_make(const struct state *state, const struct loads *loads, const
  * This VM is to be placed, and devices are given to one VM each: if it needs any, the rules say so
  * from now on. Before the planner has the cluster.
  */
-void node_usage_heed_devices(struct node_usage *layout, const struct state *state,
-			     const Wire__Vm *vm);
+void node_usage_check_devices(struct node_usage *layout, const struct state *state,
+			      const Wire__Vm *vm);
 void node_usage_done(struct node_usage *layout);
 /* The position of a VM. */
 uint32_t node_usage_at(const struct node_usage *layout, uint64_t vm);

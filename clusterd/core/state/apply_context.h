@@ -253,7 +253,7 @@ void apply_incident_stopped(struct apply *apply, uint64_t vm);
 /* The node's heartbeat moves on that volume; "": on none any more. */
 void apply_incident_pulse(struct apply *apply, uint32_t node, const char *volume);
 /* The outage that an administrator's answer was about is over, and the answer void. */
-void apply_incident_unanswer(struct apply *apply, uint32_t node);
+void apply_incident_clear_answer(struct apply *apply, uint32_t node);
 /* The node is not lost any more. */
 void apply_incident_end(struct apply *apply, uint32_t node, Wire__Incident__End end,
 			const char *text);
@@ -315,9 +315,9 @@ const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *image);
 /* The measured speed of migrations to and from a node is void; 0: of all nodes. */
 void apply_links_forget(struct apply *apply, uint32_t node);
 /* Keeps how a live migration went; the second says it, beside the forecast. */
-void apply_vm_course(struct apply *apply, const Wire__Vm *vm, const Wire__Progress *course);
-void apply_vm_say_course(const struct apply *apply, const Wire__Vm *vm, char *ret_text,
-			 size_t size);
+void apply_vm_progress(struct apply *apply, const Wire__Vm *vm, const Wire__Progress *progress);
+void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, char *ret_text,
+			      size_t size);
 
 /* apply_start_order.c: the settings "after" and "ready" (start_order.h). */
 bool apply_vm_set_after(struct apply *apply, Wire__Vm *vm, const char *value);
@@ -383,8 +383,8 @@ void apply_volume_settle(struct apply *apply, Wire__Volume *volume);
 /* The node owns the volume from this command on, in a new epoch. */
 void apply_volume_give(struct apply *apply, Wire__Volume *volume, uint32_t node, const char *why);
 /* The severity of the event that a node is cut off: after a clean shutdown that is usual. */
-Wire__Event__Severity apply_volume_gravity(const struct apply *apply,
-					   const Wire__VolumeMember *member);
+Wire__Event__Severity apply_volume_severity(const struct apply *apply,
+					    const Wire__VolumeMember *member);
 /* The node has no right to volumes any more; another one with its id never has its keys. */
 void apply_volumes_forget(struct apply *apply, uint32_t node);
 /* The node has booted: nothing is mounted there before it says so. */

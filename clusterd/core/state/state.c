@@ -156,7 +156,7 @@ static void remove_row(struct state *state, uint32_t table, uint64_t id)
 		return;
 	state->digest = digest_set_remove(state->digest, row->digest);
 	state->bytes[table] -= row->packed.len;
-	state->astray -= row->astray;
+	state->misfiled -= row->misfiled;
 	note_names(state, table, id, row, name_index_remove);
 	if (table == WIRE__TABLE__TABLE_OPERATION)
 		idmap_remove(&state->running, id);
@@ -170,7 +170,7 @@ static void add_row(struct state *state, uint32_t table, uint64_t id, struct row
 {
 	state->digest = digest_set_add(state->digest, row->digest);
 	state->bytes[table] += row->packed.len;
-	state->astray += row->astray;
+	state->misfiled += row->misfiled;
 	idmap_put(&state->tables[table], id, row);
 	note_names(state, table, id, row, name_index_add);
 	if (table == WIRE__TABLE__TABLE_OPERATION &&
@@ -195,7 +195,7 @@ static void set_row(struct state *state, uint32_t table, uint64_t id,
 	buf_append(&row->packed, data, size);
 	row->digest = row_digest(table, id, &row->packed);
 	row->since = state->snap.number;
-	row->astray = id == 0 || state_id_of(record) != id;
+	row->misfiled = id == 0 || state_id_of(record) != id;
 	add_row(state, table, id, row, record);
 }
 

@@ -61,7 +61,7 @@ const void *state_get(const struct state *state, uint32_t table, uint64_t id);
 /* Position of the first record with an id of at least `id`; count() if there is none. */
 size_t state_lower(const struct state *state, uint32_t table, uint64_t id);
 /* How many records stand under another id than they have: none in a sound state. */
-size_t state_astray(const struct state *state);
+size_t state_misfiled(const struct state *state);
 /* The operations under way, in id order. */
 size_t state_running_count(const struct state *state);
 const Wire__Operation *state_running_at(const struct state *state, size_t position);

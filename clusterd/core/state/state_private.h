@@ -16,7 +16,7 @@ struct row {
 	struct buf packed;		/* of the bytes below: only to be read */
 	uint64_t digest;
 	uint64_t since;			/* so many snapshots had begun when it was added */
-	bool astray;			/* the record has another id */
+	bool misfiled;			/* the record has another id */
 	uint8_t bytes[];
 };
 
@@ -45,7 +45,7 @@ struct undo_entry {
 struct state {
 	struct idmap tables[TABLES];
 	size_t bytes[TABLES];
-	size_t astray;			/* rows that are */
+	size_t misfiled;		/* rows that are */
 	struct name_index names[TABLES];
 	struct idmap running;		/* operations under way: of their rows */
 	struct idmap requests;		/* those remembered by the entry that each was: rows */

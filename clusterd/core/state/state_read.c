@@ -149,9 +149,9 @@ const Wire__Operation *state_running_at(const struct state *state, size_t positi
 	return state_row_record(idmap_at(&state->running, position, NULL));
 }
 
-size_t state_astray(const struct state *state)
+size_t state_misfiled(const struct state *state)
 {
-	return state->astray;
+	return state->misfiled;
 }
 
 size_t state_request_count(const struct state *state)

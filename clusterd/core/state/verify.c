@@ -6,12 +6,12 @@
 
 enum { NODE_MAX = 64 };
 
-static const char *ids_unsound(const struct state *state)
+static const char *ids_inconsistency(const struct state *state)
 {
-	return state_astray(state) ? "a record stands under another id" : NULL;
+	return state_misfiled(state) ? "a record stands under another id" : NULL;
 }
 
-static const char *cluster_unsound(const struct state *state)
+static const char *cluster_inconsistency(const struct state *state)
 {
 	const Wire__Cluster *cluster = state_cluster(state);
 	uint32_t last = 0;
@@ -26,7 +26,7 @@ static const char *cluster_unsound(const struct state *state)
 	return NULL;
 }
 
-static const char *nodes_unsound(const struct state *state)
+static const char *nodes_inconsistency(const struct state *state)
 {
 	size_t n = state_count(state, WIRE__TABLE__TABLE_NODE);
 	const Wire__Node *last = n ? state_at(state, WIRE__TABLE__TABLE_NODE, n - 1) : NULL;
@@ -35,7 +35,7 @@ static const char *nodes_unsound(const struct state *state)
 	return last && last->id > NODE_MAX ? "a node that cannot be" : NULL;
 }
 
-static const char *vms_unsound(const struct state *state)
+static const char *vms_inconsistency(const struct state *state)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
@@ -55,7 +55,7 @@ static const char *vms_unsound(const struct state *state)
 	return NULL;
 }
 
-static const char *fences_unsound(const struct state *state)
+static const char *fences_inconsistency(const struct state *state)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
@@ -70,7 +70,7 @@ static const char *fences_unsound(const struct state *state)
 }
 
 /* A newer version may have set what this one does not know. */
-static const char *settings_unsound(const struct state *state)
+static const char *settings_inconsistency(const struct state *state)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_SETTING); i++) {
 		const Wire__Setting *record = state_at(state, WIRE__TABLE__TABLE_SETTING, i);
@@ -83,7 +83,7 @@ static const char *settings_unsound(const struct state *state)
 	return NULL;
 }
 
-static const char *requests_unsound(const struct state *state)
+static const char *requests_inconsistency(const struct state *state)
 {
 	return state_request_count(state) == state_count(state, WIRE__TABLE__TABLE_REQUEST)
 		? NULL : "two requests were the same entry";
@@ -92,8 +92,9 @@ static const char *requests_unsound(const struct state *state)
 const char *state_unsound(const struct state *state)
 {
 	const char *(*const of[])(const struct state *state) = {
-		ids_unsound, cluster_unsound, nodes_unsound, vms_unsound, fences_unsound,
-		settings_unsound, requests_unsound,
+		ids_inconsistency,      cluster_inconsistency, nodes_inconsistency,
+		vms_inconsistency,      fences_inconsistency,  settings_inconsistency,
+		requests_inconsistency,
 	};
 	const char *wrong = NULL;
 

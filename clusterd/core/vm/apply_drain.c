@@ -22,7 +22,7 @@ static const Wire__Node *find_node(struct apply *apply, const char *name)
 	return node;
 }
 
-static uint32_t count_leavers(const struct state *state, const Wire__Node *node)
+static uint32_t count_evacuees(const struct state *state, const Wire__Node *node)
 {
 	uint32_t n = 0;
 
@@ -53,7 +53,7 @@ void apply_node_drain(struct apply *apply)
 		drain.op = apply_op_begin(apply, WIRE__OPERATION__KIND__DRAIN, NULL,
 					  (uint32_t)node->id, 0, apply->command->who);
 		record_message((ProtobufCMessage **)&node->drain, &drain.base);
-		node->drain->vms = count_leavers(apply->state, node);
+		node->drain->vms = count_evacuees(apply->state, node);
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id,
 				 MSG_VM_DRAIN_BEGUN, apply->command->who);
 	}
@@ -93,7 +93,7 @@ void apply_drain_end(struct apply *apply)
 	}
 	/* The drain may have been cancelled, or the node given a VM meanwhile. */
 	if (!record || !record->drain || record->drain->op != end->op ||
-	    (end->empty && count_leavers(apply->state, record)))
+	    (end->empty && count_evacuees(apply->state, record)))
 		return;
 	node = record_copy(&record->base);
 	apply_drain_over(apply, node,
@@ -107,7 +107,7 @@ void apply_drain_end(struct apply *apply)
 }
 
 /* A VM that comes back, or never left, is not away. */
-static bool forgets_way_back(const struct apply *apply, const Wire__Vm *vm, uint32_t node,
+static bool forgets_failback(const struct apply *apply, const Wire__Vm *vm, uint32_t node,
 			     bool failback)
 {
 	return vm->away_from == node &&
@@ -121,7 +121,7 @@ unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback)
 
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *record = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
-		bool forgets = forgets_way_back(apply, record, node, failback), leaves;
+		bool forgets = forgets_failback(apply, record, node, failback), leaves;
 		Wire__Vm *vm;
 
 		/*

@@ -305,19 +305,19 @@ void apply_links_forget(struct apply *apply, uint32_t id)
 	}
 }
 
-void apply_vm_course(struct apply *apply, const Wire__Vm *vm, const Wire__Progress *course)
+void apply_vm_progress(struct apply *apply, const Wire__Vm *vm, const Wire__Progress *progress)
 {
 	Wire__Operation *op;
 
 	if (!apply_op_running(apply, vm->op))
 		return;
 	op = state_open(apply->state, WIRE__TABLE__TABLE_OPERATION, vm->op);
-	record_message((ProtobufCMessage **)&op->course, &course->base);
+	record_message((ProtobufCMessage **)&op->course, &progress->base);
 	state_put(apply->state, WIRE__TABLE__TABLE_OPERATION, op->id, &op->base, apply->update);
 	record_free(op);
 	/* A throttled migration says little about the link. */
-	if (course->rate && !state_setting_number(apply->state, SET_MIGRATION_BANDWIDTH_MIB_S))
-		learn_speed(apply, vm->from, vm->to, course->rate);
+	if (progress->rate && !state_setting_number(apply->state, SET_MIGRATION_BANDWIDTH_MIB_S))
+		learn_speed(apply, vm->from, vm->to, progress->rate);
 }
 
 /* The migration's turn may have come long after the request. */
@@ -342,7 +342,8 @@ static void say_foreseen(uint64_t ms, char *ret_text, size_t size)
 /*
  * The times come from the clocks of both nodes: where they contradict each other, nothing is said.
  */
-void apply_vm_say_course(const struct apply *apply, const Wire__Vm *vm, char *ret_text, size_t size)
+void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, char *ret_text,
+			      size_t size)
 {
 	const Wire__Operation *op = vm->op ? state_operation(apply->state, vm->op) : NULL;
 	char copy[TEXT_QUANTITY_SIZE], pause[TEXT_QUANTITY_SIZE], speed[TEXT_QUANTITY_SIZE];

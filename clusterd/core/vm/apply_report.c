@@ -44,7 +44,7 @@ static void op_end_running(struct apply *apply, Wire__Vm *vm, uint32_t node, con
 	char course[WIRE_TEXT_MAX];
 
 	if (!op || op->kind != WIRE__OPERATION__KIND__QUICK || op->to == node) {
-		apply_vm_say_course(apply, vm, course, sizeof(course));
+		apply_vm_format_progress(apply, vm, course, sizeof(course));
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__DONE, course);
 		return;
 	}
@@ -261,7 +261,7 @@ static bool on_absent(struct apply *apply, const struct report *report)
 	if (owner && (before == PHASE(STARTING) || before == PHASE(RESTORING)))
 		start_failed(apply, vm, report);
 	if (handed_over && report->r->course)
-		apply_vm_course(apply, vm, report->r->course);
+		apply_vm_progress(apply, vm, report->r->course);
 	apply_vm_gone(apply, vm, report->id, handed_over ? VM_END_HANDED_OVER : VM_END_TOLD, why);
 	if (vm->phase == PHASE(OFF) && vm->tries >= TRIES_BEFORE_TOLD)
 		apply_vm_tell_waiting(apply, vm);

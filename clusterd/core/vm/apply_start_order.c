@@ -219,10 +219,10 @@ static const char *why_without(const struct apply *apply, const Wire__Vm *vm,
 }
 
 static void tell_without(struct apply *apply, const Wire__Vm *vm, const Wire__Vm *other,
-			 struct start_order_view sight)
+			 struct start_order_view view)
 {
 	uint64_t late_ms;
-	enum order_standing standing = order_standing(apply->state, other, sight, &late_ms);
+	enum order_standing standing = order_standing(apply->state, other, view, &late_ms);
 	char room[200];
 
 	if (standing != ORDER_READY)
@@ -232,16 +232,16 @@ static void tell_without(struct apply *apply, const Wire__Vm *vm, const Wire__Vm
 
 const char *apply_vm_order_start(struct apply *apply, Wire__Vm *vm)
 {
-	struct start_order_view sight = { .clock_ms = apply->clock_ms, .heard = UINT64_MAX };
+	struct start_order_view view = { .clock_ms = apply->clock_ms, .heard = UINT64_MAX };
 
 	/* The leader sees which nodes are here before the records do. */
-	if (order_awaited(apply->state, vm, sight, NULL))
+	if (order_awaited(apply->state, vm, view, NULL))
 		return MSG_VM_STEP_AWAITED;
-	sight.heard = nodes_up(apply->state);
+	view.heard = nodes_up(apply->state);
 	/* Once for a start, not for each try. */
 	for (size_t i = 0; i < vm->n_after && !vm->tries; i++)
 		if (state_vm(apply->state, vm->after[i]))
-			tell_without(apply, vm, state_vm(apply->state, vm->after[i]), sight);
+			tell_without(apply, vm, state_vm(apply->state, vm->after[i]), view);
 	apply_vm_order_try(apply, vm);
 	vm->start_ms = apply->clock_ms + 1;
 	vm->is_ready = false;

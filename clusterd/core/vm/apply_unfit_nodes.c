@@ -39,7 +39,7 @@ void apply_starts_forget(Wire__Vm *vm)
 }
 
 /* The node's equipment, without its momentary state. */
-static Wire__NodeFacts *copy_equipment(const Wire__NodeFacts *facts)
+static Wire__NodeFacts *copy_hardware_facts(const Wire__NodeFacts *facts)
 {
 	Wire__NodeFacts *copy = wire_dup(&facts->base);
 
@@ -53,8 +53,8 @@ static Wire__NodeFacts *copy_equipment(const Wire__NodeFacts *facts)
 
 bool apply_facts_differ(const Wire__NodeFacts *before, const Wire__NodeFacts *now)
 {
-	_cleanup_(wire_freep) Wire__NodeFacts *had = before ? copy_equipment(before) : NULL;
-	_cleanup_(wire_freep) Wire__NodeFacts *has = copy_equipment(now);
+	_cleanup_(wire_freep) Wire__NodeFacts *had = before ? copy_hardware_facts(before) : NULL;
+	_cleanup_(wire_freep) Wire__NodeFacts *has = copy_hardware_facts(now);
 
 	return !had || !wire_equal(&had->base, &has->base);
 }

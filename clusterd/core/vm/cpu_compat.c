@@ -315,7 +315,7 @@ const char *cpu_tied(const Wire__Vm *vm, char *room, size_t size)
 }
 
 /* Which setting would let it go there after its next start. */
-static const char *way_out(const Wire__Vm *vm)
+static const char *suggest_cpu_setting(const Wire__Vm *vm)
 {
 	return cpu_mode_of(vm) == CPU_CLUSTER ? MSG_VM_CPU_AFTER_RESTART : MSG_VM_CPU_AFTER_SETTING;
 }
@@ -350,10 +350,10 @@ static const char *lacks_cpu(const struct state *state, const Wire__Vm *vm,
 		snprintf(room, size, MSG_VM_NODE_CPU_VENDOR, facts->cpu_vendor, needs->cpu_vendor);
 	else if (*missing)
 		snprintf(room, size, MSG_VM_NODE_LACKS_CPU_FEATURES, FEATURES_MAX, missing,
-			 way_out(vm));
+			 suggest_cpu_setting(vm));
 	else if (facts->address_bits && needs->address_bits > facts->address_bits)
 		snprintf(room, size, MSG_VM_NODE_CPU_ADDRESS_BITS, facts->address_bits,
-			 needs->address_bits, way_out(vm));
+			 needs->address_bits, suggest_cpu_setting(vm));
 	else if (needs->cpu_model[0] && facts->cpu_known[0] &&
 		 !cpu_set_has(facts->cpu_known, needs->cpu_model))
 		snprintf(room, size, MSG_VM_NODE_LIBVIRT_OLD, needs->cpu_model);

@@ -29,14 +29,14 @@ struct watch_rank {
 
 static unsigned watch_rank(const struct core *core, const Wire__Vm *vm)
 {
-	const struct local_vm *duty = idmap_get(&core->executor->vms, vm->id);
+	const struct local_vm *local = idmap_get(&core->executor->vms, vm->id);
 	bool held = vm_holds(vm, core->node), look = location_check_due(vm, core->node);
 
-	if (held && !core->executor->inventory && (!duty || !duty->watch))
+	if (held && !core->executor->inventory && (!local || !local->watch))
 		return RANK_HELD;
-	if (look && (!duty || duty->watch_look != vm->look))
+	if (look && (!local || local->watch_look != vm->look))
 		return RANK_LOOK;
-	if (look && duty->looked != vm->look)
+	if (look && local->looked != vm->look)
 		return RANK_AGAIN;
 	/* VMs that are to start, too: they may run already. */
 	if (held || location_check_sought(vm) || vm_is_to_start(vm))
@@ -139,11 +139,11 @@ static void take_inventory(struct core *core)
 void exec_forget_watch(struct core *core)
 {
 	struct executor *executor = core->executor;
-	struct local_vm *duty;
+	struct local_vm *local;
 
-	idmap_each (&executor->vms, i, duty)
-		if (duty->watch == executor->watch)
-			duty->watch = duty->watch_look = 0;
+	idmap_each (&executor->vms, i, local)
+		if (local->watch == executor->watch)
+			local->watch = local->watch_look = 0;
 	executor->watch = 0;
 	executor->watch_told = false;
 	executor->watch_again_ms = core->now_ms + UNANSWERED_MS;
@@ -192,7 +192,7 @@ static void watch_domains(struct core *core, Wire__Watch *watch)
 	for (size_t at = 0; at < RANKS * n; at++) {
 		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, at % n);
 		Wire__DomainRef *ref;
-		struct local_vm *duty;
+		struct local_vm *local;
 
 		if (ranks[at % n] != at / n)
 			continue;
@@ -201,9 +201,9 @@ static void watch_domains(struct core *core, Wire__Watch *watch)
 		ref = domain_ref(vm);
 		watch->domains[watch->n_domains++] = ref;
 		bytes += protobuf_c_message_get_packed_size(&ref->base) + FIELD_BYTES;
-		duty = executor_vm(core->executor, vm->id);
-		duty->watch = core->executor->watch;
-		duty->watch_look = vm->look;
+		local = executor_vm(core->executor, vm->id);
+		local->watch = core->executor->watch;
+		local->watch_look = vm->look;
 		reconcile_queue_hear_vm(&core->queue, vm->id);
 	}
 	free(ranks);

@@ -22,67 +22,67 @@ enum { REPEAT_MS = 1000, QUICK_MS = 30000 };
 /* A guest gives back some GiB a second; one that does nothing is given up sooner, by the agent. */
 enum { CHANGE_MS = 600000 };
 
-bool exec_busy(const struct vm_context *turn, unsigned slot)
+bool exec_busy(const struct vm_context *context, unsigned slot)
 {
-	const struct local_vm *duty = turn->duty;
+	const struct local_vm *local = context->local;
 
-	if (duty->slots[slot].id != 0)
+	if (local->slots[slot].id != 0)
 		return true;
-	if (turn->core->now_ms >= duty->quiet_ms[slot])
+	if (context->core->now_ms >= local->quiet_ms[slot])
 		return false;
-	update_wake(turn->update, duty->quiet_ms[slot]);
+	update_wake(context->update, local->quiet_ms[slot]);
 	return true;
 }
 
-const struct exec_done *exec_done(const struct vm_context *turn, enum exec_request kind)
+const struct exec_done *exec_done(const struct vm_context *context, enum exec_request kind)
 {
 	for (unsigned slot = 0; slot < SLOTS; slot++) {
-		const struct exec_done *done = &turn->duty->done[slot];
+		const struct exec_done *done = &context->local->done[slot];
 
-		if (done->kind == kind && done->generation == turn->vm->generation)
+		if (done->kind == kind && done->generation == context->vm->generation)
 			return done;
 	}
 	return NULL;
 }
 
-bool exec_too_soon(struct vm_context *turn, enum exec_request kind)
+bool exec_too_soon(struct vm_context *context, enum exec_request kind)
 {
-	const struct exec_done *done = exec_done(turn, kind);
+	const struct exec_done *done = exec_done(context, kind);
 
-	if (!done || turn->core->now_ms >= done->at_ms + REPEAT_MS)
+	if (!done || context->core->now_ms >= done->at_ms + REPEAT_MS)
 		return false;
-	update_wake(turn->update, done->at_ms + REPEAT_MS);
+	update_wake(context->update, done->at_ms + REPEAT_MS);
 	return true;
 }
 
 /* ------------------------------------------------------------------ asks */
 
-static Wire__AgentRequest *new_ask(struct vm_context *turn, unsigned slot, enum exec_request kind,
-				   uint32_t deadline_ms)
+static Wire__AgentRequest *new_ask(struct vm_context *context, unsigned slot,
+				   enum exec_request kind, uint32_t deadline_ms)
 {
-	struct ask *ask = core_ask(turn->core, AGENT_VM, deadline_ms, turn->update);
+	struct ask *ask = core_ask(context->core, AGENT_VM, deadline_ms, context->update);
 	Wire__AgentRequest *request = wire_new(&wire__agent_request__descriptor);
 	Wire__DomainRef *domain = wire_new(&wire__domain_ref__descriptor);
 
-	domain->vm = turn->vm->id;
-	domain->generation = turn->vm->generation;
-	wire_set(&domain->uuid, turn->vm->uuid);
-	wire_set(&domain->name, turn->vm->name);
+	domain->vm = context->vm->id;
+	domain->generation = context->vm->generation;
+	wire_set(&domain->uuid, context->vm->uuid);
+	wire_set(&domain->name, context->vm->name);
 	request->domain = domain;
 	request->deadline_ms = deadline_ms;
 	ask->request = request;
-	turn->duty->slots[slot] = (struct exec_slot){
+	context->local->slots[slot] = (struct exec_slot){
 		.id = ask->id,
 		.kind = kind,
-		.generation = turn->vm->generation,
-		.op = turn->vm->action_op,
+		.generation = context->vm->generation,
+		.op = context->vm->action_op,
 	};
 	return request;
 }
 
-static uint32_t setting_as_ms(const struct vm_context *turn, enum setting_id setting)
+static uint32_t setting_as_ms(const struct vm_context *context, enum setting_id setting)
 {
-	return (uint32_t)(state_setting_number(turn->core->state, setting) * 1000);
+	return (uint32_t)(state_setting_number(context->core->state, setting) * 1000);
 }
 
 /* The paths of volumes that are declared shared, or that the cluster mounts. */
@@ -99,39 +99,41 @@ static void shared_paths(const struct state *state, char ***ret, size_t *ret_n)
 	}
 }
 
-void exec_ask_start(struct vm_context *turn)
+void exec_ask_start(struct vm_context *context)
 {
-	const Wire__Essence *essence = turn->vm->essence;
+	const Wire__Essence *essence = context->vm->essence;
 	Wire__AgentRequest *request;
 	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
 
-	request = new_ask(turn, SLOT_MAIN, ASK_START, setting_as_ms(turn, SET_VM_START_TIMEOUT_S));
-	wire_set(&start->xml, turn->vm->xml);
-	wire_set(&start->chain_accepted, turn->vm->chain_accepted);
-	wire_set(&start->last_chain, turn->vm->chain_last);
+	request = new_ask(context, SLOT_MAIN, ASK_START,
+			  setting_as_ms(context, SET_VM_START_TIMEOUT_S));
+	wire_set(&start->xml, context->vm->xml);
+	wire_set(&start->chain_accepted, context->vm->chain_accepted);
+	wire_set(&start->last_chain, context->vm->chain_last);
 	start->n_disks = essence ? essence->n_disks : 0;
 	start->disks = mem_new_array(Wire__Disk *, start->n_disks);
-	start->cpu = cpu_for_start(turn->core->state, turn->vm,
-				   state_node(turn->core->state, turn->core->node));
+	start->cpu = cpu_for_start(context->core->state, context->vm,
+				   state_node(context->core->state, context->core->node));
 	for (size_t i = 0; i < start->n_disks; i++)
 		start->disks[i] = wire_dup(&essence->disks[i]->base);
 	start->elsewhere =
-		host_resource_ran_elsewhere(turn->core->state, turn->vm, turn->core->node);
-	shared_paths(turn->core->state, &start->shared_paths, &start->n_shared_paths);
+		host_resource_ran_elsewhere(context->core->state, context->vm, context->core->node);
+	shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
 	request->body_case = WIRE__AGENT_REQUEST__BODY_START;
 	request->start = start;
 }
 
-void exec_ask_stop(struct vm_context *turn)
+void exec_ask_stop(struct vm_context *context)
 {
-	uint32_t grace_s = turn->vm->stop_timeout_s;
-	uint32_t grace_ms = grace_s ? grace_s * 1000 : setting_as_ms(turn, SET_VM_STOP_TIMEOUT_S);
+	uint32_t grace_s = context->vm->stop_timeout_s;
+	uint32_t grace_ms =
+		grace_s ? grace_s * 1000 : setting_as_ms(context, SET_VM_STOP_TIMEOUT_S);
 	Wire__DomStop *stop = wire_new(&wire__dom_stop__descriptor);
 	Wire__AgentRequest *request;
 
-	request = new_ask(turn, SLOT_MAIN, ASK_STOP, grace_ms + QUICK_MS);
+	request = new_ask(context, SLOT_MAIN, ASK_STOP, grace_ms + QUICK_MS);
 	stop->grace_ms = grace_ms;
-	stop->force = turn->vm->force;
+	stop->force = context->vm->force;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_STOP;
 	request->stop = stop;
 }
@@ -199,16 +201,16 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	return migrate;
 }
 
-static uint32_t planned_for(const struct vm_context *turn)
+static uint32_t planned_for(const struct vm_context *context)
 {
-	const Wire__Operation *op = state_operation(turn->core->state, turn->vm->action_op);
+	const Wire__Operation *op = state_operation(context->core->state, context->vm->action_op);
 
 	return op ? op->to : 0;
 }
 
-void exec_ask_simple(struct vm_context *turn, unsigned slot, enum exec_request kind)
+void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_request kind)
 {
-	Wire__AgentRequest *request = new_ask(turn, slot, kind, QUICK_MS);
+	Wire__AgentRequest *request = new_ask(context, slot, kind, QUICK_MS);
 
 	switch (kind) {
 	case ASK_KILL:
@@ -229,10 +231,10 @@ void exec_ask_simple(struct vm_context *turn, unsigned slot, enum exec_request k
 	case ASK_ACTION:
 		request->body_case = WIRE__AGENT_REQUEST__BODY_ACTION;
 		request->action = wire_new(&wire__dom_action__descriptor);
-		request->action->action = turn->vm->action;
-		if (turn->vm->action == WIRE__VM__ACTION__PLAN)
-			request->action->migrate = make_migrate(turn->core, turn->vm,
-								planned_for(turn));
+		request->action->action = context->vm->action;
+		if (context->vm->action == WIRE__VM__ACTION__PLAN)
+			request->action->migrate = make_migrate(context->core, context->vm,
+								planned_for(context));
 		break;
 	case ASK_CANCEL:
 	default:
@@ -242,57 +244,57 @@ void exec_ask_simple(struct vm_context *turn, unsigned slot, enum exec_request k
 	}
 }
 
-void exec_ask_migrate(struct vm_context *turn)
+void exec_ask_migrate(struct vm_context *context)
 {
 	Wire__AgentRequest *request;
 
-	if (turn->duty->moves_generation != turn->vm->generation)
-		turn->duty->moves = 0;
-	turn->duty->moves_generation = turn->vm->generation;
-	turn->duty->moves++;
-	turn->duty->moved_ms = turn->core->now_ms;
-	request = new_ask(turn, SLOT_MAIN, ASK_MIGRATE, 24 * 3600 * 1000);
+	if (context->local->moves_generation != context->vm->generation)
+		context->local->moves = 0;
+	context->local->moves_generation = context->vm->generation;
+	context->local->moves++;
+	context->local->moved_ms = context->core->now_ms;
+	request = new_ask(context, SLOT_MAIN, ASK_MIGRATE, 24 * 3600 * 1000);
 	request->body_case = WIRE__AGENT_REQUEST__BODY_MIGRATE;
-	request->migrate = make_migrate(turn->core, turn->vm, turn->vm->to);
+	request->migrate = make_migrate(context->core, context->vm, context->vm->to);
 }
 
-void exec_ask_hand_over(struct vm_context *turn)
+void exec_ask_hand_over(struct vm_context *context)
 {
-	Wire__AgentRequest *request = new_ask(turn, SLOT_SIDE, ASK_HAND_OVER, QUICK_MS);
+	Wire__AgentRequest *request = new_ask(context, SLOT_SIDE, ASK_HAND_OVER, QUICK_MS);
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_HAND_OVER;
 	request->hand_over = wire_new(&wire__dom_hand_over__descriptor);
 	request->hand_over->guard_ms =
-		(uint32_t)state_setting_number(turn->core->state, SET_MIGRATION_GUARD_MS);
+		(uint32_t)state_setting_number(context->core->state, SET_MIGRATION_GUARD_MS);
 }
 
-void exec_ask_save(struct vm_context *turn)
+void exec_ask_save(struct vm_context *context)
 {
-	Wire__AgentRequest *request =
-		new_ask(turn, SLOT_MAIN, ASK_SAVE, setting_as_ms(turn, SET_VM_SAVE_TIMEOUT_S));
+	Wire__AgentRequest *request = new_ask(context, SLOT_MAIN, ASK_SAVE,
+					      setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_SAVE;
 	request->save = wire_new(&wire__dom_save__descriptor);
-	wire_set(&request->save->path, turn->vm->image);
+	wire_set(&request->save->path, context->vm->image);
 	/* When all are to be off, it comes back where its disks are. */
-	request->save->leaves = turn->vm->to && turn->vm->to != turn->core->node;
-	shared_paths(turn->core->state, &request->save->shared_paths,
+	request->save->leaves = context->vm->to && context->vm->to != context->core->node;
+	shared_paths(context->core->state, &request->save->shared_paths,
 		     &request->save->n_shared_paths);
 }
 
-void exec_ask_restore(struct vm_context *turn)
+void exec_ask_restore(struct vm_context *context)
 {
-	Wire__AgentRequest *request =
-		new_ask(turn, SLOT_MAIN, ASK_RESTORE, setting_as_ms(turn, SET_VM_SAVE_TIMEOUT_S));
+	Wire__AgentRequest *request = new_ask(context, SLOT_MAIN, ASK_RESTORE,
+					      setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_RESTORE;
 	request->restore = wire_new(&wire__dom_restore__descriptor);
-	wire_set(&request->restore->path, turn->vm->image);
+	wire_set(&request->restore->path, context->vm->image);
 }
 
-void exec_ask_ready(struct vm_context *turn, const struct ready *ready)
+void exec_ask_ready(struct vm_context *context, const struct ready *ready)
 {
-	Wire__AgentRequest *request = new_ask(turn, SLOT_PROBE, ASK_READY, QUICK_MS);
+	Wire__AgentRequest *request = new_ask(context, SLOT_PROBE, ASK_READY, QUICK_MS);
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_READY;
 	request->ready = wire_new(&wire__dom_ready__descriptor);
@@ -300,73 +302,73 @@ void exec_ask_ready(struct vm_context *turn, const struct ready *ready)
 	request->ready->port = ready->port;
 }
 
-void exec_ask_change(struct vm_context *turn)
+void exec_ask_change(struct vm_context *context)
 {
-	Wire__AgentRequest *request = new_ask(turn, SLOT_CHANGE, ASK_CHANGE, CHANGE_MS);
+	Wire__AgentRequest *request = new_ask(context, SLOT_CHANGE, ASK_CHANGE, CHANGE_MS);
 
 	/* The running definition is reported anew. */
-	wire_free(steal_ptr(turn->duty->live));
+	wire_free(steal_ptr(context->local->live));
 	request->body_case = WIRE__AGENT_REQUEST__BODY_CHANGE;
-	request->change = wire_dup(&turn->vm->change->how->base);
+	request->change = wire_dup(&context->vm->change->how->base);
 }
 
 /* ------------------------------------------------------------------ reports */
 
-static bool vm_reported_lately(struct vm_context *turn, Wire__VmReport__What what)
+static bool vm_reported_lately(struct vm_context *context, Wire__VmReport__What what)
 {
-	struct local_vm *duty = turn->duty;
-	struct core *core = turn->core;
+	struct local_vm *local = context->local;
+	struct core *core = context->core;
 
-	if (duty->report == what && duty->report_generation == turn->vm->generation &&
-	    duty->report_epoch == core->standing.epoch &&
-	    core->now_ms < duty->report_ms + REPEAT_MS) {
-		update_wake(turn->update, duty->report_ms + REPEAT_MS);
+	if (local->report == what && local->report_generation == context->vm->generation &&
+	    local->report_epoch == core->standing.epoch &&
+	    core->now_ms < local->report_ms + REPEAT_MS) {
+		update_wake(context->update, local->report_ms + REPEAT_MS);
 		return true;
 	}
-	duty->report = what;
-	duty->report_generation = turn->vm->generation;
-	duty->report_epoch = core->standing.epoch;
-	duty->report_ms = core->now_ms;
+	local->report = what;
+	local->report_generation = context->vm->generation;
+	local->report_epoch = core->standing.epoch;
+	local->report_ms = core->now_ms;
 	return false;
 }
 
-static void propose_report(struct vm_context *turn, Wire__VmReport *report)
+static void propose_report(struct vm_context *context, Wire__VmReport *report)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	_cleanup_(freep) char *text = message_cut(report->text ? report->text : "", WIRE_TEXT_MAX);
 
-	report->vm = turn->vm->id;
-	report->generation = turn->vm->generation;
-	report->look = turn->duty->looked;
+	report->vm = context->vm->id;
+	report->generation = context->vm->generation;
+	report->look = context->local->looked;
 	report->text = text;
 	command.body_case = WIRE__COMMAND__BODY_VM_REPORT;
 	command.vm_report = report;
-	core_propose(turn->core, &command, turn->update);
+	core_propose(context->core, &command, context->update);
 }
 
 /* How the migration went that has just ended here; NULL: not observed. */
-static Wire__Progress *take_course(const struct vm_context *turn)
+static Wire__Progress *take_progress(const struct vm_context *context)
 {
-	const Wire__Progress *last = core_progress(turn->core, turn->vm->id);
-	Wire__Progress *course = last && last->paused_ms ? wire_dup(&last->base) : NULL;
+	const Wire__Progress *last = core_progress(context->core, context->vm->id);
+	Wire__Progress *progress = last && last->paused_ms ? wire_dup(&last->base) : NULL;
 
-	if (course) {
-		wire_free(course->domain);
-		course->domain = NULL;
+	if (progress) {
+		wire_free(progress->domain);
+		progress->domain = NULL;
 	}
-	return course;
+	return progress;
 }
 
 /*
  * Why it stands still, as apply knows it: a copy that turns up, and is paused for a reason that is
  * not known there, is taken for the remains of a move, and removed.
  */
-static char *pause_reason(const struct vm_context *turn, Wire__VmReport__What what)
+static char *pause_reason(const struct vm_context *context, Wire__VmReport__What what)
 {
 	static const char *const others[] = { "unknown", "api-error" };
-	char *reason = turn->duty->reason;
+	char *reason = context->local->reason;
 
-	if (turn->duty->state == WIRE__DOMAIN_NEWS__STATE__RUNNING || !reason)
+	if (context->local->state == WIRE__DOMAIN_NEWS__STATE__RUNNING || !reason)
 		return (char *)"";
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (what == WIRE__VM_REPORT__WHAT__PRESENT && strcmp(reason, others[i]) == 0)
@@ -374,66 +376,66 @@ static char *pause_reason(const struct vm_context *turn, Wire__VmReport__What wh
 	return reason;
 }
 
-void exec_report(struct vm_context *turn, Wire__VmReport__What what, Wire__VmReport__Cause cause,
+void exec_report(struct vm_context *context, Wire__VmReport__What what, Wire__VmReport__Cause cause,
 		 const char *text)
 {
-	_cleanup_(wire_freep) Wire__Progress *course = NULL;
+	_cleanup_(wire_freep) Wire__Progress *progress = NULL;
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
-	const struct exec_done *start = exec_done(turn, ASK_START);
+	const struct exec_done *start = exec_done(context, ASK_START);
 
-	if (vm_reported_lately(turn, what))
+	if (vm_reported_lately(context, what))
 		return;
 	report.what = what;
 	report.cause = cause;
 	report.text = (char *)(text ? text : "");
-	report.pause_reason = pause_reason(turn, what);
+	report.pause_reason = pause_reason(context, what);
 	if (cause == WIRE__VM_REPORT__CAUSE__CHAIN_CHANGED && start && start->chain)
 		report.chain = start->chain;
 	if (cause == WIRE__VM_REPORT__CAUSE__HANDED_OVER)
-		course = take_course(turn);
-	report.course = course;
-	propose_report(turn, &report);
+		progress = take_progress(context);
+	report.course = progress;
+	propose_report(context, &report);
 }
 
-void exec_report_action(struct vm_context *turn, Wire__VmReport__What what, const char *text,
+void exec_report_action(struct vm_context *context, Wire__VmReport__What what, const char *text,
 			const Wire__Essence *expected)
 {
-	struct local_vm *duty = turn->duty;
+	struct local_vm *local = context->local;
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
 	char difference[WIRE_TEXT_MAX + 1] = "";
 
-	if (vm_reported_lately(turn, what))
+	if (vm_reported_lately(context, what))
 		return;
-	if (expected && duty->live) {
-		if (!turn->vm->pending_restart)
-			domain_essence_diff(expected, duty->live, difference, sizeof(difference));
-		live.live = duty->live;
+	if (expected && local->live) {
+		if (!context->vm->pending_restart)
+			domain_essence_diff(expected, local->live, difference, sizeof(difference));
+		live.live = local->live;
 		live.difference = difference;
-		live.adopt = exec_may_adopt(duty, expected);
+		live.adopt = exec_may_adopt(local, expected);
 		if (live.adopt)
-			live.xml = duty->live_xml;
+			live.xml = local->live_xml;
 		report.live = &live;
 	}
 	report.what = what;
-	report.op = turn->vm->action_op;
+	report.op = context->vm->action_op;
 	report.text = (char *)(text ? text : "");
-	propose_report(turn, &report);
+	propose_report(context, &report);
 }
 
-void exec_report_ready(struct vm_context *turn)
+void exec_report_ready(struct vm_context *context)
 {
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
 
-	if (vm_reported_lately(turn, WIRE__VM_REPORT__WHAT__READY_NOW))
+	if (vm_reported_lately(context, WIRE__VM_REPORT__WHAT__READY_NOW))
 		return;
 	report.what = WIRE__VM_REPORT__WHAT__READY_NOW;
-	report.ready = turn->vm->ready;
-	propose_report(turn, &report);
+	report.ready = context->vm->ready;
+	propose_report(context, &report);
 }
 
-void exec_report_absent(struct vm_context *turn, Wire__VmReport__Cause cause, const char *text)
+void exec_report_absent(struct vm_context *context, Wire__VmReport__Cause cause, const char *text)
 {
-	turn->duty->dropped = turn->vm->generation;
-	exec_report(turn, WIRE__VM_REPORT__WHAT__ABSENT, cause, text);
+	context->local->dropped = context->vm->generation;
+	exec_report(context, WIRE__VM_REPORT__WHAT__ABSENT, cause, text);
 }

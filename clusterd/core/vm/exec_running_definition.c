@@ -11,32 +11,32 @@
 enum { LIVE_AGAIN_MS = 30000 };
 
 /* Said in this epoch and not long ago; it may have been lost all the same, or come too late. */
-static bool told_lately(struct vm_context *turn)
+static bool told_lately(struct vm_context *context)
 {
-	const struct local_vm *duty = turn->duty;
+	const struct local_vm *local = context->local;
 
-	if (duty->live_reported != duty->live->digest ||
-	    duty->live_epoch != turn->core->standing.epoch ||
-	    turn->core->now_ms >= duty->live_ms + LIVE_AGAIN_MS)
-		return false;
-	update_wake(turn->update, duty->live_ms + LIVE_AGAIN_MS);
+	if (local->live_reported != local->live->digest ||
+	    local->live_epoch != context->core->standing.epoch ||
+	    context->core->now_ms >= local->live_ms + LIVE_AGAIN_MS)
+		   return false;
+	update_wake(context->update, local->live_ms + LIVE_AGAIN_MS);
 	return true;
 }
 
-bool exec_may_adopt(const struct local_vm *duty, const Wire__Essence *essence)
+bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence)
 {
 	/* While it boots, its balloon has not taken yet what it is to take. */
-	if (essence->digest == duty->live->digest &&
-	    essence->memory_now_mib != duty->live->memory_now_mib)
+	if (essence->digest == local->live->digest &&
+	    essence->memory_now_mib != local->live->memory_now_mib)
 		return false;
-	return duty->live_xml && strlen(duty->live_xml) <= WIRE_XML_MAX;
+	return local->live_xml && strlen(local->live_xml) <= WIRE_XML_MAX;
 }
 
 /* The definition that runs is not the one on record: say it for each change. */
-static void tell_definition(struct vm_context *turn)
+static void tell_definition(struct vm_context *context)
 {
-	const Wire__Vm *vm = turn->vm;
-	struct local_vm *duty = turn->duty;
+	const Wire__Vm *vm = context->vm;
+	struct local_vm *local = context->local;
 	/* Without a digest it is only what the guest may have (apply_hotplug.c). */
 	bool assumed = vm->live && !vm->live->digest;
 	const Wire__Essence *known = vm->live && !assumed ? vm->live : vm->essence;
@@ -44,46 +44,46 @@ static void tell_definition(struct vm_context *turn)
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
 	char difference[WIRE_TEXT_MAX + 1], chain[DOMAIN_CHAIN_DIGEST_SIZE];
 
-	if (!duty->live || !known)
+	if (!local->live || !known)
 		return;
-	vm_chain_next(vm, duty->live, chain);
-	if ((!assumed && duty->live->digest == known->digest &&
+	vm_chain_next(vm, local->live, chain);
+	if ((!assumed && local->live->digest == known->digest &&
 	     strcmp(chain, vm->chain_last) == 0) ||
-	    told_lately(turn))
+	    told_lately(context))
 		return;
-	duty->live_ms = turn->core->now_ms;
-	duty->live_reported = duty->live->digest;
-	duty->live_epoch = turn->core->standing.epoch;
-	domain_essence_diff(known, duty->live, difference, sizeof(difference));
+	local->live_ms = context->core->now_ms;
+	local->live_reported = local->live->digest;
+	local->live_epoch = context->core->standing.epoch;
+	domain_essence_diff(known, local->live, difference, sizeof(difference));
 	live.vm = vm->id;
 	live.generation = vm->generation;
-	live.live = duty->live;
+	live.live = local->live;
 	live.difference = difference;
-	live.adopt = exec_may_adopt(duty, vm->essence);
-	live.xml = live.adopt ? duty->live_xml : (char *)protobuf_c_empty_string;
+	live.adopt = exec_may_adopt(local, vm->essence);
+	live.xml = live.adopt ? local->live_xml : (char *)protobuf_c_empty_string;
 	command.body_case = WIRE__COMMAND__BODY_VM_LIVE;
 	command.vm_live = &live;
-	core_propose(turn->core, &command, turn->update);
+	core_propose(context->core, &command, context->update);
 }
 
 /*
  * By its live definition; where that does not name a processor, or its vendor, it has its node's.
  * False: nothing was read yet, or there is nothing to report.
  */
-static bool needs_now(const struct vm_context *turn, Wire__Needs *ret)
+static bool needs_now(const struct vm_context *context, Wire__Needs *ret)
 {
-	const Wire__NodeFacts *facts = turn->core->executor->facts;
-	const struct local_vm *duty = turn->duty;
+	const Wire__NodeFacts *facts = context->core->executor->facts;
+	const struct local_vm *local = context->local;
 
-	if (!duty->live)
+	if (!local->live)
 		return false;
-	if (duty->needs)
-		*ret = *duty->needs;
+	if (local->needs)
+		*ret = *local->needs;
 	else
 		wire__needs__init(ret);
 	if (facts && facts->kvm && !ret->cpu_vendor[0])
 		ret->cpu_vendor = facts->cpu_vendor;
-	if (facts && !duty->needs)
+	if (facts && !local->needs)
 		ret->cpu_features = facts->cpu_features;
 	return ret->cpu_features[0];
 }
@@ -92,40 +92,40 @@ static bool needs_now(const struct vm_context *turn, Wire__Needs *ret)
  * Once for each start: what moves on with it stays what it was. But an older version may have
  * reported CPU_TIE where the guest's clock has a fixed rate, with which it may go.
  */
-static bool is_told(const struct vm_context *turn, const Wire__Needs *now)
+static bool is_told(const struct vm_context *context, const Wire__Needs *now)
 {
-	const Wire__Needs *told = turn->vm->needs;
+	const Wire__Needs *told = context->vm->needs;
 
-	return told && !(turn->duty->needs && cpu_set_has(told->cpu_features, CPU_TIE) &&
+	return told && !(context->local->needs && cpu_set_has(told->cpu_features, CPU_TIE) &&
 			 !cpu_set_has(now->cpu_features, CPU_TIE));
 }
 
-static void tell_needs(struct vm_context *turn)
+static void tell_needs(struct vm_context *context)
 {
-	struct local_vm *duty = turn->duty;
+	struct local_vm *local = context->local;
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__VmNeeds needs = WIRE__VM_NEEDS__INIT;
 	Wire__Needs now;
 
-	if (!needs_now(turn, &now) || is_told(turn, &now))
+	if (!needs_now(context, &now) || is_told(context, &now))
 		return;
-	if (duty->needs_epoch == turn->core->standing.epoch &&
-	    turn->core->now_ms < duty->needs_ms + LIVE_AGAIN_MS) {
-		update_wake(turn->update, duty->needs_ms + LIVE_AGAIN_MS);
+	if (local->needs_epoch == context->core->standing.epoch &&
+	    context->core->now_ms < local->needs_ms + LIVE_AGAIN_MS) {
+		update_wake(context->update, local->needs_ms + LIVE_AGAIN_MS);
 		return;
 	}
-	duty->needs_ms = turn->core->now_ms;
-	duty->needs_epoch = turn->core->standing.epoch;
-	needs.vm = turn->vm->id;
-	needs.generation = turn->vm->generation;
+	local->needs_ms = context->core->now_ms;
+	local->needs_epoch = context->core->standing.epoch;
+	needs.vm = context->vm->id;
+	needs.generation = context->vm->generation;
 	needs.needs = &now;
 	command.body_case = WIRE__COMMAND__BODY_VM_NEEDS;
 	command.vm_needs = &needs;
-	core_propose(turn->core, &command, turn->update);
+	core_propose(context->core, &command, context->update);
 }
 
-void exec_tell_live(struct vm_context *turn)
+void exec_tell_live(struct vm_context *context)
 {
-	tell_definition(turn);
-	tell_needs(turn);
+	tell_definition(context);
+	tell_needs(context);
 }

@@ -31,36 +31,36 @@ enum { LEASE_MS = 90000 };
 /* Between two tries to let a guest go on that a disk has stopped. */
 enum { RETRY_MIN_MS = 2000, RETRY_MAX_MS = 30000 };
 
-static bool domain_is(const struct vm_context *turn, Wire__DomainNews__State state)
+static bool domain_is(const struct vm_context *context, Wire__DomainNews__State state)
 {
-	return turn->duty->state == state;
+	return context->local->state == state;
 }
 
-static bool is_absent(const struct vm_context *turn)
+static bool is_absent(const struct vm_context *context)
 {
-	return domain_is(turn, STATE(ABSENT));
+	return domain_is(context, STATE(ABSENT));
 }
 
-static bool is_self(const struct vm_context *turn, uint32_t node)
+static bool is_self(const struct vm_context *context, uint32_t node)
 {
-	return turn->core->node == node;
+	return context->core->node == node;
 }
 
-static const char *result_text(const struct vm_context *turn, const struct exec_done *done)
+static const char *result_text(const struct vm_context *context, const struct exec_done *done)
 {
 	if (done && done->text && *done->text)
 		return done->text;
-	return turn->duty->text ? turn->duty->text : "";
+	return context->local->text ? context->local->text : "";
 }
 
 /* Paused by a move of ours that ended, not by the guest, an I/O error or a person. */
-static bool paused_by_move(const struct vm_context *turn)
+static bool paused_by_move(const struct vm_context *context)
 {
 	static const char *const reasons[] = { "migration", "postmigrate", "save", "restored",
 					       "postcopy", "api-error" };
-	const char *reason = turn->duty->reason;
+	const char *reason = context->local->reason;
 
-	if (!domain_is(turn, STATE(PAUSED)) && !domain_is(turn, STATE(COMPLETE)))
+	if (!domain_is(context, STATE(PAUSED)) && !domain_is(context, STATE(COMPLETE)))
 		return false;
 	for (size_t i = 0; reason && i < sizeof(reasons) / sizeof(reasons[0]); i++)
 		if (strcmp(reasons[i], reason) == 0)
@@ -68,21 +68,21 @@ static bool paused_by_move(const struct vm_context *turn)
 	return false;
 }
 
-static void ask_once(struct vm_context *turn, unsigned slot, enum exec_request kind)
+static void ask_once(struct vm_context *context, unsigned slot, enum exec_request kind)
 {
-	if (!exec_busy(turn, slot) && !exec_too_soon(turn, kind))
-		exec_ask_simple(turn, slot, kind);
+	if (!exec_busy(context, slot) && !exec_too_soon(context, kind))
+		exec_ask_simple(context, slot, kind);
 }
 
 /* A copy that has no part in the phase: away with it, and say so. */
-static void no_part(struct vm_context *turn)
+static void no_part(struct vm_context *context)
 {
-	if (is_absent(turn)) {
-		if (!exec_busy(turn, SLOT_MAIN))
-			exec_report_absent(turn, CAUSE(KILLED), MSG_VM_REMOVED_COPY);
+	if (is_absent(context)) {
+		if (!exec_busy(context, SLOT_MAIN))
+			exec_report_absent(context, CAUSE(KILLED), MSG_VM_REMOVED_COPY);
 		return;
 	}
-	ask_once(turn, SLOT_SIDE, ASK_KILL);
+	ask_once(context, SLOT_SIDE, ASK_KILL);
 }
 
 /* ------------------------------------------------------------------ start, run, stop */
@@ -98,39 +98,40 @@ static Wire__VmReport__Cause start_cause(const struct exec_done *done)
 }
 
 /* Has the agent answered a look that the cluster still waits for? */
-static bool looked_for(const struct vm_context *turn)
+static bool looked_for(const struct vm_context *context)
 {
-	return location_check_due(turn->vm, turn->core->node) &&
-	       turn->duty->looked == turn->vm->look;
+	return location_check_due(context->vm, context->core->node) &&
+	       context->local->looked == context->vm->look;
 }
 
 /* The right to start it is from before the look began: it may run anywhere. */
-static void give_back(struct vm_context *turn)
+static void give_back(struct vm_context *context)
 {
-	if (looked_for(turn))
-		exec_report_absent(turn, CAUSE(START_FAILED), MSG_VM_UNCHECKED);
+	if (looked_for(context))
+		exec_report_absent(context, CAUSE(START_FAILED), MSG_VM_UNCHECKED);
 }
 
 /*
  * On LUNs its leases come first: they hold even where the log is wrong. The previous owner may need
  * a moment to drop its own.
  */
-static bool has_leases(struct vm_context *turn)
+static bool has_leases(struct vm_context *context)
 {
-	struct local_vm *duty = turn->duty;
+	struct local_vm *local = context->local;
 	char why[300];
-	int r = exec_check_leases(turn->core, turn->vm, why, sizeof(why));
+	int r = exec_check_leases(context->core, context->vm, why, sizeof(why));
 
 	if (r == 0)
 		return true;
-	if (duty->lease_generation != turn->vm->generation) {
-		duty->lease_generation = turn->vm->generation;
-		duty->lease_ms = turn->core->now_ms;
+	if (local->lease_generation != context->vm->generation) {
+		local->lease_generation = context->vm->generation;
+		local->lease_ms = context->core->now_ms;
 	}
-	if (turn->core->now_ms < duty->lease_ms + LEASE_MS)
-		update_wake(turn->update, duty->lease_ms + LEASE_MS);
+	if (context->core->now_ms < local->lease_ms + LEASE_MS)
+		update_wake(context->update, local->lease_ms + LEASE_MS);
 	else
-		exec_report_absent(turn, r == -EBUSY ? CAUSE(REFUSED) : CAUSE(START_FAILED), why);
+		exec_report_absent(context, r == -EBUSY ? CAUSE(REFUSED) : CAUSE(START_FAILED),
+				   why);
 	return false;
 }
 
@@ -138,104 +139,106 @@ static bool has_leases(struct vm_context *turn)
  * The previous owner was declared off by an administrator and is back, perhaps only since the
  * leader's decision.
  */
-static bool may_run_elsewhere(struct vm_context *turn)
+static bool may_run_elsewhere(struct vm_context *context)
 {
-	const struct replica_standing *standing = &turn->core->standing;
-	uint64_t doubted = location_check_doubted(turn->core->state,
-						  standing->ring | standing->members, turn->vm);
+	const struct replica_standing *standing = &context->core->standing;
+	uint64_t doubted = location_check_doubted(context->core->state,
+						  standing->ring | standing->members, context->vm);
 	char why[300];
 
 	if (!doubted)
 		return false;
-	location_check_say_doubted(turn->core->state, doubted, why, sizeof(why));
-	exec_report_absent(turn, CAUSE(START_FAILED), why);
+	location_check_say_doubted(context->core->state, doubted, why, sizeof(why));
+	exec_report_absent(context, CAUSE(START_FAILED), why);
 	return true;
 }
 
-static void phase_starting(struct vm_context *turn)
+static void phase_starting(struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_START);
-	struct executor *executor = turn->core->executor;
+	const struct exec_done *done = exec_done(context, ASK_START);
+	struct executor *executor = context->core->executor;
 
-	if (domain_is(turn, STATE(RUNNING))) {
-		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
+	if (domain_is(context, STATE(RUNNING))) {
+		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 		return;
 	}
-	if (exec_busy(turn, SLOT_MAIN))
+	if (exec_busy(context, SLOT_MAIN))
 		return;
-	if (turn->vm->look && is_absent(turn)) {
-		give_back(turn);
+	if (context->vm->look && is_absent(context)) {
+		give_back(context);
 		return;
 	}
-	if (done && is_absent(turn)) {
+	if (done && is_absent(context)) {
 		/* Started, and gone again before it was reported: that is a death, too. */
 		if (done->code == WIRE__AGENT_REPLY__CODE__OK)
-			exec_report_absent(turn, turn->duty->cause, result_text(turn, NULL));
+			exec_report_absent(context, context->local->cause,
+					   result_text(context, NULL));
 		else
-			exec_report_absent(turn, start_cause(done), result_text(turn, done));
+			exec_report_absent(context, start_cause(done), result_text(context, done));
 		return;
 	}
-	if (!is_absent(turn)) {
+	if (!is_absent(context)) {
 		/* Half made by an agent that died: begin again from nothing. */
-		ask_once(turn, SLOT_SIDE, ASK_KILL);
+		ask_once(context, SLOT_SIDE, ASK_KILL);
 		return;
 	}
-	if (may_run_elsewhere(turn) || !has_leases(turn))
+	if (may_run_elsewhere(context) || !has_leases(context))
 		return;
-	if (executor->starting >= state_setting_number(turn->core->state, SET_VM_STARTS_PER_NODE)) {
+	if (executor->starting >=
+	    state_setting_number(context->core->state, SET_VM_STARTS_PER_NODE)) {
 		executor->crowded = true;
 		return;
 	}
 	executor->starting++;
-	exec_ask_start(turn);
+	exec_ask_start(context);
 }
 
 /*
  * The VM was set managed=no before its start was reported. Without the report it would be taken for
  * half made when it is managed again, however long it has run, and be killed if it is paused then.
  */
-static void tell_started(struct vm_context *turn)
+static void tell_started(struct vm_context *context)
 {
-	if (turn->vm->phase == WIRE__VM__PHASE__STARTING && is_self(turn, turn->vm->owner) &&
-	    domain_is(turn, STATE(RUNNING)))
-		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
+	if (context->vm->phase == WIRE__VM__PHASE__STARTING &&
+	    is_self(context, context->vm->owner) && domain_is(context, STATE(RUNNING)))
+		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 }
 
-static void do_action(struct vm_context *turn)
+static void do_action(struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_ACTION);
+	const struct exec_done *done = exec_done(context, ASK_ACTION);
 	bool ok = done && done->code == WIRE__AGENT_REPLY__CODE__OK;
 
-	if (turn->vm->action == WIRE__VM__ACTION__NO_ACTION || turn->vm->change ||
-	    exec_busy(turn, SLOT_SIDE))
+	if (context->vm->action == WIRE__VM__ACTION__NO_ACTION || context->vm->change ||
+	    exec_busy(context, SLOT_SIDE))
 		return;
-	if (!done || done->op != turn->vm->action_op) {
-		exec_ask_simple(turn, SLOT_SIDE, ASK_ACTION);
+	if (!done || done->op != context->vm->action_op) {
+		exec_ask_simple(context, SLOT_SIDE, ASK_ACTION);
 		return;
 	}
-	exec_report_action(turn, ok ? SAYS(ACTION_DONE) : SAYS(ACTION_FAILED), done->text,
-			   ok && vm_action_changes_disks(turn->vm->action) ? turn->duty->live
-									   : NULL);
+	exec_report_action(context, ok ? SAYS(ACTION_DONE) : SAYS(ACTION_FAILED), done->text,
+			   ok && vm_action_changes_disks(context->vm->action) ? context->local->live
+									      : NULL);
 }
 
-static void run_running(struct vm_context *turn)
+static void run_running(struct vm_context *context)
 {
-	const Wire__Vm *vm = turn->vm;
+	const Wire__Vm *vm = context->vm;
 
 	if (vm->wanted == WIRE__VM__WANTED__PAUSED) {
-		ask_once(turn, SLOT_MAIN, ASK_PAUSE);
+		ask_once(context, SLOT_MAIN, ASK_PAUSE);
 		return;
 	}
-	if (vm->seen != WIRE__VM__SEEN__ACTIVE || vm->unpause || looked_for(turn))
-		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
-	do_action(turn);
+	if (vm->seen != WIRE__VM__SEEN__ACTIVE || vm->unpause || looked_for(context))
+		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
+	do_action(context);
 }
 
 /* After it has stood still for as long again; one that only went on for a moment waits longest. */
-static uint64_t retry_at_ms(const struct vm_context *turn)
+static uint64_t retry_at_ms(const struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_RETRY);
-	uint64_t since_ms = turn->duty->state_ms, grown_ms = turn->core->executor->grown_ms,
+	const struct exec_done *done = exec_done(context, ASK_RETRY);
+	uint64_t since_ms = context->local->state_ms, grown_ms = context->core->executor->grown_ms,
 		 pause_ms;
 
 	if (!done)
@@ -252,94 +255,96 @@ static uint64_t retry_at_ms(const struct vm_context *turn)
  * Only a write can show whether the storage is back or has room: so the guest is resumed, and
  * repeats the write that failed.
  */
-static void retry_paused_write(struct vm_context *turn)
+static void retry_paused_write(struct vm_context *context)
 {
-	uint64_t at_ms = retry_at_ms(turn);
+	uint64_t at_ms = retry_at_ms(context);
 
-	if (exec_busy(turn, SLOT_MAIN))
+	if (exec_busy(context, SLOT_MAIN))
 		return;
-	if (turn->core->now_ms < at_ms)
-		update_wake(turn->update, at_ms);
+	if (context->core->now_ms < at_ms)
+		update_wake(context->update, at_ms);
 	else
-		exec_ask_simple(turn, SLOT_MAIN, ASK_RETRY);
+		exec_ask_simple(context, SLOT_MAIN, ASK_RETRY);
 }
 
-static void run_paused(struct vm_context *turn)
+static void run_paused(struct vm_context *context)
 {
-	const Wire__Vm *vm = turn->vm;
-	const char *reason = turn->duty->reason ? turn->duty->reason : "";
+	const Wire__Vm *vm = context->vm;
+	const char *reason = context->local->reason ? context->local->reason : "";
 
 	/*
 	 * A guest that comes back after this node reported it gone is not the one that it had a
 	 * right to.
 	 */
-	if (turn->duty->dropped != vm->generation && vm->wanted == WIRE__VM__WANTED__RUNNING &&
-	    (vm->unpause || paused_by_move(turn))) {
-		ask_once(turn, SLOT_MAIN, ASK_RESUME);
+	if (context->local->dropped != vm->generation && vm->wanted == WIRE__VM__WANTED__RUNNING &&
+	    (vm->unpause || paused_by_move(context))) {
+		ask_once(context, SLOT_MAIN, ASK_RESUME);
 		return;
 	}
 	if (vm->seen != WIRE__VM__SEEN__SUSPENDED || strcmp(vm->seen_reason, reason) != 0 ||
-	    looked_for(turn))
-		exec_report(turn, SAYS(PAUSED), CAUSE(UNKNOWN),
-			    disk_pause_by_disk(reason) ? turn->duty->text : "");
+	    looked_for(context))
+		exec_report(context, SAYS(PAUSED), CAUSE(UNKNOWN),
+			    disk_pause_by_disk(reason) ? context->local->text : "");
 	else if (disk_pause_by_disk(reason) && vm->wanted == WIRE__VM__WANTED__RUNNING &&
-		 turn->duty->dropped != vm->generation && !vm->change)
-		retry_paused_write(turn);
+		 context->local->dropped != vm->generation && !vm->change)
+		retry_paused_write(context);
 }
 
-static void phase_run(struct vm_context *turn)
+static void phase_run(struct vm_context *context)
 {
-	if (!is_self(turn, turn->vm->owner)) {
-		no_part(turn);
+	if (!is_self(context, context->vm->owner)) {
+		no_part(context);
 		return;
 	}
-	switch (turn->duty->state) {
+	switch (context->local->state) {
 	case STATE(RUNNING):
-		run_running(turn);
+		run_running(context);
 		break;
 	case STATE(PAUSED):
 	case STATE(COMPLETE):
-		run_paused(turn);
+		run_paused(context);
 		break;
 	case STATE(ABSENT):
-		exec_report_absent(turn, turn->duty->cause, result_text(turn, NULL));
+		exec_report_absent(context, context->local->cause, result_text(context, NULL));
 		return;
 	default:
 		break;
 	}
 	/* While it changes, it is neither what it was nor what it will be. */
-	if (turn->vm->change)
-		exec_change(turn);
-	else if (!vm_action_changes_disks(turn->vm->action))
-		exec_tell_live(turn);
-	exec_tell_ready(turn);
+	if (context->vm->change)
+		exec_change(context);
+	else if (!vm_action_changes_disks(context->vm->action))
+		exec_tell_live(context);
+	exec_tell_ready(context);
 }
 
 /* The agent says how it went off, in a reply that may come after the news that it has. */
-static void gone_off(struct vm_context *turn)
+static void gone_off(struct vm_context *context)
 {
-	const struct exec_done *kill = exec_done(turn, ASK_KILL), *stop = exec_done(turn, ASK_STOP);
+	const struct exec_done *kill = exec_done(context, ASK_KILL),
+			       *stop = exec_done(context, ASK_STOP);
 	const struct exec_done *done = kill ? kill : stop;
 
-	if (!done && exec_busy(turn, SLOT_MAIN))
+	if (!done && exec_busy(context, SLOT_MAIN))
 		return;
-	exec_report_absent(turn, CAUSE(KILLED), done && *done->text ? done->text : MSG_VM_STOPPED);
+	exec_report_absent(context, CAUSE(KILLED),
+			   done && *done->text ? done->text : MSG_VM_STOPPED);
 }
 
-static void phase_stopping(struct vm_context *turn)
+static void phase_stopping(struct vm_context *context)
 {
-	if (!is_self(turn, turn->vm->owner)) {
-		no_part(turn);
+	if (!is_self(context, context->vm->owner)) {
+		no_part(context);
 		return;
 	}
-	if (is_absent(turn)) {
-		gone_off(turn);
+	if (is_absent(context)) {
+		gone_off(context);
 		return;
 	}
-	if (turn->vm->force)
-		ask_once(turn, SLOT_SIDE, ASK_KILL);
-	else if (!exec_busy(turn, SLOT_MAIN) && !exec_too_soon(turn, ASK_STOP))
-		exec_ask_stop(turn);
+	if (context->vm->force)
+		ask_once(context, SLOT_SIDE, ASK_KILL);
+	else if (!exec_busy(context, SLOT_MAIN) && !exec_too_soon(context, ASK_STOP))
+		exec_ask_stop(context);
 }
 
 /* ------------------------------------------------------------------ live migration */
@@ -348,18 +353,18 @@ static void phase_stopping(struct vm_context *turn)
  * Did the move fail before it began? The destination's libvirtd may be busy with the end of
  * an earlier copy, or just be starting: that passes. Arms a wake-up for the next try.
  */
-static bool move_again(struct vm_context *turn, const struct exec_done *done)
+static bool move_again(struct vm_context *context, const struct exec_done *done)
 {
-	const struct local_vm *duty = turn->duty;
+	const struct local_vm *local = context->local;
 
-	if (done->code != WIRE__AGENT_REPLY__CODE__FAILED || turn->vm->cancel ||
-	    !domain_is(turn, STATE(RUNNING)) || duty->moves >= MOVES_MAX ||
-	    done->at_ms >= duty->moved_ms + MOVE_BEGINS_MS)
+	if (done->code != WIRE__AGENT_REPLY__CODE__FAILED || context->vm->cancel ||
+	    !domain_is(context, STATE(RUNNING)) || local->moves >= MOVES_MAX ||
+	    done->at_ms >= local->moved_ms + MOVE_BEGINS_MS)
 		return false;
-	if (turn->core->now_ms >= done->at_ms + MOVE_PAUSE_MS)
-		exec_ask_migrate(turn);
+	if (context->core->now_ms >= done->at_ms + MOVE_PAUSE_MS)
+		exec_ask_migrate(context);
 	else
-		update_wake(turn->update, done->at_ms + MOVE_PAUSE_MS);
+		update_wake(context->update, done->at_ms + MOVE_PAUSE_MS);
 	return true;
 }
 
@@ -367,117 +372,118 @@ static bool move_again(struct vm_context *turn, const struct exec_done *done)
  * The guest is gone from its source. The agent learns whether it has run there since it was copied
  * from the hand-over, from libvirt's event, or from the end of the move, whichever comes first.
  */
-static bool word_may_come(struct vm_context *turn)
+static bool word_may_come(struct vm_context *context)
 {
-	uint64_t until = turn->duty->state_ms + WORD_GRACE_MS;
+	uint64_t until = context->local->state_ms + WORD_GRACE_MS;
 
-	if (turn->duty->cause == CAUSE(HANDED_OVER))
+	if (context->local->cause == CAUSE(HANDED_OVER))
 		return false;
-	if (exec_busy(turn, SLOT_SIDE))
+	if (exec_busy(context, SLOT_SIDE))
 		return true;
-	if (!exec_busy(turn, SLOT_MAIN) || turn->core->now_ms >= until)
+	if (!exec_busy(context, SLOT_MAIN) || context->core->now_ms >= until)
 		return false;
-	update_wake(turn->update, until);
+	update_wake(context->update, until);
 	return true;
 }
 
-static void source_gone(struct vm_context *turn, const struct exec_done *done)
+static void source_gone(struct vm_context *context, const struct exec_done *done)
 {
-	bool handed_over = turn->duty->cause == CAUSE(HANDED_OVER);
+	bool handed_over = context->local->cause == CAUSE(HANDED_OVER);
 
-	if (!word_may_come(turn))
-		exec_report_absent(turn, turn->duty->cause,
-				   handed_over ? MSG_VM_HANDED_OVER : result_text(turn, done));
+	if (!word_may_come(context))
+		exec_report_absent(context, context->local->cause,
+				   handed_over ? MSG_VM_HANDED_OVER : result_text(context, done));
 }
 
-static void copying_source(struct vm_context *turn)
+static void copying_source(struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_MIGRATE);
+	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
 
-	if (turn->vm->cancel && exec_busy(turn, SLOT_MAIN))
-		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
-	if (exec_busy(turn, SLOT_MAIN))
+	if (context->vm->cancel && exec_busy(context, SLOT_MAIN))
+		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+	if (exec_busy(context, SLOT_MAIN))
 		return;
-	if (is_absent(turn)) {
-		source_gone(turn, done);
+	if (is_absent(context)) {
+		source_gone(context, done);
 		return;
 	}
 	if (done && done->code == WIRE__AGENT_REPLY__CODE__OK)
 		return;
-	if (done && move_again(turn, done))
+	if (done && move_again(context, done))
 		return;
-	if (done || turn->vm->cancel) {
-		exec_report(turn, SAYS(MOVE_FAILED),
+	if (done || context->vm->cancel) {
+		exec_report(context, SAYS(MOVE_FAILED),
 			    done && done->code == WIRE__AGENT_REPLY__CODE__HOPELESS
 				    ? CAUSE(HOPELESS)
 				    : CAUSE(UNKNOWN),
-			    done ? result_text(turn, done) : MSG_VM_CANCELLED);
+			    done ? result_text(context, done) : MSG_VM_CANCELLED);
 		return;
 	}
-	if (turn->duty->job)
-		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
+	if (context->local->job)
+		ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else
-		exec_ask_migrate(turn);
+		exec_ask_migrate(context);
 }
 
-static void copying_destination(struct vm_context *turn)
+static void copying_destination(struct vm_context *context)
 {
-	struct local_vm *duty = turn->duty;
+	struct local_vm *local = context->local;
 
-	if (domain_is(turn, STATE(COMPLETE))) {
-		exec_report(turn, SAYS(READY), CAUSE(UNKNOWN), "");
+	if (domain_is(context, STATE(COMPLETE))) {
+		exec_report(context, SAYS(READY), CAUSE(UNKNOWN), "");
 		return;
 	}
-	if (turn->vm->owner != 0)
+	if (context->vm->owner != 0)
 		return;
-	if (duty->alone_generation != turn->vm->generation) {
-		duty->alone_generation = turn->vm->generation;
-		duty->alone_ms = turn->core->now_ms;
+	if (local->alone_generation != context->vm->generation) {
+		local->alone_generation = context->vm->generation;
+		local->alone_ms = context->core->now_ms;
 	}
 	/*
 	 * The source hands over only a complete copy. By the end of the grace the agent has
 	 * reported one, or there will be none.
 	 */
-	if (turn->core->now_ms < duty->alone_ms + COMPLETE_GRACE_MS &&
-	    !(is_absent(turn) && duty->cause == CAUSE(INCOMING_LOST)))
-		update_wake(turn->update, duty->alone_ms + COMPLETE_GRACE_MS);
-	else if (is_absent(turn))
-		exec_report_absent(turn, CAUSE(INCOMING_LOST), MSG_VM_COPY_GONE);
+	if (context->core->now_ms < local->alone_ms + COMPLETE_GRACE_MS &&
+	    !(is_absent(context) && local->cause == CAUSE(INCOMING_LOST)))
+		update_wake(context->update, local->alone_ms + COMPLETE_GRACE_MS);
+	else if (is_absent(context))
+		exec_report_absent(context, CAUSE(INCOMING_LOST), MSG_VM_COPY_GONE);
 	else
-		ask_once(turn, SLOT_SIDE, ASK_KILL);
+		ask_once(context, SLOT_SIDE, ASK_KILL);
 }
 
-static void phase_copying(struct vm_context *turn)
+static void phase_copying(struct vm_context *context)
 {
-	if (is_self(turn, turn->vm->from))
-		copying_source(turn);
-	else if (is_self(turn, turn->vm->to))
-		copying_destination(turn);
+	if (is_self(context, context->vm->from))
+		copying_source(context);
+	else if (is_self(context, context->vm->to))
+		copying_destination(context);
 	else
-		no_part(turn);
+		no_part(context);
 }
 
-static void phase_go(struct vm_context *turn)
+static void phase_go(struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_HAND_OVER);
+	const struct exec_done *done = exec_done(context, ASK_HAND_OVER);
 
-	if (is_self(turn, turn->vm->to)) {
-		if (is_absent(turn))
-			exec_report_absent(turn, CAUSE(INCOMING_LOST), result_text(turn, NULL));
+	if (is_self(context, context->vm->to)) {
+		if (is_absent(context))
+			exec_report_absent(context, CAUSE(INCOMING_LOST),
+					   result_text(context, NULL));
 		return;
 	}
-	if (!is_self(turn, turn->vm->from)) {
-		no_part(turn);
+	if (!is_self(context, context->vm->from)) {
+		no_part(context);
 		return;
 	}
-	if (is_absent(turn)) {
-		source_gone(turn, done);
+	if (is_absent(context)) {
+		source_gone(context, done);
 		return;
 	}
 	if (done && done->code == WIRE__AGENT_REPLY__CODE__RAN_ON)
-		exec_report(turn, SAYS(GO_REFUSED), CAUSE(UNKNOWN), result_text(turn, done));
-	else if (!exec_busy(turn, SLOT_SIDE) && !exec_too_soon(turn, ASK_HAND_OVER))
-		exec_ask_hand_over(turn);
+		exec_report(context, SAYS(GO_REFUSED), CAUSE(UNKNOWN), result_text(context, done));
+	else if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_HAND_OVER))
+		exec_ask_hand_over(context);
 }
 
 /*
@@ -486,82 +492,82 @@ static void phase_go(struct vm_context *turn)
  * that hangs would let the guest stand still at the end of the copy, for as long as it hangs: so
  * the destination is to drop that before it is complete.
  */
-static void copying_deaf(struct vm_context *turn)
+static void copying_without_libvirt(struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_MIGRATE);
+	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
 
-	if (exec_busy(turn, SLOT_MAIN))
+	if (exec_busy(context, SLOT_MAIN))
 		return;
-	if (is_absent(turn))
-		source_gone(turn, done);
+	if (is_absent(context))
+		source_gone(context, done);
 	else if (!done || done->code != WIRE__AGENT_REPLY__CODE__OK)
-		exec_report(turn, SAYS(MOVE_FAILED), CAUSE(UNKNOWN),
-			    turn->core->executor->facts->agent_reason);
+		exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN),
+			    context->core->executor->facts->agent_reason);
 }
 
-void exec_run_deaf(struct vm_context *turn)
+void exec_run_without_libvirt(struct vm_context *context)
 {
-	const Wire__Vm *vm = turn->vm;
+	const Wire__Vm *vm = context->vm;
 
-	if (vm->unmanaged || !is_self(turn, vm->from))
+	if (vm->unmanaged || !is_self(context, vm->from))
 		return;
 	if (vm->phase == WIRE__VM__PHASE__GO)
-		phase_go(turn);
-	else if (vm->phase == WIRE__VM__PHASE__COPYING && is_self(turn, vm->owner))
-		copying_deaf(turn);
+		phase_go(context);
+	else if (vm->phase == WIRE__VM__PHASE__COPYING && is_self(context, vm->owner))
+		copying_without_libvirt(context);
 }
 
-static void phase_resuming(struct vm_context *turn)
+static void phase_resuming(struct vm_context *context)
 {
-	if (!is_self(turn, turn->vm->owner)) {
-		no_part(turn);
+	if (!is_self(context, context->vm->owner)) {
+		no_part(context);
 		return;
 	}
-	if (domain_is(turn, STATE(RUNNING)))
-		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
-	else if (is_absent(turn))
-		exec_report_absent(turn, CAUSE(INCOMING_LOST), result_text(turn, NULL));
-	else if (!domain_is(turn, STATE(COMPLETE)) && !domain_is(turn, STATE(PAUSED)) &&
-		 !domain_is(turn, STATE(INCOMING)))
+	if (domain_is(context, STATE(RUNNING)))
+		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
+	else if (is_absent(context))
+		exec_report_absent(context, CAUSE(INCOMING_LOST), result_text(context, NULL));
+	else if (!domain_is(context, STATE(COMPLETE)) && !domain_is(context, STATE(PAUSED)) &&
+		 !domain_is(context, STATE(INCOMING)))
 		return;
-	else if (turn->vm->wanted == WIRE__VM__WANTED__PAUSED)
+	else if (context->vm->wanted == WIRE__VM__WANTED__PAUSED)
 		/* The guest is here and is to stay paused: it does not run even for a moment. */
-		exec_report(turn, SAYS(RUNNING), CAUSE(UNKNOWN), "");
+		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	else
-		ask_once(turn, SLOT_MAIN, ASK_RESUME);
+		ask_once(context, SLOT_MAIN, ASK_RESUME);
 }
 
-static void phase_aborting(struct vm_context *turn)
+static void phase_aborting(struct vm_context *context)
 {
-	if (!is_self(turn, turn->vm->from)) {
-		no_part(turn);
+	if (!is_self(context, context->vm->from)) {
+		no_part(context);
 		return;
 	}
-	if (is_absent(turn))
-		exec_report_absent(turn, turn->duty->cause, result_text(turn, NULL));
-	else if (turn->duty->job)
-		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
-	else if (paused_by_move(turn) && turn->vm->wanted == WIRE__VM__WANTED__RUNNING)
-		ask_once(turn, SLOT_MAIN, ASK_RESUME);
+	if (is_absent(context))
+		exec_report_absent(context, context->local->cause, result_text(context, NULL));
+	else if (context->local->job)
+		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+	else if (paused_by_move(context) && context->vm->wanted == WIRE__VM__WANTED__RUNNING)
+		ask_once(context, SLOT_MAIN, ASK_RESUME);
 }
 
 /* ------------------------------------------------------------------ quick migration */
 
-static void save_over(struct vm_context *turn, const struct exec_done *done)
+static void save_over(struct vm_context *context, const struct exec_done *done)
 {
 	if (done->code == WIRE__AGENT_REPLY__CODE__OK)
-		exec_report(turn, SAYS(SAVED), CAUSE(UNKNOWN), "");
-	else if (is_absent(turn))
-		exec_report_absent(turn, CAUSE(CRASHED), result_text(turn, done));
+		exec_report(context, SAYS(SAVED), CAUSE(UNKNOWN), "");
+	else if (is_absent(context))
+		exec_report_absent(context, CAUSE(CRASHED), result_text(context, done));
 	else
-		exec_report(turn, SAYS(SAVE_FAILED), CAUSE(UNKNOWN), result_text(turn, done));
+		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN), result_text(context, done));
 }
 
 /* No result by its deadline is no end, nor is a connection to libvirt that was lost. */
-static bool may_save_on(const struct vm_context *turn, const struct exec_done *done)
+static bool may_save_on(const struct vm_context *context, const struct exec_done *done)
 {
 	return done->code == WIRE__AGENT_REPLY__CODE__TIMEOUT ||
-	       (done->code != WIRE__AGENT_REPLY__CODE__OK && turn->duty->job);
+	       (done->code != WIRE__AGENT_REPLY__CODE__OK && context->local->job);
 }
 
 /*
@@ -569,71 +575,71 @@ static bool may_save_on(const struct vm_context *turn, const struct exec_done *d
  * been saved whole. So a running save is cancelled, and a save that is done is found by asking
  * again.
  */
-static void end_save(struct vm_context *turn, const struct exec_done *done)
+static void end_save(struct vm_context *context, const struct exec_done *done)
 {
-	const struct exec_done *cancel = exec_done(turn, ASK_CANCEL);
+	const struct exec_done *cancel = exec_done(context, ASK_CANCEL);
 	bool asked = cancel && cancel->code == WIRE__AGENT_REPLY__CODE__OK &&
 		     cancel->at_ms >= done->at_ms;
 
-	if (exec_busy(turn, SLOT_SIDE))
+	if (exec_busy(context, SLOT_SIDE))
 		return;
-	if (!is_absent(turn) && (!asked || turn->duty->job))
-		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
-	else if (domain_is(turn, STATE(RUNNING)) || domain_is(turn, STATE(PAUSED)))
-		exec_report(turn, SAYS(SAVE_FAILED), CAUSE(UNKNOWN),
+	if (!is_absent(context) && (!asked || context->local->job))
+		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+	else if (domain_is(context, STATE(RUNNING)) || domain_is(context, STATE(PAUSED)))
+		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN),
 			    done->text && *done->text ? done->text : MSG_VM_SAVE_TIMEOUT);
-	else if (is_absent(turn) && !exec_too_soon(turn, ASK_SAVE))
-		exec_ask_save(turn);
+	else if (is_absent(context) && !exec_too_soon(context, ASK_SAVE))
+		exec_ask_save(context);
 }
 
-static void phase_saving(struct vm_context *turn)
+static void phase_saving(struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_SAVE);
+	const struct exec_done *done = exec_done(context, ASK_SAVE);
 
-	if (!is_self(turn, turn->vm->from)) {
-		no_part(turn);
+	if (!is_self(context, context->vm->from)) {
+		no_part(context);
 		return;
 	}
-	if (exec_busy(turn, SLOT_MAIN)) {
-		if (turn->vm->cancel)
-			ask_once(turn, SLOT_SIDE, ASK_CANCEL);
+	if (exec_busy(context, SLOT_MAIN)) {
+		if (context->vm->cancel)
+			ask_once(context, SLOT_SIDE, ASK_CANCEL);
 		return;
 	}
-	if (done && may_save_on(turn, done))
-		end_save(turn, done);
+	if (done && may_save_on(context, done))
+		end_save(context, done);
 	else if (done)
-		save_over(turn, done);
-	else if (turn->duty->job)
-		ask_once(turn, SLOT_SIDE, ASK_CANCEL);
+		save_over(context, done);
+	else if (context->local->job)
+		ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else
-		exec_ask_save(turn);
+		exec_ask_save(context);
 }
 
-static void phase_restoring(struct vm_context *turn)
+static void phase_restoring(struct vm_context *context)
 {
-	const struct exec_done *done = exec_done(turn, ASK_RESTORE);
+	const struct exec_done *done = exec_done(context, ASK_RESTORE);
 
-	if (!is_self(turn, turn->vm->owner)) {
-		no_part(turn);
+	if (!is_self(context, context->vm->owner)) {
+		no_part(context);
 		return;
 	}
-	if (exec_busy(turn, SLOT_MAIN))
+	if (exec_busy(context, SLOT_MAIN))
 		return;
-	if (!done && !has_leases(turn))
+	if (!done && !has_leases(context))
 		return;
 	if (!done)
-		exec_ask_restore(turn);
-	else if (done->code == WIRE__AGENT_REPLY__CODE__OK && !is_absent(turn))
-		exec_report(turn, SAYS(RESTORED), CAUSE(UNKNOWN), "");
-	else if (is_absent(turn))
-		exec_report_absent(turn, CAUSE(START_FAILED), result_text(turn, done));
+		exec_ask_restore(context);
+	else if (done->code == WIRE__AGENT_REPLY__CODE__OK && !is_absent(context))
+		exec_report(context, SAYS(RESTORED), CAUSE(UNKNOWN), "");
+	else if (is_absent(context))
+		exec_report_absent(context, CAUSE(START_FAILED), result_text(context, done));
 	else
-		ask_once(turn, SLOT_SIDE, ASK_KILL);
+		ask_once(context, SLOT_SIDE, ASK_KILL);
 }
 
 /* ------------------------------------------------------------------ */
 
-static void (*const handlers[])(struct vm_context *turn) = {
+static void (*const handlers[])(struct vm_context *context) = {
 	[WIRE__VM__PHASE__OFF] = no_part,
 	[WIRE__VM__PHASE__STARTING] = phase_starting,
 	[WIRE__VM__PHASE__RUN] = phase_run,
@@ -653,44 +659,44 @@ static void (*const handlers[])(struct vm_context *turn) = {
  * Where libvirt has lost a domain whose process runs on, nothing else can be done with it; but to
  * end it takes no libvirt.
  */
-static void run_unknown(struct vm_context *turn)
+static void run_unknown(struct vm_context *context)
 {
-	const Wire__Vm *vm = turn->vm;
+	const Wire__Vm *vm = context->vm;
 
-	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && is_self(turn, vm->owner))
-		phase_stopping(turn);
+	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && is_self(context, vm->owner))
+		phase_stopping(context);
 }
 
-void exec_run(struct vm_context *turn)
+void exec_run(struct vm_context *context)
 {
-	const Wire__Vm *vm = turn->vm;
-	bool here = !is_absent(turn) && !domain_is(turn, STATE(UNKNOWN));
+	const Wire__Vm *vm = context->vm;
+	bool here = !is_absent(context) && !domain_is(context, STATE(UNKNOWN));
 
-	if (domain_is(turn, STATE(UNKNOWN))) {
-		run_unknown(turn);
+	if (domain_is(context, STATE(UNKNOWN))) {
+		run_unknown(context);
 		return;
 	}
 	if (vm->unmanaged) {
-		tell_started(turn);
+		tell_started(context);
 		return;
 	}
-	if (!vm_holds(vm, turn->core->node)) {
+	if (!vm_holds(vm, context->core->node)) {
 		/*
 		 * A guest that was cut off from its disks is useless. An unmanaged VM may have been
 		 * moved: its holder reports that.
 		 */
-		if (here && volume_walls(turn->core->state, vm, turn->core->node))
-			ask_once(turn, SLOT_SIDE, ASK_KILL);
+		if (here && volume_walls(context->core->state, vm, context->core->node))
+			ask_once(context, SLOT_SIDE, ASK_KILL);
 		else if (here && !(vm->look && vm->n_maybe))
-			exec_report(turn, SAYS(PRESENT), CAUSE(UNKNOWN), "");
-		else if (!here && looked_for(turn))
-			exec_report(turn, SAYS(ABSENT), CAUSE(UNKNOWN), MSG_VM_NOT_HERE);
+			exec_report(context, SAYS(PRESENT), CAUSE(UNKNOWN), "");
+		else if (!here && looked_for(context))
+			exec_report(context, SAYS(ABSENT), CAUSE(UNKNOWN), MSG_VM_NOT_HERE);
 		return;
 	}
 	if ((unsigned)vm->phase >= sizeof(handlers) / sizeof(handlers[0]))
 		return;
-	if (vm->phase == WIRE__VM__PHASE__STARTING && !is_self(turn, vm->owner))
-		no_part(turn);
+	if (vm->phase == WIRE__VM__PHASE__STARTING && !is_self(context, vm->owner))
+		no_part(context);
 	else
-		handlers[vm->phase](turn);
+		handlers[vm->phase](context);
 }

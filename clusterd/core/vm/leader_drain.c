@@ -26,7 +26,7 @@ enum {
 };
 
 /* A VM that is to go, on this leader's clock. */
-struct leaver {
+struct evacuee {
 	uint64_t op;			/* of the drain */
 	enum drain_stage stage;
 	unsigned tries;			/* in it */
@@ -48,30 +48,30 @@ struct drain {
 	size_t left_n;
 };
 
-static void leaver_free(void *value)
+static void evacuee_free(void *value)
 {
-	struct leaver *leaver = value;
+	struct evacuee *evacuee = value;
 
-	free(leaver->why);
-	free(leaver);
+	free(evacuee->why);
+	free(evacuee);
 }
 
-static struct leaver *leaver_of(struct core *core, const struct drain *drain, uint64_t vm)
+static struct evacuee *evacuee_of(struct core *core, const struct drain *drain, uint64_t vm)
 {
-	struct leaver *leaver = idmap_get(&core->leader->leavers, vm);
+	struct evacuee *evacuee = idmap_get(&core->leader->evacuees, vm);
 	uint64_t op = drain->node->drain->op;
 
-	if (!leaver) {
-		leaver = mem_new(struct leaver);
-		idmap_put(&core->leader->leavers, vm, leaver);
+	if (!evacuee) {
+		evacuee = mem_new(struct evacuee);
+		idmap_put(&core->leader->evacuees, vm, evacuee);
 	}
-	if (leaver->op != op || leaver->stage != drain->stage) {
-		uint64_t next_ms = leaver->op == op ? leaver->next_ms : 0;
+	if (evacuee->op != op || evacuee->stage != drain->stage) {
+		uint64_t next_ms = evacuee->op == op ? evacuee->next_ms : 0;
 
-		free(leaver->why);
-		*leaver = (struct leaver){ .op = op, .stage = drain->stage, .next_ms = next_ms };
+		free(evacuee->why);
+		*evacuee = (struct evacuee){ .op = op, .stage = drain->stage, .next_ms = next_ms };
 	}
-	return leaver;
+	return evacuee;
 }
 
 static void say_stays(struct drain *drain, const char *why)
@@ -125,26 +125,26 @@ static bool is_settled(const struct drain *drain, const Wire__Vm *vm)
  * come; but not for one that is bound to its node, and no VM holds up a machine that goes off.
  */
 static bool is_stuck(const struct core *core, const struct drain *drain, const Wire__Vm *vm,
-		     const struct leaver *leaver)
+		     const struct evacuee *evacuee)
 {
 	const Wire__Drain *record = drain->node->drain;
 
 	if (record->until_ms && drain->stage != DRAIN_QUICK && !record->shutdown && !vm->no_ha)
 		return false;
-	return leaver->why && core->now_ms >= leaver->stuck_ms + STUCK_MS;
+	return evacuee->why && core->now_ms >= evacuee->stuck_ms + STUCK_MS;
 }
 
 /* Often enough; but a node that was not tried may take what others refuse. */
 static bool may_try(const struct core *core, const struct drain *drain, const Wire__Vm *vm,
-		    const struct leaver *leaver)
+		    const struct evacuee *evacuee)
 {
 	uint64_t ready = core->standing.ready_nodes, left;
 
-	if (leaver->tries < TRIES)
+	if (evacuee->tries < TRIES)
 		return true;
 	if (drain_method(drain, vm) != WIRE__VM__DRAIN__LIVE)
 		return false;
-	left = place_movable(core->state, ready, vm) & ~leaver->tried & ~vm_phase_bit(vm->owner);
+	left = place_movable(core->state, ready, vm) & ~evacuee->tried & ~vm_phase_bit(vm->owner);
 	return left != 0;
 }
 
@@ -176,14 +176,14 @@ static void drain_give_up_vm(struct core *core, struct drain *drain, const Wire_
 	if (*no_place)
 		how = no_place;
 	snprintf(why, sizeof(why), *how ? MSG_VM_TRIED_IN_VAIN_WHY : MSG_VM_TRIED_IN_VAIN, vm->name,
-		 leaver_of(core, drain, vm->id)->tries, how);
+		 evacuee_of(core, drain, vm->id)->tries, how);
 	drain_cannot_move(core, drain, vm, why, update);
 }
 
 static void drain_check_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
 			   struct update *update)
 {
-	const struct leaver *leaver = leaver_of(core, drain, vm->id);
+	const struct evacuee *evacuee = evacuee_of(core, drain, vm->id);
 	char why[WIRE_NAME_MAX + 100];
 
 	if (vm->unmanaged) {
@@ -193,16 +193,16 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 		drain->busy++;
 	} else if (vm->drain == WIRE__VM__DRAIN__LEAVE) {
 		drain_cannot_move(core, drain, vm, "", update);
-	} else if (core->now_ms < leaver->next_ms) {
-		update_wake(update, leaver->next_ms);
-		if (is_stuck(core, drain, vm, leaver))
-			drain_cannot_move(core, drain, vm, leaver->why, update);
+	} else if (core->now_ms < evacuee->next_ms) {
+		update_wake(update, evacuee->next_ms);
+		if (is_stuck(core, drain, vm, evacuee))
+			drain_cannot_move(core, drain, vm, evacuee->why, update);
 		else
 			drain->busy++;
-	} else if (may_try(core, drain, vm, leaver)) {
+	} else if (may_try(core, drain, vm, evacuee)) {
 		drain->vms[drain->vms_n++] = (struct evicted_vm){ .vm = vm,
 								  .way = drain_method(drain, vm),
-								  .shun = leaver->tried };
+								  .avoided = evacuee->tried };
 	} else if (drain->stage == DRAIN_QUICK || !drain->node->drain->until_ms) {
 		drain_give_up_vm(core, drain, vm, update);
 	} else {
@@ -238,14 +238,14 @@ static void propose_move(struct core *core, const struct drain *drain, const Wir
 static void drain_evict_vm(struct core *core, const struct drain *drain, const Wire__Vm *vm,
 			   uint32_t to, struct update *update)
 {
-	struct leaver *leaver = leaver_of(core, drain, vm->id);
+	struct evacuee *evacuee = evacuee_of(core, drain, vm->id);
 
-	leaver->tries++;
-	leaver->tried |= vm_phase_bit(to);
-	leaver->stuck_ms = 0;
-	free(steal_ptr(leaver->why));
-	leaver->next_ms = core->now_ms + AGAIN_MS;
-	update_wake(update, leaver->next_ms);
+	evacuee->tries++;
+	evacuee->tried |= vm_phase_bit(to);
+	evacuee->stuck_ms = 0;
+	free(steal_ptr(evacuee->why));
+	evacuee->next_ms = core->now_ms + AGAIN_MS;
+	update_wake(update, evacuee->next_ms);
 	/* Once stopped, the VM is started elsewhere, since this node takes none. */
 	if (drain_method(drain, vm) == WIRE__VM__DRAIN__STOP)
 		leader_step(core, vm, WIRE__VM__PHASE__STOPPING, 0, "", false, update);
@@ -258,15 +258,15 @@ static void wait_for_place(struct core *core, struct drain *drain,
 			   const struct placement_request *place, struct update *update)
 {
 	const Wire__Vm *vm = state_vm(core->state, place->vm);
-	struct leaver *leaver = leaver_of(core, drain, place->vm);
+	struct evacuee *evacuee = evacuee_of(core, drain, place->vm);
 
-	if (!leaver->stuck_ms)
-		leaver->stuck_ms = core->now_ms;
-	free(leaver->why);
-	leaver->why = mem_strdup(place->why);
-	leaver->next_ms = core->now_ms + LOOK_MS;
-	update_wake(update, leaver->next_ms);
-	if (is_stuck(core, drain, vm, leaver))
+	if (!evacuee->stuck_ms)
+		evacuee->stuck_ms = core->now_ms;
+	free(evacuee->why);
+	evacuee->why = mem_strdup(place->why);
+	evacuee->next_ms = core->now_ms + LOOK_MS;
+	update_wake(update, evacuee->next_ms);
+	if (is_stuck(core, drain, vm, evacuee))
 		drain_cannot_move(core, drain, vm, place->why, update);
 	else
 		drain->busy++;
@@ -336,7 +336,7 @@ static enum drain_stage stage_of(const struct core *core, const Wire__Node *node
 	return stage;
 }
 
-static void conduct_drain(struct core *core, const Wire__Node *node, struct update *update)
+static void reconcile_drain(struct core *core, const Wire__Node *node, struct update *update)
 {
 	size_t all = state_count(core->state, WIRE__TABLE__TABLE_VM);
 	/* From one that is away nothing goes; if it died, its VMs are soon elsewhere. */
@@ -377,13 +377,13 @@ void leader_drains(struct core *core, struct update *update)
 
 		any |= node->drain != NULL;
 		if (node->drain)
-			conduct_drain(core, node, update);
+			reconcile_drain(core, node, update);
 	}
 	if (!any)
-		leader_leavers_forget(core->leader);
+		leader_evacuees_forget(core->leader);
 }
 
-void leader_leavers_forget(struct leader *leader)
+void leader_evacuees_forget(struct leader *leader)
 {
-	idmap_free(&leader->leavers, leaver_free);
+	idmap_free(&leader->evacuees, evacuee_free);
 }

@@ -29,14 +29,14 @@ static uint64_t heard_nodes(struct core *core, struct update *update)
 
 void leader_learn_turns(struct core *core, struct start_queue *ret, struct update *update)
 {
-	struct start_order_view sight = {
+	struct start_order_view view = {
 		.clock_ms = cluster_clock_at(core->state,
 					     cluster_clock_now(&core->elapsed, core->now_ms),
 					     core->elapsed.entry),
 		.heard = heard_nodes(core, update),
 	};
 
-	start_queue_learn(core->state, sight, ret);
+	start_queue_learn(core->state, view, ret);
 }
 
 void leader_wait_for_turns(struct core *core, const struct start_queue *turns,

@@ -80,7 +80,7 @@ static bool detail_is_recorded(const struct core *core, const Wire__Vm *vm, cons
 }
 
 /* Is a node's report missing, by this view? After a while, says which nodes the VM waits for. */
-static bool waits_for_look(struct core *core, const Wire__Vm *vm, struct membership_view sight,
+static bool waits_for_look(struct core *core, const Wire__Vm *vm, struct membership_view membership,
 			   uint64_t *since_ms, struct update *update)
 {
 	struct watched_vm *watched = watch_vm(core, vm);
@@ -89,7 +89,7 @@ static bool waits_for_look(struct core *core, const Wire__Vm *vm, struct members
 	if (watched->look != vm->look)
 		watched->look_ms = watched->proof_ms = 0;
 	watched->look = vm->look;
-	if (!location_check_missing_now(core->state, sight, vm)) {
+	if (!location_check_missing_now(core->state, membership, vm)) {
 		*since_ms = 0;
 		return false;
 	}
@@ -97,7 +97,7 @@ static bool waits_for_look(struct core *core, const Wire__Vm *vm, struct members
 		*since_ms = core->now_ms;
 	if (!leader_lasted(core, *since_ms, LOOK_PATIENCE_MS, update))
 		return true;
-	location_check_why(core->state, sight, vm, why, sizeof(why));
+	location_check_why(core->state, membership, vm, why, sizeof(why));
 	if (!detail_is_recorded(core, vm, why))
 		leader_step(core, vm, vm->phase, 0, why, false, update);
 	return true;
@@ -106,11 +106,11 @@ static bool waits_for_look(struct core *core, const Wire__Vm *vm, struct members
 /* Has every node looked for it that could have it? */
 static bool looked_for(struct core *core, const Wire__Vm *vm, struct update *update)
 {
-	struct membership_view sight = { 0 };
+	struct membership_view membership = { 0 };
 
 	if (vm->look || vm->vouched)
-		sight = leader_view(core);
-	return !waits_for_look(core, vm, sight, &watch_vm(core, vm)->look_ms, update);
+		membership = leader_view(core);
+	return !waits_for_look(core, vm, membership, &watch_vm(core, vm)->look_ms, update);
 }
 
 /*
@@ -119,19 +119,19 @@ static bool looked_for(struct core *core, const Wire__Vm *vm, struct update *upd
  */
 static bool off_proofs_are_fresh(struct core *core, const Wire__Vm *vm, struct update *update)
 {
-	struct membership_view sight = { 0 };
+	struct membership_view membership = { 0 };
 	uint64_t missing;
 
 	if (vm->look || vm->vouched)
-		sight = leader_strict_view(core, update);
-	missing = location_check_missing_now(core->state, sight, vm);
+		membership = leader_strict_view(core, update);
+	missing = location_check_missing_now(core->state, membership, vm);
 	for (uint32_t id = 1; id <= 64; id++) {
 		struct watched_node *node = &core->leader->nodes[id];
 
 		if (missing & vm_phase_bit(id))
 			node->too_old = node->proven;
 	}
-	return !waits_for_look(core, vm, sight, &watch_vm(core, vm)->proof_ms, update);
+	return !waits_for_look(core, vm, membership, &watch_vm(core, vm)->proof_ms, update);
 }
 
 /* False: that nodes are off has to be proven once more before. */
@@ -216,7 +216,7 @@ static bool placed_lately(struct core *core, size_t n, struct update *update)
 {
 	struct leader *leader = core->leader;
 
-	leader->place_again |= core->queue.chores[RECONCILER_CONDUCT].due;
+	leader->place_again |= core->queue.reconcilers[RECONCILER_LEADER].due;
 	if (n > PLACE_FEW && leader->placed_ms &&
 	    core->now_ms < leader->placed_ms + PLACE_PAUSE_MS) {
 		if (leader->place_again)
@@ -234,7 +234,7 @@ static bool placed_lately(struct core *core, size_t n, struct update *update)
 /* VMs, for each the nodes that it had better not and had better go to. */
 struct starts {
 	const Wire__Vm **vms;
-	uint64_t *shuns;
+	uint64_t *avoided;
 	uint32_t *stays;
 	size_t n;
 };
@@ -251,7 +251,7 @@ static bool keep_those_due(struct core *core, struct start_queue *turns, struct 
 
 	for (size_t i = 0; i < starts->n; i++) {
 		const Wire__Vm *vm = starts->vms[i];
-		bool waits = order_awaited(turns->state, vm, turns->sight, &turns->until_ms);
+		bool waits = order_awaited(turns->state, vm, turns->view, &turns->until_ms);
 
 		if (start_queue_later(turns, vm)) {
 			core->leader->starting |= !waits; /* soon */
@@ -259,7 +259,7 @@ static bool keep_those_due(struct core *core, struct start_queue *turns, struct 
 		}
 		any |= !waits;
 		starts->vms[kept] = vm;
-		starts->shuns[kept] = starts->shuns[i];
+		starts->avoided[kept] = starts->avoided[i];
 		starts->stays[kept++] = waits && !starts->stays[i] ? watch_vm(core, vm)->kept
 								   : starts->stays[i];
 	}
@@ -273,7 +273,7 @@ static bool start_placed(struct core *core, struct start_queue *turns,
 {
 	const Wire__Vm *vm = state_vm(core->state, place->vm);
 
-	if (order_awaited(core->state, vm, turns->sight, NULL)) {
+	if (order_awaited(core->state, vm, turns->view, NULL)) {
 		watch_vm(core, vm)->kept = place->node;
 		return false;
 	}
@@ -299,7 +299,7 @@ static void place_starts(struct core *core, struct starts *starts, struct update
 		leader_learn_turns(core, &turns, update);
 	if (starts->n && keep_those_due(core, &turns, starts))
 		place_vms(core->state, &core->loads, core->standing.ready_nodes, starts->vms,
-			  starts->n, starts->shuns, starts->stays, places);
+			  starts->n, starts->avoided, starts->stays, places);
 	else
 		starts->n = 0;
 	/* VMs that others wait for go first. */
@@ -326,7 +326,7 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 {
 	struct starts starts = {
 		.vms = mem_new_array(const Wire__Vm *, count),
-		.shuns = mem_new_array(uint64_t, count),
+		.avoided = mem_new_array(uint64_t, count),
 		.stays = mem_new_array(uint32_t, count),
 	};
 
@@ -336,7 +336,7 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 		if (!vm || !wants_start(core, vm, update))
 			continue;
 		starts.vms[starts.n] = vm;
-		starts.shuns[starts.n] = nodes_to_avoid(core, vm);
+		starts.avoided[starts.n] = nodes_to_avoid(core, vm);
 		starts.stays[starts.n++] = stay_on(core, vm);
 	}
 	core->leader->starting = starts.n && placed_lately(core, starts.n, update);
@@ -345,7 +345,7 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 		place_starts(core, &starts, update);
 	}
 	free(starts.vms);
-	free(starts.shuns);
+	free(starts.avoided);
 	free(starts.stays);
 }
 
@@ -390,7 +390,7 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 		leader_step(core, vm, WIRE__VM__PHASE__SAVED, 0, why, false, update);
 }
 
-static void conduct_vm(struct core *core, const Wire__Vm *vm, struct update *update)
+static void reconcile_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	struct watched_vm *watched;
 
@@ -449,7 +449,7 @@ static uint64_t *take_vms(struct core *core, size_t *ret_n)
 	const struct idmap *waiting = &core->leader->waiting;
 	size_t due_n, w = 0, n = 0;
 	bool all;
-	uint64_t *due = reconcile_queue_take_vms(core, RECONCILER_CONDUCT, &due_n, &all), *ids;
+	uint64_t *due = reconcile_queue_take_vms(core, RECONCILER_LEADER, &due_n, &all), *ids;
 
 	if (all) {
 		idmap_free(&core->leader->waiting, NULL);
@@ -488,8 +488,8 @@ void leader_vms(struct core *core, struct update *update)
 		struct vm_turn turn = reconcile_queue_begin_vm(core, ids[i], update);
 
 		if (vm)
-			conduct_vm(core, vm, update);
-		reconcile_queue_end_vm(core, RECONCILER_CONDUCT, &turn, update);
+			reconcile_vm(core, vm, update);
+		reconcile_queue_end_vm(core, RECONCILER_LEADER, &turn, update);
 	}
 	free(ids);
 }

@@ -70,7 +70,7 @@ uint64_t location_check_missing(const struct state *state, const Wire__Vm *vm)
 	return missing | location_check_doubted(state, 0, vm);
 }
 
-uint64_t location_check_missing_now(const struct state *state, struct membership_view sight,
+uint64_t location_check_missing_now(const struct state *state, struct membership_view membership,
 				    const Wire__Vm *vm)
 {
 	uint64_t missing = location_check_missing(state, vm);
@@ -81,13 +81,13 @@ uint64_t location_check_missing_now(const struct state *state, struct membership
 
 		if (node_is_replaced(node))
 			continue;
-		missing |= vm->looked & bit & ~sight.said;
+		missing |= vm->looked & bit & ~membership.said;
 		if (!node->witness && cannot_have(node))
-			missing |= bit & ~sight.said;
+			missing |= bit & ~membership.said;
 		if (!cannot_have(node) && node->state == WIRE__NODE__STATE__OFF)
-			missing |= bit & (sight.ring | sight.too_old);
+			missing |= bit & (membership.ring | membership.too_old);
 	}
-	return missing | location_check_doubted(state, sight.ring, vm);
+	return missing | location_check_doubted(state, membership.ring, vm);
 }
 
 bool location_check_sought(const Wire__Vm *vm)
@@ -114,12 +114,12 @@ static bool no_libvirt(const Wire__Node *node)
 }
 
 /* For a node that is on record as off. */
-static const char *why_not_off(const struct state *state, struct membership_view sight,
+static const char *why_not_off(const struct state *state, struct membership_view membership,
 			       const Wire__Node *node)
 {
 	const Wire__Incident *last = incident_of(state, (uint32_t)node->id);
 
-	if (sight.ring & vm_phase_bit((uint32_t)node->id))
+	if (membership.ring & vm_phase_bit((uint32_t)node->id))
 		return MSG_VM_CHECK_NO_CLUSTERD;
 	if (last && last->on_ms)
 		return MSG_VM_CHECK_NOT_JOINED;
@@ -127,8 +127,8 @@ static const char *why_not_off(const struct state *state, struct membership_view
 }
 
 /* Explains why a node cannot look, and what to do about it. */
-static void why_not(const struct state *state, struct membership_view sight, const Wire__Node *node,
-		    char *ret_why, size_t size)
+static void why_not(const struct state *state, struct membership_view membership,
+		    const Wire__Node *node, char *ret_why, size_t size)
 {
 	uint64_t bit = vm_phase_bit((uint32_t)node->id);
 	char reason[200] = "";
@@ -147,10 +147,10 @@ static void why_not(const struct state *state, struct membership_view sight, con
 		snprintf(ret_why, size, MSG_VM_CHECK_LOST);
 		break;
 	case WIRE__NODE__STATE__OFF:
-		snprintf(ret_why, size, "%s", why_not_off(state, sight, node));
+		snprintf(ret_why, size, "%s", why_not_off(state, membership, node));
 		break;
 	default:
-		if (!(sight.ready & bit))
+		if (!(membership.ready & bit))
 			snprintf(ret_why, size, MSG_VM_CHECK_DOWN);
 		else if (no_libvirt(node))
 			snprintf(ret_why, size, MSG_VM_CHECK_NO_LIBVIRT, reason);
@@ -172,13 +172,13 @@ void location_check_say_doubted(const struct state *state, uint64_t doubted, cha
 	record_line(ret_why, size);
 }
 
-void location_check_why(const struct state *state, struct membership_view sight, const Wire__Vm *vm,
-			char *ret_why, size_t size)
+void location_check_why(const struct state *state, struct membership_view membership,
+			const Wire__Vm *vm, char *ret_why, size_t size)
 {
-	uint64_t doubted = location_check_doubted(state, sight.ring, vm);
-	uint64_t missing = location_check_missing_now(state, sight, vm);
+	uint64_t doubted = location_check_doubted(state, membership.ring, vm);
+	uint64_t missing = location_check_missing_now(state, membership, vm);
 	/* Devices are asked about the others once these have answered. */
-	uint64_t here = missing & sight.ring;
+	uint64_t here = missing & membership.ring;
 	const Wire__Node *first = NULL;
 	char why[600] = "", more[80] = "";
 	unsigned n = 0;
@@ -196,7 +196,7 @@ void location_check_why(const struct state *state, struct membership_view sight,
 	if (first && node_is_unheard(state, (uint32_t)first->id))
 		snprintf(why, sizeof(why), MSG_VM_CHECK_AFTER_FORCE);
 	else if (first)
-		why_not(state, sight, first, why, sizeof(why));
+		why_not(state, membership, first, why, sizeof(why));
 	if (n > 1)
 		snprintf(more, sizeof(more), MSG_VM_MORE_NODES, n - 1);
 	snprintf(ret_why, size, MSG_VM_WAITS_FOR_CHECK, first ? first->name : "nobody", more, why,
@@ -209,16 +209,16 @@ bool location_check_is_why(const char *detail)
 	return message_is(detail, MSG_VM_WAITS_FOR_CHECK);
 }
 
-bool location_check_hangs(const struct state *state, struct membership_view sight,
+bool location_check_hangs(const struct state *state, struct membership_view membership,
 			  const Wire__Vm *vm)
 {
-	uint64_t missing = location_check_missing_now(state, sight, vm);
+	uint64_t missing = location_check_missing_now(state, membership, vm);
 
 	for (uint32_t id = 1; id <= 64; id++) {
 		const Wire__Node *node = missing & vm_phase_bit(id) ? state_node(state, id) : NULL;
 
 		if (node && (node->state != WIRE__NODE__STATE__UP ||
-			     !(sight.ready & vm_phase_bit(id)) || no_libvirt(node)))
+			     !(membership.ready & vm_phase_bit(id)) || no_libvirt(node)))
 			return true;
 	}
 	return false;

@@ -60,7 +60,7 @@ void location_check_say_doubted(const struct state *state, uint64_t doubted, cha
 /* Nodes whose report is missing by the log, bit n-1; 0: it may be started. */
 uint64_t location_check_missing(const struct state *state, const Wire__Vm *vm);
 /* The same, and nodes whose report no longer holds by this view. */
-uint64_t location_check_missing_now(const struct state *state, struct membership_view sight,
+uint64_t location_check_missing_now(const struct state *state, struct membership_view membership,
 				    const Wire__Vm *vm);
 /* May it run somewhere though it is to be started or was given up? */
 bool location_check_sought(const Wire__Vm *vm);
@@ -71,14 +71,14 @@ bool location_check_awaited(const Wire__Vm *vm);
 bool location_check_due(const Wire__Vm *vm, uint32_t node);
 
 /* Which nodes are missing and why, and what to do, as one clean line for Vm.detail. */
-void location_check_why(const struct state *state, struct membership_view sight, const Wire__Vm *vm,
-			char *ret_why, size_t size);
+void location_check_why(const struct state *state, struct membership_view membership,
+			const Wire__Vm *vm, char *ret_why, size_t size);
 /* Is that what a detail on record says? Nodes may have answered since, or others may be missing. */
 bool location_check_is_why(const char *detail);
 /*
  * Does the VM wait for a node that cannot look as it is, so that it will not be over in a moment?
  */
-bool location_check_hangs(const struct state *state, struct membership_view sight,
+bool location_check_hangs(const struct state *state, struct membership_view membership,
 			  const Wire__Vm *vm);
 
 #endif

@@ -50,7 +50,7 @@ uint64_t network_speed(const struct state *state, uint32_t from, uint32_t to)
 	return 0;
 }
 
-uint64_t network_outlook(const struct state *state, uint32_t from, uint32_t to)
+uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to)
 {
 	uint64_t limit = state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S) << 20;
 	uint64_t speed = network_speed(state, from, to);

@@ -21,7 +21,7 @@ bool network_is_fast(const struct state *state, uint32_t node);
 /* How fast memory went from one to the other lately, in bytes a second; 0: not known. */
 uint64_t network_speed(const struct state *state, uint32_t from, uint32_t to);
 /* How fast it will go, as far as is known: no faster than migration.bandwidth_mib_s. */
-uint64_t network_outlook(const struct state *state, uint32_t from, uint32_t to);
+uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to);
 /* NULL, or why no memory goes from one to the other: a sentence, in room. */
 const char *network_blocked(const struct state *state, uint32_t from, uint32_t to, char *room,
 			    size_t size);

@@ -24,9 +24,9 @@ static bool has_begun(const Wire__Vm *vm)
 }
 
 /* By the records the VM runs, but its node is silent. */
-static bool is_away(const Wire__Vm *vm, struct start_order_view sight)
+static bool is_away(const Wire__Vm *vm, struct start_order_view view)
 {
-	return has_begun(vm) && vm->owner && !(sight.heard & vm_phase_bit(vm->owner));
+	return has_begun(vm) && vm->owner && !(view.heard & vm_phase_bit(vm->owner));
 }
 
 /* For how long others wait for it. A delay that was set is no reason to be late. */
@@ -40,25 +40,25 @@ static uint64_t patience_ms(const struct state *state, const Wire__Vm *vm)
 }
 
 enum order_standing order_standing(const struct state *state, const Wire__Vm *vm,
-				   struct start_order_view sight, uint64_t *ret_late_ms)
+				   struct start_order_view view, uint64_t *ret_late_ms)
 {
 	*ret_late_ms = 0;
 	if (vm->wanted != WIRE__VM__WANTED__RUNNING || vm->unmanaged)
 		return ORDER_READY;
 	if (vm->phase == PHASE(FAILED))
 		return ORDER_GIVEN_UP;
-	if (is_away(vm, sight))
+	if (is_away(vm, view))
 		return ORDER_AWAITED;
 	if (has_begun(vm) && (!vm->ready[0] || vm->is_ready))
 		return ORDER_READY;
 	if (!vm->begun_ms)
 		return ORDER_AWAITED;
 	*ret_late_ms = vm->begun_ms - 1 + patience_ms(state, vm);
-	return sight.clock_ms >= *ret_late_ms ? ORDER_LATE : ORDER_AWAITED;
+	return view.clock_ms >= *ret_late_ms ? ORDER_LATE : ORDER_AWAITED;
 }
 
 const Wire__Vm *order_awaited(const struct state *state, const Wire__Vm *vm,
-			      struct start_order_view sight, uint64_t *until_ms)
+			      struct start_order_view view, uint64_t *until_ms)
 {
 	const Wire__Vm *first = NULL;
 
@@ -66,7 +66,7 @@ const Wire__Vm *order_awaited(const struct state *state, const Wire__Vm *vm,
 		const Wire__Vm *other = state_vm(state, vm->after[i]);
 		uint64_t late_ms;
 
-		if (!other || order_standing(state, other, sight, &late_ms) != ORDER_AWAITED)
+		if (!other || order_standing(state, other, view, &late_ms) != ORDER_AWAITED)
 			continue;
 		if (!first)
 			first = other;
@@ -76,10 +76,10 @@ const Wire__Vm *order_awaited(const struct state *state, const Wire__Vm *vm,
 	return first;
 }
 
-static void say_unready(const Wire__Vm *vm, struct start_order_view sight, char *ret_text,
+static void say_unready(const Wire__Vm *vm, struct start_order_view view, char *ret_text,
 			size_t size)
 {
-	uint64_t for_ms = sight.clock_ms >= vm->begun_ms ? sight.clock_ms + 1 - vm->begun_ms : 0;
+	uint64_t for_ms = view.clock_ms >= vm->begun_ms ? view.clock_ms + 1 - vm->begun_ms : 0;
 	struct ready ready = { 0 };
 	char time[TEXT_QUANTITY_SIZE];
 
@@ -93,14 +93,14 @@ static void say_unready(const Wire__Vm *vm, struct start_order_view sight, char 
 		snprintf(ret_text, size, MSG_VM_WAITS_PORT, vm->name, vm->ready, time);
 }
 
-void order_say(const struct state *state, const Wire__Vm *awaited, struct start_order_view sight,
+void order_say(const struct state *state, const Wire__Vm *awaited, struct start_order_view view,
 	       char *ret_text, size_t size)
 {
-	if (is_away(awaited, sight))
+	if (is_away(awaited, view))
 		snprintf(ret_text, size, MSG_VM_WAITS_NODE, awaited->name,
 			 node_name(state, awaited->owner));
 	else if (has_begun(awaited))
-		say_unready(awaited, sight, ret_text, size);
+		say_unready(awaited, view, ret_text, size);
 	else
 		snprintf(ret_text, size, MSG_VM_WAITS_START, awaited->name,
 			 awaited->phase == PHASE(STARTING) || awaited->phase == PHASE(RESTORING)
@@ -136,7 +136,7 @@ static void visit_predecessors(struct walk *walk, const Wire__Vm *vm, size_t fro
 }
 
 /* Backwards, for that is how it is known. */
-static void say_circle(struct walk *walk, size_t at, char *ret_why, size_t size)
+static void say_cycle(struct walk *walk, size_t at, char *ret_why, size_t size)
 {
 	enum { WHY_MAX = 511 }; /* as much as version 1.0 had on record */
 	const Wire__Vm *first = state_at(walk->state, WIRE__TABLE__TABLE_VM, at);
@@ -179,7 +179,7 @@ bool order_is_circle(const struct state *state, const Wire__Vm *vm, char *ret_wh
 				   walk.queue[i]);
 	is_there &= walk.n && walk.from[own];
 	if (is_there)
-		say_circle(&walk, own, ret_why, size);
+		say_cycle(&walk, own, ret_why, size);
 	free(walk.from);
 	free(walk.queue);
 	return is_there;

@@ -40,16 +40,16 @@ enum order_standing {
 };
 /* For a VM that others name. ret_late_ms: on the clock, when it will be late; 0: unknown. */
 enum order_standing order_standing(const struct state *state, const Wire__Vm *vm,
-				   struct start_order_view sight, uint64_t *ret_late_ms);
+				   struct start_order_view view, uint64_t *ret_late_ms);
 
 /*
  * A VM for which this one still has to wait; NULL: none. until_ms may be NULL; it becomes the time
  * on the clock when the next of them will be late, if that is sooner or it was 0.
  */
 const Wire__Vm *order_awaited(const struct state *state, const Wire__Vm *vm,
-			      struct start_order_view sight, uint64_t *until_ms);
+			      struct start_order_view view, uint64_t *until_ms);
 /* A clause that says what the awaited VM still lacks. */
-void order_say(const struct state *state, const Wire__Vm *awaited, struct start_order_view sight,
+void order_say(const struct state *state, const Wire__Vm *awaited, struct start_order_view view,
 	       char *ret_text, size_t size);
 
 /* Would it wait for itself, with the VMs that vm names now? Then why names the circle. */

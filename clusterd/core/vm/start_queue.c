@@ -97,7 +97,7 @@ static bool is_starting(struct start_queue *turns, const Wire__Vm *vm)
 	uint64_t timeout_ms = state_setting_number(turns->state, SET_VM_START_TIMEOUT_S) * 1000;
 	uint64_t until_ms = vm->start_ms + timeout_ms;
 
-	if (vm->phase != WIRE__VM__PHASE__STARTING || turns->sight.clock_ms >= until_ms)
+	if (vm->phase != WIRE__VM__PHASE__STARTING || turns->view.clock_ms >= until_ms)
 		return false;
 	note_until(turns, until_ms);
 	return true;
@@ -107,7 +107,7 @@ static bool is_starting(struct start_queue *turns, const Wire__Vm *vm)
 static bool is_about_to(const struct start_queue *turns, const Wire__Vm *vm)
 {
 	return vm_is_to_start(vm) && !vm->begun_ms && !location_check_missing(turns->state, vm) &&
-	       !order_awaited(turns->state, vm, turns->sight, NULL);
+	       !order_awaited(turns->state, vm, turns->view, NULL);
 }
 
 static bool has_disk_on(const Wire__Vm *vm, const Wire__Volume *volume)
@@ -129,14 +129,14 @@ void start_queue_take(struct start_queue *turns, const Wire__Vm *vm, uint32_t no
 			has_disk_on(vm, state_at(turns->state, WIRE__TABLE__TABLE_VOLUME, i));
 }
 
-void start_queue_learn(const struct state *state, struct start_order_view sight,
+void start_queue_learn(const struct state *state, struct start_order_view view,
 		       struct start_queue *ret)
 {
 	size_t volumes_n = state_count(state, WIRE__TABLE__TABLE_VOLUME);
 
 	*ret = (struct start_queue){
 		.state = state,
-		.sight = sight,
+		.view = view,
 		.on_volume = mem_new_array(uint32_t, volumes_n),
 	};
 	rank_all(ret);

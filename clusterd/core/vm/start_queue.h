@@ -29,7 +29,7 @@
 
 struct start_queue {
 	const struct state *state;
-	struct start_order_view sight;
+	struct start_order_view view;
 	uint64_t until_ms;		/* on the cluster's clock: when a start that is under way
 					 * loses its place; 0 = none does */
 	uint32_t on_node[65];		/* starts, by node */
@@ -40,7 +40,7 @@ struct start_queue {
 };
 
 /* To be given back with start_queue_forget(). Good until the state changes. */
-void start_queue_learn(const struct state *state, struct start_order_view sight,
+void start_queue_learn(const struct state *state, struct start_order_view view,
 		       struct start_queue *ret);
 void start_queue_forget(struct start_queue *turns);
 

@@ -20,7 +20,7 @@ static uint64_t note_cut(struct apply *apply, Wire__Volume *volume, uint64_t key
 			continue;
 		member->right = WIRE__VOLUME_MEMBER__RIGHT__CUT;
 		if (!member->let_go)
-			apply_event(apply, apply_volume_gravity(apply, member), 0, "storage",
+			apply_event(apply, apply_volume_severity(apply, member), 0, "storage",
 				    MSG_VOLUME_CUT_OFF, volume->name,
 				    node_name(apply->state, member->node));
 		return vm_phase_bit(member->node);

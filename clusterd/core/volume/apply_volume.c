@@ -107,7 +107,7 @@ static bool format_ok(struct apply *apply, const Wire__Volume *given)
 static bool may_add(struct apply *apply, const Wire__Volume *given)
 {
 	enum { WHY_MAX = 255 };		/* as much as version 1.0 had on record */
-	const struct volume_iscsi way = volume_way(given);
+	const struct volume_iscsi iscsi = volume_iscsi_of(given);
 	const struct volume_given check = {
 		.name = given->name,
 		.driver = given->driver,
@@ -115,7 +115,7 @@ static bool may_add(struct apply *apply, const Wire__Volume *given)
 		.declared_shared = given->declared_shared,
 		.source = given->source,
 		.wwid = given->wwid,
-		.iscsi = given->iscsi ? &way : NULL,
+		.iscsi = given->iscsi ? &iscsi : NULL,
 	};
 	const Wire__Volume *other;
 	const Wire__Vm *user;
@@ -352,16 +352,16 @@ static bool set_take_over(struct apply *apply, Wire__Volume *volume, const char 
 /* "" = the array needs no CHAP login. */
 static bool set_user(struct apply *apply, Wire__Volume *volume, const char *value)
 {
-	struct volume_iscsi way = volume_way(volume);
+	struct volume_iscsi iscsi = volume_iscsi_of(volume);
 	char why[600];
 
-	way.user = value;
+	iscsi.user = value;
 	if (!volume->iscsi) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VOLUME_NOT_BY_ISCSI,
 			     volume->name);
 		return false;
 	}
-	if (iscsi_target_check(&way, why, sizeof(why)) < 0) {
+	if (iscsi_target_check(&iscsi, why, sizeof(why)) < 0) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, "%s", why);
 		return false;
 	}
@@ -495,8 +495,8 @@ static const char *step_admit(struct apply *apply, Wire__Volume *volume,
 	return NULL;
 }
 
-Wire__Event__Severity apply_volume_gravity(const struct apply *apply,
-					   const Wire__VolumeMember *member)
+Wire__Event__Severity apply_volume_severity(const struct apply *apply,
+					    const Wire__VolumeMember *member)
 {
 	const Wire__Node *node = state_node(apply->state, member->node);
 
@@ -509,7 +509,7 @@ static void tell_cutting(struct apply *apply, const Wire__Volume *volume,
 {
 	const char *node = node_name(apply->state, member->node);
 	const char *owner = node_name(apply->state, volume->owner);
-	Wire__Event__Severity severity = apply_volume_gravity(apply, member);
+	Wire__Event__Severity severity = apply_volume_severity(apply, member);
 
 	if (why[0])
 		apply_event(apply, severity, 0, "storage", MSG_VOLUME_CUTTING_WHY, volume->name,

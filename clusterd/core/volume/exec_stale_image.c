@@ -18,12 +18,12 @@ enum {
 	PAUSE_MAX_MS = 600000,
 };
 
-static void image_task_reset(struct stale_image_task *duty)
+static void image_task_reset(struct stale_image_task *task)
 {
-	wire_free(steal_ptr(duty->about));
-	wire_free(steal_ptr(duty->reply));
-	duty->ask = 0;
-	duty->said_ms = duty->said_epoch = 0;
+	wire_free(steal_ptr(task->about));
+	wire_free(steal_ptr(task->reply));
+	task->ask = 0;
+	task->said_ms = task->said_epoch = 0;
 }
 
 void exec_stale_image_free(void *value)
@@ -34,28 +34,28 @@ void exec_stale_image_free(void *value)
 
 void exec_forget_stale_images(struct executor *executor)
 {
-	struct stale_image_task *duty;
+	struct stale_image_task *task;
 
-	idmap_each (&executor->leftovers, i, duty)
-		image_task_reset(duty);
+	idmap_each (&executor->leftovers, i, task)
+		image_task_reset(task);
 }
 
 bool exec_stale_image_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
 {
-	struct stale_image_task *duty;
+	struct stale_image_task *task;
 
-	idmap_each (&core->executor->leftovers, i, duty)
-		if (duty->ask && duty->ask == ask) {
-			duty->ask = 0;
-			duty->over_ms = core->now_ms;
-			duty->reply = reply ? wire_dup(&reply->base) : NULL;
+	idmap_each (&core->executor->leftovers, i, task)
+		if (task->ask && task->ask == ask) {
+			task->ask = 0;
+			task->over_ms = core->now_ms;
+			task->reply = reply ? wire_dup(&reply->base) : NULL;
 			reconcile_queue_hear(&core->queue, TOPIC_HERE);
 			return true;
 		}
 	return false;
 }
 
-static void ask_drop(struct core *core, struct stale_image_task *duty, const Wire__Volume *volume,
+static void ask_drop(struct core *core, struct stale_image_task *task, const Wire__Volume *volume,
 		     const Wire__Leftover *leftover, struct update *update)
 {
 	struct ask *ask = core_ask(core, AGENT_VM, DROP_MS, update);
@@ -66,8 +66,8 @@ static void ask_drop(struct core *core, struct stale_image_task *duty, const Wir
 	request->drop_image = wire_new(&wire__dom_drop_image__descriptor);
 	request->drop_image->path = stale_image_path(volume, leftover->name);
 	ask->request = request;
-	duty->ask = ask->id;
-	duty->about = wire_dup(&leftover->base);
+	task->ask = ask->id;
+	task->about = wire_dup(&leftover->base);
 }
 
 static Wire__LeftoverReport__What removal_outcome(const Wire__AgentReply *reply)
@@ -79,17 +79,17 @@ static Wire__LeftoverReport__What removal_outcome(const Wire__AgentReply *reply)
 	return WIRE__LEFTOVER_REPORT__WHAT__FAILED;
 }
 
-static void image_report_send(struct core *core, struct stale_image_task *duty,
+static void image_report_send(struct core *core, struct stale_image_task *task,
 			      struct update *update)
 {
 	Wire__LeftoverReport report = WIRE__LEFTOVER_REPORT__INIT;
 
-	if (core_said_lately(core, &duty->said_ms, &duty->said_epoch, REPEAT_MS, update))
+	if (core_said_lately(core, &task->said_ms, &task->said_epoch, REPEAT_MS, update))
 		return;
-	report.volume = duty->volume;
-	report.name = duty->about->name;
-	report.what = removal_outcome(duty->reply);
-	report.text = duty->reply ? duty->reply->text : (char *)MSG_VOLUME_IMAGE_NO_ANSWER;
+	report.volume = task->volume;
+	report.name = task->about->name;
+	report.what = removal_outcome(task->reply);
+	report.text = task->reply ? task->reply->text : (char *)MSG_VOLUME_IMAGE_NO_ANSWER;
 	core_propose_body(core, &report.base, update);
 }
 
@@ -127,7 +127,7 @@ static uint64_t removal_pause_ms(uint32_t failures)
 	return failures == 0 ? 0 : ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS;
 }
 
-static void image_removal_begin(struct core *core, struct stale_image_task *duty,
+static void image_removal_begin(struct core *core, struct stale_image_task *task,
 				const Wire__Volume *volume, struct update *update)
 {
 	const Wire__Leftover *leftover = choose_next_image(core, volume);
@@ -135,32 +135,32 @@ static void image_removal_begin(struct core *core, struct stale_image_task *duty
 
 	if (!leftover)
 		return;
-	due_ms = duty->over_ms ? duty->over_ms + removal_pause_ms(leftover->failures) : 0;
+	due_ms = task->over_ms ? task->over_ms + removal_pause_ms(leftover->failures) : 0;
 	if (core->now_ms < due_ms)
 		update_wake(update, due_ms);
 	else
-		ask_drop(core, duty, volume, leftover, update);
+		ask_drop(core, task, volume, leftover, update);
 }
 
 static void image_task_run(struct core *core, const Wire__Volume *volume, struct update *update)
 {
-	struct stale_image_task *duty = idmap_get(&core->executor->leftovers, volume->id);
+	struct stale_image_task *task = idmap_get(&core->executor->leftovers, volume->id);
 
-	if (!duty && volume->n_leftovers == 0)
+	if (!task && volume->n_leftovers == 0)
 		return;
-	if (!duty) {
-		duty = mem_new(struct stale_image_task);
-		duty->volume = volume->id;
-		idmap_put(&core->executor->leftovers, volume->id, duty);
+	if (!task) {
+		task = mem_new(struct stale_image_task);
+		task->volume = volume->id;
+		idmap_put(&core->executor->leftovers, volume->id, task);
 	}
-	if (duty->ask)
+	if (task->ask)
 		return;
-	if (duty->about && !is_current(volume, duty->about))
-		image_task_reset(duty);
-	if (duty->about)
-		image_report_send(core, duty, update);
+	if (task->about && !is_current(volume, task->about))
+		image_task_reset(task);
+	if (task->about)
+		image_report_send(core, task, update);
 	else
-		image_removal_begin(core, duty, volume, update);
+		image_removal_begin(core, task, volume, update);
 }
 
 static void forget_removed_image_tasks(struct core *core)

@@ -30,20 +30,20 @@ enum {
 
 void exec_volume_free(void *value)
 {
-	struct volume_task *duty = value;
+	struct volume_task *task = value;
 
-	if (!duty)
+	if (!task)
 		return;
-	wire_free(duty->order);
-	wire_free(duty->news);
-	free(duty);
+	wire_free(task->order);
+	wire_free(task->news);
+	free(task);
 }
 
 /* The agent's news about its present order; NULL: nothing yet. */
-static const Wire__VolumeNews *current_news(const struct volume_task *duty)
+static const Wire__VolumeNews *current_news(const struct volume_task *task)
 {
-	return duty && duty->order && duty->news && duty->news->order == duty->order->number
-		       ? duty->news : NULL;
+	return task && task->order && task->news && task->news->order == task->order->number
+		       ? task->news : NULL;
 }
 
 /* ---------------------------------------------------------------- orders */
@@ -172,20 +172,20 @@ static bool is_ordered(const Wire__VolumeOrder *order, uint64_t vm)
  * The VM's lease is on the LUN, perhaps: a call that failed says of none that it is not, and after
  * a restart nothing is known but that a guest that runs here was not started without.
  */
-static bool may_have_lease(const struct core *core, const struct volume_task *duty,
+static bool may_have_lease(const struct core *core, const struct volume_task *task,
 			   const Wire__Vm *vm)
 {
 	return (vm->owner == core->node && vm->phase != WIRE__VM__PHASE__STARTING &&
 		vm->phase != WIRE__VM__PHASE__RESTORING) ||
-	       (duty && (is_ordered(duty->order, vm->id) ||
-			 (duty->news && has_lease(duty->news, vm->id))));
+	       (task && (is_ordered(task->order, vm->id) ||
+			 (task->news && has_lease(task->news, vm->id))));
 }
 
 /* If there are too many, a VM that has a lease does not lose it to another. */
 static void list_leases(const struct core *core, const Wire__Volume *volume,
 			Wire__VolumeOrder *order)
 {
-	const struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
+	const struct volume_task *task = idmap_get(&core->executor->volumes, volume->id);
 	bool has_turns = count_leases(core, volume) > LEASE_CLAIMS_MAX;
 	size_t n = state_count(core->state, WIRE__TABLE__TABLE_VM);
 
@@ -195,7 +195,7 @@ static void list_leases(const struct core *core, const Wire__Volume *volume,
 			const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
 
 			if (needs_lease(core, volume, vm) &&
-			    (!has_turns || may_have_lease(core, duty, vm) == (turn == 0)))
+			    (!has_turns || may_have_lease(core, task, vm) == (turn == 0)))
 				add_lease(core, vm, order);
 		}
 }
@@ -336,27 +336,27 @@ static void ask_order(struct core *core, const Wire__VolumeOrder *order, struct 
  * The storage has forgotten this node, or another node has cut it off. The agent cannot tell, and
  * does not register again by itself; but here is an open epoch that has this key on record.
  */
-static bool has_lost_key(struct volume_task *duty)
+static bool has_lost_key(struct volume_task *task)
 {
-	const Wire__VolumeNews *news = current_news(duty);
+	const Wire__VolumeNews *news = current_news(task);
 
-	if (!news || !duty->order->key)
+	if (!news || !task->order->key)
 		return false;
-	if (news->key == duty->order->key)
-		duty->had_key = true;
-	return duty->had_key && news->key != duty->order->key;
+	if (news->key == task->order->key)
+		task->had_key = true;
+	return task->had_key && news->key != task->order->key;
 }
 
 /* Also an agent that was started anew, and knows of none. */
-static bool is_to_renew(struct core *core, struct volume_task *duty, struct update *update)
+static bool is_to_renew(struct core *core, struct volume_task *task, struct update *update)
 {
-	if (!(duty->news && duty->news->order == 0) && !has_lost_key(duty))
+	if (!(task->news && task->news->order == 0) && !has_lost_key(task))
 		return false;
-	if (core->now_ms < duty->renewed_ms + REPEAT_MS) {
-		update_wake(update, duty->renewed_ms + REPEAT_MS);
+	if (core->now_ms < task->renewed_ms + REPEAT_MS) {
+		update_wake(update, task->renewed_ms + REPEAT_MS);
 		return false;
 	}
-	duty->renewed_ms = core->now_ms;
+	task->renewed_ms = core->now_ms;
 	return true;
 }
 
@@ -365,32 +365,32 @@ static bool is_to_renew(struct core *core, struct volume_task *duty, struct upda
  * right in the new one: GFS2 may wait for nodes that are gone, and would hang.
  */
 static bool keeps_old_mount(const struct core *core, const Wire__Volume *volume,
-			    const struct volume_task *duty)
+			    const struct volume_task *task)
 {
 	const Wire__Node *self = state_node(core->state, core->node);
 
-	return !duty->order && volume->want == WIRE__VOLUME__WANT__WANT_ONLINE &&
+	return !task->order && volume->want == WIRE__VOLUME__WANT__WANT_ONLINE &&
 	       volume_is_of_before(core->state, volume) && volume_is_for(volume, self) &&
-	       !may_write(core, volume_member(volume, core->node), duty->spent);
+	       !may_write(core, volume_member(volume, core->node), task->spent);
 }
 
-static void tell_agent(struct core *core, const Wire__Volume *volume, struct volume_task *duty,
+static void tell_agent(struct core *core, const Wire__Volume *volume, struct volume_task *task,
 		       struct update *update)
 {
-	Wire__VolumeOrder *order = make_order(core, volume, duty->spent);
+	Wire__VolumeOrder *order = make_order(core, volume, task->spent);
 
-	order->number = duty->order ? duty->order->number : 0;
-	if (duty->order && wire_equal(&order->base, &duty->order->base) &&
-	    !is_to_renew(core, duty, update)) {
+	order->number = task->order ? task->order->number : 0;
+	if (task->order && wire_equal(&order->base, &task->order->base) &&
+	    !is_to_renew(core, task, update)) {
 		wire_free(order);
 		return;
 	}
 	order->number++;
-	duty->had_key = false;
-	if (duty->news && duty->news->order == 0)
-		wire_free(steal_ptr(duty->news));
-	wire_free(duty->order);
-	duty->order = order;
+	task->had_key = false;
+	if (task->news && task->news->order == 0)
+		wire_free(steal_ptr(task->news));
+	wire_free(task->order);
+	task->order = order;
 	reconcile_queue_hear(&core->queue, TOPIC_HERE);
 	ask_order(core, order, update);
 }
@@ -399,31 +399,31 @@ static void tell_agent(struct core *core, const Wire__Volume *volume, struct vol
 
 void exec_volume_news(struct core *core, const Wire__VolumeNews *news)
 {
-	struct volume_task *duty = idmap_get(&core->executor->volumes, news->volume);
+	struct volume_task *task = idmap_get(&core->executor->volumes, news->volume);
 	_cleanup_(freep) char *reason = NULL;
 
-	if (!duty)
+	if (!task)
 		return;
-	wire_free(duty->news);
-	duty->news = wire_dup(&news->base);
+	wire_free(task->news);
+	task->news = wire_dup(&news->base);
 	/* The reason is compared with the one on record. */
 	reason = volume_keep_reason(news->reason, feature_level(core->state));
-	wire_set(&duty->news->reason, reason);
+	wire_set(&task->news->reason, reason);
 	reconcile_queue_hear(&core->queue, TOPIC_HERE);
 	/* VMs may wait for their leases. */
 	reconcile_queue_hear_vms(&core->queue);
 }
 
-static bool has_let_go(const struct volume_task *duty)
+static bool has_let_go(const struct volume_task *task)
 {
-	return !duty->order->key && !duty->order->mount &&
-	       (duty->news->access == WIRE__VOLUME_MEMBER__ACCESS__DETACHED ||
-		duty->news->access == WIRE__VOLUME_MEMBER__ACCESS__ATTACHED);
+	return !task->order->key && !task->order->mount &&
+	       (task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DETACHED ||
+		task->news->access == WIRE__VOLUME_MEMBER__ACCESS__ATTACHED);
 }
 
-static bool room_is_news(const Wire__Volume *volume, struct volume_task *duty)
+static bool room_is_news(const Wire__Volume *volume, struct volume_task *task)
 {
-	uint64_t size = duty->news->size_mib, was = duty->free_mib, is = duty->news->free_mib;
+	uint64_t size = task->news->size_mib, was = task->free_mib, is = task->news->free_mib;
 	uint64_t change = was > is ? was - is : is - was;
 
 	return size && (size != volume->size_mib || change > size / ROOM_STEP);
@@ -439,66 +439,66 @@ static bool is_cutting(const struct core *core, const Wire__Volume *volume, uint
 }
 
 static bool owner_has_news(const struct core *core, const Wire__Volume *volume,
-			   struct volume_task *duty)
+			   struct volume_task *task)
 {
 	if (volume->owner != core->node)
 		return false;
-	if (volume->next && !duty->news->owned)
+	if (volume->next && !task->news->owned)
 		return true;
-	for (size_t i = 0; i < duty->news->n_cut; i++)
-		if (is_cutting(core, volume, duty->news->cut[i]))
+	for (size_t i = 0; i < task->news->n_cut; i++)
+		if (is_cutting(core, volume, task->news->cut[i]))
 			return true;
 	/* These are recorded only from the volume owner. */
-	return duty->news->owned &&
-	       (lvm_disks_are_news(volume, duty->news) ||
-		volume_ends_take_over(volume, duty->news->faults) || room_is_news(volume, duty));
+	return task->news->owned &&
+	       (lvm_disks_are_news(volume, task->news) ||
+		volume_ends_take_over(volume, task->news->faults) || room_is_news(volume, task));
 }
 
 static bool volume_needs_report(const struct core *core, const Wire__Volume *volume,
-				struct volume_task *duty)
+				struct volume_task *task)
 {
 	const Wire__VolumeMember *member = volume_member(volume, core->node);
 
 	if (!member)
-		return duty->news->access != WIRE__VOLUME_MEMBER__ACCESS__DETACHED;
+		return task->news->access != WIRE__VOLUME_MEMBER__ACCESS__DETACHED;
 	/* The next owner waits for that. */
-	if (member->works && volume->owner != core->node && !duty->news->works)
+	if (member->works && volume->owner != core->node && !task->news->works)
 		return true;
 	/* Why it is not there yet may be all that there is to say: that a portal is silent. */
-	if (duty->news->access != WIRE__VOLUME_MEMBER__ACCESS__DIRECT && duty->news->reason[0] &&
+	if (task->news->access != WIRE__VOLUME_MEMBER__ACCESS__DIRECT && task->news->reason[0] &&
 	    !member->reason[0])
 		return true;
 	/* A problem with a volume that still works is news too, and so is its end. */
-	if (duty->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT &&
-	    !duty->news->reason[0] != !member->reason[0])
+	if (task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT &&
+	    !task->news->reason[0] != !member->reason[0])
 		return true;
-	return member->access != duty->news->access || member->faults != duty->news->faults ||
-	       (!member->let_go && has_let_go(duty)) || owner_has_news(core, volume, duty) ||
-	       resize_is_news(volume, member, duty->news);
+	return member->access != task->news->access || member->faults != task->news->faults ||
+	       (!member->let_go && has_let_go(task)) || owner_has_news(core, volume, task) ||
+	       resize_is_news(volume, member, task->news);
 }
 
 static void volume_report_send(struct core *core, const Wire__Volume *volume,
-			       struct volume_task *duty, struct update *update)
+			       struct volume_task *task, struct update *update)
 {
 	const Wire__VolumeMember *member = volume_member(volume, core->node);
-	const Wire__VolumeNews *news = current_news(duty);
+	const Wire__VolumeNews *news = current_news(task);
 	Wire__VolumeReport report = WIRE__VOLUME_REPORT__INIT;
 
-	if (!news || !volume_needs_report(core, volume, duty))
+	if (!news || !volume_needs_report(core, volume, task))
 		return;
-	if (core_said_lately(core, &duty->said_ms, &duty->said_epoch, REPEAT_MS, update))
+	if (core_said_lately(core, &task->said_ms, &task->said_epoch, REPEAT_MS, update))
 		return;
-	duty->free_mib = news->free_mib;
+	task->free_mib = news->free_mib;
 	report.volume = volume->id;
 	report.admission = member ? member->admission : 0;
 	report.access = news->access;
 	report.faults = news->faults;
 	report.reason = news->reason;
-	report.let_go = has_let_go(duty);
+	report.let_go = has_let_go(task);
 	if (report.let_go)
-		duty->spent = report.admission;
+		task->spent = report.admission;
 	report.epoch = news->owned ? news->epoch : 0;
-	report.known = member && member->works ? duty->order->volume->epoch : 0;
+	report.known = member && member->works ? task->order->volume->epoch : 0;
 	report.works = news->works;
 	report.n_cut = news->n_cut;
 	report.cut = news->cut;
@@ -542,8 +542,8 @@ int exec_check_leases(const struct core *core, const Wire__Vm *vm, char *ret_why
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
 		const struct volume_kind *kind = volume_kind(volume->driver);
-		const struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
-		const Wire__VolumeNews *news = current_news(duty);
+		const struct volume_task *task = idmap_get(&core->executor->volumes, volume->id);
+		const Wire__VolumeNews *news = current_news(task);
 		const Wire__LeaseRival *rival = news ? rival_of(news, vm->id) : NULL;
 
 		if (!kind || !kind->has_lun || !volume_has_disk_of(volume, vm) ||
@@ -594,24 +594,24 @@ static void forget_removed_volumes(struct core *core, struct update *update)
 
 static void volume_task_run(struct core *core, const Wire__Volume *volume, struct update *update)
 {
-	struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
+	struct volume_task *task = idmap_get(&core->executor->volumes, volume->id);
 
 	if (!has_part(core, volume))
 		return;
-	if (!duty) {
-		duty = mem_new(struct volume_task);
-		idmap_put(&core->executor->volumes, volume->id, duty);
+	if (!task) {
+		task = mem_new(struct volume_task);
+		idmap_put(&core->executor->volumes, volume->id, task);
 	}
 	/* Guests that found it full can go on. */
-	if (duty->size_mib && volume->size_mib > duty->size_mib) {
+	if (task->size_mib && volume->size_mib > task->size_mib) {
 		core->executor->grown_ms = core->now_ms;
 		reconcile_queue_hear_vms(&core->queue);
 	}
-	duty->size_mib = volume->size_mib;
-	if (keeps_old_mount(core, volume, duty))
+	task->size_mib = volume->size_mib;
+	if (keeps_old_mount(core, volume, task))
 		return;
-	tell_agent(core, volume, duty, update);
-	volume_report_send(core, volume, duty, update);
+	tell_agent(core, volume, task, update);
+	volume_report_send(core, volume, task, update);
 }
 
 void exec_run_volumes(struct core *core, struct update *update)
@@ -633,16 +633,16 @@ bool exec_keeps_leases(struct core *core, struct update *update)
 		return false;
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
-		struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
+		struct volume_task *task = idmap_get(&core->executor->volumes, volume->id);
 		const Wire__VolumeNews *news;
 
-		if (!duty || !duty->order || !has_part(core, volume) ||
+		if (!task || !task->order || !has_part(core, volume) ||
 		    !volume_kind(volume->driver)->has_lun)
 			continue;
-		tell_agent(core, volume, duty, update);
-		news = current_news(duty);
+		tell_agent(core, volume, task, update);
+		news = current_news(task);
 		/* A volume that this node does not reach it cannot change either. */
-		keeps |= duty->order->key && duty->order->mount &&
+		keeps |= task->order->key && task->order->mount &&
 			 !(news && (news->settled ||
 				    news->access != WIRE__VOLUME_MEMBER__ACCESS__DIRECT));
 	}
@@ -659,12 +659,12 @@ static int compare_volume_names(const void *a, const void *b)
 /* An order that changes something else does not take it away until there is news of that. */
 static bool volume_is_usable_here(const struct core *core, const Wire__Volume *volume)
 {
-	const struct volume_task *duty = idmap_get(&core->executor->volumes, volume->id);
+	const struct volume_task *task = idmap_get(&core->executor->volumes, volume->id);
 
-	return duty && duty->order && duty->order->mount && duty->news &&
+	return task && task->order && task->order->mount && task->news &&
 	       !volume_is_untaken(core->state, volume) &&
-	       duty->news->key == duty->order->key &&
-	       duty->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT;
+	       task->news->key == task->order->key &&
+	       task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT;
 }
 
 /* The vm agent knows only directories that are there by themselves. */

@@ -37,7 +37,7 @@ bool volume_is_mounted(const Wire__Volume *volume)
 	return kind && kind->mounted;
 }
 
-struct volume_iscsi volume_way(const Wire__Volume *volume)
+struct volume_iscsi volume_iscsi_of(const Wire__Volume *volume)
 {
 	const Wire__Iscsi *iscsi = volume->iscsi;
 
@@ -345,7 +345,7 @@ const char *volume_may_write(const struct state *state, const struct core_standi
 }
 
 /* Do writes of that node to that file or device reach nothing? */
-static bool is_walled(const struct state *state, const char *path, uint32_t node)
+static bool is_cut_off(const struct state *state, const char *path, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
@@ -359,15 +359,15 @@ static bool is_walled(const struct state *state, const char *path, uint32_t node
 	return false;
 }
 
-static bool disks_walled(const struct state *state, const Wire__Essence *is, uint32_t node,
-			 bool *any)
+static bool disks_cut_off(const struct state *state, const Wire__Essence *is, uint32_t node,
+			  bool *any)
 {
 	for (size_t i = 0; i < is->n_disks; i++) {
 		const Wire__Disk *disk = is->disks[i];
 
 		if (disk->readonly || disk->cdrom)
 			continue;
-		if (!is_walled(state, disk->source, node))
+		if (!is_cut_off(state, disk->source, node))
 			return false;
 		*any = true;
 	}
@@ -382,11 +382,11 @@ bool volume_walls(const struct state *state, const Wire__Vm *vm, uint32_t node)
 	if (!is || is->n_local_state)
 		return false;
 	for (size_t i = 0; i < is->n_state; i++)
-		if (!is_walled(state, is->state[i], node))
+		if (!is_cut_off(state, is->state[i], node))
 			return false;
 	/* The definition with which it was started may differ from the present one. */
-	return disks_walled(state, is, node, &any) &&
-	       disks_walled(state, vm_in_force(vm), node, &any) && any;
+	return disks_cut_off(state, is, node, &any) &&
+	       disks_cut_off(state, vm_in_force(vm), node, &any) && any;
 }
 
 /* The node is there, was the owner in this life, and has not said yet that it has stopped. */

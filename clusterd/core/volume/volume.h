@@ -22,7 +22,7 @@ bool volume_is_mounted(const Wire__Volume *volume);
 const Wire__Volume *volume_of_path(const struct state *state, const char *path);
 
 /* How its LUN is reached, borrowed from the record and without the password; all 0: by itself. */
-struct volume_iscsi volume_way(const Wire__Volume *volume);
+struct volume_iscsi volume_iscsi_of(const Wire__Volume *volume);
 
 /* NULL: the node never had anything to do with it. */
 const Wire__VolumeMember *volume_member(const Wire__Volume *volume, uint32_t node);

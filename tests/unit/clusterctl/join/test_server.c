@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A porter in a process of its own, behind him a daemon that follows a script, and who knocks. */
+/* A join server in a process of its own, a scripted daemon behind it, and its clients. */
 #include "base/mem.h"
 #include "clusterctl/join/client.h"
 #include "clusterctl/join/listener.h"
@@ -69,7 +69,7 @@ static void remove_root(void)
 }
 
 /* Its token comes back by a pipe. */
-static pid_t start_porter(uint64_t for_ms, struct token *ret_token)
+static pid_t start_server(uint64_t for_ms, struct token *ret_token)
 {
 	char text[TOKEN_TEXT_SIZE] = "";
 	int ends[2];
@@ -79,14 +79,14 @@ static pid_t start_porter(uint64_t for_ms, struct token *ret_token)
 	pid = fork();
 	if (pid == 0) {
 		struct ctl ctl = { .socket = fake_daemon_socket, .conf_why = "" };
-		struct porter *porter = NULL;
+		struct join_server *server = NULL;
 		struct ctl_error error;
 
-		if (!join_server_open(&ctl, root, &conf, &porter, &error) ||
-		    write(ends[1], join_server_token(porter), sizeof(text)) < 0)
+		if (!join_server_open(&ctl, root, &conf, &server, &error) ||
+		    write(ends[1], join_server_token(server), sizeof(text)) < 0)
 			_exit(1);
-		join_server_serve(porter, clock_ms() + for_ms);
-		join_server_close(porter);
+		join_server_serve(server, clock_ms() + for_ms);
+		join_server_close(server);
 		ctl_close(&ctl);
 		_exit(0);
 	}
@@ -212,13 +212,13 @@ static void test_once(void)
 	struct buf key = { 0 }, other = { 0 }, why = { 0 };
 	struct token token;
 	Wire__JoinAnswer *answer;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 
 	make_root();
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&other, &why), 0);
 	daemon = fake_daemon_start_daemon(script);
-	porter = start_porter(LONG_MS, &token);
+	server = start_server(LONG_MS, &token);
 	answer = enter(&token, &key);
 	CU_ASSERT_FALSE(answer->refused);
 	CU_ASSERT_STRING_EQUAL(answer->cluster, "hall1");
@@ -233,8 +233,8 @@ static void test_once(void)
 	CU_ASSERT_TRUE(has(answer, WIRE__JOIN_FILE__KIND__QEMU_CA_KEY, "the key for QEMU"));
 	frame_body_free(&answer->base);
 	check_refused(&token, &other, "another machine has used this token");
-	kill(porter, SIGKILL);
-	waitpid(porter, NULL, 0);
+	kill(server, SIGKILL);
+	waitpid(server, NULL, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
 	certificate_wipe(&other);
@@ -256,17 +256,17 @@ static void test_again(void)
 	struct buf key = { 0 }, why = { 0 };
 	struct token token;
 	Wire__JoinAnswer *answer;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 	int status;
 
 	make_root();
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(script);
-	porter = start_porter(LONG_MS, &token);
+	server = start_server(LONG_MS, &token);
 	answer = enter(&token, &key);
 	CU_ASSERT_EQUAL(answer->node, 2);
 	frame_body_free(&answer->base);
-	CU_ASSERT_EQUAL(waitpid(porter, &status, 0), porter);
+	CU_ASSERT_EQUAL(waitpid(server, &status, 0), server);
 	CU_ASSERT_EQUAL(status, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
@@ -293,17 +293,17 @@ static void test_replaces(void)
 	};
 	struct buf key = { 0 }, why = { 0 };
 	struct token token;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 
 	make_root();
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(script);
-	porter = start_porter(LONG_MS, &token);
+	server = start_server(LONG_MS, &token);
 	replaces = "n2";
 	check_refused(&token, &key, "n2 is not proven off");
 	replaces = "";
-	kill(porter, SIGKILL);
-	waitpid(porter, NULL, 0);
+	kill(server, SIGKILL);
+	waitpid(server, NULL, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
 	remove_root();
@@ -333,12 +333,12 @@ static void test_cut_off(void)
 	struct token token;
 	Wire__JoinAnswer *answer;
 	struct tls *tls;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 
 	make_root();
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(script);
-	porter = start_porter(2 * LONG_MS, &token);
+	server = start_server(2 * LONG_MS, &token);
 	tls = ask_in(&token, &key);
 	CU_ASSERT_EQUAL_FATAL(tls_receive(tls, FRAME_JOIN_ANSWER, clock_ms() + LONG_MS, &waits), 0);
 	frame_body_free(waits);
@@ -346,7 +346,7 @@ static void test_cut_off(void)
 	answer = enter(&token, &key);
 	CU_ASSERT_EQUAL(answer->node, 2);
 	frame_body_free(&answer->base);
-	CU_ASSERT_EQUAL(waitpid(porter, NULL, 0), porter);
+	CU_ASSERT_EQUAL(waitpid(server, NULL, 0), server);
 	end_script(daemon);
 	certificate_wipe(&key);
 	remove_root();
@@ -362,20 +362,20 @@ static void test_silent(void)
 	};
 	struct buf key = { 0 }, why = { 0 };
 	struct token token;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 	int silent[12];
 
 	make_root();
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(by_hand);
-	porter = start_porter(2 * LONG_MS, &token);
+	server = start_server(2 * LONG_MS, &token);
 	for (size_t i = 0; i < ARRAY_SIZE(silent); i++)
 		silent[i] = connect_to(&token);
 	check_refused(&token, &key, "corosync.conf of this cluster is kept by hand");
 	for (size_t i = 0; i < ARRAY_SIZE(silent); i++)
 		close(silent[i]);
-	kill(porter, SIGKILL);
-	waitpid(porter, NULL, 0);
+	kill(server, SIGKILL);
+	waitpid(server, NULL, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
 	remove_root();
@@ -390,16 +390,16 @@ static void test_loiterers(void)
 		{ 0 },
 	};
 	struct buf key = { 0 }, why = { 0 };
-	struct tls *loiterers[DOORWAY_ROOM_EACH];
+	struct tls *loiterers[LISTENER_PENDING_PER_HOST];
 	struct token token;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 	uint64_t begun_ms;
 	int more;
 
 	make_root();
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(by_hand);
-	porter = start_porter(2 * LONG_MS, &token);
+	server = start_server(2 * LONG_MS, &token);
 	begun_ms = clock_ms();
 	for (size_t i = 0; i < ARRAY_SIZE(loiterers); i++)
 		loiterers[i] = knock(&token);
@@ -417,8 +417,8 @@ static void test_loiterers(void)
 			CU_ASSERT_FALSE(tls_is_over(loiterers[i]));
 	for (size_t i = 0; i < ARRAY_SIZE(loiterers); i++)
 		tls_close(loiterers[i]);
-	kill(porter, SIGKILL);
-	waitpid(porter, NULL, 0);
+	kill(server, SIGKILL);
+	waitpid(server, NULL, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
 	remove_root();
@@ -434,18 +434,18 @@ static void test_wrong(void)
 	};
 	struct buf key = { 0 }, why = { 0 };
 	struct token token, wrong;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 
 	make_root();
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(by_hand);
-	porter = start_porter(LONG_MS, &token);
+	server = start_server(LONG_MS, &token);
 	wrong = token;
 	wrong.secret[TOKEN_SECRET_SIZE - 1] ^= 1;
 	check_refused(&wrong, &key, "the token is wrong");
 	check_refused(&token, &key, "corosync.conf of this cluster is kept by hand");
-	kill(porter, SIGKILL);
-	waitpid(porter, NULL, 0);
+	kill(server, SIGKILL);
+	waitpid(server, NULL, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
 	remove_root();
@@ -462,17 +462,17 @@ static void test_nothing_to_give(void)
 	_cleanup_(freep) char *path = NULL;
 	struct buf key = { 0 }, why = { 0 };
 	struct token token;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 
 	make_root();
 	path = mem_printf("%s" CLUSTERD_CONF_DIR "/ca.key", root);
 	CU_ASSERT_EQUAL_FATAL(unlink(path), 0);
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(script);
-	porter = start_porter(LONG_MS, &token);
+	server = start_server(LONG_MS, &token);
 	check_refused(&token, &key, "/ca.key cannot be read on that node");
-	kill(porter, SIGKILL);
-	waitpid(porter, NULL, 0);
+	kill(server, SIGKILL);
+	waitpid(server, NULL, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
 	remove_root();
@@ -506,7 +506,7 @@ static void test_looks(void)
 	struct buf key = { 0 }, other = { 0 }, why = { 0 };
 	struct precheck fit = { 0 };
 	struct token token;
-	pid_t daemon, porter;
+	pid_t daemon, server;
 	struct tls *tls;
 	bool done = false;
 
@@ -514,7 +514,7 @@ static void test_looks(void)
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&other, &why), 0);
 	daemon = fake_daemon_start_daemon(script);
-	porter = start_porter(LONG_MS, &token);
+	server = start_server(LONG_MS, &token);
 	only_looks = true;
 	tls = ask_in(&token, &key);
 	only_looks = false;
@@ -543,8 +543,8 @@ static void test_looks(void)
 	replaces = "";
 	only_looks = false;
 	check_refused(&token, &other, "corosync.conf of this cluster is kept by hand");
-	kill(porter, SIGKILL);
-	waitpid(porter, NULL, 0);
+	kill(server, SIGKILL);
+	waitpid(server, NULL, 0);
 	end_script(daemon);
 	certificate_wipe(&key);
 	certificate_wipe(&other);
@@ -554,12 +554,12 @@ static void test_looks(void)
 static void test_time_is_over(void)
 {
 	struct token token;
-	pid_t porter;
+	pid_t server;
 	int status;
 
 	make_root();
-	porter = start_porter(100, &token);
-	CU_ASSERT_EQUAL(waitpid(porter, &status, 0), porter);
+	server = start_server(100, &token);
+	CU_ASSERT_EQUAL(waitpid(server, &status, 0), server);
 	CU_ASSERT_EQUAL(status, 0);
 	remove_root();
 }

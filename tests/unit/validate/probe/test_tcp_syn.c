@@ -16,7 +16,7 @@ enum { PATIENCE_MS = 10000, SHORT_MS = 50 };
 /* Raw sockets are root's; without them nothing is known. */
 static enum tcp_syn_answer told(enum tcp_syn_answer answer)
 {
-	return geteuid() == 0 ? answer : KNOCK_UNKNOWN;
+	return geteuid() == 0 ? answer : TCP_SYN_UNKNOWN;
 }
 
 /* A port of ours that answers, or one that only nobody else has; -1: no such address here. */
@@ -46,8 +46,8 @@ static void check_answers(const char *text, const void *address, socklen_t size)
 
 	if (open >= 0 && closed >= 0) {
 		tcp_syn_all(knocks, 2, PATIENCE_MS);
-		CU_ASSERT_EQUAL(knocks[0].answer, told(KNOCK_OPEN));
-		CU_ASSERT_EQUAL(knocks[1].answer, told(KNOCK_REFUSED));
+		CU_ASSERT_EQUAL(knocks[0].answer, told(TCP_SYN_OPEN));
+		CU_ASSERT_EQUAL(knocks[1].answer, told(TCP_SYN_REFUSED));
 		/* Who listens there has not been called. */
 		CU_ASSERT_EQUAL(poll(&called, 1, SHORT_MS), 0);
 	}
@@ -73,8 +73,8 @@ static void test_none(void)
 				    { .address = "192.0.2.77", .port = 1 } };
 
 	tcp_syn_all(knocks, 2, SHORT_MS);
-	CU_ASSERT_EQUAL(knocks[0].answer, KNOCK_UNKNOWN);
-	CU_ASSERT_EQUAL(knocks[1].answer, told(KNOCK_SILENT));
+	CU_ASSERT_EQUAL(knocks[0].answer, TCP_SYN_UNKNOWN);
+	CU_ASSERT_EQUAL(knocks[1].answer, told(TCP_SYN_SILENT));
 	tcp_syn_all(NULL, 0, PATIENCE_MS);
 }
 
