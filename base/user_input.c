@@ -258,7 +258,7 @@ static bool is_good(enum input_kind kind, const char *typed)
 	return false;
 }
 
-char *input_mend(enum input_kind kind, const char *typed)
+char *input_normalize(enum input_kind kind, const char *typed)
 {
 	static char *(*const normalizers[])(const char *typed) = {
 		[TYPED_SIZE] = normalize_size,	[TYPED_TIME] = normalize_time,

@@ -23,7 +23,7 @@ enum input_kind {
 };
 
 /* The caller frees it. NULL: it is good as it is, or its meaning is unclear. */
-char *input_mend(enum input_kind kind, const char *typed);
+char *input_normalize(enum input_kind kind, const char *typed);
 
 /*
  * The advice for a value that is neither good nor can be mended, as a clause: "5 of what? write 5K,

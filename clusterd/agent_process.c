@@ -27,7 +27,7 @@ struct waiting {
 };
 
 struct agent_process {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	const struct agent_process_ops *ops;
 	void *context;
 	pid_t pid;
@@ -109,7 +109,7 @@ static int start_process(const struct argv *argv, pid_t *ret_pid, int *ret_fd)
 static void stop_talking(struct agent_process *child)
 {
 	if (child->polled)
-		qb_loop_poll_del(child->shell->loop, child->fd);
+		qb_loop_poll_del(child->runtime->loop, child->fd);
 	child->polled = false;
 	runtime_close_fd(&child->fd);
 	while (child->outbox) {
@@ -180,7 +180,7 @@ static int32_t on_socket(int32_t fd, int32_t revents, void *context);
 
 static void want_write(struct agent_process *child, bool write)
 {
-	qb_loop_poll_mod(child->shell->loop, QB_LOOP_HIGH, child->fd,
+	qb_loop_poll_mod(child->runtime->loop, QB_LOOP_HIGH, child->fd,
 			 write ? POLLIN | POLLOUT : POLLIN, child, on_socket);
 }
 
@@ -257,7 +257,7 @@ static int32_t on_death(int32_t fd, int32_t revents, void *context)
 		return 0;
 	agent_describe_exit(&info, how, sizeof(how));
 	stop_talking(child);
-	qb_loop_poll_del(child->shell->loop, child->pidfd);
+	qb_loop_poll_del(child->runtime->loop, child->pidfd);
 	child->watched = false;
 	runtime_close_fd(&child->pidfd);
 	/* Its children are orphans now. */
@@ -267,14 +267,14 @@ static int32_t on_death(int32_t fd, int32_t revents, void *context)
 	return 0;
 }
 
-int agent_process_spawn(const struct runtime *shell, const struct argv *argv,
+int agent_process_spawn(const struct runtime *runtime, const struct argv *argv,
 			const struct agent_process_ops *ops, void *context,
 			struct agent_process **ret)
 {
 	struct agent_process *child = mem_new(struct agent_process);
 	int error;
 
-	*child = (struct agent_process){ .shell = shell,
+	*child = (struct agent_process){ .runtime = runtime,
 					 .ops = ops,
 					 .context = context,
 					 .pidfd = -1,
@@ -289,11 +289,11 @@ int agent_process_spawn(const struct runtime *shell, const struct argv *argv,
 	if (child->pidfd < 0)
 		error = -errno;
 	if (!error)
-		error = qb_loop_poll_add(shell->loop, QB_LOOP_HIGH, child->pidfd, POLLIN, child,
+		error = qb_loop_poll_add(runtime->loop, QB_LOOP_HIGH, child->pidfd, POLLIN, child,
 					 on_death);
 	child->watched = !error;
 	if (!error)
-		error = qb_loop_poll_add(shell->loop, QB_LOOP_HIGH, child->fd, POLLIN, child,
+		error = qb_loop_poll_add(runtime->loop, QB_LOOP_HIGH, child->fd, POLLIN, child,
 					 on_socket);
 	child->polled = !error;
 	if (error) {
@@ -310,7 +310,7 @@ static void agent_kill_and_free(struct agent_process *child, int how_to_wait)
 		return;
 	stop_talking(child);
 	if (child->watched)
-		qb_loop_poll_del(child->shell->loop, child->pidfd);
+		qb_loop_poll_del(child->runtime->loop, child->pidfd);
 	runtime_close_fd(&child->pidfd);
 	if (child->pid > 0) {
 		kill(-child->pid, SIGKILL);

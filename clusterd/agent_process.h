@@ -29,7 +29,7 @@ struct agent_process_ops {
 };
 
 /* -errno when no process could be made. A program that is not there dies with status 127. */
-int agent_process_spawn(const struct runtime *shell, const struct argv *argv,
+int agent_process_spawn(const struct runtime *runtime, const struct argv *argv,
 			const struct agent_process_ops *ops, void *context,
 			struct agent_process **ret);
 /* Kills it unless it is dead, without telling. NULL is fine. */

@@ -52,7 +52,7 @@ struct fence {
 };
 
 struct agents {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	char *dir, *uri, *secret_key;
 	struct idmap owed;	/* by ask: struct owed */
 	struct idmap fences;	/* by ask: struct fence, while the process lives */
@@ -79,7 +79,7 @@ static void check_in(struct agents *agents, uint64_t in_ms)
 	if (agents->check_timer.handle && agents->check_ms <= at_ms)
 		return;
 	agents->check_ms = at_ms;
-	runtime_timer_arm(agents->shell, &agents->check_timer, in_ms, agents_check_deadlines,
+	runtime_timer_arm(agents->runtime, &agents->check_timer, in_ms, agents_check_deadlines,
 			  agents);
 }
 
@@ -123,7 +123,7 @@ static void reply_deliver(struct agents *agents, uint64_t ask, const Wire__Agent
 	if (!owed)
 		return;
 	owed_free(owed);
-	agents->shell->event(agents->shell->context, &event);
+	agents->runtime->event(agents->runtime->context, &event);
 }
 
 static void answer_failed(struct agents *agents, uint64_t ask, const char *text)
@@ -139,7 +139,7 @@ static void agents_raise_event(struct agents *agents, enum event_kind kind)
 {
 	struct event event = { .kind = kind };
 
-	agents->shell->event(agents->shell->context, &event);
+	agents->runtime->event(agents->runtime->context, &event);
 }
 
 static void wipe_request(Wire__AgentRequest *request)
@@ -208,7 +208,7 @@ static void on_vm_frame(void *context, const struct frame_header *header,
 	if (news->body_case == WIRE__AGENT_NEWS__BODY_HELLO)
 		hear_hello(agents, news->hello);
 	else if (agents->up)
-		agents->shell->event(agents->shell->context, &event);
+		agents->runtime->event(agents->runtime->context, &event);
 }
 
 static void forget_vm_asks(struct agents *agents)
@@ -231,7 +231,7 @@ static void restart_later(struct agents *agents)
 		agents->restart_ms *= 2;
 	if (agents->restart_ms > RESTART_MAX_MS)
 		agents->restart_ms = RESTART_MAX_MS;
-	runtime_timer_arm(agents->shell, &agents->restart_timer, agents->restart_ms, start_vm,
+	runtime_timer_arm(agents->runtime, &agents->restart_timer, agents->restart_ms, start_vm,
 			  agents);
 }
 
@@ -263,7 +263,7 @@ static void start_vm(void *context)
 	argv_addf(&argv, "%s/clusterd-agent-vm", agents->dir);
 	argv_add_all(&argv, "--uri", agents->uri, "--key", agents->secret_key, NULL);
 	agents->born_ms = agents->heard_ms = clock_ms();
-	error = agent_process_spawn(agents->shell, &argv, &ops, agents, &agents->vm);
+	error = agent_process_spawn(agents->runtime, &argv, &ops, agents, &agents->vm);
 	if (error) {
 		log_error("agent kind=vm not-started reason=\"%s\"", strerror(-error));
 		agents->vm = NULL;
@@ -368,7 +368,7 @@ static int start_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	*fence = (struct fence){
 		.kind = kind, .agents = agents, .ask = id, .end_ms = clock_ms() + deadline_ms
 	};
-	error = agent_process_spawn(agents->shell, &argv, &ops, fence, &fence->child);
+	error = agent_process_spawn(agents->runtime, &argv, &ops, fence, &fence->child);
 	if (!error)
 		error = agent_process_send(fence->child, FRAME_AGENT_REQUEST, id, &request->base);
 	/* The agent has ended already: its exit reports how. */
@@ -520,23 +520,23 @@ void agents_cancel(struct agents *agents, uint64_t id)
 
 /* ---------------------------------------------------------------- life */
 
-struct agents *agents_new(const struct runtime *shell, const char *dir, const char *libvirt_uri,
+struct agents *agents_new(const struct runtime *runtime, const char *dir, const char *libvirt_uri,
 			  const char *secret_key)
 {
 	struct agents *agents = mem_new(struct agents);
 
-	agents->shell = shell;
+	agents->runtime = runtime;
 	agents->dir = mem_strdup(dir);
 	agents->uri = mem_strdup(libvirt_uri);
 	agents->secret_key = mem_strdup(secret_key);
-	agents->volumes = volume_agents_new(shell, agents->dir);
+	agents->volumes = volume_agents_new(runtime, agents->dir);
 	return agents;
 }
 
 void agents_start(struct agents *agents)
 {
 	if (!agents->started)
-		runtime_timer_arm(agents->shell, &agents->restart_timer, 0, start_vm, agents);
+		runtime_timer_arm(agents->runtime, &agents->restart_timer, 0, start_vm, agents);
 	agents->started = true;
 }
 
@@ -552,8 +552,8 @@ void agents_free(struct agents *agents)
 {
 	if (!agents)
 		return;
-	runtime_timer_stop(agents->shell, &agents->check_timer);
-	runtime_timer_stop(agents->shell, &agents->restart_timer);
+	runtime_timer_stop(agents->runtime, &agents->check_timer);
+	runtime_timer_stop(agents->runtime, &agents->restart_timer);
 	agent_process_free(agents->vm);
 	volume_agents_free(agents->volumes);
 	idmap_free(&agents->fences, free_fence);

@@ -28,7 +28,7 @@ struct agents;
 enum { AGENTS_OVERDUE_MS = 2000, AGENTS_FENCE_MAX = 32, AGENTS_ASKS_MAX = 4096 };
 
 /* dir: where clusterd-agent-vm and the others are. Copied. */
-struct agents *agents_new(const struct runtime *shell, const char *dir, const char *libvirt_uri,
+struct agents *agents_new(const struct runtime *runtime, const char *dir, const char *libvirt_uri,
 			  const char *secret_key);
 /* Starts the vm agent. */
 void agents_start(struct agents *agents);

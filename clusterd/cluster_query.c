@@ -39,7 +39,7 @@ struct subject {
 };
 
 struct cluster_query {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	const char *dir, *state_dir;
 	const struct cluster_query_ops *ops;
 	void *context;
@@ -48,13 +48,13 @@ struct cluster_query {
 	uint64_t run_ms;			/* when its last step was asked for; 0: none */
 };
 
-struct cluster_query *cluster_query_new(const struct runtime *shell, const char *dir,
+struct cluster_query *cluster_query_new(const struct runtime *runtime, const char *dir,
 					const char *state_dir, const struct cluster_query_ops *ops,
 					void *context)
 {
 	struct cluster_query *survey = mem_new(struct cluster_query);
 
-	survey->shell = shell;
+	survey->runtime = runtime;
 	survey->dir = dir;
 	survey->state_dir = state_dir;
 	survey->ops = ops;
@@ -73,7 +73,7 @@ static void look_free(struct look *look)
 	while (*at != look)
 		at = &(*at)->next;
 	*at = look->next;
-	runtime_timer_stop(look->subject->survey->shell, &look->timer);
+	runtime_timer_stop(look->subject->survey->runtime, &look->timer);
 	/* The agent is dead, or clusterd ends. */
 	agent_process_leave(look->child);
 	free(look);
@@ -81,7 +81,7 @@ static void look_free(struct look *look)
 
 static void subject_close(struct subject *subject)
 {
-	runtime_timer_stop(subject->survey->shell, &subject->end_timer);
+	runtime_timer_stop(subject->survey->runtime, &subject->end_timer);
 	while (subject->looks)
 		look_free(subject->looks);
 	for (size_t i = 0; i <= NODES; i++)
@@ -161,7 +161,7 @@ static int query_spawn_agent(struct look *look)
 		argv_addf(&argv, "%s/clusterd-agent-probe", survey->dir);
 		argv_add_all(&argv, "--state-dir", survey->state_dir, NULL);
 	}
-	return agent_process_spawn(survey->shell, &argv, &ops, look, &look->child);
+	return agent_process_spawn(survey->runtime, &argv, &ops, look, &look->child);
 }
 
 /* NULL: the probe could not be started, which has been reported. */
@@ -180,7 +180,7 @@ static struct look *query_begin_probe(struct subject *subject)
 	}
 	look->next = subject->looks;
 	subject->looks = look;
-	runtime_timer_arm(survey->shell, &look->timer, SURVEY_LOOK_MS, on_child_time, look);
+	runtime_timer_arm(survey->runtime, &look->timer, SURVEY_LOOK_MS, on_child_time, look);
 	return look;
 }
 
@@ -253,7 +253,7 @@ static uint64_t query_broadcast(struct cluster_query *survey, Wire__Survey__Subj
 	if (!survey->ops->send(survey->context, FRAME_SURVEY, &body.base))
 		return 0;
 	/* Two overlapping queries both end when the later one does. */
-	runtime_timer_arm(survey->shell, &survey->subjects[subject].end_timer, SURVEY_MS, on_end,
+	runtime_timer_arm(survey->runtime, &survey->subjects[subject].end_timer, SURVEY_MS, on_end,
 			  &survey->subjects[subject]);
 	survey->subjects[subject].asked_ms = clock_ms();
 	return survey->subjects[subject].asked_ms;

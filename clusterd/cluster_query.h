@@ -40,7 +40,7 @@ struct cluster_query_ops {
 };
 
 /* dir: where agents are; state_dir: of this node's store, whose disk is looked at. All borrowed. */
-struct cluster_query *cluster_query_new(const struct runtime *shell, const char *dir,
+struct cluster_query *cluster_query_new(const struct runtime *runtime, const char *dir,
 					const char *state_dir, const struct cluster_query_ops *ops,
 					void *context);
 /* NULL is fine. */

@@ -68,7 +68,7 @@ static const char *corosync_error_text(cs_error_t error)
 static void stop_polling(struct process_group *group)
 {
 	if (group->polled)
-		qb_loop_poll_del(group->shell->loop, group->fd);
+		qb_loop_poll_del(group->runtime->loop, group->fd);
 	group->polled = false;
 }
 
@@ -156,7 +156,7 @@ static cs_error_t connect_and_join(struct process_group *group)
 	if (error != CS_OK)
 		return error;
 	group->joined = true;
-	if (qb_loop_poll_add(group->shell->loop, QB_LOOP_HIGH, group->fd, POLLIN, group,
+	if (qb_loop_poll_add(group->runtime->loop, QB_LOOP_HIGH, group->fd, POLLIN, group,
 			     on_readable) < 0)
 		return CS_ERR_LIBRARY;
 	group->polled = true;
@@ -201,23 +201,23 @@ static void connect_later(struct process_group *group)
 	else if (wait == 0)
 		wait = CONNECT_MIN_MS;
 	group->connect_ms = wait * 2 > CONNECT_MAX_MS ? CONNECT_MAX_MS : wait * 2;
-	runtime_timer_arm(group->shell, &group->connect_timer, wait, connect_now, group);
+	runtime_timer_arm(group->runtime, &group->connect_timer, wait, connect_now, group);
 }
 
-struct process_group *process_group_new(const struct runtime *shell,
+struct process_group *process_group_new(const struct runtime *runtime,
 					void (*node_known)(void *context, uint32_t node),
 					void *context)
 {
 	struct process_group *group = mem_new(struct process_group);
 
-	group->shell = shell;
+	group->runtime = runtime;
 	group->node_known = node_known;
 	group->context = context;
 	group->fd = -1;
 	group->told_absent = true;
 	group->inbox_tail = &group->inbox;
 	group->outbox_tail = &group->outbox;
-	runtime_timer_arm(shell, &group->connect_timer, 0, connect_now, group);
+	runtime_timer_arm(runtime, &group->connect_timer, 0, connect_now, group);
 	return group;
 }
 
@@ -225,8 +225,8 @@ void process_group_free(struct process_group *group)
 {
 	if (!group)
 		return;
-	runtime_timer_stop(group->shell, &group->connect_timer);
-	runtime_timer_stop(group->shell, &group->work_timer);
+	runtime_timer_stop(group->runtime, &group->connect_timer);
+	runtime_timer_stop(group->runtime, &group->work_timer);
 	if (group->joined && !group->broken)
 		cpg_leave(group->handle, &lvm_group_name);
 	tear_down(group);

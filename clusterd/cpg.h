@@ -32,7 +32,7 @@ enum {
  * Starts to connect; nothing goes to the sink before the loop runs. node_known is called with our
  * node id each time Corosync was reached, before the view that follows.
  */
-struct process_group *process_group_new(const struct runtime *shell,
+struct process_group *process_group_new(const struct runtime *runtime,
 					void (*node_known)(void *context, uint32_t node),
 					void *context);
 /* Leaves the group. NULL is fine. */

@@ -27,7 +27,7 @@ struct item;
 struct outgoing;
 
 struct process_group {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	void (*node_known)(void *context, uint32_t node);
 	void *context;
 

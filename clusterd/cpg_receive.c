@@ -147,7 +147,7 @@ void process_group_tell_view(struct process_group *group, bool ring_only)
 	event.view = (struct event_view){ group->members, group->members_n, group->ring,
 					  group->ring_n, ring_only };
 	group->told_absent = group->members_n == 0;
-	group->shell->event(group->shell->context, &event);
+	group->runtime->event(group->runtime->context, &event);
 }
 
 /* Once a minute for each sender, with how many there were. */
@@ -195,7 +195,7 @@ static void tell_frame(struct process_group *group, const struct item *item)
 		return;
 	}
 	event.frame = (struct event_frame){ item->sender, &header, body };
-	group->shell->event(group->shell->context, &event);
+	group->runtime->event(group->runtime->context, &event);
 	frame_body_free(body);
 }
 
@@ -235,7 +235,7 @@ void process_group_work_inbox(struct process_group *group)
 {
 	uint64_t begun = clock_ms();
 
-	runtime_timer_stop(group->shell, &group->work_timer);
+	runtime_timer_stop(group->runtime, &group->work_timer);
 	while (group->inbox && clock_ms() - begun < SLICE_MS) {
 		struct item *item = group->inbox;
 
@@ -248,7 +248,7 @@ void process_group_work_inbox(struct process_group *group)
 	}
 	/* By a timer: libqb may let its jobs wait for 50 ms. */
 	if (group->inbox)
-		runtime_timer_arm(group->shell, &group->work_timer, 0, work_on, group);
+		runtime_timer_arm(group->runtime, &group->work_timer, 0, work_on, group);
 }
 
 void process_group_drop_inbox(struct process_group *group)

@@ -33,7 +33,7 @@ static void send_later(struct process_group *group)
 	if (group->send_ms > SEND_MAX_MS)
 		group->send_ms = SEND_MAX_MS;
 	group->send_waits = true;
-	runtime_timer_arm(group->shell, &group->send_timer, group->send_ms, send_on, group);
+	runtime_timer_arm(group->runtime, &group->send_timer, group->send_ms, send_on, group);
 }
 
 /* The first frames of the outbox that fit into one message. */
@@ -78,7 +78,7 @@ void process_group_drop_outbox(struct process_group *group)
 		drop_first(group);
 	group->send_ms = 0;
 	group->send_waits = false;
-	runtime_timer_stop(group->shell, &group->send_timer);
+	runtime_timer_stop(group->runtime, &group->send_timer);
 }
 
 static void send_outbox(struct process_group *group)
@@ -110,7 +110,7 @@ static void send_outbox(struct process_group *group)
 static void outbox_defer_send(struct process_group *group)
 {
 	group->send_waits = true;
-	runtime_timer_arm(group->shell, &group->send_timer, 0, send_on, group);
+	runtime_timer_arm(group->runtime, &group->send_timer, 0, send_on, group);
 }
 
 void process_group_send(struct process_group *group, struct buf *frame)

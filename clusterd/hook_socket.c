@@ -33,7 +33,7 @@ struct caller {
 };
 
 struct hook {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	const struct core *core;
 	int listener;
 	uint64_t barriers;
@@ -42,7 +42,7 @@ struct hook {
 
 static void hang_up(struct caller *caller)
 {
-	qb_loop_poll_del(caller->hook->shell->loop, caller->fd);
+	qb_loop_poll_del(caller->hook->runtime->loop, caller->fd);
 	runtime_close_fd(&caller->fd);
 	caller->tag = 0;
 }
@@ -182,7 +182,7 @@ bool hook_take_answer(struct hook *hook, uint64_t tag, const Wire__Verdict *verd
 
 static void ask_for_barrier(struct caller *caller)
 {
-	const struct runtime *shell = caller->hook->shell;
+	const struct runtime *runtime = caller->hook->runtime;
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__Noop noop = WIRE__NOOP__INIT;
 	struct event event = { .kind = EVENT_CLIENT };
@@ -194,7 +194,7 @@ static void ask_for_barrier(struct caller *caller)
 	command.body_case = WIRE__COMMAND__BODY_NOOP;
 	command.noop = &noop;
 	event.client = (struct event_client){ caller->tag, &command };
-	shell->event(shell->context, &event);
+	runtime->event(runtime->context, &event);
 }
 
 static int32_t on_caller(int32_t fd, int32_t revents, void *context)
@@ -251,26 +251,26 @@ static int32_t on_listener(int32_t fd, int32_t revents, void *context)
 		return 0;
 	}
 	*caller = (struct caller){ .hook = hook, .fd = client, .since_ms = clock_ms() };
-	if (qb_loop_poll_add(hook->shell->loop, QB_LOOP_HIGH, client, POLLIN, caller, on_caller) <
+	if (qb_loop_poll_add(hook->runtime->loop, QB_LOOP_HIGH, client, POLLIN, caller, on_caller) <
 	    0)
 		runtime_close_fd(&caller->fd);
 	return 0;
 }
 
-int hook_new(const struct runtime *shell, const char *run_dir, struct hook **ret)
+int hook_new(const struct runtime *runtime, const char *run_dir, struct hook **ret)
 {
 	struct hook *hook = mem_new(struct hook);
 	char path[120];
 	int error;
 
-	hook->shell = shell;
+	hook->runtime = runtime;
 	hook->listener = -1;
 	for (size_t i = 0; i < HOOK_CLIENTS_MAX; i++)
 		hook->callers[i].fd = -1;
 	snprintf(path, sizeof(path), "%s/hook.sock", run_dir);
 	error = unix_socket_listen(path, 0600, LOCAL_GROUP_NONE, &hook->listener);
 	if (!error)
-		error = qb_loop_poll_add(shell->loop, QB_LOOP_HIGH, hook->listener, POLLIN, hook,
+		error = qb_loop_poll_add(runtime->loop, QB_LOOP_HIGH, hook->listener, POLLIN, hook,
 					 on_listener);
 	if (error) {
 		runtime_close_fd(&hook->listener);
@@ -293,7 +293,7 @@ void hook_free(struct hook *hook)
 	for (size_t i = 0; i < HOOK_CLIENTS_MAX; i++)
 		if (hook->callers[i].fd >= 0)
 			hang_up(&hook->callers[i]);
-	qb_loop_poll_del(hook->shell->loop, hook->listener);
+	qb_loop_poll_del(hook->runtime->loop, hook->listener);
 	runtime_close_fd(&hook->listener);
 	free(hook);
 }

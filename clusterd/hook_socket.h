@@ -20,7 +20,7 @@ enum {
 	HOOK_LIFE_MS = 5000,
 };
 
-int hook_new(const struct runtime *shell, const char *run_dir, struct hook **ret);
+int hook_new(const struct runtime *runtime, const char *run_dir, struct hook **ret);
 void hook_free(struct hook *hook);
 
 /* Until then nothing may come to life. */

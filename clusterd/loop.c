@@ -32,7 +32,7 @@ void loop_end(struct loop *loop, int exit)
 		return;
 	loop->ended = true;
 	loop->exit = exit;
-	qb_loop_stop(loop->shell.loop);
+	qb_loop_stop(loop->runtime.loop);
 }
 
 static void on_fatal(void *context, const char *why)
@@ -221,7 +221,7 @@ static void loop_publish_events(struct loop *loop)
 	if (news)
 		control_news(loop->operator);
 	if (event_log_is_waiting(loop->tell) && !loop->settle_timer.handle)
-		runtime_timer_arm(&loop->shell, &loop->settle_timer, TELL_SETTLE_MS, on_settled,
+		runtime_timer_arm(&loop->runtime, &loop->settle_timer, TELL_SETTLE_MS, on_settled,
 				  loop);
 }
 
@@ -376,7 +376,7 @@ static int32_t on_stop_signal(int32_t number, void *context)
 	loop->leaving = true;
 	signal(SIGALRM, on_alarm);
 	alarm(LEAVE_HARD_S);
-	runtime_timer_arm(&loop->shell, &loop->leave_timer, LEAVE_MS, on_leave_time, loop);
+	runtime_timer_arm(&loop->runtime, &loop->leave_timer, LEAVE_MS, on_leave_time, loop);
 	on_event(loop, &event);
 	return 0;
 }
@@ -402,7 +402,7 @@ static void on_watchdog(void *context)
 
 	runtime_timer_fired(&loop->watchdog_timer);
 	sd_notify(0, "WATCHDOG=1");
-	runtime_timer_arm(&loop->shell, &loop->watchdog_timer, loop->watchdog_ms, on_watchdog,
+	runtime_timer_arm(&loop->runtime, &loop->watchdog_timer, loop->watchdog_ms, on_watchdog,
 			  loop);
 }
 
@@ -427,19 +427,19 @@ static void watch_signals(struct loop *loop)
 
 	signal(SIGPIPE, SIG_IGN);
 	for (size_t i = 0; i < ARRAY_SIZE(all); i++)
-		qb_loop_signal_add(loop->shell.loop, QB_LOOP_HIGH, all[i].number, loop, all[i].call,
-				   &loop->signals[i]);
+		qb_loop_signal_add(loop->runtime.loop, QB_LOOP_HIGH, all[i].number, loop,
+				   all[i].call, &loop->signals[i]);
 }
 
 static void watch_service(struct loop *loop)
 {
 	uint64_t usec = 0;
 
-	runtime_timer_arm(&loop->shell, &loop->running_timer, 0, on_running, loop);
+	runtime_timer_arm(&loop->runtime, &loop->running_timer, 0, on_running, loop);
 	if (sd_watchdog_enabled(0, &usec) <= 0)
 		return;
 	loop->watchdog_ms = usec / 2000;
-	runtime_timer_arm(&loop->shell, &loop->watchdog_timer, 0, on_watchdog, loop);
+	runtime_timer_arm(&loop->runtime, &loop->watchdog_timer, 0, on_watchdog, loop);
 }
 
 static bool is_behind(void *context)
@@ -469,14 +469,14 @@ static int loop_set_up(struct loop *loop, char *why, size_t size)
 	loop->deadline_fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
 	if (loop->deadline_fd < 0)
 		return -errno;
-	error = qb_loop_poll_add(loop->shell.loop, QB_LOOP_HIGH, loop->deadline_fd, POLLIN, loop,
+	error = qb_loop_poll_add(loop->runtime.loop, QB_LOOP_HIGH, loop->deadline_fd, POLLIN, loop,
 				 on_deadline);
-	config.survey = loop->survey = cluster_query_new(&loop->shell, loop->conf->agent_dir,
+	config.survey = loop->survey = cluster_query_new(&loop->runtime, loop->conf->agent_dir,
 							 loop->conf->state_dir, &ops, loop);
 	if (!error)
-		error = control_new(&loop->shell, &config, &loop->operator);
+		error = control_new(&loop->runtime, &config, &loop->operator);
 	if (!error)
-		error = hook_new(&loop->shell, loop->conf->run_dir, &loop->hook);
+		error = hook_new(&loop->runtime, loop->conf->run_dir, &loop->hook);
 	if (error == -EADDRINUSE) {
 		snprintf(why, size, "Another clusterd serves in %s, with another state_dir than "
 			 "this one: stop it first, or give this one a run_dir of its own",
@@ -488,15 +488,15 @@ static int loop_set_up(struct loop *loop, char *why, size_t size)
 			 strerror(-error));
 		return error;
 	}
-	loop->agents = agents_new(&loop->shell, loop->conf->agent_dir, loop->conf->libvirt_uri,
+	loop->agents = agents_new(&loop->runtime, loop->conf->agent_dir, loop->conf->libvirt_uri,
 				  loop->conf->secret_key);
-	loop->selffence = selffence_files_new(&loop->shell, loop->conf->run_dir);
+	loop->selffence = selffence_files_new(&loop->runtime, loop->conf->run_dir);
 	if (node) {
 		error = loop_start_core(loop, node, why, size);
 		if (error)
 			return error;
 	}
-	loop->group = process_group_new(&loop->shell, loop_on_node_known, loop);
+	loop->group = process_group_new(&loop->runtime, loop_on_node_known, loop);
 	watch_signals(loop);
 	watch_service(loop);
 	return 0;
@@ -519,7 +519,7 @@ static void loop_tear_down(struct loop *loop)
 	core_free(loop->core);
 	if (loop->deadline_fd >= 0)
 		close(loop->deadline_fd);
-	qb_loop_destroy(loop->shell.loop);
+	qb_loop_destroy(loop->runtime.loop);
 	if (loop->damaged && loop_set_aside(loop->conf->state_dir, why, sizeof(why)) < 0)
 		log_error("store reason=\"%s\"", why);
 }
@@ -537,13 +537,13 @@ int loop_run(const struct conf *conf, struct store *store)
 	int error;
 
 	update_init(&loop.update);
-	loop.shell = (struct runtime){ qb_loop_create(), on_event, on_fatal, &loop };
+	loop.runtime = (struct runtime){ qb_loop_create(), on_event, on_fatal, &loop };
 	error = loop_set_up(&loop, why, sizeof(why));
 	if (error) {
 		log_error("fatal reason=\"%s\"", why[0] ? why : strerror(-error));
 		loop.exit = loop_exit_of(error, LOOP_EXIT_FAILED);
 	} else
-		qb_loop_run(loop.shell.loop);
+		qb_loop_run(loop.runtime.loop);
 	loop_tear_down(&loop);
 	log_info("stopped exit=%d", loop.exit);
 	return loop.exit;

@@ -112,7 +112,7 @@ int loop_start_core(struct loop *loop, uint32_t node, char *why, size_t size)
 	if (!error)
 		error = store_start(loop->store);
 	if (!error)
-		error = qb_loop_poll_add(loop->shell.loop, QB_LOOP_HIGH, store_fd(loop->store),
+		error = qb_loop_poll_add(loop->runtime.loop, QB_LOOP_HIGH, store_fd(loop->store),
 					 POLLIN, loop, loop_on_durable);
 	if (error)
 		return error;

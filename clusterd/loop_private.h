@@ -25,7 +25,7 @@
 enum { LOOP_WHY_SIZE = 500 };
 
 struct loop {
-	struct runtime shell;
+	struct runtime runtime;
 	const struct conf *conf;
 	struct store *store;
 	struct core *core;

@@ -42,21 +42,21 @@ bool runtime_is_host(const char *name, const char *host)
 	return strcmp(name, host) == 0 || (strlen(name) == len && memcmp(name, host, len) == 0);
 }
 
-void runtime_timer_arm(const struct runtime *shell, struct runtime_timer *timer, uint64_t in_ms,
+void runtime_timer_arm(const struct runtime *runtime, struct runtime_timer *timer, uint64_t in_ms,
 		       void (*fire)(void *context), void *context)
 {
 	int32_t error;
 
-	runtime_timer_stop(shell, timer);
-	error = qb_loop_timer_add(shell->loop, QB_LOOP_HIGH, in_ms * 1000000, context, fire,
+	runtime_timer_stop(runtime, timer);
+	error = qb_loop_timer_add(runtime->loop, QB_LOOP_HIGH, in_ms * 1000000, context, fire,
 				  &timer->handle);
 	assert(error == 0);
 }
 
-void runtime_timer_stop(const struct runtime *shell, struct runtime_timer *timer)
+void runtime_timer_stop(const struct runtime *runtime, struct runtime_timer *timer)
 {
 	if (timer->handle)
-		qb_loop_timer_del(shell->loop, timer->handle);
+		qb_loop_timer_del(runtime->loop, timer->handle);
 	timer->handle = 0;
 }
 

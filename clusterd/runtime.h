@@ -39,9 +39,9 @@ bool runtime_is_host(const char *name, const char *host);
 struct runtime_timer {
 	qb_loop_timer_handle handle;
 };
-void runtime_timer_arm(const struct runtime *shell, struct runtime_timer *timer, uint64_t in_ms,
+void runtime_timer_arm(const struct runtime *runtime, struct runtime_timer *timer, uint64_t in_ms,
 		       void (*fire)(void *context), void *context);
-void runtime_timer_stop(const struct runtime *shell, struct runtime_timer *timer);
+void runtime_timer_stop(const struct runtime *runtime, struct runtime_timer *timer);
 /* fire() must call this first: libqb's handle is spent. */
 void runtime_timer_fired(struct runtime_timer *timer);
 

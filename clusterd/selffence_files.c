@@ -14,7 +14,7 @@
 enum { LOOK_MS = 500, PATH_SIZE = 300 };
 
 struct selffence {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	const char *run_dir;
 	struct runtime_timer timer;
 	Wire__BeatsState *state;	/* as last passed to the core */
@@ -29,7 +29,7 @@ static void poll_selffence_state(void *context)
 						  &wire__beats_state__descriptor);
 
 	runtime_timer_fired(&selffence->timer);
-	runtime_timer_arm(selffence->shell, &selffence->timer, LOOK_MS, poll_selffence_state,
+	runtime_timer_arm(selffence->runtime, &selffence->timer, LOOK_MS, poll_selffence_state,
 			  selffence);
 	if (!state)
 		return;
@@ -44,14 +44,14 @@ static void poll_selffence_state(void *context)
 	news.body_case = WIRE__AGENT_NEWS__BODY_BEATS;
 	news.beats = state;
 	event.news = &news;
-	selffence->shell->event(selffence->shell->context, &event);
+	selffence->runtime->event(selffence->runtime->context, &event);
 }
 
-struct selffence *selffence_files_new(const struct runtime *shell, const char *run_dir)
+struct selffence *selffence_files_new(const struct runtime *runtime, const char *run_dir)
 {
 	struct selffence *selffence = mem_new(struct selffence);
 
-	selffence->shell = shell;
+	selffence->runtime = runtime;
 	selffence->run_dir = run_dir;
 	return selffence;
 }
@@ -60,7 +60,7 @@ void selffence_files_free(struct selffence *selffence)
 {
 	if (!selffence)
 		return;
-	runtime_timer_stop(selffence->shell, &selffence->timer);
+	runtime_timer_stop(selffence->runtime, &selffence->timer);
 	wire_free(selffence->state);
 	free(selffence);
 }
@@ -71,7 +71,7 @@ int selffence_files_tell(struct selffence *selffence, const Wire__BeatsOrder *or
 	int error;
 
 	if (order->on && !selffence->timer.handle)
-		runtime_timer_arm(selffence->shell, &selffence->timer, LOOK_MS,
+		runtime_timer_arm(selffence->runtime, &selffence->timer, LOOK_MS,
 				  poll_selffence_state, selffence);
 	snprintf(path, sizeof(path), "%s/" NOTE_LEASE_OVER, selffence->run_dir);
 	/* An agent that lost a lease may have been stopped since; this node has none any more. */

@@ -14,7 +14,7 @@
 struct selffence;
 
 /* Begins to look for news once there is something to tell; run_dir must last as long as this. */
-struct selffence *selffence_files_new(const struct runtime *shell, const char *run_dir);
+struct selffence *selffence_files_new(const struct runtime *runtime, const char *run_dir);
 void selffence_files_free(struct selffence *selffence);
 
 /* 0 or -errno: then guests might start of which that process does not know. */

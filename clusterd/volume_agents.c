@@ -26,18 +26,18 @@ struct volume_agent {
 };
 
 struct volume_agents {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	const char *dir;
 	struct idmap all;		/* by volume */
 };
 
 static void volume_agent_restart(void *context);
 
-struct volume_agents *volume_agents_new(const struct runtime *shell, const char *dir)
+struct volume_agents *volume_agents_new(const struct runtime *runtime, const char *dir)
 {
 	struct volume_agents *agents = mem_new(struct volume_agents);
 
-	agents->shell = shell;
+	agents->runtime = runtime;
 	agents->dir = dir;
 	return agents;
 }
@@ -48,7 +48,7 @@ static void free_agent(void *value)
 
 	if (!agent)
 		return;
-	runtime_timer_stop(agent->agents->shell, &agent->restart_timer);
+	runtime_timer_stop(agent->agents->runtime, &agent->restart_timer);
 	agent_process_free(agent->child);
 	free(agent);
 }
@@ -67,7 +67,7 @@ static void volume_news_deliver(struct volume_agent *agent, const Wire__AgentNew
 {
 	struct event event = { .kind = EVENT_AGENT_NEWS, .news = news };
 
-	agent->agents->shell->event(agent->agents->shell->context, &event);
+	agent->agents->runtime->event(agent->agents->runtime->context, &event);
 }
 
 static void log_refusal(uint64_t volume, const char *text)
@@ -103,7 +103,7 @@ static void restart_later(struct volume_agent *agent)
 	agent->restart_ms = settled || !agent->restart_ms ? RESTART_MIN_MS : agent->restart_ms * 2;
 	if (agent->restart_ms > RESTART_MAX_MS)
 		agent->restart_ms = RESTART_MAX_MS;
-	runtime_timer_arm(agent->agents->shell, &agent->restart_timer, agent->restart_ms,
+	runtime_timer_arm(agent->agents->runtime, &agent->restart_timer, agent->restart_ms,
 			  volume_agent_restart, agent);
 }
 
@@ -125,7 +125,7 @@ static void volume_agent_start(struct volume_agent *agent)
 
 	argv_addf(&argv, "%s/clusterd-agent-volume", agent->agents->dir);
 	agent->born_ms = clock_ms();
-	error = agent_process_spawn(agent->agents->shell, &argv, &ops, agent, &agent->child);
+	error = agent_process_spawn(agent->agents->runtime, &argv, &ops, agent, &agent->child);
 	if (!error)
 		return;
 	log_error("agent kind=volume volume=%" PRIu64 " not-started reason=\"%s\"", agent->volume,

@@ -14,7 +14,7 @@
 struct volume_agents;
 
 /* dir: where clusterd-agent-volume is. Borrowed. */
-struct volume_agents *volume_agents_new(const struct runtime *shell, const char *dir);
+struct volume_agents *volume_agents_new(const struct runtime *runtime, const char *dir);
 /* Ends all of them; what they have mounted stays. NULL is fine. */
 void volume_agents_free(struct volume_agents *agents);
 

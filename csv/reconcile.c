@@ -14,7 +14,7 @@ static const char *const names[RECONCILE_COUNT] = {
 	[RECONCILE_OWN] = "own",         [RECONCILE_CUT] = "cut",
 	[RECONCILE_EVICT] = "evict",     [RECONCILE_UNMOUNT] = "unmount",
 	[RECONCILE_DETACH] = "detach",   [RECONCILE_LEASE] = "lease",
-	[RECONCILE_GROW] = "grow",       [RECONCILE_TALLY] = "tally",
+	[RECONCILE_GROW] = "grow",       [RECONCILE_SYNC_USAGE] = "tally",
 	[RECONCILE_MAKE] = "make",
 };
 
@@ -61,7 +61,7 @@ static bool is_mounted(const struct volume_reconciler *s)
  */
 static bool changes_nothing_here(enum reconcile_target what)
 {
-	return what == RECONCILE_CUT || what == RECONCILE_EVICT || what == RECONCILE_TALLY;
+	return what == RECONCILE_CUT || what == RECONCILE_EVICT || what == RECONCILE_SYNC_USAGE;
 }
 
 /* These steps may take long, and VMs want to start meanwhile. */
@@ -197,7 +197,7 @@ static bool has_to_evict(const struct volume_reconciler *s)
 
 static bool must_sync_usage(const struct volume_reconciler *s)
 {
-	return s->kind.tallies && s->status.mounted && !s->silent_ms && s->is_fresh &&
+	return s->kind.syncs_usage && s->status.mounted && !s->silent_ms && s->is_fresh &&
 	       !has_to_evict(s) && !s->is_dead;
 }
 
@@ -355,7 +355,7 @@ struct reconcile_step reconcile_next(const struct volume_reconciler *s, uint64_t
 	const struct reconcile_record *cut = &s->records[RECONCILE_CUT],
 				      *look = &s->records[RECONCILE_LOOK];
 	const struct reconcile_record *evict = &s->records[RECONCILE_EVICT];
-	const struct reconcile_record *sync_usage = &s->records[RECONCILE_TALLY];
+	const struct reconcile_record *sync_usage = &s->records[RECONCILE_SYNC_USAGE];
 	struct reconcile_step step = { .key = s->order.key,
 				       .leases = s->order.leases,
 				       .grow = s->order.grow,
@@ -379,7 +379,7 @@ struct reconcile_step reconcile_next(const struct volume_reconciler *s, uint64_t
 		step.when_ms = min_ms(step.when_ms, evict->again_ms);
 	}
 	if (must_sync_usage(s) && !sync_usage->running && !sync_usage->late) {
-		step.what = RECONCILE_TALLY;
+		step.what = RECONCILE_SYNC_USAGE;
 		if (now_ms >= sync_usage->again_ms)
 			return step;
 		step.when_ms = min_ms(step.when_ms, sync_usage->again_ms);
@@ -619,8 +619,8 @@ void reconcile_ended(struct volume_reconciler *s, const struct reconcile_step *s
 	}
 	if (step->what == RECONCILE_EVICT)
 		record->again_ms = now_ms + s->period_ms;
-	if (step->what == RECONCILE_TALLY)
-		record->again_ms = now_ms + RECONCILE_TALLY_MS;
+	if (step->what == RECONCILE_SYNC_USAGE)
+		record->again_ms = now_ms + RECONCILE_SYNC_USAGE_MS;
 	if (changes_nothing_here(step->what))
 		return;
 	if (step->what == RECONCILE_ATTACH)

@@ -66,7 +66,7 @@ enum {
 	RECONCILE_PAUSE_MAX_MS = 30000, /* … up to this */
 	RECONCILE_FAILOVER_MS = 60000,  /* if the order names no time */
 	RECONCILE_PORTALS_MS = 30000,   /* between two logins to missing portals */
-	RECONCILE_TALLY_MS = 30000,     /* between two TALLY */
+	RECONCILE_SYNC_USAGE_MS = 30000, /* between two TALLY */
 	RECONCILE_MAKE_MAX = 16,        /* disks that are made in turns */
 };
 
@@ -81,7 +81,7 @@ enum reconcile_target {
 	RECONCILE_LEASE,
 	RECONCILE_CUT,
 	RECONCILE_EVICT,
-	RECONCILE_TALLY,
+	RECONCILE_SYNC_USAGE,
 	RECONCILE_UNMOUNT,
 	RECONCILE_DETACH,
 	RECONCILE_GROW,
@@ -113,7 +113,7 @@ struct reconcile_order {
 
 /* The kind of volume: see struct volume_driver. */
 struct reconcile_kind {
-	bool has_lun, mounts, tallies;
+	bool has_lun, mounts, syncs_usage;
 	bool has_disks;			/* and no files: only the owner may make or remove disks */
 };
 

@@ -41,7 +41,7 @@ int foreign_vm_add_disk(struct foreign_vm *described, const char *label, const c
 /* "" if it is none that a guest can have. */
 static char *clean_mac(const char *mac)
 {
-	char *normalized = input_mend(TYPED_MAC, mac),
+	char *normalized = input_normalize(TYPED_MAC, mac),
 	     *clean = normalized ? normalized : mem_strdup(mac);
 	size_t i;
 

@@ -118,7 +118,7 @@ static void leave_filters(struct leaving *leaving)
 	}
 }
 
-/* Where a screen listens; that of an address is seen to by domain_import_untie(). */
+/* Where a screen listens; that of an address is seen to by domain_import_adapt(). */
 static void leave_listening(struct leaving *leaving)
 {
 	for (xmlNode *at = dom_child(leaving->devices, "graphics"); at;

@@ -22,7 +22,7 @@ struct foreign {
 	xmlNode *root, *devices;
 };
 
-/* The shared state of the steps of domain_import_untie(). */
+/* The shared state of the steps of domain_import_adapt(). */
 struct import_context {
 	xmlNode *root, *devices;
 	const struct import_target *home;
@@ -590,7 +590,7 @@ static void adapt_media(struct import_context *import_context)
 	}
 }
 
-void domain_import_untie(struct foreign *foreign, const struct import_target *home,
+void domain_import_adapt(struct foreign *foreign, const struct import_target *home,
 			 struct buf *said)
 {
 	static void (*const steps[])(struct import_context *import_context) = {

@@ -69,7 +69,7 @@ void domain_import_emulate(struct foreign *foreign);
 void domain_import_keep_cache(struct foreign *foreign);
 
 /* Takes out what ties it to its host; appends a line for each change to said. */
-void domain_import_untie(struct foreign *foreign, const struct import_target *home,
+void domain_import_adapt(struct foreign *foreign, const struct import_target *home,
 			 struct buf *said);
 
 /* Whether, untied, it could start there; -EINVAL with what it needs that no node can have. */
@@ -123,7 +123,7 @@ void domain_import_move_nvram(struct foreign *foreign, const char *path, bool as
 
 /*
  * Whether it has a TPM whose state libvirt removes as soon as a guest stops that it has no
- * definition of, as are all guests of the cluster. domain_import_untie() mends that.
+ * definition of, as are all guests of the cluster. domain_import_adapt() mends that.
  */
 bool domain_import_loses_tpm(const struct foreign *foreign);
 

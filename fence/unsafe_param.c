@@ -43,7 +43,7 @@ static bool param_names_equal(const char *a, const char *b)
 	return !*a && !*b;
 }
 
-const char *fence_param_lie(const char *name)
+const char *fence_param_risk(const char *name)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(lies); i++)
 		if (param_names_equal(name, lies[i].name))

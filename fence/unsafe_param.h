@@ -13,7 +13,7 @@
  * Why no device may have a parameter of that name, for behind "NAME says that a node is off": "when
  * …"; NULL: it may. Agents take '-' and '_' for the same.
  */
-const char *fence_param_lie(const char *name);
+const char *fence_param_risk(const char *name);
 
 /* Whether agents take two names for one parameter: ip and ipaddr, use-sudo and use_sudo. */
 bool fence_param_same(const char *a, const char *b);

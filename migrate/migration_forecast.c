@@ -103,15 +103,15 @@ enum progress_verdict migration_progress_pass(struct migration_progress *progres
 	if (pass < 2 || left < progress->least - progress->least / 10) {
 		progress->least = left;
 		progress->least_ms = now_ms;
-		return COURSE_GOES_ON;
+		return PROGRESS_GOES_ON;
 	}
 	patience_ms = (now_ms - progress->begun_ms) / 20;
 	if (patience_ms < STUCK_MS)
 		patience_ms = STUCK_MS;
 	if (!bandwidth || now_ms - progress->least_ms < patience_ms)
-		return COURSE_GOES_ON;
+		return PROGRESS_GOES_ON;
 	*ret_pause_ms = multiply_divide(copy_ms(left, bandwidth), MARGIN, 100);
-	return *ret_pause_ms <= blackout_ms ? COURSE_NEEDS_PAUSE : COURSE_HOPELESS;
+	return *ret_pause_ms <= blackout_ms ? PROGRESS_NEEDS_PAUSE : PROGRESS_HOPELESS;
 }
 
 uint64_t migration_progress_speed(struct migration_progress_speed *speed, uint64_t now_ms,

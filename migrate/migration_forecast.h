@@ -57,7 +57,7 @@ struct migration_progress {
 	uint64_t begun_ms;
 	uint64_t least, least_ms;	/* that was left, and when */
 };
-enum progress_verdict { COURSE_GOES_ON, COURSE_NEEDS_PAUSE, COURSE_HOPELESS };
+enum progress_verdict { PROGRESS_GOES_ON, PROGRESS_NEEDS_PAUSE, PROGRESS_HOPELESS };
 enum progress_verdict migration_progress_pass(struct migration_progress *progress, uint64_t now_ms,
 					      uint64_t left, uint64_t bandwidth,
 					      uint64_t blackout_ms, uint64_t *ret_pause_ms);

@@ -48,13 +48,13 @@ struct assignment {
 
 /* The cluster must live as long as the board. */
 struct assignment *assignment_new(const struct plan_cluster *cluster);
-void assignment_free(struct assignment *board);
-void assignment_reset(struct assignment *board);
+void assignment_free(struct assignment *assignment);
+void assignment_reset(struct assignment *assignment);
 
 /* The VM is, or may be, on these nodes from now on; 0: on none. */
-void assignment_set(struct assignment *board, uint32_t vm, uint64_t on);
+void assignment_set(struct assignment *assignment, uint32_t vm, uint64_t on);
 /* Several are on none any more. */
-void assignment_lift(struct assignment *board, const uint32_t *vms, size_t n);
+void assignment_lift(struct assignment *assignment, const uint32_t *vms, size_t n);
 
 /*
  * Tries something out with these VMs: between the two calls no others may change their places.
@@ -66,9 +66,9 @@ struct assignment_try {
 	uint64_t *on;
 	struct assignment_use use;
 };
-void assignment_try(struct assignment *board, const uint32_t *vms, size_t n,
+void assignment_try(struct assignment *assignment, const uint32_t *vms, size_t n,
 		    struct assignment_try *ret);
-void assignment_end_try(struct assignment *board, struct assignment_try *tried);
+void assignment_end_try(struct assignment *assignment, struct assignment_try *tried);
 
 /*
  * How much of what there is, is used: 2^20 is all of it. From four times that on, more is not told
@@ -87,39 +87,40 @@ static inline int64_t assignment_scale(int64_t has)
 }
 
 /* The largest part that it takes of any resource of all nodes; ret_mostly: of which, or NULL. */
-int64_t assignment_size(const struct assignment *board, const int64_t *takes, int *ret_mostly);
+int64_t assignment_size(const struct assignment *assignment, const int64_t *takes, int *ret_mostly);
 
 /* The VM's priority, or the highest of its bundle. */
-int assignment_priority(const struct assignment *board, uint32_t vm);
-bool assignment_has_rules(const struct assignment *board, uint32_t vm);
+int assignment_priority(const struct assignment *assignment, uint32_t vm);
+bool assignment_has_rules(const struct assignment *assignment, uint32_t vm);
 
 /*
  * Of what has the node too little left for that, once it gives so much less of it? The first hard
  * resource; PLAN_HARD: of none.
  */
-int assignment_lacks(const struct assignment *board, uint32_t node, const int64_t *takes,
+int assignment_lacks(const struct assignment *assignment, uint32_t node, const int64_t *takes,
 		     const int64_t *less);
 
 /* Which of the nodes have all of this left. */
-uint64_t assignment_fitting(struct assignment *board, const int64_t *takes, uint64_t among);
+uint64_t assignment_fitting(struct assignment *assignment, const int64_t *takes, uint64_t among);
 
 /*
  * How full the node would be with this, by what it has least of: 2^20 is all of it. Counts memory
  * and what is measured.
  */
-int64_t assignment_fullness(const struct assignment *board, uint32_t node, const int64_t *takes);
+int64_t assignment_fullness(const struct assignment *assignment, uint32_t node,
+			    const int64_t *takes);
 /*
  * The node that has all of this left and would be least full with it; 0: none has. By memory, and
  * by what is measured the more the scarcer that is: a node that is full by that is the last choice.
  */
-uint32_t assignment_emptiest(struct assignment *board, const int64_t *takes, uint64_t among);
+uint32_t assignment_emptiest(struct assignment *assignment, const int64_t *takes, uint64_t among);
 
 /* The nodes where the VM would keep this rule, as the others are. */
-uint64_t assignment_keeping(const struct assignment *board, uint32_t rule, uint32_t vm,
+uint64_t assignment_keeping(const struct assignment *assignment, uint32_t rule, uint32_t vm,
 			    uint64_t among);
 /* … and all that are a must. */
-uint64_t assignment_ruled(const struct assignment *board, uint32_t vm, uint64_t among);
+uint64_t assignment_ruled(const struct assignment *assignment, uint32_t vm, uint64_t among);
 /* The ones of them where all rules are kept; the same if there is none. */
-uint64_t assignment_liked(const struct assignment *board, uint32_t vm, uint64_t among);
+uint64_t assignment_liked(const struct assignment *assignment, uint32_t vm, uint64_t among);
 
 #endif

@@ -17,9 +17,9 @@ struct balance {
 };
 
 /* Adds to the plan; the board has what comes of it. */
-void balance_plan(struct assignment *board, const struct balance *balance, struct plan *plan);
+void balance_plan(struct assignment *assignment, const struct balance *balance, struct plan *plan);
 
 /* How uneven the board is, and what no plan could be below: as if VMs could be cut into pieces. */
-void balance_cost(const struct assignment *board, int64_t *ret_cost, int64_t *ret_bound);
+void balance_cost(const struct assignment *assignment, int64_t *ret_cost, int64_t *ret_bound);
 
 #endif

@@ -13,7 +13,7 @@ struct job {
 	uint64_t all, *was;			/* its nodes, and by VM where it was */
 	struct plan_node nodes[PLAN_NODES];	/* as if they had no more than low */
 	struct plan_cluster cluster;
-	struct assignment *board;               /* of that: where is tried what is to be empty */
+	struct assignment *assignment;          /* of that: where is tried what is to be empty */
 	uint8_t order[PLAN_NODES];		/* in which they are emptied, as n-1 of node n */
 	uint32_t *vms;				/* of one of them */
 	struct plan steps;			/* a VM can be met several times */
@@ -23,7 +23,7 @@ struct job {
 
 static void set_limits(struct job *job)
 {
-	unsigned low = job->consolidate->low ? job->consolidate->low : RELIEF_LOW;
+	unsigned low = job->consolidate->low ? job->consolidate->low : OFFLOAD_LOW;
 
 	job->cluster = *job->real->of;
 	for (size_t i = 0; i < job->cluster.nodes_n; i++) {
@@ -34,12 +34,12 @@ static void set_limits(struct job *job)
 	job->cluster.nodes = job->nodes;
 }
 
-static void put_all(struct assignment *board, const uint64_t *on, uint64_t nodes)
+static void put_all(struct assignment *assignment, const uint64_t *on, uint64_t nodes)
 {
-	for (uint32_t v = 0; v < board->of->vms_n; v++)
-		if (board->on[v] != on[v])
-			assignment_set(board, v, on[v]);
-	board->nodes = nodes;
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++)
+		if (assignment->on[v] != on[v])
+			assignment_set(assignment, v, on[v]);
+	assignment->nodes = nodes;
 }
 
 /* The capacity that a node takes with it when it is switched off, and the cost of emptying it. */
@@ -68,8 +68,8 @@ static bool is_calm(const struct job *job, const struct plan *plan)
 		uint32_t to = plan->steps[i].to - 1;
 
 		for (int r = PLAN_HARD; r < PLAN_RESOURCES; r++)
-			if (job->board->node[to].has[r] > 0 &&
-			    job->board->use.used[to][r] > job->board->node[to].has[r])
+			if (job->assignment->node[to].has[r] > 0 &&
+			    job->assignment->use.used[to][r] > job->assignment->node[to].has[r])
 				return false;
 	}
 	return true;
@@ -83,18 +83,18 @@ static bool node_empty(struct job *job, uint64_t node)
 	bool good;
 
 	for (uint32_t v = 0; v < job->cluster.vms_n; v++)
-		if (job->board->on[v] & node)
+		if (job->assignment->on[v] & node)
 			job->vms[restart.vms_n++] = v;
-	job->board->nodes &= ~node;
-	placement_place_plan(job->board, &restart, &plan);
+	job->assignment->nodes &= ~node;
+	placement_place_plan(job->assignment, &restart, &plan);
 	good = !plan.unplaced_n && is_calm(job, &plan);
 	for (size_t i = 0; i < plan.steps_n; i++)
 		if (good)
 			plan_add_step(&job->steps, &plan.steps[i]);
 		else
-			assignment_set(job->board, plan.steps[i].vm, node);
+			assignment_set(job->assignment, plan.steps[i].vm, node);
 	if (!good)
-		job->board->nodes |= node;
+		job->assignment->nodes |= node;
 	plan_free(&plan);
 	return good;
 }
@@ -106,7 +106,7 @@ static unsigned empty_some(struct job *job, unsigned most)
 	unsigned spare = all > job->consolidate->losses ? all - job->consolidate->losses - 1 : 0;
 
 	most = most < spare ? most : spare;
-	put_all(job->board, job->was, job->all);
+	put_all(job->assignment, job->was, job->all);
 	job->steps.steps_n = 0;
 	for (size_t i = 0; i < PLAN_NODES && n < most; i++) {
 		uint64_t node = plan_bit(job->order[i] + 1u);
@@ -121,10 +121,10 @@ static unsigned empty_some(struct job *job, unsigned most)
 /* A VM that so many losses could not leave without a permitted node must keep that margin. */
 static bool has_choice(const struct job *job, uint32_t vm)
 {
-	uint64_t starts = job->cluster.vms[vm].starts, on = job->board->on[vm];
+	uint64_t starts = job->cluster.vms[vm].starts, on = job->assignment->on[vm];
 	int losses = (int)job->consolidate->losses;
 
-	return !on || __builtin_popcountll((starts & job->board->nodes) | on) > losses ||
+	return !on || __builtin_popcountll((starts & job->assignment->nodes) | on) > losses ||
 	       __builtin_popcountll((starts & job->all) | job->was[vm]) <= losses;
 }
 
@@ -135,7 +135,7 @@ static bool is_covered(struct job *job, struct failover_check *ret)
 	for (uint32_t v = 0; v < job->cluster.vms_n; v++)
 		if (!has_choice(job, v))
 			return false;
-	put_all(job->real, job->board->on, job->board->nodes);
+	put_all(job->real, job->assignment->on, job->assignment->nodes);
 	failover_check_run(job->real, job->real->nodes, job->consolidate->losses, ret);
 	return !ret->cases_open;
 }
@@ -176,23 +176,25 @@ static void consolidate_write_plan(struct job *job, struct plan *plan)
 	}
 }
 
-uint64_t consolidate_plan(struct assignment *board, const struct consolidate *consolidate,
+uint64_t consolidate_plan(struct assignment *assignment, const struct consolidate *consolidate,
 			  struct plan *plan, struct failover_check *ret_cover)
 {
-	struct job job = { .consolidate = consolidate, .real = board, .all = board->nodes };
-	uint64_t before = board->evaluations;
+	struct job job = { .consolidate = consolidate,
+			   .real = assignment,
+			   .all = assignment->nodes };
+	uint64_t before = assignment->evaluations;
 
 	set_limits(&job);
 	set_order(&job);
-	job.board = assignment_new(&job.cluster);
-	job.was = mem_dup(board->on, job.cluster.vms_n * sizeof(*job.was));
+	job.assignment = assignment_new(&job.cluster);
+	job.was = mem_dup(assignment->on, job.cluster.vms_n * sizeof(*job.was));
 	job.vms = mem_new_array(uint32_t, job.cluster.vms_n);
 	empty_most(&job, ret_cover);
 	consolidate_write_plan(&job, plan);
-	plan->evaluations += board->evaluations - before + job.board->evaluations;
-	assignment_free(job.board);
+	plan->evaluations += assignment->evaluations - before + job.assignment->evaluations;
+	assignment_free(job.assignment);
 	plan_free(&job.steps);
 	free(job.was);
 	free(job.vms);
-	return job.all & ~board->nodes;
+	return job.all & ~assignment->nodes;
 }

@@ -24,7 +24,7 @@ struct consolidate {
  * and board->nodes are the ones that stay. Returns those that are empty then. The cover is that of
  * the nodes that stay; if it is open no node is emptied, for then there are too few already.
  */
-uint64_t consolidate_plan(struct assignment *board, const struct consolidate *consolidate,
+uint64_t consolidate_plan(struct assignment *assignment, const struct consolidate *consolidate,
 			  struct plan *plan, struct failover_check *ret_cover);
 
 #endif

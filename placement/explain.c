@@ -4,7 +4,7 @@
 #include "placement/vm_group.h"
 
 struct question {
-	struct assignment *board;
+	struct assignment *assignment;
 	const struct vm_group *unit;
 	uint32_t vm;
 	uint32_t chosen;
@@ -13,16 +13,16 @@ struct question {
 
 static bool node_keeps_rule(const struct question *q, uint32_t rule, uint32_t node)
 {
-	return assignment_keeping(q->board, rule, q->vm, plan_bit(node));
+	return assignment_keeping(q->assignment, rule, q->vm, plan_bit(node));
 }
 
 /* Another VM of the rule that is on that node, or is on others only if `there` is false. */
 static uint32_t rule_other_vm(const struct question *q, uint32_t r, uint32_t node, bool there)
 {
-	const struct plan_rule *rule = &q->board->of->rules[r];
+	const struct plan_rule *rule = &q->assignment->of->rules[r];
 
 	for (size_t i = 0; i < rule->vms_n; i++) {
-		uint64_t on = q->board->on[rule->vms[i]];
+		uint64_t on = q->assignment->on[rule->vms[i]];
 
 		if (rule->vms[i] != q->vm && on && !(on & plan_bit(node)) == !there)
 			return rule->vms[i];
@@ -34,11 +34,11 @@ static uint32_t rule_other_vm(const struct question *q, uint32_t r, uint32_t nod
 static bool node_breaks_rule(const struct question *q, uint32_t node, bool must,
 			     struct explain_node *ret)
 {
-	const struct assignment *board = q->board;
+	const struct assignment *assignment = q->assignment;
 
-	for (uint32_t t = board->ties_of[q->vm]; t < board->ties_of[q->vm + 1]; t++) {
-		uint32_t r = board->ties[t];
-		const struct plan_rule *rule = &board->of->rules[r];
+	for (uint32_t t = assignment->ties_of[q->vm]; t < assignment->ties_of[q->vm + 1]; t++) {
+		uint32_t r = assignment->ties[t];
+		const struct plan_rule *rule = &assignment->of->rules[r];
 
 		if (rule->must != must || node_keeps_rule(q, r, node) ||
 		    (!must && !node_keeps_rule(q, r, q->chosen)))
@@ -56,13 +56,13 @@ static bool node_breaks_rule(const struct question *q, uint32_t node, bool must,
 static bool node_is_full(const struct question *q, uint32_t node, struct explain_node *ret)
 {
 	static const int64_t nothing[PLAN_RESOURCES];
-	int r = assignment_lacks(q->board, node, q->unit->takes, nothing);
+	int r = assignment_lacks(q->assignment, node, q->unit->takes, nothing);
 
 	if (r == PLAN_HARD)
 		return false;
 	ret->verdict = JUDGE_FULL;
 	ret->resource = r;
-	ret->left = q->board->node[node - 1].has[r] - q->board->use.used[node - 1][r];
+	ret->left = q->assignment->node[node - 1].has[r] - q->assignment->use.used[node - 1][r];
 	ret->takes = q->unit->takes[r];
 	return true;
 }
@@ -71,11 +71,11 @@ static void node_explain(const struct question *q, uint32_t node, struct explain
 {
 	*ret = (struct explain_node){ .node = node, .verdict = JUDGE_RULED_OUT };
 	ret->fullness =
-		(unsigned)(assignment_fullness(q->board, node, q->unit->takes) * 1000 >> 20);
+		(unsigned)(assignment_fullness(q->assignment, node, q->unit->takes) * 1000 >> 20);
 	if (!(q->unit->may & plan_bit(node)))
 		return;
 	ret->verdict = JUDGE_OUT_OF_IT;
-	if (!(q->board->nodes & plan_bit(node)) || node_breaks_rule(q, node, true, ret) ||
+	if (!(q->assignment->nodes & plan_bit(node)) || node_breaks_rule(q, node, true, ret) ||
 	    node_is_full(q, node, ret))
 		return;
 	ret->verdict = JUDGE_CHOSEN;
@@ -84,21 +84,21 @@ static void node_explain(const struct question *q, uint32_t node, struct explain
 	ret->verdict = q->reason == PLAN_IS_PREFERRED ? JUDGE_LESS_PREFERRED : JUDGE_FULLER;
 }
 
-uint32_t placement_explain_vm(struct assignment *board, uint32_t vm, bool move,
+uint32_t placement_explain_vm(struct assignment *assignment, uint32_t vm, bool move,
 			      struct explain_node *ret)
 {
-	uint64_t on = board->on[vm];
-	struct question q = { .board = board, .vm = vm };
+	uint64_t on = assignment->on[vm];
+	struct question q = { .assignment = assignment, .vm = vm };
 	struct vm_groups units;
 
-	vm_groups_make(board, &vm, 1, false, &units);
+	vm_groups_make(assignment, &vm, 1, false, &units);
 	if (move)
-		units.all->may = board->of->vms[vm].moves | on;
+		units.all->may = assignment->of->vms[vm].moves | on;
 	q.unit = units.all;
-	q.chosen = vm_group_choose(board, q.unit, &q.reason);
-	for (size_t i = 0; i < board->of->nodes_n; i++)
-		node_explain(&q, board->of->nodes[i].node, &ret[i]);
-	assignment_set(board, vm, on);
+	q.chosen = vm_group_choose(assignment, q.unit, &q.reason);
+	for (size_t i = 0; i < assignment->of->nodes_n; i++)
+		node_explain(&q, assignment->of->nodes[i].node, &ret[i]);
+	assignment_set(assignment, vm, on);
 	vm_groups_free(&units);
 	return q.chosen;
 }

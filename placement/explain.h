@@ -37,7 +37,7 @@ struct explain_node {
  * the chosen one, or 0. A VM that is on a node is judged as if it were not; move: by where it could
  * go on, not by where it could start.
  */
-uint32_t placement_explain_vm(struct assignment *board, uint32_t vm, bool move,
+uint32_t placement_explain_vm(struct assignment *assignment, uint32_t vm, bool move,
 			      struct explain_node *ret);
 
 #endif

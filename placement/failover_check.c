@@ -16,7 +16,7 @@ enum { ENOUGH = 50 * 1000 * 1000 };
 
 /* The question that each case answers. */
 struct question {
-	struct assignment *board;
+	struct assignment *assignment;
 	struct node_vms node_vms;
 	uint32_t *lost;			/* VMs that are nowhere else */
 	size_t lost_n;
@@ -32,12 +32,12 @@ static void find_lost(struct question *q, uint64_t dead)
 
 		for (size_t t = q->node_vms.first[node - 1]; t < q->node_vms.first[node]; t++) {
 			uint32_t vm = q->node_vms.vms[t];
-			uint64_t on = q->board->on[vm];
+			uint64_t on = q->assignment->on[vm];
 
 			if (on & ~dead)
 				continue;
 			q->lost[q->lost_n++] = vm;
-			if (!(q->board->of->vms[vm].starts & q->board->nodes & ~on))
+			if (!(q->assignment->of->vms[vm].starts & q->assignment->nodes & ~on))
 				continue;
 			q->lost[q->lost_n - 1] = q->lost[q->wanted_n];
 			q->lost[q->wanted_n++] = vm;
@@ -51,16 +51,16 @@ static size_t count_unplaced(struct question *q, uint64_t dead, uint64_t effort,
 {
 	struct placement_place restart = { .vms = q->lost, .vms_n = q->wanted_n, .effort = effort };
 	struct plan plan = { 0 };
-	uint64_t nodes = q->board->nodes;
+	uint64_t nodes = q->assignment->nodes;
 	struct assignment_try trying;
 	size_t n;
 
-	assignment_try(q->board, q->lost, q->lost_n, &trying);
-	assignment_lift(q->board, q->lost + q->wanted_n, q->lost_n - q->wanted_n);
-	q->board->nodes &= ~dead;
-	placement_place_plan(q->board, &restart, &plan);
-	q->board->nodes = nodes;
-	assignment_end_try(q->board, &trying);
+	assignment_try(q->assignment, q->lost, q->lost_n, &trying);
+	assignment_lift(q->assignment, q->lost + q->wanted_n, q->lost_n - q->wanted_n);
+	q->assignment->nodes &= ~dead;
+	placement_place_plan(q->assignment, &restart, &plan);
+	q->assignment->nodes = nodes;
+	assignment_end_try(q->assignment, &trying);
 	n = plan.unplaced_n;
 	if (n)
 		*ret_vm = plan.unplaced[0];
@@ -93,13 +93,13 @@ static size_t binomial_capped(size_t n, size_t k)
 	return combinations;
 }
 
-static void leave_out_emptiest(const struct assignment *board, struct sets *sets)
+static void leave_out_emptiest(const struct assignment *assignment, struct sets *sets)
 {
 	size_t worst = 0;
 
 	for (size_t i = 1; i < sets->nodes_n; i++)
-		if (board->use.used[sets->nodes[i] - 1][PLAN_MEMORY] <
-		    board->use.used[sets->nodes[worst] - 1][PLAN_MEMORY])
+		if (assignment->use.used[sets->nodes[i] - 1][PLAN_MEMORY] <
+		    assignment->use.used[sets->nodes[worst] - 1][PLAN_MEMORY])
 			worst = i;
 	for (sets->nodes_n--; worst < sets->nodes_n; worst++)
 		sets->nodes[worst] = sets->nodes[worst + 1];
@@ -129,18 +129,18 @@ static bool next_set(struct sets *sets)
 }
 
 /* false: there are no such sets. */
-static bool first_set(const struct assignment *board, uint64_t alive, unsigned losses,
+static bool first_set(const struct assignment *assignment, uint64_t alive, unsigned losses,
 		      struct sets *sets, bool *ret_all)
 {
 	*sets = (struct sets){ .size = losses };
-	for (size_t i = 0; i < board->of->nodes_n; i++)
-		if (alive & plan_bit(board->of->nodes[i].node))
-			sets->nodes[sets->nodes_n++] = board->of->nodes[i].node;
+	for (size_t i = 0; i < assignment->of->nodes_n; i++)
+		if (alive & plan_bit(assignment->of->nodes[i].node))
+			sets->nodes[sets->nodes_n++] = assignment->of->nodes[i].node;
 	*ret_all = true;
 	if (losses == 0 || losses > sets->nodes_n)
 		return false;
 	while (binomial_capped(sets->nodes_n, losses) > CASES) {
-		leave_out_emptiest(board, sets);
+		leave_out_emptiest(assignment, sets);
 		*ret_all = false;
 	}
 	for (unsigned i = 0; i < losses; i++)
@@ -148,19 +148,19 @@ static bool first_set(const struct assignment *board, uint64_t alive, unsigned l
 	return true;
 }
 
-void failover_check_run(struct assignment *board, uint64_t alive, unsigned losses,
+void failover_check_run(struct assignment *assignment, uint64_t alive, unsigned losses,
 			struct failover_check *ret)
 {
-	struct question question = { .board = board };
+	struct question question = { .assignment = assignment };
 	struct sets sets;
-	uint64_t enough = board->evaluations + ENOUGH;
+	uint64_t enough = assignment->evaluations + ENOUGH;
 	unsigned second_looks = 0;
 	bool more;
 
 	*ret = (struct failover_check){ 0 };
-	question.lost = mem_new_array(uint32_t, board->of->vms_n);
-	node_vms_find(board, &question.node_vms);
-	for (more = first_set(board, alive, losses, &sets, &ret->proven); more;
+	question.lost = mem_new_array(uint32_t, assignment->of->vms_n);
+	node_vms_find(assignment, &question.node_vms);
+	for (more = first_set(assignment, alive, losses, &sets, &ret->proven); more;
 	     more = next_set(&sets)) {
 		uint64_t dead = set_of(&sets);
 		uint32_t vm = 0;
@@ -178,7 +178,7 @@ void failover_check_run(struct assignment *board, uint64_t alive, unsigned losse
 			ret->vm = vm;
 			ret->vms_n = n;
 		}
-		if (ret->cases_open && board->evaluations > enough) {
+		if (ret->cases_open && assignment->evaluations > enough) {
 			ret->proven = false;
 			break;
 		}
@@ -189,7 +189,7 @@ void failover_check_run(struct assignment *board, uint64_t alive, unsigned losse
 
 /* ---- set by set ---- */
 
-size_t failover_check_sets(const struct assignment *board, uint64_t alive, unsigned losses,
+size_t failover_check_sets(const struct assignment *assignment, uint64_t alive, unsigned losses,
 			   uint32_t first, struct failover_set *ret, size_t max, bool *ret_all)
 {
 	struct sets sets = { .size = losses };
@@ -197,13 +197,13 @@ size_t failover_check_sets(const struct assignment *board, uint64_t alive, unsig
 	bool more = true;
 	size_t n = 0;
 
-	for (size_t i = 0; i < board->of->nodes_n; i++)
-		there |= plan_bit(board->of->nodes[i].node);
+	for (size_t i = 0; i < assignment->of->nodes_n; i++)
+		there |= plan_bit(assignment->of->nodes[i].node);
 	alive &= there;
 	if (alive & plan_bit(first))
 		sets.nodes[sets.nodes_n++] = first;
 	for (size_t i = PLAN_NODES; i-- > 0;) {
-		uint32_t node = board->use.order[i] + 1u;
+		uint32_t node = assignment->use.order[i] + 1u;
 
 		if ((alive & plan_bit(node)) && node != first)
 			sets.nodes[sets.nodes_n++] = node;
@@ -218,19 +218,19 @@ size_t failover_check_sets(const struct assignment *board, uint64_t alive, unsig
 	return n;
 }
 
-size_t failover_check_look(struct assignment *board, struct failover_set *sets, size_t n,
+size_t failover_check_look(struct assignment *assignment, struct failover_set *sets, size_t n,
 			   uint64_t effort)
 {
-	struct question question = { .board = board };
-	uint64_t enough = board->evaluations + effort;
+	struct question question = { .assignment = assignment };
+	uint64_t enough = assignment->evaluations + effort;
 	size_t i;
 
-	question.lost = mem_new_array(uint32_t, board->of->vms_n);
-	node_vms_find(board, &question.node_vms);
-	for (i = 0; i < n && board->evaluations < enough; i++) {
+	question.lost = mem_new_array(uint32_t, assignment->of->vms_n);
+	node_vms_find(assignment, &question.node_vms);
+	for (i = 0; i < n && assignment->evaluations < enough; i++) {
 		find_lost(&question, sets[i].nodes);
 		sets[i].lost = question.wanted_n;
-		sets[i].homeless = count_unplaced(&question, sets[i].nodes, QUICK, &sets[i].vm,
+		sets[i].unplaced = count_unplaced(&question, sets[i].nodes, QUICK, &sets[i].vm,
 						  &sets[i].gave_up);
 	}
 	free(question.lost);

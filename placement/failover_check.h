@@ -22,7 +22,7 @@ struct failover_check {
 };
 
 /* alive: nodes that may die. VMs that only the node may take that they are on do not count. */
-void failover_check_run(struct assignment *board, uint64_t alive, unsigned losses,
+void failover_check_run(struct assignment *assignment, uint64_t alive, unsigned losses,
 			struct failover_check *ret);
 
 /*
@@ -32,7 +32,7 @@ void failover_check_run(struct assignment *board, uint64_t alive, unsigned losse
 struct failover_set {
 	uint64_t nodes;
 	size_t lost;			/* VMs that were on no others, and that others may run; … */
-	size_t homeless;		/* … so many of them have no place … */
+	size_t unplaced;		/* … so many of them have no place … */
 	uint32_t vm;			/* … of which this is the first */
 	bool gave_up;			/* the search for it was */
 };
@@ -41,10 +41,10 @@ struct failover_set {
  * The sets that there are, at most max of them: first those with that node (0: none), then those
  * of the fullest ones. Returns how many; all: there are no more.
  */
-size_t failover_check_sets(const struct assignment *board, uint64_t alive, unsigned losses,
+size_t failover_check_sets(const struct assignment *assignment, uint64_t alive, unsigned losses,
 			   uint32_t first, struct failover_set *ret, size_t max, bool *ret_all);
 /* Fills in the rest of each in turn, until it took so many evaluations. Returns of how many. */
-size_t failover_check_look(struct assignment *board, struct failover_set *sets, size_t n,
+size_t failover_check_look(struct assignment *assignment, struct failover_set *sets, size_t n,
 			   uint64_t effort);
 
 #endif

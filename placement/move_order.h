@@ -15,6 +15,6 @@
  * On the board they are where they should be; `was` says by VM where they are. Adds the moves; the
  * board has what comes of them.
  */
-void move_order_moves(struct assignment *board, const uint64_t *was, struct plan *plan);
+void move_order_moves(struct assignment *assignment, const uint64_t *was, struct plan *plan);
 
 #endif

@@ -12,7 +12,7 @@ struct node_vms {
 };
 
 /* A VM that is on several is a tenant of the lowest. Later changes of the board are not seen. */
-void node_vms_find(const struct assignment *board, struct node_vms *ret);
+void node_vms_find(const struct assignment *assignment, struct node_vms *ret);
 void node_vms_free(struct node_vms *node_vms);
 
 #endif

@@ -32,7 +32,7 @@ static int64_t load_unhindered(const struct offload_vm *vm, int64_t does)
 /* ---- how busy nodes are ---- */
 
 struct context {
-	struct assignment *board;
+	struct assignment *assignment;
 	const struct offload *offload;
 	struct node_vms node_vms;		/* as it was before */
 	unsigned high, low;
@@ -44,7 +44,7 @@ struct context {
 /* With all that are on it, and whatever else it does. */
 static int64_t done_by(const struct context *context, uint32_t node)
 {
-	return context->board->use.used[node - 1][PLAN_CPU];
+	return context->assignment->use.used[node - 1][PLAN_CPU];
 }
 
 static int64_t load_of(const struct context *context, uint32_t node)
@@ -55,41 +55,43 @@ static int64_t load_of(const struct context *context, uint32_t node)
 /* How much is above so many thousandths of what it has. */
 static int64_t load_above(const struct context *context, uint32_t node, unsigned part)
 {
-	return load_of(context, node) - context->board->node[node - 1].has[PLAN_CPU] * part / 1000;
+	return load_of(context, node) -
+	       context->assignment->node[node - 1].has[PLAN_CPU] * part / 1000;
 }
 
 /* How much more it can take, whatever those do that are on their way. */
 static int64_t node_spare(const struct context *context, uint32_t node)
 {
-	return context->board->node[node - 1].has[PLAN_CPU] * context->low / 1000 -
+	return context->assignment->node[node - 1].has[PLAN_CPU] * context->low / 1000 -
 	       done_by(context, node) - context->peaks[node - 1];
 }
 
 static void peaks_add_vm(struct context *context, uint32_t vm, uint64_t nodes)
 {
 	int64_t more = load_unhindered(&context->offload->vms[vm], context->offload->vms[vm].peak) -
-		       context->board->of->vms[vm].takes[PLAN_CPU];
+		       context->assignment->of->vms[vm].takes[PLAN_CPU];
 
 	for (; nodes && more > 0; nodes &= nodes - 1)
 		context->peaks[plan_lowest(nodes) - 1] += more;
 }
 
-static void context_init(struct assignment *board, const struct offload *offload,
+static void context_init(struct assignment *assignment, const struct offload *offload,
 			 struct context *ret)
 {
-	*ret = (struct context){ .board = board, .offload = offload };
-	ret->high = offload->high ? offload->high : RELIEF_HIGH;
-	ret->low = offload->low ? offload->low : RELIEF_LOW;
-	node_vms_find(board, &ret->node_vms);
-	for (uint32_t v = 0; v < board->of->vms_n; v++) {
-		uint64_t leaves = plan_bit(offload->vms[v].leaves) & board->on[v];
+	*ret = (struct context){ .assignment = assignment, .offload = offload };
+	ret->high = offload->high ? offload->high : OFFLOAD_HIGH;
+	ret->low = offload->low ? offload->low : OFFLOAD_LOW;
+	node_vms_find(assignment, &ret->node_vms);
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++) {
+		uint64_t leaves = plan_bit(offload->vms[v].leaves) & assignment->on[v];
 
-		if (!(board->on[v] & (board->on[v] - 1)))
+		if (!(assignment->on[v] & (assignment->on[v] - 1)))
 			continue;
 		if (leaves)
-			ret->leaving[plan_lowest(leaves) - 1] += board->of->vms[v].takes[PLAN_CPU];
+			ret->leaving[plan_lowest(leaves) - 1] +=
+				assignment->of->vms[v].takes[PLAN_CPU];
 		ret->left |= leaves;
-		peaks_add_vm(ret, v, board->on[v] & ~leaves);
+		peaks_add_vm(ret, v, assignment->on[v] & ~leaves);
 	}
 }
 
@@ -104,22 +106,22 @@ struct rescue {
 /* The node that will have the most to spare then, in parts of what it has. */
 static uint32_t calmest_node(struct context *context, uint32_t vm, uint64_t among)
 {
-	struct assignment *board = context->board;
-	const struct plan_vm *of = &board->of->vms[vm];
+	struct assignment *assignment = context->assignment;
+	const struct plan_vm *of = &assignment->of->vms[vm];
 	const struct offload_vm *with = &context->offload->vms[vm];
 	int64_t peak = load_unhindered(with, with->peak), most = -1;
-	uint64_t on = board->on[vm], open = 0;
+	uint64_t on = assignment->on[vm], open = 0;
 	uint32_t best = 0;
 
-	among &= of->moves & ~on & ~with->left & board->nodes;
+	among &= of->moves & ~on & ~with->left & assignment->nodes;
 	for (; among; among &= among - 1)
 		if (node_spare(context, plan_lowest(among)) >= peak)
 			open |= among & -among;
-	open = assignment_fitting(board, of->takes, assignment_ruled(board, vm, open));
-	open = assignment_liked(board, vm, open | on) & ~on;
+	open = assignment_fitting(assignment, of->takes, assignment_ruled(assignment, vm, open));
+	open = assignment_liked(assignment, vm, open | on) & ~on;
 	for (; open; open &= open - 1) {
 		uint32_t node = plan_lowest(open);
-		int64_t part = assignment_part(&board->node[node - 1], PLAN_CPU,
+		int64_t part = assignment_part(&assignment->node[node - 1], PLAN_CPU,
 					       node_spare(context, node) - peak);
 
 		if (part > most) {
@@ -135,7 +137,7 @@ static int64_t offload_of(const struct context *context, uint32_t vm, uint32_t f
 			  enum plan_reason *ret_reason)
 {
 	const struct offload_vm *with = &context->offload->vms[vm];
-	int64_t does = context->board->of->vms[vm].takes[PLAN_CPU], relieved = 0, more = 0;
+	int64_t does = context->assignment->of->vms[vm].takes[PLAN_CPU], relieved = 0, more = 0;
 
 	if ((context->offload->hot & plan_bit(from)) &&
 	    load_above(context, from, context->high) > 0) {
@@ -157,10 +159,11 @@ static void try_vm(struct context *context, uint32_t vm, uint32_t from, uint64_t
 	int64_t benefit, cost;
 	uint32_t node;
 
-	if (!with->may || with->move_ms >= LASTS_MS || context->board->on[vm] != plan_bit(from))
+	if (!with->may || with->move_ms >= LASTS_MS ||
+	    context->assignment->on[vm] != plan_bit(from))
 		return;
 	benefit = offload_of(context, vm, from, &reason) * (LASTS_MS - with->move_ms);
-	cost = cost_of(with, context->board->of->vms[vm].takes[PLAN_CPU]);
+	cost = cost_of(with, context->assignment->of->vms[vm].takes[PLAN_CPU]);
 	if (benefit < PAYS * cost || benefit - cost <= best->gain)
 		return;
 	node = calmest_node(context, vm, to);
@@ -182,7 +185,7 @@ static struct rescue best_rescue(struct context *context)
 
 static uint32_t load_thousandths(const struct context *context, uint32_t node)
 {
-	int64_t has = context->board->node[node - 1].has[PLAN_CPU];
+	int64_t has = context->assignment->node[node - 1].has[PLAN_CPU];
 
 	return has > 0 ? (uint32_t)(load_of(context, node) * 1000 / has) : 0;
 }
@@ -190,24 +193,24 @@ static uint32_t load_thousandths(const struct context *context, uint32_t node)
 static void offload_write_plan(struct context *context, const struct rescue *rescue,
 			       struct plan *plan)
 {
-	uint32_t from = plan_lowest(context->board->on[rescue->vm]);
+	uint32_t from = plan_lowest(context->assignment->on[rescue->vm]);
 	struct plan_step step = { .vm = rescue->vm, .from = from, .to = rescue->to,
 				  .kind = PLAN_MOVE, .reason = rescue->reason };
 
 	step.load_before = load_thousandths(context, from);
-	assignment_set(context->board, rescue->vm, plan_bit(rescue->to));
+	assignment_set(context->assignment, rescue->vm, plan_bit(rescue->to));
 	step.load_after = load_thousandths(context, from);
 	peaks_add_vm(context, rescue->vm, plan_bit(rescue->to));
 	context->left |= plan_bit(from);
 	plan_add_step(plan, &step);
 }
 
-void offload_plan(struct assignment *board, const struct offload *offload, struct plan *plan)
+void offload_plan(struct assignment *assignment, const struct offload *offload, struct plan *plan)
 {
-	uint64_t before = board->evaluations;
+	uint64_t before = assignment->evaluations;
 	struct context context;
 
-	context_init(board, offload, &context);
+	context_init(assignment, offload, &context);
 	for (unsigned i = 0; i < offload->moves; i++) {
 		struct rescue best = best_rescue(&context);
 
@@ -216,7 +219,7 @@ void offload_plan(struct assignment *board, const struct offload *offload, struc
 		offload_write_plan(&context, &best, plan);
 	}
 	node_vms_free(&context.node_vms);
-	plan->evaluations += board->evaluations - before;
+	plan->evaluations += assignment->evaluations - before;
 }
 
 /* ---- for how long is a while ---- */
@@ -224,12 +227,12 @@ void offload_plan(struct assignment *board, const struct offload *offload, struc
 bool offload_is_hot(const struct load *load, int64_t has, unsigned high)
 {
 	return has > 0 && (int64_t)load_least(load, LOAD_WINDOWS).cpu * 1000 >
-				  has * (high ? high : RELIEF_HIGH);
+				  has * (high ? high : OFFLOAD_HIGH);
 }
 
 bool offload_waits(const struct load *load, unsigned wait)
 {
-	return load_least(load, LOAD_WINDOWS).wait > (wait ? wait : RELIEF_WAIT);
+	return load_least(load, LOAD_WINDOWS).wait > (wait ? wait : OFFLOAD_WAIT);
 }
 
 /* ---- what came before ---- */

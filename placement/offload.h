@@ -17,7 +17,7 @@
 #include "placement/plan.h"
 
 /* Thousandths of a node's processors that are busy; thousandths of the time that is waited. */
-enum { RELIEF_HIGH = 800, RELIEF_LOW = 700, RELIEF_WAIT = 100 };
+enum { OFFLOAD_HIGH = 800, OFFLOAD_LOW = 700, OFFLOAD_WAIT = 100 };
 
 /* The facts about a VM that the board does not have. */
 struct offload_vm {
@@ -43,7 +43,7 @@ struct offload {
  * board->nodes take VMs: leave out those whose load is not known. Reasons are PLAN_RELIEVES and
  * PLAN_WAITS.
  */
-void offload_plan(struct assignment *board, const struct offload *offload, struct plan *plan);
+void offload_plan(struct assignment *assignment, const struct offload *offload, struct plan *plan);
 
 /* Has a node with so many thousandths of processors been above `high` for a while? */
 bool offload_is_hot(const struct load *load, int64_t has, unsigned high);

@@ -9,21 +9,22 @@
 /* How many may be pushed for one unit, each by the one before. */
 enum { PUSHES = 2 };
 
-static int64_t left_over(const struct assignment *board, const struct vm_group *unit, uint32_t n)
+static int64_t left_over(const struct assignment *assignment, const struct vm_group *unit,
+			 uint32_t n)
 {
-	return board->node[n - 1].has[unit->mostly] - board->use.used[n - 1][unit->mostly] -
-	       unit->takes[unit->mostly];
+	return assignment->node[n - 1].has[unit->mostly] -
+	       assignment->use.used[n - 1][unit->mostly] - unit->takes[unit->mostly];
 }
 
 /* Where it leaves least; 0 if it fits nowhere. */
-static uint32_t tightest_node(struct assignment *board, const struct vm_group *unit)
+static uint32_t tightest_node(struct assignment *assignment, const struct vm_group *unit)
 {
 	uint32_t best = 0;
 
-	for (uint64_t open = vm_group_open(board, unit, UINT64_MAX); open; open &= open - 1) {
+	for (uint64_t open = vm_group_open(assignment, unit, UINT64_MAX); open; open &= open - 1) {
 		uint32_t node = plan_lowest(open);
 
-		if (!best || left_over(board, unit, node) < left_over(board, unit, best))
+		if (!best || left_over(assignment, unit, node) < left_over(assignment, unit, best))
 			best = node;
 	}
 	return best;
@@ -35,43 +36,43 @@ static bool unit_seat(struct pack *pack, struct vm_group *unit, int pushes);
 static bool unit_displace(struct pack *pack, struct vm_group *unit, struct vm_group *other,
 			  int pushes)
 {
-	struct assignment *board = pack->board;
+	struct assignment *assignment = pack->assignment;
 	uint32_t node = other->node;
 	enum plan_reason reason = other->reason;
 
-	vm_group_rise(board, other);
-	if (vm_group_open(board, unit, plan_bit(node))) {
-		vm_group_sit(board, unit, node, PLAN_IS_SNUG);
+	vm_group_rise(assignment, other);
+	if (vm_group_open(assignment, unit, plan_bit(node))) {
+		vm_group_sit(assignment, unit, node, PLAN_IS_SNUG);
 		unit->busy = true;
 		if (unit_seat(pack, other, pushes - 1)) {
 			unit->busy = false;
 			return true;
 		}
 		unit->busy = false;
-		vm_group_rise(board, unit);
+		vm_group_rise(assignment, unit);
 	}
-	vm_group_sit(board, other, node, reason);
+	vm_group_sit(assignment, other, node, reason);
 	return false;
 }
 
 static bool unit_seat(struct pack *pack, struct vm_group *unit, int pushes)
 {
-	uint32_t node = tightest_node(pack->board, unit);
+	uint32_t node = tightest_node(pack->assignment, unit);
 
 	if (node) {
-		vm_group_sit(pack->board, unit, node, PLAN_IS_SNUG);
+		vm_group_sit(pack->assignment, unit, node, PLAN_IS_SNUG);
 		return true;
 	}
 	for (size_t i = 0; i < pack->to && pushes; i++) {
 		struct vm_group *other = &pack->units[i];
 
-		if (pack->board->evaluations++ > pack->limit) {
+		if (pack->assignment->evaluations++ > pack->limit) {
 			pack->gave_up = true;
 			return false;
 		}
 		if (!other->node || other->busy || !(unit->may & plan_bit(other->node)))
 			continue;
-		if (assignment_lacks(pack->board, other->node, unit->takes, other->takes) !=
+		if (assignment_lacks(pack->assignment, other->node, unit->takes, other->takes) !=
 		    PLAN_HARD)
 			continue;
 		if (unit_displace(pack, unit, other, pushes))
@@ -135,7 +136,7 @@ static void rise_from(struct pack *pack, size_t first)
 {
 	for (size_t i = first; i < pack->to; i++)
 		if (pack->units[i].node)
-			vm_group_rise(pack->board, &pack->units[i]);
+			vm_group_rise(pack->assignment, &pack->units[i]);
 }
 
 static void return_to(struct pack *pack, const struct seats *seats)
@@ -143,7 +144,7 @@ static void return_to(struct pack *pack, const struct seats *seats)
 	rise_from(pack, 0);
 	for (size_t i = 0; i < pack->to; i++)
 		if (seats->node[i])
-			vm_group_sit(pack->board, &pack->units[i], seats->node[i],
+			vm_group_sit(pack->assignment, &pack->units[i], seats->node[i],
 				     seats->reason[i]);
 }
 
@@ -237,9 +238,9 @@ static void learn_wanted(struct pack *pack, struct seats *sitting)
 		if (i < pack->from)
 			pack->wanted[i] = sitting->node[i];
 		else if (pack->makes_room)
-			pack->wanted[i] = unit->may & pack->board->nodes;
+			pack->wanted[i] = unit->may & pack->assignment->nodes;
 		else
-			pack->wanted[i] = vm_group_open(pack->board, unit, UINT64_MAX);
+			pack->wanted[i] = vm_group_open(pack->assignment, unit, UINT64_MAX);
 	}
 	return_to(pack, sitting);
 	pack_remember_seats(pack, sitting);
@@ -258,7 +259,7 @@ static void find_seats(struct pack *pack, struct seats *best)
 	pack_remember_seats(pack, best);
 	for (size_t strategy = 0; strategy < ARRAY_SIZE(strategies) && !best->all; strategy++) {
 		return_to(pack, &start);
-		pack->limit = pack->board->evaluations + pack->effort;
+		pack->limit = pack->assignment->evaluations + pack->effort;
 		strategies[strategy](pack);
 		pack_remember_seats(pack, &now);
 		if (!now.lost && packing_is_better(&now, best))

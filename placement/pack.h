@@ -15,7 +15,7 @@
 #include "placement/vm_group.h"
 
 struct pack {
-	struct assignment *board;
+	struct assignment *assignment;
 	struct vm_group *units;		/* the first ones may be pushed … */
 	size_t from, to;		/* … and these are to sit; some do */
 	bool makes_room;		/* there is a way to make more: leave large pieces */

@@ -15,7 +15,7 @@ struct search {
 };
 
 struct job {
-	struct assignment *board;
+	struct assignment *assignment;
 	const struct placement_place *restart;
 	struct vm_groups units;
 	struct node_vms node_vms;		/* that run, where they may be touched */
@@ -25,13 +25,13 @@ struct job {
 	struct plan *plan;
 };
 
-static bool seat_well(struct assignment *board, struct vm_group *unit)
+static bool seat_well(struct assignment *assignment, struct vm_group *unit)
 {
 	enum plan_reason reason;
-	uint32_t node = vm_group_choose(board, unit, &reason);
+	uint32_t node = vm_group_choose(assignment, unit, &reason);
 
 	if (node)
-		vm_group_sit(board, unit, node, reason);
+		vm_group_sit(assignment, unit, node, reason);
 	return node;
 }
 
@@ -39,7 +39,7 @@ static bool seat_well(struct assignment *board, struct vm_group *unit)
 static void seat_class(struct job *job, size_t from, size_t to)
 {
 	struct pack pack = {
-		.board = job->board,
+		.assignment = job->assignment,
 		.units = job->units.all,
 		.from = from,
 		.to = to,
@@ -49,7 +49,7 @@ static void seat_class(struct job *job, size_t from, size_t to)
 	bool all = true;
 
 	for (size_t i = from; i < to; i++)
-		all &= seat_well(job->board, &job->units.all[i]);
+		all &= seat_well(job->assignment, &job->units.all[i]);
 	if (!all)
 		pack_units(&pack);
 	job->plan->gave_up |= pack.gave_up;
@@ -68,7 +68,7 @@ static bool is_no_easier(const struct vm_group *unit, const struct vm_group *oth
 static uint32_t find_room(struct job *job, const struct vm_group *unit, int stops,
 			  struct search *search)
 {
-	uint64_t before = job->board->evaluations;
+	uint64_t before = job->assignment->evaluations;
 	uint32_t node;
 
 	/* There only is less room since. */
@@ -78,10 +78,10 @@ static uint32_t find_room(struct job *job, const struct vm_group *unit, int stop
 		job->plan->gave_up = true;
 		return 0;
 	}
-	node = preempt_make(job->board, &job->node_vms, unit, stops, &job->room);
-	search->evaluations += job->board->evaluations - before;
+	node = preempt_make(job->assignment, &job->node_vms, unit, stops, &job->room);
+	search->evaluations += job->assignment->evaluations - before;
 	/* With rules it may have been them. */
-	if (!node && !assignment_has_rules(job->board, unit->vms[0]))
+	if (!node && !assignment_has_rules(job->assignment, unit->vms[0]))
 		search->failed = unit;
 	return node;
 }
@@ -95,7 +95,7 @@ static void unit_make_room(struct job *job, struct vm_group *unit)
 	if (!node && job->restart->room == RESTART_STOPS)
 		node = find_room(job, unit, unit->priority, &job->stops);
 	if (node)
-		vm_group_sit(job->board, unit, node, PLAN_IS_SNUG);
+		vm_group_sit(job->assignment, unit, node, PLAN_IS_SNUG);
 }
 
 /*
@@ -109,15 +109,15 @@ static void seat_a_part(struct job *job, struct vm_group *unit)
 	while (some + 1 < more && !job->units.move) {
 		size_t n = some + (more - some) / 2;
 
-		vm_group_cut(job->board, &job->units, unit, n);
-		if (vm_group_open(job->board, unit, UINT64_MAX))
+		vm_group_cut(job->assignment, &job->units, unit, n);
+		if (vm_group_open(job->assignment, unit, UINT64_MAX))
 			some = n;
 		else
 			more = n;
 	}
 	if (some) {
-		vm_group_cut(job->board, &job->units, unit, some);
-		seat_well(job->board, unit);
+		vm_group_cut(job->assignment, &job->units, unit, some);
+		seat_well(job->assignment, unit);
 	}
 	for (size_t i = some; i < all; i++)
 		plan_add_unplaced(job->plan, unit->vms[i]);
@@ -131,8 +131,8 @@ static void units_improve_seats(struct job *job)
 
 		if (!unit->node || unit->reason != PLAN_IS_SNUG)
 			continue;
-		vm_group_rise(job->board, unit);
-		seat_well(job->board, unit);
+		vm_group_rise(job->assignment, unit);
+		seat_well(job->assignment, unit);
 	}
 }
 
@@ -143,7 +143,7 @@ static void place_write_plan(struct job *job, uint64_t touched, bool waits)
 		const struct vm_group *unit = &job->units.all[i];
 		/* A rule may let it start only when another VM has gone. */
 		bool wait = touched && ((plan_bit(unit->node) & touched) ||
-					assignment_has_rules(job->board, unit->vms[0]));
+					assignment_has_rules(job->assignment, unit->vms[0]));
 
 		for (size_t v = 0; v < unit->vms_n && unit->node && wait == waits; v++) {
 			uint64_t was = job->units.was[&unit->vms[v] - job->units.vms];
@@ -180,7 +180,7 @@ static void unplaced_stay(struct job *job)
 		const struct vm_group *unit = &job->units.all[i];
 
 		for (size_t v = 0; v < unit->vms_n && !unit->node; v++)
-			assignment_set(job->board, unit->vms[v],
+			assignment_set(job->assignment, unit->vms[v],
 				       job->units.was[&unit->vms[v] - job->units.vms]);
 	}
 }
@@ -203,30 +203,30 @@ static void seat_all(struct job *job)
 	}
 }
 
-void placement_place_plan(struct assignment *board, const struct placement_place *restart,
+void placement_place_plan(struct assignment *assignment, const struct placement_place *restart,
 			  struct plan *plan)
 {
-	uint64_t before = board->evaluations, nodes = board->nodes;
+	uint64_t before = assignment->evaluations, nodes = assignment->nodes;
 	struct job job = {
-		.board = board,
+		.assignment = assignment,
 		.restart = restart,
 		.effort = restart->effort ? restart->effort : RESTART_EFFORT,
 		.plan = plan,
 	};
 
-	vm_groups_make(board, restart->vms, restart->vms_n, restart->move, &job.units);
+	vm_groups_make(assignment, restart->vms, restart->vms_n, restart->move, &job.units);
 	/* Where one of them leaves there is no room before it has left. */
 	for (size_t i = 0; i < restart->vms_n && restart->move; i++)
-		board->nodes &= ~job.units.was[i];
+		assignment->nodes &= ~job.units.was[i];
 	if (restart->room != RESTART_TOUCHES_NONE)
-		node_vms_find(board, &job.node_vms);
+		node_vms_find(assignment, &job.node_vms);
 	seat_all(&job);
 	units_improve_seats(&job);
 	tell_all(&job);
 	if (restart->move)
 		unplaced_stay(&job);
-	board->nodes = nodes;
-	plan->evaluations += board->evaluations - before;
+	assignment->nodes = nodes;
+	plan->evaluations += assignment->evaluations - before;
 	plan_free(&job.room);
 	node_vms_free(&job.node_vms);
 	vm_groups_free(&job.units);

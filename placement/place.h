@@ -33,7 +33,7 @@ struct placement_place {
 enum { RESTART_EFFORT = 500 * 1000, RESTART_FOR_ROOM = 20 };
 
 /* Adds to the plan; the board has them where the plan puts them. */
-void placement_place_plan(struct assignment *board, const struct placement_place *restart,
+void placement_place_plan(struct assignment *assignment, const struct placement_place *restart,
 			  struct plan *plan);
 
 #endif

@@ -8,7 +8,7 @@
 
 /* A try to make room on one node. */
 struct attempt {
-	struct assignment *board;
+	struct assignment *assignment;
 	const struct node_vms *node_vms;
 	const struct vm_group *unit;
 	uint32_t node;
@@ -20,7 +20,7 @@ struct attempt {
 /* As assignment_lacks(); with that much less on it. */
 static int node_lacks(const struct attempt *attempt, const int64_t *less)
 {
-	return assignment_lacks(attempt->board, attempt->node, attempt->unit->takes, less);
+	return assignment_lacks(attempt->assignment, attempt->node, attempt->unit->takes, less);
 }
 
 static int lacks_now(const struct attempt *attempt)
@@ -33,24 +33,24 @@ static int lacks_now(const struct attempt *attempt)
 /* Where a VM that runs could go on and would be least full; 0: nowhere. */
 static uint32_t fallback_node(const struct attempt *attempt, uint32_t vm)
 {
-	const struct plan_vm *of = &attempt->board->of->vms[vm];
+	const struct plan_vm *of = &attempt->assignment->of->vms[vm];
 	uint64_t open = of->moves & ~plan_bit(attempt->node);
 
-	if (assignment_has_rules(attempt->board, vm)) {
-		open = assignment_fitting(attempt->board, of->takes,
-					  assignment_ruled(attempt->board, vm, open));
-		open = assignment_liked(attempt->board, vm, open);
+	if (assignment_has_rules(attempt->assignment, vm)) {
+		open = assignment_fitting(attempt->assignment, of->takes,
+					  assignment_ruled(attempt->assignment, vm, open));
+		open = assignment_liked(attempt->assignment, vm, open);
 	}
-	return assignment_emptiest(attempt->board, of->takes, open);
+	return assignment_emptiest(attempt->assignment, of->takes, open);
 }
 
 /* Is it better to send this one than that one, when the node lacks r? */
 static bool victim_is_better(const struct attempt *attempt, uint32_t vm, uint32_t than, int r)
 {
-	const int64_t *takes = attempt->board->of->vms[vm].takes;
-	const int64_t *others = attempt->board->of->vms[than].takes;
-	int priority = assignment_priority(attempt->board, vm),
-	    other = assignment_priority(attempt->board, than);
+	const int64_t *takes = attempt->assignment->of->vms[vm].takes;
+	const int64_t *others = attempt->assignment->of->vms[than].takes;
+	int priority = assignment_priority(attempt->assignment, vm),
+	    other = assignment_priority(attempt->assignment, than);
 	bool suffices = node_lacks(attempt, takes) == PLAN_HARD;
 
 	if (attempt->stops != INT_MIN && priority != other)
@@ -64,13 +64,13 @@ static bool victim_is_better(const struct attempt *attempt, uint32_t vm, uint32_
 /* It still is there, does not have to be with the unit, and may give way. */
 static bool may_go(const struct attempt *attempt, uint32_t vm, int r)
 {
-	const struct assignment *board = attempt->board;
+	const struct assignment *assignment = attempt->assignment;
 
-	if (board->on[vm] != plan_bit(attempt->node) || !board->of->vms[vm].takes[r] ||
-	    board->bundle[vm] == board->bundle[attempt->unit->vms[0]])
+	if (assignment->on[vm] != plan_bit(attempt->node) || !assignment->of->vms[vm].takes[r] ||
+	    assignment->bundle[vm] == assignment->bundle[attempt->unit->vms[0]])
 		return false;
 	return attempt->stops == INT_MIN ? fallback_node(attempt, vm) != 0
-					 : assignment_priority(board, vm) < attempt->stops;
+					 : assignment_priority(assignment, vm) < attempt->stops;
 }
 
 static bool victim_send_away(struct attempt *attempt, int r)
@@ -83,7 +83,7 @@ static bool victim_send_away(struct attempt *attempt, int r)
 	     i++) {
 		uint32_t vm = node_vms->vms[i];
 
-		attempt->board->evaluations++;
+		attempt->assignment->evaluations++;
 		if ((step.vm == UINT32_MAX || victim_is_better(attempt, vm, step.vm, r)) &&
 		    may_go(attempt, vm, r))
 			step.vm = vm;
@@ -94,7 +94,7 @@ static bool victim_send_away(struct attempt *attempt, int r)
 		step.kind = PLAN_MOVE;
 		step.to = fallback_node(attempt, step.vm);
 	}
-	assignment_set(attempt->board, step.vm, plan_bit(step.to));
+	assignment_set(attempt->assignment, step.vm, plan_bit(step.to));
 	plan_add_step(attempt->plan, &step);
 	return true;
 }
@@ -103,7 +103,7 @@ static void take_back(struct attempt *attempt, size_t i)
 {
 	struct plan *plan = attempt->plan;
 
-	assignment_set(attempt->board, plan->steps[i].vm, plan_bit(attempt->node));
+	assignment_set(attempt->assignment, plan->steps[i].vm, plan_bit(attempt->node));
 	for (plan->steps_n--; i < plan->steps_n; i++)
 		plan->steps[i] = plan->steps[i + 1];
 }
@@ -114,11 +114,11 @@ static void victims_spare(struct attempt *attempt)
 	for (size_t i = attempt->first; i < attempt->plan->steps_n;) {
 		struct plan_step step = attempt->plan->steps[i];
 
-		assignment_set(attempt->board, step.vm, plan_bit(attempt->node));
+		assignment_set(attempt->assignment, step.vm, plan_bit(attempt->node));
 		if (lacks_now(attempt) == PLAN_HARD) {
 			take_back(attempt, i);
 		} else {
-			assignment_set(attempt->board, step.vm, plan_bit(step.to));
+			assignment_set(attempt->assignment, step.vm, plan_bit(step.to));
 			i++;
 		}
 	}
@@ -154,12 +154,12 @@ static struct price preempt_price(const struct attempt *attempt)
 
 	for (size_t i = attempt->first; i < attempt->plan->steps_n; i++) {
 		uint32_t vm = attempt->plan->steps[i].vm;
-		int priority = assignment_priority(attempt->board, vm);
+		int priority = assignment_priority(attempt->assignment, vm);
 
 		if (attempt->stops != INT_MIN && priority > price.priority)
 			price.priority = priority;
 		for (int r = PLAN_MEMORY; r <= PLAN_PAGES_1G; r++)
-			price.mib += attempt->board->of->vms[vm].takes[r];
+			price.mib += attempt->assignment->of->vms[vm].takes[r];
 	}
 	return price;
 }
@@ -169,16 +169,16 @@ static bool price_is_lower(struct price a, struct price b)
 	return a.priority != b.priority ? a.priority < b.priority : a.mib < b.mib;
 }
 
-uint32_t preempt_make(struct assignment *board, const struct node_vms *node_vms,
+uint32_t preempt_make(struct assignment *assignment, const struct node_vms *node_vms,
 		      const struct vm_group *unit, int stops, struct plan *plan)
 {
-	struct attempt attempt = { board, node_vms, unit, 0, stops, plan, plan->steps_n };
+	struct attempt attempt = { assignment, node_vms, unit, 0, stops, plan, plan->steps_n };
 	struct price least = { INT_MAX, 0 };
-	uint64_t open = unit->may & board->nodes;
+	uint64_t open = unit->may & assignment->nodes;
 	uint32_t best = 0;
 
 	for (size_t i = 0; i < unit->vms_n; i++)
-		open = assignment_ruled(board, unit->vms[i], open);
+		open = assignment_ruled(assignment, unit->vms[i], open);
 	for (; open; open &= open - 1) {
 		attempt.node = plan_lowest(open);
 		if (!clear_node(&attempt))

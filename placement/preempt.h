@@ -16,7 +16,7 @@
  * no way. `stops`: VMs below this priority are stopped for it; INT_MIN: none is, others move.
  * `tenants` are those that may have to go.
  */
-uint32_t preempt_make(struct assignment *board, const struct node_vms *node_vms,
+uint32_t preempt_make(struct assignment *assignment, const struct node_vms *node_vms,
 		      const struct vm_group *unit, int stops, struct plan *plan);
 
 #endif

@@ -7,46 +7,47 @@
 #include "placement/assignment.h"
 
 /* The rule by which the VM is in its bundle. */
-static uint32_t binding_rule(const struct assignment *board, uint32_t vm)
+static uint32_t binding_rule(const struct assignment *assignment, uint32_t vm)
 {
-	for (uint32_t t = board->ties_of[vm];; t++) {
-		const struct plan_rule *rule = &board->of->rules[board->ties[t]];
+	for (uint32_t t = assignment->ties_of[vm];; t++) {
+		const struct plan_rule *rule = &assignment->of->rules[assignment->ties[t]];
 
 		if (rule->must && !rule->apart && rule->vms_n > 1)
-			return board->ties[t];
+			return assignment->ties[t];
 	}
 }
 
 /* first: by bundle, the member of this rule that was met; to be left as it was found. */
-static bool two_of_one(const struct assignment *board, uint32_t r, uint32_t *first,
+static bool two_of_one(const struct assignment *assignment, uint32_t r, uint32_t *first,
 		       struct rules_conflict *ret)
 {
-	const struct plan_rule *rule = &board->of->rules[r];
+	const struct plan_rule *rule = &assignment->of->rules[r];
 	bool found = false;
 
 	for (size_t i = 0; i < rule->vms_n && !found; i++) {
-		uint32_t vm = rule->vms[i], *met = &first[board->bundle[vm]];
+		uint32_t vm = rule->vms[i], *met = &first[assignment->bundle[vm]];
 
 		found = *met;
 		if (found)
-			*ret = (struct rules_conflict){ r, binding_rule(board, vm), *met - 1, vm };
+			*ret = (struct rules_conflict){ r, binding_rule(assignment, vm), *met - 1,
+							vm };
 		*met = vm + 1;
 	}
 	for (size_t i = 0; i < rule->vms_n; i++)
-		first[board->bundle[rule->vms[i]]] = 0;
+		first[assignment->bundle[rule->vms[i]]] = 0;
 	return found;
 }
 
 bool rules_conflict(const struct plan_cluster *cluster, struct rules_conflict *ret)
 {
-	struct assignment *board = assignment_new(cluster);
+	struct assignment *assignment = assignment_new(cluster);
 	uint32_t *first = mem_new_array(uint32_t, cluster->vms_n);
 	bool found = false;
 
 	for (uint32_t r = 0; r < cluster->rules_n && !found; r++)
 		if (cluster->rules[r].must && cluster->rules[r].apart)
-			found = two_of_one(board, r, first, ret);
+			found = two_of_one(assignment, r, first, ret);
 	free(first);
-	assignment_free(board);
+	assignment_free(assignment);
 	return found;
 }

@@ -31,23 +31,23 @@ struct vm_groups {
 };
 
 /* In the order in which they are placed. Takes the VMs off the board. */
-void vm_groups_make(struct assignment *board, const uint32_t *vms, size_t n, bool move,
+void vm_groups_make(struct assignment *assignment, const uint32_t *vms, size_t n, bool move,
 		    struct vm_groups *ret);
 void vm_groups_free(struct vm_groups *units);
 
 /* The nodes among these on which it could sit now. */
-uint64_t vm_group_open(struct assignment *board, const struct vm_group *unit, uint64_t among);
+uint64_t vm_group_open(struct assignment *assignment, const struct vm_group *unit, uint64_t among);
 /*
  * The best one: where all rules are kept, if there is one; of those the first preferred one, else
  * the one that would be least full. 0: there is none.
  */
-uint32_t vm_group_choose(struct assignment *board, const struct vm_group *unit,
+uint32_t vm_group_choose(struct assignment *assignment, const struct vm_group *unit,
 			 enum plan_reason *ret_reason);
-void vm_group_sit(struct assignment *board, struct vm_group *unit, uint32_t node,
+void vm_group_sit(struct assignment *assignment, struct vm_group *unit, uint32_t node,
 		  enum plan_reason reason);
-void vm_group_rise(struct assignment *board, struct vm_group *unit);
+void vm_group_rise(struct assignment *assignment, struct vm_group *unit);
 /* Leaves out all but the first n of its VMs; or takes them in again. Not while it sits. */
-void vm_group_cut(struct assignment *board, const struct vm_groups *units, struct vm_group *unit,
-		  size_t n);
+void vm_group_cut(struct assignment *assignment, const struct vm_groups *units,
+		  struct vm_group *unit, size_t n);
 
 #endif

@@ -60,15 +60,15 @@ static const struct turn turns[] = {
 enum reservation_result reservation_script_result_named(const char *word)
 {
 	static const char *const words[] = {
-		[EXERCISE_SILENT] = "", [EXERCISE_DONE] = "done", [EXERCISE_REFUSED] = "refused",
-		[EXERCISE_UNFIT] = "unfit", [EXERCISE_UNKNOWN] = "unknown",
-		[EXERCISE_FAILED] = "failed",
+		[SCRIPT_SILENT] = "", [SCRIPT_DONE] = "done", [SCRIPT_REFUSED] = "refused",
+		[SCRIPT_UNFIT] = "unfit", [SCRIPT_UNKNOWN] = "unknown",
+		[SCRIPT_FAILED] = "failed",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
 		if (strcmp(words[i], word) == 0)
 			return (enum reservation_result)i;
-	return EXERCISE_UNKNOWN;
+	return SCRIPT_UNKNOWN;
 }
 
 /* ---------------------------------------------------------------- judging */
@@ -81,12 +81,12 @@ static bool is_as_wanted(const struct turn *turn, unsigned i,
 
 	switch (turn->want) {
 	case DONE:
-		return result == EXERCISE_DONE;
+		return result == SCRIPT_DONE;
 	case REFUSED:
-		return result == EXERCISE_REFUSED;
+		return result == SCRIPT_REFUSED;
 	case ONE:
-		return (result == EXERCISE_DONE && now[!i].result == EXERCISE_REFUSED) ||
-		       (result == EXERCISE_REFUSED && now[!i].result == EXERCISE_DONE);
+		return (result == SCRIPT_DONE && now[!i].result == SCRIPT_REFUSED) ||
+		       (result == SCRIPT_REFUSED && now[!i].result == SCRIPT_DONE);
 	case THAT_ONE:
 		return result == before[i];
 	}
@@ -96,13 +96,13 @@ static bool is_as_wanted(const struct turn *turn, unsigned i,
 /* It is unknown whether the step was carried out, or still will be. */
 static bool is_open(enum reservation_result result)
 {
-	return result == EXERCISE_SILENT || result == EXERCISE_UNKNOWN;
+	return result == SCRIPT_SILENT || result == SCRIPT_UNKNOWN;
 }
 
 /* Nor does a LUN that is not to be touched say anything of the array. */
 static bool answer_is_conclusive(const struct reservation_answer *answer)
 {
-	return !is_open(answer->result) && answer->result != EXERCISE_UNFIT;
+	return !is_open(answer->result) && answer->result != SCRIPT_UNFIT;
 }
 
 static void test_blame(const struct reservation_script *script, const struct turn *turn,
@@ -111,14 +111,14 @@ static void test_blame(const struct reservation_script *script, const struct tur
 {
 	const char *name = script->names[i];
 
-	end->result = answer_is_conclusive(answer) ? EXERCISE_FAILED : answer->result;
-	if (answer->result == EXERCISE_SILENT)
+	end->result = answer_is_conclusive(answer) ? SCRIPT_FAILED : answer->result;
+	if (answer->result == SCRIPT_SILENT)
 		snprintf(end->why, sizeof(end->why), "%s gave no answer in time (%s)%s%s", name,
 			 turn->what, *answer->why ? ": " : "", answer->why);
-	else if (answer->result == EXERCISE_UNKNOWN)
+	else if (answer->result == SCRIPT_UNKNOWN)
 		snprintf(end->why, sizeof(end->why), "%s: %s, which says nothing of the array",
 			 name, answer->why);
-	else if (answer->result == EXERCISE_UNFIT)
+	else if (answer->result == SCRIPT_UNFIT)
 		snprintf(end->why, sizeof(end->why), "%s: %s", name, answer->why);
 	else
 		snprintf(end->why, sizeof(end->why), "%s %s%s%s", name, turn->fault,
@@ -130,8 +130,8 @@ static bool turn_is_late(const struct turn *turn, const struct reservation_answe
 {
 	if (strcmp(turn->what, "look") != 0)
 		return false;
-	return ((turn->who & A) && now[0].result == EXERCISE_SILENT) ||
-	       ((turn->who & B) && now[1].result == EXERCISE_SILENT);
+	return ((turn->who & A) && now[0].result == SCRIPT_SILENT) ||
+	       ((turn->who & B) && now[1].result == SCRIPT_SILENT);
 }
 
 static bool take_turn(const struct reservation_script *script, const struct turn *turn,
@@ -179,10 +179,10 @@ static void keep_out(const struct reservation_script *script, unsigned lost,
 	bool is_done = other != 0;
 
 	for (size_t step = 0; step < ARRAY_SIZE(steps) && is_done; step++) {
-		struct reservation_answer now[2] = { { .result = EXERCISE_SILENT } };
+		struct reservation_answer now[2] = { { .result = SCRIPT_SILENT } };
 
 		script->act(script->context, steps[step], other, now);
-		is_done = now[i].result == EXERCISE_DONE;
+		is_done = now[i].result == SCRIPT_DONE;
 	}
 	if (is_done)
 		add_why(end, script->names[i], " keeps its write out by a reservation, which "
@@ -195,12 +195,12 @@ static void keep_out(const struct reservation_script *script, unsigned lost,
 void reservation_script_run(const struct reservation_script *script,
 			    struct reservation_script_end *ret)
 {
-	struct reservation_answer ignored[2] = { { .result = EXERCISE_SILENT } };
-	enum reservation_result last[2] = { EXERCISE_SILENT, EXERCISE_SILENT };
+	struct reservation_answer ignored[2] = { { .result = SCRIPT_SILENT } };
+	enum reservation_result last[2] = { SCRIPT_SILENT, SCRIPT_SILENT };
 	unsigned lost = 0;
 	size_t i = 0;
 
-	*ret = (struct reservation_script_end){ .result = EXERCISE_DONE };
+	*ret = (struct reservation_script_end){ .result = SCRIPT_DONE };
 	while (i < ARRAY_SIZE(turns) && take_turn(script, &turns[i], last, ret))
 		i++;
 	if (i == ARRAY_SIZE(turns))
@@ -216,6 +216,6 @@ void reservation_script_run(const struct reservation_script *script,
 	 * a LUN that is made a volume meanwhile: it has to wait for that.
 	 */
 	script->act(script->context, "leave", BOTH, ignored);
-	if (ret->result != EXERCISE_UNFIT)
+	if (ret->result != SCRIPT_UNFIT)
 		script->act(script->context, "tidy", B, ignored);
 }

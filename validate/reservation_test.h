@@ -14,15 +14,15 @@
 
 #include <stdbool.h>
 
-enum { EXERCISE_WHY_SIZE = 400 };
+enum { SCRIPT_WHY_SIZE = 400 };
 
 enum reservation_result {
-	EXERCISE_SILENT,	/* no answer came */
-	EXERCISE_DONE,
-	EXERCISE_REFUSED,	/* the array says that this node has no right to it */
-	EXERCISE_UNFIT,		/* the node did nothing: the LUN is not to be touched */
-	EXERCISE_UNKNOWN,	/* a path was down, for example: that says nothing of the array */
-	EXERCISE_FAILED,
+	SCRIPT_SILENT,		/* no answer came */
+	SCRIPT_DONE,
+	SCRIPT_REFUSED,		/* the array says that this node has no right to it */
+	SCRIPT_UNFIT,		/* the node did nothing: the LUN is not to be touched */
+	SCRIPT_UNKNOWN,		/* a path was down, for example: that says nothing of the array */
+	SCRIPT_FAILED,
 };
 
 /* As reservation_test_word() has them; "": silence, and any other one that nothing is known. */
@@ -31,7 +31,7 @@ enum reservation_result reservation_script_result_named(const char *word);
 struct reservation_answer {
 	enum reservation_result result;
 	bool no_abort;		/* a node was cut off without PREEMPT AND ABORT */
-	char why[EXERCISE_WHY_SIZE];
+	char why[SCRIPT_WHY_SIZE];
 };
 
 struct reservation_script {
@@ -48,7 +48,7 @@ struct reservation_script {
 struct reservation_script_end {
 	enum reservation_result result;	/* DONE: the array does as it should; never REFUSED */
 	bool no_abort;
-	char why[EXERCISE_WHY_SIZE * 2]; /* "" if it does */
+	char why[SCRIPT_WHY_SIZE * 2]; /* "" if it does */
 };
 
 void reservation_script_run(const struct reservation_script *script,

@@ -83,7 +83,7 @@ size_t wire_text_fit(const char *text, size_t max)
 	return size;
 }
 
-void wire_text_mend(char *text)
+void wire_text_repair(char *text)
 {
 	size_t size = strlen(text);
 
@@ -102,7 +102,7 @@ void wire_text_mend(char *text)
 
 void wire_text_line(char *text)
 {
-	wire_text_mend(text);
+	wire_text_repair(text);
 	for (char *c = text; *c; c++)
 		if ((unsigned char)*c < ' ')
 			*c = ' ';

@@ -17,7 +17,7 @@ bool wire_text_ok(const char *text, size_t size, bool lines);
 size_t wire_text_fit(const char *text, size_t max);
 
 /* Invalid UTF-8, such as half a character at a cut, becomes blanks; \n and \t stay. */
-void wire_text_mend(char *text);
+void wire_text_repair(char *text);
 /* The same, and line breaks and tabs become blanks, too. */
 void wire_text_line(char *text);
 

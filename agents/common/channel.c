@@ -139,7 +139,7 @@ int channel_send(struct channel *channel, enum frame_type type, uint64_t request
 	return r;
 }
 
-bool channel_is_cluttered(struct channel *channel)
+bool channel_is_backlogged(struct channel *channel)
 {
 	bool backlogged;
 

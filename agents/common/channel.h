@@ -32,7 +32,7 @@ void channel_free(struct channel *channel);
 int channel_send(struct channel *channel, enum frame_type type, uint64_t request,
 		 const ProtobufCMessage *body);
 /* Whether more than CHANNEL_BACKLOG_MAX waits. */
-bool channel_is_cluttered(struct channel *channel);
+bool channel_is_backlogged(struct channel *channel);
 
 /*
  * The next frame; the body is freed by frame_body_free(). -EAGAIN: none; -EPIPE: the daemon is

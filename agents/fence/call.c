@@ -73,7 +73,7 @@ static int add_line(struct buf *out, const char *key, const char *value)
  */
 static bool is_left_out(const Wire__FenceCall *call, const char *key)
 {
-	return fence_param_lie(key) || (call->plug[0] && strcmp(key, "uuid") == 0);
+	return fence_param_risk(key) || (call->plug[0] && strcmp(key, "uuid") == 0);
 }
 
 /* The secret's lines as they are, each key=value. */

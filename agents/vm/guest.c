@@ -57,9 +57,10 @@ static struct guest *new_guest(const char *uuid)
 	pthread_condattr_destroy(&clock);
 	guest->stopped = -1;
 	guest->present_id = guest->arrived_id = guest->ran_id = guest->torn_id = -1;
-	guest->state = SIGHT_UNKNOWN;
-	guest->last =
-		(struct domain_state){ .state = SIGHT_UNKNOWN, .reason = "", .libvirt_id = -1 };
+	guest->state = DOMAIN_STATE_UNKNOWN;
+	guest->last = (struct domain_state){ .state = DOMAIN_STATE_UNKNOWN,
+					     .reason = "",
+					     .libvirt_id = -1 };
 	return guest;
 }
 
@@ -183,7 +184,7 @@ static void note_absent(struct agent *agent, struct guest *guest)
 		ending = read_ending(agent, guest);
 	}
 	if (fresh)
-		guest->copy_lost = guest->last.state == SIGHT_INCOMING;
+		guest->copy_lost = guest->last.state == DOMAIN_STATE_INCOMING;
 	ending.copy_lost = guest->copy_lost;
 	guest->cause = judge_cause(&ending);
 	guest->present_id = guest->arrived_id = guest->ran_id = guest->torn_id = -1;
@@ -214,9 +215,9 @@ static void note_present(struct agent *agent, struct guest *guest,
 		guest->live_told = false;
 		guest->copy_lost = false;
 	}
-	if (observed->state == SIGHT_INCOMING) {
+	if (observed->state == DOMAIN_STATE_INCOMING) {
 		guest->arrived_id = observed->libvirt_id;
-	} else if (observed->state == SIGHT_RUNNING) {
+	} else if (observed->state == DOMAIN_STATE_RUNNING) {
 		guest->arrived_id = guest->torn_id = -1;
 		guest->ran_id = observed->libvirt_id;
 		note_ran(agent, guest);
@@ -258,7 +259,7 @@ static bool same_domain_state(const struct domain_state *a, const struct domain_
 /* It may be there in the next moment. */
 static struct domain_state being_made(void)
 {
-	return (struct domain_state){ .state = SIGHT_UNKNOWN,
+	return (struct domain_state){ .state = DOMAIN_STATE_UNKNOWN,
 				      .reason = "",
 				      .libvirt_id = -1,
 				      .text = "libvirt is about to make it" };
@@ -266,7 +267,9 @@ static struct domain_state being_made(void)
 
 static struct domain_state not_there(void)
 {
-	return (struct domain_state){ .state = SIGHT_ABSENT, .reason = "", .libvirt_id = -1 };
+	return (struct domain_state){ .state = DOMAIN_STATE_ABSENT,
+				      .reason = "",
+				      .libvirt_id = -1 };
 }
 
 /*
@@ -278,7 +281,7 @@ static bool is_only_remembered(struct agent *agent, struct guest *guest,
 {
 	pid_t pid;
 
-	return observed->state != SIGHT_ABSENT && observed->state != SIGHT_UNKNOWN &&
+	return observed->state != DOMAIN_STATE_ABSENT && observed->state != DOMAIN_STATE_UNKNOWN &&
 	       read_ending(agent, guest).handed_over &&
 	       qemu_process_find(guest->uuid, &pid) == -ESRCH;
 }
@@ -292,11 +295,11 @@ void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_
 	take_domain_state(agent, guest, link, &observed);
 	if (is_only_remembered(agent, guest, &observed))
 		observed = not_there();
-	if (observed.state == SIGHT_ABSENT && (made || is_made(agent, guest)))
+	if (observed.state == DOMAIN_STATE_ABSENT && (made || is_made(agent, guest)))
 		observed = being_made();
-	if (observed.state == SIGHT_ABSENT)
+	if (observed.state == DOMAIN_STATE_ABSENT)
 		note_absent(agent, guest);
-	else if (observed.state != SIGHT_UNKNOWN)
+	else if (observed.state != DOMAIN_STATE_UNKNOWN)
 		note_present(agent, guest, &observed);
 	if (!same_domain_state(&observed, &guest->last) || cause != guest->cause)
 		guest->told = false;
@@ -310,7 +313,7 @@ int guest_making(struct agent *agent, struct guest *guest)
 	pthread_mutex_lock(&agent->lock);
 	guest->making++;
 	pthread_mutex_unlock(&agent->lock);
-	if (guest->last.state == SIGHT_ABSENT || guest->last.state == SIGHT_UNKNOWN) {
+	if (guest->last.state == DOMAIN_STATE_ABSENT || guest->last.state == DOMAIN_STATE_UNKNOWN) {
 		guest->last = being_made();
 		guest_tell_locked(agent, guest, true);
 	}
@@ -334,8 +337,9 @@ void guest_gone_locked(struct agent *agent, struct guest *guest)
 
 void guest_doubt_locked(struct guest *guest, const char *why)
 {
-	guest->last =
-		(struct domain_state){ .state = SIGHT_UNKNOWN, .reason = "", .libvirt_id = -1 };
+	guest->last = (struct domain_state){ .state = DOMAIN_STATE_UNKNOWN,
+					     .reason = "",
+					     .libvirt_id = -1 };
 	snprintf(guest->last.text, sizeof(guest->last.text), "%s", why);
 	guest->told = false;
 }
@@ -343,13 +347,13 @@ void guest_doubt_locked(struct guest *guest, const char *why)
 /* ---------------------------------------------------------------- reports */
 
 static const Wire__DomainNews__State states[] = {
-	[SIGHT_ABSENT] = WIRE__DOMAIN_NEWS__STATE__ABSENT,
-	[SIGHT_RUNNING] = WIRE__DOMAIN_NEWS__STATE__RUNNING,
-	[SIGHT_PAUSED] = WIRE__DOMAIN_NEWS__STATE__PAUSED,
-	[SIGHT_INCOMING] = WIRE__DOMAIN_NEWS__STATE__INCOMING,
-	[SIGHT_COMPLETE] = WIRE__DOMAIN_NEWS__STATE__COMPLETE,
-	[SIGHT_SHUTTING] = WIRE__DOMAIN_NEWS__STATE__SHUTTING,
-	[SIGHT_UNKNOWN] = WIRE__DOMAIN_NEWS__STATE__UNKNOWN,
+	[DOMAIN_STATE_ABSENT] = WIRE__DOMAIN_NEWS__STATE__ABSENT,
+	[DOMAIN_STATE_RUNNING] = WIRE__DOMAIN_NEWS__STATE__RUNNING,
+	[DOMAIN_STATE_PAUSED] = WIRE__DOMAIN_NEWS__STATE__PAUSED,
+	[DOMAIN_STATE_INCOMING] = WIRE__DOMAIN_NEWS__STATE__INCOMING,
+	[DOMAIN_STATE_COMPLETE] = WIRE__DOMAIN_NEWS__STATE__COMPLETE,
+	[DOMAIN_STATE_SHUTTING] = WIRE__DOMAIN_NEWS__STATE__SHUTTING,
+	[DOMAIN_STATE_UNKNOWN] = WIRE__DOMAIN_NEWS__STATE__UNKNOWN,
 };
 
 static const char *absent_text(const struct guest *guest, int stopped)
@@ -407,7 +411,7 @@ Wire__DomainNews *guest_news_locked(struct agent *agent, struct guest *guest)
 	news->state = states[guest->last.state];
 	news->job = guest->last.job;
 	wire_set(&news->reason, guest->last.reason);
-	if (guest->last.state == SIGHT_ABSENT) {
+	if (guest->last.state == DOMAIN_STATE_ABSENT) {
 		news->cause = guest->cause;
 		vm_set_text(&news->text, absent_text(guest, stopped));
 	} else {
@@ -444,9 +448,9 @@ bool guest_wait_absent(struct agent *agent, struct guest *guest, uint64_t until_
 	bool absent;
 
 	pthread_mutex_lock(&agent->lock);
-	while (guest->state != SIGHT_ABSENT && r == 0)
+	while (guest->state != DOMAIN_STATE_ABSENT && r == 0)
 		r = pthread_cond_timedwait(&guest->changed, &agent->lock, &until);
-	absent = guest->state == SIGHT_ABSENT;
+	absent = guest->state == DOMAIN_STATE_ABSENT;
 	pthread_mutex_unlock(&agent->lock);
 	return absent;
 }

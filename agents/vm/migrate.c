@@ -68,10 +68,10 @@ static struct guest_state look_how_it_stands(struct request *request,
 		return guest_state;
 	}
 	guest_look_locked(request->agent, guest, link);
-	guest_state.paused = guest->last.state == SIGHT_PAUSED;
+	guest_state.paused = guest->last.state == DOMAIN_STATE_PAUSED;
 	guest_state.ran = guest->ran_id >= 0 && guest->ran_id == guest->last.libvirt_id;
 	/* A guest that cannot be seen now has not run, as far as is known. */
-	guest_state.torn = guest->torn_id >= 0 && (guest->last.state == SIGHT_UNKNOWN ||
+	guest_state.torn = guest->torn_id >= 0 && (guest->last.state == DOMAIN_STATE_UNKNOWN ||
 						   guest->torn_id == guest->last.libvirt_id);
 	guest_unlock(guest);
 	return guest_state;
@@ -134,7 +134,7 @@ static void send_progress(struct request *request, const struct vm_move *move, u
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	Wire__Progress progress = WIRE__PROGRESS__INIT;
 
-	if (channel_is_cluttered(request->agent->channel))
+	if (channel_is_backlogged(request->agent->channel))
 		return;
 	progress.domain = request->body->domain;
 	progress.total = move->last.total;
@@ -329,9 +329,9 @@ static void note_failed(struct request *request, struct libvirt_connection *link
 	if (guest_lock(guest, LOOK_MS) < 0)
 		return;
 	guest_look_locked(request->agent, guest, link);
-	if (guest->last.state == SIGHT_PAUSED)
+	if (guest->last.state == DOMAIN_STATE_PAUSED)
 		guest->torn_id = guest->last.libvirt_id;
-	else if (guest->last.state == SIGHT_UNKNOWN && paused)
+	else if (guest->last.state == DOMAIN_STATE_UNKNOWN && paused)
 		guest->torn_id = guest->present_id;
 	guest_unlock(guest);
 }

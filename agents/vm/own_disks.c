@@ -26,7 +26,7 @@ static struct guest *own_disks_next(struct agent *agent, size_t at, Wire__Essenc
 
 	pthread_mutex_lock(&agent->lock);
 	guest = at < agent->guests_n ? agent->guests[at] : NULL;
-	*ret_live = guest && guest->live && guest->state != SIGHT_ABSENT
+	*ret_live = guest && guest->live && guest->state != DOMAIN_STATE_ABSENT
 			    ? wire_dup(&guest->live->base)
 			    : NULL;
 	pthread_mutex_unlock(&agent->lock);

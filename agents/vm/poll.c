@@ -94,7 +94,7 @@ static void list_guests(struct pass *pass)
 	for (size_t i = 0; i < agent->guests_n; i++) {
 		struct guest *guest = agent->guests[i];
 
-		if (guest->listed || guest->state != SIGHT_ABSENT)
+		if (guest->listed || guest->state != DOMAIN_STATE_ABSENT)
 			pass->found[pass->found_n++] =
 				(struct found){ .guest = guest, .vm = guest->vm };
 	}
@@ -119,9 +119,9 @@ static bool is_same_state(const struct domain_state *told, const virDomainStatsR
 		return false;
 	if (state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED ||
 	    state == VIR_DOMAIN_PMSUSPENDED)
-		return told->state == SIGHT_RUNNING;
+		return told->state == DOMAIN_STATE_RUNNING;
 	/* A guest that lacks space is looked at each time: libvirt calls that an I/O error, too. */
-	return state == VIR_DOMAIN_PAUSED && told->state == SIGHT_PAUSED &&
+	return state == VIR_DOMAIN_PAUSED && told->state == DOMAIN_STATE_PAUSED &&
 	       strcmp(told->reason, domain_state_pause_reason(state_of(record, "state.reason"))) ==
 		       0;
 }
@@ -167,7 +167,7 @@ static bool is_as_told(const struct pass *pass, size_t i)
 	if (found->record && is_definition_due(pass, i))
 		note_snapshot(guest, found->record);
 	if (!found->record && !found->pid)
-		same = guest->told && guest->last.state == SIGHT_ABSENT;
+		same = guest->told && guest->last.state == DOMAIN_STATE_ABSENT;
 	else
 		same = guest->told && found->record && found->pid &&
 		       is_same_state(&guest->last, found->record) &&

@@ -100,7 +100,7 @@ static void tell_live_locked(struct agent *agent, struct guest *guest,
 	virConnectPtr conn;
 	uint64_t raw;
 
-	if (guest->last.state != SIGHT_RUNNING && guest->last.state != SIGHT_PAUSED)
+	if (guest->last.state != DOMAIN_STATE_RUNNING && guest->last.state != DOMAIN_STATE_PAUSED)
 		return;
 	if (agent_connect(agent, link, &conn, why) < 0 ||
 	    connection_domain(conn, guest->uuid, &domain) < 0)
@@ -171,8 +171,8 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	}
 	guest_look_locked(agent, guest, link);
 	/* "Suspended" at the destination comes before libvirt has ended its job. */
-	for (int i = 0; i < SETTLE_TRIES && how.settle && guest->last.state == SIGHT_INCOMING;
-	     i++) {
+	for (int i = 0;
+	     i < SETTLE_TRIES && how.settle && guest->last.state == DOMAIN_STATE_INCOMING; i++) {
 		clock_sleep(1);
 		guest_look_locked(agent, guest, link);
 	}
@@ -230,7 +230,7 @@ void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_loo
 
 static bool is_unsure(const struct guest *guest)
 {
-	return guest->state == SIGHT_UNKNOWN || guest->state == SIGHT_SHUTTING;
+	return guest->state == DOMAIN_STATE_UNKNOWN || guest->state == DOMAIN_STATE_SHUTTING;
 }
 
 /* Those that a filter takes. The table only grows, so it can be walked without the lock. */

@@ -20,7 +20,7 @@ static void status_file_queue_look(struct agent *agent, const char *name, size_t
 
 	pthread_mutex_lock(&agent->lock);
 	for (size_t i = 0; i < agent->guests_n && !guest; i++)
-		if (agent->guests[i]->state != SIGHT_ABSENT && agent->guests[i]->name &&
+		if (agent->guests[i]->state != DOMAIN_STATE_ABSENT && agent->guests[i]->name &&
 		    strlen(agent->guests[i]->name) == len &&
 		    memcmp(agent->guests[i]->name, name, len) == 0)
 			guest = agent->guests[i];

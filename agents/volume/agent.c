@@ -417,7 +417,7 @@ static void begin_steps(struct volume_agent *agent, const struct volume_driver *
 {
 	const struct reconcile_kind kind = { .has_lun = driver->has_lun,
 					     .mounts = driver->mounts,
-					     .tallies = driver->sync_usage != NULL,
+					     .syncs_usage = driver->sync_usage != NULL,
 					     .has_disks = driver->has_disks };
 	_cleanup_(mount_entry_free) struct mount_entry entry = { 0 };
 
@@ -546,7 +546,7 @@ static uint64_t timeout_of(const struct volume_agent *agent, const struct reconc
 		[RECONCILE_OWN] = 30000,     [RECONCILE_CUT] = 30000,
 		[RECONCILE_LEASE] = 30000,   [RECONCILE_EVICT] = 10000,
 		[RECONCILE_UNMOUNT] = 60000, [RECONCILE_DETACH] = 60000,
-		[RECONCILE_GROW] = 60000,    [RECONCILE_TALLY] = 60000,
+		[RECONCILE_GROW] = 60000,    [RECONCILE_SYNC_USAGE] = 60000,
 		[RECONCILE_MAKE] = 300000,
 	};
 
@@ -568,7 +568,7 @@ static bool step_error_is_repeated(const struct volume_agent *agent,
 /* These steps repeat as long as all is well; an eviction is logged separately. */
 static bool is_routine(enum reconcile_target what)
 {
-	return what == RECONCILE_EVICT || what == RECONCILE_TALLY;
+	return what == RECONCILE_EVICT || what == RECONCILE_SYNC_USAGE;
 }
 
 static void log_end(const struct volume_agent *agent, const struct reconcile_step *step,

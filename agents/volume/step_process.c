@@ -58,7 +58,7 @@ static int call_driver(const struct volume_driver *driver, const struct volume_s
 	int (*const plain[RECONCILE_COUNT])(const struct volume_spec *, char *) = {
 		[RECONCILE_ATTACH] = driver->attach, [RECONCILE_ADMIT] = driver->admit,
 		[RECONCILE_MOUNT] = driver->mount,   [RECONCILE_OWN] = driver->own,
-		[RECONCILE_DETACH] = driver->detach, [RECONCILE_TALLY] = driver->sync_usage,
+		[RECONCILE_DETACH] = driver->detach, [RECONCILE_SYNC_USAGE] = driver->sync_usage,
 	};
 
 	if (step->what == RECONCILE_LOOK)
@@ -141,7 +141,7 @@ static void step_worker_supervise(const struct volume_driver *driver,
 
 	/* A copy of the channel would keep the daemon from seeing that the agent has gone. */
 	close(CHANNEL_FD);
-	if (step->what == RECONCILE_TALLY)
+	if (step->what == RECONCILE_SYNC_USAGE)
 		let_go_of_all_but(out);
 	sigemptyset(&none);
 	sigemptyset(&set);

@@ -91,7 +91,7 @@ static char *normalize_value(const void *context, enum cli_kind kind, const char
 
 	if (kind == CLI_SECONDS)
 		return input_in_units("s", typed);
-	return kind_of(kind, &typed_kind) ? input_mend(typed_kind, typed) : NULL;
+	return kind_of(kind, &typed_kind) ? input_normalize(typed_kind, typed) : NULL;
 }
 
 /* ---- words of a key ---- */

@@ -86,7 +86,7 @@ static bool word_is_either(const char *word, const char *one, const char *other)
 /* on and off are the words of some settings, and yes and no those of others. */
 static char *normalize_switch(const char *preset, const char *typed)
 {
-	_cleanup_(freep) char *normalized = input_mend(TYPED_YES_NO, typed);
+	_cleanup_(freep) char *normalized = input_normalize(TYPED_YES_NO, typed);
 	const char *yes_no = normalized ? normalized : typed;
 
 	if (word_is_either(preset, "yes", "no"))

@@ -21,7 +21,7 @@ struct judged {
 static bool why_judge_nodes(struct ctl *ctl, const char *name, struct judged *ret,
 			    struct ctl_error *ret_error)
 {
-	struct assignment *board;
+	struct assignment *assignment;
 	int64_t vm;
 
 	ret->snapshot =
@@ -33,11 +33,11 @@ static bool why_judge_nodes(struct ctl *ctl, const char *name, struct judged *re
 		*ret_error = ctl_error_no_such(name, "there is no VM '%s'", name);
 		return false;
 	}
-	board = assignment_new(&ret->snapshot->cluster);
+	assignment = assignment_new(&ret->snapshot->cluster);
 	ret->vm = (uint32_t)vm;
 	ret->on = ret->snapshot->cluster.vms[vm].on;
-	ret->chosen = placement_explain_vm(board, ret->vm, ret->on != 0, ret->nodes);
-	assignment_free(board);
+	ret->chosen = placement_explain_vm(assignment, ret->vm, ret->on != 0, ret->nodes);
+	assignment_free(assignment);
 	return true;
 }
 

@@ -129,34 +129,34 @@ static const struct explain_node *roomiest_full_node(const struct cluster_model 
 	return best;
 }
 
-static bool shares_bundle(const struct assignment *board, uint32_t vm)
+static bool shares_bundle(const struct assignment *assignment, uint32_t vm)
 {
-	for (uint32_t v = 0; v < board->of->vms_n; v++)
-		if (v != vm && board->bundle[v] == board->bundle[vm])
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++)
+		if (v != vm && assignment->bundle[v] == assignment->bundle[vm])
 			return true;
 	return false;
 }
 
 /* The plan left room on the node for the VM by itself, and did not use it. */
-static void write_room(const struct assignment *board, uint32_t vm, struct buf *out)
+static void write_room(const struct assignment *assignment, uint32_t vm, struct buf *out)
 {
-	buf_append_str(out, shares_bundle(board, vm) ?
+	buf_append_str(out, shares_bundle(assignment, vm) ?
 				    "room for it, and not for all that must be together with it" :
 				    "room for it when all this is done");
 }
 
-static size_t find_objections(const struct cluster_model *snapshot, struct assignment *board,
+static size_t find_objections(const struct cluster_model *snapshot, struct assignment *assignment,
 			      uint32_t vm, bool move, struct objection *ret)
 {
 	struct explain_node judged[PLAN_NODES];
 	size_t n = 0;
 
-	placement_explain_vm(board, vm, move, judged);
+	placement_explain_vm(assignment, vm, move, judged);
 	for (size_t i = 0; i < snapshot->cluster.nodes_n; i++) {
 		const struct explain_node *speaker = &judged[i];
 		uint32_t node = judged[i].node;
 
-		if (snapshot->up & ~board->nodes & plan_bit(node))
+		if (snapshot->up & ~assignment->nodes & plan_bit(node))
 			continue;
 		ret[n] = (struct objection){ .node = snapshot->node_names[node] };
 		if (judged[i].verdict == JUDGE_FULL)
@@ -164,7 +164,7 @@ static size_t find_objections(const struct cluster_model *snapshot, struct assig
 		if (judged[i].verdict < JUDGE_BREAKS_RULE)
 			plan_explain_write(snapshot, vm, move, speaker, &ret[n].why);
 		else
-			write_room(board, vm, &ret[n].why);
+			write_room(assignment, vm, &ret[n].why);
 		n++;
 	}
 	return n;
@@ -188,11 +188,11 @@ static void write_names(struct objection *all, size_t n, struct buf *out)
 		buf_printf(out, " and %zu others", alike - named);
 }
 
-void plan_explain_write_all(const struct cluster_model *snapshot, struct assignment *board,
+void plan_explain_write_all(const struct cluster_model *snapshot, struct assignment *assignment,
 			    uint32_t vm, bool move, struct buf *out)
 {
 	struct objection all[PLAN_NODES];
-	size_t n = find_objections(snapshot, board, vm, move, all);
+	size_t n = find_objections(snapshot, assignment, vm, move, all);
 
 	for (size_t i = 0; i < n; i++) {
 		if (!all[i].node)

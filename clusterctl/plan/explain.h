@@ -16,7 +16,7 @@ void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool 
  * 512 MiB left, and …". The board as the plan left it. Nodes that are to be
  * empty, or taken for dead, are left out.
  */
-void plan_explain_write_all(const struct cluster_model *snapshot, struct assignment *board,
+void plan_explain_write_all(const struct cluster_model *snapshot, struct assignment *assignment,
 			    uint32_t vm, bool move, struct buf *out);
 
 #endif

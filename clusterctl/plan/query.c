@@ -31,12 +31,12 @@ static uint64_t now_us(void)
 }
 
 /* VMs that are on no node but these; with an empty mask, those that are nowhere. */
-static size_t vms_of(const struct assignment *board, uint64_t nodes, uint32_t *ret)
+static size_t vms_of(const struct assignment *assignment, uint64_t nodes, uint32_t *ret)
 {
 	size_t n = 0;
 
-	for (uint32_t v = 0; v < board->of->vms_n; v++) {
-		uint64_t on = board->on[v];
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++) {
+		uint64_t on = assignment->on[v];
 
 		if (!nodes == !on && !(on & ~nodes))
 			ret[n++] = v;
@@ -50,10 +50,11 @@ static size_t vms_of(const struct assignment *board, uint64_t nodes, uint32_t *r
  */
 static void start_new(struct plan_query *planning)
 {
-	uint32_t *vms = mem_new_array(uint32_t, planning->board->of->vms_n);
-	struct placement_place restart = { .vms = vms, .vms_n = vms_of(planning->board, 0, vms) };
+	uint32_t *vms = mem_new_array(uint32_t, planning->assignment->of->vms_n);
+	struct placement_place restart = { .vms = vms,
+					   .vms_n = vms_of(planning->assignment, 0, vms) };
 
-	placement_place_plan(planning->board, &restart, &planning->plan);
+	placement_place_plan(planning->assignment, &restart, &planning->plan);
 	planning->new_n = planning->plan.steps_n;
 	planning->plan.steps_n = 0;
 	free(vms);
@@ -89,22 +90,22 @@ static void run_restart(const struct cluster_model *snapshot, struct plan_query 
 	if (asks_for_cover(planning) || (planning->kind == PLANNING_RESTART && nodes))
 		start_new(planning);
 	if (planning->kind == PLANNING_RESTART || asks_for_cover(planning))
-		nodes |= planning->board->nodes & ~snapshot->up;
+		nodes |= planning->assignment->nodes & ~snapshot->up;
 	if (planning->kind != PLANNING_PLACE)
-		planning->board->nodes &= ~nodes;
+		planning->assignment->nodes &= ~nodes;
 	if (planning->kind == PLANNING_PLACE || nodes)
-		restart.vms_n = vms_of(planning->board, nodes, vms);
+		restart.vms_n = vms_of(planning->assignment, nodes, vms);
 	if (restart.move)
 		restart.vms_n = keep_evacuees(snapshot, vms, restart.vms_n);
-	placement_place_plan(planning->board, &restart, &planning->plan);
+	placement_place_plan(planning->assignment, &restart, &planning->plan);
 	free(vms);
 }
 
 /* If all nodes that take VMs may die, that is no matter of room, and the answer is known. */
 static bool may_lose_all(const struct cluster_model *snapshot, struct plan_query *planning)
 {
-	const struct assignment *board = planning->board;
-	uint64_t taking = board->nodes & snapshot->takes_vms;
+	const struct assignment *assignment = planning->assignment;
+	uint64_t taking = assignment->nodes & snapshot->takes_vms;
 	struct failover_check *cover = &planning->cover;
 
 	if ((unsigned)__builtin_popcountll(taking) > planning->losses)
@@ -113,7 +114,7 @@ static bool may_lose_all(const struct cluster_model *snapshot, struct plan_query
 		.cases = 1, .cases_open = 1, .proven = true, .nodes = taking
 	};
 	for (uint32_t v = 0; v < snapshot->cluster.vms_n; v++)
-		if (board->on[v] && !(board->on[v] & ~taking) && cover->vms_n++ == 0)
+		if (assignment->on[v] && !(assignment->on[v] & ~taking) && cover->vms_n++ == 0)
 			cover->vm = v;
 	return cover->vms_n;
 }
@@ -123,7 +124,7 @@ static void run_admission(const struct cluster_model *snapshot, struct plan_quer
 {
 	run_restart(snapshot, planning);
 	if (!may_lose_all(snapshot, planning))
-		failover_check_run(planning->board, snapshot->up, planning->losses,
+		failover_check_run(planning->assignment, snapshot->up, planning->losses,
 				   &planning->cover);
 }
 
@@ -134,20 +135,20 @@ static void run_consolidate(const struct cluster_model *snapshot, struct plan_qu
 
 	run_admission(snapshot, planning);
 	if (!planning->plan.unplaced_n && !planning->cover.cases_open)
-		planning->empty = consolidate_plan(planning->board, &consolidate, &planning->plan,
-						   &planning->cover);
+		planning->empty = consolidate_plan(planning->assignment, &consolidate,
+						   &planning->plan, &planning->cover);
 }
 
 /* Nodes that are to be empty count, too, for the VMs that must stay on them. */
 static void learn_cost(struct plan_query *planning)
 {
-	struct assignment *board = planning->board;
-	uint64_t nodes = board->nodes;
+	struct assignment *assignment = planning->assignment;
+	uint64_t nodes = assignment->nodes;
 
-	for (size_t i = 0; i < board->of->nodes_n; i++)
-		board->nodes |= plan_bit(board->of->nodes[i].node);
-	balance_cost(board, &planning->cost, &planning->bound);
-	board->nodes = nodes;
+	for (size_t i = 0; i < assignment->of->nodes_n; i++)
+		assignment->nodes |= plan_bit(assignment->of->nodes[i].node);
+	balance_cost(assignment, &planning->cost, &planning->bound);
+	assignment->nodes = nodes;
 }
 
 void plan_query_run(const struct cluster_model *snapshot, struct plan_query *planning)
@@ -156,13 +157,13 @@ void plan_query_run(const struct cluster_model *snapshot, struct plan_query *pla
 	struct balance balance = moderately;
 	uint64_t begun = now_us();
 
-	planning->board = assignment_new(&snapshot->cluster);
+	planning->assignment = assignment_new(&snapshot->cluster);
 	planning->plan = (struct plan){ 0 };
 	balance.high = snapshot->high;
 	switch (planning->kind) {
 	case PLANNING_BALANCE:
-		planning->board->nodes &= snapshot->up;
-		balance_plan(planning->board, &balance, &planning->plan);
+		planning->assignment->nodes &= snapshot->up;
+		balance_plan(planning->assignment, &balance, &planning->plan);
 		break;
 	case PLANNING_ADMISSION:
 		run_admission(snapshot, planning);
@@ -179,7 +180,7 @@ void plan_query_run(const struct cluster_model *snapshot, struct plan_query *pla
 
 void plan_query_done(struct plan_query *planning)
 {
-	assignment_free(planning->board);
+	assignment_free(planning->assignment);
 	plan_free(&planning->plan);
 }
 
@@ -346,7 +347,7 @@ static json_t *unplaced_of(const struct cluster_model *snapshot, const struct pl
 			     snapshot->drains[vm] != SNAPSHOT_STOP;
 		struct buf why = { 0 };
 
-		plan_explain_write_all(snapshot, planning->board, vm, moves, &why);
+		plan_explain_write_all(snapshot, planning->assignment, vm, moves, &why);
 		json_array_append_new(unplaced,
 				      json_pack("{s:s, s:s}", "vm", snapshot->vm_names[vm], "why",
 						buf_str(&why)));
@@ -371,15 +372,15 @@ static json_t *names_in(const struct cluster_model *snapshot, uint64_t nodes)
  */
 static json_t *tied_in(const struct cluster_model *snapshot, const struct plan_query *planning)
 {
-	const struct assignment *board = planning->board;
-	bool all_lost = planning->cover.nodes == (board->nodes & snapshot->takes_vms);
+	const struct assignment *assignment = planning->assignment;
+	bool all_lost = planning->cover.nodes == (assignment->nodes & snapshot->takes_vms);
 	json_t *names = json_array();
 
 	for (uint32_t v = 0; v < snapshot->cluster.vms_n && !all_lost; v++) {
-		uint64_t may = snapshot->cluster.vms[v].starts & board->nodes;
+		uint64_t may = snapshot->cluster.vms[v].starts & assignment->nodes;
 
-		if (board->on[v] && !(board->on[v] & ~snapshot->up) &&
-		    (unsigned)__builtin_popcountll(may | board->on[v]) <= planning->losses)
+		if (assignment->on[v] && !(assignment->on[v] & ~snapshot->up) &&
+		    (unsigned)__builtin_popcountll(may | assignment->on[v]) <= planning->losses)
 			json_array_append_new(names, json_string(snapshot->vm_names[v]));
 	}
 	return names;

@@ -26,7 +26,7 @@ struct plan_query {
 	unsigned losses;
 	bool shutdown;			/* of PLANNING_DRAIN: they are to be switched off */
 	/* the answer */
-	struct assignment *board;		/* as it is after the plan */
+	struct assignment *assignment;		/* as it is after the plan */
 	struct plan plan;
 	size_t new_n;			/* VMs that were nowhere, and are taken as started first */
 	struct failover_check cover;		/* of PLANNING_ADMISSION and PLANNING_CONSOLIDATE */

@@ -81,8 +81,8 @@ static void pair_run_step(void *context, const char *what, unsigned who,
 	if (!ctl_ask_list(pair->ctl, question_to(pair, what, who), &answers, &error)) {
 		for (unsigned i = 0; i < 2; i++) {
 			/* An answer that was lost says nothing of what was done. */
-			ret[i].result = error.exit == EXIT_NO_DAEMON ? EXERCISE_SILENT
-								     : EXERCISE_UNFIT;
+			ret[i].result = error.exit == EXIT_NO_DAEMON ? SCRIPT_SILENT
+								     : SCRIPT_UNFIT;
 			snprintf(ret[i].why, sizeof(ret[i].why), "%s", error.text);
 		}
 		ctl_error_free(&error);
@@ -176,12 +176,12 @@ static bool check_lun_on_nodes(struct pair *pair, const json_t *const there[], s
 		       ret_error))
 		return false;
 	for (size_t i = 0; i < n && ok; i++) {
-		struct reservation_answer said = { .result = EXERCISE_SILENT };
+		struct reservation_answer said = { .result = SCRIPT_SILENT };
 
 		json_array_foreach(answers, k, answer)
 			if (field_is(answer, "node_name", field_text(there[i], "name")))
 				pair_read_answer(pair, answer, &said);
-		ok = said.result == EXERCISE_DONE;
+		ok = said.result == SCRIPT_DONE;
 		if (!ok)
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "failed", "%s cannot be tried out: %s: %s", pair->lun,
@@ -207,7 +207,7 @@ static bool pair_run_script(struct pair *pair, json_t *pairs, struct reservation
 	if (pair->ctl->live)
 		ctl_say("%s and %s try out %s …", script.names[0], script.names[1], pair->lun);
 	reservation_script_run(&script, end);
-	is_tried = end->result == EXERCISE_DONE || end->result == EXERCISE_FAILED;
+	is_tried = end->result == SCRIPT_DONE || end->result == SCRIPT_FAILED;
 	json_array_append_new(pairs, json_pack("{s:[s,s],s:s,s:b}", "nodes", script.names[0],
 					       script.names[1], is_tried ? "why" : "untried",
 					       end->why, "no_abort", end->no_abort));

@@ -359,7 +359,7 @@ static bool definition_prepare(struct import *import, struct foreign *foreign,
 	    !import_check_bridge(import, cli_value(import->call, "network"), ret_error) ||
 	    (volume && !import_choose_volume(import, volume, ret_error)))
 		return false;
-	domain_import_untie(foreign, &import->home, &said);
+	domain_import_adapt(foreign, &import->home, &said);
 	import_say_lines(&said);
 	if (!can_start(import, foreign, ret_error))
 		return false;

@@ -226,7 +226,7 @@ static bool take_definition(struct import *import, const char *directory,
 
 		domain_import_move_nvram(foreign, place, false);
 	}
-	domain_import_untie(foreign, &import->home, &said);
+	domain_import_adapt(foreign, &import->home, &said);
 	if (!spec->kvm)
 		domain_import_emulate(foreign);
 	if (spec->windows)

@@ -44,7 +44,7 @@ static size_t size_length(const char *text)
 static char *disk_size_text(const char *text)
 {
 	_cleanup_(freep) char *size = mem_strndup(text, size_length(text));
-	char *normalized = input_mend(TYPED_SIZE, size);
+	char *normalized = input_normalize(TYPED_SIZE, size);
 
 	return normalized ? normalized : steal_ptr(size);
 }

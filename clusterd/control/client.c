@@ -35,7 +35,7 @@ static void listen_for(struct client *client, int events)
 	if (client->events == events)
 		return;
 	client->events = events;
-	qb_loop_poll_mod(client->operator->shell->loop, QB_LOOP_HIGH, client->fd, events, client,
+	qb_loop_poll_mod(client->operator->runtime->loop, QB_LOOP_HIGH, client->fd, events, client,
 			 control_client_on_event);
 }
 
@@ -64,7 +64,7 @@ void control_client_drop(struct client *client)
 	if (client->state == COPYING)
 		store_backup_cancel(client->operator->store);
 	disk_users_forget(client->operator->disk_users, client);
-	qb_loop_poll_del(client->operator->shell->loop, client->fd);
+	qb_loop_poll_del(client->operator->runtime->loop, client->fd);
 	runtime_close_fd(&client->fd);
 }
 
@@ -83,7 +83,7 @@ void control_client_free(struct client *client)
 	struct control *operator= client->operator;
 
 	operator->clients_n--;
-	operator->strangers_n -= !client->peer.trusted;
+	operator->untrusted_n -= !client->peer.trusted;
 	json_decref(client->id);
 	read_request_free(client->reading);
 	forget_change(client);
@@ -211,7 +211,7 @@ static void send_refusal(struct client *client, const struct api_error *refusal,
 	json_t *text;
 
 	/* Part of a text from outside may be cut within a character. */
-	wire_text_mend(normalized);
+	wire_text_repair(normalized);
 	text = json_string(normalized);
 	json_object_set_new(error, "code", json_string(refusal->code));
 	json_object_set_new(error, "text", text ? text : json_string("refused"));
@@ -344,7 +344,7 @@ static void hand_in(struct client *client)
 	client->tag = operator->next_tag++;
 	control_client_set_state(client, WAITING);
 	event.client = (struct event_client){ client->tag, command, client->plan };
-	operator->shell->event(operator->shell->context, &event);
+	operator->runtime->event(operator->runtime->context, &event);
 }
 
 static int write_command(struct client *client, const json_t *request, Wire__Command **ret,

@@ -19,7 +19,7 @@ enum { PATH_SIZE = 256 };
 
 static int check_param(struct command_builder *builder, const char *key)
 {
-	const char *lie = fence_param_lie(key);
+	const char *lie = fence_param_risk(key);
 
 	return lie ? REFUSE(builder, "invalid", MSG_FENCE_UNSAFE_PARAM, key, lie) : 0;
 }

@@ -27,7 +27,7 @@ static void drop_param(Wire__Fence *fence, size_t i)
 static void drop_unsafe_params(Wire__Fence *fence)
 {
 	for (size_t i = fence->n_params; i > 0; i--)
-		if (fence_param_lie(fence->params[i - 1]->key))
+		if (fence_param_risk(fence->params[i - 1]->key))
 			drop_param(fence, i - 1);
 }
 
@@ -132,7 +132,7 @@ static void append_lines(struct buf *out, const char *lines, const char *but)
 		size_t len = strcspn(lines, "\n"), key_len = strcspn(lines, "=\n");
 		_cleanup_(freep) char *key = mem_strndup(lines, key_len);
 
-		if (key_len + 1 < len && !fence_param_lie(key) && !params_have_key(but, key)) {
+		if (key_len + 1 < len && !fence_param_risk(key) && !params_have_key(but, key)) {
 			buf_append(out, lines, len);
 			buf_append_byte(out, '\n');
 		}

@@ -215,7 +215,7 @@ static void why_up(const struct view_source *source, const Wire__Node *node, cha
 		   size_t size)
 {
 	const Wire__NodeFacts *facts = node->facts;
-	struct drain_course progress;
+	struct drain_progress progress;
 
 	if (is_unseen(source, node))
 		snprintf(ret_why, size,
@@ -226,7 +226,7 @@ static void why_up(const struct view_source *source, const Wire__Node *node, cha
 		snprintf(ret_why, size, "%s",
 			 facts && facts->agent_reason[0] ? facts->agent_reason
 							 : MSG_NODE_NO_VM_AGENT);
-	else if (drain_course(source, node, &progress))
+	else if (drain_progress(source, node, &progress))
 		drain_say(&progress, ret_why, size);
 	else if (node->drained)
 		snprintf(ret_why, size, MSG_NODE_TAKES_NO_VMS);
@@ -471,8 +471,9 @@ uint64_t derived_vm_not_looked(const struct view_source *source, const Wire__Vm 
 {
 	if (vm->phase != WIRE__VM__PHASE__OFF || !location_check_awaited(vm))
 		return 0;
-	return source->standing.open ? location_check_missing_now(source->state, source->sight, vm)
-				     : location_check_missing(source->state, vm);
+	return source->standing.open
+		       ? location_check_missing_now(source->state, source->membership, vm)
+		       : location_check_missing(source->state, vm);
 }
 
 bool derived_vm_sought(const struct view_source *source, const Wire__Vm *vm)
@@ -530,7 +531,7 @@ static void why_silent(const struct view_source *source, const Wire__Node *owner
 static bool waits_long(const struct view_source *source, const Wire__Vm *vm)
 {
 	return location_check_is_why(vm->detail) ||
-	       location_check_hangs(source->state, source->sight, vm);
+	       location_check_hangs(source->state, source->membership, vm);
 }
 
 void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
@@ -570,7 +571,7 @@ bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char
 		      size_t size)
 {
 	struct start_order_view view = { .clock_ms = source->standing.clock_ms,
-					 .heard = source->sight.said };
+					 .heard = source->membership.said };
 	const Wire__Cluster *cluster = state_cluster(source->state);
 	const Wire__Vm *awaited;
 
@@ -627,8 +628,9 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 	if (!source->standing.open)
 		return;
 	if (location_check_awaited(vm) &&
-	    location_check_missing_now(source->state, source->sight, vm) && waits_long(source, vm))
-		location_check_why(source->state, source->sight, vm, ret_detail, size);
+	    location_check_missing_now(source->state, source->membership, vm) &&
+	    waits_long(source, vm))
+		location_check_why(source->state, source->membership, vm, ret_detail, size);
 	else if (on_record)
 		ret_detail[0] = '\0';
 }

@@ -22,7 +22,7 @@ struct view_source {
 	uint32_t node;		/* own id */
 	uint64_t wall_ms;	/* now */
 	uint64_t closed_ms;	/* when the last open epoch ended; 0 = there was none here */
-	struct membership_view sight;
+	struct membership_view membership;
 	struct balance_view busy;	/* loads: NULL if they are of no interest */
 	/* When the daemon of node n, at n-1, was last seen, if it is not; 0 = never; NULL: all. */
 	const uint64_t *unseen_ms;

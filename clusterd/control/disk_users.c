@@ -41,17 +41,17 @@ struct question {
 };
 
 struct disk_users {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	const char *dir, *libvirt_uri;
 	struct question *questions;
 };
 
-struct disk_users *disk_users_new(const struct runtime *shell, const char *dir,
+struct disk_users *disk_users_new(const struct runtime *runtime, const char *dir,
 				  const char *libvirt_uri)
 {
 	struct disk_users *users = mem_new(struct disk_users);
 
-	*users = (struct disk_users){ shell, dir, libvirt_uri, NULL };
+	*users = (struct disk_users){ runtime, dir, libvirt_uri, NULL };
 	return users;
 }
 
@@ -63,7 +63,7 @@ static void question_free(struct question *question)
 		at = &(*at)->next;
 	if (*at)
 		*at = question->next;
-	runtime_timer_stop(question->users->shell, &question->timer);
+	runtime_timer_stop(question->users->runtime, &question->timer);
 	agent_process_leave(question->child);
 	for (size_t i = 0; i < question->pairs_n; i++) {
 		free(question->pairs[i].vm);
@@ -339,7 +339,7 @@ static bool question_begin(struct question *question)
 	_cleanup_(argv_free) struct argv argv = { 0 };
 
 	argv_addf(&argv, "%s/clusterd-agent-probe", users->dir);
-	return agent_process_spawn(users->shell, &argv, &ops, question, &question->child) == 0 &&
+	return agent_process_spawn(users->runtime, &argv, &ops, question, &question->child) == 0 &&
 	       question_send_page(question) == 0;
 }
 
@@ -384,7 +384,7 @@ bool disk_users_ask(struct disk_users *users, const struct state *state, uint32_
 	begun = question_count(users) < DISK_USERS_LOOKS_MAX && question_begin(question);
 	question->next = users->questions;
 	users->questions = question;
-	runtime_timer_arm(users->shell, &question->timer, begun ? DISK_USERS_MS : 0,
+	runtime_timer_arm(users->runtime, &question->timer, begun ? DISK_USERS_MS : 0,
 			  begun ? on_time : on_no_process, question);
 	return true;
 }

@@ -42,7 +42,7 @@ struct disk_users_answer {
 typedef void disk_users_fn(void *context, const struct disk_users_answer *answer);
 
 /* dir: where agents are. All borrowed. */
-struct disk_users *disk_users_new(const struct runtime *shell, const char *dir,
+struct disk_users *disk_users_new(const struct runtime *runtime, const char *dir,
 				  const char *libvirt_uri);
 /* No callback runs any more. NULL is fine. */
 void disk_users_free(struct disk_users *users);

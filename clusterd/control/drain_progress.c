@@ -41,14 +41,14 @@ static void drain_estimate_add_vm(const struct view_source *source, const Wire__
 		      queue_at_once(source->state, from, to ? to : from));
 }
 
-bool drain_course(const struct view_source *source, const Wire__Node *node,
-		  struct drain_course *ret)
+bool drain_progress(const struct view_source *source, const Wire__Node *node,
+		    struct drain_progress *ret)
 {
 	struct move_time pace = { 0 };
 
 	if (!node->drain)
 		return false;
-	*ret = (struct drain_course){ .vms = node->drain->vms };
+	*ret = (struct drain_progress){ .vms = node->drain->vms };
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(source->state, WIRE__TABLE__TABLE_VM, i);
 
@@ -65,7 +65,7 @@ bool drain_course(const struct view_source *source, const Wire__Node *node,
 	return true;
 }
 
-void drain_say(const struct drain_course *progress, char *ret_text, size_t size)
+void drain_say(const struct drain_progress *progress, char *ret_text, size_t size)
 {
 	char time[TEXT_QUANTITY_SIZE];
 	char rest[100] = "";

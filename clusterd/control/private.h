@@ -53,7 +53,7 @@ struct client {
 };
 
 struct control {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	struct control_config config;
 	const struct core *core;
 	struct store *store;		/* NULL: no backup is to be had */
@@ -66,7 +66,7 @@ struct control {
 	char path[120];
 	long group;
 	struct client *clients;
-	size_t clients_n, strangers_n;
+	size_t clients_n, untrusted_n;
 	uint64_t next_tag;
 	struct runtime_timer check_timer;
 	struct disk_users *disk_users;	/* NULL: disks are not checked */

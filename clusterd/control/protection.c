@@ -112,7 +112,7 @@ static const Wire__Fence *unsafe_device(const struct state *state, uint32_t node
 		for (size_t t = 0; t < fence->n_targets; t++)
 			is_for_it |= fence->targets[t]->node == node;
 		for (size_t p = 0; is_for_it && p < fence->n_params; p++)
-			if (fence_param_lie(fence->params[p]->key)) {
+			if (fence_param_risk(fence->params[p]->key)) {
 				*ret_param = fence->params[p]->key;
 				return fence;
 			}
@@ -136,7 +136,7 @@ void protect_node(const struct state *state, uint32_t node, char *ret_why, size_
 		has_device(state, node, ret_why, size);
 	else if (unsafe)
 		snprintf(ret_why, size, MSG_PROTECT_UNSAFE_PARAM, unsafe->name, param,
-			 node_name(state, node), fence_param_lie(param), unsafe->name, param);
+			 node_name(state, node), fence_param_risk(param), unsafe->name, param);
 	else if (record && lacks_key(record) && secret_device(state))
 		snprintf(ret_why, size, MSG_PROTECT_NO_KEY, record->name);
 	else if (record && record->self_fence && record->self_fence->why[0])
@@ -437,7 +437,7 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 
 	snprintf(ret_why, size, "%s", why ? why : "");
 	if (exempt)
-		return PROTECTION_NOT_MEANT;
+		return PROTECTION_EXEMPT;
 	if (why || !death_is_provable(source, owner, ret_why, size) ||
 	    !others_have_key(source, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||

@@ -17,7 +17,7 @@
  * NOT_MEANT: no failover is wanted. The reason is a few words, except for PROTECTED. Room on the
  * other nodes is not looked at.
  */
-enum protection { PROTECTED, NOT_PROTECTED, PROTECTION_NOT_MEANT };
+enum protection { PROTECTED, NOT_PROTECTED, PROTECTION_EXEMPT };
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
 			      char *ret_why, size_t size);
 

@@ -687,7 +687,7 @@ int read_request_page(struct read_request *reading, const struct read_source *so
 	struct view_source view = {
 		.state = core_state(source->core), .node = source->node,
 		.wall_ms = source->wall_ms, .closed_ms = source->closed_ms,
-		.sight = core_membership(source->core), .unseen_ms = source->unseen_ms,
+		.membership = core_membership(source->core), .unseen_ms = source->unseen_ms,
 		.busy = core_balance(source->core),
 		.turns = &turns,
 	};

@@ -102,7 +102,7 @@ static void clients_sweep(void *context)
 			at = &client->next;
 	}
 	if (operator->clients)
-		runtime_timer_arm(operator->shell, &operator->check_timer, CHECK_MS,
+		runtime_timer_arm(operator->runtime, &operator->check_timer, CHECK_MS,
 				  clients_sweep, operator);
 }
 
@@ -119,22 +119,22 @@ static void add_client(struct control *operator, int fd, const struct unix_peer 
 	client->next = operator->clients;
 	operator->clients = client;
 	operator->clients_n++;
-	operator->strangers_n += !peer->trusted;
+	operator->untrusted_n += !peer->trusted;
 	client->events = POLLIN;
-	if (qb_loop_poll_add(operator->shell->loop, QB_LOOP_HIGH, fd, client->events, client,
+	if (qb_loop_poll_add(operator->runtime->loop, QB_LOOP_HIGH, fd, client->events, client,
 			     control_client_on_event) < 0) {
 		client->dead = true;
 		runtime_close_fd(&client->fd);
 	}
 	if (!operator->check_timer.handle)
-		runtime_timer_arm(operator->shell, &operator->check_timer, CHECK_MS,
+		runtime_timer_arm(operator->runtime, &operator->check_timer, CHECK_MS,
 				  clients_sweep, operator);
 }
 
 static bool clients_are_at_limit(const struct control *operator, const struct unix_peer * peer)
 {
 	return operator->clients_n >= OPERATOR_CLIENTS_MAX ||
-	       (!peer->trusted && operator->strangers_n >= CONTROL_UNTRUSTED_MAX);
+	       (!peer->trusted && operator->untrusted_n >= CONTROL_UNTRUSTED_MAX);
 }
 
 static void client_admit(struct control *operator, int fd, const struct unix_peer *peer)
@@ -144,7 +144,7 @@ static void client_admit(struct control *operator, int fd, const struct unix_pee
 
 	/* Clients that went away only wait for the sweep. */
 	if (clients_are_at_limit(operator, peer)) {
-		runtime_timer_stop(operator->shell, &operator->check_timer);
+		runtime_timer_stop(operator->runtime, &operator->check_timer);
 		clients_sweep(operator);
 	}
 	if (!clients_are_at_limit(operator, peer)) {
@@ -205,7 +205,7 @@ void control_wait_turn(struct control *operator)
 	uint64_t us = rate_limit_wait_us(&operator->turns, clock_us());
 
 	if (!operator->turn_timer.handle)
-		runtime_timer_arm(operator->shell, &operator->turn_timer, us / 1000 + 1,
+		runtime_timer_arm(operator->runtime, &operator->turn_timer, us / 1000 + 1,
 				  on_turn, operator);
 }
 
@@ -224,7 +224,7 @@ static void *sure_malloc(size_t size)
 	return mem_array(size, 1);
 }
 
-int control_new(const struct runtime *shell, const struct control_config *config,
+int control_new(const struct runtime *runtime, const struct control_config *config,
 		struct control **ret)
 {
 	struct control *operator= mem_new(struct control);
@@ -232,19 +232,19 @@ int control_new(const struct runtime *shell, const struct control_config *config
 	int error;
 
 	json_set_alloc_funcs(sure_malloc, wiping_free);
-	operator->shell = shell;
+	operator->runtime = runtime;
 	operator->config = *config;
 	operator->listener = -1;
 	operator->next_tag = 1;
 	operator->group = unix_socket_group("clusterd");
 	if (config->agent_dir)
 		operator->disk_users =
-			disk_users_new(shell, config->agent_dir, config->libvirt_uri);
+			disk_users_new(runtime, config->agent_dir, config->libvirt_uri);
 	mode = config->read_all ? 0666 : operator->group == LOCAL_GROUP_NONE ? 0600 : 0660;
 	snprintf(operator->path, sizeof(operator->path), "%s/operator.sock", config->run_dir);
 	error = unix_socket_listen(operator->path, mode, operator->group, &operator->listener);
 	if (!error)
-		error = qb_loop_poll_add(shell->loop, QB_LOOP_HIGH, operator->listener, POLLIN,
+		error = qb_loop_poll_add(runtime->loop, QB_LOOP_HIGH, operator->listener, POLLIN,
 					 operator, on_listener);
 	if (error) {
 		runtime_close_fd(&operator->listener);
@@ -271,9 +271,9 @@ void control_free(struct control *operator)
 {
 	if (!operator)
 		return;
-	runtime_timer_stop(operator->shell, &operator->check_timer);
-	runtime_timer_stop(operator->shell, &operator->turn_timer);
-	qb_loop_poll_del(operator->shell->loop, operator->listener);
+	runtime_timer_stop(operator->runtime, &operator->check_timer);
+	runtime_timer_stop(operator->runtime, &operator->turn_timer);
+	qb_loop_poll_del(operator->runtime->loop, operator->listener);
 	runtime_close_fd(&operator->listener);
 	while (operator->clients) {
 		struct client *client = operator->clients;

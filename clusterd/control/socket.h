@@ -45,7 +45,7 @@ struct control_config {
 };
 
 /* Listens. */
-int control_new(const struct runtime *shell, const struct control_config *config,
+int control_new(const struct runtime *runtime, const struct control_config *config,
 		struct control **ret);
 /* Closes all clients. NULL is fine. */
 void control_free(struct control *operator);

@@ -195,9 +195,9 @@ static json_t *view_node_drain(const struct view *view)
 {
 	const Wire__Node *node = view->record;
 	json_t *json = view_part(&drain_table, view, node->drain);
-	struct drain_course progress;
+	struct drain_progress progress;
 
-	if (!drain_course(view->source, node, &progress))
+	if (!drain_progress(view->source, node, &progress))
 		return json;
 	view_set_number(json, "vms", progress.vms);
 	view_set_number(json, "left", progress.left);

@@ -94,7 +94,7 @@ static json_t *view_vm_protected(const struct view *view)
 	json_t *json = json_object();
 
 	view_set_bool(json, "ok", protection == PROTECTED);
-	view_set_bool(json, "applies", protection != PROTECTION_NOT_MEANT);
+	view_set_bool(json, "applies", protection != PROTECTION_EXEMPT);
 	view_set_text(json, "reason", why);
 	view_set_bool(json, "power_loss",
 		      protection == PROTECTED &&

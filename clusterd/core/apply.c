@@ -152,7 +152,7 @@ static void put_event(struct apply *apply, Wire__Event__Severity severity, uint6
 	char *text = record_keep_text(said, feature_level(apply->state));
 
 	text[wire_text_fit(text, WIRE_TEXT_MAX)] = '\0';
-	wire_text_mend(text);
+	wire_text_repair(text);
 	event.id = next_id(apply->state, WIRE__TABLE__TABLE_EVENT);
 	event.time_ms = apply->command->time_ms;
 	event.severity = severity;
@@ -493,7 +493,7 @@ static Wire__Verdict *verdict_of(const struct apply *apply)
 	_cleanup_(freep) char *text = record_keep_text(apply->text, feature_level(apply->state));
 
 	text[wire_text_fit(text, WIRE_TEXT_MAX)] = '\0';
-	wire_text_mend(text);
+	wire_text_repair(text);
 	verdict.code = apply->code;
 	verdict.text = text;
 	verdict.op = apply->op;

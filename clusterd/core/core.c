@@ -128,7 +128,7 @@ int core_load_done(struct core *core)
 {
 	int r = replica_load_done(core->replica);
 
-	if (r == 0 && (core->unread || state_unsound(core->state)))
+	if (r == 0 && (core->unread || state_inconsistency(core->state)))
 		r = feature_level(core->state) > feature_table.max ? -EPROTO : -EBADMSG;
 	if (r == 0)
 		digest_vote_load_done(core);

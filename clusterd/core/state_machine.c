@@ -211,7 +211,7 @@ static int on_snap_end(void *above, uint64_t index, uint64_t epoch, uint64_t dig
 	struct persist *applied;
 
 	if (!core->incoming || state_digest(core->incoming) != digest ||
-	    state_unsound(core->incoming)) {
+	    state_inconsistency(core->incoming)) {
 		drop_incoming(core);
 		return -EBADMSG;
 	}

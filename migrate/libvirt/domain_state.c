@@ -54,10 +54,10 @@ static void look_for_process(const char *uuid, struct domain_state *observed)
 	int r = qemu_process_find(uuid, &pid);
 
 	if (r == -ESRCH && !late_write_is_left(uuid)) {
-		observed->state = SIGHT_ABSENT;
+		observed->state = DOMAIN_STATE_ABSENT;
 		return;
 	}
-	observed->state = SIGHT_UNKNOWN;
+	observed->state = DOMAIN_STATE_UNKNOWN;
 	if (r == -ESRCH)
 		snprintf(observed->text, sizeof(observed->text), "%s", late_write_text);
 	else if (r == 0)
@@ -115,14 +115,14 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 {
 	virDomainJobInfo job = { .type = VIR_DOMAIN_JOB_NONE };
 
-	observed->state = SIGHT_PAUSED;
+	observed->state = DOMAIN_STATE_PAUSED;
 	observed->reason = domain_state_pause_reason(reason);
 	observed->job = hint->job;
 	if (hint->job)
 		return;
 	if (virDomainGetJobInfo(domain, &job) < 0) {
 		if (connection_error_code() == VIR_ERR_OPERATION_UNSUPPORTED)
-			observed->state = SIGHT_INCOMING;
+			observed->state = DOMAIN_STATE_INCOMING;
 		observed->job = true;
 		return;
 	}
@@ -132,10 +132,10 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 	if (observed->job || reason != VIR_DOMAIN_PAUSED_USER)
 		return;
 	if (hint->arrived_id >= 0 && hint->arrived_id == observed->libvirt_id)
-		observed->state = SIGHT_COMPLETE;
+		observed->state = DOMAIN_STATE_COMPLETE;
 	else if (last_job_was_arrival(domain) && never_ran(uuid))
-		observed->state = SIGHT_COMPLETE;
-	if (observed->state == SIGHT_COMPLETE)
+		observed->state = DOMAIN_STATE_COMPLETE;
+	if (observed->state == DOMAIN_STATE_COMPLETE)
 		observed->reason = "";
 }
 
@@ -144,7 +144,7 @@ static void judge_running(virDomainPtr domain, const struct domain_state_hint *h
 {
 	virDomainJobInfo job = { .type = VIR_DOMAIN_JOB_NONE };
 
-	observed->state = SIGHT_RUNNING;
+	observed->state = DOMAIN_STATE_RUNNING;
 	observed->job = hint->job;
 	if (!hint->job && virDomainGetJobInfo(domain, &job) == 0)
 		observed->job = job.type != VIR_DOMAIN_JOB_NONE;
@@ -176,10 +176,10 @@ static void domain_state_judge(virDomainPtr domain, const char *uuid,
 		judge_paused(domain, uuid, reason, hint, observed);
 		break;
 	case VIR_DOMAIN_SHUTDOWN:
-		observed->state = SIGHT_SHUTTING;
+		observed->state = DOMAIN_STATE_SHUTTING;
 		break;
 	case VIR_DOMAIN_CRASHED: /* kept by on_crash=preserve */
-		observed->state = SIGHT_PAUSED;
+		observed->state = DOMAIN_STATE_PAUSED;
 		observed->reason = "crashed";
 		break;
 	case VIR_DOMAIN_SHUTOFF:
@@ -195,7 +195,9 @@ void domain_state_take(virConnectPtr conn, const char *why, const char *uuid,
 		       const struct domain_state_hint *hint, struct domain_state *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
-	struct domain_state observed = { .state = SIGHT_UNKNOWN, .reason = "", .libvirt_id = -1 };
+	struct domain_state observed = { .state = DOMAIN_STATE_UNKNOWN,
+					 .reason = "",
+					 .libvirt_id = -1 };
 	int r = conn ? connection_domain(conn, uuid, &domain) : -EIO;
 
 	if (r == 0)

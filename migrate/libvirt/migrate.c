@@ -281,19 +281,19 @@ static void judge_progress(struct watcher *w, virDomainPtr domain, uint64_t rema
 		&w->progress, now_ms, left, w->speed.now, move->max_blackout_ms, &w->pause_ms);
 
 	/* Before anything else it has to have had the pause that any guest may have. */
-	if (verdict != COURSE_GOES_ON && w->pause.ms < move->max_downtime_ms) {
+	if (verdict != PROGRESS_GOES_ON && w->pause.ms < move->max_downtime_ms) {
 		set_pause(w, domain, move->max_downtime_ms);
 		w->progress.least_ms = now_ms;
 		return;
 	}
 	switch (verdict) {
-	case COURSE_GOES_ON:
+	case PROGRESS_GOES_ON:
 		break;
-	case COURSE_NEEDS_PAUSE:
+	case PROGRESS_NEEDS_PAUSE:
 		if (w->pause_ms > w->pause.ms)
 			set_pause(w, domain, w->pause_ms);
 		break;
-	case COURSE_HOPELESS:
+	case PROGRESS_HOPELESS:
 		if (move->max_blackout_ms && w->aborted == ABORT_NONE)
 			w->aborted = ABORT_HOPELESS;
 		break;

@@ -425,11 +425,11 @@ static bool was_restored(virConnectPtr conn, const char *uuid)
 	pid_t pid;
 
 	domain_state_take(conn, "", uuid, &hint, &observed);
-	if (observed.state == SIGHT_RUNNING)
+	if (observed.state == DOMAIN_STATE_RUNNING)
 		return true;
 	if (qemu_process_find(uuid, &pid) < 0 || qemu_process_vcpus_read(pid, &vcpus) < 0)
 		return false;
-	return vcpus.ran || (observed.state == SIGHT_PAUSED && !observed.job &&
+	return vcpus.ran || (observed.state == DOMAIN_STATE_PAUSED && !observed.job &&
 			     strcmp(observed.reason, "migration") == 0);
 }
 

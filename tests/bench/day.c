@@ -205,7 +205,7 @@ static void decide(struct day *day, uint32_t sample, bool instant, struct result
 	struct assignment *board;
 	uint64_t began, took;
 
-	relief.low = instant ? RELIEF_HIGH : RELIEF_LOW;
+	relief.low = instant ? OFFLOAD_HIGH : OFFLOAD_LOW;
 	learn(day, sample, instant, &relief);
 	began = now_ns();
 	board = assignment_new(&day->cluster);

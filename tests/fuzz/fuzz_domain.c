@@ -111,7 +111,7 @@ static void check_foreign(const char *xml, size_t size)
 
 	if (!foreign)
 		return;
-	domain_import_untie(foreign, &home, &said);
+	domain_import_adapt(foreign, &home, &said);
 	while (domain_import_stray_disk(foreign, &home, &at, &disk)) {
 		_cleanup_(freep) char *target = mem_strdup(disk.target);
 
@@ -124,7 +124,7 @@ static void check_foreign(const char *xml, size_t size)
 		return;
 	again = read_foreign(buf_str(&once), once.len);
 	fuzz_must(again, "no definition any more");
-	domain_import_untie(again, &home, &said);
+	domain_import_adapt(again, &home, &said);
 	domain_import_write(again, &twice);
 	fuzz_must(once.len == twice.len && memcmp(once.data, twice.data, once.len) == 0,
 		  "something was left that ties it");

@@ -35,7 +35,7 @@ enum { REQUESTS_MAX = 6, TURNS_MAX = 200, REFUSAL_MAX = 700 };
 static const char secret[] = "S3cr3tW0rd";
 
 struct desk {
-	struct runtime shell;
+	struct runtime runtime;
 	struct control operator;
 	struct client *client;
 	int fd;			/* the other end */
@@ -93,9 +93,9 @@ static void desk_open(struct desk *desk, uint8_t who)
 	if (!loop)
 		loop = qb_loop_create();
 	fuzz_must(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == 0, "no sockets");
-	*desk = (struct desk){ .shell = { loop, take_event, NULL, desk }, .fd = pair[1] };
+	*desk = (struct desk){ .runtime = { loop, take_event, NULL, desk }, .fd = pair[1] };
 	desk->operator=(struct control){
-		.shell = &desk->shell,
+		.runtime = &desk->runtime,
 		.config = { .run_dir = "/run",
 			    .secret_key = key_file(),
 			    .read_all = who & 2,
@@ -105,7 +105,7 @@ static void desk_open(struct desk *desk, uint8_t who)
 		.listener = -1,
 		.next_tag = 1,
 		.clients_n = 1,
-		.strangers_n = !(who & 1),
+		.untrusted_n = !(who & 1),
 	};
 	desk->client = mem_new(struct client);
 	*desk->client = (struct client){ .operator = &desk->operator, .fd = pair[0],

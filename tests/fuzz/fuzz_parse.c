@@ -237,7 +237,7 @@ static void try_mend(struct fuzz_in in)
 	size_t len = strlen(text), fit;
 	bool good = wire_text_ok(text, len, true);
 
-	wire_text_mend(text);
+	wire_text_repair(text);
 	fuzz_must(strlen(text) == len && wire_text_ok(text, len, true), "not mended");
 	fuzz_must(!good || strcmp(text, before) == 0, "a clean text is changed");
 	for (size_t max = 0; max <= len && max < 40; max++) {

@@ -207,7 +207,7 @@ static uint64_t first_place(const struct plan_query *planning, uint32_t vm)
 	for (size_t i = 0; i < planning->plan.steps_n; i++)
 		if (planning->plan.steps[i].vm == vm)
 			return plan_bit(planning->plan.steps[i].from);
-	return planning->board->on[vm];
+	return planning->assignment->on[vm];
 }
 
 /* VMs that were nowhere, and are taken as started before anything else is planned. */
@@ -227,7 +227,8 @@ static void check_plan(const struct cluster_model *snapshot, const struct plan_q
 	for (size_t i = 0; i < planning->plan.steps_n; i++)
 		check_step(&replay, &planning->plan.steps[i]);
 	for (uint32_t v = 0; v < snapshot->cluster.vms_n; v++)
-		fuzz_must(replay.on[v] == planning->board->on[v], "it is not where the plan ends");
+		fuzz_must(replay.on[v] == planning->assignment->on[v],
+			  "it is not where the plan ends");
 	free(replay.on);
 }
 

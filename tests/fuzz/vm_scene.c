@@ -287,15 +287,15 @@ void domain_state_take(virConnectPtr conn, const char *why, const char *uuid,
 	uint8_t how = fuzz_byte(&scene.script);
 
 	*ret = (struct domain_state){ .state = how % 7, .reason = "", .libvirt_id = -1 };
-	if (!conn && ret->state != SIGHT_ABSENT)
-		ret->state = SIGHT_UNKNOWN;
-	if (ret->state == SIGHT_UNKNOWN)
+	if (!conn && ret->state != DOMAIN_STATE_ABSENT)
+		ret->state = DOMAIN_STATE_UNKNOWN;
+	if (ret->state == DOMAIN_STATE_UNKNOWN)
 		snprintf(ret->text, sizeof(ret->text), "%.290s", conn ? connection_error() : why);
-	else if (ret->state != SIGHT_ABSENT)
+	else if (ret->state != DOMAIN_STATE_ABSENT)
 		ret->libvirt_id = 1 + how / 64;
-	if (ret->state == SIGHT_PAUSED)
+	if (ret->state == DOMAIN_STATE_PAUSED)
 		ret->reason = "user";
-	note_gone(uuid, ret->state == SIGHT_ABSENT);
+	note_gone(uuid, ret->state == DOMAIN_STATE_ABSENT);
 }
 
 static void take_outcome(struct outcome *ret)

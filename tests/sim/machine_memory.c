@@ -33,7 +33,7 @@ static bool is_subtle(const struct state *state, const struct voters *before, ui
 	struct voters voters;
 
 	state_voters(state, &voters);
-	return memcmp(&voters, before, sizeof(voters)) == 0 && !state_unsound(state) &&
+	return memcmp(&voters, before, sizeof(voters)) == 0 && !state_inconsistency(state) &&
 	       state_digest(state) != digest;
 }
 

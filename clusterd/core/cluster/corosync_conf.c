@@ -113,11 +113,11 @@ uint32_t ring_sum(const struct ring *ring)
 	return crc32c(fields.data, fields.len);
 }
 
-void ring_look(const struct state *state, struct ring_view *ret_sight)
+void ring_look(const struct state *state, struct ring_view *ret_view)
 {
 	const Wire__Ring *ring = state_cluster(state)->ring;
 	bool adds = (ring->nodes & ~ring->members) != 0;
-	struct ring_view sight = { 0 };
+	struct ring_view view = { 0 };
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
@@ -130,22 +130,22 @@ void ring_look(const struct state *state, struct ring_view *ret_sight)
 			continue;
 		if (disk != ring->version &&
 		    (may_be_in_ring(node) || (adds && (ring->nodes & bit))))
-			sight.lacking |= bit;
+			view.lacking |= bit;
 		else if (running != ring->version &&
 			 (may_be_in_ring(node) || (adds && (ring->nodes & bit) && may_run(node))))
-			sight.behind |= bit;
+			view.behind |= bit;
 	}
-	*ret_sight = sight;
+	*ret_view = view;
 }
 
 uint32_t ring_reloader(const struct state *state)
 {
 	const Wire__Ring *ring = state_cluster(state)->ring;
-	struct ring_view sight;
+	struct ring_view view;
 	uint32_t first = 0;
 	bool helps = false;
 
-	ring_look(state, &sight);
+	ring_look(state, &view);
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
@@ -153,10 +153,10 @@ uint32_t ring_reloader(const struct state *state)
 			continue;
 		if (!first)
 			first = (uint32_t)node->id;
-		helps |= (sight.behind & vm_phase_bit((uint32_t)node->id)) != 0;
+		helps |= (view.behind & vm_phase_bit((uint32_t)node->id)) != 0;
 	}
 	/* A node without a running clusterd could not report the reload. */
-	return !sight.lacking && helps ? first : 0;
+	return !view.lacking && helps ? first : 0;
 }
 
 static bool may_return(const Wire__Ring *ring, const Wire__Node *node)
@@ -209,18 +209,18 @@ char *ring_why_not(const struct state *state)
 {
 	const Wire__Ring *ring = state_cluster(state)->ring;
 	struct buf out = { 0 };
-	struct ring_view sight;
+	struct ring_view view;
 
-	ring_look(state, &sight);
+	ring_look(state, &view);
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (!((sight.lacking ? sight.lacking : sight.behind) &
+		if (!((view.lacking ? view.lacking : view.behind) &
 		      vm_phase_bit((uint32_t)node->id)))
 			continue;
 		if (out.len)
 			buf_append_str(&out, "; ");
-		explain_conf_wait(node, sight.lacking != 0, &out);
+		explain_conf_wait(node, view.lacking != 0, &out);
 	}
 	if (!out.len && ring->in_force == ring->version)
 		return NULL;

@@ -41,7 +41,7 @@ bool ring_on_record(const struct state *state, struct ring *ret_ring);
 uint32_t ring_sum(const struct ring *ring);
 
 /* How far the nodes are with the last version, in a cluster that has a ring on record. */
-void ring_look(const struct state *state, struct ring_view *ret_sight);
+void ring_look(const struct state *state, struct ring_view *ret_view);
 /* The node whose turn it is to have it reloaded; 0: none, for it need not be, or must not yet. */
 uint32_t ring_reloader(const struct state *state);
 

@@ -85,7 +85,8 @@ static const struct {
 	[PROOF_DEVICE] = { .next = next_device, .label = "" },
 	[PROOF_WORD] = { NULL },
 	[PROOF_LEASE] = { MSG_VM_CUT_OFF_ENDED, is_managed, next_lease, "its own watchdog" },
-	[PROOF_VOLUMES] = { MSG_VM_CUT_OFF, volume_walls, next_volume, "reservations of volume " },
+	[PROOF_VOLUMES] = { MSG_VM_CUT_OFF, volume_cuts_off, next_volume,
+			    "reservations of volume " },
 	[PROOF_BOOT] = { MSG_NODE_RESTARTED },
 };
 
@@ -93,7 +94,7 @@ bool proof_next(const struct state *state, const Wire__Node *node, struct proof_
 {
 	for (; source->kind < PROOF_KINDS; source->kind++, source->next = 0) {
 		source->label = kinds[source->kind].label;
-		source->of_disks = kinds[source->kind].frees == volume_walls;
+		source->of_disks = kinds[source->kind].frees == volume_cuts_off;
 		if (kinds[source->kind].next && kinds[source->kind].next(state, node, source))
 			return true;
 	}

@@ -64,7 +64,7 @@ static size_t count_unplaced(const struct failover_set *sets, size_t n)
 	size_t sum = 0;
 
 	for (size_t i = 0; i < n; i++)
-		sum += sets[i].homeless;
+		sum += sets[i].unplaced;
 	return sum;
 }
 
@@ -89,12 +89,12 @@ static void compare_headroom(const struct state *state, const struct loads *load
 	size_t i = 0;
 
 	projected_make(state, loads, ready, &now);
-	n = failover_check_look(now.board, before, n, EFFORT);
+	n = failover_check_look(now.assignment, before, n, EFFORT);
 	projected_free(&now);
 	if (count_unplaced(after, n) <= count_unplaced(before, n) ||
 	    (count_lost(before, n) && count_unplaced(before, n) == count_lost(before, n)))
 		return;
-	while (after[i].homeless <= before[i].homeless)
+	while (after[i].unplaced <= before[i].unplaced)
 		i++;
 	ret->worse = true;
 	ret->set = after[i];
@@ -113,9 +113,9 @@ static size_t look_at_sets(const struct state *state, struct projected_usage *pr
 	if (strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "off") == 0 || losses == 0 ||
 	    (unsigned)__builtin_popcountll(projected->taking) <= losses)
 		return 0;
-	n = failover_check_sets(projected->board, projected->alive, losses, node, sets, SETS_MAX,
-				&all);
-	looked = failover_check_look(projected->board, sets, n, EFFORT);
+	n = failover_check_sets(projected->assignment, projected->alive, losses, node, sets,
+				SETS_MAX, &all);
+	looked = failover_check_look(projected->assignment, sets, n, EFFORT);
 	ret->losses = losses;
 	ret->proven = all && looked == n;
 	ret->open = count_unplaced(sets, looked);
@@ -160,9 +160,9 @@ static void say_loss(const struct state *state, const Wire__Command *command,
 			   node_name(state, plan_lowest(left)));
 	buf_printf(&text, " died%s, %s would have no place", loss->losses > 1 ? " at once" : "",
 		   vm_name(state, command, loss->vm));
-	if (loss->set.homeless > 1)
-		buf_printf(&text, ", nor would %zu other VM%s", loss->set.homeless - 1,
-			   loss->set.homeless > 2 ? "s" : "");
+	if (loss->set.unplaced > 1)
+		buf_printf(&text, ", nor would %zu other VM%s", loss->set.unplaced - 1,
+			   loss->set.unplaced > 2 ? "s" : "");
 	if (loss->set.gave_up)
 		buf_append_str(&text, " (not proven: the search ended at its limit)");
 	snprintf(ret, size, "%s: stop or shrink something, add memory, or clusterctl settings set "
@@ -183,7 +183,7 @@ void admission_stands(const struct state *state, const struct loads *loads, uint
 	projected_make(state, loads, ready, &now);
 	look_at_sets(state, &now, 0, sets, &loss);
 	if (loss.open) {
-		while (!sets[i].homeless)
+		while (!sets[i].unplaced)
 			i++;
 		loss.set = sets[i];
 		loss.vm = now.layout.vms[loss.set.vm].vm;
@@ -197,7 +197,7 @@ void admission_stands(const struct state *state, const struct loads *loads, uint
 /* Where the VM will be; 0: nowhere. */
 static uint32_t projected_node(const struct projected_usage *after, const Wire__Vm *vm)
 {
-	uint64_t on = after->board->on[node_usage_at(&after->layout, vm->id)];
+	uint64_t on = after->assignment->on[node_usage_at(&after->layout, vm->id)];
 
 	return on ? plan_lowest(on) : 0;
 }
@@ -247,15 +247,15 @@ static void add_part(struct buf *text, const char *format, ...)
 }
 
 /* The node that the VM would choose. */
-static uint32_t best_node(struct assignment *board, uint32_t vm, enum plan_reason *ret_reason)
+static uint32_t best_node(struct assignment *assignment, uint32_t vm, enum plan_reason *ret_reason)
 {
-	uint64_t on = board->on[vm];
+	uint64_t on = assignment->on[vm];
 	struct vm_groups units;
 	uint32_t node;
 
-	vm_groups_make(board, &vm, 1, false, &units);
-	node = vm_group_choose(board, units.all, ret_reason);
-	assignment_set(board, vm, on);
+	vm_groups_make(assignment, &vm, 1, false, &units);
+	node = vm_group_choose(assignment, units.all, ret_reason);
+	assignment_set(assignment, vm, on);
 	vm_groups_free(&units);
 	return node;
 }
@@ -264,9 +264,10 @@ static void say_node(const struct state *state, struct projected_usage *after, c
 		     uint32_t node, struct buf *text)
 {
 	static const int64_t nothing[PLAN_RESOURCES];
-	int64_t fullness = assignment_fullness(after->board, node, nothing);
+	int64_t fullness = assignment_fullness(after->assignment, node, nothing);
 	enum plan_reason reason = PLAN_REASONS;
-	uint32_t best = best_node(after->board, node_usage_at(&after->layout, vm->id), &reason);
+	uint32_t best =
+		best_node(after->assignment, node_usage_at(&after->layout, vm->id), &reason);
 
 	if (vm->owner)
 		add_part(text, "%s would move from %s to %s", vm->name, node_name(state, vm->owner),

@@ -202,12 +202,12 @@ static void say_why(const struct context *context, const struct plan_step *step,
 
 static size_t plan_moves(struct context *context, struct balance_move *ret, size_t max)
 {
-	struct assignment *board = assignment_new(&context->layout.cluster);
+	struct assignment *assignment = assignment_new(&context->layout.cluster);
 	struct plan plan = { 0 };
 	size_t n;
 
-	board->nodes &= context->known;
-	offload_plan(board, &context->offload, &plan);
+	assignment->nodes &= context->known;
+	offload_plan(assignment, &context->offload, &plan);
 	n = plan.steps_n < max ? plan.steps_n : max;
 	for (size_t i = 0; i < n; i++) {
 		const struct plan_step *step = &plan.steps[i];
@@ -217,7 +217,7 @@ static size_t plan_moves(struct context *context, struct balance_move *ret, size
 		say_why(context, step, ret[i].why, sizeof(ret[i].why));
 	}
 	plan_free(&plan);
-	assignment_free(board);
+	assignment_free(assignment);
 	return n;
 }
 

@@ -305,18 +305,19 @@ static void say_judged(const struct state *state, const struct node_usage *layou
 }
 
 /*
- * Every node with the reason it lost, in one sentence. board: with all others in their places; may:
- * the nodes that the planner was told of, for one that goes on there (moves) or starts.
+ * Every node with the reason it lost, in one sentence. assignment: with all others in their
+ * places; may: the nodes that the planner was told of, for one that goes on there (moves) or
+ * starts.
  */
 static void explain_no_node(const struct state *state, const struct node_usage *layout,
-			    struct assignment *board, uint64_t ready, const Wire__Vm *vm,
+			    struct assignment *assignment, uint64_t ready, const Wire__Vm *vm,
 			    uint64_t may, bool moves, char *ret_why, size_t size)
 {
 	struct explain_node judged[PLAN_NODES];
 	_cleanup_(buf_free) struct buf nodes = { 0 };
 	char room[CPU_WHY_SIZE];
 
-	placement_explain_vm(board, node_usage_at(layout, vm->id), moves, judged);
+	placement_explain_vm(assignment, node_usage_at(layout, vm->id), moves, judged);
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE) && nodes.len < size;
 	     i++) {
@@ -349,14 +350,14 @@ static Wire__Vm as_it_leaves(const struct evicted_vm *evacuee)
 {
 	Wire__Vm vm = *evacuee->vm;
 
-	if (evacuee->way == WIRE__VM__DRAIN__STOP)
+	if (evacuee->method == WIRE__VM__DRAIN__STOP)
 		vm.phase = WIRE__VM__PHASE__OFF;
 	return vm;
 }
 
 /* evacuees: the VM is among them, or they are NULL. */
 static void explain_unplaced(const struct state *state, const struct node_usage *layout,
-			     struct assignment *board, uint64_t ready, uint32_t at,
+			     struct assignment *assignment, uint64_t ready, uint32_t at,
 			     const struct evicted_vm *evacuees, struct placement_request *place)
 {
 	const struct plan_vm *planned = &layout->vms[at];
@@ -368,14 +369,14 @@ static void explain_unplaced(const struct state *state, const struct node_usage 
 		vm = as_it_leaves(evacuees);
 	}
 	*place = (struct placement_request){ .vm = vm.id };
-	explain_no_node(state, layout, board, ready, &vm,
+	explain_no_node(state, layout, assignment, ready, &vm,
 			evacuees ? planned->moves : planned->starts, evacuees != NULL, place->why,
 			sizeof(place->why));
 }
 
 /* VMs for which there is no room elsewhere go back to nodes that they were to avoid. */
-static void plan_again(struct assignment *board, struct node_usage *layout, const uint64_t *again,
-		       struct plan *plan)
+static void plan_again(struct assignment *assignment, struct node_usage *layout,
+		       const uint64_t *again, struct plan *plan)
 {
 	uint32_t *vms = mem_new_array(uint32_t, plan->unplaced_n);
 	struct placement_place restart = { .vms = vms };
@@ -393,7 +394,7 @@ static void plan_again(struct assignment *board, struct node_usage *layout, cons
 	}
 	plan->unplaced_n = kept;
 	if (restart.vms_n)
-		placement_place_plan(board, &restart, plan);
+		placement_place_plan(assignment, &restart, plan);
 	free(vms);
 }
 
@@ -405,20 +406,20 @@ static void run_planner(const struct state *state, uint64_t ready, struct node_u
 			const struct placement_place *restart, const struct evicted_vm *evacuees,
 			const uint64_t *again, struct placement_request *ret_places)
 {
-	struct assignment *board = assignment_new(&layout->cluster);
+	struct assignment *assignment = assignment_new(&layout->cluster);
 	struct plan plan = { 0 };
 
-	placement_place_plan(board, restart, &plan);
+	placement_place_plan(assignment, restart, &plan);
 	if (again)
-		plan_again(board, layout, again, &plan);
+		plan_again(assignment, layout, again, &plan);
 	for (size_t i = 0; i < plan.steps_n; i++)
 		ret_places[i] = (struct placement_request){ .vm = layout->vms[plan.steps[i].vm].vm,
 							    .node = plan.steps[i].to };
 	for (size_t i = 0; i < plan.unplaced_n; i++)
-		explain_unplaced(state, layout, board, ready, plan.unplaced[i], evacuees,
+		explain_unplaced(state, layout, assignment, ready, plan.unplaced[i], evacuees,
 				 &ret_places[plan.steps_n + i]);
 	plan_free(&plan);
-	assignment_free(board);
+	assignment_free(assignment);
 }
 
 static uint64_t in_quarantine(const struct state *state)
@@ -513,13 +514,13 @@ static uint64_t nodes_for(const struct state *state, uint64_t ready,
 {
 	Wire__Vm vm = as_it_leaves(evacuee);
 
-	return evacuee->way == WIRE__VM__DRAIN__LIVE ? place_movable(state, ready, &vm)
-						     : allowed_nodes(state, ready, &vm);
+	return evacuee->method == WIRE__VM__DRAIN__LIVE ? place_movable(state, ready, &vm)
+							: allowed_nodes(state, ready, &vm);
 }
 
-void place_leavers(const struct state *state, const struct loads *loads, uint64_t ready,
-		   const struct evicted_vm *evacuees, size_t n,
-		   struct placement_request *ret_places)
+void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
+		    const struct evicted_vm *evacuees, size_t n,
+		    struct placement_request *ret_places)
 {
 	uint32_t *leaving = mem_new_array(uint32_t, n);
 	struct placement_place restart = { .vms = leaving, .vms_n = n, .move = true };
@@ -534,7 +535,7 @@ void place_leavers(const struct state *state, const struct loads *loads, uint64_
 		node_usage_check_devices(&layout, state, evacuees[i].vm);
 		leaving[i] = node_usage_at(&layout, evacuees[i].vm->id);
 		layout.vms[leaving[i]].moves = best_of(mask, evacuees[i].avoided, quarantine);
-		if (evacuees[i].way == WIRE__VM__DRAIN__STOP)
+		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)
 			node_usage_takes_next(state, loads, evacuees[i].vm,
 					      layout.vms[leaving[i]].takes);
 		/* The room at its queued target is promised to this VM alone. */
@@ -549,7 +550,7 @@ uint32_t place_one(const struct state *state, const struct loads *loads, uint64_
 		   const Wire__Vm *vm, uint64_t not, char *ret_why, size_t size)
 {
 	struct node_usage layout;
-	struct assignment *board;
+	struct assignment *assignment;
 	struct plan plan = { 0 };
 	uint32_t at, node;
 
@@ -557,14 +558,15 @@ uint32_t place_one(const struct state *state, const struct loads *loads, uint64_
 	node_usage_check_devices(&layout, state, vm);
 	at = node_usage_at(&layout, vm->id);
 	layout.vms[at].starts = allowed_nodes(state, ready, vm) & ~not;
-	board = assignment_new(&layout.cluster);
-	placement_place_plan(board, &(struct placement_place){ .vms = &at, .vms_n = 1 }, &plan);
+	assignment = assignment_new(&layout.cluster);
+	placement_place_plan(assignment, &(struct placement_place){ .vms = &at, .vms_n = 1 },
+			     &plan);
 	node = plan.steps_n ? plan.steps[0].to : 0;
 	if (!node)
-		explain_no_node(state, &layout, board, ready, vm, layout.vms[at].starts, false,
+		explain_no_node(state, &layout, assignment, ready, vm, layout.vms[at].starts, false,
 				ret_why, size);
 	plan_free(&plan);
-	assignment_free(board);
+	assignment_free(assignment);
 	node_usage_done(&layout);
 	return node;
 }

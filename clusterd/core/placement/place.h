@@ -58,13 +58,13 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 /* A VM that runs, and is to leave its node that way. avoided: as above. */
 struct evicted_vm {
 	const Wire__Vm *vm;
-	Wire__Vm__Drain way;
+	Wire__Vm__Drain method;
 	uint64_t avoided;
 };
 /* Other nodes for them. Those that must be together go together. */
-void place_leavers(const struct state *state, const struct loads *loads, uint64_t ready,
-		   const struct evicted_vm *evacuees, size_t n,
-		   struct placement_request *ret_places);
+void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
+		    const struct evicted_vm *evacuees, size_t n,
+		    struct placement_request *ret_places);
 
 /* One VM, away from the nodes of `not`. 0 and why if there is no place. */
 uint32_t place_one(const struct state *state, const struct loads *loads, uint64_t ready,

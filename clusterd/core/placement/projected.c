@@ -60,11 +60,11 @@ static void start_rest(struct projected_usage *projected, const struct state *st
 	struct plan plan = { 0 };
 
 	for (uint32_t v = 0; v < projected->layout.cluster.vms_n; v++)
-		if (!projected->board->on[v] &&
+		if (!projected->assignment->on[v] &&
 		    projected_counts(state_at(state, WIRE__TABLE__TABLE_VM, v)))
 			vms[restart.vms_n++] = v;
 	if (restart.vms_n)
-		placement_place_plan(projected->board, &restart, &plan);
+		placement_place_plan(projected->assignment, &restart, &plan);
 	plan_free(&plan);
 	free(vms);
 }
@@ -79,11 +79,11 @@ static void project_restarts(struct projected_usage *projected, const struct sta
 	for (size_t v = 0; v < projected->layout.cluster.vms_n; v++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, v);
 
-		projected->layout.vms[v].on = projected->board->on[v];
+		projected->layout.vms[v].on = projected->assignment->on[v];
 		node_usage_takes_next(state, loads, vm, projected->layout.vms[v].takes);
 	}
-	assignment_free(projected->board);
-	projected->board = assignment_new(&projected->layout.cluster);
+	assignment_free(projected->assignment);
+	projected->assignment = assignment_new(&projected->layout.cluster);
 }
 
 static bool any_waits_for_restart(const struct state *state)
@@ -111,7 +111,7 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 		if (!ret->layout.vms[v].on && ret->layout.vms[v].starts)
 			node_usage_check_devices(&ret->layout, state, vm);
 	}
-	ret->board = assignment_new(&ret->layout.cluster);
+	ret->assignment = assignment_new(&ret->layout.cluster);
 	start_rest(ret, state);
 	if (any_waits_for_restart(state))
 		project_restarts(ret, state, loads);
@@ -120,6 +120,6 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 
 void projected_free(struct projected_usage *projected)
 {
-	assignment_free(projected->board);
+	assignment_free(projected->assignment);
 	node_usage_done(&projected->layout);
 }

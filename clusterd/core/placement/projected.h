@@ -12,7 +12,7 @@
 
 struct projected_usage {
 	struct node_usage layout;
-	struct assignment *board;
+	struct assignment *assignment;
 	uint64_t alive;			/* nodes that may die: bit n-1 = node n */
 	uint64_t taking;		/* … and those of them that take VMs */
 };

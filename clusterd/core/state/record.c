@@ -30,7 +30,7 @@ void record_text(char **field, const char *value)
 
 	if (value && *value) {
 		copy = message_cut(value, WIRE_TEXT_MAX - 4);
-		wire_text_mend(copy);
+		wire_text_repair(copy);
 		for (char *c = copy; *c; c++)
 			if ((unsigned char)*c < ' ' && *c != '\n')
 				*c = ' ';

@@ -89,7 +89,7 @@ static const char *requests_inconsistency(const struct state *state)
 		? NULL : "two requests were the same entry";
 }
 
-const char *state_unsound(const struct state *state)
+const char *state_inconsistency(const struct state *state)
 {
 	const char *(*const of[])(const struct state *state) = {
 		ids_inconsistency,      cluster_inconsistency, nodes_inconsistency,

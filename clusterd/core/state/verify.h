@@ -11,6 +11,6 @@
 #include "clusterd/core/state/state.h"
 
 /* NULL, or what is not as it must be (static). */
-const char *state_unsound(const struct state *state);
+const char *state_inconsistency(const struct state *state);
 
 #endif

@@ -307,7 +307,7 @@ static bool on_present(struct apply *apply, const struct report *report)
 	 * can write no more is harmless: its node ends it.
 	 */
 	if (vm_holds(vm, report->id) || (vm->look && vm->n_maybe) ||
-	    volume_walls(apply->state, vm, report->id))
+	    volume_cuts_off(apply->state, vm, report->id))
 		return false;
 	if (apply_vm_two_places(apply, vm, report->node))
 		return true;

@@ -62,7 +62,7 @@ bool apply_vm_set_after(struct apply *apply, Wire__Vm *vm, const char *value)
 		if (*name && !add_predecessor(apply, name, ids, &n))
 			return false;
 	replace_after(vm, ids, n);
-	if (!order_is_circle(apply->state, vm, why, sizeof(why)))
+	if (!order_has_cycle(apply->state, vm, why, sizeof(why)))
 		return true;
 	apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_AFTER_CIRCLE, why);
 	return false;

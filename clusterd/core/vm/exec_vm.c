@@ -685,7 +685,7 @@ void exec_run(struct vm_context *context)
 		 * A guest that was cut off from its disks is useless. An unmanaged VM may have been
 		 * moved: its holder reports that.
 		 */
-		if (here && volume_walls(context->core->state, vm, context->core->node))
+		if (here && volume_cuts_off(context->core->state, vm, context->core->node))
 			ask_once(context, SLOT_SIDE, ASK_KILL);
 		else if (here && !(vm->look && vm->n_maybe))
 			exec_report(context, SAYS(PRESENT), CAUSE(UNKNOWN), "");

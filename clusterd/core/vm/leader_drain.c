@@ -201,7 +201,7 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 			drain->busy++;
 	} else if (may_try(core, drain, vm, evacuee)) {
 		drain->vms[drain->vms_n++] = (struct evicted_vm){ .vm = vm,
-								  .way = drain_method(drain, vm),
+								  .method = drain_method(drain, vm),
 								  .avoided = evacuee->tried };
 	} else if (drain->stage == DRAIN_QUICK || !drain->node->drain->until_ms) {
 		drain_give_up_vm(core, drain, vm, update);
@@ -277,8 +277,8 @@ static void send_all(struct core *core, struct drain *drain, struct update *upda
 	struct placement_request *places = mem_new_array(struct placement_request, drain->vms_n);
 
 	if (drain->vms_n)
-		place_leavers(core->state, &core->loads, core->standing.ready_nodes, drain->vms,
-			      drain->vms_n, places);
+		place_evacuees(core->state, &core->loads, core->standing.ready_nodes, drain->vms,
+			       drain->vms_n, places);
 	for (size_t i = 0; i < drain->vms_n; i++) {
 		if (!places[i].node) {
 			wait_for_place(core, drain, &places[i], update);

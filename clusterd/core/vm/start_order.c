@@ -161,7 +161,7 @@ static void say_cycle(struct walk *walk, size_t at, char *ret_why, size_t size)
 	snprintf(ret_why, size, "%s", cut);
 }
 
-bool order_is_circle(const struct state *state, const Wire__Vm *vm, char *ret_why, size_t size)
+bool order_has_cycle(const struct state *state, const Wire__Vm *vm, char *ret_why, size_t size)
 {
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VM), own;
 	struct walk walk = {

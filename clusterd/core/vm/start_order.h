@@ -53,7 +53,7 @@ void order_say(const struct state *state, const Wire__Vm *awaited, struct start_
 	       char *ret_text, size_t size);
 
 /* Would it wait for itself, with the VMs that vm names now? Then why names the circle. */
-bool order_is_circle(const struct state *state, const Wire__Vm *vm, char *ret_why, size_t size);
+bool order_has_cycle(const struct state *state, const Wire__Vm *vm, char *ret_why, size_t size);
 
 /*
  * All VMs of the cluster that run or are about to, in the order in which they can be stopped: none

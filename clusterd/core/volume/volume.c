@@ -374,7 +374,7 @@ static bool disks_cut_off(const struct state *state, const Wire__Essence *is, ui
 	return true;
 }
 
-bool volume_walls(const struct state *state, const Wire__Vm *vm, uint32_t node)
+bool volume_cuts_off(const struct state *state, const Wire__Vm *vm, uint32_t node)
 {
 	const Wire__Essence *is = vm->essence;
 	bool any = false;

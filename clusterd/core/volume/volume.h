@@ -98,7 +98,7 @@ const char *volume_may_write(const struct state *state, const struct core_standi
  * none? Then it may be started elsewhere, whatever became of that node. This holds for as long as
  * that guest can live: before the node gets a new right it has let go, or booted.
  */
-bool volume_walls(const struct state *state, const Wire__Vm *vm, uint32_t node);
+bool volume_cuts_off(const struct state *state, const Wire__Vm *vm, uint32_t node);
 
 /*
  * May that node make an empty volume of the LUN, if it was said so? It owns it, and no other one

@@ -103,7 +103,7 @@ static const struct {
 static void test_mend(void)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_cleanup_(freep) char *mended = input_mend(cases[i].kind, cases[i].typed);
+		_cleanup_(freep) char *mended = input_normalize(cases[i].kind, cases[i].typed);
 		const char *wanted = cases[i].mended;
 
 		if (!mended == !wanted && (!wanted || strcmp(mended, wanted) == 0))
@@ -120,7 +120,7 @@ static void test_once(void)
 		_cleanup_(freep) char *again = NULL;
 
 		if (cases[i].mended)
-			again = input_mend(cases[i].kind, cases[i].mended);
+			again = input_normalize(cases[i].kind, cases[i].mended);
 		CU_ASSERT_PTR_NULL(again);
 	}
 }

@@ -163,7 +163,7 @@ __attribute__((constructor)) static void become_agent(void)
 /* ---------------------------------------------------------------- the supervisor */
 
 struct world {
-	struct runtime shell;
+	struct runtime runtime;
 	struct agents *agents;
 	char dir[60];
 	struct buf told;	/* the events so far */
@@ -203,7 +203,7 @@ static void on_event(void *context, struct event *event)
 		break;
 	}
 	if (world->wanted && strcmp(buf_str(&world->told), world->wanted) == 0)
-		qb_loop_stop(world->shell.loop);
+		qb_loop_stop(world->runtime.loop);
 }
 
 static void on_limit(void *context)
@@ -211,7 +211,7 @@ static void on_limit(void *context)
 	struct world *world = context;
 
 	runtime_timer_fired(&world->limit);
-	qb_loop_stop(world->shell.loop);
+	qb_loop_stop(world->runtime.loop);
 }
 
 static void behave(struct world *world, const char *word)
@@ -228,10 +228,10 @@ static void behave(struct world *world, const char *word)
 static void expect(struct world *world, const char *told)
 {
 	world->wanted = told;
-	runtime_timer_arm(&world->shell, &world->limit, PATIENCE_MS, on_limit, world);
+	runtime_timer_arm(&world->runtime, &world->limit, PATIENCE_MS, on_limit, world);
 	if (strcmp(buf_str(&world->told), told) != 0)
-		qb_loop_run(world->shell.loop);
-	runtime_timer_stop(&world->shell, &world->limit);
+		qb_loop_run(world->runtime.loop);
+	runtime_timer_stop(&world->runtime, &world->limit);
 	CU_ASSERT_STRING_EQUAL(buf_str(&world->told), told);
 	if (strcmp(buf_str(&world->told), told) != 0)
 		printf("told \"%s\", not \"%s\"\n", buf_str(&world->told), told);
@@ -258,8 +258,8 @@ static void world_open(struct world *world, const char *behaviour)
 	link_self(world, "clusterd-agent-fence", true);
 	behave(world, behaviour);
 	setenv("CLUSTERD_TEST", "1", 1);
-	world->shell = (struct runtime){ qb_loop_create(), on_event, NULL, world };
-	world->agents = agents_new(&world->shell, world->dir, "test:///default", "/secret.key");
+	world->runtime = (struct runtime){ qb_loop_create(), on_event, NULL, world };
+	world->agents = agents_new(&world->runtime, world->dir, "test:///default", "/secret.key");
 }
 
 static void world_close(struct world *world)
@@ -267,7 +267,7 @@ static void world_close(struct world *world)
 	char path[100];
 
 	agents_free(world->agents);
-	qb_loop_destroy(world->shell.loop);
+	qb_loop_destroy(world->runtime.loop);
 	link_self(world, "clusterd-agent-vm", false);
 	link_self(world, "clusterd-agent-fence", false);
 	snprintf(path, sizeof(path), "%s/behaviour", world->dir);
@@ -428,8 +428,8 @@ static bool read_fifo(struct world *world, int fd, size_t len, struct buf *to)
 			buf_append(to, chunk, (size_t)n);
 		else if (n == 0 && to->len > 0)
 			return false;
-		runtime_timer_arm(&world->shell, &world->limit, 20, on_limit, world);
-		qb_loop_run(world->shell.loop);
+		runtime_timer_arm(&world->runtime, &world->limit, 20, on_limit, world);
+		qb_loop_run(world->runtime.loop);
 	}
 	return true;
 }
@@ -490,8 +490,8 @@ static void test_too_many_fences(void)
 	world_open(&world, "mute");
 	for (uint64_t i = 1; i <= AGENTS_FENCE_MAX + 3; i++)
 		ask_fence(&world, i, 60000, "x=y");
-	runtime_timer_arm(&world.shell, &world.limit, 300, on_limit, &world);
-	qb_loop_run(world.shell.loop);
+	runtime_timer_arm(&world.runtime, &world.limit, 300, on_limit, &world);
+	qb_loop_run(world.runtime.loop);
 	for (const char *at = buf_str(&world.told); (at = strstr(at, "too-many")); at++)
 		none++;
 	CU_ASSERT_EQUAL(none, 3);

@@ -24,7 +24,7 @@ enum { SELF = 2, OTHER = 3, PATIENCE_MS = 60000 };
 #define BIT(node) (UINT64_C(1) << ((node) - 1))
 
 static struct stage {
-	struct runtime shell;
+	struct runtime runtime;
 	struct cluster_query *survey;
 	unsigned sent, news;
 	bool is_cut_off;
@@ -85,14 +85,14 @@ static void on_news(void *context)
 {
 	(void)context;
 	stage.news++;
-	qb_loop_stop(stage.shell.loop);
+	qb_loop_stop(stage.runtime.loop);
 }
 
 static void on_too_late(void *context)
 {
 	(void)context;
 	CU_FAIL("no answer came");
-	qb_loop_stop(stage.shell.loop);
+	qb_loop_stop(stage.runtime.loop);
 }
 
 static void begin(const char *dir)
@@ -100,8 +100,8 @@ static void begin(const char *dir)
 	static const struct cluster_query_ops ops = { on_send, on_cluster, on_node, on_peers,
 						      on_news };
 
-	stage = (struct stage){ .shell.loop = qb_loop_create() };
-	stage.survey = cluster_query_new(&stage.shell, dir, "/tmp", &ops, NULL);
+	stage = (struct stage){ .runtime.loop = qb_loop_create() };
+	stage.survey = cluster_query_new(&stage.runtime, dir, "/tmp", &ops, NULL);
 	stage.is_at_work = true;
 }
 
@@ -109,9 +109,9 @@ static void wait_for_answer(void)
 {
 	struct runtime_timer patience = { 0 };
 
-	runtime_timer_arm(&stage.shell, &patience, PATIENCE_MS, on_too_late, NULL);
-	qb_loop_run(stage.shell.loop);
-	runtime_timer_stop(&stage.shell, &patience);
+	runtime_timer_arm(&stage.runtime, &patience, PATIENCE_MS, on_too_late, NULL);
+	qb_loop_run(stage.runtime.loop);
+	runtime_timer_stop(&stage.runtime, &patience);
 }
 
 static const Wire__Seen *ask_and_wait(Wire__Survey__Subject subject, uint64_t *ret_since_ms)
@@ -126,7 +126,7 @@ static void end(void)
 {
 	stage.is_at_work = false;
 	cluster_query_free(stage.survey);
-	qb_loop_destroy(stage.shell.loop);
+	qb_loop_destroy(stage.runtime.loop);
 }
 
 static void test_answer(void)

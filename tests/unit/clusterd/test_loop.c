@@ -31,7 +31,7 @@ enum { NODE = 1, FRAMES_MAX = 256 };
 
 /* In place of Corosync: what is sent comes back, in its order. */
 struct process_group {
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	void (*node_known)(void *context, uint32_t node);
 	void *context;
 	struct runtime_timer timer;	/* armed while there is something to report */
@@ -54,7 +54,7 @@ static void tell_view(struct process_group *group)
 	group->node_known(group->context, NODE);
 	event.view.members = event.view.ring = self;
 	event.view.members_n = event.view.ring_n = 1;
-	group->shell->event(group->shell->context, &event);
+	group->runtime->event(group->runtime->context, &event);
 	if (leave_early)
 		raise(SIGTERM);
 }
@@ -68,7 +68,7 @@ static void tell_frame(struct process_group *group)
 
 	CU_ASSERT_EQUAL_FATAL(frame_decode(frame->data, frame->len, &header, &body), 0);
 	event.frame = (struct event_frame){ NODE, &header, body };
-	group->shell->event(group->shell->context, &event);
+	group->runtime->event(group->runtime->context, &event);
 	if (header.type == FRAME_ACK && when_open)
 		steal_ptr(when_open)(group);
 	frame_body_free(body);
@@ -79,7 +79,7 @@ static void tell_next(void *context);
 static void arm(struct process_group *group)
 {
 	if (!group->timer.handle)
-		runtime_timer_arm(group->shell, &group->timer, 0, tell_next, group);
+		runtime_timer_arm(group->runtime, &group->timer, 0, tell_next, group);
 }
 
 static void tell_next(void *context)
@@ -97,13 +97,13 @@ static void tell_next(void *context)
 		arm(group);
 }
 
-struct process_group *process_group_new(const struct runtime *shell,
+struct process_group *process_group_new(const struct runtime *runtime,
 				void (*node_known)(void *context, uint32_t node), void *context)
 {
 	struct process_group *group = mem_new(struct process_group);
 
 	*group = (struct process_group){
-		.shell = shell, .node_known = node_known, .context = context, .view = true
+		.runtime = runtime, .node_known = node_known, .context = context, .view = true
 	};
 	arm(group);
 	return group;
@@ -113,7 +113,7 @@ void process_group_free(struct process_group *group)
 {
 	if (!group)
 		return;
-	runtime_timer_stop(group->shell, &group->timer);
+	runtime_timer_stop(group->runtime, &group->timer);
 	for (size_t i = 0; i < group->n; i++)
 		buf_free(&group->frames[i]);
 	free(group);

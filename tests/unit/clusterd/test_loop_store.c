@@ -29,7 +29,7 @@ static struct {
 	struct conf conf;
 
 	/* The group. */
-	const struct runtime *shell;
+	const struct runtime *runtime;
 	struct runtime_timer timer;
 	bool begun;
 	struct buf frames[FRAMES_MAX];
@@ -49,7 +49,7 @@ struct process_group {
 	bool there;
 };
 
-struct process_group *__wrap_process_group_new(const struct runtime *shell,
+struct process_group *__wrap_process_group_new(const struct runtime *runtime,
 			       void (*node_known)(void *context, uint32_t node), void *context);
 void __wrap_process_group_free(struct process_group *group);
 void __wrap_process_group_send(struct process_group *group, struct buf *frame);
@@ -69,7 +69,7 @@ static void deliver(struct buf *frame)
 
 	CU_ASSERT_EQUAL_FATAL(frame_decode(frame->data, frame->len, &header, &body), 0);
 	event.frame = (struct event_frame){ 1, &header, body };
-	test.shell->event(test.shell->context, &event);
+	test.runtime->event(test.runtime->context, &event);
 	frame_body_free(body);
 	buf_free(frame);
 }
@@ -82,11 +82,11 @@ static void on_timer(void *context)
 	struct buf frames[FRAMES_MAX];
 
 	runtime_timer_fired(&test.timer);
-	runtime_timer_arm(test.shell, &test.timer, 1, on_timer, NULL);
+	runtime_timer_arm(test.runtime, &test.timer, 1, on_timer, NULL);
 	memcpy(frames, test.frames, sizeof(frames));
 	test.frames_n = 0;
 	if (!test.begun)
-		test.shell->event(test.shell->context, &view);
+		test.runtime->event(test.runtime->context, &view);
 	test.begun = true;
 	for (size_t i = 0; i < n; i++)
 		deliver(&frames[i]);
@@ -97,22 +97,22 @@ static void on_timer(void *context)
 	}
 }
 
-struct process_group *__wrap_process_group_new(const struct runtime *shell,
+struct process_group *__wrap_process_group_new(const struct runtime *runtime,
 			       void (*node_known)(void *context, uint32_t node), void *context)
 {
-	test.shell = shell;
+	test.runtime = runtime;
 	test.timer = (struct runtime_timer){ 0 };
-	runtime_timer_arm(shell, &test.timer, 1, on_timer, NULL);
+	runtime_timer_arm(runtime, &test.timer, 1, on_timer, NULL);
 	return mem_new(struct process_group);
 }
 
 void __wrap_process_group_free(struct process_group *group)
 {
-	runtime_timer_stop(test.shell, &test.timer);
+	runtime_timer_stop(test.runtime, &test.timer);
 	for (size_t i = 0; i < test.frames_n; i++)
 		buf_free(&test.frames[i]);
 	test.frames_n = 0;
-	test.shell = NULL;
+	test.runtime = NULL;
 	free(group);
 }
 
@@ -151,7 +151,7 @@ int __wrap_store_poll(struct store *store, uint64_t *ret_durable, char *ret_why,
 /* The others are not to wait for our disk. */
 void __wrap_store_close(struct store *store)
 {
-	test.closed_first |= test.shell != NULL;
+	test.closed_first |= test.runtime != NULL;
 	__real_store_close(store);
 }
 

@@ -473,19 +473,19 @@ static void test_tally(void)
 {
 	static const struct reconcile_kind kind = { .has_lun = true,
 						    .mounts = true,
-						    .tallies = true };
+						    .syncs_usage = true };
 	struct reconcile_order next = all;
 	struct world world;
 
 	go_up(&world, &kind);
-	pass(&world, RECONCILE_TALLY_MS + PERIOD_MS);
+	pass(&world, RECONCILE_SYNC_USAGE_MS + PERIOD_MS);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.trace, "tally"));
 	world.trace[0] = '\0';
-	pass(&world, RECONCILE_TALLY_MS / 2);
+	pass(&world, RECONCILE_SYNC_USAGE_MS / 2);
 	CU_ASSERT_PTR_NULL(strstr(world.trace, "tally"));
 
-	world.hangs[RECONCILE_TALLY] = true;
-	pass(&world, RECONCILE_TALLY_MS);
+	world.hangs[RECONCILE_SYNC_USAGE] = true;
+	pass(&world, RECONCILE_SYNC_USAGE_MS);
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_DIRECT);
 	CU_ASSERT_EQUAL(news(&world).faults, 0);
 	next = (struct reconcile_order){ .number = 2, .attach = true };

@@ -69,14 +69,14 @@ static void test_untied(void)
 	_cleanup_(buf_free) struct buf said = { 0 }, again = { 0 };
 
 	CU_ASSERT_TRUE(domain_import_loses_tpm(foreign));
-	domain_import_untie(foreign, &home, &said);
+	domain_import_adapt(foreign, &home, &said);
 	CU_ASSERT_STRING_EQUAL(buf_str(&said), expected);
 	if (strcmp(buf_str(&said), expected) != 0)
 		printf("%s", buf_str(&said));
 	CU_ASSERT_FALSE(domain_import_loses_tpm(foreign));
 
 	/* A corrected definition needs no second correction. */
-	domain_import_untie(foreign, &home, &again);
+	domain_import_adapt(foreign, &home, &again);
 	CU_ASSERT_STRING_EQUAL(buf_str(&again), "");
 }
 
@@ -108,7 +108,7 @@ static void test_result(void)
 
 	domain_import_rename(foreign, "shop2");
 	domain_import_set_bridge(foreign, "br0");
-	domain_import_untie(foreign, &home, &said);
+	domain_import_adapt(foreign, &home, &said);
 	domain_import_move_disk(foreign, "vda", "/clusterstorage/data1/shop2/vda.raw", "raw");
 	domain_import_move_disk(foreign, "vdd", "/clusterstorage/data1/shop2/vdd.raw", "raw");
 	domain_import_move_nvram(foreign, "/clusterstorage/data1/shop2/nvram.raw", false);
@@ -232,7 +232,7 @@ static void test_left_alone(void)
 		_cleanup_(buf_free) struct buf said = { 0 }, before = { 0 }, after = { 0 };
 
 		domain_import_write(foreign, &before);
-		domain_import_untie(foreign, &home, &said);
+		domain_import_adapt(foreign, &home, &said);
 		domain_import_write(foreign, &after);
 		CU_ASSERT_STRING_EQUAL(buf_str(&said), "");
 		CU_ASSERT_STRING_EQUAL(buf_str(&after), buf_str(&before));
@@ -330,7 +330,7 @@ static void test_elsewhere(void)
 		_cleanup_(domain_import_freep) struct foreign *foreign = read_ok(cases[i].xml);
 		_cleanup_(buf_free) struct buf said = { 0 }, xml = { 0 };
 
-		domain_import_untie(foreign, &home, &said);
+		domain_import_adapt(foreign, &home, &said);
 		domain_import_write(foreign, &xml);
 		if (!strstr(buf_str(&said), cases[i].said) || (!*cases[i].said && said.len) ||
 		    (cases[i].gone && strstr(buf_str(&xml), cases[i].gone)) ||
@@ -384,7 +384,7 @@ static void test_host_files(void)
 		_cleanup_(buf_free) struct buf said = { 0 }, before = { 0 }, xml = { 0 };
 
 		domain_import_write(foreign, &before);
-		domain_import_untie(foreign, &home, &said);
+		domain_import_adapt(foreign, &home, &said);
 		domain_import_write(foreign, &xml);
 		CU_ASSERT_STRING_EQUAL(buf_str(&said), cases[i].said);
 		if (cases[i].gone) {

@@ -17,7 +17,7 @@ static void test_unsafe(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		if ((fence_param_lie(cases[i].name) != NULL) != cases[i].lies)
+		if ((fence_param_risk(cases[i].name) != NULL) != cases[i].lies)
 			CU_FAIL(cases[i].name);
 }
 

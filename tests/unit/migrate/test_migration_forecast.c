@@ -83,10 +83,10 @@ static enum progress_verdict course(const uint64_t *mib, size_t n, uint64_t blac
 
 		if (i + 1 == n)
 			return verdict;
-		CU_ASSERT_EQUAL(verdict, COURSE_GOES_ON);
+		CU_ASSERT_EQUAL(verdict, PROGRESS_GOES_ON);
 		now_ms += mib[i] * 10;
 	}
-	return COURSE_GOES_ON;
+	return PROGRESS_GOES_ON;
 }
 
 static void test_progress(void)
@@ -97,14 +97,14 @@ static void test_progress(void)
 	static const uint64_t burst[] = { 200000, 4, 200, 150, 60, 20, 3 };
 	uint64_t pause_ms = 0;
 
-	CU_ASSERT_EQUAL(course(falls, ARRAY_SIZE(falls), 1000, &pause_ms), COURSE_GOES_ON);
-	CU_ASSERT_EQUAL(course(stays, ARRAY_SIZE(stays), 1000, &pause_ms), COURSE_HOPELESS);
+	CU_ASSERT_EQUAL(course(falls, ARRAY_SIZE(falls), 1000, &pause_ms), PROGRESS_GOES_ON);
+	CU_ASSERT_EQUAL(course(stays, ARRAY_SIZE(stays), 1000, &pause_ms), PROGRESS_HOPELESS);
 	CU_ASSERT_EQUAL(pause_ms, 1500);
-	CU_ASSERT_EQUAL(course(stays, ARRAY_SIZE(stays), 1500, &pause_ms), COURSE_NEEDS_PAUSE);
+	CU_ASSERT_EQUAL(course(stays, ARRAY_SIZE(stays), 1500, &pause_ms), PROGRESS_NEEDS_PAUSE);
 	CU_ASSERT_EQUAL(course(short_passes, ARRAY_SIZE(short_passes), 1000, &pause_ms),
-			COURSE_NEEDS_PAUSE);
+			PROGRESS_NEEDS_PAUSE);
 	CU_ASSERT_EQUAL(pause_ms, 456);
-	CU_ASSERT_EQUAL(course(burst, ARRAY_SIZE(burst), 1000, &pause_ms), COURSE_GOES_ON);
+	CU_ASSERT_EQUAL(course(burst, ARRAY_SIZE(burst), 1000, &pause_ms), PROGRESS_GOES_ON);
 }
 
 /* The first report after throttling still shows the throttled speed. */

@@ -39,32 +39,32 @@ static void test_moves(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct plan plan = { 0 };
-		struct assignment *board;
+		struct assignment *assignment;
 
 		planner_text(&made, cases[i].nodes, cases[i].vms, cases[i].rules);
-		board = assignment_new(&made.cluster);
-		balance_plan(board, &cases[i].balance, &plan);
+		assignment = assignment_new(&made.cluster);
+		balance_plan(assignment, &cases[i].balance, &plan);
 		CU_ASSERT(planner_text_is(&plan, cases[i].plan, cases[i].name));
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 
 static void test_cost(void)
 {
 	static struct planner_random made;
-	struct assignment *board;
+	struct assignment *assignment;
 	int64_t cost, bound;
 
 	planner_text(&made, "100 100", "40@1 40@2", NULL);
-	board = assignment_new(&made.cluster);
-	balance_cost(board, &cost, &bound);
+	assignment = assignment_new(&made.cluster);
+	balance_cost(assignment, &cost, &bound);
 	CU_ASSERT(cost > 0 && cost - bound <= bound / 1000 && bound - cost <= bound / 1000);
-	assignment_set(board, 1, plan_bit(1));
-	balance_cost(board, &cost, &bound);
+	assignment_set(assignment, 1, plan_bit(1));
+	balance_cost(assignment, &cost, &bound);
 	/* 80 and 0 instead of 40 and 40: twice the sum of the squares. */
 	CU_ASSERT(cost - 2 * bound <= bound / 1000 && 2 * bound - cost <= bound / 1000);
-	assignment_free(board);
+	assignment_free(assignment);
 }
 
 /* From where they are to where they should be: the nodes of a, b, … as digits. */
@@ -88,18 +88,19 @@ static void test_order(void)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		uint64_t was[PLANNER_RANDOM_VMS];
 		struct plan plan = { 0 };
-		struct assignment *board;
+		struct assignment *assignment;
 
 		planner_text(&made, cases[i].nodes, cases[i].vms, cases[i].rules);
-		board = assignment_new(&made.cluster);
+		assignment = assignment_new(&made.cluster);
 		for (uint32_t v = 0; v < made.cluster.vms_n; v++) {
-			was[v] = board->on[v];
-			assignment_set(board, v, plan_bit((uint32_t)(cases[i].wanted[v] - '0')));
+			was[v] = assignment->on[v];
+			assignment_set(assignment, v,
+				       plan_bit((uint32_t)(cases[i].wanted[v] - '0')));
 		}
-		move_order_moves(board, was, &plan);
+		move_order_moves(assignment, was, &plan);
 		CU_ASSERT(planner_text_is(&plan, cases[i].plan, cases[i].name));
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 

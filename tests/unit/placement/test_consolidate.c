@@ -41,7 +41,7 @@ static void test_nodes(void)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct consolidate consolidate = { .losses = cases[i].losses };
 		struct plan plan = { 0 };
-		struct assignment *board;
+		struct assignment *assignment;
 		struct failover_check cover;
 		uint64_t empty;
 
@@ -50,14 +50,14 @@ static void test_nodes(void)
 			made.nodes[n].has[PLAN_CPU] = cases[i].cpu ? 100 : 0;
 		for (size_t v = 0; v < made.cluster.vms_n; v++)
 			made.vms[v].takes[PLAN_CPU] = made.vms[v].takes[PLAN_MEMORY] * cases[i].cpu;
-		board = assignment_new(&made.cluster);
-		empty = consolidate_plan(board, &consolidate, &plan, &cover);
+		assignment = assignment_new(&made.cluster);
+		empty = consolidate_plan(assignment, &consolidate, &plan, &cover);
 		CU_ASSERT(planner_text_is(&plan, cases[i].plan, cases[i].name));
 		if (empty != cases[i].empty)
 			printf("%s: %d are empty\n", cases[i].name, (int)empty);
 		CU_ASSERT_EQUAL(empty, cases[i].empty);
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 
@@ -73,23 +73,23 @@ static void test_any(void)
 						   .low = seed % 3 ? 2000 : 0 };
 		struct plan plan = { 0 };
 		struct failover_check cover, again;
-		struct assignment *board;
+		struct assignment *assignment;
 		uint64_t on[PLANNER_RANDOM_VMS], nodes, empty;
 		const char *fault;
 		size_t at = 0;
 
 		planner_random_make(&made, seed, &form);
-		board = assignment_new(&made.cluster);
-		nodes = board->nodes;
-		memcpy(on, board->on, made.cluster.vms_n * sizeof(*on));
-		empty = consolidate_plan(board, &consolidate, &plan, &cover);
-		CU_ASSERT_EQUAL(nodes & ~empty, board->nodes);
-		fault = planner_random_walk(&made.cluster, board->nodes, &plan, on, &at);
-		if (!fault && memcmp(on, board->on, made.cluster.vms_n * sizeof(*on)) != 0)
+		assignment = assignment_new(&made.cluster);
+		nodes = assignment->nodes;
+		memcpy(on, assignment->on, made.cluster.vms_n * sizeof(*on));
+		empty = consolidate_plan(assignment, &consolidate, &plan, &cover);
+		CU_ASSERT_EQUAL(nodes & ~empty, assignment->nodes);
+		fault = planner_random_walk(&made.cluster, assignment->nodes, &plan, on, &at);
+		if (!fault && memcmp(on, assignment->on, made.cluster.vms_n * sizeof(*on)) != 0)
 			fault = "the board has something else";
 		for (size_t v = 0; v < made.cluster.vms_n; v++)
 			CU_ASSERT(!(on[v] & empty));
-		failover_check_run(board, board->nodes, consolidate.losses, &again);
+		failover_check_run(assignment, assignment->nodes, consolidate.losses, &again);
 		if (!fault && empty && again.cases_open)
 			fault = "it is not covered";
 		if (fault)
@@ -98,7 +98,7 @@ static void test_any(void)
 		CU_ASSERT(!empty || !cover.cases_open);
 		emptied += (size_t)__builtin_popcountll(empty);
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 	CU_ASSERT(emptied > 400);
 }

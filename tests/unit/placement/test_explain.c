@@ -39,18 +39,18 @@ static void test_verdicts(void)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct explain_node judged[PLANNER_RANDOM_NODES];
 		char verdicts[PLANNER_RANDOM_NODES + 1] = "";
-		struct assignment *board;
+		struct assignment *assignment;
 
 		planner_text(&made, cases[i].nodes, cases[i].vms, cases[i].rules);
-		board = assignment_new(&made.cluster);
-		placement_explain_vm(board, 0, false, judged);
+		assignment = assignment_new(&made.cluster);
+		placement_explain_vm(assignment, 0, false, judged);
 		for (size_t n = 0; n < made.cluster.nodes_n; n++)
 			verdicts[n] = letters[judged[n].verdict];
 		if (strcmp(verdicts, cases[i].verdicts) != 0)
 			printf("%s: \"%s\"\n", cases[i].name, verdicts);
 		CU_ASSERT_STRING_EQUAL(verdicts, cases[i].verdicts);
-		CU_ASSERT_EQUAL(board->on[0], made.vms[0].on);
-		assignment_free(board);
+		CU_ASSERT_EQUAL(assignment->on[0], made.vms[0].on);
+		assignment_free(assignment);
 	}
 }
 
@@ -58,12 +58,12 @@ static void test_details(void)
 {
 	static struct planner_random made;
 	struct explain_node judged[PLANNER_RANDOM_NODES];
-	struct assignment *board;
+	struct assignment *assignment;
 
 	planner_text(&made, "50 90 80 100", "40 1@1 60@2", "bc/ ab/");
-	board = assignment_new(&made.cluster);
-	board->nodes &= ~plan_bit(4);
-	CU_ASSERT_EQUAL(placement_explain_vm(board, 0, false, judged), 3);
+	assignment = assignment_new(&made.cluster);
+	assignment->nodes &= ~plan_bit(4);
+	CU_ASSERT_EQUAL(placement_explain_vm(assignment, 0, false, judged), 3);
 	CU_ASSERT_EQUAL(judged[0].verdict, JUDGE_APART);
 	CU_ASSERT_EQUAL(judged[0].rule, 1);
 	CU_ASSERT_EQUAL(judged[0].other, 1);
@@ -74,14 +74,14 @@ static void test_details(void)
 	CU_ASSERT_EQUAL(judged[2].verdict, JUDGE_CHOSEN);
 	CU_ASSERT(judged[2].fullness >= 499 && judged[2].fullness <= 500);
 	CU_ASSERT_EQUAL(judged[3].verdict, JUDGE_OUT_OF_IT);
-	assignment_free(board);
+	assignment_free(assignment);
 }
 
 /*
  * A node is open, by its verdict, if and only if the VM could be started there. Others that broke a
  * rule before do not permit it to break that, too.
  */
-static void check_node(const struct planner_random *made, const struct assignment *board,
+static void check_node(const struct planner_random *made, const struct assignment *assignment,
 		       uint32_t vm, const struct explain_node *judged)
 {
 	struct plan_step step = { .vm = vm, .to = judged->node, .kind = PLAN_START };
@@ -90,9 +90,9 @@ static void check_node(const struct planner_random *made, const struct assignmen
 	size_t at;
 	bool is_legal;
 
-	memcpy(on, board->on, made->cluster.vms_n * sizeof(*on));
+	memcpy(on, assignment->on, made->cluster.vms_n * sizeof(*on));
 	on[vm] = 0;
-	is_legal = !planner_random_walk(&made->cluster, board->nodes, &plan, on, &at);
+	is_legal = !planner_random_walk(&made->cluster, assignment->nodes, &plan, on, &at);
 	CU_ASSERT(is_legal == (judged->verdict >= JUDGE_BREAKS_RULE) ||
 		  judged->verdict == JUDGE_APART);
 }
@@ -110,21 +110,21 @@ static void test_as_planned(void)
 		const struct placement_place restart = { .vms = &vm, .vms_n = 1 };
 		struct explain_node judged[PLANNER_RANDOM_NODES];
 		struct plan plan = { 0 };
-		struct assignment *board;
+		struct assignment *assignment;
 		uint32_t node;
 
 		planner_random_make(&made, seed, &form);
-		board = assignment_new(&made.cluster);
-		board->nodes &= ~made.vms[5].on;
-		node = placement_explain_vm(board, vm, false, judged);
+		assignment = assignment_new(&made.cluster);
+		assignment->nodes &= ~made.vms[5].on;
+		node = placement_explain_vm(assignment, vm, false, judged);
 		for (size_t i = 0; i < made.cluster.nodes_n; i++) {
-			check_node(&made, board, vm, &judged[i]);
+			check_node(&made, assignment, vm, &judged[i]);
 			CU_ASSERT_EQUAL(judged[i].verdict == JUDGE_CHOSEN, judged[i].node == node);
 		}
-		placement_place_plan(board, &restart, &plan);
+		placement_place_plan(assignment, &restart, &plan);
 		CU_ASSERT_EQUAL(plan.steps_n ? plan.steps[0].to : 0, node);
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 

@@ -34,12 +34,12 @@ static void test_cases(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct failover_check cover;
-		struct assignment *board;
+		struct assignment *assignment;
 		bool same;
 
 		planner_text(&made, cases[i].nodes, cases[i].vms, cases[i].rules);
-		board = assignment_new(&made.cluster);
-		failover_check_run(board, UINT64_MAX, cases[i].losses, &cover);
+		assignment = assignment_new(&made.cluster);
+		failover_check_run(assignment, UINT64_MAX, cases[i].losses, &cover);
 		same = cover.proven && cover.cases == cases[i].cases &&
 		       cover.cases_open == cases[i].open && cover.nodes == cases[i].nodes_lost &&
 		       cover.vm == cases[i].vm && cover.vms_n == cases[i].vms_n;
@@ -47,7 +47,7 @@ static void test_cases(void)
 			printf("%s: %zu of %zu, %lx %u %zu\n", cases[i].name, cover.cases_open,
 			       cover.cases, (unsigned long)cover.nodes, cover.vm, cover.vms_n);
 		CU_ASSERT(same);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 
@@ -55,23 +55,23 @@ static void test_cases(void)
 static void test_nodes(void)
 {
 	static struct planner_random made;
-	struct assignment *board;
+	struct assignment *assignment;
 	struct failover_check cover;
 
 	planner_text(&made, "60 60 60", "50@1 50@2 5@3", NULL);
-	board = assignment_new(&made.cluster);
-	board->nodes &= ~plan_bit(1);
-	failover_check_run(board, plan_bit(1) | plan_bit(3), 1, &cover);
+	assignment = assignment_new(&made.cluster);
+	assignment->nodes &= ~plan_bit(1);
+	failover_check_run(assignment, plan_bit(1) | plan_bit(3), 1, &cover);
 	CU_ASSERT_EQUAL(cover.cases, 2);
 	CU_ASSERT_EQUAL(cover.cases_open, 0);
-	failover_check_run(board, plan_bit(2), 1, &cover);
+	failover_check_run(assignment, plan_bit(2), 1, &cover);
 	CU_ASSERT_EQUAL(cover.cases, 1);
 	CU_ASSERT_EQUAL(cover.cases_open, 0);
-	board->nodes &= ~plan_bit(3);
-	failover_check_run(board, plan_bit(1) | plan_bit(3), 1, &cover);
+	assignment->nodes &= ~plan_bit(3);
+	failover_check_run(assignment, plan_bit(1) | plan_bit(3), 1, &cover);
 	CU_ASSERT_EQUAL(cover.cases_open, 1);
 	CU_ASSERT_EQUAL(cover.nodes, plan_bit(1));
-	assignment_free(board);
+	assignment_free(assignment);
 }
 
 /* Any number of losses among 20 nodes gets an answer within a few thousand cases. */
@@ -79,40 +79,40 @@ static void test_many_losses(void)
 {
 	static struct plan_node nodes[20];
 	static const struct plan_cluster cluster = { .nodes = nodes, .nodes_n = ARRAY_SIZE(nodes) };
-	struct assignment *board;
+	struct assignment *assignment;
 
 	for (uint32_t i = 0; i < ARRAY_SIZE(nodes); i++)
 		nodes[i] = (struct plan_node){ .node = i + 1, .has = { 100 } };
-	board = assignment_new(&cluster);
+	assignment = assignment_new(&cluster);
 	for (unsigned losses = 1; losses <= ARRAY_SIZE(nodes); losses++) {
 		bool few = losses <= 3 || losses >= 17;		/* 20 over 3 is 1140, over 4 4845 */
 		struct failover_check cover;
 
-		failover_check_run(board, UINT64_MAX, losses, &cover);
+		failover_check_run(assignment, UINT64_MAX, losses, &cover);
 		CU_ASSERT(cover.cases >= 1 && cover.cases <= 4096);
 		CU_ASSERT_EQUAL(cover.proven, few);
 	}
-	assignment_free(board);
+	assignment_free(assignment);
 }
 
 /* How many have no place if the node dies, by the plan that would be made then. */
 static size_t left_over(const struct planner_random *made, uint64_t dead)
 {
-	struct assignment *board = assignment_new(&made->cluster);
+	struct assignment *assignment = assignment_new(&made->cluster);
 	uint32_t vms[PLANNER_RANDOM_VMS];
 	struct placement_place restart = { .vms = vms,
 					   .vms_n = planner_random_on(made, dead, vms) };
 	struct plan plan = { 0 };
 	size_t n;
 
-	board->nodes &= ~dead;
-	placement_place_plan(board, &restart, &plan);
+	assignment->nodes &= ~dead;
+	placement_place_plan(assignment, &restart, &plan);
 	n = plan.unplaced_n;
 	/* Pinned ones do not count. */
 	for (size_t i = 0; i < plan.unplaced_n; i++)
-		n -= !(made->vms[plan.unplaced[i]].starts & board->nodes);
+		n -= !(made->vms[plan.unplaced[i]].starts & assignment->nodes);
 	plan_free(&plan);
-	assignment_free(board);
+	assignment_free(assignment);
 	return n;
 }
 
@@ -128,21 +128,21 @@ static void test_as_restarted(void)
 			.together = true,
 			.full = 60 + (uint32_t)seed % 4 * 10,
 		};
-		struct assignment *board;
+		struct assignment *assignment;
 		struct failover_check cover;
 
 		planner_random_make(&made, seed, &form);
-		board = assignment_new(&made.cluster);
+		assignment = assignment_new(&made.cluster);
 		for (size_t i = 0; i < made.cluster.nodes_n; i++) {
 			uint64_t dead = plan_bit(made.nodes[i].node);
 
-			failover_check_run(board, dead, 1, &cover);
+			failover_check_run(assignment, dead, 1, &cover);
 			CU_ASSERT(cover.proven);
 			CU_ASSERT_EQUAL(cover.vms_n, left_over(&made, dead));
 		}
 		for (size_t v = 0; v < made.cluster.vms_n; v++)
-			CU_ASSERT_EQUAL(board->on[v], made.vms[v].on);
-		assignment_free(board);
+			CU_ASSERT_EQUAL(assignment->on[v], made.vms[v].on);
+		assignment_free(assignment);
 	}
 }
 
@@ -156,30 +156,31 @@ static void test_sets(void)
 							  .vms = PLANNER_RANDOM_VMS,
 							  .full = 90 };
 		struct failover_set sets[20];
-		struct assignment *board;
+		struct assignment *assignment;
 		struct failover_check cover;
 		size_t n, open = 0;
 		uint32_t first;
 		bool all;
 
 		planner_random_make(&made, seed, &form);
-		board = assignment_new(&made.cluster);
+		assignment = assignment_new(&made.cluster);
 		first = made.nodes[seed % made.cluster.nodes_n].node;
-		n = failover_check_sets(board, UINT64_MAX, 2, first, sets, ARRAY_SIZE(sets), &all);
-		CU_ASSERT(all && failover_check_look(board, sets, n, UINT32_MAX) == n);
+		n = failover_check_sets(assignment, UINT64_MAX, 2, first, sets, ARRAY_SIZE(sets),
+					&all);
+		CU_ASSERT(all && failover_check_look(assignment, sets, n, UINT32_MAX) == n);
 		for (size_t i = 0; i < n; i++) {
 			CU_ASSERT_EQUAL(__builtin_popcountll(sets[i].nodes), 2);
 			CU_ASSERT_EQUAL(i + 1 < made.cluster.nodes_n,
 					(sets[i].nodes & plan_bit(first)) != 0);
 			for (size_t k = 0; k < i; k++)
 				CU_ASSERT_NOT_EQUAL(sets[i].nodes, sets[k].nodes);
-			CU_ASSERT(sets[i].homeless <= sets[i].lost);
-			open += sets[i].homeless > 0;
+			CU_ASSERT(sets[i].unplaced <= sets[i].lost);
+			open += sets[i].unplaced > 0;
 		}
-		failover_check_run(board, UINT64_MAX, 2, &cover);
+		failover_check_run(assignment, UINT64_MAX, 2, &cover);
 		CU_ASSERT_EQUAL(cover.cases, n);
 		CU_ASSERT_EQUAL(cover.cases_open, open);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 
@@ -188,19 +189,19 @@ static void test_sets_end(void)
 {
 	static struct planner_random made;
 	struct failover_set sets[3];
-	struct assignment *board;
+	struct assignment *assignment;
 	bool all;
 
 	planner_text(&made, "60 60 60", "30@1 30@2 30@3", NULL);
-	board = assignment_new(&made.cluster);
-	CU_ASSERT_EQUAL(failover_check_sets(board, UINT64_MAX, 1, 0, sets, 2, &all), 2);
+	assignment = assignment_new(&made.cluster);
+	CU_ASSERT_EQUAL(failover_check_sets(assignment, UINT64_MAX, 1, 0, sets, 2, &all), 2);
 	CU_ASSERT_FALSE(all);
-	CU_ASSERT_EQUAL(failover_check_sets(board, UINT64_MAX, 1, 0, sets, 3, &all), 3);
+	CU_ASSERT_EQUAL(failover_check_sets(assignment, UINT64_MAX, 1, 0, sets, 3, &all), 3);
 	CU_ASSERT(all);
-	CU_ASSERT_EQUAL(failover_check_look(board, sets, 3, 1), 1);
-	CU_ASSERT_EQUAL(failover_check_sets(board, UINT64_MAX, 4, 0, sets, 3, &all), 0);
+	CU_ASSERT_EQUAL(failover_check_look(assignment, sets, 3, 1), 1);
+	CU_ASSERT_EQUAL(failover_check_sets(assignment, UINT64_MAX, 4, 0, sets, 3, &all), 0);
 	CU_ASSERT(all);
-	assignment_free(board);
+	assignment_free(assignment);
 }
 
 UNIT_MAIN("placement/failover_check", { "cases", test_cases }, { "nodes", test_nodes },

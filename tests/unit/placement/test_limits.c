@@ -37,14 +37,14 @@ static struct plan_cluster make(int64_t has, int64_t takes)
 }
 
 /* All of them restart; returns how many do. */
-static size_t start_all(struct assignment *board)
+static size_t start_all(struct assignment *assignment)
 {
 	const struct placement_place restart = { .vms = all, .vms_n = PLAN_VMS };
 	struct plan plan = { 0 };
 	size_t n;
 
-	assignment_lift(board, all, PLAN_VMS);
-	placement_place_plan(board, &restart, &plan);
+	assignment_lift(assignment, all, PLAN_VMS);
+	placement_place_plan(assignment, &restart, &plan);
 	n = plan.steps_n;
 	CU_ASSERT_EQUAL(plan.steps_n + plan.unplaced_n, PLAN_VMS);
 	/* Important ones first. */
@@ -67,20 +67,20 @@ static void test_largest(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct plan_cluster cluster = make(cases[i].has, cases[i].takes);
-		struct assignment *board = assignment_new(&cluster);
+		struct assignment *assignment = assignment_new(&cluster);
 		struct explain_node judged[PLAN_NODES];
 		struct plan plan = { 0 };
 		int64_t cost, bound;
 
-		balance_cost(board, &cost, &bound);
+		balance_cost(assignment, &cost, &bound);
 		CU_ASSERT(cost >= 0 && bound >= 0);
-		balance_plan(board, &(struct balance){ .moves = 2 }, &plan);
+		balance_plan(assignment, &(struct balance){ .moves = 2 }, &plan);
 		CU_ASSERT_EQUAL(plan.steps_n, 0);
-		placement_explain_vm(board, 0, false, judged);
+		placement_explain_vm(assignment, 0, false, judged);
 		CU_ASSERT(judged[0].fullness <= 4000);
-		CU_ASSERT_EQUAL(start_all(board), cases[i].starts);
+		CU_ASSERT_EQUAL(start_all(assignment), cases[i].starts);
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 
@@ -88,25 +88,25 @@ static void test_largest(void)
 static void test_rules(void)
 {
 	struct plan_cluster cluster = make(1000, 1);
-	struct assignment *board;
+	struct assignment *assignment;
 	struct failover_check cover;
 
 	cluster.rules_n = 1;
-	board = assignment_new(&cluster);
-	CU_ASSERT_EQUAL(start_all(board), 1000);
-	assignment_free(board);
+	assignment = assignment_new(&cluster);
+	CU_ASSERT_EQUAL(start_all(assignment), 1000);
+	assignment_free(assignment);
 	cluster = make(PLAN_ANY, PLAN_ANY);
 	cluster.rules_n = 1;
-	board = assignment_new(&cluster);
-	CU_ASSERT_EQUAL(start_all(board), 1);
-	assignment_free(board);
+	assignment = assignment_new(&cluster);
+	CU_ASSERT_EQUAL(start_all(assignment), 1);
+	assignment_free(assignment);
 	cluster = make(1000, 1);
 	cluster.rules = &rules[1];
 	cluster.rules_n = 1;
-	board = assignment_new(&cluster);
-	failover_check_run(board, UINT64_MAX, 1, &cover);
+	assignment = assignment_new(&cluster);
+	failover_check_run(assignment, UINT64_MAX, 1, &cover);
 	CU_ASSERT_EQUAL(cover.cases_open, PLAN_NODES);
-	assignment_free(board);
+	assignment_free(assignment);
 }
 
 UNIT_MAIN("placement/limits", { "largest", test_largest }, { "rules", test_rules })

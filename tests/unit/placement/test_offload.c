@@ -114,16 +114,16 @@ static void test_moves(void)
 					  .pressed = cases[i].pressed,
 					  .moves = cases[i].moves ? cases[i].moves : 9 };
 		struct plan plan = { 0 };
-		struct assignment *board;
+		struct assignment *assignment;
 
 		set_up(&cases[i], &made, with);
 		for (size_t n = 0; n < ARRAY_SIZE(cases[i].others); n++)
 			made.nodes[n].uses[PLAN_CPU] = cases[i].others[n] * PERCENT;
-		board = assignment_new(&made.cluster);
-		offload_plan(board, &relief, &plan);
+		assignment = assignment_new(&made.cluster);
+		offload_plan(assignment, &relief, &plan);
 		CU_ASSERT(planner_text_is(&plan, cases[i].plan, cases[i].name));
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 
@@ -136,17 +136,17 @@ static void test_why(void)
 	struct offload relief = { .vms = with, .hot = 1, .moves = 1 };
 	static struct planner_random made;
 	struct plan plan = { 0 };
-	struct assignment *board;
+	struct assignment *assignment;
 
 	set_up(&hot, &made, with);
-	board = assignment_new(&made.cluster);
-	offload_plan(board, &relief, &plan);
-	assignment_free(board);
+	assignment = assignment_new(&made.cluster);
+	offload_plan(assignment, &relief, &plan);
+	assignment_free(assignment);
 	set_up(&waits, &made, with);
-	board = assignment_new(&made.cluster);
+	assignment = assignment_new(&made.cluster);
 	relief.hot = 0;
-	offload_plan(board, &relief, &plan);
-	assignment_free(board);
+	offload_plan(assignment, &relief, &plan);
+	assignment_free(assignment);
 	CU_ASSERT_EQUAL_FATAL(plan.steps_n, 2);
 	CU_ASSERT_EQUAL(plan.steps[0].reason, PLAN_RELIEVES);
 	CU_ASSERT(plan.steps[0].load_before == 950 && plan.steps[0].load_after == 500);
@@ -180,13 +180,13 @@ static void make_up(struct planner_random *made, struct offload_vm *with, struct
 }
 
 /* No node is above low because of a VM that came, whatever its load. */
-static bool is_calm(const struct assignment *board, const struct offload *relief,
+static bool is_calm(const struct assignment *assignment, const struct offload *relief,
 		    const struct plan_step *step)
 {
-	int64_t used = board->use.used[step->to - 1][PLAN_CPU];
+	int64_t used = assignment->use.used[step->to - 1][PLAN_CPU];
 
-	used += relief->vms[step->vm].peak - board->of->vms[step->vm].takes[PLAN_CPU];
-	return used * 1000 <= board->node[step->to - 1].has[PLAN_CPU] * relief->low;
+	used += relief->vms[step->vm].peak - assignment->of->vms[step->vm].takes[PLAN_CPU];
+	return used * 1000 <= assignment->node[step->to - 1].has[PLAN_CPU] * relief->low;
 }
 
 static void test_any(void)
@@ -200,17 +200,17 @@ static void test_any(void)
 		struct offload_vm with[PLANNER_RANDOM_VMS];
 		struct offload relief;
 		struct plan plan = { 0 }, again = { 0 };
-		struct assignment *board;
+		struct assignment *assignment;
 		const char *fault;
 		size_t at = 0;
 
 		planner_random_make(&made, seed, &form);
 		make_up(&made, with, &relief);
-		board = assignment_new(&made.cluster);
-		memcpy(on, board->on, made.cluster.vms_n * sizeof(*on));
-		offload_plan(board, &relief, &plan);
+		assignment = assignment_new(&made.cluster);
+		memcpy(on, assignment->on, made.cluster.vms_n * sizeof(*on));
+		offload_plan(assignment, &relief, &plan);
 		for (size_t i = 0; i < plan.steps_n; i++)
-			CU_ASSERT(is_calm(board, &relief, &plan.steps[i]));
+			CU_ASSERT(is_calm(assignment, &relief, &plan.steps[i]));
 		CU_ASSERT(plan.steps_n <= relief.moves);
 		fault = planner_random_walk(&made.cluster, ~(relief.hot | relief.pressed), &plan,
 					    on, &at);
@@ -218,13 +218,13 @@ static void test_any(void)
 			printf("seed %d, step %zu: %s\n", (int)seed, at, fault);
 		CU_ASSERT_PTR_NULL(fault);
 		digest = plan_digest(&plan, &made.cluster);
-		assignment_reset(board);
-		offload_plan(board, &relief, &again);
+		assignment_reset(assignment);
+		offload_plan(assignment, &relief, &again);
 		CU_ASSERT_EQUAL(plan_digest(&again, &made.cluster), digest);
 		steps += plan.steps_n;
 		plan_free(&plan);
 		plan_free(&again);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 	CU_ASSERT(steps > 1000);
 }

@@ -13,7 +13,7 @@ static const uint64_t worth[] = { 1, LOST + 1, (LOST + 1) * (LOST + 1) };
 
 struct search {
 	const struct planner_random *made;
-	struct assignment *board;		/* to count on */
+	struct assignment *assignment;		/* to count on */
 	uint32_t vms[PLANNER_RANDOM_VMS];
 	size_t vms_n;
 	uint64_t best;
@@ -30,12 +30,13 @@ static bool may_be(const struct search *search, uint32_t vm, uint32_t node)
 
 		for (size_t i = 0; i < rule->vms_n; i++) {
 			member |= rule->vms[i] == vm;
-			there |= search->board->on[rule->vms[i]] & plan_bit(node);
+			there |= search->assignment->on[rule->vms[i]] & plan_bit(node);
 		}
 		if (rule->must && member && there)
 			return false;
 	}
-	return assignment_lacks(search->board, node, cluster->vms[vm].takes, nothing) == PLAN_HARD;
+	return assignment_lacks(search->assignment, node, cluster->vms[vm].takes, nothing) ==
+	       PLAN_HARD;
 }
 
 /* Each VM from the i-th on goes anywhere, or nowhere. rest: what these are worth. */
@@ -48,21 +49,21 @@ static void try_all(struct search *search, size_t i, uint64_t sum, uint64_t rest
 	if (i == search->vms_n || sum + rest <= search->best)
 		return;
 	rest -= worth[search->made->vms[vm].priority];
-	for (uint64_t left = search->made->vms[vm].starts & search->board->nodes; left;
+	for (uint64_t left = search->made->vms[vm].starts & search->assignment->nodes; left;
 	     left &= left - 1) {
 		if (!may_be(search, vm, plan_lowest(left)))
 			continue;
-		assignment_set(search->board, vm, left & -left);
+		assignment_set(search->assignment, vm, left & -left);
 		try_all(search, i + 1, sum + worth[search->made->vms[vm].priority], rest);
-		assignment_set(search->board, vm, 0);
+		assignment_set(search->assignment, vm, 0);
 	}
 	try_all(search, i + 1, sum, rest);
 }
 
 static uint64_t optimum(struct search *search, uint64_t all)
 {
-	assignment_reset(search->board);
-	assignment_lift(search->board, search->vms, search->vms_n);
+	assignment_reset(search->assignment);
+	assignment_lift(search->assignment, search->vms, search->vms_n);
 	search->best = 0;
 	try_all(search, 0, 0, all);
 	return search->best;
@@ -74,7 +75,7 @@ static uint64_t planned(struct search *search)
 	struct plan plan = { 0 };
 	uint64_t sum = 0;
 
-	placement_place_plan(search->board, &restart, &plan);
+	placement_place_plan(search->assignment, &restart, &plan);
 	for (size_t i = 0; i < plan.steps_n; i++)
 		sum += worth[search->made->vms[plan.steps[i].vm].priority];
 	plan_free(&plan);
@@ -124,10 +125,10 @@ static struct tally count(uint32_t rules, bool memory_only)
 		search.vms_n = planner_random_on(&made, dead, search.vms);
 		if (search.vms_n > LOST)
 			continue;
-		search.board = assignment_new(&made.cluster);
-		search.board->nodes &= ~dead;
+		search.assignment = assignment_new(&made.cluster);
+		search.assignment->nodes &= ~dead;
 		count_one(&search, &tally);
-		assignment_free(search.board);
+		assignment_free(search.assignment);
 	}
 	printf("%u of %u that are tight are worse, %u for the first priority\n", tally.worse,
 	       tally.tight, tally.worse_first);

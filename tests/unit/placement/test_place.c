@@ -21,16 +21,16 @@ static void scenario(const struct scene *scenes, size_t n, bool move)
 		uint32_t vms[PLANNER_RANDOM_VMS];
 		struct placement_place restart = { .vms = vms, .move = move, .room = scene->room };
 		struct plan plan = { 0 };
-		struct assignment *board;
+		struct assignment *assignment;
 
 		planner_text(&made, scene->nodes, scene->vms, scene->rules);
-		board = assignment_new(&made.cluster);
-		board->nodes &= ~plan_bit(1);
+		assignment = assignment_new(&made.cluster);
+		assignment->nodes &= ~plan_bit(1);
 		restart.vms_n = planner_random_on(&made, plan_bit(1), vms);
-		placement_place_plan(board, &restart, &plan);
+		placement_place_plan(assignment, &restart, &plan);
 		CU_ASSERT(planner_text_is(&plan, scene->plan, scene->name));
 		plan_free(&plan);
-		assignment_free(board);
+		assignment_free(assignment);
 	}
 }
 

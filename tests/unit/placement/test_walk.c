@@ -13,7 +13,7 @@ enum { CLUSTERS = 2000 };
 
 struct trial {
 	struct planner_random made;
-	struct assignment *board;
+	struct assignment *assignment;
 	struct plan plan;
 	uint64_t on[PLANNER_RANDOM_VMS];  /* where they are before the plan, and then after it */
 	uint32_t vms[PLANNER_RANDOM_VMS]; /* of the nodes that are lost or drained */
@@ -31,7 +31,7 @@ static void begin(struct trial *trial, uint64_t seed)
 	};
 
 	planner_random_make(&trial->made, seed, &form);
-	trial->board = assignment_new(&trial->made.cluster);
+	trial->assignment = assignment_new(&trial->made.cluster);
 	trial->plan = (struct plan){ 0 };
 	for (size_t v = 0; v < trial->made.cluster.vms_n; v++)
 		trial->on[v] = trial->made.vms[v].on;
@@ -44,7 +44,7 @@ static void take_nodes(struct trial *trial)
 
 	if (planner_random_chance(&trial->made, 3) == 0)
 		nodes |= planner_random_node(&trial->made);
-	trial->board->nodes &= ~nodes;
+	trial->assignment->nodes &= ~nodes;
 	trial->vms_n = planner_random_on(&trial->made, nodes, trial->vms);
 }
 
@@ -53,16 +53,17 @@ static void end(struct trial *trial, uint64_t seed)
 {
 	const struct plan_cluster *cluster = &trial->made.cluster;
 	size_t step = 0;
-	const char *fault =
-		planner_random_walk(cluster, trial->board->nodes, &trial->plan, trial->on, &step);
+	const char *fault = planner_random_walk(cluster, trial->assignment->nodes, &trial->plan,
+						trial->on, &step);
 
-	if (!fault && memcmp(trial->on, trial->board->on, cluster->vms_n * sizeof(*trial->on)) != 0)
+	if (!fault &&
+	    memcmp(trial->on, trial->assignment->on, cluster->vms_n * sizeof(*trial->on)) != 0)
 		fault = "the board has something else";
 	if (fault)
 		printf("seed %lu, step %zu: %s\n", (unsigned long)seed, step, fault);
 	CU_ASSERT_PTR_NULL(fault);
 	plan_free(&trial->plan);
-	assignment_free(trial->board);
+	assignment_free(trial->assignment);
 }
 
 static void test_restart(void)
@@ -77,7 +78,7 @@ static void test_restart(void)
 		restart.vms_n = trial.vms_n;
 		for (size_t i = 0; i < trial.vms_n; i++)
 			trial.on[trial.vms[i]] = 0;
-		placement_place_plan(trial.board, &restart, &trial.plan);
+		placement_place_plan(trial.assignment, &restart, &trial.plan);
 		for (size_t i = 0; i < trial.plan.steps_n && seed % 3 == RESTART_TOUCHES_NONE; i++)
 			CU_ASSERT_EQUAL(trial.plan.steps[i].kind, PLAN_START);
 		end(&trial, seed);
@@ -96,12 +97,12 @@ static void test_drain(void)
 		uint64_t nodes;
 
 		begin(&trial, seed);
-		nodes = trial.board->nodes;
+		nodes = trial.assignment->nodes;
 		take_nodes(&trial);
 		if (seed % 2)
-			trial.board->nodes = nodes;
+			trial.assignment->nodes = nodes;
 		restart.vms_n = trial.vms_n;
-		placement_place_plan(trial.board, &restart, &trial.plan);
+		placement_place_plan(trial.assignment, &restart, &trial.plan);
 		end(&trial, seed);
 	}
 }
@@ -119,9 +120,9 @@ static void test_balance(void)
 		begin(&trial, seed);
 		if (seed % 3 == 0)
 			take_nodes(&trial);
-		balance_cost(trial.board, &before, &bound);
-		balance_plan(trial.board, &balance, &trial.plan);
-		balance_cost(trial.board, &after, &bound);
+		balance_cost(trial.assignment, &before, &bound);
+		balance_plan(trial.assignment, &balance, &trial.plan);
+		balance_cost(trial.assignment, &after, &bound);
 		CU_ASSERT(!balance.high || after <= before);
 		end(&trial, seed);
 	}
@@ -138,16 +139,16 @@ static void test_order(void)
 			uint32_t v = planner_random_chance(&trial.made,
 							   (uint32_t)trial.made.cluster.vms_n);
 			const struct plan_vm *vm = &trial.made.vms[v];
-			uint64_t on = trial.board->on[v],
+			uint64_t on = trial.assignment->on[v],
 				 to = planner_random_node(&trial.made) & ~on;
 
 			to &= vm->moves;
-			to = assignment_fitting(trial.board, vm->takes,
-						assignment_ruled(trial.board, v, to));
+			to = assignment_fitting(trial.assignment, vm->takes,
+						assignment_ruled(trial.assignment, v, to));
 			if (on && !(on & (on - 1)) && to)
-				assignment_set(trial.board, v, to);
+				assignment_set(trial.assignment, v, to);
 		}
-		move_order_moves(trial.board, trial.on, &trial.plan);
+		move_order_moves(trial.assignment, trial.on, &trial.plan);
 		end(&trial, seed);
 	}
 }
@@ -167,15 +168,15 @@ static void test_one_after_the_other(void)
 		restart.vms_n = trial.vms_n;
 		for (size_t i = 0; i < trial.vms_n; i++)
 			trial.on[trial.vms[i]] = 0;
-		placement_place_plan(trial.board, &restart, &trial.plan);
-		balance_plan(trial.board, &balance, &trial.plan);
+		placement_place_plan(trial.assignment, &restart, &trial.plan);
+		balance_plan(trial.assignment, &balance, &trial.plan);
 		leaves = planner_random_node(&trial.made);
 		restart.move = true;
 		restart.vms_n = 0;
 		for (uint32_t v = 0; v < trial.made.cluster.vms_n; v++)
-			if (trial.board->on[v] == leaves)
+			if (trial.assignment->on[v] == leaves)
 				trial.vms[restart.vms_n++] = v;
-		placement_place_plan(trial.board, &restart, &trial.plan);
+		placement_place_plan(trial.assignment, &restart, &trial.plan);
 		end(&trial, seed);
 	}
 }
@@ -194,20 +195,20 @@ static void test_any_order(void)
 		begin(&trial, seed);
 		take_nodes(&trial);
 		restart.vms_n = trial.vms_n;
-		placement_place_plan(trial.board, &restart, &trial.plan);
+		placement_place_plan(trial.assignment, &restart, &trial.plan);
 		for (uint32_t i = 0; i < trial.vms_n; i++) {
 			uint32_t j = planner_random_chance(&trial.made, i + 1), vm = trial.vms[i];
 
 			trial.vms[i] = trial.vms[j];
 			trial.vms[j] = vm;
 		}
-		assignment_reset(trial.board);
-		placement_place_plan(trial.board, &restart, &again);
+		assignment_reset(trial.assignment);
+		placement_place_plan(trial.assignment, &restart, &again);
 		CU_ASSERT_EQUAL(plan_digest(&trial.plan, &trial.made.cluster),
 				plan_digest(&again, &trial.made.cluster));
 		plan_free(&again);
 		plan_free(&trial.plan);
-		assignment_free(trial.board);
+		assignment_free(trial.assignment);
 	}
 }
 

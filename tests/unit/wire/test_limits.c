@@ -91,7 +91,7 @@ static void test_mend(void)
 		char text[32];
 
 		snprintf(text, sizeof(text), "%s", cases[i].text);
-		wire_text_mend(text);
+		wire_text_repair(text);
 		CU_ASSERT_STRING_EQUAL(text, cases[i].mended);
 	}
 	{

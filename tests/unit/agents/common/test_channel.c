@@ -84,7 +84,7 @@ static void test_queue(void)
 		sent++;
 	CU_ASSERT_EQUAL(r, -ENOBUFS);
 	CU_ASSERT(sent > CHANNEL_QUEUE_MAX / 1100);
-	CU_ASSERT_TRUE(channel_is_cluttered(channel));
+	CU_ASSERT_TRUE(channel_is_backlogged(channel));
 	channel_poll_fds(channel, fds);
 	CU_ASSERT_TRUE(fds[0].events & POLLOUT);
 	CU_ASSERT_EQUAL(poll(&fds[1], 1, 0), 1); /* the bell rings */
@@ -93,7 +93,7 @@ static void test_queue(void)
 			CU_ASSERT_EQUAL_FATAL(id, ++got);
 		CU_ASSERT_EQUAL_FATAL(channel_flush(channel), 0);
 	}
-	CU_ASSERT_FALSE(channel_is_cluttered(channel));
+	CU_ASSERT_FALSE(channel_is_backlogged(channel));
 	CU_ASSERT_EQUAL(receive(peer), 0);
 	close(peer);
 	CU_ASSERT_EQUAL(send_reply(channel, 1, ""), -EPIPE);

@@ -257,11 +257,11 @@ static void test_handed_over(void)
 	ref.name = (char *)"test";
 	guest = guest_of(&agent, &ref);
 	guest_look_locked(&agent, guest, &link);
-	CU_ASSERT_EQUAL(guest->last.state, SIGHT_RUNNING);
+	CU_ASSERT_EQUAL(guest->last.state, DOMAIN_STATE_RUNNING);
 	guest->handed_over = true;
 	for (unsigned look = 0; look < 2; look++) {
 		guest_look_locked(&agent, guest, &link);
-		CU_ASSERT_EQUAL(guest->last.state, SIGHT_ABSENT);
+		CU_ASSERT_EQUAL(guest->last.state, DOMAIN_STATE_ABSENT);
 		CU_ASSERT_EQUAL(guest->cause, WIRE__VM_REPORT__CAUSE__HANDED_OVER);
 	}
 	virDomainFree(domain);

@@ -29,7 +29,7 @@ enum { EVENTS = 4000, NOBODY = 65534 };
 
 struct desk {
 	char dir[64];
-	struct runtime shell;
+	struct runtime runtime;
 	struct core *core;
 	struct control *operator;
 	int fd;
@@ -51,9 +51,9 @@ static void run(struct desk *desk, uint64_t ms)
 {
 	qb_loop_timer_handle timer;
 
-	qb_loop_timer_add(desk->shell.loop, QB_LOOP_LOW, ms * UINT64_C(1000000), desk->shell.loop,
-			  stop_loop, &timer);
-	qb_loop_run(desk->shell.loop);
+	qb_loop_timer_add(desk->runtime.loop, QB_LOOP_LOW, ms * UINT64_C(1000000),
+			  desk->runtime.loop, stop_loop, &timer);
+	qb_loop_run(desk->runtime.loop);
 }
 
 /* The client has dropped root's rights when the daemon reads its credentials. */
@@ -84,14 +84,14 @@ static void desk_open(struct desk *desk)
 	memset(desk, 0, sizeof(*desk));
 	snprintf(desk->dir, sizeof(desk->dir), "/tmp/clusterd-operator-XXXXXX");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(desk->dir));
-	desk->shell = (struct runtime){ qb_loop_create(), take_nothing, NULL, NULL };
+	desk->runtime = (struct runtime){ qb_loop_create(), take_nothing, NULL, NULL };
 	desk->core = control_fixture_core(2, 100);
 	control_fixture_voters(desk->core, 1);
 	config.run_dir = desk->dir;
 	config.agent_dir = agent_dir;
 	config.libvirt_uri = "test:///default";
 	config.secret_key = "/nonexistent";
-	CU_ASSERT_EQUAL_FATAL(control_new(&desk->shell, &config, &desk->operator), 0);
+	CU_ASSERT_EQUAL_FATAL(control_new(&desk->runtime, &config, &desk->operator), 0);
 	control_set_core(desk->operator, desk->core, 1);
 	desk->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/operator.sock", desk->dir);
@@ -104,7 +104,7 @@ static void desk_close(struct desk *desk)
 
 	close(desk->fd);
 	control_free(desk->operator);
-	qb_loop_destroy(desk->shell.loop);
+	qb_loop_destroy(desk->runtime.loop);
 	core_free(desk->core);
 	/* It stays behind, as the daemon's does. */
 	snprintf(path, sizeof(path), "%s/operator.sock", desk->dir);
@@ -319,8 +319,8 @@ static void test_plan(void)
 		struct desk desk;
 
 		desk_open(&desk);
-		desk.shell.event = take_client;
-		desk.shell.context = &asked;
+		desk.runtime.event = take_client;
+		desk.runtime.context = &asked;
 		ask(&desk, requests[i]);
 		run(&desk, 100);
 		CU_ASSERT(asked.any && asked.plan == (i == 1));
@@ -408,8 +408,8 @@ static void test_disks_of_others(void)
 
 		agent_dir = cases[i].agent_dir;
 		desk_open(&desk);
-		desk.shell.event = take_client;
-		desk.shell.context = &asked;
+		desk.runtime.event = take_client;
+		desk.runtime.context = &asked;
 		give_disk(&desk, root, cases[i].shareable);
 		ask(&desk, request);
 		for (int turns = 0; turns < LOOK_TURNS && !asked.any && !*answer; turns++) {
@@ -455,7 +455,7 @@ static void test_disk_of_another_node(void)
 		edit.essence = &essence;
 		command.body_case = WIRE__COMMAND__BODY_VM_EDIT;
 		command.vm_edit = &edit;
-		users = disk_users_new(&desk.shell, "/nonexistent", "test:///default");
+		users = disk_users_new(&desk.runtime, "/nonexistent", "test:///default");
 		CU_ASSERT_EQUAL(disk_users_ask(users, core_state(desk.core), 1, &command,
 					       hear_nothing, NULL), node == 1);
 		/* Nor does it get the name that this one has here, when it is only to be shared. */
@@ -517,8 +517,8 @@ static void test_disks_client_gone(void)
 	fake_root_make(root);
 	agent_dir = "agents";
 	desk_open(&desk);
-	desk.shell.event = take_client;
-	desk.shell.context = &asked;
+	desk.runtime.event = take_client;
+	desk.runtime.context = &asked;
 	give_disk(&desk, root, false);
 	request = request_with("vm-add", root, "b", "");
 	ask(&desk, request);
@@ -561,7 +561,7 @@ static void store_dir_open(struct cellar *cellar, struct desk *desk)
 	snprintf(cellar->file, sizeof(cellar->file), "%s.backup", cellar->dir);
 	CU_ASSERT_EQUAL_FATAL(store_open(cellar->dir, &cellar->store, why, sizeof(why)), 0);
 	CU_ASSERT_EQUAL_FATAL(store_start(cellar->store), 0);
-	qb_loop_poll_add(desk->shell.loop, QB_LOOP_MED, store_fd(cellar->store), POLLIN, cellar,
+	qb_loop_poll_add(desk->runtime.loop, QB_LOOP_MED, store_fd(cellar->store), POLLIN, cellar,
 			 on_store);
 	control_set_store(desk->operator, cellar->store);
 }
@@ -570,7 +570,7 @@ static void cellar_close(struct cellar *cellar)
 {
 	char path[100];
 
-	qb_loop_poll_del(cellar->desk->shell.loop, store_fd(cellar->store));
+	qb_loop_poll_del(cellar->desk->runtime.loop, store_fd(cellar->store));
 	control_set_store(cellar->desk->operator, NULL);
 	store_close(cellar->store);
 	snprintf(path, sizeof(path), "%s/cluster.db", cellar->dir);

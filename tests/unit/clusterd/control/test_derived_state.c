@@ -269,7 +269,7 @@ static void test_vm_waits(void)
 		control_fixture_host(core, 2, WIRE__NODE__STATE__UP, false);
 		control_fixture_silent(core, 4, WIRE__NODE__STATE__LOST);
 		source.standing.open = !cases[i].closed;
-		source.sight = (struct membership_view){ .ready = 7, .said = 15, .ring = 7 };
+		source.membership = (struct membership_view){ .ready = 7, .said = 15, .ring = 7 };
 		vm.name = (char *)"web";
 		vm.wanted = cases[i].wanted;
 		vm.look = 1;
@@ -307,9 +307,9 @@ static void test_vm_sought(void)
 
 		control_fixture_host(core, 1, WIRE__NODE__STATE__UP, false);
 		control_fixture_host(core, 2, WIRE__NODE__STATE__UP, false);
-		source.sight = (struct membership_view){ .ready = cases[i].hangs ? 1 : 7,
-							 .said = 15,
-							 .ring = 7 };
+		source.membership = (struct membership_view){ .ready = cases[i].hangs ? 1 : 7,
+							      .said = 15,
+							      .ring = 7 };
 		vm.name = (char *)"web";
 		vm.phase = WIRE__VM__PHASE__OFF;
 		vm.wanted = cases[i].wanted;
@@ -718,7 +718,7 @@ static void test_vm_turn(void)
 		uint64_t after = 100;
 
 		source.standing.clock_ms = 20999;
-		source.sight.said = cases[i].heard;
+		source.membership.said = cases[i].heard;
 		vm->phase = cases[i].phase;
 		vm->begun_ms = 1000;
 		wire_set(&vm->ready, cases[i].ready);

@@ -34,7 +34,7 @@ static void load_drained(struct core *core, bool shutdown)
 
 /* One on n1 with so much memory, that waits to go there live; 0: nowhere yet. */
 static void load_vm(struct core *core, uint64_t id, uint64_t memory_mib, uint32_t to,
-		    Wire__Vm__Drain way)
+		    Wire__Vm__Drain method)
 {
 	Wire__Holder holder = WIRE__HOLDER__INIT, *maybe[] = { &holder };
 	Wire__Vm__Queued queued = WIRE__VM__QUEUED__INIT;
@@ -54,7 +54,7 @@ static void load_vm(struct core *core, uint64_t id, uint64_t memory_mib, uint32_
 	vm.n_maybe = 1;
 	vm.phase = WIRE__VM__PHASE__RUN;
 	vm.queued = to ? &queued : NULL;
-	vm.drain = way;
+	vm.drain = method;
 	control_fixture_load(core, WIRE__TABLE__TABLE_VM, id, &vm.base);
 }
 
@@ -62,7 +62,7 @@ static void test_progress(void)
 {
 	static const struct {
 		uint32_t to;
-		Wire__Vm__Drain way;
+		Wire__Vm__Drain method;
 		uint64_t left, ms;
 		bool partly, shutdown;
 		const char *text;
@@ -83,19 +83,19 @@ static void test_progress(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct core *core = control_fixture_core(0, 0);
 		struct view_source source = control_fixture_source(core);
-		struct drain_course course = { 0 };
+		struct drain_progress course = { 0 };
 		char why[JUDGE_WHY_SIZE];
 
 		load_drained(core, cases[i].shutdown);
 		load_vm(core, 201, 2 * GIB, 2, WIRE__VM__DRAIN__LIVE);
-		load_vm(core, 202, 2 * GIB, cases[i].to, cases[i].way);
-		CU_ASSERT(drain_course(&source, state_node(source.state, 1), &course));
+		load_vm(core, 202, 2 * GIB, cases[i].to, cases[i].method);
+		CU_ASSERT(drain_progress(&source, state_node(source.state, 1), &course));
 		CU_ASSERT(course.vms == 5 && course.left == cases[i].left);
 		CU_ASSERT_EQUAL(course.ms, cases[i].ms);
 		CU_ASSERT_EQUAL(course.partly, cases[i].partly);
 		derived_node_why(&source, state_node(source.state, 1), why, sizeof(why));
 		CU_ASSERT_STRING_EQUAL(said_words(why), cases[i].text);
-		CU_ASSERT_FALSE(drain_course(&source, state_node(source.state, 2), &course));
+		CU_ASSERT_FALSE(drain_progress(&source, state_node(source.state, 2), &course));
 		core_free(core);
 	}
 }

@@ -104,10 +104,10 @@ static void test_protected(void)
 		  "" },
 		/* Not meant to be. */
 		{ { .wanted = WIRE__VM__WANTED__STOPPED }, UP_BOTH, 0, 0, 0, 0, 3,
-		  PROTECTION_NOT_MEANT, "off, as it is wanted" },
+		  PROTECTION_EXEMPT, "off, as it is wanted" },
 		{ { RUNS, .owner = 1, .unmanaged = 1 }, UP_BOTH, 0, 0, 0, 0, 3,
-		  PROTECTION_NOT_MEANT, "managed=no" },
-		{ { RUNS, .owner = 1, .no_ha = 1 }, UP_BOTH, 0, 0, 0, 0, 3, PROTECTION_NOT_MEANT,
+		  PROTECTION_EXEMPT, "managed=no" },
+		{ { RUNS, .owner = 1, .no_ha = 1 }, UP_BOTH, 0, 0, 0, 0, 3, PROTECTION_EXEMPT,
 		  "ha=no: bound to its node" },
 		/* It runs nowhere. */
 		{ { .wanted = WIRE__VM__WANTED__STOPPED, .phase = WIRE__VM__PHASE__RUN,

@@ -116,7 +116,7 @@ static void act(void *context, const char *what, unsigned who, struct reservatio
 			continue;
 		answer->result = reservation_script_result_named(reservation_test_word(
 			reservation_test_do(&drill, what, &answer->no_abort, why)));
-		snprintf(answer->why, sizeof(answer->why), "%.*s", EXERCISE_WHY_SIZE - 1, why);
+		snprintf(answer->why, sizeof(answer->why), "%.*s", SCRIPT_WHY_SIZE - 1, why);
 	}
 }
 
@@ -162,9 +162,9 @@ static void test_good(void)
 	struct fake_lun *lun = fake_lun_new(SIZE);
 
 	begin(lun);
-	CU_ASSERT_FALSE(check(EXERCISE_DONE, ""));
+	CU_ASSERT_FALSE(check(SCRIPT_DONE, ""));
 	lun->no_abort = true;
-	CU_ASSERT_TRUE(check(EXERCISE_DONE, ""));
+	CU_ASSERT_TRUE(check(SCRIPT_DONE, ""));
 	check_untouched(lun);
 	end();
 }
@@ -175,11 +175,11 @@ static void test_no_cut_off(void)
 
 	begin(lun);
 	lun->wrong_cut = true;
-	check(EXERCISE_FAILED, "n1 cannot cut the other one off");
+	check(SCRIPT_FAILED, "n1 cannot cut the other one off");
 	check_untouched(lun);
 	lun->wrong_cut = false;
 	lun->lets_all_write = true;
-	check(EXERCISE_FAILED, "n2 may write without being registered");
+	check(SCRIPT_FAILED, "n2 may write without being registered");
 	check_untouched(lun);
 	end();
 }
@@ -188,9 +188,9 @@ static void test_late(void)
 {
 	begin(fake_lun_new(SIZE));
 	stage.late = 2;
-	check(EXERCISE_DONE, "");
+	check(SCRIPT_DONE, "");
 	stage.late = 3;
-	check(EXERCISE_SILENT, "gave no answer in time");
+	check(SCRIPT_SILENT, "gave no answer in time");
 	end();
 }
 
@@ -203,11 +203,11 @@ static void test_dies(void)
 	begin(lun);
 	for (size_t i = 0; i < ARRAY_SIZE(turns); i++) {
 		stage.left = turns[i];
-		check(EXERCISE_SILENT, "gave no answer in time");
+		check(SCRIPT_SILENT, "gave no answer in time");
 		CU_ASSERT_TRUE(count_keys(lun) > 0);
 		CU_ASSERT_EQUAL(lun->type, 5);
 		stage.left = FOR_EVER;
-		check(EXERCISE_DONE, "");
+		check(SCRIPT_DONE, "");
 		check_untouched(lun);
 	}
 	end();
@@ -221,14 +221,14 @@ static void test_write_hangs(void)
 
 	begin(lun);
 	second->hold = true;
-	check(EXERCISE_UNKNOWN, "n1 keeps its write out by a reservation");
+	check(SCRIPT_UNKNOWN, "n1 keeps its write out by a reservation");
 	fake_lun_settle(lun);
 	CU_ASSERT_EQUAL(second->writes, 0);
 	CU_ASSERT_EQUAL(lun->type, 5);
 	CU_ASSERT_EQUAL(count_keys(lun), PATHS);
 	CU_ASSERT_EQUAL(second->key, 0);
 	second->hold = false;
-	check(EXERCISE_DONE, "");
+	check(SCRIPT_DONE, "");
 	check_untouched(lun);
 	end();
 }
@@ -239,12 +239,12 @@ static void test_inconclusive(void)
 	struct fake_lun *lun = fake_lun_new(SIZE / 2);
 
 	begin(lun);
-	check(EXERCISE_UNFIT, "it is too small for a volume");
+	check(SCRIPT_UNFIT, "it is too small for a volume");
 	end();
 	lun = fake_lun_new(SIZE);
 	begin(lun);
 	lun->nexus[0].down = true;
-	check(EXERCISE_UNKNOWN, "says nothing of the array");
+	check(SCRIPT_UNKNOWN, "says nothing of the array");
 	lun->nexus[0].down = false;
 	check_untouched(lun);
 	end();
@@ -261,7 +261,7 @@ static void test_opened(void)
 	if (pid > 0) {
 		disk_user_show(pid, stage.root);
 		fake_root_put(stage.root, "sys/block/sdb/dev", number);
-		check(EXERCISE_UNFIT, "has it open");
+		check(SCRIPT_UNFIT, "has it open");
 		disk_user_end(pid);
 	}
 	check_untouched(lun);
@@ -278,7 +278,7 @@ static void test_unfit(void)
 
 	begin(lun);
 	lun->nexus[7].key = reservation_key_make_test(OTHER, 1, RUN);
-	check(EXERCISE_UNFIT, "somebody else has registered the key 0xc6");
+	check(SCRIPT_UNFIT, "somebody else has registered the key 0xc6");
 	CU_ASSERT_EQUAL(lun->nexus[7].key, reservation_key_make_test(OTHER, 1, RUN));
 	CU_ASSERT_EQUAL(count_keys(lun), 1);
 	lun->nexus[7].key = 0;
@@ -287,13 +287,13 @@ static void test_unfit(void)
 	CU_ASSERT_EQUAL(lun_format(as_lun, &header), 0);
 	lun_close(as_lun);
 	before = mem_dup(lun->data, SIZE);
-	check(EXERCISE_UNFIT, "is not empty, and is left alone: there is volume data1 of cluster");
+	check(SCRIPT_UNFIT, "is not empty, and is left alone: there is volume data1 of cluster");
 	CU_ASSERT_EQUAL(memcmp(before, lun->data, SIZE), 0);
 	CU_ASSERT_EQUAL(count_keys(lun), 0);
 	memset(lun->data, 0, SIZE);
 
 	fake_root_put(stage.root, "proc/swaps", "Filename\n/dev/sda partition\n");
-	check(EXERCISE_UNFIT, "is in use on this node, and is left alone: swap");
+	check(SCRIPT_UNFIT, "is in use on this node, and is left alone: swap");
 	check_untouched(lun);
 	end();
 }
@@ -335,17 +335,17 @@ static void test_target(void)
 	for (size_t i = 0; i < NODES; i++)
 		CU_ASSERT_EQUAL_FATAL(tgtd_open(&stage.array, initiators[i], 0,
 						&stage.sessions[i]), 0);
-	CU_ASSERT_TRUE(check(EXERCISE_DONE, ""));
+	CU_ASSERT_TRUE(check(SCRIPT_DONE, ""));
 	/* Its node has logged in again meanwhile, and tgt keeps the key of the session before. */
 	stage.left = 4;
-	check(EXERCISE_SILENT, "gave no answer in time");
+	check(SCRIPT_SILENT, "gave no answer in time");
 	stage.left = FOR_EVER;
 	for (size_t i = 0; i < NODES; i++) {
 		scsi_close(stage.sessions[i]);
 		CU_ASSERT_EQUAL_FATAL(tgtd_open(&stage.array, initiators[i], 0,
 						&stage.sessions[i]), 0);
 	}
-	check(EXERCISE_DONE, "");
+	check(SCRIPT_DONE, "");
 	for (size_t i = 0; i < NODES; i++)
 		scsi_close(stage.sessions[i]);
 	tgtd_end(&stage.array);

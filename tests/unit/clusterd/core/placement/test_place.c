@@ -301,17 +301,17 @@ static void test_moved(void)
 static void test_drained(void)
 {
 	struct state *state = state_without_overhead();
-	struct evicted_vm leaver = { .way = WIRE__VM__DRAIN__QUICK };
+	struct evicted_vm leaver = { .method = WIRE__VM__DRAIN__QUICK };
 	struct placement_request place;
 
 	put_node(state, 1);
 	put_node(state, 2);
 	put_vm(state, 10, 2, 9999, 512);
 	leaver.vm = put_vm(state, 11, 1, 5000, 1024);
-	place_leavers(state, NULL, 3, &leaver, 1, &place);
+	place_evacuees(state, NULL, 3, &leaver, 1, &place);
 	CU_ASSERT_EQUAL(place.node, 2);
-	leaver.way = WIRE__VM__DRAIN__STOP;
-	place_leavers(state, NULL, 3, &leaver, 1, &place);
+	leaver.method = WIRE__VM__DRAIN__STOP;
+	place_evacuees(state, NULL, 3, &leaver, 1, &place);
 	CU_ASSERT_EQUAL(place.node, 0);
 	CU_ASSERT_PTR_NOT_NULL(
 		strstr(said_words(place.why), "n2 has 3584 MiB free of the 5000 MiB"));
@@ -534,7 +534,7 @@ static void check_place(const struct state *state, const struct loads *loads, ui
 
 	place_vms(state, loads, 7, &new, 1, NULL, NULL, &place);
 	CU_ASSERT_EQUAL(place.node, starts);
-	place_leavers(state, loads, 7, &leaver, 1, &place);
+	place_evacuees(state, loads, 7, &leaver, 1, &place);
 	CU_ASSERT_EQUAL(place.node, moves);
 }
 
@@ -699,14 +699,14 @@ static void test_why(void)
 	static const uint64_t shuns[] = { 1 };
 	struct state *state = state_without_overhead();
 	const Wire__Vm *new;
-	struct evicted_vm leaver = { .way = WIRE__VM__DRAIN__QUICK };
+	struct evicted_vm leaver = { .method = WIRE__VM__DRAIN__QUICK };
 	struct placement_request place;
 
 	put_node(state, 1);
 	put_node(state, 2);
 	put_vm(state, 10, 2, 3000, 3000);
 	leaver.vm = put_vm(state, 11, 1, 2000, 2000);
-	place_leavers(state, NULL, 3, &leaver, 1, &place);
+	place_evacuees(state, NULL, 3, &leaver, 1, &place);
 	CU_ASSERT_STRING_EQUAL(said_words(place.why),
 			       "no node can take vm11: n1 is where it comes from; "
 			       "n2 has 1096 MiB free of the 2000 MiB it needs");

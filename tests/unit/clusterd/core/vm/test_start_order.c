@@ -160,7 +160,7 @@ static void expect_circle(const struct state *state, uint64_t id, uint64_t first
 	Wire__Vm vm = vm_after(id, after);
 	char why[300] = "";
 
-	CU_ASSERT_EQUAL(order_is_circle(state, &vm, why, sizeof(why)), *expected != '\0');
+	CU_ASSERT_EQUAL(order_has_cycle(state, &vm, why, sizeof(why)), *expected != '\0');
 	CU_ASSERT_STRING_EQUAL(said_words(why), expected);
 }
 
@@ -225,7 +225,7 @@ static void test_many(void)
 	CU_ASSERT_EQUAL_FATAL(order_to_stop(state, &stops), MANY);
 	for (uint64_t i = 0; i < MANY; i++)
 		CU_ASSERT(stops[i].vm == MANY - i && stops[i].level == i);
-	CU_ASSERT(order_is_circle(state, &first, why, sizeof(why)));
+	CU_ASSERT(order_has_cycle(state, &first, why, sizeof(why)));
 	free(stops);
 	state_free(state);
 }

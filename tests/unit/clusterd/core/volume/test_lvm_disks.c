@@ -239,7 +239,7 @@ static void test_node_dies(void)
 	CU_ASSERT_NOT_EQUAL_FATAL(runs, 0);
 	world_kill_node(world, runs);
 	world_settle(world, 60000);
-	CU_ASSERT_TRUE(volume_walls(state(world, runs % 3 + 1), world_vm(world, "web1"), runs));
+	CU_ASSERT_TRUE(volume_cuts_off(state(world, runs % 3 + 1), world_vm(world, "web1"), runs));
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "web1"), 0);
 	CU_ASSERT_NOT_EQUAL(world_runs(world, "web1"), runs);
 	world_free(world);
