@@ -158,6 +158,8 @@ static bool address_bytes(const char *s, uint8_t bytes[IPV6_BYTES])
 	return inet_pton(AF_INET, s, bytes + IPV4_AT) == 1 || inet_pton(AF_INET6, s, bytes) == 1;
 }
 
+static const char loopback[] = "a loopback address";
+
 static const char *ipv4_flaw(const uint8_t ip[4])
 {
 	static const uint8_t broadcast[4] = { 255, 255, 255, 255 };
@@ -165,7 +167,7 @@ static const char *ipv4_flaw(const uint8_t ip[4])
 	if (ip[0] == 0)
 		return "the address of no machine";
 	if (ip[0] == 127)
-		return "a loopback address";
+		return loopback;
 	if (ip[0] >= 224 && ip[0] < 240)
 		return "a multicast address";
 	return memcmp(ip, broadcast, 4) == 0 ? "the broadcast address" : NULL;
@@ -179,7 +181,7 @@ static const char *name_flaw(const char *s)
 
 	if (strcasecmp(s, "localhost") == 0 || strcasecmp(s, "localhost.localdomain") == 0 ||
 	    (len > end_len && strcasecmp(s + len - end_len, end) == 0))
-		return "a loopback address";
+		return loopback;
 	return NULL;
 }
 
@@ -196,7 +198,12 @@ const char *text_address_flaw(const char *s)
 		return "a multicast address";
 	if (memcmp(ip, none, IPV6_BYTES - 1) != 0 || ip[IPV6_BYTES - 1] > 1)
 		return NULL;
-	return ip[IPV6_BYTES - 1] ? "a loopback address" : "the address of no machine";
+	return ip[IPV6_BYTES - 1] ? loopback : "the address of no machine";
+}
+
+bool text_is_loopback(const char *s)
+{
+	return text_valid_address(s) && text_address_flaw(s) == loopback;
 }
 
 bool text_same_address(const char *a, const char *b)

@@ -29,6 +29,7 @@ bool text_valid_address(const char *s);
  * (::ffff:10.0.0.1).
  */
 const char *text_address_flaw(const char *s);
+bool text_is_loopback(const char *s);
 
 /* Whether two valid addresses are one, however they are written. */
 bool text_same_address(const char *a, const char *b);

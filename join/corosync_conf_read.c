@@ -52,13 +52,6 @@ static bool is_address(const char *key)
 	       (strncmp(key, "ring", 4) == 0 && strstr(key, "_addr"));
 }
 
-static bool is_loopback(const char *address)
-{
-	const char *flaw = text_valid_address(address) ? text_address_flaw(address) : NULL;
-
-	return strcmp(address, "localhost") == 0 || (flaw && strstr(flaw, "loopback"));
-}
-
 bool corosync_conf_read_unused(const char *corosync_conf, char *ret_cluster, size_t size)
 {
 	struct line line;
@@ -68,7 +61,7 @@ bool corosync_conf_read_unused(const char *corosync_conf, char *ret_cluster, siz
 	while (next_line(&corosync_conf, &line)) {
 		if (strcmp(line.key, "cluster_name") == 0)
 			snprintf(ret_cluster, size, "%s", line.value);
-		if (is_address(line.key) && !is_loopback(line.value))
+		if (is_address(line.key) && !text_is_loopback(line.value))
 			unused = false;
 	}
 	return unused;
