@@ -27,9 +27,22 @@ static void end_arg(const char *mark, const char *text, size_t size, struct buf 
 	buf_append_str(out, MESSAGE_END_ARG);
 }
 
-/* Is the sentence what printf can have made of that format? out: the same with its marks. */
-static bool format_matches(const char *text, const char *format, struct buf *out)
+/* A format has "%%" where the sentence has "%". The caller frees it. */
+static char *without_escapes(const char *format)
 {
+	struct buf out = { 0 };
+
+	for (const char *at = format; *at; at++) {
+		at += at[0] == '%' && at[1] == '%';
+		buf_append_byte(&out, (uint8_t)*at);
+	}
+	return buf_steal_str(&out);
+}
+
+/* Is the sentence what printf can have made of that format? out: the same with its marks. */
+static bool format_matches(const char *text, const char *escaped, struct buf *out)
+{
+	_cleanup_(freep) char *format = without_escapes(escaped);
 	const char *at = strchr(format, ':') + 1, *end = at + strlen(at) - MARK, *close;
 	const char *after_arg = NULL;	/* its mark */
 

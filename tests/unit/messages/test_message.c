@@ -112,6 +112,8 @@ static void test_sentence(void)
 	CU_ASSERT_FALSE(message_is(sentence, MSG_VM_OPERATION_REPLACED));
 	CU_ASSERT_FALSE(message_is(buf_str(&one), MSG_VM_OPERATION_REPLACED));
 	CU_ASSERT_TRUE(message_is("another request took its place", MSG_VM_OPERATION_REPLACED));
+	CU_ASSERT_TRUE(message_is("n1 has been 90 % busy for 5 min, and is 60 % without it",
+				  MSG_BALANCE_BUSY));
 	CU_ASSERT_FALSE(
 		message_is("another request took its place too", MSG_VM_OPERATION_REPLACED));
 }
