@@ -133,6 +133,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/state/record_messages.c \
 	%D%/state/record_messages.h \
 	%D%/state/settings.c \
+	%D%/state/settings.def \
 	%D%/state/settings.h \
 	%D%/state/state.c \
 	%D%/state/state.h \
