@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whatever a page, a manual page or a help text tells people to type is a command line that
- * clusterctl understands: its words, options and keys, and the names and values of settings.
+ * Every command line in a page, a manual page or a help text is one that clusterctl understands:
+ * its words, options and keys, and the names and values of settings.
  *
  * In a page (Markdown) these are lines of code, which is indented by four blanks, and `clusterctl
  * WORDS` in its sentences; three blanks end a command, and a remark follows.

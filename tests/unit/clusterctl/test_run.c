@@ -443,7 +443,7 @@ static void test_hints(void)
 		  .exit = 3,
 		  .err = "no node 'n9'\n",
 		  .not_err = "mean" },
-		/* Of a short name, any letter may be what it is told by. */
+		/* In a short name, any letter may be the distinguishing one. */
 		{ .line = "vm set web1 owners=nx",
 		  .script = { { "{\"do\":\"command\"}", { NO("no-such", "no node 'nx'") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },

@@ -43,7 +43,7 @@ static void test_say(void)
 			       "TCP 16523 for clusterctl validate --speed");
 }
 
-/* Who sets up a firewall reads it there: "| TCP 16514 | libvirtd | …". */
+/* Administrators read it there to set up a firewall: "| TCP 16514 | libvirtd | …". */
 static void test_page(void)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/doc/validate.md",

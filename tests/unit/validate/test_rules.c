@@ -136,7 +136,7 @@ static void test_verdicts(void)
 		{ "inventory.guest-firmware", { "n1 guest-firmware = A B",
 						"n2 guest-firmware = A" },
 		  CHECK_WARN, 2, "n2 lacks B" },
-		/* Of processors of two models, each has its own. */
+		/* Each of two processor models has its own microcode. */
 		{ "inventory.microcode", { "n1 microcode A = 1", "n2 microcode B = 2" }, CHECK_PASS,
 		  0, "" },
 		{ "inventory.microcode", { "n1 microcode A = 1", "n2 microcode A = 2",
@@ -190,7 +190,7 @@ static void test_verdicts(void)
 
 		{ "network.latency", { "n1 token = 1000", "n1 latency link 0 to n2 = 24999" },
 		  CHECK_PASS, 0, "" },
-		/* Of two nodes nobody knows which one is slow. */
+		/* With two nodes it is unknown which one is slow. */
 		{ "network.latency", { "n1 token = 1000", "n1 latency link 0 to n2 = 25000" },
 		  CHECK_WARN, 3, "n1, link 0: 25 ms, with a token of 1000 ms; "
 				 "n2, link 0: 25 ms, with a token of 1000 ms" },
@@ -288,7 +288,7 @@ static bool is_told_of(const char *page, const char *id)
 	return strstr(page, quoted) != NULL;
 }
 
-/* Who reads a warning is to find out what to do, and in doc/validate.md what it is about. */
+/* Each warning says what to do, and doc/validate.md says what it is about. */
 static void test_table(void)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/doc/validate.md",

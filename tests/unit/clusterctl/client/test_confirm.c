@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who is asked whether he means it, at a real terminal. */
+/* Tests when the user is asked to confirm, at a real terminal. */
 #include <pty.h>
 #include <stdio.h>
 #include <string.h>

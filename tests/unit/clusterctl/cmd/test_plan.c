@@ -168,7 +168,7 @@ static void test_admission(void)
 		  .out = "If n1 died, web would have no place.\n"
 			 "So it is in 2 of 2 cases.\n"
 			 "To see why: clusterctl plan --snapshot - restart n1\n" },
-		/* Whoever loses all nodes has no room to count. */
+		/* With all nodes lost there is no room to count. */
 		{ .line = "plan admission 5 --snapshot -",
 		  .input = ROOMY,
 		  .exit = 1,

@@ -190,7 +190,7 @@ static void end_script(pid_t daemon)
 	CU_ASSERT_TRUE(WIFEXITED(status) && WEXITSTATUS(status) == FAKE_DAEMON_SCRIPT_END);
 }
 
-/* Of two machines that have the token the second one comes too late. */
+/* The second of two machines that have the token comes too late. */
 static void test_once(void)
 {
 	static const struct exchange script[] = {
@@ -424,7 +424,7 @@ static void test_loiterers(void)
 	remove_root();
 }
 
-/* Who does not have the secret hears nothing of the cluster, and the daemon nothing of him. */
+/* A client without the secret learns nothing of the cluster, and the daemon nothing of it. */
 static void test_wrong(void)
 {
 	static const struct exchange by_hand[] = {
@@ -478,7 +478,7 @@ static void test_nothing_to_give(void)
 	remove_root();
 }
 
-/* Who only looks hears what the nodes are like; then another machine joins by the same token. */
+/* A client that only checks gets the nodes' facts; then another machine joins by the same token. */
 static void test_looks(void)
 {
 	static const struct exchange script[] = {

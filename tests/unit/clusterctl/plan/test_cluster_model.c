@@ -266,7 +266,7 @@ static struct cluster_model *taken(const char *text)
 	return snapshot;
 }
 
-/* Whatever may be left out; null is as good. */
+/* All optional fields are left out; null is as good. */
 static void test_defaults(void)
 {
 	static const char *const texts[] = {
@@ -331,7 +331,7 @@ static void test_host_load(void)
 	CU_ASSERT_EQUAL(nodes[0].uses[PLAN_CPU], 1500);
 	CU_ASSERT_EQUAL(nodes[1].uses[PLAN_CPU], 9000);
 	CU_ASSERT_EQUAL(nodes[2].uses[PLAN_CPU], 0);
-	/* Who needs a place finds them full at 80 %. */
+	/* For placement, the processors count as full at 80 %. */
 	CU_ASSERT_EQUAL(nodes[0].has[PLAN_CPU], 6400);
 	cluster_model_fill_processors(snapshot);
 	CU_ASSERT_EQUAL(nodes[0].has[PLAN_CPU], 8000);
@@ -404,7 +404,7 @@ static void test_rules(void)
 	cluster_model_free(snapshot);
 }
 
-/* Who would stay on a node is shut down for the shutdown of that node. */
+/* A VM that would stay on a node is shut down for the shutdown of that node. */
 static void test_shutdown(void)
 {
 	static const char text[] = B("\"node\":\"n1\",\"drain\":\"leave\"");

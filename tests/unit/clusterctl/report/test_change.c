@@ -84,7 +84,7 @@
 #define IS_THERE(rest)                                                                             \
 	{ "{\"do\":\"volumes\"}", { OK("[{\"id\":7,\"name\":\"v\"," rest "}]") } }
 
-/* Of a LUN there is no way back, so that has to be meant. */
+/* Removing a LUN cannot be undone, so it needs confirmation. */
 static void test_volume_remove(void)
 {
 	static const struct scene scenes[] = {
@@ -386,7 +386,7 @@ static void test_already(void)
 	   ON("n1", "no bridge") "," ON("n2", "no disk") "," ON("n1", "no bridge")                 \
 	   ",{\"op\":9,\"text\":\"given up\"}]")
 
-/* Of a start that failed every node's words, whether the VM is in the cluster, and what next. */
+/* A failed start shows each node's error, whether the VM is in the cluster, and what to do next. */
 static void test_start_failed(void)
 {
 	static const struct scene scenes[] = {
@@ -579,7 +579,7 @@ static void test_fence_names(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
-/* Who is off takes no VMs, whatever is set; and disks that stay are named while they are known. */
+/* A node that is off takes no VMs, whatever is set; disks that stay are named while known. */
 static void test_what_follows(void)
 {
 	static const struct scene scenes[] = {
@@ -650,7 +650,7 @@ static void test_fence_tests(void)
 #define NOT_LOOKED(nodes)                                                                          \
 	{ "{\"do\":\"vm\"}", { OK("{\"name\":\"web1\",\"not_looked\":[" nodes "]}") } }
 
-/* Who vouches is told of which nodes nobody knows, and has to mean it. */
+/* The administrator sees which nodes could not be checked, and must confirm. */
 static void test_vm_accept(void)
 {
 	static const struct scene scenes[] = {

@@ -500,7 +500,7 @@ static void test_advice_for_many(void)
 	}
 }
 
-/* Whatever a daemon says, there is a judgement, and never that all is well. */
+/* Nonsense from a daemon still gets a judgement, and never that all is well. */
 static void test_nonsense(void)
 {
 	json_t *nothing = json_object(), *number = json_integer(1);

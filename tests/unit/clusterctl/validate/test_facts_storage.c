@@ -351,7 +351,7 @@ static void test_owners(void)
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } }, VOLUMES("n1", "1", SQUASHED),
 			      SILENT, VOLUMES("n1", "1", SQUASHED), SILENT, END },
 		  .out = "data1: n2 does not tell whether it owns it: root may not write\n" },
-		/* Who may change nothing has begun nothing, and what else was found is told. */
+		/* A user who may change nothing has begun nothing; the other findings are shown. */
 		{ .line = "validate storage --move-owners",
 		  .script = { FIND(N2), { GIVE("n1"), { NO("denied", "not for you") } }, END },
 		  .out = "n1, n2: data1: not for you\n" },
@@ -396,7 +396,7 @@ static void test_owners(void)
 			      END },
 		  .exit = 1,
 		  .out = "n2: data1: it has not reached it all the time while the owner changed" },
-		/* Whatever happens, it goes back. */
+		/* The volume goes back to its owner in any case. */
 		{ .line = "validate storage --move-owners",
 		  .script = { START, { GIVE("n2"), { NO("wrong-state", "n2 is gone") } },
 			      { GIVE("n1"), { OK("{}") } }, VOLUMES("n1", "1", N2),

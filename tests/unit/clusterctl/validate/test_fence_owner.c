@@ -18,7 +18,7 @@ static json_t *hosts(void)
 			 "node_name", "n4");
 }
 
-/* Of whom the device is that is to fence n1; "": nobody knows. */
+/* The node that owns the device which is to fence n1; "": unknown. */
 static const char *owner(const json_t *all, const char *key, const char *value, const char *port,
 			 const char *plug)
 {
@@ -38,7 +38,7 @@ static void test_owner(void)
 	CU_ASSERT_STRING_EQUAL(owner(all, "ip", "192.0.2.11", "", ""), "n1");
 	CU_ASSERT_STRING_EQUAL(owner(all, "ipaddr", "192.0.2.12", "623", ""), "n2");
 	CU_ASSERT_STRING_EQUAL(owner(all, "ip", "192.0.2.13", "", ""), "");
-	/* Of a card that nobody has set up, both tell the same. */
+	/* Both nodes report the same address for a card that was never set up. */
 	CU_ASSERT_STRING_EQUAL(owner(all, "ip", "192.168.0.120", "", ""), "n1");
 	/* Somebody passes on what comes to that port. */
 	CU_ASSERT_STRING_EQUAL(owner(all, "ip", "192.0.2.12", "9002", ""), "");

@@ -147,7 +147,7 @@ static void test_judged(void)
 	/* What n4 was before it went is nobody's trouble, nor is the way to it. */
 	check(validation, "inventory.kernel", "pass", "6.1 on n1, n2");
 	check(validation, "network.links", "fail", "n1: link 0 to n2: no answer");
-	/* Who was asked and said nothing; of ports nobody was. */
+	/* The nodes that were asked and did not answer; none was asked about ports. */
 	check(validation, "network.answer", "warn",
 	      "n2: its links: killed by signal 9; n3: its links: no answer in time");
 	/* It is the one with the sick disks that tells nothing of them. */
@@ -198,8 +198,8 @@ static void test_compared(void)
 	json_decref(brief);
 
 	/*
-	 * A node that was well then is: n4; n3 was never looked at before. Of what only n4 had
-	 * nobody knows while it is away.
+	 * A node that was well then is: n4; n3 was never looked at before. Findings that only n4
+	 * had are unknown while it is away.
 	 */
 	kept = parse("{'results':[{'check':'system.answer','nodes':[2,3]},"
 		     "{'check':'network.answer','nodes':[2]},"

@@ -363,7 +363,7 @@ static bool appears(const char *path)
 	return access(path, F_OK) == 0;
 }
 
-/* Whoever kills us asks it to end: one that has programs of its own can then end these. */
+/* If we are killed it is asked to end, so that it can end its own children. */
 static void test_outlived(void)
 {
 	static const char script[] = "trap 'touch \"$0.ended\"; exit' TERM; touch \"$0.begun\"; "

@@ -401,7 +401,7 @@ static void test_networks(void)
 		 "hangs on bond1, as that host calls one of its own", NULL);
 }
 
-/* Who has no bridge is told how one is made, and who has another one its name. */
+/* Without a bridge the hint says how to make one; with another one it gives the name. */
 static void test_bridges(void)
 {
 	set_up();
@@ -756,7 +756,7 @@ static bool are_same(const char *one, const char *other)
 	return run("cmp", one, other, NULL) == 0;
 }
 
-/* Whatever it was, the disk is whole to its last sector, and no longer than it was. */
+/* In any format the disk is whole to its last sector, and no longer than it was. */
 static void test_images(void)
 {
 	static const struct {
@@ -943,7 +943,7 @@ static void test_killed(void)
 	CU_ASSERT_EQUAL(count_in(".clusterd/import"), 0);
 }
 
-/* Of two that want the same name the second does not take the place of the first. */
+/* The second of two imports with the same name does not replace the first. */
 static void test_same_name(void)
 {
 	_cleanup_(staging_closep) struct incoming *one = NULL, *other = NULL;

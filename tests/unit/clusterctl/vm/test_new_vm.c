@@ -116,7 +116,7 @@ static bool has_tools(void)
 	return false;
 }
 
-/* Whatever fails, no disk is left, and nothing is missing that was there. */
+/* After any failure no new disk is left, and nothing is missing that was there. */
 static void test_refused(void)
 {
 	static const struct exchange refused[] = {

@@ -48,7 +48,7 @@ static void check_answers(const char *text, const void *address, socklen_t size)
 		tcp_syn_all(knocks, 2, PATIENCE_MS);
 		CU_ASSERT_EQUAL(knocks[0].answer, told(TCP_SYN_OPEN));
 		CU_ASSERT_EQUAL(knocks[1].answer, told(TCP_SYN_REFUSED));
-		/* Who listens there has not been called. */
+		/* The listener got no connection. */
 		CU_ASSERT_EQUAL(poll(&called, 1, SHORT_MS), 0);
 	}
 	close(open);
