@@ -159,9 +159,10 @@ uint32_t ring_reloader(const struct state *state)
 	return !view.lacking && helps ? first : 0;
 }
 
+/* One whose clusterd has stopped may be off, too, and learns nothing in any case. */
 static bool may_return(const Wire__Ring *ring, const Wire__Node *node)
 {
-	return !may_be_in_ring(node) && !node->replaced && !node->gone &&
+	return node->state != WIRE__NODE__STATE__UP && !node->replaced && !node->gone &&
 	       node->state != WIRE__NODE__STATE__NEW &&
 	       (ring->nodes & vm_phase_bit((uint32_t)node->id));
 }

@@ -681,6 +681,24 @@ static void test_removal_waits_for_itself(void)
 	world_free(world);
 }
 
+/* The usual order: the node is shut down, and then removed. */
+static void test_removal_waits_after_clean_stop(void)
+{
+	for (unsigned stopped = 3; stopped <= 4; stopped++) {
+		struct world *world = world_new_with_ring(4);
+
+		raise_level(world);
+		world_kill_node(world, stopped == 3 ? 4 : 3);
+		world_settle(world, 60000);
+		world_stop_daemon(world, stopped);
+		world_settle(world, 10000);
+		CU_ASSERT_STRING_EQUAL(remove_node(world, "n4"), "");
+		world_settle(world, 60000);
+		CU_ASSERT_TRUE(has_node(world, 4));
+		world_free(world);
+	}
+}
+
 static void test_removal_of_gone_node(void)
 {
 	struct world *world = remove_one_of_two_that_are_off();
@@ -845,6 +863,7 @@ UNIT_MAIN("clusterd/core/cluster/corosync_conf",
 	  { "removed while one is off", test_removed_while_one_is_off },
 	  { "removal waits for the other node", test_removal_waits_for_other },
 	  { "removal waits for the node itself", test_removal_waits_for_itself },
+	  { "removal waits after a clean stop", test_removal_waits_after_clean_stop },
 	  { "removal of a node that is gone", test_removal_of_gone_node },
 	  { "removal of both nodes that are off", test_removal_of_both },
 	  { "a removed one stays", test_removed_one_stays }, { "a full disk", test_full_disk },
