@@ -167,7 +167,13 @@ static const char *name_here(const Wire__Disk *disk, const Wire__Node *elsewhere
 	return name && *name && domain_disk_has_path(disk) ? name : NULL;
 }
 
-/* Apply refuses disks with the same name, and needs no probe for them. */
+/* The request may get another name for it (command_disk_name.h). */
+static bool may_be_renamed(const Wire__Disk *disk)
+{
+	return disk->source[0] != '/' || domain_path_is_passing(disk->source);
+}
+
+/* Apply refuses disks with the same name, and needs no probe for them unless the name changes. */
 static void add_pairs(struct question *question, const Wire__Disk *disk, const Wire__Vm *vm,
 		      const Wire__Essence *essence, const Wire__Node *elsewhere)
 {
@@ -175,7 +181,7 @@ static void add_pairs(struct question *question, const Wire__Disk *disk, const W
 		const Wire__Disk *other = essence->disks[i];
 		const char *name = name_here(other, elsewhere);
 
-		if (name && strcmp(other->source, disk->source) != 0 &&
+		if (name && (strcmp(other->source, disk->source) != 0 || may_be_renamed(disk)) &&
 		    domain_disks_clash(disk, other))
 			add_pair(question, disk, vm->name, name);
 		add_chain(question, disk, vm->name, other);
@@ -210,16 +216,21 @@ static void question_collect_pairs(struct question *question, const struct state
 	for (size_t d = 0; wanted && d < wanted->n_disks; d++) {
 		const Wire__Disk *disk = wanted->disks[d];
 
-		if (!domain_disk_has_path(disk) || disk->cdrom ||
+		if (!domain_disk_has_path(disk) ||
 		    (own && (has_so(own->essence, disk) ||
 			     is_of_elsewhere(question, state, own, disk))))
 			continue;
+		if (disk->cdrom) {
+			if (disk->source[0] != '/')
+				add_pair(question, disk, "", "");
+			continue;
+		}
 		for (size_t i = 0; i < wanted->n_disks; i++)
 			if (i != d && domain_disk_has_path(wanted->disks[i]) &&
 			    domain_disks_clash(disk, wanted->disks[i]))
 				add_pair(question, disk, "", wanted->disks[i]->source);
 		collect_for(question, disk, state, own);
-		if (domain_path_is_passing(disk->source) || disk->source[0] != '/')
+		if (may_be_renamed(disk))
 			add_pair(question, disk, "", "");
 	}
 }
@@ -280,14 +291,16 @@ static void question_refuse(struct question *question, const struct pair *pair)
 	question_finish(question, why, NULL);
 }
 
-/* Each page of a disk repeats its lasting name. */
+/* A disk keeps its name until its last page is answered, so that apply can still compare names. */
 static void hear_name(struct question *question, const char *passing, const char *lasting)
 {
-	size_t n = question->names_n;
+	bool has_more = question->asked < question->pairs_n &&
+			question->pairs[question->asked].disk == passing;
 
-	if (!*lasting || (n && question->names[n - 1].passing == passing))
+	if (!*lasting || has_more)
 		return;
-	question->names = mem_resize(question->names, n + 1, sizeof(struct disk_name));
+	question->names =
+		mem_resize(question->names, question->names_n + 1, sizeof(struct disk_name));
 	question->names[question->names_n++] =
 		(struct disk_name){ passing, mem_strdup(lasting) };
 }

@@ -7,6 +7,13 @@ guests+=("$name")
 lab guest $name | sed "s|<disk type='file'|<disk type='volume'|; s| cache='[a-z]*'||
 	s|<source file='[^']*'/>|<source pool='on-volume' volume='$name.raw'/>|" >"$scratch/$name.xml"
 lab exec n1 virsh pool-create-as on-volume dir --target /clusterstorage/disks
+
+note "a VM that names no format keeps the pool's name; the other does not get its disk by another name"
+sed "s|$name</name>|first</name>|; /<uuid>/d; s| type='raw'||" "$scratch/$name.xml" >"$scratch/first.xml"
+done_ ctl vm add - --stopped <"$scratch/first.xml"
+refused 1 'belongs to VM first' ctl vm add "$scratch/$name.xml" --stopped
+done_ ctl vm remove first
+
 done_ ctl vm add - --stopped <"$scratch/$name.xml"
 lab exec n1 virsh pool-destroy on-volume
 
