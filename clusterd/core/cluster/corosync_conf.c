@@ -169,7 +169,8 @@ static bool may_return(const Wire__Ring *ring, const Wire__Node *node)
 
 const Wire__Node *ring_removal_waits_for(const struct state *state, const Wire__Node *node)
 {
-	const Wire__Ring *ring = state_cluster(state)->ring;
+	const Wire__Cluster *cluster = state_cluster(state);
+	const Wire__Ring *ring = cluster ? cluster->ring : NULL;
 
 	if (!ring || feature_level(state) < FEATURE_REMOVAL_WAITS || !may_return(ring, node))
 		return NULL;
