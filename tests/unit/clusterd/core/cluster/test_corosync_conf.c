@@ -692,9 +692,10 @@ static void test_removal_waits_after_clean_stop(void)
 		world_settle(world, 60000);
 		world_stop_daemon(world, stopped);
 		world_settle(world, 10000);
-		CU_ASSERT_STRING_EQUAL(remove_node(world, "n4"), "");
+		remove_node(world, "n4");
 		world_settle(world, 60000);
-		CU_ASSERT_TRUE(has_node(world, 4));
+		CU_ASSERT_TRUE(has_node(world, 4) &&
+			       state_node(core_state(world_core(world, 1)), 4)->leaving[0]);
 		world_free(world);
 	}
 }
