@@ -14,7 +14,7 @@
 
 enum { COMMANDS_NODES = 3, COMMANDS_BOOT = 0x60 };
 
-/* That cluster as a disk holds it: its position, and each record. */
+/* The stored form of the cluster: its position, and each record. */
 struct commands_position {
 	uint64_t index, epoch, digest;
 };

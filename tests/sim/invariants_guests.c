@@ -17,7 +17,7 @@ static void truth_check_held(struct invariants *invariants, struct guest_truth *
 	if (!vm || vm->unmanaged)
 		guest->outside |= guest->runs;
 	else if (vm->look)
-		/* That node was not checked since the VM became managed again. */
+		/* The node has not been checked since the VM became managed again. */
 		guest->outside |= guest->runs & location_check_missing(invariants->state, vm);
 	for (uint64_t left = guest->runs; left; left &= left - 1)
 		if (vm && vm_holds(vm, nodes_lowest(left)))
