@@ -34,7 +34,7 @@ struct process_group {
 	cpg_handle_t handle;
 	int fd;
 	bool connected, joined, polled, broken, told_absent;
-	bool members_told;		/* the members that stand here are a view already */
+	bool members_told;		/* the last item was the members, and they are a view */
 	uint64_t connect_ms;
 	struct runtime_timer connect_timer;
 

@@ -203,6 +203,7 @@ static void tell_item(struct process_group *group, const struct item *item)
 {
 	switch (item->kind) {
 	case ITEM_FRAME:
+		group->members_told = false;
 		tell_frame(group, item);
 		break;
 	case ITEM_MEMBERS:
@@ -216,9 +217,14 @@ static void tell_item(struct process_group *group, const struct item *item)
 	case ITEM_RING:
 		memcpy(group->ring, item->bytes, item->size * sizeof(uint32_t));
 		group->ring_n = item->size;
+		/*
+		 * A ring that comes alone ends the round, too. Corosync compares it only with the
+		 * one just before, which may never have been reported: nodes may have been apart
+		 * and missed messages, although none has left the group.
+		 */
 		if (group->members_n > 0)
 			process_group_tell_view(group, group->members_told);
-		group->members_told = true;
+		group->members_told = false;
 		break;
 	}
 }

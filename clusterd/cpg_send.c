@@ -9,7 +9,8 @@
 enum {
 	SEND_MIN_MS = 2,
 	SEND_MAX_MS = 20,
-	PARTS_MAX = 64,		/* frames of one message */
+	/* Frames of one message. libcpg has room for 64 parts with its header, and overruns it. */
+	PARTS_MAX = 63,
 };
 
 struct outgoing {

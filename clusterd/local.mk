@@ -166,6 +166,7 @@ unit_tests += \
 	tests/unit/clusterd/test_agents \
 	tests/unit/clusterd/test_force_new_cluster \
 	tests/unit/clusterd/test_bootstrap \
+	tests/unit/clusterd/test_cpg \
 	tests/unit/clusterd/test_hook_socket \
 	tests/unit/clusterd/test_unix_socket \
 	tests/unit/clusterd/test_log \
@@ -193,6 +194,8 @@ unit_tests += \
 	tests/unit/clusterd/test_cluster_query \
 	tests/unit/clusterd/test_disk_history
 tests_unit_clusterd_test_hook_socket_LDADD = tests/trace/libtrace.a $(LDADD)
+tests_unit_clusterd_test_cpg_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=cpg_mcast_joined,--wrap=cpg_context_get
 # On a disk that fails, and without Corosync.
 tests_unit_clusterd_test_loop_store_LDFLAGS = $(AM_LDFLAGS) $(fault_wraps) \
 	-Wl,--wrap=process_group_new,--wrap=process_group_free,--wrap=process_group_send,--wrap=store_submit \

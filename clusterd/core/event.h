@@ -35,8 +35,8 @@ struct event_view {
 	const uint32_t *ring;
 	size_t ring_n;
 	/*
-	 * Set when Corosync reported the ring alone, without a change of the group: the order of
-	 * messages goes on. Never guess it from equal lists: a member may leave and come back in
+	 * Set when this adds the ring to the change of the group that was just reported: the order
+	 * of messages goes on. Never guess it from equal lists: a member may leave and come back in
 	 * one step, and what was delivered before is then not the same for all.
 	 */
 	bool ring_only;
