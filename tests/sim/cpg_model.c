@@ -20,6 +20,7 @@ struct member {
 	bool up;
 	struct view *view;
 	size_t next; /* message to deliver */
+	bool gap;    /* it left its last view with one */
 	struct cpg_model_message **queue;
 	size_t queued, queue_cap;
 };
@@ -29,6 +30,7 @@ struct cpg_model {
 	struct rng *rng;
 	const struct cpg_model_ops *ops;
 	void *context;
+	bool gaps;
 	struct member members[CPG_MODEL_NODES_MAX];
 };
 
@@ -59,6 +61,16 @@ struct cpg_model *cpg_model_new(uint32_t nodes, struct rng *rng, const struct cp
 	cpg->ops = ops;
 	cpg->context = context;
 	return cpg;
+}
+
+void cpg_model_allow_gaps(struct cpg_model *cpg)
+{
+	cpg->gaps = true;
+}
+
+bool cpg_model_had_gap(const struct cpg_model *cpg, uint32_t node)
+{
+	return cpg->members[node - 1].gap;
 }
 
 static struct view *view_new(uint64_t members)
@@ -235,22 +247,53 @@ static void deliver_until(struct cpg_model *cpg, uint32_t node, const struct vie
 		cpg_model_deliver(cpg, node);
 }
 
-/* All of a component finish their old views; those of the same one at the same message. */
+/* Beyond the cut, the messages of these senders; without gaps, also those between them. */
+static void deliver_rest(struct cpg_model *cpg, uint32_t node, const struct view *view,
+			 uint64_t senders)
+{
+	struct member *member = member_of(cpg, node);
+	size_t end = view->n;
+
+	while (end > 0 && !(senders >> (view->messages[end - 1]->sender - 1) & 1))
+		end--;
+	member->gap = false;
+	while (member->up && member->view == view && member->next < end) {
+		if (!cpg->gaps || senders >> (view->messages[member->next]->sender - 1) & 1) {
+			cpg_model_deliver(cpg, node);
+		} else {
+			member->next++;
+			member->gap = true;
+		}
+	}
+}
+
+static uint64_t members_in(struct cpg_model *cpg, const struct view *view, uint64_t nodes)
+{
+	for (uint32_t node = 1; node <= cpg->nodes; node++)
+		if (member_of(cpg, node)->view != view)
+			nodes &= ~(UINT64_C(1) << (node - 1));
+	return nodes;
+}
+
+/* All of a component finish their old views; those of the same one with the same messages. */
 static void finish_old(struct cpg_model *cpg, uint64_t members)
 {
 	uint64_t left = members;
 
 	for (uint32_t node = 1; node <= cpg->nodes; node++) {
 		const struct view *view = member_of(cpg, node)->view;
+		uint64_t together;
 		size_t cut;
 
 		if (!(left >> (node - 1) & 1))
 			continue;
 		cut = cut_of(cpg, view, members);
+		together = members_in(cpg, view, left);
+		left &= ~together;
 		for (uint32_t other = node; other <= cpg->nodes; other++)
-			if ((left >> (other - 1) & 1) && member_of(cpg, other)->view == view) {
-				left &= ~(UINT64_C(1) << (other - 1));
+			if (together >> (other - 1) & 1) {
 				deliver_until(cpg, other, view, cut);
+				deliver_rest(cpg, other, view, together);
 			}
 	}
 }

@@ -11,6 +11,8 @@
  * - Members that go from one view to the next together deliver the same messages of the old one.
  *   Others may have delivered fewer or more: a node cut off may have delivered messages of its own
  *   that no other node ever gets.
+ * - They get all messages of one another; with cpg_model_allow_gaps() also behind one that none of
+ *   them got, and they are not told of that gap.
  * - A message not yet in the order when the view changes gets its place in the next one.
  * - A node that crashes stays a member until the view changes. A member may be a ghost, that never
  *   sends anything.
@@ -53,6 +55,9 @@ struct cpg_model_ops {
 struct cpg_model *cpg_model_new(uint32_t nodes, struct rng *rng, const struct cpg_model_ops *ops,
 				void *context);
 void cpg_model_free(struct cpg_model *cpg);
+void cpg_model_allow_gaps(struct cpg_model *cpg);
+/* Whether the node got messages behind a gap when it left its last view. */
+bool cpg_model_had_gap(const struct cpg_model *cpg, uint32_t node);
 
 /* A node joins, alone until the next change of views. It is told of no view yet. */
 void cpg_model_start(struct cpg_model *cpg, uint32_t node);

@@ -158,7 +158,7 @@ static void carry_out(struct replica_cluster_node *node, struct update *update)
 		cpg_model_send(cluster->cpg, node->id, &update->frames[i]);
 	}
 	node->deadline_ms = update->deadline_ms;
-	if (update->leave != LEAVE_NO)
+	if (update->leave != LEAVE_NO && !(update->leave == LEAVE_DAMAGED && cluster->gap_on_disk))
 		replica_cluster_fail(cluster, "n%u leaves: %s", node->id, update->leave_why);
 }
 
@@ -225,7 +225,12 @@ static void tell_view(struct replica_cluster *cluster, uint32_t id, uint64_t mem
 
 static void on_view(void *context, uint32_t id, uint64_t members, uint64_t ring)
 {
-	tell_view(context, id, members, ring, false);
+	struct replica_cluster *cluster = context;
+	struct replica_cluster_node *node = replica_cluster_node(cluster, id);
+
+	tell_view(cluster, id, members, ring, false);
+	if (cpg_model_had_gap(cluster->cpg, id))
+		node->gap_batch = node->replica->batch - 1;
 }
 
 static const struct cpg_model_ops cpg_model_ops = { on_deliver, on_view };
@@ -300,6 +305,10 @@ void replica_cluster_crash(struct replica_cluster *cluster, uint32_t id, size_t 
 	assert(node->up);
 	cluster->counts.crashes++;
 	cpg_model_crash(cluster->cpg, id);
+	/* What it wrote behind a gap may be on disk, and the cut is not. */
+	if (node->gap_batch > node->replica->durable + durable)
+		cluster->gap_on_disk = true;
+	node->gap_batch = 0;
 	disk_sync(node->disk, durable);
 	log_invariants_synced(node);
 	disk_crash(node->disk);

@@ -13,7 +13,7 @@
  *	- an epoch is opened by one round only, and holds all that was committed before it;
  *	- commands are applied in order, and states at the same index are the same;
  *	- a replica and the state above it agree on the voters;
- *	- no node is told to leave.
+ *	- no node is told to leave, unless a crash left entries behind a gap on a disk.
  */
 
 #include <stdbool.h>
@@ -42,6 +42,7 @@ struct replica_cluster_node {
 	struct toy *toy;
 	struct replica *replica;
 	uint64_t told_epoch, told_commit; /* for the trace */
+	uint64_t gap_batch;               /* cuts what came behind a gap; 0 = none */
 	uint64_t checked_epoch;           /* last one seen open and ready here */
 };
 
@@ -66,6 +67,7 @@ struct replica_cluster {
 	size_t keep;           /* of the replicas' logs */
 	uint64_t behind;       /* entries that a toy applies before it writes */
 	bool disks_may_vanish; /* then fewer disks may hold what was committed */
+	bool gap_on_disk;      /* then logs may contradict each other */
 	struct cpg_model *cpg;
 	struct replica_cluster_node nodes[REPLICA_CLUSTER_NODES_MAX];
 	struct replica_cluster_truth *invariants; /* entry 1, 2, … */

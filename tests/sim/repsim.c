@@ -226,8 +226,19 @@ static void run_until_together(struct replica_cluster *cluster, uint64_t within_
 		replica_cluster_run(cluster, cluster->now_ms + 100);
 }
 
+/* Such a node sets its store aside or waits for a person, and this cluster has neither. */
+static bool gap_was_found(const struct replica_cluster *cluster)
+{
+	for (uint32_t i = 0; i < cluster->nodes_n && cluster->gap_on_disk; i++)
+		if (cluster->nodes[i].replica->against)
+			return true;
+	return false;
+}
+
 static void say_who_is_missing(struct replica_cluster *cluster, const char *what)
 {
+	if (gap_was_found(cluster))
+		return;
 	for (uint32_t node = 1; node <= cluster->nodes_n; node++) {
 		struct replica_standing standing;
 
@@ -288,6 +299,7 @@ static void run(struct sim *sim, uint64_t seed, uint32_t voters, uint64_t steps,
 
 	/* Most clusters have some nodes more, that only learn until they are chosen. */
 	replica_cluster_init(cluster, seed, voters + rng_below(&first, 4), voters);
+	cpg_model_allow_gaps(cluster->cpg);
 	cluster->trace = trace;
 	mix_choose(sim);
 	begin(sim);

@@ -211,6 +211,13 @@ static void finish_if_equal(struct replica *replica, const struct delivery *deli
 		view_change_synced(replica, delivery->now_ms, delivery->update);
 }
 
+/* No other entry can have been committed in its place: it is applied, or a later epoch opened. */
+static bool entry_is_settled(const struct view_change *round, const Wire__Entry *entry)
+{
+	return entry->epoch < round->base_epoch ||
+	       entry->index <= round->hello[round->source - 1].applied;
+}
+
 /* An entry where this node has one already. 1: it is that one; 0: its place is free now. */
 static int compare_entry(struct replica *replica, const Wire__Entry *entry,
 			 const struct delivery *delivery)
@@ -230,8 +237,11 @@ static int compare_entry(struct replica *replica, const Wire__Entry *entry,
 		if (own->command.len == entry->command.len &&
 		    memcmp(own->command.data, entry->command.data, own->command.len) == 0)
 			return 1;
-		view_change_contradict(replica, "an entry has other content here", delivery);
-		return -EBADMSG;
+		if (!entry_is_settled(&replica->round, entry)) {
+			view_change_contradict(replica, "an entry has other content here",
+					       delivery);
+			return -EBADMSG;
+		}
 	}
 	if (entry->index <= replica_applied(replica)) {
 		view_change_contradict(

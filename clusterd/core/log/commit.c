@@ -69,6 +69,32 @@ void commit_open(struct replica *replica, struct update *update)
 	append_command(replica, packed.data, packed.len, update);
 }
 
+/*
+ * When a ring breaks, Corosync delivers the last messages of the nodes that stay together, skips
+ * those that none of them got, and reports neither (totemsrp.c, the transitional configuration).
+ * The entries after such a gap have another index here than elsewhere, in the same epoch.
+ *
+ * An ACK for them cannot come back before the next view, and one that has not come back by then
+ * counts nowhere: a node gets its own messages. If no member has left, any ACK sent may count.
+ */
+void commit_cut_unconfirmed(struct replica *replica, struct update *update)
+{
+	const struct view_change *round = &replica->round;
+	bool split = (replica->members & node_bit(replica->config.node)) &&
+		     (round->nodes & ~replica->members);
+	uint64_t keep = round->base + 1;
+
+	if (!round->open || round->phase == PHASE_SYNC)
+		return;
+	if (!split && round->ack_sent > keep)
+		keep = round->ack_sent;
+	/* What any member has acknowledged was delivered without a gap. */
+	for (uint64_t left = round->nodes; left; left &= left - 1)
+		if (round->acked[nodes_lowest(left) - 1] > keep)
+			keep = round->acked[nodes_lowest(left) - 1];
+	rlog_cut(&replica->log, keep, update);
+}
+
 void commit_forget(struct replica *replica)
 {
 	struct waiting *waiting = &replica->waiting;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/state_machine.h"
 #include "wire/limits.h"
 
@@ -155,8 +156,9 @@ void view_change_progress(struct replica *replica, uint64_t now_ms)
 
 /* ---------------------------------------------------------------- starting */
 
-static void forget_round(struct replica *replica)
+static void forget_round(struct replica *replica, struct update *update)
 {
+	commit_cut_unconfirmed(replica, update);
 	catch_up_end(replica);
 	commit_forget(replica);
 	replica->round = (struct view_change){ .phase = replica->round.phase };
@@ -198,7 +200,7 @@ static void tell_superseded(struct replica *replica, struct update *update)
 
 static void round_go_idle(struct replica *replica, uint64_t now_ms, struct update *update)
 {
-	forget_round(replica);
+	forget_round(replica, update);
 	replica->restart_at_ms = 0;
 	round_move_to(replica, PHASE_IDLE, now_ms);
 	if (!(replica->members & node_bit(replica->config.node)) || replica->superseders)
@@ -270,7 +272,7 @@ void view_change_take_start(struct replica *replica, const struct delivery *deli
 	 */
 	if (view_change_same(&header->round, &round->id))
 		return;
-	forget_round(replica);
+	forget_round(replica, delivery->update);
 	round->id = header->round;
 	round->begun_ms = delivery->now_ms;
 	round_move_to(replica, PHASE_HELLO, delivery->now_ms);
@@ -281,6 +283,13 @@ void view_change_take_start(struct replica *replica, const struct delivery *deli
 }
 
 /* ---------------------------------------------------------------- HELLO */
+
+static uint64_t last_entry_digest(const struct rlog *log)
+{
+	const struct rlog_entry *entry = rlog_at(log, rlog_last(log));
+
+	return entry ? digest_bytes(entry->command.data, entry->command.len) : 0;
+}
 
 /* Log and state cannot change between here and CLOSE: no epoch is open. */
 static void say_hello(struct replica *replica, struct update *update)
@@ -299,6 +308,7 @@ static void say_hello(struct replica *replica, struct update *update)
 	body.promised = replica->promised;
 	body.last_index = rlog_last(log);
 	body.last_epoch = rlog_epoch(log, body.last_index);
+	body.last_digest = last_entry_digest(log);
 	body.first_index = rlog_first(log);
 	body.applied = replica_applied(replica);
 	body.disk_id = config->disk_id;
@@ -334,6 +344,7 @@ static void note_hello(struct view_change *round, const struct delivery *deliver
 		.promised = body->promised,
 		.last_epoch = body->last_epoch,
 		.last_index = body->last_index,
+		.last_digest = body->last_digest,
 		.applied = body->applied,
 		.first_index = body->first_index,
 		.against = body->against,
@@ -397,6 +408,19 @@ static void check_close(struct replica *replica, uint64_t now_ms, struct update 
 		round->close_at_ms = now_ms + LATE_MS;
 }
 
+/*
+ * A log as long as the source's gets no entries to compare. It may still differ, if a daemon ended
+ * before commit_cut_unconfirmed() was on its disk.
+ */
+static bool ends_differently(const struct view_change *round, uint32_t node)
+{
+	const struct hello *own = &round->hello[node - 1];
+	const struct hello *source = &round->hello[round->source - 1];
+
+	return own->last_index == round->base && own->last_epoch == round->base_epoch &&
+	       own->last_digest && source->last_digest && own->last_digest != source->last_digest;
+}
+
 void view_change_take_close(struct replica *replica, const struct delivery *delivery)
 {
 	struct view_change *round = &replica->round;
@@ -432,6 +456,10 @@ void view_change_take_close(struct replica *replica, const struct delivery *deli
 			replica, "this node has applied entries that are missing there", delivery);
 		return;
 	}
+	if (ends_differently(round, replica->config.node)) {
+		view_change_contradict(replica, "an entry has other content here", delivery);
+		return;
+	}
 	catch_up_begin(replica, delivery->update);
 	if (rlog_last(log) == round->base && rlog_epoch(log, round->base) == round->base_epoch)
 		view_change_synced(replica, delivery->now_ms, delivery->update);
@@ -444,7 +472,7 @@ static void start_over(struct replica *replica, struct update *update)
 {
 	replica_leave(replica, LEAVE_DAMAGED,
 		      "a majority goes on with a log that contradicts this node's: an old copy of "
-		      "a disk was in use, here or there",
+		      "a disk was in use, here or there, or a daemon ended while the ring broke",
 		      update);
 }
 

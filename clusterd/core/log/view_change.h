@@ -32,6 +32,7 @@ enum phase { PHASE_IDLE, PHASE_HELLO, PHASE_WAIT, PHASE_OUT, PHASE_SYNC, PHASE_S
 struct hello {
 	uint64_t boot_id, disk_id;
 	uint64_t promised, last_epoch, last_index, applied, first_index;
+	uint64_t last_digest;			/* of its last entry; 0 = unknown */
 	uint64_t against;			/* sources whose logs it contradicts */
 	/* Changes of voters in its log above what it has applied: the last two, oldest first. */
 	struct voters pending[2];
@@ -288,6 +289,8 @@ void view_change_say_left_out(const struct view_change *round, uint32_t node, co
 void commit_open(struct replica *replica, struct update *update);
 /* Appends what waited for the log to be the source's. */
 void commit_flush(struct replica *replica, struct update *update);
+/* The round ends: drops the entries that no commit rests on, whose index may be wrong. */
+void commit_cut_unconfirmed(struct replica *replica, struct update *update);
 void commit_forget(struct replica *replica);
 /* Acknowledges the base, and again until that has come back: the group may lose a message. */
 void commit_say_ready(struct replica *replica, uint64_t now_ms, struct update *update);

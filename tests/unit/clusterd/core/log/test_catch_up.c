@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/digest.h"
 #include "tests/sim/one_replica.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -76,6 +77,84 @@ static void test_cut_at_the_difference(void)
 	one_replica_free(&self);
 }
 
+/* Behind a gap, an entry of the same epoch is another one. The source's later epoch settles it. */
+static void test_cut_behind_a_gap(void)
+{
+	struct one_replica self;
+
+	fall_behind(&self);
+	send_log(&self, 0, true,
+		 (Wire__Entry *[]){ one_replica_entry(2, 2, "a"), one_replica_entry(3, 2, "b"),
+				    one_replica_entry(4, 3, "D") },
+		 3);
+	CU_ASSERT_STRING_EQUAL(persists(&self), "cut 1, append 2, append 3, append 4, promise 4");
+	CU_ASSERT_PTR_NULL(self.replica->round.contradicted);
+	one_replica_free(&self);
+}
+
+/* Entries 3 and 4 are on disk, and this node's ACK has come back for the first only. */
+static void acknowledge_in_part(struct one_replica *self)
+{
+	Wire__Append append = WIRE__APPEND__INIT;
+
+	one_replica_init(self, false);
+	one_replica_open_epoch(self);
+	append.command = (ProtobufCBinaryData){ 1, (uint8_t *)"a" };
+	one_replica_frame(self, 1, FRAME_APPEND, 2, &append.base);
+	one_replica_persisted(self);
+	one_replica_echo(self);
+	one_replica_frame(self, ONE_REPLICA_SELF, FRAME_APPEND, 2, &append.base);
+	one_replica_persisted(self);
+	CU_ASSERT_STRING_EQUAL(one_replica_sent(self), "ack");
+}
+
+static void test_unconfirmed_entries(void)
+{
+	static const struct {
+		uint32_t members[3];
+		size_t n;
+		const char *persists;
+	} views[] = {
+		{ { ONE_REPLICA_SELF }, 1, "cut 3" },
+		/* No one has left, or Corosync is lost: others may still count the ACK. */
+		{ { 1, 2, 3 }, 3, "" },
+		{ { 0 }, 0, "" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(views); i++) {
+		struct one_replica self;
+
+		acknowledge_in_part(&self);
+		one_replica_view(&self, views[i].members, views[i].n);
+		CU_ASSERT_STRING_EQUAL(persists(&self), views[i].persists);
+		one_replica_free(&self);
+	}
+}
+
+/* A log of the source's length, whose last entry a crash has left there from behind a gap. */
+static void test_same_length(void)
+{
+	static const char *const last[] = { "b", "x" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(last); i++) {
+		Wire__Hello body = one_replica_hello(2, 2, 2, 11);
+		struct one_replica self;
+
+		one_replica_init(&self, false);
+		rlog_append(&self.replica->log, 2, "b", 1, 1, &self.update);
+		replica_finish(self.replica, &self.update);
+		one_replica_persisted(&self);
+		one_replica_meet(&self);
+		body.applied = 1;
+		body.last_digest = digest_bytes(last[i], 1);
+		one_replica_frame(&self, 1, FRAME_HELLO, 0, &body.base);
+		one_replica_simple(&self, 1, FRAME_CLOSE, 0);
+		CU_ASSERT_EQUAL(self.replica->round.phase, i == 0 ? PHASE_STORE : PHASE_SYNC);
+		CU_ASSERT_EQUAL(self.replica->against, i == 0 ? 0 : node_bit(1));
+		one_replica_free(&self);
+	}
+}
+
 static void test_bad_chunks(void)
 {
 	static const struct {
@@ -93,7 +172,7 @@ static void test_bad_chunks(void)
 		{ "an epoch beyond the source's", 0, 3, 4, "e", false },
 		{ "an epoch that falls", 0, 3, 1, "e", false },
 		{ "empty", 0, 3, 3, "", false },
-		{ "same place, other content", 0, 2, 2, "x", true },
+		{ "other content than was applied", 0, 1, 1, "x", true },
 		{ "contradicts what was applied", 0, 1, 3, "x", true },
 	};
 
@@ -159,4 +238,6 @@ static void test_late_member(void)
 }
 
 UNIT_MAIN("clusterd/core/log/catch_up", { "cut at the difference", test_cut_at_the_difference },
+	  { "cut behind a gap", test_cut_behind_a_gap },
+	  { "unconfirmed entries", test_unconfirmed_entries }, { "same length", test_same_length },
 	  { "bad chunks", test_bad_chunks }, { "late member", test_late_member })
