@@ -31,7 +31,15 @@ add validated --stopped
 lab exec n1 mount -t tmpfs -o size=8m tmpfs /var/log
 lab exec n2 virsh define /dev/stdin <"$scratch/validated.xml"
 lab exec n2 virsh autostart validated
-lab exec n3 ip link set eth0 mtu 1200
+# Only for what it sends. Packets that it cannot receive stall the ring until the others have measured that, for minutes.
+lab exec n3 bash -e <<-'END'
+	ip link add name small link eth0 mtu 1200 up type macvlan
+	for other in 10.77.0.1 10.77.0.2; do
+		read -r _ _ mac _ < <(ip neighbour show $other dev eth0)
+		ip neighbour add $other lladdr "$mac" dev small
+		ip route add $other dev small src 10.77.0.3
+	done
+END
 lab bmc n3 cut
 until_true "Corosync has measured it" is_result network.mtu "fail n3"
 status=0
@@ -46,7 +54,7 @@ has "the page" 'libvirt starts validated at boot' "$(lab exec "$via" cat /root/v
 note "mended"
 lab exec n1 umount /var/log
 lab exec n2 virsh undefine validated
-lab exec n3 ip link set eth0 mtu 1500
+lab exec n3 ip link delete small
 lab bmc n3 join
 before_ms=$(date +%s%3N)
 ctl validate --json >"$scratch/mended.json" || true # Corosync looks at packets every 30 s
