@@ -47,6 +47,15 @@ int unit_run(const char *suite, const struct unit_test *tests, size_t n, int arg
 	return run > 0 && failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+unsigned unit_stride(void)
+{
+#ifdef __SANITIZE_ADDRESS__
+	return 5;
+#else
+	return 1;
+#endif
+}
+
 int unit_aborts(void (*run)(void *context), void *context)
 {
 	int status;

@@ -27,6 +27,12 @@ struct unit_test {
 
 int unit_run(const char *suite, const struct unit_test *tests, size_t n, int argc, char **argv);
 
+/*
+ * The step of a long sweep over seeds or moments: 1, or more with sanitizers, which take five times
+ * as long and find their errors in any part of it.
+ */
+unsigned unit_stride(void);
+
 /* Whether run(context) ends the process by abort(), as a failed assert and exhausted memory do. */
 int unit_aborts(void (*run)(void *context), void *context);
 

@@ -292,7 +292,7 @@ static void test_anything_happens(void)
 
 	if (seed)
 		run(strtoull(seed, NULL, 0));
-	for (uint64_t n = 1; !seed && n <= 20; n++)
+	for (uint64_t n = 1; !seed && n <= 20; n += unit_stride())
 		run(n);
 }
 

@@ -422,7 +422,7 @@ static void storms(bool forced, bool self_fence)
 		storm_of(seed, forced, self_fence, true);
 		return;
 	}
-	for (seed = 1; seed <= SEEDS; seed++)
+	for (seed = 1; seed <= SEEDS; seed += unit_stride())
 		storm_of(seed, forced, self_fence, false);
 }
 

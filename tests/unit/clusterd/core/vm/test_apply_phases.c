@@ -550,7 +550,7 @@ static uint32_t chance(uint32_t n)
 
 static void walk(void)
 {
-	for (size_t i = 0; i < WALKS; i++) {
+	for (size_t i = 0; i < WALKS; i += unit_stride()) {
 		struct fixture *fixture = copy(places[chance((uint32_t)places_n)].fixture);
 
 		for (size_t s = 0; s < STEPS && fixture_vm(fixture); s++)

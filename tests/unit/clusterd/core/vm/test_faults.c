@@ -181,7 +181,8 @@ static void every_step(scenario_fn *scenario)
 
 	for (size_t f = 0; f < ARRAY_SIZE(faults); f++)
 		for (unsigned node = 1; node <= 3; node++)
-			for (unsigned steps = 0; steps < STEPS_MAX; steps++)
+			for (unsigned steps = (unsigned)(f + node) % unit_stride();
+			     steps < STEPS_MAX; steps += unit_stride())
 				if (!run(scenario, faults[f].fault, node, steps,
 					 faults[f].fences || scenario == pull_plug))
 					break;
