@@ -91,10 +91,10 @@ noinst_PROGRAMS += %D%/agents/volumectl
 # The simulator of the replicated log: many seeds, each a small cluster under faults.
 check_LIBRARIES += %D%/sim/libsim.a
 %C%_sim_libsim_a_SOURCES = \
-	%D%/sim/disk.c \
-	%D%/sim/disk.h \
-	%D%/sim/cpg_model.c \
-	%D%/sim/cpg_model.h \
+	%D%/sim/model/disk.c \
+	%D%/sim/model/disk.h \
+	%D%/sim/model/cpg_model.c \
+	%D%/sim/model/cpg_model.h \
 	%D%/sim/log_invariants.c \
 	%D%/sim/log_invariants.h \
 	%D%/sim/one_replica.c \
@@ -106,35 +106,35 @@ check_LIBRARIES += %D%/sim/libsim.a
 	%D%/sim/toy.h
 check_LIBRARIES += %D%/sim/libworld.a
 %C%_sim_libworld_a_SOURCES = \
-	%D%/sim/admin.c \
-	%D%/sim/admin_unmanaged.c \
-	%D%/sim/admin_node.c \
-	%D%/sim/admin_private.h \
-	%D%/sim/admin_version.c \
-	%D%/sim/selffence_model.c \
-	%D%/sim/bmc.c \
-	%D%/sim/bmc.h \
+	%D%/sim/model/admin.c \
+	%D%/sim/model/admin_unmanaged.c \
+	%D%/sim/model/admin_node.c \
+	%D%/sim/model/admin_private.h \
+	%D%/sim/model/admin_version.c \
+	%D%/sim/model/selffence_model.c \
+	%D%/sim/model/bmc.c \
+	%D%/sim/model/bmc.h \
 	%D%/sim/fault.c \
 	%D%/sim/fault.h \
-	%D%/sim/host.c \
-	%D%/sim/host.h \
-	%D%/sim/host_agent.c \
-	%D%/sim/host_move.c \
-	%D%/sim/host_power.c \
-	%D%/sim/host_private.h \
-	%D%/sim/machine.c \
-	%D%/sim/machine_memory.c \
-	%D%/sim/storage_backend.c \
-	%D%/sim/storage_backend.h \
-	%D%/sim/net.c \
+	%D%/sim/model/host.c \
+	%D%/sim/model/host.h \
+	%D%/sim/model/host_agent.c \
+	%D%/sim/model/host_move.c \
+	%D%/sim/model/host_power.c \
+	%D%/sim/model/host_private.h \
+	%D%/sim/model/machine.c \
+	%D%/sim/model/machine_memory.c \
+	%D%/sim/model/storage_backend.c \
+	%D%/sim/model/storage_backend.h \
+	%D%/sim/model/net.c \
 	%D%/sim/scenario.c \
 	%D%/sim/scenario.h \
-	%D%/sim/probe.c \
-	%D%/sim/processor.c \
-	%D%/sim/processor.h \
+	%D%/sim/model/probe.c \
+	%D%/sim/model/processor.c \
+	%D%/sim/model/processor.h \
 	%D%/sim/queue.c \
 	%D%/sim/queue.h \
-	%D%/sim/ring.c \
+	%D%/sim/model/ring.c \
 	%D%/sim/shrink.c \
 	%D%/sim/invariants.c \
 	%D%/sim/invariants.h \
@@ -155,7 +155,7 @@ check_LIBRARIES += %D%/sim/libworld.a
 	%D%/sim/world_private.h \
 	%D%/sim/world_migration_faults.c
 check_PROGRAMS += %D%/sim/sim
-%C%_sim_sim_SOURCES = %D%/sim/storage_backend_sqlite.c %D%/sim/sim.c %D%/sim/version_next.c
+%C%_sim_sim_SOURCES = %D%/sim/model/storage_backend_sqlite.c %D%/sim/sim.c %D%/sim/version_next.c
 %C%_sim_sim_LDFLAGS = $(AM_LDFLAGS) $(fault_wraps)
 %C%_sim_sim_LDADD = %D%/sim/libworld.a %D%/sim/libsim.a %D%/fault/libfault.a \
 	%D%/next/libbuild.a %D%/next/next.o $(DAEMON_LIBS) $(DAEMON_EXT)

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "clusterd/core/log/view_change.h"
-#include "tests/sim/host.h"
+#include "tests/sim/model/host.h"
 
 static bool is_deceived(const struct invariants *invariants, uint32_t node)
 {

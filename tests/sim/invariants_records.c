@@ -4,7 +4,7 @@
 
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/log/view_change.h"
-#include "tests/sim/host.h"
+#include "tests/sim/model/host.h"
 #include "wire/command.h"
 #include "wire/message.h"
 

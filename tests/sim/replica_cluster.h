@@ -22,8 +22,8 @@
 
 #include "base/idmap.h"
 #include "clusterd/core/log/replica.h"
-#include "tests/sim/disk.h"
-#include "tests/sim/cpg_model.h"
+#include "tests/sim/model/disk.h"
+#include "tests/sim/model/cpg_model.h"
 #include "tests/sim/rng.h"
 #include "tests/sim/toy.h"
 

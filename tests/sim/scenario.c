@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "tests/sim/storage_backend.h"
+#include "tests/sim/model/storage_backend.h"
 
 void scenario_run(const struct scenario *scenario, struct buf *story, struct fault_list *record,
 		  struct outcome *ret_outcome)

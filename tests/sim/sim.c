@@ -28,7 +28,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "tests/sim/storage_backend.h"
+#include "tests/sim/model/storage_backend.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/version.h"
 

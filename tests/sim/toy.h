@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "clusterd/core/log/replica.h"
-#include "tests/sim/disk.h"
+#include "tests/sim/model/disk.h"
 
 struct toy_command {
 	uint64_t epoch, digest;

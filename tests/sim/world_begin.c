@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "clusterd/core/log/view_change.h"
-#include "tests/sim/processor.h"
+#include "tests/sim/model/processor.h"
 
 static void genesis(struct world *world, uint64_t knowing, bool known)
 {

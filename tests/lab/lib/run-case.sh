@@ -13,6 +13,6 @@ trap 'fail "line $LINENO of ${BASH_SOURCE[0]##*/} failed: $BASH_COMMAND"' ERR
 . "$lab_home/lib/testlib.sh"
 case_begin
 # shellcheck disable=SC1090
-. "$lab_home/cases/$1.sh"
+. "$lab_home"/cases/*/"$1.sh"
 case_end
 note "ok"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "tests/sim/host_private.h"
+#include "tests/sim/model/host_private.h"
 
 #include <assert.h>
 #include <stdio.h>

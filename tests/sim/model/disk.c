@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "tests/sim/disk.h"
+#include "tests/sim/model/disk.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #include "base/mem.h"
 #include "clusterd/core/log/view_change.h"
 #include "clusterd/core/state/record.h"
-#include "tests/sim/admin_private.h"
-#include "tests/sim/host.h"
+#include "tests/sim/model/admin_private.h"
+#include "tests/sim/model/host.h"
 #include "wire/message.h"
 
 enum {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_PROCESSOR_H
-#define TESTS_SIM_PROCESSOR_H
+#ifndef TESTS_SIM_MODEL_PROCESSOR_H
+#define TESTS_SIM_MODEL_PROCESSOR_H
 
 /*
  * Processors of machines, of several generations and now and then of another vendor, and what of

@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/state/record.h"
-#include "tests/sim/admin_private.h"
+#include "tests/sim/model/admin_private.h"
 #include "wire/message.h"
 
 enum {

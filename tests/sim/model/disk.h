@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_DISK_H
-#define TESTS_SIM_DISK_H
+#ifndef TESTS_SIM_MODEL_DISK_H
+#define TESTS_SIM_MODEL_DISK_H
 
 /*
  * A disk is a node's store as a model: batches of persists wait in a queue until they are

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Guests that are started, stopped, paused, and resumed; by the agent, or by hand. */
-#include "tests/sim/host_private.h"
+#include "tests/sim/model/host_private.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "clusterd/core/state/record.h"
-#include "tests/sim/processor.h"
+#include "tests/sim/model/processor.h"
 #include "wire/message.h"
 
 static void start_by_hand(struct host *host, const Wire__Vm *vm);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "tests/sim/cpg_model.h"
+#include "tests/sim/model/cpg_model.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_STORAGE_BACKEND_H
-#define TESTS_SIM_STORAGE_BACKEND_H
+#ifndef TESTS_SIM_MODEL_STORAGE_BACKEND_H
+#define TESTS_SIM_MODEL_STORAGE_BACKEND_H
 
 /*
  * A storage backend keeps a machine's disk. The disk (disk.h) says what is on it, for the
@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #include "clusterd/core/core.h"
-#include "tests/sim/disk.h"
+#include "tests/sim/model/disk.h"
 #include "tests/sim/rng.h"
 #include "tests/trace/build.h"
 

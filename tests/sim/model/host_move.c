@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Migrations of guests, live or through a file. */
-#include "tests/sim/host_private.h"
+#include "tests/sim/model/host_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/sim/processor.h"
+#include "tests/sim/model/processor.h"
 
 /* ---------------------------------------------------------------- moves */
 

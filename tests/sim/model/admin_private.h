@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_ADMIN_PRIVATE_H
-#define TESTS_SIM_ADMIN_PRIVATE_H
+#ifndef TESTS_SIM_MODEL_ADMIN_PRIVATE_H
+#define TESTS_SIM_MODEL_ADMIN_PRIVATE_H
 
 /*
  * Shared by the files of the simulated administrators:

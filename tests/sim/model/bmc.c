@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "tests/sim/bmc.h"
+#include "tests/sim/model/bmc.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_CPG_MODEL_H
-#define TESTS_SIM_CPG_MODEL_H
+#ifndef TESTS_SIM_MODEL_CPG_MODEL_H
+#define TESTS_SIM_MODEL_CPG_MODEL_H
 
 /*
  * A model of the guarantees of Corosync's closed process group (extended virtual synchrony, Moser

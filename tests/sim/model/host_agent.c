@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The vm agent of a host: its requests, their progress, and its reports. */
-#include "tests/sim/host_private.h"
+#include "tests/sim/model/host_private.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "tests/sim/processor.h"
+#include "tests/sim/model/processor.h"
 #include "wire/message.h"
 
 #define BODY(x) WIRE__AGENT_REQUEST__BODY_##x

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_HOST_H
-#define TESTS_SIM_HOST_H
+#ifndef TESTS_SIM_MODEL_HOST_H
+#define TESTS_SIM_MODEL_HOST_H
 
 /*
  * A host is a node's hypervisor as a model, libvirt and QEMU, with the vm agent in front of it: it

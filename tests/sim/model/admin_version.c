@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "tests/sim/admin_private.h"
+#include "tests/sim/model/admin_private.h"
 #include "wire/message.h"
 
 static Wire__Command *raise_level(struct world *world, struct rng *rng)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_BMC_H
-#define TESTS_SIM_BMC_H
+#ifndef TESTS_SIM_MODEL_BMC_H
+#define TESTS_SIM_MODEL_BMC_H
 
 /*
  * The power devices of a world, one a node, and the fence calls that are under way. A device

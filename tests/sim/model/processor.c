@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "tests/sim/processor.h"
+#include "tests/sim/model/processor.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef TESTS_SIM_HOST_PRIVATE_H
-#define TESTS_SIM_HOST_PRIVATE_H
+#ifndef TESTS_SIM_MODEL_HOST_PRIVATE_H
+#define TESTS_SIM_MODEL_HOST_PRIVATE_H
 
 /*
  * Shared by the files of a host:
@@ -11,7 +11,7 @@
  *	host_move.c	guests that are moved, live or by way of a file
  */
 
-#include "tests/sim/host.h"
+#include "tests/sim/model/host.h"
 #include "tests/sim/world_private.h"
 
 #define STATE(x) WIRE__DOMAIN_NEWS__STATE__##x

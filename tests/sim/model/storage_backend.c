@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The storage backend of the model disk: it does no work, and fails only on request. */
-#include "tests/sim/storage_backend.h"
+#include "tests/sim/model/storage_backend.h"
 
 #include <stdlib.h>
 

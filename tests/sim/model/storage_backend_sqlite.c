@@ -4,7 +4,7 @@
  * store above it. The work of the store's thread is done here, at the time that the world's clock
  * sets.
  */
-#include "tests/sim/storage_backend.h"
+#include "tests/sim/model/storage_backend.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "tests/sim/admin_private.h"
-#include "tests/sim/host.h"
+#include "tests/sim/model/admin_private.h"
+#include "tests/sim/model/host.h"
 
 enum { LATE_US = 1000000 };
 
