@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/log/view_change.h"
 #include "wire/limits.h"
@@ -26,7 +27,24 @@ static bool node_is_behind(const struct view_change *round, uint32_t node)
 {
 	const struct hello *hello = &round->hello[node - 1];
 
-	return hello->last_index != round->base || hello->last_epoch != round->base_epoch;
+	return hello->last_index != round->base || hello->last_epoch != round->base_epoch ||
+	       view_change_ends_differently(round, hello->last_digest);
+}
+
+uint64_t catch_up_last_digest(const struct replica *replica)
+{
+	const struct rlog_entry *entry = rlog_at(&replica->log, rlog_last(&replica->log));
+
+	return entry ? digest_bytes(entry->command.data, entry->command.len) : HELLO_NO_ENTRY;
+}
+
+bool catch_up_is_done(const struct replica *replica)
+{
+	const struct view_change *round = &replica->round;
+	const struct rlog *log = &replica->log;
+
+	return rlog_last(log) == round->base && rlog_epoch(log, round->base) == round->base_epoch &&
+	       !view_change_ends_differently(round, catch_up_last_digest(replica));
 }
 
 /* The node's state ends below the oldest entry that the source still has. */
@@ -204,10 +222,7 @@ static bool for_me(struct replica *replica, const struct delivery *delivery)
 
 static void finish_if_equal(struct replica *replica, const struct delivery *delivery)
 {
-	const struct view_change *round = &replica->round;
-	const struct rlog *log = &replica->log;
-
-	if (rlog_last(log) == round->base && rlog_epoch(log, round->base) == round->base_epoch)
+	if (catch_up_is_done(replica))
 		view_change_synced(replica, delivery->now_ms, delivery->update);
 }
 

@@ -49,6 +49,10 @@ struct catch_up {
 
 /* The round was closed, with this node in it. */
 void catch_up_begin(struct replica *replica, struct update *update);
+/* For a HELLO: Hello.last_digest. */
+uint64_t catch_up_last_digest(const struct replica *replica);
+/* Whether this node's log ends as the source's does. */
+bool catch_up_is_done(const struct replica *replica);
 /* Forgets everything about the sync of the last round. */
 void catch_up_end(struct replica *replica);
 /* Entries from this one on may still have to be sent. */

@@ -75,18 +75,20 @@ void commit_open(struct replica *replica, struct update *update)
  * The entries after such a gap have another index here than elsewhere, in the same epoch.
  *
  * An ACK for them cannot come back before the next view, and one that has not come back by then
- * counts nowhere: a node gets its own messages. If no member has left, any ACK sent may count.
+ * counts nowhere: a node gets its own messages, and a view ends the round on every node. Only the
+ * released version goes on when no member has left, and may count any ACK that was sent.
  */
-void commit_cut_unconfirmed(struct replica *replica, struct update *update)
+void commit_cut_unconfirmed(struct replica *replica, bool at_view, struct update *update)
 {
 	const struct view_change *round = &replica->round;
-	bool split = (replica->members & node_bit(replica->config.node)) &&
-		     (round->nodes & ~replica->members);
+	bool split = round->nodes & ~replica->members;
+	bool over_for_all = at_view && (replica->members & node_bit(replica->config.node)) &&
+			    (split || !view_change_has_released(round));
 	uint64_t keep = round->base + 1;
 
 	if (!round->open || round->phase == PHASE_SYNC)
 		return;
-	if (!split && round->ack_sent > keep)
+	if (!over_for_all && round->ack_sent > keep)
 		keep = round->ack_sent;
 	/* What any member has acknowledged was delivered without a gap. */
 	for (uint64_t left = round->nodes; left; left &= left - 1)

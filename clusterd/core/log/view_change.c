@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/digest.h"
 #include "base/state_machine.h"
 #include "wire/limits.h"
 
@@ -158,7 +157,7 @@ void view_change_progress(struct replica *replica, uint64_t now_ms)
 
 static void forget_round(struct replica *replica, struct update *update)
 {
-	commit_cut_unconfirmed(replica, update);
+	commit_cut_unconfirmed(replica, false, update);
 	catch_up_end(replica);
 	commit_forget(replica);
 	replica->round = (struct view_change){ .phase = replica->round.phase };
@@ -229,10 +228,18 @@ static uint64_t member_mask(struct replica *replica, const uint32_t *list, size_
 	return nodes;
 }
 
+static bool opened_here(const struct replica *replica)
+{
+	const struct frame_round *id = &replica->round.id;
+
+	return id->node == replica->config.node && id->boot_id == replica->config.boot_id;
+}
+
 static void check_close(struct replica *replica, uint64_t now_ms, struct update *update);
 
 void view_change_view(struct replica *replica, const struct event *event, struct update *update)
 {
+	Wire__Rejoin rejoin = WIRE__REJOIN__INIT;
 	uint64_t before = replica->members;
 
 	replica->stranger = 0;
@@ -247,6 +254,11 @@ void view_change_view(struct replica *replica, const struct event *event, struct
 		check_close(replica, event->now_ms, update);
 		return;
 	}
+	commit_cut_unconfirmed(replica, true, update);
+	/* The released version sees no reason for a new round, and may be the one to start it. */
+	if (replica->members == before && replica->round.open && !opened_here(replica) &&
+	    view_change_has_released(&replica->round))
+		replica_send(replica, FRAME_REJOIN, &rejoin.base, update);
 	replica->retries = 0;
 	replica->foreigners = 0;
 	replica->superseders &= replica->members;
@@ -284,13 +296,6 @@ void view_change_take_start(struct replica *replica, const struct delivery *deli
 
 /* ---------------------------------------------------------------- HELLO */
 
-static uint64_t last_entry_digest(const struct rlog *log)
-{
-	const struct rlog_entry *entry = rlog_at(log, rlog_last(log));
-
-	return entry ? digest_bytes(entry->command.data, entry->command.len) : 0;
-}
-
 /* Log and state cannot change between here and CLOSE: no epoch is open. */
 static void say_hello(struct replica *replica, struct update *update)
 {
@@ -308,7 +313,7 @@ static void say_hello(struct replica *replica, struct update *update)
 	body.promised = replica->promised;
 	body.last_index = rlog_last(log);
 	body.last_epoch = rlog_epoch(log, body.last_index);
-	body.last_digest = last_entry_digest(log);
+	body.last_digest = catch_up_last_digest(replica);
 	body.first_index = rlog_first(log);
 	body.applied = replica_applied(replica);
 	body.disk_id = config->disk_id;
@@ -379,13 +384,6 @@ void view_change_take_hello(struct replica *replica, const struct delivery *deli
 
 /* ---------------------------------------------------------------- CLOSE */
 
-static bool opened_here(const struct replica *replica)
-{
-	const struct frame_round *id = &replica->round.id;
-
-	return id->node == replica->config.node && id->boot_id == replica->config.boot_id;
-}
-
 static void send_close(struct replica *replica, struct update *update)
 {
 	Wire__Close body = WIRE__CLOSE__INIT;
@@ -408,23 +406,9 @@ static void check_close(struct replica *replica, uint64_t now_ms, struct update 
 		round->close_at_ms = now_ms + LATE_MS;
 }
 
-/*
- * A log as long as the source's gets no entries to compare. It may still differ, if a daemon ended
- * before commit_cut_unconfirmed() was on its disk.
- */
-static bool ends_differently(const struct view_change *round, uint32_t node)
-{
-	const struct hello *own = &round->hello[node - 1];
-	const struct hello *source = &round->hello[round->source - 1];
-
-	return own->last_index == round->base && own->last_epoch == round->base_epoch &&
-	       own->last_digest && source->last_digest && own->last_digest != source->last_digest;
-}
-
 void view_change_take_close(struct replica *replica, const struct delivery *delivery)
 {
 	struct view_change *round = &replica->round;
-	const struct rlog *log = &replica->log;
 
 	if (delivery->sender != round->id.node ||
 	    delivery->header->boot_id != round->id.boot_id) {
@@ -451,17 +435,14 @@ void view_change_take_close(struct replica *replica, const struct delivery *deli
 	round_move_to(replica, PHASE_SYNC, delivery->now_ms);
 	if (replica_applied(replica) > round->base ||
 	    (replica_applied(replica) == round->base &&
-	     rlog_epoch(log, round->base) != round->base_epoch)) {
+	     (rlog_epoch(&replica->log, round->base) != round->base_epoch ||
+	      (rlog_last(&replica->log) == round->base && !catch_up_is_done(replica))))) {
 		view_change_contradict(
 			replica, "this node has applied entries that are missing there", delivery);
 		return;
 	}
-	if (ends_differently(round, replica->config.node)) {
-		view_change_contradict(replica, "an entry has other content here", delivery);
-		return;
-	}
 	catch_up_begin(replica, delivery->update);
-	if (rlog_last(log) == round->base && rlog_epoch(log, round->base) == round->base_epoch)
+	if (catch_up_is_done(replica))
 		view_change_synced(replica, delivery->now_ms, delivery->update);
 }
 

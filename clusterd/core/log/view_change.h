@@ -28,11 +28,14 @@
 /* The machine is drawn in view_change.c. */
 enum phase { PHASE_IDLE, PHASE_HELLO, PHASE_WAIT, PHASE_OUT, PHASE_SYNC, PHASE_STORE, PHASE_READY };
 
+/* The last_digest of a log that does not hold its last entry. */
+enum { HELLO_NO_ENTRY = 1 };
+
 /* A member's HELLO. */
 struct hello {
 	uint64_t boot_id, disk_id;
 	uint64_t promised, last_epoch, last_index, applied, first_index;
-	uint64_t last_digest;			/* of its last entry; 0 = unknown */
+	uint64_t last_digest;			/* of its last entry; 0: the released version */
 	uint64_t against;			/* sources whose logs it contradicts */
 	/* Changes of voters in its log above what it has applied: the last two, oldest first. */
 	struct voters pending[2];
@@ -217,6 +220,13 @@ uint64_t view_change_awaited(const struct replica *replica);
 
 /* ---------------------------------------------------------------- view_decide.c */
 
+/* A node of the epoch runs the released version, which reports no digest. */
+bool view_change_has_released(const struct view_change *round);
+/*
+ * Whether a last entry with this digest is another one than the source's. That happens at the same
+ * index and epoch if a daemon ended before commit_cut_unconfirmed() was on its disk.
+ */
+bool view_change_ends_differently(const struct view_change *round, uint64_t digest);
 /* Does a HELLO make sense at all? */
 bool view_change_hello_fits(const Wire__Hello *body);
 /* Takes the voters from a HELLO, unless a member that applied more has reported them. */
@@ -290,7 +300,7 @@ void commit_open(struct replica *replica, struct update *update);
 /* Appends what waited for the log to be the source's. */
 void commit_flush(struct replica *replica, struct update *update);
 /* The round ends: drops the entries that no commit rests on, whose index may be wrong. */
-void commit_cut_unconfirmed(struct replica *replica, struct update *update);
+void commit_cut_unconfirmed(struct replica *replica, bool at_view, struct update *update);
 void commit_forget(struct replica *replica);
 /* Acknowledges the base, and again until that has come back: the group may lose a message. */
 void commit_say_ready(struct replica *replica, uint64_t now_ms, struct update *update);

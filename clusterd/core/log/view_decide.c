@@ -105,6 +105,14 @@ static uint64_t counted_of(const struct view_change *round, const struct voters 
 
 /* ---------------------------------------------------------------- versions */
 
+bool view_change_has_released(const struct view_change *round)
+{
+	for (uint64_t left = round->nodes; left; left &= left - 1)
+		if (!round->hello[nodes_lowest(left) - 1].last_digest)
+			return true;
+	return false;
+}
+
 /* The cluster's feature level: the highest that any member has applied. It never falls. */
 static uint32_t level_of(const struct view_change *round)
 {
@@ -348,6 +356,13 @@ static uint32_t decide_source(const struct view_change *round)
 		if (log_is_outvoted(round, &electorate, nodes_lowest(left)))
 			candidates &= ~node_bit(nodes_lowest(left));
 	return choose_source(round, candidates ? candidates : round->able.nodes);
+}
+
+bool view_change_ends_differently(const struct view_change *round, uint64_t digest)
+{
+	uint64_t source = round->hello[round->source - 1].last_digest;
+
+	return digest > HELLO_NO_ENTRY && source > HELLO_NO_ENTRY && digest != source;
 }
 
 bool view_change_decide(struct view_change *round)

@@ -113,19 +113,24 @@ static void test_unconfirmed_entries(void)
 	static const struct {
 		uint32_t members[3];
 		size_t n;
-		const char *persists;
+		bool released;		/* the others run that version */
+		const char *persists, *sent;
 	} views[] = {
-		{ { ONE_REPLICA_SELF }, 1, "cut 3" },
-		/* No one has left, or Corosync is lost: others may still count the ACK. */
-		{ { 1, 2, 3 }, 3, "" },
-		{ { 0 }, 0, "" },
+		{ { ONE_REPLICA_SELF }, 1, true, "cut 3", "sync-start" },
+		{ { 1, 2, 3 }, 3, false, "cut 3", "" },
+		/* The others may go on with the round, and count the ACK. */
+		{ { 1, 2, 3 }, 3, true, "", "rejoin" },
+		{ { 0 }, 0, false, "", "" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(views); i++) {
 		struct one_replica self;
 
 		acknowledge_in_part(&self);
+		for (size_t k = 0; k < 3 && !views[i].released; k++)
+			self.replica->round.hello[k].last_digest = HELLO_NO_ENTRY;
 		one_replica_view(&self, views[i].members, views[i].n);
+		CU_ASSERT_STRING_EQUAL(one_replica_sent(&self), views[i].sent);
 		CU_ASSERT_STRING_EQUAL(persists(&self), views[i].persists);
 		one_replica_free(&self);
 	}
@@ -134,9 +139,19 @@ static void test_unconfirmed_entries(void)
 /* A log of the source's length, whose last entry a crash has left there from behind a gap. */
 static void test_same_length(void)
 {
-	static const char *const last[] = { "b", "x" };
+	static const struct {
+		const char *last;	/* of the source */
+		uint64_t applied;
+		enum phase phase;
+		const char *persists;
+	} cases[] = {
+		{ "b", 1, PHASE_STORE, "" },
+		{ "x", 2, PHASE_STORE, "cut 1, append 2, promise 3" },
+		/* Either may have been committed. */
+		{ "x", 1, PHASE_SYNC, "" },
+	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(last); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		Wire__Hello body = one_replica_hello(2, 2, 2, 11);
 		struct one_replica self;
 
@@ -145,12 +160,15 @@ static void test_same_length(void)
 		replica_finish(self.replica, &self.update);
 		one_replica_persisted(&self);
 		one_replica_meet(&self);
-		body.applied = 1;
-		body.last_digest = digest_bytes(last[i], 1);
+		body.applied = cases[i].applied;
+		body.last_digest = digest_bytes(cases[i].last, 1);
 		one_replica_frame(&self, 1, FRAME_HELLO, 0, &body.base);
 		one_replica_simple(&self, 1, FRAME_CLOSE, 0);
-		CU_ASSERT_EQUAL(self.replica->round.phase, i == 0 ? PHASE_STORE : PHASE_SYNC);
-		CU_ASSERT_EQUAL(self.replica->against, i == 0 ? 0 : node_bit(1));
+		send_log(&self, 0, true,
+			 (Wire__Entry *[]){ one_replica_entry(2, 2, cases[i].last) }, 1);
+		CU_ASSERT_STRING_EQUAL(persists(&self), cases[i].persists);
+		CU_ASSERT_EQUAL(self.replica->round.phase, cases[i].phase);
+		CU_ASSERT_EQUAL(self.replica->against, cases[i].phase == PHASE_SYNC ? 1 : 0);
 		one_replica_free(&self);
 	}
 }
