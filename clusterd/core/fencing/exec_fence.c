@@ -18,6 +18,7 @@ enum {
 	REPEAT_MS = 1000,
 	/* A heartbeat that has stopped is missed within that time. < CORE_FENCE_ANSWER_MS */
 	DOUBT_MS = 8000,
+	SAME_NODES_MS = 1000,	/* for a round among the same nodes; it takes some ten */
 };
 
 void exec_fence_free(void *value)
@@ -352,6 +353,8 @@ static void run_fence(struct core *core, const Wire__Operation *op, struct updat
 		idmap_put(&core->executor->fences, op->id, task);
 		begin_fence(core, task, op, update);
 	}
+	task->members = core->standing.members;
+	task->closed_ms = 0;
 	if (!task->over && op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only &&
 	    core_in_ring(core, op->node))
 		fence_spare_node(core, task, update);
@@ -390,6 +393,24 @@ static void forget_fences(struct core *core, struct update *update)
 	}
 }
 
+/*
+ * Each lost token starts a round, also among the same nodes. If each of them ended the call, a slow
+ * device would never finish on a bad network.
+ */
+static bool fence_outlasts_round(const struct core *core, struct fence_task *task,
+				 struct update *update)
+{
+	if (core->leave_ms || update->leave != LEAVE_NO ||
+	    core->standing.members != task->members || core->standing.ring != task->ring)
+		return false;
+	if (!task->closed_ms)
+		task->closed_ms = core->now_ms;
+	if (core->now_ms >= task->closed_ms + SAME_NODES_MS)
+		return false;
+	update_wake(update, task->closed_ms + SAME_NODES_MS);
+	return true;
+}
+
 void exec_end_fences(struct core *core, struct update *update)
 {
 	const struct idmap *fences = &core->executor->fences;
@@ -399,7 +420,7 @@ void exec_end_fences(struct core *core, struct update *update)
 		struct fence_task *task = idmap_at(fences, i, NULL);
 
 		/* An answer that has just come may still be reported when the next epoch opens. */
-		if (!task->over)
+		if (!task->over && !fence_outlasts_round(core, task, update))
 			drop_fence(core, task, update);
 	}
 }

@@ -429,7 +429,7 @@ static void test_fence_cut_off(void)
 	world_free(world);
 }
 
-/* Work that is unfinished when an epoch closes begins again. */
+/* A new ring of the same nodes, as after a lost token, does not interrupt a power-off. */
 static void test_fence_again(void)
 {
 	struct world *world = world_new(3);
@@ -437,7 +437,7 @@ static void test_fence_again(void)
 	begin_to_fence(world);
 	world_split(world, 1);
 	world_settle(world, 20000);
-	TRACE_EXPECT(world, "n2 gives up fencing n1\npower of n1 off, by n2\nn2: a starts\n");
+	TRACE_EXPECT(world, "power of n1 off, by n2\nn2: a starts\n");
 	world_free(world);
 }
 
