@@ -129,6 +129,8 @@ static void corosync_reload(char *ret_why, size_t size)
 			 (int)error);
 }
 
+enum { LEAVE_TRIES = 40, LEAVE_AGAIN_US = 200000 };
+
 /*
  * The cluster has removed this node. The others forget it when its Corosync has left. Corosync must
  * not restart with the old file, because a node that was away at the time would hear only this one.
@@ -136,12 +138,22 @@ static void corosync_reload(char *ret_why, size_t size)
 static void corosync_leave_ring(char *ret_why, size_t size)
 {
 	corosync_cfg_handle_t handle;
+	cs_error_t error = CS_ERR_TRY_AGAIN;
 
 	if (!conf_file_retire(RING_FILE, ret_why, size) ||
 	    corosync_cfg_initialize(&handle, NULL) != CS_OK)
 		return;
-	corosync_cfg_try_shutdown(handle, COROSYNC_CFG_SHUTDOWN_FLAG_IMMEDIATE);
+	/* Corosync refuses it while a ring forms, and the daemon asks only once. */
+	for (int i = 0; i < LEAVE_TRIES && error == CS_ERR_TRY_AGAIN; i++) {
+		if (i > 0)
+			usleep(LEAVE_AGAIN_US);
+		error = corosync_cfg_try_shutdown(handle, COROSYNC_CFG_SHUTDOWN_FLAG_IMMEDIATE);
+	}
 	corosync_cfg_finalize(handle);
+	/* One that ends may close the connection before it answers. */
+	if (error != CS_OK && error != CS_ERR_LIBRARY)
+		snprintf(ret_why, size, "Corosync does not end (error %d): stop it by hand",
+			 (int)error);
 }
 
 /* ---------------------------------------------------------------- for the daemon */
