@@ -20,6 +20,7 @@
 enum {
 	AGAIN_MS = 200,			/* until Corosync is tried again */
 	TIMES_MS = 10000,		/* between looks at its times */
+	STALL_MS = 2500,		/* beyond the time in which a ring forms */
 	DISPATCH_MAX = 1000,		/* messages between two beats of this node */
 	STACK_SIZE = 512 * 1024,
 };
@@ -46,13 +47,24 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *name, uint32_
 		return;
 	pthread_mutex_lock(&group->lock);
 	lease_hear(&group->beats, &beat, clock_ms());
+	if (node == group->beats.node)
+		group->own_ms = clock_ms();
 	pthread_mutex_unlock(&group->lock);
 }
 
+/*
+ * A ring that carries nothing is none. One node that loses large packets can keep Corosync from
+ * finishing a ring for minutes, and until then it reports no change.
+ */
 static void set_ring(struct heartbeat_cpg *group, uint64_t members)
 {
+	bool stalled;
+
 	pthread_mutex_lock(&group->lock);
-	lease_set_ring(&group->beats, members);
+	stalled = group->own_ms && group->ring_ms &&
+		  clock_ms() > group->own_ms + group->ring_ms + STALL_MS;
+	group->members = members;
+	lease_set_ring(&group->beats, stalled ? 0 : members);
 	pthread_mutex_unlock(&group->lock);
 }
 
@@ -142,6 +154,7 @@ static void heartbeat_group_serve(struct heartbeat_cpg *group, cpg_handle_t hand
 			times_ms = now_ms + TIMES_MS;
 		}
 		if (now_ms >= next_ms) {
+			set_ring(group, group->members);
 			error = heartbeat_multicast(group, handle);
 			next_ms = now_ms + BEATS_EVERY_MS;
 		}

@@ -15,6 +15,9 @@ struct heartbeat_cpg {
 	pthread_mutex_t lock;
 	struct lease_state beats;
 	uint32_t ring_ms;		/* until one forms after a death; 0: not known yet */
+	/* The group's thread alone uses these. */
+	uint64_t members;
+	uint64_t own_ms;		/* when this node's heartbeat last came back; 0: never */
 };
 
 /* Joins it and goes on for ever; begun with beats and lock. 0 or -errno. */
