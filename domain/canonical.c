@@ -81,6 +81,18 @@ static void clean_firmware(xmlNode *domain)
 		canonical_drop_children(os, "firmware");
 }
 
+void canonical_settle_firmware(xmlNode *domain)
+{
+	xmlNode *os = dom_child(domain, "os");
+	const xmlNode *loader = dom_child(os, "loader");
+
+	/* Without a type libvirt has not chosen yet, and would take the file for a ROM. */
+	if (!*dom_text(loader) || !dom_attr(loader, "type"))
+		return;
+	dom_drop_attr(os, "firmware");
+	canonical_drop_children(os, "firmware");
+}
+
 /* libvirt's own default, filled in when the domain starts. */
 static void clean_resource(xmlNode *domain)
 {

@@ -12,7 +12,14 @@
 /* Takes out ids, aliases, labels made by libvirt, ends of ptys, taps, ports, our mark. */
 void canonical_clean(xmlNode *domain);
 
-/* The same for our mark alone; a <metadata> that is then empty goes, too. */
+/*
+ * Where libvirt has chosen the firmware, takes out the wish that it choose one. From 9.2 on it
+ * writes down both, which the libvirt of Debian 12 refuses. The files stay, for the guest's
+ * variables fit only that build.
+ */
+void canonical_settle_firmware(xmlNode *domain);
+
+/* Takes out our mark alone; a <metadata> that is then empty goes, too. */
 void canonical_drop_mark(xmlNode *domain);
 
 #endif

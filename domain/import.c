@@ -108,6 +108,7 @@ void domain_import_write_for_trial(const struct foreign *foreign, struct buf *ou
 	xmlNode *devices = dom_child(copy.root, "devices"), *usb = dom_child(devices, "controller");
 
 	domain_import_rename(&copy, "imported");
+	canonical_settle_firmware(copy.root);
 	while (usb && !dom_attr_is(usb, "type", "usb"))
 		usb = dom_next(usb, "controller");
 	if (devices && !usb)

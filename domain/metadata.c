@@ -173,6 +173,7 @@ int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generat
 		return r;
 	root = xmlDocGetRootElement(doc);
 	canonical_clean(root);
+	canonical_settle_firmware(root);
 	lifecycle_for_start(root);
 	drop_implied_watchdog(root);
 	if (name)

@@ -46,9 +46,9 @@ int domain_mark_read(const char *element, struct domain_mark *ret);
 
 /*
  * Appends the definition to start: with the mark, the name, without what only a running domain
- * has, and with reboots that are reboots (domain/lifecycle.h). Other metadata stays. name NULL
- * keeps the one in it, cpu NULL the processor (domain/cpu.h) and the machine type. -EBADMSG: not a
- * definition; -EMSGSIZE: too large.
+ * has, with reboots that are reboots (domain/lifecycle.h), and with the firmware that libvirt has
+ * chosen before. Other metadata stays. name NULL keeps the one in it, cpu NULL the processor
+ * (domain/cpu.h) and the machine type. -EBADMSG: not a definition; -EMSGSIZE: too large.
  */
 int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generation,
 		     const char *name, const Wire__CpuGiven *cpu, struct buf *out);

@@ -532,6 +532,20 @@ static void test_trial(void)
 	CU_ASSERT_PTR_NULL(strstr(buf_str(&without), "<controller type=\"usb\"/>"));
 }
 
+/* Nor what a start leaves out. */
+static void test_trial_firmware(void)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = read_ok(
+		"<domain><name>a</name><os firmware='efi'><firmware>"
+		"<feature enabled='no' name='secure-boot'/></firmware>"
+		"<loader readonly='yes' type='pflash'>/fw.fd</loader></os></domain>");
+	_cleanup_(buf_free) struct buf trial = { 0 };
+
+	domain_import_write_for_trial(foreign, &trial);
+	CU_ASSERT_PTR_NULL(strstr(buf_str(&trial), "firmware"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&trial), ">/fw.fd</loader>"));
+}
+
 static void test_refused(void)
 {
 	struct foreign *foreign = NULL;
@@ -576,5 +590,5 @@ UNIT_MAIN("domain/import", { "identity", test_identity },
 	  { "kernel", test_kernel },
 	  { "wrapped disks", test_wrapped },
 	  { "copy suits", test_copy_suits },
-	  { "trial", test_trial },
+	  { "trial", test_trial }, { "trial firmware", test_trial_firmware },
 	  { "refused", test_refused })

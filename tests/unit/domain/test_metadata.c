@@ -170,6 +170,68 @@ static void test_implied_watchdog(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), "itco"));
 }
 
+#define PLAIN \
+	"<loader readonly='yes' type='pflash' format='raw'>/fw/CODE_4M.fd</loader>" \
+	"<nvram template='/fw/VARS_4M.fd' templateFormat='raw' format='raw'>/v/a</nvram>"
+#define SECURE \
+	"<loader readonly='yes' secure='yes' type='pflash'>/fw/CODE_4M.ms.fd</loader>" \
+	"<nvram template='/fw/VARS_4M.ms.fd'>/v/a</nvram>"
+#define STATELESS "<loader type='rom' stateless='yes'>/fw/OVMF.fd</loader>"
+#define WISH(on) \
+	"<firmware><feature enabled='" on "' name='enrolled-keys'/>" \
+	"<feature enabled='" on "' name='secure-boot'/></firmware>"
+
+static void start_with_os(const char *os, struct buf *out)
+{
+	_cleanup_(freep) char *xml = mem_printf("<domain><name>a</name>%s</domain>", os);
+
+	CU_ASSERT_EQUAL(domain_for_start(xml, strlen(xml), 1, 1, NULL, NULL, out), 0);
+}
+
+/* The libvirt of Debian 12 takes the files of a firmware or the wish for one, never both. */
+static void test_firmware_chosen(void)
+{
+	static const struct {
+		const char *recorded, *started, *file;
+	} cases[] = {
+		{ "<os firmware='efi'>" WISH("no") PLAIN "</os>", "<os>" PLAIN "</os>",
+		  "format=\"raw\">/fw/CODE_4M.fd<" },
+		{ "<os firmware='efi'>" WISH("yes") SECURE "</os>", "<os>" SECURE "</os>",
+		  "secure=\"yes\" type=\"pflash\">/fw/CODE_4M.ms.fd<" },
+		{ "<os>" WISH("yes") SECURE "</os>", "<os>" SECURE "</os>",
+		  "template=\"/fw/VARS_4M.ms.fd\">/v/a<" },
+		{ "<os firmware='efi'>" STATELESS "</os>", "<os>" STATELESS "</os>",
+		  ">/fw/OVMF.fd<" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(buf_free) struct buf out = { 0 }, wanted = { 0 };
+
+		start_with_os(cases[i].recorded, &out);
+		start_with_os(cases[i].started, &wanted);
+		CU_ASSERT_STRING_EQUAL(buf_str(&out), buf_str(&wanted));
+		CU_ASSERT_PTR_NULL(strstr(buf_str(&out), "firmware"));
+		CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), cases[i].file));
+	}
+}
+
+static void test_firmware_wished(void)
+{
+	static const char *const cases[] = {
+		"<os firmware='efi'>" WISH("no") "<nvram>/v/a</nvram></os>",
+		"<os firmware='efi'>" WISH("yes") "<loader secure='yes' type='pflash'/></os>",
+		"<os firmware='efi'>" WISH("no") "<loader>/fw/CODE_4M.fd</loader></os>",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(buf_free) struct buf out = { 0 };
+
+		start_with_os(cases[i], &out);
+		CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), "<os firmware=\"efi\">"));
+		CU_ASSERT_EQUAL(count(buf_str(&out), "<feature "), 2);
+	}
+}
+
 /* Each libvirt forgets the paths of sockets only in the form in which it makes them itself. */
 static void test_sockets(void)
 {
@@ -218,4 +280,5 @@ static void test_for_start_refused(void)
 UNIT_MAIN("domain/metadata", { "read", test_read }, { "real", test_real },
 	  { "for_start", test_for_start }, { "reboots", test_reboots },
 	  { "implied watchdog", test_implied_watchdog }, { "sockets", test_sockets },
+	  { "firmware chosen", test_firmware_chosen }, { "firmware wished", test_firmware_wished },
 	  { "for_start_refused", test_for_start_refused })
