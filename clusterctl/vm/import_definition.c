@@ -203,12 +203,12 @@ static bool fits_all(const struct import_copy *copy)
 	return copy->image.size == VARIABLES_OF_4M;
 }
 
-static bool copy_variables(struct import *import, const char *path, bool has_loader, bool *ret_kept,
-			   struct ctl_error *ret_error)
+static bool copy_variables(struct import *import, const char *path, const char *loader,
+			   bool *ret_kept, struct ctl_error *ret_error)
 {
 	if (!import_add_copy(import, "nvram", path, NULL, "raw", ret_error))
 		return false;
-	*ret_kept = has_loader || fits_all(&import->copies[import->copies_n - 1]);
+	*ret_kept = is_here(loader) || fits_all(&import->copies[import->copies_n - 1]);
 	if (!*ret_kept)
 		import_drop_copy(import);
 	return true;
@@ -245,7 +245,7 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 	if (!stray)
 		return true;
 	if (!find_place(import, foreign, stray, ret_error) ||
-	    (is_here(stray) && !copy_variables(import, stray, has_loader, &kept, ret_error)))
+	    (is_here(stray) && !copy_variables(import, stray, loader, &kept, ret_error)))
 		return false;
 	file = kept ? mem_strdup(import->copies[import->copies_n - 1].file)
 		    : import_free_file(import, "nvram", "raw");

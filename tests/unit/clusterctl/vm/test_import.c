@@ -318,6 +318,26 @@ static void test_firmware(void)
 		 "stay on that host", NULL);
 }
 
+/* Left to libvirt, the firmware is the 4 MB build, to which no variables of the 2 MB build fit. */
+static void test_firmware_unnamed(void)
+{
+	_cleanup_(freep) char *vars = NULL, *xml = NULL;
+
+	set_up();
+	if (!has_tools())
+		return;
+	vars = mem_printf("%s/shop_VARS.fd", fake_daemon_directory);
+	xml = mem_printf("<domain type='kvm'><name>shop</name><memory unit='MiB'>512</memory>"
+			 "<os firmware='efi'><type>hvm</type><nvram>%s</nvram></os></domain>",
+			 vars);
+	CU_ASSERT_EQUAL(run("truncate", "-s", "128K", vars, NULL), 0);
+	scenario("vm import - --copy-disks data1 --print", xml, 0, "<os firmware=",
+		 "stay on that host", NULL);
+	CU_ASSERT_EQUAL(run("truncate", "-s", "528K", vars, NULL), 0);
+	scenario("vm import - --copy-disks data1 --print", xml, 0, "<os firmware=", "nvram: ",
+		 NULL);
+}
+
 /* What the nodes lack is said before anything is copied, unless it is not to start yet. */
 static void test_programs(void)
 {
@@ -963,7 +983,8 @@ static void test_same_name(void)
 UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_bad_values },
 	  { "definition", test_definition }, { "stray disks", test_stray_disks },
 	  { "devices", test_devices },
-	  { "firmware", test_firmware }, { "programs", test_programs },
+	  { "firmware", test_firmware },
+	  { "firmware unnamed", test_firmware_unnamed }, { "programs", test_programs },
 	  { "networks", test_networks }, { "bridges", test_bridges },
 	  { "in place", test_in_place }, { "archive", test_archive },
 	  { "described", test_described }, { "identity", test_identity },
