@@ -7,12 +7,52 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "domain/hardware_read.h"
+#include "domain/metadata.h"
 #include "domain/xml_tree.h"
 
 #define LABEL "seclabel"
 
+static bool is_variables(const char *target)
+{
+	return strcmp(target, DOMAIN_VARIABLES_TARGET) == 0;
+}
+
+static xmlNode *variables_of(const xmlNode *domain)
+{
+	return dom_child(dom_child(domain, "os"), "nvram");
+}
+
+/* Only a <source> takes a label, so the short form, <nvram>PATH</nvram>, is spelled out. */
+static void variables_spell_out(xmlNode *domain)
+{
+	xmlNode *nvram = variables_of(domain);
+	_cleanup_(freep) char *path = mem_strdup(hardware_read_nvram(domain));
+
+	if (!path || !*path || dom_child(nvram, "source"))
+		return;
+	while (nvram->children)
+		dom_drop(nvram->children);
+	dom_set_attr(nvram, "type", "file");
+	dom_set_attr(dom_add_first(nvram, "source"), "file", path);
+}
+
+static void variables_shorten(xmlNode *domain)
+{
+	xmlNode *nvram = variables_of(domain), *source = dom_child(nvram, "source");
+	_cleanup_(freep) char *path = mem_strdup(dom_attr(source, "file"));
+
+	if (!path || dom_element(source))
+		return;
+	dom_drop(source);
+	dom_drop_attr(nvram, "type");
+	dom_set_text(nvram, path);
+}
+
 static xmlNode *disk_source_by_target(const xmlNode *domain, const char *target)
 {
+	if (is_variables(target))
+		return dom_child(variables_of(domain), "source");
 	for (xmlNode *disk = dom_child(dom_child(domain, "devices"), "disk"); disk;
 	     disk = dom_next(disk, "disk"))
 		if (dom_attr_is(dom_child(disk, "target"), "dev", target))
@@ -43,9 +83,14 @@ void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets
 	_cleanup_(buf_free) struct buf kept = { 0 };
 
 	for (size_t i = 0; i < n; i++) {
-		xmlNode *source = disk_source_by_target(domain, targets[i]), *label;
+		xmlNode *source, *label;
 
-		if (!source || image_owner_is_named(domain, targets[i]))
+		if (image_owner_is_named(domain, targets[i]))
+			continue;
+		if (is_variables(targets[i]))
+			variables_spell_out(domain);
+		source = disk_source_by_target(domain, targets[i]);
+		if (!source)
 			continue;
 		label = dom_add_first(source, LABEL);
 		dom_set_attr(label, "model", "dac");
@@ -67,5 +112,7 @@ void image_owner_take_back(xmlNode *domain, const xmlNode *mark)
 
 		if (label && dom_attr_is(label, "relabel", "no"))
 			dom_drop(label);
+		if (is_variables(target))
+			variables_shorten(domain);
 	}
 }

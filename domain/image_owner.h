@@ -13,6 +13,8 @@
  *	<source file="/clusterstorage/vms/web1.raw">
  *	  <seclabel model="dac" relabel="no"/>
  *	</source>
+ *
+ * The variables of UEFI count as a disk here, with the target DOMAIN_VARIABLES_TARGET.
  */
 
 #include <libxml/tree.h>

@@ -12,6 +12,7 @@
 #include "domain/canonical.h"
 #include "domain/cpu.h"
 #include "domain/disk_policy.h"
+#include "domain/hardware_read.h"
 #include "domain/image_owner.h"
 #include "domain/lifecycle.h"
 #include "domain/xml_tree.h"
@@ -189,6 +190,18 @@ int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generat
 		return -EMSGSIZE;
 	buf_append(out, text.data, text.len);
 	return 0;
+}
+
+char *domain_variables_path(const char *xml, size_t size)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const char *path;
+
+	if (dom_read(xml, size, DOMAIN_HOOK_MAX, &doc, &why) < 0)
+		return NULL;
+	path = hardware_read_nvram(xmlDocGetRootElement(doc));
+	return path && *path == '/' ? mem_strdup(path) : NULL;
 }
 
 bool domain_names_owner(const char *xml, size_t size, const char *target)

@@ -53,6 +53,12 @@ int domain_mark_read(const char *element, struct domain_mark *ret);
 int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generation,
 		     const char *name, const Wire__CpuGiven *cpu, struct buf *out);
 
+/* Stands for the variables of UEFI among the targets of disks; libvirt lets no disk have it. */
+#define DOMAIN_VARIABLES_TARGET "nvram"
+
+/* The file with the variables of such a definition, for the caller to free; NULL: it names none. */
+char *domain_variables_path(const char *xml, size_t size);
+
 /*
  * Whether such a definition itself names the owner of the image of that disk
  * (domain/image_owner.h).

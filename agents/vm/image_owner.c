@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/image_owner.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,6 +71,9 @@ static bool is_shared_file(const Wire__Disk *disk, const char *const *shared, si
 {
 	struct stat st;
 
+	/* libvirt makes them at the first start, for QEMU's user, wherever they lie. */
+	if (strcmp(disk->target, DOMAIN_VARIABLES_TARGET) == 0 && stat(disk->source, &st) < 0)
+		return errno == ENOENT;
 	return !disk->readonly && !disk->cdrom && strcmp(disk->kind, "file") == 0 &&
 	       stat(disk->source, &st) == 0 && S_ISREG(st.st_mode) &&
 	       !local_disk_is(disk->source, shared, n);

@@ -20,7 +20,8 @@
 
 /*
  * The disks that this is about: the guest writes them, they are shared files, and its definition
- * does not say itself who owns them. Borrowed; room for n.
+ * does not say itself who owns them. The variables of UEFI (DOMAIN_VARIABLES_TARGET) need not be
+ * there yet. Borrowed; room for n.
  */
 size_t image_owner_choose(const struct buf *xml, Wire__Disk *const *disks, size_t n,
 			  const char *const *shared, size_t shared_n, const Wire__Disk **ret);

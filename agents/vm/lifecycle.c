@@ -221,17 +221,25 @@ static bool make_definition(struct request *request, struct libvirt_connection *
 	return false;
 }
 
-/* From here on its images are QEMU's, and libvirt is told so. */
+/* From here on its images and its variables of UEFI are QEMU's, and libvirt is told so. */
 static void give_images(const Wire__DomStart *start, const struct chain *chain, virConnectPtr conn,
 			struct buf *xml)
 {
-	const Wire__Disk **disks = mem_new_array(const Wire__Disk *, chain->n);
-	const char **targets = mem_new_array(const char *, chain->n);
+	const Wire__Disk **disks = mem_new_array(const Wire__Disk *, chain->n + 1);
+	const char **targets = mem_new_array(const char *, chain->n + 1);
 	size_t n = image_owner_choose(xml, chain->disks, chain->n,
 				      (const char *const *)start->shared_paths,
 				      start->n_shared_paths, disks);
+	_cleanup_(freep) char *path = domain_variables_path(buf_str(xml), xml->len);
 	_cleanup_(buf_free) struct buf kept = { 0 };
+	Wire__Disk variables = WIRE__DISK__INIT, *as_disk = &variables;
 
+	variables.kind = (char *)"file";
+	variables.target = (char *)DOMAIN_VARIABLES_TARGET;
+	variables.source = path;
+	if (path)
+		n += image_owner_choose(xml, &as_disk, 1, (const char *const *)start->shared_paths,
+					start->n_shared_paths, disks + n);
 	n = image_owner_give(conn, disks, n, targets);
 	if (n && domain_keep_owner(buf_str(xml), xml->len, targets, n, &kept) == 0) {
 		buf_reset(xml);

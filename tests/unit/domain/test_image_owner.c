@@ -62,6 +62,58 @@ static void test_kept(void)
 			-ENOENT);
 }
 
+static void keep_variables(const char *nvram, struct buf *start, struct buf *kept)
+{
+	static const char *const target = DOMAIN_VARIABLES_TARGET;
+	_cleanup_(buf_free) struct buf text = { 0 };
+
+	buf_printf(&text, "<domain><name>a</name><os firmware='efi'>%s</os></domain>", nvram);
+	CU_ASSERT_EQUAL(domain_for_start(buf_str(&text), text.len, 12, 3, NULL, NULL, start), 0);
+	CU_ASSERT_EQUAL(domain_keep_owner(buf_str(start), start->len, &target, 1, kept), 0);
+}
+
+/* Else the node that a guest has left takes the variables of UEFI away from it. */
+static void test_variables(void)
+{
+	static const char *const forms[] = {
+		"<nvram template='/t'>/v/a&amp;b</nvram>",
+		"<nvram template='/t' type='file'><source file='/v/a&amp;b'/></nvram>",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+		_cleanup_(buf_free) struct buf start = { 0 }, kept = { 0 }, again = { 0 };
+		_cleanup_(freep) char *path = NULL;
+
+		keep_variables(forms[i], &start, &kept);
+		path = domain_variables_path(buf_str(&kept), kept.len);
+		CU_ASSERT_STRING_EQUAL(path ? path : "", "/v/a&b");
+		CU_ASSERT_EQUAL(count(buf_str(&kept), "<nvram template=\"/t\" type=\"file\">"), 1);
+		CU_ASSERT_EQUAL(count(buf_str(&kept), "/v/a"), 1);
+		CU_ASSERT_EQUAL(count(buf_str(&kept), "model=\"dac\" relabel=\"no\""), 1);
+		CU_ASSERT_EQUAL(count(buf_str(&kept), "owner=\"nvram\""), 1);
+		CU_ASSERT_EQUAL(domain_for_start(buf_str(&kept), kept.len, 12, 4, NULL, NULL,
+						 &again), 0);
+		CU_ASSERT_EQUAL(count(buf_str(&again), "<nvram template=\"/t\">/v/a&amp;b<"), 1);
+		CU_ASSERT_EQUAL(count(buf_str(&again), "seclabel"), 0);
+	}
+}
+
+static void test_variables_left(void)
+{
+	static const char *const forms[] = {
+		"", "<nvram template='/t'/>",
+		"<nvram type='file'><source file='/v/a'><seclabel model='dac'><label>+1:+1</label>"
+		"</seclabel></source></nvram>",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+		_cleanup_(buf_free) struct buf start = { 0 }, kept = { 0 };
+
+		keep_variables(forms[i], &start, &kept);
+		CU_ASSERT_STRING_EQUAL(buf_str(&kept), buf_str(&start));
+	}
+}
+
 /* libvirt sees to it where a user is named, and not where it only wrote down its own choice. */
 static void test_named(void)
 {
@@ -114,4 +166,5 @@ static void test_io(void)
 	CU_ASSERT_EQUAL(count(buf_str(&start), "io=\""), 3);
 }
 
-UNIT_MAIN("domain/image_owner", { "kept", test_kept }, { "named", test_named }, { "io", test_io })
+UNIT_MAIN("domain/image_owner", { "kept", test_kept }, { "named", test_named }, { "io", test_io },
+	  { "variables", test_variables }, { "variables left", test_variables_left })

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "domain/metadata.h"
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
 
@@ -78,5 +79,29 @@ static void test_choice(void)
 	fake_root_remove(root);
 }
 
+/* Before the first start they are not there yet. */
+static void test_variables(void)
+{
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	Wire__Disk disk = WIRE__DISK__INIT, *list = &disk;
+	const Wire__Disk *chosen;
+	char root[FAKE_ROOT_SIZE], file[100];
+	const char *shared = root;
+
+	fake_root_make(root);
+	snprintf(file, sizeof(file), "%s/nvram.raw", root);
+	buf_printf(&xml, "<domain><os><nvram>%s</nvram></os></domain>", file);
+	disk.kind = (char *)"file";
+	disk.source = file;
+	disk.target = (char *)"vda";
+	CU_ASSERT_EQUAL(image_owner_choose(&xml, &list, 1, &shared, 1, &chosen), 0);
+	disk.target = (char *)DOMAIN_VARIABLES_TARGET;
+	CU_ASSERT_EQUAL(image_owner_choose(&xml, &list, 1, &shared, 1, &chosen), 1);
+	fake_root_put(root, "nvram.raw", "");
+	CU_ASSERT_EQUAL(image_owner_choose(&xml, &list, 1, &shared, 1, &chosen), 1);
+	CU_ASSERT_EQUAL(image_owner_choose(&xml, &list, 1, NULL, 0, &chosen), 0);
+	fake_root_remove(root);
+}
+
 UNIT_MAIN("agents/vm/image_owner", { "user", test_user }, { "setting", test_setting },
-	  { "choice", test_choice })
+	  { "choice", test_choice }, { "variables", test_variables })
