@@ -252,8 +252,12 @@ static void deliver_rest(struct cpg_model *cpg, uint32_t node, const struct view
 			 uint64_t senders)
 {
 	struct member *member = member_of(cpg, node);
-	size_t end = view->n;
+	size_t end;
 
+	/* The view is gone if its last member has crashed. */
+	if (!member->up || member->view != view)
+		return;
+	end = view->n;
 	while (end > 0 && !(senders >> (view->messages[end - 1]->sender - 1) & 1))
 		end--;
 	member->gap = false;

@@ -190,6 +190,9 @@ static void test_confirm_of_two(void)
 	world_free(world);
 }
 
+/* From then on an entry stays in the log when the members change. */
+enum { TICKS_TO_ACK = 3 };
+
 /*
  * An administrator wrongly confirms that n3 is off. After so many more ticks all nodes are cut off
  * from each other, and n3, with VM a, is about to be back.
@@ -247,7 +250,7 @@ static void test_overtaken(void)
  */
 static void test_overtaken_late(void)
 {
-	unsigned ticks = 1;
+	unsigned ticks = TICKS_TO_ACK;
 
 	for (;; ticks++) {
 		struct world *world = begin_wrong(ticks);
@@ -271,7 +274,7 @@ static void test_overtaken_late(void)
 /* Its clusterd does not run: it is unknown what runs there, and the VM waits for that. */
 static void test_overtaken_silent(void)
 {
-	struct world *world = begin_wrong(1);
+	struct world *world = begin_wrong(TICKS_TO_ACK);
 
 	world_kill_daemon(world, 3);
 	world_split(world, 0);
@@ -294,7 +297,7 @@ static void test_overtaken_silent(void)
 static void test_overtaken_lost(void)
 {
 	for (int device = 0; device <= 1; device++) {
-		struct world *world = begin_wrong(1);
+		struct world *world = begin_wrong(TICKS_TO_ACK);
 
 		world_kill_daemon(world, 3);
 		world_split(world, 0);
