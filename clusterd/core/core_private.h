@@ -36,6 +36,9 @@ struct core {
 	uint32_t node;
 	uint64_t boot_id, disk_id, memory_mib, random;
 	char *kernel_boot_id;
+	/* The cluster's uuid, which each frame needs as bytes, and the text that they are from. */
+	uint8_t uuid[16];
+	char uuid_text[37];
 	bool eager;
 	bool unread;			/* the store holds a record that cannot be read here */
 	struct state *state;

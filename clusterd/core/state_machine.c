@@ -4,6 +4,7 @@
  * snapshots.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -102,7 +103,17 @@ bool machine_cluster(void *above, uint8_t ret_uuid[16])
 	struct core *core = above;
 	const Wire__Cluster *cluster = state_cluster(core->state);
 
-	return cluster && parse_cluster_uuid(cluster->uuid, ret_uuid);
+	if (!cluster)
+		return false;
+	if (core->uuid_text[0] && strcmp(core->uuid_text, cluster->uuid) == 0) {
+		memcpy(ret_uuid, core->uuid, sizeof(core->uuid));
+		return true;
+	}
+	if (!parse_cluster_uuid(cluster->uuid, ret_uuid))
+		return false;
+	memcpy(core->uuid, ret_uuid, sizeof(core->uuid));
+	snprintf(core->uuid_text, sizeof(core->uuid_text), "%s", cluster->uuid);
+	return true;
 }
 
 static const char *on_name(void *above, uint32_t node)

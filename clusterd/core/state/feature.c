@@ -162,9 +162,15 @@ uint32_t feature_needed(const ProtobufCMessage *message)
 
 	for (unsigned i = 0; i < type->n_fields && needed != UINT32_MAX; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];
-		struct place place = field_values(message, field);
-		uint32_t level = place.n ? level_of_field(type, field->id) : FEATURE_FIRST;
+		struct place place;
+		uint32_t level;
 
+		/* A command has dozens of these, and each is checked on each node. */
+		if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) &&
+		    *case_of(message, field) != field->id)
+			continue;
+		place = field_values(message, field);
+		level = place.n ? level_of_field(type, field->id) : FEATURE_FIRST;
 		if (level > needed)
 			needed = level;
 		for (size_t v = 0; v < place.n; v++) {
