@@ -88,7 +88,7 @@ AC_DEFUN([CLUSTERD_HARDENING], [
 			clusterd_fortify="-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3"
 			CLUSTERD_CC_ACCEPTS([$clusterd_fortify],
 				[HARDEN_CPPFLAGS=$clusterd_fortify],
-				[clusterd_hardening="yes, but not fortified (no optimisation?)"])
+				[clusterd_hardening="yes, fortified only as CPPFLAGS say"])
 		])
 	])
 	AC_SUBST([HARDEN_CPPFLAGS])
