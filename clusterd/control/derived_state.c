@@ -604,6 +604,15 @@ static const Wire__Node *mute_source(const struct view_source *source, const Wir
 	return from;
 }
 
+enum { RESUME_LONG_MS = 10000 };
+
+/* It has arrived, and its only copy is asked to run again and again. */
+static bool is_not_resumed(const struct view_source *source, const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__RESUMING && source->standing.open &&
+	       source->wall_ms >= vm->since_ms + RESUME_LONG_MS && !silent_owner(source, vm);
+}
+
 void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, char *ret_detail,
 		       size_t size)
 {
@@ -622,6 +631,11 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 	}
 	if (derived_vm_waits(source, vm, ret_detail, size))
 		return;
+	if (is_not_resumed(source, vm)) {
+		snprintf(ret_detail, size, MSG_VM_NOT_RESUMED,
+			 derived_name(source->state, vm->owner));
+		return;
+	}
 	snprintf(ret_detail, size, "%s", vm->detail);
 	if (vm->queued)
 		queue_say(source->state, vm, ret_detail, size);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the states and reasons shown for a node or a VM that no record holds by itself. */
+#include "messages/vm.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/unit.h"
@@ -227,6 +228,28 @@ static void test_vm_between(void)
 					    "libvirtd there");
 		vm.phase = WIRE__VM__PHASE__GO;
 	}
+	core_free(core);
+}
+
+/* QEMU refuses to go on where it has arrived, as when it may not open a file. */
+static void test_vm_not_resumed(void)
+{
+	struct core *core = control_fixture_core(0, 0);
+	struct view_source source = control_fixture_source(core);
+	char detail[JUDGE_WHY_SIZE];
+	Wire__Vm vm = WIRE__VM__INIT;
+
+	source.standing.open = true;
+	source.standing.members = source.standing.ring = source.standing.ready = 3;
+	control_fixture_host(core, 2, WIRE__NODE__STATE__UP, false);
+	vm.phase = WIRE__VM__PHASE__RESUMING;
+	vm.owner = vm.to = 2;
+	vm.since_ms = source.wall_ms;
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_STRING_EQUAL(detail, "");
+	source.wall_ms += 10000;
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_TRUE(message_is(detail, MSG_VM_NOT_RESUMED));
 	core_free(core);
 }
 
@@ -743,7 +766,8 @@ static void test_vm_turn(void)
 }
 
 UNIT_MAIN("clusterd/control/derived_state", { "vm last known", test_vm_last_known },
-	  { "vm between", test_vm_between }, { "vm waits", test_vm_waits },
+	  { "vm between", test_vm_between },
+	  { "vm not resumed", test_vm_not_resumed }, { "vm waits", test_vm_waits },
 	  { "vm turn", test_vm_turn }, { "vm sought", test_vm_sought },
 	  { "node unseen", test_node_unseen },
 	  { "node unheard", test_node_unheard }, { "vm state", test_vm_state },
