@@ -19,6 +19,7 @@
 #include "agents/common/serve.h"
 #include "agents/corosync/conf_file.h"
 #include "base/cleanup.h"
+#include "process/clock.h"
 #include "wire/message.h"
 #include "wire/schema.pb-c.h"
 
@@ -129,7 +130,7 @@ static void corosync_reload(char *ret_why, size_t size)
 			 (int)error);
 }
 
-enum { LEAVE_TRIES = 40, LEAVE_AGAIN_US = 200000 };
+enum { LEAVE_TRIES = 40, LEAVE_AGAIN_MS = 200 };
 
 /*
  * The cluster has removed this node. The others forget it when its Corosync has left. Corosync must
@@ -146,7 +147,7 @@ static void corosync_leave_ring(char *ret_why, size_t size)
 	/* Corosync refuses it while a ring forms, and the daemon asks only once. */
 	for (int i = 0; i < LEAVE_TRIES && error == CS_ERR_TRY_AGAIN; i++) {
 		if (i > 0)
-			usleep(LEAVE_AGAIN_US);
+			clock_sleep(LEAVE_AGAIN_MS);
 		error = corosync_cfg_try_shutdown(handle, COROSYNC_CFG_SHUTDOWN_FLAG_IMMEDIATE);
 	}
 	corosync_cfg_finalize(handle);
