@@ -196,11 +196,23 @@ static bool is_here(const char *path)
  * Variables belong to a build of the firmware, by their size: those of the 4 MB build, which every
  * distribution has today, do for that of another one; those of the 2 MB build do for no other.
  */
+enum { VARIABLES_OF_4M = 528 * 1024 };
+
 static bool fits_all(const struct import_copy *copy)
 {
-	enum { VARIABLES_OF_4M = 528 * 1024 };
-
 	return copy->image.size == VARIABLES_OF_4M;
+}
+
+/* Variables on a volume stay there with each node's firmware, if they fit it. */
+static bool keep_variables_in_place(struct foreign *foreign, const char *variables)
+{
+	_cleanup_(freep) char *path = mem_strdup(variables);
+	struct stat st;
+
+	if (stat(path, &st) == 0 && st.st_size != VARIABLES_OF_4M)
+		return false;
+	domain_import_move_nvram(foreign, path, false);
+	return true;
 }
 
 static bool copy_variables(struct import *import, const char *path, const char *loader,
@@ -231,6 +243,11 @@ static bool find_place(struct import *import, const struct foreign *foreign, con
 	return false;
 }
 
+static void say_other_firmware(const char *loader)
+{
+	ctl_say("- its firmware %s is not here: it gets that of each node", loader);
+}
+
 /*
  * The variables of UEFI say what it boots, so they come along if they can. The firmware itself is a
  * file of the nodes, which other distributions call otherwise.
@@ -242,6 +259,15 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 	bool has_loader = !*loader || is_here(loader), kept = false;
 	_cleanup_(freep) char *path = NULL, *file = NULL;
 
+	if (!stray && !has_loader) {
+		static const struct import_target nowhere;
+
+		stray = domain_import_stray_nvram(foreign, &nowhere);
+		if (stray && keep_variables_in_place(foreign, stray)) {
+			say_other_firmware(loader);
+			return true;
+		}
+	}
 	if (!stray)
 		return true;
 	if (!find_place(import, foreign, stray, ret_error) ||
@@ -252,7 +278,7 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 	path = import_place(import, file);
 	domain_import_move_nvram(foreign, path, kept && has_loader);
 	if (!has_loader)
-		ctl_say("- its firmware %s is not here: it gets that of each node", loader);
+		say_other_firmware(loader);
 	if (!kept)
 		ctl_say("- the variables of its UEFI firmware stay on that host: if it does not "
 			"find its system, choose the boot loader once in the firmware's menu");

@@ -468,6 +468,16 @@ static void test_in_place(void)
 	scenario("vm import - --copy-disks data1", xml, 0, NULL, "uefi is added", add);
 	CU_ASSERT_TRUE(exists("uefi/nvram-2.raw"));
 	CU_ASSERT_EQUAL(count_in("uefi"), 3);
+	/* Its variables are on the volume, too: they stay, unless they are of the 2 MB build. */
+	free(variables);
+	free(xml);
+	variables = path_of("uefi/nvram.raw");
+	xml = mem_printf(form, variables, volume);
+	scenario("vm import -", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that of",
+		 add + 2);	/* nothing to copy, so nothing is asked before */
+	CU_ASSERT_EQUAL(run("truncate", "-s", "128K", variables, NULL), 0);
+	scenario("vm import -", xml, 0, NULL, "choose the boot loader once", add);
+	CU_ASSERT_EQUAL(count_in("uefi"), 3);
 }
 
 /* ---- other hypervisors ---- */
