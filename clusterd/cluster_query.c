@@ -13,6 +13,8 @@
 #include "wire/message.h"
 
 enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__DRILL + 1, LOOKS_MAX = 4 };
+/* An answer waits for an open epoch as long as it can still count. */
+enum { AGAIN_MS = 50, AGAIN_FOR_MS = SURVEY_MS - SURVEY_LOOK_MS };
 
 /*
  * One process for one question. It exists until the process is dead, which may take as long as its
@@ -32,6 +34,9 @@ struct subject {
 	struct look *looks;			/* the last one is first; others have answered */
 	struct runtime_timer end_timer;
 	uint64_t asked_ms;			/* by this node, last; 0: never */
+	Wire__Seen *unsent;			/* this node's answer; NULL: none waits */
+	uint64_t unsent_until_ms;
+	struct runtime_timer unsent_timer;
 	struct {
 		uint64_t at_ms;
 		Wire__Seen *seen;
@@ -79,8 +84,15 @@ static void look_free(struct look *look)
 	free(look);
 }
 
+static void drop_unsent(struct subject *subject)
+{
+	runtime_timer_stop(subject->survey->runtime, &subject->unsent_timer);
+	wire_free(steal_ptr(subject->unsent));
+}
+
 static void subject_close(struct subject *subject)
 {
+	drop_unsent(subject);
 	runtime_timer_stop(subject->survey->runtime, &subject->end_timer);
 	while (subject->looks)
 		look_free(subject->looks);
@@ -99,12 +111,30 @@ void cluster_query_free(struct cluster_query *survey)
 
 /* ---------------------------------------------------------------- this node's part */
 
-static void query_send_answer(const struct subject *subject, const Wire__Seen *seen)
+static void send_unsent(void *context)
 {
-	subject->survey->ops->send(subject->survey->context, FRAME_SEEN, &seen->base);
+	struct subject *subject = context;
+	const struct cluster_query *survey = subject->survey;
+
+	runtime_timer_fired(&subject->unsent_timer);
+	if (survey->ops->send(survey->context, FRAME_SEEN, &subject->unsent->base) ||
+	    clock_ms() + AGAIN_MS >= subject->unsent_until_ms)
+		drop_unsent(subject);
+	else
+		runtime_timer_arm(survey->runtime, &subject->unsent_timer, AGAIN_MS, send_unsent,
+				  subject);
 }
 
-static void tell_why(const struct subject *subject, const char *why)
+/* A test of the network may itself cost Corosync its token, and so close the epoch for a moment. */
+static void query_send_answer(struct subject *subject, const Wire__Seen *seen)
+{
+	drop_unsent(subject);
+	subject->unsent = wire_dup(&seen->base);
+	subject->unsent_until_ms = clock_ms() + AGAIN_FOR_MS;
+	send_unsent(subject);
+}
+
+static void tell_why(struct subject *subject, const char *why)
 {
 	Wire__Seen seen = WIRE__SEEN__INIT;
 
@@ -131,7 +161,7 @@ static void on_query_frame(void *context, const struct frame_header *header,
 static void on_query_agent_exit(void *context, const char *how)
 {
 	struct look *look = context;
-	const struct subject *subject = look->subject;
+	struct subject *subject = look->subject;
 	bool has_answered = look->has_answered;
 
 	look_free(look);
@@ -188,7 +218,7 @@ static struct look *query_begin_probe(struct subject *subject)
  * A query that arrives during a probe shares its answer. But each step of a drill is a question of
  * its own, and there is none while the one before may still write.
  */
-static bool is_at_it(const struct subject *subject)
+static bool is_at_it(struct subject *subject)
 {
 	const struct look *look = subject->looks;
 	size_t n = 0;
@@ -212,8 +242,11 @@ static void look_into(struct subject *subject, const Wire__Drill *drill)
 	const struct cluster_query *survey = subject->survey;
 	_cleanup_(wire_freep) Wire__Survey *body = NULL;
 	Wire__AgentRequest request = WIRE__AGENT_REQUEST__INIT;
-	struct look *look = is_at_it(subject) ? NULL : query_begin_probe(subject);
+	struct look *look;
 
+	/* It would be taken for the answer to this question. */
+	drop_unsent(subject);
+	look = is_at_it(subject) ? NULL : query_begin_probe(subject);
 	if (!look)
 		return;
 	body = wire_new(&wire__survey__descriptor);

@@ -316,8 +316,26 @@ static void test_cut_off(void)
 	end();
 }
 
+/* No epoch is open when the answer is ready: it goes with the next one. */
+static void test_answer_waits(void)
+{
+	Wire__Survey asked = WIRE__SURVEY__INIT;
+	uint64_t since_ms = clock_ms();
+
+	begin("/nowhere");
+	stage.is_cut_off = true;
+	asked.subject = HOST;
+	deliver(OTHER, FRAME_SURVEY, &asked.base);
+	CU_ASSERT_PTR_NULL(cluster_query_answer(stage.survey, HOST, since_ms, SELF));
+	stage.is_cut_off = false;
+	wait_for_answer();
+	CU_ASSERT_PTR_NOT_NULL(cluster_query_answer(stage.survey, HOST, since_ms, SELF));
+	CU_ASSERT_EQUAL(stage.sent, 1);
+	end();
+}
+
 UNIT_MAIN("clusterd/cluster_query", { "answer", test_answer }, { "host", test_host },
 	  { "ports", test_ports }, { "again", test_again },
 	  { "reservation_test", test_reservation_test }, { "hangs", test_hangs },
 	  { "two drills", test_two_drills }, { "no agent", test_no_agent }, { "join", test_join },
-	  { "cut off", test_cut_off })
+	  { "cut off", test_cut_off }, { "answer waits", test_answer_waits })

@@ -106,7 +106,14 @@ equal "who is slow" "warn n3" "$(result network.latency)"
 lab exec n3 tc qdisc delete dev eth0 root
 
 note "n3 has a slow card"
-lab exec n3 tc qdisc add dev eth0 root tbf rate 4mbit burst 20k latency 200ms
+# For TCP only: Corosync would lose its token in that queue, and the answers would come late.
+lab exec n3 bash -e <<-'END'
+	tc qdisc add dev eth0 root handle 1: htb default 1
+	tc class add dev eth0 parent 1: classid 1:1 htb rate 10gbit quantum 60000
+	tc class add dev eth0 parent 1: classid 1:2 htb rate 10gbit quantum 60000
+	tc qdisc add dev eth0 parent 1:2 tbf rate 4mbit burst 20k latency 200ms
+	tc filter add dev eth0 parent 1: protocol ip u32 match ip protocol 6 0xff flowid 1:2
+END
 ctl validate network --speed --json >"$scratch/card.json" || true
 lab exec n3 tc qdisc delete dev eth0 root
 has "what it sends" 'n3: n1: less than 1 MiB/s' \
