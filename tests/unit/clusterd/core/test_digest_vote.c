@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/core_private.h"
+#include "clusterd/core/leader_private.h"
 #include "messages/cluster.h"
 #include "tests/trace/world.h"
 #include "tests/unit/said.h"
@@ -658,6 +659,36 @@ static void test_in_step(void)
  * both are committed at once. Its copy is known to be right all the same: else it would get no
  * vote.
  */
+/* A node with a new disk gets its vote back only while its copy is known to be right. */
+static void test_vote_needs_a_sound_copy(void)
+{
+	struct world *world = world_new(3);
+	struct core *core = (struct core *)world_core(world, 1);
+	uint64_t before_ms;
+
+	world_settle(world, 5000);
+	before_ms = core->leader->voters_ms;
+	world_kill_daemon(world, 3);
+	world_new_disk(world, 3);
+	world_start_daemon(world, 3);
+	for (unsigned i = 0; i < 100000 && core->leader->voters_ms == before_ms; i++)
+		if (!world_step(world))
+			world_settle(world, 1);
+	CU_ASSERT_NOT_EQUAL_FATAL(core->leader->voters_ms, before_ms);
+	/* The change is proposed and not yet applied, so the leader would propose it again. */
+	for (int sound = 1; sound >= 0; sound--) {
+		struct update update;
+
+		update_init(&update);
+		core->leader->voters_ms = 0;
+		core->digests.sound = sound ? 7 : 3;
+		leader_voters(core, &update);
+		CU_ASSERT_EQUAL(update.frames_n, sound);
+		update_reset(&update);
+	}
+	world_free(world);
+}
+
 static void test_sound(void)
 {
 	struct world *world = world_new(3);
@@ -683,6 +714,7 @@ static void test_sound(void)
 }
 
 UNIT_MAIN("clusterd/core/digest_vote", { "sound", test_sound }, { "a member differs", test_member },
+	  { "a vote needs a sound copy", test_vote_needs_a_sound_copy },
 	  { "the leader differs", test_leader },
 	  { "one without a vote differs", test_learner },
 	  { "two against each other", test_two_against_each_other },
