@@ -305,7 +305,7 @@ void replica_cluster_crash(struct replica_cluster *cluster, uint32_t id, size_t 
 	assert(node->up);
 	cluster->counts.crashes++;
 	cpg_model_crash(cluster->cpg, id);
-	/* What it wrote behind a gap may be on disk, and the cut is not. */
+	/* Entries from behind a gap may be on disk, and the cut is not. */
 	if (node->gap_batch > node->replica->durable + durable)
 		cluster->gap_on_disk = true;
 	node->gap_batch = 0;

@@ -90,7 +90,7 @@ void commit_cut_unconfirmed(struct replica *replica, bool at_view, struct update
 		return;
 	if (!over_for_all && round->ack_sent > keep)
 		keep = round->ack_sent;
-	/* What any member has acknowledged was delivered without a gap. */
+	/* Entries that any member has acknowledged were delivered without a gap. */
 	for (uint64_t left = round->nodes; left; left &= left - 1)
 		if (round->acked[nodes_lowest(left) - 1] > keep)
 			keep = round->acked[nodes_lowest(left) - 1];
