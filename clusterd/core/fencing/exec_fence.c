@@ -18,7 +18,7 @@ enum {
 	REPEAT_MS = 1000,
 	/* A heartbeat that has stopped is missed within that time. < CORE_FENCE_ANSWER_MS */
 	DOUBT_MS = 8000,
-	SAME_NODES_MS = 1000,	/* for a round among the same nodes; it takes some ten */
+	SAME_NODES_MS = 1000,	/* a round among the same nodes takes 10 to 100 ms */
 };
 
 void exec_fence_free(void *value)
