@@ -56,15 +56,19 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *name, uint32_
  * A ring that carries nothing is none. One node that loses large packets can keep Corosync from
  * finishing a ring for minutes, and until then it reports no change.
  */
+void heartbeat_cpg_judge_ring(struct heartbeat_cpg *group)
+{
+	bool stalled = group->own_ms && group->ring_ms &&
+		       clock_ms() > group->own_ms + group->ring_ms + STALL_MS;
+
+	lease_set_ring(&group->beats, stalled ? 0 : group->members);
+}
+
 static void set_ring(struct heartbeat_cpg *group, uint64_t members)
 {
-	bool stalled;
-
 	pthread_mutex_lock(&group->lock);
-	stalled = group->own_ms && group->ring_ms &&
-		  clock_ms() > group->own_ms + group->ring_ms + STALL_MS;
 	group->members = members;
-	lease_set_ring(&group->beats, stalled ? 0 : members);
+	heartbeat_cpg_judge_ring(group);
 	pthread_mutex_unlock(&group->lock);
 }
 
@@ -154,7 +158,6 @@ static void heartbeat_group_serve(struct heartbeat_cpg *group, cpg_handle_t hand
 			times_ms = now_ms + TIMES_MS;
 		}
 		if (now_ms >= next_ms) {
-			set_ring(group, group->members);
 			error = heartbeat_multicast(group, handle);
 			next_ms = now_ms + BEATS_EVERY_MS;
 		}

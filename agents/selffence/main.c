@@ -435,6 +435,7 @@ static void selffence_turn(struct selffence *selffence)
 	read_order(selffence);
 	pthread_mutex_lock(lock);
 	set_voters(selffence);
+	heartbeat_cpg_judge_ring(&selffence->group);
 	pthread_mutex_unlock(lock);
 	volume_channel_turn(&selffence->volume_channel, &selffence->group);
 	pthread_mutex_lock(lock);
