@@ -1,10 +1,17 @@
 # shellcheck shell=bash disable=SC2154
 # one node loses large packets, and Corosync finishes no ring: nodes that end their VMs themselves go by the volume
 # SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh --token 3000 --no-realtime
 # set: more
+# Corosync may retransmit without a pause here. In real time, three of them would starve two processors.
 . "$lab_home/lib/isolation.sh"
 arm_nodes
 add_on stall-a n1
+
+# Only the node whose timer ends first logs it.
+failures() { cat "$lab_dir"/nodes/n[13]/var/log/corosync.log | grep -c 'A processor failed' || true; }
+has_missed_token() { (($(failures) > $1)); } # FAILURES-BEFORE
+earlier=$(failures)
 
 note "n3 loses all but the smallest packets, and a new ring has to form"
 lab exec n3 nft -f - <<-'END'
@@ -17,7 +24,7 @@ lab exec n3 nft -f - <<-'END'
 END
 corosync=$(lab exec n2 cat /run/lab/corosync.pid)
 lab exec n2 kill -STOP "$corosync"
-until_true "n1 has missed the token" grep -q 'A processor failed' "$lab_dir/nodes/n1/var/log/corosync.log"
+until_true "the token is missed" has_missed_token "$earlier"
 lab exec n2 kill -CONT "$corosync"
 for node in n1 n2; do
 	until_true "$node is heard by the volume" uses_volumes $node
@@ -30,4 +37,7 @@ until_true "all are up" all_up
 ticks_on stall-a
 equal "its boots" 1 "$(boots stall-a)"
 equal "nodes that have ended their guests" 0 "$(count_events self-fence.proven,self-fence.paused)"
+for node in $(nodes); do
+	not_reset "$node"
+done
 disarm_nodes
