@@ -571,6 +571,7 @@ static void test_damaged_content(void)
 		"UPDATE log SET idx = 1000 WHERE idx = 100",
 		"DELETE FROM log WHERE idx = 50",
 		"DELETE FROM meta WHERE key = 'disk_id'",
+		"UPDATE meta SET key = CAST(key AS BLOB) WHERE key = 'promised'",
 		"DROP TABLE vm",
 	};
 
