@@ -18,6 +18,8 @@ bool assignment_has_rules(const struct assignment *assignment, uint32_t vm)
 
 static void learn_nodes(struct assignment *assignment)
 {
+	static const struct plan_rule by_domain = { .by_domain = true };
+
 	for (size_t i = 0; i < assignment->of->nodes_n; i++) {
 		const struct plan_node *node = &assignment->of->nodes[i];
 		struct assignment_node *here;
@@ -25,6 +27,9 @@ static void learn_nodes(struct assignment *assignment)
 		assert(plan_bit(node->node));
 		here = &assignment->node[node->node - 1];
 		assignment->nodes |= plan_bit(node->node);
+		assignment->domain[node->node - 1] =
+			node->domain ? plan_rule_scope(assignment->of, &by_domain, node->node)
+				     : plan_bit(node->node);
 		for (int r = 0; r < PLAN_RESOURCES; r++) {
 			here->has[r] = node->has[r];
 			if (node->has[r] < PLAN_ANY)
@@ -414,16 +419,66 @@ static uint64_t nodes_having_peers(const struct assignment *assignment,
 	return found;
 }
 
+/* The rule's other VMs on these nodes. One that moves between two of them counts twice. */
+static int32_t count_peers(const struct assignment *assignment, const struct assignment_rule *rule,
+			   uint32_t vm, uint64_t nodes)
+{
+	int32_t peers = -__builtin_popcountll(assignment->on[vm] & nodes);
+
+	for (uint64_t left = rule->on & nodes; left; left &= left - 1)
+		peers += rule->members[__builtin_ctzll(left)];
+	return peers;
+}
+
+/* The nodes whose failure domain has the fewest; of those, the ones that have the fewest. */
+static uint64_t nodes_least_crowded(const struct assignment *assignment,
+				    const struct assignment_rule *rule, uint32_t vm, uint64_t among)
+{
+	int64_t least = INT64_MAX;
+	uint64_t best = 0;
+
+	for (; among; among &= among - 1) {
+		uint64_t node = among & -among, domain = assignment->domain[__builtin_ctzll(among)];
+		int64_t crowd = (int64_t)count_peers(assignment, rule, vm, domain) * 2 * PLAN_VMS +
+				count_peers(assignment, rule, vm, node);
+
+		best = crowd < least ? node : crowd == least ? best | node : best;
+		least = crowd < least ? crowd : least;
+	}
+	return best;
+}
+
+static uint64_t nodes_below_most(const struct assignment *assignment, uint32_t r, uint32_t vm,
+				 uint64_t among)
+{
+	const struct plan_rule *of = &assignment->of->rules[r];
+	const struct assignment_rule *rule = &assignment->rule[r];
+	uint64_t scope;
+
+	for (uint64_t left = rule->on; left; left &= ~scope) {
+		scope = (left & -left) |
+			(of->by_domain ? assignment->domain[__builtin_ctzll(left)] : 0);
+		if (count_peers(assignment, rule, vm, scope) >= (of->most ? (int32_t)of->most : 1))
+			among &= ~scope;
+	}
+	return among;
+}
+
 uint64_t assignment_keeping(const struct assignment *assignment, uint32_t r, uint32_t vm,
 			    uint64_t among)
 {
+	const struct plan_rule *of = &assignment->of->rules[r];
 	const struct assignment_rule *rule = &assignment->rule[r];
 	int32_t others = rule->placed - (assignment->on[vm] != 0);
 	uint64_t all;
 
 	if (!others)
 		return among;
-	if (assignment->of->rules[r].apart)
+	if (plan_rule_is_even(of))
+		return nodes_least_crowded(assignment, rule, vm, among);
+	if (of->by_domain || of->most > 1)
+		return nodes_below_most(assignment, r, vm, among);
+	if (of->apart)
 		return among & ~(assignment->on[vm] ? nodes_having_peers(assignment, rule, vm, 1)
 						    : rule->on);
 	all = nodes_having_peers(assignment, rule, vm, others);

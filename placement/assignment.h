@@ -37,6 +37,7 @@ struct assignment {
 	uint64_t nodes;			/* that VMs may be placed on: all, until one is taken out */
 	struct assignment_node node[PLAN_NODES];	/* n-1 is node n */
 	struct assignment_node all;		/* together; of hard resources only */
+	uint64_t domain[PLAN_NODES];	/* the nodes of each node's failure domain */
 	struct assignment_use use;
 	uint64_t *on;			/* by VM, as in struct plan_vm */
 	struct assignment_rule *rule;
@@ -115,7 +116,10 @@ int64_t assignment_fullness(const struct assignment *assignment, uint32_t node,
  */
 uint32_t assignment_emptiest(struct assignment *assignment, const int64_t *takes, uint64_t among);
 
-/* The nodes where the VM would keep this rule, as the others are. */
+/*
+ * The nodes where the VM would keep this rule, as the others are; the best of these nodes for a
+ * rule that shares out evenly.
+ */
 uint64_t assignment_keeping(const struct assignment *assignment, uint32_t rule, uint32_t vm,
 			    uint64_t among);
 /* … and all that are a must. */

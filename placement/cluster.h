@@ -34,6 +34,7 @@ enum plan_resource {
 
 struct plan_node {
 	uint32_t node;			/* 1..64, ascending */
+	uint32_t domain;		/* nodes with the same one fail together; 0: it is alone */
 	int64_t has[PLAN_RESOURCES];	/* for VMs; of what is measured, 0: not known … */
 	int64_t uses[PLAN_RESOURCES];	/* … and what the node uses of that beside VMs */
 };
@@ -55,7 +56,16 @@ struct plan_rule {
 	bool apart, must;
 	const uint32_t *vms;		/* ascending, each once */
 	size_t vms_n;
+	/* A rule that keeps apart has a scope: */
+	bool by_domain;			/* in a failure domain, not only on a node, … */
+	uint32_t most;			/* … there are at most so many; 0: one, but see below */
 };
+
+/* Its VMs are shared out evenly among the failure domains, however many they are. */
+static inline bool plan_rule_is_even(const struct plan_rule *rule)
+{
+	return rule->by_domain && !rule->must && !rule->most;
+}
 
 struct plan_cluster {
 	const struct plan_node *nodes;
@@ -69,6 +79,20 @@ struct plan_cluster {
 static inline uint64_t plan_bit(uint32_t node)
 {
 	return node >= 1 && node <= PLAN_NODES ? UINT64_C(1) << (node - 1) : 0;
+}
+
+/* The nodes that count as one place for the rule, of which this node is one. */
+static inline uint64_t plan_rule_scope(const struct plan_cluster *cluster,
+				       const struct plan_rule *rule, uint32_t node)
+{
+	uint64_t scope = plan_bit(node);
+	uint32_t domain = 0;
+
+	for (size_t i = 0; rule->by_domain && i < cluster->nodes_n; i++)
+		domain = cluster->nodes[i].node == node ? cluster->nodes[i].domain : domain;
+	for (size_t i = 0; domain && i < cluster->nodes_n; i++)
+		scope |= cluster->nodes[i].domain == domain ? plan_bit(cluster->nodes[i].node) : 0;
+	return scope;
 }
 
 /* The lowest node of a mask that is not empty. */

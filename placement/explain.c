@@ -11,20 +11,24 @@ struct question {
 	enum plan_reason reason;
 };
 
+/* Beside the chosen node, if the rule only compares them. */
 static bool node_keeps_rule(const struct question *q, uint32_t rule, uint32_t node)
 {
-	return assignment_keeping(q->assignment, rule, q->vm, plan_bit(node));
+	return assignment_keeping(q->assignment, rule, q->vm,
+				  plan_bit(node) | plan_bit(q->chosen)) &
+	       plan_bit(node);
 }
 
-/* Another VM of the rule that is on that node, or is on others only if `there` is false. */
+/* Another VM of the rule that is in that place, or is in others only if `there` is false. */
 static uint32_t rule_other_vm(const struct question *q, uint32_t r, uint32_t node, bool there)
 {
 	const struct plan_rule *rule = &q->assignment->of->rules[r];
+	uint64_t scope = plan_rule_scope(q->assignment->of, rule, node);
 
 	for (size_t i = 0; i < rule->vms_n; i++) {
 		uint64_t on = q->assignment->on[rule->vms[i]];
 
-		if (rule->vms[i] != q->vm && on && !(on & plan_bit(node)) == !there)
+		if (rule->vms[i] != q->vm && on && !(on & scope) == !there)
 			return rule->vms[i];
 	}
 	return q->vm;

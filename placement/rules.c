@@ -2,9 +2,31 @@
 #include "placement/rules.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "placement/assignment.h"
+
+bool rules_read_label(const char *label, size_t len, struct rule_label *ret)
+{
+	static const char domain[] = "/domain";
+	size_t at = 0;
+
+	while (at < len && label[at] != '/' && label[at] != ':')
+		at++;
+	*ret = (struct rule_label){ .name_len = at };
+	ret->by_domain =
+		len - at >= strlen(domain) && memcmp(label + at, domain, strlen(domain)) == 0;
+	at += ret->by_domain ? strlen(domain) : 0;
+	if (at == len)
+		return true;
+	/* One rule has one spelling. */
+	if (label[at++] != ':' || at == len || label[at] == '0')
+		return false;
+	for (; at < len && label[at] >= '0' && label[at] <= '9' && ret->most <= RULE_MOST_MAX; at++)
+		ret->most = ret->most * 10 + (uint32_t)(label[at] - '0');
+	return at == len && ret->most <= RULE_MOST_MAX;
+}
 
 /* The rule by which the VM is in its bundle. */
 static uint32_t binding_rule(const struct assignment *assignment, uint32_t vm)
