@@ -97,6 +97,8 @@ static const struct limit limits[] = {
 	{ NULL, "traits", 0, 256, false },
 	{ "CheckResult", "detail", WIRE_STRING_MAX, 0, true },
 
+	{ "Vm", "former_names", WIRE_NAME_MAX, 4, false },
+	{ "VmEdit", "new_name", WIRE_NAME_MAX, 0, false },
 	{ NULL, "name", WIRE_NAME_MAX, 0, false },
 	{ NULL, "node_name", WIRE_NAME_MAX, 0, false },
 

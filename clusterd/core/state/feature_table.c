@@ -26,10 +26,24 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__descriptor, 36, FEATURE_UNFIT_NODES },
 	{ &wire__vm__descriptor, 37, FEATURE_UNFIT_NODES },
 	{ &wire__vm__descriptor, 38, FEATURE_UNFIT_NODES },
+	{ &wire__vm__descriptor, 250, FEATURE_TAGS },
+	{ &wire__vm__descriptor, 251, FEATURE_TAGS },
+	{ &wire__vm__descriptor, 252, FEATURE_TAGS },
+	{ &wire__vm_edit__descriptor, 250, FEATURE_TAGS },
+	{ &wire__nic__descriptor, 250, FEATURE_DEVICE_SETTINGS },
+	{ &wire__node_facts__descriptor, 250, FEATURE_DEVICE_SETTINGS },
+	{ &wire__dom_change__descriptor, 250, FEATURE_DEVICE_SETTINGS },
+	{ &wire__dom_change__descriptor, 251, FEATURE_DEVICE_SETTINGS },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {
 	{ &wire__vm_report__cause__descriptor, WIRE__VM_REPORT__CAUSE__UNFIT, FEATURE_UNFIT_NODES },
+	{ &wire__dom_change__kind__descriptor, WIRE__DOM_CHANGE__KIND__NIC_SET,
+	  FEATURE_DEVICE_SETTINGS },
+	{ &wire__dom_change__kind__descriptor, WIRE__DOM_CHANGE__KIND__DISK_SET,
+	  FEATURE_DEVICE_SETTINGS },
+	{ &wire__dom_change__kind__descriptor, WIRE__DOM_CHANGE__KIND__DISK_GROW,
+	  FEATURE_DEVICE_SETTINGS },
 	FEATURE_MORE_VALUES
 };
 
