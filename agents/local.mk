@@ -31,6 +31,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/fence/metadata.h \
 	%D%/hook/ask_daemon.c \
 	%D%/hook/ask_daemon.h \
+	%D%/hook/vlans.c \
+	%D%/hook/vlans.h \
 	%D%/selffence/heartbeat_cpg.c \
 	%D%/selffence/heartbeat_cpg.h \
 	%D%/selffence/heartbeat_encode.c \
@@ -50,6 +52,10 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/capabilities.h \
 	%D%/vm/cpu_xml.c \
 	%D%/vm/cpu_xml.h \
+	%D%/vm/device/tap_vlan.c \
+	%D%/vm/device/tap_vlan.h \
+	%D%/vm/device/update.c \
+	%D%/vm/device/update.h \
 	%D%/vm/disk_identity.c \
 	%D%/vm/disk_identity.h \
 	%D%/vm/graphics_address.c \

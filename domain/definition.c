@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/canonical.h"
+#include "domain/device/vlans.h"
 #include "domain/disk_policy.h"
 #include "domain/hardware_read.h"
 #include "domain/host_devices.h"
@@ -396,6 +397,7 @@ void domain_mac(const char *uuid, uint64_t position, char ret[DOMAIN_MAC_SIZE])
 static int add_macs(struct reading *reading)
 {
 	const xmlNode *devices = dom_child(reading->root, "devices");
+	const struct domain_rules *rules = reading->rules;
 	uint64_t position = 0;
 
 	for (xmlNode *at = dom_child(devices, "interface"); at; at = dom_next(at, "interface")) {
@@ -405,12 +407,18 @@ static int add_macs(struct reading *reading)
 			continue;
 		do
 			domain_mac(reading->domain->uuid, position++, mac);
-		while (mac_is_taken(devices, mac));
+		while (mac_is_taken(devices, mac) ||
+		       (rules->mac_is_used && rules->mac_is_used(rules->context, mac)));
 		if (!dom_child(at, "mac"))
 			dom_add_first(at, "mac");
 		dom_set_attr(dom_child(at, "mac"), "address", mac);
 	}
 	return 0;
+}
+
+static int check_vlans(struct reading *reading)
+{
+	return vlans_settle(reading->root, reading->rules->runs, &reading->why);
 }
 
 /* ---------------------------------------------------------------- the whole */
@@ -468,7 +476,7 @@ static int check_size(struct reading *reading)
 static int (*const checks[])(struct reading *reading) = {
 	check_single, check_type, check_name, check_uuid, add_memory, check_memory, check_vcpus,
 	check_pages, check_foreign, check_numbers, check_host_devices, check_disks, set_policies,
-	add_macs, check_essence, check_size,
+	add_macs, check_vlans, check_essence, check_size,
 };
 
 int domain_read(const char *xml, size_t size, const struct domain_rules *rules,

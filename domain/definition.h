@@ -35,6 +35,9 @@ struct domain_rules {
 	size_t volumes_n;
 	bool runs;			/* it is a guest's that runs: its cache modes stay */
 	bool refuse_local_state;	/* NVRAM, TPM state, host directories */
+	/* Whether another VM has an address that an interface without one is about to get. */
+	bool (*mac_is_used)(const void *context, const char *mac);
+	const void *context;
 };
 
 /*

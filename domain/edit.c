@@ -12,18 +12,14 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/definition.h"
+#include "domain/device/vlans.h"
+#include "domain/edit_private.h"
 #include "domain/hardware_read.h"
 #include "domain/refusal.h"
-#include "domain/xml_tree.h"
 
 enum {
 	MODULE_MIB = 128,	/* Linux takes memory in blocks of this size */
 	SPARE_PORTS = 14,	/* as virt-install gives; libvirt adds more if these do not do */
-};
-
-struct hardware {
-	xmlDoc *doc;
-	xmlNode *root, *devices;
 };
 
 int domain_edit_read(const char *xml, size_t size, struct hardware **ret, char *ret_why,
@@ -54,8 +50,7 @@ void domain_edit_write(const struct hardware *hardware, struct buf *out)
 	dom_write(hardware->root, out);
 }
 
-static int __attribute__((format(printf, 3, 4)))
-refuse(char *ret_why, size_t why_size, const char *format, ...)
+int edit_refuse(char *ret_why, size_t why_size, const char *format, ...)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	va_list args;
@@ -66,13 +61,13 @@ refuse(char *ret_why, size_t why_size, const char *format, ...)
 	return refusal_give(&why, ret_why, why_size);
 }
 
-static void edit_drop_node(xmlNode *node)
+void edit_drop_node(xmlNode *node)
 {
 	if (node)
 		dom_drop(node);
 }
 
-static void set_number(xmlNode *node, const char *attribute, uint64_t number)
+void edit_set_number(xmlNode *node, const char *attribute, uint64_t number)
 {
 	char text[24];
 
@@ -81,6 +76,22 @@ static void set_number(xmlNode *node, const char *attribute, uint64_t number)
 		dom_set_attr(node, attribute, text);
 	else
 		dom_set_text(node, text);
+}
+
+xmlNode *edit_need_child(xmlNode *parent, const char *name)
+{
+	xmlNode *child = dom_child(parent, name), *last = dom_element(parent);
+
+	while (last && dom_element_next(last))
+		last = dom_element_next(last);
+	if (!child)
+		child = last ? dom_add_after(last, name) : dom_add_first(parent, name);
+	return child;
+}
+
+void domain_edit_set_name(struct hardware *hardware, const char *name)
+{
+	dom_set_text(edit_need_child(hardware->root, "name"), name);
 }
 
 /* The only cell, or NULL; *ret_n says how many there are. */
@@ -99,7 +110,7 @@ static xmlNode *numa_cell(const struct hardware *hardware, unsigned *ret_n)
 static void set_mib(xmlNode *node, uint64_t mib)
 {
 	dom_set_attr(node, "unit", "KiB");
-	set_number(node, NULL, mib * 1024);
+	edit_set_number(node, NULL, mib * 1024);
 }
 
 static uint64_t edit_memory_mib(const struct hardware *hardware, const char *name)
@@ -133,17 +144,21 @@ static int set_max(struct hardware *hardware, uint64_t mib, char *ret_why, size_
 	xmlNode *cell = numa_cell(hardware, &cells);
 
 	if (limit && mib > limit)
-		return refuse(ret_why, why_size, "its definition allows at most %" PRIu64 " MiB "
-			      "(<maxMemory>): raise that first (clusterctl vm edit)", limit);
+		return edit_refuse(ret_why, why_size,
+				   "its definition allows at most %" PRIu64 " MiB "
+				   "(<maxMemory>): raise that first (clusterctl vm edit)", limit);
 	if (cells > 1 || mib <= added)
-		return refuse(ret_why, why_size, cells > 1
-			      ? "its memory is shared out among several NUMA cells: change these "
-				"in its definition (clusterctl vm edit)"
-			      : "so much of its memory is in modules that were added (<memory> in "
-				"<devices>): take some of these out first (clusterctl vm edit)");
+		return edit_refuse(
+			ret_why, why_size,
+			cells > 1
+				? "its memory is shared out among several NUMA cells: change these "
+				  "in its definition (clusterctl vm edit)"
+				: "so much of its memory is in modules that were added (<memory> "
+				  "in <devices>): take some of these out first (clusterctl vm "
+				  "edit)");
 	set_mib(dom_child(hardware->root, "memory"), mib);
 	if (cell) {
-		set_number(cell, "memory", (mib - added) * 1024);
+		edit_set_number(cell, "memory", (mib - added) * 1024);
 		dom_set_attr(cell, "unit", "KiB");
 	}
 	return 0;
@@ -214,11 +229,12 @@ static int set_topology(struct hardware *hardware, uint32_t vcpus, char *ret_why
 			product *= number;
 	}
 	if (vcpus % product)
-		return refuse(ret_why, why_size, "its definition puts its vCPUs into sockets or "
-			      "threads (<topology>), %" PRIu64 " at a time: take a multiple of "
-			      "that, or change it (clusterctl vm edit)", product);
+		return edit_refuse(ret_why, why_size,
+				   "its definition puts its vCPUs into sockets or threads "
+				   "(<topology>), %" PRIu64 " at a time: take a multiple of that, "
+				   "or change it (clusterctl vm edit)", product);
 	if (topology)
-		set_number(topology, "cores", vcpus / product);
+		edit_set_number(topology, "cores", vcpus / product);
 	return 0;
 }
 
@@ -234,8 +250,9 @@ int domain_edit_set_vcpus(struct hardware *hardware, uint32_t max, uint32_t now,
 	assert(now && now <= max);
 	hardware_read_vcpus(hardware->root, &before);
 	if (max != before && cells > 1)
-		return refuse(ret_why, why_size, "its vCPUs are shared out among several NUMA "
-			      "cells: change these in its definition (clusterctl vm edit)");
+		return edit_refuse(ret_why, why_size,
+				   "its vCPUs are shared out among several NUMA "
+				   "cells: change these in its definition (clusterctl vm edit)");
 	if (max != before && set_topology(hardware, max, ret_why, why_size) < 0)
 		return -EINVAL;
 	if (max != before && cell && dom_attr(cell, "cpus")) {
@@ -244,10 +261,10 @@ int domain_edit_set_vcpus(struct hardware *hardware, uint32_t max, uint32_t now,
 	}
 	if (!vcpu)
 		vcpu = dom_add_after(dom_child(hardware->root, "memory"), "vcpu");
-	set_number(vcpu, NULL, max);
+	edit_set_number(vcpu, NULL, max);
 	dom_drop_attr(vcpu, "current");
 	if (now < max)
-		set_number(vcpu, "current", now);
+		edit_set_number(vcpu, "current", now);
 	/* Which of them are there: that follows from their number. */
 	edit_drop_node(dom_child(hardware->root, "vcpus"));
 	return 0;
@@ -262,8 +279,7 @@ static const struct {
 	[WIRE__DOM_CHANGE__KIND__NIC] = { "interface", "mac", "address" },
 };
 
-static xmlNode *edit_find_device(const struct hardware *hardware, hardware_kind kind,
-				 const char *name)
+xmlNode *edit_find_device(const struct hardware *hardware, hardware_kind kind, const char *name)
 {
 	xmlNode *at;
 
@@ -315,6 +331,8 @@ bool domain_edit_same(const struct hardware *a, const struct hardware *b, hardwa
 
 void domain_edit_remove(struct hardware *hardware, hardware_kind kind, const char *name)
 {
+	if (kind == WIRE__DOM_CHANGE__KIND__NIC)
+		vlans_set(hardware->root, name, 0);
 	edit_drop_node(edit_find_device(hardware, kind, name));
 }
 
@@ -435,7 +453,7 @@ void domain_edit_spare_ports(struct hardware *hardware)
 		xmlNode *port = edit_insert_device(hardware, "controller");
 
 		dom_set_attr(port, "type", "pci");
-		set_number(port, "index", i);
+		edit_set_number(port, "index", i);
 		dom_set_attr(port, "model", "pcie-root-port");
 	}
 }

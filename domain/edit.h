@@ -25,6 +25,8 @@ void domain_edit_free(struct hardware *hardware);
 DEFINE_CLEANUP(struct hardware *, domain_edit_free);
 void domain_edit_write(const struct hardware *hardware, struct buf *out);
 
+void domain_edit_set_name(struct hardware *hardware, const char *name);
+
 /*
  * How much it may have, and has at the start: the same, or less to leave room for more while it
  * runs. -EINVAL with a sentence if other parts of the definition contradict that.

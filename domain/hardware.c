@@ -103,10 +103,13 @@ static void disk_alone(struct buf *out, const Wire__Disk *disk, const char *what
 static void diff_nic(struct buf *out, const Wire__Nic *old, const Wire__Nic *new)
 {
 	_cleanup_(freep) char *name = mem_printf("nic %s: ", old->mac);
+	_cleanup_(freep) char *old_vlan = mem_printf("%" PRIu32, old->vlan);
+	_cleanup_(freep) char *new_vlan = mem_printf("%" PRIu32, new->vlan);
 
 	diff_text(out, name, "kind", old->kind, new->kind);
 	diff_text(out, name, "source", old->source, new->source);
 	diff_text(out, name, "model", old->model, new->model);
+	diff_text(out, name, "vlan", old->vlan ? old_vlan : "", new->vlan ? new_vlan : "");
 }
 
 static void nic_alone(struct buf *out, const Wire__Nic *nic, const char *what)

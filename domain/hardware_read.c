@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/cpu.h"
+#include "domain/device/vlans.h"
 #include "domain/host_devices.h"
 #include "domain/volume_path.h"
 #include "domain/xml_tree.h"
@@ -192,7 +193,7 @@ static void hardware_read_disks(const xmlNode *domain, Wire__Essence *essence)
 
 /* ---------------------------------------------------------------- interfaces */
 
-static Wire__Nic *hardware_read_nic(const xmlNode *interface)
+static Wire__Nic *hardware_read_nic(const xmlNode *domain, const xmlNode *interface)
 {
 	/* Where each type of interface says what it is connected to. */
 	static const struct {
@@ -218,6 +219,7 @@ static Wire__Nic *hardware_read_nic(const xmlNode *interface)
 			*at = (char)(*at - 'A' + 'a');
 	/* libvirt's own choice on x86 when none is given. */
 	wire_set(&ret->model, or_else(dom_of(interface, "model", "type"), "rtl8139"));
+	ret->vlan = vlans_of_card(domain, mac);
 	return ret;
 }
 
@@ -234,7 +236,7 @@ static void hardware_read_nics(const xmlNode *domain, Wire__Essence *essence)
 	for (const xmlNode *nic = dom_child(dom_child(domain, "devices"), "interface"); nic;
 	     nic = dom_next(nic, "interface")) {
 		essence->nics = mem_resize(essence->nics, essence->n_nics + 1, sizeof(void *));
-		essence->nics[essence->n_nics++] = hardware_read_nic(nic);
+		essence->nics[essence->n_nics++] = hardware_read_nic(domain, nic);
 	}
 	if (essence->n_nics)
 		qsort(essence->nics, essence->n_nics, sizeof(void *), by_mac);

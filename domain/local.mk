@@ -13,10 +13,17 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/cpu.h \
 	%D%/definition.c \
 	%D%/definition.h \
+	%D%/device/disk_limits.c \
+	%D%/device/disk_limits.h \
+	%D%/device/nic.c \
+	%D%/device/nic.h \
+	%D%/device/vlans.c \
+	%D%/device/vlans.h \
 	%D%/disk_policy.c \
 	%D%/disk_policy.h \
 	%D%/edit.c \
 	%D%/edit.h \
+	%D%/edit_private.h \
 	%D%/foreign_ovf.c \
 	%D%/foreign_proxmox.c \
 	%D%/foreign_vm.c \
@@ -88,6 +95,7 @@ unit_tests += \
 	tests/unit/domain/test_import \
 	tests/unit/domain/test_template \
 	tests/unit/domain/test_edit \
+	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \
 	tests/unit/domain/test_volume_path \
 	tests/unit/domain/test_image_owner tests/unit/domain/test_disk_policy \

@@ -204,6 +204,15 @@ char *domain_variables_path(const char *xml, size_t size)
 	return path && *path == '/' ? mem_strdup(path) : NULL;
 }
 
+bool domain_has_variables(const char *xml, size_t size)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	return dom_read(xml, size, DOMAIN_HOOK_MAX, &doc, &why) == 0 &&
+	       hardware_read_nvram(xmlDocGetRootElement(doc));
+}
+
 bool domain_names_owner(const char *xml, size_t size, const char *target)
 {
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;

@@ -58,6 +58,8 @@ int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generat
 
 /* The file with the variables of such a definition, for the caller to free; NULL: it names none. */
 char *domain_variables_path(const char *xml, size_t size);
+/* Whether it keeps variables in a file, named or not. */
+bool domain_has_variables(const char *xml, size_t size);
 
 /*
  * Whether such a definition itself names the owner of the image of that disk

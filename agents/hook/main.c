@@ -5,7 +5,8 @@
  * Installed as /etc/libvirt/hooks/qemu.d/clusterd; libvirt gives the definition on stdin and takes
  * an exit status other than 0 as a refusal, with stderr as the reason. For "migrate" and "restore"
  * it takes what is written to stdout as the definition to use instead: that is how a guest whose
- * screen listened on an address of another node gets one of this node.
+ * screen listened on an address of another node gets one of this node. At "start", which also
+ * precedes a guest that comes by a migration or from a file, its taps are put into their VLANs.
  *
  * Only prepare, start, migrate and restore are asked about. All else passes at once: a refusal of
  * "reconnect" would end running guests when libvirtd starts anew, and this program must not call
@@ -19,6 +20,8 @@
 #include <unistd.h>
 
 #include "agents/hook/ask_daemon.h"
+#include "agents/hook/vlans.h"
+#include "agents/vm/device/tap_vlan.h"
 #include "agents/vm/graphics_address.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
@@ -62,12 +65,10 @@ static int hook_refuse(const char *why)
 }
 
 /* No daemon answers. Only the mark shows that a guest belongs to the cluster. */
-static int decide_alone(bool marked, const char *why)
+static int refuse_unasked(const char *why)
 {
 	char text[900];
 
-	if (!marked)
-		return 0;
 	snprintf(text, sizeof(text),
 		 "clusterd on this node does not answer (%s), so nobody knows whether this managed "
 		 "VM runs "
@@ -125,9 +126,11 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 		hook_announce(dir, &guest, question);
 	else if (answer != HOOK_MAY || strcmp(operation, "start") == 0)
 		hook_forget(dir, &guest);
-	if (answer == HOOK_NO_ANSWER)
-		return decide_alone(q.marked, *wrong ? wrong : why);
-	if (answer != HOOK_MAY)
+	if (answer == HOOK_NO_ANSWER && q.marked)
+		return refuse_unasked(*wrong ? wrong : why);
+	if (answer == HOOK_MAY_NOT ||
+	    (strcmp(operation, "start") == 0 &&
+	     !hook_enter_vlans(xml, tap_vlan_set, why, sizeof(why))))
 		return hook_refuse(why);
 	if (guest.marked)
 		hook_adapt_xml(operation, xml, len);
@@ -146,6 +149,18 @@ static int hook_forget_guest(const char *dir, uint64_t deadline_ms)
 	return 0;
 }
 
+/* A libvirtd that starts puts taps back on a bridge that was made anew, into its default VLAN. */
+static int hook_restore_vlans(uint64_t deadline_ms)
+{
+	size_t len = 0;
+	_cleanup_(freep) char *xml = read_input(&len, deadline_ms);
+	char why[600];
+
+	if (xml && !hook_enter_vlans(xml, tap_vlan_set, why, sizeof(why)))
+		fprintf(stderr, "%s\n", why);
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 };
@@ -153,6 +168,8 @@ int main(int argc, char **argv)
 	uint64_t deadline_ms = clock_ms() + LIMIT_MS;
 	const char *question = argc > 2 ? hook_question_of(argv[2]) : NULL;
 
+	if (argc > 2 && strcmp(argv[2], "reconnect") == 0)
+		return hook_restore_vlans(deadline_ms);
 	if (!question && (argc <= 2 || !hook_ends(argv[2])))
 		return 0;
 	conf_of_node(&conf, wrong);

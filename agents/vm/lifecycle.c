@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "agents/vm/backing_chain.h"
+#include "agents/vm/device/update.h"
 #include "agents/vm/disk_identity.h"
 #include "agents/vm/graphics_address.h"
 #include "agents/vm/image_owner.h"
@@ -477,6 +478,29 @@ void vm_do_resume(struct request *request, struct libvirt_connection *link)
 		do_simply(request, link, lifecycle_resume);
 }
 
+static void guest_change(virConnectPtr conn, struct request *request, struct outcome *ret)
+{
+	const Wire__DomChange *change = request->body->change;
+	bool is_update = change->kind == WIRE__DOM_CHANGE__KIND__NIC_SET ||
+			 change->kind == WIRE__DOM_CHANGE__KIND__DISK_SET ||
+			 change->kind == WIRE__DOM_CHANGE__KIND__DISK_GROW;
+
+	if (!is_update)
+		hotplug_run(conn, request->guest->uuid, change, &request->answered, ret);
+	if (is_update || (ret->code == OUTCOME_OK && change->n_settings))
+		device_update(conn, request->guest->uuid, change, ret);
+	else
+		return;
+	/* A new card outside of its VLAN would get on record as one that has none. */
+	if (!is_update && ret->code == OUTCOME_FAILED) {
+		Wire__DomChange removal = *change;
+		struct outcome unheard;
+
+		removal.xml = (char *)"";
+		hotplug_run(conn, request->guest->uuid, &removal, &request->answered, &unheard);
+	}
+}
+
 void vm_do_change(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomChange *change = request->body->change;
@@ -495,7 +519,7 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 	if (agent_connect(request->agent, link, &conn, why) < 0)
 		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
 	else
-		hotplug_run(conn, request->guest->uuid, change, &request->answered, &outcome);
+		guest_change(conn, request, &outcome);
 	/* The live definition is reported before the answer: the daemon wants both by then. */
 	guest_tell_live(request->agent, request->guest, link);
 	lifecycle_request_finish(request, link, &outcome);

@@ -15,6 +15,7 @@
 
 #include "agents/common/addresses.h"
 #include "agents/vm/capabilities.h"
+#include "agents/vm/device/tap_vlan.h"
 #include "agents/vm/host_memory.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
@@ -103,6 +104,7 @@ static void gather_bridges(Wire__NodeFacts *facts)
 	struct dirent *entry;
 
 	clear_names(&facts->bridges, &facts->n_bridges);
+	clear_names(&facts->vlan_bridges, &facts->n_vlan_bridges);
 	while (dir && (entry = readdir(dir))) {
 		char path[300];
 		struct stat st;
@@ -114,6 +116,10 @@ static void gather_bridges(Wire__NodeFacts *facts)
 	if (dir)
 		closedir(dir);
 	sort_names(facts->bridges, &facts->n_bridges);
+	for (size_t i = 0; i < facts->n_bridges; i++)
+		if (tap_vlan_bridge_filters(facts->bridges[i]))
+			facts_add_name(&facts->vlan_bridges, &facts->n_vlan_bridges,
+				       facts->bridges[i]);
 }
 
 /* Guests outlive the packages that started them: the directory is theirs, and gone with a boot. */

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The settings of a network card: what it is connected to, its VLAN, its link and its limit. */
+#ifndef DOMAIN_DEVICE_NIC_H
+#define DOMAIN_DEVICE_NIC_H
+
+#include "domain/edit.h"
+
+enum nic_link { NIC_LINK_AS_IT_IS, NIC_LINK_UP, NIC_LINK_DOWN };
+
+/* Zero leaves everything as it is. Texts are borrowed. */
+struct nic_settings {
+	const char *kind, *source;	/* "bridge", "br0" */
+	bool has_vlan, has_rate;
+	uint32_t vlan;			/* 0: none */
+	uint64_t rate_kbit;		/* in each direction; 0: no limit */
+	enum nic_link link;
+};
+
+/* "bridge", "network", "vlan", "link", "rate"; ends with NULL. */
+extern const char *const nic_keys[];
+
+/* Takes one KEY=VALUE as people write it. -EINVAL with a sentence. */
+int nic_settings_take(struct nic_settings *settings, const char *key, const char *value,
+		      char *ret_why, size_t why_size);
+
+/* "100Mbit", as the key `rate` takes it; "none" for 0. Returns out. */
+enum { NIC_RATE_SIZE = 32 };
+const char *nic_rate_text(char out[NIC_RATE_SIZE], uint64_t rate_kbit);
+
+/* All settings of a card; texts last until the definition changes. False: there is no such card. */
+bool domain_nic_read(const struct hardware *hardware, const char *mac, struct nic_settings *ret);
+/* The card must be there. -EINVAL with a sentence: a card of its kind cannot have these. */
+int domain_nic_change(struct hardware *hardware, const char *mac,
+		      const struct nic_settings *settings, char *ret_why, size_t why_size);
+
+/* Its interface on the node, by a live definition; NULL: it has none. */
+const char *domain_nic_tap(const struct hardware *hardware, const char *mac);
+/* The VLANs of all cards (vlans.h). */
+const char *domain_nic_vlans(const struct hardware *hardware);
+
+#endif

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "domain/device/vlans.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "base/text.h"
+
+enum { MAC_LENGTH = 17 };
+
+struct card {
+	char mac[MAC_LENGTH + 1];
+	uint32_t vlan;
+};
+
+/* The first of these elements, from `node` on. */
+static xmlNode *vlans_element(xmlNode *node)
+{
+	while (node && !(node->ns && node->ns->href &&
+			 strcmp((const char *)node->ns->href, VLANS_NAMESPACE) == 0))
+		node = dom_element_next(node);
+	return node;
+}
+
+static xmlNode *vlans_find(const xmlNode *domain)
+{
+	return vlans_element(dom_element(dom_child(domain, "metadata")));
+}
+
+const char *vlans_text(const xmlNode *domain)
+{
+	const char *text = dom_attr(vlans_find(domain), "cards");
+
+	return text ? text : "";
+}
+
+/* 1: there is one more; 0: the list is over; -EINVAL, and *rest is at the fault. */
+static int vlans_next(const char **rest, struct card *ret)
+{
+	_cleanup_(freep) char *word = NULL;
+	uint64_t vlan;
+
+	*rest += strspn(*rest, " ");
+	if (!**rest)
+		return 0;
+	word = mem_strndup(*rest, strcspn(*rest, " "));
+	if (strspn(word, "0123456789abcdefABCDEF:") != MAC_LENGTH || word[MAC_LENGTH] != '=' ||
+	    text_parse_uint(word + MAC_LENGTH + 1, 1, VLAN_MAX, &vlan) < 0)
+		return -EINVAL;
+	*rest += strlen(word);
+	*ret = (struct card){ .vlan = (uint32_t)vlan };
+	memcpy(ret->mac, word, MAC_LENGTH);
+	return 1;
+}
+
+static uint32_t vlan_in_list(const char *list, const char *mac)
+{
+	struct card card;
+
+	while (vlans_next(&list, &card) > 0)
+		if (strcasecmp(card.mac, mac) == 0)
+			return card.vlan;
+	return 0;
+}
+
+uint32_t vlans_of_card(const xmlNode *domain, const char *mac)
+{
+	return vlan_in_list(vlans_text(domain), mac);
+}
+
+/* libvirt writes addresses in lower case, and the hook compares texts. */
+static void vlans_append(struct buf *list, const char *mac, uint32_t vlan)
+{
+	if (list->len)
+		buf_append_str(list, " ");
+	for (; *mac; mac++)
+		buf_printf(list, "%c", tolower((unsigned char)*mac));
+	buf_printf(list, "=%" PRIu32, vlan);
+}
+
+static void vlans_write(xmlNode *domain, const struct buf *list)
+{
+	xmlNode *metadata = dom_child(domain, "metadata"), *element = vlans_find(domain);
+	xmlNode *uuid = dom_child(domain, "uuid");
+
+	if (element)
+		dom_drop(element);
+	if (!list->len) {
+		if (element && !metadata->children)
+			dom_drop(metadata);
+		return;
+	}
+	if (!metadata)
+		metadata =
+			uuid ? dom_add_after(uuid, "metadata") : dom_add_first(domain, "metadata");
+	element = dom_add_first(metadata, "vlans");
+	dom_set_namespace(element, VLANS_PREFIX, VLANS_NAMESPACE);
+	dom_set_attr(element, "cards", buf_str(list));
+}
+
+void vlans_set(xmlNode *domain, const char *mac, uint32_t vlan)
+{
+	_cleanup_(buf_free) struct buf list = { 0 };
+	const char *rest = vlans_text(domain);
+	struct card card;
+
+	if (vlans_of_card(domain, mac) == vlan)
+		return;
+	while (vlans_next(&rest, &card) > 0)
+		if (strcasecmp(card.mac, mac) != 0)
+			vlans_append(&list, card.mac, card.vlan);
+	if (vlan)
+		vlans_append(&list, mac, vlan);
+	vlans_write(domain, &list);
+}
+
+static const xmlNode *interface_by_mac(const xmlNode *domain, const char *mac)
+{
+	const xmlNode *at = dom_child(dom_child(domain, "devices"), "interface");
+
+	for (; at; at = dom_next(at, "interface"))
+		if (dom_of(at, "mac", "address") &&
+		    strcasecmp(dom_of(at, "mac", "address"), mac) == 0)
+			break;
+	return at;
+}
+
+static bool is_on_plain_bridge(const xmlNode *interface)
+{
+	return dom_attr_is(interface, "type", "bridge") && !dom_child(interface, "virtualport") &&
+	       !dom_child(interface, "vlan");
+}
+
+int vlans_settle(xmlNode *domain, bool runs, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf list = { 0 };
+	const xmlNode *element = vlans_find(domain);
+	const char *rest = vlans_text(domain);
+	struct card card;
+	int r;
+
+	if (!element)
+		return 0;
+	if (vlans_element(dom_element_next(element))) {
+		buf_append_str(why, "its metadata has two lists of VLANs: one is wanted");
+		return -EINVAL;
+	}
+	while ((r = vlans_next(&rest, &card)) > 0) {
+		const xmlNode *interface = interface_by_mac(domain, card.mac);
+
+		/* With another address, the card would leave its VLAN unnoticed. */
+		if (!interface && !runs) {
+			buf_printf(why,
+				   "its metadata puts the card %s into VLAN %" PRIu32 ", and no "
+				   "card has that address: change it there, too, or take it out "
+				   "and use clusterctl vm nic set",
+				   card.mac, card.vlan);
+			return -EINVAL;
+		}
+		if (interface && !is_on_plain_bridge(interface)) {
+			buf_printf(why, "the network card %s cannot be in VLAN %" PRIu32 ": that "
+				   "needs a Linux bridge, and no <vlan> of libvirt's; set bridge= "
+				   "or vlan=none", card.mac, card.vlan);
+			return -EINVAL;
+		}
+		if (interface && !vlan_in_list(buf_str(&list), card.mac))
+			vlans_append(&list, card.mac, card.vlan);
+	}
+	if (r < 0)
+		buf_printf(why, "the list of VLANs in its metadata has '%.40s': a card is like "
+			   "52:54:00:12:34:56=10, with a VLAN from 1 to %d", rest, VLAN_MAX);
+	else
+		vlans_write(domain, &list);
+	return r;
+}
