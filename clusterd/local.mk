@@ -51,13 +51,14 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/client.c \
 	%D%/control/command.c \
 	%D%/control/command.h \
-	%D%/control/command_device.c \
+	%D%/control/command_disk.c \
 	%D%/control/command_disk_name.c \
 	%D%/control/command_disk_name.h \
 	%D%/control/command_fence.c \
 	%D%/control/command_fence_set.c \
 	%D%/control/command_hardware.c \
 	%D%/control/command_hardware.h \
+	%D%/control/command_nic.c \
 	%D%/control/command_private.h \
 	%D%/control/command_setting.c \
 	%D%/control/command_size.c \

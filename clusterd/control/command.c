@@ -172,6 +172,19 @@ int command_only_keys(struct command_builder *builder, const char *const *keys)
 	return 0;
 }
 
+bool command_has_feature(const struct command_builder *builder, enum feature feature)
+{
+	return feature_level(builder->source->state) >= feature;
+}
+
+int command_need_feature(struct command_builder *builder, enum feature feature)
+{
+	if (command_has_feature(builder, feature))
+		return 0;
+	return REFUSE(builder, "wrong-state", MSG_REQUEST_NEEDS_LEVEL, (unsigned)feature,
+		      feature_level(builder->source->state));
+}
+
 /* ---------------------------------------------------------------- command */
 
 /* The commands that operators may send; everything else in the schema is between daemons. */
@@ -204,8 +217,12 @@ static int check_changes(struct command_builder *builder, const Wire__VmSet *set
 {
 	int error = 0;
 
-	for (size_t i = 0; !error && i < set->n_changes; i++)
+	for (size_t i = 0; !error && i < set->n_changes; i++) {
 		error = check_names(builder, set->changes[i]);
+		if (!error)
+			error = command_check_vm_key(builder, set->changes[i]->key,
+						     set->changes[i]->value);
+	}
 	return error;
 }
 
@@ -252,6 +269,8 @@ static const struct {
 	{ "vm-edit", command_vm_edit },      { "vm-size", command_vm_size },
 	{ "vm-disk-add", command_disk_add }, { "vm-disk-remove", command_disk_remove },
 	{ "vm-nic-add", command_nic_add },   { "vm-nic-remove", command_nic_remove },
+	{ "vm-disk-set", command_disk_set }, { "vm-disk-grow", command_disk_grow },
+	{ "vm-nic-set", command_nic_set },   { "vm-rename", command_vm_rename },
 	{ "fence-add", command_fence_add },  { "fence-set", command_fence_set },
 };
 

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/digest.h"
+#include "base/mem.h"
 #include "messages/message.h"
+#include "messages/vm.h"
 
 void hardware_change_end(struct hardware_change *changing)
 {
@@ -84,4 +86,40 @@ int hardware_change_finish(struct hardware_change *changing)
 	text = message_cut(buf_str(&changing->text), WIRE_TEXT_MAX - 80);
 	wire_set(&change->text, text);
 	return 0;
+}
+
+int hardware_change_plug(struct hardware_change *changing, hardware_kind kind, const char *device)
+{
+	_cleanup_(domain_edit_freep) struct hardware *after = NULL;
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	const Wire__VmChange *change = changing->change;
+	char why[DOMAIN_WHY_SIZE];
+	Wire__DomChange *how;
+	int error = hardware_change_finish(changing);
+
+	how = error ? NULL : changing_guest(changing, kind, device);
+	if (!how)
+		return error;
+	if (domain_edit_read(change->xml, strlen(change->xml), &after, why, sizeof(why)) < 0 ||
+	    !domain_edit_find(after, kind, device, &xml))
+		return REFUSE(changing->builder, "invalid", MSG_VM_DEVICE_UNREADABLE);
+	wire_set(&how->xml, buf_str(&xml));
+	return 0;
+}
+
+int hardware_change_unplug(struct hardware_change *changing, hardware_kind kind, const char *device)
+{
+	domain_edit_remove(changing->hardware, kind, device);
+	changing_guest(changing, kind, device);
+	return hardware_change_finish(changing);
+}
+
+void hardware_order_setting(Wire__DomChange *how, const char *key, const char *value)
+{
+	Wire__Param *setting = wire_new(&wire__param__descriptor);
+
+	wire_set(&setting->key, key);
+	wire_set(&setting->value, value);
+	how->settings = mem_resize(how->settings, how->n_settings + 1, sizeof(*how->settings));
+	how->settings[how->n_settings++] = setting;
 }

@@ -35,5 +35,12 @@ Wire__DomChange *changing_guest(const struct hardware_change *changing, hardware
 				const char *device);
 /* The definition becomes what it is to be, as the cluster keeps it, if it takes it. */
 int hardware_change_finish(struct hardware_change *changing);
+/* The same; and a running guest gets the device as the new definition has it, or loses it. */
+int hardware_change_plug(struct hardware_change *changing, hardware_kind kind, const char *device);
+int hardware_change_unplug(struct hardware_change *changing, hardware_kind kind,
+			   const char *device);
+
+/* Adds to the settings that the device of a running guest gets. */
+void hardware_order_setting(Wire__DomChange *how, const char *key, const char *value);
 
 #endif

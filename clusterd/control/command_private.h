@@ -18,6 +18,7 @@
 #include <jansson.h>
 
 #include "clusterd/control/command.h"
+#include "clusterd/core/state/feature.h"
 #include "wire/json.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -50,6 +51,12 @@ int command_take_nodes(struct command_builder *builder, const char *key, size_t 
 int command_find_node(struct command_builder *builder, const char *name, uint32_t *ret);
 /* No other keys than these, and those that every request has. Ends with NULL. */
 int command_only_keys(struct command_builder *builder, const char *const *keys);
+
+bool command_has_feature(const struct command_builder *builder, enum feature feature);
+/* Refuses with the way to that level, where apply must answer as the oldest version does. */
+int command_need_feature(struct command_builder *builder, enum feature feature);
+/* The same for a setting of a VM, if that needs one. */
+int command_check_vm_key(struct command_builder *builder, const char *key, const char *value);
 
 /* The VM that "name" names. */
 int command_take_vm(struct command_builder *builder, const Wire__Vm **ret);
@@ -84,10 +91,14 @@ int command_check_setting(struct command_builder *builder, const Wire__SettingSe
 /* These build the command of a request, one for each verb. */
 int command_vm_add(struct command_builder *builder);
 int command_vm_edit(struct command_builder *builder);
+int command_vm_rename(struct command_builder *builder);
 int command_vm_size(struct command_builder *builder);
 int command_disk_add(struct command_builder *builder);
 int command_disk_remove(struct command_builder *builder);
+int command_disk_set(struct command_builder *builder);
+int command_disk_grow(struct command_builder *builder);
 int command_nic_add(struct command_builder *builder);
+int command_nic_set(struct command_builder *builder);
 int command_nic_remove(struct command_builder *builder);
 int command_fence_add(struct command_builder *builder);
 int command_fence_set(struct command_builder *builder);

@@ -8,8 +8,10 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterd/control/derived_state.h"
 #include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/start_order.h"
 #include "clusterd/runtime.h"
 #include "domain/definition.h"
@@ -34,14 +36,46 @@ int command_take_vm(struct command_builder *builder, const Wire__Vm **ret)
 	return 0;
 }
 
+int command_check_vm_key(struct command_builder *builder, const char *key, const char *value)
+{
+	if (strcmp(key, "tags") == 0 || strcmp(key, "notes") == 0)
+		return command_need_feature(builder, FEATURE_TAGS);
+	if ((strcmp(key, "apart") == 0 || strcmp(key, "spread") == 0) && affinity_has_scope(value))
+		return command_need_feature(builder, FEATURE_SCOPED_RULES);
+	return 0;
+}
+
+struct mac_question {
+	const struct state *state;
+	uint64_t vm;
+};
+
+static bool other_has_mac(const void *context, const char *mac)
+{
+	const struct mac_question *question = context;
+
+	return identity_mac_owner(question->state, mac, question->vm);
+}
+
+/* An older node would start the guest outside of its VLAN. */
+static int check_vlan_feature(struct command_builder *builder, const Wire__Essence *essence)
+{
+	for (size_t i = 0; i < essence->n_nics; i++)
+		if (essence->nics[i]->vlan)
+			return command_need_feature(builder, FEATURE_DEVICE_SETTINGS);
+	return 0;
+}
+
 int command_definition(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
 		       struct domain **ret)
 {
 	const struct state *state = builder->source->state;
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VOLUME);
 	_cleanup_(freep) const char **volumes = mem_new_array(const char *, n);
+	const struct mac_question question = { state, vm->id };
 	struct domain_rules rules = { .uuid = vm->uuid, .volumes = volumes, .volumes_n = n,
-				      .refuse_local_state = !vm->no_ha };
+				      .refuse_local_state = !vm->no_ha,
+				      .mac_is_used = other_has_mac, .context = &question };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(buf_free) struct buf size = { 0 };
 	char why[DOMAIN_WHY_SIZE];
@@ -53,6 +87,8 @@ int command_definition(struct command_builder *builder, const char *xml, const W
 		return REFUSE(builder, "invalid", "%s", why);
 	if (derived_size(state, domain_name(domain), domain_essence(domain), &size) == -ENOSPC)
 		return REFUSE(builder, "no-capacity", "%s", buf_str(&size));
+	if (check_vlan_feature(builder, domain_essence(domain)) < 0)
+		return -EINVAL;
 	*ret = steal_ptr(domain);
 	return 0;
 }
@@ -65,15 +101,16 @@ static char *canonical_xml(const struct domain *domain)
 	return buf_steal_str(&xml);
 }
 
-static int take_affinity_words(struct command_builder *builder, Wire__Vm *vm, enum affinity key)
+static int take_text_setting(struct command_builder *builder, const char *key, char **field)
 {
-	const char *words = command_text(builder, affinity_keys[key]);
+	const char *value = command_text(builder, key);
 
-	if (!words && command_given(builder, affinity_keys[key]))
-		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_TEXT, affinity_keys[key]);
-	if (words)
-		wire_set(affinity_words(vm, key), words);
-	return 0;
+	if (!value)
+		return command_given(builder, key)
+			       ? REFUSE(builder, "bad-request", MSG_REQUEST_NO_TEXT, key)
+			       : 0;
+	wire_set(field, value);
+	return command_check_vm_key(builder, key, value);
 }
 
 /* VMs after which it starts, by name. */
@@ -100,17 +137,6 @@ static int take_after(struct command_builder *builder, Wire__Vm *vm)
 	return 0;
 }
 
-static int take_ready(struct command_builder *builder, Wire__Vm *vm)
-{
-	const char *ready = command_text(builder, "ready");
-
-	if (!ready && command_given(builder, "ready"))
-		return REFUSE(builder, "bad-request", MSG_REQUEST_NO_TEXT, "ready");
-	if (ready)
-		wire_set(&vm->ready, ready);
-	return 0;
-}
-
 static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 {
 	bool managed = true, ha = true;
@@ -133,11 +159,16 @@ static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 		error = command_take_nodes(builder, "preferred_owners", &vm->n_preferred_owners,
 					   &vm->preferred_owners);
 	for (int i = 0; i < AFFINITIES && !error; i++)
-		error = take_affinity_words(builder, vm, (enum affinity)i);
+		error = take_text_setting(builder, affinity_keys[i],
+					  affinity_words(vm, (enum affinity)i));
 	if (!error)
 		error = take_after(builder, vm);
 	if (!error)
-		error = take_ready(builder, vm);
+		error = take_text_setting(builder, "ready", &vm->ready);
+	if (!error)
+		error = take_text_setting(builder, "tags", &vm->tags);
+	if (!error)
+		error = take_text_setting(builder, "notes", &vm->notes);
 	vm->wanted = (Wire__Vm__Wanted)wanted;
 	vm->priority = (Wire__Vm__Priority)priority;
 	vm->unmanaged = !managed;
@@ -167,7 +198,8 @@ int command_vm_add(struct command_builder *builder)
 	static const char *const keys[] = { "xml", "wanted", "managed", "ha", "priority",
 					    "possible_owners", "preferred_owners",
 					    "stop_timeout_s", "apart", "spread", "together",
-					    "near", "after", "ready", "keep_names", NULL };
+					    "near", "after", "ready", "tags", "notes", "keep_names",
+					    NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(freep) char *roomy = NULL;
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);
@@ -244,6 +276,54 @@ int command_vm_edit(struct command_builder *builder)
 	    strcmp(domain_name(domain), vm->name) != 0)
 		return REFUSE(builder, "invalid", MSG_VM_NAME_STAYS, vm->name);
 	wire_set(&edit->name, vm->name);
+	edit->xml = canonical_xml(domain);
+	edit->essence = wire_dup(&domain_essence(domain)->base);
+	return 0;
+}
+
+/* libvirt names the file for the variables after the VM, unless the definition names one. */
+static bool variables_follow_name(const Wire__Vm *vm)
+{
+	_cleanup_(freep) char *path = domain_variables_path(vm->xml, strlen(vm->xml));
+
+	return !path && domain_has_variables(vm->xml, strlen(vm->xml));
+}
+
+int command_vm_rename(struct command_builder *builder)
+{
+	static const char *const keys[] = { "name", "new_name", NULL };
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(domain_freep) struct domain *domain = NULL;
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	Wire__VmEdit *edit = wire_new(&wire__vm_edit__descriptor);
+	const Wire__Vm *vm = NULL;
+	char why[DOMAIN_WHY_SIZE];
+	const char *name = NULL;
+	int error;
+
+	builder->command->body_case = WIRE__COMMAND__BODY_VM_EDIT;
+	builder->command->vm_edit = edit;
+	error = command_only_keys(builder, keys);
+	if (!error)
+		error = command_take_vm(builder, &vm);
+	if (!error)
+		error = command_need_text(builder, "new_name", &name);
+	if (error)
+		return error;
+	if (!text_valid_name(name, WIRE_NAME_MAX))
+		return REFUSE(builder, "invalid", MSG_VM_NAME_INVALID, WIRE_NAME_MAX, name);
+	if (variables_follow_name(vm))
+		return REFUSE(builder, "invalid", MSG_VM_RENAME_VARIABLES, vm->name, vm->name);
+	if (domain_edit_read(vm->xml, strlen(vm->xml), &hardware, why, sizeof(why)) < 0)
+		return REFUSE(builder, "invalid", "%s", why);
+	domain_edit_set_name(hardware, name);
+	domain_edit_write(hardware, &xml);
+	error = command_definition(builder, buf_str(&xml), vm, &domain);
+	if (error)
+		return error;
+	wire_set(&edit->name, vm->name);
+	wire_set(&edit->new_name, name);
+	edit->digest = digest_bytes(vm->xml, strlen(vm->xml));
 	edit->xml = canonical_xml(domain);
 	edit->essence = wire_dup(&domain_essence(domain)->base);
 	return 0;

@@ -77,6 +77,8 @@ json_t *planner_export_of_node(const struct view_source *source, const void *rec
 
 	node_usage_has(source->state, node, has);
 	set_number(json, "id", (int64_t)node->id);
+	if (node->failure_domain[0])
+		json_object_set_new(json, "failure_domain", json_string(node->failure_domain));
 	set_number(json, "memory_mib",
 		   has[PLAN_MEMORY] + has[PLAN_PAGES_2M] + has[PLAN_PAGES_1G]);
 	set_number(json, "pages_2m_mib", has[PLAN_PAGES_2M]);

@@ -229,6 +229,7 @@ static const struct view_field facts_fields[] = {
 	{ "no_key", BOOLEAN, "it has no key file, so it cannot open secrets" },
 	{ "volumes", TEXTS, "the volumes whose directory it has" },
 	{ "bridges", TEXTS, "its bridges" },
+	{ "vlan_bridges", TEXTS, "those of them that filter VLANs" },
 	{ "networks", TEXTS, "the libvirt networks that are active" },
 	{ "addresses", OBJECTS, "where other machines reach it, one address for each network",
 	  .of = &address_table },

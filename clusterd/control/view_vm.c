@@ -2,11 +2,15 @@
 /* The operator's view of a VM. */
 #include "clusterd/control/view.h"
 
+#include <string.h>
+
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/control/live_migration.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "domain/hardware.h"
 
@@ -107,7 +111,7 @@ static json_t *view_vm_warnings(const struct view *view)
 {
 	const struct state *state = view->source->state;
 	const Wire__Vm *vm = view->record;
-	_cleanup_(buf_free) struct buf size = { 0 };
+	_cleanup_(buf_free) struct buf size = { 0 }, namesake = { 0 };
 	json_t *list = json_array();
 
 	if (vm->essence && derived_size(state, vm->name, vm->essence, &size) < 0)
@@ -118,6 +122,8 @@ static json_t *view_vm_warnings(const struct view *view)
 		if (protect_advise(state, vm, i, &text))
 			json_array_append_new(list, view_text(buf_str(&text)));
 	}
+	if (affinity_warn_of_namesake(state, vm, &namesake))
+		json_array_append_new(list, view_text(buf_str(&namesake)));
 	return list;
 }
 
@@ -175,6 +181,7 @@ static const struct view_field nic_fields[] = {
 	{ "source", TEXT, "the name of the bridge or network" },
 	{ "mac", TEXT, "its MAC address" },
 	{ "model", TEXT, "its model, such as `virtio`" },
+	{ "vlan", NUMBER, "its VLAN on that bridge; 0: none" },
 	{ 0 },
 };
 static const struct view_table nic_table = { "Network card", &wire__nic__descriptor, nic_fields };
@@ -262,6 +269,18 @@ static json_t *view_vm_cpu(const struct view *view)
 	return view_text(cpu_mode_word(view->record));
 }
 
+static json_t *view_vm_tags(const struct view *view)
+{
+	const Wire__Vm *vm = view->record;
+	_cleanup_(freep) char *copy = mem_strdup(vm->tags);
+	char *rest = *copy ? copy : NULL;
+	json_t *tags = json_array();
+
+	while (rest)
+		json_array_append_new(tags, view_text(strsep(&rest, ",")));
+	return tags;
+}
+
 /* By name: ids mean nothing to a reader. */
 static json_t *view_vm_after(const struct view *view)
 {
@@ -318,6 +337,9 @@ static const struct view_field vm_fields[] = {
 	{ "id", NUMBER, "its number, which no other VM ever gets" },
 	{ "name", TEXT, "its name" },
 	{ "uuid", TEXT, "its uuid" },
+	{ "former_names", TEXTS, "its first name and the last ones, if it was renamed" },
+	{ "tags", TEXTS, "its tags, sorted", view_vm_tags },
+	{ "notes", TEXT, "what administrators have noted" },
 	{ "state", TEXT,
 	  "`stopped`, `starting`, `running`, `paused`, `stopping`, `migrating`, `saving`, `saved`, "
 	  "`restoring`, `failed` or `unknown`",
@@ -349,7 +371,7 @@ static const struct view_field vm_fields[] = {
 	  view_vm_not_looked },
 	{ "protected", OBJECT, "whether it would start elsewhere if its node failed now",
 	  view_vm_protected, &protected_table },
-	{ "warnings", TEXTS, "sentences about its size and disks that need attention",
+	{ "warnings", TEXTS, "sentences about its size, disks and labels that need attention",
 	  view_vm_warnings },
 	{ "not_live", TEXT, "what may prevent a live migration, and what to do", view_vm_not_live },
 	{ "load", OBJECT, "what it uses, by the last report; `null`: unknown", view_vm_load,

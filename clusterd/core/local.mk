@@ -171,6 +171,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/exec_vm.c \
 	%D%/vm/host_resources.c \
 	%D%/vm/host_resources.h \
+	%D%/vm/identity.c \
+	%D%/vm/identity.h \
 	%D%/vm/leader_balance.c \
 	%D%/vm/leader_drain.c \
 	%D%/vm/leader_migrate.c \
@@ -256,6 +258,8 @@ tests_unit_clusterd_core_vm_test_location_check_stale_LDADD = tests/trace/libtra
 unit_tests += tests/unit/clusterd/core/placement/test_admission
 tests_unit_clusterd_core_placement_test_admission_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/placement/test_candidates
+unit_tests += tests/unit/clusterd/core/vm/test_identity
+tests_unit_clusterd_core_vm_test_identity_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_affinity
 tests_unit_clusterd_core_vm_test_affinity_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/test_reconcile_queue

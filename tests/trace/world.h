@@ -227,6 +227,9 @@ const char *world_add_vm_on(struct world *world, const char *name, const char *d
 const char *world_remove_vm(struct world *world, const char *vm);
 const char *world_set(struct world *world, const char *vm, const char *key, const char *value);
 const char *world_set_cluster(struct world *world, const char *name, const char *value);
+const char *world_set_node(struct world *world, const char *node, const char *key,
+			   const char *value);
+const char *world_raise_level(struct world *world, uint32_t level);
 const char *world_accept(struct world *world, const char *vm, Wire__VmAccept__What what);
 const char *world_want(struct world *world, const char *vm, Wire__Vm__Wanted wanted);
 const char *world_move(struct world *world, const char *vm, unsigned to, Wire__VmMove__How how);

@@ -175,6 +175,34 @@ const char *world_set_cluster(struct world *world, const char *name, const char 
 	return world_ask(world, any_node(world), &command);
 }
 
+const char *world_set_node(struct world *world, const char *node, const char *key,
+			   const char *value)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__Param change = WIRE__PARAM__INIT, *changes = &change;
+	Wire__NodeSet set = WIRE__NODE_SET__INIT;
+
+	change.key = (char *)key;
+	change.value = (char *)value;
+	set.name = (char *)node;
+	set.changes = &changes;
+	set.n_changes = 1;
+	command.body_case = WIRE__COMMAND__BODY_NODE_SET;
+	command.node_set = &set;
+	return world_ask(world, 1, &command);
+}
+
+const char *world_raise_level(struct world *world, uint32_t level)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__FeatureRaise raise = WIRE__FEATURE_RAISE__INIT;
+
+	raise.level = level;
+	command.body_case = WIRE__COMMAND__BODY_FEATURE_RAISE;
+	command.feature_raise = &raise;
+	return world_ask(world, 1, &command);
+}
+
 const char *world_accept(struct world *world, const char *vm, Wire__VmAccept__What what)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;

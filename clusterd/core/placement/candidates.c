@@ -44,6 +44,7 @@ static bool facts_are_alike(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
 	return same_cpu(a, b) && strcmp(a->machines, b->machines) == 0 &&
 	       strcmp(a->emulator, b->emulator) == 0 &&
 	       same_names(a->n_bridges, a->bridges, b->n_bridges, b->bridges) &&
+	       same_names(a->n_vlan_bridges, a->vlan_bridges, b->n_vlan_bridges, b->vlan_bridges) &&
 	       same_names(a->n_networks, a->networks, b->n_networks, b->networks) &&
 	       same_names(a->n_volumes, a->volumes, b->n_volumes, b->volumes) &&
 	       same_names(a->n_lacks, a->lacks, b->n_lacks, b->lacks) &&
@@ -161,6 +162,7 @@ static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 	for (size_t i = 0; i < essence->n_nics; i++) {
 		digest = digest_with_text(digest, essence->nics[i]->kind);
 		digest = digest_with_text(digest, essence->nics[i]->source);
+		digest = essence->nics[i]->vlan ? digest_with_text(digest, "vlan") : digest;
 	}
 	for (size_t v = 0; v < q->rare_n; v++)
 		for (size_t d = 0; d < essence->n_disks; d++)

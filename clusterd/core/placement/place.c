@@ -47,6 +47,11 @@ static const char *missing_net(const Wire__Essence *essence, const Wire__NodeFac
 			snprintf(room, size, MSG_PLACE_NO_NETWORK, nic->kind, nic->source);
 			return room;
 		}
+		if (nic->vlan && facts->n_bridges < WIRE_LIST_MAX &&
+		    !name_is_listed(facts->vlan_bridges, facts->n_vlan_bridges, nic->source)) {
+			snprintf(room, size, MSG_PLACE_NO_VLANS, nic->source);
+			return room;
+		}
 	}
 	return NULL;
 }
@@ -296,8 +301,10 @@ static void say_judged(const struct state *state, const struct node_usage *layou
 	const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, judged->other);
 
 	if (judged->verdict == JUDGE_APART)
-		snprintf(room, size, MSG_PLACE_APART, other->name, affinity_keys[rule->key],
-			 rule->word);
+		snprintf(room, size,
+			 layout->rules.rules[judged->rule].by_domain ? MSG_PLACE_APART_DOMAIN
+								     : MSG_PLACE_APART,
+			 other->name, affinity_keys[rule->key], rule->word);
 	else if (judged->verdict == JUDGE_TOGETHER)
 		snprintf(room, size, MSG_PLACE_TOGETHER, other->name, rule->word);
 	else
@@ -589,12 +596,16 @@ bool place_has_room(const struct state *state, const struct loads *loads, const 
 static const char *must_be_apart(const struct state *state, const Wire__Vm *vm, uint32_t node,
 				 char *room, size_t size)
 {
-	char word[AFFINITY_WORD_MAX + 1];
+	char word[AFFINITY_DEVICE_MAX + 1];
 	const Wire__Vm *other = affinity_against(state, vm, node, word);
 
 	if (!other)
 		return NULL;
-	snprintf(room, size, MSG_PLACE_MUST_BE_APART, other->name, word);
+	if (strchr(word, '/'))
+		snprintf(room, size, MSG_PLACE_APART_DOMAIN, other->name,
+			 affinity_keys[AFFINITY_APART], word);
+	else
+		snprintf(room, size, MSG_PLACE_MUST_BE_APART, other->name, word);
 	return room;
 }
 

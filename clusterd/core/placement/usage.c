@@ -205,6 +205,22 @@ static int64_t cpu_for_vms(const struct state *state, const Wire__Node *node)
 	return node->facts && balance_mode(state) != BALANCE_OFF ? node->facts->cpus * high : 0;
 }
 
+uint64_t node_usage_domain(const struct state *state, uint32_t id)
+{
+	const Wire__Node *node = state_node(state, id);
+	uint64_t nodes = plan_bit(id);
+
+	if (!node || !node->failure_domain[0])
+		return nodes;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (strcmp(other->failure_domain, node->failure_domain) == 0)
+			nodes |= plan_bit((uint32_t)other->id);
+	}
+	return nodes;
+}
+
 static void layout_add_node(struct node_usage *layout, const struct state *state,
 			    const struct loads *loads, const Wire__Node *node, struct terms terms)
 {
@@ -220,10 +236,18 @@ static void layout_add_node(struct node_usage *layout, const struct state *state
 
 static void learn_rules(struct node_usage *layout, const struct state *state, bool devices)
 {
+	bool by_domain = false;
+
 	affinity_learn(state, devices, &layout->rules);
 	layout->checks_devices = devices;
 	layout->cluster.rules = layout->rules.rules;
 	layout->cluster.rules_n = layout->rules.rules_n;
+	/* To compare the names of all nodes takes time, which most clusters can save. */
+	for (size_t r = 0; r < layout->rules.rules_n && !by_domain; r++)
+		by_domain = layout->rules.rules[r].by_domain;
+	for (size_t i = 0; by_domain && i < layout->cluster.nodes_n; i++)
+		layout->nodes[i].domain =
+			plan_lowest(node_usage_domain(state, layout->nodes[i].node));
 }
 
 void node_usage_check_devices(struct node_usage *layout, const struct state *state,

@@ -67,4 +67,7 @@ void node_usage_done(struct node_usage *layout);
 /* The position of a VM. */
 uint32_t node_usage_at(const struct node_usage *layout, uint64_t vm);
 
+/* The nodes of a node's failure domain; itself alone if it has none. */
+uint64_t node_usage_domain(const struct state *state, uint32_t node);
+
 #endif

@@ -301,6 +301,9 @@ void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 void apply_vm_take_definition(Wire__Vm *vm, const char *xml, const Wire__Essence *essence);
 /* The owner reports the definition with which the VM runs. */
 void apply_vm_runs_as(struct apply *apply, Wire__Vm *vm, const Wire__VmLive *live);
+/* identity_change_tags(), with a refusal. */
+struct buf;
+bool apply_vm_tags(struct apply *apply, const char *before, const char *change, struct buf *out);
 bool apply_vm_is_off(const Wire__Vm *vm);
 
 /*

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/placement/usage.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "messages/vm.h"
@@ -57,19 +58,32 @@ static bool affinity_list_has(const char *words, const char *word, size_t len)
 	return false;
 }
 
-bool affinity_valid(const char *words)
+bool affinity_takes_scope(const struct state *state, enum affinity key)
+{
+	return (key == AFFINITY_APART || key == AFFINITY_SPREAD) &&
+	       feature_level(state) >= FEATURE_SCOPED_RULES;
+}
+
+bool affinity_has_scope(const char *words)
+{
+	return strpbrk(words, "/:");
+}
+
+bool affinity_valid(const char *words, bool scoped)
 {
 	const char *rest = words, *word;
 	size_t n = 0, len;
 
 	while ((word = affinity_next_word(&rest, &len)) != NULL) {
+		struct rule_label label = { .name_len = len };
 		char name[AFFINITY_WORD_MAX + 1];
 
-		if (len > AFFINITY_WORD_MAX || ++n > AFFINITY_WORDS ||
+		if ((scoped && !rules_read_label(word, len, &label)) ||
+		    label.name_len > AFFINITY_WORD_MAX || ++n > AFFINITY_WORDS ||
 		    affinity_list_has(rest, word, len))
 			return false;
-		memcpy(name, word, len);
-		name[len] = '\0';
+		memcpy(name, word, label.name_len);
+		name[label.name_len] = '\0';
 		if (!text_valid_name(name, AFFINITY_WORD_MAX))
 			return false;
 	}
@@ -170,7 +184,10 @@ static void add_rule(struct affinity_rules *rules, const struct tie *ties, size_
 	struct plan_rule *rule = &rules->rules[rules->rules_n];
 	struct affinity_rule *name = &rules->names[rules->rules_n++];
 	enum affinity key = ties->key;
+	struct rule_label label = { 0 };
 
+	if (key == AFFINITY_APART || key == AFFINITY_SPREAD)
+		rules_read_label(ties->word, ties->len, &label);
 	for (size_t i = 0; i < n; i++)
 		members[i] = ties[i].vm;
 	*rule = (struct plan_rule){
@@ -179,6 +196,8 @@ static void add_rule(struct affinity_rules *rules, const struct tie *ties, size_
 		.must = key != AFFINITY_SPREAD && key != AFFINITY_NEAR,
 		.vms = members,
 		.vms_n = n,
+		.by_domain = label.by_domain,
+		.most = label.most,
 	};
 	name->key = key;
 	memcpy(name->word, ties->word, ties->len);
@@ -288,22 +307,88 @@ bool affinity_possible(const struct state *state, const Wire__Vm *changed, char 
 	return possible;
 }
 
+/* The other VMs with that word that may be on these nodes; the first of them. */
+static uint32_t count_with_word(const struct state *state, const Wire__Vm *vm, const char *word,
+				size_t len, uint64_t nodes, size_t *ret_first)
+{
+	uint32_t n = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (other->id != vm->id && (node_usage_on(other, vm) & nodes) &&
+		    affinity_list_has(other->apart, word, len) && n++ == 0)
+			*ret_first = i;
+	}
+	return n;
+}
+
 const Wire__Vm *affinity_against(const struct state *state, const Wire__Vm *vm, uint32_t node,
 				 char *ret_word)
 {
-	for (size_t i = 0; *vm->apart && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+	const char *rest = vm->apart, *word;
+	size_t len, found = SIZE_MAX;
+
+	while ((word = affinity_next_word(&rest, &len)) != NULL) {
+		struct rule_label label;
+		size_t first = SIZE_MAX;
+		uint64_t nodes;
+
+		rules_read_label(word, len, &label);
+		nodes = label.by_domain ? node_usage_domain(state, node) : plan_bit(node);
+		if (count_with_word(state, vm, word, len, nodes, &first) < label.most ||
+		    first >= found)
+			continue;
+		found = first;
+		snprintf(ret_word, AFFINITY_DEVICE_MAX + 1, "%.*s", (int)len, word);
+	}
+	return found == SIZE_MAX ? NULL : state_at(state, WIRE__TABLE__TABLE_VM, found);
+}
+
+/* ---------------------------------------------------------------- words that only look alike */
+
+/* The word of the list that has the same name and another scope; NULL also if it has this one. */
+static const char *find_namesake(const char *list, const char *word, size_t len, size_t *ret_len)
+{
+	size_t name_len = strcspn(word, "/:,");
+	const char *rest = list, *other;
+
+	while ((other = affinity_next_word(&rest, ret_len)) != NULL)
+		if (strcspn(other, "/:,") == name_len && memcmp(other, word, name_len) == 0)
+			return affinity_list_has(list, word, len) ? NULL : other;
+	return NULL;
+}
+
+static bool warn_of_word(const struct state *state, enum affinity key, const char *word, size_t len,
+			 struct buf *out)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
-		const char *rest = vm->apart, *word;
+		_cleanup_(freep) char *ours = NULL, *theirs = NULL;
+		size_t other_len;
+		const char *namesake =
+			find_namesake(affinity_list(other, key), word, len, &other_len);
+
+		if (!namesake)
+			continue;
+		ours = mem_strndup(word, len);
+		theirs = mem_strndup(namesake, other_len);
+		buf_printf(out, MSG_VM_LABEL_NAMESAKE, affinity_keys[key], ours, other->name,
+			   theirs);
+		return true;
+	}
+	return false;
+}
+
+bool affinity_warn_of_namesake(const struct state *state, const Wire__Vm *vm, struct buf *out)
+{
+	for (enum affinity key = AFFINITY_APART; key <= AFFINITY_SPREAD; key++) {
+		const char *rest = affinity_list(vm, key), *word;
 		size_t len;
 
-		if (other->id == vm->id || !(node_usage_on(other, vm) & plan_bit(node)))
-			continue;
 		while ((word = affinity_next_word(&rest, &len)) != NULL)
-			if (affinity_list_has(other->apart, word, len)) {
-				memcpy(ret_word, word, len);
-				ret_word[len] = '\0';
-				return other;
-			}
+			if (strcspn(word, "/:,") < len && warn_of_word(state, key, word, len, out))
+				return true;
 	}
-	return NULL;
+	return false;
 }

@@ -8,6 +8,7 @@
  * gives to one guest it cannot give to another: those that name the same one are apart, too.
  */
 
+#include "base/buf.h"
 #include "clusterd/core/state/state.h"
 #include "placement/cluster.h"
 
@@ -20,14 +21,23 @@ enum affinity {
 	AFFINITY_DEVICE = AFFINITIES /* no VM setting: what host_resource_next_tie() tells */
 };
 enum { AFFINITY_WORDS = 8, AFFINITY_WORD_MAX = 30 };
-enum { AFFINITY_DEVICE_MAX = 41 };	/* "mdev UUID" */
+enum { AFFINITY_DEVICE_MAX = 41 };	/* "mdev UUID"; a word with "/domain:999" is as long */
 
 /* "apart", … and "device" */
 extern const char *const affinity_keys[AFFINITIES + 1];
 /* Where the VM keeps its words. */
 char **affinity_words(Wire__Vm *vm, enum affinity key);
-/* At most AFFINITY_WORDS names with commas in between, each once, or nothing. */
-bool affinity_valid(const char *words);
+/*
+ * At most AFFINITY_WORDS names with commas in between, each once, or nothing. scoped: a name may be
+ * followed by a scope (struct rule_label).
+ */
+bool affinity_valid(const char *words, bool scoped);
+/* Whether words of that key may have a scope, at the cluster's feature level. */
+bool affinity_takes_scope(const struct state *state, enum affinity key);
+/* Whether one of the words has a scope, or is meant to. */
+bool affinity_has_scope(const char *words);
+/* Appends a warning if another VM has one of its names with another scope, which ties nothing. */
+bool affinity_warn_of_namesake(const struct state *state, const Wire__Vm *vm, struct buf *out);
 
 /*
  * All words and devices that two VMs or more have, as the planner takes them; VMs by position in
@@ -53,7 +63,10 @@ void affinity_forget(struct affinity_rules *rules);
 bool affinity_possible(const struct state *state, const Wire__Vm *changed, char *ret_why,
 		       size_t size);
 
-/* A VM on the node from which this one must be apart, and the word; NULL: there is none. */
+/*
+ * A VM from which this one must be apart, and that keeps it from the node; and the word, of up to
+ * AFFINITY_DEVICE_MAX bytes. NULL: there is none.
+ */
 const Wire__Vm *affinity_against(const struct state *state, const Wire__Vm *vm, uint32_t node,
 				 char *ret_word);
 

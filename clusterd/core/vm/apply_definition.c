@@ -12,6 +12,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "domain/hardware.h"
@@ -105,6 +106,57 @@ static bool disks_free(struct apply *apply, const char *name, const Wire__Essenc
 	return true;
 }
 
+/* Addresses that VMs shared before they had to be unique stay. vm: NULL if it is new. */
+static bool macs_free(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence)
+{
+	for (size_t i = 0; apply_has(apply, FEATURE_UNIQUE_MACS) && i < essence->n_nics; i++) {
+		const char *mac = essence->nics[i]->mac;
+		const Wire__Vm *other = identity_mac_owner(apply->state, mac, vm ? vm->id : 0);
+
+		if (!other || (vm && identity_has_mac(vm->essence, mac)))
+			continue;
+		apply_refuse(apply, WIRE__VERDICT__CODE__EXISTS, MSG_VM_MAC_IN_USE, mac,
+			     other->name);
+		return false;
+	}
+	return true;
+}
+
+static bool has_former_name(const Wire__Vm *vm, const char *name)
+{
+	for (size_t i = 0; i < vm->n_former_names; i++)
+		if (strcmp(vm->former_names[i], name) == 0)
+			return true;
+	return false;
+}
+
+/* A file that two definitions name, such as the variables of UEFI; NULL: there is none. */
+static const char *find_common_state(const Wire__Essence *a, const Wire__Essence *b)
+{
+	for (size_t p = 0; p < a->n_state * b->n_state; p++)
+		if (strcmp(a->state[p % a->n_state], b->state[p / a->n_state]) == 0)
+			return a->state[p % a->n_state];
+	return NULL;
+}
+
+/* The file for the variables is named after the VM, and stays with one that is renamed. */
+static bool state_files_free(struct apply *apply, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		const char *file = has_former_name(other, vm->name)
+					   ? find_common_state(vm->essence, other->essence)
+					   : NULL;
+
+		if (!file)
+			continue;
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_STATE_OF_RENAMED, file,
+			     other->name, vm->name);
+		return false;
+	}
+	return true;
+}
+
 /* The proposer resolved their names; one may have been removed since. */
 static bool nodes_there(struct apply *apply, const uint32_t *nodes, size_t n)
 {
@@ -124,7 +176,8 @@ static bool words_good(struct apply *apply, const Wire__Vm *vm)
 
 	_Static_assert(ARRAY_SIZE(words) == AFFINITIES, "all of them");
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-		if (!affinity_valid(words[i])) {
+		if (!affinity_valid(words[i],
+				    affinity_takes_scope(apply->state, (enum affinity)i))) {
 			apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_NAMES_INVALID,
 				     affinity_keys[i], AFFINITY_WORDS, words[i]);
 			return false;
@@ -164,7 +217,8 @@ static bool vm_ok(struct apply *apply, const Wire__Vm *vm)
 			     vm->uuid);
 		return false;
 	}
-	if (!disks_free(apply, vm->name, vm->essence) ||
+	if (!disks_free(apply, vm->name, vm->essence) || !macs_free(apply, NULL, vm->essence) ||
+	    !state_files_free(apply, vm) ||
 	    !nodes_there(apply, vm->possible_owners, vm->n_possible_owners) ||
 	    !nodes_there(apply, vm->preferred_owners, vm->n_preferred_owners) ||
 	    !words_good(apply, vm) || !apply_vm_order_ok(apply, vm))
@@ -180,9 +234,10 @@ static bool vm_ok(struct apply *apply, const Wire__Vm *vm)
 void apply_vm_add(struct apply *apply)
 {
 	const Wire__Vm *given = apply->command->vm_add->vm;
+	_cleanup_(buf_free) struct buf tags = { 0 };
 	Wire__Vm vm = WIRE__VM__INIT;
 
-	if (!given || !vm_ok(apply, given))
+	if (!given || !vm_ok(apply, given) || !apply_vm_tags(apply, "", given->tags, &tags))
 		return;
 	vm.id = apply->id = apply->index;
 	vm.name = given->name;
@@ -201,6 +256,8 @@ void apply_vm_add(struct apply *apply)
 	vm.spread = given->spread;
 	vm.together = given->together;
 	vm.near = given->near;
+	vm.tags = (char *)buf_str(&tags);
+	vm.notes = given->notes;
 	vm.after = given->after;
 	vm.n_after = given->n_after;
 	vm.ready = (char *)apply_ready_word(given->ready);
@@ -262,7 +319,7 @@ bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t dige
 		return false;
 	}
 	return apply_vm_unchanging(apply, vm) && definition_has_room(apply, vm, xml, essence) &&
-	       disks_free(apply, vm->name, essence);
+	       disks_free(apply, vm->name, essence) && macs_free(apply, vm, essence);
 }
 
 static void take_definition(Wire__Vm *vm, const char *xml, const Wire__Essence *essence)
@@ -332,6 +389,54 @@ void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 		record_message((ProtobufCMessage **)&vm->live, NULL);
 }
 
+/* libvirt cannot rename a guest that runs, nor restore one under another name. */
+static bool may_rename(struct apply *apply, const Wire__Vm *vm, const char *name)
+{
+	if (!text_valid_name(name, WIRE_NAME_MAX))
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_INCOMPLETE);
+	else if (state_vm_named(apply->state, name))
+		apply_refuse(apply, WIRE__VERDICT__CODE__EXISTS, MSG_VM_NAME_TAKEN, name);
+	else if (vm->unmanaged)
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RENAME_UNMANAGED,
+			     vm->name, vm->name);
+	else if (!apply_vm_is_off(vm) || vm->n_maybe || vm->image[0] ||
+		 vm->wanted != WIRE__VM__WANTED__STOPPED)
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RENAME_NOT_OFF,
+			     vm->name, vm->name);
+	else
+		return true;
+	return false;
+}
+
+/* The first name is always kept: most of its disks were made under that. */
+static void keep_former_name(Wire__Vm *vm)
+{
+	size_t max = wire_list_max(&wire__vm__descriptor, "former_names");
+
+	if (has_former_name(vm, vm->name))
+		return;
+	if (vm->n_former_names == max) {
+		free(vm->former_names[1]);
+		memmove(&vm->former_names[1], &vm->former_names[2], (max - 2) * sizeof(char *));
+		vm->n_former_names--;
+	}
+	vm->former_names = mem_resize(vm->former_names, vm->n_former_names + 1, sizeof(char *));
+	vm->former_names[vm->n_former_names++] = mem_strdup(vm->name);
+}
+
+/* Events are found by the name of their VM, so there is one under each. */
+static void take_name(struct apply *apply, Wire__Vm *vm, const char *name)
+{
+	_cleanup_(freep) char *old = mem_strdup(vm->name);
+
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RENAMED, old, name,
+		       apply->command->who);
+	keep_former_name(vm);
+	record_text(&vm->name, name);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RENAMED, old, name,
+		       apply->command->who);
+}
+
 void apply_vm_edit(struct apply *apply)
 {
 	const Wire__VmEdit *edit = apply->command->vm_edit;
@@ -339,7 +444,8 @@ void apply_vm_edit(struct apply *apply)
 
 	if (!vm)
 		return;
-	if (!apply_vm_redefinable(apply, vm, edit->digest, edit->xml, edit->essence)) {
+	if ((edit->new_name[0] && !may_rename(apply, vm, edit->new_name)) ||
+	    !apply_vm_redefinable(apply, vm, edit->digest, edit->xml, edit->essence)) {
 		record_free(vm);
 		return;
 	}
@@ -348,10 +454,13 @@ void apply_vm_edit(struct apply *apply)
 	if (vm->pending_restart)
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_CHANGED_AT_RESTART, vm->name,
 			 vm->name, vm->name);
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm,
-		       vm->pending_restart ? MSG_VM_DEFINITION_CHANGED_PENDING
-					   : MSG_VM_DEFINITION_CHANGED,
-		       apply->command->who);
+	if (edit->new_name[0])
+		take_name(apply, vm, edit->new_name);
+	else
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm,
+			       vm->pending_restart ? MSG_VM_DEFINITION_CHANGED_PENDING
+						   : MSG_VM_DEFINITION_CHANGED,
+			       apply->command->who);
 	apply_vm_close(apply, vm);
 }
 

@@ -7,9 +7,11 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/drain.h"
+#include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
 #include "messages/vm.h"
 
@@ -236,8 +238,12 @@ static bool set_cpu(struct apply *apply, Wire__Vm *vm, const char *value)
 
 static bool set_words(struct apply *apply, Wire__Vm *vm, enum affinity key, const char *value)
 {
-	if (!affinity_valid(value)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_WORDS_INVALID,
+	bool scoped = affinity_takes_scope(apply->state, key);
+
+	if (!affinity_valid(value, scoped)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID,
+			     scoped && affinity_has_scope(value) ? MSG_VM_SCOPE_INVALID
+								 : MSG_VM_WORDS_INVALID,
 			     affinity_keys[key], AFFINITY_WORDS, AFFINITY_WORD_MAX, value);
 		return false;
 	}
@@ -265,9 +271,35 @@ static bool set_near(struct apply *apply, Wire__Vm *vm, const char *value)
 	return set_words(apply, vm, AFFINITY_NEAR, value);
 }
 
+bool apply_vm_tags(struct apply *apply, const char *before, const char *change, struct buf *out)
+{
+	if (identity_change_tags(before, change, out))
+		return true;
+	apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_TAGS_INVALID, TAGS_MAX,
+		     TAG_LENGTH_MAX, change);
+	return false;
+}
+
+static bool set_tags(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	_cleanup_(buf_free) struct buf tags = { 0 };
+
+	if (!apply_vm_tags(apply, vm->tags, value, &tags))
+		return false;
+	record_text(&vm->tags, buf_str(&tags));
+	return true;
+}
+
+static bool set_notes(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	record_text(&vm->notes, value);
+	return true;
+}
+
 static const struct {
 	const char *key;
 	set_fn *set;
+	enum feature feature;	/* 0: every version has it */
 } sets[] = {
 	{ "priority", set_priority },
 	{ "ha", set_ha },
@@ -289,12 +321,14 @@ static const struct {
 	{ "near", set_near },
 	{ "after", apply_vm_set_after },
 	{ "ready", apply_vm_set_ready },
+	{ "tags", set_tags, FEATURE_TAGS },
+	{ "notes", set_notes, FEATURE_TAGS },
 };
 
 static bool change_vm_setting(struct apply *apply, Wire__Vm *vm, const Wire__Param *param)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
-		if (strcmp(sets[i].key, param->key) == 0)
+		if (strcmp(sets[i].key, param->key) == 0 && apply_has(apply, sets[i].feature))
 			return sets[i].set(apply, vm, param->value);
 	apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_NO_SUCH_SETTING, param->key);
 	return false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests operators' requests about the hardware of a VM. */
 #include "clusterd/control/command.h"
+#include "clusterd/core/state/feature.h"
 #include "domain/definition.h"
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/unit.h"
@@ -262,7 +263,82 @@ static void test_refused(void)
 	end(&scene);
 }
 
+static void raise_level(struct scene *scene)
+{
+	Wire__Cluster cluster = WIRE__CLUSTER__INIT;
+
+	cluster.id = 1;
+	cluster.feature_level = FEATURE_DEVICE_SETTINGS;
+	control_fixture_load(scene->core, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
+}
+
+/* "link=up vlan=10" */
+static bool orders(const struct scene *scene, const char *expected)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+	const Wire__DomChange *how = scene->change->how;
+
+	for (size_t i = 0; i < how->n_settings; i++)
+		buf_printf(&text, "%s%s=%s", i ? " " : "", how->settings[i]->key,
+			   how->settings[i]->value);
+	return strcmp(buf_str(&text), expected) == 0;
+}
+
+/* An older node would misread these, or start the guest outside of its VLAN. */
+static void test_level(void)
+{
+	static const char *const requests[] = {
+		"{'do':'vm-nic-set','name':'web1','link':'down'}",
+		"{'do':'vm-nic-add','name':'web1','bridge':'br0','vlan':'10'}",
+		"{'do':'vm-disk-set','name':'web1','target':'vda','iops':'100'}",
+		"{'do':'vm-disk-grow','name':'web1','target':'vda','size_mib':100}",
+		"{'do':'command','command':{'vm_set':{'changes':[{'key':'tags','value':'a'}]}}}",
+		"{'do':'command','command':{'vm_set':{'changes':[{'key':'apart','value':'a:2'}]}}}",
+	};
+	struct scene scene = begin(WIRE__VM__PHASE__RUN);
+
+	for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
+		const char *code = ask(&scene, requests[i]);
+
+		CU_ASSERT_STRING_EQUAL(code ? code : "none", "wrong-state");
+	}
+	CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-nic-add','name':'web1','bridge':'br0'}"));
+	CU_ASSERT_EQUAL(feature_needed(&scene.command->base), FEATURE_FIRST);
+	raise_level(&scene);
+	for (size_t i = 0; i < ARRAY_SIZE(requests); i++)
+		CU_ASSERT_PTR_NULL(ask(&scene, requests[i]));
+	end(&scene);
+}
+
+static void test_card_settings(void)
+{
+	struct scene scene = begin(WIRE__VM__PHASE__RUN);
+
+	raise_level(&scene);
+	CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-nic-set','name':'web1','vlan':'10'}"));
+	CU_ASSERT(orders(&scene, "link=up bridge=br0 vlan=10"));
+	CU_ASSERT_EQUAL(scene.change->essence->nics[0]->vlan, 10);
+	CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-nic-set','name':'web1','bridge':'br1'}"));
+	CU_ASSERT(orders(&scene, "link=up bridge=br1 vlan=0"));
+	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-nic-set','name':'web1','link':'down',"
+					   "'next_start':true}"), "invalid");
+	/* It arrives unplugged, and is plugged in on record. */
+	CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-nic-add','name':'web1','bridge':'br1',"
+					     "'vlan':'20'}"));
+	CU_ASSERT(orders(&scene, "link=up vlan=20"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(scene.change->how->xml, "<link state='down'/>"));
+	CU_ASSERT_PTR_NULL(strstr(scene.change->xml, "<link"));
+	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-nic-set','name':'web1'}"), "invalid");
+	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-nic-set','name':'web1','network':'n',"
+					   "'vlan':'10'}"), "invalid");
+	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-nic-set','name':'web1','link':'up',"
+					   "'mac':'52:54:00:aa:00:02'}"), "no-such");
+	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-disk-grow','name':'web1','target':'vdb',"
+					   "'size_mib':1}"), "no-such");
+	end(&scene);
+}
+
 UNIT_MAIN("clusterd/control/command_hardware", { "less and more", test_less_and_more },
 	  { "vcpus", test_vcpus }, { "off", test_off }, { "devices", test_devices },
-	  { "behind", test_behind },
-	  { "refused", test_refused })
+	  { "behind", test_behind }, { "level", test_level },
+	  { "card settings", test_card_settings }, { "refused", test_refused })

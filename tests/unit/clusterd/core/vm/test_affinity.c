@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "clusterd/core/state/feature.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -32,7 +33,21 @@ static void test_valid(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		CU_ASSERT_EQUAL(affinity_valid(cases[i].words), cases[i].good);
+		for (int scoped = 0; scoped <= 1; scoped++)
+			CU_ASSERT_EQUAL(affinity_valid(cases[i].words, scoped), cases[i].good);
+}
+
+static void test_scopes(void)
+{
+	static const char *const good[] = { "db/domain", "db:2", "db/domain:999,web",
+					    "abcdefghijklmnopqrstuvwxyz0123/domain:999" };
+	static const char *const bad[] = { "db/", "db/room", "db:", "db:0", "db:02", "db:1000",
+					   "db:2/domain", "/domain", "db/domains", "db:2x" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(good); i++)
+		CU_ASSERT(affinity_valid(good[i], true) && !affinity_valid(good[i], false));
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
+		CU_ASSERT_FALSE(affinity_valid(bad[i], true));
 }
 
 /* Off, with these words, and wanted to run from then on. */
@@ -86,6 +101,90 @@ static void test_spread(void)
 			6);
 	start_with(world, "d", "spread", "x");
 	CU_ASSERT(world_runs(world, "d"));
+	world_free(world);
+}
+
+/* n1, n2 and n3 are in the east, n4 and n5 in the west. */
+static struct world *world_with_rooms(void)
+{
+	static const char *const nodes[] = { "n1", "n2", "n3", "n4", "n5" };
+	struct world *world = world_new(5);
+
+	for (size_t i = 0; i < ARRAY_SIZE(nodes); i++)
+		world_set_node(world, nodes[i], "domain", i < 3 ? "east" : "west");
+	world_add_vm(world, "early", 512);
+	CU_ASSERT_PTR_NOT_NULL(strstr(world_set(world, "early", "apart", "x/domain"), "not 'x/"));
+	world_raise_level(world, FEATURE_SCOPED_RULES);
+	return world;
+}
+
+static void test_spread_over_rooms(void)
+{
+	static const char *const vms[] = { "a", "b", "c", "d" };
+	struct world *world = world_with_rooms();
+	unsigned nodes = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(vms); i++) {
+		start_with(world, vms[i], "spread", "x/domain");
+		nodes |= 1u << world_runs(world, vms[i]);
+	}
+	CU_ASSERT_EQUAL(__builtin_popcount(nodes), 4);
+	CU_ASSERT_EQUAL(nodes >> 4, 3);
+	/* It is only a wish: they outlive their room. */
+	world_kill_node(world, 4);
+	world_kill_node(world, 5);
+	world_settle(world, 60000);
+	for (size_t i = 0; i < ARRAY_SIZE(vms); i++)
+		CU_ASSERT(world_runs(world, vms[i]) >= 1 && world_runs(world, vms[i]) <= 3);
+	world_free(world);
+}
+
+static void test_apart_by_room(void)
+{
+	struct world *world = world_with_rooms();
+	_cleanup_(buf_free) struct buf warning = { 0 };
+	const char *western;
+	unsigned node;
+
+	start_with(world, "a", "apart", "x/domain");
+	start_with(world, "b", "apart", "x/domain");
+	CU_ASSERT_NOT_EQUAL(world_runs(world, "a") > 3, world_runs(world, "b") > 3);
+	CU_ASSERT_PTR_NOT_NULL(strstr(start_with(world, "c", "apart", "x/domain"),
+				      "n1 is in the failure domain of"));
+	western = world_runs(world, "a") > 3 ? "a" : "b";
+	for (node = 1; node <= 3; node++)
+		CU_ASSERT_PTR_NOT_NULL(
+			strstr(world_move(world, western, node, WIRE__VM_MOVE__HOW__LIVE),
+			       "is in the failure domain of"));
+	/* It is no obstacle to itself. */
+	node = world_runs(world, western) == 4 ? 5 : 4;
+	world_move(world, western, node, WIRE__VM_MOVE__HOW__LIVE);
+	world_settle(world, 5000);
+	CU_ASSERT_EQUAL(world_runs(world, western), node);
+
+	CU_ASSERT_FALSE(affinity_warn_of_namesake(core_state(world_core(world, 1)),
+						  world_vm(world, "a"), &warning));
+	world_set(world, "early", "apart", "x");
+	CU_ASSERT(affinity_warn_of_namesake(core_state(world_core(world, 1)), world_vm(world, "a"),
+					    &warning));
+	world_free(world);
+}
+
+static void test_at_most(void)
+{
+	static const char *const vms[] = { "a", "b", "c", "d", "e", "f" };
+	struct world *world = world_new(3);
+	unsigned on[4] = { 0 };
+
+	world_raise_level(world, FEATURE_SCOPED_RULES);
+	for (size_t i = 0; i < ARRAY_SIZE(vms); i++) {
+		start_with(world, vms[i], "apart", "x:2");
+		on[world_runs(world, vms[i])]++;
+	}
+	CU_ASSERT(on[1] == 2 && on[2] == 2 && on[3] == 2);
+	CU_ASSERT_PTR_NOT_NULL(strstr(start_with(world, "g", "apart", "x:2"), "(apart=x:2)"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(world_move(world, "a", world_runs(world, "a") % 3 + 1,
+						 WIRE__VM_MOVE__HOW__LIVE), "(apart=x:2)"));
 	world_free(world);
 }
 
@@ -152,4 +251,6 @@ static void test_contradiction(void)
 UNIT_MAIN("clusterd/core/vm/affinity", { "valid", test_valid }, { "apart", test_apart },
 	  { "spread", test_spread }, { "together", test_together },
 	  { "together_with_bound", test_together_with_bound },
-	  { "contradiction", test_contradiction })
+	  { "contradiction", test_contradiction }, { "scopes", test_scopes },
+	  { "spread over rooms", test_spread_over_rooms }, { "apart by room", test_apart_by_room },
+	  { "at most", test_at_most })

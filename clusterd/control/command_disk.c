@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Disks and network cards that operators give to a VM, or take from it. */
+/* Disks that operators give to a VM, change, or take from it. */
 #include "clusterd/control/command_hardware.h"
 
 #include <stdio.h>
@@ -8,12 +8,11 @@
 
 #include "base/text.h"
 #include "clusterd/core/volume/lvm_disks.h"
+#include "domain/device/disk_limits.h"
+#include "messages/cluster.h"
 #include "messages/vm.h"
 
 #define DISK WIRE__DOM_CHANGE__KIND__DISK
-#define NIC  WIRE__DOM_CHANGE__KIND__NIC
-
-/* ---------------------------------------------------------------- disks */
 
 /* "vda": the kind of its bus, and which one. */
 static bool is_target(const char *text)
@@ -96,26 +95,6 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 	return check_source(changing, changing->runs, ret->path);
 }
 
-/* The guest gets the device as the new definition has it. */
-static int device_plug(struct hardware_change *changing, hardware_kind kind, const char *device)
-{
-	_cleanup_(domain_edit_freep) struct hardware *after = NULL;
-	_cleanup_(buf_free) struct buf xml = { 0 };
-	const Wire__VmChange *change = changing->change;
-	char why[DOMAIN_WHY_SIZE];
-	Wire__DomChange *how;
-	int error = hardware_change_finish(changing);
-
-	how = error ? NULL : changing_guest(changing, kind, device);
-	if (!how)
-		return error;
-	if (domain_edit_read(change->xml, strlen(change->xml), &after, why, sizeof(why)) < 0 ||
-	    !domain_edit_find(after, kind, device, &xml))
-		return REFUSE(changing->builder, "invalid", MSG_VM_DEVICE_UNREADABLE);
-	wire_set(&how->xml, buf_str(&xml));
-	return 0;
-}
-
 int command_disk_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "source", "format", "target", "readonly",
@@ -133,7 +112,7 @@ int command_disk_add(struct command_builder *builder)
 	buf_printf(&changing.text,
 		   hardware_change_waits(&changing) ? MSG_VM_DISK_ADDED_NEXT : MSG_VM_DISK_ADDED,
 		   disk.target, disk.path);
-	return device_plug(&changing, DISK, disk.target);
+	return hardware_change_plug(&changing, DISK, disk.target);
 }
 
 /* The disk's source; "" for an empty drive. */
@@ -150,13 +129,6 @@ static bool runs_with_another(const struct hardware_change *changing, const char
 	return hardware_change_is_live(changing) && disk_by_target(changing->runs, target) &&
 	       strcmp(disk_source(changing->runs, target),
 		      disk_source(changing->vm->essence, target)) != 0;
-}
-
-static int device_unplug(struct hardware_change *changing, hardware_kind kind, const char *device)
-{
-	domain_edit_remove(changing->hardware, kind, device);
-	changing_guest(changing, kind, device);
-	return hardware_change_finish(changing);
 }
 
 int command_disk_remove(struct command_builder *builder)
@@ -184,123 +156,125 @@ int command_disk_remove(struct command_builder *builder)
 		   hardware_change_waits(&changing) ? MSG_VM_DISK_REMOVED_NEXT
 						    : MSG_VM_DISK_REMOVED,
 		   target, buf_str(&stays));
-	return device_unplug(&changing, DISK, target);
+	return hardware_change_unplug(&changing, DISK, target);
 }
 
-/* ---------------------------------------------------------------- network cards */
-
-static bool is_mac(const char *text)
+/* The disk that "target" names. A change waits for the next start if the disk itself does. */
+static int take_present_disk(struct hardware_change *changing, const Wire__Disk **ret)
 {
-	static const char form[] = "xx:xx:xx:xx:xx:xx";
+	const Wire__Vm *vm = changing->vm;
+	const char *target = NULL;
+	int error = command_need_feature(changing->builder, FEATURE_DEVICE_SETTINGS);
 
-	for (size_t i = 0; i < sizeof(form) - 1; i++)
-		if (form[i] == 'x' ? !text[i] || !strchr("0123456789abcdefABCDEF", text[i])
-				   : text[i] != ':')
-			return false;
-	return !text[sizeof(form) - 1];
+	if (!error)
+		error = command_need_text(changing->builder, "target", &target);
+	if (error)
+		return error;
+	*ret = disk_by_target(vm->essence, target);
+	if (!*ret)
+		return REFUSE(changing->builder, "no-such", MSG_VM_NO_DISK, vm->name, target,
+			      vm->name);
+	if (changing->runs &&
+	    (!disk_by_target(changing->runs, target) || runs_with_another(changing, target)))
+		changing->change->waits = true;
+	return 0;
 }
 
-/* Two cards with one address disturb each other. */
-static int check_mac(struct command_builder *builder, const char *mac)
+/* Also orders them of the guest, and writes them down for people: "rate=100M iops=none". */
+static int take_limits(struct hardware_change *changing, Wire__DomChange *how,
+		       struct disk_limits *ret, struct buf *ret_text)
 {
-	const struct state *state = builder->source->state;
+	char why[DOMAIN_WHY_SIZE];
 
-	if (!is_mac(mac))
-		return REFUSE(builder, "invalid", MSG_VM_MAC_INVALID, mac);
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
-		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+	for (const char *const *key = disk_limit_keys; *key; key++) {
+		const char *value = command_text(changing->builder, *key);
 
-		for (size_t n = 0; vm->essence && n < vm->essence->n_nics; n++)
-			if (strcasecmp(vm->essence->nics[n]->mac, mac) == 0)
-				return REFUSE(builder, "exists", MSG_VM_MAC_TAKEN, mac, vm->name);
+		if (!value && command_given(changing->builder, *key))
+			return REFUSE(changing->builder, "bad-request", MSG_REQUEST_NO_TEXT, *key);
+		if (!value)
+			continue;
+		if (disk_limits_take(ret, *key, value, why, sizeof(why)) < 0)
+			return REFUSE(changing->builder, "invalid", "%s", why);
+		if (how)
+			hardware_order_setting(how, *key, value);
+		buf_printf(ret_text, "%s%s=%s", ret_text->len ? " " : "", *key,
+			   *value ? value : "none");
 	}
+	if (!ret_text->len)
+		return REFUSE(changing->builder, "invalid", MSG_VM_DEVICE_NO_SETTING, "rate, iops");
 	return 0;
 }
 
-static int take_nic(struct command_builder *builder, struct edit_nic *ret)
+int command_disk_set(struct command_builder *builder)
 {
-	const char *bridge = command_text(builder, "bridge");
-	const char *network = command_text(builder, "network");
-	const char *model = command_text(builder, "model");
-
-	if (!bridge == !network)
-		return REFUSE(builder, "bad-request", MSG_VM_NIC_WHERE);
-	*ret = (struct edit_nic){
-		.kind = bridge ? "bridge" : "network",
-		.source = bridge ? bridge : network,
-		.model = model ? model : "virtio",
-		.mac = command_text(builder, "mac"),
-	};
-	if (!text_valid_name(ret->model, WIRE_NAME_MAX))
-		return REFUSE(builder, "invalid", MSG_VM_NIC_MODEL, ret->model);
-	return ret->mac ? check_mac(builder, ret->mac) : 0;
-}
-
-static bool has_nic(const Wire__Essence *essence, const char *mac)
-{
-	for (size_t i = 0; essence && i < essence->n_nics; i++)
-		if (strcasecmp(essence->nics[i]->mac, mac) == 0)
-			return true;
-	return false;
-}
-
-/* As with targets: the guest may have one that the definition has no more. */
-static int choose_mac(const struct hardware_change *changing, char free_mac[DOMAIN_MAC_SIZE],
-		      struct edit_nic *nic)
-{
-	uint64_t position = 0;
-
-	if (nic->mac && hardware_change_is_live(changing) && has_nic(changing->runs, nic->mac))
-		return REFUSE(changing->builder, "exists", MSG_VM_RUNS_WITH_MAC, changing->vm->name,
-			      nic->mac);
-	if (nic->mac)
-		return 0;
-	do
-		domain_mac(changing->vm->uuid, position++, free_mac);
-	while (domain_edit_find(changing->hardware, NIC, free_mac, NULL) ||
-	       has_nic(changing->runs, free_mac));
-	nic->mac = free_mac;
-	return 0;
-}
-
-int command_nic_add(struct command_builder *builder)
-{
-	static const char *const keys[] = { "name", "bridge", "network", "model", "mac",
-					    "next_start", NULL };
+	static const char *const keys[] = { "name", "target", "rate", "iops", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
-	char free_mac[DOMAIN_MAC_SIZE];
-	struct edit_nic nic;
+	_cleanup_(buf_free) struct buf text = { 0 };
+	struct disk_limits limits = { 0 };
+	const Wire__Disk *disk = NULL;
 	int error = hardware_change_begin(builder, keys, &changing);
 
 	if (!error)
-		error = take_nic(builder, &nic);
+		error = take_present_disk(&changing, &disk);
 	if (!error)
-		error = choose_mac(&changing, free_mac, &nic);
+		error = take_limits(&changing,
+				    changing_guest(&changing, WIRE__DOM_CHANGE__KIND__DISK_SET,
+						   disk->target),
+				    &limits, &text);
+	if (!error && domain_disk_limits_are_shared(changing.hardware, disk->target))
+		error = REFUSE(builder, "invalid", MSG_VM_DISK_IN_GROUP, disk->target,
+			       changing.vm->name);
 	if (error)
 		return error;
-	domain_edit_add_nic(changing.hardware, &nic);
+	domain_disk_limits_change(changing.hardware, disk->target, &limits);
 	buf_printf(&changing.text,
-		   hardware_change_waits(&changing) ? MSG_VM_NIC_ADDED_NEXT : MSG_VM_NIC_ADDED,
-		   nic.mac, nic.kind, nic.source);
-	return device_plug(&changing, NIC, nic.mac);
+		   hardware_change_waits(&changing) ? MSG_VM_DISK_CHANGED_NEXT
+						    : MSG_VM_DISK_CHANGED,
+		   disk->target, buf_str(&text));
+	return hardware_change_finish(&changing);
 }
 
-int command_nic_remove(struct command_builder *builder)
+/* NULL: nothing keeps it from growing. */
+static const char *why_disk_is_fixed(const struct hardware_change *changing, const Wire__Disk *disk)
 {
-	static const char *const keys[] = { "name", "mac", "next_start", NULL };
+	if (disk->cdrom || disk->readonly)
+		return MSG_VM_GROW_READONLY;
+	if (disk->shareable)
+		return MSG_VM_GROW_SHARED;
+	if (lvm_disks_volume_at(changing->builder->source->state, disk->source) ||
+	    strcmp(disk->kind, "file") != 0)
+		return MSG_VM_GROW_NO_FILE;
+	if (strcmp(disk->format, "raw") != 0 && strcmp(disk->format, "qcow2") != 0)
+		return MSG_VM_GROW_FORMAT;
+	return changing->change->waits ? MSG_VM_GROW_PENDING : NULL;
+}
+
+/* Only QEMU touches an image here. That of a VM that is off is the client's to enlarge. */
+int command_disk_grow(struct command_builder *builder)
+{
+	static const char *const keys[] = { "name", "target", "size_mib", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
-	const char *mac = NULL;
+	const Wire__Disk *disk = NULL;
+	char size[TEXT_QUANTITY_SIZE];
+	Wire__DomChange *how;
+	uint32_t size_mib = 0;
 	int error = hardware_change_begin(builder, keys, &changing);
 
 	if (!error)
-		error = command_need_text(builder, "mac", &mac);
+		error = take_present_disk(&changing, &disk);
+	if (!error)
+		error = command_take_number(builder, "size_mib", &size_mib);
+	if (!error && !size_mib)
+		error = REFUSE(builder, "bad-request", MSG_REQUEST_NO_NUMBER, "size_mib");
+	if (!error && why_disk_is_fixed(&changing, disk))
+		error = REFUSE(builder, "invalid", MSG_VM_CANNOT_GROW, disk->target,
+			       changing.vm->name, why_disk_is_fixed(&changing, disk));
 	if (error)
 		return error;
-	if (!domain_edit_find(changing.hardware, NIC, mac, NULL))
-		return REFUSE(builder, "no-such", MSG_VM_NO_NIC, changing.vm->name, mac,
-			      changing.vm->name);
-	buf_printf(&changing.text,
-		   hardware_change_waits(&changing) ? MSG_VM_NIC_REMOVED_NEXT : MSG_VM_NIC_REMOVED,
-		   mac);
-	return device_unplug(&changing, NIC, mac);
+	how = changing_guest(&changing, WIRE__DOM_CHANGE__KIND__DISK_GROW, disk->target);
+	if (how)
+		how->size_mib = size_mib;
+	buf_printf(&changing.text, MSG_VM_DISK_GROWN, disk->target,
+		   text_format_mib(size, size_mib));
+	return hardware_change_finish(&changing);
 }
