@@ -8,6 +8,8 @@
 noinst_LIBRARIES += %D%/libclusterctl.a
 %C%_libclusterctl_a_SOURCES = \
 	%D%/run.c \
+	%D%/run_each.c \
+	%D%/run_each.h \
 	%D%/cli/complete.c \
 	%D%/cli/complete.h \
 	%D%/cli/exit_status.c \
@@ -38,6 +40,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/client/normalize.h \
 	%D%/client/secret_input.c \
 	%D%/client/secret_input.h \
+	%D%/client/selection.c \
+	%D%/client/selection.h \
 	%D%/client/session.c \
 	%D%/client/session.h \
 	%D%/client/suggest_name.c \
@@ -76,6 +80,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/vm.c \
 	%D%/cmd/vm_add.c \
 	%D%/cmd/vm_console.c \
+	%D%/cmd/vm_devices.c \
+	%D%/cmd/vm_disk_grow.c \
 	%D%/cmd/vm_edit.c \
 	%D%/cmd/vm_hardware.c \
 	%D%/cmd/vm_import.c \
@@ -174,6 +180,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/image_complete.h \
 	%D%/vm/image_info.c \
 	%D%/vm/image_info.h \
+	%D%/vm/image_size.c \
+	%D%/vm/image_size.h \
 	%D%/vm/import.c \
 	%D%/vm/import.h \
 	%D%/vm/import_definition.c \
@@ -229,6 +237,7 @@ unit_tests += \
 	tests/unit/clusterctl/vm/test_console \
 	tests/unit/clusterctl/cmd/test_vm_edit \
 	tests/unit/clusterctl/cmd/test_vm_hardware \
+	tests/unit/clusterctl/test_run_each \
 	tests/unit/clusterctl/validate/test_fence_owner \
 	tests/unit/clusterctl/join/test_precheck \
 	tests/unit/clusterctl/report/test_health \

@@ -10,6 +10,7 @@
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/commands/commands.h"
+#include "clusterctl/run_each.h"
 #include "conf/conf.h"
 #include "process/clock.h"
 
@@ -120,7 +121,8 @@ static int run_call(struct cli_call *call)
 	normalize_values(call, &normalized);
 	if (parse_timeout(&ctl, cli_value(call, "timeout"))) {
 		normalize_nodes(&ctl, call, &normalized);
-		exit = call->command->run(&ctl, call);
+		exit = run_each_is_asked(call) ? run_each(&ctl, call)
+					       : call->command->run(&ctl, call);
 	}
 	ctl_close(&ctl);
 	return exit;

@@ -60,9 +60,9 @@ static void offer_choices(struct completing *c, const char *description, enum cl
 }
 
 /* Offers KEY= of all keys; after a KEY= its values, and after a comma one more name. */
-static void offer_keys(struct completing *c, const char *typed)
+static void offer_keys(struct completing *c, const struct cli_command *command, const char *typed)
 {
-	const struct cli_key *keys = c->command->keys;
+	const struct cli_key *keys = command->keys;
 	_cleanup_(freep) char *before = NULL;
 	char name[KEY_MAX];
 	const char *value, *comma;
@@ -72,7 +72,7 @@ static void offer_keys(struct completing *c, const char *typed)
 			completion_offer(c, "", keys->name, "=", typed);
 		return;
 	}
-	keys = cli_key(c->command, name);
+	keys = cli_key(command, name);
 	if (!keys)
 		return;
 	comma = strrchr(value, ',');
@@ -88,7 +88,7 @@ static void offer_keys(struct completing *c, const char *typed)
 static void offer_value(struct completing *c, const struct cli_option *option, const char *typed)
 {
 	if (option->kind == CLI_KEYS && c->command)
-		offer_keys(c, typed);
+		offer_keys(c, c->command, typed);
 	else
 		offer_choices(c, option->value, option->kind, "", typed);
 }
@@ -173,9 +173,12 @@ static void offer_argument(struct completing *c, const char *typed)
 	for (const char *const *word = arg->words; word && *word; word++)
 		completion_offer(c, "", *word, "", typed);
 	if (arg->kind == CLI_KEYS)
-		offer_keys(c, typed);
+		offer_keys(c, c->command, typed);
 	else
 		offer_names(c, arg->kind, "", typed);
+	/* Without a letter typed, the names of VMs are what is wanted. */
+	if (*typed && c->words_n == 0 && (arg->kind == CLI_VM || strstr(arg->name, "SELECTION")))
+		offer_keys(c, &(struct cli_command){ .keys = cli_selection_keys }, typed);
 }
 
 /* Takes a complete word. */

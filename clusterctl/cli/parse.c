@@ -479,13 +479,32 @@ static int missing_name(struct parser *p, const char *word)
 	return -EINVAL;
 }
 
+const struct cli_key cli_selection_keys[] = {
+	{ "tag", "TAG,...", "VMs with one of these tags", CLI_TAG },
+	{ "state", "running|stopped|paused|saved|failed|unmanaged", "VMs in that state" },
+	{ "node", "NODE,...", "VMs on one of these nodes", CLI_NODE },
+	{ "name", "PATTERN,...", "VMs with such a name", CLI_VM },
+	{ 0 },
+};
+
+static bool begins_with_selection(const struct cli_call *call)
+{
+	const struct cli_command selection = { .keys = cli_selection_keys };
+	const char *value;
+	char key[KEY_MAX];
+
+	return call->words_n && call->command->args[0].kind == CLI_VM &&
+	       cli_split(call->words[0], key, sizeof(key), &value) && cli_key(&selection, key);
+}
+
 /* "ha=yes web1": the name comes first, and is the only word that is no KEY=VALUE. */
 static void put_name_first(struct cli_call *call)
 {
 	size_t name = 0, plain = 0;
 	const char *word;
 
-	if (call->command->args[1].kind != CLI_KEYS || !call->command->keys)
+	if (call->command->args[1].kind != CLI_KEYS || !call->command->keys ||
+	    begins_with_selection(call))
 		return;
 	for (size_t i = 0; i < call->words_n; i++)
 		if (!strchr(call->words[i], '=')) {
@@ -528,10 +547,11 @@ static int check_words(struct parser *p)
 		if (r < 0)
 			return r;
 		if (!arg) {
-			parser_complain(p, "'%s' is too much%s\n", call->words[i],
-					i == 1 && call->command->args[0].kind == CLI_VM
-						? ": one VM at a time"
-						: "");
+			parser_complain(
+				p, "'%s' is too much%s\n", call->words[i],
+				i == 1 && call->command->args[0].kind == CLI_VM
+					? ": separate several VMs with commas, and quote a *"
+					: "");
 			point_to_help(p);
 			return -EINVAL;
 		}
@@ -539,7 +559,7 @@ static int check_words(struct parser *p)
 			return r;
 	}
 	if (call->words_n == 1 && needed == 2 && call->command->args[1].kind == CLI_KEYS &&
-	    strchr(call->words[0], '='))
+	    strchr(call->words[0], '=') && !begins_with_selection(call))
 		return missing_name(p, call->words[0]);
 	if (call->words_n < needed) {
 		parser_complain(p, "%s is missing%s\n", call->command->args[call->words_n].name,

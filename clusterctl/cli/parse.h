@@ -23,6 +23,7 @@ enum cli_kind {
 	CLI_TEXT, /* anything: nothing to offer */
 	CLI_FILE,
 	CLI_VM,
+	CLI_TAG,
 	CLI_NODE,
 	CLI_FENCE,
 	CLI_VOLUME,
@@ -88,6 +89,9 @@ enum {
 	CLI_RAW = 1 << 2, /* everything behind its words is an argument, even -x */
 	CLI_FIRST_KEY = 1 << 3, /* a word without '=' is the value of its first key */
 	CLI_OLD = 1 << 4, /* an earlier name: understood, and not listed */
+	CLI_ONE_VM = 1 << 5, /* a selection must mean one VM (clusterctl/client/selection.h) */
+	CLI_DESTROYS = 1 << 6, /* a selection needs a confirmation; it has --yes */
+	CLI_FORCE_DESTROYS = 1 << 7, /* the same, only with --force */
 };
 
 enum { CLI_ARGS = 4, CLI_OPTIONS = 16 };
@@ -157,6 +161,9 @@ const char *cli_value(const struct cli_call *call, const char *option);
 
 /* The argument at a position, NULL if there is none. */
 const char *cli_word(const struct cli_call *call, size_t position);
+
+/* The keys of a selection of VMs (clusterctl/client/selection.h). */
+extern const struct cli_key cli_selection_keys[];
 
 /* Splits KEY=VALUE at the first '='. False if there is none or the key is empty. */
 bool cli_split(const char *word, char *ret_key, size_t size, const char **ret_value);

@@ -46,7 +46,7 @@ static const struct synonym keys[] = {
 	{ "standby", "placement" }, { "ip", "address" },      { "rack", "failure_domain" },
 	{ "prio", "priority" },	    { "owner", "owners" },    { "preferred", "prefer" },
 	{ "ram", "memory" },	    { "mem", "memory" },      { "cpus", "vcpus" },
-	{ "cores", "vcpus" },
+	{ "cores", "vcpus" },	    { "description", "notes" }, { "comment", "notes" },
 };
 
 /* The word before a verb: a VM is a resource for pcs, and a domain for virsh. */
@@ -161,11 +161,10 @@ static const struct phrase {
 	{ "vm dump", "vm dumpxml", true },
 	{ "vm export", "vm dumpxml NAME", false, "Its disks are files or devices of a volume." },
 	{ "vm why", "why vm", true },
-	{ "vm disks", "vm show", true },
-	{ "vm disk list", "vm show", true },
-	{ "vm disk ls", "vm show", true },
-	{ "vm nic list", "vm show", true },
-	{ "vm nic ls", "vm show", true },
+	{ "vm disks", "vm disk list", true },
+	{ "vm disk resize", "vm disk grow", true },
+	{ "vm disk extend", "vm disk grow", true },
+	{ "vm tag", "vm set NAME tags=+TAG" },
 	{ "vm disk attach", "vm disk add", true },
 	{ "vm disk detach", "vm disk remove", true },
 	{ "vm nic attach", "vm nic add", true },
@@ -183,9 +182,10 @@ static const struct phrase {
 	{ "vm ssh", "vm console NAME", false, "That is its serial console." },
 	{ "vm save", "vm pause NAME", false, "Its memory stays where it is." },
 	{ "vm hibernate", "vm pause NAME", false, "Its memory stays where it is." },
-	{ "vm rename", "vm dumpxml NAME", false,
-	  "A VM keeps its name. Change the name in its definition, and vm add makes a new VM of "
-	  "it." },
+	{ "domrename", "vm rename", true },
+	{ "blockresize", "vm disk grow NAME TARGET SIZE" },
+	{ "blkdeviotune", "vm disk set NAME TARGET rate=100M" },
+	{ "domif-setlink", "vm nic set NAME link=down" },
 	{ "setmem", "vm set NAME memory=8G" },
 	{ "setvcpus", "vm set NAME vcpus=4" },
 	{ "attach-disk", "vm disk add" },

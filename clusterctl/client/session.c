@@ -331,10 +331,23 @@ void ctl_say(const char *format, ...)
 	fprintf(stderr, "%s\n", clean);
 }
 
+static json_t **kept_json;
+
+void ctl_keep_json(json_t **into)
+{
+	kept_json = into;
+}
+
 int ctl_print_json(json_t *json)
 {
-	int r = json_dumpf(json, stdout, JSON_INDENT(2) | JSON_ENCODE_ANY);
+	int r;
 
+	if (kept_json) {
+		json_decref(*kept_json);
+		*kept_json = json;
+		return EXIT_OK;
+	}
+	r = json_dumpf(json, stdout, JSON_INDENT(2) | JSON_ENCODE_ANY);
 	json_decref(json);
 	fputc('\n', stdout);
 	return r == 0 && fflush(stdout) == 0 ? EXIT_OK : EXIT_FAILED;
@@ -377,13 +390,23 @@ static json_t *kinds_of_checks(void)
 	return names;
 }
 
+static void append_new_tags(json_t *tags, const json_t *vm)
+{
+	json_t *tag;
+	size_t i;
+
+	json_array_foreach(json_object_get(vm, "tags"), i, tag)
+		if (json_is_string(tag) && !field_lists(tags, json_string_value(tag)))
+			json_array_append(tags, tag);
+}
+
 bool ctl_names(struct ctl *ctl, enum cli_kind kind, json_t **ret_names)
 {
 	static const char *const verbs[] = {
 		[CLI_VM] = "vms",           [CLI_NODE] = "nodes",
 		[CLI_FENCE] = "fences",     [CLI_VOLUME] = "volumes",
 		[CLI_SETTING] = "settings", [CLI_OPERATION] = "operations",
-		[CLI_INCIDENT] = "incidents",
+		[CLI_INCIDENT] = "incidents", [CLI_TAG] = "vms",
 	};
 	const char *verb = (size_t)kind < ARRAY_SIZE(verbs) ? verbs[kind] : NULL;
 	struct ctl_error error = { 0 };
@@ -403,6 +426,8 @@ bool ctl_names(struct ctl *ctl, enum cli_kind kind, json_t **ret_names)
 		if (kind == CLI_OPERATION || kind == CLI_INCIDENT)
 			json_array_append_new(*ret_names, json_sprintf("%" JSON_INTEGER_FORMAT,
 								       field_number(item, "id")));
+		else if (kind == CLI_TAG)
+			append_new_tags(*ret_names, item);
 		else if (*field_text(item, "name"))
 			json_array_append(*ret_names, json_object_get(item, "name"));
 	}

@@ -41,6 +41,8 @@ struct ctl {
 	bool repeated;         /* the last question was asked again: its first answer got lost */
 	bool silent;           /* an answer is on stdout already */
 	struct client *client; /* NULL until the first question */
+	/* With a selection: where an operation is left, to be waited for after all are begun. */
+	struct change_later *later;
 };
 
 struct ctl_error {
@@ -119,6 +121,8 @@ void ctl_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
  * more.
  */
 int ctl_print_json(json_t *json);
+/* From now on the document is not printed, but replaces *into; NULL ends that. */
+void ctl_keep_json(json_t **into);
 
 /* ---- looking up ---- */
 

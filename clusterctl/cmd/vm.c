@@ -3,11 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/selection.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -81,6 +83,19 @@ static char *detail_of_row(const json_t *vm, const char *before)
 	return misplacement_text(vm);
 }
 
+static void cell_tags(struct table *table, const json_t *vm)
+{
+	_cleanup_(buf_free) struct buf tags = { 0 };
+	const json_t *tag;
+	size_t i;
+
+	json_array_foreach(json_object_get(vm, "tags"), i, tag)
+		buf_printf(&tags, "%s%s", i ? "," : "",
+			   json_is_string(tag) ? json_string_value(tag) : "");
+	table_cell(table, buf_str(&tags));
+}
+
+/* context: whether there is a column for tags. */
 static void row_of_vm(struct table *table, const json_t *vm, void *context)
 {
 	_cleanup_(freep) char *before = known_before(vm);
@@ -98,6 +113,8 @@ static void row_of_vm(struct table *table, const json_t *vm, void *context)
 	table_cellf(table, "%" JSON_INTEGER_FORMAT, field_number(size, "vcpus_now"));
 	table_cell(table, field_text(vm, "priority"));
 	cell_protected(table, vm);
+	if (*(const bool *)context)
+		cell_tags(table, vm);
 	table_cell(table, detail);
 }
 
@@ -135,49 +152,56 @@ static void say_unprotected(const json_t *vms)
 	json_decref(counts);
 }
 
-/* Includes a VM that is moving to or from the node. */
-static bool is_of_node(const json_t *vm, const char *node)
-{
-	return field_is(vm, "owner_name", node) || field_is(vm, "from_name", node) ||
-	       field_is(vm, "to_name", node);
-}
-
 static json_t *those_of_node(json_t *vms, const char *node)
 {
 	json_t *few = json_array(), *vm;
 	size_t i;
 
 	json_array_foreach(vms, i, vm)
-		if (is_of_node(vm, node))
+		if (selection_is_on(vm, node))
 			json_array_append(few, vm);
 	json_decref(vms);
 	return few;
 }
 
+/* The column for tags appears with the first tag. */
+static int print_vms(struct ctl *ctl, json_t *vms, const char *empty)
+{
+	const char *columns[] = { "NAME",     "STATE",	   "NODE",   "WANTED", "MEMORY", "VCPUS",
+				  "PRIORITY", "PROTECTED", "DETAIL", NULL,     NULL };
+	bool has_tags = false;
+	const struct show_list list = { .columns = columns, .right = 1u << 4 | 1u << 5,
+					.row = row_of_vm, .context = &has_tags, .empty = empty };
+	const json_t *vm;
+	size_t i;
+
+	json_array_foreach(vms, i, vm)
+		has_tags |= json_array_size(json_object_get(vm, "tags")) > 0;
+	if (has_tags) {
+		columns[8] = "TAGS";
+		columns[9] = "DETAIL";
+	}
+	return show_records(ctl, &list, vms);
+}
+
 int cmd_vm_list(struct ctl *ctl, const struct cli_call *call)
 {
-	static const char *const columns[] = { "NAME",  "STATE",    "NODE",      "WANTED", "MEMORY",
-					       "VCPUS", "PRIORITY", "PROTECTED", "DETAIL", NULL };
-
-	const char *node = cli_word(call, 0);
-	const struct show_list list = {
-		.columns = columns,
-		.right = 1u << 4 | 1u << 5,
-		.row = row_of_vm,
-		.empty = node ? "No VM is on that node."
-			      : "There are no VMs yet; clusterctl vm add FILE adds one.",
-	};
+	const char *word = cli_word(call, 0);
+	const char *node = word && !selection_is(word) ? word : NULL;
 	struct ctl_error error = { 0 };
 	json_t *vms = NULL;
 	json_int_t id;
 	int exit;
 
 	if ((node && !arguments_node_id(ctl, node, &id, &error)) ||
-	    !ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
+	    !selection_ask(ctl, node ? NULL : word, &vms, &error))
 		return ctl_fail(ctl, &error);
 	if (node)
 		vms = those_of_node(vms, node);
-	exit = show_records(ctl, &list, vms);
+	exit = print_vms(ctl, vms,
+			 node	? "No VM is on that node."
+			 : word ? "No VM is selected."
+				: "There are no VMs yet; clusterctl vm add FILE adds one.");
 	if (!ctl->json)
 		say_unprotected(vms);
 	json_decref(vms);
@@ -239,9 +263,14 @@ static void lines_of_disks(struct table *table, const json_t *essence)
 			   *field_text(disk, "source") ? field_text(disk, "source") : "(empty)",
 			   *field_text(disk, "format") ? ", " : "", field_text(disk, "format"),
 			   field_true(disk, "readonly") ? ", read only" : "");
-	json_array_foreach(json_object_get(essence, "nics"), i, nic)
-		show_linef(table, "nic", "%s %s %s", field_text(nic, "mac"),
-			   field_text(nic, "kind"), field_text(nic, "source"));
+	json_array_foreach(json_object_get(essence, "nics"), i, nic) {
+		_cleanup_(freep) char *vlan =
+			mem_printf(", VLAN %" JSON_INTEGER_FORMAT, field_number(nic, "vlan"));
+
+		show_linef(table, "nic", "%s %s %s%s", field_text(nic, "mac"),
+			   field_text(nic, "kind"), field_text(nic, "source"),
+			   field_number(nic, "vlan") ? vlan : "");
+	}
 }
 
 static void lines_of_warnings(struct table *table, const json_t *vm)
@@ -288,10 +317,15 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	_cleanup_(freep) char *given_up = show_vm_given_up(vm, field_text(vm, "name"));
 	_cleanup_(freep) char *paused = show_vm_paused(vm, field_text(vm, "name"));
 	_cleanup_(freep) char *place = before ? NULL : misplacement_text(vm);
+	_cleanup_(freep) char *former = show_texts(json_object_get(vm, "former_names"));
+	_cleanup_(freep) char *tags = show_texts(json_object_get(vm, "tags"));
 	char text[SHOW_TIME_SIZE];
 
 	show_line(table, "name", field_text(vm, "name"));
+	show_line(table, "formerly", former);
 	show_line(table, "uuid", field_text(vm, "uuid"));
+	show_line(table, "tags", tags);
+	show_line(table, "notes", field_text(vm, "notes"));
 	if (before)
 		show_line(table, "state", before);
 	else if (*field_text(vm, "last_known"))
@@ -410,7 +444,7 @@ int cmd_vm_act(struct ctl *ctl, const struct cli_call *call)
 	if (action->action)
 		json_object_set_new(fields, "action", json_string(action->word));
 	for (const struct cli_option *option = call->command->options; option->name; option++)
-		if (strcmp(option->name, "plan") != 0)
+		if (strcmp(option->name, "plan") != 0 && strcmp(option->name, "yes") != 0)
 			json_object_set_new(fields, option->name,
 					    json_boolean(cli_has(call, option->name)));
 	return change_command(ctl, "vm_want", fields, &change);
@@ -489,7 +523,7 @@ int cmd_vm_migrate(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	if (ask_move(ctl, call, to, &verdict, &error) ||
 	    runs_there(ctl, change.name, to, &error, &verdict))
-		return change_finish(ctl, verdict, &change);
+		return change_conclude(ctl, verdict, &change);
 	return ctl_fail(ctl, &error);
 }
 
@@ -499,6 +533,15 @@ int cmd_vm_cancel(struct ctl *ctl, const struct cli_call *call)
 				 .cancels = true };
 
 	return change_command(ctl, "vm_cancel", json_pack("{s:s}", "name", change.name), &change);
+}
+
+int cmd_vm_rename(struct ctl *ctl, const struct cli_call *call)
+{
+	struct change change = { .name = cli_word(call, 1),
+				 .done = "it is called %s now; its disks keep their paths" };
+
+	return change_run(ctl, json_pack("{s:s,s:s,s:s}", "do", "vm-rename", "name",
+					 cli_word(call, 0), "new_name", change.name), &change);
 }
 
 /* A wrong claim makes the VM run twice, so the user must confirm it. */

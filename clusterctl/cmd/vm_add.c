@@ -77,6 +77,8 @@ static const struct {
 	{ "spread", "spread", put_text, "names with commas in between" },
 	{ "together", "together", put_text, "names with commas in between" },
 	{ "near", "near", put_text, "names with commas in between" },
+	{ "tags", "tags", put_text, "names with commas in between" },
+	{ "notes", "notes", put_text, "a line of text" },
 	{ "after", "after", put_names, "names of VMs" },
 	{ "ready", "ready", put_text, "started, delay:30s, agent or tcp:IP-ADDRESS:PORT" },
 	{ "stop_timeout", "stop_timeout_s", put_seconds, "a time like 90s or 5m, at most 24h" },

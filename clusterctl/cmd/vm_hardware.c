@@ -3,6 +3,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "base/user_input.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
@@ -399,21 +400,55 @@ int cmd_vm_disk_remove(struct ctl *ctl, const struct cli_call *call)
 	return hardware_send_change(ctl, call, request);
 }
 
+/* ---- settings of devices ---- */
+
+/* The words from `first` on become keys of the request; a bare one is the first key's value. */
+static int send_settings(struct ctl *ctl, const struct cli_call *call, size_t first,
+			 json_t *request)
+{
+	for (size_t i = first; i < call->words_n; i++) {
+		_cleanup_(freep) char *mac = NULL;
+		const char *value = call->words[i];
+		char key[PARAMS_KEY_MAX];
+		struct ctl_error error;
+
+		if (!cli_split(call->words[i], key, sizeof(key), &value))
+			text_copy(key, sizeof(key), call->command->keys[0].name);
+		if (json_object_get(request, key)) {
+			json_decref(request);
+			error = ctl_error_make(EXIT_USAGE, "invalid",
+					       "%s is given twice: '%s' is too much", key,
+					       call->words[i]);
+			return ctl_fail(ctl, &error);
+		}
+		mac = strcmp(key, "mac") == 0 ? input_normalize(TYPED_MAC, value) : NULL;
+		put_text(request, key, mac ? mac : value);
+	}
+	return hardware_send_change(ctl, call, request);
+}
+
+int cmd_vm_disk_set(struct ctl *ctl, const struct cli_call *call)
+{
+	json_t *request = json_pack("{s:s,s:s}", "do", "vm-disk-set", "name", cli_word(call, 0));
+
+	put_text(request, "target", cli_word(call, 1));
+	return send_settings(ctl, call, 2, request);
+}
+
 /* ---- vm nic ---- */
 
 int cmd_vm_nic_add(struct ctl *ctl, const struct cli_call *call)
 {
 	json_t *request = request_of(call, "vm-nic-add");
-	char key[PARAMS_KEY_MAX];
-	const char *value;
 
-	if (cli_split(cli_word(call, 1), key, sizeof(key), &value))
-		put_text(request, key, value);
-	else
-		put_text(request, "bridge", cli_word(call, 1));
 	put_text(request, "model", cli_value(call, "model"));
 	put_text(request, "mac", cli_value(call, "mac"));
-	return hardware_send_change(ctl, call, request);
+	return send_settings(ctl, call, 1, request);
+}
+
+int cmd_vm_nic_set(struct ctl *ctl, const struct cli_call *call)
+{
+	return send_settings(ctl, call, 1, request_of(call, "vm-nic-set"));
 }
 
 int cmd_vm_nic_remove(struct ctl *ctl, const struct cli_call *call)

@@ -22,6 +22,7 @@
 /* What goes and what stays, as paths. */
 struct removal {
 	char *name;
+	struct argv names;	/* that one, and those before it was renamed */
 	struct argv files, others, devices;
 	json_t *volumes;
 };
@@ -29,6 +30,7 @@ struct removal {
 static void removal_free(struct removal *removal)
 {
 	free(removal->name);
+	argv_free(&removal->names);
 	argv_free(&removal->files);
 	argv_free(&removal->others);
 	argv_free(&removal->devices);
@@ -75,26 +77,34 @@ static bool is_own_nvram(const json_t *volumes, const char *name, const char *pa
 	return false;
 }
 
-static bool disk_is_own(const json_t *volumes, const char *name, const char *path)
+static bool is_in_own_directory(const struct removal *removal, const char *path)
 {
-	return is_in_own_place(volumes, name, path) || is_own_nvram(volumes, name, path);
+	for (size_t i = 0; i < removal->names.count; i++)
+		if (is_in_own_place(removal->volumes, removal->names.items[i], path))
+			return true;
+	return false;
 }
 
-static void removal_add_disk(struct removal *removal, const json_t *volumes, const char *path)
+static bool disk_is_own(const struct removal *removal, const char *path)
+{
+	for (size_t i = 0; i < removal->names.count; i++)
+		if (is_own_nvram(removal->volumes, removal->names.items[i], path))
+			return true;
+	return is_in_own_directory(removal, path);
+}
+
+static void removal_add_disk(struct removal *removal, const char *path)
 {
 	const json_t *volume;
 
-	if (*path && disk_is_own(volumes, removal->name, path) &&
-	    volume_disk_name(volumes, path, &volume))
+	if (*path && disk_is_own(removal, path) &&
+	    volume_disk_name(removal->volumes, path, &volume))
 		argv_add(&removal->devices, path);
 	else if (*path)
-		argv_add(disk_is_own(volumes, removal->name, path) ? &removal->files
-								   : &removal->others,
-			 path);
+		argv_add(disk_is_own(removal, path) ? &removal->files : &removal->others, path);
 }
 
-static bool take_nvram(struct ctl *ctl, struct removal *removal, const json_t *volumes,
-		       struct ctl_error *ret_error)
+static bool take_nvram(struct ctl *ctl, struct removal *removal, struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
 	const struct import_target nowhere = { 0 };
@@ -107,7 +117,7 @@ static bool take_nvram(struct ctl *ctl, struct removal *removal, const json_t *v
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
 		return true;
 	nvram = domain_import_stray_nvram(foreign, &nowhere);
-	removal_add_disk(removal, volumes, nvram ? nvram : "");
+	removal_add_disk(removal, nvram ? nvram : "");
 	return true;
 }
 
@@ -168,20 +178,23 @@ static bool removal_collect(struct ctl *ctl, const char *name, struct removal *r
 			    struct ctl_error *ret_error)
 {
 	json_t *vm = NULL, *volumes = NULL;
-	const json_t *disk;
+	const json_t *disk, *former;
 	size_t i;
 	bool ok = ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm,
 				 ret_error) &&
 		  ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error);
 
 	removal->name = mem_strdup(field_text(vm, "name"));
+	removal->volumes = volumes;
+	argv_add(&removal->names, removal->name);
+	json_array_foreach (json_object_get(vm, "former_names"), i, former)
+		if (json_is_string(former))
+			argv_add(&removal->names, json_string_value(former));
 	json_array_foreach (json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
 		if (ok && !field_true(disk, "cdrom"))
-			removal_add_disk(removal, volumes, field_text(disk, "source"));
-	ok = ok && take_nvram(ctl, removal, volumes, ret_error) &&
-	     are_unused(ctl, removal, ret_error);
+			removal_add_disk(removal, field_text(disk, "source"));
+	ok = ok && take_nvram(ctl, removal, ret_error) && are_unused(ctl, removal, ret_error);
 	json_decref(vm);
-	removal->volumes = volumes;
 	return ok;
 }
 
@@ -242,7 +255,7 @@ static int remove_files(struct ctl *ctl, const struct removal *removal)
 			exit = EXIT_FAILED;
 		}
 		/* Only if nothing else is there. */
-		if (is_in_own_place(removal->volumes, removal->name, path))
+		if (is_in_own_directory(removal, path))
 			rmdir(place);
 	}
 	for (size_t i = 0; i < removal->others.count; i++)

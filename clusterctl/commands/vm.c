@@ -19,6 +19,8 @@ static const struct cli_key set_keys[] = {
 	{ "memory", "SIZE|SIZE/MAX", "memory, like 4G; 4G/16G lets it grow to 16G while it runs",
 	  CLI_SIZE },
 	{ "vcpus", "N|N/MAX", "virtual CPUs, like 2; 2/8 lets it grow to 8 while it runs" },
+	{ "tags", "TAG,...", "tags to select it by; +TAG adds one, -TAG removes one", CLI_TAG },
+	{ "notes", "TEXT", "a line for other administrators" },
 	{ "priority", "high|medium|low", "which VMs start first, and which give way" },
 	{ "ha", "yes|no", "whether it starts on another node if its node dies" },
 	{ "managed", "yes|no", "whether the cluster starts, moves and restarts it" },
@@ -37,8 +39,11 @@ static const struct cli_key set_keys[] = {
 	  .old = "max_move" },
 	{ "quick_if_needed", "yes|no",
 	  "whether it is saved and restored where these two allow no live migration" },
-	{ "apart", "LABEL,...", "never share a node with another VM that has this label here" },
-	{ "spread", "LABEL,...", "the same, if there is room" },
+	{ "apart", "LABEL,...",
+	  "never share a node with another VM that has this label here; db/domain: nor a failure "
+	  "domain; db:2: at most two do" },
+	{ "spread", "LABEL,...",
+	  "the same, if there is room; web/domain: evenly among the failure domains" },
 	{ "together", "LABEL,...", "always share a node with the VMs that have this label here" },
 	{ "near", "LABEL,...", "the same, if there is room" },
 	{ "after", "VM,...", "VMs that must be ready before it starts", CLI_VM },
@@ -49,22 +54,38 @@ static const struct cli_key set_keys[] = {
 
 #define add_keys (set_keys + SIZE_KEYS)
 
-static const struct cli_key nic_keys[] = {
-	{ "bridge", "BRIDGE", "a bridge of the nodes, like br0; its name alone will do" },
+static const struct cli_key nic_set_keys[] = {
+	{ "mac", "ADDRESS", "which card, if the VM has several; the address alone will do",
+	  CLI_MAC },
+	{ "bridge", "BRIDGE", "a bridge of the nodes, like br0" },
 	{ "network", "NETWORK", "a libvirt network of the nodes, like default" },
+	{ "vlan", "ID|none", "its VLAN on that bridge, 1 to 4094" },
+	{ "link", "up|down", "whether its cable is plugged in" },
+	{ "rate", "RATE|none", "limit in each direction, like 100Mbit" },
+	{ 0 },
+};
+
+#define nic_add_keys (nic_set_keys + 1)
+
+static const struct cli_key disk_keys[] = {
+	{ "rate", "SIZE|none", "limit of bytes a second, like 100M" },
+	{ "iops", "N|none", "limit of requests a second" },
 	{ 0 },
 };
 
 static const struct cli_command commands[] = {
 	{
 		.words = "vm list",
-		.args = { { "NODE", CLI_NODE, CLI_OPTIONAL } },
+		.args = { { "NODE|SELECTION", CLI_NODE, CLI_OPTIONAL } },
 		.run = cmd_vm_list,
-		.brief = "list all VMs, or those of one node",
+		.brief = "list all VMs, or some",
 		.help = "Lists VMs with their state, node and size. PROTECTED says whether a VM "
 			"would start on another node if its node died now; vm show says why not. "
-			"For the states see STATES in clusterctl(8).",
-		.example = "  clusterctl vm list --json |\n"
+			"For the states see STATES in clusterctl(8). A SELECTION is like tag=web, "
+			"node=n1,state=running, web1,web2 or 'web*'; every command takes one in "
+			"place of the name of a VM.",
+		.example = "  clusterctl vm list tag=web\n"
+			   "  clusterctl vm list --json |\n"
 			   "      jq -r '.[] | select(.protected | .applies and (.ok | not)).name'",
 	},
 	{
@@ -95,13 +116,18 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm stop",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
-		.options = { { "force", NULL, "switch it off at once, like pulling the plug" } },
-		.flags = CLI_CHANGES,
+		.options = {
+			{ "force", NULL, "switch it off at once, like pulling the plug" },
+			ONLY_PLAN,
+			NO_QUESTION,
+		},
+		.flags = CLI_CHANGES | CLI_FORCE_DESTROYS,
 		.run = cmd_vm_act,
 		.brief = "shut down a VM",
 		.help = "Asks the guest to shut down, and switches the VM off if it still runs "
 			"after its stop_timeout. It stays off until vm start.",
-		.example = "  clusterctl vm stop web1 --timeout 5m",
+		.example = "  clusterctl vm stop web1 --timeout 5m\n"
+			   "  clusterctl vm stop tag=test",
 	},
 	{
 		.words = "vm reboot",
@@ -115,7 +141,8 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm reset",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
-		.flags = CLI_CHANGES,
+		.options = { NO_QUESTION },
+		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_act,
 		.brief = "reset a VM, like its reset button",
 		.help = "Resets a VM without asking the guest. Data that is not yet on its disks "
@@ -172,6 +199,7 @@ static const struct cli_command commands[] = {
 		.words = "vm console",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { { "force", NULL, "end the session of another user" } },
+		.flags = CLI_ONE_VM,
 		.run = cmd_vm_console,
 		.brief = "connect to a VM's serial console",
 		.help = "Connects the terminal to the first serial console of a VM, on whichever "
@@ -185,8 +213,8 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "disk", "VOLUME:SIZE", "make a disk on a volume, like data1:20G",
 			  CLI_VOLUME, .repeats = true },
-			{ "nic", "KEY=VALUE", "add a network card, like bridge=br0", CLI_TEXT,
-			  .repeats = true },
+			{ "nic", "KEY=VALUE", "add a network card, like bridge=br0,vlan=10",
+			  CLI_TEXT, .repeats = true },
 			{ "memory", "SIZE", "memory of a new VM (default 4G)", CLI_SIZE },
 			{ "cpus", "N", "virtual CPUs of a new VM (default 2)" },
 			{ "cdrom", "PATH", "image from which a new VM is installed", CLI_FILE },
@@ -255,8 +283,9 @@ static const struct cli_command commands[] = {
 					      "volumes" },
 			{ "force", NULL, "remove it while it runs, if it is set managed=no" },
 			ONLY_PLAN,
+			NO_QUESTION,
 		},
-		.flags = CLI_CHANGES,
+		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_remove,
 		.brief = "remove a VM from the cluster",
 		.help = "Removes a VM that is off. Its disks stay, unless --with-disks is given.",
@@ -275,6 +304,26 @@ static const struct cli_command commands[] = {
 			"the answer says what waits for its next start.",
 		.example = "  clusterctl vm set web1 priority=high owners=n1,n2 stop_timeout=90s\n"
 			   "  clusterctl vm set web1 memory=8G vcpus=4",
+	},
+	{
+		.words = "vm rename",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NEW-NAME", CLI_TEXT, CLI_ONE } },
+		.options = { ONLY_PLAN },
+		.flags = CLI_CHANGES | CLI_ONE_VM,
+		.run = cmd_vm_rename,
+		.brief = "give a VM that is off another name",
+		.help = "Renames a VM that is off. It keeps its UUID, its settings, its place in "
+			"the start order, and the paths of its disks.",
+		.example = "  clusterctl vm rename web1 shop1",
+	},
+	{
+		.words = "vm disk list",
+		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
+		.run = cmd_vm_disk_list,
+		.brief = "list disks, with their sizes and limits",
+		.help = "Lists the disks of one VM, of a selection, or of all. SIZE is what the "
+			"guest sees, USED what the image takes on its volume.",
+		.example = "  clusterctl vm disk list web1",
 	},
 	{
 		.words = "vm disk add",
@@ -298,10 +347,35 @@ static const struct cli_command commands[] = {
 			   "  clusterctl vm disk add web1 data1:web1-logs.qcow2 --size 20G",
 	},
 	{
+		.words = "vm disk grow",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_TEXT, CLI_ONE },
+			  { "SIZE", CLI_TEXT, CLI_ONE } },
+		.options = { ONLY_PLAN },
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_disk_grow,
+		.brief = "enlarge a disk, also while the VM runs",
+		.help = "Enlarges a disk to SIZE, like 40G, or by +SIZE. Then enlarge the "
+			"partition and the file system in the guest. A disk never shrinks.",
+		.example = "  clusterctl vm disk grow web1 vda +10G",
+	},
+	{
+		.words = "vm disk set",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_TEXT, CLI_ONE },
+			  { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
+		.options = { ONLY_PLAN },
+		.keys = disk_keys,
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_disk_set,
+		.brief = "limit a disk, also while the VM runs",
+		.help = "Limits the reading and writing of a disk together, so that one guest "
+			"leaves the storage to others, too.",
+		.example = "  clusterctl vm disk set web1 vda rate=100M iops=2000",
+	},
+	{
 		.words = "vm disk remove",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_TEXT, CLI_ONE } },
-		.options = { ONLY_PLAN, NEXT_START },
-		.flags = CLI_CHANGES,
+		.options = { ONLY_PLAN, NEXT_START, NO_QUESTION },
+		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_disk_remove,
 		.brief = "remove a disk, also while the VM runs",
 		.help = "Removes the disk that vm show lists as TARGET. Unmount it in the guest "
@@ -309,21 +383,42 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl vm disk remove web1 vdb",
 	},
 	{
+		.words = "vm nic list",
+		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
+		.run = cmd_vm_nic_list,
+		.brief = "list network cards, with their settings",
+		.help = "Lists the network cards of one VM, of a selection, or of all.",
+		.example = "  clusterctl vm nic list web1",
+	},
+	{
 		.words = "vm nic add",
-		.args = { { "NAME", CLI_VM, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_ONE } },
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
 		.options = {
 			{ "model", "MODEL", "model of the card (default virtio)" },
 			{ "mac", "ADDRESS", "its MAC address (default: a new one)", CLI_MAC },
 			ONLY_PLAN,
 			NEXT_START,
 		},
-		.keys = nic_keys,
+		.keys = nic_add_keys,
 		.flags = CLI_CHANGES | CLI_FIRST_KEY,
 		.run = cmd_vm_nic_add,
 		.brief = "add a network card, also while the VM runs",
 		.help = "Adds a network card to a VM, on a bridge or a libvirt network that the "
-			"nodes have.",
-		.example = "  clusterctl vm nic add web1 bridge=br0",
+			"nodes have. For a bridge its name alone will do.",
+		.example = "  clusterctl vm nic add web1 bridge=br0 vlan=10",
+	},
+	{
+		.words = "vm nic set",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
+		.options = { ONLY_PLAN, NEXT_START },
+		.keys = nic_set_keys,
+		.flags = CLI_CHANGES | CLI_FIRST_KEY,
+		.run = cmd_vm_nic_set,
+		.brief = "change a network card, also while the VM runs",
+		.help = "Connects a network card to another bridge, network or VLAN, pulls or "
+			"plugs its cable, or limits it. The guest keeps the card and its address.",
+		.example = "  clusterctl vm nic set web1 bridge=br1 vlan=20\n"
+			   "  clusterctl vm nic set web1 52:54:00:12:34:56 link=down",
 	},
 	{
 		.words = "vm nic remove",
@@ -339,7 +434,7 @@ static const struct cli_command commands[] = {
 		.words = "vm edit",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { ONLY_PLAN },
-		.flags = CLI_CHANGES,
+		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.run = cmd_vm_edit,
 		.brief = "change a VM's definition in an editor",
 		.help = "Opens the definition of a VM in $VISUAL or $EDITOR. If the cluster "

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/json_field.h"
+#include "placement/rules.h"
 
 /*
  * Settings of VMs that name words (vm set): those that have one in common make a rule. So do those
@@ -13,14 +14,22 @@
  */
 static const struct {
 	const char *key, *kind;
-	bool must;
+	bool must, has_scope;
 } affinities[] = {
-	{ "apart", "apart", true },
-	{ "spread", "apart", false },
+	{ "apart", "apart", true, true },
+	{ "spread", "apart", false, true },
 	{ "together", "together", true },
 	{ "near", "together", false },
 	{ "device", "apart", true },
 };
+
+static void set_scope(json_t *rule, const struct rule_label *label)
+{
+	if (label->by_domain)
+		json_object_set_new(rule, "by_domain", json_true());
+	if (label->most)
+		json_object_set_new(rule, "most", json_integer(label->most));
+}
 
 /* rules: "apart=web" -> the rule. */
 static void join_rule(json_t *rules, size_t affinity, const char *word, size_t len,
@@ -31,9 +40,13 @@ static void join_rule(json_t *rules, size_t affinity, const char *word, size_t l
 	json_t *rule = json_object_get(rules, name);
 
 	if (!rule) {
+		struct rule_label label;
+
 		rule = json_pack("{s:s, s:s, s:b, s:[]}", "name", name, "kind",
 				 affinities[affinity].kind, "must", affinities[affinity].must,
 				 "vms");
+		if (affinities[affinity].has_scope && rules_read_label(word, len, &label))
+			set_scope(rule, &label);
 		json_object_set_new(rules, name, rule);
 	}
 	json_array_append_new(json_object_get(rule, "vms"), json_string(vm));

@@ -29,6 +29,7 @@ struct reader {
 	struct cluster_model *to;
 	struct defaults defaults;
 	json_t *rule_of;			/* name -> number */
+	json_t *domain_of;			/* the same of failure domains */
 	json_t *groups;				/* name -> array of positions of VMs */
 	size_t members;				/* of all rules so far */
 	int64_t host_load[PLAN_NODES + 1];	/* thousandths of a processor; -1: not known */
@@ -206,12 +207,23 @@ static void read_has(struct reader *r, const json_t *node, int64_t *ret)
 }
 
 /* before: the id of the node before. */
+static uint32_t domain_number(struct reader *r, const char *name)
+{
+	if (!name || !*name)
+		return 0;
+	if (!json_object_get(r->domain_of, name))
+		json_object_set_new(r->domain_of, name,
+				    json_integer((json_int_t)json_object_size(r->domain_of) + 1));
+	return (uint32_t)field_number(r->domain_of, name);
+}
+
 static void read_node(struct reader *r, const json_t *node, uint32_t before, struct plan_node *ret)
 {
 	static const char *const fields[] = {
 		"id",	       "name",		"up",	"takes_vms", "memory_mib", "reserve_mib",
 		"pages_2m_mib", "pages_1g_mib", "cpus", "load",	     "net_mbit",   "cpu_mask",
-		"has",	       "vcpus",		"links", "moves_at_once", NULL,
+		"has",	       "vcpus",		"links", "moves_at_once", "failure_domain",
+		NULL,
 	};
 	struct json_strict *s = &r->strict;
 	const char *name;
@@ -224,6 +236,7 @@ static void read_node(struct reader *r, const json_t *node, uint32_t before, str
 		json_strict_fault(s, "the name of a node has no commas and no blanks");
 	learn_name(r, r->to->node_of, "node", name, id);
 	ret->node = id;
+	ret->domain = domain_number(r, json_strict_text(s, node, "failure_domain"));
 	read_has(r, node, ret->has);
 	learn_having(r, node, id);
 	r->to->node_names[id] = name;
@@ -508,7 +521,8 @@ static void add_members(struct reader *r, const json_t *rule, bool *member)
 
 static void read_rule(struct reader *r, const json_t *rule, struct plan_rule *ret)
 {
-	static const char *const fields[] = { "name", "kind", "must", "vms", "groups", NULL };
+	static const char *const fields[] = { "name", "kind", "must", "vms", "groups", "by_domain",
+					      "most", NULL };
 	static const char *const kinds[] = { "apart", "together" };
 	size_t vms_n = r->to->cluster.vms_n;
 	bool *member = mem_new_array(bool, vms_n);
@@ -523,6 +537,10 @@ static void read_rule(struct reader *r, const json_t *rule, struct plan_rule *re
 		json_strict_fault(&r->strict, "kind is missing: apart or together");
 	ret->apart = kind == 0;
 	ret->must = json_strict_true(&r->strict, rule, "must", true);
+	ret->by_domain = json_strict_true(&r->strict, rule, "by_domain", false);
+	ret->most = (uint32_t)json_strict_number(&r->strict, rule, "most", 1, RULE_MOST_MAX, 0);
+	if (kind > 0 && (ret->by_domain || ret->most))
+		json_strict_fault(&r->strict, "by_domain and most are for the kind apart");
 	add_members(r, rule, member);
 	for (size_t v = 0; v < vms_n; v++)
 		if (member[v])
@@ -599,7 +617,8 @@ bool cluster_model_read_into(struct cluster_model *snapshot, char *why)
 		check_version, read_settings,  read_nodes,	 read_links, read_vms,
 		check_totals,  take_host_load, limit_processors, read_rules, check_rules,
 	};
-	struct reader r = { .to = snapshot, .rule_of = json_object(), .groups = json_object() };
+	struct reader r = { .to = snapshot, .rule_of = json_object(), .groups = json_object(),
+			    .domain_of = json_object() };
 
 	snapshot->node_of = json_object();
 	snapshot->vm_of = json_object();
@@ -607,6 +626,7 @@ bool cluster_model_read_into(struct cluster_model *snapshot, char *why)
 	for (size_t i = 0; i < ARRAY_SIZE(parts) && !reader_failed(&r); i++)
 		parts[i](&r);
 	json_decref(r.rule_of);
+	json_decref(r.domain_of);
 	json_decref(r.groups);
 	snprintf(why, SNAPSHOT_WHY_SIZE, "%s", r.strict.why);
 	return !reader_failed(&r);

@@ -62,7 +62,10 @@ void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool 
 		write_barred(snapshot, vm, judged->node, move, out);
 		break;
 	case JUDGE_APART:
-		buf_printf(out, "%s is there, and rule %s keeps them apart", other, rule);
+		buf_printf(out, "%s is %s, and rule %s keeps them apart", other,
+			   snapshot->cluster.rules[judged->rule].by_domain ? "in its failure domain"
+									   : "there",
+			   rule);
 		break;
 	case JUDGE_TOGETHER:
 		/* While they run they move together or not at all. */

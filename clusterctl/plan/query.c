@@ -405,10 +405,29 @@ static json_t *cover_of(const struct cluster_model *snapshot, const struct plan_
 
 /* ---- rules that are broken ---- */
 
+/* Two of the members that are too many in one place; false: no place has too many. */
+static bool rule_is_crowded(const struct plan_cluster *cluster, const struct plan_rule *rule,
+			    uint32_t ret_vms[2])
+{
+	for (size_t n = 0; n < cluster->nodes_n; n++) {
+		uint64_t scope = plan_rule_scope(cluster, rule, cluster->nodes[n].node);
+		uint32_t there = 0;
+
+		for (size_t i = 0; i < rule->vms_n; i++)
+			if (cluster->vms[rule->vms[i]].on & scope)
+				ret_vms[there++ > 0] = rule->vms[i];
+		if (there > (rule->most ? rule->most : 1))
+			return true;
+	}
+	return false;
+}
+
 /* Two members of the rule that contradict it; false: there are none. */
 static bool rule_is_broken(const struct plan_cluster *cluster, const struct plan_rule *rule,
 			   uint32_t ret_vms[2])
 {
+	if (rule->by_domain || rule->most > 1)
+		return rule->must && rule_is_crowded(cluster, rule, ret_vms);
 	for (size_t i = 0; i < rule->vms_n && rule->must; i++)
 		for (size_t k = 0; k < i; k++) {
 			uint64_t a = cluster->vms[rule->vms[i]].on;
@@ -435,9 +454,12 @@ json_t *plan_query_broken(const struct cluster_model *snapshot)
 
 		if (!rule_is_broken(cluster, rule, vms))
 			continue;
-		text = mem_printf("rule %s: %s and %s are %s", snapshot->rule_names[r],
+		text = mem_printf("rule %s: %s and %s are %s%s", snapshot->rule_names[r],
 				  snapshot->vm_names[vms[0]], snapshot->vm_names[vms[1]],
-				  rule->apart ? "on one node" : "not on one node");
+				  rule->most > 1 ? "among too many " : "",
+				  rule->by_domain ? "in one failure domain"
+				  : rule->apart	  ? "on one node"
+						  : "not on one node");
 		json_array_append_new(broken, json_string(text));
 		free(text);
 	}

@@ -216,6 +216,14 @@ int change_finish(struct ctl *ctl, json_t *verdict, const struct change *change)
 	return exit;
 }
 
+int change_conclude(struct ctl *ctl, json_t *verdict, const struct change *change)
+{
+	if (!ctl->later || !ctl->wait || !field_number(verdict, "op"))
+		return change_finish(ctl, verdict, change);
+	*ctl->later = (struct change_later){ verdict, *change };
+	return EXIT_OK;
+}
+
 int change_run(struct ctl *ctl, json_t *request, const struct change *change)
 {
 	struct ctl_error error = { 0 };
@@ -223,7 +231,7 @@ int change_run(struct ctl *ctl, json_t *request, const struct change *change)
 
 	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
 		return ctl_fail(ctl, &error);
-	return change_finish(ctl, verdict, change);
+	return change_conclude(ctl, verdict, change);
 }
 
 int change_command(struct ctl *ctl, const char *body, json_t *fields, const struct change *change)

@@ -17,6 +17,11 @@ struct change {
 	bool adds;     /* it adds the VM, however its first start ends */
 };
 
+struct change_later {
+	json_t *verdict;	/* NULL: there is nothing to wait for */
+	struct change change;
+};
+
 /* With --plan, only what would come of the request is asked. Returns it. */
 json_t *change_or_plan(const struct ctl *ctl, json_t *request);
 
@@ -31,5 +36,7 @@ int change_command(struct ctl *ctl, const char *body, json_t *fields, const stru
 
 /* Follows up a good answer: waits and reports. Takes the verdict over. */
 int change_finish(struct ctl *ctl, json_t *verdict, const struct change *change);
+/* The same as the last step of a command, which for a selection may wait until all are begun. */
+int change_conclude(struct ctl *ctl, json_t *verdict, const struct change *change);
 
 #endif

@@ -11,12 +11,15 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/new_disk.h"
 #include "domain/definition.h"
+#include "domain/device/nic.h"
 #include "domain/edit.h"
 #include "domain/import.h"
 #include "domain/template.h"
+#include "process/clock.h"
 #include "wire/limits.h"
 
 enum { MEMORY_MIB = 4096, CPUS = 2, CPUS_MAX = 4096 };
@@ -201,24 +204,59 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 	}
 }
 
-static bool add_nic(const struct import *import, struct hardware *hardware, const char *word,
+/* "bridge=br0,vlan=10"; splits the word in place. */
+static bool read_nic(char *word, struct nic_settings *ret, char ret_why[DOMAIN_WHY_SIZE])
+{
+	*ret_why = '\0';
+	while (word) {
+		char *value = strsep(&word, ",");
+		const char *key = strsep(&value, "=");
+
+		if (!value || !*value ||
+		    nic_settings_take(ret, key, value, ret_why, DOMAIN_WHY_SIZE) < 0)
+			return false;
+	}
+	return ret->kind;
+}
+
+/* Settings name their card by its address, so it cannot wait for the daemon to give it one. */
+static void make_mac(const struct import *import, const struct hardware *hardware,
+		     char ret[DOMAIN_MAC_SIZE])
+{
+	uint64_t position = clock_wall_ms() << 16;
+
+	do
+		domain_mac(import->xml, position++, ret);
+	while (identity_of_mac(import->vms, ret) ||
+	       domain_edit_find(hardware, WIRE__DOM_CHANGE__KIND__NIC, ret, NULL));
+}
+
+static bool add_nic(struct import *import, struct hardware *hardware, const char *word,
 		    struct ctl_error *ret_error)
 {
-	char key[PARAMS_KEY_MAX];
-	const char *value;
-	struct edit_nic nic = { .kind = key, .model = "virtio" };
+	_cleanup_(freep) char *copy = mem_strdup(word);
+	char why[DOMAIN_WHY_SIZE], mac[DOMAIN_MAC_SIZE];
+	struct nic_settings settings = { 0 };
+	bool has_more = strchr(word, ',');
 
-	if (!cli_split(word, key, sizeof(key), &value) || !*value ||
-	    (strcmp(key, "bridge") != 0 && strcmp(key, "network") != 0)) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--nic is like bridge=br0 or network=default, not '%s'",
-					    word);
+	if (!read_nic(copy, &settings, why)) {
+		*ret_error =
+			ctl_error_make(EXIT_USAGE, "invalid",
+				       "--nic is like bridge=br0 or network=default, not '%s'%s%s",
+				       word, has_more && *why ? ": " : "", has_more ? why : "");
 		return false;
 	}
-	if (strcmp(key, "bridge") == 0 && !import_check_bridge(import, value, ret_error))
+	if (strcmp(settings.kind, "bridge") == 0 &&
+	    !import_check_bridge(import, settings.source, ret_error))
 		return false;
-	nic.source = value;
-	domain_edit_add_nic(hardware, &nic);
+	if (has_more && !import_ask_vms(import, ret_error))
+		return false;
+	if (has_more)
+		make_mac(import, hardware, mac);
+	domain_edit_add_nic(hardware, &(struct edit_nic){ settings.kind, settings.source, "virtio",
+							  has_more ? mac : NULL });
+	if (has_more)
+		domain_nic_change(hardware, mac, &settings, why, sizeof(why));
 	return true;
 }
 

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm disk grow: QEMU enlarges the image of a VM that runs, and qemu-img that of one that is off. */
+#include <errno.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "base/user_input.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/vm/image_size.h"
+
+#define MIB (UINT64_C(1) << 20)
+
+struct growth {
+	const char *vm, *target;
+	json_t *record;
+	const char *path, *format;
+	struct image_size now;
+	uint64_t bytes;		/* afterwards */
+};
+
+/* Without a size, the cluster only says whether this disk can grow at all. */
+static json_t *growth_request(const struct growth *growth, bool plan)
+{
+	return json_pack("{s:s,s:s,s:s,s:I,s:b}", "do", "vm-disk-grow", "name", growth->vm,
+			 "target", growth->target, "size_mib",
+			 growth->bytes ? (json_int_t)(growth->bytes / MIB) : 1, "plan", plan);
+}
+
+static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl_error *ret_error)
+{
+	json_t *verdict = NULL, *disk;
+	size_t i;
+	int r;
+
+	if (!ctl_change(ctl, growth_request(growth, true), &verdict, ret_error))
+		return false;
+	json_decref(verdict);
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", growth->vm),
+			    &growth->record, ret_error))
+		return false;
+	json_array_foreach (json_object_get(json_object_get(growth->record, "essence"), "disks"), i,
+			    disk)
+		if (strcasecmp(field_text(disk, "target"), growth->target) == 0) {
+			growth->path = field_text(disk, "source");
+			growth->format = field_text(disk, "format");
+		}
+	r = image_size_read(growth->path, growth->format, &growth->now);
+	if (r < 0)
+		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+					    "%s: %s; run this as root on a "
+					    "node that has the image",
+					    growth->path, strerror(-r));
+	return r == 0;
+}
+
+/* "40G", or "+10G" more than it has. */
+static bool growth_take_size(struct growth *growth, const char *word, struct ctl_error *ret_error)
+{
+	const char *size = word + (*word == '+');
+	_cleanup_(freep) char *normalized = input_normalize(TYPED_SIZE, size);
+	char now[TEXT_QUANTITY_SIZE], more[TEXT_QUANTITY_SIZE], room[TEXT_QUANTITY_SIZE];
+	uint64_t mib, bytes;
+
+	size = normalized ? normalized : size;
+	if (!size[strspn(size, "0123456789")] || text_parse_mib(size, &mib) < 0 || !mib ||
+	    mib > INT32_MAX) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "a size is whole MiB with a unit, "
+					    "like 40G, or +10G for that much more, not '%s'",
+					    word);
+		return false;
+	}
+	bytes = (mib + (*word == '+' ? (growth->now.bytes + MIB - 1) / MIB : 0)) * MIB;
+	if (bytes < growth->now.bytes)
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "the disk %s of %s has %s, and "
+					    "cannot shrink; +%s would add that much",
+					    growth->target, growth->vm,
+					    text_format_bytes(now, growth->now.bytes), size);
+	else if (image_size_is_reserved(&growth->now) &&
+		 bytes - growth->now.bytes > growth->now.free)
+		*ret_error = ctl_error_make(
+			EXIT_FAILED, "no-capacity",
+			"%s needs %s more, and its "
+			"volume has %s left: make room, or clusterctl volume grow",
+			growth->path, text_format_bytes(more, bytes - growth->now.bytes),
+			text_format_bytes(room, growth->now.free));
+	else
+		growth->bytes = bytes;
+	return growth->bytes;
+}
+
+static bool growth_enlarge_image(struct ctl *ctl, const struct growth *growth,
+				 struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *why = NULL;
+
+	if (field_true(growth->record, "unmanaged") ||
+	    !field_is(growth->record, "wanted", "stopped") ||
+	    json_array_size(json_object_get(growth->record, "maybe")) ||
+	    *field_text(growth->record, "image") || *field_text(growth->record, "last_known")) {
+		*ret_error =
+			ctl_error_make(EXIT_FAILED, "wrong-state",
+				       "%s does not run, but may start "
+				       "or run unseen: it must be managed, and run or be stopped",
+				       growth->vm);
+		return false;
+	}
+	if (cli_has(ctl->call, "plan"))
+		return true;
+	/* The daemon closes a connection that is idle for long. */
+	ctl_disconnect(ctl);
+	if (image_size_grow(growth->path, growth->format, growth->bytes, &why) == 0)
+		return true;
+	*ret_error =
+		ctl_error_make(EXIT_FAILED, "invalid", "%s has not grown: %s", growth->path, why);
+	return false;
+}
+
+/* An image that had all its room gets it for the new part, too. */
+static void growth_reserve(const struct growth *growth, bool is_done)
+{
+	char room[TEXT_QUANTITY_SIZE];
+	int r = -EOPNOTSUPP;
+
+	if (growth->bytes > growth->now.used + growth->now.free)
+		ctl_say("Warning: its volume has only %s left; the guest is paused when that is "
+			"used",
+			text_format_bytes(room, growth->now.free));
+	if (!image_size_is_reserved(&growth->now) || growth->bytes == growth->now.bytes)
+		return;
+	if (is_done && strcmp(growth->format, "raw") == 0)
+		r = image_size_reserve(growth->path, growth->now.bytes, growth->bytes);
+	if (r < 0)
+		ctl_say("Warning: the new part of %s takes its room only as the guest fills it%s%s",
+			growth->path, r == -EOPNOTSUPP ? "" : ": ",
+			r == -EOPNOTSUPP ? "" : strerror(-r));
+}
+
+static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growth *growth)
+{
+	struct change change = { .name = growth->vm, .done = "%s is changed" };
+	bool plan = cli_has(call, "plan"), is_off;
+	struct ctl_error error = { 0 };
+	json_t *verdict = NULL;
+	int exit;
+
+	if (!growth_find_image(ctl, growth, &error) ||
+	    !growth_take_size(growth, cli_word(call, 2), &error))
+		return ctl_fail(ctl, &error);
+	is_off = field_is(growth->record, "phase", "off") ||
+		 field_is(growth->record, "phase", "failed");
+	if ((is_off && !growth_enlarge_image(ctl, growth, &error)) ||
+	    !ctl_change(ctl, growth_request(growth, plan), &verdict, &error))
+		return ctl_fail(ctl, &error);
+	if (!is_off && !plan && !field_number(verdict, "op")) {
+		json_decref(verdict);
+		error = ctl_error_make(EXIT_FAILED, "stale",
+				       "%s has just stopped, and its disk has not "
+				       "grown: repeat the command",
+				       growth->vm);
+		return ctl_fail(ctl, &error);
+	}
+	exit = change_finish(ctl, verdict, &change);
+	if (exit == EXIT_OK && !plan)
+		growth_reserve(growth, is_off || ctl->wait);
+	return exit;
+}
+
+int cmd_vm_disk_grow(struct ctl *ctl, const struct cli_call *call)
+{
+	struct growth growth = { .vm = cli_word(call, 0), .target = cli_word(call, 1), .path = "",
+				 .format = "" };
+	int exit = growth_run(ctl, call, &growth);
+
+	json_decref(growth.record);
+	return exit;
+}

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/run_each.h"
+
+#include "base/buf.h"
+#include "base/mem.h"
+#include "clusterctl/client/confirm.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/client/selection.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/report/show.h"
+
+/* What has become of one VM. */
+struct turn {
+	const char *name;
+	bool is_asked;
+	int exit;
+	struct change_later later;
+	json_t *result;		/* the document that --json would give for it alone */
+};
+
+bool run_each_is_asked(const struct cli_call *call)
+{
+	const struct cli_arg *first = &call->command->args[0];
+
+	/* VMs in a file are not the daemon's, and may have any name. */
+	return first->kind == CLI_VM && first->count == CLI_ONE && !cli_has(call, "snapshot") &&
+	       selection_is(cli_word(call, 0));
+}
+
+/* The next VM would fare no better, and might take as long to find that out. */
+static bool ends_all(int exit)
+{
+	return exit == EXIT_USAGE || exit == EXIT_NO_DAEMON || exit == EXIT_NO_QUORUM ||
+	       exit == EXIT_UNKNOWN || exit == EXIT_DENIED;
+}
+
+static void turn_begin(struct ctl *ctl, struct cli_call *call, struct turn *turn)
+{
+	call->words[0] = turn->name;
+	ctl->silent = false;
+	ctl_keep_json(&turn->result);
+}
+
+static void ask_each(struct ctl *ctl, struct cli_call *call, struct turn *turns, size_t n)
+{
+	for (size_t i = 0; i < n && (i == 0 || !ends_all(turns[i - 1].exit)); i++) {
+		if (i > 0 && !ctl->json && !(call->command->flags & CLI_CHANGES))
+			printf("\n");
+		turn_begin(ctl, call, &turns[i]);
+		ctl->later = &turns[i].later;
+		turns[i].is_asked = true;
+		turns[i].exit = call->command->run(ctl, call);
+		fflush(stdout);
+	}
+	ctl->later = NULL;
+}
+
+/* After Ctrl-C or --timeout the remaining operations are only named. */
+static void await_each(struct ctl *ctl, struct cli_call *call, struct turn *turns, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (!turns[i].later.verdict)
+			continue;
+		turn_begin(ctl, call, &turns[i]);
+		turns[i].exit = change_finish(ctl, turns[i].later.verdict, &turns[i].later.change);
+		if (!ctl->wait)
+			turns[i].exit = EXIT_UNKNOWN;
+		ctl->wait &= !ends_all(turns[i].exit);
+	}
+}
+
+/* That of all that failed, if they have one; an unknown outcome is never hidden. */
+static int common_exit(const struct turn *turns, size_t n)
+{
+	int exit = EXIT_OK;
+
+	for (size_t i = 0; i < n; i++) {
+		if (turns[i].exit == EXIT_UNKNOWN)
+			return EXIT_UNKNOWN;
+		if (turns[i].exit != EXIT_OK)
+			exit = exit == EXIT_OK || exit == turns[i].exit ? turns[i].exit
+									: EXIT_FAILED;
+	}
+	return exit;
+}
+
+static void say_who_is_left(const struct turn *turns, size_t n)
+{
+	_cleanup_(buf_free) struct buf failed = { 0 }, unknown = { 0 }, unasked = { 0 };
+
+	for (size_t i = 0; i < n; i++) {
+		struct buf *list = !turns[i].is_asked		    ? &unasked
+				   : turns[i].exit == EXIT_UNKNOWN ? &unknown
+								   : &failed;
+
+		if (turns[i].exit != EXIT_OK || !turns[i].is_asked)
+			buf_printf(list, "%s%s", list->len ? "," : "", turns[i].name);
+	}
+	if (failed.len)
+		ctl_say("Failed: %s", buf_str(&failed));
+	if (unknown.len)
+		ctl_say("Outcome not known: %s", buf_str(&unknown));
+	if (unasked.len)
+		ctl_say("Not tried: %s", buf_str(&unasked));
+}
+
+/* Takes the results over. */
+static json_t *turns_json(const struct turn *turns, size_t n)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < n; i++)
+		json_array_append_new(
+			list, json_pack("{s:s,s:o?,s:o?}", "name", turns[i].name, "exit",
+					turns[i].is_asked ? json_integer(turns[i].exit) : NULL,
+					"result", turns[i].result));
+	return list;
+}
+
+static int run_for_names(struct ctl *ctl, struct cli_call *call, const json_t *names)
+{
+	size_t n = json_array_size(names);
+	_cleanup_(freep) struct turn *turns = mem_new_array(struct turn, n);
+
+	for (size_t i = 0; i < n; i++)
+		turns[i].name = json_string_value(json_array_get(names, i));
+	ask_each(ctl, call, turns, n);
+	await_each(ctl, call, turns, n);
+	ctl_keep_json(NULL);
+	if (ctl->json)
+		ctl_print_json(turns_json(turns, n));
+	if (n > 1)
+		say_who_is_left(turns, n);
+	return common_exit(turns, n);
+}
+
+/* A selection may mean more than its author thinks. */
+static bool is_confirmed(const struct cli_call *call, const json_t *names)
+{
+	_cleanup_(freep) char *list = show_texts(names);
+	unsigned destroys = CLI_DESTROYS | (cli_has(call, "force") ? CLI_FORCE_DESTROYS : 0);
+
+	if (!(call->command->flags & destroys) || cli_has(call, "yes") || cli_has(call, "plan"))
+		return true;
+	ctl_say("'%s' selects %s", cli_word(call, 0), list);
+	return confirm_can_ask("--yes") && confirm_ask("Go on with these?", NULL);
+}
+
+static int run_selected(struct ctl *ctl, const struct cli_call *call, const json_t *names)
+{
+	_cleanup_(freep) char *list = show_texts(names);
+	bool takes_one = call->command->flags & CLI_ONE_VM;
+	struct cli_call one = *call;
+	struct ctl_error error;
+	int exit;
+
+	if (!json_array_size(names))
+		error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+				       "'%s' selects no VM; clusterctl vm list shows all",
+				       cli_word(call, 0));
+	else if (takes_one && json_array_size(names) > 1)
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "%s takes one VM, and '%s' selects %s", call->command->words,
+				       cli_word(call, 0), list);
+	else if (!is_confirmed(call, names))
+		return EXIT_FAILED;
+	else {
+		ctl->call = &one;
+		one.words[0] = json_string_value(json_array_get(names, 0));
+		exit = takes_one ? call->command->run(ctl, &one) : run_for_names(ctl, &one, names);
+		ctl->call = call;
+		return exit;
+	}
+	return ctl_fail(ctl, &error);
+}
+
+int run_each(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error = { 0 };
+	json_t *vms = NULL, *names;
+	int exit;
+
+	if (!selection_ask(ctl, cli_word(call, 0), &vms, &error))
+		return ctl_fail(ctl, &error);
+	names = selection_names_in_order(vms);
+	json_decref(vms);
+	exit = run_selected(ctl, call, names);
+	json_decref(names);
+	return exit;
+}
