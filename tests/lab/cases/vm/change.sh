@@ -22,7 +22,9 @@ last_change() { ctl operation list --json | field '[o["outcome"] + ": " + o["tex
 is_over() { [[ $(vm_of $name 'd["op"]') == 0 ]]; }
 
 for node in $(nodes); do
-	lab exec "$node" sh -c 'ip link show br7 >/dev/null 2>&1 || ip link add br7 up type bridge'
+	for bridge in br6 br7; do
+		lab exec "$node" sh -c "ip link show $bridge >/dev/null 2>&1 || ip link add $bridge up type bridge"
+	done
 done
 has_bridges() { [[ $(ctl node list --json | field 'all("br7" in n["facts"]["bridges"] for n in d)') == true ]]; }
 guest_xml $name >"$scratch/$name.xml"
@@ -61,12 +63,54 @@ mac=$(vm_of $name 'd["essence"]["nics"][0]["mac"]')
 live_has "$mac" || fail "the guest has no network card"
 refused 1 "no bridge 'br8'" ctl vm nic add $name bridge=br8
 
+refused 1 "no bridge 'br8'" ctl vm nic set $name bridge=br8
+refused 1 "does not filter VLANs on its bridge 'br7'" ctl vm nic set $name vlan=10
+
+note "the card changes its bridge, and loses its link"
+bridge_of_tap() {
+	local tap
+	tap=$(live | sed -n "s/.*dev='\(vnet[0-9]*\)'.*/\1/p")
+	basename "$(lab exec "$(owner $name)" readlink "/sys/class/net/$tap/master")"
+}
+done_ ctl vm nic set $name bridge=br6 link=down
+equal "the bridge of its tap" br6 "$(bridge_of_tap)"
+live_has "<link state='down'/>" || fail "its link is not down"
+has "vm nic list" "$mac +virtio +bridge br6 +- +down" "$(ctl vm nic list $name)"
+
+note "disks grow under the guest, and get limits"
+guest_sees() { # DISK MIB
+	ask_guest $name '[0-9] sectors' "echo \$(cat /sys/block/$1/size) sectors"
+	[[ $answer == "$(($2 * 2048)) sectors" ]]
+}
+limit() { lab exec "$(owner $name)" virsh blkdeviotune $name vda | sed -n "s/^$1 *: //p"; }
+done_ ctl vm disk grow $name vda 24M
+done_ ctl vm disk grow $name vdb +16M
+until_true "the guest sees the larger raw disk" guest_sees vda 24
+until_true "the guest sees the larger qcow2 disk" guest_sees vdb 32
+refused 1 'has 24 MiB, and cannot shrink' ctl vm disk grow $name vda 20M
+done_ lab exec n1 fallocate -l 24M "/clusterstorage/disks/$name.raw"
+refused 1 'and its volume has .* left' ctl vm disk grow $name vda 1000T
+done_ ctl vm disk set $name vda rate=50M iops=500
+done_ ctl vm disk set $name vda iops=none
+equal "its limits" "52428800 0" "$(limit total_bytes_sec) $(limit total_iops_sec)"
+has "vm disk list" 'vda +raw +24 MiB .* 50 MiB/s' "$(ctl vm disk list $name)"
+
 note "all of it goes along, and is there after a start"
 done_ ctl vm migrate $name n2
 equal "its boot" "$one_boot" "$(boot $name)"
 live_has "$name-b.qcow2" || fail "the second disk did not go along"
+equal "its bridge and its limit there" "br6 52428800" "$(bridge_of_tap) $(limit total_bytes_sec)"
 done_ ctl vm stop $name
+done_ ctl vm disk grow $name vdb 40M
 start_anew $name
+until_true "the guest sees the disk that grew while it was off" guest_sees vdb 40
+live_has "<link state='down'/>" || fail "its link is not down after a start"
+equal "its bridge and its limit after a start" "br6 52428800" "$(bridge_of_tap) $(limit total_bytes_sec)"
+done_ ctl vm nic set $name "$mac" link=up
+live_lacks "<link state='down'/>" || fail "its link is still down"
+done_ ctl vm disk set $name vda rate=none
+equal "its limit" 0 "$(limit total_bytes_sec)"
+[[ $(recorded) != *iotune* ]] || fail "the definition still has limits: $(recorded | grep -A4 '<iotune')"
 equal "pending" false "$(vm_of $name 'd["pending_restart"]')"
 equal "memory of the guest" 160 "$(live_mib)"
 live_has "$name-b.qcow2" || fail "the second disk is not there after a start"
