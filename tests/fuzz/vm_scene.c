@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agents/vm/backing_chain.h"
+#include "agents/vm/device/update.h"
 #include "agents/vm/disk_identity.h"
 #include "agents/vm/image_owner.h"
 #include "agents/vm/qemu_version.h"
@@ -558,6 +559,12 @@ void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret)
 
 void hotplug_run(virConnectPtr conn, const char *uuid, const Wire__DomChange *change,
 		 const atomic_bool *given_up, struct outcome *ret)
+{
+	power(WIRE__AGENT_REQUEST__BODY_CHANGE, uuid, ret);
+}
+
+void device_update(virConnectPtr conn, const char *uuid, const Wire__DomChange *change,
+		   struct outcome *ret)
 {
 	power(WIRE__AGENT_REQUEST__BODY_CHANGE, uuid, ret);
 }
