@@ -158,7 +158,8 @@ static bool selecting_take(struct selecting *selecting, char *part, const char *
 	if (!selecting->condition || !*value) {
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
 					    "'%s' is no VM and no selection: that is like web*, "
-					    "web1,web2, tag=test or node=n1,state=running", whole);
+					    "web1,web2, tag=test or node=n1,state=running",
+					    whole);
 		return false;
 	}
 	if (selecting->condition->resolve)

@@ -42,7 +42,7 @@ static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl
 	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", growth->vm),
 			    &growth->record, ret_error))
 		return false;
-	json_array_foreach (json_object_get(json_object_get(growth->record, "essence"), "disks"), i,
+	json_array_foreach(json_object_get(json_object_get(growth->record, "essence"), "disks"), i,
 			    disk)
 		if (strcasecmp(field_text(disk, "target"), growth->target) == 0) {
 			growth->path = field_text(disk, "source");
@@ -51,8 +51,7 @@ static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl
 	r = image_size_read(growth->path, growth->format, &growth->now);
 	if (r < 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "%s: %s; run this as root on a "
-					    "node that has the image",
+					    "%s: %s; run this as root on a node that has the image",
 					    growth->path, strerror(-r));
 	return r == 0;
 }
@@ -69,26 +68,26 @@ static bool growth_take_size(struct growth *growth, const char *word, struct ctl
 	if (!size[strspn(size, "0123456789")] || text_parse_mib(size, &mib) < 0 || !mib ||
 	    mib > INT32_MAX) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "a size is whole MiB with a unit, "
-					    "like 40G, or +10G for that much more, not '%s'",
+					    "a size is whole MiB with a unit, like 40G, or +10G "
+					    "for that much more, not '%s'",
 					    word);
 		return false;
 	}
 	bytes = (mib + (*word == '+' ? (growth->now.bytes + MIB - 1) / MIB : 0)) * MIB;
 	if (bytes < growth->now.bytes)
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "the disk %s of %s has %s, and "
-					    "cannot shrink; +%s would add that much",
-					    growth->target, growth->vm,
-					    text_format_bytes(now, growth->now.bytes), size);
+		*ret_error = ctl_error_make(
+			EXIT_FAILED, "invalid",
+			"the disk %s of %s has %s, and cannot shrink; +%s would add that much",
+			growth->target, growth->vm, text_format_bytes(now, growth->now.bytes),
+			size);
 	else if (image_size_is_reserved(&growth->now) &&
 		 bytes - growth->now.bytes > growth->now.free)
-		*ret_error = ctl_error_make(
-			EXIT_FAILED, "no-capacity",
-			"%s needs %s more, and its "
-			"volume has %s left: make room, or clusterctl volume grow",
-			growth->path, text_format_bytes(more, bytes - growth->now.bytes),
-			text_format_bytes(room, growth->now.free));
+		*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
+					    "%s needs %s more, and its volume has %s left: make "
+					    "room, or clusterctl volume grow",
+					    growth->path,
+					    text_format_bytes(more, bytes - growth->now.bytes),
+					    text_format_bytes(room, growth->now.free));
 	else
 		growth->bytes = bytes;
 	return growth->bytes;
@@ -103,11 +102,10 @@ static bool growth_enlarge_image(struct ctl *ctl, const struct growth *growth,
 	    !field_is(growth->record, "wanted", "stopped") ||
 	    json_array_size(json_object_get(growth->record, "maybe")) ||
 	    *field_text(growth->record, "image") || *field_text(growth->record, "last_known")) {
-		*ret_error =
-			ctl_error_make(EXIT_FAILED, "wrong-state",
-				       "%s does not run, but may start "
-				       "or run unseen: it must be managed, and run or be stopped",
-				       growth->vm);
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+					    "%s does not run, but may start or run unseen: it must "
+					    "be managed, and run or be stopped",
+					    growth->vm);
 		return false;
 	}
 	if (cli_has(ctl->call, "plan"))
@@ -159,10 +157,10 @@ static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growt
 		return ctl_fail(ctl, &error);
 	if (!is_off && !plan && !field_number(verdict, "op")) {
 		json_decref(verdict);
-		error = ctl_error_make(EXIT_FAILED, "stale",
-				       "%s has just stopped, and its disk has not "
-				       "grown: repeat the command",
-				       growth->vm);
+		error = ctl_error_make(
+			EXIT_FAILED, "stale",
+			"%s has just stopped, and its disk has not grown: repeat the command",
+			growth->vm);
 		return ctl_fail(ctl, &error);
 	}
 	exit = change_finish(ctl, verdict, &change);

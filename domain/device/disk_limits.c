@@ -44,8 +44,8 @@ int disk_limits_take(struct disk_limits *limits, const char *key, const char *va
 	if (strcmp(key, "rate") == 0) {
 		if (!limit_is_none(value) && !parse_bytes_s(value, &number))
 			return edit_refuse(ret_why, why_size,
-					   "rate is in bytes a second, like 100M, "
-					   "from 1M to 1T, or none, not '%.40s'",
+					   "rate is in bytes a second, like 100M, from 1M to 1T, "
+					   "or none, not '%.40s'",
 					   value);
 		limits->has_rate = true;
 		limits->bytes_s = number;
@@ -56,8 +56,7 @@ int disk_limits_take(struct disk_limits *limits, const char *key, const char *va
 				   "a disk has no setting '%.40s'; there are rate and iops", key);
 	if (!limit_is_none(value) && text_parse_uint(value, IOPS_MIN, IOPS_MAX, &number) < 0)
 		return edit_refuse(ret_why, why_size,
-				   "iops is a number from %d to %d, or none, not "
-				   "'%.40s'",
+				   "iops is a number from %d to %d, or none, not '%.40s'",
 				   IOPS_MIN, IOPS_MAX, value);
 	limits->has_iops = true;
 	limits->iops = number;

@@ -127,8 +127,8 @@ static int nic_take_rate(struct nic_settings *settings, const char *value, char 
 
 	if (!nic_means_none(value) && !parse_rate(value, &kbit))
 		return edit_refuse(ret_why, why_size,
-				   "rate is in bits a second, like 100Mbit, from "
-				   "8kbit to 25Gbit, or none, not '%.40s'",
+				   "rate is in bits a second, like 100Mbit, from 8kbit to 25Gbit, "
+				   "or none, not '%.40s'",
 				   value);
 	settings->has_rate = true;
 	settings->rate_kbit = kbit - kbit % RATE_MIN_KBIT;
@@ -148,8 +148,10 @@ int nic_settings_take(struct nic_settings *settings, const char *key, const char
 		return nic_take_link(settings, value, ret_why, why_size);
 	if (strcmp(key, "rate") == 0)
 		return nic_take_rate(settings, value, ret_why, why_size);
-	return edit_refuse(ret_why, why_size, "a network card has no setting '%.40s'; there are "
-			   "bridge, network, vlan, link and rate", key);
+	return edit_refuse(ret_why, why_size,
+			   "a network card has no setting '%.40s'; there are bridge, network, "
+			   "vlan, link and rate",
+			   key);
 }
 
 /* ---------------------------------------------------------------- in a definition */
@@ -226,13 +228,13 @@ int domain_nic_change(struct hardware *hardware, const char *mac,
 				!dom_attr_is(interface, "type", "network")) ||
 			       dom_child(interface, "virtualport")))
 		return edit_refuse(ret_why, why_size,
-				   "the network card %s is on no Linux bridge and "
-				   "no network of libvirt: remove it, and add another one",
+				   "the network card %s is on no Linux bridge and no network of "
+				   "libvirt: remove it, and add another one",
 				   mac);
 	if (settings->vlan && dom_child(interface, "vlan"))
 		return edit_refuse(ret_why, why_size,
-				   "the network card %s has a <vlan> of libvirt's: "
-				   "change or remove that with clusterctl vm edit",
+				   "the network card %s has a <vlan> of libvirt's: change or "
+				   "remove that with clusterctl vm edit",
 				   mac);
 	if (settings->kind)
 		nic_set_source(interface, settings->kind, settings->source);

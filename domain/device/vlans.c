@@ -156,24 +156,28 @@ int vlans_settle(xmlNode *domain, bool runs, struct buf *why)
 		/* With another address, the card would leave its VLAN unnoticed. */
 		if (!interface && !runs) {
 			buf_printf(why,
-				   "its metadata puts the card %s into VLAN %" PRIu32 ", and no "
-				   "card has that address: change it there, too, or take it out "
-				   "and use clusterctl vm nic set",
+				   "its metadata puts the card %s into VLAN %" PRIu32
+				   ", and no card has that address: change it there, too, or take "
+				   "it out and use clusterctl vm nic set",
 				   card.mac, card.vlan);
 			return -EINVAL;
 		}
 		if (interface && !is_on_plain_bridge(interface)) {
-			buf_printf(why, "the network card %s cannot be in VLAN %" PRIu32 ": that "
-				   "needs a Linux bridge, and no <vlan> of libvirt's; set bridge= "
-				   "or vlan=none", card.mac, card.vlan);
+			buf_printf(why,
+				   "the network card %s cannot be in VLAN %" PRIu32
+				   ": that needs a Linux bridge, and no <vlan> of libvirt's; set "
+				   "bridge= or vlan=none",
+				   card.mac, card.vlan);
 			return -EINVAL;
 		}
 		if (interface && !vlan_in_list(buf_str(&list), card.mac))
 			vlans_append(&list, card.mac, card.vlan);
 	}
 	if (r < 0)
-		buf_printf(why, "the list of VLANs in its metadata has '%.40s': a card is like "
-			   "52:54:00:12:34:56=10, with a VLAN from 1 to %d", rest, VLAN_MAX);
+		buf_printf(why,
+			   "the list of VLANs in its metadata has '%.40s': a card is like "
+			   "52:54:00:12:34:56=10, with a VLAN from 1 to %d",
+			   rest, VLAN_MAX);
 	else
 		vlans_write(domain, &list);
 	return r;

@@ -71,8 +71,10 @@ bool tap_vlan_set(const char *tap, uint32_t vlan, char *ret_why, size_t why_size
 		return false;
 	}
 	if (!tap_vlan_bridge_filters(bridge)) {
-		snprintf(ret_why, why_size, "the bridge of %s does not filter VLANs: make it "
-			 "VLAN-aware (vlan_filtering 1)", tap);
+		snprintf(ret_why, why_size,
+			 "the bridge of %s does not filter VLANs: make it VLAN-aware "
+			 "(vlan_filtering 1)",
+			 tap);
 		return vlan == 0;
 	}
 	if (!vlan)
