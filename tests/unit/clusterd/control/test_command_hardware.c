@@ -326,7 +326,7 @@ static void test_card_settings(void)
 	CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-nic-add','name':'web1','bridge':'br1',"
 					     "'vlan':'20'}"));
 	CU_ASSERT(orders(&scene, "link=up vlan=20"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(scene.change->how->xml, "<link state='down'/>"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(scene.change->how->xml, "<link state=\"down\"/>"));
 	CU_ASSERT_PTR_NULL(strstr(scene.change->xml, "<link"));
 	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-nic-set','name':'web1'}"), "invalid");
 	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-nic-set','name':'web1','network':'n',"
