@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: core
 name=kvm
-lab exec n1 test -c /dev/kvm || skip "needs /dev/kvm"
+[[ -c /dev/kvm ]] || skip "needs /dev/kvm"
 [[ $(node_of n1 'd["facts"]["kvm"]') == true ]] || skip "libvirt finds no KVM that works here"
 
 # It does not tick where KVM carries no guests (lib/still.c): its processor is at its first instruction.
@@ -36,9 +36,6 @@ done_ ctl node drain "$from"
 differ "where $name is after the drain, and $from" "$from" "$(owner $name)"
 arrived "$(owner $name)"
 done_ ctl node resume "$from"
-
-# An emulated processor has no invariant TSC.
-lab exec n1 grep -qw nonstop_tsc /proc/cpuinfo || return 0
 
 note "one that was started with what ties it to its node"
 cpu=$(live_xml | sed -n "/<cpu /,/<\/cpu>/p" | sed "s/ check='full'//; s|</cpu>|<feature policy='require' name='invtsc'/>&|")
