@@ -46,6 +46,9 @@ static void ask_each(struct ctl *ctl, struct cli_call *call, struct turn *turns,
 	for (size_t i = 0; i < n && (i == 0 || !ends_all(turns[i - 1].exit)); i++) {
 		if (i > 0 && !ctl->json && !(call->command->flags & CLI_CHANGES))
 			printf("\n");
+		/* A forecast need not name its VM. */
+		if (cli_has(call, "plan"))
+			ctl_say("%s:", turns[i].name);
 		turn_begin(ctl, call, &turns[i]);
 		ctl->later = &turns[i].later;
 		turns[i].is_asked = true;

@@ -448,6 +448,15 @@ int cmd_vm_nic_add(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_vm_nic_set(struct ctl *ctl, const struct cli_call *call)
 {
+	const char *word = cli_word(call, 1);
+	struct ctl_error error;
+
+	if (call->words_n == 2 && !strchr(word, '=')) {
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "'%s' is no setting: write one like bridge=br0 or link=down",
+				       word);
+		return ctl_fail(ctl, &error);
+	}
 	return send_settings(ctl, call, 1, request_of(call, "vm-nic-set"));
 }
 

@@ -80,6 +80,12 @@ static void test_devices(void)
 		  .script = { { "{\"do\":\"vm-nic-add\",\"bridge\":\"br0\"}", SAYS("done") } },
 		  .err = "done\n" },
 		{ .line = "vm nic add web1 switch=br0", .exit = 2, .err = "unknown key 'switch'" },
+		{ .line = "vm nic set web1 br0", .exit = 2, .err = "like bridge=br0" },
+		{ .line = "vm nic set web1 vlan=1 vlan=2", .exit = 2, .err = "given twice" },
+		{ .line = "vm nic set web1 52-54-00-12-34-56 link=down",
+		  .script = { { "{\"do\":\"vm-nic-set\",\"mac\":\"52:54:00:12:34:56\","
+				"\"link\":\"down\"}", SAYS("done") } },
+		  .err = "done\n" },
 		{ .line = "vm nic remove web1 52:54:00:12:34:56",
 		  .script = { { "{\"do\":\"vm-nic-remove\",\"mac\":\"52:54:00:12:34:56\"}",
 				SAYS("done") } },
