@@ -9,7 +9,7 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 
-/* What has become of one VM. */
+/* The request for one VM, and its result. */
 struct turn {
 	const char *name;
 	bool is_asked;
@@ -72,7 +72,7 @@ static void await_each(struct ctl *ctl, struct cli_call *call, struct turn *turn
 	}
 }
 
-/* That of all that failed, if they have one; an unknown outcome is never hidden. */
+/* The exit of the failed VMs if they agree, else 1; an unknown outcome is never hidden. */
 static int common_exit(const struct turn *turns, size_t n)
 {
 	int exit = EXIT_OK;
