@@ -71,8 +71,7 @@ static bool nic_tell_libvirt(const struct update *update, const struct nic_setti
 		return false;
 	if (nic_is_so(&now, settings))
 		return true;
-	/* libvirt refuses the bridge that it shows in place of a network as a change of the type.
-	 */
+	/* libvirt shows a bridge in place of such a network, and takes that for a new type. */
 	if (!whole.kind && now.source && strcmp(now.kind, "network") == 0) {
 		whole.kind = now.kind;
 		whole.source = now.source;
