@@ -133,24 +133,68 @@ static void run_canary(const struct guest *g)
 	}
 }
 
-static void run_dirtier(const struct guest *g)
+static uint64_t now_ms(void)
 {
-	size_t size = (size_t)g->wss_mb << 20, filled = (size_t)g->fill_mb << 20, at = 0;
-	size_t slice = (size_t)g->dirty_mb_s * 1000000 * DIRTY_SLICE_MS / 1000;
-	char *memory = mmap(NULL, size + filled, PROT_READ | PROT_WRITE,
-			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+/*
+ * The rate goes by the clock: a guest that was kept from running makes up for it, at most by one
+ * round. The counters are wide, because QEMU copies a page that is zero again in no time.
+ */
+static void keep_dirtying(volatile uint64_t *memory, size_t pages, uint64_t mb_s)
+{
+	uint64_t begun_ms = now_ms(), done = 0;
+	size_t at = 0;
+
+	for (;;) {
+		uint64_t due = (now_ms() - begun_ms) * mb_s * 1000 / PAGE;
+
+		if (due - done > pages)
+			done = due - pages;
+		for (; done < due; done++, at = (at + 1) % pages)
+			memory[at * (PAGE / sizeof(*memory))]++;
+		sleep_ms(DIRTY_SLICE_MS);
+	}
+}
+
+/* The dirtier closes filling_fd when it has written to all of its memory. */
+static void run_dirtier(const struct guest *g, int filling_fd)
+{
+	size_t size = (size_t)g->wss_mb << 20, all = size + ((size_t)g->fill_mb << 20);
+	volatile uint64_t *memory = mmap(NULL, all, PROT_READ | PROT_WRITE,
+					 MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	if (memory == MAP_FAILED)
 		return;
-	for (size_t i = 0; i < size + filled; i += PAGE)
-		memory[i] = 1;
-	while (!slice || !size)
+	for (size_t i = 0; i < all; i += PAGE)
+		memory[i / sizeof(*memory)] = 1;
+	close(filling_fd);
+	while (g->dirty_mb_s <= 0 || !size)
 		pause();
-	for (;;) {
-		for (size_t done = 0; done < slice; done += PAGE, at = (at + PAGE) % size)
-			memory[at]++;
-		sleep_ms(DIRTY_SLICE_MS);
+	keep_dirtying(memory, size / PAGE, (uint64_t)g->dirty_mb_s);
+}
+
+/* The call returns when the memory is filled, so that a guest that ticks is as busy as it gets. */
+static int start_dirtier(const struct guest *g)
+{
+	int filling[2];
+	char none;
+	ssize_t n;
+
+	if (pipe(filling) < 0)
+		return -1;
+	if (fork() == 0) {
+		run_dirtier(g, filling[1]);
+		_exit(1);
 	}
+	close(filling[1]);
+	n = read(filling[0], &none, 1);
+	close(filling[0]);
+	return n < 0 ? -1 : 0;
 }
 
 static void spawn(void (*work)(const struct guest *), const struct guest *g)
@@ -180,7 +224,7 @@ int main(void)
 	if (strange == MAP_FAILED)
 		return 1;
 	spawn(run_canary, &g);
-	if ((g.dirty_mb_s > 0 && g.wss_mb > 0) || g.fill_mb > 0)
-		spawn(run_dirtier, &g);
+	if (((g.dirty_mb_s > 0 && g.wss_mb > 0) || g.fill_mb > 0) && start_dirtier(&g) < 0)
+		return 1;
 	run_ticker(&g);
 }
