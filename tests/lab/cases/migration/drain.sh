@@ -6,8 +6,8 @@
 declare -A first_boot
 names="drain-live drain-quick drain-stop drain-leave"
 
-# The speed of a migration can be measured only with enough memory.
-guest_mib=256 guest_options="tick.dirty_mb_s=10 tick.wss_mb=96" add_on drain-live n1 --set drain=live
+# The speed of a migration can be measured only with enough memory. The slowest link must outrun the guest.
+guest_mib=256 guest_options="tick.dirty_mb_s=1 tick.wss_mb=96" add_on drain-live n1 --set drain=live
 for name in drain-quick drain-stop drain-leave; do add_on $name n1 --set drain=${name#drain-}; done
 for name in $names; do first_boot[$name]=$(boot $name); done
 refused 1 "did you mean 'leave'" ctl vm set drain-live drain=laeve
@@ -49,6 +49,8 @@ note "they come back as they went"
 done_ ctl node resume n1 --failback
 until_true "drain-live is back" runs_on drain-live n1
 until_true "drain-quick is back" runs_on drain-quick n1
+# drain-stop comes back, too, and cannot be stopped on its way.
+until_true "no operation is in progress" nothing_under_way
 equal "quick migrations" 2 "$(count_events vm.migrates-quick 'vm drain-quick')"
 equal "quick migrations that did not end well" 0 \
 	"$(count_events vm.migration-failed,vm.migration-cancelled 'vm drain-quick' kind=quick)"
@@ -56,12 +58,20 @@ equal "the boot of drain-quick" "${first_boot[drain-quick]}" "$(boot drain-quick
 for name in $names; do done_ ctl vm stop $name --force; done
 
 note "one that changes its memory faster than it is carried away: it is paused for that, but not before it has to"
-guest_mib=256 guest_options="tick.dirty_mb_s=150 tick.wss_mb=96" add_on drain-busy n1
-set_for_now migration.bandwidth_mib_s 40
+# The guest writes five times as fast as it is copied. Its working set needs a pause of 2.7 s: far more than its own
+# limit, and far less than the 30 s that a drain allows in its last third. A try in vain takes about 15 s, and
+# must be shorter than that third, or the next one goes by a file.
+guest_mib=256 guest_options="tick.dirty_mb_s=150 tick.wss_mb=64" add_on drain-busy n1
+done_ ctl vm set drain-busy downtime=100ms
+set_for_now migration.bandwidth_mib_s 28
 one_boot=$(boot drain-busy)
-done_ ctl node drain n1 --deadline 90s --no-wait
-has "how far it is" '1 of 1 VMs still has to leave it, which takes about' "$(ctl node show n1)"
-until_true "it has left n1" no_qemu n1 drain-busy
+done_ ctl node drain n1 --deadline 120s --no-wait
+# The time is known only while a migration is queued or under way.
+tells_how_far() {
+	[[ $(ctl node show n1 | tee /dev/stderr) == *'1 of 1 VMs still has to leave it, which takes about'* ]]
+}
+until_true "it is said how far it is" tells_how_far
+limit_s=240 until_true "it has left n1" no_qemu n1 drain-busy
 ticks_on drain-busy
 equal "its boot" "$one_boot" "$(boot drain-busy)"
 equal "quick migrations where a pause would have done" 0 "$(count_events vm.migrates-quick 'vm drain-busy')"
