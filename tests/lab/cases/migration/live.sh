@@ -19,9 +19,10 @@ done
 note "$(lab gap $name)"
 
 note "a destination whose QEMU is long in coming: its start is no standstill of the transfer"
-set_for_now migration.stall_ms 1000
+# The limit is shorter than that start, and longer than a busy machine keeps a QEMU from running.
+set_for_now migration.stall_ms 4000
 # shellcheck disable=SC2016
-printf '#!/bin/sh\ncase "$*" in *-incoming*) sleep 4 ;; esac\nexec %q "$@"\n' "$lab_home/lib/qemu.sh" |
+printf '#!/bin/sh\ncase "$*" in *-incoming*) sleep 6 ;; esac\nexec %q "$@"\n' "$lab_home/lib/qemu.sh" |
 	lab exec n2 sh -c 'cat >/run/slow-qemu && chmod 0755 /run/slow-qemu'
 lab exec n2 mount --bind /run/slow-qemu /usr/bin/qemu-system-x86_64
 done_ ctl vm migrate $name n2 --live
