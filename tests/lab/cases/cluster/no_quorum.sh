@@ -5,8 +5,10 @@
 add_on quorum-a n1
 add_on quorum-b n2
 boot_a=$(boot quorum-a) boot_b=$(boot quorum-b)
-lab cut n2
+# Both cables go at once: two nodes that are together for long enough fence the third.
+lab cut n2 &
 lab cut n3
+wait $!
 for node in n1 n2 n3; do
 	until_true "$node knows that it is alone" closed_on "$node"
 done
@@ -31,8 +33,9 @@ done
 ticks_on quorum-a
 ticks_on quorum-b
 has "n3 has power" true "$(is_on n3 && echo true)"
-lab join n2
+lab join n2 &
 lab join n3
+wait $!
 until_true "all are up" all_up
 equal "all is current again" true "$(ctl status --json | field 'd["current"]')"
 equal "what was refused has not happened" medium "$(vm_of quorum-a 'd["priority"]')"
