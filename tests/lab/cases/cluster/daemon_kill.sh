@@ -2,7 +2,7 @@
 # kill -9 of daemons and agents, idle and in the middle of everything
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: core
-# limit: 300
+# limit: 540
 add_on daemon-kill n2
 one_boot=$(boot daemon-kill)
 

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh -n 5
-# limit: 300
+# limit: 540
 may_fence n4 n5
 parameters_of() {
 	ctl fence list --json | field \

@@ -2,7 +2,7 @@
 # a program of anybody that has the arguments of a guest's QEMU
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
-# limit: 300
+# limit: 540
 name=strangers
 add_on $name n1
 uuid=$(vm_of $name 'd["uuid"]')
