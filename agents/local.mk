@@ -90,6 +90,14 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/same_disk.c \
 	%D%/vm/same_disk.h \
 	%D%/vm/shutdown_request.c \
+	%D%/vm/snapshot/layer_file.c \
+	%D%/vm/snapshot/layer_file.h \
+	%D%/vm/snapshot/merge.c \
+	%D%/vm/snapshot/request.c \
+	%D%/vm/snapshot/start.c \
+	%D%/vm/snapshot/start.h \
+	%D%/vm/snapshot/take.c \
+	%D%/vm/snapshot/work.h \
 	%D%/vm/snapshot_overlay.c \
 	%D%/vm/snapshot_overlay.h \
 	%D%/vm/status_files.c \

@@ -86,6 +86,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/vm_hardware.c \
 	%D%/cmd/vm_import.c \
 	%D%/cmd/vm_remove.c \
+	%D%/cmd/vm_snapshot.c \
 	%D%/cmd/volume.c \
 	%D%/cmd/volume_devices.c \
 	%D%/cmd/volume_grow.c \

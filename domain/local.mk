@@ -15,6 +15,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/definition.h \
 	%D%/device/disk_limits.c \
 	%D%/device/disk_limits.h \
+	%D%/device/disk_image.c \
+	%D%/device/disk_image.h \
 	%D%/device/nic.c \
 	%D%/device/nic.h \
 	%D%/device/vlans.c \

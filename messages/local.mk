@@ -19,6 +19,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/message.h \
 	%D%/released.c \
 	%D%/released.h \
+	%D%/snapshot.def \
+	%D%/snapshot.h \
 	%D%/vm.def \
 	%D%/vm.h \
 	%D%/volume.def \

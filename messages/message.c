@@ -8,6 +8,7 @@
 #include "messages/cluster.h"
 #include "messages/fence.h"
 #include "messages/marks.h"
+#include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 

@@ -11,6 +11,7 @@
 #include "agents/vm/disk_identity.h"
 #include "agents/vm/graphics_address.h"
 #include "agents/vm/image_owner.h"
+#include "agents/vm/snapshot/start.h"
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
@@ -207,6 +208,23 @@ static bool check_own(struct request *request, struct libvirt_connection *link, 
 	return false;
 }
 
+/* False: answered. */
+static bool check_snapshot_files(struct request *request, struct libvirt_connection *link,
+				 virConnectPtr conn)
+{
+	char text[WIRE_TEXT_MAX + 1];
+	Wire__AgentReply__Code code;
+
+	if (!request->body->start->files)
+		return true;
+	if (!check_own(request, link, conn))
+		return false;
+	code = snapshot_before_start(request->body->start, text, sizeof(text));
+	if (code != WIRE__AGENT_REPLY__CODE__OK)
+		request_finish(request, link, code, text, NULL);
+	return code == WIRE__AGENT_REPLY__CODE__OK;
+}
+
 /* The definition for libvirt to start; false: answered. */
 static bool make_definition(struct request *request, struct libvirt_connection *link,
 			    struct buf *xml)
@@ -267,7 +285,7 @@ static void start_it(struct request *request, virConnectPtr conn, const struct b
 			     buf_str(graphics_address_adapt_here(buf_str(xml), xml->len, &adapted)
 					     ? &adapted
 					     : xml),
-			     ref->vm, ref->generation, ret);
+			     ref->vm, ref->generation, request->body->start->paused, ret);
 	guest_made(request->agent, request->guest);
 }
 
@@ -286,7 +304,8 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
 		return;
 	}
-	if (!check_chain(request, link, conn, &chain) || !check_own(request, link, conn) ||
+	if (!check_snapshot_files(request, link, conn) ||
+	    !check_chain(request, link, conn, &chain) || !check_own(request, link, conn) ||
 	    !check_overlays(request, link, &chain))
 		return;
 	give_images(start, &chain, conn, &xml);

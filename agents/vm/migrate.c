@@ -6,6 +6,7 @@
 
 #include "agents/common/addresses.h"
 #include "agents/vm/qemu_version.h"
+#include "agents/vm/snapshot/start.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -639,16 +640,21 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 
 void vm_do_restore(struct request *request, struct libvirt_connection *link)
 {
+	const Wire__DomRestore *ask = request->body->restore;
 	virConnectPtr conn = connect_or_finish(request, link);
+	_cleanup_(freep) char *xml = NULL;
 	struct outcome outcome;
 
 	if (!conn)
 		return;
+	if (ask->files && !snapshot_before_restore(conn, ask, &xml, &outcome)) {
+		migrate_request_finish(request, link, &outcome);
+		return;
+	}
 	if (guest_making(request->agent, request->guest) < 0) {
 		outcome_set(&outcome, OUTCOME_FAILED, "libvirt does not say how it is");
 	} else {
-		saved_memory_restore(conn, request->guest->uuid, request->body->restore->path,
-				     &outcome);
+		saved_memory_restore(conn, request->guest->uuid, ask->path, xml, &outcome);
 		guest_made(request->agent, request->guest);
 	}
 	migrate_request_finish(request, link, &outcome);

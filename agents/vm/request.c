@@ -136,6 +136,7 @@ static const struct handler {
 	{ WIRE__AGENT_REQUEST__BODY_XML, POOL_SHORT, true, false, vm_do_xml },
 	{ WIRE__AGENT_REQUEST__BODY_READY, POOL_PING, true, true, vm_do_ready },
 	{ WIRE__AGENT_REQUEST__BODY_CHANGE, POOL_LONG, true, false, vm_do_change },
+	{ WIRE__AGENT_REQUEST__BODY_SNAPSHOT, POOL_LONG, true, false, vm_do_snapshot },
 };
 
 static const struct handler *find_handler(const Wire__AgentRequest *body)

@@ -43,6 +43,17 @@ static bool read_backing(int fd, char ret[NAME_SIZE])
 	return true;
 }
 
+bool overlay_names(const char *image, const char *below)
+{
+	int fd = open(image, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char name[NAME_SIZE];
+	bool names = fd >= 0 && read_backing(fd, name) && strcmp(name, below) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return names;
+}
+
 /* Names are relative to the directory of the image that holds them. */
 static bool leads_to(const char *directory, const char *name, const struct stat *image)
 {

@@ -16,6 +16,9 @@
 
 #include "wire/schema.pb-c.h"
 
+/* Whether the header of a qcow2 image names that one, letter for letter, as the one below it. */
+bool overlay_names(const char *image, const char *below);
+
 /* Such a file beside the image, for free(); NULL: there is none. Only qcow2 is looked at. */
 char *overlay_find(const char *image);
 

@@ -55,6 +55,13 @@ struct vm_move {
 	uint64_t number; /* agent->moves when it began */
 };
 
+/* A merge of a snapshot, from one request to the next (snapshot/merge.c). */
+struct vm_merge {
+	uint64_t op; /* DomSnapshot.op; the rest is about that one */
+	bool begun;
+	uint64_t least_left, least_done, least_ms; /* when it last came nearer to its end */
+};
+
 struct guest {
 	char uuid[DOMAIN_UUID_SIZE];
 	pthread_mutex_t order; /* of looks and their reports */
@@ -93,6 +100,9 @@ struct guest {
 	bool live_told;
 	uint64_t live_digest; /* of the last report */
 	uint64_t live_raw;    /* of the XML it was read from: most often nothing has changed */
+
+	atomic_bool in_snapshot; /* a worker is at its snapshots, … */
+	struct vm_merge merge;   /* … and has this */
 
 	struct usage_delta delta; /* the sweep's alone */
 	char *snapshot;	    /* the same; NULL: none is known */
@@ -309,6 +319,10 @@ void vm_do_save(struct request *request, struct libvirt_connection *link);
 void vm_do_restore(struct request *request, struct libvirt_connection *link);
 void vm_do_drop_image(struct request *request, struct libvirt_connection *link);
 void vm_do_watch(struct request *request, struct libvirt_connection *link);
+
+/* ---- snapshot/request.c */
+
+void vm_do_snapshot(struct request *request, struct libvirt_connection *link);
 
 /* ---- shutdown_request.c */
 

@@ -80,8 +80,8 @@ static const struct phrase {
 	{ "vm clone", "vm add", false,
 	  "No command copies the disks of a VM: copy them, and add a VM whose definition names the "
 	  "copies." },
-	{ "vm snapshot", "cluster backup FILE", false,
-	  "It saves settings and definitions, but no disks: use another tool for these." },
+	{ "vm checkpoint", "vm snapshot add" },
+	{ "vm rollback", "vm snapshot revert" },
 	{ "vm backup", "cluster backup FILE", false,
 	  "It saves settings and definitions, but no disks: use another tool for these." },
 	{ "restore", "clusterd --restore FILE" },

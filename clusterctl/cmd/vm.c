@@ -273,6 +273,18 @@ static void lines_of_disks(struct table *table, const json_t *essence)
 	}
 }
 
+static void lines_of_snapshots(struct table *table, const json_t *vm)
+{
+	char time[SHOW_TIME_SIZE];
+	const json_t *snapshot;
+	size_t i;
+
+	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
+		show_linef(table, "snapshot", "%s of %s%s", field_text(snapshot, "name"),
+			   show_time(time, field_number(snapshot, "at_ms")),
+			   *field_text(snapshot, "image") ? ", with memory" : "");
+}
+
 static void lines_of_warnings(struct table *table, const json_t *vm)
 {
 	const json_t *warning;
@@ -350,6 +362,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	show_line(table, "changed outside", field_text(vm, "changed_outside"));
 	show_line(table, "being changed", field_text(vm, "change"));
 	line_of_pending(table, vm);
+	lines_of_snapshots(table, vm);
 	show_line(table, "saved in", field_text(vm, "image"));
 	line_of_protection(table, json_object_get(vm, "protected"));
 	if (field_number(vm, "tries") && !given_up)

@@ -93,10 +93,20 @@ static bool disk_is_own(const struct removal *removal, const char *path)
 	return is_in_own_directory(removal, path);
 }
 
+static bool removal_has_file(const struct removal *removal, const char *path)
+{
+	for (size_t i = 0; i < removal->files.count; i++)
+		if (strcmp(removal->files.items[i], path) == 0)
+			return true;
+	return false;
+}
+
 static void removal_add_disk(struct removal *removal, const char *path)
 {
 	const json_t *volume;
 
+	if (removal_has_file(removal, path))
+		return;
 	if (*path && disk_is_own(removal, path) &&
 	    volume_disk_name(removal->volumes, path, &volume))
 		argv_add(&removal->devices, path);
@@ -119,6 +129,30 @@ static bool take_nvram(struct ctl *ctl, struct removal *removal, struct ctl_erro
 	nvram = domain_import_stray_nvram(foreign, &nowhere);
 	removal_add_disk(removal, nvram ? nvram : "");
 	return true;
+}
+
+static void removal_add_file(struct removal *removal, const char *path)
+{
+	if (*path && !removal_has_file(removal, path))
+		argv_add(&removal->files, path);
+}
+
+/* The cluster has made the top images wherever they lie, but not the oldest one below them. */
+static void take_snapshot_files(struct removal *removal, const json_t *vm)
+{
+	const json_t *snapshot, *layer, *path;
+	size_t s, l;
+
+	json_array_foreach (json_object_get(vm, "unused"), s, path)
+		removal_add_file(removal, json_is_string(path) ? json_string_value(path) : "");
+	json_array_foreach (json_object_get(vm, "snapshots"), s, snapshot) {
+		removal_add_file(removal, field_text(snapshot, "definition"));
+		removal_add_file(removal, field_text(snapshot, "variables"));
+		json_array_foreach (json_object_get(snapshot, "layers"), l, layer) {
+			removal_add_file(removal, field_text(layer, "top"));
+			removal_add_disk(removal, field_text(layer, "below"));
+		}
+	}
 }
 
 static bool essence_uses_path(const json_t *essence, const char *path)
@@ -190,6 +224,7 @@ static bool removal_collect(struct ctl *ctl, const char *name, struct removal *r
 	json_array_foreach (json_object_get(vm, "former_names"), i, former)
 		if (json_is_string(former))
 			argv_add(&removal->names, json_string_value(former));
+	take_snapshot_files(removal, vm);
 	json_array_foreach (json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
 		if (ok && !field_true(disk, "cdrom"))
 			removal_add_disk(removal, field_text(disk, "source"));

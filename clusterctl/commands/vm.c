@@ -189,7 +189,7 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_cancel,
-		.brief = "cancel a migration",
+		.brief = "cancel a migration, or the merge of a snapshot",
 		.help = "Cancels the migration of a VM, which stays where it is. In the last "
 			"moments of a migration that is too late. Exits 0 if the VM stays, 1 if it "
 			"has moved.",
@@ -381,6 +381,58 @@ static const struct cli_command commands[] = {
 		.help = "Removes the disk that vm show lists as TARGET. Unmount it in the guest "
 			"first. Its file stays, and the answer says where.",
 		.example = "  clusterctl vm disk remove web1 vdb",
+	},
+	{
+		.words = "vm snapshot list",
+		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
+		.run = cmd_vm_snapshot_list,
+		.brief = "list snapshots",
+		.help = "Lists the snapshots of one VM, of a selection, or of all, the oldest "
+			"first. USED is the room that a snapshot's memory takes, and all that was "
+			"written between it and the next one.",
+		.example = "  clusterctl vm snapshot list web1",
+	},
+	{
+		.words = "vm snapshot add",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "memory", NULL, "keep its memory, too; it is paused while that is saved" },
+			{ "no-freeze", NULL, "do not ask its guest agent to freeze file systems" },
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_snapshot_add,
+		.brief = "take a snapshot, also while the VM runs",
+		.help = "Keeps the disks and the hardware of a VM as they are now, so that it can "
+			"go back to them. A snapshot is no backup: it is lost with its volume.",
+		.example = "  clusterctl vm snapshot add web1 before-update",
+	},
+	{
+		.words = "vm snapshot revert",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "stop", NULL, "switch it off if it runs, and start it afterwards" },
+			{ "cold", NULL, "do not use the snapshot's memory" },
+			ONLY_PLAN,
+			NO_QUESTION,
+		},
+		.flags = CLI_CHANGES | CLI_DESTROYS,
+		.run = cmd_vm_snapshot_revert,
+		.brief = "take a VM back to a snapshot",
+		.help = "Discards all that a VM has written since a snapshot, and all newer "
+			"snapshots; this one stays. With memory the VM goes on from that moment.",
+		.example = "  clusterctl vm snapshot revert web1 before-update --stop",
+	},
+	{
+		.words = "vm snapshot remove",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
+		.options = { ONLY_PLAN, NO_QUESTION },
+		.flags = CLI_CHANGES | CLI_DESTROYS,
+		.run = cmd_vm_snapshot_remove,
+		.brief = "remove a snapshot, also while the VM runs",
+		.help = "Merges what was written after a snapshot into its images. The VM keeps all "
+			"its data, and can no longer go back to that moment.",
+		.example = "  clusterctl vm snapshot remove web1 before-update",
 	},
 	{
 		.words = "vm nic list",

@@ -100,6 +100,9 @@ int command_disk_grow(struct command_builder *builder);
 int command_nic_add(struct command_builder *builder);
 int command_nic_set(struct command_builder *builder);
 int command_nic_remove(struct command_builder *builder);
+int command_snapshot_add(struct command_builder *builder);
+int command_snapshot_remove(struct command_builder *builder);
+int command_snapshot_revert(struct command_builder *builder);
 int command_fence_add(struct command_builder *builder);
 int command_fence_set(struct command_builder *builder);
 

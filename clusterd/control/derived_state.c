@@ -19,10 +19,12 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/start_queue.h"
 #include "fence/lease.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/snapshot.h"
 #include "messages/vm.h"
 
 /* Longer than any epoch takes to give way to the next one. */
@@ -613,6 +615,19 @@ static bool is_not_resumed(const struct view_source *source, const Wire__Vm *vm)
 	       source->wall_ms >= vm->since_ms + RESUME_LONG_MS && !silent_owner(source, vm);
 }
 
+static void say_snapshot_work(const Wire__Vm *vm, char *ret_detail, size_t size)
+{
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
+
+	if (vm->parked && !vm->detail[0])
+		snprintf(ret_detail, size, MSG_SNAPSHOT_PARKED);
+	else if (snapshot && vm->action == WIRE__VM__ACTION__SNAPSHOT && !vm->detail[0])
+		snprintf(ret_detail, size,
+			 snapshot->state == SNAPSHOT_STATE(MERGING) ? MSG_SNAPSHOT_MERGES
+								    : MSG_SNAPSHOT_AT_WORK,
+			 snapshot->name);
+}
+
 void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, char *ret_detail,
 		       size_t size)
 {
@@ -637,6 +652,7 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 		return;
 	}
 	snprintf(ret_detail, size, "%s", vm->detail);
+	say_snapshot_work(vm, ret_detail, size);
 	if (vm->queued)
 		queue_say(source->state, vm, ret_detail, size);
 	if (!source->standing.open)

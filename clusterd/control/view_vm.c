@@ -12,7 +12,9 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "domain/hardware.h"
+#include "messages/snapshot.h"
 
 enum { DIFFERENCE_SIZE = 600 };
 
@@ -107,6 +109,24 @@ static json_t *view_vm_protected(const struct view *view)
 	return json;
 }
 
+static void warn_of_snapshots(const struct view *view, json_t *list)
+{
+	enum { DAY_MS = 86400000 };
+	const Wire__Vm *vm = view->record;
+	const Wire__VmSnapshot *oldest = vm->n_snapshots ? vm->snapshots[0] : NULL;
+	const Wire__VmSnapshot *unfinished = snapshots_unfinished(vm);
+	uint64_t now_ms = view->source->wall_ms;
+	_cleanup_(freep) char *text = NULL;
+
+	if (unfinished && unfinished->stalled)
+		text = mem_printf(MSG_SNAPSHOT_STALLED, unfinished->name, unfinished->text);
+	else if (oldest && now_ms >= oldest->at_ms + SNAPSHOTS_OLD_DAYS * (uint64_t)DAY_MS)
+		text = mem_printf(MSG_SNAPSHOT_OLD, oldest->name, vm->name,
+				  (int)((now_ms - oldest->at_ms) / DAY_MS));
+	if (text)
+		json_array_append_new(list, view_text(text));
+}
+
 static json_t *view_vm_warnings(const struct view *view)
 {
 	const struct state *state = view->source->state;
@@ -124,6 +144,7 @@ static json_t *view_vm_warnings(const struct view *view)
 	}
 	if (affinity_warn_of_namesake(state, vm, &namesake))
 		json_array_append_new(list, view_text(buf_str(&namesake)));
+	warn_of_snapshots(view, list);
 	return list;
 }
 
@@ -305,6 +326,34 @@ static const struct view_field needs_fields[] = {
 };
 static const struct view_table needs_table = { "Needs", &wire__needs__descriptor, needs_fields };
 
+static const struct view_field layer_fields[] = {
+	{ "target", TEXT, "the disk" },
+	{ "below", TEXT, "its image as it was then" },
+	{ "format", TEXT, "the format of that" },
+	{ "top", TEXT, "the qcow2 image with what was written after it, until the next snapshot" },
+	{ 0 },
+};
+static const struct view_table layer_table = { "Layer of a snapshot",
+					       &wire__snapshot_layer__descriptor, layer_fields };
+
+static const struct view_field snapshot_fields[] = {
+	{ "id", NUMBER, "its number; a younger one has a higher one" },
+	{ "name", TEXT, "its name" },
+	{ "state", WORD, "whether it is ready, being taken, or being removed" },
+	{ "stalled", BOOLEAN, "the work on it waits for a start, or for the same command again" },
+	{ "text", TEXT, "why it is stalled, or what else should be known of it" },
+	{ "at_ms", NUMBER, "when it was taken" },
+	{ "who", TEXT, "by whom" },
+	{ "frozen", BOOLEAN, "the guest's file systems were frozen for it" },
+	{ "image", TEXT, "the file with its memory; `\"\"`: it has none" },
+	{ "definition", TEXT, "the file with the VM's definition of then" },
+	{ "variables", TEXT, "the file with its variables of UEFI; `\"\"`: it has none" },
+	{ "layers", OBJECTS, "its images", .of = &layer_table },
+	{ 0 },
+};
+static const struct view_table snapshot_table = { "Snapshot", &wire__vm_snapshot__descriptor,
+						  snapshot_fields };
+
 static const struct view_field queued_fields[] = {
 	{ "to", NUMBER, "the id of the node that it goes to; 0: not chosen yet" },
 	{ "how", WORD, "while it runs, or saved and restored" },
@@ -417,6 +466,9 @@ static const struct view_field vm_fields[] = {
 	  view_vm_change },
 	{ "changed_outside", TEXT, "what other tools have changed of it; `\"\"`: nothing" },
 	{ "image", TEXT, "the file with its saved memory" },
+	{ "snapshots", OBJECTS, "its snapshots, the oldest first", .of = &snapshot_table },
+	{ "unused", TEXTS, "files of former snapshots that its next start deletes" },
+	{ "parked", BOOLEAN, "it is started only for work on snapshots, and its guest does not run" },
 	{ "needs", OBJECT,
 	  "what a node must have to go on with it as it runs; `null`: unknown, or it is off",
 	  .of = &needs_table },

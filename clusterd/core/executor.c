@@ -229,6 +229,8 @@ static void ask_over(struct core *core, struct local_vm *local, unsigned slot,
 	done->op = was.op;
 	done->code = reply->code;
 	done->at_ms = core->now_ms;
+	done->frozen = reply->frozen;
+	done->memory = reply->memory;
 	replace_string(&done->text, reply->text);
 	replace_string(&done->chain, reply->chain);
 	if (reply->domain)

@@ -27,11 +27,12 @@ enum exec_request {
 	ASK_READY,
 	ASK_CHANGE,
 	ASK_RETRY,
+	ASK_SNAPSHOT,
 };
 
 /*
  * Asks at a time: the long one, one that may overtake it (cancel, kill, hand-over), one that only
- * looks whether the guest is ready, and a change of its hardware, for which it may take its time.
+ * looks whether the guest is ready, and a change of its hardware or snapshots, which may take long.
  */
 enum { SLOT_MAIN, SLOT_SIDE, SLOT_PROBE, SLOT_CHANGE, SLOTS };
 
@@ -48,6 +49,7 @@ struct exec_done {
 	uint64_t generation, op;
 	Wire__AgentReply__Code code;
 	char *text, *chain;
+	bool frozen, memory;		/* of a snapshot that is taken */
 	uint64_t at_ms;
 };
 
@@ -73,6 +75,7 @@ struct local_vm {
 	uint64_t needs_epoch, needs_ms;		/* when it was sent last */
 	uint64_t lease_generation, lease_ms;	/* of its wait for leases, and since when */
 	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
+	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
 
 	struct exec_slot slots[SLOTS];
 	struct exec_done done[SLOTS];
@@ -274,6 +277,13 @@ bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence);
  */
 void exec_change(struct vm_context *context);
 
+/* clusterd/core/vm/snapshot/exec_snapshot.c: the action SNAPSHOT of a guest that is here. */
+void exec_snapshot(struct vm_context *context);
+/* For a start or a restore; NULL: there is nothing to do. */
+Wire__SnapshotFiles *exec_snapshot_files(const Wire__Vm *vm);
+/* A start was answered with MERGED; false: the record knows that by now. */
+bool exec_report_found_merge(struct vm_context *context, const struct exec_done *done);
+
 /*
  * clusterd/core/vm/exec_readiness.c: finds out whether a guest that runs here is ready, and reports
  * it.
@@ -327,6 +337,11 @@ void exec_run_without_libvirt(struct vm_context *context);
  * a wake-up.
  */
 bool exec_busy(const struct vm_context *context, unsigned slot);
+/* The caller gives it a body. */
+Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot, enum exec_request kind,
+				 uint32_t deadline_ms);
+/* The longest downtime of a live migration; longer if the source has to be empty soon. */
+uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm);
 void exec_ask_start(struct vm_context *context);
 void exec_ask_stop(struct vm_context *context);
 void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_request kind);

@@ -186,6 +186,13 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/migration_queue.h \
 	%D%/vm/readiness.c \
 	%D%/vm/readiness.h \
+	%D%/vm/snapshot/apply_ask.c \
+	%D%/vm/snapshot/apply_private.h \
+	%D%/vm/snapshot/apply_settle.c \
+	%D%/vm/snapshot/apply_step.c \
+	%D%/vm/snapshot/exec_snapshot.c \
+	%D%/vm/snapshot/snapshots.c \
+	%D%/vm/snapshot/snapshots.h \
 	%D%/vm/start_order.c \
 	%D%/vm/start_order.h \
 	%D%/vm/start_queue.c \

@@ -86,9 +86,9 @@ static void judge_present(virConnectPtr conn, const char *uuid, uint64_t vm, uin
 }
 
 void lifecycle_on(virConnectPtr conn, const char *uuid, const char *xml, uint64_t vm,
-		  uint64_t generation, struct outcome *ret)
+		  uint64_t generation, bool paused, struct outcome *ret)
 {
-	virDomainPtr domain = virDomainCreateXML(conn, xml, 0);
+	virDomainPtr domain = virDomainCreateXML(conn, xml, paused ? VIR_DOMAIN_START_PAUSED : 0);
 
 	if (domain) {
 		virDomainFree(domain);

@@ -21,7 +21,7 @@
  * FAILED, for it must not be taken for what was asked for.
  */
 void lifecycle_on(virConnectPtr conn, const char *uuid, const char *xml, uint64_t vm,
-		  uint64_t generation, struct outcome *ret);
+		  uint64_t generation, bool paused, struct outcome *ret);
 
 /*
  * Whether it can be asked to end: which life of it that would be, by libvirt's id; or -1 with

@@ -345,12 +345,14 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 	}
 }
 
-static int memory_restore(virConnectPtr conn, const char *path)
+static int memory_restore(virConnectPtr conn, const char *path, const char *xml)
 {
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
 
 	r = virTypedParamsAddString(&params, &n, &max, VIR_DOMAIN_SAVE_PARAM_FILE, path);
+	if (r == 0 && xml)
+		r = virTypedParamsAddString(&params, &n, &max, VIR_DOMAIN_SAVE_PARAM_DXML, xml);
 	if (r == 0)
 		r = virDomainRestoreParams(conn, params, n, VIR_DOMAIN_SAVE_PAUSED);
 	virTypedParamsFree(params, n);
@@ -433,7 +435,7 @@ static bool was_restored(virConnectPtr conn, const char *uuid)
 			     strcmp(observed.reason, "migration") == 0);
 }
 
-void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path,
+void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path, const char *xml,
 			  struct outcome *ret)
 {
 	char consumed[PATH_SIZE];
@@ -454,7 +456,7 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 	if (r == -ENOENT) {
 		if (choose_image(path, consumed, &from, ret) < 0)
 			return;
-		if (memory_restore(conn, from) < 0) {
+		if (memory_restore(conn, from, xml) < 0) {
 			say_not_restored(conn, from, ret);
 			end_remains(conn, uuid);
 			return;
@@ -466,6 +468,32 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 	image_consume(path, consumed, ret);
 	if (ret->code != OUTCOME_OK)
 		end_remains(conn, uuid);
+}
+
+int saved_memory_make_place(const char *path)
+{
+	return saved_memory_path_ok(path) ? make_dirs(path) : -EINVAL;
+}
+
+int saved_memory_keep(const char *path)
+{
+	enum saved_memory_state state = IMAGE_NONE;
+	int r = saved_memory_look(path, &state);
+
+	if (r == 0 && state != IMAGE_COMPLETE)
+		r = -ENODATA;
+	if (r == 0)
+		r = image_path_sync(path, 0);
+	return r < 0 ? r : sync_parent(path);
+}
+
+int saved_memory_link(const char *kept, const char *path)
+{
+	_cleanup_(freep) char *consumed = mem_printf("%s.consumed", path);
+
+	if (!saved_memory_path_ok(kept) || !saved_memory_path_ok(path))
+		return -EINVAL;
+	return was_begun(consumed) || link(kept, path) == 0 || errno == EEXIST ? 0 : -errno;
 }
 
 /* NAME.direct is the probe of a save that ended while it looked how it may write. */

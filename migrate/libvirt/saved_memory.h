@@ -32,10 +32,20 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 /*
  * Restores from path, or from path.consumed, with its virtual CPUs stopped. OK: it is here, paused,
  * and the image is path.consumed; also when all that was done before. FAILED: the image is as it
- * was, and the guest not here, or what is here was not restored and has not run.
+ * was, and the guest not here, or what is here was not restored and has not run. xml: in place
+ * of the definition in the image; NULL: that one.
  */
-void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path,
+void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path, const char *xml,
 			  struct outcome *ret);
+
+/*
+ * For the memory of a snapshot, which libvirt writes by another call; all 0 or -errno. The
+ * directory is made; the image is complete and durable; and it gets a second name to be restored
+ * from, unless it has had that.
+ */
+int saved_memory_make_place(const char *path);
+int saved_memory_keep(const char *path);
+int saved_memory_link(const char *kept, const char *path);
 
 /*
  * Removes the image in all its forms: as it was saved, wholly or in part, and as it is once it was

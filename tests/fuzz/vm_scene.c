@@ -15,6 +15,7 @@
 #include "agents/vm/disk_identity.h"
 #include "agents/vm/image_owner.h"
 #include "agents/vm/qemu_version.h"
+#include "agents/vm/snapshot/start.h"
 #include "agents/vm/snapshot_overlay.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -474,7 +475,7 @@ bool chain_is_expected(const char *now, const char *accepted, const char *last,
 }
 
 void lifecycle_on(virConnectPtr conn, const char *uuid, const char *xml, uint64_t vm,
-		  uint64_t generation, struct outcome *ret)
+		  uint64_t generation, bool paused, struct outcome *ret)
 {
 	struct asked *asked = must_be_asked(WIRE__AGENT_REQUEST__BODY_START, uuid);
 	struct domain_mark mark;
@@ -643,12 +644,30 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 	take_outcome(ret);
 }
 
-void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path,
+void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path, const char *xml,
 			  struct outcome *ret)
 {
 	must_be_asked(WIRE__AGENT_REQUEST__BODY_RESTORE, uuid);
 	make(uuid);
 	take_outcome(ret);
+}
+
+/* Snapshots make and delete real files, which no input may name. */
+void vm_do_snapshot(struct request *request, struct libvirt_connection *link)
+{
+	request_finish(request, link, WIRE__AGENT_REPLY__CODE__TIMEOUT, "", NULL);
+}
+
+Wire__AgentReply__Code snapshot_before_start(const Wire__DomStart *start, char *ret_text,
+					     size_t size)
+{
+	return WIRE__AGENT_REPLY__CODE__OK;
+}
+
+bool snapshot_before_restore(virConnectPtr conn, const Wire__DomRestore *restore, char **ret_xml,
+			     struct outcome *ret)
+{
+	return true;
 }
 
 void saved_memory_drop(const char *path, struct outcome *ret)

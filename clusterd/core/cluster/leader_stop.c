@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/start_order.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/cluster.h"
 #include "wire/limits.h"
@@ -34,7 +35,7 @@ static void halt_stop_vm(struct core *core, const struct halting *halting, const
 	Wire__VmStep step = WIRE__VM_STEP__INIT;
 	char why[200];
 
-	if (halting->halt->save && vm->n_maybe == 1)
+	if (halting->halt->save && vm->n_maybe == 1 && !snapshots_are_busy(vm))
 		image = stale_image_place(core->state, vm, why, sizeof(why));
 	step.next = image ? WIRE__VM__PHASE__SAVING : WIRE__VM__PHASE__STOPPING;
 	step.image = image ? image : (char *)"";
@@ -66,8 +67,9 @@ static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *
 		halting->stays = vm;
 		halting->away = away;
 	}
-	/* If its hardware is being changed, that is over soon. */
-	if (runs && acts && vm->action != WIRE__VM__ACTION__CHANGE)
+	/* A change of its hardware, or work on a snapshot, is over soon. */
+	if (runs && acts && vm->action != WIRE__VM__ACTION__CHANGE &&
+	    vm->action != WIRE__VM__ACTION__SNAPSHOT)
 		halt_stop_vm(core, halting, vm, update);
 }
 

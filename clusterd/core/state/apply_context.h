@@ -40,6 +40,7 @@ apply_fn apply_genesis, apply_node_report, apply_node_verdict, apply_node_freeze
 apply_fn apply_vm_add, apply_vm_edit, apply_vm_remove, apply_vm_set, apply_vm_want, apply_vm_move,
 	apply_vm_cancel, apply_vm_accept, apply_vm_live, apply_vm_needs, apply_vm_change;
 apply_fn apply_vm_step, apply_vm_report;
+apply_fn apply_snapshot_ask, apply_snapshot_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
 	apply_fence_result, apply_went_alone;
 apply_fn apply_self_fence_set, apply_self_fence_silent;
@@ -281,7 +282,25 @@ unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback);
 /* apply_wanted_state.c: may anything be asked of the VM's state? */
 bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm);
 
-/* apply_hotplug.c: refuses while a change of the VM's hardware is under way. */
+/* snapshot/apply_settle.c: the effects of any change of a VM; apply_commit() calls it. */
+void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm);
+/* Ends the VM's operation if that is about a snapshot, as its steps have gone. */
+void apply_snapshots_end_operation(struct apply *apply, Wire__Vm *vm);
+/* A parked VM does not start, as its detail says: it stays off. */
+void apply_snapshots_give_up(struct apply *apply, Wire__Vm *vm);
+/* The guest runs with these images: snapshots that are not among them are lost. */
+void apply_snapshots_follow(struct apply *apply, Wire__Vm *vm, const Wire__Essence *live);
+/* The VM is being removed. */
+void apply_snapshots_forget(struct apply *apply, Wire__Vm *vm);
+/* snapshot/apply_ask.c: refuses while there is work on a snapshot. */
+bool apply_snapshots_idle(struct apply *apply, const Wire__Vm *vm);
+/* Do the VM's snapshots outlast this hardware, or a new name? */
+bool apply_snapshots_allow(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence);
+bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm);
+/* Cancels a merge; false: there is none. Refuses nothing. */
+bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm);
+
+/* apply_hotplug.c: refuses while the VM's hardware is being changed, or its snapshots are. */
 bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm);
 /* The owner reports how the change went. */
 void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *report);
@@ -305,12 +324,16 @@ void apply_vm_runs_as(struct apply *apply, Wire__Vm *vm, const Wire__VmLive *liv
 struct buf;
 bool apply_vm_tags(struct apply *apply, const char *before, const char *change, struct buf *out);
 bool apply_vm_is_off(const Wire__Vm *vm);
+/* As apply_vm_open(), for a report of its owner under the present right; NULL: refused. */
+Wire__Vm *apply_vm_open_owned(struct apply *apply, uint64_t id, uint64_t generation);
 
 /*
  * apply_migrate.c: the migration's turn has come (migration_queue.h), or step->detail says what is
  * against it and ends it. NULL, or why this is no time for it (static).
  */
 const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *step);
+/* A new name for a file of memory on the volume of `given`, for free(); NULL: it is on none. */
+char *apply_image_name(const struct apply *apply, const Wire__Vm *vm, const char *given);
 /* A drain sends the VM there when its turn comes; false: it cannot go. Refuses nothing. */
 bool apply_vm_send(struct apply *apply, Wire__Vm *vm, uint32_t to);
 /* A cluster stop saves the VM's memory where it runs. NULL, or why not. */
@@ -401,6 +424,8 @@ void apply_volumes_live_on(struct apply *apply, const Wire__Node *node);
 
 /* apply_stale_image.c: the record forgets its file of saved memory, which is stale then. */
 void apply_image_unused(struct apply *apply, Wire__Vm *vm);
+/* Such a file, which the caller takes off the record; "": none. */
+void apply_image_stale(struct apply *apply, const char *image);
 /* The volume is being removed: events name its stale images, which no node will remove. */
 void apply_stale_images_forget(struct apply *apply, const Wire__Volume *volume);
 

@@ -41,6 +41,7 @@ enum feature {
 	FEATURE_WAY_BACK = 2,
 	FEATURE_REMOVAL_WAITS = 2,	/* ring_removal_waits_for() */
 	FEATURE_MESSAGES = 2,	/* records keep messages as numbers and arguments */
+	FEATURE_SNAPSHOTS = 2,
 	FEATURE_TAGS = 2,	/* a VM has tags and notes, and can be renamed */
 	FEATURE_SCOPED_RULES = 2,	/* apart and spread by failure domain, and up to a number */
 	FEATURE_UNIQUE_MACS = 2,	/* no VM gets the MAC address of another one */

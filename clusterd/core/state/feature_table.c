@@ -26,6 +26,12 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__descriptor, 36, FEATURE_UNFIT_NODES },
 	{ &wire__vm__descriptor, 37, FEATURE_UNFIT_NODES },
 	{ &wire__vm__descriptor, 38, FEATURE_UNFIT_NODES },
+	{ &wire__vm__descriptor, 260, FEATURE_SNAPSHOTS },
+	{ &wire__vm__descriptor, 261, FEATURE_SNAPSHOTS },
+	{ &wire__vm__descriptor, 262, FEATURE_SNAPSHOTS },
+	{ &wire__vm__descriptor, 263, FEATURE_SNAPSHOTS },
+	{ &wire__command__descriptor, 260, FEATURE_SNAPSHOTS },
+	{ &wire__command__descriptor, 261, FEATURE_SNAPSHOTS },
 	{ &wire__vm__descriptor, 250, FEATURE_TAGS },
 	{ &wire__vm__descriptor, 251, FEATURE_TAGS },
 	{ &wire__vm__descriptor, 252, FEATURE_TAGS },
@@ -38,6 +44,10 @@ static const struct feature_field fields[] = {
 };
 static const struct feature_value values[] = {
 	{ &wire__vm_report__cause__descriptor, WIRE__VM_REPORT__CAUSE__UNFIT, FEATURE_UNFIT_NODES },
+	{ &wire__vm__action__descriptor, WIRE__VM__ACTION__SNAPSHOT, FEATURE_SNAPSHOTS },
+	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__SNAPSHOT, FEATURE_SNAPSHOTS },
+	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__MERGE, FEATURE_SNAPSHOTS },
+	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__REVERT, FEATURE_SNAPSHOTS },
 	{ &wire__dom_change__kind__descriptor, WIRE__DOM_CHANGE__KIND__NIC_SET,
 	  FEATURE_DEVICE_SETTINGS },
 	{ &wire__dom_change__kind__descriptor, WIRE__DOM_CHANGE__KIND__DISK_SET,

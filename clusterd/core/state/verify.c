@@ -49,6 +49,9 @@ static const char *vms_inconsistency(const struct state *state)
 		if ((vm->action == WIRE__VM__ACTION__CHANGE) != (vm->change != NULL) ||
 		    (vm->change && (!vm->change->essence || !vm->change->how)))
 			return "a change of a VM that is not whole";
+		for (size_t s = 0; s < vm->n_snapshots; s++)
+			if (!vm->snapshots[s]->n_layers)
+				return "a snapshot of no disk";
 		if (vm->queued && (vm->queued->to == 0 || vm->queued->to > NODE_MAX))
 			return "a migration to a node that cannot be";
 	}

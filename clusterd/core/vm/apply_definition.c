@@ -14,6 +14,7 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "domain/hardware.h"
 #include "messages/vm.h"
@@ -29,6 +30,15 @@ static size_t definition_size(const char *xml, const Wire__Essence *essence)
 	return essence ? size + protobuf_c_message_get_packed_size(&essence->base) : size;
 }
 
+static size_t snapshots_size(const Wire__Vm *vm)
+{
+	size_t size = 0;
+
+	for (size_t i = 0; vm && i < vm->n_snapshots; i++)
+		size += protobuf_c_message_get_packed_size(&vm->snapshots[i]->base);
+	return size;
+}
+
 /* Whether XML and essence leave room in the record for all else, and in the state for others. */
 static bool definition_fits(struct apply *apply, const Wire__Vm *instead, const char *xml,
 			    const Wire__Essence *essence)
@@ -38,7 +48,7 @@ static bool definition_fits(struct apply *apply, const Wire__Vm *instead, const 
 	all = state_bytes(apply->state, WIRE__TABLE__TABLE_VM) + size;
 	if (instead)
 		all -= definition_size(instead->xml, instead->essence);
-	return size <= DEFINITION_MAX &&
+	return size + snapshots_size(instead) <= DEFINITION_MAX &&
 	       (all <= STATE_VMS_BYTES ||
 		(instead && size <= definition_size(instead->xml, instead->essence)));
 }
@@ -302,7 +312,7 @@ static bool definition_has_room(struct apply *apply, const Wire__Vm *vm, const c
 	bool fits = definition_fits(apply, vm, xml, whole);
 
 	if (!fits)
-		refuse_large(apply, vm->name, definition_size(xml, whole));
+		refuse_large(apply, vm->name, definition_size(xml, whole) + snapshots_size(vm));
 	record_free(whole);
 	return fits;
 }
@@ -318,7 +328,8 @@ bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t dige
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_EDIT_MIGRATING, vm->name);
 		return false;
 	}
-	return apply_vm_unchanging(apply, vm) && definition_has_room(apply, vm, xml, essence) &&
+	return apply_vm_unchanging(apply, vm) && apply_snapshots_allow(apply, vm, essence) &&
+	       definition_has_room(apply, vm, xml, essence) &&
 	       disks_free(apply, vm->name, essence) && macs_free(apply, vm, essence);
 }
 
@@ -338,6 +349,14 @@ void apply_vm_take_definition(Wire__Vm *vm, const char *xml, const Wire__Essence
 {
 	Wire__Essence *whole = with_chains(essence, vm->essence);
 
+	/* libvirt writes only a part of a chain into a definition, and snapshots need all of it. */
+	for (size_t i = 0; vm->n_snapshots && i < whole->n_disks; i++) {
+		Wire__Disk *disk = whole->disks[i];
+		const Wire__Disk *known = snapshots_disk(vm->essence, disk->target);
+
+		if (known && strcmp(known->source, disk->source) == 0)
+			record_texts(&disk->n_chain, &disk->chain, known->chain, known->n_chain);
+	}
 	take_definition(vm, xml, whole);
 	record_free(whole);
 }
@@ -404,7 +423,7 @@ static bool may_rename(struct apply *apply, const Wire__Vm *vm, const char *name
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RENAME_NOT_OFF,
 			     vm->name, vm->name);
 	else
-		return true;
+		return apply_snapshots_allow_rename(apply, vm);
 	return false;
 }
 
@@ -503,6 +522,7 @@ void apply_vm_remove(struct apply *apply)
 	}
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_WAS_REMOVED);
 	tell_removed(apply, vm, remove->with_disks);
+	apply_snapshots_forget(apply, vm);
 	apply_image_unused(apply, vm);
 	apply->id = vm->id;
 	state_del(apply->state, WIRE__TABLE__TABLE_VM, vm->id, apply->update);
@@ -510,8 +530,7 @@ void apply_vm_remove(struct apply *apply)
 	record_free(vm);
 }
 
-/* Opens the VM for its owner's report of the running definition; NULL: refused. */
-static Wire__Vm *open_owned(struct apply *apply, uint64_t id, uint64_t generation)
+Wire__Vm *apply_vm_open_owned(struct apply *apply, uint64_t id, uint64_t generation)
 {
 	Wire__Vm *vm = apply_vm_open(apply, id);
 	const Wire__Node *node = state_node(apply->state, apply->command->node);
@@ -529,7 +548,7 @@ static Wire__Vm *open_owned(struct apply *apply, uint64_t id, uint64_t generatio
 void apply_vm_needs(struct apply *apply)
 {
 	const Wire__VmNeeds *needs = apply->command->vm_needs;
-	Wire__Vm *vm = open_owned(apply, needs->vm, needs->generation);
+	Wire__Vm *vm = apply_vm_open_owned(apply, needs->vm, needs->generation);
 
 	if (!vm)
 		return;
@@ -556,6 +575,7 @@ void apply_vm_runs_as(struct apply *apply, Wire__Vm *vm, const Wire__VmLive *liv
 	char chain[DOMAIN_CHAIN_DIGEST_SIZE];
 
 	if (live->live) {
+		apply_snapshots_follow(apply, vm, live->live);
 		vm_chain_next(vm, live->live, chain);
 		if (fits)
 			take_definition(vm, live->xml, live->live);
@@ -586,7 +606,7 @@ void apply_vm_runs_as(struct apply *apply, Wire__Vm *vm, const Wire__VmLive *liv
 void apply_vm_live(struct apply *apply)
 {
 	const Wire__VmLive *live = apply->command->vm_live;
-	Wire__Vm *vm = open_owned(apply, live->vm, live->generation);
+	Wire__Vm *vm = apply_vm_open_owned(apply, live->vm, live->generation);
 
 	if (!vm)
 		return;

@@ -20,7 +20,7 @@ enum { BOTH_MAX = WIRE_RECORD_MAX - 4096 };
 bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm)
 {
 	if (vm->action != WIRE__VM__ACTION__CHANGE)
-		return true;
+		return apply_snapshots_idle(apply, vm);
 	apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_HARDWARE_BUSY, vm->name,
 		     (unsigned long long)vm->action_op);
 	return false;

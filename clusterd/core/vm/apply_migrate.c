@@ -13,6 +13,7 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
@@ -26,7 +27,7 @@
  * what was left of another one may still be on its way to be removed. NULL, or for the caller to
  * free.
  */
-static char *new_image(const struct apply *apply, const Wire__Vm *vm, const char *given)
+char *apply_image_name(const struct apply *apply, const Wire__Vm *vm, const char *given)
 {
 	_cleanup_(freep) char *name = mem_printf("%s.%llu.sav", vm->uuid,
 						 (unsigned long long)apply->index);
@@ -41,7 +42,7 @@ static char *new_image(const struct apply *apply, const Wire__Vm *vm, const char
 
 static bool image_ok(struct apply *apply, const Wire__Vm *vm, const char *given)
 {
-	_cleanup_(freep) char *image = new_image(apply, vm, given);
+	_cleanup_(freep) char *image = apply_image_name(apply, vm, given);
 
 	if (image)
 		return true;
@@ -148,7 +149,7 @@ static void migration_begin(struct apply *apply, Wire__Vm *vm, uint32_t id, Wire
 {
 	const Wire__Node *to = state_node(apply->state, id);
 	bool live = how == WIRE__VM_MOVE__HOW__LIVE;
-	_cleanup_(freep) char *image = live ? NULL : new_image(apply, vm, given);
+	_cleanup_(freep) char *image = live ? NULL : apply_image_name(apply, vm, given);
 
 	if (!live && state_operation(apply->state, vm->op)->kind == WIRE__OPERATION__KIND__LIVE)
 		becomes_quick(apply, vm->op);
@@ -178,10 +179,13 @@ const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 
 	if (!halt || !halt->save)
 		return MSG_VM_SAVE_UNWANTED;
+	/* The memory would name other images than the record does. */
+	if (snapshots_are_busy(vm))
+		return MSG_VM_STALE;
 	/* A second copy may have been found since this was proposed. */
 	if (vm->n_maybe != 1)
 		return MSG_VM_SAVE_SECOND_COPY;
-	image = new_image(apply, vm, given);
+	image = apply_image_name(apply, vm, given);
 	if (!image)
 		return MSG_VM_SAVE_NO_ROOM;
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_CLUSTER_STOPPED);
@@ -495,6 +499,10 @@ void apply_vm_cancel(struct apply *apply)
 
 	if (!vm)
 		return;
+	if (apply_snapshots_cancel(apply, vm)) {
+		apply_vm_close(apply, vm);
+		return;
+	}
 	if (vm->phase != WIRE__VM__PHASE__COPYING && vm->phase != WIRE__VM__PHASE__SAVING &&
 	    !vm->queued) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CANCEL_NOTHING,

@@ -47,6 +47,8 @@ static void memory_lost(struct apply *apply, Wire__Vm *vm, enum vm_phase before,
 static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase before, bool death,
 			      const char *why)
 {
+	if (before == VM_PHASE_STOPPING)
+		apply_snapshots_end_operation(apply, vm);
 	apply_image_unused(apply, vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
 	vm->force = vm->cancel = false;
@@ -349,7 +351,11 @@ void apply_vm_tell_waiting(struct apply *apply, Wire__Vm *vm)
 {
 	const Wire__Operation *op = vm->op ? state_operation(apply->state, vm->op) : NULL;
 
-	if (op && op->kind == WIRE__OPERATION__KIND__START && vm->detail[0])
+	if (vm->parked && vm->phase == PHASE(OFF) && vm->detail[0])
+		apply_snapshots_give_up(apply, vm);
+	else if (op && vm->detail[0] &&
+		 (op->kind == WIRE__OPERATION__KIND__START ||
+		  op->kind == WIRE__OPERATION__KIND__REVERT))
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, vm->detail);
 }
 

@@ -72,7 +72,15 @@ static void now_running(struct apply *apply, const struct report *report)
 	record_text(&vm->seen_reason, "");
 	record_text(&vm->detail, "");
 	apply_image_unused(apply, vm);
+	/* A start and a restore have deleted them. */
+	if (vm->phase != PHASE(RESUMING))
+		record_texts(&vm->n_unused, &vm->unused, NULL, 0);
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
+	if (vm->parked) {
+		vm->seen = WIRE__VM__SEEN__SUSPENDED;
+		record_text(&vm->seen_reason, "user");
+		return;
+	}
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RUNS_ON,
 		       node_name(apply->state, report->id));
 	apply_incident_runs(apply, vm->id, report->id);
@@ -90,7 +98,7 @@ static void found_at_owner(const struct report *report)
 /* The VM runs or is paused as requested; a migration that waits for its turn goes on waiting. */
 static void end_asked(struct apply *apply, Wire__Vm *vm)
 {
-	if (!vm->queued)
+	if (!vm->queued && vm->action != WIRE__VM__ACTION__SNAPSHOT)
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__DONE, "");
 }
 

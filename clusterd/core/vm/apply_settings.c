@@ -386,6 +386,10 @@ void apply_vm_set(struct apply *apply)
 		record_free(vm);
 		return;
 	}
+	if (vm->unmanaged && !apply_snapshots_idle(apply, state_vm(apply->state, vm->id))) {
+		record_free(vm);
+		return;
+	}
 	apply->id = vm->id;
 	change_hands(apply, vm);
 	for (size_t i = 0; i < set->n_changes; i++)

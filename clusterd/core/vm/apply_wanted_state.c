@@ -252,7 +252,9 @@ void apply_vm_want(struct apply *apply)
 		record_free(vm);
 		return;
 	}
-	if (!is_cold_start(apply, vm, want) && !apply_vm_may_want(apply, vm)) {
+	if ((!is_cold_start(apply, vm, want) && !apply_vm_may_want(apply, vm)) ||
+	    (want->wanted != WIRE__VM__WANTED__STOPPED && !is_stopping(vm) &&
+	     !apply_snapshots_idle(apply, vm))) {
 		record_free(vm);
 		return;
 	}

@@ -57,8 +57,8 @@ bool exec_too_soon(struct vm_context *context, enum exec_request kind)
 
 /* ------------------------------------------------------------------ asks */
 
-static Wire__AgentRequest *new_ask(struct vm_context *context, unsigned slot,
-				   enum exec_request kind, uint32_t deadline_ms)
+Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot,
+				 enum exec_request kind, uint32_t deadline_ms)
 {
 	struct ask *ask = core_ask(context->core, AGENT_VM, deadline_ms, context->update);
 	Wire__AgentRequest *request = wire_new(&wire__agent_request__descriptor);
@@ -105,8 +105,8 @@ void exec_ask_start(struct vm_context *context)
 	Wire__AgentRequest *request;
 	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
 
-	request = new_ask(context, SLOT_MAIN, ASK_START,
-			  setting_as_ms(context, SET_VM_START_TIMEOUT_S));
+	request = exec_new_ask(context, SLOT_MAIN, ASK_START,
+			       setting_as_ms(context, SET_VM_START_TIMEOUT_S));
 	wire_set(&start->xml, context->vm->xml);
 	wire_set(&start->chain_accepted, context->vm->chain_accepted);
 	wire_set(&start->last_chain, context->vm->chain_last);
@@ -119,6 +119,8 @@ void exec_ask_start(struct vm_context *context)
 	start->elsewhere =
 		host_resource_ran_elsewhere(context->core->state, context->vm, context->core->node);
 	shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
+	start->files = exec_snapshot_files(context->vm);
+	start->paused = context->vm->parked;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_START;
 	request->start = start;
 }
@@ -131,7 +133,7 @@ void exec_ask_stop(struct vm_context *context)
 	Wire__DomStop *stop = wire_new(&wire__dom_stop__descriptor);
 	Wire__AgentRequest *request;
 
-	request = new_ask(context, SLOT_MAIN, ASK_STOP, grace_ms + QUICK_MS);
+	request = exec_new_ask(context, SLOT_MAIN, ASK_STOP, grace_ms + QUICK_MS);
 	stop->grace_ms = grace_ms;
 	stop->force = context->vm->force;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_STOP;
@@ -152,8 +154,7 @@ static char *fill_in(const char *pattern, const char *address)
 			  address, is_ipv6 ? "]" : "", hole + 2);
 }
 
-/* The longest downtime of a live migration; longer if the source has to be empty soon. */
-static uint32_t longest_pause_ms(const struct core *core, const Wire__Vm *vm)
+uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = state_node(core->state, vm->owner);
 	uint32_t pause_ms = vm->max_blackout_ms
@@ -190,7 +191,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	migrate->tls = state_setting_number(state, SET_MIGRATION_TLS);
 	migrate->bandwidth_mib_s =
 		(uint32_t)state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S);
-	migrate->max_blackout_ms = longest_pause_ms(core, vm);
+	migrate->max_blackout_ms = exec_longest_pause_ms(core, vm);
 	/* A VM's own lower limit takes precedence. */
 	migrate->max_downtime_ms =
 		vm->max_blackout_ms && vm->max_blackout_ms < downtime_ms ? vm->max_blackout_ms
@@ -210,7 +211,7 @@ static uint32_t planned_for(const struct vm_context *context)
 
 void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_request kind)
 {
-	Wire__AgentRequest *request = new_ask(context, slot, kind, QUICK_MS);
+	Wire__AgentRequest *request = exec_new_ask(context, slot, kind, QUICK_MS);
 
 	switch (kind) {
 	case ASK_KILL:
@@ -253,14 +254,14 @@ void exec_ask_migrate(struct vm_context *context)
 	context->local->moves_generation = context->vm->generation;
 	context->local->moves++;
 	context->local->moved_ms = context->core->now_ms;
-	request = new_ask(context, SLOT_MAIN, ASK_MIGRATE, 24 * 3600 * 1000);
+	request = exec_new_ask(context, SLOT_MAIN, ASK_MIGRATE, 24 * 3600 * 1000);
 	request->body_case = WIRE__AGENT_REQUEST__BODY_MIGRATE;
 	request->migrate = make_migrate(context->core, context->vm, context->vm->to);
 }
 
 void exec_ask_hand_over(struct vm_context *context)
 {
-	Wire__AgentRequest *request = new_ask(context, SLOT_SIDE, ASK_HAND_OVER, QUICK_MS);
+	Wire__AgentRequest *request = exec_new_ask(context, SLOT_SIDE, ASK_HAND_OVER, QUICK_MS);
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_HAND_OVER;
 	request->hand_over = wire_new(&wire__dom_hand_over__descriptor);
@@ -270,8 +271,8 @@ void exec_ask_hand_over(struct vm_context *context)
 
 void exec_ask_save(struct vm_context *context)
 {
-	Wire__AgentRequest *request = new_ask(context, SLOT_MAIN, ASK_SAVE,
-					      setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
+	Wire__AgentRequest *request = exec_new_ask(context, SLOT_MAIN, ASK_SAVE,
+						   setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_SAVE;
 	request->save = wire_new(&wire__dom_save__descriptor);
@@ -284,17 +285,18 @@ void exec_ask_save(struct vm_context *context)
 
 void exec_ask_restore(struct vm_context *context)
 {
-	Wire__AgentRequest *request = new_ask(context, SLOT_MAIN, ASK_RESTORE,
-					      setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
+	Wire__AgentRequest *request = exec_new_ask(context, SLOT_MAIN, ASK_RESTORE,
+						   setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_RESTORE;
 	request->restore = wire_new(&wire__dom_restore__descriptor);
 	wire_set(&request->restore->path, context->vm->image);
+	request->restore->files = exec_snapshot_files(context->vm);
 }
 
 void exec_ask_ready(struct vm_context *context, const struct ready *ready)
 {
-	Wire__AgentRequest *request = new_ask(context, SLOT_PROBE, ASK_READY, QUICK_MS);
+	Wire__AgentRequest *request = exec_new_ask(context, SLOT_PROBE, ASK_READY, QUICK_MS);
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_READY;
 	request->ready = wire_new(&wire__dom_ready__descriptor);
@@ -304,7 +306,7 @@ void exec_ask_ready(struct vm_context *context, const struct ready *ready)
 
 void exec_ask_change(struct vm_context *context)
 {
-	Wire__AgentRequest *request = new_ask(context, SLOT_CHANGE, ASK_CHANGE, CHANGE_MS);
+	Wire__AgentRequest *request = exec_new_ask(context, SLOT_CHANGE, ASK_CHANGE, CHANGE_MS);
 
 	/* The running definition is reported anew. */
 	wire_free(steal_ptr(context->local->live));

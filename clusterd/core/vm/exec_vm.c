@@ -10,6 +10,7 @@
 #include "clusterd/core/executor_private.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
 #include "messages/vm.h"
@@ -30,6 +31,8 @@ enum { MOVES_MAX = 3, MOVE_BEGINS_MS = 1000, MOVE_PAUSE_MS = 500 };
 enum { LEASE_MS = 90000 };
 /* Between two tries to let a guest go on that a disk has stopped. */
 enum { RETRY_MIN_MS = 2000, RETRY_MAX_MS = 30000 };
+/* A merge pauses its guest for a moment; one that lasts so long is reported like any other. */
+enum { MERGE_PAUSE_MS = 60000 };
 
 static bool domain_is(const struct vm_context *context, Wire__DomainNews__State state)
 {
@@ -153,17 +156,28 @@ static bool may_run_elsewhere(struct vm_context *context)
 	return true;
 }
 
+static bool is_parked_here(const struct vm_context *context, const struct exec_done *start)
+{
+	return context->vm->parked && domain_is(context, STATE(PAUSED)) && start &&
+	       start->code == WIRE__AGENT_REPLY__CODE__OK;
+}
+
 static void phase_starting(struct vm_context *context)
 {
 	const struct exec_done *done = exec_done(context, ASK_START);
 	struct executor *executor = context->core->executor;
 
-	if (domain_is(context, STATE(RUNNING))) {
+	if (domain_is(context, STATE(RUNNING)) || is_parked_here(context, done)) {
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 		return;
 	}
 	if (exec_busy(context, SLOT_MAIN))
 		return;
+	if (done && done->code == WIRE__AGENT_REPLY__CODE__MERGED) {
+		if (exec_report_found_merge(context, done))
+			return;
+		done = NULL;
+	}
 	if (context->vm->look && is_absent(context)) {
 		give_back(context);
 		return;
@@ -290,10 +304,28 @@ static void run_paused(struct vm_context *context)
 		retry_paused_write(context);
 }
 
+/* Only the agent may let the guest go on meanwhile: it knows which images that would write. */
+static void run_snapshot(struct vm_context *context)
+{
+	const struct local_vm *local = context->local;
+
+	if (domain_is(context, STATE(PAUSED)) && context->vm->seen == WIRE__VM__SEEN__ACTIVE &&
+	    (disk_pause_by_disk(local->reason) ||
+	     (strcmp(local->reason, "user") == 0 &&
+	      context->core->now_ms >= local->state_ms + MERGE_PAUSE_MS)))
+		exec_report(context, SAYS(PAUSED), CAUSE(UNKNOWN),
+			    disk_pause_by_disk(local->reason) ? local->text : "");
+	exec_snapshot(context);
+}
+
 static void phase_run(struct vm_context *context)
 {
 	if (!is_self(context, context->vm->owner)) {
 		no_part(context);
+		return;
+	}
+	if (context->vm->action == WIRE__VM__ACTION__SNAPSHOT && !is_absent(context)) {
+		run_snapshot(context);
 		return;
 	}
 	switch (context->local->state) {
@@ -313,7 +345,8 @@ static void phase_run(struct vm_context *context)
 	/* While it changes, it is neither what it was nor what it will be. */
 	if (context->vm->change)
 		exec_change(context);
-	else if (!vm_action_changes_disks(context->vm->action))
+	else if (!vm_action_changes_disks(context->vm->action) &&
+		 !snapshots_are_switching(context->vm))
 		exec_tell_live(context);
 	exec_tell_ready(context);
 }
@@ -343,6 +376,8 @@ static void phase_stopping(struct vm_context *context)
 	}
 	if (context->vm->force)
 		ask_once(context, SLOT_SIDE, ASK_KILL);
+	else if (context->local->slots[SLOT_CHANGE].kind == ASK_SNAPSHOT)
+		return; /* A guest that is paused or frozen for a moment would not shut down. */
 	else if (!exec_busy(context, SLOT_MAIN) && !exec_too_soon(context, ASK_STOP))
 		exec_ask_stop(context);
 }

@@ -46,19 +46,24 @@ static void image_list_add(struct apply *apply, Wire__Volume *volume, const char
 	volume->leftovers[volume->n_leftovers++] = leftover;
 }
 
-void apply_image_unused(struct apply *apply, Wire__Vm *vm)
+void apply_image_stale(struct apply *apply, const char *image)
 {
 	const char *name;
-	const Wire__Volume *volume = stale_image_volume(apply->state, vm->image, &name);
+	const Wire__Volume *volume = stale_image_volume(apply->state, image, &name);
 
 	if (volume && *name && strlen(name) <= WIRE_NAME_MAX) {
 		Wire__Volume *copy = apply_edit_volume(apply, volume->id);
 
 		image_list_add(apply, copy, name);
 		apply_put(apply, copy);
-	} else if (vm->image[0]) {
-		tell_forgotten(apply, vm->image, MSG_VOLUME_IMAGE_NO_VOLUME);
+	} else if (image[0]) {
+		tell_forgotten(apply, image, MSG_VOLUME_IMAGE_NO_VOLUME);
 	}
+}
+
+void apply_image_unused(struct apply *apply, Wire__Vm *vm)
+{
+	apply_image_stale(apply, vm->image);
 	record_text(&vm->image, "");
 }
 

@@ -40,7 +40,7 @@ static struct outcome start(virConnectPtr conn, uint64_t vm, uint64_t generation
 
 	CU_ASSERT_EQUAL_FATAL(domain_for_start(definition, strlen(definition), vm, generation,
 					       "web1", NULL, &xml), 0);
-	lifecycle_on(conn, UUID, buf_str(&xml), vm, generation, &outcome);
+	lifecycle_on(conn, UUID, buf_str(&xml), vm, generation, false, &outcome);
 	return outcome;
 }
 
@@ -115,7 +115,7 @@ static void test_unfit_here(void)
 	for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
 		struct outcome outcome = { .code = OUTCOME_OK };
 
-		lifecycle_on(conn, UUID, wrong[i], 12, 3, &outcome);
+		lifecycle_on(conn, UUID, wrong[i], 12, 3, false, &outcome);
 		CU_ASSERT_EQUAL(outcome.code, OUTCOME_UNFIT);
 		CU_ASSERT_NOT_EQUAL(outcome.text[0], '\0');
 	}

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/vm/snapshot/layer_file.h"
+
+#include <dirent.h>
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "agents/vm/snapshot_overlay.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "migrate/libvirt/qemu_process.h"
+#include "process/run.h"
+
+enum { TOOL_MS = 60000, TOOL_CPU_S = 30, TOOL_BYTES = 1 << 30, TOOL_ERRORS_MAX = 400 };
+enum { VARIABLES_MAX = 64 << 20 };	/* the flash of an ARM machine */
+
+struct mark {
+	char word[4];
+	uint32_t generation;
+};
+
+static void layer_fd_close(int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+}
+
+DEFINE_CLEANUP(DIR *, closedir);
+
+int layer_file_sync(const char *path)
+{
+	_cleanup_(layer_fd_close) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
+}
+
+static int sync_directory_of(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	_cleanup_(freep) char *directory = slash ? mem_strndup(path, (size_t)(slash - path) + 1) : NULL;
+
+	return directory ? layer_file_sync(directory) : -EINVAL;
+}
+
+/* Hidden, so that nothing takes a half-made file for an image (snapshot_overlay.h). */
+static char *draft_path(const char *path)
+{
+	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+
+	return mem_printf("%.*s.%s.new", (int)(name - path), path, name);
+}
+
+static int run_qemu_img(struct argv *argv, char *ret_why, size_t size)
+{
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+	const struct run run = { .argv = argv, .errors_max = TOOL_ERRORS_MAX,
+				 .memory_bytes = TOOL_BYTES, .cpu_s = TOOL_CPU_S,
+				 .is_private = true, .death_signal = SIGKILL };
+	int r = run_program(&run, NULL, 0, TOOL_MS, &result);
+
+	if (r == 0 && result.exited && result.status == 0)
+		return 0;
+	snprintf(ret_why, size, "%s", r < 0 ? strerror(-r)
+			       : result.timed_out ? "qemu-img did not end within a minute"
+						  : buf_str(&result.errors));
+	return r < 0 ? r : -EIO;
+}
+
+/* As in libvirt, a refusal is no error: that file system may not need the change. */
+static void take_owner(const char *path, const struct stat *of)
+{
+	if (chown(path, of->st_uid, of->st_gid) < 0 || chmod(path, (of->st_mode & 0660) | 0600) < 0)
+		fprintf(stderr, "owner of=%s failed: %m\n", path);
+}
+
+/*
+ * link() replaces nothing, however late it comes. The image is no younger than the one below, so it
+ * is not taken for one that a guest has written.
+ */
+static int publish_image(const char *draft, const char *top, const struct stat *below)
+{
+	const struct timespec times[] = { below->st_mtim, below->st_mtim };
+	int r;
+
+	take_owner(draft, below);
+	utimensat(AT_FDCWD, draft, times, 0);
+	r = layer_file_sync(draft);
+	if (r == 0 && link(draft, top) < 0 && errno != EEXIST)
+		r = -errno;
+	unlink(draft);
+	return r < 0 ? r : sync_directory_of(top);
+}
+
+int layer_file_make(const Wire__SnapshotLayer *layer, char *ret_why, size_t size)
+{
+	_cleanup_(freep) char *draft = draft_path(layer->top);
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	char why[TOOL_ERRORS_MAX + 1] = "";
+	struct stat below;
+	int r;
+
+	if (access(layer->top, F_OK) == 0) {
+		r = sync_directory_of(layer->top);
+	} else if (errno != ENOENT || stat(layer->below, &below) < 0) {
+		r = -errno;
+	} else {
+		/* A draft that is left may be a second name of an image by now. */
+		unlink(draft);
+		argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", "qcow2", "-F",
+			     layer->format, "-b", layer->below, "--", draft, NULL);
+		r = run_qemu_img(&argv, why, sizeof(why));
+		if (r == 0)
+			r = publish_image(draft, layer->top, &below);
+	}
+	if (r < 0)
+		snprintf(ret_why, size, "no image can be made above %.200s: %.300s", layer->below,
+			 *why ? why : strerror(-r));
+	return r;
+}
+
+int layer_file_relink(const char *image, const char *below, char *ret_why, size_t size)
+{
+	_cleanup_(argv_free) struct argv argv = { 0 };
+
+	if (overlay_names(image, below))
+		return 0;
+	argv_add_all(&argv, "/usr/bin/qemu-img", "rebase", "-u", "-t", "writeback", "-f", "qcow2",
+		     "-F", "qcow2", "-b", below, "--", image, NULL);
+	return run_qemu_img(&argv, ret_why, size);
+}
+
+static int replace_file(const char *path, const void *data, size_t len, const struct stat *like)
+{
+	_cleanup_(freep) char *draft = draft_path(path);
+	_cleanup_(layer_fd_close) int fd = -1;
+	ssize_t n;
+
+	unlink(draft);
+	fd = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return -errno;
+	n = write(fd, data, len);
+	if (n >= 0 && (size_t)n != len)
+		return -ENOSPC;
+	if (n >= 0 && like)
+		take_owner(draft, like);
+	return n < 0 || fsync(fd) < 0 || rename(draft, path) < 0 ? -errno : sync_directory_of(path);
+}
+
+int layer_file_write(const char *path, const char *text)
+{
+	return replace_file(path, text, strlen(text), NULL);
+}
+
+int layer_file_copy(const char *from, const char *to)
+{
+	_cleanup_(layer_fd_close) int fd = open(from, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	_cleanup_(freep) char *data = NULL;
+	struct stat st;
+	ssize_t n;
+
+	if (fd < 0 || fstat(fd, &st) < 0)
+		return -errno;
+	if (!S_ISREG(st.st_mode) || st.st_size > VARIABLES_MAX)
+		return -EFBIG;
+	data = mem_array(1, (size_t)st.st_size + 1);
+	n = read(fd, data, (size_t)st.st_size);
+	if (n != st.st_size)
+		return n < 0 ? -errno : -EIO;
+	return replace_file(to, data, (size_t)n, &st);
+}
+
+int layer_file_delete(const char *path)
+{
+	_cleanup_(freep) char *draft = draft_path(path);
+
+	unlink(draft);
+	if (unlink(path) < 0)
+		return errno == ENOENT ? 0 : -errno;
+	return sync_directory_of(path);
+}
+
+/* ---------------------------------------------------------------- marks */
+
+int layer_file_mark(const char *top, uint64_t generation)
+{
+	const struct mark mark = { { 'G', 'O', 'N', 'E' }, htobe32((uint32_t)generation) };
+	_cleanup_(layer_fd_close) int fd = open(top, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+
+	if (fd < 0)
+		return -errno;
+	errno = EIO;
+	return pwrite(fd, &mark, sizeof(mark), 0) != sizeof(mark) || fdatasync(fd) < 0 ? -errno : 0;
+}
+
+int layer_file_read_mark(const char *top, uint64_t generation, enum layer_mark *ret)
+{
+	_cleanup_(layer_fd_close) int fd = open(top, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	struct mark mark = { 0 };
+
+	if (fd < 0)
+		return -errno;
+	/* This node may remember the header from before another one wrote it. */
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	if (pread(fd, &mark, sizeof(mark), 0) < 0)
+		return -errno;
+	if (memcmp(mark.word, "GONE", sizeof(mark.word)) != 0)
+		*ret = LAYER_UNMARKED;
+	else if (be32toh(mark.generation) == (uint32_t)generation)
+		*ret = LAYER_MARKED;
+	else
+		*ret = LAYER_MARKED_BY_OTHER;
+	return 0;
+}
+
+/* ---------------------------------------------------------------- looking */
+
+int layer_file_room(const char *path, struct layer_room *ret)
+{
+	struct statvfs fs;
+	struct stat st;
+
+	if (stat(path, &st) < 0 || statvfs(path, &fs) < 0)
+		return -errno;
+	*ret = (struct layer_room){
+		.length = (uint64_t)st.st_size,
+		.used = (uint64_t)st.st_blocks * 512,
+		.free = (uint64_t)fs.f_bavail * fs.f_frsize,
+		.total = (uint64_t)(fs.f_blocks - fs.f_bfree + fs.f_bavail) * fs.f_frsize,
+	};
+	return 0;
+}
+
+/* By the names: stat() would wait for each of its other disks, too. */
+int layer_file_is_open(const char *uuid, const char *path)
+{
+	_cleanup_(freep) char *real = realpath(path, NULL), *fds = NULL;
+	_cleanup_(closedirp) DIR *directory = NULL;
+	const struct dirent *entry;
+	pid_t pid;
+	int r;
+
+	if (!real)
+		return errno == ENOENT ? 0 : -errno;
+	r = qemu_process_find(uuid, &pid);
+	if (r < 0)
+		return r;
+	fds = mem_printf("/proc/%d/fd", (int)pid);
+	directory = opendir(fds);
+	if (!directory)
+		return -errno;
+	while (errno = 0, entry = readdir(directory)) {
+		char name[PATH_MAX];
+		ssize_t n = readlinkat(dirfd(directory), entry->d_name, name, sizeof(name));
+
+		if (n > 0 && (size_t)n == strlen(real) && memcmp(name, real, (size_t)n) == 0)
+			return 1;
+	}
+	return -errno;
+}

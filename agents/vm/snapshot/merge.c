@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Merges one layer of a snapshot. QEMU's job outlasts a request, the agent and libvirtd; each
+ * request looks how far it is, and goes on from there for some seconds.
+ *
+ * The guest itself changes images when the newest layer is merged. It stands still from before that
+ * until the top image is marked, so a start from an unmarked top never misses a write.
+ */
+#include <string.h>
+
+#include "agents/vm/snapshot/layer_file.h"
+#include "agents/vm/snapshot/work.h"
+#include "base/text.h"
+#include "domain/device/disk_image.h"
+#include "process/clock.h"
+
+enum {
+	SLICE_MS = 3000,
+	LOOK_MIN_MS = 5, LOOK_MAX_MS = 100,
+	CLOSE_MS = 5000,	/* for QEMU to close the image that it has left */
+	OUTRUN_MS = 20000,	/* so long without coming nearer, and the guest is faster */
+	SPARE_PERCENT = 5,	/* of the volume */
+};
+
+struct merge {
+	struct snapshot_work *work;
+	const Wire__SnapshotLayer *layer;
+	struct vm_merge *kept;
+	uint64_t until_ms;
+	uint64_t held_until_ms;		/* the guest is paused so that the job catches up; 0: no */
+	bool has_job;
+	virDomainBlockJobInfo job;
+	struct outcome end;		/* why the job is ended; OK: it is not */
+};
+
+/* In this order: a job that has just ended is seen in the definition. */
+static bool merge_look(struct merge *merge)
+{
+	struct snapshot_work *work = merge->work;
+	int r = virDomainGetBlockJobInfo(work->domain, merge->layer->target, &merge->job, 0);
+
+	merge->has_job = r == 1;
+	if (r < 0)
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", connection_error());
+	return r >= 0 && snapshot_work_look(work);
+}
+
+/* The image right above that one, "" for the one that the guest writes; NULL: it has no such. */
+static const char *image_above(const Wire__Disk *disk, const char *image)
+{
+	if (disk && strcmp(disk->source, image) == 0)
+		return "";
+	for (size_t i = 0; disk && i < disk->n_chain; i++)
+		if (strcmp(disk->chain[i], image) == 0)
+			return i ? disk->chain[i - 1] : disk->source;
+	return NULL;
+}
+
+/* ---------------------------------------------------------------- the end */
+
+/* libvirt can take a job that was ended for one that was completed; QEMU is asked, too. */
+static int await_top_closed(const struct merge *merge)
+{
+	uint64_t until_ms = clock_ms() + CLOSE_MS;
+	int r;
+
+	while ((r = layer_file_is_open(merge->work->request->guest->uuid, merge->layer->top)) > 0 &&
+	       clock_ms() < until_ms)
+		clock_sleep(LOOK_MIN_MS);
+	return r;
+}
+
+/* QEMU has linked the images anew before it has flushed them. */
+static void finish_merge(struct merge *merge, const char *above)
+{
+	struct snapshot_work *work = merge->work;
+	int r = await_top_closed(merge);
+
+	if (r == 0)
+		r = layer_file_sync(merge->layer->below);
+	if (r == 0)
+		r = *above ? layer_file_sync(above)
+			   : layer_file_mark(merge->layer->top, work->request->body->domain->generation);
+	if (r != 0)
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%.300s: %s", merge->layer->top,
+			    r > 0 ? "QEMU has it open still" : strerror(-r));
+	else if (snapshot_work_resume(work))
+		outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
+}
+
+/* The guest is on its top image, and stays there. */
+static void leave_merge(struct merge *merge, const struct outcome *outcome)
+{
+	if (snapshot_work_resume(merge->work))
+		merge->work->outcome = *outcome;
+}
+
+/* ---------------------------------------------------------------- the beginning */
+
+static bool merge_has_room(struct merge *merge)
+{
+	char need[TEXT_QUANTITY_SIZE], left[TEXT_QUANTITY_SIZE];
+	struct layer_room top, below;
+	int r = layer_file_room(merge->layer->top, &top);
+	uint64_t grows;
+
+	if (r == 0)
+		r = layer_file_room(merge->layer->below, &below);
+	if (r < 0) {
+		outcome_set(&merge->end, OUTCOME_REFUSED, "%.400s: %s", merge->layer->top,
+			    strerror(-r));
+		return false;
+	}
+	grows = top.used;
+	/* A raw image grows only into its holes, so a full volume can be freed by a merge. */
+	if (strcmp(merge->layer->format, "raw") == 0 && below.used + grows > below.length)
+		grows = below.length > below.used ? below.length - below.used : 0;
+	if (grows == 0 || below.free > grows + (grows > below.total / 100 * SPARE_PERCENT
+							? below.total / 100 * SPARE_PERCENT
+							: grows))
+		return true;
+	outcome_set(&merge->end, OUTCOME_REFUSED,
+		    "%.300s may grow by %s, and its volume has %s left: free some space first",
+		    merge->layer->below, text_format_bytes(need, grows),
+		    text_format_bytes(left, below.free));
+	return false;
+}
+
+/* Without a base libvirt would merge all layers into the oldest image. */
+static void begin_job(struct merge *merge, bool is_newest)
+{
+	const Wire__SnapshotLayer *layer = merge->layer;
+
+	if (!merge_has_room(merge))
+		return;
+	if (virDomainBlockCommit(merge->work->domain, layer->target, layer->below,
+				 is_newest ? NULL : layer->top, 0,
+				 is_newest ? VIR_DOMAIN_BLOCK_COMMIT_ACTIVE : 0) < 0)
+		outcome_set(&merge->end, OUTCOME_REFUSED, "%s", connection_error());
+	else
+		merge->kept->begun = true;
+}
+
+/* ---------------------------------------------------------------- the job */
+
+static void pivot_guest(struct merge *merge)
+{
+	struct snapshot_work *work = merge->work;
+
+	if ((work->state != VIR_DOMAIN_PAUSED && virDomainSuspend(work->domain) < 0) ||
+	    virDomainBlockJobAbort(work->domain, merge->layer->target,
+				   VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT) < 0)
+		outcome_set(&merge->end, OUTCOME_REFUSED, "%s", connection_error());
+}
+
+/* A guest that writes faster than the merge is paused for the rest, if its downtime allows. */
+static void watch_pace(struct merge *merge)
+{
+	uint64_t now_ms = clock_ms(), done = merge->job.cur;
+	uint64_t left = merge->job.end > done ? merge->job.end - done : 0, rate, need_ms;
+	uint32_t max_ms = merge->work->order->max_blackout_ms;
+	struct vm_merge *kept = merge->kept;
+	char need[TEXT_QUANTITY_SIZE];
+
+	if (!kept->least_ms || !kept->least_done || left < kept->least_left)
+		*kept = (struct vm_merge){ kept->op, true, left, done, now_ms };
+	if (merge->held_until_ms ? now_ms < merge->held_until_ms
+				 : now_ms < kept->least_ms + OUTRUN_MS || done <= kept->least_done)
+		return;
+	rate = merge->held_until_ms ? 0 : (done - kept->least_done) / (now_ms - kept->least_ms);
+	need_ms = rate ? left / rate : max_ms + 1;
+	if (!merge->held_until_ms && need_ms <= max_ms && virDomainSuspend(merge->work->domain) == 0)
+		merge->held_until_ms = now_ms + max_ms;
+	else
+		outcome_set(&merge->end, OUTCOME_REFUSED,
+			    "the guest writes faster than its disk %s is merged, and would have to "
+			    "be paused for %s or more: raise its downtime, or repeat this when it is "
+			    "quiet or stopped", merge->layer->target, text_format_ms(need, need_ms));
+}
+
+static bool job_is_commit(const struct merge *merge)
+{
+	return merge->job.type == VIR_DOMAIN_BLOCK_JOB_TYPE_COMMIT ||
+	       merge->job.type == VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT;
+}
+
+static bool merge_is_ending(const struct merge *merge)
+{
+	return merge->end.code != OUTCOME_OK;
+}
+
+/* True: the next look is due at once. */
+static bool drive_job(struct merge *merge, enum disk_mirror mirror)
+{
+	struct snapshot_work *work = merge->work;
+
+	merge->kept->begun = true;
+	if (mirror == DISK_MIRROR_ENDS)
+		return false;
+	if (!merge_is_ending(merge) && work->state == VIR_DOMAIN_PAUSED &&
+	    work->reason == VIR_DOMAIN_PAUSED_IOERROR)
+		outcome_set(&merge->end, OUTCOME_REFUSED, "an error of a disk has paused the guest");
+	if (merge_is_ending(merge))
+		return virDomainBlockJobAbort(work->domain, merge->layer->target, 0) == 0;
+	if (mirror == DISK_MIRROR_READY) {
+		pivot_guest(merge);
+		return true;
+	}
+	if (mirror == DISK_MIRROR_COPIES && (work->state != VIR_DOMAIN_PAUSED || merge->held_until_ms))
+		watch_pace(merge);
+	return false;
+}
+
+/* False: there is an outcome. */
+static bool merge_turn(struct merge *merge, uint64_t look_ms)
+{
+	static const struct outcome goes_on = { OUTCOME_TIMEOUT, "it is being merged" };
+	const Wire__Disk *disk = snapshot_work_disk(merge->work, merge->layer->target);
+	const char *above_top = image_above(disk, merge->layer->top);
+	const char *above_below = image_above(disk, merge->layer->below);
+	enum disk_mirror mirror = domain_disk_mirror(merge->work->live, merge->layer->target);
+	bool is_ours = merge->has_job && job_is_commit(merge);
+	uint64_t now_ms = clock_ms();
+
+	if (!above_top && above_below) {
+		finish_merge(merge, above_below);
+		return false;
+	}
+	if (!above_below || strcmp(above_below, merge->layer->top) != 0 || (merge->has_job && !is_ours))
+		outcome_set(&merge->end, OUTCOME_REFUSED, "other tools work on its disk %s",
+			    merge->layer->target);
+	else if (!is_ours && merge->kept->begun && !merge_is_ending(merge))
+		outcome_set(&merge->end, OUTCOME_REFUSED,
+			    "QEMU has ended the merge of its disk %s: the volume may be full or "
+			    "failing, or another tool has ended it", merge->layer->target);
+	if (!is_ours && merge_is_ending(merge)) {
+		leave_merge(merge, &merge->end);
+		return false;
+	}
+	if (!is_ours) {
+		begin_job(merge, !*above_top);
+		return true;
+	}
+	if (drive_job(merge, mirror))
+		return true;
+	if (now_ms < merge->until_ms || (merge->held_until_ms && now_ms < merge->held_until_ms + SLICE_MS)) {
+		clock_sleep(look_ms);
+		return true;
+	}
+	if (mirror == DISK_MIRROR_ENDS || mirror == DISK_MIRROR_READY)
+		merge->work->outcome = goes_on;	/* It may change images at any moment. */
+	else
+		leave_merge(merge, &goes_on);
+	return false;
+}
+
+void snapshot_merge(struct snapshot_work *work)
+{
+	struct merge merge = { .work = work, .layer = work->order->snapshot->layers[0],
+			       .kept = &work->request->guest->merge,
+			       .until_ms = clock_ms() + SLICE_MS };
+	uint64_t look_ms = LOOK_MIN_MS;
+
+	if (merge.kept->op != work->order->op)
+		*merge.kept = (struct vm_merge){ .op = work->order->op };
+	if (work->order->step == WIRE__DOM_SNAPSHOT__STEP__END_MERGE)
+		outcome_set(&merge.end, OUTCOME_CANCELLED, "%s", "");
+	while (merge_look(&merge) && merge_turn(&merge, look_ms))
+		look_ms += look_ms < LOOK_MAX_MS ? LOOK_MIN_MS : 0;
+}

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The request DomSnapshot: one step of the work, and the answer. */
+#include <string.h>
+
+#include "agents/vm/snapshot/layer_file.h"
+#include "agents/vm/snapshot/work.h"
+#include "base/mem.h"
+#include "domain/hardware.h"
+#include "wire/message.h"
+
+#define STEP(x) WIRE__DOM_SNAPSHOT__STEP__##x
+
+bool snapshot_work_look(struct snapshot_work *work)
+{
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(work->domain, 0);
+	char why[DOMAIN_WHY_SIZE];
+
+	domain_edit_free(steal_ptr(work->live));
+	wire_free(steal_ptr(work->essence));
+	if (!xml || virDomainGetState(work->domain, &work->state, &work->reason, 0) < 0) {
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", connection_error());
+		return false;
+	}
+	if (domain_edit_read(xml, strlen(xml), &work->live, why, sizeof(why)) < 0 ||
+	    domain_essence_read(xml, strlen(xml), NULL, &work->essence, why, sizeof(why)) < 0) {
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", why);
+		return false;
+	}
+	if (work->state == VIR_DOMAIN_SHUTOFF)
+		outcome_set(&work->outcome, OUTCOME_ABSENT, "it does not run");
+	return work->state != VIR_DOMAIN_SHUTOFF;
+}
+
+const Wire__Disk *snapshot_work_disk(const struct snapshot_work *work, const char *target)
+{
+	for (size_t i = 0; i < work->essence->n_disks; i++)
+		if (strcmp(work->essence->disks[i]->target, target) == 0)
+			return work->essence->disks[i];
+	return NULL;
+}
+
+bool snapshot_work_resume(struct snapshot_work *work)
+{
+	if (!work->order->runs || work->state != VIR_DOMAIN_PAUSED ||
+	    work->reason == VIR_DOMAIN_PAUSED_IOERROR || virDomainResume(work->domain) == 0)
+		return true;
+	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "it cannot be resumed: %s", connection_error());
+	return false;
+}
+
+static void snapshot_tidy(struct snapshot_work *work)
+{
+	outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
+	for (size_t i = 0; i < work->order->n_unused; i++) {
+		const char *path = work->order->unused[i];
+		int r = layer_file_is_open(work->request->guest->uuid, path);
+
+		if (r == 0)
+			r = layer_file_delete(path);
+		if (r != 0)
+			outcome_set(&work->outcome, OUTCOME_OK, "%.400s: %s", path,
+				    r > 0 ? "QEMU has it open" : strerror(-r));
+	}
+}
+
+static void snapshot_run_step(struct snapshot_work *work)
+{
+	const Wire__DomSnapshot *order = work->order;
+
+	if (order->step == STEP(TIDY))
+		snapshot_tidy(work);
+	else if (!order->snapshot || !order->snapshot->n_layers)
+		outcome_set(&work->outcome, OUTCOME_FAILED, "the request names no disk");
+	else if (order->step == STEP(MAKE))
+		snapshot_make(work);
+	else if (order->step == STEP(SWITCH))
+		snapshot_switch(work);
+	else
+		snapshot_merge(work);
+}
+
+/* The daemon wants the state and the live definition before the answer. */
+static void snapshot_answer(struct snapshot_work *work, struct libvirt_connection *link)
+{
+	_cleanup_(wire_freep) Wire__AgentReply *reply = wire_new(&wire__agent_reply__descriptor);
+	struct request *request = work->request;
+
+	if (guest_lock(request->guest, VM_LOOK_MS) == 0) {
+		guest_look_locked(request->agent, request->guest, link);
+		guest_tell_locked(request->agent, request->guest, false);
+		guest_unlock(request->guest);
+	}
+	guest_tell_live(request->agent, request->guest, link);
+	reply->code = request_code(work->outcome.code);
+	reply->frozen = work->frozen;
+	reply->memory = work->memory;
+	vm_set_text(&reply->text, work->outcome.text);
+	request_answer(request, reply);
+}
+
+void vm_do_snapshot(struct request *request, struct libvirt_connection *link)
+{
+	struct snapshot_work work = { .request = request, .order = request->body->snapshot };
+	char why[VM_WHY_SIZE];
+	virConnectPtr conn;
+
+	if (atomic_exchange(&request->guest->in_snapshot, true)) {
+		request_finish(request, link, WIRE__AGENT_REPLY__CODE__TIMEOUT,
+			       "the step before has not come back", NULL);
+		return;
+	}
+	if (agent_connect(request->agent, link, &conn, why) < 0)
+		outcome_set(&work.outcome, OUTCOME_TIMEOUT, "%s", why);
+	else if (connection_domain(conn, request->guest->uuid, &work.domain) < 0)
+		outcome_set(&work.outcome, OUTCOME_TIMEOUT, "%s", connection_error());
+	else
+		snapshot_run_step(&work);
+	atomic_store(&request->guest->in_snapshot, false);
+	snapshot_answer(&work, link);
+	connection_domain_freep(&work.domain);
+	domain_edit_free(work.live);
+	wire_free(work.essence);
+}

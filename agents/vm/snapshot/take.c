@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes a snapshot: makes its files, and puts the guest on the new images. */
+#include <errno.h>
+#include <string.h>
+
+#include <libvirt/virterror.h>
+
+#include "agents/vm/snapshot/layer_file.h"
+#include "agents/vm/snapshot/work.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "domain/device/disk_image.h"
+#include "migrate/libvirt/saved_memory.h"
+#include "process/clock.h"
+
+/* Windows gives up a freeze after 10 s by itself. */
+enum { GUEST_AGENT_S = 10, THAW_MS = 45000, THAW_PAUSE_MS = 500 };
+enum { FULL_PERCENT = 95 };
+
+static size_t count_disks_on(const struct snapshot_work *work, bool top)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+	size_t n = 0;
+
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		const Wire__SnapshotLayer *layer = snapshot->layers[i];
+		const Wire__Disk *disk = snapshot_work_disk(work, layer->target);
+
+		n += disk && strcmp(disk->source, top ? layer->top : layer->below) == 0;
+	}
+	return n;
+}
+
+/* ---------------------------------------------------------------- the files */
+
+static bool refuse_file(struct snapshot_work *work, const char *path, int r)
+{
+	if (r < 0)
+		outcome_set(&work->outcome, OUTCOME_REFUSED, "%.400s: %s", path, strerror(-r));
+	return r < 0;
+}
+
+static bool volume_has_room(struct snapshot_work *work, const char *path, uint64_t bytes)
+{
+	char text[TEXT_QUANTITY_SIZE];
+	struct layer_room room;
+
+	if (refuse_file(work, path, layer_file_room(path, &room)))
+		return false;
+	if (room.free > bytes + room.total / 100 * (100 - FULL_PERCENT))
+		return true;
+	outcome_set(&work->outcome, OUTCOME_REFUSED,
+		    "the volume of %.300s has %s left, and would be more than %d %% full: free "
+		    "some space first", path, text_format_bytes(text, room.free), FULL_PERCENT);
+	return false;
+}
+
+static bool memory_has_room(struct snapshot_work *work)
+{
+	const char *image = work->order->snapshot->image;
+	_cleanup_(freep) char *directory = NULL;
+
+	if (refuse_file(work, image, saved_memory_make_place(image)))
+		return false;
+	directory = mem_strndup(image, (size_t)(strrchr(image, '/') - image));
+	return volume_has_room(work, directory, work->essence->memory_mib << 20);
+}
+
+static bool keep_definition(struct snapshot_work *work)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+	const char *xml = work->order->xml;
+	_cleanup_(freep) char *variables = domain_variables_path(xml, strlen(xml));
+
+	if (variables && *snapshot->variables &&
+	    refuse_file(work, variables, layer_file_copy(variables, snapshot->variables)))
+		return false;
+	return !refuse_file(work, snapshot->definition, layer_file_write(snapshot->definition, xml));
+}
+
+void snapshot_make(struct snapshot_work *work)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+	char why[sizeof(work->outcome.text)];
+
+	if (!snapshot_work_look(work))
+		return;
+	if (count_disks_on(work, false) != snapshot->n_layers) {
+		outcome_set(&work->outcome, OUTCOME_REFUSED,
+			    "other tools have just changed its disks: try again");
+		return;
+	}
+	if (*snapshot->image && !memory_has_room(work))
+		return;
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		if (!volume_has_room(work, snapshot->layers[i]->below, 0))
+			return;
+		if (layer_file_make(snapshot->layers[i], why, sizeof(why)) < 0) {
+			outcome_set(&work->outcome, OUTCOME_REFUSED, "%s", why);
+			return;
+		}
+	}
+	if (keep_definition(work))
+		outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
+}
+
+/* ---------------------------------------------------------------- freezing */
+
+/* libvirt's own flag for this waits for a guest agent without end, and holds up migrations. */
+static void freeze_guest(struct snapshot_work *work, struct buf *remarks)
+{
+	if (!domain_guest_agent_listens(work->live)) {
+		buf_append_str(remarks, "no guest agent runs in it");
+		return;
+	}
+	virDomainAgentSetResponseTimeout(work->domain, GUEST_AGENT_S, 0);
+	work->frozen = virDomainFSFreeze(work->domain, NULL, 0, 0) >= 0;
+	if (!work->frozen)
+		buf_printf(remarks, "its guest agent did not freeze it: %.200s", connection_error());
+}
+
+/*
+ * After every outcome: a guest agent that wakes up late freezes its guest after the call has
+ * failed. False: libvirtd is away, and the next request must do it.
+ */
+static bool thaw_guest(struct snapshot_work *work, struct buf *remarks)
+{
+	uint64_t until_ms = clock_ms() + THAW_MS;
+	int r;
+
+	virDomainAgentSetResponseTimeout(work->domain, GUEST_AGENT_S, 0);
+	while ((r = virDomainFSThaw(work->domain, NULL, 0, 0)) < 0 && !connection_error_is_loss() &&
+	       clock_ms() < until_ms &&
+	       (work->frozen || connection_error_code() == VIR_ERR_AGENT_UNRESPONSIVE ||
+		connection_error_code() == VIR_ERR_AGENT_UNSYNCED))
+		clock_sleep(THAW_PAUSE_MS);
+	if (r < 0 && connection_error_is_loss()) {
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", connection_error());
+		return false;
+	}
+	if (r < 0 && clock_ms() >= until_ms)
+		buf_printf(remarks, "%sthe guest may still be frozen: try virsh domfsthaw on its node",
+			   remarks->len ? "; " : "");
+	virDomainAgentSetResponseTimeout(work->domain, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
+	return true;
+}
+
+/* ---------------------------------------------------------------- switching */
+
+/* A call of an agent that has died may still be under way in libvirtd. */
+static bool look_when_idle(struct snapshot_work *work)
+{
+	virDomainControlInfo control;
+	virDomainJobInfo job;
+
+	/* The second call waits until libvirt lets go of a guest whose memory it is writing. */
+	if (virDomainGetControlInfo(work->domain, &control, 0) < 0 ||
+	    control.state != VIR_DOMAIN_CONTROL_OK || virDomainGetJobInfo(work->domain, &job) < 0 ||
+	    job.type != VIR_DOMAIN_JOB_NONE) {
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "libvirt is busy with it");
+		return false;
+	}
+	return snapshot_work_look(work);
+}
+
+/*
+ * A libvirtd that dies in the middle forgets the new images, though QEMU may write to them. So only
+ * QEMU's descriptors prove that the guest is on the old ones. False with an outcome.
+ */
+static bool is_on_old_images(struct snapshot_work *work)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+	int r = count_disks_on(work, false) != snapshot->n_layers;
+
+	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
+		r = layer_file_is_open(work->request->guest->uuid, snapshot->layers[i]->top);
+	if (r < 0)
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", strerror(-r));
+	else if (r > 0)
+		outcome_set(&work->outcome, OUTCOME_HOPELESS,
+			    "libvirt has lost track of the images that it writes. Nothing is lost, "
+			    "but it cannot move or change until it is stopped and started");
+	return r == 0;
+}
+
+/*
+ * Not LIVE: nothing bounds the file of a guest that writes its memory faster than that is saved.
+ * NULL, or libvirt's error for free().
+ */
+static char *order_snapshot(struct snapshot_work *work, bool *ret_is_refusal)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	virDomainSnapshotPtr made;
+
+	domain_snapshot_order(work->live, snapshot, &xml);
+	made = virDomainSnapshotCreateXML(
+		work->domain, buf_str(&xml),
+		VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA | VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC |
+			VIR_DOMAIN_SNAPSHOT_CREATE_REUSE_EXT |
+			(*snapshot->image ? 0 : VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY));
+	if (made) {
+		virDomainSnapshotFree(made);
+		return NULL;
+	}
+	*ret_is_refusal = !connection_error_is_loss() &&
+			  connection_error_code() != VIR_ERR_OPERATION_TIMEOUT;
+	return mem_strdup(connection_error());
+}
+
+static void report_taken(struct snapshot_work *work, const struct buf *remarks)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+	int r = *snapshot->image ? saved_memory_keep(snapshot->image) : 0;
+
+	work->memory = *snapshot->image && r == 0;
+	if (r < 0)
+		outcome_set(&work->outcome, OUTCOME_OK, "taken without its memory: %s", strerror(-r));
+	else if (snapshot->frozen && !work->frozen)
+		outcome_set(&work->outcome, OUTCOME_OK,
+			    "taken with its disks as after a power failure%s%.400s",
+			    remarks->len ? ": " : "", buf_str(remarks));
+	else
+		outcome_set(&work->outcome, OUTCOME_OK, "%.400s", buf_str(remarks));
+}
+
+static bool is_on_new_images(const struct snapshot_work *work)
+{
+	return count_disks_on(work, true) == work->order->snapshot->n_layers;
+}
+
+void snapshot_switch(struct snapshot_work *work)
+{
+	_cleanup_(buf_free) struct buf remarks = { 0 };
+	bool freezes = work->order->snapshot->frozen, is_refusal = false, is_ordered = false;
+	_cleanup_(freep) char *error = NULL;
+
+	if (!look_when_idle(work))
+		return;
+	if (!is_on_new_images(work) && is_on_old_images(work)) {
+		if (freezes)
+			freeze_guest(work, &remarks);
+		error = order_snapshot(work, &is_refusal);
+		is_ordered = true;
+	}
+	if (freezes && domain_guest_agent_listens(work->live) && !thaw_guest(work, &remarks))
+		return;
+	if (error ? !look_when_idle(work) : is_ordered && !snapshot_work_look(work))
+		return;
+	if (!snapshot_work_resume(work))
+		return;
+	if (is_on_new_images(work))
+		report_taken(work, &remarks);
+	else if (is_on_old_images(work))
+		outcome_set(&work->outcome, is_refusal ? OUTCOME_REFUSED : OUTCOME_TIMEOUT, "%.500s",
+			    error ? error : "");
+}

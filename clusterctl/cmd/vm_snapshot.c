@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm snapshot add, list, revert and remove. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/buf.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/confirm.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/client/selection.h"
+#include "clusterctl/client/wait_operation.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/report/show.h"
+#include "wire/limits.h"
+
+static json_t *snapshot_request(const struct cli_call *call, const char *verb)
+{
+	return json_pack("{s:s,s:s,s:s}", "do", verb, "name", cli_word(call, 0), "snapshot",
+			 cli_word(call, 1));
+}
+
+int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
+{
+	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s is taken" };
+	json_t *request = snapshot_request(call, "vm-snapshot-add");
+
+	json_object_set_new(request, "memory", json_boolean(cli_has(call, "memory")));
+	json_object_set_new(request, "freeze", json_boolean(!cli_has(call, "no-freeze")));
+	return change_run(ctl, request, &change);
+}
+
+int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
+{
+	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s is removed" };
+
+	return change_run(ctl, snapshot_request(call, "vm-snapshot-remove"), &change);
+}
+
+/* ---- list ---- */
+
+/* False: this machine does not see the file. */
+static bool add_used_bytes(const char *path, json_int_t *sum)
+{
+	struct stat st;
+
+	if (*path && stat(path, &st) < 0)
+		return false;
+	*sum += *path ? (json_int_t)st.st_blocks * 512 : 0;
+	return true;
+}
+
+/* The room that its removal frees at most: the top images and its memory. */
+static json_t *snapshot_used_bytes(const json_t *snapshot)
+{
+	json_int_t sum = 0;
+	bool is_known = add_used_bytes(field_text(snapshot, "image"), &sum);
+	const json_t *layer;
+	size_t i;
+
+	json_array_foreach(json_object_get(snapshot, "layers"), i, layer)
+		is_known = is_known && add_used_bytes(field_text(layer, "top"), &sum);
+	return is_known ? json_integer(sum) : json_null();
+}
+
+static void row_of_snapshot(struct table *table, const json_t *snapshot, void *context)
+{
+	const json_t *used = json_object_get(snapshot, "used_bytes");
+	bool is_stalled = field_true(snapshot, "stalled");
+	char time[SHOW_TIME_SIZE], size[TEXT_QUANTITY_SIZE];
+
+	table_cell(table, field_text(snapshot, "vm"));
+	table_cell(table, field_text(snapshot, "name"));
+	table_cell(table, show_time(time, field_number(snapshot, "at_ms")));
+	table_cell(table, json_is_integer(used)
+				  ? text_format_bytes(size, (uint64_t)json_integer_value(used))
+				  : "");
+	table_cell(table, *field_text(snapshot, "image")   ? "memory"
+			  : field_true(snapshot, "frozen") ? "frozen disks"
+							   : "disks");
+	table_cell_toned(table, field_is(snapshot, "state", "ready") ? TABLE_PLAIN : TABLE_WARN,
+			 is_stalled ? "stalled" : field_text(snapshot, "state"));
+	table_cell(table, is_stalled ? field_text(snapshot, "text") : "");
+}
+
+int cmd_vm_snapshot_list(struct ctl *ctl, const struct cli_call *call)
+{
+	static const char *const columns[] = { "VM",  "SNAPSHOT", "TAKEN",  "USED",
+					       "HAS", "STATE",	  "DETAIL", NULL };
+	static const struct show_list list = {
+		.columns = columns, .right = 1 << 3, .row = row_of_snapshot, .undated = true,
+		.empty = "No snapshots; clusterctl vm snapshot add takes one.",
+	};
+	json_t *vms = NULL, *rows, *vm, *snapshot;
+	struct ctl_error error = { 0 };
+	size_t v, s;
+	int exit;
+
+	if (!selection_ask(ctl, cli_word(call, 0), &vms, &error))
+		return ctl_fail(ctl, &error);
+	rows = json_array();
+	json_array_foreach(vms, v, vm)
+		json_array_foreach(json_object_get(vm, "snapshots"), s, snapshot) {
+			json_t *row = json_pack("{s:s}", "vm", field_text(vm, "name"));
+
+			json_object_update(row, snapshot);
+			json_object_set_new(row, "used_bytes", snapshot_used_bytes(snapshot));
+			json_array_append_new(rows, row);
+		}
+	if (!ctl->json && show_is_old(json_array_get(vms, 0)))
+		show_say_as_of(ctl);
+	exit = show_records(ctl, &list, rows);
+	json_decref(vms);
+	json_decref(rows);
+	return exit;
+}
+
+/* ---- revert ---- */
+
+struct revert {
+	json_t *vm;
+	const json_t *snapshot;
+	struct buf newer;	/* the names of those that are dropped */
+	char *xml;
+	bool runs, has_memory;
+};
+
+static void revert_free(struct revert *revert)
+{
+	json_decref(revert->vm);
+	buf_free(&revert->newer);
+	free(revert->xml);
+}
+
+static bool revert_read_definition(struct revert *revert, struct ctl_error *ret_error)
+{
+	const char *path = field_text(revert->snapshot, "definition");
+	FILE *file = fopen(path, "re");
+	int error = errno;
+
+	revert->xml = mem_array(1, WIRE_XML_MAX + 1);
+	if (file) {
+		error = fread(revert->xml, 1, WIRE_XML_MAX, file) ? 0 : ENODATA;
+		fclose(file);
+	}
+	if (!error && !wire_text_ok(revert->xml, strlen(revert->xml), true))
+		error = EBADMSG;
+	if (error)
+		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+					    "%s: %s; run this as root on a node that has the images",
+					    path, strerror(error));
+	return !error;
+}
+
+/* All that can be checked is, before a VM that runs is switched off. */
+static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct revert *revert,
+			struct ctl_error *ret_error)
+{
+	const char *name = cli_word(call, 1), *vm = cli_word(call, 0);
+	const json_t *snapshot;
+	bool is_whole = true;
+	size_t i;
+
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", vm), &revert->vm,
+			    ret_error))
+		return false;
+	json_array_foreach(json_object_get(revert->vm, "snapshots"), i, snapshot) {
+		if (revert->snapshot) {
+			buf_printf(&revert->newer, "%s%s", revert->newer.len ? ", " : "",
+				   field_text(snapshot, "name"));
+			continue;
+		}
+		is_whole &= field_is(snapshot, "state", "ready");
+		if (field_is(snapshot, "name", name))
+			revert->snapshot = snapshot;
+	}
+	revert->runs = !field_is(revert->vm, "wanted", "stopped") ||
+		       json_array_size(json_object_get(revert->vm, "maybe"));
+	revert->has_memory = *field_text(revert->snapshot, "image") && !cli_has(call, "cold");
+	if (!revert->snapshot)
+		*ret_error = ctl_error_make(EXIT_FAILED, "no-such", "%s has no snapshot '%s': "
+					    "clusterctl vm snapshot list %s shows them", vm, name, vm);
+	else if (!is_whole)
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s, or an older snapshot, "
+					    "is being taken or removed: see clusterctl vm snapshot "
+					    "list %s", name, vm);
+	else if (revert->runs && !cli_has(call, "stop"))
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s is not stopped: "
+					    "clusterctl vm stop %s first, or add --stop", vm, vm);
+	else
+		return revert_read_definition(revert, ret_error);
+	return false;
+}
+
+static void revert_tell_loss(const struct revert *revert)
+{
+	const char *name = field_text(revert->vm, "name");
+	char time[SHOW_TIME_SIZE];
+	const json_t *disk, *layer;
+	size_t d, l;
+
+	ctl_say("%s loses all that it has written since %s%s%s, and gets its hardware of then.",
+		name, show_time(time, field_number(revert->snapshot, "at_ms")),
+		revert->newer.len ? ", and the snapshots " : "", buf_str(&revert->newer));
+	json_array_foreach(json_object_get(json_object_get(revert->vm, "essence"), "disks"), d,
+			   disk) {
+		bool is_kept = field_true(disk, "cdrom") || field_true(disk, "readonly");
+
+		json_array_foreach(json_object_get(revert->snapshot, "layers"), l, layer)
+			is_kept |= field_is(layer, "target", field_text(disk, "target"));
+		if (!is_kept)
+			ctl_say("It loses its disk %s, which is younger; the oldest image of that "
+				"stays on the volume.", field_text(disk, "target"));
+	}
+	ctl_say("The guest gets an old %s; a TPM does not go back.",
+		revert->has_memory ? "clock, and perhaps an old password in its domain"
+				   : "password in its domain, if it has changed that since");
+}
+
+static bool revert_switch_off(struct ctl *ctl, const struct revert *revert,
+			      struct ctl_error *ret_error)
+{
+	json_t *verdict = NULL, *operation = NULL;
+	bool ok = ctl_change(ctl, json_pack("{s:s,s:{s:{s:s,s:s,s:b}}}", "do", "command", "command",
+					    "vm_want", "name", field_text(revert->vm, "name"),
+					    "wanted", "stopped", "force", true),
+			     &verdict, ret_error);
+
+	if (ok && field_number(verdict, "op"))
+		ok = wait_operation(ctl, field_number(verdict, "op"), &operation, ret_error);
+	json_decref(verdict);
+	json_decref(operation);
+	return ok;
+}
+
+int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(revert_free) struct revert revert = { 0 };
+	struct change change = { .name = cli_word(call, 0) };
+	bool plan = cli_has(call, "plan"), starts;
+	struct ctl_error error = { 0 };
+	json_t *request;
+
+	if (!revert_find(ctl, call, &revert, &error))
+		return ctl_fail(ctl, &error);
+	revert_tell_loss(&revert);
+	if (plan && revert.runs) {
+		ctl_say("%s would be switched off first, and run again afterwards.", change.name);
+		return ctl->json ? ctl_print_json(json_pack("{s:s,s:b}", "code", "ok", "plan", true))
+				 : EXIT_OK;
+	}
+	if (!plan && !cli_has(call, "yes") &&
+	    !(confirm_can_ask("--yes") &&
+	      confirm_ask("Type the name of the VM to revert it", field_text(revert.vm, "name"))))
+		return EXIT_FAILED;
+	if (revert.runs && !revert_switch_off(ctl, &revert, &error))
+		return ctl_fail(ctl, &error);
+	starts = revert.runs || revert.has_memory;
+	change.done = starts ? "%s is reverted, and runs" : "%s is reverted, and is off";
+	request = snapshot_request(call, "vm-snapshot-revert");
+	json_object_set_new(request, "xml", json_string(revert.xml));
+	json_object_set_new(request, "start", json_boolean(starts));
+	json_object_set_new(request, "cold", json_boolean(!revert.has_memory));
+	return change_run(ctl, request, &change);
+}

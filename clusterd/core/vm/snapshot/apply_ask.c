@@ -1,0 +1,409 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An administrator's requests about snapshots, and the requests that snapshots stand against. */
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/snapshot/apply_private.h"
+#include "messages/snapshot.h"
+#include "messages/vm.h"
+#include "wire/limits.h"
+#include "wire/message.h"
+
+#define PHASE(x) WIRE__VM__PHASE__##x
+#define KIND(x) WIRE__OPERATION__KIND__##x
+#define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
+
+/* The rest of the record has room, too. */
+enum { RECORD_RESERVE = 6 * 1024 };
+
+/* ------------------------------------------------------------------ the state of the VM */
+
+bool apply_snapshots_idle(struct apply *apply, const Wire__Vm *vm)
+{
+	return !snapshots_are_busy(vm) || REFUSED(BUSY, MSG_SNAPSHOT_BUSY, vm->name, vm->name);
+}
+
+static bool running_vm_is_free(struct apply *apply, const Wire__Vm *vm)
+{
+	const Wire__Node *owner = state_node(apply->state, vm->owner);
+
+	if (!owner || owner->state != WIRE__NODE__STATE__UP)
+		return REFUSED(NOT_READY, MSG_SNAPSHOT_NODE_DOWN, vm->name,
+			       node_name(apply->state, vm->owner));
+	if (vm->queued || vm->action != WIRE__VM__ACTION__NO_ACTION || vm->n_maybe != 1 ||
+	    apply_op_running(apply, vm->op))
+		return REFUSED(BUSY, MSG_VM_BUSY, vm->name);
+	if (vm->live || vm->pending_restart)
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_OTHER_HARDWARE, vm->name, vm->name,
+			       vm->name);
+	return !snapshots_must_yield(apply->state, vm) ||
+	       REFUSED(BUSY, MSG_SNAPSHOT_NODE_DRAINS, vm->name, owner->name);
+}
+
+static bool is_stopped(const Wire__Vm *vm)
+{
+	return apply_vm_is_off(vm) && vm->wanted == WIRE__VM__WANTED__STOPPED && !vm->n_maybe;
+}
+
+static bool vm_takes_work(struct apply *apply, const Wire__Vm *vm)
+{
+	if (vm->phase == PHASE(RUN) && vm->wanted != WIRE__VM__WANTED__STOPPED)
+		return running_vm_is_free(apply, vm);
+	if (!is_stopped(vm))
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_STATE, vm->name);
+	return !vm->image[0] || REFUSED(WRONG_STATE, MSG_SNAPSHOT_HAS_MEMORY, vm->name, vm->name);
+}
+
+static bool refuse_unfinished(struct apply *apply, const Wire__Vm *vm)
+{
+	const char *name = snapshots_unfinished(vm)->name;
+
+	return REFUSED(WRONG_STATE, MSG_SNAPSHOT_UNFINISHED, name, vm->name, vm->name, name);
+}
+
+/* The VM is off, and starts as soon as it has a place. */
+static void want_start(struct apply *apply, Wire__Vm *vm, bool parked)
+{
+	vm->wanted = parked ? WIRE__VM__WANTED__PAUSED : WIRE__VM__WANTED__RUNNING;
+	vm->parked = vm->hurried = parked;
+	vm->tries = 0;
+	vm->tried_nodes = 0;
+	if (vm->look)
+		location_check_begin(vm, apply->index);
+	if (vm->phase == PHASE(FAILED))
+		apply_vm_move_to(apply, vm, VM_PHASE_OFF);
+	apply_starts_forget(vm);
+	apply_vm_order_reset(vm);
+	record_text(&vm->detail, "");
+}
+
+static void begin_request(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind)
+{
+	apply_vm_op_new(apply, vm, kind, 0);
+	if (apply_vm_is_off(vm))
+		want_start(apply, vm, true);
+}
+
+/* ------------------------------------------------------------------ images of others */
+
+static bool essence_has_image(const Wire__Essence *essence, const char *image)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++)
+		if (snapshots_disk_has(essence->disks[i], image))
+			return true;
+	return false;
+}
+
+static bool image_is_own(struct apply *apply, const Wire__Vm *vm, const char *image)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (other->id != vm->id &&
+		    (essence_has_image(other->essence, image) ||
+		     essence_has_image(other->live, image) ||
+		     (other->change && essence_has_image(other->change->essence, image))))
+			return REFUSED(WRONG_STATE, MSG_SNAPSHOT_IMAGE_SHARED, vm->name, image,
+				       other->name);
+	}
+	return true;
+}
+
+/* A merge writes to below, and deletes top; a revert only deletes. */
+static bool layers_are_own(struct apply *apply, const Wire__Vm *vm,
+			   const Wire__VmSnapshot *snapshot, bool merges)
+{
+	for (size_t i = 0; i < snapshot->n_layers; i++)
+		if (!image_is_own(apply, vm, snapshot->layers[i]->top) ||
+		    (merges && !image_is_own(apply, vm, snapshot->layers[i]->below)))
+			return false;
+	return true;
+}
+
+/* ------------------------------------------------------------------ take */
+
+/* The proposer has named a new image for each disk that the guest writes. */
+static bool covers_all_disks(const Wire__VmSnapshot *snapshot, const Wire__Essence *essence)
+{
+	size_t written = 0;
+
+	for (size_t i = 0; i < essence->n_disks; i++) {
+		const Wire__Disk *disk = essence->disks[i];
+		const Wire__SnapshotLayer *layer = snapshots_layer(snapshot, disk->target);
+
+		if (!domain_disk_is_written(disk))
+			continue;
+		if (!layer || strcmp(layer->below, disk->source) != 0 || layer->top[0] != '/' ||
+		    essence_has_image(essence, layer->top))
+			return false;
+		written++;
+	}
+	return written && written == snapshot->n_layers;
+}
+
+/* The paths come into the definition and its chains, too. */
+static bool record_has_room(struct apply *apply, const Wire__Vm *vm,
+			    const Wire__VmSnapshot *snapshot)
+{
+	size_t more = 2 * protobuf_c_message_get_packed_size(&snapshot->base) +
+		      (vm->needs ? protobuf_c_message_get_packed_size(&vm->needs->base) : 0);
+
+	return (protobuf_c_message_get_packed_size(&vm->base) + more <=
+			WIRE_RECORD_MAX - RECORD_RESERVE &&
+		state_bytes(apply->state, WIRE__TABLE__TABLE_VM) + more <= STATE_VMS_BYTES) ||
+	       REFUSED(LIMIT, MSG_SNAPSHOT_RECORD_FULL, vm->name);
+}
+
+static bool guest_runs(const Wire__Vm *vm)
+{
+	return vm->phase == PHASE(RUN) && vm->wanted == WIRE__VM__WANTED__RUNNING &&
+	       vm->seen == WIRE__VM__SEEN__ACTIVE;
+}
+
+static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnapshot *given)
+{
+	if (!text_valid_name(given->name, WIRE_NAME_MAX))
+		return REFUSED(INVALID, MSG_SNAPSHOT_NAME_INVALID, WIRE_NAME_MAX, given->name);
+	if (snapshots_unfinished(vm))
+		return refuse_unfinished(apply, vm);
+	if (snapshots_named(vm, given->name))
+		return REFUSED(EXISTS, MSG_SNAPSHOT_EXISTS, vm->name, given->name);
+	if (vm->n_snapshots >= SNAPSHOTS_MAX)
+		return REFUSED(LIMIT, MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
+	if (!vm_takes_work(apply, vm))
+		return false;
+	if (*given->image && !guest_runs(vm))
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_MEMORY_NOT_RUNNING, vm->name);
+	if (!covers_all_disks(given, vm->essence))
+		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
+	return record_has_room(apply, vm, given);
+}
+
+static bool ask_take(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk *ask)
+{
+	_cleanup_(freep) char *image = apply_image_name(apply, vm, ask->snapshot->image);
+	Wire__VmSnapshot *snapshot;
+
+	if (!may_take(apply, vm, ask->snapshot))
+		return false;
+	if (*ask->snapshot->image && !image)
+		return REFUSED(NOT_READY, MSG_VM_NO_ROOM_TO_SAVE, vm->name);
+	snapshot = record_copy(&ask->snapshot->base);
+	snapshot->id = apply->index;
+	snapshot->state = SNAPSHOT_STATE(MAKING);
+	snapshot->at_ms = apply->command->time_ms;
+	/* A guest that was frozen with its memory would be frozen after each revert. */
+	snapshot->frozen &= !image && guest_runs(vm);
+	wire_set(&snapshot->who, apply->command->who);
+	wire_set(&snapshot->image, image ? image : "");
+	record_message((ProtobufCMessage **)&snapshot->needs,
+		       image && vm->needs ? &vm->needs->base : NULL);
+	vm->snapshots = mem_resize(vm->snapshots, vm->n_snapshots + 1, sizeof(*vm->snapshots));
+	vm->snapshots[vm->n_snapshots++] = snapshot;
+	begin_request(apply, vm, KIND(SNAPSHOT));
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_TAKE,
+		       snapshot->name, apply->command->who);
+	return true;
+}
+
+/* ------------------------------------------------------------------ remove */
+
+static bool ask_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
+{
+	if (snapshots_unfinished(vm) && snapshots_unfinished(vm) != snapshot)
+		return refuse_unfinished(apply, vm);
+	if (!vm_takes_work(apply, vm) || !layers_are_own(apply, vm, snapshot, true))
+		return false;
+	snapshot->state = SNAPSHOT_STATE(MERGING);
+	snapshot->stalled = false;
+	record_text(&snapshot->text, "");
+	apply_snapshots_drop_memory(apply, snapshot);
+	begin_request(apply, vm, KIND(MERGE));
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_REMOVE,
+		       snapshot->name, apply->command->who);
+	return true;
+}
+
+/* ------------------------------------------------------------------ revert */
+
+/* The request has new images right above those of the snapshot, and keeps the older snapshots. */
+static bool revert_fits(const Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
+			const Wire__SnapshotAsk *ask)
+{
+	if (!ask->essence || ask->snapshot->id != snapshot->id ||
+	    ask->snapshot->n_layers != snapshot->n_layers ||
+	    !snapshots_is_in(ask->snapshot, ask->essence))
+		return false;
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		const Wire__SnapshotLayer *old = snapshot->layers[i], *new = ask->snapshot->layers[i];
+
+		if (strcmp(old->target, new->target) != 0 || strcmp(old->below, new->below) != 0 ||
+		    essence_has_image(vm->essence, new->top))
+			return false;
+	}
+	for (size_t i = 0; vm->snapshots[i] != snapshot; i++)
+		if (!snapshots_is_in(vm->snapshots[i], ask->essence))
+			return false;
+	return true;
+}
+
+static bool may_revert(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
+		       const Wire__SnapshotAsk *ask)
+{
+	const Wire__VmSnapshot *unfinished = snapshots_unfinished(vm);
+	Wire__Vm bare = *vm;
+
+	if (unfinished && unfinished->id <= snapshot->id)
+		return refuse_unfinished(apply, vm);
+	if (!is_stopped(vm))
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_REVERT_RUNS, vm->name, vm->name);
+	if (location_check_missing(apply->state, vm))
+		return REFUSED(NOT_READY, MSG_SNAPSHOT_REVERT_UNCHECKED, vm->name, vm->name);
+	if (!revert_fits(vm, snapshot, ask))
+		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		if (vm->snapshots[i]->id >= snapshot->id &&
+		    !layers_are_own(apply, vm, vm->snapshots[i], false))
+			return false;
+	bare.n_snapshots = 0;
+	return apply_vm_redefinable(apply, &bare, ask->digest, ask->xml, ask->essence);
+}
+
+/* The restore links the snapshot's file to this name, and uses up only the link. */
+static void revert_memory(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot)
+{
+	_cleanup_(freep) char *image = apply_image_name(apply, vm, snapshot->image);
+
+	if (!image)
+		return;
+	apply_vm_move_to(apply, vm, VM_PHASE_FAILED);
+	record_text(&vm->image, image);
+	apply_vm_move_to(apply, vm, VM_PHASE_SAVED);
+	record_message((ProtobufCMessage **)&vm->needs,
+		       snapshot->needs ? &snapshot->needs->base : NULL);
+}
+
+static bool ask_revert(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot,
+		       const Wire__SnapshotAsk *ask)
+{
+	int dropped = 0;
+
+	if (!may_revert(apply, vm, snapshot, ask))
+		return false;
+	for (; vm->snapshots[vm->n_snapshots - 1] != snapshot; dropped++)
+		apply_snapshots_drop(apply, vm, vm->snapshots[vm->n_snapshots - 1], true);
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		apply_snapshots_discard(vm, snapshot->layers[i]->top);
+		wire_set(&snapshot->layers[i]->top, ask->snapshot->layers[i]->top);
+	}
+	apply_snapshots_define(vm, ask->xml, ask->essence);
+	record_message((ProtobufCMessage **)&vm->live, NULL);
+	vm->pending_restart = false;
+	vm->reverted = snapshot->id;
+	apply_image_unused(apply, vm);
+	apply_vm_op_new(apply, vm, KIND(REVERT), 0);
+	want_start(apply, vm, !ask->start);
+	if (ask->start && !ask->cold)
+		revert_memory(apply, vm, snapshot);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_SNAPSHOT_REVERTED,
+		       snapshot->name, apply->command->who, dropped);
+	return true;
+}
+
+/* ------------------------------------------------------------------ any of them */
+
+static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk *ask)
+{
+	Wire__VmSnapshot *snapshot;
+
+	if (!ask->snapshot)
+		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
+	if (state_cluster(apply->state)->halt)
+		return REFUSED(WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
+	if (!apply_vm_may_want(apply, vm) || !apply_vm_unchanging(apply, vm))
+		return false;
+	if (ask->digest != digest_bytes(vm->xml, strlen(vm->xml)))
+		return REFUSED(STALE, MSG_VM_DEFINITION_STALE, vm->name);
+	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__TAKE)
+		return ask_take(apply, vm, ask);
+	snapshot = snapshots_named(vm, ask->snapshot->name);
+	if (!snapshot)
+		return REFUSED(NO_SUCH, MSG_SNAPSHOT_NO_SUCH, vm->name, ask->snapshot->name,
+			       vm->name);
+	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__REMOVE)
+		return ask_remove(apply, vm, snapshot);
+	return ask_revert(apply, vm, snapshot, ask);
+}
+
+void apply_snapshot_ask(struct apply *apply)
+{
+	const Wire__SnapshotAsk *ask = apply->command->snapshot_ask;
+	Wire__Vm *vm = apply_edit_vm_named(apply, ask->name);
+
+	if (!vm || !carry_out_ask(apply, vm, ask))
+		return;
+	apply->id = vm->id;
+	apply_commit(apply, vm);
+}
+
+/* ------------------------------------------------------------------ other requests */
+
+static int count_on_disk(const Wire__Vm *vm, const char *target)
+{
+	int count = 0;
+
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		count += snapshots_layer(vm->snapshots[i], target) != NULL;
+	return count;
+}
+
+static bool layer_is_kept(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
+			  const Wire__SnapshotLayer *layer, const Wire__Essence *essence)
+{
+	const Wire__Disk *now = snapshots_disk(vm->essence, layer->target);
+	const Wire__Disk *then = snapshots_disk(essence, layer->target);
+
+	if (!now || !then || strcmp(now->source, then->source) != 0 ||
+	    strcmp(now->format, then->format) != 0 || !domain_disk_is_written(then) ||
+	    then->shareable)
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_DISK_KEPT, layer->target, vm->name,
+			       count_on_disk(vm, layer->target));
+	return !host_resource_is_written(essence, layer->below) ||
+	       REFUSED(INVALID, MSG_SNAPSHOT_IMAGE_KEPT, layer->below, snapshot->name, vm->name);
+}
+
+bool apply_snapshots_allow(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence)
+{
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		for (size_t l = 0; l < vm->snapshots[i]->n_layers; l++)
+			if (!layer_is_kept(apply, vm, vm->snapshots[i], vm->snapshots[i]->layers[l],
+					   essence))
+				return false;
+	return true;
+}
+
+bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		if (*vm->snapshots[i]->image)
+			return REFUSED(WRONG_STATE, MSG_SNAPSHOT_RENAME_MEMORY, vm->name,
+				       vm->snapshots[i]->name);
+	return true;
+}
+
+bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm)
+{
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
+
+	if (vm->action != WIRE__VM__ACTION__SNAPSHOT || !snapshot ||
+	    snapshot->state != SNAPSHOT_STATE(MERGING))
+		return false;
+	vm->cancel = true;
+	apply->id = vm->id;
+	apply->op = vm->op;
+	return true;
+}

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The work on the snapshots of a VM that is here, step by step. The agent takes what is so already
+ * for done, so it is asked again until its answer is evidence: OK, REFUSED for what has certainly
+ * not happened, CANCELLED, or HOPELESS for what it cannot find out.
+ */
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/mem.h"
+#include "clusterd/core/executor_private.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
+#include "messages/snapshot.h"
+#include "wire/limits.h"
+#include "wire/message.h"
+
+#define CODE(x) WIRE__AGENT_REPLY__CODE__##x
+#define ORDER(x) WIRE__DOM_SNAPSHOT__STEP__##x
+#define STEP(x) WIRE__SNAPSHOT_STEP__WHAT__##x
+
+enum { STEP_MS = 120000, REPORT_AGAIN_MS = 1000 };
+
+/* ------------------------------------------------------------------ reports */
+
+/* Tells the steps of one action apart: no answer to one counts for the next. */
+static uint64_t step_tag(const Wire__Vm *vm, const Wire__VmSnapshot *snapshot, uint64_t step)
+{
+	uint64_t digest = digest_add_u64(digest_start(), vm->action_op);
+
+	digest = digest_add_u64(digest, snapshot ? snapshot->n_layers : 0);
+	return digest_finish(digest_add_u64(digest, step));
+}
+
+static bool step_reported_lately(struct vm_context *context, uint64_t tag)
+{
+	struct local_vm *local = context->local;
+	const struct core *core = context->core;
+	bool lately = local->snapshot_tag == tag && local->snapshot_epoch == core->standing.epoch &&
+		      core->now_ms < local->snapshot_ms + REPORT_AGAIN_MS;
+
+	if (!lately) {
+		local->snapshot_tag = tag;
+		local->snapshot_epoch = core->standing.epoch;
+		local->snapshot_ms = core->now_ms;
+	}
+	update_wake(context->update, local->snapshot_ms + REPORT_AGAIN_MS);
+	return lately;
+}
+
+/* The record's hardware with the images that the VM has after the step; NULL: the same. */
+static Wire__Essence *essence_after(const struct vm_context *context,
+				    const Wire__VmSnapshot *snapshot, const Wire__SnapshotStep *step)
+{
+	bool goes_back = step->what == STEP(NOT_TAKEN) && snapshots_are_switching(context->vm);
+	Wire__Essence *essence;
+
+	if (step->what != STEP(MADE) && step->what != STEP(MERGED) && !goes_back)
+		return NULL;
+	essence = wire_dup(&context->vm->essence->base);
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		const Wire__SnapshotLayer *layer = snapshot->layers[i];
+		const Wire__Disk *live = snapshots_disk(context->local->live, layer->target);
+		Wire__Disk *disk = snapshots_disk(essence, layer->target);
+
+		if (disk && live && step->what == STEP(MADE)) {
+			/* The record may not know yet what the image is built on. */
+			record_texts(&disk->n_chain, &disk->chain, live->chain, live->n_chain);
+			snapshots_disk_push(disk, layer->top);
+		} else if (disk && (goes_back || strcmp(layer->target, step->target) == 0)) {
+			snapshots_disk_merge(disk, layer);
+		}
+	}
+	return essence;
+}
+
+static void report_step(struct vm_context *context, const Wire__VmSnapshot *snapshot,
+			Wire__SnapshotStep__What what, const char *target,
+			const struct exec_done *done)
+{
+	const Wire__Vm *vm = context->vm;
+	_cleanup_(freep) char *text = NULL, *xml = NULL;
+	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
+	Wire__SnapshotStep step = WIRE__SNAPSHOT_STEP__INIT;
+	Wire__Command command = WIRE__COMMAND__INIT;
+
+	if (step_reported_lately(context, step_tag(vm, snapshot, what)))
+		return;
+	step.vm = vm->id;
+	step.generation = vm->generation;
+	step.snapshot = snapshot ? snapshot->id : vm->action_op;
+	step.what = what;
+	step.target = (char *)target;
+	step.text = text = message_cut(done->text, WIRE_TEXT_MAX - 200);
+	step.frozen = done->frozen;
+	step.memory = done->memory;
+	essence = essence_after(context, snapshot, &step);
+	xml = essence ? snapshots_define(vm->xml, snapshot, essence) : NULL;
+	if (xml) {
+		step.digest = digest_bytes(vm->xml, strlen(vm->xml));
+		step.xml = xml;
+		step.essence = essence;
+	}
+	command.body_case = WIRE__COMMAND__BODY_SNAPSHOT_STEP;
+	command.snapshot_step = &step;
+	core_propose(context->core, &command, context->update);
+}
+
+/*
+ * After the action the running definition is compared with the record, and taken over: so the
+ * agent must have told the new one. An old one would put the old images back on record.
+ */
+static bool live_shows(const struct vm_context *context, const Wire__VmSnapshot *snapshot,
+		       Wire__DomSnapshot__Step order)
+{
+	const Wire__Essence *live = context->local->live;
+
+	if (!live)
+		return false;
+	if (order == ORDER(MAKE))
+		return true;
+	if (order == ORDER(SWITCH))
+		return snapshots_is_in(snapshot, live);
+	return !snapshots_disk_has(snapshots_disk(live, snapshot->layers[0]->target),
+				   snapshot->layers[0]->top);
+}
+
+/* False: the answer is no evidence. */
+static bool report_answer(struct vm_context *context, const Wire__VmSnapshot *snapshot,
+			  Wire__DomSnapshot__Step order, const struct exec_done *done)
+{
+	bool merges = order == ORDER(MERGE) || order == ORDER(END_MERGE);
+
+	if (done->code == CODE(OK) && order == ORDER(TIDY))
+		report_step(context, NULL, STEP(TIDIED), "", done);
+	else if (order == ORDER(TIDY))
+		return false;
+	else if (done->code == CODE(OK) && live_shows(context, snapshot, order))
+		report_step(context, snapshot,
+			    merges ? STEP(MERGED) : order == ORDER(MAKE) ? STEP(MADE) : STEP(TAKEN),
+			    merges ? snapshot->layers[0]->target : "", done);
+	else if (done->code == CODE(REFUSED))
+		report_step(context, snapshot, merges ? STEP(STALLED) : STEP(NOT_TAKEN), "", done);
+	else if (done->code == CODE(HOPELESS) && order == ORDER(SWITCH))
+		report_step(context, snapshot, STEP(STALLED), "", done);
+	else if (done->code == CODE(CANCELLED) && merges)
+		report_step(context, snapshot, STEP(PUT_OFF), "", done);
+	else
+		return false;
+	return true;
+}
+
+/* ------------------------------------------------------------------ requests */
+
+static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapshot,
+		     Wire__DomSnapshot__Step step)
+{
+	const Wire__Vm *vm = context->vm;
+	uint64_t save_ms = state_setting_number(context->core->state, SET_VM_SAVE_TIMEOUT_S) * 1000;
+	bool saves = step == ORDER(SWITCH) && *snapshot->image;
+	Wire__AgentRequest *request = exec_new_ask(context, SLOT_CHANGE, ASK_SNAPSHOT,
+						   STEP_MS + (saves ? (uint32_t)save_ms : 0));
+	Wire__DomSnapshot *order = wire_new(&wire__dom_snapshot__descriptor);
+
+	context->local->slots[SLOT_CHANGE].op = order->op = step_tag(vm, snapshot, step);
+	wire_free(steal_ptr(context->local->live));
+	order->step = step;
+	order->snapshot = snapshot ? wire_dup(&snapshot->base) : NULL;
+	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING && vm->seen == WIRE__VM__SEEN__ACTIVE;
+	order->max_blackout_ms = exec_longest_pause_ms(context->core, vm);
+	if (step == ORDER(MAKE))
+		wire_set(&order->xml, vm->xml);
+	if (step == ORDER(TIDY))
+		record_texts(&order->n_unused, &order->unused, vm->unused, vm->n_unused);
+	request->body_case = WIRE__AGENT_REQUEST__BODY_SNAPSHOT;
+	request->snapshot = order;
+}
+
+static Wire__DomSnapshot__Step next_order(const struct vm_context *context,
+					  const Wire__VmSnapshot *snapshot,
+					  const struct exec_done *done)
+{
+	const Wire__Vm *vm = context->vm;
+
+	if (!snapshot)
+		return ORDER(TIDY);
+	if (snapshot->state != SNAPSHOT_STATE(MERGING))
+		return snapshot->state == SNAPSHOT_STATE(MAKING) ? ORDER(MAKE) : ORDER(SWITCH);
+	/* A merge that was ended is not begun again while the report of that is on its way. */
+	if (vm->cancel || snapshots_must_yield(context->core->state, vm) ||
+	    (done && done->op == step_tag(vm, snapshot, ORDER(END_MERGE))))
+		return ORDER(END_MERGE);
+	return ORDER(MERGE);
+}
+
+void exec_snapshot(struct vm_context *context)
+{
+	const struct exec_done *done = exec_done(context, ASK_SNAPSHOT);
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(context->vm);
+	Wire__DomSnapshot__Step order;
+
+	if (exec_busy(context, SLOT_CHANGE))
+		return;
+	if (snapshot && snapshot->stalled)
+		snapshot = NULL;
+	order = next_order(context, snapshot, done);
+	if (!done || done->op != step_tag(context->vm, snapshot, order) ||
+	    (!report_answer(context, snapshot, order, done) &&
+	     !exec_too_soon(context, ASK_SNAPSHOT)))
+		ask_step(context, snapshot, order);
+}
+
+/* ------------------------------------------------------------------ starts */
+
+Wire__SnapshotFiles *exec_snapshot_files(const Wire__Vm *vm)
+{
+	const Wire__VmSnapshot *reverted = vm->reverted ? snapshots_with_id(vm, vm->reverted) : NULL;
+	const Wire__VmSnapshot *merging = snapshots_unfinished(vm);
+	Wire__SnapshotFiles *files;
+
+	if (!vm->n_snapshots && !vm->n_unused)
+		return NULL;
+	files = wire_new(&wire__snapshot_files__descriptor);
+	record_texts(&files->n_unused, &files->unused, vm->unused, vm->n_unused);
+	files->reverted = reverted ? wire_dup(&reverted->base) : NULL;
+	if (merging && merging->state == SNAPSHOT_STATE(MERGING))
+		files->merging = wire_dup(&merging->base);
+	return files;
+}
+
+bool exec_report_found_merge(struct vm_context *context, const struct exec_done *done)
+{
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(context->vm);
+
+	if (!snapshot || !snapshots_layer(snapshot, done->text))
+		return false;
+	report_step(context, snapshot, STEP(MERGED), done->text, done);
+	return true;
+}

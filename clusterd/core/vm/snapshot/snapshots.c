@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/core/vm/snapshot/snapshots.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "domain/device/disk_image.h"
+#include "domain/hardware.h"
+#include "wire/limits.h"
+#include "wire/message.h"
+
+Wire__VmSnapshot *snapshots_named(const Wire__Vm *vm, const char *name)
+{
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		if (strcmp(vm->snapshots[i]->name, name) == 0)
+			return vm->snapshots[i];
+	return NULL;
+}
+
+Wire__VmSnapshot *snapshots_with_id(const Wire__Vm *vm, uint64_t id)
+{
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		if (vm->snapshots[i]->id == id)
+			return vm->snapshots[i];
+	return NULL;
+}
+
+Wire__VmSnapshot *snapshots_unfinished(const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		if (vm->snapshots[i]->state != SNAPSHOT_STATE(READY))
+			return vm->snapshots[i];
+	return NULL;
+}
+
+Wire__SnapshotLayer *snapshots_layer(const Wire__VmSnapshot *snapshot, const char *target)
+{
+	for (size_t i = 0; i < snapshot->n_layers; i++)
+		if (strcmp(snapshot->layers[i]->target, target) == 0)
+			return snapshot->layers[i];
+	return NULL;
+}
+
+Wire__Disk *snapshots_disk(const Wire__Essence *essence, const char *target)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++)
+		if (strcmp(essence->disks[i]->target, target) == 0)
+			return essence->disks[i];
+	return NULL;
+}
+
+bool snapshots_are_switching(const Wire__Vm *vm)
+{
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
+
+	return snapshot && snapshot->state == SNAPSHOT_STATE(SWITCHING);
+}
+
+bool snapshots_are_busy(const Wire__Vm *vm)
+{
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
+
+	return vm->action == WIRE__VM__ACTION__SNAPSHOT || vm->parked ||
+	       (snapshot && snapshot->state != SNAPSHOT_STATE(MERGING));
+}
+
+bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Node *owner = state_node(state, vm->owner);
+
+	return state_cluster(state)->halt ||
+	       (owner && owner->drain &&
+		(vm->drain != WIRE__VM__DRAIN__LEAVE || owner->drain->shutdown));
+}
+
+/* ------------------------------------------------------------------ the images of a disk */
+
+/* 0: the one that the guest writes; "": there are fewer. */
+static const char *image_at(const Wire__Disk *disk, size_t depth)
+{
+	return depth == 0 ? disk->source : depth <= disk->n_chain ? disk->chain[depth - 1] : "";
+}
+
+/* Beyond the last one if it is none of them. */
+static size_t depth_of(const Wire__Disk *disk, const char *image)
+{
+	size_t depth = 0;
+
+	while (depth <= disk->n_chain && strcmp(image_at(disk, depth), image) != 0)
+		depth++;
+	return depth;
+}
+
+bool snapshots_disk_has(const Wire__Disk *disk, const char *image)
+{
+	return disk && depth_of(disk, image) <= disk->n_chain;
+}
+
+bool snapshots_layer_is_in(const Wire__SnapshotLayer *layer, const Wire__Essence *essence)
+{
+	const Wire__Disk *disk = snapshots_disk(essence, layer->target);
+
+	return disk && *layer->below &&
+	       strcmp(image_at(disk, depth_of(disk, layer->top) + 1), layer->below) == 0;
+}
+
+bool snapshots_is_in(const Wire__VmSnapshot *snapshot, const Wire__Essence *essence)
+{
+	for (size_t i = 0; i < snapshot->n_layers; i++)
+		if (!snapshots_layer_is_in(snapshot->layers[i], essence))
+			return false;
+	return true;
+}
+
+void snapshots_disk_push(Wire__Disk *disk, const char *top)
+{
+	disk->chain = mem_resize(disk->chain, disk->n_chain + 1, sizeof(char *));
+	memmove(disk->chain + 1, disk->chain, disk->n_chain++ * sizeof(char *));
+	disk->chain[0] = mem_strdup(disk->source);
+	wire_set(&disk->source, top);
+	wire_set(&disk->format, "qcow2");
+}
+
+/* An image lies below the one at that depth. */
+static void drop_image_at(Wire__Disk *disk, size_t depth)
+{
+	size_t at = depth ? depth - 1 : 0;
+
+	if (depth == 0)
+		wire_set(&disk->source, disk->chain[0]);
+	if (disk->chain[at] != protobuf_c_empty_string)
+		free(disk->chain[at]);
+	memmove(disk->chain + at, disk->chain + at + 1, (--disk->n_chain - at) * sizeof(char *));
+}
+
+void snapshots_disk_merge(Wire__Disk *disk, const Wire__SnapshotLayer *layer)
+{
+	size_t depth = depth_of(disk, layer->top);
+
+	if (depth >= disk->n_chain)
+		return;
+	drop_image_at(disk, depth);
+	if (depth == 0)
+		wire_set(&disk->format, layer->format);
+}
+
+void snapshots_disk_cut(Wire__Disk *disk, const Wire__SnapshotLayer *layer)
+{
+	if (!snapshots_disk_has(disk, layer->below))
+		return;
+	while (strcmp(disk->source, layer->below) != 0)
+		drop_image_at(disk, 0);
+	wire_set(&disk->format, layer->format);
+}
+
+char *snapshots_define(const char *xml, const Wire__VmSnapshot *snapshot, Wire__Essence *essence)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(wire_freep) Wire__Essence *read = NULL;
+	_cleanup_(buf_free) struct buf text = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) < 0)
+		return NULL;
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		const Wire__Disk *disk = snapshots_disk(essence, snapshot->layers[i]->target);
+
+		if (!disk ||
+		    !domain_disk_image_set(hardware, disk->target, disk->source, disk->format))
+			return NULL;
+	}
+	domain_edit_write(hardware, &text);
+	if (text.len > WIRE_XML_MAX ||
+	    domain_essence_read(buf_str(&text), text.len, NULL, &read, why, sizeof(why)) < 0)
+		return NULL;
+	essence->digest = read->digest;
+	return buf_steal_str(&text);
+}

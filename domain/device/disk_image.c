@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "domain/device/disk_image.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "domain/edit_private.h"
+
+#define DISK WIRE__DOM_CHANGE__KIND__DISK
+
+bool domain_disk_image_is_plain(const struct hardware *hardware, const char *target)
+{
+	const xmlNode *disk = edit_find_device(hardware, DISK, target);
+	const xmlNode *source = dom_child(disk, "source");
+
+	return source && !dom_child(disk, "encryption") && !dom_child(disk, "transient") &&
+	       !dom_child(source, "encryption") && !dom_child(source, "slices") &&
+	       !dom_child(source, "dataStore");
+}
+
+bool domain_disk_image_set(struct hardware *hardware, const char *target, const char *path,
+			   const char *format)
+{
+	xmlNode *disk = edit_find_device(hardware, DISK, target), *driver;
+
+	if (!disk)
+		return false;
+	dom_set_attr(disk, "type", "file");
+	dom_set_attr(edit_need_child(disk, "source"), "file", path);
+	driver = edit_need_child(disk, "driver");
+	dom_set_attr(driver, "name", "qemu");
+	dom_set_attr(driver, "type", format);
+	edit_drop_node(dom_child(disk, "backingStore"));
+	return true;
+}
+
+enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *target)
+{
+	const xmlNode *mirror = dom_child(edit_find_device(live, DISK, target), "mirror");
+
+	if (!mirror)
+		return DISK_MIRROR_NONE;
+	if (!dom_attr(mirror, "ready"))
+		return DISK_MIRROR_COPIES;
+	return dom_attr_is(mirror, "ready", "yes") ? DISK_MIRROR_READY : DISK_MIRROR_ENDS;
+}
+
+bool domain_guest_agent_listens(const struct hardware *live)
+{
+	for (const xmlNode *channel = dom_child(live->devices, "channel"); channel;
+	     channel = dom_next(channel, "channel"))
+		if (dom_attr_is(dom_child(channel, "target"), "name", "org.qemu.guest_agent.0"))
+			return dom_attr_is(dom_child(channel, "target"), "state", "connected");
+	return false;
+}
+
+static const Wire__SnapshotLayer *order_find_layer(const Wire__VmSnapshot *snapshot,
+						   const char *target)
+{
+	for (size_t i = 0; i < snapshot->n_layers; i++)
+		if (strcmp(snapshot->layers[i]->target, target) == 0)
+			return snapshot->layers[i];
+	return NULL;
+}
+
+static void order_add_disk(xmlNode *disks, const xmlNode *disk, const Wire__VmSnapshot *snapshot)
+{
+	const char *target = dom_of(disk, "target", "dev");
+	const Wire__SnapshotLayer *layer = target ? order_find_layer(snapshot, target) : NULL;
+	xmlNode *entry, *source;
+
+	if (!target)
+		return;
+	entry = dom_add_first(disks, "disk");
+	dom_set_attr(entry, "name", target);
+	dom_set_attr(entry, "snapshot", layer ? "external" : "no");
+	if (!layer)
+		return;
+	source = dom_add_first(entry, "source");
+	dom_set_attr(source, "file", layer->top);
+	dom_set_attr(dom_add_first(entry, "driver"), "type", "qcow2");
+	/* libvirt passes no labels on, and is to leave the owner alone (domain/image_owner.h). */
+	for (const xmlNode *label = dom_child(dom_child(disk, "source"), "seclabel"); label;
+	     label = dom_next(label, "seclabel"))
+		dom_copy_into(source, label);
+}
+
+void domain_snapshot_order(const struct hardware *live, const Wire__VmSnapshot *snapshot,
+			   struct buf *out)
+{
+	static const char frame[] = "<domainsnapshot><name>clusterd</name><disks/></domainsnapshot>";
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int r = dom_read_any(frame, strlen(frame), sizeof(frame), &doc, &why);
+	xmlNode *root;
+
+	assert(r == 0);
+	root = xmlDocGetRootElement(doc);
+	for (const xmlNode *disk = dom_child(live->devices, "disk"); disk;
+	     disk = dom_next(disk, "disk"))
+		order_add_disk(dom_child(root, "disks"), disk, snapshot);
+	if (*snapshot->image) {
+		xmlNode *memory = dom_add_first(root, "memory");
+
+		dom_set_attr(memory, "snapshot", "external");
+		dom_set_attr(memory, "file", snapshot->image);
+	}
+	dom_write(root, out);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef DOMAIN_DEVICE_DISK_IMAGE_H
+#define DOMAIN_DEVICE_DISK_IMAGE_H
+
+/* The image of a disk in a definition, as snapshots read and replace it. */
+
+#include "domain/edit.h"
+
+/* Whether QEMU uses the whole file as it is: not encrypted, sliced or transient. */
+bool domain_disk_image_is_plain(const struct hardware *hardware, const char *target);
+
+/*
+ * The disk is that file from now on. The images below it are left to its header: a <backingStore>
+ * would name those of before. False: there is no such disk.
+ */
+bool domain_disk_image_set(struct hardware *hardware, const char *target, const char *path,
+			   const char *format);
+
+/* In a live definition: how far the merge of a disk's newest image is. */
+enum disk_mirror { DISK_MIRROR_NONE, DISK_MIRROR_COPIES, DISK_MIRROR_READY, DISK_MIRROR_ENDS };
+enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *target);
+
+/* In a live definition: whether a guest agent has its channel open. */
+bool domain_guest_agent_listens(const struct hardware *live);
+
+/* The order to libvirt that puts the guest on the top images of the snapshot's layers. */
+void domain_snapshot_order(const struct hardware *live, const Wire__VmSnapshot *snapshot,
+			   struct buf *out);
+
+#endif

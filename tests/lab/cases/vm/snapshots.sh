@@ -1,0 +1,90 @@
+# shellcheck shell=bash disable=SC2154
+# snapshots of a VM that runs and of one that is off: taken, reverted to, removed, and refused
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+. "$lab_home/lib/steps.sh"
+name=stepper
+disks=$lab_dir/shared/$name
+names() { vm_of $name '" ".join(s["name"] for s in d["snapshots"])'; }
+files() { find "$disks" -type f -printf '%f\n' | sed -E 's/\.[0-9a-f]{8}\./.N./' | sort | xargs; }
+declare -A low high
+take() { # SNAPSHOT OPTION...
+	low[$1]=$(last_step)
+	done_ ctl vm snapshot add $name "$@"
+	steps_on
+	high[$1]=$(last_step)
+}
+revert() { # SNAPSHOT OPTION...
+	done_ ctl vm stop $name --force
+	expect_revert "${low[$1]}" "${high[$1]}"
+	done_ ctl vm snapshot revert $name "$@" --yes
+}
+
+add_stepping $name
+note "one that has never run"
+done_ ctl vm snapshot add $name new
+equal "its state" stopped "$(state $name)"
+equal "boots of a VM that is off" 0 "$(step_boots)"
+done_ ctl vm start $name
+steps_on
+
+note "while it runs"
+take one
+take two --memory
+take three
+equal "its snapshots" "new one two three" "$(names)"
+has "the list" "$name +two +[0-9-]+ [0-9:]+ +[0-9.]+ MiB +memory +ready" "$(ctl vm snapshot list)"
+refused 1 "has a snapshot one already" ctl vm snapshot add $name one
+refused 1 "disk vdb of $name has 4 snapshots" ctl vm disk remove $name vdb
+refused 1 "or add --stop" ctl vm snapshot revert $name one --yes
+done_ ctl vm snapshot remove $name one --plan
+done_ ctl vm migrate $name --live
+steps_on
+
+note "one in the middle is removed, then the newest"
+boots=$(step_boots)
+done_ ctl vm snapshot remove $name one
+done_ ctl vm snapshot remove $name three
+steps_on
+equal "boots meanwhile" "$boots" "$(step_boots)"
+equal "its snapshots" "new two" "$(names)"
+done_ ctl vm migrate $name --quick
+check_by_boot $name
+
+note "back to its memory, twice, and to its hardware of then"
+take four
+done_ ctl vm disk add $name shared:1M --next-start
+for _ in 1 2; do
+	revert two
+	boots=$(step_boots)
+	steps_on
+	equal "boots after a revert with memory" "$boots" "$(step_boots)"
+	steps_are_true
+done
+equal "its disks" 2 "$(vm_of $name 'len(d["essence"]["disks"])')"
+equal "its snapshots" "new two" "$(names)"
+check_by_boot $name
+rm "$disks/vdc.raw"
+
+note "while it is off"
+revert two --cold
+equal "its state" stopped "$(state $name)"
+done_ ctl vm snapshot remove $name two
+done_ ctl vm snapshot remove $name new
+equal "its files" "vda.raw vdb.qcow2" "$(files)"
+check_by_boot $name
+has_no_memory() { ! compgen -G "$lab_dir/shared/.clusterd/state/$(vm_of $name 'd["uuid"]').*"; }
+until_true "its memory is deleted" has_no_memory
+equal "warnings of changes by other tools" 0 "$(count_events vm.change-adopted,vm.changed-outside)"
+
+note "another tool merges one"
+take five
+done_ lab exec "$(owner $name)" virsh blockcommit $name vda --active --pivot
+until_true "it is said to be lost" happened snapshot.lost "vm $name" snapshot=five
+check_by_boot $name
+
+take six --memory
+done_ ctl vm stop $name --force
+done_ ctl vm remove $name --with-disks
+equal "files of the last snapshot" "" "$(find "$disks" -name '*.xml' -o -name vda.raw)"
+rm -rf "$disks"
