@@ -35,7 +35,8 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s is removed" };
+	struct change change = { .name = cli_word(call, 0),
+				 .done = "the snapshot of %s is removed" };
 
 	return change_run(ctl, snapshot_request(call, "vm-snapshot-remove"), &change);
 }
@@ -149,9 +150,10 @@ static bool revert_read_definition(struct revert *revert, struct ctl_error *ret_
 	if (!error && !wire_text_ok(revert->xml, strlen(revert->xml), true))
 		error = EBADMSG;
 	if (error)
-		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "%s: %s; run this as root on a node that has the images",
-					    path, strerror(error));
+		*ret_error =
+			ctl_error_make(EXIT_FAILED, "not-ready",
+				       "%s: %s; run this as root on a node that has the images",
+				       path, strerror(error));
 	return !error;
 }
 
@@ -181,8 +183,10 @@ static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct rev
 		       json_array_size(json_object_get(revert->vm, "maybe"));
 	revert->has_memory = *field_text(revert->snapshot, "image") && !cli_has(call, "cold");
 	if (!revert->snapshot)
-		*ret_error = ctl_error_make(EXIT_FAILED, "no-such", "%s has no snapshot '%s': "
-					    "clusterctl vm snapshot list %s shows them", vm, name, vm);
+		*ret_error = ctl_error_make(EXIT_FAILED, "no-such",
+					    "%s has no snapshot '%s': "
+					    "clusterctl vm snapshot list %s shows them",
+					    vm, name, vm);
 	else if (!is_whole)
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s, or an older snapshot, "
 					    "is being taken or removed: see clusterctl vm snapshot "
@@ -249,8 +253,9 @@ int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
 	revert_tell_loss(&revert);
 	if (plan && revert.runs) {
 		ctl_say("%s would be switched off first, and run again afterwards.", change.name);
-		return ctl->json ? ctl_print_json(json_pack("{s:s,s:b}", "code", "ok", "plan", true))
-				 : EXIT_OK;
+		return ctl->json
+			       ? ctl_print_json(json_pack("{s:s,s:b}", "code", "ok", "plan", true))
+			       : EXIT_OK;
 	}
 	if (!plan && !cli_has(call, "yes") &&
 	    !(confirm_can_ask("--yes") &&

@@ -77,7 +77,8 @@ static const char *why_disk_is_unfit(const struct command_builder *builder,
 		return MSG_SNAPSHOT_DISK_SHARED;
 	if (*disk->format && strcmp(disk->format, "raw") != 0 && strcmp(disk->format, "qcow2") != 0)
 		return MSG_SNAPSHOT_DISK_FORMAT;
-	return domain_disk_image_is_plain(hardware, disk->target) ? NULL : MSG_SNAPSHOT_DISK_WRAPPED;
+	return domain_disk_image_is_plain(hardware, disk->target) ? NULL
+								  : MSG_SNAPSHOT_DISK_WRAPPED;
 }
 
 static int take_layers(struct command_builder *builder, const Wire__Vm *vm,

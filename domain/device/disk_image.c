@@ -88,7 +88,8 @@ static void order_add_disk(xmlNode *disks, const xmlNode *disk, const Wire__VmSn
 void domain_snapshot_order(const struct hardware *live, const Wire__VmSnapshot *snapshot,
 			   struct buf *out)
 {
-	static const char frame[] = "<domainsnapshot><name>clusterd</name><disks/></domainsnapshot>";
+	static const char frame[] =
+		"<domainsnapshot><name>clusterd</name><disks/></domainsnapshot>";
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int r = dom_read_any(frame, strlen(frame), sizeof(frame), &doc, &why);

@@ -46,7 +46,8 @@ int layer_file_sync(const char *path)
 static int sync_directory_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
-	_cleanup_(freep) char *directory = slash ? mem_strndup(path, (size_t)(slash - path) + 1) : NULL;
+	_cleanup_(freep) char *directory =
+		slash ? mem_strndup(path, (size_t)(slash - path) + 1) : NULL;
 
 	return directory ? layer_file_sync(directory) : -EINVAL;
 }

@@ -80,7 +80,8 @@ static void finish_merge(struct merge *merge, const char *above)
 		r = layer_file_sync(merge->layer->below);
 	if (r == 0)
 		r = *above ? layer_file_sync(above)
-			   : layer_file_mark(merge->layer->top, work->request->body->domain->generation);
+			   : layer_file_mark(merge->layer->top,
+					     work->request->body->domain->generation);
 	if (r != 0)
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%.300s: %s", merge->layer->top,
 			    r > 0 ? "QEMU has it open still" : strerror(-r));
@@ -169,13 +170,16 @@ static void watch_pace(struct merge *merge)
 		return;
 	rate = merge->held_until_ms ? 0 : (done - kept->least_done) / (now_ms - kept->least_ms);
 	need_ms = rate ? left / rate : max_ms + 1;
-	if (!merge->held_until_ms && need_ms <= max_ms && virDomainSuspend(merge->work->domain) == 0)
+	if (!merge->held_until_ms && need_ms <= max_ms &&
+	    virDomainSuspend(merge->work->domain) == 0)
 		merge->held_until_ms = now_ms + max_ms;
 	else
-		outcome_set(&merge->end, OUTCOME_REFUSED,
-			    "the guest writes faster than its disk %s is merged, and would have to "
-			    "be paused for %s or more: raise its downtime, or repeat this when it is "
-			    "quiet or stopped", merge->layer->target, text_format_ms(need, need_ms));
+		outcome_set(
+			&merge->end, OUTCOME_REFUSED,
+			"the guest writes faster than its disk %s is merged, and would have to "
+			"be paused for %s or more: raise its downtime, or repeat this when it is "
+			"quiet or stopped",
+			merge->layer->target, text_format_ms(need, need_ms));
 }
 
 static bool job_is_commit(const struct merge *merge)
@@ -199,14 +203,16 @@ static bool drive_job(struct merge *merge, enum disk_mirror mirror)
 		return false;
 	if (!merge_is_ending(merge) && work->state == VIR_DOMAIN_PAUSED &&
 	    work->reason == VIR_DOMAIN_PAUSED_IOERROR)
-		outcome_set(&merge->end, OUTCOME_REFUSED, "an error of a disk has paused the guest");
+		outcome_set(&merge->end, OUTCOME_REFUSED,
+			    "an error of a disk has paused the guest");
 	if (merge_is_ending(merge))
 		return virDomainBlockJobAbort(work->domain, merge->layer->target, 0) == 0;
 	if (mirror == DISK_MIRROR_READY) {
 		pivot_guest(merge);
 		return true;
 	}
-	if (mirror == DISK_MIRROR_COPIES && (work->state != VIR_DOMAIN_PAUSED || merge->held_until_ms))
+	if (mirror == DISK_MIRROR_COPIES &&
+	    (work->state != VIR_DOMAIN_PAUSED || merge->held_until_ms))
 		watch_pace(merge);
 	return false;
 }
@@ -226,7 +232,8 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 		finish_merge(merge, above_below);
 		return false;
 	}
-	if (!above_below || strcmp(above_below, merge->layer->top) != 0 || (merge->has_job && !is_ours))
+	if (!above_below || strcmp(above_below, merge->layer->top) != 0 ||
+	    (merge->has_job && !is_ours))
 		outcome_set(&merge->end, OUTCOME_REFUSED, "other tools work on its disk %s",
 			    merge->layer->target);
 	else if (!is_ours && merge->kept->begun && !merge_is_ending(merge))
@@ -243,7 +250,8 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 	}
 	if (drive_job(merge, mirror))
 		return true;
-	if (now_ms < merge->until_ms || (merge->held_until_ms && now_ms < merge->held_until_ms + SLICE_MS)) {
+	if (now_ms < merge->until_ms ||
+	    (merge->held_until_ms && now_ms < merge->held_until_ms + SLICE_MS)) {
 		clock_sleep(look_ms);
 		return true;
 	}

@@ -44,7 +44,8 @@ bool snapshot_work_resume(struct snapshot_work *work)
 	if (!work->order->runs || work->state != VIR_DOMAIN_PAUSED ||
 	    work->reason == VIR_DOMAIN_PAUSED_IOERROR || virDomainResume(work->domain) == 0)
 		return true;
-	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "it cannot be resumed: %s", connection_error());
+	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "it cannot be resumed: %s",
+		    connection_error());
 	return false;
 }
 

@@ -22,7 +22,8 @@ static void delete_unused(const Wire__SnapshotFiles *files)
 		int r = layer_file_delete(files->unused[i]);
 
 		if (r < 0)
-			fprintf(stderr, "delete of=%s failed: %s\n", files->unused[i], strerror(-r));
+			fprintf(stderr, "delete of=%s failed: %s\n", files->unused[i],
+				strerror(-r));
 	}
 }
 
@@ -137,7 +138,8 @@ bool snapshot_before_restore(virConnectPtr conn, const Wire__DomRestore *restore
 	delete_unused(restore->files);
 	if (!snapshot)
 		return true;
-	saved = virDomainSaveImageGetXMLDesc(conn, snapshot->image, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+	saved = virDomainSaveImageGetXMLDesc(conn, snapshot->image,
+					     VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
 	xml = saved ? define_on_tops(saved, snapshot) : NULL;
 	if (!xml) {
 		outcome_set(ret, OUTCOME_FAILED, "the memory of the snapshot %s cannot be used: %s",

@@ -75,7 +75,8 @@ static bool keep_definition(struct snapshot_work *work)
 	if (variables && *snapshot->variables &&
 	    refuse_file(work, variables, layer_file_copy(variables, snapshot->variables)))
 		return false;
-	return !refuse_file(work, snapshot->definition, layer_file_write(snapshot->definition, xml));
+	return !refuse_file(work, snapshot->definition,
+			    layer_file_write(snapshot->definition, xml));
 }
 
 void snapshot_make(struct snapshot_work *work)
@@ -116,7 +117,8 @@ static void freeze_guest(struct snapshot_work *work, struct buf *remarks)
 	virDomainAgentSetResponseTimeout(work->domain, GUEST_AGENT_S, 0);
 	work->frozen = virDomainFSFreeze(work->domain, NULL, 0, 0) >= 0;
 	if (!work->frozen)
-		buf_printf(remarks, "its guest agent did not freeze it: %.200s", connection_error());
+		buf_printf(remarks, "its guest agent did not freeze it: %.200s",
+			   connection_error());
 }
 
 /*
@@ -139,7 +141,8 @@ static bool thaw_guest(struct snapshot_work *work, struct buf *remarks)
 		return false;
 	}
 	if (r < 0 && clock_ms() >= until_ms)
-		buf_printf(remarks, "%sthe guest may still be frozen: try virsh domfsthaw on its node",
+		buf_printf(remarks,
+			   "%sthe guest may still be frozen: try virsh domfsthaw on its node",
 			   remarks->len ? "; " : "");
 	virDomainAgentSetResponseTimeout(work->domain, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
 	return true;
@@ -215,7 +218,8 @@ static void report_taken(struct snapshot_work *work, const struct buf *remarks)
 
 	work->memory = *snapshot->image && r == 0;
 	if (r < 0)
-		outcome_set(&work->outcome, OUTCOME_OK, "taken without its memory: %s", strerror(-r));
+		outcome_set(&work->outcome, OUTCOME_OK, "taken without its memory: %s",
+			    strerror(-r));
 	else if (snapshot->frozen && !work->frozen)
 		outcome_set(&work->outcome, OUTCOME_OK,
 			    "taken with its disks as after a power failure%s%.400s",
@@ -252,6 +256,6 @@ void snapshot_switch(struct snapshot_work *work)
 	if (is_on_new_images(work))
 		report_taken(work, &remarks);
 	else if (is_on_old_images(work))
-		outcome_set(&work->outcome, is_refusal ? OUTCOME_REFUSED : OUTCOME_TIMEOUT, "%.500s",
-			    error ? error : "");
+		outcome_set(&work->outcome, is_refusal ? OUTCOME_REFUSED : OUTCOME_TIMEOUT,
+			    "%.500s", error ? error : "");
 }

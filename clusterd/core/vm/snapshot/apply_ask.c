@@ -239,7 +239,8 @@ static bool revert_fits(const Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
 	    !snapshots_is_in(ask->snapshot, ask->essence))
 		return false;
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
-		const Wire__SnapshotLayer *old = snapshot->layers[i], *new = ask->snapshot->layers[i];
+		const Wire__SnapshotLayer *old = snapshot->layers[i],
+					  *new = ask->snapshot->layers[i];
 
 		if (strcmp(old->target, new->target) != 0 || strcmp(old->below, new->below) != 0 ||
 		    essence_has_image(vm->essence, new->top))

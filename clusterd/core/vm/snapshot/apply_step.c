@@ -68,7 +68,8 @@ static bool step_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *sna
 	apply_snapshots_drop_layer(vm, snapshot, layer);
 	if (snapshot->n_layers)
 		return true;
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_REMOVED, snapshot->name);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_REMOVED,
+		       snapshot->name);
 	apply_snapshots_drop(apply, vm, snapshot, false);
 	return true;
 }
@@ -131,7 +132,8 @@ static bool take_snapshot_step(struct apply *apply, Wire__Vm *vm, const Wire__Sn
 	case STEP(MERGED):
 		return step_merged(apply, vm, snapshot, step);
 	case STEP(STALLED):
-		stall_snapshot(apply, vm, snapshot, step->text[0] ? step->text : MSG_VM_CAUSE_UNKNOWN);
+		stall_snapshot(apply, vm, snapshot,
+			       step->text[0] ? step->text : MSG_VM_CAUSE_UNKNOWN);
 		return true;
 	case STEP(PUT_OFF):
 		return step_put_off(apply, vm, snapshot);

@@ -49,7 +49,8 @@ static bool step_reported_lately(struct vm_context *context, uint64_t tag)
 
 /* The record's hardware with the images that the VM has after the step; NULL: the same. */
 static Wire__Essence *essence_after(const struct vm_context *context,
-				    const Wire__VmSnapshot *snapshot, const Wire__SnapshotStep *step)
+				    const Wire__VmSnapshot *snapshot,
+				    const Wire__SnapshotStep *step)
 {
 	bool goes_back = step->what == STEP(NOT_TAKEN) && snapshots_are_switching(context->vm);
 	Wire__Essence *essence;
@@ -213,7 +214,8 @@ void exec_snapshot(struct vm_context *context)
 
 Wire__SnapshotFiles *exec_snapshot_files(const Wire__Vm *vm)
 {
-	const Wire__VmSnapshot *reverted = vm->reverted ? snapshots_with_id(vm, vm->reverted) : NULL;
+	const Wire__VmSnapshot *reverted =
+		vm->reverted ? snapshots_with_id(vm, vm->reverted) : NULL;
 	const Wire__VmSnapshot *merging = snapshots_unfinished(vm);
 	Wire__SnapshotFiles *files;
 

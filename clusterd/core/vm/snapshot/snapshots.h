@@ -20,7 +20,7 @@
  * - A file is deleted only after the record has dropped it, and its name is never used again.
  *
  * Only QEMU writes to images, so all that keeps two nodes off a VM's disks holds for this work,
- * too. A VM that is off is parked for it: started with its processors stopped, and ended afterwards.
+ * too. A VM that is off is parked for it: started with its processors stopped, and then ended.
  */
 
 #include <stdbool.h>

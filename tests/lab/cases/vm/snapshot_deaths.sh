@@ -9,7 +9,7 @@
 name=stepper
 deaths=${LAB_DEATHS:-30}
 RANDOM=${LAB_SEED:-1}
-victims=(qemu qemu qemu qemu agent agent agent+qemu libvirtd clusterd qemu)
+victims=(qemu qemu qemu qemu agent agent+qemu libvirtd clusterd clusterd+qemu clusterd+qemu)
 declare -A low high takes_ms hits
 made=0
 
@@ -37,33 +37,43 @@ choose_request() {
 		words=(remove "$name" "$snapshot")
 	else
 		kind=revert snapshot=${have[RANDOM % ${#have[@]}]}
-		words=(revert "$name" "$snapshot" --yes --stop)
+		words=(revert "$name" "$snapshot" --yes)
 	fi
 }
 
-pids_of() { # VICTIM NODE
-	case $1 in
-	qemu) qemu_pids "$2" $name ;;
-	agent) lab exec "$2" pgrep -f '^[^ ]*clusterd-agent-vm' ;;
-	agent+qemu) pids_of agent "$2" && pids_of qemu "$2" ;;
-	libvirtd) lab exec "$2" cat /run/lab/libvirtd.pid ;;
-	clusterd) clusterd_pid "$2" ;;
-	esac
-}
+# On the node: KIND VICTIM SECONDS COMMAND... A daemon that stands still for a moment lets the guest get
+# ahead of the record.
+# shellcheck disable=SC2016
+strike='
+	kind=$1 victim=$2 delay=$3
+	qemu() { pgrep -f "^[^ ]*qemu-system[^ ]* -name"; }
+	agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") daemon=$(cat /run/lab/clusterd.pid) guest=$(qemu)
+	"${@:4}" || exit
+	[[ $kind != revert || $victim != *qemu ]] ||
+		for _ in {1..300}; do guest=$(qemu) && break; sleep 0.01; done
+	sleep "$delay"
+	case $victim in
+	qemu) kill -KILL $guest ;;
+	agent) kill -KILL $agent ;;
+	agent+qemu) kill -KILL $agent $guest ;;
+	libvirtd) kill -KILL "$(cat /run/lab/libvirtd.pid)" ;;
+	clusterd) kill -KILL $daemon ;;
+	clusterd+qemu) kill -STOP $daemon && sleep 0.4; kill -KILL $guest $daemon ;;
+	esac || true'
 
-# The moment of a death is anywhere in the time that such a request took last.
+# The moment of a death is anywhere in the time that such a request took at first.
 request_and_kill() { # VICTIM NODE
-	local ms=$((RANDOM % ${takes_ms[$kind]})) pids delay
-	printf -v delay '%d.%03d' $((ms / 1000)) $((ms % 1000))
-	note "${words[*]}, and after $delay s $1 of $2 dies"
-	[[ $1 == node ]] || pids=$(pids_of "$1" "$2" | xargs)
+	local ms=$((RANDOM % ${takes_ms[$kind]})) delay
 	if [[ $kind == revert ]]; then
+		[[ $1 != *qemu ]] || ms=$((ms / 2))
 		done_ ctl vm stop $name --force
 		expect_revert "${low[$snapshot]}" "${high[$snapshot]}"
-		[[ $1 != *qemu ]] || pids="\$(pgrep -f '^[^ ]*qemu-system')"
 	fi
-	lab exec "$2" bash -ec "$LAB_BUILD/clusterctl/clusterctl vm snapshot ${words[*]} --no-wait
-		sleep $delay; [[ $1 == node ]] || kill -KILL ${pids:-} || true" || fail "${words[*]} was refused"
+	printf -v delay '%d.%03d' $((ms / 1000)) $((ms % 1000))
+	note "${words[*]}, and after $delay s $1 of $2 dies"
+	lab exec "$2" bash -c "$strike" strike "$kind" "$1" "$delay" \
+		"$LAB_BUILD/clusterctl/clusterctl" vm snapshot "${words[@]}" --no-wait >"$scratch/asked" 2>&1 ||
+		fail "${words[*]}: $(cat "$scratch/asked")"
 	[[ $1 != node ]] || lab kill "$2"
 }
 
@@ -73,8 +83,8 @@ one_death() { # VICTIM
 	local node
 	node=$(owner $name)
 	via=$(others "$node" | head -n 1)
-	done_ ctl vm set $name prefer="$node"
 	choose_request
+	[[ $kind != revert ]] || done_ ctl vm set $name prefer="$node"
 	request_and_kill "$1" "$node"
 	if [[ $kind == revert ]]; then
 		until_true "the revert is over" is_reverted
@@ -83,7 +93,7 @@ one_death() { # VICTIM
 	until_true "it runs, and is at rest" is_at_rest "$([[ $1 != libvirtd ]] || echo stalled)"
 	steps_on
 	[[ $1 != node ]] || lab start "$node"
-	until_true "all are up" all_up
+	[[ $1 == qemu ]] || until_true "all are up" all_up
 	check_by_boot $name
 	until_true "all is finished" is_at_rest
 	[[ $kind != add && $kind != memory ]] || high[$snapshot]=$(last_step)
@@ -111,7 +121,7 @@ done_ ctl vm snapshot remove $name first
 
 for ((death = 1; death <= deaths; death++)); do
 	note "death $death of $deaths"
-	if ((death % 25 == 10)); then one_death node; else one_death "${victims[RANDOM % ${#victims[@]}]}"; fi
+	if ((death % 50 == 10)); then one_death node; else one_death "${victims[RANDOM % ${#victims[@]}]}"; fi
 done
 
 for snapshot in $(names); do done_ ctl vm snapshot remove $name "$snapshot"; done
