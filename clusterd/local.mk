@@ -51,6 +51,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/client.c \
 	%D%/control/command.c \
 	%D%/control/command.h \
+	%D%/control/command_clone.c \
+	%D%/control/command_clone.h \
 	%D%/control/command_disk.c \
 	%D%/control/command_disk_name.c \
 	%D%/control/command_disk_name.h \

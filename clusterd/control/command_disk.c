@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "clusterd/core/vm/template.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "domain/device/disk_limits.h"
 #include "messages/cluster.h"
@@ -249,6 +250,16 @@ static const char *why_disk_is_fixed(const struct hardware_change *changing, con
 	return changing->change->waits ? MSG_VM_GROW_PENDING : NULL;
 }
 
+static int check_no_clone(struct hardware_change *changing, const Wire__Disk *disk)
+{
+	const Wire__Vm *clone =
+		template_built_on(changing->builder->source->state, disk->source, changing->vm->id);
+
+	return clone ? REFUSE(changing->builder, "wrong-state", MSG_VM_TEMPLATE_IN_USE, clone->name,
+			      disk->source, changing->vm->name)
+		     : 0;
+}
+
 /* Only QEMU touches an image here. That of a VM that is off is the client's to enlarge. */
 int command_disk_grow(struct command_builder *builder)
 {
@@ -269,6 +280,8 @@ int command_disk_grow(struct command_builder *builder)
 	if (!error && why_disk_is_fixed(&changing, disk))
 		error = REFUSE(builder, "invalid", MSG_VM_CANNOT_GROW, disk->target,
 			       changing.vm->name, why_disk_is_fixed(&changing, disk));
+	if (!error)
+		error = check_no_clone(&changing, disk);
 	if (error)
 		return error;
 	how = changing_guest(&changing, WIRE__DOM_CHANGE__KIND__DISK_GROW, disk->target);

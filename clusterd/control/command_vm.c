@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/control/command_clone.h"
 #include "clusterd/control/derived_state.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/identity.h"
@@ -40,6 +41,8 @@ int command_check_vm_key(struct command_builder *builder, const char *key, const
 {
 	if (strcmp(key, "tags") == 0 || strcmp(key, "notes") == 0)
 		return command_need_feature(builder, FEATURE_TAGS);
+	if (strcmp(key, "template") == 0)
+		return command_need_feature(builder, FEATURE_TEMPLATES);
 	if ((strcmp(key, "apart") == 0 || strcmp(key, "spread") == 0) && affinity_has_scope(value))
 		return command_need_feature(builder, FEATURE_SCOPED_RULES);
 	return 0;
@@ -139,7 +142,7 @@ static int take_after(struct command_builder *builder, Wire__Vm *vm)
 
 static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 {
-	bool managed = true, ha = true;
+	bool managed = true, ha = true, is_template = false;
 	int error, wanted = WIRE__VM__WANTED__RUNNING, priority = WIRE__VM__PRIORITY__MEDIUM;
 
 	error = command_take_word(builder, "wanted", &wire__vm__wanted__descriptor, &wanted);
@@ -150,6 +153,10 @@ static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 		error = command_take_bool(builder, "managed", &managed);
 	if (!error)
 		error = command_take_bool(builder, "ha", &ha);
+	if (!error)
+		error = command_take_bool(builder, "template", &is_template);
+	if (!error && is_template)
+		error = command_need_feature(builder, FEATURE_TEMPLATES);
 	if (!error)
 		error = command_take_number(builder, "stop_timeout_s", &vm->stop_timeout_s);
 	if (!error)
@@ -169,7 +176,8 @@ static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 		error = take_text_setting(builder, "tags", &vm->tags);
 	if (!error)
 		error = take_text_setting(builder, "notes", &vm->notes);
-	vm->wanted = (Wire__Vm__Wanted)wanted;
+	vm->wanted = is_template ? WIRE__VM__WANTED__STOPPED : (Wire__Vm__Wanted)wanted;
+	vm->is_template = is_template;
 	vm->priority = (Wire__Vm__Priority)priority;
 	vm->unmanaged = !managed;
 	vm->no_ha = !ha;
@@ -199,7 +207,7 @@ int command_vm_add(struct command_builder *builder)
 					    "possible_owners", "preferred_owners",
 					    "stop_timeout_s", "apart", "spread", "together",
 					    "near", "after", "ready", "tags", "notes", "keep_names",
-					    NULL };
+					    "template", "clone_of", NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(freep) char *roomy = NULL;
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);
@@ -216,6 +224,8 @@ int command_vm_add(struct command_builder *builder)
 		error = command_take_bool(builder, "keep_names", &keep_names);
 	if (!error)
 		error = take_vm_keys(builder, add->vm);
+	if (!error)
+		error = command_take_origin(builder, add);
 	runtime_uuid(uuid);
 	wire_set(&add->vm->uuid, uuid);
 	if (!error)
@@ -230,7 +240,7 @@ int command_vm_add(struct command_builder *builder)
 	wire_set(&add->vm->uuid, domain_uuid(domain));
 	add->vm->xml = canonical_xml(domain);
 	add->vm->essence = wire_dup(&domain_essence(domain)->base);
-	return 0;
+	return command_take_chains(builder, add->vm->essence);
 }
 
 /*

@@ -21,6 +21,7 @@ enum { PAGE_BYTES = 40 * 1024, FIELD_BYTES = 4, WHY_SIZE = 1000 };
 struct pair {
 	const char *disk;		/* of the question's command */
 	char *vm, *other;		/* "": there is none, and its name alone is asked for */
+	bool is_below;			/* other is a backing file */
 };
 
 /* A question exists until its process is dead; nothing waits for one that hangs in the kernel. */
@@ -150,8 +151,10 @@ static void add_chain(struct question *question, const Wire__Disk *disk, const c
 		      const Wire__Disk *of)
 {
 	for (size_t i = 0; !disk->readonly && i < of->n_chain; i++)
-		if (of->chain[i][0] == '/')
+		if (of->chain[i][0] == '/') {
 			add_pair(question, disk, vm, of->chain[i]);
+			question->pairs[question->pairs_n - 1].is_below = true;
+		}
 }
 
 /*
@@ -281,10 +284,14 @@ static int question_send_page(struct question *question)
 
 static void question_refuse(struct question *question, const struct pair *pair)
 {
+	const char *name = "";
 	char why[WHY_SIZE];
 
+	essence_of(question->command, &name);
 	if (!*pair->vm)
 		snprintf(why, sizeof(why), MSG_VM_SAME_DISK, pair->disk, pair->other);
+	else if (pair->is_below)
+		snprintf(why, sizeof(why), MSG_VM_IMAGE_IS_BASE, pair->vm, pair->other, name);
 	else
 		snprintf(why, sizeof(why), MSG_VM_DISK_IN_USE_AS, pair->disk, pair->vm,
 			 pair->other);

@@ -14,6 +14,7 @@
 #include "domain/volume_path.h"
 #include "fence/unsafe_param.h"
 #include "messages/fence.h"
+#include "messages/vm.h"
 
 /* The VM is not meant to fail over. */
 static const char *why_exempt(const Wire__Vm *vm)
@@ -22,6 +23,8 @@ static const char *why_exempt(const Wire__Vm *vm)
 
 	if (vm->unmanaged)
 		return MSG_PROTECT_UNMANAGED;
+	if (vm->is_template)
+		return MSG_VM_PROTECT_TEMPLATE;
 	if (vm->no_ha)
 		return MSG_PROTECT_NO_HA;
 	return vm->wanted == WIRE__VM__WANTED__STOPPED && is_off ? MSG_PROTECT_OFF : NULL;

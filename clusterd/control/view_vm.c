@@ -427,6 +427,7 @@ static const struct view_field vm_fields[] = {
 	  &load_table },
 	{ "wanted", WORD, "what it should be" },
 	{ "unmanaged", BOOLEAN, "the cluster leaves it alone (`managed=no`)" },
+	{ "is_template", BOOLEAN, "it never starts, and clones are made of it (`template=yes`)" },
 	{ "no_ha", BOOLEAN, "it never starts on another node (`ha=no`)" },
 	{ "priority", WORD, "which VMs start first, and which give way" },
 	{ "possible_owners", NUMBERS, "ids of the nodes that may run it (`owners`); empty: all" },

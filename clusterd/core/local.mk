@@ -155,6 +155,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/apply_report.c \
 	%D%/vm/apply_settings.c \
 	%D%/vm/apply_start_order.c \
+	%D%/vm/apply_template.c \
+	%D%/vm/apply_template.h \
 	%D%/vm/apply_unfit_nodes.c \
 	%D%/vm/apply_wanted_state.c \
 	%D%/vm/cpu_compat.c \
@@ -173,6 +175,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/host_resources.h \
 	%D%/vm/identity.c \
 	%D%/vm/identity.h \
+	%D%/vm/template.c \
+	%D%/vm/template.h \
 	%D%/vm/leader_balance.c \
 	%D%/vm/leader_drain.c \
 	%D%/vm/leader_migrate.c \
@@ -258,6 +262,8 @@ unit_tests += tests/unit/clusterd/core/vm/test_location_check
 tests_unit_clusterd_core_vm_test_location_check_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_unfit_nodes
 tests_unit_clusterd_core_vm_test_unfit_nodes_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_template
+tests_unit_clusterd_core_vm_test_template_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_messages
 tests_unit_clusterd_core_vm_test_messages_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_location_check_stale

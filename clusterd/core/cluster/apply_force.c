@@ -156,7 +156,7 @@ void apply_force_found(struct apply *apply, Wire__Vm *vm)
 	Wire__Vm__Wanted wanted = paused ? WIRE__VM__WANTED__PAUSED : WIRE__VM__WANTED__RUNNING;
 
 	/* A request made since then takes precedence. */
-	if (!forced || vm->look != forced->index)
+	if (!forced || vm->look != forced->index || vm->is_template)
 		return;
 	if (vm->wanted == wanted || (paused && vm->wanted != WIRE__VM__WANTED__STOPPED))
 		return;

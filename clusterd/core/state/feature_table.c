@@ -36,6 +36,8 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__descriptor, 251, FEATURE_TAGS },
 	{ &wire__vm__descriptor, 252, FEATURE_TAGS },
 	{ &wire__vm_edit__descriptor, 250, FEATURE_TAGS },
+	{ &wire__vm__descriptor, 270, FEATURE_TEMPLATES },
+	{ &wire__vm_add__descriptor, 270, FEATURE_TEMPLATES },
 	{ &wire__nic__descriptor, 250, FEATURE_DEVICE_SETTINGS },
 	{ &wire__node_facts__descriptor, 250, FEATURE_DEVICE_SETTINGS },
 	{ &wire__dom_change__descriptor, 250, FEATURE_DEVICE_SETTINGS },

@@ -11,6 +11,7 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/vm/apply_template.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
@@ -113,7 +114,7 @@ static bool disks_free(struct apply *apply, const char *name, const Wire__Essenc
 			     other->name, name);
 		return false;
 	}
-	return true;
+	return apply_template_spared(apply, name, essence);
 }
 
 /* Addresses that VMs shared before they had to be unique stay. vm: NULL if it is new. */
@@ -244,10 +245,13 @@ static bool vm_ok(struct apply *apply, const Wire__Vm *vm)
 void apply_vm_add(struct apply *apply)
 {
 	const Wire__Vm *given = apply->command->vm_add->vm;
+	const Wire__VmOrigin *origin = apply->command->vm_add->origin;
 	_cleanup_(buf_free) struct buf tags = { 0 };
 	Wire__Vm vm = WIRE__VM__INIT;
 
 	if (!given || !vm_ok(apply, given) || !apply_vm_tags(apply, "", given->tags, &tags))
+		return;
+	if (!apply_template_may_add(apply, apply->command->vm_add))
 		return;
 	vm.id = apply->id = apply->index;
 	vm.name = given->name;
@@ -258,6 +262,7 @@ void apply_vm_add(struct apply *apply)
 	vm.priority = given->priority;
 	vm.unmanaged = given->unmanaged;
 	vm.no_ha = given->no_ha;
+	vm.is_template = given->is_template;
 	vm.possible_owners = given->possible_owners;
 	vm.n_possible_owners = given->n_possible_owners;
 	vm.preferred_owners = given->preferred_owners;
@@ -274,6 +279,8 @@ void apply_vm_add(struct apply *apply)
 	vm.stop_timeout_s = given->stop_timeout_s;
 	vm.restart_on_shutdown = given->restart_on_shutdown;
 	vm.cold_start_on_lost_save = given->cold_start_on_lost_save;
+	if (origin)
+		apply_clone_inherit(apply, origin, &vm);
 	vm.since_ms = apply->command->time_ms;
 	location_check_begin(&vm, apply->index);
 	if (vm.wanted != WIRE__VM__WANTED__STOPPED)
@@ -282,6 +289,8 @@ void apply_vm_add(struct apply *apply)
 	state_put(apply->state, WIRE__TABLE__TABLE_VM, vm.id, &vm.base, apply->update);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, state_vm(apply->state, vm.id),
 		       MSG_VM_ADDED, apply->command->who);
+	if (origin)
+		apply_clone_tell(apply, origin, state_vm(apply->state, vm.id));
 }
 
 /* Only a guest that runs reports its backing files. The caller frees it. */
@@ -517,6 +526,10 @@ void apply_vm_remove(struct apply *apply)
 	held = vm->n_maybe > 0 || vm->phase == WIRE__VM__PHASE__SAVED;
 	if (held && !(remove->force && vm->unmanaged)) {
 		refuse_removal(apply, vm);
+		record_free(vm);
+		return;
+	}
+	if (remove->with_disks && !apply_template_unused(apply, vm)) {
 		record_free(vm);
 		return;
 	}

@@ -9,6 +9,7 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/vm/apply_template.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/identity.h"
@@ -91,6 +92,16 @@ static bool set_managed(struct apply *apply, Wire__Vm *vm, const char *value)
 		return false;
 	}
 	vm->unmanaged = !yes;
+	return true;
+}
+
+static bool set_template(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	bool yes;
+
+	if (!yes_no(apply, "template", value, &yes))
+		return false;
+	vm->is_template = yes;
 	return true;
 }
 
@@ -304,6 +315,7 @@ static const struct {
 	{ "priority", set_priority },
 	{ "ha", set_ha },
 	{ "managed", set_managed },
+	{ "template", set_template, FEATURE_TEMPLATES },
 	{ "balance", set_balance },
 	{ "drain", set_drain },
 	{ "owners", set_owners },
@@ -381,6 +393,10 @@ void apply_vm_set(struct apply *apply)
 			record_free(vm);
 			return;
 		}
+	if (!apply_template_fits(apply, vm)) {
+		record_free(vm);
+		return;
+	}
 	if (!affinity_possible(apply->state, vm, why, sizeof(why))) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, "%s", why);
 		record_free(vm);

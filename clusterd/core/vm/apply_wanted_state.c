@@ -247,6 +247,12 @@ void apply_vm_want(struct apply *apply)
 		apply_vm_close(apply, vm);
 		return;
 	}
+	if (vm->is_template && want->wanted != WIRE__VM__WANTED__STOPPED) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_IS_TEMPLATE, vm->name,
+			     vm->name, vm->name);
+		record_free(vm);
+		return;
+	}
 	if (state_cluster(apply->state)->halt && want->wanted != WIRE__VM__WANTED__STOPPED) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
 		record_free(vm);

@@ -72,7 +72,7 @@ static void test_defaults(void)
 
 	CU_ASSERT_STRING_EQUAL(full, "{\"node\":0,\"incarnation\":0}");
 	CU_ASSERT_STRING_EQUAL(bare, "{}");
-	CU_ASSERT_STRING_EQUAL(absent, "{\"vm\":null}");
+	CU_ASSERT_STRING_EQUAL(absent, "{\"vm\":null,\"origin\":null}");
 	command.body_case = WIRE__COMMAND__BODY_NOOP;
 	command.noop = &noop;
 	oneof = dump(&command.base, false);

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/core/vm/apply_template.h"
+
+#include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/template.h"
+#include "messages/vm.h"
+
+bool apply_template_unused(struct apply *apply, const Wire__Vm *vm)
+{
+	const char *path = NULL;
+	const Wire__Vm *clone = apply_has(apply, FEATURE_TEMPLATES)
+					? template_find_clone(apply->state, vm, &path)
+					: NULL;
+
+	if (clone)
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_TEMPLATE_IN_USE,
+			     clone->name, path, vm->name);
+	return !clone;
+}
+
+bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
+{
+	const Wire__Vm *before = state_vm_named(apply->state, vm->name);
+	bool was_template = before && before->is_template;
+
+	if (!vm->is_template)
+		return !was_template || apply_template_unused(apply, vm);
+	if (vm->unmanaged)
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_TEMPLATE_UNMANAGED,
+			     vm->name);
+	else if (!was_template && !template_is_at_rest(vm))
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_TEMPLATE_NOT_OFF,
+			     vm->name, vm->name);
+	else
+		return true;
+	return false;
+}
+
+bool apply_template_spared(struct apply *apply, const char *name, const Wire__Essence *essence)
+{
+	const Wire__Vm *own = state_vm_named(apply->state, name);
+
+	for (size_t i = 0; apply_has(apply, FEATURE_TEMPLATES) && i < essence->n_disks; i++) {
+		const Wire__Disk *disk = essence->disks[i];
+		const Wire__Vm *other;
+
+		if (disk->readonly ||
+		    (own && own->essence && host_resource_is_written(own->essence, disk->source)))
+			continue;
+		other = template_built_on(apply->state, disk->source, own ? own->id : 0);
+		if (!other)
+			continue;
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_IMAGE_IS_BASE, other->name,
+			     disk->source, name);
+		return false;
+	}
+	return true;
+}
+
+/* Each start raises the generation, so one that came and went during the copy shows here. */
+static bool origin_holds(struct apply *apply, const Wire__VmOrigin *origin, const char *name)
+{
+	const Wire__Vm *source = state_vm(apply->state, origin->vm);
+
+	if (!source || !source->essence || source->generation != origin->generation ||
+	    source->essence->digest != origin->digest)
+		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_CLONE_STALE, name);
+	else if (source->unmanaged || !template_is_at_rest(source))
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLONE_NOT_OFF,
+			     source->name, source->name);
+	else if (origin->linked && !source->is_template)
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLONE_NO_TEMPLATE,
+			     source->name, source->name);
+	else
+		return true;
+	return false;
+}
+
+bool apply_template_may_add(struct apply *apply, const Wire__VmAdd *add)
+{
+	return apply_template_fits(apply, add->vm) &&
+	       (!add->origin || origin_holds(apply, add->origin, add->vm->name));
+}
+
+void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire__Vm *vm)
+{
+	const Wire__Vm *source = state_vm(apply->state, origin->vm);
+
+	vm->cpu = source->cpu;
+	vm->drain = source->drain;
+	vm->no_balance = source->no_balance;
+	vm->max_blackout_ms = source->max_blackout_ms;
+	vm->max_move_s = source->max_move_s;
+	vm->quick_if_needed = source->quick_if_needed;
+	vm->restart_on_shutdown = source->restart_on_shutdown;
+	vm->cold_start_on_lost_save = source->cold_start_on_lost_save;
+}
+
+void apply_clone_tell(struct apply *apply, const Wire__VmOrigin *origin, const Wire__Vm *vm)
+{
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm,
+		       origin->linked ? MSG_VM_CLONED_LINKED : MSG_VM_CLONED,
+		       state_vm(apply->state, origin->vm)->name);
+}
