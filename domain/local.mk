@@ -9,6 +9,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 %C%_libdomain_a_SOURCES = \
 	%D%/canonical.c \
 	%D%/canonical.h \
+	%D%/clone.c \
+	%D%/clone.h \
 	%D%/cpu.c \
 	%D%/cpu.h \
 	%D%/definition.c \
@@ -92,6 +94,7 @@ unit_tests += \
 	tests/unit/domain/test_redact \
 	tests/unit/domain/test_nics \
 	tests/unit/domain/test_cpu \
+	tests/unit/domain/test_clone \
 	tests/unit/domain/test_foreign_vm \
 	tests/unit/domain/test_hardware \
 	tests/unit/domain/test_import \
