@@ -79,6 +79,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/validate.c \
 	%D%/cmd/vm.c \
 	%D%/cmd/vm_add.c \
+	%D%/cmd/vm_clone.c \
 	%D%/cmd/vm_console.c \
 	%D%/cmd/vm_devices.c \
 	%D%/cmd/vm_disk_grow.c \
@@ -170,6 +171,14 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/validate/report_text.c \
 	%D%/validate/reservation_test.c \
 	%D%/validate/reservation_test.h \
+	%D%/vm/clone/cloud_config.c \
+	%D%/vm/clone/cloud_config.h \
+	%D%/vm/clone/random_uuid.c \
+	%D%/vm/clone/random_uuid.h \
+	%D%/vm/clone/seed.c \
+	%D%/vm/clone/seed.h \
+	%D%/vm/clone/source_image.c \
+	%D%/vm/clone/source_image.h \
 	%D%/vm/console.c \
 	%D%/vm/console.h \
 	%D%/vm/definition.h \
@@ -236,6 +245,7 @@ unit_tests += \
 	tests/unit/clusterctl/cli/test_complete \
 	tests/unit/clusterctl/vm/test_new_vm \
 	tests/unit/clusterctl/vm/test_console \
+	tests/unit/clusterctl/vm/test_cloud_config \
 	tests/unit/clusterctl/cmd/test_vm_edit \
 	tests/unit/clusterctl/cmd/test_vm_hardware \
 	tests/unit/clusterctl/test_run_each \

@@ -481,7 +481,7 @@ static int missing_name(struct parser *p, const char *word)
 
 const struct cli_key cli_selection_keys[] = {
 	{ "tag", "TAG,...", "VMs with one of these tags", CLI_TAG },
-	{ "state", "running|stopped|paused|saved|failed|unmanaged", "VMs in that state" },
+	{ "state", "running|stopped|paused|saved|failed|unmanaged|template", "VMs in that state" },
 	{ "node", "NODE,...", "VMs on one of these nodes", CLI_NODE },
 	{ "name", "PATTERN,...", "VMs with such a name", CLI_VM },
 	{ 0 },

@@ -77,9 +77,7 @@ static const struct phrase {
 	{ "check", "validate" },
 	{ "config", "settings get" },
 	{ "get", "settings get" },
-	{ "vm clone", "vm add", false,
-	  "No command copies the disks of a VM: copy them, and add a VM whose definition names the "
-	  "copies." },
+	{ "vm template", "vm set NAME template=yes" },
 	{ "vm checkpoint", "vm snapshot add" },
 	{ "vm rollback", "vm snapshot revert" },
 	{ "vm backup", "cluster backup FILE", false,

@@ -16,6 +16,7 @@
 static const char *const states[] = {
 	"running", "stopped", "paused",	   "starting", "stopping", "migrating",
 	"saving",  "saved",   "restoring", "failed",   "unknown",  "unmanaged",
+	"template",
 };
 
 bool selection_is(const char *word)
@@ -41,11 +42,18 @@ static bool matches_tag(const json_t *vm, const char *pattern)
 	return false;
 }
 
-/* As vm list shows it. */
+const char *selection_state(const json_t *vm)
+{
+	if (field_true(vm, "unmanaged"))
+		return "unmanaged";
+	return field_true(vm, "is_template") && field_is(vm, "state", "stopped")
+		       ? "template"
+		       : field_text(vm, "state");
+}
+
 static bool matches_state(const json_t *vm, const char *state)
 {
-	return strcasecmp(field_true(vm, "unmanaged") ? "unmanaged" : field_text(vm, "state"),
-			  state) == 0;
+	return strcasecmp(selection_state(vm), state) == 0;
 }
 
 bool selection_is_on(const json_t *vm, const char *node)

@@ -26,4 +26,7 @@ bool selection_is_on(const json_t *vm, const char *node);
 /* The names of the VMs, each behind those of them that it starts after. */
 json_t *selection_names_in_order(const json_t *vms);
 
+/* The state of a VM as vm list shows it, and as state= selects it. */
+const char *selection_state(const json_t *vm);
+
 #endif

@@ -25,6 +25,8 @@ static enum table_tone tone_of_state(const char *state)
 		return TABLE_BAD;
 	if (strcmp(state, "running") == 0)
 		return TABLE_GOOD;
+	if (strcmp(state, "template") == 0)
+		return TABLE_PLAIN;
 	return strcmp(state, "stopped") == 0 ? TABLE_PLAIN : TABLE_WARN;
 }
 
@@ -102,7 +104,7 @@ static void row_of_vm(struct table *table, const json_t *vm, void *context)
 	_cleanup_(freep) char *detail = detail_of_row(vm, before);
 	const json_t *size = json_object_get(vm, "in_force");
 	json_int_t memory_mib = field_number(size, "memory_now_mib");
-	const char *state = before ? "unmanaged" : field_text(vm, "state");
+	const char *state = selection_state(vm);
 	char text[TEXT_QUANTITY_SIZE];
 
 	table_cell(table, field_text(vm, "name"));
@@ -226,6 +228,7 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 	const char *model = field_text(json_object_get(vm, "needs"), "cpu_model");
 
 	show_line(table, "managed", field_true(vm, "unmanaged") ? "no" : "yes");
+	show_line(table, "template", field_true(vm, "is_template") ? "yes" : "");
 	show_line(table, "ha", field_true(vm, "no_ha") ? "no" : "yes");
 	show_line(table, "balance", field_true(vm, "no_balance") ? "no" : "yes");
 	show_line(table, "drain", field_text(vm, "drain"));
@@ -258,11 +261,15 @@ static void lines_of_disks(struct table *table, const json_t *essence)
 	const json_t *disk, *nic;
 	size_t i;
 
-	json_array_foreach(json_object_get(essence, "disks"), i, disk)
-		show_linef(table, "disk", "%s %s%s%s%s", field_text(disk, "target"),
+	json_array_foreach(json_object_get(essence, "disks"), i, disk) {
+		_cleanup_(freep) char *below = show_texts(json_object_get(disk, "chain"));
+
+		show_linef(table, "disk", "%s %s%s%s%s%s%s", field_text(disk, "target"),
 			   *field_text(disk, "source") ? field_text(disk, "source") : "(empty)",
 			   *field_text(disk, "format") ? ", " : "", field_text(disk, "format"),
-			   field_true(disk, "readonly") ? ", read only" : "");
+			   field_true(disk, "readonly") ? ", read only" : "",
+			   *below ? ", built on " : "", below);
+	}
 	json_array_foreach(json_object_get(essence, "nics"), i, nic) {
 		_cleanup_(freep) char *vlan =
 			mem_printf(", VLAN %" JSON_INTEGER_FORMAT, field_number(nic, "vlan"));
@@ -343,7 +350,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	else if (*field_text(vm, "last_known"))
 		show_line(table, "state", "unknown");
 	else
-		show_linef(table, "state", "%s%s%s since %s", field_text(vm, "state"),
+		show_linef(table, "state", "%s%s%s since %s", selection_state(vm),
 			   *field_text(vm, "owner_name") ? " on " : "",
 			   field_text(vm, "owner_name"),
 			   show_time(text, field_number(vm, "since_ms")));

@@ -71,6 +71,7 @@ static const struct {
 	{ "priority", "priority", put_text, "high, medium or low" },
 	{ "ha", "ha", put_bool, "yes or no" },
 	{ "managed", "managed", put_bool, "yes or no" },
+	{ "template", "template", put_bool, "yes or no" },
 	{ "owners", "possible_owners", put_names, "names of nodes" },
 	{ "prefer", "preferred_owners", put_names, "names of nodes" },
 	{ "apart", "apart", put_text, "names with commas in between" },
@@ -279,7 +280,7 @@ bool definition_check_settings(const struct cli_call *call, struct ctl_error *re
 	return ok;
 }
 
-static json_t *new_request(const struct cli_call *call, const char *xml)
+static json_t *new_request(const struct cli_call *call, const char *xml, json_t *more)
 {
 	json_t *request = json_pack("{s:s,s:s,s:s}", "do", "vm-add", "xml", xml, "wanted",
 				    cli_has(call, "stopped") ? "stopped" : "running");
@@ -287,13 +288,21 @@ static json_t *new_request(const struct cli_call *call, const char *xml)
 	/* A guest that runs on another node uses that node's names for its disks. */
 	if (cli_has(call, "from"))
 		json_object_set_new(request, "keep_names", json_true());
+	if (more)
+		json_object_update(request, more);
 	return request;
 }
 
 bool definition_try(struct ctl *ctl, const struct cli_call *call, const char *xml,
 		    struct ctl_error *ret_error)
 {
-	json_t *request = new_request(call, xml), *later = json_array(), *verdict = NULL;
+	return definition_try_with(ctl, call, xml, NULL, ret_error);
+}
+
+bool definition_try_with(struct ctl *ctl, const struct cli_call *call, const char *xml,
+			 json_t *more, struct ctl_error *ret_error)
+{
+	json_t *request = new_request(call, xml, more), *later = json_array(), *verdict = NULL;
 	bool ok = put_settings(call, request, later, ret_error);
 
 	json_object_set_new(request, "plan", json_true());
@@ -310,7 +319,13 @@ bool definition_try(struct ctl *ctl, const struct cli_call *call, const char *xm
 
 int definition_add(struct ctl *ctl, const struct cli_call *call, const char *xml, bool *ret_added)
 {
-	json_t *request = new_request(call, xml), *later = json_array();
+	return definition_add_with(ctl, call, xml, NULL, ret_added);
+}
+
+int definition_add_with(struct ctl *ctl, const struct cli_call *call, const char *xml,
+			json_t *more, bool *ret_added)
+{
+	json_t *request = new_request(call, xml, more), *later = json_array();
 	struct ctl_error error = { 0 };
 	int exit;
 

@@ -32,6 +32,7 @@ static const struct {
 	{ "vcpus", IMPORT_IMAGES, "the definition says it" },
 	{ "firmware", IMPORT_IMAGES, "the definition says it" },
 	{ "bus", IMPORT_IMAGES, "the definition says it" },
+	{ "cloud-init", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
 	{ "network", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
 	{ "format", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
 };

@@ -14,6 +14,7 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/vm/clone/seed.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "domain/definition.h"
@@ -226,7 +227,7 @@ static bool removal_collect(struct ctl *ctl, const char *name, struct removal *r
 			argv_add(&removal->names, json_string_value(former));
 	take_snapshot_files(removal, vm);
 	json_array_foreach (json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
-		if (ok && !field_true(disk, "cdrom"))
+		if (ok && (!field_true(disk, "cdrom") || seed_is_path(field_text(disk, "source"))))
 			removal_add_disk(removal, field_text(disk, "source"));
 	ok = ok && take_nvram(ctl, removal, ret_error) && are_unused(ctl, removal, ret_error);
 	json_decref(vm);

@@ -84,18 +84,23 @@ static void why_print_summary(const struct judged *judged)
 		       names[plan_lowest(judged->on)], names[judged->chosen]);
 }
 
-/* The planner knows places; the daemon knows whether QEMU and libvirt allow a live migration. */
-static void say_not_live(struct ctl *ctl, const struct judged *judged)
+/*
+ * The planner knows places; the daemon knows whether QEMU and libvirt allow a live migration, and
+ * whether the VM is a template.
+ */
+static void say_obstacle(struct ctl *ctl, const struct judged *judged)
 {
 	struct ctl_error error = { 0 };
 	json_t *vm = NULL;
 
-	if (!judged->on || cli_value(ctl->call, "snapshot"))
+	if (cli_value(ctl->call, "snapshot"))
 		return;
 	if (!ctl_ask_object(ctl, json_pack("{s:s, s:s}", "do", "vm", "name",
 					   judged->snapshot->vm_names[judged->vm]), &vm, &error))
 		ctl_error_free(&error);
-	else if (*field_text(vm, "not_live"))
+	else if (field_true(vm, "is_template"))
+		printf("It is a template, and never starts: see clusterctl vm clone\n");
+	else if (judged->on && *field_text(vm, "not_live"))
 		printf("It may not be moved live: %s\n", field_text(vm, "not_live"));
 	json_decref(vm);
 }
@@ -124,7 +129,7 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 		}
 		table_fit(table, ctl->width);
 		table_write(table, stdout, ctl->colour);
-		say_not_live(ctl, &judged);
+		say_obstacle(ctl, &judged);
 	}
 	if (judged.snapshot)
 		cluster_model_free(judged.snapshot);
@@ -177,7 +182,7 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 		exit = why_print_node(&judged, &judged.nodes[i]);
 		if (judged.nodes[i].verdict >= JUDGE_BREAKS_RULE &&
 		    !(judged.on & plan_bit(node)))
-			say_not_live(ctl, &judged);
+			say_obstacle(ctl, &judged);
 	}
 	if (judged.snapshot)
 		cluster_model_free(judged.snapshot);

@@ -12,6 +12,14 @@
 		"set", "KEY=VALUE", "a setting, as for vm set", CLI_KEYS, .repeats = true          \
 	}
 
+#define CLOUD_INIT                                                                                 \
+	{                                                                                          \
+		"cloud-init", "KEY=VALUE,...",                                                     \
+			"set the guest up: user, ssh-key, hostname, ip, gateway, dns, search, or " \
+			"the files user-data and network-config",                                  \
+			CLI_TEXT, .repeats = true                                                  \
+	}
+
 /* The first SIZE_KEYS are for vm set only: a new definition has these values itself. */
 enum { SIZE_KEYS = 2 };
 
@@ -24,6 +32,7 @@ static const struct cli_key set_keys[] = {
 	{ "priority", "high|medium|low", "which VMs start first, and which give way" },
 	{ "ha", "yes|no", "whether it starts on another node if its node dies" },
 	{ "managed", "yes|no", "whether the cluster starts, moves and restarts it" },
+	{ "template", "yes|no", "whether it only serves for vm clone, and never starts" },
 	{ "balance", "yes|no", "whether it may be moved because a node is too busy" },
 	{ "drain", "live|quick|stop|leave", "how it leaves a node that is drained" },
 	{ "owners", "NODE,...|all", "nodes that may run it", CLI_NODE },
@@ -220,6 +229,7 @@ static const struct cli_command commands[] = {
 			{ "cdrom", "PATH", "image from which a new VM is installed", CLI_FILE },
 			{ "firmware", "uefi|bios", "how a new VM boots (default uefi, if all "
 						   "nodes have it)" },
+			CLOUD_INIT,
 			SETTINGS,
 			{ "stopped", NULL, "do not start it" },
 			ONLY_PLAN,
@@ -255,6 +265,7 @@ static const struct cli_command commands[] = {
 			{ "firmware", "uefi|bios", "how it boots (default: as its disk does)" },
 			{ "bus", "sata|virtio", "connect its disks so, and do not convert the "
 						"guest" },
+			CLOUD_INIT,
 			SETTINGS,
 			{ "stopped", NULL, "do not start it" },
 			{ "print", NULL, "only print the definition that it would get" },
@@ -274,6 +285,29 @@ static const struct cli_command commands[] = {
 			   "  clusterctl vm import server.vhdx --name server --network br0\n"
 			   "  clusterctl vm import web1.xml --copy-disks data1\n"
 			   "  clusterctl vm import --from n2 web1",
+	},
+	{
+		.words = "vm clone",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NEW-NAME", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "linked", NULL, "build on the disks of a template, and copy nothing" },
+			{ "volume", "VOLUME", "put its disks on this volume (default: that of the "
+					      "first disk)", CLI_VOLUME },
+			CLOUD_INIT,
+			SETTINGS,
+			{ "stopped", NULL, "do not start it" },
+			ONLY_PLAN,
+		},
+		.keys = add_keys,
+		.flags = CLI_CHANGES | CLI_ONE_VM,
+		.run = cmd_vm_clone,
+		.brief = "make a new VM from a template or a stopped VM",
+		.help = "Copies a template, or a VM that is off, and starts the copy. It has a new "
+			"UUID and new MAC addresses. A linked clone holds only its changes, and "
+			"needs the disks of its template for as long as it exists.",
+		.example = "  clusterctl vm clone web1 web2\n"
+			   "  clusterctl vm clone debian web3 --linked \\\n"
+			   "      --cloud-init user=admin,ssh-key=admin.pub,ip=dhcp",
 	},
 	{
 		.words = "vm remove",

@@ -21,4 +21,10 @@ bool definition_try(struct ctl *ctl, const struct cli_call *call, const char *xm
  */
 int definition_add(struct ctl *ctl, const struct cli_call *call, const char *xml, bool *ret_added);
 
+/* The same two with more keys for vm-add. */
+bool definition_try_with(struct ctl *ctl, const struct cli_call *call, const char *xml,
+			 json_t *more, struct ctl_error *ret_error);
+int definition_add_with(struct ctl *ctl, const struct cli_call *call, const char *xml,
+			json_t *more, bool *ret_added);
+
 #endif

@@ -342,6 +342,8 @@ static char *image_json_spec(const char *path, const char *format, const struct 
 
 void image_add_words(const struct image *image, struct argv *words)
 {
+	if (image->is_unlocked)
+		argv_add(words, "-U");
 	if (!image->spelled)
 		argv_add_all(words, "-f", image->format, NULL);
 	argv_add(words, image->spelled ? image->spelled : image->path);

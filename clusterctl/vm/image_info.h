@@ -28,6 +28,7 @@ struct image {
 	char **parts;         /* other files beside it that hold its data */
 	size_t parts_n;
 	uint64_t parts_size; /* what they must have together at least; 0: not known */
+	bool is_unlocked;    /* it is read without QEMU's locks */
 };
 void image_free(struct image *image);
 

@@ -70,8 +70,9 @@ static bool have_huge_pages(const json_t *nodes)
 bool import_begin(struct import *import, struct ctl *ctl, const struct cli_call *call,
 		  struct ctl_error *ret_error)
 {
-	*import = (struct import){ .ctl = ctl, .call = call };
-	if (!ctl_ask_list(ctl, ctl_request("volumes"), &import->volumes, ret_error) ||
+	*import = (struct import){ .ctl = ctl, .call = call, .done = "imported" };
+	if (!seed_read(&import->seed, call, ret_error) ||
+	    !ctl_ask_list(ctl, ctl_request("volumes"), &import->volumes, ret_error) ||
 	    !ctl_ask_list(ctl, ctl_request("nodes"), &import->nodes, ret_error))
 		return false;
 	import->home.volumes = texts_of(import->volumes, volume_directory, &import->home.volumes_n);
@@ -101,6 +102,7 @@ void import_end(struct import *import)
 {
 	while (import->copies_n > 0)
 		import_drop_copy(import);
+	seed_free(&import->seed);
 	free(import->kept);
 	free(import->xml);
 	free((void *)import->home.volumes);
@@ -473,8 +475,8 @@ static bool import_convert_image(const struct import *import, const struct impor
 	if (r == 0)
 		return true;
 	why = subprocess_why(&tool, r);
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not imported: %s",
-				    copy->image.path, why);
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not %s: %s", copy->image.path,
+				    import->done, why);
 	return false;
 }
 
@@ -539,24 +541,27 @@ static bool import_fill_staging(struct import *import, struct incoming *incoming
 	directory[strlen(directory) - 1] = '\0';
 	if (!check_space(import, incoming, ret_error))
 		return false;
-	ctl_say("Copying to %s/%s", import->volume, import->name);
+	if (import->copies_n)
+		ctl_say("Copying to %s/%s", import->volume, import->name);
 	if (import->convert && !import->convert(import, directory, ret_error))
 		return false;
 	for (size_t i = 0; !import->convert && i < import->copies_n; i++)
 		if (!import_convert_image(import, &import->copies[i], directory, ret_error))
 			return false;
-	if (!keep_definition(import, directory, ret_error))
+	if ((import->seed.path && !seed_write(&import->seed, directory, ret_error)) ||
+	    (import->kept && !keep_definition(import, directory, ret_error)) ||
+	    (import->finish && !import->finish(import, directory, ret_error)))
 		return false;
 	if (subprocess_interrupted())
 		buf_append_str(&why, "it was interrupted");
 	else if (staging_land(incoming, &why) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not imported: %s", import->name,
-				    buf_str(&why));
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not %s: %s", import->name,
+				    import->done, buf_str(&why));
 	return false;
 }
 
-static bool copy_all(struct import *import, struct ctl_error *ret_error)
+bool import_copy_all(struct import *import, struct ctl_error *ret_error)
 {
 	_cleanup_(staging_closep) struct incoming *incoming = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -573,6 +578,45 @@ static bool copy_all(struct import *import, struct ctl_error *ret_error)
 	staging_close(steal_ptr(incoming));
 	subprocess_let_signals();
 	return ok;
+}
+
+/* ---- its seed ---- */
+
+static bool choose_seed_volume(struct import *import, struct ctl_error *ret_error)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_import_read(import->xml, strlen(import->xml), &foreign, why, sizeof(why)) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
+		return false;
+	}
+	import->volume = domain_import_volume(foreign, &import->home);
+	import->joins = true;
+	if (!import->volume)
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "--cloud-init puts a file beside a disk of the VM, and "
+					    "none of them is a file on a volume");
+	return import->volume;
+}
+
+bool import_attach_seed(struct import *import, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *file = NULL, *path = NULL;
+
+	if (!seed_is_asked(&import->seed))
+		return true;
+	if (import->convert) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "--cloud-init is not for a guest that virt-v2v "
+					    "converts: leave it out, or say --bus");
+		return false;
+	}
+	if (!import->volume && !choose_seed_volume(import, ret_error))
+		return false;
+	file = import_free_file(import, SEED_STEM, SEED_END);
+	path = import_place(import, file);
+	return seed_attach(&import->seed, import->name, path, &import->xml, ret_error);
 }
 
 /* ---- what it needs of the nodes ---- */
@@ -779,7 +823,7 @@ int import_carry_out(struct import *import)
 	struct ctl_error error = { 0 };
 	bool added;
 
-	if (!import_check_definition(import, &error))
+	if (!import_attach_seed(import, &error) || !import_check_definition(import, &error))
 		return ctl_fail(import->ctl, &error);
 	if (cli_has(import->call, "print"))
 		return import_print_definition(import);
@@ -791,7 +835,7 @@ int import_carry_out(struct import *import)
 	    !definition_try(import->ctl, import->call, import->xml, &error))
 		return ctl_fail(import->ctl, &error);
 	import->kept = import_free_file(import, import->name, "xml");
-	if (!import_check_name(import, &error) || !copy_all(import, &error))
+	if (!import_check_name(import, &error) || !import_copy_all(import, &error))
 		return ctl_fail(import->ctl, &error);
 	return add_copied(import);
 }

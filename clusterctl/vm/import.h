@@ -10,6 +10,7 @@
 #define CLUSTERCTL_VM_IMPORT_H
 
 #include "clusterctl/client/session.h"
+#include "clusterctl/vm/clone/seed.h"
 #include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/image_info.h"
 #include "clusterctl/vm/import_files.h"
@@ -46,9 +47,13 @@ struct import {
 	 * NULL: there is no need.
 	 */
 	bool (*convert)(struct import *import, const char *directory, struct ctl_error *ret_error);
+	/* The last step in that directory, before it gets its place; NULL: there is none. */
+	bool (*finish)(struct import *import, const char *directory, struct ctl_error *ret_error);
+	const char *done; /* for "… is not imported" */
+	struct seed seed; /* of --cloud-init */
 };
 
-/* Asks the daemon where guests may go. */
+/* Reads --cloud-init, and asks the daemon where guests may go. */
 bool import_begin(struct import *import, struct ctl *ctl, const struct cli_call *call,
 		  struct ctl_error *ret_error);
 void import_end(struct import *import);
@@ -102,6 +107,14 @@ void import_drop_copy(struct import *import);
 char *import_place(struct import *import, const char *file);
 /* A name for a file there that takes the place of no other; the caller frees it. */
 char *import_free_file(const struct import *import, const char *stem, const char *end);
+
+/*
+ * Gives the definition the seed of --cloud-init, if that is asked for: on the chosen volume, or
+ * else on that of its first disk.
+ */
+bool import_attach_seed(struct import *import, struct ctl_error *ret_error);
+/* Makes the copies, the seed and the file `kept`, and puts them in their place: all or none. */
+bool import_copy_all(struct import *import, struct ctl_error *ret_error);
 
 /* With --print writes the definition, else does it all. Returns the exit. */
 int import_carry_out(struct import *import);

@@ -303,16 +303,12 @@ int new_disk_create(const char *path, const char *format, uint64_t bytes, bool t
 	return r;
 }
 
-/*
- * An unmounted volume is an empty directory on the node's own disk: files written there would be
- * lost.
- */
-static bool is_mounted(const struct new_disk *disk)
+bool new_disk_volume_is_mounted(const json_t *volume)
 {
-	_cleanup_(freep) char *above = mem_printf("%s/..", disk_volume_path(disk));
+	_cleanup_(freep) char *above = mem_printf("%s/..", field_text(volume, "target"));
 	struct stat st, parent;
 
-	return field_is(disk->volume, "driver", "dir") || stat(disk_volume_path(disk), &st) < 0 ||
+	return field_is(volume, "driver", "dir") || stat(field_text(volume, "target"), &st) < 0 ||
 	       stat(above, &parent) < 0 || st.st_dev != parent.st_dev;
 }
 
@@ -379,7 +375,7 @@ static bool fill_volume(struct new_disks *disks, const struct new_disk *first,
 	_cleanup_(buf_free) struct buf why = { 0 };
 	struct incoming *incoming;
 
-	if (!is_mounted(first)) {
+	if (!new_disk_volume_is_mounted(first->volume)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
 					    "the volume %s is not mounted on this node: make the "
 					    "disk on one that has it (clusterctl volume list)",

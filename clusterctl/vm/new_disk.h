@@ -42,6 +42,12 @@ bool new_disk_is_asked(const char *word);
 /* VOLUME:FILE as a path; the caller frees it. NULL with an error: there is no such volume. */
 char *new_disk_resolve(const json_t *volumes, const char *word, struct ctl_error *ret_error);
 
+/*
+ * An unmounted volume is an empty directory on the node's own disk: files written there would be
+ * lost.
+ */
+bool new_disk_volume_is_mounted(const json_t *volume);
+
 /* Understands one more word. volumes: as the daemon lists them; they must outlive the disks. */
 bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *word,
 		    struct ctl_error *ret_error);

@@ -45,7 +45,8 @@ static const char *machine_option(const struct cli_call *call)
 
 bool new_vm_is_asked(const struct cli_call *call)
 {
-	return cli_has(call, "disk") || cli_has(call, "nic") || machine_option(call);
+	return cli_has(call, "disk") || cli_has(call, "nic") ||
+	       cli_has(call, "cloud-init") || machine_option(call);
 }
 
 bool new_vm_is_whole(const struct cli_call *call)
@@ -316,25 +317,41 @@ static bool new_vm_prepare(struct new_vm *new_vm, const char *xml,
 	if (!new_vm_read_name(new_vm, xml, ret_error) ||
 	    !new_vm_read_disks(new_vm, ret_error))
 		return false;
+	import->done = "added";
 	import->xml = xml ? mem_strdup(xml) : make_machine(new_vm, ret_error);
 	return import->xml && add_hardware(new_vm, ret_error) &&
+	       import_attach_seed(import, ret_error) &&
 	       import_check_definition(import, ret_error) && import_check_name(import, ret_error);
 }
 
 static int new_vm_submit(struct new_vm *new_vm)
 {
 	struct import *import = &new_vm->import;
+	const char *made = new_vm->disks.n ? new_vm->disks.disks[0].path : import->seed.path;
 	bool added;
 	int exit = definition_add(import->ctl, import->call, import->xml, &added);
 
-	if (added || new_vm->disks.n == 0 || cli_has(import->call, "plan"))
+	if (added || !made || cli_has(import->call, "plan"))
 		return exit;
-	if (exit == EXIT_UNKNOWN)
+	if (exit == EXIT_UNKNOWN) {
 		ctl_say("%s and what else was made for it stays, for the cluster may have it",
-			new_vm->disks.disks[0].path);
-	else
-		new_disks_undo(&new_vm->disks);
+			made);
+		return exit;
+	}
+	if (import->seed.path)
+		unlink(import->seed.path);
+	new_disks_undo(&new_vm->disks);
 	return exit;
+}
+
+static bool new_vm_make_files(struct new_vm *new_vm, struct ctl_error *ret_error)
+{
+	if (!new_disks_make(&new_vm->disks, new_vm->import.ctl, ret_error))
+		return false;
+	if (!new_vm->import.seed.path || import_copy_all(&new_vm->import, ret_error))
+		return true;
+	new_disks_undo(&new_vm->disks);
+	return false;
 }
 
 int new_vm_make(struct ctl *ctl, const struct cli_call *call, const char *xml)
@@ -352,7 +369,7 @@ int new_vm_make(struct ctl *ctl, const struct cli_call *call, const char *xml)
 	if (definition_check_settings(call, &error) &&
 	    import_begin(&new_vm.import, ctl, call, &error) &&
 	    new_vm_prepare(&new_vm, xml, &error) &&
-	    (cli_has(call, "plan") || new_disks_make(&new_vm.disks, ctl, &error)))
+	    (cli_has(call, "plan") || new_vm_make_files(&new_vm, &error)))
 		exit = new_vm_submit(&new_vm);
 	else
 		exit = ctl_fail(ctl, &error);

@@ -1,0 +1,500 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm clone: an import (clusterctl/vm/import.h) of a VM of the cluster itself.
+ *
+ * The source is not locked, so nothing is left to unlock if clusterctl dies. Instead the cluster is
+ * told how the source was before its disks were read, and refuses the clone if it has started
+ * since. It is asked three times: before the copy, before the files get their place, and when it
+ * adds the clone.
+ */
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/vm/clone/random_uuid.h"
+#include "clusterctl/vm/clone/source_image.h"
+#include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/identity.h"
+#include "clusterctl/vm/import.h"
+#include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/new_disk.h"
+#include "domain/clone.h"
+#include "domain/volume_path.h"
+#include "process/clock.h"
+#include "wire/limits.h"
+
+#define VARIABLES_FILE "nvram.raw"
+
+struct clone {
+	struct import import;	/* first: finish_files() is given only this */
+	json_t *source;		/* its record */
+	bool linked;
+	struct import_copy overlays[IMPORT_COPIES_MAX];
+	size_t overlays_n;
+	json_t *chains;		/* of a linked one: by target, the images below it */
+	json_t *read;		/* paths of all files of the source that it is made of */
+	struct buf stamp;	/* of these, before they were read */
+	json_t *more;		/* keys for vm-add */
+};
+
+static void clone_free(struct clone *clone)
+{
+	for (size_t i = 0; i < clone->overlays_n; i++) {
+		image_free(&clone->overlays[i].image);
+		free(clone->overlays[i].file);
+	}
+	json_decref(clone->source);
+	json_decref(clone->chains);
+	json_decref(clone->read);
+	json_decref(clone->more);
+	buf_free(&clone->stamp);
+	import_end(&clone->import);
+}
+
+static const json_t *source_disks(const struct clone *clone)
+{
+	return json_object_get(json_object_get(clone->source, "essence"), "disks");
+}
+
+/* Disks that are only read, and those that are meant for several guests, stay shared. */
+static bool is_copied(const json_t *disk)
+{
+	return *field_text(disk, "source") && !field_true(disk, "readonly") &&
+	       !field_true(disk, "shareable");
+}
+
+/* NULL: it lies on none. */
+static const json_t *volume_holding(const struct clone *clone, const char *path)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(clone->import.volumes, i, volume) {
+		const char *target = field_text(volume, "target");
+
+		if (*target && domain_path_on_volume(path, &target, 1, NULL))
+			return volume;
+	}
+	return NULL;
+}
+
+/* ---- where to ---- */
+
+/* --volume, or that of the first disk of the source; NULL: the only one that there is. */
+static const char *clone_volume_name(const struct clone *clone)
+{
+	const json_t *disk;
+	size_t i;
+
+	if (cli_has(clone->import.call, "volume"))
+		return cli_value(clone->import.call, "volume");
+	json_array_foreach(source_disks(clone), i, disk) {
+		const json_t *volume = volume_holding(clone, field_text(disk, "source"));
+
+		if (is_copied(disk) && volume)
+			return field_text(volume, "name");
+	}
+	return NULL;
+}
+
+static bool clone_choose_volume(struct clone *clone, struct ctl_error *ret_error)
+{
+	const char *name = clone_volume_name(clone);
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(clone->import.volumes, i, volume) {
+		if (name ? !field_is(volume, "name", name)
+			 : json_array_size(clone->import.volumes) > 1)
+			continue;
+		if (volume_disk_is_for(volume))
+			*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+						    "the volume %s has no files, which a clone is "
+						    "made of: choose another with --volume",
+						    field_text(volume, "name"));
+		else if (!new_disk_volume_is_mounted(volume))
+			*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+						    "the volume %s is not mounted here: clone on a "
+						    "node that has it (clusterctl volume list)",
+						    field_text(volume, "name"));
+		else
+			break;
+		return false;
+	}
+	return import_choose_volume(&clone->import, name, ret_error);
+}
+
+static char *clone_directory(const struct clone *clone)
+{
+	return mem_printf("%s/%s", clone->import.volume, clone->import.name);
+}
+
+static bool clone_check_name(const struct clone *clone, struct ctl_error *ret_error)
+{
+	const char *name = clone->import.name;
+	const json_t *vm;
+	size_t i;
+
+	if (!text_valid_name(name, WIRE_NAME_MAX)) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "the name '%s' is not good here: use 1 to %d letters, "
+					    "digits, '.', '_' and '-', a letter or digit first",
+					    name, WIRE_NAME_MAX);
+		return false;
+	}
+	json_array_foreach(clone->import.vms, i, vm)
+		if (field_is(vm, "name", name)) {
+			*ret_error = ctl_error_make(EXIT_FAILED, "exists",
+						    "there is a VM '%s' already: give the clone "
+						    "another name", name);
+			return false;
+		}
+	return true;
+}
+
+static bool clone_check_place(const struct clone *clone, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *directory = clone_directory(clone);
+	_cleanup_(freep) char *kept = mem_printf("%s/%s.xml", directory, clone->import.name);
+	struct stat st;
+
+	if (lstat(directory, &st) < 0)
+		return true;
+	if (lstat(kept, &st) == 0)
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
+					    "%s has the whole disks of a VM that was never added: "
+					    "add it with clusterctl vm add %s, or remove that "
+					    "directory", directory, kept);
+	else
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
+					    "%s is there already, and may hold the only disks of a "
+					    "guest: give the clone another name, or, if nobody "
+					    "needs them, remove that directory", directory);
+	return false;
+}
+
+/* ---- its files ---- */
+
+/* Notes that an image of the source becomes that file; chain gets the files that it consists of. */
+static bool clone_take_image(struct clone *clone, const char *path, const char *format,
+			     struct import_copy *ret, json_t *chain, struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (source_image_read(path, format, &ret->image, chain, &why) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+					    "%s; clone as root on a node that has the disks of %s",
+					    buf_str(&why), field_text(clone->source, "name"));
+		return false;
+	}
+	json_array_extend(clone->read, chain);
+	return true;
+}
+
+/* Why the disk cannot be cloned so; NULL: it can. */
+static const char *disk_obstacle(const struct clone *clone, const struct foreign *foreign,
+				 const json_t *disk)
+{
+	const json_t *volume = volume_holding(clone, field_text(disk, "source"));
+	const char *target = field_text(disk, "target");
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (!volume)
+		return "it lies on no volume, so this node may see another disk under that name";
+	if (!text_valid_name(target, WIRE_NAME_MAX))
+		return "its target is no name like vda";
+	if (clone->import.copies_n + clone->overlays_n + 1 >= IMPORT_COPIES_MAX)
+		return "the VM has too many disks";
+	if (clone->linked && volume_disk_is_for(volume))
+		return "its volume has no files for a linked clone to build on: leave --linked out";
+	/* Placement and fencing know the volumes of a VM's disks, not those of backing files. */
+	if (clone->linked && !field_is(volume, "target", clone->import.volume))
+		return "a linked clone must be on the volume that has all disks of its template: "
+		       "leave --linked out";
+	if (domain_import_check_copy(foreign, target, clone->linked ? "qcow2" : NULL, &why) < 0)
+		return "it is encrypted or a part of a file, which only a full clone of a raw file "
+		       "keeps";
+	return NULL;
+}
+
+static bool clone_take_disk(struct clone *clone, struct foreign *foreign, const json_t *disk,
+			    struct ctl_error *ret_error)
+{
+	const char *target = field_text(disk, "target"), *format = field_text(disk, "format");
+	const char *obstacle = disk_obstacle(clone, foreign, disk);
+	_cleanup_(buf_free) struct buf said = { 0 };
+	struct import *import = &clone->import;
+	_cleanup_(freep) char *path = NULL;
+	struct import_copy *copy;
+	json_t *chain;
+
+	if (obstacle) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "the disk %s (%s) cannot be cloned: %s", target,
+					    field_text(disk, "source"), obstacle);
+		return false;
+	}
+	copy = clone->linked ? &clone->overlays[clone->overlays_n++]
+			     : &import->copies[import->copies_n++];
+	copy->format = clone->linked || strcmp(format, "qcow2") == 0 ? "qcow2" : "raw";
+	copy->file = mem_printf("%s.%s", target, copy->format);
+	chain = json_array();
+	json_object_set_new(clone->chains, target, chain);
+	if (!clone_take_image(clone, field_text(disk, "source"), format, copy, chain, ret_error))
+		return false;
+	path = import_place(import, copy->file);
+	ctl_say("%s: %s, %s %s", target, path, clone->linked ? "built on" : "a copy of",
+		copy->image.path);
+	domain_import_suit_copy(foreign, target, copy->format, &said);
+	domain_import_move_disk(foreign, target, path, copy->format);
+	import_say_lines(&said);
+	return true;
+}
+
+static bool clone_take_disks(struct clone *clone, struct ctl_error *ret_error)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	const char *xml = field_text(clone->source, "xml");
+	char why[DOMAIN_WHY_SIZE];
+	struct buf text = { 0 };
+	const json_t *disk;
+	size_t i;
+
+	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
+		return false;
+	}
+	json_array_foreach(source_disks(clone), i, disk)
+		if (is_copied(disk) && !clone_take_disk(clone, foreign, disk, ret_error))
+			return false;
+	domain_import_write(foreign, &text);
+	clone->import.xml = buf_steal_str(&text);
+	return true;
+}
+
+/* A source that has never run has no variables yet; the clone gets its own at its first start. */
+static bool clone_take_variables(struct clone *clone, struct ctl_error *ret_error)
+{
+	struct import *import = &clone->import;
+	_cleanup_(freep) char *path = domain_variables_path(import->xml, strlen(import->xml));
+	struct import_copy *copy = &import->copies[import->copies_n];
+	json_t *chain;
+	bool ok;
+
+	if (!domain_has_variables(import->xml, strlen(import->xml)))
+		return true;
+	import->has_place = true;
+	if (!path || !volume_holding(clone, path)) {
+		ctl_say("- the variables of its UEFI firmware lie on no volume: it gets new ones");
+		return true;
+	}
+	if (access(path, F_OK) < 0 && errno == ENOENT &&
+	    new_disk_volume_is_mounted(volume_holding(clone, path)))
+		return true;
+	*copy = (struct import_copy){ .format = "raw", .file = mem_strdup(VARIABLES_FILE) };
+	import->copies_n++;
+	chain = json_array();
+	ok = clone_take_image(clone, path, "raw", copy, chain, ret_error);
+	json_decref(chain);
+	return ok;
+}
+
+/* ---- its definition ---- */
+
+static bool some_vm_has_mac(const void *vms, const char *mac)
+{
+	return identity_of_mac(vms, mac);
+}
+
+/*
+ * The seed of the source has its host name, its addresses and maybe its secrets. A copy keeps its
+ * cache mode: some storage has no O_DIRECT.
+ */
+static void clone_settle_disks(const struct clone *clone, struct hardware *hardware)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(source_disks(clone), i, disk) {
+		const char *path = field_text(disk, "source");
+		bool is_seed = field_true(disk, "readonly") && seed_is_path(path);
+
+		if (is_copied(disk) && *field_text(disk, "cache"))
+			domain_clone_set_cache(hardware, field_text(disk, "target"),
+					       field_text(disk, "cache"));
+		if (is_seed)
+			domain_edit_remove(hardware, WIRE__DOM_CHANGE__KIND__DISK,
+					   field_text(disk, "target"));
+		if (is_seed && !seed_is_asked(&clone->import.seed))
+			ctl_say("- the seed of cloud-init stays with the source: without "
+				"--cloud-init the guest may keep its host name, keys and "
+				"addresses");
+		else if (!is_seed && *path && !is_copied(disk))
+			ctl_say("%s: %s, shared with the source", field_text(disk, "target"), path);
+	}
+}
+
+static bool clone_renew(struct clone *clone, struct ctl_error *ret_error)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(buf_free) struct buf said = { 0 };
+	char why[DOMAIN_WHY_SIZE], uuid[DOMAIN_UUID_SIZE], genid[DOMAIN_UUID_SIZE];
+	struct import *import = &clone->import;
+	_cleanup_(freep) char *nvram =
+		mem_printf("%s/%s/" VARIABLES_FILE, import->volume, import->name);
+	const struct clone_identity identity = { import->name, uuid, genid, nvram, some_vm_has_mac,
+						 import->vms };
+	struct buf text = { 0 };
+
+	if (!random_uuid(uuid, ret_error) || !random_uuid(genid, ret_error))
+		return false;
+	if (domain_edit_read(import->xml, strlen(import->xml), &hardware, why, sizeof(why)) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
+		return false;
+	}
+	clone_settle_disks(clone, hardware);
+	domain_clone_renew(hardware, &identity, &said);
+	import_say_lines(&said);
+	domain_edit_write(hardware, &text);
+	free(import->xml);
+	import->xml = buf_steal_str(&text);
+	return true;
+}
+
+static bool clone_try(struct clone *clone, struct ctl_error *ret_error)
+{
+	struct import *import = &clone->import;
+
+	return definition_try_with(import->ctl, import->call, import->xml, clone->more, ret_error);
+}
+
+/* All is looked at before anything is made. */
+static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
+{
+	struct import *import = &clone->import;
+
+	import->name = cli_word(import->call, 1);
+	if (!ctl_ask_object(import->ctl,
+			    json_pack("{s:s,s:s}", "do", "vm", "name", cli_word(import->call, 0)),
+			    &clone->source, ret_error) ||
+	    !import_ask_vms(import, ret_error) || !clone_check_name(clone, ret_error) ||
+	    !clone_choose_volume(clone, ret_error) || !clone_check_place(clone, ret_error) ||
+	    !clone_take_disks(clone, ret_error) || !clone_take_variables(clone, ret_error) ||
+	    !clone_renew(clone, ret_error) || !import_attach_seed(import, ret_error))
+		return false;
+	source_image_stamp(clone->read, &clone->stamp);
+	clone->more = json_pack(
+		"{s:{s:I,s:I,s:s,s:O*}}", "clone_of", "vm", field_number(clone->source, "id"),
+		"generation", field_number(clone->source, "generation"), "digest",
+		field_text(json_object_get(clone->source, "essence"), "digest"), "chains",
+		clone->linked ? clone->chains : NULL);
+	return clone_try(clone, ret_error);
+}
+
+/* ---- making it ---- */
+
+/* --timeout is for the cluster, not for the copying. */
+static void restart_timeout(struct ctl *ctl)
+{
+	if (ctl->timeout_ms)
+		ctl->end_ms = clock_ms() + ctl->timeout_ms;
+}
+
+static bool finish_files(struct import *import, const char *directory, struct ctl_error *ret_error)
+{
+	struct clone *clone = (struct clone *)import;
+	_cleanup_(buf_free) struct buf stamp = { 0 }, why = { 0 };
+
+	for (size_t i = 0; i < clone->overlays_n; i++) {
+		_cleanup_(freep) char *path =
+			mem_printf("%s/%s", directory, clone->overlays[i].file);
+
+		if (source_image_overlay(&clone->overlays[i].image, path, &why) == 0)
+			continue;
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not made: %s",
+					    import->name, buf_str(&why));
+		return false;
+	}
+	restart_timeout(import->ctl);
+	if (!clone_try(clone, ret_error))
+		return false;
+	source_image_stamp(clone->read, &stamp);
+	if (strcmp(buf_str(&stamp), buf_str(&clone->stamp)) == 0)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "stale",
+				    "another program wrote to the disks of %s meanwhile, so the "
+				    "copy may be damaged: clone it again",
+				    field_text(clone->source, "name"));
+	return false;
+}
+
+static void remove_own_file(struct clone *clone, const char *file)
+{
+	_cleanup_(freep) char *path = import_place(&clone->import, file);
+
+	unlink(path);
+}
+
+/* The directory came to its place as a whole, so these files are nobody else's. */
+static void clone_undo(struct clone *clone)
+{
+	_cleanup_(freep) char *directory = clone_directory(clone);
+	struct import *import = &clone->import;
+
+	if (import->kept)
+		remove_own_file(clone, import->kept);
+	for (size_t i = 0; i < import->copies_n; i++)
+		remove_own_file(clone, import->copies[i].file);
+	for (size_t i = 0; i < clone->overlays_n; i++)
+		remove_own_file(clone, clone->overlays[i].file);
+	if (import->seed.path)
+		unlink(import->seed.path);
+	rmdir(directory);
+}
+
+static int clone_make(struct clone *clone)
+{
+	_cleanup_(freep) char *directory = clone_directory(clone);
+	struct import *import = &clone->import;
+	bool has_files = import->has_place && !cli_has(import->call, "plan"), added;
+	struct ctl_error error = { 0 };
+	int exit;
+
+	/* vm add of a linked clone's definition would not say what it is built on. */
+	if (!clone->linked)
+		import->kept = mem_printf("%s.xml", import->name);
+	import->finish = finish_files;
+	import->done = "cloned";
+	if (has_files && !import_copy_all(import, &error))
+		return ctl_fail(import->ctl, &error);
+	restart_timeout(import->ctl);
+	exit = definition_add_with(import->ctl, import->call, import->xml, clone->more, &added);
+	if (!has_files)
+		return exit;
+	if (added && import->kept)
+		remove_own_file(clone, import->kept);
+	else if (!added && (exit == EXIT_FAILED || exit == EXIT_NO_SUCH))
+		clone_undo(clone);
+	else if (!added)
+		ctl_say("%s stays, for the cluster may have the clone. If clusterctl vm list does "
+			"not show it, repeat the command, which says what to do.", directory);
+	return exit;
+}
+
+int cmd_vm_clone(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(clone_free) struct clone clone = { .linked = cli_has(call, "linked"),
+						     .chains = json_object(),
+						     .read = json_array() };
+	struct ctl_error error = { 0 };
+
+	if (!definition_check_settings(call, &error) ||
+	    !import_begin(&clone.import, ctl, call, &error) || !clone_prepare(&clone, &error))
+		return ctl_fail(ctl, &error);
+	return clone_make(&clone);
+}

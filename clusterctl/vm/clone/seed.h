@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Seed: the image from which cloud-init sets a guest up at its first start, an ISO 9660 file system
+ * with the label cidata. It lies in the VM's directory on a volume, so every node has it. It may
+ * hold secrets: only its owner reads it, and no record has its content.
+ */
+#ifndef CLUSTERCTL_VM_CLONE_SEED_H
+#define CLUSTERCTL_VM_CLONE_SEED_H
+
+#include "clusterctl/client/session.h"
+#include "clusterctl/vm/clone/cloud_config.h"
+
+#define SEED_STEM "cloud-init"
+#define SEED_END "iso"
+
+struct seed {
+	struct cloud_config config;
+	char *path;	/* where it will be, once seed_attach() was called */
+	json_t *files;
+};
+
+/* Reads each --cloud-init of the call. */
+bool seed_read(struct seed *seed, const struct cli_call *call, struct ctl_error *ret_error);
+bool seed_is_asked(const struct seed *seed);
+void seed_free(struct seed *seed);
+
+/* Replaces *xml by a definition that has the seed at that path, and no earlier one. */
+bool seed_attach(struct seed *seed, const char *vm, const char *path, char **xml,
+		 struct ctl_error *ret_error);
+
+/* Makes the image in a directory of staging.h. */
+bool seed_write(const struct seed *seed, const char *directory, struct ctl_error *ret_error);
+
+/* Whether a disk that the guest only reads is a seed, by its name. */
+bool seed_is_path(const char *path);
+
+#endif

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the words of --cloud-init, and the files that are made of them. */
+#include "clusterctl/vm/clone/cloud_config.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterctl/client/json_field.h"
+#include "tests/unit/unit.h"
+
+#define KEY "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5"
+#define MAC "52:54:00:aa:00:01"
+
+/* A word that ends with '=' gets the path of a file with that content. NULL: it is refused. */
+static json_t *files_of(const char *word, const char *content, struct buf *why)
+{
+	char path[] = "/tmp/clusterd-cloud-XXXXXX";
+	int fd = mkstemp(path);
+	_cleanup_(freep) char *whole = mem_printf("%s%s", word, content ? path : "");
+	struct cloud_config config = { 0 };
+	json_t *files = NULL;
+
+	CU_ASSERT_FATAL(fd >= 0 && (!content || write(fd, content, strlen(content)) >= 0));
+	close(fd);
+	if (cloud_config_take(&config, whole, why) == 0 && cloud_config_check(&config, why) == 0)
+		files = cloud_config_files(&config, "web_1", "id", MAC);
+	cloud_config_free(&config);
+	unlink(path);
+	return files;
+}
+
+static bool file_is(const json_t *files, const char *name, const char *expected)
+{
+	const char *text = strchr(field_text(files, name), '{');
+	json_t *is = text ? json_loads(text, 0, NULL) : NULL;
+	json_t *should = json_loads(expected, 0, NULL);
+	bool same = json_equal(is, should);
+
+	json_decref(is);
+	json_decref(should);
+	return same;
+}
+
+static void test_files(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	json_t *files = files_of("user=no,ip=192.0.2.10/24,ip=192.0.2.11/24,ip=2001:db8::10/64,"
+				 "gateway=192.0.2.1,dns=192.0.2.53,ssh-key=",
+				 "# ours\n" KEY " a: \"b\"\r\n\n" KEY " \x7f\n", &why);
+
+	CU_ASSERT_EQUAL(strncmp(field_text(files, "user-data"), "#cloud-config\n", 14), 0);
+	CU_ASSERT(file_is(files, "user-data",
+			  "{\"manage_etc_hosts\":\"localhost\",\"user\":{\"name\":\"no\"},"
+			  "\"ssh_authorized_keys\":[\"" KEY " a: \\\"b\\\"\",\"" KEY " ?\"]}"));
+	CU_ASSERT(file_is(files, "meta-data",
+			  "{\"instance-id\":\"id\",\"local-hostname\":\"web-1\"}"));
+	CU_ASSERT(file_is(files, "network-config",
+			  "{\"version\":1,\"config\":[{\"type\":\"physical\",\"name\":\"eth0\","
+			  "\"mac_address\":\"" MAC "\",\"subnets\":["
+			  "{\"type\":\"static\",\"address\":\"192.0.2.10/24\","
+			  "\"gateway\":\"192.0.2.1\",\"dns_nameservers\":[\"192.0.2.53\"]},"
+			  "{\"type\":\"static\",\"address\":\"192.0.2.11/24\"},"
+			  "{\"type\":\"static6\",\"address\":\"2001:db8::10/64\"}]}]}"));
+	json_decref(files);
+}
+
+static void test_own_file(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	json_t *files = files_of("user-data=", "#!/bin/sh\necho \xc3\xa4\n", &why);
+
+	CU_ASSERT_STRING_EQUAL(field_text(files, "user-data"), "#!/bin/sh\necho \xc3\xa4\n");
+	CU_ASSERT_PTR_NULL(json_object_get(files, "network-config"));
+	json_decref(files);
+}
+
+static void test_refusals(void)
+{
+	static const struct {
+		const char *word, *content, *said;
+	} cases[] = {
+		{ "", NULL, "a key" },
+		{ "usr=a", NULL, "user" },
+		{ "user", NULL, "needs a value" },
+		{ "user=a,user=b", NULL, "twice" },
+		{ "user=a b", NULL, "a name like" },
+		{ "user=a,password=hush", NULL, "user-data=FILE" },
+		{ "hostname=a_b", NULL, "a name like" },
+		{ "ip=192.0.2.10", NULL, "with its prefix" },
+		{ "ip=192.0.2.10/33", NULL, "with its prefix" },
+		{ "ip=dhcp,gateway=192.0.2.1", NULL, "same IP version" },
+		{ "ip=192.0.2.9/24,gateway=192.0.2.1,gateway=192.0.2.2", NULL, "one gateway" },
+		{ "dns=192.0.2.53", NULL, "need ip" },
+		{ "ssh-key=/nonexistent", NULL, "/nonexistent" },
+		{ "ssh-key=", "-----BEGIN OPENSSH PRIVATE KEY-----\nhush\n", "*.pub" },
+		{ "ssh-key=", "# none\n", "*.pub" },
+		{ "user-data=", "", "nothing in it" },
+		{ "user-data=", "password: hush\n", "#cloud-config" },
+		{ "user=a,user-data=", "#cloud-config\n", "takes the place" },
+		{ "ip=dhcp,network-config=", "version: 2\n", "takes the place" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(buf_free) struct buf why = { 0 };
+
+		CU_ASSERT_PTR_NULL(files_of(cases[i].word, cases[i].content, &why));
+		CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), cases[i].said));
+		CU_ASSERT_PTR_NULL(strstr(buf_str(&why), "hush"));
+	}
+}
+
+UNIT_MAIN("clusterctl/vm/cloud_config", { "files", test_files }, { "own file", test_own_file },
+	  { "refusals", test_refusals })
