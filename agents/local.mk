@@ -191,6 +191,7 @@ unit_tests += \
 	tests/unit/agents/vm/test_host_resources \
 	tests/unit/agents/vm/test_host_memory \
 	tests/unit/agents/vm/test_snapshot_overlay \
+	tests/unit/agents/vm/test_snapshot_start \
 	tests/unit/agents/vm/test_image_owner \
 	tests/unit/agents/volume/test_latency_file \
 	tests/unit/agents/common/test_worker_pool \

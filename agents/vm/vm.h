@@ -59,6 +59,7 @@ struct vm_move {
 struct vm_merge {
 	uint64_t op; /* DomSnapshot.op; the rest is about that one */
 	bool begun;
+	bool was_stopped; /* by a disk error, before the merge began */
 	uint64_t least_left, least_done, least_ms; /* when it last came nearer to its end */
 };
 

@@ -35,10 +35,14 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
 {
+	bool forget = cli_has(call, "forget");
 	struct change change = { .name = cli_word(call, 0),
-				 .done = "the snapshot of %s is removed" };
+				 .done = forget ? "the snapshot of %s is forgotten; its images stay"
+						: "the snapshot of %s is removed" };
+	json_t *request = snapshot_request(call, "vm-snapshot-remove");
 
-	return change_run(ctl, snapshot_request(call, "vm-snapshot-remove"), &change);
+	json_object_set_new(request, "forget", json_boolean(forget));
+	return change_run(ctl, request, &change);
 }
 
 /* ---- list ---- */

@@ -460,7 +460,11 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm snapshot remove",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
-		.options = { ONLY_PLAN, NO_QUESTION },
+		.options = {
+			{ "forget", NULL, "only take it off the record, and merge nothing" },
+			ONLY_PLAN,
+			NO_QUESTION,
+		},
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_snapshot_remove,
 		.brief = "remove a snapshot, also while the VM runs",

@@ -66,6 +66,19 @@ static void name_beside(const struct command_builder *builder, const Wire__Snaps
 
 /* ---------------------------------------------------------------- take */
 
+/* Elsewhere placement looks for each file, and would miss one that the next start is to make. */
+static bool is_on_volume(const struct state *state, const char *path)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+		const char *target = volume->target;
+
+		if (domain_path_on_volume(path, &target, 1, NULL))
+			return true;
+	}
+	return false;
+}
+
 /* NULL: nothing is against it. */
 static const char *why_disk_is_unfit(const struct command_builder *builder,
 				     const struct hardware *hardware, const Wire__Disk *disk)
@@ -73,6 +86,8 @@ static const char *why_disk_is_unfit(const struct command_builder *builder,
 	if (strcmp(disk->kind, "file") != 0 || disk->source[0] != '/' ||
 	    strchr(disk->target, '/') || lvm_disks_volume_at(builder->source->state, disk->source))
 		return MSG_SNAPSHOT_DISK_NO_FILE;
+	if (!is_on_volume(builder->source->state, disk->source))
+		return MSG_SNAPSHOT_DISK_NO_VOLUME;
 	if (disk->shareable)
 		return MSG_SNAPSHOT_DISK_SHARED;
 	if (*disk->format && strcmp(disk->format, "raw") != 0 && strcmp(disk->format, "qcow2") != 0)
@@ -143,10 +158,12 @@ int command_snapshot_add(struct command_builder *builder)
 
 int command_snapshot_remove(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "snapshot", NULL };
+	static const char *const keys[] = { "name", "snapshot", "forget", NULL };
 	const Wire__Vm *vm = NULL;
+	bool forget = false;
+	int error = command_take_bool(builder, "forget", &forget);
 
-	return begin_ask(builder, keys, ASK(REMOVE), &vm);
+	return error ? error : begin_ask(builder, keys, forget ? ASK(FORGET) : ASK(REMOVE), &vm);
 }
 
 /* ---------------------------------------------------------------- revert */

@@ -120,6 +120,9 @@ static void warn_of_snapshots(const struct view *view, json_t *list)
 
 	if (unfinished && unfinished->stalled)
 		text = mem_printf(MSG_SNAPSHOT_STALLED, unfinished->name, unfinished->text);
+	else if (unfinished && !snapshots_are_busy(vm))
+		text = mem_printf(MSG_SNAPSHOT_UNFINISHED, unfinished->name, vm->name, vm->name,
+				  unfinished->name);
 	else if (oldest && now_ms >= oldest->at_ms + SNAPSHOTS_OLD_DAYS * (uint64_t)DAY_MS)
 		text = mem_printf(MSG_SNAPSHOT_OLD, oldest->name, vm->name,
 				  (int)((now_ms - oldest->at_ms) / DAY_MS));

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "csv/faults.h"
 #include "csv/reservation_key.h"
+#include "tests/trace/images.h"
 #include "tests/trace/world.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -23,6 +24,7 @@ enum { DOMAINS = 64, ASKS = 256, PEERS = 8 };
 
 struct domain_here {
 	uint64_t vm; /* 0 = free */
+	uint64_t generation;
 	char uuid[40], name[64];
 	Wire__DomainNews__State state;
 	Wire__VmReport__Cause cause;
@@ -170,6 +172,7 @@ static struct domain_here *take(struct host *host, const Wire__DomainRef *ref)
 		domain = find(host, 0);
 	assert(domain);
 	domain->vm = ref->vm;
+	domain->generation = ref->generation;
 	snprintf(domain->uuid, sizeof(domain->uuid), "%s", ref->uuid);
 	snprintf(domain->name, sizeof(domain->name), "%s", ref->name);
 	domain->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
@@ -546,6 +549,55 @@ static void do_watch(struct host *host, struct waiting *waiting)
 	answer(host, waiting, CODE(OK), "");
 }
 
+static void send_live(struct host *host, const struct domain_here *domain)
+{
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+	Wire__DomainNews body;
+	Wire__DomainRef ref;
+
+	fill(domain, &ref, &body);
+	images_describe(&body.live, &body.live_xml);
+	news.body_case = WIRE__AGENT_NEWS__BODY_DOMAIN;
+	news.domain = &body;
+	world_news(host->world, host->node, &news);
+	wire_free(body.live);
+	free(body.live_xml);
+}
+
+static void start_on_images(struct host *host, struct waiting *waiting, struct domain_here *domain)
+{
+	const Wire__DomStart *start = waiting->request->start;
+	const char *text;
+	Wire__AgentReply__Code code = images_start(start, &text);
+
+	domain->state = STATE(ABSENT);
+	if (code == CODE(OK)) {
+		become(host, domain, start->paused ? STATE(PAUSED) : STATE(RUNNING),
+		       start->paused ? "user" : "");
+		send_live(host, domain);
+	}
+	answer(host, waiting, code, text);
+}
+
+static void do_snapshot(struct host *host, struct waiting *waiting)
+{
+	struct domain_here *domain = find(host, waiting->request->domain->vm);
+	bool was_paused = domain && domain->state == STATE(PAUSED), paused = was_paused, is_over;
+	Wire__AgentReply__Code code;
+
+	if (!exists(domain) || waiting->request->domain->generation < domain->generation) {
+		answer(host, waiting, CODE(ABSENT), "it has ended");
+		return;
+	}
+	is_over = images_work(waiting->request, &paused, &code);
+	if (paused != was_paused)
+		become(host, domain, paused ? STATE(PAUSED) : STATE(RUNNING), paused ? "user" : "");
+	if (!is_over)
+		return;
+	send_live(host, domain);
+	answer(host, waiting, code, "");
+}
+
 static void do_start(struct host *host, struct waiting *waiting)
 {
 	struct domain_here *domain = take(host, waiting->request->domain);
@@ -556,6 +608,10 @@ static void do_start(struct host *host, struct waiting *waiting)
 		       strncmp(host->fails[HOST_START], "unfit", strlen("unfit")) == 0
 			       ? CODE(UNFIT)
 			       : CODE(FAILED), host->fails[HOST_START]);
+		return;
+	}
+	if (strcmp(domain->name, IMAGES_VM) == 0) {
+		start_on_images(host, waiting, domain);
 		return;
 	}
 	tell(host, "%s starts", domain->name);
@@ -1146,6 +1202,9 @@ static void act_on(struct host *host, struct waiting *waiting)
 		break;
 	case WIRE__AGENT_REQUEST__BODY_CHANGE:
 		do_change(host, waiting);
+		break;
+	case WIRE__AGENT_REQUEST__BODY_SNAPSHOT:
+		do_snapshot(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_MIGRATE:
 		do_migrate(host, waiting);

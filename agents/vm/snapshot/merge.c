@@ -127,6 +127,11 @@ static bool merge_has_room(struct merge *merge)
 	return false;
 }
 
+static bool is_stopped_by_disk(const struct snapshot_work *work)
+{
+	return work->state == VIR_DOMAIN_PAUSED && work->reason == VIR_DOMAIN_PAUSED_IOERROR;
+}
+
 /* Without a base libvirt would merge all layers into the oldest image. */
 static void begin_job(struct merge *merge, bool is_newest)
 {
@@ -134,6 +139,7 @@ static void begin_job(struct merge *merge, bool is_newest)
 
 	if (!merge_has_room(merge))
 		return;
+	merge->kept->was_stopped = is_stopped_by_disk(merge->work);
 	if (virDomainBlockCommit(merge->work->domain, layer->target, layer->below,
 				 is_newest ? NULL : layer->top, 0,
 				 is_newest ? VIR_DOMAIN_BLOCK_COMMIT_ACTIVE : 0) < 0)
@@ -164,7 +170,7 @@ static void watch_pace(struct merge *merge)
 	char need[TEXT_QUANTITY_SIZE];
 
 	if (!kept->least_ms || !kept->least_done || left < kept->least_left)
-		*kept = (struct vm_merge){ kept->op, true, left, done, now_ms };
+		*kept = (struct vm_merge){ kept->op, true, kept->was_stopped, left, done, now_ms };
 	if (merge->held_until_ms ? now_ms < merge->held_until_ms
 				 : now_ms < kept->least_ms + OUTRUN_MS || done <= kept->least_done)
 		return;
@@ -201,8 +207,8 @@ static bool drive_job(struct merge *merge, enum disk_mirror mirror)
 	merge->kept->begun = true;
 	if (mirror == DISK_MIRROR_ENDS)
 		return false;
-	if (!merge_is_ending(merge) && work->state == VIR_DOMAIN_PAUSED &&
-	    work->reason == VIR_DOMAIN_PAUSED_IOERROR)
+	/* Nothing retries the guest's write during a merge; but one may free a full volume. */
+	if (!merge_is_ending(merge) && is_stopped_by_disk(work) && !merge->kept->was_stopped)
 		outcome_set(&merge->end, OUTCOME_REFUSED,
 			    "an error of a disk has paused the guest");
 	if (merge_is_ending(merge))

@@ -10,6 +10,17 @@
 
 #define STEP(x) WIRE__DOM_SNAPSHOT__STEP__##x
 
+/* libvirt finds a guest by its uuid, also one that was started after the request. */
+static bool is_overtaken(const struct request *request)
+{
+	bool is_newer;
+
+	pthread_mutex_lock(&request->agent->lock);
+	is_newer = request->guest->generation > request->body->domain->generation;
+	pthread_mutex_unlock(&request->agent->lock);
+	return is_newer;
+}
+
 bool snapshot_work_look(struct snapshot_work *work)
 {
 	_cleanup_(freep) char *xml = virDomainGetXMLDesc(work->domain, 0);
@@ -26,9 +37,10 @@ bool snapshot_work_look(struct snapshot_work *work)
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", why);
 		return false;
 	}
-	if (work->state == VIR_DOMAIN_SHUTOFF)
-		outcome_set(&work->outcome, OUTCOME_ABSENT, "it does not run");
-	return work->state != VIR_DOMAIN_SHUTOFF;
+	if (work->state != VIR_DOMAIN_SHUTOFF && !is_overtaken(work->request))
+		return true;
+	outcome_set(&work->outcome, OUTCOME_ABSENT, "it has ended");
+	return false;
 }
 
 const Wire__Disk *snapshot_work_disk(const struct snapshot_work *work, const char *target)

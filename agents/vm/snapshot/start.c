@@ -15,11 +15,27 @@
 
 #define CODE(x) WIRE__AGENT_REPLY__CODE__##x
 
-/* A file that stays takes room, and is no reason to keep a guest from starting. */
-static void delete_unused(const Wire__SnapshotFiles *files)
+static bool start_opens(const Wire__DomStart *start, const char *path)
+{
+	bool opens = false;
+
+	for (size_t d = 0; start && d < start->n_disks; d++) {
+		opens |= strcmp(start->disks[d]->source, path) == 0;
+		for (size_t c = 0; c < start->disks[d]->n_chain; c++)
+			opens |= strcmp(start->disks[d]->chain[c], path) == 0;
+	}
+	return opens;
+}
+
+/*
+ * A file that stays takes room, and is no reason to keep a guest from starting. An edit may have
+ * named one of them since; start is NULL for a restore, which follows no edit.
+ */
+static void delete_unused(const Wire__SnapshotFiles *files, const Wire__DomStart *start)
 {
 	for (size_t i = 0; i < files->n_unused; i++) {
-		int r = layer_file_delete(files->unused[i]);
+		int r = start_opens(start, files->unused[i]) ? 0
+							     : layer_file_delete(files->unused[i]);
 
 		if (r < 0)
 			fprintf(stderr, "delete of=%s failed: %s\n", files->unused[i],
@@ -105,7 +121,7 @@ Wire__AgentReply__Code snapshot_before_start(const Wire__DomStart *start, char *
 {
 	const Wire__SnapshotFiles *files = start->files;
 
-	delete_unused(files);
+	delete_unused(files, start);
 	if (files->reverted && make_reverted(files->reverted, start->xml, ret_text, size) < 0)
 		return CODE(FAILED);
 	return files->merging ? check_merging(start, ret_text, size) : CODE(OK);
@@ -135,7 +151,7 @@ bool snapshot_before_restore(virConnectPtr conn, const Wire__DomRestore *restore
 	_cleanup_(freep) char *saved = NULL, *xml = NULL;
 	int r;
 
-	delete_unused(restore->files);
+	delete_unused(restore->files, NULL);
 	if (!snapshot)
 		return true;
 	saved = virDomainSaveImageGetXMLDesc(conn, snapshot->image,

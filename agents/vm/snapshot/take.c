@@ -31,6 +31,22 @@ static size_t count_disks_on(const struct snapshot_work *work, bool top)
 	return n;
 }
 
+/* A backup by another tool, for example, which holds libvirt's lock for as long as it likes. */
+static bool has_foreign_job(const struct snapshot_work *work)
+{
+	int type = VIR_DOMAIN_JOB_NONE, n = 0, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
+	virTypedParameterPtr params = NULL;
+
+	if (virDomainGetJobStats(work->domain, &type, &params, &n, 0) < 0)
+		return false;
+	virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &operation);
+	virTypedParamsFree(params, n);
+	return type != VIR_DOMAIN_JOB_NONE && operation != VIR_DOMAIN_JOB_OPERATION_SNAPSHOT;
+}
+
+static const char foreign_job[] =
+	"another tool has a job on it, such as a backup: try again after that";
+
 /* ---------------------------------------------------------------- the files */
 
 static bool refuse_file(struct snapshot_work *work, const char *path, int r)
@@ -89,6 +105,10 @@ void snapshot_make(struct snapshot_work *work)
 	if (count_disks_on(work, false) != snapshot->n_layers) {
 		outcome_set(&work->outcome, OUTCOME_REFUSED,
 			    "other tools have just changed its disks: try again");
+		return;
+	}
+	if (has_foreign_job(work)) {
+		outcome_set(&work->outcome, OUTCOME_REFUSED, "%s", foreign_job);
 		return;
 	}
 	if (*snapshot->image && !memory_has_room(work))
@@ -156,7 +176,8 @@ static bool look_when_idle(struct snapshot_work *work)
 	virDomainControlInfo control;
 	virDomainJobInfo job;
 
-	/* The second call waits until libvirt lets go of a guest whose memory it is writing. */
+	if (has_foreign_job(work))
+		return snapshot_work_look(work);
 	if (virDomainGetControlInfo(work->domain, &control, 0) < 0 ||
 	    control.state != VIR_DOMAIN_CONTROL_OK || virDomainGetJobInfo(work->domain, &job) < 0 ||
 	    job.type != VIR_DOMAIN_JOB_NONE) {
@@ -241,7 +262,10 @@ void snapshot_switch(struct snapshot_work *work)
 
 	if (!look_when_idle(work))
 		return;
-	if (!is_on_new_images(work) && is_on_old_images(work)) {
+	if (has_foreign_job(work)) {
+		error = mem_strdup(foreign_job);
+		is_refusal = true;
+	} else if (!is_on_new_images(work) && is_on_old_images(work)) {
 		if (freezes)
 			freeze_guest(work, &remarks);
 		error = order_snapshot(work, &is_refusal);

@@ -290,6 +290,8 @@ void apply_snapshots_end_operation(struct apply *apply, Wire__Vm *vm);
 void apply_snapshots_give_up(struct apply *apply, Wire__Vm *vm);
 /* The guest runs with these images: snapshots that are not among them are lost. */
 void apply_snapshots_follow(struct apply *apply, Wire__Vm *vm, const Wire__Essence *live);
+/* A new cluster is forced. The old one may have gone on to write the tops of a new snapshot. */
+void apply_snapshots_void(struct apply *apply, Wire__Vm *vm);
 /* The VM is being removed. */
 void apply_snapshots_forget(struct apply *apply, Wire__Vm *vm);
 /* snapshot/apply_ask.c: refuses while there is work on a snapshot. */
@@ -297,6 +299,8 @@ bool apply_snapshots_idle(struct apply *apply, const Wire__Vm *vm);
 /* Do the VM's snapshots outlast this hardware, or a new name? */
 bool apply_snapshots_allow(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence);
 bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm);
+/* Are the images of a VM that is off as its record says, without a start? */
+bool apply_snapshots_allow_copy(struct apply *apply, const Wire__Vm *vm);
 /* Cancels a merge; false: there is none. Refuses nothing. */
 bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm);
 

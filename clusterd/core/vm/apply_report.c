@@ -151,6 +151,10 @@ static bool on_paused(struct apply *apply, const struct report *report)
 	found_at_owner(report);
 	vm->seen = WIRE__VM__SEEN__SUSPENDED;
 	record_text(&vm->seen_reason, report->r->pause_reason);
+	/* The pause is a merge's, and ends with that however long it lasts. */
+	if (vm->action == WIRE__VM__ACTION__SNAPSHOT && vm->wanted == WIRE__VM__WANTED__RUNNING &&
+	    !disk_pause_by_disk(report->r->pause_reason))
+		vm->unpause = true;
 	if (vm->wanted == WIRE__VM__WANTED__PAUSED)
 		end_asked(apply, vm);
 	else if (disk_pause_by_disk(report->r->pause_reason))

@@ -33,7 +33,7 @@ bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_TEMPLATE_NOT_OFF,
 			     vm->name, vm->name);
 	else
-		return true;
+		return apply_snapshots_allow_copy(apply, vm);
 	return false;
 }
 
@@ -73,7 +73,7 @@ static bool origin_holds(struct apply *apply, const Wire__VmOrigin *origin, cons
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLONE_NO_TEMPLATE,
 			     source->name, source->name);
 	else
-		return true;
+		return apply_snapshots_allow_copy(apply, source);
 	return false;
 }
 

@@ -167,17 +167,17 @@ static void phase_starting(struct vm_context *context)
 	const struct exec_done *done = exec_done(context, ASK_START);
 	struct executor *executor = context->core->executor;
 
+	if (done && done->code == WIRE__AGENT_REPLY__CODE__MERGED) {
+		if (exec_report_found_merge(context, done))
+			return;
+		done = NULL;
+	}
 	if (domain_is(context, STATE(RUNNING)) || is_parked_here(context, done)) {
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 		return;
 	}
 	if (exec_busy(context, SLOT_MAIN))
 		return;
-	if (done && done->code == WIRE__AGENT_REPLY__CODE__MERGED) {
-		if (exec_report_found_merge(context, done))
-			return;
-		done = NULL;
-	}
 	if (context->vm->look && is_absent(context)) {
 		give_back(context);
 		return;
@@ -316,6 +316,7 @@ static void run_snapshot(struct vm_context *context)
 		exec_report(context, SAYS(PAUSED), CAUSE(UNKNOWN),
 			    disk_pause_by_disk(local->reason) ? local->text : "");
 	exec_snapshot(context);
+	exec_tell_ready(context);
 }
 
 static void phase_run(struct vm_context *context)

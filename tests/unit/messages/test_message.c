@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "tests/unit/unit.h"

@@ -228,6 +228,20 @@ static bool ask_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 	return true;
 }
 
+/* The way out where the images are not as on record, and no start succeeds before an edit. */
+static bool ask_forget(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
+{
+	/* A guest that runs may be on other images than its definition names. */
+	if (!apply_vm_is_off(vm) && snapshot->state != SNAPSHOT_STATE(READY))
+		return refuse_unfinished(apply, vm);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_SNAPSHOT_FORGOTTEN,
+		       snapshot->name, apply->command->who);
+	if (vm->reverted == snapshot->id)
+		vm->reverted = 0;
+	apply_snapshots_drop(apply, vm, snapshot, false);
+	return true;
+}
+
 /* ------------------------------------------------------------------ revert */
 
 /* The request has new images right above those of the snapshot, and keeps the older snapshots. */
@@ -325,6 +339,8 @@ static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__Snapsho
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
 	if (state_cluster(apply->state)->halt)
 		return REFUSED(WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
+	if (vm->is_template)
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_TEMPLATE, vm->name, vm->name);
 	if (!apply_vm_may_want(apply, vm) || !apply_vm_unchanging(apply, vm))
 		return false;
 	if (ask->digest != digest_bytes(vm->xml, strlen(vm->xml)))
@@ -337,6 +353,8 @@ static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__Snapsho
 			       vm->name);
 	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__REMOVE)
 		return ask_remove(apply, vm, snapshot);
+	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__FORGET)
+		return ask_forget(apply, vm, snapshot);
 	return ask_revert(apply, vm, snapshot, ask);
 }
 
@@ -394,6 +412,13 @@ bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm)
 			return REFUSED(WRONG_STATE, MSG_SNAPSHOT_RENAME_MEMORY, vm->name,
 				       vm->snapshots[i]->name);
 	return true;
+}
+
+bool apply_snapshots_allow_copy(struct apply *apply, const Wire__Vm *vm)
+{
+	if (snapshots_unfinished(vm))
+		return refuse_unfinished(apply, vm);
+	return !vm->reverted || REFUSED(WRONG_STATE, MSG_SNAPSHOT_IMAGES_DUE, vm->name);
 }
 
 bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm)

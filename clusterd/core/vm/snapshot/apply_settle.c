@@ -217,17 +217,21 @@ static void settle_running_vm(struct apply *apply, Wire__Vm *vm, Wire__VmSnapsho
 	vm->reverted = 0;
 	if (snapshot && snapshot->state == SNAPSHOT_STATE(MERGING))
 		snapshot->generation = vm->generation;
-	if (has_work && may_begin_work(apply, vm, due))
+	if (has_work && may_begin_work(apply, vm, due)) {
 		begin_work(apply, vm, due);
-	else if (vm->action == WIRE__VM__ACTION__SNAPSHOT ? !has_work : vm->parked)
+	} else if (vm->action == WIRE__VM__ACTION__SNAPSHOT ? !has_work : vm->parked) {
+		if (due)
+			apply_snapshots_note_failure(apply, vm, MSG_SNAPSHOT_PUT_OFF);
 		apply_snapshots_finish(apply, vm);
+	}
 }
 
 void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm)
 {
 	Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
 
-	if (vm->parked && vm->wanted != WIRE__VM__WANTED__PAUSED)
+	/* A start that is under way must not let the guest run, even if it is to stop. */
+	if (vm->parked && vm->wanted != WIRE__VM__WANTED__PAUSED && vm->phase != PHASE(STARTING))
 		vm->parked = false;
 	if (vm->parked && (vm->phase == PHASE(FAILED) || vm->unmanaged))
 		unpark(vm);
@@ -254,6 +258,16 @@ void apply_snapshots_follow(struct apply *apply, Wire__Vm *vm, const Wire__Essen
 			       vm->snapshots[i]->name);
 		apply_snapshots_drop(apply, vm, vm->snapshots[i], false);
 	}
+}
+
+void apply_snapshots_void(struct apply *apply, Wire__Vm *vm)
+{
+	Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
+
+	if (vm->parked)
+		unpark(vm);
+	if (snapshot && snapshot->state == SNAPSHOT_STATE(MAKING))
+		apply_snapshots_drop(apply, vm, snapshot, false);
 }
 
 void apply_snapshots_forget(struct apply *apply, Wire__Vm *vm)

@@ -166,7 +166,8 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 	wire_free(steal_ptr(context->local->live));
 	order->step = step;
 	order->snapshot = snapshot ? wire_dup(&snapshot->base) : NULL;
-	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING && vm->seen == WIRE__VM__SEEN__ACTIVE;
+	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING &&
+		      (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause);
 	order->max_blackout_ms = exec_longest_pause_ms(context->core, vm);
 	if (step == ORDER(MAKE))
 		wire_set(&order->xml, vm->xml);

@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests snapshots from the request to the images, with a death after each step of the cluster. */
+#include "clusterd/core/vm/snapshot/snapshots.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "clusterd/control/command.h"
+#include "clusterd/core/state/feature.h"
+#include "messages/cluster.h"
+#include "messages/snapshot.h"
+#include "tests/trace/images.h"
+#include "tests/trace/world.h"
+#include "tests/unit/unit.h"
+#include "wire/message.h"
+
+#define VM IMAGES_VM
+#define DISK(target)                                                                               \
+	"<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='/clusterstorage/shared/" target \
+	".raw'/><target dev='" target "' bus='virtio'/></disk>"
+#define DEFINITION(disks)                                                                          \
+	"<domain type='qemu'><name>" VM "</name><uuid>00000000-0000-4000-8000-000000000033</uuid>" \
+	"<memory unit='MiB'>64</memory><os><type arch='x86_64' machine='pc'>hvm</type></os>"       \
+	"<devices>" disks "</devices></domain>"
+#define BOTH_DISKS DEFINITION(DISK("vda") DISK("vdb"))
+#define CODE(x) WIRE__AGENT_REPLY__CODE__##x
+#define STEP(x) WIRE__DOM_SNAPSHOT__STEP__##x
+#define REFUSED(answer, message) CU_ASSERT(said_has(answer, SAID(message)))
+
+/* The refusal, or "". Takes the request over. */
+static const char *request(struct world *world, const char *verb, json_t *json)
+{
+	static struct api_error refusal;
+	static uint64_t serial;
+	const struct command_source source = { .state = core_state(world_core(world, 1)), .node = 1,
+					       .random = ++serial, .who = "admin" };
+	_cleanup_(wire_freep) Wire__Command *command = NULL;
+	int r;
+
+	json_object_set_new(json, "do", json_string(verb));
+	r = command_make(verb, json, &source, &command, &refusal);
+	json_decref(json);
+	if (r < 0)
+		return refusal.text;
+	free(command->who);
+	world_ask(world, 1, command);
+	command->who = (char *)protobuf_c_empty_string;
+	return world_verdict(world)->code == WIRE__VERDICT__CODE__OK ? ""
+								     : world_verdict(world)->text;
+}
+
+static const char *take(struct world *world, const char *name)
+{
+	return request(world, "vm-snapshot-add",
+		       json_pack("{s:s,s:s}", "name", VM, "snapshot", name));
+}
+
+static const char *merge(struct world *world, const char *name)
+{
+	return request(world, "vm-snapshot-remove",
+		       json_pack("{s:s,s:s}", "name", VM, "snapshot", name));
+}
+
+static const char *revert(struct world *world, const char *name, bool start)
+{
+	return request(world, "vm-snapshot-revert",
+		       json_pack("{s:s,s:s,s:s,s:b}", "name", VM, "snapshot", name, "xml",
+				 BOTH_DISKS, "start", start));
+}
+
+static void want(struct world *world, Wire__Vm__Wanted wanted)
+{
+	world_want(world, VM, wanted);
+	world_settle(world, 1000);
+}
+
+static const Wire__Operation *last_operation(struct world *world)
+{
+	const struct state *state = core_state(world_core(world, 1));
+
+	return state_at(state, WIRE__TABLE__TABLE_OPERATION,
+			state_count(state, WIRE__TABLE__TABLE_OPERATION) - 1);
+}
+
+/* It runs on n2, with the snapshots a and b of its writes 1 and 2, and has written 3. */
+static struct world *world_with_snapshots(void)
+{
+	struct world *world = world_new(3);
+
+	images_reset("/clusterstorage/shared/vda.raw", "/clusterstorage/shared/vdb.raw");
+	world_raise_level(world, FEATURE_SNAPSHOTS);
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s,s:[s]}", "xml", BOTH_DISKS,
+								  "preferred_owners", "n2")), "");
+	world_settle(world, 1000);
+	CU_ASSERT_FATAL(world_has(world, VM, 2));
+	for (const char *const *name = (const char *const[]){ "a", "b", NULL }; *name; name++) {
+		images_write();
+		CU_ASSERT_STRING_EQUAL(take(world, *name), "");
+		world_settle(world, 1000);
+	}
+	images_write();
+	return world;
+}
+
+/* Nothing is left to do, and no file is there but those of the record. */
+static void check_rest(struct world *world, uint64_t write)
+{
+	const Wire__Vm *vm = world_vm(world, VM);
+
+	CU_ASSERT(world_runs(world, VM));
+	CU_ASSERT_EQUAL(images_read(), write);
+	CU_ASSERT(!snapshots_unfinished(vm) && !snapshots_are_busy(vm) && !vm->op && !vm->n_unused);
+	CU_ASSERT_EQUAL(images_count(), 2 + 2 * vm->n_snapshots);
+	CU_ASSERT_EQUAL(vm->essence->disks[0]->n_chain, vm->n_snapshots);
+}
+
+enum task { TAKE, MERGE_NEWEST, MERGE_OLDER, REVERT, TASKS };
+enum death { NODE, DAEMON, AGENT, GUEST, STOP, DEATHS };
+
+static void strike(struct world *world, enum death death)
+{
+	const Wire__Vm *vm = world_vm(world, VM);
+
+	if (death == NODE)
+		world_kill_node(world, 2);
+	else if (death == AGENT)
+		world_kill_agent(world, 2);
+	else if (death == STOP)
+		world_want(world, VM, WIRE__VM__WANTED__STOPPED);
+	else if (death == GUEST && vm->phase == WIRE__VM__PHASE__RUN)
+		world_copy_ends(world, VM, 2, WIRE__VM_REPORT__CAUSE__CRASHED);
+	if (death != DAEMON)
+		return;
+	world_kill_daemon(world, 2);
+	world_start_daemon(world, 2);
+}
+
+/* False: the task was over before that many steps. */
+static bool die_after(unsigned steps, enum task task, bool is_off, enum death death)
+{
+	struct world *world = world_with_snapshots();
+	uint64_t write = task == REVERT ? 1 : 3;
+	bool is_busy = true;
+
+	if (is_off || task == REVERT)
+		want(world, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_STRING_EQUAL(task == TAKE     ? take(world, "c")
+			       : task == REVERT ? revert(world, "a", !is_off)
+						: merge(world, task == MERGE_NEWEST ? "b" : "a"),
+			       "");
+	for (unsigned i = 0; is_busy && i < steps; i++) {
+		world_tick(world);
+		CU_ASSERT(!is_off || !world_runs(world, VM));
+		if (world_runs(world, VM) && task != REVERT)
+			write = images_write();
+		is_busy = world_vm(world, VM)->op;
+	}
+	strike(world, death);
+	world_settle(world, 30000);
+	CU_ASSERT_EQUAL(world_runs(world, VM) != 0, !is_off && death != STOP);
+	CU_ASSERT(!world_vm(world, VM)->parked && !world_vm(world, VM)->op);
+	want(world, WIRE__VM__WANTED__STOPPED);
+	want(world, WIRE__VM__WANTED__RUNNING);
+	check_rest(world, write);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SNAPSHOT_LOST), 0);
+	if (task != TAKE)
+		CU_ASSERT_EQUAL(world_vm(world, VM)->n_snapshots, 1);
+	/* The oldest snapshot that is left still shows its moment. */
+	want(world, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_STRING_EQUAL(revert(world, task == MERGE_OLDER ? "b" : "a", true), "");
+	world_settle(world, 1000);
+	check_rest(world, task == MERGE_OLDER ? 2 : 1);
+	world_free(world);
+	return is_busy;
+}
+
+static void test_deaths(void)
+{
+	unsigned stride = unit_stride(), runs = 0;
+
+	for (unsigned i = 0; i < TASKS * 2 * DEATHS; i++)
+		for (unsigned steps = i % stride;
+		     runs++, die_after(steps, i % TASKS, i / TASKS % 2, i / TASKS / 2);)
+			steps += stride;
+	printf("%u deaths\n", runs);
+	CU_ASSERT(runs > 500 / stride);
+}
+
+static void test_not_taken(void)
+{
+	struct world *world = world_with_snapshots();
+
+	for (Wire__DomSnapshot__Step step = STEP(MAKE); step <= STEP(SWITCH); step++) {
+		images_answer(step, CODE(REFUSED));
+		take(world, "c");
+		world_settle(world, 1000);
+		CU_ASSERT_EQUAL(last_operation(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
+		CU_ASSERT_EQUAL(world_vm(world, VM)->n_snapshots, 2);
+		check_rest(world, images_write());
+		images_answer(step, CODE(OK));
+	}
+	world_free(world);
+}
+
+/* Neither a failure nor a timeout says which images the guest is on. */
+static void test_unknown_stays(void)
+{
+	static const Wire__AgentReply__Code codes[] = { CODE(FAILED), CODE(TIMEOUT),
+							CODE(HOPELESS) };
+	struct world *world = world_with_snapshots();
+
+	for (size_t i = 0; i < ARRAY_SIZE(codes); i++) {
+		uint64_t until_ms = world_now(world) + 5000;
+
+		images_answer(STEP(SWITCH), codes[i]);
+		if (i == 0)
+			take(world, "c");
+		while (world_now(world) < until_ms)
+			world_tick(world);
+		CU_ASSERT(snapshots_are_switching(world_vm(world, VM)));
+		REFUSED(world_move(world, VM, 3, WIRE__VM_MOVE__HOW__LIVE), MSG_SNAPSHOT_BUSY);
+		REFUSED(world_set(world, VM, "managed", "no"), MSG_SNAPSHOT_BUSY);
+		REFUSED(world_want(world, VM, WIRE__VM__WANTED__PAUSED), MSG_SNAPSHOT_BUSY);
+	}
+	CU_ASSERT(snapshots_unfinished(world_vm(world, VM))->stalled);
+	want(world, WIRE__VM__WANTED__STOPPED);
+	want(world, WIRE__VM__WANTED__RUNNING);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->n_snapshots, 3);
+	check_rest(world, 3);
+	world_free(world);
+}
+
+static void ask_bare(struct world *world, const char *body, json_t *fields)
+{
+	CU_ASSERT_STRING_EQUAL(
+		request(world, "command", json_pack("{s:{s:o}}", "command", body, fields)), "");
+}
+
+static void test_merge_yields(void)
+{
+	struct world *world = world_with_snapshots();
+
+	images_answer(STEP(MERGE), CODE(TIMEOUT));
+	merge(world, "b");
+	ask_bare(world, "vm_cancel", json_pack("{s:s}", "name", VM));
+	world_settle(world, 2000);
+	CU_ASSERT_EQUAL(last_operation(world)->outcome, WIRE__OPERATION__OUTCOME__CANCELLED);
+	REFUSED(take(world, "c"), MSG_SNAPSHOT_UNFINISHED);
+	REFUSED(merge(world, "a"), MSG_SNAPSHOT_UNFINISHED);
+
+	CU_ASSERT_STRING_EQUAL(merge(world, "b"), "");
+	ask_bare(world, "node_drain", json_pack("{s:s}", "name", "n2"));
+	while (world_vm(world, VM)->owner == 2)
+		world_tick(world);
+	images_answer(STEP(MERGE), CODE(OK));
+	world_settle(world, 2000);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->n_snapshots, 1);
+	check_rest(world, 3);
+	world_free(world);
+}
+
+static void test_no_node_starts(void)
+{
+	struct world *world = world_with_snapshots();
+
+	want(world, WIRE__VM__WANTED__STOPPED);
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_starts(world, node, "no QEMU");
+	take(world, "c");
+	REFUSED(world_want(world, VM, WIRE__VM__WANTED__RUNNING), MSG_SNAPSHOT_BUSY);
+	world_settle(world, 1000);
+	CU_ASSERT_EQUAL(last_operation(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->wanted, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->n_snapshots, 2);
+	revert(world, "a", false);
+	world_settle(world, 1000);
+	REFUSED(last_operation(world)->text, MSG_SNAPSHOT_REVERTED_LATER);
+	REFUSED(world_set(world, VM, "template", "yes"), MSG_SNAPSHOT_IMAGES_DUE);
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_starts(world, node, NULL);
+	want(world, WIRE__VM__WANTED__RUNNING);
+	check_rest(world, 1);
+	world_free(world);
+}
+
+static void test_refusals(void)
+{
+	struct world *world = world_with_snapshots();
+	char name[8];
+
+	REFUSED(take(world, "a"), MSG_SNAPSHOT_EXISTS);
+	REFUSED(take(world, "../a"), MSG_SNAPSHOT_NAME_INVALID);
+	REFUSED(merge(world, "c"), MSG_SNAPSHOT_NO_SUCH);
+	REFUSED(revert(world, "a", true), MSG_SNAPSHOT_REVERT_RUNS);
+	REFUSED(request(world, "vm-edit", json_pack("{s:s,s:s}", "name", VM, "xml", BOTH_DISKS)),
+		MSG_SNAPSHOT_DISK_KEPT);
+	for (unsigned n = 2; n < SNAPSHOTS_MAX; n++) {
+		snprintf(name, sizeof(name), "s%u", n);
+		CU_ASSERT_STRING_EQUAL(take(world, name), "");
+		world_settle(world, 100);
+	}
+	REFUSED(take(world, "more"), MSG_SNAPSHOT_LIMIT);
+	want(world, WIRE__VM__WANTED__STOPPED);
+	world_set(world, VM, "template", "yes");
+	REFUSED(merge(world, "a"), MSG_SNAPSHOT_TEMPLATE);
+	world_free(world);
+
+	world = world_new(3);
+	world_add_vm(world, VM "1", 64);
+	REFUSED(request(world, "vm-snapshot-add",
+			json_pack("{s:s,s:s}", "name", VM "1", "snapshot", "a")),
+		MSG_REQUEST_NEEDS_LEVEL);
+	world_free(world);
+}
+
+UNIT_MAIN("clusterd/core/vm/snapshots", { "deaths", test_deaths }, { "not taken", test_not_taken },
+	  { "unknown stays", test_unknown_stays }, { "merge yields", test_merge_yields },
+	  { "no node starts", test_no_node_starts }, { "refusals", test_refusals })
