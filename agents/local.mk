@@ -101,6 +101,15 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/snapshot_overlay.c \
 	%D%/vm/snapshot_overlay.h \
 	%D%/vm/status_files.c \
+	%D%/vm/trouble/capture.c \
+	%D%/vm/trouble/capture_files.c \
+	%D%/vm/trouble/capture_files.h \
+	%D%/vm/trouble/guest_answers.c \
+	%D%/vm/trouble/guest_answers.h \
+	%D%/vm/trouble/heartbeat.c \
+	%D%/vm/trouble/heartbeat.h \
+	%D%/vm/trouble/silence.c \
+	%D%/vm/trouble/silence.h \
 	%D%/vm/usage_delta.c \
 	%D%/vm/usage_delta.h \
 	%D%/vm/vm.c \
@@ -197,6 +206,7 @@ unit_tests += \
 	tests/unit/agents/common/test_worker_pool \
 	tests/unit/agents/vm/test_qemu_version \
 	tests/unit/agents/vm/test_same_disk \
+	tests/unit/agents/vm/test_trouble \
 	tests/unit/agents/vm/test_graphics_address \
 	tests/unit/agents/volume/test_scan_luns \
 	tests/unit/agents/common/test_serve \

@@ -150,6 +150,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/health.h \
 	%D%/report/show.c \
 	%D%/report/show.h \
+	%D%/report/show_guest.c \
 	%D%/report/show_load.c \
 	%D%/report/start_failure.c \
 	%D%/report/start_failure.h \

@@ -33,6 +33,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/foreign_vm.c \
 	%D%/foreign_vm.h \
 	%D%/foreign_vmx.c \
+	%D%/guest_channel.c \
+	%D%/guest_channel.h \
 	%D%/hardware.c \
 	%D%/hardware.h \
 	%D%/hardware_devices.c \

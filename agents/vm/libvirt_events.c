@@ -76,6 +76,10 @@ static int on_lifecycle(virConnectPtr conn, virDomainPtr domain, int event, int 
 	guest = guest_find(agent, uuid);
 	if (guest) {
 		note_event(agent, guest, conn, event, detail);
+		if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_STOPPED)
+			heartbeat_new_boot(agent, guest);
+		else
+			heartbeat_doubt(agent, guest);
 		guest_queue_look(agent, guest, how);
 	} else if (event != VIR_DOMAIN_EVENT_STOPPED && event != VIR_DOMAIN_EVENT_UNDEFINED) {
 		guest_queue_stranger(agent, uuid);
@@ -117,6 +121,41 @@ static void on_metadata(virConnectPtr conn, virDomainPtr domain, int type, const
 	look_at_live(context, domain);
 }
 
+static struct guest *guest_of_event(struct agent *agent, virDomainPtr domain)
+{
+	char uuid[VIR_UUID_STRING_BUFLEN];
+
+	return virDomainGetUUIDString(domain, uuid) < 0 ? NULL : guest_find(agent, uuid);
+}
+
+static void on_reboot(virConnectPtr conn, virDomainPtr domain, void *context)
+{
+	struct guest *guest = guest_of_event(context, domain);
+
+	if (guest)
+		heartbeat_new_boot(context, guest);
+}
+
+static void on_guest_agent(virConnectPtr conn, virDomainPtr domain, int state, int reason,
+			   void *context)
+{
+	struct guest *guest = guest_of_event(context, domain);
+
+	if (guest)
+		heartbeat_doubt(context, guest);
+}
+
+static void on_watchdog(virConnectPtr conn, virDomainPtr domain, int action, void *context)
+{
+	struct guest *guest = guest_of_event(context, domain);
+
+	if (guest)
+		heartbeat_fired(context, guest,
+				action == VIR_DOMAIN_EVENT_WATCHDOG_RESET ||
+					action == VIR_DOMAIN_EVENT_WATCHDOG_POWEROFF ||
+					action == VIR_DOMAIN_EVENT_WATCHDOG_SHUTDOWN);
+}
+
 static void on_close(virConnectPtr conn, int reason, void *context)
 {
 	struct agent *agent = context;
@@ -137,6 +176,9 @@ static const struct {
 	virConnectDomainEventGenericCallback call;
 } callbacks[] = {
 	{ VIR_DOMAIN_EVENT_ID_LIFECYCLE, CALLBACK(on_lifecycle) },
+	{ VIR_DOMAIN_EVENT_ID_REBOOT, CALLBACK(on_reboot) },
+	{ VIR_DOMAIN_EVENT_ID_AGENT_LIFECYCLE, CALLBACK(on_guest_agent) },
+	{ VIR_DOMAIN_EVENT_ID_WATCHDOG, CALLBACK(on_watchdog) },
 	{ VIR_DOMAIN_EVENT_ID_DEVICE_ADDED, CALLBACK(on_device) },
 	{ VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED, CALLBACK(on_device) },
 	{ VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2, CALLBACK(on_block_job) },

@@ -557,6 +557,7 @@ void vm_do_action(struct request *request, struct libvirt_connection *link)
 {
 	switch (request->body->action->action) {
 	case WIRE__VM__ACTION__RESET:
+		heartbeat_doubt(request->agent, request->guest);
 		do_simply(request, link, lifecycle_reset);
 		break;
 	case WIRE__VM__ACTION__REBOOT:

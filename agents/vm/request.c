@@ -135,6 +135,7 @@ static const struct handler {
 	{ WIRE__AGENT_REQUEST__BODY_WATCH, POOL_SHORT, false, true, vm_do_watch },
 	{ WIRE__AGENT_REQUEST__BODY_XML, POOL_SHORT, true, false, vm_do_xml },
 	{ WIRE__AGENT_REQUEST__BODY_READY, POOL_PING, true, true, vm_do_ready },
+	{ WIRE__AGENT_REQUEST__BODY_CAPTURE, POOL_LONG, true, false, vm_do_capture },
 	{ WIRE__AGENT_REQUEST__BODY_CHANGE, POOL_LONG, true, false, vm_do_change },
 	{ WIRE__AGENT_REQUEST__BODY_SNAPSHOT, POOL_LONG, true, false, vm_do_snapshot },
 };

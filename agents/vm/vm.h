@@ -23,6 +23,7 @@
 
 #include "agents/common/channel.h"
 #include "agents/common/worker_pool.h"
+#include "agents/vm/trouble/heartbeat.h"
 #include "agents/vm/usage_delta.h"
 #include "domain/metadata.h"
 #include "domain/nics.h"
@@ -88,6 +89,7 @@ struct guest {
 	atomic_bool has_own_disk; /* own_disks.c */
 	enum domain_state_kind state; /* as reported last */
 	pthread_cond_t changed; /* signalled when state changes */
+	struct heartbeat heartbeat;
 
 	/* under order */
 	bool told;
@@ -127,6 +129,8 @@ struct agent {
 	size_t guests_n;
 	unsigned drops; /* images that are being removed */
 	unsigned presses; /* calls that wait for what a guest's agent does */
+	bool pinging[HEARTBEAT_LANES]; /* trouble/heartbeat.c */
+	bool dumping; /* trouble/capture.c */
 	uint64_t moves; /* that ever began */
 	bool connected;
 	bool closed;           /* libvirtd closed it: that ends, or has ended */
@@ -341,6 +345,10 @@ void vm_press_end(struct agent *agent, struct guest *guest);
 void vm_do_ready(struct request *request, struct libvirt_connection *link);
 /* Does an IP address take a connection within that time? 0, or -errno. */
 int vm_ready_connect(const char *address, uint32_t port, int timeout_ms);
+
+/* ---- trouble/capture.c */
+
+void vm_do_capture(struct request *request, struct libvirt_connection *link);
 
 /* ---- node_facts.c */
 

@@ -245,6 +245,8 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 		     "vm.stop_timeout_s of the cluster");
 	show_line(table, "on_guest_shutdown",
 		  field_true(vm, "restart_on_shutdown") ? "restart" : "stop");
+	show_line(table, "on_hang", field_text(vm, "on_hang"));
+	line_of_time(table, "hang_timeout", field_number(vm, "hang_timeout_s") * 1000, "");
 	show_line(table, "cold_start_on_lost_save",
 		  field_true(vm, "cold_start_on_lost_save") ? "yes" : "no");
 	show_linef(table, "cpu", "%s%s%s%s", field_text(vm, "cpu"), *model ? " (" : "", model,
@@ -421,6 +423,7 @@ static void print_vm(struct ctl *ctl, const json_t *vm, const json_t *nodes)
 	line_of_size(table, vm, "vcpus", vcpus_of);
 	show_vm_load(table, vm);
 	lines_of_disks(table, json_object_get(vm, "essence"));
+	show_vm_guest(table, vm);
 	lines_of_warnings(table, vm);
 	lines_of_settings(table, vm, nodes);
 	table_write(table, stdout, ctl->colour);

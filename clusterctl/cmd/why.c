@@ -86,7 +86,7 @@ static void why_print_summary(const struct judged *judged)
 
 /*
  * The planner knows places; the daemon knows whether QEMU and libvirt allow a live migration, and
- * whether the VM is a template.
+ * whether the VM is a template, or hangs.
  */
 static void say_obstacle(struct ctl *ctl, const struct judged *judged)
 {
@@ -102,6 +102,8 @@ static void say_obstacle(struct ctl *ctl, const struct judged *judged)
 		printf("It is a template, and never starts: see clusterctl vm clone\n");
 	else if (judged->on && *field_text(vm, "not_live"))
 		printf("It may not be moved live: %s\n", field_text(vm, "not_live"));
+	if (field_is(json_object_get(vm, "trouble"), "state", "hung") && *field_text(vm, "detail"))
+		printf("%s: %s\n", field_text(vm, "name"), field_text(vm, "detail"));
 	json_decref(vm);
 }
 

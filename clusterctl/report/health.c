@@ -404,6 +404,10 @@ static void judge_vm(struct health_check *health_check, const json_t *vm)
 	} else if (strcmp(state, "paused") != 0) {
 		judge_unwanted_vm(health_check, vm, "paused");
 	}
+	if (field_is(json_object_get(vm, "trouble"), "state", "hung") &&
+	    field_is(vm, "state", "running"))
+		found_vm(health_check, STATUS_WARNING, vm, "has a guest that hangs",
+			 "have guests that hang", "");
 	if (*field_text(vm, "changed_outside"))
 		found_vm(health_check, STATUS_WARNING, vm, "was changed outside of the cluster",
 			 "were changed outside of the cluster", field_text(vm, "changed_outside"));

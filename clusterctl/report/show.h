@@ -78,6 +78,8 @@ char *show_operation_place(const json_t *operation);
 /* Lines about what a node, or a VM, has used lately, if that is known. */
 void show_node_load(struct table *table, const json_t *node);
 void show_vm_load(struct table *table, const json_t *vm);
+/* Lines about what a guest says of itself, and about its hangs. */
+void show_vm_guest(struct table *table, const json_t *vm);
 
 /* Its record says that it is up, and the node that was asked does not see it. */
 bool show_node_is_unseen(const json_t *node);

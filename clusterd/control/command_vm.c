@@ -43,6 +43,8 @@ int command_check_vm_key(struct command_builder *builder, const char *key, const
 		return command_need_feature(builder, FEATURE_TAGS);
 	if (strcmp(key, "template") == 0)
 		return command_need_feature(builder, FEATURE_TEMPLATES);
+	if (strcmp(key, "on_hang") == 0 || strcmp(key, "hang_timeout") == 0)
+		return command_need_feature(builder, FEATURE_TROUBLE);
 	if ((strcmp(key, "apart") == 0 || strcmp(key, "spread") == 0) && affinity_has_scope(value))
 		return command_need_feature(builder, FEATURE_SCOPED_RULES);
 	return 0;

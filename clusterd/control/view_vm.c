@@ -9,6 +9,7 @@
 #include "clusterd/control/live_migration.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
+#include "clusterd/control/view_guest.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -43,6 +44,8 @@ static json_t *view_vm_detail(const struct view *view)
 	char detail[JUDGE_WHY_SIZE];
 
 	derived_vm_detail(view->source, view->record, detail, sizeof(detail));
+	if (!*detail)
+		view_guest_hangs(view->source, view->record, detail, sizeof(detail));
 	return view_text(detail);
 }
 
@@ -415,6 +418,10 @@ static const struct view_field vm_fields[] = {
 	{ "seen", WORD, "what its owner sees: no guest, a running one, or a paused one" },
 	{ "seen_reason", TEXT, "why the guest is paused, such as `ioerror`" },
 	{ "is_ready", BOOLEAN, "since its last start it was found ready" },
+	{ "trouble", OBJECT, "whether its guest hangs, and how far `on_hang` is used up",
+	  view_vm_trouble, &view_trouble_table },
+	{ "guest", OBJECT, "what its guest says of itself, which may be a lie; `null`: nothing",
+	  view_vm_guest, &view_guest_table },
 	{ "tries", NUMBER, "how often it failed since it last ran for long" },
 	{ "retry", OBJECT, "the next start after a failed one; else `null`", view_vm_retry,
 	  &retry_table },
@@ -440,6 +447,10 @@ static const struct view_field vm_fields[] = {
 	{ "restart_on_shutdown", BOOLEAN,
 	  "it starts again if its guest shuts itself down (`on_guest_shutdown=restart`)" },
 	{ "cold_start_on_lost_save", BOOLEAN, "it boots if its saved memory is lost" },
+	{ "on_hang", TEXT, "what is done when its guest hangs, such as `tell,capture,reset`",
+	  view_vm_on_hang },
+	{ "hang_timeout_s", NUMBER, "its guest hangs if its guest agent is silent for so long",
+	  view_vm_hang_timeout },
 	{ "cpu", TEXT, "the CPU that it gets at its next start, also if that is not set",
 	  view_vm_cpu },
 	{ "max_blackout_ms", NUMBER,

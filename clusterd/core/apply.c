@@ -55,6 +55,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_VM_ACCEPT] = apply_vm_accept,
 	[WIRE__COMMAND__BODY_VM_LIVE] = apply_vm_live,
 	[WIRE__COMMAND__BODY_VM_NEEDS] = apply_vm_needs,
+	[WIRE__COMMAND__BODY_GUEST_REPORT] = apply_guest_report,
 	[WIRE__COMMAND__BODY_VM_CHANGE] = apply_vm_change,
 	[WIRE__COMMAND__BODY_SNAPSHOT_ASK] = apply_snapshot_ask,
 	[WIRE__COMMAND__BODY_SNAPSHOT_STEP] = apply_snapshot_step,

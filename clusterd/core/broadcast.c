@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reports of agents that go to all members, in one order, but into no record: progress and loads.
+ * Reports of agents that go to all members, in one order, but into no record: progress, loads,
+ * and what guests say of themselves.
  */
 #include <string.h>
 
 #include "clusterd/core/core_private.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/trouble/guest_facts.h"
 #include "wire/message.h"
 
 /* A little more than it takes to start a destination's QEMU, so that no link idles meanwhile. */
@@ -44,6 +47,9 @@ void broadcast_send(struct core *core, const Wire__AgentNews *news, struct updat
 
 	if (!body || !core_frame_header(core, type, &header))
 		return;
+	/* An older version would take it for the load of an idle node. */
+	if (type == FRAME_LOAD && news->load->facts && feature_level(core->state) < FEATURE_TROUBLE)
+		return;
 	if (frame_encode(&header, body, &frame) == 0)
 		update_frame(update, &frame);
 	else
@@ -80,6 +86,8 @@ bool core_is_from_member(const struct core *core, const struct event_frame *fram
 
 bool broadcast_hear(struct core *core, const struct event_frame *frame)
 {
+	const Wire__Load *load = (const Wire__Load *)(const void *)frame->body;
+
 	if (frame->header->type != FRAME_PROGRESS && frame->header->type != FRAME_LOAD)
 		return false;
 	if (!core_is_from_member(core, frame))
@@ -88,8 +96,11 @@ bool broadcast_hear(struct core *core, const struct event_frame *frame)
 		hear_progress(core, (const Wire__Progress *)(const void *)frame->body);
 		return true;
 	}
-	loads_hear(&core->loads, core->state, frame->sender,
-		   (const Wire__Load *)(const void *)frame->body, core->now_ms);
+	if (load->facts) {
+		guest_facts_hear(&core->loads, core->state, frame->sender, load->facts);
+		return true;
+	}
+	loads_hear(&core->loads, core->state, frame->sender, load, core->now_ms);
 	reconcile_queue_hear(&core->queue, TOPIC_LOADS);
 	return true;
 }

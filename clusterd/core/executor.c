@@ -59,6 +59,8 @@ static void forget_agent(struct core *core)
 	idmap_each (&executor->vms, i, local) {
 		local->known = false;
 		local->watch = local->watch_look = local->looked = 0;
+		local->pulse.kind = WIRE__GUEST_PULSE__KIND__UNKNOWN;
+		local->pulse.fired = 0;
 		memset(local->slots, 0, sizeof(local->slots));
 		memset(local->quiet_ms, 0, sizeof(local->quiet_ms));
 	}
@@ -183,6 +185,10 @@ void executor_news(struct core *core, const Wire__AgentNews *news, struct update
 		break;
 	case WIRE__AGENT_NEWS__BODY_PROGRESS:
 		learn_progress(core, news->progress);
+		break;
+	case WIRE__AGENT_NEWS__BODY_PULSE:
+		if (news->pulse->domain)
+			exec_trouble_news(core, vm_of(core, news->pulse->domain), news->pulse);
 		break;
 	case WIRE__AGENT_NEWS__BODY_VOLUME:
 		exec_volume_news(core, news->volume);

@@ -25,6 +25,7 @@ enum exec_request {
 	ASK_SAVE,
 	ASK_RESTORE,
 	ASK_READY,
+	ASK_CAPTURE,
 	ASK_CHANGE,
 	ASK_RETRY,
 	ASK_SNAPSHOT,
@@ -32,9 +33,10 @@ enum exec_request {
 
 /*
  * Asks at a time: the long one, one that may overtake it (cancel, kill, hand-over), one that only
- * looks whether the guest is ready, and a change of its hardware or snapshots, which may take long.
+ * looks whether the guest is ready, a change of its hardware or snapshots, which may take long, and
+ * the capture of one that hangs.
  */
-enum { SLOT_MAIN, SLOT_SIDE, SLOT_PROBE, SLOT_CHANGE, SLOTS };
+enum { SLOT_MAIN, SLOT_SIDE, SLOT_PROBE, SLOT_CHANGE, SLOT_CAPTURE, SLOTS };
 
 struct exec_slot {
 	uint64_t id;			/* 0 = free */
@@ -51,6 +53,18 @@ struct exec_done {
 	char *text, *chain;
 	bool frozen, memory;		/* of a snapshot that is taken */
 	uint64_t at_ms;
+};
+
+/* The signs of life of a guest here (clusterd/core/trouble/exec_trouble.c). */
+struct local_pulse {
+	Wire__GuestPulse__Kind kind;
+	uint64_t silent_ms, fired;
+	bool acted;
+	uint64_t heard_ms, kind_ms;	/* the last news; the last change of kind or fired */
+	uint64_t said_ms, said_epoch;	/* of the last report … */
+	uint64_t said_digest;		/* … and what it said */
+	uint64_t budget_ms;		/* reports that a guest can cause at will are paid until */
+	uint64_t capture_for;		/* the hang and rung of the last ask for a capture */
 };
 
 struct local_vm {
@@ -75,6 +89,7 @@ struct local_vm {
 	uint64_t needs_epoch, needs_ms;		/* when it was sent last */
 	uint64_t lease_generation, lease_ms;	/* of its wait for leases, and since when */
 	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
+	struct local_pulse pulse;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
 
 	struct exec_slot slots[SLOTS];
@@ -291,6 +306,13 @@ bool exec_report_found_merge(struct vm_context *context, const struct exec_done 
 void exec_tell_ready(struct vm_context *context);
 
 /*
+ * clusterd/core/trouble/exec_trouble.c: reports a guest here that hangs, and climbs its ladder.
+ * True: it is being captured, which pauses it.
+ */
+bool exec_trouble(struct vm_context *context);
+void exec_trouble_news(struct core *core, const Wire__Vm *vm, const Wire__GuestPulse *pulse);
+
+/*
  * clusterd/core/fencing/exec_self_fence.c: this node's lease, and others' silence
  * (clusterd/core/fencing/self_fence.h).
  */
@@ -350,6 +372,7 @@ void exec_ask_hand_over(struct vm_context *context);
 void exec_ask_save(struct vm_context *context);
 void exec_ask_restore(struct vm_context *context);
 void exec_ask_ready(struct vm_context *context, const struct ready *ready);
+void exec_ask_capture(struct vm_context *context);
 void exec_ask_change(struct vm_context *context);
 /* How an ask of this kind and the VM's present generation ended; NULL if it did not yet. */
 const struct exec_done *exec_done(const struct vm_context *context, enum exec_request kind);

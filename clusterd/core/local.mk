@@ -30,6 +30,12 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/requests.c \
 	%D%/standing.h \
 	%D%/state_machine.c \
+	%D%/trouble/apply_trouble.c \
+	%D%/trouble/exec_trouble.c \
+	%D%/trouble/guest_facts.c \
+	%D%/trouble/guest_facts.h \
+	%D%/trouble/ladder.c \
+	%D%/trouble/ladder.h \
 	%D%/update.c \
 	%D%/update.h \
 	%D%/cluster/apply_corosync_conf.c \
@@ -321,6 +327,8 @@ unit_tests += tests/unit/clusterd/core/fencing/test_two_node_fence
 tests_unit_clusterd_core_fencing_test_two_node_fence_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/fencing/test_exec_self_fence tests/unit/clusterd/core/fencing/test_self_fence
 tests_unit_clusterd_core_fencing_test_exec_self_fence_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/trouble/test_ladder
+tests_unit_clusterd_core_trouble_test_ladder_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/state/test_verify
 unit_tests += tests/unit/clusterd/core/vm/test_start_order
 tests_unit_clusterd_core_vm_test_start_order_LDADD = tests/trace/libtrace.a $(LDADD)

@@ -339,6 +339,18 @@ static const Wire__Vm *vm(const char *name)
 	return state_vm_named(core_state(test.world->machines[1].core), name);
 }
 
+static void tell_hang(void)
+{
+	_cleanup_(freep) char *fired = NULL;
+
+	ask("{'feature_raise': {'level': 2}}");
+	fired = mem_printf("{'guest_report': {'vm': %" PRIu64 ", 'generation': %" PRIu64 ", "
+			   "'what': 'fired', 'fired': 1}}",
+			   vm("aa")->id, vm("aa")->generation);
+	ask_at(vm("aa")->owner, fired);
+	pass(3000);
+}
+
 static void tell_story(void)
 {
 	_cleanup_(freep) char *live = NULL, *needs = NULL;
@@ -382,6 +394,7 @@ static void tell_story(void)
 			   "'needs': {'cpu_vendor': 'Intel', 'cpu_features': 'avx'}}}",
 			   vm("aa")->id, vm("aa")->generation);
 	ask_at(vm("aa")->owner, needs);
+	tell_hang();
 	ask("{'fence_add': {'fence': {'name': 'plug', 'agent': 'fence_test', 'targets': "
 	    "[{'node': 2}]}}}");
 	ask("{'fence_test': {'name': 'plug', 'node': 2}}");

@@ -17,6 +17,7 @@
 #include "agents/vm/qemu_version.h"
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/snapshot_overlay.h"
+#include "agents/vm/trouble/capture_files.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "migrate/libvirt/block_inactive.h"
@@ -281,6 +282,22 @@ int connection_domain(virConnectPtr conn, const char *uuid, virDomainPtr *ret)
 		return how & 8 ? -ENOENT : -EIO;
 	*ret = make_domain(uuid);
 	return 0;
+}
+
+/* No guest agent is asked here. */
+void heartbeat_doubt(struct agent *agent, struct guest *guest)
+{
+}
+
+/* No capture gets as far as libvirt, or the files of this machine. */
+int capture_directory_make(const char *root, const char *vm, uint64_t wall_ms, char **ret_path)
+{
+	return fuzz_byte(&scene.script) & 1 ? -EPERM : -ENOSPC;
+}
+
+const char *capture_core_refused(uint64_t memory_mib, uint64_t free_mib, uint64_t size_mib)
+{
+	abort();
 }
 
 void domain_state_take(virConnectPtr conn, const char *why, const char *uuid,

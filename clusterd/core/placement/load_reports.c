@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
+#include "clusterd/core/trouble/guest_facts.h"
 #include "wire/message.h"
 
 enum { REPORTS = 5 };			/* in a window */
@@ -25,6 +26,7 @@ void loads_free(struct loads *loads)
 	for (size_t i = 0; i < ARRAY_SIZE(loads->nodes); i++)
 		wire_free(loads->nodes[i].told);
 	idmap_free(&loads->vms, vm_load_free);
+	guest_facts_free(loads);
 	*loads = (struct loads){ 0 };
 }
 

@@ -29,6 +29,7 @@ struct vm_load {
 struct loads {
 	struct node_load nodes[65];	/* by id */
 	struct idmap vms;		/* by id: struct vm_load */
+	struct idmap facts;		/* by id of the VM (clusterd/core/trouble/guest_facts.h) */
 };
 
 void loads_free(struct loads *loads);

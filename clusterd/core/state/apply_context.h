@@ -349,6 +349,13 @@ void apply_vm_progress(struct apply *apply, const Wire__Vm *vm, const Wire__Prog
 void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, char *ret_text,
 			      size_t size);
 
+/* trouble/apply_trouble.c: guests that hang (trouble/ladder.h). */
+void apply_guest_report(struct apply *apply);
+bool apply_vm_set_on_hang(struct apply *apply, Wire__Vm *vm, const char *value);
+bool apply_vm_set_hang_timeout(struct apply *apply, Wire__Vm *vm, const char *value);
+/* The guest has ended or was reset: its next boot has yet to answer. The rungs stay used. */
+void apply_trouble_new_boot(Wire__Vm *vm);
+
 /* apply_start_order.c: the settings "after" and "ready" (start_order.h). */
 bool apply_vm_set_after(struct apply *apply, Wire__Vm *vm, const char *value);
 bool apply_vm_set_ready(struct apply *apply, Wire__Vm *vm, const char *value);

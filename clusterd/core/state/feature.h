@@ -44,6 +44,7 @@ enum feature {
 	FEATURE_SNAPSHOTS = 2,
 	FEATURE_TAGS = 2,	/* a VM has tags and notes, and can be renamed */
 	FEATURE_TEMPLATES = 2,	/* templates and clones; no VM writes what another is built on */
+	FEATURE_TROUBLE = 2,	/* a guest that hangs is found, and dealt with */
 	FEATURE_SCOPED_RULES = 2,	/* apart and spread by failure domain, and up to a number */
 	FEATURE_UNIQUE_MACS = 2,	/* no VM gets the MAC address of another one */
 	FEATURE_DEVICE_SETTINGS = 2,	/* VLANs; devices change while they are in use */

@@ -52,6 +52,7 @@ static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase b
 	apply_image_unused(apply, vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
 	vm->force = vm->cancel = false;
+	apply_trouble_new_boot(vm);
 	/* A start that failed is still the same one to those that wait for it. */
 	if (before != VM_PHASE_STARTING)
 		apply_vm_order_reset(vm);
@@ -275,6 +276,7 @@ static const char *step_start(struct apply *apply, Wire__Vm *vm, const Wire__VmS
 	vm->last_node = step->node;
 	vm->pending_restart = false;
 	vm->unpause = false;
+	apply_trouble_new_boot(vm);
 	record_message((ProtobufCMessage **)&vm->live, NULL);
 	record_text(&vm->changed_outside, "");
 	/* Memory that was saved before this start would be older than the disks from now on. */

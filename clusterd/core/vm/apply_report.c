@@ -495,6 +495,8 @@ static bool on_action(struct apply *apply, const struct report *report)
 	}
 	if (done && report->r->live && vm_action_changes_disks(vm->action))
 		apply_vm_runs_as(apply, vm, report->r->live);
+	if (done && vm->action == WIRE__VM__ACTION__RESET)
+		apply_trouble_new_boot(vm);
 	if (!action || !action->restarts)
 		; /* The operation tells how it went. */
 	else if (done)

@@ -322,6 +322,8 @@ static const struct {
 	{ "prefer", set_prefer },
 	{ "stop_timeout", set_stop_timeout },
 	{ "on_guest_shutdown", set_shutdown },
+	{ "on_hang", apply_vm_set_on_hang, FEATURE_TROUBLE },
+	{ "hang_timeout", apply_vm_set_hang_timeout, FEATURE_TROUBLE },
 	{ "cold_start_on_lost_save", set_cold },
 	{ "cpu", set_cpu },
 	{ "max_blackout", set_max_blackout },

@@ -21,6 +21,8 @@
 enum { REPEAT_MS = 1000, QUICK_MS = 30000 };
 /* A guest gives back some GiB a second; one that does nothing is given up sooner, by the agent. */
 enum { CHANGE_MS = 600000 };
+/* A capture gets a minute, and the time that a slow disk takes for the memory. */
+enum { CAPTURE_MS = 60000, CAPTURE_MIB_MS = 20, CAPTURE_MAX_MS = 720000 };
 
 bool exec_busy(const struct vm_context *context, unsigned slot)
 {
@@ -302,6 +304,22 @@ void exec_ask_ready(struct vm_context *context, const struct ready *ready)
 	request->ready = wire_new(&wire__dom_ready__descriptor);
 	wire_set(&request->ready->address, ready->address);
 	request->ready->port = ready->port;
+}
+
+void exec_ask_capture(struct vm_context *context)
+{
+	const Wire__Essence *essence = vm_in_force(context->vm);
+	uint64_t memory_mib = essence ? essence->memory_mib : 0;
+	uint64_t deadline_ms = CAPTURE_MS + memory_mib * CAPTURE_MIB_MS;
+	Wire__AgentRequest *request =
+		exec_new_ask(context, SLOT_CAPTURE, ASK_CAPTURE,
+			     deadline_ms < CAPTURE_MAX_MS ? (uint32_t)deadline_ms : CAPTURE_MAX_MS);
+
+	/* If this one gets no answer, that of the last is none. */
+	context->local->done[SLOT_CAPTURE].kind = ASK_NOTHING;
+	request->body_case = WIRE__AGENT_REQUEST__BODY_CAPTURE;
+	request->capture = wire_new(&wire__dom_capture__descriptor);
+	request->capture->memory_mib = memory_mib;
 }
 
 void exec_ask_change(struct vm_context *context)

@@ -325,6 +325,8 @@ static void phase_run(struct vm_context *context)
 		no_part(context);
 		return;
 	}
+	if (exec_trouble(context))
+		return;
 	if (context->vm->action == WIRE__VM__ACTION__SNAPSHOT && !is_absent(context)) {
 		run_snapshot(context);
 		return;
