@@ -327,6 +327,9 @@ static char *disks_of(struct ctl *ctl, const char *name)
 		if (!field_true(disk, "cdrom") && *field_text(disk, "source"))
 			buf_printf(&paths, "%s%s", paths.len ? ", " : "",
 				   field_text(disk, "source"));
+	if (json_array_size(json_object_get(vm, "snapshots")))
+		buf_append_str(&paths,
+			       ", and the images of its snapshots, on which they are built");
 	json_decref(vm);
 	return buf_steal_str(&paths);
 }

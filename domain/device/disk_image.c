@@ -34,24 +34,18 @@ bool domain_disk_image_set(struct hardware *hardware, const char *target, const 
 	return true;
 }
 
-enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *target)
+enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *target,
+				    const char *into)
 {
 	const xmlNode *mirror = dom_child(edit_find_device(live, DISK, target), "mirror");
 
 	if (!mirror)
 		return DISK_MIRROR_NONE;
+	if (!dom_attr_is(dom_child(mirror, "source"), "file", into))
+		return DISK_MIRROR_OTHER;
 	if (!dom_attr(mirror, "ready"))
 		return DISK_MIRROR_COPIES;
 	return dom_attr_is(mirror, "ready", "yes") ? DISK_MIRROR_READY : DISK_MIRROR_ENDS;
-}
-
-bool domain_guest_agent_listens(const struct hardware *live)
-{
-	for (const xmlNode *channel = dom_child(live->devices, "channel"); channel;
-	     channel = dom_next(channel, "channel"))
-		if (dom_attr_is(dom_child(channel, "target"), "name", "org.qemu.guest_agent.0"))
-			return dom_attr_is(dom_child(channel, "target"), "state", "connected");
-	return false;
 }
 
 static const Wire__SnapshotLayer *order_find_layer(const Wire__VmSnapshot *snapshot,

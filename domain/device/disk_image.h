@@ -16,12 +16,16 @@ bool domain_disk_image_is_plain(const struct hardware *hardware, const char *tar
 bool domain_disk_image_set(struct hardware *hardware, const char *target, const char *path,
 			   const char *format);
 
-/* In a live definition: how far the merge of a disk's newest image is. */
-enum disk_mirror { DISK_MIRROR_NONE, DISK_MIRROR_COPIES, DISK_MIRROR_READY, DISK_MIRROR_ENDS };
-enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *target);
-
-/* In a live definition: whether a guest agent has its channel open. */
-bool domain_guest_agent_listens(const struct hardware *live);
+/* In a live definition: how far the merge of a disk's newest image into that one is. */
+enum disk_mirror {
+	DISK_MIRROR_NONE,
+	DISK_MIRROR_OTHER,	/* it goes into another image */
+	DISK_MIRROR_COPIES,
+	DISK_MIRROR_READY,
+	DISK_MIRROR_ENDS,
+};
+enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *target,
+				    const char *into);
 
 /* The order to libvirt that puts the guest on the top images of the snapshot's layers. */
 void domain_snapshot_order(const struct hardware *live, const Wire__VmSnapshot *snapshot,

@@ -21,9 +21,11 @@
 #include <jansson.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
 #include "tests/fault/fail_allocation.h"
+#include "tests/trace/images.h"
 #include "tests/trace/eager_core.h"
 #include "tests/trace/world_private.h"
 #include "wire/command.h"
@@ -351,6 +353,38 @@ static void tell_hang(void)
 	pass(3000);
 }
 
+#define IMAGE(target) "/clusterstorage/shared/" target ".raw"
+#define DISK_XML(target)                                                                           \
+	"<disk><source file=\\'" IMAGE(target) "\\'/><target dev=\\'" target "\\'/></disk>"
+#define DISK(target) "{'target': '" target "', 'source': '" IMAGE(target) "'}"
+#define LAYER(target)                                                                              \
+	"{'target': '" target "', 'below': '" IMAGE(target) "', 'format': 'raw', "                 \
+	"'top': '" IMAGE(target) ".top'}"
+
+static void ask_of_snapshot(const char *what)
+{
+	const char *xml = vm(IMAGES_VM)->xml;
+	_cleanup_(freep) char *command = mem_printf(
+		"{'snapshot_ask': {'name': '" IMAGES_VM "', 'what': '%s', 'digest': '0x%016" PRIx64
+		"', 'snapshot': {'name': 's', 'layers': [" LAYER("vda") ", " LAYER("vdb") "]}}}",
+		what, digest_bytes(xml, strlen(xml)));
+
+	ask(command);
+	pass(3000);
+}
+
+static void tell_snapshot(void)
+{
+	images_reset(IMAGE("vda"), IMAGE("vdb"));
+	ask("{'vm_add': {'vm': {'name': '" IMAGES_VM "', "
+	    "'uuid': '00000000-0000-0000-0000-000000000033', 'xml': '<domain><memory>65536</memory>"
+	    "<devices>" DISK_XML("vda") DISK_XML("vdb") "</devices></domain>', "
+	    "'essence': {'memory_mib': 64, 'disks': [" DISK("vda") ", " DISK("vdb") "]}}}}");
+	ask_of_snapshot("take");
+	ask_of_snapshot("remove");
+	ask("{'vm_remove': {'name': '" IMAGES_VM "'}}");
+}
+
 static void tell_story(void)
 {
 	_cleanup_(freep) char *live = NULL, *needs = NULL;
@@ -395,6 +429,7 @@ static void tell_story(void)
 			   vm("aa")->id, vm("aa")->generation);
 	ask_at(vm("aa")->owner, needs);
 	tell_hang();
+	tell_snapshot();
 	ask("{'fence_add': {'fence': {'name': 'plug', 'agent': 'fence_test', 'targets': "
 	    "[{'node': 2}]}}}");
 	ask("{'fence_test': {'name': 'plug', 'node': 2}}");

@@ -230,8 +230,9 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 	const Wire__Disk *disk = snapshot_work_disk(merge->work, merge->layer->target);
 	const char *above_top = image_above(disk, merge->layer->top);
 	const char *above_below = image_above(disk, merge->layer->below);
-	enum disk_mirror mirror = domain_disk_mirror(merge->work->live, merge->layer->target);
-	bool is_ours = merge->has_job && job_is_commit(merge);
+	enum disk_mirror mirror =
+		domain_disk_mirror(merge->work->live, merge->layer->target, merge->layer->below);
+	bool is_ours = merge->has_job && job_is_commit(merge) && mirror != DISK_MIRROR_OTHER;
 	uint64_t now_ms = clock_ms();
 
 	if (!above_top && above_below) {

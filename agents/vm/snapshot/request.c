@@ -5,6 +5,7 @@
 #include "agents/vm/snapshot/layer_file.h"
 #include "agents/vm/snapshot/work.h"
 #include "base/mem.h"
+#include "domain/guest_channel.h"
 #include "domain/hardware.h"
 #include "wire/message.h"
 
@@ -37,6 +38,7 @@ bool snapshot_work_look(struct snapshot_work *work)
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", why);
 		return false;
 	}
+	work->has_guest_agent = domain_guest_channel(xml) == GUEST_CHANNEL_OPEN;
 	if (work->state != VIR_DOMAIN_SHUTOFF && !is_overtaken(work->request))
 		return true;
 	outcome_set(&work->outcome, OUTCOME_ABSENT, "it has ended");

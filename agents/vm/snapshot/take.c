@@ -130,7 +130,7 @@ void snapshot_make(struct snapshot_work *work)
 /* libvirt's own flag for this waits for a guest agent without end, and holds up migrations. */
 static void freeze_guest(struct snapshot_work *work, struct buf *remarks)
 {
-	if (!domain_guest_agent_listens(work->live)) {
+	if (!work->has_guest_agent) {
 		buf_append_str(remarks, "no guest agent runs in it");
 		return;
 	}
@@ -271,7 +271,7 @@ void snapshot_switch(struct snapshot_work *work)
 		error = order_snapshot(work, &is_refusal);
 		is_ordered = true;
 	}
-	if (freezes && domain_guest_agent_listens(work->live) && !thaw_guest(work, &remarks))
+	if (freezes && work->has_guest_agent && !thaw_guest(work, &remarks))
 		return;
 	if (error ? !look_when_idle(work) : is_ordered && !snapshot_work_look(work))
 		return;

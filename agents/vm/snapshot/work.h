@@ -17,6 +17,7 @@ struct snapshot_work {
 	struct hardware *live;
 	Wire__Essence *essence;
 	int state, reason;
+	bool has_guest_agent;
 
 	struct outcome outcome;
 	bool frozen, memory;

@@ -16,7 +16,7 @@
 #include "wire/message.h"
 
 #define VM IMAGES_VM
-#define DISK(target)                                                                               \
+#define DISK(target)                                                                                                   \
 	"<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='/clusterstorage/shared/" target \
 	".raw'/><target dev='" target "' bus='virtio'/></disk>"
 #define DEFINITION(disks)                                                                          \
