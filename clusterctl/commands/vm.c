@@ -433,7 +433,7 @@ static const struct cli_command commands[] = {
 		.words = "vm snapshot add",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
 		.options = {
-			{ "memory", NULL, "keep its memory, too; it is paused while that is saved" },
+			{ "memory", NULL, "keep its memory, too; it is paused meanwhile" },
 			{ "no-freeze", NULL, "do not ask its guest agent to freeze file systems" },
 			ONLY_PLAN,
 		},
@@ -471,8 +471,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_snapshot_remove,
 		.brief = "remove a snapshot, also while the VM runs",
-		.help = "Merges what was written after a snapshot into its images. The VM keeps all "
-			"its data, and can no longer go back to that moment.",
+		.help = "Merges what was written after a snapshot into its images. The VM keeps "
+			"all its data, and can no longer go back to that moment.",
 		.example = "  clusterctl vm snapshot remove web1 before-update",
 	},
 	{

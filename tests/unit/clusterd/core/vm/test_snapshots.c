@@ -16,9 +16,10 @@
 #include "wire/message.h"
 
 #define VM IMAGES_VM
-#define DISK(target)                                                                                                   \
-	"<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='/clusterstorage/shared/" target \
-	".raw'/><target dev='" target "' bus='virtio'/></disk>"
+#define DISK(target)                                                                               \
+	"<disk type='file' device='disk'><driver name='qemu' type='raw'/>"                         \
+	"<source file='/clusterstorage/shared/" target ".raw'/>"                                   \
+	"<target dev='" target "' bus='virtio'/></disk>"
 #define DEFINITION(disks)                                                                          \
 	"<domain type='qemu'><name>" VM "</name><uuid>00000000-0000-4000-8000-000000000033</uuid>" \
 	"<memory unit='MiB'>64</memory><os><type arch='x86_64' machine='pc'>hvm</type></os>"       \
