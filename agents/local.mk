@@ -54,6 +54,10 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/cpu_xml.h \
 	%D%/vm/device/tap_vlan.c \
 	%D%/vm/device/tap_vlan.h \
+	%D%/vm/device/tpm_copies.c \
+	%D%/vm/device/tpm_copies.h \
+	%D%/vm/device/tpm_keeper.c \
+	%D%/vm/device/tpm_keeper.h \
 	%D%/vm/device/update.c \
 	%D%/vm/device/update.h \
 	%D%/vm/disk_identity.c \
@@ -193,6 +197,7 @@ unit_tests += \
 	tests/unit/agents/vm/test_backing_chain \
 	tests/unit/agents/common/test_channel \
 	tests/unit/agents/vm/test_disk_identity \
+	tests/unit/agents/vm/test_tpm_copies \
 	tests/unit/agents/dlm/test_ask_daemon \
 	tests/unit/agents/fence/test_call \
 	tests/unit/agents/hook/test_ask_daemon \

@@ -219,6 +219,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/staging.h \
 	%D%/vm/vhd.c \
 	%D%/vm/vhd.h \
+	%D%/vm/windows.c \
+	%D%/vm/windows.h \
 	%D%/vm/virt_v2v.c \
 	%D%/vm/virt_v2v.h
 

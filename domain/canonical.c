@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "domain/cpu.h"
+#include "domain/device/genid.h"
 #include "domain/image_owner.h"
 #include "domain/metadata.h"
 #include "domain/xml_tree.h"
@@ -232,6 +233,7 @@ void canonical_clean(xmlNode *domain)
 	xmlNode *devices = dom_child(domain, "devices");
 
 	canonical_drop_mark(domain);
+	genid_unpin(domain);
 	clean_labels(domain);
 	clean_firmware(domain);
 	clean_resource(domain);

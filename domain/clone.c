@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "domain/device/genid.h"
 #include "domain/device/vlans.h"
 #include "domain/edit_private.h"
 #include "domain/hardware_read.h"
@@ -93,13 +94,17 @@ static void tell_shared_path(const xmlNode *device, struct buf *said)
 			   "that\n", (const char *)device->name, path);
 }
 
+void domain_clone_renew_genid(struct hardware *hardware, const char *uuid)
+{
+	genid_renew(hardware->root, uuid);
+}
+
 void domain_clone_renew(struct hardware *hardware, const struct clone_identity *identity,
 			struct buf *said)
 {
 	domain_edit_set_name(hardware, identity->name);
 	renew_uuid(hardware->root, identity->uuid);
-	if (dom_child(hardware->root, "genid"))
-		dom_set_text(dom_child(hardware->root, "genid"), identity->genid);
+	domain_clone_renew_genid(hardware, identity->genid);
 	renew_nvram(hardware->root, identity->nvram);
 	renew_nics(hardware, identity);
 	for (xmlNode *at = dom_element(hardware->devices); at; at = dom_element_next(at)) {

@@ -22,6 +22,9 @@ struct clone_identity {
 void domain_clone_renew(struct hardware *hardware, const struct clone_identity *identity,
 			struct buf *said);
 
+/* Replaces only the generation ID, if there is one: for a guest that goes back in time. */
+void domain_clone_renew_genid(struct hardware *hardware, const char *uuid);
+
 /* Sets the cache mode of a disk that has a <driver>. */
 void domain_clone_set_cache(struct hardware *hardware, const char *target, const char *cache);
 

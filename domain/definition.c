@@ -10,6 +10,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/canonical.h"
+#include "domain/device/genid.h"
+#include "domain/device/tpm.h"
 #include "domain/device/vlans.h"
 #include "domain/disk_policy.h"
 #include "domain/hardware_read.h"
@@ -362,6 +364,8 @@ static int check_disks(struct reading *reading)
 
 static int set_policies(struct reading *reading)
 {
+	if (reading->rules->genid)
+		genid_fill(reading->root, reading->rules->genid);
 	if (reading->rules->runs)
 		disk_policy_keep_cache(reading->root);
 	/*
@@ -370,6 +374,9 @@ static int set_policies(struct reading *reading)
 	 */
 	if (reading->rules->refuse_local_state)
 		disk_policy_nvram(reading->root, reading->domain->name, reading->rules);
+	if (reading->rules->tpm != DOMAIN_TPM_AS_IT_IS)
+		tpm_settle(reading->root, reading->domain->uuid, reading->rules->volumes,
+			   reading->rules->tpm == DOMAIN_TPM_LOCAL ? 0 : reading->rules->volumes_n);
 	return disk_policy_disks(reading->root, reading->rules, &reading->why);
 }
 
@@ -429,7 +436,8 @@ static const char *normalize_local(const char *state)
 	if (strncmp(state, "NVRAM", 5) == 0)
 		return "put that on a volume (clusterctl vm import --copy-disks does)";
 	if (strncmp(state, "TPM", 3) == 0)
-		return "remove the <tpm>, for libvirt keeps that on no volume";
+		return "remove the <tpm> (from feature level 2 on the cluster carries an "
+		       "unencrypted 2.0 beside a disk that is a file on a volume)";
 	return "put that on a volume";
 }
 

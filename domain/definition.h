@@ -31,9 +31,12 @@ struct domain_rules {
 	uint64_t memory_max_mib;
 	uint32_t vcpus_max;
 	const char *uuid;		/* for a definition without one; NULL: it must have one */
+	const char *genid;		/* for an empty <genid/>; NULL: that stays empty */
 	const char *const *volumes;	/* absolute paths; for what lies there see disk_policy.h */
 	size_t volumes_n;
 	bool runs;			/* it is a guest's that runs: its cache modes stay */
+	/* Whether a TPM has copies on a volume (device/tpm.h). */
+	enum { DOMAIN_TPM_AS_IT_IS, DOMAIN_TPM_LOCAL, DOMAIN_TPM_COPIED } tpm;
 	bool refuse_local_state;	/* NVRAM, TPM state, host directories */
 	/* Whether another VM has an address that an interface without one is about to get. */
 	bool (*mac_is_used)(const void *context, const char *mac);

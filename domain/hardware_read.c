@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/cpu.h"
+#include "domain/device/tpm.h"
 #include "domain/device/vlans.h"
 #include "domain/host_devices.h"
 #include "domain/volume_path.h"
@@ -303,7 +304,7 @@ static void hardware_read_local_state(const xmlNode *domain, const struct domain
 		/* libvirt 9.0 ignores a path that is given for it. */
 		if (dom_is(at, "tpm") && (dom_attr_is(backend, "type", "emulator") ||
 					  dom_attr_is(backend, "type", "external")))
-			add_local(essence, NULL, "TPM state", "");
+			add_local(essence, rules, "TPM state", or_else(tpm_directory(domain), ""));
 		if (dom_is(at, "filesystem"))
 			add_local(essence, rules, "directory shared with the host",
 				  or_else(dom_of(at, "source", "dir"), ""));

@@ -19,8 +19,12 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/disk_limits.h \
 	%D%/device/disk_image.c \
 	%D%/device/disk_image.h \
+	%D%/device/genid.c \
+	%D%/device/genid.h \
 	%D%/device/nic.c \
 	%D%/device/nic.h \
+	%D%/device/tpm.c \
+	%D%/device/tpm.h \
 	%D%/device/vlans.c \
 	%D%/device/vlans.h \
 	%D%/disk_policy.c \
@@ -101,6 +105,7 @@ unit_tests += \
 	tests/unit/domain/test_hardware \
 	tests/unit/domain/test_import \
 	tests/unit/domain/test_template \
+	tests/unit/domain/test_windows \
 	tests/unit/domain/test_edit \
 	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \

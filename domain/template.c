@@ -62,6 +62,8 @@ static void put_machine(const struct vm_template *spec, struct buf *out)
 	xml_put_escaped(out, "  <name>", spec->name, "</name>\n");
 	if (spec->uuid && *spec->uuid)
 		xml_put_escaped(out, "  <uuid>", spec->uuid, "</uuid>\n");
+	if (spec->genid)
+		buf_append_str(out, "  <genid/>\n");
 	/* virt-v2v reads it, too, and takes every unit for this one. */
 	buf_printf(out, "  <memory unit='KiB'>%" PRIu64 "</memory>\n", spec->memory_mib * 1024);
 	buf_printf(out, "  <vcpu>%" PRIu32 "</vcpu>\n", spec->vcpus);
@@ -70,9 +72,13 @@ static void put_machine(const struct vm_template *spec, struct buf *out)
 		   spec->machine ? spec->machine : "q35");
 	/* Without secure boot everything starts that did where it comes from. */
 	if (spec->nvram) {
-		buf_append_str(out, "    <firmware>\n"
-				    "      <feature enabled='no' name='secure-boot'/>\n"
-				    "    </firmware>\n");
+		buf_append_str(out, "    <firmware>\n");
+		if (spec->secure)
+			buf_append_str(out,
+				       "      <feature enabled='yes' name='enrolled-keys'/>\n");
+		buf_printf(out, "      <feature enabled='%s' name='secure-boot'/>\n",
+			   spec->secure ? "yes" : "no");
+		buf_append_str(out, "    </firmware>\n");
 		xml_put_escaped(out, "    <nvram>", spec->nvram, "</nvram>\n");
 	}
 	/* By kind, for disks that are added later. */
@@ -86,6 +92,8 @@ static void put_machine(const struct vm_template *spec, struct buf *out)
 			    "    <apic/>\n");
 	if (spec->windows)
 		buf_append_str(out, hyperv_features(spec->kvm));
+	if (spec->secure)
+		buf_append_str(out, "    <smm state='on'/>\n");
 	buf_append_str(out, "  </features>\n");
 	/* A Windows for desktops uses no more than two processors, with all their cores. */
 	if (spec->cores > 1 && spec->vcpus % spec->cores == 0)
@@ -118,28 +126,45 @@ static void put_disk(const struct vm_template *spec, size_t disk, struct buf *ou
 	buf_append_str(out, "    </disk>\n");
 }
 
-static void put_cdrom(const struct vm_template *spec, struct buf *out)
+/* image NULL: the drive is empty. */
+static void put_drive(const char *image, const char *target, struct buf *out)
 {
-	if (!spec->cdrom)
-		return;
 	buf_append_str(out, "    <disk type='file' device='cdrom'>\n"
 			    "      <driver name='qemu' type='raw'/>\n");
-	xml_put_escaped(out, "      <source file='", spec->cdrom, "'/>\n");
-	buf_append_str(out, "      <target dev='sda' bus='sata'/>\n"
-			    "      <readonly/>\n"
-			    "    </disk>\n");
+	if (image)
+		xml_put_escaped(out, "      <source file='", image, "'/>\n");
+	buf_printf(out,
+		   "      <target dev='%s' bus='sata'/>\n"
+		   "      <readonly/>\n"
+		   "    </disk>\n",
+		   target);
 }
 
-/* Devices for a guest that knows virtio: its agent, and good random numbers. */
+/* A Windows always has a drive: disks that are added later join it on SATA. */
+static void put_drives(const struct vm_template *spec, struct buf *out)
+{
+	if (spec->cdrom || (spec->windows && spec->disks_n == 0))
+		put_drive(spec->cdrom, "sda", out);
+	if (spec->drivers)
+		put_drive(spec->drivers, "sdb", out);
+}
+
+/* Devices for a guest that knows virtio, or may learn it: its agent, and good random numbers. */
 static void put_helpers(const struct vm_template *spec, struct buf *out)
 {
-	if (spec->virtio)
+	if (spec->virtio || spec->genid)
 		buf_append_str(out, "    <channel type='unix'>\n"
 				    "      <target type='virtio' name='org.qemu.guest_agent.0'/>\n"
-				    "    </channel>\n"
-				    "    <rng model='virtio'>\n"
+				    "    </channel>\n");
+	if (spec->virtio)
+		buf_append_str(out, "    <rng model='virtio'>\n"
 				    "      <backend model='random'>/dev/urandom</backend>\n"
 				    "    </rng>\n");
+	if (spec->secure)
+		buf_append_str(out, "    <tpm model='tpm-crb'>\n"
+				    "      <backend type='emulator' version='2.0' "
+				    "persistent_state='yes'/>\n"
+				    "    </tpm>\n");
 }
 
 static void put_nic(const struct vm_template *spec, const struct template_nic *nic,
@@ -181,7 +206,7 @@ void template_write(const struct vm_template *spec, struct buf *out)
 	buf_append_str(out, "  <devices>\n");
 	for (size_t i = 0; i < spec->disks_n; i++)
 		put_disk(spec, i, out);
-	put_cdrom(spec, out);
+	put_drives(spec, out);
 	put_controllers(spec, out);
 	put_network(spec, out);
 	put_helpers(spec, out);

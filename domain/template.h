@@ -36,6 +36,9 @@ struct vm_template {
 	/* Disks and network as virtio; else as devices that every system has drivers for. */
 	bool virtio;
 	bool windows;			/* the guest is Windows */
+	bool genid;			/* it has a generation ID, and a channel for its agent */
+	bool secure;			/* with nvram: Secure Boot by Microsoft's keys, and a TPM */
+	const char *drivers;		/* the image in a second drive, with cdrom or without */
 	const char *nvram;		/* where UEFI has its variables; NULL: BIOS */
 	const char *machine;		/* pc; NULL: q35 */
 	uint32_t cores;			/* of each processor; 0: one */

@@ -10,7 +10,7 @@ const struct sm_state vm_phases[VM_PHASES] = {
 	[VM_PHASE_OFF] = { "off", TO(STARTING) | TO(RUN) | TO(FAILED), false },
 	[VM_PHASE_STARTING] = { "starting", TO(RUN) | TO(OFF) | TO(FAILED), false },
 	[VM_PHASE_RUN] = { "run", TO(STOPPING) | TO(COPYING) | TO(SAVING) | TO(OFF), false },
-	[VM_PHASE_STOPPING] = { "stopping", TO(OFF), false },
+	[VM_PHASE_STOPPING] = { "stopping", TO(OFF) | TO(RUN) | TO(SAVING), false },
 	[VM_PHASE_COPYING] = { "copying", TO(GO) | TO(RESUMING) | TO(ABORTING) | TO(RUN) | TO(OFF),
 			       false },
 	[VM_PHASE_GO] = { "go", TO(RESUMING) | TO(ABORTING) | TO(RUN) | TO(OFF), false },

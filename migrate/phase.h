@@ -21,7 +21,7 @@
  * OFF        nobody may run it
  * STARTING   owner creates the domain
  * RUN        owner runs it
- * STOPPING   owner shuts it down, then hard
+ * STOPPING   owner shuts it down, then hard; a Windows may instead go back to RUN, or to SAVING
  * COPYING    source owns and runs it (or nobody, if it handed over); destination receives, paused
  * GO         destination owns it, complete and paused; the source must hand over first
  * RESUMING   the source has handed over; the destination lets it run

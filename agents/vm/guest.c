@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "agents/vm/device/tpm_keeper.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "domain/definition.h"
@@ -183,6 +184,9 @@ static void note_absent(struct agent *agent, struct guest *guest)
 		clock_sleep(5);
 		ending = read_ending(agent, guest);
 	}
+	/* Another node may start it as soon as its end is reported. */
+	if (!ending.handed_over)
+		tpm_keeper_settle(guest->uuid);
 	if (fresh)
 		guest->copy_lost = guest->last.state == DOMAIN_STATE_INCOMING;
 	ending.copy_lost = guest->copy_lost;

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "agents/vm/backing_chain.h"
+#include "agents/vm/device/tpm_keeper.h"
 #include "agents/vm/device/update.h"
 #include "agents/vm/disk_identity.h"
 #include "agents/vm/graphics_address.h"
@@ -15,6 +16,7 @@
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
+#include "domain/device/tpm.h"
 #include "domain/hardware.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/hotplug.h"
@@ -225,6 +227,36 @@ static bool check_snapshot_files(struct request *request, struct libvirt_connect
 	return code == WIRE__AGENT_REPLY__CODE__OK;
 }
 
+static bool guest_has_process(const struct guest *guest)
+{
+	pid_t pid;
+
+	return qemu_process_find(guest->uuid, &pid) == 0;
+}
+
+/* False: answered. */
+static bool fetch_tpm(struct request *request, struct libvirt_connection *link, struct buf *xml)
+{
+	const Wire__DomStart *start = request->body->start;
+	const char *uuid = request->guest->uuid;
+	char why[WIRE_TEXT_MAX + 1] = "only the node where it ran last has what its TPM holds";
+
+	/* A start that was given up, or finds its guest here, must leave the TPM alone. */
+	if ((!strstr(buf_str(xml), "<tpm ") && !strstr(buf_str(xml), "<tpm>")) ||
+	    atomic_load(&request->answered) || guest_has_process(request->guest))
+		return true;
+	if (start->copy_tpm)
+		tpm_settle_text(xml, uuid, (const char *const *)start->shared_paths,
+				start->n_shared_paths);
+	if (strstr(buf_str(xml), TPM_NAMESPACE)
+		    ? tpm_keeper_before_start(uuid, buf_str(xml), start->elsewhere, why,
+					      sizeof(why)) == 0
+		    : !start->copy_tpm || !start->elsewhere)
+		return true;
+	request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
+	return false;
+}
+
 /* The definition for libvirt to start; false: answered. */
 static bool make_definition(struct request *request, struct libvirt_connection *link,
 			    struct buf *xml)
@@ -306,15 +338,17 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	}
 	if (!check_snapshot_files(request, link, conn) ||
 	    !check_chain(request, link, conn, &chain) || !check_own(request, link, conn) ||
-	    !check_overlays(request, link, &chain))
+	    !check_overlays(request, link, &chain) || !fetch_tpm(request, link, &xml))
 		return;
 	give_images(start, &chain, conn, &xml);
 	if (guest_making(request->agent, request->guest) < 0) {
+		tpm_keeper_after_start(request->guest->uuid, false);
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED,
 			       "libvirt does not say how it is", NULL);
 		return;
 	}
 	start_it(request, conn, &xml, &outcome);
+	tpm_keeper_after_start(request->guest->uuid, outcome.code == OUTCOME_OK);
 	disk_error_explain(start->disks, start->n_disks, "this node", outcome.text, text,
 			   sizeof(text));
 	request_finish(request, link, request_code(outcome.code), text, chain.digest);
@@ -395,6 +429,18 @@ static void end_after(struct request *request, struct libvirt_connection *link, 
 	request_finish(request, link, request_code(outcome.code), text, NULL);
 }
 
+/* A guest that is still there afterwards is left alone. */
+static void stop_patiently(struct request *request, struct libvirt_connection *link)
+{
+	struct outcome outcome = { .code = OUTCOME_OK };
+
+	if (wait_for_guest(request, link, clock_ms() + request->body->stop->grace_ms, &outcome))
+		end_after(request, link, "shut down");
+	else
+		request_finish(request, link, WIRE__AGENT_REPLY__CODE__STILL_RUNS,
+			       outcome.code == OUTCOME_REFUSED ? outcome.text : "", NULL);
+}
+
 void vm_do_stop(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomStop *stop = request->body->stop;
@@ -404,6 +450,10 @@ void vm_do_stop(struct request *request, struct libvirt_connection *link)
 	char text[700];
 
 	look_first(request, link);
+	if (stop->patient && !stop->force) {
+		stop_patiently(request, link);
+		return;
+	}
 	set_ending(request, true);
 	if (stop->force || grace_ms == 0) {
 		end_after(request, link, "powered off");
@@ -489,12 +539,32 @@ static void run_retry(struct request *request, struct libvirt_connection *link)
 	lifecycle_request_finish(request, link, &outcome);
 }
 
+/* The guest may have come with the state of its TPM, which this node keeps from now on. */
+static void resume_with_tpm(virConnectPtr conn, const char *uuid, struct outcome *ret)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	_cleanup_(freep) char *xml = NULL;
+	int r = connection_domain(conn, uuid, &domain);
+	char why[WIRE_TEXT_MAX + 1];
+
+	if (r == 0)
+		xml = virDomainGetXMLDesc(domain, 0);
+	if (!xml && r != -ENOENT) {
+		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
+	} else if (xml && tpm_keeper_before_resume(uuid, xml, why, sizeof(why)) < 0) {
+		fprintf(stderr, "agent kind=vm not-resumed uuid=%s reason=\"%s\"\n", uuid, why);
+		outcome_set(ret, OUTCOME_FAILED, "%.600s", why);
+	} else {
+		lifecycle_resume(conn, uuid, ret);
+	}
+}
+
 void vm_do_resume(struct request *request, struct libvirt_connection *link)
 {
 	if (request->body->resume->retry)
 		run_retry(request, link);
 	else
-		do_simply(request, link, lifecycle_resume);
+		do_simply(request, link, resume_with_tpm);
 }
 
 static void guest_change(virConnectPtr conn, struct request *request, struct outcome *ret)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agents/common/serve.h"
+#include "agents/vm/device/tpm_keeper.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
@@ -118,6 +119,7 @@ int agent_run(const char *uri, const char *key)
 		return r;
 	agent->key = key;
 	serve_hello(agent->channel, "vm");
+	tpm_keeper_take_up();
 	r = vm_link_start(agent);
 	if (r == 0)
 		vm_agent_serve(agent);

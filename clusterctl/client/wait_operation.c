@@ -148,7 +148,8 @@ static uint64_t hard_after_ms(struct ctl *ctl, const json_t *operation, const js
 	const json_t *setting;
 	size_t i;
 
-	if (!field_is(operation, "kind", "stop") || !vm || cli_has(ctl->call, "force"))
+	if (!field_is(operation, "kind", "stop") || !vm || cli_has(ctl->call, "force") ||
+	    field_true(vm, "is_windows"))
 		return 0;
 	if (!seconds && !ctl_ask_list(ctl, ctl_request("settings"), &settings, &error))
 		ctl_error_free(&error);

@@ -241,6 +241,7 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 	if (*field_text(vm, "ready"))
 		show_linef(table, "ready", "%s%s", field_text(vm, "ready"),
 			   field_true(vm, "is_ready") ? " (it is)" : "");
+	show_line(table, "os", field_true(vm, "is_windows") ? "windows" : "");
 	line_of_time(table, "stop_timeout", field_number(vm, "stop_timeout_s") * 1000,
 		     "vm.stop_timeout_s of the cluster");
 	show_line(table, "on_guest_shutdown",

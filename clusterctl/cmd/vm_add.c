@@ -12,6 +12,7 @@
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/new_vm.h"
+#include "domain/device/tpm.h"
 #include "wire/limits.h"
 
 #include <errno.h>
@@ -72,6 +73,7 @@ static const struct {
 	{ "ha", "ha", put_bool, "yes or no" },
 	{ "managed", "managed", put_bool, "yes or no" },
 	{ "template", "template", put_bool, "yes or no" },
+	{ "os", "os", put_text, "windows or other" },
 	{ "owners", "possible_owners", put_names, "names of nodes" },
 	{ "prefer", "preferred_owners", put_names, "names of nodes" },
 	{ "apart", "apart", put_text, "names with commas in between" },
@@ -132,6 +134,10 @@ static bool put_settings(const struct cli_call *call, json_t *request, json_t *l
 	const char *value;
 
 	for (size_t i = 0; i < call->given_n; i++) {
+		if (strcmp(call->given[i].option->name, "os") == 0 &&
+		    (!check_value(cli_key(call->command, "os"), call->given[i].value, ret_error) ||
+		     !put_setting(request, later, "os", call->given[i].value, ret_error)))
+			return false;
 		if (strcmp(call->given[i].option->name, "set") != 0)
 			continue;
 		if (cli_split(call->given[i].value, key, sizeof(key), &value) &&
@@ -351,6 +357,10 @@ int cmd_vm_add(struct ctl *ctl, const struct cli_call *call)
 		return new_vm_make(ctl, call, NULL);
 	if (!read_definition(cli_word(call, 0), &xml, &error))
 		return ctl_fail(ctl, &error);
+	if (strstr(buf_str(&xml), "<tpm") && strstr(buf_str(&xml), "<uuid") &&
+	    !strstr(buf_str(&xml), TPM_NAMESPACE))
+		ctl_say("Warning: if it has run before, only that node has what its TPM holds, and "
+			"its first start must be there: --set owners=NODE.");
 	if (new_vm_is_asked(call))
 		return new_vm_make(ctl, call, buf_str(&xml));
 	return definition_add(ctl, call, buf_str(&xml), &added);

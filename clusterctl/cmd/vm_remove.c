@@ -5,6 +5,8 @@
  * it if all its disks are on volumes without files. The VM goes first: the other order could leave
  * a VM without disks. On a volume without files the cluster removes the disks.
  */
+#include <ctype.h>
+#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,6 +20,7 @@
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "domain/definition.h"
+#include "domain/device/tpm.h"
 #include "domain/import.h"
 
 /* What goes and what stays, as paths. */
@@ -25,12 +28,14 @@ struct removal {
 	char *name;
 	struct argv names;	/* that one, and those before it was renamed */
 	struct argv files, others, devices;
+	char *tpm;		/* the directory with the copies of its TPM */
 	json_t *volumes;
 };
 
 static void removal_free(struct removal *removal)
 {
 	free(removal->name);
+	free(removal->tpm);
 	argv_free(&removal->names);
 	argv_free(&removal->files);
 	argv_free(&removal->others);
@@ -115,6 +120,24 @@ static void removal_add_disk(struct removal *removal, const char *path)
 		argv_add(disk_is_own(removal, path) ? &removal->files : &removal->others, path);
 }
 
+/* The directory goes with the last of them. */
+static void take_tpm_copies(struct removal *removal, const char *xml)
+{
+	const struct dirent *entry;
+	DIR *dir;
+
+	removal->tpm = tpm_directory_in(xml);
+	dir = removal->tpm ? opendir(removal->tpm) : NULL;
+	while (dir && (entry = readdir(dir))) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", removal->tpm, entry->d_name);
+
+		if (isdigit((unsigned char)*entry->d_name))
+			argv_add(&removal->files, path);
+	}
+	if (dir)
+		closedir(dir);
+}
+
 static bool take_nvram(struct ctl *ctl, struct removal *removal, struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
@@ -125,6 +148,7 @@ static bool take_nvram(struct ctl *ctl, struct removal *removal, struct ctl_erro
 
 	if (!definition_get(ctl, removal->name, &xml, ret_error))
 		return false;
+	take_tpm_copies(removal, xml);
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
 		return true;
 	nvram = domain_import_stray_nvram(foreign, &nowhere);
@@ -291,7 +315,8 @@ static int remove_files(struct ctl *ctl, const struct removal *removal)
 			exit = EXIT_FAILED;
 		}
 		/* Only if nothing else is there. */
-		if (is_in_own_directory(removal, path))
+		if (is_in_own_directory(removal, path) ||
+		    (removal->tpm && strcmp(place, removal->tpm) == 0))
 			rmdir(place);
 	}
 	for (size_t i = 0; i < removal->others.count; i++)

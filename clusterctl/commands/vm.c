@@ -39,6 +39,7 @@ static const struct cli_key set_keys[] = {
 	{ "prefer", "NODE,...", "nodes that it prefers, the best first", CLI_NODE },
 	{ "stop_timeout", "TIME", "time to shut down before it is switched off, like 90s",
 	  CLI_TIME },
+	{ "os", "windows|other", "a Windows is never switched off for taking longer than that" },
 	{ "on_guest_shutdown", "stop|restart", "what follows when the guest shuts itself down" },
 	{ "on_hang", "RUNG,...|none",
 	  "what is done when the guest hangs, in order: tell, capture, reset, restart" },
@@ -232,6 +233,8 @@ static const struct cli_command commands[] = {
 			{ "cdrom", "PATH", "image from which a new VM is installed", CLI_FILE },
 			{ "firmware", "uefi|bios", "how a new VM boots (default uefi, if all "
 						   "nodes have it)" },
+			{ "os", "windows|other", "windows: a new VM gets Secure Boot, a TPM and "
+						 "what else that needs" },
 			CLOUD_INIT,
 			SETTINGS,
 			{ "stopped", NULL, "do not start it" },
@@ -266,6 +269,8 @@ static const struct cli_command commands[] = {
 				       "2)" },
 			{ "network", "BRIDGE", "connect its network cards to this bridge" },
 			{ "firmware", "uefi|bios", "how it boots (default: as its disk does)" },
+			{ "os", "windows|other", "mark it as a Windows; one made from disk images "
+						 "gets a generation ID" },
 			{ "bus", "sata|virtio", "connect its disks so, and do not convert the "
 						"guest" },
 			CLOUD_INIT,

@@ -128,6 +128,22 @@ static bool check_options(const struct adoption *adoption, struct ctl_error *ret
 	return false;
 }
 
+/* Whether the user has thought about where it starts. */
+static bool is_bound(const struct cli_call *call)
+{
+	for (size_t i = 0; i < call->given_n; i++) {
+		const char *value = call->given[i].value;
+		bool ha;
+
+		if (strcmp(call->given[i].option->name, "set") != 0)
+			continue;
+		if (strncmp(value, "owners=", 7) == 0 ||
+		    (strncmp(value, "ha=", 3) == 0 && text_parse_bool(value + 3, &ha) == 0 && !ha))
+			return true;
+	}
+	return false;
+}
+
 static bool check_tpm(const struct adoption *adoption, const char *xml, struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
@@ -142,6 +158,14 @@ static bool check_tpm(const struct adoption *adoption, const char *xml, struct c
 			"the cluster stops: shut it down, write persistent_state='yes' into the "
 			"<backend> of its <tpm> with virsh edit, start it, and import it then",
 			adoption->name);
+	else if (strstr(xml, "<tpm") && field_is(adoption->domain, "state", "off") &&
+		 !is_bound(adoption->import->call))
+		*ret_error = ctl_error_make(
+			EXIT_FAILED, "invalid",
+			"%s has a TPM whose state only %s has, and would get an empty one on "
+			"another node: start it, and import it then, or use --set owners=%s until "
+			"it has run",
+			adoption->name, adoption->node, adoption->node);
 	else
 		return true;
 	return false;
@@ -256,6 +280,9 @@ static int adoption_add_vm(struct adoption *adoption)
 				       adoption->node, buf_str(&why));
 	if (error.text || !check_tpm(adoption, found, &error))
 		return ctl_fail(import->ctl, &error);
+	if (strstr(found, "<tpm") && !field_is(adoption->domain, "state", "off"))
+		ctl_say("Warning: until its next start only its node has what its TPM holds, so it "
+			"does not fail over.");
 	xml = as_it_runs(adoption, found);
 	if (cli_has(import->call, "print")) {
 		import->name = adoption->name;

@@ -13,6 +13,7 @@
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/virt_v2v.h"
+#include "clusterctl/vm/windows.h"
 #include "domain/definition.h"
 #include "domain/foreign_vm.h"
 #include "domain/template.h"
@@ -413,7 +414,8 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	add_nics(guest, told);
 	if (!take_identity(guest, told, ret_error))
 		return false;
-	guest->spec.windows = found.windows;
+	guest->spec.genid = windows_is_asked(import->call);
+	guest->spec.windows = found.windows || guest->spec.genid;
 	nvram = found.uefi ? import_place(import, "nvram.raw") : NULL;
 	guest->spec.nvram = nvram;
 	import->xml = write_machine(import, &guest->spec, false);

@@ -14,6 +14,7 @@
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/new_disk.h"
+#include "clusterctl/vm/windows.h"
 #include "domain/definition.h"
 #include "domain/device/nic.h"
 #include "domain/edit.h"
@@ -28,6 +29,7 @@ struct new_vm {
 	struct import import; /* what the cluster has, and the definition */
 	struct new_disks disks;
 	char *name;
+	bool lacks_virtio; /* the guest has no drivers for that */
 };
 
 /* ---- what is asked for ---- */
@@ -124,13 +126,15 @@ static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 	*ret = NULL;
 	if (!import_word(&new_vm->import, "firmware", "uefi", "bios", &wanted, ret_error))
 		return false;
+	if (!wanted && windows_is_asked(new_vm->import.call))
+		wanted = "uefi";
 	if (wanted && strcmp(wanted, "uefi") == 0 && !(able && has_disk)) {
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
 			able ? "UEFI keeps its variables beside a disk on a volume: give it one "
 			       "with --disk"
 			     : "not every node has UEFI firmware for guests: install it there (apt "
-			       "install ovmf, and restart libvirtd), or leave --firmware out");
+			       "install ovmf, and restart libvirtd), or take --firmware bios");
 		return false;
 	}
 	if (able && has_disk && (!wanted || strcmp(wanted, "uefi") == 0))
@@ -165,12 +169,12 @@ static bool find_cdrom(const struct new_vm *new_vm, char **ret, struct ctl_error
 	return false;
 }
 
-static char *make_machine(const struct new_vm *new_vm, struct ctl_error *ret_error)
+static char *make_machine(struct new_vm *new_vm, struct ctl_error *ret_error)
 {
 	struct vm_template spec = { .name = new_vm->name,
 				    .kvm = import_has_kvm(&new_vm->import),
 				    .virtio = true };
-	_cleanup_(freep) char *nvram = NULL, *cdrom = NULL;
+	_cleanup_(freep) char *nvram = NULL, *cdrom = NULL, *drivers = NULL;
 	struct buf xml = { 0 };
 
 	if (!new_vm_read_size(new_vm->import.call, &spec, ret_error) ||
@@ -180,6 +184,10 @@ static char *make_machine(const struct new_vm *new_vm, struct ctl_error *ret_err
 	arguments_warn_vcpus(new_vm->import.nodes, spec.vcpus);
 	spec.nvram = nvram;
 	spec.cdrom = cdrom;
+	if (windows_is_asked(new_vm->import.call) &&
+	    !windows_suit(&new_vm->import, &spec, &drivers, ret_error))
+		return NULL;
+	new_vm->lacks_virtio = !spec.virtio;
 	template_write(&spec, &xml);
 	return buf_steal_str(&xml);
 }
@@ -190,6 +198,8 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 {
 	char target[HARDWARE_TARGET_SIZE] = "vda";
 
+	if (new_vm->lacks_virtio)
+		target[0] = 's';
 	for (size_t i = 0; i < new_vm->disks.n; i++) {
 		const struct new_disk *made = &new_vm->disks.disks[i];
 		struct edit_disk disk = { .format = made->format, .target = target };
@@ -233,7 +243,7 @@ static void make_mac(const struct import *import, const struct hardware *hardwar
 }
 
 static bool add_nic(struct import *import, struct hardware *hardware, const char *word,
-		    struct ctl_error *ret_error)
+		    const char *model, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *copy = mem_strdup(word);
 	char why[DOMAIN_WHY_SIZE], mac[DOMAIN_MAC_SIZE];
@@ -254,7 +264,7 @@ static bool add_nic(struct import *import, struct hardware *hardware, const char
 		return false;
 	if (has_more)
 		make_mac(import, hardware, mac);
-	domain_edit_add_nic(hardware, &(struct edit_nic){ settings.kind, settings.source, "virtio",
+	domain_edit_add_nic(hardware, &(struct edit_nic){ settings.kind, settings.source, model,
 							  has_more ? mac : NULL });
 	if (has_more)
 		domain_nic_change(hardware, mac, &settings, why, sizeof(why));
@@ -276,7 +286,8 @@ static bool add_hardware(struct new_vm *new_vm, struct ctl_error *ret_error)
 	add_disks(new_vm, hardware);
 	for (size_t i = 0; i < call->given_n; i++)
 		if (strcmp(call->given[i].option->name, "nic") == 0 &&
-		    !add_nic(import, hardware, call->given[i].value, ret_error))
+		    !add_nic(import, hardware, call->given[i].value,
+			     new_vm->lacks_virtio ? "e1000e" : "virtio", ret_error))
 			return false;
 	domain_edit_write(hardware, &xml);
 	free(import->xml);

@@ -21,6 +21,8 @@ static void inherit_settings(const struct command_builder *builder, const Wire__
 		vm->no_ha = source->no_ha;
 	if (!command_given(builder, "stop_timeout_s"))
 		vm->stop_timeout_s = source->stop_timeout_s;
+	if (!command_given(builder, "os"))
+		vm->is_windows = source->is_windows;
 	if (!command_given(builder, "possible_owners")) {
 		vm->n_possible_owners = source->n_possible_owners;
 		vm->possible_owners = copy_nodes(source->possible_owners, vm->n_possible_owners);

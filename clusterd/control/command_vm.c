@@ -41,6 +41,8 @@ int command_check_vm_key(struct command_builder *builder, const char *key, const
 {
 	if (strcmp(key, "tags") == 0 || strcmp(key, "notes") == 0)
 		return command_need_feature(builder, FEATURE_TAGS);
+	if (strcmp(key, "os") == 0)
+		return command_need_feature(builder, FEATURE_WINDOWS);
 	if (strcmp(key, "template") == 0)
 		return command_need_feature(builder, FEATURE_TEMPLATES);
 	if (strcmp(key, "on_hang") == 0 || strcmp(key, "hang_timeout") == 0)
@@ -83,8 +85,11 @@ int command_definition(struct command_builder *builder, const char *xml, const W
 				      .mac_is_used = other_has_mac, .context = &question };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(buf_free) struct buf size = { 0 };
-	char why[DOMAIN_WHY_SIZE];
+	char why[DOMAIN_WHY_SIZE], genid[SHELL_UUID_SIZE];
 
+	runtime_uuid(genid);
+	rules.genid = genid;
+	rules.tpm = feature_level(state) >= FEATURE_TPM ? DOMAIN_TPM_COPIED : DOMAIN_TPM_LOCAL;
 	for (size_t i = 0; i < n; i++)
 		volumes[i] = ((const Wire__Volume *)state_at(state, WIRE__TABLE__TABLE_VOLUME, i))
 				     ->target;
@@ -142,6 +147,19 @@ static int take_after(struct command_builder *builder, Wire__Vm *vm)
 	return 0;
 }
 
+static int take_os(struct command_builder *builder, Wire__Vm *vm)
+{
+	const char *os = NULL;
+	int error = command_given(builder, "os") ? command_need_text(builder, "os", &os) : 0;
+
+	if (error || !os || strcmp(os, "other") == 0)
+		return error;
+	if (strcmp(os, "windows") != 0)
+		return REFUSE(builder, "invalid", "os is windows or other, not '%.40s'", os);
+	vm->is_windows = true;
+	return command_need_feature(builder, FEATURE_WINDOWS);
+}
+
 static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 {
 	bool managed = true, ha = true, is_template = false;
@@ -159,6 +177,8 @@ static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 		error = command_take_bool(builder, "template", &is_template);
 	if (!error && is_template)
 		error = command_need_feature(builder, FEATURE_TEMPLATES);
+	if (!error)
+		error = take_os(builder, vm);
 	if (!error)
 		error = command_take_number(builder, "stop_timeout_s", &vm->stop_timeout_s);
 	if (!error)
@@ -209,7 +229,7 @@ int command_vm_add(struct command_builder *builder)
 					    "possible_owners", "preferred_owners",
 					    "stop_timeout_s", "apart", "spread", "together",
 					    "near", "after", "ready", "tags", "notes", "keep_names",
-					    "template", "clone_of", NULL };
+					    "template", "clone_of", "os", NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(freep) char *roomy = NULL;
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);

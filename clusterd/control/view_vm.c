@@ -442,6 +442,8 @@ static const struct view_field vm_fields[] = {
 	{ "priority", WORD, "which VMs start first, and which give way" },
 	{ "possible_owners", NUMBERS, "ids of the nodes that may run it (`owners`); empty: all" },
 	{ "preferred_owners", NUMBERS, "ids of the nodes that it prefers (`prefer`), best first" },
+	{ "is_windows", BOOLEAN, "no time limit switches it off (`os=windows`)" },
+	{ "overdue", BOOLEAN, "it is a Windows that has not shut down in its time" },
 	{ "stop_timeout_s", NUMBER,
 	  "time to shut down before it is switched off; 0: `vm.stop_timeout_s`" },
 	{ "restart_on_shutdown", BOOLEAN,

@@ -363,6 +363,8 @@ void apply_vm_move_to(struct apply *apply, Wire__Vm *vm, enum vm_phase next)
 	}
 	vm_from_op(vm, &op);
 	vm->since_ms = apply->command->time_ms;
+	if (!vm_phase_moving(next))
+		vm->overdue = false;
 }
 
 void apply_vm_op_end(struct apply *apply, Wire__Vm *vm, Wire__Operation__Outcome outcome,

@@ -88,6 +88,7 @@ struct local_vm {
 	Wire__Needs *needs;			/* NULL: not known */
 	uint64_t needs_epoch, needs_ms;		/* when it was sent last */
 	uint64_t lease_generation, lease_ms;	/* of its wait for leases, and since when */
+	uint64_t stop_generation, stop_ms;	/* of the stop of a Windows, and since when */
 	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
 	struct local_pulse pulse;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
@@ -365,6 +366,8 @@ Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot, enum
 /* The longest downtime of a live migration; longer if the source has to be empty soon. */
 uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm);
 void exec_ask_start(struct vm_context *context);
+/* The VM's time to shut down. */
+uint32_t exec_stop_timeout_ms(const struct vm_context *context);
 void exec_ask_stop(struct vm_context *context);
 void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_request kind);
 void exec_ask_migrate(struct vm_context *context);

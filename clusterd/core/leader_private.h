@@ -183,6 +183,8 @@ void leader_vms(struct core *core, struct update *update);
 /* Proposes the step of the VM as it is now, unless one was proposed just now. */
 void leader_propose_step(struct core *core, const Wire__Vm *vm, Wire__VmStep *step,
 			 struct update *update);
+/* clusterd/core/cluster/leader_stop.c: has a Windows saved whose node cannot wait for its stop. */
+void leader_save_overdue(struct core *core, const Wire__Vm *vm, struct update *update);
 /* The VM is to go on to that phase, on that node; detail: why, or what is against it. */
 void leader_step(struct core *core, const Wire__Vm *vm, Wire__Vm__Phase next, uint32_t node,
 		 const char *detail, bool settled, struct update *update);

@@ -194,6 +194,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/migration_network.h \
 	%D%/vm/migration_queue.c \
 	%D%/vm/migration_queue.h \
+	%D%/vm/overdue_stop.c \
+	%D%/vm/overdue_stop.h \
 	%D%/vm/readiness.c \
 	%D%/vm/readiness.h \
 	%D%/vm/snapshot/apply_ask.c \
@@ -270,6 +272,9 @@ unit_tests += tests/unit/clusterd/core/vm/test_unfit_nodes
 tests_unit_clusterd_core_vm_test_unfit_nodes_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_snapshots
 tests_unit_clusterd_core_vm_test_snapshots_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_overdue_stop
+tests_unit_clusterd_core_vm_test_overdue_stop_LDADD = tests/trace/libtrace.a $(LDADD)
+
 unit_tests += tests/unit/clusterd/core/vm/test_template
 tests_unit_clusterd_core_vm_test_template_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_messages

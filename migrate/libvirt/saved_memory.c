@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "domain/device/genid.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/domain_state.h"
@@ -347,12 +348,18 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 
 static int memory_restore(virConnectPtr conn, const char *path, const char *xml)
 {
+	_cleanup_(freep) char *saved =
+		virDomainSaveImageGetXMLDesc(conn, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+	_cleanup_(freep) char *pinned = saved ? genid_pinned(saved) : NULL;
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
 
+	if (!saved)
+		return -1;
 	r = virTypedParamsAddString(&params, &n, &max, VIR_DOMAIN_SAVE_PARAM_FILE, path);
-	if (r == 0 && xml)
-		r = virTypedParamsAddString(&params, &n, &max, VIR_DOMAIN_SAVE_PARAM_DXML, xml);
+	if (r == 0 && (xml || pinned))
+		r = virTypedParamsAddString(&params, &n, &max, VIR_DOMAIN_SAVE_PARAM_DXML,
+					    xml ? xml : pinned);
 	if (r == 0)
 		r = virDomainRestoreParams(conn, params, n, VIR_DOMAIN_SAVE_PAUSED);
 	virTypedParamsFree(params, n);

@@ -136,7 +136,7 @@ static void void_vm(struct apply *apply, const Wire__Vm *record)
 	vm->generation += FORCE_JUMP;
 	vm->phase = given_up ? PHASE(FAILED) : PHASE(OFF);
 	vm->since_ms = apply->command->time_ms;
-	vm->force = vm->cancel = vm->unpause = false;
+	vm->force = vm->cancel = vm->unpause = vm->overdue = false;
 	vm->action = WIRE__VM__ACTION__NO_ACTION;
 	vm->action_op = 0;
 	vm->tries = 0;

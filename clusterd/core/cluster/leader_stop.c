@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/start_order.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/stale_image.h"
@@ -39,6 +40,22 @@ static void halt_stop_vm(struct core *core, const struct halting *halting, const
 		image = stale_image_place(core->state, vm, why, sizeof(why));
 	step.next = image ? WIRE__VM__PHASE__SAVING : WIRE__VM__PHASE__STOPPING;
 	step.image = image ? image : (char *)"";
+	leader_propose_step(core, vm, &step, update);
+}
+
+/* Without a volume for its memory, the VM goes on shutting down. */
+void leader_save_overdue(struct core *core, const Wire__Vm *vm, struct update *update)
+{
+	_cleanup_(freep) char *image = NULL;
+	Wire__VmStep step = WIRE__VM_STEP__INIT;
+	char why[200];
+
+	if (overdue_stop_needs_save(core->state, vm, core->wall_ms))
+		image = stale_image_place(core->state, vm, why, sizeof(why));
+	if (!image)
+		return;
+	step.next = WIRE__VM__PHASE__SAVING;
+	step.image = image;
 	leader_propose_step(core, vm, &step, update);
 }
 
@@ -71,6 +88,8 @@ static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *
 	if (runs && acts && vm->action != WIRE__VM__ACTION__CHANGE &&
 	    vm->action != WIRE__VM__ACTION__SNAPSHOT)
 		halt_stop_vm(core, halting, vm, update);
+	else if (acts)
+		leader_save_overdue(core, vm, update);
 }
 
 static void halt_propose_end(struct core *core, const struct halting *halting,

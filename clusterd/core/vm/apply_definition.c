@@ -277,6 +277,7 @@ void apply_vm_add(struct apply *apply)
 	vm.n_after = given->n_after;
 	vm.ready = (char *)apply_ready_word(given->ready);
 	vm.stop_timeout_s = given->stop_timeout_s;
+	vm.is_windows = given->is_windows;
 	vm.restart_on_shutdown = given->restart_on_shutdown;
 	vm.cold_start_on_lost_save = given->cold_start_on_lost_save;
 	if (origin)

@@ -13,6 +13,7 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/vm.h"
@@ -175,9 +176,11 @@ static void migration_begin(struct apply *apply, Wire__Vm *vm, uint32_t id, Wire
 const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 {
 	const Wire__Halt *halt = state_cluster(apply->state)->halt;
+	bool stops = vm->phase == WIRE__VM__PHASE__STOPPING;
 	_cleanup_(freep) char *image = NULL;
 
-	if (!halt || !halt->save)
+	if (stops ? !overdue_stop_needs_save(apply->state, vm, apply->command->time_ms)
+		  : !halt || !halt->save)
 		return MSG_VM_SAVE_UNWANTED;
 	/* The memory would name other images than the record does. */
 	if (snapshots_are_busy(vm))
@@ -188,6 +191,15 @@ const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 	image = apply_image_name(apply, vm, given);
 	if (!image)
 		return MSG_VM_SAVE_NO_ROOM;
+	if (stops) {
+		_cleanup_(freep) char *why =
+			mem_printf(MSG_VM_SAVED_FOR_SHUTDOWN, node_name(apply->state, vm->owner));
+
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", why);
+		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, why);
+		record_text(&vm->detail, "");
+		vm->overdue = true;
+	}
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_CLUSTER_STOPPED);
 	/* A reset that was asked of the run before must not strike when it goes on. */
 	vm->action = WIRE__VM__ACTION__NO_ACTION;

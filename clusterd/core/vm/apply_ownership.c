@@ -51,7 +51,9 @@ static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase b
 		apply_snapshots_end_operation(apply, vm);
 	apply_image_unused(apply, vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
-	vm->force = vm->cancel = false;
+	if (vm->overdue)
+		record_text(&vm->detail, "");
+	vm->force = vm->cancel = vm->overdue = false;
 	apply_trouble_new_boot(vm);
 	/* A start that failed is still the same one to those that wait for it. */
 	if (before != VM_PHASE_STARTING)
@@ -391,7 +393,8 @@ static const char *take_leader_step(struct apply *apply, Wire__Vm *vm, const Wir
 		return apply_vm_turn(apply, vm, s);
 	if (s->phase == PHASE(RUN) && s->next == PHASE(STOPPING))
 		return step_stop(apply, vm);
-	if (s->phase == PHASE(RUN) && s->next == PHASE(SAVING))
+	if ((s->phase == PHASE(RUN) || (s->phase == PHASE(STOPPING) && vm->is_windows)) &&
+	    s->next == PHASE(SAVING))
 		return apply_vm_save(apply, vm, s->image);
 	return MSG_VM_STEP_UNKNOWN;
 }

@@ -9,6 +9,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
@@ -57,6 +58,7 @@ static void now_running(struct apply *apply, const struct report *report)
 {
 	_cleanup_(freep) char *detail = mem_strdup(report->vm->detail);
 	Wire__Vm *vm = report->vm;
+	bool was_stopping = vm->overdue && vm->wanted != WIRE__VM__WANTED__PAUSED;
 
 	apply_op_mark(apply, vm->op, MSG_VM_MARK_RUNNING, report->id, apply->command->time_ms);
 	if (vm->phase == PHASE(STARTING)) {
@@ -86,6 +88,9 @@ static void now_running(struct apply *apply, const struct report *report)
 	apply_incident_runs(apply, vm->id, report->id);
 	if (vm->wanted == WIRE__VM__WANTED__RUNNING)
 		op_end_running(apply, vm, report->id, detail);
+	/* In RUN its end would count as a shutdown from inside, after which it stays off. */
+	if (was_stopping)
+		apply_vm_move_to(apply, vm, VM_PHASE_STOPPING);
 }
 
 /* The owner has looked and has it: that is where it is. */
@@ -524,6 +529,11 @@ static bool on_ready_now(struct apply *apply, const struct report *report)
 	return true;
 }
 
+static bool on_overdue(struct apply *apply, const struct report *report)
+{
+	return report->owner && apply_overdue_stop_note(apply, report->vm, report->r->text);
+}
+
 typedef bool report_fn(struct apply *apply, const struct report *report);
 
 static report_fn *const reports[] = {
@@ -534,6 +544,7 @@ static report_fn *const reports[] = {
 	[WIRE__VM_REPORT__WHAT__READY] = on_ready,
 	[WIRE__VM_REPORT__WHAT__MOVE_FAILED] = on_move_failed,
 	[WIRE__VM_REPORT__WHAT__GO_REFUSED] = on_go_refused,
+	[WIRE__VM_REPORT__WHAT__OVERDUE] = on_overdue,
 	[WIRE__VM_REPORT__WHAT__SAVED] = on_saved,
 	[WIRE__VM_REPORT__WHAT__SAVE_FAILED] = on_save_failed,
 	[WIRE__VM_REPORT__WHAT__RESTORED] = on_restored,

@@ -152,6 +152,17 @@ static bool set_quick(struct apply *apply, Wire__Vm *vm, const char *value)
 	return true;
 }
 
+static bool set_os(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	static const char *const words[] = { "other", "windows" };
+	size_t i;
+
+	if (!one_of(apply, "os", value, words, ARRAY_SIZE(words), &i))
+		return false;
+	vm->is_windows = i == 1;
+	return true;
+}
+
 static bool set_stop_timeout(struct apply *apply, Wire__Vm *vm, const char *value)
 {
 	uint64_t ms;
@@ -321,6 +332,7 @@ static const struct {
 	{ "owners", set_owners },
 	{ "prefer", set_prefer },
 	{ "stop_timeout", set_stop_timeout },
+	{ "os", set_os, FEATURE_WINDOWS },
 	{ "on_guest_shutdown", set_shutdown },
 	{ "on_hang", apply_vm_set_on_hang, FEATURE_TROUBLE },
 	{ "hang_timeout", apply_vm_set_hang_timeout, FEATURE_TROUBLE },

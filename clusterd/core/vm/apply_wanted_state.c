@@ -9,6 +9,7 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/overdue_stop.h"
 #include "messages/vm.h"
 #include "wire/vm_action.h"
 
@@ -72,6 +73,13 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 		vm->wanted == WIRE__VM__WANTED__PAUSED ||
 		(vm->phase == WIRE__VM__PHASE__RUN && vm->seen == WIRE__VM__SEEN__SUSPENDED);
 
+	if (is_stopping(vm) && vm->overdue && !vm->force && !is_away(apply, vm)) {
+		apply_overdue_stop_withdraw(apply, vm);
+		vm->wanted = WIRE__VM__WANTED__RUNNING;
+		vm->unpause = true;
+		snprintf(apply->text, sizeof(apply->text), MSG_VM_STOP_TAKEN_BACK, vm->name);
+		return;
+	}
 	if (vm->phase == WIRE__VM__PHASE__RUN && !was_paused && is_away(apply, vm) &&
 	    vm->wanted == WIRE__VM__WANTED__RUNNING) {
 		refuse_unknown(apply, vm);

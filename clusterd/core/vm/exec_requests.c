@@ -19,6 +19,8 @@
 #include "wire/message.h"
 
 enum { REPEAT_MS = 1000, QUICK_MS = 30000 };
+/* A Windows is asked to shut down again and again, so that a save can come in between. */
+enum { PATIENT_MS = 5000 };
 /* A guest gives back some GiB a second; one that does nothing is given up sooner, by the agent. */
 enum { CHANGE_MS = 600000 };
 /* A capture gets a minute, and the time that a slow disk takes for the memory. */
@@ -118,6 +120,8 @@ void exec_ask_start(struct vm_context *context)
 				   state_node(context->core->state, context->core->node));
 	for (size_t i = 0; i < start->n_disks; i++)
 		start->disks[i] = wire_dup(&essence->disks[i]->base);
+	/* The record of an imported guest has the definition that ran, which names no place. */
+	start->copy_tpm = !context->vm->no_ha;
 	start->elsewhere =
 		host_resource_ran_elsewhere(context->core->state, context->vm, context->core->node);
 	shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
@@ -127,17 +131,24 @@ void exec_ask_start(struct vm_context *context)
 	request->start = start;
 }
 
-void exec_ask_stop(struct vm_context *context)
+uint32_t exec_stop_timeout_ms(const struct vm_context *context)
 {
 	uint32_t grace_s = context->vm->stop_timeout_s;
-	uint32_t grace_ms =
-		grace_s ? grace_s * 1000 : setting_as_ms(context, SET_VM_STOP_TIMEOUT_S);
+
+	return grace_s ? grace_s * 1000 : setting_as_ms(context, SET_VM_STOP_TIMEOUT_S);
+}
+
+void exec_ask_stop(struct vm_context *context)
+{
+	bool patient = context->vm->is_windows;
+	uint32_t grace_ms = patient ? PATIENT_MS : exec_stop_timeout_ms(context);
 	Wire__DomStop *stop = wire_new(&wire__dom_stop__descriptor);
 	Wire__AgentRequest *request;
 
 	request = exec_new_ask(context, SLOT_MAIN, ASK_STOP, grace_ms + QUICK_MS);
 	stop->grace_ms = grace_ms;
 	stop->force = context->vm->force;
+	stop->patient = patient;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_STOP;
 	request->stop = stop;
 }

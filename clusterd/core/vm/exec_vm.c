@@ -361,10 +361,33 @@ static void gone_off(struct vm_context *context)
 			       *stop = exec_done(context, ASK_STOP);
 	const struct exec_done *done = kill ? kill : stop;
 
+	if (done && done->code == WIRE__AGENT_REPLY__CODE__STILL_RUNS)
+		done = NULL;
 	if (!done && exec_busy(context, SLOT_MAIN))
 		return;
 	exec_report_absent(context, CAUSE(KILLED),
 			   done && *done->text ? done->text : MSG_VM_STOPPED);
+}
+
+/* A guest that cannot hear the request is reported at once (clusterd/core/vm/overdue_stop.h). */
+static void tell_overdue(struct vm_context *context)
+{
+	const struct exec_done *done = exec_done(context, ASK_STOP);
+	const char *deaf = done && done->code == WIRE__AGENT_REPLY__CODE__STILL_RUNS && done->text
+				   ? done->text
+				   : "";
+	struct local_vm *local = context->local;
+	uint64_t due_ms;
+
+	if (local->stop_generation != context->vm->generation) {
+		local->stop_generation = context->vm->generation;
+		local->stop_ms = context->core->now_ms;
+	}
+	due_ms = local->stop_ms + exec_stop_timeout_ms(context);
+	if (*deaf || context->core->now_ms >= due_ms)
+		exec_report(context, SAYS(OVERDUE), CAUSE(UNKNOWN), deaf);
+	else
+		update_wake(context->update, due_ms);
 }
 
 static void phase_stopping(struct vm_context *context)
@@ -377,6 +400,8 @@ static void phase_stopping(struct vm_context *context)
 		gone_off(context);
 		return;
 	}
+	if (context->vm->is_windows && !context->vm->force && !context->vm->overdue)
+		tell_overdue(context);
 	if (context->vm->force)
 		ask_once(context, SLOT_SIDE, ASK_KILL);
 	else if (context->local->slots[SLOT_CHANGE].kind == ASK_SNAPSHOT)

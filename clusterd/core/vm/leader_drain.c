@@ -191,6 +191,7 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 		drain_cannot_move(core, drain, vm, why, update);
 	} else if (!is_settled(drain, vm)) {
 		drain->busy++;
+		leader_save_overdue(core, vm, update);
 	} else if (vm->drain == WIRE__VM__DRAIN__LEAVE) {
 		drain_cannot_move(core, drain, vm, "", update);
 	} else if (core->now_ms < evacuee->next_ms) {
