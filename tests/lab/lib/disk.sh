@@ -10,6 +10,8 @@ write_disk() {
 	mkdir -p "$disk"/etc/{lab,corosync,libvirt/hooks,pki} \
 		"$disk"/var/{log,tmp,spool,lib/corosync,lib/libvirt} "$disk/$capabilities"
 	chmod 1777 "$disk/var/tmp"
+	# swtpm's user signs the keys of new TPMs there.
+	install -d -m 1777 "$disk/var/lib/swtpm-localca"
 	ln -s /run "$disk/var/run"
 	ln -s /run/lock "$disk/var/lock"
 	if [[ -n $storage ]]; then
