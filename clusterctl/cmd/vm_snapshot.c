@@ -223,9 +223,9 @@ static void revert_tell_loss(const struct revert *revert)
 			ctl_say("It loses its disk %s, which is younger; the oldest image of that "
 				"stays on the volume.", field_text(disk, "target"));
 	}
-	ctl_say("The guest gets an old %s; a TPM does not go back.",
-		revert->has_memory ? "clock, and perhaps an old password in its domain"
-				   : "password in its domain, if it has changed that since");
+	ctl_say("The guest may have an old %spassword in its Windows domain%s.",
+		revert->has_memory ? "clock, and an old " : "",
+		revert->has_memory ? "" : "; a TPM does not go back");
 }
 
 static bool revert_switch_off(struct ctl *ctl, const struct revert *revert,

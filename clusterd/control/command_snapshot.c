@@ -10,6 +10,8 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/stale_image.h"
+#include "clusterd/runtime.h"
+#include "domain/clone.h"
 #include "domain/device/disk_image.h"
 #include "domain/hardware.h"
 #include "messages/snapshot.h"
@@ -168,19 +170,21 @@ int command_snapshot_remove(struct command_builder *builder)
 
 /* ---------------------------------------------------------------- revert */
 
-/* The definition of then, under today's name and on the new images. */
+/* The definition of then, under today's name, with a new generation ID and on the new images. */
 static int define_reverted(struct command_builder *builder, const Wire__Vm *vm, const char *old,
 			   Wire__SnapshotAsk *ask)
 {
 	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
 	_cleanup_(buf_free) struct buf xml = { 0 }, canonical = { 0 };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
-	char why[DOMAIN_WHY_SIZE];
+	char why[DOMAIN_WHY_SIZE], genid[DOMAIN_UUID_SIZE];
 	int error;
 
 	if (domain_edit_read(old, strlen(old), &hardware, why, sizeof(why)) < 0)
 		return REFUSE(builder, "invalid", "%s", why);
 	domain_edit_set_name(hardware, vm->name);
+	runtime_uuid(genid);
+	domain_clone_renew_genid(hardware, genid);
 	for (size_t i = 0; i < ask->snapshot->n_layers; i++)
 		if (!domain_disk_image_set(hardware, ask->snapshot->layers[i]->target,
 					   ask->snapshot->layers[i]->top, "qcow2"))

@@ -73,7 +73,8 @@ static xmlNode *need_qemu_child(xmlNode *parent, const char *name, const char *k
 	return child;
 }
 
-char *genid_pinned(const char *xml)
+/* uuid NULL: the one that the guest had. */
+static char *pin_genid(const char *xml, const char *uuid)
 {
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -83,7 +84,7 @@ char *genid_pinned(const char *xml)
 	if (dom_read(xml, strlen(xml), DOMAIN_HOOK_MAX, &doc, &why) < 0)
 		return NULL;
 	root = xmlDocGetRootElement(doc);
-	if (!*dom_text(dom_child(root, "genid")) || find_pin(root))
+	if (!*dom_text(dom_child(root, "genid")) || (!uuid && find_pin(root)))
 		return NULL;
 	if (!xmlSearchNsByHref(doc, root, BAD_CAST QEMU_NAMESPACE))
 		xmlNewNs(root, BAD_CAST QEMU_NAMESPACE, BAD_CAST "qemu");
@@ -92,7 +93,24 @@ char *genid_pinned(const char *xml)
 	at = need_qemu_child(at, "frontend", NULL, NULL);
 	at = need_qemu_child(at, "property", "name", "guid");
 	dom_set_attr(at, "type", "string");
-	dom_set_attr(at, "value", dom_text(dom_child(root, "genid")));
+	dom_set_attr(at, "value", uuid ? uuid : dom_text(dom_child(root, "genid")));
 	dom_write(root, &out);
 	return buf_steal_str(&out);
+}
+
+char *genid_pinned(const char *xml)
+{
+	return pin_genid(xml, NULL);
+}
+
+char *genid_pinned_as(const char *xml, const char *definition)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const char *uuid;
+
+	if (dom_read(definition, strlen(definition), DOMAIN_HOOK_MAX, &doc, &why) < 0)
+		return NULL;
+	uuid = dom_text(dom_child(xmlDocGetRootElement(doc), "genid"));
+	return *uuid ? pin_genid(xml, uuid) : NULL;
 }

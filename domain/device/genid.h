@@ -26,5 +26,7 @@ void genid_unpin(xmlNode *domain);
  * restored as it is.
  */
 char *genid_pinned(const char *xml);
+/* The same with the ID of another definition, after a revert; libvirt takes no other <genid>. */
+char *genid_pinned_as(const char *xml, const char *definition);
 
 #endif

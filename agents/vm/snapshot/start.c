@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "domain/definition.h"
 #include "domain/device/disk_image.h"
+#include "domain/device/genid.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/saved_memory.h"
 
@@ -149,6 +150,7 @@ bool snapshot_before_restore(virConnectPtr conn, const Wire__DomRestore *restore
 {
 	const Wire__VmSnapshot *snapshot = restore->files->reverted;
 	_cleanup_(freep) char *saved = NULL, *xml = NULL;
+	char *pinned;
 	int r;
 
 	delete_unused(restore->files, NULL);
@@ -170,6 +172,7 @@ bool snapshot_before_restore(virConnectPtr conn, const Wire__DomRestore *restore
 		outcome_set(ret, OUTCOME_FAILED, "%.300s: %s", snapshot->image, strerror(-r));
 		return false;
 	}
-	*ret_xml = steal_ptr(xml);
+	pinned = genid_pinned_as(xml, restore->xml);
+	*ret_xml = pinned ? pinned : steal_ptr(xml);
 	return true;
 }

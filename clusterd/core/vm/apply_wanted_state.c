@@ -135,7 +135,8 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 static void want_stopped(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *want)
 {
 	vm->wanted = WIRE__VM__WANTED__STOPPED;
-	vm->force = want->force;
+	/* A parked guest has never run, and hears no button. */
+	vm->force = want->force || vm->parked;
 	vm->hurried = false;
 	if (vm->phase == WIRE__VM__PHASE__OFF || vm->phase == WIRE__VM__PHASE__FAILED) {
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED,
@@ -241,6 +242,16 @@ static void tell_asked(struct apply *apply, const Wire__Vm *vm, Wire__Operation_
 			       apply->command->who);
 }
 
+/* The guest may run again in this QEMU, which only the end of the work on a snapshot makes safe. */
+static bool may_run_on(const Wire__Vm *vm, const Wire__VmWant *want)
+{
+	if (want->wanted != WIRE__VM__WANTED__STOPPED)
+		return !is_stopping(vm);
+	/* The stop of a Windows can be taken back. */
+	return vm->is_windows && !want->force && !vm->parked &&
+	       vm->action == WIRE__VM__ACTION__SNAPSHOT;
+}
+
 void apply_vm_want(struct apply *apply)
 {
 	const Wire__VmWant *want = apply->command->vm_want;
@@ -267,8 +278,7 @@ void apply_vm_want(struct apply *apply)
 		return;
 	}
 	if ((!is_cold_start(apply, vm, want) && !apply_vm_may_want(apply, vm)) ||
-	    (want->wanted != WIRE__VM__WANTED__STOPPED && !is_stopping(vm) &&
-	     !apply_snapshots_idle(apply, vm))) {
+	    (may_run_on(vm, want) && !apply_snapshots_idle(apply, vm))) {
 		record_free(vm);
 		return;
 	}

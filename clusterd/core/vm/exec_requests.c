@@ -305,6 +305,8 @@ void exec_ask_restore(struct vm_context *context)
 	request->restore = wire_new(&wire__dom_restore__descriptor);
 	wire_set(&request->restore->path, context->vm->image);
 	request->restore->files = exec_snapshot_files(context->vm);
+	if (context->vm->reverted)
+		wire_set(&request->restore->xml, context->vm->xml);
 }
 
 void exec_ask_ready(struct vm_context *context, const struct ready *ready)

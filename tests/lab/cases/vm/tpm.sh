@@ -67,6 +67,19 @@ done
 done_ ctl vm disk add safe shared:1M
 has "its definition" "<genid>$genid<" "$(ctl vm dumpxml safe)"
 
+note "a revert with memory takes the TPM back, and gives a new generation ID"
+done_ ctl vm snapshot add safe earlier --memory
+kept=$secret
+store 0102030405060708
+done_ ctl vm snapshot revert safe earlier --stop --yes
+secret=$kept
+differ "the generation IDs" "$genid" "$(genid_of safe)"
+genid=$(genid_of safe)
+has "its definition" "<genid>$genid<" "$(ctl vm dumpxml safe)"
+all_is_kept "after a revert"
+done_ ctl vm snapshot remove safe earlier
+[[ $(owner safe) == n2 ]] || done_ ctl vm migrate safe n2
+
 note "back to n1, which has the first secret; it dies before the guest uses its TPM there"
 before=$(latest_copy)
 done_ ctl vm migrate safe n1
