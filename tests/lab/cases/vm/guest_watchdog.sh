@@ -7,10 +7,11 @@
 name=barking
 
 has_address() { [[ $(ctl_on n2 vm show $name) == *"192.0.2.7/24 on lo"* ]]; }
+has_os() { [[ $(ctl_on n2 vm show $name) == *"Ticking Linux"* ]]; }
 
 add_with_agent $name n1 pause --set on_hang=tell,capture,reset
 until_true "another node knows its address" has_address
-equal "its OS" "Ticking Linux" "$(vm_of $name 'd["guest"]["os"]')"
+until_true "its OS is known" has_os
 until_true "it is watched" trouble_is $name well
 
 one_boot=$(boot $name)
