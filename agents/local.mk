@@ -94,6 +94,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/same_disk.c \
 	%D%/vm/same_disk.h \
 	%D%/vm/shutdown_request.c \
+	%D%/vm/snapshot/active_image.c \
+	%D%/vm/snapshot/active_image.h \
 	%D%/vm/snapshot/layer_file.c \
 	%D%/vm/snapshot/layer_file.h \
 	%D%/vm/snapshot/merge.c \

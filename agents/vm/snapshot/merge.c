@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "agents/vm/snapshot/active_image.h"
 #include "agents/vm/snapshot/layer_file.h"
 #include "agents/vm/snapshot/work.h"
 #include "base/text.h"
@@ -89,11 +90,48 @@ static void finish_merge(struct merge *merge, const char *above)
 		outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
 }
 
-/* The guest is on its top image, and stays there. */
+/* The guest is on its top image, or that is marked. */
 static void leave_merge(struct merge *merge, const struct outcome *outcome)
 {
 	if (snapshot_work_resume(merge->work))
 		merge->work->outcome = *outcome;
+}
+
+/*
+ * A libvirtd that dies just after the change of images goes on naming the top one, without a job.
+ * The guest is paused then, or has been resumed here after the mark. False with an outcome.
+ */
+static bool is_still_on_top(struct merge *merge)
+{
+	static const struct outcome lost = {
+		OUTCOME_REFUSED, "libvirt has lost track of the image that it writes. Nothing is "
+				 "lost, but it must be stopped and started before it is moved, "
+				 "saved or changed"
+	};
+	struct snapshot_work *work = merge->work;
+	uint64_t generation = work->request->body->domain->generation;
+	const char *top = merge->layer->top;
+	enum layer_mark mark;
+	int r = layer_file_read_mark(top, generation, &mark), on_top;
+
+	if (work->state != VIR_DOMAIN_PAUSED && (r < 0 || mark == LAYER_UNMARKED))
+		return true;
+	on_top = active_image_is(work->domain, top);
+	if (on_top == 1)
+		return true;
+	if (on_top < 0 || active_image_is(work->domain, merge->layer->below) != 1) {
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "QEMU does not say which image its "
+			    "disk %s is on", merge->layer->target);
+		return false;
+	}
+	r = layer_file_sync(merge->layer->below);
+	if (r == 0)
+		r = layer_file_mark(top, generation);
+	if (r < 0)
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%.300s: %s", top, strerror(-r));
+	else
+		leave_merge(merge, &lost);
+	return false;
 }
 
 /* ---------------------------------------------------------------- the beginning */
@@ -239,6 +277,8 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 		finish_merge(merge, above_below);
 		return false;
 	}
+	if (above_top && !*above_top && !merge->has_job && !is_still_on_top(merge))
+		return false;
 	if (!above_below || strcmp(above_below, merge->layer->top) != 0 ||
 	    (merge->has_job && !is_ours))
 		outcome_set(&merge->end, OUTCOME_REFUSED, "other tools work on its disk %s",

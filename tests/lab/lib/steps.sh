@@ -5,6 +5,7 @@
 steps_address=10.78.0.254
 steps_port=7001
 steps_log=$scratch/steps.log
+steps_syncs=0
 
 # Adds it, stopped.
 add_stepping() { # NAME
@@ -22,6 +23,13 @@ has_stepped() { (($(steps_heard) >= $1)); }
 steps_on() { until_true "it goes on stepping" has_stepped $(($(steps_heard) + 4)); }
 last_step() { echo $((16#$(tail -n 20 "$steps_log" | grep -oE '^[0-9a-f]{8}[ .]' | tail -n 1 | cut -c 1-8))); }
 step_boots() { grep -cE '^[0-9a-f]{8} [0-9a-f]{8}\.' "$steps_log" || true; }
+
+# The listener may lag behind the guest; it has all that was sent before a word that it has.
+steps_catch_up() {
+	local word=sync$((++steps_syncs))x
+	in_switch bash -c "printf '$word' >/dev/udp/$steps_address/$steps_port"
+	until_true "all its steps are heard" grep -q $word "$steps_log"
+}
 
 # While the guest is off: it must go on from a step between these two.
 expect_revert() { # LOW HIGH

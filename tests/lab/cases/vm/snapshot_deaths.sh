@@ -4,12 +4,13 @@
 # set: more
 # lab: fresh
 # limit: 1500
-# LAB_DEATHS says how many, LAB_SEED which; a thousand need LAB_LIMIT=20000, too.
+# LAB_DEATHS says how many, LAB_SEED and LAB_VICTIMS which; a thousand need LAB_LIMIT=20000, too.
 . "$lab_home/lib/steps.sh"
 name=stepper
 deaths=${LAB_DEATHS:-30}
 RANDOM=${LAB_SEED:-1}
-victims=(qemu qemu qemu qemu agent agent+qemu libvirtd clusterd clusterd+qemu clusterd+qemu)
+all="qemu qemu qemu qemu agent agent+qemu libvirtd clusterd clusterd+qemu clusterd+qemu"
+read -ra victims <<<"${LAB_VICTIMS:-$all}"
 declare -A low high takes_ms hits
 made=0
 
@@ -80,8 +81,9 @@ request_and_kill() { # VICTIM NODE
 is_reverted() { [[ $(vm_of $name 'not d["parked"] and not d["op"]') == true ]]; }
 
 one_death() { # VICTIM
-	local node
+	local node daemon
 	node=$(owner $name)
+	daemon=$(clusterd_pid "$node")
 	via=$(others "$node" | head -n 1)
 	choose_request
 	[[ $kind != revert ]] || done_ ctl vm set $name prefer="$node"
@@ -93,6 +95,7 @@ one_death() { # VICTIM
 	until_true "it runs, and is at rest" is_at_rest "$([[ $1 != libvirtd ]] || echo stalled)"
 	steps_on
 	[[ $1 != node ]] || lab start "$node"
+	[[ $1 != clusterd* ]] || until_true "its daemon is back" another_daemon "$node" "$daemon"
 	[[ $1 == qemu ]] || until_true "all are up" all_up
 	check_by_boot $name
 	until_true "all is finished" is_at_rest

@@ -11,6 +11,7 @@ declare -A low high
 take() { # SNAPSHOT OPTION...
 	low[$1]=$(last_step)
 	done_ ctl vm snapshot add $name "$@"
+	steps_catch_up
 	steps_on
 	high[$1]=$(last_step)
 }
@@ -76,6 +77,32 @@ check_by_boot $name
 has_no_memory() { ! compgen -G "$lab_dir/shared/.clusterd/state/$(vm_of $name 'd["uuid"]').*"; }
 until_true "its memory is deleted" has_no_memory
 equal "warnings of changes by other tools" 0 "$(count_events vm.change-adopted,vm.changed-outside)"
+
+note "libvirtd dies before it has noted that the guest has changed images"
+take lost
+# The agent stands still while its steps are done for it, and libvirtd gets its older notes back.
+# shellcheck disable=SC2016
+done_ lab exec "$(owner $name)" bash -ec '
+	agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") libvirtd=$(cat /run/lab/libvirtd.pid)
+	notes=/run/libvirt/qemu/$2.xml
+	kill -STOP $agent
+	"$1" vm snapshot remove $2 lost --no-wait
+	virsh blockcommit $2 vda --active --shallow --wait
+	virsh suspend $2
+	cp $notes $notes.old
+	virsh blockjob $2 vda --pivot
+	kill -STOP $libvirtd
+	mv $notes.old $notes
+	kill -KILL $libvirtd $agent' lose "$LAB_BUILD/clusterctl/clusterctl" $name
+until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=lost
+until_true "all are up" all_up
+steps_on
+refused 1 "libvirt has lost track" ctl vm snapshot remove $name lost
+steps_on
+check_by_boot $name
+is_free() { [[ $(vm_of $name 'not d["snapshots"] and not d["op"]') == true ]]; }
+until_true "the start has finished it" is_free
+equal "its files" "vda.raw vdb.qcow2" "$(files)"
 
 note "another tool merges one"
 take five
