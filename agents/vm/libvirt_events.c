@@ -78,6 +78,8 @@ static int on_lifecycle(virConnectPtr conn, virDomainPtr domain, int event, int 
 		note_event(agent, guest, conn, event, detail);
 		if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_STOPPED)
 			heartbeat_new_boot(agent, guest);
+		else if (event == VIR_DOMAIN_EVENT_RESUMED)
+			heartbeat_resumed(agent, guest);
 		else
 			heartbeat_doubt(agent, guest);
 		guest_queue_look(agent, guest, how);
@@ -153,7 +155,8 @@ static void on_watchdog(virConnectPtr conn, virDomainPtr domain, int action, voi
 		heartbeat_fired(context, guest,
 				action == VIR_DOMAIN_EVENT_WATCHDOG_RESET ||
 					action == VIR_DOMAIN_EVENT_WATCHDOG_POWEROFF ||
-					action == VIR_DOMAIN_EVENT_WATCHDOG_SHUTDOWN);
+					action == VIR_DOMAIN_EVENT_WATCHDOG_SHUTDOWN,
+				action == VIR_DOMAIN_EVENT_WATCHDOG_PAUSE);
 }
 
 static void on_close(virConnectPtr conn, int reason, void *context)

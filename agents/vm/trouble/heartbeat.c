@@ -105,9 +105,19 @@ void heartbeat_new_boot(struct agent *agent, struct guest *guest)
 	pthread_mutex_unlock(&agent->lock);
 }
 
-void heartbeat_fired(struct agent *agent, struct guest *guest, bool acted)
+void heartbeat_resumed(struct agent *agent, struct guest *guest)
+{
+	struct heartbeat *heartbeat = &guest->heartbeat;
+
+	pthread_mutex_lock(&agent->lock);
+	begin_anew_locked(agent, guest, PULSE(UNKNOWN), heartbeat->paused ? 0 : heartbeat->fired);
+	pthread_mutex_unlock(&agent->lock);
+}
+
+void heartbeat_fired(struct agent *agent, struct guest *guest, bool acted, bool paused)
 {
 	pthread_mutex_lock(&agent->lock);
+	guest->heartbeat.paused = paused;
 	guest->heartbeat.acted = acted;
 	begin_anew_locked(agent, guest, PULSE(UNKNOWN), clock_wall_ms());
 	pthread_mutex_unlock(&agent->lock);
@@ -190,7 +200,7 @@ static void tell_guest_facts(struct agent *agent, virDomainPtr domain, uint64_t 
 static bool can_answer_locked(const struct agent *agent, const struct guest *guest)
 {
 	return agent->connected && guest->state == DOMAIN_STATE_RUNNING && !guest->jobs &&
-	       !guest->making && !guest->pressed;
+	       !guest->making && !guest->pressed && !atomic_load(&guest->in_snapshot);
 }
 
 static struct guest *most_due_locked(struct agent *agent, enum heartbeat_lane lane, uint64_t now_ms)

@@ -23,7 +23,7 @@ struct heartbeat {
 	Wire__GuestPulse__Kind kind;
 	struct silence silence;
 	uint64_t fired;
-	bool acted;
+	bool acted, paused;
 	bool asked;	/* a job is at it */
 	unsigned turn;	/* +1 whenever the result of that job would be void */
 	unsigned facts; /* how often they were asked for since its guest agent began to answer */
@@ -39,7 +39,9 @@ void heartbeat_check(struct agent *agent, uint64_t now_ms);
 void heartbeat_doubt(struct agent *agent, struct guest *guest);
 /* The same, and its watchdog has not fired in this boot. */
 void heartbeat_new_boot(struct agent *agent, struct guest *guest);
-/* acted: QEMU resets or ends the guest by itself. */
-void heartbeat_fired(struct agent *agent, struct guest *guest, bool acted);
+/* As a doubt; a watchdog that had paused the guest says nothing about it any more. */
+void heartbeat_resumed(struct agent *agent, struct guest *guest);
+/* acted: QEMU resets or ends the guest by itself; paused: it pauses it. */
+void heartbeat_fired(struct agent *agent, struct guest *guest, bool acted, bool paused);
 
 #endif

@@ -97,12 +97,12 @@ static Wire__GuestReport__What due_while_hung(const struct vm_context *context)
 {
 	const struct local_vm *local = context->local;
 
+	if (guest_runs(local) && local->pulse.kind == PULSE(ANSWERS))
+		return SAYS(ANSWERS);
 	if (still_hangs(context) && ladder_next(context->vm, NULL) != RUNG_NONE)
 		return SAYS(CLIMB);
 	if (!guest_runs(local))
 		return SAYS(NONE);
-	if (local->pulse.kind == PULSE(ANSWERS))
-		return SAYS(ANSWERS);
 	if (context->vm->trouble->by_watchdog ? !still_hangs(context)
 					      : local->pulse.kind == PULSE(CLOSED))
 		return SAYS(CLOSED);
