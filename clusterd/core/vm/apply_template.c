@@ -3,6 +3,7 @@
 
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/template.h"
 #include "messages/vm.h"
 
@@ -19,6 +20,21 @@ bool apply_template_unused(struct apply *apply, const Wire__Vm *vm)
 	return !clone;
 }
 
+/* A node that is up reports a copy within moments; one that is away may run it unseen. */
+static bool is_at_rest(const struct apply *apply, const Wire__Vm *vm)
+{
+	uint64_t missing = location_check_missing(apply->state, vm);
+
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->state != WIRE__NODE__STATE__UP &&
+		    (missing & vm_phase_bit((uint32_t)node->id)))
+			return false;
+	}
+	return template_is_at_rest(vm);
+}
+
 bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
 {
 	const Wire__Vm *before = state_vm_named(apply->state, vm->name);
@@ -29,7 +45,7 @@ bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
 	if (vm->unmanaged)
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_TEMPLATE_UNMANAGED,
 			     vm->name);
-	else if (!was_template && !template_is_at_rest(vm))
+	else if (!was_template && !is_at_rest(apply, vm))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_TEMPLATE_NOT_OFF,
 			     vm->name, vm->name);
 	else
@@ -66,7 +82,7 @@ static bool origin_holds(struct apply *apply, const Wire__VmOrigin *origin, cons
 	if (!source || !source->essence || source->generation != origin->generation ||
 	    source->essence->digest != origin->digest)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_CLONE_STALE, name);
-	else if (source->unmanaged || !template_is_at_rest(source))
+	else if (source->unmanaged || !is_at_rest(apply, source))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLONE_NOT_OFF,
 			     source->name, source->name);
 	else if (origin->linked && !source->is_template)
@@ -89,6 +105,8 @@ void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire
 
 	vm->cpu = source->cpu;
 	vm->drain = source->drain;
+	vm->on_hang = source->on_hang;
+	vm->hang_timeout_s = source->hang_timeout_s;
 	vm->no_balance = source->no_balance;
 	vm->max_blackout_ms = source->max_blackout_ms;
 	vm->max_move_s = source->max_move_s;
