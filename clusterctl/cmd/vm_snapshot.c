@@ -161,7 +161,6 @@ static bool revert_read_definition(struct revert *revert, struct ctl_error *ret_
 	return !error;
 }
 
-/* All that can be checked is, before a VM that runs is switched off. */
 static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct revert *revert,
 			struct ctl_error *ret_error)
 {
@@ -187,7 +186,7 @@ static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct rev
 		       json_array_size(json_object_get(revert->vm, "maybe"));
 	revert->has_memory = *field_text(revert->snapshot, "image") && !cli_has(call, "cold");
 	if (!revert->snapshot)
-		*ret_error = ctl_error_make(EXIT_FAILED, "no-such",
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
 					    "%s has no snapshot '%s': "
 					    "clusterctl vm snapshot list %s shows them",
 					    vm, name, vm);
@@ -210,9 +209,9 @@ static void revert_tell_loss(const struct revert *revert)
 	const json_t *disk, *layer;
 	size_t d, l;
 
-	ctl_say("%s loses all that it has written since %s%s%s, and gets its hardware of then.",
+	ctl_say("%s gets its hardware of %s, and loses all that it has written since%s%s.",
 		name, show_time(time, field_number(revert->snapshot, "at_ms")),
-		revert->newer.len ? ", and the snapshots " : "", buf_str(&revert->newer));
+		revert->newer.len ? ", and every newer snapshot: " : "", buf_str(&revert->newer));
 	json_array_foreach(json_object_get(json_object_get(revert->vm, "essence"), "disks"), d,
 			   disk) {
 		bool is_kept = field_true(disk, "cdrom") || field_true(disk, "readonly");
@@ -244,34 +243,53 @@ static bool revert_switch_off(struct ctl *ctl, const struct revert *revert,
 	return ok;
 }
 
+static json_t *revert_request(const struct cli_call *call, const struct revert *revert, bool check)
+{
+	json_t *request = snapshot_request(call, "vm-snapshot-revert");
+
+	json_object_set_new(request, "xml", json_string(revert->xml));
+	json_object_set_new(request, "start", json_boolean(revert->runs || revert->has_memory));
+	json_object_set_new(request, "cold", json_boolean(!revert->has_memory));
+	json_object_set_new(request, "check", json_boolean(check));
+	return request;
+}
+
+/* A refusal must come before the VM is switched off, and its memory is lost. */
+static bool revert_check(struct ctl *ctl, const struct cli_call *call, const struct revert *revert,
+			 struct ctl_error *ret_error)
+{
+	json_t *request = revert_request(call, revert, true), *verdict = NULL;
+	bool ok;
+
+	json_object_set_new(request, "plan", json_true());
+	ok = ctl_change(ctl, request, &verdict, ret_error);
+	json_decref(verdict);
+	return ok;
+}
+
 int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(revert_free) struct revert revert = { 0 };
 	struct change change = { .name = cli_word(call, 0) };
-	bool plan = cli_has(call, "plan"), starts;
 	struct ctl_error error = { 0 };
-	json_t *request;
+	bool starts;
 
-	if (!revert_find(ctl, call, &revert, &error))
+	if (!revert_find(ctl, call, &revert, &error) || !revert_check(ctl, call, &revert, &error))
 		return ctl_fail(ctl, &error);
 	revert_tell_loss(&revert);
-	if (plan && revert.runs) {
-		ctl_say("%s would be switched off first, and run again afterwards.", change.name);
-		return ctl->json
-			       ? ctl_print_json(json_pack("{s:s,s:b}", "code", "ok", "plan", true))
-			       : EXIT_OK;
+	starts = revert.runs || revert.has_memory;
+	change.done = starts ? "%s is reverted, and runs" : "%s is reverted, and is off";
+	if (cli_has(call, "plan")) {
+		ctl_say("%s would %s%s afterwards.", change.name,
+			revert.runs ? "be switched off first, and " : "",
+			starts ? "run" : "be off");
+		return change_run(ctl, revert_request(call, &revert, true), &change);
 	}
-	if (!plan && !cli_has(call, "yes") &&
+	if (!cli_has(call, "yes") &&
 	    !(confirm_can_ask("--yes") &&
 	      confirm_ask("Type the name of the VM to revert it", field_text(revert.vm, "name"))))
 		return EXIT_FAILED;
 	if (revert.runs && !revert_switch_off(ctl, &revert, &error))
 		return ctl_fail(ctl, &error);
-	starts = revert.runs || revert.has_memory;
-	change.done = starts ? "%s is reverted, and runs" : "%s is reverted, and is off";
-	request = snapshot_request(call, "vm-snapshot-revert");
-	json_object_set_new(request, "xml", json_string(revert.xml));
-	json_object_set_new(request, "start", json_boolean(starts));
-	json_object_set_new(request, "cold", json_boolean(!revert.has_memory));
-	return change_run(ctl, request, &change);
+	return change_run(ctl, revert_request(call, &revert, false), &change);
 }

@@ -217,9 +217,10 @@ static void chain_reverted(const Wire__Vm *vm, const Wire__SnapshotLayer *layer,
 
 int command_snapshot_revert(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "snapshot", "xml", "start", "cold", NULL };
+	static const char *const keys[] = { "name", "snapshot", "xml", "start", "cold", "check",
+					    NULL };
 	const Wire__VmSnapshot *snapshot;
-	bool start = false, cold = false;
+	bool start = false, cold = false, check = false;
 	const Wire__Vm *vm = NULL;
 	const char *xml = NULL;
 	int error = begin_ask(builder, keys, ASK(REVERT), &vm);
@@ -230,6 +231,8 @@ int command_snapshot_revert(struct command_builder *builder)
 	if (!error)
 		error = command_take_bool(builder, "cold", &cold);
 	if (!error)
+		error = command_take_bool(builder, "check", &check);
+	if (!error)
 		error = command_need_text(builder, "xml", &xml);
 	if (error)
 		return error;
@@ -239,6 +242,7 @@ int command_snapshot_revert(struct command_builder *builder)
 			      ask->snapshot->name, vm->name);
 	ask->start = start;
 	ask->cold = cold;
+	ask->check = check;
 	wire_free(ask->snapshot);
 	ask->snapshot = wire_dup(&snapshot->base);
 	wire_free(steal_ptr(ask->snapshot->needs));

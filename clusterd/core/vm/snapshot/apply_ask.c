@@ -274,7 +274,7 @@ static bool may_revert(struct apply *apply, const Wire__Vm *vm, const Wire__VmSn
 
 	if (unfinished && unfinished->id <= snapshot->id)
 		return refuse_unfinished(apply, vm);
-	if (!is_stopped(vm))
+	if (!is_stopped(vm) && !ask->check)
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_REVERT_RUNS, vm->name, vm->name);
 	if (location_check_missing(apply->state, vm))
 		return REFUSED(NOT_READY, MSG_SNAPSHOT_REVERT_UNCHECKED, vm->name, vm->name);
@@ -307,7 +307,7 @@ static bool ask_revert(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 {
 	int dropped = 0;
 
-	if (!may_revert(apply, vm, snapshot, ask))
+	if (!may_revert(apply, vm, snapshot, ask) || ask->check)
 		return false;
 	for (; vm->snapshots[vm->n_snapshots - 1] != snapshot; dropped++)
 		apply_snapshots_drop(apply, vm, vm->snapshots[vm->n_snapshots - 1], true);

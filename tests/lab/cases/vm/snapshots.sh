@@ -38,7 +38,14 @@ has "the list" "$name +two +[0-9-]+ [0-9:]+ +[0-9.]+ MiB +memory +ready" "$(ctl 
 refused 1 "has a snapshot one already" ctl vm snapshot add $name one
 refused 1 "disk vdb of $name has 4 snapshots" ctl vm disk remove $name vdb
 refused 1 "or add --stop" ctl vm snapshot revert $name one --yes
+refused 3 "has no snapshot" ctl vm snapshot revert $name none --stop --yes
 done_ ctl vm snapshot remove $name one --plan
+has "the plan" "switched off first, and run afterwards" "$(ctl vm snapshot revert $name one --stop --plan 2>&1)"
+definition=$(vm_of $name 'd["snapshots"][1]["definition"]')
+done_ lab exec n1 sed -i.kept 's/<uuid>.\{8\}/<uuid>00000000/' "$definition"
+refused 1 "" ctl vm snapshot revert $name one --stop --yes
+equal "its state after a revert that is refused" running "$(state $name)"
+done_ lab exec n1 mv "$definition.kept" "$definition"
 done_ ctl vm migrate $name --live
 steps_on
 
