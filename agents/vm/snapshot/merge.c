@@ -232,6 +232,21 @@ static bool job_is_commit(const struct merge *merge)
 	       merge->job.type == VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT;
 }
 
+/*
+ * A libvirtd that died as the job began has no mirror in the definition. The numbers of the job are
+ * equal only when it is ready.
+ */
+static enum disk_mirror job_mirror(const struct merge *merge)
+{
+	enum disk_mirror mirror =
+		domain_disk_mirror(merge->work->live, merge->layer->target, merge->layer->below);
+
+	if (mirror != DISK_MIRROR_NONE || !merge->has_job ||
+	    merge->job.type != VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT)
+		return mirror;
+	return merge->job.cur == merge->job.end ? DISK_MIRROR_READY : DISK_MIRROR_COPIES;
+}
+
 static bool merge_is_ending(const struct merge *merge)
 {
 	return merge->end.code != OUTCOME_OK;
@@ -268,8 +283,7 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 	const Wire__Disk *disk = snapshot_work_disk(merge->work, merge->layer->target);
 	const char *above_top = image_above(disk, merge->layer->top);
 	const char *above_below = image_above(disk, merge->layer->below);
-	enum disk_mirror mirror =
-		domain_disk_mirror(merge->work->live, merge->layer->target, merge->layer->below);
+	enum disk_mirror mirror = job_mirror(merge);
 	bool is_ours = merge->has_job && job_is_commit(merge) && mirror != DISK_MIRROR_OTHER;
 	uint64_t now_ms = clock_ms();
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The request DomSnapshot: one step of the work, and the answer. */
+#include <errno.h>
 #include <string.h>
 
 #include "agents/vm/snapshot/layer_file.h"
@@ -7,6 +8,7 @@
 #include "base/mem.h"
 #include "domain/guest_channel.h"
 #include "domain/hardware.h"
+#include "migrate/libvirt/qemu_process.h"
 #include "wire/message.h"
 
 #define STEP(x) WIRE__DOM_SNAPSHOT__STEP__##x
@@ -94,6 +96,24 @@ static void snapshot_run_step(struct snapshot_work *work)
 		snapshot_merge(work);
 }
 
+/* A libvirtd that dies at the end of a merge can leave notes which the next one cannot read. */
+static void snapshot_without_domain(struct snapshot_work *work, int error)
+{
+	bool merges = work->order->step == STEP(MERGE) || work->order->step == STEP(END_MERGE);
+	pid_t pid;
+	bool is_forgotten =
+		error == -ENOENT && qemu_process_find(work->request->guest->uuid, &pid) == 0;
+
+	if (is_forgotten && work->order->step == STEP(TIDY))
+		snapshot_tidy(work);
+	else if (is_forgotten && merges)
+		outcome_set(&work->outcome, OUTCOME_REFUSED,
+			    "libvirt has forgotten the guest, which may stand still. Nothing is "
+			    "lost: stop it with --force, and start it");
+	else
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", connection_error());
+}
+
 /* The daemon wants the state and the live definition before the answer. */
 static void snapshot_answer(struct snapshot_work *work, struct libvirt_connection *link)
 {
@@ -118,6 +138,7 @@ void vm_do_snapshot(struct request *request, struct libvirt_connection *link)
 	struct snapshot_work work = { .request = request, .order = request->body->snapshot };
 	char why[VM_WHY_SIZE];
 	virConnectPtr conn;
+	int r;
 
 	if (atomic_exchange(&request->guest->in_snapshot, true)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__TIMEOUT,
@@ -126,8 +147,8 @@ void vm_do_snapshot(struct request *request, struct libvirt_connection *link)
 	}
 	if (agent_connect(request->agent, link, &conn, why) < 0)
 		outcome_set(&work.outcome, OUTCOME_TIMEOUT, "%s", why);
-	else if (connection_domain(conn, request->guest->uuid, &work.domain) < 0)
-		outcome_set(&work.outcome, OUTCOME_TIMEOUT, "%s", connection_error());
+	else if ((r = connection_domain(conn, request->guest->uuid, &work.domain)) < 0)
+		snapshot_without_domain(&work, r);
 	else
 		snapshot_run_step(&work);
 	atomic_store(&request->guest->in_snapshot, false);

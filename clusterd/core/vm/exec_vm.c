@@ -728,6 +728,10 @@ static void run_unknown(struct vm_context *context)
 
 	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && is_self(context, vm->owner))
 		phase_stopping(context);
+	/* libvirt can forget a guest that a merge has paused; the agent then says so. */
+	else if (vm->phase == WIRE__VM__PHASE__RUN && vm->action == WIRE__VM__ACTION__SNAPSHOT &&
+		 is_self(context, vm->owner))
+		exec_snapshot(context);
 }
 
 void exec_run(struct vm_context *context)

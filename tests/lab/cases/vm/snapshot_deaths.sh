@@ -93,7 +93,11 @@ one_death() { # VICTIM
 		until_true "it takes a start" ctl vm start $name
 	fi
 	until_true "it runs, and is at rest" is_at_rest "$([[ $1 != libvirtd ]] || echo stalled)"
-	steps_on
+	if [[ $1 == libvirtd && $(ctl vm snapshot list $name) == *"libvirt has forgotten"* ]]; then
+		note "libvirt has forgotten it"
+	else
+		steps_on
+	fi
 	[[ $1 != node ]] || lab start "$node"
 	[[ $1 != clusterd* ]] || until_true "its daemon is back" another_daemon "$node" "$daemon"
 	[[ $1 == qemu ]] || until_true "all are up" all_up

@@ -85,31 +85,54 @@ has_no_memory() { ! compgen -G "$lab_dir/shared/.clusterd/state/$(vm_of $name 'd
 until_true "its memory is deleted" has_no_memory
 equal "warnings of changes by other tools" 0 "$(count_events vm.change-adopted,vm.changed-outside)"
 
-note "libvirtd dies before it has noted that the guest has changed images"
-take lost
-# The agent stands still while its steps are done for it, and libvirtd gets its older notes back.
+# The agent stands still while a merge is begun for it. STEPS leave notes in $notes.old, and libvirtd
+# dies with these.
 # shellcheck disable=SC2016
-done_ lab exec "$(owner $name)" bash -ec '
-	agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") libvirtd=$(cat /run/lab/libvirtd.pid)
-	notes=/run/libvirt/qemu/$2.xml
-	kill -STOP $agent
-	"$1" vm snapshot remove $2 lost --no-wait
-	virsh blockcommit $2 vda --active --shallow --wait
-	virsh suspend $2
-	cp $notes $notes.old
-	virsh blockjob $2 vda --pivot
-	kill -STOP $libvirtd
-	mv $notes.old $notes
-	kill -KILL $libvirtd $agent' lose "$LAB_BUILD/clusterctl/clusterctl" $name
+merge_and_forget() { # SNAPSHOT STEPS
+	take "$1"
+	done_ lab exec "$(owner $name)" bash -ec '
+		agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") libvirtd=$(cat /run/lab/libvirtd.pid)
+		vm=$2 notes=/run/libvirt/qemu/$2.xml
+		kill -STOP $agent
+		"$1" vm snapshot remove $vm $3 --no-wait
+		virsh blockcommit $vm vda --active --shallow --wait
+		eval "$4"
+		kill -STOP $libvirtd
+		mv $notes.old $notes
+		kill -KILL $libvirtd $agent' forget "$LAB_BUILD/clusterctl/clusterctl" $name "$@"
+}
+is_free() { [[ $(vm_of $name 'not d["snapshots"] and not d["op"]') == true ]]; }
+is_finished_by_boot() {
+	until_true "all are up" all_up
+	check_by_boot $name
+	until_true "it is merged" is_free
+	equal "its files" "vda.raw vdb.qcow2" "$(files)"
+}
+
+note "libvirtd dies before it has noted the target of a merge"
+# shellcheck disable=SC2016
+merge_and_forget aimless 'sed "/<mirror/,/<.mirror>/d" $notes >$notes.old'
+until_true "it is merged while the guest runs" is_free
+steps_on
+is_finished_by_boot
+
+note "libvirtd dies before it has noted that the guest has changed images"
+# shellcheck disable=SC2016
+merge_and_forget lost 'virsh suspend $vm; cp $notes $notes.old; virsh blockjob $vm vda --pivot'
 until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=lost
 until_true "all are up" all_up
 steps_on
 refused 1 "libvirt has lost track" ctl vm snapshot remove $name lost
 steps_on
-check_by_boot $name
-is_free() { [[ $(vm_of $name 'not d["snapshots"] and not d["op"]') == true ]]; }
-until_true "the start has finished it" is_free
-equal "its files" "vda.raw vdb.qcow2" "$(files)"
+is_finished_by_boot
+
+note "libvirtd dies with notes that it cannot read"
+# shellcheck disable=SC2016
+merge_and_forget forgotten 'virsh suspend $vm; sed "s/job=.active-commit./job=\"\"/" $notes >$notes.old
+	virsh blockjob $vm vda --pivot'
+until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=forgotten
+has "the list" "libvirt has forgotten" "$(ctl vm snapshot list $name)"
+is_finished_by_boot
 
 note "another tool merges one"
 take five
