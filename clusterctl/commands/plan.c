@@ -105,7 +105,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_OLD,
 		.run = cmd_snapshot,
 		.brief = "the earlier name of plan export",
-		.help = "The same as clusterctl plan export.",
+		.help = "The same as clusterctl plan export. For snapshots of VMs see clusterctl "
+			"vm snapshot.",
 		.example = "  clusterctl snapshot > cluster.json",
 	},
 };
