@@ -220,6 +220,18 @@ static void test_watchdog(void)
 	world_free(world);
 }
 
+static void test_answer_after_watchdog(void)
+{
+	struct world *world = begin("reset");
+	Wire__GuestPulse pulse = WIRE__GUEST_PULSE__INIT;
+
+	pulse.kind = PULSE(ANSWERS);
+	pulse.fired = 1;
+	give_sign(world, &pulse);
+	CU_ASSERT_EQUAL(told(world), 1000);
+	world_free(world);
+}
+
 static void test_flood(void)
 {
 	struct world *world = begin(NULL);
@@ -256,4 +268,5 @@ static void test_settings(void)
 UNIT_MAIN("clusterd/core/trouble/ladder", { "words", test_words }, { "default", test_default },
 	  { "each rung once", test_each_rung_once }, { "no other node", test_no_other_node },
 	  { "no false alarm", test_no_false_alarm }, { "watchdog", test_watchdog },
+	  { "an answer after the watchdog", test_answer_after_watchdog },
 	  { "flood", test_flood }, { "settings", test_settings })
