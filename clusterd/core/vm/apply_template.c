@@ -21,18 +21,21 @@ bool apply_template_unused(struct apply *apply, const Wire__Vm *vm)
 }
 
 /* A node that is up reports a copy within moments; one that is away may run it unseen. */
-static bool is_at_rest(const struct apply *apply, const Wire__Vm *vm)
+static bool runs_nowhere(struct apply *apply, const Wire__Vm *vm)
 {
 	uint64_t missing = location_check_missing(apply->state, vm);
 
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (node->state != WIRE__NODE__STATE__UP &&
-		    (missing & vm_phase_bit((uint32_t)node->id)))
-			return false;
+		if (node->state == WIRE__NODE__STATE__UP || node->state == WIRE__NODE__STATE__OFF ||
+		    !(missing & vm_phase_bit((uint32_t)node->id)))
+			continue;
+		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_VM_COPY_UNCHECKED, vm->name,
+			     node->name);
+		return false;
 	}
-	return template_is_at_rest(vm);
+	return true;
 }
 
 bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
@@ -45,11 +48,12 @@ bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
 	if (vm->unmanaged)
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_TEMPLATE_UNMANAGED,
 			     vm->name);
-	else if (!was_template && !is_at_rest(apply, vm))
+	else if (!was_template && !template_is_at_rest(vm))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_TEMPLATE_NOT_OFF,
 			     vm->name, vm->name);
 	else
-		return apply_snapshots_allow_copy(apply, vm);
+		return (was_template || runs_nowhere(apply, vm)) &&
+		       apply_snapshots_allow_copy(apply, vm);
 	return false;
 }
 
@@ -82,14 +86,15 @@ static bool origin_holds(struct apply *apply, const Wire__VmOrigin *origin, cons
 	if (!source || !source->essence || source->generation != origin->generation ||
 	    source->essence->digest != origin->digest)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_CLONE_STALE, name);
-	else if (source->unmanaged || !is_at_rest(apply, source))
+	else if (source->unmanaged || !template_is_at_rest(source))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLONE_NOT_OFF,
 			     source->name, source->name);
 	else if (origin->linked && !source->is_template)
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLONE_NO_TEMPLATE,
 			     source->name, source->name);
 	else
-		return apply_snapshots_allow_copy(apply, source);
+		return (source->is_template || runs_nowhere(apply, source)) &&
+		       apply_snapshots_allow_copy(apply, source);
 	return false;
 }
 

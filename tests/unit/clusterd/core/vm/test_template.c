@@ -143,13 +143,35 @@ static void test_source_changes(void)
 
 	origin = origin_of(world, "web", false);
 	world_set(world, "web", "drain", "stop");
+	world_set(world, "web", "on_hang", "reset");
 	add(world, "copy", "/v/copy", NULL, &origin);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(world_vm(world, "copy"));
 	CU_ASSERT_EQUAL(world_vm(world, "copy")->drain, WIRE__VM__DRAIN__STOP);
+	CU_ASSERT_STRING_EQUAL(world_vm(world, "copy")->on_hang, "reset");
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_CLONED, "source=web"), 1);
 
 	world_remove_vm(world, "web");
 	REFUSED(world, add(world, "late", "/v/late", NULL, &origin), MSG_VM_CLONE_STALE);
+	world_free(world);
+}
+
+static void test_may_run_unseen(void)
+{
+	struct world *world = world_new(3);
+	Wire__VmOrigin origin;
+
+	world_raise_level(world, FEATURE_TEMPLATES);
+	world_kill_daemon(world, 3);
+	for (int i = 0; i < 100000 && state_node(core_state(world_core(world, 1)), 3)->state ==
+					      WIRE__NODE__STATE__UP; i++)
+		world_tick(world);
+	add(world, "gold", BASE, NULL, NULL);
+	origin = origin_of(world, "gold", false);
+	REFUSED(world, add(world, "copy", "/v/copy", NULL, &origin), MSG_VM_COPY_UNCHECKED);
+	REFUSED(world, world_set(world, "gold", "template", "yes"), MSG_VM_COPY_UNCHECKED);
+	world_start_daemon(world, 3);
+	world_settle(world, 10000);
+	CU_ASSERT_STRING_EQUAL(world_set(world, "gold", "template", "yes"), "");
 	world_free(world);
 }
 
@@ -181,4 +203,4 @@ static void test_linked(void)
 
 UNIT_MAIN("clusterd/core/vm/template", { "level 1", test_level_1 },
 	  { "never starts", test_never_starts }, { "source changes", test_source_changes },
-	  { "linked", test_linked })
+	  { "may run unseen", test_may_run_unseen }, { "linked", test_linked })
