@@ -72,6 +72,11 @@ static void snapshot_tidy(struct snapshot_work *work)
 		const char *path = work->order->unused[i];
 		int r = layer_file_is_open(work->request->guest->uuid, path);
 
+		/* The files stay on record, and its next start deletes them. */
+		if (r == -ESRCH || r == -ENOENT) {
+			outcome_set(&work->outcome, OUTCOME_TIMEOUT, "its QEMU has ended");
+			return;
+		}
 		if (r == 0)
 			r = layer_file_delete(path);
 		if (r != 0)
