@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What --os windows means for a new machine. */
+/* The hardware that --os windows gives a new machine. */
 #ifndef CLUSTERCTL_VM_WINDOWS_H
 #define CLUSTERCTL_VM_WINDOWS_H
 

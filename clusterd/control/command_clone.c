@@ -11,7 +11,7 @@ static uint32_t *copy_nodes(const uint32_t *nodes, size_t n)
 	return n ? memcpy(mem_new_array(uint32_t, n), nodes, n * sizeof(*nodes)) : NULL;
 }
 
-/* What the request does not set is as the source has it. */
+/* Settings that the request leaves out are the source's. */
 static void inherit_settings(const struct command_builder *builder, const Wire__Vm *source,
 			     Wire__Vm *vm)
 {

@@ -160,7 +160,7 @@ static void ping_guest(virDomainPtr domain, struct visit *visit)
 		return;
 	}
 	has_waited = has_waited_for_guest(begun_ms);
-	/* That libvirtd gives the definition also shows that it is not the one that hangs. */
+	/* The definition comes from libvirtd, so it also shows that libvirtd does not hang. */
 	if (channel_is_open(domain, visit) && has_waited &&
 	    silence_sample_read(visit->guest->uuid, &visit->sample) == 0)
 		visit->kind = PULSE(SILENT);

@@ -3,8 +3,8 @@
 #define CLUSTERD_CORE_TROUBLE_GUEST_FACTS_H
 
 /*
- * What guests say of themselves: addresses, OS, file systems. It reaches all members like a load,
- * and is kept in memory alone, so that no answer to a client waits for a guest.
+ * Facts that guests report: addresses, OS, file systems. They reach all members like a load,
+ * and are kept in memory alone, so that no answer to a client waits for a guest.
  */
 
 #include "clusterd/core/placement/load_reports.h"

@@ -55,7 +55,7 @@ enum rung ladder_next(const Wire__Vm *vm, uint32_t *ret_climbed);
 /* No operation has a claim on the VM, and it is to run. */
 bool ladder_is_free(const Wire__Vm *vm);
 
-/* What has found the last hang, and what follows, as messages. */
+/* The sign of the last hang, and the next rung, as messages. */
 const char *ladder_sign(const Wire__Vm *vm);
 void ladder_say_next(const Wire__Vm *vm, bool paused, struct buf *out);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What templates and clones forbid (template.h). False: the command is refused. */
+/* The rules of templates and clones (template.h). False: the command is refused. */
 #ifndef CLUSTERD_CORE_VM_APPLY_TEMPLATE_H
 #define CLUSTERD_CORE_VM_APPLY_TEMPLATE_H
 
