@@ -96,6 +96,10 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/shutdown_request.c \
 	%D%/vm/snapshot/active_image.c \
 	%D%/vm/snapshot/active_image.h \
+	%D%/vm/snapshot/copy.c \
+	%D%/vm/snapshot/copy_image.c \
+	%D%/vm/snapshot/copy_image.h \
+	%D%/vm/snapshot/disk_job.c \
 	%D%/vm/snapshot/layer_file.c \
 	%D%/vm/snapshot/layer_file.h \
 	%D%/vm/snapshot/merge.c \

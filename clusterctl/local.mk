@@ -83,6 +83,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/vm_console.c \
 	%D%/cmd/vm_devices.c \
 	%D%/cmd/vm_disk_grow.c \
+	%D%/cmd/vm_disk_move.c \
 	%D%/cmd/vm_edit.c \
 	%D%/cmd/vm_hardware.c \
 	%D%/cmd/vm_import.c \

@@ -54,6 +54,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/command_clone.c \
 	%D%/control/command_clone.h \
 	%D%/control/command_disk.c \
+	%D%/control/command_disk_move.c \
 	%D%/control/command_disk_name.c \
 	%D%/control/command_disk_name.h \
 	%D%/control/command_fence.c \

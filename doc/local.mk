@@ -24,7 +24,7 @@ man_pages = \
 	%D%/clusterd.conf.5
 
 dist_doc_DATA += %D%/architecture.md %D%/coming-from.md %D%/first-cluster.md %D%/glossary.md %D%/import.md %D%/operator.md
-dist_doc_DATA += %D%/templates.md %D%/vm-snapshots.md %D%/windows.md
+dist_doc_DATA += %D%/disk-move.md %D%/templates.md %D%/vm-snapshots.md %D%/windows.md
 dist_doc_DATA += %D%/recovery.md %D%/snapshot.md %D%/storage.md %D%/timing.md %D%/troubleshooting.md %D%/validate.md
 doc_DATA = %D%/clusterd.conf
 man_MANS = $(man_pages)

@@ -11,6 +11,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/begin.def \
 	%D%/cluster.def \
 	%D%/cluster.h \
+	%D%/disk_move.def \
+	%D%/disk_move.h \
 	%D%/end.def \
 	%D%/fence.def \
 	%D%/fence.h \

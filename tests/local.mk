@@ -236,6 +236,6 @@ dist-hook:
 # Each by itself: of a folder, what was built there would be taken, too.
 EXTRA_DIST += %D%/bench/README.md %D%/bench/benchlib.py %D%/bench/commit %D%/bench/load
 EXTRA_DIST += %D%/bench/create
-EXTRA_DIST += %D%/bench/failover %D%/bench/migrate %D%/bench/snapshot %D%/bench/volume
+EXTRA_DIST += %D%/bench/failover %D%/bench/migrate %D%/bench/images.py %D%/bench/volume
 EXTRA_DIST += %D%/bench/recovery %D%/bench/overload
 EXTRA_DIST += %D%/bench/placement %D%/bench/clusters.py %D%/bench/peers.py

@@ -30,6 +30,7 @@ Wire__AgentReply__Code request_code(enum outcome_code code)
 		[OUTCOME_RAN_ON] = WIRE__AGENT_REPLY__CODE__RAN_ON,
 		[OUTCOME_HOPELESS] = WIRE__AGENT_REPLY__CODE__HOPELESS,
 		[OUTCOME_UNFIT] = WIRE__AGENT_REPLY__CODE__UNFIT,
+		[OUTCOME_GOES_ON] = WIRE__AGENT_REPLY__CODE__STILL_RUNS,
 	};
 
 	return codes[code];

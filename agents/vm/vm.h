@@ -56,12 +56,15 @@ struct vm_move {
 	uint64_t number; /* agent->moves when it began */
 };
 
-/* A merge of a snapshot, from one request to the next (snapshot/merge.c). */
-struct vm_merge {
+/* The merge or copy of a disk, from one request to the next (snapshot/disk_job.c). */
+struct vm_disk_job {
 	uint64_t op; /* DomSnapshot.op; the rest is about that one */
 	bool begun;
 	bool was_stopped; /* by a disk error, before the merge began */
+	bool is_synchronous; /* of a copy: the guest's writes wait for both images */
 	uint64_t least_left, least_done, least_ms; /* when it last came nearer to its end */
+	uint64_t done, done_ms; /* when it last did anything */
+	uint64_t told_done, told_ms;
 };
 
 struct guest {
@@ -105,7 +108,7 @@ struct guest {
 	uint64_t live_raw;    /* of the XML it was read from: most often nothing has changed */
 
 	atomic_bool in_snapshot; /* a worker is at its snapshots, … */
-	struct vm_merge merge;   /* … and has this */
+	struct vm_disk_job disk_job;   /* … and has this */
 
 	struct usage_delta delta; /* the sweep's alone */
 	char *snapshot;	    /* the same; NULL: none is known */

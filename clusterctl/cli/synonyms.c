@@ -165,6 +165,8 @@ static const struct phrase {
 	{ "vm why", "why vm", true },
 	{ "vm disks", "vm disk list", true },
 	{ "vm disk resize", "vm disk grow", true },
+	{ "vm disk migrate", "vm disk move", true },
+	{ "vm disk convert", "vm disk move NAME TARGET VOLUME --format FORMAT" },
 	{ "vm disk extend", "vm disk grow", true },
 	{ "vm tag", "vm set NAME tags=+TAG" },
 	{ "vm disk attach", "vm disk add", true },

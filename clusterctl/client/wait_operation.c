@@ -55,15 +55,20 @@ static void append_subject(struct buf *line, const json_t *operation)
 		buf_printf(line, " to %s", field_text(operation, "to_name"));
 }
 
-/* The progress of a migration; for other operations the daemon's last figures mean nothing. */
+/* For other operations the daemon's last figures mean nothing. */
+static bool copies_something(const json_t *operation)
+{
+	return field_is(operation, "kind", "live") || field_is(operation, "kind", "quick") ||
+	       field_is(operation, "kind", "merge") || field_is(operation, "kind", "disk-move");
+}
+
 static void append_progress(struct buf *line, const json_t *operation, const json_t *progress)
 {
 	json_int_t total = field_number(progress, "total"), done = field_number(progress, "done");
 	json_int_t eta_ms = field_number(progress, "eta_ms");
 	char text[TEXT_QUANTITY_SIZE];
 
-	if ((!field_is(operation, "kind", "live") && !field_is(operation, "kind", "quick")) ||
-	    total <= 0 || done < 0)
+	if (!copies_something(operation) || total <= 0 || done < 0)
 		return;
 	buf_printf(line, " %d %%", done >= total ? 100 : (int)((double)done * 100 / (double)total));
 	if (field_number(progress, "pass") > 1)

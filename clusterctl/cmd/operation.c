@@ -126,6 +126,32 @@ static void lines_of_marks(struct table *table, const json_t *operation, const j
 	}
 }
 
+/* Only a migration, a merge and the move of a disk have any, and only while they copy. */
+static void add_progress(struct ctl *ctl, json_t *operation)
+{
+	const char *vm = field_text(operation, "vm_name");
+	struct ctl_error error = { 0 };
+	json_t *progress = NULL;
+
+	if (*vm && field_is(operation, "outcome", "running") &&
+	    !ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "progress", "name", vm), &progress,
+			    &error))
+		ctl_error_free(&error);
+	if (progress)
+		json_object_set_new(operation, "progress", progress);
+}
+
+static void line_of_progress(struct table *table, const json_t *progress)
+{
+	char done[TEXT_QUANTITY_SIZE], total[TEXT_QUANTITY_SIZE], rate[TEXT_QUANTITY_SIZE];
+
+	if (field_number(progress, "total") > 0)
+		show_linef(table, "copied", "%s of %s, %s/s",
+			   text_format_bytes(done, (uint64_t)field_number(progress, "done")),
+			   text_format_bytes(total, (uint64_t)field_number(progress, "total")),
+			   text_format_bytes(rate, (uint64_t)field_number(progress, "rate")));
+}
+
 static void print_operation(struct ctl *ctl, const json_t *operation, const json_t *nodes)
 {
 	_cleanup_(table_freep) struct table *table = table_new_plain(2);
@@ -143,6 +169,7 @@ static void print_operation(struct ctl *ctl, const json_t *operation, const json
 	show_line(table, "begun", show_time(text, field_number(operation, "begun_ms")));
 	if (field_number(operation, "ended_ms"))
 		show_line(table, "ended", show_time(text, field_number(operation, "ended_ms")));
+	line_of_progress(table, json_object_get(operation, "progress"));
 	lines_of_marks(table, operation, nodes);
 	table_write(table, stdout, ctl->colour);
 }
@@ -155,6 +182,7 @@ int cmd_operation_show(struct ctl *ctl, const struct cli_call *call)
 
 	if (!ask_operation(ctl, call, &operation, &error))
 		return ctl_fail(ctl, &error);
+	add_progress(ctl, operation);
 	if (ctl->json)
 		return ctl_print_json(operation);
 	if (ctl_ask_list(ctl, ctl_request("nodes"), &nodes, &error))

@@ -202,10 +202,10 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_cancel,
-		.brief = "cancel a migration, or the merge of a snapshot",
+		.brief = "cancel a migration, a merge, or the move of a disk",
 		.help = "Cancels the migration of a VM, which stays where it is. In the last "
 			"moments of a migration that is too late. Exits 0 if the VM stays, 1 if it "
-			"has moved.",
+			"has moved. It also ends the merge of a snapshot, and the move of a disk.",
 		.example = "  clusterctl vm cancel web1",
 	},
 	{
@@ -399,6 +399,23 @@ static const struct cli_command commands[] = {
 		.help = "Enlarges a disk to SIZE, like 40G, or by +SIZE. Then enlarge the "
 			"partition and the file system in the guest. A disk never shrinks.",
 		.example = "  clusterctl vm disk grow web1 vda +10G",
+	},
+	{
+		.words = "vm disk move",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_TEXT, CLI_ONE },
+			  { "VOLUME", CLI_VOLUME, CLI_ONE } },
+		.options = {
+			{ "format", "FORMAT", "convert it to raw or qcow2" },
+			{ "rate", "BYTES", "copy at most so much a second, like 100M" },
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_disk_move,
+		.brief = "move a disk to another volume, also while the VM runs",
+		.help = "Copies a disk to a volume, has the VM use the copy, and deletes the old "
+			"image. clusterctl vm cancel ends it, and the disk stays where it was.",
+		.example = "  clusterctl vm disk move web1 vda data2\n"
+			   "  clusterctl vm disk move web1 vda data1 --format qcow2 --rate 100M",
 	},
 	{
 		.words = "vm disk set",

@@ -97,6 +97,7 @@ int command_disk_add(struct command_builder *builder);
 int command_disk_remove(struct command_builder *builder);
 int command_disk_set(struct command_builder *builder);
 int command_disk_grow(struct command_builder *builder);
+int command_disk_move(struct command_builder *builder);
 int command_nic_add(struct command_builder *builder);
 int command_nic_set(struct command_builder *builder);
 int command_nic_remove(struct command_builder *builder);

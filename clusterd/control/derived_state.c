@@ -23,6 +23,7 @@
 #include "clusterd/core/vm/start_queue.h"
 #include "fence/lease.h"
 #include "messages/cluster.h"
+#include "messages/disk_move.h"
 #include "messages/fence.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
@@ -619,7 +620,12 @@ static void say_snapshot_work(const Wire__Vm *vm, char *ret_detail, size_t size)
 {
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
 
-	if (vm->parked && !vm->detail[0])
+	if (vm->disk_move && vm->parked && !vm->detail[0])
+		snprintf(ret_detail, size, MSG_DISK_MOVE_PARKED, vm->disk_move->target);
+	else if (vm->disk_move && !vm->disk_move->stalled && !vm->detail[0])
+		snprintf(ret_detail, size, MSG_DISK_MOVE_AT_WORK, vm->disk_move->target,
+			 vm->disk_move->to);
+	else if (vm->parked && !vm->detail[0])
 		snprintf(ret_detail, size, MSG_SNAPSHOT_PARKED);
 	else if (snapshot && vm->action == WIRE__VM__ACTION__SNAPSHOT && !vm->detail[0])
 		snprintf(ret_detail, size,

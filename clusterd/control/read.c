@@ -363,10 +363,13 @@ static int page_progress(struct read_request *reading, const struct view_source 
 			 json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
 {
 	const Wire__Vm *vm = state_vm_named(source->state, reading->name);
+	const Wire__Progress *progress;
 
 	if (!vm)
 		return refuse_vm(ret_refusal, reading->name);
-	*ret_data = view_make(&view_progress, source, core_progress(reading->core, vm->id));
+	progress = core_progress(reading->core, vm->id);
+	*ret_data = view_make(&view_progress, source,
+			      progress ? progress : core_disk_progress(reading->core, vm->id));
 	if (json_is_object(*ret_data))
 		view_set_text(*ret_data, "name", vm->name);
 	*ret_last = true;

@@ -98,8 +98,8 @@ static const struct view_table mark_table = { "Step", &wire__mark__descriptor, m
 
 static const struct view_field progress_fields[] = {
 	{ "name", TEXT, "the VM; only in the answer to `progress`", view_added },
-	{ "total", NUMBER, "memory to copy, in bytes" },
-	{ "done", NUMBER, "memory that was copied, in bytes" },
+	{ "total", NUMBER, "memory to copy, in bytes; or data of a disk that is moved or merged" },
+	{ "done", NUMBER, "so much of that was copied" },
 	{ "rate", NUMBER, "how fast, in bytes per second" },
 	{ "pass", NUMBER, "how often the memory was gone through, as the guest changes it" },
 	{ "eta_ms", NUMBER, "how long the rest takes, about; 0: unknown" },

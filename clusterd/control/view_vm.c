@@ -15,6 +15,7 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "domain/hardware.h"
+#include "messages/disk_move.h"
 #include "messages/snapshot.h"
 
 enum { DIFFERENCE_SIZE = 600 };
@@ -121,7 +122,10 @@ static void warn_of_snapshots(const struct view *view, json_t *list)
 	uint64_t now_ms = view->source->wall_ms;
 	_cleanup_(freep) char *text = NULL;
 
-	if (unfinished && unfinished->stalled)
+	if (vm->disk_move && vm->disk_move->stalled)
+		text = mem_printf(MSG_DISK_MOVE_STALLED, vm->disk_move->target, vm->name, vm->name,
+				  vm->name);
+	else if (unfinished && unfinished->stalled)
 		text = mem_printf(MSG_SNAPSHOT_STALLED, unfinished->name, unfinished->text);
 	else if (unfinished && !snapshots_are_busy(vm))
 		text = mem_printf(MSG_SNAPSHOT_UNFINISHED, unfinished->name, vm->name, vm->name,
@@ -342,6 +346,19 @@ static const struct view_field layer_fields[] = {
 static const struct view_table layer_table = { "Layer of a snapshot",
 					       &wire__snapshot_layer__descriptor, layer_fields };
 
+static const struct view_field disk_move_fields[] = {
+	{ "target", TEXT, "the disk" },
+	{ "state", WORD, "whether it is being copied, or the definition has the new image" },
+	{ "from", TEXT, "the old image" },
+	{ "to", TEXT, "the new one" },
+	{ "format", TEXT, "the format of that" },
+	{ "rate", NUMBER, "the limit of the copy, in bytes per second; 0: none" },
+	{ "stalled", BOOLEAN, "libvirt has lost track of it, until the VM is stopped" },
+	{ 0 },
+};
+static const struct view_table disk_move_table = { "Move of a disk", &wire__disk_move__descriptor,
+						   disk_move_fields };
+
 static const struct view_field snapshot_fields[] = {
 	{ "id", NUMBER, "its number; a younger one has a higher one" },
 	{ "name", TEXT, "its name" },
@@ -484,7 +501,9 @@ static const struct view_field vm_fields[] = {
 	{ "changed_outside", TEXT, "what other tools have changed of it; `\"\"`: nothing" },
 	{ "image", TEXT, "the file with its saved memory" },
 	{ "snapshots", OBJECTS, "its snapshots, the oldest first", .of = &snapshot_table },
-	{ "unused", TEXTS, "files of former snapshots that its next start deletes" },
+	{ "disk_move", OBJECT, "the disk that is being moved; `null`: none",
+	  .of = &disk_move_table },
+	{ "unused", TEXTS, "files of former snapshots and moves that its next start deletes" },
 	{ "parked", BOOLEAN,
 	  "it is started only for work on snapshots, and its guest does not run" },
 	{ "needs", OBJECT,

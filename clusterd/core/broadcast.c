@@ -9,6 +9,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/trouble/guest_facts.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "wire/message.h"
 
 /* A little more than it takes to start a destination's QEMU, so that no link idles meanwhile. */
@@ -112,9 +113,21 @@ const Wire__Progress *core_progress(const struct core *core, uint64_t vm)
 
 	/* The progress of an earlier move says nothing about this one. */
 	if (!record || !vm_phase_moving((enum vm_phase)record->phase) || !progress ||
-	    progress->domain->generation != record->generation)
+	    progress->job || progress->domain->generation != record->generation)
 		return NULL;
 	return progress;
+}
+
+const Wire__Progress *core_disk_progress(const struct core *core, uint64_t vm)
+{
+	const Wire__Vm *record = state_vm(core->state, vm);
+	const Wire__Progress *progress = idmap_get(&core->progress, vm);
+
+	if (!record || record->action != WIRE__VM__ACTION__SNAPSHOT || !progress || !progress->job)
+		return NULL;
+	if (record->disk_move)
+		return record->disk_move->id == progress->job ? progress : NULL;
+	return snapshots_with_id(record, progress->job) ? progress : NULL;
 }
 
 bool core_is_ending(const struct core *core, uint64_t vm)

@@ -295,8 +295,14 @@ void exec_change(struct vm_context *context);
 
 /* clusterd/core/vm/snapshot/exec_snapshot.c: the action SNAPSHOT of a guest that is here. */
 void exec_snapshot(struct vm_context *context);
+/* A new request to the agent, to be filled in; tag tells its answer from those of other steps. */
+Wire__DomSnapshot *exec_snapshot_order(struct vm_context *context, uint64_t tag, uint32_t more_ms);
+/* False: that step is to be reported now, and counts as reported from here on. */
+bool exec_snapshot_reported_lately(struct vm_context *context, uint64_t tag);
+/* clusterd/core/vm/disk_move/exec_disk_move.c: while disk_move_is_due(). */
+void exec_disk_move(struct vm_context *context);
 /* For a start or a restore; NULL: there is nothing to do. */
-Wire__SnapshotFiles *exec_snapshot_files(const Wire__Vm *vm);
+Wire__SnapshotFiles *exec_snapshot_files(const struct state *state, const Wire__Vm *vm);
 /* A start was answered with MERGED; false: the record knows that by now. */
 bool exec_report_found_merge(struct vm_context *context, const struct exec_done *done);
 

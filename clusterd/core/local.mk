@@ -167,6 +167,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/apply_wanted_state.c \
 	%D%/vm/cpu_compat.c \
 	%D%/vm/cpu_compat.h \
+	%D%/vm/disk_move/apply_disk_move.c \
+	%D%/vm/disk_move/disk_move.c \
+	%D%/vm/disk_move/disk_move.h \
+	%D%/vm/disk_move/exec_disk_move.c \
 	%D%/vm/disk_pause.c \
 	%D%/vm/disk_pause.h \
 	%D%/vm/drain.c \
@@ -270,6 +274,9 @@ unit_tests += tests/unit/clusterd/core/vm/test_location_check
 tests_unit_clusterd_core_vm_test_location_check_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_unfit_nodes
 tests_unit_clusterd_core_vm_test_unfit_nodes_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_disk_move
+tests_unit_clusterd_core_vm_test_disk_move_LDADD = tests/trace/libtrace.a $(LDADD)
+EXTRA_DIST += tests/unit/clusterd/core/vm/images_world.h
 unit_tests += tests/unit/clusterd/core/vm/test_snapshots
 tests_unit_clusterd_core_vm_test_snapshots_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_overdue_stop

@@ -34,6 +34,62 @@ bool domain_disk_image_set(struct hardware *hardware, const char *target, const 
 	return true;
 }
 
+bool domain_disk_image_is_lun(const struct hardware *hardware, const char *target)
+{
+	return dom_attr_is(edit_find_device(hardware, DISK, target), "device", "lun");
+}
+
+bool domain_disk_image_discards(const struct hardware *hardware, const char *target)
+{
+	return dom_attr_is(dom_child(edit_find_device(hardware, DISK, target), "driver"), "discard",
+			   "unmap");
+}
+
+/* A file keeps its labels (domain/image_owner.h); a device needs libvirt's at each start. */
+static void name_moved_image(xmlNode *disk, xmlNode *source, const Wire__DiskMove *move)
+{
+	dom_set_attr(disk, "type", move->to_device ? "block" : "file");
+	dom_drop_attr(source, move->to_device ? "file" : "dev");
+	dom_set_attr(source, move->to_device ? "dev" : "file", move->to);
+	while (move->to_device && dom_child(source, "seclabel"))
+		dom_drop(dom_child(source, "seclabel"));
+}
+
+bool domain_disk_image_move(struct hardware *hardware, const Wire__DiskMove *move)
+{
+	xmlNode *disk = edit_find_device(hardware, DISK, move->target), *driver;
+
+	if (!domain_disk_image_set(hardware, move->target, move->to, move->format))
+		return false;
+	name_moved_image(disk, dom_child(disk, "source"), move);
+	driver = dom_child(disk, "driver");
+	if (strcmp(move->format, "qcow2") != 0) {
+		edit_drop_node(dom_child(driver, "metadata_cache"));
+		dom_drop_attr(driver, "discard_no_unref");
+	}
+	return true;
+}
+
+void domain_disk_copy_order(const struct hardware *live, const Wire__DiskMove *move,
+			    struct buf *out)
+{
+	const xmlNode *old = dom_child(edit_find_device(live, DISK, move->target), "source");
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int r = dom_read_any("<disk/>", strlen("<disk/>"), sizeof("<disk/>"), &doc, &why);
+	xmlNode *disk, *source;
+
+	assert(r == 0);
+	disk = xmlDocGetRootElement(doc);
+	source = dom_add_first(disk, "source");
+	for (const xmlNode *label = dom_child(old, "seclabel"); label;
+	     label = dom_next(label, "seclabel"))
+		dom_copy_into(source, label);
+	name_moved_image(disk, source, move);
+	dom_set_attr(dom_add_first(disk, "driver"), "type", move->format);
+	dom_write(disk, out);
+}
+
 enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *target,
 				    const char *into)
 {
@@ -41,7 +97,8 @@ enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *tar
 
 	if (!mirror)
 		return DISK_MIRROR_NONE;
-	if (!dom_attr_is(dom_child(mirror, "source"), "file", into))
+	if (!dom_attr_is(dom_child(mirror, "source"), "file", into) &&
+	    !dom_attr_is(dom_child(mirror, "source"), "dev", into))
 		return DISK_MIRROR_OTHER;
 	if (!dom_attr(mirror, "ready"))
 		return DISK_MIRROR_COPIES;

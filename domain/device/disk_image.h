@@ -2,7 +2,7 @@
 #ifndef DOMAIN_DEVICE_DISK_IMAGE_H
 #define DOMAIN_DEVICE_DISK_IMAGE_H
 
-/* The image of a disk in a definition, as snapshots read and replace it. */
+/* The image of a disk in a definition, as snapshots and moves read and replace it. */
 
 #include "domain/edit.h"
 
@@ -16,7 +16,18 @@ bool domain_disk_image_is_plain(const struct hardware *hardware, const char *tar
 bool domain_disk_image_set(struct hardware *hardware, const char *target, const char *path,
 			   const char *format);
 
-/* In a live definition: how far the merge of a disk's newest image into that one is. */
+/* The guest sends SCSI commands to the device itself. */
+bool domain_disk_image_is_lun(const struct hardware *hardware, const char *target);
+/* QEMU may give the room of zeros back to the volume. */
+bool domain_disk_image_discards(const struct hardware *hardware, const char *target);
+
+/* The disk is the move's new image from now on. False: there is no such disk. */
+bool domain_disk_image_move(struct hardware *hardware, const Wire__DiskMove *move);
+/* The order to libvirt that copies the disk to that image. */
+void domain_disk_copy_order(const struct hardware *live, const Wire__DiskMove *move,
+			    struct buf *out);
+
+/* In a live definition: how far the copy or merge of a disk's newest image into that one is. */
 enum disk_mirror {
 	DISK_MIRROR_NONE,
 	DISK_MIRROR_OTHER,	/* it goes into another image */

@@ -21,6 +21,7 @@ enum outcome_code {
 	OUTCOME_RAN_ON,    /* the source ran again, or may have: nothing was ended */
 	OUTCOME_HOPELESS,  /* not within the limits that were given; it is as it was before */
 	OUTCOME_UNFIT,     /* this node cannot run it as it is defined; it is as it was before */
+	OUTCOME_GOES_ON,   /* all is well, and it takes another request */
 };
 
 struct outcome {

@@ -373,6 +373,18 @@ static void ask_of_snapshot(const char *what)
 	pass(3000);
 }
 
+static void ask_of_disk_move(void)
+{
+	const char *xml = vm(IMAGES_VM)->xml;
+	_cleanup_(freep) char *command = mem_printf(
+		"{'disk_move_ask': {'name': '" IMAGES_VM "', 'digest': '0x%016" PRIx64 "', 'move': "
+		"{'target': 'vda', 'from': '" IMAGE("vda") "', 'to': '" IMAGE("moved") "', "
+		"'format': 'raw'}}}", digest_bytes(xml, strlen(xml)));
+
+	ask(command);
+	pass(3000);
+}
+
 static void tell_snapshot(void)
 {
 	images_reset(IMAGE("vda"), IMAGE("vdb"));
@@ -382,6 +394,7 @@ static void tell_snapshot(void)
 	    "'essence': {'memory_mib': 64, 'disks': [" DISK("vda") ", " DISK("vdb") "]}}}}");
 	ask_of_snapshot("take");
 	ask_of_snapshot("remove");
+	ask_of_disk_move();
 	ask("{'vm_remove': {'name': '" IMAGES_VM "'}}");
 }
 

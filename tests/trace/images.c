@@ -27,7 +27,7 @@ struct model_image {
 static struct {
 	struct model_image all[IMAGES], *open[DISKS];
 	uint64_t writes;
-	Wire__AgentReply__Code answers[STEP(TIDY) + 1];
+	Wire__AgentReply__Code answers[STEP(RESUME) + 1];
 	char xml[WIRE_XML_MAX + 1];	/* of its last start */
 } model;
 
@@ -170,6 +170,36 @@ static bool model_merge(const Wire__AgentRequest *request, bool *paused)
 	return false;
 }
 
+/* As images_work(). The copy holds rubbish until the guest changes to it. */
+static bool model_move(const Wire__DomSnapshot *order, bool *paused,
+		       Wire__AgentReply__Code *ret_code)
+{
+	struct model_image **disk = model_disk(order->move->target);
+	struct model_image *copy = model_find(order->move->to);
+
+	if (order->step == STEP(RESUME)) {
+		assert(*disk == copy);
+		*paused = !order->runs;
+	} else if (*disk == copy) {
+		assert(*paused);
+	} else if (order->step == STEP(END_COPY)) {
+		*paused = !order->runs;
+		*ret_code = CODE(CANCELLED);
+	} else if (!copy) {
+		model_make(order->move->to, NULL);
+		model_find(order->move->to)->write = UINT32_MAX;
+		*ret_code = CODE(STILL_RUNS);
+	} else {
+		if (*paused) {
+			copy->write = model_view(*disk);
+			*disk = copy;
+		}
+		*paused = true;
+		return false;
+	}
+	return true;
+}
+
 bool images_work(const Wire__AgentRequest *request, bool *paused, Wire__AgentReply__Code *ret_code)
 {
 	const Wire__DomSnapshot *order = request->snapshot;
@@ -178,6 +208,8 @@ bool images_work(const Wire__AgentRequest *request, bool *paused, Wire__AgentRep
 	*ret_code = model.answers[order->step];
 	if (*ret_code != CODE(OK))
 		return true;
+	if (order->move)
+		return model_move(order, paused, ret_code);
 	if (order->step == STEP(TIDY)) {
 		model_delete(order->unused, order->n_unused);
 	} else if (order->step == STEP(MAKE)) {
@@ -216,7 +248,7 @@ void images_describe(Wire__Essence **ret_live, char **ret_xml)
 			chain[n++] = at->path;
 		record_texts(&disk->n_chain, &disk->chain, chain, n);
 		wire_set(&disk->source, model.open[d]->path);
-		wire_set(&disk->format, n ? "qcow2" : "raw");
+		wire_set(&disk->format, n || strstr(disk->source, ".qcow2") ? "qcow2" : "raw");
 		layers[d] = (Wire__SnapshotLayer){ .target = disk->target };
 		list[d] = &layers[d];
 	}

@@ -3,9 +3,9 @@
 #define TESTS_TRACE_IMAGES_H
 
 /*
- * The images of the VM IMAGES_VM, and what QEMU and the vm agent do to them for its snapshots, one
- * act at a time. An image holds the number of the last write that reached it. The program ends if a
- * guest opens or loses an image that it must not.
+ * The images of the VM IMAGES_VM, and what QEMU and the vm agent do to them for its snapshots and
+ * moves, one act at a time. An image holds the number of the last write that reached it. The
+ * program ends if a guest opens or loses an image that it must not.
  */
 
 #include <stdbool.h>

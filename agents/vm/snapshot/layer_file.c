@@ -5,6 +5,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -124,6 +125,45 @@ int layer_file_make(const Wire__SnapshotLayer *layer, char *ret_why, size_t size
 	}
 	if (r < 0)
 		snprintf(ret_why, size, "no image can be made above %.200s: %.300s", layer->below,
+			 *why ? why : strerror(-r));
+	return r;
+}
+
+/* Where the file system cannot, as NFS 4.1, qemu-img would write every block instead. */
+static bool can_reserve(const char *draft)
+{
+	_cleanup_(layer_fd_close) int fd =
+		open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	return fd >= 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) == 0;
+}
+
+int layer_file_make_empty(const char *path, const char *format, uint64_t bytes, bool reserves,
+			  const char *like, char *ret_why, size_t size)
+{
+	_cleanup_(freep) char *draft = draft_path(path);
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	char why[TOOL_ERRORS_MAX + 1] = "";
+	struct stat st;
+	int r;
+
+	if (access(path, F_OK) == 0) {
+		r = sync_directory_of(path);
+	} else if (errno != ENOENT || stat(like, &st) < 0) {
+		r = -errno;
+	} else {
+		unlink(draft);
+		argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", format, "-o",
+			     can_reserve(draft) && reserves ? "preallocation=falloc"
+							    : "preallocation=off",
+			     "--", draft, NULL);
+		argv_addf(&argv, "%" PRIu64, bytes);
+		r = run_qemu_img(&argv, why, sizeof(why));
+		if (r == 0)
+			r = publish_image(draft, path, &st);
+	}
+	if (r < 0)
+		snprintf(ret_why, size, "%.200s cannot be made: %.300s", path,
 			 *why ? why : strerror(-r));
 	return r;
 }

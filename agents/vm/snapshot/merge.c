@@ -16,17 +16,14 @@
 #include "process/clock.h"
 
 enum {
-	SLICE_MS = 3000,
-	LOOK_MIN_MS = 5, LOOK_MAX_MS = 100,
 	CLOSE_MS = 5000,	/* for QEMU to close the image that it has left */
-	OUTRUN_MS = 20000,	/* so long without coming nearer, and the guest is faster */
 	SPARE_PERCENT = 5,	/* of the volume */
 };
 
 struct merge {
 	struct snapshot_work *work;
 	const Wire__SnapshotLayer *layer;
-	struct vm_merge *kept;
+	struct vm_disk_job *kept;
 	uint64_t until_ms;
 	uint64_t held_until_ms;		/* the guest is paused so that the job catches up; 0: no */
 	bool has_job;
@@ -67,7 +64,7 @@ static int await_top_closed(const struct merge *merge)
 
 	while ((r = layer_file_is_open(merge->work->request->guest->uuid, merge->layer->top)) > 0 &&
 	       clock_ms() < until_ms)
-		clock_sleep(LOOK_MIN_MS);
+		clock_sleep(DISK_JOB_LOOK_MIN_MS);
 	return r;
 }
 
@@ -165,11 +162,6 @@ static bool merge_has_room(struct merge *merge)
 	return false;
 }
 
-static bool is_stopped_by_disk(const struct snapshot_work *work)
-{
-	return work->state == VIR_DOMAIN_PAUSED && work->reason == VIR_DOMAIN_PAUSED_IOERROR;
-}
-
 /* Without a base libvirt would merge all layers into the oldest image. */
 static void begin_job(struct merge *merge, bool is_newest)
 {
@@ -177,7 +169,7 @@ static void begin_job(struct merge *merge, bool is_newest)
 
 	if (!merge_has_room(merge))
 		return;
-	merge->kept->was_stopped = is_stopped_by_disk(merge->work);
+	merge->kept->was_stopped = snapshot_work_is_stopped_by_disk(merge->work);
 	if (virDomainBlockCommit(merge->work->domain, layer->target, layer->below,
 				 is_newest ? NULL : layer->top, 0,
 				 is_newest ? VIR_DOMAIN_BLOCK_COMMIT_ACTIVE : 0) < 0)
@@ -188,29 +180,18 @@ static void begin_job(struct merge *merge, bool is_newest)
 
 /* ---------------------------------------------------------------- the job */
 
-static void pivot_guest(struct merge *merge)
-{
-	struct snapshot_work *work = merge->work;
-
-	if ((work->state != VIR_DOMAIN_PAUSED && virDomainSuspend(work->domain) < 0) ||
-	    virDomainBlockJobAbort(work->domain, merge->layer->target,
-				   VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT) < 0)
-		outcome_set(&merge->end, OUTCOME_REFUSED, "%s", connection_error());
-}
-
 /* A guest that writes faster than the merge is paused for the rest, if its downtime allows. */
 static void watch_pace(struct merge *merge)
 {
+	struct vm_disk_job *kept = merge->kept;
+	bool is_behind = disk_job_is_behind(kept, &merge->job, DISK_JOB_OUTRUN_MS);
 	uint64_t now_ms = clock_ms(), done = merge->job.cur;
-	uint64_t left = merge->job.end > done ? merge->job.end - done : 0, rate, need_ms;
+	uint64_t left = disk_job_left(&merge->job), rate, need_ms;
 	uint32_t max_ms = merge->work->order->max_blackout_ms;
-	struct vm_merge *kept = merge->kept;
 	char need[TEXT_QUANTITY_SIZE];
 
-	if (!kept->least_ms || !kept->least_done || left < kept->least_left)
-		*kept = (struct vm_merge){ kept->op, true, kept->was_stopped, left, done, now_ms };
 	if (merge->held_until_ms ? now_ms < merge->held_until_ms
-				 : now_ms < kept->least_ms + OUTRUN_MS || done <= kept->least_done)
+				 : !is_behind || done <= kept->least_done)
 		return;
 	rate = merge->held_until_ms ? 0 : (done - kept->least_done) / (now_ms - kept->least_ms);
 	need_ms = rate ? left / rate : max_ms + 1;
@@ -261,15 +242,17 @@ static bool drive_job(struct merge *merge, enum disk_mirror mirror)
 	if (mirror == DISK_MIRROR_ENDS)
 		return false;
 	/* Nothing retries the guest's write during a merge; but one may free a full volume. */
-	if (!merge_is_ending(merge) && is_stopped_by_disk(work) && !merge->kept->was_stopped)
+	if (!merge_is_ending(merge) && snapshot_work_is_stopped_by_disk(work) &&
+	    !merge->kept->was_stopped)
 		outcome_set(&merge->end, OUTCOME_REFUSED,
 			    "an error of a disk has paused the guest");
 	if (merge_is_ending(merge))
 		return virDomainBlockJobAbort(work->domain, merge->layer->target, 0) == 0;
 	if (mirror == DISK_MIRROR_READY) {
-		pivot_guest(merge);
+		snapshot_work_pivot(work, merge->layer->target, &merge->end);
 		return true;
 	}
+	snapshot_work_tell_progress(work, work->order->snapshot->id, &merge->job);
 	if (mirror == DISK_MIRROR_COPIES &&
 	    (work->state != VIR_DOMAIN_PAUSED || merge->held_until_ms))
 		watch_pace(merge);
@@ -279,7 +262,7 @@ static bool drive_job(struct merge *merge, enum disk_mirror mirror)
 /* False: there is an outcome. */
 static bool merge_turn(struct merge *merge, uint64_t look_ms)
 {
-	static const struct outcome goes_on = { OUTCOME_TIMEOUT, "it is being merged" };
+	static const struct outcome goes_on = { OUTCOME_GOES_ON, "" };
 	const Wire__Disk *disk = snapshot_work_disk(merge->work, merge->layer->target);
 	const char *above_top = image_above(disk, merge->layer->top);
 	const char *above_below = image_above(disk, merge->layer->below);
@@ -312,7 +295,7 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 	if (drive_job(merge, mirror))
 		return true;
 	if (now_ms < merge->until_ms ||
-	    (merge->held_until_ms && now_ms < merge->held_until_ms + SLICE_MS)) {
+	    (merge->held_until_ms && now_ms < merge->held_until_ms + DISK_JOB_SLICE_MS)) {
 		clock_sleep(look_ms);
 		return true;
 	}
@@ -326,14 +309,12 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 void snapshot_merge(struct snapshot_work *work)
 {
 	struct merge merge = { .work = work, .layer = work->order->snapshot->layers[0],
-			       .kept = &work->request->guest->merge,
-			       .until_ms = clock_ms() + SLICE_MS };
-	uint64_t look_ms = LOOK_MIN_MS;
+			       .kept = snapshot_work_job(work),
+			       .until_ms = clock_ms() + DISK_JOB_SLICE_MS };
+	uint64_t look_ms = DISK_JOB_LOOK_MIN_MS;
 
-	if (merge.kept->op != work->order->op)
-		*merge.kept = (struct vm_merge){ .op = work->order->op };
 	if (work->order->step == WIRE__DOM_SNAPSHOT__STEP__END_MERGE)
 		outcome_set(&merge.end, OUTCOME_CANCELLED, "%s", "");
 	while (merge_look(&merge) && merge_turn(&merge, look_ms))
-		look_ms += look_ms < LOOK_MAX_MS ? LOOK_MIN_MS : 0;
+		look_ms += look_ms < DISK_JOB_LOOK_MAX_MS ? DISK_JOB_LOOK_MIN_MS : 0;
 }

@@ -58,7 +58,7 @@ const Wire__Disk *snapshot_work_disk(const struct snapshot_work *work, const cha
 bool snapshot_work_resume(struct snapshot_work *work)
 {
 	if (!work->order->runs || work->state != VIR_DOMAIN_PAUSED ||
-	    work->reason == VIR_DOMAIN_PAUSED_IOERROR || virDomainResume(work->domain) == 0)
+	    snapshot_work_is_stopped_by_disk(work) || virDomainResume(work->domain) == 0)
 		return true;
 	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "it cannot be resumed: %s",
 		    connection_error());
@@ -91,6 +91,10 @@ static void snapshot_run_step(struct snapshot_work *work)
 
 	if (order->step == STEP(TIDY))
 		snapshot_tidy(work);
+	else if (order->move && order->step == STEP(RESUME))
+		snapshot_resume_on_copy(work);
+	else if (order->move)
+		snapshot_copy(work);
 	else if (!order->snapshot || !order->snapshot->n_layers)
 		outcome_set(&work->outcome, OUTCOME_FAILED, "the request names no disk");
 	else if (order->step == STEP(MAKE))
@@ -111,6 +115,8 @@ static void snapshot_without_domain(struct snapshot_work *work, int error)
 
 	if (is_forgotten && work->order->step == STEP(TIDY))
 		snapshot_tidy(work);
+	else if (is_forgotten && work->order->move)
+		outcome_set(&work->outcome, OUTCOME_HOPELESS, "%s", "");
 	else if (is_forgotten && merges)
 		outcome_set(&work->outcome, OUTCOME_REFUSED,
 			    "libvirt has forgotten the guest, which may stand still. Nothing is "

@@ -40,7 +40,7 @@ apply_fn apply_genesis, apply_node_report, apply_node_verdict, apply_node_freeze
 apply_fn apply_vm_add, apply_vm_edit, apply_vm_remove, apply_vm_set, apply_vm_want, apply_vm_move,
 	apply_vm_cancel, apply_vm_accept, apply_vm_live, apply_vm_needs, apply_vm_change;
 apply_fn apply_vm_step, apply_vm_report;
-apply_fn apply_snapshot_ask, apply_snapshot_step;
+apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
 	apply_fence_result, apply_went_alone;
 apply_fn apply_self_fence_set, apply_self_fence_silent;

@@ -12,6 +12,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/apply_template.h"
+#include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
@@ -91,6 +92,9 @@ static const Wire__Disk *disk_of_other(const Wire__Essence *essence, const Wire_
 
 	if (!disk && lives)
 		disk = find_clashing_disk(essence, other->live);
+	for (size_t i = 0; !disk && i < essence->n_disks; i++)
+		if (disk_move_holds(other, essence->disks[i]->source))
+			disk = essence->disks[i];
 	return disk || !other->change ? disk : find_clashing_disk(essence, other->change->essence);
 }
 

@@ -125,7 +125,7 @@ void exec_ask_start(struct vm_context *context)
 	start->elsewhere =
 		host_resource_ran_elsewhere(context->core->state, context->vm, context->core->node);
 	shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
-	start->files = exec_snapshot_files(context->vm);
+	start->files = exec_snapshot_files(context->core->state, context->vm);
 	start->paused = context->vm->parked;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_START;
 	request->start = start;
@@ -304,7 +304,7 @@ void exec_ask_restore(struct vm_context *context)
 	request->body_case = WIRE__AGENT_REQUEST__BODY_RESTORE;
 	request->restore = wire_new(&wire__dom_restore__descriptor);
 	wire_set(&request->restore->path, context->vm->image);
-	request->restore->files = exec_snapshot_files(context->vm);
+	request->restore->files = exec_snapshot_files(context->core->state, context->vm);
 	if (context->vm->reverted)
 		wire_set(&request->restore->xml, context->vm->xml);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -315,8 +316,16 @@ static void run_snapshot(struct vm_context *context)
 	      context->core->now_ms >= local->state_ms + MERGE_PAUSE_MS)))
 		exec_report(context, SAYS(PAUSED), CAUSE(UNKNOWN),
 			    disk_pause_by_disk(local->reason) ? local->text : "");
+	else if (domain_is(context, STATE(RUNNING)) && context->vm->disk_move &&
+		 disk_pause_by_disk(context->vm->seen_reason))
+		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	exec_snapshot(context);
 	exec_tell_ready(context);
+}
+
+static bool has_image_work(const Wire__Vm *vm)
+{
+	return vm->action == WIRE__VM__ACTION__SNAPSHOT || disk_move_is_due(vm);
 }
 
 static void phase_run(struct vm_context *context)
@@ -327,7 +336,7 @@ static void phase_run(struct vm_context *context)
 	}
 	if (exec_trouble(context))
 		return;
-	if (context->vm->action == WIRE__VM__ACTION__SNAPSHOT && !is_absent(context)) {
+	if (has_image_work(context->vm) && !is_absent(context)) {
 		run_snapshot(context);
 		return;
 	}
@@ -404,6 +413,8 @@ static void phase_stopping(struct vm_context *context)
 		tell_overdue(context);
 	if (context->vm->force)
 		ask_once(context, SLOT_SIDE, ASK_KILL);
+	else if (disk_move_is_due(context->vm))
+		exec_disk_move(context);
 	else if (context->local->slots[SLOT_CHANGE].kind == ASK_SNAPSHOT)
 		return; /* A guest that is paused or frozen for a moment would not shut down. */
 	else if (!exec_busy(context, SLOT_MAIN) && !exec_too_soon(context, ASK_STOP))
@@ -729,7 +740,7 @@ static void run_unknown(struct vm_context *context)
 	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && is_self(context, vm->owner))
 		phase_stopping(context);
 	/* libvirt can forget a guest that a merge has paused; the agent then says so. */
-	else if (vm->phase == WIRE__VM__PHASE__RUN && vm->action == WIRE__VM__ACTION__SNAPSHOT &&
+	else if (vm->phase == WIRE__VM__PHASE__RUN && has_image_work(vm) &&
 		 is_self(context, vm->owner))
 		exec_snapshot(context);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/volume/resize.h"
 #include "csv/volume.h"
 #include "messages/volume.h"
@@ -60,7 +61,7 @@ const Wire__Vm *lvm_disks_user(const struct state *state, const char *path)
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
 		if (definition_needs_path(vm->essence, path) ||
-		    definition_needs_path(vm->live, path) ||
+		    definition_needs_path(vm->live, path) || disk_move_holds(vm, path) ||
 		    (vm->change && definition_needs_path(vm->change->essence, path)))
 			return vm;
 	}

@@ -123,6 +123,9 @@ bool volume_has_disk_of(const Wire__Volume *volume, const Wire__Vm *vm)
 {
 	const Wire__Essence *is = vm_in_force(vm);
 
+	if (vm->disk_move && (volume_holds(volume->target, vm->disk_move->to) ||
+			      volume_holds(volume->target, vm->disk_move->from)))
+		return true;
 	return (is && volume_has_part_of(volume, is)) ||
 	       (vm->essence && volume_has_part_of(volume, vm->essence));
 }

@@ -52,3 +52,13 @@ check_by_boot() { # NAME
 	steps_are_true
 }
 has_booted_since() { (($(step_boots) > $1)); }
+
+# A volume "second" that all nodes have, also after a boot; the machine sees it in $second.
+second=$lab_dir/shared/.second
+add_second_volume() {
+	local node
+	mkdir -p "$second"
+	for node in $(nodes); do lab exec "$node" ln -sfn /clusterstorage/.second /var/second; done
+	done_ ctl volume add second dir:/var/second --declared-shared
+}
+disk_of() { vm_of "$1" '[k["source"] for k in d["essence"]["disks"] if k["target"] == "'"$2"'"][0]'; }

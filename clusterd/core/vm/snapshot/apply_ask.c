@@ -24,6 +24,8 @@ enum { RECORD_RESERVE = 6 * 1024 };
 
 bool apply_snapshots_idle(struct apply *apply, const Wire__Vm *vm)
 {
+	if (vm->disk_move)
+		return apply_disk_move_refuse(apply, vm);
 	return !snapshots_are_busy(vm) || REFUSED(BUSY, MSG_SNAPSHOT_BUSY, vm->name, vm->name);
 }
 
@@ -49,7 +51,7 @@ static bool is_stopped(const Wire__Vm *vm)
 	return apply_vm_is_off(vm) && vm->wanted == WIRE__VM__WANTED__STOPPED && !vm->n_maybe;
 }
 
-static bool vm_takes_work(struct apply *apply, const Wire__Vm *vm)
+bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm)
 {
 	if (vm->phase == PHASE(RUN) && vm->wanted != WIRE__VM__WANTED__STOPPED)
 		return running_vm_is_free(apply, vm);
@@ -81,7 +83,7 @@ static void want_start(struct apply *apply, Wire__Vm *vm, bool parked)
 	record_text(&vm->detail, "");
 }
 
-static void begin_request(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind)
+void apply_snapshots_begin_request(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind)
 {
 	apply_vm_op_new(apply, vm, kind, 0);
 	if (apply_vm_is_off(vm))
@@ -98,7 +100,8 @@ static bool essence_has_image(const Wire__Essence *essence, const char *image)
 	return false;
 }
 
-static bool image_is_own(struct apply *apply, const Wire__Vm *vm, const char *image)
+const Wire__Vm *apply_snapshots_other_user(struct apply *apply, const Wire__Vm *vm,
+					   const char *image)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *other = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
@@ -107,10 +110,17 @@ static bool image_is_own(struct apply *apply, const Wire__Vm *vm, const char *im
 		    (essence_has_image(other->essence, image) ||
 		     essence_has_image(other->live, image) ||
 		     (other->change && essence_has_image(other->change->essence, image))))
-			return REFUSED(WRONG_STATE, MSG_SNAPSHOT_IMAGE_SHARED, vm->name, image,
-				       other->name);
+			return other;
 	}
-	return true;
+	return NULL;
+}
+
+static bool image_is_own(struct apply *apply, const Wire__Vm *vm, const char *image)
+{
+	const Wire__Vm *other = apply_snapshots_other_user(apply, vm, image);
+
+	return !other ||
+	       REFUSED(WRONG_STATE, MSG_SNAPSHOT_IMAGE_SHARED, vm->name, image, other->name);
 }
 
 /* A merge writes to below, and deletes top; a revert only deletes. */
@@ -145,6 +155,13 @@ static bool covers_all_disks(const Wire__VmSnapshot *snapshot, const Wire__Essen
 	return written && written == snapshot->n_layers;
 }
 
+bool apply_snapshots_have_room(struct apply *apply, const Wire__Vm *vm, size_t more)
+{
+	return protobuf_c_message_get_packed_size(&vm->base) + more <=
+		       WIRE_RECORD_MAX - RECORD_RESERVE &&
+	       state_bytes(apply->state, WIRE__TABLE__TABLE_VM) + more <= STATE_VMS_BYTES;
+}
+
 /* The paths come into the definition and its chains, too. */
 static bool record_has_room(struct apply *apply, const Wire__Vm *vm,
 			    const Wire__VmSnapshot *snapshot)
@@ -152,9 +169,7 @@ static bool record_has_room(struct apply *apply, const Wire__Vm *vm,
 	size_t more = 2 * protobuf_c_message_get_packed_size(&snapshot->base) +
 		      (vm->needs ? protobuf_c_message_get_packed_size(&vm->needs->base) : 0);
 
-	return (protobuf_c_message_get_packed_size(&vm->base) + more <=
-			WIRE_RECORD_MAX - RECORD_RESERVE &&
-		state_bytes(apply->state, WIRE__TABLE__TABLE_VM) + more <= STATE_VMS_BYTES) ||
+	return apply_snapshots_have_room(apply, vm, more) ||
 	       REFUSED(LIMIT, MSG_SNAPSHOT_RECORD_FULL, vm->name);
 }
 
@@ -174,7 +189,7 @@ static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnap
 		return REFUSED(EXISTS, MSG_SNAPSHOT_EXISTS, vm->name, given->name);
 	if (vm->n_snapshots >= SNAPSHOTS_MAX)
 		return REFUSED(LIMIT, MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
-	if (!vm_takes_work(apply, vm))
+	if (!apply_snapshots_take_work(apply, vm))
 		return false;
 	if (*given->image && !guest_runs(vm))
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_MEMORY_NOT_RUNNING, vm->name);
@@ -204,7 +219,7 @@ static bool ask_take(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk 
 		       image && vm->needs ? &vm->needs->base : NULL);
 	vm->snapshots = mem_resize(vm->snapshots, vm->n_snapshots + 1, sizeof(*vm->snapshots));
 	vm->snapshots[vm->n_snapshots++] = snapshot;
-	begin_request(apply, vm, KIND(SNAPSHOT));
+	apply_snapshots_begin_request(apply, vm, KIND(SNAPSHOT));
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_TAKE,
 		       snapshot->name, apply->command->who);
 	return true;
@@ -216,13 +231,13 @@ static bool ask_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 {
 	if (snapshots_unfinished(vm) && snapshots_unfinished(vm) != snapshot)
 		return refuse_unfinished(apply, vm);
-	if (!vm_takes_work(apply, vm) || !layers_are_own(apply, vm, snapshot, true))
+	if (!apply_snapshots_take_work(apply, vm) || !layers_are_own(apply, vm, snapshot, true))
 		return false;
 	snapshot->state = SNAPSHOT_STATE(MERGING);
 	snapshot->stalled = false;
 	record_text(&snapshot->text, "");
 	apply_snapshots_drop_memory(apply, snapshot);
-	begin_request(apply, vm, KIND(MERGE));
+	apply_snapshots_begin_request(apply, vm, KIND(MERGE));
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_REMOVE,
 		       snapshot->name, apply->command->who);
 	return true;
@@ -331,20 +346,26 @@ static bool ask_revert(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 
 /* ------------------------------------------------------------------ any of them */
 
-static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk *ask)
+bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, uint64_t digest)
 {
-	Wire__VmSnapshot *snapshot;
-
-	if (!ask->snapshot)
-		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
 	if (state_cluster(apply->state)->halt)
 		return REFUSED(WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
 	if (vm->is_template)
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_TEMPLATE, vm->name, vm->name);
 	if (!apply_vm_may_want(apply, vm) || !apply_vm_unchanging(apply, vm))
 		return false;
-	if (ask->digest != digest_bytes(vm->xml, strlen(vm->xml)))
-		return REFUSED(STALE, MSG_VM_DEFINITION_STALE, vm->name);
+	return digest == digest_bytes(vm->xml, strlen(vm->xml)) ||
+	       REFUSED(STALE, MSG_VM_DEFINITION_STALE, vm->name);
+}
+
+static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk *ask)
+{
+	Wire__VmSnapshot *snapshot;
+
+	if (!ask->snapshot)
+		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
+	if (!apply_snapshots_may_ask(apply, vm, ask->digest))
+		return false;
 	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__TAKE)
 		return ask_take(apply, vm, ask);
 	snapshot = snapshots_named(vm, ask->snapshot->name);
@@ -371,15 +392,6 @@ void apply_snapshot_ask(struct apply *apply)
 
 /* ------------------------------------------------------------------ other requests */
 
-static int count_on_disk(const Wire__Vm *vm, const char *target)
-{
-	int count = 0;
-
-	for (size_t i = 0; i < vm->n_snapshots; i++)
-		count += snapshots_layer(vm->snapshots[i], target) != NULL;
-	return count;
-}
-
 static bool layer_is_kept(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
 			  const Wire__SnapshotLayer *layer, const Wire__Essence *essence)
 {
@@ -390,7 +402,7 @@ static bool layer_is_kept(struct apply *apply, const Wire__Vm *vm, const Wire__V
 	    strcmp(now->format, then->format) != 0 || !domain_disk_is_written(then) ||
 	    then->shareable)
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_DISK_KEPT, layer->target, vm->name,
-			       count_on_disk(vm, layer->target));
+			       snapshots_on_disk(vm, layer->target));
 	return !host_resource_is_written(essence, layer->below) ||
 	       REFUSED(INVALID, MSG_SNAPSHOT_IMAGE_KEPT, layer->below, snapshot->name, vm->name);
 }
@@ -425,8 +437,8 @@ bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm)
 {
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
 
-	if (vm->action != WIRE__VM__ACTION__SNAPSHOT || !snapshot ||
-	    snapshot->state != SNAPSHOT_STATE(MERGING))
+	if (vm->action != WIRE__VM__ACTION__SNAPSHOT ||
+	    (!vm->disk_move && (!snapshot || snapshot->state != SNAPSHOT_STATE(MERGING))))
 		return false;
 	vm->cancel = true;
 	apply->id = vm->id;

@@ -2,10 +2,26 @@
 #ifndef CLUSTERD_CORE_VM_SNAPSHOT_APPLY_PRIVATE_H
 #define CLUSTERD_CORE_VM_SNAPSHOT_APPLY_PRIVATE_H
 
-/* The changes of a VM's snapshots that the files apply_*.c of this folder share. */
+/* The checks and changes that the files apply_*.c of this folder and of ../disk_move share. */
 
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+
+/* These two refuse: by the cluster and the definition that the proposer saw; by the VM's state. */
+bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, uint64_t digest);
+bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm);
+/* Whether the VM's record can grow by so many bytes. */
+bool apply_snapshots_have_room(struct apply *apply, const Wire__Vm *vm, size_t more);
+/* Another VM that has the image, or is built on it; NULL: none. */
+const Wire__Vm *apply_snapshots_other_user(struct apply *apply, const Wire__Vm *vm,
+					   const char *image);
+/* Begins the operation, and parks a VM that is off. */
+void apply_snapshots_begin_request(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind);
+
+/* ../disk_move/apply_disk_move.c, for a VM with a move: refuses a request, and is false. */
+bool apply_disk_move_refuse(struct apply *apply, const Wire__Vm *vm);
+/* The move ends with the QEMU that it began in. */
+void apply_disk_move_settle(struct apply *apply, Wire__Vm *vm);
 
 /* The record has this definition, with these images below its disks. */
 void apply_snapshots_define(Wire__Vm *vm, const char *xml, const Wire__Essence *essence);

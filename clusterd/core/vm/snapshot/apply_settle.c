@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
+#include "messages/disk_move.h"
 #include "messages/snapshot.h"
 #include "wire/message.h"
 
@@ -86,11 +88,10 @@ static const Wire__Operation *own_operation(struct apply *apply, const Wire__Vm 
 	const Wire__Operation *op =
 		apply_op_running(apply, vm->op) ? state_operation(apply->state, vm->op) : NULL;
 
-	if (!op)
-		return NULL;
-	return op->kind == KIND(SNAPSHOT) || op->kind == KIND(MERGE) || op->kind == KIND(REVERT)
-		       ? op
-		       : NULL;
+	if (op && (op->kind == KIND(SNAPSHOT) || op->kind == KIND(MERGE) ||
+		   op->kind == KIND(REVERT) || op->kind == KIND(DISK_MOVE)))
+		return op;
+	return NULL;
 }
 
 /* The operation runs on until the VM is free for the next request. */
@@ -123,11 +124,11 @@ void apply_snapshots_end_operation(struct apply *apply, Wire__Vm *vm)
 
 	if (!op)
 		return;
-	if (*failure)
-		apply_vm_op_end(apply, vm,
-				message_is(failure, MSG_SNAPSHOT_CANCELLED) ? OUTCOME(CANCELLED)
-									    : OUTCOME(FAILED),
-				failure);
+	if (message_is(failure, MSG_SNAPSHOT_CANCELLED) ||
+	    message_is(failure, MSG_DISK_MOVE_CANCELLED))
+		apply_vm_op_end(apply, vm, OUTCOME(CANCELLED), failure);
+	else if (*failure)
+		apply_vm_op_end(apply, vm, OUTCOME(FAILED), failure);
 	else if (op->kind == KIND(SNAPSHOT) && vm->n_snapshots)
 		apply_vm_op_end(apply, vm, OUTCOME(DONE), vm->snapshots[vm->n_snapshots - 1]->text);
 	else
@@ -212,7 +213,7 @@ static void begin_work(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot
 static void settle_running_vm(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
 {
 	const Wire__VmSnapshot *due = snapshot && !snapshot->stalled ? snapshot : NULL;
-	bool has_work = due || vm->n_unused;
+	bool has_work = due || disk_move_is_due(vm) || vm->n_unused;
 
 	vm->reverted = 0;
 	if (snapshot && snapshot->state == SNAPSHOT_STATE(MERGING))
@@ -237,6 +238,7 @@ void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm)
 		unpark(vm);
 	if (vm->action == WIRE__VM__ACTION__SNAPSHOT && vm->phase != PHASE(RUN))
 		vm->action = WIRE__VM__ACTION__NO_ACTION;
+	apply_disk_move_settle(apply, vm);
 	if (vm->phase == PHASE(RUN)) {
 		settle_running_vm(apply, vm, snapshot);
 	} else if (snapshot && apply_vm_is_off(vm)) {
@@ -266,6 +268,7 @@ void apply_snapshots_void(struct apply *apply, Wire__Vm *vm)
 
 	if (vm->parked)
 		unpark(vm);
+	record_message((ProtobufCMessage **)&vm->disk_move, NULL);
 	if (snapshot && snapshot->state == SNAPSHOT_STATE(MAKING))
 		apply_snapshots_drop(apply, vm, snapshot, false);
 }

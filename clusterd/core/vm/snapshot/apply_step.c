@@ -4,6 +4,7 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
@@ -97,12 +98,13 @@ static bool step_put_off(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *sn
 	return true;
 }
 
-/* Files become unused only by steps about a snapshot, and none of these is due. */
+/* Files become unused only by steps about a snapshot or a move, and none of these is due. */
 static bool step_tidied(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotStep *step)
 {
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
 
-	if (step->snapshot != vm->action_op || (snapshot && !snapshot->stalled))
+	if (step->snapshot != vm->action_op || (snapshot && !snapshot->stalled) ||
+	    disk_move_is_due(vm))
 		return false;
 	if (step->text[0])
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_SNAPSHOT_FILES_STAY,

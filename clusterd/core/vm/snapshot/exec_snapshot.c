@@ -9,7 +9,9 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+#include "clusterd/core/volume/lvm_disks.h"
 #include "messages/snapshot.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -31,7 +33,7 @@ static uint64_t step_tag(const Wire__Vm *vm, const Wire__VmSnapshot *snapshot, u
 	return digest_finish(digest_add_u64(digest, step));
 }
 
-static bool step_reported_lately(struct vm_context *context, uint64_t tag)
+bool exec_snapshot_reported_lately(struct vm_context *context, uint64_t tag)
 {
 	struct local_vm *local = context->local;
 	const struct core *core = context->core;
@@ -84,7 +86,7 @@ static void report_step(struct vm_context *context, const Wire__VmSnapshot *snap
 	Wire__SnapshotStep step = WIRE__SNAPSHOT_STEP__INIT;
 	Wire__Command command = WIRE__COMMAND__INIT;
 
-	if (step_reported_lately(context, step_tag(vm, snapshot, what)))
+	if (exec_snapshot_reported_lately(context, step_tag(vm, snapshot, what)))
 		return;
 	step.vm = vm->id;
 	step.generation = vm->generation;
@@ -152,18 +154,39 @@ static bool report_answer(struct vm_context *context, const Wire__VmSnapshot *sn
 
 /* ------------------------------------------------------------------ requests */
 
+Wire__DomSnapshot *exec_snapshot_order(struct vm_context *context, uint64_t tag, uint32_t more_ms)
+{
+	Wire__AgentRequest *request =
+		exec_new_ask(context, SLOT_CHANGE, ASK_SNAPSHOT, STEP_MS + more_ms);
+
+	request->body_case = WIRE__AGENT_REQUEST__BODY_SNAPSHOT;
+	request->snapshot = wire_new(&wire__dom_snapshot__descriptor);
+	context->local->slots[SLOT_CHANGE].op = request->snapshot->op = tag;
+	wire_free(steal_ptr(context->local->live));
+	return request->snapshot;
+}
+
+/* The name of an image that a disk has left may have been given to another disk since. */
+static void list_unused(const struct state *state, const Wire__Vm *vm, size_t *ret_n, char ***ret)
+{
+	_cleanup_(freep) char **paths = mem_new_array(char *, vm->n_unused + 1);
+	size_t n = 0;
+
+	for (size_t i = 0; i < vm->n_unused; i++)
+		if (!lvm_disks_user(state, vm->unused[i]))
+			paths[n++] = vm->unused[i];
+	record_texts(ret_n, ret, paths, n);
+}
+
 static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapshot,
 		     Wire__DomSnapshot__Step step)
 {
 	const Wire__Vm *vm = context->vm;
 	uint64_t save_ms = state_setting_number(context->core->state, SET_VM_SAVE_TIMEOUT_S) * 1000;
 	bool saves = step == ORDER(SWITCH) && *snapshot->image;
-	Wire__AgentRequest *request = exec_new_ask(context, SLOT_CHANGE, ASK_SNAPSHOT,
-						   STEP_MS + (saves ? (uint32_t)save_ms : 0));
-	Wire__DomSnapshot *order = wire_new(&wire__dom_snapshot__descriptor);
+	Wire__DomSnapshot *order = exec_snapshot_order(context, step_tag(vm, snapshot, step),
+						       saves ? (uint32_t)save_ms : 0);
 
-	context->local->slots[SLOT_CHANGE].op = order->op = step_tag(vm, snapshot, step);
-	wire_free(steal_ptr(context->local->live));
 	order->step = step;
 	order->snapshot = snapshot ? wire_dup(&snapshot->base) : NULL;
 	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING &&
@@ -172,9 +195,7 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 	if (step == ORDER(MAKE))
 		wire_set(&order->xml, vm->xml);
 	if (step == ORDER(TIDY))
-		record_texts(&order->n_unused, &order->unused, vm->unused, vm->n_unused);
-	request->body_case = WIRE__AGENT_REQUEST__BODY_SNAPSHOT;
-	request->snapshot = order;
+		list_unused(context->core->state, vm, &order->n_unused, &order->unused);
 }
 
 static Wire__DomSnapshot__Step next_order(const struct vm_context *context,
@@ -200,12 +221,17 @@ void exec_snapshot(struct vm_context *context)
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(context->vm);
 	Wire__DomSnapshot__Step order;
 
+	if (disk_move_is_due(context->vm)) {
+		exec_disk_move(context);
+		return;
+	}
 	if (exec_busy(context, SLOT_CHANGE))
 		return;
 	if (snapshot && snapshot->stalled)
 		snapshot = NULL;
 	order = next_order(context, snapshot, done);
 	if (!done || done->op != step_tag(context->vm, snapshot, order) ||
+	    done->code == CODE(STILL_RUNS) ||
 	    (!report_answer(context, snapshot, order, done) &&
 	     !exec_too_soon(context, ASK_SNAPSHOT)))
 		ask_step(context, snapshot, order);
@@ -213,7 +239,7 @@ void exec_snapshot(struct vm_context *context)
 
 /* ------------------------------------------------------------------ starts */
 
-Wire__SnapshotFiles *exec_snapshot_files(const Wire__Vm *vm)
+Wire__SnapshotFiles *exec_snapshot_files(const struct state *state, const Wire__Vm *vm)
 {
 	const Wire__VmSnapshot *reverted =
 		vm->reverted ? snapshots_with_id(vm, vm->reverted) : NULL;
@@ -223,7 +249,7 @@ Wire__SnapshotFiles *exec_snapshot_files(const Wire__Vm *vm)
 	if (!vm->n_snapshots && !vm->n_unused)
 		return NULL;
 	files = wire_new(&wire__snapshot_files__descriptor);
-	record_texts(&files->n_unused, &files->unused, vm->unused, vm->n_unused);
+	list_unused(state, vm, &files->n_unused, &files->unused);
 	files->reverted = reverted ? wire_dup(&reverted->base) : NULL;
 	if (merging && merging->state == SNAPSHOT_STATE(MERGING))
 		files->merging = wire_dup(&merging->base);

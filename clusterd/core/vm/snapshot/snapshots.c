@@ -49,18 +49,27 @@ Wire__Disk *snapshots_disk(const Wire__Essence *essence, const char *target)
 	return NULL;
 }
 
+int snapshots_on_disk(const Wire__Vm *vm, const char *target)
+{
+	int count = 0;
+
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		count += snapshots_layer(vm->snapshots[i], target) != NULL;
+	return count;
+}
+
 bool snapshots_are_switching(const Wire__Vm *vm)
 {
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
 
-	return snapshot && snapshot->state == SNAPSHOT_STATE(SWITCHING);
+	return vm->disk_move || (snapshot && snapshot->state == SNAPSHOT_STATE(SWITCHING));
 }
 
 bool snapshots_are_busy(const Wire__Vm *vm)
 {
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
 
-	return vm->action == WIRE__VM__ACTION__SNAPSHOT || vm->parked ||
+	return vm->action == WIRE__VM__ACTION__SNAPSHOT || vm->parked || vm->disk_move ||
 	       (snapshot && snapshot->state != SNAPSHOT_STATE(MERGING));
 }
 

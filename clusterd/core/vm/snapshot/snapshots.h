@@ -39,10 +39,11 @@ Wire__VmSnapshot *snapshots_with_id(const Wire__Vm *vm, uint64_t id);
 Wire__VmSnapshot *snapshots_unfinished(const Wire__Vm *vm);
 Wire__SnapshotLayer *snapshots_layer(const Wire__VmSnapshot *snapshot, const char *target);
 Wire__Disk *snapshots_disk(const Wire__Essence *essence, const char *target);
+int snapshots_on_disk(const Wire__Vm *vm, const char *target);
 
 /* Nothing else may change the VM, move it, or let it run. */
 bool snapshots_are_busy(const Wire__Vm *vm);
-/* The record names images that the guest may not be on yet. */
+/* The record and libvirt may name different images, and the record is right. */
 bool snapshots_are_switching(const Wire__Vm *vm);
 /* The VM is to leave its node, or to stop with the cluster: a merge must not hold that up. */
 bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm);

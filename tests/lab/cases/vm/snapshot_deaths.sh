@@ -6,11 +6,8 @@
 # limit: 1500
 # LAB_DEATHS says how many, LAB_SEED and LAB_VICTIMS which; a thousand need LAB_LIMIT=20000, too.
 . "$lab_home/lib/steps.sh"
+. "$lab_home/lib/deaths.sh"
 name=stepper
-deaths=${LAB_DEATHS:-30}
-RANDOM=${LAB_SEED:-1}
-all="qemu qemu qemu qemu agent agent+qemu libvirtd clusterd clusterd+qemu clusterd+qemu"
-read -ra victims <<<"${LAB_VICTIMS:-$all}"
 declare -A low high takes_ms hits
 made=0
 
@@ -42,40 +39,15 @@ choose_request() {
 	fi
 }
 
-# On the node: KIND VICTIM SECONDS COMMAND... A daemon that stands still for a moment lets the guest get
-# ahead of the record.
-# shellcheck disable=SC2016
-strike='
-	kind=$1 victim=$2 delay=$3
-	qemu() { pgrep -f "^[^ ]*qemu-system[^ ]* -name"; }
-	agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") daemon=$(cat /run/lab/clusterd.pid) guest=$(qemu)
-	"${@:4}" || exit
-	[[ $kind != revert || $victim != *qemu ]] ||
-		for _ in {1..300}; do guest=$(qemu) && break; sleep 0.01; done
-	sleep "$delay"
-	case $victim in
-	qemu) kill -KILL $guest ;;
-	agent) kill -KILL $agent ;;
-	agent+qemu) kill -KILL $agent $guest ;;
-	libvirtd) kill -KILL "$(cat /run/lab/libvirtd.pid)" ;;
-	clusterd) kill -KILL $daemon ;;
-	clusterd+qemu) kill -STOP $daemon && sleep 0.4; kill -KILL $guest $daemon ;;
-	esac || true'
-
 # The moment of a death is anywhere in the time that such a request took at first.
 request_and_kill() { # VICTIM NODE
-	local ms=$((RANDOM % ${takes_ms[$kind]})) delay
+	local ms=$((RANDOM % ${takes_ms[$kind]}))
 	if [[ $kind == revert ]]; then
 		[[ $1 != *qemu ]] || ms=$((ms / 2))
 		done_ ctl vm stop $name --force
 		expect_revert "${low[$snapshot]}" "${high[$snapshot]}"
 	fi
-	printf -v delay '%d.%03d' $((ms / 1000)) $((ms % 1000))
-	note "${words[*]}, and after $delay s $1 of $2 dies"
-	lab exec "$2" bash -c "$strike" strike "$kind" "$1" "$delay" \
-		"$LAB_BUILD/clusterctl/clusterctl" vm snapshot "${words[@]}" --no-wait >"$scratch/asked" 2>&1 ||
-		fail "${words[*]}: $(cat "$scratch/asked")"
-	[[ $1 != node ]] || lab kill "$2"
+	ask_and_strike "$kind" "$1" "$2" $ms vm snapshot "${words[@]}"
 }
 
 is_reverted() { [[ $(vm_of $name 'not d["parked"] and not d["op"]') == true ]]; }
@@ -98,9 +70,7 @@ one_death() { # VICTIM
 	else
 		steps_on
 	fi
-	[[ $1 != node ]] || lab start "$node"
-	[[ $1 != clusterd* ]] || until_true "its daemon is back" another_daemon "$node" "$daemon"
-	[[ $1 == qemu ]] || until_true "all are up" all_up
+	bring_back "$1" "$node" "$daemon"
 	check_by_boot $name
 	until_true "all is finished" is_at_rest
 	[[ $kind != add && $kind != memory ]] || high[$snapshot]=$(last_step)
@@ -109,13 +79,10 @@ one_death() { # VICTIM
 
 timed() { # KIND WORD...
 	done_ ctl vm snapshot "${@:2}"
-	takes_ms[$1]=$(ctl operation list --json | field 'max((o["id"], o["ended_ms"] - o["begun_ms"]) for o in d)[1]')
+	takes_ms[$1]=$(last_operation_ms)
 }
 
-# shellcheck disable=SC2046
-may_fence $(nodes)
-done_ ctl settings set fence.budget 64
-done_ ctl settings set fence.budget_window_s 60
+allow_deaths
 add_stepping $name
 timed revert add $name first
 done_ ctl vm start $name
@@ -126,10 +93,7 @@ done_ ctl vm snapshot remove $name first
 timed add add $name first
 done_ ctl vm snapshot remove $name first
 
-for ((death = 1; death <= deaths; death++)); do
-	note "death $death of $deaths"
-	if ((death % 50 == 10)); then one_death node; else one_death "${victims[RANDOM % ${#victims[@]}]}"; fi
-done
+die_in_turn 30
 
 for snapshot in $(names); do done_ ctl vm snapshot remove $name "$snapshot"; done
 check_by_boot $name

@@ -10,46 +10,9 @@
 #include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
 #include "messages/snapshot.h"
-#include "tests/trace/images.h"
-#include "tests/trace/world.h"
+#include "tests/unit/clusterd/core/vm/images_world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
-
-#define VM IMAGES_VM
-#define DISK(target)                                                                               \
-	"<disk type='file' device='disk'><driver name='qemu' type='raw'/>"                         \
-	"<source file='/clusterstorage/shared/" target ".raw'/>"                                   \
-	"<target dev='" target "' bus='virtio'/></disk>"
-#define DEFINITION(disks)                                                                          \
-	"<domain type='qemu'><name>" VM "</name><uuid>00000000-0000-4000-8000-000000000033</uuid>" \
-	"<memory unit='MiB'>64</memory><os><type arch='x86_64' machine='pc'>hvm</type></os>"       \
-	"<devices>" disks "</devices></domain>"
-#define BOTH_DISKS DEFINITION(DISK("vda") DISK("vdb"))
-#define CODE(x) WIRE__AGENT_REPLY__CODE__##x
-#define STEP(x) WIRE__DOM_SNAPSHOT__STEP__##x
-#define REFUSED(answer, message) CU_ASSERT(said_has(answer, SAID(message)))
-
-/* The refusal, or "". Takes the request over. */
-static const char *request(struct world *world, const char *verb, json_t *json)
-{
-	static struct api_error refusal;
-	static uint64_t serial;
-	const struct command_source source = { .state = core_state(world_core(world, 1)), .node = 1,
-					       .random = ++serial, .who = "admin" };
-	_cleanup_(wire_freep) Wire__Command *command = NULL;
-	int r;
-
-	json_object_set_new(json, "do", json_string(verb));
-	r = command_make(verb, json, &source, &command, &refusal);
-	json_decref(json);
-	if (r < 0)
-		return refusal.text;
-	free(command->who);
-	world_ask(world, 1, command);
-	command->who = (char *)protobuf_c_empty_string;
-	return world_verdict(world)->code == WIRE__VERDICT__CODE__OK ? ""
-								     : world_verdict(world)->text;
-}
 
 static const char *take(struct world *world, const char *name)
 {
@@ -70,31 +33,11 @@ static const char *revert(struct world *world, const char *name, bool start)
 				 BOTH_DISKS, "start", start));
 }
 
-static void want(struct world *world, Wire__Vm__Wanted wanted)
-{
-	world_want(world, VM, wanted);
-	world_settle(world, 1000);
-}
-
-static const Wire__Operation *last_operation(struct world *world)
-{
-	const struct state *state = core_state(world_core(world, 1));
-
-	return state_at(state, WIRE__TABLE__TABLE_OPERATION,
-			state_count(state, WIRE__TABLE__TABLE_OPERATION) - 1);
-}
-
 /* It runs on n2, with the snapshots a and b of its writes 1 and 2, and has written 3. */
 static struct world *world_with_snapshots(void)
 {
-	struct world *world = world_new(3);
+	struct world *world = world_with_images();
 
-	images_reset("/clusterstorage/shared/vda.raw", "/clusterstorage/shared/vdb.raw");
-	world_raise_level(world, FEATURE_SNAPSHOTS);
-	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s,s:[s]}", "xml", BOTH_DISKS,
-								  "preferred_owners", "n2")), "");
-	world_settle(world, 1000);
-	CU_ASSERT_FATAL(world_has(world, VM, 2));
 	for (const char *const *name = (const char *const[]){ "a", "b", NULL }; *name; name++) {
 		images_write();
 		CU_ASSERT_STRING_EQUAL(take(world, *name), "");
@@ -117,25 +60,6 @@ static void check_rest(struct world *world, uint64_t write)
 }
 
 enum task { TAKE, MERGE_NEWEST, MERGE_OLDER, REVERT, TASKS };
-enum death { NODE, DAEMON, AGENT, GUEST, STOP, DEATHS };
-
-static void strike(struct world *world, enum death death)
-{
-	const Wire__Vm *vm = world_vm(world, VM);
-
-	if (death == NODE)
-		world_kill_node(world, 2);
-	else if (death == AGENT)
-		world_kill_agent(world, 2);
-	else if (death == STOP)
-		world_want(world, VM, WIRE__VM__WANTED__STOPPED);
-	else if (death == GUEST && vm->phase == WIRE__VM__PHASE__RUN)
-		world_copy_ends(world, VM, 2, WIRE__VM_REPORT__CAUSE__CRASHED);
-	if (death != DAEMON)
-		return;
-	world_kill_daemon(world, 2);
-	world_start_daemon(world, 2);
-}
 
 /* False: the task was over before that many steps. */
 static bool die_after(unsigned steps, enum task task, bool is_off, enum death death)

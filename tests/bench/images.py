@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Snapshots, merges and clones beside virsh and qemu-img, and what a guest feels of them: JSON on standard output."""
-import argparse
-import json
+"""Snapshots, merges, moves and clones beside virsh and qemu-img, and what a guest feels of them; for `volume --images`."""
 import subprocess
 import sys
 import time
 from collections.abc import Callable
 
-sys.dont_write_bytecode = True
 from benchlib import BUILD, TOP, Lab, Tail, median, say, wait_for
 
 NAME = "stepper"
@@ -83,6 +79,16 @@ class Bench:
         self.run("rm", f"{PLACE}/vda.v{number}", f"{PLACE}/vdb.v{number}")
         wait_for("the cluster knows", lambda: self.is_on("/vdb.qcow2"))
 
+    def virsh_move(self, path: str) -> None:
+        self.run("virsh", "blockcopy", NAME, "vdb", path, "--format", "qcow2", "--pivot", "--transient-job")
+
+    def moving_round(self) -> None:
+        """The command also deletes the old image, so its peer does."""
+        self.watch("move", lambda: self.ctl("vm", "disk", "move", NAME, "vdb", "second"))
+        moved = self.lab.vms()[NAME]["essence"]["disks"][1]["source"]
+        self.watch("virsh_move", lambda: (self.virsh_move(f"{PLACE}/vdb.qcow2"), self.run("rm", moved)))
+        wait_for("the cluster knows", lambda: self.is_on("/vdb.qcow2"))
+
     def convert(self) -> None:
         for file, kind in (("vda.raw", "raw"), ("vdb.qcow2", "qcow2")):
             self.run("qemu-img", "convert", "-t", "writeback", "-f", kind, "-O", kind, f"{PLACE}/{file}",
@@ -104,31 +110,27 @@ def measure(lab: Lab, runs: int, mib: int) -> dict[str, object]:
     lab.ctl("vm", "add", "-", "--set", "owners=n1", text=xml)
     wait_for("it writes", bench.steps.lines)
     bench.fill()
+    bench.run("mkdir", "/var/second")
+    bench.ctl("volume", "add", "second", "dir:/var/second", "--declared-shared", "--no-wait")
     for number in range(runs):
         say(f"run {number + 1} of {runs}")
         bench.running_round(number)
+        bench.moving_round()
     bench.ctl("vm", "stop", NAME, "--force")
     for _ in range(runs):
         bench.stopped_round()
     medians = {what: {key: median([run[key] for run in done]) for key in done[0]} for what, done in bench.runs.items()}
-    pairs = (("snapshot", "virsh_snapshot"), ("merge", "virsh_merge"), ("clone", "qemu_img_convert"))
+    pairs = (("snapshot", "virsh_snapshot"), ("merge", "virsh_merge"), ("move", "virsh_move"),
+             ("clone", "qemu_img_convert"))
     return {"mib": mib, "runs": runs, **medians,
             "over_peer": {ours: round(medians[ours]["s"] / medians[peer]["s"], 2) for ours, peer in pairs}}
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--runs", type=int, default=5)
-    parser.add_argument("--mib", type=int, default=1024, help="data that are merged and cloned")
-    options = parser.parse_args()
+def measure_images(runs: int, mib: int) -> dict[str, object]:
     with Lab() as lab:
         switch = (lab.dir / "world.pid").read_text().strip()
         with subprocess.Popen(["nsenter", "-t", switch, "-n", sys.executable, "-c", LISTEN, lab.dir / "steps"]) as ear:
             try:
-                print(json.dumps(measure(lab, options.runs, options.mib), indent=2))
+                return measure(lab, runs, mib)
             finally:
                 ear.kill()
-
-
-if __name__ == "__main__":
-    main()

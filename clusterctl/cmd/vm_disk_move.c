@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm disk move. The cluster makes and deletes image files; the disks of lvm volumes are asked for
+ * and given back here, as vm disk add and vm remove do.
+ */
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/vm/image_size.h"
+#include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/new_disk.h"
+
+enum { MIB = 1 << 20, EXTENT = 4 * MIB };
+
+struct disk_move {
+	const char *vm, *target;
+	json_t *record, *volumes;
+	const json_t *disk, *volume;	/* NULL: the daemon refuses the name */
+	struct image_size size;		/* 0: this machine cannot tell */
+	struct new_disks device;	/* on an lvm volume */
+};
+
+static void disk_move_free(struct disk_move *move)
+{
+	new_disks_free(&move->device);
+	json_decref(move->record);
+	json_decref(move->volumes);
+}
+
+static const json_t *find_by(const json_t *list, const char *key, const char *value)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(list, i, entry)
+		if (field_is(entry, key, value))
+			return entry;
+	return NULL;
+}
+
+static const json_t *find_moving_disk(const json_t *vm, const char *target)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
+		if (strcasecmp(field_text(disk, "target"), target) == 0)
+			return disk;
+	return NULL;
+}
+
+static bool fetch_moving_vm(struct ctl *ctl, const char *name, json_t **ret,
+			    struct ctl_error *ret_error)
+{
+	return ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), ret,
+			      ret_error);
+}
+
+static void measure_moving_disk(struct disk_move *move)
+{
+	const char *path = field_text(move->disk, "source");
+	const json_t *lvm = NULL;
+	const char *name = volume_disk_name(move->volumes, path, &lvm);
+	json_int_t mib = name ? field_number(find_by(json_object_get(lvm, "disks"), "name", name),
+					     "size_mib") : 0;
+
+	if (mib > 0)
+		move->size.bytes = ((uint64_t)mib * MIB + EXTENT - 1) / EXTENT * EXTENT;
+	else
+		image_size_read(path, field_text(move->disk, "format"), &move->size);
+}
+
+static json_t *disk_move_request(const struct cli_call *call, const struct disk_move *move,
+				 bool check)
+{
+	const struct new_disk *device = move->device.n ? &move->device.disks[0] : NULL;
+	json_t *request = json_pack("{s:s,s:s,s:s,s:s,s:s*,s:s*,s:b}", "do", "vm-disk-move", "name",
+				    move->vm, "target", move->target, "volume", cli_word(call, 2),
+				    "format", cli_value(call, "format"), "rate",
+				    cli_value(call, "rate"), "check", check);
+	_cleanup_(freep) char *name =
+		mem_printf("%s/%s", move->vm, device ? device->file : move->target);
+
+	if (volume_disk_is_for(move->volume))
+		json_object_set_new(request, "device", json_string(name));
+	return request;
+}
+
+/* A refusal must come before a device is made, which takes as long as emptying it. */
+static bool disk_move_check(struct ctl *ctl, const struct cli_call *call,
+			    const struct disk_move *move, struct ctl_error *ret_error)
+{
+	json_t *request = disk_move_request(call, move, true), *verdict = NULL;
+	bool ok;
+
+	json_object_set_new(request, "plan", json_true());
+	ok = ctl_change(ctl, request, &verdict, ret_error);
+	json_decref(verdict);
+	return ok;
+}
+
+/* QEMU copies only between images of one size. */
+static bool place_device(struct disk_move *move, struct ctl_error *ret_error)
+{
+	const char *volume = field_text(move->volume, "name");
+	uint64_t bytes = move->size.bytes;
+	_cleanup_(freep) char *word = mem_printf("%s:%" PRIu64 "M", volume, bytes / MIB);
+
+	if (!bytes) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+					    "the size of %s cannot be read: run this as root on a "
+					    "node that has it, and move an image that is neither "
+					    "raw nor qcow2 to a volume with files first",
+					    field_text(move->disk, "source"));
+		return false;
+	}
+	if (bytes % EXTENT) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "a disk on %s has a multiple of 4 MiB: clusterctl vm "
+					    "disk grow %s %s %" PRIu64 "M first", volume, move->vm,
+					    move->target, (bytes / EXTENT + 1) * (EXTENT / MIB));
+		return false;
+	}
+	move->device.vm = move->vm;
+	if (!new_disks_read(&move->device, move->volumes, word, ret_error))
+		return false;
+	new_disks_place(&move->device, 0, field_text(move->disk, "target"));
+	return true;
+}
+
+static bool disk_move_prepare(struct ctl *ctl, const struct cli_call *call, struct disk_move *move,
+			      struct ctl_error *ret_error)
+{
+	if (!fetch_moving_vm(ctl, move->vm, &move->record, ret_error) ||
+	    !ctl_ask_list(ctl, ctl_request("volumes"), &move->volumes, ret_error))
+		return false;
+	move->vm = field_text(move->record, "name");
+	move->disk = find_moving_disk(move->record, move->target);
+	move->volume = find_by(move->volumes, "name", cli_word(call, 2));
+	if (!disk_move_check(ctl, call, move, ret_error))
+		return false;
+	measure_moving_disk(move);
+	return !volume_disk_is_for(move->volume) || place_device(move, ret_error);
+}
+
+static void disk_move_tell_plan(const struct disk_move *move)
+{
+	char size[TEXT_QUANTITY_SIZE], used[TEXT_QUANTITY_SIZE];
+
+	ctl_say("%s would be copied to volume %s, %s.", field_text(move->disk, "source"),
+		field_text(move->volume, "name"),
+		field_is(move->record, "wanted", "stopped")
+			? "with the VM started but its processors stopped"
+			: "and the guest paused for a moment at the end");
+	if (move->size.used)
+		ctl_say("It has %s, and takes %s now.", text_format_bytes(size, move->size.bytes),
+			text_format_bytes(used, move->size.used));
+	if (json_array_size(json_object_get(move->disk, "chain")))
+		ctl_say("The copy has the data of the images that it is built on; these stay.");
+}
+
+static void drop_left_device(struct ctl *ctl, const struct disk_move *move, const char *path,
+			     bool is_over)
+{
+	const json_t *lvm = NULL;
+	const char *name = volume_disk_name(move->volumes, path, &lvm);
+	struct ctl_error error = { 0 };
+
+	if (name && !(is_over && volume_disk_drop(ctl, field_text(lvm, "name"), name, &error)))
+		ctl_say("Once the VM no longer has %s: clusterctl volume set %s drop=%s", path,
+			field_text(lvm, "name"), name);
+	ctl_error_free(&error);
+}
+
+/* The record tells where the disk is, whatever has become of the operation. */
+static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, int exit)
+{
+	const char *from = field_text(move->disk, "source"), *now;
+	struct ctl_error error = { 0 };
+	json_t *vm = NULL;
+	bool is_over = ctl->wait && exit != EXIT_UNKNOWN &&
+		       fetch_moving_vm(ctl, move->vm, &vm, &error) &&
+		       !json_is_object(json_object_get(vm, "disk_move"));
+
+	now = field_text(find_moving_disk(vm, move->target), "source");
+	if (!is_over || strcmp(now, from) != 0)
+		drop_left_device(ctl, move, from, is_over);
+	if (move->device.n && (!is_over || strcmp(now, from) == 0))
+		drop_left_device(ctl, move, move->device.disks[0].path, is_over);
+	if (is_over && strcmp(now, from) != 0)
+		ctl_say("It is %s now.", now);
+	ctl_error_free(&error);
+	json_decref(vm);
+}
+
+int cmd_vm_disk_move(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(disk_move_free) struct disk_move move = { .vm = cli_word(call, 0),
+							    .target = cli_word(call, 1) };
+	struct change change = { .name = move.vm, .done = "the disk of %s is moved" };
+	struct ctl_error error = { 0 };
+	json_t *verdict = NULL;
+	int exit;
+
+	if (!disk_move_prepare(ctl, call, &move, &error))
+		return ctl_fail(ctl, &error);
+	if (cli_has(call, "plan")) {
+		disk_move_tell_plan(&move);
+		return change_run(ctl, disk_move_request(call, &move, move.device.n), &change);
+	}
+	if (!new_disks_make(&move.device, ctl, &error))
+		return ctl_fail(ctl, &error);
+	if (!ctl_change(ctl, disk_move_request(call, &move, false), &verdict, &error)) {
+		if (error.exit != EXIT_UNKNOWN)
+			new_disks_undo(&move.device);
+		return ctl_fail(ctl, &error);
+	}
+	exit = change_finish(ctl, verdict, &change);
+	disk_move_clean_up(ctl, &move, exit);
+	return exit;
+}
