@@ -94,21 +94,34 @@ equal "its files" "$kept" "$(files)"
 check_by_boot $name
 adopted=$(count_events vm.change-adopted,vm.changed-outside)
 
-# The agent stands still while the guest changes images, and libvirtd dies with its notes from before.
-note "libvirtd dies before it has noted that the guest has changed images"
-begin_slow_move second
+# The agent stands still during a move. STEPS leave notes in $notes.old, and libvirtd dies with these.
 # shellcheck disable=SC2016
-done_ on_owner bash -ec '
-	agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") libvirtd=$(cat /run/lab/libvirtd.pid) notes=/run/libvirt/qemu/$1.xml
-	kill -STOP $agent
-	virsh blockjob $1 vda --bandwidth 0
+move_and_forget() { # STEPS
+	begin_slow_move second
+	done_ on_owner bash -ec '
+		agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") libvirtd=$(cat /run/lab/libvirtd.pid)
+		vm=$1 notes=/run/libvirt/qemu/$1.xml
+		kill -STOP $agent
+		eval "$2"
+		kill -STOP $libvirtd
+		mv $notes.old $notes
+		kill -KILL $libvirtd $agent' forget $name "$1"
+}
+
+note "libvirtd dies before it has noted the new image"
+# shellcheck disable=SC2016
+move_and_forget 'sed "/<mirror/,/<.mirror>/d" $notes >$notes.old'
+until_true "it is over" is_free
+until_true "all are up" all_up
+steps_on
+equal "its files" "$kept" "$(files)"
+check_by_boot $name
+
+note "libvirtd dies before it has noted that the guest has changed images"
+# shellcheck disable=SC2016
+move_and_forget 'virsh blockjob $vm vda --bandwidth 0
 	until grep -q "ready=.yes" $notes; do sleep 0.05; done
-	virsh suspend $1
-	cp $notes $notes.old
-	virsh blockjob $1 vda --pivot
-	kill -STOP $libvirtd
-	mv $notes.old $notes
-	kill -KILL $libvirtd $agent' forget $name
+	virsh suspend $vm; cp $notes $notes.old; virsh blockjob $vm vda --pivot'
 until_true "it is said to be unfinished" happened disk-move.stalled "vm $name"
 until_true "all are up" all_up
 steps_on
