@@ -88,7 +88,7 @@ struct local_vm {
 	Wire__Needs *needs;			/* NULL: not known */
 	uint64_t needs_epoch, needs_ms;		/* when it was sent last */
 	uint64_t lease_generation, lease_ms;	/* of its wait for leases, and since when */
-	uint64_t stop_generation, stop_ms;	/* of the stop of a Windows, and since when */
+	uint64_t stop_generation, stop_ms;	/* of a stop that waits, and since when */
 	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
 	struct local_pulse pulse;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */

@@ -65,7 +65,8 @@ static bool copy_is_ending(const struct copy *copy)
 
 /*
  * 1: the guest is on the new image; 0: it is not; -1: unknown. A libvirtd that has died may be
- * wrong either way, and has then left the other image open.
+ * wrong either way, and has then left the other image open. QEMU is also asked if the volume of
+ * that image fails.
  */
 static int guest_is_on_copy(const struct copy *copy)
 {
@@ -79,8 +80,8 @@ static int guest_is_on_copy(const struct copy *copy)
 				       is_named ? move->from : move->to)) > 0 &&
 	       clock_ms() < until_ms)
 		clock_sleep(DISK_JOB_LOOK_MIN_MS);
-	if (r <= 0)
-		return r < 0 ? -1 : is_named;
+	if (r == 0)
+		return is_named;
 	r = active_image_is(work->domain, move->to);
 	if (r == 0 && is_named && active_image_is(work->domain, move->from) != 1)
 		return -1;
@@ -152,8 +153,12 @@ static bool turn_without_job(struct copy *copy)
 		begin_copy(copy);
 		return true;
 	}
-	if (snapshot_work_resume(work))
-		work->outcome = copy->end;
+	if (!snapshot_work_resume(work))
+		return false;
+	/* A tidy would spare it if libvirt has left it open, and a VM that stops has none. */
+	if (!copy->move->to_device && copy->end.code != OUTCOME_HOPELESS)
+		layer_file_delete(copy->move->to);
+	work->outcome = copy->end;
 	return false;
 }
 
@@ -167,7 +172,8 @@ static void watch_copy(struct copy *copy)
 {
 	struct vm_disk_job *kept = copy->kept;
 
-	if (!disk_job_is_behind(kept, &copy->job, DISK_JOB_OUTRUN_MS))
+	/* QEMU tells no progress while it empties the new image, however long that takes. */
+	if (!copy->job.cur || !disk_job_is_behind(kept, &copy->job, DISK_JOB_OUTRUN_MS))
 		return;
 	if (copy->job.cur > kept->least_done && !kept->is_synchronous) {
 		if (virDomainBlockJobAbort(copy->work->domain, copy->move->target, 0) == 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/snapshot/copy_image.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -50,11 +51,39 @@ static uint64_t image_used(const char *path, uint64_t bytes)
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode) ? (uint64_t)st.st_blocks * 512 : bytes;
 }
 
+/* The header of a qcow2 image, as far as a copy would lose or miscount something. */
+struct source_header {
+	uint32_t snapshots;
+	bool has_data_file;
+};
+
+static int read_source_header(const Wire__Disk *disk, struct source_header *ret)
+{
+	enum { VERSION_AT = 7, SNAPSHOTS_AT = 60, FEATURES_AT = 79, DATA_FILE = 1 << 2 };
+	uint8_t header[FEATURES_AT + 1] = { 0 };
+	int fd, r = 0;
+
+	if (strcmp(disk->format, "qcow2") == 0) {
+		fd = open(disk->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+		if (fd < 0)
+			return -errno;
+		r = pread(fd, header, sizeof(header), 0) < 0 ? -errno : 0;
+		close(fd);
+	}
+	memcpy(&ret->snapshots, header + SNAPSHOTS_AT, sizeof(ret->snapshots));
+	ret->snapshots = be32toh(ret->snapshots);
+	ret->has_data_file = header[VERSION_AT] >= 3 && (header[FEATURES_AT] & DATA_FILE);
+	return r;
+}
+
 static uint64_t copy_bytes_needed(const Wire__DiskMove *move, const Wire__Disk *disk,
-				  uint64_t bytes, bool discards)
+				  const struct source_header *header, uint64_t bytes, bool discards)
 {
 	uint64_t used = image_used(disk->source, bytes);
 
+	/* The data of these may lie in other files. */
+	if (header->has_data_file || strcmp(disk->format, "vmdk") == 0)
+		return bytes;
 	if (!discards && strcmp(move->format, "raw") == 0)
 		return bytes;
 	for (size_t i = 0; i < disk->n_chain; i++)
@@ -82,10 +111,20 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 	_cleanup_(freep) char *directory =
 		mem_strndup(move->to, slash ? (size_t)(slash - move->to) : 0);
 	char need[TEXT_QUANTITY_SIZE], left[TEXT_QUANTITY_SIZE];
+	struct source_header header;
 	struct layer_room room;
 	uint64_t needed;
-	int r;
+	int r = read_source_header(disk, &header);
 
+	if (r < 0)
+		return refuse_path(disk->source, r, ret_why, size);
+	if (header.snapshots) {
+		snprintf(ret_why, size,
+			 "other tools have kept %" PRIu32 " snapshots inside the image, which a "
+			 "copy would lose: stop the VM, and delete them with qemu-img snapshot",
+			 header.snapshots);
+		return -ENOTEMPTY;
+	}
 	if (move->to_device)
 		return check_device_size(move->to, bytes, ret_why, size);
 	r = make_vm_directory(directory);
@@ -93,7 +132,7 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 		r = layer_file_room(directory, &room);
 	if (r < 0)
 		return refuse_path(directory, r, ret_why, size);
-	needed = copy_bytes_needed(move, disk, bytes, discards);
+	needed = copy_bytes_needed(move, disk, &header, bytes, discards);
 	if (room.free + image_used(move->to, 0) < needed + room.total / 100 * SPARE_PERCENT) {
 		snprintf(ret_why, size,
 			 "the copy needs %s, and its volume has %s left, of which %d %% must stay "

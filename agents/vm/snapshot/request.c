@@ -58,7 +58,8 @@ const Wire__Disk *snapshot_work_disk(const struct snapshot_work *work, const cha
 bool snapshot_work_resume(struct snapshot_work *work)
 {
 	if (!work->order->runs || work->state != VIR_DOMAIN_PAUSED ||
-	    snapshot_work_is_stopped_by_disk(work) || virDomainResume(work->domain) == 0)
+	    snapshot_work_is_stopped_by_disk(work) || work->reason == VIR_DOMAIN_PAUSED_WATCHDOG ||
+	    virDomainResume(work->domain) == 0)
 		return true;
 	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "it cannot be resumed: %s",
 		    connection_error());

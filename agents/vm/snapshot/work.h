@@ -28,7 +28,7 @@ struct snapshot_work {
 bool snapshot_work_look(struct snapshot_work *work);
 /* NULL: the guest has no such disk. */
 const Wire__Disk *snapshot_work_disk(const struct snapshot_work *work, const char *target);
-/* Lets a guest go on that is to run, unless a disk has stopped it; false with TIMEOUT. */
+/* Lets a guest go on that is to run, unless a disk or its watchdog stopped it; false: TIMEOUT. */
 bool snapshot_work_resume(struct snapshot_work *work);
 
 /* disk_job.c */

@@ -164,6 +164,8 @@ static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 		digest = digest_with_text(digest, essence->nics[i]->source);
 		digest = essence->nics[i]->vlan ? digest_with_text(digest, "vlan") : digest;
 	}
+	if (vm->disk_move)
+		digest = digest_with_text(digest, vm->disk_move->to);
 	for (size_t v = 0; v < q->rare_n; v++)
 		for (size_t d = 0; d < essence->n_disks; d++)
 			if (volume_holds(q->rare[v]->target, essence->disks[d]->source))

@@ -13,6 +13,7 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/volume/volume.h"
+#include "csv/volume.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
 #include "placement/explain.h"
@@ -57,15 +58,17 @@ static const char *missing_net(const Wire__Essence *essence, const Wire__NodeFac
 }
 
 /* The first volume under what the VM writes that the node does not reach. */
-static const char *missing_volume(const struct state *state, const Wire__Essence *essence,
-				  const Wire__NodeFacts *facts, char *room, size_t size)
+static const char *missing_volume(const struct state *state, const Wire__Vm *vm,
+				  const Wire__Essence *essence, const Wire__NodeFacts *facts,
+				  char *room, size_t size)
 {
 	for (size_t v = 0; v < state_count(state, WIRE__TABLE__TABLE_VOLUME); v++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, v);
 
 		if (name_is_listed(facts->volumes, facts->n_volumes, volume->name))
 			continue;
-		if (volume_has_part_of(volume, essence)) {
+		if (volume_has_part_of(volume, essence) ||
+		    (vm->disk_move && volume_holds(volume->target, vm->disk_move->to))) {
 			snprintf(room, size, MSG_PLACE_NO_VOLUME, volume->name, volume->target);
 			return room;
 		}
@@ -120,7 +123,7 @@ static const char *missing_requirement(const struct state *state, const Wire__Vm
 	const char *why = missing_net(essence, facts, room, size);
 
 	if (!why)
-		why = missing_volume(state, essence, facts, room, size);
+		why = missing_volume(state, vm, essence, facts, room, size);
 	if (why)
 		return why;
 	why = host_resource_missing(state, essence, facts, room, size);

@@ -288,6 +288,8 @@ void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm);
 void apply_snapshots_end_operation(struct apply *apply, Wire__Vm *vm);
 /* A parked VM does not start, as its detail says: it stays off. */
 void apply_snapshots_give_up(struct apply *apply, Wire__Vm *vm);
+/* The owner has deleted the unused files that it reaches. */
+void apply_snapshots_tidied(struct apply *apply, Wire__Vm *vm);
 /* The guest runs with these images: snapshots that are not among them are lost. */
 void apply_snapshots_follow(struct apply *apply, Wire__Vm *vm, const Wire__Essence *live);
 /* A new cluster is forced. The old one may have gone on to write the tops of a new snapshot. */

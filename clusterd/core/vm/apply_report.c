@@ -76,7 +76,7 @@ static void now_running(struct apply *apply, const struct report *report)
 	apply_image_unused(apply, vm);
 	/* A start and a restore have deleted them. */
 	if (vm->phase != PHASE(RESUMING))
-		record_texts(&vm->n_unused, &vm->unused, NULL, 0);
+		apply_snapshots_tidied(apply, vm);
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
 	if (vm->parked) {
 		vm->seen = WIRE__VM__SEEN__SUSPENDED;

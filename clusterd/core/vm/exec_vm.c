@@ -378,6 +378,17 @@ static void gone_off(struct vm_context *context)
 			   done && *done->text ? done->text : MSG_VM_STOPPED);
 }
 
+static uint64_t stop_due_ms(struct vm_context *context)
+{
+	struct local_vm *local = context->local;
+
+	if (local->stop_generation != context->vm->generation) {
+		local->stop_generation = context->vm->generation;
+		local->stop_ms = context->core->now_ms;
+	}
+	return local->stop_ms + exec_stop_timeout_ms(context);
+}
+
 /* A guest that cannot hear the request is reported at once (clusterd/core/vm/overdue_stop.h). */
 static void tell_overdue(struct vm_context *context)
 {
@@ -385,18 +396,27 @@ static void tell_overdue(struct vm_context *context)
 	const char *deaf = done && done->code == WIRE__AGENT_REPLY__CODE__STILL_RUNS && done->text
 				   ? done->text
 				   : "";
-	struct local_vm *local = context->local;
-	uint64_t due_ms;
+	uint64_t due_ms = stop_due_ms(context);
 
-	if (local->stop_generation != context->vm->generation) {
-		local->stop_generation = context->vm->generation;
-		local->stop_ms = context->core->now_ms;
-	}
-	due_ms = local->stop_ms + exec_stop_timeout_ms(context);
 	if (*deaf || context->core->now_ms >= due_ms)
 		exec_report(context, SAYS(OVERDUE), CAUSE(UNKNOWN), deaf);
 	else
 		update_wake(context->update, due_ms);
+}
+
+/*
+ * A guest that is paused or frozen for a moment would not shut down. A volume that hangs can hold a
+ * move for ever, so the stop waits only so long; it resumes no guest, and so loses no write.
+ */
+static bool stop_waits_for_images(struct vm_context *context)
+{
+	if (!disk_move_is_due(context->vm))
+		return context->local->slots[SLOT_CHANGE].kind == ASK_SNAPSHOT;
+	exec_disk_move(context);
+	if (context->core->now_ms >= stop_due_ms(context))
+		return false;
+	update_wake(context->update, stop_due_ms(context));
+	return true;
 }
 
 static void phase_stopping(struct vm_context *context)
@@ -413,11 +433,8 @@ static void phase_stopping(struct vm_context *context)
 		tell_overdue(context);
 	if (context->vm->force)
 		ask_once(context, SLOT_SIDE, ASK_KILL);
-	else if (disk_move_is_due(context->vm))
-		exec_disk_move(context);
-	else if (context->local->slots[SLOT_CHANGE].kind == ASK_SNAPSHOT)
-		return; /* A guest that is paused or frozen for a moment would not shut down. */
-	else if (!exec_busy(context, SLOT_MAIN) && !exec_too_soon(context, ASK_STOP))
+	else if (!stop_waits_for_images(context) && !exec_busy(context, SLOT_MAIN) &&
+		 !exec_too_soon(context, ASK_STOP))
 		exec_ask_stop(context);
 }
 

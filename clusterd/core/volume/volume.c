@@ -108,6 +108,17 @@ bool volume_is_for(const Wire__Volume *volume, const Wire__Node *node)
 
 /* ---------------------------------------------------------------- VMs on it */
 
+bool volume_is_reached(const struct state *state, const Wire__Volume *volume, uint32_t node)
+{
+	const Wire__Node *record = state_node(state, node);
+	const Wire__NodeFacts *facts = record ? record->facts : NULL;
+
+	for (size_t i = 0; facts && i < facts->n_volumes; i++)
+		if (strcmp(facts->volumes[i], volume->name) == 0)
+			return true;
+	return false;
+}
+
 bool volume_has_part_of(const Wire__Volume *volume, const Wire__Essence *essence)
 {
 	for (size_t i = 0; i < essence->n_disks; i++)

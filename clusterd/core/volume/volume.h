@@ -21,6 +21,9 @@ bool volume_is_mounted(const Wire__Volume *volume);
 /* The volume on which that path is, by its spelling alone; NULL: none. */
 const Wire__Volume *volume_of_path(const struct state *state, const char *path);
 
+/* Whether the node's facts say that its guests can use it. */
+bool volume_is_reached(const struct state *state, const Wire__Volume *volume, uint32_t node);
+
 /* How its LUN is reached, borrowed from the record and without the password; all 0: by itself. */
 struct volume_iscsi volume_iscsi_of(const Wire__Volume *volume);
 

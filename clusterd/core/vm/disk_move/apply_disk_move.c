@@ -139,6 +139,12 @@ static void tell_not_moved(struct apply *apply, const Wire__Vm *vm, const char *
 	apply_snapshots_note_failure(apply, vm, vm->cancel ? MSG_DISK_MOVE_CANCELLED : text);
 }
 
+void apply_disk_move_withdraw(struct apply *apply, Wire__Vm *vm)
+{
+	apply_snapshots_note_failure(apply, vm, MSG_DISK_MOVE_CANCELLED);
+	drop_disk_move(apply, vm);
+}
+
 void apply_disk_move_settle(struct apply *apply, Wire__Vm *vm)
 {
 	Wire__DiskMove *move = vm->disk_move;

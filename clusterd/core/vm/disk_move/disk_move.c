@@ -26,13 +26,8 @@ bool disk_move_holds(const Wire__Vm *vm, const char *path)
 bool disk_move_is_reached(const struct state *state, const Wire__DiskMove *move, uint32_t node)
 {
 	const Wire__Volume *volume = volume_of_path(state, move->to);
-	const Wire__Node *record = state_node(state, node);
-	const Wire__NodeFacts *facts = record ? record->facts : NULL;
 
-	for (size_t i = 0; volume && facts && i < facts->n_volumes; i++)
-		if (strcmp(facts->volumes[i], volume->name) == 0)
-			return true;
-	return false;
+	return volume && volume_is_reached(state, volume, node);
 }
 
 bool disk_move_define(const Wire__Vm *vm, const Wire__DiskMove *move, char **ret_xml,

@@ -38,6 +38,8 @@ static char *why_copy_ends(const struct vm_context *context)
 		return mem_strdup(MSG_DISK_MOVE_VM_ENDED);
 	if (snapshots_must_yield(state, vm))
 		return mem_strdup(MSG_DISK_MOVE_YIELDS);
+	if (context->local->reason && strcmp(context->local->reason, "watchdog") == 0)
+		return mem_strdup(MSG_DISK_MOVE_GUEST_HANGS);
 	if (!disk_move_is_reached(state, vm->disk_move, vm->owner))
 		return mem_printf(MSG_DISK_MOVE_NO_VOLUME, vm->disk_move->to,
 				  node_name(state, vm->owner));

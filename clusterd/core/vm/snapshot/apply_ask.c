@@ -437,10 +437,13 @@ bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm)
 {
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
 
-	if (vm->action != WIRE__VM__ACTION__SNAPSHOT ||
-	    (!vm->disk_move && (!snapshot || snapshot->state != SNAPSHOT_STATE(MERGING))))
+	if (vm->disk_move && !vm->disk_move->begun)
+		apply_disk_move_withdraw(apply, vm);
+	else if (vm->action == WIRE__VM__ACTION__SNAPSHOT &&
+		 (vm->disk_move || (snapshot && snapshot->state == SNAPSHOT_STATE(MERGING))))
+		vm->cancel = true;
+	else
 		return false;
-	vm->cancel = true;
 	apply->id = vm->id;
 	apply->op = vm->op;
 	return true;

@@ -20,6 +20,8 @@ void apply_snapshots_begin_request(struct apply *apply, Wire__Vm *vm, Wire__Oper
 
 /* ../disk_move/apply_disk_move.c, for a VM with a move: refuses a request, and is false. */
 bool apply_disk_move_refuse(struct apply *apply, const Wire__Vm *vm);
+/* Cancels a move whose parked VM has not started yet. */
+void apply_disk_move_withdraw(struct apply *apply, Wire__Vm *vm);
 /* The move ends with the QEMU that it began in. */
 void apply_disk_move_settle(struct apply *apply, Wire__Vm *vm);
 

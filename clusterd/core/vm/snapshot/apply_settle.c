@@ -35,6 +35,27 @@ void apply_snapshots_discard(Wire__Vm *vm, const char *path)
 	vm->unused[vm->n_unused++] = mem_strdup(path);
 }
 
+void apply_snapshots_tidied(struct apply *apply, Wire__Vm *vm)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < vm->n_unused; i++) {
+		if (!snapshots_may_delete(apply->state, vm, vm->unused[i]))
+			vm->unused[kept++] = vm->unused[i];
+		else if (vm->unused[i] != protobuf_c_empty_string)
+			free(vm->unused[i]);
+	}
+	vm->n_unused = kept;
+}
+
+static bool has_files_to_delete(const struct apply *apply, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < vm->n_unused; i++)
+		if (snapshots_may_delete(apply->state, vm, vm->unused[i]))
+			return true;
+	return false;
+}
+
 void apply_snapshots_drop_memory(struct apply *apply, Wire__VmSnapshot *snapshot)
 {
 	apply_image_stale(apply, snapshot->image);
@@ -213,7 +234,7 @@ static void begin_work(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot
 static void settle_running_vm(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
 {
 	const Wire__VmSnapshot *due = snapshot && !snapshot->stalled ? snapshot : NULL;
-	bool has_work = due || disk_move_is_due(vm) || vm->n_unused;
+	bool has_work = due || disk_move_is_due(vm) || has_files_to_delete(apply, vm);
 
 	vm->reverted = 0;
 	if (snapshot && snapshot->state == SNAPSHOT_STATE(MERGING))
@@ -268,6 +289,9 @@ void apply_snapshots_void(struct apply *apply, Wire__Vm *vm)
 
 	if (vm->parked)
 		unpark(vm);
+	if (vm->disk_move)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_DISK_MOVE_VOID,
+			       vm->disk_move->target, vm->disk_move->from, vm->disk_move->to);
 	record_message((ProtobufCMessage **)&vm->disk_move, NULL);
 	if (snapshot && snapshot->state == SNAPSHOT_STATE(MAKING))
 		apply_snapshots_drop(apply, vm, snapshot, false);

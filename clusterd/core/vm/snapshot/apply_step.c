@@ -109,7 +109,7 @@ static bool step_tidied(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotS
 	if (step->text[0])
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_SNAPSHOT_FILES_STAY,
 			       step->text);
-	record_texts(&vm->n_unused, &vm->unused, NULL, 0);
+	apply_snapshots_tidied(apply, vm);
 	return true;
 }
 

@@ -173,7 +173,8 @@ static void list_unused(const struct state *state, const Wire__Vm *vm, size_t *r
 	size_t n = 0;
 
 	for (size_t i = 0; i < vm->n_unused; i++)
-		if (!lvm_disks_user(state, vm->unused[i]))
+		if (snapshots_may_delete(state, vm, vm->unused[i]) &&
+		    !lvm_disks_user(state, vm->unused[i]))
 			paths[n++] = vm->unused[i];
 	record_texts(ret_n, ret, paths, n);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "clusterd/core/volume/volume.h"
 #include "domain/device/disk_image.h"
 #include "domain/hardware.h"
 #include "wire/limits.h"
@@ -80,6 +81,13 @@ bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm)
 	return state_cluster(state)->halt ||
 	       (owner && owner->drain &&
 		(vm->drain != WIRE__VM__DRAIN__LEAVE || owner->drain->shutdown));
+}
+
+bool snapshots_may_delete(const struct state *state, const Wire__Vm *vm, const char *path)
+{
+	const Wire__Volume *volume = volume_of_path(state, path);
+
+	return !volume || volume_is_reached(state, volume, vm->owner);
 }
 
 /* ------------------------------------------------------------------ the images of a disk */

@@ -48,6 +48,12 @@ bool snapshots_are_switching(const Wire__Vm *vm);
 /* The VM is to leave its node, or to stop with the cluster: a merge must not hold that up. */
 bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm);
 
+/*
+ * Whether the owner is to delete that unused file now. One on a volume that it lacks stays on
+ * record: the attempt could hang, and with it a VM whose own disks are well.
+ */
+bool snapshots_may_delete(const struct state *state, const Wire__Vm *vm, const char *path);
+
 /* Whether the disk is that image, or is built on it. */
 bool snapshots_disk_has(const Wire__Disk *disk, const char *image);
 /* Whether the layer's top lies right on its below, in the disk of that essence; and all of them. */

@@ -27,6 +27,9 @@ has "the answer" "It is /var/second/$name/vda.*raw now" "$(ctl vm disk move $nam
 equal "its state" stopped "$(state $name)"
 equal "boots of a VM that is off" 0 "$(step_boots)"
 equal "its files" "second:vda.N.raw vdb.qcow2" "$(files)"
+qemu-img snapshot -c inside "$lab_dir/shared/$name/vdb.qcow2"
+refused 1 "snapshots inside the image" ctl vm disk move $name vdb second
+qemu-img snapshot -d inside "$lab_dir/shared/$name/vdb.qcow2"
 done_ ctl vm start $name
 steps_on
 
@@ -56,6 +59,7 @@ done_ ctl vm snapshot add $name one
 refused 1 "has 1 snapshot" ctl vm disk move $name vda second
 done_ ctl vm snapshot remove $name one
 on_owner bash -c 'mkdir /var/small && mount -t tmpfs -o size=4m small /var/small'
+via=$(owner $name)
 done_ ctl volume add small dir:/var/small --declared-shared --no-wait
 has_no_room() { [[ $(ctl vm disk move $name vda small 2>&1) == *"the copy needs 200 MiB"* ]]; }
 until_true "it is refused for want of room" has_no_room

@@ -35,6 +35,7 @@ equal "its node" n2 "$(owner $name)"
 
 note "a guest that a full volume has stopped goes on when its disk has left that"
 lab exec n2 bash -c 'mkdir /var/small && mount -t tmpfs -o size=40m small /var/small'
+via=n2
 done_ ctl volume add small dir:/var/small --declared-shared --no-wait
 until_true "it is on the small volume" ctl vm disk move $name vda small --format qcow2
 lab exec n2 bash -c 'head -c 64M /dev/zero >/var/small/filler' 2>/dev/null || true

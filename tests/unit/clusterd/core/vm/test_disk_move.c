@@ -131,6 +131,36 @@ static void test_cancel(void)
 	world_free(world);
 }
 
+static void test_cancel_before_start(void)
+{
+	struct world *world = world_with_images();
+	uint64_t write = images_write();
+
+	want(world, WIRE__VM__WANTED__STOPPED);
+	move(world);
+	CU_ASSERT_FATAL(!world_vm(world, VM)->disk_move->begun);
+	cancel(world);
+	world_settle(world, 3000);
+	CU_ASSERT_EQUAL(last_operation(world)->outcome, OUTCOME(CANCELLED));
+	CU_ASSERT(!is_moved(world) && !world_vm(world, VM)->n_maybe);
+	check_by_start(world, write);
+	world_free(world);
+}
+
+static void test_stop_outlasts_hang(void)
+{
+	struct world *world = world_with_long_copy();
+	uint64_t write = images_write();
+
+	images_answer(STEP(END_COPY), CODE(TIMEOUT));
+	want(world, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT(world_runs(world, VM));
+	world_settle(world, 600000);
+	CU_ASSERT(!world_vm(world, VM)->n_maybe && !world_vm(world, VM)->disk_move);
+	check_by_start(world, write);
+	world_free(world);
+}
+
 static void test_refused_by_agent(void)
 {
 	struct world *world = world_with_long_copy();
@@ -176,5 +206,7 @@ static void test_refusals(void)
 }
 
 UNIT_MAIN("clusterd/core/vm/disk_move", { "deaths", test_deaths }, { "cancel", test_cancel },
+	  { "cancel before start", test_cancel_before_start },
+	  { "stop outlasts hang", test_stop_outlasts_hang },
 	  { "refused by agent", test_refused_by_agent }, { "lost track", test_lost_track },
 	  { "refusals", test_refusals })
