@@ -183,6 +183,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/console.c \
 	%D%/vm/console.h \
 	%D%/vm/definition.h \
+	%D%/vm/discard.c \
+	%D%/vm/discard.h \
 	%D%/vm/file_type.c \
 	%D%/vm/file_type.h \
 	%D%/vm/identity.c \

@@ -17,6 +17,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/definition.h \
 	%D%/device/disk_limits.c \
 	%D%/device/disk_limits.h \
+	%D%/device/disk_discard.c \
+	%D%/device/disk_discard.h \
 	%D%/device/disk_image.c \
 	%D%/device/disk_image.h \
 	%D%/device/genid.c \

@@ -116,8 +116,8 @@ static void put_disk(const struct vm_template *spec, size_t disk, struct buf *ou
 
 	template_target(spec, disk, target);
 	buf_append_str(out, "    <disk type='file' device='disk'>\n");
-	buf_printf(out, "      <driver name='qemu' type='%s' cache='none'/>\n",
-		   spec->disks[disk].format);
+	buf_printf(out, "      <driver name='qemu' type='%s' cache='none'%s/>\n",
+		   spec->disks[disk].format, spec->discard ? " discard='unmap'" : "");
 	xml_put_escaped(out, "      <source file='", spec->disks[disk].path, "'/>\n");
 	buf_printf(out, "      <target dev='%s' bus='%s'/>\n", target,
 		   template_disk_bus(spec, disk));

@@ -35,6 +35,7 @@ struct vm_template {
 	bool kvm;			/* else it is emulated, slowly */
 	/* Disks and network as virtio; else as devices that every system has drivers for. */
 	bool virtio;
+	bool discard;			/* its disks give back what the guest frees */
 	bool windows;			/* the guest is Windows */
 	bool genid;			/* it has a generation ID, and a channel for its agent */
 	bool secure;			/* with nvram: Secure Boot by Microsoft's keys, and a TPM */

@@ -19,6 +19,7 @@
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/clone/source_image.h"
 #include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/lvm_disk.h"
@@ -387,6 +388,7 @@ static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 	    !clone_take_disks(clone, ret_error) || !clone_take_variables(clone, ret_error) ||
 	    !clone_renew(clone, ret_error) || !import_attach_seed(import, ret_error))
 		return false;
+	discard_offer_to_copies(import->volume, import->name, &import->xml);
 	source_image_stamp(clone->read, &clone->stamp);
 	clone->more = json_pack(
 		"{s:{s:I,s:I,s:s,s:O*}}", "clone_of", "vm", field_number(clone->source, "id"),

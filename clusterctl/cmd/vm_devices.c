@@ -11,6 +11,7 @@
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/image_size.h"
 #include "domain/definition.h"
+#include "domain/device/disk_discard.h"
 #include "domain/device/disk_limits.h"
 #include "domain/device/nic.h"
 
@@ -91,6 +92,9 @@ static void describe_disk(const struct hardware *hardware, json_t *disk)
 	domain_disk_limits_read(hardware, field_text(disk, "target"), &limits);
 	set_number(disk, "rate_bytes_s", limits.bytes_s);
 	set_number(disk, "iops", limits.iops);
+	json_object_set_new(disk, "discard",
+			    json_boolean(domain_disk_discards(hardware,
+							      field_text(disk, "target"))));
 }
 
 static void cell_bytes(struct table *table, const json_t *number, const char *per)
@@ -121,13 +125,14 @@ static void row_of_disk(struct table *table, const json_t *disk, void *context)
 	cell_bytes(table, json_object_get(disk, "used_bytes"), "");
 	cell_bytes(table, json_object_get(disk, "rate_bytes_s"), "/s");
 	cell_number(table, field_number(disk, "iops"));
+	table_cell(table, field_true(disk, "discard") ? "yes" : "");
 	table_cell(table, field_text(disk, "source"));
 }
 
 int cmd_vm_disk_list(struct ctl *ctl, const struct cli_call *call)
 {
-	static const char *const columns[] = { "VM",   "TARGET", "FORMAT", "SIZE", "USED",
-					       "RATE", "IOPS",	 "SOURCE", NULL };
+	static const char *const columns[] = { "VM",   "TARGET", "FORMAT",  "SIZE",   "USED",
+					       "RATE", "IOPS",	 "DISCARD", "SOURCE", NULL };
 	static const struct device_list list = {
 		"disks", describe_disk,
 		{ .columns = columns, .right = 0xf << 3, .row = row_of_disk, .undated = true,

@@ -8,6 +8,7 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/new_disk.h"
 
 #include <errno.h>
@@ -256,10 +257,15 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 	return false;
 }
 
+static char *directory_of_disk(const char *path)
+{
+	return mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+}
+
 /* Only a node that reaches the volume can tell: the directory must exist. */
 static bool is_missing(const char *path)
 {
-	_cleanup_(freep) char *directory = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+	_cleanup_(freep) char *directory = directory_of_disk(path);
 
 	return access(path, F_OK) < 0 && errno == ENOENT && access(directory, F_OK) == 0;
 }
@@ -354,7 +360,7 @@ static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
 	int exit;
 
 	request = made ? disk_request(call, disks.disks[0].path, disks.disks[0].format) : NULL;
-	json_object_set_new(request, "thin", json_boolean(made && disks.disks[0].thin));
+	json_object_set_new(request, "thin", json_boolean(made && disks.disks[0].discards));
 	if (made && ctl_change(ctl, request, &verdict, &error)) {
 		exit = change_finish(ctl, verdict, &change);
 		if (exit != EXIT_OK)
@@ -380,8 +386,11 @@ static int disk_add_file(struct ctl *ctl, const struct cli_call *call)
 	if (!format || !disk_prepare_file(ctl, call, path, format, &error))
 		return ctl_fail(ctl, &error);
 	request = disk_request(call, path, format);
-	if (cli_has(call, "size"))
-		json_object_set_new(request, "thin", json_false());
+	if (cli_has(call, "size")) {
+		_cleanup_(freep) char *home = directory_of_disk(path);
+
+		json_object_set_new(request, "thin", json_boolean(discard_suits_unreserved(home)));
+	}
 	return disk_send_add(ctl, call, path, request);
 }
 

@@ -6,6 +6,7 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/staging.h"
 #include "domain/definition.h"
@@ -823,6 +824,7 @@ int import_carry_out(struct import *import)
 	struct ctl_error error = { 0 };
 	bool added;
 
+	discard_offer_to_copies(import->volume, import->name, &import->xml);
 	if (!import_attach_seed(import, &error) || !import_check_definition(import, &error))
 		return ctl_fail(import->ctl, &error);
 	if (cli_has(import->call, "print"))

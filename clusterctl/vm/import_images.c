@@ -10,6 +10,7 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/virt_v2v.h"
@@ -159,6 +160,7 @@ static char *write_machine(struct import *import, struct vm_template *spec, bool
 		disks[i] = (struct template_disk){ paths[i], as_they_are ? format : copy->format };
 	}
 	spec->disks = disks;
+	spec->discard = !as_they_are && discard_suits_sparse(import->volume);
 	template_write(spec, &xml);
 	spec->disks = NULL;
 	for (size_t i = 0; i < spec->disks_n; i++)
@@ -235,6 +237,7 @@ static bool take_definition(struct import *import, const char *directory,
 	domain_import_write(foreign, &text);
 	free(import->xml);
 	import->xml = buf_steal_str(&text);
+	discard_offer_to_copies(import->volume, import->name, &import->xml);
 	return true;
 }
 

@@ -15,6 +15,7 @@
 #include "base/user_input.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/staging.h"
 
@@ -191,6 +192,8 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 			return false;
 	if (!check_device(&disk, ret_error))
 		return false;
+	disk.discards = disk.thin ||
+			(!disk.is_device && discard_suits_unreserved(disk_volume_path(&disk)));
 	disks->disks[disks->n++] = disk;
 	return true;
 }

@@ -20,6 +20,7 @@ struct new_disk {
 	uint64_t bytes;
 	const char *format; /* raw, qcow2 */
 	bool thin;
+	bool discards; /* it gives back what its guest frees (discard.h) */
 	char *file; /* its name there, once new_disks_place() chose it */
 	char *path; /* and where it will be */
 	bool is_device; /* and not a file */

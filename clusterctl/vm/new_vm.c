@@ -210,7 +210,7 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
 		disk.is_device = made->is_device;
-		disk.room = made->thin ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
+		disk.room = made->discards ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
 		domain_edit_add_disk(hardware, &disk);
 	}
 }

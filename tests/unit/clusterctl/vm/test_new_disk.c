@@ -4,11 +4,13 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/vm/discard.h"
 #include "tests/unit/unit.h"
 
 enum { BYTES = 8 << 20, BLOCK = 512 };
@@ -34,6 +36,42 @@ static uint64_t taken(const char *directory, bool thin)
 	return (uint64_t)st.st_blocks * BLOCK;
 }
 
+/* Whether the disk gets discard='unmap' when it is copied to vm/ in that directory. */
+static bool copy_discards(const char *directory, const char *file, const char *driver,
+			  const char *more)
+{
+	_cleanup_(freep) char *xml =
+		mem_printf("<domain type='kvm'><name>vm</name><devices><disk type='file'>"
+			   "<driver type='raw' %s/><source file='%s/%s'/><target dev='vda'/>%s"
+			   "</disk></devices></domain>", driver, directory, file, more);
+
+	discard_offer_to_copies(directory, "vm", &xml);
+	return strstr(xml, "unmap");
+}
+
+static void test_discard(void)
+{
+	char directory[] = "/tmp/newdisk-XXXXXX";
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
+	CU_ASSERT_FALSE(discard_suits_unreserved(directory));
+	CU_ASSERT_TRUE(copy_discards(directory, "vm/a", "", ""));
+	CU_ASSERT_FALSE(copy_discards(directory, "vm2/a", "", ""));
+	CU_ASSERT_FALSE(copy_discards(directory, "vm/a", "discard='ignore'", ""));
+	CU_ASSERT_FALSE(copy_discards(directory, "vm/a", "", "<readonly/>"));
+	CU_ASSERT_FALSE(copy_discards(directory, "vm/a", "", "<encryption format='luks'/>"));
+	CU_ASSERT_FALSE(copy_discards("/nonexistent", "vm/a", "", ""));
+	CU_ASSERT_TRUE(run("test -z \"$(ls -A $1)\" && mkdir $1/vm && touch $1/vm/a", directory));
+	CU_ASSERT_FALSE(copy_discards(directory, "vm/a", "", ""));
+	/* ramfs makes no holes. */
+	if (run("mount -t ramfs none $1", directory)) {
+		CU_ASSERT_FALSE(copy_discards(directory, "vm/a", "", ""));
+		CU_ASSERT_FALSE(discard_suits_unreserved(directory));
+		CU_ASSERT_TRUE(run("umount $1", directory));
+	}
+	CU_ASSERT_TRUE(run("rm -r $1", directory));
+}
+
 static void test_room(void)
 {
 	char directory[] = "/tmp/newdisk-XXXXXX";
@@ -51,6 +89,9 @@ static void test_room(void)
 		_cleanup_(freep) char *mount = mem_printf("%s/mount", directory);
 
 		CU_ASSERT_TRUE(taken(mount, false) < BYTES / 2);
+		/* The driver of ext4 makes holes there; that of ext2 does not. */
+		CU_ASSERT_EQUAL(discard_suits_unreserved(mount),
+				run("echo >$1/f && fallocate -p -l 4096 $1/f", mount));
 		CU_ASSERT_TRUE(run("umount $1/mount", directory));
 	} else {
 		printf("(nothing can be mounted here) ");
@@ -71,4 +112,5 @@ static void test_meant(void)
 		CU_ASSERT_FALSE(new_disk_is_asked(old[i]));
 }
 
-UNIT_MAIN("clusterctl/vm/new_disk", { "room", test_room }, { "meant", test_meant })
+UNIT_MAIN("clusterctl/vm/new_disk", { "room", test_room }, { "meant", test_meant },
+	  { "discard", test_discard })
