@@ -266,6 +266,7 @@ unit_tests += \
 	tests/unit/clusterctl/test_pages \
 	tests/unit/clusterctl/cli/test_typography \
 	tests/unit/clusterctl/cmd/test_plan \
+	tests/unit/clusterctl/cmd/test_vm_snapshot \
 	tests/unit/clusterctl/join/test_server \
 	tests/unit/clusterctl/test_run \
 	tests/unit/clusterctl/client/test_secret_input \

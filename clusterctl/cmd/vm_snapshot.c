@@ -23,14 +23,53 @@ static json_t *snapshot_request(const struct cli_call *call, const char *verb)
 			 cli_word(call, 1));
 }
 
+static bool snapshot_ask_vm(struct ctl *ctl, const struct cli_call *call, json_t **ret_vm,
+			    struct ctl_error *ret_error)
+{
+	return ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", cli_word(call, 0)),
+			      ret_vm, ret_error);
+}
+
+/*
+ * QEMU's guest agent for Windows freezes by a backup of VSS, of the type that VssOption names, or
+ * else a full one (qga/vss-win32/requester.cpp). It has no command that tells the value.
+ */
+static void warn_of_vss(const json_t *vm, json_t *verdict)
+{
+	if (!field_is(vm, "state", "running") ||
+	    (!field_true(vm, "is_windows") &&
+	     !strcasestr(field_text(json_object_get(vm, "guest"), "os"), "windows")))
+		return;
+	if (!json_is_array(json_object_get(verdict, "warnings")))
+		json_object_set_new(verdict, "warnings", json_array());
+	json_array_append_new(
+		json_object_get(verdict, "warnings"),
+		json_sprintf("SQL Server in %s takes a freeze for a full backup, and its later "
+			     "differential backups cannot be restored until it makes a full one of "
+			     "its own. To prevent that, use --no-freeze, or set the DWORD "
+			     "VssOption to 5 in HKLM\\SYSTEM\\CurrentControlSet\\Services\\QEMU "
+			     "Guest Agent VSS Provider (guest agent of QEMU 8.0 or later); the "
+			     "cluster cannot see whether it is set", field_text(vm, "name")));
+}
+
 int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s is taken" };
-	json_t *request = snapshot_request(call, "vm-snapshot-add");
+	bool memory = cli_has(call, "memory"), freeze = !cli_has(call, "no-freeze");
+	_cleanup_(json_decrefp) json_t *vm = NULL;
+	json_t *request, *verdict = NULL;
+	struct ctl_error error = { 0 };
 
-	json_object_set_new(request, "memory", json_boolean(cli_has(call, "memory")));
-	json_object_set_new(request, "freeze", json_boolean(!cli_has(call, "no-freeze")));
-	return change_run(ctl, request, &change);
+	if (!snapshot_ask_vm(ctl, call, &vm, &error))
+		return ctl_fail(ctl, &error);
+	request = snapshot_request(call, "vm-snapshot-add");
+	json_object_set_new(request, "memory", json_boolean(memory));
+	json_object_set_new(request, "freeze", json_boolean(freeze));
+	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
+		return ctl_fail(ctl, &error);
+	if (freeze && !memory)
+		warn_of_vss(vm, verdict);
+	return change_conclude(ctl, verdict, &change);
 }
 
 int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
@@ -169,8 +208,7 @@ static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct rev
 	bool is_whole = true;
 	size_t i;
 
-	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", vm), &revert->vm,
-			    ret_error))
+	if (!snapshot_ask_vm(ctl, call, &revert->vm, ret_error))
 		return false;
 	json_array_foreach(json_object_get(revert->vm, "snapshots"), i, snapshot) {
 		if (revert->snapshot) {

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What clusterctl says about snapshots. */
+#include "base/mem.h"
+#include "tests/unit/fake_daemon.h"
+#include "tests/unit/unit.h"
+
+#define IS(state, more)                                                                            \
+	{ "{\"do\":\"vm\",\"name\":\"web1\"}",                                                     \
+	  { OK("{\"name\":\"web1\",\"state\":\"" state "\"," more "}") } }
+#define TAKES { "{\"do\":\"vm-snapshot-add\"}", { OK("{}") } }
+#define MARKED "\"is_windows\":true"
+
+static void test_sql_server(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "vm snapshot add web1 s", .script = { IS("running", MARKED), TAKES },
+		  .err = "Warning: SQL Server in web1 takes a freeze for a full backup" },
+		{ .line = "vm snapshot add web1 s --json",
+		  .script = { IS("running", "\"guest\":{\"os\":\"Windows Server 2022\"}"), TAKES },
+		  .out = "VssOption", .err = "--no-freeze" },
+		{ .line = "vm snapshot add web1 s",
+		  .script = { IS("running", "\"guest\":{\"os\":\"Debian\"}"), TAKES },
+		  .err = "is taken", .not_err = "SQL" },
+		{ .line = "vm snapshot add web1 s --no-freeze",
+		  .script = { IS("running", MARKED), TAKES }, .err = "is taken", .not_err = "SQL" },
+		{ .line = "vm snapshot add web1 s --memory",
+		  .script = { IS("running", MARKED), TAKES }, .err = "is taken", .not_err = "SQL" },
+		{ .line = "vm snapshot add web1 s", .script = { IS("stopped", MARKED), TAKES },
+		  .err = "is taken", .not_err = "SQL" },
+		{ .line = "vm snapshot add web1 s",
+		  .script = { IS("running", MARKED),
+			      { "{\"do\":\"vm-snapshot-add\"}", { NO("busy", "it is busy") } } },
+		  .exit = 1, .err = "it is busy", .not_err = "SQL" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
+UNIT_MAIN("clusterctl/cmd/vm_snapshot", { "SQL Server", test_sql_server })
