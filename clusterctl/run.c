@@ -7,12 +7,14 @@
 #include "clusterctl/cli/complete.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/cli/typography.h"
+#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/run_each.h"
 #include "conf/conf.h"
 #include "process/clock.h"
+#include "wire/limits.h"
 
 #include <errno.h>
 #include <locale.h>
@@ -240,10 +242,38 @@ int cmd_help(struct ctl *ctl, const struct cli_call *call)
 	return EXIT_OK;
 }
 
-static json_t *completion_names(void *context, enum cli_kind kind)
+/* A target comes from a definition, and is offered only if a shell takes it as one plain word. */
+static json_t *completion_parts(struct ctl *ctl, enum cli_kind kind, const char *name)
+{
+	json_t *vm = NULL, *names, *parts, *part;
+	struct ctl_error error = { 0 };
+	size_t i;
+
+	if (!name || !text_valid_name(name, WIRE_NAME_MAX))
+		return NULL;
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm, &error)) {
+		ctl_error_free(&error);
+		return NULL;
+	}
+	parts = kind == CLI_DISK ? json_object_get(json_object_get(vm, "essence"), "disks")
+				 : json_object_get(vm, "snapshots");
+	names = json_array();
+	json_array_foreach(parts, i, part) {
+		const char *word = field_text(part, kind == CLI_DISK ? "target" : "name");
+
+		if (text_valid_name(word, WIRE_NAME_MAX))
+			json_array_append_new(names, json_string(word));
+	}
+	json_decref(vm);
+	return names;
+}
+
+static json_t *completion_names(void *context, enum cli_kind kind, const char *first)
 {
 	json_t *names = NULL;
 
+	if (kind == CLI_DISK || kind == CLI_SNAPSHOT)
+		return completion_parts(context, kind, first);
 	return ctl_names(context, kind, &names) ? names : NULL;
 }
 

@@ -41,7 +41,7 @@ static void offer_names(struct completing *c, enum cli_kind kind, const char *be
 		fprintf(c->out, ":files\n");
 		return;
 	}
-	names = c->names ? c->names(c->context, kind) : NULL;
+	names = c->names ? c->names(c->context, kind, c->words_n ? c->words[0] : NULL) : NULL;
 	json_array_foreach(names, i, name)
 		completion_offer(c, before, json_string_value(name), "", typed);
 	json_decref(names);

@@ -12,8 +12,11 @@
 
 #include <jansson.h>
 
-/* Returns the names of all things of a kind, or NULL; must be quick. The caller releases them. */
-typedef json_t *(*complete_names)(void *context, enum cli_kind kind);
+/*
+ * Returns the names of all things of a kind, or NULL; must be quick. The caller releases them.
+ * first: the command's first argument; NULL: it has none yet.
+ */
+typedef json_t *(*complete_names)(void *context, enum cli_kind kind, const char *first);
 
 /* words: those after the program's name; the last one, which may be "", is completed. */
 void complete_write(const struct cli *cli, const char *const *words, size_t words_n,

@@ -23,6 +23,8 @@ enum cli_kind {
 	CLI_TEXT, /* anything: nothing to offer */
 	CLI_FILE,
 	CLI_VM,
+	CLI_DISK, /* the target of a disk of the VM that the first argument names */
+	CLI_SNAPSHOT, /* a snapshot of that VM */
 	CLI_TAG,
 	CLI_NODE,
 	CLI_FENCE,

@@ -390,7 +390,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm disk grow",
-		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_TEXT, CLI_ONE },
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_DISK, CLI_ONE },
 			  { "SIZE", CLI_TEXT, CLI_ONE } },
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES,
@@ -402,7 +402,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm disk set",
-		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_TEXT, CLI_ONE },
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_DISK, CLI_ONE },
 			  { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
 		.options = { ONLY_PLAN },
 		.keys = disk_keys,
@@ -415,7 +415,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm disk remove",
-		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_TEXT, CLI_ONE } },
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_DISK, CLI_ONE } },
 		.options = { ONLY_PLAN, NEXT_START, NO_QUESTION },
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_disk_remove,
@@ -451,7 +451,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm snapshot revert",
-		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_SNAPSHOT, CLI_ONE } },
 		.options = {
 			{ "stop", NULL, "switch it off if it runs, and start it afterwards" },
 			{ "cold", NULL, "do not use the snapshot's memory" },
@@ -467,7 +467,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm snapshot remove",
-		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_SNAPSHOT, CLI_ONE } },
 		.options = {
 			{ "forget", NULL, "only take it off the record, and merge nothing" },
 			ONLY_PLAN,

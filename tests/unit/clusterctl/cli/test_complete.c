@@ -7,9 +7,13 @@
 #include <string.h>
 
 /* A cluster with a few names. */
-static json_t *names(void *context, enum cli_kind kind)
+static json_t *names(void *context, enum cli_kind kind, const char *first)
 {
 	switch (kind) {
+	case CLI_DISK:
+		return json_pack("[s+]", first, "-vda");
+	case CLI_SNAPSHOT:
+		return json_pack("[s+]", first, "-old");
 	case CLI_VM:
 		return json_pack("[s,s,s]", "web1", "web2", "db1");
 	case CLI_NODE:
@@ -59,6 +63,12 @@ static void test_offers(void)
 		{ "vm|show|w", "web1 web2" },
 		{ "vm|show|web1|", "" },
 		{ "vm|disk|", "list add grow set remove" },
+		{ "vm|disk|grow|db1|", "db1-vda" },
+		{ "vm|disk|set|--plan|db1|", "db1-vda" },
+		{ "vm|disk|remove|db1|x", "" },
+		{ "vm|snapshot|revert|web1|", "web1-old" },
+		{ "vm|snapshot|remove|web1|w", "web1-old" },
+		{ "vm|snapshot|add|web1|", "" },
 		{ "vm|stop|t", "tag=" },
 		{ "vm|list|state=s", "state=stopped state=saved" },
 		{ "vm|set|web1|m", "memory= managed= migration_timeout=" },

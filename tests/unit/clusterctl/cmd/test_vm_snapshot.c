@@ -36,4 +36,23 @@ static void test_sql_server(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
-UNIT_MAIN("clusterctl/cmd/vm_snapshot", { "SQL Server", test_sql_server })
+static void test_completion(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "__complete vm snapshot revert web1 o",
+		  .script = { IS("running", "\"snapshots\":[{\"name\":\"old\"},{\"name\":\"n\"}]") },
+		  .out = "old\n", .not_out = "n\n" },
+		{ .line = "__complete vm disk grow web1 v",
+		  .script = { IS("running", "\"essence\":{\"disks\":[{\"target\":\"vda\"},"
+					    "{\"target\":\"v;x\"}]}") },
+		  .out = "vda\n", .not_out = ";" },
+		{ .line = "__complete vm disk grow tag=web v" },
+		{ .line = "__complete vm disk grow none v",
+		  .script = { { "{\"do\":\"vm\"}", { NO("no-such", "there is none") } } } },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
+UNIT_MAIN("clusterctl/cmd/vm_snapshot", { "SQL Server", test_sql_server },
+	  { "completion", test_completion })
