@@ -152,6 +152,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/show.h \
 	%D%/report/show_guest.c \
 	%D%/report/show_load.c \
+	%D%/report/snapshot_steps.c \
+	%D%/report/snapshot_steps.h \
 	%D%/report/start_failure.c \
 	%D%/report/start_failure.h \
 	%D%/validate/facts.c \

@@ -15,6 +15,7 @@
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/report/snapshot_steps.h"
 #include "wire/limits.h"
 
 static json_t *snapshot_request(const struct cli_call *call, const char *verb)
@@ -28,6 +29,15 @@ static bool snapshot_ask_vm(struct ctl *ctl, const struct cli_call *call, json_t
 {
 	return ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", cli_word(call, 0)),
 			      ret_vm, ret_error);
+}
+
+/* Takes both over. Only a plan that the cluster has accepted is told. */
+static int conclude_plan(struct ctl *ctl, json_t *verdict, json_t *steps,
+			 const struct change *change)
+{
+	snapshot_steps_say(steps);
+	json_object_set_new(verdict, "steps", steps);
+	return change_conclude(ctl, verdict, change);
 }
 
 /*
@@ -57,7 +67,7 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s is taken" };
 	bool memory = cli_has(call, "memory"), freeze = !cli_has(call, "no-freeze");
 	_cleanup_(json_decrefp) json_t *vm = NULL;
-	json_t *request, *verdict = NULL;
+	json_t *request, *verdict = NULL, *steps;
 	struct ctl_error error = { 0 };
 
 	if (!snapshot_ask_vm(ctl, call, &vm, &error))
@@ -69,7 +79,31 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	if (freeze && !memory)
 		warn_of_vss(vm, verdict);
-	return change_conclude(ctl, verdict, &change);
+	if (!cli_has(call, "plan"))
+		return change_conclude(ctl, verdict, &change);
+	steps = json_array();
+	snapshot_steps_add(steps, vm, memory, freeze);
+	return conclude_plan(ctl, verdict, steps, &change);
+}
+
+static int plan_removal(struct ctl *ctl, const struct cli_call *call, json_t *request,
+			const struct change *change)
+{
+	_cleanup_(json_decrefp) json_t *vm = NULL;
+	json_t *verdict = NULL, *steps, *snapshot;
+	struct ctl_error error = { 0 };
+	size_t i;
+
+	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error) ||
+	    !snapshot_ask_vm(ctl, call, &vm, &error)) {
+		json_decref(verdict);
+		return ctl_fail(ctl, &error);
+	}
+	steps = json_array();
+	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
+		if (field_is(snapshot, "name", cli_word(call, 1)))
+			snapshot_steps_remove(steps, vm, snapshot, cli_has(call, "forget"));
+	return conclude_plan(ctl, verdict, steps, change);
 }
 
 int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
@@ -81,6 +115,8 @@ int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
 	json_t *request = snapshot_request(call, "vm-snapshot-remove");
 
 	json_object_set_new(request, "forget", json_boolean(forget));
+	if (cli_has(call, "plan"))
+		return plan_removal(ctl, call, request, &change);
 	return change_run(ctl, request, &change);
 }
 
@@ -240,16 +276,21 @@ static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct rev
 	return false;
 }
 
-static void revert_tell_loss(const struct revert *revert)
+static json_t *revert_losses(const struct revert *revert)
 {
 	const char *name = field_text(revert->vm, "name");
+	json_t *losses = json_array();
 	char time[SHOW_TIME_SIZE];
 	const json_t *disk, *layer;
 	size_t d, l;
 
-	ctl_say("%s gets its hardware of %s, and loses all that it has written since%s%s.",
-		name, show_time(time, field_number(revert->snapshot, "at_ms")),
-		revert->newer.len ? ", and every newer snapshot: " : "", buf_str(&revert->newer));
+	json_array_append_new(
+		losses,
+		json_sprintf("%s gets its hardware of %s, and loses all that it has written "
+			     "since%s%s.",
+			     name, show_time(time, field_number(revert->snapshot, "at_ms")),
+			     revert->newer.len ? ", and every newer snapshot: " : "",
+			     buf_str(&revert->newer)));
 	json_array_foreach(json_object_get(json_object_get(revert->vm, "essence"), "disks"), d,
 			   disk) {
 		bool is_kept = field_true(disk, "cdrom") || field_true(disk, "readonly");
@@ -257,12 +298,16 @@ static void revert_tell_loss(const struct revert *revert)
 		json_array_foreach(json_object_get(revert->snapshot, "layers"), l, layer)
 			is_kept |= field_is(layer, "target", field_text(disk, "target"));
 		if (!is_kept)
-			ctl_say("It loses its disk %s, which is younger; the oldest image of that "
-				"stays on the volume.", field_text(disk, "target"));
+			json_array_append_new(
+				losses, json_sprintf("It loses its disk %s, which is younger; the "
+						     "oldest image of that stays on the volume.",
+						     field_text(disk, "target")));
 	}
-	ctl_say("The guest may have an old %spassword in its Windows domain%s.",
-		revert->has_memory ? "clock, and an old " : "",
-		revert->has_memory ? "" : "; a TPM does not go back");
+	json_array_append_new(
+		losses, json_sprintf("The guest may have an old %spassword in its Windows domain%s.",
+				     revert->has_memory ? "clock, and an old " : "",
+				     revert->has_memory ? "" : "; a TPM does not go back"));
+	return losses;
 }
 
 static bool revert_switch_off(struct ctl *ctl, const struct revert *revert,
@@ -305,24 +350,42 @@ static bool revert_check(struct ctl *ctl, const struct cli_call *call, const str
 	return ok;
 }
 
+static int plan_revert(struct ctl *ctl, const struct cli_call *call, const struct revert *revert,
+		       const struct change *change)
+{
+	struct ctl_error error = { 0 };
+	json_t *verdict = NULL, *steps;
+
+	if (!ctl_change(ctl, change_or_plan(ctl, revert_request(call, revert, true)), &verdict,
+			&error))
+		return ctl_fail(ctl, &error);
+	steps = revert_losses(revert);
+	snapshot_steps_revert(steps, revert->vm, revert->snapshot);
+	json_array_append_new(steps,
+			      json_sprintf("%s would %s%s afterwards%s.", change->name,
+					   revert->runs ? "be switched off first, and " : "",
+					   revert->runs || revert->has_memory ? "run" : "be off",
+					   revert->has_memory ? ", from its memory of then" : ""));
+	return conclude_plan(ctl, verdict, steps, change);
+}
+
 int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(revert_free) struct revert revert = { 0 };
 	struct change change = { .name = cli_word(call, 0) };
+	_cleanup_(json_decrefp) json_t *losses = NULL;
 	struct ctl_error error = { 0 };
-	bool starts;
 
-	if (!revert_find(ctl, call, &revert, &error) || !revert_check(ctl, call, &revert, &error))
+	if (!revert_find(ctl, call, &revert, &error))
 		return ctl_fail(ctl, &error);
-	revert_tell_loss(&revert);
-	starts = revert.runs || revert.has_memory;
-	change.done = starts ? "%s is reverted, and runs" : "%s is reverted, and is off";
-	if (cli_has(call, "plan")) {
-		ctl_say("%s would %s%s afterwards.", change.name,
-			revert.runs ? "be switched off first, and " : "",
-			starts ? "run" : "be off");
-		return change_run(ctl, revert_request(call, &revert, true), &change);
-	}
+	change.done = revert.runs || revert.has_memory ? "%s is reverted, and runs"
+						       : "%s is reverted, and is off";
+	if (cli_has(call, "plan"))
+		return plan_revert(ctl, call, &revert, &change);
+	if (!revert_check(ctl, call, &revert, &error))
+		return ctl_fail(ctl, &error);
+	losses = revert_losses(&revert);
+	snapshot_steps_say(losses);
 	if (!cli_has(call, "yes") &&
 	    !(confirm_can_ask("--yes") &&
 	      confirm_ask("Type the name of the VM to revert it", field_text(revert.vm, "name"))))

@@ -36,6 +36,44 @@ static void test_sql_server(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+#define LAYER(below, top) "\"layers\":[{\"target\":\"vda\",\"below\":\"" below "\",\"top\":\"" top "\"}]"
+#define TWO                                                                                        \
+	"\"essence\":{\"memory_mib\":2048,\"disks\":[{\"target\":\"vda\",\"source\":\"/no/c\"},"   \
+	"{\"target\":\"sda\",\"source\":\"/no/cd\",\"cdrom\":true}]},\"snapshots\":["              \
+	"{\"name\":\"old\",\"state\":\"ready\",\"definition\":\"/proc/version\","                  \
+	LAYER("/no/a", "/no/b") "},{\"name\":\"new\",\"image\":\"/no/m\"," LAYER("/no/b", "/no/c") \
+	"}]"
+#define PLANS(verb) { "{\"do\":\"vm-snapshot-" verb "\",\"plan\":true}", { OK("{\"text\":\"t\"}") } }
+
+static void test_plans(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "vm snapshot add web1 s --plan",
+		  .script = { IS("running", TWO), PLANS("add") },
+		  .err = "vda: /no/c (its size is not known here) stays", .not_err = "sda" },
+		{ .line = "vm snapshot add web1 s --plan --memory --json",
+		  .script = { IS("running", TWO), PLANS("add") },
+		  .out = "up to about 2 GiB", .err = "is paused", .not_err = "frozen" },
+		{ .line = "vm snapshot remove web1 old --plan",
+		  .script = { PLANS("remove"), IS("running", TWO) },
+		  .err = "is merged into /no/a, which may grow by as much, and is deleted.\n"
+			 "The guest runs on, and is not paused.\n/proc/version (0 B) is deleted" },
+		{ .line = "vm snapshot remove web1 new --plan",
+		  .script = { PLANS("remove"), IS("running", TWO) },
+		  .err = "paused for a moment", .not_err = "/no/a" },
+		{ .line = "vm snapshot remove web1 new --plan --forget",
+		  .script = { PLANS("remove"), IS("running", TWO) },
+		  .err = "/no/m (its size is not known here) is deleted", .not_err = "/no/c" },
+		{ .line = "vm snapshot revert web1 old --plan --stop --json",
+		  .script = { IS("running", TWO), PLANS("revert") },
+		  .out = "every newer snapshot: new",
+		  .err = "/no/c (its size is not known here) is deleted: what was written after new",
+		  .not_err = "/proc/version" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
 static void test_completion(void)
 {
 	static const struct scene scenes[] = {
@@ -55,4 +93,4 @@ static void test_completion(void)
 }
 
 UNIT_MAIN("clusterctl/cmd/vm_snapshot", { "SQL Server", test_sql_server },
-	  { "completion", test_completion })
+	  { "plans", test_plans }, { "completion", test_completion })

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/report/snapshot_steps.h"
+
+#include <sys/stat.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/client/session.h"
+
+#define STEP(...) json_array_append_new(steps, json_sprintf(__VA_ARGS__))
+
+static const char parked_step[] =
+	"The VM is started with its processors stopped for this, and is off again afterwards.";
+
+/* "PATH (3 MiB)"; the caller frees it. */
+static char *path_with_size(const char *path)
+{
+	char size[TEXT_QUANTITY_SIZE];
+	struct stat st;
+
+	return mem_printf("%s (%s)", path,
+			  stat(path, &st) < 0
+				  ? "its size is not known here"
+				  : text_format_bytes(size, (uint64_t)st.st_blocks * 512));
+}
+
+static const json_t *disks_defined(const json_t *vm)
+{
+	return json_object_get(json_object_get(vm, "essence"), "disks");
+}
+
+static bool is_parked_for_it(const json_t *vm)
+{
+	return field_is(vm, "wanted", "stopped");
+}
+
+static void step_of_taking(json_t *steps, const json_t *vm, bool memory, bool freeze)
+{
+	json_int_t mib = field_number(json_object_get(vm, "essence"), "memory_mib");
+	char size[TEXT_QUANTITY_SIZE];
+
+	if (is_parked_for_it(vm))
+		STEP("%s", parked_step);
+	else if (memory)
+		STEP("The guest is paused until its memory is in a file of up to about %s.",
+		     text_format_mib(size, (uint64_t)mib));
+	else if (!field_is(vm, "state", "running"))
+		STEP("The guest stays paused; the snapshot has its disks as after a power "
+		     "failure.");
+	else if (freeze)
+		STEP("The guest's file systems are frozen for a moment if a guest agent runs in "
+		     "it; else the snapshot has them as after a power failure.");
+	else
+		STEP("The guest runs on; the snapshot has its disks as after a power failure.");
+}
+
+void snapshot_steps_add(json_t *steps, const json_t *vm, bool memory, bool freeze)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(disks_defined(vm), i, disk) {
+		_cleanup_(freep) char *image = NULL;
+
+		/* Floppies have no snapshots either. */
+		if (field_true(disk, "readonly") || field_true(disk, "cdrom") ||
+		    strncmp(field_text(disk, "target"), "fd", 2) == 0)
+			continue;
+		image = path_with_size(field_text(disk, "source"));
+		STEP("%s: %s stays as it is; a new qcow2 image beside it takes all writes, and can "
+		     "grow as large as the disk.", field_text(disk, "target"), image);
+	}
+	STEP("The definition, and the variables of UEFI if it has any, are copied beside the first "
+	     "of them.");
+	step_of_taking(steps, vm, memory, freeze);
+}
+
+static void step_of_deleting(json_t *steps, const char *path, const char *what)
+{
+	_cleanup_(freep) char *file = *path ? path_with_size(path) : NULL;
+
+	if (file)
+		STEP("%s is deleted: %s.", file, what);
+}
+
+static void steps_of_dropping(json_t *steps, const json_t *snapshot)
+{
+	step_of_deleting(steps, field_text(snapshot, "image"), "the memory of then");
+	step_of_deleting(steps, field_text(snapshot, "definition"), "the definition of then");
+	step_of_deleting(steps, field_text(snapshot, "variables"), "the variables of UEFI of then");
+}
+
+static bool guest_writes_to(const json_t *vm, const char *path)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(disks_defined(vm), i, disk)
+		if (field_is(disk, "source", path))
+			return true;
+	return false;
+}
+
+static void steps_of_merging(json_t *steps, const json_t *vm, const json_t *snapshot)
+{
+	bool changes_images = false;
+	const json_t *layer;
+	size_t i;
+
+	json_array_foreach(json_object_get(snapshot, "layers"), i, layer) {
+		_cleanup_(freep) char *top = path_with_size(field_text(layer, "top"));
+
+		STEP("%s: %s is merged into %s, which may grow by as much, and is deleted.",
+		     field_text(layer, "target"), top, field_text(layer, "below"));
+		changes_images |= guest_writes_to(vm, field_text(layer, "top"));
+	}
+	if (is_parked_for_it(vm))
+		STEP("%s", parked_step);
+	else if (!field_is(vm, "state", "running"))
+		STEP("The guest stays paused.");
+	else if (changes_images)
+		STEP("The guest runs on, and is paused for a moment at the end of each disk; for "
+		     "up to its downtime if it writes faster than the merge.");
+	else
+		STEP("The guest runs on, and is not paused.");
+}
+
+void snapshot_steps_remove(json_t *steps, const json_t *vm, const json_t *snapshot, bool forget)
+{
+	if (forget)
+		STEP("Nothing is merged, and the images of its disks stay.");
+	else
+		steps_of_merging(steps, vm, snapshot);
+	steps_of_dropping(steps, snapshot);
+	STEP("%s keeps all its data, and can no longer go back to %s.", field_text(vm, "name"),
+	     field_text(snapshot, "name"));
+}
+
+void snapshot_steps_revert(json_t *steps, const json_t *vm, const json_t *snapshot)
+{
+	const json_t *one, *layer;
+	bool is_reached = false;
+	size_t s, l;
+
+	json_array_foreach(json_object_get(vm, "snapshots"), s, one) {
+		_cleanup_(freep) char *what =
+			mem_printf("what was written after %s", field_text(one, "name"));
+
+		is_reached |= one == snapshot;
+		if (!is_reached)
+			continue;
+		json_array_foreach(json_object_get(one, "layers"), l, layer)
+			step_of_deleting(steps, field_text(layer, "top"), what);
+		if (one != snapshot)
+			steps_of_dropping(steps, one);
+	}
+	json_array_foreach(json_object_get(snapshot, "layers"), l, layer)
+		STEP("%s: a new, empty qcow2 image is made on %s.", field_text(layer, "target"),
+		     field_text(layer, "below"));
+}
+
+void snapshot_steps_say(const json_t *steps)
+{
+	const json_t *step;
+	size_t i;
+
+	json_array_foreach(steps, i, step)
+		ctl_say("%s", json_string_value(step));
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What a command about a snapshot would do to files and to the guest, for --plan. Each function
+ * appends sentences to steps. vm and snapshot are as the daemon tells them; sizes are read here.
+ */
+#ifndef CLUSTERCTL_REPORT_SNAPSHOT_STEPS_H
+#define CLUSTERCTL_REPORT_SNAPSHOT_STEPS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+void snapshot_steps_add(json_t *steps, const json_t *vm, bool memory, bool freeze);
+void snapshot_steps_remove(json_t *steps, const json_t *vm, const json_t *snapshot, bool forget);
+/* Only its files. */
+void snapshot_steps_revert(json_t *steps, const json_t *vm, const json_t *snapshot);
+
+/* Says them to people. */
+void snapshot_steps_say(const json_t *steps);
+
+#endif
