@@ -156,6 +156,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/snapshot_steps.h \
 	%D%/report/start_failure.c \
 	%D%/report/start_failure.h \
+	%D%/report/vm_holds.c \
+	%D%/report/vm_holds.h \
 	%D%/validate/facts.c \
 	%D%/validate/facts.h \
 	%D%/validate/facts_firmware.c \

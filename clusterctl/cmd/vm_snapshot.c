@@ -304,9 +304,10 @@ static json_t *revert_losses(const struct revert *revert)
 						     field_text(disk, "target")));
 	}
 	json_array_append_new(
-		losses, json_sprintf("The guest may have an old %spassword in its Windows domain%s.",
-				     revert->has_memory ? "clock, and an old " : "",
-				     revert->has_memory ? "" : "; a TPM does not go back"));
+		losses,
+		json_sprintf("The guest may have an old %spassword in its Windows domain%s.",
+			     revert->has_memory ? "clock, and an old " : "",
+			     revert->has_memory ? "" : "; a TPM does not go back"));
 	return losses;
 }
 

@@ -9,6 +9,7 @@
 #include "clusterctl/plan/explain.h"
 #include "clusterctl/plan/query.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/report/vm_holds.h"
 
 /* A VM of a snapshot, judged. */
 struct judged {
@@ -67,12 +68,14 @@ static json_t *json_of(const struct judged *judged)
 			 nodes);
 }
 
-static void why_print_summary(const struct judged *judged)
+static void why_print_summary(const struct judged *judged, bool is_template)
 {
 	const char *const *names = judged->snapshot->node_names;
 	const char *vm = judged->snapshot->vm_names[judged->vm];
 
-	if (!judged->on && judged->chosen)
+	if (!judged->on && is_template)
+		printf("%s is a template, and runs nowhere.\n", vm);
+	else if (!judged->on && judged->chosen)
 		printf("%s runs nowhere; it would start on %s.\n", vm, names[judged->chosen]);
 	else if (!judged->on)
 		printf("%s runs nowhere, and no node can take it.\n", vm);
@@ -84,27 +87,52 @@ static void why_print_summary(const struct judged *judged)
 		       names[plan_lowest(judged->on)], names[judged->chosen]);
 }
 
-/*
- * The planner knows places; the daemon knows whether QEMU and libvirt allow a live migration, and
- * whether the VM is a template, or hangs.
- */
-static void say_obstacle(struct ctl *ctl, const struct judged *judged)
+/* NULL: the question is about a file, or the daemon does not answer it. */
+static json_t *why_ask_record(struct ctl *ctl, const struct judged *judged)
 {
 	struct ctl_error error = { 0 };
 	json_t *vm = NULL;
 
-	if (cli_value(ctl->call, "snapshot"))
-		return;
-	if (!ctl_ask_object(ctl, json_pack("{s:s, s:s}", "do", "vm", "name",
+	if (!cli_value(ctl->call, "snapshot") &&
+	    !ctl_ask_object(ctl, json_pack("{s:s, s:s}", "do", "vm", "name",
 					   judged->snapshot->vm_names[judged->vm]), &vm, &error))
 		ctl_error_free(&error);
-	else if (field_true(vm, "is_template"))
-		printf("It is a template, and never starts: see clusterctl vm clone\n");
-	else if (judged->on && *field_text(vm, "not_live"))
-		printf("It may not be moved live: %s\n", field_text(vm, "not_live"));
+	return vm;
+}
+
+/*
+ * The planner knows places; the daemon knows whether QEMU and libvirt allow a live migration, and
+ * whether the VM is a template, is busy with a snapshot, or hangs.
+ */
+static json_t *why_notes(struct ctl *ctl, const struct judged *judged, const json_t *vm)
+{
+	json_t *notes = json_array(), *vms = NULL;
+	struct ctl_error error = { 0 };
+
+	if (field_true(vm, "is_template") && !ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
+		ctl_error_free(&error);
+	vm_holds_explain(notes, vm, vms);
+	json_decref(vms);
+	if (judged->on && *field_text(vm, "not_live"))
+		json_array_append_new(notes, json_sprintf("It may not be moved live: %s",
+							  field_text(vm, "not_live")));
 	if (field_is(json_object_get(vm, "trouble"), "state", "hung") && *field_text(vm, "detail"))
-		printf("%s: %s\n", field_text(vm, "name"), field_text(vm, "detail"));
-	json_decref(vm);
+		json_array_append_new(notes, json_sprintf("%s: %s", field_text(vm, "name"),
+							  field_text(vm, "detail")));
+	return notes;
+}
+
+static void say_obstacle(struct ctl *ctl, const struct judged *judged, const json_t *vm)
+{
+	json_t *notes = why_notes(ctl, judged, vm), *note;
+	size_t i;
+
+	json_array_foreach(notes, i, note) {
+		_cleanup_(freep) char *line = table_clean(json_string_value(note));
+
+		printf("%s\n", line);
+	}
+	json_decref(notes);
 }
 
 int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
@@ -113,14 +141,19 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 	_cleanup_(table_freep) struct table *table = table_new(columns);
 	struct ctl_error error = { 0 };
 	struct judged judged = { 0 };
+	bool is_judged = why_judge_nodes(ctl, cli_word(call, 0), &judged, &error);
+	_cleanup_(json_decrefp) json_t *vm = is_judged ? why_ask_record(ctl, &judged) : NULL;
 	int exit = EXIT_OK;
 
-	if (!why_judge_nodes(ctl, cli_word(call, 0), &judged, &error)) {
+	if (!is_judged) {
 		exit = ctl_fail(ctl, &error);
 	} else if (ctl->json) {
-		exit = ctl_print_json(json_of(&judged));
+		json_t *json = json_of(&judged);
+
+		json_object_set_new(json, "notes", why_notes(ctl, &judged, vm));
+		exit = ctl_print_json(json);
 	} else {
-		why_print_summary(&judged);
+		why_print_summary(&judged, field_true(vm, "is_template"));
 		for (size_t i = 0; i < judged.snapshot->cluster.nodes_n; i++) {
 			_cleanup_(freep) char *why = words_for(&judged, &judged.nodes[i]);
 			uint32_t node = judged.nodes[i].node;
@@ -131,7 +164,7 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 		}
 		table_fit(table, ctl->width);
 		table_write(table, stdout, ctl->colour);
-		say_obstacle(ctl, &judged);
+		say_obstacle(ctl, &judged, vm);
 	}
 	if (judged.snapshot)
 		cluster_model_free(judged.snapshot);
@@ -183,8 +216,11 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 	} else {
 		exit = why_print_node(&judged, &judged.nodes[i]);
 		if (judged.nodes[i].verdict >= JUDGE_BREAKS_RULE &&
-		    !(judged.on & plan_bit(node)))
-			say_obstacle(ctl, &judged);
+		    !(judged.on & plan_bit(node))) {
+			_cleanup_(json_decrefp) json_t *vm = why_ask_record(ctl, &judged);
+
+			say_obstacle(ctl, &judged, vm);
+		}
 	}
 	if (judged.snapshot)
 		cluster_model_free(judged.snapshot);

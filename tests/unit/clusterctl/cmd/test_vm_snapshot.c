@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What clusterctl says about snapshots. */
+#include <string.h>
+
 #include "base/mem.h"
+#include "clusterctl/report/vm_holds.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
 
@@ -36,14 +39,16 @@ static void test_sql_server(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
-#define LAYER(below, top) "\"layers\":[{\"target\":\"vda\",\"below\":\"" below "\",\"top\":\"" top "\"}]"
+#define LAYER(below, top) \
+	"\"layers\":[{\"target\":\"vda\",\"below\":\"" below "\",\"top\":\"" top "\"}]"
 #define TWO                                                                                        \
 	"\"essence\":{\"memory_mib\":2048,\"disks\":[{\"target\":\"vda\",\"source\":\"/no/c\"},"   \
 	"{\"target\":\"sda\",\"source\":\"/no/cd\",\"cdrom\":true}]},\"snapshots\":["              \
 	"{\"name\":\"old\",\"state\":\"ready\",\"definition\":\"/proc/version\","                  \
 	LAYER("/no/a", "/no/b") "},{\"name\":\"new\",\"image\":\"/no/m\"," LAYER("/no/b", "/no/c") \
 	"}]"
-#define PLANS(verb) { "{\"do\":\"vm-snapshot-" verb "\",\"plan\":true}", { OK("{\"text\":\"t\"}") } }
+#define PLANS(verb) \
+	{ "{\"do\":\"vm-snapshot-" verb "\",\"plan\":true}", { OK("{\"text\":\"t\"}") } }
 
 static void test_plans(void)
 {
@@ -67,18 +72,55 @@ static void test_plans(void)
 		{ .line = "vm snapshot revert web1 old --plan --stop --json",
 		  .script = { IS("running", TWO), PLANS("revert") },
 		  .out = "every newer snapshot: new",
-		  .err = "/no/c (its size is not known here) is deleted: what was written after new",
+		  .err = "/no/c (its size is not known here) is deleted: what was written "
+			 "after new",
 		  .not_err = "/proc/version" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+#define WITH(snapshot) "{\"name\":\"t\",\"snapshots\":[{\"name\":\"s\"," snapshot "}]"
+#define TEMPLATE(image)                                                                            \
+	"{\"name\":\"t\",\"is_template\":true,\"essence\":{\"disks\":[{\"source\":\"" image "\"}]}}"
+
+static void test_holds(void)
+{
+	static const char *const cases[][2] = {
+		{ WITH("\"state\":\"ready\"") "}", "[]" },
+		{ WITH("\"state\":\"making\"") "}", "s is being taken" },
+		{ WITH("\"state\":\"making\"") ",\"parked\":true}", "cannot be started until" },
+		{ WITH("\"state\":\"merging\"") ",\"action\":\"snapshot\"}", "vm cancel t ends" },
+		{ WITH("\"state\":\"merging\"") "}", "vm snapshot remove t s" },
+		{ WITH("\"state\":\"merging\",\"stalled\":true,\"text\":\"no room\"") "}",
+		  "removal of its snapshot s is stalled: no room" },
+		{ WITH("\"state\":\"switching\",\"stalled\":true") "}", "stopped and started" },
+		{ TEMPLATE("/base"), "built on them: thin\"" },
+		{ TEMPLATE("/other"), "template=no" },
+	};
+	json_t *vms = json_loads("[{\"name\":\"full\"},{\"name\":\"thin\",\"essence\":"
+				 "{\"disks\":[{\"chain\":[\"/top\",\"/base\"]}]}}]", 0, NULL);
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		json_t *vm = json_loads(cases[i][0], 0, NULL), *notes = json_array();
+		_cleanup_(freep) char *said = NULL;
+
+		CU_ASSERT_PTR_NOT_NULL(vm);
+		vm_holds_explain(notes, vm, vms);
+		said = json_dumps(notes, 0);
+		CU_ASSERT_PTR_NOT_NULL(strstr(said, cases[i][1]));
+		json_decref(notes);
+		json_decref(vm);
+	}
+	json_decref(vms);
+}
+
 static void test_completion(void)
 {
 	static const struct scene scenes[] = {
 		{ .line = "__complete vm snapshot revert web1 o",
-		  .script = { IS("running", "\"snapshots\":[{\"name\":\"old\"},{\"name\":\"n\"}]") },
+		  .script = { IS("running", "\"snapshots\":[{\"name\":\"old\"},"
+					    "{\"name\":\"n\"}]") },
 		  .out = "old\n", .not_out = "n\n" },
 		{ .line = "__complete vm disk grow web1 v",
 		  .script = { IS("running", "\"essence\":{\"disks\":[{\"target\":\"vda\"},"
@@ -93,4 +135,4 @@ static void test_completion(void)
 }
 
 UNIT_MAIN("clusterctl/cmd/vm_snapshot", { "SQL Server", test_sql_server },
-	  { "plans", test_plans }, { "completion", test_completion })
+	  { "plans", test_plans }, { "holds", test_holds }, { "completion", test_completion })

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/report/vm_holds.h"
+
+#include "base/buf.h"
+#include "base/cleanup.h"
+#include "clusterctl/client/json_field.h"
+
+#define NOTE(...) json_array_append_new(notes, json_sprintf(__VA_ARGS__))
+
+enum { CLONES_NAMED = 10 };
+
+static bool hardware_is_built_on(const json_t *essence, const json_t *vm)
+{
+	const json_t *own, *disk;
+	size_t o, d;
+
+	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), o, own)
+		json_array_foreach(json_object_get(essence, "disks"), d, disk)
+			if (!field_true(own, "readonly") && !field_true(own, "cdrom") &&
+			    field_lists(json_object_get(disk, "chain"), field_text(own, "source")))
+				return true;
+	return false;
+}
+
+static void note_clones(json_t *notes, const json_t *vm, const json_t *vms)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+	const json_t *other;
+	size_t i, n = 0;
+
+	json_array_foreach(vms, i, other)
+		if ((hardware_is_built_on(json_object_get(other, "essence"), vm) ||
+		     hardware_is_built_on(json_object_get(other, "live"), vm)) &&
+		    n++ < CLONES_NAMED)
+			buf_printf(&names, "%s%s", names.len ? ", " : "",
+				   field_text(other, "name"));
+	if (n > CLONES_NAMED)
+		buf_printf(&names, " and %zu more", n - CLONES_NAMED);
+	if (n)
+		NOTE("It stays a template, and keeps its disks, while linked clones are built on "
+		     "them: %s", buf_str(&names));
+	else if (vms)
+		NOTE("No linked clone is built on it; clusterctl vm set %s template=no lets it "
+		     "start", field_text(vm, "name"));
+}
+
+static void note_unfinished(json_t *notes, const json_t *vm, const json_t *snapshot)
+{
+	const char *name = field_text(snapshot, "name"), *own = field_text(vm, "name");
+	bool merges = field_is(snapshot, "state", "merging");
+
+	if (field_true(snapshot, "stalled"))
+		NOTE("The %s of its snapshot %s is stalled: %s", merges ? "removal" : "taking",
+		     name, field_text(snapshot, "text"));
+	if (!merges && field_true(snapshot, "stalled"))
+		NOTE("It cannot be changed, paused or moved until it is stopped and started");
+	else if (!merges)
+		NOTE("Its snapshot %s is being taken; until then it cannot be changed, paused or "
+		     "moved", name);
+	else if (field_is(vm, "action", "snapshot"))
+		NOTE("Its snapshot %s is being merged; until then it cannot be changed, paused or "
+		     "moved. clusterctl vm cancel %s ends the merge", name, own);
+	else
+		NOTE("It gets no other snapshot and no clone until %s is wholly removed: by its "
+		     "next start, or by clusterctl vm snapshot remove %s %s", name, own, name);
+}
+
+void vm_holds_explain(json_t *notes, const json_t *vm, const json_t *vms)
+{
+	const json_t *snapshot;
+	size_t i;
+
+	if (field_true(vm, "is_template")) {
+		NOTE("It is a template, and never starts: see clusterctl vm clone");
+		note_clones(notes, vm, vms);
+	}
+	if (field_true(vm, "parked"))
+		NOTE("It needs a node only for work on its snapshots, with its processors stopped; "
+		     "it cannot be started until that is over");
+	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
+		if (!field_is(snapshot, "state", "ready"))
+			note_unfinished(notes, vm, snapshot);
+}
