@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agents/vm/trouble/capture_files.h"
 #include "agents/vm/trouble/guest_answers.h"
 #include "agents/vm/trouble/silence.h"
+#include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "domain/guest_channel.h"
 #include "tests/unit/unit.h"
@@ -174,6 +176,45 @@ static void test_room_for_core(void)
 	CU_ASSERT_PTR_NOT_NULL(capture_core_refused(0, 900000, 1000000));
 }
 
+/* What the daemon was told last of the watchdog; UINT64_MAX: it was told nothing. */
+static uint64_t told_fired(struct channel *daemon)
+{
+	uint64_t fired = UINT64_MAX;
+	struct frame_header header;
+	ProtobufCMessage *body;
+
+	while (channel_receive(daemon, &header, &body) == 0) {
+		fired = ((Wire__AgentNews *)body)->pulse->fired;
+		frame_body_free(body);
+	}
+	return fired;
+}
+
+static void test_resume_after_watchdog(void)
+{
+	static struct agent agent = { .lock = PTHREAD_MUTEX_INITIALIZER };
+	static struct guest guest = { .uuid = "11111111-1111-4111-8111-111111111111", .vm = 7 };
+	struct channel *daemon;
+	int ends[2];
+
+	CU_ASSERT_FATAL(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) == 0);
+	CU_ASSERT_FATAL(channel_new(ends[0], &agent.channel) == 0);
+	CU_ASSERT_FATAL(channel_new(ends[1], &daemon) == 0);
+	heartbeat_fired(&agent, &guest, false, true);
+	heartbeat_doubt(&agent, &guest);
+	CU_ASSERT(guest.heartbeat.fired && told_fired(daemon) == guest.heartbeat.fired);
+	heartbeat_resumed(&agent, &guest);
+	CU_ASSERT_EQUAL(told_fired(daemon), 0);
+
+	/* A watchdog that let the guest run is not answered by the end of another pause. */
+	heartbeat_fired(&agent, &guest, false, false);
+	heartbeat_resumed(&agent, &guest);
+	CU_ASSERT(guest.heartbeat.fired && told_fired(daemon) == guest.heartbeat.fired);
+	channel_free(agent.channel);
+	channel_free(daemon);
+}
+
 UNIT_MAIN("agents/vm/trouble", { "answers", test_answers }, { "bad answers", test_bad_answers },
 	  { "silence", test_silence }, { "channel", test_channel }, { "captures", test_captures },
-	  { "room for a core", test_room_for_core })
+	  { "room for a core", test_room_for_core },
+	  { "a resume after the watchdog", test_resume_after_watchdog })
