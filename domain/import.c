@@ -8,6 +8,7 @@
 #include "domain/canonical.h"
 #include "domain/cpu.h"
 #include "domain/definition.h"
+#include "domain/device/genid.h"
 #include "domain/disk_policy.h"
 #include "domain/host_devices.h"
 #include "domain/host_files.h"
@@ -158,6 +159,13 @@ void domain_import_set_uuid(struct foreign *foreign, const char *uuid)
 	import_drop_children(foreign->root, "uuid");
 	if (*uuid)
 		dom_set_text(dom_add_after(dom_child(foreign->root, "name"), "uuid"), uuid);
+}
+
+void domain_import_drop_genid(struct foreign *foreign)
+{
+	genid_unpin(foreign->root);
+	if (import_drop_children(foreign->root, "genid"))
+		dom_add_first(foreign->root, "genid");
 }
 
 /* A bridge of the kernel knows no virtual ports, and libvirt gives it no tags. */

@@ -39,6 +39,8 @@ void domain_import_rename(struct foreign *foreign, const char *name);
 const char *domain_import_uuid(const struct foreign *foreign);
 /* By that its guest knows its machine, too; "": it gets a new one. */
 void domain_import_set_uuid(struct foreign *foreign, const char *uuid);
+/* If it has a generation ID, the cluster gives it a new one. */
+void domain_import_drop_genid(struct foreign *foreign);
 /* Puts all of its interfaces on that bridge of the nodes. */
 void domain_import_set_bridge(struct foreign *foreign, const char *bridge);
 

@@ -79,8 +79,10 @@ void identity_settle(const json_t *vms, struct foreign *foreign)
 	struct import_nic nic;
 	size_t at = 0;
 
-	if (!identity_keeps_uuid(vms, domain_import_uuid(foreign)))
+	if (!identity_keeps_uuid(vms, domain_import_uuid(foreign))) {
 		domain_import_set_uuid(foreign, "");
+		domain_import_drop_genid(foreign);
+	}
 	while (domain_import_next_nic(foreign, &at, &nic))
 		if (!identity_keeps_mac(vms, nic.mac))
 			domain_import_drop_mac(foreign, at - 1);

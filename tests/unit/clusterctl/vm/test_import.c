@@ -712,7 +712,8 @@ static void test_identity(void)
 		"scsi0:0.present = \"TRUE\"\nscsi0:0.fileName = \"image.vmdk\"\n";
 	static const char xml[] =
 		"<domain type='kvm'><name>shop</name><uuid>34124d56-7856-bc9a-def0-123456789abc"
-		"</uuid><memory unit='MiB'>512</memory><os><type>hvm</type></os><devices>"
+		"</uuid><genid>11111111-1111-4111-8111-111111111111</genid>"
+		"<memory unit='MiB'>512</memory><os><type>hvm</type></os><devices>"
 		"<interface type='bridge'><mac address='00:50:56:AA:BB:CC'/><source bridge='br0'/>"
 		"</interface></devices></domain>";
 	static const struct exchange twin[] = { { ASK("vms"), { OK(TWIN) } }, { 0 } };
@@ -720,6 +721,8 @@ static void test_identity(void)
 
 	set_up();
 	scenario("vm import - --print", xml, 0, "<uuid>34124d56-7856-bc9a", "", no_vms);
+	scenario("vm import - --print", xml, 0, "<genid>1111", "", no_vms);
+	scenario("vm import - --print", xml, 0, "<genid/>", "it gets a new one", twin);
 	scenario("vm import - --print", xml, 0, "<source bridge=\"br0\"/>",
 		 "address 00:50:56:AA:BB:CC is that of web1: it gets a new one", twin);
 	scenario("vm import - --print", xml, 0, "<name>shop</name>",
