@@ -1189,7 +1189,10 @@ static void act_on(struct host *host, struct waiting *waiting)
 		do_start(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_STOP:
-		do_end(host, waiting, "shut down");
+		if (host->fails[HOST_STOP] && waiting->request->stop->patient)
+			answer(host, waiting, CODE(STILL_RUNS), host->fails[HOST_STOP]);
+		else
+			do_end(host, waiting, "shut down");
 		break;
 	case WIRE__AGENT_REQUEST__BODY_KILL:
 		do_end(host, waiting, "killed");

@@ -17,7 +17,7 @@
 struct host;
 
 enum host_act_kind {
-	HOST_START, HOST_MOVE, HOST_SAVE, HOST_RESTORE, HOST_DROP, HOST_CHANGE, HOST_ACTS
+	HOST_START, HOST_MOVE, HOST_SAVE, HOST_STOP, HOST_RESTORE, HOST_DROP, HOST_CHANGE, HOST_ACTS
 };
 
 struct host *host_new(void *world, unsigned node);

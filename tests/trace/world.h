@@ -140,6 +140,7 @@ void world_fail_starts(struct world *world, unsigned node, const char *why);
 /* "hopeless…": by the VM's limits; "hopeless below 5000 ms": if its pause may not be as long. */
 void world_fail_moves(struct world *world, const char *why);
 void world_fail_saves(struct world *world, const char *why);
+void world_fail_stops(struct world *world, const char *why);	/* of a Windows */
 void world_fail_restores(struct world *world, unsigned node, const char *why);
 void world_fail_drops(struct world *world, unsigned node, const char *why);
 void world_fail_changes(struct world *world, unsigned node, const char *why);

@@ -307,6 +307,12 @@ void world_fail_saves(struct world *world, const char *why)
 		host_fail(world->machines[n].host, HOST_SAVE, why);
 }
 
+void world_fail_stops(struct world *world, const char *why)
+{
+	for (unsigned n = 1; n <= world->nodes; n++)
+		host_fail(world->machines[n].host, HOST_STOP, why);
+}
+
 void world_fail_changes(struct world *world, unsigned node, const char *why)
 {
 	host_fail(world->machines[node].host, HOST_CHANGE, why);

@@ -451,6 +451,7 @@ static bool on_saved(struct apply *apply, const struct report *report)
 static bool on_save_failed(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
+	bool was_stopping = vm->overdue;
 
 	if (!report->from || vm->phase != PHASE(SAVING))
 		return false;
@@ -467,8 +468,8 @@ static bool on_save_failed(struct apply *apply, const struct report *report)
 	vm->generation++;
 	vm->from = vm->to = 0;
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
-	/* The VM was to be saved for a halt: now it stops without its memory. */
-	if (state_cluster(apply->state)->halt)
+	/* The VM was to be saved for a halt, or while it shut down: it stops without its memory. */
+	if (state_cluster(apply->state)->halt || was_stopping)
 		apply_vm_move_to(apply, vm, VM_PHASE_STOPPING);
 	return true;
 }

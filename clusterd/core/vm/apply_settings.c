@@ -159,6 +159,11 @@ static bool set_os(struct apply *apply, Wire__Vm *vm, const char *value)
 
 	if (!one_of(apply, "os", value, words, ARRAY_SIZE(words), &i))
 		return false;
+	if (vm->phase == WIRE__VM__PHASE__STOPPING && vm->is_windows != (i == 1)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_OS_WHILE_STOPPING,
+			     vm->name);
+		return false;
+	}
 	vm->is_windows = i == 1;
 	return true;
 }
