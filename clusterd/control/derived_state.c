@@ -17,6 +17,7 @@
 #include "clusterd/core/leader.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/forgotten.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/migration_queue.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -462,7 +463,8 @@ static const char *recorded_state(const Wire__Vm *vm)
 	};
 	size_t phase = (size_t)vm->phase;
 
-	if (phase >= ARRAY_SIZE(words) || !words[phase])
+	if (phase >= ARRAY_SIZE(words) || !words[phase] ||
+	    (forgotten_is_on_record(vm) && !vm->unmanaged))
 		return "unknown";
 	if (vm->phase == WIRE__VM__PHASE__RUN && vm->seen == WIRE__VM__SEEN__SUSPENDED)
 		return "paused";
@@ -554,6 +556,8 @@ void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *
 		snprintf(ret_why, size, MSG_VM_LAST_KNOWN, known, MSG_VM_NO_QUORUM);
 	else if (silent)
 		snprintf(ret_why, size, "%s", rest);
+	else if (forgotten_is_on_record(vm) && !vm->unmanaged)
+		snprintf(ret_why, size, MSG_VM_FORGOTTEN, owner, vm->name, vm->name);
 	else if (source->standing.open && derived_vm_sought(source, vm) && !waits_long(source, vm))
 		snprintf(ret_why, size, MSG_VM_BEING_SOUGHT);
 }

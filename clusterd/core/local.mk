@@ -177,6 +177,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/exec_requests.c \
 	%D%/vm/exec_running_definition.c \
 	%D%/vm/exec_vm.c \
+	%D%/vm/forgotten.h \
 	%D%/vm/host_resources.c \
 	%D%/vm/host_resources.h \
 	%D%/vm/identity.c \

@@ -58,6 +58,7 @@ static void look_for_process(const char *uuid, struct domain_state *observed)
 		return;
 	}
 	observed->state = DOMAIN_STATE_UNKNOWN;
+	observed->reason = r == 0 ? "forgotten" : "";
 	if (r == -ESRCH)
 		snprintf(observed->text, sizeof(observed->text), "%s", late_write_text);
 	else if (r == 0)

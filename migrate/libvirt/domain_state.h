@@ -30,7 +30,7 @@ enum domain_state_kind {
 
 struct domain_state {
 	enum domain_state_kind state;
-	const char *reason; /* of PAUSED; static, "" for the rest */
+	const char *reason; /* static: of PAUSED; "forgotten" of UNKNOWN if only QEMU has it */
 	bool job;           /* a libvirt job is on it */
 	int libvirt_id;     /* differs between two lives of a guest; -1 if not active */
 	char text[300];     /* of UNKNOWN: why; of ioerror, nospace: disks, "vda vdb"; else "" */

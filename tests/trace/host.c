@@ -304,7 +304,7 @@ void host_forget(struct host *host, uint64_t vm)
 
 	assert(exists(domain));
 	tell(host, "%s forgotten", domain->name);
-	become(host, domain, STATE(UNKNOWN), "");
+	become(host, domain, STATE(UNKNOWN), "forgotten");
 }
 
 void host_pause_strangers(struct host *host, const char *reason)

@@ -47,6 +47,7 @@ enum feature {
 	FEATURE_TROUBLE = 2,	/* a guest that hangs is found, and dealt with */
 	FEATURE_SCOPED_RULES = 2,	/* apart and spread by failure domain, and up to a number */
 	FEATURE_WINDOWS = 2,	/* os=windows: no time limit powers such a VM off */
+	FEATURE_FORGOTTEN = 2,	/* a guest that libvirt has forgotten is on record as that */
 	FEATURE_TPM = 2,	/* nodes keep a copy of a TPM's state on a volume */
 	FEATURE_UNIQUE_MACS = 2,	/* no VM gets the MAC address of another one */
 	FEATURE_DEVICE_SETTINGS = 2,	/* VLANs; devices change while they are in use */

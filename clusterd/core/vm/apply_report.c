@@ -8,6 +8,7 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/disk_pause.h"
+#include "clusterd/core/vm/forgotten.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/volume/volume.h"
@@ -535,6 +536,18 @@ static bool on_overdue(struct apply *apply, const struct report *report)
 	return report->owner && apply_overdue_stop_note(apply, report->vm, report->r->text);
 }
 
+static bool on_forgotten(struct apply *apply, const struct report *report)
+{
+	Wire__Vm *vm = report->vm;
+
+	if (!report->owner || vm->phase != PHASE(RUN) || forgotten_is_on_record(vm))
+		return false;
+	record_text(&vm->seen_reason, FORGOTTEN_REASON);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_FORGOTTEN,
+		       node_name(apply->state, report->id), vm->name, vm->name);
+	return true;
+}
+
 typedef bool report_fn(struct apply *apply, const struct report *report);
 
 static report_fn *const reports[] = {
@@ -546,6 +559,7 @@ static report_fn *const reports[] = {
 	[WIRE__VM_REPORT__WHAT__MOVE_FAILED] = on_move_failed,
 	[WIRE__VM_REPORT__WHAT__GO_REFUSED] = on_go_refused,
 	[WIRE__VM_REPORT__WHAT__OVERDUE] = on_overdue,
+	[WIRE__VM_REPORT__WHAT__FORGOTTEN] = on_forgotten,
 	[WIRE__VM_REPORT__WHAT__SAVED] = on_saved,
 	[WIRE__VM_REPORT__WHAT__SAVE_FAILED] = on_save_failed,
 	[WIRE__VM_REPORT__WHAT__RESTORED] = on_restored,

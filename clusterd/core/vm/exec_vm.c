@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/disk_pause.h"
+#include "clusterd/core/vm/forgotten.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
@@ -243,7 +245,8 @@ static void run_running(struct vm_context *context)
 		ask_once(context, SLOT_MAIN, ASK_PAUSE);
 		return;
 	}
-	if (vm->seen != WIRE__VM__SEEN__ACTIVE || vm->unpause || looked_for(context))
+	if (vm->seen != WIRE__VM__SEEN__ACTIVE || vm->unpause || looked_for(context) ||
+	    forgotten_is_on_record(vm))
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	do_action(context);
 }
@@ -718,6 +721,21 @@ static void (*const handlers[])(struct vm_context *context) = {
 	[WIRE__VM__PHASE__FAILED] = no_part,
 };
 
+static void tell_forgotten(struct vm_context *context)
+{
+	const struct local_vm *local = context->local;
+	const Wire__Vm *vm = context->vm;
+
+	if (vm->phase != WIRE__VM__PHASE__RUN || vm->unmanaged || !is_self(context, vm->owner) ||
+	    !local->reason || strcmp(local->reason, FORGOTTEN_REASON) != 0 ||
+	    forgotten_is_on_record(vm) || feature_level(context->core->state) < FEATURE_FORGOTTEN)
+		return;
+	if (context->core->now_ms >= local->state_ms + FORGOTTEN_AFTER_MS)
+		exec_report(context, SAYS(FORGOTTEN), CAUSE(UNKNOWN), "");
+	else
+		update_wake(context->update, local->state_ms + FORGOTTEN_AFTER_MS);
+}
+
 /*
  * Where libvirt has lost a domain whose process runs on, nothing else can be done with it; but to
  * end it takes no libvirt.
@@ -726,6 +744,7 @@ static void run_unknown(struct vm_context *context)
 {
 	const Wire__Vm *vm = context->vm;
 
+	tell_forgotten(context);
 	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && is_self(context, vm->owner))
 		phase_stopping(context);
 	/* libvirt can forget a guest that a merge has paused; the agent then says so. */

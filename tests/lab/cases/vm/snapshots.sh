@@ -132,6 +132,9 @@ merge_and_forget forgotten 'virsh suspend $vm; sed "s/job=.active-commit./job=\"
 	virsh blockjob $vm vda --pivot'
 until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=forgotten
 has "the list" "libvirt has forgotten" "$(ctl vm snapshot list $name)"
+until_true "it is said to be forgotten" happened vm.forgotten "vm $name"
+has "status" "has forgotten the guest.*vm stop $name --force" "$(ctl status || true)"
+has "vm show" "has forgotten the guest.*vm stop $name --force" "$(ctl vm show $name)"
 is_finished_by_boot
 
 note "another tool merges one"

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/forgotten.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
 #include "messages/vm.h"
@@ -69,6 +71,26 @@ static void test_forgotten(void)
 		CU_ASSERT_EQUAL(world_vm(world, "web1")->n_maybe, 0);
 		world_free(world);
 	}
+}
+
+static void test_forgotten_is_told(void)
+{
+	struct world *world = world_new(3);
+
+	world_raise_level(world, FEATURE_FORGOTTEN);
+	world_add_vm(world, "web1", 512);
+	world_settle(world, 2000);
+	world_forget(world, 1, "web1");
+	world_settle(world, 60000);
+	CU_ASSERT_TRUE(forgotten_is_on_record(world_vm(world, "web1")));
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_FORGOTTEN), 1);
+	CU_ASSERT_STRING_EQUAL(stop_by_force(world, "web1"), "");
+	world_settle(world, 2000);
+	world_want(world, "web1", WIRE__VM__WANTED__RUNNING);
+	world_settle(world, 2000);
+	CU_ASSERT_NOT_EQUAL(world_runs(world, "web1"), 0);
+	CU_ASSERT_FALSE(forgotten_is_on_record(world_vm(world, "web1")));
+	world_free(world);
 }
 
 static void test_live(void)
@@ -686,6 +708,7 @@ UNIT_MAIN("clusterd/core/vm/life", { "needs_sent_again", test_needs_sent_again }
 	  { "network_blinks_again", test_network_blinks_again },
 	  { "daemon_dies", test_daemon_dies }, { "guest_ends", test_guest_ends },
 	  { "half_missing", test_half_missing },
+	  { "forgotten_is_told", test_forgotten_is_told },
 	  { "flapping_node", test_flapping_node },
 	  { "stop_taken_back", test_stop_taken_back },
 	  { "each_node_in_turn", test_each_node_in_turn },
