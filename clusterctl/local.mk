@@ -153,8 +153,12 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/show.h \
 	%D%/report/show_guest.c \
 	%D%/report/show_load.c \
+	%D%/report/snapshot_steps.c \
+	%D%/report/snapshot_steps.h \
 	%D%/report/start_failure.c \
 	%D%/report/start_failure.h \
+	%D%/report/vm_holds.c \
+	%D%/report/vm_holds.h \
 	%D%/validate/facts.c \
 	%D%/validate/facts.h \
 	%D%/validate/facts_firmware.c \
@@ -184,6 +188,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/console.c \
 	%D%/vm/console.h \
 	%D%/vm/definition.h \
+	%D%/vm/discard.c \
+	%D%/vm/discard.h \
 	%D%/vm/file_type.c \
 	%D%/vm/file_type.h \
 	%D%/vm/identity.c \
@@ -265,6 +271,7 @@ unit_tests += \
 	tests/unit/clusterctl/test_pages \
 	tests/unit/clusterctl/cli/test_typography \
 	tests/unit/clusterctl/cmd/test_plan \
+	tests/unit/clusterctl/cmd/test_vm_snapshot \
 	tests/unit/clusterctl/join/test_server \
 	tests/unit/clusterctl/test_run \
 	tests/unit/clusterctl/client/test_secret_input \
