@@ -126,6 +126,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/volume/kill_guests.h \
 	%D%/volume/latency_file.c \
 	%D%/volume/latency_file.h \
+	%D%/volume/portal_trial.c \
+	%D%/volume/portal_trial.h \
 	%D%/volume/reservation_test.c \
 	%D%/volume/reservation_test.h \
 	%D%/volume/scan_luns.c \

@@ -90,9 +90,13 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/vm_snapshot.c \
 	%D%/cmd/volume.c \
 	%D%/cmd/volume_devices.c \
+	%D%/cmd/volume_existing.c \
+	%D%/cmd/volume_existing.h \
 	%D%/cmd/volume_grow.c \
 	%D%/cmd/volume_mount.c \
 	%D%/cmd/volume_mount.h \
+	%D%/cmd/volume_portals.c \
+	%D%/cmd/volume_portals.h \
 	%D%/cmd/why.c \
 	%D%/commands/cluster.c \
 	%D%/commands/commands.c \
@@ -185,6 +189,10 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/definition.h \
 	%D%/vm/file_type.c \
 	%D%/vm/file_type.h \
+	%D%/vm/found/found_vms.c \
+	%D%/vm/found/found_vms.h \
+	%D%/vm/found/present_disk.c \
+	%D%/vm/found/present_disk.h \
 	%D%/vm/identity.c \
 	%D%/vm/identity.h \
 	%D%/vm/image_complete.c \
@@ -247,6 +255,7 @@ unit_tests += \
 	tests/unit/clusterctl/cli/test_parse \
 	tests/unit/clusterctl/cli/test_complete \
 	tests/unit/clusterctl/vm/test_new_vm \
+	tests/unit/clusterctl/test_volume_existing \
 	tests/unit/clusterctl/vm/test_console \
 	tests/unit/clusterctl/vm/test_cloud_config \
 	tests/unit/clusterctl/cmd/test_vm_edit \

@@ -34,6 +34,20 @@ int iscsi_target_parse_portal(const char *portal, char ret_address[ISCSI_ADDRESS
 	return 0;
 }
 
+bool iscsi_target_has_portal(const char *const *portals, size_t n, const char *portal)
+{
+	char address[ISCSI_ADDRESS_SIZE], other[ISCSI_ADDRESS_SIZE];
+	uint32_t port, other_port;
+
+	if (iscsi_target_parse_portal(portal, address, &port) < 0)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (iscsi_target_parse_portal(portals[i], other, &other_port) == 0 &&
+		    port == other_port && text_same_address(address, other))
+			return true;
+	return false;
+}
+
 /* A target becomes the name of a directory (RFC 3720 3.2.6.3). */
 static bool is_target(const char *target)
 {

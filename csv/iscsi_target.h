@@ -20,6 +20,8 @@ struct volume_iscsi {
 	const char *target;		/* "" = none */
 	const char *const *portals;	/* ADDRESS:PORT */
 	size_t portals_n;
+	const char *const *former;	/* portals of before: no login, but sessions may be left */
+	size_t former_n;
 	uint32_t lun;
 	const char *user, *password;	/* "" = no CHAP */
 	const char *no_password;	/* why the password is not known here; "" = it is */
@@ -28,6 +30,9 @@ struct volume_iscsi {
 /* ADDRESS:PORT: "10.77.0.254:3260", "[fd00::1]:3260". -EINVAL. */
 int iscsi_target_parse_portal(const char *portal, char ret_address[ISCSI_ADDRESS_SIZE],
 			      uint32_t *ret_port);
+
+/* Whether the list has that portal, however its address is spelled. */
+bool iscsi_target_has_portal(const char *const *portals, size_t n, const char *portal);
 
 /* Whether open-iscsi's records can hold this CHAP user or password. */
 bool iscsi_target_secret_ok(const char *text);

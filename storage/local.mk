@@ -7,6 +7,8 @@
 
 noinst_LIBRARIES += %D%/libstorage.a
 %C%_libstorage_a_SOURCES = \
+	%D%/iscsi_probe.c \
+	%D%/iscsi_probe.h \
 	%D%/iscsi_session.c \
 	%D%/iscsi_session.h \
 	%D%/lun_device.c \

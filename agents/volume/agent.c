@@ -14,12 +14,14 @@
 #include "agents/common/serve.h"
 #include "agents/selffence/volume_heartbeat.h"
 #include "agents/volume/latency_file.h"
+#include "agents/volume/portal_trial.h"
 #include "agents/volume/reservation_test.h"
 #include "agents/volume/scan_luns.h"
 #include "agents/volume/step_process.h"
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "csv/driver/existing/lvm_found.h"
 #include "csv/driver/lun_path.h"
 #include "messages/volume.h"
 #include "migrate/libvirt/qemu_process.h"
@@ -32,6 +34,8 @@
 enum { CALLS_MAX = 5 + 2 * RECONCILE_LATE_MAX + 1, TURN_MS = 1000, FILL_MS = 930000 };
 /* A heartbeat that was not seen for so long is not merely late. */
 enum { VOLUME_HEARD_MS = 30000 };
+/* A cluster that uses a volume writes a heartbeat within so many periods, also a slow one. */
+enum { QUIET_PERIODS = 5 };
 
 struct volume_agent {
 	const struct volume_options *options;
@@ -56,6 +60,8 @@ struct volume_agent {
 	struct latency_window latency;
 	struct volume_call *calls[CALLS_MAX];
 	bool is_late[CALLS_MAX];
+	struct portal_trial trial;
+	struct lvm_found *found; /* on the LUN of an unlisted volume; NULL: not listed yet */
 
 	Wire__VolumeNews *told;
 	uint64_t tell_ms; /* when it is reported again, changed or not */
@@ -76,6 +82,21 @@ static void say_leases(const struct volume_agent *agent, Wire__VolumeNews *news)
 		rival->vm = agent->rivals.all[i].vm;
 		rival->node = agent->rivals.all[i].node;
 		news->rivals[news->n_rivals++] = rival;
+	}
+}
+
+static void say_found(const struct volume_agent *agent, Wire__VolumeNews *news)
+{
+	if (!agent->found || !agent->spec.unlisted)
+		return;
+	news->found = mem_new_array(Wire__VolumeDisk *, agent->found->n);
+	for (size_t i = 0; i < agent->found->n; i++) {
+		Wire__VolumeDisk *disk = wire_new(&wire__volume_disk__descriptor);
+
+		disk->id = agent->found->disks[i].id;
+		disk->size_mib = agent->found->disks[i].size_mib;
+		wire_set(&disk->name, agent->found->disks[i].mark);
+		news->found[news->n_found++] = disk;
 	}
 }
 
@@ -111,6 +132,9 @@ static Wire__VolumeNews *news_of(const struct volume_agent *agent,
 	news->write_us = status->write_us;
 	news->busy = from->busy;
 	say_leases(agent, news);
+	say_found(agent, news);
+	news->tried = agent->trial.ended;
+	wire_set(&news->trial_reason, agent->trial.why);
 	news->settled = agent->is_settled;
 	news->order = from->order;
 	return news;
@@ -203,6 +227,8 @@ static struct volume_spec spec_of(const Wire__VolumeOrder *order, const char *se
 		.volumes = order->volumes,
 		.volumes_n = order->n_volumes,
 		.take_over = volume->format == WIRE__VOLUME__FORMAT__TAKE_OVER,
+		.existing = order->existing || volume->format == WIRE__VOLUME__FORMAT__EXISTING,
+		.unlisted = volume->unlisted,
 		.spares_disks = order->spare,
 	};
 
@@ -210,6 +236,8 @@ static struct volume_spec spec_of(const Wire__VolumeOrder *order, const char *se
 		spec.iscsi.target = volume->iscsi->target;
 		spec.iscsi.portals = (const char *const *)volume->iscsi->portals;
 		spec.iscsi.portals_n = volume->iscsi->n_portals;
+		spec.iscsi.former = (const char *const *)volume->iscsi->former;
+		spec.iscsi.former_n = volume->iscsi->n_former;
 		spec.iscsi.lun = volume->iscsi->lun;
 		spec.iscsi.user = volume->iscsi->user;
 		spec.iscsi.password = secret;
@@ -267,6 +295,9 @@ static struct volume_disk *disks_of(const Wire__Volume *volume)
 			.size_mib = disk->size_mib,
 			.made = disk->state != WIRE__VOLUME_DISK__STATE__WANTED,
 			.going = disk->state == WIRE__VOLUME_DISK__STATE__GOING,
+			.extends = disk->extends,
+			.total_mib = disk->total_mib,
+			.stretched = disk->stretched,
 		};
 	}
 	return disks;
@@ -283,6 +314,7 @@ static struct reconcile_order steps_order_of(const Wire__VolumeOrder *from)
 		.leases = digest_of_leases(from),
 		.format = from->volume->format == WIRE__VOLUME__FORMAT__IF_EMPTY ||
 			  from->volume->format == WIRE__VOLUME__FORMAT__WHATEVER_IS_THERE ||
+			  from->volume->format == WIRE__VOLUME__FORMAT__EXISTING ||
 			  from->volume->format == WIRE__VOLUME__FORMAT__TAKE_OVER,
 		.overwrite = from->volume->format == WIRE__VOLUME__FORMAT__WHATEVER_IS_THERE,
 		.take_over = from->volume->format == WIRE__VOLUME__FORMAT__TAKE_OVER,
@@ -462,6 +494,7 @@ static int take_order(struct volume_agent *agent, Wire__VolumeOrder *order,
 	agent->claims = claims;
 	agent->disks = disks_of(order->volume);
 	spec.place = &agent->place;
+	spec.quiet_ms = QUIET_PERIODS * agent->options->period_ms;
 	spec.leases = agent->claims;
 	spec.leases_n = order->n_leases;
 	spec.disks = agent->disks;
@@ -636,6 +669,17 @@ static void take_pace(struct volume_agent *agent, const struct reconcile_step *s
 		agent->told ? agent->told->epoch : 0, now_ms);
 }
 
+/* Without its list the step has failed: an empty one would go on record. */
+static void take_found(struct volume_agent *agent, const struct reconcile_step *step,
+		       struct reconcile_end *end)
+{
+	if (!step->fill || end->error || !agent->spec.unlisted)
+		return;
+	if (!agent->found)
+		agent->found = mem_new(struct lvm_found);
+	end->error = lvm_found_take(&agent->spec, agent->found, end->why);
+}
+
 /* Handles the calls that have ended or are overdue. Returns when to look again. */
 static uint64_t check_calls(struct volume_agent *agent, uint64_t now_ms)
 {
@@ -652,6 +696,7 @@ static uint64_t check_calls(struct volume_agent *agent, uint64_t now_ms)
 			continue;
 		state = volume_call_check(call, now_ms, &when_ms, &end);
 		if (state == VOLUME_CALL_ENDED) {
+			take_found(agent, volume_call_step(call), &end);
 			log_end(agent, volume_call_step(call), &end);
 			take_leases(agent, volume_call_step(call),
 				    agent->is_late[i] ? &hung : &end);
@@ -741,6 +786,9 @@ static void volume_agent_serve(struct volume_agent *agent)
 		look_around(agent);
 		calls_ms = check_calls(agent, now_ms);
 		steps_ms = make_it_so(agent, now_ms);
+		if (agent->order)
+			portal_trial_run(&agent->trial, agent->order->volume->trial, &agent->spec,
+					 now_ms);
 		news_ms = volume_report_send(agent, now_ms);
 		steps_ms = news_ms < steps_ms ? news_ms : steps_ms;
 		r = wait_for_something(agent, calls_ms < steps_ms ? calls_ms : steps_ms);
@@ -763,6 +811,8 @@ int volume_agent_run(const struct volume_options *options)
 	/* Keepers see that this process has gone, and end what still runs; mounts stay. */
 	for (size_t i = 0; i < CALLS_MAX; i++)
 		volume_call_free(agent.calls[i]);
+	volume_call_free(agent.trial.call);
+	free(agent.found);
 	forget_order(&agent);
 	wire_free(agent.told);
 	channel_free(agent.channel);

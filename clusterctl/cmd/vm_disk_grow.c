@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm disk grow: QEMU enlarges the image of a VM that runs, and qemu-img that of one that is off. */
+/*
+ * vm disk grow: QEMU enlarges the image of a VM that runs, and qemu-img that of one that is off. On
+ * a volume without files the cluster enlarges the disk first, and QEMU only tells the guest.
+ */
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
@@ -11,12 +14,15 @@
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/image_size.h"
+#include "clusterctl/vm/lvm_disk.h"
 
 #define MIB (UINT64_C(1) << 20)
 
 struct growth {
 	const char *vm, *target;
-	json_t *record;
+	json_t *record, *volumes;
+	const json_t *volume;	/* the disk's, if that has no files … */
+	const char *on_volume;	/* … and its name there; else NULL */
 	const char *path, *format;
 	struct image_size now;
 	uint64_t bytes;		/* afterwards */
@@ -48,6 +54,13 @@ static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl
 			growth->path = field_text(disk, "source");
 			growth->format = field_text(disk, "format");
 		}
+	if (!ctl_ask_list(ctl, ctl_request("volumes"), &growth->volumes, ret_error))
+		return false;
+	growth->on_volume = volume_disk_name(growth->volumes, growth->path, &growth->volume);
+	if (growth->on_volume) {
+		growth->now.bytes = volume_disk_bytes(growth->volume, growth->on_volume);
+		return true;
+	}
 	r = image_size_read(growth->path, growth->format, &growth->now);
 	if (r < 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
@@ -74,13 +87,15 @@ static bool growth_take_size(struct growth *growth, const char *word, struct ctl
 		return false;
 	}
 	bytes = (mib + (*word == '+' ? (growth->now.bytes + MIB - 1) / MIB : 0)) * MIB;
+	if (growth->on_volume)
+		bytes = (bytes + LVM_EXTENT_BYTES - 1) / LVM_EXTENT_BYTES * LVM_EXTENT_BYTES;
 	if (bytes < growth->now.bytes)
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
 			"the disk %s of %s has %s, and cannot shrink; +%s would add that much",
 			growth->target, growth->vm, text_format_bytes(now, growth->now.bytes),
 			size);
-	else if (image_size_is_reserved(&growth->now) &&
+	else if (!growth->on_volume && image_size_is_reserved(&growth->now) &&
 		 bytes - growth->now.bytes > growth->now.free)
 		*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
 					    "%s needs %s more, and its volume has %s left: make "
@@ -139,6 +154,20 @@ static void growth_reserve(const struct growth *growth, bool is_done)
 			r == -EOPNOTSUPP ? "" : strerror(-r));
 }
 
+/* A VM that is off finds the size at its start, so its state does not matter. */
+static int growth_run_on_lun(struct ctl *ctl, const struct growth *growth, bool plan,
+			     const struct change *change)
+{
+	struct ctl_error error = { 0 };
+	json_t *verdict = NULL;
+
+	if (!volume_disk_extend(ctl, growth->volume, growth->on_volume, growth->bytes, plan,
+				&error) ||
+	    !ctl_change(ctl, growth_request(growth, plan), &verdict, &error))
+		return ctl_fail(ctl, &error);
+	return change_finish(ctl, verdict, change);
+}
+
 static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growth *growth)
 {
 	struct change change = { .name = growth->vm, .done = "%s is changed" };
@@ -150,6 +179,8 @@ static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growt
 	if (!growth_find_image(ctl, growth, &error) ||
 	    !growth_take_size(growth, cli_word(call, 2), &error))
 		return ctl_fail(ctl, &error);
+	if (growth->on_volume)
+		return growth_run_on_lun(ctl, growth, plan, &change);
 	is_off = field_is(growth->record, "phase", "off") ||
 		 field_is(growth->record, "phase", "failed");
 	if ((is_off && !growth_enlarge_image(ctl, growth, &error)) ||
@@ -176,5 +207,6 @@ int cmd_vm_disk_grow(struct ctl *ctl, const struct cli_call *call)
 	int exit = growth_run(ctl, call, &growth);
 
 	json_decref(growth.record);
+	json_decref(growth.volumes);
 	return exit;
 }

@@ -6,6 +6,7 @@
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/client/volume.h"
+#include "clusterctl/cmd/volume_existing.h"
 #include "clusterctl/cmd/volume_mount.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
@@ -138,20 +139,27 @@ static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *pat
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is added" };
 	json_t *request, *verdict = NULL, *missing;
+	bool existing = cli_has(call, "existing");
 	struct ctl_error error;
 	int exit;
 
 	if (!may_be_there(ctl, path, &error))
 		return ctl_fail(ctl, &error);
+	if (existing && !cli_has(call, "plan") &&
+	    volume_existing_is_added(ctl, change.name, "dir", "target", path))
+		return volume_existing_finish(ctl, change.name, json_object(), change.done);
 	request = json_pack("{s:s,s:{s:{s:{s:s,s:s,s:s,s:b}}}}", "do", "command", "command",
 			    "volume_add", "volume", "name", change.name, "driver", "dir", "target",
 			    path, "declared_shared", cli_has(call, "declared-shared"));
-	if (!ctl_change(ctl, request, &verdict, &error))
+	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
 		return ctl_fail(ctl, &error);
+	if (cli_has(call, "plan"))
+		return volume_finish_plan(ctl, verdict, change.name);
 	missing = ctl->wait ? wait_for_nodes(ctl, field_number(verdict, "record")) : NULL;
 	if (missing)
 		json_object_set(verdict, "missing_on", missing);
-	exit = change_finish(ctl, verdict, &change);
+	exit = existing ? volume_existing_finish(ctl, change.name, verdict, change.done)
+			: change_finish(ctl, verdict, &change);
 	warn_missing(change.name, path, missing);
 	json_decref(missing);
 	return exit;
@@ -199,6 +207,13 @@ int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 				       "--device WWID");
 		return ctl_fail(ctl, &error);
 	}
+	if (cli_has(call, "existing") &&
+	    (cli_has(call, "format") || cli_has(call, "format-anyway"))) {
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "--existing keeps what is on the volume, and --format makes "
+				       "an empty one: give one of them");
+		return ctl_fail(ctl, &error);
+	}
 	/* A path alone is a directory, and a host with one an export, as mount(8) has them. */
 	if (where && !device && (strncmp(where, "dir:/", 5) == 0 || *where == '/'))
 		return add_dir(ctl, call, strchr(where, '/'));
@@ -215,21 +230,22 @@ int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 
 /* ---- volume remove ---- */
 
-/* A directory or an export can be added again, and an unformatted LUN loses nothing. */
+/* A directory or an export can be added again, and a LUN never used loses nothing. */
 static bool is_for_good(const json_t *volume)
 {
 	return *field_text(volume, "wwid") && !field_is(volume, "format", "if-empty") &&
-	       !field_is(volume, "format", "whatever-is-there");
+	       !field_is(volume, "format", "whatever-is-there") &&
+	       !field_is(volume, "format", "existing");
 }
 
-/* Users may expect that the volume can be added again, so they must confirm. */
+/* A removed volume's LUN is no longer kept from --format-anyway, so users must confirm. */
 static bool confirm_volume_loss(const char *name)
 {
-	ctl_say("What is on %s stays on its LUN, but no command makes that a volume again: copy "
-		"what you need first. To have it away for a while, clusterctl volume offline %s "
-		"is enough.", name, name);
+	ctl_say("What is on %s stays on its LUN, but the cluster no longer protects it; clusterctl "
+		"volume add --existing opens it again. To have it away for a while, clusterctl "
+		"volume offline %s is enough.", name, name);
 	return confirm_can_ask("--yes") &&
-	       confirm_ask("Write the name of the volume to remove it for good", name);
+	       confirm_ask("Write the name of the volume to remove it", name);
 }
 
 int cmd_volume_remove(struct ctl *ctl, const struct cli_call *call)

@@ -13,6 +13,8 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/client/volume.h"
+#include "clusterctl/cmd/volume_existing.h"
+#include "clusterctl/cmd/volume_portals.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -56,6 +58,17 @@ static void rows_of_disks(struct table *table, const json_t *volume)
 	}
 }
 
+static void rows_of_portals(struct table *table, const json_t *volume)
+{
+	const json_t *iscsi = json_object_get(volume, "iscsi");
+	_cleanup_(freep) char *portals = show_texts(json_object_get(iscsi, "portals"));
+	_cleanup_(freep) char *tried =
+		show_texts(json_object_get(json_object_get(volume, "trial"), "portals"));
+
+	show_line(table, "portals", portals);
+	show_line(table, "tries", tried);
+}
+
 static void print_volume(struct ctl *ctl, const json_t *volume)
 {
 	_cleanup_(table_freep) struct table *table = table_new_plain(2);
@@ -69,8 +82,10 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	show_line(table, "path", field_text(volume, "target"));
 	show_line(table, "export", field_text(volume, "source"));
 	show_line(table, "wwid", field_text(volume, "wwid"));
+	rows_of_portals(table, volume);
 	show_line(table, "state", field_text(volume, "state"));
 	show_line(table, "reason", field_text(volume, "reason"));
+	show_line(table, "refused", field_text(volume, "refusal"));
 	show_line(table, "waits", waits);
 	show_line(table, "owner", field_text(volume, "owner_name"));
 	if (size)
@@ -130,6 +145,33 @@ static int say_refused(struct ctl *ctl, const char *name, const char *state, con
 	return ctl_fail(ctl, &error);
 }
 
+static int say_not_opened(struct ctl *ctl, json_t *volume)
+{
+	const char *name = field_text(volume, "name");
+	struct ctl_error error = ctl_error_make(
+		EXIT_FAILED, "refused",
+		"%s is not opened: %s. Put that right, and repeat the command; or give it up: "
+		"clusterctl volume offline %s, then volume remove",
+		name, field_text(volume, "refusal"), name);
+
+	json_decref(volume);
+	return ctl_fail(ctl, &error);
+}
+
+/* An existing volume without files is not online before all nodes have its disks. */
+static bool is_in_state(const struct ctl *ctl, const json_t *volume, const char *state)
+{
+	const json_t *disk;
+	size_t i;
+
+	if (!field_is(volume, "state", state) || !cli_has(ctl->call, "existing"))
+		return field_is(volume, "state", state);
+	json_array_foreach(json_object_get(volume, "disks"), i, disk)
+		if (field_is(disk, "state", "made"))
+			return false;
+	return !field_true(volume, "unlisted");
+}
+
 /* The current obstacle, which is printed once if it lasts. */
 struct obstacle {
 	char *text;
@@ -159,9 +201,11 @@ static int wait_until(struct ctl *ctl, const char *name, const char *state,
 		struct ctl_error error = { 0 };
 		json_t *volume = volume_named(ctl, name, &error);
 		_cleanup_(freep) char *why = volume ? volume_obstacles(volume) : NULL;
-		bool there = volume && strcmp(field_text(volume, "state"), state) == 0;
+		bool there = volume && is_in_state(ctl, volume, state);
 		bool refused = volume && is_refused(volume);
 
+		if (*field_text(volume, "refusal") && strcmp(state, "online") == 0)
+			return say_not_opened(ctl, volume);
 		json_decref(volume);
 		if (!volume)
 			return ctl_fail(ctl, &error);
@@ -199,18 +243,42 @@ static int volume_await_state(struct ctl *ctl, const char *name, const char *sta
 	return exit;
 }
 
+int volume_finish_plan(struct ctl *ctl, json_t *verdict, const char *name)
+{
+	if (!ctl->json)
+		ctl_say("The cluster would accept this for %s; its storage was not looked at.",
+			name);
+	return change_finish(ctl, verdict, &(struct change){ .name = name, .done = "%s is fine" });
+}
+
+/* The value of the last change of the portals, for the caller to free; NULL: there is none. */
+static char *portals_among(const json_t *changes)
+{
+	for (size_t i = json_array_size(changes); i-- > 0;)
+		if (field_is(json_array_get(changes, i), "key", "portals"))
+			return mem_strdup(field_text(json_array_get(changes, i), "value"));
+	return NULL;
+}
+
 static int change_and_wait(struct ctl *ctl, const char *body, json_t *fields,
 			   const struct buf *secret, const char *state, const struct change *change)
 {
+	_cleanup_(freep) char *portals = portals_among(json_object_get(fields, "changes"));
 	json_t *verdict = NULL, *request = request_of(body, fields, secret);
 	struct ctl_error error = { 0 };
 	int exit;
 
 	if (!request)
 		error = ctl_error_make(EXIT_USAGE, "invalid", "the password is not UTF-8 text");
-	if (!request || !ctl_change(ctl, request, &verdict, &error))
+	if (!request || !ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
 		return ctl_fail(ctl, &error);
+	if (cli_has(ctl->call, "plan"))
+		return volume_finish_plan(ctl, verdict, change->name);
 	exit = ctl->wait && state ? volume_await_state(ctl, change->name, state) : EXIT_OK;
+	if (ctl->wait && portals && !volume_portals_await(ctl, change->name, portals, &error))
+		exit = ctl_fail(ctl, &error);
+	if (exit == EXIT_OK && cli_has(ctl->call, "existing"))
+		return volume_existing_finish(ctl, change->name, verdict, change->done);
 	if (exit == EXIT_OK)
 		return change_finish(ctl, verdict, change);
 	json_decref(verdict);
@@ -323,16 +391,23 @@ int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char 
 	_cleanup_(freep) char *path = mem_printf("/clusterstorage/%s", change.name);
 	const char *format = cli_has(call, "format-anyway") ? "whatever-is-there"
 			     : cli_has(call, "format")	    ? "if-empty"
+			     : cli_has(call, "existing")    ? "existing"
 							    : "no-format";
 	_cleanup_(secret_wipe) struct buf secret = { 0 };
 	struct ctl_error error = { 0 };
-	json_t *volume = json_pack("{s:s,s:s,s:s,s:s,s:s}", "name", change.name, "driver", driver,
-				   "target", path,
-				   strcmp(driver, "nfs") == 0 ? "source" : "wwid", from, "format",
-				   format);
+	const char *field = strcmp(driver, "nfs") == 0 ? "source" : "wwid";
+	bool existing = cli_has(call, "existing");
+	bool takes_lun = cli_has(call, "format-anyway") || (existing && cli_has(call, "device"));
+	json_t *volume;
 
+	if (existing && volume_existing_is_added(ctl, change.name, driver, field, from))
+		return change_and_wait(ctl, "volume_set",
+				       volume_setting(change.name, "want", "online"), NULL,
+				       "online", &change);
+	volume = json_pack("{s:s,s:s,s:s,s:s,s:s}", "name", change.name, "driver", driver, "target",
+			   path, field, from, "format", format);
 	if (!add_iscsi(call, volume, &error) || !add_nodes(ctl, call, volume, &error) ||
-	    (cli_has(call, "format-anyway") && !check_unused(ctl, from, &error)) ||
+	    (takes_lun && !check_unused(ctl, from, &error)) ||
 	    !secret_get(call, change.name, &secret, &error)) {
 		json_decref(volume);
 		return ctl_fail(ctl, &error);

@@ -10,4 +10,7 @@
 int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char *driver,
 		       const char *from);
 
+/* Ends a command about a volume that had --plan. Takes the verdict; returns the exit status. */
+int volume_finish_plan(struct ctl *ctl, json_t *verdict, const char *name);
+
 #endif

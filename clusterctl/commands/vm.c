@@ -224,7 +224,8 @@ static const struct cli_command commands[] = {
 		.words = "vm add",
 		.args = { { "FILE|NAME", CLI_FILE, CLI_ONE } },
 		.options = {
-			{ "disk", "VOLUME:SIZE", "make a disk on a volume, like data1:20G",
+			{ "disk", "VOLUME:SIZE", "make a disk on a volume, like data1:20G, or take "
+						 "one that is there by its path",
 			  CLI_VOLUME, .repeats = true },
 			{ "nic", "KEY=VALUE", "add a network card, like bridge=br0,vlan=10",
 			  CLI_TEXT, .repeats = true },
@@ -233,6 +234,7 @@ static const struct cli_command commands[] = {
 			{ "cdrom", "PATH", "image from which a new VM is installed", CLI_FILE },
 			{ "firmware", "uefi|bios", "how a new VM boots (default uefi, if all "
 						   "nodes have it)" },
+			{ "nvram", "PATH", "variables of UEFI that a new VM takes over", CLI_FILE },
 			{ "os", "windows|other", "windows: a new VM gets Secure Boot, a TPM and "
 						 "what else that needs" },
 			CLOUD_INIT,

@@ -6,6 +6,7 @@ static const struct cli_key volume_keys[] = {
 	{ "user", "NAME", "user with which nodes log in to the array (CHAP); empty: none" },
 	{ "array_failover", "SECONDS", "how long the array may be away before guests see errors, "
 				       "5 to 600", CLI_SECONDS },
+	{ "portals", "ADDRESS:PORT,...", "all iSCSI portals, once each node has tried them" },
 	{ "drop", "VM/FILE", "delete a disk that no VM has any more (lvm)" },
 	{ "adopt", "VM/FILE:MIB:NUMBER", "know a disk again after clusterd --restore (lvm)" },
 	{ 0 },
@@ -44,6 +45,8 @@ static const struct cli_command commands[] = {
 			{ "device", "WWID", "use this LUN, which all nodes reach" },
 			{ "format", NULL, "make an empty volume on a LUN that has nothing on it" },
 			{ "format-anyway", NULL, "the same, and destroy what is on it" },
+			{ "existing", NULL, "keep what is there, a removed volume or a copy of "
+					    "one, and list its VMs" },
 			{ "driver", "gfs2|lvm", "a GFS2 file system (the default), or one logical "
 						"volume for each disk" },
 			{ "nodes", "NODE,...", "nodes that use the volume (default: all; GFS2 "
@@ -57,6 +60,7 @@ static const struct cli_command commands[] = {
 			READ_SECRETS,
 			{ "declared-shared", NULL, "you confirm that the directory is the same one "
 						   "on all nodes" },
+			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_volume_add,
@@ -64,24 +68,38 @@ static const struct cli_command commands[] = {
 		.help = "Adds storage that all nodes reach. WHERE is nfs:SERVER:/EXPORT, which the "
 			"cluster mounts at /clusterstorage/NAME, or dir:/PATH, a directory that "
 			"the nodes share already. With --device the volume is a LUN of a SAN; "
-			"--format makes an empty volume there.",
+			"--format makes an empty volume there, and --existing opens the one that "
+			"is there.",
 		.example = "  clusterctl volume add vms nfs:nas1:/export/vms\n"
 			   "  clusterctl volume add vms dir:/srv/vms --declared-shared\n"
 			   "  clusterctl volume add data2 --device naa.60014051234567890abcdef0 "
-			   "--format",
+			   "--format\n"
+			   "  clusterctl volume add old --device naa.60014051234567890abcdef1 "
+			   "--existing",
+	},
+	{
+		.words = "volume vms",
+		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
+		.run = cmd_volume_vms,
+		.brief = "list VMs on a volume that the cluster lacks",
+		.help = "Lists the folders of a volume whose disks no VM of the cluster has, each "
+			"with the commands that make a VM of it. It changes nothing.",
+		.example = "  clusterctl volume vms old",
 	},
 	{
 		.words = "volume set",
 		.args = { { "NAME", CLI_VOLUME, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_SOME } },
-		.options = { ASK_PASSWORD, READ_SECRETS },
+		.options = { ASK_PASSWORD, READ_SECRETS, ONLY_PLAN },
 		.keys = volume_keys,
 		.flags = CLI_CHANGES,
 		.run = cmd_volume_set,
 		.brief = "change how nodes reach a volume",
-		.help = "Changes the user and password with which nodes log in to the array, or "
-			"how long the array may be away. Nodes that are logged in use them at "
-			"their next login: to test them, take the volume offline and online again.",
+		.help = "Changes the portals, user and password with which nodes log in to the "
+			"array, or how long the array may be away. Nodes that are logged in use "
+			"them at their next login: to test them, take the volume offline and "
+			"online again.",
 		.example = "  clusterctl volume set data1 --ask-secret\n"
+			   "  clusterctl volume set data1 portals=192.0.2.20:3260,192.0.2.21:3260\n"
 			   "  clusterctl volume set data1 user=nodes array_failover=120 "
 			   "--ask-secret",
 	},
@@ -148,8 +166,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_volume_remove,
 		.brief = "remove a volume from the cluster",
-		.help = "Removes a volume from the cluster, and leaves its content. No command can "
-			"add a LUN with its content again, so for a LUN it asks for the name. To "
+		.help = "Removes a volume from the cluster, and leaves its content, which "
+			"volume add --existing opens again. For a LUN it asks for the name. To "
 			"put a volume away for a while, take it offline.",
 		.example = "  clusterctl volume remove data1",
 	},

@@ -133,6 +133,79 @@ bool volume_disk_make(struct ctl *ctl, const char *volume, const char *name, uin
 	       lvm_disk_await(ctl, volume, name, ret_error);
 }
 
+uint64_t volume_disk_bytes(const json_t *volume, const char *name)
+{
+	uint64_t bytes = (uint64_t)field_number(lvm_disk_find(volume, name), "size_mib") * MIB;
+
+	return (bytes + LVM_EXTENT_BYTES - 1) / LVM_EXTENT_BYTES * LVM_EXTENT_BYTES;
+}
+
+/* Whether the disk has that size, or is growing to it. */
+static bool lvm_disk_gets(const json_t *volume, const char *name, uint64_t bytes)
+{
+	json_int_t id = field_number(lvm_disk_find(volume, name), "id");
+	const json_t *part;
+	size_t i;
+
+	json_array_foreach (json_object_get(volume, "disks"), i, part)
+		if (id && field_number(part, "extends") == id &&
+		    field_is(part, "state", "wanted") &&
+		    (uint64_t)field_number(part, "total_mib") * MIB == bytes)
+			return true;
+	return volume_disk_bytes(volume, name) == bytes;
+}
+
+static bool lvm_disk_await_size(struct ctl *ctl, const char *volume, const char *name,
+				uint64_t bytes, struct ctl_error *ret_error)
+{
+	for (uint64_t said_ms = clock_ms();; clock_sleep(LOOK_PAUSE_MS)) {
+		json_t *now = volume_named(ctl, volume, ret_error);
+		_cleanup_(freep) char *why = now ? what_is_in_the_way(now) : NULL;
+		bool comes = now && lvm_disk_gets(now, name, bytes);
+		bool there = comes && volume_disk_bytes(now, name) == bytes &&
+			     field_is(lvm_disk_find(now, name), "state", "there");
+
+		json_decref(now);
+		if (!now || there)
+			return there;
+		if (!comes) {
+			*ret_error = ctl_error_make(EXIT_FAILED, "stale",
+						    "the growth of %s was given up meanwhile",
+						    name);
+			return false;
+		}
+		if (ctl->end_ms && clock_ms() + 2 * LOOK_PAUSE_MS >= ctl->end_ms) {
+			*ret_error = ctl_error_make(EXIT_UNKNOWN, "timeout",
+						    "%s still grows on volume %s%s%s; repeat the "
+						    "command with the whole size, not with +",
+						    name, volume, *why ? ": " : "", why);
+			return false;
+		}
+		if (clock_ms() >= said_ms + SAY_MS) {
+			ctl_say("waiting for the disk %s on volume %s%s%s", name, volume,
+				*why ? ": " : "", why);
+			said_ms = clock_ms() + 2 * SAY_MS;
+		}
+	}
+}
+
+bool volume_disk_extend(struct ctl *ctl, const json_t *volume, const char *name, uint64_t bytes,
+			bool plan, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *value = mem_printf("%s:%" PRIu64, name, bytes / MIB);
+	const char *volume_name = field_text(volume, "name");
+	json_t *verdict = NULL;
+
+	if (!lvm_disk_gets(volume, name, bytes) &&
+	    !ctl_change(ctl,
+			json_pack("{s:s,s:{s:o},s:b}", "do", "command", "command", "volume_set",
+				  volume_setting(volume_name, "extend", value), "plan", plan),
+			&verdict, ret_error))
+		return false;
+	json_decref(verdict);
+	return plan || lvm_disk_await_size(ctl, volume_name, name, bytes, ret_error);
+}
+
 bool volume_disk_drop(struct ctl *ctl, const char *volume, const char *name,
 		      struct ctl_error *ret_error)
 {

@@ -15,6 +15,7 @@
 #include "base/user_input.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/staging.h"
 
@@ -173,6 +174,12 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 					    "at most %d disks are made at a time", NEWDISKS_MAX);
 		return false;
 	}
+	if (*word == '/') {
+		if (!present_disk_read(volumes, word, &disk, ret_error))
+			return false;
+		disks->disks[disks->n++] = disk;
+		return true;
+	}
 	if (!rest) {
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "invalid",
@@ -248,6 +255,8 @@ void new_disks_place(struct new_disks *disks, size_t i, const char *target)
 {
 	struct new_disk *disk = &disks->disks[i];
 
+	if (disk->is_there)
+		return;
 	disk->path = free_place(disks, disk, target, disk->format);
 	disk->file = mem_strdup(strrchr(disk->path, '/') + 1);
 }
@@ -260,7 +269,9 @@ char *new_disks_free_place(const struct new_disks *disks, const json_t *volumes,
 
 	for (i = 0; i < disks->n; i++)
 		if (!disks->disks[i].is_device)
-			return free_place(disks, &disks->disks[i], stem, end);
+			return disks->disks[i].is_there
+				       ? free_place_beside(disks, disks->disks[i].volume, stem, end)
+				       : free_place(disks, &disks->disks[i], stem, end);
 	json_array_foreach (volumes, i, volume)
 		if (!volume_disk_is_for(volume))
 			return free_place_beside(disks, volume, stem, end);
@@ -352,10 +363,12 @@ static bool disks_create_files(struct new_disks *disks, const json_t *volume,
 		return false;
 	for (size_t i = 0; i < disks->n; i++) {
 		struct new_disk *disk = &disks->disks[i];
-		_cleanup_(freep) char *path = staging_path(incoming, disk->file), *said = NULL;
+		_cleanup_(freep) char *path = NULL, *said = NULL;
 
-		if (disk->volume != volume ||
-		    new_disk_create(path, disk->format, disk->bytes, disk->thin, &said) == 0)
+		if (disk->volume != volume || disk->is_there)
+			continue;
+		path = staging_path(incoming, disk->file);
+		if (new_disk_create(path, disk->format, disk->bytes, disk->thin, &said) == 0)
 			continue;
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not made: %s",
 					    disk->path, said);
@@ -393,9 +406,10 @@ static bool fill_volume(struct new_disks *disks, const struct new_disk *first,
 static bool is_first_of_volume(const struct new_disks *disks, size_t disk)
 {
 	for (size_t i = 0; i < disk; i++)
-		if (disks->disks[i].volume == disks->disks[disk].volume)
+		if (disks->disks[i].volume == disks->disks[disk].volume &&
+		    !disks->disks[i].is_there)
 			return false;
-	return true;
+	return !disks->disks[disk].is_there;
 }
 
 static const char *disk_base_name(const struct new_disk *disk)
@@ -437,7 +451,7 @@ bool new_disks_make(struct new_disks *disks, struct ctl *ctl, struct ctl_error *
 		if (is_first_of_volume(disks, i) && !disks->disks[i].is_device)
 			ok = fill_volume(disks, &disks->disks[i], ret_error);
 	for (size_t i = 0; ok && i < disks->n; i++)
-		if (disks->disks[i].is_device)
+		if (disks->disks[i].is_device && !disks->disks[i].is_there)
 			ok = disk_request_device(disks, &disks->disks[i], ret_error);
 	if (!ok)
 		new_disks_undo(disks);

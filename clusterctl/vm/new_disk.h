@@ -23,6 +23,7 @@ struct new_disk {
 	char *file; /* its name there, once new_disks_place() chose it */
 	char *path; /* and where it will be */
 	bool is_device; /* and not a file */
+	bool is_there;	/* it was given by its path, and is neither made nor removed */
 	bool asked;	/* of the cluster, which has it by now */
 };
 
@@ -48,7 +49,10 @@ char *new_disk_resolve(const json_t *volumes, const char *word, struct ctl_error
  */
 bool new_disk_volume_is_mounted(const json_t *volume);
 
-/* Understands one more word. volumes: as the daemon lists them; they must outlive the disks. */
+/*
+ * Understands one more word, which may also be the path of a disk that is on a volume already.
+ * volumes: as the daemon lists them; they must outlive the disks.
+ */
 bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *word,
 		    struct ctl_error *ret_error);
 

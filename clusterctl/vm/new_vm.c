@@ -11,6 +11,7 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/new_disk.h"
@@ -35,7 +36,7 @@ struct new_vm {
 /* ---- what is asked for ---- */
 
 /* Options that a definition states itself. */
-static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware" };
+static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware", "nvram" };
 
 static const char *machine_option(const struct cli_call *call)
 {
@@ -121,12 +122,14 @@ static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 			    struct ctl_error *ret_error)
 {
 	bool able = have_uefi(&new_vm->import), has_disk = new_vm->disks.n > 0;
-	const char *wanted;
+	const char *wanted, *kept = cli_value(new_vm->import.call, "nvram");
 
 	*ret = NULL;
 	if (!import_word(&new_vm->import, "firmware", "uefi", "bios", &wanted, ret_error))
 		return false;
-	if (!wanted && windows_is_asked(new_vm->import.call))
+	if (kept && !present_nvram_check(new_vm->import.volumes, kept, wanted, ret_error))
+		return false;
+	if (!wanted && (kept || windows_is_asked(new_vm->import.call)))
 		wanted = "uefi";
 	if (wanted && strcmp(wanted, "uefi") == 0 && !(able && has_disk)) {
 		*ret_error = ctl_error_make(
@@ -137,7 +140,9 @@ static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 			       "install ovmf, and restart libvirtd), or take --firmware bios");
 		return false;
 	}
-	if (able && has_disk && (!wanted || strcmp(wanted, "uefi") == 0))
+	if (kept)
+		*ret = mem_strdup(kept);
+	else if (able && has_disk && (!wanted || strcmp(wanted, "uefi") == 0))
 		*ret = new_disks_free_place(&new_vm->disks, new_vm->import.volumes, "nvram",
 					    "raw");
 	if (able && has_disk && !*ret && wanted && strcmp(wanted, "uefi") == 0) {
@@ -210,7 +215,8 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
 		disk.is_device = made->is_device;
-		disk.room = made->thin ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
+		if (!made->is_there)
+			disk.room = made->thin ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
 		domain_edit_add_disk(hardware, &disk);
 	}
 }

@@ -256,6 +256,9 @@ static int make_command(struct command_builder *builder)
 		return check_changes(builder, builder->command->vm_set);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_SETTING_SET)
 		return command_check_setting(builder, builder->command->setting_set);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_VOLUME_SET &&
+	    command_check_volume_keys(builder, builder->command->volume_set))
+		return -EINVAL;
 	return command_volume_secret(builder);
 }
 

@@ -242,7 +242,7 @@ static const char *why_disk_is_fixed(const struct hardware_change *changing, con
 		return MSG_VM_GROW_READONLY;
 	if (disk->shareable)
 		return MSG_VM_GROW_SHARED;
-	if (lvm_disks_volume_at(changing->builder->source->state, disk->source) ||
+	if (!lvm_disks_volume_at(changing->builder->source->state, disk->source) &&
 	    strcmp(disk->kind, "file") != 0)
 		return MSG_VM_GROW_NO_FILE;
 	if (strcmp(disk->format, "raw") != 0 && strcmp(disk->format, "qcow2") != 0)
@@ -260,7 +260,10 @@ static int check_no_clone(struct hardware_change *changing, const Wire__Disk *di
 		     : 0;
 }
 
-/* Only QEMU touches an image here. That of a VM that is off is the client's to enlarge. */
+/*
+ * Only QEMU touches an image here. That of a VM that is off is the client's to enlarge, and so is a
+ * disk on a volume without files.
+ */
 int command_disk_grow(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "target", "size_mib", NULL };

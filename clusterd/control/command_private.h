@@ -84,6 +84,8 @@ int command_fence_agent(struct command_builder *builder, const char *agent);
 
 /* The "secret" that comes beside a command; only those about volumes have one. */
 int command_volume_secret(struct command_builder *builder);
+/* Refuses keys that wait for a feature level; apply would only call them unknown. */
+int command_check_volume_keys(struct command_builder *builder, const Wire__VolumeSet *set);
 
 /* Refuses what would have a node run a program. */
 int command_check_setting(struct command_builder *builder, const Wire__SettingSet *set);

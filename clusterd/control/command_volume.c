@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The password with which nodes log in to a volume's array (CHAP), on its way into the log. */
+/* Commands about volumes on their way into the log: their keys, and the password for CHAP. */
 #include "clusterd/control/command_private.h"
 
 #include <string.h>
@@ -65,5 +65,17 @@ int command_volume_secret(struct command_builder *builder)
 				 ISCSI_SECRET_MAX);
 	explicit_bzero(password, strlen(password));
 	free(password);
+	return error;
+}
+
+int command_check_volume_keys(struct command_builder *builder, const Wire__VolumeSet *set)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < set->n_changes; i++)
+		if (strcmp(set->changes[i]->key, "portals") == 0)
+			error = command_need_feature(builder, FEATURE_PORTALS);
+		else if (strcmp(set->changes[i]->key, "extend") == 0)
+			error = command_need_feature(builder, FEATURE_LVM_GROWTH);
 	return error;
 }

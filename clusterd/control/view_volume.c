@@ -125,6 +125,7 @@ static json_t *view_iscsi_has_secret(const struct view *view)
 static const struct view_field iscsi_fields[] = {
 	{ "target", TEXT, "the name of the target, `iqn.…`" },
 	{ "portals", TEXTS, "`ADDRESS:PORT` of each path" },
+	{ "former", TEXTS, "portals of before, by which nodes may be logged in still" },
 	{ "lun", NUMBER, "the number of the LUN" },
 	{ "user", TEXT, "the user for CHAP; `\"\"`: none" },
 	{ "has_secret", BOOLEAN, "there is a password for CHAP", view_iscsi_has_secret },
@@ -132,15 +133,34 @@ static const struct view_field iscsi_fields[] = {
 };
 static const struct view_table iscsi_table = { "iSCSI", &wire__iscsi__descriptor, iscsi_fields };
 
+static const struct view_field trial_fields[] = {
+	{ "number", NUMBER, "grows with each wish for other portals" },
+	{ "portals", TEXTS, "the portals that the nodes try; empty: the trial is over" },
+	{ "reason", TEXT, "why the portals stay as they were; else `\"\"`" },
+	{ 0 },
+};
+static const struct view_field trial_internal[] = {
+	{ "passed", NUMBER, "the nodes that reach the LUN by them, as bits" },
+	{ 0 },
+};
+static const struct view_table trial_table = { "Trial of portals", &wire__portal_trial__descriptor,
+					       trial_fields, trial_internal };
+
 static const struct view_field disk_fields[] = {
 	{ "id", NUMBER, "its number, which no other disk of the volume ever gets" },
 	{ "name", TEXT, "`VM/FILE`, its name below `target`" },
 	{ "size_mib", NUMBER, "its size" },
 	{ "state", WORD, "it is to be made, made, there for all nodes, or being deleted" },
+	{ "extends", NUMBER, "the id of the disk that grows by this one; 0: none" },
+	{ "total_mib", NUMBER, "the size of that disk afterwards" },
+	{ 0 },
+};
+static const struct view_field disk_internal[] = {
+	{ "stretched", BOOLEAN, "it was to grow, and may be larger on the LUN" },
 	{ 0 },
 };
 static const struct view_table disk_table = { "LVM disk", &wire__volume_disk__descriptor,
-					      disk_fields };
+					      disk_fields, disk_internal };
 
 /* The other volume that a forced cluster has to take over before this one. */
 static json_t *view_volume_waits_for(const struct view *view)
@@ -203,6 +223,9 @@ static const struct view_field volume_fields[] = {
 	{ "wwid", TEXT, "the wwid of its LUN, `naa.…`" },
 	{ "iscsi", OBJECT, "how nodes reach its LUN by iSCSI; `null`: they do so by themselves",
 	  .of = &iscsi_table },
+	{ "trial", OBJECT, "the last wish for other portals; `null`: none", .of = &trial_table },
+	{ "refusal", TEXT, "why `volume add --existing` does not open its LUN; else `\"\"`" },
+	{ "unlisted", BOOLEAN, "`disks` still lacks those that an existing volume came with" },
 	{ "declared_shared", BOOLEAN, "an administrator says that a directory is shared" },
 	{ "nodes", NUMBERS, "ids of the nodes that have it; empty: all" },
 	{ "there_on", TEXTS, "names of the nodes that can run VMs and report its directory",

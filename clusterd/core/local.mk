@@ -210,6 +210,9 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/start_queue.c \
 	%D%/vm/start_queue.h \
 	%D%/volume/apply_lvm_disks.c \
+	%D%/volume/apply_lvm_extend.c \
+	%D%/volume/apply_lvm_found.c \
+	%D%/volume/apply_portals.c \
 	%D%/volume/apply_report.c \
 	%D%/volume/apply_resize.c \
 	%D%/volume/apply_stale_image.c \
@@ -232,6 +235,8 @@ unit_tests += tests/unit/clusterd/core/vm/test_handover
 tests_unit_clusterd_core_vm_test_handover_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_lvm_disks
 tests_unit_clusterd_core_volume_test_lvm_disks_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/volume/test_existing
+tests_unit_clusterd_core_volume_test_existing_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_resize
 tests_unit_clusterd_core_volume_test_resize_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_volume_cluster

@@ -361,6 +361,37 @@ void block_drop_paths(const struct lun_device *device)
 	}
 }
 
+/* The former portals, as if they were the volume's. */
+static struct volume_iscsi by_former(const struct volume_spec *spec)
+{
+	struct volume_iscsi iscsi = spec->iscsi;
+
+	iscsi.portals = iscsi.former;
+	iscsi.portals_n = iscsi.former_n;
+	return iscsi;
+}
+
+const char *block_former_portal(const struct volume_spec *spec)
+{
+	const struct iscsi_place place = { .root = block_place(spec)->root };
+	struct volume_iscsi one = by_former(spec);
+
+	one.portals_n = 1;
+	for (size_t i = 0; i < spec->iscsi.former_n; i++, one.portals++)
+		if (iscsi_count(&place, &one))
+			return *one.portals;
+	return NULL;
+}
+
+static int log_out(const struct volume_spec *spec, char *why)
+{
+	const struct volume_iscsi former = by_former(spec);
+	int r = former.portals_n ? iscsi_logout(&iscsi_here, &former, why) : 0;
+	int present = iscsi_logout(&iscsi_here, &spec->iscsi, why);
+
+	return present < 0 ? present : r;
+}
+
 int block_detach(const struct volume_spec *spec, char *why)
 {
 	_cleanup_(unlockp) int lock = lock_target(spec);
@@ -391,7 +422,7 @@ int block_detach(const struct volume_spec *spec, char *why)
 	/* Other volumes may use other LUNs of the target. */
 	if (!block_by_iscsi(spec) || iscsi_any_wwid(&iscsi_here, &spec->iscsi, wwid) == 0)
 		return 0;
-	return iscsi_logout(&iscsi_here, &spec->iscsi, why);
+	return log_out(spec, why);
 }
 
 int block_open_path(const struct volume_spec *spec, const struct lun_device *device, size_t path,

@@ -64,6 +64,23 @@ int block_lease(const struct volume_spec *spec, struct vm_lease_holders *ret, ch
  */
 int block_claim(const struct volume_spec *spec, bool force, char *why);
 
+/* What a kind of volume has behind the area. */
+struct block_content {
+	const char *driver;
+	/* Whether the LUN has such content, of whichever volume: 1, 0 or -errno. */
+	int (*is_there)(struct lun *lun);
+	/* Gives it the identity of this volume, from any state that an earlier call has left. */
+	int (*rename)(const struct volume_spec *spec, struct lun *lun, char *why);
+};
+
+/*
+ * Makes the volume on the LUN this one, with all its data: a removed one, or a copy of any. The
+ * header changes last, so no node mounts it before all else is done, and the call can be repeated.
+ * -EEXIST: the LUN has no such volume, or shows signs of use; nothing was written then.
+ */
+int block_claim_existing(const struct volume_spec *spec, const struct block_content *kind,
+			 char *why);
+
 /*
  * Asks the LUN for its size by each path, and adapts the partition. -EAGAIN: this node sees a
  * smaller LUN than others do.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Makes a LUN this volume's: a new one, or one of a cluster that is gone. */
+/* Makes a LUN this volume's: a new one, one of a cluster that is gone, or an existing one. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "csv/driver/block_private.h"
 #include "csv/driver/device_users.h"
+#include "csv/driver/existing/signs_of_use.h"
 #include "csv/driver/lun_private.h"
 #include "csv/lun_layout.h"
 #include "csv/reservation_key.h"
@@ -281,4 +282,132 @@ int block_claim(const struct volume_spec *spec, bool force, char *why)
 	if (r < 0)
 		return r;
 	return claim_format(spec, &device, lun, before, found.foreign || found.others, why);
+}
+
+/* ---------------------------------------------------------------- an existing volume */
+
+static int check_kind(const struct block_content *kind, struct lun *lun,
+		      const struct lun_content *content, const char *wwid, char *why)
+{
+	int r;
+
+	if (content->owner == LUN_EMPTY || content->owner == LUN_IN_USE) {
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_NO_VOLUME_TO_OPEN, wwid,
+			 *content->what ? content->what : MSG_LUN_NOTHING);
+		return -EEXIST;
+	}
+	r = kind->is_there(lun);
+	if (r != 0)
+		return r < 0 ? block_explain(r, MSG_LUN_READING, wwid, why) : 0;
+	snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_OTHER_DRIVER, wwid, content->what, kind->driver);
+	return -EEXIST;
+}
+
+/* An interrupted call may have left this volume's partition, which is no use. */
+static int check_unused_here(const struct volume_spec *spec, const struct lun_device *device,
+			     char *why)
+{
+	_cleanup_(freep) char *partition = mem_printf("clusterd-%s", spec->name);
+
+	if (!*device->use || strcmp(device->holder, partition) == 0)
+		return device_users_check(block_place(spec)->root, device, why);
+	snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_IN_USE, device->wwid, device->use);
+	return -EBUSY;
+}
+
+/*
+ * A removed volume of this cluster may have left its keys. A copy has no keys, so those of a volume
+ * that is still on record show the original, under another WWID.
+ */
+static int check_unused_elsewhere(const struct volume_spec *spec, struct lun *lun,
+				  const struct lun_content *content,
+				  const struct registrations *found, const char *wwid, char *why)
+{
+	uint64_t key = found->foreign;
+	uint32_t node = 0;
+	int r;
+
+	if (key && reservation_key_is_test(key, spec->cluster))
+		return block_refuse_foreign(spec, key, wwid, why);
+	r = signs_watch_lun(lun, spec->quiet_ms, &node);
+	if (r == 0 && !key && content->owner == LUN_OTHER_VOLUME &&
+	    (!spec->volumes_n || volume_is_on_record(spec, content->volume)))
+		r = signs_find_writer(lun, spec->keys, spec->keys_n, &key);
+	if (r < 0)
+		return block_explain(r, MSG_LUN_READING, wwid, why);
+	if (node)
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_STILL_BEATS, wwid, content->what, node);
+	else if (key)
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_KEYS_OF_OTHERS, wwid, key);
+	return node || key ? -EEXIST : 0;
+}
+
+/* Old marks could name a key of this volume, and old leases one of its nodes. */
+static int renew_area(const struct volume_spec *spec, struct lun *lun)
+{
+	enum { FROM = AREA_HEADER + AREA_BLOCK };
+	_cleanup_(freep) uint8_t *nothing = mem_array(1, AREA_SIZE - FROM);
+	struct lun_header header = { .volume = spec->id };
+	uint8_t block[AREA_BLOCK];
+	int r;
+
+	snprintf(header.cluster, sizeof(header.cluster), "%s", spec->cluster);
+	snprintf(header.name, sizeof(header.name), "%s", spec->name);
+	r = lun_area_encode_header(&header, block);
+	if (r == 0)
+		r = lun_write(lun, FROM, nothing, AREA_SIZE - FROM);
+	return r < 0 ? r : lun_write(lun, AREA_HEADER, block, sizeof(block));
+}
+
+static int claim_existing(const struct volume_spec *spec, const struct block_content *kind,
+			  const struct lun_device *device, struct lun *lun,
+			  const struct claim_state *before, bool others, char *why)
+{
+	int r = register_new(spec, device, lun, before, others, why);
+
+	if (r < 0)
+		return r;
+	r = pr_reserve(lun_scsi(lun), spec->key);
+	if (r < 0)
+		return block_explain(r, MSG_LUN_RESERVING, device->wwid, why);
+	r = check_again(spec, device, lun, before, why);
+	if (r == 0)
+		r = kind->rename(spec, lun, why);
+	if (r < 0)
+		return r;
+	r = renew_area(spec, lun);
+	if (r == 0)
+		r = block_beat_all(spec, device, NULL);
+	return r < 0 ? block_explain(r, MSG_LUN_WRITING, device->wwid, why) : 0;
+}
+
+int block_claim_existing(const struct volume_spec *spec, const struct block_content *kind,
+			 char *why)
+{
+	_cleanup_(lun_closep) struct lun *lun = NULL;
+	_cleanup_(freep) struct claim_state *before = mem_new(struct claim_state);
+	struct registrations found = { 0 };
+	struct lun_device device;
+	struct registered is;
+	int r = block_need_key(spec, why);
+
+	if (r == 0)
+		r = block_reach(spec, &device, why);
+	if (r == 0)
+		r = block_open_any(spec, &device, &lun, why);
+	if (r < 0)
+		return r;
+	r = read_state(spec, lun, before);
+	if (r == 0)
+		r = block_read_registrations(spec, lun_scsi(lun), &found);
+	if (r < 0)
+		return block_explain(r, MSG_LUN_READING, device.wwid, why);
+	r = check_kind(kind, lun, &before->content, device.wwid, why);
+	if (r == 0 && before->content.owner == LUN_OURS)
+		return block_register(spec, &device, lun, &is, why);
+	if (r == 0)
+		r = check_unused_here(spec, &device, why);
+	if (r == 0)
+		r = check_unused_elsewhere(spec, lun, &before->content, &found, device.wwid, why);
+	return r < 0 ? r : claim_existing(spec, kind, &device, lun, before, found.others, why);
 }

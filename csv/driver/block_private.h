@@ -14,6 +14,9 @@
 
 bool block_by_iscsi(const struct volume_spec *spec);
 
+/* A former portal by which this node is logged in; NULL: none. */
+const char *block_former_portal(const struct volume_spec *spec);
+
 /* Sessions keep trying for as long as the array may be away. */
 void block_keep_trying(const struct volume_spec *spec);
 

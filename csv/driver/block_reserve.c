@@ -61,8 +61,10 @@ static int explain_missing(const struct volume_spec *spec, struct lun *lun, cons
 
 	if (r < 0)
 		return block_explain(r, MSG_LUN_READING, wwid, why);
-	if (lun_area_decode_header(block, &header) == 0 &&
-	    (header.volume != spec->id || strcmp(header.cluster, spec->cluster) != 0))
+	if (spec->existing)
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_IS_BEING_OPENED, wwid);
+	else if (lun_area_decode_header(block, &header) == 0 &&
+		 (header.volume != spec->id || strcmp(header.cluster, spec->cluster) != 0))
 		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_HAS_OLD_VOLUME, wwid, header.name);
 	else
 		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_NOT_FORMATTED, spec->name, wwid);

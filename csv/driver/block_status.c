@@ -122,6 +122,7 @@ static void judge_portals(const struct volume_spec *spec, const struct lun_devic
 {
 	bool lacks = block_by_iscsi(spec) && device->paths_n < spec->iscsi.portals_n;
 	bool has_to_wait = lacks && status->mounted && *device->map;
+	const char *former = block_former_portal(spec);
 
 	bool has_unknown_key =
 		status->mounted && *device->map && status->key && !block_has_told(spec, device);
@@ -130,6 +131,9 @@ static void judge_portals(const struct volume_spec *spec, const struct lun_devic
 	status->lacks_path = (lacks && !has_to_wait) || has_unknown_key;
 	if (has_unknown_key && !*why)
 		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_KEY_NOT_KNOWN, device->wwid);
+	/* A former portal comes before missing paths: guests may have no other one. */
+	if (former && !*why)
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_FORMER_PORTAL, former);
 	if (status->paths_up < status->paths && !*why)
 		explain_paths(device->wwid, status, has_to_wait, why);
 }

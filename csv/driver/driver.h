@@ -34,6 +34,9 @@ struct volume_disk {
 	uint64_t size_mib;
 	bool made;			/* guests should find it */
 	bool going;			/* to be removed */
+	uint64_t extends;		/* the disk that it becomes the end of; 0: none */
+	uint64_t total_mib;		/* the size of that disk then */
+	bool stretched;			/* it may be larger on the LUN */
 };
 
 struct lun_place;
@@ -54,6 +57,9 @@ struct volume_spec {
 	const char *const *before;	/* uuids of the clusters that it was forced from, … */
 	size_t before_n;
 	bool take_over;			/* … from which format() takes this volume over, as it is */
+	bool existing;			/* format() only renames the volume that is there */
+	uint64_t quiet_ms;		/* so long its heartbeats must stand still before */
+	bool unlisted;			/* grow() lists the disks (existing/lvm_found.h) */
 	const char *const *earlier;	/* for format(): clusters whose LUNs may still be in use */
 	size_t earlier_n;
 	const uint64_t *volumes;	/* all of the cluster, for format(); none: not known */
@@ -87,7 +93,7 @@ struct volume_driver {
 
 	/*
 	 * Makes an empty volume. force: existing data is lost. Without force: -EEXIST, and why
-	 * names the data.
+	 * names the data. With spec->existing nothing is ever made.
 	 */
 	int (*format)(const struct volume_spec *spec, bool force, char *why);
 

@@ -26,6 +26,7 @@
 #include "csv/driver/dlm.h"
 #include "csv/driver/driver.h"
 #include "csv/driver/drivers.h"
+#include "csv/driver/existing/gfs2_identity.h"
 #include "csv/driver/lun_partition.h"
 #include "csv/driver/lun_path.h"
 #include "csv/driver/lun_private.h"
@@ -314,11 +315,29 @@ static int gfs2_take_over(const struct volume_spec *spec, char *why)
 	return r < 0 ? r : block_claim(spec, false, why);
 }
 
+static int gfs2_rename(const struct volume_spec *spec, struct lun *lun, char *why)
+{
+	char table[TABLE_SIZE];
+	int r = name_table(spec, table, why);
+
+	if (r < 0)
+		return r;
+	r = gfs2_identity_renew(lun, table);
+	if (r < 0)
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_FAILED, MSG_LUN_WRITING, spec->wwid,
+			 strerror(-r));
+	return r;
+}
+
+static const struct block_content gfs2_content = { "gfs2", gfs2_identity_is_there, gfs2_rename };
+
 static int gfs2_format(const struct volume_spec *spec, bool force, char *why)
 {
 	struct lun_device device;
 	int r = gfs2_check(spec, why);
 
+	if (r == 0 && spec->existing)
+		return block_claim_existing(spec, &gfs2_content, why);
 	if (r == 0 && spec->take_over)
 		return gfs2_take_over(spec, why);
 	if (r == 0)

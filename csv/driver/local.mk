@@ -28,6 +28,12 @@ noinst_LIBRARIES += %D%/libcsvdriver.a
 	%D%/driver.c \
 	%D%/driver.h \
 	%D%/drivers.h \
+	%D%/existing/gfs2_identity.c \
+	%D%/existing/gfs2_identity.h \
+	%D%/existing/lvm_found.c \
+	%D%/existing/lvm_found.h \
+	%D%/existing/signs_of_use.c \
+	%D%/existing/signs_of_use.h \
 	%D%/gfs2.c \
 	%D%/lun.c \
 	%D%/lun.h \
@@ -73,6 +79,7 @@ unit_tests += \
 	tests/unit/storage/test_persistent_reservation \
 	tests/unit/storage/test_scsi \
 	tests/unit/csv/driver/test_tgtd \
+	tests/unit/csv/driver/test_existing \
 	tests/unit/csv/driver/test_mailbox
 
 # udev's rules, against those of this machine's dmsetup.

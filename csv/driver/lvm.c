@@ -27,6 +27,7 @@
 #include "csv/driver/directory_status.h"
 #include "csv/driver/driver.h"
 #include "csv/driver/drivers.h"
+#include "csv/driver/existing/lvm_found.h"
 #include "csv/driver/lun_partition.h"
 #include "csv/driver/lvm_disks.h"
 #include "csv/driver/lvm_group.h"
@@ -216,6 +217,24 @@ static int activate_missing(const struct volume_spec *spec, const struct lvm_gro
 	return lvm_group_activate(group, missing, n, why);
 }
 
+/* Disks that have grown since this node activated them. */
+static int refresh_grown(const struct volume_spec *spec, const struct lvm_group *group, char *why)
+{
+	_cleanup_(freep) struct lvm_group_active *active = NULL;
+	size_t n;
+	int r = 0;
+
+	lvm_group_find_active("", group->name, &active, &n);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const struct volume_disk *disk = lvm_find_disk(spec, active[i].id);
+
+		if (disk && disk->stretched && is_for_use(disk) &&
+		    (active[i].size_mib < disk->size_mib || !active[i].usable))
+			r = lvm_group_refresh(group, disk->id, why);
+	}
+	return r;
+}
+
 static int release_disk(const struct volume_spec *spec, const char *group, uint64_t id, char *why)
 {
 	const struct volume_disk *disk = lvm_find_disk(spec, id);
@@ -266,6 +285,8 @@ static int activate_disks(const struct volume_spec *spec, char *why)
 
 	if (r == 0)
 		r = activate_missing(spec, &group, why);
+	if (r == 0)
+		r = refresh_grown(spec, &group, why);
 	return r < 0 ? r : make_links(spec, group.name, why);
 }
 
@@ -371,6 +392,29 @@ static int lvm_take_over(const struct volume_spec *spec, char *why)
 	return -EEXIST;
 }
 
+static int lvm_is_there(struct lun *lun)
+{
+	return lvm_group_find(lun, NULL);
+}
+
+static int lvm_rename(const struct volume_spec *spec, struct lun *lun, char *why)
+{
+	_cleanup_(lun_partition_leave) struct lun_partition partition = LUN_PARTITION_NONE;
+	char was[GROUP_NAME_SIZE];
+	struct lun_device device;
+	struct lvm_group group;
+	int r = lvm_group_find(lun, was);
+
+	if (r <= 0) {
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_NOT_READ, strerror(r < 0 ? -r : ENOENT));
+		return -EIO;
+	}
+	r = find_group(spec, &device, &partition, &group, why);
+	return r < 0 ? r : lvm_group_renew(&group, was, why);
+}
+
+static const struct block_content lvm_content = { "lvm", lvm_is_there, lvm_rename };
+
 static int lvm_format(const struct volume_spec *spec, bool force, char *why)
 {
 	_cleanup_(lun_partition_leave) struct lun_partition partition = LUN_PARTITION_NONE;
@@ -378,6 +422,8 @@ static int lvm_format(const struct volume_spec *spec, bool force, char *why)
 	struct lvm_group group;
 	int r = lvm_check(spec, why);
 
+	if (r == 0 && spec->existing)
+		return block_claim_existing(spec, &lvm_content, why);
 	if (r == 0 && spec->take_over)
 		return lvm_take_over(spec, why);
 	if (r == 0)
@@ -434,7 +480,9 @@ static int lvm_grow(const struct volume_spec *spec, bool file_system, char *why)
 	if (!file_system)
 		return lvm_follow(spec, why);
 	r = find_group(spec, &device, &partition, &group, why);
-	return r < 0 ? r : lvm_settle(spec, &device, &group, why);
+	if (r == 0)
+		r = lvm_settle(spec, &device, &group, why);
+	return r == 0 && spec->unlisted ? lvm_found_write(spec, &group, why) : r;
 }
 
 /* ---------------------------------------------------------------- mounting */

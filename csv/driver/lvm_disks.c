@@ -116,6 +116,9 @@ int lvm_compare(const struct volume_disk *known, const struct lvm_group_disk *is
 {
 	uint64_t extents = (known->size_mib + GROUP_EXTENT_MIB - 1) / GROUP_EXTENT_MIB;
 
+	if (known->stretched && is->size_mib > known->size_mib &&
+	    strcmp(is->mark, known->name) == 0)
+		return 1;
 	if (is->size_mib != extents * GROUP_EXTENT_MIB)
 		return -EEXIST;
 	if (strcmp(is->mark, known->name) == 0)
@@ -184,6 +187,45 @@ static const struct lvm_group_disk *disk_find_by_id(const struct lvm_group_disk 
 	return NULL;
 }
 
+static bool is_active_here(const struct lvm_group *group, uint64_t disk)
+{
+	_cleanup_(freep) struct lvm_group_active *active = NULL;
+	size_t n;
+
+	lvm_group_find_active("", group->name, &active, &n);
+	for (size_t i = 0; i < n; i++)
+		if (active[i].id == disk)
+			return true;
+	return false;
+}
+
+/*
+ * The part is emptied as a disk of its own, so no guest can read old data there, or write while it
+ * is emptied. A part that a crash has removed too early is made again.
+ */
+static int extend_disk(const struct volume_spec *spec, const struct lvm_group *group,
+		       const struct volume_disk *part, const struct lvm_group_disk *disks, size_t n,
+		       char *why)
+{
+	const struct volume_disk *whole = lvm_find_disk(spec, part->extends);
+	const struct lvm_group_disk *is = disk_find_by_id(disks, n, part->extends);
+	int r;
+
+	if (!whole || whole->going || !is || lvm_compare(whole, is) < 0) {
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_NOT_EXTENDED,
+			 whole ? whole->name : part->name);
+		return -EEXIST;
+	}
+	if (is->size_mib >= part->total_mib)
+		return 0;
+	r = make_disk(spec, group, part, disk_find_by_id(disks, n, part->id), why);
+	if (r == 0 && is_active_here(group, part->id))
+		r = lvm_group_deactivate(group->name, part->id, why);
+	if (r == 0)
+		r = block_prove(spec, why);
+	return r < 0 ? r : lvm_group_join(group, whole->id, part->id, part->total_mib, why);
+}
+
 int lvm_make(const struct volume_spec *spec, const struct lvm_group *group, uint64_t disk,
 	     char *why)
 {
@@ -198,6 +240,8 @@ int lvm_make(const struct volume_spec *spec, const struct lvm_group *group, uint
 		return -ENOENT;
 	}
 	r = lvm_group_list(group, &disks, &n, why);
+	if (r == 0 && wanted->extends)
+		return extend_disk(spec, group, wanted, disks, n, why);
 	return r < 0 ? r : make_disk(spec, group, wanted, disk_find_by_id(disks, n, disk), why);
 }
 

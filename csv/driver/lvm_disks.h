@@ -19,7 +19,7 @@ const struct volume_disk *lvm_find_disk(const struct volume_spec *spec, uint64_t
 
 /*
  * Makes that disk of the spec, emptied. -EAGAIN: it needs more turns. -EEXIST: the LUN has a disk
- * of that number that the cluster does not know.
+ * of that number that the cluster does not know. A disk that extends another one is its end then.
  */
 int lvm_make(const struct volume_spec *spec, const struct lvm_group *group, uint64_t disk,
 	     char *why);

@@ -114,6 +114,32 @@ int lvm_group_resize(const struct lvm_group *group, char *why)
 	return run_lvm(&argv, NULL, why);
 }
 
+/*
+ * LVM finds active disks by UUID, and those of a copy's original may be active here. So commands
+ * that must leave them alone do not talk to the kernel.
+ */
+static void argv_add_no_kernel(struct argv *argv)
+{
+	argv_add_all(argv, "--driverloaded", "n", NULL);
+}
+
+int lvm_group_renew(const struct lvm_group *group, const char *was, char *why)
+{
+	_cleanup_(argv_free) struct argv uuid = { 0 }, name = { 0 };
+	int r;
+
+	begin_command(group, "vgchange", true, &uuid);
+	argv_add_no_kernel(&uuid);
+	argv_add_all(&uuid, "--uuid", was, NULL);
+	r = run_lvm(&uuid, NULL, why);
+	if (r < 0 || strcmp(was, group->name) == 0)
+		return r;
+	begin_command(group, "vgrename", true, &name);
+	argv_add_no_kernel(&name);
+	argv_add_all(&name, was, group->name, NULL);
+	return run_lvm(&name, NULL, why);
+}
+
 /* "  disk12:25165824:web1/vda.raw" */
 static bool parse_disk(char *line, struct lvm_group_disk *ret)
 {
@@ -183,6 +209,52 @@ int lvm_group_remove(const struct lvm_group *group, uint64_t disk, char *why)
 	return run_lvm(&argv, NULL, why);
 }
 
+/* Appends the words for the disk's extents: /dev/sdb1:5-9. */
+static int argv_add_extents(struct argv *to, const struct lvm_group *group, uint64_t disk,
+			    char *why)
+{
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	_cleanup_(buf_free) struct buf output = { 0 };
+	char *rest, *line;
+	size_t n = 0;
+	int r;
+
+	begin_command(group, "lvs", false, &argv);
+	argv_add_all(&argv, "--noheadings", "--segments", "--options", "seg_pe_ranges", NULL);
+	argv_add_disk(&argv, group, disk);
+	r = run_lvm(&argv, &output, why);
+	if (r < 0)
+		return r;
+	buf_append_byte(&output, 0);
+	rest = (char *)output.data;
+	while ((line = strsep(&rest, " \n")))
+		if (strchr(line, ':')) {
+			argv_addf(to, "%s%s", group->file, strrchr(line, ':'));
+			n++;
+		}
+	/* Without these words LVM would take any free extents, with the data of earlier disks. */
+	if (!n)
+		snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_FAILED, "lvs", MSG_PROGRAM_NO_REASON);
+	return n ? 0 : -EIO;
+}
+
+int lvm_group_join(const struct lvm_group *group, uint64_t disk, uint64_t part, uint64_t mib,
+		   char *why)
+{
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	int r;
+
+	begin_command(group, "lvextend", true, &argv);
+	argv_add_no_kernel(&argv);
+	argv_add(&argv, "--size");
+	argv_addf(&argv, "%" PRIu64 "m", mib);
+	argv_add_disk(&argv, group, disk);
+	r = argv_add_extents(&argv, group, part, why);
+	if (r == 0)
+		r = lvm_group_remove(group, part, why);
+	return r < 0 ? r : run_lvm(&argv, NULL, why);
+}
+
 int lvm_group_mark(const struct lvm_group *group, const struct lvm_group_disk *disk,
 		   const char *mark, char *why)
 {
@@ -207,6 +279,16 @@ int lvm_group_activate(const struct lvm_group *group, const uint64_t *disks, siz
 		buf_printf(&which, "%slv_name=disk%" PRIu64, i ? " || " : "", disks[i]);
 	begin_command(group, "lvchange", false, &argv);
 	argv_add_all(&argv, "--activate", "y", "--select", buf_str(&which), group->name, NULL);
+	return run_lvm(&argv, NULL, why);
+}
+
+int lvm_group_refresh(const struct lvm_group *group, uint64_t disk, char *why)
+{
+	_cleanup_(argv_free) struct argv argv = { 0 };
+
+	begin_command(group, "lvchange", false, &argv);
+	argv_add(&argv, "--refresh");
+	argv_add_disk(&argv, group, disk);
 	return run_lvm(&argv, NULL, why);
 }
 
@@ -254,6 +336,16 @@ static bool mapping_is_usable(const char *root, const char *device)
 	       strcmp(size, "0") != 0 && strcmp(suspended, "0") == 0;
 }
 
+static uint64_t mapping_size_mib(const char *root, const char *device)
+{
+	uint64_t sectors = 0;
+	char text[32];
+
+	if (lun_device_read(root, device, "size", text, sizeof(text)) == 0)
+		text_parse_uint(text, 0, UINT64_MAX, &sectors);
+	return sectors / (MIB / SECTOR);
+}
+
 void lvm_group_find_active(const char *root, const char *name, struct lvm_group_active **ret,
 			   size_t *ret_n)
 {
@@ -273,6 +365,7 @@ void lvm_group_find_active(const char *root, const char *name, struct lvm_group_
 		    text_copy(one.device, sizeof(one.device), entry->d_name) < 0)
 			continue;
 		one.usable = mapping_is_usable(root, one.device);
+		one.size_mib = mapping_size_mib(root, one.device);
 		found = mem_resize(found, n + 1, sizeof(*found));
 		found[n++] = one;
 	}
@@ -381,4 +474,21 @@ int lvm_group_read(struct lun *lun, const char *name, uint64_t *ret_mib,
 	*ret_mib = number_in(text, "\npe_count = ") * number_in(text, "\nextent_size = ") /
 		   (MIB / SECTOR);
 	return 0;
+}
+
+int lvm_group_find(struct lun *lun, char ret_name[GROUP_NAME_SIZE])
+{
+	static const char head[] = "clusterd_";
+	char found[GROUP_NAME_SIZE] = "";
+	uint64_t number;
+	int r = lvm_group_read(lun, "", &number, found);
+
+	if (r < 0 && r != -ENOENT)
+		return r;
+	if (strncmp(found, head, strlen(head)) != 0 ||
+	    text_parse_uint(found + strlen(head), 1, UINT64_MAX, &number) < 0)
+		return 0;
+	if (ret_name)
+		memcpy(ret_name, found, sizeof(found));
+	return 1;
 }

@@ -35,6 +35,15 @@ int lvm_group_create(const struct lvm_group *group, char *why);
 /* Makes the group as large as its device. */
 int lvm_group_resize(const struct lvm_group *group, char *why);
 
+/* Whether the LUN has the group of any volume: 1, 0 or -errno. ret_name: its name; may be NULL. */
+int lvm_group_find(struct lun *lun, char ret_name[GROUP_NAME_SIZE]);
+/*
+ * Gives the group that is called was a new UUID, and then the group's name. The physical volume
+ * keeps its UUID: that lies in two places, so a crash between them would lose the group, and no
+ * command here sees a second device.
+ */
+int lvm_group_renew(const struct lvm_group *group, const char *was, char *why);
+
 /* An existing disk, and its mark; "": none. */
 struct lvm_group_disk {
 	uint64_t id;
@@ -48,6 +57,12 @@ int lvm_group_list(const struct lvm_group *group, struct lvm_group_disk **ret, s
 /* Adds a disk, which may still hold old data. -EIO also if the number is taken. */
 int lvm_group_add(const struct lvm_group *group, uint64_t disk, uint64_t mib, char *why);
 int lvm_group_remove(const struct lvm_group *group, uint64_t disk, char *why);
+/*
+ * Removes the part, which is not active here, and enlarges the disk to that size with the part's
+ * extents and their content. No node sees the size before lvm_group_refresh() or an activation.
+ */
+int lvm_group_join(const struct lvm_group *group, uint64_t disk, uint64_t part, uint64_t mib,
+		   char *why);
 /* Replaces the mark: letters, digits and "._-/". */
 int lvm_group_mark(const struct lvm_group *group, const struct lvm_group_disk *disk,
 		   const char *mark, char *why);
@@ -57,6 +72,8 @@ int lvm_group_mark(const struct lvm_group *group, const struct lvm_group_disk *d
  * have, are skipped.
  */
 int lvm_group_activate(const struct lvm_group *group, const uint64_t *disks, size_t n, char *why);
+/* Gives an active disk the size that it has on the LUN, without writing; it may be open. */
+int lvm_group_refresh(const struct lvm_group *group, uint64_t disk, char *why);
 /* Deactivates a disk; the device need not answer. -EBUSY: the disk is open. */
 int lvm_group_deactivate(const char *name, uint64_t disk, char *why);
 
@@ -65,6 +82,7 @@ struct lvm_group_active {
 	uint64_t id;
 	char device[DEVICE_NAME_SIZE];	/* dm-5 */
 	bool usable;			/* false: its activation was interrupted */
+	uint64_t size_mib;
 };
 void lvm_group_find_active(const char *root, const char *name, struct lvm_group_active **ret,
 			   size_t *ret_n);

@@ -94,16 +94,6 @@ static bool find_link(const struct volume_spec *spec, const char *file, char ret
 	return found;
 }
 
-static uint64_t device_size_mib(const char *device)
-{
-	uint64_t sectors = 0;
-	char text[32];
-
-	if (lun_device_read("", device, "size", text, sizeof(text)) == 0)
-		text_parse_uint(text, 0, UINT64_MAX, &sectors);
-	return sectors >> 11;
-}
-
 bool lvm_find_stray(const struct volume_spec *spec, char *why)
 {
 	_cleanup_(freep) struct lvm_group_active *active = NULL;
@@ -121,7 +111,7 @@ bool lvm_find_stray(const struct volume_spec *spec, char *why)
 		lvm_group_disk_file(group, id, file);
 		if (find_link(spec, file, name))
 			snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_STRAY, (int)user, id, spec->name,
-				 name, device_size_mib(active[i].device), id);
+				 name, active[i].size_mib, id);
 		else
 			snprintf(why, VOLUME_WHY_SIZE, MSG_LVM_STRAY_NAMELESS, (int)user, id,
 				 group);

@@ -16,6 +16,7 @@
 #include "csv/driver/directory_status.h"
 #include "csv/driver/driver.h"
 #include "csv/driver/drivers.h"
+#include "csv/driver/existing/signs_of_use.h"
 #include "csv/faults.h"
 #include "messages/volume.h"
 #include "storage/mounts.h"
@@ -168,6 +169,11 @@ static int nfs_mount(const struct volume_spec *spec, char *why)
 		r = mount_version(spec, address, versions[i]);
 	if (r < 0)
 		snprintf(why, VOLUME_WHY_SIZE, MSG_NFS_NOT_MOUNTED, spec->target, nfs_advice(r));
+	if (r < 0 || !spec->existing)
+		return r;
+	r = signs_watch_directory(spec, why);
+	if (r < 0)
+		umount2(spec->path, UMOUNT_NOFOLLOW | MNT_DETACH);
 	return r;
 }
 

@@ -59,6 +59,8 @@ struct host {
 	uint64_t slow_mib;     /* disks as large as that are not made to the end; 0: all are */
 	bool makes;	       /* such a one */
 	bool keeps;	       /* disks that go, for somebody uses them */
+	const char *portal_fault; /* why no other portals work here; NULL: all do */
+	const char *signs_of_use; /* why an existing volume is not opened; NULL: it is */
 	bool slow_saves, slow_copies, no_volume, no_libvirt, closed, hung;
 	const char *unready;	/* the guest that does not answer */
 	const char *lacks;	/* what VMs may name, and it has not */
@@ -926,6 +928,10 @@ static void reach_lun(struct host *host)
 
 	if (host->no_volume)
 		return;
+	if (order->existing &&
+	    (order->volume->format != WIRE__VOLUME__FORMAT__EXISTING || host->signs_of_use) &&
+	    !is_ours(host, order))
+		return;
 	if (order->key && !world_lun_cluster(host->world, NULL)[0])
 		world_lun_cluster(host->world, order->cluster);
 	if (order->own && order->volume->format == WIRE__VOLUME__FORMAT__TAKE_OVER)
@@ -1018,6 +1024,31 @@ static bool make_disks(const struct host *host, const Wire__VolumeOrder *order, 
 	return is_at_it;
 }
 
+/* An existing volume comes with two disks of a VM, and with one that was never finished. */
+static void tell_existing(const struct host *host, Wire__VolumeNews *news)
+{
+	static Wire__VolumeDisk disks[3], *found[ARRAY_SIZE(disks)];
+	static const char *const names[] = { "web1/vda.raw", "web1/vdb.raw", "" };
+	const Wire__VolumeOrder *order = host->order;
+
+	for (size_t i = 0; i < ARRAY_SIZE(disks); i++) {
+		disks[i] = (Wire__VolumeDisk)WIRE__VOLUME_DISK__INIT;
+		disks[i].id = 10 * (i + 1);
+		disks[i].name = (char *)names[i];
+		disks[i].size_mib = 100;
+		found[i] = &disks[i];
+	}
+	news->found = found;
+	news->n_found = order->volume->unlisted && news->grown ? ARRAY_SIZE(found) : 0;
+	if (!order->existing || is_ours(host, order) || !order->attach)
+		return;
+	news->access = WIRE__VOLUME_MEMBER__ACCESS__ATTACHED;
+	if (order->volume->format != WIRE__VOLUME__FORMAT__EXISTING || !host->signs_of_use)
+		return;
+	news->faults |= VOLUME_REFUSED;
+	news->reason = (char *)host->signs_of_use;
+}
+
 /* All can be had at once, and whoever is to be cut off is. */
 static void tell_volume(struct host *host)
 {
@@ -1061,6 +1092,9 @@ static void tell_volume(struct host *host)
 	volume.size_mib = world_volume_mib(host->world, 0);
 	volume.free_mib = volume.size_mib / 10 * 9;
 	volume.faults = host->no_volume ? VOLUME_NO_PATH : 0;
+	tell_existing(host, &volume);
+	volume.tried = order->volume->trial ? order->volume->trial->number : 0;
+	volume.trial_reason = (char *)(host->portal_fault ? host->portal_fault : "");
 	if (host->withdrawn) {
 		volume.access = WIRE__VOLUME_MEMBER__ACCESS__NO_ACCESS;
 		volume.faults |= VOLUME_WITHDRAWN;
@@ -1136,6 +1170,16 @@ void host_keep_disks(struct host *host, bool yes)
 {
 	host->keeps = yes;
 	tell_volume(host);
+}
+
+void host_fail_portals(struct host *host, const char *why)
+{
+	host->portal_fault = why;
+}
+
+void host_see_use(struct host *host, const char *why)
+{
+	host->signs_of_use = why;
 }
 
 void host_complain(struct host *host, const char *text)

@@ -99,6 +99,9 @@ void host_work_slowly(struct host *host, bool yes);
 void host_make_slowly(struct host *host, uint64_t mib);
 /* Somebody there uses the disks that go. */
 void host_keep_disks(struct host *host, bool yes);
+/* As world_fail_portals() and world_see_use(). */
+void host_fail_portals(struct host *host, const char *why);
+void host_see_use(struct host *host, const char *why);
 
 /* How large the file system on the LUN is; grow_to: it becomes that large, 0: it stays as it is. */
 uint64_t world_volume_mib(void *world, uint64_t grow_to_mib);

@@ -170,6 +170,10 @@ void world_work_slowly(struct world *world, unsigned node, bool yes);
 void world_make_slowly(struct world *world, uint64_t mib);
 /* Somebody on that node uses the disks that are to go. */
 void world_keep_disks(struct world *world, unsigned node, bool yes);
+/* Other portals fail their trial on that node, for this reason; NULL: they pass. */
+void world_fail_portals(struct world *world, unsigned node, const char *why);
+/* That node refuses to open an existing volume, for this reason; NULL: it opens it. */
+void world_see_use(struct world *world, unsigned node, const char *why);
 /* How many images of guests there are on the volume. */
 size_t world_images(const struct world *world);
 /* That guest does not answer when it is asked whether it is ready; NULL: all do. */

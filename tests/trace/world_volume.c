@@ -96,6 +96,16 @@ void world_keep_disks(struct world *world, unsigned node, bool yes)
 	host_keep_disks(world->machines[node].host, yes);
 }
 
+void world_fail_portals(struct world *world, unsigned node, const char *why)
+{
+	host_fail_portals(world->machines[node].host, why);
+}
+
+void world_see_use(struct world *world, unsigned node, const char *why)
+{
+	host_see_use(world->machines[node].host, why);
+}
+
 void world_make_slowly(struct world *world, uint64_t mib)
 {
 	for (unsigned n = 1; n <= world->nodes; n++)

@@ -227,6 +227,7 @@ static void void_volume(struct apply *apply, const Wire__Volume *record)
 		volume->leftovers[i]->absent = volume->leftovers[i]->failed = 0;
 	volume->state = WIRE__VOLUME__STATE__OFFLINE;
 	volume->format = WIRE__VOLUME__FORMAT__NO_FORMAT;
+	record_text(&volume->refusal, "");
 	if (lvm_disks_are_all(volume))
 		leap_disks(apply, volume);
 	apply_put(apply, volume);

@@ -462,8 +462,27 @@ bool apply_disks_add(struct apply *apply, Wire__Volume *volume, const char *valu
 bool apply_disks_adopt(struct apply *apply, Wire__Volume *volume, const char *value);
 bool apply_disks_drop(struct apply *apply, Wire__Volume *volume, const char *value);
 /* The owner has made some. */
-void apply_disks_note(Wire__Volume *volume, const Wire__VolumeReport *report);
+void apply_disks_note(struct apply *apply, Wire__Volume *volume, const Wire__VolumeReport *report);
 /* The last wish has come true. False: no disk came or went. Refuses nothing. */
 bool apply_disks_settle(struct apply *apply, Wire__Volume *volume);
+/* A new disk in the record, which the owner is to make; NULL: refused. */
+Wire__VolumeDisk *apply_disks_want(struct apply *apply, Wire__Volume *volume, const char *name,
+				   uint64_t mib);
+
+/* apply_lvm_found.c: takes in the disks that an existing volume came with. */
+void apply_disks_take_found(struct apply *apply, Wire__Volume *volume,
+			    const Wire__VolumeReport *report);
+
+/* apply_lvm_extend.c: "extend=web1/vda.raw:40960" is asked for (lvm_disks.h). */
+bool apply_disks_extend(struct apply *apply, Wire__Volume *volume, const char *value);
+/* Parts that were made become the ends of their disks. */
+void apply_disks_join(struct apply *apply, Wire__Volume *volume);
+
+/* apply_portals.c: "portals=ADDRESS:PORT,…" is asked for. */
+bool apply_portals_want(struct apply *apply, Wire__Volume *volume, const char *value);
+void apply_portals_hear(struct apply *apply, Wire__Volume *volume,
+			const Wire__VolumeReport *report);
+/* The portals change once all nodes that are up have passed. */
+void apply_portals_settle(struct apply *apply, Wire__Volume *volume);
 
 #endif

@@ -49,6 +49,9 @@ enum feature {
 	FEATURE_WINDOWS = 2,	/* os=windows: no time limit powers such a VM off */
 	FEATURE_TPM = 2,	/* nodes keep a copy of a TPM's state on a volume */
 	FEATURE_UNIQUE_MACS = 2,	/* no VM gets the MAC address of another one */
+	FEATURE_EXISTING = 2,	/* a volume is added with its content */
+	FEATURE_PORTALS = 2,	/* the portals of a volume change */
+	FEATURE_LVM_GROWTH = 2,	/* a disk on a volume without files grows */
 	FEATURE_DEVICE_SETTINGS = 2,	/* VLANs; devices change while they are in use */
 };
 

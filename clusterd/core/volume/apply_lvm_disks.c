@@ -68,6 +68,9 @@ static bool may_add(struct apply *apply, Wire__Volume *volume, const char *name,
 
 	if (volume_check_disk(name, why, sizeof(why)) < 0)
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, "%s", why);
+	else if (volume->unlisted)
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VOLUME_NOT_LISTED_YET,
+			     volume->name);
 	else if (other)
 		refuse_other(apply, volume, other);
 	else if (volume->n_disks >= VOLUME_DISKS_MAX)
@@ -78,23 +81,13 @@ static bool may_add(struct apply *apply, Wire__Volume *volume, const char *name,
 	return false;
 }
 
-/* "web1/vda.raw:20480": of so many MiB. */
-bool apply_disks_add(struct apply *apply, Wire__Volume *volume, const char *value)
+Wire__VolumeDisk *apply_disks_want(struct apply *apply, Wire__Volume *volume, const char *name,
+				   uint64_t mib)
 {
-	const char *colon = strrchr(value, ':');
-	_cleanup_(freep) char *name = mem_strndup(value, colon ? (size_t)(colon - value)
-							       : strlen(value));
 	Wire__VolumeDisk *disk;
-	uint64_t mib = 0;
 
-	if (!need_disks(apply, volume))
-		return false;
-	if (!colon || text_parse_uint(colon + 1, 1, DISK_MIB_MAX, &mib) < 0) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VOLUME_DISK_SYNTAX, value);
-		return false;
-	}
 	if (!may_add(apply, volume, name, mib) || !apply_resize_is_possible(apply, volume))
-		return false;
+		return NULL;
 	disk = wire_new(&wire__volume_disk__descriptor);
 	/* Until there was last_disk, each had the number of a wish. */
 	if (volume->last_disk < volume->grow)
@@ -104,7 +97,24 @@ bool apply_disks_add(struct apply *apply, Wire__Volume *volume, const char *valu
 	record_text(&disk->name, name);
 	volume->disks = mem_resize(volume->disks, volume->n_disks + 1, sizeof(*volume->disks));
 	volume->disks[volume->n_disks++] = disk;
-	return true;
+	return disk;
+}
+
+/* "web1/vda.raw:20480": of so many MiB. */
+bool apply_disks_add(struct apply *apply, Wire__Volume *volume, const char *value)
+{
+	const char *colon = strrchr(value, ':');
+	_cleanup_(freep) char *name = mem_strndup(value, colon ? (size_t)(colon - value)
+							       : strlen(value));
+	uint64_t mib = 0;
+
+	if (!need_disks(apply, volume))
+		return false;
+	if (!colon || text_parse_uint(colon + 1, 1, DISK_MIB_MAX, &mib) < 0) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VOLUME_DISK_SYNTAX, value);
+		return false;
+	}
+	return apply_disks_want(apply, volume, name, mib);
 }
 
 static bool disk_id_is_free(struct apply *apply, const Wire__Volume *volume, uint64_t id)
@@ -172,6 +182,9 @@ bool apply_disks_drop(struct apply *apply, Wire__Volume *volume, const char *val
 	if (!apply_resize_wish(apply, volume))
 		return false;
 	disk->state = WIRE__VOLUME_DISK__STATE__GOING;
+	for (size_t i = 0; i < volume->n_disks; i++)
+		if (volume->disks[i]->extends == disk->id)
+			volume->disks[i]->state = WIRE__VOLUME_DISK__STATE__GOING;
 	return true;
 }
 
@@ -190,7 +203,7 @@ static void announce_lvm_disk(struct apply *apply, const Wire__Volume *volume,
 }
 
 /* While a wish is open they wait: else the nodes would be asked anew with each of many. */
-void apply_disks_note(Wire__Volume *volume, const Wire__VolumeReport *report)
+void apply_disks_note(struct apply *apply, Wire__Volume *volume, const Wire__VolumeReport *report)
 {
 	bool any = false;
 
@@ -206,8 +219,10 @@ void apply_disks_note(Wire__Volume *volume, const Wire__VolumeReport *report)
 				any = true;
 			}
 	}
-	if (any)
-		apply_resize_ask(volume);
+	if (!any)
+		return;
+	apply_disks_join(apply, volume);
+	apply_resize_ask(volume);
 }
 
 /*

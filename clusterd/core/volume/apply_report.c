@@ -6,6 +6,7 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
+#include "csv/faults.h"
 #include "messages/volume.h"
 #include "wire/utf8.h"
 
@@ -77,7 +78,18 @@ static void hear_owner(struct apply *apply, Wire__Volume *volume, const Wire__Vo
 		apply_resize_note(apply, volume, report);
 		note_room(apply, volume, report);
 	}
-	apply_disks_note(volume, report);
+	apply_disks_note(apply, volume, report);
+}
+
+/*
+ * An owner that went on trying would take the LUN on the day when the cluster that uses it is
+ * switched off.
+ */
+static void note_refusal(Wire__Volume *volume, const Wire__VolumeReport *report)
+{
+	if (volume->format == WIRE__VOLUME__FORMAT__EXISTING && (report->faults & VOLUME_REFUSED) &&
+	    report->access == WIRE__VOLUME_MEMBER__ACCESS__ATTACHED && !volume->refusal[0])
+		record_text(&volume->refusal, report->reason);
 }
 
 static void tell_access(struct apply *apply, const Wire__Volume *volume,
@@ -166,6 +178,8 @@ void apply_volume_report(struct apply *apply)
 	if (volume->owner == apply->command->node && report->epoch == volume->epoch)
 		hear_owner(apply, volume, report);
 	hear_member(apply, volume, report);
+	note_refusal(volume, report);
+	apply_portals_hear(apply, volume, report);
 	apply_commit(apply, volume);
 	for (uint32_t id = 1; cut; id++, cut >>= 1)
 		if (cut & 1)

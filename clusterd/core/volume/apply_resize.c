@@ -117,6 +117,10 @@ void apply_resize_note(struct apply *apply, Wire__Volume *volume, const Wire__Vo
 	if (!resize_is_wanted(volume) || report->grown != volume->grow)
 		return;
 	volume->grown = volume->grow;
+	if (volume->unlisted) {
+		apply_disks_take_found(apply, volume, report);
+		return;
+	}
 	if (apply_disks_settle(apply, volume))
 		return;
 	apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "storage", MSG_VOLUME_FILLS_LUN,

@@ -9,6 +9,7 @@
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
@@ -98,7 +99,8 @@ static bool chap_ok(struct apply *apply, const Wire__Iscsi *iscsi)
 /* Only what was a volume of the cluster before can be taken over, and that has a record. */
 static bool format_ok(struct apply *apply, const Wire__Volume *given)
 {
-	if (given->format <= WIRE__VOLUME__FORMAT__WHATEVER_IS_THERE)
+	if (given->format <= WIRE__VOLUME__FORMAT__WHATEVER_IS_THERE ||
+	    given->format == WIRE__VOLUME__FORMAT__EXISTING)
 		return true;
 	apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VOLUME_NEW_TAKES_OVER);
 	return false;
@@ -171,6 +173,8 @@ void apply_volume_add(struct apply *apply)
 	volume.wwid = given->wwid;
 	volume.iscsi = given->iscsi;
 	volume.format = given->format;
+	volume.unlisted =
+		given->format == WIRE__VOLUME__FORMAT__EXISTING && lvm_disks_are_all(&volume);
 	volume.n_nodes = given->n_nodes;
 	volume.nodes = given->nodes;
 	volume.array_failover_s = given->array_failover_s;
@@ -293,6 +297,8 @@ static bool set_want(struct apply *apply, Wire__Volume *volume, const char *valu
 		return false;
 	}
 	volume->want = (Wire__Volume__Want)want;
+	if (want == WIRE__VOLUME__WANT__WANT_ONLINE && volume->refusal[0])
+		record_text(&volume->refusal, "");
 	return true;
 }
 
@@ -387,6 +393,7 @@ static bool change_volume_setting(struct apply *apply, Wire__Volume *volume,
 	static const struct {
 		const char *key;
 		bool (*set)(struct apply *apply, Wire__Volume *volume, const char *value);
+		enum feature feature; /* 0: none */
 	} keys[] = {
 		{ "want", set_want },
 		{ "owner", set_owner },
@@ -397,15 +404,20 @@ static bool change_volume_setting(struct apply *apply, Wire__Volume *volume,
 		{ "disk", apply_disks_add },
 		{ "adopt", apply_disks_adopt },
 		{ "drop", apply_disks_drop },
+		{ "extend", apply_disks_extend, FEATURE_LVM_GROWTH },
+		{ "portals", apply_portals_want, FEATURE_PORTALS },
 	};
 	const char *names[ARRAY_SIZE(keys)];
+	size_t n = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-		names[i] = keys[i].key;
+		if (keys[i].feature && !apply_has(apply, keys[i].feature))
+			continue;
+		names[n++] = keys[i].key;
 		if (strcmp(keys[i].key, change->key) == 0)
 			return keys[i].set(apply, volume, change->value);
 	}
-	apply_refuse_word(apply, "what can be set", change->key, names, ARRAY_SIZE(keys));
+	apply_refuse_word(apply, "what can be set", change->key, names, n);
 	return false;
 }
 
@@ -417,6 +429,7 @@ void apply_volume_settle(struct apply *apply, Wire__Volume *volume)
 	if (was && lvm_disks_are_kept(was) && !lvm_disks_are_kept(volume))
 		apply_resize_ask(volume);
 	apply_resize_settle(volume);
+	apply_portals_settle(apply, volume);
 	apply_incident_volume(apply, volume, false);
 }
 
@@ -598,6 +611,9 @@ static void step_state(struct apply *apply, Wire__Volume *volume, const Wire__Vo
 	if (s->state == WIRE__VOLUME__STATE__ONLINE &&
 	    volume->format != WIRE__VOLUME__FORMAT__TAKE_OVER)
 		volume->format = WIRE__VOLUME__FORMAT__NO_FORMAT;
+	/* The owner lists the disks when it fulfils a wish. */
+	if (s->state == WIRE__VOLUME__STATE__ONLINE && volume->unlisted)
+		apply_resize_ask(volume);
 	record_text(&volume->reason, s->reason);
 	if (s->reason[0])
 		apply_event(apply, severity, 0, "storage", MSG_VOLUME_STATE_WHY, volume->name,

@@ -105,8 +105,9 @@ static void say_goal(const struct core *core, const Wire__Volume *volume, uint32
 					  others_hold(volume, core->node)));
 
 	/* A node that may not make a volume finds one, or waits for it. */
-	if (!admitted || !volume_may_format(core->state, volume, core->node))
+	if (!admitted || volume->refusal[0] || !volume_may_format(core->state, volume, core->node))
 		order->volume->format = WIRE__VOLUME__FORMAT__NO_FORMAT;
+	order->existing = volume->format == WIRE__VOLUME__FORMAT__EXISTING;
 	order->attach = keeps;
 	order->evict = is_cut_off(member);
 	order->mount = online && admitted;
@@ -454,11 +455,22 @@ static bool owner_has_news(const struct core *core, const Wire__Volume *volume,
 		volume_ends_take_over(volume, task->news->faults) || room_is_news(volume, task));
 }
 
+static bool has_tried_portals(const struct core *core, const Wire__Volume *volume,
+			      const Wire__VolumeNews *news)
+{
+	const Wire__PortalTrial *trial = volume->trial;
+
+	return trial && trial->n_portals && news->tried == trial->number &&
+	       !(trial->passed & vm_phase_bit(core->node));
+}
+
 static bool volume_needs_report(const struct core *core, const Wire__Volume *volume,
 				struct volume_task *task)
 {
 	const Wire__VolumeMember *member = volume_member(volume, core->node);
 
+	if (has_tried_portals(core, volume, task->news))
+		return true;
 	if (!member)
 		return task->news->access != WIRE__VOLUME_MEMBER__ACCESS__DETACHED;
 	/* The next owner waits for that. */
@@ -471,6 +483,11 @@ static bool volume_needs_report(const struct core *core, const Wire__Volume *vol
 	/* A problem with a volume that still works is news too, and so is its end. */
 	if (task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT &&
 	    !task->news->reason[0] != !member->reason[0])
+		return true;
+	/* Administrators keep a former portal working as long as a node's reason names it. */
+	if (volume->iscsi && volume->iscsi->n_former &&
+	    task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT &&
+	    resize_is_other_reason(member->reason, task->news->reason))
 		return true;
 	return member->access != task->news->access || member->faults != task->news->faults ||
 	       (!member->let_go && has_let_go(task)) || owner_has_news(core, volume, task) ||
@@ -510,6 +527,12 @@ static void volume_report_send(struct core *core, const Wire__Volume *volume,
 	report.grown = news->owned ? news->grown : 0;
 	report.n_made = news->owned ? news->n_made : 0;
 	report.made = news->made;
+	report.n_found = report.grown && volume->unlisted ? news->n_found : 0;
+	report.found = news->found;
+	if (has_tried_portals(core, volume, news)) {
+		report.tried = news->tried;
+		report.trial_reason = news->trial_reason;
+	}
 	core_propose_body(core, &report.base, update);
 }
 

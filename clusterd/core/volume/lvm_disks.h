@@ -18,6 +18,10 @@
  * (resize.h).
  *
  * One that is on the LUN and not on record, as a log was lost, is taken in as MADE.
+ * So are those that an existing volume comes with, which its owner lists for the first wish.
+ *
+ * A disk grows by a part: a WANTED disk that extends it. The owner empties the part, and joins the
+ * two on the LUN. Then the part leaves the record, and the disk is MADE again, with its new size.
  *
  * The space of a removed disk goes to another. So no node may still have it: a node that does not
  * answer is waited for, until it is cut off.

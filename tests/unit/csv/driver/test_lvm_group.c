@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "csv/driver/existing/lvm_found.h"
+#include "csv/driver/lun_path.h"
 #include "csv/driver/lvm_disks.h"
 #include "csv/lun_layout.h"
 #include "csv/status.h"
@@ -257,5 +259,101 @@ static void test_active(void)
 	fake_root_remove(root);
 }
 
+/* One field of LVM's report, for the caller to free. */
+static char *report(const struct fixture *fixture, const char *field, const char *select)
+{
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	struct run run = { .argv = &argv, .output_max = 1000, .errors_max = 4000 };
+
+	argv_add_all(&argv, "/usr/sbin/lvm", "lvs", "--foreign", "--driverloaded", "n", "--devices",
+		     fixture->group.file, "--noheadings", "--segments", "-o", field, "-S", select,
+		     NULL);
+	CU_ASSERT_EQUAL(run_program(&run, NULL, 0, 600000, &result), 0);
+	return mem_strdup(buf_str(&result.output));
+}
+
+/* The original stays in sight of LVM all the time. */
+static void test_copy(void)
+{
+	_cleanup_(freep) struct lvm_found *found = mem_new(struct lvm_found);
+	_cleanup_(freep) uint8_t *data = mem_array(1, 1 << 20);
+	_cleanup_(freep) char *was = NULL, *is = NULL, *stays = NULL;
+	_cleanup_(lun_closep) struct lun *lun = NULL;
+	char name[GROUP_NAME_SIZE], root[FAKE_ROOT_SIZE];
+	const struct volume_spec spec = { .place = &(struct lun_place){ .run_dir = root } };
+	struct fixture original, copy;
+	bool can = begin(&original);
+
+	if (begin(&copy) && can) {
+		CU_ASSERT_EQUAL_FATAL(lun_open(copy.lun, &lun), 0);
+		CU_ASSERT_EQUAL(lvm_group_find(lun, name), 0);
+		CU_ASSERT_EQUAL(lvm_group_create(&original.group, copy.why), 0);
+		CU_ASSERT_EQUAL(lvm_group_add(&original.group, 12, 8, copy.why), 0);
+		CU_ASSERT_EQUAL(lvm_group_add(&original.group, 13, 4, copy.why), 0);
+		CU_ASSERT_EQUAL(lvm_group_mark(&original.group, &(struct lvm_group_disk){ 12 },
+					       "web1/vda.raw", copy.why), 0);
+		CU_ASSERT_EQUAL(lvm_group_mark(&original.group, &(struct lvm_group_disk){ 13 },
+					       "emptied.2", copy.why), 0);
+		CU_ASSERT_EQUAL(pread(original.file, data, 1 << 20, AREA_SIZE), 1 << 20);
+		CU_ASSERT_EQUAL(pwrite(copy.file, data, 1 << 20, AREA_SIZE), 1 << 20);
+		was = report(&copy, "vg_uuid", "lv_name=disk12");
+		lvm_group_name(99, copy.group.name);
+		/* The renaming keeps away from the kernel by itself. */
+		copy.group.settings = NULL;
+		/* The second round is that after a crash before the header was written. */
+		for (int round = 0; round < 2; round++) {
+			CU_ASSERT_EQUAL(lvm_group_find(lun, name), 1);
+			CU_ASSERT_STRING_EQUAL(name, round ? "clusterd_99" : "clusterd_17");
+			CU_ASSERT_EQUAL(lvm_group_renew(&copy.group, name, copy.why), 0);
+		}
+		copy.group.settings = original.group.settings;
+		is = report(&copy, "vg_uuid", "lv_name=disk12");
+		stays = report(&original, "vg_uuid", "lv_name=disk12");
+		CU_ASSERT_TRUE(*was && *is && strcmp(was, is) != 0 && strcmp(was, stays) == 0);
+		check_size(&copy, 188);
+		check_size(&original, 188);
+		fake_root_make(root);
+		CU_ASSERT_EQUAL(lvm_found_write(&spec, &copy.group, copy.why), 0);
+		CU_ASSERT_EQUAL(lvm_found_take(&spec, found, copy.why), 0);
+		fake_root_remove(root);
+		CU_ASSERT_EQUAL_FATAL(found->n, 2);
+		CU_ASSERT_STRING_EQUAL(found->disks[0].mark, "web1/vda.raw");
+		CU_ASSERT_STRING_EQUAL(found->disks[1].mark, "");
+	}
+	end(&copy);
+	end(&original);
+}
+
+/* Disk 1 has the extents 0 and 1. It gets those of its part, 4 and 5, not the free ones before. */
+static void test_join(void)
+{
+	_cleanup_(freep) struct lvm_group_disk *disks = NULL;
+	_cleanup_(freep) char *extents = NULL;
+	struct volume_disk known = { .name = "web1/vda.raw", .size_mib = 8 };
+	struct fixture fixture;
+
+	if (begin(&fixture)) {
+		CU_ASSERT_EQUAL(lvm_group_create(&fixture.group, fixture.why), 0);
+		for (uint64_t disk = 1; disk <= 3; disk++)
+			CU_ASSERT_EQUAL(lvm_group_add(&fixture.group, disk, 8, fixture.why), 0);
+		CU_ASSERT_EQUAL(lvm_group_mark(&fixture.group, &(struct lvm_group_disk){ 1 },
+					       known.name, fixture.why), 0);
+		CU_ASSERT_EQUAL(lvm_group_remove(&fixture.group, 2, fixture.why), 0);
+		CU_ASSERT_EQUAL(lvm_group_join(&fixture.group, 1, 2, 16, fixture.why), -EIO);
+		CU_ASSERT_EQUAL(lvm_group_join(&fixture.group, 1, 3, 16, fixture.why), 0);
+		extents = report(&fixture, "seg_pe_ranges", "lv_name=disk1");
+		CU_ASSERT_TRUE(strstr(extents, ":0-1") && strstr(extents, ":4-5"));
+		CU_ASSERT_EQUAL(lvm_group_refresh(&fixture.group, 1, fixture.why), 0);
+		CU_ASSERT_EQUAL_FATAL(count(&fixture, &disks), 1);
+		CU_ASSERT_EQUAL(disks[0].size_mib, 16);
+		CU_ASSERT_EQUAL(lvm_compare(&known, &disks[0]), -EEXIST);
+		known.stretched = true;
+		CU_ASSERT_EQUAL(lvm_compare(&known, &disks[0]), 1);
+	}
+	end(&fixture);
+}
+
 UNIT_MAIN("csv/driver/lvm_group", { "life", test_life }, { "round", test_round },
+	  { "copy", test_copy }, { "join", test_join },
 	  { "ours", test_ours }, { "compare", test_compare }, { "active", test_active })

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/vm/found/present_disk.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/vm/lvm_disk.h"
+
+enum { BACKING_MAX = 1023 };
+
+bool present_name_is_printable(const char *text)
+{
+	json_t *string = json_string(text);
+	bool ok = string;
+
+	json_decref(string);
+	for (const unsigned char *c = (const void *)text; ok && *c; c++)
+		ok = *c >= ' ' && *c != 0x7F && !(c[0] == 0xC2 && c[1] < 0xA0);
+	return ok;
+}
+
+bool present_path_is_below(const char *directory, const char *path)
+{
+	size_t n = strlen(directory);
+
+	return strncmp(path, directory, n) == 0 && path[n] == '/' && !strstr(path, "/../");
+}
+
+const char *present_disk_format(const char *path)
+{
+	const char *end = strrchr(path, '.') ? strrchr(path, '.') : "";
+	bool is_read, is_qcow2;
+	char magic[4] = "";
+	int fd;
+
+	if (strcmp(end, ".raw") == 0)
+		return "raw";
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	is_read = fd >= 0 && read(fd, magic, sizeof(magic)) >= 0;
+	is_qcow2 = memcmp(magic, "QFI\xfb", sizeof(magic)) == 0;
+	if (fd >= 0)
+		close(fd);
+	if (!is_read || is_qcow2 != (strcmp(end, ".qcow2") == 0))
+		return NULL;
+	return is_qcow2 ? "qcow2" : "raw";
+}
+
+/* QEMU's docs/interop/qcow2: the header has the place and the length of the name. */
+char *present_disk_backing(const char *path)
+{
+	struct {
+		uint32_t magic, version;
+		uint64_t at;
+		uint32_t size;
+	} __attribute__((packed)) header;
+	char name[BACKING_MAX + 1] = "";
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	bool has = fd >= 0 && read(fd, &header, sizeof(header)) == sizeof(header) &&
+		   memcmp(&header.magic, "QFI\xfb", 4) == 0 && header.at;
+
+	if (has && (be32toh(header.size) > BACKING_MAX ||
+		    pread(fd, name, be32toh(header.size), (off_t)be64toh(header.at)) <= 0 ||
+		    !present_name_is_printable(name)))
+		memcpy(name, "?", 2);
+	if (fd >= 0)
+		close(fd);
+	return has ? mem_strdup(name) : NULL;
+}
+
+static const json_t *volume_with(const json_t *volumes, const char *path,
+				 struct ctl_error *ret_error)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach (volumes, i, volume)
+		if (present_path_is_below(field_text(volume, "target"), path))
+			return volume;
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "%s is on no volume (clusterctl volume list): clusterctl vm "
+				    "import copies a disk to one",
+				    path);
+	return NULL;
+}
+
+static bool check_is_file(const char *path, struct ctl_error *ret_error)
+{
+	struct stat st;
+	int error = stat(path, &st) < 0 ? errno : 0;
+
+	if (!error && S_ISREG(st.st_mode))
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path,
+				    error ? strerror(error) : "it is no file");
+	return false;
+}
+
+/* The images of a copy are built on those of its original, which a merge would write to. */
+static bool check_chain(const json_t *volume, const char *top, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *path = mem_strdup(top);
+
+	for (int depth = 0; depth < PRESENT_CHAIN_MAX; depth++) {
+		const char *format = present_disk_format(path);
+		_cleanup_(freep) char *backing =
+			!format || strcmp(format, "raw") != 0 ? present_disk_backing(path) : NULL;
+		char *below;
+
+		if (!backing)
+			return true;
+		below = mem_printf("%.*s%s",
+				   *backing == '/' ? 0 : (int)(strrchr(path, '/') + 1 - path), path,
+				   backing);
+		free(path);
+		path = below;
+		if (!present_path_is_below(field_text(volume, "target"), path))
+			break;
+	}
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "%s is built on %s, and must be whole on its volume: see "
+				    "clusterctl volume vms %s",
+				    top, path, field_text(volume, "name"));
+	return false;
+}
+
+bool present_disk_read(const json_t *volumes, const char *path, struct new_disk *ret,
+		       struct ctl_error *ret_error)
+{
+	struct new_disk disk = { .volume = volume_with(volumes, path, ret_error),
+				 .is_there = true };
+
+	if (!disk.volume)
+		return false;
+	/* The daemon knows which disks a volume without files has. */
+	disk.is_device = volume_disk_is_for(disk.volume);
+	if (!disk.is_device && !check_is_file(path, ret_error))
+		return false;
+	disk.format = disk.is_device ? "raw" : present_disk_format(path);
+	if (!disk.format) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "the name of %s does not say its format for sure: "
+					    "let it end in .raw or .qcow2, whichever it is",
+					    path);
+		return false;
+	}
+	if (!disk.is_device && !check_chain(disk.volume, path, ret_error))
+		return false;
+	disk.path = mem_strdup(path);
+	*ret = disk;
+	return true;
+}
+
+bool present_nvram_check(const json_t *volumes, const char *path, const char *firmware,
+			 struct ctl_error *ret_error)
+{
+	if (!firmware || strcmp(firmware, "uefi") == 0)
+		return volume_with(volumes, path, ret_error) && check_is_file(path, ret_error);
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "--nvram has the variables of UEFI, and does not go with "
+				    "--firmware bios");
+	return false;
+}

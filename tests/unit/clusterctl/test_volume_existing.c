@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests volume add --existing and vm disk grow on a volume without files, against a script. */
+#include "base/cleanup.h"
+#include "tests/unit/fake_daemon.h"
+#include "tests/unit/unit.h"
+
+#define VOLUMES(more)                                                                              \
+	{ "{\"do\":\"volumes\"}",                                                                  \
+	  { OK("[{\"name\":\"fast\",\"driver\":\"lvm\",\"wwid\":\"naa.6001\","                     \
+	       "\"target\":\"/clusterstorage/fast\"," more "}]") } }
+#define DISK(state, mib)                                                                           \
+	"{\"id\":3,\"name\":\"db/vda.raw\",\"state\":\"" state "\",\"size_mib\":" mib "}"
+#define ONLINE(disks) VOLUMES("\"state\":\"online\",\"disks\":[" disks "]")
+#define PART "{\"id\":4,\"state\":\"wanted\",\"extends\":3,\"total_mib\":20}"
+#define ACCEPTED { OK("{\"op\":0,\"text\":\"\"}") }
+#define SETS(key, value)                                                                           \
+	{ "{\"do\":\"command\",\"command\":{\"volume_set\":{\"name\":\"fast\","                    \
+	  "\"changes\":[{\"key\":\"" key "\",\"value\":\"" value "\"}]}}}", ACCEPTED }
+#define ADD "volume add fast --device naa.6001 --driver lvm --existing"
+#define ADDS                                                                                       \
+	{ "{\"do\":\"volumes\"}", { OK("[]") } }, { "{\"do\":\"devices\"}", { OK("[]") } },        \
+	{ "{\"command\":{\"volume_add\":{\"volume\":{\"format\":\"existing\"}}}}", ACCEPTED }
+
+static void test_opened(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = ADD,
+		  .out = "# db\nclusterctl vm add db-2 --stopped --firmware bios --disk "
+			 "/clusterstorage/fast/db/vda.raw\n",
+		  .err = "fast is online",
+		  .script = { ADDS, VOLUMES("\"state\":\"online\",\"unlisted\":true"),
+			      ONLINE(DISK("made", "12")), ONLINE(DISK("there", "12")),
+			      ONLINE(DISK("there", "12")),
+			      { "{\"do\":\"vms\"}", { OK("[{\"name\":\"db\"}]") } } } },
+		{ .line = ADD,
+		  .exit = 1,
+		  .err = "fast is not opened: it is in use. Put that right, and repeat",
+		  .script = { ADDS, VOLUMES("\"refusal\":\"it is in use\"") } },
+		{ .line = ADD " --no-wait",
+		  .err = "fast is on record already",
+		  .script = { VOLUMES("\"format\":\"existing\""), SETS("want", "online") } },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
+#define FINDS                                                                                      \
+	{ "{\"do\":\"vm-disk-grow\",\"plan\":true}", ACCEPTED },                                   \
+	{ "{\"do\":\"vm\"}", { OK("{\"essence\":{\"disks\":[{\"target\":\"vda\",\"source\":"       \
+				  "\"/clusterstorage/fast/db/vda.raw\"}]}}") } }
+#define TELLS { "{\"do\":\"vm-disk-grow\",\"size_mib\":20,\"plan\":false}", ACCEPTED }
+
+/* The guest hears of the size only when all nodes have it. */
+static void test_grown(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "vm disk grow db vda +5M",
+		  .err = "db is changed",
+		  .script = { FINDS, ONLINE(DISK("there", "10")), SETS("extend", "db/vda.raw:20"),
+			      ONLINE(DISK("there", "10") "," PART), ONLINE(DISK("made", "20")),
+			      ONLINE(DISK("there", "20")), TELLS } },
+		{ .line = "vm disk grow db vda 20M",
+		  .err = "db is changed",
+		  .script = { FINDS, ONLINE(DISK("there", "10") "," PART),
+			      ONLINE(DISK("there", "20")), TELLS } },
+		{ .line = "vm disk grow db vda 20M",
+		  .exit = 1,
+		  .err = "was given up meanwhile",
+		  .script = { FINDS, ONLINE(DISK("there", "10") "," PART),
+			      ONLINE(DISK("there", "10")) } },
+		{ .line = "vm disk grow db vda 8M",
+		  .exit = 1,
+		  .err = "has 12 MiB, and cannot shrink",
+		  .script = { FINDS, ONLINE(DISK("there", "10")) } },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
+UNIT_MAIN("clusterctl/volume_existing", { "opened", test_opened }, { "grown", test_grown })
