@@ -65,6 +65,17 @@ static void note_unfinished(json_t *notes, const json_t *vm, const json_t *snaps
 		     "next start, or by clusterctl vm snapshot remove %s %s", name, own, name);
 }
 
+static void note_disk_move(json_t *notes, const json_t *vm, const json_t *move)
+{
+	if (field_true(move, "stalled"))
+		NOTE("libvirt has lost track of its disk %s; it cannot be changed, paused or moved "
+		     "until it is stopped and started", field_text(move, "target"));
+	else
+		NOTE("Its disk %s is being moved to %s; until then it cannot be started, changed, "
+		     "paused or migrated. clusterctl vm cancel %s ends that",
+		     field_text(move, "target"), field_text(move, "to"), field_text(vm, "name"));
+}
+
 void vm_holds_explain(json_t *notes, const json_t *vm, const json_t *vms)
 {
 	const json_t *snapshot;
@@ -74,7 +85,9 @@ void vm_holds_explain(json_t *notes, const json_t *vm, const json_t *vms)
 		NOTE("It is a template, and never starts: see clusterctl vm clone");
 		note_clones(notes, vm, vms);
 	}
-	if (field_true(vm, "parked"))
+	if (json_is_object(json_object_get(vm, "disk_move")))
+		note_disk_move(notes, vm, json_object_get(vm, "disk_move"));
+	else if (field_true(vm, "parked"))
 		NOTE("It needs a node only for work on its snapshots, with its processors stopped; "
 		     "it cannot be started until that is over");
 	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
