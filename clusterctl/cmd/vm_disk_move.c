@@ -12,6 +12,7 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/vm/image_size.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
@@ -149,20 +150,28 @@ static bool disk_move_prepare(struct ctl *ctl, const struct cli_call *call, stru
 	return !volume_disk_is_for(move->volume) || place_device(move, ret_error);
 }
 
-static void disk_move_tell_plan(const struct disk_move *move)
+static void add_plan_steps(const struct disk_move *move, json_t *verdict)
 {
 	char size[TEXT_QUANTITY_SIZE], used[TEXT_QUANTITY_SIZE];
+	json_t *steps = json_array();
 
-	ctl_say("%s would be copied to volume %s, %s.", field_text(move->disk, "source"),
-		field_text(move->volume, "name"),
-		field_is(move->record, "wanted", "stopped")
-			? "with the VM started but its processors stopped"
-			: "and the guest paused for a moment at the end");
+	json_array_append_new(
+		steps, json_sprintf("%s would be copied to volume %s, %s.",
+				    field_text(move->disk, "source"),
+				    field_text(move->volume, "name"),
+				    field_is(move->record, "wanted", "stopped")
+					    ? "with the VM started but its processors stopped"
+					    : "and the guest paused for a moment at the end"));
 	if (move->size.used)
-		ctl_say("It has %s, and takes %s now.", text_format_bytes(size, move->size.bytes),
-			text_format_bytes(used, move->size.used));
+		json_array_append_new(steps,
+				      json_sprintf("It has %s, and takes %s now.",
+						   text_format_bytes(size, move->size.bytes),
+						   text_format_bytes(used, move->size.used)));
 	if (json_array_size(json_object_get(move->disk, "chain")))
-		ctl_say("The copy has the data of the images that it is built on; these stay.");
+		json_array_append_new(steps, json_string("The copy has the data of the images that "
+							 "it is built on; these stay."));
+	snapshot_steps_say(steps);
+	json_object_set_new(verdict, "steps", steps);
 }
 
 static void drop_left_device(struct ctl *ctl, const struct disk_move *move, const char *path,
@@ -211,8 +220,12 @@ int cmd_vm_disk_move(struct ctl *ctl, const struct cli_call *call)
 	if (!disk_move_prepare(ctl, call, &move, &error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan")) {
-		disk_move_tell_plan(&move);
-		return change_run(ctl, disk_move_request(call, &move, move.device.n), &change);
+		json_t *request = disk_move_request(call, &move, move.device.n);
+
+		if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
+			return ctl_fail(ctl, &error);
+		add_plan_steps(&move, verdict);
+		return change_finish(ctl, verdict, &change);
 	}
 	if (!new_disks_make(&move.device, ctl, &error))
 		return ctl_fail(ctl, &error);

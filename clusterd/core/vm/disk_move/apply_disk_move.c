@@ -131,17 +131,18 @@ static void drop_disk_move(struct apply *apply, Wire__Vm *vm)
 static void tell_not_moved(struct apply *apply, const Wire__Vm *vm, const char *why)
 {
 	const Wire__DiskMove *move = vm->disk_move;
+	bool is_cancelled = message_is(why, MSG_DISK_MOVE_CANCELLED);
 	_cleanup_(freep) char *text =
 		mem_printf(MSG_DISK_MOVE_FAILED, move->target, move->from, why);
 
-	apply_event_vm(apply, vm->cancel ? WIRE__EVENT__SEVERITY__INFO
-					 : WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
-	apply_snapshots_note_failure(apply, vm, vm->cancel ? MSG_DISK_MOVE_CANCELLED : text);
+	apply_event_vm(apply, is_cancelled ? WIRE__EVENT__SEVERITY__INFO
+					   : WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
+	apply_snapshots_note_failure(apply, vm, is_cancelled ? why : text);
 }
 
 void apply_disk_move_withdraw(struct apply *apply, Wire__Vm *vm)
 {
-	apply_snapshots_note_failure(apply, vm, MSG_DISK_MOVE_CANCELLED);
+	tell_not_moved(apply, vm, MSG_DISK_MOVE_CANCELLED);
 	drop_disk_move(apply, vm);
 }
 

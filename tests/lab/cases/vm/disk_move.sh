@@ -69,6 +69,7 @@ begin_slow_move second
 has_progress() { [[ $(ctl operation show "$(vm_of $name 'd["op"]')") =~ copied.*\ of\ .*MiB ]]; }
 until_true "its progress is known" has_progress
 has "the list" "disk vda is being moved" "$(ctl vm list)"
+has "why" "Its disk vda is being moved" "$(ctl why vm $name)"
 refused 1 "is being moved" ctl vm disk move $name vdb shared
 refused 1 "" ctl vm migrate $name --live
 refused 1 "$name" ctl volume remove second
