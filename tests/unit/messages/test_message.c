@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "messages/cluster.h"
+#include "messages/disk_move.h"
 #include "messages/fence.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
