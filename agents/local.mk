@@ -50,6 +50,9 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/backing_chain.h \
 	%D%/vm/capabilities.c \
 	%D%/vm/capabilities.h \
+	%D%/vm/carry/disk_copy.c \
+	%D%/vm/carry/disk_copy.h \
+	%D%/vm/carry/request.c \
 	%D%/vm/cpu_xml.c \
 	%D%/vm/cpu_xml.h \
 	%D%/vm/device/tap_vlan.c \

@@ -95,6 +95,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view_answer.c \
 	%D%/control/view_event.c \
 	%D%/control/view_fence.c \
+	%D%/control/view_carry.c \
+	%D%/control/view_carry.h \
 	%D%/control/view_guest.c \
 	%D%/control/view_guest.h \
 	%D%/control/view_node.c \

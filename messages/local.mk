@@ -9,6 +9,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 %C%_libmessages_a_SOURCES = \
 	%D%/all.def \
 	%D%/begin.def \
+	%D%/carry.def \
+	%D%/carry.h \
 	%D%/cluster.def \
 	%D%/cluster.h \
 	%D%/end.def \

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "messages/carry.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
 #include "messages/marks.h"

@@ -147,6 +147,7 @@ static void send_progress(struct request *request, const struct vm_move *move, u
 	progress.foreseen_ms = move->ahead.copy_ms;
 	progress.foreseen_pause_ms = move->ahead.pause_ms;
 	progress.held_ms = move->last.held_ms;
+	progress.of_disks = move->last.of_disks && !paused_ms;
 	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
 	news.progress = &progress;
 	agent_send_news(request->agent, &news);
@@ -271,8 +272,9 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 	if (connection_domain(conn, request->guest->uuid, &domain) == 0)
 		xml = virDomainGetXMLDesc(domain, 0);
 	/* If the guest is gone or cannot be asked, the move itself finds that out. */
-	if (!xml || (migrate_judge_own(conn, xml, (const char *const *)method->shared,
-				       method->shared_n, why, sizeof(why)) != -EPERM &&
+	if (!xml || ((method->with_disks ||
+		      migrate_judge_own(conn, xml, (const char *const *)method->shared,
+					method->shared_n, why, sizeof(why)) != -EPERM) &&
 		     migrate_judge_awake(domain, why, sizeof(why)) == 0 &&
 		     (!method->live || migrate_judge_snapshots(domain, why, sizeof(why)) == 0)))
 		return true;
@@ -284,7 +286,8 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 static bool run_move(struct request *request, virConnectPtr conn, struct outcome *ret)
 {
 	const Wire__DomMigrate *ask = request->body->migrate;
-	struct migration_method method = { true, ask->shared_paths, ask->n_shared_paths };
+	struct migration_method method = { true, ask->shared_paths, ask->n_shared_paths,
+					   ask->carry != NULL };
 	struct forecast ahead = { 0 };
 	struct migration move = {
 		.libvirt_uri = request->agent->uri,
@@ -301,15 +304,21 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 		.due_ms = request->job.due_ms,
 		.shared_paths = (const char *const *)ask->shared_paths,
 		.shared_n = ask->n_shared_paths,
-		.is_held = is_held,
+		.carry = ask->carry,
+		/* libvirt cannot raise the speed of the disks' copy afterwards. */
+		.is_held = ask->carry ? NULL : is_held,
 		.cancel = &request->guest->cancel,
 		.progress = tell_progress,
 		.context = request,
 	};
 
 	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &method, ret) ||
-	    !vm_look_ahead(request, conn, &ahead, ret))
+	    !vm_look_ahead(request, conn, &ahead, ret) ||
+	    (ask->carry && !vm_carry_begin(request, conn, ret)))
 		return false;
+	/* The forecast is that of the memory alone. */
+	if (ask->carry)
+		ahead.copy_ms = 0;
 	move.max_downtime_ms = ahead.verdict == FORECAST_LONGER_PAUSE ? (uint32_t)ahead.pause_ms
 								      : ask->max_downtime_ms;
 	pthread_mutex_lock(&request->agent->lock);
@@ -606,7 +615,7 @@ static bool ended_otherwise(struct agent *agent, struct guest *guest)
 void vm_do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
-	struct migration_method method = { false, ask->shared_paths, ask->n_shared_paths };
+	struct migration_method method = { false, ask->shared_paths, ask->n_shared_paths, false };
 	virConnectPtr conn = connect_or_finish(request, link);
 	struct agent *agent = request->agent;
 	struct guest *guest = request->guest;

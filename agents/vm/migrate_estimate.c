@@ -33,6 +33,20 @@ static void say_figures(const struct forecast_input *input, char *ret_text, size
 			 text_format_bytes(dirtied, input->dirtied[0].bytes));
 }
 
+/* What comes before the memory; gives its length. Holes of a file are not sent. */
+static size_t say_disks(const Wire__Carry *carry, uint64_t bandwidth, char *ret_text, size_t size)
+{
+	char bytes[TEXT_QUANTITY_SIZE], copy[TEXT_QUANTITY_SIZE];
+	uint64_t used = 0;
+
+	for (size_t i = 0; i < carry->n_disks; i++)
+		used += carry->disks[i]->used;
+	snprintf(ret_text, size, "about %s for %s on %zu local disk%s, which the other node has room "
+		 "for; then for the memory ", text_format_ms(copy, used / (bandwidth / 1000 + 1)),
+		 text_format_bytes(bytes, used), carry->n_disks, carry->n_disks == 1 ? "" : "s");
+	return strlen(ret_text);
+}
+
 /* One sentence for people: how it will go, or what is against it and what to do. */
 static void estimate_describe(const char *name, const struct forecast_input *input,
 			      const struct forecast *forecast, char *ret_text, size_t size)
@@ -154,10 +168,10 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 			       "libvirt does not say how it is", NULL);
 		return;
 	}
-	if (!vm_may_leave(
-		    request, conn,
-		    &(struct migration_method){ true, ask->shared_paths, ask->n_shared_paths },
-		    &outcome)) {
+	if (!vm_may_leave(request, conn,
+			  &(struct migration_method){ true, ask->shared_paths, ask->n_shared_paths,
+						      ask->carry != NULL },
+			  &outcome)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED, outcome.text, NULL);
 		return;
 	}
@@ -166,7 +180,9 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 	if (guessed)
 		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
 	estimate_measure(domain, true, &request->answered, &input, &ahead);
-	estimate_describe(request->body->domain->name, &input, &ahead, text, sizeof(text));
+	len = ask->carry ? say_disks(ask->carry, input.bandwidth, text, sizeof(text)) : 0;
+	estimate_describe(request->body->domain->name, &input, &ahead, text + len,
+			  sizeof(text) - len);
 	len = strlen(text);
 	if (!input.dirtied_n)
 		len += (size_t)snprintf(text + len, sizeof(text) - len,

@@ -87,6 +87,7 @@ struct guest {
 	uint64_t balloon_mib; /* … of which its balloon leaves it so much; 0: all */
 	Wire__Essence *live;  /* … and its hardware; NULL: none was read */
 	atomic_bool has_own_disk; /* own_disks.c */
+	atomic_bool in_carry;     /* carry/request.c */
 	enum domain_state_kind state; /* as reported last */
 	pthread_cond_t changed; /* signalled when state changes */
 	struct heartbeat heartbeat;
@@ -297,12 +298,19 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 /* The action PLAN: how a live move would go. */
 void vm_do_plan(struct request *request, struct libvirt_connection *link);
 
+/* ---- carry/request.c */
+
+void vm_do_carry(struct request *request, struct libvirt_connection *link);
+/* Source, just before the copy: the disks are still those of the carry, and get their tags. */
+bool vm_carry_begin(struct request *request, virConnectPtr conn, struct outcome *ret);
+
 /* ---- migrate.c */
 
 struct migration_method {
 	bool live; /* else by a file */
 	char *const *shared; /* paths that are declared shared */
 	size_t shared_n;
+	bool with_disks; /* local disks are copied */
 };
 /* Whether it can go to another node at all; false with the reason in ret. */
 bool vm_may_leave(struct request *request, virConnectPtr conn,

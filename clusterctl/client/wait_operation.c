@@ -65,6 +65,8 @@ static void append_progress(struct buf *line, const json_t *operation, const jso
 	if ((!field_is(operation, "kind", "live") && !field_is(operation, "kind", "quick")) ||
 	    total <= 0 || done < 0)
 		return;
+	if (json_is_true(json_object_get(progress, "of_disks")))
+		buf_append_str(line, ", disks");
 	buf_printf(line, " %d %%", done >= total ? 100 : (int)((double)done * 100 / (double)total));
 	if (field_number(progress, "pass") > 1)
 		buf_printf(line, " pass %" JSON_INTEGER_FORMAT, field_number(progress, "pass"));

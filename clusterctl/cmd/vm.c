@@ -477,9 +477,13 @@ int cmd_vm_act(struct ctl *ctl, const struct cli_call *call)
 /* measure: only how a live migration would go. */
 static json_t *move_request(const struct cli_call *call, json_int_t to, bool measure)
 {
-	return json_pack("{s:s,s:{s:{s:s,s:I,s:s,s:b}}}", "do", "command", "command", "vm_move",
-			 "name", cli_word(call, 0), "to", to, "how",
-			 cli_has(call, "quick") ? "quick" : "live", "plan", measure);
+	json_t *move = json_pack("{s:s,s:I,s:s,s:b}", "name", cli_word(call, 0), "to", to, "how",
+				 cli_has(call, "quick") ? "quick" : "live", "plan", measure);
+
+	/* A daemon of version 1.0 does not know the field. */
+	if (cli_has(call, "with-disks"))
+		json_object_set_new(move, "with_disks", json_true());
+	return json_pack("{s:s,s:{s:o}}", "do", "command", "command", "vm_move", move);
 }
 
 /*
@@ -541,6 +545,12 @@ int cmd_vm_migrate(struct ctl *ctl, const struct cli_call *call)
 	if (cli_has(call, "quick") && (cli_has(call, "live") || cli_has(call, "plan"))) {
 		error = ctl_error_make(EXIT_USAGE, "invalid", "--%s and --quick exclude each other",
 				       cli_has(call, "live") ? "live" : "plan");
+		return ctl_fail(ctl, &error);
+	}
+	if (cli_has(call, "quick") && cli_has(call, "with-disks")) {
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "--with-disks and --quick exclude each other: disks are "
+				       "copied only while the VM runs");
 		return ctl_fail(ctl, &error);
 	}
 	if (node && !arguments_node_id(ctl, node, &to, &error))

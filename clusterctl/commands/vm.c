@@ -186,6 +186,7 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "live", NULL, "move it while it runs (the default)" },
 			{ "quick", NULL, "save its memory, and restore it on the other node" },
+			{ "with-disks", NULL, "copy the disks that only its node has, too" },
 			{ "plan", NULL, "only say where it would go, and how long that takes" },
 		},
 		.flags = CLI_CHANGES,
@@ -194,7 +195,8 @@ static const struct cli_command commands[] = {
 		.help = "Moves a VM to NODE, or to the node that the cluster finds best. The VM "
 			"keeps running; its guest is paused only for a moment at the end. With "
 			"--quick the guest is paused all the time, but that works however busy it "
-			"is.",
+			"is. With --with-disks its local disks are copied to the same paths on the "
+			"other node, and then deleted on the old one.",
 		.example = "  clusterctl vm migrate web1 n2",
 	},
 	{

@@ -107,6 +107,7 @@ static const struct view_field progress_fields[] = {
 	{ "foreseen_ms", NUMBER, "how long the copy was expected to take; 0: unknown" },
 	{ "foreseen_pause_ms", NUMBER, "how long the pause was expected to be" },
 	{ "held_ms", NUMBER, "how long it has waited for other migrations" },
+	{ "of_disks", BOOLEAN, "the figures are those of local disks; the memory follows" },
 	{ 0 },
 };
 static json_t *view_progress_domain(const struct view *view)

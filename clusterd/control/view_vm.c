@@ -9,6 +9,7 @@
 #include "clusterd/control/live_migration.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
+#include "clusterd/control/view_carry.h"
 #include "clusterd/control/view_guest.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
@@ -150,6 +151,7 @@ static json_t *view_vm_warnings(const struct view *view)
 	}
 	if (affinity_warn_of_namesake(state, vm, &namesake))
 		json_array_append_new(list, view_text(buf_str(&namesake)));
+	view_carry_warn(view, list);
 	warn_of_snapshots(view, list);
 	return list;
 }
@@ -364,6 +366,7 @@ static const struct view_field queued_fields[] = {
 	{ "to", NUMBER, "the id of the node that it goes to; 0: not chosen yet" },
 	{ "how", WORD, "while it runs, or saved and restored" },
 	{ "drain", BOOLEAN, "because its node is drained" },
+	{ "with_disks", BOOLEAN, "its local disks go with it" },
 	{ 0 },
 };
 static const struct view_table queued_table = { "Queued migration", &wire__vm__queued__descriptor,
@@ -415,6 +418,8 @@ static const struct view_field vm_fields[] = {
 	{ "to_name", NODE_NAME, "that node's name", .from = "to" },
 	{ "queued", OBJECT, "a migration that waits for its turn; else `null`",
 	  .of = &queued_table },
+	{ "carries", OBJECTS, "its migrations with local disks, until one copy of these is left",
+	  .of = &view_carry_table },
 	{ "seen", WORD, "what its owner sees: no guest, a running one, or a paused one" },
 	{ "seen_reason", TEXT, "why the guest is paused, such as `ioerror`" },
 	{ "is_ready", BOOLEAN, "since its last start it was found ready" },

@@ -51,6 +51,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_VM_SET] = apply_vm_set,
 	[WIRE__COMMAND__BODY_VM_WANT] = apply_vm_want,
 	[WIRE__COMMAND__BODY_VM_MOVE] = apply_vm_move,
+	[WIRE__COMMAND__BODY_CARRY_REPORT] = apply_carry_report,
 	[WIRE__COMMAND__BODY_VM_CANCEL] = apply_vm_cancel,
 	[WIRE__COMMAND__BODY_VM_ACCEPT] = apply_vm_accept,
 	[WIRE__COMMAND__BODY_VM_LIVE] = apply_vm_live,

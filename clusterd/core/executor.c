@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "messages/cluster.h"
 #include "wire/message.h"
@@ -239,6 +240,10 @@ static void ask_over(struct core *core, struct local_vm *local, unsigned slot,
 	done->memory = reply->memory;
 	replace_string(&done->text, reply->text);
 	replace_string(&done->chain, reply->chain);
+	if (was.kind == ASK_CARRY) {
+		wire_free(local->carry.measured);
+		local->carry.measured = reply->measured ? wire_dup(&reply->measured->base) : NULL;
+	}
 	if (reply->domain)
 		learn_domain(core, reply->domain);
 }
@@ -289,7 +294,7 @@ static void run_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 	bool part = vm_holds(vm, core->node);
 	struct vm_context context = { .core = core, .update = update, .vm = vm };
 
-	if (!part && !local)
+	if (!part && !local && !carry_waiting_for(vm, core->node))
 		return;
 	local = executor_vm(core->executor, vm->id);
 	if (!local->known) {
@@ -303,6 +308,7 @@ static void run_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 		replace_string(&local->reason, "");
 	}
 	context.local = local;
+	exec_carry(&context);
 	exec_run(&context);
 }
 

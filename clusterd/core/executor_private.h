@@ -22,6 +22,7 @@ enum exec_request {
 	ASK_MIGRATE,
 	ASK_CANCEL,
 	ASK_HAND_OVER,
+	ASK_CARRY,
 	ASK_SAVE,
 	ASK_RESTORE,
 	ASK_READY,
@@ -33,10 +34,10 @@ enum exec_request {
 
 /*
  * Asks at a time: the long one, one that may overtake it (cancel, kill, hand-over), one that only
- * looks whether the guest is ready, a change of its hardware or snapshots, which may take long, and
- * the capture of one that hangs.
+ * looks whether the guest is ready, a change of its hardware or snapshots, which may take long, the
+ * capture of one that hangs, and work on the files of disks that migrate.
  */
-enum { SLOT_MAIN, SLOT_SIDE, SLOT_PROBE, SLOT_CHANGE, SLOT_CAPTURE, SLOTS };
+enum { SLOT_MAIN, SLOT_SIDE, SLOT_PROBE, SLOT_CHANGE, SLOT_CAPTURE, SLOT_CARRY, SLOTS };
 
 struct exec_slot {
 	uint64_t id;			/* 0 = free */
@@ -67,6 +68,13 @@ struct local_pulse {
 	uint64_t capture_for;		/* the hang and rung of the last ask for a capture */
 };
 
+/* Disks that migrate from or to here (clusterd/core/vm/carry/exec_carry.c). */
+struct local_carry {
+	uint64_t id, since_ms;		/* the carry whose preparation is awaited, and since when */
+	uint64_t said_ms;		/* of the report of the last answer; 0 = none yet */
+	Wire__Carry *measured;		/* in that answer, or NULL */
+};
+
 struct local_vm {
 	uint64_t vm;
 	uint64_t moves_generation, moved_ms;	/* of the last ask for a move, and when */
@@ -91,6 +99,7 @@ struct local_vm {
 	uint64_t stop_generation, stop_ms;	/* of the stop of a Windows, and since when */
 	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
 	struct local_pulse pulse;
+	struct local_carry carry;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
 
 	struct exec_slot slots[SLOTS];
@@ -293,6 +302,11 @@ bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence);
  */
 void exec_change(struct vm_context *context);
 
+/* clusterd/core/vm/carry/exec_carry.c: the work that a carry waits for, in any phase. */
+void exec_carry(struct vm_context *context);
+/* Source: can the migration or its plan go on? Reports a preparation that has failed. */
+bool exec_carry_is_ready(struct vm_context *context);
+
 /* clusterd/core/vm/snapshot/exec_snapshot.c: the action SNAPSHOT of a guest that is here. */
 void exec_snapshot(struct vm_context *context);
 /* For a start or a restore; NULL: there is nothing to do. */
@@ -365,6 +379,8 @@ Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot, enum
 				 uint32_t deadline_ms);
 /* The longest downtime of a live migration; longer if the source has to be empty soon. */
 uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm);
+/* The paths of volumes that are declared shared, or that the cluster mounts. */
+void exec_shared_paths(const struct state *state, char ***ret, size_t *ret_n);
 void exec_ask_start(struct vm_context *context);
 /* The VM's time to shut down. */
 uint32_t exec_stop_timeout_ms(const struct vm_context *context);

@@ -165,6 +165,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/apply_template.h \
 	%D%/vm/apply_unfit_nodes.c \
 	%D%/vm/apply_wanted_state.c \
+	%D%/vm/carry/apply_carry.c \
+	%D%/vm/carry/carry.c \
+	%D%/vm/carry/carry.h \
+	%D%/vm/carry/exec_carry.c \
 	%D%/vm/cpu_compat.c \
 	%D%/vm/cpu_compat.h \
 	%D%/vm/disk_pause.c \

@@ -10,6 +10,7 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/volume/stale_image.h"
@@ -89,6 +90,7 @@ static uint64_t excluded_targets(const struct core *core, const Wire__Vm *vm, Wi
 static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, Wire__VmMove *move,
 					char *why, size_t size)
 {
+	_cleanup_(carry_view_free) struct carry_view view = { 0 };
 	uint64_t ready = core->standing.ready_nodes;
 	char *image;
 
@@ -96,6 +98,8 @@ static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, W
 		return WIRE__VERDICT__CODE__OK; /* apply has the sentence for it */
 	if (!can_send(core, vm, why, size))
 		return WIRE__VERDICT__CODE__NOT_READY;
+	if (move->with_disks)
+		vm = carry_view_make(core->state, vm, &view);
 	if (!move->to) {
 		move->to = place_one(core->state, &core->loads, ready, vm,
 				     excluded_targets(core, vm, move->how), why, size);

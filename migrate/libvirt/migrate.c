@@ -35,6 +35,7 @@ enum {
 	START_MS = 120000,   /* for the destination's QEMU, as vm.start_timeout_s */
 	MAX_PARAMS = 8,
 	HELD_MIB_S = 1,
+	DISK_RATE_MS = 1000,
 	OUTLIVED_MS = 5000, /* longer than keepalives take to find out that libvirtd hangs */
 };
 /* The most that libvirt takes, and what it has by itself: no limit. */
@@ -59,6 +60,8 @@ struct watcher {
 	uint64_t aborted_ms; /* when the abort was last sent */
 	uint64_t moved_ms;   /* when the figures last changed */
 	uint64_t processed, remaining;
+	uint64_t disk_done;
+	uint64_t disk_rate, disk_rate_done, disk_rate_ms; /* and when that was last computed */
 
 	uint64_t begun_ms, told_ms;
 	bool held;
@@ -147,7 +150,8 @@ static void say_own(virConnectPtr conn, const Wire__Disk *own, char *ret_why, si
 	local_disk_advise(path ? path : own->source, advice, sizeof(advice));
 	snprintf(ret_why, why_size,
 		 "its disk %s (%s) is on this node alone, and what other nodes have by that name "
-		 "holds other data; %s", own->target, own->source, advice);
+		 "holds other data; move it along (clusterctl vm migrate --with-disks), or %s",
+		 own->target, own->source, advice);
 }
 
 int migrate_judge_own(virConnectPtr conn, const char *live_xml, const char *const *shared_paths,
@@ -206,8 +210,17 @@ int migrate_judge_awake(virDomainPtr domain, char *ret_why, size_t why_size)
 	return -EPERM;
 }
 
-int migrate_judge_unsafe(virConnectPtr conn, const char *name, const char *live_xml,
-			 const char *const *shared_paths, size_t n, char *ret_why, size_t why_size)
+static bool is_carried(const Wire__Carry *carry, const Wire__Disk *disk)
+{
+	for (size_t i = 0; carry && i < carry->n_disks; i++)
+		if (strcmp(carry->disks[i]->target, disk->target) == 0)
+			return true;
+	return false;
+}
+
+static int judge_uncarried(virConnectPtr conn, const char *name, const char *live_xml,
+			   const Wire__Carry *carry, const char *const *shared_paths, size_t n,
+			   char *ret_why, size_t why_size)
 {
 	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
 	int r = domain_essence_read(live_xml, strlen(live_xml), NULL, &essence, ret_why, why_size);
@@ -220,12 +233,18 @@ int migrate_judge_unsafe(virConnectPtr conn, const char *name, const char *live_
 			local_disk_path(conn, essence->disks[i]->source, &unknown);
 		const char *against = judge_disk(essence->disks[i], path, shared_paths, n);
 
-		if (against) {
+		if (against && !is_carried(carry, essence->disks[i])) {
 			say_against(name, essence->disks[i], against, ret_why, why_size);
 			return -EPERM;
 		}
 	}
 	return 0;
+}
+
+int migrate_judge_unsafe(virConnectPtr conn, const char *name, const char *live_xml,
+			 const char *const *shared_paths, size_t n, char *ret_why, size_t why_size)
+{
+	return judge_uncarried(conn, name, live_xml, NULL, shared_paths, n, ret_why, why_size);
 }
 
 void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret)
@@ -341,6 +360,36 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 		w->move->progress(w->move->context, &p);
 }
 
+/* The disks come first, and the time that the memory may take begins after them. */
+static void note_disk_progress(struct watcher *w, virTypedParameterPtr params, int n,
+			       uint64_t now_ms)
+{
+	struct migrate_progress p = {
+		.total = param_u64(params, n, VIR_DOMAIN_JOB_DISK_TOTAL),
+		.done = param_u64(params, n, VIR_DOMAIN_JOB_DISK_PROCESSED),
+		.of_disks = true,
+	};
+
+	if (p.done != w->disk_done)
+		w->moved_ms = now_ms;
+	w->disk_done = p.done;
+	w->begun_ms = w->pause.since_ms = now_ms;
+	if (now_ms >= w->disk_rate_ms + DISK_RATE_MS) {
+		uint64_t more = p.done > w->disk_rate_done ? p.done - w->disk_rate_done : 0;
+		uint64_t rate = w->disk_rate_ms ? more * 1000 / (now_ms - w->disk_rate_ms) : 0;
+
+		w->disk_rate = w->disk_rate ? w->disk_rate / 2 + rate / 2 : rate;
+		w->disk_rate_done = p.done;
+		w->disk_rate_ms = now_ms;
+	}
+	if (now_ms < w->told_ms + TELL_MS || !p.total || !w->move->progress)
+		return;
+	w->told_ms = now_ms;
+	p.rate = w->disk_rate;
+	p.eta_ms = p.rate && p.total > p.done ? (p.total - p.done) * 1000 / p.rate : 0;
+	w->move->progress(w->move->context, &p);
+}
+
 /*
  * The progress of a held move means nothing yet, and its time has not begun. A speed that is set
  * before libvirt hands its own to QEMU, with which the copy begins, would be forgotten for that.
@@ -374,6 +423,9 @@ static void look_at_job(struct watcher *w, virDomainPtr domain)
 	if (r == 0 && type != VIR_DOMAIN_JOB_NONE) {
 		if (w->held)
 			migration_hold(w, domain, params, n, clock_ms());
+		else if (w->move->carry && !w->processed &&
+			 !param_u64(params, n, VIR_DOMAIN_JOB_MEMORY_TOTAL))
+			note_disk_progress(w, params, n, clock_ms());
 		else
 			note_progress(w, domain, params, n, clock_ms());
 	}
@@ -383,6 +435,7 @@ static void look_at_job(struct watcher *w, virDomainPtr domain)
 /*
  * Before the first figures the destination's QEMU is started, which takes as long as it takes to
  * allocate the guest's memory there. Whether that node still answers is libvirt's to notice.
+ * Disks have that limit, too: QEMU shows no progress while it zeroes or flushes their copies.
  */
 static uint32_t stall_limit_ms(const struct watcher *w)
 {
@@ -509,9 +562,24 @@ static void watcher_stop(struct watcher *w)
 
 static unsigned move_flags(const struct migration *move, bool unsafe)
 {
+	/* A guest whose writes wait for both nodes cannot outrun the copy (libvirt 8.0). */
+	const unsigned with_disks =
+		VIR_MIGRATE_NON_SHARED_DISK | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
+
 	return VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
 	       VIR_MIGRATE_ABORT_ON_ERROR | (move->tls ? VIR_MIGRATE_TLS : 0) |
-	       (unsafe ? VIR_MIGRATE_UNSAFE : 0);
+	       (unsafe ? VIR_MIGRATE_UNSAFE : 0) | (move->carry ? with_disks : 0);
+}
+
+/* Without a name libvirt would copy all disks, and the shared ones onto themselves. */
+static int add_disks(const Wire__Carry *carry, virTypedParameterPtr *params, int *n, int *max)
+{
+	int r = carry->n_disks ? 0 : -1;
+
+	for (size_t i = 0; r == 0 && i < carry->n_disks; i++)
+		r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_MIGRATE_DISKS,
+					    carry->disks[i]->target);
+	return r;
 }
 
 static int migration_call(virDomainPtr domain, const struct migration *move, bool held, bool unsafe)
@@ -529,6 +597,8 @@ static int migration_call(virDomainPtr domain, const struct migration *move, boo
 	if (r == 0)
 		r = virTypedParamsAddULLong(&params, &n, &max, VIR_MIGRATE_PARAM_BANDWIDTH,
 					    held ? HELD_MIB_S : full_speed(move));
+	if (r == 0 && move->carry)
+		r = add_disks(move->carry, &params, &n, &max);
 	if (r == 0)
 		r = virDomainMigrateToURI3(domain, move->connect_uri, params, (unsigned)n,
 					   move_flags(move, unsafe));
@@ -569,8 +639,8 @@ static int unsafe_refusal_overrule(virDomainPtr domain, const struct migration *
 		outcome_set(ret, OUTCOME_REFUSED, "%s", connection_error());
 		return -EIO;
 	}
-	if (migrate_judge_unsafe(virDomainGetConnect(domain), virDomainGetName(domain), xml,
-				 move->shared_paths, move->shared_n, why, sizeof(why)) < 0) {
+	if (judge_uncarried(virDomainGetConnect(domain), virDomainGetName(domain), xml, move->carry,
+			    move->shared_paths, move->shared_n, why, sizeof(why)) < 0) {
 		outcome_set(ret, OUTCOME_REFUSED, "it cannot be moved live: %s", why);
 		return -EPERM;
 	}

@@ -21,6 +21,7 @@
 #include <libvirt/libvirt.h>
 
 #include "migrate/libvirt/result.h"
+#include "wire/schema.pb-c.h"
 
 struct migrate_progress {
 	uint64_t total, done, rate; /* bytes, bytes, bytes per second */
@@ -28,6 +29,7 @@ struct migrate_progress {
 	uint32_t pass;
 	uint64_t eta_ms;
 	uint64_t held_ms; /* until is_held said no */
+	bool of_disks;    /* the figures are those of the disks; the memory follows */
 };
 
 struct migration {
@@ -41,11 +43,13 @@ struct migration {
 	uint32_t bandwidth_mib_s; /* 0: no limit */
 	uint32_t max_downtime_ms; /* 0: QEMU's */
 	uint32_t max_blackout_ms; /* if it does not end with that, up to this; 0: no more */
-	uint32_t max_total_ms;    /* until it is over; 0: any */
+	uint32_t max_total_ms;    /* until it is over, without the disks; 0: any */
 	uint32_t stall_ms;        /* no progress for so long: give up; 0: never */
 	uint64_t due_ms;          /* clock_ms() at which to give up */
 	const char *const *shared_paths;
 	size_t shared_n;
+	/* Disks to copy into files that the destination has; NULL: none. */
+	const Wire__Carry *carry;
 
 	/*
 	 * Others go first: the destination is made ready meanwhile, and next to nothing copied.

@@ -669,6 +669,17 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 	take_outcome(ret);
 }
 
+/* Carries make and delete real files, which no input may name. */
+void vm_do_carry(struct request *request, struct libvirt_connection *link)
+{
+	request_finish(request, link, WIRE__AGENT_REPLY__CODE__TIMEOUT, "", NULL);
+}
+
+bool vm_carry_begin(struct request *request, virConnectPtr conn, struct outcome *ret)
+{
+	return true;
+}
+
 /* Snapshots make and delete real files, which no input may name. */
 void vm_do_snapshot(struct request *request, struct libvirt_connection *link)
 {

@@ -127,6 +127,7 @@ static void void_vm(struct apply *apply, const Wire__Vm *record)
 	if (vm->phase != PHASE(FAILED))
 		record_text(&vm->detail, "");
 	void_image(apply, vm, given_up);
+	apply_carries_void(vm);
 	apply_snapshots_void(apply, vm);
 	if (vm->owner && !was_saved(vm))
 		vm->last_node = vm->owner;

@@ -149,6 +149,7 @@ static void forget_marks(struct apply *apply, uint32_t node)
 	uint64_t bit = vm_phase_bit(node);
 
 	apply_looks_forget(apply, node);
+	apply_carries_node_removed(apply, node);
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
 		bool queued = vm->queued && vm->queued->to == node;

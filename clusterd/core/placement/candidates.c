@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "csv/volume.h"
@@ -188,6 +189,7 @@ static uint64_t compute_able_nodes(const struct question *q, const Wire__Vm *vm)
 	anywhere.no_ha = false;
 	anywhere.n_possible_owners = 0;
 	anywhere.unfit_nodes = 0;
+	anywhere.n_carries = 0;
 	for (size_t k = 0; k < q->kinds_n; k++)
 		if (!place_start_blocked(q->state, q->ready, &anywhere, q->kinds[k].one, room,
 					 sizeof(room)))
@@ -233,7 +235,8 @@ uint64_t candidates_find(const struct state *state, uint64_t ready, uint64_t *re
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
-		ret_nodes[i] = allowed_nodes(vm) & able_nodes(q, vm) & ~vm->unfit_nodes;
+		ret_nodes[i] = allowed_nodes(vm) & able_nodes(q, vm) & ~vm->unfit_nodes &
+			       ~carry_stale_nodes(vm, vm->essence);
 	}
 	free(q->rare);
 	free(q->lacks);

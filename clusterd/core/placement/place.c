@@ -9,10 +9,12 @@
 #include "base/mem.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/volume/volume.h"
+#include "messages/carry.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
 #include "placement/explain.h"
@@ -166,6 +168,8 @@ static const char *node_blocks_vm(const struct state *state, uint64_t ready, con
 		return MSG_PLACE_NO_DEFINITION;
 	if (strcmp(is->virt_type, "kvm") == 0 && !facts->kvm)
 		return MSG_PLACE_NO_KVM;
+	if (carry_stale_nodes(vm, is) & vm_phase_bit((uint32_t)node->id))
+		return MSG_CARRY_STALE_THERE;
 	return missing_requirement(state, vm, is, facts, room, size);
 }
 
@@ -311,6 +315,11 @@ static void say_judged(const struct state *state, const struct node_usage *layou
 		say_short((int)judged->resource, judged->left, judged->takes, room, size);
 }
 
+static void add_carry_hint(const Wire__Vm *vm, char *why, size_t size)
+{
+	snprintf(why + strlen(why), size - strlen(why), MSG_CARRY_HINT, vm->name);
+}
+
 /*
  * Every node with the reason it lost, in one sentence. assignment: with all others in their
  * places; may: the nodes that the planner was told of, for one that goes on there (moves) or
@@ -323,6 +332,7 @@ static void explain_no_node(const struct state *state, const struct node_usage *
 	struct explain_node judged[PLAN_NODES];
 	_cleanup_(buf_free) struct buf nodes = { 0 };
 	char room[CPU_WHY_SIZE];
+	bool lacks_disk = false;
 
 	placement_explain_vm(assignment, node_usage_at(layout, vm->id), moves, judged);
 
@@ -339,8 +349,11 @@ static void explain_no_node(const struct state *state, const struct node_usage *
 			why = room;
 		}
 		buf_printf(&nodes, i ? MSG_PLACE_NEXT_NODE : MSG_PLACE_NODE, node->name, why);
+		lacks_disk |= carry_would_help(state, vm, node);
 	}
 	snprintf(ret_why, size, MSG_PLACE_NONE, vm->name, buf_str(&nodes));
+	if (lacks_disk)
+		add_carry_hint(vm, ret_why, size);
 	record_line(ret_why, size);
 }
 
@@ -625,6 +638,8 @@ bool place_fits(const struct state *state, const struct loads *loads, uint64_t r
 		why = must_be_apart(state, vm, node, room, sizeof(room));
 	if (why) {
 		snprintf(ret_why, size, MSG_PLACE_NOT_THERE, record->name, vm->name, why);
+		if (carry_would_help(state, vm, record))
+			add_carry_hint(vm, ret_why, size);
 		return false;
 	}
 	if (place_has_room(state, loads, vm, record, room, sizeof(room)))

@@ -40,6 +40,7 @@ apply_fn apply_genesis, apply_node_report, apply_node_verdict, apply_node_freeze
 apply_fn apply_vm_add, apply_vm_edit, apply_vm_remove, apply_vm_set, apply_vm_want, apply_vm_move,
 	apply_vm_cancel, apply_vm_accept, apply_vm_live, apply_vm_needs, apply_vm_change;
 apply_fn apply_vm_step, apply_vm_report;
+apply_fn apply_carry_report;
 apply_fn apply_snapshot_ask, apply_snapshot_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
 	apply_fence_result, apply_went_alone;
@@ -281,6 +282,18 @@ unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback);
 
 /* apply_wanted_state.c: may anything be asked of the VM's state? */
 bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm);
+
+/* carry/apply_carry.c: may the VM take its local disks to that node? Else refuses. */
+bool apply_carry_allowed(struct apply *apply, const Wire__Vm *vm, uint32_t to);
+/* plan: the operation that only asks how it would go, or 0. */
+void apply_carry_begin(struct apply *apply, Wire__Vm *vm, uint32_t to, uint64_t plan);
+/* The effects of any change of a VM; apply_commit() calls it. */
+void apply_carries_settle(struct apply *apply, Wire__Vm *vm);
+/* A new cluster is forced. The old one may have gone on with either copy. */
+void apply_carries_void(Wire__Vm *vm);
+/* The VM is being removed. */
+void apply_carries_forget(struct apply *apply, const Wire__Vm *vm);
+void apply_carries_node_removed(struct apply *apply, uint32_t node);
 
 /* snapshot/apply_settle.c: the effects of any change of a VM; apply_commit() calls it. */
 void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm);

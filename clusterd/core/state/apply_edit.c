@@ -60,6 +60,7 @@ static bool vm_settle(struct apply *apply, Wire__Vm *vm)
 	    vm->phase != WIRE__VM__PHASE__ABORTING)
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED,
 				MSG_VM_STOPPED_IN_QUEUE);
+	apply_carries_settle(apply, vm);
 	apply_snapshots_settle(apply, vm);
 	if (vm->change && vm->action != WIRE__VM__ACTION__CHANGE)
 		apply_vm_change_drop(vm);

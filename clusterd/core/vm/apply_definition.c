@@ -536,6 +536,7 @@ void apply_vm_remove(struct apply *apply)
 	}
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_WAS_REMOVED);
 	tell_removed(apply, vm, remove->with_disks);
+	apply_carries_forget(apply, vm);
 	apply_snapshots_forget(apply, vm);
 	apply_image_unused(apply, vm);
 	apply->id = vm->id;

@@ -16,6 +16,7 @@
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/stale_image.h"
+#include "messages/carry.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -221,6 +222,7 @@ static void wait_for_turn(Wire__Vm *vm, const Wire__VmMove *move)
 	queued.to = move->to;
 	queued.how = move->how;
 	queued.drain = move->drain;
+	queued.with_disks = move->with_disks;
 	record_message((ProtobufCMessage **)&vm->queued, &queued.base);
 }
 
@@ -251,7 +253,8 @@ const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep 
 		return MSG_VM_NOT_ITS_TURN;
 	if (against[0])
 		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, "%s", against);
-	if (against[0] || !may_move(apply, vm, queued->to, queued->how, step->image)) {
+	if (against[0] || !may_move(apply, vm, queued->to, queued->how, step->image) ||
+	    (queued->with_disks && !apply_carry_allowed(apply, vm, queued->to))) {
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_TURN_FAILED,
 			       node_name(apply->state, queued->to), apply->text);
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, apply->text);
@@ -263,6 +266,8 @@ const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep 
 	record_message((ProtobufCMessage **)&vm->queued, NULL);
 	apply_op_mark(apply, vm->op, MSG_VM_MARK_TURN, vm->owner, apply->command->time_ms);
 	migration_begin(apply, vm, queued->to, queued->how, step->image);
+	if (queued->with_disks)
+		apply_carry_begin(apply, vm, queued->to, 0);
 	return NULL;
 }
 
@@ -425,6 +430,14 @@ static bool stays_away(const struct apply *apply, const Wire__Vm *vm)
 	       (!apply_has(apply, FEATURE_WAY_BACK) || (home && home->drained));
 }
 
+static bool may_take_disks(struct apply *apply, const Wire__Vm *vm, const Wire__VmMove *move)
+{
+	if (move->how == WIRE__VM_MOVE__HOW__LIVE && !move->drain && !move->balance)
+		return apply_carry_allowed(apply, vm, move->to);
+	apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_CARRY_NOT_LIVE);
+	return false;
+}
+
 void apply_vm_move(struct apply *apply)
 {
 	const Wire__VmMove *move = apply->command->vm_move;
@@ -434,6 +447,7 @@ void apply_vm_move(struct apply *apply)
 	if (!vm)
 		return;
 	if (!apply_vm_may_want(apply, vm) ||
+	    (move->with_disks && !may_take_disks(apply, vm, move)) ||
 	    !may_move(apply, vm, move->to, move->how, move->image) ||
 	    (move->plan && !may_plan(apply, vm))) {
 		record_free(vm);
@@ -446,6 +460,8 @@ void apply_vm_move(struct apply *apply)
 		vm->away_from = move->drain ? vm->owner : 0;
 	if (move->plan) {
 		migration_begin_plan(apply, vm, move->to);
+		if (move->with_disks)
+			apply_carry_begin(apply, vm, move->to, vm->op);
 		apply_vm_close(apply, vm);
 		return;
 	}
@@ -459,6 +475,8 @@ void apply_vm_move(struct apply *apply)
 	    !(load.to_leave & vm_phase_bit(vm->owner)) &&
 	    !(load.to_come & vm_phase_bit(move->to))) {
 		migration_begin(apply, vm, move->to, move->how, move->image);
+		if (move->with_disks)
+			apply_carry_begin(apply, vm, move->to, 0);
 	} else {
 		wait_for_turn(vm, move);
 		queue_say(apply->state, vm, apply->text, sizeof(apply->text));

@@ -8,8 +8,10 @@
 #include <stdio.h>
 
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/location_check.h"
+#include "messages/carry.h"
 #include "messages/vm.h"
 
 #define PHASE(x) WIRE__VM__PHASE__##x
@@ -268,6 +270,8 @@ static const char *step_start(struct apply *apply, Wire__Vm *vm, const Wire__VmS
 		return MSG_VM_STEP_HELD_OR_UNWANTED;
 	if (location_check_missing(apply->state, vm))
 		return MSG_VM_STEP_UNCHECKED;
+	if (carry_stale_nodes(vm, vm->essence) & vm_phase_bit(step->node))
+		return MSG_CARRY_STALE_THERE;
 	why = apply_vm_order_start(apply, vm);
 	if (why)
 		return why;

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/overdue_stop.h"
@@ -389,7 +390,7 @@ static bool goes_on_by_file(struct apply *apply, Wire__Vm *vm, const Wire__VmRep
 
 	if (r->cause != WIRE__VM_REPORT__CAUSE__HOPELESS || !vm->quick_if_needed || vm->cancel ||
 	    vm->wanted != WIRE__VM__WANTED__RUNNING || !apply_op_running(apply, vm->op) ||
-	    !state_count(apply->state, WIRE__TABLE__TABLE_VOLUME))
+	    !state_count(apply->state, WIRE__TABLE__TABLE_VOLUME) || carry_under_way(vm))
 		return false;
 	queued.to = vm->to;
 	queued.how = WIRE__VM_MOVE__HOW__QUICK;

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/host_resources.h"
@@ -19,6 +20,8 @@
 #include "wire/message.h"
 
 enum { REPEAT_MS = 1000, QUICK_MS = 30000 };
+/* A week takes 60 TiB of disks over 1 GbE. */
+enum { MIGRATE_MS = 24 * 3600 * 1000, CARRY_MS = 7 * MIGRATE_MS };
 /* A Windows is asked to shut down again and again, so that a save can come in between. */
 enum { PATIENT_MS = 5000 };
 /* A guest gives back some GiB a second; one that does nothing is given up sooner, by the agent. */
@@ -89,8 +92,7 @@ static uint32_t setting_as_ms(const struct vm_context *context, enum setting_id 
 	return (uint32_t)(state_setting_number(context->core->state, setting) * 1000);
 }
 
-/* The paths of volumes that are declared shared, or that the cluster mounts. */
-static void shared_paths(const struct state *state, char ***ret, size_t *ret_n)
+void exec_shared_paths(const struct state *state, char ***ret, size_t *ret_n)
 {
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VOLUME);
 
@@ -124,7 +126,7 @@ void exec_ask_start(struct vm_context *context)
 	start->copy_tpm = !context->vm->no_ha;
 	start->elsewhere =
 		host_resource_ran_elsewhere(context->core->state, context->vm, context->core->node);
-	shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
+	exec_shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
 	start->files = exec_snapshot_files(context->vm);
 	start->paused = context->vm->parked;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_START;
@@ -211,7 +213,9 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 									 : downtime_ms;
 	migrate->max_total_ms = total_s * 1000;
 	migrate->stall_ms = (uint32_t)state_setting_number(state, SET_MIGRATION_STALL_MS);
-	shared_paths(state, &migrate->shared_paths, &migrate->n_shared_paths);
+	exec_shared_paths(state, &migrate->shared_paths, &migrate->n_shared_paths);
+	if (carry_under_way(vm))
+		migrate->carry = wire_dup(&carry_under_way(vm)->base);
 	return migrate;
 }
 
@@ -267,7 +271,8 @@ void exec_ask_migrate(struct vm_context *context)
 	context->local->moves_generation = context->vm->generation;
 	context->local->moves++;
 	context->local->moved_ms = context->core->now_ms;
-	request = exec_new_ask(context, SLOT_MAIN, ASK_MIGRATE, 24 * 3600 * 1000);
+	request = exec_new_ask(context, SLOT_MAIN, ASK_MIGRATE,
+			       carry_under_way(context->vm) ? CARRY_MS : MIGRATE_MS);
 	request->body_case = WIRE__AGENT_REQUEST__BODY_MIGRATE;
 	request->migrate = make_migrate(context->core, context->vm, context->vm->to);
 }
@@ -292,8 +297,8 @@ void exec_ask_save(struct vm_context *context)
 	wire_set(&request->save->path, context->vm->image);
 	/* When all are to be off, it comes back where its disks are. */
 	request->save->leaves = context->vm->to && context->vm->to != context->core->node;
-	shared_paths(context->core->state, &request->save->shared_paths,
-		     &request->save->n_shared_paths);
+	exec_shared_paths(context->core->state, &request->save->shared_paths,
+			  &request->save->n_shared_paths);
 }
 
 void exec_ask_restore(struct vm_context *context)

@@ -224,7 +224,7 @@ static void do_action(struct vm_context *context)
 	bool ok = done && done->code == WIRE__AGENT_REPLY__CODE__OK;
 
 	if (context->vm->action == WIRE__VM__ACTION__NO_ACTION || context->vm->change ||
-	    exec_busy(context, SLOT_SIDE))
+	    exec_busy(context, SLOT_SIDE) || !exec_carry_is_ready(context))
 		return;
 	if (!done || done->op != context->vm->action_op) {
 		exec_ask_simple(context, SLOT_SIDE, ASK_ACTION);
@@ -484,7 +484,7 @@ static void copying_source(struct vm_context *context)
 	}
 	if (context->local->job)
 		ask_once(context, SLOT_SIDE, ASK_CANCEL);
-	else
+	else if (exec_carry_is_ready(context))
 		exec_ask_migrate(context);
 }
 

@@ -251,7 +251,7 @@ const char *host_resource_other_disk(const struct state *state, const Wire__Vm *
 
 /* ------------------------------------------------------------------ of all of them */
 
-static bool resource_is_on_volume(const struct state *state, const char *name)
+bool host_resource_is_on_volume(const struct state *state, const char *name)
 {
 	const char *path = file_of(name) ? file_of(name) : name;
 
@@ -270,7 +270,7 @@ bool host_resource_is_any(const struct state *state, const Wire__Vm *vm)
 	size_t at = 0;
 
 	while (vm->essence && (name = host_resource_next(vm->essence, &at)))
-		if (!resource_is_on_volume(state, name))
+		if (!host_resource_is_on_volume(state, name))
 			return true;
 	return false;
 }
@@ -282,7 +282,7 @@ bool host_resource_keeps_disk(const struct state *state, const Wire__Essence *be
 		const Wire__Disk *disk = before->disks[i];
 
 		if (domain_disk_is_written(disk) && domain_disk_has_path(disk) &&
-		    !resource_is_on_volume(state, disk->source) &&
+		    !host_resource_is_on_volume(state, disk->source) &&
 		    host_resource_is_written(after, disk->source))
 			return true;
 	}
@@ -298,7 +298,7 @@ struct names_found {
 /* name: NULL is fine. */
 static void add_resource_name(struct names_found *found, const char *name)
 {
-	if (!name || resource_is_on_volume(found->state, name))
+	if (!name || host_resource_is_on_volume(found->state, name))
 		return;
 	if (found->n == found->cap) {
 		found->cap = found->cap ? 2 * found->cap : 16;

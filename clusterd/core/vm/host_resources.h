@@ -89,4 +89,6 @@ void host_resource_names(const struct state *state, size_t bytes, char ***ret, s
 void host_resource_elsewhere(const struct state *state, uint32_t node, char *const *names, size_t n,
 			     uint32_t **ret, size_t *ret_n);
 
+bool host_resource_is_on_volume(const struct state *state, const char *name);
+
 #endif

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/migration_queue.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/vm.h"
@@ -93,9 +94,11 @@ void leader_moves(struct core *core, struct update *update)
 			      turns);
 	for (size_t i = 0; i < turns_n; i++) {
 		const Wire__Vm *vm = turns[i].vm;
+		_cleanup_(carry_view_free) struct carry_view view = { 0 };
 		char why[1200] = "";
 
-		place_fits(core->state, &core->loads, core->standing.ready_nodes, vm,
+		place_fits(core->state, &core->loads, core->standing.ready_nodes,
+			   vm->queued->with_disks ? carry_view_make(core->state, vm, &view) : vm,
 			   vm->queued->to, why, sizeof(why));
 		propose_turn(core, vm, turns[i].follows, why, update);
 	}

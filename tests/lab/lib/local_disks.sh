@@ -1,0 +1,47 @@
+# shellcheck shell=bash disable=SC2154
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The stepping guest with its two disks in a directory that each node has for itself, and a third one on the volume.
+. "$lab_home/lib/steps.sh"
+name=stepper
+images=/var/lib/local-images
+
+files_on() { lab exec "$1" find $images -type f -printf '%f\n' | sort | xargs; }
+is_tidy() { [[ $(vm_of $name 'not d["carries"] and not d["op"]') == true ]]; }
+copies_disks() { [[ $(vm_of $name '[c["step"] for c in d["carries"]][-1:] == ["copy"]') == true ]]; }
+
+# It runs on the node afterwards. Behind its steps, vda has 6 MiB of noise that nothing writes.
+add_with_local_disks() { # NODE
+	local node shared=$lab_dir/shared/$name
+	add_stepping $name
+	done_ ctl vm remove $name
+	for node in $(nodes); do lab exec "$node" mkdir -p $images; done
+	head -c 6M /dev/urandom >"$scratch/noise"
+	cat "$scratch/noise" >>"$shared/vda.raw"
+	lab exec "$1" mv /clusterstorage/$name/vda.raw /clusterstorage/$name/vdb.qcow2 $images/
+	head -c 1M /dev/urandom | tee "$scratch/vdc" >"$shared/vdc.raw"
+	sed -e "s|/clusterstorage/$name/|$images/|" -e "/<serial/i <disk type='file' device='disk'>\
+		<driver name='qemu' type='raw' cache='none'/><source file='/clusterstorage/$name/vdc.raw'/>\
+		<target dev='vdc' bus='virtio'/></disk>" "$scratch/$name.xml" >"$scratch/local.xml"
+	done_ ctl_on "$1" vm add - --stopped <"$scratch/local.xml"
+	done_ ctl vm set $name prefer="$1"
+	until_true "it takes a start" ctl vm start $name
+	until_true "it runs on $1" runs_on $name "$1"
+	done_ ctl vm set $name prefer=
+	steps_on
+}
+
+one_copy_on() { # NODE
+	local node
+	until_true "one copy is left" is_tidy
+	equal "files on $1" "vda.raw vdb.qcow2" "$(files_on "$1")"
+	for node in $(others "$1"); do equal "files on $node" "" "$(files_on "$node")"; done
+	equal "the noise" "$(sha1sum <"$scratch/noise")" "$(lab exec "$1" tail -c 6M $images/vda.raw | sha1sum)"
+	cmp "$scratch/vdc" "$lab_dir/shared/$name/vdc.raw" || fail "the shared disk has changed"
+}
+
+remove_local_disks() {
+	local node
+	remove_vms
+	for node in $(nodes); do lab exec "$node" rm -rf $images; done
+	rm -r "${lab_dir:?}/shared/$name"
+}
