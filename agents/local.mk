@@ -216,6 +216,7 @@ unit_tests += \
 	tests/unit/agents/common/test_worker_pool \
 	tests/unit/agents/vm/test_qemu_version \
 	tests/unit/agents/vm/test_same_disk \
+	tests/unit/agents/vm/test_disk_copy \
 	tests/unit/agents/vm/test_trouble \
 	tests/unit/agents/vm/test_graphics_address \
 	tests/unit/agents/volume/test_scan_luns \

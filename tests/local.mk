@@ -63,6 +63,8 @@ check_LIBRARIES += %D%/trace/libtrace.a
 	%D%/trace/disk.h \
 	%D%/trace/host.c \
 	%D%/trace/host.h \
+	%D%/trace/copies.c \
+	%D%/trace/copies.h \
 	%D%/trace/images.c \
 	%D%/trace/images.h \
 	%D%/trace/eager_core.c \

@@ -286,6 +286,8 @@ static const struct {
 	{ "vm migrate", "to", NULL },	       { "vm migrate", "target", NULL },
 	{ "vm migrate", "node", NULL },	       { "vm migrate", "host", NULL },
 	{ "vm migrate", "dest", NULL },	       { "vm migrate", "destination", NULL },
+	{ "vm migrate", "with-local-disks", "with-disks" },
+	{ "vm migrate", "copy-storage-all", "with-disks" },
 	{ "vm migrate", "online", "live" },    { "vm list", "all", "" },
 	{ "node list", "all", "" },	       { "vm stop", "hard", "force" },
 	{ "events", "tail", "limit" },	       { "events", "lines", "limit" },

@@ -121,7 +121,8 @@ bool core_is_ending(const struct core *core, uint64_t vm)
 {
 	const Wire__Progress *progress = core_progress(core, vm);
 
-	return progress && progress->rate && progress->eta_ms <= ENDING_MS &&
+	return progress && progress->rate && !progress->of_disks &&
+	       progress->eta_ms <= ENDING_MS &&
 	       state_vm(core->state, vm)->phase == WIRE__VM__PHASE__COPYING;
 }
 

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "csv/faults.h"
 #include "csv/reservation_key.h"
+#include "tests/trace/copies.h"
 #include "tests/trace/images.h"
 #include "tests/trace/world.h"
 #include "wire/limits.h"
@@ -222,6 +223,8 @@ static void send_domain(struct host *host, const struct domain_here *domain, uin
 static void become(struct host *host, struct domain_here *domain, Wire__DomainNews__State state,
 		   const char *reason)
 {
+	if (state == STATE(RUNNING) && strcmp(domain->name, COPIES_VM) == 0)
+		copies_run(host->node);
 	domain->state = state;
 	domain->reason = reason;
 	send_domain(host, domain, 0);
@@ -461,6 +464,8 @@ static void answer(struct host *host, struct waiting *waiting, Wire__AgentReply_
 	*waiting = (struct waiting){ 0 };
 	reply.code = code;
 	reply.text = (char *)text;
+	if (was.request->body_case == WIRE__AGENT_REQUEST__BODY_CARRY && code == CODE(OK))
+		copies_work(host->node, was.request->carry, &reply);
 	if (domain && domain->vm) {
 		fill(domain, &ref, &news);
 		if (host->closed && exists(domain))
@@ -610,6 +615,11 @@ static void do_start(struct host *host, struct waiting *waiting)
 			       : CODE(FAILED), host->fails[HOST_START]);
 		return;
 	}
+	if (strcmp(domain->name, COPIES_VM) == 0 && !(copies_nodes() >> (host->node - 1) & 1)) {
+		domain->state = STATE(ABSENT);
+		answer(host, waiting, CODE(FAILED), "its disk is missing");
+		return;
+	}
 	if (strcmp(domain->name, IMAGES_VM) == 0) {
 		start_on_images(host, waiting, domain);
 		return;
@@ -712,6 +722,8 @@ static void do_migrate(struct host *host, struct waiting *waiting)
 		become(to, there, STATE(INCOMING), "");
 	} else if (waiting->step == 1) {
 		waiting->step = 2;
+		if (waiting->request->migrate->carry)
+			copies_mirror(host->node, to->node);
 		become(host, domain, STATE(PAUSED), "postmigrate");
 		become(to, there, STATE(COMPLETE), "migration");
 		/* It ends the source itself, and nobody hears why. */
@@ -1205,6 +1217,9 @@ static void act_on(struct host *host, struct waiting *waiting)
 		break;
 	case WIRE__AGENT_REQUEST__BODY_SNAPSHOT:
 		do_snapshot(host, waiting);
+		break;
+	case WIRE__AGENT_REQUEST__BODY_CARRY:
+		answer(host, waiting, CODE(OK), "");
 		break;
 	case WIRE__AGENT_REQUEST__BODY_MIGRATE:
 		do_migrate(host, waiting);

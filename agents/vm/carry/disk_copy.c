@@ -316,8 +316,9 @@ static int drop_file(const struct disk_copy *copy, size_t at, struct buf *said)
 		if (r < 0)
 			return r;
 		done = "was deleted";
-	} else if (copy->is_source && access(disk->file, F_OK) == 0) {
-		done = "is kept, since it is another file by now";
+	} else if (copy->is_source) {
+		done = access(disk->file, F_OK) == 0 ? "is kept, since it is another file by now"
+						     : "is not there any more";
 	}
 	if (done)
 		buf_printf(said, "%s%s %s", said->len ? "; " : "", disk->file, done);
