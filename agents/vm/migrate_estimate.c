@@ -13,6 +13,7 @@
 
 enum {
 	GUESS_MIB_S = 110, /* of a link over which nothing was moved yet: 1 GbE */
+	HOLES_MIB_S = 4096, /* of a disk without data, as measured with QEMU 7.2 */
 	LONG_MS = 10000, /* a copy that takes so long is worth a look ahead of 1 s */
 	VERY_LONG_MS = 50000, /* and one of 5 s */
 };
@@ -33,17 +34,37 @@ static void say_figures(const struct forecast_input *input, char *ret_text, size
 			 text_format_bytes(dirtied, input->dirtied[0].bytes));
 }
 
-/* What comes before the memory; gives its length. Holes of a file are not sent. */
-static size_t say_disks(const Wire__Carry *carry, uint64_t bandwidth, char *ret_text, size_t size)
+/* Holes of a file are not sent, but QEMU walks them, and counts them against each disk's limit. */
+static uint64_t disks_take_ms(const Wire__DomMigrate *ask, uint64_t bandwidth, uint64_t *ret_used)
+{
+	uint64_t walk_mib_s = ask->bandwidth_mib_s && ask->bandwidth_mib_s < HOLES_MIB_S
+				      ? ask->bandwidth_mib_s
+				      : HOLES_MIB_S;
+	uint64_t used = 0, largest = 0, send_ms, walk_ms;
+
+	for (size_t i = 0; i < ask->carry->n_disks; i++) {
+		const Wire__CarriedDisk *disk = ask->carry->disks[i];
+
+		used += disk->used;
+		largest = disk->size > largest ? disk->size : largest;
+	}
+	send_ms = used / (bandwidth / 1000 + 1);
+	walk_ms = (largest >> 20) * 1000 / walk_mib_s;
+	*ret_used = used;
+	return send_ms > walk_ms ? send_ms : walk_ms;
+}
+
+/* What comes before the memory; gives its length. */
+static size_t say_disks(const Wire__DomMigrate *ask, uint64_t bandwidth, char *ret_text,
+			size_t size)
 {
 	char bytes[TEXT_QUANTITY_SIZE], copy[TEXT_QUANTITY_SIZE];
-	uint64_t used = 0;
+	uint64_t used, copy_ms = disks_take_ms(ask, bandwidth, &used);
 
-	for (size_t i = 0; i < carry->n_disks; i++)
-		used += carry->disks[i]->used;
-	snprintf(ret_text, size, "about %s for %s on %zu local disk%s, which the other node has room "
-		 "for; then for the memory ", text_format_ms(copy, used / (bandwidth / 1000 + 1)),
-		 text_format_bytes(bytes, used), carry->n_disks, carry->n_disks == 1 ? "" : "s");
+	snprintf(ret_text, size,
+		 "about %s for %zu local disk%s with %s, which the other node has room for; then "
+		 "for the memory ", text_format_ms(copy, copy_ms), ask->carry->n_disks,
+		 ask->carry->n_disks == 1 ? "" : "s", text_format_bytes(bytes, used));
 	return strlen(ret_text);
 }
 
@@ -180,7 +201,7 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 	if (guessed)
 		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
 	estimate_measure(domain, true, &request->answered, &input, &ahead);
-	len = ask->carry ? say_disks(ask->carry, input.bandwidth, text, sizeof(text)) : 0;
+	len = ask->carry ? say_disks(ask, input.bandwidth, text, sizeof(text)) : 0;
 	estimate_describe(request->body->domain->name, &input, &ahead, text + len,
 			  sizeof(text) - len);
 	len = strlen(text);

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
+#include "messages/carry.h"
 #include "messages/vm.h"
 
 /* Goes by the start of a line of domain/hardware_devices.c. */
@@ -27,6 +29,18 @@ static const char *device_obstacle(const Wire__Essence *essence)
 	return NULL;
 }
 
+static bool needs_its_disks(const struct state *state, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (!node->witness && vm_allows_node(vm, (uint32_t)node->id) &&
+		    carry_would_help(state, vm, node))
+			return true;
+	}
+	return false;
+}
+
 bool live_obstacle(const struct view_source *source, const Wire__Vm *vm, struct buf *out)
 {
 	const Wire__Essence *essence = vm_in_force(vm);
@@ -41,5 +55,9 @@ bool live_obstacle(const struct view_source *source, const Wire__Vm *vm, struct 
 	}
 	if (device)
 		buf_printf(out, MSG_VM_LIVE_DEVICE, device);
-	return device;
+	else if (needs_its_disks(source->state, vm))
+		buf_printf(out, MSG_CARRY_ONLY_IF_ASKED, vm->name);
+	else
+		return false;
+	return true;
 }

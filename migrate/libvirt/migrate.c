@@ -349,7 +349,8 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 		set_pause(w, domain, pause_ms);
 	if (w->progress.passes == 1)
 		migration_progress_speed_link(&w->speed);
-	p.link_rate = w->speed.link;
+	/* Writes to the disks take a part of the link, so such a move does not measure it. */
+	p.link_rate = w->move->carry ? 0 : w->speed.link;
 	p.held_ms = w->held_ms;
 	if (now_ms < w->told_ms + TELL_MS)
 		return;

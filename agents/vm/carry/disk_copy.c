@@ -57,7 +57,7 @@ static char *directory_of(const Wire__CarriedDisk *disk)
 	return mem_strndup(disk->file, slash ? (size_t)(slash - disk->file) + 1 : 0);
 }
 
-/* The two nodes have different tags, so that neither takes the other's if they share a directory. */
+/* The two nodes have different tags, for they may share a directory after all. */
 static char *tag_of(const struct disk_copy *copy, size_t at)
 {
 	_cleanup_(freep) char *directory = directory_of(copy->carry->disks[at]);

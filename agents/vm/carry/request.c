@@ -67,7 +67,8 @@ static int measure_guest(virConnectPtr conn, const char *uuid, const char *const
 
 	if (connection_domain(conn, uuid, &domain) == 0)
 		xml = virDomainGetXMLDesc(domain, 0);
-	if (!xml || domain_essence_read(xml, strlen(xml), NULL, &live, unread, sizeof(unread)) < 0) {
+	if (!xml ||
+	    domain_essence_read(xml, strlen(xml), NULL, &live, unread, sizeof(unread)) < 0) {
 		buf_printf(why, "its definition cannot be read: %s",
 			   xml ? unread : connection_error());
 		return -EIO;

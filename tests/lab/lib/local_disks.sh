@@ -1,9 +1,8 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2086
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The stepping guest with its two disks in a directory that each node has for itself, and a third one on the volume.
+# A case sets $name, and $images to that directory.
 . "$lab_home/lib/steps.sh"
-name=stepper
-images=/var/lib/local-images
 
 files_on() { lab exec "$1" find $images -type f -printf '%f\n' | sort | xargs; }
 is_tidy() { [[ $(vm_of $name 'not d["carries"] and not d["op"]') == true ]]; }
@@ -30,9 +29,12 @@ add_with_local_disks() { # NODE
 	steps_on
 }
 
+knows_its_disks() { [[ $(node_of "$1" "not any(name.startswith('$images') for name in d['facts']['lacks'])") == true ]]; }
+
 one_copy_on() { # NODE
 	local node
 	until_true "one copy is left" is_tidy
+	until_true "$1 has reported its disks" knows_its_disks "$1"
 	equal "files on $1" "vda.raw vdb.qcow2" "$(files_on "$1")"
 	for node in $(others "$1"); do equal "files on $node" "" "$(files_on "$node")"; done
 	equal "the noise" "$(sha1sum <"$scratch/noise")" "$(lab exec "$1" tail -c 6M $images/vda.raw | sha1sum)"

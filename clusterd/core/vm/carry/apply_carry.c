@@ -21,7 +21,8 @@ static void carry_remove(Wire__Vm *vm, size_t at)
 {
 	record_free(vm->carries[at]);
 	vm->n_carries--;
-	memmove(&vm->carries[at], &vm->carries[at + 1], (vm->n_carries - at) * sizeof(*vm->carries));
+	memmove(&vm->carries[at], &vm->carries[at + 1],
+		(vm->n_carries - at) * sizeof(*vm->carries));
 }
 
 /* ------------------------------------------------------------------ it begins */

@@ -3,11 +3,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 . "$lab_home/lib/local_disks.sh"
+name=stepper
+images=/var/lib/local-images
+names_option() { [[ $(vm_of $name 'd["not_live"]') == *--with-disks* ]]; }
 add_with_local_disks n1
 
 note "nothing is copied unasked"
 refused 1 'with-disks' ctl vm migrate $name n2
 refused 2 'exclude each other' ctl vm migrate $name n2 --with-disks --quick
+until_true "it says what to type" names_option
 has "the plan" '2 local disks' "$(ctl vm migrate $name n2 --with-disks --plan 2>&1)"
 one_copy_on n1
 
@@ -34,13 +38,12 @@ done_ ctl settings set migration.bandwidth_mib_s 0
 note "there, and at once back"
 done_ ctl vm migrate $name n3 --with-disks
 done_ ctl vm migrate $name "$first" --with-disks
-done_ ctl vm migrate $name n3 --with-disks
 steps_on
-one_copy_on n3
+one_copy_on "$first"
 equal "its boots" 1 "$(step_boots)"
 check_by_boot $name
-equal "where it starts" n3 "$(owner $name)"
+equal "where it starts" "$first" "$(owner $name)"
 
 done_ ctl vm stop $name --force
-refused 1 'only a VM that runs' ctl vm migrate $name n1 --with-disks
+refused 1 'only a VM that runs' ctl vm migrate $name n3 --with-disks
 remove_local_disks

@@ -4,6 +4,8 @@
 # lab: fresh
 # limit: 900
 . "$lab_home/lib/local_disks.sh"
+name=stepper
+images=/var/lib/local-images
 # shellcheck disable=SC2046
 may_fence $(nodes)
 done_ ctl settings set fence.budget 64

@@ -124,7 +124,7 @@ static bool die_after(unsigned steps, enum death death, unsigned node)
 	is_in_time = world_vm(world, VM)->n_carries > 0;
 	strike(world, death, node);
 	world_settle(world, REST_MS);
-	/* Nodes of this world do not report that they lack the file, so its tries may be used up. */
+	/* These nodes do not report that they lack the file, so its tries may be used up. */
 	if (!world_runs(world, VM)) {
 		world_want(world, VM, WIRE__VM__WANTED__RUNNING);
 		world_settle(world, REST_MS);
