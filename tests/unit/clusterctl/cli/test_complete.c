@@ -70,8 +70,8 @@ static void test_offers(void)
 		{ "vm|migrate|web1|", "n1 n2" },
 		{ "vm|migrate|--live|web1|", "n1 n2" },
 		{ "vm|migrate|web1|--",
-		  "--live --quick --plan --wait --no-wait --timeout --json --socket --help "
-		  "--version" },
+		  "--live --quick --with-disks --plan --wait --no-wait --timeout --json --socket "
+		  "--help --version" },
 		{ "vm|stop|--f", "--force" },
 		{ "vm|list|--no", "" },
 		{ "vm|set|web1|p", "priority= prefer=" },
