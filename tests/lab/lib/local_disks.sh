@@ -6,7 +6,7 @@
 
 files_on() { lab exec "$1" find $images -type f -printf '%f\n' | sort | xargs; }
 is_tidy() { [[ $(vm_of $name 'not d["carries"] and not d["op"]') == true ]]; }
-copies_disks() { [[ $(vm_of $name '[c["step"] for c in d["carries"]][-1:] == ["copy"]') == true ]]; }
+is_prepared() { [[ $(vm_of $name 'all(c["step"] not in ("measure", "make") for c in d["carries"])') == true ]]; }
 
 # It runs on the node afterwards. Behind its steps, vda has 6 MiB of noise that nothing writes.
 add_with_local_disks() { # NODE

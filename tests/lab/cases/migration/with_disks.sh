@@ -27,7 +27,7 @@ one_copy_on n1
 note "cancelled"
 set_for_now migration.bandwidth_mib_s 1
 done_ ctl vm migrate $name n2 --with-disks --no-wait
-until_true "its disks are copied" copies_disks
+until_true "its copy is prepared" is_prepared
 # The copy may be over by now on a machine that starves the test.
 ctl vm cancel $name || true
 until_true "it is at rest" is_tidy
