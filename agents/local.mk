@@ -50,6 +50,9 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/backing_chain.h \
 	%D%/vm/capabilities.c \
 	%D%/vm/capabilities.h \
+	%D%/vm/carry/disk_copy.c \
+	%D%/vm/carry/disk_copy.h \
+	%D%/vm/carry/request.c \
 	%D%/vm/cpu_xml.c \
 	%D%/vm/cpu_xml.h \
 	%D%/vm/device/tap_vlan.c \
@@ -219,6 +222,7 @@ unit_tests += \
 	tests/unit/agents/common/test_worker_pool \
 	tests/unit/agents/vm/test_qemu_version \
 	tests/unit/agents/vm/test_same_disk \
+	tests/unit/agents/vm/test_disk_copy \
 	tests/unit/agents/vm/test_trouble \
 	tests/unit/agents/vm/test_graphics_address \
 	tests/unit/agents/volume/test_scan_luns \

@@ -20,11 +20,11 @@ struct volume_iscsi {
 	const char *target;		/* "" = none */
 	const char *const *portals;	/* ADDRESS:PORT */
 	size_t portals_n;
-	const char *const *former;	/* portals of before: no login, but sessions may be left */
-	size_t former_n;
 	uint32_t lun;
 	const char *user, *password;	/* "" = no CHAP */
 	const char *no_password;	/* why the password is not known here; "" = it is */
+	const char *const *former;	/* portals of before: no login, but sessions may be left */
+	size_t former_n;
 };
 
 /* ADDRESS:PORT: "10.77.0.254:3260", "[fd00::1]:3260". -EINVAL. */

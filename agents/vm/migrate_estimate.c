@@ -13,6 +13,7 @@
 
 enum {
 	GUESS_MIB_S = 110, /* of a link over which nothing was moved yet: 1 GbE */
+	HOLES_MIB_S = 4096, /* of a disk without data, as measured with QEMU 7.2 */
 	LONG_MS = 10000, /* a copy that takes so long is worth a look ahead of 1 s */
 	VERY_LONG_MS = 50000, /* and one of 5 s */
 };
@@ -31,6 +32,40 @@ static void say_figures(const struct forecast_input *input, char *ret_text, size
 		snprintf(ret_text + used, size - (size_t)used,
 			 ", of which the guest changes %s in a second",
 			 text_format_bytes(dirtied, input->dirtied[0].bytes));
+}
+
+/* Holes of a file are not sent, but QEMU walks them, and counts them against each disk's limit. */
+static uint64_t disks_take_ms(const Wire__DomMigrate *ask, uint64_t bandwidth, uint64_t *ret_used)
+{
+	uint64_t walk_mib_s = ask->bandwidth_mib_s && ask->bandwidth_mib_s < HOLES_MIB_S
+				      ? ask->bandwidth_mib_s
+				      : HOLES_MIB_S;
+	uint64_t used = 0, largest = 0, send_ms, walk_ms;
+
+	for (size_t i = 0; i < ask->carry->n_disks; i++) {
+		const Wire__CarriedDisk *disk = ask->carry->disks[i];
+
+		used += disk->used;
+		largest = disk->size > largest ? disk->size : largest;
+	}
+	send_ms = used / (bandwidth / 1000 + 1);
+	walk_ms = (largest >> 20) * 1000 / walk_mib_s;
+	*ret_used = used;
+	return send_ms > walk_ms ? send_ms : walk_ms;
+}
+
+/* What comes before the memory; gives its length. */
+static size_t say_disks(const Wire__DomMigrate *ask, uint64_t bandwidth, char *ret_text,
+			size_t size)
+{
+	char bytes[TEXT_QUANTITY_SIZE], copy[TEXT_QUANTITY_SIZE];
+	uint64_t used, copy_ms = disks_take_ms(ask, bandwidth, &used);
+
+	snprintf(ret_text, size,
+		 "about %s for %zu local disk%s with %s, which the other node has room for; then "
+		 "for the memory ", text_format_ms(copy, copy_ms), ask->carry->n_disks,
+		 ask->carry->n_disks == 1 ? "" : "s", text_format_bytes(bytes, used));
+	return strlen(ret_text);
 }
 
 /* One sentence for people: how it will go, or what is against it and what to do. */
@@ -154,10 +189,10 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 			       "libvirt does not say how it is", NULL);
 		return;
 	}
-	if (!vm_may_leave(
-		    request, conn,
-		    &(struct migration_method){ true, ask->shared_paths, ask->n_shared_paths },
-		    &outcome)) {
+	if (!vm_may_leave(request, conn,
+			  &(struct migration_method){ true, ask->shared_paths, ask->n_shared_paths,
+						      ask->carry != NULL },
+			  &outcome)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED, outcome.text, NULL);
 		return;
 	}
@@ -166,7 +201,9 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 	if (guessed)
 		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
 	estimate_measure(domain, true, &request->answered, &input, &ahead);
-	estimate_describe(request->body->domain->name, &input, &ahead, text, sizeof(text));
+	len = ask->carry ? say_disks(ask, input.bandwidth, text, sizeof(text)) : 0;
+	estimate_describe(request->body->domain->name, &input, &ahead, text + len,
+			  sizeof(text) - len);
 	len = strlen(text);
 	if (!input.dirtied_n)
 		len += (size_t)snprintf(text + len, sizeof(text) - len,

@@ -165,6 +165,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/apply_template.h \
 	%D%/vm/apply_unfit_nodes.c \
 	%D%/vm/apply_wanted_state.c \
+	%D%/vm/carry/apply_carry.c \
+	%D%/vm/carry/carry.c \
+	%D%/vm/carry/carry.h \
+	%D%/vm/carry/exec_carry.c \
 	%D%/vm/cpu_compat.c \
 	%D%/vm/cpu_compat.h \
 	%D%/vm/disk_move/apply_disk_move.c \
@@ -283,6 +287,8 @@ tests_unit_clusterd_core_vm_test_unfit_nodes_LDADD = tests/trace/libtrace.a $(LD
 unit_tests += tests/unit/clusterd/core/vm/test_disk_move
 tests_unit_clusterd_core_vm_test_disk_move_LDADD = tests/trace/libtrace.a $(LDADD)
 EXTRA_DIST += tests/unit/clusterd/core/vm/images_world.h
+unit_tests += tests/unit/clusterd/core/vm/test_carry
+tests_unit_clusterd_core_vm_test_carry_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_snapshots
 tests_unit_clusterd_core_vm_test_snapshots_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_overdue_stop
