@@ -29,6 +29,10 @@ static bool old_image_may_go(struct apply *apply, const Wire__Vm *vm, const Wire
 
 	if (!disk || strcmp(disk->source, move->from) != 0)
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
+	/* The other node deletes its stale copy only after this one has seen the good one. */
+	for (size_t i = 0; i < vm->n_carries; i++)
+		if (!vm->carries[i]->confirmed)
+			return REFUSED(BUSY, MSG_VM_BUSY, vm->name);
 	if (snapshots_on_disk(vm, move->target))
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_DISK_KEPT, move->target, vm->name,
 			       snapshots_on_disk(vm, move->target));
