@@ -219,10 +219,28 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/staging.h \
 	%D%/vm/vhd.c \
 	%D%/vm/vhd.h \
+	%D%/vm/warm/disk_pass.c \
+	%D%/vm/warm/disk_pass.h \
+	%D%/vm/warm/guest.c \
+	%D%/vm/warm/guest.h \
+	%D%/vm/warm/import_warm.c \
+	%D%/vm/warm/progress.c \
+	%D%/vm/warm/progress.h \
+	%D%/vm/warm/reader.c \
+	%D%/vm/warm/reader.h \
+	%D%/vm/warm/source.c \
+	%D%/vm/warm/source.h \
 	%D%/vm/windows.c \
 	%D%/vm/windows.h \
 	%D%/vm/virt_v2v.c \
 	%D%/vm/virt_v2v.h
+
+# clusterctl carries the reader of vm import --warm as lines of text.
+%D%/vm/warm/reader.py.h: %D%/vm/warm/reader.py
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && sed 's/[\\"?]/\\&/g; s/.*/"&",/' $< >$@.new && mv $@.new $@
+BUILT_SOURCES += %D%/vm/warm/reader.py.h
+CLEANFILES += %D%/vm/warm/reader.py.h
+EXTRA_DIST += %D%/vm/warm/reader.py
 
 bin_PROGRAMS += %D%/clusterctl
 %C%_clusterctl_SOURCES = %D%/main.c

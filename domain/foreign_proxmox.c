@@ -167,11 +167,17 @@ static int read_nic(const char *value, struct foreign_vm *ret, struct buf *why)
 
 static int read_nics(const struct key_value *lines, struct foreign_vm *ret, struct buf *why)
 {
+	/* net0 is ens18 in a machine pc. Later cards, and those of a q35, are behind bridges. */
+	enum { FIRST_SLOT = 18, ON_FIRST_BUS = 6 };
 	int r = 0;
 
-	for (unsigned i = 0; r == 0 && i < UNITS; i++)
-		if (*key_value_get(lines, "net%u", i))
-			r = read_nic(key_value_get(lines, "net%u", i), ret, why);
+	for (unsigned i = 0; r == 0 && i < UNITS; i++) {
+		if (!*key_value_get(lines, "net%u", i))
+			continue;
+		r = read_nic(key_value_get(lines, "net%u", i), ret, why);
+		if (r == 0 && i < ON_FIRST_BUS && strcmp(ret->machine, "pc") == 0)
+			ret->nics[ret->nics_n - 1].pci_slot = FIRST_SLOT + i;
+	}
 	return r;
 }
 

@@ -30,6 +30,7 @@ struct foreign_vm_nic {
 	char *vlan;		/* its tag there; NULL: it has none */
 	const char *model;	/* that QEMU has as well; NULL: one of another hypervisor */
 	bool unplugged;		/* its cable is out */
+	unsigned pci_slot;	/* on the first bus, by which Linux names it; 0: not known */
 };
 
 struct foreign_vm {

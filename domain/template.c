@@ -179,6 +179,8 @@ static void put_nic(const struct vm_template *spec, const struct template_nic *n
 	buf_printf(out, "      <model type='%s'/>\n", nic->model ? nic->model : usual);
 	if (nic->unplugged)
 		buf_append_str(out, "      <link state='down'/>\n");
+	if (nic->pci_slot)
+		buf_printf(out, "      <address type='pci' bus='0' slot='%u'/>\n", nic->pci_slot);
 	buf_append_str(out, "    </interface>\n");
 }
 

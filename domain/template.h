@@ -25,6 +25,7 @@ struct template_nic {
 	const char *mac;		/* "": a new one */
 	const char *model;		/* NULL: as virtio says */
 	bool unplugged;			/* its cable is out */
+	unsigned pci_slot;		/* on the first bus; 0: libvirt chooses */
 };
 
 struct vm_template {

@@ -139,6 +139,60 @@ static bool source_from_directory(struct cli_call *call, char **ret_file,
 	return true;
 }
 
+/* ---- --warm ---- */
+
+static bool warm_options_fit(const struct cli_call *call, struct ctl_error *ret_error)
+{
+	static const char *const only[] = { "finish", "abandon", "compare", "plan" };
+	static const struct {
+		const char *option, *instead;
+		bool is_of_libvirt; /* only then it does not apply */
+	} others[] = {
+		{ "from", "that takes over a domain whose disks are on a volume already" },
+		{ "copy-disks", "the copies go to --volume" },
+		{ "format", "the copies are raw" },
+		{ "cloud-init", "the guest stays as it is" },
+		{ "yes", "nothing is asked" },
+		{ "memory", "the definition says it", true },
+		{ "vcpus", "the definition says it", true },
+		{ "firmware", "the definition says it", true },
+		{ "bus", "the definition says it", true },
+	};
+	const char *source = cli_value(call, "warm");
+
+	for (size_t i = 0; !source && i < ARRAY_SIZE(only); i++)
+		if (cli_has(call, only[i])) {
+			*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+						    "--%s goes with --warm SOURCE%s", only[i],
+						    strcmp(only[i], "plan") == 0
+							    ? "; --print shows other imports"
+							    : "");
+			return false;
+		}
+	for (size_t i = 0; source && i < ARRAY_SIZE(others); i++)
+		if (cli_has(call, others[i].option) &&
+		    (!others[i].is_of_libvirt || strncmp(source, "qemu", 4) == 0)) {
+			*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+						    "--%s is not for --warm: %s", others[i].option,
+						    others[i].instead);
+			return false;
+		}
+	return true;
+}
+
+static int import_by_passes(struct ctl *ctl, const struct cli_call *call)
+{
+	struct import import = { 0 };
+	struct ctl_error error = { 0 };
+	int exit = definition_check_settings(call, &error) &&
+				   import_begin(&import, ctl, call, &error)
+			   ? import_warm(&import)
+			   : ctl_fail(ctl, &error);
+
+	import_end(&import);
+	return exit;
+}
+
 int cmd_vm_import(struct ctl *ctl, const struct cli_call *given)
 {
 	struct cli_call normalized = *given;
@@ -151,6 +205,10 @@ int cmd_vm_import(struct ctl *ctl, const struct cli_call *given)
 	struct ctl_error error = { 0 };
 	int exit;
 
+	if (!warm_options_fit(call, &error))
+		return ctl_fail(ctl, &error);
+	if (cli_has(call, "warm"))
+		return import_by_passes(ctl, call);
 	if (!cli_word(call, 0) && !is_domain) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
 				       "say what to import: a definition, disk images, or with "

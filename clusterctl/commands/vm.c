@@ -258,6 +258,13 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "from", "NODE", "import a domain of this node's libvirt; without FILE, "
 					  "list them", CLI_NODE },
+			{ "warm", "SOURCE", "copy the guest FILE of this host while it runs" },
+			{ "finish", NULL, "with --warm: copy the rest after its shutdown, and add "
+					  "the VM" },
+			{ "compare", NULL, "with --warm: compare all blocks, and track no "
+					   "changes" },
+			{ "abandon", NULL, "with --warm: give up, and remove the copies" },
+			{ "plan", NULL, "with --warm: change nothing, show what would happen" },
 			{ "name", "NAME", "name of the VM" },
 			{ "copy-disks", "VOLUME", "copy disks that are on no volume to this one",
 			  CLI_VOLUME },
@@ -288,11 +295,15 @@ static const struct cli_command commands[] = {
 			"100.conf), or from disk images (VHD, VHDX, VMDK, VDI, qcow2, raw and "
 			"others). With --from it takes over a domain of a node's own libvirt, "
 			"which keeps running. Each change on the way is listed. The source stays "
-			"as it is; only libvirt on NODE forgets its domain.",
+			"as it is; only libvirt on NODE forgets its domain. With --warm it copies "
+			"a guest of libvirt, Proxmox VE or ESXi while that runs; --finish bars it "
+			"from starting there.",
 		.example = "  clusterctl vm import server.ova --network br0\n"
 			   "  clusterctl vm import server.vhdx --name server --network br0\n"
 			   "  clusterctl vm import web1.xml --copy-disks data1\n"
-			   "  clusterctl vm import --from n2 web1",
+			   "  clusterctl vm import --from n2 web1\n"
+			   "  clusterctl vm import --warm qemu+ssh://root@old/system web1\n"
+			   "  clusterctl vm import --warm proxmox://root@pve1 100 --finish",
 	},
 	{
 		.words = "vm clone",

@@ -414,6 +414,13 @@ bool import_add_part(struct import *import, const char *what, const struct impor
 	return note_copy(import, what, source->path, r, &why, to, ret_error);
 }
 
+void import_add_brought(struct import *import, const char *what, const char *file)
+{
+	import->copies[import->copies_n++] = (struct import_copy){ .format = "raw",
+								   .what = mem_strdup(what),
+								   .file = mem_strdup(file) };
+}
+
 void import_say_lines(const struct buf *said)
 {
 	const char *at = buf_str(said);
@@ -480,10 +487,29 @@ static bool import_convert_image(const struct import *import, const struct impor
 	return false;
 }
 
+bool import_check_room(const struct import *import, uint64_t data, uint64_t full,
+		       uint64_t free_bytes, struct ctl_error *ret_error)
+{
+	char wanted[TEXT_QUANTITY_SIZE], there[TEXT_QUANTITY_SIZE];
+
+	text_format_bytes(there, free_bytes);
+	if (data > free_bytes) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
+					    "the disks take %s, and %s has %s left: make room, or "
+					    "choose another volume",
+					    text_format_bytes(wanted, data), import->volume, there);
+		return false;
+	}
+	if (full > free_bytes)
+		ctl_say("Warning: %s has %s left, and the disks can grow to %s: the guest stands "
+			"still when it is full.",
+			import->volume, there, text_format_bytes(wanted, full));
+	return true;
+}
+
 static bool check_space(const struct import *import, const struct incoming *incoming,
 			struct ctl_error *ret_error)
 {
-	char wanted[TEXT_QUANTITY_SIZE], there[TEXT_QUANTITY_SIZE];
 	uint64_t data = 0, full = 0, free_bytes;
 
 	for (size_t i = 0; i < import->copies_n; i++) {
@@ -498,21 +524,8 @@ static bool check_space(const struct import *import, const struct incoming *inco
 		data += one_data;
 		full += one_full;
 	}
-	if (staging_free_bytes(incoming, &free_bytes) < 0)
-		return true;
-	text_format_bytes(there, free_bytes);
-	if (data > free_bytes) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
-					    "the disks take %s, and %s has %s left: make room, or "
-					    "choose another volume",
-					    text_format_bytes(wanted, data), import->volume, there);
-		return false;
-	}
-	if (full > free_bytes)
-		ctl_say("Warning: %s has %s left, and the disks can grow to %s: the guest stands "
-			"still when it is full.",
-			import->volume, there, text_format_bytes(wanted, full));
-	return true;
+	return staging_free_bytes(incoming, &free_bytes) < 0 ||
+	       import_check_room(import, data, full, free_bytes, ret_error);
 }
 
 /* Saves the definition, so that an unreachable cluster does not force another copy. */
@@ -532,13 +545,9 @@ static bool keep_definition(const struct import *import, const char *directory,
 	return ok;
 }
 
-static bool import_fill_staging(struct import *import, struct incoming *incoming,
-				struct ctl_error *ret_error)
+static bool import_make_disks(struct import *import, const struct incoming *incoming,
+			      const char *directory, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *directory = staging_path(incoming, "");
-	_cleanup_(buf_free) struct buf why = { 0 };
-
-	directory[strlen(directory) - 1] = '\0';
 	if (!check_space(import, incoming, ret_error))
 		return false;
 	if (import->copies_n)
@@ -548,7 +557,18 @@ static bool import_fill_staging(struct import *import, struct incoming *incoming
 	for (size_t i = 0; !import->convert && i < import->copies_n; i++)
 		if (!import_convert_image(import, &import->copies[i], directory, ret_error))
 			return false;
-	if ((import->seed.path && !seed_write(&import->seed, directory, ret_error)) ||
+	return true;
+}
+
+static bool import_fill_staging(struct import *import, struct incoming *incoming,
+				struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *directory = staging_path(incoming, "");
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	directory[strlen(directory) - 1] = '\0';
+	if ((!import->bring && !import_make_disks(import, incoming, directory, ret_error)) ||
+	    (import->seed.path && !seed_write(&import->seed, directory, ret_error)) ||
 	    (import->kept && !keep_definition(import, directory, ret_error)) ||
 	    (import->finish && !import->finish(import, directory, ret_error)))
 		return false;
@@ -563,15 +583,15 @@ static bool import_fill_staging(struct import *import, struct incoming *incoming
 
 bool import_copy_all(struct import *import, struct ctl_error *ret_error)
 {
-	_cleanup_(staging_closep) struct incoming *incoming = NULL;
+	_cleanup_(staging_closep) struct incoming *incoming = steal_ptr(import->incoming);
 	_cleanup_(buf_free) struct buf why = { 0 };
 	bool ok = false;
 
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(import->ctl);
 	subprocess_hold_signals();
-	if ((import->joins ? staging_join : staging_open)(import->volume, import->name, &incoming,
-							  &why) == 0)
+	if (incoming || (import->joins ? staging_join : staging_open)(import->volume, import->name,
+								      &incoming, &why) == 0)
 		ok = import_fill_staging(import, incoming, ret_error);
 	else
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
@@ -801,6 +821,14 @@ static int add_copied(struct import *import)
 	return exit;
 }
 
+int import_land_and_add(struct import *import)
+{
+	struct ctl_error error = { 0 };
+
+	import->kept = import_free_file(import, import->name, "xml");
+	return import_copy_all(import, &error) ? add_copied(import) : ctl_fail(import->ctl, &error);
+}
+
 /* A disk that is in its place already may be another VM's: find that before hours of copying. */
 static bool has_disk(const struct import *import)
 {
@@ -829,13 +857,14 @@ int import_carry_out(struct import *import)
 		return import_print_definition(import);
 	if (!check_programs(import, &error))
 		return ctl_fail(import->ctl, &error);
+	if (import->bring)
+		return import->bring(import);
 	if (!import->has_place)
 		return definition_add(import->ctl, import->call, import->xml, &added);
 	if (has_disk(import) &&
 	    !definition_try(import->ctl, import->call, import->xml, &error))
 		return ctl_fail(import->ctl, &error);
-	import->kept = import_free_file(import, import->name, "xml");
-	if (!import_check_name(import, &error) || !import_copy_all(import, &error))
+	if (!import_check_name(import, &error))
 		return ctl_fail(import->ctl, &error);
-	return add_copied(import);
+	return import_land_and_add(import);
 }

@@ -19,6 +19,12 @@
 
 enum { IMPORT_COPIES_MAX = 64 };
 
+/*
+ * Variables belong to a build of the firmware, by their size: those of the 4 MB build, which every
+ * distribution has today, do for that of another one; those of the 2 MB build do for no other.
+ */
+enum { IMPORT_VARIABLES_OF_4M = 528 * 1024 };
+
 /* An image that is to become a file of the VM. */
 struct import_copy {
 	struct image image;
@@ -49,6 +55,13 @@ struct import {
 	bool (*convert)(struct import *import, const char *directory, struct ctl_error *ret_error);
 	/* The last step in that directory, before it gets its place; NULL: there is none. */
 	bool (*finish)(struct import *import, const char *directory, struct ctl_error *ret_error);
+	/*
+	 * Instead of all copying: brings the disks as raw files, which are not here before, and may
+	 * go on with import_land_and_add(). Returns the exit. NULL: there is no need.
+	 */
+	int (*bring)(struct import *import);
+	void *bring_context;
+	struct incoming *incoming; /* has the disks that were brought */
 	const char *done; /* for "… is not imported" */
 	struct seed seed; /* of --cloud-init */
 };
@@ -101,6 +114,8 @@ bool import_add_part(struct import *import, const char *what, const struct impor
  */
 bool import_add_copy(struct import *import, const char *what, const char *path, const char *from,
 		     const char *to, struct ctl_error *ret_error);
+/* The same for a disk that bring() makes as that file. */
+void import_add_brought(struct import *import, const char *what, const char *file);
 /* Forgets the last of them again. */
 void import_drop_copy(struct import *import);
 /* Where a file of the VM will be, in a directory made for it; the caller frees it. */
@@ -113,9 +128,14 @@ char *import_free_file(const struct import *import, const char *stem, const char
  * else on that of its first disk.
  */
 bool import_attach_seed(struct import *import, struct ctl_error *ret_error);
+/* Whether the volume has room for data that can grow to full, in bytes. */
+bool import_check_room(const struct import *import, uint64_t data, uint64_t full,
+		       uint64_t free_bytes, struct ctl_error *ret_error);
 /* Makes the copies, the seed and the file `kept`, and puts them in their place: all or none. */
 bool import_copy_all(struct import *import, struct ctl_error *ret_error);
 
+/* import_copy_all(), and then the cluster gets the definition. Returns the exit. */
+int import_land_and_add(struct import *import);
 /* With --print writes the definition, else does it all. Returns the exit. */
 int import_carry_out(struct import *import);
 
@@ -129,6 +149,8 @@ bool import_has_network(const struct import *import, const char *kind, const cha
  */
 bool import_find_bridge(const struct import *import, const char *network, const char *vlan,
 			const char **ret, struct ctl_error *ret_error);
+/* Says that its firmware is not here ("": it is), and that the variables of that do not come. */
+void import_say_firmware(const char *missing, bool has_variables);
 /* Says each line of a text, as a change that was made. */
 void import_say_lines(const struct buf *said);
 
@@ -138,7 +160,12 @@ struct import_told {
 	char *name; /* that it has here */
 	struct import_files disks[DESCRIBED_DISKS_MAX];
 	const char *bridges[DESCRIBED_NICS_MAX]; /* NULL: it has no such card here */
+	bool is_windows; /* for disks that are brought, and cannot be looked at */
 };
+
+/* Attaches each card to --network, or to the bridge that matches its network here. */
+bool import_find_bridges(const struct import *import, struct import_told *told,
+			 struct ctl_error *ret_error);
 
 /* The ways of importing. told NULL: there are only images. */
 int import_definition(struct import *import, const char *path, const char *xml);
@@ -146,5 +173,6 @@ int import_images(struct import *import, const struct import_told *told);
 int import_described(struct import *import, enum file_type brought, const char *path,
 		     const struct buf *text);
 int import_domain(struct import *import);
+int import_warm(struct import *import);
 
 #endif

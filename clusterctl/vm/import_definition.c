@@ -192,15 +192,9 @@ static bool is_here(const char *path)
 	return *path && access(path, R_OK) == 0;
 }
 
-/*
- * Variables belong to a build of the firmware, by their size: those of the 4 MB build, which every
- * distribution has today, do for that of another one; those of the 2 MB build do for no other.
- */
-enum { VARIABLES_OF_4M = 528 * 1024 };
-
 static bool fits_all(const struct import_copy *copy)
 {
-	return copy->image.size == VARIABLES_OF_4M;
+	return copy->image.size == IMPORT_VARIABLES_OF_4M;
 }
 
 /* Variables on a volume stay there with each node's firmware, if they fit it. */
@@ -209,7 +203,7 @@ static bool keep_variables_in_place(struct foreign *foreign, const char *variabl
 	_cleanup_(freep) char *path = mem_strdup(variables);
 	struct stat st;
 
-	if (stat(path, &st) == 0 && st.st_size != VARIABLES_OF_4M)
+	if (stat(path, &st) == 0 && st.st_size != IMPORT_VARIABLES_OF_4M)
 		return false;
 	domain_import_move_nvram(foreign, path, false);
 	return true;
@@ -243,9 +237,13 @@ static bool find_place(struct import *import, const struct foreign *foreign, con
 	return false;
 }
 
-static void say_other_firmware(const char *loader)
+void import_say_firmware(const char *missing, bool has_variables)
 {
-	ctl_say("- its firmware %s is not here: it gets that of each node", loader);
+	if (*missing)
+		ctl_say("- its firmware %s is not here: it gets that of each node", missing);
+	if (!has_variables)
+		ctl_say("- the variables of its UEFI firmware stay on that host: if it does not "
+			"find its system, choose the boot loader once in the firmware's menu");
 }
 
 /*
@@ -264,7 +262,7 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 
 		stray = domain_import_stray_nvram(foreign, &nowhere);
 		if (stray && keep_variables_in_place(foreign, stray)) {
-			say_other_firmware(loader);
+			import_say_firmware(loader, true);
 			return true;
 		}
 	}
@@ -277,11 +275,7 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 		    : import_free_file(import, "nvram", "raw");
 	path = import_place(import, file);
 	domain_import_move_nvram(foreign, path, kept && has_loader);
-	if (!has_loader)
-		say_other_firmware(loader);
-	if (!kept)
-		ctl_say("- the variables of its UEFI firmware stay on that host: if it does not "
-			"find its system, choose the boot loader once in the firmware's menu");
+	import_say_firmware(has_loader ? "" : loader, kept);
 	return true;
 }
 

@@ -183,18 +183,18 @@ static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 
 /* ---- its network cards ---- */
 
-/* Attaches each card to --network, or to the bridge that matches its network here. */
-static bool find_bridges(struct reading *reading, struct ctl_error *ret_error)
+bool import_find_bridges(const struct import *import, struct import_told *told,
+			 struct ctl_error *ret_error)
 {
-	struct foreign_vm *described = &reading->described;
-	const char *asked = cli_value(reading->import->call, "network");
+	const struct foreign_vm *described = told->described;
+	const char *asked = cli_value(import->call, "network");
 
 	for (size_t i = 0; i < described->nics_n; i++) {
-		struct foreign_vm_nic *nic = &described->nics[i];
+		const struct foreign_vm_nic *nic = &described->nics[i];
 		const char *bridge = asked;
 
 		if (!bridge &&
-		    !import_find_bridge(reading->import, nic->network, nic->vlan ? nic->vlan : "",
+		    !import_find_bridge(import, nic->network, nic->vlan ? nic->vlan : "",
 					&bridge, ret_error))
 			return false;
 		if (bridge && !asked && strcmp(bridge, nic->network) != 0)
@@ -207,7 +207,7 @@ static bool find_bridges(struct reading *reading, struct ctl_error *ret_error)
 			ctl_say("- its network card on '%s' has its cable out, as it had there: "
 				"<link state='up'/> in clusterctl vm edit plugs it in",
 				nic->network);
-		reading->told.bridges[i] = bridge;
+		told->bridges[i] = bridge;
 	}
 	return true;
 }
@@ -360,7 +360,8 @@ static bool description_read(struct reading *reading, const struct buf *text,
 	reading->told.name =
 		import_choose_name(reading->import, reading->described.name, ret_error);
 	return reading->told.name && find_disks(reading, ret_error) &&
-	       find_bridges(reading, ret_error) && check_manifest(reading, ret_error);
+	       import_find_bridges(reading->import, &reading->told, ret_error) &&
+	       check_manifest(reading, ret_error);
 }
 
 int import_described(struct import *import, enum file_type brought, const char *path,

@@ -86,8 +86,10 @@ static bool read_told(struct import *import, const struct import_told *told,
 		if (!cli_has(import->call, "bus"))
 			spec->buses[i] = bus && strcmp(bus, "ide") == 0 && is_q35 ? "sata" : bus;
 		template_target(spec, i, target);
-		if (!import_add_part(import, target, &told->disks[i], format ? format : "raw",
-				     ret_error))
+		if (import->bring)
+			import_add_brought(import, target, told->disks[i].path);
+		else if (!import_add_part(import, target, &told->disks[i], format ? format : "raw",
+					  ret_error))
 			return false;
 	}
 	spec->disks_n = described->disks_n;
@@ -370,7 +372,8 @@ static void add_nics(struct guest *guest, const struct import_told *told)
 		if (told->bridges[i])
 			guest->nics[n++] = (struct template_nic){
 				told->bridges[i], told->described->nics[i].mac,
-				told->described->nics[i].model, told->described->nics[i].unplugged
+				told->described->nics[i].model, told->described->nics[i].unplugged,
+				told->described->nics[i].pci_slot
 			};
 	guest->spec.nics = guest->nics;
 	guest->spec.nics_n = n;
@@ -408,8 +411,13 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	guest->spec.machine = told ? told->described->machine : NULL;
 	guest->spec.virtio = bus && strcmp(bus, "virtio") == 0;
 	if (!(told ? read_told(import, told, &guest->spec, format, ret_error)
-		   : read_images(import, &guest->spec, format, ret_error)) ||
-	    !look_at_disk(import, firmware_of(told, firmware), &found, ret_error))
+		   : read_images(import, &guest->spec, format, ret_error)))
+		return false;
+	firmware = firmware_of(told, firmware);
+	if (told && import->bring)
+		found = (struct v2v_guest){ .windows = told->is_windows,
+					    .uefi = firmware && strcmp(firmware, "uefi") == 0 };
+	else if (!look_at_disk(import, firmware, &found, ret_error))
 		return false;
 	add_nics(guest, told);
 	if (!take_identity(guest, told, ret_error))
@@ -421,7 +429,12 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	import->xml = write_machine(import, &guest->spec, false);
 	/* virt-v2v asks the disk itself how it boots. */
 	guest->spec.nvram = NULL;
-	if (!bus && !guest->spec.buses[0] && is_converted(&found))
+	if (bus || guest->spec.buses[0])
+		return true;
+	if (import->bring)
+		ctl_say("Its disks are on SATA, where every system starts; --bus virtio is faster, "
+			"if the guest has the drivers");
+	else if (is_converted(&found))
 		import->convert = convert_guest;
 	return true;
 }

@@ -23,7 +23,7 @@ struct incoming {
 	char *place; /* VOLUME/NAME */
 	char *volume;
 	int lock;
-	bool joins, made_place;
+	bool joins, made_place, lasts;
 	struct argv joined; /* paths of files that came to their place so */
 };
 
@@ -40,13 +40,14 @@ staging_fail(struct buf *why, int error, const char *format, ...)
 
 /* ---- what others left ---- */
 
-static void remove_files(const char *directory)
+static void remove_files(const char *directory, const char *but)
 {
 	DIR *list = opendir(directory);
 	struct dirent *entry;
 
 	while (list && (entry = readdir(list)) != NULL)
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+		    strcmp(entry->d_name, but) != 0)
 			unlinkat(dirfd(list), entry->d_name, 0);
 	if (list)
 		closedir(list);
@@ -59,7 +60,8 @@ static void remove_work(const char *work)
 	_cleanup_(freep) char *files = mem_printf("%s/files", work);
 	_cleanup_(freep) char *lock = mem_printf("%s/lock", work);
 
-	remove_files(files);
+	remove_files(files, "");
+	remove_files(work, "lock");
 	unlink(lock);
 	rmdir(work);
 }
@@ -183,6 +185,47 @@ int staging_join(const char *volume, const char *name, struct incoming **ret, st
 	return staging_create(volume, name, true, ret, why);
 }
 
+char *staging_lasting_path(const char *volume, const char *name)
+{
+	return mem_printf("%s/.clusterd/warm/%s", volume, name);
+}
+
+int staging_resume(const char *volume, const char *name, struct incoming **ret, struct buf *why)
+{
+	_cleanup_(staging_closep) struct incoming *incoming = mem_new(struct incoming);
+	_cleanup_(freep) char *ours = mem_printf("%s/.clusterd", volume);
+	_cleanup_(freep) char *all = mem_printf("%s/warm", ours);
+	int r;
+
+	*incoming = (struct incoming){ .work = staging_lasting_path(volume, name),
+				       .place = mem_printf("%s/%s", volume, name),
+				       .volume = mem_strdup(volume),
+				       .lock = -1,
+				       .lasts = true };
+	incoming->files = mem_printf("%s/files", incoming->work);
+	if ((r = make_directory(ours)) == 0 && (r = make_directory(all)) == 0 &&
+	    (r = make_directory(incoming->work)) == 0) {
+		incoming->lock = take_lock(incoming->work, O_CREAT);
+		if (incoming->lock < 0)
+			return staging_fail(why, EBUSY,
+					    "%s cannot be locked: if another import of %s is "
+					    "at work, wait for its end",
+					    incoming->work, name);
+		r = make_directory(incoming->files);
+	}
+	if (r < 0)
+		return staging_fail(why, -r, "nothing can be written to %s: %s", volume,
+				    strerror(-r));
+	*ret = steal_ptr(incoming);
+	return 0;
+}
+
+void staging_discard(struct incoming *incoming)
+{
+	incoming->lasts = false;
+	staging_close(incoming);
+}
+
 char *staging_path(const struct incoming *incoming, const char *file)
 {
 	return mem_printf("%s/%s", incoming->files, file);
@@ -298,6 +341,7 @@ int staging_land(struct incoming *incoming, struct buf *why)
 	if (rename(incoming->files, incoming->place) < 0)
 		return staging_fail(why, errno, "%s cannot become %s: %s", incoming->files,
 				    incoming->place, strerror(errno));
+	incoming->lasts = false;
 	r = staging_sync_path(incoming->volume);
 	if (r < 0)
 		return staging_fail(why, -r, "%s may not be on its disk: %s", incoming->place,
@@ -310,7 +354,8 @@ void staging_close(struct incoming *incoming)
 	if (!incoming)
 		return;
 	if (incoming->lock >= 0) {
-		remove_work(incoming->work);
+		if (!incoming->lasts)
+			remove_work(incoming->work);
 		close(incoming->lock);
 	}
 	argv_free(&incoming->joined);

@@ -9,6 +9,8 @@
  * Files reach their place all at once or not at all, whatever ends us. Those that join files of the
  * VM follow one after the other, and never replace one. The leftovers of a killed process are
  * known by their lock, which is free, and are removed by the next one.
+ *
+ * A lasting directory, VOLUME/.clusterd/warm/NAME/, stays until it lands or is discarded.
  */
 #ifndef CLUSTERCTL_VM_STAGING_H
 #define CLUSTERCTL_VM_STAGING_H
@@ -26,6 +28,13 @@ int staging_open(const char *volume, const char *name, struct incoming **ret, st
 /* The same for files that join those that the VM may have. */
 int staging_join(const char *volume, const char *name, struct incoming **ret, struct buf *why);
 
+/* The same for a lasting directory, which may have files already. -EBUSY: another has it. */
+int staging_resume(const char *volume, const char *name, struct incoming **ret, struct buf *why);
+/* The directory that holds its files/; other files there end with it. The caller frees it. */
+char *staging_lasting_path(const char *volume, const char *name);
+/* Closes a lasting directory, and removes it. */
+void staging_discard(struct incoming *incoming);
+
 /* Where a file is made, and where it will be; the caller frees them. */
 char *staging_path(const struct incoming *incoming, const char *file);
 char *staging_place(const struct incoming *incoming, const char *file);
@@ -39,7 +48,7 @@ int staging_land(struct incoming *incoming, struct buf *why);
 /* Removes again what joined others. */
 void staging_undo(struct incoming *incoming);
 
-/* Removes what has not landed. */
+/* Removes what has not landed, unless it is lasting. */
 void staging_close(struct incoming *incoming);
 DEFINE_CLEANUP(struct incoming *, staging_close);
 

@@ -1,0 +1,65 @@
+# shellcheck shell=bash disable=SC2154
+# SPDX-License-Identifier: GPL-2.0-or-later
+# For cases of vm import --warm: a guest of plain libvirt on n2, which is its old home.
+# The case sets $name, $source, and $from, the node on which clusterctl runs.
+shared=$lab_dir/shared
+images=/var/lib/libvirt/images
+
+old() { lab exec n2 "$@"; }
+old_virsh() { old virsh -q "$1" "$name" "${@:2}"; }
+warm() { ctl_on "$from" vm import --warm "$source" "$name" "$@"; }
+
+# The guest has a qcow2 disk with its canary, and a raw one whose last block is short.
+define_old_guest() {
+	guests+=("$name")
+	done_ old mkdir -p $images
+	done_ old qemu-img create -q -f qcow2 $images/a.qcow2 64M
+	done_ old qemu-io -c 'write -P 1 1M 8M' $images/a.qcow2
+	done_ old dd if=/dev/urandom of=$images/b.raw bs=512 count=4099
+	lab guest "$name" | sed "s|/clusterstorage/disks/$name.raw|$images/a.qcow2|; s|type='raw'|type='qcow2'|
+		s|<controller type='usb'|<disk type='file'><driver type='raw' cache='none'/><source file='$images/b.raw'/>\
+			<target dev='vdb' bus='virtio'/></disk><interface type='user'><mac address='52:54:00:12:34:56'/>\
+			<model type='virtio'/><address type='pci' slot='9'/></interface>&|" >"$scratch/$name.xml"
+	done_ old virsh define /dev/stdin <"$scratch/$name.xml"
+}
+
+# Writes through the guest's QEMU, as the guest does.
+old_write() { # DISK-NUMBER QEMU-IO-COMMAND
+	equal "QEMU's answer to $2" "" "$(old_virsh qemu-monitor-command --hmp \
+		"qemu-io -d /machine/peripheral/virtio-disk$1/virtio-backend \"$2\"" | tr -d '\r\n')"
+}
+
+pass() { # OPTION...
+	warm --json "$@" >"$scratch/pass" 2>"$scratch/said" || fail "the pass failed: $(cat "$scratch/said")"
+	cat "$scratch/said"
+}
+of_pass() { field "d['warm']['disks'][$1]['$2']" <"$scratch/pass"; } # DISK-NUMBER FIELD
+
+same_disk() { # FORMAT IMAGE COPY
+	done_ old qemu-img compare -f "$1" -F raw "$images/$2" "/clusterstorage/$3"
+	equal "the size of $3" "$(old qemu-img info -f "$1" --output=json "$images/$2" | field 'd["virtual-size"]')" \
+		"$(stat -c %s "$shared/$3")"
+}
+
+forget_old_guest() {
+	done_ old_virsh undefine --checkpoints-metadata --snapshots-metadata --nvram
+	done_ old rm -r $images
+	rm -rf "${shared:?}/$name"
+}
+
+# Lets root of n1 into n2 as the host "old". /etc is a node's own, and /root is not.
+start_sshd() {
+	need_programs sshd:openssh-server ssh:openssh-client
+	done_ ssh-keygen -q -t ed25519 -N '' -f "$scratch/host"
+	done_ ssh-keygen -q -t ed25519 -N '' -f "$scratch/user"
+	echo "[10.77.0.2]:2222 $(cat "$scratch/host.pub")" >"$scratch/known"
+	mkdir -p "$scratch/bin"
+	printf '%s\n' "Host old" "HostName 10.77.0.2" "IdentityFile $scratch/user" "IdentitiesOnly yes" "BatchMode yes" \
+		"UserKnownHostsFile $scratch/known" | lab exec n1 tee /etc/ssh/ssh_config.d/old.conf >/dev/null
+	printf '%s\n' "ListenAddress 10.77.0.2:2222" "HostKey $scratch/host" "AuthorizedKeysFile $scratch/user.pub" \
+		"StrictModes no" "PasswordAuthentication no" "KbdInteractiveAuthentication no" "PidFile /run/sshd.pid" \
+		"SetEnv PATH=$scratch/bin:/usr/bin:/bin" >"$scratch/sshd_config"
+	done_ old sh -c 'mkdir -p /run/sshd; id sshd || echo sshd:x:990:65534::/run/sshd:/bin/false >>/etc/passwd'
+	done_ old "$(command -v sshd)" -f "$scratch/sshd_config" -E "$scratch/sshd.log"
+	until_true "sshd answers" lab exec n1 ssh -p 2222 root@old true
+}
