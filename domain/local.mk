@@ -68,6 +68,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/redact.h \
 	%D%/refusal.c \
 	%D%/refusal.h \
+	%D%/running.c \
+	%D%/running.h \
 	%D%/template.c \
 	%D%/template.h \
 	%D%/volume_path.c \
@@ -109,6 +111,7 @@ unit_tests += \
 	tests/unit/domain/test_edit \
 	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \
+	tests/unit/domain/test_running \
 	tests/unit/domain/test_volume_path \
 	tests/unit/domain/test_image_owner tests/unit/domain/test_disk_policy \
 	tests/unit/domain/test_definition

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
+#include "domain/running.h"
 #include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/start_mark.h"
@@ -29,9 +30,10 @@ enum {
  * The canonical form of what would be started again; the raw one if it is none of the cluster's.
  * Only that names the processor's model as it was defined: what runs always has one.
  */
-static char *inactive_xml(virDomainPtr domain, Wire__Essence *live)
+static char *inactive_xml(virDomainPtr domain, const char *live_xml, Wire__Essence *live)
 {
-	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
+	_cleanup_(freep) char *stored = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
+	_cleanup_(freep) char *xml = stored ? domain_running_definition(live_xml, stored) : NULL;
 	_cleanup_(domain_freep) struct domain *parsed = NULL;
 	struct domain_rules rules = { .runs = true };
 	char why[DOMAIN_WHY_SIZE];
@@ -93,7 +95,7 @@ static void tell_live_locked(struct agent *agent, struct guest *guest,
 			     struct libvirt_connection *link)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
-	_cleanup_(freep) char *xml = NULL;
+	_cleanup_(freep) char *xml = NULL, *next_xml = NULL;
 	_cleanup_(wire_freep) Wire__Essence *live = NULL;
 	_cleanup_(wire_freep) Wire__DomainNews *news = NULL;
 	char why[DOMAIN_WHY_SIZE];
@@ -123,9 +125,9 @@ static void tell_live_locked(struct agent *agent, struct guest *guest,
 	news = guest_news_locked(agent, guest);
 	news->live = steal_ptr(live);
 	news->needs = capabilities_needs(conn, xml);
-	xml = (free(xml), inactive_xml(domain, news->live));
-	if (xml)
-		wire_set(&news->live_xml, xml);
+	next_xml = inactive_xml(domain, xml, news->live);
+	if (next_xml)
+		wire_set(&news->live_xml, next_xml);
 	guest_send_news(agent, news);
 }
 

@@ -31,6 +31,9 @@ equal "its boot" "$one_boot" "$(boot $name)"
 equal "definitions that libvirt on n2 has of its own" "" "$(own_definitions n2)"
 equal "what n2 has by itself" "" "$(ctl vm import --from n2)"
 done_ ctl vm import --from n2 $name
+# libvirt keeps the definition that it has forgotten as the inactive one, until the guest stops.
+done_ ctl vm disk add $name shared:1M
+has "the added disk on record" "/$name/vdb.raw" "$(ctl vm dumpxml $name)"
 done_ ctl vm migrate $name n1
 ticks_on $name
 equal "its boot after a migration" "$one_boot" "$(boot $name)"
@@ -91,4 +94,4 @@ done_ lab exec n1 qemu-img compare $images/full.raw /clusterstorage/$name-full/s
 done_ nothing_incoming
 
 remove_vms
-rm -r "$shared/$name"-*
+rm -r "${shared:?}/$name" "$shared/$name"-*
