@@ -275,6 +275,7 @@ unit_tests += \
 	tests/unit/clusterctl/report/test_health \
 	tests/unit/clusterctl/vm/test_image_info \
 	tests/unit/clusterctl/vm/test_import \
+	tests/unit/clusterctl/vm/test_warm \
 	tests/unit/clusterctl/cmd/test_incident \
 	tests/unit/clusterctl/test_man \
 	tests/unit/clusterctl/client/test_normalize \

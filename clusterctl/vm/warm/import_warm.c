@@ -166,6 +166,29 @@ static bool warm_check_place(const struct warm *warm, struct ctl_error *ret_erro
 	return false;
 }
 
+/* A pass to another volume would begin anew, at worst while the guest is off. */
+static bool warm_check_volume(const struct warm *warm, struct ctl_error *ret_error)
+{
+	const json_t *volume;
+	size_t i;
+
+	if (access(warm->work, F_OK) == 0)
+		return true;
+	json_array_foreach(warm->import->volumes, i, volume) {
+		_cleanup_(freep) char *work =
+			staging_lasting_path(field_text(volume, "target"), warm->guest.name);
+
+		if (access(work, F_OK) < 0)
+			continue;
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
+					    "a warm import of %s was begun with --volume %s: go on "
+					    "with that, or --abandon it there",
+					    warm->guest.name, field_text(volume, "name"));
+		return false;
+	}
+	return true;
+}
+
 /* Removes the copies of disks that the guest no longer has, and what a cut-off landing left. */
 static void warm_prune(const struct warm *warm)
 {
@@ -279,6 +302,9 @@ static bool warm_copy_disk(struct warm *warm, const struct warm_disk *disk,
 
 static bool warm_copy_disks(struct warm *warm, struct ctl_error *ret_error)
 {
+	/* A bar that was lifted by hand is no longer this import's, nor is the next one. */
+	if (!warm->is_last && !field_true(warm->first, "barred"))
+		json_object_del(warm->progress, "barred");
 	warm_prune(warm);
 	for (size_t i = 0; i < warm->guest.disks_n; i++)
 		if (!warm_copy_disk(warm, &warm->guest.disks[i], ret_error))
@@ -409,6 +435,7 @@ static int warm_bring(struct import *import)
 	struct ctl_error error = { 0 };
 
 	if (!import_check_name(import, &error) || !warm_check_place(warm, &error) ||
+	    !warm_check_volume(warm, &error) ||
 	    !definition_try(import->ctl, import->call, import->xml, &error))
 		return ctl_fail(import->ctl, &error);
 	ctl_disconnect(import->ctl);

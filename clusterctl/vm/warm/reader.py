@@ -280,6 +280,9 @@ class Disk:
         chain = json.loads(run("qemu-img", "info", "-U", "--backing-chain", "--output=json",
                                "json:" + json.dumps(spec)))
         self.info, self.files = chain[0], [self.file_of(image["filename"]) for image in chain]
+        while spec.get("backing"):
+            spec = spec["backing"]
+            self.files.append(spec["file"]["filename"])
 
     @staticmethod
     def file_of(name):
@@ -419,8 +422,8 @@ class Libvirt(Home):
     def untracked(self, disk):
         if disk.name == "nvram" or disk.spec["driver"] != "qcow2":
             return "only qcow2 disks keep a list of changes"
-        if not all(map(os.path.isfile, disk.files)):
-            return "a part of it is no file"
+        if not all(map(os.path.isfile, disk.files)) or "data-file" in disk.info["format-specific"]["data"]:
+            return "a part of it is no image file"
         if disk.info.get("snapshots"):
             return "it holds snapshots, and a revert to one is not tracked"
         if not all(name.startswith(OURS) for name in self.checkpoints()):
@@ -445,12 +448,12 @@ class Libvirt(Home):
         raise Refusal("its QEMU has no directory in " + top)
 
     def end_backup(self):
+        """Ends a job of ours, and no other."""
         try:
-            if not self.is_off() and "Backup" in self.virsh("domjobinfo") and \
-                    "/%s'" % OURS in self.virsh("backup-dumpxml"):
+            if not self.is_off() and "/%s'" % OURS in self.virsh("backup-dumpxml"):
                 self.virsh("domjobabort")
         except Refusal:
-            pass  # the job has ended with its guest
+            pass  # there is no job
 
     def forget(self, prefix=OURS, keep=None):
         """Deletes checkpoints, which libvirt does only while the guest runs; returns what stays."""
@@ -548,7 +551,7 @@ class Esxi(Home):
         return not number or "Powered off" in run("vim-cmd", "vmsvc/power.getstate", number)
 
     def describe(self):
-        text = read_text(self.guest)
+        text = re.sub(r"(?m)^cleanShutdown .*\n", "", read_text(self.guest))
         return {"id": self.guest, "text": text, "off": self.is_off(), "barred": not self.number(),
                 "windows": bool(re.search(r'^guestOS *= *"win', text, re.M | re.I)),
                 "unbar": "vim-cmd solo/registervm " + self.guest}

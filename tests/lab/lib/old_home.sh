@@ -7,7 +7,10 @@ images=/var/lib/libvirt/images
 
 old() { lab exec n2 "$@"; }
 old_virsh() { old virsh -q "$1" "$name" "${@:2}"; }
-warm() { ctl_on "$from" vm import --warm "$source" "$name" "$@"; }
+warm_with() { # DIRECTORY-OF-SSH SOURCE GUEST OPTION...
+	lab exec "$from" env PATH="$1:$PATH" "$LAB_BUILD/clusterctl/clusterctl" vm import --warm "${@:2}"
+}
+warm() { warm_with "$scratch/client" "$source" "$name" "$@"; }
 
 # The guest has a qcow2 disk with its canary, and a raw one whose last block is short.
 define_old_guest() {
@@ -47,19 +50,23 @@ forget_old_guest() {
 	rm -rf "${shared:?}/$name"
 }
 
-# Lets root of n1 into n2 as the host "old". /etc is a node's own, and /root is not.
+# Lets root of n1 into n2 as the host "old". /root is the machine's, so ssh gets its settings by an option.
 start_sshd() {
 	need_programs sshd:openssh-server ssh:openssh-client
 	done_ ssh-keygen -q -t ed25519 -N '' -f "$scratch/host"
 	done_ ssh-keygen -q -t ed25519 -N '' -f "$scratch/user"
 	echo "[10.77.0.2]:2222 $(cat "$scratch/host.pub")" >"$scratch/known"
-	mkdir -p "$scratch/bin"
+	mkdir -p "$scratch/bin" "$scratch/client"
 	printf '%s\n' "Host old" "HostName 10.77.0.2" "IdentityFile $scratch/user" "IdentitiesOnly yes" "BatchMode yes" \
-		"UserKnownHostsFile $scratch/known" | lab exec n1 tee /etc/ssh/ssh_config.d/old.conf >/dev/null
+		"UserKnownHostsFile $scratch/known" >"$scratch/ssh_config"
+	printf '%s\n' '#!/bin/sh' "exec /usr/bin/ssh -F $scratch/ssh_config \"\$@\"" >"$scratch/client/ssh"
+	chmod 755 "$scratch/client/ssh"
 	printf '%s\n' "ListenAddress 10.77.0.2:2222" "HostKey $scratch/host" "AuthorizedKeysFile $scratch/user.pub" \
 		"StrictModes no" "PasswordAuthentication no" "KbdInteractiveAuthentication no" "PidFile /run/sshd.pid" \
 		"SetEnv PATH=$scratch/bin:/usr/bin:/bin" >"$scratch/sshd_config"
-	done_ old sh -c 'mkdir -p /run/sshd; id sshd || echo sshd:x:990:65534::/run/sshd:/bin/false >>/etc/passwd'
+	done_ old mkdir -p /run/sshd
+	# sed gives the node a file of its own in place of the link to the machine's.
+	old id sshd >/dev/null 2>&1 || done_ old sed -i '1a sshd:x:990:65534::/run/sshd:/bin/false' /etc/passwd
 	done_ old "$(command -v sshd)" -f "$scratch/sshd_config" -E "$scratch/sshd.log"
-	until_true "sshd answers" lab exec n1 ssh -p 2222 root@old true
+	until_true "sshd answers" lab exec n1 "$scratch/client/ssh" -p 2222 root@old true
 }

@@ -25,21 +25,20 @@ old_write 0 'write -P 2 20M 4k'
 old_write 0 'write -z 2M 256k'
 old_write 1 'write -P 3 2M 512'
 done_ old_virsh destroy
-files=$(old sha256sum $images/a.qcow2 $images/b.raw)
+files=$(old sha256sum "$images/a.qcow2" "$images/b.raw")
 pass --finish --stopped
 equal "how the qcow2 disk went" tracked "$(of_pass 0 method)"
 (($(of_pass 0 read_bytes) <= 3 * 256 * 1024)) || fail "more than the changed blocks were read"
 equal "how the raw disk went" "compared 1536" "$(of_pass 1 method) $(of_pass 1 copied_bytes)"
 same_disk qcow2 a.qcow2 $name/vda.raw
 same_disk raw b.raw $name/vdb.raw
-equal "its files at the old home" "$files" "$(old sha256sum $images/a.qcow2 $images/b.raw)"
+equal "its files at the old home" "$files" "$(old sha256sum "$images/a.qcow2" "$images/b.raw")"
 equal "what is left of the passes" "" "$(ls "$shared/.clusterd/warm")"
 
 note "only the cluster starts it, with the same network card"
-refused 1 'moved-to-clusterd' old_virsh start
 refused 1 'imported already' warm --finish --name again
 has "its card" "52:54:00:12:34:56.*slot=.0x09" "$(ctl vm dumpxml $name | tr -d '\n')"
 start_on $name n1
-
 remove_vms
+refused 1 'moved-to-clusterd' old_virsh start
 forget_old_guest

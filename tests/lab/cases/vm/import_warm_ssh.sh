@@ -7,7 +7,7 @@ name=warm-ssh source=qemu+ssh://root@old:2222/system from=n1
 # shellcheck source=/dev/null
 . "$lab_home/lib/old_home.sh"
 top=a.qcow2
-no_job() { old_virsh domjobinfo | grep None; }
+no_job() { ! old_virsh backup-dumpxml; }
 is_shut_off() { old_virsh domstate | grep 'shut off'; }
 no_reader() { ! old pgrep -f '^python3 -I -c|^qemu-nbd'; }
 
@@ -22,10 +22,11 @@ ends_equal() { # METHOD
 }
 
 # The real ssh, whose output stands still in the first block until the file "go" is there.
+# ssh makes its input non-blocking, which without cat is the same socket as the output of dd.
 mkdir "$scratch/slow"
 cat >"$scratch/slow/ssh" <<END
 #!/bin/bash
-/usr/bin/ssh "\$@" | {
+cat | $scratch/client/ssh "\$@" | {
 	dd bs=1 count=100000 status=none
 	echo \$PPID >$scratch/stalled
 	until [[ -e $scratch/go ]]; do sleep 0.1; done
@@ -35,8 +36,7 @@ END
 chmod 755 "$scratch/slow/ssh"
 stall() { # OPTION...
 	rm -f "$scratch/stalled" "$scratch/go"
-	lab exec n1 env PATH="$scratch/slow:$PATH" "$LAB_BUILD/clusterctl/clusterctl" vm import --warm $source $name "$@" \
-		>"$scratch/slowly" 2>&1 &
+	warm_with "$scratch/slow" $source $name "$@" >"$scratch/slowly" 2>&1 &
 	stalled=$!
 	until_true "the pass stands still" test -s "$scratch/stalled"
 }
@@ -47,8 +47,8 @@ done_ old_virsh start
 until_true "it ticks" ticked $name 0 3
 
 note "refusals, and a plan"
-refused 1 'Connection refused' ctl vm import --warm qemu+ssh://root@old:2223/system $name
-refused 1 'failed to get domain' ctl vm import --warm $source other
+refused 1 'Connection refused' warm_with "$scratch/client" qemu+ssh://root@old:2223/system $name
+refused 1 'failed to get domain' warm_with "$scratch/client" $source other
 pass --plan
 equal "the size in the plan" $((64 << 20)) "$(of_pass 0 size_bytes)"
 done_ test ! -e "$shared/.clusterd/warm/$name"
@@ -58,14 +58,14 @@ equal "checkpoints with --compare" "" "$(old_virsh checkpoint-list --name)"
 note "clusterctl is killed in a pass, beside which no other runs"
 old_write 0 'write -P 2 30M 2M'
 stall
-has "the job" Backup "$(old_virsh domjobinfo)"
+has "the job" clusterd-warm "$(old_virsh backup-dumpxml || cat "$scratch/slowly")"
 refused 1 'another import' warm
 done_ lab exec n1 kill -KILL "$(cat "$scratch/stalled")"
 touch "$scratch/go"
 wait $stalled && fail "a killed pass ended well"
 until_true "the job has ended" no_job
 until_true "the reader has ended" no_reader
-equal "the files there" "a.qcow2 b.raw" "$(old ls $images | xargs)"
+equal "the files there" "a.qcow2 b.raw" "$(old ls "$images" | xargs)"
 ticks_on $name
 pass
 equal "how the next pass went" compared "$(of_pass 0 method)"
@@ -77,7 +77,7 @@ equal "how it went" tracked "$(of_pass 0 method)"
 equal "its checkpoints" 1 "$(old_virsh checkpoint-list --name | grep -c .)"
 old_write 0 'write -P 4 41M 4k'
 done_ old_virsh destroy
-done_ old qemu-io -c 'write -P 5 42M 4k' -c 'discard 3M 1M' $images/a.qcow2
+done_ old qemu-io -c 'write -P 5 42M 4k' -c 'discard 3M 1M' "$images/a.qcow2"
 done_ old_virsh start
 old_write 0 'write -P 6 43M 4k'
 ends_equal tracked
@@ -108,13 +108,13 @@ ends_equal tracked
 
 note "a snapshot within the image is reverted to, and deleted"
 done_ old_virsh destroy
-done_ old qemu-img snapshot -c inner $images/$top
+done_ old qemu-img snapshot -c inner "$images/$top"
 done_ old_virsh start
 old_write 0 'write -P 12 48M 4k'
 pass
 done_ old_virsh destroy
-done_ old qemu-img snapshot -a inner $images/$top
-done_ old qemu-img snapshot -d inner $images/$top
+done_ old qemu-img snapshot -a inner "$images/$top"
+done_ old qemu-img snapshot -d inner "$images/$top"
 ends_equal compared
 
 note "a disk is written to during the last pass; the import is given up"
@@ -123,7 +123,7 @@ done_ old_virsh destroy
 before=$(old_virsh dumpxml)
 stall --finish
 refused 1 'moved-to-clusterd' old_virsh start
-done_ old dd if=/dev/urandom of=$images/b.raw count=1 conv=notrunc
+done_ old dd if=/dev/urandom of="$images/b.raw" count=1 conv=notrunc
 touch "$scratch/go"
 wait $stalled && fail "the last pass ended well"
 has "the refusal" 'changed during the last pass .*b.raw' "$(cat "$scratch/slowly")"
@@ -138,6 +138,8 @@ pass --finish --stopped
 same_disk qcow2 $top $name/vda.raw
 same_disk raw b.raw $name/vdb.raw
 start_on $name n2
+done_ ctl vm disk add $name shared:1M
+has "its disks on record" "$name/vda.raw.*$name/vdb.raw.*$name/vdc.raw" "$(ctl vm dumpxml $name | tr -d '\n')"
 remove_vms
 refused 1 'moved-to-clusterd' old_virsh start
 forget_old_guest
