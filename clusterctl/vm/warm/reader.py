@@ -173,11 +173,11 @@ class Image(Nbd):
         # A lock would keep a guest that goes on at its home from starting again.
         name = "json:" + json.dumps(spec if is_last else dict(spec, **{"force-share": True}))
         try:
-            self.start(name, "none", bitmap)
+            self.start(spec, name, "none", bitmap)
         except Refusal:
-            self.start(name, "writeback", bitmap)  # some file systems have no direct I/O
+            self.start(spec, name, "writeback", bitmap)  # some file systems have no direct I/O
 
-    def start(self, name, cache, bitmap):
+    def start(self, spec, name, cache, bitmap):
         words = ["qemu-nbd", "-r", "-x", "disk", "--cache", cache]
         words += ["-B", bitmap] if bitmap else []
         connection = socket.socket(socket.AF_UNIX)
@@ -196,7 +196,7 @@ class Image(Nbd):
                 self.close()
                 errors.seek(0)
                 said = " ".join(errors.read(4000).decode(errors="replace").split())
-                raise Refusal(said.replace(name, "it") or str(error))
+                raise Refusal(said.replace(name, spec["file"]["filename"]) or str(error))
 
     def close(self):
         Nbd.close(self)
@@ -277,12 +277,21 @@ class Flat:
 class Disk:
     def __init__(self, name, spec):
         self.name, self.spec = name, spec
-        chain = json.loads(run("qemu-img", "info", "-U", "--backing-chain", "--output=json",
-                               "json:" + json.dumps(spec)))
-        self.info, self.files = chain[0], [self.file_of(image["filename"]) for image in chain]
-        while spec.get("backing"):
+        chain = []
+        while spec and "backing" in spec:
+            chain.append(self.ask({"driver": spec["driver"], "file": spec["file"]}))
             spec = spec["backing"]
-            self.files.append(spec["file"]["filename"])
+        if spec:
+            chain += self.ask(spec, "--backing-chain")
+        self.info, self.files = chain[0], [self.file_of(image["filename"]) for image in chain]
+
+    @staticmethod
+    def ask(spec, *options):
+        name = "json:" + json.dumps(spec)
+        try:
+            return json.loads(run("qemu-img", "info", "-U", "--output=json", *options, name))
+        except Refusal as error:
+            raise Refusal(str(error).replace(name, spec["file"]["filename"]))
 
     @staticmethod
     def file_of(name):
@@ -613,7 +622,7 @@ class Requests:
                 since.get("rested") in (None, stamp(disk.files[0])):
             why, mark = "its list of changes is lost, as after a crash", since["checkpoint"]
         elif since:
-            why = "its size or its files are not those of the last pass"
+            why = "its size or its files have changed in a way that is not tracked"
         if last or self.home.is_off():
             bitmaps = disk.info["format-specific"]["data"].get("bitmaps", [])
             if not any(one["name"] == mark and one["flags"] == ["auto"] for one in bitmaps):
@@ -622,6 +631,9 @@ class Requests:
             self.since = dict(since, rested=stamp(disk.files[0]))
             self.reading = Image(disk.spec, last, mark)
             return ""
+        if not mark:
+            # Old bitmaps may lie in a backing file, which must rest from now on.
+            self.home.forget("%s-%s-" % (OURS, disk.name))
         unfit, lineage = self.home.unfit_for_backup(disk), disk.lineage()
         if unfit:
             return unfit
