@@ -168,9 +168,12 @@ static const char *node_blocks_vm(const struct state *state, uint64_t ready, con
 		return MSG_PLACE_NO_DEFINITION;
 	if (strcmp(is->virt_type, "kvm") == 0 && !facts->kvm)
 		return MSG_PLACE_NO_KVM;
-	if (carry_stale_nodes(vm, is) & vm_phase_bit((uint32_t)node->id))
+	why = missing_requirement(state, vm, is, facts, room, size);
+	/* A node whose copy is on record has one, whatever its facts said last. */
+	if ((carry_stale_nodes(vm, is) & vm_phase_bit((uint32_t)node->id)) &&
+	    (!why || carry_left_on(vm, (uint32_t)node->id)))
 		return MSG_CARRY_STALE_THERE;
-	return missing_requirement(state, vm, is, facts, room, size);
+	return why;
 }
 
 /* The node reported that itself when it was to start the VM. */

@@ -318,6 +318,7 @@ static bool is_found(const Wire__Vm *vm, const struct report *report)
 static bool on_present(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
+	Wire__Carry *left = carry_left_on(vm, report->id);
 	bool found = is_found(vm, report);
 
 	/*
@@ -327,6 +328,9 @@ static bool on_present(struct apply *apply, const struct report *report)
 	if (vm_holds(vm, report->id) || (vm->look && vm->n_maybe) ||
 	    volume_cuts_off(apply->state, vm, report->id))
 		return false;
+	/* Other tools have started the guest from the old copy, which may hold writes now. */
+	if (left && left->step == WIRE__CARRY__STEP__MOVED)
+		left->keeps_both = true;
 	if (apply_vm_two_places(apply, vm, report->node))
 		return true;
 	if (!found) {

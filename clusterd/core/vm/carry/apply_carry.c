@@ -285,6 +285,9 @@ void apply_carries_node_removed(struct apply *apply, uint32_t node)
 		Wire__Vm *vm = record->n_carries ? apply_edit_vm(apply, record->id) : NULL;
 
 		for (size_t i = 0; vm && i < vm->n_carries; i++) {
+			/* The stale copy is the last one now: it stays, and so does its guard. */
+			if (vm->ran_on == node && carry_good_node(vm->carries[i]) == node)
+				vm->carries[i]->confirmed = false;
 			if (vm->carries[i]->from == node)
 				vm->carries[i]->from = 0;
 			if (vm->carries[i]->to == node)

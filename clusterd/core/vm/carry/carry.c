@@ -62,19 +62,32 @@ const Wire__Carry *carry_waiting_for(const Wire__Vm *vm, uint32_t node)
 	return NULL;
 }
 
+Wire__Carry *carry_left_on(const Wire__Vm *vm, uint32_t node)
+{
+	for (size_t i = 0; i < vm->n_carries; i++)
+		if (carry_is_over(vm->carries[i]) && carry_stale_node(vm->carries[i]) == node)
+			return vm->carries[i];
+	return NULL;
+}
+
+static bool is_carried_by(const Wire__Carry *carry, const Wire__Essence *essence)
+{
+	for (size_t i = 0; essence && i < carry->n_disks; i++)
+		if (host_resource_is_written(essence, carry->disks[i]->file))
+			return true;
+	return false;
+}
+
 uint64_t carry_stale_nodes(const Wire__Vm *vm, const Wire__Essence *essence)
 {
 	uint64_t nodes = 0;
 
-	for (size_t i = 0; essence && i < vm->n_carries; i++) {
+	for (size_t i = 0; i < vm->n_carries; i++) {
 		const Wire__Carry *carry = vm->carries[i];
-		uint32_t node = carry_stale_node(carry);
 
-		if (!carry_is_over(carry) || (carry->keeps_both && vm->ran_on == node))
-			continue;
-		for (size_t d = 0; d < carry->n_disks; d++)
-			if (host_resource_is_written(essence, carry->disks[d]->file))
-				nodes |= vm_phase_bit(node);
+		if (carry_is_over(carry) && is_carried_by(carry, essence))
+			nodes |= vm->ran_on ? ~vm_phase_bit(vm->ran_on)
+					    : vm_phase_bit(carry_stale_node(carry));
 	}
 	return nodes;
 }

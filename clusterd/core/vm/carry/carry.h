@@ -18,8 +18,8 @@
  *
  * Invariant: a carry is under way only while its VM is in COPYING, GO or ABORTING, where nothing
  * starts. The commit that ends these phases ends the carry, and sets Vm.ran_on to the good node.
- * The VM does not start on the other node while the carry is on record. That node deletes its copy
- * only after the good one has confirmed its own, and then the carry leaves the record.
+ * The VM starts only there while the carry is on record. The other node deletes its copy only
+ * after the good one has confirmed its own, and then the carry leaves the record.
  *
  * The carry of a plan changes no file, and is forgotten with its operation.
  */
@@ -42,8 +42,13 @@ uint32_t carry_stale_node(const Wire__Carry *carry);
 uint32_t carry_next(const Wire__Carry *carry, Wire__DomCarry__Work *ret_work);
 /* The carry that waits for this node, the oldest first; NULL: none does. */
 const Wire__Carry *carry_waiting_for(const Wire__Vm *vm, uint32_t node);
+/* The oldest carry whose stale copy is on this node; NULL: there is none. */
+Wire__Carry *carry_left_on(const Wire__Vm *vm, uint32_t node);
 
-/* The nodes with a stale copy of a disk that this hardware writes, bit n-1. */
+/*
+ * The nodes that may see a stale copy of a disk that this hardware writes, bit n-1. These are all
+ * but the good one, for a third node may have mounted the directory in which that copy lies.
+ */
 uint64_t carry_stale_nodes(const Wire__Vm *vm, const Wire__Essence *essence);
 
 /* Does a node lack a disk of the running VM that a carry might bring? */

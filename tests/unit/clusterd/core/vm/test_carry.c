@@ -10,12 +10,13 @@
 #include "messages/cluster.h"
 #include "tests/trace/copies.h"
 #include "tests/trace/world.h"
+#include "tests/trace/world_private.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
 
 #define VM COPIES_VM
 #define DEFINITION                                                                                 \
-	"<domain type='qemu'><name>" VM "</name><uuid>00000000-0000-4000-8000-000000000034</uuid>" \
+	"<domain type='qemu'><name>" VM "</name><uuid>%s</uuid>"                                   \
 	"<memory unit='MiB'>64</memory><os><type arch='x86_64' machine='pc'>hvm</type></os>"       \
 	"<devices><disk type='file' device='disk'><driver name='qemu' type='raw'/>"                \
 	"<source file='" COPIES_FILE "'/><target dev='vda' bus='virtio'/></disk></devices></domain>"
@@ -29,11 +30,14 @@ static struct world *world_with_local_disk(uint32_t level)
 {
 	struct world *world = world_new(3);
 	struct command_source source = { .node = 1, .random = 1, .who = "admin" };
-	json_t *json = json_pack("{s:s,s:s,s:[s]}", "do", "vm-add", "xml", DEFINITION,
-				 "preferred_owners", "n2");
+	char uuid[40], xml[600];
+	json_t *json;
 	_cleanup_(wire_freep) Wire__Command *command = NULL;
 	struct api_error refusal;
 
+	world_uuid(VM, uuid);
+	snprintf(xml, sizeof(xml), DEFINITION, uuid);
+	json = json_pack("{s:s,s:s,s:[s]}", "do", "vm-add", "xml", xml, "preferred_owners", "n2");
 	copies_reset(2);
 	if (level > FEATURE_FIRST)
 		world_raise_level(world, level);
@@ -237,6 +241,81 @@ static void test_unmanaged_keeps_both(void)
 	world_free(world);
 }
 
+/* n1 has the file, too, as by a mount of the destination's directory, where half a copy lies. */
+static void test_third_node(void)
+{
+	struct world *world = world_with_local_disk(FEATURE_CARRY);
+
+	world_copy_slowly(world, true);
+	carry_to(world, 3);
+	world_settle(world, 1000);
+	world_kill_node(world, 2);
+	world_settle(world, REST_MS);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->phase, WIRE__VM__PHASE__OFF);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->last_node, 2);
+	world_start_node(world, 2);
+	world_settle(world, REST_MS);
+	CU_ASSERT(world_has(world, VM, 2));
+	check_one_copy(world);
+	world_free(world);
+}
+
+static void remove_n3(struct world *world)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__FenceRemove fence = WIRE__FENCE_REMOVE__INIT;
+	Wire__NodeRemove remove = WIRE__NODE_REMOVE__INIT;
+
+	fence.name = (char *)"bmc-n3";
+	command.body_case = WIRE__COMMAND__BODY_FENCE_REMOVE;
+	command.fence_remove = &fence;
+	world_ask(world, 1, &command);
+	remove.name = (char *)"n3";
+	command.body_case = WIRE__COMMAND__BODY_NODE_REMOVE;
+	command.node_remove = &remove;
+	world_ask(world, 1, &command);
+	world_settle(world, 100000);
+	CU_ASSERT_PTR_NULL_FATAL(state_node(core_state(world_core(world, 1)), 3));
+}
+
+/* The stale copy is the last one then: it is neither deleted nor started from. */
+static void test_good_node_removed(void)
+{
+	struct world *world = world_with_local_disk(FEATURE_CARRY);
+
+	carry_to(world, 3);
+	while (world_vm(world, VM)->phase != WIRE__VM__PHASE__RESUMING)
+		world_tick(world);
+	world_stop_agent(world, 2);
+	world_settle(world, 1000);
+	CU_ASSERT_FATAL(world_vm(world, VM)->carries[0]->confirmed);
+	world_kill_node(world, 3);
+	world_settle(world, REST_MS);
+	remove_n3(world);
+	world_start_agent(world, 2);
+	world_settle(world, REST_MS);
+	CU_ASSERT(copies_nodes() & 2);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->n_carries, 1);
+	CU_ASSERT_EQUAL(world_runs(world, VM), 0);
+	world_free(world);
+}
+
+/* Other tools start it at the source, which has just handed it over. */
+static void test_started_from_old_copy(void)
+{
+	struct world *world = world_with_local_disk(FEATURE_CARRY);
+
+	carry_to(world, 3);
+	while (world_vm(world, VM)->phase != WIRE__VM__PHASE__RESUMING)
+		world_tick(world);
+	world_stop_agent(world, 3);
+	world_settle(world, 1000);
+	world_run_by_hand(world, 2, VM, true);
+	world_settle(world, 1000);
+	CU_ASSERT(world_vm(world, VM)->carries[0]->keeps_both);
+	world_free(world);
+}
+
 static void test_refusals(void)
 {
 	struct world *world = world_with_local_disk(FEATURE_FIRST);
@@ -255,4 +334,7 @@ UNIT_MAIN("clusterd/core/vm/carry", { "deaths", test_deaths },
 	  { "at once back", test_at_once_back }, { "plan", test_plan },
 	  { "silent destination", test_silent_destination },
 	  { "waits for its turn", test_waits_for_turn },
-	  { "unmanaged keeps both", test_unmanaged_keeps_both }, { "refusals", test_refusals })
+	  { "unmanaged keeps both", test_unmanaged_keeps_both },
+	  { "a third node", test_third_node }, { "good node removed", test_good_node_removed },
+	  { "started from the old copy", test_started_from_old_copy },
+	  { "refusals", test_refusals })
