@@ -154,8 +154,8 @@ int disk_copy_tag(const struct disk_copy *copy, struct buf *why)
 
 static int say_taken(const Wire__CarriedDisk *disk, struct buf *why)
 {
-	buf_printf(why, "%s exists already, and is never overwritten: move that file away, or "
-		   "choose another node", disk->file);
+	buf_printf(why, "%s exists already, and is never overwritten: choose another node, or move "
+		   "that file away unless a mount makes it the VM's own disk", disk->file);
 	return -EEXIST;
 }
 
@@ -280,6 +280,9 @@ int disk_copy_confirm(const struct disk_copy *copy, struct buf *why)
 		_cleanup_(freep) char *tag = tag_of(copy, i);
 		int r = layer_file_sync(disk->file);
 
+		/* A forced cluster may not know that this copy is gone, and deletes none. */
+		if (r == -ENOENT && copy->carry->keeps_both)
+			continue;
 		/* Without the disk's name, the tag may be the last one of the good copy. */
 		if (r < 0)
 			return say_error(why, "confirmed as the good copy", disk->file, r);

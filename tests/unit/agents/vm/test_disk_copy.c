@@ -76,6 +76,8 @@ static void test_made_and_dropped(void)
 		CU_ASSERT_EQUAL(disk_copy_drop(&scene.destination, &scene.said), 0);
 	CU_ASSERT_EQUAL(count_names(&scene), 0);
 	CU_ASSERT_EQUAL(disk_copy_confirm(&scene.destination, &scene.said), -ENOENT);
+	scene.carry.keeps_both = true;
+	CU_ASSERT_EQUAL(disk_copy_confirm(&scene.destination, &scene.said), 0);
 	scene_end(&scene);
 }
 
