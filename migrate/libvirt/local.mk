@@ -11,6 +11,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/block_inactive.h \
 	%D%/connection.c \
 	%D%/connection.h \
+	%D%/copy_sockets.c \
+	%D%/copy_sockets.h \
 	%D%/dirty_rate.c \
 	%D%/dirty_rate.h \
 	%D%/disk_error.c \

@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "domain/hardware.h"
 #include "migrate/libvirt/connection.h"
+#include "migrate/libvirt/copy_sockets.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/mount_list.h"
@@ -36,6 +37,7 @@ enum {
 	MAX_PARAMS = 8,
 	HELD_MIB_S = 1,
 	DISK_RATE_MS = 1000,
+	DISK_SILENCE_MS = 20000, /* a silent destination may hold the guest for so long */
 	OUTLIVED_MS = 5000, /* longer than keepalives take to find out that libvirtd hangs */
 };
 /* The most that libvirt takes, and what it has by itself: no limit. */
@@ -62,6 +64,7 @@ struct watcher {
 	uint64_t processed, remaining;
 	uint64_t disk_done;
 	uint64_t disk_rate, disk_rate_done, disk_rate_ms; /* and when that was last computed */
+	struct copy_sockets sockets;
 
 	uint64_t begun_ms, told_ms;
 	bool held;
@@ -489,6 +492,7 @@ static void watch_once(struct watcher *w)
 	virConnectPtr conn;
 	uint64_t now_ms;
 
+	copy_sockets_limit(&w->sockets, DISK_SILENCE_MS);
 	if (!reaches_libvirt(w, &conn) || connection_domain(conn, w->move->uuid, &domain) < 0)
 		return;
 	look_at_job(w, domain);
@@ -528,6 +532,7 @@ static int watcher_start(struct watcher *w, const struct migration *move, bool h
 			 virDomainPtr domain)
 {
 	virConnectPtr conn;
+	pid_t pid;
 	int r;
 
 	*w = (struct watcher){
@@ -546,9 +551,13 @@ static int watcher_start(struct watcher *w, const struct migration *move, bool h
 		w->lost_ms = w->begun_ms;
 	if (w->pause.most_ms)
 		set_pause(w, domain, migration_progress_pause_next(&w->pause, w->begun_ms));
+	if (move->carry && qemu_process_find(move->uuid, &pid) == 0)
+		copy_sockets_begin(&w->sockets, pid);
 	r = pthread_create(&w->thread, NULL, migration_watch_thread, w);
-	if (r != 0)
+	if (r != 0) {
 		connection_close(&w->link);
+		copy_sockets_free(&w->sockets);
+	}
 	return -r;
 }
 
@@ -559,17 +568,18 @@ static void watcher_stop(struct watcher *w)
 	pthread_cond_signal(&w->ended_cond);
 	pthread_mutex_unlock(&w->lock);
 	pthread_join(w->thread, NULL);
+	copy_sockets_free(&w->sockets);
 }
 
+/*
+ * Disks go without SYNCHRONOUS_WRITES: with it each write of the guest would wait for the network,
+ * and QEMU would keep no dirty bitmap while the mirror starts.
+ */
 static unsigned move_flags(const struct migration *move, bool unsafe)
 {
-	/* A guest whose writes wait for both nodes cannot outrun the copy (libvirt 8.0). */
-	const unsigned with_disks =
-		VIR_MIGRATE_NON_SHARED_DISK | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
-
 	return VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
 	       VIR_MIGRATE_ABORT_ON_ERROR | (move->tls ? VIR_MIGRATE_TLS : 0) |
-	       (unsafe ? VIR_MIGRATE_UNSAFE : 0) | (move->carry ? with_disks : 0);
+	       (unsafe ? VIR_MIGRATE_UNSAFE : 0) | (move->carry ? VIR_MIGRATE_NON_SHARED_DISK : 0);
 }
 
 /* Without a name libvirt would copy all disks, and the shared ones onto themselves. */

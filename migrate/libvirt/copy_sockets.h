@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The connections over which QEMU copies disks. libvirt gives them no time limit, and QEMU waits
+ * for their answers even to end the copy. A destination that falls silent would so hold the guest
+ * until TCP gives up, a quarter of an hour later.
+ */
+#ifndef MIGRATE_LIBVIRT_COPY_SOCKETS_H
+#define MIGRATE_LIBVIRT_COPY_SOCKETS_H
+
+#include <stddef.h>
+#include <sys/types.h>
+
+struct copy_sockets {
+	pid_t pid;
+	ino_t *seen;
+	size_t seen_n;
+};
+
+/* Notes the sockets that the process has before the copy: those are left alone. */
+void copy_sockets_begin(struct copy_sockets *sockets, pid_t pid);
+/*
+ * Its new TCP connections end after so long a silence, if the kernel lets us at them. That includes
+ * a console that is opened meanwhile: only libvirt knows the address and the port of the copy.
+ */
+void copy_sockets_limit(const struct copy_sockets *sockets, unsigned silence_ms);
+void copy_sockets_free(struct copy_sockets *sockets);
+
+#endif
