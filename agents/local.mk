@@ -106,6 +106,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/snapshot/layer_file.c \
 	%D%/vm/snapshot/layer_file.h \
 	%D%/vm/snapshot/merge.c \
+	%D%/vm/snapshot/mirror_fault.c \
+	%D%/vm/snapshot/mirror_fault.h \
 	%D%/vm/snapshot/request.c \
 	%D%/vm/snapshot/start.c \
 	%D%/vm/snapshot/start.h \

@@ -84,7 +84,8 @@ static bool would_end(virConnectPtr conn, const char *uuid)
 	pid_t pid;
 
 	return inactive_is(conn, uuid) &&
-	       (qemu_process_find(uuid, &pid) < 0 || qemu_version_of(pid) < MOVES_INACTIVE);
+	       (qemu_process_find(uuid, &pid) < 0 ||
+		qemu_version_of(pid) < QEMU_VERSION(MOVES_INACTIVE, 0, 0));
 }
 
 /* False: answered, QEMU would end the guest instead. */

@@ -13,9 +13,11 @@ enum { ANSWER_MS = 3000, ANSWER_MAX = 1000, PATH_SIZE = 32 };
 
 unsigned qemu_version_read(const char *said)
 {
-	unsigned major, minor;
+	unsigned major, minor, micro = 0;
 
-	return sscanf(said, "QEMU emulator version %u.%u", &major, &minor) == 2 ? major : 0;
+	if (sscanf(said, "QEMU emulator version %3u.%3u.%3u", &major, &minor, &micro) < 2)
+		return 0;
+	return QEMU_VERSION(major, minor, micro);
 }
 
 /*

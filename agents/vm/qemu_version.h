@@ -5,10 +5,10 @@
 
 #include <sys/types.h>
 
-/*
- * The major version, 10 for 10.0.2; 0: it is not known. Its program is asked, which may take some
- * milliseconds.
- */
+/* As libvirt writes versions. */
+#define QEMU_VERSION(major, minor, micro) ((major) * 1000000u + (minor) * 1000u + (micro))
+
+/* 0: it is not known. Its program is asked, which may take some milliseconds. */
 unsigned qemu_version_of(pid_t pid);
 
 /* The same, from the output of --version. */

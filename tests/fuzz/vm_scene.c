@@ -460,7 +460,7 @@ int write_lock_is_held(pid_t pid)
 
 unsigned qemu_version_of(pid_t pid)
 {
-	return fuzz_below(&scene.script, 2) ? 7 : 10;
+	return fuzz_below(&scene.script, 2) ? QEMU_VERSION(7, 2, 0) : QEMU_VERSION(10, 0, 9);
 }
 
 int chain_check_state(const char *xml, char *ret_why, size_t why_size)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "agents/vm/carry/disk_copy.h"
+#include "agents/vm/snapshot/mirror_fault.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "domain/hardware.h"
@@ -72,6 +73,10 @@ static int measure_guest(virConnectPtr conn, const char *uuid, const char *const
 		buf_printf(why, "its definition cannot be read: %s",
 			   xml ? unread : connection_error());
 		return -EIO;
+	}
+	if (mirror_fault_threatens(domain, uuid, unread, sizeof(unread))) {
+		buf_append_str(why, unread);
+		return -EOPNOTSUPP;
 	}
 	found->disks = mem_new_array(Wire__CarriedDisk *, live->n_disks);
 	for (size_t i = 0; r == 0 && i < live->n_disks; i++) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* QEMU's job on a disk, as merges and copies both watch and end it. */
+#include "agents/vm/snapshot/mirror_fault.h"
 #include "agents/vm/snapshot/work.h"
 #include "process/clock.h"
 
@@ -17,6 +18,18 @@ struct vm_disk_job *snapshot_work_job(const struct snapshot_work *work)
 bool snapshot_work_is_stopped_by_disk(const struct snapshot_work *work)
 {
 	return work->state == VIR_DOMAIN_PAUSED && work->reason == VIR_DOMAIN_PAUSED_IOERROR;
+}
+
+bool snapshot_work_may_mirror(const struct snapshot_work *work, struct outcome *ret_end)
+{
+	char why[VM_WHY_SIZE];
+
+	if ((work->state == VIR_DOMAIN_PAUSED && !work->order->runs) ||
+	    !mirror_fault_threatens(work->domain, work->request->guest->uuid, why, sizeof(why)))
+		return true;
+	outcome_set(ret_end, OUTCOME_REFUSED,
+		    "%s; or repeat this while it is paused or stopped", why);
+	return false;
 }
 
 void snapshot_work_pivot(struct snapshot_work *work, const char *target, struct outcome *ret_end)

@@ -167,7 +167,8 @@ static void begin_job(struct merge *merge, bool is_newest)
 {
 	const Wire__SnapshotLayer *layer = merge->layer;
 
-	if (!merge_has_room(merge))
+	if (!merge_has_room(merge) ||
+	    (is_newest && !snapshot_work_may_mirror(merge->work, &merge->end)))
 		return;
 	merge->kept->was_stopped = snapshot_work_is_stopped_by_disk(merge->work);
 	if (virDomainBlockCommit(merge->work->domain, layer->target, layer->below,

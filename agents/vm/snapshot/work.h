@@ -40,6 +40,8 @@ enum {
 /* The notes on the job of this order; empty at its first request. */
 struct vm_disk_job *snapshot_work_job(const struct snapshot_work *work);
 bool snapshot_work_is_stopped_by_disk(const struct snapshot_work *work);
+/* False with a refusal in ret_end: its QEMU could miss writes of the guest. */
+bool snapshot_work_may_mirror(const struct snapshot_work *work, struct outcome *ret_end);
 /* Pauses the guest, and has it change to the job's image; ret_end gets a failure. */
 void snapshot_work_pivot(struct snapshot_work *work, const char *target, struct outcome *ret_end);
 /* Once a second; false: it is not yet time. id: of the move or the snapshot. */

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agents/vm/snapshot/mirror_fault.h"
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
 
@@ -19,17 +20,29 @@ static void test_read(void)
 {
 	static const struct {
 		const char *said;
-		unsigned major;
+		unsigned version;
 	} cases[] = {
-		{ "QEMU emulator version 7.2.19 (Debian 1:7.2+dfsg-7)\nCopyright", 7 },
-		{ "QEMU emulator version 10.0.2\n", 10 },
+		{ "QEMU emulator version 7.2.19 (Debian 1:7.2+dfsg-7)\nCopyright", 7002019 },
+		{ "QEMU emulator version 10.0.2\n", 10000002 },
 		{ "QEMU emulator version\n", 0 },
 		{ "sleep (GNU coreutils) 9.1\n", 0 },
 		{ "", 0 },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		CU_ASSERT_EQUAL(qemu_version_read(cases[i].said), cases[i].major);
+		CU_ASSERT_EQUAL(qemu_version_read(cases[i].said), cases[i].version);
+}
+
+static void test_mirror_fault(void)
+{
+	static const unsigned long with[] = { 8002000, 9002004, 10000008, 10001004, 10002001 };
+	static const unsigned long without[] = { 0, 7002019, 8001005, 10000009, 10001005, 10002002,
+						 11000000 };
+
+	for (size_t i = 0; i < ARRAY_SIZE(with); i++)
+		CU_ASSERT(mirror_fault_is_in(with[i]));
+	for (size_t i = 0; i < ARRAY_SIZE(without); i++)
+		CU_ASSERT(!mirror_fault_is_in(without[i]));
 }
 
 static pid_t begin(char *const *argv)
@@ -61,7 +74,7 @@ static void test_of_process(void)
 	if (access(QEMU, X_OK) < 0)
 		return;
 	pid = begin(qemu);
-	CU_ASSERT(qemu_version_of(pid) >= 7);
+	CU_ASSERT(qemu_version_of(pid) >= QEMU_VERSION(7, 0, 0));
 	end(pid);
 }
 
@@ -84,12 +97,14 @@ static void test_of_stranger(void)
 	waitpid(pid, NULL, 0);
 	CU_ASSERT_EQUAL(chmod(path, 0755), 0);
 	pid = begin(qemu);
-	CU_ASSERT(qemu_version_of(pid) >= 7);
+	CU_ASSERT(qemu_version_of(pid) >= QEMU_VERSION(7, 0, 0));
 	CU_ASSERT_EQUAL(chmod(path, 0775), 0);
 	CU_ASSERT_EQUAL(qemu_version_of(pid), 0);
 	end(pid);
 	fake_root_remove(root);
 }
 
-UNIT_MAIN("agents/vm/qemu_version", { "read", test_read }, { "of_process", test_of_process },
+UNIT_MAIN("agents/vm/qemu_version", { "read", test_read },
+	  { "mirror fault", test_mirror_fault },
+	  { "of_process", test_of_process },
 	  { "of_stranger", test_of_stranger })
