@@ -2,7 +2,6 @@
 """Talks to vm agents in the nodes of a lab, for tests that want to see them work on real guests."""
 import json
 import os
-import queue
 import subprocess
 import threading
 import time

@@ -182,7 +182,7 @@ class Proof:
         guest = Guest(self.lab, "web1")
         a = self.agent("n1", guest)
         slow = "/etc/libvirt/hooks/qemu.d/slow"
-        self.lab.run("n1", "sh", "-c", f"""mkdir -p ${{0%/*}}
+        self.lab.run("n1", "sh", "-c", """mkdir -p ${0%/*}
             printf '#!/bin/sh\\n[ "$2" != start ] || sleep 3\\n' >$0; chmod +x $0""", slow)
         self.lab.command("service", "n1", "restart", "libvirtd")
         try:

@@ -25,6 +25,7 @@
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
 #include "tests/fault/fail_allocation.h"
+#include "tests/trace/copies.h"
 #include "tests/trace/images.h"
 #include "tests/trace/eager_core.h"
 #include "tests/trace/world_private.h"
@@ -398,6 +399,27 @@ static void tell_snapshot(void)
 	ask("{'vm_remove': {'name': '" IMAGES_VM "'}}");
 }
 
+static void tell_carry(void)
+{
+	_cleanup_(freep) char *add = NULL;
+	char uuid[40];
+
+	world_uuid(COPIES_VM, uuid);
+	add = mem_printf("{'vm_add': {'vm': {'name': '" COPIES_VM "', 'uuid': '%s', "
+			 "'wanted': 'running', 'preferred_owners': [2], 'xml': '<domain/>', "
+			 "'essence': {'memory_mib': 64, 'vcpus': 1, 'virt_type': 'qemu', 'disks': "
+			 "[{'target': 'vda', 'kind': 'file', 'format': 'raw', "
+			 "'source': '" COPIES_FILE "'}]}}}}", uuid);
+	copies_reset(2);
+	ask(add);
+	pass(5000);
+	ask("{'vm_move': {'name': '" COPIES_VM "', 'to': 1, 'how': 'live', 'with_disks': true}}");
+	pass(5000);
+	ask("{'vm_want': {'name': '" COPIES_VM "', 'wanted': 'stopped', 'force': true}}");
+	pass(3000);
+	ask("{'vm_remove': {'name': '" COPIES_VM "'}}");
+}
+
 static void tell_story(void)
 {
 	_cleanup_(freep) char *live = NULL, *needs = NULL;
@@ -443,6 +465,7 @@ static void tell_story(void)
 	ask_at(vm("aa")->owner, needs);
 	tell_hang();
 	tell_snapshot();
+	tell_carry();
 	ask("{'fence_add': {'fence': {'name': 'plug', 'agent': 'fence_test', 'targets': "
 	    "[{'node': 2}]}}}");
 	ask("{'fence_test': {'name': 'plug', 'node': 2}}");

@@ -5,7 +5,7 @@ import subprocess
 
 from benchlib import Tail, wait_for
 from campaign_faults import fenced_by
-from campaign_plan import DESTINATION, SOURCE, UNPLUGGED
+from campaign_plan import SOURCE, UNPLUGGED
 from query import Query
 
 # A report was under way when its node was struck.
