@@ -64,7 +64,7 @@ struct vm_disk_job {
 	bool is_synchronous; /* of a copy: the guest's writes wait for both images */
 	uint64_t least_left, least_done, least_ms; /* when it last came nearer to its end */
 	uint64_t done, done_ms; /* when it last did anything */
-	uint64_t told_done, told_ms;
+	uint64_t first_done, first_ms, told_ms; /* of its progress */
 };
 
 struct guest {

@@ -80,6 +80,8 @@ static const struct phrase {
 	{ "vm template", "vm set NAME template=yes" },
 	{ "vm checkpoint", "vm snapshot add" },
 	{ "vm rollback", "vm snapshot revert" },
+	{ "vm move-disk", "vm disk move" },
+	{ "vm snapshot rollback", "vm snapshot revert" },
 	{ "vm snapshot-create-as", "vm snapshot add" },
 	{ "vm snapshot-revert", "vm snapshot revert" },
 	{ "vm listsnapshot", "vm snapshot list" },

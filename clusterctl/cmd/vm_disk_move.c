@@ -12,10 +12,12 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/vm/image_size.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
+#include "domain/volume_path.h"
 
 enum { MIB = 1 << 20, EXTENT = 4 * MIB };
 
@@ -150,6 +152,38 @@ static bool disk_move_prepare(struct ctl *ctl, const struct cli_call *call, stru
 	return !volume_disk_is_for(move->volume) || place_device(move, ret_error);
 }
 
+static bool is_on_any_volume(const struct disk_move *move)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(move->volumes, i, volume) {
+		const char *target = field_text(volume, "target");
+
+		if (domain_path_on_volume(field_text(move->disk, "source"), &target, 1, NULL))
+			return true;
+	}
+	return false;
+}
+
+static void add_move_warnings(const struct disk_move *move, json_t *verdict)
+{
+	_cleanup_(freep) char *missing = show_texts(json_object_get(move->volume, "missing_on"));
+	json_t *warnings = json_array();
+
+	json_array_extend(warnings, json_object_get(verdict, "warnings"));
+	if (*missing)
+		json_array_append_new(warnings,
+				      json_sprintf("%s cannot run on %s afterwards, where volume "
+						   "%s is missing", move->vm, missing,
+						   field_text(move->volume, "name")));
+	if (!is_on_any_volume(move))
+		json_array_append_new(warnings,
+				      json_sprintf("%s lies on no volume, and is not deleted",
+						   field_text(move->disk, "source")));
+	json_object_set_new(verdict, "warnings", warnings);
+}
+
 static void add_plan_steps(const struct disk_move *move, json_t *verdict)
 {
 	char size[TEXT_QUANTITY_SIZE], used[TEXT_QUANTITY_SIZE];
@@ -162,7 +196,7 @@ static void add_plan_steps(const struct disk_move *move, json_t *verdict)
 				    field_is(move->record, "wanted", "stopped")
 					    ? "with the VM started but its processors stopped"
 					    : "and the guest paused for a moment at the end"));
-	if (move->size.used)
+	if (move->size.used && !json_array_size(json_object_get(move->disk, "chain")))
 		json_array_append_new(steps,
 				      json_sprintf("It has %s, and takes %s now.",
 						   text_format_bytes(size, move->size.bytes),
@@ -225,6 +259,7 @@ int cmd_vm_disk_move(struct ctl *ctl, const struct cli_call *call)
 		if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
 			return ctl_fail(ctl, &error);
 		add_plan_steps(&move, verdict);
+		add_move_warnings(&move, verdict);
 		return change_finish(ctl, verdict, &change);
 	}
 	if (!new_disks_make(&move.device, ctl, &error))
@@ -234,6 +269,7 @@ int cmd_vm_disk_move(struct ctl *ctl, const struct cli_call *call)
 			new_disks_undo(&move.device);
 		return ctl_fail(ctl, &error);
 	}
+	add_move_warnings(&move, verdict);
 	exit = change_finish(ctl, verdict, &change);
 	disk_move_clean_up(ctl, &move, exit);
 	return exit;

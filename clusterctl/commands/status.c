@@ -55,7 +55,7 @@ static const struct cli_command commands[] = {
 		.args = { { "ID", CLI_OPERATION, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_operation_cancel,
-		.brief = "cancel a migration by its number",
+		.brief = "cancel a migration, a merge or a move by its number",
 		.help = "Cancels a migration, like vm cancel.",
 		.example = "  clusterctl operation cancel 42",
 	},

@@ -428,7 +428,8 @@ static const struct cli_command commands[] = {
 		.run = cmd_vm_disk_move,
 		.brief = "move a disk to another volume, also while the VM runs",
 		.help = "Copies a disk to a volume, has the VM use the copy, and deletes the old "
-			"image. clusterctl vm cancel ends it, and the disk stays where it was.",
+			"image if that lies on a volume. clusterctl vm cancel ends it, and the "
+			"disk stays where it was.",
 		.example = "  clusterctl vm disk move web1 vda data2\n"
 			   "  clusterctl vm disk move web1 vda data1 --format qcow2 --rate 100M",
 	},

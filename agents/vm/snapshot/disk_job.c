@@ -75,11 +75,15 @@ bool snapshot_work_tell_progress(const struct snapshot_work *work, uint64_t id,
 	progress.job = id;
 	progress.total = job->end;
 	progress.done = job->cur;
-	if (kept->told_ms && job->cur > kept->told_done)
-		progress.rate = (job->cur - kept->told_done) * 1000 / (now_ms - kept->told_ms);
+	/* QEMU keeps to a limit by bursts and long pauses, so the rate is that of the whole job. */
+	if (!kept->told_ms) {
+		kept->first_ms = now_ms;
+		kept->first_done = job->cur;
+	} else if (job->cur > kept->first_done) {
+		progress.rate = (job->cur - kept->first_done) * 1000 / (now_ms - kept->first_ms);
+	}
 	progress.eta_ms = progress.rate ? disk_job_left(job) * 1000 / progress.rate : 0;
 	kept->told_ms = now_ms;
-	kept->told_done = job->cur;
 	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
 	news.progress = &progress;
 	if (!channel_is_backlogged(work->request->agent->channel))

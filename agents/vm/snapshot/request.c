@@ -138,6 +138,8 @@ static void snapshot_answer(struct snapshot_work *work, struct libvirt_connectio
 		guest_unlock(request->guest);
 	}
 	guest_tell_live(request->agent, request->guest, link);
+	if (work->order->step == STEP(RESUME))
+		vm_own_disks_queue(request->agent);
 	reply->code = request_code(work->outcome.code);
 	reply->frozen = work->frozen;
 	reply->memory = work->memory;

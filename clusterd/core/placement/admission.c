@@ -307,10 +307,11 @@ static void say_cover(const struct loss *loss, struct buf *text)
 			 "admission %u", loss->losses > 1 ? "nodes died" : "a node died",
 			 loss->losses);
 	else if (loss->losses == 1)
-		add_part(text, "any node may die then: every VM finds a place on the others");
+		add_part(text, "any node may die then: every VM that others may run finds a place");
 	else
-		add_part(text, "%sany %u nodes may die at once then: every VM finds a place on the "
-			 "others", loss->proven ? "" : "as far as was tried, ", loss->losses);
+		add_part(text, "%sany %u nodes may die at once then: every VM that others may "
+			 "run finds a place", loss->proven ? "" : "as far as was tried, ",
+			 loss->losses);
 }
 
 Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,

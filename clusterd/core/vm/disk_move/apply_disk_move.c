@@ -34,8 +34,8 @@ static bool old_image_may_go(struct apply *apply, const Wire__Vm *vm, const Wire
 		if (!vm->carries[i]->confirmed)
 			return REFUSED(BUSY, MSG_VM_BUSY, vm->name);
 	if (snapshots_on_disk(vm, move->target))
-		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_DISK_KEPT, move->target, vm->name,
-			       snapshots_on_disk(vm, move->target));
+		return REFUSED(WRONG_STATE, MSG_DISK_MOVE_HAS_SNAPSHOTS, move->target, vm->name,
+			       vm->name);
 	return !other || REFUSED(WRONG_STATE, MSG_DISK_MOVE_UNFIT, move->target, vm->name, why);
 }
 

@@ -56,7 +56,7 @@ refused 3 "there is no volume" ctl vm disk move $name vda third
 refused 1 "raw or qcow2" ctl vm disk move $name vda second --format vmdk
 refused 1 "rate is in bytes a second" ctl vm disk move $name vda second --rate fast
 done_ ctl vm snapshot add $name one
-refused 1 "has 1 snapshot" ctl vm disk move $name vda second
+refused 1 "has snapshots, which cannot move" ctl vm disk move $name vda second
 done_ ctl vm snapshot remove $name one
 on_owner bash -c 'mkdir /var/small && mount -t tmpfs -o size=4m small /var/small'
 via=$(owner $name)

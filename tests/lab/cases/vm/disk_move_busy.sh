@@ -24,6 +24,7 @@ steps_on
 
 note "the guest outruns the copy"
 write_vdb 8 24
+has "the plan" "is not deleted" "$(ctl vm disk move $name vdb second --plan 2>&1)"
 done_ ctl vm disk move $name vdb second --rate 1M --no-wait
 until_true "it has moved" is_over_while_written
 has "its disk" "^/var/second/" "$(disk_of $name vdb)"
@@ -37,6 +38,8 @@ note "a guest that a full volume has stopped goes on when its disk has left that
 lab exec n2 bash -c 'mkdir /var/small && mount -t tmpfs -o size=40m small /var/small'
 via=n2
 done_ ctl volume add small dir:/var/small --declared-shared --no-wait
+is_warned_of() { [[ $(ctl vm disk move $name vda small --plan 2>&1) == *"cannot run on n1, n3 afterwards"* ]]; }
+until_true "the plan says that the other nodes lack it" is_warned_of
 until_true "it is on the small volume" ctl vm disk move $name vda small --format qcow2
 lab exec n2 bash -c 'head -c 64M /dev/zero >/var/small/filler' 2>/dev/null || true
 until_true "it stands still for want of room" is_stopped

@@ -225,7 +225,7 @@ static void test_by_itself(void)
 	world_free(world);
 }
 
-#define ANY_NODE "any node may die then: every VM finds a place on the others"
+#define ANY_NODE "any node may die then: every VM that others may run finds a place"
 
 static void plan_vms(struct world *world)
 {

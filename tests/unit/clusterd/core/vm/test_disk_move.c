@@ -8,7 +8,6 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/cluster.h"
 #include "messages/disk_move.h"
-#include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
@@ -200,7 +199,7 @@ static void test_refusals(void)
 	REFUSED(move_as(world, "vda", "shared", "vmdk"), MSG_VM_DISK_FORMAT);
 	request(world, "vm-snapshot-add", json_pack("{s:s,s:s}", "name", VM, "snapshot", "a"));
 	world_settle(world, 1000);
-	REFUSED(move_as(world, "vda", "shared", "raw"), MSG_SNAPSHOT_DISK_KEPT);
+	REFUSED(move_as(world, "vda", "shared", "raw"), MSG_DISK_MOVE_HAS_SNAPSHOTS);
 	CU_ASSERT(!world_vm(world, VM)->disk_move);
 	world_free(world);
 }
