@@ -373,7 +373,7 @@ static void add_nics(struct guest *guest, const struct import_told *told)
 			guest->nics[n++] = (struct template_nic){
 				told->bridges[i], told->described->nics[i].mac,
 				told->described->nics[i].model, told->described->nics[i].unplugged,
-				told->described->nics[i].pci_slot
+				guest->import.bring ? told->described->nics[i].pci_slot : 0
 			};
 	guest->spec.nics = guest->nics;
 	guest->spec.nics_n = n;
