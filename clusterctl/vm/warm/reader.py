@@ -3,13 +3,14 @@
 
 clusterctl sends it through stdin, so nothing is installed there. It answers each request, a line
 of JSON, with such a line; "bytes" says how many raw bytes follow. reader.h lists the requests.
-Python 3.5 must understand it, which is that of ESXi 6.5.
+Python 3.5 must understand it, which is that of ESXi 6.5; so newer annotations are in quotes.
 """
 
 import hashlib
 import json
 import os
 import re
+import shlex
 import signal
 import socket
 import struct
@@ -18,6 +19,11 @@ import sys
 import tempfile
 import threading
 import time
+
+TYPE_CHECKING = False  # these modules need not be there
+if TYPE_CHECKING:
+    from typing import IO, Callable
+    from xml.etree.ElementTree import Element
 
 BLOCK = 256 * 1024  # WARM_BLOCK
 ZEROS = bytes(BLOCK)
@@ -31,7 +37,7 @@ class Refusal(Exception):
     pass
 
 
-def run(*words):
+def run(*words: str) -> str:
     try:
         done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=dict(os.environ, LC_ALL="C.UTF-8"))
@@ -43,14 +49,14 @@ def run(*words):
     return done.stdout.decode(errors="replace")
 
 
-def text_file(text):
+def text_file(text: str) -> "IO[bytes]":
     file = tempfile.NamedTemporaryFile(prefix=OURS)
     file.write(text.encode())
     file.flush()
     return file
 
 
-def read_text(path):
+def read_text(path: str) -> str:
     with open(path, "rb") as file:
         text = file.read(1 << 20)
     if b"\0" in text.rstrip(b"\0"):
@@ -58,12 +64,12 @@ def read_text(path):
     return text.rstrip(b"\0").decode(errors="replace")
 
 
-def stamp(path):
+def stamp(path: str) -> str:
     st = os.stat(path)
     return "%s %d %d %d" % (path, st.st_ino, st.st_size, st.st_mtime_ns)
 
 
-def free_bytes(path):
+def free_bytes(path: str) -> int:
     st = os.statvfs(path)
     return st.f_bavail * st.f_frsize
 
@@ -74,7 +80,7 @@ def free_bytes(path):
 class Nbd:
     """A client of one export, after the protocol's doc/proto.md."""
 
-    def __init__(self, connection, bitmap):
+    def __init__(self, connection: socket.socket, bitmap: "str | None") -> None:
         self.connection, self.stream = connection, connection.makefile("rb")
         self.contexts = {}
         self.take(18)
@@ -92,16 +98,16 @@ class Nbd:
                 self.size = struct.unpack(">Q", data[2:10])[0]
 
     @staticmethod
-    def counted(text):
+    def counted(text: str) -> bytes:
         return struct.pack(">I", len(text)) + text.encode()
 
-    def take(self, n):
+    def take(self, n: int) -> bytes:
         data = self.stream.read(n)
         if len(data) != n:
             raise ConnectionError("QEMU no longer offers the disk")
         return data
 
-    def option(self, number, data):
+    def option(self, number: int, data: bytes) -> list:
         self.connection.sendall(b"IHAVEOPT" + struct.pack(">II", number, len(data)) + data)
         answers = []
         while True:
@@ -113,7 +119,7 @@ class Nbd:
                 raise Refusal("QEMU: " + data.decode(errors="replace"))
             answers.append(data)
 
-    def command(self, number, offset, length):
+    def command(self, number: int, offset: int, length: int) -> list:
         self.connection.sendall(struct.pack(">IHHQQI", 0x25609513, 0, number, 0, offset, length))
         chunks, flags = [], 0
         while not flags & 1:
@@ -125,7 +131,7 @@ class Nbd:
             raise Refusal("it cannot be read at byte %d" % offset)
         return chunks
 
-    def read(self, offset, length):
+    def read(self, offset: int, length: int) -> bytes:
         block, got = bytearray(length), 0
         for kind, data in self.command(0, offset, length):
             if kind == 1:
@@ -138,7 +144,7 @@ class Nbd:
             raise Refusal("it is read in part at byte %d" % offset)
         return block
 
-    def blocks(self, context, is_wanted):
+    def blocks(self, context: str, is_wanted: "Callable[[int], int]") -> bytes:
         """A byte for each block: 1 if some part of it has such flags."""
         marks, at = bytearray(-(-self.size // BLOCK)), 0
         while at < self.size:
@@ -152,16 +158,16 @@ class Nbd:
                 at += length
         return marks
 
-    def used(self):
+    def used(self) -> bytes:
         try:
             return self.blocks("base", lambda flags: not flags & 2)
         except Refusal:
             return b"\1" * -(-self.size // BLOCK)
 
-    def changed(self):
+    def changed(self) -> bytes:
         return self.blocks("qemu", lambda flags: flags & 1)
 
-    def close(self):
+    def close(self) -> None:
         self.stream.close()
         self.connection.close()
 
@@ -169,7 +175,7 @@ class Nbd:
 class Image(Nbd):
     """Through a qemu-nbd of its own, which only reads, and ends with its one client."""
 
-    def __init__(self, spec, is_last, bitmap=None):
+    def __init__(self, spec: dict, is_last: bool, bitmap: "str | None" = None) -> None:
         # A lock would keep a guest that goes on at its home from starting again.
         name = "json:" + json.dumps(spec if is_last else dict(spec, **{"force-share": True}))
         try:
@@ -177,7 +183,7 @@ class Image(Nbd):
         except Refusal:
             self.start(spec, name, "writeback", bitmap)  # some file systems have no direct I/O
 
-    def start(self, spec, name, cache, bitmap):
+    def start(self, spec: dict, name: str, cache: str, bitmap: "str | None") -> None:
         words = ["qemu-nbd", "-r", "-x", "disk", "--cache", cache]
         words += ["-B", bitmap] if bitmap else []
         connection = socket.socket(socket.AF_UNIX)
@@ -198,7 +204,7 @@ class Image(Nbd):
                 said = " ".join(errors.read(4000).decode(errors="replace").split())
                 raise Refusal(said.replace(name, spec["file"]["filename"]) or str(error))
 
-    def close(self):
+    def close(self) -> None:
         Nbd.close(self)
         self.process.terminate()
         self.process.wait()
@@ -207,7 +213,7 @@ class Image(Nbd):
 class Backup(Nbd):
     """Through a backup job of libvirt: the disk as it is now, and a checkpoint of that moment."""
 
-    def __init__(self, home, disk, since):
+    def __init__(self, home: "Libvirt", disk: "Disk", since: "str | None") -> None:
         import html
         self.home, self.over, self.heard, self.why = home, threading.Event(), time.monotonic(), ""
         self.checkpoint = "%s-%s-%s" % (OURS, disk.name, os.urandom(6).hex())
@@ -231,7 +237,7 @@ class Backup(Nbd):
             raise
         threading.Thread(target=self.watch, args=(disk.files[0],), daemon=True).start()
 
-    def watch(self, path):
+    def watch(self, path: str) -> None:
         """The guest's writes would fail if the job's scratch file filled the file system."""
         while not self.why and not self.over.wait(0.5):
             if free_bytes(os.path.dirname(path)) < min(self.size, RESERVE):
@@ -241,14 +247,14 @@ class Backup(Nbd):
         if self.why:
             self.home.end_backup()
 
-    def command(self, *request):
+    def command(self, *request: int) -> list:
         self.heard = time.monotonic()
         try:
             return Nbd.command(self, *request)
         except (OSError, Refusal) as error:
             raise ConnectionError(self.why or "%s: was the guest stopped?" % error)
 
-    def close(self):
+    def close(self) -> None:
         self.over.set()
         Nbd.close(self)
         self.home.end_backup()
@@ -257,25 +263,25 @@ class Backup(Nbd):
 class Flat:
     """A file that is the disk, byte for byte."""
 
-    def __init__(self, path, size):
+    def __init__(self, path: str, size: int) -> None:
         self.file, self.size = open(path, "rb", buffering=0), size
 
-    def read(self, offset, length):
+    def read(self, offset: int, length: int) -> bytes:
         self.file.seek(offset)
         data = self.file.read(length)
         if len(data) != length:
             raise Refusal("its file ends before byte %d" % (offset + length))
         return data
 
-    def used(self):
+    def used(self) -> bytes:
         return b"\1" * -(-self.size // BLOCK)
 
-    def close(self):
+    def close(self) -> None:
         self.file.close()
 
 
 class Disk:
-    def __init__(self, name, spec):
+    def __init__(self, name: str, spec: dict) -> None:
         self.name, self.spec = name, spec
         chain = []
         while spec and "backing" in spec:
@@ -286,7 +292,7 @@ class Disk:
         self.info, self.files = chain[0], [self.file_of(image["filename"]) for image in chain]
 
     @staticmethod
-    def ask(spec, *options):
+    def ask(spec: dict, *options: str) -> "dict | list":
         name = "json:" + json.dumps(spec)
         try:
             return json.loads(run("qemu-img", "info", "-U", "--output=json", *options, name))
@@ -294,19 +300,19 @@ class Disk:
             raise Refusal(str(error).replace(name, spec["file"]["filename"]))
 
     @staticmethod
-    def file_of(name):
+    def file_of(name: str) -> str:
         return json.loads(name[5:])["file"].get("filename", "") if name.startswith("json:") else name
 
-    def open(self, is_last):
+    def open(self, is_last: bool) -> Image:
         return Image(self.spec, is_last)
 
-    def lineage(self):
+    def lineage(self) -> list:
         """What must stay as it is for a bitmap in the top file to tell all changes."""
         return [self.files[0], str(os.stat(self.files[0]).st_ino), self.info["virtual-size"]] + \
             [stamp(path) for path in self.files[1:]]
 
 
-def spec_of(path, kind):
+def spec_of(path: str, kind: str) -> dict:
     if not path.startswith("/"):
         return {"driver": kind, "file": {"filename": path}}  # rbd:POOL/NAME
     os.stat(path)
@@ -318,49 +324,49 @@ def spec_of(path, kind):
 
 
 class Home:
-    def untracked(self, disk):
+    def untracked(self, disk: Disk) -> str:
         """Why changes of a disk are not tracked; "" if they are."""
         return self.no_tracking
 
-    def end_backup(self):
+    def end_backup(self) -> None:
         pass
 
-    def forget(self, prefix=OURS, keep=None):
+    def forget(self, prefix: str = OURS, keep: "str | None" = None) -> list:
         return []
 
 
 class Libvirt(Home):
     uri = "qemu:///system"
 
-    def __init__(self, guest):
+    def __init__(self, guest: str) -> None:
         self.guest = guest
         self.guest = self.parse(self.virsh("dumpxml")).findtext("uuid")
 
     @staticmethod
-    def parse(text):
+    def parse(text: str) -> "Element":
         import xml.etree.ElementTree
         return xml.etree.ElementTree.fromstring(text.encode())
 
-    def virsh(self, command, *words):
+    def virsh(self, command: str, *words: str) -> str:
         return run("virsh", "-q", "-c", self.uri, command, "--domain", self.guest, *words)
 
-    def definition(self):
+    def definition(self) -> str:
         return self.virsh("dumpxml", "--inactive", "--security-info")
 
-    def define(self, text):
+    def define(self, text: str) -> None:
         with text_file(text) as file:
             run("virsh", "-q", "-c", self.uri, "define", file.name)
 
     @staticmethod
-    def unbarred(text):
+    def unbarred(text: str) -> str:
         text = re.sub(r" *<qemu:arg value='%s'/>\n" % BAR, "", text)
         text = re.sub(r" *<qemu:commandline>\s*</qemu:commandline>\n", "", text)
         return text if "<qemu:" in text else re.sub(r" xmlns:qemu='[^']*'", "", text, count=1)
 
-    def is_off(self):
+    def is_off(self) -> bool:
         return self.virsh("domstate").strip() == "shut off"
 
-    def variables(self):
+    def variables(self) -> tuple:
         path = "/var/lib/libvirt/qemu/nvram/%s_VARS.fd" % self.root.findtext("name")
         nvram = self.root.find("os/nvram")
         if nvram is None:
@@ -369,7 +375,7 @@ class Libvirt(Home):
         told = (nvram.text or "").strip() if source is None else source.get("file")
         return told or path, nvram.get("format", "raw")
 
-    def describe(self):
+    def describe(self) -> dict:
         info, text = self.virsh("dominfo"), self.definition()
         if not re.search(r"^Persistent: +yes", info, re.M):
             raise Refusal("libvirt forgets the guest when it stops: virsh define its XML there first")
@@ -383,16 +389,16 @@ class Libvirt(Home):
                              "and shut it down" if saved else "",
                 "unbar": "virsh edit %s, and delete the line with %s" % (self.guest, BAR)}
 
-    def bar(self):
+    def bar(self) -> None:
         """libvirt has no lock, and virsh undefine would lose the list of snapshots."""
         head, end, _ = self.unbarred(self.definition()).rpartition("</domain>")
         self.define(head + "<qemu:commandline xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>"
                     "<qemu:arg value='%s'/></qemu:commandline>" % BAR + end)
 
-    def unbar(self):
+    def unbar(self) -> None:
         self.define(self.unbarred(self.definition()))
 
-    def chain(self, element, kind):
+    def chain(self, element: "Element", kind: str) -> dict:
         """The definition may name other backing files than the image does, and QEMU follows it."""
         source = element.find("source")
         path = source.get("file") or source.get("dev")
@@ -410,25 +416,25 @@ class Libvirt(Home):
         return spec
 
     @staticmethod
-    def element(root, name):
+    def element(root: "Element", name: str) -> "Element | None":
         for disk in root.findall("devices/disk"):
             if disk.find("target").get("dev") == name:
                 return disk
 
-    def disk(self, name, file, is_last):
+    def disk(self, name: str, file: str, is_last: bool) -> Disk:
         if name == "nvram":
             return Disk(name, spec_of(*self.variables()))
         element = self.element(self.root, name)
         driver = element.find("driver")
         return Disk(name, self.chain(element, "raw" if driver is None else driver.get("type", "raw")))
 
-    def checkpoints(self):
+    def checkpoints(self) -> list:
         try:
             return self.virsh("checkpoint-list", "--name").split()
         except Refusal:
             return []
 
-    def untracked(self, disk):
+    def untracked(self, disk: Disk) -> str:
         if disk.name == "nvram" or disk.spec["driver"] != "qcow2":
             return "only qcow2 disks keep a list of changes"
         if not all(map(os.path.isfile, disk.files)) or "data-file" in disk.info["format-specific"]["data"]:
@@ -439,15 +445,15 @@ class Libvirt(Home):
             return "the guest has checkpoints of a backup program"
         return ""
 
-    def unfit_for_backup(self, disk):
+    def unfit_for_backup(self, disk: Disk) -> str:
         live = self.element(self.parse(self.virsh("dumpxml")), disk.name)
         if live is None or self.chain(live, "qcow2")["file"] != disk.spec["file"]:
             return "the guest runs with another file than it will start with"
-        if free_bytes(disk.files[0]) < 2 * min(disk.info["virtual-size"], RESERVE):
+        if free_bytes(os.path.dirname(disk.files[0])) < 2 * min(disk.info["virtual-size"], RESERVE):
             return "there is too little room beside it for a backup job"
         return ""
 
-    def private_directory(self):
+    def private_directory(self) -> str:
         """AppArmor and SELinux let QEMU make a socket there."""
         top, prefix = "/var/lib/libvirt/qemu/", "domain-%s-" % self.virsh("domid").strip()
         name = self.root.findtext("name")
@@ -456,7 +462,7 @@ class Libvirt(Home):
                 return top + entry
         raise Refusal("its QEMU has no directory in " + top)
 
-    def end_backup(self):
+    def end_backup(self) -> None:
         """Ends a job of ours, and no other."""
         try:
             if not self.is_off() and "/%s'" % OURS in self.virsh("backup-dumpxml"):
@@ -464,12 +470,21 @@ class Libvirt(Home):
         except Refusal:
             pass  # there is no job
 
-    def forget(self, prefix=OURS, keep=None):
+    def delete_checkpoint(self, name: str) -> None:
+        try:
+            self.virsh("checkpoint-delete", name)
+        except Refusal as error:
+            # A bitmap reaches its file when QEMU ends well. libvirt insists on one that never did.
+            if "not found in backing chain" not in str(error):
+                raise
+            self.virsh("checkpoint-delete", name, "--metadata")
+
+    def forget(self, prefix: str = OURS, keep: "str | None" = None) -> list:
         """Deletes checkpoints, which libvirt does only while the guest runs; returns what stays."""
         for name in self.checkpoints():
             if name.startswith(prefix) and name != keep:
                 try:
-                    self.virsh("checkpoint-delete", name)
+                    self.delete_checkpoint(name)
                 except Refusal:
                     pass
         return [name for name in self.checkpoints() if name.startswith(prefix)]
@@ -478,15 +493,15 @@ class Libvirt(Home):
 class Proxmox(Home):
     no_tracking = "Proxmox VE keeps no list of changes beyond a shutdown"
 
-    def __init__(self, guest):
+    def __init__(self, guest: str) -> None:
         if not re.fullmatch(r"[1-9][0-9]*", guest):
             raise Refusal("a guest of Proxmox VE is named by its number, which qm list shows")
         self.guest = guest
 
-    def is_off(self):
+    def is_off(self) -> bool:
         return run("qm", "status", self.guest).split() == ["status:", "stopped"]
 
-    def describe(self):
+    def describe(self) -> dict:
         text, resources = run("qm", "config", self.guest), "/etc/pve/ha/resources.cfg"
         is_ha = os.path.exists(resources) and re.search(r"^vm: *%s *$" % self.guest,
                                                         read_text(resources), re.M)
@@ -497,13 +512,13 @@ class Proxmox(Home):
                 "objection": "its HA manager could start it: ha-manager remove vm:" + self.guest
                              if is_ha else ""}
 
-    def bar(self):
+    def bar(self) -> None:
         run("qm", "set", self.guest, "--lock", "migrate")
 
-    def unbar(self):
+    def unbar(self) -> None:
         run("qm", "unlock", self.guest)
 
-    def disk(self, name, file, is_last):
+    def disk(self, name: str, file: str, is_last: bool) -> Disk:
         path = file if file.startswith("/") else run("pvesm", "path", file).strip()
         if path.startswith("/dev/") and path != file and not os.path.exists(path):
             # Logical volumes are inactive while their guest is off, and no command activates one.
@@ -516,7 +531,7 @@ class Proxmox(Home):
 class Vmdk:
     """The flat file below all snapshots: ESXi lets nobody read the file to which a guest writes."""
 
-    def __init__(self, name, path, is_last):
+    def __init__(self, name: str, path: str, is_last: bool) -> None:
         self.name = name
         for _ in range(256):
             text = read_text(path)
@@ -533,7 +548,7 @@ class Vmdk:
         self.files = [os.path.join(os.path.dirname(path), flat.group(2))]
         self.size = int(flat.group(1)) * 512
 
-    def open(self, is_last):
+    def open(self, is_last: bool) -> Flat:
         try:
             return Flat(self.files[0], self.size)
         except OSError as error:
@@ -544,41 +559,41 @@ class Vmdk:
 class Esxi(Home):
     no_tracking = "ESXi tells changes only through its API"
 
-    def __init__(self, guest):
+    def __init__(self, guest: str) -> None:
         if not guest.startswith("/") or not guest.endswith(".vmx"):
             raise Refusal("a guest of ESXi is named by its file, as /vmfs/volumes/STORE/web1/web1.vmx")
         self.guest = os.path.realpath(guest)
 
-    def number(self):
+    def number(self) -> "str | None":
         for line in run("vim-cmd", "vmsvc/getallvms").splitlines():
             found = re.match(r"(\d+) .*\[([^]]+)\] (.*?\.vmx)(?: |$)", line)
             if found and os.path.realpath("/vmfs/volumes/%s/%s" % found.group(2, 3)) == self.guest:
                 return found.group(1)
 
-    def is_off(self):
+    def is_off(self) -> bool:
         number = self.number()
         return not number or "Powered off" in run("vim-cmd", "vmsvc/power.getstate", number)
 
-    def describe(self):
+    def describe(self) -> dict:
         text = re.sub(r"(?m)^cleanShutdown .*\n", "", read_text(self.guest))
         return {"id": self.guest, "text": text, "off": self.is_off(), "barred": not self.number(),
                 "windows": bool(re.search(r'^guestOS *= *"win', text, re.M | re.I)),
-                "unbar": "vim-cmd solo/registervm " + self.guest}
+                "unbar": "vim-cmd solo/registervm " + shlex.quote(self.guest)}
 
-    def bar(self):
+    def bar(self) -> None:
         run("vim-cmd", "vmsvc/unregister", self.number())
 
-    def unbar(self):
+    def unbar(self) -> None:
         run("vim-cmd", "solo/registervm", self.guest)
 
-    def disk(self, name, file, is_last):
+    def disk(self, name: str, file: str, is_last: bool) -> Vmdk:
         return Vmdk(name, os.path.join(os.path.dirname(self.guest), file), is_last)
 
 
 # ---- requests ----
 
 
-def send(answer, data=b""):
+def send(answer: dict, data: bytes = b"") -> None:
     sys.stdout.buffer.write(json.dumps(dict(answer, bytes=len(data))).encode() + b"\n")
     sys.stdout.buffer.write(data)
     sys.stdout.buffer.flush()
@@ -587,35 +602,35 @@ def send(answer, data=b""):
 class Requests:
     home = reading = None
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.stamps = {}
 
-    def do_describe(self, kind, guest):
+    def do_describe(self, kind: str, guest: str) -> None:
         homes = {"libvirt": Libvirt, "proxmox": Proxmox, "esxi": Esxi}
         self.home = self.home or homes[kind](guest)
         touched = [path for path, was in self.stamps.items() if stamp(path) != was]
         send(dict(self.home.describe(), touched=", ".join(touched)))
 
-    def do_bar(self):
+    def do_bar(self) -> None:
         self.home.bar()
         send({})
 
-    def do_unbar(self):
+    def do_unbar(self) -> None:
         self.home.unbar()
         send({})
 
-    def do_forget(self):
+    def do_forget(self) -> None:
         self.home.end_backup()
         send({"left": " ".join(self.home.forget())})
 
-    def do_look(self, name, file, last):
+    def do_look(self, name: str, file: str, last: bool) -> None:
         self.reading = self.home.disk(name, file, last).open(False)
         answer = {"size": self.reading.size,
                   "data": min(self.reading.used().count(1) * BLOCK, self.reading.size)}
         self.stop()
         send(answer)
 
-    def open_tracked(self, disk, since, last):
+    def open_tracked(self, disk: Disk, since: "dict | None", last: bool) -> str:
         """Opens it if tracking serves. Returns why all is compared; "" if the changes are known."""
         why, mark = "no earlier pass has begun to track its changes", None
         if since and since["lineage"] == disk.lineage() and \
@@ -647,7 +662,7 @@ class Requests:
         self.since = {"checkpoint": self.reading.checkpoint, "lineage": lineage}
         return why
 
-    def do_open(self, name, file, last, track, since):
+    def do_open(self, name: str, file: str, last: bool, track: bool, since: "dict | None") -> None:
         self.home.end_backup()
         disk = self.home.disk(name, file, last)
         self.name, self.last, self.since = name, last, None
@@ -663,7 +678,7 @@ class Requests:
         send({"size": self.reading.size, "tracked": not why, "why": why},
              b"" if why else self.reading.changed())
 
-    def do_compare(self, blocks):
+    def do_compare(self, blocks: list) -> None:
         read = 0
         for block, theirs in blocks:
             length = min(BLOCK, self.reading.size - block * BLOCK)
@@ -683,19 +698,19 @@ class Requests:
                 send({"block": block}, data)
         send({"read": read})
 
-    def do_close(self):
+    def do_close(self) -> None:
         self.stop()
         if not self.last:
             self.home.forget("%s-%s-" % (OURS, self.name), self.since and self.since["checkpoint"])
         send({"since": self.since})
 
-    def stop(self):
+    def stop(self) -> None:
         reading, self.reading = self.reading, None
         if reading:
             reading.close()
 
 
-def main():
+def main() -> None:
     for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, lambda *_: sys.exit(1))
