@@ -4,6 +4,7 @@
 # The case sets $name, $source, and $from, the node on which clusterctl runs.
 shared=$lab_dir/shared
 images=/var/lib/libvirt/images
+need_programs qemu-img:qemu-utils qemu-io:qemu-utils qemu-nbd:qemu-utils
 
 old() { lab exec n2 "$@"; }
 old_virsh() { old virsh -q "$1" "$name" "${@:2}"; }
@@ -24,6 +25,13 @@ define_old_guest() {
 			<target dev='vdb' bus='virtio'/></disk><interface type='user'><mac address='52:54:00:12:34:56'/>\
 			<model type='virtio'/><address type='pci' slot='9'/></interface>&|" >"$scratch/$name.xml"
 	done_ old virsh define /dev/stdin <"$scratch/$name.xml"
+}
+
+# virsh destroy kills a QEMU that is slow to end, which then has not stored its lists of changes.
+is_shut_off() { old_virsh domstate | grep 'shut off'; }
+stop_old_guest() {
+	done_ old kill -TERM "$(qemu_pids n2 "$name")"
+	until_true "it is off" is_shut_off
 }
 
 # Writes through the guest's QEMU, as the guest does.

@@ -24,7 +24,7 @@ note "the last pass"
 old_write 0 'write -P 2 20M 4k'
 old_write 0 'write -z 2M 256k'
 old_write 1 'write -P 3 2M 512'
-done_ old_virsh destroy
+stop_old_guest
 files=$(old sha256sum "$images/a.qcow2" "$images/b.raw")
 pass --finish --stopped
 equal "how the qcow2 disk went" tracked "$(of_pass 0 method)"
@@ -40,5 +40,6 @@ refused 1 'imported already' warm --finish --name again
 has "its card" "52:54:00:12:34:56.*slot=.0x09" "$(ctl vm dumpxml $name | tr -d '\n')"
 start_on $name n1
 remove_vms
-refused 1 'moved-to-clusterd' old_virsh start
+refused 1 'Failed to start' old_virsh start
+has "its definition there" moved-to-clusterd "$(old_virsh dumpxml)"
 forget_old_guest

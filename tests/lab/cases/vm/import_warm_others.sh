@@ -9,6 +9,7 @@ from=n1
 has_bridge() { node_of "$1" '"br0" in d["facts"]["bridges"]' | grep -x true; }
 program() { { echo '#!/bin/bash'; cat; } >"$scratch/bin/$1" && chmod 755 "$scratch/bin/$1"; }
 
+[[ -e /usr/share/OVMF/OVMF_CODE_4M.fd ]] || skip "needs apt install ovmf"
 start_sshd
 images=$scratch/store
 mkdir -p "$images/web 1"
@@ -97,21 +98,34 @@ done_ ctl vm stop web-1 --force
 same_disk vmdk 'web 1/web 1.vmdk' web-1/scsi0-0.raw
 has "its card" 00:0c:29:00:00:01 "$(ctl vm dumpxml web-1)"
 
-note "libvirt: variables of UEFI, and a disk in a storage pool"
+note "libvirt: variables of UEFI, a disk in a storage pool, one with an awkward name, and a crash"
 name=uefi source=qemu+ssh://root@old:2222/system
+odd="web 1/it's <a>,b & \$(c).qcow2"
+done_ qemu-img create -q -f qcow2 "$images/$odd" 4M
 done_ old virsh pool-create-as store dir --target "$images"
 done_ old virsh define /dev/stdin <<END
 <domain type='qemu'><name>uefi</name><memory unit='MiB'>64</memory><features><acpi/></features>
 <os><type machine='q35'>hvm</type><loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader>
 <nvram template='/usr/share/OVMF/OVMF_VARS_4M.fd'/></os>
 <devices><disk type='volume'><driver type='qcow2'/><source pool='store' volume='vm-100-disk-0.qcow2'/><target dev='vda'/></disk>
+<disk type='file'><driver type='qcow2'/><source file="$images/web 1/it's &lt;a>,b &amp; \$(c).qcow2"/><target dev='vdb'/></disk>
 </devices></domain>
 END
 done_ old_virsh start --paused
 pass
-done_ old_virsh destroy
+done_ old kill -KILL "$(qemu_pids n2 $name)"
+until_true "it is off" is_shut_off
+done_ old_virsh start --paused
+pass
+equal "how its disk went after a crash" compared "$(of_pass 0 method)"
+old_write 1 'write -P 3 1M 4k'
+pass
+equal "its checkpoints" 2 "$(old_virsh checkpoint-list --name | grep -c .)"
+old_write 1 'write -P 4 2M 4k'
+stop_old_guest
 pass --finish --stopped
-equal "how its disk went" tracked "$(of_pass 0 method)"
+equal "how its disks went" "tracked tracked" "$(of_pass 0 method) $(of_pass 1 method)"
+same_disk qcow2 "$odd" uefi/vdb.raw
 same_disk qcow2 vm-100-disk-0.qcow2 uefi/vda.raw
 done_ old cmp /var/lib/libvirt/qemu/nvram/uefi_VARS.fd /clusterstorage/uefi/nvram.raw
 done_ ctl vm start uefi

@@ -8,12 +8,11 @@ name=warm-ssh source=qemu+ssh://root@old:2222/system from=n1
 . "$lab_home/lib/old_home.sh"
 top=a.qcow2
 no_job() { ! old_virsh backup-dumpxml; }
-is_shut_off() { old_virsh domstate | grep 'shut off'; }
 no_reader() { ! old pgrep -f '^python3 -I -c|^qemu-nbd'; }
 
 # A pass over the stopped guest must go that way, and leave its disk. Then tracking begins anew.
 ends_equal() { # METHOD
-	old_virsh destroy >/dev/null 2>&1 || true
+	is_shut_off >/dev/null || stop_old_guest
 	pass
 	equal "how it went" "$1" "$(of_pass 0 method)"
 	same_disk qcow2 $top .clusterd/warm/$name/files/vda.raw
@@ -76,7 +75,7 @@ pass
 equal "how it went" tracked "$(of_pass 0 method)"
 equal "its checkpoints" 1 "$(old_virsh checkpoint-list --name | grep -c .)"
 old_write 0 'write -P 4 41M 4k'
-done_ old_virsh destroy
+stop_old_guest
 done_ old qemu-io -c 'write -P 5 42M 4k' -c 'discard 3M 1M' "$images/a.qcow2"
 done_ old_virsh start
 old_write 0 'write -P 6 43M 4k'
@@ -88,6 +87,7 @@ old_write 0 flush
 done_ old kill -KILL "$(qemu_pids n2 $name)"
 until_true "it is off" is_shut_off
 ends_equal compared
+equal "its checkpoints" 1 "$(old_virsh checkpoint-list --name | grep -c .)"
 
 note "the disk grows"
 done_ old_virsh blockresize vda 80M
@@ -107,19 +107,19 @@ old_write 0 'write -P 11 47M 4k'
 ends_equal tracked
 
 note "a snapshot within the image is reverted to, and deleted"
-done_ old_virsh destroy
+stop_old_guest
 done_ old qemu-img snapshot -c inner "$images/$top"
 done_ old_virsh start
 old_write 0 'write -P 12 48M 4k'
 pass
-done_ old_virsh destroy
+stop_old_guest
 done_ old qemu-img snapshot -a inner "$images/$top"
 done_ old qemu-img snapshot -d inner "$images/$top"
 ends_equal compared
 
 note "a disk is written to during the last pass; the import is given up"
 old_write 1 'write -P 13 0 1M'
-done_ old_virsh destroy
+stop_old_guest
 before=$(old_virsh dumpxml)
 stall --finish
 refused 1 'moved-to-clusterd' old_virsh start
