@@ -307,7 +307,7 @@ static const struct cli_command commands[] = {
 			   "  clusterctl vm import web1.xml --copy-disks data1\n"
 			   "  clusterctl vm import --from n2 web1\n"
 			   "  clusterctl vm import --warm qemu+ssh://root@old/system web1\n"
-			   "  clusterctl vm import --warm proxmox://root@pve1 100 --finish",
+			   "  clusterctl vm import --warm qemu:///system web1 --volume vms --finish",
 	},
 	{
 		.words = "vm clone",

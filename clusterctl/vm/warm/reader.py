@@ -22,7 +22,7 @@ import time
 
 TYPE_CHECKING = False  # these modules need not be there
 if TYPE_CHECKING:
-    from typing import IO, Callable
+    from typing import IO, Any, Callable
     from xml.etree.ElementTree import Element
 
 BLOCK = 256 * 1024  # WARM_BLOCK
@@ -109,7 +109,7 @@ class Nbd:
 
     def option(self, number: int, data: bytes) -> list:
         self.connection.sendall(b"IHAVEOPT" + struct.pack(">II", number, len(data)) + data)
-        answers = []
+        answers = []  # type: list[bytes]
         while True:
             kind, length = struct.unpack(">12xII", self.take(20))
             data = self.take(length)
@@ -195,7 +195,7 @@ class Image(Nbd):
                 connection.connect(directory + "/nbd")
                 activate = 'exec 3<&0 </dev/null; LISTEN_FDS=1 LISTEN_PID=$$ exec "$@"'
                 self.process = subprocess.Popen(["sh", "-c", activate, "sh"] + words + [name],
-                                                stdin=listener, stdout=errors, stderr=errors)
+                                                stdin=listener.fileno(), stdout=errors, stderr=errors)
             try:
                 Nbd.__init__(self, connection, bitmap)
             except (OSError, Refusal) as error:
@@ -292,7 +292,7 @@ class Disk:
         self.info, self.files = chain[0], [self.file_of(image["filename"]) for image in chain]
 
     @staticmethod
-    def ask(spec: dict, *options: str) -> "dict | list":
+    def ask(spec: dict, *options: str) -> "Any":
         name = "json:" + json.dumps(spec)
         try:
             return json.loads(run("qemu-img", "info", "-U", "--output=json", *options, name))
@@ -324,6 +324,8 @@ def spec_of(path: str, kind: str) -> dict:
 
 
 class Home:
+    no_tracking = ""
+
     def untracked(self, disk: Disk) -> str:
         """Why changes of a disk are not tracked; "" if they are."""
         return self.no_tracking
@@ -420,6 +422,7 @@ class Libvirt(Home):
         for disk in root.findall("devices/disk"):
             if disk.find("target").get("dev") == name:
                 return disk
+        return None
 
     def disk(self, name: str, file: str, is_last: bool) -> Disk:
         if name == "nvram":
@@ -569,6 +572,7 @@ class Esxi(Home):
             found = re.match(r"(\d+) .*\[([^]]+)\] (.*?\.vmx)(?: |$)", line)
             if found and os.path.realpath("/vmfs/volumes/%s/%s" % found.group(2, 3)) == self.guest:
                 return found.group(1)
+        return None
 
     def is_off(self) -> bool:
         number = self.number()
@@ -600,13 +604,13 @@ def send(answer: dict, data: bytes = b"") -> None:
 
 
 class Requests:
-    home = reading = None
-
     def __init__(self) -> None:
-        self.stamps = {}
+        self.home = None  # type: Any
+        self.reading = None  # type: Any
+        self.stamps = {}  # type: dict[str, str]
 
     def do_describe(self, kind: str, guest: str) -> None:
-        homes = {"libvirt": Libvirt, "proxmox": Proxmox, "esxi": Esxi}
+        homes = {"libvirt": Libvirt, "proxmox": Proxmox, "esxi": Esxi}  # type: dict[str, Any]
         self.home = self.home or homes[kind](guest)
         touched = [path for path, was in self.stamps.items() if stamp(path) != was]
         send(dict(self.home.describe(), touched=", ".join(touched)))
