@@ -224,7 +224,7 @@ static const struct view_field volume_fields[] = {
 	{ "iscsi", OBJECT, "how nodes reach its LUN by iSCSI; `null`: they do so by themselves",
 	  .of = &iscsi_table },
 	{ "trial", OBJECT, "the last wish for other portals; `null`: none", .of = &trial_table },
-	{ "refusal", TEXT, "why `volume add --existing` does not open its LUN; else `\"\"`" },
+	{ "refusal", TEXT, "why `volume add --existing` does not open it; else `\"\"`" },
 	{ "unlisted", BOOLEAN, "`disks` still lacks those that an existing volume came with" },
 	{ "declared_shared", BOOLEAN, "an administrator says that a directory is shared" },
 	{ "nodes", NUMBERS, "ids of the nodes that have it; empty: all" },

@@ -922,14 +922,20 @@ static void take_over(struct host *host)
 	world_lun_cluster(host->world, host->order->cluster);
 }
 
+/* The owner opens a LUN. An export is opened by each node that mounts it. */
+static bool tries_to_open(const Wire__VolumeOrder *order)
+{
+	return order->volume->wwid[0] ? order->volume->format == WIRE__VOLUME__FORMAT__EXISTING
+				      : order->mount;
+}
+
 static void reach_lun(struct host *host)
 {
 	const Wire__VolumeOrder *order = host->order;
 
 	if (host->no_volume)
 		return;
-	if (order->existing &&
-	    (order->volume->format != WIRE__VOLUME__FORMAT__EXISTING || host->signs_of_use) &&
+	if (order->existing && (!tries_to_open(order) || host->signs_of_use) &&
 	    !is_ours(host, order))
 		return;
 	if (order->key && !world_lun_cluster(host->world, NULL)[0])
@@ -1043,8 +1049,10 @@ static void tell_existing(const struct host *host, Wire__VolumeNews *news)
 	if (!order->existing || is_ours(host, order) || !order->attach)
 		return;
 	news->access = WIRE__VOLUME_MEMBER__ACCESS__ATTACHED;
-	if (order->volume->format != WIRE__VOLUME__FORMAT__EXISTING || !host->signs_of_use)
+	if (!tries_to_open(order) || !host->signs_of_use)
 		return;
+	if (!order->volume->wwid[0])
+		news->access = WIRE__VOLUME_MEMBER__ACCESS__NO_ACCESS;
 	news->faults |= VOLUME_REFUSED;
 	news->reason = (char *)host->signs_of_use;
 }

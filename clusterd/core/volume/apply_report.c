@@ -6,7 +6,6 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
-#include "csv/faults.h"
 #include "messages/volume.h"
 #include "wire/utf8.h"
 
@@ -82,13 +81,12 @@ static void hear_owner(struct apply *apply, Wire__Volume *volume, const Wire__Vo
 }
 
 /*
- * An owner that went on trying would take the LUN on the day when the cluster that uses it is
- * switched off.
+ * A node that went on trying would take the LUN or export on the day when the cluster that uses it
+ * is switched off.
  */
 static void note_refusal(Wire__Volume *volume, const Wire__VolumeReport *report)
 {
-	if (volume->format == WIRE__VOLUME__FORMAT__EXISTING && (report->faults & VOLUME_REFUSED) &&
-	    report->access == WIRE__VOLUME_MEMBER__ACCESS__ATTACHED && !volume->refusal[0])
+	if (volume_is_new_refusal(volume, report->access, report->faults, report->reason))
 		record_text(&volume->refusal, report->reason);
 }
 

@@ -611,6 +611,9 @@ static void step_state(struct apply *apply, Wire__Volume *volume, const Wire__Vo
 	if (s->state == WIRE__VOLUME__STATE__ONLINE &&
 	    volume->format != WIRE__VOLUME__FORMAT__TAKE_OVER)
 		volume->format = WIRE__VOLUME__FORMAT__NO_FORMAT;
+	/* One node may have refused an export that another one has opened. */
+	if (s->state == WIRE__VOLUME__STATE__ONLINE && volume->refusal[0])
+		record_text(&volume->refusal, "");
 	/* The owner lists the disks when it fulfils a wish. */
 	if (s->state == WIRE__VOLUME__STATE__ONLINE && volume->unlisted)
 		apply_resize_ask(volume);

@@ -110,7 +110,8 @@ static void say_goal(const struct core *core, const Wire__Volume *volume, uint32
 	order->existing = volume->format == WIRE__VOLUME__FORMAT__EXISTING;
 	order->attach = keeps;
 	order->evict = is_cut_off(member);
-	order->mount = online && admitted;
+	/* To mount an export is to open it. */
+	order->mount = online && admitted && (volume->wwid[0] || !volume->refusal[0]);
 	if (!keeps || !admitted)
 		return;
 	order->key = volume_member_key(core->state, member);
@@ -469,7 +470,9 @@ static bool volume_needs_report(const struct core *core, const Wire__Volume *vol
 {
 	const Wire__VolumeMember *member = volume_member(volume, core->node);
 
-	if (has_tried_portals(core, volume, task->news))
+	if (has_tried_portals(core, volume, task->news) ||
+	    volume_is_new_refusal(volume, task->news->access, task->news->faults,
+				  task->news->reason))
 		return true;
 	if (!member)
 		return task->news->access != WIRE__VOLUME_MEMBER__ACCESS__DETACHED;

@@ -233,6 +233,15 @@ bool volume_ends_take_over(const Wire__Volume *volume, uint32_t faults)
 	return volume->format == WIRE__VOLUME__FORMAT__TAKE_OVER && !(faults & VOLUME_FOREIGN);
 }
 
+bool volume_is_new_refusal(const Wire__Volume *volume, Wire__VolumeMember__Access access,
+			   uint32_t faults, const char *reason)
+{
+	return volume->format == WIRE__VOLUME__FORMAT__EXISTING && !volume->refusal[0] &&
+	       (faults & VOLUME_REFUSED) &&
+	       (access == WIRE__VOLUME_MEMBER__ACCESS__ATTACHED ||
+		message_is(reason, MSG_DIR_STILL_BEATS));
+}
+
 static bool was_removed(const struct state *state, uint32_t node)
 {
 	const Wire__Cluster *cluster = state_cluster(state);

@@ -65,6 +65,10 @@ const Wire__Volume *volume_waits_for(const struct state *state, const Wire__Volu
  */
 bool volume_ends_take_over(const Wire__Volume *volume, uint32_t faults);
 
+/* Whether a node says that an existing volume must not be opened, and the record lacks that. */
+bool volume_is_new_refusal(const Wire__Volume *volume, Wire__VolumeMember__Access access,
+			   uint32_t faults, const char *reason);
+
 /* A disk, or another file that the VM writes: without its firmware variables it would boot anew. */
 bool volume_has_part_of(const Wire__Volume *volume, const Wire__Essence *essence);
 /* The same, as the VM runs or as it is defined. */

@@ -2,6 +2,8 @@
 /* Tests existing volumes, other portals and disks that grow, in a whole cluster. */
 #include <string.h>
 
+#include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/resize.h"
@@ -15,10 +17,21 @@
 #define B    "192.0.2.2:3260"
 #define C    "192.0.2.3:3260"
 
-static const char *add(struct world *world, Wire__Volume__Format format)
+static const char *add_given(struct world *world, Wire__Volume *given)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__VolumeAdd body = WIRE__VOLUME_ADD__INIT;
+
+	given->name = (char *)"data1";
+	given->target = (char *)"/clusterstorage/data1";
+	body.volume = given;
+	command.body_case = WIRE__COMMAND__BODY_VOLUME_ADD;
+	command.volume_add = &body;
+	return world_ask(world, 1, &command);
+}
+
+static const char *add(struct world *world, Wire__Volume__Format format)
+{
 	Wire__Volume given = WIRE__VOLUME__INIT;
 	Wire__Iscsi iscsi = WIRE__ISCSI__INIT;
 	char *portals[] = { (char *)A };
@@ -26,16 +39,11 @@ static const char *add(struct world *world, Wire__Volume__Format format)
 	iscsi.target = (char *)"iqn.2001-05.com.example:array";
 	iscsi.portals = portals;
 	iscsi.n_portals = 1;
-	given.name = (char *)"data1";
 	given.driver = (char *)"lvm";
-	given.target = (char *)"/clusterstorage/data1";
 	given.wwid = (char *)"naa.60014051234567890abcdef012345678";
 	given.iscsi = &iscsi;
 	given.format = format;
-	body.volume = &given;
-	command.body_case = WIRE__COMMAND__BODY_VOLUME_ADD;
-	command.volume_add = &body;
-	return world_ask(world, 1, &command);
+	return add_given(world, &given);
 }
 
 static struct world *begin(void)
@@ -120,6 +128,32 @@ static void test_refusal_stays(void)
 	world_free(world);
 }
 
+static void test_export_refusal_stays(void)
+{
+	_cleanup_(freep) char *beats = mem_printf(MSG_DIR_STILL_BEATS, "nas1:/vms", "other");
+	Wire__Volume given = WIRE__VOLUME__INIT;
+	struct world *world = begin();
+
+	given.driver = (char *)"nfs";
+	given.source = (char *)"nas1:/vms";
+	given.format = WIRE__VOLUME__FORMAT__EXISTING;
+	for (unsigned node = 1; node <= 3; node++)
+		world_see_use(world, node, beats);
+	CU_ASSERT_STRING_EQUAL(add_given(world, &given), "");
+	world_settle(world, 15000);
+	CU_ASSERT_TRUE(said_is(volume(world)->refusal, MSG_DIR_STILL_BEATS, "cluster=other"));
+	for (unsigned node = 1; node <= 3; node++)
+		world_see_use(world, node, NULL);
+	/* Any new order makes the nodes try again. */
+	CU_ASSERT_STRING_EQUAL(set(world, "array_failover", "90"), "");
+	world_settle(world, 60000);
+	CU_ASSERT_NOT_EQUAL(volume(world)->state, WIRE__VOLUME__STATE__ONLINE);
+	CU_ASSERT_STRING_EQUAL(set(world, "want", "online"), "");
+	world_settle(world, 15000);
+	CU_ASSERT_EQUAL(volume(world)->state, WIRE__VOLUME__STATE__ONLINE);
+	world_free(world);
+}
+
 static void test_portals(void)
 {
 	struct world *world = begin_online();
@@ -196,4 +230,5 @@ static void test_first_level(void)
 
 UNIT_MAIN("clusterd/core/volume/existing", { "opened", test_opened },
 	  { "refusal-stays", test_refusal_stays }, { "portals", test_portals },
+	  { "export-refusal-stays", test_export_refusal_stays },
 	  { "extend", test_extend }, { "first-level", test_first_level })
