@@ -321,14 +321,17 @@ static int compare_images(const void *a, const void *b)
 	return order ? order : strverscmp(x->path, y->path);
 }
 
-/* Disks that were never finished are of no VM (clusterd/core/volume/lvm_disks.h). */
+/*
+ * Disks that were never finished are of no VM. One that some nodes still lack is listed, or its VM
+ * would be added without it (clusterd/core/volume/lvm_disks.h).
+ */
 static void findings_take_disks(struct findings *all)
 {
 	const json_t *disk;
 	size_t i;
 
 	json_array_foreach (json_object_get(all->volume, "disks"), i, disk)
-		if (field_is(disk, "state", "there") &&
+		if ((field_is(disk, "state", "there") || field_is(disk, "state", "made")) &&
 		    strncmp(field_text(disk, "name"), "unnamed/disk", 12) != 0 &&
 		    strncmp(field_text(disk, "name"), "growing/disk", 12) != 0)
 			findings_add(all, field_text(disk, "name"));

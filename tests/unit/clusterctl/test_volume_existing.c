@@ -39,6 +39,12 @@ static void test_opened(void)
 		{ .line = ADD " --no-wait",
 		  .err = "fast is on record already",
 		  .script = { VOLUMES("\"format\":\"existing\""), SETS("want", "online") } },
+		/* A slow node has yet to activate the disk. */
+		{ .line = "volume vms fast",
+		  .out = "# db\nclusterctl vm add db --stopped --firmware bios --disk "
+			 "/clusterstorage/fast/db/vda.raw\n",
+		  .err = "keeps no definitions",
+		  .script = { ONLINE(DISK("made", "12")), { "{\"do\":\"vms\"}", { OK("[]") } } } },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
