@@ -62,8 +62,23 @@ static uint32_t wait_s(const struct volume_spec *spec)
 	return spec->array_failover_s + BACK_S;
 }
 
+/* The former portals, as if they were the volume's. */
+static struct volume_iscsi by_former(const struct volume_spec *spec)
+{
+	struct volume_iscsi iscsi = spec->iscsi;
+
+	iscsi.portals = iscsi.former;
+	iscsi.portals_n = iscsi.former_n;
+	return iscsi;
+}
+
+/* Guests may have no other paths than those by former portals. */
 void block_keep_trying(const struct volume_spec *spec)
 {
+	const struct volume_iscsi former = by_former(spec);
+
+	if (former.portals_n)
+		iscsi_keep_trying(&iscsi_here, &former, wait_s(spec));
 	iscsi_keep_trying(&iscsi_here, &spec->iscsi, wait_s(spec));
 }
 
@@ -359,16 +374,6 @@ void block_drop_paths(const struct lun_device *device)
 		if (fd >= 0)
 			close(fd);
 	}
-}
-
-/* The former portals, as if they were the volume's. */
-static struct volume_iscsi by_former(const struct volume_spec *spec)
-{
-	struct volume_iscsi iscsi = spec->iscsi;
-
-	iscsi.portals = iscsi.former;
-	iscsi.portals_n = iscsi.former_n;
-	return iscsi;
 }
 
 const char *block_former_portal(const struct volume_spec *spec)
