@@ -111,7 +111,7 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 	_cleanup_(freep) char *directory =
 		mem_strndup(move->to, slash ? (size_t)(slash - move->to) : 0);
 	char need[TEXT_QUANTITY_SIZE], left[TEXT_QUANTITY_SIZE];
-	struct source_header header;
+	struct source_header header = { 0 };
 	struct layer_room room;
 	uint64_t needed;
 	int r = read_source_header(disk, &header);
