@@ -210,6 +210,16 @@ static bool check_own(struct request *request, struct libvirt_connection *link, 
 	return false;
 }
 
+/* A worker may still be making files for a QEMU that has died; they are to be deleted, too. */
+static void await_snapshot_worker(const struct guest *guest)
+{
+	enum { WAIT_MS = 10000, LOOK_MS = 10 };
+	uint64_t until_ms = clock_ms() + WAIT_MS;
+
+	while (atomic_load(&guest->in_snapshot) && clock_ms() < until_ms)
+		clock_sleep(LOOK_MS);
+}
+
 /* False: answered. */
 static bool check_snapshot_files(struct request *request, struct libvirt_connection *link,
 				 virConnectPtr conn)
@@ -221,6 +231,8 @@ static bool check_snapshot_files(struct request *request, struct libvirt_connect
 		return true;
 	if (!check_own(request, link, conn))
 		return false;
+	if (request->body->start->files->n_unused)
+		await_snapshot_worker(request->guest);
 	code = snapshot_before_start(request->body->start, text, sizeof(text));
 	if (code != WIRE__AGENT_REPLY__CODE__OK)
 		request_finish(request, link, code, text, NULL);
