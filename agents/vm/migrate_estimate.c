@@ -54,7 +54,7 @@ static uint64_t disks_take_ms(const Wire__DomMigrate *ask, uint64_t bandwidth, u
 	return send_ms > walk_ms ? send_ms : walk_ms;
 }
 
-/* What comes before the memory; gives its length. */
+/* The part of the migration before the memory; gives its length. */
 static size_t say_disks(const Wire__DomMigrate *ask, uint64_t bandwidth, char *ret_text,
 			size_t size)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What volume add --existing does beyond volume add. */
+/* The steps of volume add --existing beyond those of volume add. */
 #ifndef CLUSTERCTL_CMD_VOLUME_EXISTING_H
 #define CLUSTERCTL_CMD_VOLUME_EXISTING_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a command about a snapshot would do to files and to the guest, for --plan. Each function
+ * The effects of a snapshot command on files and on the guest, for --plan. Each function
  * appends sentences to steps. vm and snapshot are as the daemon tells them; sizes are read here.
  */
 #ifndef CLUSTERCTL_REPORT_SNAPSHOT_STEPS_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What holds a VM back, other than the want of a place: snapshots, and being a template. */
+/* The holds on a VM, other than the want of a place: snapshots, moves, and being a template. */
 #ifndef CLUSTERCTL_REPORT_VM_HOLDS_H
 #define CLUSTERCTL_REPORT_VM_HOLDS_H
 

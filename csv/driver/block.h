@@ -64,7 +64,7 @@ int block_lease(const struct volume_spec *spec, struct vm_lease_holders *ret, ch
  */
 int block_claim(const struct volume_spec *spec, bool force, char *why);
 
-/* What a kind of volume has behind the area. */
+/* The content of a kind of volume, behind the area. */
 struct block_content {
 	const char *driver;
 	/* Whether the LUN has such content, of whichever volume: 1, 0 or -errno. */

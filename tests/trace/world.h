@@ -173,7 +173,7 @@ void world_make_slowly(struct world *world, uint64_t mib);
 void world_keep_disks(struct world *world, unsigned node, bool yes);
 /* Other portals fail their trial on that node, for this reason; NULL: they pass. */
 void world_fail_portals(struct world *world, unsigned node, const char *why);
-/* That node refuses to open an existing volume, for this reason; NULL: it opens it. */
+/* The node refuses to open an existing volume, for this reason; NULL: it opens it. */
 void world_see_use(struct world *world, unsigned node, const char *why);
 /* How many images of guests there are on the volume. */
 size_t world_images(const struct world *world);

@@ -176,7 +176,7 @@ static void test_room_for_core(void)
 	CU_ASSERT_PTR_NOT_NULL(capture_core_refused(0, 900000, 1000000));
 }
 
-/* What the daemon was told last of the watchdog; UINT64_MAX: it was told nothing. */
+/* The daemon's last news of the watchdog; UINT64_MAX: it was told nothing. */
 static uint64_t told_fired(struct channel *daemon)
 {
 	uint64_t fired = UINT64_MAX;

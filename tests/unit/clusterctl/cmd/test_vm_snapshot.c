@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What clusterctl says about snapshots. */
+/* Tests clusterctl's words about snapshots. */
 #include <string.h>
 
 #include "base/mem.h"
