@@ -113,9 +113,9 @@ static void explain_paths(const char *wwid, const struct volume_status *status, 
 }
 
 /*
- * A portal was down when this node logged in. Through dm-multipath, a mounted file system would
- * write by the new path before the node's key is registered there, and withdraw. Such a path waits
- * for the next mount.
+ * A portal was down when this node logged in. A mounted file system would withdraw if multipathd
+ * had forgotten the node's key, and let it write by the new path. Such a path waits for the next
+ * mount.
  */
 static void judge_portals(const struct volume_spec *spec, const struct lun_device *device,
 			  struct volume_status *status, char *why)
