@@ -363,6 +363,15 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 	return whole;
 }
 
+/* Takes it out of the list. A look at it may hang, and each new one would take another thread. */
+static struct vm_volume *take_volume(struct agent *agent, const char *path)
+{
+	for (size_t i = 0; i < agent->facts->volumes_n; i++)
+		if (agent->facts->volumes[i] && strcmp(agent->facts->volumes[i]->path, path) == 0)
+			return steal_ptr(agent->facts->volumes[i]);
+	return NULL;
+}
+
 /*
  * Replaces the list. A volume that is being looked at is left to itself: its job still points to
  * it.
@@ -371,22 +380,20 @@ void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 {
 	struct vm_volume **volumes = mem_new_array(struct vm_volume *, watch->n_volumes);
 
-	for (size_t i = 0; i < watch->n_volumes; i++) {
-		volumes[i] = mem_new(struct vm_volume);
-		volumes[i]->name = mem_strdup(watch->volumes[i]->name);
-		volumes[i]->path = mem_strdup(watch->volumes[i]->target);
-	}
 	pthread_mutex_lock(&agent->lock);
-	for (size_t i = 0; i < watch->n_volumes; i++)
-		for (size_t o = 0; o < agent->facts->volumes_n; o++)
-			if (strcmp(volumes[i]->path, agent->facts->volumes[o]->path) == 0) {
-				volumes[i]->there_ms = agent->facts->volumes[o]->there_ms;
-				volumes[i]->looked = agent->facts->volumes[o]->looked;
-			}
+	for (size_t i = 0; i < watch->n_volumes; i++) {
+		volumes[i] = take_volume(agent, watch->volumes[i]->target);
+		if (!volumes[i]) {
+			volumes[i] = mem_new(struct vm_volume);
+			volumes[i]->path = mem_strdup(watch->volumes[i]->target);
+		}
+		free(volumes[i]->name);
+		volumes[i]->name = mem_strdup(watch->volumes[i]->name);
+	}
 	for (size_t i = 0; i < agent->facts->volumes_n; i++) {
 		struct vm_volume *old = agent->facts->volumes[i];
 
-		if (old->looking)
+		if (!old || old->looking)
 			continue;
 		free(old->name);
 		free(old->path);
