@@ -483,13 +483,8 @@ static bool volume_needs_report(const struct core *core, const Wire__Volume *vol
 	if (task->news->access != WIRE__VOLUME_MEMBER__ACCESS__DIRECT && task->news->reason[0] &&
 	    !member->reason[0])
 		return true;
-	/* A problem with a volume that still works is news too, and so is its end. */
+	/* A problem with a volume that still works is news too; so is its end, or another. */
 	if (task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT &&
-	    !task->news->reason[0] != !member->reason[0])
-		return true;
-	/* Administrators keep a former portal working as long as a node's reason names it. */
-	if (volume->iscsi && volume->iscsi->n_former &&
-	    task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT &&
 	    resize_is_other_reason(member->reason, task->news->reason))
 		return true;
 	return member->access != task->news->access || member->faults != task->news->faults ||

@@ -941,6 +941,10 @@ static void test_complaint(void)
 	world_settle(world, 5000);
 	CU_ASSERT_STRING_EQUAL(volume_member(volume_fixture_volume(world, 1), 2)->reason,
 			       "a key is not known");
+	world_complain(world, 2, "a path is missing");
+	world_settle(world, 5000);
+	CU_ASSERT_STRING_EQUAL(volume_member(volume_fixture_volume(world, 1), 2)->reason,
+			       "a path is missing");
 	world_complain(world, 2, "");
 	world_settle(world, 5000);
 	CU_ASSERT_STRING_EQUAL(volume_member(volume_fixture_volume(world, 1), 2)->reason, "");
