@@ -47,9 +47,14 @@ static void tell_definition(struct vm_context *context)
 	if (!local->live || !known)
 		return;
 	vm_chain_next(vm, local->live, chain);
-	if ((!assumed && local->live->digest == known->digest &&
-	     strcmp(chain, vm->chain_last) == 0) ||
-	    told_lately(context))
+	if (!assumed && local->live->digest == known->digest &&
+	    strcmp(chain, vm->chain_last) == 0) {
+		/* Another tool may return to what was told last, and that is news again then. */
+		if (local->live_reported != known->digest)
+			local->live_reported = 0;
+		return;
+	}
+	if (told_lately(context))
 		return;
 	local->live_ms = context->core->now_ms;
 	local->live_reported = local->live->digest;
