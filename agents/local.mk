@@ -109,6 +109,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/snapshot/mirror_fault.c \
 	%D%/vm/snapshot/mirror_fault.h \
 	%D%/vm/snapshot/request.c \
+	%D%/vm/snapshot/stale_label.c \
+	%D%/vm/snapshot/stale_label.h \
 	%D%/vm/snapshot/start.c \
 	%D%/vm/snapshot/start.h \
 	%D%/vm/snapshot/take.c \

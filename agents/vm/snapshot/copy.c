@@ -11,6 +11,7 @@
 #include "agents/vm/snapshot/active_image.h"
 #include "agents/vm/snapshot/copy_image.h"
 #include "agents/vm/snapshot/layer_file.h"
+#include "agents/vm/snapshot/stale_label.h"
 #include "agents/vm/snapshot/work.h"
 #include "base/mem.h"
 #include "domain/device/disk_image.h"
@@ -103,6 +104,8 @@ static void begin_copy(struct copy *copy)
 		return;
 	if (copy->kept->is_synchronous)
 		flags |= VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES;
+	if (move->to_device)
+		stale_label_drop(work->request->guest->uuid, move->to);
 	domain_disk_copy_order(work->live, move, &xml);
 	if (virDomainGetBlockInfo(work->domain, move->target, &info, 0) == 0) {
 		if (copy_image_prepare(move, snapshot_work_disk(work, move->target), info.capacity,

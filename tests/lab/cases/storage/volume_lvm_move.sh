@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # the disk of a running guest moves from a logical volume to a file, and back
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: vm -n 2 --storage=lio --lun-size 1024
+# lab: vm -n 2 --storage=lio --luns 2 --lun-size 1024
 # set: storage
 # limit: 1800
 . "$lab_home/lib/volumes.sh"
