@@ -13,7 +13,7 @@ ARFLAGS = cq
 INCLUDES_CPPFLAGS = -I$(top_srcdir) -I$(top_builddir) -D_GNU_SOURCE \
 	$(CPG_CFLAGS) $(CFG_CFLAGS) $(CMAP_CFLAGS) $(QUORUM_CFLAGS) $(QB_CFLAGS) $(SQLITE3_CFLAGS) \
 	$(PROTOBUFC_CFLAGS) $(JANSSON_CFLAGS) $(INIH_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBVIRT_CFLAGS) \
-	$(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(ISCSI_CFLAGS) $(BLKID_CFLAGS) $(CUNIT_CFLAGS)
+	$(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(ISCSI_CFLAGS) $(BLKID_CFLAGS) $(NBD_CFLAGS) $(CUNIT_CFLAGS)
 # Assertions stay on in every build: never NDEBUG.
 AM_CPPFLAGS = $(INCLUDES_CPPFLAGS) $(PATHS_CPPFLAGS) $(HARDEN_CPPFLAGS) -UNDEBUG
 AM_CFLAGS = $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SANITIZE_FLAGS)
@@ -35,7 +35,7 @@ DAEMON_LIBS = clusterd/libclusterd.a process/libprocess.a clusterd/core/libcore.
 AGENT_LIBS = agents/libagents.a migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a \
 	storage/libstorage.a validate/probe/libprobe.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS)
 CTL_LIBS = clusterctl/libclusterctl.a placement/libplacement.a join/driver/libjoindriver.a \
-	join/libjoin.a validate/libvalidate.a process/libprocess.a $(COMMON_LIBS)
+	join/libjoin.a validate/libvalidate.a backup/libbackup.a process/libprocess.a $(COMMON_LIBS)
 
 # The same for what the system gives.
 COMMON_EXT = $(PROTOBUFC_LIBS) $(JANSSON_LIBS) $(LIBXML_LIBS)
@@ -43,7 +43,7 @@ DAEMON_EXT = $(CPG_LIBS) $(CFG_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS) $(QB_LIBS) $(SQ
 	$(INIH_LIBS) $(SYSTEMD_LIBS) $(GNUTLS_LIBS) $(COMMON_EXT) -lpthread
 AGENT_EXT = $(LIBVIRT_LIBS) $(INIH_LIBS) $(CMAP_LIBS) $(QB_LIBS) $(ISCSI_LIBS) $(BLKID_LIBS) \
 	$(COMMON_EXT) -lpthread
-CTL_EXT = $(INIH_LIBS) $(GNUTLS_LIBS) $(COMMON_EXT)
+CTL_EXT = $(INIH_LIBS) $(GNUTLS_LIBS) $(NBD_LIBS) $(COMMON_EXT)
 
 # The fragments add to these.
 BUILT_SOURCES =
@@ -69,6 +69,7 @@ include domain/local.mk
 include placement/local.mk
 include migrate/local.mk
 include process/local.mk
+include backup/local.mk
 include migrate/libvirt/local.mk
 include csv/local.mk
 include storage/local.mk

@@ -7,6 +7,15 @@
 
 noinst_LIBRARIES += %D%/libagents.a
 %C%_libagents_a_SOURCES = \
+	%D%/backup/after.c \
+	%D%/backup/copy.c \
+	%D%/backup/frozen_disk.c \
+	%D%/backup/frozen_disk.h \
+	%D%/backup/keep.c \
+	%D%/backup/merge_room.c \
+	%D%/backup/merge_room.h \
+	%D%/backup/work.c \
+	%D%/backup/work.h \
 	%D%/common/addresses.c \
 	%D%/common/addresses.h \
 	%D%/common/channel.c \
@@ -99,6 +108,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/shutdown_request.c \
 	%D%/vm/snapshot/active_image.c \
 	%D%/vm/snapshot/active_image.h \
+	%D%/vm/snapshot/bitmaps.c \
+	%D%/vm/snapshot/bitmaps.h \
 	%D%/vm/snapshot/copy.c \
 	%D%/vm/snapshot/copy_image.c \
 	%D%/vm/snapshot/copy_image.h \
@@ -165,6 +176,11 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-probe
 %C%_clusterd_agent_probe_SOURCES = %D%/probe/main.c
 %C%_clusterd_agent_probe_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
+pkglibexec_PROGRAMS += %D%/clusterd-agent-backup
+%C%_clusterd_agent_backup_SOURCES = %D%/backup/main.c
+%C%_clusterd_agent_backup_LDADD = %D%/libagents.a backup/libbackup.a $(AGENT_LIBS) \
+	$(NBD_LIBS) $(GNUTLS_LIBS) $(AGENT_EXT)
+
 pkglibexec_PROGRAMS += %D%/clusterd-agent-ring
 %C%_clusterd_agent_ring_SOURCES = %D%/corosync/main.c
 %C%_clusterd_agent_ring_LDADD = $(AGENT_LIBS) $(CFG_LIBS) $(AGENT_EXT)
@@ -199,6 +215,10 @@ tests_agents_clusterd_watchdog_planted_LDFLAGS = $(AM_LDFLAGS) \
 tests_agents_clusterd_watchdog_planted_LDADD = %D%/libagents.a process/libprocess.a
 
 unit_tests += tests/unit/agents/corosync/test_conf_file
+unit_tests += tests/unit/agents/backup/test_agent
+tests_unit_agents_backup_test_agent_SOURCES = tests/unit/agents/backup/test_agent.c \
+	tests/unit/agents/backup/scene.c tests/unit/agents/backup/scene.h
+EXTRA_tests_unit_agents_backup_test_agent_DEPENDENCIES = %D%/clusterd-agent-backup
 EXTRA_DIST += \
 	%D%/README.md \
 	tests/agents/agents.py \

@@ -19,6 +19,8 @@ noinst_LIBRARIES += %D%/libbase.a
 	%D%/idmap.h \
 	%D%/mem.c \
 	%D%/mem.h \
+	%D%/retention.c \
+	%D%/retention.h \
 	%D%/secret_name.c \
 	%D%/secret_name.h \
 	%D%/spelling.c \
@@ -46,6 +48,7 @@ unit_tests += \
 	tests/unit/base/test_spelling \
 	tests/unit/base/test_secret_name \
 	tests/unit/base/test_state_machine \
+	tests/unit/base/test_retention \
 	tests/unit/base/test_text \
 	tests/unit/base/test_timers \
 	tests/unit/base/test_user_input \

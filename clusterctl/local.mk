@@ -10,6 +10,32 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/run.c \
 	%D%/run_each.c \
 	%D%/run_each.h \
+	%D%/backup/find_point.c \
+	%D%/backup/find_point.h \
+	%D%/backup/find_vms.c \
+	%D%/backup/find_vms.h \
+	%D%/backup/guest_mount.c \
+	%D%/backup/guest_mount.h \
+	%D%/backup/restore.c \
+	%D%/backup/restore.h \
+	%D%/backup/restore_files.c \
+	%D%/backup/restore_in_place.c \
+	%D%/backup/restore_settings.c \
+	%D%/backup/restore_settings.h \
+	%D%/backup/restore_to_file.c \
+	%D%/backup/restore_tpm.c \
+	%D%/backup/restore_tpm.h \
+	%D%/backup/restore_vm.c \
+	%D%/backup/store_watch.c \
+	%D%/backup/store_watch.h \
+	%D%/backup/trial.c \
+	%D%/backup/trial.h \
+	%D%/backup/trial_files.c \
+	%D%/backup/trial_files.h \
+	%D%/backup/verify.c \
+	%D%/backup/verify.h \
+	%D%/backup/verify_due.c \
+	%D%/backup/verify_due.h \
 	%D%/cli/complete.c \
 	%D%/cli/complete.h \
 	%D%/cli/exit_status.c \
@@ -79,6 +105,12 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/validate.c \
 	%D%/cmd/vm.c \
 	%D%/cmd/vm_add.c \
+	%D%/cmd/vm_backup_list.c \
+	%D%/cmd/vm_backup_mount.c \
+	%D%/cmd/vm_backup_now.c \
+	%D%/cmd/vm_backup_remove.c \
+	%D%/cmd/vm_backup_restore.c \
+	%D%/cmd/vm_backup_verify.c \
 	%D%/cmd/vm_clone.c \
 	%D%/cmd/vm_console.c \
 	%D%/cmd/vm_devices.c \
@@ -110,6 +142,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/commands/settings.c \
 	%D%/commands/status.c \
 	%D%/commands/vm.c \
+	%D%/commands/vm_backup.c \
 	%D%/commands/volume.c \
 	%D%/join/client.c \
 	%D%/join/client.h \
@@ -161,6 +194,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/snapshot_steps.h \
 	%D%/report/start_failure.c \
 	%D%/report/start_failure.h \
+	%D%/report/vm_backup.c \
+	%D%/report/vm_backup.h \
 	%D%/report/vm_holds.c \
 	%D%/report/vm_holds.h \
 	%D%/validate/facts.c \
@@ -283,6 +318,7 @@ unit_tests += \
 	tests/unit/clusterctl/test_volume_existing \
 	tests/unit/clusterctl/vm/test_console \
 	tests/unit/clusterctl/vm/test_cloud_config \
+	tests/unit/clusterctl/cmd/test_vm_backup \
 	tests/unit/clusterctl/cmd/test_vm_edit \
 	tests/unit/clusterctl/cmd/test_vm_hardware \
 	tests/unit/clusterctl/test_run_each \
@@ -292,6 +328,7 @@ unit_tests += \
 	tests/unit/clusterctl/vm/test_image_info \
 	tests/unit/clusterctl/vm/test_import \
 	tests/unit/clusterctl/vm/test_warm \
+	tests/unit/clusterctl/backup/test_verify_due \
 	tests/unit/clusterctl/cmd/test_incident \
 	tests/unit/clusterctl/test_man \
 	tests/unit/clusterctl/client/test_normalize \

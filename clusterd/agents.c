@@ -28,6 +28,7 @@ enum {
 	HELLO_MS = 10000,
 	SILENT_MS = 60000,
 	TERM_MS = 1000,		/* between SIGTERM and SIGKILL */
+	BACKUPS_MAX = 4,
 	CHECK_MS = 5000,	/* at most between two looks at the clock */
 };
 
@@ -297,14 +298,21 @@ static void ask_vm_agent(struct agents *agents, uint64_t id, uint32_t deadline_m
 
 static const char *agent_kind_name(enum agent_kind kind)
 {
-	return kind == AGENT_RING ? "ring" : kind == AGENT_PROBE ? "probe" : "fence";
+	return kind == AGENT_RING     ? "ring"
+	       : kind == AGENT_PROBE  ? "probe"
+	       : kind == AGENT_BACKUP ? "backup"
+				      : "fence";
 }
 
 static void on_fence_frame(void *context, const struct frame_header *header,
 			   const ProtobufCMessage *body)
 {
 	struct fence *fence = context;
+	struct event event = { .kind = EVENT_AGENT_NEWS, .news = (const void *)body };
 
+	if (fence->kind == AGENT_BACKUP && header->type == FRAME_AGENT_NEWS &&
+	    event.news->body_case == WIRE__AGENT_NEWS__BODY_PROGRESS)
+		fence->agents->runtime->event(fence->agents->runtime->context, &event);
 	if (header->type != FRAME_AGENT_REPLY || header->request != fence->ask)
 		return;
 	/* The probe would run until its socket closes; its hung children end with it. */
@@ -343,11 +351,14 @@ static void on_fence_dead(void *context, const char *how)
  */
 static bool is_busy(const struct agents *agents, enum agent_kind kind)
 {
+	/* The next backup may begin while the agent of one that was cancelled ends. */
+	size_t room = kind == AGENT_BACKUP ? BACKUPS_MAX : 1;
+
 	for (size_t i = 0; kind != AGENT_FENCE && i < idmap_count(&agents->fences); i++) {
 		const struct fence *fence = idmap_at(&agents->fences, i, NULL);
 
 		if (fence->kind == kind &&
-		    (fence->terminated || idmap_get(&agents->owed, fence->ask)))
+		    (fence->terminated || idmap_get(&agents->owed, fence->ask)) && --room == 0)
 			return true;
 	}
 	return idmap_count(&agents->fences) >= AGENTS_FENCE_MAX;
@@ -513,7 +524,8 @@ void agents_cancel(struct agents *agents, uint64_t id)
 	owed_free(idmap_remove(&agents->owed, id));
 	if (!fence || fence->terminated)
 		return;
-	log_notice("agent kind=fence ask=%" PRIu64 " ended reason=\"no longer wanted\"", id);
+	log_notice("agent kind=%s ask=%" PRIu64 " ended reason=\"no longer wanted\"",
+		   agent_kind_name(fence->kind), id);
 	end_fence(fence, clock_ms());
 	check_in(agents, TERM_MS);
 }

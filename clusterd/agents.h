@@ -13,6 +13,7 @@
  *   fence call: its process is ended when the ask's deadline has passed, or it is cancelled.
  *   ring:       the same, for a look at corosync.conf; one at a time.
  *   probe:      the same, for a look at how this node is set up.
+ *   backup:     the same, for a step of a backup; it tells its progress as news.
  *   volumes:    see volume_agents.h; what is asked of them has no reply but news.
  *
  * An ask that is 2 s overdue is answered with NULL; what its agent says later is dropped. One

@@ -51,6 +51,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/client.c \
 	%D%/control/command.c \
 	%D%/control/command.h \
+	%D%/control/command_backup.c \
 	%D%/control/command_clone.c \
 	%D%/control/command_clone.h \
 	%D%/control/command_disk.c \
@@ -96,6 +97,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view_answer.c \
 	%D%/control/view_event.c \
 	%D%/control/view_fence.c \
+	%D%/control/view_backup.c \
+	%D%/control/view_backup.h \
 	%D%/control/view_carry.c \
 	%D%/control/view_carry.h \
 	%D%/control/view_guest.c \
@@ -147,13 +150,16 @@ fill_in = $(SED) \
 %D%/clusterd-validate.service: %D%/clusterd-validate.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
+%D%/clusterd-verify.service: %D%/clusterd-verify.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
+
 %D%/tmpfiles.d/clusterd.conf: %D%/tmpfiles.d/clusterd.conf.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
 if WITH_SYSTEMD_UNIT
 systemdsystemunit_DATA = %D%/clusterd.service %D%/clusterd-drain.service \
 	%D%/clusterd-watchdog.service %D%/clusterd-validate.service \
-	%D%/clusterd-validate.timer
+	%D%/clusterd-validate.timer %D%/clusterd-verify.service %D%/clusterd-verify.timer
 endif
 sysusersdir = $(prefix)/lib/sysusers.d
 dist_sysusers_DATA = %D%/sysusers.d/clusterd.conf
@@ -166,9 +172,10 @@ install-data-local:
 
 EXTRA_DIST += %D%/README.md %D%/clusterd.service.in %D%/clusterd-drain.service.in \
 	%D%/clusterd-watchdog.service.in %D%/clusterd-validate.service.in \
+	%D%/clusterd-verify.service.in %D%/clusterd-verify.timer \
 	%D%/clusterd-validate.timer %D%/tmpfiles.d/clusterd.conf.in
 CLEANFILES += %D%/clusterd.service %D%/clusterd-drain.service %D%/clusterd-watchdog.service \
-	%D%/clusterd-validate.service \
+	%D%/clusterd-validate.service %D%/clusterd-verify.service \
 	%D%/tmpfiles.d/clusterd.conf
 
 unit_tests += \

@@ -17,6 +17,7 @@ man_pages = \
 	%D%/clusterctl-plan.8 \
 	%D%/clusterctl-settings.8 \
 	%D%/clusterctl-status.8 \
+	%D%/clusterctl-vm-backup.8 \
 	%D%/clusterctl-vm.8 \
 	%D%/clusterctl-volume.8 \
 	%D%/clusterctl.8 \
@@ -25,6 +26,7 @@ man_pages = \
 
 dist_doc_DATA += %D%/architecture.md %D%/coming-from.md %D%/first-cluster.md %D%/glossary.md %D%/import.md %D%/operator.md
 dist_doc_DATA += %D%/disk-move.md %D%/templates.md %D%/vm-snapshots.md %D%/windows.md
+dist_doc_DATA += %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md
 dist_doc_DATA += %D%/recovery.md %D%/snapshot.md %D%/storage.md %D%/timing.md %D%/troubleshooting.md %D%/validate.md
 doc_DATA = %D%/clusterd.conf
 man_MANS = $(man_pages)
@@ -41,6 +43,7 @@ $(man_pages): Makefile $(FILL_PAGE)
 %D%/clusterctl-plan.8: %D%/clusterctl-plan.8.in
 %D%/clusterctl-settings.8: %D%/clusterctl-settings.8.in
 %D%/clusterctl-status.8: %D%/clusterctl-status.8.in
+%D%/clusterctl-vm-backup.8: %D%/clusterctl-vm-backup.8.in
 %D%/clusterctl-vm.8: %D%/clusterctl-vm.8.in
 %D%/clusterctl-volume.8: %D%/clusterctl-volume.8.in
 %D%/clusterctl.8: %D%/clusterctl.8.in

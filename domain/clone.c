@@ -114,7 +114,7 @@ void domain_clone_renew(struct hardware *hardware, const struct clone_identity *
 			renew_vsock(dom_child(at, "cid"), said);
 		else if (dom_is(at, "serial") || dom_is(at, "parallel") || dom_is(at, "channel"))
 			tell_shared_path(at, said);
-		else if (dom_is(at, "tpm"))
+		else if (dom_is(at, "tpm") && !identity->keeps_tpm)
 			buf_append_str(said, "its TPM is a new one: have the recovery key of what "
 					     "the source has sealed\n");
 	}

@@ -13,6 +13,7 @@ struct clone_identity {
 	/* Whether another VM has that MAC address. */
 	bool (*mac_is_used)(const void *context, const char *mac);
 	const void *context;
+	bool keeps_tpm;		/* it gets the state of its source's TPM */
 };
 
 /*

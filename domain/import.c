@@ -809,6 +809,18 @@ void domain_import_move_disk(struct foreign *foreign, const char *target, const 
 	dom_set_attr(driver, "cache", "none");
 }
 
+void domain_import_drop_disk(struct foreign *foreign, const char *target)
+{
+	xmlNode *disk = disk_named(foreign, target);
+
+	if (disk && is_removable(disk)) {
+		import_drop_children(disk, "source");
+		import_drop_children(disk, "backingStore");
+	} else if (disk) {
+		dom_drop(disk);
+	}
+}
+
 void domain_import_keep_cache(struct foreign *foreign)
 {
 	disk_policy_keep_cache(foreign->root);

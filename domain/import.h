@@ -108,6 +108,8 @@ void domain_import_suit_copy(struct foreign *foreign, const char *target, const 
 /* From now on that disk is this file. Its <encryption> and <slices> stay. */
 void domain_import_move_disk(struct foreign *foreign, const char *target, const char *path,
 			     const char *format);
+/* Takes that disk out; of a drive for CDs or floppies, only the medium. */
+void domain_import_drop_disk(struct foreign *foreign, const char *target);
 
 /*
  * The file with the variables of its UEFI firmware, if it lies on none of the volumes; "" if that

@@ -72,6 +72,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/refusal.h \
 	%D%/running.c \
 	%D%/running.h \
+	%D%/sandbox.c \
+	%D%/sandbox.h \
 	%D%/template.c \
 	%D%/template.h \
 	%D%/volume_path.c \
@@ -114,6 +116,7 @@ unit_tests += \
 	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \
 	tests/unit/domain/test_running \
+	tests/unit/domain/test_sandbox \
 	tests/unit/domain/test_volume_path \
 	tests/unit/domain/test_image_owner tests/unit/domain/test_disk_policy \
 	tests/unit/domain/test_definition

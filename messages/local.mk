@@ -13,6 +13,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/carry.h \
 	%D%/cluster.def \
 	%D%/cluster.h \
+	%D%/backup.def \
+	%D%/backup.h \
 	%D%/disk_move.def \
 	%D%/disk_move.h \
 	%D%/end.def \

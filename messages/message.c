@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "messages/backup.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
 #include "messages/disk_move.h"

@@ -40,7 +40,7 @@ check_PROGRAMS = $(unit_tests)
 LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
 	clusterctl/libclusterctl.a join/driver/libjoindriver.a agents/libagents.a \
 	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a storage/libstorage.a validate/probe/libprobe.a \
-	process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
+	backup/libbackup.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words %D%/tools/test-checkers
@@ -65,6 +65,8 @@ check_LIBRARIES += %D%/trace/libtrace.a
 	%D%/trace/host.h \
 	%D%/trace/copies.c \
 	%D%/trace/copies.h \
+	%D%/trace/backups.c \
+	%D%/trace/backups.h \
 	%D%/trace/images.c \
 	%D%/trace/images.h \
 	%D%/trace/eager_core.c \

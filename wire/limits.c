@@ -62,6 +62,7 @@ static const struct limit limits[] = {
 	{ "SnapshotLayer", "top", WIRE_PATH_MAX, 0, false },
 	{ "DiskMove", "from", WIRE_PATH_MAX, 0, false },
 	{ "DiskMove", "to", WIRE_PATH_MAX, 0, false },
+	{ "BackupOrder", "program", WIRE_PATH_MAX, 0, false },
 	{ "VmSnapshot", "definition", WIRE_PATH_MAX, 0, false },
 	{ "VmSnapshot", "variables", WIRE_PATH_MAX, 0, false },
 	{ NULL, "unused", WIRE_PATH_MAX, 2048, false },

@@ -112,7 +112,7 @@ struct cli_command {
 
 /*
  * The commands of a manual page, clusterctl-NAME(8), the most needed first. Commands that begin
- * with the same word share a page.
+ * with the same word stand side by side.
  */
 struct cli_page {
 	const char *name;  /* NULL: clusterctl(8) itself */

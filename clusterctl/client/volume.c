@@ -85,3 +85,36 @@ json_t *volume_setting(const char *name, const char *key, const char *value)
 	return json_pack("{s:s,s:[{s:s,s:s}]}", "name", name, "changes", "key", key, "value",
 			 value);
 }
+
+bool volume_takes_disks(const json_t *volume, struct ctl_error *ret_error)
+{
+	if (!field_true(volume, "for_backups"))
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "%s is a volume for backups, and holds no disks of VMs: choose "
+				    "another volume", field_text(volume, "name"));
+	return false;
+}
+
+json_t *volumes_for_vms(const json_t *volumes)
+{
+	json_t *list = json_array(), *volume;
+	size_t i;
+
+	json_array_foreach(volumes, i, volume)
+		if (!field_true(volume, "for_backups"))
+			json_array_append(list, volume);
+	return list;
+}
+
+bool volume_is_for_backups(const struct cli_call *call)
+{
+	return cli_value(call, "for") && strcmp(cli_value(call, "for"), "backups") == 0;
+}
+
+json_t *volume_with_purpose(json_t *volume, const struct cli_call *call)
+{
+	if (volume_is_for_backups(call))
+		json_object_set_new(volume, "for_backups", json_true());
+	return volume;
+}

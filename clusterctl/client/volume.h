@@ -23,4 +23,14 @@ char *volume_growing(const json_t *volume);
 /* The fields of a command volume_set. */
 json_t *volume_setting(const char *name, const char *key, const char *value);
 
+/* False with an error: the volume is for backups. */
+bool volume_takes_disks(const json_t *volume, struct ctl_error *ret_error);
+/* The volumes that are not for backups, as a new list. */
+json_t *volumes_for_vms(const json_t *volumes);
+
+/* Whether volume add has --for backups. */
+bool volume_is_for_backups(const struct cli_call *call);
+/* Adds that to the new volume, and returns it. An older daemon does not know the field. */
+json_t *volume_with_purpose(json_t *volume, const struct cli_call *call);
+
 #endif

@@ -59,7 +59,8 @@ static void append_subject(struct buf *line, const json_t *operation)
 static bool copies_something(const json_t *operation)
 {
 	return field_is(operation, "kind", "live") || field_is(operation, "kind", "quick") ||
-	       field_is(operation, "kind", "merge") || field_is(operation, "kind", "disk-move");
+	       field_is(operation, "kind", "merge") || field_is(operation, "kind", "disk-move") ||
+	       field_is(operation, "kind", "backup");
 }
 
 static void append_progress(struct buf *line, const json_t *operation, const json_t *progress)
@@ -112,6 +113,7 @@ static void append_drain(struct buf *line, const json_t *node)
 char *wait_line(const json_t *operation, const json_t *vm, const json_t *node,
 		const json_t *progress, uint64_t waited_ms, uint64_t hard_ms)
 {
+	const json_t *job = json_object_get(json_object_get(vm, "backup"), "job");
 	char text[TEXT_QUANTITY_SIZE], *clean;
 	struct buf line = { 0 };
 
@@ -120,9 +122,11 @@ char *wait_line(const json_t *operation, const json_t *vm, const json_t *node,
 		buf_append_str(&line, ", waits for its turn");
 	else if (*field_text(operation, "text") && field_is(vm, "phase", "off"))
 		buf_printf(&line, ", %s", field_text(operation, "text"));
+	else if (field_is(operation, "kind", "backup") && job)
+		buf_printf(&line, ", %s", field_text(job, "state"));
 	else if (*field_text(vm, "phase"))
 		buf_printf(&line, ", %s", field_text(vm, "phase"));
-	append_progress(&line, operation, progress);
+	append_progress(&line, operation, field_is(operation, "kind", "backup") ? job : progress);
 	if (field_is(operation, "kind", "drain"))
 		append_drain(&line, node);
 	buf_printf(&line, " (%" PRIu64 " s)", waited_ms / 1000);

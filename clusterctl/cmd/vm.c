@@ -13,6 +13,7 @@
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/report/vm_backup.h"
 #include "wire/json.h"
 #include "wire/limits.h"
 #include "wire/vm_action.h"
@@ -97,13 +98,18 @@ static void cell_tags(struct table *table, const json_t *vm)
 	table_cell(table, buf_str(&tags));
 }
 
-/* context: whether there is a column for tags. */
+/* The columns that appear with the first VM that has something in them. */
+struct optional_columns {
+	bool backups, tags;
+};
+
 static void row_of_vm(struct table *table, const json_t *vm, void *context)
 {
 	_cleanup_(freep) char *before = known_before(vm);
 	_cleanup_(freep) char *detail = detail_of_row(vm, before);
 	const json_t *size = json_object_get(vm, "in_force");
 	json_int_t memory_mib = field_number(size, "memory_now_mib");
+	const struct optional_columns *optional = context;
 	const char *state = selection_state(vm);
 	char text[TEXT_QUANTITY_SIZE];
 
@@ -115,7 +121,9 @@ static void row_of_vm(struct table *table, const json_t *vm, void *context)
 	table_cellf(table, "%" JSON_INTEGER_FORMAT, field_number(size, "vcpus_now"));
 	table_cell(table, field_text(vm, "priority"));
 	cell_protected(table, vm);
-	if (*(const bool *)context)
+	if (optional->backups)
+		vm_backup_cell(table, vm);
+	if (optional->tags)
 		cell_tags(table, vm);
 	table_cell(table, detail);
 }
@@ -166,23 +174,25 @@ static json_t *those_of_node(json_t *vms, const char *node)
 	return few;
 }
 
-/* The column for tags appears with the first tag. */
 static int print_vms(struct ctl *ctl, json_t *vms, const char *empty)
 {
-	const char *columns[] = { "NAME",     "STATE",	   "NODE",   "WANTED", "MEMORY", "VCPUS",
-				  "PRIORITY", "PROTECTED", "DETAIL", NULL,     NULL };
-	bool has_tags = false;
+	const char *columns[12] = { "NAME",   "STATE", "NODE",	   "WANTED",
+				    "MEMORY", "VCPUS", "PRIORITY", "PROTECTED" };
+	struct optional_columns optional = { 0 };
 	const struct show_list list = { .columns = columns, .right = 1u << 4 | 1u << 5,
-					.row = row_of_vm, .context = &has_tags, .empty = empty };
+					.row = row_of_vm, .context = &optional, .empty = empty };
 	const json_t *vm;
-	size_t i;
+	size_t i, n = 8;
 
-	json_array_foreach(vms, i, vm)
-		has_tags |= json_array_size(json_object_get(vm, "tags")) > 0;
-	if (has_tags) {
-		columns[8] = "TAGS";
-		columns[9] = "DETAIL";
+	json_array_foreach(vms, i, vm) {
+		optional.backups |= vm_backup_is_used(vm);
+		optional.tags |= json_array_size(json_object_get(vm, "tags")) > 0;
 	}
+	if (optional.backups)
+		columns[n++] = "BACKUP";
+	if (optional.tags)
+		columns[n++] = "TAGS";
+	columns[n] = "DETAIL";
 	return show_records(ctl, &list, vms);
 }
 
@@ -427,6 +437,7 @@ static void print_vm(struct ctl *ctl, const json_t *vm, const json_t *nodes)
 	show_vm_guest(table, vm);
 	lines_of_warnings(table, vm);
 	lines_of_settings(table, vm, nodes);
+	vm_backup_lines(table, vm);
 	table_write(table, stdout, ctl->colour);
 }
 

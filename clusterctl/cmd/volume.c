@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterctl volume list, add and remove. */
+#include "backup/file.h"
+#include "backup/store.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "base/spelling.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/json_field.h"
@@ -25,7 +28,8 @@ static void row_of_volume(struct table *table, const json_t *volume, void *conte
 	_cleanup_(freep) char *missing = show_texts(json_object_get(volume, "missing_on"));
 
 	table_cell(table, field_text(volume, "name"));
-	table_cell(table, field_text(volume, "driver"));
+	table_cellf(table, "%s%s", field_text(volume, "driver"),
+		    field_true(volume, "for_backups") ? ", for backups" : "");
 	table_cell(table, field_text(volume, "target"));
 	/* The cluster has only the user's word that a directory is shared. */
 	table_cell(table, strcmp(field_text(volume, "driver"), "dir") == 0
@@ -124,21 +128,34 @@ static json_t *wait_for_nodes(struct ctl *ctl, json_int_t id)
 	return missing;
 }
 
-static void warn_missing(const char *name, const char *path, const json_t *missing)
+static void warn_missing(const char *name, const char *path, const json_t *missing, bool is_store)
 {
 	_cleanup_(freep) char *nodes = show_texts(missing);
 
-	if (json_array_size(missing))
+	if (json_array_size(missing) && is_store)
+		ctl_say("Warning: %s is not there, or not writable, on %s: other nodes make the "
+			"backups until it is.", path, nodes);
+	else if (json_array_size(missing))
 		ctl_say("Warning: %s is not there, or not writable, on %s: VMs with a disk on %s "
 			"cannot run there until it is.",
 			path, nodes, name);
+}
+
+static void mark_store(const char *path)
+{
+	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_STORE_MARK, path);
+	int r = backup_file_write(mark, "", 0);
+
+	if (r < 0)
+		ctl_say("Warning: %s cannot be made: %s. Backups need it unless %s is a mount "
+			"point.", mark, strerror(-r), path);
 }
 
 /* Adds a directory that the cluster does not mount; returns the exit status. */
 static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *path)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is added" };
-	json_t *request, *verdict = NULL, *missing;
+	json_t *volume, *request, *verdict = NULL, *missing;
 	bool existing = cli_has(call, "existing");
 	struct ctl_error error;
 	int exit;
@@ -148,19 +165,22 @@ static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *pat
 	if (existing && !cli_has(call, "plan") &&
 	    volume_existing_is_added(ctl, change.name, "dir", "target", path))
 		return volume_existing_finish(ctl, change.name, json_object(), change.done);
-	request = json_pack("{s:s,s:{s:{s:{s:s,s:s,s:s,s:b}}}}", "do", "command", "command",
-			    "volume_add", "volume", "name", change.name, "driver", "dir", "target",
-			    path, "declared_shared", cli_has(call, "declared-shared"));
+	volume = json_pack("{s:s,s:s,s:s,s:b}", "name", change.name, "driver", "dir", "target",
+			   path, "declared_shared", cli_has(call, "declared-shared"));
+	request = json_pack("{s:s,s:{s:{s:o}}}", "do", "command", "command", "volume_add", "volume",
+			    volume_with_purpose(volume, call));
 	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan"))
 		return volume_finish_plan(ctl, verdict, change.name);
+	if (volume_is_for_backups(call))
+		mark_store(path);
 	missing = ctl->wait ? wait_for_nodes(ctl, field_number(verdict, "record")) : NULL;
 	if (missing)
 		json_object_set(verdict, "missing_on", missing);
 	exit = existing ? volume_existing_finish(ctl, change.name, verdict, change.done)
 			: change_finish(ctl, verdict, &change);
-	warn_missing(change.name, path, missing);
+	warn_missing(change.name, path, missing, volume_is_for_backups(call));
 	json_decref(missing);
 	return exit;
 }
@@ -199,8 +219,14 @@ static const char *export_of(const char *where)
 int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 {
 	const char *where = cli_word(call, 1), *device = cli_value(call, "device");
+	const char *purpose = cli_value(call, "for");
 	struct ctl_error error;
 
+	if (purpose && strcmp(purpose, "vms") != 0 && strcmp(purpose, "backups") != 0) {
+		error = ctl_error_make(EXIT_USAGE, "invalid", "--for is vms or backups, not '%s'",
+				       purpose);
+		return ctl_fail(ctl, &error);
+	}
 	if (where && cli_has(call, "driver")) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
 				       "--driver says what a LUN is to have on it, and goes with "

@@ -412,8 +412,9 @@ int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char 
 		json_decref(volume);
 		return ctl_fail(ctl, &error);
 	}
-	return change_and_wait(ctl, "volume_add", json_pack("{s:o}", "volume", volume), &secret,
-			       "online", &change);
+	return change_and_wait(ctl, "volume_add",
+			       json_pack("{s:o}", "volume", volume_with_purpose(volume, call)),
+			       &secret, "online", &change);
 }
 
 /* ---------------------------------------------------------------- what is wanted of it */

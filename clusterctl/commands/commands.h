@@ -21,6 +21,9 @@ command_fn cmd_vm_add, cmd_vm_import, cmd_vm_edit, cmd_vm_remove, cmd_vm_set, cm
 command_fn cmd_vm_snapshot_list, cmd_vm_snapshot_add, cmd_vm_snapshot_revert;
 command_fn cmd_vm_snapshot_remove, cmd_vm_disk_move;
 command_fn cmd_vm_clone;
+command_fn cmd_vm_backup_now, cmd_vm_backup_cancel;
+command_fn cmd_vm_backup_list, cmd_vm_backup_restore, cmd_vm_backup_remove;
+command_fn cmd_vm_backup_verify, cmd_vm_backup_mount, cmd_vm_backup_unmount;
 command_fn cmd_vm_disk_list, cmd_vm_disk_add, cmd_vm_disk_grow, cmd_vm_disk_set, cmd_vm_disk_remove;
 command_fn cmd_vm_nic_list, cmd_vm_nic_add, cmd_vm_nic_set, cmd_vm_nic_remove;
 command_fn cmd_vm_act; /* start, stop, reset …: wire/vm_action.h */

@@ -11,7 +11,7 @@
 #include "clusterctl/commands/commands.h"
 
 extern const struct cli_page page_status, page_vm, page_node, page_volume, page_fence;
-extern const struct cli_page page_cluster, page_plan, page_cpu, page_settings;
+extern const struct cli_page page_cluster, page_plan, page_cpu, page_settings, page_vm_backup;
 
 /* Options of several commands. */
 #define ONLY_PLAN                                                                                  \

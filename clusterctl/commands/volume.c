@@ -60,6 +60,7 @@ static const struct cli_command commands[] = {
 			READ_SECRETS,
 			{ "declared-shared", NULL, "you confirm that the directory is the same one "
 						   "on all nodes" },
+			{ "for", "vms|backups", "what it holds (default: vms)" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
@@ -72,6 +73,7 @@ static const struct cli_command commands[] = {
 			"is there.",
 		.example = "  clusterctl volume add vms nfs:nas1:/export/vms\n"
 			   "  clusterctl volume add vms dir:/srv/vms --declared-shared\n"
+			   "  clusterctl volume add store nfs:nas2:/export/backup --for backups\n"
 			   "  clusterctl volume add data2 --device naa.60014051234567890abcdef0 "
 			   "--format\n"
 			   "  clusterctl volume add old --device naa.60014051234567890abcdef1 "

@@ -92,7 +92,7 @@ bool setup_start(struct setup *setup, struct ctl_error *ret_error)
 
 	if (setup_run(ret_error, "systemctl", "enable", "corosync", libvirt->program, libvirt->tls,
 		      "clusterd", "clusterd-drain", "clusterd-watchdog", "clusterd-validate.timer",
-		      NULL) ||
+		      "clusterd-verify.timer", NULL) ||
 	    (!setup->started && !stop_old(setup, libvirt, ret_error)) ||
 	    setup_run(ret_error, "systemctl", "start", "corosync", libvirt->tls, service, NULL))
 		return false;
@@ -100,5 +100,6 @@ bool setup_start(struct setup *setup, struct ctl_error *ret_error)
 	setup->started = true;
 	return setup_write_note(setup, true, ret_error) &&
 	       !setup_run(ret_error, "systemctl", "start", "clusterd", "clusterd-drain",
-			  "clusterd-watchdog", "clusterd-validate.timer", NULL);
+			  "clusterd-watchdog", "clusterd-validate.timer", "clusterd-verify.timer",
+			  NULL);
 }

@@ -174,6 +174,16 @@ static void judge_room(struct health_check *health_check, const json_t *status)
 		health_found(health_check, STATUS_WARNING, "cluster", "%s", room);
 }
 
+static void judge_backups(struct health_check *health_check, const json_t *status)
+{
+	const json_t *vm;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "overdue_backups"), i, vm)
+		health_found(health_check, STATUS_WARNING, field_text(vm, "name"), "%s",
+			     field_text(vm, "reason"));
+}
+
 /* Warns until each earlier node has joined the forced cluster or was removed. */
 static void judge_forced(struct health_check *health_check, const json_t *status)
 {
@@ -561,6 +571,7 @@ void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
 	judge_ring(&health_check, status);
 	judge_voters(&health_check, status);
 	judge_room(&health_check, status);
+	judge_backups(&health_check, status);
 	json_array_foreach(nodes, i, item)
 		judge_node(&health_check, item);
 	json_array_foreach(vms, i, item)

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/lvm_disk.h"
@@ -126,15 +127,18 @@ static char *record_names(const json_t *records)
 
 bool import_choose_volume(struct import *import, const char *name, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *names = record_names(import->volumes);
-	size_t n = json_array_size(import->volumes), i;
+	_cleanup_(json_decrefp) json_t *usable = volumes_for_vms(import->volumes);
+	_cleanup_(freep) char *names = record_names(usable);
+	size_t n = json_array_size(usable), i;
 	const json_t *volume;
 	bool has_files = false;
 
 	if (!name && n == 1)
-		name = field_text(json_array_get(import->volumes, 0), "name");
+		name = field_text(json_array_get(usable, 0), "name");
 	json_array_foreach(import->volumes, i, volume)
 		if (name && field_is(volume, "name", name)) {
+			if (!volume_takes_disks(volume, ret_error))
+				return false;
 			import->volume = field_text(volume, "target");
 			has_files = !volume_disk_is_for(volume);
 		}
@@ -462,8 +466,8 @@ static void on_progress(void *context, const char *text)
 	fflush(stderr);
 }
 
-static bool import_convert_image(const struct import *import, const struct import_copy *copy,
-				 const char *directory, struct ctl_error *ret_error)
+bool import_convert_image(const struct import *import, const struct import_copy *copy,
+			  const char *directory, struct ctl_error *ret_error)
 {
 	struct progress progress = { .copy = copy,
 				     .begun_ms = clock_ms(),

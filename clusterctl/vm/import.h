@@ -88,6 +88,9 @@ bool import_has_kvm(const struct import *import);
 /* Whether the cluster would take the definition, and has no VM of that name. */
 bool import_check_definition(const struct import *import, struct ctl_error *ret_error);
 bool import_check_name(const struct import *import, struct ctl_error *ret_error);
+/* Whether the nodes have the kernel and the machine type that a foreign definition names. */
+bool import_can_start(const struct import *import, const struct foreign *foreign,
+		      struct ctl_error *ret_error);
 /* The value of an option that has but two; *ret NULL if it is not given. */
 bool import_word(const struct import *import, const char *option, const char *one,
 		 const char *other, const char **ret, struct ctl_error *ret_error);
@@ -131,6 +134,9 @@ bool import_attach_seed(struct import *import, struct ctl_error *ret_error);
 /* Whether the volume has room for data that can grow to full, in bytes. */
 bool import_check_room(const struct import *import, uint64_t data, uint64_t full,
 		       uint64_t free_bytes, struct ctl_error *ret_error);
+/* Makes one copy in that directory, and shows its progress. */
+bool import_convert_image(const struct import *import, const struct import_copy *copy,
+			  const char *directory, struct ctl_error *ret_error);
 /* Makes the copies, the seed and the file `kept`, and puts them in their place: all or none. */
 bool import_copy_all(struct import *import, struct ctl_error *ret_error);
 

@@ -339,7 +339,7 @@ static bool libvirt_reads(const struct import *import, const struct foreign *for
 /* ---- the whole ---- */
 
 /* A kernel that is here under that name is taken to be on all nodes. */
-static bool can_start(const struct import *import, const struct foreign *foreign,
+bool import_can_start(const struct import *import, const struct foreign *foreign,
 		      struct ctl_error *ret_error)
 {
 	const char *kernel = domain_import_stray_kernel(foreign, &import->home);
@@ -381,7 +381,7 @@ static bool definition_prepare(struct import *import, struct foreign *foreign,
 		return false;
 	domain_import_adapt(foreign, &import->home, &said);
 	import_say_lines(&said);
-	if (!can_start(import, foreign, ret_error))
+	if (!import_can_start(import, foreign, ret_error))
 		return false;
 	/* A file without a name is no definition, which is reported later. */
 	name = *domain_import_name(foreign) || cli_has(import->call, "name")

@@ -56,6 +56,11 @@ void host_close(struct host *host)
 	free(host);
 }
 
+virConnectPtr host_connection(const struct host *host)
+{
+	return host->connection;
+}
+
 static const char *word_of_state(int state)
 {
 	if (state == VIR_DOMAIN_SHUTOFF)

@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 
 #include <jansson.h>
+#include <libvirt/libvirt.h>
 #include <stdbool.h>
 
 struct host;
@@ -18,6 +19,8 @@ struct host;
 int host_open(const char *uri, struct host **ret, struct buf *why);
 void host_close(struct host *host);
 DEFINE_CLEANUP(struct host *, host_close);
+/* Borrowed. */
+virConnectPtr host_connection(const struct host *host);
 
 /*
  * Its domains: [{"name", "uuid", "state": "running"|"paused"|"off", "persistent", "autostart",

@@ -15,6 +15,7 @@
 #include "base/user_input.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/json_field.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/lvm_disk.h"
@@ -74,7 +75,7 @@ static bool find_volume(const json_t *volumes, const char *name, const json_t **
 	json_array_foreach (volumes, i, volume) {
 		if (field_is(volume, "name", name)) {
 			*ret = volume;
-			return true;
+			return volume_takes_disks(volume, ret_error);
 		}
 		buf_printf(&names, "%s%s", i ? ", " : "", field_text(volume, "name"));
 	}
@@ -276,7 +277,7 @@ char *new_disks_free_place(const struct new_disks *disks, const json_t *volumes,
 				       ? free_place_beside(disks, disks->disks[i].volume, stem, end)
 				       : free_place(disks, &disks->disks[i], stem, end);
 	json_array_foreach (volumes, i, volume)
-		if (!volume_disk_is_for(volume))
+		if (!volume_disk_is_for(volume) && !field_true(volume, "for_backups"))
 			return free_place_beside(disks, volume, stem, end);
 	return NULL;
 }

@@ -31,7 +31,7 @@ static char *find_drivers(const struct import *import, const char *cdrom)
 	size_t i;
 
 	json_array_foreach (import->volumes, i, volume)
-		if (!path)
+		if (!path && !field_true(volume, "for_backups"))
 			path = drivers_in(field_text(volume, "target"),
 					  strlen(field_text(volume, "target")));
 	return path;

@@ -259,6 +259,11 @@ static int make_command(struct command_builder *builder)
 	if (builder->command->body_case == WIRE__COMMAND__BODY_VOLUME_SET &&
 	    command_check_volume_keys(builder, builder->command->volume_set))
 		return -EINVAL;
+	if (builder->command->body_case == WIRE__COMMAND__BODY_VOLUME_ADD &&
+	    builder->command->volume_add->volume &&
+	    builder->command->volume_add->volume->for_backups &&
+	    command_need_feature(builder, FEATURE_BACKUPS))
+		return -EINVAL;
 	return command_volume_secret(builder);
 }
 
@@ -278,6 +283,7 @@ static const struct {
 	{ "vm-snapshot-add", command_snapshot_add },
 	{ "vm-snapshot-remove", command_snapshot_remove },
 	{ "vm-snapshot-revert", command_snapshot_revert },
+	{ "vm-backup", command_backup },     { "vm-backup-failed", command_backup_failed },
 	{ "fence-add", command_fence_add },  { "fence-set", command_fence_set },
 };
 

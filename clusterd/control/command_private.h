@@ -106,6 +106,8 @@ int command_nic_remove(struct command_builder *builder);
 int command_snapshot_add(struct command_builder *builder);
 int command_snapshot_remove(struct command_builder *builder);
 int command_snapshot_revert(struct command_builder *builder);
+int command_backup(struct command_builder *builder);
+int command_backup_failed(struct command_builder *builder);
 int command_fence_add(struct command_builder *builder);
 int command_fence_set(struct command_builder *builder);
 

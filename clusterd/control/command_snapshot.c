@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Snapshots that operators take, remove, and revert to. The new files get their names here. */
+/* Snapshots that operators take, remove, and revert to. */
 #include "clusterd/control/command_private.h"
 
 #include <string.h>
 
-#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/snapshot/new_files.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
-#include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "clusterd/runtime.h"
 #include "domain/clone.h"
@@ -17,8 +16,6 @@
 #include "messages/snapshot.h"
 
 #define ASK(x) WIRE__SNAPSHOT_ASK__WHAT__##x
-
-enum { STEM_MAX = 100 };
 
 static int begin_ask(struct command_builder *builder, const char *const *keys,
 		     Wire__SnapshotAsk__What what, const Wire__Vm **ret_vm)
@@ -41,96 +38,19 @@ static int begin_ask(struct command_builder *builder, const char *const *keys,
 	if (strlen(name) > WIRE_NAME_MAX)
 		return REFUSE(builder, "invalid", MSG_SNAPSHOT_NAME_INVALID, WIRE_NAME_MAX, name);
 	ask->what = what;
-	ask->digest = digest_bytes((*ret_vm)->xml, strlen((*ret_vm)->xml));
+	ask->digest = snapshots_digest(*ret_vm);
 	ask->snapshot = wire_new(&wire__vm_snapshot__descriptor);
 	wire_set(&ask->name, (*ret_vm)->name);
 	wire_set(&ask->snapshot->name, name);
 	return 0;
 }
 
-/*
- * "web1/vda.5f3a9c01.qcow2", beside the image: a node that is cut off from one is cut off from
- * both. A counter would come to the same name again in a cluster that was restored from a backup.
- */
-static void name_beside(const struct command_builder *builder, const Wire__SnapshotLayer *layer,
-			const char *ending, char **field)
-{
-	const char *file = strrchr(layer->below, '/') + 1;
-	_cleanup_(freep) char *stem = mem_strndup(file, strcspn(file, ".")), *path = NULL;
-	bool says_target = !*stem || strcmp(stem, layer->target) == 0;
-
-	stem[says_target ? 0 : wire_text_fit(stem, STEM_MAX)] = '\0';
-	path = mem_printf("%.*s%s%s%s.%08x.%s", (int)(file - layer->below), layer->below, stem,
-			  says_target ? "" : ".", layer->target, (unsigned)builder->source->random,
-			  ending);
-	wire_set(field, path);
-}
-
 /* ---------------------------------------------------------------- take */
-
-/* Elsewhere placement looks for each file, and would miss one that the next start is to make. */
-static bool is_on_volume(const struct state *state, const char *path)
-{
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
-		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
-		const char *target = volume->target;
-
-		if (domain_path_on_volume(path, &target, 1, NULL))
-			return true;
-	}
-	return false;
-}
-
-/* NULL: nothing is against it. */
-static const char *why_disk_is_unfit(const struct command_builder *builder,
-				     const struct hardware *hardware, const Wire__Disk *disk)
-{
-	if (strcmp(disk->kind, "file") != 0 || disk->source[0] != '/' ||
-	    strchr(disk->target, '/') || lvm_disks_volume_at(builder->source->state, disk->source))
-		return MSG_SNAPSHOT_DISK_NO_FILE;
-	if (!is_on_volume(builder->source->state, disk->source))
-		return MSG_SNAPSHOT_DISK_NO_VOLUME;
-	if (disk->shareable)
-		return MSG_SNAPSHOT_DISK_SHARED;
-	if (*disk->format && strcmp(disk->format, "raw") != 0 && strcmp(disk->format, "qcow2") != 0)
-		return MSG_SNAPSHOT_DISK_FORMAT;
-	return domain_disk_image_is_plain(hardware, disk->target) ? NULL
-								  : MSG_SNAPSHOT_DISK_WRAPPED;
-}
-
-static int take_layers(struct command_builder *builder, const Wire__Vm *vm,
-		       Wire__VmSnapshot *snapshot)
-{
-	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
-	char why[DOMAIN_WHY_SIZE];
-
-	if (domain_edit_read(vm->xml, strlen(vm->xml), &hardware, why, sizeof(why)) < 0)
-		return REFUSE(builder, "invalid", "%s", why);
-	snapshot->layers = mem_new_array(Wire__SnapshotLayer *, vm->essence->n_disks);
-	for (size_t i = 0; i < vm->essence->n_disks; i++) {
-		const Wire__Disk *disk = vm->essence->disks[i];
-		const char *unfit = why_disk_is_unfit(builder, hardware, disk);
-		Wire__SnapshotLayer *layer;
-
-		if (!domain_disk_is_written(disk))
-			continue;
-		if (unfit)
-			return REFUSE(builder, "invalid", MSG_SNAPSHOT_DISK_UNFIT, disk->target,
-				      disk->source, unfit);
-		layer = wire_new(&wire__snapshot_layer__descriptor);
-		snapshot->layers[snapshot->n_layers++] = layer;
-		wire_set(&layer->target, disk->target);
-		wire_set(&layer->below, disk->source);
-		wire_set(&layer->format, *disk->format ? disk->format : "raw");
-		name_beside(builder, layer, "qcow2", &layer->top);
-	}
-	return snapshot->n_layers ? 0 : REFUSE(builder, "invalid", MSG_SNAPSHOT_NO_DISKS, vm->name);
-}
 
 int command_snapshot_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "snapshot", "memory", "freeze", NULL };
-	_cleanup_(freep) char *variables = NULL, *image = NULL;
+	_cleanup_(freep) char *unfit = NULL, *image = NULL;
 	bool memory = false, freeze = true;
 	const Wire__Vm *vm = NULL;
 	Wire__VmSnapshot *snapshot;
@@ -142,19 +62,16 @@ int command_snapshot_add(struct command_builder *builder)
 		error = command_take_bool(builder, "memory", &memory);
 	if (!error)
 		error = command_take_bool(builder, "freeze", &freeze);
-	if (!error)
-		error = take_layers(builder, vm, snapshot);
 	if (error)
 		return error;
+	unfit = new_files_plan(builder->source->state, vm, builder->source->random, snapshot);
+	if (unfit)
+		return REFUSE(builder, "invalid", "%s", unfit);
 	image = memory ? stale_image_place(builder->source->state, vm, why, sizeof(why)) : NULL;
 	if (memory && !image)
 		return REFUSE(builder, "not-ready", "%s", why);
 	snapshot->frozen = freeze;
 	wire_set(&snapshot->image, image ? image : "");
-	name_beside(builder, snapshot->layers[0], "xml", &snapshot->definition);
-	variables = domain_variables_path(vm->xml, strlen(vm->xml));
-	if (variables)
-		name_beside(builder, snapshot->layers[0], "nvram", &snapshot->variables);
 	return 0;
 }
 
@@ -247,7 +164,8 @@ int command_snapshot_revert(struct command_builder *builder)
 	ask->snapshot = wire_dup(&snapshot->base);
 	wire_free(steal_ptr(ask->snapshot->needs));
 	for (size_t i = 0; i < snapshot->n_layers; i++)
-		name_beside(builder, snapshot->layers[i], "qcow2", &ask->snapshot->layers[i]->top);
+		new_files_name(snapshot->layers[i], builder->source->random, "qcow2",
+			       &ask->snapshot->layers[i]->top);
 	error = define_reverted(builder, vm, xml, ask);
 	for (size_t i = 0; !error && i < snapshot->n_layers; i++)
 		chain_reverted(vm, ask->snapshot->layers[i], ask->essence);

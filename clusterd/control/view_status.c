@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
+#include "clusterd/control/view_backup.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/placement/admission.h"
@@ -21,7 +22,7 @@ enum { LIST_MAX = 20, WARNINGS_MAX = 10, WORD_SIZE = 40 };
 /* Totals over all VMs, gathered in one pass. */
 struct status_vms {
 	uint64_t protected, power_loss;
-	json_t *phases, *states, *last_known, *unprotected;
+	json_t *phases, *states, *last_known, *unprotected, *backups;
 };
 
 /* ---------------------------------------------------------------- the cluster */
@@ -298,6 +299,8 @@ static void status_count_vm(const struct view_source *source, const Wire__Vm *vm
 	if (protection == NOT_PROTECTED && json_array_size(vms->unprotected) < LIST_MAX)
 		json_array_append_new(vms->unprotected,
 				      json_pack("{s:s, s:s}", "name", vm->name, "reason", why));
+	if (json_array_size(vms->backups) < LIST_MAX)
+		view_backup_list_overdue(source, vm, vms->backups);
 	if (protection != PROTECTED)
 		return;
 	vms->protected ++;
@@ -343,6 +346,13 @@ static json_t *status_unprotected(const struct view *view)
 	const struct status_vms *vms = view->record;
 
 	return vms->unprotected;
+}
+
+static json_t *status_backups(const struct view *view)
+{
+	const struct status_vms *vms = view->record;
+
+	return vms->backups;
 }
 
 /* ---------------------------------------------------------------- status */
@@ -408,6 +418,9 @@ static const struct view_field status_fields[] = {
 	{ "vms", OBJECT, "how many VMs there are", status_vms, &vms_table },
 	{ "unprotected", OBJECTS, "VMs that are not protected and should be, at most 20",
 	  status_unprotected, &unprotected_table },
+	{ "overdue_backups", OBJECTS,
+	  "VMs without a good backup for twice their interval, at most 20", status_backups,
+	  &unprotected_table },
 	{ "room", TEXT,
 	  "a sentence if a VM would find no place after the failure of any node (of "
 	  "`placement.losses` nodes): which VM, and what to do. `\"\"` also with "
@@ -431,7 +444,8 @@ json_t *view_status(const struct view_source *source)
 	struct status_vms vms = { .phases = json_object(),
 				  .states = json_object(),
 				  .last_known = json_object(),
-				  .unprotected = json_array() };
+				  .unprotected = json_array(),
+				  .backups = json_array() };
 
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++)
 		status_count_vm(source, state_at(source->state, WIRE__TABLE__TABLE_VM, i), &vms);

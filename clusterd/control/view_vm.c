@@ -9,6 +9,7 @@
 #include "clusterd/control/live_migration.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
+#include "clusterd/control/view_backup.h"
 #include "clusterd/control/view_carry.h"
 #include "clusterd/control/view_guest.h"
 #include "clusterd/core/state/record.h"
@@ -157,6 +158,7 @@ static json_t *view_vm_warnings(const struct view *view)
 		json_array_append_new(list, view_text(buf_str(&namesake)));
 	view_carry_warn(view, list);
 	warn_of_snapshots(view, list);
+	view_backup_warn(view->source, vm, list);
 	return list;
 }
 
@@ -369,6 +371,7 @@ static const struct view_field snapshot_fields[] = {
 	{ "text", TEXT, "why it is stalled, or what else should be known of it" },
 	{ "at_ms", NUMBER, "when it was taken" },
 	{ "who", TEXT, "by whom" },
+	{ "backup", NUMBER, "the job of the backup that it is for; 0: none" },
 	{ "frozen", BOOLEAN, "the guest's file systems were frozen for it" },
 	{ "image", TEXT, "the file with its memory; `\"\"`: it has none" },
 	{ "definition", TEXT, "the file with the VM's definition of then" },
@@ -506,6 +509,8 @@ static const struct view_field vm_fields[] = {
 	{ "changed_outside", TEXT, "what other tools have changed of it; `\"\"`: nothing" },
 	{ "image", TEXT, "the file with its saved memory" },
 	{ "snapshots", OBJECTS, "its snapshots, the oldest first", .of = &snapshot_table },
+	{ "backup", OBJECT, "when and where it is backed up; `null`: it never was",
+	  .of = &view_backup_table },
 	{ "disk_move", OBJECT, "the disk that is being moved; `null`: none",
 	  .of = &disk_move_table },
 	{ "unused", TEXTS, "files of former snapshots and moves that its next start deletes" },

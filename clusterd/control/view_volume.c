@@ -226,6 +226,7 @@ static const struct view_field volume_fields[] = {
 	{ "trial", OBJECT, "the last wish for other portals; `null`: none", .of = &trial_table },
 	{ "refusal", TEXT, "why `volume add --existing` does not open it; else `\"\"`" },
 	{ "unlisted", BOOLEAN, "`disks` still lacks those that an existing volume came with" },
+	{ "for_backups", BOOLEAN, "it is a store of backups, and holds no VMs" },
 	{ "declared_shared", BOOLEAN, "an administrator says that a directory is shared" },
 	{ "nodes", NUMBERS, "ids of the nodes that have it; empty: all" },
 	{ "there_on", TEXTS, "names of the nodes that can run VMs and report its directory",

@@ -21,7 +21,7 @@ static const ProtobufCMessage *body_of(const Wire__AgentNews *news, uint16_t *re
 	switch (news->body_case) {
 	case WIRE__AGENT_NEWS__BODY_PROGRESS:
 		*ret_type = FRAME_PROGRESS;
-		return &news->progress->base;
+		return news->progress->domain ? &news->progress->base : NULL;
 	case WIRE__AGENT_NEWS__BODY_LOAD:
 		*ret_type = FRAME_LOAD;
 		return &news->load->base;

@@ -350,6 +350,7 @@ void core_step(struct core *core, const struct event *event, struct update *upda
 
 	core->now_ms = event->now_ms;
 	core->wall_ms = event->wall_ms;
+	core->utc_offset_s = event->utc_offset_s;
 	on_event(core, event, update);
 	replica_tick(core->replica, event, update);
 	replica_standing(core->replica, &core->standing);

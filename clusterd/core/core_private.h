@@ -58,6 +58,7 @@ struct core {
 	struct two_node_fence two_node;
 	uint64_t next_ask;
 	uint64_t now_ms, wall_ms;
+	int32_t utc_offset_s;
 	struct cluster_clock elapsed;
 	uint64_t leave_ms;		/* when asked to leave; 0 = not */
 	uint64_t freeze_epoch, freeze_ms;	/* in which and when that was proposed last */

@@ -67,7 +67,8 @@ struct event_client {
 struct event {
 	enum event_kind kind;
 	uint64_t now_ms;			/* CLOCK_BOOTTIME */
-	uint64_t wall_ms;			/* for display only */
+	uint64_t wall_ms;			/* for display and schedules only */
+	int32_t utc_offset_s;			/* of this node's time zone */
 	union {
 		struct event_view view;
 		struct event_frame frame;

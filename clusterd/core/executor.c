@@ -31,6 +31,7 @@ void executor_free(struct executor *executor)
 	exec_self_fence_free(executor);
 	exec_ring_free(executor);
 	exec_baseline_free(executor);
+	exec_backup_free(executor);
 	wire_free(executor->facts);
 	free(executor);
 }
@@ -141,6 +142,8 @@ static void learn_progress(struct core *core, const Wire__Progress *progress)
 
 	if (vm)
 		broadcast_keep_progress(core, vm->id, progress);
+	else if (!progress->domain)
+		exec_backup_progress(core, progress);
 }
 
 static void take_facts(struct core *core, const Wire__NodeFacts *told)
@@ -282,7 +285,8 @@ void executor_reply(struct core *core, uint64_t ask, const Wire__AgentReply *rep
 		if (!reply || reply->code != WIRE__AGENT_REPLY__CODE__OK)
 			exec_forget_watch(core);
 	} else if (!exec_ring_reply(core, ask, reply) && !exec_baseline_reply(core, ask, reply) &&
-		   !vm_reply(core, ask, reply) && !exec_stale_image_reply(core, ask, reply))
+		   !vm_reply(core, ask, reply) && !exec_stale_image_reply(core, ask, reply) &&
+		   !exec_backup_reply(core, ask, reply))
 		fence_reply(core, ask, reply);
 }
 
@@ -392,6 +396,7 @@ static void rest_without_part(struct core *core, struct update *update)
 	reconcile_queue_rest(core, RECONCILER_BEATS);
 	reconcile_queue_rest(core, RECONCILER_RING);
 	reconcile_queue_rest(core, RECONCILER_MEASURE);
+	reconcile_queue_rest(core, RECONCILER_BACKUP);
 	rest_vms(core);
 }
 
@@ -425,6 +430,7 @@ void executor_run(struct core *core, struct update *update)
 	exec_run_self_fence(core, update);
 	exec_run_ring(core, update);
 	exec_run_baseline(core, update);
+	exec_run_backup(core, update);
 	if (!executor->agent_up || !executor->inventory || !executor->facts ||
 	    exec_awaits_reset(core)) {
 		rest_vms(core);

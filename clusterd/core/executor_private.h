@@ -171,6 +171,17 @@ struct baseline_task {
 	uint64_t said_ms, said_epoch;
 };
 
+/* One step of the backup that this node works on (clusterd/core/backup/exec_backup.c). */
+struct backup_task {
+	uint64_t vm, job;		/* 0: there is none */
+	Wire__BackupJob__State state;
+	uint32_t turn;
+	uint64_t ask;			/* 0: it is over */
+	Wire__AgentReply *reply;	/* once it is over; NULL: no answer */
+	uint64_t done, total;
+	uint64_t said_ms, said_epoch;
+};
+
 /* An ask without an answer is not repeated before that. */
 enum { UNANSWERED_MS = 1000 };
 
@@ -210,6 +221,7 @@ struct executor {
 	uint64_t pulse_ms, pulse_epoch;	/* and of others' heartbeats on volumes */
 	struct ring_task ring;
 	struct baseline_task measure;
+	struct backup_task backup;
 };
 
 /* One run over one VM. */
@@ -369,6 +381,12 @@ void exec_ring_free(struct executor *executor);
 void exec_run_baseline(struct core *core, struct update *update);
 bool exec_baseline_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply);
 void exec_baseline_free(struct executor *executor);
+
+/* clusterd/core/backup/exec_backup.c: the job that names this node; the reply as above. */
+void exec_run_backup(struct core *core, struct update *update);
+bool exec_backup_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply);
+void exec_backup_progress(struct core *core, const Wire__Progress *progress);
+void exec_backup_free(struct executor *executor);
 
 /* The handler of the VM's phase, for a node that has a part in it. */
 void exec_run(struct vm_context *context);

@@ -19,6 +19,8 @@ void leader_free(struct leader *leader)
 	idmap_free(&leader->waiting, NULL);
 	idmap_free(&leader->queued, NULL);
 	idmap_free(&leader->volumes, free);
+	idmap_free(&leader->scheduled, NULL);
+	idmap_free(&leader->backups, free);
 	leader_evacuees_forget(leader);
 	free(leader);
 }
@@ -86,6 +88,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	if (!halt)
 		leader_balance(core, update);
 	leader_moves(core, update);
+	leader_backups(core, update);
 	/* These come last, for VMs that are to start ask for newer proofs. */
 	reconcile_nodes(core, update);
 	leader_volumes(core, update);

@@ -52,6 +52,9 @@ struct leader {
 	struct idmap queued;		/* and of those whose migration waits for its turn */
 	struct idmap evacuees;		/* by VM id: sent away from a node that is drained */
 	struct idmap volumes;		/* by volume id: struct watched_volume */
+	struct idmap scheduled;		/* by VM id: of those with a schedule of backups */
+	struct idmap backups;		/* by VM id: struct watched_backup, of those with work */
+	uint64_t backup_minute;		/* of the wall clock, when schedules were looked at last */
 	bool starting;			/* in this run VMs were given places, or are about to be */
 	uint64_t placed_ms;		/* VMs were given their places last */
 	bool place_again;		/* something has changed since */
@@ -204,6 +207,12 @@ void leader_stop(struct core *core, struct update *update);
 
 /* clusterd/core/vm/leader_balance.c: VMs leave nodes that are too busy. */
 void leader_balance(struct core *core, struct update *update);
+
+/* clusterd/core/backup/leader_backup.c: the jobs of VMs that were noted since they changed. */
+void leader_backups(struct core *core, struct update *update);
+void leader_note_backup(struct core *core, uint64_t vm);
+/* For a run in which all VMs that exist are noted. */
+void leader_forget_removed_backups(struct core *core);
 
 /* clusterd/core/volume/leader_volume.c: write rights and owners of volumes. */
 void leader_volumes(struct core *core, struct update *update);

@@ -9,6 +9,15 @@ noinst_LIBRARIES += %D%/libcore.a
 %C%_libcore_a_SOURCES = \
 	%D%/apply.c \
 	%D%/apply.h \
+	%D%/backup/apply_backup.h \
+	%D%/backup/apply_job.c \
+	%D%/backup/apply_policy.c \
+	%D%/backup/backup.c \
+	%D%/backup/backup.h \
+	%D%/backup/exec_backup.c \
+	%D%/backup/leader_backup.c \
+	%D%/backup/schedule.c \
+	%D%/backup/schedule.h \
 	%D%/broadcast.c \
 	%D%/core.c \
 	%D%/core.h \
@@ -212,6 +221,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/snapshot/apply_settle.c \
 	%D%/vm/snapshot/apply_step.c \
 	%D%/vm/snapshot/exec_snapshot.c \
+	%D%/vm/snapshot/new_files.c \
+	%D%/vm/snapshot/new_files.h \
 	%D%/vm/snapshot/snapshots.c \
 	%D%/vm/snapshot/snapshots.h \
 	%D%/vm/start_order.c \
@@ -284,6 +295,9 @@ unit_tests += tests/unit/clusterd/core/vm/test_location_check
 tests_unit_clusterd_core_vm_test_location_check_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_unfit_nodes
 tests_unit_clusterd_core_vm_test_unfit_nodes_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/backup/test_schedule
+unit_tests += tests/unit/clusterd/core/backup/test_jobs
+tests_unit_clusterd_core_backup_test_jobs_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_disk_move
 tests_unit_clusterd_core_vm_test_disk_move_LDADD = tests/trace/libtrace.a $(LDADD)
 EXTRA_DIST += tests/unit/clusterd/core/vm/images_world.h

@@ -48,6 +48,7 @@ enum reconciler_id {
 	RECONCILER_BEATS,
 	RECONCILER_RING,
 	RECONCILER_MEASURE,
+	RECONCILER_BACKUP,
 	RECONCILERS
 };
 
@@ -61,6 +62,7 @@ enum reconciler_id {
 #define TOPIC_COPIES (UINT64_C(1) << 37)	/* whose copies are known to be right */
 #define TOPIC_ENDING (UINT64_C(1) << 38)	/* a live migration is about to end */
 #define TOPIC_LOADS (UINT64_C(1) << 39)		/* the nodes' loads: load_reports.h */
+#define TOPIC_BACKUP (UINT64_C(1) << 40)	/* the backup agent here has got further */
 #define TOPIC_ALL UINT64_MAX
 
 /* The VMs that a reconciler is to look at. */

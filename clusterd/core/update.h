@@ -39,12 +39,14 @@ struct persist {
 	struct buf data;
 };
 
-enum agent_kind { AGENT_VM, AGENT_FENCE, AGENT_VOLUME, AGENT_RING, AGENT_PROBE };
+enum agent_kind { AGENT_VM, AGENT_FENCE, AGENT_VOLUME, AGENT_RING, AGENT_PROBE, AGENT_BACKUP };
 
 struct ask {
 	uint64_t id;
-	/* FENCE, RING, PROBE: a process of its own for each ask; AGENT_VOLUME: one for each volume,
-	 * which is started by the first order and ended by one without a driver. */
+	/*
+	 * FENCE, RING, PROBE, BACKUP: a process of its own for each ask; AGENT_VOLUME: one for each
+	 * volume, which is started by the first order and ended by one without a driver.
+	 */
 	enum agent_kind agent;
 	uint32_t deadline_ms;		/* from now; then the shell answers with NULL */
 	Wire__AgentRequest *request;	/* owned */

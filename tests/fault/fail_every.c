@@ -25,6 +25,7 @@
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
 #include "tests/fault/fail_allocation.h"
+#include "tests/trace/backups.h"
 #include "tests/trace/copies.h"
 #include "tests/trace/images.h"
 #include "tests/trace/eager_core.h"
@@ -395,6 +396,11 @@ static void tell_snapshot(void)
 	    "'essence': {'memory_mib': 64, 'disks': [" DISK("vda") ", " DISK("vdb") "]}}}}");
 	ask_of_snapshot("take");
 	ask_of_snapshot("remove");
+	ask("{'volume_add': {'volume': {'name': '" BACKUPS_STORE "', 'driver': 'dir', "
+	    "'target': '/srv/store', 'declared_shared': true, 'for_backups': true}}}");
+	pass(3000);
+	ask("{'backup_ask': {'name': '" IMAGES_VM "'}}");
+	pass(3000);
 	ask_of_disk_move();
 	ask("{'vm_remove': {'name': '" IMAGES_VM "'}}");
 }

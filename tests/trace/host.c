@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "csv/faults.h"
 #include "csv/reservation_key.h"
+#include "tests/trace/backups.h"
 #include "tests/trace/copies.h"
 #include "tests/trace/images.h"
 #include "tests/trace/world.h"
@@ -394,7 +395,8 @@ static void send_facts(struct host *host, const Wire__Watch *watch)
 {
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
-	char *volumes[] = { (char *)"shared" }, *lacks[] = { (char *)host->lacks };
+	char *volumes[] = { (char *)"shared", (char *)BACKUPS_STORE };
+	char *lacks[] = { (char *)host->lacks };
 	char *networks[] = { (char *)"default" };
 
 	facts.memory_mib = 4096;
@@ -407,6 +409,8 @@ static void send_facts(struct host *host, const Wire__Watch *watch)
 	facts.n_networks = facts.agent_ok;
 	facts.volumes = volumes;
 	facts.n_volumes = watch != NULL;
+	for (size_t i = 0; watch && i < watch->n_volumes; i++)
+		facts.n_volumes += strcmp(watch->volumes[i]->name, BACKUPS_STORE) == 0;
 	facts.lacks = lacks;
 	facts.n_lacks = is_asked_for(watch, host->lacks);
 	news.body_case = WIRE__AGENT_NEWS__BODY_FACTS;
@@ -569,6 +573,11 @@ static void send_live(struct host *host, const struct domain_here *domain)
 	world_news(host->world, host->node, &news);
 	wire_free(body.live);
 	free(body.live_xml);
+}
+
+void host_tell_live(struct host *host, uint64_t vm)
+{
+	send_live(host, find(host, vm));
 }
 
 static void start_on_images(struct host *host, struct waiting *waiting, struct domain_here *domain)

@@ -71,6 +71,7 @@ void host_run_outside(struct host *host, uint64_t vm, const char *uuid, const ch
 void host_all_outside(struct host *host);	/* as if all here had been */
 void host_pause_outside(struct host *host, uint64_t vm);
 void host_forget(struct host *host, uint64_t vm);	/* libvirt does, and the guest runs on */
+void host_tell_live(struct host *host, uint64_t vm);	/* of images.h */
 /* What other tools started there stands still, for that reason (migrate/libvirt/domain_state.h). */
 void host_pause_strangers(struct host *host, const char *reason);
 /* Its disk vda stops it, until there is room. */

@@ -97,6 +97,18 @@ uint64_t images_read(void)
 								      : UINT64_MAX;
 }
 
+uint64_t images_show(const char *path)
+{
+	return model_find(path) ? model_view(model_find(path)) : UINT64_MAX;
+}
+
+void images_move_by_hand(const char *target, const char *path)
+{
+	model_make(path, NULL);
+	model_find(path)->write = model_view(*model_disk(target));
+	*model_disk(target) = model_find(path);
+}
+
 size_t images_count(void)
 {
 	size_t n = 0;

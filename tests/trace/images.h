@@ -21,6 +21,10 @@ void images_reset(const char *vda, const char *vdb);
 uint64_t images_write(void);
 /* The write that the guest finds on both disks; UINT64_MAX: they differ. */
 uint64_t images_read(void);
+/* The write that this image shows; UINT64_MAX: it is gone. */
+uint64_t images_show(const char *path);
+/* Another tool copies the disk to a new image, and puts the guest on that. */
+void images_move_by_hand(const char *target, const char *path);
 size_t images_count(void);
 /* The agent answers all orders of that step so; OK: it carries them out. */
 void images_answer(Wire__DomSnapshot__Step step, Wire__AgentReply__Code code);

@@ -208,8 +208,10 @@ static void carry_out(struct world *world, unsigned node, struct update *update)
 	}
 	if (update->beats)
 		world_beats_order(world, node, update->beats);
-	for (size_t i = 0; i < update->cancels_n; i++)
+	for (size_t i = 0; i < update->cancels_n; i++) {
 		cancel_fence(world, node, update->cancels[i]);
+		world_backup_end(node, update->cancels[i]);
+	}
 	for (size_t i = 0; i < update->asks_n; i++) {
 		if (update->asks[i].agent == AGENT_FENCE)
 			fence_later(world, node, &update->asks[i]);
@@ -217,6 +219,8 @@ static void carry_out(struct world *world, unsigned node, struct update *update)
 			world_ring_ask(world, node, &update->asks[i]);
 		else if (update->asks[i].agent == AGENT_PROBE)
 			world_probe_ask(world, node, &update->asks[i]);
+		else if (update->asks[i].agent == AGENT_BACKUP)
+			world_backup_ask(node, &update->asks[i]);
 		else
 			host_ask(machine->host, update->asks[i].id, update->asks[i].request);
 	}
@@ -440,7 +444,7 @@ static bool hosts_act(struct world *world)
 bool world_step(struct world *world)
 {
 	bool did = deliver(world) || sync_disks(world) || hosts_act(world) || fence_now(world) ||
-		   world_ring_act(world) || world_probe_act(world);
+		   world_ring_act(world) || world_probe_act(world) || world_backup_act(world);
 
 	bury_daemons(world);
 	return did;

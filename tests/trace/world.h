@@ -193,6 +193,8 @@ void world_plug(struct world *world, unsigned node, unsigned other);
  */
 void world_run_by_hand(struct world *world, unsigned node, const char *vm, bool marked);
 void world_pause_by_hand(struct world *world, unsigned node, const char *vm);
+/* The agent there has seen that other tools have changed the images of that guest (images.h). */
+void world_tell_live(struct world *world, unsigned node, const char *vm);
 /* libvirt there has lost a guest, which runs on. */
 void world_forget(struct world *world, unsigned node, const char *vm);
 /*

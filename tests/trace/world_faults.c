@@ -358,6 +358,11 @@ void world_pause_by_hand(struct world *world, unsigned node, const char *vm)
 	host_pause_outside(world->machines[node].host, world_vm(world, vm)->id);
 }
 
+void world_tell_live(struct world *world, unsigned node, const char *vm)
+{
+	host_tell_live(world->machines[node].host, world_vm(world, vm)->id);
+}
+
 void world_forget(struct world *world, unsigned node, const char *vm)
 {
 	host_forget(world->machines[node].host, world_vm(world, vm)->id);

@@ -109,6 +109,10 @@ void world_ring_free(struct world *world);
 /* world_probe.c: an agent is asked how the node is set up, and tells it. */
 void world_probe_ask(struct world *world, unsigned node, const struct ask *ask);
 bool world_probe_act(struct world *world);
+/* backups.c; ask 0: whichever its agent works on. */
+void world_backup_ask(unsigned node, const struct ask *ask);
+void world_backup_end(unsigned node, uint64_t ask);
+bool world_backup_act(struct world *world);
 /* It lags no more, and never gets what it was to get. */
 void world_drop_held(struct world *world, unsigned node);
 /* The uuid of the guest with that name; the same for a name, always. */

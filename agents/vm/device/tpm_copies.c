@@ -146,20 +146,28 @@ static char *copy_path(const char *directory, uint64_t number)
 	return mem_printf("%s/%" PRIu64, directory, number);
 }
 
-int tpm_copies_fetch(const char *directory, const char *local)
+int tpm_copies_read(const char *directory, struct buf *state)
 {
-	_cleanup_(buf_free) struct buf state = { 0 }, before = { 0 };
-	_cleanup_(freep) char *copy = NULL, *home = directory_above(local);
-	_cleanup_(freep) char *aside = mem_printf("%s.replaced", home);
+	_cleanup_(freep) char *copy = NULL;
 	struct highest highest;
 	int r = find_highest(directory, UINT64_MAX, &highest);
 
 	if (r < 0 || !highest.written)
 		return r < 0 ? r : -ENODATA;
 	copy = copy_path(directory, highest.written);
-	r = state_read(copy, &state);
+	r = state_read(copy, state);
+	return r == -ENODATA ? -ENOENT : r;
+}
+
+int tpm_copies_fetch(const char *directory, const char *local)
+{
+	_cleanup_(buf_free) struct buf state = { 0 }, before = { 0 };
+	_cleanup_(freep) char *home = directory_above(local);
+	_cleanup_(freep) char *aside = mem_printf("%s.replaced", home);
+	int r = tpm_copies_read(directory, &state);
+
 	if (r < 0)
-		return r == -ENODATA ? -ENOENT : r;
+		return r;
 	if (state_read(local, &before) == 0) {
 		if (before.len == state.len && memcmp(before.data, state.data, state.len) == 0)
 			return 0;

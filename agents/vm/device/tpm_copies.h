@@ -15,6 +15,10 @@
 
 #include <stdint.h>
 
+#include "base/buf.h"
+
+/* Fills an empty buffer with the latest copy. -ENODATA: there is none; -EBADMSG: it is damaged. */
+int tpm_copies_read(const char *directory, struct buf *state);
 /*
  * Makes the latest copy this node's state at `local`; another state that was there stays beside its
  * directory, with the ending .replaced. -ENODATA: there is no copy; -EBADMSG: it is damaged.

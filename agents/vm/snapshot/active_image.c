@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/snapshot/active_image.h"
 
-#include <jansson.h>
 #include <libvirt/libvirt-qemu.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -42,11 +41,16 @@ static bool disk_is_on(const json_t *disk, const json_t *nodes, const char *path
 	return false;
 }
 
+json_t *active_image_nodes(virDomainPtr domain)
+{
+	return monitor_list(
+		domain, "{\"execute\":\"query-named-block-nodes\",\"arguments\":{\"flat\":true}}");
+}
+
 int active_image_is(virDomainPtr domain, const char *path)
 {
 	json_t *disks = monitor_list(domain, "{\"execute\":\"query-blockstats\"}");
-	json_t *nodes = monitor_list(
-		domain, "{\"execute\":\"query-named-block-nodes\",\"arguments\":{\"flat\":true}}");
+	json_t *nodes = active_image_nodes(domain);
 	int r = disks && nodes ? 0 : -1;
 
 	for (size_t i = 0; r == 0 && i < json_array_size(disks); i++)

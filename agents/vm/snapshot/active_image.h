@@ -6,9 +6,12 @@
 #ifndef AGENTS_VM_SNAPSHOT_ACTIVE_IMAGE_H
 #define AGENTS_VM_SNAPSHOT_ACTIVE_IMAGE_H
 
+#include <jansson.h>
 #include <libvirt/libvirt.h>
 
 /* 1: a disk is on that file, not on one above it; 0: none is; -1: QEMU has not said. */
 int active_image_is(virDomainPtr domain, const char *path);
+/* QEMU's list of all its block nodes, for json_decref(); NULL: it does not answer. */
+json_t *active_image_nodes(virDomainPtr domain);
 
 #endif

@@ -15,6 +15,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "agents/vm/snapshot/bitmaps.h"
 #include "agents/vm/snapshot_overlay.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -102,7 +103,17 @@ static int publish_image(const char *draft, const char *top, const struct stat *
 	return r < 0 ? r : sync_directory_of(top);
 }
 
-int layer_file_make(const Wire__SnapshotLayer *layer, char *ret_why, size_t size)
+static int add_bitmap(const char *image, uint64_t backup, char *ret_why, size_t size)
+{
+	_cleanup_(argv_free) struct argv argv = { 0 };
+
+	argv_add_all(&argv, "/usr/bin/qemu-img", "bitmap", "--add", "-f", "qcow2", "--", image,
+		     NULL);
+	argv_addf(&argv, BITMAP_PREFIX "%" PRIu64, backup);
+	return run_qemu_img(&argv, ret_why, size);
+}
+
+int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret_why, size_t size)
 {
 	_cleanup_(freep) char *draft = draft_path(layer->top);
 	_cleanup_(argv_free) struct argv argv = { 0 };
@@ -120,6 +131,9 @@ int layer_file_make(const Wire__SnapshotLayer *layer, char *ret_why, size_t size
 		argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", "qcow2", "-F",
 			     layer->format, "-b", layer->below, "--", draft, NULL);
 		r = run_qemu_img(&argv, why, sizeof(why));
+		/* A raw image loses the bitmap in the merge. */
+		if (r == 0 && backup && strcmp(layer->format, "qcow2") == 0)
+			r = add_bitmap(draft, backup, why, sizeof(why));
 		if (r == 0)
 			r = publish_image(draft, layer->top, &below);
 	}

@@ -12,8 +12,11 @@
 
 #include "wire/schema.pb-c.h"
 
-/* Makes the empty top image, unless it is there; with a sentence on failure. */
-int layer_file_make(const Wire__SnapshotLayer *layer, char *ret_why, size_t size);
+/*
+ * Makes the empty top image, unless it is there; with a sentence on failure. backup: the job whose
+ * bitmap it gets (bitmaps.h), or 0.
+ */
+int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret_why, size_t size);
 /* The same for an image with nothing below it, with the owner of another one. */
 int layer_file_make_empty(const char *path, const char *format, uint64_t bytes, bool reserves,
 			  const char *like, char *ret_why, size_t size);

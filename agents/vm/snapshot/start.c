@@ -58,7 +58,7 @@ static int make_reverted(const Wire__VmSnapshot *snapshot, const char *xml, char
 		snprintf(ret_why, size, "its variables of UEFI cannot be copied from %.300s: %s",
 			 snapshot->variables, strerror(-r));
 	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
-		r = layer_file_make(snapshot->layers[i], ret_why, size);
+		r = layer_file_make(snapshot->layers[i], 0, ret_why, size);
 	return r;
 }
 

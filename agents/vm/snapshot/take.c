@@ -5,6 +5,7 @@
 
 #include <libvirt/virterror.h>
 
+#include "agents/vm/snapshot/bitmaps.h"
 #include "agents/vm/snapshot/layer_file.h"
 #include "agents/vm/snapshot/work.h"
 #include "base/mem.h"
@@ -116,7 +117,7 @@ void snapshot_make(struct snapshot_work *work)
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
 		if (!volume_has_room(work, snapshot->layers[i]->below, 0))
 			return;
-		if (layer_file_make(snapshot->layers[i], why, sizeof(why)) < 0) {
+		if (layer_file_make(snapshot->layers[i], snapshot->backup, why, sizeof(why)) < 0) {
 			outcome_set(&work->outcome, OUTCOME_REFUSED, "%s", why);
 			return;
 		}
@@ -266,6 +267,9 @@ void snapshot_switch(struct snapshot_work *work)
 		error = mem_strdup(foreign_job);
 		is_refusal = true;
 	} else if (!is_on_new_images(work) && is_on_old_images(work)) {
+		if (work->order->snapshot->backup)
+			bitmaps_drop_stale(work->domain, work->order->snapshot,
+					   work->order->last_backup);
 		if (freezes)
 			freeze_guest(work, &remarks);
 		error = order_snapshot(work, &is_refusal);

@@ -29,6 +29,7 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/cluster/force_jump.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
@@ -128,6 +129,7 @@ static void void_vm(struct apply *apply, const Wire__Vm *record)
 		record_text(&vm->detail, "");
 	void_image(apply, vm, given_up);
 	apply_carries_void(vm);
+	apply_backup_drop(apply, vm, MSG_CLUSTER_FORCED_OUTCOME);
 	apply_snapshots_void(apply, vm);
 	if (vm->owner && !was_saved(vm))
 		vm->last_node = vm->owner;

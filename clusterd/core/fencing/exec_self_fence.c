@@ -103,7 +103,9 @@ static bool carries_beats(const struct core *core, const Wire__Volume *volume)
 	const Wire__VolumeMember *member = volume_member(volume, core->node);
 	const Wire__Node *self = state_node(core->state, core->node);
 
-	if (volume->want != WIRE__VOLUME__WANT__WANT_ONLINE || !volume_is_for(volume, self))
+	/* A store of backups may be slow, and must not displace a volume that VMs depend on. */
+	if (volume->want != WIRE__VOLUME__WANT__WANT_ONLINE || !volume_is_for(volume, self) ||
+	    volume->for_backups)
 		return false;
 	if (!volume_is_mounted(volume))
 		return volume->declared_shared;

@@ -41,6 +41,7 @@ apply_fn apply_vm_add, apply_vm_edit, apply_vm_remove, apply_vm_set, apply_vm_wa
 	apply_vm_cancel, apply_vm_accept, apply_vm_live, apply_vm_needs, apply_vm_change;
 apply_fn apply_vm_step, apply_vm_report;
 apply_fn apply_carry_report;
+apply_fn apply_backup_ask, apply_backup_step;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
 	apply_fence_result, apply_went_alone;
@@ -294,6 +295,9 @@ void apply_carries_void(Wire__Vm *vm);
 /* The VM is being removed. */
 void apply_carries_forget(struct apply *apply, const Wire__Vm *vm);
 void apply_carries_node_removed(struct apply *apply, uint32_t node);
+
+/* ../backup/apply_job.c: the effects of any change of a VM; apply_commit() calls it. */
+void apply_backup_settle(struct apply *apply, Wire__Vm *vm);
 
 /* snapshot/apply_settle.c: the effects of any change of a VM; apply_commit() calls it. */
 void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm);

@@ -62,6 +62,7 @@ static bool vm_settle(struct apply *apply, Wire__Vm *vm)
 				MSG_VM_STOPPED_IN_QUEUE);
 	apply_carries_settle(apply, vm);
 	apply_snapshots_settle(apply, vm);
+	apply_backup_settle(apply, vm);
 	if (vm->change && vm->action != WIRE__VM__ACTION__CHANGE)
 		apply_vm_change_drop(vm);
 	/*

@@ -9,7 +9,9 @@
 #include "base/cleanup.h"
 #include "base/spelling.h"
 #include "base/text.h"
+#include "messages/backup.h"
 #include "messages/cluster.h"
+#include "wire/limits.h"
 
 enum { PART_MIN = 4 };			/* letters by which a setting can be known */
 
@@ -121,6 +123,16 @@ static int check_network(const struct setting *setting, const char *value, char 
 	return -EINVAL;
 }
 
+/* No path, for a client must not choose what nodes run as root. */
+static int check_program(const struct setting *setting, const char *value, char *ret_why,
+			 size_t size)
+{
+	if (!*value || text_valid_name(value, WIRE_NAME_MAX))
+		return 0;
+	snprintf(ret_why, size, MSG_BACKUP_SETTING_NO_PROGRAM, setting->name, value);
+	return -EINVAL;
+}
+
 uint64_t setting_number(const char *value)
 {
 	uint64_t number;
@@ -144,6 +156,8 @@ int setting_check(const struct setting *setting, const char *value, char *ret_wh
 		return check_word(setting, value, ret_why, size);
 	case SETTING_NETWORK:
 		return check_network(setting, value, ret_why, size);
+	case SETTING_PROGRAM:
+		return check_program(setting, value, ret_why, size);
 	case SETTING_NUMBER:
 		if (text_parse_uint(value, setting->min, setting->max, &number) == 0)
 			return 0;

@@ -18,7 +18,9 @@ enum setting_id {
 	SETTINGS
 };
 
-enum setting_kind { SETTING_NUMBER, SETTING_BOOL, SETTING_URI, SETTING_WORD, SETTING_NETWORK };
+enum setting_kind {
+	SETTING_NUMBER, SETTING_BOOL, SETTING_URI, SETTING_WORD, SETTING_NETWORK, SETTING_PROGRAM
+};
 
 struct setting {
 	const char *name;

@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
@@ -118,7 +119,7 @@ static bool disks_free(struct apply *apply, const char *name, const Wire__Essenc
 			     other->name, name);
 		return false;
 	}
-	return apply_template_spared(apply, name, essence);
+	return apply_template_spared(apply, name, essence) && apply_stores_spared(apply, essence);
 }
 
 /* Addresses that VMs shared before they had to be unique stay. vm: NULL if it is new. */
@@ -541,6 +542,7 @@ void apply_vm_remove(struct apply *apply)
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_WAS_REMOVED);
 	tell_removed(apply, vm, remove->with_disks);
 	apply_carries_forget(apply, vm);
+	apply_backup_drop(apply, vm, MSG_VM_WAS_REMOVED);
 	apply_snapshots_forget(apply, vm);
 	apply_image_unused(apply, vm);
 	apply->id = vm->id;

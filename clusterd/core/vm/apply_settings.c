@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
@@ -354,6 +355,9 @@ static const struct {
 	{ "ready", apply_vm_set_ready },
 	{ "tags", set_tags, FEATURE_TAGS },
 	{ "notes", set_notes, FEATURE_TAGS },
+	{ "backup", apply_vm_set_backup, FEATURE_BACKUPS },
+	{ "backup_to", apply_vm_set_backup_to, FEATURE_BACKUPS },
+	{ "backup_keep", apply_vm_set_backup_keep, FEATURE_BACKUPS },
 };
 
 static bool change_vm_setting(struct apply *apply, Wire__Vm *vm, const Wire__Param *param)

@@ -422,6 +422,16 @@ static bool stop_waits_for_images(struct vm_context *context)
 	return true;
 }
 
+/* A QEMU that is killed does not store what its guest has written since the last backup. */
+static bool ends_with_bitmaps(const struct vm_context *context)
+{
+	const Wire__Operation *op = state_operation(context->core->state, context->vm->op);
+
+	return context->vm->backup && op &&
+	       (op->kind == WIRE__OPERATION__KIND__SNAPSHOT ||
+		op->kind == WIRE__OPERATION__KIND__MERGE);
+}
+
 static void phase_stopping(struct vm_context *context)
 {
 	if (!is_self(context, context->vm->owner)) {
@@ -434,7 +444,7 @@ static void phase_stopping(struct vm_context *context)
 	}
 	if (context->vm->is_windows && !context->vm->force && !context->vm->overdue)
 		tell_overdue(context);
-	if (context->vm->force)
+	if (context->vm->force && !ends_with_bitmaps(context))
 		ask_once(context, SLOT_SIDE, ASK_KILL);
 	else if (!stop_waits_for_images(context) && !exec_busy(context, SLOT_MAIN) &&
 		 !exec_too_soon(context, ASK_STOP))

@@ -454,9 +454,12 @@ static uint64_t *take_vms(struct core *core, size_t *ret_n)
 	if (all) {
 		idmap_free(&core->leader->waiting, NULL);
 		idmap_free(&core->leader->queued, NULL);
+		leader_forget_removed_backups(core);
 	}
-	for (size_t i = 0; i < due_n; i++)
+	for (size_t i = 0; i < due_n; i++) {
 		note_waiting(core, due[i]);
+		leader_note_backup(core, due[i]);
+	}
 	ids = mem_new_array(uint64_t, due_n + idmap_count(waiting));
 	for (size_t d = 0; d < due_n || w < idmap_count(waiting); n++) {
 		uint64_t id = UINT64_MAX;

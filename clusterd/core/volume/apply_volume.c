@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/wwid.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/state/apply_context.h"
@@ -154,7 +155,7 @@ static bool may_add(struct apply *apply, const Wire__Volume *given)
 		return false;
 	}
 	return format_ok(apply, given) && chap_ok(apply, given->iscsi) &&
-	       nodes_ok(apply, given->nodes, given->n_nodes);
+	       nodes_ok(apply, given->nodes, given->n_nodes) && apply_store_may_add(apply, given);
 }
 
 void apply_volume_add(struct apply *apply)
@@ -169,6 +170,7 @@ void apply_volume_add(struct apply *apply)
 	volume.driver = given->driver;
 	volume.target = given->target;
 	volume.declared_shared = given->declared_shared;
+	volume.for_backups = given->for_backups;
 	volume.source = given->source;
 	volume.wwid = given->wwid;
 	volume.iscsi = given->iscsi;
@@ -264,6 +266,8 @@ void apply_volume_remove(struct apply *apply)
 			     node_name(apply->state, holder), name);
 		return;
 	}
+	if (!apply_store_release(apply, volume))
+		return;
 	apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "storage", MSG_VOLUME_REMOVED, name,
 		    apply->command->who);
 	apply_stale_images_forget(apply, volume);

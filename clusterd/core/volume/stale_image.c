@@ -44,7 +44,7 @@ static const Wire__Volume *volume_for(const struct state *state, const Wire__Vm 
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 		size_t len = strlen(volume->target);
 
-		if (lvm_disks_are_all(volume))
+		if (lvm_disks_are_all(volume) || volume->for_backups)
 			continue;
 		if (!first)
 			first = volume;

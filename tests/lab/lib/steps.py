@@ -4,15 +4,18 @@
 
     steps.py listen ADDRESS PORT FILE
     steps.py judge FILE
+    steps.py disks VDA VDB      prints the step after which these raw images are
 
 Before a revert a test sends the line "revert LOW HIGH." to the same port: the guest must go on
 from a step in that range.
 """
 import re
 import socket
+import struct
 import sys
 
 STEP = re.compile(r"([0-9a-f]{8})(?: ([0-9a-f]{8}))?\.")
+BLOCKS, FIRST, SECTOR = 8192, 128, 512
 REVERT = re.compile(r"revert (\d+) (\d+)\.")
 
 
@@ -44,7 +47,24 @@ def judge(lines: list[str]) -> str:
     return ""
 
 
+def step_of_disks(paths: list[str]) -> int:
+    """Ends the program if they show no one moment."""
+    found = [0] * (2 * BLOCKS)
+    for number, path in enumerate(paths):
+        with open(path, "rb") as disk:
+            disk.seek(FIRST * SECTOR)
+            found[number::2] = [block[0] for block in struct.iter_unpack("<I508x", disk.read(BLOCKS * SECTOR))]
+    last = max(found)
+    wrong = sum(step != max(0, last - (last - place) % len(found)) for place, step in enumerate(found))
+    if wrong:
+        sys.exit(f"{wrong} blocks are not as after step {last}")
+    return last
+
+
 def main() -> None:
+    if sys.argv[1] == "disks":
+        print(step_of_disks(sys.argv[2:]))
+        return
     if sys.argv[1] == "listen":
         listen(sys.argv[2], int(sys.argv[3]), sys.argv[4])
     with open(sys.argv[2], encoding="ascii", errors="replace") as log:

@@ -2,12 +2,13 @@
 /* An administrator's requests about snapshots, and the requests that snapshots stand against. */
 #include <string.h>
 
-#include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
+#include "messages/backup.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
@@ -198,16 +199,16 @@ static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnap
 	return record_has_room(apply, vm, given);
 }
 
-static bool ask_take(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk *ask)
+bool apply_snapshots_take(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *given)
 {
-	_cleanup_(freep) char *image = apply_image_name(apply, vm, ask->snapshot->image);
+	_cleanup_(freep) char *image = apply_image_name(apply, vm, given->image);
 	Wire__VmSnapshot *snapshot;
 
-	if (!may_take(apply, vm, ask->snapshot))
+	if (!may_take(apply, vm, given))
 		return false;
-	if (*ask->snapshot->image && !image)
+	if (*given->image && !image)
 		return REFUSED(NOT_READY, MSG_VM_NO_ROOM_TO_SAVE, vm->name);
-	snapshot = record_copy(&ask->snapshot->base);
+	snapshot = record_copy(&given->base);
 	snapshot->id = apply->index;
 	snapshot->state = SNAPSHOT_STATE(MAKING);
 	snapshot->at_ms = apply->command->time_ms;
@@ -220,26 +221,47 @@ static bool ask_take(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk 
 	vm->snapshots = mem_resize(vm->snapshots, vm->n_snapshots + 1, sizeof(*vm->snapshots));
 	vm->snapshots[vm->n_snapshots++] = snapshot;
 	apply_snapshots_begin_request(apply, vm, KIND(SNAPSHOT));
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_TAKE,
-		       snapshot->name, apply->command->who);
+	if (!snapshot->backup)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_TAKE,
+			       snapshot->name, apply->command->who);
 	return true;
 }
 
 /* ------------------------------------------------------------------ remove */
 
-static bool ask_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
+/*
+ * libvirt only logs it if a merge cannot take a bitmap down. The images above would keep a part of
+ * it that looks whole; so the next backup removes it, and compares.
+ */
+static void distrust_bitmap(Wire__Vm *vm, uint64_t job)
 {
+	Wire__BackupPoint *last = vm->backup ? vm->backup->last : NULL;
+	Wire__BackupPoint *draft = backup_job(vm) ? backup_job(vm)->draft : NULL;
+
+	if (last && last->job == job)
+		last->job = 0;
+	if (draft && draft->job == job)
+		draft->job = 0;
+}
+
+bool apply_snapshots_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
+{
+	if (backup_reads(vm) && snapshot->id <= backup_snapshot(vm)->id)
+		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	if (snapshots_unfinished(vm) && snapshots_unfinished(vm) != snapshot)
 		return refuse_unfinished(apply, vm);
 	if (!apply_snapshots_take_work(apply, vm) || !layers_are_own(apply, vm, snapshot, true))
 		return false;
+	if (snapshot != vm->snapshots[vm->n_snapshots - 1])
+		distrust_bitmap(vm, snapshot->backup);
 	snapshot->state = SNAPSHOT_STATE(MERGING);
 	snapshot->stalled = false;
 	record_text(&snapshot->text, "");
 	apply_snapshots_drop_memory(apply, snapshot);
 	apply_snapshots_begin_request(apply, vm, KIND(MERGE));
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_REMOVE,
-		       snapshot->name, apply->command->who);
+	if (!snapshot->backup)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_REMOVE,
+			       snapshot->name, apply->command->who);
 	return true;
 }
 
@@ -354,7 +376,7 @@ bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, uint64_t d
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_TEMPLATE, vm->name, vm->name);
 	if (!apply_vm_may_want(apply, vm) || !apply_vm_unchanging(apply, vm))
 		return false;
-	return digest == digest_bytes(vm->xml, strlen(vm->xml)) ||
+	return digest == snapshots_digest(vm) ||
 	       REFUSED(STALE, MSG_VM_DEFINITION_STALE, vm->name);
 }
 
@@ -367,13 +389,13 @@ static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__Snapsho
 	if (!apply_snapshots_may_ask(apply, vm, ask->digest))
 		return false;
 	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__TAKE)
-		return ask_take(apply, vm, ask);
+		return apply_snapshots_take(apply, vm, ask->snapshot);
 	snapshot = snapshots_named(vm, ask->snapshot->name);
 	if (!snapshot)
 		return REFUSED(NO_SUCH, MSG_SNAPSHOT_NO_SUCH, vm->name, ask->snapshot->name,
 			       vm->name);
 	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__REMOVE)
-		return ask_remove(apply, vm, snapshot);
+		return apply_snapshots_remove(apply, vm, snapshot);
 	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__FORGET)
 		return ask_forget(apply, vm, snapshot);
 	return ask_revert(apply, vm, snapshot, ask);
@@ -409,6 +431,9 @@ static bool layer_is_kept(struct apply *apply, const Wire__Vm *vm, const Wire__V
 
 bool apply_snapshots_allow(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence)
 {
+	/* An edit that waits for the next start would keep the job's snapshot from being merged. */
+	if (backup_snapshot(vm) && !apply_vm_is_off(vm))
+		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	for (size_t i = 0; i < vm->n_snapshots; i++)
 		for (size_t l = 0; l < vm->snapshots[i]->n_layers; l++)
 			if (!layer_is_kept(apply, vm, vm->snapshots[i], vm->snapshots[i]->layers[l],
@@ -428,6 +453,8 @@ bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm)
 
 bool apply_snapshots_allow_copy(struct apply *apply, const Wire__Vm *vm)
 {
+	if (backup_job(vm))
+		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	if (snapshots_unfinished(vm))
 		return refuse_unfinished(apply, vm);
 	return !vm->reverted || REFUSED(WRONG_STATE, MSG_SNAPSHOT_IMAGES_DUE, vm->name);

@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_CORE_VM_SNAPSHOT_APPLY_PRIVATE_H
 #define CLUSTERD_CORE_VM_SNAPSHOT_APPLY_PRIVATE_H
 
-/* The checks and changes that the files apply_*.c of this folder and of ../disk_move share. */
+/* The checks and changes that the files apply_*.c of snapshots, moving disks and backups share. */
 
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -15,6 +15,9 @@ bool apply_snapshots_have_room(struct apply *apply, const Wire__Vm *vm, size_t m
 /* Another VM that has the image, or is built on it; NULL: none. */
 const Wire__Vm *apply_snapshots_other_user(struct apply *apply, const Wire__Vm *vm,
 					   const char *image);
+/* After apply_snapshots_may_ask(): the request to take a snapshot, and that to remove one. */
+bool apply_snapshots_take(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *given);
+bool apply_snapshots_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot);
 /* Begins the operation, and parks a VM that is off. */
 void apply_snapshots_begin_request(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind);
 

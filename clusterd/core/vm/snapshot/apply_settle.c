@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "messages/disk_move.h"
@@ -135,6 +136,7 @@ void apply_snapshots_not_taken(struct apply *apply, Wire__Vm *vm, Wire__VmSnapsh
 
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
 	apply_snapshots_note_failure(apply, vm, text);
+	apply_backup_not_taken(apply, vm, snapshot, why);
 	apply_snapshots_drop(apply, vm, snapshot, true);
 }
 
@@ -182,6 +184,7 @@ void apply_snapshots_give_up(struct apply *apply, Wire__Vm *vm)
 	const Wire__Operation *op = own_operation(apply, vm);
 	_cleanup_(freep) char *later = mem_printf(MSG_SNAPSHOT_REVERTED_LATER, vm->detail);
 
+	apply_backup_not_taken(apply, vm, snapshots_unfinished(vm), vm->detail);
 	if (op && op->kind == KIND(REVERT))
 		apply_vm_op_end(apply, vm, OUTCOME(DONE), later);
 	else

@@ -41,7 +41,9 @@ static bool step_taken(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 	record_text(&snapshot->text, step->text);
 	if (!step->memory)
 		apply_snapshots_drop_memory(apply, snapshot);
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_TAKEN, snapshot->name);
+	if (!snapshot->backup)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_TAKEN,
+			       snapshot->name);
 	return true;
 }
 
@@ -69,8 +71,9 @@ static bool step_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *sna
 	apply_snapshots_drop_layer(vm, snapshot, layer);
 	if (snapshot->n_layers)
 		return true;
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_REMOVED,
-		       snapshot->name);
+	if (!snapshot->backup)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_REMOVED,
+			       snapshot->name);
 	apply_snapshots_drop(apply, vm, snapshot, false);
 	return true;
 }

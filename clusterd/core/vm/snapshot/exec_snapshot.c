@@ -193,6 +193,7 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING &&
 		      (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause);
 	order->max_blackout_ms = exec_longest_pause_ms(context->core, vm);
+	order->last_backup = vm->backup && vm->backup->last ? vm->backup->last->job : 0;
 	if (step == ORDER(MAKE))
 		wire_set(&order->xml, vm->xml);
 	if (step == ORDER(TIDY))

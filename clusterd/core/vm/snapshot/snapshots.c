@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/device/disk_image.h"
@@ -57,6 +58,11 @@ int snapshots_on_disk(const Wire__Vm *vm, const char *target)
 	for (size_t i = 0; i < vm->n_snapshots; i++)
 		count += snapshots_layer(vm->snapshots[i], target) != NULL;
 	return count;
+}
+
+uint64_t snapshots_digest(const Wire__Vm *vm)
+{
+	return digest_bytes(vm->xml, strlen(vm->xml));
 }
 
 bool snapshots_are_switching(const Wire__Vm *vm)

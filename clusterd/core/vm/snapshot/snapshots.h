@@ -41,6 +41,9 @@ Wire__SnapshotLayer *snapshots_layer(const Wire__VmSnapshot *snapshot, const cha
 Wire__Disk *snapshots_disk(const Wire__Essence *essence, const char *target);
 int snapshots_on_disk(const Wire__Vm *vm, const char *target);
 
+/* The digest of the definition by which a proposer has made a request. */
+uint64_t snapshots_digest(const Wire__Vm *vm);
+
 /* Nothing else may change the VM, move it, or let it run. */
 bool snapshots_are_busy(const Wire__Vm *vm);
 /* The record and libvirt may name different images, and the record is right. */

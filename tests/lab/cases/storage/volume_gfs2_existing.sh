@@ -9,10 +9,23 @@
 name=copied-on-gfs2
 
 prepare_nodes n1 n2
-add_volume data1
+first_portals=${array_portals%:*}:3261 add_volume data1
 add_on_volume $name data1 n1
 guest_writes $name 256 early
 done_ ctl vm snapshot add $name first --timeout 600s
 
+done_ ctl volume set data1 "portals=$array_portals" --timeout 600s
+
 copy_opens_beside $name gfs2
+
+note "the copy's login by the new portal gave the mounted original a path, which must have had its key first"
+until_true "n1 has both paths" has_full_access data1 n1
+lab cut-storage n1 1
+until_true "n1 misses a path" volume_reports data1 n1 lun.some-paths
+writes_on $name data1 n1
+no_disk_errors $name
+if has_withdrawn n1; then fail "GFS2 has withdrawn"; fi
+lab join-storage n1 1
+until_true "n1 has both paths again" has_full_access data1 n1
+
 removed_opens_again $name gfs2

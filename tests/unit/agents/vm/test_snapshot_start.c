@@ -44,7 +44,7 @@ static void scene_begin(struct scene *scene, unsigned top)
 							  .below = scene->paths[i],
 							  .format = (char *)(i ? "qcow2" : "raw"),
 							  .top = scene->paths[i + 1] };
-		CU_ASSERT_FATAL(layer_file_make(&scene->layers[i], scene->text, 600) == 0);
+		CU_ASSERT_FATAL(layer_file_make(&scene->layers[i], 0, scene->text, 600) == 0);
 		scene->chain[i] = scene->paths[MIDDLE - i];
 	}
 	scene->layer = &scene->layers[top - 1];

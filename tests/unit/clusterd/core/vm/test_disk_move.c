@@ -102,6 +102,25 @@ static void test_deaths(void)
 	CU_ASSERT(runs > 100 / stride && moved > 0 && moved < runs);
 }
 
+static void test_moved_back_by_hand(void)
+{
+	static const char elsewhere[] = "/clusterstorage/shared/by-hand.raw";
+	struct world *world = world_with_images();
+
+	for (int i = 0; i < 2; i++) {
+		images_move_by_hand("vda", elsewhere);
+		world_tell_live(world, 2, VM);
+		while (world_step(world))
+			continue;
+		CU_ASSERT_STRING_EQUAL(world_vm(world, VM)->essence->disks[0]->source, elsewhere);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_CHANGE_ADOPTED), i + 1u);
+		CU_ASSERT_STRING_EQUAL(move(world), "");
+		while (world_vm(world, VM)->op)
+			world_tick(world);
+	}
+	world_free(world);
+}
+
 static struct world *world_with_long_copy(void)
 {
 	struct world *world = world_with_images();
@@ -204,7 +223,9 @@ static void test_refusals(void)
 	world_free(world);
 }
 
-UNIT_MAIN("clusterd/core/vm/disk_move", { "deaths", test_deaths }, { "cancel", test_cancel },
+UNIT_MAIN("clusterd/core/vm/disk_move", { "deaths", test_deaths },
+	  { "moved back by hand", test_moved_back_by_hand },
+	  { "cancel", test_cancel },
 	  { "cancel before start", test_cancel_before_start },
 	  { "stop outlasts hang", test_stop_outlasts_hang },
 	  { "refused by agent", test_refused_by_agent }, { "lost track", test_lost_track },

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The step COPY: the frozen images and the files of a snapshot become a draft. */
+#include "backup/copy.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "agents/backup/frozen_disk.h"
+#include "agents/backup/work.h"
+#include "agents/vm/device/tpm_copies.h"
+#include "backup/chain.h"
+#include "backup/draft.h"
+#include "backup/qcow2.h"
+#include "backup/remove.h"
+#include "backup/store.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "domain/device/tpm.h"
+#include "domain/xml_tree.h"
+#include "process/clock.h"
+
+enum { SMALL_FILE_MAX = 128 << 20, OTHER_FILES = 3 }; /* ARM has 64 MiB of variables */
+
+struct disk_plan {
+	struct frozen_disk frozen;
+	uint8_t *changed;
+};
+
+struct drafting {
+	struct backup_work *work;
+	struct backup_point *draft;
+	const struct backup_point *last; /* NULL: nothing is built on */
+	struct buf why;
+};
+
+static void add_file(struct backup_point *draft, const char *name, const struct backup_sum *sum)
+{
+	draft->files[draft->n_files++] =
+		(struct backup_file){ mem_strdup(name), *sum, clock_wall_ms(), false };
+}
+
+static int put_file(struct drafting *drafting, const char *name, const struct buf *content)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s", drafting->draft->path, name);
+	int r = backup_file_write(path, buf_str(content), content->len);
+	struct backup_sum sum;
+
+	if (r == 0)
+		r = backup_sum_file(path, &drafting->work->alive, &sum);
+	if (r < 0)
+		return backup_fail_at(&drafting->why, r, path);
+	add_file(drafting->draft, name, &sum);
+	return 0;
+}
+
+static int get_file(struct drafting *drafting, const char *path, struct buf *content)
+{
+	int r = backup_file_read(path, SMALL_FILE_MAX, content);
+
+	return r < 0 ? backup_fail(&drafting->why, r, "%s cannot be read: %s", path, strerror(-r))
+		     : 0;
+}
+
+static int copy_tpm(struct drafting *drafting, const xmlNode *domain)
+{
+	const xmlNode *backend =
+		dom_child(dom_child(dom_child(domain, "devices"), "tpm"), "backend");
+	_cleanup_(buf_free) struct buf state = { 0 };
+	const char *directory = tpm_directory(domain);
+	int r = directory ? tpm_copies_read(directory, &state) : -ENODATA;
+
+	if (r == 0)
+		return put_file(drafting, BACKUP_TPM, &state);
+	if (r != -ENODATA)
+		return backup_fail(&drafting->why, r, "the TPM's state in %s cannot be read: %s",
+				   directory, r == -EBADMSG ? "it is damaged" : strerror(-r));
+	if (backend)
+		backup_work_remark(drafting->work,
+				   "the TPM's state has no copy on a volume, and is not in the "
+				   "backup: keep the guest's recovery keys elsewhere");
+	return 0;
+}
+
+/* domain_blank() would also drop what a restored guest needs, its kernel's command line. */
+static int copy_small_files(struct drafting *drafting)
+{
+	const Wire__VmSnapshot *snapshot = drafting->work->order->snapshot;
+	_cleanup_(buf_free) struct buf xml = { 0 }, blank = { 0 }, variables = { 0 }, flaw = { 0 };
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	int r = get_file(drafting, snapshot->definition, &xml);
+	xmlNode *domain;
+
+	if (r < 0)
+		return r;
+	if (dom_read(buf_str(&xml), xml.len, SMALL_FILE_MAX, &doc, &flaw) < 0)
+		return backup_fail(&drafting->why, -EBADMSG, "%s is no definition of a VM",
+				   snapshot->definition);
+	domain = xmlDocGetRootElement(doc);
+	for (xmlNode *at = dom_child(dom_child(domain, "devices"), "graphics"); at;
+	     at = dom_next(at, "graphics")) {
+		dom_drop_attr(at, "passwd");
+		dom_drop_attr(at, "passwdValidTo");
+	}
+	dom_write(domain, &blank);
+	r = put_file(drafting, BACKUP_DEFINITION, &blank);
+	if (r == 0 && *snapshot->variables) {
+		r = get_file(drafting, snapshot->variables, &variables);
+		if (r == 0)
+			r = put_file(drafting, BACKUP_NVRAM, &variables);
+	}
+	return r < 0 ? r : copy_tpm(drafting, domain);
+}
+
+/* ---------------------------------------------------------------- disks */
+
+/* The last point's disk, if this one can be built on it. */
+static const struct backup_disk *find_parent(struct drafting *drafting,
+					     const struct backup_disk *disk)
+{
+	const struct backup_point *last = drafting->last;
+	const struct backup_disk *before = last ? backup_point_disk(last, disk->target) : NULL;
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(buf_free) struct buf flaw = { 0 };
+
+	/* An image smaller than its parent would hide data that a join could uncover. */
+	if (!before || before->size > disk->size)
+		return NULL;
+	if (backup_chain_read(last, disk->target, &chain, &flaw) == 0 &&
+	    backup_disk_seems_good(last, disk->target))
+		return chain.n < BACKUP_CHAIN_MAX ? before : NULL;
+	backup_work_remark(drafting->work, "disk %s was copied whole, because it is damaged in %s",
+			   disk->target, last->name);
+	return NULL;
+}
+
+static int plan_disk(struct drafting *drafting, const Wire__SnapshotLayer *layer,
+		     struct disk_plan *plan)
+{
+	struct backup_disk *disk = &drafting->draft->disks[drafting->draft->n_disks++];
+	_cleanup_(backup_image_freep) struct backup_image *source = NULL;
+	struct backup_work *work = drafting->work;
+	const struct backup_disk *before;
+	uint64_t bytes = 0;
+	int r = frozen_disk_find(work->order, layer, &plan->frozen, &drafting->why);
+
+	if (r == 0)
+		r = frozen_disk_open(&plan->frozen, &source, &drafting->why);
+	if (r < 0)
+		return r;
+	disk->target = mem_strdup(layer->target);
+	disk->size = plan->frozen.size = source->size;
+	disk->format = mem_strdup(plan->frozen.layers[0].format);
+	disk->source = mem_strdup(layer->below);
+	disk->top = mem_strdup(layer->top);
+	before = find_parent(drafting, disk);
+	disk->parent = mem_strdup(before ? drafting->last->name : "");
+	if (before)
+		plan->changed = frozen_disk_changes(&plan->frozen, drafting->last->job, before,
+						    &work->alive);
+	disk->kind = !before ? BACKUP_FULL : plan->changed ? BACKUP_TRACKED : BACKUP_COMPARED;
+	if (disk->kind < drafting->draft->kind)
+		drafting->draft->kind = disk->kind;
+	r = backup_copy_measure(&(struct backup_copy){ .source = source, .changed = plan->changed,
+						       .progress = &work->alive },
+				&bytes, &drafting->why);
+	drafting->draft->read_bytes += bytes;
+	return r;
+}
+
+static void count_read(void *context, uint64_t bytes)
+{
+	struct backup_board *board = context;
+
+	board->steps++;
+	board->done += bytes;
+}
+
+static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
+		     const struct disk_plan *plan)
+{
+	_cleanup_(freep) char *path = backup_point_image_path(drafting->draft, disk->target);
+	_cleanup_(freep) char *backing = backup_qcow2_backing(disk->parent, disk->target);
+	_cleanup_(backup_image_freep) struct backup_image *source = NULL;
+	const struct backup_progress progress = { count_read, drafting->work->board };
+	struct backup_sum sum;
+	int r = frozen_disk_check(&plan->frozen, &drafting->why);
+
+	if (r == 0)
+		r = frozen_disk_open(&plan->frozen, &source, &drafting->why);
+	if (r == 0 && source->size != disk->size)
+		r = backup_fail(&drafting->why, -ESTALE, "%s has changed its size", disk->source);
+	if (r == 0)
+		r = backup_copy_run(&(struct backup_copy){ source, path, backing, plan->changed,
+							   drafting->work->order->rate, &progress },
+				    &sum, &drafting->why);
+	if (r == 0)
+		add_file(drafting->draft, strrchr(path, '/') + 1, &sum);
+	return r;
+}
+
+static int copy_disks(struct drafting *drafting)
+{
+	const Wire__VmSnapshot *snapshot = drafting->work->order->snapshot;
+	struct disk_plan *plans = mem_new_array(struct disk_plan, snapshot->n_layers);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
+		r = plan_disk(drafting, snapshot->layers[i], &plans[i]);
+	drafting->work->board->total = drafting->draft->read_bytes;
+	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
+		r = copy_disk(drafting, &drafting->draft->disks[i], &plans[i]);
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		if (r == 0)
+			r = frozen_disk_check(&plans[i].frozen, &drafting->why);
+		frozen_disk_free(&plans[i].frozen);
+		free(plans[i].changed);
+	}
+	free(plans);
+	return r;
+}
+
+/* ---------------------------------------------------------------- the draft */
+
+static bool order_is_valid(const struct backup_work *work)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+
+	if (!work->domain || !text_valid_name(work->domain->name, BACKUP_NAME_MAX) ||
+	    !backup_valid_uuid(work->domain->uuid) || !work->order->job || !snapshot ||
+	    snapshot->n_layers > BACKUP_DISKS_MAX)
+		return false;
+	for (size_t i = 0; i < snapshot->n_layers; i++)
+		if (!text_valid_name(snapshot->layers[i]->target, BACKUP_NAME_MAX / 2) ||
+		    !text_valid_name(snapshot->layers[i]->format, BACKUP_NAME_MAX) ||
+		    snapshot->layers[i]->below[0] != '/')
+			return false;
+	return true;
+}
+
+static void describe(const struct backup_work *work, uint64_t sequence, struct backup_point *draft)
+{
+	const Wire__BackupOrder *order = work->order;
+
+	draft->name = mem_strdup(strrchr(draft->path, '/') + 1);
+	draft->vm = mem_strdup(work->domain->name);
+	draft->uuid = mem_strdup(work->domain->uuid);
+	draft->job = order->job;
+	draft->at_ms = order->snapshot->at_ms;
+	draft->sequence = sequence;
+	draft->frozen = order->snapshot->frozen;
+	draft->kind = order->snapshot->n_layers ? BACKUP_TRACKED : BACKUP_FULL;
+	draft->settings = mem_new_array(struct backup_setting, order->n_settings);
+	for (size_t i = 0; i < order->n_settings; i++)
+		draft->settings[draft->n_settings++] = (struct backup_setting){
+			mem_strdup(order->settings[i]->key), mem_strdup(order->settings[i]->value)
+		};
+	draft->disks = mem_new_array(struct backup_disk, order->snapshot->n_layers);
+	draft->files = mem_new_array(struct backup_file, order->snapshot->n_layers + OTHER_FILES);
+}
+
+/* A point that cannot be read now may have a later number than all others. */
+static uint64_t next_sequence(const struct backup_catalogue *catalogue)
+{
+	uint64_t sequence = 1 + (catalogue->n ? catalogue->points[catalogue->n - 1]->sequence : 0);
+
+	for (size_t i = 0; i < catalogue->n; i++)
+		sequence += catalogue->points[i]->flaw != NULL;
+	return sequence;
+}
+
+/* The node's own disk would take the backup, and hide it when the mount is back. */
+static int check_mounted(const char *store, struct buf *why)
+{
+	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_STORE_MARK, store);
+	_cleanup_(freep) char *above = mem_printf("%s/..", store);
+	struct stat own, outer;
+
+	if (stat(store, &own) < 0 || stat(above, &outer) < 0 || own.st_dev != outer.st_dev ||
+	    access(mark, F_OK) == 0 || errno != ENOENT)
+		return 0;
+	return backup_fail(why, -ENOENT,
+			   "nothing is mounted at %s on this node: mount the store, or if that is "
+			   "the right directory, touch %s", store, mark);
+}
+
+static int write_draft(struct drafting *drafting)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+	struct backup_work *work = drafting->work;
+	const Wire__BackupOrder *order = work->order;
+	_cleanup_(freep) char *vm_path = NULL;
+	_cleanup_(backup_closep) int lock = -1;
+	const struct backup_point *newest;
+	int r = check_mounted(order->path, &drafting->why);
+
+	if (r == 0)
+		r = backup_vm_directory(order->path, work->domain->name, work->domain->uuid,
+					&vm_path, &drafting->why);
+	if (r == 0)
+		r = backup_work_lock(work, vm_path, &lock, &drafting->why);
+	if (r == 0)
+		r = backup_catalogue_read(vm_path, &catalogue, &drafting->why);
+	if (r < 0)
+		return r;
+	backup_drafts_delete(vm_path, order->job - 1, &work->alive);
+	r = backup_draft_make(vm_path, order->job, order->snapshot->at_ms, &drafting->draft->path,
+			      &drafting->why);
+	if (r < 0)
+		return r;
+	newest = backup_catalogue_newest(&catalogue);
+	describe(work, next_sequence(&catalogue), drafting->draft);
+	if (newest && !order->full && strcmp(newest->uuid, work->domain->uuid) == 0)
+		drafting->last = newest;
+	r = copy_small_files(drafting);
+	if (r == 0)
+		r = copy_disks(drafting);
+	if (r == 0)
+		r = backup_point_save(drafting->draft, &drafting->why);
+	return r;
+}
+
+void backup_work_copy(struct backup_work *work)
+{
+	_cleanup_(backup_point_freep) struct backup_point *draft = mem_new(struct backup_point);
+	struct drafting drafting = { .work = work, .draft = draft };
+
+	if (!order_is_valid(work)) {
+		backup_work_remark(work, "the order lacks a valid VM, job or snapshot");
+	} else if (write_draft(&drafting) == 0) {
+		backup_work_succeed(work, draft);
+	} else {
+		buf_reset(&work->text);
+		backup_work_remark(work, "%s", buf_str(&drafting.why));
+		if (draft->path)
+			backup_discard(draft->path, &work->alive);
+	}
+	buf_free(&drafting.why);
+}

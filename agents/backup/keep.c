@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The step KEEP: a draft becomes a point, and older ones are removed and checked. */
+#include "backup/keep.h"
+
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+#include "agents/backup/work.h"
+#include "backup/chain.h"
+#include "backup/draft.h"
+#include "backup/remove.h"
+#include "backup/store.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "process/clock.h"
+
+enum { CHECK_MS = 7 * 24 * 3600 * 1000 };
+
+static uint64_t local_seconds(uint64_t at_ms)
+{
+	time_t at_s = (time_t)(at_ms / 1000);
+	struct tm local = { 0 };
+
+	localtime_r(&at_s, &local);
+	return at_s + local.tm_gmtoff > 0 ? (uint64_t)(at_s + local.tm_gmtoff) : 0;
+}
+
+/* The newest go first: their images are small, and nothing is joined twice into the large one. */
+static void remove_unkept(struct backup_work *work, const char *vm_path,
+			  const struct backup_catalogue *catalogue,
+			  const struct retention *retention)
+{
+	_cleanup_(freep) struct backup_candidate *candidates =
+		mem_new_array(struct backup_candidate, catalogue->n);
+	struct backup_point *const *points = catalogue->points;
+	size_t n = catalogue->n, all;
+
+	for (; n && points[0]->flaw; points++, n--)
+		backup_work_remark(work, "%s stays until somebody removes it: %s", points[0]->name,
+				   points[0]->flaw);
+	for (size_t i = 0; i < n; i++) {
+		candidates[i].local_s = local_seconds(points[i]->at_ms);
+		candidates[i].is_good = backup_point_seems_good(points[i]);
+		backup_progress_step(&work->alive, 0);
+	}
+	backup_keep_choose(retention, candidates, n);
+	for (all = n; n-- > 0;) {
+		_cleanup_(buf_free) struct buf why = { 0 };
+		int r = candidates[n].is_kept
+				? 0
+				: backup_remove(vm_path, points[n]->name, &work->alive, &why);
+
+		if (r < 0)
+			backup_work_remark(work, "%s was not removed: %s", points[n]->name,
+					   buf_str(&why));
+		/* Damage that was not known voids the choice. */
+		for (size_t i = 0; r == -EBADMSG && i < all; i++)
+			if (candidates[i].is_kept && candidates[i].is_good &&
+			    !backup_point_seems_good(points[i]))
+				return;
+	}
+}
+
+static void apply_retention(struct backup_work *work, const char *vm_path)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+	const char *keep = *work->order->keep ? work->order->keep : RETENTION_DEFAULT;
+	_cleanup_(buf_free) struct buf why = { 0 }, unfinished = { 0 };
+	_cleanup_(backup_closep) int lock = -1;
+	struct retention retention;
+	int r = retention_parse(keep, &retention);
+
+	if (r < 0)
+		backup_fail(&why, r, "'%s' does not say how many are kept", keep);
+	if (r == 0)
+		r = backup_lock(vm_path, BACKUP_LOCK_EXCLUSIVE, &lock, &why);
+	if (r == 0 && backup_remove_finish(vm_path, &work->alive, &unfinished) < 0)
+		backup_work_remark(work, "an interrupted removal was given up: %s",
+				   buf_str(&unfinished));
+	if (r == 0)
+		r = backup_catalogue_read(vm_path, &catalogue, &why);
+	if (r == 0)
+		remove_unkept(work, vm_path, &catalogue, &retention);
+	else if (r == -EBUSY)
+		backup_work_remark(work,
+				   "older backups stay until the next one, because one is in use");
+	else
+		backup_work_remark(work, "no older backup was removed: %s", buf_str(&why));
+}
+
+/* Nothing else may ever read the images that each new point is built on. False: it is unknown. */
+static bool check_old_images(struct backup_work *work, const char *path)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(backup_closep) int lock = -1;
+	uint64_t now_ms = clock_wall_ms();
+	int r = backup_point_open_locked(path, &point, &lock, &why);
+
+	for (size_t i = 0; r == 0 && i < point->n_disks; i++) {
+		_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+		const char *target = point->disks[i].target;
+
+		r = backup_chain_read(point, target, &chain, &why);
+		for (size_t k = 0; r == 0 && k < chain.n; k++) {
+			const struct backup_file *file =
+				backup_point_image(chain.points[k], target);
+
+			if (file->is_damaged || file->checked_ms + CHECK_MS < now_ms ||
+			    file->checked_ms > now_ms + CHECK_MS)
+				r = backup_sums_check_file(chain.points[k], file->name,
+							   &work->alive, &why);
+		}
+	}
+	if (r == -EBADMSG) {
+		work->board->succeeded = false;
+		backup_work_remark(work,
+				   "it cannot be restored, because %s: the next one copies that "
+				   "disk whole",
+				   buf_str(&why));
+	} else if (r < 0 && r != -EBUSY) {
+		backup_work_remark(work, "older backups were not checked, and all stay: %s",
+				   buf_str(&why));
+		return false;
+	}
+	return true;
+}
+
+void backup_work_keep(struct backup_work *work)
+{
+	_cleanup_(freep) char *vm_path = NULL, *name = NULL, *final = NULL, *path = NULL;
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(backup_closep) int lock = -1;
+	int r;
+
+	if (!backup_work_place(work, &vm_path, &name))
+		return;
+	final = backup_draft_point_name(name);
+	path = mem_printf("%s/%s", vm_path, final ?: name);
+	r = backup_work_lock(work, vm_path, &lock, &work->text);
+	if (r == 0 && final)
+		r = backup_draft_keep(vm_path, name, &work->text);
+	if (r == 0)
+		r = backup_point_open(path, &point, &work->text);
+	if (r < 0)
+		return;
+	backup_work_succeed(work, point);
+	backup_drafts_delete(vm_path, point->job, &work->alive);
+	backup_closep(&lock);
+	/* Retention must know of damage, or it would remove the last good points. */
+	if (check_old_images(work, path))
+		apply_retention(work, vm_path);
+}

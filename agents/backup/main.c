@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * clusterd-agent-backup: carries out one BackupOrder from descriptor 3, replies, and ends. This
+ * process touches no volume and no store, and waits for no worker's end, so it always answers.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "agents/backup/merge_room.h"
+#include "agents/backup/work.h"
+#include "agents/common/serve.h"
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "process/clock.h"
+#include "wire/limits.h"
+
+enum {
+	TICK_MS = 1000,
+	STALL_DEFAULT_S = 600,
+	TIDY_MS = 2000, /* between SIGTERM and SIGKILL to the program of AFTER */
+	DEATH_MS = 500, /* for a worker that was killed; it may hang in the kernel */
+};
+
+struct worker {
+	pid_t pid; /* of its process group, too; it is never reaped, so that no other gets it */
+	int pidfd;
+};
+
+struct watch {
+	struct channel *channel;
+	const Wire__AgentRequest *request;
+	struct backup_board *board;
+	struct worker worker, room;
+	int signal_fd;
+	uint64_t begun_ms, moved_ms, steps, told_done, told_total;
+	struct buf why; /* the worker was ended */
+};
+
+static void count_step(void *context, uint64_t bytes)
+{
+	((struct backup_board *)context)->steps++;
+}
+
+static void __attribute__((noreturn))
+become_worker(const struct watch *watch, void (*run)(struct backup_work *work), pid_t parent)
+{
+	struct backup_work work = { watch->request->domain, watch->request->backup, watch->board,
+				    { count_step, watch->board }, { 0 } };
+	sigset_t none;
+
+	setpgid(0, 0);
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent)
+		_exit(1);
+	/* The daemon sees the agent's end by the socket, so a worker must not hold that. */
+	close_range(CHANNEL_FD, ~0U, 0);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	umask(077);
+	run(&work);
+	if (work.text.len)
+		snprintf(work.board->text, sizeof(work.board->text), "%s", buf_str(&work.text));
+	if (run != merge_room_watch)
+		work.board->ended = true;
+	_exit(0);
+}
+
+static int start_worker(struct watch *watch, void (*run)(struct backup_work *work),
+			struct worker *worker)
+{
+	pid_t parent = getpid();
+
+	worker->pid = fork();
+	if (worker->pid == 0)
+		become_worker(watch, run, parent);
+	if (worker->pid > 0) {
+		setpgid(worker->pid, worker->pid);
+		worker->pidfd = pidfd_open(worker->pid, 0);
+	}
+	if (worker->pidfd < 0)
+		return backup_fail(&watch->why, -errno, "no process can be started: %s",
+				   strerror(errno));
+	return 0;
+}
+
+static void signal_worker(const struct worker *worker, int number, int wait_ms)
+{
+	if (worker->pid <= 0)
+		return;
+	kill(-worker->pid, number);
+	poll(&(struct pollfd){ worker->pidfd, POLLIN, 0 }, 1, wait_ms);
+}
+
+static int tell_progress(struct watch *watch)
+{
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+	Wire__Progress progress = WIRE__PROGRESS__INIT;
+
+	progress.job = watch->request->backup->job;
+	progress.done = watch->board->done;
+	progress.total = watch->board->total;
+	if ((progress.done == watch->told_done && progress.total == watch->told_total) ||
+	    channel_is_backlogged(watch->channel))
+		return 0;
+	watch->told_done = progress.done;
+	watch->told_total = progress.total;
+	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
+	news.progress = &progress;
+	return channel_send(watch->channel, FRAME_AGENT_NEWS, 0, &news.base);
+}
+
+static bool is_overdue(struct watch *watch)
+{
+	const Wire__BackupOrder *order = watch->request->backup;
+	bool is_after = order->step == WIRE__BACKUP_ORDER__STEP__AFTER;
+	uint64_t stall_ms = (order->stall_s ?: STALL_DEFAULT_S) * UINT64_C(1000);
+	uint64_t now_ms = clock_ms(), deadline_ms = watch->request->deadline_ms;
+	char time[TEXT_QUANTITY_SIZE];
+
+	if (is_after && !deadline_ms)
+		deadline_ms = stall_ms;
+	if (watch->steps != watch->board->steps) {
+		watch->steps = watch->board->steps;
+		watch->moved_ms = now_ms;
+	}
+	if (deadline_ms && now_ms - watch->begun_ms >= deadline_ms)
+		buf_printf(&watch->why, "%s has not ended within %s",
+			   is_after ? order->program : "the work on the store",
+			   text_format_ms(time, deadline_ms));
+	else if (!is_after && now_ms - watch->moved_ms >= stall_ms)
+		buf_printf(&watch->why, "nothing has moved for %s: %s",
+			   text_format_ms(time, stall_ms),
+			   watch->board->waits_for_lock ? "the removal of an older backup goes on"
+			   : order->step == WIRE__BACKUP_ORDER__STEP__COPY
+				   ? "the store or the VM's volume does not answer"
+				   : "the store does not answer");
+	return watch->why.len;
+}
+
+/* Until the worker has ended, or is to be ended. -EPIPE: the daemon is gone. */
+static int watch_worker(struct watch *watch)
+{
+	uint64_t tick_ms = clock_ms() + TICK_MS;
+	int r = 0;
+
+	while (r == 0 && !is_overdue(watch)) {
+		struct pollfd fds[5] = { [2] = { watch->worker.pidfd, POLLIN, 0 },
+					 { watch->room.pidfd, POLLIN, 0 },
+					 { watch->signal_fd, POLLIN, 0 } };
+
+		channel_poll_fds(watch->channel, fds);
+		fds[0].events = (short)((fds[0].events & POLLOUT) | POLLRDHUP);
+		poll(fds, ARRAY_SIZE(fds), clock_until(tick_ms));
+		if (fds[0].revents & ~POLLOUT)
+			return -EPIPE;
+		if (fds[2].revents)
+			return 0;
+		if (fds[3].revents)
+			return backup_fail(
+				&watch->why, 0, "%s",
+				*watch->board->room_text
+					? watch->board->room_text
+					: "the process that watches the volume has died");
+		if (fds[4].revents)
+			return backup_fail(&watch->why, 0, "the agent was told to stop");
+		r = channel_flush(watch->channel);
+		if (r == 0 && !clock_until(tick_ms)) {
+			tick_ms = clock_ms() + TICK_MS;
+			r = tell_progress(watch);
+		}
+	}
+	return r;
+}
+
+static int run_order(struct watch *watch)
+{
+	static void (*const steps[])(struct backup_work *work) = {
+		[WIRE__BACKUP_ORDER__STEP__COPY] = backup_work_copy,
+		[WIRE__BACKUP_ORDER__STEP__KEEP] = backup_work_keep,
+		[WIRE__BACKUP_ORDER__STEP__AFTER] = backup_work_after,
+	};
+	const Wire__BackupOrder *order = watch->request->backup;
+	int r = 0;
+
+	if (watch->request->body_case != WIRE__AGENT_REQUEST__BODY_BACKUP ||
+	    (size_t)order->step >= ARRAY_SIZE(steps) || order->path[0] != '/')
+		return backup_fail(&watch->why, 0, "this is no order for a store of backups");
+	watch->begun_ms = watch->moved_ms = clock_ms();
+	if (order->step == WIRE__BACKUP_ORDER__STEP__COPY && order->snapshot)
+		start_worker(watch, merge_room_watch, &watch->room);
+	if (!watch->why.len && start_worker(watch, steps[order->step], &watch->worker) == 0)
+		r = watch_worker(watch);
+	if (r == 0 && order->step == WIRE__BACKUP_ORDER__STEP__AFTER)
+		signal_worker(&watch->worker, SIGTERM, TIDY_MS);
+	signal_worker(&watch->room, SIGKILL, 0);
+	signal_worker(&watch->worker, SIGKILL, DEATH_MS);
+	return r;
+}
+
+static void explain(const struct watch *watch, bool is_ok, struct buf *text)
+{
+	const struct backup_board *board = watch->board;
+	const char *why = watch->why.len ? buf_str(&watch->why) : "the agent's worker has died";
+
+	if (board->ended && (is_ok || !watch->why.len))
+		buf_append_str(text, board->text);
+	else if (!is_ok)
+		buf_append_str(text, why);
+	else if (watch->request->backup->step == WIRE__BACKUP_ORDER__STEP__KEEP)
+		buf_printf(text, "older backups may not have been checked and removed: %s", why);
+	if (!is_ok && *board->errors_end)
+		buf_printf(text, ": %.*s", (int)sizeof(board->errors_end), board->errors_end);
+}
+
+static int send_reply(const struct watch *watch, uint64_t id)
+{
+	struct backup_board *board = watch->board;
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+	Wire__BackupPoint point = WIRE__BACKUP_POINT__INIT;
+	_cleanup_(buf_free) struct buf text = { 0 };
+	_cleanup_(freep) char *line = NULL;
+	/* A program may end with status 0 when it is told to stop. */
+	bool is_ok = board->succeeded &&
+		     !(watch->why.len &&
+		       watch->request->backup->step == WIRE__BACKUP_ORDER__STEP__AFTER);
+
+	explain(watch, is_ok, &text);
+	while (text.len && text.data[text.len - 1] == ' ')
+		buf_truncate(&text, text.len - 1);
+	reply.text = line = buf_steal_str(&text);
+	line[wire_text_fit(line, WIRE_TEXT_MAX)] = '\0';
+	wire_text_line(line);
+	reply.code = is_ok ? WIRE__AGENT_REPLY__CODE__OK : WIRE__AGENT_REPLY__CODE__FAILED;
+	if (is_ok) {
+		point.point = board->point;
+		point.job = board->job;
+		point.at_ms = board->at_ms;
+		point.kind = (Wire__BackupPoint__Kind)board->kind;
+		point.read_bytes = board->read_bytes;
+		point.stored_bytes = board->stored_bytes;
+		point.frozen = board->frozen;
+		reply.point = &point;
+	}
+	return channel_send(watch->channel, FRAME_AGENT_REPLY, id, &reply.base);
+}
+
+static int answer_order(struct channel *channel, uint64_t id, const Wire__AgentRequest *request,
+			void *context)
+{
+	struct watch watch = { .channel = channel, .request = request,
+			       .worker.pidfd = -1, .room.pidfd = -1 };
+	sigset_t stop;
+	int r;
+
+	sigemptyset(&stop);
+	sigaddset(&stop, SIGTERM);
+	sigaddset(&stop, SIGINT);
+	sigprocmask(SIG_BLOCK, &stop, NULL);
+	watch.signal_fd = signalfd(-1, &stop, SFD_CLOEXEC);
+	watch.board = mmap(NULL, sizeof(*watch.board), PROT_READ | PROT_WRITE,
+			   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (watch.signal_fd < 0 || watch.board == MAP_FAILED)
+		return -errno;
+	r = run_order(&watch);
+	if (r == 0)
+		r = send_reply(&watch, id);
+	buf_free(&watch.why);
+	return r < 0 ? r : SERVE_DONE;
+}
+
+int main(int argc, char **argv)
+{
+	struct channel *channel;
+	int r;
+
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGCHLD, SIG_DFL);
+	if (argc != 1 || channel_new(CHANNEL_FD, &channel) < 0) {
+		fprintf(stderr, "usage: clusterd-agent-backup (it is started by clusterd, which "
+				"talks to it on descriptor 3)\n");
+		return 2;
+	}
+	r = serve_requests(channel, "backup", answer_order, NULL);
+	if (r < 0 && r != -EPIPE)
+		fprintf(stderr, "agent kind=backup ended reason=\"%s\"\n", strerror(-r));
+	channel_free(channel);
+	return r < 0 && r != -EPIPE;
+}

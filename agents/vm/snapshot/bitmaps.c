@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/vm/snapshot/bitmaps.h"
+
+#include <inttypes.h>
+#include <libvirt/libvirt-qemu.h>
+#include <string.h>
+
+#include "agents/vm/snapshot/active_image.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+
+static void bitmap_remove(virDomainPtr domain, const json_t *node, const char *name)
+{
+	json_t *command = json_pack("{s:s,s:{s:O,s:s}}", "execute", "block-dirty-bitmap-remove",
+				    "arguments", "node", json_object_get(node, "node-name"), "name",
+				    name);
+	_cleanup_(freep) char *text = command ? json_dumps(command, 0) : NULL, *answer = NULL;
+
+	if (text)
+		virDomainQemuMonitorCommand(domain, text, &answer, 0);
+	json_decref(command);
+}
+
+static bool node_is_below(const json_t *node, const Wire__VmSnapshot *snapshot)
+{
+	const char *file = json_string_value(json_object_get(node, "file"));
+
+	for (size_t i = 0; file && i < snapshot->n_layers; i++)
+		if (strcmp(file, snapshot->layers[i]->below) == 0)
+			return true;
+	return false;
+}
+
+static bool has_qcow2_below(const Wire__VmSnapshot *snapshot)
+{
+	for (size_t i = 0; i < snapshot->n_layers; i++)
+		if (strcmp(snapshot->layers[i]->format, "qcow2") == 0)
+			return true;
+	return false;
+}
+
+/* libvirt removes bitmaps only as checkpoints, which it forgets when a VM changes nodes. */
+void bitmaps_drop_stale(virDomainPtr domain, const Wire__VmSnapshot *snapshot, uint64_t job)
+{
+	_cleanup_(freep) char *kept = mem_printf(BITMAP_PREFIX "%" PRIu64, job);
+	json_t *nodes = has_qcow2_below(snapshot) ? active_image_nodes(domain) : NULL;
+	const json_t *node, *bitmap;
+	size_t n, b;
+
+	json_array_foreach(nodes, n, node)
+		json_array_foreach(json_object_get(node, "dirty-bitmaps"), b, bitmap) {
+			const char *name = json_string_value(json_object_get(bitmap, "name"));
+
+			if (name && strncmp(name, BITMAP_PREFIX, strlen(BITMAP_PREFIX)) == 0 &&
+			    node_is_below(node, snapshot) &&
+			    (strcmp(name, kept) != 0 ||
+			     json_is_true(json_object_get(bitmap, "inconsistent"))))
+				bitmap_remove(domain, node, name);
+		}
+	json_decref(nodes);
+}

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/chain.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "backup/file.h"
+#include "backup/qcow2.h"
+#include "base/mem.h"
+
+void backup_chain_free(struct backup_chain *chain)
+{
+	for (size_t i = 0; i < chain->n; i++) {
+		backup_point_free(chain->points[i]);
+		free(chain->images[i]);
+	}
+	free(chain->points);
+	free(chain->images);
+	*chain = (struct backup_chain){ 0 };
+}
+
+/* What is wrong with the image; NULL: nothing. *error is for what says nothing about the image. */
+static const char *image_flaw(const struct backup_point *point, const char *target, int *error)
+{
+	const struct backup_disk *disk = backup_point_disk(point, target);
+	_cleanup_(freep) char *path = backup_point_image_path(point, target), *backing = NULL;
+	struct backup_qcow2 header;
+	int r = disk ? backup_qcow2_read(path, &header) : -ENOENT;
+
+	if (r == -ENOENT)
+		return "is missing";
+	if (r == -EBADMSG)
+		return "is damaged (it is no qcow2 file)";
+	if (r < 0) {
+		*error = r;
+		return "cannot be read";
+	}
+	backing = backup_qcow2_backing(disk->parent, target);
+	if (!header.is_plain || strcmp(header.backing, backing) != 0 ||
+	    (*backing && strcmp(header.backing_format, "qcow2") != 0))
+		return "is damaged (its header names other files or features than it should)";
+	if (header.size != disk->size ||
+	    header.length != backup_point_image(point, target)->sum.length)
+		return "is damaged (its size has changed)";
+	return NULL;
+}
+
+static int open_parent(const struct backup_point *child, const char *name,
+		       struct backup_point **ret, struct buf *why)
+{
+	_cleanup_(freep) char *vm_path = backup_path_above(child->path);
+	_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, name);
+	_cleanup_(backup_point_freep) struct backup_point *parent = NULL;
+	int r;
+
+	if (!backup_is_directory(path))
+		return backup_fail(why, -EBADMSG, "backup %s is missing", name);
+	r = backup_point_open(path, &parent, why);
+	if (r < 0)
+		return r == -ENOENT ? -EBADMSG : r;
+	if (parent->sequence >= child->sequence || strcmp(parent->uuid, child->uuid) != 0)
+		return backup_fail(why, -EBADMSG, "%s is no earlier backup of this VM", name);
+	*ret = steal_ptr(parent);
+	return 0;
+}
+
+int backup_chain_read(const struct backup_point *point, const char *target,
+		      struct backup_chain *ret, struct buf *why)
+{
+	_cleanup_(backup_chain_free) struct backup_chain chain = {
+		mem_new_array(struct backup_point *, BACKUP_CHAIN_MAX),
+		mem_new_array(char *, BACKUP_CHAIN_MAX), 0
+	};
+	struct backup_point *at = NULL;
+	int r = backup_point_read(point->path, &at, why);
+
+	while (r == 0) {
+		int error = -EBADMSG;
+		const char *flaw = image_flaw(at, target, &error), *parent;
+
+		chain.images[chain.n] = backup_point_image_path(at, target);
+		chain.points[chain.n++] = at;
+		if (flaw) {
+			r = backup_fail(why, error, "%s" BACKUP_IMAGE_ENDING " of %s %s", target,
+					at->name, flaw);
+			if (error != -EBADMSG)
+				buf_printf(why, " (%s)", strerror(-error));
+			if (chain.n == 1)
+				return r;
+			break;
+		}
+		parent = backup_point_disk(at, target)->parent;
+		if (!*parent) {
+			*ret = chain;
+			chain = (struct backup_chain){ 0 };
+			return 0;
+		}
+		if (chain.n == BACKUP_CHAIN_MAX)
+			return backup_fail(why, -EBADMSG, "disk %s of %s has more than %d images",
+					   target, point->name, BACKUP_CHAIN_MAX);
+		r = open_parent(at, parent, &at, why);
+	}
+	if (chain.n)
+		buf_printf(why, ", and %s needs it",
+			   *point->name == '.' ? "the new backup" : point->name);
+	return r;
+}
+
+int backup_chain_check(const struct backup_point *point, struct buf *why)
+{
+	int r = point->flaw ? backup_fail(why, -EBADMSG, "%s", point->flaw) : 0;
+
+	for (size_t i = 0; r == 0 && i < point->n_disks; i++) {
+		_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+
+		r = backup_chain_read(point, point->disks[i].target, &chain, why);
+	}
+	return r;
+}
+
+bool backup_disk_seems_good(const struct backup_point *point, const char *target)
+{
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (backup_chain_read(point, target, &chain, &why) < 0)
+		return false;
+	for (size_t i = 0; i < chain.n; i++)
+		if (backup_point_image(chain.points[i], target)->is_damaged)
+			return false;
+	return true;
+}
+
+bool backup_point_seems_good(const struct backup_point *point)
+{
+	for (size_t i = 0; i < point->n_files; i++)
+		if (point->files[i].is_damaged)
+			return false;
+	for (size_t i = 0; i < point->n_disks; i++)
+		if (!backup_disk_seems_good(point, point->disks[i].target))
+			return false;
+	return !point->flaw;
+}

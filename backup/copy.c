@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/copy.h"
+
+#include <libnbd.h>
+#include <string.h>
+
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "process/clock.h"
+
+enum {
+	RUN_MAX = 64,		 /* clusters that are read at once */
+	FLUSH_BYTES = 256 << 20, /* so that the last flush does not look like a store that hangs */
+	NAP_MS = 200,
+};
+
+enum deed { SKIP, ZERO, COPY };
+
+struct pass {
+	const struct backup_copy *copy;
+	struct backup_image *target;
+	uint8_t *source_data, *backing_data; /* sets of clusters */
+	uint8_t *now, *before;		     /* the content of a run */
+	uint64_t due_us, unflushed;
+};
+
+static uint64_t clusters_in(uint64_t bytes)
+{
+	return (bytes + BACKUP_CLUSTER - 1) / BACKUP_CLUSTER;
+}
+
+/* The disk may end within a cluster. */
+static size_t bytes_of(const struct backup_copy *copy, uint64_t first, uint64_t n)
+{
+	uint64_t left = copy->source->size - first * BACKUP_CLUSTER;
+
+	return n * BACKUP_CLUSTER < left ? n * BACKUP_CLUSTER : left;
+}
+
+static bool is_read(const struct backup_copy *copy, const uint8_t *data, uint64_t index)
+{
+	return backup_clusters_has(data, index) &&
+	       (!copy->changed || backup_clusters_has(copy->changed, index));
+}
+
+int backup_copy_measure(const struct backup_copy *copy, uint64_t *ret_bytes, struct buf *why)
+{
+	_cleanup_(freep) uint8_t *data = backup_clusters_new(copy->source->size);
+	int r = backup_image_mark(copy->source, BACKUP_EXTENTS_DATA, data, copy->progress, why);
+	uint64_t bytes = 0;
+
+	if (r < 0)
+		return r;
+	for (uint64_t i = 0; i < clusters_in(copy->source->size); i++)
+		if (is_read(copy, data, i))
+			bytes += bytes_of(copy, i, 1);
+	*ret_bytes = bytes;
+	return 0;
+}
+
+/* Holes need no bitmap, which knows nothing of a disk that has shrunk and grown again. */
+static enum deed deed_unread(const struct pass *pass, uint64_t index)
+{
+	if (is_read(pass->copy, pass->source_data, index))
+		return COPY;
+	return !backup_clusters_has(pass->source_data, index) &&
+			       backup_clusters_has(pass->backing_data, index)
+		       ? ZERO
+		       : SKIP;
+}
+
+static enum deed deed_read(const struct pass *pass, uint64_t first, uint64_t i)
+{
+	const uint8_t *now = pass->now + i * BACKUP_CLUSTER;
+	size_t len = bytes_of(pass->copy, first + i, 1);
+	bool had_data = backup_clusters_has(pass->backing_data, first + i);
+
+	if (!now[0] && memcmp(now, now + 1, len - 1) == 0)
+		return had_data ? ZERO : SKIP;
+	if (had_data && !pass->copy->changed &&
+	    memcmp(now, pass->before + i * BACKUP_CLUSTER, len) == 0)
+		return SKIP;
+	return COPY;
+}
+
+static int put_run(struct pass *pass, enum deed deed, uint64_t first, uint64_t n,
+		   const uint8_t *data, struct buf *why)
+{
+	size_t len = bytes_of(pass->copy, first, n);
+	struct nbd_handle *nbd = pass->target->nbd;
+	int r;
+
+	if (deed == SKIP)
+		return 0;
+	if (deed == ZERO) {
+		r = nbd_zero(nbd, len, first * BACKUP_CLUSTER, 0);
+	} else {
+		r = nbd_pwrite(nbd, data, len, first * BACKUP_CLUSTER, 0);
+		pass->unflushed += len;
+	}
+	if (r == 0 && pass->unflushed >= FLUSH_BYTES) {
+		pass->unflushed = 0;
+		r = nbd_flush(nbd, 0);
+	}
+	backup_progress_step(pass->copy->progress, 0);
+	return r < 0 ? backup_image_fail(pass->target, why) : 0;
+}
+
+/* Time that was lost elsewhere is not made up for by a burst. */
+static void keep_rate(struct pass *pass, size_t len)
+{
+	uint64_t now_us = clock_us();
+
+	if (!pass->copy->rate)
+		return;
+	if (pass->due_us < now_us)
+		pass->due_us = now_us;
+	for (; now_us < pass->due_us; now_us = clock_us()) {
+		uint64_t left_ms = (pass->due_us - now_us + 999) / 1000;
+
+		clock_sleep(left_ms < NAP_MS ? left_ms : NAP_MS);
+		backup_progress_step(pass->copy->progress, 0);
+	}
+	pass->due_us += len * UINT64_C(1000000) / pass->copy->rate;
+}
+
+static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *why)
+{
+	const struct backup_copy *copy = pass->copy;
+	size_t len = bytes_of(copy, first, n);
+	enum deed deeds[RUN_MAX];
+	int r = 0;
+
+	keep_rate(pass, len);
+	if (nbd_pread(copy->source->nbd, pass->now, len, first * BACKUP_CLUSTER, 0) < 0)
+		return backup_image_fail(copy->source, why);
+	/* The target shows its backing file wherever it has not been written yet. */
+	if (*copy->backing && !copy->changed &&
+	    nbd_pread(pass->target->nbd, pass->before, len, first * BACKUP_CLUSTER, 0) < 0)
+		return backup_image_fail(pass->target, why);
+	for (uint64_t i = 0; i < n; i++)
+		deeds[i] = deed_read(pass, first, i);
+	for (uint64_t i = 0, end; r == 0 && i < n; i = end) {
+		for (end = i + 1; end < n && deeds[end] == deeds[i]; end++)
+			;
+		r = put_run(pass, deeds[i], first + i, end - i, pass->now + i * BACKUP_CLUSTER,
+			    why);
+	}
+	backup_progress_step(copy->progress, len);
+	return r;
+}
+
+static int copy_all(struct pass *pass, struct buf *why)
+{
+	const struct backup_copy *copy = pass->copy;
+	uint64_t all = clusters_in(copy->source->size), most = RUN_MAX;
+	int r = backup_image_mark(copy->source, BACKUP_EXTENTS_DATA, pass->source_data,
+				  copy->progress, why);
+
+	if (r == 0 && *copy->backing)
+		r = backup_image_mark(pass->target, BACKUP_EXTENTS_DATA, pass->backing_data,
+				      copy->progress, why);
+	if (copy->rate && copy->rate / 8 < most * BACKUP_CLUSTER)
+		most = clusters_in(copy->rate / 8 + 1);
+	for (uint64_t i = 0, end; r == 0 && i < all; i = end) {
+		enum deed deed = deed_unread(pass, i);
+
+		for (end = i + 1; end < all && end - i < most && deed_unread(pass, end) == deed;)
+			end++;
+		r = deed == COPY ? copy_run(pass, i, end - i, why)
+				 : put_run(pass, deed, i, end - i, NULL, why);
+	}
+	return r;
+}
+
+static void show_life(void *context, uint64_t bytes)
+{
+	backup_progress_step(((const struct pass *)context)->copy->progress, 0);
+}
+
+int backup_copy_run(const struct backup_copy *copy, struct backup_sum *ret_sum, struct buf *why)
+{
+	_cleanup_(backup_image_freep) struct backup_image *target = NULL;
+	_cleanup_(freep) uint8_t *source_data = backup_clusters_new(copy->source->size);
+	_cleanup_(freep) uint8_t *backing_data = backup_clusters_new(copy->source->size);
+	_cleanup_(freep) uint8_t *now = mem_array(RUN_MAX, BACKUP_CLUSTER);
+	_cleanup_(freep) uint8_t *before = mem_array(RUN_MAX, BACKUP_CLUSTER);
+	int r = backup_image_create(copy->path, copy->backing, copy->source->size, &target, why);
+	struct pass pass = { copy, target, source_data, backing_data, now, before, 0, 0 };
+
+	if (r == 0)
+		r = copy_all(&pass, why);
+	if (r == 0)
+		r = backup_image_finish(target, why);
+	if (r < 0)
+		return r;
+	r = backup_sum_file(copy->path, &(struct backup_progress){ show_life, &pass }, ret_sum);
+	return r < 0 ? backup_fail_at(why, r, copy->path) : 0;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes an image of a store that shows the same as another image, and holds as little as it can. */
+#ifndef BACKUP_COPY_H
+#define BACKUP_COPY_H
+
+#include "backup/image.h"
+#include "backup/point.h"
+
+struct backup_copy {
+	struct backup_image *source;
+	const char *path;    /* of the new image */
+	const char *backing; /* its backing file, whose chain was checked; "" = none */
+	/* The clusters that may differ from the backing file; NULL: all are compared with it. */
+	const uint8_t *changed;
+	uint64_t rate; /* bytes a second that are read from the source; 0 = no limit */
+	/* It counts what is read from the source. */
+	const struct backup_progress *progress;
+};
+
+/* The bytes that a copy will read from the source. */
+int backup_copy_measure(const struct backup_copy *copy, uint64_t *ret_bytes, struct buf *why);
+/* The new image is durable afterwards. It is left behind on failure. */
+int backup_copy_run(const struct backup_copy *copy, struct backup_sum *ret_sum, struct buf *why);
+
+#endif

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+
+void backup_progress_step(const struct backup_progress *progress, uint64_t bytes)
+{
+	if (progress)
+		progress->step(progress->context, bytes);
+}
+
+int backup_fail(struct buf *why, int error, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	buf_vprintf(why, format, args);
+	va_end(args);
+	return error;
+}
+
+int backup_fail_at(struct buf *why, int error, const char *path)
+{
+	switch (-error) {
+	case ENOSPC:
+	case EDQUOT:
+		return backup_fail(why, error,
+				   "the store has no room for %s: free some space there, or keep "
+				   "fewer backups", path);
+	case EROFS:
+		return backup_fail(why, error, "the store is read-only: %s cannot be written",
+				   path);
+	case EACCES:
+	case EPERM:
+		return backup_fail(why, error,
+				   "the store denies access to %s: check its owner and mode, and "
+				   "root_squash on an NFS server", path);
+	case ENOENT:
+		return backup_fail(why, error, "%s is missing", path);
+	case EBADMSG:
+		return backup_fail(why, error, "%s is a link, or no regular file", path);
+	default:
+		return backup_fail(why, error, "%s: %s", path, strerror(-error));
+	}
+}
+
+void backup_closep(int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+	*fd = -1;
+}
+
+int backup_file_open(const char *path)
+{
+	struct stat st;
+	int fd;
+
+	/* Some devices act when they are opened. */
+	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return -EBADMSG;
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return errno == ELOOP ? -EBADMSG : -errno;
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+		return fd;
+	close(fd);
+	return -EBADMSG;
+}
+
+int backup_file_read(const char *path, size_t max, struct buf *out)
+{
+	_cleanup_(backup_closep) int fd = backup_file_open(path);
+	size_t before = out->len;
+	char part[16384];
+	ssize_t n;
+
+	if (fd < 0)
+		return fd;
+	while ((n = read(fd, part, sizeof(part))) > 0) {
+		buf_append(out, part, (size_t)n);
+		if (out->len - before > max)
+			return -EFBIG;
+	}
+	return n < 0 ? -errno : 0;
+}
+
+int backup_file_write(const char *path, const void *data, size_t len)
+{
+	_cleanup_(freep) char *stem = mem_printf("%s.new", path), *fresh = backup_path_unique(stem);
+	_cleanup_(backup_closep) int fd =
+		open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	ssize_t n;
+	int r;
+
+	if (fd < 0)
+		return -errno;
+	n = write(fd, data, len);
+	if (n >= 0 && (size_t)n < len)
+		r = -ENOSPC;
+	else
+		r = n < 0 || fsync(fd) < 0 ? -errno : backup_file_rename(fresh, path);
+	if (r < 0)
+		unlink(fresh);
+	return r;
+}
+
+int backup_file_rename(const char *from, const char *to)
+{
+	_cleanup_(freep) char *above = backup_path_above(to);
+
+	return rename(from, to) < 0 ? -errno : backup_file_sync(above);
+}
+
+int backup_file_sync(const char *path)
+{
+	_cleanup_(backup_closep) int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
+}
+
+bool backup_is_directory(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+char *backup_path_above(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	if (!slash)
+		return mem_strdup(".");
+	return mem_strndup(path, slash == path ? 1 : (size_t)(slash - path));
+}
+
+char *backup_path_unique(const char *stem)
+{
+	return mem_printf("%s.%08x%08x", stem, arc4random(), arc4random());
+}
+
+static int compare_names(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+int backup_directory_list(const char *path, struct argv *names)
+{
+	DIR *dir = opendir(path);
+	const struct dirent *entry;
+	int r;
+
+	if (!dir)
+		return -errno;
+	do {
+		errno = 0;
+		entry = readdir(dir);
+		r = names->count > BACKUP_NAMES_MAX ? -E2BIG : -errno;
+		if (entry && strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			argv_add(names, entry->d_name);
+	} while (entry && r == 0);
+	closedir(dir);
+	if (names->count)
+		qsort(names->items, names->count, sizeof(*names->items), compare_names);
+	return r;
+}

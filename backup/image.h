@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An open disk image. A qemu-nbd of its own serves it, which ends with this process. */
+#ifndef BACKUP_IMAGE_H
+#define BACKUP_IMAGE_H
+
+#include "backup/file.h"
+#include "base/cleanup.h"
+
+enum { BACKUP_CLUSTER = 64 * 1024 }; /* bytes; of the images in a store */
+#define BACKUP_DISK_MAX (UINT64_C(256) << 40)
+
+struct backup_layer {
+	const char *path, *format;
+};
+
+/*
+ * The name by which QEMU reads these images, the top one first, without locks and past the page
+ * cache where that is possible; for the caller to free. Below the last one is nothing if the chain
+ * is complete, else what its header says. NULL: a path is not UTF-8.
+ */
+char *backup_image_name(const struct backup_layer *layers, size_t n, bool is_complete);
+
+struct backup_image {
+	struct nbd_handle *nbd;
+	int pid, errors_fd;
+	char *label; /* for people */
+	uint64_t size;
+	bool is_written;
+};
+
+/* Opens for reading. bitmap: a persistent one of the top image, or NULL. */
+int backup_image_open(const char *name, const char *label, const char *bitmap,
+		      struct backup_image **ret, struct buf *why);
+/* Makes a qcow2 image on a backing file ("" = none), and opens it for writing. */
+int backup_image_create(const char *path, const char *backing, uint64_t size,
+			struct backup_image **ret, struct buf *why);
+/* Ends the writing: the file is complete and durable then. */
+int backup_image_finish(struct backup_image *image, struct buf *why);
+void backup_image_free(struct backup_image *image);
+DEFINE_CLEANUP(struct backup_image *, backup_image_free);
+
+/* Says why the last call of libnbd has failed, and returns its error. */
+int backup_image_fail(const struct backup_image *image, struct buf *why);
+
+/* A set of an image's clusters, with a bit for each; for the caller to free. */
+uint8_t *backup_clusters_new(uint64_t size);
+bool backup_clusters_has(const uint8_t *clusters, uint64_t index);
+
+enum backup_extents {
+	BACKUP_EXTENTS_DATA,	/* not known to be zero */
+	BACKUP_EXTENTS_DIRTY,	/* in the bitmap */
+	BACKUP_EXTENTS_TOP_TWO, /* given by the top image or the one below it */
+};
+/* Adds each cluster of which a part is so. The set is for the image's size, or a larger one. */
+int backup_image_mark(struct backup_image *image, enum backup_extents which, uint8_t *clusters,
+		      const struct backup_progress *progress, struct buf *why);
+
+#endif

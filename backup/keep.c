@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/keep.h"
+
+enum { HOUR_S = 3600, DAY_S = 24 * HOUR_S, DAYS_IN_400_YEARS = 146097 };
+
+/* Months since January 1970. */
+static uint64_t month_of(uint64_t day)
+{
+	static const unsigned lengths[] = { 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
+	uint64_t month = day / DAYS_IN_400_YEARS * 400 * 12;
+
+	for (day %= DAYS_IN_400_YEARS;; month++) {
+		uint64_t year = 1970 + month / 12;
+		bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+		unsigned length = lengths[month % 12] + (month % 12 == 1 && is_leap);
+
+		if (day < length)
+			return month;
+		day -= length;
+	}
+}
+
+static uint64_t period_of(enum retention_unit unit, uint64_t local_s, size_t index)
+{
+	switch (unit) {
+	case RETENTION_HOURS:
+		return local_s / HOUR_S;
+	case RETENTION_DAYS:
+		return local_s / DAY_S;
+	case RETENTION_WEEKS: /* Weeks begin on Monday, and 1970 began on a Thursday. */
+		return (local_s / DAY_S + 3) / 7;
+	case RETENTION_MONTHS:
+		return month_of(local_s / DAY_S);
+	case RETENTION_YEARS:
+		return month_of(local_s / DAY_S) / 12;
+	default:
+		return index;
+	}
+}
+
+static void keep_periods(enum retention_unit unit, uint32_t count, bool only_good,
+			 struct backup_candidate *candidates, size_t n)
+{
+	uint64_t last = UINT64_MAX;
+
+	while (count && n-- > 0) {
+		uint64_t period = period_of(unit, candidates[n].local_s, n);
+
+		if (period == last || (only_good && !candidates[n].is_good))
+			continue;
+		candidates[n].is_kept = true;
+		last = period;
+		count--;
+	}
+}
+
+void backup_keep_choose(const struct retention *retention, struct backup_candidate *candidates,
+			size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		candidates[i].is_kept = i == n - 1;
+	for (enum retention_unit unit = 0; unit < RETENTION_UNITS; unit++) {
+		keep_periods(unit, retention->counts[unit], false, candidates, n);
+		keep_periods(unit, retention->counts[unit], true, candidates, n);
+	}
+}

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# backup: the store of VM backups. Uses base and process.
+#
+# To add a source file: one line below for NAME.c and one for NAME.h, both as %D%/NAME.
+# To add its test: unit_tests += tests/unit/backup/test_NAME  (source beside it; links everything).
+
+noinst_LIBRARIES += %D%/libbackup.a
+%C%_libbackup_a_SOURCES = \
+	%D%/chain.c \
+	%D%/chain.h \
+	%D%/copy.c \
+	%D%/copy.h \
+	%D%/draft.c \
+	%D%/draft.h \
+	%D%/file.c \
+	%D%/file.h \
+	%D%/image.c \
+	%D%/image.h \
+	%D%/keep.c \
+	%D%/keep.h \
+	%D%/point.c \
+	%D%/point.h \
+	%D%/qcow2.c \
+	%D%/qcow2.h \
+	%D%/remove.c \
+	%D%/remove.h \
+	%D%/store.c \
+	%D%/store.h \
+	%D%/sums.c \
+	%D%/sums.h
+
+EXTRA_DIST += %D%/README.md
+
+unit_tests += tests/unit/backup/test_keep

@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/remove.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/chain.h"
+#include "backup/copy.h"
+#include "backup/qcow2.h"
+#include "backup/store.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+
+#define TRASH ".trash"
+#define MARK ".removing"
+#define JOINED ".joined"
+
+static int delete_entry(const char *path, const struct stat *st, int type, struct FTW *place)
+{
+	remove(path);
+	return 0;
+}
+
+/* What stays, because NFS keeps open files for example, goes with the next removal. */
+static void delete_tree(const char *path, const struct backup_progress *progress)
+{
+	nftw(path, delete_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+	backup_progress_step(progress, 0);
+}
+
+int backup_discard(const char *path, const struct backup_progress *progress)
+{
+	_cleanup_(freep) char *above = backup_path_above(path);
+	_cleanup_(freep) char *stem = mem_printf("%s/" TRASH, above);
+	_cleanup_(freep) char *trash = backup_path_unique(stem);
+	int r = backup_file_rename(path, trash);
+
+	if (r == 0)
+		delete_tree(trash, progress);
+	return r;
+}
+
+static void delete_by_prefix(const char *directory, const char *prefix,
+			     const struct backup_progress *progress)
+{
+	_cleanup_(argv_free) struct argv names = { 0 };
+
+	backup_directory_list(directory, &names);
+	for (size_t i = 0; i < names.count; i++) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", directory, names.items[i]);
+
+		if (strncmp(names.items[i], prefix, strlen(prefix)) == 0)
+			delete_tree(path, progress);
+	}
+}
+
+/* ---------------------------------------------------------------- joining */
+
+static int write_joined(const struct backup_chain *chain, const char *path, const char *backing,
+			const struct backup_progress *progress, struct backup_sum *ret_sum,
+			struct buf *why)
+{
+	_cleanup_(freep) struct backup_layer *layers = mem_new_array(struct backup_layer, chain->n);
+	_cleanup_(backup_image_freep) struct backup_image *source = NULL;
+	_cleanup_(freep) uint8_t *changed = NULL;
+	_cleanup_(freep) char *name = NULL;
+	int r;
+
+	for (size_t i = 0; i < chain->n; i++)
+		layers[i] = (struct backup_layer){ chain->images[i], "qcow2" };
+	name = backup_image_name(layers, chain->n, true);
+	r = backup_image_open(name, chain->images[0], NULL, &source, why);
+	if (r < 0)
+		return r;
+	changed = backup_clusters_new(source->size);
+	r = backup_image_mark(source, BACKUP_EXTENTS_TOP_TWO, changed, progress, why);
+	if (r < 0)
+		return r;
+	return backup_copy_run(&(struct backup_copy){ source, path, backing, changed, 0, progress },
+			       ret_sum, why);
+}
+
+/* The record names both images while one replaces the other; point.c sees which one is there. */
+static int switch_image(const char *point_path, const char *target, const char *joined,
+			const char *parent, const struct backup_sum *sum, struct buf *why)
+{
+	_cleanup_(backup_point_freep) struct backup_point *before = NULL, *after = NULL;
+	_cleanup_(freep) char *image = NULL;
+	struct backup_disk *disk;
+	int r = backup_point_open(point_path, &before, why);
+
+	if (r < 0)
+		return r;
+	disk = backup_point_disk(before, target);
+	if (!disk)
+		return backup_fail(why, -ESTALE, "%s has changed meanwhile", point_path);
+	free(disk->next_parent);
+	disk->next_parent = mem_strdup(parent);
+	disk->next_sum = *sum;
+	r = backup_point_save(before, why);
+	if (r < 0)
+		return r;
+	image = backup_point_image_path(before, target);
+	r = backup_file_rename(joined, image);
+	if (r < 0)
+		return backup_fail_at(why, r, image);
+	r = backup_point_open(point_path, &after, why);
+	return r < 0 ? r : backup_point_save(after, why);
+}
+
+static int join_disk(const struct backup_point *child, const char *target,
+		     const struct backup_progress *progress, struct buf *why)
+{
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(freep) char *stem = mem_printf("%s/" JOINED, child->path), *backing = NULL;
+	_cleanup_(freep) char *joined = backup_path_unique(stem);
+	_cleanup_(buf_free) struct buf failure = { 0 };
+	const char *name = backup_point_image(child, target)->name, *parent;
+	int copied, r = backup_chain_read(child, target, &chain, why);
+	struct backup_sum sum;
+
+	if (r < 0 || chain.n < 2)
+		return r;
+	/* Known damage is not copied each night in vain; the file may have been mended, though. */
+	for (size_t i = 0; r == 0 && i < 2; i++)
+		if (backup_point_image(chain.points[i], target)->is_damaged)
+			r = backup_sums_check_file(chain.points[i], name, progress, why);
+	if (r < 0)
+		return r;
+	parent = backup_point_disk(chain.points[1], target)->parent;
+	backing = backup_qcow2_backing(parent, target);
+	copied = write_joined(&chain, joined, backing, progress, &sum, &failure);
+	if (copied < 0)
+		unlink(joined);
+	/* The sums are checked last, so that no damage until then gets a fresh one. */
+	for (size_t i = 0; r == 0 && copied != -ENOSPC && i < 2; i++)
+		r = backup_sums_check_file(chain.points[i], name, progress, why);
+	if (r == 0 && copied == -ENOSPC)
+		r = backup_fail(why, copied,
+				"the store has no room to join %s of %s and %s: free some space "
+				"there", name, chain.points[1]->name, child->name);
+	else if (r == 0 && copied < 0)
+		r = backup_fail(why, copied, "%s", buf_str(&failure));
+	if (r == 0)
+		r = switch_image(child->path, target, joined, parent, &sum, why);
+	if (r < 0)
+		unlink(joined);
+	return r;
+}
+
+/* Headers count here, because a point whose record is lost can still be restored by hand. */
+static int refuse_if_needed(const struct backup_point *other, const char *name, struct buf *why)
+{
+	_cleanup_(freep) char *prefix = mem_printf("../%s/", name);
+	_cleanup_(argv_free) struct argv files = { 0 };
+	int r = backup_directory_list(other->path, &files);
+
+	if (r < 0)
+		return backup_fail_at(why, r, other->path);
+	for (size_t i = 0; i < files.count; i++) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", other->path, files.items[i]);
+		const char *ending = strrchr(files.items[i], '.');
+		struct backup_qcow2 header;
+
+		if (!ending || strcmp(ending, BACKUP_IMAGE_ENDING) != 0)
+			continue;
+		r = backup_qcow2_read(path, &header);
+		if (r < 0 && r != -EBADMSG)
+			return backup_fail_at(why, r, path);
+		if (r == 0 && strncmp(header.backing, prefix, strlen(prefix)) == 0)
+			return backup_fail(why, -EBADMSG,
+					   "%s is built on %s, and its " BACKUP_RECORD
+					   " is damaged",
+					   other->name, name);
+	}
+	return 0;
+}
+
+static int free_others(const struct backup_catalogue *catalogue, const struct backup_point *point,
+		       const struct backup_progress *progress, struct buf *why)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < catalogue->n; i++) {
+		const struct backup_point *other = catalogue->points[i];
+
+		if (other == point)
+			continue;
+		for (size_t k = 0; r == 0 && k < other->n_disks; k++)
+			if (strcmp(other->disks[k].parent, point->name) == 0)
+				r = join_disk(other, other->disks[k].target, progress, why);
+		if (r == 0)
+			r = refuse_if_needed(other, point->name, why);
+		backup_progress_step(progress, 0);
+	}
+	return r;
+}
+
+/* ---------------------------------------------------------------- removing */
+
+static int remove_point(const char *vm_path, const char *name,
+			const struct backup_progress *progress, struct buf *why)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+	_cleanup_(freep) char *mark = NULL;
+	const struct backup_point *point;
+	int fd, r = backup_catalogue_read(vm_path, &catalogue, why);
+
+	if (r < 0)
+		return r;
+	point = backup_catalogue_find(&catalogue, name);
+	if (!point)
+		return backup_fail(why, -ENOENT, "%s has no backup %s", vm_path, name);
+	/* A store that has no room for the mark is in need of this removal all the more. */
+	mark = mem_printf("%s/" MARK, point->path);
+	fd = open(mark, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	backup_closep(&fd);
+	backup_file_sync(point->path);
+	r = free_others(&catalogue, point, progress, why);
+	if (r == -EBADMSG)
+		buf_printf(why, ": %s stays until the backups that are built on it are removed",
+			   name);
+	if (r == 0 && (r = backup_discard(point->path, progress)) < 0)
+		backup_fail_at(why, r, point->path);
+	if (r < 0)
+		unlink(mark);
+	return r;
+}
+
+/* That point is left to the caller; NULL = none. */
+static int finish_others(const char *vm_path, const char *name,
+			 const struct backup_progress *progress, struct buf *why)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+	int r = backup_catalogue_read(vm_path, &catalogue, why);
+
+	delete_by_prefix(vm_path, TRASH ".", progress);
+	for (size_t i = 0; i < catalogue.n; i++) {
+		delete_by_prefix(catalogue.points[i]->path, JOINED ".", progress);
+		delete_by_prefix(catalogue.points[i]->path, BACKUP_RECORD ".new.", progress);
+	}
+	for (size_t i = catalogue.n; r == 0 && i-- > 0;) {
+		const struct backup_point *point = catalogue.points[i];
+		_cleanup_(freep) char *mark = mem_printf("%s/" MARK, point->path);
+
+		if (access(mark, F_OK) == 0 && (!name || strcmp(name, point->name) != 0))
+			r = remove_point(vm_path, point->name, progress, why);
+	}
+	return r;
+}
+
+int backup_remove_finish(const char *vm_path, const struct backup_progress *progress,
+			 struct buf *why)
+{
+	return finish_others(vm_path, NULL, progress, why);
+}
+
+int backup_remove(const char *vm_path, const char *name, const struct backup_progress *progress,
+		  struct buf *why)
+{
+	_cleanup_(buf_free) struct buf others = { 0 };
+
+	/* An earlier removal that fails leaves its point whole, and hinders no other. */
+	finish_others(vm_path, name, progress, &others);
+	return remove_point(vm_path, name, progress, why);
+}

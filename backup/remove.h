@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Removes points. An image that is built on one is first replaced by a new image with the data of
+ * both, for which the store needs room. No image is ever changed in place, so all other points are
+ * true at every moment, wherever this is interrupted. The caller has the exclusive lock (store.h).
+ */
+#ifndef BACKUP_REMOVE_H
+#define BACKUP_REMOVE_H
+
+#include "backup/file.h"
+
+/*
+ * Finishes interrupted removals, too. -ENOENT: there is no such point; -EBADMSG: an image that
+ * would have to be joined is damaged; -ENOSPC. The point stays then.
+ */
+int backup_remove(const char *vm_path, const char *name, const struct backup_progress *progress,
+		  struct buf *why);
+/* Only finishes interrupted removals. */
+int backup_remove_finish(const char *vm_path, const struct backup_progress *progress,
+			 struct buf *why);
+
+/* Deletes a point or a draft that nothing is built on. Its name goes first, at one stroke. */
+int backup_discard(const char *path, const struct backup_progress *progress);
+
+#endif

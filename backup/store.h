@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A store is its own catalogue: a directory for each VM, and in that one for each point. */
+#ifndef BACKUP_STORE_H
+#define BACKUP_STORE_H
+
+#include "backup/point.h"
+
+/* A file in a store that is no mount point. The directory below a missing mount lacks it. */
+#define BACKUP_STORE_MARK ".clusterd-store"
+
+struct backup_vm {
+	char *path; /* STORE/NAME-UUID */
+	char *name; /* at its first backup; each point has the name of its time */
+	char *uuid;
+};
+
+struct backup_vms {
+	struct backup_vm *items; /* by name */
+	size_t n;
+};
+
+int backup_store_list(const char *store, struct backup_vms *ret, struct buf *why);
+void backup_vms_free(struct backup_vms *vms);
+/* NULL: it has no directory there. */
+const struct backup_vm *backup_vms_find(const struct backup_vms *vms, const char *uuid);
+
+/* The points of one VM, the oldest first. Those with a flaw come before all others. */
+struct backup_catalogue {
+	struct backup_point **points;
+	size_t n;
+};
+
+int backup_catalogue_read(const char *vm_path, struct backup_catalogue *ret, struct buf *why);
+void backup_catalogue_free(struct backup_catalogue *catalogue);
+/* NULL: there is none. The newest one has no flaw. */
+struct backup_point *backup_catalogue_find(const struct backup_catalogue *catalogue,
+					   const char *name);
+struct backup_point *backup_catalogue_newest(const struct backup_catalogue *catalogue);
+
+/*
+ * Locks a VM's directory: shared to read or add points, exclusive to remove one. Points are opened
+ * after that, because a removal changes them. The lock lasts until *ret_fd is closed, in children,
+ * too (backup_closep()). That is -1 for a reader of a store that has no locks and takes none.
+ * -EBUSY: somebody else has it; nothing waits.
+ */
+enum backup_lock { BACKUP_LOCK_SHARED, BACKUP_LOCK_EXCLUSIVE };
+int backup_lock(const char *vm_path, enum backup_lock kind, int *ret_fd, struct buf *why);
+/* Takes the shared lock of the point's VM, and then opens the point. */
+int backup_point_open_locked(const char *path, struct backup_point **ret, int *ret_fd,
+			     struct buf *why);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Compares the files of points with their sums. The result for each file is noted in its point, if
+ * the store allows that, so that no new backup is built on a damaged one. The caller has the lock.
+ */
+#ifndef BACKUP_SUMS_H
+#define BACKUP_SUMS_H
+
+#include "backup/file.h"
+#include "backup/point.h"
+
+int backup_sum_file(const char *path, const struct backup_progress *progress,
+		    struct backup_sum *ret);
+
+/* One of a point's own files. -EBADMSG: it is damaged or missing; other errors leave that open. */
+int backup_sums_check_file(const struct backup_point *point, const char *name,
+			   const struct backup_progress *progress, struct buf *why);
+
+/*
+ * The chains and files of a point, and all images that it needs. -EBADMSG: the sentence names the
+ * damaged file and the newest good point, whose files have been read for that, too.
+ */
+int backup_sums_check(const struct backup_point *point, const struct backup_progress *progress,
+		      struct buf *why);
+/* The bytes that this reads if all is well; 0 if a chain is broken. */
+uint64_t backup_sums_bytes(const struct backup_point *point);
+
+#endif

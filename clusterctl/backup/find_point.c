@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/find_point.h"
+
+#include <string.h>
+
+#include "backup/file.h"
+#include "base/mem.h"
+#include "clusterctl/backup/store_watch.h"
+
+enum { NAMED_MAX = 6 };
+
+struct choice {
+	const struct stored_vm *vm;
+	const struct backup_point *point;
+	size_t n;
+	struct buf names;
+};
+
+static void choice_free(struct choice *choice)
+{
+	buf_free(&choice->names);
+}
+
+static void choose_named(const struct stored_vms *vms, const char *typed, bool is_whole,
+			 struct choice *choice)
+{
+	for (const struct stored_vm *vm = vms->items; vm < vms->items + vms->n; vm++)
+		for (size_t i = 0; i < vm->catalogue.n; i++) {
+			const struct backup_point *point = vm->catalogue.points[i];
+
+			if (strncmp(point->name, typed, strlen(typed) + is_whole) != 0)
+				continue;
+			choice->vm = vm;
+			choice->point = point;
+			if (++choice->n <= NAMED_MAX)
+				buf_printf(&choice->names, "%s%s%s%s", choice->n > 1 ? ", " : "",
+					   point->name, vms->n > 1 ? " in " : "",
+					   vms->n > 1 ? vm->store : "");
+		}
+}
+
+static void choose_newest(const struct stored_vms *vms, struct choice *choice)
+{
+	for (const struct stored_vm *vm = vms->items; vm < vms->items + vms->n; vm++) {
+		const struct backup_point *point = backup_catalogue_newest(&vm->catalogue);
+
+		for (size_t i = 0; i < vm->catalogue.n && vm->catalogue.points[i]->flaw; i++)
+			ctl_say("Warning: %s is passed over, and may be newer: %s",
+				vm->catalogue.points[i]->name, vm->catalogue.points[i]->flaw);
+		if (point && (!choice->point || point->at_ms > choice->point->at_ms))
+			*choice = (struct choice){ vm, point, 1 };
+	}
+}
+
+static bool refuse_for_trouble(struct stored_vms *vms, struct ctl_error *ret_error)
+{
+	if (!stored_vms_take_trouble(vms, ret_error))
+		return false;
+	if (vms->n)
+		ctl_say("The point may be in a store that cannot be read; --from %s chooses among "
+			"the others.", vms->items[0].path);
+	return true;
+}
+
+bool choose_point(struct stored_vms *vms, const char *typed, const struct stored_vm **ret_vm,
+		  const struct backup_point **ret_point, struct ctl_error *ret_error)
+{
+	_cleanup_(choice_free) struct choice choice = { 0 };
+
+	if (typed && (!*typed || (vms->only && strncmp(vms->only, typed, strlen(typed)) != 0))) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "'%s' is not the name of %s",
+					    typed, vms->only ? "the point of --from" : "a point");
+		return false;
+	}
+	typed = vms->only ? vms->only : typed;
+	if (typed)
+		choose_named(vms, typed, true, &choice);
+	/* Only a whole name is certain while a store is missing. */
+	if ((!choice.n && refuse_for_trouble(vms, ret_error)) ||
+	    !stored_vms_are_one(vms, ret_error))
+		return false;
+	if (!typed)
+		choose_newest(vms, &choice);
+	else if (!choice.n && !vms->only)
+		choose_named(vms, typed, false, &choice);
+	if (choice.n > 1)
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "'%s' may mean %zu points: %s%s",
+					    typed, choice.n, buf_str(&choice.names),
+					    choice.n > NAMED_MAX ? ", …" : "");
+	else if (!choice.n)
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "%s has no point %s: "
+					    "clusterctl vm backup list %s shows its points",
+					    vms->items[0].name, typed ? typed : "that can be read",
+					    vms->items[0].name);
+	if (choice.n != 1)
+		return false;
+	*ret_vm = choice.vm;
+	*ret_point = choice.point;
+	return true;
+}
+
+bool find_point(struct ctl *ctl, const struct find_query *query, struct found_point *ret,
+		struct ctl_error *ret_error)
+{
+	_cleanup_(stored_vms_free) struct stored_vms vms = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const struct backup_point *point;
+	const struct stored_vm *vm;
+	int r;
+
+	if (!query->name && !query->from) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "name a VM; clusterctl vm "
+					    "backup list shows those that have backups");
+		return false;
+	}
+	if (!find_vms(ctl, query, &vms, ret_error) ||
+	    !choose_point(&vms, query->point, &vm, &point, ret_error))
+		return false;
+	ret->watch = store_watch_begin(ctl, vm->path);
+	r = backup_point_open_locked(point->path, &ret->point, &ret->lock, &why);
+	if (r < 0) {
+		*ret_error = store_error(r, &why);
+		return false;
+	}
+	ret->is_held = true;
+	ret->name = mem_strdup(vm->name);
+	if (strcmp(ret->point->uuid, vm->uuid) == 0)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s lies among the points of %s, but "
+				    "is one of %s (%s): move it to that VM's directory",
+				    ret->point->path, vm->name, ret->point->vm, ret->point->uuid);
+	return false;
+}
+
+void found_point_release(struct found_point *found)
+{
+	if (found->is_held)
+		backup_closep(&found->lock);
+	found->is_held = false;
+	store_watch_end(steal_ptr(found->watch));
+}
+
+void found_point_free(struct found_point *found)
+{
+	found_point_release(found);
+	if (found->point)
+		backup_point_free(found->point);
+	free(found->name);
+	*found = (struct found_point){ 0 };
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds one point from what people type, and holds it for reading. */
+#ifndef CLUSTERCTL_BACKUP_FIND_POINT_H
+#define CLUSTERCTL_BACKUP_FIND_POINT_H
+
+#include "clusterctl/backup/find_vms.h"
+
+/*
+ * Chooses among the points of one VM; the results are borrowed from vms. The point may have a flaw
+ * if it was named. The newest one is not known while a store cannot be read.
+ */
+bool choose_point(struct stored_vms *vms, const char *typed, const struct stored_vm **ret_vm,
+		  const struct backup_point **ret_point, struct ctl_error *ret_error);
+
+struct found_point {
+	struct backup_point *point;	/* opened under the lock; its chains are not checked yet */
+	char *name;			/* of its VM: in the cluster, or else its last one */
+	bool is_held;
+	int lock;			/* the reader's, while it is held; may be -1 */
+	struct store_watch *watch;	/* ends clusterctl if the store hangs (store_watch.h) */
+};
+
+/* *ret is zero before, and the caller frees it in any case. */
+bool find_point(struct ctl *ctl, const struct find_query *query, struct found_point *ret,
+		struct ctl_error *ret_error);
+/* Ends the lock and the watch; the rest stays. */
+void found_point_release(struct found_point *found);
+void found_point_free(struct found_point *found);
+
+#endif

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/guest_mount.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <mntent.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/cli/subprocess.h"
+#include "process/clock.h"
+#include "process/run.h"
+
+/* The source of our mounts is this and the process that keeps them. */
+#define SOURCE "clusterd-backup:"
+/* guestmount answers a file system that it cannot mount with a list of those that it sees. */
+#define NO_FILESYSTEM "/dev/none"
+
+enum {
+	MOUNT_MINUTES = 20, /* libguestfs builds its VM at its first use */
+	RELEASE_MS = 60000,
+	LOOK_MS = 100,
+	ERRORS_MAX = 16 * 1024,
+};
+
+/* 0 if the uppermost mount there is not ours. */
+static pid_t keeper_of(const char *directory)
+{
+	FILE *mounts = setmntent("/proc/self/mounts", "re");
+	const struct mntent *entry;
+	pid_t keeper = 0;
+
+	while (mounts && (entry = getmntent(mounts)))
+		if (strcmp(entry->mnt_dir, directory) == 0 &&
+		    sscanf(entry->mnt_fsname, SOURCE "%d", &keeper) != 1)
+			keeper = 0;
+	if (mounts)
+		endmntent(mounts);
+	return keeper;
+}
+
+int guest_mount_check_directory(const char *typed, char **ret_directory, struct buf *why)
+{
+	_cleanup_(freep) char *path = realpath(typed, NULL);
+	DIR *directory = path ? opendir(path) : NULL;
+	int error = errno, entries = 0;
+
+	if (!directory) {
+		buf_printf(why, "%s must be an empty directory: %s", typed, strerror(error));
+		return -error;
+	}
+	while (entries <= 2 && readdir(directory))
+		entries++;
+	closedir(directory);
+	if (entries > 2 || keeper_of(path)) {
+		buf_printf(why, "%s is not empty, and a mount would hide what it has", typed);
+		return -ENOTEMPTY;
+	}
+	*ret_directory = steal_ptr(path);
+	return 0;
+}
+
+/* ---------------------------------------------------------------- the keeper */
+
+/* Returns when the mount has ended or failed. True: ended. */
+static bool run_guestmount(const struct guest_mount *mount, const char *filesystem,
+			   struct buf *ret_errors)
+{
+	_cleanup_(argv_free) struct argv words = { 0 };
+	const struct run run = { .argv = &words, .errors_max = ERRORS_MAX, .directory = "/",
+				 .keeps_environment = true, .death_signal = SIGTERM };
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+
+	argv_add_all(&words, "guestmount", "--ro", "--no-fork", "--format=qcow2", NULL);
+	for (size_t i = 0; i < mount->images_n; i++)
+		argv_add_all(&words, "-a", mount->images[i], NULL);
+	argv_add_all(&words, filesystem ? "-m" : "-i", filesystem, NULL);
+	argv_add_all(&words, "-o", "ro", "-o", "noexec", "-o", NULL);
+	argv_addf(&words, "fsname=" SOURCE "%d", (int)getpid());
+	argv_add(&words, mount->directory);
+	buf_reset(ret_errors);
+	if (run_program(&run, NULL, 0, RUN_FOREVER, &result) < 0)
+		return false;
+	buf_append_str(ret_errors, buf_str(&result.errors));
+	return result.exited && result.status == 0;
+}
+
+/* Its lines end with "\t/dev/sda1 (ext4)". */
+static void read_filesystems(const char *errors, struct argv *ret)
+{
+	for (const char *at = errors; (at = strstr(at, "\t/dev/")); at++) {
+		_cleanup_(freep) char *line = mem_strndup(at + 1, strcspn(at + 1, "\n"));
+
+		if (!strstr(line, "(swap)") && !strstr(line, "(unknown)"))
+			argv_add(ret, line);
+	}
+}
+
+static void keep_mounted(const struct guest_mount *mount, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf errors = { 0 };
+	_cleanup_(argv_free) struct argv found = { 0 };
+	_cleanup_(freep) char *list = NULL;
+
+	if (run_guestmount(mount, mount->filesystem, &errors))
+		return;
+	/* Both "no operating system was found" and "multi-boot operating systems" have these. */
+	if (!mount->filesystem && strstr(buf_str(&errors), "operating system"))
+		run_guestmount(mount, NO_FILESYSTEM, &errors);
+	read_filesystems(buf_str(&errors), &found);
+	if (!mount->filesystem && found.count == 1) {
+		_cleanup_(freep) char *only = mem_strndup(found.items[0],
+							  strcspn(found.items[0], " "));
+
+		if (run_guestmount(mount, only, &errors))
+			return;
+		argv_free(&found);
+	}
+	list = text_join((const char *const *)found.items, found.count, ", ");
+	if (found.count && mount->filesystem)
+		buf_printf(why, "%s cannot be mounted; the disks have %s", mount->filesystem, list);
+	else if (found.count)
+		buf_printf(why, "the disks have no single system; choose with --filesystem: %s",
+			   list);
+	else if (strstr(buf_str(&errors), NO_FILESYSTEM))
+		buf_append_str(why, "the disks have no file system that libguestfs knows");
+	else
+		buf_printf(why, "guestmount has failed (libguestfs-test-tool says more): %.*s",
+			   (int)strcspn(buf_str(&errors), "\n"), buf_str(&errors));
+}
+
+static _Noreturn void be_keeper(const struct guest_mount *mount, int report)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
+	setsid();
+	(void)!chdir("/");
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		dup2(null, fd);
+	/* With the other backend, libvirt would give the store's files to QEMU's user. */
+	setenv("LIBGUESTFS_BACKEND", "direct", 1);
+	setenv("LC_ALL", "C", 1);
+	keep_mounted(mount, &why);
+	(void)!write(report, buf_str(&why), why.len);
+	_exit(EXIT_SUCCESS);
+}
+
+/* ---------------------------------------------------------------- mounting, unmounting */
+
+static int wait_for_mount(const char *directory, pid_t keeper, int report, struct buf *why)
+{
+	const uint64_t end_ms = clock_ms() + MOUNT_MINUTES * 60000;
+	struct pollfd fd = { .fd = report, .events = POLLIN };
+
+	while (keeper_of(directory) != keeper) {
+		if (poll(&fd, 1, LOOK_MS) > 0) {
+			char text[4096] = "";
+
+			buf_append_str(why, read(report, text, sizeof(text) - 1) > 0
+						    ? text : "guestmount has ended");
+			return -EIO;
+		}
+		if (subprocess_interrupted()) {
+			buf_append_str(why, "the command was interrupted");
+			return -EINTR;
+		}
+		if (clock_ms() > end_ms) {
+			buf_printf(why, "guestmount is not ready after %d minutes", MOUNT_MINUTES);
+			return -ETIMEDOUT;
+		}
+	}
+	return 0;
+}
+
+int guest_mount_begin(const struct guest_mount *mount, struct buf *why)
+{
+	int report[2] = { -1, -1 }, r;
+	pid_t keeper = pipe2(report, O_CLOEXEC) < 0 ? -1 : fork();
+
+	if (keeper == 0) {
+		close(report[0]);
+		be_keeper(mount, report[1]);
+	}
+	r = keeper < 0 ? -errno : 0;
+	close(report[1]);
+	subprocess_hold_signals();
+	if (r < 0)
+		buf_printf(why, "no process can be started: %s", strerror(-r));
+	else
+		r = wait_for_mount(mount->directory, keeper, report[0], why);
+	if (r < 0 && keeper > 0) {
+		kill(keeper, SIGKILL);
+		waitpid(keeper, NULL, 0);
+	}
+	subprocess_let_signals();
+	close(report[0]);
+	return r;
+}
+
+/* A mount whose guestmount was killed answers nothing, so its parent is resolved then. */
+static char *resolve(const char *typed)
+{
+	_cleanup_(freep) char *head = mem_strdup(typed), *tail = mem_strdup(typed), *parent = NULL;
+	char *path = realpath(typed, NULL);
+
+	if (path || !(parent = realpath(dirname(head), NULL)))
+		return path;
+	return mem_printf("%s/%s", strcmp(parent, "/") == 0 ? "" : parent, basename(tail));
+}
+
+int guest_mount_end(const char *typed, struct buf *why)
+{
+	_cleanup_(freep) char *directory = resolve(typed);
+	pid_t keeper = directory ? keeper_of(directory) : 0;
+	struct pollfd end = { .events = POLLIN };
+	int r;
+
+	if (!keeper) {
+		buf_printf(why, "no backup is mounted at %s", typed);
+		return -ENOENT;
+	}
+	end.fd = (int)syscall(SYS_pidfd_open, keeper, 0);
+	r = umount2(directory, UMOUNT_NOFOLLOW) < 0 ? -errno : 0;
+	if (r == -EBUSY)
+		buf_printf(why, "%s is in use: leave it in every shell and program", typed);
+	else if (r < 0)
+		buf_printf(why, "%s cannot be unmounted: %s", typed, strerror(-r));
+	else if (end.fd >= 0)
+		poll(&end, 1, RELEASE_MS);
+	if (end.fd >= 0)
+		close(end.fd);
+	return r;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Guest mount: the files on a backup's disks, read-only in a directory of this node.
+ *
+ * guestmount reads them in a small VM, so this node's kernel never parses a guest's file system.
+ * A child of clusterctl stays as long as the mount, and with it the locks that the caller had.
+ */
+#ifndef CLUSTERCTL_BACKUP_GUEST_MOUNT_H
+#define CLUSTERCTL_BACKUP_GUEST_MOUNT_H
+
+#include <stddef.h>
+
+#include "base/buf.h"
+
+struct guest_mount {
+	const char *const *images; /* qcow2 files whose chains are checked */
+	size_t images_n;
+	const char *directory;  /* absolute, without symbolic links */
+	const char *filesystem; /* /dev/sda1; NULL: the guest's system, else its only one */
+};
+
+/* All give -errno with a sentence. */
+int guest_mount_check_directory(const char *typed, char **ret_directory, struct buf *why);
+int guest_mount_begin(const struct guest_mount *mount, struct buf *why);
+/* Returns when the locks are free again. It refuses what guest_mount_begin() has not mounted. */
+int guest_mount_end(const char *typed, struct buf *why);
+
+#endif

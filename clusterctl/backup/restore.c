@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a restore takes from its point. */
+#include "clusterctl/backup/restore.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "backup/chain.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/report/show.h"
+#include "domain/definition.h"
+#include "wire/utf8.h"
+
+enum { TPM_STATE_MAX = 1 << 20 };
+
+/* ---- its sums ---- */
+
+struct reading {
+	uint64_t done, total;
+	int shown; /* percent; -1: nothing is shown */
+};
+
+static void reading_step(void *context, uint64_t bytes)
+{
+	struct reading *reading = context;
+	char size[TEXT_QUANTITY_SIZE];
+	int percent;
+
+	reading->done += bytes;
+	percent = reading->done < reading->total ? (int)(reading->done * 100 / reading->total)
+						 : 100;
+	if (percent == reading->shown)
+		return;
+	reading->shown = percent;
+	fprintf(stderr, "\r\033[Ksums: %d %% of %s", percent,
+		text_format_bytes(size, reading->total));
+	fflush(stderr);
+}
+
+/* Damage in another disk must not keep this one from being restored. */
+static int check_one_disk(const struct backup_point *point, const char *target,
+			  struct reading *reading, const struct backup_progress *progress,
+			  struct buf *why)
+{
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	const char *name = backup_point_image(point, target)->name;
+	int r = backup_chain_read(point, target, &chain, why);
+
+	for (size_t i = 0; i < chain.n; i++)
+		reading->total += backup_point_image(chain.points[i], target)->sum.length;
+	for (size_t i = 0; r == 0 && i < chain.n; i++)
+		r = backup_sums_check_file(chain.points[i], name, progress, why);
+	return r;
+}
+
+bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
+{
+	const struct backup_point *point = restore->found.point;
+	const char *target = cli_value(restore->import.call, "disk");
+	struct reading reading = { .total = target ? 0 : backup_sums_bytes(point), .shown = -1 };
+	const struct backup_progress shown = { reading_step, &reading };
+	const struct backup_progress *progress = restore->import.ctl->live ? &shown : NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int r;
+
+	/* The daemon closes a connection that is idle for long. */
+	ctl_disconnect(restore->import.ctl);
+	ctl_say("Checking the sums of %s", point->name);
+	r = target ? check_one_disk(point, target, &reading, progress, &why) : 0;
+	/* Only the check of the whole point looks for the newest good one. */
+	if (!target || r == -EBADMSG) {
+		_cleanup_(buf_free) struct buf whole = { 0 };
+		int of_whole = backup_sums_check(point, progress, &whole);
+
+		if (of_whole < 0) {
+			r = of_whole;
+			buf_reset(&why);
+			buf_append_str(&why, buf_str(&whole));
+		}
+	}
+	if (reading.shown >= 0)
+		fprintf(stderr, "\r\033[K");
+	if (r < 0)
+		*ret_error = store_error(r, &why);
+	return r == 0;
+}
+
+/* A file that cannot be used may be damaged, and then the sums name a better point. */
+static bool refuse_point(struct restore *restore, int error, const struct buf *why,
+			 struct ctl_error *ret_error)
+{
+	if (cli_has(restore->import.call, "plan") || restore_check_sums(restore, ret_error))
+		*ret_error = store_error(error, why);
+	return false;
+}
+
+/* ---- its files ---- */
+
+static struct import_copy *add_file(struct restore *restore, const char *what, const char *path,
+				    const char *format, uint64_t size)
+{
+	struct import_copy *copy = &restore->files[restore->files_n++].copy;
+
+	copy->what = mem_strdup(what);
+	copy->image = (struct image){ .path = mem_strdup(path),
+				      .directory = backup_path_above(path),
+				      .format = mem_strdup(format),
+				      .size = size,
+				      .is_unlocked = true };
+	copy->format = "raw";
+	return copy;
+}
+
+static int take_disk(struct restore *restore, const struct backup_disk *disk, struct buf *why)
+{
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	struct import_copy *copy;
+	int r;
+
+	if (restore->files_n + 1 == IMPORT_COPIES_MAX)
+		return backup_fail(why, -E2BIG, "a restore takes at most %d disks: use --disk",
+				   IMPORT_COPIES_MAX - 1);
+	r = backup_chain_read(restore->found.point, disk->target, &chain, why);
+	if (r < 0)
+		return r;
+	copy = add_file(restore, disk->target, chain.images[0], "qcow2", disk->size);
+	if (strcmp(disk->format, "qcow2") == 0)
+		copy->format = "qcow2";
+	restore->disks_n++;
+	return 0;
+}
+
+/* Its sum is checked at once, so that damage is not taken for a bad definition. */
+static int read_own_file(const struct restore *restore, const char *name, size_t max,
+			 struct buf *ret, struct buf *why)
+{
+	const struct backup_point *point = restore->found.point;
+	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, name);
+	int r = backup_file_read(path, max, ret);
+
+	if (r < 0)
+		return backup_fail_at(why, r, path);
+	if (cli_has(restore->import.call, "plan"))
+		return 0;
+	return backup_sums_check_file(point, name, NULL, why);
+}
+
+static int take_other_files(struct restore *restore, struct buf *why)
+{
+	const struct backup_point *point = restore->found.point;
+	const struct backup_file *variables = backup_point_file(point, BACKUP_NVRAM);
+	_cleanup_(freep) char *path = mem_printf("%s/" BACKUP_NVRAM, point->path);
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	int r = read_own_file(restore, BACKUP_DEFINITION, DOMAIN_XML_MAX, &xml, why);
+
+	if (r == 0 && !wire_text_ok(buf_str(&xml), xml.len, true))
+		r = backup_fail(why, -EBADMSG, BACKUP_DEFINITION " of %s is no text", point->name);
+	if (r == 0 && backup_point_file(point, BACKUP_TPM))
+		r = read_own_file(restore, BACKUP_TPM, TPM_STATE_MAX, &restore->tpm, why);
+	if (r < 0)
+		return r;
+	if (variables)
+		add_file(restore, "nvram", path, "raw", variables->sum.length);
+	restore->definition = buf_steal_str(&xml);
+	restore->settings = json_object();
+	for (size_t i = 0; i < point->n_settings; i++)
+		json_object_set_new(restore->settings, point->settings[i].key,
+				    json_string(point->settings[i].value));
+	return 0;
+}
+
+static bool has_disk(const struct backup_point *point, const char *target,
+		     struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf targets = { 0 };
+
+	if (target ? backup_point_disk(point, target) != NULL : point->n_disks > 0)
+		return true;
+	for (size_t i = 0; i < point->n_disks; i++)
+		buf_printf(&targets, "%s%s", i ? ", " : "; it has ", point->disks[i].target);
+	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "%s has no disk %s%s", point->name,
+				    target ? target : "at all", buf_str(&targets));
+	return false;
+}
+
+bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_call *call,
+		  struct ctl_error *ret_error)
+{
+	const char *target = cli_value(call, "disk");
+	struct find_query query = find_query_of(call);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct import *import = &restore->import;
+	const struct backup_point *point;
+	char time[SHOW_TIME_SIZE];
+	int r = 0;
+
+	*import = (struct import){ .ctl = ctl, .call = call };
+	if (!cli_has(call, "to") &&
+	    (!import_begin(import, ctl, call, ret_error) || !import_ask_vms(import, ret_error)))
+		return false;
+	query.vms = import->vms;
+	query.volumes = import->volumes;
+	if (!find_point(ctl, &query, &restore->found, ret_error) ||
+	    !has_disk(restore->found.point, target, ret_error))
+		return false;
+	point = restore->found.point;
+	ctl_say("%s: %s as it was at %s", point->name, restore->found.name,
+		show_time(time, (json_int_t)point->at_ms));
+	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
+		if (!target || strcmp(point->disks[i].target, target) == 0)
+			r = take_disk(restore, &point->disks[i], &why);
+	if (r == 0 && !target)
+		r = take_other_files(restore, &why);
+	return r == 0 || refuse_point(restore, r, &why, ret_error);
+}
+
+void restore_close(struct restore *restore)
+{
+	for (struct restore_file *file = restore->files; file < restore->files + restore->files_n;
+	     file++) {
+		image_free(&file->copy.image);
+		free(file->copy.what);
+		free(file->copy.file);
+		free(file->path);
+	}
+	free(restore->definition);
+	json_decref(restore->settings);
+	buf_free(&restore->tpm);
+	found_point_free(&restore->found);
+	import_end(&restore->import);
+}
+
+struct restore_file *restore_disk(struct restore *restore, const char *target)
+{
+	for (size_t i = 0; i < restore->disks_n; i++)
+		if (strcmp(restore->files[i].copy.what, target) == 0)
+			return &restore->files[i];
+	return NULL;
+}
+
+struct restore_file *restore_variables(struct restore *restore)
+{
+	return restore->files_n > restore->disks_n ? &restore->files[restore->disks_n] : NULL;
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Restore: what the ways of vm backup restore have in common: a point that is locked for reading,
+ * and the new files that are made of it. They are copied as an import (clusterctl/vm/import.h)
+ * copies, so no file that exists is written to.
+ */
+#ifndef CLUSTERCTL_BACKUP_RESTORE_H
+#define CLUSTERCTL_BACKUP_RESTORE_H
+
+#include "clusterctl/backup/find_point.h"
+#include "clusterctl/vm/import.h"
+
+/* A disk of the point, or its variables of UEFI. */
+struct restore_file {
+	struct import_copy copy;	/* copy.what is the disk's target */
+	const char *volume;		/* the path of the one that it goes to */
+	char *path;			/* NULL: it is not restored */
+	bool has_landed;
+};
+
+struct restore {
+	struct import import;		/* has name and xml of the VM that gets the files */
+	struct found_point found;
+	char *definition;		/* as the point has it */
+	json_t *settings;		/* an object of texts */
+	struct restore_file files[IMPORT_COPIES_MAX];
+	size_t disks_n, files_n;	/* the disks come first */
+	struct buf tpm;			/* its state; empty: the point has none */
+};
+
+/* Finds the point of the call, and takes its files, or only the one of --disk. */
+bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_call *call,
+		  struct ctl_error *ret_error);
+void restore_close(struct restore *restore);
+
+/* NULL: the point has none. */
+struct restore_file *restore_disk(struct restore *restore, const char *target);
+struct restore_file *restore_variables(struct restore *restore);
+
+/* Reads all that the files are made of, and compares it with the sums. */
+bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error);
+
+/*
+ * Chooses the path of a file: on --volume, or else on the volume of `beside`, or else on the only
+ * one. Its name begins with stem.
+ */
+bool restore_place(struct restore *restore, struct restore_file *file, const char *beside,
+		   const char *stem, struct ctl_error *ret_error);
+/* Checks the sums, makes all files that have a path or none, and lets go of the store. */
+bool restore_make_files(struct restore *restore, struct ctl_error *ret_error);
+/* Removes the files again if the cluster has refused them, or else says that they stay. */
+void restore_give_up(struct restore *restore, int exit);
+
+/* The directory for the copies of the TPM of import.xml, for the caller to free; NULL: none. */
+char *restore_tpm_directory(const struct restore *restore);
+
+/* The keys that all answers have. */
+json_t *restore_answer(const struct restore *restore);
+/* What is the matter with a guest that has gone back in time. */
+extern const char restore_old_guest[];
+
+/* The ways of restoring; each returns the exit. */
+int restore_as_vm(struct restore *restore);
+int restore_in_place(struct restore *restore);
+int restore_to_file(struct restore *restore);
+
+#endif

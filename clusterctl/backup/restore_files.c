@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The files of a restore on their way to volumes. */
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/backup/restore.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/new_disk.h"
+#include "domain/definition.h"
+#include "domain/device/tpm.h"
+#include "domain/volume_path.h"
+#include "process/clock.h"
+
+const char restore_old_guest[] =
+	"The guest may have an old clock, and an old machine password in its Windows domain.";
+
+/* ---- where to ---- */
+
+static bool volume_takes_files(const json_t *volume)
+{
+	return !volume_disk_is_for(volume) && !field_true(volume, "for_backups");
+}
+
+static const json_t *volume_asked_for(const struct import *import, const char *name,
+				      struct ctl_error *ret_error)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(import->volumes, i, volume) {
+		if (!field_is(volume, "name", name))
+			continue;
+		if (volume_takes_files(volume))
+			return volume;
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "the volume %s %s", name,
+					    volume_disk_is_for(volume)
+						    ? "has no files, which a restore is made of: "
+						      "choose another, and use vm disk move then"
+						    : "is for backups, and holds no VMs");
+		return NULL;
+	}
+	*ret_error = ctl_error_no_such(name, "there is no volume '%s'", name);
+	return NULL;
+}
+
+static const json_t *volume_by_default(const struct import *import, const char *what,
+				       const char *beside, struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+	const json_t *volume, *last = NULL;
+	size_t i, n = 0;
+
+	json_array_foreach(import->volumes, i, volume) {
+		const char *target = field_text(volume, "target");
+
+		if (!volume_takes_files(volume))
+			continue;
+		if (*target && domain_path_on_volume(beside, &target, 1, NULL))
+			return volume;
+		buf_printf(&names, "%s%s", n++ ? ", " : "", field_text(volume, "name"));
+		last = volume;
+	}
+	if (n == 1)
+		return last;
+	*ret_error = n ? ctl_error_make(EXIT_USAGE, "invalid",
+					"%s was on no volume that takes files here: say with "
+					"--volume where the disks go to: %s", what, buf_str(&names))
+		       : ctl_error_make(EXIT_FAILED, "not-ready",
+					"the cluster has no volume with files that the disks could "
+					"go to: clusterctl volume add adds one");
+	return NULL;
+}
+
+/* A VM that was removed may have left its directory, whose files stay as they are. */
+static void import_aim(struct import *import, const char *volume)
+{
+	_cleanup_(freep) char *directory = mem_printf("%s/%s", volume, import->name);
+	struct stat st;
+
+	import->volume = volume;
+	import->joins = lstat(directory, &st) == 0;
+}
+
+bool restore_place(struct restore *restore, struct restore_file *file, const char *beside,
+		   const char *stem, struct ctl_error *ret_error)
+{
+	struct import *import = &restore->import;
+	const char *name = cli_value(import->call, "volume");
+	const json_t *volume = name ? volume_asked_for(import, name, ret_error)
+				    : volume_by_default(import, file->copy.what, beside, ret_error);
+	char size[TEXT_QUANTITY_SIZE];
+
+	if (!volume)
+		return false;
+	if (!new_disk_volume_is_mounted(volume)) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+					    "the volume %s is not mounted here: restore on a node "
+					    "that has it, or choose another with --volume",
+					    field_text(volume, "name"));
+		return false;
+	}
+	file->volume = field_text(volume, "target");
+	import_aim(import, file->volume);
+	file->copy.file = import_free_file(import, stem, file->copy.format);
+	file->path = import_place(import, file->copy.file);
+	ctl_say("%s: %s (%s)", file->copy.what, file->path,
+		text_format_bytes(size, file->copy.image.size));
+	return true;
+}
+
+/* ---- copying ---- */
+
+static bool file_goes_to(const struct restore_file *file, const char *volume)
+{
+	return file->path && file->volume == volume;
+}
+
+/* The import only borrows the copies. */
+static bool fill_volume(struct restore *restore, const char *volume, struct ctl_error *ret_error)
+{
+	struct import *import = &restore->import;
+	bool ok;
+
+	import_aim(import, volume);
+	for (size_t i = 0; i < restore->files_n; i++)
+		if (file_goes_to(&restore->files[i], volume))
+			import->copies[import->copies_n++] = restore->files[i].copy;
+	import->done = "restored";
+	ok = import_copy_all(import, ret_error);
+	import->copies_n = 0;
+	for (size_t i = 0; ok && i < restore->files_n; i++)
+		restore->files[i].has_landed |= file_goes_to(&restore->files[i], volume);
+	return ok;
+}
+
+static void remove_landed(struct restore *restore)
+{
+	for (size_t i = 0; i < restore->files_n; i++) {
+		struct restore_file *file = &restore->files[i];
+		_cleanup_(freep) char *directory = NULL;
+
+		if (!file->has_landed)
+			continue;
+		directory = mem_printf("%s/%s", file->volume, restore->import.name);
+		unlink(file->path);
+		rmdir(directory);
+		file->has_landed = false;
+	}
+}
+
+bool restore_make_files(struct restore *restore, struct ctl_error *ret_error)
+{
+	struct ctl *ctl = restore->import.ctl;
+
+	if (!restore_check_sums(restore, ret_error))
+		return false;
+	for (size_t i = 0; i < restore->files_n; i++) {
+		const struct restore_file *file = &restore->files[i];
+
+		if (!file->path || file->has_landed ||
+		    fill_volume(restore, file->volume, ret_error))
+			continue;
+		remove_landed(restore);
+		return false;
+	}
+	found_point_release(&restore->found);
+	/* --timeout is for the cluster, not for the copying. */
+	if (ctl->timeout_ms)
+		ctl->end_ms = clock_ms() + ctl->timeout_ms;
+	return true;
+}
+
+void restore_give_up(struct restore *restore, int exit)
+{
+	if (exit == EXIT_FAILED || exit == EXIT_NO_SUCH || exit == EXIT_DENIED) {
+		remove_landed(restore);
+		return;
+	}
+	for (size_t i = 0; i < restore->files_n; i++)
+		if (restore->files[i].has_landed)
+			ctl_say("%s stays, for the cluster may use it. If clusterctl vm disk list "
+				"shows the old disks or none, delete it and repeat the command.",
+				restore->files[i].path);
+}
+
+/* ---- the rest ---- */
+
+char *restore_tpm_directory(const struct restore *restore)
+{
+	const struct import *import = &restore->import;
+	const struct domain_rules rules = { .volumes = import->home.volumes,
+					    .volumes_n = import->home.volumes_n,
+					    .tpm = DOMAIN_TPM_COPIED };
+	_cleanup_(domain_freep) struct domain *domain = NULL;
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_read(import->xml, strlen(import->xml), &rules, &domain, why, sizeof(why)) < 0)
+		return NULL;
+	domain_canonical(domain, &xml);
+	return tpm_directory_in(buf_str(&xml));
+}
+
+json_t *restore_answer(const struct restore *restore)
+{
+	json_t *files = json_array();
+
+	for (size_t i = 0; i < restore->files_n; i++)
+		if (restore->files[i].path)
+			json_array_append_new(files,
+					      json_pack("{s:s,s:s,s:s}", "target",
+							restore->files[i].copy.what, "path",
+							restore->files[i].path, "format",
+							restore->files[i].copy.format));
+	return json_pack("{s:s,s:s,s:I,s:o,s:s*}", "vm", restore->import.name, "point",
+			 restore->found.point->name, "at_ms",
+			 (json_int_t)restore->found.point->at_ms, "files", files, "xml",
+			 restore->import.xml);
+}

@@ -1,0 +1,360 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A stopped VM gets the disks of a point. It keeps its own definition, in which one edit replaces
+ * the paths; that edit is refused if the definition has changed since it was read.
+ */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/restore_tpm.h"
+#include "clusterctl/client/confirm.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/client/wait_operation.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/report/show.h"
+#include "clusterctl/report/snapshot_steps.h"
+#include "clusterctl/vm/clone/random_uuid.h"
+#include "clusterctl/vm/identity.h"
+#include "domain/clone.h"
+#include "domain/device/tpm.h"
+#include "domain/metadata.h"
+
+struct in_place {
+	struct restore *restore;
+	json_t *vm;		/* its record, before anything was copied */
+	json_t *old_files;	/* paths */
+	char *tpm;		/* the directory of its TPM's copies; NULL: the TPM stays */
+};
+
+static void in_place_free(struct in_place *place)
+{
+	json_decref(place->vm);
+	json_decref(place->old_files);
+	free(place->tpm);
+}
+
+static const json_t *present_disks(const struct in_place *place)
+{
+	return json_object_get(json_object_get(place->vm, "essence"), "disks");
+}
+
+static const json_t *present_disk(const struct in_place *place, const char *target)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(present_disks(place), i, disk)
+		if (field_is(disk, "target", target))
+			return disk;
+	return NULL;
+}
+
+/* ---- whether it can ---- */
+
+static bool vm_is_at_rest(const json_t *vm, struct ctl_error *ret_error)
+{
+	const char *name = field_text(vm, "name");
+
+	if (*field_text(vm, "image"))
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+					    "%s has saved memory, which fits only its present "
+					    "disks: start and stop it first, or use --as NAME",
+					    name);
+	else if (!field_is(vm, "wanted", "stopped") ||
+		 json_array_size(json_object_get(vm, "maybe")))
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s is not stopped: "
+					    "clusterctl vm stop %s first, or use --as NAME", name,
+					    name);
+	else if (json_is_object(json_object_get(json_object_get(vm, "backup"), "job")) ||
+		 json_is_object(json_object_get(vm, "disk_move")))
+		*ret_error = ctl_error_make(EXIT_FAILED, "busy", "%s is being backed up, or a disk "
+					    "of it is being moved: wait for the end of that", name);
+	else if (json_array_size(json_object_get(vm, "snapshots")))
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+					    "%s has snapshots, which are parts of its present "
+					    "disks: remove them first (clusterctl vm snapshot list "
+					    "%s), or use --as NAME", name, name);
+	else
+		return true;
+	return false;
+}
+
+static bool ask_resting_vm(struct ctl *ctl, const char *name, json_t **ret_vm,
+			   struct ctl_error *ret_error)
+{
+	return ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), ret_vm,
+			      ret_error) &&
+	       vm_is_at_rest(*ret_vm, ret_error);
+}
+
+static bool find_vm(struct in_place *place, struct ctl_error *ret_error)
+{
+	struct restore *restore = place->restore;
+	struct import *import = &restore->import;
+
+	import->name = identity_of_uuid(import->vms, restore->found.point->uuid);
+	if (import->name)
+		return ask_resting_vm(import->ctl, import->name, &place->vm, ret_error);
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "the cluster has no VM with the uuid %s, which %s had: leave "
+				    "--in-place out to bring it back", restore->found.point->uuid,
+				    restore->found.name);
+	return false;
+}
+
+/* ---- its new definition ---- */
+
+static bool refuse_edit(const char *why, struct ctl_error *ret_error)
+{
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
+	return false;
+}
+
+/* A VM whose disks are built on that image; NULL: there is none. */
+static const char *vm_built_on(const json_t *vms, const char *image)
+{
+	const json_t *vm, *disk;
+	size_t v, d;
+
+	json_array_foreach(vms, v, vm)
+		json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), d,
+				   disk)
+			if (field_lists(json_object_get(disk, "chain"), image))
+				return field_text(vm, "name");
+	return NULL;
+}
+
+/* The name of the point keeps a new file from taking the path of an old one that is lost. */
+static bool place_beside(struct in_place *place, struct restore_file *file, const char *old,
+			 struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *stem =
+		mem_printf("%s-%s", file->copy.what, place->restore->found.point->name);
+	const char *first = field_text(json_array_get(present_disks(place), 0), "source");
+	const char *clone = vm_built_on(place->restore->import.vms, old);
+
+	if (clone)
+		ctl_say("%s must stay: %s is built on it", old, clone);
+	else if (*old && (access(old, F_OK) == 0 || errno != ENOENT))
+		json_array_append_new(place->old_files, json_string(old));
+	return restore_place(place->restore, file, *old ? old : first, stem, ret_error);
+}
+
+static bool replace_disk(struct in_place *place, struct foreign *foreign, struct restore_file *file,
+			 struct ctl_error *ret_error)
+{
+	const char *target = file->copy.what, *format = file->copy.format;
+	const json_t *disk = present_disk(place, target);
+	_cleanup_(buf_free) struct buf said = { 0 };
+
+	if (field_true(disk, "cdrom") || field_true(disk, "shareable")) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is %s today: restore that "
+					    "disk with --to FILE, and the others with --disk",
+					    target, field_true(disk, "cdrom") ? "a CD drive"
+									      : "shared");
+		return false;
+	}
+	if (disk && domain_import_check_copy(foreign, target, format, &said) < 0)
+		return refuse_edit(buf_str(&said), ret_error);
+	if (!place_beside(place, file, field_text(disk, "source"), ret_error))
+		return false;
+	if (!disk)
+		return true;
+	domain_import_suit_copy(foreign, target, format, &said);
+	domain_import_move_disk(foreign, target, file->path, format);
+	import_say_lines(&said);
+	return true;
+}
+
+static bool replace_variables(struct in_place *place, struct foreign *foreign,
+			      struct ctl_error *ret_error)
+{
+	const char *xml = field_text(place->vm, "xml");
+	_cleanup_(freep) char *old = domain_variables_path(xml, strlen(xml));
+	struct restore_file *file = restore_variables(place->restore);
+
+	if (!file || !domain_has_variables(xml, strlen(xml)))
+		return true;
+	if (!place_beside(place, file, old ? old : "", ret_error))
+		return false;
+	domain_import_move_nvram(foreign, file->path, true);
+	return true;
+}
+
+/* A disk keeps its cache mode, and one that was removed since comes back. */
+static void settle_disk(const struct in_place *place, struct hardware *hardware,
+			const struct restore_file *file)
+{
+	const json_t *disk = present_disk(place, file->copy.what);
+
+	if (!disk)
+		domain_edit_add_disk(hardware, &(struct edit_disk){ .path = file->path,
+								    .format = file->copy.format,
+								    .target = file->copy.what });
+	else if (*field_text(disk, "cache"))
+		domain_clone_set_cache(hardware, file->copy.what, field_text(disk, "cache"));
+}
+
+static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	char why[DOMAIN_WHY_SIZE], genid[DOMAIN_UUID_SIZE];
+	_cleanup_(buf_free) struct buf text = { 0 };
+	const char *xml = field_text(place->vm, "xml");
+	struct restore *restore = place->restore;
+
+	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
+		return refuse_edit(why, ret_error);
+	for (size_t i = 0; i < restore->disks_n; i++)
+		if (!replace_disk(place, foreign, &restore->files[i], ret_error))
+			return false;
+	if (!replace_variables(place, foreign, ret_error) || !random_uuid(genid, ret_error))
+		return false;
+	domain_import_write(foreign, &text);
+	if (domain_edit_read(buf_str(&text), text.len, &hardware, why, sizeof(why)) < 0)
+		return refuse_edit(why, ret_error);
+	for (size_t i = 0; i < restore->disks_n; i++)
+		settle_disk(place, hardware, &restore->files[i]);
+	domain_clone_renew_genid(hardware, genid);
+	buf_reset(&text);
+	domain_edit_write(hardware, &text);
+	restore->import.xml = buf_steal_str(&text);
+	place->tpm = restore->tpm.len ? tpm_directory_in(xml) : NULL;
+	return true;
+}
+
+/* ---- the whole ---- */
+
+static json_t *in_place_steps(const struct in_place *place)
+{
+	struct restore *restore = place->restore;
+	json_t *steps = json_array(), *disk;
+	char time[SHOW_TIME_SIZE];
+	size_t i;
+
+	json_array_append_new(steps,
+			      json_sprintf("%s goes back to %s with %s%s, and no longer sees what "
+					   "it has written there since. The old images stay.",
+					   restore->import.name,
+					   show_time(time, (json_int_t)restore->found.point->at_ms),
+					   restore->disks_n == 1 ? restore->files[0].copy.what
+								 : "these disks",
+					   place->tpm ? " and its TPM" : ""));
+	json_array_foreach(present_disks(place), i, disk)
+		if (!field_true(disk, "cdrom") && !field_true(disk, "readonly") &&
+		    !restore_disk(restore, field_text(disk, "target")))
+			json_array_append_new(steps, json_sprintf("Its disk %s stays as it is.",
+								  field_text(disk, "target")));
+	json_array_append_new(steps, json_string(restore_old_guest));
+	return steps;
+}
+
+static bool send_edit(const struct in_place *place, bool is_plan, json_t **ret_verdict,
+		      struct ctl_error *ret_error)
+{
+	const struct import *import = &place->restore->import;
+	json_t *digest = json_object_get(json_object_get(place->vm, "essence"), "digest");
+
+	return ctl_change(import->ctl,
+			  json_pack("{s:s,s:s,s:s,s:O*,s:o*}", "do", "vm-edit", "name",
+				    import->name, "xml", import->xml, "digest", digest, "plan",
+				    is_plan ? json_true() : NULL),
+			  ret_verdict, ret_error);
+}
+
+/* The TPM follows the edit: the present disks must never meet an earlier TPM. */
+static bool put_tpm_back(struct in_place *place)
+{
+	_cleanup_(freep) char *copy = NULL, *before = NULL;
+	int r = place->tpm ? restore_tpm_put(place->tpm, &place->restore->tpm, &copy, &before) : 0;
+
+	if (before)
+		json_array_append_new(place->old_files, json_string(before));
+	if (r < 0)
+		ctl_say("Warning: the disks are restored, but the TPM stays as it is: %s: %s",
+			place->tpm, strerror(-r));
+	return r == 0;
+}
+
+static int in_place_conclude(const struct in_place *place, json_t *verdict, json_t *steps)
+{
+	const struct import *import = &place->restore->import;
+	const struct change change = { .name = import->name, .done = "%s is restored, and is off" };
+	_cleanup_(freep) char *old = show_texts(place->old_files);
+	int exit;
+
+	json_object_update_new(verdict, restore_answer(place->restore));
+	json_object_set(verdict, "old_files", place->old_files);
+	json_object_set(verdict, "steps", steps);
+	exit = change_finish(import->ctl, verdict, &change);
+	if (*old)
+		ctl_say("Its old files stay until you delete them: %s", old);
+	return exit;
+}
+
+/* The VM's schedule may have begun a backup during the copy, which must not be lost for that. */
+static bool await_resting_vm(struct ctl *ctl, const char *name, struct ctl_error *ret_error)
+{
+	for (;;) {
+		_cleanup_(json_decrefp) json_t *vm = NULL, *operation = NULL;
+		json_int_t op;
+
+		if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm,
+				    ret_error))
+			return false;
+		op = field_number(json_object_get(json_object_get(vm, "backup"), "job"), "op");
+		if (!op)
+			return vm_is_at_rest(vm, ret_error);
+		if (!wait_operation(ctl, op, &operation, ret_error))
+			return false;
+	}
+}
+
+static int in_place_switch(struct in_place *place, json_t *steps)
+{
+	struct restore *restore = place->restore;
+	struct ctl *ctl = restore->import.ctl;
+	struct ctl_error error = { 0 };
+	json_t *verdict = NULL;
+	bool has_tpm;
+	int exit;
+
+	if (!restore_make_files(restore, &error) ||
+	    !await_resting_vm(ctl, restore->import.name, &error)) {
+		restore_give_up(restore, EXIT_FAILED);
+		return ctl_fail(ctl, &error);
+	}
+	if (!send_edit(place, false, &verdict, &error)) {
+		exit = ctl_fail(ctl, &error);
+		restore_give_up(restore, exit);
+		return exit;
+	}
+	has_tpm = put_tpm_back(place);
+	exit = in_place_conclude(place, verdict, steps);
+	return has_tpm ? exit : EXIT_FAILED;
+}
+
+int restore_in_place(struct restore *restore)
+{
+	_cleanup_(in_place_free) struct in_place place = { restore, .old_files = json_array() };
+	_cleanup_(json_decrefp) json_t *verdict = NULL, *steps = NULL;
+	const struct cli_call *call = restore->import.call;
+	struct ctl_error error = { 0 };
+
+	if (!find_vm(&place, &error) || !edit_definition(&place, &error) ||
+	    !send_edit(&place, true, &verdict, &error))
+		return ctl_fail(restore->import.ctl, &error);
+	steps = in_place_steps(&place);
+	snapshot_steps_say(steps);
+	if (cli_has(call, "plan"))
+		return in_place_conclude(&place, steal_ptr(verdict), steps);
+	if (!cli_has(call, "yes") &&
+	    !(confirm_can_ask("--yes") &&
+	      confirm_ask("Type the name of the VM to restore it", restore->import.name)))
+		return EXIT_FAILED;
+	return in_place_switch(&place, steps);
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/restore_settings.h"
+
+#include <string.h>
+
+#include "base/buf.h"
+#include "clusterctl/client/json_field.h"
+
+static bool is_of_backups(const char *key)
+{
+	return strncmp(key, "backup", strlen("backup")) == 0;
+}
+
+/*
+ * Labels would bind the original to its copy, tags would select the copy with it, and the address
+ * of a check is the original's.
+ */
+static bool is_of_original(const char *key, const char *value)
+{
+	static const char *const keys[] = { "tags", "apart", "spread", "together", "near",
+					    "managed" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+		if (strcmp(key, keys[i]) == 0)
+			return true;
+	return is_of_backups(key) || (strcmp(key, "ready") == 0 && strncmp(value, "tcp:", 4) == 0);
+}
+
+/* The daemon knows some keys by an earlier name only. */
+static const char *key_for_daemon(const char *name)
+{
+	static const char *const words[] = { "vm", "set" };
+	size_t used;
+	const struct cli_key *key = cli_key(cli_find(&ctl_cli, words, 2, &used), name);
+
+	return key && key->old ? key->old : name;
+}
+
+json_t *restore_settings_choose(const json_t *settings, bool is_copy, bool is_foreign)
+{
+	_cleanup_(buf_free) struct buf left = { 0 };
+	json_t *changes = json_array(), *item;
+	const char *key;
+
+	json_object_foreach((json_t *)settings, key, item) {
+		const char *value = field_text(settings, key);
+
+		if (!*value)
+			continue;
+		if (is_copy ? is_of_original(key, value) : is_foreign && is_of_backups(key))
+			buf_printf(&left, " %s=%s", key, value);
+		else
+			json_array_append_new(changes, json_pack("{s:s,s:s}", "key",
+								 key_for_daemon(key), "value",
+								 value));
+	}
+	if (left.len)
+		ctl_say(is_copy ? "- these settings stay with the original:%s"
+				: "- it is not backed up until vm set says so, for the store is no "
+				  "volume of this cluster; it had%s",
+			buf_str(&left));
+	return changes;
+}
+
+/* Takes the changes over. */
+static bool settings_send(struct ctl *ctl, const char *vm, json_t *changes,
+			  struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *verdict = NULL;
+
+	return ctl_change(ctl,
+			  json_pack("{s:s,s:{s:{s:s,s:o}}}", "do", "command", "command", "vm_set",
+				    "name", vm, "changes", changes),
+			  &verdict, ret_error);
+}
+
+json_t *restore_settings_apply(struct ctl *ctl, const char *vm, const json_t *changes)
+{
+	json_t *unset = json_array(), *change;
+	struct ctl_error error = { 0 };
+	bool answers = true;
+	size_t i;
+
+	json_array_foreach(changes, i, change) {
+		const char *key = field_text(change, "key"), *value = field_text(change, "value");
+
+		/* A cluster that has not answered once would make each setting wait as long. */
+		if (answers) {
+			ctl_error_free(&error);
+			if (settings_send(ctl, vm, json_pack("[O]", change), &error))
+				continue;
+			answers = error.exit == EXIT_FAILED || error.exit == EXIT_NO_SUCH ||
+				  error.exit == EXIT_USAGE;
+		}
+		ctl_say("Warning: %s=%s %s: %s", key, value,
+			answers ? "is not set" : "may not be set", error.text);
+		json_array_append_new(unset, json_sprintf("%s=%s", key, value));
+	}
+	ctl_error_free(&error);
+	return unset;
+}

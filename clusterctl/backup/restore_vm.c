@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A point becomes a VM that the cluster does not have: a second one, or the VM itself. A store is
+ * not trusted, so the definition is treated as one of another host.
+ */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/restore_settings.h"
+#include "clusterctl/backup/restore_tpm.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/vm/clone/random_uuid.h"
+#include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/identity.h"
+#include "domain/clone.h"
+#include "domain/hardware.h"
+#include "domain/metadata.h"
+#include "domain/volume_path.h"
+#include "wire/limits.h"
+#include "wire/message.h"
+
+static bool is_copy(const struct restore *restore)
+{
+	return cli_has(restore->import.call, "as");
+}
+
+static bool refuse_definition(const struct restore *restore, const char *why,
+			      struct ctl_error *ret_error)
+{
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "the definition in %s is not taken: %s; --disk TARGET --to "
+				    "FILE restores a disk without it",
+				    restore->found.point->name, why);
+	return false;
+}
+
+/* ---- who it is ---- */
+
+static bool choose_name(struct restore *restore, struct ctl_error *ret_error)
+{
+	struct import *import = &restore->import;
+	const char *name = is_copy(restore) ? cli_value(import->call, "as") : restore->found.name;
+	const char *itself = identity_of_uuid(import->vms, restore->found.point->uuid);
+	const json_t *vm;
+	size_t i;
+
+	if (itself && !is_copy(restore)) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists", "%s exists: use --as NAME for a "
+					    "second one, or --in-place", itself);
+		return false;
+	}
+	if (!text_valid_name(name, WIRE_NAME_MAX)) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "the name '%s' is not good here: give --as 1 to %d "
+					    "letters, digits, '.', '_' and '-', a letter or digit "
+					    "first", name, WIRE_NAME_MAX);
+		return false;
+	}
+	json_array_foreach(import->vms, i, vm)
+		if (field_is(vm, "name", name)) {
+			*ret_error = ctl_error_make(EXIT_FAILED, "exists",
+						    "another VM is called %s: give --as another "
+						    "name, or rename that VM", name);
+			return false;
+		}
+	import->name = name;
+	return true;
+}
+
+/* ---- its disks ---- */
+
+/* Why the VM cannot keep a disk that the point has no copy of; NULL: it can. */
+static const char *why_disk_is_left(const struct restore *restore, const Wire__Disk *disk)
+{
+	const struct import_target *home = &restore->import.home;
+
+	if (domain_disk_is_written(disk) && is_copy(restore))
+		return "the point has no copy of it, and the original may write to it";
+	if (!domain_disk_has_path(disk))
+		return NULL;
+	if (!domain_path_on_volume(disk->source, home->volumes, home->volumes_n, NULL))
+		return "it lies on no volume";
+	return access(disk->source, F_OK) < 0 && errno == ENOENT ? "it is not there any more"
+								 : NULL;
+}
+
+static void settle_other_disk(const struct restore *restore, struct foreign *foreign,
+			      const Wire__Disk *disk)
+{
+	const char *why = *disk->source ? why_disk_is_left(restore, disk) : NULL;
+
+	if (why) {
+		ctl_say("- %s (%s) is left out: %s", disk->source, disk->target, why);
+		domain_import_drop_disk(foreign, disk->target);
+	} else if (*disk->source) {
+		ctl_say("%s: %s, as it is today: the point has no copy of it", disk->target,
+			disk->source);
+	}
+}
+
+static bool take_disk(struct restore *restore, struct foreign *foreign, const Wire__Disk *disk,
+		      struct ctl_error *ret_error)
+{
+	struct restore_file *file = restore_disk(restore, disk->target);
+	_cleanup_(buf_free) struct buf said = { 0 };
+
+	if (!file) {
+		settle_other_disk(restore, foreign, disk);
+		return true;
+	}
+	if (file->path)
+		return refuse_definition(restore, "two of its disks have one target", ret_error);
+	if (domain_import_check_copy(foreign, disk->target, file->copy.format, &said) < 0)
+		return refuse_definition(restore, buf_str(&said), ret_error);
+	if (!restore_place(restore, file, disk->source, disk->target, ret_error))
+		return false;
+	domain_import_suit_copy(foreign, disk->target, file->copy.format, &said);
+	domain_import_move_disk(foreign, disk->target, file->path, file->copy.format);
+	import_say_lines(&said);
+	return true;
+}
+
+/* The variables go beside the first disk. Without any in the point, the first start makes them. */
+static bool take_variables(struct restore *restore, struct foreign *foreign, char **ret_path,
+			   struct ctl_error *ret_error)
+{
+	struct restore_file *file = restore_variables(restore);
+	_cleanup_(freep) char *loader = mem_strdup(domain_import_loader(foreign)), *name = NULL;
+	bool has_loader = !*loader || access(loader, R_OK) == 0;
+	struct import *import = &restore->import;
+
+	if (!domain_has_variables(restore->definition, strlen(restore->definition)))
+		return true;
+	if (file && (has_loader || file->copy.image.size == IMPORT_VARIABLES_OF_4M)) {
+		if (!restore_place(restore, file, restore->files[0].path, "nvram", ret_error))
+			return false;
+		*ret_path = mem_strdup(file->path);
+	} else {
+		ctl_say("- the point has no variables for its UEFI firmware: if it does not find "
+			"its system, choose the boot loader once in the firmware's menu");
+		name = import_free_file(import, "nvram", "raw");
+		*ret_path = import_place(import, name);
+	}
+	domain_import_move_nvram(foreign, *ret_path, has_loader);
+	import_say_firmware(has_loader ? "" : loader, true);
+	return true;
+}
+
+static bool take_files(struct restore *restore, struct foreign *foreign,
+		       const Wire__Essence *essence, char **ret_variables,
+		       struct ctl_error *ret_error)
+{
+	for (size_t i = 0; i < essence->n_disks; i++)
+		if (!take_disk(restore, foreign, essence->disks[i], ret_error))
+			return false;
+	for (size_t i = 0; i < restore->disks_n; i++)
+		if (!restore->files[i].path)
+			return refuse_definition(restore, "it lacks a disk that the point has",
+						 ret_error);
+	return take_variables(restore, foreign, ret_variables, ret_error);
+}
+
+/* ---- its definition ---- */
+
+/* Another bridge may lead into another LAN, so the choice is the administrator's. */
+static void warn_of_networks(const struct import *import, const struct foreign *foreign)
+{
+	struct import_nic nic;
+	size_t at = 0;
+
+	while (import_knows_nodes(import) && domain_import_next_nic(foreign, &at, &nic))
+		if ((strcmp(nic.kind, "bridge") == 0 || strcmp(nic.kind, "network") == 0) &&
+		    !import_has_network(import, nic.kind, nic.source))
+			ctl_say("Warning: no node has the %s %s, so it cannot start yet: "
+				"clusterctl vm nic set %s bridge=BRIDGE chooses another", nic.kind,
+				nic.source, import->name);
+}
+
+static bool mac_is_taken(const void *vms, const char *mac)
+{
+	return identity_of_mac(vms, mac);
+}
+
+static bool renew_identity(struct restore *restore, const Wire__Essence *essence,
+			   const char *variables, struct ctl_error *ret_error)
+{
+	char why[DOMAIN_WHY_SIZE], uuid[DOMAIN_UUID_SIZE], genid[DOMAIN_UUID_SIZE];
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(buf_free) struct buf said = { 0 };
+	struct import *import = &restore->import;
+	const struct clone_identity identity = { import->name, uuid, genid, variables, mac_is_taken,
+						 import->vms, .keeps_tpm = restore->tpm.len };
+	struct buf text = { 0 };
+
+	if (!random_uuid(uuid, ret_error) || !random_uuid(genid, ret_error))
+		return false;
+	if (domain_edit_read(import->xml, strlen(import->xml), &hardware, why, sizeof(why)) < 0)
+		return refuse_definition(restore, why, ret_error);
+	if (is_copy(restore))
+		domain_clone_renew(hardware, &identity, &said);
+	else
+		domain_clone_renew_genid(hardware, genid);
+	import_say_lines(&said);
+	/* Some storage has no O_DIRECT. */
+	for (size_t i = 0; i < essence->n_disks; i++)
+		if (*essence->disks[i]->cache && restore_disk(restore, essence->disks[i]->target))
+			domain_clone_set_cache(hardware, essence->disks[i]->target,
+					       essence->disks[i]->cache);
+	domain_edit_write(hardware, &text);
+	free(import->xml);
+	import->xml = buf_steal_str(&text);
+	return true;
+}
+
+static bool make_definition(struct restore *restore, struct ctl_error *ret_error)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
+	_cleanup_(buf_free) struct buf said = { 0 }, text = { 0 };
+	_cleanup_(freep) char *variables = NULL;
+	struct import *import = &restore->import;
+	const char *xml = restore->definition;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0 ||
+	    domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
+		return refuse_definition(restore, why, ret_error);
+	if (!take_files(restore, foreign, essence, &variables, ret_error))
+		return false;
+	domain_import_adapt(foreign, &import->home, &said);
+	import_say_lines(&said);
+	if (!import_can_start(import, foreign, ret_error))
+		return false;
+	domain_import_rename(foreign, import->name);
+	if (!is_copy(restore)) {
+		domain_import_set_uuid(foreign, restore->found.point->uuid);
+		identity_settle(import->vms, foreign);
+	}
+	warn_of_networks(import, foreign);
+	domain_import_write(foreign, &text);
+	import->xml = buf_steal_str(&text);
+	return renew_identity(restore, essence, variables, ret_error) &&
+	       import_check_definition(import, ret_error);
+}
+
+/* ---- adding it ---- */
+
+/* Without the state in its place, a start right after the VM is added would make an empty TPM. */
+static bool put_tpm(const struct restore *restore, char **ret_copy, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *directory = restore_tpm_directory(restore), *before = NULL;
+	int r;
+
+	if (!directory || !restore->tpm.len)
+		return true;
+	r = restore_tpm_put(directory, &restore->tpm, ret_copy, &before);
+	if (r < 0)
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not restored: %s: %s",
+					    restore->import.name, directory, strerror(-r));
+	return r == 0;
+}
+
+static int add_restored(struct restore *restore, json_t *more, const json_t *changes)
+{
+	struct import *import = &restore->import;
+	_cleanup_(json_decrefp) json_t *answer = restore_answer(restore);
+	bool is_plan = cli_has(import->call, "plan"), added;
+	_cleanup_(freep) char *tpm = NULL;
+	struct ctl_error error = { 0 };
+	json_t *document = NULL;
+	int exit;
+
+	if (!is_plan && (!restore_make_files(restore, &error) || !put_tpm(restore, &tpm, &error))) {
+		restore_give_up(restore, EXIT_FAILED);
+		return ctl_fail(import->ctl, &error);
+	}
+	ctl_keep_json(&document);
+	exit = definition_add_with(import->ctl, import->call, import->xml, more, &added);
+	ctl_keep_json(NULL);
+	if (added) {
+		json_object_set_new(answer, "not_set",
+				    restore_settings_apply(import->ctl, import->name, changes));
+		ctl_say("%s is restored from %s, and is off. %s", import->name,
+			restore->found.point->name, restore_old_guest);
+		if (is_copy(restore))
+			ctl_say("Its guest has the host name and the IP addresses of %s.",
+				restore->found.name);
+	} else if (!is_plan) {
+		restore_give_up(restore, exit);
+		if (tpm && exit == EXIT_FAILED)
+			unlink(tpm);
+	}
+	if (document && exit == EXIT_OK)
+		json_object_update(document, answer);
+	if (document)
+		ctl_print_json(document);
+	return exit;
+}
+
+int restore_as_vm(struct restore *restore)
+{
+	_cleanup_(json_decrefp) json_t *more = NULL, *changes = NULL;
+	struct import *import = &restore->import;
+	struct ctl_error error = { 0 };
+
+	if (!choose_name(restore, &error) || !make_definition(restore, &error))
+		return ctl_fail(import->ctl, &error);
+	if (!restore->tpm.len && !is_copy(restore) && strstr(import->xml, "<tpm"))
+		ctl_say("- the point has no state of its TPM: have the recovery key at hand");
+	changes = restore_settings_choose(restore->settings, is_copy(restore),
+					  !domain_path_on_volume(restore->found.point->path,
+								 import->home.volumes,
+								 import->home.volumes_n, NULL));
+	/* ha decides which definitions the cluster takes. */
+	more = json_pack("{s:s,s:b,s:b}", "wanted", "stopped", "keep_names", false, "ha",
+			 !field_is(restore->settings, "ha", "no"));
+	if (!definition_try_with(import->ctl, import->call, import->xml, more, &error))
+		return ctl_fail(import->ctl, &error);
+	return add_restored(restore, more, changes);
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/trial.h"
+
+#include <errno.h>
+#include <libvirt/libvirt-qemu.h>
+#include <libvirt/libvirt.h>
+#include <libvirt/virterror.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "clusterctl/backup/trial_files.h"
+#include "clusterctl/cli/exit_status.h"
+#include "clusterctl/cli/subprocess.h"
+#include "clusterctl/vm/libvirt_host.h"
+#include "domain/sandbox.h"
+#include "process/clock.h"
+
+enum {
+	LOOK_MS = 500,
+	PING_S = 5,
+	STEP_S = 600,                  /* after which a call of libvirt is taken to hang */
+	SCREEN_MAX = 32 * 1024 * 1024, /* the guest chooses the size of its screen */
+	SCREEN_CHUNK = 64 * 1024,
+};
+
+void trial_result_free(struct trial_result *result)
+{
+	buf_free(&result->screen);
+}
+
+static void give_up(int signal)
+{
+	static const char text[] = "clusterctl: libvirt of this node does not answer\n";
+
+	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+	_exit(EXIT_UNKNOWN);
+}
+
+static int libvirt_failed(const char *what, struct buf *why)
+{
+	buf_printf(why, "%s: %s", what, virGetLastErrorMessage());
+	return -EIO;
+}
+
+/* libvirt names the user of QEMU as the label "+UID:+GID". */
+static uid_t user_of_qemu(virConnectPtr connection)
+{
+	_cleanup_(freep) char *capabilities = virConnectGetCapabilities(connection);
+	const char *dac = capabilities ? strstr(capabilities, "<model>dac</model>") : NULL;
+	const char *label = dac ? strstr(dac, "'>+") : NULL;
+
+	return label ? (uid_t)strtoul(label + strlen("'>+"), NULL, 10) : 0;
+}
+
+/* A libvirt that restarts forgets to end the sandbox, so this takes a new connection. */
+static void end_sandbox(const char *uri)
+{
+	virConnectPtr connection = virConnectOpen(uri);
+	virDomainPtr domain = connection ? virDomainLookupByUUIDString(connection, SANDBOX_UUID)
+					 : NULL;
+
+	if (domain) {
+		virDomainDestroy(domain);
+		virDomainFree(domain);
+	}
+	if (connection)
+		virConnectClose(connection);
+}
+
+/* This node's own file may be a link, as /vmlinuz is. */
+static int copy_linked(const char *from, const char *to, struct buf *why)
+{
+	_cleanup_(freep) char *real = realpath(from, NULL);
+
+	return trial_files_copy(real ?: from, to, why);
+}
+
+static int copy_files(const struct trial *trial, struct buf *why)
+{
+	int r = trial->nvram ? trial_files_copy(trial->nvram, TRIAL_NVRAM, why) : 0;
+
+	if (!r && trial->kernel)
+		r = copy_linked(trial->kernel, TRIAL_KERNEL, why);
+	if (!r && trial->initrd)
+		r = copy_linked(trial->initrd, TRIAL_INITRD, why);
+	if (!r && trial->tpm)
+		r = trial_files_copy_tpm(trial->tpm, why);
+	return r;
+}
+
+static int prepare(const struct trial *trial, struct trial_files *files, uid_t user,
+		   struct buf *ret_xml, struct buf *why)
+{
+	_cleanup_(freep) struct sandbox_disk *disks =
+		mem_new_array(struct sandbox_disk, trial->disks_n);
+	const struct sandbox_files given = { disks, trial->disks_n, TRIAL_NVRAM, TRIAL_KERNEL,
+					     TRIAL_INITRD };
+	int r = trial_files_check_room(why) ?: copy_files(trial, why);
+
+	for (size_t i = 0; !r && i < trial->disks_n; i++) {
+		alarm(STEP_S);
+		disks[i].target = trial->disks[i].target;
+		r = trial_files_serve(files, trial->disks[i].image, user, &disks[i].socket, why);
+	}
+	return r ?: sandbox_write(trial->definition, strlen(trial->definition), &given, ret_xml,
+				  why);
+}
+
+static void take_screen(virDomainPtr domain, struct trial_result *result)
+{
+	virStreamPtr stream = virStreamNew(virDomainGetConnect(domain), 0);
+	_cleanup_(freep) char *type = stream ? virDomainScreenshot(domain, stream, 0, 0) : NULL;
+	struct buf *screen = &result->screen;
+	int n = -1;
+
+	while (type && screen->len <= SCREEN_MAX &&
+	       (n = virStreamRecv(stream, (char *)buf_reserve(screen, SCREEN_CHUNK),
+				  SCREEN_CHUNK)) > 0)
+		screen->len += (size_t)n;
+	if (type && (n != 0 || virStreamFinish(stream) < 0)) {
+		virStreamAbort(stream);
+		buf_free(screen);
+	}
+	result->screen_name = type && strcmp(type, "image/png") == 0 ? "screen.png" : "screen.ppm";
+	if (stream)
+		virStreamFree(stream);
+}
+
+static bool agent_answers(virDomainPtr domain)
+{
+	_cleanup_(freep) char *answer =
+		virDomainQemuAgentCommand(domain, "{\"execute\":\"guest-ping\"}", PING_S, 0);
+
+	return answer != NULL;
+}
+
+/* 1: the guest runs; 0: it has ended. */
+static int look_at_guest(virDomainPtr domain, struct buf *why)
+{
+	int state = 0, reason = 0;
+
+	if (virDomainGetState(domain, &state, &reason, 0) < 0)
+		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN
+			       ? 0
+			       : libvirt_failed("libvirt does not tell how the guest is", why);
+	if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR) {
+		buf_append_str(why, "the store could not be read, or the overlay not be written");
+		return -EIO;
+	}
+	return state != VIR_DOMAIN_SHUTOFF && state != VIR_DOMAIN_CRASHED;
+}
+
+static int watch(virDomainPtr domain, uint64_t timeout_ms, struct trial_result *result,
+		 struct buf *why)
+{
+	const uint64_t begin_ms = clock_ms();
+
+	for (;; clock_sleep(LOOK_MS)) {
+		bool answers;
+		int runs;
+
+		alarm(STEP_S);
+		answers = agent_answers(domain);
+		runs = answers ? 1 : trial_files_check_room(why) ?: look_at_guest(domain, why);
+		if (runs < 0)
+			return runs;
+		if (subprocess_interrupted()) {
+			buf_append_str(why, "the command was interrupted");
+			return -EINTR;
+		}
+		result->took_ms = clock_ms() - begin_ms;
+		result->end = answers ? TRIAL_ANSWERED : runs ? TRIAL_SILENT : TRIAL_ENDED;
+		if (result->end != TRIAL_SILENT)
+			return 0;
+		if (result->took_ms >= timeout_ms) {
+			take_screen(domain, result);
+			return 0;
+		}
+	}
+}
+
+static int boot(const struct trial *trial, struct trial_files *files, virConnectPtr connection,
+		struct trial_result *result, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	virDomainPtr domain;
+	int r = prepare(trial, files, user_of_qemu(connection), &xml, why);
+
+	if (r < 0)
+		return r;
+	domain = virDomainCreateXML(connection, buf_str(&xml), VIR_DOMAIN_START_AUTODESTROY);
+	if (!domain)
+		return libvirt_failed("libvirt does not start it here", why);
+	r = watch(domain, trial->timeout_ms, result, why);
+	virDomainFree(domain);
+	return r;
+}
+
+static int run_with_host(const struct trial *trial, struct trial_result *result, struct buf *why)
+{
+	_cleanup_(trial_files_closep) struct trial_files *files = NULL;
+	_cleanup_(host_closep) struct host *host = NULL;
+	int r = host_open(trial->libvirt_uri, &host, why) ?: trial_files_open(&files, why);
+
+	if (r < 0)
+		return r;
+	end_sandbox(trial->libvirt_uri);
+	r = boot(trial, files, host_connection(host), result, why);
+	end_sandbox(trial->libvirt_uri);
+	return r;
+}
+
+int trial_run(const struct trial *trial, struct trial_result *ret, struct buf *why)
+{
+	struct trial_result result = { 0 };
+	int r;
+
+	signal(SIGALRM, give_up);
+	alarm(STEP_S);
+	subprocess_hold_signals();
+	r = run_with_host(trial, &result, why);
+	subprocess_let_signals();
+	alarm(0);
+	/* Everything is cleaned up, and whoever has interrupted this wants no further trial. */
+	if (r == -EINTR)
+		raise(SIGTERM);
+	if (r == 0)
+		*ret = result;
+	return r;
+}

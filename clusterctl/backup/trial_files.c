@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/trial_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "backup/file.h"
+#include "base/mem.h"
+#include "domain/sandbox.h"
+#include "process/clock.h"
+#include "process/run.h"
+
+/* QEMU chooses this place for the overlays of --snapshot. */
+#define OVERLAYS "/var/tmp"
+#define TPM_ROOT "/var/lib/libvirt/swtpm"
+#define TPM_HOME TPM_ROOT "/" SANDBOX_UUID
+#define TPM_STATE TPM_HOME "/tpm2"
+
+enum {
+	COPY_MAX_MIB = 256,
+	RESERVE_MIB = 1024,
+	SERVE_MS = 120000,
+	ERRORS_MAX = 1024,
+};
+
+struct server {
+	struct running *process;
+	char *socket;
+};
+
+struct trial_files {
+	int lock;
+	struct server *servers;
+	size_t servers_n;
+};
+
+static int cannot(const char *verb, const char *path, struct buf *why)
+{
+	int error = errno;
+
+	buf_printf(why, "%s cannot be %s: %s", path, verb, strerror(error));
+	return -error;
+}
+
+static void empty_directory(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	DIR *directory = fd < 0 ? NULL : fdopendir(fd);
+	const struct dirent *entry;
+
+	if (!directory)
+		return;
+	while ((entry = readdir(directory)))
+		unlinkat(fd, entry->d_name, 0);
+	closedir(directory);
+}
+
+static void remove_copies(void)
+{
+	empty_directory(TRIAL_DIRECTORY);
+	empty_directory(TPM_STATE);
+	rmdir(TPM_STATE);
+	rmdir(TPM_HOME);
+}
+
+/* Other users can pass through it, whatever the umask is. */
+static int make_passage(const char *path, struct buf *why)
+{
+	if (mkdir(path, 0711) == 0 ? chmod(path, 0711) < 0 : errno != EEXIST)
+		return cannot("made", path, why);
+	return 0;
+}
+
+int trial_files_open(struct trial_files **ret, struct buf *why)
+{
+	int r = make_passage(TRIAL_DIRECTORY, why), lock;
+
+	if (r < 0)
+		return r;
+	lock = open(TRIAL_DIRECTORY, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (lock < 0)
+		return cannot("opened", TRIAL_DIRECTORY, why);
+	if (flock(lock, LOCK_EX | LOCK_NB) < 0) {
+		close(lock);
+		buf_append_str(why, "this node boots another backup; wait, or use another node");
+		return -EBUSY;
+	}
+	remove_copies();
+	*ret = mem_new(struct trial_files);
+	(*ret)->lock = lock;
+	return 0;
+}
+
+void trial_files_close(struct trial_files *files)
+{
+	for (size_t i = 0; i < files->servers_n; i++) {
+		run_drop(files->servers[i].process);
+		free(files->servers[i].socket);
+	}
+	remove_copies();
+	close(files->lock);
+	free(files->servers);
+	free(files);
+}
+
+int trial_files_copy(const char *from, const char *to, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf content = { 0 };
+	int r = backup_file_read(from, (size_t)COPY_MAX_MIB << 20, &content);
+
+	if (r == -EFBIG)
+		return backup_fail(why, r, "%s has more than %d MiB", from, COPY_MAX_MIB);
+	if (r < 0)
+		return backup_fail(why, r, "%s cannot be read: %s", from, strerror(-r));
+	r = backup_file_write(to, buf_str(&content), content.len);
+	return r < 0 ? backup_fail(why, r, "%s cannot be made: %s", to, strerror(-r)) : 0;
+}
+
+int trial_files_copy_tpm(const char *from, struct buf *why)
+{
+	int r = make_passage(TPM_ROOT, why) ?: make_passage(TPM_HOME, why)
+					     ?: make_passage(TPM_STATE, why);
+
+	return r ?: trial_files_copy(from, TPM_STATE "/tpm2-00.permall", why);
+}
+
+static int explain_server(struct server *server, struct buf *why)
+{
+	struct run_result result = { 0 };
+
+	run_finish(steal_ptr(server->process), NULL, 0, 1, &result);
+	buf_printf(why, "qemu-nbd does not serve its disk: %.*s",
+		   (int)strcspn(buf_str(&result.errors), "\n"), buf_str(&result.errors));
+	if (!result.errors.len)
+		buf_append_str(why, "it has not answered in time");
+	run_result_free(&result);
+	return -EIO;
+}
+
+int trial_files_serve(struct trial_files *files, const char *image, uid_t user,
+		      const char **ret_socket, struct buf *why)
+{
+	_cleanup_(freep) char *pid_file = mem_printf(TRIAL_DIRECTORY "/%zu.pid", files->servers_n);
+	_cleanup_(argv_free) struct argv words = { 0 };
+	const struct run run = { .argv = &words, .errors_max = ERRORS_MAX, .is_private = true,
+				 .death_signal = SIGKILL };
+	const uint64_t end_ms = clock_ms() + SERVE_MS;
+	struct server *server;
+	int r;
+
+	files->servers = mem_resize(files->servers, files->servers_n + 1, sizeof(*server));
+	server = &files->servers[files->servers_n];
+	*server = (struct server){ 0 };
+	server->socket = mem_printf(TRIAL_DIRECTORY "/%zu.sock", files->servers_n++);
+	argv_add_all(&words, "qemu-nbd", "--snapshot", "--persistent", "--format=qcow2", "--socket",
+		     server->socket, "--pid-file", pid_file, "--", image, NULL);
+	r = run_start(&run, &server->process);
+	if (r < 0) {
+		errno = -r;
+		return cannot("started", "qemu-nbd", why);
+	}
+	/* qemu-nbd writes that file when it has opened the image and listens. */
+	while (access(pid_file, F_OK) < 0) {
+		if (clock_ms() > end_ms)
+			return explain_server(server, why);
+		clock_sleep(20);
+	}
+	if (chown(server->socket, user, (gid_t)-1) < 0)
+		return cannot("given to QEMU's user", server->socket, why);
+	*ret_socket = server->socket;
+	return 0;
+}
+
+int trial_files_check_room(struct buf *why)
+{
+	struct statvfs room;
+
+	if (statvfs(OVERLAYS, &room) < 0)
+		return cannot("used", OVERLAYS, why);
+	if ((uint64_t)room.f_bavail * room.f_frsize >= (uint64_t)RESERVE_MIB << 20)
+		return 0;
+	buf_printf(why, OVERLAYS " takes what the guest writes, and has less than %d MiB free",
+		   RESERVE_MIB);
+	return -ENOSPC;
+}

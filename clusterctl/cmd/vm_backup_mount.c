@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm backup mount, vm backup unmount: the guest's files of a point. */
+#include <errno.h>
+#include <string.h>
+
+#include "backup/chain.h"
+#include "clusterctl/backup/find_point.h"
+#include "clusterctl/backup/guest_mount.h"
+#include "clusterctl/cli/subprocess.h"
+#include "clusterctl/commands/commands.h"
+
+static int refuse(struct ctl *ctl, enum ctl_exit exit, const char *code, const char *text)
+{
+	struct ctl_error error = ctl_error_make(exit, code, "%s", text);
+
+	return ctl_fail(ctl, &error);
+}
+
+static int mount_point(struct ctl *ctl, const struct backup_point *point, const char *directory,
+		       struct buf *why)
+{
+	_cleanup_(argv_free) struct argv images = { 0 };
+	int r = backup_chain_check(point, why);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < point->n_disks; i++) {
+		_cleanup_(freep) char *image = backup_point_image_path(point,
+								       point->disks[i].target);
+
+		argv_add(&images, image);
+	}
+	if (ctl->live)
+		ctl_say("libguestfs looks at the disks of %s …", point->name);
+	/* The process that keeps the mount would keep the connection, too. */
+	ctl_disconnect(ctl);
+	return guest_mount_begin(&(struct guest_mount){ (const char *const *)images.items,
+							images.count, directory,
+							cli_value(ctl->call, "filesystem") },
+				 why);
+}
+
+int cmd_vm_backup_mount(struct ctl *ctl, const struct cli_call *call)
+{
+	const char *filesystem = cli_value(call, "filesystem");
+	_cleanup_(found_point_free) struct found_point found = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *directory = NULL;
+	struct find_query query = find_query_of(call);
+	struct ctl_error error = { 0 };
+
+	if (call->words_n < 2)
+		return refuse(ctl, EXIT_USAGE, "invalid",
+			      "DIR is missing: name an empty directory for the guest's files");
+	if (call->words_n == 2)
+		query.point = NULL;
+	/* guestmount takes what follows a colon for options of the mount. */
+	if (filesystem && (strncmp(filesystem, "/dev/", 5) != 0 || strchr(filesystem, ':')))
+		return refuse(ctl, EXIT_USAGE, "invalid",
+			      "--filesystem is a device like /dev/sda1 or /dev/vg0/home");
+	if (!subprocess_is_there("guestmount"))
+		return refuse(ctl, EXIT_FAILED, "not-ready",
+			      "guestmount reads the guest's file systems, and is not on this "
+			      "node: apt install guestmount");
+	if (guest_mount_check_directory(cli_word(call, call->words_n - 1), &directory, &why) < 0)
+		return refuse(ctl, EXIT_FAILED, "invalid", buf_str(&why));
+	if (!find_point(ctl, &query, &found, &error))
+		return ctl_fail(ctl, &error);
+	if (mount_point(ctl, found.point, directory, &why) < 0)
+		return refuse(ctl, EXIT_FAILED, "failed", buf_str(&why));
+	if (ctl->json)
+		return ctl_print_json(json_pack("{s:s,s:o?,s:o?}", "vm", found.name, "point",
+						json_string(found.point->name), "directory",
+						json_string(directory)));
+	ctl_say("%s has the files of %s from %s, until: clusterctl vm backup unmount %s", directory,
+		found.name, found.point->name, directory);
+	return EXIT_OK;
+}
+
+int cmd_vm_backup_unmount(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int r = guest_mount_end(cli_word(call, 0), &why);
+
+	if (r < 0)
+		return refuse(ctl, r == -EPERM ? EXIT_DENIED : EXIT_FAILED,
+			      r == -EPERM ? "denied" : r == -EBUSY ? "busy" : "failed",
+			      buf_str(&why));
+	if (ctl->json)
+		return ctl_print_json(json_pack("{s:o?}", "directory",
+						json_string(cli_word(call, 0))));
+	return EXIT_OK;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm backup now and cancel. */
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/report/change.h"
+
+int cmd_vm_backup_now(struct ctl *ctl, const struct cli_call *call)
+{
+	const struct change change = { .name = cli_word(call, 0), .done = "%s is backed up" };
+
+	return change_run(ctl,
+			  json_pack("{s:s,s:s,s:b,s:b}", "do", "vm-backup", "name", change.name,
+				    "freeze", !cli_has(call, "no-freeze"), "full",
+				    cli_has(call, "full")),
+			  &change);
+}
+
+int cmd_vm_backup_cancel(struct ctl *ctl, const struct cli_call *call)
+{
+	const struct change change = { .name = cli_word(call, 0), .cancels = true,
+				       .done = "the backup of %s is cancelled" };
+
+	return change_run(
+		ctl,
+		json_pack("{s:s,s:s,s:b}", "do", "vm-backup", "name", change.name, "cancel", true),
+		&change);
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm backup restore: chooses the way of restoring. */
+#include "clusterctl/backup/restore.h"
+#include "clusterctl/commands/commands.h"
+
+/* Why the options do not go together; NULL: they do. */
+static const char *options_conflict(const struct cli_call *call)
+{
+	bool in_place = cli_has(call, "in-place"), to = cli_has(call, "to");
+
+	if (cli_has(call, "as") + in_place + to > 1)
+		return "--as, --in-place and --to are three ways of restoring: choose one";
+	if (to && !cli_has(call, "disk"))
+		return "--to writes one disk: say with --disk TARGET which";
+	if (to && cli_has(call, "volume"))
+		return "--volume is not for this: --to says where the file goes";
+	if (cli_has(call, "disk") && !in_place && !to)
+		return "--disk goes with --in-place, or with --to FILE";
+	return NULL;
+}
+
+int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(restore_close) struct restore restore = { 0 };
+	struct ctl_error error = { 0 };
+
+	if (options_conflict(call))
+		error = ctl_error_make(EXIT_USAGE, "invalid", "%s", options_conflict(call));
+	if (error.text || !restore_open(&restore, ctl, call, &error))
+		return ctl_fail(ctl, &error);
+	if (cli_has(call, "to"))
+		return restore_to_file(&restore);
+	return cli_has(call, "in-place") ? restore_in_place(&restore) : restore_as_vm(&restore);
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm backup verify: of one point, or of the newest one of each VM that is due. */
+#include <stdio.h>
+
+#include "backup/file.h"
+#include "clusterctl/backup/find_point.h"
+#include "clusterctl/backup/verify.h"
+#include "clusterctl/backup/verify_due.h"
+#include "clusterctl/cli/table.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "process/clock.h"
+
+struct subject {
+	struct found_point found;
+	struct backup_catalogue all; /* of its VM in that store */
+};
+
+static void subject_free(struct subject *subject)
+{
+	backup_catalogue_free(&subject->all);
+	found_point_free(&subject->found);
+}
+
+static bool subject_find(struct ctl *ctl, const struct find_query *query, struct subject *ret,
+			 struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *vm_path = NULL;
+	int r;
+
+	if (!find_point(ctl, query, &ret->found, ret_error))
+		return false;
+	vm_path = backup_path_above(ret->found.point->path);
+	r = backup_catalogue_read(vm_path, &ret->all, &why);
+	if (r < 0)
+		*ret_error = store_error(r, &why);
+	return r == 0;
+}
+
+/* *ret is the row for --json. Without that option, it is printed at once. */
+static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_t **ret,
+			   struct ctl_error *ret_error)
+{
+	const struct backup_point *point = subject->found.point;
+	_cleanup_(freep) char *text = NULL;
+
+	if (cli_has(ctl->call, "plan"))
+		*ret = json_pack("{s:s,s:s,s:n}", "result", "planned", "text",
+				 "it would be verified", "screenshot");
+	else if (!verify_point(ctl, point, &subject->all, cli_has(ctl->call, "sums"), ret,
+			       ret_error))
+		return false;
+	json_object_set_new(*ret, "vm", json_string(subject->found.name));
+	json_object_set_new(*ret, "point", json_string(point->name));
+	text = table_clean(field_text(*ret, "text"));
+	if (!ctl->json)
+		printf("%s %s: %s: %s\n", field_text(*ret, "vm"), field_text(*ret, "point"),
+		       field_text(*ret, "result"), text);
+	fflush(stdout);
+	return true;
+}
+
+static int verify_one(struct ctl *ctl)
+{
+	const struct find_query query = find_query_of(ctl->call);
+	_cleanup_(subject_free) struct subject subject = { 0 };
+	struct ctl_error error = { 0 };
+	json_t *row = NULL;
+	int exit;
+
+	if (!subject_find(ctl, &query, &subject, &error) ||
+	    !subject_verify(ctl, &subject, &row, &error))
+		return ctl_fail(ctl, &error);
+	exit = field_is(row, "result", "failed")    ? EXIT_FAILED
+	       : field_is(row, "result", "unknown") ? EXIT_UNKNOWN
+						    : EXIT_OK;
+	if (ctl->json)
+		return ctl_print_json(row) ?: exit;
+	json_decref(row);
+	return exit;
+}
+
+/* ---------------------------------------------------------------- those that are due */
+
+static bool subject_is_due(const struct subject *subject, bool is_leader)
+{
+	uint64_t oldest_ms = subject->found.point->at_ms;
+
+	for (size_t i = 0; i < subject->all.n; i++)
+		if (!subject->all.points[i]->flaw && subject->all.points[i]->at_ms < oldest_ms)
+			oldest_ms = subject->all.points[i]->at_ms;
+	return verify_is_due(verify_last_boot_ms(&subject->all), oldest_ms, clock_wall_ms(),
+			     is_leader);
+}
+
+/* NULL: it is not due. The store is read only now, since another node may have been at work. */
+static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
+{
+	const struct find_query query = { .name = field_text(vm, "uuid"),
+					  .from = cli_value(ctl->call, "from") };
+	_cleanup_(subject_free) struct subject subject = { 0 };
+	struct ctl_error error = { 0 };
+	json_t *row = NULL;
+
+	/* A cluster without backups has no store to be asked. */
+	if (!query.from && !json_is_object(json_object_get(json_object_get(vm, "backup"), "last")))
+		return NULL;
+	if (subject_find(ctl, &query, &subject, &error) &&
+	    (!subject_is_due(&subject, is_leader) || subject_verify(ctl, &subject, &row, &error)))
+		return row;
+	if (error.exit != EXIT_NO_SUCH || !query.from) {
+		ctl_say("%s is not verified: %s", field_text(vm, "name"), error.text);
+		row = json_pack("{s:s,s:o?,s:n,s:s,s:n}", "result", "not-tried", "text",
+				json_string(error.text), "screenshot", "vm", field_text(vm, "name"),
+				"point");
+	}
+	ctl_error_free(&error);
+	return row;
+}
+
+static int verify_due(struct ctl *ctl)
+{
+	_cleanup_(json_decrefp) json_t *status = NULL, *vms = NULL, *rows = json_array();
+	struct ctl_error error = { 0 };
+	int exit = EXIT_OK;
+	const json_t *vm;
+	bool is_leader;
+	size_t i;
+
+	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error) ||
+	    !ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
+		return ctl_fail(ctl, &error);
+	is_leader = field_number(json_object_get(status, "standing"), "leader") ==
+		    field_number(json_object_get(status, "node"), "id");
+	json_array_foreach(vms, i, vm) {
+		json_t *row = verify_if_due(ctl, vm, is_leader);
+
+		/* A guest without an agent is unknown each week, which must not hide failures. */
+		if (field_is(row, "result", "failed") || field_is(row, "result", "not-tried"))
+			exit = EXIT_FAILED;
+		if (row)
+			json_array_append_new(rows, row);
+	}
+	if (ctl->json)
+		return ctl_print_json(json_incref(rows)) ?: exit;
+	if (json_array_size(rows) == 0)
+		ctl_say("nothing to do: no backup is due on this node");
+	return exit;
+}
+
+int cmd_vm_backup_verify(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error;
+
+	/* --timeout is the guest's time, and not that of the whole command. */
+	ctl->end_ms = 0;
+	if (!cli_has(call, "due"))
+		return verify_one(ctl);
+	if (!cli_word(call, 0) && !cli_has(call, "sums"))
+		return verify_due(ctl);
+	error = ctl_error_make(EXIT_USAGE, "invalid", "--due boots a point of each VM that is "
+			       "due: leave out %s", cli_word(call, 0) ?: "--sums");
+	return ctl_fail(ctl, &error);
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/report/vm_backup.h"
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/report/show.h"
+#include "process/clock.h"
+
+bool vm_backup_is_used(const json_t *vm)
+{
+	const json_t *backup = json_object_get(vm, "backup");
+
+	return *field_text(backup, "schedule") || json_is_object(json_object_get(backup, "last"));
+}
+
+/* "3 h ago", for free(). */
+static char *point_age(const json_t *point)
+{
+	json_int_t minutes = ((json_int_t)clock_wall_ms() - field_number(point, "at_ms")) / 60000;
+
+	if (minutes < 2 * 60)
+		return mem_printf("%d min ago", minutes < 0 ? 0 : (int)minutes);
+	if (minutes < 2 * 24 * 60)
+		return mem_printf("%d h ago", (int)(minutes / 60));
+	return mem_printf("%" JSON_INTEGER_FORMAT " days ago", minutes / (24 * 60));
+}
+
+void vm_backup_cell(struct table *table, const json_t *vm)
+{
+	const json_t *backup = json_object_get(vm, "backup"),
+		     *last = json_object_get(backup, "last");
+	_cleanup_(freep) char *age = json_is_object(last) ? point_age(last) : NULL;
+
+	table_cell_toned(table, field_true(backup, "overdue") ? TABLE_WARN : TABLE_PLAIN,
+			 age ? age : vm_backup_is_used(vm) ? "none yet" : "");
+}
+
+static void line_of_job(struct table *table, const json_t *job)
+{
+	json_int_t total = field_number(job, "total");
+	const char *node = field_text(job, "node_name");
+	_cleanup_(freep) char *part =
+		total > 0 && field_is(job, "state", "copying")
+			? mem_printf(", %d %%",
+				     (int)((double)field_number(job, "done") * 100 / (double)total))
+			: mem_strdup("");
+
+	show_linef(table, "backup job", "%s%s%s%s", field_text(job, "state"), *node ? " on " : "",
+		   node, part);
+}
+
+void vm_backup_lines(struct table *table, const json_t *vm)
+{
+	const json_t *backup = json_object_get(vm, "backup"),
+		     *last = json_object_get(backup, "last");
+	_cleanup_(freep) char *age = json_is_object(last) ? point_age(last) : NULL;
+	const char *schedule = field_text(backup, "schedule");
+
+	if (!json_is_object(backup))
+		return;
+	show_line(table, "backup", *schedule ? schedule : "no");
+	show_line(table, "backup_to", field_text(backup, "store"));
+	show_line(table, "backup_keep", field_text(backup, "keep"));
+	if (age)
+		show_linef(table, "last backup", "%s, %s", age, field_text(last, "point"));
+	else
+		show_line(table, "last backup", "none yet");
+	if (json_is_object(json_object_get(backup, "job")))
+		line_of_job(table, json_object_get(backup, "job"));
+}

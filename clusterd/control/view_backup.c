@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/view_backup.h"
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "base/retention.h"
+#include "base/text.h"
+#include "clusterd/core/backup/backup.h"
+#include "clusterd/core/backup/schedule.h"
+#include "messages/backup.h"
+
+static const struct view_field point_fields[] = {
+	{ "point", TEXT, "its directory below the store" },
+	{ "at_ms", NUMBER, "the moment that it shows" },
+	{ "kind", WORD, "whether all was copied, compared, or known from a bitmap of changes" },
+	{ "frozen", BOOLEAN, "the guest's file systems were frozen for it" },
+	{ "read_bytes", NUMBER, "read from the VM's disks" },
+	{ "stored_bytes", NUMBER, "written to the store" },
+	{ 0 },
+};
+static const struct view_table point_table = { "Point of a backup", &wire__backup_point__descriptor,
+					       point_fields };
+
+static const struct view_field job_fields[] = {
+	{ "id", NUMBER, "its number" },
+	{ "op", NUMBER, "the id of its operation" },
+	{ "state", WORD, "how far it is" },
+	{ "since_ms", NUMBER, "when that began" },
+	{ "node", NUMBER, "the id of the node that writes to the store; 0: none yet" },
+	{ "node_name", NODE_NAME, "that node's name", .from = "node" },
+	{ "done", NUMBER, "bytes that are copied" },
+	{ "total", NUMBER, "of how many; 0: not known yet" },
+	{ 0 },
+};
+static const struct view_table job_table = { "Job of a backup", &wire__backup_job__descriptor,
+					     job_fields };
+
+static json_t *view_backup_store(const struct view *view)
+{
+	const Wire__Volume *store = backup_store(view->source->state, view->whole->record);
+
+	return view_text(store ? store->name : "");
+}
+
+static json_t *view_backup_keep(const struct view *view)
+{
+	const Wire__VmBackup *backup = view->record;
+
+	return view_text(*backup->keep ? backup->keep : RETENTION_DEFAULT);
+}
+
+static json_t *view_backup_overdue(const struct view *view)
+{
+	return json_boolean(backup_overdue_ms(view->whole->record, view->source->wall_ms));
+}
+
+static const struct view_field backup_fields[] = {
+	{ "schedule", TEXT, "when (`backup`); `\"\"`: only when asked" },
+	{ "store", TEXT, "the volume that its next backup goes to (`backup_to`)",
+	  view_backup_store },
+	{ "keep", TEXT, "how many are kept (`backup_keep`)", view_backup_keep },
+	{ "last", OBJECT, "the last good one that was made; `null`: none", .of = &point_table },
+	{ "overdue", BOOLEAN, "that is older than twice its interval", view_backup_overdue },
+	{ "problem", TEXT, "what went wrong in the last job; `\"\"`: nothing", .from = "text" },
+	{ "job", OBJECT, "the one under way; `null`: none", .of = &job_table },
+	{ 0 },
+};
+const struct view_table view_backup_table = { "Backups of a VM", &wire__vm_backup__descriptor,
+					      backup_fields };
+
+/* NULL: it is not. */
+static char *overdue_text(const struct view_source *source, const Wire__Vm *vm)
+{
+	uint64_t ms = backup_overdue_ms(vm, source->wall_ms);
+	char time[TEXT_QUANTITY_SIZE];
+
+	if (!ms)
+		return NULL;
+	return mem_printf(MSG_BACKUP_OVERDUE, vm->name, text_format_ms(time, ms - ms % MINUTE_MS),
+			  vm->name);
+}
+
+void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json_t *list)
+{
+	_cleanup_(freep) char *text = overdue_text(source, vm);
+
+	if (text)
+		json_array_append_new(list, view_text(text));
+	if (vm->backup && *vm->backup->text)
+		json_array_append_new(list, view_text(vm->backup->text));
+}
+
+void view_backup_list_overdue(const struct view_source *source, const Wire__Vm *vm, json_t *list)
+{
+	_cleanup_(freep) char *text = overdue_text(source, vm);
+
+	if (text)
+		json_array_append_new(list,
+				      json_pack("{s:s,s:s}", "name", vm->name, "reason", text));
+}

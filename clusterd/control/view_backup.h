@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CONTROL_VIEW_BACKUP_H
+#define CLUSTERD_CONTROL_VIEW_BACKUP_H
+
+/* The operator's view of a VM's backups. */
+
+#include "clusterd/control/view.h"
+
+extern const struct view_table view_backup_table;
+
+/* Appends a sentence if the VM's backup is overdue, and one if the last has failed. */
+void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json_t *list);
+/* Appends its name and the reason if it is overdue. */
+void view_backup_list_overdue(const struct view_source *source, const Wire__Vm *vm, json_t *list);
+
+#endif

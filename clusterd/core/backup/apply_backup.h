@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CORE_BACKUP_APPLY_BACKUP_H
+#define CLUSTERD_CORE_BACKUP_APPLY_BACKUP_H
+
+/* The changes and refusals by which backups (backup.h) take part in other commands. */
+
+#include "clusterd/core/state/apply_context.h"
+
+/* apply_job.c: the VM's snapshot is not taken; the job fails if that was its own. */
+void apply_backup_not_taken(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
+			    const char *why);
+/* The VM's job ends at once, if it has one. */
+void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why);
+
+/* apply_policy.c: the settings backup, backup_to and backup_keep. */
+bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value);
+bool apply_vm_set_backup_to(struct apply *apply, Wire__Vm *vm, const char *value);
+bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *value);
+/* The VM's record of backups, made if it has none. */
+Wire__VmBackup *apply_backup_record(Wire__Vm *vm);
+/* Can the volume be a store? Nothing is against one that is not to be. */
+bool apply_store_may_add(struct apply *apply, const Wire__Volume *given);
+/* The volume is about to be removed: refuses if VMs need it, else none names it any more. */
+bool apply_store_release(struct apply *apply, const Wire__Volume *volume);
+/* Refuses hardware that writes to a store. */
+bool apply_stores_spared(struct apply *apply, const Wire__Essence *essence);
+
+#endif

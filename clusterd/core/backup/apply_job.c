@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The job that backs a VM up, from the request to its end (backup.h). */
+#include "clusterd/core/backup/apply_backup.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterd/core/backup/backup.h"
+#include "clusterd/core/vm/snapshot/apply_private.h"
+#include "messages/backup.h"
+#include "messages/vm.h"
+#include "wire/message.h"
+
+#define OUTCOME(x) WIRE__OPERATION__OUTCOME__##x
+#define STEP(x) WIRE__BACKUP_STEP__WHAT__##x
+#define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
+
+static void job_move_to(struct apply *apply, Wire__BackupJob *job, Wire__BackupJob__State state)
+{
+	job->state = state;
+	job->since_ms = apply->command->time_ms;
+}
+
+/* ------------------------------------------------------------------ the end */
+
+static void note_failure(struct apply *apply, Wire__Vm *vm, const char *text)
+{
+	Wire__VmBackup *backup = apply_backup_record(vm);
+
+	backup->failures++;
+	backup->failed_ms = apply->command->time_ms;
+	record_text(&backup->text, text);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
+}
+
+static void job_conclude(struct apply *apply, Wire__BackupJob *job,
+			 Wire__Operation__Outcome outcome, const char *text)
+{
+	job->outcome = outcome;
+	record_text(&job->text, text);
+	job_move_to(apply, job, BACKUP_STATE(MERGING));
+}
+
+static void job_fail(struct apply *apply, Wire__Vm *vm, const char *why)
+{
+	Wire__BackupJob *job = backup_job(vm);
+	bool has_point = job->state == BACKUP_STATE(AFTER);
+	_cleanup_(freep) char *text = has_point
+		? mem_printf(MSG_BACKUP_AFTER_FAILED, job->draft->point, why)
+		: mem_printf(MSG_BACKUP_JOB_FAILED, why);
+
+	note_failure(apply, vm, text);
+	/* Another point would not mend the program. */
+	if (has_point)
+		vm->backup->failures = 0;
+	job_conclude(apply, job, OUTCOME(FAILED), text);
+}
+
+static void job_end(struct apply *apply, Wire__Vm *vm)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (apply_op_running(apply, job->op))
+		apply_op_end(apply, job->op, job->outcome, "%s", job->text);
+	record_message((ProtobufCMessage **)&vm->backup->job, NULL);
+}
+
+void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (!job)
+		return;
+	if (job->state != BACKUP_STATE(MERGING))
+		job_conclude(apply, job, OUTCOME(CANCELLED), why);
+	job_end(apply, vm);
+}
+
+/* ------------------------------------------------------------------ requests */
+
+static bool some_node_fits(struct apply *apply, const Wire__Vm *vm, const Wire__Volume *store)
+{
+	for (uint32_t node = 1; node <= 64; node++)
+		if (backup_node_fits(apply->state, vm, store, node))
+			return true;
+	return REFUSED(NOT_READY, MSG_BACKUP_NO_NODE, store->name, store->name);
+}
+
+static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *ask)
+{
+	const Wire__Volume *store = backup_store(apply->state, vm);
+	Wire__BackupJob *job;
+
+	if (backup_job(vm))
+		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
+	if (!store)
+		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);
+	/* By its schedule it gets a job anyway, whose failure people are told of. */
+	if (!ask->due_ms && vm->is_template)
+		return REFUSED(WRONG_STATE, MSG_BACKUP_TEMPLATE, vm->name);
+	if (!ask->due_ms && state_cluster(apply->state)->halt)
+		return REFUSED(WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
+	if (!ask->due_ms && !some_node_fits(apply, vm, store))
+		return false;
+	job = apply_backup_record(vm)->job = wire_new(&wire__backup_job__descriptor);
+	if (ask->due_ms && ask->due_ms != vm->backup->served_ms) {
+		vm->backup->served_ms = ask->due_ms;
+		vm->backup->failures = 0;
+	}
+	job->id = apply->index;
+	job->store = store->id;
+	job->freeze = !ask->no_freeze;
+	job->full = ask->full;
+	job->op = apply->op = apply_op_begin(apply, WIRE__OPERATION__KIND__BACKUP, vm, vm->owner, 0,
+					     ask->due_ms ? MSG_BACKUP_BY_SCHEDULE
+							 : apply->command->who);
+	job_move_to(apply, job, BACKUP_STATE(WAITING));
+	return true;
+}
+
+static bool ask_cancel(struct apply *apply, Wire__Vm *vm)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (!job)
+		return REFUSED(WRONG_STATE, MSG_BACKUP_NONE_UNDER_WAY, vm->name);
+	apply->op = job->op;
+	if (job->state == BACKUP_STATE(MERGING)) {
+		job_end(apply, vm);
+		return true;
+	}
+	vm->backup->failures = 0;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_BACKUP_CANCELLED_BY,
+		       apply->command->who);
+	job_conclude(apply, job, OUTCOME(CANCELLED), MSG_BACKUP_CANCELLED);
+	return true;
+}
+
+void apply_backup_ask(struct apply *apply)
+{
+	const Wire__BackupAsk *ask = apply->command->backup_ask;
+	Wire__Vm *vm = apply_edit_vm_named(apply, ask->name);
+
+	if (!vm || !(ask->cancel ? ask_cancel(apply, vm) : ask_begin(apply, vm, ask)))
+		return;
+	apply->id = vm->id;
+	apply_commit(apply, vm);
+}
+
+/* ------------------------------------------------------------------ steps of the leader */
+
+/* Each of the steps returns false if it does not fit the record, and has changed nothing then. */
+
+/* Two proposals may be on their way at once. */
+static bool has_place(struct apply *apply, const Wire__Vm *vm, uint32_t node)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+	uint64_t on_store = 0;
+
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__BackupJob *other =
+			backup_job(state_at(apply->state, WIRE__TABLE__TABLE_VM, i));
+
+		if (!backup_is_at_work(other) || other->id == job->id)
+			continue;
+		if (other->node == node)
+			return false;
+		on_store += other->store == job->store && backup_writes(other);
+	}
+	return backup_node_fits(apply->state, vm, backup_job_store(apply->state, job), node) &&
+	       (backup_is_at_work(job) ||
+		on_store < state_setting_number(apply->state, SET_BACKUP_PARALLEL));
+}
+
+/* The refusal of a request that apply has made itself, for free(); the command is not refused. */
+static char *take_refusal(struct apply *apply)
+{
+	char *text = mem_strdup(apply->text);
+
+	apply->code = WIRE__VERDICT__CODE__OK;
+	*apply->text = '\0';
+	return text;
+}
+
+static bool step_take(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
+{
+	Wire__BackupJob *job = backup_job(vm);
+	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = NULL;
+	_cleanup_(freep) char *why = NULL;
+
+	if (job->state != BACKUP_STATE(WAITING) || !step->snapshot ||
+	    backup_vm_is_busy(apply->state, vm) || !has_place(apply, vm, step->node) ||
+	    step->digest != snapshots_digest(vm))
+		return false;
+	snapshot = wire_dup(&step->snapshot->base);
+	snapshot->backup = job->id;
+	snapshot->frozen = job->freeze;
+	if (apply_snapshots_may_ask(apply, vm, step->digest) &&
+	    apply_snapshots_take(apply, vm, snapshot)) {
+		job->node = step->node;
+		job->turns = 1;
+		job_move_to(apply, job, BACKUP_STATE(SNAPSHOT));
+		return true;
+	}
+	why = take_refusal(apply);
+	job_fail(apply, vm, why);
+	return true;
+}
+
+static bool step_name(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (!backup_is_at_work(job) || job->node == step->node || !has_place(apply, vm, step->node))
+		return false;
+	if (job->turns++ >= BACKUP_TURNS_MAX) {
+		job_fail(apply, vm, MSG_BACKUP_NODES_FAIL);
+		return true;
+	}
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_BACKUP_OTHER_NODE,
+		       node_name(apply->state, step->node), node_name(apply->state, job->node));
+	job->node = step->node;
+	job->done = job->total = 0;
+	return true;
+}
+
+static bool step_merge(struct apply *apply, Wire__Vm *vm)
+{
+	Wire__VmSnapshot *spent = backup_spent_snapshot(vm);
+	Wire__BackupJob *job = backup_job(vm);
+	_cleanup_(freep) char *why = NULL;
+
+	if (!spent || backup_vm_is_busy(apply->state, vm))
+		return false;
+	/* A job that waits tries once to get an earlier one's snapshot out of its way. */
+	if (job && job->state == BACKUP_STATE(WAITING))
+		job->turns++;
+	if (apply_snapshots_may_ask(apply, vm, snapshots_digest(vm)) &&
+	    apply_snapshots_remove(apply, vm, spent))
+		return true;
+	why = take_refusal(apply);
+	if (!spent->stalled)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_BACKUP_SNAPSHOT_STAYS,
+			       spent->name, why);
+	spent->stalled = true;
+	record_text(&spent->text, why);
+	return true;
+}
+
+/* ------------------------------------------------------------------ reports of the job's node */
+
+static void job_succeed(struct apply *apply, Wire__BackupJob *job)
+{
+	_cleanup_(freep) char *text = mem_strdup(job->text);
+
+	job_conclude(apply, job, OUTCOME(DONE), text);
+}
+
+/* A step that was done may have found damage, or left something out. The job keeps the last one. */
+static void note_remark(struct apply *apply, Wire__Vm *vm, const char *text)
+{
+	if (!*text)
+		return;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_BACKUP_REMARK, text);
+	record_text(&backup_job(vm)->text, text);
+}
+
+static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
+{
+	Wire__BackupJob *job = backup_job(vm);
+	const Wire__Volume *store = backup_job_store(apply->state, job);
+	_cleanup_(freep) char *done = NULL;
+	char size[TEXT_QUANTITY_SIZE];
+
+	record_text(&job->draft->point, step->point->point);
+	record_message((ProtobufCMessage **)&vm->backup->last, &job->draft->base);
+	vm->backup->failures = 0;
+	done = mem_printf(job->draft->frozen ? MSG_BACKUP_DONE : MSG_BACKUP_DONE_UNFROZEN,
+			  store ? store->target : "", job->draft->point,
+			  text_format_bytes(size, job->draft->stored_bytes));
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, "%s", done);
+	note_remark(apply, vm, step->text);
+	record_text(&vm->backup->text, "");
+	if (*job->text)
+		record_textf(&vm->backup->text, MSG_BACKUP_REMARK, job->text);
+	record_textf(&job->text, "%s%s%s", done, *job->text ? "; " : "", vm->backup->text);
+	if (*state_setting(apply->state, SET_BACKUP_AFTER))
+		job_move_to(apply, job, BACKUP_STATE(AFTER));
+	else
+		job_succeed(apply, job);
+}
+
+static bool take_report(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (step->what == STEP(PROGRESS) && job->state == BACKUP_STATE(COPYING)) {
+		job->done = step->done;
+		job->total = step->total;
+	} else if (step->what == STEP(COPIED) && job->state == BACKUP_STATE(COPYING) &&
+		   step->point) {
+		record_message((ProtobufCMessage **)&job->draft, &step->point->base);
+		note_remark(apply, vm, step->text);
+		job_move_to(apply, job, BACKUP_STATE(KEEPING));
+	} else if (step->what == STEP(KEPT) && job->state == BACKUP_STATE(KEEPING) && step->point) {
+		step_kept(apply, vm, step);
+	} else if (step->what == STEP(ENDED) && job->state == BACKUP_STATE(AFTER)) {
+		job_succeed(apply, job);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+static bool take_backup_step(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+
+	if (step->what == STEP(MERGE))
+		return step_merge(apply, vm);
+	if (!job || job->id != step->job || job->state == BACKUP_STATE(MERGING))
+		return false;
+	if (step->what == STEP(TAKE))
+		return step_take(apply, vm, step);
+	if (step->what == STEP(NAME))
+		return step_name(apply, vm, step);
+	/* The leader names the node that it has given up on. */
+	if (job->node != (step->what == STEP(FAILED) ? step->node : apply->command->node))
+		return false;
+	if (step->what != STEP(FAILED))
+		return take_report(apply, vm, step);
+	/* A snapshot that is not taken in time is not merged soon either. */
+	if (job->state == BACKUP_STATE(SNAPSHOT))
+		backup_job(vm)->node = 0;
+	job_fail(apply, vm, step->text);
+	return true;
+}
+
+void apply_backup_step(struct apply *apply)
+{
+	const Wire__BackupStep *step = apply->command->backup_step;
+	Wire__Vm *vm = apply_edit_vm(apply, step->vm);
+
+	if (vm && take_backup_step(apply, vm, step))
+		apply_commit(apply, vm);
+	else if (vm)
+		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_STALE);
+}
+
+/* ------------------------------------------------------------------ after each change */
+
+void apply_backup_not_taken(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
+			    const char *why)
+{
+	if (backup_reads(vm) && backup_snapshot(vm) == snapshot)
+		job_fail(apply, vm, why);
+}
+
+/* A merge of an older snapshot would write to images that the job reads. */
+static bool images_are_frozen(const Wire__Vm *vm, const Wire__VmSnapshot *snapshot)
+{
+	const Wire__VmSnapshot *unfinished = snapshots_unfinished(vm);
+
+	return snapshot && (!unfinished || unfinished->id > snapshot->id);
+}
+
+/* A merge that a drain has put off goes on by itself, without the job. */
+static bool merge_is_awaited(const Wire__Vm *vm, const Wire__VmSnapshot *snapshot)
+{
+	if (snapshot && snapshot->stalled)
+		return false;
+	return snapshots_are_busy(vm) ? !vm->disk_move
+				      : snapshot && snapshot->state == SNAPSHOT_STATE(READY);
+}
+
+void apply_backup_settle(struct apply *apply, Wire__Vm *vm)
+{
+	const Wire__VmSnapshot *snapshot = backup_snapshot(vm);
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (!job)
+		return;
+	if (job->state == BACKUP_STATE(SNAPSHOT) && snapshot && snapshot->stalled)
+		job_fail(apply, vm, snapshot->text);
+	else if (job->state == BACKUP_STATE(SNAPSHOT) && images_are_frozen(vm, snapshot))
+		job_move_to(apply, job, BACKUP_STATE(COPYING));
+	else if (backup_reads(vm) && (!snapshot || (job->state == BACKUP_STATE(COPYING) &&
+						    !images_are_frozen(vm, snapshot))))
+		job_fail(apply, vm, MSG_BACKUP_SNAPSHOT_GONE);
+	if (job->state == BACKUP_STATE(MERGING) && (!job->node || !merge_is_awaited(vm, snapshot)))
+		job_end(apply, vm);
+}

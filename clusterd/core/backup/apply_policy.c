@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* When and where VMs are backed up, and what keeps a store apart from them. */
+#include "clusterd/core/backup/apply_backup.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/retention.h"
+#include "clusterd/core/backup/backup.h"
+#include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/volume/lvm_disks.h"
+#include "clusterd/core/volume/volume.h"
+#include "messages/backup.h"
+#include "wire/message.h"
+
+#define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
+
+Wire__VmBackup *apply_backup_record(Wire__Vm *vm)
+{
+	if (!vm->backup)
+		vm->backup = wire_new(&wire__vm_backup__descriptor);
+	return vm->backup;
+}
+
+/* ------------------------------------------------------------------ settings of a VM */
+
+static bool share_a_server(const Wire__Volume *a, const Wire__Volume *b)
+{
+	const char *export = strstr(a->source, ":/");
+
+	if (a->iscsi && b->iscsi)
+		return strcmp(a->iscsi->target, b->iscsi->target) == 0;
+	return export && strncmp(a->source, b->source, (size_t)(export - a->source) + 2) == 0;
+}
+
+static void warn_of_same_server(struct apply *apply, const Wire__Vm *vm, const Wire__Volume *store)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(apply->state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (volume_has_disk_of(volume, vm) && share_a_server(volume, store))
+			snprintf(apply->text, sizeof(apply->text), MSG_BACKUP_SAME_SERVER,
+				 store->name, volume->name);
+	}
+}
+
+bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	const Wire__Volume *store = backup_store(apply->state, vm);
+	bool is_none = !*value || strcmp(value, "no") == 0;
+	struct schedule schedule;
+	Wire__VmBackup *backup;
+
+	if (!is_none && schedule_parse(value, &schedule) < 0)
+		return REFUSED(INVALID, MSG_BACKUP_SCHEDULE_INVALID, SCHEDULE_EVERY_MAX_DAYS,
+			       value);
+	if (!is_none && !store)
+		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);
+	if (!is_none && vm->is_template)
+		return REFUSED(WRONG_STATE, MSG_BACKUP_TEMPLATE, vm->name);
+	backup = apply_backup_record(vm);
+	/* A tool that sets the same again each hour must not put off a backup that is due. */
+	if (strcmp(backup->schedule, is_none ? "" : value) != 0) {
+		backup->since_ms = apply->command->time_ms;
+		backup->served_ms = 0;
+	}
+	record_text(&backup->schedule, is_none ? "" : value);
+	if (is_none) {
+		backup->failures = 0;
+		record_text(&backup->text, "");
+	} else {
+		warn_of_same_server(apply, vm, store);
+	}
+	return true;
+}
+
+bool apply_vm_set_backup_to(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	const Wire__Volume *store = *value ? state_volume_named(apply->state, value) : NULL;
+
+	if (*value && (!store || !store->for_backups))
+		return REFUSED(INVALID, MSG_BACKUP_NOT_A_STORE, value);
+	apply_backup_record(vm)->store = store ? store->id : 0;
+	if (store)
+		warn_of_same_server(apply, vm, store);
+	return true;
+}
+
+bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	struct retention retention;
+
+	if (*value && retention_parse(value, &retention) < 0)
+		return REFUSED(INVALID, MSG_BACKUP_KEEP_INVALID, RETENTION_POINTS_MAX, value);
+	record_text(&apply_backup_record(vm)->keep, value);
+	return true;
+}
+
+/* ------------------------------------------------------------------ stores */
+
+bool apply_store_may_add(struct apply *apply, const Wire__Volume *given)
+{
+	const Wire__Vm *user = given->for_backups ? volume_user(apply->state, given, true) : NULL;
+
+	if (given->for_backups && lvm_disks_are_all(given))
+		return REFUSED(INVALID, MSG_BACKUP_STORE_NO_FILES);
+	return !user || REFUSED(INVALID, MSG_BACKUP_STORE_HAS_VM, user->name, given->target);
+}
+
+bool apply_store_release(struct apply *apply, const Wire__Volume *volume)
+{
+	const Wire__Vm *user = backup_store_user(apply->state, volume);
+
+	if (user)
+		return REFUSED(BUSY, MSG_BACKUP_STORE_IN_USE, user->name, volume->name, user->name);
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		Wire__Vm *copy;
+
+		if (!vm->backup || vm->backup->store != volume->id)
+			continue;
+		copy = apply_edit_vm(apply, vm->id);
+		copy->backup->store = 0;
+		apply_commit(apply, copy);
+	}
+	return true;
+}
+
+bool apply_stores_spared(struct apply *apply, const Wire__Essence *essence)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(apply->state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (volume->for_backups && volume_has_part_of(volume, essence))
+			return REFUSED(INVALID, MSG_BACKUP_STORE_TAKES_NO_VM, volume->name);
+	}
+	return true;
+}

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/core/backup/backup.h"
+
+#include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
+#include "clusterd/core/volume/volume.h"
+#include "domain/hardware.h"
+
+#define PHASE(x) WIRE__VM__PHASE__##x
+
+/* More than summer time, or the clock of another leader, shifts a moment by. */
+enum { SHIFT_MS = 3 * 60 * MINUTE_MS };
+
+Wire__BackupJob *backup_job(const Wire__Vm *vm)
+{
+	return vm->backup ? vm->backup->job : NULL;
+}
+
+const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm)
+{
+	uint64_t id = vm->backup ? vm->backup->store : 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (volume->for_backups && (!id || volume->id == id))
+			return volume;
+	}
+	return NULL;
+}
+
+const Wire__Volume *backup_job_store(const struct state *state, const Wire__BackupJob *job)
+{
+	return state_get(state, WIRE__TABLE__TABLE_VOLUME, job->store);
+}
+
+Wire__VmSnapshot *backup_snapshot(const Wire__Vm *vm)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+
+	for (size_t i = 0; job && i < vm->n_snapshots; i++)
+		if (vm->snapshots[i]->backup == job->id)
+			return vm->snapshots[i];
+	return NULL;
+}
+
+Wire__VmSnapshot *backup_spent_snapshot(const Wire__Vm *vm)
+{
+	Wire__VmSnapshot *unfinished = snapshots_unfinished(vm);
+
+	if (backup_reads(vm))
+		return NULL;
+	if (unfinished && unfinished->backup)
+		return unfinished;
+	for (size_t i = vm->n_snapshots; i-- > 0;)
+		if (vm->snapshots[i]->backup)
+			return vm->snapshots[i];
+	return NULL;
+}
+
+const Wire__Vm *backup_store_user(const struct state *state, const Wire__Volume *store)
+{
+	for (size_t i = 0; store->for_backups && i < state_count(state, WIRE__TABLE__TABLE_VM);
+	     i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+		const Wire__BackupJob *job = backup_job(vm);
+
+		if ((job && job->store == store->id) ||
+		    (vm->backup && *vm->backup->schedule && backup_store(state, vm) == store))
+			return vm;
+	}
+	return NULL;
+}
+
+bool backup_reads(const Wire__Vm *vm)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+
+	return job && (job->state == BACKUP_STATE(SNAPSHOT) || job->state == BACKUP_STATE(COPYING));
+}
+
+bool backup_is_at_work(const Wire__BackupJob *job)
+{
+	return job && job->state != BACKUP_STATE(WAITING) && job->state != BACKUP_STATE(MERGING);
+}
+
+bool backup_writes(const Wire__BackupJob *job)
+{
+	return backup_is_at_work(job) && job->state != BACKUP_STATE(AFTER);
+}
+
+static bool running_vm_is_busy(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Operation *op = vm->op ? state_operation(state, vm->op) : NULL;
+	const Wire__Node *owner = state_node(state, vm->owner);
+
+	return !owner || owner->state != WIRE__NODE__STATE__UP || vm->queued || vm->n_maybe != 1 ||
+	       vm->action != WIRE__VM__ACTION__NO_ACTION ||
+	       vm->wanted == WIRE__VM__WANTED__STOPPED || snapshots_must_yield(state, vm) ||
+	       (op && op->outcome == WIRE__OPERATION__OUTCOME__RUNNING);
+}
+
+bool backup_vm_is_busy(const struct state *state, const Wire__Vm *vm)
+{
+	if (state_cluster(state)->halt || snapshots_are_busy(vm))
+		return true;
+	if (vm->unmanaged || vm->phase == PHASE(FAILED) || vm->phase == PHASE(SAVED))
+		return false;
+	if (vm->phase == PHASE(OFF))
+		return vm->wanted != WIRE__VM__WANTED__STOPPED || vm->n_maybe;
+	return vm->phase != PHASE(RUN) || running_vm_is_busy(state, vm);
+}
+
+static bool node_reaches_image(const struct state *state, const char *path, uint32_t node)
+{
+	const Wire__Volume *volume = volume_of_path(state, path);
+
+	return !volume || volume_is_reached(state, volume, node);
+}
+
+bool backup_node_fits(const struct state *state, const Wire__Vm *vm, const Wire__Volume *store,
+		      uint32_t node)
+{
+	const Wire__Node *record = state_node(state, node);
+	const Wire__BackupJob *job = backup_job(vm);
+	bool reads = !job || job->state <= BACKUP_STATE(COPYING);
+
+	if (!record || record->state != WIRE__NODE__STATE__UP || !store ||
+	    !volume_is_reached(state, store, node))
+		return false;
+	for (size_t i = 0; reads && i < vm->essence->n_disks; i++) {
+		const Wire__Disk *disk = vm->essence->disks[i];
+
+		if (domain_disk_is_written(disk) && !node_reaches_image(state, disk->source, node))
+			return false;
+		for (size_t k = 0; domain_disk_is_written(disk) && k < disk->n_chain; k++)
+			if (!node_reaches_image(state, disk->chain[k], node))
+				return false;
+	}
+	return true;
+}
+
+/* ------------------------------------------------------------------ the schedule */
+
+/* A time far ahead is from before the clock was set back, and must not hold backups up. */
+static bool is_past(uint64_t moment_ms, uint64_t mark_ms, uint64_t now_ms)
+{
+	return moment_ms > mark_ms || mark_ms > now_ms + SHIFT_MS;
+}
+
+uint64_t backup_due_ms(const Wire__Vm *vm, uint64_t wall_ms, int32_t utc_offset_s)
+{
+	const Wire__VmBackup *backup = vm->backup;
+	uint64_t now_ms = wall_ms - wall_ms % MINUTE_MS, last_ms, shift_ms;
+	struct schedule schedule;
+
+	if (!backup || backup->job || schedule_parse(backup->schedule, &schedule) < 0)
+		return 0;
+	last_ms = schedule_last_ms(&schedule, now_ms, utc_offset_s);
+	/* At the end of summer time, a time of the day comes twice. */
+	shift_ms = schedule.every_minutes || last_ms < SHIFT_MS ? 0 : SHIFT_MS;
+	if (is_past(last_ms, backup->since_ms, now_ms) &&
+	    is_past(last_ms - shift_ms, backup->served_ms, now_ms))
+		return last_ms;
+	if (backup->failures && backup->failures < BACKUP_TRIES &&
+	    now_ms >= backup->failed_ms + BACKUP_RETRY_MINUTES * MINUTE_MS)
+		return backup->served_ms;
+	return 0;
+}
+
+uint64_t backup_overdue_ms(const Wire__Vm *vm, uint64_t wall_ms)
+{
+	const Wire__VmBackup *backup = vm->backup;
+	struct schedule schedule;
+	uint64_t good_ms;
+
+	if (!backup || schedule_parse(backup->schedule, &schedule) < 0)
+		return 0;
+	good_ms = backup->last ? backup->last->at_ms : backup->since_ms;
+	if (wall_ms <= good_ms + 2 * schedule_gap_ms(&schedule) ||
+	    (wall_ms <= backup->since_ms + schedule_gap_ms(&schedule) && !*backup->text))
+		return 0;
+	return wall_ms - good_ms;
+}

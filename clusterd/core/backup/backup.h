@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CORE_BACKUP_BACKUP_H
+#define CLUSTERD_CORE_BACKUP_BACKUP_H
+
+/*
+ * The backups of a VM. A job takes a snapshot, has one node copy the frozen images to a store, and
+ * has the snapshot merged.
+ *
+ *	WAITING -> SNAPSHOT -> COPYING -> KEEPING -> AFTER -> MERGING -> (over)
+ *	   +----------+-----------+----------+--------------------^
+ *
+ * WAITING   for a free node and store, and for the VM to end what it does
+ * SNAPSHOT  the VM's owner takes it
+ * COPYING   the job's node writes a draft
+ * KEEPING   that node makes a point of the draft, and removes old points. The merge may begin
+ * AFTER     that node runs the administrator's program, if there is one
+ * MERGING   the outcome is known, and is told when the VM is free for the next request
+ *
+ * - A guest never waits for a store: its QEMU does not know of one. The VM may move, stop or lose
+ *   its node while the job goes on.
+ * - A point is true. Only a committed report makes a draft a point, and it is refused unless the
+ *   snapshot has stood untouched since it was taken. So a node that was cut off, and reads on while
+ *   the images are merged, leaves only a draft.
+ * - No snapshot stays behind: the leader has each merged that no job needs.
+ */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "clusterd/core/state/state.h"
+
+#define BACKUP_STATE(x) WIRE__BACKUP_JOB__STATE__##x
+
+/* A job that fails is repeated after this time, but not more often than so in a row. */
+enum { BACKUP_RETRY_MINUTES = 30, BACKUP_TRIES = 3 };
+/* So many nodes may fail while they work for one job. */
+enum { BACKUP_TURNS_MAX = 5 };
+
+/* These return NULL if there is none. */
+Wire__BackupJob *backup_job(const Wire__Vm *vm);
+/* Where the VM's next job writes. */
+const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm);
+const Wire__Volume *backup_job_store(const struct state *state, const Wire__BackupJob *job);
+/* The snapshot of the VM's job. */
+Wire__VmSnapshot *backup_snapshot(const Wire__Vm *vm);
+/* A snapshot that was taken for a job and is to be merged; one that is unfinished comes first. */
+Wire__VmSnapshot *backup_spent_snapshot(const Wire__Vm *vm);
+/* A VM whose job or schedule needs the store. */
+const Wire__Vm *backup_store_user(const struct state *state, const Wire__Volume *store);
+
+/* The job needs its snapshot, and all images below that, as they are. */
+bool backup_reads(const Wire__Vm *vm);
+/* The job takes up its node; the second: also a place in its store. */
+bool backup_is_at_work(const Wire__BackupJob *job);
+bool backup_writes(const Wire__BackupJob *job);
+/* The VM is in a passing state, in which it takes no work on snapshots. */
+bool backup_vm_is_busy(const struct state *state, const Wire__Vm *vm);
+/* The node is up, and reaches the store and, until they are copied, the VM's disks. */
+bool backup_node_fits(const struct state *state, const Wire__Vm *vm, const Wire__Volume *store,
+		      uint32_t node);
+
+/* The moment of its schedule for which the VM needs a job; 0: none. It changes only by minutes. */
+uint64_t backup_due_ms(const Wire__Vm *vm, uint64_t wall_ms, int32_t utc_offset_s);
+/* For how long it has had no good point, if that is more than twice its interval; else 0. */
+uint64_t backup_overdue_ms(const Wire__Vm *vm, uint64_t wall_ms);
+
+#endif

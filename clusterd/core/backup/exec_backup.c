@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* This node's work on a store for the one job that names it, an agent for each step (backup.h). */
+#include "clusterd/core/executor_private.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
+#include "clusterd/core/vm/drain.h"
+#include "messages/backup.h"
+#include "wire/limits.h"
+#include "wire/message.h"
+
+#define STEP(x) WIRE__BACKUP_STEP__WHAT__##x
+
+enum {
+	REPEAT_MS = 1000,
+	PROGRESS_MS = 10000,		/* each report is an entry of the log */
+	STEP_MS = 7 * 86400 * 1000,	/* the agent gives up long before if it makes no progress */
+	PROGRAM_MS = 86400 * 1000,
+};
+
+void exec_backup_free(struct executor *executor)
+{
+	wire_free(executor->backup.reply);
+}
+
+/* ------------------------------------------------------------------ orders */
+
+static void add_setting(Wire__BackupOrder *order, const char *key, const char *value)
+{
+	Wire__Param *param;
+
+	if (!value || !*value || strlen(value) > WIRE_STRING_MAX)
+		return;
+	param = wire_new(&wire__param__descriptor);
+	wire_set(&param->key, key);
+	wire_set(&param->value, value);
+	order->settings = mem_resize(order->settings, order->n_settings + 1, sizeof(param));
+	order->settings[order->n_settings++] = param;
+}
+
+static void add_time(Wire__BackupOrder *order, const char *key, uint32_t count, const char *unit)
+{
+	_cleanup_(freep) char *value = count ? mem_printf("%" PRIu32 "%s", count, unit) : NULL;
+
+	add_setting(order, key, value);
+}
+
+static void add_nodes(const struct state *state, Wire__BackupOrder *order, const char *key,
+		      const uint32_t *nodes, size_t n)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+
+	for (size_t i = 0; i < n; i++)
+		buf_printf(&names, "%s%s", i ? "," : "", node_name(state, nodes[i]));
+	add_setting(order, key, buf_str(&names));
+}
+
+static void add_after(const struct state *state, Wire__BackupOrder *order, const Wire__Vm *vm)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+
+	for (size_t i = 0; i < vm->n_after; i++)
+		if (state_vm(state, vm->after[i]))
+			buf_printf(&names, "%s%s", names.len ? "," : "",
+				   state_vm(state, vm->after[i])->name);
+	add_setting(order, "after", buf_str(&names));
+}
+
+static void add_settings(const struct state *state, Wire__BackupOrder *order, const Wire__Vm *vm)
+{
+	static const char *const priorities[] = { NULL, "high", "low" };
+	const Wire__Volume *store = backup_store(state, vm);
+
+	add_setting(order, "priority", (size_t)vm->priority < ARRAY_SIZE(priorities)
+					       ? priorities[vm->priority] : NULL);
+	add_setting(order, "drain",
+		    vm->drain && (size_t)vm->drain < DRAIN_WORDS ? drain_words[vm->drain] : NULL);
+	add_setting(order, "ha", vm->no_ha ? "no" : NULL);
+	add_setting(order, "balance", vm->no_balance ? "no" : NULL);
+	add_setting(order, "os", vm->is_windows ? "windows" : NULL);
+	add_setting(order, "on_guest_shutdown", vm->restart_on_shutdown ? "restart" : NULL);
+	add_setting(order, "cold_start_on_lost_save", vm->cold_start_on_lost_save ? "yes" : NULL);
+	add_setting(order, "quick_if_needed", vm->quick_if_needed ? "yes" : NULL);
+	add_setting(order, "on_hang", vm->on_hang);
+	add_time(order, "hang_timeout", vm->hang_timeout_s, "s");
+	add_time(order, "stop_timeout", vm->stop_timeout_s, "s");
+	add_time(order, "max_blackout", vm->max_blackout_ms, "ms");
+	add_time(order, "max_move", vm->max_move_s, "s");
+	add_nodes(state, order, "owners", vm->possible_owners, vm->n_possible_owners);
+	add_nodes(state, order, "prefer", vm->preferred_owners, vm->n_preferred_owners);
+	add_after(state, order, vm);
+	add_setting(order, "cpu", vm->cpu);
+	add_setting(order, "apart", vm->apart);
+	add_setting(order, "spread", vm->spread);
+	add_setting(order, "together", vm->together);
+	add_setting(order, "near", vm->near);
+	add_setting(order, "ready", vm->ready);
+	add_setting(order, "tags", vm->tags);
+	add_setting(order, "notes", vm->notes);
+	add_setting(order, "backup_to", store && vm->backup->store ? store->name : NULL);
+	add_setting(order, "backup", vm->backup->schedule);
+	add_setting(order, "backup_keep", vm->backup->keep);
+}
+
+static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__BackupOrder *order)
+{
+	order->step = WIRE__BACKUP_ORDER__STEP__COPY;
+	order->snapshot = wire_dup(&backup_snapshot(vm)->base);
+	order->disks = mem_new_array(Wire__Disk *, vm->essence->n_disks);
+	for (size_t i = 0; i < vm->essence->n_disks; i++)
+		order->disks[order->n_disks++] = wire_dup(&vm->essence->disks[i]->base);
+	add_settings(state, order, vm);
+	order->full = backup_job(vm)->full;
+	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;
+}
+
+static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *vm)
+{
+	Wire__BackupOrder *order = wire_new(&wire__backup_order__descriptor);
+	const Wire__BackupJob *job = backup_job(vm);
+	_cleanup_(freep) char *program = mem_printf("%s/backup.d/%s", CLUSTERD_CONF_DIR,
+						    state_setting(state, SET_BACKUP_AFTER));
+
+	order->job = job->id;
+	order->stall_s = (uint32_t)state_setting_number(state, SET_BACKUP_STALL_S);
+	order->point = job->draft ? wire_dup(&job->draft->base) : NULL;
+	wire_set(&order->path, backup_job_store(state, job)->target);
+	if (job->state == BACKUP_STATE(COPYING)) {
+		order_copy(state, vm, order);
+	} else if (job->state == BACKUP_STATE(KEEPING)) {
+		order->step = WIRE__BACKUP_ORDER__STEP__KEEP;
+		wire_set(&order->keep, vm->backup->keep);
+	} else {
+		order->step = WIRE__BACKUP_ORDER__STEP__AFTER;
+		wire_set(&order->program, program);
+	}
+	return order;
+}
+
+static void ask_backup_agent(struct core *core, const Wire__Vm *vm, struct update *update)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+	uint32_t deadline_ms = job->state == BACKUP_STATE(AFTER) ? PROGRAM_MS : STEP_MS;
+	struct ask *ask = core_ask(core, AGENT_BACKUP, deadline_ms, update);
+	Wire__AgentRequest *request = ask->request = wire_new(&wire__agent_request__descriptor);
+
+	request->deadline_ms = deadline_ms;
+	request->domain = wire_new(&wire__domain_ref__descriptor);
+	request->domain->vm = vm->id;
+	wire_set(&request->domain->uuid, vm->uuid);
+	wire_set(&request->domain->name, vm->name);
+	request->body_case = WIRE__AGENT_REQUEST__BODY_BACKUP;
+	request->backup = make_order(core->state, vm);
+	core->executor->backup = (struct backup_task){ .vm = vm->id,
+						       .job = job->id,
+						       .state = job->state,
+						       .turn = job->turns,
+						       .ask = ask->id };
+}
+
+/* ------------------------------------------------------------------ answers */
+
+bool exec_backup_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
+{
+	struct backup_task *task = &core->executor->backup;
+
+	if (!task->ask || task->ask != ask)
+		return false;
+	reconcile_queue_hear(&core->queue, TOPIC_BACKUP);
+	task->ask = task->said_epoch = 0;
+	task->reply = reply ? wire_dup(&reply->base) : NULL;
+	return true;
+}
+
+void exec_backup_progress(struct core *core, const Wire__Progress *progress)
+{
+	struct backup_task *task = &core->executor->backup;
+
+	if (!task->ask || progress->job != task->job)
+		return;
+	reconcile_queue_hear(&core->queue, TOPIC_BACKUP);
+	task->done = progress->done;
+	task->total = progress->total;
+}
+
+static void report_backup(struct core *core, const Wire__BackupJob *job, struct update *update)
+{
+	struct backup_task *task = &core->executor->backup;
+	const Wire__AgentReply *reply = task->reply;
+	Wire__BackupStep step = WIRE__BACKUP_STEP__INIT;
+	_cleanup_(freep) char *text = NULL;
+
+	if ((task->ask && (job->state != BACKUP_STATE(COPYING) || task->done == job->done)) ||
+	    core_said_lately(core, &task->said_ms, &task->said_epoch,
+			     task->ask ? PROGRESS_MS : REPEAT_MS, update))
+		return;
+	if (task->ask)
+		step.what = STEP(PROGRESS);
+	else if (!reply || reply->code != WIRE__AGENT_REPLY__CODE__OK ||
+		 (!reply->point && job->state != BACKUP_STATE(AFTER)))
+		step.what = STEP(FAILED);
+	else
+		step.what = job->state == BACKUP_STATE(COPYING)   ? STEP(COPIED)
+			    : job->state == BACKUP_STATE(KEEPING) ? STEP(KEPT)
+								  : STEP(ENDED);
+	step.vm = task->vm;
+	step.job = job->id;
+	step.node = core->node;
+	step.done = task->done;
+	step.total = task->total;
+	step.point = reply ? reply->point : NULL;
+	step.text = text = message_cut(reply ? reply->text : task->ask ? "" : MSG_BACKUP_AGENT_LATE,
+				       WIRE_TEXT_MAX - 400);
+	core_propose_body(core, &step.base, update);
+}
+
+/* ------------------------------------------------------------------ a run */
+
+static bool has_job_here(const struct core *core, const Wire__Vm *vm)
+{
+	const Wire__BackupJob *job = vm ? backup_job(vm) : NULL;
+
+	return backup_is_at_work(job) && job->node == core->node &&
+	       job->state != BACKUP_STATE(SNAPSHOT);
+}
+
+static const Wire__Vm *find_vm_of_job(struct core *core)
+{
+	const Wire__Vm *vm = state_vm(core->state, core->executor->backup.vm);
+	size_t n;
+	bool all;
+	_cleanup_(freep) uint64_t *ids =
+		reconcile_queue_take_vms(core, RECONCILER_BACKUP, &n, &all);
+
+	for (size_t i = 0; i < n && !has_job_here(core, vm); i++)
+		vm = state_vm(core->state, ids[i]);
+	return has_job_here(core, vm) ? vm : NULL;
+}
+
+void exec_run_backup(struct core *core, struct update *update)
+{
+	struct backup_task *task = &core->executor->backup;
+	const Wire__BackupJob *job;
+	const Wire__Vm *vm;
+
+	if (!reconcile_queue_begin(core, RECONCILER_BACKUP, update))
+		return;
+	vm = find_vm_of_job(core);
+	job = vm ? backup_job(vm) : NULL;
+	if (job && job->id == task->job && job->state == task->state && job->turns == task->turn) {
+		report_backup(core, job, update);
+	} else {
+		if (task->ask)
+			update_cancel(update, task->ask);
+		wire_free(task->reply);
+		*task = (struct backup_task){ 0 };
+		if (job)
+			ask_backup_agent(core, vm, update);
+	}
+	reconcile_queue_end(core, RECONCILER_BACKUP, update);
+}

@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The leader begins backups that are due, gives them nodes, and has their snapshots merged. */
+#include "clusterd/core/leader_private.h"
+
+#include <inttypes.h>
+
+#include "base/digest.h"
+#include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
+#include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/vm/snapshot/new_files.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
+#include "messages/backup.h"
+#include "migrate/phase.h"
+#include "wire/limits.h"
+#include "wire/message.h"
+
+#define STEP(x) WIRE__BACKUP_STEP__WHAT__##x
+
+enum {
+	REPEAT_MS = 1000,
+	NODE_PATIENCE_MS = 120000,	/* for any node to reach store and disks, as after a boot */
+	VM_PATIENCE_MS = 600000,	/* for the VM to get its snapshot */
+	MERGE_AGAIN_MS = 3600000,	/* after a merge was refused, or has stalled */
+};
+
+struct backup_proposal {
+	uint64_t digest, at_ms;
+};
+
+struct watched_backup {
+	struct backup_proposal job, merge;	/* the last ones; both may be on their way */
+	uint64_t held_job, held_ms;		/* the VM has held this job up since then */
+	uint64_t unreached_ms;			/* since when no node fits its job; 0: one does */
+};
+
+/* What jobs take up in one run of the leader, with those that it is about to begin. */
+struct backup_places {
+	struct core *core;
+	struct update *update;
+	uint64_t nodes;
+	struct idmap stores;		/* by volume: uint64_t, its jobs */
+};
+
+/* ------------------------------------------------------------------ the VMs that matter */
+
+void leader_note_backup(struct core *core, uint64_t id)
+{
+	const Wire__Vm *vm = state_vm(core->state, id);
+	struct leader *leader = core->leader;
+
+	if (vm && vm->backup && *vm->backup->schedule)
+		idmap_put(&leader->scheduled, id, leader);
+	else
+		idmap_remove(&leader->scheduled, id);
+	if (!vm || !(backup_job(vm) || backup_spent_snapshot(vm) ||
+		     backup_due_ms(vm, core->wall_ms, core->utc_offset_s)))
+		free(idmap_remove(&leader->backups, id));
+	else if (!idmap_get(&leader->backups, id))
+		idmap_put(&leader->backups, id, mem_new(struct watched_backup));
+}
+
+/* Downwards, for a VM that was removed leaves the map. */
+static void note_backups_of(struct core *core, const struct idmap *vms)
+{
+	for (size_t i = idmap_count(vms); i-- > 0;) {
+		uint64_t id;
+
+		idmap_at(vms, i, &id);
+		leader_note_backup(core, id);
+	}
+}
+
+static void follow_schedules(struct core *core, struct update *update)
+{
+	struct leader *leader = core->leader;
+
+	if (leader->backup_minute != core->wall_ms / MINUTE_MS)
+		note_backups_of(core, &leader->scheduled);
+	leader->backup_minute = core->wall_ms / MINUTE_MS;
+	if (idmap_count(&leader->scheduled))
+		update_wake(update, core->now_ms + MINUTE_MS - core->wall_ms % MINUTE_MS);
+}
+
+/* ------------------------------------------------------------------ places */
+
+static void place_take(struct backup_places *places, uint64_t store, uint32_t node)
+{
+	if (!idmap_get(&places->stores, store))
+		idmap_put(&places->stores, store, mem_new(uint64_t));
+	++*(uint64_t *)idmap_get(&places->stores, store);
+	places->nodes |= vm_phase_bit(node);
+}
+
+static bool store_is_full(const struct backup_places *places, const Wire__Volume *store)
+{
+	const uint64_t *jobs = store ? idmap_get(&places->stores, store->id) : NULL;
+
+	return jobs && *jobs >= state_setting_number(places->core->state, SET_BACKUP_PARALLEL);
+}
+
+static bool node_can_work(const struct core *core, const Wire__Vm *vm, const Wire__Volume *store,
+			  uint32_t node)
+{
+	return node && leader_acts(core, node) && backup_node_fits(core->state, vm, store, node);
+}
+
+/*
+ * The VM's own node may have its images in its cache, and holds their locks on GFS2. One that is
+ * drained will soon be gone. 0: none is free; ret_any says whether any would do.
+ */
+static uint32_t choose_node(const struct backup_places *places, const Wire__Vm *vm,
+			    const Wire__Volume *store, bool *ret_any)
+{
+	const struct state *state = places->core->state;
+	uint32_t best = 0;
+	int best_rank = 0;
+
+	*ret_any = false;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		int rank = node->drain ? 1 : node->id == vm->owner ? 3 : 2;
+
+		if (!node_can_work(places->core, vm, store, (uint32_t)node->id))
+			continue;
+		*ret_any = true;
+		if (rank > best_rank && !(places->nodes & vm_phase_bit((uint32_t)node->id))) {
+			best = (uint32_t)node->id;
+			best_rank = rank;
+		}
+	}
+	return best;
+}
+
+/* ------------------------------------------------------------------ proposals */
+
+/* False: the same was proposed less than repeat_ms ago. */
+static bool may_propose(const struct backup_places *places, const Wire__Vm *vm, uint64_t what,
+			uint64_t repeat_ms)
+{
+	struct core *core = places->core;
+	struct watched_backup *watched = idmap_get(&core->leader->backups, vm->id);
+	struct backup_proposal *last = what == STEP(MERGE) ? &watched->merge : &watched->job;
+	uint64_t digest = digest_add_u64(digest_start(), core->standing.epoch);
+	const Wire__BackupJob *job = backup_job(vm);
+
+	/* The end of a job is no reason to try its merge again. */
+	if (what == STEP(MERGE))
+		digest = digest_add_u64(digest, backup_spent_snapshot(vm)->id);
+	if (job && (what != STEP(MERGE) || job->state == BACKUP_STATE(WAITING)))
+		digest = digest_add_u64(digest, job->id);
+	digest = digest_finish(digest_add_u64(digest, what));
+	if (last->digest == digest && !leader_lasted(core, last->at_ms, repeat_ms, places->update))
+		return false;
+	*last = (struct backup_proposal){ digest, core->now_ms };
+	return true;
+}
+
+static void propose_step(const struct backup_places *places, const Wire__Vm *vm,
+			 Wire__BackupStep__What what, uint32_t node, const char *text)
+{
+	Wire__BackupStep step = WIRE__BACKUP_STEP__INIT;
+
+	step.vm = vm->id;
+	step.job = backup_job(vm) ? backup_job(vm)->id : 0;
+	step.what = what;
+	step.node = node;
+	step.text = (char *)text;
+	core_propose_body(places->core, &step.base, places->update);
+}
+
+static void propose_take(const struct backup_places *places, const Wire__Vm *vm, uint32_t node)
+{
+	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
+	const Wire__BackupJob *job = backup_job(vm);
+	_cleanup_(freep) char *name = mem_printf("backup-%" PRIu64, job->id), *why = NULL;
+	Wire__BackupStep step = WIRE__BACKUP_STEP__INIT;
+	struct core *core = places->core;
+
+	why = new_files_plan(core->state, vm, digest_finish(digest_add_u64(core->random, job->id)),
+			     snapshot);
+	if (why) {
+		why[wire_text_fit(why, WIRE_TEXT_MAX - 200)] = '\0';
+		propose_step(places, vm, STEP(FAILED), job->node, why);
+		return;
+	}
+	wire_set(&snapshot->name, name);
+	step.vm = vm->id;
+	step.job = job->id;
+	step.what = STEP(TAKE);
+	step.node = node;
+	step.digest = snapshots_digest(vm);
+	step.snapshot = snapshot;
+	core_propose_body(core, &step.base, places->update);
+}
+
+/* True: the snapshot of an earlier job is being merged first. */
+static bool tend_spent_snapshot(const struct backup_places *places, const Wire__Vm *vm)
+{
+	const Wire__VmSnapshot *spent = backup_spent_snapshot(vm);
+	const Wire__BackupJob *job = backup_job(vm);
+	bool waits = job && job->state == BACKUP_STATE(WAITING), is_new;
+
+	if (!spent || backup_vm_is_busy(places->core->state, vm) || (waits && job->turns))
+		return false;
+	is_new = spent->state == SNAPSHOT_STATE(READY) && !spent->stalled;
+	if (may_propose(places, vm, STEP(MERGE), is_new || waits ? REPEAT_MS : MERGE_AGAIN_MS))
+		propose_step(places, vm, STEP(MERGE), 0, "");
+	return true;
+}
+
+/* 0: the job waits, or is given up. */
+static uint32_t find_node(const struct backup_places *places, const Wire__Vm *vm)
+{
+	struct core *core = places->core;
+	struct watched_backup *watched = idmap_get(&core->leader->backups, vm->id);
+	const Wire__BackupJob *job = backup_job(vm);
+	const Wire__Volume *store = backup_job_store(core->state, job);
+	_cleanup_(freep) char *why = NULL;
+	bool any;
+	uint32_t node = choose_node(places, vm, store, &any);
+
+	if (any || !watched->unreached_ms)
+		watched->unreached_ms = any ? 0 : core->now_ms;
+	if (any || !leader_lasted(core, watched->unreached_ms, NODE_PATIENCE_MS, places->update) ||
+	    !may_propose(places, vm, STEP(FAILED), REPEAT_MS))
+		return node;
+	why = mem_printf(MSG_BACKUP_NO_NODE, store ? store->name : "", store ? store->name : "");
+	propose_step(places, vm, STEP(FAILED), job->node, why);
+	return 0;
+}
+
+/* True: the job is given up, for it would block other requests and backups without end. */
+static bool give_up_on_vm(const struct backup_places *places, const Wire__Vm *vm)
+{
+	struct core *core = places->core;
+	struct watched_backup *watched = idmap_get(&core->leader->backups, vm->id);
+	const Wire__BackupJob *job = backup_job(vm);
+	bool is_held = job->state == BACKUP_STATE(SNAPSHOT) ||
+		       (job->state == BACKUP_STATE(WAITING) && backup_vm_is_busy(core->state, vm));
+	_cleanup_(freep) char *why = NULL;
+
+	if (!is_held || watched->held_job != job->id)
+		watched->held_ms = core->now_ms;
+	watched->held_job = is_held ? job->id : 0;
+	if (!is_held || !leader_lasted(core, watched->held_ms, VM_PATIENCE_MS, places->update))
+		return false;
+	why = mem_printf(MSG_BACKUP_VM_HOLDS, VM_PATIENCE_MS / MINUTE_MS, vm->name);
+	if (may_propose(places, vm, STEP(FAILED), REPEAT_MS))
+		propose_step(places, vm, STEP(FAILED), job->node, why);
+	return true;
+}
+
+static void tend_working_job(struct backup_places *places, const Wire__Vm *vm)
+{
+	struct watched_backup *watched = idmap_get(&places->core->leader->backups, vm->id);
+	const Wire__BackupJob *job = backup_job(vm);
+	uint32_t node;
+
+	if (node_can_work(places->core, vm, backup_job_store(places->core->state, job),
+			  job->node)) {
+		watched->unreached_ms = 0;
+		return;
+	}
+	node = find_node(places, vm);
+	if (!node)
+		return;
+	places->nodes |= vm_phase_bit(node);
+	if (may_propose(places, vm, STEP(NAME), REPEAT_MS))
+		propose_step(places, vm, STEP(NAME), node, "");
+}
+
+static void tend_waiting_job(struct backup_places *places, const Wire__Vm *vm)
+{
+	const struct state *state = places->core->state;
+	const Wire__BackupJob *job = backup_job(vm);
+	uint32_t node;
+
+	if (backup_vm_is_busy(state, vm) || store_is_full(places, backup_job_store(state, job)))
+		return;
+	node = find_node(places, vm);
+	if (!node)
+		return;
+	place_take(places, job->store, node);
+	if (may_propose(places, vm, STEP(TAKE), REPEAT_MS))
+		propose_take(places, vm, node);
+}
+
+/* A job begins only when it has a place, so thousands of VMs may have the same schedule. */
+static void begin_due_job(struct backup_places *places, const Wire__Vm *vm)
+{
+	struct core *core = places->core;
+	const Wire__Volume *store = backup_store(core->state, vm);
+	Wire__BackupAsk ask = WIRE__BACKUP_ASK__INIT;
+	uint32_t node;
+	bool any;
+
+	if (!store || store_is_full(places, store) || backup_vm_is_busy(core->state, vm))
+		return;
+	ask.name = vm->name;
+	ask.due_ms = backup_due_ms(vm, core->wall_ms, core->utc_offset_s);
+	node = choose_node(places, vm, store, &any);
+	if (!ask.due_ms || (any && !node))
+		return;
+	if (node)
+		place_take(places, store->id, node);
+	if (may_propose(places, vm, ask.due_ms, REPEAT_MS))
+		core_propose_body(core, &ask.base, places->update);
+}
+
+/* ------------------------------------------------------------------ a run */
+
+static const Wire__Vm *watched_backup_at(const struct core *core, size_t i)
+{
+	uint64_t id;
+
+	idmap_at(&core->leader->backups, i, &id);
+	return state_vm(core->state, id);
+}
+
+static void tend_jobs(struct backup_places *places, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		const Wire__BackupJob *job = backup_job(watched_backup_at(places->core, i));
+
+		if (backup_is_at_work(job))
+			place_take(places, backup_writes(job) ? job->store : 0, job->node);
+	}
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Vm *vm = watched_backup_at(places->core, i);
+
+		if (backup_job(vm) && !give_up_on_vm(places, vm) &&
+		    backup_is_at_work(backup_job(vm)))
+			tend_working_job(places, vm);
+	}
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Vm *vm = watched_backup_at(places->core, i);
+		const Wire__BackupJob *job = backup_job(vm);
+
+		if (!tend_spent_snapshot(places, vm) && job && job->state == BACKUP_STATE(WAITING))
+			tend_waiting_job(places, vm);
+	}
+}
+
+void leader_backups(struct core *core, struct update *update)
+{
+	static const Wire__Vm__Priority order[] = { WIRE__VM__PRIORITY__HIGH,
+						    WIRE__VM__PRIORITY__MEDIUM,
+						    WIRE__VM__PRIORITY__LOW };
+	struct backup_places places = { .core = core, .update = update };
+	size_t n;
+
+	follow_schedules(core, update);
+	n = idmap_count(&core->leader->backups);
+	tend_jobs(&places, n);
+	for (size_t at = 0; at < ARRAY_SIZE(order) * n; at++) {
+		const Wire__Vm *vm = watched_backup_at(core, at % n);
+
+		if (vm->priority == order[at / n] && !backup_job(vm))
+			begin_due_job(&places, vm);
+	}
+	idmap_free(&places.stores, free);
+}
+
+void leader_forget_removed_backups(struct core *core)
+{
+	note_backups_of(core, &core->leader->backups);
+	note_backups_of(core, &core->leader->scheduled);
+}

@@ -1,0 +1,105 @@
+# shellcheck shell=bash disable=SC2154
+# a VM is backed up while it runs, moves and is off, and restored; a store that is full or stands still harms no guest
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+# lab: fresh
+# limit: 900
+. "$lab_home/lib/steps.sh"
+. "$lab_home/lib/backups.sh"
+name=stepper
+points() { ctl vm backup list $name --json | field 'len(d)'; }
+
+# Sets $point.
+back_up() { # KIND OF vdb
+	local low
+	low=$(last_step)
+	done_ ctl vm backup now $name
+	steps_catch_up
+	point=$(last_point $name)
+	point_is_between "$point" "$low" "$(last_step)"
+	equal "how vdb was copied" "$1" "$(kind_in "$point" vdb)"
+}
+
+# It takes minutes unless it is ended.
+begin_slow_backup() {
+	done_ ctl settings set backup.bandwidth_mib_s 1
+	done_ ctl vm backup now $name --full --no-wait
+	until_true "it is being copied" job_is $name copying
+}
+
+add_stepping $name
+refused 1 "for backups" ctl vm backup now $name
+refused 1 "for backups" ctl vm set $name backup=02:00
+add_vault
+refused 1 "sun 03:00" ctl vm set $name backup=25:00
+refused 1 "holds no disks" ctl vm add squatter --disk vault:1M --memory 32M --cpus 1 --stopped
+done_ ctl vm set $name backup='sun 02:00' backup_keep=3
+has "the list" "none yet" "$(ctl vm list)"
+done_ ctl vm start $name
+steps_on
+
+back_up full
+back_up tracked
+equal "how the raw disk was copied" compared "$(kind_in "$point" vda)"
+done_ ctl vm migrate $name --live
+back_up tracked
+done_ ctl vm stop $name --force
+back_up compared
+back_up tracked
+equal "its state" stopped "$(state $name)"
+equal "points that are kept" 3 "$(points)"
+equal "its bitmaps" 2 "$(qemu-img info "$lab_dir/shared/$name/vdb.qcow2" | grep -c 'name: clusterd-')"
+equal "its files" "vda.raw vdb.qcow2" "$(find "$lab_dir/shared/$name" -type f -printf '%f\n' | sort | xargs)"
+has "the list" "min ago" "$(ctl vm list)"
+
+note "its disk gets data that take long to copy"
+restored=$(step_in "$point")
+done_ ctl vm disk grow $name vdb 300M
+qemu-io -c 'write -P 7 8M 200M' "$lab_dir/shared/$name/vdb.qcow2" >/dev/null
+done_ ctl vm start $name
+steps_on
+
+note "a drain does not wait for a copy"
+begin_slow_backup
+drained=$(owner $name)
+done_ ctl node drain "$drained"
+equal "its job" copying "$(job_of $name state)"
+done_ ctl node resume "$drained"
+refused 1 "is being backed up" ctl vm backup now $name
+done_ ctl vm backup cancel $name
+until_true "its snapshot is merged" is_tidy $name
+
+note "a copy that stands still is given up"
+done_ ctl settings set backup.stall_s 5
+begin_slow_backup
+until_true "it is stopped" lab exec "$(job_of $name node_name)" pkill -STOP -x qemu-nbd
+steps_on
+until_true "its snapshot is merged" is_tidy $name
+has "the warning" "backup has failed.* 5 s" "$(ctl vm show $name)"
+done_ ctl settings set backup.stall_s 600
+done_ ctl settings set backup.bandwidth_mib_s 0
+
+note "a store that is full"
+lab exec n1 sh -c 'mkdir /var/small && mount -t tmpfs -o size=1M none /var/small'
+done_ ctl volume add small dir:/var/small --declared-shared --for backups
+done_ ctl vm set $name backup_to=small
+refused 1 "room" ctl vm backup now $name
+equal "what it has left there" "" "$(lab exec n1 find /var/small -name '*.qcow2')"
+refused 1 "is backed up to small" ctl volume remove small
+done_ lab exec n1 umount /var/small
+refused 1 "nothing is mounted" ctl vm backup now $name
+done_ ctl vm set $name backup_to=vault
+equal "boots meanwhile" 2 "$(step_boots)"
+equal "points" 3 "$(points)"
+
+note "restored in place"
+check_by_boot $name
+done_ ctl vm stop $name --force
+steps_catch_up
+done_ ctl vm backup restore $name --in-place --yes
+expect_revert "$restored" "$restored"
+done_ ctl vm start $name
+steps_on
+check_by_boot $name
+back_up compared
+equal "changes by other tools" 0 "$(count_events snapshot.lost,vm.change-adopted,vm.changed-outside)"

@@ -1,0 +1,37 @@
+# shellcheck shell=bash disable=SC2154
+# the files of a backup are mounted, read-only, and its point stays meanwhile
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 1800
+. "$lab_home/lib/points.sh"
+need_programs guestmount:guestmount
+# libguestfs makes its machine of Debian's packages, which a node of the lab has no list of.
+appliance=${LIBGUESTFS_PATH:-$scratch/appliance}
+if [[ ! -d $appliance ]]; then
+	compgen -G '/boot/vmlinuz-*' >/dev/null || skip "needs apt install linux-image-amd64: libguestfs boots it"
+	done_ supermin --build --copy-kernel -f ext2 --host-cpu x86_64 -o "$appliance" /usr/lib/*/guestfs/supermin.d
+	touch "$appliance/README.fixed"
+fi
+old=$scratch/old
+mount_point() {
+	lab exec "$via" env LIBGUESTFS_PATH="$appliance" LIBGUESTFS_BACKEND_SETTINGS=force_tcg \
+		"$LAB_BUILD/clusterctl/clusterctl" vm backup mount --from "$store" data "$@"
+}
+mkdir -p "$old" "$scratch/files"
+echo precious >"$scratch/files/letter"
+done_ mke2fs -q -t ext4 -d "$scratch/files" "$scratch/disk.raw" 8M
+add data --stopped
+make_point data 1 frozen "$scratch/disk.raw"
+
+refused 2 'DIR is missing' mount_point
+refused 1 'not empty' mount_point "$scratch/files"
+refused 1 'no backup is mounted' ctl vm backup unmount "$old"
+
+note "a disk without an operating system shows its only file system"
+done_ mount_point 2026-01-01 "$old"
+equal "the file" precious "$(lab exec "$via" cat "$old/letter")"
+refused 1 'Read-only' lab exec "$via" touch "$old/new"
+refused 1 'being read' ctl vm backup remove data --all --yes --from "$store"
+done_ ctl vm backup unmount "$old"
+equal "what is left" "" "$(lab exec "$via" ls "$old")"
+done_ ctl vm backup verify data --sums --from "$store"
+done_ ctl vm backup remove data --all --yes --from "$store"

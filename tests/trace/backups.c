@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/trace/backups.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tests/trace/images.h"
+#include "tests/trace/world_private.h"
+#include "wire/message.h"
+
+#define CODE(x) WIRE__AGENT_REPLY__CODE__##x
+#define STEP(x) WIRE__BACKUP_ORDER__STEP__##x
+
+enum { DRAFTS_MAX = 256 };
+
+static struct {
+	struct {
+		uint64_t ask;
+		Wire__BackupOrder *order;
+	} agents[WORLD_NODES + 1];
+	Wire__AgentReply__Code answers[STEP(AFTER) + 1];
+	uint64_t drafts[DRAFTS_MAX], newest;
+	bool is_kept[DRAFTS_MAX];
+	size_t drafts_n, points_n;
+} store;
+
+void world_backup_end(unsigned node, uint64_t ask)
+{
+	if (!ask || store.agents[node].ask == ask)
+		wire_free(steal_ptr(store.agents[node].order));
+}
+
+void backups_reset(void)
+{
+	for (unsigned node = 1; node <= WORLD_NODES; node++)
+		world_backup_end(node, 0);
+	store = (typeof(store)){ .points_n = 0 };
+}
+
+void backups_answer(Wire__BackupOrder__Step step, Wire__AgentReply__Code code)
+{
+	store.answers[step] = code;
+}
+
+const Wire__BackupOrder *backups_order(unsigned node)
+{
+	return store.agents[node].order;
+}
+
+size_t backups_points(void)
+{
+	return store.points_n;
+}
+
+uint64_t backups_newest(void)
+{
+	return store.newest;
+}
+
+void world_backup_ask(unsigned node, const struct ask *ask)
+{
+	world_backup_end(node, 0);
+	store.agents[node].ask = ask->id;
+	store.agents[node].order = wire_dup(&ask->request->backup->base);
+}
+
+static size_t copy_to_draft(const Wire__VmSnapshot *snapshot)
+{
+	uint64_t write = images_show(snapshot->layers[0]->below);
+
+	assert(store.drafts_n < DRAFTS_MAX);
+	for (size_t i = 1; i < snapshot->n_layers; i++)
+		write = images_show(snapshot->layers[i]->below) == write ? write : UINT64_MAX;
+	store.drafts[store.drafts_n] = write;
+	return store.drafts_n++;
+}
+
+static void finish_order(struct world *world, unsigned node)
+{
+	_cleanup_(wire_freep) Wire__BackupOrder *order = steal_ptr(store.agents[node].order);
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+	Wire__BackupPoint point = WIRE__BACKUP_POINT__INIT;
+	size_t draft = order->point ? strtoul(order->point->point, NULL, 10)
+				    : copy_to_draft(order->snapshot);
+	char name[32];
+
+	reply.code = store.answers[order->step];
+	if (reply.code == CODE(OK) && order->step == STEP(KEEP) && !store.is_kept[draft]) {
+		store.is_kept[draft] = true;
+		store.newest = store.drafts[draft];
+		store.points_n++;
+	}
+	snprintf(name, sizeof(name), "%zu", draft);
+	point.point = name;
+	point.job = order->job;
+	point.at_ms = order->snapshot ? order->snapshot->at_ms : 0;
+	reply.point = &point;
+	reply.text = (char *)(reply.code == CODE(OK) ? "" : "the store is full");
+	world_reply(world, node, store.agents[node].ask, &reply);
+}
+
+bool world_backup_act(struct world *world)
+{
+	for (unsigned node = 1; node <= world->nodes; node++) {
+		const Wire__BackupOrder *order = store.agents[node].order;
+
+		if (!world->machines[node].core)
+			world_backup_end(node, 0);
+		else if (order && store.answers[order->step] != CODE(TIMEOUT))
+			return finish_order(world, node), true;
+	}
+	return false;
+}

@@ -1,0 +1,506 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Tests clusterd-agent-backup and its store with real images. BACKUP_KILLS=200 kills retention so
+ * often; BACKUP_VERBOSE=1 shows the texts of the replies.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+#include "backup/chain.h"
+#include "backup/remove.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "process/clock.h"
+#include "tests/unit/agents/backup/scene.h"
+#include "tests/unit/unit.h"
+
+#define COPY WIRE__BACKUP_ORDER__STEP__COPY
+#define KEEP WIRE__BACKUP_ORDER__STEP__KEEP
+#define AFTER WIRE__BACKUP_ORDER__STEP__AFTER
+#define NO_LEFTOVERS "test -z \"$(find store -name '.*' ! -name .lock ! -name '*-store')\""
+
+enum { KIB = 1024, MIB = 1024 * 1024 };
+
+/* Each job has written a block of its own and a common one, and has zeroed one of the first. */
+static void make_points(struct scene *scene, int n)
+{
+	for (int i = 0; i < n; i++) {
+		CU_ASSERT(shell("qemu-io -c 'write -P %d %dk 4k' -c 'write -P %d 3M 4k' "
+				"-c 'write -z %dk 64k' volume/vda",
+				i + 2, 1024 + 64 * i, i + 2, 64 * i));
+		scene_backup(scene);
+	}
+}
+
+static int remove_job(struct scene *scene, uint64_t job, struct buf *why)
+{
+	buf_reset(why);
+	return backup_remove(SCENE_VM, strrchr(scene->points[job], '/') + 1, NULL, why);
+}
+
+static void test_files(void)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	Wire__Param setting = WIRE__PARAM__INIT, *settings = &setting;
+	struct scene scene;
+	char *draft;
+
+	scene_begin(&scene);
+	CU_ASSERT(
+		shell("mkdir tpm; printf 'swtpm.\\0\\0\\0\\14ok' >tpm/1; : >tpm/2; echo v >nvram; "
+		      "echo \"<domain><metadata><t:copies dir='$PWD/tpm' "
+		      "xmlns:t='https://clusterd.example/xmlns/tpm/1'/></metadata><devices>"
+		      "<graphics passwd='sesame'/><tpm><backend type='emulator' version='2.0'/>"
+		      "</tpm></devices></domain>\" >volume/xml"));
+	scene.snapshot.variables = scene_path(&scene, "nvram");
+	scene.snapshot.frozen = true;
+	setting.key = (char *)"priority";
+	setting.value = (char *)"high";
+	scene.order.settings = &settings;
+	scene.order.n_settings = 1;
+	CU_ASSERT_FATAL(scene_copy(&scene) && scene_step(&scene, COPY));
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "");
+	CU_ASSERT_EQUAL(backup_point_open(scene.points[1], &point, &why), -EBADMSG);
+	draft = scene.point.point;
+	for (int i = 0; i < 2; i++) {
+		scene.point.point = draft;
+		CU_ASSERT_FATAL(scene_step(&scene, KEEP));
+		CU_ASSERT(scene.reply->point->frozen && scene.reply->point->read_bytes == MIB);
+		CU_ASSERT_EQUAL(scene.reply->point->at_ms, scene.snapshot.at_ms);
+	}
+	CU_ASSERT(scene_is_true(&scene, 1) && shell(NO_LEFTOVERS));
+	CU_ASSERT(shell("p=%s; cmp nvram $p/nvram && cmp tpm/1 $p/tpm && grep graphics $p/*.xml && "
+			"! grep -r sesame store && test -z \"$(find store/* -perm /077)\" && "
+			"grep $(sha256sum <$p/vda.qcow2 | cut -c-64) $p/backup.json",
+			scene.points[1]));
+	CU_ASSERT_FATAL(backup_point_open(scene.points[1], &point, &why) == 0);
+	CU_ASSERT(point->n_settings == 1 && strcmp(point->settings[0].value, "high") == 0);
+	CU_ASSERT_EQUAL(backup_point_record(point, "boot", true, "up\033", 5, &why), 0);
+	backup_point_free(steal_ptr(point));
+	CU_ASSERT_FATAL(backup_point_open(scene.points[1], &point, &why) == 0);
+	CU_ASSERT(point->verified.ok && strcmp(point->verified.text, "up ") == 0);
+
+	/* Neither another name nor a clock that was set back changes the order. */
+	scene.domain.name = (char *)"web2";
+	scene.snapshot.at_ms /= 2;
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2");
+	CU_ASSERT(shell("mv store moved && qemu-img compare volume/vda moved/%s/vda.qcow2",
+			scene.point.point));
+	scene_end(&scene);
+}
+
+static void test_changing_disks(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct scene scene;
+
+	scene_begin(&scene);
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	/* The raw disk looks like a qcow2 image, and ends within a cluster. */
+	CU_ASSERT(shell("qemu-io -c 'discard 0 128k' -c 'write -P 0 256k 64k' -c 'write 3M 1k' "
+			"volume/vda; head -c 66048 volume/vda >volume/b,c"));
+	scene_set_disk(&scene, 1, "vdb", "volume/b,c", "raw");
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	CU_ASSERT(scene.reply->point->stored_bytes < MIB);
+	CU_ASSERT(shell("qemu-img resize volume/vda 6M; qemu-io -c 'write 5M 1k' volume/vda; "
+			"yes | head -c 1024 >>volume/b,c"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	CU_ASSERT(shell("qemu-img resize --shrink volume/vda 512k"));
+	scene.snapshot.n_layers = 1;
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	CU_ASSERT(shell("qemu-img resize volume/vda 4M"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	scene.order.full = true;
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	CU_ASSERT(remove_job(&scene, 2, &why) == 0 && remove_job(&scene, 4, &why) == 0);
+	CU_ASSERT_EQUAL(remove_job(&scene, 4, &why), -ENOENT);
+	CU_ASSERT(scene_is_true(&scene, 1) && scene_is_true(&scene, 3) && scene_is_true(&scene, 5));
+	CU_ASSERT(shell(NO_LEFTOVERS));
+	scene_end(&scene);
+}
+
+static void test_bitmaps(void)
+{
+	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
+	struct scene scene;
+	char *chain[2];
+
+	scene_begin(&scene);
+	scene_backup(&scene);
+	CU_ASSERT(
+		shell("qemu-img bitmap --add volume/vda clusterd-1; qemu-io -c 'write -P 2 2M 1k' "
+		      "-c 'discard 0 64k' -c 'write -P 0 64k 64k' volume/vda"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
+	CU_ASSERT_EQUAL(scene.reply->point->read_bytes, 128 * KIB);
+	CU_ASSERT(shell("qemu-img bitmap --add --disable volume/vda clusterd-2; "
+			"qemu-io -c 'write -P 3 2M 1k' volume/vda"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	CU_ASSERT(shell(
+		"qemu-img bitmap --add volume/vda clusterd-3; ! qemu-io -c 'write -P 4 2M 1k' "
+		"-c flush -c 'sigraise 9' volume/vda 2>&1"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+
+	/* An administrator's snapshot has split the changes between two images. */
+	CU_ASSERT(shell(
+		"cd volume; qemu-img bitmap --add vda clusterd-4; "
+		"qemu-io -c 'write -P 5 2M 1k' vda; qemu-img create -f qcow2 -F qcow2 -b vda s; "
+		"qemu-img bitmap --add s clusterd-4; qemu-io -c 'write -P 5 3M 1k' s"));
+	scene_set_disk(&scene, 0, "vda", "volume/s", "qcow2");
+	disk.target = (char *)"vda";
+	disk.source = scene.layers[0].top;
+	chain[0] = scene.layers[0].below;
+	chain[1] = scene_path(&scene, "volume/vda");
+	disk.chain = chain;
+	disk.n_chain = 2;
+	scene.order.disks = &disks;
+	scene.order.n_disks = 1;
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
+	CU_ASSERT_EQUAL(scene.reply->point->read_bytes, 128 * KIB);
+
+	/* The image where the bitmap began has been merged into one without it. */
+	CU_ASSERT(shell(
+		"cd volume; qemu-io -c 'write -P 6 2M 1k' s; qemu-img commit s; "
+		"qemu-img create -f qcow2 -F qcow2 -b vda t; qemu-img bitmap --add t clusterd-5"));
+	scene_set_disk(&scene, 0, "vda", "volume/t", "qcow2");
+	chain[0] = scene.layers[0].below;
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	scene_end(&scene);
+}
+
+static void test_retention(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct scene scene;
+	int lock = -1;
+
+	scene_begin(&scene);
+	make_points(&scene, 3);
+	scene.order.keep = (char *)"2d";
+	CU_ASSERT_EQUAL(backup_lock(SCENE_VM, BACKUP_LOCK_SHARED, &lock, &why), 0);
+	CU_ASSERT(scene_step(&scene, KEEP) && scene_said(&scene, "in use"));
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3");
+	backup_closep(&lock);
+	scene_backup(&scene);
+	CU_ASSERT_STRING_EQUAL(scene.reply->text, "");
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "3 4");
+	CU_ASSERT(scene_is_true(&scene, 3));
+
+	/* A draft whose parent has gone never becomes a point. */
+	CU_ASSERT(scene_copy(&scene) && remove_job(&scene, 4, &why) == 0);
+	CU_ASSERT(!scene_step(&scene, KEEP) && scene_said(&scene, "is missing"));
+	scene_backup(&scene);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "3 6");
+	CU_ASSERT(shell(NO_LEFTOVERS));
+	scene_end(&scene);
+}
+
+static void test_killed(void)
+{
+	uint64_t kills = 0, midway = 0, took_ms;
+	struct scene scene;
+
+	CU_ASSERT_FATAL(text_parse_uint(getenv("BACKUP_KILLS") ?: "3", 1, 100000, &kills) == 0);
+	scene_begin(&scene);
+	make_points(&scene, 4);
+	CU_ASSERT(shell("cp -a store before"));
+	scene.order.keep = (char *)"2";
+	took_ms = clock_ms();
+	CU_ASSERT(scene_step(&scene, KEEP));
+	took_ms = clock_ms() - took_ms;
+	for (uint64_t i = 0; i < kills; i++) {
+		CU_ASSERT(shell("rm -r store && cp -a before store"));
+		scene_start(&scene, KEEP);
+		clock_sleep(arc4random_uniform((uint32_t)took_ms + 1));
+		scene_kill(&scene, SIGKILL);
+		midway += !shell(NO_LEFTOVERS);
+		for (uint64_t job = 1; job <= 4; job++)
+			if (job > 2 || access(scene.points[job], F_OK) == 0)
+				CU_ASSERT_FATAL(scene_is_true(&scene, job));
+		CU_ASSERT(scene_step(&scene, KEEP) && !*scene.reply->text);
+		CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "3 4");
+		CU_ASSERT_FATAL(scene_is_true(&scene, 3) && scene_is_true(&scene, 4) &&
+				shell(NO_LEFTOVERS));
+	}
+	printf("%" PRIu64 " of %" PRIu64 " kills came during a removal\n", midway, kills);
+	scene_end(&scene);
+}
+
+/* The two moments are too short for chance: just before and after the joined image is renamed. */
+static void test_killed_at_switch(void)
+{
+	_cleanup_(backup_point_freep) struct backup_point *joined = NULL, *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct scene scene;
+
+	scene_begin(&scene);
+	make_points(&scene, 2);
+	CU_ASSERT(shell("cp -a store before") && remove_job(&scene, 1, &why) == 0);
+	CU_ASSERT_FATAL(backup_point_open(scene.points[2], &joined, &why) == 0);
+	CU_ASSERT(shell("mv %s/vda.qcow2 joined; rm -r store; mv before store; : >%s/.removing",
+			scene.points[2], scene.points[1]));
+	CU_ASSERT_FATAL(backup_point_open(scene.points[2], &point, &why) == 0);
+	point->disks[0].next_parent = mem_strdup("");
+	point->disks[0].next_sum = backup_point_image(joined, "vda")->sum;
+	CU_ASSERT(backup_point_save(point, &why) == 0 && scene_is_true(&scene, 2));
+	CU_ASSERT(shell("mv joined %s/vda.qcow2", scene.points[2]) && scene_is_true(&scene, 2));
+	CU_ASSERT(scene_step(&scene, KEEP) && scene_is_true(&scene, 2));
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "2");
+	scene_end(&scene);
+}
+
+static void damage(struct scene *scene, uint64_t job)
+{
+	CU_ASSERT(shell("f=%s/vda.qcow2; printf X | dd of=$f bs=1 seek=$(($(stat -c %%s $f) - 9)) "
+			"conv=notrunc status=none", scene->points[job]));
+}
+
+static void test_damaged(void)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 }, expected = { 0 };
+	struct scene scene;
+
+	scene_begin(&scene);
+	make_points(&scene, 3);
+	damage(&scene, 2);
+	CU_ASSERT_EQUAL(remove_job(&scene, 2, &why), -EBADMSG);
+	CU_ASSERT_EQUAL(remove_job(&scene, 1, &why), -EBADMSG);
+	CU_ASSERT_FATAL(backup_point_open(scene.points[3], &point, &why) == 0);
+	buf_reset(&why);
+	CU_ASSERT_EQUAL(backup_sums_check(point, NULL, &why), -EBADMSG);
+	buf_printf(&expected,
+		   "vda.qcow2 of %s is damaged, and %s needs it; the newest good point is %s",
+		   strrchr(scene.points[2], '/') + 1, point->name,
+		   strrchr(scene.points[1], '/') + 1);
+	CU_ASSERT_STRING_EQUAL(buf_str(&why), buf_str(&expected));
+
+	/* The last good one outlasts the damaged ones. */
+	scene.order.keep = (char *)"2";
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3 4");
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "4 5");
+
+	/* Damage that nobody looks for is found within a week. */
+	damage(&scene, 4);
+	CU_ASSERT(shell("sed -i 's/\"checked_ms\": [0-9]*/\"checked_ms\": 1/' %s/backup.json",
+			scene.points[4]));
+	CU_ASSERT(!scene_step(&scene, KEEP) && scene_said(&scene, "cannot be restored"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	CU_ASSERT(shell("rm %s/vda.qcow2", scene.points[6]));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	scene_end(&scene);
+}
+
+static void test_untrusted(void)
+{
+	static const char *const changes[] = {
+		"qemu-img rebase -u -F qcow2 -b $PWD/volume/vda $p/vda.qcow2",
+		"qemu-img rebase -u -F raw -b ../${q##*/}/vda.qcow2 $p/vda.qcow2",
+		"qemu-img rebase -u -F qcow2 -b $PWD/volume/vda $q/vda.qcow2",
+		"printf '\\4' | dd of=$q/vda.qcow2 bs=1 seek=79 conv=notrunc status=none",
+		"mv $q/vda.qcow2 out; ln -s $PWD/out $q/vda.qcow2",
+		"mv $q out; ln -s $PWD/out $q",
+		"rm $q/vda.qcow2; mkfifo $q/vda.qcow2",
+		"echo { >$q/backup.json",
+		"sed -i 's/\"sequence\": 1/\"sequence\": 2/' $q/backup.json",
+		"sed -i 's|\"parent\": \"\"|\"parent\": \"../../x\"|' $q/backup.json",
+	};
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct scene scene;
+
+	scene_begin(&scene);
+	make_points(&scene, 2);
+	CU_ASSERT_FATAL(backup_point_open(scene.points[2], &point, &why) == 0);
+	CU_ASSERT(shell("cp -a store before"));
+	for (size_t i = 0; i < ARRAY_SIZE(changes); i++) {
+		CU_ASSERT(shell("q=%s p=%s; %s", scene.points[1], scene.points[2], changes[i]));
+		CU_ASSERT_EQUAL(backup_chain_check(point, &why), -EBADMSG);
+		CU_ASSERT(remove_job(&scene, 1, &why) < 0);
+		CU_ASSERT(shell("rm -rf out store; cp -a before store"));
+	}
+	CU_ASSERT_EQUAL(backup_chain_check(point, &why), 0);
+	/* A point whose record is lost still holds its parent. */
+	CU_ASSERT(shell("rm %s/backup.json", scene.points[2]));
+	CU_ASSERT_EQUAL(remove_job(&scene, 1, &why), -EBADMSG);
+	CU_ASSERT(remove_job(&scene, 2, &why) == 0 && remove_job(&scene, 1, &why) == 0);
+	scene_end(&scene);
+}
+
+/* At this rate the copy takes many minutes; it is under way when this returns. */
+static void start_slowly(struct scene *scene)
+{
+	scene->order.rate = KIB;
+	scene_start(scene, COPY);
+	while (!scene->done)
+		CU_ASSERT_FATAL(!scene_hear(scene));
+	CU_ASSERT(scene->done < scene->total);
+}
+
+static void test_stopped(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_next_job(&scene);
+	start_slowly(&scene);
+	kill(scene.agent, SIGTERM);
+	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "told to stop"));
+	start_slowly(&scene);
+	scene_kill(&scene, 0);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "");
+	scene_end(&scene);
+}
+
+static void test_source_written(void)
+{
+	struct scene scene;
+	int fd;
+
+	scene_begin(&scene);
+	CU_ASSERT(shell("truncate -s 1M volume/vdb"));
+	scene_set_disk(&scene, 1, "vdb", "volume/vdb", "raw");
+	scene_next_job(&scene);
+	/* A lease holds the copy up when it comes to the second disk. */
+	signal(SIGIO, SIG_IGN);
+	fd = open("volume/vdb", O_RDWR | O_CLOEXEC);
+	CU_ASSERT_FATAL(fcntl(fd, F_SETLEASE, F_WRLCK) == 0);
+	scene_start(&scene, COPY);
+	while (fcntl(fd, F_GETLEASE) == F_WRLCK)
+		clock_sleep(10);
+	CU_ASSERT(shell("touch -d 2001-01-01 volume/vda"));
+	close(fd);
+	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "was written while"));
+	CU_ASSERT(shell(NO_LEFTOVERS));
+	scene_end(&scene);
+}
+
+static void test_hanging_store(void)
+{
+	struct scene scene;
+	int fd;
+
+	scene_begin(&scene);
+	scene.order.path = scene_path(&scene, "absent");
+	CU_ASSERT(!scene_copy(&scene) && scene_said(&scene, "absent is missing"));
+	scene.order.path = scene_path(&scene, "store");
+	/* A lease on a file makes open() wait in the kernel. */
+	signal(SIGIO, SIG_IGN);
+	fake_root_put(scene.root, "/" SCENE_VM "/.lock", "");
+	fd = open(SCENE_VM "/.lock", O_RDONLY | O_CLOEXEC);
+	CU_ASSERT_FATAL(fcntl(fd, F_SETLEASE, F_RDLCK) == 0);
+	scene.order.stall_s = 1;
+	CU_ASSERT(!scene_step(&scene, COPY) && scene_said(&scene, "does not answer"));
+	close(fd);
+	scene_end(&scene);
+}
+
+static bool has_own_mounts(void)
+{
+	if (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0)
+		return true;
+	printf("left out: only root can mount a small file system\n");
+	return false;
+}
+
+static void test_full_store(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct scene scene;
+
+	if (!has_own_mounts())
+		return;
+	scene_begin(&scene);
+	CU_ASSERT_FATAL(mount("none", "store", "tmpfs", 0, "size=2400k") == 0);
+	make_points(&scene, 2);
+	CU_ASSERT(shell("qemu-io -c 'write -P 9 0 4M' volume/vda"));
+	CU_ASSERT(!scene_copy(&scene) && scene_said(&scene, "has no room"));
+	CU_ASSERT_EQUAL(remove_job(&scene, 1, &why), -ENOSPC);
+	CU_ASSERT(scene_is_true(&scene, 1) && scene_is_true(&scene, 2) && shell(NO_LEFTOVERS));
+	CU_ASSERT(mount(NULL, "store", NULL, MS_REMOUNT | MS_RDONLY, NULL) == 0);
+	CU_ASSERT(!scene_copy(&scene) && scene_said(&scene, "read-only") &&
+		  scene_is_true(&scene, 2));
+	CU_ASSERT(mount(NULL, "store", NULL, MS_REMOUNT, NULL) == 0);
+	CU_ASSERT(shell("! cat /dev/zero 2>&1 >store/rest") && remove_job(&scene, 2, &why) == 0);
+	CU_ASSERT(umount("store") == 0);
+	scene_end(&scene);
+}
+
+static void test_full_volume(void)
+{
+	struct scene scene;
+
+	if (!has_own_mounts())
+		return;
+	scene_begin(&scene);
+	CU_ASSERT(shell("mkdir small") && mount("none", "small", "tmpfs", 0, "size=8m") == 0);
+	CU_ASSERT(shell("cp volume/vda small; : >small/top"));
+	scene_set_disk(&scene, 0, "vda", "small/vda", "qcow2");
+	scene.layers[0].top = scene_path(&scene, "small/top");
+	scene_next_job(&scene);
+	start_slowly(&scene);
+	CU_ASSERT(shell("head -c 3M /dev/zero >small/top"));
+	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "merging what the guest writes"));
+	CU_ASSERT(umount("small") == 0);
+	scene_end(&scene);
+}
+
+static bool run_after(struct scene *scene, const char *script, const char *mode)
+{
+	fake_root_put(scene->root, "/after", script);
+	CU_ASSERT(shell("chmod %s after", mode));
+	return scene_step(scene, AFTER);
+}
+
+static void test_after(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_backup(&scene);
+	scene.order.program = scene_path(&scene, "after");
+	CU_ASSERT(!scene_step(&scene, AFTER) && scene_said(&scene, "is no program"));
+	setenv("SECRET", "1", 1);
+	CU_ASSERT(run_after(&scene,
+			    "#!/bin/sh\nsleep 9999 &\n"
+			    "echo $1 $CLUSTERD_VM $CLUSTERD_POINT $SECRET >$CLUSTERD_STORE/said",
+			    "755"));
+	CU_ASSERT(shell("p=%s; test \"$(cat store/said)\" = \"$PWD/$p web1 ${p##*/}\"",
+			scene.points[1]));
+	CU_ASSERT(!run_after(&scene, "#!/bin/sh\n", "775") && scene_said(&scene, "was not run"));
+	CU_ASSERT(!run_after(&scene, "#!/bin/sh\nseq 30000 >&2; exit 3", "755"));
+	CU_ASSERT(scene_said(&scene, "status 3") && scene_said(&scene, "29999 30000"));
+	scene.request.deadline_ms = 1;
+	CU_ASSERT(!run_after(&scene, "#!/bin/sh\nsleep 9999", "755"));
+	CU_ASSERT(scene_said(&scene, "has not ended within"));
+
+	/* The program's children end with an agent that is killed. */
+	scene.request.deadline_ms = 0;
+	fake_root_put(scene.root, "/after",
+		      "#!/bin/sh\nsleep 9999 & : >$CLUSTERD_STORE/runs; wait");
+	scene_start(&scene, AFTER);
+	while (access("store/runs", F_OK) < 0)
+		clock_sleep(10);
+	scene_kill(&scene, SIGKILL);
+	scene_end(&scene);
+}
+
+UNIT_MAIN("agents/backup/agent", { "files", test_files },
+	  { "changing disks", test_changing_disks }, { "bitmaps", test_bitmaps },
+	  { "retention", test_retention }, { "killed", test_killed },
+	  { "killed at the switch", test_killed_at_switch }, { "damaged", test_damaged },
+	  { "untrusted", test_untrusted }, { "stopped", test_stopped },
+	  { "source written", test_source_written }, { "hanging store", test_hanging_store },
+	  { "full store", test_full_store }, { "full volume", test_full_volume },
+	  { "after", test_after })

@@ -1,0 +1,620 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm backup list, restore and remove: a real store, the real qemu-img, a daemon with a script. */
+#include <fcntl.h>
+#include <glob.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "backup/store.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "clusterctl/cli/subprocess.h"
+#include "clusterctl/client/json_field.h"
+#include "domain/device/tpm.h"
+#include "tests/unit/fake_daemon.h"
+#include "tests/unit/unit.h"
+
+/* In all texts of this file, @ stands for the directory of the test. */
+#define UUID "11111111-2222-4333-8444-555555555555"
+#define OTHER_UUID "99999999-2222-4333-8444-555555555555"
+#define GENID "aaaaaaaa-2222-4333-8444-555555555555"
+#define MAC "52:54:00:12:34:56"
+#define HOME "@/store/web1-" UUID
+#define FIRST "2026-12-20T0200-1"
+#define SECOND "2026-12-21T0200-2"
+#define THIRD "2026-12-21T1400-3"
+#define TPM_HOME "@/data1/.clusterd/tpm/" UUID
+
+#define DISK(target, format, path)                                                                 \
+	"<disk type='file' device='disk'><driver name='qemu' type='" format "'/><source file='"    \
+	path "'/><target dev='" target "' bus='virtio'/></disk>"
+#define XML(devices)                                                                               \
+	"<domain type='kvm'><name>web1</name><uuid>" UUID "</uuid><genid>" GENID "</genid>"        \
+	"<metadata><t:copies xmlns:t='" TPM_NAMESPACE "' dir='" TPM_HOME "'/></metadata>"          \
+	"<memory unit='MiB'>512</memory><os firmware='efi'><type>hvm</type><nvram>"                \
+	"@/data1/web1/nvram.raw</nvram></os><devices>" DISK("vda", "raw", "@/data1/web1/vda.raw")  \
+	"<interface type='bridge'><mac address='" MAC "'/><source bridge='br9'/></interface>"      \
+	"<tpm model='tpm-crb'><backend type='emulator' version='2.0' persistent_state='yes'/>"     \
+	"</tpm>" devices "</devices></domain>"
+#define VDB DISK("vdb", "qcow2", "@/data2/web1/vdb.qcow2")
+#define CD                                                                                         \
+	"<disk type='file' device='cdrom'><source file='@/data1/gone.iso'/>"                       \
+	"<target dev='sda' bus='sata'/></disk>"
+
+#define VOLUME(name, more)                                                                         \
+	"{\"name\":\"" name "\",\"driver\":\"dir\",\"target\":\"@/" name "\"" more "}"
+#define STORE(name) VOLUME(name, ",\"for_backups\":true")
+#define ASKS(verb, answer) { "{\"do\":\"" verb "\"}", { OK(answer) } }
+#define VOLUMES_WITH(more)                                                                         \
+	ASKS("volumes", "[" VOLUME("data1", "") "," VOLUME("data2", "") "," STORE("store") more "]")
+#define VOLUMES VOLUMES_WITH("")
+#define CLUSTER(vms)                                                                               \
+	VOLUMES, ASKS("nodes", "[{\"id\":1,\"name\":\"n1\",\"facts\":{\"bridges\":[\"br0\"]}}]"),  \
+		ASKS("vms", "[" vms "]")
+#define VM(name, uuid) "{\"id\":5,\"name\":\"" name "\",\"uuid\":\"" uuid "\"}"
+#define WEB1 VM("web1", UUID)
+#define MAY(verb) { "{\"do\":\"" verb "\",\"plan\":true}", { OK("{\"text\":\"\"}") } }
+#define ADDS(name)                                                                                 \
+	MAY("vm-add"),                                                                             \
+		{ "{\"do\":\"vm-add\",\"wanted\":\"stopped\"}", { OK("{\"record\":5}") } },        \
+		ASKS("vms", "[" VM(name, UUID) "]")
+#define SETS(name, key, value, answer)                                                             \
+	{ "{\"command\":{\"vm_set\":{\"name\":\"" name "\",\"changes\":[{\"key\":\"" key           \
+	  "\",\"value\":\"" value "\"}]}}}", { answer } }
+#define RECORD(more)                                                                               \
+	ASKS("vm", "{\"name\":\"web1\",\"xml\":\"" XML("") "\",\"essence\":{\"digest\":\"0x7\","   \
+		   "\"disks\":[{\"target\":\"vda\",\"source\":\"@/data1/web1/vda.raw\"}]},"      \
+		   more "}")
+#define IS_OFF RECORD("\"wanted\":\"stopped\"")
+#define EDITS(answer) { "{\"do\":\"vm-edit\",\"name\":\"web1\",\"digest\":\"0x7\"}", { answer } }
+
+/* ---- files ---- */
+
+static struct argv texts;
+
+/* The text lasts until the next store is made. */
+static const char *here(const char *text)
+{
+	_cleanup_(buf_free) struct buf whole = { 0 };
+
+	if (!text)
+		return NULL;
+	for (; *text; text++)
+		if (*text == '@')
+			buf_printf(&whole, "%s/t", fake_daemon_directory);
+		else
+			buf_append_byte(&whole, (uint8_t)*text);
+	argv_add(&texts, buf_str(&whole));
+	return texts.items[texts.count - 1];
+}
+
+static int __attribute__((sentinel)) run(const char *first, ...)
+{
+	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
+	va_list args;
+
+	va_start(args, first);
+	for (const char *word = first; word; word = va_arg(args, const char *))
+		argv_add(&tool.words, here(word));
+	va_end(args);
+	return subprocess_run(&tool);
+}
+
+static void put(const char *path, const char *text)
+{
+	CU_ASSERT_EQUAL(backup_file_write(here(path), here(text), strlen(here(text))), 0);
+}
+
+static bool has(const char *path, const char *text)
+{
+	_cleanup_(buf_free) struct buf content = { 0 };
+
+	return backup_file_read(here(path), 1 << 20, &content) == 0 &&
+	       strncmp(buf_str(&content), text, strlen(text)) == 0;
+}
+
+static size_t count(const char *pattern)
+{
+	glob_t found = { 0 };
+	size_t n = glob(here(pattern), 0, NULL, &found) == 0 ? found.gl_pathc : 0;
+
+	globfree(&found);
+	return n;
+}
+
+/* Point N has written N to the Nth cluster of each disk. */
+static bool shows(const char *path, const char *format, int point)
+{
+	static const char *const reads[][2] = { { "read -P 0 64k 64k", "read -P 1 64k 64k" },
+						{ "read -P 0 128k 64k", "read -P 2 128k 64k" },
+						{ "read -P 0 192k 64k", "read -P 3 192k 64k" } };
+
+	return run("qemu-io", "-r", "-f", format, "-c", reads[0][point >= 1], "-c",
+		   reads[1][point >= 2], "-c", reads[2][point >= 3], path, NULL) == 0;
+}
+
+/* ---- the store ---- */
+
+static void make_image(const char *path, const char *target, const char *parent, int number)
+{
+	_cleanup_(freep) char *image = mem_printf("%s/%s.qcow2", path, target);
+	_cleanup_(freep) char *backing = mem_printf("../%s/%s.qcow2", parent, target);
+	_cleanup_(freep) char *write = mem_printf("write -P %d %dk 64k", number, number * 64);
+
+	CU_ASSERT_EQUAL(run("qemu-img", "create", "-f", "qcow2", image, "1M", *parent ? "-b" : NULL,
+			    backing, "-F", "qcow2", NULL), 0);
+	CU_ASSERT_EQUAL(run("qemu-io", "-t", "unsafe", "-c", write, image, NULL), 0);
+}
+
+/* Gives all files of a point their present sums, as whoever can write to a store may do. */
+static void save_with_sums(struct backup_point *point)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	for (size_t i = 0; i < point->n_files; i++) {
+		_cleanup_(freep) char *path =
+			mem_printf("%s/%s", point->path, point->files[i].name);
+
+		CU_ASSERT_EQUAL(backup_sum_file(path, NULL, &point->files[i].sum), 0);
+	}
+	CU_ASSERT_EQUAL(backup_point_save(point, &why), 0);
+}
+
+static void forge(const char *path)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	CU_ASSERT_EQUAL_FATAL(backup_point_open(here(path), &point, &why), 0);
+	save_with_sums(point);
+}
+
+#define T(text) ((char *)(text))
+
+static void make_point(const char *home, const char *uuid, const char *name, const char *parent,
+		       int number)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s", here(home), name);
+	const char *const contents[] = { XML(VDB CD), "variables", "state of then" };
+	struct backup_file files[] = { { T(BACKUP_DEFINITION) }, { T(BACKUP_NVRAM) },
+				       { T(BACKUP_TPM) }, { T("vda.qcow2") }, { T("vdb.qcow2") } };
+	struct backup_disk disks[] = {
+		{ T("vda"), 1 << 20, T("raw"), T(parent), .source = T(""), .top = T("") },
+		{ T("vdb"), 1 << 20, T("qcow2"), T(parent), .source = T(""), .top = T("") },
+	};
+	struct backup_setting settings[] = { { T("owners"), T("n7") }, { T("downtime"), T("2s") },
+					     { T("apart"), T("db") }, { T("backup"), T("02:00") } };
+	struct backup_point point = { .path = path, .vm = T("web1"), .uuid = T(uuid),
+				      .at_ms = 1700000000000 + (uint64_t)number,
+				      .sequence = (uint64_t)number, .frozen = true,
+				      .kind = *parent ? BACKUP_TRACKED : BACKUP_FULL,
+				      .settings = settings, .n_settings = ARRAY_SIZE(settings),
+				      .disks = disks, .n_disks = ARRAY_SIZE(disks),
+				      .files = files, .n_files = ARRAY_SIZE(files) };
+
+	CU_ASSERT_EQUAL(run("mkdir", "-p", path, NULL), 0);
+	for (size_t i = 0; i < ARRAY_SIZE(contents); i++) {
+		_cleanup_(freep) char *file = mem_printf("%s/%s", path, files[i].name);
+
+		put(file, contents[i]);
+	}
+	make_image(path, "vda", parent, number);
+	make_image(path, "vdb", parent, number);
+	save_with_sums(&point);
+}
+
+/* Three points of web1, and empty volumes. */
+static void set_up(void)
+{
+	static bool has_model;
+
+	fake_daemon_set_up();
+	argv_free(&texts);
+	if (!has_model) {
+		make_point("@/model/web1-" UUID, UUID, FIRST, "", 1);
+		make_point("@/model/web1-" UUID, UUID, SECOND, FIRST, 2);
+		make_point("@/model/web1-" UUID, UUID, THIRD, SECOND, 3);
+	}
+	has_model = true;
+	CU_ASSERT_EQUAL(run("rm", "-rf", "@/store", "@/data1", "@/data2", NULL), 0);
+	CU_ASSERT_EQUAL(run("mkdir", "@/data1", "@/data2", NULL), 0);
+	CU_ASSERT_EQUAL(run("cp", "-a", "@/model", "@/store", NULL), 0);
+}
+
+static void damage(const char *path)
+{
+	int fd = open(here(path), O_WRONLY | O_CLOEXEC);
+
+	CU_ASSERT_EQUAL(pwrite(fd, "x", 1, lseek(fd, 0, SEEK_END) - 1), 1);
+	close(fd);
+}
+
+/* ---- playing ---- */
+
+static void localize(struct scene *scene)
+{
+	scene->line = here(scene->line);
+	scene->out = here(scene->out);
+	scene->err = here(scene->err);
+	for (struct exchange *step = scene->script; step->expect; step++)
+		step->replies[0] = here(step->replies[0]);
+}
+
+static void play_all(const struct scene *scenes, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct scene scene = scenes[i];
+
+		localize(&scene);
+		fake_daemon_play(&scene);
+	}
+}
+
+#define PLAY(...) play_all(&(struct scene){ __VA_ARGS__ }, 1)
+
+/* Plays a scene that succeeds, and returns its document. */
+static json_t *answer_of(struct scene scene)
+{
+	struct outcome outcome;
+	json_t *answer;
+	int status = 0;
+	pid_t daemon;
+
+	localize(&scene);
+	daemon = fake_daemon_start_daemon(scene.script);
+	outcome = fake_daemon_run(scene.line, "");
+	waitpid(daemon, &status, 0);
+	if (outcome.exit || WEXITSTATUS(status) != FAKE_DAEMON_SCRIPT_END ||
+	    !strstr(outcome.err, scene.err)) {
+		printf("%s: exit %d\n%s", scene.line, outcome.exit, outcome.err);
+		CU_FAIL("outcome");
+	}
+	answer = json_loads(outcome.out, 0, NULL);
+	outcome_free(&outcome);
+	return answer;
+}
+
+#define ANSWER(...) answer_of((struct scene){ __VA_ARGS__ })
+
+static bool defines(const json_t *answer, const char *text)
+{
+	return strstr(field_text(answer, "xml"), here(text));
+}
+
+static bool nothing_was_left(void)
+{
+	return count("@/data[12]/*") + count("@/data[12]/.clusterd/*/*/*") == 0;
+}
+
+/* ---- finding and listing ---- */
+
+static void test_list(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "vm backup list", .script = { VOLUMES, ASKS("vms", "[]") },
+		  .out = "web1  " THIRD },
+		{ .line = "vm backup list shop --json",
+		  .script = { VOLUMES, ASKS("vms", "[" VM("shop", UUID) "]") }, .out = "\"shop\"" },
+		{ .line = "vm backup list web1",
+		  .script = { VOLUMES, ASKS("vms", "[" VM("shop", UUID) "]") }, .out = "shop" },
+		{ .line = "vm backup list " UUID " --from @/store", .out = "tracked" },
+		{ .line = "vm backup list --from " HOME, .out = FIRST },
+		{ .line = "vm backup list --from " HOME "/" SECOND "/", .out = SECOND,
+		  .not_out = FIRST },
+		{ .line = "vm backup list --from @/data1", .err = "No backups" },
+		{ .line = "vm backup list --from @/none", .exit = 1, .err = "@/none: No such" },
+		{ .line = "vm backup list db --from @/store", .exit = 3,
+		  .err = "there is no backup of 'db' in" },
+		{ .line = "vm backup list", .script = { ASKS("volumes", "[]"), ASKS("vms", "[]") },
+		  .exit = 1, .err = "there is no volume for backups" },
+		{ .line = "vm backup list",
+		  .script = { VOLUMES_WITH("," STORE("none")), ASKS("vms", "[]") }, .exit = 1,
+		  .out = THIRD, .err = "@/none: No such" },
+	};
+
+	set_up();
+	play_all(scenes, ARRAY_SIZE(scenes));
+	put(HOME "/" FIRST "/" BACKUP_RECORD, "{");
+	PLAY(.line = "vm backup list --from @/store",
+	     .out = "it needs vda of " FIRST ", which is missing");
+}
+
+#define TO_FILE " --disk vda --to @/data1/disk"
+
+static void test_choice(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "vm backup restore web1 2026-12-21 --from @/store" TO_FILE, .exit = 2,
+		  .err = "may mean 2 points: " SECOND ", " THIRD },
+		{ .line = "vm backup restore web1 2025 --from @/store" TO_FILE, .exit = 3,
+		  .err = "web1 has no point 2025" },
+		{ .line = "vm backup restore web1 " THIRD " --from " HOME "/" FIRST TO_FILE,
+		  .exit = 2, .err = "is not the name of the point of --from" },
+		{ .line = "vm backup restore web1" TO_FILE,
+		  .script = { VOLUMES_WITH("," STORE("none")), ASKS("vms", "[]") }, .exit = 1,
+		  .err = "The point may be in a store that cannot be read" },
+		{ .line = "vm backup restore web1 " FIRST " --plan" TO_FILE,
+		  .script = { VOLUMES_WITH("," STORE("none")), ASKS("vms", "[]") },
+		  .err = "would be restored from " FIRST },
+		/* The name has passed to another VM, which has no points. */
+		{ .line = "vm backup restore web1 --in-place --yes",
+		  .script = { CLUSTER(VM("shop", UUID) "," VM("web1", OTHER_UUID)) }, .exit = 3,
+		  .err = "there is no backup of 'web1'" },
+		{ .line = "vm backup restore" TO_FILE, .exit = 2, .err = "name a VM" },
+		{ .line = "vm backup restore web1 --as a --in-place", .exit = 2, .err = "one" },
+		{ .line = "vm backup restore web1 --disk vda", .exit = 2, .err = "goes with" },
+		{ .line = "vm backup restore web1 --to x", .exit = 2, .err = "--disk TARGET" },
+	};
+
+	set_up();
+	play_all(scenes, ARRAY_SIZE(scenes));
+	make_point("@/store/web1-" OTHER_UUID, OTHER_UUID, "2027-01-01T0200-9", "", 1);
+	PLAY(.line = "vm backup restore web1 --from @/store" TO_FILE, .exit = 2,
+	     .err = "web1 (" OTHER_UUID ")");
+	PLAY(.line = "vm backup restore web1 --plan" TO_FILE,
+	     .script = { VOLUMES, ASKS("vms", "[" WEB1 "]") }, .err = "restored from " THIRD);
+	CU_ASSERT_EQUAL(run("mv", "@/store/web1-" OTHER_UUID "/2027-01-01T0200-9", HOME, NULL), 0);
+	PLAY(.line = "vm backup restore web1 2027 --in-place --yes",
+	     .script = { CLUSTER(WEB1 "," VM("db", OTHER_UUID)) }, .exit = 1,
+	     .err = "lies among the points of web1");
+	CU_ASSERT(nothing_was_left());
+}
+
+/* ---- restoring ---- */
+
+static void test_to_file(void)
+{
+	set_up();
+	PLAY(.line = "vm backup restore --from " HOME "/" SECOND TO_FILE, .err = "(raw)");
+	CU_ASSERT(shows("@/data1/disk", "raw", 2));
+	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1, .err = "there already");
+	CU_ASSERT(shows("@/data1/disk", "raw", 2));
+	PLAY(.line = "vm backup restore --from " HOME " --disk vdc --to @/data1/c", .exit = 3,
+	     .err = "has no disk vdc; it has vda, vdb");
+	damage(HOME "/" FIRST "/vdb.qcow2");
+	PLAY(.line = "vm backup restore --from " HOME TO_FILE ".qcow2", .err = "(qcow2)");
+	CU_ASSERT(shows("@/data1/disk.qcow2", "qcow2", 3));
+	CU_ASSERT_EQUAL(count("@/data1/*"), 2);
+}
+
+static void test_second_vm(void)
+{
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+
+	set_up();
+	PLAY(.line = "vm backup restore web1", .script = { CLUSTER(WEB1) }, .exit = 1,
+	     .err = "web1 exists: use --as NAME for a second one, or --in-place");
+	PLAY(.line = "vm backup restore web1 --as web1", .script = { CLUSTER(WEB1) }, .exit = 1,
+	     .err = "another VM is called web1");
+	PLAY(.line = "vm backup restore web1 --as ../x", .script = { CLUSTER(WEB1) }, .exit = 1,
+	     .err = "is not good here");
+	PLAY(.line = "vm backup restore web1 --as old --volume store", .script = { CLUSTER(WEB1) },
+	     .exit = 1, .err = "is for backups");
+	PLAY(.line = "vm backup restore web1 --as old --volume data2 --plan",
+	     .script = { CLUSTER(WEB1), MAY("vm-add"), MAY("vm-add") },
+	     .err = "vda: @/data2/old/vda.raw");
+	PLAY(.line = "vm backup restore web1 --as old",
+	     .script = { CLUSTER(WEB1), MAY("vm-add"),
+			 { "{\"do\":\"vm-add\"}", { NO("exists", "it is taken") } } },
+	     .exit = 1, .err = "it is taken");
+	CU_ASSERT(nothing_was_left());
+
+	answer = ANSWER(.line = "vm backup restore web1 2026-12-21T02 --as old --json",
+			.script = { CLUSTER(WEB1), ADDS("old"),
+				    SETS("old", "owners", "n7", NO("no-such", "there is no n7")),
+				    SETS("old", "max_blackout", "2s", OK("{}")) },
+			.err = "stay with the original: apart=db backup=02:00");
+	CU_ASSERT(shows("@/data1/old/vda.raw", "raw", 2));
+	CU_ASSERT(shows("@/data2/old/vdb.qcow2", "qcow2", 2));
+	CU_ASSERT(has("@/data1/old/nvram.raw", "variables"));
+	CU_ASSERT_EQUAL(count("@/data1/.clusterd/tpm/*/1"), 1);
+	CU_ASSERT_EQUAL(count(TPM_HOME), 0);
+	CU_ASSERT(defines(answer, "<name>old<") && defines(answer, "@/data1/old/nvram.raw"));
+	CU_ASSERT(defines(answer, "@/data2/old/vdb.qcow2") && defines(answer, "cdrom"));
+	CU_ASSERT(!defines(answer, "<uuid>" UUID) && !defines(answer, MAC));
+	CU_ASSERT(!defines(answer, GENID) && !defines(answer, "gone.iso"));
+	CU_ASSERT(field_lists(json_object_get(answer, "not_set"), "owners=n7"));
+}
+
+static void test_itself(void)
+{
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+
+	set_up();
+	CU_ASSERT_EQUAL(run("mkdir", "-p", "@/data1/web1", TPM_HOME, NULL), 0);
+	put("@/data1/web1/vda.raw", "left over");
+	put(TPM_HOME "/4", "later state");
+	answer = ANSWER(.line = "vm backup restore web1 --json",
+			.script = { CLUSTER(""), ADDS("web1"),
+				    SETS("web1", "owners", "n7", OK("{}")),
+				    SETS("web1", "max_blackout", "2s", OK("{}")),
+				    SETS("web1", "apart", "db", OK("{}")),
+				    SETS("web1", "backup", "02:00", OK("{}")) },
+			.err = "no node has the bridge br9");
+	CU_ASSERT(has("@/data1/web1/vda.raw", "left over"));
+	CU_ASSERT(shows("@/data1/web1/vda-2.raw", "raw", 3));
+	CU_ASSERT(has(TPM_HOME "/5", "state of then"));
+	CU_ASSERT(defines(answer, "<uuid>" UUID) && defines(answer, MAC));
+	CU_ASSERT(defines(answer, "<genid>") && !defines(answer, GENID));
+	PLAY(.line = "vm backup restore --from @/model --plan",
+	     .script = { CLUSTER(""), MAY("vm-add"), MAY("vm-add") },
+	     .err = "no volume of this cluster; it had backup=02:00");
+}
+
+static void test_in_place(void)
+{
+	static const struct scene refused[] = {
+		{ .line = "vm backup restore web1 --in-place",
+		  .script = { CLUSTER(WEB1), RECORD("\"wanted\":\"running\"") }, .exit = 1,
+		  .err = "web1 is not stopped" },
+		{ .line = "vm backup restore web1 --in-place",
+		  .script = { CLUSTER(WEB1), RECORD("\"wanted\":\"stopped\",\"image\":\"/m\"") },
+		  .exit = 1, .err = "has saved memory" },
+		{ .line = "vm backup restore web1 --in-place",
+		  .script = { CLUSTER(WEB1), RECORD("\"wanted\":\"stopped\",\"snapshots\":[{}]") },
+		  .exit = 1, .err = "has snapshots" },
+		{ .line = "vm backup restore web1 --in-place", .script = { CLUSTER("") }, .exit = 1,
+		  .err = "leave --in-place out" },
+		{ .line = "vm backup restore web1 --in-place",
+		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .exit = 1, .err = "--yes" },
+		{ .line = "vm backup restore web1 --in-place --plan",
+		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .err = "an old clock" },
+		{ .line = "vm backup restore web1 --in-place --yes",
+		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"),
+			      RECORD("\"wanted\":\"running\"") },
+		  .exit = 1, .err = "web1 is not stopped" },
+		{ .line = "vm backup restore web1 --in-place --yes",
+		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF,
+			      EDITS(NO("stale", "it has changed")) },
+		  .exit = 1, .err = "it has changed" },
+	};
+	_cleanup_(json_decrefp) json_t *answer = NULL, *one = NULL;
+
+	set_up();
+	play_all(refused, ARRAY_SIZE(refused));
+	CU_ASSERT(nothing_was_left());
+	CU_ASSERT_EQUAL(run("mkdir", "-p", "@/data1/web1", TPM_HOME, NULL), 0);
+	put("@/data1/web1/vda.raw", "today");
+	put(TPM_HOME "/4", "later state");
+
+	PLAY(.line = "vm backup restore web1 --in-place --plan",
+	     .script = { CLUSTER(WEB1 ",{\"name\":\"thin\",\"essence\":{\"disks\":[{\"chain\":"
+				      "[\"@/data1/web1/vda.raw\"]}]}}"), IS_OFF, MAY("vm-edit") },
+	     .err = "must stay: thin is built on it", .not_err = "until you delete");
+	one = ANSWER(.line = "vm backup restore web1 2026-12-20 --in-place --disk vda --yes --json",
+		     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF, EDITS(OK("{}")) },
+		     .err = "until you delete them: @/data1/web1/vda.raw\n");
+	CU_ASSERT(shows("@/data1/web1/vda-" FIRST ".raw", "raw", 1));
+	CU_ASSERT(!defines(one, "vdb") && defines(one, "/nvram.raw") && count(TPM_HOME "/*") == 1);
+
+	answer = ANSWER(.line = "vm backup restore web1 --in-place --yes --json",
+			.script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF,
+				    EDITS(OK("{}")) },
+			.err = "web1 is restored, and is off");
+	CU_ASSERT(has("@/data1/web1/vda.raw", "today"));
+	CU_ASSERT(shows("@/data1/web1/vdb-" THIRD ".qcow2", "qcow2", 3));
+	CU_ASSERT(defines(answer, "/vda-" THIRD ".raw") && defines(answer, "/vdb-" THIRD ".qcow2"));
+	CU_ASSERT(defines(answer, "/nvram-" THIRD ".raw"));
+	CU_ASSERT(defines(answer, MAC) && !defines(answer, GENID));
+	CU_ASSERT(has(TPM_HOME "/5", "state of then"));
+	CU_ASSERT(has(TPM_HOME "/4.before-restore", "later state"));
+}
+
+static void test_unknown_outcome(void)
+{
+	set_up();
+	PLAY(.line = "vm backup restore web1 --in-place --yes",
+	     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF,
+			 EDITS(NO("unknown-outcome", "nobody knows")) },
+	     .exit = 6, .err = "stays, for the cluster may use it");
+	CU_ASSERT(shows("@/data1/web1/vda-" THIRD ".raw", "raw", 3));
+}
+
+/* The second volume's copy is interrupted, when the first one has its files already. */
+static void test_interrupted(void)
+{
+	_cleanup_(freep) char *path = mem_strdup(getenv("PATH")), *script = NULL, *first = NULL;
+
+	set_up();
+	script = mem_printf("#!/bin/sh\nPATH='%s'\ncase \"$*\" in convert*vdb*)\n"
+			    "qemu-img \"$%c\"; kill -TERM $PPID; exec sleep 600;;\nesac\n"
+			    "exec qemu-img \"$%c\"\n", path, '@', '@');
+	CU_ASSERT_EQUAL(run("mkdir", "@/bin", NULL), 0);
+	CU_ASSERT_EQUAL(backup_file_write(here("@/bin/qemu-img"), script, strlen(script)), 0);
+	CU_ASSERT_EQUAL(chmod(here("@/bin/qemu-img"), 0700), 0);
+	first = mem_printf("%s:%s", here("@/bin"), path);
+	setenv("PATH", first, 1);
+	PLAY(.line = "vm backup restore web1 --as old", .script = { CLUSTER(WEB1), MAY("vm-add") },
+	     .exit = 1, .err = "it was interrupted");
+	setenv("PATH", path, 1);
+	CU_ASSERT(nothing_was_left());
+}
+
+static void test_damage(void)
+{
+	set_up();
+	damage(HOME "/" SECOND "/vda.qcow2");
+	PLAY(.line = "vm backup restore web1 --as old", .script = { CLUSTER(WEB1), MAY("vm-add") },
+	     .exit = 1,
+	     .err = "vda.qcow2 of " SECOND " is damaged, and " THIRD " needs it; the newest good "
+		    "point is " FIRST);
+	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1, .err = "good point is");
+	PLAY(.line = "vm backup list --from " HOME, .out = "vda of " SECOND ", which is damaged");
+	put(HOME "/" FIRST "/" BACKUP_DEFINITION, "<domain");
+	PLAY(.line = "vm backup restore web1 " FIRST, .script = { CLUSTER("") }, .exit = 1,
+	     .err = "definition.xml of " FIRST " is damaged");
+	CU_ASSERT(nothing_was_left());
+}
+
+static void test_forged(void)
+{
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+
+	set_up();
+	put("@/secret", "of this machine");
+	put(HOME "/" THIRD "/" BACKUP_DEFINITION,
+	    XML(VDB DISK("vdc", "raw", "@/secret") "<serial type='file'><source path='@/secret'/>"
+						   "</serial>"));
+	forge(HOME "/" THIRD);
+	answer = ANSWER(.line = "vm backup restore web1 --plan --json",
+			.script = { CLUSTER(""), MAY("vm-add"), MAY("vm-add") },
+			.err = "(vdc) is left out: it lies on no volume");
+	CU_ASSERT(defines(answer, "vdb") && !defines(answer, "secret"));
+	CU_ASSERT_EQUAL(run("qemu-img", "rebase", "-u", "-b", "@/secret", "-F", "raw",
+			    HOME "/" FIRST "/vda.qcow2", NULL), 0);
+	forge(HOME "/" FIRST);
+	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1,
+	     .err = "names other files");
+	CU_ASSERT(nothing_was_left());
+}
+
+/* ---- removing ---- */
+
+#define FROM " --from @/store"
+
+static void test_remove(void)
+{
+	static const struct scene harmless[] = {
+		{ .line = "vm backup remove web1" FROM, .exit = 2, .err = "a point or --all" },
+		{ .line = "vm backup remove web1 2026 --all" FROM, .exit = 2, .err = "either" },
+		{ .line = "vm backup remove web1 2026 --yes" FROM, .exit = 2, .err = "3 points" },
+		{ .line = "vm backup remove web1 " FIRST FROM, .exit = 1, .err = "--yes" },
+		{ .line = "vm backup remove web1 --all" FROM, .exit = 1, .err = "--yes" },
+		{ .line = "vm backup remove web1 --all --yes --from " HOME "/" FIRST, .exit = 2,
+		  .err = "--from is one point" },
+		{ .line = "vm backup remove web1 " FIRST " --plan --json" FROM, .out = FIRST,
+		  .err = SECOND " gets the data that it needs" },
+	};
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int lock = -1;
+
+	set_up();
+	play_all(harmless, ARRAY_SIZE(harmless));
+	CU_ASSERT_EQUAL(backup_lock(here(HOME), BACKUP_LOCK_SHARED, &lock, &why), 0);
+	PLAY(.line = "vm backup remove web1 --all --yes" FROM, .exit = 1, .err = "is being read");
+	close(lock);
+	CU_ASSERT_EQUAL(backup_lock(here(HOME), BACKUP_LOCK_EXCLUSIVE, &lock, &why), 0);
+	PLAY(.line = "vm backup restore web1" FROM TO_FILE, .exit = 1, .err = "is being removed");
+	close(lock);
+	CU_ASSERT_EQUAL(count(HOME "/*"), 3);
+
+	PLAY(.line = "vm backup remove web1 " SECOND " --yes",
+	     .script = { VOLUMES, ASKS("vms", "[" WEB1 "]") }, .err = SECOND " of web1 is removed");
+	CU_ASSERT_EQUAL(count(HOME "/*"), 2);
+	PLAY(.line = "vm backup restore web1" FROM TO_FILE, .err = "is restored from " THIRD);
+	CU_ASSERT(shows("@/data1/disk", "raw", 3));
+	put(HOME "/" THIRD "/" BACKUP_RECORD, "{");
+	PLAY(.line = "vm backup remove web1 --all --yes" FROM, .err = "No backup of web1 is left");
+	CU_ASSERT_EQUAL(count(HOME "/*"), 0);
+	argv_free(&texts);
+}
+
+UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_choice },
+	  { "to file", test_to_file }, { "second VM", test_second_vm }, { "itself", test_itself },
+	  { "in place", test_in_place }, { "unknown outcome", test_unknown_outcome },
+	  { "interrupted", test_interrupted }, { "damage", test_damage },
+	  { "forged", test_forged }, { "remove", test_remove })
