@@ -37,7 +37,7 @@
 enum { NODES = 3, SAMPLES = 12, CHILD_S = 120 };
 
 /* Numbers of what a step does. */
-enum { COMMAND = 0, FRAME = 100, EVENT = 200, KEYS = 300 };
+enum { COMMAND = 0, FRAME = 1000, EVENT = 1100, KEYS = 1200 };
 
 static struct {
 	struct world *world;
@@ -504,6 +504,7 @@ static void tell_story(void)
 	pass(20000);
 	ask("{'node_resume': {'name': 'n2', 'failback': true}}");
 	pass(10000);
+	ask("{'ring_begin': {'token_ms': 3000}}");
 	ask("{'ring_force': {'version': 1}}");
 	ask("{'ring_report': {'version': 1, 'ring': {'disk': 1}}}");
 	ask("{'node_add': {'name': 'n9', 'address': '10.0.0.9', 'id': 9}}");
