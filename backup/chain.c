@@ -19,7 +19,7 @@ void backup_chain_free(struct backup_chain *chain)
 	*chain = (struct backup_chain){ 0 };
 }
 
-/* What is wrong with the image; NULL: nothing. *error is for what says nothing about the image. */
+/* The flaw of the image; NULL: none. *error is for failures that say nothing about it. */
 static const char *image_flaw(const struct backup_point *point, const char *target, int *error)
 {
 	const struct backup_disk *disk = backup_point_disk(point, target);

@@ -25,7 +25,7 @@ static int delete_entry(const char *path, const struct stat *st, int type, struc
 	return 0;
 }
 
-/* What stays, because NFS keeps open files for example, goes with the next removal. */
+/* Files that stay, as open ones do on NFS, go with the next removal. */
 static void delete_tree(const char *path, const struct backup_progress *progress)
 {
 	nftw(path, delete_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);

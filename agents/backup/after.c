@@ -91,7 +91,7 @@ static bool keep_end(int fd, struct backup_board *board)
 	return true;
 }
 
-/* What it has left running may keep the pipe open, and is not waited for. */
+/* Its children may keep the pipe open, and are not waited for. */
 static int wait_for_program(pid_t pid, int errors_fd, struct backup_board *board)
 {
 	_cleanup_(backup_closep) int pidfd = pidfd_open(pid, 0);

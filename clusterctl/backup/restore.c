@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a restore takes from its point. */
+/* The parts that a restore takes from its point. */
 #include "clusterctl/backup/restore.h"
 
 #include <errno.h>

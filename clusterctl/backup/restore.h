@@ -56,7 +56,7 @@ char *restore_tpm_directory(const struct restore *restore);
 
 /* The keys that all answers have. */
 json_t *restore_answer(const struct restore *restore);
-/* What is the matter with a guest that has gone back in time. */
+/* The warning for a guest that has gone back in time. */
 extern const char restore_old_guest[];
 
 /* The ways of restoring; each returns the exit. */

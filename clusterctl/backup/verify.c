@@ -267,7 +267,7 @@ static void record(const struct backup_point *point, const struct verdict *verdi
 		ctl_say("The point does not keep this result: %s", buf_str(&why));
 }
 
-/* Nobody watches the weekly run. Without a daemon, the exit status must do. */
+/* The weekly run is unattended. Without a daemon, the exit status must do. */
 static void warn_cluster(struct ctl *ctl, const struct backup_point *point, const char *why)
 {
 	json_t *request = json_pack("{s:s,s:s,s:s,s:s}", "do", "vm-backup-failed", "name",

@@ -34,7 +34,7 @@ struct watched_backup {
 	uint64_t unreached_ms;			/* since when no node fits its job; 0: one does */
 };
 
-/* What jobs take up in one run of the leader, with those that it is about to begin. */
+/* The places that jobs take up in one run of the leader, with those that it is about to begin. */
 struct backup_places {
 	struct core *core;
 	struct update *update;
