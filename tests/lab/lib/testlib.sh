@@ -182,7 +182,7 @@ reset_if_stuck() { # NAME
 }
 is_booted() { # NAME TICKS-BEFORE
 	ticked "$1" "$2" 3 && return
-	((limit_s <= 120 || SECONDS % 60)) || reset_if_stuck "$1"
+	((SECONDS % 60)) || reset_if_stuck "$1"
 	return 1
 }
 
@@ -203,13 +203,18 @@ start_anew() { # NAME
 	until_true "$1 ticks" is_booted "$1" "$before"
 }
 
+# A failure shows what came instead, which may be an error of clusterctl.
+console_has() { # PATTERN FILE
+	grep -q "$1"$'\r$' "$2" || { tail -c 250 "$2" | tr -c '[:print:]' ' ' && false; }
+}
+
 # ask_guest NAME PATTERN COMMAND: sets $answer to the line of the guest's shell that matches. The command itself
 # must not match, because the console echoes it. The console ends with the guest or the next question.
 ask_guest() {
 	local heard
 	heard=$(mktemp "$scratch/console.XXXXXX")	# a new one: what was said earlier is no answer
 	{ printf '\n%s\n' "$3" | ctl vm console "$1" --force || true; } >"$heard" 2>&1 &
-	until_true "$1 answers to: $3" grep "$2"$'\r$' "$heard"
+	until_true "$1 answers to: $3" console_has "$2" "$heard"
 	answer=$(grep -m1 "$2"$'\r$' "$heard" | tr -d '\r')
 	note "$answer"
 }

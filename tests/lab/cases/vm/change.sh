@@ -78,8 +78,9 @@ live_has "<link state='down'/>" || fail "its link is not down"
 has "vm nic list" "$mac +virtio +bridge br6 +- +down" "$(ctl vm nic list $name)"
 
 note "disks grow under the guest, and get limits"
+# An emulated serial port may drop the answer. Then only this try fails, and until_true asks again.
 guest_sees() { # DISK MIB
-	ask_guest $name '[0-9] sectors' "echo \$(cat /sys/block/$1/size) sectors"
+	limit_s=20 ask_guest $name '[0-9] sectors' "echo \$(cat /sys/block/$1/size) sectors" 3>/dev/null
 	[[ $answer == "$(($2 * 2048)) sectors" ]]
 }
 limit() { lab exec "$(owner $name)" virsh blkdeviotune $name vda | sed -n "s/^$1 *: //p"; }
