@@ -35,7 +35,8 @@ DAEMON_LIBS = clusterd/libclusterd.a process/libprocess.a clusterd/core/libcore.
 AGENT_LIBS = agents/libagents.a migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a \
 	storage/libstorage.a validate/probe/libprobe.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS)
 CTL_LIBS = clusterctl/libclusterctl.a placement/libplacement.a join/driver/libjoindriver.a \
-	join/libjoin.a validate/libvalidate.a backup/libbackup.a process/libprocess.a $(COMMON_LIBS)
+	join/libjoin.a validate/libvalidate.a peer/libpeer.a backup/libbackup.a process/libprocess.a \
+	$(COMMON_LIBS)
 
 # The same for what the system gives.
 COMMON_EXT = $(PROTOBUFC_LIBS) $(JANSSON_LIBS) $(LIBXML_LIBS)
@@ -70,6 +71,7 @@ include placement/local.mk
 include migrate/local.mk
 include process/local.mk
 include backup/local.mk
+include peer/local.mk
 include migrate/libvirt/local.mk
 include csv/local.mk
 include storage/local.mk
@@ -83,6 +85,7 @@ include clusterd/core/local.mk
 include clusterd/local.mk
 include agents/local.mk
 include clusterctl/local.mk
+include vault/local.mk
 include sql/local.mk
 include tests/next/local.mk
 include tests/local.mk

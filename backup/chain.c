@@ -106,6 +106,17 @@ int backup_chain_read(const struct backup_point *point, const char *target,
 	return r;
 }
 
+int backup_chain_open(const struct backup_chain *chain, struct backup_image **ret, struct buf *why)
+{
+	_cleanup_(freep) struct backup_layer *layers = mem_new_array(struct backup_layer, chain->n);
+	_cleanup_(freep) char *name = NULL;
+
+	for (size_t i = 0; i < chain->n; i++)
+		layers[i] = (struct backup_layer){ chain->images[i], "qcow2" };
+	name = backup_image_name(layers, chain->n, true);
+	return backup_image_open(name, chain->images[0], NULL, ret, why);
+}
+
 int backup_chain_check(const struct backup_point *point, struct buf *why)
 {
 	int r = point->flaw ? backup_fail(why, -EBADMSG, "%s", point->flaw) : 0;

@@ -6,6 +6,7 @@
 #ifndef BACKUP_CHAIN_H
 #define BACKUP_CHAIN_H
 
+#include "backup/image.h"
 #include "backup/point.h"
 
 /* QEMU strings the relative names of a chain together, and the result must fit into PATH_MAX. */
@@ -25,7 +26,10 @@ int backup_chain_read(const struct backup_point *point, const char *target,
 		      struct backup_chain *ret, struct buf *why);
 void backup_chain_free(struct backup_chain *chain);
 
-/* The same for all of its disks. */
+/* Opens the disk for reading. */
+int backup_chain_open(const struct backup_chain *chain, struct backup_image **ret, struct buf *why);
+
+/* Reads the chains of all of its disks. */
 int backup_chain_check(const struct backup_point *point, struct buf *why);
 /* Whether its chain passes, and no check of sums has found one of these images damaged. */
 bool backup_disk_seems_good(const struct backup_point *point, const char *target);

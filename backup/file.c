@@ -114,6 +114,24 @@ int backup_file_write(const char *path, const void *data, size_t len)
 	return r;
 }
 
+int backup_file_read_json(const char *path, size_t max, json_t **ret)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+	int r = backup_file_read(path, max, &text);
+
+	if (r == 0)
+		*ret = json_loadb(buf_str(&text), text.len, JSON_REJECT_DUPLICATES, NULL);
+	return r;
+}
+
+int backup_file_write_json(const char *path, const json_t *json)
+{
+	_cleanup_(freep) char *dump = json ? json_dumps(json, JSON_INDENT(2)) : NULL;
+	_cleanup_(freep) char *text = dump ? mem_printf("%s\n", dump) : NULL;
+
+	return text ? backup_file_write(path, text, strlen(text)) : -EILSEQ;
+}
+
 int backup_file_rename(const char *from, const char *to)
 {
 	_cleanup_(freep) char *above = backup_path_above(to);

@@ -6,6 +6,7 @@
 #ifndef BACKUP_FILE_H
 #define BACKUP_FILE_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -36,6 +37,9 @@ int backup_file_open(const char *path);
 int backup_file_read(const char *path, size_t max, struct buf *out);
 /* Replaces a file at one stroke. */
 int backup_file_write(const char *path, const void *data, size_t len);
+/* The same two for JSON. *ret is NULL if the content is none. */
+int backup_file_read_json(const char *path, size_t max, json_t **ret);
+int backup_file_write_json(const char *path, const json_t *json);
 /* Renames, and syncs the directory of the new name. */
 int backup_file_rename(const char *from, const char *to);
 /* Syncs a file or a directory. */

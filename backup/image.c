@@ -211,14 +211,24 @@ static int make_file(const char *path, const char *backing, uint64_t size, struc
 int backup_image_create(const char *path, const char *backing, uint64_t size,
 			struct backup_image **ret, struct buf *why)
 {
+	int r = make_file(path, backing, size, why);
+
+	return r < 0 ? r : backup_image_reopen(path, ret, why);
+}
+
+int backup_image_reopen(const char *path, struct backup_image **ret, struct buf *why)
+{
+	return backup_image_reopen_as(path, "qcow2", ret, why);
+}
+
+int backup_image_reopen_as(const char *path, const char *format, struct backup_image **ret,
+			   struct buf *why)
+{
 	_cleanup_(backup_image_freep) struct backup_image *image = image_new(path, true);
 	_cleanup_(argv_free) struct argv words = { 0 };
-	int r = make_file(path, backing, size, why), fd;
+	int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC), r;
 
-	if (r < 0)
-		return r;
-	fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
-	argv_add_all(&words, "qemu-nbd", "--format=qcow2",
+	argv_add_all(&words, "qemu-nbd", "--format", format,
 		     fd >= 0 ? "--cache=none" : "--cache=writeback", path, NULL);
 	backup_closep(&fd);
 	r = serve(image, &words, NULL, why);
@@ -271,7 +281,7 @@ bool backup_clusters_has(const uint8_t *clusters, uint64_t index)
 struct marking {
 	enum backup_extents which;
 	uint8_t *clusters;
-	uint64_t size, reached;
+	uint64_t size, reached, depth;
 };
 
 static int mark_extents(void *data, const char *context, uint64_t offset, uint32_t *entries,
@@ -286,9 +296,10 @@ static int mark_extents(void *data, const char *context, uint64_t offset, uint32
 	for (size_t i = 0; i + 1 < n && offset < marking->size; i += 2) {
 		uint64_t left = marking->size - offset, state = entries[i + 1];
 		uint64_t end = offset + (entries[i] < left ? entries[i] : left);
-		bool is_so = marking->which == BACKUP_EXTENTS_DATA    ? !(state & LIBNBD_STATE_ZERO)
-			     : marking->which == BACKUP_EXTENTS_DIRTY ? state & 1
-								      : state == 1 || state == 2;
+		bool is_so = marking->which == BACKUP_EXTENTS_DATA ? !(state & LIBNBD_STATE_ZERO)
+			     : marking->which == BACKUP_EXTENTS_DIRTY
+				     ? state & 1
+				     : state && state <= marking->depth;
 
 		for (uint64_t k = offset / BACKUP_CLUSTER; is_so && k * BACKUP_CLUSTER < end; k++)
 			marking->clusters[k / 8] |= (uint8_t)(1 << k % 8);
@@ -297,10 +308,9 @@ static int mark_extents(void *data, const char *context, uint64_t offset, uint32
 	return 0;
 }
 
-int backup_image_mark(struct backup_image *image, enum backup_extents which, uint8_t *clusters,
-		      const struct backup_progress *progress, struct buf *why)
+static int mark_all(struct backup_image *image, struct marking marking,
+		    const struct backup_progress *progress, struct buf *why)
 {
-	struct marking marking = { which, clusters, image->size, 0 };
 	const nbd_extent_callback callback = { .callback = mark_extents, .user_data = &marking };
 
 	while (marking.reached < image->size) {
@@ -315,4 +325,18 @@ int backup_image_mark(struct backup_image *image, enum backup_extents which, uin
 		backup_progress_step(progress, 0);
 	}
 	return 0;
+}
+
+int backup_image_mark(struct backup_image *image, enum backup_extents which, uint8_t *clusters,
+		      const struct backup_progress *progress, struct buf *why)
+{
+	return mark_all(image, (struct marking){ which, clusters, image->size, 0, 1 }, progress,
+			why);
+}
+
+int backup_image_mark_top(struct backup_image *image, size_t n, uint8_t *clusters,
+			  const struct backup_progress *progress, struct buf *why)
+{
+	return mark_all(image, (struct marking){ BACKUP_EXTENTS_TOP, clusters, image->size, 0, n },
+			progress, why);
 }

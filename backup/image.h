@@ -34,6 +34,11 @@ int backup_image_open(const char *name, const char *label, const char *bitmap,
 /* Makes a qcow2 image on a backing file ("" = none), and opens it for writing. */
 int backup_image_create(const char *path, const char *backing, uint64_t size,
 			struct backup_image **ret, struct buf *why);
+/* Opens such an image again, for more writing. The caller has checked its header and chain. */
+int backup_image_reopen(const char *path, struct backup_image **ret, struct buf *why);
+/* The same for an image of any format that is not in a store. */
+int backup_image_reopen_as(const char *path, const char *format, struct backup_image **ret,
+			   struct buf *why);
 /* Ends the writing: the file is complete and durable then. */
 int backup_image_finish(struct backup_image *image, struct buf *why);
 void backup_image_free(struct backup_image *image);
@@ -49,10 +54,13 @@ bool backup_clusters_has(const uint8_t *clusters, uint64_t index);
 enum backup_extents {
 	BACKUP_EXTENTS_DATA,	/* not known to be zero */
 	BACKUP_EXTENTS_DIRTY,	/* in the bitmap */
-	BACKUP_EXTENTS_TOP_TWO, /* given by the top image or the one below it */
+	BACKUP_EXTENTS_TOP,	/* given by the top image */
 };
 /* Adds each cluster of which a part is so. The set is for the image's size, or a larger one. */
 int backup_image_mark(struct backup_image *image, enum backup_extents which, uint8_t *clusters,
 		      const struct backup_progress *progress, struct buf *why);
+/* The same for those that one of the first n images gives. */
+int backup_image_mark_top(struct backup_image *image, size_t n, uint8_t *clusters,
+			  const struct backup_progress *progress, struct buf *why);
 
 #endif

@@ -64,3 +64,24 @@ void backup_keep_choose(const struct retention *retention, struct backup_candida
 		keep_periods(unit, retention->counts[unit], true, candidates, n);
 	}
 }
+
+void backup_keep_defer(struct backup_candidate *candidates, size_t n)
+{
+	/* So many points are near the limit of a chain (chain.h). */
+	enum { CROWD = 80, CROWD_BATCH = 4 };
+	uint64_t kept_s = 0, above = 0;
+	size_t going = 0;
+
+	for (size_t i = n; i-- > 0;)
+		if (candidates[i].is_kept)
+			kept_s = candidates[i].local_s;
+		else if (candidates[i].local_s + DAY_S < kept_s)
+			return;
+	for (size_t i = n; i-- > 0;) {
+		candidates[i].is_kept |= candidates[i].bytes / 2 > above;
+		above = candidates[i].bytes + (candidates[i].is_kept ? 0 : above);
+		going += !candidates[i].is_kept;
+	}
+	for (size_t i = 0; i < n && going < (n < CROWD ? BACKUP_BATCH : CROWD_BATCH); i++)
+		candidates[i].is_kept = true;
+}

@@ -13,6 +13,7 @@ struct backup_candidate {
 	uint64_t local_s; /* its moment since 1970, with the offset of the time zone */
 	bool is_good;	  /* no damage is known */
 	bool is_kept;	  /* the result */
+	uint64_t bytes;	  /* of its own files; only for backup_keep_defer() */
 };
 
 /*
@@ -22,5 +23,13 @@ struct backup_candidate {
  */
 void backup_keep_choose(const struct retention *retention, struct backup_candidate *candidates,
 			size_t n);
+
+/*
+ * Keeps more, for points that come every few minutes. A removal rewrites the data of the point, so
+ * a large one waits until half as much has gathered on top of it, and small ones wait until they
+ * are a batch. None waits once one is a day older than the next that is kept.
+ */
+enum { BACKUP_BATCH = 16 };
+void backup_keep_defer(struct backup_candidate *candidates, size_t n);
 
 #endif

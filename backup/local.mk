@@ -6,14 +6,26 @@
 
 noinst_LIBRARIES += %D%/libbackup.a
 %C%_libbackup_a_SOURCES = \
+	%D%/batch.c \
+	%D%/batch.h \
 	%D%/chain.c \
 	%D%/chain.h \
+	%D%/cluster/archive.c \
+	%D%/cluster/archive.h \
+	%D%/cluster/folder.c \
+	%D%/cluster/folder.h \
+	%D%/cluster/seal.c \
+	%D%/cluster/seal.h \
 	%D%/copy.c \
 	%D%/copy.h \
+	%D%/delta.c \
+	%D%/delta.h \
 	%D%/draft.c \
 	%D%/draft.h \
 	%D%/file.c \
 	%D%/file.h \
+	%D%/hold.c \
+	%D%/hold.h \
 	%D%/image.c \
 	%D%/image.h \
 	%D%/keep.c \
@@ -24,6 +36,8 @@ noinst_LIBRARIES += %D%/libbackup.a
 	%D%/qcow2.h \
 	%D%/remove.c \
 	%D%/remove.h \
+	%D%/replica_file.c \
+	%D%/replica_file.h \
 	%D%/store.c \
 	%D%/store.h \
 	%D%/sums.c \
@@ -32,3 +46,4 @@ noinst_LIBRARIES += %D%/libbackup.a
 EXTRA_DIST += %D%/README.md
 
 unit_tests += tests/unit/backup/test_keep
+unit_tests += tests/unit/backup/test_cluster

@@ -25,6 +25,11 @@ bool backup_valid_uuid(const char *text)
 	       strspn(text, "0123456789abcdef-") == BACKUP_UUID_LEN;
 }
 
+bool backup_valid_sha256(const char *text)
+{
+	return strlen(text) == BACKUP_SHA256_SIZE - 1 && !text[strspn(text, "0123456789abcdef")];
+}
+
 void backup_point_free(struct backup_point *point)
 {
 	if (!point)
@@ -104,6 +109,11 @@ static char *harmless(const char *text)
 	return copy;
 }
 
+char *backup_text_harmless(const char *text)
+{
+	return harmless(text);
+}
+
 static bool is_name(const char *text)
 {
 	return text_valid_name(text, BACKUP_NAME_MAX);
@@ -125,7 +135,7 @@ static bool read_sum(json_t *json, struct backup_sum *ret)
 	const char *sha256;
 
 	if (json_unpack(json, "{sI ss}", "length", &length, "sha256", &sha256) < 0 || length < 0 ||
-	    strspn(sha256, "0123456789abcdef") != BACKUP_SHA256_SIZE - 1)
+	    !backup_valid_sha256(sha256))
 		return false;
 	ret->length = (uint64_t)length;
 	return text_copy(ret->sha256, sizeof(ret->sha256), sha256) == 0;
@@ -216,8 +226,8 @@ static bool read_disk(json_t *json, struct backup_point *point)
 	disk->top = harmless(top);
 	if (!next)
 		return true;
-	if (json_unpack(next, "{ss}", "parent", &parent) < 0 || (*parent && !is_name(parent)) ||
-	    !read_sum(next, &sum))
+	if (!point->path || json_unpack(next, "{ss}", "parent", &parent) < 0 ||
+	    (*parent && !is_name(parent)) || !read_sum(next, &sum))
 		return false;
 	settle_next(point, disk, parent, &sum);
 	return true;
@@ -236,6 +246,20 @@ static bool read_verified(json_t *root, struct backup_point *point)
 	point->verified = (struct backup_verification){ (uint64_t)at_ms, ok, harmless(how),
 							harmless(text) };
 	return at_ms >= 0;
+}
+
+static bool read_from(json_t *from, struct backup_point *point)
+{
+	json_int_t at_ms = 0;
+	const char *key;
+
+	if (!from)
+		return true;
+	if (json_unpack(from, "{ss s?I}", "peer", &key, "at_ms", &at_ms) < 0 || at_ms < 0 ||
+	    !backup_valid_sha256(key))
+		return false;
+	point->arrived_ms = (uint64_t)at_ms;
+	return text_copy(point->from, sizeof(point->from), key) == 0;
 }
 
 static bool read_record(json_t *root, struct backup_point *point)
@@ -266,13 +290,23 @@ static bool read_record(json_t *root, struct backup_point *point)
 	json_array_foreach(disks, i, json)
 		if (!read_disk(json, point))
 			return false;
-	return read_verified(root, point);
+	return read_from(json_object_get(root, "from"), point) && read_verified(root, point);
+}
+
+int backup_point_parse(json_t *record, struct backup_point **ret)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = mem_new(struct backup_point);
+
+	if (json_integer_value(json_object_get(record, "format")) != BACKUP_FORMAT ||
+	    !read_record(record, point))
+		return -EBADMSG;
+	*ret = steal_ptr(point);
+	return 0;
 }
 
 int backup_point_read(const char *path, struct backup_point **ret, struct buf *why)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = mem_new(struct backup_point);
-	_cleanup_(buf_free) struct buf text = { 0 };
 	_cleanup_(json_decrefp) json_t *root = NULL;
 	_cleanup_(freep) char *record = NULL;
 	json_int_t format;
@@ -283,10 +317,9 @@ int backup_point_read(const char *path, struct backup_point **ret, struct buf *w
 		return backup_fail_at(why, -errno, path);
 	point->name = mem_strdup(strrchr(point->path, '/') + 1);
 	record = mem_printf("%s/" BACKUP_RECORD, point->path);
-	r = backup_file_read(record, RECORD_MAX, &text);
+	r = backup_file_read_json(record, RECORD_MAX, &root);
 	if (r < 0)
 		return backup_fail_at(why, r, record);
-	root = json_loadb(buf_str(&text), text.len, JSON_REJECT_DUPLICATES, NULL);
 	format = json_integer_value(json_object_get(root, "format"));
 	if (format > BACKUP_FORMAT)
 		return backup_fail(why, -EPROTONOSUPPORT,
@@ -370,17 +403,26 @@ static json_t *point_json(const struct backup_point *point)
 				 : json_null());
 }
 
+json_t *backup_point_json(const struct backup_point *point)
+{
+	json_t *root = point_json(point);
+
+	if (root && *point->from)
+		json_object_set_new(root, "from",
+				    json_pack("{ss sI}", "peer", point->from, "at_ms",
+					      (json_int_t)point->arrived_ms));
+	return root;
+}
+
 int backup_point_save(const struct backup_point *point, struct buf *why)
 {
 	_cleanup_(freep) char *record = mem_printf("%s/" BACKUP_RECORD, point->path);
-	_cleanup_(json_decrefp) json_t *root = point_json(point);
-	_cleanup_(freep) char *json = root ? json_dumps(root, JSON_INDENT(2)) : NULL, *text = NULL;
+	_cleanup_(json_decrefp) json_t *root = backup_point_json(point);
 	int r;
 
-	if (!json)
+	if (!root)
 		return backup_fail(why, -EILSEQ, "a text for %s is not UTF-8", record);
-	text = mem_printf("%s\n", json);
-	r = backup_file_write(record, text, strlen(text));
+	r = backup_file_write_json(record, root);
 	return r < 0 ? backup_fail_at(why, r, record) : 0;
 }
 

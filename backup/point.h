@@ -9,6 +9,7 @@
 #ifndef BACKUP_POINT_H
 #define BACKUP_POINT_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -83,6 +84,9 @@ struct backup_point {
 	char *vm, *uuid;
 	uint64_t job, at_ms;
 	uint64_t sequence; /* orders a VM's points, whatever the clock said */
+	/* The key of the peer that has sent it, whose job it has; "" = this site has made it. */
+	char from[BACKUP_SHA256_SIZE];
+	uint64_t arrived_ms; /* from that peer, by the receiver's clock */
 	bool frozen;
 	enum backup_kind kind; /* of the disk that needed most work */
 	uint64_t read_bytes;
@@ -120,6 +124,14 @@ int backup_point_save(const struct backup_point *point, struct buf *why);
 int backup_point_record(const struct backup_point *point, const char *how, bool ok,
 			const char *text, uint64_t at_ms, struct buf *why);
 
+/* The content of its backup.json; NULL: a text is not UTF-8. */
+json_t *backup_point_json(const struct backup_point *point);
+/* A point without path and name, of such content. No file is looked at. -EBADMSG */
+int backup_point_parse(json_t *record, struct backup_point **ret);
+
 bool backup_valid_uuid(const char *text);
+bool backup_valid_sha256(const char *text);
+/* A copy without control characters, for the caller to free. */
+char *backup_text_harmless(const char *text);
 
 #endif

@@ -60,24 +60,18 @@ static void delete_by_prefix(const char *directory, const char *prefix,
 
 /* ---------------------------------------------------------------- joining */
 
-static int write_joined(const struct backup_chain *chain, const char *path, const char *backing,
-			const struct backup_progress *progress, struct backup_sum *ret_sum,
-			struct buf *why)
+static int write_joined(const struct backup_chain *chain, size_t n, const char *path,
+			const char *backing, const struct backup_progress *progress,
+			struct backup_sum *ret_sum, struct buf *why)
 {
-	_cleanup_(freep) struct backup_layer *layers = mem_new_array(struct backup_layer, chain->n);
 	_cleanup_(backup_image_freep) struct backup_image *source = NULL;
 	_cleanup_(freep) uint8_t *changed = NULL;
-	_cleanup_(freep) char *name = NULL;
-	int r;
+	int r = backup_chain_open(chain, &source, why);
 
-	for (size_t i = 0; i < chain->n; i++)
-		layers[i] = (struct backup_layer){ chain->images[i], "qcow2" };
-	name = backup_image_name(layers, chain->n, true);
-	r = backup_image_open(name, chain->images[0], NULL, &source, why);
 	if (r < 0)
 		return r;
 	changed = backup_clusters_new(source->size);
-	r = backup_image_mark(source, BACKUP_EXTENTS_TOP_TWO, changed, progress, why);
+	r = backup_image_mark_top(source, n, changed, progress, why);
 	if (r < 0)
 		return r;
 	return backup_copy_run(&(struct backup_copy){ source, path, backing, changed, 0, progress },
@@ -91,7 +85,7 @@ static int switch_image(const char *point_path, const char *target, const char *
 	_cleanup_(backup_point_freep) struct backup_point *before = NULL, *after = NULL;
 	_cleanup_(freep) char *image = NULL;
 	struct backup_disk *disk;
-	int r = backup_point_open(point_path, &before, why);
+	int r = backup_point_read(point_path, &before, why);
 
 	if (r < 0)
 		return r;
@@ -108,12 +102,12 @@ static int switch_image(const char *point_path, const char *target, const char *
 	r = backup_file_rename(joined, image);
 	if (r < 0)
 		return backup_fail_at(why, r, image);
-	r = backup_point_open(point_path, &after, why);
+	r = backup_point_read(point_path, &after, why);
 	return r < 0 ? r : backup_point_save(after, why);
 }
 
-static int join_disk(const struct backup_point *child, const char *target,
-		     const struct backup_progress *progress, struct buf *why)
+int backup_join(const struct backup_point *child, const char *target, size_t n,
+		const struct backup_progress *progress, struct buf *why)
 {
 	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
 	_cleanup_(freep) char *stem = mem_printf("%s/" JOINED, child->path), *backing = NULL;
@@ -123,26 +117,26 @@ static int join_disk(const struct backup_point *child, const char *target,
 	int copied, r = backup_chain_read(child, target, &chain, why);
 	struct backup_sum sum;
 
-	if (r < 0 || chain.n < 2)
+	if (r < 0 || chain.n < n)
 		return r;
 	/* Known damage is not copied each night in vain; the file may have been mended, though. */
-	for (size_t i = 0; r == 0 && i < 2; i++)
+	for (size_t i = 0; r == 0 && i < n; i++)
 		if (backup_point_image(chain.points[i], target)->is_damaged)
 			r = backup_sums_check_file(chain.points[i], name, progress, why);
 	if (r < 0)
 		return r;
-	parent = backup_point_disk(chain.points[1], target)->parent;
+	parent = backup_point_disk(chain.points[n - 1], target)->parent;
 	backing = backup_qcow2_backing(parent, target);
-	copied = write_joined(&chain, joined, backing, progress, &sum, &failure);
+	copied = write_joined(&chain, n, joined, backing, progress, &sum, &failure);
 	if (copied < 0)
 		unlink(joined);
 	/* The sums are checked last, so that no damage until then gets a fresh one. */
-	for (size_t i = 0; r == 0 && copied != -ENOSPC && i < 2; i++)
-		r = backup_sums_check_file(chain.points[i], name, progress, why);
+	if (copied != -ENOSPC)
+		r = backup_sums_check_top(&chain, n, progress, why);
 	if (r == 0 && copied == -ENOSPC)
 		r = backup_fail(why, copied,
 				"the store has no room to join %s of %s and %s: free some space "
-				"there", name, chain.points[1]->name, child->name);
+				"there", name, chain.points[n - 1]->name, child->name);
 	else if (r == 0 && copied < 0)
 		r = backup_fail(why, copied, "%s", buf_str(&failure));
 	if (r == 0)
@@ -153,7 +147,7 @@ static int join_disk(const struct backup_point *child, const char *target,
 }
 
 /* Headers count here, because a point whose record is lost can still be restored by hand. */
-static int refuse_if_needed(const struct backup_point *other, const char *name, struct buf *why)
+int backup_refuse_if_needed(const struct backup_point *other, const char *name, struct buf *why)
 {
 	_cleanup_(freep) char *prefix = mem_printf("../%s/", name);
 	_cleanup_(argv_free) struct argv files = { 0 };
@@ -192,9 +186,9 @@ static int free_others(const struct backup_catalogue *catalogue, const struct ba
 			continue;
 		for (size_t k = 0; r == 0 && k < other->n_disks; k++)
 			if (strcmp(other->disks[k].parent, point->name) == 0)
-				r = join_disk(other, other->disks[k].target, progress, why);
+				r = backup_join(other, other->disks[k].target, 2, progress, why);
 		if (r == 0)
-			r = refuse_if_needed(other, point->name, why);
+			r = backup_refuse_if_needed(other, point->name, why);
 		backup_progress_step(progress, 0);
 	}
 	return r;

@@ -8,6 +8,7 @@
 #define BACKUP_REMOVE_H
 
 #include "backup/file.h"
+#include "backup/point.h"
 
 /*
  * Finishes interrupted removals, too. -ENOENT: there is no such point; -EBADMSG: an image that
@@ -18,6 +19,15 @@ int backup_remove(const char *vm_path, const char *name, const struct backup_pro
 /* Only finishes interrupted removals. */
 int backup_remove_finish(const char *vm_path, const struct backup_progress *progress,
 			 struct buf *why);
+
+/*
+ * Replaces a disk's image by one with the data of the first n > 1 images of its chain. For a draft,
+ * the shared lock will do. Errors as above.
+ */
+int backup_join(const struct backup_point *child, const char *target, size_t n,
+		const struct backup_progress *progress, struct buf *why);
+/* -EBADMSG: the header of an image of the other point names that point. */
+int backup_refuse_if_needed(const struct backup_point *other, const char *name, struct buf *why);
 
 /* Deletes a point or a draft that nothing is built on. Its name goes first, at one stroke. */
 int backup_discard(const char *path, const struct backup_progress *progress);

@@ -118,6 +118,31 @@ struct backup_point *backup_catalogue_newest(const struct backup_catalogue *cata
 	return last && !last->flaw ? last : NULL;
 }
 
+/* A point that cannot be read now may have a later number than all others. */
+uint64_t backup_catalogue_next_sequence(const struct backup_catalogue *catalogue)
+{
+	uint64_t sequence = 1 + (catalogue->n ? catalogue->points[catalogue->n - 1]->sequence : 0);
+
+	for (size_t i = 0; i < catalogue->n; i++)
+		sequence += catalogue->points[i]->flaw != NULL;
+	return sequence;
+}
+
+/* The node's own disk would take the backup, and hide it when the mount is back. */
+int backup_store_check_mounted(const char *store, struct buf *why)
+{
+	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_STORE_MARK, store);
+	_cleanup_(freep) char *above = mem_printf("%s/..", store);
+	struct stat own, outer;
+
+	if (stat(store, &own) < 0 || stat(above, &outer) < 0 || own.st_dev != outer.st_dev ||
+	    access(mark, F_OK) == 0 || errno != ENOENT)
+		return 0;
+	return backup_fail(why, -ENOENT,
+			   "nothing is mounted at %s on this node: mount the store, or if that is "
+			   "the right directory, touch %s", store, mark);
+}
+
 /* NFS and GFS2 show locks of fcntl() to all nodes. The file is never deleted. */
 int backup_lock(const char *vm_path, enum backup_lock kind, int *ret_fd, struct buf *why)
 {

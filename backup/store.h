@@ -19,6 +19,9 @@ struct backup_vms {
 	size_t n;
 };
 
+/* -ENOENT: it is neither a mount point nor marked. */
+int backup_store_check_mounted(const char *store, struct buf *why);
+
 int backup_store_list(const char *store, struct backup_vms *ret, struct buf *why);
 void backup_vms_free(struct backup_vms *vms);
 /* NULL: it has no directory there. */
@@ -36,6 +39,8 @@ void backup_catalogue_free(struct backup_catalogue *catalogue);
 struct backup_point *backup_catalogue_find(const struct backup_catalogue *catalogue,
 					   const char *name);
 struct backup_point *backup_catalogue_newest(const struct backup_catalogue *catalogue);
+/* The sequence of a point that is added now. */
+uint64_t backup_catalogue_next_sequence(const struct backup_catalogue *catalogue);
 
 /*
  * Locks a VM's directory: shared to read or add points, exclusive to remove one. Points are opened

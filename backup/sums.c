@@ -13,7 +13,23 @@
 #include "base/mem.h"
 #include "process/clock.h"
 
-enum { PART = 1 << 20 };
+enum { PART = 1 << 20, CHECK_MS = 7 * 24 * 3600 * 1000 };
+
+void backup_sha256_text(const uint8_t *digest, char ret[BACKUP_SHA256_SIZE])
+{
+	for (size_t i = 0; i < BACKUP_SHA256_SIZE / 2; i++)
+		snprintf(ret + 2 * i, 3, "%02x", digest[i]);
+}
+
+void backup_sha256(const void *data, size_t len, char ret[BACKUP_SHA256_SIZE])
+{
+	uint8_t digest[BACKUP_SHA256_SIZE / 2];
+
+	/* Keys are compared by this, so it must never give the same for all. */
+	if (gnutls_hash_fast(GNUTLS_DIG_SHA256, data, len, digest) < 0)
+		abort();
+	backup_sha256_text(digest, ret);
+}
 
 int backup_sum_file(const char *path, const struct backup_progress *progress,
 		    struct backup_sum *ret)
@@ -42,8 +58,7 @@ int backup_sum_file(const char *path, const struct backup_progress *progress,
 	gnutls_hash_deinit(hash, digest);
 	if (r < 0)
 		return r;
-	for (size_t i = 0; i < sizeof(digest); i++)
-		snprintf(sum.sha256 + 2 * i, 3, "%02x", digest[i]);
+	backup_sha256_text(digest, sum.sha256);
 	*ret = sum;
 	return 0;
 }
@@ -83,6 +98,41 @@ int backup_sums_check_file(const struct backup_point *point, const char *name,
 		return 0;
 	return backup_fail(why, -EBADMSG, "%s of %s is %s", name, point->name,
 			   r == -ENOENT ? "missing" : "damaged");
+}
+
+int backup_sums_check_top(const struct backup_chain *chain, size_t n,
+			  const struct backup_progress *progress, struct buf *why)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = backup_sums_check_file(chain->points[i], strrchr(chain->images[i], '/') + 1,
+					   progress, why);
+	return r;
+}
+
+int backup_sums_check_due(const struct backup_point *point, const struct backup_progress *progress,
+			  struct buf *why)
+{
+	uint64_t now_ms = clock_wall_ms();
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < point->n_disks; i++) {
+		_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+		const char *target = point->disks[i].target;
+
+		r = backup_chain_read(point, target, &chain, why);
+		for (size_t k = 0; r == 0 && k < chain.n; k++) {
+			const struct backup_file *file =
+				backup_point_image(chain.points[k], target);
+
+			if (file->is_damaged || file->checked_ms + CHECK_MS < now_ms ||
+			    file->checked_ms > now_ms + CHECK_MS)
+				r = backup_sums_check_file(chain.points[k], file->name, progress,
+							   why);
+		}
+	}
+	return r;
 }
 
 /* Points share images, and each file is read once. */

@@ -6,8 +6,13 @@
 #ifndef BACKUP_SUMS_H
 #define BACKUP_SUMS_H
 
+#include "backup/chain.h"
 #include "backup/file.h"
 #include "backup/point.h"
+
+/* The SHA-256 of data as text, and the text of the 32 bytes of such a sum. */
+void backup_sha256(const void *data, size_t len, char ret[BACKUP_SHA256_SIZE]);
+void backup_sha256_text(const uint8_t *digest, char ret[BACKUP_SHA256_SIZE]);
 
 int backup_sum_file(const char *path, const struct backup_progress *progress,
 		    struct backup_sum *ret);
@@ -15,6 +20,13 @@ int backup_sum_file(const char *path, const struct backup_progress *progress,
 /* One of a point's own files. -EBADMSG: it is damaged or missing; other errors leave that open. */
 int backup_sums_check_file(const struct backup_point *point, const char *name,
 			   const struct backup_progress *progress, struct buf *why);
+
+/* The same for the first n images of a chain. */
+int backup_sums_check_top(const struct backup_chain *chain, size_t n,
+			  const struct backup_progress *progress, struct buf *why);
+/* The same for the images that a point needs, and that were damaged or not checked for a week. */
+int backup_sums_check_due(const struct backup_point *point, const struct backup_progress *progress,
+			  struct buf *why);
 
 /*
  * The chains and files of a point, and all images that it needs. -EBADMSG: the sentence names the

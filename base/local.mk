@@ -8,6 +8,8 @@ noinst_LIBRARIES += %D%/libbase.a
 %C%_libbase_a_SOURCES = \
 	%D%/argv.c \
 	%D%/argv.h \
+	%D%/base32.c \
+	%D%/base32.h \
 	%D%/buf.c \
 	%D%/buf.h \
 	%D%/cleanup.h \

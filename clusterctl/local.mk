@@ -18,6 +18,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/guest_mount.h \
 	%D%/backup/restore.c \
 	%D%/backup/restore.h \
+	%D%/backup/restore_all.c \
 	%D%/backup/restore_files.c \
 	%D%/backup/restore_in_place.c \
 	%D%/backup/restore_settings.c \
@@ -26,6 +27,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/restore_tpm.c \
 	%D%/backup/restore_tpm.h \
 	%D%/backup/restore_vm.c \
+	%D%/backup/restore_waiting.c \
 	%D%/backup/store_watch.c \
 	%D%/backup/store_watch.h \
 	%D%/backup/trial.c \
@@ -76,12 +78,16 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/client/volume.h \
 	%D%/client/wait_leases.c \
 	%D%/client/wait_leases.h \
+	%D%/client/wait_backup.c \
+	%D%/client/wait_backup.h \
 	%D%/client/wait_operation.c \
 	%D%/client/wait_operation.h \
 	%D%/client/wait_quorum.c \
 	%D%/client/wait_quorum.h \
 	%D%/cmd/backup.c \
 	%D%/cmd/cluster.c \
+	%D%/cmd/cluster_backup.c \
+	%D%/cmd/cluster_restore.c \
 	%D%/cmd/cluster_ring.c \
 	%D%/cmd/cpu.c \
 	%D%/cmd/create.c \
@@ -100,6 +106,14 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/operation.c \
 	%D%/cmd/plan.c \
 	%D%/cmd/settings.c \
+	%D%/cmd/site/peer.c \
+	%D%/cmd/site/peer_answer.c \
+	%D%/cmd/site/replica.c \
+	%D%/cmd/site/replica_add.c \
+	%D%/cmd/site/replica_failover.c \
+	%D%/cmd/site/replica_list.c \
+	%D%/cmd/site/replica_switch.c \
+	%D%/cmd/site/replica_test.c \
 	%D%/cmd/status.c \
 	%D%/cmd/token.c \
 	%D%/cmd/validate.c \
@@ -138,7 +152,9 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/commands/fence.c \
 	%D%/commands/node.c \
 	%D%/commands/pages.h \
+	%D%/commands/peer.c \
 	%D%/commands/plan.c \
+	%D%/commands/replica.c \
 	%D%/commands/settings.c \
 	%D%/commands/status.c \
 	%D%/commands/vm.c \
@@ -146,6 +162,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/commands/volume.c \
 	%D%/join/client.c \
 	%D%/join/client.h \
+	%D%/join/first_node.c \
+	%D%/join/first_node.h \
 	%D%/join/libvirt_units.c \
 	%D%/join/libvirt_units.h \
 	%D%/join/listener.c \
@@ -174,6 +192,20 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/plan/json_strict.h \
 	%D%/plan/query.c \
 	%D%/plan/query.h \
+	%D%/recovery/find.c \
+	%D%/recovery/find.h \
+	%D%/recovery/keys.c \
+	%D%/recovery/keys.h \
+	%D%/recovery/old_nodes.c \
+	%D%/recovery/old_nodes.h \
+	%D%/recovery/passphrase.c \
+	%D%/recovery/passphrase.h \
+	%D%/recovery/rebuild.c \
+	%D%/recovery/rebuild.h \
+	%D%/recovery/save.c \
+	%D%/recovery/save.h \
+	%D%/recovery/vaults.c \
+	%D%/recovery/vaults.h \
 	%D%/report/change.c \
 	%D%/report/change.h \
 	%D%/report/fence_agent_info.c \
@@ -198,6 +230,28 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/vm_backup.h \
 	%D%/report/vm_holds.c \
 	%D%/report/vm_holds.h \
+	%D%/site/arrival.c \
+	%D%/site/arrival.h \
+	%D%/site/bridges.c \
+	%D%/site/bridges.h \
+	%D%/site/copies.c \
+	%D%/site/copies.h \
+	%D%/site/copy_volume.c \
+	%D%/site/copy_volume.h \
+	%D%/site/lock.c \
+	%D%/site/lock.h \
+	%D%/site/note.c \
+	%D%/site/note.h \
+	%D%/site/peer_call.c \
+	%D%/site/peer_call.h \
+	%D%/site/replica.c \
+	%D%/site/replica.h \
+	%D%/site/site.c \
+	%D%/site/site.h \
+	%D%/site/standby.c \
+	%D%/site/standby.h \
+	%D%/site/takeover.c \
+	%D%/site/takeover.h \
 	%D%/validate/facts.c \
 	%D%/validate/facts.h \
 	%D%/validate/facts_firmware.c \
@@ -319,6 +373,7 @@ unit_tests += \
 	tests/unit/clusterctl/vm/test_console \
 	tests/unit/clusterctl/vm/test_cloud_config \
 	tests/unit/clusterctl/cmd/test_vm_backup \
+	tests/unit/clusterctl/cmd/test_replica \
 	tests/unit/clusterctl/cmd/test_vm_edit \
 	tests/unit/clusterctl/cmd/test_vm_hardware \
 	tests/unit/clusterctl/test_run_each \
@@ -329,6 +384,7 @@ unit_tests += \
 	tests/unit/clusterctl/vm/test_import \
 	tests/unit/clusterctl/vm/test_warm \
 	tests/unit/clusterctl/backup/test_verify_due \
+	tests/unit/clusterctl/recovery/test_recovery \
 	tests/unit/clusterctl/cmd/test_incident \
 	tests/unit/clusterctl/test_man \
 	tests/unit/clusterctl/client/test_normalize \
@@ -348,6 +404,9 @@ unit_tests += \
 	tests/unit/clusterctl/validate/test_report \
 	tests/unit/clusterctl/client/test_wait_operation \
 	tests/unit/clusterctl/vm/test_image_complete
+
+# The test names a key file of its own.
+tests_unit_clusterctl_cmd_test_replica_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=conf_of_node
 
 # The completion in a real bash, with the program that was built.
 checkers += %D%/completion/check

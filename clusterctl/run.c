@@ -12,6 +12,7 @@
 #include "clusterctl/client/session.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/run_each.h"
+#include "clusterctl/site/copies.h"
 #include "conf/conf.h"
 #include "process/clock.h"
 #include "wire/limits.h"
@@ -274,6 +275,8 @@ static json_t *completion_names(void *context, enum cli_kind kind, const char *f
 
 	if (kind == CLI_DISK || kind == CLI_SNAPSHOT)
 		return completion_parts(context, kind, first);
+	if (kind == CLI_COPY)
+		return copies_names(context);
 	return ctl_names(context, kind, &names) ? names : NULL;
 }
 

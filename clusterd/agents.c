@@ -29,6 +29,7 @@ enum {
 	SILENT_MS = 60000,
 	TERM_MS = 1000,		/* between SIGTERM and SIGKILL */
 	BACKUPS_MAX = 4,
+	PEERS_MAX = 14,		/* a listener, greetings, sends, and some that are ending */
 	CHECK_MS = 5000,	/* at most between two looks at the clock */
 };
 
@@ -301,6 +302,7 @@ static const char *agent_kind_name(enum agent_kind kind)
 	return kind == AGENT_RING     ? "ring"
 	       : kind == AGENT_PROBE  ? "probe"
 	       : kind == AGENT_BACKUP ? "backup"
+	       : kind == AGENT_PEER   ? "peer"
 				      : "fence";
 }
 
@@ -310,7 +312,8 @@ static void on_fence_frame(void *context, const struct frame_header *header,
 	struct fence *fence = context;
 	struct event event = { .kind = EVENT_AGENT_NEWS, .news = (const void *)body };
 
-	if (fence->kind == AGENT_BACKUP && header->type == FRAME_AGENT_NEWS &&
+	if ((fence->kind == AGENT_BACKUP || fence->kind == AGENT_PEER) &&
+	    header->type == FRAME_AGENT_NEWS &&
 	    event.news->body_case == WIRE__AGENT_NEWS__BODY_PROGRESS)
 		fence->agents->runtime->event(fence->agents->runtime->context, &event);
 	if (header->type != FRAME_AGENT_REPLY || header->request != fence->ask)
@@ -352,7 +355,7 @@ static void on_fence_dead(void *context, const char *how)
 static bool is_busy(const struct agents *agents, enum agent_kind kind)
 {
 	/* The next backup may begin while the agent of one that was cancelled ends. */
-	size_t room = kind == AGENT_BACKUP ? BACKUPS_MAX : 1;
+	size_t room = kind == AGENT_BACKUP ? BACKUPS_MAX : kind == AGENT_PEER ? PEERS_MAX : 1;
 
 	for (size_t i = 0; kind != AGENT_FENCE && i < idmap_count(&agents->fences); i++) {
 		const struct fence *fence = idmap_at(&agents->fences, i, NULL);
@@ -375,6 +378,8 @@ static int start_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	if (is_busy(agents, kind) || idmap_get(&agents->fences, id))
 		return -EBUSY;
 	argv_addf(&argv, "%s/clusterd-agent-%s", agents->dir, agent_kind_name(kind));
+	if (kind == AGENT_PEER)
+		argv_add_all(&argv, "--key", agents->secret_key, NULL);
 	fence = mem_new(struct fence);
 	*fence = (struct fence){
 		.kind = kind, .agents = agents, .ask = id, .end_ms = clock_ms() + deadline_ms

@@ -25,6 +25,7 @@ struct forcing {
 	struct force_end end;
 	uint32_t node;
 	bool restore;
+	const struct bare_server *bare;
 };
 
 /* ---------------------------------------------------------------- reading */
@@ -314,6 +315,11 @@ void force_new_cluster_tell(const struct forcing *forcing, uint64_t wall_ms, con
 
 /* ---------------------------------------------------------------- doing it */
 
+void force_new_cluster_set_bare(struct forcing *forcing, const struct bare_server *server)
+{
+	forcing->bare = server;
+}
+
 int force_new_cluster_write(struct forcing *forcing, const char *who, char *ret_why, size_t size)
 {
 	char uuid[SHELL_UUID_SIZE];
@@ -323,6 +329,7 @@ int force_new_cluster_write(struct forcing *forcing, const char *who, char *ret_
 		.wall_ms = clock_wall_ms(),
 		.random = runtime_random(),
 		.restore = forcing->restore,
+		.bare = forcing->bare,
 	};
 	struct update update;
 	int error;

@@ -50,6 +50,9 @@ bool force_new_cluster_tell_again(const struct forcing *forcing, FILE *out);
 /* Says so if there are fence devices whose secrets the key file at path does not open. */
 void force_new_cluster_tell_key(const struct forcing *forcing, const char *path, FILE *out);
 
+/* The new cluster is to begin on a bare server, which is borrowed until it is written. */
+void force_new_cluster_set_bare(struct forcing *forcing, const struct bare_server *server);
+
 /* One transaction: does it, or nothing. A sentence for each failure. */
 int force_new_cluster_write(struct forcing *forcing, const char *who, char *ret_why, size_t size);
 

@@ -99,12 +99,15 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view_fence.c \
 	%D%/control/view_backup.c \
 	%D%/control/view_backup.h \
+	%D%/control/view_cluster_backup.c \
 	%D%/control/view_carry.c \
 	%D%/control/view_carry.h \
 	%D%/control/view_guest.c \
 	%D%/control/view_guest.h \
 	%D%/control/view_node.c \
 	%D%/control/view_operation.c \
+	%D%/control/view_site.c \
+	%D%/control/view_site.h \
 	%D%/control/view_status.c \
 	%D%/control/view_vm.c \
 	%D%/control/view_volume.c \
@@ -153,12 +156,16 @@ fill_in = $(SED) \
 %D%/clusterd-verify.service: %D%/clusterd-verify.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
+%D%/clusterd-backup.service: %D%/clusterd-backup.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
+
 %D%/tmpfiles.d/clusterd.conf: %D%/tmpfiles.d/clusterd.conf.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
 if WITH_SYSTEMD_UNIT
 systemdsystemunit_DATA = %D%/clusterd.service %D%/clusterd-drain.service \
 	%D%/clusterd-watchdog.service %D%/clusterd-validate.service \
+	%D%/clusterd-backup.service %D%/clusterd-backup.timer \
 	%D%/clusterd-validate.timer %D%/clusterd-verify.service %D%/clusterd-verify.timer
 endif
 sysusersdir = $(prefix)/lib/sysusers.d
@@ -172,10 +179,11 @@ install-data-local:
 
 EXTRA_DIST += %D%/README.md %D%/clusterd.service.in %D%/clusterd-drain.service.in \
 	%D%/clusterd-watchdog.service.in %D%/clusterd-validate.service.in \
+	%D%/clusterd-backup.service.in %D%/clusterd-backup.timer \
 	%D%/clusterd-verify.service.in %D%/clusterd-verify.timer \
 	%D%/clusterd-validate.timer %D%/tmpfiles.d/clusterd.conf.in
 CLEANFILES += %D%/clusterd.service %D%/clusterd-drain.service %D%/clusterd-watchdog.service \
-	%D%/clusterd-validate.service %D%/clusterd-verify.service \
+	%D%/clusterd-validate.service %D%/clusterd-verify.service %D%/clusterd-backup.service \
 	%D%/tmpfiles.d/clusterd.conf
 
 unit_tests += \

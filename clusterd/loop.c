@@ -293,14 +293,6 @@ static bool is_of_survey(struct loop *loop, const struct event *event)
 		cluster_query_hear(loop->survey, &event->frame));
 }
 
-static int32_t utc_offset_s(uint64_t wall_ms)
-{
-	time_t seconds = (time_t)(wall_ms / 1000);
-	struct tm local;
-
-	return localtime_r(&seconds, &local) ? (int32_t)local.tm_gmtoff : 0;
-}
-
 static void on_event(void *context, struct event *event)
 {
 	struct loop *loop = context;
@@ -312,7 +304,7 @@ static void on_event(void *context, struct event *event)
 	loop->stepping = true;
 	event->now_ms = clock_ms();
 	event->wall_ms = clock_wall_ms();
-	event->utc_offset_s = utc_offset_s(event->wall_ms);
+	event->utc_offset_s = runtime_utc_offset_s(event->wall_ms);
 	core_step(loop->core, event, &loop->update);
 	note_gap(loop, event);
 	loop_carry_out_update(loop, &loop->update);

@@ -40,7 +40,7 @@ enum { EXIT_HAS_CLUSTER = 17 }; /* of --init; clusterctl create knows it */
 
 struct options {
 	const char *conf;
-	bool conf_given, init, force;
+	bool conf_given, init, force, bare;
 	const char *restore, *as, *yes;
 	struct bootstrap genesis;
 };
@@ -51,6 +51,7 @@ static const char usage[] =
 	"                 [--ring PROFILE] [--migration-network NETWORK]\n"
 	"       clusterd [-c FILE] --force-new-cluster [--yes NAME]\n"
 	"       clusterd [-c FILE] --restore FILE [--as NODE] [--yes NAME]\n"
+	"       clusterd [-c FILE] --restore FILE --bare --node … --ring PROFILE --yes NAME\n"
 	"\n"
 	"Runs the cluster daemon of this node in the foreground; or writes the first entry of\n"
 	"a new cluster on the node that it begins with; or, when a majority of the voters is\n"
@@ -69,6 +70,7 @@ static const char usage[] =
 	"      --force-new-cluster  go on alone with this node's store; clusterd is stopped\n"
 	"      --restore FILE       go on alone with a backup; this node has no store\n"
 	"      --as NODE            … as that node, not the one that the backup was made on\n"
+	"      --bare               … on a bare server; clusterctl cluster restore does that\n"
 	"      --yes NAME           do it, not only tell what would be; NAME: of the cluster\n"
 	"      --compatibility      say with which versions it can share a cluster\n"
 	"  -V, --version\n"
@@ -81,6 +83,15 @@ static int config_error(const char *why)
 }
 
 /* ---------------------------------------------------------------- command line */
+
+static bool is_whole_for_bare(const struct options *options)
+{
+	const struct bootstrap *given = &options->genesis;
+
+	return options->restore && options->yes && !options->as && given->nodes_n == 1 &&
+	       given->nodes[0].links_n && given->token_ms && !given->name &&
+	       !given->migration_network;
+}
 
 /* -1: go on; else the exit. */
 static int parse_options(int argc, char **argv, struct options *options)
@@ -95,6 +106,7 @@ static int parse_options(int argc, char **argv, struct options *options)
 		{ "force-new-cluster", no_argument, NULL, 'F' },
 		{ "restore", required_argument, NULL, 'R' },
 		{ "as", required_argument, NULL, 'A' },
+		{ "bare", no_argument, NULL, 'B' },
 		{ "yes", required_argument, NULL, 'Y' },
 		{ "compatibility", no_argument, NULL, 'C' },
 		{ "version", no_argument, NULL, 'V' },
@@ -137,6 +149,9 @@ static int parse_options(int argc, char **argv, struct options *options)
 		case 'A':
 			options->as = optarg;
 			break;
+		case 'B':
+			options->bare = true;
+			break;
 		case 'Y':
 			options->yes = optarg;
 			break;
@@ -158,8 +173,12 @@ static int parse_options(int argc, char **argv, struct options *options)
 	}
 	if (optind < argc)
 		return config_error("there is an argument too many: see clusterd --help");
-	if (!options->init && (options->genesis.name || options->genesis.nodes_n ||
-			       options->genesis.token_ms || options->genesis.migration_network))
+	if (options->bare && !is_whole_for_bare(options))
+		return config_error("--bare takes --restore, one --node with its links, --ring and "
+				    "--yes, and nothing else");
+	if (!options->init && !options->bare &&
+	    (options->genesis.name || options->genesis.nodes_n || options->genesis.token_ms ||
+	     options->genesis.migration_network))
 		return config_error(
 			"--name, --node, --ring and --migration-network belong to --init");
 	if (options->init + options->force + (options->restore != NULL) > 1)
@@ -395,7 +414,12 @@ static int main_force(const struct conf *conf, const struct options *options)
 static int main_restore(const struct conf *conf, const struct options *options)
 {
 	char why[WHY_SIZE + 400], command[WHY_SIZE], host[HOST_NAME_SIZE] = "";
-	struct restore_here here = { .node = process_group_ask_node(), .host = host };
+	const struct bootstrap_node *node = &options->genesis.nodes[0];
+	char *const links[] = { (char *)node->links[0], (char *)node->links[1] };
+	const struct bare_server bare = { node->address, links, node->links_n,
+					  options->genesis.token_ms };
+	/* Corosync on a bare server still has the configuration of its package. */
+	struct restore_here here = { options->bare ? node->id : process_group_ask_node(), host };
 	struct restore *restore = NULL;
 	int result = -1;
 
@@ -404,9 +428,12 @@ static int main_restore(const struct conf *conf, const struct options *options)
 	snprintf(command, sizeof(command), "clusterd%s%s --restore %s%s%s",
 		 options->conf_given ? " -c " : "", options->conf_given ? options->conf : "",
 		 options->restore, options->as ? " --as " : "", options->as ? options->as : "");
-	if (restore_open(conf->state_dir, options->restore, options->as, &here, &restore, why,
+	if (restore_open(conf->state_dir, options->restore,
+			 options->bare ? node->name : options->as, &here, &restore, why,
 			 sizeof(why)) < 0)
 		return config_error(why);
+	if (options->bare)
+		force_new_cluster_set_bare(restore_forcing(restore), &bare);
 	result = ask_for_name(restore_forcing(restore), conf, options, command);
 	if (result < 0 && (write_forced(restore_forcing(restore), why, sizeof(why)) < 0 ||
 			   restore_finish(restore, why, sizeof(why)) < 0))

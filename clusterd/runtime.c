@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
@@ -24,6 +25,14 @@ uint64_t runtime_random(void)
 			number = ready[--left];
 	}
 	return number;
+}
+
+int32_t runtime_utc_offset_s(uint64_t wall_ms)
+{
+	time_t seconds = (time_t)(wall_ms / 1000);
+	struct tm local;
+
+	return localtime_r(&seconds, &local) ? (int32_t)local.tm_gmtoff : 0;
 }
 
 void runtime_uuid(char uuid[SHELL_UUID_SIZE])

@@ -29,6 +29,9 @@ struct runtime {
 
 uint64_t runtime_random(void);	/* never 0 */
 
+/* How far the local time is ahead of UTC at that date. */
+int32_t runtime_utc_offset_s(uint64_t wall_ms);
+
 enum { SHELL_UUID_SIZE = 37 };
 void runtime_uuid(char uuid[SHELL_UUID_SIZE]);	/* random, RFC 4122 version 4 */
 

@@ -14,20 +14,25 @@ man_pages = \
 	%D%/clusterctl-cpu.8 \
 	%D%/clusterctl-fence.8 \
 	%D%/clusterctl-node.8 \
+	%D%/clusterctl-peer.8 \
 	%D%/clusterctl-plan.8 \
+	%D%/clusterctl-replica.8 \
 	%D%/clusterctl-settings.8 \
 	%D%/clusterctl-status.8 \
 	%D%/clusterctl-vm-backup.8 \
 	%D%/clusterctl-vm.8 \
 	%D%/clusterctl-volume.8 \
 	%D%/clusterctl.8 \
+	%D%/clusterd-vault.8 \
 	%D%/clusterd.8 \
 	%D%/clusterd.conf.5
 
 dist_doc_DATA += %D%/architecture.md %D%/coming-from.md %D%/first-cluster.md %D%/glossary.md %D%/import.md %D%/operator.md
 dist_doc_DATA += %D%/disk-move.md %D%/templates.md %D%/vm-snapshots.md %D%/windows.md
-dist_doc_DATA += %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md
+dist_doc_DATA += %D%/second-site.md %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md
+dist_doc_DATA += %D%/burnt-down.md
 dist_doc_DATA += %D%/recovery.md %D%/snapshot.md %D%/storage.md %D%/timing.md %D%/troubleshooting.md %D%/validate.md
+dist_doc_DATA += %D%/vault.md
 doc_DATA = %D%/clusterd.conf
 man_MANS = $(man_pages)
 
@@ -40,13 +45,16 @@ $(man_pages): Makefile $(FILL_PAGE)
 %D%/clusterctl-cpu.8: %D%/clusterctl-cpu.8.in
 %D%/clusterctl-fence.8: %D%/clusterctl-fence.8.in
 %D%/clusterctl-node.8: %D%/clusterctl-node.8.in
+%D%/clusterctl-peer.8: %D%/clusterctl-peer.8.in
 %D%/clusterctl-plan.8: %D%/clusterctl-plan.8.in
+%D%/clusterctl-replica.8: %D%/clusterctl-replica.8.in
 %D%/clusterctl-settings.8: %D%/clusterctl-settings.8.in
 %D%/clusterctl-status.8: %D%/clusterctl-status.8.in
 %D%/clusterctl-vm-backup.8: %D%/clusterctl-vm-backup.8.in
 %D%/clusterctl-vm.8: %D%/clusterctl-vm.8.in
 %D%/clusterctl-volume.8: %D%/clusterctl-volume.8.in
 %D%/clusterctl.8: %D%/clusterctl.8.in
+%D%/clusterd-vault.8: %D%/clusterd-vault.8.in
 %D%/clusterd.8: %D%/clusterd.8.in
 %D%/clusterd.conf.5: %D%/clusterd.conf.5.in
 

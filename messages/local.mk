@@ -25,6 +25,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/message.h \
 	%D%/released.c \
 	%D%/released.h \
+	%D%/site.def \
+	%D%/site.h \
 	%D%/snapshot.def \
 	%D%/snapshot.h \
 	%D%/vm.def \

@@ -40,7 +40,7 @@ check_PROGRAMS = $(unit_tests)
 LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
 	clusterctl/libclusterctl.a join/driver/libjoindriver.a agents/libagents.a \
 	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a storage/libstorage.a validate/probe/libprobe.a \
-	backup/libbackup.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
+	peer/libpeer.a backup/libbackup.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words %D%/tools/test-checkers
@@ -67,6 +67,8 @@ check_LIBRARIES += %D%/trace/libtrace.a
 	%D%/trace/copies.h \
 	%D%/trace/backups.c \
 	%D%/trace/backups.h \
+	%D%/trace/peers.c \
+	%D%/trace/peers.h \
 	%D%/trace/images.c \
 	%D%/trace/images.h \
 	%D%/trace/eager_core.c \
@@ -241,5 +243,5 @@ dist-hook:
 EXTRA_DIST += %D%/bench/README.md %D%/bench/benchlib.py %D%/bench/commit %D%/bench/load
 EXTRA_DIST += %D%/bench/create
 EXTRA_DIST += %D%/bench/failover %D%/bench/migrate %D%/bench/images.py %D%/bench/volume
-EXTRA_DIST += %D%/bench/recovery %D%/bench/overload
+EXTRA_DIST += %D%/bench/recovery %D%/bench/overload %D%/bench/protect
 EXTRA_DIST += %D%/bench/placement %D%/bench/clusters.py %D%/bench/peers.py

@@ -22,7 +22,8 @@ enum { TABLES_MAX = 80, WORD_SIZE = 40 };
 static const struct view_table *const records[] = {
 	&view_status_table, &view_node,  &view_vm,       &view_volume,   &view_fence,
 	&view_operation,    &view_event, &view_incident, &view_setting,  &view_validation,
-	&view_answer,       &view_cpu,   &view_reach,    &view_progress,
+	&view_answer,       &view_cpu,   &view_reach,    &view_progress, &view_peer,
+	&view_site_vm,
 };
 
 /* Records, and the parts of them that are written already. */

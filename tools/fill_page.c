@@ -245,6 +245,8 @@ static void write_settings(struct filling *filling)
 	qsort(sorted, settings_n, sizeof(*sorted), by_name);
 	puts(".Bl -tag -width Ds");
 	for (size_t i = 0; i < settings_n; i++) {
+		if (sorted[i]->kind == SETTING_INTERNAL)
+			continue;
 		printf(".It Cm %s\n", sorted[i]->name);
 		write_phrase(sorted[i]->help, "");
 		write_values(sorted[i]);

@@ -27,6 +27,9 @@ EXTRA_DIST += %D%/check %D%/compile-commands %D%/copy-sources %D%/demo %D%/on-de
 EXTRA_DIST += \
 	debian/changelog \
 	debian/clusterctl.install \
+	debian/clusterd-vault.install \
+	debian/clusterd-vault.postrm \
+	debian/clusterd-vault.prerm \
 	debian/clusterd.install \
 	debian/clusterd.links \
 	debian/clusterd.lintian-overrides \

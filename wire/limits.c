@@ -63,6 +63,8 @@ static const struct limit limits[] = {
 	{ "DiskMove", "from", WIRE_PATH_MAX, 0, false },
 	{ "DiskMove", "to", WIRE_PATH_MAX, 0, false },
 	{ "BackupOrder", "program", WIRE_PATH_MAX, 0, false },
+	{ "PeerOrder", "stores", WIRE_PATH_MAX, 0, false },
+	{ "AgentReply", "vms", 0, WIRE_SITE_VMS_MAX, false },
 	{ "VmSnapshot", "definition", WIRE_PATH_MAX, 0, false },
 	{ "VmSnapshot", "variables", WIRE_PATH_MAX, 0, false },
 	{ NULL, "unused", WIRE_PATH_MAX, 2048, false },

@@ -35,6 +35,7 @@ enum {
 	WIRE_COMMAND_MAX = 56 * 1024, /* bytes; a packed command */
 	WIRE_RECORD_MAX = 58 * 1024,  /* bytes; a packed record, as a snapshot carries it */
 	WIRE_LIST_MAX = 64,           /* elements; a list without a limit of its own */
+	WIRE_SITE_VMS_MAX = 1000,     /* VMs that have a replica in another cluster */
 	WIRE_DEPTH_MAX = 8,           /* messages within messages */
 };
 

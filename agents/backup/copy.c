@@ -4,8 +4,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "agents/backup/frozen_disk.h"
 #include "agents/backup/work.h"
@@ -157,7 +155,8 @@ static int plan_disk(struct drafting *drafting, const Wire__SnapshotLayer *layer
 	disk->top = mem_strdup(layer->top);
 	before = find_parent(drafting, disk);
 	disk->parent = mem_strdup(before ? drafting->last->name : "");
-	if (before)
+	/* The job of a peer says nothing about the bitmaps of this cluster. */
+	if (before && !*drafting->last->from)
 		plan->changed = frozen_disk_changes(&plan->frozen, drafting->last->job, before,
 						    &work->alive);
 	disk->kind = !before ? BACKUP_FULL : plan->changed ? BACKUP_TRACKED : BACKUP_COMPARED;
@@ -261,31 +260,6 @@ static void describe(const struct backup_work *work, uint64_t sequence, struct b
 	draft->files = mem_new_array(struct backup_file, order->snapshot->n_layers + OTHER_FILES);
 }
 
-/* A point that cannot be read now may have a later number than all others. */
-static uint64_t next_sequence(const struct backup_catalogue *catalogue)
-{
-	uint64_t sequence = 1 + (catalogue->n ? catalogue->points[catalogue->n - 1]->sequence : 0);
-
-	for (size_t i = 0; i < catalogue->n; i++)
-		sequence += catalogue->points[i]->flaw != NULL;
-	return sequence;
-}
-
-/* The node's own disk would take the backup, and hide it when the mount is back. */
-static int check_mounted(const char *store, struct buf *why)
-{
-	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_STORE_MARK, store);
-	_cleanup_(freep) char *above = mem_printf("%s/..", store);
-	struct stat own, outer;
-
-	if (stat(store, &own) < 0 || stat(above, &outer) < 0 || own.st_dev != outer.st_dev ||
-	    access(mark, F_OK) == 0 || errno != ENOENT)
-		return 0;
-	return backup_fail(why, -ENOENT,
-			   "nothing is mounted at %s on this node: mount the store, or if that is "
-			   "the right directory, touch %s", store, mark);
-}
-
 static int write_draft(struct drafting *drafting)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
@@ -294,7 +268,7 @@ static int write_draft(struct drafting *drafting)
 	_cleanup_(freep) char *vm_path = NULL;
 	_cleanup_(backup_closep) int lock = -1;
 	const struct backup_point *newest;
-	int r = check_mounted(order->path, &drafting->why);
+	int r = backup_store_check_mounted(order->path, &drafting->why);
 
 	if (r == 0)
 		r = backup_vm_directory(order->path, work->domain->name, work->domain->uuid,
@@ -311,7 +285,7 @@ static int write_draft(struct drafting *drafting)
 	if (r < 0)
 		return r;
 	newest = backup_catalogue_newest(&catalogue);
-	describe(work, next_sequence(&catalogue), drafting->draft);
+	describe(work, backup_catalogue_next_sequence(&catalogue), drafting->draft);
 	if (newest && !order->full && strcmp(newest->uuid, work->domain->uuid) == 0)
 		drafting->last = newest;
 	r = copy_small_files(drafting);

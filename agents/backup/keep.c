@@ -7,15 +7,14 @@
 #include <time.h>
 
 #include "agents/backup/work.h"
+#include "backup/batch.h"
 #include "backup/chain.h"
 #include "backup/draft.h"
+#include "backup/hold.h"
 #include "backup/remove.h"
 #include "backup/store.h"
 #include "backup/sums.h"
 #include "base/mem.h"
-#include "process/clock.h"
-
-enum { CHECK_MS = 7 * 24 * 3600 * 1000 };
 
 static uint64_t local_seconds(uint64_t at_ms)
 {
@@ -26,26 +25,53 @@ static uint64_t local_seconds(uint64_t at_ms)
 	return at_s + local.tm_gmtoff > 0 ? (uint64_t)(at_s + local.tm_gmtoff) : 0;
 }
 
-/* The newest go first: their images are small, and nothing is joined twice into the large one. */
-static void remove_unkept(struct backup_work *work, const char *vm_path,
-			  const struct backup_catalogue *catalogue,
-			  const struct retention *retention)
+/* Peers need these as the base of the next point that they get. */
+static void keep_pinned(const struct backup_work *work, const char *vm_path,
+			const struct backup_catalogue *catalogue,
+			struct backup_candidate *candidates)
 {
-	_cleanup_(freep) struct backup_candidate *candidates =
-		mem_new_array(struct backup_candidate, catalogue->n);
-	struct backup_point *const *points = catalogue->points;
-	size_t n = catalogue->n, all;
+	_cleanup_(argv_free) struct argv names = { 0 };
 
-	for (; n && points[0]->flaw; points++, n--)
-		backup_work_remark(work, "%s stays until somebody removes it: %s", points[0]->name,
-				   points[0]->flaw);
-	for (size_t i = 0; i < n; i++) {
+	backup_holds_read(vm_path, &names);
+	for (size_t i = 0; i < work->order->n_pinned; i++) {
+		const char *slash = strrchr(work->order->pinned[i], '/');
+
+		argv_add(&names, slash ? slash + 1 : work->order->pinned[i]);
+	}
+	for (size_t i = 0; i < catalogue->n; i++)
+		for (size_t k = 0; k < names.count; k++)
+			candidates[i].is_kept |=
+				!strcmp(names.items[k], catalogue->points[i]->name);
+}
+
+static void choose(struct backup_work *work, const struct backup_catalogue *catalogue,
+		   const struct retention *retention, struct backup_candidate *candidates)
+{
+	struct backup_point *const *points = catalogue->points;
+	size_t first = 0;
+
+	for (; first < catalogue->n && points[first]->flaw; first++) {
+		backup_work_remark(work, "%s stays until somebody removes it: %s",
+				   points[first]->name, points[first]->flaw);
+		candidates[first].is_kept = true;
+	}
+	for (size_t i = first; i < catalogue->n; i++) {
 		candidates[i].local_s = local_seconds(points[i]->at_ms);
 		candidates[i].is_good = backup_point_seems_good(points[i]);
+		candidates[i].bytes = backup_point_bytes(points[i]);
 		backup_progress_step(&work->alive, 0);
 	}
-	backup_keep_choose(retention, candidates, n);
-	for (all = n; n-- > 0;) {
+	backup_keep_choose(retention, candidates + first, catalogue->n - first);
+}
+
+/* The newest go first: their images are small, and nothing is joined twice into the large one. */
+static void remove_singly(struct backup_work *work, const char *vm_path,
+			  const struct backup_catalogue *catalogue,
+			  const struct backup_candidate *candidates)
+{
+	struct backup_point *const *points = catalogue->points;
+
+	for (size_t all = catalogue->n, n = all; n-- > 0;) {
 		_cleanup_(buf_free) struct buf why = { 0 };
 		int r = candidates[n].is_kept
 				? 0
@@ -60,6 +86,25 @@ static void remove_unkept(struct backup_work *work, const char *vm_path,
 			    !backup_point_seems_good(points[i]))
 				return;
 	}
+}
+
+static void remove_unkept(struct backup_work *work, const char *vm_path,
+			  const struct backup_catalogue *catalogue,
+			  const struct retention *retention)
+{
+	_cleanup_(freep) struct backup_candidate *candidates =
+		mem_new_array(struct backup_candidate, catalogue->n);
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	choose(work, catalogue, retention, candidates);
+	keep_pinned(work, vm_path, catalogue, candidates);
+	if (!work->order->frequent) {
+		remove_singly(work, vm_path, catalogue, candidates);
+		return;
+	}
+	backup_keep_defer(candidates, catalogue->n);
+	if (backup_remove_batch(catalogue, candidates, &work->alive, &why) < 0)
+		backup_work_remark(work, "older backups were not removed: %s", buf_str(&why));
 }
 
 static void apply_retention(struct backup_work *work, const char *vm_path)
@@ -82,11 +127,11 @@ static void apply_retention(struct backup_work *work, const char *vm_path)
 		r = backup_catalogue_read(vm_path, &catalogue, &why);
 	if (r == 0)
 		remove_unkept(work, vm_path, &catalogue, &retention);
-	else if (r == -EBUSY)
+	else if (r != -EBUSY)
+		backup_work_remark(work, "no older backup was removed: %s", buf_str(&why));
+	else if (!work->order->frequent)
 		backup_work_remark(work,
 				   "older backups stay until the next one, because one is in use");
-	else
-		backup_work_remark(work, "no older backup was removed: %s", buf_str(&why));
 }
 
 /* Nothing else may ever read the images that each new point is built on. False: it is unknown. */
@@ -95,24 +140,10 @@ static bool check_old_images(struct backup_work *work, const char *path)
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(backup_closep) int lock = -1;
-	uint64_t now_ms = clock_wall_ms();
 	int r = backup_point_open_locked(path, &point, &lock, &why);
 
-	for (size_t i = 0; r == 0 && i < point->n_disks; i++) {
-		_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
-		const char *target = point->disks[i].target;
-
-		r = backup_chain_read(point, target, &chain, &why);
-		for (size_t k = 0; r == 0 && k < chain.n; k++) {
-			const struct backup_file *file =
-				backup_point_image(chain.points[k], target);
-
-			if (file->is_damaged || file->checked_ms + CHECK_MS < now_ms ||
-			    file->checked_ms > now_ms + CHECK_MS)
-				r = backup_sums_check_file(chain.points[k], file->name,
-							   &work->alive, &why);
-		}
-	}
+	if (r == 0)
+		r = backup_sums_check_due(point, &work->alive, &why);
 	if (r == -EBADMSG) {
 		work->board->succeeded = false;
 		backup_work_remark(work,
@@ -143,6 +174,9 @@ void backup_work_keep(struct backup_work *work)
 		r = backup_draft_keep(vm_path, name, &work->text);
 	if (r == 0)
 		r = backup_point_open(path, &point, &work->text);
+	if (r == 0 && *point->from)
+		r = backup_fail(&work->text, -EEXIST, "a peer has sent a point with the name %s",
+				point->name);
 	if (r < 0)
 		return;
 	backup_work_succeed(work, point);

@@ -83,6 +83,7 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 	}
 	if (reading.shown >= 0)
 		fprintf(stderr, "\r\033[K");
+	restore->is_damaged = r == -EBADMSG;
 	if (r < 0)
 		*ret_error = store_error(r, &why);
 	return r == 0;
@@ -94,6 +95,7 @@ static bool refuse_point(struct restore *restore, int error, const struct buf *w
 {
 	if (cli_has(restore->import.call, "plan") || restore_check_sums(restore, ret_error))
 		*ret_error = store_error(error, why);
+	restore->is_damaged |= error == -EBADMSG;
 	return false;
 }
 

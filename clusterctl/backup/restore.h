@@ -26,6 +26,9 @@ struct restore {
 	struct restore_file files[IMPORT_COPIES_MAX];
 	size_t disks_n, files_n;	/* the disks come first */
 	struct buf tpm;			/* its state; empty: the point has none */
+	bool keeps_genid;		/* the guest does not go back in time */
+	bool is_damaged;		/* the point was found to be; an older one may be good */
+	json_t **kept_answer;		/* as for ctl_keep_json(); NULL: it is printed */
 };
 
 /* Finds the point of the call, and takes its files, or only the one of --disk. */
@@ -54,14 +57,29 @@ void restore_give_up(struct restore *restore, int exit);
 /* The directory for the copies of the TPM of import.xml, for the caller to free; NULL: none. */
 char *restore_tpm_directory(const struct restore *restore);
 
+/* Sets import.xml to the point's definition for the VM import.name, and places all files. */
+bool restore_make_definition(struct restore *restore, struct ctl_error *ret_error);
+/* Puts the point's TPM where import.xml looks for it. *ret_copy is the new file, if any. */
+bool restore_put_tpm(const struct restore *restore, char **ret_copy, struct ctl_error *ret_error);
+void restore_say_lost_tpm(const struct restore *restore);
+
+/* Whether a VM of the daemon's list, or the point's VM, waits for its disks (cluster restore). */
+bool restore_vm_waits(const json_t *vm);
+bool restore_is_awaited(const struct restore *restore);
+
 /* The keys that all answers have. */
 json_t *restore_answer(const struct restore *restore);
 /* The warning for a guest that has gone back in time. */
 extern const char restore_old_guest[];
 
+/* Makes import.name and import.xml for a VM that the cluster does not have; places its files. */
+bool restore_define_vm(struct restore *restore, struct ctl_error *ret_error);
+
 /* The ways of restoring; each returns the exit. */
 int restore_as_vm(struct restore *restore);
 int restore_in_place(struct restore *restore);
 int restore_to_file(struct restore *restore);
+int restore_waiting_vm(struct restore *restore);
+int restore_all(struct ctl *ctl, const struct cli_call *call);
 
 #endif

@@ -17,6 +17,7 @@
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/identity.h"
 #include "domain/clone.h"
+#include "domain/device/tpm.h"
 #include "domain/hardware.h"
 #include "domain/metadata.h"
 #include "domain/volume_path.h"
@@ -202,7 +203,7 @@ static bool renew_identity(struct restore *restore, const Wire__Essence *essence
 		return refuse_definition(restore, why, ret_error);
 	if (is_copy(restore))
 		domain_clone_renew(hardware, &identity, &said);
-	else
+	else if (!restore->keeps_genid)
 		domain_clone_renew_genid(hardware, genid);
 	import_say_lines(&said);
 	/* Some storage has no O_DIRECT. */
@@ -216,7 +217,7 @@ static bool renew_identity(struct restore *restore, const Wire__Essence *essence
 	return true;
 }
 
-static bool make_definition(struct restore *restore, struct ctl_error *ret_error)
+bool restore_make_definition(struct restore *restore, struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
 	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
@@ -242,15 +243,23 @@ static bool make_definition(struct restore *restore, struct ctl_error *ret_error
 	}
 	warn_of_networks(import, foreign);
 	domain_import_write(foreign, &text);
+	/* The volume that had the copies of its TPM may be lost, and still on record. */
+	if (cli_has(import->call, "volume"))
+		tpm_unsettle_text(&text);
 	import->xml = buf_steal_str(&text);
 	return renew_identity(restore, essence, variables, ret_error) &&
 	       import_check_definition(import, ret_error);
 }
 
+bool restore_define_vm(struct restore *restore, struct ctl_error *ret_error)
+{
+	return choose_name(restore, ret_error) && restore_make_definition(restore, ret_error);
+}
+
 /* ---- adding it ---- */
 
 /* Without the state in its place, a start right after the VM is added would make an empty TPM. */
-static bool put_tpm(const struct restore *restore, char **ret_copy, struct ctl_error *ret_error)
+bool restore_put_tpm(const struct restore *restore, char **ret_copy, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *directory = restore_tpm_directory(restore), *before = NULL;
 	int r;
@@ -264,6 +273,12 @@ static bool put_tpm(const struct restore *restore, char **ret_copy, struct ctl_e
 	return r == 0;
 }
 
+void restore_say_lost_tpm(const struct restore *restore)
+{
+	if (!restore->tpm.len && !is_copy(restore) && strstr(restore->import.xml, "<tpm"))
+		ctl_say("- the point has no state of its TPM: have the recovery key at hand");
+}
+
 static int add_restored(struct restore *restore, json_t *more, const json_t *changes)
 {
 	struct import *import = &restore->import;
@@ -274,13 +289,14 @@ static int add_restored(struct restore *restore, json_t *more, const json_t *cha
 	json_t *document = NULL;
 	int exit;
 
-	if (!is_plan && (!restore_make_files(restore, &error) || !put_tpm(restore, &tpm, &error))) {
+	if (!is_plan &&
+	    (!restore_make_files(restore, &error) || !restore_put_tpm(restore, &tpm, &error))) {
 		restore_give_up(restore, EXIT_FAILED);
 		return ctl_fail(import->ctl, &error);
 	}
 	ctl_keep_json(&document);
 	exit = definition_add_with(import->ctl, import->call, import->xml, more, &added);
-	ctl_keep_json(NULL);
+	ctl_keep_json(restore->kept_answer);
 	if (added) {
 		json_object_set_new(answer, "not_set",
 				    restore_settings_apply(import->ctl, import->name, changes));
@@ -307,10 +323,9 @@ int restore_as_vm(struct restore *restore)
 	struct import *import = &restore->import;
 	struct ctl_error error = { 0 };
 
-	if (!choose_name(restore, &error) || !make_definition(restore, &error))
+	if (!restore_define_vm(restore, &error))
 		return ctl_fail(import->ctl, &error);
-	if (!restore->tpm.len && !is_copy(restore) && strstr(import->xml, "<tpm"))
-		ctl_say("- the point has no state of its TPM: have the recovery key at hand");
+	restore_say_lost_tpm(restore);
 	changes = restore_settings_choose(restore->settings, is_copy(restore),
 					  !domain_path_on_volume(restore->found.point->path,
 								 import->home.volumes,

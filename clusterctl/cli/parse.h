@@ -29,6 +29,8 @@ enum cli_kind {
 	CLI_NODE,
 	CLI_FENCE,
 	CLI_VOLUME,
+	CLI_PEER,
+	CLI_COPY, /* a VM of which a peer has sent points */
 	CLI_SETTING,
 	CLI_OPERATION,
 	CLI_INCIDENT,

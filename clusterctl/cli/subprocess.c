@@ -45,8 +45,16 @@ void subprocess_hold_signals(void)
 	}
 }
 
+static bool was_interrupted;
+
+bool subprocess_was_interrupted(void)
+{
+	return was_interrupted;
+}
+
 void subprocess_let_signals(void)
 {
+	was_interrupted = subprocess_interrupted();
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++)
 		sigaction(held[i], &before[i], NULL);
 	close(interruption);

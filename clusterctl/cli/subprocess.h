@@ -57,5 +57,7 @@ bool subprocess_is_there(const char *name);
 void subprocess_hold_signals(void);
 void subprocess_let_signals(void);
 bool subprocess_interrupted(void);
+/* Whether that was so at the last subprocess_let_signals(). */
+bool subprocess_was_interrupted(void);
 
 #endif

@@ -8,6 +8,7 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/suggest_name.h"
+#include "clusterctl/client/wait_backup.h"
 #include "clusterctl/client/wait_quorum.h"
 #include "process/clock.h"
 #include "validate/check.h"
@@ -278,7 +279,8 @@ static bool may_be_done(const struct ctl *ctl, const struct ctl_error *error)
 		strcmp(error->code, "stale") == 0);
 }
 
-bool ctl_change(struct ctl *ctl, json_t *request, json_t **ret_verdict, struct ctl_error *ret_error)
+static bool change_once(struct ctl *ctl, json_t *request, json_t **ret_verdict,
+			struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *number = random_request();
 	json_t *records = NULL;
@@ -315,6 +317,22 @@ bool ctl_change(struct ctl *ctl, json_t *request, json_t **ret_verdict, struct c
 		*ret_error = error;
 	}
 	return false;
+}
+
+bool ctl_change(struct ctl *ctl, json_t *request, json_t **ret_verdict, struct ctl_error *ret_error)
+{
+	/* A backup holds its VM twice, and may have ended just before the look at it. */
+	enum { TRIES = 3 };
+	uint64_t end_ms = session_deadline_ms(clock_ms() + BACKUP_WAIT_S * 1000, ctl);
+	bool done = change_once(ctl, json_incref(request), ret_verdict, ret_error);
+
+	for (unsigned try = 1; !done && try < TRIES && backup_wait_out(ctl, ret_error, end_ms);
+	     try++) {
+		ctl_error_free(ret_error);
+		done = change_once(ctl, json_incref(request), ret_verdict, ret_error);
+	}
+	json_decref(request);
+	return done;
 }
 
 /* ---- answering ---- */
@@ -407,6 +425,7 @@ bool ctl_names(struct ctl *ctl, enum cli_kind kind, json_t **ret_names)
 		[CLI_FENCE] = "fences",     [CLI_VOLUME] = "volumes",
 		[CLI_SETTING] = "settings", [CLI_OPERATION] = "operations",
 		[CLI_INCIDENT] = "incidents", [CLI_TAG] = "vms",
+		[CLI_PEER] = "peers",
 	};
 	const char *verb = (size_t)kind < ARRAY_SIZE(verbs) ? verbs[kind] : NULL;
 	struct ctl_error error = { 0 };

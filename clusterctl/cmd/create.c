@@ -4,20 +4,15 @@
 #include "base/text.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
+#include "clusterctl/join/first_node.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/join/local_addresses.h"
 #include "clusterctl/join/setup.h"
 #include "join/corosync_conf.h"
-#include "join/driver/certificate.h"
-
-#include <string.h>
-#include <sys/random.h>
 
 enum {
 	CLUSTER_NAME_MAX = 32, /* of GFS2 and DLM */
 	NODE_NAME_MAX = 63,
-	AUTHKEY_SIZE = 256,
-	SECRET_KEY_SIZE = 32,
 	FIRST_NODE = 1,
 	EXIT_HAS_CLUSTER = 17, /* of clusterd --init */
 };
@@ -61,95 +56,20 @@ static json_t *wanted_of(const struct cli_call *call, struct ctl_error *ret_erro
 			 "node", name, "profile", profile, "links", links, "network", network);
 }
 
-/* ---- files ---- */
-
-static char *corosync_conf_of(const json_t *wanted)
-{
-	const json_t *links = json_object_get(wanted, "links");
-	struct ring ring = {
-		.version = 1,
-		.name = field_text(wanted, "cluster"),
-		.coefficient_ms = RING_COEFFICIENT_MS,
-		.nodes = { { .id = FIRST_NODE, .name = field_text(wanted, "node") } },
-		.nodes_n = 1,
-	};
-
-	ring_token(field_text(wanted, "profile"), &ring.token_ms);
-	for (size_t i = 0; i < json_array_size(links); i++)
-		ring.nodes[0].links[i] = json_string_value(json_array_get(links, i));
-	ring.nodes[0].links_n = json_array_size(links);
-	return ring_render(&ring);
-}
-
-static bool make_random(struct buf *ret, size_t size, struct ctl_error *ret_error)
-{
-	if (getrandom(buf_reserve(ret, size), size, 0) == (ssize_t)size) {
-		ret->len = size;
-		return true;
-	}
-	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "the system has no random numbers");
-	return false;
-}
-
-static bool make_ca(const char *name, struct buf *ret_key, struct buf *ret,
-		    struct ctl_error *ret_error)
-{
-	_cleanup_(buf_free) struct buf why = { 0 };
-
-	if (certificate_make_key(ret_key, &why) == 0 &&
-	    certificate_make_ca(name, ret_key, ret, &why) == 0)
-		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "%s", buf_str(&why));
-	return false;
-}
-
-static bool make_certificates(const struct setup *setup, struct setup_files *files,
-			      struct ctl_error *ret_error)
-{
-	const char *cluster = field_text(setup->wanted, "cluster");
-	_cleanup_(freep) char *of_qemu = mem_printf("%s QEMU", cluster);
-
-	return make_ca(cluster, &files->ca_key, &files->ca, ret_error) &&
-	       make_ca(of_qemu, &files->qemu_ca_key, &files->qemu_ca, ret_error) &&
-	       setup_certify(setup, &files->ca, &files->ca_key, &files->key, &files->certificate,
-			     ret_error) &&
-	       setup_certify_qemu(setup, files, ret_error);
-}
-
-static bool create_install_files(struct setup *setup, struct ctl_error *ret_error)
-{
-	_cleanup_(setup_files_free) struct setup_files files = { 0 };
-	_cleanup_(freep) char *conf = corosync_conf_of(setup->wanted);
-
-	buf_append_str(&files.corosync_conf, conf);
-	return make_random(&files.authkey, AUTHKEY_SIZE, ret_error) &&
-	       make_random(&files.secret_key, SECRET_KEY_SIZE, ret_error) &&
-	       setup_key(setup, &files.key, ret_error) &&
-	       make_certificates(setup, &files, ret_error) &&
-	       setup_install(setup, &files, ret_error);
-}
-
 /* ---- the store ---- */
 
 /* A run that was interrupted just after clusterd --init finds this step done. */
 static bool create_init_store(struct setup *setup, struct ctl_error *ret_error)
 {
-	const json_t *links = json_object_get(setup->wanted, "links");
 	const char *network = json_string_value(json_object_get(setup->wanted, "network"));
-	_cleanup_(buf_free) struct buf node = { 0 };
-	const json_t *link;
-	size_t i;
+	_cleanup_(freep) char *node = first_node_option(setup->wanted, FIRST_NODE);
 	int status;
 
-	buf_printf(&node, "%d=%s,%s", FIRST_NODE, field_text(setup->wanted, "node"),
-		   json_string_value(json_array_get(links, 0)));
-	json_array_foreach (links, i, link)
-		buf_printf(&node, ",link=%s", json_string_value(link));
 	if (setup_run(ret_error, "systemctl", "stop", "clusterd", NULL))
 		return false;
 	status = setup_run(ret_error, "clusterd", "--init", "--name",
 			   field_text(setup->wanted, "cluster"), "--ring",
-			   field_text(setup->wanted, "profile"), "--node", buf_str(&node),
+			   field_text(setup->wanted, "profile"), "--node", node,
 			   network ? "--migration-network" : NULL, network, NULL);
 	if (status == EXIT_HAS_CLUSTER && setup->same)
 		ctl_error_free(ret_error);
@@ -162,6 +82,8 @@ static bool create_init_store(struct setup *setup, struct ctl_error *ret_error)
 
 static bool create_cluster(struct setup *setup, const char *conf_why, struct ctl_error *ret_error)
 {
+	_cleanup_(setup_files_free) struct setup_files files = { 0 };
+
 	if (!setup_open(setup, conf_why, ret_error) || !setup_look(setup, ret_error))
 		return false;
 	if (setup->done)
@@ -169,7 +91,8 @@ static bool create_cluster(struct setup *setup, const char *conf_why, struct ctl
 	text_copy(setup->cluster, sizeof(setup->cluster), field_text(setup->wanted, "cluster"));
 	if (!setup->installed) {
 		ctl_say("writing what Corosync, libvirt and clusterd need");
-		if (!create_install_files(setup, ret_error) || !create_init_store(setup, ret_error))
+		if (!first_node_install(setup, FIRST_NODE, &files, ret_error) ||
+		    !create_init_store(setup, ret_error))
 			return false;
 	}
 	ctl_say("starting corosync, %s and clusterd", libvirt_units_here()->program);

@@ -8,6 +8,9 @@ static const char *options_conflict(const struct cli_call *call)
 {
 	bool in_place = cli_has(call, "in-place"), to = cli_has(call, "to");
 
+	if (cli_has(call, "all") && (cli_word(call, 0) || cli_has(call, "as") || in_place || to))
+		return "--all brings back each VM that is missing: leave out NAME, --as, "
+		       "--in-place and --to";
 	if (cli_has(call, "as") + in_place + to > 1)
 		return "--as, --in-place and --to are three ways of restoring: choose one";
 	if (to && !cli_has(call, "disk"))
@@ -26,9 +29,14 @@ int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
 
 	if (options_conflict(call))
 		error = ctl_error_make(EXIT_USAGE, "invalid", "%s", options_conflict(call));
+	else if (cli_has(call, "all"))
+		return restore_all(ctl, call);
 	if (error.text || !restore_open(&restore, ctl, call, &error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "to"))
 		return restore_to_file(&restore);
-	return cli_has(call, "in-place") ? restore_in_place(&restore) : restore_as_vm(&restore);
+	if (cli_has(call, "in-place"))
+		return restore_in_place(&restore);
+	return !cli_has(call, "as") && restore_is_awaited(&restore) ? restore_waiting_vm(&restore)
+								    : restore_as_vm(&restore);
 }

@@ -19,6 +19,11 @@
 		"force", NULL, "replace an existing file"                                          \
 	}
 
+#define READ_PASSPHRASE                                                                            \
+	{                                                                                          \
+		"secret-stdin", NULL, "read the passphrase from stdin, as a line passphrase=..."   \
+	}
+
 static const struct cli_command commands[] = {
 	{
 		.words = "create",
@@ -117,8 +122,84 @@ static const struct cli_command commands[] = {
 		.help = "Writes all records of the cluster to a file: definitions, settings and "
 			"history. No disk of a VM is in it, no saved memory, no configuration "
 			"file, and not the key that opens its secrets. It needs no quorum. "
-			"To make a cluster from it, use clusterd --restore: clusterd(8).",
+			"To make a cluster from it, use clusterd --restore: clusterd(8). "
+			"cluster backup enable saves records and keys each day.",
 		.example = "  clusterctl cluster backup /root/cluster-$(date +%F).backup",
+	},
+	{
+		.words = "cluster backup enable",
+		.options = { READ_PASSPHRASE, ONLY_PLAN },
+		.run = cmd_cluster_backup_enable,
+		.brief = "back up records and keys each day",
+		.help = "Asks for a passphrase, and makes a backup of the cluster's records and "
+			"keys in its store (volume add --for backups), now and each day. With the "
+			"passphrase, the store then brings back the cluster and its VMs on bare "
+			"servers. Give the command again to change the passphrase.",
+		.example = "  clusterctl cluster backup enable",
+	},
+	{
+		.words = "cluster backup disable",
+		.options = { ONLY_PLAN },
+		.flags = CLI_CHANGES,
+		.run = cmd_cluster_backup_disable,
+		.brief = "end the daily backup of records and keys",
+		.help = "Ends the cluster's own backups, and the warning that it has none. Their "
+			"files stay.",
+		.example = "  clusterctl cluster backup disable",
+	},
+	{
+		.words = "cluster backup now",
+		.options = {
+			{ "due", NULL, "only if the schedule asks for one" },
+			ONLY_PLAN,
+		},
+		.run = cmd_cluster_backup_now,
+		.brief = "back up records and keys to the store",
+		.help = "Makes one more of the backups that cluster backup enable has begun, and "
+			"removes those that cluster_backup.keep does not keep.",
+		.example = "  clusterctl cluster backup now",
+	},
+	{
+		.words = "cluster backup list",
+		.options = { { "from", "DIR", "use this store, without a cluster", CLI_FILE } },
+		.run = cmd_cluster_backup_list,
+		.brief = "list the backups of records and keys",
+		.help = "Lists the backups of clusters in the store, the oldest first, and checks "
+			"each for damage.",
+		.example = "  clusterctl cluster backup list --from /mnt/store",
+	},
+	{
+		.words = "cluster backup unpack",
+		.args = { { "FROM", CLI_FILE, CLI_ONE }, { "DIR", CLI_FILE, CLI_OPTIONAL } },
+		.options = { READ_PASSPHRASE },
+		.run = cmd_cluster_backup_unpack,
+		.brief = "try the passphrase, or get records and keys out",
+		.help = "Opens the newest backup of a cluster in FROM, which is a store, a "
+			"cluster's directory there, or one file. It writes the records and the "
+			"keys to the new directory DIR. Without DIR it only tries the passphrase.",
+		.example = "  clusterctl cluster backup unpack /clusterstorage/store\n"
+			   "  clusterctl cluster backup unpack /mnt/store /root/unpacked",
+	},
+	{
+		.words = "cluster restore",
+		.args = { { "FROM", CLI_FILE, CLI_ONE } },
+		.options = {
+			LINKS,
+			{ "as", "NODE", "take the place of this node (default: the one with the "
+					"host's name, or the first)" },
+			READ_PASSPHRASE,
+			{ "yes", "CLUSTER-is-off", "do not ask whether all old servers are off" },
+			{ "addresses-reused", NULL, "other machines have the addresses of old "
+						    "nodes now" },
+			ONLY_PLAN,
+		},
+		.run = cmd_cluster_restore,
+		.brief = "bring a destroyed cluster back on this machine",
+		.help = "Makes this bare machine the first node of the cluster whose backup is in "
+			"FROM: a store, a cluster's directory there, or one file. All VMs are off, "
+			"and wait for vm backup restore --all. Other machines join with --replace. "
+			"If the command is interrupted, give it again.",
+		.example = "  clusterctl cluster restore /mnt/store --link 10.0.0.1",
 	},
 	{
 		.words = "cluster stop",

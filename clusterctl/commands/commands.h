@@ -10,6 +10,8 @@ typedef int command_fn(struct ctl *ctl, const struct cli_call *call);
 
 command_fn cmd_status, cmd_validate;
 command_fn cmd_backup;
+command_fn cmd_cluster_backup_enable, cmd_cluster_backup_disable, cmd_cluster_backup_now;
+command_fn cmd_cluster_backup_list, cmd_cluster_backup_unpack, cmd_cluster_restore;
 command_fn cmd_create, cmd_token, cmd_join;
 command_fn cmd_cluster_upgrade, cmd_cluster_stop, cmd_cluster_start, cmd_cluster_ring;
 command_fn cmd_disarm, cmd_arm;
@@ -24,6 +26,10 @@ command_fn cmd_vm_clone;
 command_fn cmd_vm_backup_now, cmd_vm_backup_cancel;
 command_fn cmd_vm_backup_list, cmd_vm_backup_restore, cmd_vm_backup_remove;
 command_fn cmd_vm_backup_verify, cmd_vm_backup_mount, cmd_vm_backup_unmount;
+command_fn cmd_peer_token, cmd_peer_add, cmd_peer_list, cmd_peer_remove, cmd_peer_answer;
+command_fn cmd_replica_add, cmd_replica_list, cmd_replica_sync, cmd_replica_remove;
+command_fn cmd_replica_pause, cmd_replica_resume, cmd_replica_test, cmd_replica_test_end;
+command_fn cmd_replica_switch, cmd_replica_failover, cmd_replica_stay, cmd_replica_protect;
 command_fn cmd_vm_disk_list, cmd_vm_disk_add, cmd_vm_disk_grow, cmd_vm_disk_set, cmd_vm_disk_remove;
 command_fn cmd_vm_nic_list, cmd_vm_nic_add, cmd_vm_nic_set, cmd_vm_nic_remove;
 command_fn cmd_vm_act; /* start, stop, reset …: wire/vm_action.h */

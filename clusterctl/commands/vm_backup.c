@@ -51,6 +51,8 @@ static const struct cli_command commands[] = {
 		.words = "vm backup restore",
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL }, { "POINT", CLI_TEXT, CLI_OPTIONAL } },
 		.options = {
+			{ "all", NULL, "bring back each VM that the cluster lacks, or that waits "
+				       "for its disks" },
 			{ "as", "NEW-NAME", "make a second VM, with a new UUID and MAC addresses" },
 			{ "in-place", NULL, "give the stopped VM the disks of the point" },
 			{ "disk", "TARGET", "only this disk, with --in-place or --to", CLI_DISK },
@@ -70,7 +72,8 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl vm backup restore web1 --as web1-old\n"
 			   "  clusterctl vm backup restore web1 2026-12-21 --in-place\n"
 			   "  clusterctl vm backup restore web1 --disk vdb --to /srv/vdb.raw\n"
-			   "  clusterctl vm backup restore web1 --from /mnt/store --volume data1",
+			   "  clusterctl vm backup restore web1 --from /mnt/store --volume data1\n"
+			   "  clusterctl vm backup restore --all --volume data1",
 	},
 	{
 		.words = "vm backup verify",

@@ -206,9 +206,13 @@ static char *command_of(const json_t *wanted)
 	const json_t *link;
 	size_t i;
 
-	buf_printf(&text, "clusterctl %s %s --name %s", field_text(wanted, "do"),
-		   creates ? field_text(wanted, "cluster") : "ADDRESS --token TOKEN",
-		   field_text(wanted, "node"));
+	if (field_is(wanted, "do", SETUP_RESTORE))
+		buf_printf(&text, "clusterctl " SETUP_RESTORE " DIR --as %s",
+			   field_text(wanted, "node"));
+	else
+		buf_printf(&text, "clusterctl %s %s --name %s", field_text(wanted, "do"),
+			   creates ? field_text(wanted, "cluster") : "ADDRESS --token TOKEN",
+			   field_text(wanted, "node"));
 	json_array_foreach (json_object_get(wanted, "links"), i, link)
 		buf_printf(&text, " --link %s", json_string_value(link));
 	if (creates)

@@ -7,6 +7,7 @@
 
 #define SETUP_NOTE CLUSTERD_CONF_DIR "/unfinished"
 #define SETUP_KEY CLUSTERD_CONF_DIR "/node.key"
+#define SETUP_RESTORE "cluster restore" /* what is wanted, besides create and join */
 
 char *setup_path(const struct setup *setup, const char *path);
 bool setup_cannot(const char *path, const char *what, int error, struct ctl_error *ret_error);

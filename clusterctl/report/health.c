@@ -174,14 +174,22 @@ static void judge_room(struct health_check *health_check, const json_t *status)
 		health_found(health_check, STATUS_WARNING, "cluster", "%s", room);
 }
 
-static void judge_backups(struct health_check *health_check, const json_t *status)
+static void judge_list(struct health_check *health_check, const json_t *status, const char *key)
 {
 	const json_t *vm;
 	size_t i;
 
-	json_array_foreach(json_object_get(status, "overdue_backups"), i, vm)
+	json_array_foreach(json_object_get(status, key), i, vm)
 		health_found(health_check, STATUS_WARNING, field_text(vm, "name"), "%s",
 			     field_text(vm, "reason"));
+}
+
+static void judge_cluster_backup(struct health_check *health_check, const json_t *status)
+{
+	const char *warning = field_text(json_object_get(status, "cluster_backup"), "warning");
+
+	if (*warning)
+		health_found(health_check, STATUS_WARNING, "cluster", "%s", warning);
 }
 
 /* Warns until each earlier node has joined the forced cluster or was removed. */
@@ -395,6 +403,9 @@ static void judge_vm(struct health_check *health_check, const json_t *vm)
 	static const char *const off[] = { "stopped", "stopping", "failed", NULL };
 	const char *state = field_text(vm, "state");
 
+	if (strcmp(field_message(vm, "detail"), "cluster-backup.vm-waits") == 0)
+		found_vm(health_check, STATUS_WARNING, vm, "waits for its disks",
+			 "wait for their disks", "clusterctl vm backup restore --all");
 	if (field_true(vm, "unmanaged"))
 		return;
 	if (*field_text(vm, "last_known")) {
@@ -571,7 +582,9 @@ void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
 	judge_ring(&health_check, status);
 	judge_voters(&health_check, status);
 	judge_room(&health_check, status);
-	judge_backups(&health_check, status);
+	judge_list(&health_check, status, "site_problems");
+	judge_list(&health_check, status, "overdue_backups");
+	judge_cluster_backup(&health_check, status);
 	json_array_foreach(nodes, i, item)
 		judge_node(&health_check, item);
 	json_array_foreach(vms, i, item)

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/report/vm_backup.h"
 
+#include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"
@@ -50,12 +52,35 @@ static void line_of_job(struct table *table, const json_t *job)
 		   node, part);
 }
 
+static void line_of_replica(struct table *table, const json_t *replica)
+{
+	const json_t *sent = json_object_get(replica, "sent");
+	_cleanup_(freep) char *age = json_is_object(sent) ? point_age(sent) : NULL;
+	json_int_t every_s = field_number(replica, "every_s"),
+		   total = field_number(replica, "total");
+	_cleanup_(buf_free) struct buf line = { 0 };
+	char time[TEXT_QUANTITY_SIZE];
+
+	buf_printf(&line, "at %s, %s%s; %s%s", field_text(replica, "peer"),
+		   every_s ? "every " : "each backup",
+		   every_s ? text_format_ms(time, (uint64_t)every_s * 1000) : "",
+		   age ? "newest point " : "no point yet", age ? age : "");
+	if (field_true(replica, "paused"))
+		buf_append_str(&line, "; paused");
+	else if (total > 0)
+		buf_printf(&line, "; sending, %d %%",
+			   (int)((double)field_number(replica, "done") * 100 / (double)total));
+	show_line(table, "replica", buf_str(&line));
+}
+
 void vm_backup_lines(struct table *table, const json_t *vm)
 {
 	const json_t *backup = json_object_get(vm, "backup"),
 		     *last = json_object_get(backup, "last");
 	_cleanup_(freep) char *age = json_is_object(last) ? point_age(last) : NULL;
 	const char *schedule = field_text(backup, "schedule");
+	const json_t *replica;
+	size_t i;
 
 	if (!json_is_object(backup))
 		return;
@@ -68,4 +93,6 @@ void vm_backup_lines(struct table *table, const json_t *vm)
 		show_line(table, "last backup", "none yet");
 	if (json_is_object(json_object_get(backup, "job")))
 		line_of_job(table, json_object_get(backup, "job"));
+	json_array_foreach(json_object_get(json_object_get(vm, "site"), "replicas"), i, replica)
+		line_of_replica(table, replica);
 }

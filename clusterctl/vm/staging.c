@@ -258,6 +258,14 @@ static int staging_sync_path(const char *path)
 	return r;
 }
 
+/* The path of a volume may be a link. */
+static int sync_volume(const struct incoming *incoming)
+{
+	_cleanup_(freep) char *inside = mem_printf("%s/.", incoming->volume);
+
+	return staging_sync_path(inside);
+}
+
 static int sync_files(const char *directory)
 {
 	DIR *list = opendir(directory);
@@ -308,7 +316,7 @@ static int join_all(struct incoming *incoming, struct buf *why)
 	if (list)
 		closedir(list);
 	if (r == 0 && ((r = staging_sync_path(incoming->place)) < 0 ||
-		       (r = staging_sync_path(incoming->volume)) < 0))
+		       (r = sync_volume(incoming)) < 0))
 		staging_fail(why, -r, "%s may not be on its disk: %s", incoming->place,
 			     strerror(-r));
 	if (r < 0)
@@ -342,7 +350,7 @@ int staging_land(struct incoming *incoming, struct buf *why)
 		return staging_fail(why, errno, "%s cannot become %s: %s", incoming->files,
 				    incoming->place, strerror(errno));
 	incoming->lasts = false;
-	r = staging_sync_path(incoming->volume);
+	r = sync_volume(incoming);
 	if (r < 0)
 		return staging_fail(why, -r, "%s may not be on its disk: %s", incoming->place,
 				    strerror(-r));

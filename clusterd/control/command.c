@@ -195,7 +195,7 @@ static const char *const bodies[] = {
 	"node_add", "node_remove", "node_drain", "node_resume",
 	"node_dead", "cluster_disarm", "cluster_arm", "incident_answer",
 	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse",
-	"ring_begin",
+	"ring_begin", "peer_set", "replica_ask",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
@@ -264,6 +264,10 @@ static int make_command(struct command_builder *builder)
 	    builder->command->volume_add->volume->for_backups &&
 	    command_need_feature(builder, FEATURE_BACKUPS))
 		return -EINVAL;
+	if ((builder->command->body_case == WIRE__COMMAND__BODY_PEER_SET ||
+	     builder->command->body_case == WIRE__COMMAND__BODY_REPLICA_ASK) &&
+	    command_need_feature(builder, FEATURE_PEERS))
+		return -EINVAL;
 	return command_volume_secret(builder);
 }
 
@@ -284,6 +288,7 @@ static const struct {
 	{ "vm-snapshot-remove", command_snapshot_remove },
 	{ "vm-snapshot-revert", command_snapshot_revert },
 	{ "vm-backup", command_backup },     { "vm-backup-failed", command_backup_failed },
+	{ "cluster-backup", command_cluster_backup },
 	{ "fence-add", command_fence_add },  { "fence-set", command_fence_set },
 };
 

@@ -1,17 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An operator's requests about the backups of a VM. */
+/* An operator's requests about the backups of a VM, and about those of the cluster. */
 #include "clusterd/control/command_private.h"
 
+#include <inttypes.h>
+#include <string.h>
+
 #include "base/mem.h"
+#include "base/text.h"
+#include "clusterd/core/backup/cluster_backup.h"
 #include "clusterd/core/vm/snapshot/new_files.h"
 #include "messages/backup.h"
+#include "wire/limits.h"
 
 int command_backup(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "cancel", "freeze", "full", NULL };
+	static const char *const keys[] = { "name", "cancel", "freeze", "full", "replica", NULL };
 	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
 	Wire__BackupAsk *ask = wire_new(&wire__backup_ask__descriptor);
-	bool cancel = false, freeze = true, full = false;
+	bool cancel = false, freeze = true, full = false, replica = false;
 	_cleanup_(freep) char *unfit = NULL;
 	const Wire__Vm *vm = NULL;
 
@@ -21,7 +27,8 @@ int command_backup(struct command_builder *builder)
 	    command_need_feature(builder, FEATURE_BACKUPS) ||
 	    command_take_bool(builder, "cancel", &cancel) ||
 	    command_take_bool(builder, "freeze", &freeze) ||
-	    command_take_bool(builder, "full", &full))
+	    command_take_bool(builder, "full", &full) ||
+	    command_take_bool(builder, "replica", &replica))
 		return -EINVAL;
 	/* The job would fail for this, but a plan would not show it. */
 	unfit = cancel ? NULL : new_files_plan(builder->source->state, vm, 0, snapshot);
@@ -31,6 +38,7 @@ int command_backup(struct command_builder *builder)
 	ask->cancel = cancel;
 	ask->no_freeze = !freeze;
 	ask->full = full;
+	ask->for_replica = replica;
 	return 0;
 }
 
@@ -61,4 +69,53 @@ int command_backup_failed(struct command_builder *builder)
 	wire_set(&note->subject, subject);
 	wire_set(&note->text, text);
 	return 0;
+}
+
+/* ---------------------------------------------------------------- the cluster's own backup */
+
+static int take_seal(struct command_builder *builder, Wire__SettingSet *set)
+{
+	const char *seal = command_text(builder, "seal");
+
+	if (!seal || !text_valid_name(seal, WIRE_STRING_MAX) || command_given(builder, "at_ms") ||
+	    command_given(builder, "problem"))
+		return REFUSE(builder, "bad-request", MSG_CLUSTER_BACKUP_BAD_REQUEST);
+	if (strcmp(seal, CLUSTER_BACKUP_OFF) != 0 &&
+	    !cluster_backup_of(builder->source->state).store)
+		return REFUSE(builder, "not-ready", MSG_CLUSTER_BACKUP_NO_STORE);
+	wire_set(&set->name, settings[SET_CLUSTER_BACKUP_SEAL].name);
+	wire_set(&set->value, seal);
+	return 0;
+}
+
+static int take_outcome(struct command_builder *builder, Wire__SettingSet *set)
+{
+	enum { PROBLEM_MAX = WIRE_STRING_MAX - 21 };
+	const char *given = command_text(builder, "problem") ?: "";
+	_cleanup_(freep) char *problem = mem_strndup(given, wire_text_fit(given, PROBLEM_MAX));
+	uint64_t good_ms = cluster_backup_of(builder->source->state).good_ms;
+	_cleanup_(freep) char *value = NULL;
+
+	if (!*given && !command_given(builder, "at_ms"))
+		return REFUSE(builder, "bad-request", MSG_CLUSTER_BACKUP_BAD_REQUEST);
+	if (command_take_id(builder, "at_ms", &good_ms))
+		return -EINVAL;
+	message_clean(problem);
+	value = mem_printf("%" PRIu64 " %s", good_ms, problem);
+	wire_set(&set->name, settings[SET_CLUSTER_BACKUP_OUTCOME].name);
+	wire_set(&set->value, value);
+	return 0;
+}
+
+int command_cluster_backup(struct command_builder *builder)
+{
+	static const char *const keys[] = { "seal", "at_ms", "problem", NULL };
+	Wire__SettingSet *set = wire_new(&wire__setting_set__descriptor);
+
+	builder->command->body_case = WIRE__COMMAND__BODY_SETTING_SET;
+	builder->command->setting_set = set;
+	if (command_only_keys(builder, keys) || command_need_feature(builder, FEATURE_BACKUPS))
+		return -EINVAL;
+	return command_given(builder, "seal") ? take_seal(builder, set)
+					      : take_outcome(builder, set);
 }

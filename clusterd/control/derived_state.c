@@ -16,6 +16,7 @@
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/leader.h"
 #include "clusterd/core/placement/usage.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/forgotten.h"
 #include "clusterd/core/vm/location_check.h"
@@ -26,6 +27,7 @@
 #include "messages/cluster.h"
 #include "messages/disk_move.h"
 #include "messages/fence.h"
+#include "messages/site.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 
@@ -574,6 +576,16 @@ static void say_turn(const struct view_source *source, const Wire__Vm *vm,
 	start_queue_forget(&own);
 }
 
+static void say_peer_awaited(const struct state *state, const Wire__Vm *vm, char *ret_why,
+			     size_t size)
+{
+	char time[TEXT_QUANTITY_SIZE];
+
+	snprintf(ret_why, size, MSG_SITE_AWAITED,
+		 text_format_ms(time, state_setting_number(state, SET_REPLICA_ASK_S) * 1000),
+		 site_peer_name(state, site_cluster_replica(state, vm)));
+}
+
 bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		      size_t size)
 {
@@ -588,7 +600,9 @@ bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char
 	    (cluster && cluster->halt))
 		return false;
 	awaited = order_awaited(source->state, vm, view, NULL);
-	if (awaited)
+	if (site_holds(source->state, vm, view.heard))
+		say_peer_awaited(source->state, vm, ret_why, size);
+	else if (awaited)
 		order_say(source->state, awaited, view, ret_why, size);
 	else if (!vm->begun_ms)
 		say_turn(source, vm, view, ret_why, size);
@@ -662,6 +676,9 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 		return;
 	}
 	snprintf(ret_detail, size, "%s", vm->detail);
+	if (site_state(vm) == SITE_STATE(AWAY))
+		snprintf(ret_detail, size, MSG_SITE_AT_PEER,
+			 site_peer_name(source->state, site_cluster_replica(source->state, vm)));
 	say_snapshot_work(vm, ret_detail, size);
 	if (vm->queued)
 		queue_say(source->state, vm, ret_detail, size);

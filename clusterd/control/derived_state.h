@@ -29,6 +29,7 @@ struct view_source {
 	/* Learned by the first that needs them, for all others; NULL: each learns them itself. */
 	struct start_queue *turns;
 	bool room; /* where a VM can go depends on free memory, too */
+	int32_t utc_offset_s;	/* of the local time; only the status needs it */
 };
 
 enum { JUDGE_NODES = 64 };

@@ -217,7 +217,7 @@ static int page_settings(struct read_request *reading, const struct view_source 
 		bool set = state_get(source->state, WIRE__TABLE__TABLE_SETTING, i + 1) != NULL;
 		const char *value = state_setting(source->state, (enum setting_id)i);
 
-		if (!setting_is_there(&settings[i], level))
+		if (!setting_is_public(&settings[i], level))
 			continue;
 		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:b, s:s, s:s}",
 						      "name", settings[i].name,
@@ -236,7 +236,10 @@ static int page_settings(struct read_request *reading, const struct view_source 
 static int page_status(struct read_request *reading, const struct view_source *source,
 		       json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
 {
-	*ret_data = view_status(source);
+	struct view_source local = *source;
+
+	local.utc_offset_s = runtime_utc_offset_s(source->wall_ms);
+	*ret_data = view_status(&local);
 	*ret_last = true;
 	return 0;
 }
@@ -247,6 +250,18 @@ static int page_validation(struct read_request *reading, const struct view_sourc
 	const Wire__Cluster *cluster = state_cluster(source->state);
 
 	*ret_data = view_make(&view_validation, source, cluster ? cluster->validation : NULL);
+	*ret_last = true;
+	return 0;
+}
+
+static int page_peers(struct read_request *reading, const struct view_source *source,
+		      json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
+{
+	const Wire__Cluster *cluster = state_cluster(source->state);
+
+	*ret_data = json_array();
+	for (size_t i = 0; cluster && i < cluster->n_peers; i++)
+		json_array_append_new(*ret_data, view_make(&view_peer, source, cluster->peers[i]));
 	*ret_last = true;
 	return 0;
 }
@@ -512,6 +527,8 @@ static const struct verb verbs[] = {
 	{ "snapshot-vms", 0, 0, page_list, WIRE__TABLE__TABLE_VM, .make = planner_export_of_vm },
 	{ "fences", 0, 0, page_list, WIRE__TABLE__TABLE_FENCE, &view_fence },
 	{ "volumes", 0, 0, page_list, WIRE__TABLE__TABLE_VOLUME, &view_volume },
+	{ "peers", 0, 0, page_peers },
+	{ "site-vms", 0, 0, page_list, WIRE__TABLE__TABLE_VM, &view_site_vm },
 	{ "devices", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__LUNS },
 	{ "hosts", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__HOST },
 	{ "links", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__NETWORK },

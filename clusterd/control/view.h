@@ -65,7 +65,7 @@ struct view_table {
 
 extern const struct view_table view_status_table, view_node, view_node_brief, view_vm, view_volume,
 	view_fence, view_setting, view_operation, view_progress, view_event, view_incident,
-	view_validation, view_answer, view_cpu, view_reach;
+	view_validation, view_answer, view_cpu, view_reach, view_peer, view_site_vm;
 
 json_t *view_status(const struct view_source *source);
 json_t *view_make(const struct view_table *table, const struct view_source *source,

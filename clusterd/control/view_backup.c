@@ -11,15 +11,16 @@
 
 static const struct view_field point_fields[] = {
 	{ "point", TEXT, "its directory below the store" },
+	{ "job", NUMBER, "the job that has made it; 0: not known" },
 	{ "at_ms", NUMBER, "the moment that it shows" },
 	{ "kind", WORD, "whether all was copied, compared, or known from a bitmap of changes" },
 	{ "frozen", BOOLEAN, "the guest's file systems were frozen for it" },
 	{ "read_bytes", NUMBER, "read from the VM's disks" },
-	{ "stored_bytes", NUMBER, "written to the store" },
+	{ "stored_bytes", NUMBER, "written to the store, or sent to a peer" },
 	{ 0 },
 };
-static const struct view_table point_table = { "Point of a backup", &wire__backup_point__descriptor,
-					       point_fields };
+const struct view_table view_point_table = { "Point of a backup", &wire__backup_point__descriptor,
+					     point_fields };
 
 static const struct view_field job_fields[] = {
 	{ "id", NUMBER, "its number" },
@@ -59,7 +60,8 @@ static const struct view_field backup_fields[] = {
 	{ "store", TEXT, "the volume that its next backup goes to (`backup_to`)",
 	  view_backup_store },
 	{ "keep", TEXT, "how many are kept (`backup_keep`)", view_backup_keep },
-	{ "last", OBJECT, "the last good one that was made; `null`: none", .of = &point_table },
+	{ "last", OBJECT, "the last good one that was made; `null`: none",
+	  .of = &view_point_table },
 	{ "overdue", BOOLEAN, "that is older than twice its interval", view_backup_overdue },
 	{ "problem", TEXT, "what went wrong in the last job; `\"\"`: nothing", .from = "text" },
 	{ "job", OBJECT, "the one under way; `null`: none", .of = &job_table },

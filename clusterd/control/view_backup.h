@@ -6,11 +6,15 @@
 
 #include "clusterd/control/view.h"
 
-extern const struct view_table view_backup_table;
+extern const struct view_table view_backup_table, view_point_table;
 
 /* Appends a sentence if the VM's backup is overdue, and one if the last has failed. */
 void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json_t *list);
 /* Appends its name and the reason if it is overdue. */
 void view_backup_list_overdue(const struct view_source *source, const Wire__Vm *vm, json_t *list);
+
+/* view_cluster_backup.c: the part of the status about the cluster's own backup. */
+extern const struct view_table view_cluster_backup_table;
+json_t *view_cluster_backup(const struct view *view);
 
 #endif

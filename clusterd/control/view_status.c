@@ -10,6 +10,7 @@
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/view_backup.h"
+#include "clusterd/control/view_site.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/placement/admission.h"
@@ -22,7 +23,7 @@ enum { LIST_MAX = 20, WARNINGS_MAX = 10, WORD_SIZE = 40 };
 /* Totals over all VMs, gathered in one pass. */
 struct status_vms {
 	uint64_t protected, power_loss;
-	json_t *phases, *states, *last_known, *unprotected, *backups;
+	json_t *phases, *states, *last_known, *unprotected, *backups, *sites;
 };
 
 /* ---------------------------------------------------------------- the cluster */
@@ -301,6 +302,8 @@ static void status_count_vm(const struct view_source *source, const Wire__Vm *vm
 				      json_pack("{s:s, s:s}", "name", vm->name, "reason", why));
 	if (json_array_size(vms->backups) < LIST_MAX)
 		view_backup_list_overdue(source, vm, vms->backups);
+	if (json_array_size(vms->sites) < LIST_MAX)
+		view_site_list_vm(source, vm, vms->sites);
 	if (protection != PROTECTED)
 		return;
 	vms->protected ++;
@@ -353,6 +356,13 @@ static json_t *status_backups(const struct view *view)
 	const struct status_vms *vms = view->record;
 
 	return vms->backups;
+}
+
+static json_t *status_sites(const struct view *view)
+{
+	const struct status_vms *vms = view->record;
+
+	return vms->sites;
 }
 
 /* ---------------------------------------------------------------- status */
@@ -421,6 +431,11 @@ static const struct view_field status_fields[] = {
 	{ "overdue_backups", OBJECTS,
 	  "VMs without a good backup for twice their interval, at most 20", status_backups,
 	  &unprotected_table },
+	{ "cluster_backup", OBJECT, "the backup of the cluster's records and keys",
+	  view_cluster_backup, &view_cluster_backup_table },
+	{ "site_problems", OBJECTS,
+	  "peers that do not answer, and VMs with a problem of their replicas, at most 20",
+	  status_sites, &unprotected_table },
 	{ "room", TEXT,
 	  "a sentence if a VM would find no place after the failure of any node (of "
 	  "`placement.losses` nodes): which VM, and what to do. `\"\"` also with "
@@ -445,8 +460,10 @@ json_t *view_status(const struct view_source *source)
 				  .states = json_object(),
 				  .last_known = json_object(),
 				  .unprotected = json_array(),
-				  .backups = json_array() };
+				  .backups = json_array(),
+				  .sites = json_array() };
 
+	view_site_list_peers(source, vms.sites);
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++)
 		status_count_vm(source, state_at(source->state, WIRE__TABLE__TABLE_VM, i), &vms);
 	return view_make(&view_status_table, source, &vms);

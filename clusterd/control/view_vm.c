@@ -12,6 +12,7 @@
 #include "clusterd/control/view_backup.h"
 #include "clusterd/control/view_carry.h"
 #include "clusterd/control/view_guest.h"
+#include "clusterd/control/view_site.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -159,6 +160,7 @@ static json_t *view_vm_warnings(const struct view *view)
 	view_carry_warn(view, list);
 	warn_of_snapshots(view, list);
 	view_backup_warn(view->source, vm, list);
+	view_site_warn(view->source, vm, list);
 	return list;
 }
 
@@ -511,6 +513,8 @@ static const struct view_field vm_fields[] = {
 	{ "snapshots", OBJECTS, "its snapshots, the oldest first", .of = &snapshot_table },
 	{ "backup", OBJECT, "when and where it is backed up; `null`: it never was",
 	  .of = &view_backup_table },
+	{ "site", OBJECT, "its replicas, and whose it is; `null`: it has none",
+	  .of = &view_site_table },
 	{ "disk_move", OBJECT, "the disk that is being moved; `null`: none",
 	  .of = &disk_move_table },
 	{ "unused", TEXTS, "files of former snapshots and moves that its next start deletes" },

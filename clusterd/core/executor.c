@@ -32,6 +32,7 @@ void executor_free(struct executor *executor)
 	exec_ring_free(executor);
 	exec_baseline_free(executor);
 	exec_backup_free(executor);
+	exec_peers_free(&executor->site);
 	wire_free(executor->facts);
 	free(executor);
 }
@@ -140,7 +141,9 @@ static void learn_progress(struct core *core, const Wire__Progress *progress)
 {
 	const Wire__Vm *vm = progress->domain ? vm_of(core, progress->domain) : NULL;
 
-	if (vm)
+	if (progress->to_peer)
+		exec_peers_progress(core, progress);
+	else if (vm)
 		broadcast_keep_progress(core, vm->id, progress);
 	else if (!progress->domain)
 		exec_backup_progress(core, progress);
@@ -286,7 +289,7 @@ void executor_reply(struct core *core, uint64_t ask, const Wire__AgentReply *rep
 			exec_forget_watch(core);
 	} else if (!exec_ring_reply(core, ask, reply) && !exec_baseline_reply(core, ask, reply) &&
 		   !vm_reply(core, ask, reply) && !exec_stale_image_reply(core, ask, reply) &&
-		   !exec_backup_reply(core, ask, reply))
+		   !exec_backup_reply(core, ask, reply) && !exec_peers_reply(core, ask, reply))
 		fence_reply(core, ask, reply);
 }
 
@@ -397,6 +400,7 @@ static void rest_without_part(struct core *core, struct update *update)
 	reconcile_queue_rest(core, RECONCILER_RING);
 	reconcile_queue_rest(core, RECONCILER_MEASURE);
 	reconcile_queue_rest(core, RECONCILER_BACKUP);
+	reconcile_queue_rest(core, RECONCILER_PEERS);
 	rest_vms(core);
 }
 
@@ -431,6 +435,7 @@ void executor_run(struct core *core, struct update *update)
 	exec_run_ring(core, update);
 	exec_run_baseline(core, update);
 	exec_run_backup(core, update);
+	exec_run_peers(core, update);
 	if (!executor->agent_up || !executor->inventory || !executor->facts ||
 	    exec_awaits_reset(core)) {
 		rest_vms(core);

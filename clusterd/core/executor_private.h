@@ -8,6 +8,7 @@
  */
 
 #include "clusterd/core/core_private.h"
+#include "clusterd/core/site/exec_site.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/readiness.h"
 
@@ -222,6 +223,7 @@ struct executor {
 	struct ring_task ring;
 	struct baseline_task measure;
 	struct backup_task backup;
+	struct site_tasks site;
 };
 
 /* One run over one VM. */

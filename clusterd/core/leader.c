@@ -20,6 +20,7 @@ void leader_free(struct leader *leader)
 	idmap_free(&leader->queued, NULL);
 	idmap_free(&leader->volumes, free);
 	idmap_free(&leader->scheduled, NULL);
+	idmap_free(&leader->replicated, NULL);
 	idmap_free(&leader->backups, free);
 	leader_evacuees_forget(leader);
 	free(leader);

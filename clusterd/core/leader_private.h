@@ -55,6 +55,8 @@ struct leader {
 	struct idmap scheduled;		/* by VM id: of those with a schedule of backups */
 	struct idmap backups;		/* by VM id: struct watched_backup, of those with work */
 	uint64_t backup_minute;		/* of the wall clock, when schedules were looked at last */
+	struct idmap replicated;	/* by VM id: of those whose replicas have an interval */
+	uint64_t replica_tick;		/* when those were looked at last */
 	bool starting;			/* in this run VMs were given places, or are about to be */
 	uint64_t placed_ms;		/* VMs were given their places last */
 	bool place_again;		/* something has changed since */

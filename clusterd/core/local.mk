@@ -10,10 +10,13 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/apply.c \
 	%D%/apply.h \
 	%D%/backup/apply_backup.h \
+	%D%/backup/apply_cluster_backup.c \
 	%D%/backup/apply_job.c \
 	%D%/backup/apply_policy.c \
 	%D%/backup/backup.c \
 	%D%/backup/backup.h \
+	%D%/backup/cluster_backup.c \
+	%D%/backup/cluster_backup.h \
 	%D%/backup/exec_backup.c \
 	%D%/backup/leader_backup.c \
 	%D%/backup/schedule.c \
@@ -38,6 +41,14 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/reconcile_queue.h \
 	%D%/requests.c \
 	%D%/standing.h \
+	%D%/site/apply_peer.c \
+	%D%/site/apply_replica.c \
+	%D%/site/apply_site.h \
+	%D%/site/exec_peers.c \
+	%D%/site/exec_send.c \
+	%D%/site/exec_site.h \
+	%D%/site/site.c \
+	%D%/site/site.h \
 	%D%/state_machine.c \
 	%D%/trouble/apply_trouble.c \
 	%D%/trouble/exec_trouble.c \
@@ -57,6 +68,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/cluster/apply_stop.c \
 	%D%/cluster/apply_validation.c \
 	%D%/cluster/apply_voters.c \
+	%D%/cluster/bare.c \
+	%D%/cluster/bare.h \
 	%D%/cluster/baseline.c \
 	%D%/cluster/baseline.h \
 	%D%/cluster/choose_voters.c \
@@ -296,8 +309,12 @@ tests_unit_clusterd_core_vm_test_location_check_LDADD = tests/trace/libtrace.a $
 unit_tests += tests/unit/clusterd/core/vm/test_unfit_nodes
 tests_unit_clusterd_core_vm_test_unfit_nodes_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/backup/test_schedule
+unit_tests += tests/unit/clusterd/core/backup/test_cluster_backup
+tests_unit_clusterd_core_backup_test_cluster_backup_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/backup/test_jobs
 tests_unit_clusterd_core_backup_test_jobs_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/site/test_replicas
+tests_unit_clusterd_core_site_test_replicas_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_disk_move
 tests_unit_clusterd_core_vm_test_disk_move_LDADD = tests/trace/libtrace.a $(LDADD)
 EXTRA_DIST += tests/unit/clusterd/core/vm/images_world.h

@@ -49,6 +49,7 @@ enum reconciler_id {
 	RECONCILER_RING,
 	RECONCILER_MEASURE,
 	RECONCILER_BACKUP,
+	RECONCILER_PEERS,
 	RECONCILERS
 };
 
@@ -63,6 +64,7 @@ enum reconciler_id {
 #define TOPIC_ENDING (UINT64_C(1) << 38)	/* a live migration is about to end */
 #define TOPIC_LOADS (UINT64_C(1) << 39)		/* the nodes' loads: load_reports.h */
 #define TOPIC_BACKUP (UINT64_C(1) << 40)	/* the backup agent here has got further */
+#define TOPIC_PEERS (UINT64_C(1) << 41)		/* a peer agent here has */
 #define TOPIC_ALL UINT64_MAX
 
 /* The VMs that a reconciler is to look at. */

@@ -39,13 +39,15 @@ struct persist {
 	struct buf data;
 };
 
-enum agent_kind { AGENT_VM, AGENT_FENCE, AGENT_VOLUME, AGENT_RING, AGENT_PROBE, AGENT_BACKUP };
+enum agent_kind {
+	AGENT_VM, AGENT_FENCE, AGENT_VOLUME, AGENT_RING, AGENT_PROBE, AGENT_BACKUP, AGENT_PEER
+};
 
 struct ask {
 	uint64_t id;
 	/*
-	 * FENCE, RING, PROBE, BACKUP: a process of its own for each ask; AGENT_VOLUME: one for each
-	 * volume, which is started by the first order and ended by one without a driver.
+	 * AGENT_VOLUME: one process for each volume, which is started by the first order and ended
+	 * by one without a driver. All others but AGENT_VM: a process of its own for each ask.
 	 */
 	enum agent_kind agent;
 	uint32_t deadline_ms;		/* from now; then the shell answers with NULL */

@@ -121,3 +121,16 @@ void tpm_settle_text(struct buf *xml, const char *uuid, const char *const *volum
 	buf_reset(xml);
 	dom_write(root, xml);
 }
+
+void tpm_unsettle_text(struct buf *xml)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (dom_read(buf_str(xml), xml->len, DOMAIN_HOOK_MAX, &doc, &why) < 0 ||
+	    !tpm_find_mark(xmlDocGetRootElement(doc)))
+		return;
+	tpm_settle(xmlDocGetRootElement(doc), "", NULL, 0);
+	buf_reset(xml);
+	dom_write(xmlDocGetRootElement(doc), xml);
+}

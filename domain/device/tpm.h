@@ -28,5 +28,7 @@ void tpm_settle(xmlNode *domain, const char *uuid, const char *const *volumes, s
 /* The same for the text of a definition that names none; it stays as it is if it gets none. */
 void tpm_settle_text(struct buf *xml, const char *uuid, const char *const *volumes,
 		     size_t volumes_n);
+/* Takes the directory out of the text of a definition. */
+void tpm_unsettle_text(struct buf *xml);
 
 #endif

@@ -3,7 +3,8 @@
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 from benchlib import BUILD, TOP, Lab, Tail, median, say, wait_for
 
@@ -33,11 +34,15 @@ class Bench:
     def ctl(self, *words: str) -> None:
         self.run(BUILD / "clusterctl/clusterctl", *words)
 
+    def write(self, pattern: int, at_kib: int, kib: int) -> str:
+        """Returns the command of virsh that writes to vdb as the guest would."""
+        return (f"qemu-monitor-command {NAME} --hmp 'qemu-io -d /machine/peripheral/virtio-disk1/virtio-backend "
+                f"\"write -P {pattern} {at_kib}k {kib}k\"'")
+
     def fill(self) -> None:
         """QEMU writes to the newest image, beyond the guest's blocks."""
         for at in range(8, 8 + self.mib, 64):
-            self.run("virsh", "qemu-monitor-command", NAME, "--hmp",
-                     f'qemu-io -d /machine/peripheral/virtio-disk1/virtio-backend "write -P 7 {at}M 64M"')
+            self.run("virsh", self.write(7, at << 10, min(64, 8 + self.mib - at) << 10))
         top = self.lab.vms()[NAME]["essence"]["disks"][1]["source"]
         assert int(self.run("stat", "-c", "%b", top)) * 512 >= self.mib << 20, "nothing was written"
         self.run("sync")
@@ -59,6 +64,9 @@ class Bench:
         self.runs[what][-1] |= {
             "longest_silence_s": max(b - a for a, b in zip(times, times[1:])),
             "writes_over_before": (len(times) - 1) / (after - before[-1]) / (len(before) / 2)}
+
+    def medians(self) -> dict[str, dict[str, float]]:
+        return {what: {key: median([run[key] for run in done]) for key in done[0]} for what, done in self.runs.items()}
 
     def virsh_merge(self) -> None:
         for disk in ("vda", "vdb"):
@@ -103,13 +111,24 @@ class Bench:
         self.run("sync")
 
 
-def measure(lab: Lab, runs: int, mib: int) -> dict[str, object]:
+@contextmanager
+def stepping_guest(lab: Lab, mib: int) -> Iterator[Bench]:
+    """The guest runs on n1 and is heard; its vdb has so many MiB of data."""
     bench = Bench(lab, mib)
-    xml = subprocess.check_output([TOP / "tests/lab/guest/stepper", lab.dir / "shared", NAME, ADDRESS, PORT,
-                                   f"{mib + 128}M"], text=True)
-    lab.ctl("vm", "add", "-", "--set", "owners=n1", text=xml)
-    wait_for("it writes", bench.steps.lines)
-    bench.fill()
+    switch = (lab.dir / "world.pid").read_text().strip()
+    with subprocess.Popen(["nsenter", "-t", switch, "-n", sys.executable, "-c", LISTEN, lab.dir / "steps"]) as ear:
+        try:
+            xml = subprocess.check_output([TOP / "tests/lab/guest/stepper", lab.dir / "shared", NAME, ADDRESS, PORT,
+                                           f"{mib + 128}M"], text=True)
+            lab.ctl("vm", "add", "-", "--set", "owners=n1", text=xml)
+            wait_for("it writes", bench.steps.lines)
+            bench.fill()
+            yield bench
+        finally:
+            ear.kill()
+
+
+def measure(bench: Bench, runs: int) -> dict[str, object]:
     bench.run("mkdir", "/var/second")
     bench.ctl("volume", "add", "second", "dir:/var/second", "--declared-shared", "--no-wait")
     for number in range(runs):
@@ -119,18 +138,13 @@ def measure(lab: Lab, runs: int, mib: int) -> dict[str, object]:
     bench.ctl("vm", "stop", NAME, "--force")
     for _ in range(runs):
         bench.stopped_round()
-    medians = {what: {key: median([run[key] for run in done]) for key in done[0]} for what, done in bench.runs.items()}
+    medians = bench.medians()
     pairs = (("snapshot", "virsh_snapshot"), ("merge", "virsh_merge"), ("move", "virsh_move"),
              ("clone", "qemu_img_convert"))
-    return {"mib": mib, "runs": runs, **medians,
+    return {"mib": bench.mib, "runs": runs, **medians,
             "over_peer": {ours: round(medians[ours]["s"] / medians[peer]["s"], 2) for ours, peer in pairs}}
 
 
 def measure_images(runs: int, mib: int) -> dict[str, object]:
-    with Lab() as lab:
-        switch = (lab.dir / "world.pid").read_text().strip()
-        with subprocess.Popen(["nsenter", "-t", switch, "-n", sys.executable, "-c", LISTEN, lab.dir / "steps"]) as ear:
-            try:
-                return measure(lab, runs, mib)
-            finally:
-                ear.kill()
+    with Lab() as lab, stepping_guest(lab, mib) as bench:
+        return measure(bench, runs)

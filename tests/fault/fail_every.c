@@ -29,6 +29,7 @@
 #include "tests/trace/copies.h"
 #include "tests/trace/images.h"
 #include "tests/trace/eager_core.h"
+#include "tests/trace/peers.h"
 #include "tests/trace/world_private.h"
 #include "wire/command.h"
 #include "wire/json.h"
@@ -399,8 +400,14 @@ static void tell_snapshot(void)
 	ask("{'volume_add': {'volume': {'name': '" BACKUPS_STORE "', 'driver': 'dir', "
 	    "'target': '/srv/store', 'declared_shared': true, 'for_backups': true}}}");
 	pass(3000);
+	peers_reset();
+	ask("{'peer_set': {'name': 'far', 'addresses': ['192.0.2.1'], 'port': 1, "
+	    "'key': '" PEERS_KEY "'}}");
+	ask("{'replica_ask': {'name': '" IMAGES_VM "', 'peer': 'far'}}");
 	ask("{'backup_ask': {'name': '" IMAGES_VM "'}}");
 	pass(3000);
+	ask("{'replica_ask': {'name': '" IMAGES_VM "', 'what': 'remove'}}");
+	ask("{'peer_set': {'name': 'far', 'remove': true}}");
 	ask_of_disk_move();
 	ask("{'vm_remove': {'name': '" IMAGES_VM "'}}");
 }

@@ -21,6 +21,7 @@ fuzz_targets = \
 	%D%/fuzz_load \
 	%D%/fuzz_operator \
 	%D%/fuzz_parse \
+	%D%/fuzz_peer \
 	%D%/fuzz_snapshot \
 	%D%/fuzz_vm
 
@@ -68,6 +69,8 @@ FUZZ_LINK = $(AM_LDFLAGS) $(FUZZ_ENGINE)
 %C%_fuzz_operator_LDFLAGS = $(FUZZ_LINK)
 %C%_fuzz_parse_LDADD = $(FUZZ_WITH)
 %C%_fuzz_parse_LDFLAGS = $(FUZZ_LINK) -Wl,--wrap=run_program
+%C%_fuzz_peer_LDADD = $(FUZZ_WITH)
+%C%_fuzz_peer_LDFLAGS = $(FUZZ_LINK)
 %C%_fuzz_snapshot_LDADD = $(FUZZ_WITH)
 %C%_fuzz_snapshot_LDFLAGS = $(FUZZ_LINK)
 %C%_fuzz_vm_SOURCES = \

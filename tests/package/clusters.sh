@@ -6,7 +6,7 @@
 
 # shellcheck source=tests/package/servers.sh
 . "$(dirname "${BASH_SOURCE[0]}")/servers.sh"
-cp "${packages:?}"/cluster*.deb "$work/debs"
+cp "${packages:?}"/cluster{d,ctl}_*.deb "$work/debs"
 
 done_() { # NAME COMMAND...: it ends with 0
 	said=$(at "$1" timeout $((5 * limit_s)) "${@:2}" 2>&1) || fail "'$*' ended with $?"

@@ -23,6 +23,8 @@ static struct {
 	uint64_t drafts[DRAFTS_MAX], newest;
 	bool is_kept[DRAFTS_MAX];
 	size_t drafts_n, points_n;
+	Wire__BackupPoint newest_point;
+	char newest_name[32];
 } store;
 
 void world_backup_end(unsigned node, uint64_t ask)
@@ -58,6 +60,11 @@ uint64_t backups_newest(void)
 	return store.newest;
 }
 
+const Wire__BackupPoint *backups_newest_point(void)
+{
+	return &store.newest_point;
+}
+
 void world_backup_ask(unsigned node, const struct ask *ask)
 {
 	world_backup_end(node, 0);
@@ -90,6 +97,9 @@ static void finish_order(struct world *world, unsigned node)
 		store.is_kept[draft] = true;
 		store.newest = store.drafts[draft];
 		store.points_n++;
+		store.newest_point = *order->point;
+		store.newest_point.point = store.newest_name;
+		snprintf(store.newest_name, sizeof(store.newest_name), "%zu", draft);
 	}
 	snprintf(name, sizeof(name), "%zu", draft);
 	point.point = name;

@@ -25,5 +25,6 @@ const Wire__BackupOrder *backups_order(unsigned node);
 size_t backups_points(void);
 /* The write that the newest point shows; UINT64_MAX: its disks differ, or were gone. */
 uint64_t backups_newest(void);
+const Wire__BackupPoint *backups_newest_point(void);
 
 #endif

@@ -211,6 +211,7 @@ static void carry_out(struct world *world, unsigned node, struct update *update)
 	for (size_t i = 0; i < update->cancels_n; i++) {
 		cancel_fence(world, node, update->cancels[i]);
 		world_backup_end(node, update->cancels[i]);
+		world_peer_end(node, update->cancels[i]);
 	}
 	for (size_t i = 0; i < update->asks_n; i++) {
 		if (update->asks[i].agent == AGENT_FENCE)
@@ -221,6 +222,8 @@ static void carry_out(struct world *world, unsigned node, struct update *update)
 			world_probe_ask(world, node, &update->asks[i]);
 		else if (update->asks[i].agent == AGENT_BACKUP)
 			world_backup_ask(node, &update->asks[i]);
+		else if (update->asks[i].agent == AGENT_PEER)
+			world_peer_ask(node, &update->asks[i]);
 		else
 			host_ask(machine->host, update->asks[i].id, update->asks[i].request);
 	}
@@ -444,7 +447,8 @@ static bool hosts_act(struct world *world)
 bool world_step(struct world *world)
 {
 	bool did = deliver(world) || sync_disks(world) || hosts_act(world) || fence_now(world) ||
-		   world_ring_act(world) || world_probe_act(world) || world_backup_act(world);
+		   world_ring_act(world) || world_probe_act(world) || world_backup_act(world) ||
+		   world_peer_act(world);
 
 	bury_daemons(world);
 	return did;

@@ -256,5 +256,6 @@ bool world_is_off(struct world *world, const char *vm, bool has_reason);
 const struct core *world_core(struct world *world, unsigned node);	/* NULL: no daemon */
 bool world_has_power(const struct world *world, unsigned node);
 uint64_t world_now(struct world *world);
+uint64_t world_wall_ms(struct world *world);
 
 #endif

@@ -344,6 +344,11 @@ bool world_has_power(const struct world *world, unsigned node)
 	return world->machines[node].power;
 }
 
+uint64_t world_wall_ms(struct world *world)
+{
+	return UINT64_C(1700000000000) + world->now_ms;
+}
+
 uint64_t world_now(struct world *world)
 {
 	return world->now_ms;

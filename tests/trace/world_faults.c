@@ -54,6 +54,7 @@ void world_end_core(struct world *world, unsigned node)
 	if (!machine->core)
 		return;
 	buf_free(&machine->beats_told);
+	world_peer_end(node, 0);
 	machine->runs->core_free(steal_ptr(machine->core));
 	machine->runs->core_free(steal_ptr(machine->twin));
 }

@@ -113,6 +113,10 @@ bool world_probe_act(struct world *world);
 void world_backup_ask(unsigned node, const struct ask *ask);
 void world_backup_end(unsigned node, uint64_t ask);
 bool world_backup_act(struct world *world);
+/* peers.c; ask 0: all of that node. */
+void world_peer_ask(unsigned node, const struct ask *ask);
+void world_peer_end(unsigned node, uint64_t ask);
+bool world_peer_act(struct world *world);
 /* It lags no more, and never gets what it was to get. */
 void world_drop_held(struct world *world, unsigned node);
 /* The uuid of the guest with that name; the same for a name, always. */

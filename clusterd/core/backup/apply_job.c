@@ -7,6 +7,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
+#include "clusterd/core/site/apply_site.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "messages/backup.h"
 #include "messages/vm.h"
@@ -28,10 +30,14 @@ static void note_failure(struct apply *apply, Wire__Vm *vm, const char *text)
 {
 	Wire__VmBackup *backup = apply_backup_record(vm);
 
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
+	if (backup->job->for_replica) {
+		apply_site_note_point(apply, vm, text);
+		return;
+	}
 	backup->failures++;
 	backup->failed_ms = apply->command->time_ms;
 	record_text(&backup->text, text);
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
 }
 
 static void job_conclude(struct apply *apply, Wire__BackupJob *job,
@@ -54,6 +60,8 @@ static void job_fail(struct apply *apply, Wire__Vm *vm, const char *why)
 	/* Another point would not mend the program. */
 	if (has_point)
 		vm->backup->failures = 0;
+	else
+		apply_site_rest(apply, vm, false);
 	job_conclude(apply, job, OUTCOME(FAILED), text);
 }
 
@@ -72,8 +80,10 @@ void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why)
 
 	if (!job)
 		return;
-	if (job->state != BACKUP_STATE(MERGING))
+	if (job->state != BACKUP_STATE(MERGING)) {
 		job_conclude(apply, job, OUTCOME(CANCELLED), why);
+		apply_site_rest(apply, vm, false);
+	}
 	job_end(apply, vm);
 }
 
@@ -96,6 +106,8 @@ static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *
 		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	if (!store)
 		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);
+	if (site_state(vm) == SITE_STATE(AWAY))
+		return apply_site_allows_start(apply, vm);
 	/* By its schedule it gets a job anyway, whose failure people are told of. */
 	if (!ask->due_ms && vm->is_template)
 		return REFUSED(WRONG_STATE, MSG_BACKUP_TEMPLATE, vm->name);
@@ -104,7 +116,7 @@ static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *
 	if (!ask->due_ms && !some_node_fits(apply, vm, store))
 		return false;
 	job = apply_backup_record(vm)->job = wire_new(&wire__backup_job__descriptor);
-	if (ask->due_ms && ask->due_ms != vm->backup->served_ms) {
+	if (ask->due_ms && !ask->for_replica && ask->due_ms != vm->backup->served_ms) {
 		vm->backup->served_ms = ask->due_ms;
 		vm->backup->failures = 0;
 	}
@@ -112,9 +124,11 @@ static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *
 	job->store = store->id;
 	job->freeze = !ask->no_freeze;
 	job->full = ask->full;
-	job->op = apply->op = apply_op_begin(apply, WIRE__OPERATION__KIND__BACKUP, vm, vm->owner, 0,
-					     ask->due_ms ? MSG_BACKUP_BY_SCHEDULE
-							 : apply->command->who);
+	job->for_replica = ask->for_replica;
+	if (!ask->due_ms || !ask->for_replica)
+		job->op = apply->op =
+			apply_op_begin(apply, WIRE__OPERATION__KIND__BACKUP, vm, vm->owner, 0,
+				       ask->due_ms ? MSG_BACKUP_BY_SCHEDULE : apply->command->who);
 	job_move_to(apply, job, BACKUP_STATE(WAITING));
 	return true;
 }
@@ -130,7 +144,9 @@ static bool ask_cancel(struct apply *apply, Wire__Vm *vm)
 		job_end(apply, vm);
 		return true;
 	}
-	vm->backup->failures = 0;
+	if (!job->for_replica)
+		vm->backup->failures = 0;
+	apply_site_rest(apply, vm, false);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_BACKUP_CANCELLED_BY,
 		       apply->command->who);
 	job_conclude(apply, job, OUTCOME(CANCELLED), MSG_BACKUP_CANCELLED);
@@ -200,6 +216,7 @@ static bool step_take(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 	    apply_snapshots_take(apply, vm, snapshot)) {
 		job->node = step->node;
 		job->turns = 1;
+		apply_site_rest(apply, vm, vm->parked || vm->phase != WIRE__VM__PHASE__RUN);
 		job_move_to(apply, job, BACKUP_STATE(SNAPSHOT));
 		return true;
 	}
@@ -275,10 +292,18 @@ static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 
 	record_text(&job->draft->point, step->point->point);
 	record_message((ProtobufCMessage **)&vm->backup->last, &job->draft->base);
-	vm->backup->failures = 0;
+	apply_site_note_point(apply, vm, "");
 	done = mem_printf(job->draft->frozen ? MSG_BACKUP_DONE : MSG_BACKUP_DONE_UNFROZEN,
 			  store ? store->target : "", job->draft->point,
 			  text_format_bytes(size, job->draft->stored_bytes));
+	/* Such a point is not frozen and gets no program, so it must hide no other failure. */
+	if (job->for_replica) {
+		note_remark(apply, vm, step->text);
+		job_conclude(apply, job, OUTCOME(DONE), done);
+		return;
+	}
+	vm->backup->failures = 0;
+	vm->backup->good_ms = job->draft->at_ms;
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, "%s", done);
 	note_remark(apply, vm, step->text);
 	record_text(&vm->backup->text, "");

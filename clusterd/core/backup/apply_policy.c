@@ -9,6 +9,7 @@
 #include "base/retention.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
@@ -114,6 +115,8 @@ bool apply_store_release(struct apply *apply, const Wire__Volume *volume)
 
 	if (user)
 		return REFUSED(BUSY, MSG_BACKUP_STORE_IN_USE, user->name, volume->name, user->name);
+	if (!apply_peers_spare_store(apply, volume))
+		return false;
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
 		Wire__Vm *copy;

@@ -2,6 +2,8 @@
 #include "clusterd/core/backup/backup.h"
 
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/cluster/bare.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
@@ -16,10 +18,8 @@ Wire__BackupJob *backup_job(const Wire__Vm *vm)
 	return vm->backup ? vm->backup->job : NULL;
 }
 
-const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm)
+const Wire__Volume *backup_store_by_id(const struct state *state, uint64_t id)
 {
-	uint64_t id = vm->backup ? vm->backup->store : 0;
-
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
@@ -27,6 +27,11 @@ const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm)
 			return volume;
 	}
 	return NULL;
+}
+
+const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm)
+{
+	return backup_store_by_id(state, vm->backup ? vm->backup->store : 0);
 }
 
 const Wire__Volume *backup_job_store(const struct state *state, const Wire__BackupJob *job)
@@ -64,9 +69,11 @@ const Wire__Vm *backup_store_user(const struct state *state, const Wire__Volume 
 	     i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 		const Wire__BackupJob *job = backup_job(vm);
+		bool has_plans =
+			(vm->backup && *vm->backup->schedule) || (vm->site && vm->site->n_replicas);
 
 		if ((job && job->store == store->id) ||
-		    (vm->backup && *vm->backup->schedule && backup_store(state, vm) == store))
+		    (has_plans && backup_store(state, vm) == store))
 			return vm;
 	}
 	return NULL;
@@ -154,7 +161,8 @@ uint64_t backup_due_ms(const Wire__Vm *vm, uint64_t wall_ms, int32_t utc_offset_
 	uint64_t now_ms = wall_ms - wall_ms % MINUTE_MS, last_ms, shift_ms;
 	struct schedule schedule;
 
-	if (!backup || backup->job || schedule_parse(backup->schedule, &schedule) < 0)
+	if (!backup || backup->job || bare_vm_waits(vm) || site_state(vm) == SITE_STATE(AWAY) ||
+	    schedule_parse(backup->schedule, &schedule) < 0)
 		return 0;
 	last_ms = schedule_last_ms(&schedule, now_ms, utc_offset_s);
 	/* At the end of summer time, a time of the day comes twice. */
@@ -174,9 +182,10 @@ uint64_t backup_overdue_ms(const Wire__Vm *vm, uint64_t wall_ms)
 	struct schedule schedule;
 	uint64_t good_ms;
 
-	if (!backup || schedule_parse(backup->schedule, &schedule) < 0)
+	if (!backup || site_state(vm) == SITE_STATE(AWAY) ||
+	    schedule_parse(backup->schedule, &schedule) < 0)
 		return 0;
-	good_ms = backup->last ? backup->last->at_ms : backup->since_ms;
+	good_ms = backup->good_ms ? backup->good_ms : backup->since_ms;
 	if (wall_ms <= good_ms + 2 * schedule_gap_ms(&schedule) ||
 	    (wall_ms <= backup->since_ms + schedule_gap_ms(&schedule) && !*backup->text))
 		return 0;

@@ -38,6 +38,8 @@ enum { BACKUP_TURNS_MAX = 5 };
 
 /* These return NULL if there is none. */
 Wire__BackupJob *backup_job(const Wire__Vm *vm);
+/* 0: the first one. */
+const Wire__Volume *backup_store_by_id(const struct state *state, uint64_t id);
 /* Where the VM's next job writes. */
 const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm);
 const Wire__Volume *backup_job_store(const struct state *state, const Wire__BackupJob *job);
@@ -45,7 +47,7 @@ const Wire__Volume *backup_job_store(const struct state *state, const Wire__Back
 Wire__VmSnapshot *backup_snapshot(const Wire__Vm *vm);
 /* A snapshot that was taken for a job and is to be merged; one that is unfinished comes first. */
 Wire__VmSnapshot *backup_spent_snapshot(const Wire__Vm *vm);
-/* A VM whose job or schedule needs the store. */
+/* A VM whose job, schedule or replica needs the store. */
 const Wire__Vm *backup_store_user(const struct state *state, const Wire__Volume *store);
 
 /* The job needs its snapshot, and all images below that, as they are. */

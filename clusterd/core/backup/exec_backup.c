@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "clusterd/core/backup/backup.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/vm/drain.h"
 #include "messages/backup.h"
 #include "wire/limits.h"
@@ -117,6 +118,21 @@ static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__Back
 	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;
 }
 
+/* The next point for a peer is sent as its difference to the last one there. */
+static void order_keep(const Wire__Vm *vm, Wire__BackupOrder *order)
+{
+	size_t n = vm->site ? vm->site->n_replicas : 0;
+
+	order->step = WIRE__BACKUP_ORDER__STEP__KEEP;
+	wire_set(&order->keep, vm->backup->keep);
+	order->frequent = backup_job(vm)->for_replica;
+	order->pinned = mem_new_array(char *, n);
+	for (size_t i = 0; i < n; i++)
+		if (vm->site->replicas[i]->sent)
+			order->pinned[order->n_pinned++] =
+				mem_strdup(vm->site->replicas[i]->sent->point);
+}
+
 static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *vm)
 {
 	Wire__BackupOrder *order = wire_new(&wire__backup_order__descriptor);
@@ -131,8 +147,7 @@ static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *
 	if (job->state == BACKUP_STATE(COPYING)) {
 		order_copy(state, vm, order);
 	} else if (job->state == BACKUP_STATE(KEEPING)) {
-		order->step = WIRE__BACKUP_ORDER__STEP__KEEP;
-		wire_set(&order->keep, vm->backup->keep);
+		order_keep(vm, order);
 	} else {
 		order->step = WIRE__BACKUP_ORDER__STEP__AFTER;
 		wire_set(&order->program, program);

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/vm/snapshot/new_files.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
@@ -49,12 +50,17 @@ void leader_note_backup(struct core *core, uint64_t id)
 	const Wire__Vm *vm = state_vm(core->state, id);
 	struct leader *leader = core->leader;
 
+	if (vm && site_has_interval(vm))
+		idmap_put(&leader->replicated, id, leader);
+	else
+		idmap_remove(&leader->replicated, id);
 	if (vm && vm->backup && *vm->backup->schedule)
 		idmap_put(&leader->scheduled, id, leader);
 	else
 		idmap_remove(&leader->scheduled, id);
 	if (!vm || !(backup_job(vm) || backup_spent_snapshot(vm) ||
-		     backup_due_ms(vm, core->wall_ms, core->utc_offset_s)))
+		     backup_due_ms(vm, core->wall_ms, core->utc_offset_s) ||
+		     site_point_is_due(core->state, vm, core->wall_ms)))
 		free(idmap_remove(&leader->backups, id));
 	else if (!idmap_get(&leader->backups, id))
 		idmap_put(&leader->backups, id, mem_new(struct watched_backup));
@@ -80,6 +86,12 @@ static void follow_schedules(struct core *core, struct update *update)
 	leader->backup_minute = core->wall_ms / MINUTE_MS;
 	if (idmap_count(&leader->scheduled))
 		update_wake(update, core->now_ms + MINUTE_MS - core->wall_ms % MINUTE_MS);
+	if (leader->replica_tick != core->wall_ms / SITE_TICK_MS ||
+	    (core->queue.reconcilers[RECONCILER_LEADER].heard & TOPIC_TABLE(CLUSTER)))
+		note_backups_of(core, &leader->replicated);
+	leader->replica_tick = core->wall_ms / SITE_TICK_MS;
+	if (idmap_count(&leader->replicated))
+		update_wake(update, core->now_ms + SITE_TICK_MS - core->wall_ms % SITE_TICK_MS);
 }
 
 /* ------------------------------------------------------------------ places */
@@ -299,6 +311,11 @@ static void begin_due_job(struct backup_places *places, const Wire__Vm *vm)
 		return;
 	ask.name = vm->name;
 	ask.due_ms = backup_due_ms(vm, core->wall_ms, core->utc_offset_s);
+	/* A freeze every few minutes would cost the guest more than it is worth. */
+	ask.for_replica = ask.no_freeze =
+		!ask.due_ms && site_point_is_due(core->state, vm, core->wall_ms);
+	if (ask.for_replica)
+		ask.due_ms = core->wall_ms - core->wall_ms % SITE_TICK_MS;
 	node = choose_node(places, vm, store, &any);
 	if (!ask.due_ms || (any && !node))
 		return;
@@ -366,4 +383,5 @@ void leader_forget_removed_backups(struct core *core)
 {
 	note_backups_of(core, &core->leader->backups);
 	note_backups_of(core, &core->leader->scheduled);
+	note_backups_of(core, &core->leader->replicated);
 }

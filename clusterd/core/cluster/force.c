@@ -154,6 +154,16 @@ static void force_persist(const struct core *core, const Wire__Entry *entry, str
 	persist->epoch = entry->epoch;
 }
 
+static void fit_to_bare(struct core *core, const Wire__Entry *entry, const struct bare_server *bare)
+{
+	_cleanup_(wire_room_free) struct wire_room room = { 0 };
+
+	bare_fit(core->state,
+		 wire_read(&room, &wire__command__descriptor, entry->command.data,
+			   entry->command.len),
+		 bare);
+}
+
 int core_force(struct core *core, const struct force_order *order, struct update *update,
 	       char *ret_why, size_t size)
 {
@@ -167,6 +177,10 @@ int core_force(struct core *core, const struct force_order *order, struct update
 
 	if (r)
 		return r;
+	if (order->bare && feature_level(core->state) < FEATURE_BACKUPS) {
+		snprintf(ret_why, size, "A bare server takes only records of feature level 2");
+		return -EINVAL;
+	}
 	entry.index = end.index + FORCE_JUMP;
 	entry.epoch = next_epoch(core);
 	if (force_pack_command(core, order, &end, &packed) < 0 || entry.index > ROUND_NUMBER_MAX ||
@@ -185,6 +199,8 @@ int core_force(struct core *core, const struct force_order *order, struct update
 		r = -EINVAL;
 	}
 	wire_free(verdict);
+	if (!r && order->bare)
+		fit_to_bare(core, &entry, order->bare);
 	if (!r)
 		force_persist(core, &entry, update);
 	return r;

@@ -25,6 +25,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/cluster/force_jump.h"
 #include "clusterd/core/core.h"
 
@@ -34,6 +35,7 @@ struct force_order {
 	uint64_t wall_ms;
 	uint64_t random;
 	bool restore;			/* the store is that of a backup, with a new disk id */
+	const struct bare_server *bare;	/* NULL: the servers and volumes are still there */
 };
 
 /* The end of the log that the cluster goes on from. */

@@ -42,6 +42,7 @@ apply_fn apply_vm_add, apply_vm_edit, apply_vm_remove, apply_vm_set, apply_vm_wa
 apply_fn apply_vm_step, apply_vm_report;
 apply_fn apply_carry_report;
 apply_fn apply_backup_ask, apply_backup_step;
+apply_fn apply_peer_set, apply_peer_heard, apply_replica_ask, apply_replica_step;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
 	apply_fence_result, apply_went_alone;
@@ -298,6 +299,10 @@ void apply_carries_node_removed(struct apply *apply, uint32_t node);
 
 /* ../backup/apply_job.c: the effects of any change of a VM; apply_commit() calls it. */
 void apply_backup_settle(struct apply *apply, Wire__Vm *vm);
+/* ../backup/apply_cluster_backup.c: takes an internal setting of the cluster's own backup. */
+void apply_cluster_backup_set(struct apply *apply, const Wire__Setting *record);
+/* ../site/apply_replica.c: the same. */
+void apply_site_settle(struct apply *apply, Wire__Vm *vm);
 
 /* snapshot/apply_settle.c: the effects of any change of a VM; apply_commit() calls it. */
 void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm);

@@ -40,6 +40,10 @@ void apply_setting_set(struct apply *apply)
 	record.id = apply->id = id;
 	record.name = (char *)setting->name;
 	record.value = set->value;
+	if (setting->kind == SETTING_INTERNAL) {
+		apply_cluster_backup_set(apply, &record);
+		return;
+	}
 	apply_put(apply, &record);
 	if (id == SET_MIGRATION_NETWORK + 1 || id == SET_MIGRATION_DATA_URI + 1)
 		apply_links_forget(apply, 0);

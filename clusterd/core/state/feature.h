@@ -44,6 +44,7 @@ enum feature {
 	FEATURE_SNAPSHOTS = 2,
 	FEATURE_DISK_MOVE = 2,
 	FEATURE_BACKUPS = 2,
+	FEATURE_PEERS = 2,
 	FEATURE_CARRY = 2,	/* a VM migrates with its local disks */
 	FEATURE_TAGS = 2,	/* a VM has tags and notes, and can be renamed */
 	FEATURE_TEMPLATES = 2,	/* templates and clones; no VM writes what another is built on */

@@ -40,13 +40,18 @@ bool setting_is_there(const struct setting *setting, uint32_t level)
 	return setting->level <= level;
 }
 
+bool setting_is_public(const struct setting *setting, uint32_t level)
+{
+	return setting_is_there(setting, level) && setting->kind != SETTING_INTERNAL;
+}
+
 /* "max_downtime": the only one that has this in its name. */
 static const struct setting *setting_with(const char *part, uint32_t level)
 {
 	const struct setting *found = NULL;
 
 	for (size_t i = 0; strlen(part) >= PART_MIN && i < settings_n; i++)
-		if (setting_is_there(&settings[i], level) && strstr(settings[i].name, part)) {
+		if (setting_is_public(&settings[i], level) && strstr(settings[i].name, part)) {
 			if (found)
 				return NULL;
 			found = &settings[i];
@@ -60,7 +65,7 @@ const struct setting *setting_near(const char *name, uint32_t level)
 	size_t n = 0;
 
 	for (size_t i = 0; i < settings_n; i++)
-		if (setting_is_there(&settings[i], level))
+		if (setting_is_public(&settings[i], level))
 			names[n++] = settings[i].name;
 	near = spelling_word(name, names, n);
 	return near ? setting_named(near, NULL) : setting_with(name, level);
@@ -158,6 +163,12 @@ int setting_check(const struct setting *setting, const char *value, char *ret_wh
 		return check_network(setting, value, ret_why, size);
 	case SETTING_PROGRAM:
 		return check_program(setting, value, ret_why, size);
+	/* The proposer checks these three, and their reader bears any text. */
+	case SETTING_SCHEDULE:
+	case SETTING_RETENTION:
+	case SETTING_VOLUME:
+	case SETTING_INTERNAL:
+		return 0;
 	case SETTING_NUMBER:
 		if (text_parse_uint(value, setting->min, setting->max, &number) == 0)
 			return 0;

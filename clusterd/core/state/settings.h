@@ -19,7 +19,9 @@ enum setting_id {
 };
 
 enum setting_kind {
-	SETTING_NUMBER, SETTING_BOOL, SETTING_URI, SETTING_WORD, SETTING_NETWORK, SETTING_PROGRAM
+	SETTING_NUMBER, SETTING_BOOL, SETTING_URI, SETTING_WORD, SETTING_NETWORK, SETTING_PROGRAM,
+	SETTING_SCHEDULE, SETTING_RETENTION, SETTING_VOLUME,
+	SETTING_INTERNAL,		/* a text that the cluster keeps for itself */
 };
 
 struct setting {
@@ -42,7 +44,9 @@ const struct setting *setting_named(const char *name, uint64_t *ret_id);
 uint64_t setting_number(const char *value);
 /* Is the setting there at a feature level? Below, it has its default, and cannot be set. */
 bool setting_is_there(const struct setting *setting, uint32_t level);
-/* The setting of that level that a misspelt or partial name probably means; NULL: none. */
+/* Do administrators see and set it at that level? */
+bool setting_is_public(const struct setting *setting, uint32_t level);
+/* The public setting of that level that a misspelt or partial name probably means; NULL: none. */
 const struct setting *setting_near(const char *name, uint32_t level);
 /* 0, or -EINVAL and a sentence. */
 int setting_check(const struct setting *setting, const char *value, char *ret_why, size_t size);

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/backup/apply_backup.h"
+#include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
@@ -415,7 +416,7 @@ void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 
 	if (!off && !vm->live && vm->essence)
 		record_message((ProtobufCMessage **)&vm->live, &vm->essence->base);
-	if (off)
+	if (off && !bare_vm_waits(vm))
 		record_text(&vm->detail, "");
 	take_edited_disks(apply, vm, xml, essence);
 	vm->pending_restart = !off && essence->digest != (vm->live ? vm->live->digest : 0);

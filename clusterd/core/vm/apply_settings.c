@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/backup/apply_backup.h"
+#include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
@@ -372,6 +373,8 @@ static bool change_vm_setting(struct apply *apply, Wire__Vm *vm, const Wire__Par
 /* The cluster does not know what happened to the VM while it was unmanaged. */
 static void begin_anew(struct apply *apply, Wire__Vm *vm)
 {
+	if (bare_vm_waits(state_vm(apply->state, vm->id)))
+		record_text(&vm->detail, "");
 	location_check_begin(vm, apply->index);
 	if (vm->phase == WIRE__VM__PHASE__OFF)
 		apply_vm_order_reset(vm);

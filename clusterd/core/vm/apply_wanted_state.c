@@ -6,10 +6,13 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/site/apply_site.h"
+#include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/overdue_stop.h"
+#include "messages/backup.h"
 #include "messages/vm.h"
 #include "wire/vm_action.h"
 
@@ -26,8 +29,10 @@ static bool is_cold_start(const struct apply *apply, const Wire__Vm *vm,
 bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm)
 {
 	if (vm->unmanaged) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_UNMANAGED, vm->name,
-			     vm->name);
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE,
+			     bare_vm_waits(vm) ? MSG_CLUSTER_BACKUP_VM_NOT_RESTORED
+					       : MSG_VM_UNMANAGED,
+			     vm->name, vm->name);
 		return false;
 	}
 	if (vm_phase_moving((enum vm_phase)vm->phase)) {
@@ -277,7 +282,8 @@ void apply_vm_want(struct apply *apply)
 		record_free(vm);
 		return;
 	}
-	if ((!is_cold_start(apply, vm, want) && !apply_vm_may_want(apply, vm)) ||
+	if ((want->wanted != WIRE__VM__WANTED__STOPPED && !apply_site_allows_start(apply, vm)) ||
+	    (!is_cold_start(apply, vm, want) && !apply_vm_may_want(apply, vm)) ||
 	    (may_run_on(vm, want) && !apply_snapshots_idle(apply, vm))) {
 		record_free(vm);
 		return;

@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "clusterd/core/placement/place.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
@@ -166,6 +167,11 @@ static bool tries_are_used_up(const struct core *core, const Wire__Vm *vm)
 						     vm->failed_nodes));
 }
 
+static bool is_held_by_site(struct core *core, const Wire__Vm *vm)
+{
+	return vm->site && site_holds(core->state, vm, leader_view(core).said);
+}
+
 static bool wants_start(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	struct watched_vm *watched;
@@ -177,7 +183,7 @@ static bool wants_start(struct core *core, const Wire__Vm *vm, struct update *up
 		return false;
 	}
 	watched = watch_vm(core, vm);
-	if (!looked_for(core, vm, update))
+	if (!looked_for(core, vm, update) || is_held_by_site(core, vm))
 		return false;
 	if (tries_are_used_up(core, vm)) {
 		leader_step(core, vm, WIRE__VM__PHASE__FAILED, 0,
@@ -365,7 +371,8 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 	char why[900], not_there[900] = "";
 	uint32_t node;
 
-	if (vm->n_maybe || state_cluster(core->state)->halt || !looked_for(core, vm, update))
+	if (vm->n_maybe || state_cluster(core->state)->halt || !looked_for(core, vm, update) ||
+	    is_held_by_site(core, vm))
 		return;
 	for (size_t i = 0; i < 2; i++) {
 		if (!first[i] || (vm->tried_nodes & vm_phase_bit(first[i])))

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/state/record.h"
 #include "messages/vm.h"
@@ -26,11 +27,12 @@ static bool cannot_have(const Wire__Node *node)
 
 /*
  * Another machine has its place: nothing ran there by then, it is never to be started again, and
- * its device is for the other one. It is on record for its vote alone.
+ * its device is for the other one. It is on record for its vote alone. A vacant place never had a
+ * machine in this cluster.
  */
 static bool node_is_replaced(const Wire__Node *node)
 {
-	return node->replaced;
+	return node->replaced || bare_node_is_vacant(node);
 }
 
 /* Asked after all that could look had looked: what was off before may have been on since. */

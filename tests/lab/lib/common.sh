@@ -7,8 +7,8 @@
 # it, the nodes. So nothing of a lab has a name on the machine, two labs cannot
 # meet, and killing one process ends all of one.
 
-readonly switch_address=10.77.0.254 # BMCs answer here
-readonly ticks_address=10.78.0.254  # ticks arrive here, by wires of their own
+readonly near_network=10.77 far_network=10.87
+readonly ticks_address=10.78.0.254 # ticks arrive here, by wires of their own
 readonly ticks_port=7000
 readonly max_nodes=8
 
@@ -82,12 +82,20 @@ lab_open() {
 		fail "$dir is not ours" "it belongs to another user" "Choose another with -d"
 	settings=$dir/settings
 	walls=${LAB_WALLS:-netns}
-	storage='' confined='' other_nodes='' other_root=''
+	storage='' confined='' other_nodes='' other_root='' far_nodes='' has_vault='' near=''
 	if [[ -e $settings ]]; then
 		# shellcheck disable=SC1090
 		. "$settings"
 	fi
 	choose_walls "$walls"
+	choose_network
+}
+
+# A lab with a `near` one is the far site of that: see lib/line.sh.
+choose_network() {
+	network=$near_network
+	[[ -z $near ]] || network=$far_network
+	switch_address=$network.0.254 # BMCs answer here
 }
 
 # Whether the process runs SCRIPT for this lab. A recycled pid does not, and
@@ -158,6 +166,10 @@ need_node() {
 	((BASH_REMATCH[1] <= nodes)) || misuse "there is no node $1; this lab has n1 to n$nodes"
 }
 
+need_machine() {
+	[[ ${1:-} == vault && -n $has_vault ]] || need_node "${1:-}"
+}
+
 need_on() {
 	node_is_on "$1" ||
 		fail "node $1 is off" "its pid 1 is not there" "Boot it with: lab -d $dir start $1"
@@ -176,7 +188,7 @@ node_names() {
 }
 
 node_address() {
-	printf '10.77.0.%d' "${1#n}"
+	printf '%s.0.%d' "$network" "${1#n}"
 }
 
 is_other_debian() { # NODE

@@ -5,27 +5,33 @@
 
 capabilities=var/cache/libvirt/qemu/capabilities
 
-write_disk() {
+# What every machine has. Directories that are in its /etc already stay its own.
+write_plain_disk() {
 	local node=$1 disk=$dir/nodes/$1 entry
-	mkdir -p "$disk"/etc/{lab,corosync,libvirt/hooks,pki} \
-		"$disk"/var/{log,tmp,spool,lib/corosync,lib/libvirt} "$disk/$capabilities"
+	mkdir -p "$disk/etc/lab" "$disk"/var/{log,tmp,spool,lib}
 	chmod 1777 "$disk/var/tmp"
-	# swtpm's user signs the keys of new TPMs there.
-	install -d -m 1777 "$disk/var/lib/swtpm-localca"
 	ln -s /run "$disk/var/run"
 	ln -s /run/lock "$disk/var/lock"
-	if [[ -n $storage ]]; then
-		write_storage_conf "$node"
-	fi
-	[[ -z $confined ]] || mkdir "$disk/etc/apparmor.d"
 	for entry in "$(debian_of "$node")"/etc/*; do
 		entry=/etc/${entry##*/}
 		[[ -e $disk$entry ]] || ln -s "/.machine-etc/${entry##*/}" "$disk$entry"
 	done
-	rm -f "$disk"/etc/{hostname,hosts,machine-id,clusterd}
+	rm -f "$disk"/etc/{hostname,hosts,machine-id,clusterd,clusterd-vault}
 	printf '%s\n' "$node" >"$disk/etc/hostname"
 	tr -d - </proc/sys/kernel/random/uuid >"$disk/etc/machine-id"
 	write_hosts >"$disk/etc/hosts"
+}
+
+write_disk() {
+	local node=$1 disk=$dir/nodes/$1
+	mkdir -p "$disk"/etc/{corosync,libvirt/hooks,pki} "$disk"/var/lib/{corosync,libvirt} "$disk/$capabilities"
+	# swtpm's user signs the keys of new TPMs there.
+	install -d -m 1777 "$disk/var/lib/swtpm-localca"
+	if [[ -n $storage ]]; then
+		write_storage_conf "$node"
+	fi
+	[[ -z $confined ]] || mkdir "$disk/etc/apparmor.d"
+	write_plain_disk "$node"
 	write_libvirtd_conf >"$disk/etc/libvirt/libvirtd.conf"
 	write_qemu_conf "$node" >"$disk/etc/libvirt/qemu.conf"
 	# The rest is up to clusterctl.

@@ -25,9 +25,16 @@ wrap_qemu() {
 # Before all others: what an administrator types, and what clusterctl looks for. From the root of the node, too.
 give_programs() {
 	mkdir -p run/lab/sbin
-	ln -s "$LAB_BUILD/clusterctl/clusterctl" "$LAB_BUILD/clusterd/clusterd" "$lab_home/lib/systemctl" \
-		run/lab/sbin
+	ln -s "$LAB_BUILD"/{clusterctl/clusterctl,clusterd/clusterd,vault/clusterd-vault} \
+		"$lab_home/lib/systemctl" run/lab/sbin
 	mount --bind run/lab/sbin usr/local/sbin
+}
+
+# The plain machine has booted.
+run_vault() {
+	product_supervise_vault &
+	touch /etc/lab/booted
+	wait
 }
 
 # The node has booted, and runs from here on.

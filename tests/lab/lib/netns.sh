@@ -24,6 +24,11 @@ up_option() {
 		[[ -n ${2:-} ]] || misuse "--other-debian wants a node"
 		other_nodes+="${other_nodes:+ }$2"
 		;;
+	--far)
+		[[ ${2:-} =~ ^[1-$max_nodes]$ ]] || misuse "--far wants a number of nodes, 1 to $max_nodes"
+		far_nodes=$2
+		;;
+	--vault) has_vault=yes words=1 ;;
 	--emulated) emulated=yes words=1 ;;
 	*) return 1 ;;
 	esac

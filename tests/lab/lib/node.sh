@@ -7,6 +7,7 @@ set -euo pipefail
 lab_home=${BASH_SOURCE[0]%/lib/*}
 . "$lab_home/lib/common.sh"
 . "$lab_home/lib/inside.sh"
+. "$lab_home/lib/line.sh"
 lab_open "$1"
 node=$2
 place=$dir/nodes/$node
@@ -34,7 +35,12 @@ plug_in() {
 		echo 1 >$all
 	fi
 	ip link set lo up
-	plug_wire eth0 br0 10.77 "$node"
+	if [[ $node == vault ]]; then
+		plug_into_line /proc/1/ns/net line-vault 3
+		return
+	fi
+	plug_wire eth0 br0 "$network" "$node"
+	! has_line || ip route add default via "$switch_address"
 	if [[ ! -e $place/cut ]]; then
 		in_switch ip link set "$node" up
 	fi
@@ -83,7 +89,7 @@ build_root() {
 	mount -o remount,bind,ro .machine-etc
 	mount --bind "$place/etc" etc
 	mount --bind "$place/var" var
-	mount --bind "$dir/shared" clusterstorage
+	[[ $node == vault ]] || mount --bind "$dir/shared" clusterstorage
 	mount -t tmpfs -o mode=755 run run
 	wrap_qemu
 	give_programs
@@ -116,4 +122,4 @@ mkdir -p /run/lab /run/lock
 hostname "$node"
 renew_boot_id
 echo "boot $(</run/lab/boot-id)"
-run_services
+if [[ $node == vault ]]; then run_vault; else run_services; fi

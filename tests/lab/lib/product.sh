@@ -24,6 +24,11 @@ product_supervise() {
 		"$LAB_BUILD/clusterd/clusterd" "$LAB_BUILD/tests/next/clusterd-next"
 }
 
+# It is stopped until its administrator has set it up.
+product_supervise_vault() {
+	supervise clusterd-vault 0.2 true "$LAB_BUILD/vault/clusterd-vault" serve
+}
+
 clusterctl() {
 	local node=$1
 	shift
@@ -150,7 +155,8 @@ product_register() {
 	# How long a fence device may take is known before the first one is tried.
 	product_allow_time
 	for node in $(node_names); do
-		register_bmc "$node" &
+		# A node that is alone has nobody who could fence it.
+		((nodes == 1)) || register_bmc "$node" &
 	done
 	if [[ $create == no ]]; then
 		# The lab's libvirt listens without certificates.

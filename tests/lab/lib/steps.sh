@@ -7,14 +7,19 @@ steps_port=7001
 steps_log=$scratch/steps.log
 steps_syncs=0
 
-# Adds it, stopped.
-add_stepping() { # NAME
+steps_listeners=()
+listen_to_steps() {
 	nsenter -t "$(cat "$lab_dir/world.pid")" -n /usr/bin/python3 -IS "$lab_home/lib/steps.py" \
 		listen $steps_address $steps_port "$steps_log" 3>&- &
-	steps_listener=$!
-	trap 'kill $steps_listener; rm -rf "$scratch"' EXIT
+	steps_listeners+=($!)
+	trap 'kill "${steps_listeners[@]}"; rm -rf "$scratch"' EXIT
 	until_true "its steps are listened to" test -e "$steps_log"
-	"$lab_home/guest/stepper" "$lab_dir/shared" "$1" $steps_address $steps_port >"$scratch/$1.xml"
+}
+
+# Adds it, stopped.
+add_stepping() { # NAME [SIZE OF vdb]
+	listen_to_steps
+	"$lab_home/guest/stepper" "$lab_dir/shared" "$1" $steps_address $steps_port "${@:2}" >"$scratch/$1.xml"
 	done_ ctl vm add - --stopped <"$scratch/$1.xml"
 }
 

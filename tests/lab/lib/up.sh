@@ -19,7 +19,7 @@ write_settings() {
 	LAB_BUILD=$(readlink -m "${LAB_BUILD:-$lab_home/../..}")
 	local setting
 	for setting in walls cpus name nodes bare token_ms coefficient_ms memory_mib realtime LAB_BUILD \
-		links create storage confined luns lun_mib dlm_fence other_nodes other_root; do
+		links create storage confined luns lun_mib dlm_fence other_nodes other_root far_nodes has_vault near; do
 		printf '%s=%q\n' "$setting" "${!setting}"
 	done >"$settings"
 }
@@ -49,7 +49,7 @@ clear_directory() {
 start_world() {
 	(
 		close_inherited
-		exec setsid unshare --net --mount --pid --fork --kill-child \
+		exec setsid ${near:+nsenter -t "$(<"$near/world.pid")" -p} unshare --net --mount --pid --fork --kill-child \
 			tini -- bash "$lab_home/lib/world.sh" "$dir"
 	) </dev/null >"$dir/world.log" 2>&1 &
 	disown
@@ -81,7 +81,8 @@ command_up() {
 	local words
 	choose_walls "${LAB_WALLS:-netns}"
 	nodes=3 bare=no coefficient_ms=125 realtime=yes links=1 create=no cpus=
-	other_nodes='' other_root=''
+	other_nodes='' other_root='' far_nodes='' has_vault='' near=${LAB_NEAR:-}
+	choose_network
 	storage='' confined=$default_confined luns=1 lun_mib=4096 dlm_fence=${LAB_DLM_FENCE:-$lab_home/lib/vm/fence-all}
 	token_ms=$default_token_ms memory_mib=$default_memory_mib
 	while (($#)); do
@@ -142,10 +143,12 @@ bring_up() {
 		give_capabilities "$node" "$cache/$(capabilities_of "$node")"
 		product_configure "$dir/nodes/$node"
 	done
+	[[ -z $has_vault ]] || write_plain_disk vault
 	mkdir -p "$cache"
 	prepare_nodes
 	start_world
-	for node in $(node_names); do
+	[[ -z $far_nodes ]] || far_up &
+	for node in $(node_names) ${has_vault:+vault}; do
 		in_world "$lab_home/lab" -d "$dir" start "$node" &
 	done
 	wait_for_jobs

@@ -7,6 +7,7 @@ set -euo pipefail
 lab_home=${BASH_SOURCE[0]%/lib/*}
 . "$lab_home/lib/common.sh"
 . "$lab_home/lib/storage.sh"
+. "$lab_home/lib/line.sh"
 lab_open "$1"
 export LAB_WORLD=1
 
@@ -70,6 +71,7 @@ ip link set lo up
 make_bridge br0 "$switch_address"
 ((links == 1)) || make_bridge br1 10.76.0.254
 make_bridge ticks "$ticks_address"
+! has_line || make_line
 for node in $(node_names); do
 	make_bmc "$node"
 done

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
+#include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
@@ -344,7 +345,8 @@ static bool ask_revert(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 {
 	int dropped = 0;
 
-	if (!may_revert(apply, vm, snapshot, ask) || ask->check)
+	if ((ask->start && !apply_site_allows_start(apply, vm)) ||
+	    !may_revert(apply, vm, snapshot, ask) || ask->check)
 		return false;
 	for (; vm->snapshots[vm->n_snapshots - 1] != snapshot; dropped++)
 		apply_snapshots_drop(apply, vm, vm->snapshots[vm->n_snapshots - 1], true);

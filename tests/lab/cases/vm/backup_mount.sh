@@ -1,8 +1,10 @@
 # shellcheck shell=bash disable=SC2154
 # the files of a backup are mounted, read-only, and its point stays meanwhile
 # SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh -n 1
 # limit: 1800
 . "$lab_home/lib/points.sh"
+. "$lab_home/lib/backups.sh"
 need_programs guestmount:guestmount
 # libguestfs makes its machine of Debian's packages, which a node of the lab has no list of.
 appliance=${LIBGUESTFS_PATH:-$scratch/appliance}
@@ -35,3 +37,17 @@ done_ ctl vm backup unmount "$old"
 equal "what is left" "" "$(lab exec "$via" ls "$old")"
 done_ ctl vm backup verify data --sums --from "$store"
 done_ ctl vm backup remove data --all --yes --from "$store"
+
+note "a point that the cluster has made, and that is built on another one"
+add_vault
+store=/var/vault
+cp "$scratch/disk.raw" "$lab_dir/shared/disks/data.raw"
+done_ ctl vm set data backup_keep=2
+done_ ctl vm backup now data
+echo dearer >"$scratch/files/letter"
+done_ mke2fs -F -q -t ext4 -d "$scratch/files" "$lab_dir/shared/disks/data.raw" 8M
+done_ ctl vm backup now data
+equal "how the disk was copied" compared "$(kind_in "$(last_point data)" vda)"
+done_ mount_point "$old"
+equal "the file" dearer "$(lab exec "$via" cat "$old/letter")"
+done_ ctl vm backup unmount "$old"

@@ -1,9 +1,11 @@
 # shellcheck shell=bash disable=SC2154
 # points of backups are booted: one passes, one fails, one stays unknown; the store and the node stay as they were
 # SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh -n 2
 # limit: 1200
 . "$lab_home/lib/guest_agent.sh"
 . "$lab_home/lib/points.sh"
+. "$lab_home/lib/backups.sh"
 need_programs swtpm:swtpm swtpm_setup:swtpm-tools
 [[ -d /usr/share/OVMF ]] || skip "needs apt install ovmf"
 verify() { ctl vm backup verify --from "$store" "$@"; }
@@ -17,7 +19,7 @@ is_clean() { no_qemu "$via" && ! lab exec "$via" pgrep -f '^qemu-nbd.*clusterd-v
 state_of_images() { stat -c '%u %a %Y' "$point/vda.qcow2" && sha256sum "$point/vda.qcow2"; }
 disk=$scratch/disk.raw
 truncate -s 16M "$disk"
-via=n$(ctl status --json | field 'd["standing"]["leader"]')
+via=n$({ ctl status --json || true; } | field 'd["standing"]["leader"]')
 
 note "a guest with an agent passes, once a week"
 add_stopped good 's,/initrd<,/initrd-agent<,' rdinit=/init-agent
@@ -73,3 +75,12 @@ add_stopped large "s,>128</memory>,>4000000</memory>,"
 make_point large 1 frozen "$disk"
 refused 1 'of memory, and this node has' verify large
 equal "the verification" None "$(field 'd.get("verified")' <"$point/backup.json")"
+
+note "a point that the cluster has made of a running guest passes"
+add_vault
+add_with_agent real "$via" reset
+until_true "its agent answers" lab exec "$via" virsh qemu-agent-command real '{"execute": "guest-ping"}'
+done_ ctl vm backup now real
+equal "the result" passed "$(ctl vm backup verify real --timeout 15m --json | field 'd["result"]')"
+has "the list" " boot " "$(ctl vm backup list real)"
+done_ is_state real running

@@ -129,6 +129,19 @@ static void test_changing_disks(void)
 	scene_end(&scene);
 }
 
+static void test_received_base(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_backup(&scene);
+	CU_ASSERT(shell("sed -i 's/^{/{\"from\":{\"peer\":\"%064d\"},/' %s/backup.json; "
+			"qemu-io -c 'write -P 2 2M 1k' volume/vda; "
+			"qemu-img bitmap --add volume/vda clusterd-1", 0, scene.points[1]));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	scene_end(&scene);
+}
+
 static void test_bitmaps(void)
 {
 	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
@@ -497,6 +510,7 @@ static void test_after(void)
 }
 
 UNIT_MAIN("agents/backup/agent", { "files", test_files },
+	  { "received base", test_received_base },
 	  { "changing disks", test_changing_disks }, { "bitmaps", test_bitmaps },
 	  { "retention", test_retention }, { "killed", test_killed },
 	  { "killed at the switch", test_killed_at_switch }, { "damaged", test_damaged },

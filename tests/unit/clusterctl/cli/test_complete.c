@@ -51,9 +51,9 @@ static void test_offers(void)
 		const char *line, *offers;
 	} cases[] = {
 		{ "",
-		  "status events operation vm node volume fence disarm arm incident headroom "
-		  "balance consolidate plan why why-not cpu create token join validate cluster "
-		  "settings help" },
+		  "status events operation vm node volume fence disarm arm incident peer replica "
+		  "headroom balance consolidate plan why why-not cpu create token join validate "
+		  "cluster settings help" },
 		{ "v", "vm volume validate" },
 		{ "validate|", "all system" },
 		{ "vm|m", "migrate" },

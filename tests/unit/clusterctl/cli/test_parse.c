@@ -160,7 +160,7 @@ static void test_bad(void)
 		{ "migarte web1", "unknown command 'migarte'; did you mean 'vm migrate'?\n" },
 		{ "shutdown web1", "did you mean 'vm stop' or 'cluster stop'?\n" },
 		{ "destroy web1", "did you mean 'vm stop NAME --force'?\nThat is like" },
-		{ "test cluster", "did you mean 'fence test'?\n" },
+		{ "test cluster", "did you mean 'fence test' or 'replica test'?\n" },
 		{ "check", "did you mean 'validate'?\n" },
 		{ "what-if node-fail n1", "did you mean 'node-fails'?\n" },
 		{ "events -n 5",

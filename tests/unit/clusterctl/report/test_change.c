@@ -112,6 +112,34 @@ static void test_volume_remove(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+#define HELD(key)                                                                                  \
+	{ "{\"do\":\"vm-backup\"}",                                                                \
+	  { "\"last\":true,\"ok\":false,\"error\":{\"code\":\"busy\",\"text\":\"web1 is held\","   \
+	    "\"message\":\"" key "\",\"args\":{\"vm\":\"web1\"}}}" } }
+#define HAS_BACKUP(backup) { "{\"do\":\"vm\"}", { OK("{\"backup\":" backup "}") } }
+#define COPIES(op) HAS_BACKUP("{\"job\":{\"op\":" op ",\"state\":\"copying\"}}")
+
+static void test_backup_in_the_way(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "vm backup now web1 --no-wait",
+		  .script = { HELD("backup.under-way"), COPIES("0"), HAS_BACKUP("{\"job\":null}"),
+			      { "{\"do\":\"vm-backup\"}", { OK("{\"op\":9}") } } },
+		  .err = "operation 9 has begun" },
+		{ .line = "vm backup now web1",
+		  .script = { HELD("backup.under-way"), COPIES("7"), HELD("backup.under-way"),
+			      COPIES("7"), HELD("backup.under-way") },
+		  .exit = 1,
+		  .err = "web1 is held" },
+		{ .line = "vm backup now web1",
+		  .script = { HELD("snapshot.busy"), HAS_BACKUP("null") },
+		  .exit = 1,
+		  .err = "web1 is held" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
 /* One node that can read a LUN is enough; what only one has is its own. */
 static void test_volume_devices(void)
 {
@@ -1103,5 +1131,5 @@ UNIT_MAIN("clusterctl/report/change", { "fence names", test_fence_names },
 	  { "plan", test_plan },
 	  { "volume-add", test_volume_add },
 	  { "volume-remove", test_volume_remove }, { "volume-devices", test_volume_devices },
-	  { "volume-grow", test_volume_grow },
+	  { "volume-grow", test_volume_grow }, { "backup in the way", test_backup_in_the_way },
 	  { "node-add and remove", test_node_member })

@@ -40,6 +40,8 @@ enum row {
 	CHANGED,
 	HANGS,
 	FORCED,
+	OWN_BACKUP,
+	WAITS,
 	DISARMED,
 	RING,
 	WEAK,
@@ -92,6 +94,10 @@ static const struct {
 	[FORCED] = { STATUS_WARNING,
 	  "A new cluster was forced, and not all of its nodes have joined it or were "
 	  "removed." },
+	[OWN_BACKUP] = { STATUS_WARNING,
+	  "The cluster has a store, and its own backup is missing, has failed or is overdue." },
+	[WAITS] = { STATUS_WARNING,
+	  "A VM waits for its disks after cluster restore." },
 	[DISARMED] = { STATUS_WARNING,
 	  "The cluster is disarmed: lost nodes are not fenced." },
 	[RING] = { STATUS_WARNING,
@@ -210,6 +216,12 @@ static void test_cases(void)
 		  "WARNING: forced anew on n1 at - by root, from a backup, from entry 7 on: what "
 		  "others did since is not known; not heard of so far: n2, n3 (bring them back "
 		  "without their old cluster.db, or clusterctl node remove)" },
+		{ "own backup", OWN_BACKUP, "{\"cluster_backup\": {\"warning\": \"it is late\"}}",
+		  NULL, NULL, STATUS_WARNING, "WARNING: it is late" },
+		{ "waits for disks", WAITS, NULL, NULL,
+		  "{\"unmanaged\": true, \"detail_message\": \"cluster-backup.vm-waits\"}",
+		  STATUS_WARNING,
+		  "WARNING: VM web1 waits for its disks: clusterctl vm backup restore --all" },
 		{ "disarmed", DISARMED,
 		  "{\"cluster\": {\"disarm\": {\"who\": \"root\", \"reason\": \"a switch\", "
 		  "\"left_ms\": 90400}}}", NULL, NULL, STATUS_WARNING,

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/peer/steps.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "peer/ask.h"
+#include "peer/listen.h"
+#include "peer/send.h"
+#include "wire/limits.h"
+
+enum { GREET_MS = 20000 };
+
+struct step {
+	const Wire__AgentRequest *request;
+	const Wire__PeerOrder *order;
+	struct peer_board *board;
+	struct peer_identity identity;
+	struct peer_place place;
+	struct buf why;
+};
+
+static void leave_reply(struct peer_board *board, const Wire__AgentReply *reply)
+{
+	board->reply_len = wire__agent_reply__pack(reply, board->reply);
+	board->has_reply = true;
+}
+
+void peer_board_fail(struct peer_board *board, Wire__AgentReply__Code code, const char *text)
+{
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+	_cleanup_(freep) char *line = mem_strdup(text);
+
+	line[wire_text_fit(line, WIRE_TEXT_MAX)] = '\0';
+	wire_text_line(line);
+	reply.code = code;
+	reply.text = line;
+	leave_reply(board, &reply);
+}
+
+static bool read_site_vm(json_t *json, Wire__SiteVm *vm)
+{
+	static const char *const words[] = { [WIRE__SITE_VM__THERE__AWAY] = "away",
+					     [WIRE__SITE_VM__THERE__OFF] = "off",
+					     [WIRE__SITE_VM__THERE__RUNS] = "runs" };
+	const char *uuid, *there;
+	json_int_t term;
+
+	wire__site_vm__init(vm);
+	if (json_unpack(json, "{ss ss sI}", "uuid", &uuid, "there", &there, "term", &term) < 0 ||
+	    !backup_valid_uuid(uuid) || term < 0)
+		return false;
+	vm->uuid = (char *)uuid;
+	vm->term = (uint64_t)term;
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+		if (words[i] && strcmp(there, words[i]) == 0)
+			vm->there = (Wire__SiteVm__There)i;
+	return vm->there != WIRE__SITE_VM__THERE__NONE;
+}
+
+/* A list that is understood only in part would say that the peer lacks the other VMs. */
+static int greet(struct step *step)
+{
+	_cleanup_(json_decrefp) json_t *question = json_pack("{ss}", "ask", "vms"), *answer = NULL;
+	_cleanup_(freep) Wire__SiteVm *vms = mem_new_array(Wire__SiteVm, WIRE_SITE_VMS_MAX);
+	_cleanup_(freep) Wire__SiteVm **list = mem_new_array(Wire__SiteVm *, WIRE_SITE_VMS_MAX);
+	int r = peer_ask_any(&step->identity, &step->place, question, GREET_MS, &answer,
+			     &step->why);
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+	json_t *all = json_object_get(answer, "vms");
+
+	if (r < 0)
+		return r;
+	if (!json_is_array(all) || json_array_size(all) > WIRE_SITE_VMS_MAX)
+		return backup_fail(&step->why, -EPROTO, "it has sent no list of at most %d VMs",
+				   WIRE_SITE_VMS_MAX);
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (!read_site_vm(json_array_get(all, i), list[reply.n_vms++] = &vms[i]))
+			return backup_fail(&step->why, -EPROTO, "its list of VMs is not valid");
+	reply.vms = list;
+	leave_reply(step->board, &reply);
+	return 0;
+}
+
+static void on_moved(void *context, uint64_t done, uint64_t total)
+{
+	struct peer_board *board = context;
+
+	board->done = done;
+	board->total = total;
+	board->steps++;
+}
+
+static void tell_sent(struct step *step, const struct backup_point *point, uint64_t bytes)
+{
+	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(freep) char *name = mem_printf("%s/%s", strrchr(vm_path, '/') + 1, point->name);
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+	Wire__BackupPoint sent = WIRE__BACKUP_POINT__INIT;
+
+	sent.point = name;
+	sent.job = point->job;
+	sent.at_ms = point->at_ms;
+	sent.kind = (Wire__BackupPoint__Kind)point->kind;
+	sent.read_bytes = step->board->total;
+	sent.stored_bytes = bytes;
+	sent.frozen = point->frozen;
+	reply.point = &sent;
+	leave_reply(step->board, &reply);
+}
+
+static int send_newest(struct step *step)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	const Wire__DomainRef *domain = step->request->domain;
+	const Wire__PeerOrder *order = step->order;
+	struct backup_replica replica = { .term = order->term };
+	uint64_t bytes = 0;
+	int r;
+
+	if (!domain || !backup_valid_uuid(domain->uuid) || !order->replica ||
+	    order->n_stores != 1 || order->stores[0][0] != '/' ||
+	    text_copy(replica.volume, sizeof(replica.volume), order->replica->volume) < 0 ||
+	    text_copy(replica.bridges, sizeof(replica.bridges), order->replica->bridges) < 0)
+		return backup_fail(&step->why, -EINVAL, "the order lacks a VM, store or replica");
+	replica.every_s = order->replica->every_s;
+	replica.keep = order->replica->keep;
+	r = peer_send_point(
+		&(struct peer_send){ &step->identity, &step->place, order->stores[0], domain->uuid,
+				     &replica, order->rate,
+				     (order->stall_s ?: PEER_STALL_DEFAULT_S) * UINT64_C(1000),
+				     on_moved, step->board },
+		&point, &bytes, &step->why);
+	if (r == 0)
+		tell_sent(step, point, bytes);
+	return r;
+}
+
+/* An agent in a build tree takes the clusterctl of that tree. */
+static char *find_clusterctl(void)
+{
+	_cleanup_(freep) char *self = realpath("/proc/self/exe", NULL);
+	_cleanup_(freep) char *folder = self ? backup_path_above(self) : NULL;
+	_cleanup_(freep) char *built = NULL;
+
+	if (folder && strcmp(strrchr(folder, '/'), "/agents") == 0)
+		built = mem_printf("%s/../clusterctl/clusterctl", folder);
+	if (built && access(built, X_OK) == 0)
+		return steal_ptr(built);
+	return mem_strdup(CLUSTERD_BIN_DIR "/clusterctl");
+}
+
+static int serve_peers(struct step *step)
+{
+	const Wire__PeerOrder *order = step->order;
+	_cleanup_(freep) struct peer_partner *partners =
+		mem_new_array(struct peer_partner, order->n_peers);
+	_cleanup_(freep) char *handler = find_clusterctl();
+	struct peer_site site = { &step->identity, partners, 0, handler };
+	_cleanup_(backup_closep) int fd = -1;
+	int r;
+
+	if (!order->port || order->port > UINT16_MAX)
+		return backup_fail(&step->why, -EINVAL, "the order lacks a port");
+	/* A vault asks nothing, so its key opens nothing here. */
+	for (size_t i = 0; i < order->n_peers; i++)
+		if (!order->peers[i]->vault)
+			partners[site.n_partners++] = (struct peer_partner){
+				order->peers[i]->name, order->peers[i]->key,
+				i < order->n_stores ? order->stores[i] : ""
+			};
+	r = peer_listen_open(NULL, (uint16_t)order->port, &fd, &step->why);
+	return r < 0 ? r : peer_listen(&site, fd, &step->why);
+}
+
+static int run_step(struct step *step)
+{
+	const Wire__PeerOrder *order = step->order;
+	const Wire__Peer *peer = order->n_peers == 1 ? order->peers[0] : NULL;
+
+	if (order->step == WIRE__PEER_ORDER__STEP__LISTEN)
+		return serve_peers(step);
+	if (!peer || !peer->port || peer->port > UINT16_MAX)
+		return backup_fail(&step->why, -EINVAL, "the order lacks a peer");
+	step->place = (struct peer_place){ (const char *const *)peer->addresses, peer->n_addresses,
+					   (uint16_t)peer->port, peer->key };
+	if (order->step == WIRE__PEER_ORDER__STEP__GREET)
+		return greet(step);
+	if (order->step == WIRE__PEER_ORDER__STEP__SEND)
+		return send_newest(step);
+	return backup_fail(&step->why, -EINVAL, "the order has an unknown step");
+}
+
+void peer_step_run(const Wire__AgentRequest *request, const char *key_file,
+		   struct peer_board *board)
+{
+	struct step step = { request, request->peer, board };
+	int r = peer_identity_load(key_file, &step.identity, &step.why);
+
+	if (r == 0)
+		r = run_step(&step);
+	if (r < 0)
+		peer_board_fail(board,
+				r == -ENODATA ? WIRE__AGENT_REPLY__CODE__ABSENT
+					      : WIRE__AGENT_REPLY__CODE__FAILED,
+				buf_str(&step.why));
+	peer_identity_wipe(&step.identity);
+	buf_free(&step.why);
+}

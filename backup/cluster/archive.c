@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/cluster/archive.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include <gnutls/crypto.h>
+
+#include "backup/file.h"
+#include "base/mem.h"
+#include "base/text.h"
+
+enum { FORMAT = 1, SUM_BYTES = 32, HEAD_MAX = 4096 };
+
+void archive_contents_free(struct archive_contents *contents)
+{
+	json_decref(steal_ptr(contents->facts));
+	seal_wipe_buf(&contents->records);
+}
+
+void archive_free(struct archive *archive)
+{
+	free(steal_ptr(archive->path));
+	buf_free(&archive->bytes);
+}
+
+/* The room comes first, since a buffer that grows leaves copies of secrets behind. */
+static void append_line(const json_t *json, size_t room_after, struct buf *out)
+{
+	size_t size = json_dumpb(json, NULL, 0, JSON_COMPACT);
+	uint8_t *room = buf_reserve(out, size + 1 + room_after);
+
+	out->len += json_dumpb(json, (char *)room, size, JSON_COMPACT);
+	buf_append_byte(out, '\n');
+}
+
+/* NULL: the bytes do not begin with a line of JSON. *ret_size has its end, too. */
+static json_t *take_line(const uint8_t *data, size_t max, size_t *ret_size)
+{
+	const uint8_t *end = max ? memchr(data, '\n', max) : NULL;
+
+	if (!end)
+		return NULL;
+	*ret_size = (size_t)(end - data) + 1;
+	return json_loadb((const char *)data, *ret_size, JSON_REJECT_DUPLICATES, NULL);
+}
+
+int archive_make(const struct archive_head *head, const struct archive_contents *contents,
+		 const struct seal *seal, struct buf *out)
+{
+	_cleanup_(freep) char *salt = seal_to_hex(seal->salt, sizeof(seal->salt));
+	_cleanup_(json_decrefp) json_t *json =
+		json_pack("{s:i,s:s,s:s,s:s,s:I,s:I,s:s,s:I}", "format", FORMAT, "cluster",
+			  head->cluster, "uuid", head->uuid, "node", head->node, "at_ms",
+			  (json_int_t)head->at_ms, "index", (json_int_t)head->index, "salt", salt,
+			  "rounds", (json_int_t)seal->rounds);
+	_cleanup_(seal_wipe_buf) struct buf line = { 0 }, clear = { 0 };
+	const size_t begin = out->len;
+	uint8_t sum[SUM_BYTES];
+
+	append_line(json, 0, &line);
+	append_line(contents->facts, contents->records.len, &clear);
+	buf_append(&clear, contents->records.data, contents->records.len);
+	buf_append(out, line.data, line.len);
+	if (seal_close(seal, &line, &clear, out) < 0 ||
+	    gnutls_hash_fast(GNUTLS_DIG_SHA256, out->data + begin, out->len - begin, sum) < 0)
+		return -EIO;
+	buf_append(out, sum, sizeof(sum));
+	return 0;
+}
+
+static bool has_its_sum(const struct buf *bytes)
+{
+	uint8_t sum[SUM_BYTES];
+
+	return bytes->len > SUM_BYTES &&
+	       gnutls_hash_fast(GNUTLS_DIG_SHA256, bytes->data, bytes->len - SUM_BYTES, sum) == 0 &&
+	       memcmp(sum, bytes->data + bytes->len - SUM_BYTES, SUM_BYTES) == 0;
+}
+
+static bool take_head(json_t *json, struct archive *archive)
+{
+	_cleanup_(buf_free) struct buf salt = { 0 };
+	struct archive_head *head = &archive->head;
+	const char *cluster, *uuid, *node, *digits;
+	json_int_t at_ms, index, rounds;
+
+	if (json_unpack(json, "{s:s,s:s,s:s,s:I,s:I,s:s,s:I}", "cluster", &cluster, "uuid", &uuid,
+			"node", &node, "at_ms", &at_ms, "index", &index, "salt", &digits, "rounds",
+			&rounds) < 0 ||
+	    !text_valid_name(cluster, ARCHIVE_NAME_MAX) || !backup_valid_uuid(uuid) ||
+	    !text_valid_name(node, ARCHIVE_NAME_MAX) || at_ms < 0 || index < 0 || rounds < 1 ||
+	    rounds > SEAL_ROUNDS_MAX || seal_from_hex(digits, &salt) < 0 ||
+	    salt.len != SEAL_SALT_BYTES)
+		return false;
+	text_copy(head->cluster, sizeof(head->cluster), cluster);
+	text_copy(head->uuid, sizeof(head->uuid), uuid);
+	text_copy(head->node, sizeof(head->node), node);
+	head->at_ms = (uint64_t)at_ms;
+	head->index = (uint64_t)index;
+	memcpy(archive->seal.salt, salt.data, salt.len);
+	archive->seal.rounds = (uint32_t)rounds;
+	return true;
+}
+
+int archive_read(const char *path, struct archive *ret, struct buf *why)
+{
+	_cleanup_(json_decrefp) json_t *head = NULL;
+	int r = backup_file_read(path, ARCHIVE_BYTES_MAX, &ret->bytes);
+	json_int_t format;
+
+	ret->path = mem_strdup(path);
+	/* A bad sector reads as EIO. */
+	if (r < 0 && r != -EIO && r != -EFBIG)
+		return backup_fail_at(why, r, path);
+	if (r == 0 && has_its_sum(&ret->bytes)) {
+		size_t size = ret->bytes.len - SUM_BYTES;
+
+		head = take_line(ret->bytes.data, size < HEAD_MAX ? size : HEAD_MAX,
+				 &ret->head_size);
+	}
+	format = json_integer_value(json_object_get(head, "format"));
+	if (format > FORMAT)
+		return backup_fail(why, -EPROTONOSUPPORT,
+				   "%s is of a later version of clusterd: install that", path);
+	if (format != FORMAT || !take_head(head, ret))
+		return backup_fail(why, -EBADMSG, "%s is damaged, or no sealed backup of a cluster",
+				   path);
+	return 0;
+}
+
+int archive_open(const struct archive *archive, const char *passphrase,
+		 struct archive_contents *ret, struct buf *why)
+{
+	const struct buf label = { archive->bytes.data, archive->head_size };
+	_cleanup_(seal_wipe) struct seal seal = archive->seal;
+	_cleanup_(seal_wipe_buf) struct buf clear = { 0 };
+	_cleanup_(json_decrefp) json_t *facts = NULL;
+	int r = seal_derive(&seal, passphrase);
+	size_t size = 0;
+
+	if (r == 0)
+		r = seal_open(&seal, &label, label.data + label.len,
+			      archive->bytes.len - label.len - SUM_BYTES, &clear);
+	if (r == -EKEYREJECTED)
+		return backup_fail(why, r, "the passphrase does not open %s: give the one that the "
+				   "cluster had at that time", archive->path);
+	if (r < 0)
+		return backup_fail(why, r, "GnuTLS cannot open %s", archive->path);
+	facts = take_line(clear.data, clear.len, &size);
+	if (!json_is_object(facts))
+		return backup_fail(why, -EBADMSG, "%s has contents that are not known here",
+				   archive->path);
+	*ret = (struct archive_contents){ .facts = steal_ptr(facts) };
+	buf_append(&ret->records, clear.data + size, clear.len - size);
+	return 0;
+}

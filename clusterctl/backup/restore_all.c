@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Restores each VM that waits for its disks, and each that only the store has, from its newest good
+ * point. One that fails does not hold up the others, and the command can be repeated.
+ */
+#include <stdio.h>
+
+#include "backup/replica_file.h"
+#include "base/mem.h"
+#include "clusterctl/backup/restore.h"
+#include "clusterctl/cli/subprocess.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/report/show.h"
+#include "conf/conf.h"
+#include "peer/identity.h"
+
+struct campaign {
+	struct ctl *ctl;
+	json_t *vms, *peers, *rows;
+	struct stored_vms stored;
+	uint64_t records_ms;	/* the date of the cluster's restored records; 0: it has none */
+	int exit;
+};
+
+static void campaign_free(struct campaign *campaign)
+{
+	stored_vms_free(&campaign->stored);
+	json_decref(campaign->vms);
+	json_decref(campaign->peers);
+	json_decref(campaign->rows);
+}
+
+/* point NULL: it has none. */
+static void add_row(struct campaign *campaign, const char *name, const char *result,
+		    const struct backup_point *point, const char *text)
+{
+	json_array_append_new(campaign->rows,
+			      json_pack("{s:s,s:s,s:s?,s:I,s:s}", "vm", name, "result", result,
+					"point", point ? point->name : NULL, "at_ms",
+					(json_int_t)(point ? point->at_ms : 0), "text", text));
+}
+
+/* ---- one VM ---- */
+
+/* The VM's newest point that was not tried yet. left: how many of each catalogue were not. */
+static const struct backup_point *take_newest(struct stored_vms *stored, size_t *left,
+					      const char *uuid)
+{
+	const struct backup_point *newest = NULL;
+	size_t from = 0;
+
+	for (size_t i = 0; i < stored->n; i++) {
+		const struct backup_point *point =
+			left[i] ? stored->items[i].catalogue.points[left[i] - 1] : NULL;
+
+		if (point && !point->flaw && strcmp(stored->items[i].uuid, uuid) == 0 &&
+		    (!newest || point->at_ms > newest->at_ms)) {
+			newest = point;
+			from = i;
+		}
+	}
+	left[from] -= newest != NULL;
+	return newest;
+}
+
+/* Runs vm backup restore --from POINT. *ret_answer is its document. */
+static int restore_point(struct ctl *ctl, const struct backup_point *point, bool *ret_is_damaged,
+			 json_t **ret_answer)
+{
+	_cleanup_(restore_close) struct restore restore = { .kept_answer = ret_answer };
+	const struct cli_call *whole = ctl->call;
+	struct cli_call call = *whole;
+	struct ctl_error error = { 0 };
+	const bool json = ctl->json;
+	int exit;
+
+	/* The last value of an option counts. */
+	call.given_n -= call.given_n == CLI_GIVEN_MAX;
+	call.given[call.given_n++] = (struct cli_given){
+		cli_option(call.cli, call.command, "from", strlen("from")), point->path
+	};
+	ctl->json = true;
+	ctl->silent = false;
+	ctl_keep_json(ret_answer);
+	if (!restore_open(&restore, ctl, &call, &error))
+		exit = ctl_fail(ctl, &error);
+	else
+		exit = restore_is_awaited(&restore) ? restore_waiting_vm(&restore)
+						    : restore_as_vm(&restore);
+	ctl_keep_json(NULL);
+	ctl->json = json;
+	ctl->silent = false;
+	*ret_is_damaged = restore.is_damaged;
+	return exit;
+}
+
+static bool has_unreadable_point(const struct stored_vms *stored, const char *uuid)
+{
+	for (const struct stored_vm *vm = stored->items; vm < stored->items + stored->n; vm++)
+		if (strcmp(vm->uuid, uuid) == 0 && vm->catalogue.points[0]->flaw)
+			return true;
+	return false;
+}
+
+static void restore_newest_good(struct campaign *campaign, const char *name, const char *uuid)
+{
+	_cleanup_(freep) size_t *left = mem_new_array(size_t, campaign->stored.n + 1);
+	const char *remark = has_unreadable_point(&campaign->stored, uuid)
+				     ? "a point that cannot be read may be newer" : "";
+	const bool is_plan = cli_has(campaign->ctl->call, "plan");
+	const struct backup_point *point;
+
+	for (size_t i = 0; i < campaign->stored.n; i++)
+		left[i] = campaign->stored.items[i].catalogue.n;
+	while ((point = take_newest(&campaign->stored, left, uuid))) {
+		_cleanup_(json_decrefp) json_t *answer = NULL;
+		bool is_damaged;
+		int exit = restore_point(campaign->ctl, point, &is_damaged, &answer);
+
+		if (exit == EXIT_OK) {
+			add_row(campaign, name, is_plan ? "planned" : "restored", point, remark);
+			return;
+		}
+		if (!is_damaged) {
+			add_row(campaign, name, exit == EXIT_UNKNOWN ? "unknown" : "failed", point,
+				field_text(json_object_get(answer, "error"), "text"));
+			campaign->exit = exit == EXIT_UNKNOWN ? exit : EXIT_FAILED;
+			return;
+		}
+		remark = "a newer point is damaged";
+	}
+	add_row(campaign, name, "no-point", NULL,
+		*remark ? "all its points are damaged" : "the store has no backup of it");
+	campaign->exit = EXIT_FAILED;
+}
+
+/* ---- which ---- */
+
+static bool is_first_directory(const struct stored_vms *stored, const struct stored_vm *vm)
+{
+	for (const struct stored_vm *other = stored->items; other < vm; other++)
+		if (strcmp(other->uuid, vm->uuid) == 0)
+			return false;
+	return true;
+}
+
+static uint64_t newest_ms(const struct stored_vms *stored, const char *uuid)
+{
+	uint64_t ms = 0;
+
+	for (const struct stored_vm *vm = stored->items; vm < stored->items + stored->n; vm++) {
+		const struct backup_point *point = backup_catalogue_newest(&vm->catalogue);
+
+		if (point && strcmp(vm->uuid, uuid) == 0 && point->at_ms > ms)
+			ms = point->at_ms;
+	}
+	return ms;
+}
+
+/* A vault names the sender of every VM. A new cluster has not the key that has sent its own. */
+static bool is_of_other_cluster(const struct campaign *campaign, const struct stored_vm *vm)
+{
+	_cleanup_(peer_identity_wipe) struct peer_identity own = { 0 };
+	_cleanup_(conf_free) struct conf conf = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct backup_replica sender;
+	char ignored[CONF_WHY_SIZE];
+	const json_t *peer;
+	size_t i;
+
+	if (backup_replica_read(vm->path, &sender, &why) < 0)
+		return false;
+	json_array_foreach(campaign->peers, i, peer)
+		if (field_is(peer, "key", sender.key))
+			return true;
+	conf_of_node(&conf, ignored);
+	return campaign->records_ms && peer_identity_load(conf.secret_key, &own, &why) == 0 &&
+	       strcmp(own.key, sender.key) != 0;
+}
+
+/* A VM that was removed and made anew has left two directories. */
+static bool has_later_namesake(const struct stored_vms *stored, const struct stored_vm *vm)
+{
+	for (const struct stored_vm *other = stored->items; other < stored->items + stored->n;
+	     other++)
+		if (strcmp(other->name, vm->name) == 0 &&
+		    newest_ms(stored, other->uuid) > newest_ms(stored, vm->uuid))
+			return true;
+	return false;
+}
+
+/* Why a VM that only the store has stays there; NULL: it comes back. */
+static const char *why_left_out(const struct campaign *campaign, const struct stored_vm *vm)
+{
+	uint64_t ms = newest_ms(&campaign->stored, vm->uuid);
+
+	if (is_of_other_cluster(campaign, vm))
+		return "it is not on record, and another cluster has sent its points";
+	if (ms && ms < campaign->records_ms)
+		return "it was removed from the cluster; vm backup restore NAME brings it back";
+	if (has_later_namesake(&campaign->stored, vm))
+		return "a later VM has its name";
+	return NULL;
+}
+
+/* An interrupt or a cluster that does not answer would end the next restore in the same way. */
+static bool may_go_on(const struct campaign *campaign)
+{
+	return campaign->exit != EXIT_UNKNOWN && !subprocess_was_interrupted();
+}
+
+static void restore_each(struct campaign *campaign)
+{
+	const struct stored_vms *stored = &campaign->stored;
+	const json_t *record;
+	size_t i;
+
+	json_array_foreach(campaign->vms, i, record)
+		if (restore_vm_waits(record) && may_go_on(campaign))
+			restore_newest_good(campaign, field_text(record, "name"),
+					    field_text(record, "uuid"));
+	for (const struct stored_vm *vm = stored->items; vm < stored->items + stored->n; vm++) {
+		if (vm->is_in_cluster || !is_first_directory(stored, vm) || !may_go_on(campaign))
+			continue;
+		if (why_left_out(campaign, vm))
+			add_row(campaign, vm->name, "left-out", NULL, why_left_out(campaign, vm));
+		else
+			restore_newest_good(campaign, vm->name, vm->uuid);
+	}
+}
+
+static void row_of_result(struct table *table, const json_t *row, void *context)
+{
+	char time[SHOW_TIME_SIZE];
+
+	table_cell(table, field_text(row, "vm"));
+	table_cell(table, field_text(row, "result"));
+	table_cell(table, show_time(time, field_number(row, "at_ms")));
+	table_cell(table, field_text(row, "text"));
+}
+
+int restore_all(struct ctl *ctl, const struct cli_call *call)
+{
+	static const char *const columns[] = { "VM", "RESULT", "AS OF", "DETAIL", NULL };
+	static const struct show_list list = {
+		.columns = columns, .row = row_of_result, .undated = true,
+		.empty = "No VM waits for its disks, and the cluster has all VMs of the store.",
+	};
+	_cleanup_(campaign_free) struct campaign campaign = { ctl, .rows = json_array() };
+	struct find_query query = find_query_of(call);
+	_cleanup_(json_decrefp) json_t *status = NULL;
+	struct ctl_error error = { 0 };
+
+	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error) ||
+	    !ctl_ask_list(ctl, ctl_request("peers"), &campaign.peers, &error) ||
+	    !ctl_ask_list(ctl, ctl_request("vms"), &campaign.vms, &error))
+		return ctl_fail(ctl, &error);
+	query.vms = campaign.vms;
+	/* The newest point is not known while a store cannot be read. */
+	if (!find_vms(ctl, &query, &campaign.stored, &error) ||
+	    stored_vms_take_trouble(&campaign.stored, &error))
+		return ctl_fail(ctl, &error);
+	if (!campaign.stored.n || campaign.stored.only) {
+		error = ctl_error_make(EXIT_NO_SUCH, "no-such", "no store with backups of VMs is "
+				       "there: name it with --from DIR");
+		return ctl_fail(ctl, &error);
+	}
+	campaign.records_ms =
+		(uint64_t)field_number(json_object_get(status, "cluster_backup"), "restored_ms");
+	restore_each(&campaign);
+	return show_records(ctl, &list, campaign.rows) ?: campaign.exit;
+}

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* cluster backup enable, disable, now, list and unpack: the sealed backups in a store. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/client/secret_input.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/recovery/find.h"
+#include "clusterctl/recovery/keys.h"
+#include "clusterctl/recovery/passphrase.h"
+#include "clusterctl/recovery/save.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/report/show.h"
+#include "join/driver/files.h"
+
+static json_t *request_for_seal(const char *seal)
+{
+	return json_pack("{s:s,s:s}", "do", "cluster-backup", "seal", seal);
+}
+
+static int save_and_tell(struct ctl *ctl, bool if_due)
+{
+	_cleanup_(freep) char *path = NULL;
+	struct ctl_error error = { 0 };
+
+	if (!save_cluster(ctl, if_due, &path, &error)) {
+		if (path)
+			ctl_say("%s is written", path);
+		return ctl_fail(ctl, &error);
+	}
+	if (ctl->json)
+		return ctl_print_json(json_pack("{s:s?}", "file", path));
+	if (path)
+		printf("the cluster's records and keys are backed up to %s\n", path);
+	return EXIT_OK;
+}
+
+/* The attempt of another user would fail, and make the cluster warn of that. */
+static bool is_root(struct ctl_error *ret_error)
+{
+	if (geteuid() != 0)
+		*ret_error = ctl_error_make(EXIT_DENIED, "denied", "only root can read the keys");
+	return geteuid() == 0;
+}
+
+static int plan_backup(struct ctl *ctl, const char *what)
+{
+	_cleanup_(save_state_free) struct save_state state = { 0 };
+	struct ctl_error error = { 0 };
+
+	if (!save_state_ask(ctl, &state, &error) || !save_store_is_here(&state, &error))
+		return ctl_fail(ctl, &error);
+	if (ctl->json)
+		return ctl_print_json(json_pack("{s:n,s:s}", "file", "store",
+						field_text(state.store, "name")));
+	printf("%s %s\n", what, field_text(state.store, "name"));
+	return EXIT_OK;
+}
+
+int cmd_cluster_backup_now(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error = { 0 };
+
+	if (!is_root(&error))
+		return ctl_fail(ctl, &error);
+	return cli_has(call, "plan") ? plan_backup(ctl, "a backup would go to")
+				     : save_and_tell(ctl, cli_has(call, "due"));
+}
+
+/* ---- enable and disable ---- */
+
+static bool make_seal(const struct cli_call *call, char **ret, struct ctl_error *ret_error)
+{
+	_cleanup_(secret_wipe) struct buf secret_key = { 0 }, passphrase = { 0 };
+	_cleanup_(seal_wipe) struct seal seal = { 0 };
+
+	if (!keys_read_secret(&secret_key, ret_error) ||
+	    !passphrase_get_new(call, &passphrase, ret_error))
+		return false;
+	if (seal_new(buf_str(&passphrase), SEAL_ROUNDS, &seal) == 0 &&
+	    seal_wrap(&seal, &secret_key, ret) == 0)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "GnuTLS cannot make the key");
+	return false;
+}
+
+int cmd_cluster_backup_enable(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(save_state_free) struct save_state state = { 0 };
+	_cleanup_(json_decrefp) json_t *verdict = NULL;
+	_cleanup_(freep) char *seal = NULL;
+	struct ctl_error error = { 0 };
+
+	if (!is_root(&error))
+		return ctl_fail(ctl, &error);
+	if (cli_has(call, "plan"))
+		return plan_backup(ctl, "it would ask for a passphrase, and back up to");
+	if (!save_state_ask(ctl, &state, &error) || !save_store_is_here(&state, &error))
+		return ctl_fail(ctl, &error);
+	if (field_true(state.backup, "enabled"))
+		ctl_say("It is enabled already. Earlier backups keep their passphrase.");
+	/* The daemon closes a connection that is idle for long. */
+	ctl_disconnect(ctl);
+	if (!make_seal(call, &seal, &error) ||
+	    !ctl_change(ctl, request_for_seal(seal), &verdict, &error))
+		return ctl_fail(ctl, &error);
+	ctl_say("The cluster backs itself up to %s from now on (cluster_backup.schedule). Keep the "
+		"passphrase outside the building: nobody can recover it.",
+		field_text(state.store, "name"));
+	return save_and_tell(ctl, false);
+}
+
+int cmd_cluster_backup_disable(struct ctl *ctl, const struct cli_call *call)
+{
+	const struct change change = { .name = "the cluster's own backup",
+				       .done = "%s is disabled; its files stay" };
+
+	return change_run(ctl, request_for_seal("off"), &change);
+}
+
+/* ---- list ---- */
+
+static void row_of_backup(struct table *table, const json_t *row, void *context)
+{
+	char time[SHOW_TIME_SIZE], size[TEXT_QUANTITY_SIZE];
+
+	table_cell(table, field_text(row, "cluster"));
+	table_cell(table, show_time(time, field_number(row, "at_ms")));
+	table_cell(table, text_format_bytes(size, (uint64_t)field_number(row, "size")));
+	table_cell(table, *field_text(row, "flaw") ? "no" : "yes");
+	table_cell(table, field_text(row, "file"));
+}
+
+int cmd_cluster_backup_list(struct ctl *ctl, const struct cli_call *call)
+{
+	static const char *const columns[] = { "CLUSTER", "TIME", "SIZE", "GOOD", "FILE", NULL };
+	static const struct show_list list = {
+		.columns = columns, .right = 1 << 2, .row = row_of_backup, .undated = true,
+		.empty = "No backups of a cluster were found.",
+	};
+	_cleanup_(save_state_free) struct save_state state = { 0 };
+	_cleanup_(json_decrefp) json_t *rows = NULL;
+	const char *from = cli_value(call, "from");
+	struct ctl_error error = { 0 };
+
+	if (!from && (!save_state_ask(ctl, &state, &error) || !save_store_is_here(&state, &error)))
+		return ctl_fail(ctl, &error);
+	if (!archives_list(ctl, from ?: field_text(state.store, "target"), &rows, &error))
+		return ctl_fail(ctl, &error);
+	return show_records(ctl, &list, rows);
+}
+
+/* ---- unpack ---- */
+
+static bool unpack_to(const char *directory, const struct archive_contents *contents,
+		      struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/records.backup", directory);
+	const struct buf *records = &contents->records;
+	int r = mkdir(directory, 0700) < 0
+			? -errno
+			: files_write(path, records->data, records->len, 0600, (uid_t)-1);
+
+	if (r == 0)
+		return keys_write(json_object_get(contents->facts, "files"), directory, ret_error);
+	*ret_error = ctl_error_make(EXIT_FAILED, r == -EEXIST ? "exists" : "failed",
+				    "%s cannot be made: %s; name a new directory", directory,
+				    strerror(-r));
+	return false;
+}
+
+int cmd_cluster_backup_unpack(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(archive_contents_free) struct archive_contents contents = { 0 };
+	_cleanup_(archive_free) struct archive archive = { 0 };
+	const char *directory = cli_word(call, 1);
+	struct ctl_error error = { 0 };
+
+	if (!archives_read_newest(ctl, cli_word(call, 0), &archive, &error) ||
+	    !archives_unseal(ctl, &archive, &contents, &error) ||
+	    (directory && !unpack_to(directory, &contents, &error)))
+		return ctl_fail(ctl, &error);
+	if (ctl->json)
+		return ctl_print_json(json_pack("{s:s,s:s?}", "file", archive.path, "directory",
+						directory));
+	if (directory)
+		printf("%s has the records and the keys, no longer sealed\n", directory);
+	else
+		printf("the passphrase opens it\n");
+	return EXIT_OK;
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* cluster restore: a bare machine becomes the first node of a cluster that was destroyed. */
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/confirm.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/join/libvirt_units.h"
+#include "clusterctl/join/local_addresses.h"
+#include "clusterctl/recovery/find.h"
+#include "clusterctl/recovery/old_nodes.h"
+#include "clusterctl/recovery/rebuild.h"
+
+enum { LIBVIRT_TLS_PORT = 16514 };
+
+struct rebuilding {
+	struct ctl *ctl;
+	struct conf conf;
+	struct setup setup;
+	struct archive archive;
+	struct archive_contents contents;
+	json_t *wanted;
+};
+
+static void rebuilding_free(struct rebuilding *rebuilding)
+{
+	setup_close(&rebuilding->setup);
+	conf_free(&rebuilding->conf);
+	archive_free(&rebuilding->archive);
+	archive_contents_free(&rebuilding->contents);
+	json_decref(rebuilding->wanted);
+}
+
+static const json_t *old_nodes(const struct rebuilding *rebuilding)
+{
+	return json_object_get(rebuilding->contents.facts, "nodes");
+}
+
+static bool word_fits(const struct rebuilding *rebuilding, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *word = mem_printf("%s-is-off", rebuilding->archive.head.cluster);
+	const char *given = cli_value(rebuilding->ctl->call, "yes");
+
+	if (!given || strcmp(given, word) == 0)
+		return true;
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--yes takes '%s' here, not '%s'", word,
+				    given);
+	return false;
+}
+
+/* Reads and checks all, and changes nothing. */
+static bool prepare(struct rebuilding *rebuilding, struct ctl_error *ret_error)
+{
+	const struct cli_call *call = rebuilding->ctl->call;
+	_cleanup_(json_decrefp) json_t *links = NULL;
+	char why[CONF_WHY_SIZE];
+	const json_t *node;
+
+	conf_of_node(&rebuilding->conf, why);
+	if (!setup_open(&rebuilding->setup, why, ret_error) ||
+	    !local_address_links(call, NULL, &links, ret_error) ||
+	    !archives_read_newest(rebuilding->ctl, cli_word(call, 0), &rebuilding->archive,
+				  ret_error) ||
+	    !word_fits(rebuilding, ret_error) ||
+	    !archives_unseal(rebuilding->ctl, &rebuilding->archive, &rebuilding->contents,
+			     ret_error))
+		return false;
+	node = old_nodes_choose(old_nodes(rebuilding), cli_value(call, "as"),
+				local_address_host_name(), ret_error);
+	if (!node)
+		return false;
+	rebuilding->setup.wanted = rebuilding->wanted = rebuild_wanted(
+		&rebuilding->archive.head, &rebuilding->contents, node, steal_ptr(links));
+	if (!setup_look(&rebuilding->setup, ret_error))
+		return false;
+	text_copy(rebuilding->setup.cluster, sizeof(rebuilding->setup.cluster),
+		  rebuilding->archive.head.cluster);
+	return true;
+}
+
+static bool old_cluster_is_silent(const struct rebuilding *rebuilding, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *own = local_address_list(AF_UNSPEC);
+	const json_t *alive;
+
+	if (cli_has(rebuilding->ctl->call, "addresses-reused"))
+		return true;
+	alive = old_nodes_find_alive(old_nodes(rebuilding), own, LIBVIRT_TLS_PORT);
+	if (alive)
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+					    "libvirt answers at %s, the address of %s, so the old "
+					    "cluster may still run its VMs: switch that server "
+					    "off, or see recovery.md. If another machine has the "
+					    "address now, add --addresses-reused. Nothing was "
+					    "changed",
+					    field_text(alive, "address"),
+					    field_text(alive, "name"));
+	return !alive;
+}
+
+static bool is_confirmed(const struct rebuilding *rebuilding)
+{
+	const char *cluster = rebuilding->setup.cluster;
+	_cleanup_(freep) char *option = mem_printf("--yes %s-is-off", cluster);
+
+	if (cli_has(rebuilding->ctl->call, "yes"))
+		return true;
+	if (!confirm_can_ask(option))
+		return false;
+	ctl_say("No old server answers here, which proves nothing. If one still runs, each VM that "
+		"you start here runs twice.");
+	return confirm_ask("Write the name of the cluster whose servers are all off", cluster);
+}
+
+static void say_next_steps(const struct rebuilding *rebuilding)
+{
+	const char *self = field_text(rebuilding->wanted, "node");
+	const json_t *node;
+	size_t i;
+
+	ctl_say("cluster %s runs again, with this node as %s; its VMs are off, and wait for their "
+		"disks", rebuilding->setup.cluster, self);
+	setup_say_ports();
+	json_array_foreach(old_nodes(rebuilding), i, node)
+		if (!field_is(node, "name", self))
+			ctl_say("%s is vacant: a server takes its place by clusterctl join "
+				"--replace %s", field_text(node, "name"), field_text(node, "name"));
+	ctl_say("next: add a volume, then clusterctl vm backup restore --all (burnt-down.md)");
+}
+
+static int print_wanted(const struct rebuilding *rebuilding)
+{
+	if (!rebuilding->ctl->json)
+		return EXIT_OK;
+	return ctl_print_json(json_pack("{s:s,s:s,s:s,s:O,s:O}", "cluster",
+					rebuilding->setup.cluster, "file", rebuilding->archive.path,
+					"node", field_text(rebuilding->wanted, "node"), "links",
+					json_object_get(rebuilding->wanted, "links"), "old_nodes",
+					old_nodes(rebuilding)));
+}
+
+int cmd_cluster_restore(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(rebuilding_free) struct rebuilding rebuilding = { .ctl = ctl };
+	struct setup *setup = &rebuilding.setup;
+	struct ctl_error error = { 0 };
+	bool is_new;
+
+	*setup = (struct setup){ .root = "", .ctl = ctl, .conf = &rebuilding.conf };
+	if (!prepare(&rebuilding, &error))
+		return ctl_fail(ctl, &error);
+	is_new = !setup->done && !setup->installed;
+	if (is_new && !old_cluster_is_silent(&rebuilding, &error))
+		return ctl_fail(ctl, &error);
+	ctl_say("this server %s the place of %s, at %s",
+		cli_has(call, "plan") ? "would take" : "takes",
+		field_text(rebuilding.wanted, "node"),
+		json_string_value(json_array_get(json_object_get(rebuilding.wanted, "links"), 0)));
+	if (cli_has(call, "plan"))
+		return print_wanted(&rebuilding);
+	if (is_new && !is_confirmed(&rebuilding))
+		return EXIT_FAILED;
+	if (is_new && !rebuild_install(setup, &rebuilding.contents, &error))
+		return ctl_fail(ctl, &error);
+	if (!setup->done) {
+		ctl_say("starting corosync, %s and clusterd", libvirt_units_here()->program);
+		if (!setup_start(setup, &error) || !setup_finish(setup, &error))
+			return ctl_fail(ctl, &error);
+	}
+	say_next_steps(&rebuilding);
+	return print_wanted(&rebuilding);
+}

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* peer token, add, list and remove. */
+#include <errno.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/report/show.h"
+#include "clusterctl/site/peer_call.h"
+#include "clusterctl/site/site.h"
+#include "peer/connect.h"
+#include "peer/token.h"
+
+/* NULL with an error. */
+static json_t *addresses_of_text(const char *text, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *addresses = json_array();
+	_cleanup_(freep) char *copy = mem_strdup(text);
+	char *rest = copy, *address;
+
+	while ((address = strsep(&rest, ","))) {
+		if (!text_valid_address(address) ||
+		    json_array_size(addresses) == PEER_ADDRESSES_MAX) {
+			*ret_error =
+				ctl_error_make(EXIT_USAGE, "invalid",
+					       "'%s' is not taken: give up to %d IP addresses or "
+					       "names of hosts, with commas in between and "
+					       "without a port",
+					       address, PEER_ADDRESSES_MAX);
+			return NULL;
+		}
+		if (!field_lists(addresses, address))
+			json_array_append_new(addresses, json_string(address));
+	}
+	return steal_ptr(addresses);
+}
+
+/* ---- peer token ---- */
+
+static json_t *addresses_of_nodes(struct ctl *ctl, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *nodes = NULL, *addresses = json_array();
+	const json_t *node;
+	size_t i;
+
+	if (!ctl_ask_list(ctl, ctl_request("nodes"), &nodes, ret_error))
+		return NULL;
+	json_array_foreach(nodes, i, node)
+		if (!field_true(node, "witness"))
+			json_array_append(addresses,
+					  json_object_get(node, *field_text(node, "address")
+									? "address" : "name"));
+	return steal_ptr(addresses);
+}
+
+static bool own_token(struct ctl *ctl, char ret[PEER_TOKEN_TEXT_SIZE], struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *key = peer_call_own_key(ret_error);
+	_cleanup_(json_decrefp) json_t *settings = NULL;
+	uint64_t port = PEER_PORT_DEFAULT;
+	struct peer_token token = { 0 };
+
+	if (!key || !ctl_ask_list(ctl, ctl_request("settings"), &settings, ret_error))
+		return false;
+	text_parse_uint(field_text(site_find(settings, "name", "peer.port"), "value"), 1,
+			UINT16_MAX, &port);
+	token.port = (uint16_t)port;
+	text_copy(token.key, sizeof(token.key), key);
+	peer_token_write(&token, ret);
+	return true;
+}
+
+/* What the other site types, and its parts; typed may be NULL. NULL with an error. */
+static json_t *introduction(struct ctl *ctl, const char *typed, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *status = NULL;
+	_cleanup_(json_decrefp) json_t *addresses =
+		typed ? addresses_of_text(typed, ret_error) : addresses_of_nodes(ctl, ret_error);
+	_cleanup_(buf_free) struct buf command = { 0 };
+	char token[PEER_TOKEN_TEXT_SIZE];
+	const json_t *address;
+	const char *name;
+	size_t i;
+
+	if (!addresses || !ctl_ask_object(ctl, ctl_request("status"), &status, ret_error) ||
+	    !own_token(ctl, token, ret_error))
+		return NULL;
+	name = field_text(json_object_get(status, "cluster"), "name");
+	if (!*name || !json_array_size(addresses)) {
+		site_refuse(ret_error, "not-ready", "this node has not learnt of its cluster yet");
+		return NULL;
+	}
+	buf_printf(&command, "clusterctl peer add %s", name);
+	json_array_foreach(addresses, i, address)
+		buf_printf(&command, "%c%s", i ? ',' : ' ', json_string_value(address));
+	buf_printf(&command, " --token %s", token);
+	return json_pack("{s:s,s:O,s:s,s:s}", "name", name, "addresses", addresses, "token", token,
+			 "command", buf_str(&command));
+}
+
+int cmd_peer_token(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error = { 0 };
+	_cleanup_(json_decrefp) json_t *own = introduction(ctl, cli_value(call, "address"), &error);
+
+	if (!own)
+		return ctl_fail(ctl, &error);
+	if (ctl->json)
+		return ctl_print_json(json_incref(own));
+	ctl_say("Type this at the other site:");
+	puts(field_text(own, "command"));
+	return EXIT_OK;
+}
+
+/* ---- peer add ---- */
+
+static bool read_token(const char *text, struct peer_token *ret, struct ctl_error *ret_error)
+{
+	int r = text ? peer_token_read(text, ret) : -ENOENT;
+
+	if (r < 0)
+		*ret_error =
+			ctl_error_make(EXIT_USAGE, "invalid",
+				       "%s: clusterctl peer token at the other site prints "
+				       "the whole command",
+				       r == -ENOENT            ? "--token is missing"
+				       : r == -EBADMSG         ? "a character of the token is wrong"
+				       : r == -EPROTONOSUPPORT ? "the token is of a later version"
+							       : "that is no token of a peer");
+	return r == 0;
+}
+
+/* NULL with an error. */
+static json_t *peer_of_call(const struct cli_call *call, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *addresses = addresses_of_text(cli_word(call, 1), ret_error);
+	_cleanup_(freep) char *own = NULL;
+	struct peer_token token = { 0 };
+
+	if (!addresses || !read_token(cli_value(call, "token"), &token, ret_error) ||
+	    !(own = peer_call_own_key(ret_error)))
+		return NULL;
+	if (strcmp(own, token.key) == 0)
+		site_refuse(
+			ret_error, "invalid",
+			"that is this cluster's own token: type the command "
+			"at the other site. If that has the same secret key, it cannot be a peer");
+	else if (token.is_vault && cli_has(call, "store"))
+		site_refuse(ret_error, "invalid", "a vault sends no points: leave out --store");
+	else
+		return json_pack("{s:s,s:O,s:i,s:s,s:b,s:s*}", "name", cli_word(call, 0),
+				 "addresses", addresses, "port", (int)token.port, "key", token.key,
+				 "vault", token.is_vault, "store", cli_value(call, "store"));
+	return NULL;
+}
+
+static void say_what_is_left(struct ctl *ctl, const json_t *peer)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	_cleanup_(json_decrefp) json_t *own = introduction(ctl, NULL, &error);
+
+	if (own && field_true(peer, "vault"))
+		ctl_say("It answers only clusters that it knows. Unless that is done, type there: "
+			"clusterd-vault setup --accept %s=%s", field_text(own, "name"),
+			field_text(own, "token"));
+	else if (own)
+		ctl_say("It answers only peers that it knows. Unless that is done, type there: %s",
+			field_text(own, "command"));
+}
+
+static void greet(struct ctl *ctl, const json_t *peer, json_t *verdict)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+	bool answers = peer_call(ctl, peer, json_pack("{s:s}", "ask", "vms"), &answer, &error);
+
+	json_object_set_new(verdict, "reached", json_boolean(answers));
+	json_object_set_new(verdict, "problem", json_string(answers ? "" : error.text));
+	if (answers) {
+		ctl_say("%s answers: clusterctl replica add VM --to %s sends a VM there",
+			field_text(peer, "name"), field_text(peer, "name"));
+		return;
+	}
+	ctl_say("%s", error.text);
+	if (error.exit == EXIT_UNKNOWN)
+		say_what_is_left(ctl, peer);
+}
+
+int cmd_peer_add(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error = { 0 };
+	_cleanup_(json_decrefp) json_t *peer = peer_of_call(call, &error), *verdict = NULL;
+
+	if (!peer || !ctl_change(ctl,
+				 change_or_plan(ctl, json_pack("{s:s,s:{s:O}}", "do", "command",
+							       "command", "peer_set", peer)),
+				 &verdict, &error))
+		return ctl_fail(ctl, &error);
+	change_warn(verdict);
+	ctl_say("%s %s a peer", cli_word(call, 0), cli_has(call, "plan") ? "would be" : "is");
+	if (ctl->wait)
+		greet(ctl, peer, verdict);
+	return ctl->json ? ctl_print_json(json_incref(verdict)) : EXIT_OK;
+}
+
+/* ---- peer list and remove ---- */
+
+static void row_of_peer(struct table *table, const json_t *peer, void *context)
+{
+	_cleanup_(freep) char *addresses = show_texts(json_object_get(peer, "addresses"));
+	char time[SHOW_TIME_SIZE];
+
+	table_cell(table, field_text(peer, "name"));
+	table_cell(table, field_true(peer, "vault") ? "vault" : "cluster");
+	if (field_true(peer, "reached"))
+		table_cell_toned(table, TABLE_GOOD, "yes");
+	else if (*field_text(peer, "problem"))
+		table_cell_toned(table, TABLE_BAD, "no");
+	else
+		table_cell(table, "unknown");
+	table_cell(table, show_time(time, field_number(peer, "since_ms")));
+	table_cell(table, field_text(peer, "store"));
+	table_cell(table, addresses);
+	table_cell(table, field_text(peer, "problem"));
+}
+
+int cmd_peer_list(struct ctl *ctl, const struct cli_call *call)
+{
+	static const char *const columns[] = { "PEER",	"KIND",	     "ANSWERS", "SINCE",
+					       "STORE", "ADDRESSES", "DETAIL",	NULL };
+	static const struct show_list list = {
+		.verb = "peers", .columns = columns, .row = row_of_peer,
+		.empty = "There are no peers: clusterctl peer token at the other site prints how "
+			 "to add it.",
+	};
+
+	return show_list(ctl, &list);
+}
+
+int cmd_peer_remove(struct ctl *ctl, const struct cli_call *call)
+{
+	const struct change change = { .name = cli_word(call, 0),
+				       .done = "%s is no peer any more; its points stay" };
+
+	return change_command(ctl, "peer_set",
+			      json_pack("{s:s,s:b}", "name", change.name, "remove", true), &change);
+}

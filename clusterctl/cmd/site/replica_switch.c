@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * replica switch. The record tells a repetition which step is next:
+ *
+ *	here	 a point while it runs; the peer says that it could take that; stop; LEAVE
+ *	leaving	 the last point; HAND
+ *	away	 the peer is asked to take it, until it answers
+ *
+ * The record does not tell whether the VM ran before. A note in its store does.
+ */
+#include "backup/draft.h"
+#include "base/mem.h"
+#include "clusterctl/backup/find_vms.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/report/snapshot_steps.h"
+#include "clusterctl/site/lock.h"
+#include "clusterctl/site/note.h"
+#include "clusterctl/site/peer_call.h"
+#include "clusterctl/site/replica.h"
+#include "clusterctl/site/takeover.h"
+#include "process/clock.h"
+
+#define NOTE ".switch"
+
+enum { PATIENCE_MS = 300000 };
+
+struct change_of_sides {
+	struct site site;
+	struct ctl *ctl;
+	const char *name;
+	json_t *vm;
+	const json_t *peer;
+	char *directory;	/* the VM's in its store */
+	bool starts;
+};
+
+static void change_of_sides_free(struct change_of_sides *sides)
+{
+	site_close(&sides->site);
+	json_decref(sides->vm);
+	free(sides->directory);
+}
+
+static const char *peer_name(const struct change_of_sides *sides)
+{
+	return field_text(sides->peer, "name");
+}
+
+static json_int_t present_term(const struct change_of_sides *sides)
+{
+	return field_number(json_object_get(sides->vm, "site"), "term");
+}
+
+static const char *handed_point(const struct change_of_sides *sides)
+{
+	return replica_point_name(field_text(json_object_get(sides->vm, "site"), "handed"));
+}
+
+static bool has_yielded(const struct change_of_sides *sides)
+{
+	return field_true(json_object_get(sides->vm, "site"), "yielded");
+}
+
+static bool is_meant_to_run(const json_t *vm)
+{
+	return !field_true(vm, "parked") && !field_is(vm, "wanted", "stopped");
+}
+
+static bool find_directory(struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	const char *store = site_store(
+		&sides->site, field_text(json_object_get(sides->vm, "backup"), "store"), ret_error);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int r = store ? backup_vm_directory(store, field_text(sides->vm, "name"),
+					    field_text(sides->vm, "uuid"), &sides->directory, &why)
+		      : 0;
+
+	if (r < 0)
+		*ret_error = store_error(r, &why);
+	return store && r == 0;
+}
+
+/* A VM that has run since the note was written has been stopped by somebody else. */
+static bool has_run(const struct change_of_sides *sides)
+{
+	_cleanup_(json_decrefp) json_t *note =
+		sides->directory ? note_read(sides->directory, NOTE) : NULL;
+
+	if (is_meant_to_run(sides->vm))
+		return true;
+	return field_true(note, "starts") && field_number(note, "term") == present_term(sides) &&
+	       (!replica_side_is(sides->vm, "here") ||
+		field_number(note, "generation") == field_number(sides->vm, "generation"));
+}
+
+/* with_point: the peer also tries the definition of its newest point. */
+static bool peer_could_take(struct change_of_sides *sides, bool with_point,
+			    struct ctl_error *ret_error)
+{
+	const json_t *replica = replica_to(sides->vm, peer_name(sides));
+	json_t *question = replica_check_question(sides->vm, field_text(replica, "volume"),
+						  field_text(replica, "bridges"), ret_error);
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+
+	if (!question)
+		return false;
+	json_object_update_new(question,
+			       json_pack("{s:s,s:I,s:b}", "for", with_point ? "take" : "add",
+					 "term", present_term(sides), "start", sides->starts));
+	if (peer_call(sides->ctl, sides->peer, question, &answer, ret_error))
+		return true;
+	peer_call_failed_harmlessly(ret_error);
+	return false;
+}
+
+static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	struct ctl *ctl = sides->ctl;
+	bool runs = is_meant_to_run(sides->vm);
+	int r;
+
+	if (!replica_can_sync(sides->vm, peer_name(sides), ret_error) ||
+	    !peer_could_take(sides, false, ret_error))
+		return false;
+	if (runs ||
+	    !json_is_object(json_object_get(replica_to(sides->vm, peer_name(sides)), "sent"))) {
+		ctl_say("Sending a point of %s to %s", sides->name, peer_name(sides));
+		if (!replica_sync(ctl, &sides->vm, peer_name(sides), ret_error))
+			return false;
+	}
+	/* A merge after the stop would need a start of its own, which outdates the note. */
+	if (!peer_could_take(sides, true, ret_error) ||
+	    !replica_await_job(ctl, sides->name, &sides->vm, ret_error))
+		return false;
+	if (runs)
+		sides->starts = is_meant_to_run(sides->vm);
+	r = note_write(sides->directory, NOTE,
+		       json_pack("{s:b,s:I,s:I}", "starts", sides->starts, "term",
+				 present_term(sides), "generation",
+				 field_number(sides->vm, "generation")));
+	if (r < 0)
+		return site_refuse(ret_error, "invalid", "%s cannot be written: %s",
+				   sides->directory, strerror(-r));
+	if (runs)
+		ctl_say("Shutting %s down", sides->name);
+	return (field_true(sides->vm, "parked") ||
+		site_stop_vm(ctl, sides->name, false, ret_error)) &&
+	       site_command(ctl, "replica_ask", replica_ask(sides->name, "leave"), ret_error) &&
+	       site_ask_vm(ctl, sides->name, &sides->vm, ret_error);
+}
+
+static bool hand(struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	json_t *fields, *sent;
+
+	ctl_say("Sending its last changes");
+	if (!replica_sync(sides->ctl, &sides->vm, peer_name(sides), ret_error))
+		return false;
+	sent = json_object_get(replica_to(sides->vm, peer_name(sides)), "sent");
+	fields = replica_ask(sides->name, "hand");
+	json_object_set_new(fields, "point",
+			    json_pack("{s:s}", "point", field_text(sent, "point")));
+	return site_command(sides->ctl, "replica_ask", fields, ret_error) &&
+	       site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error);
+}
+
+/* replica stay ends the asking. Without a point the peer only finishes what it has begun. */
+static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
+			struct ctl_error *ret_error)
+{
+	struct ctl *ctl = sides->ctl;
+	uint64_t end_ms = 0;
+
+	if (*handed_point(sides))
+		ctl_say("Asking %s to take it", peer_name(sides));
+	for (unsigned turn = 0; replica_side_is(sides->vm, "away") && !has_yielded(sides); turn++) {
+		json_t *question = json_pack("{s:s,s:s,s:s,s:I,s:b}", "ask", "take", "uuid",
+					     field_text(sides->vm, "uuid"), "point",
+					     handed_point(sides), "term", present_term(sides),
+					     "start", sides->starts);
+
+		if (peer_call_to_act(ctl, sides->peer, question, turn, ret_answer, ret_error))
+			return true;
+		end_ms = end_ms ?: clock_ms() + PATIENCE_MS;
+		if (ret_error->exit != EXIT_UNKNOWN || clock_ms() > end_ms)
+			return false;
+		if (!turn)
+			ctl_say("Asking again, for %s", ret_error->text);
+		ctl_error_free(ret_error);
+		if (!site_pause(ctl, ret_error) ||
+		    !site_ask_vm(ctl, sides->name, &sides->vm, ret_error))
+			return false;
+	}
+	if (has_yielded(sides))
+		return site_refuse(ret_error, "wrong-state", "%s has taken %s by a failover: its "
+				   "last changes are only on its disks here", peer_name(sides),
+				   sides->name);
+	return site_refuse(ret_error, "wrong-state", "%s was told to stay", sides->name);
+}
+
+static int fail_on_the_way(struct change_of_sides *sides, struct ctl_error *error)
+{
+	const char *name = sides->name;
+	int exit = ctl_fail(sides->ctl, error);
+
+	if (has_yielded(sides))
+		return exit;
+	if (replica_side_is(sides->vm, "away"))
+		ctl_say("%s may run at %s, or nowhere. clusterctl replica switch %s goes on, and "
+			"clusterctl replica stay %s keeps it here.", name, peer_name(sides), name,
+			name);
+	else if (replica_side_is(sides->vm, "leaving"))
+		ctl_say("%s is off. clusterctl replica switch %s goes on, and clusterctl replica "
+			"stay %s lets it start here again.", name, name, name);
+	else
+		ctl_say("%s has not left this site, and may be off. clusterctl replica switch %s "
+			"goes on.", name, name);
+	return exit;
+}
+
+static int report(struct change_of_sides *sides, json_t *answer)
+{
+	const char *problem = field_text(answer, "problem"), *node = field_text(answer, "node");
+	const json_t *line;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "notes"), i, line)
+		ctl_say("%s: %s", peer_name(sides), json_string_value(line) ?: "");
+	takeover_say_old_files(answer, peer_name(sides));
+	if (*problem)
+		ctl_say("%s: %s belongs to %s, and does not run there: %s", ctl_cli.program,
+			sides->name, peer_name(sides), problem);
+	else if (*node)
+		ctl_say("%s runs at %s, on %s", sides->name, peer_name(sides), node);
+	else
+		ctl_say("%s belongs to %s, and is off", sides->name, peer_name(sides));
+	json_object_del(answer, "ok");
+	json_object_set_new(answer, "peer", json_string(peer_name(sides)));
+	if (sides->ctl->json && ctl_print_json(json_incref(answer)) != EXIT_OK)
+		return EXIT_FAILED;
+	return *problem ? EXIT_FAILED : EXIT_OK;
+}
+
+static int show_plan(struct change_of_sides *sides)
+{
+	_cleanup_(json_decrefp) json_t *steps = json_array();
+	const json_t *sent = json_object_get(replica_to(sides->vm, peer_name(sides)), "sent");
+	struct ctl_error error = { 0 };
+
+	if (replica_side_is(sides->vm, "here") &&
+	    (!replica_can_sync(sides->vm, peer_name(sides), &error) ||
+	     !peer_could_take(sides, json_is_object(sent), &error)))
+		return ctl_fail(sides->ctl, &error);
+	if (is_meant_to_run(sides->vm))
+		json_array_append_new(
+			steps,
+			json_sprintf("A point of %s is sent, and it is shut down.", sides->name));
+	if (!replica_side_is(sides->vm, "away"))
+		json_array_append_new(steps,
+				      json_string("Its last changes are sent. Its disks stay "
+						  "here, and it cannot start here any more."));
+	json_array_append_new(steps, json_sprintf("%s takes it%s, and sends points back.",
+						  peer_name(sides),
+						  sides->starts ? ", starts it" : ""));
+	snapshot_steps_say(steps);
+	return sides->ctl->json
+		       ? ctl_print_json(json_pack("{s:s,s:s,s:O}", "vm", sides->name, "peer",
+						  peer_name(sides), "steps", steps))
+		       : EXIT_OK;
+}
+
+static bool find_sides(struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	const json_t *replica;
+
+	if (!sides->ctl->wait) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "this command takes the steps of a "
+					    "switch itself: leave out --no-wait");
+		return false;
+	}
+	if (!site_open(&sides->site, sides->ctl, ret_error) ||
+	    !site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error))
+		return false;
+	replica = replica_to_cluster(sides->vm, ret_error);
+	sides->peer = replica ? site_get_peer(&sides->site, field_text(replica, "peer"), ret_error)
+			      : NULL;
+	return sides->peer && find_directory(sides, ret_error);
+}
+
+int cmd_replica_switch(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(change_of_sides_free) struct change_of_sides sides = {
+		.ctl = ctl, .name = cli_word(call, 0)
+	};
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+	_cleanup_(backup_closep) int lock = -1;
+	struct ctl_error error = { 0 };
+
+	if (!find_sides(&sides, &error) ||
+	    (!cli_has(call, "plan") &&
+	     (!site_lock_await(ctl, sides.directory, SITE_LOCK_SWITCH, &lock, &error) ||
+	      !site_ask_vm(ctl, sides.name, &sides.vm, &error))))
+		return ctl_fail(ctl, &error);
+	sides.starts = has_run(&sides);
+	if (cli_has(call, "plan"))
+		return show_plan(&sides);
+	if ((replica_side_is(sides.vm, "here") && !leave(&sides, &error)) ||
+	    (replica_side_is(sides.vm, "leaving") && !hand(&sides, &error)) ||
+	    !ask_to_take(&sides, &answer, &error))
+		return fail_on_the_way(&sides, &error);
+	note_remove(sides.directory, NOTE);
+	return report(&sides, answer);
+}

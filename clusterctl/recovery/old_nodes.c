@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/recovery/old_nodes.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/buf.h"
+#include "base/mem.h"
+#include "clusterctl/client/json_field.h"
+#include "process/clock.h"
+
+enum { ANSWER_MS = 3000 };
+
+const json_t *old_nodes_choose(const json_t *nodes, const char *name, const char *host,
+			       struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+	const json_t *node, *first = NULL;
+	size_t i;
+
+	json_array_foreach(nodes, i, node) {
+		if (field_is(node, "name", name ? name : host))
+			return node;
+		if (!first && !field_true(node, "witness"))
+			first = node;
+		buf_printf(&names, "%s%s", i ? ", " : "", field_text(node, "name"));
+	}
+	if (!name && first)
+		return first;
+	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "the backup has no node '%s': give "
+				    "--as one of %s", name ? name : host, buf_str(&names));
+	return NULL;
+}
+
+/* A socket that is connecting, or -1. */
+static int begin_connecting(const char *address, unsigned port)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
+	_cleanup_(freep) char *service = mem_printf("%u", port);
+	struct addrinfo *found;
+	int fd;
+
+	if (!*address || getaddrinfo(address, service, &hints, &found) != 0)
+		return -1;
+	fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) < 0 && errno != EINPROGRESS) {
+		close(fd);
+		fd = -1;
+	}
+	freeaddrinfo(found);
+	return fd;
+}
+
+static bool has_connected(int fd, uint64_t end_ms)
+{
+	struct pollfd wait = { .fd = fd, .events = POLLOUT };
+	socklen_t size = sizeof(int);
+	int error = 0;
+
+	return poll(&wait, 1, clock_until(end_ms)) == 1 &&
+	       getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && !error;
+}
+
+const json_t *old_nodes_find_alive(const json_t *nodes, const json_t *own, unsigned port)
+{
+	_cleanup_(freep) int *fds = mem_new_array(int, json_array_size(nodes) + 1);
+	const json_t *node, *alive = NULL;
+	uint64_t end_ms;
+	size_t i;
+
+	json_array_foreach(nodes, i, node) {
+		const char *address = field_text(node, "address");
+
+		fds[i] = field_lists(own, address) ? -1 : begin_connecting(address, port);
+	}
+	end_ms = clock_ms() + ANSWER_MS;
+	json_array_foreach(nodes, i, node) {
+		if (fds[i] < 0)
+			continue;
+		if (!alive && has_connected(fds[i], end_ms))
+			alive = node;
+		close(fds[i]);
+	}
+	return alive;
+}

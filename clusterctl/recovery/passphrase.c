@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/recovery/passphrase.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "clusterctl/client/secret_input.h"
+
+static bool passphrase_refuse(const char *why, struct ctl_error *ret_error)
+{
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "no passphrase: %s", why);
+	return false;
+}
+
+/* The lines end with a line feed, and have the form KEY=VALUE. */
+static void take_value(const struct buf *lines, struct buf *ret)
+{
+	const char *value = strchr(buf_str(lines), '=') + 1;
+
+	buf_append(ret, value, strcspn(value, "\n"));
+}
+
+static bool passphrase_read(struct buf *ret, struct ctl_error *ret_error)
+{
+	static const char key[] = "passphrase=";
+	_cleanup_(secret_wipe) struct buf lines = { 0 };
+	unsigned line;
+
+	if (secret_read(STDIN_FILENO, &lines, &line) < 0 ||
+	    strncmp(buf_str(&lines), key, strlen(key)) != 0 ||
+	    strchr(buf_str(&lines), '\n')[1] != '\0')
+		return passphrase_refuse("stdin must have one line of UTF-8, passphrase=…",
+					 ret_error);
+	take_value(&lines, ret);
+	return true;
+}
+
+static bool passphrase_ask(const char *question, struct buf *ret, struct ctl_error *ret_error)
+{
+	_cleanup_(secret_wipe) struct buf lines = { 0 };
+	int r = secret_ask(question, &lines);
+
+	if (r < 0)
+		return passphrase_refuse(r == -ENOTTY ? "there is no terminal to ask at, use "
+							"--secret-stdin"
+					 : r == -ENODATA ? "nothing was typed"
+							 : strerror(-r),
+					 ret_error);
+	take_value(&lines, ret);
+	return true;
+}
+
+bool passphrase_get(const struct cli_call *call, struct buf *ret, struct ctl_error *ret_error)
+{
+	return cli_has(call, "secret-stdin") ? passphrase_read(ret, ret_error)
+					     : passphrase_ask("Passphrase: ", ret, ret_error);
+}
+
+bool passphrase_get_new(const struct cli_call *call, struct buf *ret, struct ctl_error *ret_error)
+{
+	_cleanup_(secret_wipe) struct buf again = { 0 };
+
+	if (!passphrase_get(call, ret, ret_error))
+		return false;
+	if (ret->len < PASSPHRASE_MIN) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "the passphrase is too short: "
+					    "give at least %d characters, such as five words",
+					    PASSPHRASE_MIN);
+		return false;
+	}
+	if (cli_has(call, "secret-stdin"))
+		return true;
+	return passphrase_ask("The same again: ", &again, ret_error) &&
+	       (strcmp(buf_str(ret), buf_str(&again)) == 0 ||
+		passphrase_refuse("the two that were typed differ", ret_error));
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/site/arrival.h"
+
+#include "base/mem.h"
+#include "clusterctl/backup/restore_settings.h"
+#include "clusterctl/backup/restore_tpm.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/site/bridges.h"
+#include "domain/hardware.h"
+#include "wire/message.h"
+
+static bool connect_cards(struct foreign *foreign, const struct copy *copy,
+			  const struct arrival_wish *wish, struct ctl_error *ret_error)
+{
+	struct import_nic nic;
+
+	for (size_t at = 0; domain_import_next_nic(foreign, &at, &nic);) {
+		bool is_named = strcmp(nic.kind, "bridge") == 0 || strcmp(nic.kind, "network") == 0;
+		_cleanup_(freep) char *there =
+			is_named ? bridges_there(copy->replica.bridges, nic.source) : NULL;
+
+		if (wish->bridge && wish->avoids_own_network &&
+		    strcmp(wish->bridge, there ? there : nic.source) == 0)
+			return site_refuse(ret_error, "invalid",
+					   "%s is a network of %s itself, so two "
+					   "machines would have the same address: choose another "
+					   "network, or add --same-network",
+					   wish->bridge, copy->name);
+		if (wish->bridge || there)
+			domain_import_set_nic(foreign, at - 1, wish->bridge ? wish->bridge : there);
+		if (wish->is_unplugged)
+			domain_import_unplug_nic(foreign, at - 1);
+	}
+	return true;
+}
+
+/* A path of the other site may be another VM's disk here. */
+static void drop_other_disks(struct restore *restore, struct foreign *foreign,
+			     const Wire__Essence *essence)
+{
+	for (size_t i = 0; i < essence->n_disks; i++) {
+		const Wire__Disk *disk = essence->disks[i];
+
+		if (!*disk->source || restore_disk(restore, disk->target))
+			continue;
+		ctl_say("- %s (%s) is left out: the point has no copy of it", disk->source,
+			disk->target);
+		domain_import_drop_disk(foreign, disk->target);
+	}
+}
+
+static bool suit_definition(struct restore *restore, const struct copy *copy,
+			    const struct arrival_wish *wish, struct ctl_error *ret_error)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
+	const char *xml = restore->definition;
+	char why[DOMAIN_WHY_SIZE];
+	struct buf text = { 0 };
+
+	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0 ||
+	    domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
+		return site_refuse(ret_error, "invalid", "the definition in %s is not taken: %s",
+				   wish->point, why);
+	if (!connect_cards(foreign, copy, wish, ret_error))
+		return false;
+	drop_other_disks(restore, foreign, essence);
+	domain_import_write(foreign, &text);
+	free(restore->definition);
+	restore->definition = buf_steal_str(&text);
+	return true;
+}
+
+/* The record of a VM that is away gets the definition, so it takes no name or address from it. */
+static void overlook_itself(struct restore *restore, const struct copy *copy)
+{
+	const json_t *vm;
+	size_t i;
+
+	free(restore->found.name);
+	restore->found.name = mem_strdup(copy->name);
+	json_array_foreach(restore->import.vms, i, vm)
+		if (field_is(vm, "uuid", copy->uuid)) {
+			json_array_remove(restore->import.vms, i);
+			return;
+		}
+}
+
+bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *copy,
+		  const struct arrival_wish *wish, struct ctl_error *ret_error)
+{
+	struct restore *restore = &arrival->restore;
+	struct argv *words = &arrival->words;
+
+	argv_add_all(words, ctl_cli.program, "vm", "backup", "restore", copy->uuid, wish->point,
+		     "--from", copy->path, "--volume", wish->volume, NULL);
+	if (wish->as)
+		argv_add_all(words, "--as", wish->as, NULL);
+	if (wish->is_plan)
+		argv_add(words, "--plan");
+	if (cli_parse(&ctl_cli, (int)words->count, argv_items(words), stderr, &arrival->call) < 0)
+		return site_refuse(ret_error, "invalid", "%s cannot be restored", wish->point);
+	if (!restore_open(restore, ctl, &arrival->call, ret_error) ||
+	    !import_check_bridge(&restore->import, wish->bridge, ret_error) ||
+	    !suit_definition(restore, copy, wish, ret_error))
+		return false;
+	if (strcmp(restore->found.point->uuid, copy->uuid) != 0)
+		return site_refuse(ret_error, "invalid", "%s is a point of another VM",
+				   wish->point);
+	if (!wish->as)
+		overlook_itself(restore, copy);
+	if (!wish->as && site_find(restore->import.vms, "name", copy->name))
+		return site_refuse(ret_error, "exists", "another VM of this cluster is called %s: "
+				   "clusterctl vm rename frees the name", copy->name);
+	restore->keeps_genid = wish->keeps_genid;
+	return restore_define_vm(restore, ret_error);
+}
+
+void arrival_close(struct arrival *arrival)
+{
+	restore_close(&arrival->restore);
+	argv_free(&arrival->words);
+}
+
+json_t *arrival_settings(const struct arrival *arrival)
+{
+	/* These name nodes and a volume of the other site, whatever has such a name here. */
+	static const char *const foreign[] = { "owners", "prefer", "backup_to" };
+	_cleanup_(json_decrefp) json_t *settings = json_copy(arrival->restore.settings);
+	bool is_second = cli_has(&arrival->call, "as");
+
+	for (size_t i = 0; i < ARRAY_SIZE(foreign); i++)
+		json_object_del(settings, foreign[i]);
+	if (is_second) {
+		json_object_del(settings, "notes");
+		json_object_del(settings, "after");
+		json_object_del(settings, "priority");
+	}
+	return restore_settings_choose(settings, is_second, false);
+}
+
+/* ha decides which definitions the cluster takes. */
+json_t *arrival_request(const struct arrival *arrival)
+{
+	return json_pack("{s:s,s:s,s:s,s:b}", "do", "vm-add", "xml", arrival->restore.import.xml,
+			 "wanted", "stopped", "ha",
+			 !field_is(arrival->restore.settings, "ha", "no"));
+}
+
+bool arrival_put_tpm(const struct arrival *arrival, char *directory, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *own = directory, *copy = NULL, *before = NULL;
+	const struct restore *restore = &arrival->restore;
+	int r;
+
+	if (!own || !restore->tpm.len) {
+		if (strstr(restore->import.xml, "<tpm"))
+			ctl_say("- the state of its TPM does not come along: have the recovery key "
+				"at hand");
+		return true;
+	}
+	r = restore_tpm_put(own, &restore->tpm, &copy, &before);
+	return r == 0 || site_refuse(ret_error, "invalid", "the state of its TPM cannot be written "
+				     "to %s: %s", own, strerror(-r));
+}

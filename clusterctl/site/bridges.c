@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/site/bridges.h"
+
+#include "base/buf.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/site/site.h"
+#include "wire/limits.h"
+
+struct pair {
+	char here[WIRE_NAME_MAX + 1], there[WIRE_NAME_MAX + 1];
+};
+
+static bool pair_read(const char *text, struct pair *ret)
+{
+	const char *there;
+
+	return cli_split(text, ret->here, sizeof(ret->here), &there) &&
+	       text_copy(ret->there, sizeof(ret->there), there) == 0 &&
+	       text_valid_name(ret->here, WIRE_NAME_MAX) && text_valid_name(there, WIRE_NAME_MAX);
+}
+
+static bool pair_next(const char **at, struct pair *ret)
+{
+	while (**at) {
+		size_t len = strcspn(*at, ",");
+		_cleanup_(freep) char *text = mem_strndup(*at, len);
+
+		*at += len + ((*at)[len] == ',');
+		if (pair_read(text, ret))
+			return true;
+	}
+	return false;
+}
+
+char *bridges_of_call(const struct cli_call *call, struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf pairs = { 0 };
+
+	for (size_t i = 0; i < call->given_n; i++) {
+		const char *text = call->given[i].value;
+		struct pair pair, earlier;
+		bool is_good;
+
+		if (strcmp(call->given[i].option->name, "bridge") != 0)
+			continue;
+		is_good = pair_read(text, &pair);
+		for (const char *at = buf_str(&pairs); is_good && pair_next(&at, &earlier);)
+			is_good = strcmp(earlier.here, pair.here) != 0 &&
+				  strcmp(earlier.there, pair.there) != 0;
+		if (!is_good) {
+			*ret_error =
+				ctl_error_make(EXIT_USAGE, "invalid",
+					       "--bridge is a pair like br7=br0, and names each "
+					       "bridge of a site once: not '%s'",
+					       text);
+			return NULL;
+		}
+		buf_printf(&pairs, "%s%s", pairs.len ? "," : "", text);
+	}
+	return mem_strdup(buf_str(&pairs));
+}
+
+char *bridges_there(const char *pairs, const char *here)
+{
+	struct pair pair;
+
+	while (pair_next(&pairs, &pair))
+		if (strcmp(pair.here, here) == 0)
+			return mem_strdup(pair.there);
+	return NULL;
+}
+
+char *bridges_reversed(const char *pairs)
+{
+	_cleanup_(buf_free) struct buf back = { 0 };
+	struct pair pair;
+
+	while (pair_next(&pairs, &pair))
+		buf_printf(&back, "%s%s=%s", back.len ? "," : "", pair.there, pair.here);
+	return mem_strdup(buf_str(&back));
+}
+
+json_t *bridges_needed(const json_t *essence, const char *pairs, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *needed = json_array();
+	_cleanup_(freep) char *back = bridges_reversed(pairs);
+	const json_t *nic;
+	size_t i;
+
+	json_array_foreach(json_object_get(essence, "nics"), i, nic) {
+		const char *here = field_text(nic, "source");
+		_cleanup_(freep) char *there = bridges_there(pairs, here);
+		_cleanup_(freep) char *other = there ? NULL : bridges_there(back, here);
+
+		if (!field_is(nic, "kind", "bridge") && !field_is(nic, "kind", "network"))
+			continue;
+		if (other) {
+			site_refuse(ret_error, "invalid",
+				    "%s and %s would both be %s there, and the "
+				    "way back could not tell them apart: give %s another bridge "
+				    "there",
+				    here, other, here, here);
+			return NULL;
+		}
+		json_array_append_new(needed,
+				      json_pack("{s:s,s:s,s:s}", "kind",
+						there ? "bridge" : field_text(nic, "kind"), "name",
+						there ? there : here, "here", here));
+	}
+	return steal_ptr(needed);
+}

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/site/site.h"
+
+#include <stdarg.h>
+
+#include "base/mem.h"
+#include "clusterctl/backup/store_watch.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/client/wait_operation.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/vm/new_disk.h"
+#include "process/clock.h"
+
+enum { PAUSE_MS = 200 };
+
+bool site_refuse(struct ctl_error *ret_error, const char *code, const char *format, ...)
+{
+	_cleanup_(freep) char *text = NULL;
+	va_list args;
+
+	va_start(args, format);
+	text = mem_vprintf(format, args);
+	va_end(args);
+	*ret_error = ctl_error_make(exit_of_code(code), code, "%s", text);
+	return false;
+}
+
+bool site_open(struct site *site, struct ctl *ctl, struct ctl_error *ret_error)
+{
+	*site = (struct site){ .ctl = ctl };
+	return ctl_ask_list(ctl, ctl_request("peers"), &site->peers, ret_error) &&
+	       ctl_ask_list(ctl, ctl_request("volumes"), &site->volumes, ret_error) &&
+	       ctl_ask_list(ctl, ctl_request("site-vms"), &site->vms, ret_error);
+}
+
+void site_close(struct site *site)
+{
+	json_decref(site->peers);
+	json_decref(site->volumes);
+	json_decref(site->vms);
+}
+
+bool site_refresh(struct site *site, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *status = NULL;
+	json_t *vms = NULL;
+
+	if (!ctl_ask_list(site->ctl, ctl_request("site-vms"), &vms, ret_error))
+		return false;
+	json_decref(site->vms);
+	site->vms = vms;
+	/* A list without VMs does not tell whether it is current. */
+	if (!json_array_size(vms) &&
+	    !ctl_ask_object(site->ctl, ctl_request("status"), &status, ret_error))
+		return false;
+	return field_true(status ? status : json_array_get(vms, 0), "current") ||
+	       site_refuse(ret_error, "no-quorum",
+			   "the cluster has no quorum, and does not know which VMs run");
+}
+
+json_t *site_find(const json_t *records, const char *key, const char *text)
+{
+	json_t *record;
+	size_t i;
+
+	json_array_foreach(records, i, record)
+		if (field_is(record, key, text))
+			return record;
+	return NULL;
+}
+
+json_t *site_get_peer(const struct site *site, const char *name, struct ctl_error *ret_error)
+{
+	json_t *peer = site_find(site->peers, "name", name);
+
+	if (!peer)
+		*ret_error = ctl_error_no_such(name, "there is no peer '%s': clusterctl peer list "
+						     "shows all", name);
+	return peer;
+}
+
+const char *site_store(const struct site *site, const char *name, struct ctl_error *ret_error)
+{
+	const json_t *volume = site_find(site->volumes, "name", name);
+
+	if (!field_true(volume, "for_backups")) {
+		site_refuse(ret_error, "not-ready", "there is no volume for backups: clusterctl "
+			    "volume add NAME nfs:SERVER:/EXPORT --for backups adds one");
+		return NULL;
+	}
+	if (!store_answers(field_text(volume, "target"), ret_error))
+		return NULL;
+	if (new_disk_volume_is_mounted(volume))
+		return field_text(volume, "target");
+	site_refuse(ret_error, "not-ready", "the store %s is not mounted on this node: clusterctl "
+		    "volume show %s says why", name, name);
+	return NULL;
+}
+
+static bool is_in_time(const struct ctl *ctl, struct ctl_error *ret_error)
+{
+	if (!ctl->end_ms || clock_ms() < ctl->end_ms)
+		return true;
+	ctl_error_free(ret_error);
+	return site_refuse(ret_error, "unknown-outcome", "the time of --timeout has run out");
+}
+
+bool site_pause(struct ctl *ctl, struct ctl_error *ret_error)
+{
+	clock_sleep(PAUSE_MS);
+	return is_in_time(ctl, ret_error);
+}
+
+bool site_ask_vm(struct ctl *ctl, const char *name, json_t **vm, struct ctl_error *ret_error)
+{
+	json_t *fresh = NULL;
+
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &fresh,
+			    ret_error)) {
+		/* A query that ran into our own deadline is no fault of the daemon. */
+		is_in_time(ctl, ret_error);
+		return false;
+	}
+	json_decref(*vm);
+	*vm = fresh;
+	return true;
+}
+
+bool site_await(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *operation = NULL;
+
+	if (!field_number(verdict, "op"))
+		return true;
+	if (!wait_operation(ctl, field_number(verdict, "op"), &operation, ret_error))
+		return false;
+	if (wait_exit(operation, false) == EXIT_OK)
+		return true;
+	return site_refuse(ret_error, "not-ready", "operation %" JSON_INTEGER_FORMAT " (%s of %s) "
+			   "has not succeeded: %s", field_number(verdict, "op"),
+			   field_text(operation, "kind"), field_text(operation, "vm_name"),
+			   field_text(operation, *field_text(operation, "text") ? "text"
+										: "outcome"));
+}
+
+bool site_command(struct ctl *ctl, const char *body, json_t *fields, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *verdict = NULL;
+
+	if (!ctl_change(ctl, json_pack("{s:s,s:{s:o}}", "do", "command", "command", body, fields),
+			&verdict, ret_error))
+		return false;
+	change_warn(verdict);
+	return site_await(ctl, verdict, ret_error);
+}
+
+bool site_stop_vm(struct ctl *ctl, const char *name, bool force, struct ctl_error *ret_error)
+{
+	return site_command(ctl, "vm_want", json_pack("{s:s,s:s,s:b}", "name", name, "wanted",
+						      "stopped", "force", force), ret_error);
+}

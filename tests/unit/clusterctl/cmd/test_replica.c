@@ -1,0 +1,585 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * peer and replica: a real store, the real qemu-img and a real line. The daemon and the peer answer
+ * from files, and write what they were asked to a log.
+ */
+#include <arpa/inet.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "backup/file.h"
+#include "backup/replica_file.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "clusterctl/client/json_field.h"
+#include "clusterctl/site/lock.h"
+#include "conf/conf.h"
+#include "domain/device/tpm.h"
+#include "peer/line.h"
+#include "peer/token.h"
+#include "process/clock.h"
+#include "process/run.h"
+#include "tests/unit/fake_daemon.h"
+#include "tests/unit/unit.h"
+
+/* In all texts of this file, @ stands for the directory of the test. */
+#define UUID "11111111-2222-4333-8444-555555555555"
+#define GENID "aaaaaaaa-2222-4333-8444-555555555555"
+#define MAC "52:54:00:12:34:56"
+#define HOME "@/store/web1-" UUID
+#define STANDBY "@/data1/.clusterd/standby/" UUID
+#define POINT(n) "2026-12-21T140" #n "-" #n
+
+#define DISK(device, target, format, path)                                                         \
+	"<disk type='file' device='" device "'><driver name='qemu' type='" format "'/><source "    \
+	"file='" path "'/><target dev='" target "' bus='scsi'/></disk>"
+#define DEFINITION                                                                                 \
+	"<domain type='kvm'><name>web1</name><uuid>" UUID "</uuid><genid>" GENID "</genid>"        \
+	"<memory unit='MiB'>512</memory><os firmware='efi'><type>hvm</type><nvram>/far/nvram"      \
+	"</nvram></os><devices>" DISK("disk", "sda", "raw", "/far/a")                              \
+	DISK("disk", "sdb", "qcow2", "/far/b") DISK("cdrom", "sdc", "raw", "@/data1/secret")       \
+	"<interface type='bridge'><mac address='" MAC "'/><source bridge='br7'/></interface>"      \
+	"<tpm model='tpm-crb'><backend type='emulator' version='2.0' persistent_state='yes'/>"     \
+	"</tpm></devices></domain>"
+
+#define WORD(there, term, peer)                                                                    \
+	"[{`name`:`web1`,`uuid`:`" UUID "`,`there`:`" there "`,`term`:" term ",`peer`:`" peer      \
+	"`,`current`:true}]"
+#define RECORD(disk, more)                                                                         \
+	"{`name`:`web1`,`uuid`:`" UUID "`,`current`:true,`wanted`:`stopped`,`backup`:{`store`:"    \
+	"`store`},`essence`:{`digest`:`0x7`,`nics`:[{`kind`:`bridge`,`source`:`br7`}],`disks`:[{"  \
+	"`target`:`sda`,`format`:`raw`,`source`:`" disk "`}]}" more "}"
+#define SITE(state, term, more)                                                                    \
+	",`site`:{`state`:`" state "`,`term`:" term more ",`replicas`:[{`peer`:`paris`,"           \
+	"`every_s`:600,`keep`:7,`volume`:``,`bridges`:`br7=br0`}]}"
+#define ABOUT(ask, more) "{`ask`:`" ask "`,`uuid`:`" UUID "`" more "}"
+#define TAKE(n) ABOUT("take", ",`point`:`" POINT(n) "`,`term`:3,`start`:true")
+
+/* ---- files ---- */
+
+/* The text lasts until the next test; ` stands for a double quote. */
+static struct argv texts;
+
+static const char *whole(const char *text)
+{
+	_cleanup_(buf_free) struct buf made = { 0 };
+
+	for (const char *at = text; *at; at++)
+		if (*at == '@')
+			buf_append_str(&made, fake_daemon_directory);
+		else
+			buf_append_byte(&made, (uint8_t)(*at == '`' ? '"' : *at));
+	argv_add(&texts, buf_str(&made));
+	return texts.items[texts.count - 1];
+}
+
+static bool shell(const char *line)
+{
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+	_cleanup_(argv_free) struct argv words = { 0 };
+
+	argv_add_all(&words, "sh", "-ec", whole(line), NULL);
+	return run_program(&(struct run){ .argv = &words }, NULL, 0, RUN_FOREVER, &result) == 0 &&
+	       result.exited && result.status == 0;
+}
+
+static void put(const char *path, const char *text)
+{
+	FILE *file = fopen(whole(path), "w");
+
+	CU_ASSERT_FATAL(file && fputs(whole(text), file) >= 0 && fclose(file) == 0);
+}
+
+static bool holds(const char *path, const char *text)
+{
+	_cleanup_(buf_free) struct buf content = { 0 };
+
+	backup_file_read(whole(path), 1 << 20, &content);
+	return strstr(buf_str(&content), whole(text));
+}
+
+#define WAS_ASKED(text) holds("@/log", text)
+
+/* Each disk is the same as that of the point. */
+#define SHOW(a, b, n)                                                                              \
+	shell("qemu-img compare -f raw " a " " HOME "/" POINT(n) "/sda.qcow2;"                     \
+	      "qemu-img compare -f qcow2 " b " " HOME "/" POINT(n) "/sdb.qcow2")
+#define STANDBY_SHOWS(n) SHOW(STANDBY "/sda.img", STANDBY "/sdb.img", n)
+
+/* ---- the daemon and the peer ---- */
+
+void __wrap_conf_of_node(struct conf *conf, char ret_why[CONF_WHY_SIZE]);
+void __wrap_conf_of_node(struct conf *conf, char ret_why[CONF_WHY_SIZE])
+{
+	ret_why[0] = '\0';
+	conf_init(conf);
+	free(conf->secret_key);
+	conf->secret_key = mem_strdup(whole("@/own.key"));
+}
+
+/* The content of @/says/NAME, for the caller to free. */
+static char *prepared(const json_t *request, const char *name)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/says/%s", fake_daemon_directory, name);
+	_cleanup_(buf_free) struct buf text = { 0 };
+	FILE *log = fopen(whole("@/log"), "a");
+
+	if (!field_true(request, "plan"))
+		json_dumpf(request, log, JSON_COMPACT | JSON_SORT_KEYS);
+	fclose(log);
+	return backup_file_read(path, 1 << 16, &text) == 0 ? buf_steal_str(&text) : NULL;
+}
+
+/* A file that begins with ! has the code of a refusal. Plans are never refused. */
+static void serve_daemon(int fd)
+{
+	static char record[FAKE_DAEMON_RECORD_MAX];
+
+	for (ssize_t n; (n = recv(fd, record, sizeof(record), 0)) > 0;) {
+		_cleanup_(json_decrefp) json_t *request = json_loadb(record, (size_t)n, 0, NULL);
+		const char *body = json_object_iter_key(
+			json_object_iter(json_object_get(request, "command")));
+		_cleanup_(freep) char *data = prepared(request, body ?: field_text(request, "do"));
+		bool is_plain = !data || field_true(request, "plan");
+		_cleanup_(freep) char *reply =
+			!is_plain && *data == '!'
+				? mem_printf(NO("%s", "the daemon says no"), data + 1)
+				: mem_printf(OK("%s"), is_plain ? "{}" : data);
+
+		fake_daemon_reply(fd, json_object_get(request, "id"), 0, reply);
+	}
+	close(fd);
+}
+
+static struct peer_identity paris;
+static struct peer_token paris_token;
+
+/* The peer hangs up on a question for which it has no file. */
+static void serve_peer(int fd)
+{
+	_cleanup_(json_decrefp) json_t *welcome = json_pack("{s:b,s:i}", "ok", true, "protocol",
+							    PEER_PROTOCOL);
+	_cleanup_(json_decrefp) json_t *question = NULL, *answer = NULL;
+	_cleanup_(peer_line_freep) struct peer_line *line = NULL;
+	_cleanup_(freep) char *name = NULL, *text = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (peer_line_open(fd, &paris, true, clock_ms() + PEER_PATIENCE_MS, &line, &why) < 0 ||
+	    peer_line_say(line, welcome, &why) < 0 || peer_line_hear(line, &question, &why) < 0)
+		return;
+	name = mem_printf("peer-%s", field_text(question, "ask"));
+	text = prepared(question, name);
+	answer = text ? json_loads(text, 0, NULL) : NULL;
+	if (answer && peer_line_say(line, answer, &why) == 0)
+		peer_line_linger(line);
+}
+
+static void serve_for_ever(int listener, void (*serve)(int fd))
+{
+	pid_t parent = getpid();
+
+	fflush(NULL);
+	if (fork() == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		while (getppid() == parent)
+			serve(accept(listener, NULL, NULL));
+		_exit(0);
+	}
+	close(listener);
+}
+
+static void start_servers(void)
+{
+	struct sockaddr_in address = { AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) } };
+	int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	socklen_t len = sizeof(address);
+
+	put("@/own.key", "the secret key of berlin, 32 ch.");
+	put("@/paris.key", "the secret key of paris: 32 ch..");
+	CU_ASSERT_FATAL(peer_identity_load(whole("@/paris.key"), &paris, &why) == 0 &&
+			bind(listener, (struct sockaddr *)&address, len) == 0 &&
+			listen(listener, 4) == 0 &&
+			getsockname(listener, (struct sockaddr *)&address, &len) == 0);
+	paris_token.port = ntohs(address.sin_port);
+	memcpy(paris_token.key, paris.key, sizeof(paris.key));
+	serve_for_ever(listener, serve_peer);
+	serve_for_ever(fake_daemon_listen(), serve_daemon);
+}
+
+/* ---- the store ---- */
+
+#define T(text) ((char *)(text))
+
+/* Point N writes a cluster of its own, and zeroes half of that of the point before. */
+static void make_point(int n)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/2026-12-21T140%d-%d", whole("@/points"), n, n);
+	_cleanup_(freep) char *parent = mem_printf("2026-12-21T140%d-%d", n - 1, n - 1);
+	_cleanup_(freep) char *line = mem_printf(
+		"mkdir -p %s; cd %s; echo variables >nvram; echo sealed >tpm; echo `%s` >"
+		BACKUP_DEFINITION "; for d in sda sdb; do qemu-img create -f qcow2 $d.qcow2 1M "
+		"$([ %d = 1 ] || echo -F qcow2 -b ../%s/$d.qcow2); qemu-io -t unsafe -c 'write -P "
+		"%d %dk 64k' -c 'write -z %dk %dk' $d.qcow2; done",
+		path, path, DEFINITION, n, parent, n, n * 64, (n - 1) * 64, n == 3 ? 64 : 32);
+	struct backup_file files[] = { { T("sda.qcow2") }, { T("sdb.qcow2") }, { T(BACKUP_TPM) },
+				       { T(BACKUP_NVRAM) }, { T(BACKUP_DEFINITION) } };
+	struct backup_disk disks[] = { { T("sda"), 1 << 20, T("raw") },
+				       { T("sdb"), 1 << 20, T("qcow2") } };
+	struct backup_setting settings[] = { { T("owners"), T("n7") }, { T("tags"), T("shop") } };
+	struct backup_point point = { path, .vm = T("web1"), .uuid = T(UUID), .at_ms = (uint64_t)n,
+				      .sequence = (uint64_t)n, .settings = settings, 2, disks, 2,
+				      files, ARRAY_SIZE(files) };
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	CU_ASSERT_FATAL(shell(line));
+	memcpy(point.from, paris.key, sizeof(paris.key));
+	for (size_t i = 0; i < ARRAY_SIZE(disks); i++) {
+		disks[i].parent = n > 1 ? parent : T("");
+		disks[i].source = disks[i].top = T("");
+	}
+	for (struct backup_file *file = files; file < files + ARRAY_SIZE(files); file++) {
+		_cleanup_(freep) char *own = mem_printf("%s/%s", path, file->name);
+
+		CU_ASSERT(backup_sum_file(own, NULL, &file->sum) == 0);
+	}
+	CU_ASSERT(backup_point_save(&point, &why) == 0);
+}
+
+#define ARRIVES(n) CU_ASSERT(shell("cp -a @/points/" POINT(n) " " HOME))
+
+/* berlin has no VM, and the first point of web1 from paris. */
+static void set_up(void)
+{
+	struct backup_replica replica = { .name = "paris", .term = 3, .every_s = 300, .keep = 24,
+					  .bridges = "br7=br0" };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *peers = NULL;
+
+	fake_daemon_set_up();
+	argv_free(&texts);
+	if (!paris_token.port) {
+		start_servers();
+		for (int n = 1; n <= 3; n++)
+			make_point(n);
+	}
+	CU_ASSERT(shell("cd @; rm -rf store data1 says log; mkdir -p data1 says " HOME
+			"; echo x >data1/secret"));
+	ARRIVES(1);
+	memcpy(replica.key, paris.key, sizeof(paris.key));
+	CU_ASSERT(backup_replica_write(whole(HOME), &replica, &why) == 0);
+	peers = mem_printf("[{`name`:`paris`,`addresses`:[`127.0.0.1`],`port`:%d,`key`:`%s`,"
+			   "`store`:`store`},{`name`:`rome`,`key`:`00`,`store`:`store`},"
+			   "{`name`:`safe`,`vault`:true}]", paris_token.port, paris.key);
+	put("@/says/peers", peers);
+	put("@/says/volumes", "[{`name`:`data1`,`driver`:`dir`,`target`:`@/data1`},{`name`:`store`,"
+			      "`driver`:`dir`,`target`:`@/store`,`for_backups`:true}]");
+	put("@/says/nodes", "[{`name`:`b1`,`address`:`192.0.2.51`,`facts`:{`bridges`:[`br0`,"
+			    "`lab`]}},{`name`:`w`,`witness`:true}]");
+	put("@/says/status", "{`current`:true,`cluster`:{`name`:`berlin`}}");
+	put("@/says/settings", "[{`name`:`peer.port`,`value`:`4000`}]");
+	put("@/says/site-vms", "[]");
+	put("@/says/vms", "[]");
+	put("@/says/vm", "{}");
+}
+
+static void has_vm(const char *word, const char *record)
+{
+	put("@/says/site-vms", word);
+	put("@/says/vms", word);
+	put("@/says/vm", record);
+}
+
+/* ---- running ---- */
+
+/* The text is on stdout or stderr. The log begins anew, and @/out has stdout. */
+static void check(const char *line, const char *input, int exit, const char *text)
+{
+	struct outcome outcome;
+
+	unlink(whole("@/log"));
+	outcome = fake_daemon_run(whole(line), whole(input));
+	if (outcome.exit != exit ||
+	    (!strstr(outcome.out, whole(text)) && !strstr(outcome.err, whole(text)))) {
+		printf("%s %s: exit %d, wanted %s\n%s%s", line, input, outcome.exit, text,
+		       outcome.out, outcome.err);
+		CU_FAIL("outcome");
+	}
+	put("@/out", outcome.out);
+	outcome_free(&outcome);
+}
+
+#define RUN(line, exit, text) check(line, "", exit, text)
+#define ANSWERS(question, text) check("peer answer paris", question, 0, text)
+#define AGREES(question) ANSWERS(question, "`ok`: true")
+
+/* ---- peers, and the sender ---- */
+
+static void test_peers(void)
+{
+	_cleanup_(freep) char *add = NULL, *typo = NULL;
+	char token[PEER_TOKEN_TEXT_SIZE];
+
+	set_up();
+	RUN("peer token", 0, "clusterctl peer add berlin 192.0.2.51 --token ");
+	RUN("peer token --address a.example,::2", 0, "add berlin a.example,::2 --token");
+	RUN("peer token --address a,,b", 2, "'' is not taken");
+	RUN("peer add paris 127.0.0.1", 2, "--token is missing");
+	peer_token_write(&paris_token, token);
+	add = mem_printf("peer add paris 127.0.0.1 --token %s", token);
+	RUN(add, 0, "type there: clusterctl peer add berlin");
+	CU_ASSERT(WAS_ASKED(paris.key));
+	put("@/says/peer-vms", "{`ok`:true}");
+	RUN(add, 0, "paris answers");
+	typo = mem_printf("peer add paris 127.0.0.1 --token %.60s", token);
+	RUN(typo, 2, "no token");
+	CU_ASSERT(shell("cp @/own.key @/kept.key; cp @/paris.key @/own.key"));
+	RUN(add, 1, "own token");
+	CU_ASSERT(shell("mv @/kept.key @/own.key") && !WAS_ASKED("peer_set"));
+	RUN("peer list", 0, "safe   vault");
+}
+
+static void test_add(void)
+{
+	set_up();
+	has_vm(WORD("off", "0", ""), RECORD("/a", ""));
+	RUN("replica add web1", 2, "--to PEER");
+	RUN("replica add web1 --to paris --every 10s", 2, "the shortest interval is 1m");
+	RUN("replica add web1 --to paris --keep 0", 2, "--keep is");
+	RUN("replica add web1 --to paris --bridge a=b --bridge c=b", 2, "not 'c=b'");
+	RUN("replica add web1 --to paris --bridge br1=br7", 1, "would both be br7");
+	RUN("replica add web1 --to safe --keep 3", 2, "is a vault");
+	RUN("replica add web1 --to pariss", 3, "Did you mean 'paris'");
+	put("@/says/peer-check", "{`ok`:false,`text`:`it has no bridge br7`}");
+	RUN("replica add web1 --to paris", 1, "paris refuses: it has no bridge br7");
+	CU_ASSERT(!WAS_ASKED("replica_ask"));
+	put("@/says/peer-check", "{`ok`:true}");
+	RUN("replica add web1 --to paris:big --bridge br7=br0", 0, "sda is raw, and is read whole");
+	CU_ASSERT(WAS_ASKED("`name`:`br0`") && WAS_ASKED("`every_s`:300"));
+	CU_ASSERT(WAS_ASKED("`volume`:`big`,`what`:`add`"));
+
+	has_vm(WORD("off", "0", "paris"), RECORD("/a", SITE("here", "0", "")));
+	CU_ASSERT(shell("rm @/says/peer-check"));
+	RUN("replica add web1 --to paris --keep 9", 0, "the change is not checked");
+	CU_ASSERT(WAS_ASKED("`bridges`:`br7=br0`,`every_s`:600,`keep`:9"));
+	RUN("replica sync web1 --to safe", 1, "has no replica at safe");
+	RUN("replica switch web1", 1, "has not left this site");
+	CU_ASSERT(!WAS_ASKED("vm_want") && !WAS_ASKED("vm-backup"));
+}
+
+static void test_away(void)
+{
+	set_up();
+	has_vm(WORD("away", "3", "paris"),
+	       RECORD("/a", SITE("away", "3", ",`handed`:`web1/" POINT(2) "`")));
+	put(HOME "/.switch", "{`starts`:true,`term`:3}");
+	RUN("replica switch web1 --timeout 1s", 6, "may run at paris, or nowhere");
+	RUN("replica stay web1", 1, "add --force");
+	put("@/says/peer-check", "{`ok`:true,`claimed`:true}");
+	RUN("replica stay web1", 1, "is about to start it");
+	CU_ASSERT(!WAS_ASKED("replica_ask"));
+	put("@/says/peer-check", "{`ok`:true,`claimed`:false}");
+	RUN("replica stay web1", 0, "belongs to this site");
+	put("@/says/peer-take", "{`ok`:true,`problem`:`no memory`,`old_files`:[`/old`]}");
+	RUN("replica switch web1", 1, "at paris stay until you delete them: /old");
+	CU_ASSERT(WAS_ASKED("`point`:`" POINT(2) "`,`start`:true,`term`:3"));
+}
+
+/* ---- the receiver ---- */
+
+static void test_questions(void)
+{
+	set_up();
+	ANSWERS("[1", "does not know that question");
+	ANSWERS("{`ask`:`take`,`uuid`:`../x`}", "names no uuid");
+	AGREES(ABOUT("may-receive", ""));
+	check("peer answer rome", ABOUT("may-receive", ""), 0, "another peer sends");
+	check("peer answer rome", TAKE(1), 0, "no point of that VM has arrived");
+	ANSWERS(TAKE(2), "not the newest point");
+	AGREES(ABOUT("check", ",`for`:`take`,`networks`:[{`name`:`br0`}]"));
+	CU_ASSERT(shell("[ `$(ls -A @/data1)` = secret ]"));
+	ANSWERS(ABOUT("check", ",`networks`:[{`name`:`br9`,`here`:`br7`}]"), "--bridge br7=");
+	ANSWERS(ABOUT("check", ",`volume`:`store`"), "takes no files of VMs");
+	ANSWERS(ABOUT("check", ",`bytes`:9000000000000000000"), "make room there");
+	put("@/says/site-vms", "[{`name`:`web1`,`uuid`:`other`,`current`:true}]");
+	ANSWERS(ABOUT("check", ",`name`:`web1`"), "another VM is called web1");
+	ANSWERS("{`ask`:`vms`}", "`uuid`: `other`");
+
+	has_vm(WORD("off", "0", ""), RECORD("/a", ""));
+	ANSWERS(ABOUT("may-receive", ""), "takes it for its own");
+	ANSWERS(TAKE(1), "has a web1 of its own");
+	CU_ASSERT(!WAS_ASKED("command"));
+	has_vm(WORD("away", "4", "paris"), RECORD("/a", SITE("away", "4", "")));
+	ANSWERS("{`ask`:`vms`}", "`there`: `away`");
+	ANSWERS(TAKE(1), "since it was handed over");
+	put("@/says/site-vms", "[]");
+	put("@/says/status", "{}");
+	ANSWERS("{`ask`:`vms`}", "no quorum");
+}
+
+static void test_standby(void)
+{
+	struct ctl_error error = { 0 };
+	int lock = -1;
+
+	set_up();
+	RUN("replica list", 0, "not ready");
+	AGREES(ABOUT("received", ""));
+	CU_ASSERT(STANDBY_SHOWS(1));
+	ARRIVES(2);
+	CU_ASSERT(site_lock_try(whole(HOME), SITE_LOCK_STANDBY, &lock, &error));
+	AGREES(ABOUT("received", ""));
+	close(lock);
+	RUN("replica list web1", 0, "data1, behind");
+
+	/* A mark where no point differs shows that only differences are written. */
+	CU_ASSERT(shell("qemu-io -f raw -c 'write -P 9 512k 4k' " STANDBY "/sda.img"));
+	AGREES(ABOUT("received", ""));
+	CU_ASSERT(shell("qemu-io -f raw -c 'read -P 9 512k 4k' -c 'write -z 512k 4k' " STANDBY
+			"/sda.img") && STANDBY_SHOWS(2));
+
+	/* The step from 1 to 2 was cut short, and 3 has zeros again where 2 has written. */
+	put(STANDBY "/marker", "{`shows`:{`point`:`" POINT(1) "`,`at_ms`:1},`toward`:{`point`:`"
+			       POINT(2) "`,`at_ms`:2}}");
+	ARRIVES(3);
+	AGREES(ABOUT("received", ""));
+	CU_ASSERT(STANDBY_SHOWS(3));
+
+	/* An image that has another name, too, is never written. */
+	CU_ASSERT(shell("cd @/data1; ln " STANDBY "/sda.img used; cp used before"));
+	put(STANDBY "/marker", "{`shows`:{`point`:`" POINT(1) "`,`at_ms`:1}}");
+	AGREES(ABOUT("received", ""));
+	CU_ASSERT(shell("cd @/data1; cmp used before; [ ! used -ef " STANDBY "/sda.img ]"));
+
+	put(STANDBY "/marker", "{`shows`:{`point`:`gone`,`at_ms`:1}}");
+	put(STANDBY "/sdb.img", "rubbish");
+	AGREES(ABOUT("received", ""));
+	CU_ASSERT(STANDBY_SHOWS(3));
+	RUN("__complete replica failover w", 0, "web1");
+	RUN("replica remove web1 --plan", 0, "would be removed");
+	RUN("replica remove web1", 0, "are removed");
+	CU_ASSERT(shell("[ ! -e " STANDBY " ]; [ -e " HOME "/" POINT(3) " ]"));
+	RUN("replica list", 0, "There are no replicas");
+}
+
+#define FAILOVER "replica failover web1 --yes web1"
+#define VM_SHOWS(n) SHOW("@/data1/web1/sda.raw", "@/data1/web1/sdb.qcow2", n)
+
+static void test_failover(void)
+{
+	set_up();
+	ARRIVES(2);
+	AGREES(ABOUT("received", ""));
+	ARRIVES(3);
+	RUN("replica failover db", 3, "no peer has sent a copy of 'db'");
+	RUN("replica failover web1 --yes db", 2, "--yes takes the name");
+	RUN("replica failover web1", 1, "Nothing was changed");
+	RUN("replica failover web1 --plan", 0, "All that it has written since is lost");
+	put("@/says/peer-vms", "{`ok`:true,`vms`:" WORD("runs", "3", "") "}");
+	RUN(FAILOVER, 1, "web1 is running in paris, which answers");
+	CU_ASSERT(shell("[ ! -e @/data1/web1 ]; rm @/says/peer-vms; ls -i " STANDBY " >@/inodes"));
+
+	put("@/says/vm-add", "!unknown-outcome");
+	RUN(FAILOVER, 6, "stay for the next try");
+	CU_ASSERT(shell("rm @/says/vm-add"));
+	put("@/says/replica_ask", "!no-quorum");
+	RUN(FAILOVER, 5, "the files that an earlier try has made");
+	CU_ASSERT(WAS_ASKED("<uuid>" UUID) && WAS_ASKED(MAC) && WAS_ASKED("br0"));
+	CU_ASSERT(WAS_ASKED("<genid>") && !WAS_ASKED(GENID) && !WAS_ASKED("secret"));
+	CU_ASSERT(WAS_ASKED("`shop`") && !WAS_ASKED("n7") && !WAS_ASKED("vm_want"));
+	CU_ASSERT(VM_SHOWS(3) && holds("@/data1/web1/nvram.raw", "variables"));
+	CU_ASSERT(holds("@/data1/.clusterd/tpm/" UUID "/1", "sealed"));
+	CU_ASSERT(
+		shell("grep -w $(stat -c %i @/data1/web1/sda.raw) @/inodes; rm @/says/replica_ask;"
+		      "[ $(ls @/data1/web1 | wc -l) = 3 ]; [ ! -e " STANDBY " ]"));
+
+	has_vm(WORD("off", "0", ""), RECORD("@/data1/web1/sda.raw", ""));
+	put("@/says/vm_want", "!unknown-outcome");
+	RUN(FAILOVER, 6, "the daemon says no");
+	CU_ASSERT(WAS_ASKED("`bridges`:`br0=br7`,`every_s`:300,`handed`:false,`keep`:24"));
+	CU_ASSERT(WAS_ASKED("`term`:3,`what`:`take`") && !WAS_ASKED("vm-add"));
+
+	has_vm(WORD("off", "4", "paris"), RECORD("@/data1/web1/sda.raw", SITE("here", "4", "")));
+	CU_ASSERT(shell("rm @/says/vm_want"));
+	RUN(FAILOVER, 0, "clusterctl replica protect web1");
+	CU_ASSERT(WAS_ASKED("`wanted`:`running`") && !WAS_ASKED("replica_ask"));
+	RUN(FAILOVER, 0, "belongs to this site already");
+	CU_ASSERT(!WAS_ASKED("command"));
+}
+
+static void test_earlier_point(void)
+{
+	set_up();
+	ARRIVES(2);
+	AGREES(ABOUT("received", ""));
+	ARRIVES(3);
+	CU_ASSERT(shell("qemu-io -c 'write -P 7 192k 4k' " HOME "/" POINT(3) "/sdb.qcow2"));
+	RUN(FAILOVER, 1, "--point chooses an earlier one");
+	CU_ASSERT(STANDBY_SHOWS(2));
+	RUN(FAILOVER " --point 2026-12-21T1401", 0, "belongs to this site");
+	CU_ASSERT(VM_SHOWS(1));
+}
+
+static void test_take_in_place(void)
+{
+	set_up();
+	CU_ASSERT(shell("mkdir @/data1/web1; echo old >@/data1/web1/sda.raw"));
+	has_vm(WORD("away", "2", "paris"),
+	       RECORD("@/data1/web1/sda.raw", SITE("away", "2", "") ",`snapshots`:[{}]"));
+	ANSWERS(TAKE(1), "has snapshots");
+	has_vm(WORD("away", "2", "paris"), RECORD("@/data1/web1/sda.raw", SITE("away", "2", "")));
+	put("@/says/peer-vms", "{`ok`:true,`vms`:" WORD("off", "5", "") "}");
+	ANSWERS(TAKE(1), "paris keeps web1 by now");
+	CU_ASSERT(!WAS_ASKED("vm-edit"));
+	put("@/says/peer-vms", "{`ok`:true,`vms`:" WORD("away", "3", "") "}");
+	put("@/says/dumpxml", "{`xml`:`<domain><metadata><t:copies xmlns:t='" TPM_NAMESPACE
+			      "' dir='@/data1/.clusterd/tpm/" UUID "'/></metadata><uuid>" UUID
+			      "</uuid><devices><tpm><backend type='emulator' version='2.0' "
+			      "persistent_state='yes'/></tpm></devices></domain>`}");
+	ANSWERS(TAKE(1), "`old_files`: [\n    `@/data1/web1/sda.raw`");
+	CU_ASSERT(holds("@/out", "secret (sdc) is left out"));
+	CU_ASSERT(WAS_ASKED("`digest`:`0x7`,`do`:`vm-edit`") && WAS_ASKED(GENID) && WAS_ASKED(MAC));
+	CU_ASSERT(WAS_ASKED("`handed`:true") && WAS_ASKED("`wanted`:`running`"));
+	CU_ASSERT(SHOW("@/data1/web1/sda-2.raw", "@/data1/web1/sdb.qcow2", 1));
+	CU_ASSERT(holds("@/data1/web1/sda.raw", "old"));
+	CU_ASSERT(holds("@/data1/.clusterd/tpm/" UUID "/1", "sealed"));
+
+	set_up();
+	AGREES(ABOUT("take", ",`point`:`" POINT(1) "`,`term`:3,`start`:false"));
+	CU_ASSERT(WAS_ASKED("`what`:`take`") && !WAS_ASKED("vm_want"));
+}
+
+static void test_trial(void)
+{
+	set_up();
+	put("@/says/vm", "{`name`:`web1-test`}");
+	RUN("replica test web1", 1, "lacks the tag");
+	RUN("replica test-end web1", 1, "lacks the tag");
+	CU_ASSERT(!WAS_ASKED("command"));
+	put("@/says/vm", "!no-such");
+	RUN("replica test-end web1", 0, "no test is under way");
+	RUN("replica test-end db", 3, "no peer has sent");
+	RUN("replica test web1 --network br0", 1, "two machines would have the same address");
+	RUN("replica test web1 --network none", 1, "no node has a bridge 'none'");
+	RUN("replica test web1 --network lab --plan", 0, "would start on the bridge lab");
+	RUN("replica test web1", 0, "web1-test starts with its links down");
+	CU_ASSERT(WAS_ASKED("down") && !WAS_ASKED(MAC) && !WAS_ASKED("<uuid>" UUID));
+	CU_ASSERT(SHOW("@/data1/web1-test/sda.raw", "@/data1/web1-test/sdb.qcow2", 1));
+
+	put("@/says/vm", "{`name`:`web1-test`,`tags`:[`replica-test`],`notes`:`Test of web1, with "
+			 "its links down, from " POINT(1) "`,`essence`:{`disks`:[{`source`:"
+			 "`@/data1/web1-test/sda.raw`}]}}");
+	RUN("replica test web1", 0, "is there already");
+	CU_ASSERT(WAS_ASKED("vm_want") && !WAS_ASKED("vm-add"));
+	RUN("replica test web1 --same-network", 1, "another test is under way");
+	RUN("replica test-end web1", 0, "sda.raw is removed");
+	CU_ASSERT(WAS_ASKED("`force`:true,`name`:`web1-test`,`wanted`:`stopped`"));
+	argv_free(&texts);
+}
+
+UNIT_MAIN("clusterctl/cmd/replica", { "peers", test_peers }, { "add", test_add },
+	  { "away", test_away }, { "questions", test_questions }, { "standby", test_standby },
+	  { "failover", test_failover }, { "earlier point", test_earlier_point },
+	  { "take in place", test_take_in_place }, { "test", test_trial })

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clusterd-vault: takes backups of clusters, and lets no sender change or delete them. */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include "config.h"
+
+#include "backup/store.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "process/clock.h"
+#include "vault/expire.h"
+#include "vault/setup.h"
+
+enum { EXPIRE_EVERY_MS = 3600 * 1000 };
+
+static const char usage[] =
+	"usage: clusterd-vault [--config DIR] COMMAND\n"
+	"\n"
+	"  setup OPTION...          set the vault up, or change what the options name\n"
+	"    --directory DIR        keep the backups there\n"
+	"    --days N               hold each for so long after the next one has come\n"
+	"    --accept NAME=TOKEN    take backups of that cluster (clusterctl peer token)\n"
+	"    --forget NAME          take no more of that cluster; its backups stay\n"
+	"    --port N               listen on this TCP port (default: 16524)\n"
+	"    --address IP           listen only on this address (default: all)\n"
+	"  show                     the settings, and the line that adds it to a cluster\n"
+	"  list                     the points, and when each has arrived\n"
+	"  serve                    take backups; clusterd-vault.service runs this\n"
+	"\n"
+	"  clusterd-vault setup --directory /srv/vault --days 30 --accept paris=TOKEN\n";
+
+static int start_expiring(const struct vault_settings *settings, int listener, struct buf *why)
+{
+	pid_t parent = getpid(), pid = fork();
+
+	if (pid != 0)
+		return pid > 0 ? 0
+			       : backup_fail(why, -errno, "no process can be started: %s",
+					     strerror(errno));
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	close(listener);
+	while (getppid() == parent) {
+		vault_expire(settings->directory, settings->days, clock_wall_ms());
+		clock_sleep(EXPIRE_EVERY_MS);
+	}
+	_exit(0);
+}
+
+static int serve(const char *folder, const struct vault_settings *settings, struct buf *why)
+{
+	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
+	const struct peer_site site = { &identity, settings->clusters, settings->n_clusters, NULL };
+	_cleanup_(freep) char *key_path = vault_key_path(folder);
+	_cleanup_(backup_closep) int fd = -1;
+	int r = peer_identity_load(key_path, &identity, why);
+
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGCHLD, SIG_DFL);
+	umask(077);
+	if (r == 0 && access(settings->directory, W_OK) < 0)
+		r = backup_fail_at(why, -errno, settings->directory);
+	if (r == 0)
+		r = peer_listen_open(settings->address, settings->port, &fd, why);
+	if (r == 0)
+		r = start_expiring(settings, fd, why);
+	if (r < 0)
+		return r;
+	sd_notify(1, "READY=1");
+	return peer_listen(&site, fd, why);
+}
+
+static void print_point(const struct backup_vm *vm, const struct backup_point *point,
+			const struct vault_settings *settings)
+{
+	char arrived[32] = "-", bytes[TEXT_QUANTITY_SIZE];
+	time_t at_s = (time_t)(point->arrived_ms / 1000);
+	const char *from = "-";
+	struct tm local;
+
+	if (at_s && localtime_r(&at_s, &local))
+		strftime(arrived, sizeof(arrived), "%Y-%m-%d %H:%M:%S", &local);
+	for (size_t i = 0; i < settings->n_clusters; i++)
+		if (strcmp(settings->clusters[i].key, point->from) == 0)
+			from = settings->clusters[i].name;
+	printf("%-19s  %-12s  %9s  %s-%s/%s%s\n", arrived, from,
+	       text_format_bytes(bytes, backup_point_bytes(point)), vm->name, vm->uuid, point->name,
+	       point->flaw ? " (cannot be read)" : "");
+}
+
+static int list(const char *folder, const struct vault_settings *settings, struct buf *why)
+{
+	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
+	int r = backup_store_list(settings->directory, &vms, why);
+
+	if (r == 0)
+		printf("%-19s  %-12s  %9s  %s\n", "ARRIVED", "FROM", "SIZE", "POINT");
+	for (size_t i = 0; r == 0 && i < vms.n; i++) {
+		_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+
+		r = backup_catalogue_read(vms.items[i].path, &catalogue, why);
+		for (size_t k = 0; k < catalogue.n; k++)
+			print_point(&vms.items[i], catalogue.points[k], settings);
+	}
+	return r;
+}
+
+static int run_command(const char *folder, int argc, char **argv, struct buf *why)
+{
+	static const struct {
+		const char *word;
+		int (*run)(const char *folder, const struct vault_settings *settings,
+			   struct buf *why);
+	} commands[] = { { "show", vault_show }, { "list", list }, { "serve", serve } };
+	_cleanup_(vault_settings_free) struct vault_settings settings = { 0 };
+
+	if (argc > 0 && strcmp(argv[0], "setup") == 0)
+		return vault_setup(folder, argc - 1, argv + 1, why);
+	for (size_t i = 0; argc == 1 && i < ARRAY_SIZE(commands); i++)
+		if (strcmp(argv[0], commands[i].word) == 0)
+			return vault_settings_read(folder, &settings, why)
+				       ?: commands[i].run(folder, &settings, why);
+	return backup_fail(why, -EINVAL, "give setup with its options, show, list or serve: see "
+					 "clusterd-vault --help");
+}
+
+int main(int argc, char **argv)
+{
+	bool has_folder = argc > 2 && strcmp(argv[1], "--config") == 0;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int first = has_folder ? 3 : 1, r;
+
+	for (int i = 1; i < argc; i++) {
+		if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
+			return fputs(usage, stdout) < 0;
+		if (strcmp(argv[i], "--version") == 0)
+			return puts("clusterd-vault " PACKAGE_VERSION) < 0;
+	}
+	r = run_command(has_folder ? argv[2] : VAULT_CONF_DIR, argc - first, argv + first, &why);
+	if (r == 0)
+		return 0;
+	fprintf(stderr, "clusterd-vault: %s\n", buf_str(&why));
+	return r == -EINVAL ? VAULT_EXIT_USAGE : 1;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a vault was set up with: vault.json, which lies beside its key. */
+#ifndef VAULT_SETTINGS_H
+#define VAULT_SETTINGS_H
+
+#include <jansson.h>
+
+#include "peer/listen.h"
+
+enum { VAULT_DAYS_MAX = 36500, VAULT_CLUSTERS_MAX = 64, VAULT_NAME_MAX = 63 };
+
+/* The texts belong to the JSON, or to the command line. */
+struct vault_settings {
+	json_t *json;
+	const char *directory; /* NULL: it is not set up */
+	const char *address;   /* NULL: all */
+	uint32_t days;
+	uint16_t port;
+	/* Several keys may have one name, and then share their VMs. */
+	struct peer_partner clusters[VAULT_CLUSTERS_MAX];
+	size_t n_clusters;
+};
+
+/* -ENOENT: it is not set up. Free the settings also after a failure. */
+int vault_settings_read(const char *folder, struct vault_settings *settings, struct buf *why);
+int vault_settings_write(const char *folder, const struct vault_settings *settings,
+			 struct buf *why);
+void vault_settings_free(struct vault_settings *settings);
+
+/* For the caller to free. */
+char *vault_key_path(const char *folder);
+
+#endif
