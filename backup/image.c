@@ -273,6 +273,12 @@ uint8_t *backup_clusters_new(uint64_t size)
 	return mem_array(size / BACKUP_CLUSTER / 8 + 1, 1);
 }
 
+void backup_clusters_add(uint8_t *clusters, uint64_t offset, uint64_t bytes)
+{
+	for (uint64_t k = offset / BACKUP_CLUSTER; k * BACKUP_CLUSTER < offset + bytes; k++)
+		clusters[k / 8] |= (uint8_t)(1 << k % 8);
+}
+
 bool backup_clusters_has(const uint8_t *clusters, uint64_t index)
 {
 	return clusters[index / 8] & 1 << index % 8;
@@ -301,8 +307,8 @@ static int mark_extents(void *data, const char *context, uint64_t offset, uint32
 				     ? state & 1
 				     : state && state <= marking->depth;
 
-		for (uint64_t k = offset / BACKUP_CLUSTER; is_so && k * BACKUP_CLUSTER < end; k++)
-			marking->clusters[k / 8] |= (uint8_t)(1 << k % 8);
+		if (is_so)
+			backup_clusters_add(marking->clusters, offset, end - offset);
 		marking->reached = offset = end;
 	}
 	return 0;

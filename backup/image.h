@@ -49,6 +49,7 @@ int backup_image_fail(const struct backup_image *image, struct buf *why);
 
 /* A set of an image's clusters, with a bit for each; for the caller to free. */
 uint8_t *backup_clusters_new(uint64_t size);
+void backup_clusters_add(uint8_t *clusters, uint64_t offset, uint64_t bytes);
 bool backup_clusters_has(const uint8_t *clusters, uint64_t index);
 
 enum backup_extents {

@@ -224,6 +224,7 @@ static bool read_disk(json_t *json, struct backup_point *point)
 	disk->parent = mem_strdup(parent);
 	disk->source = harmless(source);
 	disk->top = harmless(top);
+	disk->stamp = (uint64_t)json_integer_value(json_object_get(json, "stamp"));
 	if (!next)
 		return true;
 	if (!point->path || json_unpack(next, "{ss}", "parent", &parent) < 0 ||
@@ -367,10 +368,10 @@ static json_t *disk_json(const struct backup_disk *disk)
 
 	if (next)
 		json_object_set_new(next, "parent", json_string(disk->next_parent));
-	return json_pack("{ss sI ss ss ss ss ss so*}", "target", disk->target, "size",
+	return json_pack("{ss sI ss ss ss ss ss sI so*}", "target", disk->target, "size",
 			 (json_int_t)disk->size, "format", disk->format, "parent", disk->parent,
 			 "kind", kinds[disk->kind], "source", disk->source, "top", disk->top,
-			 "next", next);
+			 "stamp", (json_int_t)disk->stamp, "next", next);
 }
 
 /* NULL: a text is not UTF-8. */

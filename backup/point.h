@@ -54,6 +54,7 @@ struct backup_disk {
 	char *parent; /* the point that it is built on; "" = none */
 	enum backup_kind kind;
 	char *source, *top; /* the VM's frozen image, and the one that the guest went on with */
+	uint64_t stamp; /* of the images of a VM at rest: it differs after a write; 0 = none */
 	/* The image that is about to replace this one (remove.h); NULL = none. */
 	char *next_parent;
 	struct backup_sum next_sum;

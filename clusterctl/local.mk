@@ -19,6 +19,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/restore.c \
 	%D%/backup/restore.h \
 	%D%/backup/restore_all.c \
+	%D%/backup/restore_device.c \
+	%D%/backup/restore_device.h \
 	%D%/backup/restore_files.c \
 	%D%/backup/restore_in_place.c \
 	%D%/backup/restore_settings.c \

@@ -38,6 +38,7 @@ static const struct limit limits[] = {
 	{ "DomRestore", "xml", WIRE_XML_MAX, 0, true },
 	{ "DomainNews", "live_xml", WIRE_XML_MAX, 0, true },
 	{ "AgentReply", "xml", WIRE_XML_MAX, 0, true },
+	{ "BackupOrder", "xml", WIRE_XML_MAX, 0, true },
 
 	{ "Append", "command", WIRE_COMMAND_MAX, 0, false },
 	{ "Entry", "command", WIRE_COMMAND_MAX, 0, false },

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agents/backup/frozen_disk.h"
 #include "agents/backup/work.h"
@@ -17,6 +18,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/device/tpm.h"
+#include "domain/metadata.h"
 #include "domain/xml_tree.h"
 #include "process/clock.h"
 
@@ -82,17 +84,40 @@ static int copy_tpm(struct drafting *drafting, const xmlNode *domain)
 	return 0;
 }
 
+static bool vm_is_at_rest(const Wire__BackupOrder *order)
+{
+	return *order->xml;
+}
+
+/* A VM at rest has only its own variables, and none before its first start. */
+static int copy_variables(struct drafting *drafting)
+{
+	const Wire__BackupOrder *order = drafting->work->order;
+	_cleanup_(freep) char *own =
+		vm_is_at_rest(order) ? domain_variables_path(order->xml, strlen(order->xml)) : NULL;
+	const char *path = own ? own : order->snapshot->variables;
+	_cleanup_(buf_free) struct buf variables = { 0 };
+	int r;
+
+	if (!*path || (own && access(own, F_OK) < 0 && errno == ENOENT))
+		return 0;
+	r = get_file(drafting, path, &variables);
+	return r < 0 ? r : put_file(drafting, BACKUP_NVRAM, &variables);
+}
+
 /* domain_blank() would also drop what a restored guest needs, its kernel's command line. */
 static int copy_small_files(struct drafting *drafting)
 {
-	const Wire__VmSnapshot *snapshot = drafting->work->order->snapshot;
-	_cleanup_(buf_free) struct buf xml = { 0 }, blank = { 0 }, variables = { 0 }, flaw = { 0 };
+	const Wire__BackupOrder *order = drafting->work->order;
+	const Wire__VmSnapshot *snapshot = order->snapshot;
+	_cleanup_(buf_free) struct buf xml = { 0 }, blank = { 0 }, flaw = { 0 };
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
-	int r = get_file(drafting, snapshot->definition, &xml);
+	int r = vm_is_at_rest(order) ? 0 : get_file(drafting, snapshot->definition, &xml);
 	xmlNode *domain;
 
 	if (r < 0)
 		return r;
+	buf_append_str(&xml, order->xml);
 	if (dom_read(buf_str(&xml), xml.len, SMALL_FILE_MAX, &doc, &flaw) < 0)
 		return backup_fail(&drafting->why, -EBADMSG, "%s is no definition of a VM",
 				   snapshot->definition);
@@ -104,11 +129,8 @@ static int copy_small_files(struct drafting *drafting)
 	}
 	dom_write(domain, &blank);
 	r = put_file(drafting, BACKUP_DEFINITION, &blank);
-	if (r == 0 && *snapshot->variables) {
-		r = get_file(drafting, snapshot->variables, &variables);
-		if (r == 0)
-			r = put_file(drafting, BACKUP_NVRAM, &variables);
-	}
+	if (r == 0)
+		r = copy_variables(drafting);
 	return r < 0 ? r : copy_tpm(drafting, domain);
 }
 
@@ -134,6 +156,31 @@ static const struct backup_disk *find_parent(struct drafting *drafting,
 	return NULL;
 }
 
+/*
+ * The job whose bitmap has the writes since the last point; 0: none has. Only a snapshot removes a
+ * bitmap that the cluster distrusts, so without one the cluster must name it.
+ */
+static uint64_t find_bitmap(const struct drafting *drafting)
+{
+	const Wire__BackupOrder *order = drafting->work->order;
+
+	if (order->last && order->last->job == drafting->last->job)
+		return order->last->bitmap ? order->last->bitmap : order->last->job;
+	return vm_is_at_rest(order) ? 0 : drafting->last->job;
+}
+
+/* As frozen_disk_changes(). */
+static uint8_t *find_changes(const struct drafting *drafting, const struct frozen_disk *frozen,
+			     const struct backup_disk *disk, const struct backup_disk *before)
+{
+	uint64_t job = find_bitmap(drafting);
+
+	if (disk->stamp && disk->stamp == before->stamp && disk->size == before->size &&
+	    strcmp(disk->format, before->format) == 0)
+		return backup_clusters_new(disk->size);
+	return job ? frozen_disk_changes(frozen, job, before, &drafting->work->alive) : NULL;
+}
+
 static int plan_disk(struct drafting *drafting, const Wire__SnapshotLayer *layer,
 		     struct disk_plan *plan)
 {
@@ -153,12 +200,12 @@ static int plan_disk(struct drafting *drafting, const Wire__SnapshotLayer *layer
 	disk->format = mem_strdup(plan->frozen.layers[0].format);
 	disk->source = mem_strdup(layer->below);
 	disk->top = mem_strdup(layer->top);
+	disk->stamp = vm_is_at_rest(work->order) ? frozen_disk_stamp(&plan->frozen) : 0;
 	before = find_parent(drafting, disk);
 	disk->parent = mem_strdup(before ? drafting->last->name : "");
 	/* The job of a peer says nothing about the bitmaps of this cluster. */
 	if (before && !*drafting->last->from)
-		plan->changed = frozen_disk_changes(&plan->frozen, drafting->last->job, before,
-						    &work->alive);
+		plan->changed = find_changes(drafting, &plan->frozen, disk, before);
 	disk->kind = !before ? BACKUP_FULL : plan->changed ? BACKUP_TRACKED : BACKUP_COMPARED;
 	if (disk->kind < drafting->draft->kind)
 		drafting->draft->kind = disk->kind;

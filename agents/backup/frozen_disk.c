@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "backup/qcow2.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "process/run.h"
 
@@ -116,7 +117,7 @@ static bool is_recording(const char *name, const char *bitmap)
 }
 
 static bool add_bitmap(const struct frozen_disk *disk, const struct backup_layer *layer,
-		       const char *bitmap, uint8_t *clusters,
+		       const char *bitmap, uint64_t size_before, uint8_t *clusters,
 		       const struct backup_progress *progress)
 {
 	_cleanup_(backup_image_freep) struct backup_image *image = NULL;
@@ -125,7 +126,7 @@ static bool add_bitmap(const struct frozen_disk *disk, const struct backup_layer
 
 	return name && strcmp(layer->format, "qcow2") == 0 && is_recording(name, bitmap) &&
 	       backup_image_open(name, layer->path, bitmap, &image, &why) == 0 &&
-	       image->size == disk->size &&
+	       image->size >= size_before && image->size <= disk->size &&
 	       backup_image_mark(image, BACKUP_EXTENTS_DIRTY, clusters, progress, &why) == 0;
 }
 
@@ -141,18 +142,41 @@ uint8_t *frozen_disk_changes(const struct frozen_disk *disk, uint64_t job,
 	_cleanup_(freep) char *bitmap = mem_printf("clusterd-%" PRIu64, job);
 	_cleanup_(freep) uint8_t *clusters = backup_clusters_new(disk->size);
 
-	if (before->size != disk->size)
+	if (before->size > disk->size)
 		return NULL;
+	/* A bitmap grows with its image, but the new part may show what nobody has written. */
+	if (before->size < disk->size)
+		backup_clusters_add(clusters, before->size, disk->size - before->size);
 	for (size_t i = 0; i < disk->n; i++) {
 		const struct backup_layer *layer = &disk->layers[i];
 
-		if (!add_bitmap(disk, layer, bitmap, clusters, progress))
+		if (!add_bitmap(disk, layer, bitmap, before->size, clusters, progress))
 			break;
 		if (strcmp(layer->path, before->top) == 0 ||
 		    strcmp(layer->path, before->source) == 0)
 			return steal_ptr(clusters);
 	}
 	return NULL;
+}
+
+uint64_t frozen_disk_stamp(const struct frozen_disk *disk)
+{
+	uint64_t digest = digest_start();
+
+	for (const struct stat *st = disk->seen; st < disk->seen + disk->n; st++) {
+		const uint64_t parts[] = { st->st_ino, (uint64_t)st->st_size,
+					   (uint64_t)st->st_mtim.tv_sec,
+					   (uint64_t)st->st_mtim.tv_nsec,
+					   (uint64_t)st->st_ctim.tv_sec,
+					   (uint64_t)st->st_ctim.tv_nsec };
+
+		if (!S_ISREG(st->st_mode))
+			return 0;
+		for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+			digest = digest_add_u64(digest, parts[i]);
+	}
+	/* Any reader of JSON keeps 53 bits. */
+	return digest_finish(digest) >> 11;
 }
 
 int frozen_disk_check(const struct frozen_disk *disk, struct buf *why)
@@ -164,6 +188,9 @@ int frozen_disk_check(const struct frozen_disk *disk, struct buf *why)
 
 		if (r < 0)
 			return r;
+		/* udev touches the node of a device, and may make it anew. */
+		if (S_ISBLK(then->st_mode) && now.st_rdev == then->st_rdev)
+			continue;
 		if (now.st_ino != then->st_ino || now.st_size != then->st_size ||
 		    now.st_mtim.tv_sec != then->st_mtim.tv_sec ||
 		    now.st_mtim.tv_nsec != then->st_mtim.tv_nsec)

@@ -16,6 +16,7 @@ enum {
 	LOOKS = 30, /* until the merge begins, the guest writes as much as in the last ones */
 	SPARE_PERCENT = 5, /* of the volume, as the merge wants it */
 	FLOOR_MAX = 1 << 30,
+	DEVICE_MARGIN = 4, /* no spare room covers what the guest writes during that merge */
 };
 
 struct top {
@@ -33,6 +34,12 @@ static uint64_t least(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
+/* A device has all its room, so only the volume of its top can run out. */
+static const char *image_on_volume(const Wire__SnapshotLayer *layer)
+{
+	return layer->device ? layer->top : layer->below;
+}
+
 static void look_at_top(const Wire__SnapshotLayer *layer, struct top *top)
 {
 	struct layer_room room;
@@ -40,7 +47,7 @@ static void look_at_top(const Wire__SnapshotLayer *layer, struct top *top)
 	uint64_t before;
 
 	top->is_known = layer_file_room(layer->top, &room) == 0 && stat(layer->top, &st) == 0 &&
-			layer_file_room(layer->below, &top->below) == 0;
+			layer_file_room(image_on_volume(layer), &top->below) == 0;
 	if (!top->is_known)
 		return;
 	top->volume = st.st_dev;
@@ -48,9 +55,13 @@ static void look_at_top(const Wire__SnapshotLayer *layer, struct top *top)
 	top->used[top->looks++ % LOOKS] = room.used;
 	top->writes = room.used - least(before, room.used);
 	top->grows = room.used + top->writes;
-	if (strcmp(layer->format, "raw") == 0)
+	if (layer->device) {
+		top->grows = 0;
+		top->writes *= DEVICE_MARGIN;
+	} else if (strcmp(layer->format, "raw") == 0) {
 		top->grows = least(top->grows,
 				   top->below.length - least(top->below.used, top->below.length));
+	}
 }
 
 /* The bytes that must be free on the volume of that one. */
@@ -83,7 +94,7 @@ void merge_room_watch(struct backup_work *work)
 			snprintf(work->board->room_text, sizeof(work->board->room_text),
 				 "the volume of %.500s has %s left, and merging what the guest "
 				 "writes during the backup needs %s: free some space there",
-				 snapshot->layers[i]->below,
+				 image_on_volume(snapshot->layers[i]),
 				 text_format_bytes(left, tops[i].below.free),
 				 text_format_bytes(need, needed));
 			return;

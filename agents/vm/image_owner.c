@@ -74,6 +74,10 @@ static bool is_shared_file(const Wire__Disk *disk, const char *const *shared, si
 	/* libvirt makes them at the first start, for QEMU's user, wherever they lie. */
 	if (strcmp(disk->target, DOMAIN_VARIABLES_TARGET) == 0 && stat(disk->source, &st) < 0)
 		return errno == ENOENT;
+	/* libvirt would not label a device below an image that it is to leave alone. */
+	for (size_t i = 0; i < disk->n_chain; i++)
+		if (stat(disk->chain[i], &st) == 0 && S_ISBLK(st.st_mode))
+			return false;
 	return !disk->readonly && !disk->cdrom && strcmp(disk->kind, "file") == 0 &&
 	       stat(disk->source, &st) == 0 && S_ISREG(st.st_mode) &&
 	       !local_disk_is(disk->source, shared, n);

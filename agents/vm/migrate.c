@@ -14,6 +14,7 @@
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/handover.h"
 #include "migrate/libvirt/migrate.h"
+#include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/saved_memory.h"
 #include "migrate/libvirt/write_lock.h"
@@ -314,6 +315,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 	};
 
 	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &method, ret) ||
+	    !other_backup_spares(conn, move.uuid, ask->ends_backup, ret) ||
 	    !vm_look_ahead(request, conn, &ahead, ret) ||
 	    (ask->carry && !vm_carry_begin(request, conn, ret)))
 		return false;
@@ -625,7 +627,8 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 
 	if (!conn || !check_active(request, link, conn, look_how_it_stands(request, link)))
 		return;
-	if (ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) {
+	if ((ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) ||
+	    !other_backup_spares(conn, guest->uuid, ask->ends_backup, &outcome)) {
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}

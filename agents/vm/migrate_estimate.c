@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/dirty_rate.h"
+#include "migrate/libvirt/other_backup.h"
 #include "wire/limits.h"
 
 enum {
@@ -192,7 +193,8 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 	if (!vm_may_leave(request, conn,
 			  &(struct migration_method){ true, ask->shared_paths, ask->n_shared_paths,
 						      ask->carry != NULL },
-			  &outcome)) {
+			  &outcome) ||
+	    !other_backup_spares(conn, request->guest->uuid, false, &outcome)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED, outcome.text, NULL);
 		return;
 	}

@@ -228,6 +228,7 @@ void restore_close(struct restore *restore)
 		free(file->copy.file);
 		free(file->path);
 	}
+	new_disks_free(&restore->devices);
 	free(restore->definition);
 	json_decref(restore->settings);
 	buf_free(&restore->tpm);

@@ -9,6 +9,7 @@
 
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/vm/import.h"
+#include "clusterctl/vm/new_disk.h"
 
 /* A disk of the point, or its variables of UEFI. */
 struct restore_file {
@@ -25,6 +26,7 @@ struct restore {
 	json_t *settings;		/* an object of texts */
 	struct restore_file files[IMPORT_COPIES_MAX];
 	size_t disks_n, files_n;	/* the disks come first */
+	struct new_disks devices;	/* for those that go to an lvm volume */
 	struct buf tpm;			/* its state; empty: the point has none */
 	bool keeps_genid;		/* the guest does not go back in time */
 	bool is_damaged;		/* the point was found to be; an older one may be good */
@@ -45,10 +47,12 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error);
 
 /*
  * Chooses the path of a file: on --volume, or else on the volume of `beside`, or else on the only
- * one. Its name begins with stem.
+ * one. Its name begins with stem. A disk on an lvm volume is raw, whatever its format was.
  */
 bool restore_place(struct restore *restore, struct restore_file *file, const char *beside,
 		   const char *stem, struct ctl_error *ret_error);
+/* The same for variables of UEFI that the first start makes; for free(). NULL with an error. */
+char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret_error);
 /* Checks the sums, makes all files that have a path or none, and lets go of the store. */
 bool restore_make_files(struct restore *restore, struct ctl_error *ret_error);
 /* Removes the files again if the cluster has refused them, or else says that they stay. */

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/restore_device.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
@@ -34,13 +35,10 @@ static const json_t *volume_asked_for(const struct import *import, const char *n
 	json_array_foreach(import->volumes, i, volume) {
 		if (!field_is(volume, "name", name))
 			continue;
-		if (volume_takes_files(volume))
+		if (!field_true(volume, "for_backups"))
 			return volume;
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "the volume %s %s", name,
-					    volume_disk_is_for(volume)
-						    ? "has no files, which a restore is made of: "
-						      "choose another, and use vm disk move then"
-						    : "is for backups, and holds no VMs");
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "the volume %s is for backups, and holds no VMs", name);
 		return NULL;
 	}
 	*ret_error = ctl_error_no_such(name, "there is no volume '%s'", name);
@@ -51,26 +49,28 @@ static const json_t *volume_by_default(const struct import *import, const char *
 				       const char *beside, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf names = { 0 };
-	const json_t *volume, *last = NULL;
-	size_t i, n = 0;
+	const json_t *volume, *last = NULL, *with_files = NULL;
+	size_t i, n = 0, n_with_files = 0;
 
 	json_array_foreach(import->volumes, i, volume) {
 		const char *target = field_text(volume, "target");
 
-		if (!volume_takes_files(volume))
+		if (field_true(volume, "for_backups"))
 			continue;
 		if (*target && domain_path_on_volume(beside, &target, 1, NULL))
 			return volume;
 		buf_printf(&names, "%s%s", n++ ? ", " : "", field_text(volume, "name"));
 		last = volume;
+		with_files = volume_takes_files(volume) ? volume : with_files;
+		n_with_files += volume_takes_files(volume);
 	}
-	if (n == 1)
-		return last;
+	if (n == 1 || n_with_files == 1)
+		return n == 1 ? last : with_files;
 	*ret_error = n ? ctl_error_make(EXIT_USAGE, "invalid",
-					"%s was on no volume that takes files here: say with "
+					"%s was on no volume of this cluster: say with "
 					"--volume where the disks go to: %s", what, buf_str(&names))
 		       : ctl_error_make(EXIT_FAILED, "not-ready",
-					"the cluster has no volume with files that the disks could "
+					"the cluster has no volume that the disks could "
 					"go to: clusterctl volume add adds one");
 	return NULL;
 }
@@ -85,6 +85,36 @@ static void import_aim(struct import *import, const char *volume)
 	import->joins = lstat(directory, &st) == 0;
 }
 
+/* The variables of UEFI cannot follow a disk to an lvm volume. */
+static const json_t *volume_for_variables(const struct import *import, struct ctl_error *ret_error)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(import->volumes, i, volume)
+		if (volume_takes_files(volume))
+			return volume;
+	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+				    "UEFI keeps its variables in a file, and no volume has files: "
+				    "add one that does (dir:, nfs: or a LUN with GFS2)");
+	return NULL;
+}
+
+char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret_error)
+{
+	struct import *import = &restore->import;
+	const json_t *volume = import->volume ? NULL : volume_for_variables(import, ret_error);
+	_cleanup_(freep) char *file = NULL;
+
+	if (import->volume) {
+		file = import_free_file(import, "nvram", "raw");
+		return import_place(import, file);
+	}
+	/* The VM has no directory there. */
+	return volume ? new_disks_free_place(&restore->devices, import->volumes, "nvram", "raw")
+		      : NULL;
+}
+
 bool restore_place(struct restore *restore, struct restore_file *file, const char *beside,
 		   const char *stem, struct ctl_error *ret_error)
 {
@@ -94,6 +124,8 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 				    : volume_by_default(import, file->copy.what, beside, ret_error);
 	char size[TEXT_QUANTITY_SIZE];
 
+	if (volume_disk_is_for(volume) && file == restore_variables(restore))
+		volume = volume_for_variables(import, ret_error);
 	if (!volume)
 		return false;
 	if (!new_disk_volume_is_mounted(volume)) {
@@ -103,6 +135,8 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 					    field_text(volume, "name"));
 		return false;
 	}
+	if (volume_disk_is_for(volume))
+		return restore_device_place(restore, file, volume, stem, ret_error);
 	file->volume = field_text(volume, "target");
 	import_aim(import, file->volume);
 	file->copy.file = import_free_file(import, stem, file->copy.format);
@@ -139,10 +173,12 @@ static bool fill_volume(struct restore *restore, const char *volume, struct ctl_
 
 static void remove_landed(struct restore *restore)
 {
+	restore_devices_undo(restore);
 	for (size_t i = 0; i < restore->files_n; i++) {
 		struct restore_file *file = &restore->files[i];
 		_cleanup_(freep) char *directory = NULL;
 
+		file->has_landed &= !file->copy.is_device;
 		if (!file->has_landed)
 			continue;
 		directory = mem_printf("%s/%s", file->volume, restore->import.name);
@@ -156,7 +192,7 @@ bool restore_make_files(struct restore *restore, struct ctl_error *ret_error)
 {
 	struct ctl *ctl = restore->import.ctl;
 
-	if (!restore_check_sums(restore, ret_error))
+	if (!restore_check_sums(restore, ret_error) || !restore_devices_fill(restore, ret_error))
 		return false;
 	for (size_t i = 0; i < restore->files_n; i++) {
 		const struct restore_file *file = &restore->files[i];

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_tpm.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/json_field.h"
@@ -18,6 +19,7 @@
 #include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/identity.h"
+#include "clusterctl/vm/lvm_disk.h"
 #include "domain/clone.h"
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
@@ -163,8 +165,8 @@ static bool replace_disk(struct in_place *place, struct foreign *foreign, struct
 		return false;
 	if (!disk)
 		return true;
-	domain_import_suit_copy(foreign, target, format, &said);
-	domain_import_move_disk(foreign, target, file->path, format);
+	domain_import_suit_copy(foreign, target, file->copy.format, &said);
+	domain_import_move_disk(foreign, target, file->path, file->copy.format);
 	import_say_lines(&said);
 	return true;
 }
@@ -219,6 +221,7 @@ static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
 		return refuse_edit(why, ret_error);
 	for (size_t i = 0; i < restore->disks_n; i++)
 		settle_disk(place, hardware, &restore->files[i]);
+	restore_devices_define(restore, hardware);
 	domain_clone_renew_genid(hardware, genid);
 	buf_reset(&text);
 	domain_edit_write(hardware, &text);
@@ -258,11 +261,12 @@ static bool send_edit(const struct in_place *place, bool is_plan, json_t **ret_v
 {
 	const struct import *import = &place->restore->import;
 	json_t *digest = json_object_get(json_object_get(place->vm, "essence"), "digest");
+	_cleanup_(freep) char *trial = is_plan ? restore_devices_leave_out(place->restore) : NULL;
 
 	return ctl_change(import->ctl,
 			  json_pack("{s:s,s:s,s:s,s:O*,s:o*}", "do", "vm-edit", "name",
-				    import->name, "xml", import->xml, "digest", digest, "plan",
-				    is_plan ? json_true() : NULL),
+				    import->name, "xml", trial ? trial : import->xml, "digest",
+				    digest, "plan", is_plan ? json_true() : NULL),
 			  ret_verdict, ret_error);
 }
 
@@ -285,6 +289,8 @@ static int in_place_conclude(const struct in_place *place, json_t *verdict, json
 	const struct import *import = &place->restore->import;
 	const struct change change = { .name = import->name, .done = "%s is restored, and is off" };
 	_cleanup_(freep) char *old = show_texts(place->old_files);
+	const json_t *path, *lvm = NULL;
+	size_t i;
 	int exit;
 
 	json_object_update_new(verdict, restore_answer(place->restore));
@@ -293,6 +299,13 @@ static int in_place_conclude(const struct in_place *place, json_t *verdict, json
 	exit = change_finish(import->ctl, verdict, &change);
 	if (*old)
 		ctl_say("Its old files stay until you delete them: %s", old);
+	json_array_foreach(place->old_files, i, path) {
+		const char *name = volume_disk_name(import->volumes, json_string_value(path), &lvm);
+
+		if (name)
+			ctl_say("clusterctl volume set %s drop=%s deletes that disk",
+				field_text(lvm, "name"), name);
+	}
 	return exit;
 }
 

@@ -18,7 +18,7 @@ static bool is_of_backups(const char *key)
 static bool is_of_original(const char *key, const char *value)
 {
 	static const char *const keys[] = { "tags", "apart", "spread", "together", "near",
-					    "managed" };
+					    "managed", "template" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (strcmp(key, keys[i]) == 0)

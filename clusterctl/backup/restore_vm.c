@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
 #include "clusterctl/client/json_field.h"
@@ -130,9 +131,8 @@ static bool take_variables(struct restore *restore, struct foreign *foreign, cha
 			   struct ctl_error *ret_error)
 {
 	struct restore_file *file = restore_variables(restore);
-	_cleanup_(freep) char *loader = mem_strdup(domain_import_loader(foreign)), *name = NULL;
+	_cleanup_(freep) char *loader = mem_strdup(domain_import_loader(foreign));
 	bool has_loader = !*loader || access(loader, R_OK) == 0;
-	struct import *import = &restore->import;
 
 	if (!domain_has_variables(restore->definition, strlen(restore->definition)))
 		return true;
@@ -143,8 +143,9 @@ static bool take_variables(struct restore *restore, struct foreign *foreign, cha
 	} else {
 		ctl_say("- the point has no variables for its UEFI firmware: if it does not find "
 			"its system, choose the boot loader once in the firmware's menu");
-		name = import_free_file(import, "nvram", "raw");
-		*ret_path = import_place(import, name);
+		*ret_path = restore_place_new_variables(restore, ret_error);
+		if (!*ret_path)
+			return false;
 	}
 	domain_import_move_nvram(foreign, *ret_path, has_loader);
 	import_say_firmware(has_loader ? "" : loader, true);
@@ -211,6 +212,7 @@ static bool renew_identity(struct restore *restore, const Wire__Essence *essence
 		if (*essence->disks[i]->cache && restore_disk(restore, essence->disks[i]->target))
 			domain_clone_set_cache(hardware, essence->disks[i]->target,
 					       essence->disks[i]->cache);
+	restore_devices_define(restore, hardware);
 	domain_edit_write(hardware, &text);
 	free(import->xml);
 	import->xml = buf_steal_str(&text);
@@ -279,7 +281,8 @@ void restore_say_lost_tpm(const struct restore *restore)
 		ctl_say("- the point has no state of its TPM: have the recovery key at hand");
 }
 
-static int add_restored(struct restore *restore, json_t *more, const json_t *changes)
+static int add_restored(struct restore *restore, const char *trial, json_t *more,
+			const json_t *changes)
 {
 	struct import *import = &restore->import;
 	_cleanup_(json_decrefp) json_t *answer = restore_answer(restore);
@@ -295,7 +298,8 @@ static int add_restored(struct restore *restore, json_t *more, const json_t *cha
 		return ctl_fail(import->ctl, &error);
 	}
 	ctl_keep_json(&document);
-	exit = definition_add_with(import->ctl, import->call, import->xml, more, &added);
+	exit = definition_add_with(import->ctl, import->call, is_plan ? trial : import->xml, more,
+				   &added);
 	ctl_keep_json(restore->kept_answer);
 	if (added) {
 		json_object_set_new(answer, "not_set",
@@ -321,6 +325,7 @@ int restore_as_vm(struct restore *restore)
 {
 	_cleanup_(json_decrefp) json_t *more = NULL, *changes = NULL;
 	struct import *import = &restore->import;
+	_cleanup_(freep) char *trial = NULL;
 	struct ctl_error error = { 0 };
 
 	if (!restore_define_vm(restore, &error))
@@ -333,7 +338,8 @@ int restore_as_vm(struct restore *restore)
 	/* ha decides which definitions the cluster takes. */
 	more = json_pack("{s:s,s:b,s:b}", "wanted", "stopped", "keep_names", false, "ha",
 			 !field_is(restore->settings, "ha", "no"));
-	if (!definition_try_with(import->ctl, import->call, import->xml, more, &error))
+	trial = restore_devices_leave_out(restore);
+	if (!definition_try_with(import->ctl, import->call, trial, more, &error))
 		return ctl_fail(import->ctl, &error);
-	return add_restored(restore, more, changes);
+	return add_restored(restore, trial, more, changes);
 }

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/restore_device.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/client/json_message.h"
 #include "clusterctl/report/change.h"
@@ -93,16 +94,18 @@ static bool old_cluster_has_ended(const struct restore *restore, const json_t *v
 
 /* ---- giving it the point ---- */
 
-static bool send_definition(const struct import *import, const json_t *vm, bool is_plan,
+static bool send_definition(const struct restore *restore, const json_t *vm, bool is_plan,
 			    struct ctl_error *ret_error)
 {
+	_cleanup_(freep) char *trial = is_plan ? restore_devices_leave_out(restore) : NULL;
+	const struct import *import = &restore->import;
 	json_t *digest = json_object_get(json_object_get(vm, "essence"), "digest");
 	_cleanup_(json_decrefp) json_t *verdict = NULL;
 
 	return ctl_change(import->ctl,
 			  json_pack("{s:s,s:s,s:s,s:O*,s:o*}", "do", "vm-edit", "name",
-				    import->name, "xml", import->xml, "digest", digest, "plan",
-				    is_plan ? json_true() : NULL),
+				    import->name, "xml", trial ? trial : import->xml, "digest",
+				    digest, "plan", is_plan ? json_true() : NULL),
 			  &verdict, ret_error);
 }
 
@@ -128,7 +131,7 @@ static int give_point(struct restore *restore, const json_t *vm)
 		restore_give_up(restore, EXIT_FAILED);
 		return ctl_fail(import->ctl, &error);
 	}
-	if (!send_definition(import, vm, false, &error)) {
+	if (!send_definition(restore, vm, false, &error)) {
 		exit = ctl_fail(import->ctl, &error);
 		restore_give_up(restore, exit);
 		return exit;
@@ -155,7 +158,8 @@ int restore_waiting_vm(struct restore *restore)
 	json_array_remove(import->vms, position);
 	import->name = restore->found.name;
 	if (!disks_are_lost(vm, &error) || !old_cluster_has_ended(restore, vm, &error) ||
-	    !restore_make_definition(restore, &error) || !send_definition(import, vm, true, &error))
+	    !restore_make_definition(restore, &error) ||
+	    !send_definition(restore, vm, true, &error))
 		return ctl_fail(import->ctl, &error);
 	restore_say_lost_tpm(restore);
 	if (!cli_has(import->call, "plan"))

@@ -146,8 +146,9 @@ static void growth_reserve(const struct growth *growth, bool is_done)
 			text_format_bytes(room, growth->now.free));
 	if (!image_size_is_reserved(&growth->now) || growth->bytes == growth->now.bytes)
 		return;
-	if (is_done && strcmp(growth->format, "raw") == 0)
-		r = image_size_reserve(growth->path, growth->now.bytes, growth->bytes);
+	if (is_done)
+		r = image_size_reserve(growth->path, growth->format, growth->now.bytes,
+				       growth->bytes);
 	if (r < 0)
 		ctl_say("Warning: the new part of %s takes its room only as the guest fills it%s%s",
 			growth->path, r == -EOPNOTSUPP ? "" : ": ",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vm disk move. The cluster makes and deletes image files; the disks of lvm volumes are asked for
- * and given back here, as vm disk add and vm remove do.
+ * vm disk move and track. The cluster makes and deletes image files; the disks of lvm volumes are
+ * asked for and given back here, as vm disk add and vm remove do.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -23,6 +23,7 @@ enum { MIB = 1 << 20, EXTENT = 4 * MIB };
 
 struct disk_move {
 	const char *vm, *target;
+	const char *to, *format;	/* NULL: the volume where it is; the format that it has */
 	json_t *record, *volumes;
 	const json_t *disk, *volume;	/* NULL: the daemon refuses the name */
 	struct image_size size;		/* 0: this machine cannot tell */
@@ -84,9 +85,8 @@ static json_t *disk_move_request(const struct cli_call *call, const struct disk_
 {
 	const struct new_disk *device = move->device.n ? &move->device.disks[0] : NULL;
 	json_t *request = json_pack("{s:s,s:s,s:s,s:s,s:s*,s:s*,s:b}", "do", "vm-disk-move", "name",
-				    move->vm, "target", move->target, "volume", cli_word(call, 2),
-				    "format", cli_value(call, "format"), "rate",
-				    cli_value(call, "rate"), "check", check);
+				    move->vm, "target", move->target, "volume", move->to, "format",
+				    move->format, "rate", cli_value(call, "rate"), "check", check);
 	_cleanup_(freep) char *name =
 		mem_printf("%s/%s", move->vm, device ? device->file : move->target);
 
@@ -137,22 +137,8 @@ static bool place_device(struct disk_move *move, struct ctl_error *ret_error)
 	return true;
 }
 
-static bool disk_move_prepare(struct ctl *ctl, const struct cli_call *call, struct disk_move *move,
-			      struct ctl_error *ret_error)
-{
-	if (!fetch_moving_vm(ctl, move->vm, &move->record, ret_error) ||
-	    !ctl_ask_list(ctl, ctl_request("volumes"), &move->volumes, ret_error))
-		return false;
-	move->vm = field_text(move->record, "name");
-	move->disk = find_moving_disk(move->record, move->target);
-	move->volume = find_by(move->volumes, "name", cli_word(call, 2));
-	if (!disk_move_check(ctl, call, move, ret_error))
-		return false;
-	measure_moving_disk(move);
-	return !volume_disk_is_for(move->volume) || place_device(move, ret_error);
-}
-
-static bool is_on_any_volume(const struct disk_move *move)
+/* NULL: the disk lies on none. */
+static const json_t *find_present_volume(const struct disk_move *move)
 {
 	const json_t *volume;
 	size_t i;
@@ -161,9 +147,49 @@ static bool is_on_any_volume(const struct disk_move *move)
 		const char *target = field_text(volume, "target");
 
 		if (domain_path_on_volume(field_text(move->disk, "source"), &target, 1, NULL))
-			return true;
+			return volume;
 	}
-	return false;
+	return NULL;
+}
+
+static bool stay_on_volume(struct disk_move *move, struct ctl_error *ret_error)
+{
+	const json_t *volume = find_present_volume(move);
+
+	if (!move->disk)
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+					    "%s has no disk '%s': clusterctl vm disk list %s shows "
+					    "them", move->vm, move->target, move->vm);
+	else if (field_is(move->disk, "format", "qcow2"))
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
+					    "disk %s of %s is a qcow2 image, and so it is tracked "
+					    "already", move->target, move->vm);
+	else if (!volume || volume_disk_is_for(volume))
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "only an image file on a volume can be tracked, and %s "
+					    "is none: clusterctl vm disk move %s %s VOLUME "
+					    "--format qcow2", field_text(move->disk, "source"),
+					    move->vm, move->target);
+	else
+		move->to = field_text(volume, "name");
+	return move->to;
+}
+
+static bool disk_move_prepare(struct ctl *ctl, const struct cli_call *call, struct disk_move *move,
+			      struct ctl_error *ret_error)
+{
+	if (!fetch_moving_vm(ctl, move->vm, &move->record, ret_error) ||
+	    !ctl_ask_list(ctl, ctl_request("volumes"), &move->volumes, ret_error))
+		return false;
+	move->vm = field_text(move->record, "name");
+	move->disk = find_moving_disk(move->record, move->target);
+	if (!move->to && !stay_on_volume(move, ret_error))
+		return false;
+	move->volume = find_by(move->volumes, "name", move->to);
+	if (!disk_move_check(ctl, call, move, ret_error))
+		return false;
+	measure_moving_disk(move);
+	return !volume_disk_is_for(move->volume) || place_device(move, ret_error);
 }
 
 static void add_move_warnings(const struct disk_move *move, json_t *verdict)
@@ -177,7 +203,7 @@ static void add_move_warnings(const struct disk_move *move, json_t *verdict)
 				      json_sprintf("%s cannot run on %s afterwards, where volume "
 						   "%s is missing", move->vm, missing,
 						   field_text(move->volume, "name")));
-	if (!is_on_any_volume(move))
+	if (!find_present_volume(move))
 		json_array_append_new(warnings,
 				      json_sprintf("%s lies on no volume, and is not deleted",
 						   field_text(move->disk, "source")));
@@ -242,11 +268,14 @@ static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, in
 	json_decref(vm);
 }
 
-int cmd_vm_disk_move(struct ctl *ctl, const struct cli_call *call)
+static int disk_move_run(struct ctl *ctl, const struct cli_call *call, const char *to,
+			 const char *format)
 {
 	_cleanup_(disk_move_free) struct disk_move move = { .vm = cli_word(call, 0),
-							    .target = cli_word(call, 1) };
-	struct change change = { .name = move.vm, .done = "the disk of %s is moved" };
+							    .target = cli_word(call, 1),
+							    .to = to, .format = format };
+	struct change change = { .name = move.vm, .done = to ? "the disk of %s is moved"
+							     : "the disk of %s is tracked" };
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 	int exit;
@@ -273,4 +302,14 @@ int cmd_vm_disk_move(struct ctl *ctl, const struct cli_call *call)
 	exit = change_finish(ctl, verdict, &change);
 	disk_move_clean_up(ctl, &move, exit);
 	return exit;
+}
+
+int cmd_vm_disk_move(struct ctl *ctl, const struct cli_call *call)
+{
+	return disk_move_run(ctl, call, cli_word(call, 2), cli_value(call, "format"));
+}
+
+int cmd_vm_disk_track(struct ctl *ctl, const struct cli_call *call)
+{
+	return disk_move_run(ctl, call, NULL, "qcow2");
 }

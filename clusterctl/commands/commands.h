@@ -21,7 +21,7 @@ command_fn cmd_node_list, cmd_node_show, cmd_node_set, cmd_node_add, cmd_node_re
 command_fn cmd_vm_list, cmd_vm_show, cmd_vm_dumpxml;
 command_fn cmd_vm_add, cmd_vm_import, cmd_vm_edit, cmd_vm_remove, cmd_vm_set, cmd_vm_rename;
 command_fn cmd_vm_snapshot_list, cmd_vm_snapshot_add, cmd_vm_snapshot_revert;
-command_fn cmd_vm_snapshot_remove, cmd_vm_disk_move;
+command_fn cmd_vm_snapshot_remove, cmd_vm_disk_move, cmd_vm_disk_track;
 command_fn cmd_vm_clone;
 command_fn cmd_vm_backup_now, cmd_vm_backup_cancel;
 command_fn cmd_vm_backup_list, cmd_vm_backup_restore, cmd_vm_backup_remove;

@@ -393,7 +393,7 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "size", "SIZE", "create the file, like 20G", CLI_SIZE },
 			{ "format", "raw|qcow2", "format of the file (default: as its name says, "
-						 "else raw)" },
+						 "else raw; for VOLUME:SIZE qcow2)" },
 			{ "target", "TARGET", "name in the guest, like vdb (default: the next "
 					      "one)" },
 			{ "readonly", NULL, "the guest may not write to it" },
@@ -436,6 +436,21 @@ static const struct cli_command commands[] = {
 			"disk stays where it was.",
 		.example = "  clusterctl vm disk move web1 vda data2\n"
 			   "  clusterctl vm disk move web1 vda data1 --format qcow2 --rate 100M",
+	},
+	{
+		.words = "vm disk track",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_DISK, CLI_ONE } },
+		.options = {
+			{ "rate", "BYTES", "copy at most so much a second, like 100M" },
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_disk_track,
+		.brief = "let backups read only the changes of a raw disk",
+		.help = "Converts a disk to qcow2, which notes what the guest writes between two "
+			"backups. It is a vm disk move within the disk's volume, so the VM may "
+			"run, and the volume needs room for a second copy meanwhile.",
+		.example = "  clusterctl vm disk track web1 vda",
 	},
 	{
 		.words = "vm disk set",

@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/client/json_field.h"
 
 enum { QCOW2_SIZE_AT = 24 };	/* QEMU's docs/interop/qcow2 */
 
@@ -62,17 +63,52 @@ bool image_size_is_reserved(const struct image_size *size)
 	return size->used >= size->bytes;
 }
 
-int image_size_reserve(const char *path, uint64_t from, uint64_t to)
+/* A qcow2 image grows at its end, by the guest's data and by 10 bytes for each 64 KiB of them. */
+static int reserve_for_qcow2(int fd, uint64_t bytes)
+{
+	enum { DATA_PER_TABLE_BYTE = 4096, TABLES_MIN = 1 << 20 };
+
+	return fallocate(fd, FALLOC_FL_KEEP_SIZE, 0,
+			 (off_t)(bytes + bytes / DATA_PER_TABLE_BYTE + TABLES_MIN));
+}
+
+int image_size_reserve(const char *path, const char *format, uint64_t from, uint64_t to)
 {
 	int fd = open(path, O_WRONLY | O_CLOEXEC), r = 0;
 
 	if (fd < 0)
 		return -errno;
 	/* Not posix_fallocate(): where the file system cannot, that writes beside the guest. */
-	if (fallocate(fd, 0, (off_t)from, (off_t)(to - from)) < 0)
+	if ((strcmp(format, "qcow2") == 0 ? reserve_for_qcow2(fd, to)
+					  : fallocate(fd, 0, (off_t)from, (off_t)(to - from))) < 0)
 		r = -errno;
 	close(fd);
 	return r;
+}
+
+/* QEMU resizes no image with a bitmap that a crash has broken. Those of backups are ours. */
+static void drop_broken_bitmaps(const char *path)
+{
+	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
+	json_auto_t *info = NULL;
+	json_t *bitmaps = NULL, *bitmap;
+	size_t i;
+
+	argv_add_all(&tool.words, "qemu-img", "info", "--output=json", "-f", "qcow2", path, NULL);
+	if (subprocess_run(&tool) == 0)
+		info = json_loads(buf_str(&tool.out), 0, NULL);
+	json_unpack(info, "{s{s{so}}}", "format-specific", "data", "bitmaps", &bitmaps);
+	json_array_foreach(bitmaps, i, bitmap) {
+		_cleanup_(subprocess_free) struct subprocess removal = { 0 };
+		const char *name = field_text(bitmap, "name");
+
+		if (strncmp(name, "clusterd-", strlen("clusterd-")) != 0 ||
+		    !field_lists(json_object_get(bitmap, "flags"), "in-use"))
+			continue;
+		argv_add_all(&removal.words, "qemu-img", "bitmap", "--remove", "-f", "qcow2", path,
+			     name, NULL);
+		subprocess_run(&removal);
+	}
 }
 
 int image_size_grow(const char *path, const char *format, uint64_t bytes, char **ret_why)
@@ -80,6 +116,8 @@ int image_size_grow(const char *path, const char *format, uint64_t bytes, char *
 	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
 	int r;
 
+	if (strcmp(format, "qcow2") == 0)
+		drop_broken_bitmaps(path);
 	argv_add_all(&tool.words, "qemu-img", "resize", "-q", "-f", format, path, NULL);
 	argv_addf(&tool.words, "%" PRIu64, bytes);
 	r = subprocess_run(&tool);

@@ -9,6 +9,7 @@
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/staging.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
@@ -140,6 +141,7 @@ bool import_choose_volume(struct import *import, const char *name, struct ctl_er
 			if (!volume_takes_disks(volume, ret_error))
 				return false;
 			import->volume = field_text(volume, "target");
+			import->disk_format = new_disk_format(volume);
 			has_files = !volume_disk_is_for(volume);
 		}
 	if (import->volume && !has_files)
@@ -479,6 +481,8 @@ bool import_convert_image(const struct import *import, const struct import_copy 
 	int r;
 
 	argv_add_all(&tool.words, "qemu-img", "convert", "-p", "-O", copy->format, NULL);
+	if (copy->is_device)
+		argv_add_all(&tool.words, "-n", "-t", "none", NULL);
 	image_add_words(&copy->image, &tool.words);
 	argv_addf(&tool.words, "%s/%s", directory, copy->file);
 	r = subprocess_run(&tool);

@@ -32,6 +32,7 @@ struct import_copy {
 	char *what;	    /* sda */
 	char *file;         /* its name there: "sda.raw" */
 	char *overlay;      /* a qcow2 image that stands for it while virt-v2v reads it; NULL */
+	bool is_device;     /* it is there already, and is written over */
 };
 
 struct import {
@@ -42,6 +43,7 @@ struct import {
 	struct import_target home;
 	const char *name;   /* of the VM */
 	const char *volume; /* the path of the one that gets the copies; NULL: none was chosen */
+	const char *disk_format; /* the default of a volume that import_choose_volume() chose */
 	struct import_copy copies[IMPORT_COPIES_MAX];
 	size_t copies_n;
 	bool has_place; /* some file of it is to be in a directory of its own on the volume */

@@ -135,6 +135,11 @@ static bool copy_disk(struct import *import, const struct foreign *foreign,
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 
+	/* A disk that is encrypted or shared can only be raw. */
+	if (!format && import->disk_format && strcmp(import->disk_format, "qcow2") == 0 &&
+	    domain_import_check_copy(foreign, disk->target, "qcow2", &why) == 0)
+		format = "qcow2";
+	buf_reset(&why);
 	if (domain_import_check_copy(foreign, disk->target, format, &why) == 0)
 		return import_add_copy(import, disk->target, disk->path,
 				       *disk->format ? disk->format : NULL, format, ret_error);

@@ -89,8 +89,7 @@ static bool read_told(struct import *import, const struct import_told *told,
 		template_target(spec, i, target);
 		if (import->bring)
 			import_add_brought(import, target, told->disks[i].path);
-		else if (!import_add_part(import, target, &told->disks[i], format ? format : "raw",
-					  ret_error))
+		else if (!import_add_part(import, target, &told->disks[i], format, ret_error))
 			return false;
 	}
 	spec->disks_n = described->disks_n;
@@ -116,8 +115,7 @@ static bool read_images(struct import *import, struct vm_template *spec, const c
 			return false;
 		}
 		template_target(spec, n, target);
-		if (!import_add_copy(import, target, path, NULL, format ? format : "raw",
-				     ret_error))
+		if (!import_add_copy(import, target, path, NULL, format, ret_error))
 			return false;
 	}
 	spec->disks_n = n;
@@ -409,6 +407,7 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	    !import_check_bridge(import, cli_value(import->call, "network"), ret_error) ||
 	    !import_choose_volume(import, cli_value(import->call, "volume"), ret_error))
 		return false;
+	format = format ? format : import->disk_format;
 	guest->spec.name = import->name;
 	guest->spec.kvm = import_has_kvm(import);
 	guest->spec.machine = told ? told->described->machine : NULL;

@@ -30,6 +30,11 @@ static const char *disk_volume_path(const struct new_disk *disk)
 	return field_text(disk->volume, "target");
 }
 
+const char *new_disk_format(const json_t *volume)
+{
+	return field_is(volume, "disk_format", "qcow2") ? "qcow2" : "raw";
+}
+
 /* ---- the word ---- */
 
 /* A comma ends the size, but may also be its decimal sign, as in 1,5G. */
@@ -167,7 +172,7 @@ static bool check_device(struct new_disk *disk, struct ctl_error *ret_error)
 bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *word,
 		    struct ctl_error *ret_error)
 {
-	struct new_disk disk = { .format = "raw" };
+	struct new_disk disk = { 0 };
 	_cleanup_(freep) char *copy = mem_strdup(word), *size = NULL;
 	char *rest = strchr(copy, ':'), *part;
 
@@ -195,6 +200,7 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 	if (!read_bytes(size, &disk, ret_error) ||
 	    !find_volume(volumes, copy, &disk.volume, ret_error))
 		return false;
+	disk.format = new_disk_format(disk.volume);
 	while ((part = strsep(&rest, ",")) != NULL)
 		if (!disk_read_option(part, &disk, ret_error))
 			return false;

@@ -2,7 +2,7 @@
 /*
  * New disk: one that is asked for as VOLUME:SIZE, from that word to an image in its place:
  *
- *	data1:20G[,format=qcow2][,thin=yes]	becomes	PATH-OF-data1/VM/vda.raw
+ *	data1:20G[,format=raw][,thin=yes]	becomes	PATH-OF-data1/VM/vda.qcow2
  *
  * Its room is set aside at once, unless it is thin or its file system cannot do that: so it
  * does not run out of it later, and asynchronous writes never wait for more. On a volume without
@@ -37,6 +37,9 @@ struct new_disks {
 	size_t incoming_n;
 	struct ctl *ctl; /* once they are made */
 };
+
+/* The format of a disk on that volume for which nobody names one; static. */
+const char *new_disk_format(const json_t *volume);
 
 /* Whether a word is VOLUME:SIZE, or is meant to be, and not VOLUME:FILE or a path. */
 bool new_disk_is_asked(const char *word);

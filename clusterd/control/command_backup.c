@@ -7,8 +7,8 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/cluster_backup.h"
-#include "clusterd/core/vm/snapshot/new_files.h"
 #include "messages/backup.h"
 #include "wire/limits.h"
 
@@ -31,7 +31,7 @@ int command_backup(struct command_builder *builder)
 	    command_take_bool(builder, "replica", &replica))
 		return -EINVAL;
 	/* The job would fail for this, but a plan would not show it. */
-	unfit = cancel ? NULL : new_files_plan(builder->source->state, vm, 0, snapshot);
+	unfit = cancel ? NULL : backup_plan(builder->source->state, vm, 0, snapshot);
 	if (unfit)
 		return REFUSE(builder, "invalid", "%s", unfit);
 	wire_set(&ask->name, vm->name);

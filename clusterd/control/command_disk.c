@@ -7,10 +7,12 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/template.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "domain/device/disk_limits.h"
 #include "messages/cluster.h"
+#include "messages/snapshot.h"
 #include "messages/vm.h"
 
 #define DISK WIRE__DOM_CHANGE__KIND__DISK
@@ -242,6 +244,9 @@ static const char *why_disk_is_fixed(const struct hardware_change *changing, con
 		return MSG_VM_GROW_READONLY;
 	if (disk->shareable)
 		return MSG_VM_GROW_SHARED;
+	/* A merge could not enlarge the device. */
+	if (snapshots_cover_device(changing->vm, disk->target))
+		return MSG_SNAPSHOT_COVERS_DEVICE;
 	if (!lvm_disks_volume_at(changing->builder->source->state, disk->source) &&
 	    strcmp(disk->kind, "file") != 0)
 		return MSG_VM_GROW_NO_FILE;

@@ -64,7 +64,8 @@ int command_snapshot_add(struct command_builder *builder)
 		error = command_take_bool(builder, "freeze", &freeze);
 	if (error)
 		return error;
-	unfit = new_files_plan(builder->source->state, vm, builder->source->random, snapshot);
+	unfit = new_files_plan(builder->source->state, vm, false, builder->source->random,
+			       snapshot);
 	if (unfit)
 		return REFUSE(builder, "invalid", "%s", unfit);
 	image = memory ? stale_image_place(builder->source->state, vm, why, sizeof(why)) : NULL;

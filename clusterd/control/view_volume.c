@@ -4,7 +4,9 @@
 
 #include <string.h>
 
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/resize.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/faults.h"
@@ -211,6 +213,15 @@ static json_t *view_volume_missing(const struct view *view)
 
 /* ---------------------------------------------------------------- volume */
 
+/* Only a qcow2 image can note what its guest has written since the last backup. */
+static json_t *view_volume_disk_format(const struct view *view)
+{
+	bool tracks = feature_level(view->source->state) >= FEATURE_BACKUPS &&
+		      !lvm_disks_are_all(view->record);
+
+	return view_text(tracks ? "qcow2" : "raw");
+}
+
 static const struct view_field volume_fields[] = {
 	{ "id", NUMBER, "its number" },
 	{ "name", TEXT, "its name" },
@@ -227,6 +238,8 @@ static const struct view_field volume_fields[] = {
 	{ "refusal", TEXT, "why `volume add --existing` does not open it; else `\"\"`" },
 	{ "unlisted", BOOLEAN, "`disks` still lacks those that an existing volume came with" },
 	{ "for_backups", BOOLEAN, "it is a store of backups, and holds no VMs" },
+	{ "disk_format", TEXT, "the default for its new and imported disks: `qcow2` or `raw`",
+	  view_volume_disk_format },
 	{ "declared_shared", BOOLEAN, "an administrator says that a directory is shared" },
 	{ "nodes", NUMBERS, "ids of the nodes that have it; empty: all" },
 	{ "there_on", TEXTS, "names of the nodes that can run VMs and report its directory",

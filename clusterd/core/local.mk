@@ -236,6 +236,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/snapshot/exec_snapshot.c \
 	%D%/vm/snapshot/new_files.c \
 	%D%/vm/snapshot/new_files.h \
+	%D%/vm/snapshot/running_disks.c \
+	%D%/vm/snapshot/running_disks.h \
 	%D%/vm/snapshot/snapshots.c \
 	%D%/vm/snapshot/snapshots.h \
 	%D%/vm/start_order.c \

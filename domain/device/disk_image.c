@@ -27,10 +27,23 @@ bool domain_disk_image_set(struct hardware *hardware, const char *target, const 
 		return false;
 	dom_set_attr(disk, "type", "file");
 	dom_set_attr(edit_need_child(disk, "source"), "file", path);
+	dom_drop_attr(dom_child(disk, "source"), "dev");
 	driver = edit_need_child(disk, "driver");
 	dom_set_attr(driver, "name", "qemu");
 	dom_set_attr(driver, "type", format);
 	edit_drop_node(dom_child(disk, "backingStore"));
+	return true;
+}
+
+bool domain_disk_image_set_device(struct hardware *hardware, const char *target, const char *path)
+{
+	xmlNode *disk = edit_find_device(hardware, DISK, target);
+
+	if (!domain_disk_image_set(hardware, target, path, "raw"))
+		return false;
+	dom_set_attr(disk, "type", "block");
+	dom_drop_attr(dom_child(disk, "source"), "file");
+	dom_set_attr(dom_child(disk, "source"), "dev", path);
 	return true;
 }
 

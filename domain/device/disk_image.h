@@ -15,6 +15,8 @@ bool domain_disk_image_is_plain(const struct hardware *hardware, const char *tar
  */
 bool domain_disk_image_set(struct hardware *hardware, const char *target, const char *path,
 			   const char *format);
+/* The same for a raw block device. */
+bool domain_disk_image_set_device(struct hardware *hardware, const char *target, const char *path);
 
 /* The guest sends SCSI commands to the device itself. */
 bool domain_disk_image_is_lun(const struct hardware *hardware, const char *target);

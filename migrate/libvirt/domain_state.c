@@ -10,6 +10,7 @@
 
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/late_write.h"
+#include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 
 /*
@@ -111,6 +112,12 @@ static void name_disks(virDomainPtr domain, struct domain_state *observed)
 	}
 }
 
+/* The daemon aborts a job that it finds before a move, as the rest of an earlier one. */
+static bool may_be_ours(virDomainPtr domain, const virDomainJobInfo *job)
+{
+	return job->type != VIR_DOMAIN_JOB_NONE && !other_backup_runs(domain);
+}
+
 static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 			 const struct domain_state_hint *hint, struct domain_state *observed)
 {
@@ -127,7 +134,7 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 		observed->job = true;
 		return;
 	}
-	observed->job = job.type != VIR_DOMAIN_JOB_NONE;
+	observed->job = may_be_ours(domain, &job);
 	if (!observed->job && reason == VIR_DOMAIN_PAUSED_IOERROR)
 		name_disks(domain, observed);
 	if (observed->job || reason != VIR_DOMAIN_PAUSED_USER)
@@ -148,7 +155,7 @@ static void judge_running(virDomainPtr domain, const struct domain_state_hint *h
 	observed->state = DOMAIN_STATE_RUNNING;
 	observed->job = hint->job;
 	if (!hint->job && virDomainGetJobInfo(domain, &job) == 0)
-		observed->job = job.type != VIR_DOMAIN_JOB_NONE;
+		observed->job = may_be_ours(domain, &job);
 }
 
 static void domain_state_judge(virDomainPtr domain, const char *uuid,

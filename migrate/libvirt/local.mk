@@ -35,6 +35,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/migrate.h \
 	%D%/mount_list.c \
 	%D%/mount_list.h \
+	%D%/other_backup.c \
+	%D%/other_backup.h \
 	%D%/process_origin.c \
 	%D%/process_origin.h \
 	%D%/qemu_process.c \

@@ -23,6 +23,7 @@
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/mount_list.h"
+#include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/migration_forecast.h"
 #include "process/clock.h"
@@ -49,6 +50,7 @@ enum abort_reason {
 };
 
 struct watcher {
+	bool sees_backup; /* another tool has begun one just before the move */
 	const struct migration *move;
 	virConnectPtr call; /* the connection of the call that is watched */
 	struct libvirt_connection link;
@@ -259,7 +261,7 @@ void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret)
 		outcome_set(ret, OUTCOME_ABSENT, "libvirt knows no such domain");
 	else if (r < 0)
 		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
-	else if (virDomainAbortJob(domain) == 0)
+	else if (other_backup_runs(domain) || virDomainAbortJob(domain) == 0)
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	else if (connection_error_code() == VIR_ERR_OPERATION_INVALID)
 		outcome_set(ret, OUTCOME_OK, "no job was under way");
@@ -424,7 +426,9 @@ static void look_at_job(struct watcher *w, virDomainPtr domain)
 	r = virDomainGetJobStats(domain, &type, &params, &n, 0);
 	/* Meanwhile the last of its memory went, for all that is known: that was no stall. */
 	w->moved_ms += clock_ms() - asked_ms;
-	if (r == 0 && type != VIR_DOMAIN_JOB_NONE) {
+	w->sees_backup = r == 0 && param_u64(params, n, VIR_DOMAIN_JOB_OPERATION) ==
+					   VIR_DOMAIN_JOB_OPERATION_BACKUP;
+	if (r == 0 && type != VIR_DOMAIN_JOB_NONE && !w->sees_backup) {
 		if (w->held)
 			migration_hold(w, domain, params, n, clock_ms());
 		else if (w->move->carry && !w->processed &&
@@ -500,7 +504,8 @@ static void watch_once(struct watcher *w)
 	w->aborted = must_abort(w, now_ms);
 	/* An abort before the job began has no effect: send it again. */
 	if (w->aborted != ABORT_NONE && now_ms > w->aborted_ms + 500) {
-		virDomainAbortJob(domain);
+		if (!w->sees_backup)
+			virDomainAbortJob(domain);
 		w->aborted_ms = now_ms;
 	}
 }

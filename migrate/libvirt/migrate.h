@@ -68,7 +68,7 @@ struct migration {
  */
 void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret);
 
-/* Aborts the job of libvirt that is on the guest: move or save. OK also when there is none. */
+/* Aborts the job of libvirt that is on the guest: move or save, no backup. OK if there is none. */
 void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret);
 
 /*

@@ -22,6 +22,8 @@ enum outcome_code {
 	OUTCOME_HOPELESS,  /* not within the limits that were given; it is as it was before */
 	OUTCOME_UNFIT,     /* this node cannot run it as it is defined; it is as it was before */
 	OUTCOME_GOES_ON,   /* all is well, and it takes another request */
+	OUTCOME_OTHER_BACKUP, /* it was not tried, because another tool backs the guest up */
+	OUTCOME_BACKUP_ENDED, /* that backup was ended; all else is as it was before */
 };
 
 struct outcome {

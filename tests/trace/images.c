@@ -261,6 +261,8 @@ void images_describe(Wire__Essence **ret_live, char **ret_xml)
 		record_texts(&disk->n_chain, &disk->chain, chain, n);
 		wire_set(&disk->source, model.open[d]->path);
 		wire_set(&disk->format, n || strstr(disk->source, ".qcow2") ? "qcow2" : "raw");
+		wire_set(&disk->kind,
+			 !n && strstr(disk->source, IMAGES_DEVICES) ? "block" : "file");
 		layers[d] = (Wire__SnapshotLayer){ .target = disk->target };
 		list[d] = &layers[d];
 	}

@@ -14,6 +14,7 @@
 #include "wire/schema.pb-c.h"
 
 #define IMAGES_VM "layered"
+#define IMAGES_DEVICES "/devices/" /* in the path of a disk that is one */
 
 /* It has the disks vda and vdb, at these paths, and has written nothing. */
 void images_reset(const char *vda, const char *vdb);

@@ -6,6 +6,7 @@
 #include <libvirt/virterror.h>
 
 #include "agents/vm/device/tap_vlan.h"
+#include "agents/vm/snapshot/bitmaps.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/definition.h"
@@ -192,6 +193,18 @@ static void disk_limit(const struct update *update, const Wire__DomChange *chang
 	virTypedParamsFree(params, n);
 }
 
+static int disk_resize(const struct update *update, uint64_t bytes)
+{
+	int r = virDomainBlockResize(update->domain, update->device, bytes,
+				     VIR_DOMAIN_BLOCK_RESIZE_BYTES);
+
+	if (r == 0 || !strstr(connection_error(), BITMAP_PREFIX))
+		return r;
+	bitmaps_drop_broken(update->domain);
+	return virDomainBlockResize(update->domain, update->device, bytes,
+				    VIR_DOMAIN_BLOCK_RESIZE_BYTES);
+}
+
 /* QEMU would cut a disk short as readily as it lets it grow. */
 static void disk_grow(const struct update *update, uint64_t bytes)
 {
@@ -204,8 +217,7 @@ static void disk_grow(const struct update *update, uint64_t bytes)
 		outcome_set(update->outcome, OUTCOME_FAILED,
 			    "its disk %s has %s, and cannot shrink", update->device,
 			    text_format_bytes(size, info.capacity));
-	else if (virDomainBlockResize(update->domain, update->device, bytes,
-				      VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0)
+	else if (disk_resize(update, bytes) < 0)
 		update_failed(update, "its disk cannot grow");
 }
 

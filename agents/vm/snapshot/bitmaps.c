@@ -39,11 +39,13 @@ static bool has_qcow2_below(const Wire__VmSnapshot *snapshot)
 	return false;
 }
 
-/* libvirt removes bitmaps only as checkpoints, which it forgets when a VM changes nodes. */
-void bitmaps_drop_stale(virDomainPtr domain, const Wire__VmSnapshot *snapshot, uint64_t job)
+/*
+ * libvirt removes bitmaps only as checkpoints, which it forgets when a VM changes nodes. Without a
+ * snapshot, the broken ones of all images go.
+ */
+static void bitmaps_drop(virDomainPtr domain, const Wire__VmSnapshot *snapshot, const char *kept)
 {
-	_cleanup_(freep) char *kept = mem_printf(BITMAP_PREFIX "%" PRIu64, job);
-	json_t *nodes = has_qcow2_below(snapshot) ? active_image_nodes(domain) : NULL;
+	json_t *nodes = active_image_nodes(domain);
 	const json_t *node, *bitmap;
 	size_t n, b;
 
@@ -52,10 +54,23 @@ void bitmaps_drop_stale(virDomainPtr domain, const Wire__VmSnapshot *snapshot, u
 			const char *name = json_string_value(json_object_get(bitmap, "name"));
 
 			if (name && strncmp(name, BITMAP_PREFIX, strlen(BITMAP_PREFIX)) == 0 &&
-			    node_is_below(node, snapshot) &&
-			    (strcmp(name, kept) != 0 ||
+			    (!snapshot || node_is_below(node, snapshot)) &&
+			    ((snapshot && strcmp(name, kept) != 0) ||
 			     json_is_true(json_object_get(bitmap, "inconsistent"))))
 				bitmap_remove(domain, node, name);
 		}
 	json_decref(nodes);
+}
+
+void bitmaps_drop_stale(virDomainPtr domain, const Wire__VmSnapshot *snapshot, uint64_t job)
+{
+	_cleanup_(freep) char *kept = mem_printf(BITMAP_PREFIX "%" PRIu64, job);
+
+	if (has_qcow2_below(snapshot))
+		bitmaps_drop(domain, snapshot, kept);
+}
+
+void bitmaps_drop_broken(virDomainPtr domain)
+{
+	bitmaps_drop(domain, NULL, NULL);
 }

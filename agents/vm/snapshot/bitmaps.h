@@ -18,5 +18,7 @@
  * job: each takes memory and room, and a broken one never heals. A failure only leaves them.
  */
 void bitmaps_drop_stale(virDomainPtr domain, const Wire__VmSnapshot *snapshot, uint64_t job);
+/* Removes those of ours that a crash has broken. QEMU resizes no image that has one. */
+void bitmaps_drop_broken(virDomainPtr domain);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/device/disk_image.h"
+#include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/saved_memory.h"
 #include "process/clock.h"
 
@@ -48,6 +49,11 @@ static bool has_foreign_job(const struct snapshot_work *work)
 static const char foreign_job[] =
 	"another tool has a job on it, such as a backup: try again after that";
 
+static enum outcome_code refusal_code(const struct snapshot_work *work)
+{
+	return other_backup_runs(work->domain) ? OUTCOME_OTHER_BACKUP : OUTCOME_REFUSED;
+}
+
 /* ---------------------------------------------------------------- the files */
 
 static bool refuse_file(struct snapshot_work *work, const char *path, int r)
@@ -72,15 +78,20 @@ static bool volume_has_room(struct snapshot_work *work, const char *path, uint64
 	return false;
 }
 
+static bool new_file_has_room(struct snapshot_work *work, const char *path, uint64_t bytes)
+{
+	const char *slash = strrchr(path, '/');
+	_cleanup_(freep) char *directory = mem_strndup(path, slash ? (size_t)(slash - path) : 0);
+
+	return volume_has_room(work, directory, bytes);
+}
+
 static bool memory_has_room(struct snapshot_work *work)
 {
 	const char *image = work->order->snapshot->image;
-	_cleanup_(freep) char *directory = NULL;
 
-	if (refuse_file(work, image, saved_memory_make_place(image)))
-		return false;
-	directory = mem_strndup(image, (size_t)(strrchr(image, '/') - image));
-	return volume_has_room(work, directory, work->essence->memory_mib << 20);
+	return !refuse_file(work, image, saved_memory_make_place(image)) &&
+	       new_file_has_room(work, image, work->essence->memory_mib << 20);
 }
 
 static bool keep_definition(struct snapshot_work *work)
@@ -109,15 +120,18 @@ void snapshot_make(struct snapshot_work *work)
 		return;
 	}
 	if (has_foreign_job(work)) {
-		outcome_set(&work->outcome, OUTCOME_REFUSED, "%s", foreign_job);
+		outcome_set(&work->outcome, refusal_code(work), "%s", foreign_job);
 		return;
 	}
 	if (*snapshot->image && !memory_has_room(work))
 		return;
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
-		if (!volume_has_room(work, snapshot->layers[i]->below, 0))
+		const Wire__SnapshotLayer *layer = snapshot->layers[i];
+
+		if (layer->device ? !new_file_has_room(work, layer->top, 0)
+				  : !volume_has_room(work, layer->below, 0))
 			return;
-		if (layer_file_make(snapshot->layers[i], snapshot->backup, why, sizeof(why)) < 0) {
+		if (layer_file_make(layer, snapshot->backup, why, sizeof(why)) < 0) {
 			outcome_set(&work->outcome, OUTCOME_REFUSED, "%s", why);
 			return;
 		}
@@ -284,6 +298,6 @@ void snapshot_switch(struct snapshot_work *work)
 	if (is_on_new_images(work))
 		report_taken(work, &remarks);
 	else if (is_on_old_images(work))
-		outcome_set(&work->outcome, is_refusal ? OUTCOME_REFUSED : OUTCOME_TIMEOUT,
+		outcome_set(&work->outcome, is_refusal ? refusal_code(work) : OUTCOME_TIMEOUT,
 			    "%.500s", error ? error : "");
 }

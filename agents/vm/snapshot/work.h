@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * One request about a snapshot or a moving disk of a guest that is here; for the files of this
- * folder. The daemon takes OK, REFUSED, CANCELLED and HOPELESS for evidence, and asks again after
- * any other outcome.
+ * folder. The daemon takes OK, REFUSED, OTHER_BACKUP, CANCELLED and HOPELESS for evidence, and asks
+ * again after any other outcome.
  */
 #ifndef AGENTS_VM_SNAPSHOT_WORK_H
 #define AGENTS_VM_SNAPSHOT_WORK_H

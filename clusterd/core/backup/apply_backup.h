@@ -9,6 +9,8 @@
 /* apply_job.c: the VM's snapshot is not taken; the job fails if that was its own. */
 void apply_backup_not_taken(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
 			    const char *why);
+/* A backup by another tool is in the snapshot's way. False: it is not that of a job. */
+bool apply_backup_put_off(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot);
 /* The VM's job ends at once, if it has one. */
 void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why);
 

@@ -10,7 +10,9 @@
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
 #include "messages/backup.h"
+#include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "wire/message.h"
 
@@ -22,6 +24,19 @@ static void job_move_to(struct apply *apply, Wire__BackupJob *job, Wire__BackupJ
 {
 	job->state = state;
 	job->since_ms = apply->command->time_ms;
+}
+
+/* By the new id, no report, draft or file name of the first attempt counts for the next. */
+static void job_begin_again(struct apply *apply, Wire__Vm *vm)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	apply_site_rest(apply, vm, false);
+	job->id = apply->index;
+	job->node = job->turns = 0;
+	job->done = job->total = 0;
+	record_message((ProtobufCMessage **)&job->resting, NULL);
+	job_move_to(apply, job, BACKUP_STATE(WAITING));
 }
 
 /* ------------------------------------------------------------------ the end */
@@ -109,8 +124,6 @@ static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *
 	if (site_state(vm) == SITE_STATE(AWAY))
 		return apply_site_allows_start(apply, vm);
 	/* By its schedule it gets a job anyway, whose failure people are told of. */
-	if (!ask->due_ms && vm->is_template)
-		return REFUSED(WRONG_STATE, MSG_BACKUP_TEMPLATE, vm->name);
 	if (!ask->due_ms && state_cluster(apply->state)->halt)
 		return REFUSED(WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
 	if (!ask->due_ms && !some_node_fits(apply, vm, store))
@@ -199,25 +212,67 @@ static char *take_refusal(struct apply *apply)
 	return text;
 }
 
+/* A step that was done may have found damage, or left something out. The job keeps the last one. */
+static void note_remark(struct apply *apply, Wire__Vm *vm, const char *text)
+{
+	if (!*text)
+		return;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_BACKUP_REMARK, text);
+	record_text(&backup_job(vm)->text, text);
+}
+
+static void note_left_disks(struct apply *apply, Wire__Vm *vm)
+{
+	const Wire__Disk *disk;
+
+	record_text(&backup_job(vm)->text, "");
+	for (size_t at = 0; (disk = running_disks_next_left(vm, &at));) {
+		_cleanup_(freep) char *text =
+			mem_printf(MSG_BACKUP_DISK_LEFT, disk->target, disk->source);
+
+		note_remark(apply, vm, text);
+	}
+}
+
+static bool take_resting(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *images)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (!apply_snapshots_have_room(apply, vm,
+				       protobuf_c_message_get_packed_size(&images->base)))
+		return REFUSED(LIMIT, MSG_SNAPSHOT_RECORD_FULL, vm->name);
+	job->resting = record_copy(&images->base);
+	job->resting->id = apply->index;
+	job->resting->at_ms = apply->command->time_ms;
+	job->resting->generation = vm->generation;
+	job->resting->frozen = false;
+	job->digest = snapshots_digest(vm);
+	return true;
+}
+
 static bool step_take(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
 {
 	Wire__BackupJob *job = backup_job(vm);
 	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = NULL;
+	bool rests = backup_vm_rests(apply->state, vm);
 	_cleanup_(freep) char *why = NULL;
 
 	if (job->state != BACKUP_STATE(WAITING) || !step->snapshot ||
+	    rests != !*step->snapshot->definition ||
 	    backup_vm_is_busy(apply->state, vm) || !has_place(apply, vm, step->node) ||
 	    step->digest != snapshots_digest(vm))
 		return false;
 	snapshot = wire_dup(&step->snapshot->base);
 	snapshot->backup = job->id;
 	snapshot->frozen = job->freeze;
-	if (apply_snapshots_may_ask(apply, vm, step->digest) &&
-	    apply_snapshots_take(apply, vm, snapshot)) {
+	if (rests ? take_resting(apply, vm, snapshot)
+		  : apply_snapshots_may_ask(apply, vm, step->digest) &&
+			    apply_snapshots_take(apply, vm, snapshot)) {
 		job->node = step->node;
 		job->turns = 1;
 		apply_site_rest(apply, vm, vm->parked || vm->phase != WIRE__VM__PHASE__RUN);
-		job_move_to(apply, job, BACKUP_STATE(SNAPSHOT));
+		note_left_disks(apply, vm);
+		job_move_to(apply, job, rests ? BACKUP_STATE(COPYING) : BACKUP_STATE(SNAPSHOT));
 		return true;
 	}
 	why = take_refusal(apply);
@@ -274,15 +329,6 @@ static void job_succeed(struct apply *apply, Wire__BackupJob *job)
 	job_conclude(apply, job, OUTCOME(DONE), text);
 }
 
-/* A step that was done may have found damage, or left something out. The job keeps the last one. */
-static void note_remark(struct apply *apply, Wire__Vm *vm, const char *text)
-{
-	if (!*text)
-		return;
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_BACKUP_REMARK, text);
-	record_text(&backup_job(vm)->text, text);
-}
-
 static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
 {
 	Wire__BackupJob *job = backup_job(vm);
@@ -326,6 +372,8 @@ static bool take_report(struct apply *apply, Wire__Vm *vm, const Wire__BackupSte
 	} else if (step->what == STEP(COPIED) && job->state == BACKUP_STATE(COPYING) &&
 		   step->point) {
 		record_message((ProtobufCMessage **)&job->draft, &step->point->base);
+		/* Only a snapshot begins a bitmap. An earlier one notes more than is needed. */
+		job->draft->bitmap = job->resting ? backup_bitmap(vm->backup->last) : 0;
 		note_remark(apply, vm, step->text);
 		job_move_to(apply, job, BACKUP_STATE(KEEPING));
 	} else if (step->what == STEP(KEPT) && job->state == BACKUP_STATE(KEEPING) && step->point) {
@@ -378,8 +426,28 @@ void apply_backup_step(struct apply *apply)
 void apply_backup_not_taken(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
 			    const char *why)
 {
-	if (backup_reads(vm) && backup_snapshot(vm) == snapshot)
+	if (backup_reads(vm) && backup_frozen(vm) == snapshot)
 		job_fail(apply, vm, why);
+}
+
+bool apply_backup_put_off(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot)
+{
+	Wire__BackupJob *job = backup_job(vm);
+	_cleanup_(freep) char *why = NULL;
+
+	if (!backup_reads(vm) || backup_frozen(vm) != snapshot)
+		return false;
+	if (!job->held_ms) {
+		job->held_ms = apply->command->time_ms;
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_BACKUP_OTHER_AWAITED);
+	}
+	if (apply->command->time_ms < job->held_ms + BACKUP_HELD_HOURS * UINT64_C(3600000)) {
+		job_begin_again(apply, vm);
+		return true;
+	}
+	why = mem_printf(MSG_BACKUP_OTHER_ENDLESS, BACKUP_HELD_HOURS, vm->name);
+	job_fail(apply, vm, why);
+	return true;
 }
 
 /* A merge of an older snapshot would write to images that the job reads. */
@@ -399,6 +467,19 @@ static bool merge_is_awaited(const Wire__Vm *vm, const Wire__VmSnapshot *snapsho
 				      : snapshot && snapshot->state == SNAPSHOT_STATE(READY);
 }
 
+/* Each start raises the generation before a QEMU opens an image. */
+static void settle_resting(struct apply *apply, Wire__Vm *vm)
+{
+	Wire__BackupJob *job = backup_job(vm);
+
+	if (vm->generation == job->resting->generation && !vm->n_maybe && !vm->unmanaged &&
+	    job->digest == snapshots_digest(vm))
+		return;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_BACKUP_BEGINS_AGAIN);
+	job->held_ms = 0;
+	job_begin_again(apply, vm);
+}
+
 void apply_backup_settle(struct apply *apply, Wire__Vm *vm)
 {
 	const Wire__VmSnapshot *snapshot = backup_snapshot(vm);
@@ -406,7 +487,9 @@ void apply_backup_settle(struct apply *apply, Wire__Vm *vm)
 
 	if (!job)
 		return;
-	if (job->state == BACKUP_STATE(SNAPSHOT) && snapshot && snapshot->stalled)
+	if (job->state == BACKUP_STATE(COPYING) && job->resting)
+		settle_resting(apply, vm);
+	else if (job->state == BACKUP_STATE(SNAPSHOT) && snapshot && snapshot->stalled)
 		job_fail(apply, vm, snapshot->text);
 	else if (job->state == BACKUP_STATE(SNAPSHOT) && images_are_frozen(vm, snapshot))
 		job_move_to(apply, job, BACKUP_STATE(COPYING));

@@ -12,6 +12,7 @@
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
+#include "domain/hardware.h"
 #include "messages/backup.h"
 #include "wire/message.h"
 
@@ -46,6 +47,18 @@ static void warn_of_same_server(struct apply *apply, const Wire__Vm *vm, const W
 	}
 }
 
+static void point_out_raw_disk(struct apply *apply, const Wire__Vm *vm)
+{
+	for (size_t i = vm->essence->n_disks; i-- > 0;) {
+		const Wire__Disk *disk = vm->essence->disks[i];
+
+		if (domain_disk_is_written(disk) && strcmp(disk->kind, "file") == 0 &&
+		    strcmp(disk->format, "raw") == 0)
+			snprintf(apply->text, sizeof(apply->text), MSG_BACKUP_DISK_RAW,
+				 disk->target, vm->name, disk->target);
+	}
+}
+
 bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value)
 {
 	const Wire__Volume *store = backup_store(apply->state, vm);
@@ -58,8 +71,6 @@ bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value)
 			       value);
 	if (!is_none && !store)
 		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);
-	if (!is_none && vm->is_template)
-		return REFUSED(WRONG_STATE, MSG_BACKUP_TEMPLATE, vm->name);
 	backup = apply_backup_record(vm);
 	/* A tool that sets the same again each hour must not put off a backup that is due. */
 	if (strcmp(backup->schedule, is_none ? "" : value) != 0) {
@@ -71,6 +82,7 @@ bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value)
 		backup->failures = 0;
 		record_text(&backup->text, "");
 	} else {
+		point_out_raw_disk(apply, vm);
 		warn_of_same_server(apply, vm, store);
 	}
 	return true;

@@ -4,6 +4,8 @@
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/snapshot/new_files.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
@@ -49,6 +51,12 @@ Wire__VmSnapshot *backup_snapshot(const Wire__Vm *vm)
 	return NULL;
 }
 
+const Wire__VmSnapshot *backup_frozen(const Wire__Vm *vm)
+{
+	return backup_job(vm) && backup_job(vm)->resting ? backup_job(vm)->resting
+							 : backup_snapshot(vm);
+}
+
 Wire__VmSnapshot *backup_spent_snapshot(const Wire__Vm *vm)
 {
 	Wire__VmSnapshot *unfinished = snapshots_unfinished(vm);
@@ -77,6 +85,26 @@ const Wire__Vm *backup_store_user(const struct state *state, const Wire__Volume 
 			return vm;
 	}
 	return NULL;
+}
+
+uint64_t backup_bitmap(const Wire__BackupPoint *point)
+{
+	return !point ? 0 : point->bitmap ? point->bitmap : point->job;
+}
+
+bool backup_vm_rests(const struct state *state, const Wire__Vm *vm)
+{
+	return (vm->phase == PHASE(OFF) || vm->phase == PHASE(FAILED) ||
+		vm->phase == PHASE(SAVED)) &&
+	       !vm->n_maybe && !vm->unmanaged && !vm->reverted && !snapshots_unfinished(vm) &&
+	       (vm->is_template || !location_check_missing(state, vm));
+}
+
+char *backup_plan(const struct state *state, const Wire__Vm *vm, uint64_t random,
+		  Wire__VmSnapshot *snapshot)
+{
+	return backup_vm_rests(state, vm) ? new_files_list_images(state, vm, snapshot)
+					  : new_files_plan(state, vm, true, random, snapshot);
 }
 
 bool backup_reads(const Wire__Vm *vm)

@@ -16,6 +16,9 @@
  * AFTER     that node runs the administrator's program, if there is one
  * MERGING   the outcome is known, and is told when the VM is free for the next request
  *
+ * A VM at rest (stopped, saved or a template) needs no snapshot, and its images are only read. Its
+ * job goes from WAITING to COPYING, and back under a new id if the VM starts or is edited.
+ *
  * - A guest never waits for a store: its QEMU does not know of one. The VM may move, stop or lose
  *   its node while the job goes on.
  * - A point is true. Only a committed report makes a draft a point, and it is refused unless the
@@ -33,6 +36,8 @@
 
 /* A job that fails is repeated after this time, but not more often than so in a row. */
 enum { BACKUP_RETRY_MINUTES = 30, BACKUP_TRIES = 3 };
+/* A job waits so long for a backup by another tool. */
+enum { BACKUP_HELD_HOURS = 6 };
 /* So many nodes may fail while they work for one job. */
 enum { BACKUP_TURNS_MAX = 5 };
 
@@ -45,11 +50,20 @@ const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm);
 const Wire__Volume *backup_job_store(const struct state *state, const Wire__BackupJob *job);
 /* The snapshot of the VM's job. */
 Wire__VmSnapshot *backup_snapshot(const Wire__Vm *vm);
+/* What the job copies: that snapshot, or the images of a VM at rest. */
+const Wire__VmSnapshot *backup_frozen(const Wire__Vm *vm);
 /* A snapshot that was taken for a job and is to be merged; one that is unfinished comes first. */
 Wire__VmSnapshot *backup_spent_snapshot(const Wire__Vm *vm);
 /* A VM whose job, schedule or replica needs the store. */
 const Wire__Vm *backup_store_user(const struct state *state, const Wire__Volume *store);
 
+/* The job whose bitmap has what was written since that point (NULL: none); 0: none has. */
+uint64_t backup_bitmap(const Wire__BackupPoint *point);
+/* No guest has the VM's images, and they are as the record says. */
+bool backup_vm_rests(const struct state *state, const Wire__Vm *vm);
+/* The snapshot that a job is to take, or the images of a VM at rest; as new_files_plan(). */
+char *backup_plan(const struct state *state, const Wire__Vm *vm, uint64_t random,
+		  Wire__VmSnapshot *snapshot);
 /* The job needs its snapshot, and all images below that, as they are. */
 bool backup_reads(const Wire__Vm *vm);
 /* The job takes up its node; the second: also a place in its store. */

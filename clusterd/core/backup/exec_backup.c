@@ -79,6 +79,7 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 					       ? priorities[vm->priority] : NULL);
 	add_setting(order, "drain",
 		    vm->drain && (size_t)vm->drain < DRAIN_WORDS ? drain_words[vm->drain] : NULL);
+	add_setting(order, "template", vm->is_template ? "yes" : NULL);
 	add_setting(order, "ha", vm->no_ha ? "no" : NULL);
 	add_setting(order, "balance", vm->no_balance ? "no" : NULL);
 	add_setting(order, "os", vm->is_windows ? "windows" : NULL);
@@ -109,7 +110,10 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__BackupOrder *order)
 {
 	order->step = WIRE__BACKUP_ORDER__STEP__COPY;
-	order->snapshot = wire_dup(&backup_snapshot(vm)->base);
+	order->snapshot = wire_dup(&backup_frozen(vm)->base);
+	order->last = vm->backup->last ? wire_dup(&vm->backup->last->base) : NULL;
+	if (backup_job(vm)->resting)
+		wire_set(&order->xml, vm->xml);
 	order->disks = mem_new_array(Wire__Disk *, vm->essence->n_disks);
 	for (size_t i = 0; i < vm->essence->n_disks; i++)
 		order->disks[order->n_disks++] = wire_dup(&vm->essence->disks[i]->base);

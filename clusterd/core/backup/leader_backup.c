@@ -9,7 +9,6 @@
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/site/site.h"
-#include "clusterd/core/vm/snapshot/new_files.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
 #include "migrate/phase.h"
@@ -23,6 +22,7 @@ enum {
 	NODE_PATIENCE_MS = 120000,	/* for any node to reach store and disks, as after a boot */
 	VM_PATIENCE_MS = 600000,	/* for the VM to get its snapshot */
 	MERGE_AGAIN_MS = 3600000,	/* after a merge was refused, or has stalled */
+	HELD_MIN_MS = 5000, HELD_MAX_MS = 600000,	/* between tries beside another backup */
 };
 
 struct backup_proposal {
@@ -189,8 +189,8 @@ static void propose_take(const struct backup_places *places, const Wire__Vm *vm,
 	Wire__BackupStep step = WIRE__BACKUP_STEP__INIT;
 	struct core *core = places->core;
 
-	why = new_files_plan(core->state, vm, digest_finish(digest_add_u64(core->random, job->id)),
-			     snapshot);
+	why = backup_plan(core->state, vm, digest_finish(digest_add_u64(core->random, job->id)),
+			  snapshot);
 	if (why) {
 		why[wire_text_fit(why, WIRE_TEXT_MAX - 200)] = '\0';
 		propose_step(places, vm, STEP(FAILED), job->node, why);
@@ -282,13 +282,29 @@ static void tend_working_job(struct backup_places *places, const Wire__Vm *vm)
 		propose_step(places, vm, STEP(NAME), node, "");
 }
 
+/* libvirt tells nobody when a backup by another tool is over, so the job tries ever less often. */
+static bool job_is_held(const struct backup_places *places, const Wire__BackupJob *job)
+{
+	uint64_t wall_ms = places->core->wall_ms, pause_ms;
+
+	if (!job->held_ms || job->since_ms < job->held_ms || wall_ms + HELD_MAX_MS < job->since_ms)
+		return false;
+	pause_ms = HELD_MIN_MS + (job->since_ms - job->held_ms) / 2;
+	pause_ms = pause_ms < HELD_MAX_MS ? pause_ms : HELD_MAX_MS;
+	if (wall_ms >= job->since_ms + pause_ms)
+		return false;
+	update_wake(places->update, places->core->now_ms + job->since_ms + pause_ms - wall_ms);
+	return true;
+}
+
 static void tend_waiting_job(struct backup_places *places, const Wire__Vm *vm)
 {
 	const struct state *state = places->core->state;
 	const Wire__BackupJob *job = backup_job(vm);
 	uint32_t node;
 
-	if (backup_vm_is_busy(state, vm) || store_is_full(places, backup_job_store(state, job)))
+	if (backup_vm_is_busy(state, vm) || store_is_full(places, backup_job_store(state, job)) ||
+	    job_is_held(places, job))
 		return;
 	node = find_node(places, vm);
 	if (!node)

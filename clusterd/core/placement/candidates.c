@@ -12,6 +12,7 @@
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
 #include "domain/volume_path.h"
 
@@ -171,6 +172,9 @@ static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 		for (size_t d = 0; d < essence->n_disks; d++)
 			if (volume_holds(q->rare[v]->target, essence->disks[d]->source))
 				digest = digest_add_u64(digest, q->rare[v]->id);
+	for (size_t v = 0; vm->n_snapshots && v < q->rare_n; v++)
+		if (volume_has_layer_of(q->rare[v], vm))
+			digest = digest_add_u64(digest, q->rare[v]->id);
 	for (size_t d = 0; d < essence->n_disks; d++)
 		if (domain_path_is_passing(essence->disks[d]->source))
 			digest = digest_add_u64(digest_with_text(digest, essence->disks[d]->source),

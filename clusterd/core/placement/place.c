@@ -69,7 +69,7 @@ static const char *missing_volume(const struct state *state, const Wire__Vm *vm,
 
 		if (name_is_listed(facts->volumes, facts->n_volumes, volume->name))
 			continue;
-		if (volume_has_part_of(volume, essence) ||
+		if (volume_has_part_of(volume, essence) || volume_has_layer_of(volume, vm) ||
 		    (vm->disk_move && volume_holds(volume->target, vm->disk_move->to))) {
 			snprintf(room, size, MSG_PLACE_NO_VOLUME, volume->name, volume->target);
 			return room;

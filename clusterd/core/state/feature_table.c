@@ -90,6 +90,8 @@ static const struct feature_value values[] = {
 	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__BACKUP, FEATURE_BACKUPS },
 	{ &wire__vm_report__what__descriptor, WIRE__VM_REPORT__WHAT__OVERDUE, FEATURE_WINDOWS },
 	{ &wire__vm_report__what__descriptor, WIRE__VM_REPORT__WHAT__FORGOTTEN, FEATURE_FORGOTTEN },
+	{ &wire__vm_report__what__descriptor, WIRE__VM_REPORT__WHAT__BACKUP_ENDED,
+	  FEATURE_BACKUPS },
 	{ &wire__dom_change__kind__descriptor, WIRE__DOM_CHANGE__KIND__NIC_SET,
 	  FEATURE_DEVICE_SETTINGS },
 	{ &wire__dom_change__kind__descriptor, WIRE__DOM_CHANGE__KIND__DISK_SET,

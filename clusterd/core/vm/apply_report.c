@@ -13,6 +13,7 @@
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/volume/volume.h"
+#include "messages/backup.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
 #include "wire/vm_action.h"
@@ -553,6 +554,14 @@ static bool on_forgotten(struct apply *apply, const struct report *report)
 	return true;
 }
 
+static bool on_backup_ended(struct apply *apply, const struct report *report)
+{
+	if (report->from)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, report->vm,
+			       MSG_BACKUP_OTHER_ENDED, node_name(apply->state, report->id));
+	return report->from;
+}
+
 typedef bool report_fn(struct apply *apply, const struct report *report);
 
 static report_fn *const reports[] = {
@@ -565,6 +574,7 @@ static report_fn *const reports[] = {
 	[WIRE__VM_REPORT__WHAT__GO_REFUSED] = on_go_refused,
 	[WIRE__VM_REPORT__WHAT__OVERDUE] = on_overdue,
 	[WIRE__VM_REPORT__WHAT__FORGOTTEN] = on_forgotten,
+	[WIRE__VM_REPORT__WHAT__BACKUP_ENDED] = on_backup_ended,
 	[WIRE__VM_REPORT__WHAT__SAVED] = on_saved,
 	[WIRE__VM_REPORT__WHAT__SAVE_FAILED] = on_save_failed,
 	[WIRE__VM_REPORT__WHAT__RESTORED] = on_restored,

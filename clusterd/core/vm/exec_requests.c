@@ -13,6 +13,7 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
 #include "messages/message.h"
@@ -212,6 +213,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 		vm->max_blackout_ms && vm->max_blackout_ms < downtime_ms ? vm->max_blackout_ms
 									 : downtime_ms;
 	migrate->max_total_ms = total_s * 1000;
+	migrate->ends_backup = snapshots_must_yield(state, vm);
 	migrate->stall_ms = (uint32_t)state_setting_number(state, SET_MIGRATION_STALL_MS);
 	exec_shared_paths(state, &migrate->shared_paths, &migrate->n_shared_paths);
 	if (carry_under_way(vm))
@@ -295,6 +297,7 @@ void exec_ask_save(struct vm_context *context)
 	request->body_case = WIRE__AGENT_REQUEST__BODY_SAVE;
 	request->save = wire_new(&wire__dom_save__descriptor);
 	wire_set(&request->save->path, context->vm->image);
+	request->save->ends_backup = snapshots_must_yield(context->core->state, context->vm);
 	/* When all are to be off, it comes back where its disks are. */
 	request->save->leaves = context->vm->to && context->vm->to != context->core->node;
 	exec_shared_paths(context->core->state, &request->save->shared_paths,

@@ -499,6 +499,16 @@ static void source_gone(struct vm_context *context, const struct exec_done *done
 				   handed_over ? MSG_VM_HANDED_OVER : result_text(context, done));
 }
 
+/* True: the agent has only made way for the move or save, and is to be asked again. */
+static bool tell_backup_ended(struct vm_context *context, const struct exec_done *done)
+{
+	if (!done || done->code != WIRE__AGENT_REPLY__CODE__BACKUP_ENDED || context->vm->cancel)
+		return false;
+	if (feature_level(context->core->state) >= FEATURE_BACKUPS)
+		exec_report(context, SAYS(BACKUP_ENDED), CAUSE(UNKNOWN), "");
+	return true;
+}
+
 static void copying_source(struct vm_context *context)
 {
 	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
@@ -515,6 +525,10 @@ static void copying_source(struct vm_context *context)
 		return;
 	if (done && move_again(context, done))
 		return;
+	if (tell_backup_ended(context, done)) {
+		exec_ask_migrate(context);
+		return;
+	}
 	if (done || context->vm->cancel) {
 		exec_report(context, SAYS(MOVE_FAILED),
 			    done && done->code == WIRE__AGENT_REPLY__CODE__HOPELESS
@@ -709,7 +723,9 @@ static void phase_saving(struct vm_context *context)
 			ask_once(context, SLOT_SIDE, ASK_CANCEL);
 		return;
 	}
-	if (done && may_save_on(context, done))
+	if (tell_backup_ended(context, done))
+		exec_ask_save(context);
+	else if (done && may_save_on(context, done))
 		end_save(context, done);
 	else if (done)
 		save_over(context, done);

@@ -130,6 +130,31 @@ bool volume_has_part_of(const Wire__Volume *volume, const Wire__Essence *essence
 	return false;
 }
 
+/* Another layer lies beside its image. NULL: there are no more. *at begins with 0. */
+static const Wire__SnapshotLayer *next_device_layer(const Wire__Vm *vm, size_t *at)
+{
+	size_t position = 0;
+
+	for (size_t s = 0; s < vm->n_snapshots; s++)
+		for (size_t l = 0; l < vm->snapshots[s]->n_layers; l++)
+			if (vm->snapshots[s]->layers[l]->device && position++ == *at) {
+				++*at;
+				return vm->snapshots[s]->layers[l];
+			}
+	return NULL;
+}
+
+bool volume_has_layer_of(const Wire__Volume *volume, const Wire__Vm *vm)
+{
+	const Wire__SnapshotLayer *layer;
+
+	for (size_t at = 0; (layer = next_device_layer(vm, &at));)
+		if (volume_holds(volume->target, layer->below) ||
+		    volume_holds(volume->target, layer->top))
+			return true;
+	return false;
+}
+
 bool volume_has_disk_of(const Wire__Volume *volume, const Wire__Vm *vm)
 {
 	const Wire__Essence *is = vm_in_force(vm);
@@ -137,7 +162,7 @@ bool volume_has_disk_of(const Wire__Volume *volume, const Wire__Vm *vm)
 	if (vm->disk_move && (volume_holds(volume->target, vm->disk_move->to) ||
 			      volume_holds(volume->target, vm->disk_move->from)))
 		return true;
-	return (is && volume_has_part_of(volume, is)) ||
+	return (is && volume_has_part_of(volume, is)) || volume_has_layer_of(volume, vm) ||
 	       (vm->essence && volume_has_part_of(volume, vm->essence));
 }
 
@@ -400,12 +425,17 @@ static bool disks_cut_off(const struct state *state, const Wire__Essence *is, ui
 bool volume_cuts_off(const struct state *state, const Wire__Vm *vm, uint32_t node)
 {
 	const Wire__Essence *is = vm->essence;
+	const Wire__SnapshotLayer *layer;
 	bool any = false;
 
 	if (!is || is->n_local_state)
 		return false;
 	for (size_t i = 0; i < is->n_state; i++)
 		if (!is_cut_off(state, is->state[i], node))
+			return false;
+	/* The guest writes to the device before it is switched, and a merge does. */
+	for (size_t at = 0; (layer = next_device_layer(vm, &at));)
+		if (!is_cut_off(state, layer->below, node))
 			return false;
 	/* The definition with which it was started may differ from the present one. */
 	return disks_cut_off(state, is, node, &any) &&

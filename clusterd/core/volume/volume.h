@@ -71,7 +71,9 @@ bool volume_is_new_refusal(const Wire__Volume *volume, Wire__VolumeMember__Acces
 
 /* A disk, or another file that the VM writes: without its firmware variables it would boot anew. */
 bool volume_has_part_of(const Wire__Volume *volume, const Wire__Essence *essence);
-/* The same, as the VM runs or as it is defined. */
+/* A device below one of its snapshots, or the file on top of that. */
+bool volume_has_layer_of(const Wire__Volume *volume, const Wire__Vm *vm);
+/* Either of these, as the VM runs or as it is defined. */
 bool volume_has_disk_of(const Wire__Volume *volume, const Wire__Vm *vm);
 
 /*

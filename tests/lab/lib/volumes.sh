@@ -83,7 +83,7 @@ add_on_volume() { # NAME VOLUME NODE
 		as_device="s|type='file'|type='block'|;s|source file=|source dev=|"
 	fi
 	guests+=("$1")
-	done_ ctl vm add "$1" --memory 96M --cpus 1 --disk "$2:16M" --stopped
+	done_ ctl vm add "$1" --memory 96M --cpus 1 --disk "$2:16M,format=raw" --stopped
 	done_ ctl vm remove "$1"
 	lab guest "$1" | sed "s|/clusterstorage/[a-z/]*/$1.raw|/clusterstorage/$2/$1/vda.raw|
 		s|cache='[a-z]*'|cache='none' io='native'|;$as_device" >"$scratch/$1.xml"

@@ -4,10 +4,12 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
+#include "messages/backup.h"
 #include "messages/disk_move.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
@@ -76,9 +78,13 @@ static bool may_move_disk(struct apply *apply, const Wire__Vm *vm, const Wire__D
 {
 	if (!ask->move)
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
-	if (!apply_snapshots_may_ask(apply, vm, ask->digest) ||
-	    !apply_snapshots_allow_copy(apply, vm) || !apply_snapshots_take_work(apply, vm) ||
-	    !old_image_may_go(apply, vm, ask->move) || !new_image_is_free(apply, vm, ask))
+	if (!apply_snapshots_may_ask(apply, vm, ask->digest))
+		return false;
+	if (backup_job(vm))
+		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
+	if (!apply_snapshots_allow_copy(apply, vm) || !apply_snapshots_take_work(apply, vm) ||
+	    !apply_snapshots_same_hardware(apply, vm) || !old_image_may_go(apply, vm, ask->move) ||
+	    !new_image_is_free(apply, vm, ask))
 		return false;
 	/* The new path comes into the definition and its essence, too. */
 	return apply_snapshots_have_room(

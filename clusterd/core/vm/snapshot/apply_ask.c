@@ -9,6 +9,7 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
 #include "messages/backup.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
@@ -41,9 +42,6 @@ static bool running_vm_is_free(struct apply *apply, const Wire__Vm *vm)
 	if (vm->queued || vm->action != WIRE__VM__ACTION__NO_ACTION || vm->n_maybe != 1 ||
 	    apply_op_running(apply, vm->op))
 		return REFUSED(BUSY, MSG_VM_BUSY, vm->name);
-	if (vm->live || vm->pending_restart)
-		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_OTHER_HARDWARE, vm->name, vm->name,
-			       vm->name);
 	return !snapshots_must_yield(apply->state, vm) ||
 	       REFUSED(BUSY, MSG_SNAPSHOT_NODE_DRAINS, vm->name, owner->name);
 }
@@ -60,6 +58,12 @@ bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm)
 	if (!is_stopped(vm))
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_STATE, vm->name);
 	return !vm->image[0] || REFUSED(WRONG_STATE, MSG_SNAPSHOT_HAS_MEMORY, vm->name, vm->name);
+}
+
+bool apply_snapshots_same_hardware(struct apply *apply, const Wire__Vm *vm)
+{
+	return vm->phase != PHASE(RUN) || (!vm->live && !vm->pending_restart) ||
+	       REFUSED(WRONG_STATE, MSG_SNAPSHOT_OTHER_HARDWARE, vm->name, vm->name, vm->name);
 }
 
 static bool refuse_unfinished(struct apply *apply, const Wire__Vm *vm)
@@ -139,18 +143,20 @@ static bool layers_are_own(struct apply *apply, const Wire__Vm *vm,
 /* ------------------------------------------------------------------ take */
 
 /* The proposer has named a new image for each disk that the guest writes. */
-static bool covers_all_disks(const Wire__VmSnapshot *snapshot, const Wire__Essence *essence)
+static bool covers_all_disks(const Wire__VmSnapshot *snapshot, const Wire__Vm *vm)
 {
+	const Wire__Essence *essence = vm->essence;
 	size_t written = 0;
 
 	for (size_t i = 0; i < essence->n_disks; i++) {
 		const Wire__Disk *disk = essence->disks[i];
 		const Wire__SnapshotLayer *layer = snapshots_layer(snapshot, disk->target);
 
-		if (!domain_disk_is_written(disk))
+		if (!running_disks_cover(vm, disk))
 			continue;
 		if (!layer || strcmp(layer->below, disk->source) != 0 || layer->top[0] != '/' ||
-		    essence_has_image(essence, layer->top))
+		    essence_has_image(essence, layer->top) ||
+		    layer->device != (strcmp(disk->kind, "block") == 0))
 			return false;
 		written++;
 	}
@@ -168,7 +174,7 @@ bool apply_snapshots_have_room(struct apply *apply, const Wire__Vm *vm, size_t m
 static bool record_has_room(struct apply *apply, const Wire__Vm *vm,
 			    const Wire__VmSnapshot *snapshot)
 {
-	size_t more = 2 * protobuf_c_message_get_packed_size(&snapshot->base) +
+	size_t more = (vm->live ? 3 : 2) * protobuf_c_message_get_packed_size(&snapshot->base) +
 		      (vm->needs ? protobuf_c_message_get_packed_size(&vm->needs->base) : 0);
 
 	return apply_snapshots_have_room(apply, vm, more) ||
@@ -191,11 +197,13 @@ static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnap
 		return REFUSED(EXISTS, MSG_SNAPSHOT_EXISTS, vm->name, given->name);
 	if (vm->n_snapshots >= SNAPSHOTS_MAX)
 		return REFUSED(LIMIT, MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
-	if (!apply_snapshots_take_work(apply, vm))
+	/* A revert would bring back hardware that the guest has never had. */
+	if (!apply_snapshots_take_work(apply, vm) ||
+	    (!given->backup && !apply_snapshots_same_hardware(apply, vm)))
 		return false;
 	if (*given->image && !guest_runs(vm))
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_MEMORY_NOT_RUNNING, vm->name);
-	if (!covers_all_disks(given, vm->essence))
+	if (!covers_all_disks(given, vm))
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
 	return record_has_room(apply, vm, given);
 }
@@ -239,15 +247,15 @@ static void distrust_bitmap(Wire__Vm *vm, uint64_t job)
 	Wire__BackupPoint *last = vm->backup ? vm->backup->last : NULL;
 	Wire__BackupPoint *draft = backup_job(vm) ? backup_job(vm)->draft : NULL;
 
-	if (last && last->job == job)
-		last->job = 0;
-	if (draft && draft->job == job)
-		draft->job = 0;
+	if (last && backup_bitmap(last) == job)
+		last->job = last->bitmap = 0;
+	if (draft && backup_bitmap(draft) == job)
+		draft->job = draft->bitmap = 0;
 }
 
 bool apply_snapshots_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
 {
-	if (backup_reads(vm) && snapshot->id <= backup_snapshot(vm)->id)
+	if (backup_reads(vm) && snapshot->id <= backup_frozen(vm)->id)
 		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	if (snapshots_unfinished(vm) && snapshots_unfinished(vm) != snapshot)
 		return refuse_unfinished(apply, vm);
@@ -433,7 +441,7 @@ static bool layer_is_kept(struct apply *apply, const Wire__Vm *vm, const Wire__V
 
 bool apply_snapshots_allow(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence)
 {
-	/* An edit that waits for the next start would keep the job's snapshot from being merged. */
+	/* A change that is under way would hold up the merge of the job's snapshot. */
 	if (backup_snapshot(vm) && !apply_vm_is_off(vm))
 		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	for (size_t i = 0; i < vm->n_snapshots; i++)
@@ -455,7 +463,7 @@ bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm)
 
 bool apply_snapshots_allow_copy(struct apply *apply, const Wire__Vm *vm)
 {
-	if (backup_job(vm))
+	if (backup_snapshot(vm))
 		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	if (snapshots_unfinished(vm))
 		return refuse_unfinished(apply, vm);

@@ -10,6 +10,8 @@
 /* These two refuse: by the cluster and the definition that the proposer saw; by the VM's state. */
 bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, uint64_t digest);
 bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm);
+/* Refuses a guest that runs with other hardware than its definition has. */
+bool apply_snapshots_same_hardware(struct apply *apply, const Wire__Vm *vm);
 /* Whether the VM's record can grow by so many bytes. */
 bool apply_snapshots_have_room(struct apply *apply, const Wire__Vm *vm, size_t more);
 /* Another VM that has the image, or is built on it; NULL: none. */

@@ -6,6 +6,7 @@
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
 #include "messages/disk_move.h"
 #include "messages/snapshot.h"
 #include "wire/message.h"
@@ -92,6 +93,7 @@ void apply_snapshots_drop_layer(Wire__Vm *vm, Wire__VmSnapshot *snapshot,
 		if (next && next != layer && strcmp(next->below, layer->top) == 0) {
 			wire_set(&next->below, layer->below);
 			wire_set(&next->format, layer->format);
+			next->device = layer->device;
 		}
 	}
 	apply_snapshots_discard(vm, layer->top);
@@ -218,7 +220,7 @@ static bool may_begin_work(struct apply *apply, const Wire__Vm *vm,
 	    (apply_op_running(apply, vm->op) && !own_operation(apply, vm) && !vm->parked))
 		return false;
 	return !snapshot || snapshot->state != SNAPSHOT_STATE(MERGING) ||
-	       (!vm->live && !vm->pending_restart && !snapshots_must_yield(apply->state, vm));
+	       !snapshots_must_yield(apply->state, vm);
 }
 
 static void begin_work(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot)
@@ -278,7 +280,10 @@ void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm)
 void apply_snapshots_follow(struct apply *apply, Wire__Vm *vm, const Wire__Essence *live)
 {
 	for (size_t i = vm->n_snapshots; i-- > 0;) {
-		if (snapshots_is_in(vm->snapshots[i], live))
+		_cleanup_(wire_freep) Wire__VmSnapshot *running = running_disks_translate(
+			vm->snapshots[i], vm->pending_restart ? live : NULL);
+
+		if (snapshots_is_in(running, live))
 			continue;
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_SNAPSHOT_LOST,
 			       vm->snapshots[i]->name);

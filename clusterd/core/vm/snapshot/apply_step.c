@@ -4,8 +4,11 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
+#include "domain/hardware.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "wire/message.h"
@@ -20,12 +23,24 @@ static bool has_definition(const Wire__Vm *vm, const Wire__SnapshotStep *step)
 	       step->digest == digest_bytes(vm->xml, strlen(vm->xml));
 }
 
+/* The chain that ran last says nothing about other disks that the next start gets. */
+static void take_images(Wire__Vm *vm, const Wire__VmSnapshot *snapshot,
+			const Wire__SnapshotStep *step)
+{
+	_cleanup_(freep) char *chain = mem_strdup(vm->chain_last);
+
+	apply_snapshots_define(vm, step->xml, step->essence);
+	running_disks_follow(vm, snapshot);
+	if (vm->pending_restart && vm->live && !domain_images_equal(vm->essence, vm->live))
+		record_text(&vm->chain_last, chain);
+}
+
 static bool step_made(Wire__Vm *vm, Wire__VmSnapshot *snapshot, const Wire__SnapshotStep *step)
 {
 	if (snapshot->state != SNAPSHOT_STATE(MAKING) || !has_definition(vm, step) ||
 	    !snapshots_is_in(snapshot, step->essence))
 		return false;
-	apply_snapshots_define(vm, step->xml, step->essence);
+	take_images(vm, snapshot, step);
 	snapshot->state = SNAPSHOT_STATE(SWITCHING);
 	return true;
 }
@@ -51,10 +66,15 @@ static bool step_not_taken(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *
 			   const Wire__SnapshotStep *step)
 {
 	if (snapshot->state == SNAPSHOT_STATE(SWITCHING) && has_definition(vm, step))
-		apply_snapshots_define(vm, step->xml, step->essence);
+		take_images(vm, snapshot, step);
 	else if (snapshot->state != SNAPSHOT_STATE(MAKING))
 		return false;
-	apply_snapshots_not_taken(apply, vm, snapshot, step->text);
+	if (step->other_backup && apply_backup_put_off(apply, vm, snapshot)) {
+		apply_snapshots_note_failure(apply, vm, step->text);
+		apply_snapshots_drop(apply, vm, snapshot, true);
+	} else {
+		apply_snapshots_not_taken(apply, vm, snapshot, step->text);
+	}
 	return true;
 }
 
@@ -67,7 +87,7 @@ static bool step_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *sna
 	if (snapshot->state != SNAPSHOT_STATE(MERGING) || !layer || !has_definition(vm, step) ||
 	    snapshots_disk_has(disk, layer->top) || !snapshots_disk_has(disk, layer->below))
 		return false;
-	apply_snapshots_define(vm, step->xml, step->essence);
+	take_images(vm, snapshot, step);
 	apply_snapshots_drop_layer(vm, snapshot, layer);
 	if (snapshot->n_layers)
 		return true;

@@ -8,8 +8,10 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/executor_private.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "messages/snapshot.h"
@@ -55,14 +57,17 @@ static Wire__Essence *essence_after(const struct vm_context *context,
 				    const Wire__SnapshotStep *step)
 {
 	bool goes_back = step->what == STEP(NOT_TAKEN) && snapshots_are_switching(context->vm);
+	_cleanup_(wire_freep) Wire__VmSnapshot *running = NULL;
 	Wire__Essence *essence;
 
 	if (step->what != STEP(MADE) && step->what != STEP(MERGED) && !goes_back)
 		return NULL;
 	essence = wire_dup(&context->vm->essence->base);
+	running = running_disks_translate(snapshot, context->vm->live);
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
 		const Wire__SnapshotLayer *layer = snapshot->layers[i];
-		const Wire__Disk *live = snapshots_disk(context->local->live, layer->target);
+		const Wire__Disk *live =
+			snapshots_disk(context->local->live, running->layers[i]->target);
 		Wire__Disk *disk = snapshots_disk(essence, layer->target);
 
 		if (disk && live && step->what == STEP(MADE)) {
@@ -96,6 +101,7 @@ static void report_step(struct vm_context *context, const Wire__VmSnapshot *snap
 	step.text = text = message_cut(done->text, WIRE_TEXT_MAX - 200);
 	step.frozen = done->frozen;
 	step.memory = done->memory;
+	step.other_backup = done->code == CODE(OTHER_BACKUP);
 	essence = essence_after(context, snapshot, &step);
 	xml = essence ? snapshots_define(vm->xml, snapshot, essence) : NULL;
 	if (xml) {
@@ -115,6 +121,8 @@ static void report_step(struct vm_context *context, const Wire__VmSnapshot *snap
 static bool live_shows(const struct vm_context *context, const Wire__VmSnapshot *snapshot,
 		       Wire__DomSnapshot__Step order)
 {
+	_cleanup_(wire_freep) Wire__VmSnapshot *running =
+		running_disks_translate(snapshot, context->vm->live);
 	const Wire__Essence *live = context->local->live;
 
 	if (!live)
@@ -122,9 +130,9 @@ static bool live_shows(const struct vm_context *context, const Wire__VmSnapshot 
 	if (order == ORDER(MAKE))
 		return true;
 	if (order == ORDER(SWITCH))
-		return snapshots_is_in(snapshot, live);
-	return !snapshots_disk_has(snapshots_disk(live, snapshot->layers[0]->target),
-				   snapshot->layers[0]->top);
+		return snapshots_is_in(running, live);
+	return !snapshots_disk_has(snapshots_disk(live, running->layers[0]->target),
+				   running->layers[0]->top);
 }
 
 /* False: the answer is no evidence. */
@@ -141,7 +149,7 @@ static bool report_answer(struct vm_context *context, const Wire__VmSnapshot *sn
 		report_step(context, snapshot,
 			    merges ? STEP(MERGED) : order == ORDER(MAKE) ? STEP(MADE) : STEP(TAKEN),
 			    merges ? snapshot->layers[0]->target : "", done);
-	else if (done->code == CODE(REFUSED))
+	else if (done->code == CODE(REFUSED) || done->code == CODE(OTHER_BACKUP))
 		report_step(context, snapshot, merges ? STEP(STALLED) : STEP(NOT_TAKEN), "", done);
 	else if (done->code == CODE(HOPELESS) && order == ORDER(SWITCH))
 		report_step(context, snapshot, STEP(STALLED), "", done);
@@ -189,11 +197,11 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 						       saves ? (uint32_t)save_ms : 0);
 
 	order->step = step;
-	order->snapshot = snapshot ? wire_dup(&snapshot->base) : NULL;
+	order->snapshot = snapshot ? running_disks_translate(snapshot, vm->live) : NULL;
 	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING &&
 		      (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause);
 	order->max_blackout_ms = exec_longest_pause_ms(context->core, vm);
-	order->last_backup = vm->backup && vm->backup->last ? vm->backup->last->job : 0;
+	order->last_backup = vm->backup ? backup_bitmap(vm->backup->last) : 0;
 	if (step == ORDER(MAKE))
 		wire_set(&order->xml, vm->xml);
 	if (step == ORDER(TIDY))

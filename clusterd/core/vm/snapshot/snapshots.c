@@ -60,6 +60,15 @@ int snapshots_on_disk(const Wire__Vm *vm, const char *target)
 	return count;
 }
 
+bool snapshots_cover_device(const Wire__Vm *vm, const char *target)
+{
+	for (size_t i = 0; i < vm->n_snapshots; i++)
+		if (snapshots_layer(vm->snapshots[i], target) &&
+		    snapshots_layer(vm->snapshots[i], target)->device)
+			return true;
+	return false;
+}
+
 uint64_t snapshots_digest(const Wire__Vm *vm)
 {
 	return digest_bytes(vm->xml, strlen(vm->xml));
@@ -142,6 +151,13 @@ void snapshots_disk_push(Wire__Disk *disk, const char *top)
 	disk->chain[0] = mem_strdup(disk->source);
 	wire_set(&disk->source, top);
 	wire_set(&disk->format, "qcow2");
+	wire_set(&disk->kind, "file");
+}
+
+static void describe_below(Wire__Disk *disk, const Wire__SnapshotLayer *layer)
+{
+	wire_set(&disk->format, layer->format);
+	wire_set(&disk->kind, layer->device ? "block" : "file");
 }
 
 /* An image lies below the one at that depth. */
@@ -164,7 +180,7 @@ void snapshots_disk_merge(Wire__Disk *disk, const Wire__SnapshotLayer *layer)
 		return;
 	drop_image_at(disk, depth);
 	if (depth == 0)
-		wire_set(&disk->format, layer->format);
+		describe_below(disk, layer);
 }
 
 void snapshots_disk_cut(Wire__Disk *disk, const Wire__SnapshotLayer *layer)
@@ -173,7 +189,14 @@ void snapshots_disk_cut(Wire__Disk *disk, const Wire__SnapshotLayer *layer)
 		return;
 	while (strcmp(disk->source, layer->below) != 0)
 		drop_image_at(disk, 0);
-	wire_set(&disk->format, layer->format);
+	describe_below(disk, layer);
+}
+
+static bool define_disk(struct hardware *hardware, const Wire__Disk *disk)
+{
+	return strcmp(disk->kind, "block") == 0
+		       ? domain_disk_image_set_device(hardware, disk->target, disk->source)
+		       : domain_disk_image_set(hardware, disk->target, disk->source, disk->format);
 }
 
 char *snapshots_define(const char *xml, const Wire__VmSnapshot *snapshot, Wire__Essence *essence)
@@ -188,8 +211,7 @@ char *snapshots_define(const char *xml, const Wire__VmSnapshot *snapshot, Wire__
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
 		const Wire__Disk *disk = snapshots_disk(essence, snapshot->layers[i]->target);
 
-		if (!disk ||
-		    !domain_disk_image_set(hardware, disk->target, disk->source, disk->format))
+		if (!disk || !define_disk(hardware, disk))
 			return NULL;
 	}
 	domain_edit_write(hardware, &text);

@@ -19,6 +19,9 @@
  *   finds the mark has the record corrected first.
  * - A file is deleted only after the record has dropped it, and its name is never used again.
  *
+ * Only the snapshot of a backup covers a block device. Its top image lies on a volume with files,
+ * and the VM depends on both volumes meanwhile (volume_has_layer_of()).
+ *
  * Only QEMU writes to images, so all that keeps two nodes off a VM's disks holds for this work,
  * too. A VM that is off is parked for it: started with its processors stopped, and then ended.
  */
@@ -40,6 +43,8 @@ Wire__VmSnapshot *snapshots_unfinished(const Wire__Vm *vm);
 Wire__SnapshotLayer *snapshots_layer(const Wire__VmSnapshot *snapshot, const char *target);
 Wire__Disk *snapshots_disk(const Wire__Essence *essence, const char *target);
 int snapshots_on_disk(const Wire__Vm *vm, const char *target);
+/* The disk is a block device, which a snapshot has put a file on. */
+bool snapshots_cover_device(const Wire__Vm *vm, const char *target);
 
 /* The digest of the definition by which a proposer has made a request. */
 uint64_t snapshots_digest(const Wire__Vm *vm);

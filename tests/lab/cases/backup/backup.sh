@@ -42,13 +42,49 @@ back_up full
 back_up tracked
 equal "how the raw disk was copied" compared "$(kind_in "$point" vda)"
 done_ ctl vm migrate $name --live
+
+note "an edit waits for its next start"
+done_ ctl vm set $name stop_timeout=1s
+done_ ctl vm disk add $name shared:1M --next-start
 back_up tracked
+equal "the edit" true "$(vm_of $name 'd["pending_restart"]')"
+done_ ctl vm stop $name
+back_up tracked
+equal "its bitmaps" 2 "$(qemu-img info "$lab_dir/shared/$name/vdb.qcow2" | grep -c 'name: clusterd-')"
+done_ ctl vm start $name
+done_ ctl vm disk remove $name vdc --next-start
+rm "$lab_dir/shared/$name"/vdc.*
+done_ ctl vm stop $name
+done_ ctl vm start $name
+steps_on
+
+note "a disk grows"
+done_ ctl vm disk grow $name vdb 12M
+back_up tracked
+
+note "beside a backup by another tool, which only a drain ends"
+drained=$(owner $name)
+echo "<domainbackup mode='pull'><server transport='unix' socket='/tmp/other.sock'/><disks><disk name='vda'
+	type='file'><scratch file='/clusterstorage/$name.scratch'/></disk></disks></domainbackup>" >"$lab_dir/shared/other.xml"
+done_ lab exec "$drained" virsh backup-begin $name /clusterstorage/other.xml
+refused 1 "another tool is backing it up" ctl vm migrate $name --live
+refused 1 "another tool is backing it up" ctl vm migrate $name --quick
+done_ ctl vm backup now $name --no-wait
+has_waited() { (($(count_events backup.other-awaited) == 1)); }
+until_true "ours waits" has_waited
+has "the other job" Backup "$(lab exec "$drained" virsh domjobinfo $name)"
+done_ ctl node drain "$drained"
+done_ ctl node resume "$drained"
+equal "warnings" 1 "$(count_events backup.other-ended)"
+until_true "ours is over" is_tidy $name
+equal "how vdb was copied" tracked "$(kind_in "$(last_point $name)" vdb)"
+equal "its problem" "" "$(vm_of $name 'd["backup"]["problem"]')"
+
 done_ ctl vm stop $name --force
 back_up compared
 back_up tracked
 equal "its state" stopped "$(state $name)"
 equal "points that are kept" 3 "$(points)"
-equal "its bitmaps" 2 "$(qemu-img info "$lab_dir/shared/$name/vdb.qcow2" | grep -c 'name: clusterd-')"
 equal "its files" "vda.raw vdb.qcow2" "$(find "$lab_dir/shared/$name" -type f -printf '%f\n' | sort | xargs)"
 has "the list" "min ago" "$(ctl vm list)"
 
@@ -58,6 +94,7 @@ done_ ctl vm disk grow $name vdb 300M
 qemu-io -c 'write -P 7 8M 200M' "$lab_dir/shared/$name/vdb.qcow2" >/dev/null
 done_ ctl vm start $name
 steps_on
+boots=$(step_boots)
 
 note "a drain does not wait for a copy"
 begin_slow_backup
@@ -89,7 +126,7 @@ refused 1 "is backed up to small" ctl volume remove small
 done_ lab exec n1 umount /var/small
 refused 1 "nothing is mounted" ctl vm backup now $name
 done_ ctl vm set $name backup_to=vault
-equal "boots meanwhile" 2 "$(step_boots)"
+equal "boots meanwhile" "$boots" "$(step_boots)"
 equal "points" 3 "$(points)"
 
 note "restored in place"
@@ -102,4 +139,13 @@ done_ ctl vm start $name
 steps_on
 check_by_boot $name
 back_up compared
+
+note "the raw disk becomes tracked"
+done_ ctl vm disk track $name vda
+refused 1 "tracked already" ctl vm disk track $name vda
+back_up tracked
+back_up tracked
+equal "how vda was copied" tracked "$(kind_in "$point" vda)"
+check_by_boot $name
+done_ ctl vm disk grow $name vda 12M # though the power-off has broken its bitmap
 equal "changes by other tools" 0 "$(count_events snapshot.lost,vm.change-adopted,vm.changed-outside)"

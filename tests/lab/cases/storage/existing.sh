@@ -7,7 +7,7 @@ copy=$lab_dir/copy
 guests+=(orig orig-2)
 top_of() { find "$1" -name 'vda.*.qcow2'; }
 
-done_ ctl vm add orig --memory 32M --cpus 1 --disk shared:1M --firmware bios
+done_ ctl vm add orig --memory 32M --cpus 1 --disk shared:1M,format=raw --firmware bios
 done_ ctl vm snapshot add orig before
 mkdir -p "$copy/efi"
 cp -a "$lab_dir/shared/orig" "$copy"

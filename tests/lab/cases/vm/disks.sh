@@ -18,12 +18,12 @@ equal "what is there of it" "" "$(files_of $name)"
 [[ ! -e $shared/$name ]] || fail "its directory is left"
 
 note "a new VM, by UEFI if the nodes have it"
-done_ ctl vm add $name --memory 128M --cpus 1 --disk shared:8M --disk shared:4M,format=qcow2,thin=yes --set prefer=n1
+done_ ctl vm add $name --memory 128M --cpus 1 --disk shared:8M,format=raw --disk shared:4M,thin=yes --set prefer=n1
 until_true "it runs on n1" runs_on $name n1
 equal "room that its disk has taken" 8192 "$(du -k "$shared/$name/vda.raw" | cut -f 1)"
 has "its definition" 'cache="none" error_policy="stop" rerror_policy="stop" io="native"' "$(ctl vm dumpxml $name)"
 done_ ctl vm disk add $name shared:1M
-has "its files" 'vda.raw vdb.qcow2 vdc.raw' "$(files_of $name)"
+has "its files" 'vda.raw vdb.qcow2 vdc.qcow2' "$(files_of $name)"
 
 if [[ -d /usr/share/OVMF ]]; then
 	note "a variable of its firmware survives each way to another node"
@@ -56,5 +56,7 @@ fi
 note "its disks go with it, if that is said"
 refused 1 'is not off' ctl vm remove $name --with-disks
 done_ ctl vm stop $name --force
+done_ ctl vm disk grow $name vdc 9M
+(($(du -k "$shared/$name/vdc.qcow2" | cut -f 1) > 9216)) || fail "vdc has not got its room"
 done_ ctl vm remove $name --with-disks
 [[ ! -e $shared/$name ]] || fail "left of it: $(files_of $name)"

@@ -190,6 +190,49 @@ static void test_bitmaps(void)
 	scene_end(&scene);
 }
 
+static void test_grown(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_backup(&scene);
+	CU_ASSERT(shell("qemu-img bitmap --add volume/vda clusterd-1; qemu-io -c 'write 2M 1k' "
+			"-c 'truncate 6M' -c 'write -P 2 5M 1k' -c 'write -P 3 3M 1k' volume/vda"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
+	CU_ASSERT_EQUAL(scene.reply->point->read_bytes, 192 * KIB);
+	scene_end(&scene);
+}
+
+static void test_at_rest(void)
+{
+	_cleanup_(freep) char *xml = NULL;
+	Wire__BackupPoint last = WIRE__BACKUP_POINT__INIT;
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_backup(&scene);
+	scene.order.xml = xml = mem_printf("<domain><os><nvram>%s/nvram</nvram></os></domain>",
+					   scene.root);
+	scene.order.last = &last;
+	scene.layers[0].top = scene.snapshot.definition = (char *)"";
+	last.job = last.bitmap = 1;
+	CU_ASSERT(shell("qemu-img bitmap --add volume/vda clusterd-1; "
+			"qemu-io -c 'write -P 2 2M 1k' volume/vda"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
+	last.job = 2;
+	CU_ASSERT(shell("qemu-io -c 'write -P 3 3M 1k' volume/vda; echo v >nvram"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
+	CU_ASSERT(shell("cmp nvram %s/nvram", scene.points[3]));
+
+	/* The cluster names no bitmap, so only the files' times tell. */
+	last.job = last.bitmap = 0;
+	CU_ASSERT(scene_backup(&scene) == BACKUP_TRACKED && !scene.reply->point->read_bytes);
+	CU_ASSERT(shell("touch -r volume/vda then; qemu-io -c 'write -P 4 3M 1k' volume/vda; "
+			"touch -r then volume/vda"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	scene_end(&scene);
+}
+
 static void test_retention(void)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -465,6 +508,16 @@ static void test_full_volume(void)
 	start_slowly(&scene);
 	CU_ASSERT(shell("head -c 3M /dev/zero >small/top"));
 	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "merging what the guest writes"));
+
+	/* A device has its top on another volume, and that is the one to run out. */
+	CU_ASSERT(shell(": >small/top; qemu-img convert volume/vda device"));
+	scene_set_disk(&scene, 0, "vda", "device", "raw");
+	scene.layers[0].top = scene_path(&scene, "small/top");
+	scene.layers[0].device = true;
+	scene_next_job(&scene);
+	start_slowly(&scene);
+	CU_ASSERT(shell("! cat /dev/zero 2>&1 >small/top"));
+	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "small/top has"));
 	CU_ASSERT(umount("small") == 0);
 	scene_end(&scene);
 }
@@ -512,6 +565,7 @@ static void test_after(void)
 UNIT_MAIN("agents/backup/agent", { "files", test_files },
 	  { "received base", test_received_base },
 	  { "changing disks", test_changing_disks }, { "bitmaps", test_bitmaps },
+	  { "grown", test_grown }, { "at rest", test_at_rest },
 	  { "retention", test_retention }, { "killed", test_killed },
 	  { "killed at the switch", test_killed_at_switch }, { "damaged", test_damaged },
 	  { "untrusted", test_untrusted }, { "stopped", test_stopped },

@@ -62,7 +62,7 @@ static void test_offers(void)
 		{ "vm|show|", "web1 web2 db1" },
 		{ "vm|show|w", "web1 web2" },
 		{ "vm|show|web1|", "" },
-		{ "vm|disk|", "list add grow move set remove" },
+		{ "vm|disk|", "list add grow move track set remove" },
 		{ "vm|disk|grow|db1|", "db1-vda" },
 		{ "vm|disk|set|--plan|db1|", "db1-vda" },
 		{ "vm|disk|remove|db1|x", "" },

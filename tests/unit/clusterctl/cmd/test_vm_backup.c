@@ -504,6 +504,51 @@ static void test_in_place(void)
 	CU_ASSERT(has(TPM_HOME "/4.before-restore", "later state"));
 }
 
+#define FAST(disks)                                                                                \
+	"{\"name\":\"fast\",\"driver\":\"lvm\",\"target\":\"@/fast\",\"disks\":[" disks "]}"
+#define THERE(name) "{\"name\":\"" name "\",\"state\":\"there\"}"
+#define SETS_FAST(key, value)                                                                      \
+	{ "{\"command\":{\"volume_set\":{\"changes\":[{\"key\":\"" key "\","                     \
+	  "\"value\":\"" value "\"}]}}}", { OK("{}") } }
+#define MAKES(name) SETS_FAST("disk", name ":4"), ASKS("volumes", "[" FAST(THERE(name)) "]")
+#define LVM_CLUSTER(vms) VOLUMES_WITH("," FAST("")), ASKS("nodes", "[]"), ASKS("vms", "[" vms "]")
+
+/* Files stand in for the devices, which only a cluster makes; they appear with the first copy. */
+static void test_lvm(void)
+{
+	_cleanup_(freep) char *path = mem_strdup(getenv("PATH")), *script = NULL, *first = NULL;
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+
+	set_up();
+	script = mem_printf("#!/bin/sh\nPATH='%s'\nfor last; do :; done\n"
+			    "case \"$*\" in convert*-n*)\n"
+			    "mkdir -p \"${last%%/*}\"; yes | head -c 4M >\"$last\";;\nesac\n"
+			    "exec qemu-img \"$%c\"\n", path, '@');
+	CU_ASSERT_EQUAL(run("mkdir", "-p", "@/lvm-bin", NULL), 0);
+	CU_ASSERT_EQUAL(backup_file_write(here("@/lvm-bin/qemu-img"), script, strlen(script)), 0);
+	CU_ASSERT_EQUAL(chmod(here("@/lvm-bin/qemu-img"), 0700), 0);
+	first = mem_printf("%s:%s", here("@/lvm-bin"), path);
+	setenv("PATH", first, 1);
+	answer = ANSWER(.line = "vm backup restore web1 --in-place --disk vda --volume fast --yes "
+				"--json",
+			.script = { LVM_CLUSTER(WEB1), IS_OFF, MAY("vm-edit"),
+				    MAKES("web1/vda-" THIRD ".raw"), IS_OFF, EDITS(OK("{}")) },
+			.err = "(4 MiB, rounded up");
+	CU_ASSERT(shows("@/fast/web1/vda-" THIRD ".raw", "raw", 3));
+	CU_ASSERT(run("qemu-io", "-r", "-f", "raw", "-c", "read -P 0 512k 512k",
+		      "@/fast/web1/vda-" THIRD ".raw", NULL) == 0);
+	CU_ASSERT(defines(answer, "dev=\"@/fast/web1/vda-") && defines(answer, "type=\"block\""));
+	CU_ASSERT_EQUAL(run("rm", "-r", "@/fast", NULL), 0);
+
+	PLAY(.line = "vm backup restore web1 --as old --volume fast",
+	     .script = { LVM_CLUSTER(WEB1), MAY("vm-add"), MAKES("old/vda.raw"),
+			 MAKES("old/vdb.raw"), { "{\"do\":\"vm-add\"}", { NO("invalid", "no") } },
+			 SETS_FAST("drop", "old/vda.raw"), SETS_FAST("drop", "old/vdb.raw") },
+	     .exit = 1, .err = "nvram: @/data1/old/nvram.raw");
+	CU_ASSERT(shows("@/fast/old/vdb.raw", "raw", 3) && count("@/data1/old") == 0);
+	setenv("PATH", path, 1);
+}
+
 static void test_unknown_outcome(void)
 {
 	set_up();
@@ -616,5 +661,5 @@ static void test_remove(void)
 UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_choice },
 	  { "to file", test_to_file }, { "second VM", test_second_vm }, { "itself", test_itself },
 	  { "in place", test_in_place }, { "unknown outcome", test_unknown_outcome },
-	  { "interrupted", test_interrupted }, { "damage", test_damage },
+	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
 	  { "forged", test_forged }, { "remove", test_remove })

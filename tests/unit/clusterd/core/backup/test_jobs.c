@@ -2,17 +2,21 @@
 /* Tests backups from the request to the point, with a death after each step. */
 #include "clusterd/core/backup/backup.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+#include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
 #include "messages/cluster.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "tests/trace/backups.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
+#include "tests/unit/volume_fixture.h"
 
 #define OUTCOME(x) WIRE__OPERATION__OUTCOME__##x
 #define ORDER(x) WIRE__BACKUP_ORDER__STEP__##x
@@ -40,6 +44,27 @@ static struct world *world_with_store(void)
 	return world;
 }
 
+#define DEVICE "/clusterstorage/data1" IMAGES_DEVICES "vda.raw"
+
+/* The VM runs on n2, with vda on the lvm volume data1. */
+static struct world *world_with_device(void)
+{
+	static const char xml[] = DEFINITION(
+		"<disk type='block' device='disk'><driver name='qemu' type='raw'/>"
+		"<source dev='" DEVICE "'/><target dev='vda' bus='virtio'/></disk>" DISK("vdb"));
+	struct world *world = volume_fixture_fill(world_with_store(), "lvm");
+
+	CU_ASSERT_STRING_EQUAL(volume_fixture_set(world, 1, "disk", "devices/vda.raw:8"), "");
+	want(world, WIRE__VM__WANTED__STOPPED);
+	world_settle(world, 5000);
+	images_reset(DEVICE, "/clusterstorage/shared/vdb.raw");
+	CU_ASSERT_STRING_EQUAL(
+		request(world, "vm-edit", json_pack("{s:s,s:s}", "name", VM, "xml", xml)), "");
+	want(world, WIRE__VM__WANTED__RUNNING);
+	CU_ASSERT_FATAL(world_has(world, VM, 2));
+	return world;
+}
+
 static const char *back_up(struct world *world)
 {
 	return request(world, "vm-backup", json_pack("{s:s}", "name", VM));
@@ -48,6 +73,11 @@ static const char *back_up(struct world *world)
 static const char *cancel(struct world *world)
 {
 	return request(world, "vm-backup", json_pack("{s:s,s:b}", "name", VM, "cancel", true));
+}
+
+static const char *edit(struct world *world, const char *xml)
+{
+	return request(world, "vm-edit", json_pack("{s:s,s:s}", "name", VM, "xml", xml));
 }
 
 static const char *snapshot(struct world *world, const char *verb, const char *name)
@@ -92,13 +122,26 @@ static void pass_minutes(struct world *world, uint64_t minutes)
 
 /* ------------------------------------------------------------------ deaths */
 
-/* False: the job was over before that many steps. DEATHS: it is cancelled. */
-static bool die_after(unsigned steps, bool is_off, enum death death, unsigned *kept)
+/* The guest is to get its disks under other names. */
+static void edit_for_next_start(struct world *world)
 {
-	struct world *world = world_with_store();
-	uint64_t first = images_write(), write = first, frozen = UINT64_MAX;
-	bool is_busy = true;
+	static const char xml[] = DEFINITION(DISK_AS("vdb", "vda") DISK_AS("vda", "vdb"));
 
+	CU_ASSERT_STRING_EQUAL(edit(world, xml), "");
+	CU_ASSERT_FATAL(world_vm(world, VM)->pending_restart);
+}
+
+enum scene { RUNS, IS_OFF, IS_EDITED, HAS_DEVICE, SCENES };
+
+/* False: the job was over before that many steps. DEATHS: it is cancelled. */
+static bool die_after(unsigned steps, enum scene scene, enum death death, unsigned *kept)
+{
+	struct world *world = scene == HAS_DEVICE ? world_with_device() : world_with_store();
+	uint64_t first = images_write(), write = first, frozen = UINT64_MAX;
+	bool is_busy = true, is_off = scene == IS_OFF;
+
+	if (scene == IS_EDITED)
+		edit_for_next_start(world);
 	if (is_off)
 		want(world, WIRE__VM__WANTED__STOPPED);
 	CU_ASSERT_STRING_EQUAL(back_up(world), "");
@@ -135,9 +178,10 @@ static void test_deaths(void)
 {
 	unsigned stride = 3 * unit_stride(), runs = 0, kept = 0;
 
-	for (unsigned i = 0; i < 2 * (DEATHS + 1); i++)
-		for (unsigned steps = i % stride; runs++, die_after(steps, i % 2, i / 2, &kept);)
-			steps += stride;
+	for (unsigned i = 0; i < SCENES * (DEATHS + 1); i++)
+		for (unsigned steps = i / 2 % stride;
+		     runs++, die_after(steps, i % SCENES, i / SCENES, &kept);)
+			steps += i % SCENES >= IS_EDITED ? 3 * stride + 1 : stride;
 	printf("%u deaths, %u of them with a point\n", runs, kept);
 	CU_ASSERT(runs > 100 / stride && kept > 0 && kept < runs);
 }
@@ -260,6 +304,26 @@ static void test_no_snapshot(void)
 	world_free(world);
 }
 
+static void test_other_backup(void)
+{
+	for (int is_endless = 0; is_endless < 2; is_endless++) {
+		struct world *world = world_with_store();
+		Wire__DomSnapshot__Step step = is_endless ? STEP(MAKE) : STEP(SWITCH);
+
+		images_answer(step, CODE(OTHER_BACKUP));
+		CU_ASSERT_STRING_EQUAL(back_up(world), "");
+		pass_minutes(world, is_endless ? 60 * BACKUP_HELD_HOURS + 15 : 3);
+		CU_ASSERT((job_of(world) == NULL) == is_endless && !backups_points());
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_OTHER_AWAITED), 1);
+		images_answer(step, CODE(OK));
+		pass_minutes(world, 3);
+		CU_ASSERT(is_tidy(world) && backups_points() == !is_endless);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_OTHER_ENDLESS), is_endless);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_SNAPSHOT_NOT_TAKEN), 0);
+		world_free(world);
+	}
+}
+
 static void test_program(void)
 {
 	struct world *world = world_with_store();
@@ -278,6 +342,165 @@ static void test_program(void)
 	world_free(world);
 }
 
+/* ------------------------------------------------------------------ other hardware */
+
+static Wire__Operation__Outcome back_up_wholly(struct world *world)
+{
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	world_settle(world, 1000);
+	CU_ASSERT(is_tidy(world));
+	return backup_operation(world)->outcome;
+}
+
+static void test_edit_waits(void)
+{
+	struct world *world = world_with_store();
+	const Wire__Vm *vm;
+	uint64_t digest;
+
+	edit_for_next_start(world);
+	digest = world_vm(world, VM)->essence->digest;
+	REFUSED(snapshot(world, "vm-snapshot-add", "own"), MSG_SNAPSHOT_OTHER_HARDWARE);
+	for (int night = 0; night < 2; night++) {
+		uint64_t write = images_write();
+
+		CU_ASSERT(back_up_wholly(world) == OUTCOME(DONE) && backups_newest() == write);
+	}
+	vm = world_vm(world, VM);
+	CU_ASSERT(vm->pending_restart && vm->essence->digest == digest && !*vm->backup->text);
+	CU_ASSERT(vm->live && vm->live->digest && !vm->live->disks[0]->n_chain && !*vm->chain_last);
+
+	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK("vda") DISK("vdc"))), "");
+	CU_ASSERT_EQUAL(back_up_wholly(world), OUTCOME(DONE));
+	CU_ASSERT(said_has(world_vm(world, VM)->backup->text, SAID(MSG_BACKUP_DISK_LEFT)));
+	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK("vda") DISK_AS("new", "vdb"))), "");
+	REFUSED(back_up(world), MSG_SNAPSHOT_DISK_REPLACED);
+	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_SNAPSHOT_LOST, MSG_VM_CHANGE_ADOPTED), 0);
+	world_free(world);
+}
+
+/* ------------------------------------------------------------------ at rest */
+
+static const char *add_clone(struct world *world, const Wire__Vm *source)
+{
+	_cleanup_(freep) char *digest = mem_printf("0x%" PRIx64, source->essence->digest);
+
+	return request(world, "vm-add",
+		       json_pack("{s:s,s:s,s:{s:I,s:I,s:s}}", "xml",
+				 "<domain type='qemu'><name>clone</name>"
+				 "<memory unit='MiB'>64</memory>"
+				 "<os><type arch='x86_64' machine='pc'>hvm</type></os></domain>",
+				 "wanted", "stopped", "clone_of", "vm", (json_int_t)source->id,
+				 "generation", (json_int_t)source->generation, "digest", digest));
+}
+
+static void test_at_rest(void)
+{
+	struct world *world = world_with_store();
+	_cleanup_(wire_freep) Wire__Vm *source = NULL;
+	uint64_t bitmap, write;
+
+	back_up_wholly(world);
+	bitmap = world_vm(world, VM)->backup->last->job;
+	write = images_write();
+	want(world, WIRE__VM__WANTED__STOPPED);
+	source = wire_dup(&world_vm(world, VM)->base);
+	CU_ASSERT(back_up_wholly(world) == OUTCOME(DONE) && backups_newest() == write);
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	back_up(world);
+	world_settle(world, 1000);
+	CU_ASSERT_STRING_EQUAL(add_clone(world, source), "");
+	CU_ASSERT_STRING_EQUAL(world_set(world, VM, "template", "yes"), "");
+	backups_answer(ORDER(COPY), CODE(OK));
+	world_settle(world, 1000);
+	CU_ASSERT(back_up_wholly(world) == OUTCOME(DONE) && backups_points() == 4);
+	CU_ASSERT_EQUAL(backup_bitmap(world_vm(world, VM)->backup->last), bitmap);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->generation, source->generation);
+	world_free(world);
+}
+
+/* No node restores it until the copy has begun. That copy never becomes a point. */
+static void test_saved(void)
+{
+	struct world *world = world_with_store();
+	uint64_t write = images_write(), job;
+
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_restores(world, node, "no");
+	world_move(world, VM, 3, WIRE__VM_MOVE__HOW__QUICK);
+	world_settle(world, 300000);
+	CU_ASSERT_FATAL(*world_vm(world, VM)->image && !world_runs(world, VM));
+	CU_ASSERT(back_up_wholly(world) == OUTCOME(DONE) && backups_newest() == write);
+	CU_ASSERT(*world_vm(world, VM)->image);
+
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	back_up(world);
+	world_settle(world, 1000);
+	job = job_of(world)->id;
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_restores(world, node, NULL);
+	want(world, WIRE__VM__WANTED__RUNNING);
+	CU_ASSERT_FATAL(world_runs(world, VM) && backup_snapshot(world_vm(world, VM)));
+	CU_ASSERT(job_of(world)->id != job && !job_of(world)->resting);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_BEGINS_AGAIN), 1);
+	images_write();
+	backups_answer(ORDER(COPY), CODE(OK));
+	world_settle(world, 1000);
+	CU_ASSERT(backups_points() == 2 && backups_newest() == write && is_tidy(world));
+	world_free(world);
+}
+
+/* ------------------------------------------------------------------ devices */
+
+static void test_device(void)
+{
+	struct world *world = world_with_device();
+	_cleanup_(freep) char *xml = mem_strdup(world_vm(world, VM)->xml);
+	uint64_t write = images_write(), digest = world_vm(world, VM)->essence->digest;
+	const Wire__Vm *vm;
+
+	REFUSED(snapshot(world, "vm-snapshot-add", "own"), MSG_SNAPSHOT_DISK_NO_FILE);
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	world_settle(world, 1000);
+	vm = world_vm(world, VM);
+	CU_ASSERT_PTR_NOT_NULL(strstr(vm->essence->disks[0]->source, "/shared/" VM ".vda."));
+	CU_ASSERT(volume_has_disk_of(volume_fixture_volume(world, 1), vm));
+	CU_ASSERT(*volume_fixture_set(world, 1, "drop", "devices/vda.raw"));
+	REFUSED(snapshot(world, "vm-snapshot-add", "own"), MSG_SNAPSHOT_DISK_NO_FILE);
+	REFUSED(request(world, "vm-disk-grow",
+			json_pack("{s:s,s:s,s:i}", "name", VM, "target", "vda", "size_mib", 12)),
+		MSG_SNAPSHOT_COVERS_DEVICE);
+	images_write();
+	backups_answer(ORDER(COPY), CODE(OK));
+	world_settle(world, 1000);
+	CU_ASSERT(is_tidy(world) && backups_newest() == write && images_show(DEVICE) == write + 1);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->essence->digest, digest);
+	CU_ASSERT_STRING_EQUAL(world_vm(world, VM)->xml, xml);
+	world_free(world);
+}
+
+/* The top image is on a volume that has cut n2 off, and the merge writes to one that has not. */
+static void test_device_fencing(void)
+{
+	struct world *world = world_with_device();
+	_cleanup_(wire_freep) Wire__Vm *vm = NULL;
+	const struct state *state = core_state(world_core(world, 1));
+
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	back_up(world);
+	world_settle(world, 1000);
+	vm = wire_dup(&world_vm(world, VM)->base);
+	world_kill_node(world, 2);
+	world_settle(world, 60000);
+	for (size_t i = 0; i < vm->essence->n_disks; i++)
+		wire_set(&vm->essence->disks[i]->source, "/clusterstorage/data1/top");
+	CU_ASSERT(volume_cuts_off(state, vm, 2));
+	wire_set(&vm->snapshots[0]->layers[0]->below, "/clusterstorage/other/vda.raw");
+	CU_ASSERT(!volume_cuts_off(state, vm, 2));
+	world_free(world);
+}
+
 /* ------------------------------------------------------------------ schedules */
 
 static void test_schedule(void)
@@ -285,7 +508,7 @@ static void test_schedule(void)
 	struct world *world = world_with_store();
 	const Wire__Vm *vm;
 
-	CU_ASSERT_STRING_EQUAL(world_set(world, VM, "backup", "every 2h"), "");
+	CU_ASSERT(said_has(world_set(world, VM, "backup", "every 2h"), SAID(MSG_BACKUP_DISK_RAW)));
 	pass_minutes(world, 4 * 60);
 	CU_ASSERT(backups_points() == 2 && is_tidy(world));
 	backups_answer(ORDER(COPY), CODE(FAILED));
@@ -340,5 +563,8 @@ static void test_refused(void)
 UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "requests meanwhile", test_requests_meanwhile }, { "cut off", test_cut_off },
 	  { "ends early", test_ends_early }, { "stalled merge", test_stalled_merge },
-	  { "no snapshot", test_no_snapshot },
+	  { "no snapshot", test_no_snapshot }, { "edit waits", test_edit_waits },
+	  { "at rest", test_at_rest }, { "saved", test_saved },
+	  { "other backup", test_other_backup }, { "device", test_device },
+	  { "device and fencing", test_device_fencing },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })

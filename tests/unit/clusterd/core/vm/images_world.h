@@ -11,9 +11,10 @@
 #include "wire/message.h"
 
 #define VM IMAGES_VM
-#define DISK(target)                                                                               \
+#define DISK(target) DISK_AS(target, target)
+#define DISK_AS(file, target)                                                                      \
 	"<disk type='file' device='disk'><driver name='qemu' type='raw'/>"                         \
-	"<source file='/clusterstorage/shared/" target ".raw'/>"                                   \
+	"<source file='/clusterstorage/shared/" file ".raw'/>"                                     \
 	"<target dev='" target "' bus='virtio'/></disk>"
 #define DEFINITION(disks)                                                                          \
 	"<domain type='qemu'><name>" VM "</name><uuid>00000000-0000-4000-8000-000000000033</uuid>" \
@@ -28,7 +29,7 @@
 static inline const char *request(struct world *world, const char *verb, json_t *json)
 {
 	static struct api_error refusal;
-	static uint64_t serial;
+	static uint64_t serial = UINT64_C(1) << 32; /* the world numbers its own from 1 */
 	const struct command_source source = { .state = core_state(world_core(world, 1)), .node = 1,
 					       .random = ++serial, .who = "admin" };
 	_cleanup_(wire_freep) Wire__Command *command = NULL;
