@@ -326,7 +326,17 @@ static bool send_cut(size_t budget)
 	struct site way;
 	struct site_agent line = bad_line(budget, false, &way);
 	bool is_ok = site_send(A, &way);
+	int next = site_dial(way.place.port);
+	char byte;
 
+	/*
+	 * The relay takes the next caller when the receiver has read all. Ended before that, it
+	 * would reset the connection, and less than the budget would arrive.
+	 */
+	shutdown(next, SHUT_WR);
+	while (read(next, &byte, 1) > 0)
+		;
+	close(next);
 	site_stop(&line);
 	return is_ok;
 }
