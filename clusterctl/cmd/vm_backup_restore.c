@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm backup restore: chooses the way of restoring. */
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
+#include "clusterctl/site/site.h"
+#include "clusterctl/vm/identity.h"
 
 /* Why the options do not go together; NULL: they do. */
 static const char *options_conflict(const struct cli_call *call)
@@ -22,6 +25,25 @@ static const char *options_conflict(const struct cli_call *call)
 	return NULL;
 }
 
+/* Only a failover makes both sites watch that a peer's VM does not run twice. */
+static bool check_not_of_peer(const struct restore *restore, struct ctl *ctl,
+			      struct ctl_error *ret_error)
+{
+	const struct backup_point *point = restore->found.point;
+	_cleanup_(json_decrefp) json_t *peers = NULL;
+	const json_t *peer;
+
+	if (!*point->from || identity_of_uuid(restore->import.vms, point->uuid))
+		return true;
+	if (!ctl_ask_list(ctl, ctl_request("peers"), &peers, ret_error))
+		return false;
+	peer = site_find(peers, "key", point->from);
+	return !peer || site_refuse(ret_error, "conflict", "%s is a VM of %s, and may run there: "
+				    "clusterctl replica failover %s takes it over, and --as NAME "
+				    "restores a second VM", restore->found.name,
+				    field_text(peer, "name"), restore->found.name);
+}
+
 int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(restore_close) struct restore restore = { 0 };
@@ -37,6 +59,8 @@ int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
 		return restore_to_file(&restore);
 	if (cli_has(call, "in-place"))
 		return restore_in_place(&restore);
+	if (!cli_has(call, "as") && !check_not_of_peer(&restore, ctl, &error))
+		return ctl_fail(ctl, &error);
 	return !cli_has(call, "as") && restore_is_awaited(&restore) ? restore_waiting_vm(&restore)
 								    : restore_as_vm(&restore);
 }

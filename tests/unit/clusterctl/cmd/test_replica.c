@@ -473,6 +473,8 @@ static void test_failover(void)
 	ARRIVES(2);
 	AGREES(ABOUT("received", ""));
 	ARRIVES(3);
+	RUN("vm backup restore web1 --volume data1", 1, "web1 is a VM of paris, and may run there");
+	RUN("vm backup restore web1 --volume data1 --as old --plan", 0, "old");
 	RUN("replica failover db", 3, "no peer has sent a copy of 'db'");
 	RUN("replica failover web1 --yes db", 2, "--yes takes the name");
 	RUN("replica failover web1", 1, "Nothing was changed");
