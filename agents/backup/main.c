@@ -20,6 +20,7 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "process/clock.h"
+#include "process/priority.h"
 #include "wire/limits.h"
 
 enum {
@@ -65,6 +66,8 @@ become_worker(const struct watch *watch, void (*run)(struct backup_work *work), 
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	umask(077);
+	if (run != merge_room_watch)
+		priority_give_way();
 	run(&work);
 	if (work.text.len)
 		snprintf(work.board->text, sizeof(work.board->text), "%s", buf_str(&work.text));

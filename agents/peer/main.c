@@ -19,6 +19,7 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "process/clock.h"
+#include "process/priority.h"
 
 enum { TICK_MS = 1000, DEATH_MS = 500, GREET_LONGEST_MS = 60000 };
 
@@ -40,6 +41,8 @@ static pid_t start_worker(const struct errand *errand, const char *key_file)
 	/* The daemon sees the agent's end by the socket, so the worker must not hold that. */
 	close_range(CHANNEL_FD, ~0U, 0);
 	umask(077);
+	if (errand->request->peer->step == WIRE__PEER_ORDER__STEP__SEND)
+		priority_give_way();
 	if (getppid() == parent)
 		peer_step_run(errand->request, key_file, errand->board);
 	_exit(0);

@@ -544,6 +544,8 @@ static void test_after(void)
 			    "755"));
 	CU_ASSERT(shell("p=%s; test \"$(cat store/said)\" = \"$PWD/$p web1 ${p##*/}\"",
 			scene.points[1]));
+	CU_ASSERT(run_after(&scene, "#!/bin/sh\n[ $(nice) -ge 5 ] && "
+				    "grep -qx 500 /proc/self/oom_score_adj", "755"));
 	CU_ASSERT(!run_after(&scene, "#!/bin/sh\n", "775") && scene_said(&scene, "was not run"));
 	CU_ASSERT(!run_after(&scene, "#!/bin/sh\nseq 30000 >&2; exit 3", "755"));
 	CU_ASSERT(scene_said(&scene, "status 3") && scene_said(&scene, "29999 30000"));
