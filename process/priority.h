@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who gives way when a node is short of processors, disk time or memory. */
+/* The rank of a process when a node is short of processors, disk time or memory. */
 #ifndef PROCESS_PRIORITY_H
 #define PROCESS_PRIORITY_H
 
