@@ -25,7 +25,7 @@ static void choose_named(const struct stored_vms *vms, const char *typed, bool i
 			 struct choice *choice)
 {
 	for (const struct stored_vm *vm = vms->items; vm < vms->items + vms->n; vm++)
-		for (size_t i = 0; i < vm->catalogue.n; i++) {
+		for (size_t i = vm->catalogue.n; i-- > 0;) {
 			const struct backup_point *point = vm->catalogue.points[i];
 
 			if (strncmp(point->name, typed, strlen(typed) + is_whole) != 0)

@@ -28,10 +28,21 @@ static char *point_age(const json_t *point)
 	return mem_printf("%" JSON_INTEGER_FORMAT " days ago", minutes / (24 * 60));
 }
 
+/* A VM that has just changed sides has made no point here, but the store has one of it. */
+static const json_t *newest_point(const json_t *vm)
+{
+	const json_t *last = json_object_get(json_object_get(vm, "backup"), "last"), *replica;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(vm, "site"), "replicas"), i, replica)
+		if (!json_is_object(last) && !field_true(replica, "vault"))
+			last = json_object_get(replica, "sent");
+	return last;
+}
+
 void vm_backup_cell(struct table *table, const json_t *vm)
 {
-	const json_t *backup = json_object_get(vm, "backup"),
-		     *last = json_object_get(backup, "last");
+	const json_t *backup = json_object_get(vm, "backup"), *last = newest_point(vm);
 	_cleanup_(freep) char *age = json_is_object(last) ? point_age(last) : NULL;
 
 	table_cell_toned(table, field_true(backup, "overdue") ? TABLE_WARN : TABLE_PLAIN,
@@ -75,8 +86,7 @@ static void line_of_replica(struct table *table, const json_t *replica)
 
 void vm_backup_lines(struct table *table, const json_t *vm)
 {
-	const json_t *backup = json_object_get(vm, "backup"),
-		     *last = json_object_get(backup, "last");
+	const json_t *backup = json_object_get(vm, "backup"), *last = newest_point(vm);
 	_cleanup_(freep) char *age = json_is_object(last) ? point_age(last) : NULL;
 	const char *schedule = field_text(backup, "schedule");
 	const json_t *replica;

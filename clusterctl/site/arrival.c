@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/site/arrival.h"
 
+#include <unistd.h>
+
 #include "base/mem.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
@@ -86,6 +88,21 @@ static void overlook_itself(struct restore *restore, const struct copy *copy)
 		}
 }
 
+/* No point has the kernel of a VM that needs no boot loader. */
+static bool has_kernel(const struct restore *restore, struct ctl_error *ret_error)
+{
+	const struct import_target nowhere = { 0 };
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	const char *xml = restore->import.xml, *kernel = "";
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) == 0)
+		kernel = domain_import_stray_kernel(foreign, &nowhere);
+	return !*kernel || access(kernel, F_OK) == 0 ||
+	       site_refuse(ret_error, "invalid", "it starts the kernel %s, which is not sent: copy "
+			   "that and its <initrd> to the same place at this site", kernel);
+}
+
 bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *copy,
 		  const struct arrival_wish *wish, struct ctl_error *ret_error)
 {
@@ -113,7 +130,7 @@ bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *c
 		return site_refuse(ret_error, "exists", "another VM of this cluster is called %s: "
 				   "clusterctl vm rename frees the name", copy->name);
 	restore->keeps_genid = wish->keeps_genid;
-	return restore_define_vm(restore, ret_error);
+	return restore_define_vm(restore, ret_error) && has_kernel(restore, ret_error);
 }
 
 void arrival_close(struct arrival *arrival)

@@ -193,11 +193,15 @@ struct copy *copies_find(const struct site *site, const char *name, struct copie
 	}
 	if (found && ret->trouble.text && !is_in_present_store(found))
 		ctl_say("Warning: there may be newer points, but %s", ret->trouble.text);
-	if (!found && !refuse_for_trouble(ret, ret_error))
-		site_refuse(ret_error, "no-such", "no peer has sent a copy of '%s' here: this is "
-			    "typed at the other site, and clusterctl replica list shows its copies",
-			    name);
-	return found;
+	if (found || refuse_for_trouble(ret, ret_error))
+		return found;
+	if (site_find(site->vms, "name", name))
+		site_refuse(ret_error, "no-such", "%s is a VM of this cluster, and no peer has "
+			    "sent a copy of it: type this command at the site of its replica", name);
+	else
+		site_refuse(ret_error, "no-such", "no peer has sent a copy of '%s' here yet: "
+			    "clusterctl replica list shows what has arrived", name);
+	return NULL;
 }
 
 struct copy *copies_find_of(const struct site *site, const json_t *peer, const char *uuid,

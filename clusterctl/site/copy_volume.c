@@ -45,6 +45,22 @@ static bool has_disk_of(const char *volume, const json_t *vm)
 	return false;
 }
 
+static void refuse_volume(const struct site *site, const json_t *volumes, const char *name,
+			  struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf others = { 0 };
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(volumes, i, volume)
+		buf_printf(&others, "%s%s", i ? ", " : ": choose among ",
+			   field_text(volume, "name"));
+	site_refuse(ret_error, "not-ready",
+		    site_find(site->volumes, "name", name)
+			    ? "the volume %s takes no files of VMs, or is not mounted%s"
+			    : "there is no volume %s%s", name, buf_str(&others));
+}
+
 const json_t *copy_volume_choose(const struct site *site, const json_t *volumes, const char *name,
 				 const char *uuid, struct ctl_error *ret_error)
 {
@@ -56,10 +72,7 @@ const json_t *copy_volume_choose(const struct site *site, const json_t *volumes,
 	if (*name) {
 		chosen = site_find(volumes, "name", name);
 		if (!chosen)
-			site_refuse(ret_error, "not-ready", site_find(site->volumes, "name", name)
-				    ? "the volume %s takes no files of VMs, or is not mounted: "
-				      "choose another"
-				    : "there is no volume %s: choose another", name);
+			refuse_volume(site, volumes, name, ret_error);
 		return chosen;
 	}
 	if (site_find(site->vms, "uuid", uuid) && !site_ask_vm(site->ctl, uuid, &vm, ret_error))

@@ -8,6 +8,7 @@
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/bridges.h"
+#include "clusterctl/site/copies.h"
 #include "process/clock.h"
 
 enum {
@@ -37,6 +38,23 @@ json_t *replica_to_cluster(const json_t *vm, struct ctl_error *ret_error)
 	site_refuse(ret_error, "wrong-state", "%s has no replica in another cluster: clusterctl "
 		    "replica add %s --to PEER", field_text(vm, "name"), field_text(vm, "name"));
 	return NULL;
+}
+
+bool replica_ask_vm(struct ctl *ctl, const char *name, json_t **vm, struct ctl_error *ret_error)
+{
+	_cleanup_(ctl_error_free) struct ctl_error ignored = { 0 };
+	_cleanup_(site_close) struct site site = { 0 };
+	_cleanup_(copies_free) struct copies copies = { 0 };
+
+	if (site_ask_vm(ctl, name, vm, ret_error))
+		return true;
+	if (ret_error->exit == EXIT_NO_SUCH && site_open(&site, ctl, &ignored))
+		copies_read(&site, name, &copies);
+	if (!copies.n)
+		return false;
+	ctl_error_free(ret_error);
+	return site_refuse(ret_error, "no-such", "%s belongs to %s, and only its replica is here: "
+			   "type this command there", name, copy_sender(&copies.items[0]));
 }
 
 bool replica_side_is(const json_t *vm, const char *state)

@@ -11,6 +11,9 @@ json_t *replica_to(const json_t *vm, const char *peer);
 /* The one that is not to a vault; NULL with an error. */
 json_t *replica_to_cluster(const json_t *vm, struct ctl_error *ret_error);
 
+/* As site_ask_vm(); if only a copy of it is here, the error says where to type the command. */
+bool replica_ask_vm(struct ctl *ctl, const char *name, json_t **vm, struct ctl_error *ret_error);
+
 /* here, leaving or away. */
 bool replica_side_is(const json_t *vm, const char *state);
 /* The last part of a point's path. */

@@ -18,8 +18,13 @@ static int ask_of_call(struct ctl *ctl, const struct cli_call *call, const char 
 		       const char *done)
 {
 	const struct change change = { .name = cli_word(call, 0), .done = done };
-	json_t *fields = replica_ask(change.name, what);
+	_cleanup_(json_decrefp) json_t *vm = NULL;
+	struct ctl_error error = { 0 };
+	json_t *fields;
 
+	if (!replica_ask_vm(ctl, change.name, &vm, &error))
+		return ctl_fail(ctl, &error);
+	fields = replica_ask(change.name, what);
 	if (cli_has(call, "to"))
 		json_object_set_new(fields, "peer", json_string(cli_value(call, "to")));
 	if (cli_has(call, "force"))
@@ -39,8 +44,8 @@ int cmd_replica_resume(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_replica_protect(struct ctl *ctl, const struct cli_call *call)
 {
-	return ask_of_call(ctl, call, "protect", "%s belongs to this site; its points are sent as "
-						 "soon as it is off at the other one");
+	return ask_of_call(ctl, call, "protect", "%s belongs to this site, and its points are sent "
+						 "unless it runs at the other one, too");
 }
 
 /* ---- replica sync ---- */
@@ -55,7 +60,7 @@ int cmd_replica_sync(struct ctl *ctl, const struct cli_call *call)
 	json_t *replica, *verdict = NULL;
 	size_t i;
 
-	if (!site_ask_vm(ctl, change.name, &vm, &error) || !replica_can_sync(vm, peer, &error))
+	if (!replica_ask_vm(ctl, change.name, &vm, &error) || !replica_can_sync(vm, peer, &error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan") || !ctl->wait)
 		return replica_begin_point(ctl, change.name, &verdict, &error)
@@ -112,8 +117,10 @@ int cmd_replica_remove(struct ctl *ctl, const struct cli_call *call)
 		copy = copies_find(&site, name, &copies, &error);
 	if (!copy && word && (!error.text || error.exit == EXIT_NO_SUCH)) {
 		ctl_error_free(&error);
-		return ask_of_call(ctl, call, "remove", "%s has that replica no more; its points "
-							"stay at both sites");
+		return ask_of_call(ctl, call, "remove",
+				   "%s has that replica no more; its points stay at both sites. "
+				   "Another cluster also keeps standby disks, until you type "
+				   "clusterctl replica remove there");
 	}
 	if (!copy || (!is_plan && !drop_copy(&site, copy, &error)))
 		return ctl_fail(ctl, &error);

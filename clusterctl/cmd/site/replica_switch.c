@@ -24,7 +24,7 @@
 
 #define NOTE ".switch"
 
-enum { PATIENCE_MS = 300000 };
+enum { PATIENCE_MS = 300000, HEARING_MS = 20000 };
 
 struct change_of_sides {
 	struct site site;
@@ -33,7 +33,7 @@ struct change_of_sides {
 	json_t *vm;
 	const json_t *peer;
 	char *directory;	/* the VM's in its store */
-	bool starts;
+	bool starts, was_stopped;
 };
 
 static void change_of_sides_free(struct change_of_sides *sides)
@@ -115,17 +115,40 @@ static bool peer_could_take(struct change_of_sides *sides, bool with_point,
 	return false;
 }
 
+static bool stop_vm(struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	int r = note_write(sides->directory, NOTE,
+			   json_pack("{s:b,s:I,s:I}", "starts", sides->starts, "term",
+				     present_term(sides), "generation",
+				     field_number(sides->vm, "generation")));
+
+	if (r < 0)
+		return site_refuse(ret_error, "invalid", "%s cannot be written: %s",
+				   sides->directory, strerror(-r));
+	if (is_meant_to_run(sides->vm))
+		ctl_say("Shutting %s down", sides->name);
+	sides->was_stopped = true;
+	return (field_true(sides->vm, "parked") ||
+		site_stop_vm(sides->ctl, sides->name, false, ret_error)) &&
+	       site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error);
+}
+
+static bool fails_to_start(const json_t *vm)
+{
+	return field_number(vm, "tries") && field_is(vm, "state", "starting");
+}
+
 static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
 {
 	struct ctl *ctl = sides->ctl;
-	bool runs = is_meant_to_run(sides->vm);
-	int r;
+	bool runs = is_meant_to_run(sides->vm), is_stuck = fails_to_start(sides->vm);
 
+	/* A point would wait for the end of all tries to start it. */
 	if (!replica_can_sync(sides->vm, peer_name(sides), ret_error) ||
-	    !peer_could_take(sides, false, ret_error))
+	    !peer_could_take(sides, false, ret_error) || (is_stuck && !stop_vm(sides, ret_error)))
 		return false;
-	if (runs ||
-	    !json_is_object(json_object_get(replica_to(sides->vm, peer_name(sides)), "sent"))) {
+	if (runs || !field_number(json_object_get(replica_to(sides->vm, peer_name(sides)), "sent"),
+				  "job")) {
 		ctl_say("Sending a point of %s to %s", sides->name, peer_name(sides));
 		if (!replica_sync(ctl, &sides->vm, peer_name(sides), ret_error))
 			return false;
@@ -134,19 +157,9 @@ static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
 	if (!peer_could_take(sides, true, ret_error) ||
 	    !replica_await_job(ctl, sides->name, &sides->vm, ret_error))
 		return false;
-	if (runs)
+	if (runs && !is_stuck)
 		sides->starts = is_meant_to_run(sides->vm);
-	r = note_write(sides->directory, NOTE,
-		       json_pack("{s:b,s:I,s:I}", "starts", sides->starts, "term",
-				 present_term(sides), "generation",
-				 field_number(sides->vm, "generation")));
-	if (r < 0)
-		return site_refuse(ret_error, "invalid", "%s cannot be written: %s",
-				   sides->directory, strerror(-r));
-	if (runs)
-		ctl_say("Shutting %s down", sides->name);
-	return (field_true(sides->vm, "parked") ||
-		site_stop_vm(ctl, sides->name, false, ret_error)) &&
+	return stop_vm(sides, ret_error) &&
 	       site_command(ctl, "replica_ask", replica_ask(sides->name, "leave"), ret_error) &&
 	       site_ask_vm(ctl, sides->name, &sides->vm, ret_error);
 }
@@ -200,6 +213,31 @@ static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 	return site_refuse(ret_error, "wrong-state", "%s was told to stay", sides->name);
 }
 
+/* The record warns that the VM may run nowhere, until the cluster has greeted the peer again. */
+static void await_record(struct change_of_sides *sides)
+{
+	_cleanup_(ctl_error_free) struct ctl_error ignored = { 0 };
+	const uint64_t end_ms = clock_ms() + HEARING_MS;
+
+	while (field_true(sides->peer, "reached") && *handed_point(sides) && clock_until(end_ms) &&
+	       site_pause(sides->ctl, &ignored) &&
+	       site_ask_vm(sides->ctl, sides->name, &sides->vm, &ignored))
+		;
+}
+
+static void warn_of_vaults(const struct change_of_sides *sides)
+{
+	const json_t *replica;
+	size_t i;
+
+	json_array_foreach(replicas_of(sides->vm), i, replica)
+		if (field_true(replica, "vault"))
+			ctl_say("Warning: %s gets no points of %s from here while it is away: "
+				"clusterctl replica add %s --to VAULT at %s sends them from there.",
+				field_text(replica, "peer"), sides->name, sides->name,
+				peer_name(sides));
+}
+
 static int fail_on_the_way(struct change_of_sides *sides, struct ctl_error *error)
 {
 	const char *name = sides->name;
@@ -215,8 +253,8 @@ static int fail_on_the_way(struct change_of_sides *sides, struct ctl_error *erro
 		ctl_say("%s is off. clusterctl replica switch %s goes on, and clusterctl replica "
 			"stay %s lets it start here again.", name, name, name);
 	else
-		ctl_say("%s has not left this site, and may be off. clusterctl replica switch %s "
-			"goes on.", name, name);
+		ctl_say("%s has not left this site%s. clusterctl replica switch %s goes on.", name,
+			sides->was_stopped ? ", and may be off" : "", name);
 	return exit;
 }
 
@@ -229,9 +267,11 @@ static int report(struct change_of_sides *sides, json_t *answer)
 	json_array_foreach(json_object_get(answer, "notes"), i, line)
 		ctl_say("%s: %s", peer_name(sides), json_string_value(line) ?: "");
 	takeover_say_old_files(answer, peer_name(sides));
+	warn_of_vaults(sides);
 	if (*problem)
-		ctl_say("%s: %s belongs to %s, and does not run there: %s", ctl_cli.program,
-			sides->name, peer_name(sides), problem);
+		ctl_say("%s: %s belongs to %s, and does not run there: %s\nMend that there, or "
+			"bring it back with clusterctl replica switch %s there.", ctl_cli.program,
+			sides->name, peer_name(sides), problem, sides->name);
 	else if (*node)
 		ctl_say("%s runs at %s, on %s", sides->name, peer_name(sides), node);
 	else
@@ -251,7 +291,7 @@ static int show_plan(struct change_of_sides *sides)
 
 	if (replica_side_is(sides->vm, "here") &&
 	    (!replica_can_sync(sides->vm, peer_name(sides), &error) ||
-	     !peer_could_take(sides, json_is_object(sent), &error)))
+	     !peer_could_take(sides, field_number(sent, "job"), &error)))
 		return ctl_fail(sides->ctl, &error);
 	if (is_meant_to_run(sides->vm))
 		json_array_append_new(
@@ -265,6 +305,7 @@ static int show_plan(struct change_of_sides *sides)
 						  peer_name(sides),
 						  sides->starts ? ", starts it" : ""));
 	snapshot_steps_say(steps);
+	warn_of_vaults(sides);
 	return sides->ctl->json
 		       ? ctl_print_json(json_pack("{s:s,s:s,s:O}", "vm", sides->name, "peer",
 						  peer_name(sides), "steps", steps))
@@ -282,7 +323,7 @@ static bool find_sides(struct change_of_sides *sides, struct ctl_error *ret_erro
 		return false;
 	}
 	if (!site_open(&sides->site, sides->ctl, ret_error) ||
-	    !site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error))
+	    !replica_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error))
 		return false;
 	replica = replica_to_cluster(sides->vm, ret_error);
 	sides->peer = replica ? site_get_peer(&sides->site, field_text(replica, "peer"), ret_error)
@@ -298,6 +339,7 @@ int cmd_replica_switch(struct ctl *ctl, const struct cli_call *call)
 	_cleanup_(json_decrefp) json_t *answer = NULL;
 	_cleanup_(backup_closep) int lock = -1;
 	struct ctl_error error = { 0 };
+	int exit;
 
 	if (!find_sides(&sides, &error) ||
 	    (!cli_has(call, "plan") &&
@@ -312,5 +354,7 @@ int cmd_replica_switch(struct ctl *ctl, const struct cli_call *call)
 	    !ask_to_take(&sides, &answer, &error))
 		return fail_on_the_way(&sides, &error);
 	note_remove(sides.directory, NOTE);
-	return report(&sides, answer);
+	exit = report(&sides, answer);
+	await_record(&sides);
+	return exit;
 }

@@ -183,6 +183,11 @@ int cmd_replica_test_end(struct ctl *ctl, const struct cli_call *call)
 	/* The copy may have been removed during the test. */
 	copy = copies_find(&site, cli_word(call, 0), &copies, &missing);
 	name = name_of_test(copy ? copy->name : cli_word(call, 0));
+	/* People also type the name of the test itself. */
+	if (!copy && strstr(cli_word(call, 0), ENDING) && !site_find(site.vms, "name", name)) {
+		free(name);
+		name = mem_strdup(cli_word(call, 0));
+	}
 	if (!find_test(ctl, name, &vm, &error))
 		return ctl_fail(ctl, &error);
 	if (!vm && !copy)

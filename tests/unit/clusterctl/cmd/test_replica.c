@@ -367,6 +367,14 @@ static void test_add(void)
 	RUN("replica sync web1 --to safe", 1, "has no replica at safe");
 	RUN("replica switch web1", 1, "has not left this site");
 	CU_ASSERT(!WAS_ASKED("vm_want") && !WAS_ASKED("vm-backup"));
+
+	/* A VM that does not start would take no snapshot, so it is stopped first. */
+	put("@/says/peer-check", "{`ok`:true}");
+	put("@/says/vm", "{`name`:`web1`,`uuid`:`" UUID "`,`wanted`:`running`,`state`:`starting`,"
+			 "`tries`:2,`backup`:{`store`:`store`}" SITE("here", "0", "") "}");
+	put("@/says/vm_want", "!invalid");
+	RUN("replica switch web1", 1, "and may be off");
+	CU_ASSERT(WAS_ASKED("`stopped`") && !WAS_ASKED("vm-backup"));
 }
 
 static void test_away(void)
@@ -382,6 +390,7 @@ static void test_away(void)
 	CU_ASSERT(!WAS_ASKED("replica_ask"));
 	put("@/says/peer-check", "{`ok`:true,`claimed`:false}");
 	RUN("replica stay web1", 0, "belongs to this site");
+	RUN("replica test web1x", 3, "here yet");
 	put("@/says/peer-take", "{`ok`:true,`problem`:`no memory`,`old_files`:[`/old`]}");
 	RUN("replica switch web1", 1, "at paris stay until you delete them: /old");
 	CU_ASSERT(WAS_ASKED("`point`:`" POINT(2) "`,`start`:true,`term`:3"));
@@ -401,7 +410,7 @@ static void test_questions(void)
 	AGREES(ABOUT("check", ",`for`:`take`,`networks`:[{`name`:`br0`}]"));
 	CU_ASSERT(shell("[ `$(ls -A @/data1)` = secret ]"));
 	ANSWERS(ABOUT("check", ",`networks`:[{`name`:`br9`,`here`:`br7`}]"), "--bridge br7=");
-	ANSWERS(ABOUT("check", ",`volume`:`store`"), "takes no files of VMs");
+	ANSWERS(ABOUT("check", ",`volume`:`store`"), "or is not mounted: choose among data1");
 	ANSWERS(ABOUT("check", ",`bytes`:9000000000000000000"), "make room there");
 	put("@/says/site-vms", "[{`name`:`web1`,`uuid`:`other`,`current`:true}]");
 	ANSWERS(ABOUT("check", ",`name`:`web1`"), "another VM is called web1");
@@ -562,6 +571,8 @@ static void test_trial(void)
 	CU_ASSERT(!WAS_ASKED("command"));
 	put("@/says/vm", "!no-such");
 	RUN("replica test-end web1", 0, "no test is under way");
+	RUN("replica switch web1", 3, "belongs to paris, and only its replica is here");
+	RUN("replica pause web1", 3, "type this command there");
 	RUN("replica test-end db", 3, "no peer has sent");
 	RUN("replica test web1 --network br0", 1, "two machines would have the same address");
 	RUN("replica test web1 --network none", 1, "no node has a bridge 'none'");
@@ -576,6 +587,7 @@ static void test_trial(void)
 	RUN("replica test web1", 0, "is there already");
 	CU_ASSERT(WAS_ASKED("vm_want") && !WAS_ASKED("vm-add"));
 	RUN("replica test web1 --same-network", 1, "another test is under way");
+	RUN("replica test-end web1-test --plan", 0, "web1-test would be switched off");
 	RUN("replica test-end web1", 0, "sda.raw is removed");
 	CU_ASSERT(WAS_ASKED("`force`:true,`name`:`web1-test`,`wanted`:`stopped`"));
 	argv_free(&texts);

@@ -329,7 +329,7 @@ static void test_choice(void)
 {
 	static const struct scene scenes[] = {
 		{ .line = "vm backup restore web1 2026-12-21 --from @/store" TO_FILE, .exit = 2,
-		  .err = "may mean 2 points: " SECOND ", " THIRD },
+		  .err = "may mean 2 points: " THIRD ", " SECOND },
 		{ .line = "vm backup restore web1 2025 --from @/store" TO_FILE, .exit = 3,
 		  .err = "web1 has no point 2025" },
 		{ .line = "vm backup restore web1 " THIRD " --from " HOME "/" FIRST TO_FILE,
