@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <gnutls/crypto.h>
 
@@ -69,13 +71,44 @@ int archive_make(const struct archive_head *head, const struct archive_contents 
 	return 0;
 }
 
-static bool has_its_sum(const struct buf *bytes)
+/* Hashes all but the sum, and keeps the first `kept` bytes. -EBADMSG: the file has shrunk. */
+static int hash_body(int fd, gnutls_hash_hd_t hash, size_t kept, struct archive *archive)
 {
-	uint8_t sum[SUM_BYTES];
+	uint8_t part[65536];
 
-	return bytes->len > SUM_BYTES &&
-	       gnutls_hash_fast(GNUTLS_DIG_SHA256, bytes->data, bytes->len - SUM_BYTES, sum) == 0 &&
-	       memcmp(sum, bytes->data + bytes->len - SUM_BYTES, SUM_BYTES) == 0;
+	for (size_t left = archive->size - SUM_BYTES; left;) {
+		ssize_t n = read(fd, part, left < sizeof(part) ? left : sizeof(part));
+
+		if (n <= 0)
+			return n < 0 ? -errno : -EBADMSG;
+		gnutls_hash(hash, part, (size_t)n);
+		if (archive->bytes.len < kept)
+			buf_append(&archive->bytes, part, (size_t)n);
+		left -= (size_t)n;
+	}
+	return 0;
+}
+
+/* -EBADMSG: it does not have its sum. */
+static int read_summed(int fd, size_t kept, struct archive *archive)
+{
+	uint8_t sum[SUM_BYTES], stored[SUM_BYTES];
+	gnutls_hash_hd_t hash;
+	struct stat st;
+	int r;
+
+	if (fstat(fd, &st) < 0)
+		return -errno;
+	archive->size = (uint64_t)st.st_size;
+	if (archive->size <= SUM_BYTES || archive->size > ARCHIVE_BYTES_MAX)
+		return -EBADMSG;
+	if (gnutls_hash_init(&hash, GNUTLS_DIG_SHA256) < 0)
+		return -ENOMEM;
+	r = hash_body(fd, hash, kept, archive);
+	gnutls_hash_deinit(hash, sum);
+	if (r == 0 && (read(fd, stored, SUM_BYTES) != SUM_BYTES || memcmp(sum, stored, SUM_BYTES)))
+		return -EBADMSG;
+	return r;
 }
 
 static bool take_head(json_t *json, struct archive *archive)
@@ -103,22 +136,21 @@ static bool take_head(json_t *json, struct archive *archive)
 	return true;
 }
 
-int archive_read(const char *path, struct archive *ret, struct buf *why)
+static int read_archive(const char *path, size_t kept, struct archive *ret, struct buf *why)
 {
+	_cleanup_(backup_closep) int fd = backup_file_open(path);
 	_cleanup_(json_decrefp) json_t *head = NULL;
-	int r = backup_file_read(path, ARCHIVE_BYTES_MAX, &ret->bytes);
+	int r = fd < 0 ? fd : read_summed(fd, kept, ret);
 	json_int_t format;
 
 	ret->path = mem_strdup(path);
 	/* A bad sector reads as EIO. */
-	if (r < 0 && r != -EIO && r != -EFBIG)
+	if (fd < 0 || (r < 0 && r != -EIO && r != -EBADMSG))
 		return backup_fail_at(why, r, path);
-	if (r == 0 && has_its_sum(&ret->bytes)) {
-		size_t size = ret->bytes.len - SUM_BYTES;
-
-		head = take_line(ret->bytes.data, size < HEAD_MAX ? size : HEAD_MAX,
+	if (r == 0)
+		head = take_line(ret->bytes.data,
+				 ret->bytes.len < HEAD_MAX ? ret->bytes.len : HEAD_MAX,
 				 &ret->head_size);
-	}
 	format = json_integer_value(json_object_get(head, "format"));
 	if (format > FORMAT)
 		return backup_fail(why, -EPROTONOSUPPORT,
@@ -127,6 +159,16 @@ int archive_read(const char *path, struct archive *ret, struct buf *why)
 		return backup_fail(why, -EBADMSG, "%s is damaged, or no sealed backup of a cluster",
 				   path);
 	return 0;
+}
+
+int archive_read(const char *path, struct archive *ret, struct buf *why)
+{
+	return read_archive(path, SIZE_MAX, ret, why);
+}
+
+int archive_check(const char *path, struct archive *ret, struct buf *why)
+{
+	return read_archive(path, HEAD_MAX, ret, why);
 }
 
 int archive_open(const struct archive *archive, const char *passphrase,
@@ -140,8 +182,8 @@ int archive_open(const struct archive *archive, const char *passphrase,
 	size_t size = 0;
 
 	if (r == 0)
-		r = seal_open(&seal, &label, label.data + label.len,
-			      archive->bytes.len - label.len - SUM_BYTES, &clear);
+		r = seal_open(&seal, &label, label.data + label.len, archive->bytes.len - label.len,
+			      &clear);
 	if (r == -EKEYREJECTED)
 		return backup_fail(why, r, "the passphrase does not open %s: give the one that the "
 				   "cluster had at that time", archive->path);

@@ -33,7 +33,8 @@ int archive_make(const struct archive_head *head, const struct archive_contents 
 struct archive {
 	char *path;
 	struct archive_head head;
-	struct buf bytes;
+	uint64_t size;
+	struct buf bytes;	/* without the sum */
 	size_t head_size;
 	struct seal seal;	/* without its key */
 };
@@ -44,6 +45,8 @@ void archive_free(struct archive *archive);
  * no archive; -EPROTONOSUPPORT: a later version has written it.
  */
 int archive_read(const char *path, struct archive *ret, struct buf *why);
+/* The same with little memory, whatever a store has: the archive cannot be opened then. */
+int archive_check(const char *path, struct archive *ret, struct buf *why);
 /* -EKEYREJECTED: the passphrase is wrong, or the file is forged. */
 int archive_open(const struct archive *archive, const char *passphrase,
 		 struct archive_contents *ret, struct buf *why);

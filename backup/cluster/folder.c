@@ -68,6 +68,16 @@ int cluster_folder_list(const char *folder, struct argv *paths, struct buf *why)
 	return 0;
 }
 
+int cluster_folder_check_name(const struct archive *archive, struct buf *why)
+{
+	struct moment moment;
+
+	if (!strchr(archive->path, '/') || !moment_of(archive->path, &moment) ||
+	    moment.index == archive->head.index)
+		return 0;
+	return backup_fail(why, -EBADMSG, "%s is another backup than its name says", archive->path);
+}
+
 /* A VM may be called cluster-something, too, and has no archives. */
 int cluster_folders_list(const char *store, struct argv *paths, struct buf *why)
 {
@@ -83,6 +93,13 @@ int cluster_folders_list(const char *store, struct argv *paths, struct buf *why)
 			argv_add(paths, all.items[i].path);
 	}
 	return r;
+}
+
+char *cluster_folder_name(const char *folder)
+{
+	const char *name = strrchr(folder, '/') + 1 + strlen(PREFIX);
+
+	return mem_strndup(name, strlen(name) - BACKUP_UUID_LEN - 1);
 }
 
 int cluster_folder_make(const char *store, const char *name, const char *uuid, char **ret,
@@ -122,7 +139,7 @@ static int read_back(const char *path, struct buf *why)
 
 	if (fd >= 0)
 		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	return archive_read(path, &archive, why);
+	return archive_check(path, &archive, why);
 }
 
 int cluster_folder_add(const char *folder, const struct archive_head *head, const struct buf *bytes,
@@ -160,30 +177,64 @@ static bool is_good(const char *path)
 	_cleanup_(archive_free) struct archive archive = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	return archive_read(path, &archive, &why) == 0;
+	return archive_check(path, &archive, &why) == 0 &&
+	       cluster_folder_check_name(&archive, &why) == 0;
 }
 
+struct listed {
+	const char *path;
+	struct moment moment;
+	bool is_good, is_kept;
+};
+
+static int compare_dates(const void *one, const void *other)
+{
+	const struct moment *a = &((const struct listed *)one)->moment;
+	const struct moment *b = &((const struct listed *)other)->moment;
+
+	if (a->local_s != b->local_s)
+		return a->local_s < b->local_s ? -1 : 1;
+	return (a->index > b->index) - (a->index < b->index);
+}
+
+static void keep_in_order(const struct retention *retention, struct listed *files, size_t n)
+{
+	_cleanup_(freep) struct backup_candidate *candidates =
+		mem_new_array(struct backup_candidate, n);
+
+	for (size_t i = 0; i < n; i++) {
+		candidates[i].local_s = files[i].moment.local_s;
+		candidates[i].is_good = files[i].is_good;
+	}
+	backup_keep_choose(retention, candidates, n);
+	for (size_t i = 0; i < n; i++)
+		files[i].is_kept |= candidates[i].is_kept;
+}
+
+/*
+ * Both orders keep their files. Two nodes whose clocks are days apart make backups in turn, and in
+ * the order of the log each of those begins a new day and week, which would use up the retention.
+ */
 int cluster_folder_thin(const char *folder, const struct retention *retention, const char *spared,
 			struct buf *why)
 {
-	_cleanup_(freep) struct backup_candidate *candidates = NULL;
+	_cleanup_(freep) struct listed *files = NULL;
 	_cleanup_(argv_free) struct argv paths = { 0 };
 	int r = cluster_folder_list(folder, &paths, why);
 
 	if (r < 0 || !paths.count)
 		return r;
-	candidates = mem_new_array(struct backup_candidate, paths.count);
+	files = mem_new_array(struct listed, paths.count);
 	for (size_t i = 0; i < paths.count; i++) {
-		struct moment moment = { 0 };
-
-		moment_of(paths.items[i], &moment);
-		candidates[i].local_s = moment.local_s;
-		candidates[i].is_good = is_good(paths.items[i]);
+		files[i] = (struct listed){ paths.items[i], .is_good = is_good(paths.items[i]) };
+		moment_of(paths.items[i], &files[i].moment);
 	}
-	backup_keep_choose(retention, candidates, paths.count);
-	for (size_t i = 0; i < paths.count; i++)
-		if (!candidates[i].is_kept && strcmp(paths.items[i], spared) != 0 &&
-		    unlink(paths.items[i]) < 0 && errno != ENOENT)
-			return backup_fail_at(why, -errno, paths.items[i]);
-	return 0;
+	keep_in_order(retention, files, paths.count);
+	qsort(files, paths.count, sizeof(*files), compare_dates);
+	keep_in_order(retention, files, paths.count);
+	for (const struct listed *file = files; file < files + paths.count; file++)
+		if (!file->is_kept && strcmp(file->path, spared) != 0 && unlink(file->path) < 0 &&
+		    errno != ENOENT && r == 0)
+			r = backup_fail_at(why, -errno, file->path);
+	return r;
 }

@@ -45,11 +45,12 @@ static json_t *row_of_archive(const char *path)
 	_cleanup_(buf_free) struct buf why = { 0 };
 	const struct archive_head *head = &archive.head;
 
-	archive_read(path, &archive, &why);
+	if (archive_check(path, &archive, &why) == 0)
+		cluster_folder_check_name(&archive, &why);
 	return json_pack("{s:s,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:s}", "file", path, "directory", folder,
 			 "cluster", head->cluster, "uuid", head->uuid, "node", head->node, "at_ms",
 			 (json_int_t)head->at_ms, "index", (json_int_t)head->index, "size",
-			 (json_int_t)archive.bytes.len, "flaw", buf_str(&why));
+			 (json_int_t)archive.size, "flaw", buf_str(&why));
 }
 
 static char *directory_of(const char *from)
@@ -138,6 +139,8 @@ bool archives_read_newest(const struct ctl *ctl, const char *from, struct archiv
 	newest = json_array_get(rows, json_array_size(rows) - 1);
 	watch = store_watch_begin(ctl, field_text(newest, "directory"));
 	r = archive_read(field_text(newest, "file"), ret, &why);
+	if (r == 0 && !names_a_file(from))
+		r = cluster_folder_check_name(ret, &why);
 	if (r == 0)
 		return true;
 	name_newest_good(rows, &why);

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -191,7 +192,46 @@ static void test_retention(void)
 	expect_indexes("8 9 10 11 100");
 	CU_ASSERT_EQUAL(truncate(damaged, 50), 0);
 	CU_ASSERT_EQUAL(cluster_folder_thin(folder, &retention, newest, &why), 0);
-	expect_indexes("10 11 100");
+	expect_indexes("9 10 11 100");
+	end();
+}
+
+static void test_two_clocks(void)
+{
+	struct retention retention;
+
+	begin();
+	CU_ASSERT_EQUAL(retention_parse("4d", &retention), 0);
+	free(add(0, 1));
+	free(add(1, 2));
+	free(add(2, 3));
+	for (uint64_t index = 10; index < 20; index++) {
+		_cleanup_(freep) char *path = add(index % 2 ? 3 : 900, index);
+
+		CU_ASSERT_EQUAL(cluster_folder_thin(folder, &retention, path, &why), 0);
+	}
+	expect_indexes("2 3 16 17 18 19");
+	end();
+}
+
+static void test_planted(void)
+{
+	_cleanup_(freep) char *stays = NULL, *huge = NULL, *newest = NULL;
+	_cleanup_(archive_free) struct archive archive = { 0 };
+	struct retention retention;
+
+	begin();
+	CU_ASSERT_EQUAL(retention_parse("1", &retention), 0);
+	stays = mem_printf("%s/2000-01-01T000000-1.cluster", folder);
+	CU_ASSERT_EQUAL(mkdir(stays, 0700), 0);
+	huge = add(0, 2);
+	CU_ASSERT_EQUAL(truncate(huge, 4 << 20), 0);
+	CU_ASSERT_EQUAL(archive_check(huge, &archive, &why), -EBADMSG);
+	CU_ASSERT(archive.size == 4 << 20 && archive.bytes.cap < 1 << 20);
+	newest = add(1, 3);
+	CU_ASSERT_EQUAL(cluster_folder_thin(folder, &retention, newest, &why), -EISDIR);
+	expect_indexes("1 3");
+	CU_ASSERT_EQUAL(rmdir(stays), 0);
 	end();
 }
 
@@ -219,4 +259,5 @@ static void test_refused_writes(void)
 
 UNIT_MAIN("backup/cluster", { "known_key", test_known_key }, { "wrap", test_wrap },
 	  { "damage", test_damage }, { "head", test_head }, { "retention", test_retention },
+	  { "two_clocks", test_two_clocks }, { "planted", test_planted },
 	  { "refused_writes", test_refused_writes })
