@@ -143,6 +143,13 @@ int cmd_backup(struct ctl *ctl, const struct cli_call *call)
 	struct stat st;
 	int file = -1, exit, r;
 
+	/* A mistyped command must not leave the records unsealed in a file, and seem to work. */
+	if (!(call->command->flags & CLI_OLD) && !strpbrk(path, "./")) {
+		error = ctl_error_make(EXIT_USAGE, "invalid", "cluster backup has no command '%s': "
+				       "there are enable, disable, now, list and unpack. For a "
+				       "file of that name, write ./%s", path, path);
+		return ctl_fail(ctl, &error);
+	}
 	if (!replace && lstat(path, &st) == 0) {
 		error = ctl_error_make(EXIT_FAILED, "exists", "%s is there already: choose another "
 				       "name, or --force to replace it", path);

@@ -13,6 +13,8 @@
 #include "clusterctl/recovery/find.h"
 #include "clusterctl/recovery/old_nodes.h"
 #include "clusterctl/recovery/rebuild.h"
+#include "clusterctl/report/show.h"
+#include "process/clock.h"
 
 enum { LIBVIRT_TLS_PORT = 16514 };
 
@@ -73,7 +75,7 @@ static bool prepare(struct rebuilding *rebuilding, struct ctl_error *ret_error)
 	if (!node)
 		return false;
 	rebuilding->setup.wanted = rebuilding->wanted = rebuild_wanted(
-		&rebuilding->archive.head, &rebuilding->contents, node, steal_ptr(links));
+		&rebuilding->archive, &rebuilding->contents, node, steal_ptr(links));
 	if (!setup_look(&rebuilding->setup, ret_error))
 		return false;
 	text_copy(rebuilding->setup.cluster, sizeof(rebuilding->setup.cluster),
@@ -84,11 +86,12 @@ static bool prepare(struct rebuilding *rebuilding, struct ctl_error *ret_error)
 static bool old_cluster_is_silent(const struct rebuilding *rebuilding, struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *own = local_address_list(AF_UNSPEC);
+	_cleanup_(freep) char *address = NULL;
 	const json_t *alive;
 
 	if (cli_has(rebuilding->ctl->call, "addresses-reused"))
 		return true;
-	alive = old_nodes_find_alive(old_nodes(rebuilding), own, LIBVIRT_TLS_PORT);
+	alive = old_nodes_find_alive(old_nodes(rebuilding), own, LIBVIRT_TLS_PORT, &address);
 	if (alive)
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 					    "libvirt answers at %s, the address of %s, so the old "
@@ -96,9 +99,19 @@ static bool old_cluster_is_silent(const struct rebuilding *rebuilding, struct ct
 					    "off, or see recovery.md. If another machine has the "
 					    "address now, add --addresses-reused. Nothing was "
 					    "changed",
-					    field_text(alive, "address"),
-					    field_text(alive, "name"));
+					    address, field_text(alive, "name"));
 	return !alive;
+}
+
+/* A clock that is behind makes each point seem to be of an old cluster that still runs. */
+static void warn_of_clock(const struct archive *archive)
+{
+	char time[SHOW_TIME_SIZE];
+
+	if (clock_wall_ms() < archive->head.at_ms)
+		ctl_say("Warning: this server's clock says %s, which is before the backup: unless "
+			"the old cluster's clock was wrong, set this one first",
+			show_time(time, (json_int_t)clock_wall_ms()));
 }
 
 static bool is_confirmed(const struct rebuilding *rebuilding)
@@ -155,6 +168,7 @@ int cmd_cluster_restore(struct ctl *ctl, const struct cli_call *call)
 	is_new = !setup->done && !setup->installed;
 	if (is_new && !old_cluster_is_silent(&rebuilding, &error))
 		return ctl_fail(ctl, &error);
+	warn_of_clock(&rebuilding.archive);
 	ctl_say("this server %s the place of %s, at %s",
 		cli_has(call, "plan") ? "would take" : "takes",
 		field_text(rebuilding.wanted, "node"),

@@ -207,8 +207,9 @@ static char *command_of(const json_t *wanted)
 	size_t i;
 
 	if (field_is(wanted, "do", SETUP_RESTORE))
-		buf_printf(&text, "clusterctl " SETUP_RESTORE " DIR --as %s",
-			   field_text(wanted, "node"));
+		buf_printf(&text, "clusterctl " SETUP_RESTORE " STORE/cluster-%s-%s/%s --as %s",
+			   field_text(wanted, "cluster"), field_text(wanted, "before"),
+			   field_text(wanted, "file"), field_text(wanted, "node"));
 	else
 		buf_printf(&text, "clusterctl %s %s --name %s", field_text(wanted, "do"),
 			   creates ? field_text(wanted, "cluster") : "ADDRESS --token TOKEN",

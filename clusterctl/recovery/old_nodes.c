@@ -65,25 +65,45 @@ static bool has_connected(int fd, uint64_t end_ms)
 	       getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && !error;
 }
 
-const json_t *old_nodes_find_alive(const json_t *nodes, const json_t *own, unsigned port)
+/* Corosync's addresses count, too: a new server seldom reaches the old network for migrations. */
+static json_t *addresses_of(const json_t *nodes)
 {
-	_cleanup_(freep) int *fds = mem_new_array(int, json_array_size(nodes) + 1);
-	const json_t *node, *alive = NULL;
-	uint64_t end_ms;
-	size_t i;
+	json_t *places = json_object();
+	const json_t *node, *link;
+	size_t i, k;
 
 	json_array_foreach(nodes, i, node) {
-		const char *address = field_text(node, "address");
-
-		fds[i] = field_lists(own, address) ? -1 : begin_connecting(address, port);
+		json_object_set(places, field_text(node, "address"), (json_t *)node);
+		json_array_foreach(json_object_get(node, "links"), k, link)
+			json_object_set(places, json_string_value(link) ?: "", (json_t *)node);
 	}
+	return places;
+}
+
+const json_t *old_nodes_find_alive(const json_t *nodes, const json_t *own, unsigned port,
+				   char **ret_address)
+{
+	_cleanup_(json_decrefp) json_t *places = addresses_of(nodes);
+	_cleanup_(freep) int *fds = mem_new_array(int, json_object_size(places) + 1);
+	const json_t *node, *alive = NULL;
+	const char *address;
+	uint64_t end_ms;
+	size_t n = 0;
+
+	json_object_foreach(places, address, node)
+		fds[n++] = field_lists(own, address) ? -1 : begin_connecting(address, port);
 	end_ms = clock_ms() + ANSWER_MS;
-	json_array_foreach(nodes, i, node) {
-		if (fds[i] < 0)
+	n = 0;
+	json_object_foreach(places, address, node) {
+		int fd = fds[n++];
+
+		if (fd < 0)
 			continue;
-		if (!alive && has_connected(fds[i], end_ms))
+		if (!alive && has_connected(fd, end_ms)) {
 			alive = node;
-		close(fds[i]);
+			*ret_address = mem_strdup(address);
+		}
+		close(fd);
 	}
 	return alive;
 }

@@ -13,9 +13,11 @@ const json_t *old_nodes_choose(const json_t *nodes, const char *name, const char
 			       struct ctl_error *ret_error);
 
 /*
- * The first node whose address takes a connection at that TCP port, borrowed; NULL: none does
- * within some seconds, which proves nothing. This machine's `own` addresses are not tried.
+ * The first node that takes a connection at that TCP port, borrowed, and at which address, for the
+ * caller to free. NULL: none does within some seconds, which proves nothing. This machine's `own`
+ * addresses are not tried.
  */
-const json_t *old_nodes_find_alive(const json_t *nodes, const json_t *own, unsigned port);
+const json_t *old_nodes_find_alive(const json_t *nodes, const json_t *own, unsigned port,
+				   char **ret_address);
 
 #endif

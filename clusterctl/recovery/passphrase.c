@@ -57,13 +57,22 @@ bool passphrase_get(const struct cli_call *call, struct buf *ret, struct ctl_err
 					     : passphrase_ask("Passphrase: ", ret, ret_error);
 }
 
+static size_t count_characters(const struct buf *utf8)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < utf8->len; i++)
+		n += (utf8->data[i] & 0xc0) != 0x80;
+	return n;
+}
+
 bool passphrase_get_new(const struct cli_call *call, struct buf *ret, struct ctl_error *ret_error)
 {
 	_cleanup_(secret_wipe) struct buf again = { 0 };
 
 	if (!passphrase_get(call, ret, ret_error))
 		return false;
-	if (ret->len < PASSPHRASE_MIN) {
+	if (count_characters(ret) < PASSPHRASE_MIN) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "the passphrase is too short: "
 					    "give at least %d characters, such as five words",
 					    PASSPHRASE_MIN);

@@ -6,9 +6,9 @@
 #include "base/buf.h"
 #include "clusterctl/client/session.h"
 
-enum { PASSPHRASE_MIN = 12 };
+enum { PASSPHRASE_MIN = 12 }; /* characters of a new one */
 
-/* Wipe *ret with secret_wipe(). A new one is typed twice, and has PASSPHRASE_MIN bytes or more. */
+/* Wipe *ret with secret_wipe(). A new one is typed twice. */
 bool passphrase_get(const struct cli_call *call, struct buf *ret, struct ctl_error *ret_error);
 bool passphrase_get_new(const struct cli_call *call, struct buf *ret, struct ctl_error *ret_error);
 

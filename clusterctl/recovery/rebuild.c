@@ -33,12 +33,16 @@ static json_t *profile_of(const json_t *files)
 	return json_sprintf("%lums", token_ms);
 }
 
-json_t *rebuild_wanted(const struct archive_head *head, const struct archive_contents *contents,
+json_t *rebuild_wanted(const struct archive *archive, const struct archive_contents *contents,
 		       const json_t *node, json_t *links)
 {
-	return json_pack("{s:s,s:s,s:s,s:s,s:I,s:o,s:o}", "do", SETUP_RESTORE, "cluster",
-			 head->cluster, "before", head->uuid, "node", field_text(node, "name"),
-			 "id", field_number(node, "id"), "profile",
+	const char *slash = strrchr(archive->path, '/');
+
+	/* The file counts, since a second run must not go on with the records of another one. */
+	return json_pack("{s:s,s:s,s:s,s:s,s:s,s:I,s:o,s:o}", "do", SETUP_RESTORE, "cluster",
+			 archive->head.cluster, "before", archive->head.uuid, "file",
+			 slash ? slash + 1 : archive->path, "node", field_text(node, "name"), "id",
+			 field_number(node, "id"), "profile",
 			 profile_of(json_object_get(contents->facts, "files")), "links", links);
 }
 

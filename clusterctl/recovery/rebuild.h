@@ -12,7 +12,7 @@
 #include "clusterctl/join/setup.h"
 
 /* What the setup is to be, with this server as that node of the archive. Takes the links over. */
-json_t *rebuild_wanted(const struct archive_head *head, const struct archive_contents *contents,
+json_t *rebuild_wanted(const struct archive *archive, const struct archive_contents *contents,
 		       const json_t *node, json_t *links);
 
 /* Writes the files and the store. setup_look() has agreed. */

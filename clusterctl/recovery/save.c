@@ -116,11 +116,12 @@ static bool ask_nodes(struct ctl *ctl, json_t *facts, struct ctl_error *ret_erro
 	json_array_foreach(nodes, i, node)
 		if (!field_true(node, "replaced"))
 			json_array_append_new(brief,
-					      json_pack("{s:I,s:s,s:s,s:b}", "id",
+					      json_pack("{s:I,s:s,s:s,s:O*,s:b}", "id",
 							field_number(node, "id"), "name",
 							field_text(node, "name"), "address",
-							field_text(node, "address"), "witness",
-							field_true(node, "witness")));
+							field_text(node, "address"), "links",
+							json_object_get(node, "ring_links"),
+							"witness", field_true(node, "witness")));
 	json_object_set_new(facts, "nodes", brief);
 	return true;
 }
@@ -192,7 +193,6 @@ static bool lock_folder(struct saving *saving, struct ctl_error *ret_error)
 static bool write_archive(struct saving *saving, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf bytes = { 0 }, why = { 0 };
-	struct retention retention;
 	int r;
 
 	if (!make_archive(saving->ctl, saving->state.backup, &saving->head, &bytes, ret_error))
@@ -200,10 +200,25 @@ static bool write_archive(struct saving *saving, struct ctl_error *ret_error)
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(saving->ctl);
 	r = cluster_folder_add(saving->folder, &saving->head, &bytes, &saving->path, &why);
-	if (r == 0 && retention_parse(field_text(saving->state.backup, "keep"), &retention) == 0)
-		r = cluster_folder_thin(saving->folder, &retention, saving->path, &why);
 	if (r < 0)
 		*ret_error = store_error(r, &why);
+	return r == 0;
+}
+
+/* An old file that cannot be removed must not keep the new one from the vaults. */
+static bool thin_and_send(const struct saving *saving, struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct retention retention;
+	int r = 0;
+
+	if (retention_parse(field_text(saving->state.backup, "keep"), &retention) == 0)
+		r = cluster_folder_thin(saving->folder, &retention, saving->path, &why);
+	if (!vaults_send(saving->ctl, saving->path, ret_error))
+		return false;
+	if (r < 0)
+		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "the backup is made, but an old "
+					    "one cannot be removed: %s", buf_str(&why));
 	return r == 0;
 }
 
@@ -232,8 +247,7 @@ static bool attempt(struct saving *saving, struct ctl_error *ret_error)
 	    !save_state_ask(saving->ctl, &saving->state, ret_error))
 		return false;
 	return !is_wanted(saving) ||
-	       (write_archive(saving, ret_error) &&
-		vaults_send(saving->ctl, saving->path, ret_error));
+	       (write_archive(saving, ret_error) && thin_and_send(saving, ret_error));
 }
 
 /* problem NULL: there is none. */

@@ -77,7 +77,7 @@ static void remove_store(const char *store)
 
 static void test_unpack(void)
 {
-	_cleanup_(freep) char *older = NULL, *newer = NULL, *words = NULL;
+	_cleanup_(freep) char *older = NULL, *newer = NULL, *words = NULL, *posing = NULL;
 	char store[] = "/tmp/clusterd-test-recovery-XXXXXX";
 
 	fake_daemon_set_up();
@@ -96,6 +96,13 @@ static void test_unpack(void)
 	expect_file(store, "records.backup", "records");
 	expect_unpack(words, RIGHT, EXIT_FAILED, "name a new directory");
 
+	posing = mem_printf("%.*s-99.cluster", (int)(strrchr(older, '-') - older), older);
+	CU_ASSERT_EQUAL(link(older, posing), 0);
+	expect_unpack(store, RIGHT, EXIT_FAILED, "another backup than its name says");
+	expect_unpack(store, RIGHT, EXIT_FAILED, newer);
+	expect_unpack(posing, RIGHT, EXIT_OK, posing);
+	CU_ASSERT_EQUAL(unlink(posing), 0);
+
 	CU_ASSERT_EQUAL(truncate(newer, 200), 0);
 	expect_unpack(store, RIGHT, EXIT_FAILED, "is damaged");
 	expect_unpack(store, RIGHT, EXIT_FAILED, older);
@@ -103,6 +110,18 @@ static void test_unpack(void)
 	free(add_archive(store, OTHER_UUID, 1));
 	expect_unpack(store, RIGHT, EXIT_USAGE, "backups of 2 clusters");
 	remove_store(store);
+}
+
+static void test_mistyped(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "cluster backup enabel", .exit = 2, .err = "has no command 'enabel'" },
+		{ .line = "backup now",
+		  .script = { { "{\"do\":\"backup\"}", { NO("busy", "no") } } },
+		  .exit = 1, .err = "no" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
 static void test_choose(void)
@@ -127,17 +146,24 @@ static void test_alive(void)
 	_cleanup_(json_decrefp) json_t *own = json_pack("[s]", "127.0.0.1");
 	_cleanup_(json_decrefp) json_t *nodes =
 		json_pack("[{s:s},{s:s}]", "address", "", "address", "127.0.0.1");
+	_cleanup_(json_decrefp) json_t *by_link =
+		json_pack("[{s:s,s:[s]}]", "address", "", "links", "127.0.0.1");
 	_cleanup_(backup_closep) int fd = socket(AF_INET, SOCK_STREAM, 0);
+	_cleanup_(freep) char *address = NULL, *ring = NULL;
 	socklen_t size = sizeof(at);
+	unsigned port;
 
 	CU_ASSERT_EQUAL_FATAL(bind(fd, (struct sockaddr *)&at, size), 0);
 	CU_ASSERT_EQUAL_FATAL(getsockname(fd, (struct sockaddr *)&at, &size), 0);
-	CU_ASSERT_PTR_NULL(old_nodes_find_alive(nodes, NULL, ntohs(at.sin_port)));
+	port = ntohs(at.sin_port);
+	CU_ASSERT_PTR_NULL(old_nodes_find_alive(nodes, NULL, port, &address));
 	CU_ASSERT_EQUAL(listen(fd, 4), 0);
-	CU_ASSERT_PTR_EQUAL(old_nodes_find_alive(nodes, NULL, ntohs(at.sin_port)),
+	CU_ASSERT_PTR_NULL(old_nodes_find_alive(nodes, own, port, &address));
+	CU_ASSERT_PTR_EQUAL(old_nodes_find_alive(nodes, NULL, port, &address),
 			    json_array_get(nodes, 1));
-	CU_ASSERT_PTR_NULL(old_nodes_find_alive(nodes, own, ntohs(at.sin_port)));
+	CU_ASSERT_PTR_NOT_NULL_FATAL(old_nodes_find_alive(by_link, NULL, port, &ring));
+	CU_ASSERT_STRING_EQUAL(ring, "127.0.0.1");
 }
 
-UNIT_MAIN("clusterctl/recovery", { "unpack", test_unpack }, { "choose", test_choose },
-	  { "alive", test_alive })
+UNIT_MAIN("clusterctl/recovery", { "unpack", test_unpack }, { "mistyped", test_mistyped },
+	  { "choose", test_choose }, { "alive", test_alive })
