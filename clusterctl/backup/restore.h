@@ -19,6 +19,8 @@ struct restore_file {
 	bool has_landed;
 };
 
+enum { RESTORE_MARK_SIZE = 10 };
+
 struct restore {
 	struct import import;		/* has name and xml of the VM that gets the files */
 	struct found_point found;
@@ -28,6 +30,7 @@ struct restore {
 	size_t disks_n, files_n;	/* the disks come first */
 	struct new_disks devices;	/* for those that go to an lvm volume */
 	struct buf tpm;			/* its state; empty: the point has none */
+	char mark[RESTORE_MARK_SIZE];	/* ends the stem of each file; "": nothing does */
 	bool keeps_genid;		/* the guest does not go back in time */
 	bool is_damaged;		/* the point was found to be; an older one may be good */
 	json_t **kept_answer;		/* as for ctl_keep_json(); NULL: it is printed */
@@ -70,6 +73,11 @@ void restore_say_lost_tpm(const struct restore *restore);
 /* Whether a VM of the daemon's list, or the point's VM, waits for its disks (cluster restore). */
 bool restore_vm_waits(const json_t *vm);
 bool restore_is_awaited(const struct restore *restore);
+/* Whether an interrupted restore has given a VM that waits the files of that point. */
+bool restore_vm_has_point(const json_t *vm, const struct backup_point *point);
+/* False: a VM that waits has a point from after the cluster's restore. */
+bool restore_old_cluster_has_ended(const json_t *vm, const struct backup_point *point,
+				   struct ctl_error *ret_error);
 
 /* The keys that all answers have. */
 json_t *restore_answer(const struct restore *restore);

@@ -4,10 +4,14 @@
  * point. One that fails does not hold up the others, and the command can be repeated.
  */
 #include <stdio.h>
+#include <string.h>
 
+#include "backup/cluster/folder.h"
+#include "backup/file.h"
 #include "backup/replica_file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/store_watch.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/report/show.h"
@@ -19,6 +23,8 @@ struct campaign {
 	json_t *vms, *peers, *rows;
 	struct stored_vms stored;
 	uint64_t records_ms;	/* the date of the cluster's restored records; 0: it has none */
+	uint64_t restored_ms;	/* when they were restored */
+	const char *cluster;	/* its name */
 	int exit;
 };
 
@@ -102,21 +108,43 @@ static bool has_unreadable_point(const struct stored_vms *stored, const char *uu
 	return false;
 }
 
+/* The point whose files an interrupted restore has given to the VM; NULL: there is none. */
+static const struct backup_point *point_begun(const struct campaign *campaign, const char *uuid)
+{
+	const struct stored_vms *stored = &campaign->stored;
+	const json_t *record, *waiting = NULL;
+	size_t i;
+
+	json_array_foreach(campaign->vms, i, record)
+		if (field_is(record, "uuid", uuid))
+			waiting = record;
+	for (const struct stored_vm *vm = stored->items; vm < stored->items + stored->n; vm++)
+		for (i = 0; waiting && strcmp(vm->uuid, uuid) == 0 && i < vm->catalogue.n; i++)
+			if (restore_vm_has_point(waiting, vm->catalogue.points[i]))
+				return vm->catalogue.points[i];
+	return NULL;
+}
+
 static void restore_newest_good(struct campaign *campaign, const char *name, const char *uuid)
 {
 	_cleanup_(freep) size_t *left = mem_new_array(size_t, campaign->stored.n + 1);
 	const char *remark = has_unreadable_point(&campaign->stored, uuid)
 				     ? "a point that cannot be read may be newer" : "";
 	const bool is_plan = cli_has(campaign->ctl->call, "plan");
-	const struct backup_point *point;
+	const struct backup_point *point, *begun = point_begun(campaign, uuid);
 
 	for (size_t i = 0; i < campaign->stored.n; i++)
 		left[i] = campaign->stored.items[i].catalogue.n;
 	while ((point = take_newest(&campaign->stored, left, uuid))) {
 		_cleanup_(json_decrefp) json_t *answer = NULL;
 		bool is_damaged;
-		int exit = restore_point(campaign->ctl, point, &is_damaged, &answer);
+		int exit;
 
+		if (begun && strcmp(point->name, begun->name) != 0) {
+			remark = "an interrupted restore has chosen it, and not a newer point";
+			continue;
+		}
+		exit = restore_point(campaign->ctl, point, &is_damaged, &answer);
 		if (exit == EXIT_OK) {
 			add_row(campaign, name, is_plan ? "planned" : "restored", point, remark);
 			return;
@@ -157,8 +185,10 @@ static uint64_t newest_ms(const struct stored_vms *stored, const char *uuid)
 	return ms;
 }
 
+enum sender { SENDER_UNKNOWN, SENDER_SELF, SENDER_OTHER };
+
 /* A vault names the sender of every VM. A new cluster has not the key that has sent its own. */
-static bool is_of_other_cluster(const struct campaign *campaign, const struct stored_vm *vm)
+static enum sender sender_of(const struct campaign *campaign, const struct stored_vm *vm)
 {
 	_cleanup_(peer_identity_wipe) struct peer_identity own = { 0 };
 	_cleanup_(conf_free) struct conf conf = { 0 };
@@ -169,13 +199,34 @@ static bool is_of_other_cluster(const struct campaign *campaign, const struct st
 	size_t i;
 
 	if (backup_replica_read(vm->path, &sender, &why) < 0)
-		return false;
+		return SENDER_UNKNOWN;
 	json_array_foreach(campaign->peers, i, peer)
 		if (field_is(peer, "key", sender.key))
-			return true;
+			return SENDER_OTHER;
 	conf_of_node(&conf, ignored);
-	return campaign->records_ms && peer_identity_load(conf.secret_key, &own, &why) == 0 &&
-	       strcmp(own.key, sender.key) != 0;
+	if (!campaign->records_ms || peer_identity_load(conf.secret_key, &own, &why) < 0)
+		return SENDER_UNKNOWN;
+	return strcmp(own.key, sender.key) == 0 ? SENDER_SELF : SENDER_OTHER;
+}
+
+/* A point does not name its cluster. A restored cluster has its old name; a new one may not. */
+static bool store_is_shared(const struct campaign *campaign, const struct stored_vm *vm)
+{
+	_cleanup_(freep) char *own = campaign->records_ms ? mem_strdup(campaign->cluster) : NULL;
+	_cleanup_(freep) char *store = backup_path_above(vm->path);
+	_cleanup_(argv_free) struct argv folders = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	cluster_folders_list(store, &folders, &why);
+	for (size_t i = 0; i < folders.count; i++) {
+		_cleanup_(freep) char *name = cluster_folder_name(folders.items[i]);
+
+		if (!own)
+			own = steal_ptr(name);
+		else if (strcmp(own, name) != 0)
+			return true;
+	}
+	return false;
 }
 
 /* A VM that was removed and made anew has left two directories. */
@@ -192,10 +243,19 @@ static bool has_later_namesake(const struct stored_vms *stored, const struct sto
 /* Why a VM that only the store has stays there; NULL: it comes back. */
 static const char *why_left_out(const struct campaign *campaign, const struct stored_vm *vm)
 {
-	uint64_t ms = newest_ms(&campaign->stored, vm->uuid);
+	_cleanup_(store_watch_endp) struct store_watch *watch =
+		store_watch_begin(campaign->ctl, vm->path);
+	const uint64_t ms = newest_ms(&campaign->stored, vm->uuid);
+	const enum sender sender = sender_of(campaign, vm);
 
-	if (is_of_other_cluster(campaign, vm))
+	if (sender == SENDER_OTHER)
 		return "it is not on record, and another cluster has sent its points";
+	if (sender == SENDER_UNKNOWN && store_is_shared(campaign, vm))
+		return "it may be of another cluster that uses this store; vm backup restore NAME "
+		       "brings it back";
+	if (campaign->restored_ms && ms > campaign->restored_ms)
+		return "it was backed up after this cluster was restored: it was removed since, or "
+		       "another cluster runs it";
 	if (ms && ms < campaign->records_ms)
 		return "it was removed from the cluster; vm backup restore NAME brings it back";
 	if (has_later_namesake(&campaign->stored, vm))
@@ -203,10 +263,34 @@ static const char *why_left_out(const struct campaign *campaign, const struct st
 	return NULL;
 }
 
-/* An interrupt or a cluster that does not answer would end the next restore in the same way. */
-static bool may_go_on(const struct campaign *campaign)
+/* One VM that the old cluster still backs up shows that it may run all others, too. */
+static bool old_cluster_has_ended(const struct campaign *campaign, struct ctl_error *ret_error)
 {
-	return campaign->exit != EXIT_UNKNOWN && !subprocess_was_interrupted();
+	const struct stored_vms *stored = &campaign->stored;
+	const json_t *record;
+	size_t i;
+
+	for (const struct stored_vm *vm = stored->items; vm < stored->items + stored->n; vm++) {
+		const struct backup_point *point = backup_catalogue_newest(&vm->catalogue);
+
+		json_array_foreach(campaign->vms, i, record)
+			if (point && field_is(record, "uuid", vm->uuid) &&
+			    restore_vm_waits(record) &&
+			    !restore_old_cluster_has_ended(record, point, ret_error))
+				return false;
+	}
+	return true;
+}
+
+/* An interrupt or a cluster that does not answer would end the next restore in the same way. */
+static void restore_or_skip(struct campaign *campaign, const char *name, const char *uuid)
+{
+	if (campaign->exit != EXIT_UNKNOWN && !subprocess_was_interrupted()) {
+		restore_newest_good(campaign, name, uuid);
+		return;
+	}
+	add_row(campaign, name, "skipped", NULL, "repeat the command");
+	campaign->exit = campaign->exit ?: EXIT_FAILED;
 }
 
 static void restore_each(struct campaign *campaign)
@@ -216,16 +300,19 @@ static void restore_each(struct campaign *campaign)
 	size_t i;
 
 	json_array_foreach(campaign->vms, i, record)
-		if (restore_vm_waits(record) && may_go_on(campaign))
-			restore_newest_good(campaign, field_text(record, "name"),
-					    field_text(record, "uuid"));
+		if (restore_vm_waits(record))
+			restore_or_skip(campaign, field_text(record, "name"),
+					field_text(record, "uuid"));
 	for (const struct stored_vm *vm = stored->items; vm < stored->items + stored->n; vm++) {
-		if (vm->is_in_cluster || !is_first_directory(stored, vm) || !may_go_on(campaign))
+		const char *why;
+
+		if (vm->is_in_cluster || !is_first_directory(stored, vm))
 			continue;
-		if (why_left_out(campaign, vm))
-			add_row(campaign, vm->name, "left-out", NULL, why_left_out(campaign, vm));
+		why = why_left_out(campaign, vm);
+		if (why)
+			add_row(campaign, vm->name, "left-out", NULL, why);
 		else
-			restore_newest_good(campaign, vm->name, vm->uuid);
+			restore_or_skip(campaign, vm->name, vm->uuid);
 	}
 }
 
@@ -250,6 +337,7 @@ int restore_all(struct ctl *ctl, const struct cli_call *call)
 	struct find_query query = find_query_of(call);
 	_cleanup_(json_decrefp) json_t *status = NULL;
 	struct ctl_error error = { 0 };
+	const json_t *backup;
 
 	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error) ||
 	    !ctl_ask_list(ctl, ctl_request("peers"), &campaign.peers, &error) ||
@@ -265,8 +353,12 @@ int restore_all(struct ctl *ctl, const struct cli_call *call)
 				       "there: name it with --from DIR");
 		return ctl_fail(ctl, &error);
 	}
-	campaign.records_ms =
-		(uint64_t)field_number(json_object_get(status, "cluster_backup"), "restored_ms");
+	if (!old_cluster_has_ended(&campaign, &error))
+		return ctl_fail(ctl, &error);
+	backup = json_object_get(status, "cluster_backup");
+	campaign.records_ms = (uint64_t)field_number(backup, "restored_ms");
+	campaign.restored_ms = (uint64_t)field_number(backup, "restored_at_ms");
+	campaign.cluster = field_text(json_object_get(status, "cluster"), "name");
 	restore_each(&campaign);
 	return show_records(ctl, &list, campaign.rows) ?: campaign.exit;
 }

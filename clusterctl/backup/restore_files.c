@@ -122,6 +122,7 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 	const char *name = cli_value(import->call, "volume");
 	const json_t *volume = name ? volume_asked_for(import, name, ret_error)
 				    : volume_by_default(import, file->copy.what, beside, ret_error);
+	_cleanup_(freep) char *marked = mem_printf("%s%s", stem, restore->mark);
 	char size[TEXT_QUANTITY_SIZE];
 
 	if (volume_disk_is_for(volume) && file == restore_variables(restore))
@@ -136,10 +137,10 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 		return false;
 	}
 	if (volume_disk_is_for(volume))
-		return restore_device_place(restore, file, volume, stem, ret_error);
+		return restore_device_place(restore, file, volume, marked, ret_error);
 	file->volume = field_text(volume, "target");
 	import_aim(import, file->volume);
-	file->copy.file = import_free_file(import, stem, file->copy.format);
+	file->copy.file = import_free_file(import, marked, file->copy.format);
 	file->path = import_place(import, file->copy.file);
 	ctl_say("%s: %s (%s)", file->copy.what, file->path,
 		text_format_bytes(size, file->copy.image.size));

@@ -3,10 +3,16 @@
  * A VM that waits for its disks after cluster restore gets the disks and the hardware of a point.
  * Its record stays, with all its settings. The VM is unmanaged until the last step, so it cannot
  * start with a part of that.
+ *
+ * The names of its new files have a mark, made of the point and the date of the cluster's restore.
+ * So none takes the path of a lost image, and a second run knows the work of an interrupted one.
  */
-#include <errno.h>
+#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "backup/file.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
@@ -40,47 +46,66 @@ bool restore_is_awaited(const struct restore *restore)
 
 /* ---- whether it is lost ---- */
 
-/* The top image may have been that of a snapshot, which was merged after the records were saved. */
-static bool disk_is_there(const json_t *disk)
+/*
+ * The top image may have been that of a snapshot, which was merged after the records were saved
+ * into the image beside it. A template's image lies elsewhere. NULL: nothing is left.
+ */
+static const char *image_left_of(const json_t *disk)
 {
-	const json_t *chain = json_object_get(disk, "chain");
-	const char *below = json_string_value(json_array_get(chain, 0));
+	const char *top = field_text(disk, "source");
+	const char *below = json_string_value(json_array_get(json_object_get(disk, "chain"), 0));
+	_cleanup_(freep) char *home = backup_path_above(top);
+	_cleanup_(freep) char *other = backup_path_above(below ?: "");
 
-	return access(field_text(disk, "source"), F_OK) == 0 || (below && access(below, F_OK) == 0);
+	if (access(top, F_OK) == 0)
+		return top;
+	return below && strcmp(home, other) == 0 && access(below, F_OK) == 0 ? below : NULL;
+}
+
+static const json_t *recorded_disks(const json_t *vm)
+{
+	return json_object_get(json_object_get(vm, "essence"), "disks");
 }
 
 static bool disks_are_lost(const json_t *vm, struct ctl_error *ret_error)
 {
+	_cleanup_(buf_free) struct buf merged = { 0 };
 	const char *name = field_text(vm, "name");
 	const json_t *disk;
 	bool has_any = false;
 	size_t i;
 
-	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), i, disk) {
+	json_array_foreach(recorded_disks(vm), i, disk) {
+		const char *left;
+
 		if (field_true(disk, "cdrom") || field_true(disk, "readonly"))
 			continue;
-		if (!disk_is_there(disk))
+		left = image_left_of(disk);
+		if (!left)
 			return true;
+		if (strcmp(left, field_text(disk, "source")) != 0)
+			buf_printf(&merged, ". Its record names %s, which is gone: before a start, "
+				   "give %s the image %s by vm edit", field_text(disk, "source"),
+				   field_text(disk, "target"), left);
 		has_any = true;
 	}
 	if (has_any)
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
 					    "the disks of %s are there, and may be newer than its "
 					    "backups: if it runs nowhere, clusterctl vm set %s "
-					    "managed=yes goes on with them, and vm backup restore "
-					    "%s --in-place replaces them", name, name, name);
+					    "managed=yes goes on with them, and after that vm "
+					    "backup restore %s --in-place replaces them%s", name,
+					    name, name, buf_str(&merged));
 	return !has_any;
 }
 
 /* The VM has been in its phase since the cluster was restored. */
-static bool old_cluster_has_ended(const struct restore *restore, const json_t *vm,
-				  struct ctl_error *ret_error)
+bool restore_old_cluster_has_ended(const json_t *vm, const struct backup_point *point,
+				   struct ctl_error *ret_error)
 {
-	const struct backup_point *point = restore->found.point;
 	char time[SHOW_TIME_SIZE];
 
-	if (cli_word(restore->import.call, 1) ||
-	    point->at_ms <= (uint64_t)field_number(vm, "since_ms"))
+	if (point->at_ms <= (uint64_t)field_number(vm, "since_ms"))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 				    "%s was backed up after this cluster was restored at %s, so "
@@ -90,6 +115,48 @@ static bool old_cluster_has_ended(const struct restore *restore, const json_t *v
 				    show_time(time, field_number(vm, "since_ms")),
 				    field_text(vm, "name"), point->name);
 	return false;
+}
+
+/* ---- what an interrupted run has left ---- */
+
+static void make_mark(const json_t *vm, const struct backup_point *point,
+		      char ret[RESTORE_MARK_SIZE])
+{
+	_cleanup_(freep) char *text =
+		mem_printf("%s %" JSON_INTEGER_FORMAT, point->name, field_number(vm, "since_ms"));
+
+	snprintf(ret, RESTORE_MARK_SIZE, "-%08x", (unsigned)digest_bytes(text, strlen(text)));
+}
+
+/* One change gives the record all files, and only when they are complete. */
+bool restore_vm_has_point(const json_t *vm, const struct backup_point *point)
+{
+	char mark[RESTORE_MARK_SIZE];
+	const json_t *disk;
+	size_t i;
+
+	make_mark(vm, point, mark);
+	json_array_foreach(recorded_disks(vm), i, disk)
+		if (strstr(field_text(disk, "source"), mark))
+			return access(field_text(disk, "source"), F_OK) == 0;
+	return false;
+}
+
+/* They stay, since a change whose outcome was unknown may yet give them to the VM. */
+static void name_leftovers(const struct restore *restore, const struct restore_file *file)
+{
+	_cleanup_(freep) char *home = backup_path_above(file->path);
+
+	for (int n = 1;; n++) {
+		_cleanup_(freep) char *count = n > 1 ? mem_printf("-%d", n) : mem_strdup("");
+		_cleanup_(freep) char *path = mem_printf("%s/%s%s%s.%s", home, file->copy.what,
+							 restore->mark, count, file->copy.format);
+
+		if (access(path, F_OK) < 0)
+			return;
+		ctl_say("Warning: an interrupted restore has left %s: delete it when %s is "
+			"restored, or now if the volume lacks room", path, restore->import.name);
+	}
 }
 
 /* ---- giving it the point ---- */
@@ -109,15 +176,23 @@ static bool send_definition(const struct restore *restore, const json_t *vm, boo
 			  &verdict, ret_error);
 }
 
-static bool manage_again(const struct import *import, struct ctl_error *ret_error)
+static int manage_again(const struct restore *restore)
 {
+	const struct import *import = &restore->import;
 	_cleanup_(json_decrefp) json_t *verdict = NULL;
+	struct ctl_error error = { 0 };
 
-	return ctl_change(import->ctl,
-			  json_pack("{s:s,s:{s:{s:s,s:[{s:s,s:s}]}}}", "do", "command", "command",
-				    "vm_set", "name", import->name, "changes", "key", "managed",
-				    "value", "yes"),
-			  &verdict, ret_error);
+	if (!ctl_change(import->ctl,
+			json_pack("{s:s,s:{s:{s:s,s:[{s:s,s:s}]}}}", "do", "command", "command",
+				  "vm_set", "name", import->name, "changes", "key", "managed",
+				  "value", "yes"),
+			&verdict, &error)) {
+		ctl_say("%s has its disks: the same command ends its restore", import->name);
+		return ctl_fail(import->ctl, &error);
+	}
+	ctl_say("%s is restored from %s, and is off. %s", import->name, restore->found.point->name,
+		restore_old_guest);
+	return EXIT_OK;
 }
 
 static int give_point(struct restore *restore, const json_t *vm)
@@ -136,14 +211,23 @@ static int give_point(struct restore *restore, const json_t *vm)
 		restore_give_up(restore, exit);
 		return exit;
 	}
-	if (!manage_again(import, &error)) {
-		ctl_say("%s has its disks: clusterctl vm set %s managed=yes ends its restore",
-			import->name, import->name);
-		return ctl_fail(import->ctl, &error);
-	}
-	ctl_say("%s is restored from %s, and is off. %s", import->name, restore->found.point->name,
-		restore_old_guest);
-	return EXIT_OK;
+	return manage_again(restore);
+}
+
+static bool prepare_point(struct restore *restore, const json_t *vm, struct ctl_error *ret_error)
+{
+	const bool is_named = cli_word(restore->import.call, 1);
+
+	if (!disks_are_lost(vm, ret_error) ||
+	    (!is_named && !restore_old_cluster_has_ended(vm, restore->found.point, ret_error)) ||
+	    !restore_make_definition(restore, ret_error) ||
+	    !send_definition(restore, vm, true, ret_error))
+		return false;
+	for (size_t i = 0; i < restore->files_n; i++)
+		if (restore->files[i].path)
+			name_leftovers(restore, &restore->files[i]);
+	restore_say_lost_tpm(restore);
+	return true;
 }
 
 int restore_waiting_vm(struct restore *restore)
@@ -153,17 +237,19 @@ int restore_waiting_vm(struct restore *restore)
 	_cleanup_(json_decrefp) json_t *vm = json_incref(json_array_get(import->vms, position));
 	struct ctl_error error = { 0 };
 	int exit = EXIT_OK;
+	bool is_copied;
 
 	/* Its own record must not count as another VM with its uuid and MAC addresses. */
 	json_array_remove(import->vms, position);
 	import->name = restore->found.name;
-	if (!disks_are_lost(vm, &error) || !old_cluster_has_ended(restore, vm, &error) ||
-	    !restore_make_definition(restore, &error) ||
-	    !send_definition(restore, vm, true, &error))
+	make_mark(vm, restore->found.point, restore->mark);
+	is_copied = restore_vm_has_point(vm, restore->found.point);
+	if (is_copied)
+		ctl_say("%s has its disks from an interrupted restore", import->name);
+	else if (!prepare_point(restore, vm, &error))
 		return ctl_fail(import->ctl, &error);
-	restore_say_lost_tpm(restore);
 	if (!cli_has(import->call, "plan"))
-		exit = give_point(restore, vm);
+		exit = is_copied ? manage_again(restore) : give_point(restore, vm);
 	if (exit == EXIT_OK && import->ctl->json)
 		return ctl_print_json(restore_answer(restore));
 	return exit;

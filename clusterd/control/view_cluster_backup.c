@@ -15,6 +15,7 @@ static const struct view_field cluster_backup_fields[] = {
 	{ "due_ms", NUMBER, "the moment of its schedule that still needs one; 0: none" },
 	{ "warning", TEXT, "a sentence if it is missing, has failed or is overdue" },
 	{ "restored_ms", NUMBER, "the date of the records that were last restored; 0: none" },
+	{ "restored_at_ms", NUMBER, "when they were restored; 0: never" },
 	{ 0 },
 };
 const struct view_table view_cluster_backup_table = { "Backup of the cluster", NULL,
@@ -38,5 +39,6 @@ json_t *view_cluster_backup(const struct view *view)
 			cluster_backup_due_ms(state, source->wall_ms, source->utc_offset_s));
 	view_set_text(json, "warning", warning ? warning : "");
 	view_set_number(json, "restored_ms", forced && forced->restore ? forced->last_ms : 0);
+	view_set_number(json, "restored_at_ms", forced && forced->restore ? forced->time_ms : 0);
 	return json;
 }

@@ -44,6 +44,18 @@ copy_point() { # MILLISECONDS
 	sed -i -E "s/(\"at_ms\": *)[0-9]+/\1$1/; s/(\"sequence\": *)1/\12/" "$vault/${point}0/backup.json"
 }
 
+# Types cluster restore on n1, and kills it when it has run that program with that first word.
+restore_until() { # PROGRAM WORD
+	local link=/run/lab/sbin/$1
+	lab exec n1 sh -c "mv $link $link.real && cat >$link && chmod +x $link" <<-END
+		#!/bin/sh
+		$link.real "\$@" || exit
+		[ "\$1" != $2 ] || { touch /run/lab/killed; kill -KILL \$PPID; }
+	END
+	typed n1 'cluster restore' || true
+	done_ lab exec n1 sh -c "mv $link.real $link && rm /run/lab/killed"
+}
+
 burn() { # NODE
 	# shellcheck disable=SC2016	# the inner shell expands it
 	lab exec "$1" sh -c 'for guest in $(virsh list --name); do virsh destroy "$guest"; done
@@ -68,6 +80,7 @@ done_ ctl settings set cluster_backup.schedule "$far_off"
 warning_is cluster-backup.missing || fail "nothing warns of a store without the cluster's backup"
 refused 3 'has no backup of a cluster' typed n1 'cluster backup unpack'
 passphrase=short refused 2 'too short' typed n1 'cluster backup enable'
+passphrase=ääääääää refused 2 'too short' typed n1 'cluster backup enable'
 done_ typed n1 'cluster backup enable'
 done_ typed n3 'cluster backup unpack'
 via=n2 until_true "n2 knows of the backup" has_no_warning
@@ -124,6 +137,12 @@ head -c 1000 "$(archives | tail -n 1)" >"$folder/2100-01-01T000000-999999.cluste
 refused 1 "is damaged.*newest good one" typed n1 'cluster restore'
 rm "$folder/2100-01-01T000000-999999.cluster"
 equal "what the refusals have left" "" "$(lab exec n1 find /var/lib/clusterd /etc/clusterd -name '*.key' -o -name '*.db')"
+restore_until systemctl stop
+restore_until clusterd --restore
+restore_until systemctl enable
+older=$(archives | head -n 1)
+refused 1 "go on with .*/$(archives | tail -n 1 | xargs basename) --as n1" lab exec n1 clusterctl cluster restore \
+	"/var/vault/${older#"$vault"/}" --link "$new_address" --secret-stdin <<<"passphrase=$passphrase"
 done_ typed n1 'cluster restore'
 equal "the keys" "$keys" "$(lab exec n1 sha256sum /etc/clusterd/secret.key /etc/pki/CA/cacert.pem)"
 equal "a setting" 5 "$(ctl settings get cluster_backup.keep)"
@@ -136,7 +155,7 @@ done_ typed n1 'volume add new'
 refused 1 'the disks of web1 are there' ctl vm backup restore web1 --volume new
 rm -r "$lab_dir/shared/web1"
 copy_point $(($(date +%s) + 1000))000
-refused 1 'another cluster runs it' ctl vm backup restore web1 --volume new
+refused 1 'another cluster runs it' ctl vm backup restore --all --volume new
 copy_point "$(vm_of web1 'd["since_ms"]')"
 printf damage | dd of="$vault/${point}0/vdb.qcow2" bs=1 seek=70000 conv=notrunc status=none
 said=$(typed n1 'vm backup restore --all' 2>&1) && fail "a VM without a point is no failure"

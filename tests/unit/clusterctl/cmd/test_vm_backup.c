@@ -658,8 +658,102 @@ static void test_remove(void)
 	argv_free(&texts);
 }
 
+/* ---- after cluster restore ---- */
+
+#define BEFORE "1600000000000" /* the points were made */
+#define AFTER "1800000000000"
+#define STATUS(records_ms, restored_ms)                                                            \
+	ASKS("status", "{\"cluster\":{\"name\":\"demo\"},\"cluster_backup\":{\"restored_ms\":"     \
+		       records_ms ",\"restored_at_ms\":" restored_ms "}}"), ASKS("peers", "[]")
+#define WAITS(name, uuid, since_ms, disk)                                                          \
+	"{\"name\":\"" name "\",\"uuid\":\"" uuid "\",\"unmanaged\":true,\"since_ms\":" since_ms   \
+	",\"detail_message\":\"cluster-backup.vm-waits\",\"essence\":{\"digest\":\"0x7\","         \
+	"\"disks\":[{\"target\":\"vda\"," disk "}]}}"
+#define LOST "\"source\":\"@/data1/web1/vda.raw\""
+#define WEB1_WAITS WAITS("web1", UUID, AFTER, LOST)
+#define ALL "vm backup restore --all --from @/store --volume data1"
+#define TABLE ASKS("status", "{\"current\":true}")
+#define MANAGES SETS("web1", "managed", "yes", OK("{}"))
+
+static void test_all_interrupted(void)
+{
+	_cleanup_(freep) char *vms = NULL;
+	glob_t left = { 0 };
+
+	set_up();
+	PLAY(.line = ALL,
+	     .script = { STATUS(BEFORE, AFTER),
+			 ASKS("vms", "[" WEB1_WAITS "," WAITS("db", OTHER_UUID, AFTER, LOST) "]"),
+			 CLUSTER(WEB1_WAITS), MAY("vm-edit"),
+			 EDITS(NO("unknown-outcome", "nobody knows")), TABLE },
+	     .exit = 6, .out = "db    skipped", .err = "stays");
+	CU_ASSERT_EQUAL(count("@/data1/web1/vda.raw"), 0);
+	CU_ASSERT_EQUAL_FATAL(glob(here("@/data1/web1/vda*"), 0, NULL, &left), 0);
+	CU_ASSERT(shows(left.gl_pathv[0], "raw", 3));
+
+	/* The change was made, and the store has a newer point by now. */
+	make_point(HOME, UUID, "2026-12-22T0200-4", THIRD, 4);
+	vms = mem_printf(OK("[" WAITS("web1", UUID, AFTER, "\"source\":\"%s\"") "]"),
+			 left.gl_pathv[0]);
+	PLAY(.line = ALL,
+	     .script = { STATUS(BEFORE, AFTER), { "{\"do\":\"vms\"}", { vms } }, VOLUMES,
+			 ASKS("nodes", "[]"), { "{\"do\":\"vms\"}", { vms } }, MANAGES, TABLE },
+	     .out = "web1  restored", .err = "from an interrupted restore");
+	CU_ASSERT_EQUAL(count("@/data1/web1/vda*"), 1);
+
+	/* It was not. */
+	CU_ASSERT_EQUAL(run("rm", "-r", HOME "/2026-12-22T0200-4", NULL), 0);
+	PLAY(.line = ALL,
+	     .script = { STATUS(BEFORE, AFTER), ASKS("vms", "[" WEB1_WAITS "]"),
+			 CLUSTER(WEB1_WAITS), MAY("vm-edit"), EDITS(OK("{}")), MANAGES, TABLE },
+	     .out = "web1  restored", .err = left.gl_pathv[0]);
+	globfree(&left);
+}
+
+#define BUILT_ON(image) WAITS("web1", UUID, AFTER, LOST ",\"chain\":[\"" image "\"]")
+
+static void test_what_is_left(void)
+{
+	set_up();
+	CU_ASSERT_EQUAL(run("mkdir", "@/data1/web1", "@/data2/base", NULL), 0);
+	put("@/data2/base/vda.raw", "of a template");
+	put("@/data1/web1/old.raw", "merged into");
+	PLAY(.line = "vm backup restore web1 --plan",
+	     .script = { CLUSTER(BUILT_ON("@/data2/base/vda.raw")), MAY("vm-edit") },
+	     .err = "vda: @/data1/web1/vda-");
+	PLAY(.line = "vm backup restore web1",
+	     .script = { CLUSTER(BUILT_ON("@/data1/web1/old.raw")) }, .exit = 1,
+	     .err = "give vda the image @/data1/web1/old.raw");
+}
+
+#define ARCHIVE_OF(cluster) "@/store/cluster-" cluster "-" GENID "/2026-12-20T060000-1.cluster"
+
+static void test_all_of_others(void)
+{
+	set_up();
+	PLAY(.line = ALL,
+	     .script = { STATUS("1", BEFORE),
+			 ASKS("vms", "[" WAITS("db", OTHER_UUID, BEFORE, LOST) ","
+				     WAITS("web1", UUID, BEFORE, LOST) "]") },
+	     .exit = 1, .err = "another cluster runs it");
+	PLAY(.line = ALL, .script = { STATUS("1", BEFORE), ASKS("vms", "[]"), TABLE },
+	     .out = "backed up after this cluster was restored");
+	CU_ASSERT_EQUAL(run("install", "-D", "/dev/null", ARCHIVE_OF("demo"), NULL), 0);
+	PLAY(.line = ALL " --plan",
+	     .script = { STATUS(BEFORE, AFTER), ASKS("vms", "[]"), CLUSTER(""), MAY("vm-add"),
+			 MAY("vm-add"), TABLE },
+	     .out = "web1  planned", .err = THIRD);
+	CU_ASSERT_EQUAL(run("install", "-D", "/dev/null", ARCHIVE_OF("demo-2"), NULL), 0);
+	PLAY(.line = ALL, .script = { STATUS(BEFORE, AFTER), ASKS("vms", "[]"), TABLE },
+	     .out = "another cluster that uses this store");
+	CU_ASSERT(nothing_was_left());
+	argv_free(&texts);
+}
+
 UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_choice },
 	  { "to file", test_to_file }, { "second VM", test_second_vm }, { "itself", test_itself },
 	  { "in place", test_in_place }, { "unknown outcome", test_unknown_outcome },
 	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
-	  { "forged", test_forged }, { "remove", test_remove })
+	  { "forged", test_forged }, { "remove", test_remove },
+	  { "all, interrupted", test_all_interrupted }, { "what is left", test_what_is_left },
+	  { "all, of others", test_all_of_others })
