@@ -200,10 +200,11 @@ static bool applicant_is_unique(const struct join_request *applicant,
 	if (node && !gives_way(applicant, node))
 		return admit_refuse(
 			answer,
-			"cluster %s has a node %s already, at %s: give this one another --name, "
+			"cluster %s has a node %s already%s%s: give this one another --name, "
 			"or, if that one is gone for good and this one takes its place, --replace "
 			"%s",
-			cluster->name, node->name, node->address, node->name);
+			cluster->name, node->name, *node->address ? ", at " : "", node->address,
+			node->name);
 	node = node_at(applicant, cluster, &link);
 	if (node)
 		return admit_refuse(

@@ -150,6 +150,10 @@ int cmd_backup(struct ctl *ctl, const struct cli_call *call)
 				       "file of that name, write ./%s", path, path);
 		return ctl_fail(ctl, &error);
 	}
+	if (!strpbrk(path, "./"))
+		ctl_say("Warning: '%s' is taken for the name of a file. The commands for stores "
+			"begin with clusterctl cluster backup, or with clusterctl vm backup.",
+			path);
 	if (!replace && lstat(path, &st) == 0) {
 		error = ctl_error_make(EXIT_FAILED, "exists", "%s is there already: choose another "
 				       "name, or --force to replace it", path);

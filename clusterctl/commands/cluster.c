@@ -123,7 +123,8 @@ static const struct cli_command commands[] = {
 			"history. No disk of a VM is in it, no saved memory, no configuration "
 			"file, and not the key that opens its secrets. It needs no quorum. "
 			"To make a cluster from it, use clusterd --restore: clusterd(8). "
-			"cluster backup enable saves records and keys each day.",
+			"cluster backup enable saves records and keys each day; see also cluster "
+			"backup now, list, unpack and disable.",
 		.example = "  clusterctl cluster backup /root/cluster-$(date +%F).backup",
 	},
 	{

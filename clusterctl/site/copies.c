@@ -197,7 +197,8 @@ struct copy *copies_find(const struct site *site, const char *name, struct copie
 		return found;
 	if (site_find(site->vms, "name", name))
 		site_refuse(ret_error, "no-such", "%s is a VM of this cluster, and no peer has "
-			    "sent a copy of it: type this command at the site of its replica", name);
+			    "sent a copy of it: type this command at the site of its replica",
+			    name);
 	else
 		site_refuse(ret_error, "no-such", "no peer has sent a copy of '%s' here yet: "
 			    "clusterctl replica list shows what has arrived", name);

@@ -143,6 +143,13 @@ bool site_await(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_er
 										: "outcome"));
 }
 
+bool site_vm_fails_to_start(const json_t *vm)
+{
+	return field_number(vm, "tries") && field_is(vm, "wanted", "running") &&
+	       !field_true(vm, "parked") &&
+	       (field_is(vm, "state", "starting") || field_is(vm, "state", "stopped"));
+}
+
 bool site_command(struct ctl *ctl, const char *body, json_t *fields, struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *verdict = NULL;

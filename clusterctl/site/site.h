@@ -26,6 +26,8 @@ const char *site_store(const struct site *site, const char *name, struct ctl_err
 
 /* The whole record of a VM, by its name or uuid. It replaces *vm. */
 bool site_ask_vm(struct ctl *ctl, const char *name, json_t **vm, struct ctl_error *ret_error);
+/* The cluster is within its tries, or between two of them. */
+bool site_vm_fails_to_start(const json_t *vm);
 /* A command of the daemon, without its answer. Takes the fields over. */
 bool site_command(struct ctl *ctl, const char *body, json_t *fields, struct ctl_error *ret_error);
 /* Waits for the operation of a verdict, if it has one. False also if that has failed. */

@@ -267,8 +267,7 @@ static bool answer_take(struct asked *asked, struct ctl_error *ret_error)
 	if (!site_await(ctl, field_number(verdict, "op") ? verdict : vm, &error) ||
 	    !site_ask_vm(ctl, asked->uuid, &vm, &error))
 		json_object_set_new(asked->answer, "problem", json_string(error.text));
-	else if (field_is(vm, "state", "failed") ||
-		 (field_is(vm, "state", "starting") && field_number(vm, "tries")))
+	else if (field_is(vm, "state", "failed") || site_vm_fails_to_start(vm))
 		json_object_set_new(asked->answer, "problem",
 				    json_string(field_text(vm, "detail")));
 	json_object_set_new(

@@ -133,15 +133,10 @@ static bool stop_vm(struct change_of_sides *sides, struct ctl_error *ret_error)
 	       site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error);
 }
 
-static bool fails_to_start(const json_t *vm)
-{
-	return field_number(vm, "tries") && field_is(vm, "state", "starting");
-}
-
 static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
 {
 	struct ctl *ctl = sides->ctl;
-	bool runs = is_meant_to_run(sides->vm), is_stuck = fails_to_start(sides->vm);
+	bool runs = is_meant_to_run(sides->vm), is_stuck = site_vm_fails_to_start(sides->vm);
 
 	/* A point would wait for the end of all tries to start it. */
 	if (!replica_can_sync(sides->vm, peer_name(sides), ret_error) ||

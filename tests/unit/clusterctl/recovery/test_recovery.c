@@ -118,7 +118,7 @@ static void test_mistyped(void)
 		{ .line = "cluster backup enabel", .exit = 2, .err = "has no command 'enabel'" },
 		{ .line = "backup now",
 		  .script = { { "{\"do\":\"backup\"}", { NO("busy", "no") } } },
-		  .exit = 1, .err = "no" },
+		  .exit = 1, .err = "'now' is taken for the name of a file" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
