@@ -13,7 +13,7 @@
 
 /* A sender whose line was cut in silence keeps its lock for PEER_PATIENCE_MS. */
 enum { LOCK_WAIT_MS = PEER_PATIENCE_MS + 60000, LOCK_RETRY_MS = 100 };
-enum { ENTRIES_MAX = 20000, RECORDS_BYTES_MAX = 128 << 20, OWNER_MAX = 256 };
+enum { ENTRIES_MAX = 20000, RECORDS_BYTES_MAX = 128 << 20 };
 
 int peer_admit_lock(struct peer_visit *visit, const char *path, bool is_exclusive, int *ret_fd,
 		    struct buf *why)
@@ -62,7 +62,7 @@ static int check_owner(const struct peer_visit *visit, const char *vm_path, stru
 	_cleanup_(freep) char *path = mem_printf("%s/" PEER_OWNER, vm_path);
 	_cleanup_(freep) char *own = mem_printf("%s\n", visit->partner->name);
 	_cleanup_(buf_free) struct buf owner = { 0 };
-	int r = backup_file_read(path, OWNER_MAX, &owner);
+	int r = backup_file_read(path, PEER_OWNER_MAX, &owner);
 
 	if (r == -ENOENT)
 		r = backup_file_write(path, own, strlen(own));
@@ -122,8 +122,10 @@ int peer_admit(struct peer_visit *visit, const char *name, const char *uuid, cha
 	       int *ret_fd, struct buf *why)
 {
 	_cleanup_(freep) char *vm_path = NULL, *incoming = NULL;
-	int r = find_directory(visit, name, uuid, &vm_path, why);
+	int r = peer_room_admit(visit->partner->room, uuid, visit->line, why);
 
+	if (r == 0)
+		r = find_directory(visit, name, uuid, &vm_path, why);
 	if (r < 0)
 		return r;
 	incoming = mem_printf("%s/" PEER_INCOMING, vm_path);

@@ -200,7 +200,9 @@ static int get_file(struct peer_arrival *arrival, const char *name, struct buf *
 {
 	const struct backup_file *file = backup_point_file(arrival->point, name);
 	_cleanup_(freep) char *path = mem_printf("%s/%s", arrival->point->path, name);
-	_cleanup_(peer_stream_free) struct peer_stream stream = { arrival->line, file->sum.length };
+	_cleanup_(peer_stream_free) struct peer_stream stream = {
+		arrival->line, file->sum.length, .room = arrival->room
+	};
 	_cleanup_(buf_free) struct buf content = { 0 };
 	int r = peer_stream_get_file(&stream, path, why);
 
@@ -237,6 +239,25 @@ static int open_image(struct peer_arrival *arrival, struct backup_image **ret, s
 	return backup_image_create(path, backing, disk->size, ret, why);
 }
 
+/* The image's length counts, because a sector on the line can take a cluster and a table there. */
+static int take_room(struct peer_arrival *arrival, const struct backup_image *image,
+		     uint64_t *length, struct buf *why)
+{
+	uint64_t before = *length;
+	struct stat st;
+
+	if (!arrival->room)
+		return 0;
+	if (stat(image->label, &st) < 0)
+		return backup_fail_at(why, -errno, image->label);
+	if ((uint64_t)st.st_size > before)
+		*length = (uint64_t)st.st_size;
+	/* A transfer that goes on has had room for its earlier part. */
+	if (!before && arrival->offset)
+		return 0;
+	return peer_room_take(arrival->room, *length - before, arrival->line, why);
+}
+
 /* What was written beyond the note is the point's content, too, and is only written again. */
 static int get_disk(struct peer_arrival *arrival, struct buf *why)
 {
@@ -246,13 +267,15 @@ static int get_disk(struct peer_arrival *arrival, struct buf *why)
 		.marked = arrival->offset
 	};
 	_cleanup_(buf_free) struct buf ignored = { 0 };
-	uint64_t noted_ms = clock_ms();
+	uint64_t noted_ms = clock_ms(), length = 0;
 	int r = open_image(arrival, &image, why);
 
 	while (r == 0) {
 		struct backup_extent extent = { 0 };
 
-		r = peer_stream_get(&stream, &extent, why);
+		r = take_room(arrival, image, &length, why);
+		if (r == 0)
+			r = peer_stream_get(&stream, &extent, why);
 		if (r == 0)
 			r = put_extent(image, &extent, why);
 		if (r != 0 || extent.length || clock_ms() - noted_ms < NOTE_EVERY_MS)
@@ -309,7 +332,11 @@ static int shorten_chain(struct peer_arrival *arrival, const char *target, struc
 			break;
 		bytes += length;
 	}
-	return backup_join(arrival->point, target, n, arrival->progress, why);
+	r = peer_room_take(arrival->room, bytes, arrival->line, why);
+	if (r == 0)
+		r = backup_join(arrival->point, target, n, arrival->progress, why);
+	/* A count of another connection during the join has forgotten these bytes. */
+	return r < 0 ? r : peer_room_check(arrival->room, arrival->line, why);
 }
 
 int peer_arrival_seal(struct peer_arrival *arrival, struct buf *why)

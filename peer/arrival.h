@@ -7,7 +7,7 @@
 #define PEER_ARRIVAL_H
 
 #include "backup/point.h"
-#include "peer/line.h"
+#include "peer/room.h"
 
 struct peer_arrival {
 	const char *vm_path;
@@ -15,6 +15,7 @@ struct peer_arrival {
 	json_t *what;		    /* an earlier transfer goes on if it has the same */
 	struct peer_line *line;
 	const struct backup_progress *progress;
+	struct peer_room *room;
 	/* The disks before this one are complete, and this one is up to the offset. */
 	size_t disk;
 	uint64_t offset;

@@ -3,11 +3,12 @@
 #ifndef PEER_LISTEN_H
 #define PEER_LISTEN_H
 
-#include "peer/line.h"
+#include "peer/room.h"
 
 struct peer_partner {
 	const char *name, *key;
-	const char *store; /* takes its points; "" = that is not reached from here */
+	const char *store;	/* takes its points; "" = that is not reached from here */
+	struct peer_room *room; /* NULL: no limit */
 };
 
 struct peer_site {

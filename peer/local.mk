@@ -25,6 +25,8 @@ noinst_LIBRARIES += %D%/libpeer.a
 	%D%/receive_records.c \
 	%D%/records.c \
 	%D%/records.h \
+	%D%/room.c \
+	%D%/room.h \
 	%D%/send.c \
 	%D%/send.h \
 	%D%/stream.c \

@@ -247,6 +247,16 @@ static int note_replica(struct receipt *receipt, struct buf *why)
 	return backup_replica_write(receipt->vm_path, &receipt->replica, why);
 }
 
+/* These are the directory, the record and the small files, which may be copied from the base. */
+static uint64_t bytes_beside_disks(const struct backup_point *point)
+{
+	uint64_t bytes = (point->n_files + 1) * PEER_ROOM_ENTRY + RECORD_BYTES_MAX;
+
+	for (size_t i = 0; i < point->n_files; i++)
+		bytes += peer_is_image(point, &point->files[i]) ? 0 : point->files[i].sum.length;
+	return bytes;
+}
+
 static int transfer(struct receipt *receipt, struct peer_arrival *arrival,
 		    const struct backup_point *base, struct buf *why)
 {
@@ -310,8 +320,10 @@ static int take_point(struct receipt *receipt, struct buf *why)
 	adopt(receipt, point);
 	what = identify(point, base);
 	arrival = (struct peer_arrival){ receipt->vm_path, point, what, receipt->visit->line,
-					 &receipt->visit->working };
+					 &receipt->visit->working, receipt->visit->partner->room };
 	r = peer_arrival_begin(&arrival, why);
+	if (r == 0)
+		r = peer_room_take(arrival.room, bytes_beside_disks(point), arrival.line, why);
 	if (r == 0)
 		r = transfer(receipt, &arrival, base, why);
 	if (r == 0)

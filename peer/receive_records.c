@@ -45,11 +45,15 @@ static int take_file(struct peer_visit *visit, const char *directory, const char
 		     uint64_t length, const char *sha256, struct buf *why)
 {
 	_cleanup_(freep) char *part = mem_printf("%s/" PEER_INCOMING "/records", directory);
-	_cleanup_(peer_stream_free) struct peer_stream stream = { visit->line, length };
+	_cleanup_(peer_stream_free) struct peer_stream stream = {
+		visit->line, length, .room = visit->partner->room
+	};
 	int r = peer_admit_one_more(directory, why);
 	struct backup_sum sum;
 
 	unlink(part);
+	if (r == 0)
+		r = peer_room_take(stream.room, PEER_ROOM_ENTRY + length, visit->line, why);
 	if (r == 0)
 		r = say_ok(visit, false, why);
 	if (r == 0)

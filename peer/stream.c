@@ -167,6 +167,10 @@ static int fill_file(struct peer_stream *stream, int fd, const char *path, struc
 			return r;
 		if (extent.offset != length || (extent.length && !extent.data))
 			return misplaced(why);
+		if (extent.length)
+			r = peer_room_take(stream->room, extent.length, stream->line, why);
+		if (r < 0)
+			return r;
 		n = extent.length ? write(fd, extent.data, extent.length) : 0;
 		if (n != (ssize_t)extent.length)
 			return backup_fail_at(why, n < 0 ? -errno : -ENOSPC, path);

@@ -7,13 +7,14 @@
 #define PEER_STREAM_H
 
 #include "backup/delta.h"
-#include "peer/line.h"
+#include "peer/room.h"
 
 struct peer_stream {
 	struct peer_line *line;
 	uint64_t size, at; /* nothing comes before at */
 	uint64_t rate;	   /* of the sender: bytes a second; 0 = no limit */
 	uint64_t marked;   /* of the receiver: all before this has come, and was checked */
+	struct peer_room *room; /* that a received file takes; NULL: no limit */
 
 	struct hash_hd_st *hash;
 	uint64_t unmarked, due_us;

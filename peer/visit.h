@@ -45,6 +45,7 @@ int peer_admit_one_more(const char *path, struct buf *why);
 #define PEER_INCOMING ".incoming"
 /* The file in a vault's directory of a VM with the name of the cluster that it belongs to. */
 #define PEER_OWNER ".owner"
+enum { PEER_OWNER_MAX = 256 };
 
 /* receive.c, receive_records.c: each gives its last answer, unless it fails. */
 int peer_receive_point(struct peer_visit *visit, json_t *offer, struct buf *why);

@@ -5,6 +5,8 @@ sbin_PROGRAMS += %D%/clusterd-vault
 %C%_clusterd_vault_SOURCES = \
 	%D%/expire.c \
 	%D%/expire.h \
+	%D%/list.c \
+	%D%/list.h \
 	%D%/main.c \
 	%D%/settings.c \
 	%D%/settings.h \

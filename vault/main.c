@@ -11,11 +11,11 @@
 
 #include "config.h"
 
-#include "backup/store.h"
+#include "backup/file.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "process/clock.h"
 #include "vault/expire.h"
+#include "vault/list.h"
 #include "vault/setup.h"
 
 enum { EXPIRE_EVERY_MS = 3600 * 1000 };
@@ -28,10 +28,11 @@ static const char usage[] =
 	"    --days N               hold each for so long after the next one has come\n"
 	"    --accept NAME=TOKEN    take backups of that cluster (clusterctl peer token)\n"
 	"    --forget NAME          take no more of that cluster; its backups stay\n"
+	"    --room NAME=SIZE       let that cluster keep at most so much (default: all)\n"
 	"    --port N               listen on this TCP port (default: 16524)\n"
 	"    --address IP           listen only on this address (default: all)\n"
 	"  show                     the settings, and the line that adds it to a cluster\n"
-	"  list                     the points, and when each has arrived\n"
+	"  list                     what has arrived and when, and the room it takes\n"
 	"  serve                    take backups; clusterd-vault.service runs this\n"
 	"\n"
 	"  clusterd-vault setup --directory /srv/vault --days 30 --accept paris=TOKEN\n";
@@ -53,10 +54,31 @@ static int start_expiring(const struct vault_settings *settings, int listener, s
 	_exit(0);
 }
 
+/* Keys with one name share their room. */
+static int make_partners(const struct vault_settings *settings, struct peer_partner *partners,
+			 struct buf *why)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < settings->n_clusters; i++) {
+		const char *name = settings->clusters[i].name;
+		size_t first = (size_t)(vault_settings_find(settings, name) - settings->clusters);
+		uint64_t bytes = vault_settings_room(settings, name);
+
+		partners[i] = settings->clusters[i];
+		if (first < i)
+			partners[i].room = partners[first].room;
+		else if (bytes)
+			r = peer_room_new(settings->directory, name, bytes, &partners[i].room, why);
+	}
+	return r;
+}
+
 static int serve(const char *folder, const struct vault_settings *settings, struct buf *why)
 {
 	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
-	const struct peer_site site = { &identity, settings->clusters, settings->n_clusters, NULL };
+	struct peer_partner partners[VAULT_CLUSTERS_MAX];
+	const struct peer_site site = { &identity, partners, settings->n_clusters, NULL };
 	_cleanup_(freep) char *key_path = vault_key_path(folder);
 	_cleanup_(backup_closep) int fd = -1;
 	int r = peer_identity_load(key_path, &identity, why);
@@ -67,6 +89,8 @@ static int serve(const char *folder, const struct vault_settings *settings, stru
 	if (r == 0 && access(settings->directory, W_OK) < 0)
 		r = backup_fail_at(why, -errno, settings->directory);
 	if (r == 0)
+		r = make_partners(settings, partners, why);
+	if (r == 0)
 		r = peer_listen_open(settings->address, settings->port, &fd, why);
 	if (r == 0)
 		r = start_expiring(settings, fd, why);
@@ -76,48 +100,13 @@ static int serve(const char *folder, const struct vault_settings *settings, stru
 	return peer_listen(&site, fd, why);
 }
 
-static void print_point(const struct backup_vm *vm, const struct backup_point *point,
-			const struct vault_settings *settings)
-{
-	char arrived[32] = "-", bytes[TEXT_QUANTITY_SIZE];
-	time_t at_s = (time_t)(point->arrived_ms / 1000);
-	const char *from = "-";
-	struct tm local;
-
-	if (at_s && localtime_r(&at_s, &local))
-		strftime(arrived, sizeof(arrived), "%Y-%m-%d %H:%M:%S", &local);
-	for (size_t i = 0; i < settings->n_clusters; i++)
-		if (strcmp(settings->clusters[i].key, point->from) == 0)
-			from = settings->clusters[i].name;
-	printf("%-19s  %-12s  %9s  %s-%s/%s%s\n", arrived, from,
-	       text_format_bytes(bytes, backup_point_bytes(point)), vm->name, vm->uuid, point->name,
-	       point->flaw ? " (cannot be read)" : "");
-}
-
-static int list(const char *folder, const struct vault_settings *settings, struct buf *why)
-{
-	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
-	int r = backup_store_list(settings->directory, &vms, why);
-
-	if (r == 0)
-		printf("%-19s  %-12s  %9s  %s\n", "ARRIVED", "FROM", "SIZE", "POINT");
-	for (size_t i = 0; r == 0 && i < vms.n; i++) {
-		_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
-
-		r = backup_catalogue_read(vms.items[i].path, &catalogue, why);
-		for (size_t k = 0; k < catalogue.n; k++)
-			print_point(&vms.items[i], catalogue.points[k], settings);
-	}
-	return r;
-}
-
 static int run_command(const char *folder, int argc, char **argv, struct buf *why)
 {
 	static const struct {
 		const char *word;
 		int (*run)(const char *folder, const struct vault_settings *settings,
 			   struct buf *why);
-	} commands[] = { { "show", vault_show }, { "list", list }, { "serve", serve } };
+	} commands[] = { { "show", vault_show }, { "list", vault_list }, { "serve", serve } };
 	_cleanup_(vault_settings_free) struct vault_settings settings = { 0 };
 
 	if (argc > 0 && strcmp(argv[0], "setup") == 0)

@@ -21,6 +21,33 @@ char *vault_key_path(const char *folder)
 void vault_settings_free(struct vault_settings *settings)
 {
 	json_decref(steal_ptr(settings->json));
+	json_decref(steal_ptr(settings->rooms));
+}
+
+const struct peer_partner *vault_settings_find(const struct vault_settings *settings,
+					       const char *name)
+{
+	for (size_t i = 0; i < settings->n_clusters; i++)
+		if (strcmp(settings->clusters[i].name, name) == 0)
+			return &settings->clusters[i];
+	return NULL;
+}
+
+uint64_t vault_settings_room(const struct vault_settings *settings, const char *name)
+{
+	return (uint64_t)json_integer_value(json_object_get(settings->rooms, name));
+}
+
+static bool parse_rooms(struct vault_settings *settings)
+{
+	const char *name;
+	json_t *bytes;
+
+	settings->rooms = json_incref(json_object_get(settings->json, "rooms"));
+	json_object_foreach(settings->rooms, name, bytes)
+		if (json_integer_value(bytes) < (json_int_t)VAULT_ROOM_MIN)
+			return false;
+	return !settings->rooms || json_is_object(settings->rooms);
 }
 
 static bool parse(struct vault_settings *settings)
@@ -46,7 +73,7 @@ static bool parse(struct vault_settings *settings)
 		    !backup_valid_sha256(cluster->key))
 			return false;
 	}
-	return true;
+	return parse_rooms(settings);
 }
 
 int vault_settings_read(const char *folder, struct vault_settings *settings, struct buf *why)
@@ -69,16 +96,20 @@ int vault_settings_write(const char *folder, const struct vault_settings *settin
 {
 	_cleanup_(freep) char *path = mem_printf("%s/" FILE_NAME, folder);
 	_cleanup_(json_decrefp) json_t *json = NULL;
-	json_t *clusters = json_array();
+	json_t *clusters = json_array(), *rooms = json_object();
 	int r;
 
-	for (size_t i = 0; i < settings->n_clusters; i++)
-		json_array_append_new(clusters,
-				      json_pack("{ss ss}", "name", settings->clusters[i].name,
-						"key", settings->clusters[i].key));
-	json = json_pack("{ss ss* si si so}", "directory", settings->directory, "address",
+	for (size_t i = 0; i < settings->n_clusters; i++) {
+		const char *name = settings->clusters[i].name;
+
+		json_array_append_new(clusters, json_pack("{ss ss}", "name", name, "key",
+							  settings->clusters[i].key));
+		if (vault_settings_room(settings, name))
+			json_object_set(rooms, name, json_object_get(settings->rooms, name));
+	}
+	json = json_pack("{ss ss* si si so so}", "directory", settings->directory, "address",
 			 settings->address, "days", (int)settings->days, "port", settings->port,
-			 "clusters", clusters);
+			 "clusters", clusters, "rooms", rooms);
 	r = backup_file_write_json(path, json);
 	/* The service reads it, and it holds no secret. */
 	if (r == 0 && chmod(path, 0644) < 0)

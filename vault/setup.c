@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ifaddrs.h>
+#include <libgen.h>
 #include <netdb.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -52,7 +53,7 @@ static bool forget(struct vault_settings *settings, const char *word)
 	return settings->n_clusters < before;
 }
 
-/* This and the next return what is wrong with the value; NULL: nothing. */
+/* This and the next two return what is wrong with the value; NULL: nothing. */
 static const char *accept_cluster(struct setup *setup, const char *value)
 {
 	_cleanup_(freep) char *name = mem_strndup(value, strcspn(value, "="));
@@ -77,6 +78,25 @@ static const char *accept_cluster(struct setup *setup, const char *value)
 	return NULL;
 }
 
+static const char *limit_room(struct vault_settings *settings, const char *value)
+{
+	_cleanup_(freep) char *name = mem_strndup(value, strcspn(value, "="));
+	const char *size = strchr(value, '=') ? strchr(value, '=') + 1 : "";
+	uint64_t bytes = 0;
+
+	if (strcmp(size, "all") != 0 &&
+	    (text_parse_size(size, &bytes) < 0 || bytes < VAULT_ROOM_MIN || bytes > VAULT_ROOM_MAX))
+		return "give NAME=SIZE with at least 1M, such as paris=2T, or NAME=all";
+	if (!vault_settings_find(settings, name))
+		return "no cluster has that name here: give --accept before it";
+	settings->rooms = settings->rooms ?: json_object();
+	if (bytes)
+		json_object_set_new(settings->rooms, name, json_integer((json_int_t)bytes));
+	else
+		json_object_del(settings->rooms, name);
+	return NULL;
+}
+
 static const char *take_option(struct setup *setup, const char *option, const char *value)
 {
 	struct vault_settings *settings = &setup->settings;
@@ -85,6 +105,8 @@ static const char *take_option(struct setup *setup, const char *option, const ch
 
 	if (strcmp(option, "--accept") == 0)
 		return accept_cluster(setup, value);
+	if (strcmp(option, "--room") == 0)
+		return limit_room(settings, value);
 	if (strcmp(option, "--forget") == 0)
 		return forget(settings, value) ? NULL : "no cluster has that name here";
 	if (strcmp(option, "--directory") == 0) {
@@ -182,6 +204,26 @@ static int make_store(const char *directory, struct buf *why)
 	return r < 0 ? fail_making(why, r, directory) : 0;
 }
 
+/* The unit hides these, or has them read-only. The directory itself may not be there yet. */
+static int check_reach(const char *directory, struct buf *why)
+{
+	static const char *const barred[] = {
+		"/boot/", "/dev/", "/efi/", "/etc/", "/home/", "/root/", "/run/user/", "/tmp/",
+		"/usr/", "/var/tmp/"
+	};
+	_cleanup_(freep) char *copy = mem_strdup(directory), *real = realpath(directory, NULL);
+	_cleanup_(freep) char *path = NULL;
+
+	real = real ?: realpath(dirname(copy), NULL);
+	path = mem_printf("%s/", real ?: directory);
+	for (size_t i = 0; i < ARRAY_SIZE(barred); i++)
+		if (strncmp(path, barred[i], strlen(barred[i])) == 0)
+			return backup_fail(why, -EINVAL,
+					   "--directory: the service cannot write below %s: give "
+					   "another one, such as /srv/vault", barred[i]);
+	return 0;
+}
+
 int vault_setup(const char *folder, int argc, char **argv, struct buf *why)
 {
 	_cleanup_(setup_free) struct setup setup = { .settings.port = PEER_PORT_DEFAULT };
@@ -193,6 +235,9 @@ int vault_setup(const char *folder, int argc, char **argv, struct buf *why)
 	buf_reset(why);
 	umask(022);
 	r = take_options(&setup, argc, argv, why);
+	/* Only the settings in the usual place are those of the unit. */
+	if (r == 0 && setup.settings.directory != before && strcmp(folder, VAULT_CONF_DIR) == 0)
+		r = check_reach(setup.settings.directory, why);
 	/* The old directory gets no mark unasked: its disk may just not be mounted. */
 	if (r == 0 && setup.settings.directory != before)
 		r = make_store(setup.settings.directory, why);
@@ -249,9 +294,14 @@ int vault_show(const char *folder, const struct vault_settings *settings, struct
 	host.nodename[strcspn(host.nodename, ".")] = '\0';
 	printf("directory  %s\ndays       %u\nport       %u\n", settings->directory, settings->days,
 	       settings->port);
-	for (size_t i = 0; i < settings->n_clusters; i++)
-		printf("accepts    %s (key %.16s)\n", settings->clusters[i].name,
-		       settings->clusters[i].key);
+	for (size_t i = 0; i < settings->n_clusters; i++) {
+		uint64_t room = vault_settings_room(settings, settings->clusters[i].name);
+		char size[TEXT_QUANTITY_SIZE];
+
+		printf("accepts    %s (key %.16s), room: %s\n", settings->clusters[i].name,
+		       settings->clusters[i].key,
+		       room ? text_format_bytes(size, room) : "no limit");
+	}
 	if (!settings->n_clusters)
 		printf("accepts    no cluster yet: clusterd-vault setup --accept NAME=TOKEN\n");
 	printf("\nType this in each of these clusters:\n\n"

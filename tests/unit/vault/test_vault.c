@@ -23,6 +23,7 @@
 #define B_VM "b/store/" SITE_VM
 #define FIRST "2027-01-15T0800-1"
 #define RECORDS "cluster-a-11111111-2222-4333-8444-555555555555"
+#define OTHER_UUID "22222222-2222-4333-8444-555555555555"
 #define VAULT "'%s/vault/clusterd-vault' --config b "
 
 enum { DAY_S = 24 * 3600 };
@@ -135,6 +136,7 @@ static struct peer_line *announce(const char *name, const char *script)
 	return line;
 }
 
+#define NO_SUM "0000000000000000000000000000000000000000000000000000000000000000"
 #define ON_FIRST "s/\"parent\": \"\"/\"parent\": \"" FIRST "\"/;"
 
 static void try_records(void)
@@ -151,8 +153,7 @@ static void try_records(void)
 		{ "9", "s/\"size\": [0-9]+/\"size\": 4611686018427387904/" },
 		{ "9", "s/\"vda/\"..\\/" FIRST "\\/vda/" },
 		{ "9", "s/\"files\": [{]/&\"backup.json\":{\"length\":1,\"checked_ms\":0,"
-		       "\"damaged\":false,\"sha256\":\"" "00000000000000000000000000000000"
-		       "00000000000000000000000000000000\"},/" },
+		       "\"damaged\":false,\"sha256\":\"" NO_SUM "\"},/" },
 		{ "9", "s/\"vda/\"backup.json.new.vda/" },
 		{ "9", "s/\"top\": \"\"/&,\"next\":{\"parent\":\"\"}/" },
 		{ "9", "s/\"length\": 10,/\"length\": 999999999999,/" },
@@ -184,16 +185,34 @@ static void try_frames(void)
 	}
 }
 
-/* A point of the far future, which claims much and wipes the disk, only adds itself. */
-static void add_forged(const char *name)
+/* The vault asks for this file if the point has no base. */
+static void send_definition(struct peer_line *line)
 {
-	_cleanup_(peer_line_freep) struct peer_line *line = announce(
-		name, ON_FIRST "s/\"at_ms\": [0-9]+/\"at_ms\": 99000000000000/;"
-			       "s/\"sequence\": 1/\"sequence\": 4294967295/");
+	_cleanup_(peer_stream_free) struct peer_stream stream = { line, strlen("<domain/>\n") };
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	CU_ASSERT(peer_stream_put_file(&stream, "a/store/" SITE_VM "/" FIRST "/" BACKUP_DEFINITION,
+				       &why) == 0);
+}
+
+#define OF_FUTURE \
+	"s/\"at_ms\": [0-9]+/\"at_ms\": 99000000000000/;" \
+	"s/\"sequence\": 1/\"sequence\": 4294967295/"
+/* It also claims to have arrived in 1970. */
+#define OF_PAST \
+	"s/\"at_ms\": [0-9]+/\"at_ms\": 1/;" \
+	"s/\"sequence\": 1/&,\"from\":{\"at_ms\":1,\"peer\":\"" NO_SUM "\"}/"
+
+/* A point that claims much and wipes the disk only adds itself. */
+static void add_forged(const char *name, const char *script)
+{
+	_cleanup_(peer_line_freep) struct peer_line *line = announce(name, script);
 	_cleanup_(peer_stream_free) struct peer_stream stream = { line, 4 * MIB };
 	_cleanup_(buf_free) struct buf why = { 0 };
 
 	CU_ASSERT_FATAL(line != NULL);
+	if (!strstr(script, ON_FIRST))
+		send_definition(line);
 	CU_ASSERT(peer_stream_put(&stream, &(struct backup_extent){ 0, 4 * MIB }, &why) == 0 &&
 		  peer_stream_end(&stream, &why) == 0 &&
 		  peer_line_ask(line, json_pack("{ss}", "ask", "commit"), NULL, &why) == 0);
@@ -219,8 +238,8 @@ static void test_harm(void)
 	CU_ASSERT(shell("find b/store -type f | xargs sha256sum >sums"));
 	try_records();
 	try_frames();
-	add_forged("9998");
-	add_forged("9999");
+	add_forged("9998", ON_FIRST OF_FUTURE);
+	add_forged("9999", ON_FIRST OF_FUTURE);
 	CU_ASSERT(send_records(A, RECORDS, "one", "a/vda.raw") == 0);
 	CU_ASSERT(send_records(A, RECORDS, "one", "sums") == -EREMOTE);
 	CU_ASSERT(send_records(A, RECORDS, ".owner", "sums") == -EREMOTE);
@@ -237,7 +256,10 @@ static void test_harm(void)
 		      " --from b/store --disk vda --to $PWD/back.raw && cmp back.raw truth/" FIRST,
 		      sites_build));
 	CU_ASSERT(site_count(B) == 5 && site_is_true(B));
-	CU_ASSERT(shell(VAULT "list | tail -1 | grep ' a .*/%s$'", sites_build, A->point));
+	CU_ASSERT(shell(VAULT "list >out; grep web1 out | tail -1 | grep ' a .*/%s$' && "
+			      "at=$(date -r b/store/" RECORDS "/one '+%%F %%T') && "
+			      "grep \"^$at  a .*/one$\" out",
+			sites_build, A->point));
 	CU_ASSERT(site_finish(site_order_start(A, &B->place, WIRE__PEER_ORDER__STEP__GREET)));
 	/* Two clusters of one name share their VMs. */
 	CU_ASSERT(accept_site(C, "a"));
@@ -282,6 +304,20 @@ static void send_records_slowly(const char *name)
 	CU_ASSERT(peer_stream_end(&stream, &why) == 0 && peer_line_hear_ok(line, NULL, &why) == 0);
 }
 
+/* A shared lock that a killed process still has would put the removal off for an hour. */
+static void expire_until(size_t points)
+{
+	for (int lock = -1; lock < 0; clock_sleep(10)) {
+		_cleanup_(buf_free) struct buf why = { 0 };
+
+		if (backup_lock(B_VM, BACKUP_LOCK_EXCLUSIVE, &lock, &why) == 0)
+			close(lock);
+	}
+	serve();
+	while (site_count(B) > points)
+		clock_sleep(10);
+}
+
 static void test_expiry(void)
 {
 	begin();
@@ -295,20 +331,29 @@ static void test_expiry(void)
 	set_arrival(5, 5);
 	CU_ASSERT(shell("cd b/store/" RECORDS "; touch -d '20 days ago' old; "
 			"touch -d '10 days ago' last"));
-	/* A shared lock that a killed process still has would put the removal off for an hour. */
-	for (int lock = -1; lock < 0; clock_sleep(10)) {
-		_cleanup_(buf_free) struct buf why = { 0 };
-
-		if (backup_lock(B_VM, BACKUP_LOCK_EXCLUSIVE, &lock, &why) == 0)
-			close(lock);
-	}
-	serve();
-	while (site_count(B) > 2)
-		clock_sleep(10);
+	expire_until(2);
 	/* The fourth is old, but was the newest until five days ago. */
 	CU_ASSERT(site_has(B, "2027-01-15T0800-4") && site_is_true(B));
 	CU_ASSERT(shell("test \"$(echo $(ls b/store/" RECORDS "))\" = 'last new'"));
 	step();
+	sites_end();
+}
+
+/* The oldest point goes last in a removal, so its end shows that all others have stayed. */
+static void test_forged_times(void)
+{
+	begin();
+	site_sent(A, B);
+	step();
+	add_forged("1970-1", OF_PAST);
+	add_forged("9999-1", OF_FUTURE);
+	add_forged("1970-2", OF_PAST);
+	site_stop(&B->receiver);
+	set_arrival(1, 400);
+	set_arrival(2, 300);
+	expire_until(4);
+	CU_ASSERT(!site_has(B, FIRST) && site_has(B, A->point));
+	CU_ASSERT(site_count(B) == 4 && site_is_true(B));
 	sites_end();
 }
 
@@ -326,6 +371,14 @@ static void test_long_chain(void)
 			"xargs sha256sum >sums"));
 	step();
 	CU_ASSERT(site_reply->point->stored_bytes < 16 * KIB);
+	/* The next point is small, but takes in the images below it, which needs room. */
+	CU_ASSERT(shell(VAULT "setup --room a=$(($(du -sb b/store | cut -f1) / 1024 + 5000))K",
+			sites_build));
+	serve();
+	site_point(A, NULL);
+	CU_ASSERT(!site_send(A, B) && site_said("does not fit"));
+	CU_ASSERT(shell(VAULT "setup --room a=1G", sites_build));
+	serve();
 	step();
 	CU_ASSERT(site_reply->point->stored_bytes < 16 * KIB);
 	path = mem_printf(B_VM "/%s", A->point);
@@ -335,5 +388,63 @@ static void test_long_chain(void)
 	sites_end();
 }
 
+/* ---------------------------------------------------------------- room */
+
+/* Each sector takes a cluster of the image, so 32 KiB on the line would take 4 MiB. */
+static bool scattered_is_refused(void)
+{
+	_cleanup_(peer_line_freep) struct peer_line *line = announce("9", "");
+	_cleanup_(peer_stream_free) struct peer_stream stream = { line, 4 * MIB };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	static const uint8_t sector[512] = "x";
+	int r = 0;
+
+	CU_ASSERT_FATAL(line != NULL);
+	send_definition(line);
+	for (uint64_t at = 0; r == 0 && at < 4 * MIB; at += BACKUP_CLUSTER)
+		r = peer_stream_put(&stream, &(struct backup_extent){ at, 512, sector }, &why);
+	if (r == 0 && peer_stream_end(&stream, &why) == 0)
+		peer_line_ask(line, json_pack("{ss}", "ask", "commit"), NULL, &why);
+	return strstr(buf_str(&why), "gives a 4 MiB of room");
+}
+
+static void test_room(void)
+{
+	static const char *const wrong[] = { "a", "a=", "a=0", "a=4", "a=1K", "a=-1M", "x=4M" };
+
+	begin();
+	for (size_t i = 0; i < ARRAY_SIZE(wrong); i++)
+		CU_ASSERT(shell(VAULT "setup --room %s; test $? = 2", sites_build, wrong[i]));
+	CU_ASSERT(shell(VAULT "setup --room a=4M", sites_build) && accept_site(A, "a"));
+	serve();
+	site_sent(A, B);
+	CU_ASSERT(scattered_is_refused());
+	CU_ASSERT(send_records(A, RECORDS, "large", "a/vda.raw") == -EREMOTE);
+	CU_ASSERT(send_records(A, RECORDS, "small", "a/store/" SITE_VM "/" FIRST "/backup.json") ==
+		  0);
+	step();
+	site_write(A, 0, 3 * MIB, -1);
+	site_point(A, NULL);
+	CU_ASSERT(!site_send(A, B) && site_said("clusterd-vault setup --room a="));
+	CU_ASSERT(site_count(B) == 2 && site_is_true(B));
+	/* Another cluster has room of its own, but a second key of the same name has not. */
+	CU_ASSERT(send_records(C, "cluster-c-" OTHER_UUID, "large", "a/vda.raw") == 0);
+	CU_ASSERT(shell(VAULT "list >out; grep -E '^a +[12][.0-9]* MiB +4 MiB$' out && "
+			      "grep -E '^c +4[.0-9]* MiB +no limit$' out", sites_build));
+	CU_ASSERT(accept_site(C, "a"));
+	serve();
+	CU_ASSERT(send_records(C, RECORDS, "large", "a/vda.raw") == -EREMOTE);
+	/* A cluster that is full gets no further directory. */
+	CU_ASSERT(shell(VAULT "setup --room a=1M", sites_build));
+	serve();
+	CU_ASSERT(!offer("web2", "33333333-2222-4333-8444-555555555555"));
+	CU_ASSERT(shell("test $(ls b/store | wc -l) = 3"));
+	CU_ASSERT(shell(VAULT "setup --room a=all | grep 'room: no limit'", sites_build));
+	serve();
+	site_sent(A, B);
+	sites_end();
+}
+
 UNIT_MAIN("vault", { "setup", test_setup }, { "harm", test_harm }, { "expiry", test_expiry },
-	  { "long chain", test_long_chain })
+	  { "forged times", test_forged_times }, { "long chain", test_long_chain },
+	  { "room", test_room })
