@@ -12,11 +12,14 @@ done_() { # NAME COMMAND...: it ends with 0
 	said=$(at "$1" timeout $((5 * limit_s)) "${@:2}" 2>&1) || fail "'$*' ended with $?"
 	said=
 }
+give_packages() { # NAME
+	done_ "$1" sh -c 'dpkg -i /run/packages/cluster*.deb'
+	done_ "$1" systemctl start corosync libvirtd
+}
 bare_server() { # NAME ADDRESS
 	start_server "$1"
 	connect_server "$1" "$2/24"
-	done_ "$1" sh -c 'dpkg -i /run/packages/cluster*.deb'
-	done_ "$1" systemctl start corosync libvirtd
+	give_packages "$1"
 }
 
 field() { python3 -c 'import json, sys; print(json.load(sys.stdin)[sys.argv[1]])' "$1"; }

@@ -68,6 +68,7 @@ equal() { [ "$2" = "$3" ] || fail "$1: expected '$2', saw '$3'"; } # WHAT EXPECT
 
 start_server() { # NAME
 	mkdir "$group/$1" "$work/$1"
+	touch "$work/$1.log"
 	# From within the group, so that the server sees nothing above it.
 	# shellcheck disable=SC2016
 	sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$group/$1" \
