@@ -45,6 +45,7 @@ done_ ctl replica switch $name --plan
 note "a switch that is killed"
 switch_with_deaths
 has_moved near far 0
+equal "what the near site warns of" "" "$(vm_of $name 'd["site"]["problem"]')"
 
 note "the line is cut after the hand-over"
 boots=$(step_boots)
@@ -77,4 +78,14 @@ equal "its state at the far site" stopped "$(far vm_of $name 'd["wanted"]')"
 boots=$(far step_boots)
 done_ far ctl vm start $name
 has_moved near far "$boots"
+
+note "a VM that fails to start goes back without waiting for all tries"
+done_ far ctl vm stop $name
+far lab exec n1 sh -c 'printf "#!/bin/sh\n[ \$2 != prepare ]\n" >/etc/libvirt/hooks/qemu.d/0-refuse
+	chmod +x /etc/libvirt/hooks/qemu.d/0-refuse'
+refused 1 "" far ctl vm start $name
+boots=$(step_boots)
+done_ far ctl replica switch $name
+equal "VMs that the far site has given up trying" 0 "$(far count_events vm.given-up)"
+has_moved far near "$boots"
 far case_end
