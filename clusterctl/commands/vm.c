@@ -393,7 +393,8 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "size", "SIZE", "create the file, like 20G", CLI_SIZE },
 			{ "format", "raw|qcow2", "format of the file (default: as its name says, "
-						 "else raw; for VOLUME:SIZE qcow2)" },
+						 "else raw; for VOLUME:SIZE the setting "
+						 "vm.disk_format)" },
 			{ "target", "TARGET", "name in the guest, like vdb (default: the next "
 					      "one)" },
 			{ "readonly", NULL, "the guest may not write to it" },

@@ -2,7 +2,7 @@
 /*
  * New disk: one that is asked for as VOLUME:SIZE, from that word to an image in its place:
  *
- *	data1:20G[,format=raw][,thin=yes]	becomes	PATH-OF-data1/VM/vda.qcow2
+ *	data1:20G[,format=qcow2][,thin=yes]	becomes	PATH-OF-data1/VM/vda.raw
  *
  * Its room is set aside at once, unless it is thin or its file system cannot do that: so it
  * does not run out of it later, and asynchronous writes never wait for more. On a volume without

@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/resize.h"
@@ -213,13 +212,11 @@ static json_t *view_volume_missing(const struct view *view)
 
 /* ---------------------------------------------------------------- volume */
 
-/* Only a qcow2 image can note what its guest has written since the last backup. */
 static json_t *view_volume_disk_format(const struct view *view)
 {
-	bool tracks = feature_level(view->source->state) >= FEATURE_BACKUPS &&
-		      !lvm_disks_are_all(view->record);
-
-	return view_text(tracks ? "qcow2" : "raw");
+	return view_text(lvm_disks_are_all(view->record)
+				 ? "raw"
+				 : state_setting(view->source->state, SET_VM_DISK_FORMAT));
 }
 
 static const struct view_field volume_fields[] = {

@@ -114,9 +114,8 @@ static void warn_of_disks(const json_t *vm, json_int_t every_s)
 				field_text(disk, "source"));
 		else if (every_s && every_s < OFTEN_S && !field_is(disk, "format", "qcow2"))
 			ctl_say("Warning: disk %s is %s, and is read whole for each point: "
-				"clusterctl vm disk move %s %s VOLUME --format qcow2 has its "
-				"changes tracked.", target, field_text(disk, "format"),
-				field_text(vm, "name"), target);
+				"clusterctl vm disk track %s %s ends that.", target,
+				field_text(disk, "format"), field_text(vm, "name"), target);
 	}
 }
 

@@ -18,11 +18,13 @@ equal "what is there of it" "" "$(files_of $name)"
 [[ ! -e $shared/$name ]] || fail "its directory is left"
 
 note "a new VM, by UEFI if the nodes have it"
-done_ ctl vm add $name --memory 128M --cpus 1 --disk shared:8M,format=raw --disk shared:4M,thin=yes --set prefer=n1
+done_ ctl vm add $name --memory 128M --cpus 1 --disk shared:8M --disk shared:4M,format=qcow2,thin=yes --set prefer=n1
 until_true "it runs on n1" runs_on $name n1
 equal "room that its disk has taken" 8192 "$(du -k "$shared/$name/vda.raw" | cut -f 1)"
 has "its definition" 'cache="none" error_policy="stop" rerror_policy="stop" io="native"' "$(ctl vm dumpxml $name)"
+done_ ctl settings set vm.disk_format qcow2
 done_ ctl vm disk add $name shared:1M
+done_ ctl settings set vm.disk_format default
 has "its files" 'vda.raw vdb.qcow2 vdc.qcow2' "$(files_of $name)"
 
 if [[ -d /usr/share/OVMF ]]; then

@@ -33,7 +33,7 @@ equal "what n2 has by itself" "" "$(ctl vm import --from n2)"
 done_ ctl vm import --from n2 $name
 # libvirt keeps the definition that it has forgotten as the inactive one, until the guest stops.
 done_ ctl vm disk add $name shared:1M
-has "the added disk on record" "/$name/vdb.qcow2" "$(ctl vm dumpxml $name)"
+has "the added disk on record" "/$name/vdb.raw" "$(ctl vm dumpxml $name)"
 done_ ctl vm migrate $name n1
 ticks_on $name
 equal "its boot after a migration" "$one_boot" "$(boot $name)"
@@ -49,7 +49,9 @@ lab guest $name-xml | sed "s|/clusterstorage/disks/$name-xml.raw|$images/x.vmdk|
 done_ lab exec n1 mkdir -p $images
 done_ lab exec n1 qemu-img create -q -f vmdk $images/x.vmdk 16M
 refused 1 "no volume of the cluster lies vda \($images/x.vmdk\)" ctl vm import - <"$scratch/other.xml"
+done_ ctl settings set vm.disk_format qcow2
 done_ ctl vm import - --copy-disks shared <"$scratch/other.xml"
+done_ ctl settings set vm.disk_format default
 until_true "it ticks" ticked $name-xml 0 3
 done_ test -s "$shared/$name-xml/vda.qcow2"
 
@@ -58,7 +60,7 @@ done_ ctl vm stop $name --force
 for format in qcow2 vmdk vhdx; do
 	done_ lab exec n1 qemu-img convert -f raw -O $format /clusterstorage/disks/$name.raw $images/disk.$format
 done
-done_ ctl vm import $images/disk.{qcow2,vmdk,vhdx} --name $name-disks --memory 96M --vcpus 1 --bus sata --format raw
+done_ ctl vm import $images/disk.{qcow2,vmdk,vhdx} --name $name-disks --memory 96M --vcpus 1 --bus sata
 runs $name-disks
 done_ ctl vm stop $name-disks --force
 done_ lab exec n1 qemu-img compare -F raw $images/disk.qcow2 /clusterstorage/$name-disks/sda.raw
@@ -90,7 +92,7 @@ for signal in KILL TERM; do
 	[[ $signal == KILL ]] || done_ nothing_incoming
 done
 done_ ctl vm import $images/full.raw --name $name-full --bus sata --stopped
-done_ lab exec n1 qemu-img compare $images/full.raw /clusterstorage/$name-full/sda.qcow2
+done_ lab exec n1 qemu-img compare $images/full.raw /clusterstorage/$name-full/sda.raw
 done_ nothing_incoming
 
 remove_vms

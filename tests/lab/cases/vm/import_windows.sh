@@ -16,7 +16,7 @@ phony() { python3 "$lab_home/lib/windows.py" "$@"; }
 import() { # DIRECTORY OF TOOLS, OPTION...
 	lab exec n1 env VIRTIO_WIN="$1/virtio-win" VIRT_TOOLS_DATA_DIR="$1/virt-tools" \
 		LIBGUESTFS_PATH="$appliance" "$LAB_BUILD/clusterctl/clusterctl" vm import "$disk" \
-		--name $name --memory 256M --network br0 --format raw "${@:2}"
+		--name $name --memory 256M --network br0 "${@:2}"
 }
 # What virt-v2v starts, down to the machine in which it mounts the disk.
 converting() { lab exec n1 pgrep -f '^virt-v2v|^nbdkit|^qemu-nbd|guestfs'; }

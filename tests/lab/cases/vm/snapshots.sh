@@ -72,7 +72,7 @@ done
 equal "its disks" 2 "$(vm_of $name 'len(d["essence"]["disks"])')"
 equal "its snapshots" "new two" "$(names)"
 check_by_boot $name
-rm "$disks/vdc.qcow2"
+rm "$disks/vdc.raw"
 
 note "while it is off"
 revert two --cold
