@@ -9,7 +9,9 @@
 #include "agents/backup/frozen_disk.h"
 #include "agents/backup/work.h"
 #include "agents/vm/device/tpm_copies.h"
+#include "agents/vm/snapshot_overlay.h"
 #include "backup/chain.h"
+#include "backup/delta.h"
 #include "backup/draft.h"
 #include "backup/qcow2.h"
 #include "backup/remove.h"
@@ -32,6 +34,7 @@ struct disk_plan {
 struct drafting {
 	struct backup_work *work;
 	struct backup_point *draft;
+	const struct backup_catalogue *catalogue;
 	const struct backup_point *last; /* NULL: nothing is built on */
 	struct buf why;
 };
@@ -84,23 +87,26 @@ static int copy_tpm(struct drafting *drafting, const xmlNode *domain)
 	return 0;
 }
 
-static bool vm_is_at_rest(const Wire__BackupOrder *order)
-{
-	return *order->xml;
-}
-
 /* A VM at rest has only its own variables, and none before its first start. */
 static int copy_variables(struct drafting *drafting)
 {
 	const Wire__BackupOrder *order = drafting->work->order;
-	_cleanup_(freep) char *own =
-		vm_is_at_rest(order) ? domain_variables_path(order->xml, strlen(order->xml)) : NULL;
+	_cleanup_(freep) char *own = backup_order_is_at_rest(order)
+					     ? domain_variables_path(order->xml, strlen(order->xml))
+					     : NULL;
 	const char *path = own ? own : order->snapshot->variables;
 	_cleanup_(buf_free) struct buf variables = { 0 };
 	int r;
 
-	if (!*path || (own && access(own, F_OK) < 0 && errno == ENOENT))
+	if (!*path)
 		return 0;
+	if (own && access(own, F_OK) < 0 && errno == ENOENT) {
+		if (order->snapshot->generation)
+			backup_work_remark(drafting->work,
+					   "the variables of UEFI are not in the backup, because "
+					   "the copying node has no %s", own);
+		return 0;
+	}
 	r = get_file(drafting, path, &variables);
 	return r < 0 ? r : put_file(drafting, BACKUP_NVRAM, &variables);
 }
@@ -112,7 +118,7 @@ static int copy_small_files(struct drafting *drafting)
 	const Wire__VmSnapshot *snapshot = order->snapshot;
 	_cleanup_(buf_free) struct buf xml = { 0 }, blank = { 0 }, flaw = { 0 };
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
-	int r = vm_is_at_rest(order) ? 0 : get_file(drafting, snapshot->definition, &xml);
+	int r = backup_order_is_at_rest(order) ? 0 : get_file(drafting, snapshot->definition, &xml);
 	xmlNode *domain;
 
 	if (r < 0)
@@ -166,7 +172,36 @@ static uint64_t find_bitmap(const struct drafting *drafting)
 
 	if (order->last && order->last->job == drafting->last->job)
 		return order->last->bitmap ? order->last->bitmap : order->last->job;
-	return vm_is_at_rest(order) ? 0 : drafting->last->job;
+	return backup_order_is_at_rest(order) ? 0 : drafting->last->job;
+}
+
+static int add_extent(void *clusters, const struct backup_extent *extent, struct buf *why)
+{
+	backup_clusters_add(clusters, extent->offset, extent->length);
+	return 0;
+}
+
+/*
+ * An image that was rolled back, by its array for example, has the older bitmap with fewer marks.
+ * So the clusters are added in which the last point differs from that of the bitmap's job.
+ */
+static bool add_changes_since(const struct drafting *drafting, uint64_t job, const char *target,
+			      uint8_t *clusters)
+{
+	const struct backup_progress *alive = &drafting->work->alive;
+	_cleanup_(backup_delta_freep) struct backup_delta *delta = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const struct backup_point *base = NULL;
+
+	for (size_t i = 0; i < drafting->catalogue->n; i++) {
+		const struct backup_point *point = drafting->catalogue->points[i];
+
+		if (!point->flaw && point->job == job && !*point->from)
+			base = point;
+	}
+	return base && backup_point_disk(base, target) &&
+	       backup_delta_open(drafting->last, base, target, alive, &delta, &why) == 0 &&
+	       backup_delta_read(delta, 0, add_extent, clusters, alive, &why) == 0;
 }
 
 /* As frozen_disk_changes(). */
@@ -174,11 +209,27 @@ static uint8_t *find_changes(const struct drafting *drafting, const struct froze
 			     const struct backup_disk *disk, const struct backup_disk *before)
 {
 	uint64_t job = find_bitmap(drafting);
+	_cleanup_(freep) uint8_t *clusters = NULL;
 
 	if (disk->stamp && disk->stamp == before->stamp && disk->size == before->size &&
 	    strcmp(disk->format, before->format) == 0)
 		return backup_clusters_new(disk->size);
-	return job ? frozen_disk_changes(frozen, job, before, &drafting->work->alive) : NULL;
+	clusters = job ? frozen_disk_changes(frozen, job, before, &drafting->work->alive) : NULL;
+	if (clusters && job != drafting->last->job &&
+	    !add_changes_since(drafting, job, disk->target, clusters))
+		return NULL;
+	return steal_ptr(clusters);
+}
+
+/* A start would be refused for a snapshot that the cluster has not heard of. */
+static void point_out_overlay(struct backup_work *work, const Wire__SnapshotLayer *layer)
+{
+	_cleanup_(freep) char *newer = overlay_find(layer->below);
+
+	if (newer)
+		backup_work_remark(work, "%s is built on disk %s and is newer, but is not in the "
+				   "backup, because the VM's definition lacks it", newer,
+				   layer->target);
 }
 
 static int plan_disk(struct drafting *drafting, const Wire__SnapshotLayer *layer,
@@ -200,7 +251,10 @@ static int plan_disk(struct drafting *drafting, const Wire__SnapshotLayer *layer
 	disk->format = mem_strdup(plan->frozen.layers[0].format);
 	disk->source = mem_strdup(layer->below);
 	disk->top = mem_strdup(layer->top);
-	disk->stamp = vm_is_at_rest(work->order) ? frozen_disk_stamp(&plan->frozen) : 0;
+	if (backup_order_is_at_rest(work->order)) {
+		disk->stamp = frozen_disk_stamp(&plan->frozen, work->order->snapshot->generation);
+		point_out_overlay(work, layer);
+	}
 	before = find_parent(drafting, disk);
 	disk->parent = mem_strdup(before ? drafting->last->name : "");
 	/* The job of a peer says nothing about the bitmaps of this cluster. */
@@ -331,6 +385,7 @@ static int write_draft(struct drafting *drafting)
 			      &drafting->why);
 	if (r < 0)
 		return r;
+	drafting->catalogue = &catalogue;
 	newest = backup_catalogue_newest(&catalogue);
 	describe(work, backup_catalogue_next_sequence(&catalogue), drafting->draft);
 	if (newest && !order->full && strcmp(newest->uuid, work->domain->uuid) == 0)

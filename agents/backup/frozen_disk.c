@@ -8,6 +8,8 @@
 #include <signal.h>
 #include <string.h>
 
+#include "agents/backup/work.h"
+#include "agents/vm/snapshot_overlay.h"
 #include "backup/qcow2.h"
 #include "base/digest.h"
 #include "base/mem.h"
@@ -35,6 +37,17 @@ static void add_recorded(const Wire__Disk *record, struct frozen_disk *disk)
 	}
 	for (; at < record->n_chain && record->chain[at][0] == '/'; at++)
 		disk->layers[disk->n++] = (struct backup_layer){ record->chain[at], "qcow2" };
+}
+
+/*
+ * The record of a VM at rest is from its last run, and other tools may have linked the images anew.
+ * QEMU follows the header of the last layer, as it does at the next start.
+ */
+static void drop_unlinked(struct frozen_disk *disk)
+{
+	for (size_t i = 1; i < disk->n; i++)
+		if (!overlay_names(disk->layers[i - 1].path, disk->layers[i].path))
+			disk->n = i;
 }
 
 /* The record has no formats. None is ever guessed, since a guest writes all of a raw image. */
@@ -68,6 +81,8 @@ int frozen_disk_find(const Wire__BackupOrder *order, const Wire__SnapshotLayer *
 	disk->layers[disk->n++] = (struct backup_layer){ layer->below, layer->format };
 	if (record && strcmp(layer->format, "qcow2") == 0)
 		add_recorded(record, disk);
+	if (backup_order_is_at_rest(order))
+		drop_unlinked(disk);
 	for (size_t i = 0; r == 0 && i < disk->n; i++)
 		r = look_at(disk->layers[i].path, &disk->seen[i], why);
 	return r == 0 && disk->n > 1 ? find_last_format(disk, why) : r;
@@ -159,9 +174,9 @@ uint8_t *frozen_disk_changes(const struct frozen_disk *disk, uint64_t job,
 	return NULL;
 }
 
-uint64_t frozen_disk_stamp(const struct frozen_disk *disk)
+uint64_t frozen_disk_stamp(const struct frozen_disk *disk, uint64_t generation)
 {
-	uint64_t digest = digest_start();
+	uint64_t digest = digest_add_u64(digest_start(), generation);
 
 	for (const struct stat *st = disk->seen; st < disk->seen + disk->n; st++) {
 		const uint64_t parts[] = { st->st_ino, (uint64_t)st->st_size,

@@ -31,8 +31,11 @@ uint8_t *frozen_disk_changes(const struct frozen_disk *disk, uint64_t job,
 			     const struct backup_disk *before,
 			     const struct backup_progress *progress);
 
-/* A number that any write to its images changes; 0: one is a device, which does not tell. */
-uint64_t frozen_disk_stamp(const struct frozen_disk *disk);
+/*
+ * A number that any write to its images changes, and any start: a guest's direct writes leave no
+ * time on OCFS2, nor on an image with a data file. 0: an image is a device, which does not tell.
+ */
+uint64_t frozen_disk_stamp(const struct frozen_disk *disk, uint64_t generation);
 
 /* -ESTALE: an image was written or replaced since frozen_disk_find(). */
 int frozen_disk_check(const struct frozen_disk *disk, struct buf *why);

@@ -42,6 +42,11 @@ int backup_work_lock(struct backup_work *work, const char *vm_path, int *ret_fd,
 	return r;
 }
 
+bool backup_order_is_at_rest(const Wire__BackupOrder *order)
+{
+	return *order->xml;
+}
+
 void backup_work_remark(struct backup_work *work, const char *format, ...)
 {
 	va_list args;

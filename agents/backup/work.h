@@ -44,6 +44,8 @@ void backup_work_after(struct backup_work *work);
 struct backup_point;
 /* Puts the point on the board, as the result of a step that has succeeded. */
 void backup_work_succeed(struct backup_work *work, const struct backup_point *point);
+/* The VM has no snapshot, and its own images are copied. */
+bool backup_order_is_at_rest(const Wire__BackupOrder *order);
 /* Waits for the VM's shared lock. That is no progress, so the main process ends it in time. */
 int backup_work_lock(struct backup_work *work, const char *vm_path, int *ret_fd, struct buf *why);
 /* Adds a sentence to the text. */

@@ -172,6 +172,9 @@ bool backup_node_fits(const struct state *state, const Wire__Vm *vm, const Wire_
 			if (!node_reaches_image(state, disk->chain[k], node))
 				return false;
 	}
+	for (size_t i = 0; reads && i < vm->essence->n_state; i++)
+		if (!node_reaches_image(state, vm->essence->state[i], node))
+			return false;
 	return true;
 }
 

@@ -203,21 +203,26 @@ static void test_grown(void)
 	scene_end(&scene);
 }
 
+/* Job 1 has backed the running VM up, and has begun a bitmap. */
+static void begin_at_rest(struct scene *scene, Wire__BackupPoint *last)
+{
+	scene_begin(scene);
+	scene_backup(scene);
+	argv_addf(&scene->texts, "<domain><os><nvram>%s/nvram</nvram></os></domain>", scene->root);
+	scene->order.xml = scene->texts.items[scene->texts.count - 1];
+	scene->order.last = last;
+	scene->layers[0].top = scene->snapshot.definition = (char *)"";
+	last->job = last->bitmap = 1;
+	CU_ASSERT(shell("qemu-img bitmap --add volume/vda clusterd-1"));
+}
+
 static void test_at_rest(void)
 {
-	_cleanup_(freep) char *xml = NULL;
 	Wire__BackupPoint last = WIRE__BACKUP_POINT__INIT;
 	struct scene scene;
 
-	scene_begin(&scene);
-	scene_backup(&scene);
-	scene.order.xml = xml = mem_printf("<domain><os><nvram>%s/nvram</nvram></os></domain>",
-					   scene.root);
-	scene.order.last = &last;
-	scene.layers[0].top = scene.snapshot.definition = (char *)"";
-	last.job = last.bitmap = 1;
-	CU_ASSERT(shell("qemu-img bitmap --add volume/vda clusterd-1; "
-			"qemu-io -c 'write -P 2 2M 1k' volume/vda"));
+	begin_at_rest(&scene, &last);
+	CU_ASSERT(shell("qemu-io -c 'write -P 2 2M 1k' volume/vda"));
 	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
 	last.job = 2;
 	CU_ASSERT(shell("qemu-io -c 'write -P 3 3M 1k' volume/vda; echo v >nvram"));
@@ -230,6 +235,60 @@ static void test_at_rest(void)
 	CU_ASSERT(shell("touch -r volume/vda then; qemu-io -c 'write -P 4 3M 1k' volume/vda; "
 			"touch -r then volume/vda"));
 	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+
+	/* It has run, whatever the times say; and so it has variables somewhere. */
+	scene.snapshot.generation++;
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	CU_ASSERT(shell("rm nvram") && scene_copy(&scene) && scene_said(&scene, "UEFI are not in"));
+	scene_end(&scene);
+}
+
+static void test_rolled_back(void)
+{
+	Wire__BackupPoint last = WIRE__BACKUP_POINT__INIT;
+	struct scene scene;
+
+	begin_at_rest(&scene, &last);
+	CU_ASSERT(shell("cp volume/vda then; qemu-io -c 'write -P 2 512k 1M' volume/vda"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
+	last.job = 2;
+	CU_ASSERT(shell("cp then volume/vda; qemu-io -c 'write -P 3 3M 1k' volume/vda"));
+	scene.order.keep = (char *)"1";
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_TRACKED);
+
+	/* The point of the bitmap's job is gone. */
+	last.job = 3;
+	CU_ASSERT(shell("cp then volume/vda"));
+	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	scene_end(&scene);
+}
+
+/* Other tools have changed the images of a stopped VM, and its record is from its last run. */
+static void test_linked_anew(void)
+{
+	Wire__BackupPoint last = WIRE__BACKUP_POINT__INIT;
+	Wire__Disk disk = WIRE__DISK__INIT, *disks[] = { &disk };
+	struct scene scene;
+	char *chain[1];
+
+	begin_at_rest(&scene, &last);
+	scene_set_disk(&scene, 0, "vda", "volume/upper", "qcow2");
+	scene.layers[0].top = (char *)"";
+	chain[0] = scene_path(&scene, "volume/vda");
+	disk.target = (char *)"vda";
+	disk.source = scene.layers[0].below;
+	disk.chain = chain;
+	disk.n_chain = scene.order.n_disks = 1;
+	scene.order.disks = disks;
+	CU_ASSERT(shell("qemu-img create -f qcow2 -F qcow2 -b %s volume/upper", chain[0]));
+	scene_backup(&scene);
+	CU_ASSERT(shell("qemu-img create -f qcow2 other 4M; qemu-io -c 'write -P 5 2M 1k' other; "
+			"qemu-img rebase -u -F qcow2 -b $PWD/other volume/upper"));
+	scene_backup(&scene);
+
+	CU_ASSERT(shell("touch -d yesterday volume/upper; "
+			"qemu-img create -f qcow2 -F qcow2 -b upper volume/newer"));
+	CU_ASSERT(scene_copy(&scene) && scene_said(&scene, "volume/newer is built on disk vda"));
 	scene_end(&scene);
 }
 
@@ -566,6 +625,7 @@ UNIT_MAIN("agents/backup/agent", { "files", test_files },
 	  { "received base", test_received_base },
 	  { "changing disks", test_changing_disks }, { "bitmaps", test_bitmaps },
 	  { "grown", test_grown }, { "at rest", test_at_rest },
+	  { "rolled back", test_rolled_back }, { "linked anew", test_linked_anew },
 	  { "retention", test_retention }, { "killed", test_killed },
 	  { "killed at the switch", test_killed_at_switch }, { "damaged", test_damaged },
 	  { "untrusted", test_untrusted }, { "stopped", test_stopped },
