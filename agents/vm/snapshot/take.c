@@ -94,6 +94,15 @@ static bool memory_has_room(struct snapshot_work *work)
 	       new_file_has_room(work, image, work->essence->memory_mib << 20);
 }
 
+/* The file on top of a device would grow until the VM is stopped, and its volume may be small. */
+static bool devices_can_be_merged(struct snapshot_work *work)
+{
+	for (size_t i = 0; i < work->order->snapshot->n_layers; i++)
+		if (work->order->snapshot->layers[i]->device)
+			return snapshot_work_may_mirror(work, &work->outcome);
+	return true;
+}
+
 static bool keep_definition(struct snapshot_work *work)
 {
 	const Wire__VmSnapshot *snapshot = work->order->snapshot;
@@ -123,7 +132,7 @@ void snapshot_make(struct snapshot_work *work)
 		outcome_set(&work->outcome, refusal_code(work), "%s", foreign_job);
 		return;
 	}
-	if (*snapshot->image && !memory_has_room(work))
+	if (!devices_can_be_merged(work) || (*snapshot->image && !memory_has_room(work)))
 		return;
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
 		const Wire__SnapshotLayer *layer = snapshot->layers[i];

@@ -9,6 +9,7 @@
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
 #include "migrate/phase.h"
@@ -206,6 +207,15 @@ static void propose_take(const struct backup_places *places, const Wire__Vm *vm,
 	core_propose_body(core, &step.base, places->update);
 }
 
+/* A merge into a device needs no room, and frees the volume that has stopped the guest. */
+static uint64_t merge_again_ms(const Wire__Vm *vm, const Wire__VmSnapshot *spent)
+{
+	for (size_t i = 0; i < spent->n_layers; i++)
+		if (spent->layers[i]->device && disk_pause_for_room(vm->seen_reason))
+			return MINUTE_MS;
+	return MERGE_AGAIN_MS;
+}
+
 /* True: the snapshot of an earlier job is being merged first. */
 static bool tend_spent_snapshot(const struct backup_places *places, const Wire__Vm *vm)
 {
@@ -216,7 +226,8 @@ static bool tend_spent_snapshot(const struct backup_places *places, const Wire__
 	if (!spent || backup_vm_is_busy(places->core->state, vm) || (waits && job->turns))
 		return false;
 	is_new = spent->state == SNAPSHOT_STATE(READY) && !spent->stalled;
-	if (may_propose(places, vm, STEP(MERGE), is_new || waits ? REPEAT_MS : MERGE_AGAIN_MS))
+	if (may_propose(places, vm, STEP(MERGE),
+			is_new || waits ? REPEAT_MS : merge_again_ms(vm, spent)))
 		propose_step(places, vm, STEP(MERGE), 0, "");
 	return true;
 }

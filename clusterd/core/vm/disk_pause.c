@@ -7,14 +7,14 @@
 #include "clusterd/core/volume/volume.h"
 #include "messages/vm.h"
 
-static bool reason_is_no_space(const char *reason)
+bool disk_pause_for_room(const char *reason)
 {
 	return strcmp(reason, "nospace") == 0;
 }
 
 bool disk_pause_by_disk(const char *reason)
 {
-	return reason_is_no_space(reason) || strcmp(reason, "ioerror") == 0;
+	return disk_pause_for_room(reason) || strcmp(reason, "ioerror") == 0;
 }
 
 /* The first disk that is named. A running guest may have other disks than its definition. */
@@ -43,6 +43,6 @@ void disk_pause_explain(const struct state *state, const Wire__Vm *vm, const cha
 		buf_printf(&where, MSG_VM_WHICH_DISK, disk->target, disk->source);
 	if (volume)
 		buf_printf(&where, MSG_VM_ON_VOLUME, volume->name);
-	buf_printf(out, reason_is_no_space(reason) ? MSG_VM_DISK_FULL : MSG_VM_DISK_ERROR,
+	buf_printf(out, disk_pause_for_room(reason) ? MSG_VM_DISK_FULL : MSG_VM_DISK_ERROR,
 		   buf_str(&where));
 }

@@ -15,6 +15,7 @@
 
 /* reason: of a pause, as the agent reports it. */
 bool disk_pause_by_disk(const char *reason);
+bool disk_pause_for_room(const char *reason);
 
 /* Which disk it is, on which volume, and what to do. disks: by target, "vda vdb"; may be empty. */
 void disk_pause_explain(const struct state *state, const Wire__Vm *vm, const char *reason,

@@ -10,6 +10,7 @@
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
+#include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
@@ -163,6 +164,20 @@ static bool covers_all_disks(const Wire__VmSnapshot *snapshot, const Wire__Vm *v
 	return written && written == snapshot->n_layers;
 }
 
+/* The volume that the proposer has chosen may have been taken offline or removed since. */
+static bool overlays_have_volumes(struct apply *apply, const Wire__Vm *vm,
+				  const Wire__VmSnapshot *snapshot)
+{
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		const Wire__SnapshotLayer *layer = snapshot->layers[i];
+
+		if (layer->device &&
+		    !snapshots_may_lie_on(volume_of_path(apply->state, layer->top)))
+			return REFUSED(NOT_READY, MSG_SNAPSHOT_NO_OVERLAY, layer->target, vm->name);
+	}
+	return true;
+}
+
 bool apply_snapshots_have_room(struct apply *apply, const Wire__Vm *vm, size_t more)
 {
 	return protobuf_c_message_get_packed_size(&vm->base) + more <=
@@ -205,7 +220,7 @@ static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnap
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_MEMORY_NOT_RUNNING, vm->name);
 	if (!covers_all_disks(given, vm))
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
-	return record_has_room(apply, vm, given);
+	return overlays_have_volumes(apply, vm, given) && record_has_room(apply, vm, given);
 }
 
 bool apply_snapshots_take(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *given)

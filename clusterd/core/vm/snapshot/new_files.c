@@ -126,25 +126,30 @@ char *new_files_list_images(const struct state *state, const Wire__Vm *vm,
 
 /*
  * After a failure the VM should start wherever it could without the overlay, and as soon: so the
- * volume is on all nodes of the device, and cuts a node off as an lvm volume does. 0: it is unfit.
+ * volume is on all nodes of the device, and cuts a node off as an lvm volume does. 0: it is unfit,
+ * also if only one of several nodes has it, with which the guest's writes would go.
  */
 static int rank_for_overlay(const struct state *state, const Wire__Vm *vm,
 			    const Wire__Volume *volume, const Wire__Volume *of_device)
 {
 	const struct volume_kind *kind = volume_kind(volume->driver);
+	size_t with_device = 0, with_both = 0;
 	bool is_everywhere = true;
 
-	if (!kind || kind->has_disks || volume->for_backups ||
+	if (!kind || !snapshots_may_lie_on(volume) ||
 	    (vm->owner && !volume_is_reached(state, volume, vm->owner)))
 		return 0;
 	for (size_t i = 0; of_device && i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		bool has_both = volume_is_reached(state, volume, (uint32_t)node->id);
 
-		is_everywhere &= node->state != WIRE__NODE__STATE__UP ||
-				 !volume_is_reached(state, of_device, (uint32_t)node->id) ||
-				 volume_is_reached(state, volume, (uint32_t)node->id);
+		if (!volume_is_reached(state, of_device, (uint32_t)node->id))
+			continue;
+		with_device++;
+		with_both += has_both;
+		is_everywhere &= has_both || node->state != WIRE__NODE__STATE__UP;
 	}
-	return 1 + 2 * is_everywhere + kind->cuts;
+	return with_both < 2 && with_both < with_device ? 0 : 1 + 2 * is_everywhere + kind->cuts;
 }
 
 /* False: no volume can take it. new_files_name() completes the path. */

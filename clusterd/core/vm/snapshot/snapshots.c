@@ -5,6 +5,7 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/device/disk_image.h"
 #include "domain/hardware.h"
@@ -67,6 +68,13 @@ bool snapshots_cover_device(const Wire__Vm *vm, const char *target)
 		    snapshots_layer(vm->snapshots[i], target)->device)
 			return true;
 	return false;
+}
+
+bool snapshots_may_lie_on(const Wire__Volume *volume)
+{
+	return volume && !lvm_disks_are_all(volume) && !volume->for_backups &&
+	       (volume->declared_shared || volume_is_mounted(volume)) &&
+	       volume->want == WIRE__VOLUME__WANT__WANT_ONLINE;
 }
 
 uint64_t snapshots_digest(const Wire__Vm *vm)

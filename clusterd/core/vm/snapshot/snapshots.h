@@ -45,6 +45,8 @@ Wire__Disk *snapshots_disk(const Wire__Essence *essence, const char *target);
 int snapshots_on_disk(const Wire__Vm *vm, const char *target);
 /* The disk is a block device, which a snapshot has put a file on. */
 bool snapshots_cover_device(const Wire__Vm *vm, const char *target);
+/* Whether the file on top of a device may lie on that volume; NULL: no. */
+bool snapshots_may_lie_on(const Wire__Volume *volume);
 
 /* The digest of the definition by which a proposer has made a request. */
 uint64_t snapshots_digest(const Wire__Vm *vm);

@@ -7,7 +7,10 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "clusterd/control/view.h"
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/snapshot/new_files.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
@@ -419,6 +422,41 @@ static void test_at_rest(void)
 	world_free(world);
 }
 
+static void test_variables(void)
+{
+	struct world *world = world_with_store();
+	const struct state *state = core_state(world_core(world, 1));
+	_cleanup_(wire_freep) Wire__Vm *vm = wire_dup(&world_vm(world, VM)->base);
+	char *variables[] = { (char *)"/srv/lone/nvram" };
+
+	CU_ASSERT_STRING_EQUAL(add_store(world, "lone", "/srv/lone"), "");
+	CU_ASSERT(backup_node_fits(state, vm, backup_store(state, vm), 1));
+	record_texts(&vm->essence->n_state, &vm->essence->state, variables, 1);
+	CU_ASSERT(!backup_node_fits(state, vm, backup_store(state, vm), 1));
+	world_free(world);
+}
+
+static bool has_disk_format(struct world *world, const char *volume, const char *format)
+{
+	const struct view_source source = { .state = core_state(world_core(world, 1)) };
+	const struct view view = { &source, state_volume_named(source.state, volume) };
+	json_auto_t *said = view_find(&view_volume, "disk_format")->make(&view);
+
+	return strcmp(json_string_value(said), format) == 0;
+}
+
+/* Scripts know a new disk as vda.raw, also in a cluster with backups. */
+static void test_disk_format(void)
+{
+	struct world *world = volume_fixture_fill(world_with_store(), "lvm");
+
+	CU_ASSERT(has_disk_format(world, "shared", "raw"));
+	CU_ASSERT_STRING_EQUAL(world_set_cluster(world, "vm.disk_format", "qcow2"), "");
+	CU_ASSERT(has_disk_format(world, "shared", "qcow2"));
+	CU_ASSERT(has_disk_format(world, "data1", "raw"));
+	world_free(world);
+}
+
 /* No node restores it until the copy has begun. That copy never becomes a point. */
 static void test_saved(void)
 {
@@ -477,6 +515,65 @@ static void test_device(void)
 	CU_ASSERT(is_tidy(world) && backups_newest() == write && images_show(DEVICE) == write + 1);
 	CU_ASSERT_EQUAL(world_vm(world, VM)->essence->digest, digest);
 	CU_ASSERT_STRING_EQUAL(world_vm(world, VM)->xml, xml);
+	world_free(world);
+}
+
+/* All nodes have the device, and these the volume with files. */
+static bool overlay_has_place(struct world *world, uint64_t nodes, Wire__Volume *files)
+{
+	_cleanup_(wire_freep) Wire__VmSnapshot *planned = wire_new(&wire__vm_snapshot__descriptor);
+	const Wire__Volume *devices = volume_fixture_volume(world, 1);
+	char *names[] = { devices->name, files->name };
+	struct state *state = state_new();
+	_cleanup_(freep) char *why = NULL;
+	struct update update;
+
+	update_init(&update);
+	state_put(state, WIRE__TABLE__TABLE_VOLUME, devices->id, &devices->base, &update);
+	state_put(state, WIRE__TABLE__TABLE_VOLUME, files->id, &files->base, &update);
+	for (uint32_t id = 1; id <= 3; id++) {
+		Wire__Node *node =
+			state_open(core_state(world_core(world, 1)), WIRE__TABLE__TABLE_NODE, id);
+
+		record_texts(&node->facts->n_volumes, &node->facts->volumes, names,
+			     nodes & vm_phase_bit(id) ? 2 : 1);
+		state_put(state, WIRE__TABLE__TABLE_NODE, id, &node->base, &update);
+		record_free(node);
+	}
+	why = new_files_plan(state, world_vm(world, VM), true, 1, planned);
+	CU_ASSERT(!why || said_has(why, SAID(MSG_SNAPSHOT_NO_OVERLAY)));
+	update_reset(&update);
+	state_free(state);
+	return !why;
+}
+
+/* The guest's writes would be lost with n2, or with the volume. */
+static void test_device_lone_volume(void)
+{
+	struct world *world = world_with_device();
+	_cleanup_(wire_freep) Wire__Volume *files =
+		wire_dup(&state_volume_named(core_state(world_core(world, 1)), "shared")->base);
+
+	CU_ASSERT(overlay_has_place(world, vm_phase_bit(2) | vm_phase_bit(3), files));
+	CU_ASSERT(!overlay_has_place(world, vm_phase_bit(2), files));
+	files->want = WIRE__VOLUME__WANT__WANT_OFFLINE;
+	CU_ASSERT(!overlay_has_place(world, UINT64_MAX, files));
+	world_free(world);
+}
+
+static void test_device_full_volume(void)
+{
+	struct world *world = world_with_device();
+
+	images_answer(STEP(MERGE), CODE(REFUSED));
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	world_settle(world, 30000);
+	images_answer(STEP(MERGE), CODE(OK));
+	pass_minutes(world, 2);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->n_snapshots, 1);
+	world_fill_disk(world, VM, true);
+	pass_minutes(world, 2);
+	CU_ASSERT(is_tidy(world));
 	world_free(world);
 }
 
@@ -567,4 +664,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "at rest", test_at_rest }, { "saved", test_saved },
 	  { "other backup", test_other_backup }, { "device", test_device },
 	  { "device and fencing", test_device_fencing },
+	  { "device and a lone volume", test_device_lone_volume },
+	  { "device and a full volume", test_device_full_volume },
+	  { "variables", test_variables }, { "disk format", test_disk_format },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
