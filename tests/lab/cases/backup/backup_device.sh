@@ -15,7 +15,7 @@ add_vault
 mv "$disks/vda.raw" "$scratch/vda"
 truncate -s 256M "$scratch/vda" # minutes at the limit below
 device=$(losetup --find --show "$scratch/vda") || skip "needs a loop device"
-trap 'kill $steps_listener; losetup --detach "$device"; rm -rf "$scratch"' EXIT
+trap 'kill "${steps_listeners[@]}"; losetup --detach "$device"; rm -rf "$scratch"' EXIT
 ln -s "$device" "$disks/vda.raw"
 done_ ctl vm remove $name
 sed "0,/type='file'/s//type='block'/; 0,/source file=/s//source dev=/" "$scratch/$name.xml" >"$scratch/device.xml"
