@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/resize.h"
@@ -212,11 +213,15 @@ static json_t *view_volume_missing(const struct view *view)
 
 /* ---------------------------------------------------------------- volume */
 
+/* Only qcow2 notes the changes since a backup. Without a store, scripts go on finding vda.raw. */
 static json_t *view_volume_disk_format(const struct view *view)
 {
-	return view_text(lvm_disks_are_all(view->record)
-				 ? "raw"
-				 : state_setting(view->source->state, SET_VM_DISK_FORMAT));
+	const struct state *state = view->source->state;
+	const char *format = state_setting(state, SET_VM_DISK_FORMAT);
+
+	if (strcmp(format, "auto") == 0)
+		format = backup_store_by_id(state, 0) ? "qcow2" : "raw";
+	return view_text(lvm_disks_are_all(view->record) ? "raw" : format);
 }
 
 static const struct view_field volume_fields[] = {

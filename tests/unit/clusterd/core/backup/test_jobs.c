@@ -445,15 +445,22 @@ static bool has_disk_format(struct world *world, const char *volume, const char 
 	return strcmp(json_string_value(said), format) == 0;
 }
 
-/* Scripts know a new disk as vda.raw, also in a cluster with backups. */
+/* Scripts know a new disk as vda.raw, until the cluster gets a store. */
 static void test_disk_format(void)
 {
 	struct world *world = volume_fixture_fill(world_with_store(), "lvm");
 
+	CU_ASSERT(has_disk_format(world, "shared", "qcow2"));
+	CU_ASSERT(has_disk_format(world, "data1", "raw"));
+	CU_ASSERT_STRING_EQUAL(world_set_cluster(world, "vm.disk_format", "raw"), "");
+	CU_ASSERT(has_disk_format(world, "shared", "raw"));
+	CU_ASSERT_STRING_EQUAL(world_set_cluster(world, "vm.disk_format", "auto"), "");
+	CU_ASSERT_STRING_EQUAL(
+		command(world, "volume_remove", json_pack("{s:s}", "name", BACKUPS_STORE)), "");
+	world_settle(world, 3000);
 	CU_ASSERT(has_disk_format(world, "shared", "raw"));
 	CU_ASSERT_STRING_EQUAL(world_set_cluster(world, "vm.disk_format", "qcow2"), "");
 	CU_ASSERT(has_disk_format(world, "shared", "qcow2"));
-	CU_ASSERT(has_disk_format(world, "data1", "raw"));
 	world_free(world);
 }
 
