@@ -28,6 +28,7 @@
 #include "migrate/libvirt/lifecycle.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/migrate.h"
+#include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/saved_memory.h"
 #include "migrate/libvirt/stable_name.h"
 #include "migrate/libvirt/start_mark.h"
@@ -573,6 +574,19 @@ void lifecycle_reboot_button(virConnectPtr conn, const char *uuid, struct outcom
 void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	power(WIRE__AGENT_REQUEST__BODY_CANCEL, uuid, ret);
+}
+
+bool other_backup_runs(virDomainPtr domain)
+{
+	return fuzz_byte(&scene.script) % 8 == 7;
+}
+
+bool other_backup_spares(virConnectPtr conn, const char *uuid, bool may_end, struct outcome *ret)
+{
+	if (!other_backup_runs(NULL))
+		return true;
+	outcome_set(ret, may_end ? OUTCOME_BACKUP_ENDED : OUTCOME_REFUSED, "another tool's backup");
+	return false;
 }
 
 void hotplug_run(virConnectPtr conn, const char *uuid, const Wire__DomChange *change,
