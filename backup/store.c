@@ -17,9 +17,6 @@ int backup_store_list(const char *store, struct backup_vms *ret, struct buf *why
 	struct backup_vms vms = { 0 };
 	int r = backup_directory_list(store, &names);
 
-	if (r == -ENOENT)
-		return backup_fail(why, r, "the store %s is not there: mount it, or name another "
-				   "one, in a restore with --from DIRECTORY", store);
 	if (r < 0)
 		return backup_fail_at(why, r, store);
 	vms.items = mem_new_array(struct backup_vm, names.count);
