@@ -258,10 +258,13 @@ unit_tests += \
 	tests/unit/agents/volume/test_scan_luns \
 	tests/unit/agents/common/test_serve \
 	tests/unit/agents/vm/test_net_counters \
+	tests/unit/agents/vm/test_node_facts \
 	tests/unit/agents/vm/test_proc_usage \
 	tests/unit/agents/vm/test_vm \
 	tests/unit/agents/volume/test_agent \
 	tests/unit/agents/selffence/test_watchdog_pipe
+tests_unit_agents_vm_test_node_facts_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=pool_submit,--wrap=clock_ms,--wrap=connection_get
 
 # What misbehaves, in namespaces of its own.
 checkers += tests/agents/check-limits tests/agents/check-watchdog

@@ -41,6 +41,7 @@ struct vm_facts {
 	uint64_t born_ms, gathered_ms;
 	uint64_t begun_n, told_n; /* gatherings begun; the one that was told last */
 	bool queued, fresh;
+	bool gathering, again; /* the one begun last goes on; another is to follow it */
 	bool able, able_known; /* as told last */
 	uint64_t watched_ms;   /* the first Watch came; 0: not yet */
 	bool told_whole;       /* the last report names the volumes of a Watch */
@@ -490,12 +491,13 @@ static void run_gather(struct job *job, struct libvirt_connection *link)
 	char why[VM_WHY_SIZE];
 	virConnectPtr conn;
 	uint64_t n;
-	bool fresh, whole, asked;
+	bool fresh, whole, asked, again;
 
 	pthread_mutex_lock(&agent->lock);
 	n = ++agent->facts->begun_n;
 	fresh = agent->facts->fresh;
-	agent->facts->queued = agent->facts->fresh = false;
+	agent->facts->queued = agent->facts->fresh = agent->facts->again = false;
+	agent->facts->gathering = true;
 	agent->facts->gathered_ms = clock_ms();
 	pthread_mutex_unlock(&agent->lock);
 	gather_kernel(agent->key, facts);
@@ -506,6 +508,12 @@ static void run_gather(struct job *job, struct libvirt_connection *link)
 	/* If libvirt has come since, the gathering that this queued reports all of it. */
 	if (asked || !is_able(agent, why))
 		node_facts_send(agent, facts, n, whole);
+	pthread_mutex_lock(&agent->lock);
+	agent->facts->gathering &= n != agent->facts->begun_n;
+	again = agent->facts->again;
+	pthread_mutex_unlock(&agent->lock);
+	if (again)
+		vm_facts_queue(agent, false);
 }
 
 static void gather_is_late(struct job *job)
@@ -517,17 +525,23 @@ static void gather_is_late(struct job *job)
 	pthread_mutex_unlock(&agent->lock);
 }
 
+/*
+ * libvirt takes seconds to probe QEMU, one call after the other. Gatherings side by side would wait
+ * for each other until they count as hung, so one gets company only after GATHER_MS.
+ */
 void vm_facts_queue(struct agent *agent, bool fresh)
 {
+	struct vm_facts *facts = agent->facts;
 	struct facts_job *gather;
-	bool queued;
+	bool follows;
 
 	pthread_mutex_lock(&agent->lock);
-	queued = agent->facts->queued;
-	agent->facts->queued = true;
-	agent->facts->fresh |= fresh;
+	facts->again = facts->gathering && clock_ms() < facts->gathered_ms + GATHER_MS;
+	follows = facts->queued || facts->again;
+	facts->queued |= !follows;
+	facts->fresh |= fresh;
 	pthread_mutex_unlock(&agent->lock);
-	if (queued)
+	if (follows)
 		return;
 	gather = mem_new(struct facts_job);
 	*gather = (struct facts_job){
