@@ -3,6 +3,7 @@
 
 #include <libnbd.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "backup/sums.h"
 #include "base/mem.h"
@@ -12,6 +13,9 @@ enum {
 	RUN_MAX = 64,		 /* clusters that are read at once */
 	FLUSH_BYTES = 256 << 20, /* so that the last flush does not look like a store that hangs */
 	NAP_MS = 200,
+	/* A copy that rests also takes smaller steps: a guest's flush may have to wait for one. */
+	GENTLE_RUN_MAX = 8,
+	GENTLE_FLUSH_BYTES = 4 << 20,
 };
 
 enum deed { SKIP, ZERO, COPY };
@@ -83,6 +87,21 @@ static enum deed deed_read(const struct pass *pass, uint64_t first, uint64_t i)
 	return COPY;
 }
 
+static bool is_gentle(const struct backup_copy *copy)
+{
+	return copy->duty_percent > 0 && copy->duty_percent < 100;
+}
+
+uint64_t backup_copy_rest_us(const struct backup_copy *copy, uint64_t worked_us)
+{
+	uint64_t rest_us;
+
+	if (!is_gentle(copy))
+		return 0;
+	rest_us = worked_us * (100 - copy->duty_percent) / copy->duty_percent;
+	return rest_us < NAP_MS * 1000 ? rest_us : NAP_MS * 1000;
+}
+
 static int put_run(struct pass *pass, enum deed deed, uint64_t first, uint64_t n,
 		   const uint8_t *data, struct buf *why)
 {
@@ -98,7 +117,8 @@ static int put_run(struct pass *pass, enum deed deed, uint64_t first, uint64_t n
 		r = nbd_pwrite(nbd, data, len, first * BACKUP_CLUSTER, 0);
 		pass->unflushed += len;
 	}
-	if (r == 0 && pass->unflushed >= FLUSH_BYTES) {
+	if (r == 0 &&
+	    pass->unflushed >= (is_gentle(pass->copy) ? GENTLE_FLUSH_BYTES : FLUSH_BYTES)) {
 		pass->unflushed = 0;
 		r = nbd_flush(nbd, 0);
 	}
@@ -129,9 +149,11 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 	const struct backup_copy *copy = pass->copy;
 	size_t len = bytes_of(copy, first, n);
 	enum deed deeds[RUN_MAX];
+	uint64_t begun_us;
 	int r = 0;
 
 	keep_rate(pass, len);
+	begun_us = clock_us();
 	if (nbd_pread(copy->source->nbd, pass->now, len, first * BACKUP_CLUSTER, 0) < 0)
 		return backup_image_fail(copy->source, why);
 	/* The target shows its backing file wherever it has not been written yet. */
@@ -147,13 +169,16 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 			    why);
 	}
 	backup_progress_step(copy->progress, len);
+	if (is_gentle(copy))
+		usleep((useconds_t)backup_copy_rest_us(copy, clock_us() - begun_us));
 	return r;
 }
 
 static int copy_all(struct pass *pass, struct buf *why)
 {
 	const struct backup_copy *copy = pass->copy;
-	uint64_t all = clusters_in(copy->source->size), most = RUN_MAX;
+	uint64_t all = clusters_in(copy->source->size);
+	uint64_t most = is_gentle(copy) ? GENTLE_RUN_MAX : RUN_MAX;
 	int r = backup_image_mark(copy->source, BACKUP_EXTENTS_DATA, pass->source_data,
 				  copy->progress, why);
 

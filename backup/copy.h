@@ -15,8 +15,14 @@ struct backup_copy {
 	uint64_t rate; /* bytes a second that are read from the source; 0 = no limit */
 	/* It counts what is read from the source. */
 	const struct backup_progress *progress;
+	unsigned int duty_percent; /* the share of its time in which it works; 0 = all */
 };
 
+/*
+ * The rest after a step that took so long. Busy storage makes steps slow, and so gets longer rests;
+ * but a store that has hung is not waited for a second time.
+ */
+uint64_t backup_copy_rest_us(const struct backup_copy *copy, uint64_t worked_us);
 /* The bytes that a copy will read from the source. */
 int backup_copy_measure(const struct backup_copy *copy, uint64_t *ret_bytes, struct buf *why);
 /* The new image is durable afterwards. It is left behind on failure. */

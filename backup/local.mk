@@ -45,5 +45,6 @@ noinst_LIBRARIES += %D%/libbackup.a
 
 EXTRA_DIST += %D%/README.md
 
+unit_tests += tests/unit/backup/test_copy
 unit_tests += tests/unit/backup/test_keep
 unit_tests += tests/unit/backup/test_cluster

@@ -285,6 +285,7 @@ static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
 	_cleanup_(freep) char *backing = backup_qcow2_backing(disk->parent, disk->target);
 	_cleanup_(backup_image_freep) struct backup_image *source = NULL;
 	const struct backup_progress progress = { count_read, drafting->work->board };
+	const Wire__BackupOrder *order = drafting->work->order;
 	struct backup_sum sum;
 	int r = frozen_disk_check(&plan->frozen, &drafting->why);
 
@@ -294,7 +295,8 @@ static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
 		r = backup_fail(&drafting->why, -ESTALE, "%s has changed its size", disk->source);
 	if (r == 0)
 		r = backup_copy_run(&(struct backup_copy){ source, path, backing, plan->changed,
-							   drafting->work->order->rate, &progress },
+							   order->rate, &progress,
+							   order->duty_percent },
 				    &sum, &drafting->why);
 	if (r == 0)
 		add_file(drafting->draft, strrchr(path, '/') + 1, &sum);

@@ -63,6 +63,7 @@ class Bench:
         times = [before[-1], *during, after]
         self.runs[what][-1] |= {
             "longest_silence_s": max(b - a for a, b in zip(times, times[1:])),
+            "writes_before_per_s": len(before) / 2,
             "writes_over_before": (len(times) - 1) / (after - before[-1]) / (len(before) / 2)}
 
     def medians(self) -> dict[str, dict[str, float]]:

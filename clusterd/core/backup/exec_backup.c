@@ -120,6 +120,7 @@ static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__Back
 	add_settings(state, order, vm);
 	order->full = backup_job(vm)->full;
 	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;
+	order->duty_percent = (uint32_t)state_setting_number(state, SET_BACKUP_DUTY_PERCENT);
 }
 
 /* The next point for a peer is sent as its difference to the last one there. */
