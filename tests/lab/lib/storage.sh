@@ -99,7 +99,7 @@ array_is_ready() {
 # What the node's disk has for it, before its first boot.
 write_storage_conf() { # NODE
 	local etc=$dir/nodes/$1/etc
-	mkdir -p "$etc"/{iscsi,dlm,multipath}
+	mkdir -p "$etc"/{lab,iscsi,dlm,multipath}
 	touch "$etc/lab/"{udevd,iscsid,dlm}.enabled
 	cp /etc/iscsi/iscsid.conf "$etc/iscsi/"
 	printf 'InitiatorName=iqn.2000-01.test.lab:%s\n' "$1" >"$etc/iscsi/initiatorname.iscsi"
