@@ -38,7 +38,9 @@ static uint64_t period_of(enum retention_unit unit, uint64_t local_s, size_t ind
 	}
 }
 
-static void keep_periods(enum retention_unit unit, uint32_t count, bool only_good,
+enum { ONLY_GOOD = 1, ONLY_BACKUPS = 2 };
+
+static void keep_periods(enum retention_unit unit, uint32_t count, unsigned int only,
 			 struct backup_candidate *candidates, size_t n)
 {
 	uint64_t last = UINT64_MAX;
@@ -46,7 +48,8 @@ static void keep_periods(enum retention_unit unit, uint32_t count, bool only_goo
 	while (count && n-- > 0) {
 		uint64_t period = period_of(unit, candidates[n].local_s, n);
 
-		if (period == last || (only_good && !candidates[n].is_good))
+		if (period == last || (only & ONLY_GOOD && !candidates[n].is_good) ||
+		    (only & ONLY_BACKUPS && candidates[n].for_replica))
 			continue;
 		candidates[n].is_kept = true;
 		last = period;
@@ -59,10 +62,9 @@ void backup_keep_choose(const struct retention *retention, struct backup_candida
 {
 	for (size_t i = 0; i < n; i++)
 		candidates[i].is_kept = i == n - 1;
-	for (enum retention_unit unit = 0; unit < RETENTION_UNITS; unit++) {
-		keep_periods(unit, retention->counts[unit], false, candidates, n);
-		keep_periods(unit, retention->counts[unit], true, candidates, n);
-	}
+	for (enum retention_unit unit = 0; unit < RETENTION_UNITS; unit++)
+		for (unsigned int only = 0; only <= (ONLY_GOOD | ONLY_BACKUPS); only++)
+			keep_periods(unit, retention->counts[unit], only, candidates, n);
 }
 
 void backup_keep_defer(struct backup_candidate *candidates, size_t n)

@@ -286,6 +286,7 @@ static bool read_record(json_t *root, struct backup_point *point)
 	point->at_ms = (uint64_t)at_ms;
 	point->sequence = (uint64_t)sequence;
 	point->frozen = frozen;
+	point->for_replica = json_is_true(json_object_get(root, "for_replica"));
 	point->read_bytes = (uint64_t)read_bytes;
 	point->disks = mem_new_array(struct backup_disk, json_array_size(disks));
 	json_array_foreach(disks, i, json)
@@ -408,6 +409,8 @@ json_t *backup_point_json(const struct backup_point *point)
 {
 	json_t *root = point_json(point);
 
+	if (root && point->for_replica)
+		json_object_set_new(root, "for_replica", json_true());
 	if (root && *point->from)
 		json_object_set_new(root, "from",
 				    json_pack("{ss sI}", "peer", point->from, "at_ms",

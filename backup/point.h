@@ -89,6 +89,7 @@ struct backup_point {
 	char from[BACKUP_SHA256_SIZE];
 	uint64_t arrived_ms; /* from that peer, by the receiver's clock */
 	bool frozen;
+	bool for_replica; /* neither a schedule nor vm backup now has asked for it */
 	enum backup_kind kind; /* of the disk that needed most work */
 	uint64_t read_bytes;
 	struct backup_setting *settings;

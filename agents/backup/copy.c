@@ -353,6 +353,7 @@ static void describe(const struct backup_work *work, uint64_t sequence, struct b
 	draft->at_ms = order->snapshot->at_ms;
 	draft->sequence = sequence;
 	draft->frozen = order->snapshot->frozen;
+	draft->for_replica = order->frequent;
 	draft->kind = order->snapshot->n_layers ? BACKUP_TRACKED : BACKUP_FULL;
 	draft->settings = mem_new_array(struct backup_setting, order->n_settings);
 	for (size_t i = 0; i < order->n_settings; i++)

@@ -190,7 +190,8 @@ static bool had_agent(const struct backup_point *point, const struct backup_cata
 	const struct backup_point *before = NULL;
 
 	for (size_t i = 0; i < all->n && all->points[i]->sequence < point->sequence; i++)
-		before = all->points[i];
+		if (all->points[i]->frozen || !all->points[i]->for_replica)
+			before = all->points[i];
 	return point->frozen || (before && before->frozen);
 }
 

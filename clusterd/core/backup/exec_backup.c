@@ -130,7 +130,6 @@ static void order_keep(const Wire__Vm *vm, Wire__BackupOrder *order)
 
 	order->step = WIRE__BACKUP_ORDER__STEP__KEEP;
 	wire_set(&order->keep, vm->backup->keep);
-	order->frequent = backup_job(vm)->for_replica;
 	order->pinned = mem_new_array(char *, n);
 	for (size_t i = 0; i < n; i++)
 		if (vm->site->replicas[i]->sent)
@@ -146,6 +145,7 @@ static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *
 						    state_setting(state, SET_BACKUP_AFTER));
 
 	order->job = job->id;
+	order->frequent = job->for_replica;
 	order->stall_s = (uint32_t)state_setting_number(state, SET_BACKUP_STALL_S);
 	order->point = job->draft ? wire_dup(&job->draft->base) : NULL;
 	wire_set(&order->path, backup_job_store(state, job)->target);

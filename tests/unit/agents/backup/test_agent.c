@@ -319,6 +319,23 @@ static void test_retention(void)
 	scene_end(&scene);
 }
 
+static void test_points_of_replica(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene.order.keep = (char *)"2";
+	make_points(&scene, 2);
+	scene.order.frequent = true;
+	for (int i = 0; i < 3; i++)
+		scene_backup(&scene);
+	scene.order.frequent = false;
+	scene_backup(&scene);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "2 5 6");
+	CU_ASSERT(scene_is_true(&scene, 2));
+	scene_end(&scene);
+}
+
 static void test_killed(void)
 {
 	uint64_t kills = 0, midway = 0, took_ms;
@@ -629,6 +646,7 @@ UNIT_MAIN("agents/backup/agent", { "files", test_files },
 	  { "grown", test_grown }, { "at rest", test_at_rest },
 	  { "rolled back", test_rolled_back }, { "linked anew", test_linked_anew },
 	  { "retention", test_retention }, { "killed", test_killed },
+	  { "points of a replica", test_points_of_replica },
 	  { "killed at the switch", test_killed_at_switch }, { "damaged", test_damaged },
 	  { "untrusted", test_untrusted }, { "stopped", test_stopped },
 	  { "source written", test_source_written }, { "hanging store", test_hanging_store },
