@@ -34,8 +34,8 @@ int backup_fail_at(struct buf *why, int error, const char *path)
 	case ENOSPC:
 	case EDQUOT:
 		return backup_fail(why, error,
-				   "the store has no room for %s: free some space there, or keep "
-				   "fewer backups", path);
+				   "the store has no room for %s: enlarge it, or remove backups "
+				   "there", path);
 	case EROFS:
 		return backup_fail(why, error, "the store is read-only: %s cannot be written",
 				   path);

@@ -225,6 +225,25 @@ static int remove_point(const char *vm_path, const char *name,
 	return r;
 }
 
+static void delete_leftovers(const char *vm_path, const struct backup_catalogue *catalogue,
+			     const struct backup_progress *progress)
+{
+	delete_by_prefix(vm_path, TRASH ".", progress);
+	for (size_t i = 0; i < catalogue->n; i++) {
+		delete_by_prefix(catalogue->points[i]->path, JOINED ".", progress);
+		delete_by_prefix(catalogue->points[i]->path, BACKUP_RECORD ".new.", progress);
+	}
+}
+
+void backup_remove_leftovers(const char *vm_path, const struct backup_progress *progress)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	backup_catalogue_read(vm_path, &catalogue, &why);
+	delete_leftovers(vm_path, &catalogue, progress);
+}
+
 /* That point is left to the caller; NULL = none. */
 static int finish_others(const char *vm_path, const char *name,
 			 const struct backup_progress *progress, struct buf *why)
@@ -232,11 +251,7 @@ static int finish_others(const char *vm_path, const char *name,
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	int r = backup_catalogue_read(vm_path, &catalogue, why);
 
-	delete_by_prefix(vm_path, TRASH ".", progress);
-	for (size_t i = 0; i < catalogue.n; i++) {
-		delete_by_prefix(catalogue.points[i]->path, JOINED ".", progress);
-		delete_by_prefix(catalogue.points[i]->path, BACKUP_RECORD ".new.", progress);
-	}
+	delete_leftovers(vm_path, &catalogue, progress);
 	for (size_t i = catalogue.n; r == 0 && i-- > 0;) {
 		const struct backup_point *point = catalogue.points[i];
 		_cleanup_(freep) char *mark = mem_printf("%s/" MARK, point->path);

@@ -19,6 +19,8 @@ int backup_remove(const char *vm_path, const char *name, const struct backup_pro
 /* Only finishes interrupted removals. */
 int backup_remove_finish(const char *vm_path, const struct backup_progress *progress,
 			 struct buf *why);
+/* Only deletes the half-written files of interrupted removals, which needs no room. */
+void backup_remove_leftovers(const char *vm_path, const struct backup_progress *progress);
 
 /*
  * Replaces a disk's image by one with the data of the first n > 1 images of its chain. For a draft,

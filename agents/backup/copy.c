@@ -401,20 +401,36 @@ static int write_draft(struct drafting *drafting)
 	return r;
 }
 
+/* A good backup tidies up, too; but these files may keep each one from fitting. */
+static void free_room(struct backup_work *work)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *vm_path = NULL;
+	_cleanup_(backup_closep) int lock = -1;
+
+	if (backup_vm_directory(work->order->path, work->domain->name, work->domain->uuid, &vm_path,
+				&why) == 0 &&
+	    backup_lock(vm_path, BACKUP_LOCK_EXCLUSIVE, &lock, &why) == 0)
+		backup_remove_leftovers(vm_path, &work->alive);
+}
+
 void backup_work_copy(struct backup_work *work)
 {
 	_cleanup_(backup_point_freep) struct backup_point *draft = mem_new(struct backup_point);
 	struct drafting drafting = { .work = work, .draft = draft };
+	int r;
 
 	if (!order_is_valid(work)) {
 		backup_work_remark(work, "the order lacks a valid VM, job or snapshot");
-	} else if (write_draft(&drafting) == 0) {
+	} else if ((r = write_draft(&drafting)) == 0) {
 		backup_work_succeed(work, draft);
 	} else {
 		buf_reset(&work->text);
 		backup_work_remark(work, "%s", buf_str(&drafting.why));
 		if (draft->path)
 			backup_discard(draft->path, &work->alive);
+		if (r == -ENOSPC || r == -EDQUOT)
+			free_room(work);
 	}
 	buf_free(&drafting.why);
 }

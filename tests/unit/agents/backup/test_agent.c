@@ -557,7 +557,8 @@ static void test_full_store(void)
 	CU_ASSERT_FATAL(mount("none", "store", "tmpfs", 0, "size=2400k") == 0);
 	make_points(&scene, 2);
 	CU_ASSERT(shell("qemu-io -c 'write -P 9 0 4M' volume/vda"));
-	CU_ASSERT(!scene_copy(&scene) && scene_said(&scene, "has no room"));
+	CU_ASSERT(shell("head -c 64k /dev/zero >%s/.joined.killed", scene.points[2]));
+	CU_ASSERT(!scene_copy(&scene) && scene_said(&scene, "has no room") && shell(NO_LEFTOVERS));
 	CU_ASSERT_EQUAL(remove_job(&scene, 1, &why), -ENOSPC);
 	CU_ASSERT(scene_is_true(&scene, 1) && scene_is_true(&scene, 2) && shell(NO_LEFTOVERS));
 	CU_ASSERT(mount(NULL, "store", NULL, MS_REMOUNT | MS_RDONLY, NULL) == 0);
