@@ -112,12 +112,29 @@ bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *val
 
 /* ------------------------------------------------------------------ stores */
 
+/* One is the other, or lies within it. */
+static bool exports_overlap(const char *a, const char *b)
+{
+	size_t n = strlen(a) < strlen(b) ? strlen(a) : strlen(b);
+
+	return n && strncmp(a, b, n) == 0 &&
+	       (a[n] == b[n] || a[n] == '/' || b[n] == '/' || a[n - 1] == '/');
+}
+
 bool apply_store_may_add(struct apply *apply, const Wire__Volume *given)
 {
 	const Wire__Vm *user = given->for_backups ? volume_user(apply->state, given, true) : NULL;
 
 	if (given->for_backups && lvm_disks_are_all(given))
 		return REFUSED(INVALID, MSG_BACKUP_STORE_NO_FILES);
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *other = state_at(apply->state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (!other->for_backups != !given->for_backups &&
+		    exports_overlap(other->source, given->source))
+			return REFUSED(EXISTS, MSG_BACKUP_STORE_SAME_EXPORT, given->source,
+				       other->name, other->source);
+	}
 	return !user || REFUSED(INVALID, MSG_BACKUP_STORE_HAS_VM, user->name, given->target);
 }
 

@@ -222,6 +222,7 @@ static void watch_volumes(const struct core *core, Wire__Watch *watch)
 		if (volume_is_mounted(&volume))
 			continue;
 		volume.n_leftovers = 0;
+		volume.declared_shared &= !volume.for_backups; /* as in exec_shared_paths() */
 		bytes += protobuf_c_message_get_packed_size(&volume.base) + FIELD_BYTES;
 		watch->volumes[watch->n_volumes++] = wire_dup(&volume.base);
 	}

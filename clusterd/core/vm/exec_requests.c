@@ -101,7 +101,8 @@ void exec_shared_paths(const struct state *state, char ***ret, size_t *ret_n)
 	for (size_t i = 0; i < n; i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (volume->declared_shared || volume_is_mounted(volume))
+		/* The agent resolves these paths, and a store that hangs must hold up no guest. */
+		if ((volume->declared_shared || volume_is_mounted(volume)) && !volume->for_backups)
 			(*ret)[(*ret_n)++] = mem_strdup(volume->target);
 	}
 }

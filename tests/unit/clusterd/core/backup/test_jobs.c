@@ -664,6 +664,33 @@ static void test_refused(void)
 	world_free(world);
 }
 
+static const char *add_export(struct world *world, const char *name, const char *export,
+			      bool for_backups)
+{
+	_cleanup_(freep) char *path = mem_printf("/clusterstorage/%s", name);
+
+	return command(world, "volume_add",
+		       json_pack("{s:{s:s,s:s,s:s,s:s,s:b}}", "volume", "name", name, "driver",
+				 "nfs", "target", path, "source", export, "for_backups",
+				 for_backups));
+}
+
+static void test_same_export(void)
+{
+	static const char *const same[] = { "nas:/vms", "nas:/vms/", "nas:/vms/old", "nas:/" };
+	struct world *world = world_with_images();
+
+	CU_ASSERT_STRING_EQUAL(add_export(world, "vms", "nas:/vms", false), "");
+	for (size_t i = 0; i < ARRAY_SIZE(same); i++)
+		REFUSED(add_export(world, "store", same[i], true), MSG_BACKUP_STORE_SAME_EXPORT);
+	CU_ASSERT_STRING_EQUAL(add_export(world, "store", "nas:/vms2", true), "");
+	REFUSED(add_export(world, "more", "nas:/vms2", false), MSG_BACKUP_STORE_SAME_EXPORT);
+	world_add_vm_on(world, "settler", "/clusterstorage/vms/a.raw", NULL);
+	CU_ASSERT(said_has(world_set(world, "settler", "backup_to", "store"),
+			   SAID(MSG_BACKUP_SAME_SERVER)));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "requests meanwhile", test_requests_meanwhile }, { "cut off", test_cut_off },
 	  { "ends early", test_ends_early }, { "stalled merge", test_stalled_merge },
@@ -674,4 +701,5 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "device and a lone volume", test_device_lone_volume },
 	  { "device and a full volume", test_device_full_volume },
 	  { "variables", test_variables }, { "disk format", test_disk_format },
+	  { "same export", test_same_export },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
