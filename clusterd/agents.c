@@ -28,7 +28,7 @@ enum {
 	HELLO_MS = 10000,
 	SILENT_MS = 60000,
 	TERM_MS = 1000,		/* between SIGTERM and SIGKILL */
-	BACKUPS_MAX = 4,
+	BACKUPS_MAX = 8,
 	PEERS_MAX = 14,		/* a listener, greetings, sends, and some that are ending */
 	CHECK_MS = 5000,	/* at most between two looks at the clock */
 };

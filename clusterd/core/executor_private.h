@@ -7,6 +7,7 @@
  * agent and how that ended, what was reported. For executor.c and the files exec_*.c alone.
  */
 
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/site/exec_site.h"
 #include "clusterd/core/state/record.h"
@@ -172,7 +173,7 @@ struct baseline_task {
 	uint64_t said_ms, said_epoch;
 };
 
-/* One step of the backup that this node works on (clusterd/core/backup/exec_backup.c). */
+/* One step of a backup that this node works on (clusterd/core/backup/exec_backup.c). */
 struct backup_task {
 	uint64_t vm, job;		/* 0: there is none */
 	Wire__BackupJob__State state;
@@ -222,7 +223,7 @@ struct executor {
 	uint64_t pulse_ms, pulse_epoch;	/* and of others' heartbeats on volumes */
 	struct ring_task ring;
 	struct baseline_task measure;
-	struct backup_task backup;
+	struct backup_task backups[BACKUP_LANES];
 	struct site_tasks site;
 };
 

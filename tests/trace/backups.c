@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "clusterd/core/backup/backup.h"
 #include "tests/trace/images.h"
 #include "tests/trace/world_private.h"
 #include "wire/message.h"
@@ -14,11 +15,13 @@
 
 enum { DRAFTS_MAX = 256 };
 
+struct backup_agent {
+	uint64_t ask;
+	Wire__BackupOrder *order;
+};
+
 static struct {
-	struct {
-		uint64_t ask;
-		Wire__BackupOrder *order;
-	} agents[WORLD_NODES + 1];
+	struct backup_agent agents[WORLD_NODES + 1][BACKUP_LANES];
 	Wire__AgentReply__Code answers[STEP(AFTER) + 1];
 	uint64_t drafts[DRAFTS_MAX], newest;
 	bool is_kept[DRAFTS_MAX];
@@ -29,8 +32,9 @@ static struct {
 
 void world_backup_end(unsigned node, uint64_t ask)
 {
-	if (!ask || store.agents[node].ask == ask)
-		wire_free(steal_ptr(store.agents[node].order));
+	for (enum backup_lane lane = 0; lane < BACKUP_LANES; lane++)
+		if (!ask || store.agents[node][lane].ask == ask)
+			wire_free(steal_ptr(store.agents[node][lane].order));
 }
 
 void backups_reset(void)
@@ -47,7 +51,7 @@ void backups_answer(Wire__BackupOrder__Step step, Wire__AgentReply__Code code)
 
 const Wire__BackupOrder *backups_order(unsigned node)
 {
-	return store.agents[node].order;
+	return store.agents[node][LANE_BACKUP].order ?: store.agents[node][LANE_REPLICA].order;
 }
 
 size_t backups_points(void)
@@ -67,9 +71,12 @@ const Wire__BackupPoint *backups_newest_point(void)
 
 void world_backup_ask(unsigned node, const struct ask *ask)
 {
-	world_backup_end(node, 0);
-	store.agents[node].ask = ask->id;
-	store.agents[node].order = wire_dup(&ask->request->backup->base);
+	const Wire__BackupOrder *order = ask->request->backup;
+	struct backup_agent *agent =
+		&store.agents[node][order->frequent ? LANE_REPLICA : LANE_BACKUP];
+
+	wire_free(agent->order);
+	*agent = (struct backup_agent){ ask->id, wire_dup(&order->base) };
 }
 
 static size_t copy_to_draft(const Wire__VmSnapshot *snapshot)
@@ -83,9 +90,9 @@ static size_t copy_to_draft(const Wire__VmSnapshot *snapshot)
 	return store.drafts_n++;
 }
 
-static void finish_order(struct world *world, unsigned node)
+static void finish_order(struct world *world, unsigned node, struct backup_agent *agent)
 {
-	_cleanup_(wire_freep) Wire__BackupOrder *order = steal_ptr(store.agents[node].order);
+	_cleanup_(wire_freep) Wire__BackupOrder *order = steal_ptr(agent->order);
 	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
 	Wire__BackupPoint point = WIRE__BACKUP_POINT__INIT;
 	size_t draft = order->point ? strtoul(order->point->point, NULL, 10)
@@ -107,18 +114,20 @@ static void finish_order(struct world *world, unsigned node)
 	point.at_ms = order->snapshot ? order->snapshot->at_ms : 0;
 	reply.point = &point;
 	reply.text = (char *)(reply.code == CODE(OK) ? "" : "the store is full");
-	world_reply(world, node, store.agents[node].ask, &reply);
+	world_reply(world, node, agent->ask, &reply);
 }
 
 bool world_backup_act(struct world *world)
 {
 	for (unsigned node = 1; node <= world->nodes; node++) {
-		const Wire__BackupOrder *order = store.agents[node].order;
-
 		if (!world->machines[node].core)
 			world_backup_end(node, 0);
-		else if (order && store.answers[order->step] != CODE(TIMEOUT))
-			return finish_order(world, node), true;
+		for (enum backup_lane lane = 0; lane < BACKUP_LANES; lane++) {
+			struct backup_agent *agent = &store.agents[node][lane];
+
+			if (agent->order && store.answers[agent->order->step] != CODE(TIMEOUT))
+				return finish_order(world, node, agent), true;
+		}
 	}
 	return false;
 }

@@ -191,7 +191,8 @@ static bool has_place(struct apply *apply, const Wire__Vm *vm, uint32_t node)
 		const Wire__BackupJob *other =
 			backup_job(state_at(apply->state, WIRE__TABLE__TABLE_VM, i));
 
-		if (!backup_is_at_work(other) || other->id == job->id)
+		if (!backup_is_at_work(other) || other->id == job->id ||
+		    backup_lane(other) != backup_lane(job))
 			continue;
 		if (other->node == node)
 			return false;

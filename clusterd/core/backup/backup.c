@@ -15,6 +15,11 @@
 /* More than summer time, or the clock of another leader, shifts a moment by. */
 enum { SHIFT_MS = 3 * 60 * MINUTE_MS };
 
+enum backup_lane backup_lane(const Wire__BackupJob *job)
+{
+	return job->for_replica ? LANE_REPLICA : LANE_BACKUP;
+}
+
 Wire__BackupJob *backup_job(const Wire__Vm *vm)
 {
 	return vm->backup ? vm->backup->job : NULL;

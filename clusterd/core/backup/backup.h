@@ -41,6 +41,13 @@ enum { BACKUP_HELD_HOURS = 6 };
 /* So many nodes may fail while they work for one job. */
 enum { BACKUP_TURNS_MAX = 5 };
 
+/*
+ * A node works on one job of each lane, and a store has places for each. So the points of replicas
+ * do not wait for backups that take hours, and do not crowd them out either.
+ */
+enum backup_lane { LANE_BACKUP, LANE_REPLICA, BACKUP_LANES };
+enum backup_lane backup_lane(const Wire__BackupJob *job);
+
 /* These return NULL if there is none. */
 Wire__BackupJob *backup_job(const Wire__Vm *vm);
 /* 0: the first one. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* This node's work on a store for the one job that names it, an agent for each step (backup.h). */
+/* This node's work on stores for the jobs that name it, an agent for each step (backup.h). */
 #include "clusterd/core/executor_private.h"
 
 #include <inttypes.h>
@@ -24,7 +24,8 @@ enum {
 
 void exec_backup_free(struct executor *executor)
 {
-	wire_free(executor->backup.reply);
+	for (enum backup_lane lane = 0; lane < BACKUP_LANES; lane++)
+		wire_free(executor->backups[lane].reply);
 }
 
 /* ------------------------------------------------------------------ orders */
@@ -174,41 +175,45 @@ static void ask_backup_agent(struct core *core, const Wire__Vm *vm, struct updat
 	wire_set(&request->domain->name, vm->name);
 	request->body_case = WIRE__AGENT_REQUEST__BODY_BACKUP;
 	request->backup = make_order(core->state, vm);
-	core->executor->backup = (struct backup_task){ .vm = vm->id,
-						       .job = job->id,
-						       .state = job->state,
-						       .turn = job->turns,
-						       .ask = ask->id };
+	core->executor->backups[backup_lane(job)] = (struct backup_task){
+		.vm = vm->id, .job = job->id, .state = job->state, .turn = job->turns,
+		.ask = ask->id,
+	};
 }
 
 /* ------------------------------------------------------------------ answers */
 
 bool exec_backup_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
 {
-	struct backup_task *task = &core->executor->backup;
+	for (enum backup_lane lane = 0; lane < BACKUP_LANES; lane++) {
+		struct backup_task *task = &core->executor->backups[lane];
 
-	if (!task->ask || task->ask != ask)
-		return false;
-	reconcile_queue_hear(&core->queue, TOPIC_BACKUP);
-	task->ask = task->said_epoch = 0;
-	task->reply = reply ? wire_dup(&reply->base) : NULL;
-	return true;
+		if (!task->ask || task->ask != ask)
+			continue;
+		reconcile_queue_hear(&core->queue, TOPIC_BACKUP);
+		task->ask = task->said_epoch = 0;
+		task->reply = reply ? wire_dup(&reply->base) : NULL;
+		return true;
+	}
+	return false;
 }
 
 void exec_backup_progress(struct core *core, const Wire__Progress *progress)
 {
-	struct backup_task *task = &core->executor->backup;
+	for (enum backup_lane lane = 0; lane < BACKUP_LANES; lane++) {
+		struct backup_task *task = &core->executor->backups[lane];
 
-	if (!task->ask || progress->job != task->job)
-		return;
-	reconcile_queue_hear(&core->queue, TOPIC_BACKUP);
-	task->done = progress->done;
-	task->total = progress->total;
+		if (!task->ask || progress->job != task->job)
+			continue;
+		reconcile_queue_hear(&core->queue, TOPIC_BACKUP);
+		task->done = progress->done;
+		task->total = progress->total;
+	}
 }
 
 static void report_backup(struct core *core, const Wire__BackupJob *job, struct update *update)
 {
-	struct backup_task *task = &core->executor->backup;
+	struct backup_task *task = &core->executor->backups[backup_lane(job)];
 	const Wire__AgentReply *reply = task->reply;
 	Wire__BackupStep step = WIRE__BACKUP_STEP__INIT;
 	_cleanup_(freep) char *text = NULL;
@@ -239,46 +244,47 @@ static void report_backup(struct core *core, const Wire__BackupJob *job, struct 
 
 /* ------------------------------------------------------------------ a run */
 
-static bool has_job_here(const struct core *core, const Wire__Vm *vm)
+static bool has_job_here(const struct core *core, const Wire__Vm *vm, enum backup_lane lane)
 {
 	const Wire__BackupJob *job = vm ? backup_job(vm) : NULL;
 
-	return backup_is_at_work(job) && job->node == core->node &&
+	return backup_is_at_work(job) && job->node == core->node && backup_lane(job) == lane &&
 	       job->state != BACKUP_STATE(SNAPSHOT);
 }
 
-static const Wire__Vm *find_vm_of_job(struct core *core)
+/* The lane's job is that of before, or one of the n VMs that have changed. */
+static void run_lane(struct core *core, enum backup_lane lane, const uint64_t *changed, size_t n,
+		     struct update *update)
 {
-	const Wire__Vm *vm = state_vm(core->state, core->executor->backup.vm);
-	size_t n;
-	bool all;
-	_cleanup_(freep) uint64_t *ids =
-		reconcile_queue_take_vms(core, RECONCILER_BACKUP, &n, &all);
+	struct backup_task *task = &core->executor->backups[lane];
+	const Wire__Vm *vm = state_vm(core->state, task->vm);
+	const Wire__BackupJob *job;
 
-	for (size_t i = 0; i < n && !has_job_here(core, vm); i++)
-		vm = state_vm(core->state, ids[i]);
-	return has_job_here(core, vm) ? vm : NULL;
+	for (size_t i = 0; i < n && !has_job_here(core, vm, lane); i++)
+		vm = state_vm(core->state, changed[i]);
+	job = has_job_here(core, vm, lane) ? backup_job(vm) : NULL;
+	if (job && job->id == task->job && job->state == task->state && job->turns == task->turn) {
+		report_backup(core, job, update);
+		return;
+	}
+	if (task->ask)
+		update_cancel(update, task->ask);
+	wire_free(task->reply);
+	*task = (struct backup_task){ 0 };
+	if (job)
+		ask_backup_agent(core, vm, update);
 }
 
 void exec_run_backup(struct core *core, struct update *update)
 {
-	struct backup_task *task = &core->executor->backup;
-	const Wire__BackupJob *job;
-	const Wire__Vm *vm;
+	_cleanup_(freep) uint64_t *changed = NULL;
+	size_t n;
+	bool all;
 
 	if (!reconcile_queue_begin(core, RECONCILER_BACKUP, update))
 		return;
-	vm = find_vm_of_job(core);
-	job = vm ? backup_job(vm) : NULL;
-	if (job && job->id == task->job && job->state == task->state && job->turns == task->turn) {
-		report_backup(core, job, update);
-	} else {
-		if (task->ask)
-			update_cancel(update, task->ask);
-		wire_free(task->reply);
-		*task = (struct backup_task){ 0 };
-		if (job)
-			ask_backup_agent(core, vm, update);
-	}
+	changed = reconcile_queue_take_vms(core, RECONCILER_BACKUP, &n, &all);
+	for (enum backup_lane lane = 0; lane < BACKUP_LANES; lane++)
+		run_lane(core, lane, changed, n, update);
 	reconcile_queue_end(core, RECONCILER_BACKUP, update);
 }

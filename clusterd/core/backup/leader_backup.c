@@ -3,6 +3,7 @@
 #include "clusterd/core/leader_private.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/digest.h"
 #include "base/mem.h"
@@ -36,7 +37,7 @@ struct watched_backup {
 	uint64_t unreached_ms;			/* since when no node fits its job; 0: one does */
 };
 
-/* The places that jobs take up in one run of the leader, with those that it is about to begin. */
+/* The places of one lane that jobs take up, with those that the leader is about to begin. */
 struct backup_places {
 	struct core *core;
 	struct update *update;
@@ -242,14 +243,17 @@ static uint32_t find_node(const struct backup_places *places, const Wire__Vm *vm
 	_cleanup_(freep) char *why = NULL;
 	bool any;
 	uint32_t node = choose_node(places, vm, store, &any);
+	/* Only a node that copies watches the room for the merge, so a snapshot cannot queue. */
+	bool may_wait = node || (any && !(backup_reads(vm) && backup_snapshot(vm)));
 
-	if (any || !watched->unreached_ms)
-		watched->unreached_ms = any ? 0 : core->now_ms;
-	if (any || !leader_lasted(core, watched->unreached_ms, NODE_PATIENCE_MS, places->update) ||
+	if (may_wait || !watched->unreached_ms)
+		watched->unreached_ms = may_wait ? 0 : core->now_ms;
+	if (may_wait ||
+	    !leader_lasted(core, watched->unreached_ms, NODE_PATIENCE_MS, places->update) ||
 	    !may_propose(places, vm, STEP(FAILED), REPEAT_MS))
 		return node;
 	why = mem_printf(MSG_BACKUP_NO_NODE, store ? store->name : "", store ? store->name : "");
-	propose_step(places, vm, STEP(FAILED), job->node, why);
+	propose_step(places, vm, STEP(FAILED), job->node, any ? MSG_BACKUP_NODES_BUSY : why);
 	return 0;
 }
 
@@ -325,9 +329,14 @@ static void tend_waiting_job(struct backup_places *places, const Wire__Vm *vm)
 		propose_take(places, vm, node);
 }
 
-/* A job begins only when it has a place, so thousands of VMs may have the same schedule. */
-static void begin_due_job(struct backup_places *places, const Wire__Vm *vm)
+/*
+ * A job begins only when it has a place, so thousands of VMs may have the same schedule. False: the
+ * lane has none.
+ */
+static bool begin_due_job(struct backup_places *lanes, enum backup_lane lane, const Wire__Vm *vm,
+			  uint64_t due_ms)
 {
+	struct backup_places *places = &lanes[lane];
 	struct core *core = places->core;
 	const Wire__Volume *store = backup_store(core->state, vm);
 	Wire__BackupAsk ask = WIRE__BACKUP_ASK__INIT;
@@ -335,21 +344,19 @@ static void begin_due_job(struct backup_places *places, const Wire__Vm *vm)
 	bool any;
 
 	if (!store || store_is_full(places, store) || backup_vm_is_busy(core->state, vm))
-		return;
-	ask.name = vm->name;
-	ask.due_ms = backup_due_ms(vm, core->wall_ms, core->utc_offset_s);
-	/* A freeze every few minutes would cost the guest more than it is worth. */
-	ask.for_replica = ask.no_freeze =
-		!ask.due_ms && site_point_is_due(core->state, vm, core->wall_ms);
-	if (ask.for_replica)
-		ask.due_ms = core->wall_ms - core->wall_ms % SITE_TICK_MS;
+		return false;
 	node = choose_node(places, vm, store, &any);
-	if (!ask.due_ms || (any && !node))
-		return;
+	if (any && !node)
+		return false;
 	if (node)
 		place_take(places, store->id, node);
-	if (may_propose(places, vm, ask.due_ms, REPEAT_MS))
+	ask.name = vm->name;
+	ask.due_ms = due_ms;
+	/* A freeze every few minutes would cost the guest more than it is worth. */
+	ask.for_replica = ask.no_freeze = lane == LANE_REPLICA;
+	if (may_propose(places, vm, due_ms, REPEAT_MS))
 		core_propose_body(core, &ask.base, places->update);
+	return true;
 }
 
 /* ------------------------------------------------------------------ a run */
@@ -362,48 +369,91 @@ static const Wire__Vm *watched_backup_at(const struct core *core, size_t i)
 	return state_vm(core->state, id);
 }
 
-static void tend_jobs(struct backup_places *places, size_t n)
+static void tend_jobs(struct backup_places *lanes, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		const Wire__BackupJob *job = backup_job(watched_backup_at(places->core, i));
+		const Wire__BackupJob *job = backup_job(watched_backup_at(lanes->core, i));
 
 		if (backup_is_at_work(job))
-			place_take(places, backup_writes(job) ? job->store : 0, job->node);
+			place_take(&lanes[backup_lane(job)], backup_writes(job) ? job->store : 0,
+				   job->node);
 	}
 	for (size_t i = 0; i < n; i++) {
-		const Wire__Vm *vm = watched_backup_at(places->core, i);
-
-		if (backup_job(vm) && !give_up_on_vm(places, vm) &&
-		    backup_is_at_work(backup_job(vm)))
-			tend_working_job(places, vm);
-	}
-	for (size_t i = 0; i < n; i++) {
-		const Wire__Vm *vm = watched_backup_at(places->core, i);
+		const Wire__Vm *vm = watched_backup_at(lanes->core, i);
 		const Wire__BackupJob *job = backup_job(vm);
 
-		if (!tend_spent_snapshot(places, vm) && job && job->state == BACKUP_STATE(WAITING))
-			tend_waiting_job(places, vm);
+		if (job && !give_up_on_vm(lanes, vm) && backup_is_at_work(job))
+			tend_working_job(&lanes[backup_lane(job)], vm);
 	}
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Vm *vm = watched_backup_at(lanes->core, i);
+		const Wire__BackupJob *job = backup_job(vm);
+
+		if (!tend_spent_snapshot(lanes, vm) && job && job->state == BACKUP_STATE(WAITING))
+			tend_waiting_job(&lanes[backup_lane(job)], vm);
+	}
+}
+
+struct due_vm {
+	const Wire__Vm *vm;
+	uint64_t due_ms;	/* by its schedule; 0: it is not */
+	uint64_t point_ms;	/* its last point of the kind that is due */
+};
+
+static int backup_urgency(const Wire__Vm *vm)
+{
+	return (vm->priority == WIRE__VM__PRIORITY__HIGH) -
+	       (vm->priority == WIRE__VM__PRIORITY__LOW);
+}
+
+/* The oldest point goes first, so that each VM gets its turn when places are short. */
+static int compare_due_vms(const void *first, const void *second)
+{
+	const struct due_vm *a = first, *b = second;
+
+	if (backup_urgency(a->vm) != backup_urgency(b->vm))
+		return backup_urgency(b->vm) - backup_urgency(a->vm);
+	if (a->point_ms != b->point_ms)
+		return a->point_ms < b->point_ms ? -1 : 1;
+	return (a->vm->id > b->vm->id) - (a->vm->id < b->vm->id);
+}
+
+static void begin_due_jobs(struct backup_places *lanes, size_t watched_n)
+{
+	_cleanup_(freep) struct due_vm *all = mem_new_array(struct due_vm, watched_n);
+	const struct core *core = lanes->core;
+	size_t n = 0;
+
+	for (size_t i = 0; i < watched_n; i++) {
+		const Wire__Vm *vm = watched_backup_at(core, i);
+		struct due_vm due = { vm, backup_due_ms(vm, core->wall_ms, core->utc_offset_s), 0 };
+
+		if (vm->backup && vm->backup->last)
+			due.point_ms = due.due_ms ? vm->backup->good_ms : vm->backup->last->at_ms;
+		if (!backup_job(vm))
+			all[n++] = due;
+	}
+	qsort(all, n, sizeof(*all), compare_due_vms);
+	for (const struct due_vm *due = all; due < all + n; due++)
+		if (!(due->due_ms && begin_due_job(lanes, LANE_BACKUP, due->vm, due->due_ms)) &&
+		    site_point_is_due(core->state, due->vm, core->wall_ms))
+			begin_due_job(lanes, LANE_REPLICA, due->vm,
+				      core->wall_ms - core->wall_ms % SITE_TICK_MS);
 }
 
 void leader_backups(struct core *core, struct update *update)
 {
-	static const Wire__Vm__Priority order[] = { WIRE__VM__PRIORITY__HIGH,
-						    WIRE__VM__PRIORITY__MEDIUM,
-						    WIRE__VM__PRIORITY__LOW };
-	struct backup_places places = { .core = core, .update = update };
+	struct backup_places lanes[BACKUP_LANES] = { { core, update }, { core, update } };
 	size_t n;
 
 	follow_schedules(core, update);
 	n = idmap_count(&core->leader->backups);
-	tend_jobs(&places, n);
-	for (size_t at = 0; at < ARRAY_SIZE(order) * n; at++) {
-		const Wire__Vm *vm = watched_backup_at(core, at % n);
-
-		if (vm->priority == order[at / n] && !backup_job(vm))
-			begin_due_job(&places, vm);
-	}
-	idmap_free(&places.stores, free);
+	if (!n)
+		return;
+	tend_jobs(lanes, n);
+	begin_due_jobs(lanes, n);
+	for (enum backup_lane lane = 0; lane < BACKUP_LANES; lane++)
+		idmap_free(&lanes[lane].stores, free);
 }
 
 void leader_forget_removed_backups(struct core *core)

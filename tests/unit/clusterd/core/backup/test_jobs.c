@@ -631,6 +631,77 @@ static void test_schedule(void)
 	world_free(world);
 }
 
+/* ------------------------------------------------------------------ places */
+
+static const char *const others[] = { "a", "b", "c" };
+
+static void add_other(struct world *world, const char *name)
+{
+	_cleanup_(freep) char *xml = mem_printf(
+		"<domain type='qemu'><name>%s</name><memory unit='MiB'>64</memory>"
+		"<os><type arch='x86_64' machine='pc'>hvm</type></os><devices>" DISK_AS("%s", "vda")
+		"</devices></domain>", name, name);
+
+	request(world, "vm-add", json_pack("{s:s,s:s}", "xml", xml, "wanted", "stopped"));
+	world_settle(world, 3000);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(world_vm(world, name));
+}
+
+static void back_up_others(struct world *world, size_t n)
+{
+	world_set_cluster(world, "backup.parallel", "3");
+	for (size_t i = 0; i < n; i++) {
+		add_other(world, others[i]);
+		request(world, "vm-backup", json_pack("{s:s}", "name", others[i]));
+	}
+	world_settle(world, 1000);
+	CU_ASSERT_FATAL(backups_order(1) && backups_order(2) && backups_order(3));
+}
+
+static void test_lanes(void)
+{
+	struct world *world = world_with_store();
+
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	back_up_others(world, 3);
+	request(world, "vm-backup", json_pack("{s:s,s:b}", "name", VM, "replica", true));
+	world_settle(world, 1000);
+	CU_ASSERT_EQUAL(job_of(world)->state, BACKUP_STATE(COPYING));
+	CU_ASSERT(!backups_order(job_of(world)->node)->frequent);
+	backups_answer(ORDER(COPY), CODE(OK));
+	world_settle(world, 1000);
+	CU_ASSERT(backups_points() == 4 && is_tidy(world));
+	world_free(world);
+}
+
+static void test_no_free_node(void)
+{
+	struct world *world = world_with_long_copy();
+
+	back_up_others(world, 2);
+	world_kill_node(world, 2);
+	pass_minutes(world, 4);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_JOB_FAILED, MSG_BACKUP_NODES_BUSY), 1);
+	CU_ASSERT(!job_of(world) && world_vm(world, VM)->n_snapshots == 1);
+	world_free(world);
+}
+
+/* The VM that was added later has the older point: none. */
+static void test_turns(void)
+{
+	struct world *world = world_with_store();
+
+	world_set_cluster(world, "backup.parallel", "1");
+	back_up_wholly(world);
+	add_other(world, "a");
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	world_set(world, "a", "backup", "every 10m");
+	world_set(world, VM, "backup", "every 10m");
+	pass_minutes(world, 11);
+	CU_ASSERT(backup_job(world_vm(world, "a")) && !job_of(world));
+	world_free(world);
+}
+
 static void test_refused(void)
 {
 	struct world *world = world_with_images();
@@ -701,5 +772,6 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "device and a lone volume", test_device_lone_volume },
 	  { "device and a full volume", test_device_full_volume },
 	  { "variables", test_variables }, { "disk format", test_disk_format },
-	  { "same export", test_same_export },
+	  { "same export", test_same_export }, { "lanes", test_lanes },
+	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
