@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm backup restore: chooses the way of restoring. */
+#include "backup/file.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
@@ -25,14 +26,22 @@ static const char *options_conflict(const struct cli_call *call)
 	return NULL;
 }
 
-/* Only a failover makes both sites watch that a peer's VM does not run twice. */
+/*
+ * Only a failover makes both sites watch that a peer's VM does not run twice. The newest point
+ * tells where it has run last, whichever one is restored.
+ */
 static bool check_not_of_peer(const struct restore *restore, struct ctl *ctl,
 			      struct ctl_error *ret_error)
 {
 	const struct backup_point *point = restore->found.point;
+	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(backup_catalogue_free) struct backup_catalogue all = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(json_decrefp) json_t *peers = NULL;
 	const json_t *peer;
 
+	if (!*point->from && backup_catalogue_read(vm_path, &all, &why) == 0)
+		point = backup_catalogue_newest(&all) ?: point;
 	if (!*point->from || identity_of_uuid(restore->import.vms, point->uuid))
 		return true;
 	if (!ctl_ask_list(ctl, ctl_request("peers"), &peers, ret_error))

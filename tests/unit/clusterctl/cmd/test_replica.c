@@ -483,6 +483,9 @@ static void test_failover(void)
 	AGREES(ABOUT("received", ""));
 	ARRIVES(3);
 	RUN("vm backup restore web1 --volume data1", 1, "web1 is a VM of paris, and may run there");
+	CU_ASSERT(shell("sed -i s/from/made-here/ " HOME "/" POINT(1) "/backup.json"));
+	RUN("vm backup restore web1 " POINT(1) " --volume data1", 1, "web1 is a VM of paris");
+	ARRIVES(1);
 	RUN("vm backup restore web1 --volume data1 --as old --plan", 0, "old");
 	RUN("replica failover db", 3, "no peer has sent a copy of 'db'");
 	RUN("replica failover web1 --yes db", 2, "--yes takes the name");
