@@ -124,6 +124,7 @@ static const struct limit limits[] = {
 	{ NULL, "text", WIRE_TEXT_MAX, 0, true },
 	{ NULL, "reason", WIRE_TEXT_MAX, 0, true },
 	{ NULL, "detail", WIRE_TEXT_MAX, 0, true },
+	{ NULL, "spoilt", WIRE_TEXT_MAX, 0, true },
 	{ "Vm", "changed_outside", WIRE_TEXT_MAX, 0, true },
 	{ "VmLive", "difference", WIRE_TEXT_MAX, 0, true },
 	{ "Fence", "test_result", WIRE_TEXT_MAX, 0, true },

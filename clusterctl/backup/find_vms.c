@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "backup/chain.h"
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
@@ -60,6 +61,36 @@ bool stored_vms_take_trouble(struct stored_vms *vms, struct ctl_error *ret_error
 	*ret_error = vms->trouble;
 	vms->trouble = (struct ctl_error){ 0 };
 	return true;
+}
+
+void store_tell_cluster(struct ctl *ctl, json_t *request)
+{
+	struct ctl_error error = { 0 };
+	json_t *answer = NULL;
+
+	if (request && !ctl_change(ctl, request, &answer, &error))
+		ctl_error_free(&error);
+	json_decref(answer);
+}
+
+/* Damage also spoils the points above it. That of --from may be a copy, whose original is good. */
+void store_tell_bad_point(struct ctl *ctl, const struct backup_point *point,
+			  const struct backup_catalogue *all, const char *why)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue now = { 0 };
+	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(buf_free) struct buf ignored = { 0 };
+	const struct backup_point *newest;
+	bool spoils;
+
+	if (!all)
+		backup_catalogue_read(vm_path, &now, &ignored);
+	newest = backup_catalogue_newest(all ?: &now);
+	spoils = newest && !cli_has(ctl->call, "from") &&
+		 (newest->sequence == point->sequence || !backup_point_seems_good(newest));
+	store_tell_cluster(ctl, json_pack("{s:s,s:s,s:s,s:s,s:b}", "do", "vm-backup-failed", "name",
+					  point->uuid, "point", point->name, "text", why, "newest",
+					  spoils));
 }
 
 static void note_trouble(struct search *search, struct ctl_error error)
@@ -185,7 +216,8 @@ static bool search_cluster(struct search *search, struct ctl_error *ret_error)
 	size_t i;
 
 	json_array_foreach(search->query.volumes, i, volume)
-		if (field_true(volume, "for_backups")) {
+		if (field_true(volume, "for_backups") &&
+		    (!search->query.store || field_is(volume, "name", search->query.store))) {
 			has_store = true;
 			search_volume(search, volume);
 		}

@@ -16,6 +16,7 @@ struct find_query {
 	const char *from;
 	/* The daemon's lists. NULL: the daemon is asked, but not if `from` is given. */
 	const json_t *vms, *volumes;
+	const char *store;	/* only this one of the cluster's; NULL: all */
 };
 
 /* NAME, POINT and --from of a command. */
@@ -55,5 +56,10 @@ bool stored_vms_take_trouble(struct stored_vms *vms, struct ctl_error *ret_error
 
 /* An error of a function of backup/, with its sentence. */
 struct ctl_error store_error(int error, const struct buf *why);
+/* Sends the request, and frees it. A store is of use without a daemon, so it may fail. */
+void store_tell_cluster(struct ctl *ctl, json_t *request);
+/* Warns the cluster. all: the VM's points when that one was chosen; NULL: they are read now. */
+void store_tell_bad_point(struct ctl *ctl, const struct backup_point *point,
+			  const struct backup_catalogue *all, const char *why);
 
 #endif

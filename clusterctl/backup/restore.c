@@ -84,6 +84,8 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 	if (reading.shown >= 0)
 		fprintf(stderr, "\r\033[K");
 	restore->is_damaged = r == -EBADMSG;
+	if (restore->is_damaged && !cli_has(restore->import.call, "from"))
+		store_tell_bad_point(restore->import.ctl, point, NULL, buf_str(&why));
 	if (r < 0)
 		*ret_error = store_error(r, &why);
 	return r == 0;

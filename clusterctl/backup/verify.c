@@ -8,6 +8,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/trial.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/definition.h"
@@ -268,19 +269,6 @@ static void record(const struct backup_point *point, const struct verdict *verdi
 		ctl_say("The point does not keep this result: %s", buf_str(&why));
 }
 
-/* The weekly run is unattended. Without a daemon, the exit status must do. */
-static void warn_cluster(struct ctl *ctl, const struct backup_point *point, const char *why)
-{
-	json_t *request = json_pack("{s:s,s:s,s:s,s:s}", "do", "vm-backup-failed", "name",
-				    point->uuid, "point", point->name, "text", why);
-	struct ctl_error error = { 0 };
-	json_t *answer = NULL;
-
-	if (request && !ctl_change(ctl, request, &answer, &error))
-		ctl_error_free(&error);
-	json_decref(answer);
-}
-
 bool verify_point(struct ctl *ctl, const struct backup_point *point,
 		  const struct backup_catalogue *all, bool only_sums, json_t **ret,
 		  struct ctl_error *ret_error)
@@ -312,7 +300,7 @@ bool verify_point(struct ctl *ctl, const struct backup_point *point,
 	}
 	record(point, &verdict);
 	if (!verdict.ok && strcmp(verdict.how, BACKUP_BY_SCREEN) != 0)
-		warn_cluster(ctl, point, buf_str(&verdict.text));
+		store_tell_bad_point(ctl, point, all, buf_str(&verdict.text));
 	*ret = json_pack("{s:s,s:o?,s:o?}", "result",
 			 verdict.ok ? "passed"
 			 : strcmp(verdict.how, BACKUP_BY_SCREEN) == 0 ? "unknown" : "failed",

@@ -131,6 +131,19 @@ static bool is_confirmed(const struct cli_call *call, const struct point_removal
 					     removal->vms.items[0].name));
 }
 
+/* Else the cluster would go on showing the age of a point that is gone. */
+static void tell_if_none_is_left(struct ctl *ctl, const struct point_removal *removal)
+{
+	const struct stored_vms *vms = &removal->vms;
+
+	if (cli_has(ctl->call, "plan") || cli_has(ctl->call, "from") || vms->trouble.text ||
+	    !vms->items[0].is_in_cluster ||
+	    (removal->point && (vms->n > 1 || removal->vm->catalogue.n > 1)))
+		return;
+	store_tell_cluster(ctl, json_pack("{s:s,s:s,s:b}", "do", "vm-backup", "name",
+					  vms->items[0].uuid, "removed", true));
+}
+
 int cmd_vm_backup_remove(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(point_removal_free) struct point_removal removal = { 0 };
@@ -153,6 +166,7 @@ int cmd_vm_backup_remove(struct ctl *ctl, const struct cli_call *call)
 		error = store_error(r, &why);
 		return ctl_fail(ctl, &error);
 	}
+	tell_if_none_is_left(ctl, &removal);
 	if (!ctl->json)
 		return EXIT_OK;
 	return ctl_print_json(json_pack("{s:s,s:O,s:O}", "vm", removal.vms.items[0].name, "points",

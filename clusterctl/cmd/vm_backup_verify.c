@@ -97,19 +97,24 @@ static bool subject_is_due(const struct subject *subject, bool is_leader)
 /* NULL: it is not due. The store is read only now, since another node may have been at work. */
 static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 {
+	const json_t *backup = json_object_get(vm, "backup");
 	const struct find_query query = { .name = field_text(vm, "uuid"),
-					  .from = cli_value(ctl->call, "from") };
+					  .from = cli_value(ctl->call, "from"),
+					  .store = field_text(backup, "store") };
 	_cleanup_(subject_free) struct subject subject = { 0 };
 	struct ctl_error error = { 0 };
 	json_t *row = NULL;
 
 	/* A cluster without backups has no store to be asked. */
-	if (!query.from && !json_is_object(json_object_get(json_object_get(vm, "backup"), "last")))
+	if (!query.from && !json_is_object(json_object_get(backup, "last")))
 		return NULL;
 	if (subject_find(ctl, &query, &subject, &error) &&
 	    (!subject_is_due(&subject, is_leader) || subject_verify(ctl, &subject, &row, &error)))
 		return row;
-	if (error.exit != EXIT_NO_SUCH || !query.from) {
+	if (error.exit != EXIT_NO_SUCH || !(query.from || *field_text(backup, "spoilt"))) {
+		if (is_leader && !cli_has(ctl->call, "plan"))
+			store_tell_cluster(ctl, json_pack("{s:s,s:s,s:s}", "do", "vm-backup-failed",
+							  "name", query.name, "text", error.text));
 		ctl_say("%s is not verified: %s", field_text(vm, "name"), error.text);
 		row = json_pack("{s:s,s:o?,s:n,s:s,s:n}", "result", "not-tried", "text",
 				json_string(error.text), "screenshot", "vm", field_text(vm, "name"),

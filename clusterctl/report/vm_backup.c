@@ -46,7 +46,8 @@ void vm_backup_cell(struct table *table, const json_t *vm)
 	_cleanup_(freep) char *age = json_is_object(last) ? point_age(last) : NULL;
 
 	table_cell_toned(table, field_true(backup, "overdue") ? TABLE_WARN : TABLE_PLAIN,
-			 age ? age : vm_backup_is_used(vm) ? "none yet" : "");
+			 *field_text(backup, "spoilt") ? "spoilt"
+			 : age ? age : vm_backup_is_used(vm) ? "none yet" : "");
 }
 
 static void line_of_job(struct table *table, const json_t *job)
@@ -98,7 +99,9 @@ void vm_backup_lines(struct table *table, const json_t *vm)
 	show_line(table, "backup_to", field_text(backup, "store"));
 	show_line(table, "backup_keep", field_text(backup, "keep"));
 	if (age)
-		show_linef(table, "last backup", "%s, %s", age, field_text(last, "point"));
+		show_linef(table, "last backup", "%s, %s%s%s", age, field_text(last, "point"),
+			   *field_text(backup, "spoilt") ? "; but " : "",
+			   field_text(backup, "spoilt"));
 	else
 		show_line(table, "last backup", "none yet");
 	if (json_is_object(json_object_get(backup, "job")))

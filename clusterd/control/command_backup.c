@@ -14,10 +14,11 @@
 
 int command_backup(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "cancel", "freeze", "full", "replica", NULL };
+	static const char *const keys[] = { "name", "cancel", "freeze", "full", "replica",
+					    "removed", NULL };
 	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
 	Wire__BackupAsk *ask = wire_new(&wire__backup_ask__descriptor);
-	bool cancel = false, freeze = true, full = false, replica = false;
+	bool cancel = false, freeze = true, full = false, replica = false, removed = false;
 	_cleanup_(freep) char *unfit = NULL;
 	const Wire__Vm *vm = NULL;
 
@@ -28,13 +29,19 @@ int command_backup(struct command_builder *builder)
 	    command_take_bool(builder, "cancel", &cancel) ||
 	    command_take_bool(builder, "freeze", &freeze) ||
 	    command_take_bool(builder, "full", &full) ||
-	    command_take_bool(builder, "replica", &replica))
+	    command_take_bool(builder, "replica", &replica) ||
+	    command_take_bool(builder, "removed", &removed))
 		return -EINVAL;
+	wire_set(&ask->name, vm->name);
+	if (removed) {
+		unfit = mem_printf(MSG_BACKUP_ALL_REMOVED, builder->source->who);
+		wire_set(&ask->spoilt, unfit);
+		return 0;
+	}
 	/* The job would fail for this, but a plan would not show it. */
 	unfit = cancel ? NULL : backup_plan(builder->source->state, vm, 0, snapshot);
 	if (unfit)
 		return REFUSE(builder, "invalid", "%s", unfit);
-	wire_set(&ask->name, vm->name);
 	ask->cancel = cancel;
 	ask->no_freeze = !freeze;
 	ask->full = full;
@@ -42,32 +49,49 @@ int command_backup(struct command_builder *builder)
 	return 0;
 }
 
+static void put_warning(Wire__Command *command, const Wire__Vm *vm, const char *text)
+{
+	_cleanup_(freep) char *subject = mem_printf("vm %s", vm->name);
+
+	command->body_case = WIRE__COMMAND__BODY_NOTE;
+	command->note = wire_new(&wire__note__descriptor);
+	command->note->severity = WIRE__EVENT__SEVERITY__WARNING;
+	wire_set(&command->note->subject, subject);
+	wire_set(&command->note->text, text);
+}
+
+static void put_spoilt(Wire__Command *command, const Wire__Vm *vm, const char *text)
+{
+	command->body_case = WIRE__COMMAND__BODY_BACKUP_ASK;
+	command->backup_ask = wire_new(&wire__backup_ask__descriptor);
+	wire_set(&command->backup_ask->name, vm->name);
+	wire_set(&command->backup_ask->spoilt, text);
+}
+
 /* The marks of messages are taken out of a client's words, which could else forge one. */
 int command_backup_failed(struct command_builder *builder)
 {
 	enum { POINT_MAX = 100, WHY_MAX = 500 };
-	static const char *const keys[] = { "name", "point", "text", NULL };
-	_cleanup_(freep) char *point = NULL, *why = NULL, *subject = NULL, *text = NULL;
-	Wire__Note *note = wire_new(&wire__note__descriptor);
-	const char *given_point = NULL, *given_why = NULL;
+	static const char *const keys[] = { "name", "point", "text", "newest", NULL };
+	_cleanup_(freep) char *point = NULL, *why = NULL, *text = NULL;
+	const char *given_point = "", *given_why = NULL, *who = builder->source->who;
 	const Wire__Vm *vm = NULL;
+	bool newest = false;
 
-	builder->command->body_case = WIRE__COMMAND__BODY_NOTE;
-	builder->command->note = note;
 	if (command_only_keys(builder, keys) || command_take_vm(builder, &vm) ||
 	    command_need_feature(builder, FEATURE_BACKUPS) ||
-	    command_need_text(builder, "point", &given_point) ||
+	    command_take_bool(builder, "newest", &newest) ||
+	    ((newest || command_given(builder, "point")) &&
+	     command_need_text(builder, "point", &given_point)) ||
 	    command_need_text(builder, "text", &given_why))
 		return -EINVAL;
 	point = mem_strndup(given_point, wire_text_fit(given_point, POINT_MAX));
 	why = mem_strndup(given_why, wire_text_fit(given_why, WHY_MAX));
 	message_clean(point);
 	message_clean(why);
-	subject = mem_printf("vm %s", vm->name);
-	text = mem_printf(MSG_BACKUP_VERIFY_FAILED, point, builder->source->who, why);
-	note->severity = WIRE__EVENT__SEVERITY__WARNING;
-	wire_set(&note->subject, subject);
-	wire_set(&note->text, text);
+	text = *point ? mem_printf(MSG_BACKUP_VERIFY_FAILED, point, who, why)
+		      : mem_printf(MSG_BACKUP_NOT_VERIFIED, who, why);
+	(newest ? put_spoilt : put_warning)(builder->command, vm, text);
 	return 0;
 }
 

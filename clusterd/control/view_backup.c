@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/site/site.h"
 #include "messages/backup.h"
 
 static const struct view_field point_fields[] = {
@@ -50,9 +51,17 @@ static json_t *view_backup_keep(const struct view *view)
 	return view_text(*backup->keep ? backup->keep : RETENTION_DEFAULT);
 }
 
+/* Without a schedule, no point is expected. */
+static bool is_spoilt(const Wire__Vm *vm)
+{
+	return vm->backup && *vm->backup->spoilt && *vm->backup->schedule &&
+	       site_state(vm) != SITE_STATE(AWAY);
+}
+
 static json_t *view_backup_overdue(const struct view *view)
 {
-	return json_boolean(backup_overdue_ms(view->whole->record, view->source->wall_ms));
+	return json_boolean(is_spoilt(view->whole->record) ||
+			    backup_overdue_ms(view->whole->record, view->source->wall_ms));
 }
 
 static const struct view_field backup_fields[] = {
@@ -62,7 +71,9 @@ static const struct view_field backup_fields[] = {
 	{ "keep", TEXT, "how many are kept (`backup_keep`)", view_backup_keep },
 	{ "last", OBJECT, "the last good one that was made; `null`: none",
 	  .of = &view_point_table },
-	{ "overdue", BOOLEAN, "that is older than twice its interval", view_backup_overdue },
+	{ "spoilt", TEXT, "why that is of no use after all; `\"\"`: nothing is known" },
+	{ "overdue", BOOLEAN, "it has a schedule, and that one is spoilt or older than twice its "
+	  "interval", view_backup_overdue },
 	{ "problem", TEXT, "what went wrong in the last job; `\"\"`: nothing", .from = "text" },
 	{ "job", OBJECT, "the one under way; `null`: none", .of = &job_table },
 	{ 0 },
@@ -76,6 +87,8 @@ static char *overdue_text(const struct view_source *source, const Wire__Vm *vm)
 	uint64_t ms = backup_overdue_ms(vm, source->wall_ms);
 	char time[TEXT_QUANTITY_SIZE];
 
+	if (is_spoilt(vm))
+		return mem_printf(MSG_BACKUP_SPOILT, vm->name, vm->backup->spoilt, vm->name);
 	if (!ms)
 		return NULL;
 	return mem_printf(MSG_BACKUP_OVERDUE, vm->name, text_format_ms(time, ms - ms % MINUTE_MS),

@@ -52,6 +52,9 @@ static void note_failure(struct apply *apply, Wire__Vm *vm, const char *text)
 	}
 	backup->failures++;
 	backup->failed_ms = apply->command->time_ms;
+	/* The clock was set back, and the VM would not be overdue until it has caught up. */
+	if ((backup->good_ms ?: backup->since_ms) > backup->failed_ms)
+		backup->good_ms = backup->failed_ms;
 	record_text(&backup->text, text);
 }
 
@@ -166,12 +169,21 @@ static bool ask_cancel(struct apply *apply, Wire__Vm *vm)
 	return true;
 }
 
+static bool take_backup_ask(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *ask)
+{
+	if (!*ask->spoilt)
+		return ask->cancel ? ask_cancel(apply, vm) : ask_begin(apply, vm, ask);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", ask->spoilt);
+	record_text(&apply_backup_record(vm)->spoilt, ask->spoilt);
+	return true;
+}
+
 void apply_backup_ask(struct apply *apply)
 {
 	const Wire__BackupAsk *ask = apply->command->backup_ask;
 	Wire__Vm *vm = apply_edit_vm_named(apply, ask->name);
 
-	if (!vm || !(ask->cancel ? ask_cancel(apply, vm) : ask_begin(apply, vm, ask)))
+	if (!vm || !take_backup_ask(apply, vm, ask))
 		return;
 	apply->id = vm->id;
 	apply_commit(apply, vm);
@@ -343,6 +355,8 @@ static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 	done = mem_printf(job->draft->frozen ? MSG_BACKUP_DONE : MSG_BACKUP_DONE_UNFROZEN,
 			  store ? store->target : "", job->draft->point,
 			  text_format_bytes(size, job->draft->stored_bytes));
+	if (!job->for_replica || !*vm->backup->schedule)
+		record_text(&vm->backup->spoilt, "");
 	/* Such a point is not frozen and gets no program, so it must hide no other failure. */
 	if (job->for_replica) {
 		note_remark(apply, vm, step->text);

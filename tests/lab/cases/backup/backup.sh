@@ -148,4 +148,15 @@ back_up tracked
 equal "how vda was copied" tracked "$(kind_in "$point" vda)"
 check_by_boot $name
 done_ ctl vm disk grow $name vda 12M # though the power-off has broken its bitmap
+
+note "points that are of no use after all"
+echo damage >>"$vault/$point/vdb.qcow2"
+refused 1 "" ctl vm backup verify $name --sums
+has "the status" "needs a new backup.*failed a verification" "$(ctl status || true)"
+back_up full
+equal "it is overdue" false "$(vm_of $name 'd["backup"]["overdue"]')"
+done_ ctl volume remove small
+done_ ctl vm backup remove $name --all --yes
+has "the status" "needs a new backup.*were removed" "$(ctl status || true)"
+has "the list" spoilt "$(ctl vm list)"
 equal "changes by other tools" 0 "$(count_events snapshot.lost,vm.change-adopted,vm.changed-outside)"

@@ -631,6 +631,22 @@ static void test_schedule(void)
 	world_free(world);
 }
 
+static void test_clock_set_back(void)
+{
+	struct world *world = world_with_store();
+
+	for (unsigned node = 1; node <= 3; node++)
+		world_set_clock(world, node, UINT64_C(1000000) * MINUTE_MS);
+	world_set(world, VM, "backup", "every 10m");
+	back_up_wholly(world);
+	for (unsigned node = 1; node <= 3; node++)
+		world_set_clock(world, node, 0);
+	backups_answer(ORDER(COPY), CODE(FAILED));
+	pass_minutes(world, 25);
+	CU_ASSERT(backup_overdue_ms(world_vm(world, VM), world_wall_ms(world)));
+	world_free(world);
+}
+
 /* ------------------------------------------------------------------ places */
 
 static const char *const others[] = { "a", "b", "c" };
@@ -724,6 +740,8 @@ static void test_refused(void)
 		json_pack("{s:s,s:s,s:s}", "name", VM, "point", "2026-12-21", "text",
 			  "it is silent"));
 	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_VERIFY_FAILED), 1);
+	request(world, "vm-backup-failed", json_pack("{s:s,s:s}", "name", VM, "text", "no memory"));
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_NOT_VERIFIED), 1);
 
 	world_set(world, VM, "backup", "every 1h");
 	pass_minutes(world, 65);
@@ -774,4 +792,5 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "variables", test_variables }, { "disk format", test_disk_format },
 	  { "same export", test_same_export }, { "lanes", test_lanes },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
+	  { "clock set back", test_clock_set_back },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
