@@ -157,8 +157,8 @@ static const struct backup_disk *find_parent(struct drafting *drafting,
 	if (backup_chain_read(last, disk->target, &chain, &flaw) == 0 &&
 	    backup_disk_seems_good(last, disk->target))
 		return chain.n < BACKUP_CHAIN_MAX ? before : NULL;
-	backup_work_remark(drafting->work, "disk %s was copied whole, because it is damaged in %s",
-			   disk->target, last->name);
+	backup_work_remark(drafting->work, "disk %s was copied whole, because it is damaged in %s "
+			   "or in a point that this needs", disk->target, last->name);
 	return NULL;
 }
 

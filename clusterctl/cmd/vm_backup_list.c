@@ -52,6 +52,17 @@ static void set_clean_text(json_t *row, const char *key, const char *text)
 	json_object_set_new(row, key, json_string(clean));
 }
 
+/* People take "full" for a point that needs no other, however it was read. */
+static const char *shown_kind(const struct backup_point *point)
+{
+	enum backup_kind kind = BACKUP_FULL;
+
+	for (size_t i = 0; i < point->n_disks; i++)
+		if (*point->disks[i].parent && kind != BACKUP_COMPARED)
+			kind = point->disks[i].kind ?: BACKUP_COMPARED;
+	return point->flaw ? "" : backup_kind_name(kind);
+}
+
 static json_t *point_json(const struct stored_vm *vm, const struct backup_point *point)
 {
 	_cleanup_(freep) char *damage = known_damage(vm, point);
@@ -63,9 +74,10 @@ static json_t *point_json(const struct stored_vm *vm, const struct backup_point 
 						       point->disks[i].format, "bytes",
 						       (json_int_t)point->disks[i].size));
 	row = json_pack("{s:I,s:s,s:I,s:b,s:o,s:o}", "at_ms", (json_int_t)point->at_ms, "kind",
-			point->flaw ? "" : backup_kind_name(point->kind), "stored_bytes",
+			shown_kind(point), "stored_bytes",
 			(json_int_t)backup_point_bytes(point), "frozen", point->frozen, "verified",
 			verification_json(&point->verified), "disks", disks);
+	json_object_set_new(row, "for_replica", json_boolean(point->for_replica));
 	set_clean_text(row, "vm", vm->name);
 	set_clean_text(row, "uuid", vm->uuid);
 	set_clean_text(row, "store", vm->store);
@@ -96,7 +108,8 @@ static void row_of_point(struct table *table, const json_t *row, void *context)
 	table_cell(table, field_text(row, "vm"));
 	table_cell(table, field_text(row, "point"));
 	table_cell(table, is_read && at_ms <= now_ms ? text_format_ms(age, now_ms - at_ms) : "");
-	table_cell(table, field_text(row, "kind"));
+	table_cellf(table, "%s%s", field_text(row, "kind"),
+		    field_true(row, "for_replica") ? ",replica" : "");
 	table_cell(table, is_read ? text_format_bytes(size,
 						      (uint64_t)field_number(row, "stored_bytes"))
 				  : "");

@@ -60,18 +60,19 @@ static json_t *removal_steps(const struct point_removal *removal)
 	for (const struct stored_vm *vm = vms->items; vm < vms->items + vms->n; vm++) {
 		n += vm->catalogue.n;
 		if (!removal->point)
-			json_array_append_new(steps, json_sprintf("All points in %s are deleted: "
-								  "%zu.", vm->path,
+			json_array_append_new(steps, json_sprintf("All points in %s will be "
+								  "deleted: %zu.", vm->path,
 								  vm->catalogue.n));
 		for (size_t i = 0; vm == removal->vm && i < vm->catalogue.n; i++)
 			if (is_built_on(vm->catalogue.points[i], removal->point->name))
 				json_array_append_new(steps,
-						      json_sprintf("%s gets the data that it "
-								   "needs, and stays whole.",
+						      json_sprintf("%s will first get the data "
+								   "that it needs.",
 								   vm->catalogue.points[i]->name));
 	}
 	if (removal->point)
-		json_array_append_new(steps, json_sprintf("%s is deleted.", removal->point->path));
+		json_array_append_new(steps,
+				      json_sprintf("%s will be deleted.", removal->point->path));
 	if (!removal->point || n == 1)
 		json_array_append_new(steps, json_sprintf("No backup of %s is left there.",
 							  vms->items[0].name));

@@ -1,11 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm backup restore: chooses the way of restoring. */
+#include <string.h>
+
 #include "backup/file.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/site/site.h"
 #include "clusterctl/vm/identity.h"
+
+static bool names_other_format(const char *path)
+{
+	static const char *const endings[] = { ".vmdk", ".vhd", ".vhdx", ".vdi", ".ova" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(endings); i++)
+		if (strcasecmp(strrchr(path, '.') ?: "", endings[i]) == 0)
+			return true;
+	return false;
+}
 
 /* Why the options do not go together; NULL: they do. */
 static const char *options_conflict(const struct cli_call *call)
@@ -19,6 +31,8 @@ static const char *options_conflict(const struct cli_call *call)
 		return "--as, --in-place and --to are three ways of restoring: choose one";
 	if (to && !cli_has(call, "disk"))
 		return "--to writes one disk: say with --disk TARGET which";
+	if (to && names_other_format(cli_value(call, "to")))
+		return "--to writes FILE.raw or FILE.qcow2: qemu-img convert makes other formats";
 	if (to && cli_has(call, "volume"))
 		return "--volume is not for this: --to says where the file goes";
 	if (cli_has(call, "disk") && !in_place && !to)

@@ -133,8 +133,8 @@ static void warn_missing(const char *name, const char *path, const json_t *missi
 	_cleanup_(freep) char *nodes = show_texts(missing);
 
 	if (json_array_size(missing) && is_store)
-		ctl_say("Warning: %s is not there, or not writable, on %s: other nodes make the "
-			"backups until it is.", path, nodes);
+		ctl_say("Warning: %s is not there, or not writable, on %s: no backup is made there "
+			"until it is.", path, nodes);
 	else if (json_array_size(missing))
 		ctl_say("Warning: %s is not there, or not writable, on %s: VMs with a disk on %s "
 			"cannot run there until it is.",
@@ -149,6 +149,29 @@ static void mark_store(const char *path)
 	if (r < 0)
 		ctl_say("Warning: %s cannot be made: %s. Backups need it unless %s is a mount "
 			"point.", mark, strerror(-r), path);
+}
+
+/* The daemon compares only the names of paths. */
+static void warn_of_link(struct ctl *ctl, const char *path)
+{
+	_cleanup_(freep) char *real = realpath(path, NULL);
+	_cleanup_(json_decrefp) json_t *volumes = NULL;
+	struct ctl_error error = { 0 };
+	const json_t *volume;
+	size_t i;
+
+	if (real && strcmp(real, path) != 0 &&
+	    !ctl_ask_list(ctl, ctl_request("volumes"), &volumes, &error))
+		ctl_error_free(&error);
+	json_array_foreach(volumes, i, volume) {
+		const char *target = field_text(volume, "target");
+		size_t n = strlen(target);
+
+		if (!field_true(volume, "for_backups") && strncmp(real, target, n) == 0 &&
+		    (!real[n] || real[n] == '/'))
+			ctl_say("Warning: %s leads into volume %s, and backups there would be lost "
+				"with its VMs.", path, field_text(volume, "name"));
+	}
 }
 
 /* Adds a directory that the cluster does not mount; returns the exit status. */
@@ -173,8 +196,10 @@ static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *pat
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan"))
 		return volume_finish_plan(ctl, verdict, change.name);
-	if (volume_is_for_backups(call))
+	if (volume_is_for_backups(call)) {
 		mark_store(path);
+		warn_of_link(ctl, path);
+	}
 	missing = ctl->wait ? wait_for_nodes(ctl, field_number(verdict, "record")) : NULL;
 	if (missing)
 		json_object_set(verdict, "missing_on", missing);

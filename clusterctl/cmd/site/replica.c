@@ -44,8 +44,9 @@ int cmd_replica_resume(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_replica_protect(struct ctl *ctl, const struct cli_call *call)
 {
-	return ask_of_call(ctl, call, "protect", "%s belongs to this site, and its points are sent "
-						 "unless it runs at the other one, too");
+	return ask_of_call(ctl, call, "protect",
+			   "%s belongs to this site. If it runs at the other one, too, stop it "
+			   "there and do not protect it there; points are sent after that");
 }
 
 /* ---- replica sync ---- */

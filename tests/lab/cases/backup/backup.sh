@@ -31,6 +31,9 @@ add_stepping $name
 refused 1 "for backups" ctl vm backup now $name
 refused 1 "for backups" ctl vm set $name backup=02:00
 add_vault
+done_ lab exec n1 ln -s /clusterstorage/.vault /var/link
+has "the warning" "leads into volume shared" "$(ctl volume add link dir:/var/link --declared-shared --for backups --no-wait 2>&1)"
+done_ ctl volume remove link
 refused 1 "sun 03:00" ctl vm set $name backup=25:00
 refused 1 "holds no disks" ctl vm add squatter --disk vault:1M --memory 32M --cpus 1 --stopped
 done_ ctl vm set $name backup='sun 02:00' backup_keep=3

@@ -348,6 +348,7 @@ static void test_choice(void)
 		{ .line = "vm backup restore web1 --as a --in-place", .exit = 2, .err = "one" },
 		{ .line = "vm backup restore web1 --disk vda", .exit = 2, .err = "goes with" },
 		{ .line = "vm backup restore web1 --to x", .exit = 2, .err = "--disk TARGET" },
+		{ .line = "vm backup restore web1" TO_FILE ".VMDK", .exit = 2, .err = "qemu-img" },
 	};
 
 	set_up();
