@@ -160,7 +160,7 @@ static bool take_store(struct search *search, const char *store, const char *pat
 	bool has_it;
 
 	if (r == -ENOENT)
-		buf_append_str(&why, ": mount the store, or name another one with --from DIRECTORY");
+		buf_append_str(&why, ": mount the store, or name another with --from DIRECTORY");
 	if (r < 0) {
 		note_trouble(search, store_error(r, &why));
 		return true;
