@@ -243,7 +243,7 @@ static bool has_later_namesake(const struct stored_vms *stored, const struct sto
 /* Why a VM that only the store has stays there; NULL: it comes back. */
 static const char *why_left_out(const struct campaign *campaign, const struct stored_vm *vm)
 {
-	_cleanup_(store_watch_endp) struct store_watch *watch =
+	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) =
 		store_watch_begin(campaign->ctl, vm->path);
 	const uint64_t ms = newest_ms(&campaign->stored, vm->uuid);
 	const enum sender sender = sender_of(campaign, vm);

@@ -61,7 +61,8 @@ bool site_lock_is_held(const char *vm_path, enum site_lock lock)
 bool site_lock_await(struct ctl *ctl, const char *vm_path, enum site_lock lock, int *ret_fd,
 		     struct ctl_error *ret_error)
 {
-	_cleanup_(store_watch_endp) struct store_watch *watch = store_watch_begin(ctl, vm_path);
+	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) =
+		store_watch_begin(ctl, vm_path);
 
 	for (bool is_said = false; !site_lock_try(vm_path, lock, ret_fd, ret_error);
 	     is_said = true) {

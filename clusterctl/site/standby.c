@@ -259,9 +259,10 @@ static int take_step(const char *volume, const struct backup_point *base,
 bool standby_update(struct ctl *ctl, const char *volume, const struct backup_point *point,
 		    uint64_t reserve, struct ctl_error *ret_error)
 {
-	_cleanup_(store_watch_endp) struct store_watch *of_store =
+	_cleanup_(store_watch_endp) struct store_watch *of_store __attribute__((unused)) =
 		store_watch_begin(ctl, point->path);
-	_cleanup_(store_watch_endp) struct store_watch *of_volume = store_watch_begin(ctl, volume);
+	_cleanup_(store_watch_endp) struct store_watch *of_volume __attribute__((unused)) =
+		store_watch_begin(ctl, volume);
 	_cleanup_(freep) char *directory = standby_directory(volume, point->uuid);
 	_cleanup_(json_decrefp) json_t *marker = note_read(directory, MARKER);
 	const json_t *begun = json_object_get(marker, "toward");
