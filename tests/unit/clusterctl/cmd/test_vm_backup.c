@@ -182,16 +182,16 @@ static void make_point(const char *home, const char *uuid, const char *name, con
 	const char *const contents[] = { XML(VDB CD), "variables", "state of then" };
 	struct backup_file files[] = { { T(BACKUP_DEFINITION) }, { T(BACKUP_NVRAM) },
 				       { T(BACKUP_TPM) }, { T("vda.qcow2") }, { T("vdb.qcow2") } };
+	const enum backup_kind kind = *parent ? BACKUP_TRACKED : BACKUP_FULL;
 	struct backup_disk disks[] = {
-		{ T("vda"), 1 << 20, T("raw"), T(parent), .source = T(""), .top = T("") },
-		{ T("vdb"), 1 << 20, T("qcow2"), T(parent), .source = T(""), .top = T("") },
+		{ T("vda"), 1 << 20, T("raw"), T(parent), kind, .source = T(""), .top = T("") },
+		{ T("vdb"), 1 << 20, T("qcow2"), T(parent), kind, .source = T(""), .top = T("") },
 	};
 	struct backup_setting settings[] = { { T("owners"), T("n7") }, { T("downtime"), T("2s") },
 					     { T("apart"), T("db") }, { T("backup"), T("02:00") } };
 	struct backup_point point = { .path = path, .vm = T("web1"), .uuid = T(uuid),
 				      .at_ms = 1700000000000 + (uint64_t)number,
-				      .sequence = (uint64_t)number, .frozen = true,
-				      .kind = *parent ? BACKUP_TRACKED : BACKUP_FULL,
+				      .sequence = (uint64_t)number, .frozen = true, .kind = kind,
 				      .settings = settings, .n_settings = ARRAY_SIZE(settings),
 				      .disks = disks, .n_disks = ARRAY_SIZE(disks),
 				      .files = files, .n_files = ARRAY_SIZE(files) };
@@ -633,7 +633,7 @@ static void test_remove(void)
 		{ .line = "vm backup remove web1 --all --yes --from " HOME "/" FIRST, .exit = 2,
 		  .err = "--from is one point" },
 		{ .line = "vm backup remove web1 " FIRST " --plan --json" FROM, .out = FIRST,
-		  .err = SECOND " gets the data that it needs" },
+		  .err = SECOND " will first get the data that it needs" },
 	};
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int lock = -1;

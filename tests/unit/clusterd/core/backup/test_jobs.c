@@ -638,11 +638,12 @@ static void test_clock_set_back(void)
 	for (unsigned node = 1; node <= 3; node++)
 		world_set_clock(world, node, UINT64_C(1000000) * MINUTE_MS);
 	world_set(world, VM, "backup", "every 10m");
-	back_up_wholly(world);
+	pass_minutes(world, 11);
+	CU_ASSERT(world_vm(world, VM)->backup->good_ms > world_wall_ms(world));
 	for (unsigned node = 1; node <= 3; node++)
 		world_set_clock(world, node, 0);
 	backups_answer(ORDER(COPY), CODE(FAILED));
-	pass_minutes(world, 25);
+	pass_minutes(world, 35);
 	CU_ASSERT(backup_overdue_ms(world_vm(world, VM), world_wall_ms(world)));
 	world_free(world);
 }
@@ -651,6 +652,7 @@ static void test_clock_set_back(void)
 
 static const char *const others[] = { "a", "b", "c" };
 
+/* A template takes no snapshot, so the model needs no images of it. */
 static void add_other(struct world *world, const char *name)
 {
 	_cleanup_(freep) char *xml = mem_printf(
@@ -660,7 +662,7 @@ static void add_other(struct world *world, const char *name)
 
 	request(world, "vm-add", json_pack("{s:s,s:s}", "xml", xml, "wanted", "stopped"));
 	world_settle(world, 3000);
-	CU_ASSERT_PTR_NOT_NULL_FATAL(world_vm(world, name));
+	CU_ASSERT_STRING_EQUAL_FATAL(world_set(world, name, "template", "yes"), "");
 }
 
 static void back_up_others(struct world *world, size_t n)
