@@ -6,15 +6,17 @@
 # limit: 1800
 . "$lab_home/lib/volumes.sh"
 . "$lab_home/lib/backups.sh"
+. "$lab_home/lib/nas.sh"
 name=backed-up-lvm
 its_disk() { vm_of "$1" '" ".join(d["essence"]["disks"][0][k] for k in ("kind", "source"))'; }
 
 prepare_nodes n1 n2
 add_volume data1 --driver lvm
-add_vault
+start_nas
+done_ ctl volume add store $nas:/store --for backups --timeout 600s
 add_on_volume $name data1 n1
 one_boot=$(boot $name)
-ask_guest $name '^written' 'echo mark | dd of=/dev/vda bs=4096 seek=256 conv=sync,fsync && echo writ""ten'
+put_mark $name mark
 
 done_ ctl vm backup now $name --timeout 600s
 equal "its disk" "block /clusterstorage/data1/$name/vda.raw" "$(its_disk $name)"
@@ -30,4 +32,4 @@ equal "what it has" mark "$(block_of again data1 n2 256)"
 equal "changes by other tools" 0 "$(count_events snapshot.lost,vm.change-adopted,vm.changed-outside)"
 done_ ctl vm remove again --with-disks
 remove_volume data1 $name
-done_ ctl volume remove vault
+remove_store
