@@ -108,6 +108,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/shutdown_request.c \
 	%D%/vm/snapshot/active_image.c \
 	%D%/vm/snapshot/active_image.h \
+	%D%/vm/snapshot/apparmor.c \
+	%D%/vm/snapshot/apparmor.h \
 	%D%/vm/snapshot/bitmaps.c \
 	%D%/vm/snapshot/bitmaps.h \
 	%D%/vm/snapshot/copy.c \
@@ -235,6 +237,7 @@ unit_tests += \
 	tests/unit/agents/selffence/test_volume_channel \
 	tests/unit/agents/selffence/test_kill_guests \
 	tests/unit/agents/vm/test_capabilities \
+	tests/unit/agents/vm/test_apparmor \
 	tests/unit/agents/vm/test_backing_chain \
 	tests/unit/agents/common/test_channel \
 	tests/unit/agents/vm/test_disk_identity \

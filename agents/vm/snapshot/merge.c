@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "agents/vm/snapshot/active_image.h"
+#include "agents/vm/snapshot/apparmor.h"
 #include "agents/vm/snapshot/layer_file.h"
 #include "agents/vm/snapshot/work.h"
 #include "base/text.h"
@@ -162,13 +163,30 @@ static bool merge_has_room(struct merge *merge)
 	return false;
 }
 
+/* QEMU writes to the image below, and to the header of the one above the top. */
+static bool merge_may_write(struct merge *merge, const char *above)
+{
+	const char *uuid = merge->work->request->guest->uuid;
+	int r = apparmor_drop_denial("", uuid, merge->layer->below);
+
+	if (r == 0 && *above)
+		r = apparmor_drop_denial("", uuid, above);
+	if (r < 0)
+		outcome_set(&merge->end, OUTCOME_REFUSED,
+			    "its rules in /etc/apparmor.d/libvirt cannot be changed: %s",
+			    strerror(-r));
+	return r == 0;
+}
+
 /* Without a base libvirt would merge all layers into the oldest image. */
-static void begin_job(struct merge *merge, bool is_newest)
+static void begin_job(struct merge *merge, const char *above)
 {
 	const Wire__SnapshotLayer *layer = merge->layer;
+	bool is_newest = !*above;
 
 	if (!merge_has_room(merge) ||
-	    (is_newest && !snapshot_work_may_mirror(merge->work, &merge->end)))
+	    (is_newest && !snapshot_work_may_mirror(merge->work, &merge->end)) ||
+	    !merge_may_write(merge, above))
 		return;
 	merge->kept->was_stopped = snapshot_work_is_stopped_by_disk(merge->work);
 	if (virDomainBlockCommit(merge->work->domain, layer->target, layer->below,
@@ -290,7 +308,7 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 		return false;
 	}
 	if (!is_ours) {
-		begin_job(merge, !*above_top);
+		begin_job(merge, above_top);
 		return true;
 	}
 	if (drive_job(merge, mirror))

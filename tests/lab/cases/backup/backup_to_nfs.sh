@@ -28,7 +28,7 @@ signal_nas STOP
 put_mark $name unsaved
 done_ ctl node drain n2 --timeout 600s
 done_ ctl node resume n2
-until_true "its snapshot is merged" is_tidy $name
+until_true "its snapshot is merged, though AppArmor has new rules for it" is_tidy $name
 has "the warning" "backup has failed" "$(ctl vm show $name)"
 put_mark $name unsaved
 signal_nas CONT
