@@ -58,13 +58,13 @@ volume_reports() {
 
 # Adds a volume on the first LUN, which the nodes reach by both paths. It is for the lab's nodes only: each
 # further node needs a journal, which is slow to make here. The previous case's data may be overwritten.
-# $first_portals replaces the array's.
+# $first_portals replaces the array's, and $volume_lun the LUN.
 add_volume() { # NAME [OPTION OF volume add...]
 	local node wwid format=--format
-	wwid=$(wwid_of 1)
+	wwid=$(wwid_of "${volume_lun:-1}")
 	if [[ -e $lab_dir/formatted ]]; then format=--format-anyway; fi
 	touch "$lab_dir/formatted"
-	done_ ctl volume add "$1" --device "$wwid" --iscsi "$array_iqn@${first_portals:-$array_portals}" --lun 1 \
+	done_ ctl volume add "$1" --device "$wwid" --iscsi "$array_iqn@${first_portals:-$array_portals}" --lun "${volume_lun:-1}" \
 		--nodes "$(nodes | paste -sd ,)" $format --timeout 1500s "${@:2}"
 	for node in $(nodes); do
 		until_true "$node reaches it" access_is "$1" "$node" direct
