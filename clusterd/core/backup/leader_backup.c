@@ -22,6 +22,7 @@
 enum {
 	REPEAT_MS = 1000,
 	NODE_PATIENCE_MS = 120000,	/* for any node to reach store and disks, as after a boot */
+	SLOW_PATIENCE_MS = 60000,	/* for the node of a job to reach them again */
 	VM_PATIENCE_MS = 600000,	/* for the VM to get its snapshot */
 	MERGE_AGAIN_MS = 3600000,	/* after a merge was refused, or has stalled */
 	HELD_MIN_MS = 5000, HELD_MAX_MS = 600000,	/* between tries beside another backup */
@@ -35,6 +36,7 @@ struct watched_backup {
 	struct backup_proposal job, merge;	/* the last ones; both may be on their way */
 	uint64_t held_job, held_ms;		/* the VM has held this job up since then */
 	uint64_t unreached_ms;			/* since when no node fits its job; 0: one does */
+	uint64_t slow_ms;			/* since when its node lacks a volume; or 0 */
 };
 
 /* The places of one lane that jobs take up, with those that the leader is about to begin. */
@@ -278,6 +280,20 @@ static bool give_up_on_vm(const struct backup_places *places, const Wire__Vm *vm
 	return true;
 }
 
+/* Busy storage counts as gone for some seconds, and another node would copy from the beginning. */
+static bool node_may_be_slow(const struct backup_places *places, struct watched_backup *watched,
+			     uint32_t node)
+{
+	struct core *core = places->core;
+	const Wire__Node *record = state_node(core->state, node);
+
+	if (!record || record->state != WIRE__NODE__STATE__UP || !leader_acts(core, node))
+		return false;
+	if (!watched->slow_ms)
+		watched->slow_ms = core->now_ms;
+	return !leader_lasted(core, watched->slow_ms, SLOW_PATIENCE_MS, places->update);
+}
+
 static void tend_working_job(struct backup_places *places, const Wire__Vm *vm)
 {
 	struct watched_backup *watched = idmap_get(&places->core->leader->backups, vm->id);
@@ -286,10 +302,10 @@ static void tend_working_job(struct backup_places *places, const Wire__Vm *vm)
 
 	if (node_can_work(places->core, vm, backup_job_store(places->core->state, job),
 			  job->node)) {
-		watched->unreached_ms = 0;
+		watched->unreached_ms = watched->slow_ms = 0;
 		return;
 	}
-	node = find_node(places, vm);
+	node = node_may_be_slow(places, watched, job->node) ? 0 : find_node(places, vm);
 	if (!node)
 		return;
 	places->nodes |= vm_phase_bit(node);

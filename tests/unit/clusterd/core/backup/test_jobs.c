@@ -704,6 +704,29 @@ static void test_no_free_node(void)
 	world_free(world);
 }
 
+static void test_slow_volume(void)
+{
+	struct world *world = world_with_device();
+	const struct state *state = core_state(world_core(world, 1));
+	uint32_t node;
+
+	want(world, WIRE__VM__WANTED__STOPPED);
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	back_up(world);
+	world_settle(world, 1000);
+	node = job_of(world)->node;
+	world_lose_volume(world, node, true);
+	for (int i = 0; i < 1000 && volume_is_reached(state, volume_fixture_volume(world, 1), node);
+	     i++)
+		world_tick(world);
+	for (uint64_t end_ms = world_now(world) + 20000; world_now(world) < end_ms;)
+		world_tick(world);
+	CU_ASSERT(job_of(world)->node == node && backups_order(node));
+	pass_minutes(world, 1);
+	CU_ASSERT(job_of(world)->node != node && !backups_order(node));
+	world_free(world);
+}
+
 /* The VM that was added later has the older point: none. */
 static void test_turns(void)
 {
@@ -794,5 +817,5 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "variables", test_variables }, { "disk format", test_disk_format },
 	  { "same export", test_same_export }, { "lanes", test_lanes },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
-	  { "clock set back", test_clock_set_back },
+	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
