@@ -267,7 +267,7 @@ unit_tests += \
 	tests/unit/agents/volume/test_agent \
 	tests/unit/agents/selffence/test_watchdog_pipe
 tests_unit_agents_vm_test_node_facts_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=pool_submit,--wrap=clock_ms,--wrap=connection_get
+	-Wl,--wrap=pool_submit,--wrap=connection_get
 
 # What misbehaves, in namespaces of its own.
 checkers += tests/agents/check-limits tests/agents/check-watchdog

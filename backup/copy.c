@@ -3,7 +3,6 @@
 
 #include <libnbd.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/sums.h"
 #include "base/mem.h"
@@ -170,7 +169,7 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 	}
 	backup_progress_step(copy->progress, len);
 	if (is_gentle(copy))
-		usleep((useconds_t)backup_copy_rest_us(copy, clock_us() - begun_us));
+		clock_sleep_us(backup_copy_rest_us(copy, clock_us() - begun_us));
 	return r;
 }
 

@@ -53,8 +53,10 @@ struct timespec clock_deadline(uint64_t wait_ms)
 
 REPLACEABLE void clock_sleep(uint64_t ms)
 {
-	struct timespec time = { .tv_sec = (time_t)(ms / 1000),
-				 .tv_nsec = (long)(ms % 1000) * 1000000 };
+	clock_sleep_us(ms * 1000);
+}
 
-	nanosleep(&time, NULL);
+REPLACEABLE void clock_sleep_us(uint64_t us)
+{
+	nanosleep(&(struct timespec){ (time_t)(us / 1000000), (long)(us % 1000000 * 1000) }, NULL);
 }

@@ -28,5 +28,6 @@ struct timespec clock_deadline(uint64_t wait_ms);
 
 /* Sleeps; a signal that is handled ends it early. */
 void clock_sleep(uint64_t ms);
+void clock_sleep_us(uint64_t us);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "agents/vm/vm.h"
 #include "base/mem.h"
+#include "process/clock.h"
 #include "tests/unit/unit.h"
 
 static struct agent agent;
@@ -12,7 +13,6 @@ static size_t submitted;
 static uint64_t now_ms = 1000, call_ms;
 
 int __wrap_pool_submit(struct pool *pool, enum pool_lane lane, struct job *job);
-uint64_t __wrap_clock_ms(void);
 int __wrap_connection_get(struct libvirt_connection *link, virConnectPtr *ret);
 
 int __wrap_pool_submit(struct pool *pool, enum pool_lane lane, struct job *job)
@@ -24,7 +24,7 @@ int __wrap_pool_submit(struct pool *pool, enum pool_lane lane, struct job *job)
 	return 0;
 }
 
-uint64_t __wrap_clock_ms(void)
+uint64_t clock_ms(void)
 {
 	return now_ms;
 }
