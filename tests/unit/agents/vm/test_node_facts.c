@@ -55,6 +55,7 @@ static void test_slow_libvirt(void)
 {
 	agent = (struct agent){ .uri = "test:///default", .connected = true };
 	pthread_mutex_init(&agent.lock, NULL);
+	CU_ASSERT_EQUAL_FATAL(virInitialize(), 0); /* its last error is asked for */
 	agent.pool = pool_new(agent.uri);
 	agent.facts = vm_facts_new();
 	agent.local = vm_local_new();
