@@ -25,6 +25,7 @@ struct pass {
 	uint8_t *source_data, *backing_data; /* sets of clusters */
 	uint8_t *now, *before;		     /* the content of a run */
 	uint64_t due_us, unflushed;
+	uint64_t awake_us; /* it has worked since then */
 };
 
 static uint64_t clusters_in(uint64_t bytes)
@@ -91,14 +92,23 @@ static bool is_gentle(const struct backup_copy *copy)
 	return copy->duty_percent > 0 && copy->duty_percent < 100;
 }
 
-uint64_t backup_copy_rest_us(const struct backup_copy *copy, uint64_t worked_us)
+uint64_t backup_copy_rest_us(unsigned int duty_percent, uint64_t worked_us)
 {
 	uint64_t rest_us;
 
-	if (!is_gentle(copy))
+	if (duty_percent == 0 || duty_percent >= 100)
 		return 0;
-	rest_us = worked_us * (100 - copy->duty_percent) / copy->duty_percent;
+	rest_us = worked_us * (100 - duty_percent) / duty_percent;
 	return rest_us < NAP_MS * 1000 ? rest_us : NAP_MS * 1000;
+}
+
+void backup_copy_rest(unsigned int duty_percent, uint64_t *awake_us)
+{
+	uint64_t rest_us = backup_copy_rest_us(duty_percent, clock_us() - *awake_us);
+
+	if (rest_us)
+		clock_sleep_us(rest_us);
+	*awake_us = clock_us();
 }
 
 static int put_run(struct pass *pass, enum deed deed, uint64_t first, uint64_t n,
@@ -139,6 +149,7 @@ static void keep_rate(struct pass *pass, size_t len)
 
 		clock_sleep(left_ms < NAP_MS ? left_ms : NAP_MS);
 		backup_progress_step(pass->copy->progress, 0);
+		pass->awake_us = clock_us();
 	}
 	pass->due_us += len * UINT64_C(1000000) / pass->copy->rate;
 }
@@ -148,11 +159,9 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 	const struct backup_copy *copy = pass->copy;
 	size_t len = bytes_of(copy, first, n);
 	enum deed deeds[RUN_MAX];
-	uint64_t begun_us;
 	int r = 0;
 
 	keep_rate(pass, len);
-	begun_us = clock_us();
 	if (nbd_pread(copy->source->nbd, pass->now, len, first * BACKUP_CLUSTER, 0) < 0)
 		return backup_image_fail(copy->source, why);
 	/* The target shows its backing file wherever it has not been written yet. */
@@ -168,8 +177,7 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 			    why);
 	}
 	backup_progress_step(copy->progress, len);
-	if (is_gentle(copy))
-		clock_sleep_us(backup_copy_rest_us(copy, clock_us() - begun_us));
+	backup_copy_rest(copy->duty_percent, &pass->awake_us);
 	return r;
 }
 
@@ -197,9 +205,12 @@ static int copy_all(struct pass *pass, struct buf *why)
 	return r;
 }
 
-static void show_life(void *context, uint64_t bytes)
+static void on_summed(void *context, uint64_t bytes)
 {
-	backup_progress_step(((const struct pass *)context)->copy->progress, 0);
+	struct pass *pass = context;
+
+	backup_progress_step(pass->copy->progress, 0);
+	backup_copy_rest(pass->copy->duty_percent, &pass->awake_us);
 }
 
 int backup_copy_run(const struct backup_copy *copy, struct backup_sum *ret_sum, struct buf *why)
@@ -209,8 +220,9 @@ int backup_copy_run(const struct backup_copy *copy, struct backup_sum *ret_sum, 
 	_cleanup_(freep) uint8_t *backing_data = backup_clusters_new(copy->source->size);
 	_cleanup_(freep) uint8_t *now = mem_array(RUN_MAX, BACKUP_CLUSTER);
 	_cleanup_(freep) uint8_t *before = mem_array(RUN_MAX, BACKUP_CLUSTER);
+	uint64_t awake_us = clock_us();
 	int r = backup_image_create(copy->path, copy->backing, copy->source->size, &target, why);
-	struct pass pass = { copy, target, source_data, backing_data, now, before, 0, 0 };
+	struct pass pass = { copy, target, source_data, backing_data, now, before, 0, 0, awake_us };
 
 	if (r == 0)
 		r = copy_all(&pass, why);
@@ -218,6 +230,6 @@ int backup_copy_run(const struct backup_copy *copy, struct backup_sum *ret_sum, 
 		r = backup_image_finish(target, why);
 	if (r < 0)
 		return r;
-	r = backup_sum_file(copy->path, &(struct backup_progress){ show_life, &pass }, ret_sum);
+	r = backup_sum_file(copy->path, &(struct backup_progress){ on_summed, &pass }, ret_sum);
 	return r < 0 ? backup_fail_at(why, r, copy->path) : 0;
 }

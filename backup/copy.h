@@ -22,7 +22,9 @@ struct backup_copy {
  * The rest after a step that took so long. Busy storage makes steps slow, and so gets longer rests;
  * but a store that has hung is not waited for a second time.
  */
-uint64_t backup_copy_rest_us(const struct backup_copy *copy, uint64_t worked_us);
+uint64_t backup_copy_rest_us(unsigned int duty_percent, uint64_t worked_us);
+/* Takes that rest for the work since *awake_us, a time of clock_us(), which it renews. */
+void backup_copy_rest(unsigned int duty_percent, uint64_t *awake_us);
 /* The bytes that a copy will read from the source. */
 int backup_copy_measure(const struct backup_copy *copy, uint64_t *ret_bytes, struct buf *why);
 /* The new image is durable afterwards. It is left behind on failure. */

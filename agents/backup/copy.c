@@ -307,10 +307,13 @@ static int copy_disks(struct drafting *drafting)
 {
 	const Wire__VmSnapshot *snapshot = drafting->work->order->snapshot;
 	struct disk_plan *plans = mem_new_array(struct disk_plan, snapshot->n_layers);
+	uint64_t awake_us = clock_us();
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
+	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++) {
 		r = plan_disk(drafting, snapshot->layers[i], &plans[i]);
+		backup_copy_rest(drafting->work->order->duty_percent, &awake_us);
+	}
 	drafting->work->board->total = drafting->draft->read_bytes;
 	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
 		r = copy_disk(drafting, &drafting->draft->disks[i], &plans[i]);
