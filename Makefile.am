@@ -31,10 +31,10 @@ PURE_LIBS = validate/libvalidate.a migrate/libmigrate.a csv/libcsv.a fence/libfe
 	join/libjoin.a placement/libplacement.a
 COMMON_LIBS = conf/libconf.a domain/libdomain.a messages/libmessages.a wire/libwire.a \
 	wire/libschema.a base/libbase.a
-DAEMON_LIBS = clusterd/libclusterd.a process/libprocess.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS)
+DAEMON_LIBS = clusterd/libclusterd.a api/libapi.a process/libprocess.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS)
 AGENT_LIBS = agents/libagents.a migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a \
 	storage/libstorage.a validate/probe/libprobe.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS)
-CTL_LIBS = clusterctl/libclusterctl.a placement/libplacement.a join/driver/libjoindriver.a \
+CTL_LIBS = clusterctl/libclusterctl.a api/libapi.a placement/libplacement.a join/driver/libjoindriver.a \
 	join/libjoin.a validate/libvalidate.a peer/libpeer.a backup/libbackup.a process/libprocess.a \
 	$(COMMON_LIBS)
 
@@ -70,6 +70,7 @@ include domain/local.mk
 include placement/local.mk
 include migrate/local.mk
 include process/local.mk
+include api/local.mk
 include backup/local.mk
 include peer/local.mk
 include migrate/libvirt/local.mk

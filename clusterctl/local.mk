@@ -61,11 +61,6 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/client/arguments.h \
 	%D%/client/confirm.c \
 	%D%/client/confirm.h \
-	%D%/client/connection.c \
-	%D%/client/connection.h \
-	%D%/client/json_field.h \
-	%D%/client/json_message.c \
-	%D%/client/json_message.h \
 	%D%/client/normalize.c \
 	%D%/client/normalize.h \
 	%D%/client/secret_input.c \
@@ -218,8 +213,6 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/fence_hints.h \
 	%D%/report/fence_test.c \
 	%D%/report/fence_test.h \
-	%D%/report/health.c \
-	%D%/report/health.h \
 	%D%/report/show.c \
 	%D%/report/show.h \
 	%D%/report/show_guest.c \
@@ -381,7 +374,6 @@ unit_tests += \
 	tests/unit/clusterctl/test_run_each \
 	tests/unit/clusterctl/validate/test_fence_owner \
 	tests/unit/clusterctl/join/test_precheck \
-	tests/unit/clusterctl/report/test_health \
 	tests/unit/clusterctl/vm/test_image_info \
 	tests/unit/clusterctl/vm/test_import \
 	tests/unit/clusterctl/vm/test_warm \

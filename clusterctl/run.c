@@ -2,12 +2,12 @@
 #include "config.h"
 
 /* One run: from argv to the exit. */
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/complete.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/cli/typography.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/commands/commands.h"

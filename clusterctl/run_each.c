@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/run_each.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/selection.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"

@@ -6,11 +6,11 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/chain.h"
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/new_disk.h"
 

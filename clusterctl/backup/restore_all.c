@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "backup/cluster/folder.h"
 #include "backup/file.h"
 #include "backup/replica_file.h"
@@ -13,7 +14,6 @@
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/report/show.h"
 #include "conf/conf.h"
 #include "peer/identity.h"

@@ -4,10 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "domain/definition.h"
 #include "domain/device/disk_image.h"

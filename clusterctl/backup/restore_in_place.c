@@ -7,12 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_tpm.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"

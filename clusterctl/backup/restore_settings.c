@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
-#include "clusterctl/client/json_field.h"
 
 static bool is_of_backups(const char *key)
 {

@@ -7,13 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/identity.h"

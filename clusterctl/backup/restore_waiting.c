@@ -11,13 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
+#include "api/json_message.h"
 #include "backup/file.h"
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
-#include "clusterctl/client/json_field.h"
-#include "clusterctl/client/json_message.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 

@@ -5,12 +5,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/json_field.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/trial.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/definition.h"
 #include "conf/conf.h"
 #include "domain/definition.h"

@@ -3,10 +3,12 @@
  * The exit statuses of clusterctl, for scripts.
  *
  * They are part of the interface and stand in clusterctl(8); numbers never change their meaning.
- * `clusterctl status` is the one exception: it has those of monitoring systems, STATUS_ below.
+ * `clusterctl status` is the one exception: it has those of monitoring systems (api/severity.h).
  */
 #ifndef CLUSTERCTL_CLI_EXIT_STATUS_H
 #define CLUSTERCTL_CLI_EXIT_STATUS_H
+
+#include "api/severity.h"
 
 enum ctl_exit {
 	EXIT_OK = 0,
@@ -17,13 +19,6 @@ enum ctl_exit {
 	EXIT_NO_QUORUM = 5, /* no majority, or this node has not caught up with it yet */
 	EXIT_UNKNOWN = 6,   /* out of time: whether it happens is not known */
 	EXIT_DENIED = 7,
-};
-
-enum status_exit {
-	STATUS_WELL = 0,
-	STATUS_WARNING = 1,
-	STATUS_CRITICAL = 2,
-	STATUS_UNKNOWN = 3, /* the daemon does not answer, or the command line is wrong */
 };
 
 /*

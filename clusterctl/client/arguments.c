@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/arguments.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "clusterctl/cli/text_encoding.h"
-#include "clusterctl/client/json_field.h"
 
 #include <assert.h>
 #include <errno.h>

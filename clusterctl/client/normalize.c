@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/normalize.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/user_input.h"
-#include "clusterctl/client/json_field.h"
 
 #include <ctype.h>
 #include <string.h>

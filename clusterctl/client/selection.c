@@ -5,11 +5,11 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "base/user_input.h"
-#include "clusterctl/client/json_field.h"
 
 #define WILDCARDS "*?["
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/session.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/suggest_name.h"
 #include "clusterctl/client/wait_backup.h"

@@ -10,10 +10,10 @@
 #ifndef CLUSTERCTL_CLIENT_SESSION_H
 #define CLUSTERCTL_CLIENT_SESSION_H
 
+#include "api/connection.h"
 #include "base/cleanup.h"
 #include "clusterctl/cli/exit_status.h"
 #include "clusterctl/cli/parse.h"
-#include "clusterctl/client/connection.h"
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/suggest_name.h"
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "base/user_input.h"
-#include "clusterctl/client/json_field.h"
 #include "messages/released.h"
 
 #include <string.h>

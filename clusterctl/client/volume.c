@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 
 json_t *volume_named(struct ctl *ctl, const char *name, struct ctl_error *ret_error)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/wait_leases.h"
 
-#include "clusterctl/client/json_field.h"
+#include "api/json_field.h"
 #include "process/clock.h"
 
 enum { PATIENCE_MS = 5000, AGAIN_MS = 200 };

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/wait_operation.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/client/json_field.h"
 #include "process/clock.h"
 #include "wire/limits.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/wait_quorum.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 
 /* The absent voters, as text. The caller frees it. */
 static char *absent_voters(const json_t *nodes, json_int_t needed)

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/show.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Commands for the whole cluster: its feature level, and stopping it. */
+#include "api/json_field.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 

@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/recovery/find.h"

@@ -3,10 +3,10 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/join/local_addresses.h"

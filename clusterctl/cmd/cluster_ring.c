@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterd takes over a hand-written corosync.conf, in the form that Corosync runs with. */
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "conf/conf.h"

@@ -2,9 +2,9 @@
 /* The processors of nodes and VMs, and where that lets a VM go. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/show.h"
 

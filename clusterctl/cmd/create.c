@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* create: a bare machine becomes the first node of a cluster. */
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/join/first_node.h"
 #include "clusterctl/join/libvirt_units.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* events: what happened, and with --follow what happens. */
+#include "api/json_field.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"

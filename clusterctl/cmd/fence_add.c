@@ -2,10 +2,10 @@
 /* A device is added or changed, and tested in the same step: an untested one protects nothing. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/cmd/fence_prove.h"
 #include "clusterctl/commands/commands.h"

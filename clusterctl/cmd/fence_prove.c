@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/cmd/fence_prove.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/report/fence_test.h"
 

@@ -2,7 +2,7 @@
 /* Whether nodes may die, and where their VMs would go. */
 #include <stdio.h>
 
-#include "clusterctl/client/json_field.h"
+#include "api/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/query.h"

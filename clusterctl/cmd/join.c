@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* join: a bare machine becomes one more node, by a token that a node of the cluster gave out. */
+#include "api/json_field.h"
 #include "base/argv.h"
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/user_input.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/join/client.h"
 #include "clusterctl/join/libvirt_units.h"

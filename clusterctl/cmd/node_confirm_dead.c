@@ -5,9 +5,9 @@
  */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterctl operation list, show, wait and cancel. */
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"

@@ -2,10 +2,10 @@
 /* Shows what the planner would do with a snapshot. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/execute.h"

@@ -2,10 +2,10 @@
 /* clusterctl settings get and set. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/user_input.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/wait_leases.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"

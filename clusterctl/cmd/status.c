@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* status: all of it at a glance, with the exits of a monitoring plugin. */
+#include "api/health.h"
+#include "api/json_field.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
-#include "clusterctl/report/health.h"
 #include "clusterctl/report/show.h"
 
 enum { CAUSES_SHOWN = 20 };

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* token: lets one machine join, by a process that listens for it while the token is valid. */
+#include "api/json_field.h"
 #include "base/argv.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/commands/commands.h"
 #include "conf/conf.h"

@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/selection.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"

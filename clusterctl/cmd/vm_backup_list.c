@@ -2,10 +2,10 @@
 /* vm backup list. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"

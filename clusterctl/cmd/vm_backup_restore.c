@@ -2,9 +2,9 @@
 /* vm backup restore: chooses the way of restoring. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "clusterctl/backup/restore.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/site/site.h"
 #include "clusterctl/vm/identity.h"

@@ -2,12 +2,12 @@
 /* vm backup verify: of one point, or of the newest one of each VM that is due. */
 #include <stdio.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/verify.h"
 #include "clusterctl/backup/verify_due.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "process/clock.h"
 

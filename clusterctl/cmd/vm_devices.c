@@ -2,9 +2,9 @@
 /* vm disk list and vm nic list: the devices of VMs, with their settings as defined. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/selection.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/show.h"

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"

@@ -6,12 +6,12 @@
  * offered again. The request carries the digest of the original definition, so that only one of two
  * concurrent edits wins and the other gets an error.
  */
+#include "api/json_field.h"
 #include "base/argv.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/definition.h"

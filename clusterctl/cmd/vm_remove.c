@@ -11,9 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/argv.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/clone/seed.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterctl volume list, add and remove. */
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "backup/store.h"
 #include "base/buf.h"
@@ -7,7 +8,6 @@
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmd/volume_existing.h"
 #include "clusterctl/cmd/volume_mount.h"

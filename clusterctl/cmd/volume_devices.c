@@ -2,12 +2,12 @@
 /* Lists the LUNs that could become volumes, from each node's report of those that it sees. */
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/wwid.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/show.h"
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/wwid.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/wwid.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmd/volume_existing.h"

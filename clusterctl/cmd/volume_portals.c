@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/volume.h"
 #include "process/clock.h"
 

@@ -2,8 +2,8 @@
 /* Why a VM is where it is, and where it would go: the planner's own judgement, node by node. */
 #include <stdio.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/explain.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/join/first_node.h"
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "join/corosync_conf.h"
 #include "join/driver/certificate.h"
 

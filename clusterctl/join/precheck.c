@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/validate/facts.h"
 #include "clusterctl/validate/report.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/join/setup.h"
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/join/setup_private.h"
 #include "join/driver/certificate.h"

@@ -2,9 +2,9 @@
 /* The files of a node: one table serves both for checking and for writing them. */
 #include "clusterctl/join/setup_private.h"
 
+#include "api/json_field.h"
 #include "base/digest.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "join/corosync_conf.h"
 #include "join/corosync_conf_read.h"
 #include "join/driver/certificate.h"

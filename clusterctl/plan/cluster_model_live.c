@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "placement/rules.h"
 
 /*

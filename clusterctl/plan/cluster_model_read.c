@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/plan/cluster_model.h"
 #include "clusterctl/plan/json_strict.h"
 #include "placement/rules.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/plan/execute.h"
 
-#include "clusterctl/client/json_field.h"
+#include "api/json_field.h"
 #include "clusterctl/report/change.h"
 
 /* Migrations that have begun and were not waited for yet, the oldest first: their verdicts. */

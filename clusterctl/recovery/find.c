@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "backup/cluster/folder.h"
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/store_watch.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/recovery/passphrase.h"
 #include "clusterctl/report/show.h"

@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "backup/cluster/archive.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "conf/conf.h"
 #include "join/driver/files.h"
 

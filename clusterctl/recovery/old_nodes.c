@@ -8,9 +8,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "process/clock.h"
 
 enum { ANSWER_MS = 3000 };

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/join/first_node.h"
 #include "clusterctl/join/setup_private.h"
 #include "clusterctl/recovery/keys.h"

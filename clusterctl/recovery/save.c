@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/cluster/folder.h"
 #include "backup/file.h"
 #include "backup/store.h"
@@ -12,7 +13,6 @@
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/store_watch.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/recovery/keys.h"
 #include "clusterctl/recovery/vaults.h"
 #include "process/clock.h"

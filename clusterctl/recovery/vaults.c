@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/recovery/vaults.h"
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "conf/conf.h"
 #include "peer/records.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/report/change.h"
 
+#include "api/json_field.h"
+#include "api/json_message.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
-#include "clusterctl/client/json_message.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/report/fence_hints.h"
 #include "clusterctl/report/fence_test.h"

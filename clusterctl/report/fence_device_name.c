@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/report/fence_device_name.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 
 /* The names of all, or of those of a node; the caller frees them. */
 static char *fence_device_names(const json_t *fences, const char *node)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/report/fence_test.h"
 
+#include "api/json_field.h"
+#include "api/json_message.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
-#include "clusterctl/client/json_message.h"
 #include "clusterctl/report/fence_hints.h"
 
 /* "139 ms, asked from n2" */

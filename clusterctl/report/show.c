@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/report/show.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
-#include "clusterctl/client/json_message.h"
-#include "messages/released.h"
-#include "wire/limits.h"
 
 #include <stdarg.h>
-#include <time.h>
-
-enum { BRIEF_MAX = 200 }; /* bytes */
 
 bool show_is_old(const json_t *record)
 {
@@ -28,181 +22,12 @@ void show_as_of(struct table *table, const json_t *record)
 			   show_time(time, field_number(record, "as_of_ms")));
 }
 
-char *show_vm_retry(const json_t *vm)
-{
-	const json_t *retry = json_object_get(vm, "retry");
-	json_int_t try = field_number(retry, "try"), of = field_number(retry, "of");
-	json_int_t in_ms = field_number(retry, "in_ms");
-	char text[TEXT_QUANTITY_SIZE];
-
-	if (!json_is_object(retry))
-		return NULL;
-	if (in_ms <= 0)
-		return mem_printf("try %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT
-				  " is next",
-				  try, of);
-	/* Whole seconds, since it is an estimate. */
-	return mem_printf("tries again in %s (try %" JSON_INTEGER_FORMAT
-			  " of %" JSON_INTEGER_FORMAT ")",
-			  text_format_ms(text, (uint64_t)(in_ms + 999) / 1000 * 1000), try, of);
-}
-
-char *show_brief(const char *text)
-{
-	size_t len = released_length_without_quote(text);
-	_cleanup_(freep) char *said = mem_printf("%.*s", (int)len, text);
-	/* Our own sentences are not long and end with the advice, so they are not cut. */
-	bool is_long = len > BRIEF_MAX && !released_has_command(said);
-	size_t fits = is_long ? wire_text_fit(said, BRIEF_MAX) : len;
-
-	while (fits < len && fits > BRIEF_MAX / 2 && said[fits] != ' ')
-		fits--;
-	return mem_printf("%.*s%s", (int)fits, said, fits < len ? " …" : "");
-}
-
-static const char *known_detail(const json_t *vm)
-{
-	static const char *const fields[] = { "why", "detail", "changed_outside" };
-
-	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-		if (*field_text(vm, fields[i]))
-			return field_text(vm, fields[i]);
-	return "";
-}
-
-/* A VM that is to run resumes by itself, and its detail names the disk. */
-static char *stopped_by_disk(const json_t *vm, const char *reason, const char *name)
-{
-	const char *what = strcmp(reason, "nospace") == 0 ? "there is no room left for a disk"
-							  : "an I/O error of a disk";
-
-	if (field_is(vm, "wanted", "running"))
-		return mem_strdup(*field_text(vm, "detail") ? field_text(vm, "detail") : what);
-	return mem_printf("%s; when that is mended: clusterctl vm resume %s", what, name);
-}
-
-char *show_vm_paused(const json_t *vm, const char *name)
-{
-	const char *reason = field_text(vm, "seen_reason");
-
-	if (!field_is(vm, "state", "paused"))
-		return mem_strdup("");
-	/* The reason is the same if the cluster paused the VM on request. */
-	if (strcmp(reason, "user") == 0 && !field_is(vm, "wanted", "running"))
-		return mem_strdup("");
-	if (strcmp(reason, "user") == 0)
-		return mem_printf("from outside, by virsh or another tool; clusterctl vm "
-				  "resume %s", name);
-	if (strcmp(reason, "ioerror") == 0 || strcmp(reason, "nospace") == 0)
-		return stopped_by_disk(vm, reason, name);
-	if (strcmp(reason, "api-error") == 0)
-		return mem_strdup("libvirt paused it for a migration or a snapshot, and could not "
-				  "let it go on; the cluster tries again");
-	if (strcmp(reason, "unknown") == 0)
-		return mem_printf("libvirt does not say why; clusterctl vm resume %s", name);
-	return mem_strdup(reason);
-}
-
-/* The caller frees it. */
-static char *pending_detail(const json_t *vm)
-{
-	const char *what = field_text(vm, "pending");
-
-	if (!field_true(vm, "pending_restart"))
-		return mem_strdup("");
-	return mem_printf("an edit waits for the next start%s%s", *what ? ": " : "", what);
-}
-
-char *show_vm_given_up(const json_t *vm, const char *name)
-{
-	json_int_t tries = field_number(vm, "tries");
-	struct buf out = { 0 };
-
-	if (!field_is(vm, "state", "failed"))
-		return NULL;
-	buf_append_str(&out, "given up");
-	if (tries)
-		buf_printf(&out, " after %" JSON_INTEGER_FORMAT " failed tr%s", tries,
-			   tries == 1 ? "y" : "ies");
-	buf_printf(&out, "; clusterctl vm start %s to try again", name);
-	if (*field_text(vm, "image"))
-		buf_append_str(&out, ", with --cold to do without its saved memory");
-	return buf_steal_str(&out);
-}
-
-/* A detail that ends with a command for this VM, with another name there. The caller frees it. */
-static char *rename_vm(const json_t *vm, const char *text, const char *name)
-{
-	_cleanup_(freep) char *arg = field_message_arg(vm, "detail", "vm");
-	const char *own = field_text(vm, "name");
-	size_t len = strlen(text), own_len = strlen(own);
-	bool names_vm = *field_message(vm, "detail") ? strcmp(arg, own) == 0
-						     : released_has_command(text);
-
-	if (!names_vm || len <= own_len || strcmp(text + len - own_len, own) != 0 ||
-	    text[len - own_len - 1] != ' ')
-		return mem_strdup(text);
-	return mem_printf("%.*s%s", (int)(len - own_len), text, name);
-}
-
-static bool id_is_listed(const json_t *ids, json_int_t id)
-{
-	const json_t *item;
-	size_t i;
-
-	json_array_foreach(ids, i, item)
-		if (json_integer_value(item) == id)
-			return true;
-	return false;
-}
-
-const char *show_vm_misplaced(const json_t *vm)
-{
-	const json_t *possible = json_object_get(vm, "possible_owners");
-	const json_t *preferred = json_object_get(vm, "preferred_owners");
-	json_int_t owner = field_number(vm, "owner");
-
-	if (!owner || !field_is(vm, "state", "running"))
-		return NULL;
-	if (json_array_size(possible) && !id_is_listed(possible, owner))
-		return "none of its owners";
-	if (json_array_size(preferred) && !id_is_listed(preferred, owner))
-		return "none of the nodes it prefers";
-	return NULL;
-}
-
-char *show_vm_detail(const json_t *vm, const char *name)
-{
-	_cleanup_(freep) char *retry = show_vm_retry(vm), *given_up = show_vm_given_up(vm, name);
-	_cleanup_(freep) char *paused = show_vm_paused(vm, name);
-	_cleanup_(freep) char *brief = show_brief(field_text(vm, "detail"));
-	_cleanup_(freep) char *renamed = rename_vm(vm, brief, name);
-	const char *known = known_detail(vm), *detail = known;
-
-	if (!*known)
-		detail = paused;
-	else if (strcmp(known, field_text(vm, "detail")) == 0)
-		detail = renamed;
-	if (given_up && !*detail)
-		return mem_strdup(given_up);
-	if (given_up)
-		return mem_printf("%s (%s)", detail, given_up);
-	if (!retry)
-		return *detail ? mem_strdup(detail) : pending_detail(vm);
-	return mem_printf("%s%s%s", retry, *detail ? ": " : "", detail);
-}
-
 char *show_operation_place(const json_t *operation)
 {
 	if (field_is(operation, "kind", "live") || field_is(operation, "kind", "quick"))
 		return mem_printf("%s -> %s", field_text(operation, "node_name"),
 				  field_text(operation, "to_name"));
 	return mem_strdup(field_text(operation, "on_name"));
-}
-
-bool show_node_is_unseen(const json_t *node)
-{
-	return field_is(node, "state_text_message", "node.unseen");
 }
 
 void show_node_state(struct table *table, const json_t *node)
@@ -362,15 +187,4 @@ char *show_nodes(const json_t *ids, const json_t *nodes)
 		buf_printf(&out, "%s%s", out.len ? ", " : "",
 			   show_node(json_integer_value(id), nodes));
 	return buf_steal_str(&out);
-}
-
-const char *show_time(char out[SHOW_TIME_SIZE], json_int_t wall_ms)
-{
-	time_t seconds = (time_t)(wall_ms / 1000);
-	struct tm tm;
-
-	if (wall_ms <= 0 || !localtime_r(&seconds, &tm) ||
-	    strftime(out, SHOW_TIME_SIZE, "%F %T", &tm) == 0)
-		snprintf(out, SHOW_TIME_SIZE, "-");
-	return out;
 }

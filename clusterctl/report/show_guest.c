@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The lines of vm show about the guest: what it says of itself, and whether it hangs. */
+#include "api/json_field.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/report/show.h"
 
 static void lines_of_file_systems(struct table *table, const json_t *guest)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What nodes and VMs have used in the last minute. */
+#include "api/json_field.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/report/show.h"
 
 /* From thousandths of a processor. */

@@ -3,9 +3,9 @@
 
 #include <sys/stat.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/session.h"
 
 #define STEP(...) json_array_append_new(steps, json_sprintf(__VA_ARGS__))

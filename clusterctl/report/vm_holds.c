@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/report/vm_holds.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "clusterctl/client/json_field.h"
 
 #define NOTE(...) json_array_append_new(notes, json_sprintf(__VA_ARGS__))
 

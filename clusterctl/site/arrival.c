@@ -3,10 +3,10 @@
 
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/site/bridges.h"
 #include "domain/hardware.h"
 #include "wire/message.h"

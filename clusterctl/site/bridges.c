@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/site/bridges.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/site/site.h"
 #include "wire/limits.h"
 

@@ -3,11 +3,11 @@
 
 #include <errno.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/store_watch.h"
-#include "clusterctl/client/json_field.h"
 
 static void copy_free(struct copy *copy)
 {

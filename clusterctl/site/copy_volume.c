@@ -3,9 +3,9 @@
 
 #include <sys/statvfs.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "clusterctl/backup/store_watch.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/site/standby.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"

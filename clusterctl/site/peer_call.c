@@ -3,8 +3,8 @@
 
 #include <errno.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/site/site.h"
 #include "conf/conf.h"
 #include "peer/ask.h"

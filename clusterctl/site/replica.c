@@ -3,9 +3,9 @@
 
 #include <sys/stat.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/bridges.h"
 #include "clusterctl/site/copies.h"

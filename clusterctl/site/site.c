@@ -3,9 +3,9 @@
 
 #include <stdarg.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/new_disk.h"

@@ -6,13 +6,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/delta.h"
 #include "backup/image.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/store_watch.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/note.h"
 #include "clusterctl/vm/new_disk.h"

@@ -4,11 +4,11 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore_settings.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/site/arrival.h"

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "clusterctl/client/json_field.h"
+#include "api/json_field.h"
 
 static bool text_is_listed(const json_t *texts, const char *text)
 {

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/wwid.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/validate/facts.h"
 
 enum { FULL = 100, ENOUGH = 10 };

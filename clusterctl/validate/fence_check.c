@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/validate/fence_check.h"
 
-#include "clusterctl/client/json_field.h"
+#include "api/json_field.h"
 #include "clusterctl/client/wait_operation.h"
 #include "process/clock.h"
 

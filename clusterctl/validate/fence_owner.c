@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
-#include "clusterctl/client/json_field.h"
 
 enum { UUID_LEN = 36 };
 

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/validate/fence_check.h"
 

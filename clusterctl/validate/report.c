@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/client/json_field.h"
 #include "wire/limits.h"
 #include "wire/utf8.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "clusterctl/client/json_field.h"
+#include "api/json_field.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/validate/report.h"
 

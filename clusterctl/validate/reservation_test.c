@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/wwid.h"
-#include "clusterctl/client/json_field.h"
 #include "process/clock.h"
 #include "validate/reservation_test.h"
 

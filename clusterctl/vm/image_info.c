@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/vm/image_info.h"
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/image_complete.h"
 #include "clusterctl/vm/vhd.h"

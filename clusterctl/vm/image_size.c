@@ -10,9 +10,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 
 enum { QCOW2_SIZE_AT = 24 };	/* QEMU's docs/interop/qcow2 */
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/vm/import.h"
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/discard.h"

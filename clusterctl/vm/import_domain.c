@@ -12,10 +12,10 @@
  *
  * If the command is interrupted, the two never both start it; repeating it does the rest.
  */
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/libvirt_host.h"

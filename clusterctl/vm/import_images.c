@@ -5,11 +5,11 @@
  * It cannot be seen from outside whether the guest has virtio drivers. virt-v2v looks inside and
  * installs them; without it the guest gets disks and a network card that every system knows.
  */
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"

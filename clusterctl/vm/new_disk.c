@@ -8,13 +8,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "base/text.h"
 #include "base/user_input.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/found/present_disk.h"

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 
 #define DRIVERS "virtio-win.iso"
 

@@ -2,9 +2,9 @@
 /* peer token, add, list and remove. */
 #include <errno.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"

@@ -6,12 +6,12 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/lock.h"

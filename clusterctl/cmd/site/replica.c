@@ -2,10 +2,10 @@
 /* replica sync, pause, resume, remove, stay and protect. */
 #include "clusterctl/site/replica.h"
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/copies.h"

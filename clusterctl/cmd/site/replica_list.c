@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* replica list. */
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/site/copies.h"
 #include "clusterctl/site/copy_volume.h"

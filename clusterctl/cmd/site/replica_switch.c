@@ -8,10 +8,10 @@
  *
  * The record does not tell whether the VM ran before. A note in its store does.
  */
+#include "api/json_field.h"
 #include "backup/draft.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_vms.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/snapshot_steps.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* replica test and test-end. A tag and the notes tell the VM of a test from all others. */
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore_settings.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/arrival.h"

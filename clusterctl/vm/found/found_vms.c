@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/image_info.h"
 #include "clusterctl/vm/lvm_disk.h"

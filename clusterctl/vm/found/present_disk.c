@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/lvm_disk.h"
 
 enum { BACKING_MAX = 1023 };

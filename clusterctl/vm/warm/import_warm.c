@@ -12,9 +12,9 @@
  * The bar stays whatever fails, so the guest never runs at both homes, and the command can be
  * repeated. Only --abandon lifts it, and only before 5.
  */
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/staging.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/vm/warm/reader.h"
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 
 #include <errno.h>
 #include <spawn.h>

@@ -3,8 +3,8 @@
  * The command plan: what it is asked, how it answers and ends. The answers themselves are in
  * tests/golden.
  */
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
 

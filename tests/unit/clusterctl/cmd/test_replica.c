@@ -9,11 +9,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/file.h"
 #include "backup/replica_file.h"
 #include "backup/sums.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/site/lock.h"
 #include "conf/conf.h"
 #include "domain/device/tpm.h"

@@ -9,11 +9,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/store.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/client/json_field.h"
 #include "domain/device/tpm.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"

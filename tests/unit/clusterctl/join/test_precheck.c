@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"

@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/cluster/folder.h"
 #include "backup/file.h"
 #include "backup/remove.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
 

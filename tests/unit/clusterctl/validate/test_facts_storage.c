@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/validate/facts.h"
 #include "clusterctl/validate/report.h"
 #include "tests/unit/fake_daemon.h"

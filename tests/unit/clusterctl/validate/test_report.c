@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "clusterctl/validate/facts.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"

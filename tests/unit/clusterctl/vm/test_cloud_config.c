@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "tests/unit/unit.h"
 
 #define KEY "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5"

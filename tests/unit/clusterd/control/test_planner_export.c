@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "clusterctl/client/json_field.h"
+#include "api/json_field.h"
 #include "clusterctl/plan/cluster_model.h"
 #include "clusterd/core/placement/candidates.h"
 #include "clusterd/core/placement/usage.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterctl/client/json_message.h"
+#include "api/json_message.h"
 
+#include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
 #include "messages/message.h"
 #include "messages/released.h"
 

@@ -5,8 +5,8 @@
  * A field that is missing or has another type reads as "", 0 or false, like a field of the schema
  * that is not set.
  */
-#ifndef CLUSTERCTL_CLIENT_JSON_FIELD_H
-#define CLUSTERCTL_CLIENT_JSON_FIELD_H
+#ifndef API_JSON_FIELD_H
+#define API_JSON_FIELD_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "api/health.h"
+#include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/client/json_field.h"
-#include "clusterctl/report/health.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>
@@ -533,6 +533,6 @@ static void test_nonsense(void)
 	json_decref(number);
 }
 
-UNIT_MAIN("clusterctl/report/health", { "cases", test_cases }, { "nonsense", test_nonsense },
+UNIT_MAIN("api/health", { "cases", test_cases }, { "nonsense", test_nonsense },
 	  { "page", test_page }, { "causes", test_causes },
 	  { "advice for many", test_advice_for_many })

@@ -6,8 +6,8 @@
  * is one request at a time. Input from the daemon is checked like any other: a reply that does not
  * have the agreed form is -EPROTO.
  */
-#ifndef CLUSTERCTL_CLIENT_CONNECTION_H
-#define CLUSTERCTL_CLIENT_CONNECTION_H
+#ifndef API_CONNECTION_H
+#define API_CONNECTION_H
 
 #include "base/cleanup.h"
 

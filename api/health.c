@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterctl/report/health.h"
+#include "api/health.h"
 
+#include "api/json_field.h"
+#include "api/json_message.h"
+#include "api/sentences.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/client/json_field.h"
-#include "clusterctl/client/json_message.h"
-#include "clusterctl/report/show.h"
 #include "messages/released.h"
 
 #include <stdarg.h>

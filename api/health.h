@@ -7,10 +7,10 @@
  * means that one more fault would bring it down, or that the problem passes by itself. For a VM
  * that is down, that is the problem, not its protection. The function is pure.
  */
-#ifndef CLUSTERCTL_REPORT_HEALTH_H
-#define CLUSTERCTL_REPORT_HEALTH_H
+#ifndef API_HEALTH_H
+#define API_HEALTH_H
 
-#include "clusterctl/cli/exit_status.h"
+#include "api/severity.h"
 
 #include <jansson.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterctl/client/connection.h"
+#include "api/connection.h"
 
 #include "base/mem.h"
 #include "base/text.h"

@@ -3,8 +3,8 @@
  * Reads the message in a text field of a record: its key and its arguments, which the daemon sends
  * beside the text. What a daemon of version 1.0 sends goes through messages/released.h.
  */
-#ifndef CLUSTERCTL_CLIENT_JSON_MESSAGE_H
-#define CLUSTERCTL_CLIENT_JSON_MESSAGE_H
+#ifndef API_JSON_MESSAGE_H
+#define API_JSON_MESSAGE_H
 
 #include <jansson.h>
 #include <stdbool.h>

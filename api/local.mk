@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# api: what the daemon and its clients share of the control protocol. Uses base, messages, wire and the clock.
+
+noinst_LIBRARIES += %D%/libapi.a
+%C%_libapi_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_BIN_DIR=\"$(bindir)\"
+%C%_libapi_a_SOURCES = \
+	%D%/connection.c \
+	%D%/connection.h \
+	%D%/health.c \
+	%D%/health.h \
+	%D%/json_field.h \
+	%D%/json_message.c \
+	%D%/json_message.h \
+	%D%/sentences.c \
+	%D%/sentences.h \
+	%D%/severity.h
+
+unit_tests += tests/unit/api/test_health
