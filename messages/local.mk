@@ -23,6 +23,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/marks.h \
 	%D%/message.c \
 	%D%/message.h \
+	%D%/outside.def \
+	%D%/outside.h \
 	%D%/released.c \
 	%D%/released.h \
 	%D%/site.def \

@@ -48,6 +48,12 @@ static const struct limit limits[] = {
 
 	{ "Fence", "secret", WIRE_SECRET_MAX, 0, false },
 	{ "FenceCall", "secret", WIRE_SECRET_MAX, 0, false },
+	{ "Channel", "secret", WIRE_SECRET_MAX, 0, false },
+	{ "Channel", "params", 0, 8, false },
+	{ "Told", "key", 100, 0, false },
+	{ "Notice", "items", 0, 16, false },
+	{ "Outbox", "told", 0, 128, false },
+	{ "Outbox", "reported", 0, 256, false },
 
 	{ "JoinAsk", "links", 0, 8, false },
 	{ "JoinAsk", "addresses", 0, 64, false },

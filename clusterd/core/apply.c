@@ -68,6 +68,10 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_PEER_HEARD] = apply_peer_heard,
 	[WIRE__COMMAND__BODY_REPLICA_ASK] = apply_replica_ask,
 	[WIRE__COMMAND__BODY_REPLICA_STEP] = apply_replica_step,
+	[WIRE__COMMAND__BODY_KEY_SET] = apply_key_set,
+	[WIRE__COMMAND__BODY_CHANNEL_SET] = apply_channel_set,
+	[WIRE__COMMAND__BODY_CHANNEL_REPORT] = apply_channel_report,
+	[WIRE__COMMAND__BODY_NOTICE] = apply_notice,
 	[WIRE__COMMAND__BODY_VM_STEP] = apply_vm_step,
 	[WIRE__COMMAND__BODY_VM_REPORT] = apply_vm_report,
 	[WIRE__COMMAND__BODY_FENCE_ADD] = apply_fence_add,
@@ -457,6 +461,11 @@ static void dispatch_command(struct apply *apply)
 		return;
 	}
 	handlers[body](apply);
+	/* Each thing that can be cancelled has its own handler, and none names the user. */
+	if (body == WIRE__COMMAND__BODY_VM_CANCEL && apply->code == WIRE__VERDICT__CODE__OK)
+		apply_vm_tell_who(apply,
+				  state_vm_named(apply->state, apply->command->vm_cancel->name),
+				  "cancel");
 	apply_ring_follow(apply);
 }
 

@@ -37,6 +37,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/leader.h \
 	%D%/leader_private.c \
 	%D%/leader_private.h \
+	%D%/outside/apply_key.c \
+	%D%/outside/apply_notify.c \
+	%D%/outside/outside.c \
+	%D%/outside/outside.h \
 	%D%/reconcile_queue.c \
 	%D%/reconcile_queue.h \
 	%D%/requests.c \

@@ -9,10 +9,12 @@
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/proof.h"
+#include "clusterd/core/outside/outside.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/settings.h"
 #include "messages/cluster.h"
+#include "messages/outside.h"
 #include "wire/limits.h"
 
 static Wire__Node *node_edit(struct apply *apply, uint32_t id)
@@ -443,6 +445,16 @@ static bool set_links(struct apply *apply, Wire__Node *node, const char *value)
 	return apply_ring_set_links(apply, node, links, links[1] ? 2 : 1);
 }
 
+static bool set_web(struct apply *apply, Wire__Node *node, const char *url)
+{
+	if (*url && !outside_is_url(url)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_OUTSIDE_URL_INVALID, "web");
+		return false;
+	}
+	record_text(&node->web, url);
+	return true;
+}
+
 static bool node_change(struct apply *apply, Wire__Node *node, const Wire__Param *change)
 {
 	if (strcmp(change->key, "link") == 0)
@@ -457,6 +469,8 @@ static bool node_change(struct apply *apply, Wire__Node *node, const Wire__Param
 		return set_witness(apply, node, change->value);
 	if (apply_has(apply, FEATURE_GONE) && strcmp(change->key, "gone") == 0)
 		return apply_ring_set_gone(apply, node, change->value);
+	if (apply_has(apply, FEATURE_OUTSIDE) && strcmp(change->key, "web") == 0)
+		return set_web(apply, node, change->value);
 	if (strcmp(change->key, "domain") == 0) {
 		record_text(&node->failure_domain, change->value);
 		return true;

@@ -43,6 +43,7 @@ apply_fn apply_vm_step, apply_vm_report;
 apply_fn apply_carry_report;
 apply_fn apply_backup_ask, apply_backup_step;
 apply_fn apply_peer_set, apply_peer_heard, apply_replica_ask, apply_replica_step;
+apply_fn apply_key_set, apply_channel_set, apply_channel_report, apply_notice;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
 	apply_fence_result, apply_went_alone;
@@ -93,6 +94,9 @@ bool apply_op_running(struct apply *apply, uint64_t op);
 Wire__Vm *apply_vm_open(struct apply *apply, uint64_t vm);
 Wire__Vm *apply_vm_open_named(struct apply *apply, const char *name);
 void apply_vm_close(struct apply *apply, Wire__Vm *vm);
+
+/* apply_wanted_state.c: an event names the client who has asked for that, if one has. */
+void apply_vm_tell_who(struct apply *apply, const Wire__Vm *vm, const char *what);
 
 /* The VM would break an invariant: all that the command does is undone, and it is refused. */
 void apply_broken(struct apply *apply, const Wire__Vm *vm, const char *why);

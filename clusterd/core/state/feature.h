@@ -45,6 +45,8 @@ enum feature {
 	FEATURE_DISK_MOVE = 2,
 	FEATURE_BACKUPS = 2,
 	FEATURE_PEERS = 2,
+	/* Keys of programs, notifications, the address of a page, and free room on record. */
+	FEATURE_OUTSIDE = 2,
 	FEATURE_CARRY = 2,	/* a VM migrates with its local disks */
 	FEATURE_TAGS = 2,	/* a VM has tags and notes, and can be renamed */
 	FEATURE_TEMPLATES = 2,	/* templates and clones; no VM writes what another is built on */

@@ -55,6 +55,8 @@ const Wire__Operation *state_operation(const struct state *state, uint64_t opera
 /* In id order: at() of 0 … count()-1. table is a WIRE__TABLE__ value. */
 size_t state_count(const struct state *state, uint32_t table);
 const void *state_at(const struct state *state, uint32_t table, size_t position);
+/* It changes whenever that record does. */
+uint64_t state_digest_at(const struct state *state, uint32_t table, size_t position);
 /* The packed size of all records of a table. */
 size_t state_bytes(const struct state *state, uint32_t table);
 const void *state_get(const struct state *state, uint32_t table, uint64_t id);

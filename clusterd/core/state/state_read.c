@@ -75,6 +75,13 @@ const void *state_at(const struct state *state, uint32_t table, size_t position)
 	return state_row_record(idmap_at(&state->tables[table], position, NULL));
 }
 
+uint64_t state_digest_at(const struct state *state, uint32_t table, size_t position)
+{
+	const struct row *row = idmap_at(&state->tables[table], position, NULL);
+
+	return row->digest;
+}
+
 size_t state_lower(const struct state *state, uint32_t table, uint64_t id)
 {
 	return table < TABLES ? idmap_lower_bound(&state->tables[table], id) : 0;

@@ -14,6 +14,7 @@
 #include "clusterd/core/vm/overdue_stop.h"
 #include "messages/backup.h"
 #include "messages/vm.h"
+#include "wire/json.h"
 #include "wire/vm_action.h"
 
 /* The VM waits to be restored, and need not: it is to start without its memory. */
@@ -234,10 +235,18 @@ static void discard_image(struct apply *apply, Wire__Vm *vm)
 	apply_vm_move_to(apply, vm, VM_PHASE_OFF);
 }
 
+void apply_vm_tell_who(struct apply *apply, const Wire__Vm *vm, const char *what)
+{
+	if (vm && apply->command->asked && apply_has(apply, FEATURE_OUTSIDE))
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_ASKED, what,
+			       apply->command->who);
+}
+
 /* The event still names the user when the operation is long forgotten. */
 static void tell_asked(struct apply *apply, const Wire__Vm *vm, Wire__Operation__Kind kind)
 {
 	const struct vm_action *action = vm_action_of_kind(kind);
+	char word[40];
 
 	if (kind == WIRE__OPERATION__KIND__STOP && vm->force)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_STOP_FORCED,
@@ -245,6 +254,8 @@ static void tell_asked(struct apply *apply, const Wire__Vm *vm, Wire__Operation_
 	else if (action)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_ASKED, action->word,
 			       apply->command->who);
+	else if (wire_enum_word(&wire__operation__kind__descriptor, (int)kind, word, sizeof(word)))
+		apply_vm_tell_who(apply, vm, word);
 }
 
 /* The guest may run again in this QEMU, which only the end of the work on a snapshot makes safe. */

@@ -4,6 +4,7 @@
 
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/volume.h"
@@ -68,6 +69,8 @@ static void note_room(struct apply *apply, Wire__Volume *volume, const Wire__Vol
 			    report->size_mib);
 	volume->full_percent = level;
 	volume->size_mib = report->size_mib;
+	if (apply_has(apply, FEATURE_OUTSIDE))
+		volume->free_mib = report->size_mib - used + 1;
 }
 
 static void hear_owner(struct apply *apply, Wire__Volume *volume, const Wire__VolumeReport *report)
