@@ -74,6 +74,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/running.h \
 	%D%/sandbox.c \
 	%D%/sandbox.h \
+	%D%/screen.c \
+	%D%/screen.h \
 	%D%/template.c \
 	%D%/template.h \
 	%D%/volume_path.c \
@@ -103,6 +105,7 @@ EXTRA_DIST += \
 	tests/unit/data/domain/terse.xml
 
 unit_tests += \
+	tests/unit/domain/test_screen \
 	tests/unit/domain/test_redact \
 	tests/unit/domain/test_nics \
 	tests/unit/domain/test_cpu \

@@ -15,6 +15,7 @@
 #include "domain/hardware_read.h"
 #include "domain/image_owner.h"
 #include "domain/lifecycle.h"
+#include "domain/screen.h"
 #include "domain/xml_tree.h"
 #include "wire/limits.h"
 
@@ -177,6 +178,8 @@ int domain_for_start(const char *xml, size_t size, uint64_t vm, uint64_t generat
 	canonical_settle_firmware(root);
 	lifecycle_for_start(root);
 	drop_implied_watchdog(root);
+	if (generation)
+		screen_close_ports(root);
 	if (name)
 		set_name(root, name);
 	mark = metadata_add_mark(root, vm, generation);
