@@ -185,8 +185,7 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-backup
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-peer
 %C%_clusterd_agent_peer_SOURCES = %D%/peer/main.c %D%/peer/steps.c %D%/peer/steps.h
-%C%_clusterd_agent_peer_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_BIN_DIR=\"$(bindir)\"
-%C%_clusterd_agent_peer_LDADD = peer/libpeer.a backup/libbackup.a $(AGENT_LIBS) \
+%C%_clusterd_agent_peer_LDADD = api/libapi.a peer/libpeer.a backup/libbackup.a $(AGENT_LIBS) \
 	$(NBD_LIBS) $(GNUTLS_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-ring

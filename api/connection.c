@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/connection.h"
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "process/clock.h"
@@ -12,6 +13,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+enum { LOGIN_MS = 10000 };
+
 struct client {
 	int fd;
 	json_int_t id;  /* of the last request */
@@ -19,6 +22,21 @@ struct client {
 	int file;       /* came with a record; -1: none */
 	char record[CLIENT_REPLY_MAX + 1];
 };
+
+/* Any doubt fails the connection: without the login it may have more rights than are meant. */
+static int client_log_in(struct client *client, const char *login)
+{
+	_cleanup_(client_reply_free) struct client_reply reply = { 0 };
+	json_auto_t *request = json_loads(login, JSON_REJECT_DUPLICATES, NULL);
+	int r;
+
+	if (json_object_set_new(request, "do", json_string("login")) < 0)
+		return -EKEYREJECTED;
+	r = client_ask(client, request, LOGIN_MS, &reply);
+	if (r < 0 || !reply.error)
+		return r;
+	return field_is(reply.error, "code", "limit") ? -EUSERS : -EKEYREJECTED;
+}
 
 int client_open(const char *path, struct client **ret)
 {
@@ -40,6 +58,11 @@ int client_open(const char *path, struct client **ret)
 	client = mem_new(struct client);
 	client->fd = fd;
 	client->file = -1;
+	r = getenv(CLIENT_LOGIN) ? client_log_in(client, getenv(CLIENT_LOGIN)) : 0;
+	if (r < 0) {
+		client_free(client);
+		return r;
+	}
 	*ret = client;
 	return 0;
 }
@@ -59,6 +82,11 @@ void client_free(struct client *client)
 	keep_file(client, -1);
 	close(client->fd);
 	free(client);
+}
+
+int client_fd(const struct client *client)
+{
+	return client->fd;
 }
 
 int client_take_file(struct client *client)

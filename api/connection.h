@@ -24,11 +24,15 @@ struct client;
 
 /*
  * Connects. 0 or -errno of socket() and connect(); -ENAMETOOLONG for a path that no socket can
- * have.
+ * have. If the variable CLIENT_LOGIN is set, it has the keys of a login, which comes first;
+ * -EKEYREJECTED: that is refused.
  */
+#define CLIENT_LOGIN "CLUSTERD_LOGIN"
 int client_open(const char *path, struct client **ret);
 void client_free(struct client *client);
 DEFINE_CLEANUP(struct client *, client_free);
+/* For poll(), and for a caller that passes records on without reading them. */
+int client_fd(const struct client *client);
 
 /*
  * Sends a request, whose "id" it sets. -E2BIG: larger than CLIENT_REQUEST_MAX; else -errno of

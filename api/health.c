@@ -12,20 +12,24 @@
 
 #include <stdarg.h>
 
-enum { SUBJECTS_NAMED = 5, FULL_PERCENT = 90 };
+enum { SUBJECTS_NAMED = 5, FULL_PERCENT = 90, KEY_SIZE = 100 };
 
 /* What is wrong with one or more VMs for one reason. The strings are its own. */
 struct cause {
 	enum status_exit level;
 	char *one, *many, *why; /* "is not protected", "are not protected", "no fence device" */
 	json_t *subjects;
+	char *key;
+	bool is_expected;
 };
 
 struct health_check {
 	json_t *critical, *warning;     /* problems */
 	struct cause *causes;
 	size_t causes_n;
-	const json_t *nodes;
+	const json_t *status, *nodes;
+	char key[KEY_SIZE];		/* of what is being judged, … */
+	bool is_expected;		/* … and whether an administrator has brought that about */
 };
 
 const char *health_word(enum status_exit level)
@@ -33,6 +37,19 @@ const char *health_word(enum status_exit level)
 	static const char *const words[] = { "ok", "warning", "critical", "unknown" };
 
 	return words[level];
+}
+
+static bool cluster_has(const struct health_check *health_check, const char *field)
+{
+	return json_is_object(
+		json_object_get(json_object_get(health_check->status, "cluster"), field));
+}
+
+/* Names the problems that are found from here on. name: of a node or the like, or "". */
+static void about(struct health_check *health_check, const char *kind, const char *name)
+{
+	snprintf(health_check->key, KEY_SIZE, "%s%s%s", kind, *name ? " " : "", name);
+	health_check->is_expected = cluster_has(health_check, "halt");
 }
 
 static void add_problem(struct health_check *health_check, enum status_exit level,
@@ -53,7 +70,8 @@ static struct cause *add_cause(struct health_check *health_check, enum status_ex
 					  sizeof(*health_check->causes));
 	cause = &health_check->causes[health_check->causes_n++];
 	*cause = (struct cause){ level, mem_strdup(one), mem_strdup(many), mem_strdup(why),
-				 json_array() };
+				 json_array(), mem_strdup(health_check->key),
+				 health_check->is_expected };
 	return cause;
 }
 
@@ -174,14 +192,16 @@ static void judge_room(struct health_check *health_check, const json_t *status)
 		health_found(health_check, STATUS_WARNING, "cluster", "%s", room);
 }
 
-static void judge_list(struct health_check *health_check, const json_t *status, const char *key)
+static void judge_list(struct health_check *health_check, const char *field, const char *kind)
 {
-	const json_t *vm;
+	const json_t *item;
 	size_t i;
 
-	json_array_foreach(json_object_get(status, key), i, vm)
-		health_found(health_check, STATUS_WARNING, field_text(vm, "name"), "%s",
-			     field_text(vm, "reason"));
+	json_array_foreach(json_object_get(health_check->status, field), i, item) {
+		about(health_check, kind, field_text(item, "name"));
+		health_found(health_check, STATUS_WARNING, field_text(item, "name"), "%s",
+			     field_text(item, "reason"));
+	}
 }
 
 static void judge_cluster_backup(struct health_check *health_check, const json_t *status)
@@ -217,10 +237,14 @@ static void judge_forced(struct health_check *health_check, const json_t *status
 
 static void judge_node(struct health_check *health_check, const json_t *node)
 {
-	const json_t *facts = json_object_get(node, "facts");
+	/* A brief record has agent_ok itself. */
+	const json_t *facts = json_object_get(node, "agent_ok") ? node
+								: json_object_get(node, "facts");
 	const char *name = field_text(node, "name"), *why = field_text(node, "why");
 	const char *text = field_text(node, "state_text");
 
+	about(health_check, "node", name);
+	health_check->is_expected |= field_true(node, "drained");
 	if (show_node_is_unseen(node))
 		health_found(health_check, STATUS_WARNING, name, "node %s is %s", name, why);
 	else if (!field_is(node, "state", "up"))
@@ -254,6 +278,7 @@ static void judge_device(struct health_check *health_check, const json_t *status
 		if (strcmp(health_check->causes[i].why, why) == 0 ||
 		    strcmp(health_check->causes[i].one, why) == 0)
 			return;
+	about(health_check, "fencing", field_text(node, "name"));
 	health_found(health_check, STATUS_WARNING, field_text(node, "name"), "%s", why);
 }
 
@@ -317,6 +342,7 @@ static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 
 	if (state_is_one_of(state, alive))
 		return true;
+	about(health_check, "vms-down", "");
 	found_vm_alone(health_check, level_of_down(health_check, vm), vm, one, many, why, own_why);
 	return false;
 }
@@ -330,6 +356,7 @@ static void judge_place(struct health_check *health_check, const json_t *vm)
 		_cleanup_(freep) char *one = mem_printf("runs on %s, which is %s", node, which);
 		_cleanup_(freep) char *many = mem_printf("run on %s, which is %s", node, which);
 
+		about(health_check, "vms-misplaced", "");
 		found_vm(health_check, STATUS_WARNING, vm, one, many, "");
 	}
 }
@@ -338,6 +365,8 @@ static void judge_protection(struct health_check *health_check, const json_t *vm
 {
 	const json_t *protected = json_object_get(vm, "protected");
 
+	about(health_check, "vms-unprotected", "");
+	health_check->is_expected |= cluster_has(health_check, "disarm");
 	if (!field_true(protected, "ok") && !json_is_false(json_object_get(protected, "applies")))
 		found_vm(health_check, STATUS_WARNING, vm, "is not protected", "are not protected",
 			 field_text(protected, "reason"));
@@ -350,6 +379,7 @@ static void judge_unwanted_vm(struct health_check *health_check, const json_t *v
 	_cleanup_(freep) char *one = mem_printf("should be %s and is %s", wanted, state);
 	_cleanup_(freep) char *many = mem_printf("should be %s and are %s", wanted, state);
 
+	about(health_check, "vms-unwanted", "");
 	found_vm(health_check, STATUS_WARNING, vm, one, many, field_text(vm, "why"));
 }
 
@@ -371,6 +401,7 @@ static void judge_disarm(struct health_check *health_check, const json_t *status
 	const char *reason = field_text(disarm, "reason");
 	char left[TEXT_QUANTITY_SIZE];
 
+	health_check->is_expected = true;
 	if (json_is_object(disarm))
 		health_found(health_check, STATUS_WARNING, "cluster",
 			     "disarmed by %s%s%s: nobody is fenced for %s more (clusterctl arm)",
@@ -392,6 +423,7 @@ static void judge_ring(struct health_check *health_check, const json_t *status)
 
 static void judge_unsure_vm(struct health_check *health_check, const json_t *vm)
 {
+	about(health_check, "vms-down", "");
 	if (field_is(vm, "wanted", "running"))
 		found_vm_alone(health_check, STATUS_CRITICAL, vm, "should run and is unknown",
 			       "should run and are unknown",
@@ -403,6 +435,7 @@ static void judge_vm(struct health_check *health_check, const json_t *vm)
 	static const char *const off[] = { "stopped", "stopping", "failed", NULL };
 	const char *state = field_text(vm, "state");
 
+	about(health_check, "vms-unrestored", "");
 	if (strcmp(field_message(vm, "detail"), "cluster-backup.vm-waits") == 0)
 		found_vm(health_check, STATUS_WARNING, vm, "waits for its disks",
 			 "wait for their disks", "clusterctl vm backup restore --all");
@@ -425,10 +458,12 @@ static void judge_vm(struct health_check *health_check, const json_t *vm)
 	} else if (strcmp(state, "paused") != 0) {
 		judge_unwanted_vm(health_check, vm, "paused");
 	}
+	about(health_check, "vms-hung", "");
 	if (field_is(json_object_get(vm, "trouble"), "state", "hung") &&
 	    field_is(vm, "state", "running"))
 		found_vm(health_check, STATUS_WARNING, vm, "has a guest that hangs",
 			 "have guests that hang", "");
+	about(health_check, "vms-changed", "");
 	if (*field_text(vm, "changed_outside"))
 		found_vm(health_check, STATUS_WARNING, vm, "was changed outside of the cluster",
 			 "were changed outside of the cluster", field_text(vm, "changed_outside"));
@@ -493,12 +528,14 @@ static void judge_volume(struct health_check *health_check, const json_t *volume
 	if (!is_dir && (field_is(volume, "state", "offline") ||
 			field_is(volume, "state", "maintenance")))
 		return;
+	about(health_check, "volume", name);
 	if (field_is(volume, "state", "failed"))
 		health_found(health_check, STATUS_CRITICAL, name,
 			     "volume %s is reached by no node that is up%s%s", name,
 			     *reason ? ": " : "", reason);
 	else
 		judge_volume_access(health_check, volume);
+	about(health_check, "volume-full", name);
 	if (full >= FULL_PERCENT)
 		health_found(health_check, STATUS_WARNING, name,
 			     "volume %s is %" JSON_INTEGER_FORMAT " %% full or more", name, full);
@@ -527,8 +564,9 @@ static json_t *json_of_cause(const struct cause *cause)
 	if (n > 1)
 		text = mem_printf("%zu VMs %s%s%s (%s)", n, cause->many, *cause->why ? ": " : "",
 				  cause->why, names);
-	return json_pack("{s:s,s:s,s:O}", "level", health_word(cause->level), "text",
-			 text ? text : cause->one, "subjects", cause->subjects);
+	return json_pack("{s:s,s:s,s:O,s:s,s:b}", "level", health_word(cause->level), "text",
+			 text ? text : cause->one, "subjects", cause->subjects, "key", cause->key,
+			 "expected", cause->is_expected);
 }
 
 static json_t *take_causes(struct health_check *health_check)
@@ -547,6 +585,7 @@ static json_t *take_causes(struct health_check *health_check)
 		free(cause->one);
 		free(cause->many);
 		free(cause->why);
+		free(cause->key);
 		json_decref(cause->subjects);
 	}
 	free(health_check->causes);
@@ -568,39 +607,79 @@ static char *first_line(const struct health *health, size_t nodes, size_t vms)
 			  field_text(json_array_get(health->causes, 0), "text"), n - 1);
 }
 
-void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
-		  const json_t *volumes, struct health *ret)
+struct health_check *health_begin(const json_t *status, const json_t *nodes)
 {
-	struct health_check health_check = { json_array(), json_array(), NULL, 0, nodes };
+	static const struct {
+		const char *kind;
+		void (*judge)(struct health_check *health_check, const json_t *status);
+	} parts[] = {
+		{ "quorum", judge_quorum },   { "forced", judge_forced }, { "halt", judge_halt },
+		{ "disarmed", judge_disarm }, { "corosync", judge_ring },
+		{ "voters", judge_voters },   { "room", judge_room },
+	};
+	struct health_check *health_check = mem_new(struct health_check);
+	const json_t *node;
+	size_t i;
+
+	*health_check = (struct health_check){ json_array(), json_array(), NULL, 0, status, nodes };
+	for (i = 0; i < ARRAY_SIZE(parts); i++) {
+		about(health_check, parts[i].kind, "");
+		parts[i].judge(health_check, status);
+	}
+	judge_list(health_check, "site_problems", "site");
+	judge_list(health_check, "overdue_backups", "backup");
+	judge_list(health_check, "channel_problems", "channel");
+	about(health_check, "cluster-backup", "");
+	judge_cluster_backup(health_check, status);
+	json_array_foreach(nodes, i, node)
+		judge_node(health_check, node);
+	return health_check;
+}
+
+static size_t problems_found(const struct health_check *health_check)
+{
+	return json_array_size(health_check->critical) + json_array_size(health_check->warning);
+}
+
+bool health_add_vm(struct health_check *health_check, const json_t *vm)
+{
+	size_t before = problems_found(health_check);
+
+	judge_vm(health_check, vm);
+	return problems_found(health_check) > before;
+}
+
+void health_end(struct health_check *health_check, size_t vms_n, const json_t *volumes,
+		struct health *ret)
+{
 	const json_t *item;
 	size_t i;
 
-	judge_quorum(&health_check, status);
-	judge_forced(&health_check, status);
-	judge_halt(&health_check, status);
-	judge_disarm(&health_check, status);
-	judge_ring(&health_check, status);
-	judge_voters(&health_check, status);
-	judge_room(&health_check, status);
-	judge_list(&health_check, status, "site_problems");
-	judge_list(&health_check, status, "overdue_backups");
-	judge_cluster_backup(&health_check, status);
-	json_array_foreach(nodes, i, item)
-		judge_node(&health_check, item);
-	json_array_foreach(vms, i, item)
-		judge_vm(&health_check, item);
 	json_array_foreach(volumes, i, item)
-		judge_volume(&health_check, item);
-	json_array_foreach(nodes, i, item)
-		judge_device(&health_check, status, item);
-	ret->level = json_array_size(health_check.critical)  ? STATUS_CRITICAL
-		     : json_array_size(health_check.warning) ? STATUS_WARNING
-							     : STATUS_WELL;
-	ret->problems = health_check.critical;
-	json_array_extend(ret->problems, health_check.warning);
-	json_decref(health_check.warning);
-	ret->causes = take_causes(&health_check);
-	ret->line = first_line(ret, json_array_size(nodes), json_array_size(vms));
+		judge_volume(health_check, item);
+	json_array_foreach(health_check->nodes, i, item)
+		judge_device(health_check, health_check->status, item);
+	ret->level = json_array_size(health_check->critical)  ? STATUS_CRITICAL
+		     : json_array_size(health_check->warning) ? STATUS_WARNING
+							      : STATUS_WELL;
+	ret->problems = health_check->critical;
+	json_array_extend(ret->problems, health_check->warning);
+	json_decref(health_check->warning);
+	ret->causes = take_causes(health_check);
+	ret->line = first_line(ret, json_array_size(health_check->nodes), vms_n);
+	free(health_check);
+}
+
+void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
+		  const json_t *volumes, struct health *ret)
+{
+	struct health_check *health_check = health_begin(status, nodes);
+	const json_t *vm;
+	size_t i;
+
+	json_array_foreach(vms, i, vm)
+		health_add_vm(health_check, vm);
+	health_end(health_check, json_array_size(vms), volumes, ret);
 }
 
 void health_free(struct health *health)

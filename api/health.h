@@ -13,18 +13,28 @@
 #include "api/severity.h"
 
 #include <jansson.h>
+#include <stdbool.h>
 
 struct health {
 	enum status_exit level;
 	char *line;       /* "WARNING: n3 is lost: … (and 2 more)" */
 	json_t *problems; /* array of {"level", "subject", "text"}, the worst first */
-	json_t *causes;   /* array of {"level", "text", "subjects"}: one for each reason */
+	json_t *causes;   /* array of {"level", "text", "subjects", "key", "expected"}, by reason */
 };
 
 /* Judges the replies of status, nodes, vms and volumes. */
 void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
 		  const json_t *volumes, struct health *ret);
 void health_free(struct health *health);
+
+/*
+ * The same in steps, for a caller that must not stay long. status and nodes are borrowed until
+ * health_end(), which frees the check. Whether a VM has a problem depends on its record alone.
+ */
+struct health_check *health_begin(const json_t *status, const json_t *nodes);
+bool health_add_vm(struct health_check *health_check, const json_t *vm);
+void health_end(struct health_check *health_check, size_t vms_n, const json_t *volumes,
+		struct health *ret);
 
 /* "ok", "warning", "critical", "unknown". */
 const char *health_word(enum status_exit level);

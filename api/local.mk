@@ -11,8 +11,16 @@ noinst_LIBRARIES += %D%/libapi.a
 	%D%/json_field.h \
 	%D%/json_message.c \
 	%D%/json_message.h \
+	%D%/key.c \
+	%D%/key.h \
+	%D%/program.c \
+	%D%/program.h \
+	%D%/role.h \
 	%D%/sentences.c \
 	%D%/sentences.h \
+	%D%/stream.c \
+	%D%/stream.h \
 	%D%/severity.h
 
 unit_tests += tests/unit/api/test_health
+EXTRA_DIST += %D%/README.md

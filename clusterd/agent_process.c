@@ -43,7 +43,8 @@ struct agent_process {
  * Only async-signal-safe calls between fork and exec: the storage thread may hold locks. The kernel
  * ends the child with the daemon, since an agent is useless without it.
  */
-static void become_agent(int fd, pid_t daemon, char *const *argv, char *const *environment)
+static void become_agent(int fd, int stdio, pid_t daemon, char *const *argv,
+			 char *const *environment)
 {
 	struct sigaction plain = { .sa_handler = SIG_DFL };
 	sigset_t none;
@@ -54,6 +55,8 @@ static void become_agent(int fd, pid_t daemon, char *const *argv, char *const *e
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	setpgid(0, 0);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	if (stdio >= 0 && (dup2(stdio, STDIN_FILENO) < 0 || dup2(stdio, STDOUT_FILENO) < 0))
+		_exit(126);
 	if (getppid() != daemon || dup2(fd, AGENT_FD) < 0)
 		_exit(126);
 	/* dup2 of a descriptor onto itself would keep its close-on-exec flag. */
@@ -74,7 +77,7 @@ static char *const *agent_environment(void)
 	return environment;
 }
 
-static int start_process(const struct argv *argv, pid_t *ret_pid, int *ret_fd)
+static int start_process(const struct argv *argv, int stdio, pid_t *ret_pid, int *ret_fd)
 {
 	char *const *environment = agent_environment();
 	pid_t daemon = getpid();
@@ -89,7 +92,7 @@ static int start_process(const struct argv *argv, pid_t *ret_pid, int *ret_fd)
 	fcntl(pair[1], F_SETFL, 0);
 	*ret_pid = fork();
 	if (*ret_pid == 0)
-		become_agent(pair[1], daemon, argv_items(argv), environment);
+		become_agent(pair[1], stdio, daemon, argv_items(argv), environment);
 	if (*ret_pid < 0) {
 		int error = -errno;
 
@@ -271,6 +274,13 @@ int agent_process_spawn(const struct runtime *runtime, const struct argv *argv,
 			const struct agent_process_ops *ops, void *context,
 			struct agent_process **ret)
 {
+	return agent_process_spawn_on(runtime, argv, -1, ops, context, ret);
+}
+
+int agent_process_spawn_on(const struct runtime *runtime, const struct argv *argv, int stdio,
+			   const struct agent_process_ops *ops, void *context,
+			   struct agent_process **ret)
+{
 	struct agent_process *child = mem_new(struct agent_process);
 	int error;
 
@@ -280,7 +290,7 @@ int agent_process_spawn(const struct runtime *runtime, const struct argv *argv,
 					 .pidfd = -1,
 					 .fd = -1,
 					 .outbox_tail = &child->outbox };
-	error = start_process(argv, &child->pid, &child->fd);
+	error = start_process(argv, stdio, &child->pid, &child->fd);
 	if (error) {
 		free(child);
 		return error;

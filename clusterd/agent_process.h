@@ -32,6 +32,10 @@ struct agent_process_ops {
 int agent_process_spawn(const struct runtime *runtime, const struct argv *argv,
 			const struct agent_process_ops *ops, void *context,
 			struct agent_process **ret);
+/* The same with that descriptor, which stays the caller's, as its stdin and stdout. */
+int agent_process_spawn_on(const struct runtime *runtime, const struct argv *argv, int stdio,
+			   const struct agent_process_ops *ops, void *context,
+			   struct agent_process **ret);
 /* Kills it unless it is dead, without telling. NULL is fine. */
 void agent_process_free(struct agent_process *child);
 /*

@@ -15,6 +15,28 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/bootstrap.h \
 	%D%/cluster_query.c \
 	%D%/cluster_query.h \
+	%D%/control/access.c \
+	%D%/control/access.h \
+	%D%/control/client_own.c \
+	%D%/control/command_channel.c \
+	%D%/control/feed.c \
+	%D%/control/feed.h \
+	%D%/control/helpers.c \
+	%D%/control/helpers.h \
+	%D%/control/history.c \
+	%D%/control/history.h \
+	%D%/control/overview.c \
+	%D%/control/overview.h \
+	%D%/control/read_outside.c \
+	%D%/control/read_private.h \
+	%D%/control/tally.c \
+	%D%/control/tally.h \
+	%D%/control/usage_counters.c \
+	%D%/control/usage_counters.h \
+	%D%/control/view_outside.c \
+	%D%/control/view_outside.h \
+	%D%/control/vm_brief.c \
+	%D%/control/vm_brief.h \
 	%D%/cpg.c \
 	%D%/cpg.h \
 	%D%/cpg_private.h \
@@ -205,6 +227,9 @@ unit_tests += \
 	tests/unit/clusterd/control/test_view \
 	tests/unit/clusterd/control/test_command_disk_name \
 	tests/unit/clusterd/control/test_planner_export \
+	tests/unit/clusterd/control/test_access \
+	tests/unit/clusterd/control/test_figures \
+	tests/unit/clusterd/control/test_overview \
 	tests/unit/clusterd/control/test_client \
 	tests/unit/clusterd/control/test_rate_limit \
 	tests/unit/clusterd/control/test_command_hardware \

@@ -300,6 +300,11 @@ static void on_event(void *context, struct event *event)
 
 	if (!loop->core || loop->ended || is_of_survey(loop, event))
 		return;
+	if (event->kind == EVENT_AGENT_NEWS &&
+	    event->news->body_case == WIRE__AGENT_NEWS__BODY_USAGE) {
+		control_hear_usage(loop->operator, event->news->usage);
+		return;
+	}
 	assert(!loop->stepping);
 	loop->stepping = true;
 	event->now_ms = clock_ms();

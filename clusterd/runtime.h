@@ -29,6 +29,10 @@ struct runtime {
 
 uint64_t runtime_random(void);	/* never 0 */
 
+/* The processor time that the daemon has used, and its memory at present. */
+uint64_t runtime_cpu_us(void);
+uint64_t runtime_resident_bytes(void);
+
 /* How far the local time is ahead of UTC at that date. */
 int32_t runtime_utc_offset_s(uint64_t wall_ms);
 

@@ -70,6 +70,11 @@ static int read_key_file(const char *path, uint8_t key[SEAL_KEY_SIZE], char *ret
 	return 0;
 }
 
+void secrets_name_channel(const char *channel, char ret[SEAL_NAME_SIZE])
+{
+	snprintf(ret, SEAL_NAME_SIZE, "channel %s", channel);
+}
+
 void secrets_name_volume(const char *volume, char ret[SEAL_NAME_SIZE])
 {
 	snprintf(ret, SEAL_NAME_SIZE, "volume %.100s", volume);

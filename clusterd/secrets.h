@@ -25,6 +25,8 @@ struct secrets;
  */
 enum { SEAL_NAME_SIZE = 140 };
 void secrets_name_volume(const char *volume, char ret[SEAL_NAME_SIZE]);
+/* The same for a channel of notifications. */
+void secrets_name_channel(const char *channel, char ret[SEAL_NAME_SIZE]);
 
 enum { SEAL_KEY_SIZE = 32, SEAL_OVERHEAD = 1 + 12 + 16, SEAL_CLEAR_MAX = 4000 };
 

@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/unix_socket.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <grp.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/text.h"
 
@@ -122,6 +127,48 @@ static bool in_group(int fd, gid_t own, long group)
 		if (groups[i] == (gid_t)group)
 			return true;
 	return false;
+}
+
+bool unix_socket_peer_is_in(int fd, const char *group)
+{
+	struct ucred credentials;
+	socklen_t size = sizeof(credentials);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &size) == 0 &&
+	       in_group(fd, credentials.gid, unix_socket_group(group));
+}
+
+static void add_entry(struct buf *acl, uint16_t tag, uint16_t rights, long id)
+{
+	const struct posix_acl_xattr_entry entry = { htole16(tag), htole16(rights),
+						     htole32((uint32_t)id) };
+
+	buf_append(acl, &entry, sizeof(entry));
+}
+
+int unix_socket_admit(const char *path, const char *const *groups)
+{
+	const struct posix_acl_xattr_header header = { htole32(POSIX_ACL_XATTR_VERSION) };
+	_cleanup_(buf_free) struct buf acl = { 0 };
+	size_t plain;
+	struct stat st;
+
+	if (stat(path, &st) < 0)
+		return -errno;
+	buf_append(&acl, &header, sizeof(header));
+	add_entry(&acl, ACL_USER_OBJ, ACL_READ | ACL_WRITE, ACL_UNDEFINED_ID);
+	add_entry(&acl, ACL_GROUP_OBJ, st.st_mode >> 3 & 7, ACL_UNDEFINED_ID);
+	for (plain = acl.len; *groups; groups++) {
+		long id = unix_socket_group(*groups);
+
+		if (id != LOCAL_GROUP_NONE)
+			add_entry(&acl, ACL_GROUP, ACL_READ | ACL_WRITE, id);
+	}
+	if (acl.len == plain)
+		return 0;
+	add_entry(&acl, ACL_MASK, ACL_READ | ACL_WRITE, ACL_UNDEFINED_ID);
+	add_entry(&acl, ACL_OTHER, 0, ACL_UNDEFINED_ID);
+	return setxattr(path, "system.posix_acl_access", acl.data, acl.len, 0) < 0 ? -errno : 0;
 }
 
 int unix_socket_accept(int listener, long group, struct unix_peer *ret_peer, int *ret_fd)

@@ -15,7 +15,7 @@ enum { LOCAL_GROUP_NONE = -1 };
 struct unix_peer {
 	uid_t uid;
 	bool trusted;		/* root, or in the group */
-	char name[40];		/* "root(0)" */
+	char name[70];		/* "root(0)"; after a login also "key ci" */
 };
 
 /* The id of a group in /etc/group, LOCAL_GROUP_NONE if there is none. Never asks a server. */
@@ -29,5 +29,10 @@ int unix_socket_listen(const char *path, mode_t mode, long group, int *ret_fd);
 
 /* Accepts one connection, non-blocking. -EAGAIN: there is none. */
 int unix_socket_accept(int listener, long group, struct unix_peer *ret_peer, int *ret_fd);
+
+/* Whether the other end of a connection is in that group of /etc/group. */
+bool unix_socket_peer_is_in(int fd, const char *group);
+/* Lets those of these groups that exist connect to a socket that is closed to others. NULL ends. */
+int unix_socket_admit(const char *path, const char *const *groups);
 
 #endif

@@ -23,7 +23,8 @@ static const struct view_table *const records[] = {
 	&view_status_table, &view_node,  &view_vm,       &view_volume,   &view_fence,
 	&view_operation,    &view_event, &view_incident, &view_setting,  &view_validation,
 	&view_answer,       &view_cpu,   &view_reach,    &view_progress, &view_peer,
-	&view_site_vm,
+	&view_site_vm,      &view_key,   &view_channel,  &view_status_watched, &view_node_watched,
+	&view_vm_watched,   &view_volume_watched,
 };
 
 /* Records, and the parts of them that are written already. */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/program.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "peer/ask.h"
@@ -139,26 +140,12 @@ static int send_newest(struct step *step)
 	return r;
 }
 
-/* An agent in a build tree takes the clusterctl of that tree. */
-static char *find_clusterctl(void)
-{
-	_cleanup_(freep) char *self = realpath("/proc/self/exe", NULL);
-	_cleanup_(freep) char *folder = self ? backup_path_above(self) : NULL;
-	_cleanup_(freep) char *built = NULL;
-
-	if (folder && strcmp(strrchr(folder, '/'), "/agents") == 0)
-		built = mem_printf("%s/../clusterctl/clusterctl", folder);
-	if (built && access(built, X_OK) == 0)
-		return steal_ptr(built);
-	return mem_strdup(CLUSTERD_BIN_DIR "/clusterctl");
-}
-
 static int serve_peers(struct step *step)
 {
 	const Wire__PeerOrder *order = step->order;
 	_cleanup_(freep) struct peer_partner *partners =
 		mem_new_array(struct peer_partner, order->n_peers);
-	_cleanup_(freep) char *handler = find_clusterctl();
+	_cleanup_(freep) char *handler = api_clusterctl_path();
 	struct peer_site site = { &step->identity, partners, 0, handler };
 	_cleanup_(backup_closep) int fd = -1;
 	int r;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -251,13 +252,18 @@ struct volume_job {
 static void run_volume(struct job *job, struct libvirt_connection *link)
 {
 	struct volume_job *look = (struct volume_job *)job;
+	struct statvfs fs;
 	struct stat st;
 	bool there, news;
 
 	look->begun = true;
 	there = stat(look->volume->path, &st) == 0 && S_ISDIR(st.st_mode) &&
 		access(look->volume->path, W_OK) == 0;
+	if (!there || statvfs(look->volume->path, &fs) < 0)
+		fs = (struct statvfs){ 0 };
 	pthread_mutex_lock(&look->agent->lock);
+	look->volume->free_mib = fs.f_bavail * fs.f_frsize >> 20;
+	look->volume->size_mib = (fs.f_blocks - fs.f_bfree + fs.f_bavail) * fs.f_frsize >> 20;
 	news = !look->volume->looked || (there && look->volume->there_ms == 0);
 	look->volume->there_ms = there ? clock_ms() : 0;
 	look->volume->looked = true;
@@ -362,6 +368,22 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 	pthread_mutex_unlock(&agent->lock);
 	sort_names(facts->volumes, &facts->n_volumes);
 	return whole;
+}
+
+void vm_facts_add_rooms(struct agent *agent, Wire__Usage *usage)
+{
+	usage->rooms = mem_new_array(Wire__Room *, WIRE_LIST_MAX);
+	pthread_mutex_lock(&agent->lock);
+	for (size_t i = 0; i < agent->facts->volumes_n && i < WIRE_LIST_MAX; i++) {
+		const struct vm_volume *volume = agent->facts->volumes[i];
+		Wire__Room *room = wire_new(&wire__room__descriptor);
+
+		wire_set(&room->name, volume->name);
+		room->size_mib = volume->size_mib;
+		room->free_mib = volume->free_mib;
+		usage->rooms[usage->n_rooms++] = room;
+	}
+	pthread_mutex_unlock(&agent->lock);
 }
 
 /* Takes it out of the list. A look at it may hang, and each new one would take another thread. */

@@ -262,47 +262,38 @@ static Wire__Load *node_load(const struct usage_delta *delta)
 	return load;
 }
 
-static void count_node(struct pass *pass, struct usage_delta *delta, uint64_t now_ms, bool whole)
+static void count_node(struct pass *pass, struct usage_delta *delta, uint64_t now_ms)
 {
 	struct usage usage;
 
 	if (usage_of_node(&usage) < 0)
 		return;
-	if (whole || !delta->first_ms)
-		net_counters_of_node(&pass->traffic, &usage.received_bytes, &usage.sent_bytes);
+	net_counters_of_node(&pass->traffic, &usage.received_bytes, &usage.sent_bytes);
 	usage_delta_add(delta, &usage, now_ms);
 }
 
-static void count_guest(struct pass *pass, const struct found *found, uint64_t now_ms, bool whole)
+static void count_guest(struct pass *pass, const struct found *found, uint64_t now_ms)
 {
 	struct guest *guest = found->guest;
 	struct usage usage;
 
-	whole |= !guest->delta.first_ms;
-	if (!found->pid || usage_of_guest(found->pid, whole, &usage) < 0) {
+	if (!found->pid || usage_of_guest(found->pid, true, &usage) < 0) {
 		guest->delta = (struct usage_delta){ 0 };
 		return;
 	}
-	if (whole) {
-		pthread_mutex_lock(&pass->agent->lock);
-		net_counters_of_guest(&pass->traffic, guest->cards, guest->cards_n,
-				      &usage.received_bytes, &usage.sent_bytes);
-		pthread_mutex_unlock(&pass->agent->lock);
-	}
+	pthread_mutex_lock(&pass->agent->lock);
+	net_counters_of_guest(&pass->traffic, guest->cards, guest->cards_n,
+			      &usage.received_bytes, &usage.sent_bytes);
+	pthread_mutex_unlock(&pass->agent->lock);
 	usage_delta_add(&guest->delta, &usage, now_ms);
 }
 
-static void pass_count_usage(struct pass *pass, struct vm_sweep *sweep, uint64_t now_ms, bool whole)
+static void pass_count_usage(struct pass *pass, struct vm_sweep *sweep, uint64_t now_ms)
 {
-	bool any = whole || !sweep->node.first_ms;
-
+	net_counters_read(&pass->traffic);
+	count_node(pass, &sweep->node, now_ms);
 	for (size_t i = 0; i < pass->found_n; i++)
-		any |= pass->found[i].pid && !pass->found[i].guest->delta.first_ms;
-	if (any)
-		net_counters_read(&pass->traffic);
-	count_node(pass, &sweep->node, now_ms, whole);
-	for (size_t i = 0; i < pass->found_n; i++)
-		count_guest(pass, &pass->found[i], now_ms, whole);
+		count_guest(pass, &pass->found[i], now_ms);
 	net_counters_free(&pass->traffic);
 }
 
@@ -327,12 +318,56 @@ static void pass_report_load(struct pass *pass, struct vm_sweep *sweep)
 	agent_send_news(pass->agent, &news);
 }
 
+static void add_counters(Wire__Usage *usage, uint64_t vm, const struct usage_delta *delta)
+{
+	const struct usage *last = &delta->last;
+	Wire__Counters *counters;
+
+	if (!delta->last_ms)
+		return;
+	counters = usage->counters[usage->n_counters++] = wire_new(&wire__counters__descriptor);
+	counters->vm = vm;
+	counters->cpu_us = last->cpu_us;
+	counters->cpu_wait_us = last->cpu_wait_us;
+	counters->memory_wait_us = last->memory_wait_us;
+	counters->io_wait_us = last->io_wait_us;
+	counters->read_bytes = last->read_bytes;
+	counters->written_bytes = last->written_bytes;
+	counters->received_bytes = last->received_bytes;
+	counters->sent_bytes = last->sent_bytes;
+	counters->memory_mib = last->memory_mib;
+}
+
+static void pass_report_counters(struct pass *pass, const struct vm_sweep *sweep)
+{
+	size_t i = 0;
+
+	do {
+		_cleanup_(wire_freep) Wire__Usage *usage = wire_new(&wire__usage__descriptor);
+		Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+
+		usage->counters = mem_new_array(Wire__Counters *, WIRE_LIST_MAX);
+		if (i == 0) {
+			add_counters(usage, 0, &sweep->node);
+			vm_facts_add_rooms(pass->agent, usage);
+		}
+		for (; i < pass->found_n && usage->n_counters < WIRE_LIST_MAX; i++)
+			if (pass->found[i].vm)
+				add_counters(usage, pass->found[i].vm,
+					     &pass->found[i].guest->delta);
+		news.body_case = WIRE__AGENT_NEWS__BODY_USAGE;
+		news.usage = usage;
+		agent_send_news(pass->agent, &news);
+	} while (i < pass->found_n);
+}
+
 static void count_and_report(struct pass *pass, struct vm_sweep *sweep)
 {
 	uint64_t now_ms = clock_ms();
 	bool due = now_ms >= sweep->reported_ms + sweep->report_ms;
 
-	pass_count_usage(pass, sweep, now_ms, due);
+	pass_count_usage(pass, sweep, now_ms);
+	pass_report_counters(pass, sweep);
 	if (!due)
 		return;
 	sweep->reported_ms = now_ms;

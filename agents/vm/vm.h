@@ -119,6 +119,7 @@ struct vm_volume {
 	char *name, *path;
 	uint64_t there_ms; /* when it was last seen to be there; 0: never */
 	bool looking, looked; /* at this moment; ever */
+	uint64_t size_mib, free_mib; /* when it was last seen */
 };
 
 struct agent {
@@ -368,6 +369,8 @@ struct vm_facts *vm_facts_new(void);
 Wire__NodeFacts *vm_facts_alone(const char *uri);
 /* Takes the list of a Watch. */
 void vm_facts_watch(struct agent *agent, const Wire__Watch *watch);
+/* Adds how full the directories of volumes are. */
+void vm_facts_add_rooms(struct agent *agent, Wire__Usage *usage);
 /*
  * In a worker, before a Watch is answered: a VM that is new starts as soon as all nodes have looked
  * for it, and by then it must be known which of them lack what it names.

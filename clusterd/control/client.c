@@ -94,6 +94,11 @@ void control_client_free(struct client *client)
 
 /* ---------------------------------------------------------------- turns */
 
+static bool is_stranger(const struct client *client)
+{
+	return control_client_role(client) < ROLE_ADMINISTRATOR;
+}
+
 /* False: it is a stranger, and they have had their share. It is woken when there is more. */
 static bool has_turn(struct client *client)
 {
@@ -101,7 +106,7 @@ static bool has_turn(struct client *client)
 	uint64_t now_us = clock_us();
 
 	client->waits_us = 0;
-	if (client->peer.trusted || !rate_limit_wait_us(&operator->turns, now_us))
+	if (!is_stranger(client) || !rate_limit_wait_us(&operator->turns, now_us))
 		return true;
 	client->waits_us = now_us;
 	listen_for(client, 0);
@@ -113,7 +118,7 @@ static void end_turn(struct client *client, uint64_t begun_us)
 {
 	uint64_t now_us = clock_us();
 
-	if (!client->peer.trusted)
+	if (is_stranger(client))
 		rate_limit_took(&client->operator->turns, now_us, now_us - begun_us);
 }
 
@@ -231,8 +236,7 @@ void control_client_refuse(struct client *client, const char *code, const char *
 	send_refusal(client, &refusal, NULL);
 }
 
-/* Takes data. */
-static void send_data(struct client *client, json_t *data, bool last)
+void control_client_send(struct client *client, json_t *data, bool last)
 {
 	json_t *record = new_record(client, last, true);
 
@@ -245,6 +249,19 @@ static void send_data(struct client *client, json_t *data, bool last)
 		end_request(client);
 }
 
+/* The same for data that are JSON already, and fit. */
+static void send_text(struct client *client, const char *data, bool last)
+{
+	client->unsent = mem_printf("{\"id\":%" JSON_INTEGER_FORMAT ",\"seq\":%u,\"last\":%s,"
+				    "\"ok\":true,\"data\":%s}", json_integer_value(client->id),
+				    client->seq++, last ? "true" : "false", data);
+	client->unsent_size = strlen(client->unsent);
+	client->since_ms = clock_ms();
+	client_flush(client);
+	if (last)
+		end_request(client);
+}
+
 /* ---------------------------------------------------------------- questions */
 
 /* False: there is nothing more for now. */
@@ -253,15 +270,20 @@ static bool pump_page(struct client *client, const struct read_source *source)
 	struct api_error refusal;
 	json_t *data = NULL;
 	bool last = false;
-	int error = read_request_page(client->reading, source, &data, &last, &refusal);
+	_cleanup_(buf_free) struct buf text = { 0 };
+	int error = read_request_is_watch(client->reading)
+			    ? read_watch_page(client->reading, source, &text, &last, &refusal)
+			    : read_request_page(client->reading, source, &data, &last, &refusal);
 
 	client->caught_up = error == -EAGAIN;
 	if (client->caught_up)
 		return false;
 	if (error)
 		send_refusal(client, &refusal, NULL);
+	else if (data)
+		control_client_send(client, data, last);
 	else
-		send_data(client, data, last);
+		send_text(client, buf_str(&text), last);
 	return true;
 }
 
@@ -272,28 +294,21 @@ static bool takes_pages(const struct client *client)
 
 static void client_send_pages(struct client *client)
 {
-	struct control *operator= client->operator;
-	const struct read_source source = {
-		.core = operator->core,
-		.node = operator->node,
-		.wall_ms = clock_wall_ms(),
-		.closed_ms = operator->closed_ms,
-		.unseen_ms = operator->unseen_ms,
-		.survey = operator->config.survey,
-		.behind = operator->config.is_behind && operator->config
-				  .is_behind(operator->config.context),
-		.untrusted = !client->peer.trusted,
-		.page_ms = TURN_MS,
-	};
 	uint64_t begun_us = clock_us();
-	int pages = client->peer.trusted ? PAGES_A_TURN : 1;
+	struct read_source source = control_read_source(client->operator);
+	int pages = is_stranger(client) ? 1 : PAGES_A_TURN;
 
-	if (!takes_pages(client) || !has_turn(client))
+	/* A key may have been removed since the request began. */
+	if (!takes_pages(client) || !has_turn(client) ||
+	    !control_client_may(client, "read", ROLE_READER))
 		return;
+	source.untrusted = is_stranger(client);
+	source.page_ms = TURN_MS;
 	while (pages-- > 0 && takes_pages(client) && pump_page(client, &source))
 		if (clock_us() >= begun_us + TURN_MS * 1000)
 			break;
 	end_turn(client, begun_us);
+	control_wake_overview(client->operator);
 }
 
 void control_client_go_on(struct client *client)
@@ -311,15 +326,8 @@ static void begin_reading(struct client *client, const char *verb, const json_t 
 {
 	struct api_error refusal;
 
-	if (!client->peer.trusted && !read_request_is_for_all(verb)) {
-		control_client_refuse(client, "denied", MSG_REQUEST_DENIED, client->peer.name);
+	if (!control_client_may(client, verb, read_request_role(verb)))
 		return;
-	}
-	if (!client->operator->config.read_all && !client->peer.trusted) {
-		control_client_refuse(client, "denied", MSG_REQUEST_READING_DENIED,
-				      client->peer.name);
-		return;
-	}
 	if (read_request_new(verb, request, &client->reading, &refusal) < 0) {
 		send_refusal(client, &refusal, NULL);
 		return;
@@ -436,10 +444,8 @@ static void begin_change(struct client *client, const json_t *request)
 	struct control *operator= client->operator;
 	struct api_error refusal;
 
-	if (!client->peer.trusted) {
-		control_client_refuse(client, "denied", MSG_REQUEST_DENIED, client->peer.name);
+	if (!control_client_may(client, access_name_change(request), access_change_role(request)))
 		return;
-	}
 	if (write_command(client, request, &client->command, &refusal) < 0) {
 		send_refusal(client, &refusal, NULL);
 		return;
@@ -495,7 +501,7 @@ void control_client_answer(struct client *client, const Wire__Verdict *verdict)
 
 	if (verdict->code == WIRE__VERDICT__CODE__OK) {
 		add_to_answer(client, verdict, data);
-		send_data(client, data, true);
+		control_client_send(client, data, true);
 		return;
 	}
 	refuse(&refusal, wire_enum_word(&wire__verdict__code__descriptor, (int)verdict->code, word,
@@ -503,77 +509,6 @@ void control_client_answer(struct client *client, const Wire__Verdict *verdict)
 	if (!refusal.code)
 		refusal.code = "invalid";
 	send_refusal(client, &refusal, data);
-}
-
-/* ---------------------------------------------------------------- backup */
-
-/* NULL: it has none but those of every request. */
-static const char *other_key(const json_t *request)
-{
-	const char *key;
-	json_t *value;
-
-	json_object_foreach ((json_t *)request, key, value)
-		if (strcmp(key, "id") != 0 && strcmp(key, "do") != 0)
-			return key;
-	return NULL;
-}
-
-static void begin_backup(struct client *client, const json_t *request)
-{
-	struct control *operator= client->operator;
-	const char *key = other_key(request);
-
-	if (!client->peer.trusted)
-		control_client_refuse(client, "denied", MSG_REQUEST_DENIED, client->peer.name);
-	else if (key)
-		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_UNKNOWN, "backup",
-				      key);
-	else if (!state_cluster(core_state(operator->core)))
-		control_client_refuse(client, "not-ready", MSG_BACKUP_NO_CLUSTER);
-	else if (!operator->store || store_backup_begin(operator->store) < 0)
-		control_client_refuse(client, "busy", MSG_BACKUP_BUSY);
-	else {
-		log_info("backup begins user=%s", client->peer.name);
-		control_client_set_state(client, COPYING);
-		control_client_listen(client);
-	}
-}
-
-static json_t *data_of_backup(const struct control *operator, const struct store_backup * copy)
-{
-	const struct state *state = core_state(operator->core);
-	const Wire__Cluster *cluster = state_cluster(state);
-	const Wire__Node *node = state_node(state, operator->node);
-	json_t *data = json_object();
-
-	json_object_set_new(data, "cluster", json_string(cluster ? cluster->name : ""));
-	json_object_set_new(data, "uuid", json_string(cluster ? cluster->uuid : ""));
-	json_object_set_new(data, "node", json_string(node ? node->name : ""));
-	json_object_set_new(data, "index", json_integer((json_int_t)copy->index));
-	json_object_set_new(data, "epoch", json_integer((json_int_t)copy->epoch));
-	json_object_set_new(data, "time_ms", json_integer((json_int_t)clock_wall_ms()));
-	json_object_set_new(data, "size", json_integer((json_int_t)copy->size));
-	return data;
-}
-
-void control_client_backed_up(struct client *client)
-{
-	struct control *operator= client->operator;
-	struct store_backup copy;
-	char why[600];
-	int error = store_backup_poll(operator->store, &copy, why, sizeof(why));
-
-	if (error == -EAGAIN)
-		return;
-	if (error) {
-		log_warning("backup failed reason=\"%s\"", why);
-		control_client_refuse(client, "not-ready", MSG_BACKUP_FAILED, why);
-		return;
-	}
-	log_info("backup made index=%" PRIu64 " size=%" PRIu64, copy.index, copy.size);
-	client->unsent_fd = copy.fd;
-	send_data(client, data_of_backup(operator, &copy), true);
 }
 
 /* ---------------------------------------------------------------- requests */
@@ -596,15 +531,15 @@ static void client_handle_request(struct client *client, const json_t *request)
 		control_client_refuse(client, "bad-request", MSG_REQUEST_NO_OBJECT);
 	else if (!id_is_fine(id))
 		control_client_refuse(client, "bad-request", MSG_REQUEST_BAD_ID);
-	else if (!verb ||
-		 (!read_request_knows(verb) && !command_knows(verb) && strcmp(verb, "backup") != 0))
+	else if (!verb || (!read_request_knows(verb) && !command_knows(verb) &&
+			   !control_client_knows_own(verb)))
 		control_client_refuse(client, "bad-request", MSG_REQUEST_UNKNOWN, verb ? verb : "");
 	else if (!client->operator->core)
 		control_client_refuse(client, "no-quorum", MSG_REQUEST_NO_CLUSTER_YET);
 	else if (read_request_knows(verb))
 		begin_reading(client, verb, request);
-	else if (strcmp(verb, "backup") == 0)
-		begin_backup(client, request);
+	else if (control_client_knows_own(verb))
+		control_client_serve_own(client, verb, request);
 	else
 		begin_change(client, request);
 }

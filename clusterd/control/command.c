@@ -195,7 +195,7 @@ static const char *const bodies[] = {
 	"node_add", "node_remove", "node_drain", "node_resume",
 	"node_dead", "cluster_disarm", "cluster_arm", "incident_answer",
 	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse",
-	"ring_begin", "peer_set", "replica_ask",
+	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
@@ -268,6 +268,10 @@ static int make_command(struct command_builder *builder)
 	     builder->command->body_case == WIRE__COMMAND__BODY_REPLICA_ASK) &&
 	    command_need_feature(builder, FEATURE_PEERS))
 		return -EINVAL;
+	if (builder->command->body_case >= WIRE__COMMAND__BODY_KEY_SET &&
+	    builder->command->body_case <= WIRE__COMMAND__BODY_NOTICE &&
+	    command_need_feature(builder, FEATURE_OUTSIDE))
+		return -EINVAL;
 	return command_volume_secret(builder);
 }
 
@@ -289,6 +293,7 @@ static const struct {
 	{ "vm-snapshot-revert", command_snapshot_revert },
 	{ "vm-backup", command_backup },     { "vm-backup-failed", command_backup_failed },
 	{ "cluster-backup", command_cluster_backup },
+	{ "channel-set", command_channel_set },
 	{ "fence-add", command_fence_add },  { "fence-set", command_fence_set },
 };
 

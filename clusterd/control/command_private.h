@@ -109,6 +109,7 @@ int command_snapshot_revert(struct command_builder *builder);
 int command_backup(struct command_builder *builder);
 int command_backup_failed(struct command_builder *builder);
 int command_cluster_backup(struct command_builder *builder);
+int command_channel_set(struct command_builder *builder);
 int command_fence_add(struct command_builder *builder);
 int command_fence_set(struct command_builder *builder);
 

@@ -30,6 +30,7 @@ struct view_source {
 	struct start_queue *turns;
 	bool room; /* where a VM can go depends on free memory, too */
 	int32_t utc_offset_s;	/* of the local time; only the status needs it */
+	const struct usage_counters *usage;	/* NULL: nothing is known */
 };
 
 enum { JUDGE_NODES = 64 };

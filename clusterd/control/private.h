@@ -5,7 +5,7 @@
 /*
  * A client is one connection to the operator socket, with at most one request at a time and one
  * record that it has not taken yet. Only for socket.c, which has them all, and
- * client.c, which answers them.
+ * client*.c, which answer them.
  */
 
 #include <stdbool.h>
@@ -14,11 +14,17 @@
 
 #include <jansson.h>
 
+#include "clusterd/control/access.h"
 #include "clusterd/control/derived_state.h"
 #include "clusterd/control/disk_users.h"
+#include "clusterd/control/helpers.h"
+#include "clusterd/control/history.h"
+#include "clusterd/control/overview.h"
 #include "clusterd/control/rate_limit.h"
 #include "clusterd/control/read.h"
 #include "clusterd/control/socket.h"
+#include "clusterd/control/tally.h"
+#include "clusterd/control/usage_counters.h"
 #include "clusterd/unix_socket.h"
 
 /*
@@ -34,6 +40,7 @@ struct client {
 	struct control *operator;
 	int fd, events;			/* POLL…: what its descriptor is listened to for */
 	struct unix_peer peer;
+	struct access access;
 	enum client_state state;
 	json_t *id;			/* of the request at hand */
 	unsigned seq;
@@ -72,7 +79,27 @@ struct control {
 	struct disk_users *disk_users;	/* NULL: disks are not checked */
 	struct rate_limit turns;	/* of strangers */
 	struct runtime_timer turn_timer;
+	struct rate_limit denials;	/* in the log */
+	struct helpers *helpers;	/* NULL: no process is started */
+	struct overview *overview;
+	struct runtime_timer overview_timer, sample_timer;
+	struct history history;
+	struct tally tally;
+	struct usage_counters usage;
 };
+
+struct read_source control_read_source(struct control *operator);
+/* Sees to it that the overview gets its next turn, if it is wanted. */
+void control_wake_overview(struct control *operator);
+
+/* client_own.c: what a client may do, and the verbs that are neither questions nor changes. */
+enum role control_client_role(const struct client *client);
+/* False: the request has been refused. */
+bool control_client_may(struct client *client, const char *verb, enum role needed);
+bool control_client_knows_own(const char *verb);
+void control_client_serve_own(struct client *client, const char *verb, const json_t *request);
+/* Takes data. */
+void control_client_send(struct client *client, json_t *data, bool last);
 
 /* Waits for what the client may do next: a request, or that it takes a record. */
 void control_client_listen(struct client *client);

@@ -17,6 +17,11 @@ struct rate_limit {
 	uint64_t at_us;		/* as of then */
 };
 
+/* The same for any work that may take a burst, and then one of so many parts of the time. */
+void rate_limit_add(struct rate_limit *limit, uint64_t parts, uint64_t now_us, uint64_t took_us);
+uint64_t rate_limit_delay_us(const struct rate_limit *limit, uint64_t parts, uint64_t burst_us,
+			     uint64_t now_us);
+
 /* A page for a stranger was made, and took so long. */
 void rate_limit_took(struct rate_limit *turns, uint64_t now_us, uint64_t took_us);
 /* How long they wait until the next one may be begun; 0: it may. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/control/read.h"
+#include "clusterd/control/read_private.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -15,6 +15,7 @@
 #include "clusterd/cluster_query.h"
 #include "clusterd/control/migration_targets.h"
 #include "clusterd/control/planner_export.h"
+#include "clusterd/control/vm_brief.h"
 #include "clusterd/control/words.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
@@ -24,7 +25,9 @@
 #include "clusterd/runtime.h"
 #include "domain/metadata.h"
 #include "domain/redact.h"
+#include "domain/screen.h"
 #include "messages/cluster.h"
+#include "messages/outside.h"
 #include "messages/vm.h"
 #include "process/clock.h"
 #include "wire/json.h"
@@ -41,34 +44,9 @@ enum key {
 	KEY_FOLLOW = 1 << 4,
 	KEY_NODE = 1 << 5,
 	KEY_DRILL = 1 << 6,
-};
-
-struct verb {
-	const char *name;
-	unsigned required, optional;
-	int (*page)(struct read_request *reading, const struct view_source *source,
-		    json_t **ret_data, bool *ret_last, struct api_error *ret_refusal);
-	uint32_t table; /* of a list: its records, and how one of them looks */
-	const struct view_table *view;
-	json_t *(*make)(const struct view_source *source, const void *record);
-	Wire__Survey__Subject subject;	/* of what all nodes are asked */
-	bool changes;			/* needs the right to change the cluster */
-};
-
-struct read_request {
-	const struct verb *verb;
-	const struct core *core;	/* during a page */
-	struct cluster_query *survey;
-	char name[WIRE_NAME_MAX + 1];
-	uint64_t operation, after, limit, node;
-	bool has_after, follow;
-	bool begun;
-	bool behind, untrusted;		/* during a page: see struct reading_source */
-	uint64_t end_ms;		/* of the page; 0: none */
-	uint64_t next;			/* id, position or offset to go on from */
-	uint64_t digest;		/* of what is read in parts */
-	uint64_t since_ms;		/* when the nodes were asked */
-	Wire__Drill *drill;		/* to do that; else NULL */
+	KEY_BRIEF = 1 << 7,
+	KEY_NAMES = 1 << 8,
+	KEY_NODE_NAME = 1 << 9,
 };
 
 void refuse(struct api_error *refusal, const char *code, const char *format, ...)
@@ -125,6 +103,29 @@ static uint64_t record_id(const void *record)
 	return *(const uint64_t *)(const void *)((const uint8_t *)record + id->offset);
 }
 
+static bool is_left_out(const struct read_request *reading, const struct view_source *source,
+			const Wire__Vm *vm)
+{
+	return (reading->names && !json_object_get(reading->names, vm->name)) ||
+	       (*reading->node_name &&
+		strcmp(derived_name(source->state, vm->owner), reading->node_name) != 0);
+}
+
+static json_t *make_item(const struct read_request *reading, const struct view_source *source,
+			 const void *record)
+{
+	const struct verb *verb = reading->verb;
+
+	if (reading->brief)
+		return verb->make_brief(source, record);
+	return verb->make ? verb->make(source, record) : view_make(verb->view, source, record);
+}
+
+static json_t *brief_node(const struct view_source *source, const void *node)
+{
+	return view_make(&view_node_watched, source, node);
+}
+
 /*
  * Records from reading->next on, at most max, as many as fit. Each is found by its id, so
  * that what comes and goes between two pages disturbs nothing.
@@ -140,9 +141,11 @@ static json_t *fill_page(struct read_request *reading, const struct view_source 
 
 	for (; at < count && json_array_size(list) < max; at++) {
 		const void *record = state_at(source->state, table, at);
-		json_t *item = reading->verb->make ? reading->verb->make(source, record)
-						   : view_make(reading->verb->view, source, record);
+		json_t *item;
 
+		if (table == WIRE__TABLE__TABLE_VM && is_left_out(reading, source, record))
+			continue;
+		item = make_item(reading, source, record);
 		words_show(item);
 		make_fit(item);
 		used += size_of(item) + 1;
@@ -164,6 +167,8 @@ static json_t *fill_page(struct read_request *reading, const struct view_source 
 static int page_list(struct read_request *reading, const struct view_source *source,
 		     json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
 {
+	if (*reading->node_name && !state_node_named(source->state, reading->node_name))
+		return no_such(ret_refusal, "node", reading->node_name, "node");
 	*ret_data = fill_page(reading, source, UINT64_MAX, ret_last);
 	return 0;
 }
@@ -308,6 +313,9 @@ static int page_vm(struct read_request *reading, const struct view_source *sourc
 		domain_blank(vm->xml, strlen(vm->xml), &blank);
 	*ret_data = view_make(&view_vm, source, vm);
 	view_set_text(*ret_data, "xml", reading->untrusted ? buf_str(&blank) : vm->xml);
+	if (domain_has_open_screen(vm->xml))
+		json_array_append_new(json_object_get(*ret_data, "warnings"),
+				      view_text(MSG_SCREEN_OPEN));
 	make_fit(*ret_data);
 	*ret_last = true;
 	return 0;
@@ -515,9 +523,11 @@ static int page_drill(struct read_request *reading, const struct view_source *so
 
 static const struct verb verbs[] = {
 	{ "status", 0, 0, page_status },
-	{ "nodes", 0, 0, page_list, WIRE__TABLE__TABLE_NODE, &view_node },
+	{ "nodes", 0, KEY_BRIEF, page_list, WIRE__TABLE__TABLE_NODE, &view_node,
+	  .make_brief = brief_node },
 	{ "node", KEY_NAME, 0, page_node },
-	{ "vms", 0, 0, page_list, WIRE__TABLE__TABLE_VM, &view_vm },
+	{ "vms", 0, KEY_BRIEF | KEY_NAMES | KEY_NODE_NAME, page_list, WIRE__TABLE__TABLE_VM,
+	  &view_vm, .make_brief = vm_brief_make },
 	{ "vm", KEY_NAME, 0, page_vm },
 	{ "dumpxml", KEY_NAME, 0, page_xml },
 	{ "cpu", 0, 0, page_list, WIRE__TABLE__TABLE_NODE, .make = migration_targets_cpu },
@@ -546,6 +556,15 @@ static const struct verb verbs[] = {
 	  &view_event },
 	{ "progress", KEY_NAME, 0, page_progress },
 	{ "fenced", KEY_NODE, 0, page_fenced },
+	{ "watch", 0, KEY_FOLLOW },
+	{ "problems", 0, 0, read_problems },
+	{ "history", 0, KEY_NAME | KEY_NODE_NAME, read_history },
+	{ "usage", 0, 0, read_usage },
+	{ "tally", 0, 0, read_tally },
+	{ "channels", 0, 0, read_channels },
+	{ "keys", 0, 0, read_keys, .role = ROLE_ADMINISTRATOR },
+	{ "outbox", 0, 0, read_outbox, .role = ROLE_ADMINISTRATOR },
+	{ "notice", KEY_AFTER, 0, read_notice, .role = ROLE_ADMINISTRATOR },
 };
 
 static const struct verb *verb_named(const char *name)
@@ -568,6 +587,25 @@ bool read_request_is_for_all(const char *verb)
 	return known && !known->changes;
 }
 
+enum role read_request_role(const char *verb)
+{
+	const struct verb *known = verb_named(verb);
+
+	return known->changes ? ROLE_ADMINISTRATOR : known->role ? known->role : ROLE_READER;
+}
+
+static bool take_names(struct read_request *reading, const json_t *list)
+{
+	const json_t *name;
+	size_t i;
+
+	reading->names = json_object();
+	json_array_foreach(list, i, name)
+		if (json_object_set_new(reading->names, json_string_value(name), json_true()) < 0)
+			return false;
+	return json_is_array(list);
+}
+
 static bool take_drill(struct read_request *reading, const json_t *value)
 {
 	ProtobufCMessage *drill = NULL;
@@ -580,14 +618,14 @@ static bool take_drill(struct read_request *reading, const json_t *value)
 	return true;
 }
 
-static bool take_name(struct read_request *reading, const json_t *value)
+static bool take_name(char name[WIRE_NAME_MAX + 1], const json_t *value)
 {
 	const char *text = json_string_value(value);
 
-	if (!text || !*text || strlen(text) >= sizeof(reading->name) ||
+	if (!text || !*text || strlen(text) > WIRE_NAME_MAX ||
 	    strlen(text) != json_string_length(value))
 		return false;
-	memcpy(reading->name, text, strlen(text) + 1);
+	memcpy(name, text, strlen(text) + 1);
 	return true;
 }
 
@@ -604,7 +642,14 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 {
 	switch (key) {
 	case KEY_NAME:
-		return take_name(reading, value);
+		return take_name(reading->name, value);
+	case KEY_NODE_NAME:
+		return take_name(reading->node_name, value);
+	case KEY_NAMES:
+		return take_names(reading, value);
+	case KEY_BRIEF:
+		reading->brief = json_is_true(value);
+		return json_is_boolean(value);
 	case KEY_OPERATION:
 		return take_number(&reading->operation, value, INT64_MAX);
 	case KEY_AFTER:
@@ -615,6 +660,7 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 	case KEY_NODE:
 		return take_number(&reading->node, value, 64);
 	case KEY_FOLLOW:
+		reading->has_follow = true;
 		reading->follow = json_is_true(value);
 		return json_is_boolean(value);
 	case KEY_DRILL:
@@ -632,7 +678,8 @@ static unsigned key_named(const char *name)
 	} keys[] = {
 		{ "name", KEY_NAME },	{ "operation", KEY_OPERATION }, { "after", KEY_AFTER },
 		{ "limit", KEY_LIMIT }, { "follow", KEY_FOLLOW },
-		{ "node", KEY_NODE },	{ "drill", KEY_DRILL },
+		{ "brief", KEY_BRIEF },	{ "drill", KEY_DRILL }, { "names", KEY_NAMES },
+		{ "node", KEY_NODE | KEY_NODE_NAME },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -650,11 +697,11 @@ static int take_keys(struct read_request *reading, const json_t *request,
 	json_t *value;
 
 	json_object_foreach((json_t *)request, name, value) {
-		unsigned key = key_named(name);
+		unsigned key = key_named(name) & (verb->required | verb->optional);
 
 		if (strcmp(name, "id") == 0 || strcmp(name, "do") == 0)
 			continue;
-		if (!(key & (verb->required | verb->optional))) {
+		if (!key) {
 			refuse(ret_refusal, "bad-request", MSG_REQUEST_KEY_UNKNOWN, verb->name,
 			       name);
 			return -EINVAL;
@@ -670,6 +717,7 @@ static int take_keys(struct read_request *reading, const json_t *request,
 		       verb->required & KEY_NAME    ? "name"
 		       : verb->required & KEY_NODE  ? "node"
 		       : verb->required & KEY_DRILL ? "drill"
+		       : verb->required & KEY_AFTER ? "after"
 						    : "operation");
 		return -EINVAL;
 	}
@@ -695,25 +743,36 @@ int read_request_new(const char *verb, const json_t *request, struct read_reques
 
 void read_request_free(struct read_request *reading)
 {
-	if (reading)
-		wire_free(reading->drill);
+	if (!reading)
+		return;
+	wire_free(reading->drill);
+	json_decref(reading->names);
+	json_decref(reading->rest);
 	free(reading);
+}
+
+struct view_source read_view_source(const struct read_source *source, struct start_queue *turns)
+{
+	struct view_source view = {
+		.state = core_state(source->core), .node = source->node,
+		.wall_ms = source->wall_ms, .closed_ms = source->closed_ms,
+		.membership = core_membership(source->core), .unseen_ms = source->unseen_ms,
+		.busy = core_balance(source->core),
+		.turns = turns, .usage = source->usage,
+	};
+
+	core_standing(source->core, &view.standing);
+	return view;
 }
 
 int read_request_page(struct read_request *reading, const struct read_source *source,
 		      json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
 {
 	struct start_queue turns = { 0 };
-	struct view_source view = {
-		.state = core_state(source->core), .node = source->node,
-		.wall_ms = source->wall_ms, .closed_ms = source->closed_ms,
-		.membership = core_membership(source->core), .unseen_ms = source->unseen_ms,
-		.busy = core_balance(source->core),
-		.turns = &turns,
-	};
+	struct view_source view = read_view_source(source, &turns);
 	int error;
 
-	core_standing(source->core, &view.standing);
+	reading->source = source;
 	reading->core = source->core;
 	reading->survey = source->survey;
 	reading->behind = source->behind;

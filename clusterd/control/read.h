@@ -13,6 +13,8 @@
 
 #include <jansson.h>
 
+#include "api/role.h"
+#include "clusterd/control/derived_state.h"
 #include "clusterd/core/core.h"
 
 enum { PAGE_MAX = 58 * 1024, REFUSAL_SIZE = 1200 };
@@ -40,13 +42,24 @@ struct read_source {
 	bool behind;		/* Corosync has delivered more than the core has read */
 	bool untrusted;		/* the client may change nothing, and learns no secret */
 	uint64_t page_ms;	/* after so long a page of a list ends; 0: when it is full */
+	/* Each is needed only by the verbs that show it. */
+	struct overview *overview;
+	struct history *history;
+	struct tally *tally;
+	const struct usage_counters *usage;
+	size_t clients_n;
 };
+
+/* turns: an empty one, for start_queue_forget() afterwards. */
+struct view_source read_view_source(const struct read_source *source, struct start_queue *turns);
 
 struct read_request;
 
 bool read_request_knows(const char *verb);
 /* False: the verb needs the right to change the cluster, though it changes no record. */
 bool read_request_is_for_all(const char *verb);
+/* The least that may ask a known verb. */
+enum role read_request_role(const char *verb);
 
 /* -EINVAL with a refusal: keys that are missing, unknown or of a wrong type. */
 int read_request_new(const char *verb, const json_t *request, struct read_request **ret,
@@ -59,5 +72,10 @@ void read_request_free(struct read_request *reading);
  */
 int read_request_page(struct read_request *reading, const struct read_source *source,
 		      json_t **ret_data, bool *ret_last, struct api_error *ret_refusal);
+
+/* A watch has its pages from here instead: JSON as text, which all watchers share. */
+bool read_request_is_watch(const struct read_request *reading);
+int read_watch_page(struct read_request *reading, const struct read_source *source, struct buf *out,
+		    bool *ret_last, struct api_error *ret_refusal);
 
 #endif

@@ -12,12 +12,74 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/control/words.h"
+#include "clusterd/core/outside/outside.h"
 #include "clusterd/log.h"
 #include "clusterd/store/backup.h"
 #include "messages/cluster.h"
 #include "process/clock.h"
 
-enum { ACCEPTS_A_TURN = 16, CHECK_MS = 1000 };
+enum { ACCEPTS_A_TURN = 16, CHECK_MS = 1000, SAMPLE_MS = 10000 };
+
+/* ---------------------------------------------------------------- what clients are shown */
+
+struct read_source control_read_source(struct control *operator)
+{
+	const struct control_config *config = &operator->config;
+
+	return (struct read_source){
+		.core = operator->core,
+		.node = operator->node,
+		.wall_ms = clock_wall_ms(),
+		.closed_ms = operator->closed_ms,
+		.unseen_ms = operator->unseen_ms,
+		.survey = config->survey,
+		.behind = config->is_behind && config->is_behind(config->context),
+		.overview = operator->overview,
+		.history = &operator->history,
+		.tally = &operator->tally,
+		.usage = &operator->usage,
+		.clients_n = operator->clients_n,
+	};
+}
+
+static void on_overview(void *context)
+{
+	struct control *operator= context;
+	const struct read_source source = control_read_source(operator);
+
+	runtime_timer_fired(&operator->overview_timer);
+	if (overview_work(operator->overview, &source))
+		control_news(operator);
+	control_wake_overview(operator);
+}
+
+void control_wake_overview(struct control *operator)
+{
+	uint64_t in_ms;
+
+	if (overview_is_due(operator->overview, &in_ms))
+		runtime_timer_arm(operator->runtime, &operator->overview_timer, in_ms, on_overview,
+				  operator);
+}
+
+static void on_sample(void *context)
+{
+	struct control *operator= context;
+	const struct read_source source = control_read_source(operator);
+	const struct view_source view = read_view_source(&source, NULL);
+
+	runtime_timer_fired(&operator->sample_timer);
+	history_sample(&operator->history, &view, clock_ms());
+	tally_count(&operator->tally, &view);
+	usage_counters_expire(&operator->usage, clock_ms());
+	runtime_timer_arm(operator->runtime, &operator->sample_timer, SAMPLE_MS, on_sample,
+			  operator);
+}
+
+void control_hear_usage(struct control *operator, const Wire__Usage *usage)
+{
+	usage_counters_hear(&operator->usage, usage, clock_ms());
+}
 
 /* ---------------------------------------------------------------- all clients */
 
@@ -32,6 +94,7 @@ void control_stepped(struct control *operator)
 	for (uint64_t gone = operator->members & ~standing.members; gone; gone &= gone - 1)
 		operator->unseen_ms[__builtin_ctzll(gone)] = clock_wall_ms();
 	operator->members = standing.members;
+	helpers_want_notifier(operator->helpers, outside_outbox(core_state(operator->core)));
 }
 
 static struct client *waiting_for(struct control *operator, uint64_t tag)
@@ -114,6 +177,8 @@ static void add_client(struct control *operator, int fd, const struct unix_peer 
 	client->fd = fd;
 	client->unsent_fd = -1;
 	client->peer = *peer;
+	if (!peer->trusted)
+		access_read_groups(&client->access, fd);
 	client->id = json_null();
 	control_client_set_state(client, IDLE);
 	client->next = operator->clients;
@@ -252,6 +317,13 @@ int control_new(const struct runtime *runtime, const struct control_config *conf
 		free(operator);
 		return error;
 	}
+	if (!config->read_all && (error = unix_socket_admit(operator->path, access_groups)) < 0)
+		log_warning("only administrators can use the socket reason=\"%s\"",
+			    strerror(-error));
+	operator->overview = overview_new();
+	operator->tally.since_ms = clock_wall_ms();
+	if (config->agent_dir)
+		operator->helpers = helpers_new(runtime, config->agent_dir, operator->path);
 	*ret = operator;
 	return 0;
 }
@@ -260,6 +332,8 @@ void control_set_core(struct control *operator, const struct core * core, uint32
 {
 	operator->core = core;
 	operator->node = node;
+	runtime_timer_arm(operator->runtime, &operator->sample_timer, SAMPLE_MS, on_sample,
+			  operator);
 }
 
 void control_set_store(struct control *operator, struct store * store)
@@ -273,6 +347,8 @@ void control_free(struct control *operator)
 		return;
 	runtime_timer_stop(operator->runtime, &operator->check_timer);
 	runtime_timer_stop(operator->runtime, &operator->turn_timer);
+	runtime_timer_stop(operator->runtime, &operator->overview_timer);
+	runtime_timer_stop(operator->runtime, &operator->sample_timer);
 	qb_loop_poll_del(operator->runtime->loop, operator->listener);
 	runtime_close_fd(&operator->listener);
 	while (operator->clients) {
@@ -283,5 +359,10 @@ void control_free(struct control *operator)
 		control_client_free(client);
 	}
 	disk_users_free(operator->disk_users);
+	helpers_free(operator->helpers);
+	overview_free(operator->overview);
+	history_free(&operator->history);
+	tally_free(&operator->tally);
+	usage_counters_free(&operator->usage);
 	free(operator);
 }

@@ -67,6 +67,9 @@ void control_answer(struct control *operator, uint64_t tag, const Wire__Verdict 
  */
 void control_stepped(struct control *operator);
 
+/* The vm agent tells what this node and its guests have used. */
+void control_hear_usage(struct control *operator, const Wire__Usage *usage);
+
 /* Sends new events to the clients that follow them. */
 void control_news(struct control *operator);
 

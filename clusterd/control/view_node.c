@@ -430,6 +430,7 @@ static const struct view_field node_fields[] = {
 	{ "leaving", TEXT, "who asked to remove it; it leaves as soon as it no longer votes" },
 	{ "gone", BOOLEAN, "it is gone for good, and another machine can replace it (`gone=yes`)" },
 	{ "replaced", BOOLEAN, "another machine has replaced it" },
+	{ "web", TEXT, "where browsers reach its Cockpit (`web`); `\"\"`: by its name" },
 	{ "held_back", TEXT, "for a lost node, why it is not fenced" },
 	{ "unprovable", TEXT,
 	  "why its death could not be proven, by the last test of its fence device or watchdog; "
@@ -523,3 +524,42 @@ static const struct view_field brief_fields[] = {
 };
 const struct view_table view_node_brief = { "Node in the status", &wire__node__descriptor,
 					    brief_fields, .like = &view_node };
+
+static json_t *view_node_size(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return view_number(node->facts ? node->facts->memory_mib : 0);
+}
+
+static json_t *view_node_cpus(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return view_number(node->facts ? node->facts->cpus : 0);
+}
+
+static json_t *view_node_fenceable(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	const Wire__Node *node = view->record;
+
+	return json_boolean(proof_needs_no_device(state, node) ||
+			    node_proving_device(state, (uint32_t)node->id));
+}
+
+static const struct view_field watched_fields[] = {
+	{ "id" }, { "name" }, { "state" }, { "state_text" }, { "why" }, { "since_ms" },
+	{ "current" }, { "member" }, { "ready" }, { "witness" }, { "voter" }, { "vms" },
+	{ "memory_used_mib" }, { "load" }, { "drained" }, { "drain" }, { "quarantine" },
+	{ "unprovable" }, { "validated_ms" }, { "address" }, { "web" },
+	{ "agent_ok", BOOLEAN, "libvirt answers, so it can run VMs", view_node_agent_ok },
+	{ "memory_mib", NUMBER, "its memory, without huge pages", view_node_size },
+	{ "cpus", NUMBER, "its processors", view_node_cpus },
+	{ "fenceable", BOOLEAN, "a tested device, or a lease, could prove its death",
+	  view_node_fenceable },
+	{ "self_fences", NUMBER, "how often in a row it has ended its VMs itself" },
+	{ 0 },
+};
+const struct view_table view_node_watched = { "Brief node", &wire__node__descriptor,
+					      watched_fields, .like = &view_node };

@@ -10,6 +10,7 @@
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/view_backup.h"
+#include "clusterd/control/view_outside.h"
 #include "clusterd/control/view_site.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/disarm.h"
@@ -285,6 +286,15 @@ static void status_count_word(json_t *counts, const char *word)
 			(uint64_t)json_integer_value(json_object_get(counts, word)) + 1);
 }
 
+static void status_list_vm(const struct view_source *source, const Wire__Vm *vm,
+			   struct status_vms *vms)
+{
+	if (json_array_size(vms->backups) < LIST_MAX)
+		view_backup_list_overdue(source, vm, vms->backups);
+	if (json_array_size(vms->sites) < LIST_MAX)
+		view_site_list_vm(source, vm, vms->sites);
+}
+
 static void status_count_vm(const struct view_source *source, const Wire__Vm *vm,
 			    struct status_vms *vms)
 {
@@ -300,10 +310,7 @@ static void status_count_vm(const struct view_source *source, const Wire__Vm *vm
 	if (protection == NOT_PROTECTED && json_array_size(vms->unprotected) < LIST_MAX)
 		json_array_append_new(vms->unprotected,
 				      json_pack("{s:s, s:s}", "name", vm->name, "reason", why));
-	if (json_array_size(vms->backups) < LIST_MAX)
-		view_backup_list_overdue(source, vm, vms->backups);
-	if (json_array_size(vms->sites) < LIST_MAX)
-		view_site_list_vm(source, vm, vms->sites);
+	status_list_vm(source, vm, vms);
 	if (protection != PROTECTED)
 		return;
 	vms->protected ++;
@@ -436,6 +443,8 @@ static const struct view_field status_fields[] = {
 	{ "site_problems", OBJECTS,
 	  "peers that do not answer, and VMs with a problem of their replicas, at most 20",
 	  status_sites, &unprotected_table },
+	{ "channel_problems", OBJECTS, "channels of notifications that have failed for an hour",
+	  view_channel_problems, &unprotected_table },
 	{ "room", TEXT,
 	  "a sentence if a VM would find no place after the failure of any node (of "
 	  "`placement.losses` nodes): which VM, and what to do. `\"\"` also with "
@@ -467,4 +476,23 @@ json_t *view_status(const struct view_source *source)
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++)
 		status_count_vm(source, state_at(source->state, WIRE__TABLE__TABLE_VM, i), &vms);
 	return view_make(&view_status_table, source, &vms);
+}
+
+static const struct view_field watched_fields[] = {
+	{ "current" }, { "as_of_ms" }, { "cluster" }, { "node" }, { "standing" }, { "quorum" },
+	{ "room" }, { "cluster_backup" }, { "overdue_backups" }, { "site_problems" },
+	{ "channel_problems" },
+	{ 0 },
+};
+const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,
+						.like = &view_status_table };
+
+json_t *view_status_brief(const struct view_source *source)
+{
+	struct status_vms vms = { .backups = json_array(), .sites = json_array() };
+
+	view_site_list_peers(source, vms.sites);
+	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++)
+		status_list_vm(source, state_at(source->state, WIRE__TABLE__TABLE_VM, i), &vms);
+	return view_make(&view_status_watched, source, &vms);
 }

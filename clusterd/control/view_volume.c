@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "clusterd/control/usage_counters.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/lvm_disks.h"
@@ -224,6 +225,28 @@ static json_t *view_volume_disk_format(const struct view *view)
 	return view_text(lvm_disks_are_all(view->record) ? "raw" : format);
 }
 
+/* A directory has no owner that reports on it, so this node's own look counts. */
+static json_t *view_volume_size(const struct view *view)
+{
+	const Wire__Volume *volume = view->record;
+	const Wire__Room *room = usage_counters_room(view->source->usage, volume->name);
+
+	return view_number(room && strcmp(volume->driver, "dir") == 0 ? room->size_mib
+								      : volume->size_mib);
+}
+
+static json_t *view_volume_free(const struct view *view)
+{
+	const Wire__Volume *volume = view->record;
+	const Wire__Room *room = usage_counters_room(view->source->usage, volume->name);
+
+	if (volume->free_mib)
+		return view_number(volume->free_mib - 1);
+	if (!room || strcmp(volume->driver, "dir") != 0)
+		return NULL;
+	return view_number(room->free_mib - room->free_mib % (room->size_mib / 100 + 1));
+}
+
 static const struct view_field volume_fields[] = {
 	{ "id", NUMBER, "its number" },
 	{ "name", TEXT, "its name" },
@@ -253,7 +276,9 @@ static const struct view_field volume_fields[] = {
 	{ "owner_name", NODE_NAME, "that node's name", .from = "owner" },
 	{ "next", NUMBER, "the id of the node that becomes its owner next; 0: none" },
 	{ "epoch", NUMBER, "grows with each owner" },
-	{ "size_mib", NUMBER, "its size; 0: unknown" },
+	{ "size_mib", NUMBER, "its size; 0: unknown", view_volume_size },
+	{ "free_mib", NUMBER, "its free room, to a hundredth of its size; missing if unknown",
+	  view_volume_free },
 	{ "full_percent", NUMBER, "the level of the last warning that it is nearly full; 0: none" },
 	{ "disks", OBJECTS, "for `lvm`, its disks", .of = &disk_table },
 	{ "grow", NUMBER, "how often it was to grow to the size of its LUN" },
@@ -272,3 +297,11 @@ static const struct view_field volume_internal[] = {
 };
 const struct view_table view_volume = { "Volume", &wire__volume__descriptor, volume_fields,
 					volume_internal };
+
+static const struct view_field watched_fields[] = {
+	{ "id" }, { "name" }, { "state" }, { "reason" }, { "driver" }, { "target" },
+	{ "for_backups" }, { "size_mib" }, { "free_mib" }, { "full_percent" }, { "missing_on" },
+	{ 0 },
+};
+const struct view_table view_volume_watched = { "Brief volume", &wire__volume__descriptor,
+						watched_fields, .like = &view_volume };

@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/control/command.h"
@@ -35,6 +36,7 @@ enum { REQUESTS_MAX = 6, TURNS_MAX = 200, REFUSAL_MAX = 700 };
 static const char secret[] = "S3cr3tW0rd";
 
 struct desk {
+	bool needs_no_role;	/* the request at hand */
 	struct runtime runtime;
 	struct control operator;
 	struct client *client;
@@ -105,6 +107,7 @@ static void desk_open(struct desk *desk, uint8_t who)
 		.listener = -1,
 		.next_tag = 1,
 		.clients_n = 1,
+		.overview = overview_new(),
 		.untrusted_n = !(who & 1),
 	};
 	desk->client = mem_new(struct client);
@@ -122,6 +125,9 @@ static void desk_close(struct desk *desk)
 {
 	control_client_drop(desk->client);
 	control_client_free(desk->client);
+	runtime_timer_stop(desk->operator.runtime, &desk->operator.overview_timer);
+	overview_free(desk->operator.overview);
+	tally_free(&desk->operator.tally);
 	close(desk->fd);
 	wire_free(desk->command);
 }
@@ -154,7 +160,8 @@ static void check_record(struct desk *desk, const char *text, size_t size, const
 				  json_is_null(json_object_get(record, "id")), "another's answer");
 	if (json_is_true(ok)) {
 		fuzz_must(json_object_get(record, "data"), "a success without data");
-		fuzz_must(desk->client->peer.trusted || desk->operator.config.read_all,
+		fuzz_must(desk->client->peer.trusted || desk->operator.config.read_all ||
+				  desk->needs_no_role,
 			  "told to somebody who may not read");
 	} else {
 		fuzz_must(json_is_true(last), "something after a refusal");
@@ -188,7 +195,8 @@ static void check_command(struct desk *desk)
 		WIRE__COMMAND__BODY_VOLUME_ADD, WIRE__COMMAND__BODY_VOLUME_REMOVE,
 		WIRE__COMMAND__BODY_SETTING_SET, WIRE__COMMAND__BODY_NODE_SET,
 		WIRE__COMMAND__BODY_VM_ADD, WIRE__COMMAND__BODY_VM_EDIT,
-		WIRE__COMMAND__BODY_FENCE_ADD,
+		WIRE__COMMAND__BODY_FENCE_ADD, WIRE__COMMAND__BODY_CHANNEL_SET,
+		WIRE__COMMAND__BODY_KEY_SET, WIRE__COMMAND__BODY_NOTICE,
 	};
 	_cleanup_(buf_free) struct buf packed = { 0 };
 	bool known = false;
@@ -200,7 +208,7 @@ static void check_command(struct desk *desk)
 	fuzz_must(!desk->hidden || !memmem(packed.data, packed.len, secret, strlen(secret)),
 		  "a secret in clear");
 	fuzz_must(desk->command->request && desk->command->node == 2 &&
-			  strstr(desk->command->who, "somebody(7)"), "not signed");
+			  strstr(desk->command->who, desk->client->peer.name), "not signed");
 }
 
 static void carry_out(struct desk *desk)
@@ -251,6 +259,7 @@ static void ask(struct desk *desk, const struct fuzz_in *block)
 	desk->seq = 0;
 	desk->answered = false;
 	desk->hidden = has_hidden(request, block);
+	desk->needs_no_role = field_is(request, "do", "alive") || field_is(request, "do", "login");
 	fuzz_must(send(desk->fd, block->data, block->size, MSG_DONTWAIT) == (ssize_t)block->size,
 		  "cannot ask");
 	control_client_on_event(client->fd, POLLIN, client);
@@ -297,6 +306,13 @@ static const struct {
 	uint8_t who;
 	const char *requests[4];
 } seeds[] = {
+	{ 3, { "{\"id\":1,\"do\":\"login\",\"role\":\"reader\"}", "{\"id\":2,\"do\":\"tally\"}",
+	       "{\"id\":3,\"do\":\"vms\",\"brief\":true,\"names\":[\"web1\"]}",
+	       "{\"id\":4,\"do\":\"watch\"}" } },
+	{ 3, { "{\"id\":1,\"do\":\"history\",\"node\":\"n1\"}",
+	       "{\"id\":2,\"do\":\"screen\",\"name\":\"web1\"}",
+	       "{\"id\":3,\"do\":\"login\",\"key\":\"k\",\"from\":\"::1\"}",
+	       "{\"id\":4,\"do\":\"whoami\",\"needs\":\"operator\"}" } },
 	{ 3, { "{\"id\":1,\"do\":\"status\"}", "{\"id\":2,\"do\":\"nodes\"}",
 	       "{\"id\":3,\"do\":\"vms\"}", "{\"id\":4,\"do\":\"settings\"}" } },
 	{ 2, { "{\"id\":1,\"do\":\"node\",\"name\":\"n1\"}",

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a client may do, and the verbs that are neither questions nor changes. */
+#include "clusterd/control/private.h"
+
+#include <errno.h>
+#include <inttypes.h>
+
+#include "api/json_field.h"
+#include "base/text.h"
+#include "clusterd/core/outside/outside.h"
+#include "clusterd/log.h"
+#include "clusterd/secrets.h"
+#include "clusterd/store/backup.h"
+#include "messages/cluster.h"
+#include "messages/outside.h"
+#include "messages/vm.h"
+#include "process/clock.h"
+
+enum { DENIAL_US = 6000000, DENIALS_AT_ONCE = 10 };	/* so ten a minute get into the log */
+
+/* ---------------------------------------------------------------- roles */
+
+enum role control_client_role(const struct client *client)
+{
+	const struct access *access = &client->access;
+	enum role role = client->peer.trusted ? ROLE_ADMINISTRATOR : access->of_groups;
+
+	if (*access->key) {
+		const Wire__ApiKey *key = access_find_key(core_state(client->operator->core),
+							  access->key, clock_wall_ms());
+
+		role = key ? (enum role)key->role : ROLE_NONE;
+	} else if (role == ROLE_NONE && client->operator->config.read_all) {
+		role = ROLE_READER;
+	}
+	return access->limit && access->limit < role ? access->limit : role;
+}
+
+static void log_denial(const struct client *client, const char *verb)
+{
+	struct rate_limit *denials = &client->operator->denials;
+	uint64_t now_us = clock_us();
+
+	if (rate_limit_delay_us(denials, 1, (DENIALS_AT_ONCE - 1) * DENIAL_US, now_us))
+		return;
+	rate_limit_add(denials, 1, now_us, DENIAL_US);
+	log_notice("denied user=\"%s\" verb=%s", client->peer.name, verb);
+}
+
+bool control_client_may(struct client *client, const char *verb, enum role needed)
+{
+	enum role role = control_client_role(client);
+	const char *user = client->peer.name;
+
+	if (role >= needed)
+		return true;
+	log_denial(client, verb);
+	if (*client->access.key && role == ROLE_NONE)
+		control_client_refuse(client, "denied", MSG_KEY_REFUSED);
+	else if (client->access.has_logged_in)
+		control_client_refuse(client, "denied", MSG_ROLE_TOO_LOW, user, role_word(role),
+				      role_word(needed));
+	else if (needed == ROLE_READER)
+		control_client_refuse(client, "denied", MSG_REQUEST_READING_DENIED, user);
+	else if (needed == ROLE_OPERATOR)
+		control_client_refuse(client, "denied", MSG_ROLE_NEEDS_OPERATOR, user);
+	else
+		control_client_refuse(client, "denied", MSG_REQUEST_DENIED, user);
+	return false;
+}
+
+static void tell_role(struct client *client, const json_t *request)
+{
+	control_client_send(client, json_pack("{s:s,s:s}", "user", client->peer.name, "role",
+					      role_word(control_client_role(client))), true);
+}
+
+static void tell_alive(struct client *client, const json_t *request)
+{
+	control_client_send(client, json_pack("{s:b}", "open", client->operator->open), true);
+}
+
+/* A relay asks so before a command that acts by itself. */
+static void check_role(struct client *client, const json_t *request)
+{
+	enum role needed = role_named(field_text(request, "needs"));
+	char what[WIRE_NAME_MAX + 1];
+
+	snprintf(what, sizeof(what), "%s", field_text(request, "for"));
+	for (char *blank; (blank = strchr(what, ' '));)
+		*blank = '-';
+	if (!needed && json_object_get(request, "needs"))
+		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "needs");
+	else if (control_client_may(client, text_valid_name(what, WIRE_NAME_MAX) ? what : "run",
+				    needed))
+		tell_role(client, request);
+}
+
+/* After a refusal the connection has no rights at all, so a careless gate lends none of its own. */
+static bool take_key(struct client *client, const json_t *request)
+{
+	struct access *access = &client->access;
+	const Wire__ApiKey *key;
+
+	api_key_sum(field_text(request, "key"), access->key);
+	key = access_find_key(core_state(client->operator->core), access->key, clock_wall_ms());
+	if (key && (client->peer.trusted || access->is_gate) &&
+	    access_key_admits(key, field_text(request, "from")))
+		snprintf(client->peer.name, sizeof(client->peer.name), "key %s", key->name);
+	else
+		snprintf(access->key, sizeof(access->key), "refused");
+	return control_client_may(client, "login", ROLE_READER);
+}
+
+/* False: the request has been refused. */
+static bool is_plain_root(struct client *client, const char *verb)
+{
+	if (client->peer.trusted && client->peer.uid == 0 && !client->access.has_logged_in)
+		return true;
+	log_denial(client, verb);
+	control_client_refuse(client, "denied", MSG_ROLE_NEEDS_ROOT, client->peer.name);
+	return false;
+}
+
+static void log_in(struct client *client, const json_t *request)
+{
+	const char *user = field_text(request, "for");
+	enum role limit = role_named(field_text(request, "role"));
+
+	if (client->access.has_logged_in) {
+		control_client_refuse(client, "denied", MSG_LOGIN_TWICE);
+	} else if (!limit && json_object_get(request, "role")) {
+		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "role");
+	} else if (*user && !is_plain_root(client, "login")) {
+		return;
+	} else if (*user && (!wire_text_ok(user, strlen(user), false) ||
+			     text_copy(client->peer.name, sizeof(client->peer.name), user) < 0)) {
+		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "for");
+	} else {
+		client->access.has_logged_in = true;
+		client->access.limit = limit;
+		if (!json_object_get(request, "key") || take_key(client, request))
+			tell_role(client, request);
+	}
+}
+
+/* ---------------------------------------------------------------- sessions and secrets */
+
+static void open_session(struct client *client, const char *kind, const char *what)
+{
+	int r = helpers_open_session(client->operator->helpers, kind, client->peer.name, what,
+				     &client->unsent_fd);
+
+	if (r == -EUSERS)
+		control_client_refuse(client, "limit", MSG_SESSION_TOO_MANY, HELPERS_SESSIONS_MAX);
+	else if (r < 0)
+		control_client_refuse(client, "not-ready", MSG_SESSION_FAILED, strerror(-r));
+	else
+		control_client_send(client, json_object(), true);
+}
+
+static void open_guest(struct client *client, const json_t *request)
+{
+	const char *name = field_text(request, "name"), *kind = field_text(request, "do");
+	const Wire__Vm *vm = state_vm_named(core_state(client->operator->core), name);
+
+	if (!vm) {
+		control_client_refuse(client, "no-such", MSG_VM_NO_SUCH,
+				      text_valid_name(name, WIRE_NAME_MAX) ? name : "");
+		return;
+	}
+	if (strcmp(kind, "picture") != 0)
+		log_notice("%s vm=%s user=\"%s\"", kind, vm->name, client->peer.name);
+	open_session(client, field_true(request, "force") ? "console-force" : kind, vm->name);
+}
+
+static void open_root(struct client *client, const json_t *request)
+{
+	open_session(client, "run", "-");
+}
+
+static void tell_channel_secret(struct client *client, const json_t *request)
+{
+	const struct state *state = core_state(client->operator->core);
+	const Wire__Channel *channel =
+		outside_channel(state, outside_channel_place(state, field_text(request, "name")));
+	_cleanup_(secrets_freep) struct secrets *seal = NULL;
+	char name[SEAL_NAME_SIZE], why[REFUSAL_SIZE];
+	uint8_t *clear = NULL;
+	size_t size = 0;
+
+	if (!is_plain_root(client, "channel-secret"))
+		return;
+	if (!channel) {
+		control_client_refuse(client, "no-such", MSG_CHANNEL_NO_SUCH, "");
+		return;
+	}
+	secrets_name_channel(channel->name, name);
+	if (channel->secret.len &&
+	    (secrets_load(client->operator->config.secret_key, &seal, why, sizeof(why)) < 0 ||
+	     secrets_open(seal, name, channel->secret.data, channel->secret.len, &clear, &size)))
+		control_client_refuse(client, "not-ready", MSG_CHANNEL_SECRET_CLOSED,
+				      channel->name);
+	else
+		control_client_send(client, json_pack("{s:s%}", "secret",
+						      clear ? (char *)clear : "", size), true);
+	secrets_wipe(clear, size);
+}
+
+/* ---------------------------------------------------------------- backup */
+
+static void begin_backup(struct client *client, const json_t *request)
+{
+	struct control *operator= client->operator;
+
+	if (!state_cluster(core_state(operator->core)))
+		control_client_refuse(client, "not-ready", MSG_BACKUP_NO_CLUSTER);
+	else if (!operator->store || store_backup_begin(operator->store) < 0)
+		control_client_refuse(client, "busy", MSG_BACKUP_BUSY);
+	else {
+		log_info("backup begins user=%s", client->peer.name);
+		control_client_set_state(client, COPYING);
+		control_client_listen(client);
+	}
+}
+
+static json_t *data_of_backup(const struct control *operator, const struct store_backup * copy)
+{
+	const struct state *state = core_state(operator->core);
+	const Wire__Cluster *cluster = state_cluster(state);
+	const Wire__Node *node = state_node(state, operator->node);
+	json_t *data = json_object();
+
+	json_object_set_new(data, "cluster", json_string(cluster ? cluster->name : ""));
+	json_object_set_new(data, "uuid", json_string(cluster ? cluster->uuid : ""));
+	json_object_set_new(data, "node", json_string(node ? node->name : ""));
+	json_object_set_new(data, "index", json_integer((json_int_t)copy->index));
+	json_object_set_new(data, "epoch", json_integer((json_int_t)copy->epoch));
+	json_object_set_new(data, "time_ms", json_integer((json_int_t)clock_wall_ms()));
+	json_object_set_new(data, "size", json_integer((json_int_t)copy->size));
+	return data;
+}
+
+void control_client_backed_up(struct client *client)
+{
+	struct control *operator= client->operator;
+	struct store_backup copy;
+	char why[600];
+	int error = store_backup_poll(operator->store, &copy, why, sizeof(why));
+
+	if (error == -EAGAIN)
+		return;
+	if (error) {
+		log_warning("backup failed reason=\"%s\"", why);
+		control_client_refuse(client, "not-ready", MSG_BACKUP_FAILED, why);
+		return;
+	}
+	log_info("backup made index=%" PRIu64 " size=%" PRIu64, copy.index, copy.size);
+	client->unsent_fd = copy.fd;
+	control_client_send(client, data_of_backup(operator, &copy), true);
+}
+
+/* ---------------------------------------------------------------- any of them */
+
+static const struct own_verb {
+	const char *name;
+	enum role role;
+	void (*serve)(struct client *client, const json_t *request);
+	const char *keys[5];
+} verbs[] = {
+	{ "whoami", ROLE_READER, check_role, { "needs", "for" } },
+	{ "alive", ROLE_NONE, tell_alive },
+	{ "login", ROLE_NONE, log_in, { "role", "key", "from", "for" } },
+	{ "screen", ROLE_OPERATOR, open_guest, { "name" } },
+	{ "picture", ROLE_OPERATOR, open_guest, { "name" } },
+	{ "console", ROLE_OPERATOR, open_guest, { "name", "force" } },
+	{ "as-root", ROLE_ADMINISTRATOR, open_root },
+	{ "backup", ROLE_ADMINISTRATOR, begin_backup },
+	{ "channel-secret", ROLE_ADMINISTRATOR, tell_channel_secret, { "name" } },
+};
+
+static const struct own_verb *own_verb_named(const char *name)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (strcmp(verbs[i].name, name) == 0)
+			return &verbs[i];
+	return NULL;
+}
+
+bool control_client_knows_own(const char *verb)
+{
+	return own_verb_named(verb) != NULL;
+}
+
+void control_client_serve_own(struct client *client, const char *name, const json_t *request)
+{
+	const struct own_verb *verb = own_verb_named(name);
+	const char *key;
+	json_t *value;
+
+	if (!control_client_may(client, name, verb->role))
+		return;
+	json_object_foreach((json_t *)request, key, value) {
+		const char *const *known = verb->keys;
+
+		while (*known && strcmp(*known, key) != 0)
+			known++;
+		if (*known || strcmp(key, "id") == 0 || strcmp(key, "do") == 0)
+			continue;
+		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_UNKNOWN, name, key);
+		return;
+	}
+	verb->serve(client, request);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/helpers.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "api/program.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/agent_process.h"
+#include "clusterd/log.h"
+
+enum { RESTART_MS = 2000 };
+
+struct helpers {
+	const struct runtime *runtime;
+	const char *agent_dir, *socket;
+	char *clusterctl;
+	struct agent_process *sessions[HELPERS_SESSIONS_MAX], *notifier;
+	bool wants_notifier;
+	struct runtime_timer restart;
+};
+
+struct helpers *helpers_new(const struct runtime *runtime, const char *agent_dir,
+			    const char *socket)
+{
+	struct helpers *helpers = mem_new(struct helpers);
+
+	*helpers = (struct helpers){ runtime, agent_dir, socket, api_clusterctl_path() };
+	return helpers;
+}
+
+void helpers_free(struct helpers *helpers)
+{
+	if (!helpers)
+		return;
+	runtime_timer_stop(helpers->runtime, &helpers->restart);
+	for (size_t i = 0; i < HELPERS_SESSIONS_MAX; i++)
+		agent_process_leave(helpers->sessions[i]);
+	agent_process_leave(helpers->notifier);
+	free(helpers->clusterctl);
+	free(helpers);
+}
+
+static void ignore_frame(void *context, const struct frame_header *header,
+			 const ProtobufCMessage *body)
+{
+}
+
+static void on_session_dead(void *context, const char *how)
+{
+	struct agent_process **session = context;
+
+	agent_process_free(steal_ptr(*session));
+}
+
+int helpers_open_session(struct helpers *helpers, const char *kind, const char *user,
+			 const char *what, int *ret_fd)
+{
+	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	size_t i = 0;
+	int pair[2], r;
+
+	if (!helpers)
+		return -ENOENT;
+	while (helpers->sessions[i])
+		if (++i == HELPERS_SESSIONS_MAX)
+			return -EUSERS;
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
+		return -errno;
+	argv_add_all(&argv, helpers->clusterctl, "--socket", helpers->socket, "__session", kind,
+		     user, what, NULL);
+	r = agent_process_spawn_on(helpers->runtime, &argv, pair[1], &ops, &helpers->sessions[i],
+				   &helpers->sessions[i]);
+	close(pair[1]);
+	if (r < 0)
+		close(pair[0]);
+	else
+		*ret_fd = pair[0];
+	return r;
+}
+
+static void start_notifier(void *context);
+
+static void on_notifier_dead(void *context, const char *how)
+{
+	struct helpers *helpers = context;
+
+	agent_process_free(steal_ptr(helpers->notifier));
+	if (!helpers->wants_notifier)
+		return;
+	log_warning("notifier down reason=\"%s\"", how);
+	runtime_timer_arm(helpers->runtime, &helpers->restart, RESTART_MS, start_notifier, helpers);
+}
+
+static void start_notifier(void *context)
+{
+	static const struct agent_process_ops ops = { ignore_frame, on_notifier_dead };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	struct helpers *helpers = context;
+	int r;
+
+	runtime_timer_fired(&helpers->restart);
+	if (helpers->notifier || !helpers->wants_notifier)
+		return;
+	argv_addf(&argv, "%s/clusterd-agent-notify", helpers->agent_dir);
+	argv_add(&argv, helpers->socket);
+	r = agent_process_spawn(helpers->runtime, &argv, &ops, helpers, &helpers->notifier);
+	if (r < 0)
+		on_notifier_dead(helpers, strerror(-r));
+}
+
+void helpers_want_notifier(struct helpers *helpers, bool is_wanted)
+{
+	if (!helpers || helpers->wants_notifier == is_wanted)
+		return;
+	helpers->wants_notifier = is_wanted;
+	if (is_wanted)
+		runtime_timer_arm(helpers->runtime, &helpers->restart, 0, start_notifier, helpers);
+	else if (helpers->notifier)
+		agent_process_signal(helpers->notifier, SIGTERM);
+}

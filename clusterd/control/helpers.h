@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CONTROL_HELPERS_H
+#define CLUSTERD_CONTROL_HELPERS_H
+
+/*
+ * Processes that are clients of the control socket themselves. A session does as root what a
+ * client's role allows and its user cannot: it reaches a guest's screen, or files on volumes. The
+ * notifier sends notifications.
+ */
+
+#include "clusterd/runtime.h"
+
+enum { HELPERS_SESSIONS_MAX = 64 };
+
+struct helpers;
+
+/* The strings are borrowed. */
+struct helpers *helpers_new(const struct runtime *runtime, const char *agent_dir,
+			    const char *socket);
+/* Ends all of them. NULL is fine, here and below. */
+void helpers_free(struct helpers *helpers);
+
+/* Runs "clusterctl __session KIND USER WHAT" behind a new stream. -EUSERS: too many. */
+int helpers_open_session(struct helpers *helpers, const char *kind, const char *user,
+			 const char *what, int *ret_fd);
+/* While it is wanted, it is started again after each death. */
+void helpers_want_notifier(struct helpers *helpers, bool is_wanted);
+
+#endif

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CONTROL_READ_PRIVATE_H
+#define CLUSTERD_CONTROL_READ_PRIVATE_H
+
+/* A question on its way; only for read*.c. */
+
+#include "clusterd/control/feed.h"
+#include "clusterd/control/read.h"
+#include "clusterd/control/view.h"
+
+typedef int read_page_fn(struct read_request *reading, const struct view_source *source,
+			 json_t **ret_data, bool *ret_last, struct api_error *ret_refusal);
+
+struct verb {
+	const char *name;
+	unsigned required, optional;
+	read_page_fn *page;
+	uint32_t table; /* of a list: its records, and how one of them looks */
+	const struct view_table *view;
+	json_t *(*make)(const struct view_source *source, const void *record);
+	Wire__Survey__Subject subject;	/* of what all nodes are asked */
+	bool changes;			/* it loads the nodes, and is logged */
+	enum role role;			/* the least that may ask, if more than a reader */
+	json_t *(*make_brief)(const struct view_source *source, const void *record);
+};
+
+struct read_request {
+	const struct verb *verb;
+	const struct core *core;	/* during a page */
+	struct cluster_query *survey;
+	char name[WIRE_NAME_MAX + 1];
+	uint64_t operation, after, limit, node;
+	bool has_after, follow, has_follow, brief;
+	char node_name[WIRE_NAME_MAX + 1];
+	json_t *names;			/* a set: only these VMs; NULL: all */
+	const struct read_source *source;	/* during a page */
+	struct feed_cursor cursor;
+	uint64_t look;			/* of the overview, that it waits for */
+	json_t *rest;			/* a list that goes out in pages */
+	bool begun;
+	bool behind, untrusted;		/* during a page: see struct reading_source */
+	uint64_t end_ms;		/* of the page; 0: none */
+	uint64_t next;			/* id, position or offset to go on from */
+	uint64_t digest;		/* of what is read in parts */
+	uint64_t since_ms;		/* when the nodes were asked */
+	Wire__Drill *drill;		/* to do that; else NULL */
+};
+
+/* read_outside.c */
+read_page_fn read_problems, read_history, read_usage, read_tally, read_keys, read_channels,
+	read_outbox, read_notice;
+
+#endif

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/vm_brief.h"
+
+#include "api/json_field.h"
+#include "api/sentences.h"
+#include "base/cleanup.h"
+#include "base/digest.h"
+#include "clusterd/control/protection.h"
+#include "clusterd/control/view_guest.h"
+#include "clusterd/control/words.h"
+
+static const Wire__Essence *hardware_of(const Wire__Vm *vm)
+{
+	static const Wire__Essence nothing = WIRE__ESSENCE__INIT;
+
+	if (vm->live && !derived_vm_at_rest(vm))
+		return vm->live;
+	return vm->essence ? vm->essence : &nothing;
+}
+
+unsigned vm_brief_vcpus(const Wire__Vm *vm)
+{
+	return hardware_of(vm)->vcpus_now ? hardware_of(vm)->vcpus_now : hardware_of(vm)->vcpus;
+}
+
+int vm_brief_cpu_percent(const struct view_source *source, const Wire__Vm *vm)
+{
+	const struct vm_load *load = derived_vm_load(source, vm);
+	unsigned vcpus = vm_brief_vcpus(vm), percent;
+
+	if (!load || !load->told || !vcpus)
+		return -1;
+	percent = load->told->cpu / vcpus / 10;
+	return percent < 100 ? (int)percent : 100;
+}
+
+/* Otherwise each upgrade of clusterd would count as the death of its guests. */
+static bool guest_runs(const struct view_source *source, const Wire__Vm *vm)
+{
+	const Wire__Node *owner = state_node(source->state, vm->owner);
+	const char *state = derived_vm_state(source, vm);
+
+	if (strcmp(state, "unknown") == 0)
+		return derived_knows(source) && owner && vm->phase == WIRE__VM__PHASE__RUN &&
+		       (source->standing.ring >> (vm->owner - 1) & 1);
+	return strcmp(state, "running") == 0 || strcmp(state, "migrating") == 0 ||
+	       strcmp(state, "saving") == 0 || strcmp(state, "restoring") == 0;
+}
+
+static const struct view_field watched_fields[] = {
+	{ "id" }, { "name" }, { "state" }, { "last_known" }, { "wanted" }, { "owner_name" },
+	{ "from_name" }, { "to_name" }, { "op" }, { "tags" }, { "is_template" }, { "unmanaged" },
+	{ "seen_reason" }, { "tries" },
+	{ "detail", TEXT, "what `clusterctl vm list` says of it", view_added },
+	{ "memory_mib", NUMBER, "its memory at present", view_added },
+	{ "vcpus", NUMBER, "its virtual CPUs at present", view_added },
+	{ "cpu_percent", NUMBER, "how busy these are; -1: unknown. `watch` tells steps of 5",
+	  view_added },
+	{ "protection", TEXT, "`yes`, `no`, or `exempt` where none is wanted", view_added },
+	{ "backup_ms", NUMBER, "when its last good backup was made; 0: it has none", view_added },
+	{ "runs", BOOLEAN, "its guest runs or moves, or only the clusterd of its node is away",
+	  view_added },
+	{ 0 },
+};
+const struct view_table view_vm_watched = { "Brief VM", &wire__vm__descriptor, watched_fields,
+					    .like = &view_vm };
+
+json_t *vm_brief_for_health(const struct view_source *source, const Wire__Vm *vm)
+{
+	static const struct view_field fields[] = {
+		{ "name" }, { "state" }, { "why" }, { "detail" }, { "last_known" }, { "current" },
+		{ "phase" }, { "op" }, { "owner" }, { "owner_name" }, { "seen_reason" },
+		{ "trouble" }, { "tries" }, { "retry" }, { "protected" }, { "wanted" },
+		{ "unmanaged" }, { "possible_owners" }, { "preferred_owners" },
+		{ "pending_restart" }, { "pending" }, { "changed_outside" }, { "image" },
+		{ 0 },
+	};
+	static const struct view_table table = { .fields = fields, .like = &view_vm };
+	json_t *json = view_make(&table, source, vm);
+
+	words_show(json);
+	return json;
+}
+
+json_t *vm_brief_of(const struct view_source *source, const Wire__Vm *vm, const json_t *for_health)
+{
+	const json_t *protected = json_object_get(for_health, "protected");
+	_cleanup_(freep) char *detail = show_vm_detail(for_health, vm->name);
+	json_t *json = view_make(&view_vm_watched, source, vm);
+	bool has_backup = vm->backup && vm->backup->last && !*vm->backup->spoilt;
+	const Wire__Essence *has = hardware_of(vm);
+
+	view_set_text(json, "detail", detail);
+	view_set_number(json, "memory_mib",
+			has->memory_now_mib ? has->memory_now_mib : has->memory_mib);
+	view_set_number(json, "vcpus", vm_brief_vcpus(vm));
+	json_object_set_new(json, "cpu_percent", json_integer(vm_brief_cpu_percent(source, vm)));
+	view_set_text(json, "protection", field_true(protected, "ok")	     ? "yes"
+					  : field_true(protected, "applies") ? "no"
+									     : "exempt");
+	view_set_number(json, "backup_ms", has_backup ? vm->backup->last->at_ms : 0);
+	view_set_bool(json, "runs", guest_runs(source, vm));
+	return json;
+}
+
+json_t *vm_brief_make(const struct view_source *source, const void *vm)
+{
+	json_auto_t *for_health = vm_brief_for_health(source, vm);
+
+	return vm_brief_of(source, vm, for_health);
+}
+
+static uint64_t add_text(uint64_t digest, const char *text)
+{
+	return digest_add(digest, text, strlen(text) + 1);
+}
+
+uint64_t vm_brief_digest(const struct view_source *source, const Wire__Vm *vm)
+{
+	uint64_t digest = add_text(digest_start(), derived_vm_state(source, vm));
+	struct derived_retry retry;
+	char text[JUDGE_WHY_SIZE];
+
+	digest = add_text(digest, derived_vm_last_known(source, vm));
+	digest = add_text(digest, derived_name(source->state, vm->owner));
+	digest = digest_add_u64(digest, 2U * source->standing.open + guest_runs(source, vm));
+	digest = digest_add_u64(digest, protect_judge(source, vm, text, sizeof(text)));
+	digest = add_text(digest, text);
+	derived_vm_why(source, vm, text, sizeof(text));
+	digest = add_text(digest, text);
+	derived_vm_detail(source, vm, text, sizeof(text));
+	digest = add_text(digest, text);
+	if (view_guest_hangs(source, vm, text, sizeof(text)))
+		digest = add_text(digest, text);
+	if (derived_vm_retry(source, vm, &retry))
+		digest = digest_add_u64(digest, retry.in_ms / 1000);
+	return digest_finish(digest);
+}
