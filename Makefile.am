@@ -13,7 +13,7 @@ ARFLAGS = cq
 INCLUDES_CPPFLAGS = -I$(top_srcdir) -I$(top_builddir) -D_GNU_SOURCE \
 	$(CPG_CFLAGS) $(CFG_CFLAGS) $(CMAP_CFLAGS) $(QUORUM_CFLAGS) $(QB_CFLAGS) $(SQLITE3_CFLAGS) \
 	$(PROTOBUFC_CFLAGS) $(JANSSON_CFLAGS) $(INIH_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBVIRT_CFLAGS) \
-	$(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(ISCSI_CFLAGS) $(BLKID_CFLAGS) $(NBD_CFLAGS) $(CUNIT_CFLAGS)
+	$(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(ISCSI_CFLAGS) $(BLKID_CFLAGS) $(NBD_CFLAGS) $(MHD_CFLAGS) $(CUNIT_CFLAGS)
 # Assertions stay on in every build: never NDEBUG.
 AM_CPPFLAGS = $(INCLUDES_CPPFLAGS) $(PATHS_CPPFLAGS) $(HARDEN_CPPFLAGS) -UNDEBUG
 AM_CFLAGS = $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SANITIZE_FLAGS)
@@ -34,7 +34,7 @@ COMMON_LIBS = conf/libconf.a domain/libdomain.a messages/libmessages.a wire/libw
 DAEMON_LIBS = clusterd/libclusterd.a api/libapi.a process/libprocess.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS)
 AGENT_LIBS = agents/libagents.a migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a \
 	storage/libstorage.a validate/probe/libprobe.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS)
-CTL_LIBS = clusterctl/libclusterctl.a api/libapi.a placement/libplacement.a join/driver/libjoindriver.a \
+CTL_LIBS = clusterctl/libclusterctl.a screen/libscreen.a api/libapi.a placement/libplacement.a join/driver/libjoindriver.a \
 	join/libjoin.a validate/libvalidate.a peer/libpeer.a backup/libbackup.a process/libprocess.a \
 	$(COMMON_LIBS)
 
@@ -87,6 +87,12 @@ include clusterd/local.mk
 include agents/local.mk
 include clusterctl/local.mk
 include vault/local.mk
+include agents/notify/local.mk
+include metrics/local.mk
+include screen/local.mk
+include gate/local.mk
+include ansible/local.mk
+include console/local.mk
 include sql/local.mk
 include tests/next/local.mk
 include tests/local.mk

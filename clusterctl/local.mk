@@ -7,6 +7,18 @@
 
 noinst_LIBRARIES += %D%/libclusterctl.a
 %C%_libclusterctl_a_SOURCES = \
+	%D%/cmd/key.c \
+	%D%/cmd/relay.c \
+	%D%/cmd/session.c \
+	%D%/cmd/vm_screen.c \
+	%D%/cmd/volume_files.c \
+	%D%/commands/access.c \
+	%D%/relay/describe.c \
+	%D%/relay/describe.h \
+	%D%/relay/remote.c \
+	%D%/relay/remote.h \
+	%D%/relay/verbs.c \
+	%D%/relay/verbs.h \
 	%D%/run.c \
 	%D%/run_each.c \
 	%D%/run_each.h \
@@ -284,6 +296,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/found/found_vms.h \
 	%D%/vm/found/present_disk.c \
 	%D%/vm/found/present_disk.h \
+	%D%/vm/guest_stream.c \
+	%D%/vm/guest_stream.h \
 	%D%/vm/identity.c \
 	%D%/vm/identity.h \
 	%D%/vm/image_complete.c \

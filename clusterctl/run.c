@@ -11,6 +11,7 @@
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/commands/commands.h"
+#include "clusterctl/relay/remote.h"
 #include "clusterctl/run_each.h"
 #include "clusterctl/site/copies.h"
 #include "conf/conf.h"
@@ -119,10 +120,13 @@ static int run_call(struct cli_call *call)
 		.width = terminal_width(),
 		.live = isatty(STDERR_FILENO),
 	};
+	struct ctl_error error = { 0 };
 	int exit = EXIT_USAGE;
 
 	normalize_values(call, &normalized);
-	if (parse_timeout(&ctl, cli_value(call, "timeout"))) {
+	if (getenv(REMOTE_VARIABLE) && !remote_allows(&ctl, call, &error)) {
+		exit = ctl_fail(&ctl, &error);
+	} else if (parse_timeout(&ctl, cli_value(call, "timeout"))) {
 		normalize_nodes(&ctl, call, &normalized);
 		exit = run_each_is_asked(call) ? run_each(&ctl, call)
 					       : call->command->run(&ctl, call);

@@ -10,9 +10,11 @@
 # for this machine.
 
 man_pages = \
+	%D%/clusterctl-access.8 \
 	%D%/clusterctl-cluster.8 \
 	%D%/clusterctl-cpu.8 \
 	%D%/clusterctl-fence.8 \
+	%D%/clusterctl-monitoring.8 \
 	%D%/clusterctl-node.8 \
 	%D%/clusterctl-peer.8 \
 	%D%/clusterctl-plan.8 \
@@ -41,9 +43,11 @@ FILL_PAGE = tools/fill_page$(EXEEXT)
 # A pattern rule would be shorter, but only of GNU make.
 $(man_pages): Makefile $(FILL_PAGE)
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in | $(FILL_PAGE) $(@F) >$@.tmp && mv $@.tmp $@
+%D%/clusterctl-access.8: %D%/clusterctl-access.8.in
 %D%/clusterctl-cluster.8: %D%/clusterctl-cluster.8.in
 %D%/clusterctl-cpu.8: %D%/clusterctl-cpu.8.in
 %D%/clusterctl-fence.8: %D%/clusterctl-fence.8.in
+%D%/clusterctl-monitoring.8: %D%/clusterctl-monitoring.8.in
 %D%/clusterctl-node.8: %D%/clusterctl-node.8.in
 %D%/clusterctl-peer.8: %D%/clusterctl-peer.8.in
 %D%/clusterctl-plan.8: %D%/clusterctl-plan.8.in

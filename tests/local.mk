@@ -38,7 +38,7 @@ check_LIBRARIES += %D%/unit/libunit.a
 
 check_PROGRAMS = $(unit_tests)
 LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
-	clusterctl/libclusterctl.a join/driver/libjoindriver.a agents/libagents.a api/libapi.a \
+	clusterctl/libclusterctl.a join/driver/libjoindriver.a agents/libagents.a screen/libscreen.a api/libapi.a \
 	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a storage/libstorage.a validate/probe/libprobe.a \
 	peer/libpeer.a backup/libbackup.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)

@@ -186,7 +186,7 @@ static const struct phrase {
 	  "A VM that was started once also starts after a boot." },
 	{ "vm ha", "vm set NAME ha=yes" },
 	{ "vm protect", "vm set NAME ha=yes" },
-	{ "vm vnc", "vm console NAME", false, "That is its serial console." },
+	{ "vm vnc", "vm screen NAME", false, "The web page shows screens, too." },
 	{ "vm display", "vm console NAME", false, "That is its serial console." },
 	{ "vm viewer", "vm console NAME", false, "That is its serial console." },
 	{ "vm ssh", "vm console NAME", false, "That is its serial console." },

@@ -78,6 +78,11 @@ static struct ctl_error error_of_errno(const struct ctl *ctl, int r)
 				      "no permission to use %s: be root or a member of the group "
 				      "clusterd",
 				      ctl->socket);
+	case -EKEYREJECTED:
+		return ctl_error_make(EXIT_DENIED, "denied", "clusterd refuses the login: the key "
+				      "is unknown or has ended, or clusterd is not ready for it");
+	case -EUSERS:
+		return ctl_error_make(EXIT_FAILED, "limit", "clusterd has too many clients");
 	case -E2BIG:
 		return ctl_error_make(EXIT_FAILED, "limit",
 				      "the request is larger than %d bytes: clusterd takes no more "

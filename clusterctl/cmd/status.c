@@ -175,6 +175,25 @@ static void print_operations(struct ctl *ctl, const json_t *operations)
 	table_write(table, stdout, ctl->colour);
 }
 
+/* Nagios takes all behind the first '|' for figures, so no text may have one. */
+static void print_nagios(const struct sources *sources, const struct health *health)
+{
+	const json_t *vms = json_object_get(sources->status, "vms"), *node;
+	_cleanup_(freep) char *line = table_clean(health->line);
+	json_int_t total = field_number(vms, "total");
+	const json_t *states = json_object_get(vms, "states");
+	size_t up = 0, i;
+
+	for (char *bar; (bar = strchr(line, '|'));)
+		*bar = '/';
+	json_array_foreach(sources->nodes, i, node)
+		up += field_is(node, "state", "up") && field_true(node, "member");
+	printf("%s | nodes_up=%zu;;;0;%zu vms_running=%lld;;;0;%lld vms_protected=%lld;;;0;%lld "
+	       "problems=%zu;;;0\n", line, up, json_array_size(sources->nodes),
+	       field_number(states, "running") + field_number(states, "migrating"), total,
+	       field_number(vms, "protected"), total, json_array_size(health->causes));
+}
+
 static int print_status(struct ctl *ctl, const struct sources *sources)
 {
 	struct health health = { 0 };
@@ -189,6 +208,8 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 					      "problems", health.problems, "causes",
 					      health.causes));
 		ctl_print_json(json_incref(sources->status));
+	} else if (cli_has(ctl->call, "nagios")) {
+		print_nagios(sources, &health);
 	} else {
 		_cleanup_(freep) char *line = table_clean(health.line);
 

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/vm/console.h"
+#include "clusterctl/vm/guest_stream.h"
 #include "clusterctl/vm/location.h"
 #include "conf/conf.h"
 #include "process/clock.h"
@@ -34,6 +35,7 @@ struct session {
 	bool busy;    /* at the last try, another user had the console */
 	bool off;     /* at the last try, the VM was off on purpose */
 	bool failed;  /* or given up, so that nothing will come */
+	bool refused; /* or libvirt was not to be had */
 };
 
 static void report_console_open(struct session *session, const struct vm_location *place)
@@ -121,6 +123,7 @@ static bool open_once(struct session *session, struct console **ret, struct ctl_
 		r = console_open(place.uri, place.uuid, session->take_over, ret, why,
 				 sizeof(why));
 	session->busy = r == -EBUSY;
+	session->refused = r == -EIO;
 	if (r == 0)
 		report_console_open(session, &place);
 	else if (r == -EBUSY)
@@ -158,8 +161,11 @@ static int console_session_run(struct session *session, struct console *console)
 	struct ctl_error error = { 0 };
 
 	for (;;) {
-		enum console_end end = console_run(console);
+		enum console_end end;
 
+		/* The daemon has few places for clients. */
+		ctl_disconnect(session->ctl);
+		end = console_run(console);
 		console_free(console);
 		console = NULL;
 		if (isatty(STDOUT_FILENO))
@@ -177,14 +183,38 @@ static int console_session_run(struct session *session, struct console *console)
 	}
 }
 
+/* libvirt lets in its own group, and not ours. error: libvirt's, which an older daemon leaves. */
+static bool connect_by_daemon(struct session *session, struct ctl_error *error)
+{
+	struct ctl_error own = { 0 };
+	int fd = guest_stream_open(session->ctl,
+				   json_pack("{s:s,s:s,s:b}", "do", "console", "name",
+					     session->name, "force", session->take_over), &own);
+
+	if (fd < 0 && strcmp(own.code, "bad-request") == 0) {
+		ctl_error_free(&own);
+		return false;
+	}
+	ctl_error_free(error);
+	*error = own;
+	if (fd < 0)
+		return false;
+	if (isatty(STDIN_FILENO))
+		ctl_say("Escape with ^].");
+	guest_stream_use(fd);
+	return true;
+}
+
 static int connect_terminal(struct session *session)
 {
 	struct ctl_error error = { 0 };
 	struct console *console = NULL;
 
-	if (!open_once(session, &console, &error))
-		return ctl_fail(session->ctl, &error);
-	return console_session_run(session, console);
+	if (open_once(session, &console, &error))
+		return console_session_run(session, console);
+	if (session->refused && geteuid() != 0 && connect_by_daemon(session, &error))
+		return EXIT_OK;
+	return ctl_fail(session->ctl, &error);
 }
 
 int cmd_vm_console(struct ctl *ctl, const struct cli_call *call)

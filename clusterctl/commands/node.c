@@ -10,6 +10,7 @@ static const struct cli_key node_keys[] = {
 	{ "address", "ADDRESS", "where other nodes send VMs to", CLI_ADDRESS },
 	{ "link", "ADDRESS[,ADDRESS]", "its one or two IP addresses for Corosync", CLI_ADDRESS },
 	{ "gone", "yes|no", "whether it is gone for good, and another machine replaces it" },
+	{ "web", "URL", "where browsers reach its Cockpit, if not by its name" },
 	{ 0 },
 };
 

@@ -5,6 +5,7 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "status",
+		.options = { { "nagios", NULL, "only the first line, with performance data" } },
 		.run = cmd_status,
 		.brief = "show whether all is well",
 		.help = "Says in one line whether all is well, then lists the problems and the "

@@ -226,6 +226,16 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl vm console web1",
 	},
 	{
+		.words = "vm screen",
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.flags = CLI_ONE_VM,
+		.run = cmd_vm_screen,
+		.brief = "give a VM's screen to a VNC viewer",
+		.help = "Speaks VNC on stdin and stdout, on whichever node the VM runs. It ends "
+			"when the VM moves. The web page shows screens by it.",
+		.example = "  clusterctl vm screen web1",
+	},
+	{
 		.words = "vm add",
 		.args = { { "FILE|NAME", CLI_FILE, CLI_ONE } },
 		.options = {

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * __session: what the daemon runs as root for a client whose role allows it
+ * (clusterd/control/helpers.h). stdin and stdout are that client's stream (api/stream.h).
+ */
+#include <poll.h>
+#include <pthread.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "api/json_field.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/relay/remote.h"
+#include "clusterctl/relay/verbs.h"
+#include "clusterctl/vm/location.h"
+#include "conf/conf.h"
+#include "process/priority.h"
+#include "screen/guest.h"
+#include "screen/line.h"
+
+enum { OPEN_S = 45, ORDER_MS = 10000 };
+
+static int answer(json_t *line)
+{
+	return stream_write_line(STDOUT_FILENO, line) ? EXIT_OK : EXIT_FAILED;
+}
+
+/* The order must come at once: the stream is no right to keep for later. */
+static int serve_run(struct ctl *ctl, const char *user)
+{
+	json_auto_t *order = stream_read_line(STDIN_FILENO, ORDER_MS);
+
+	remote_prepare(ctl->socket, json_pack("{s:s}", "for", user));
+	umask(022);
+	return answer(remote_run(order, true));
+}
+
+/* vm console outlives the end of its input, and would keep the console from the next user. */
+static void *end_with_client(void *context)
+{
+	while (poll(&(struct pollfd){ .fd = STDIN_FILENO }, 1, -1) < 0)
+		;
+	_exit(EXIT_OK);
+}
+
+static int serve_console(struct ctl *ctl, const char *name, bool force)
+{
+	const char *words[] = { "clusterctl", "--socket", ctl->socket, "vm", "console", name,
+				force ? "--force" : NULL, NULL };
+	pthread_t thread;
+
+	if (pthread_create(&thread, NULL, end_with_client, NULL) != 0)
+		return EXIT_FAILED;
+	answer(stream_data(json_object()));
+	dup2(STDOUT_FILENO, STDERR_FILENO);
+	return ctl_main((int)ARRAY_SIZE(words) - 1 - !force, (char **)words);
+}
+
+static json_t *call_node(struct ctl *ctl, const struct vm_location *place, struct screen_line *line)
+{
+	json_auto_t *node = NULL, *asked = json_pack("{s:s}", "uuid", place->uuid);
+	struct ctl_error error = { 0 };
+	json_t *said = NULL;
+	const char *why;
+
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "node", "name", place->node), &node,
+			    &error))
+		return relay_line_of_error(&error);
+	why = screen_line_call(line, field_text(node, "address"));
+	if (!why && screen_line_send(line, asked))
+		said = screen_line_receive(line);
+	return said ? said
+		    : stream_error("not-ready", "its node %s gives no screen at TCP port %d: %s; "
+				   "check the firewall, and clusterd-screen.socket there",
+				   place->node, SCREEN_PORT, why ? why : "it does not answer");
+}
+
+static int serve_screen(struct ctl *ctl, const struct vm_location *place, bool is_here)
+{
+	_cleanup_(screen_line_close) struct screen_line line = { 0 };
+	int fd = -1;
+	json_t *said = is_here ? screen_open(place->uri, place->uuid, &fd)
+			       : call_node(ctl, place, &line);
+	bool is_open = json_object_get(said, "data");
+
+	ctl_disconnect(ctl);
+	alarm(0);
+	if (answer(said) != EXIT_OK || !is_open)
+		return EXIT_FAILED;
+	stream_join(&(struct stream_end){ STDIN_FILENO, STDOUT_FILENO },
+		    is_here ? &(struct stream_end){ fd, fd } : &line.end);
+	return EXIT_OK;
+}
+
+int cmd_session(struct ctl *ctl, const struct cli_call *call)
+{
+	const char *kind = cli_word(call, 0), *name = cli_word(call, 2);
+	_cleanup_(vm_location_free) struct vm_location place = { 0 };
+	_cleanup_(conf_free) struct conf conf = { 0 };
+	struct ctl_error error = { 0 };
+	char why[CONF_WHY_SIZE];
+
+	/* It has inherited the daemon's protection from the memory killer. */
+	priority_give_way();
+	if (strcmp(kind, "run") == 0)
+		return serve_run(ctl, cli_word(call, 1));
+	alarm(OPEN_S);
+	conf_of_node(&conf, why);
+	if (!vm_location_find(ctl, name, conf.libvirt_uri, &place, &error))
+		return answer(relay_line_of_error(&error));
+	if (!vm_location_is_alive(&place))
+		return answer(stream_error("wrong-state", "%s is %s, so it shows nothing", name,
+					   place.state));
+	if (strcmp(kind, "screen") == 0)
+		return serve_screen(ctl, &place, strcmp(place.uri, conf.libvirt_uri) == 0);
+	ctl_disconnect(ctl);
+	if (strcmp(kind, "picture") == 0)
+		return answer(screen_picture(place.uri, place.uuid));
+	alarm(0);
+	return serve_console(ctl, name, strcmp(kind, "console-force") == 0);
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/relay/remote.h"
+
+#include <signal.h>
+
+#include "api/json_field.h"
+#include "api/stream.h"
+#include "base/mem.h"
+#include "process/run.h"
+#include "wire/limits.h"
+
+enum { RUN_MS = 7 * 24 * 3600 * 1000, RESULT_MAX = 128 << 20, SAID_MAX = 1 << 20 };
+
+static const char *const impossible[] = {
+	"vm console", "vm screen", "vm edit", "create", "token", "join", "cluster restore",
+	"node confirm-dead", "relay", "help", "peer answer", "__complete", "__session", NULL
+};
+static const char *const of_readers[] = {
+	"status", "events", "operation list", "operation show", "operation wait", "vm list",
+	"vm show", "vm nic list", "vm dumpxml", "node list", "node show", "volume list",
+	"volume show", "volume devices", "fence list", "incident list", "incident show",
+	"peer list", "headroom", "plan", "plan export", "why vm", "why-not", "what-if node-fails",
+	"cpu list", "cpu check", "cpu baseline", "cpu show", "settings get", "metrics",
+	"notify list", NULL
+};
+static const char *const of_operators[] = {
+	"vm start", "vm stop", "vm reboot", "vm reset", "vm pause", "vm resume", "vm migrate",
+	"vm cancel", "vm console", "vm screen", "operation cancel", "node drain", "node resume",
+	"balance", "consolidate", "fence test", NULL
+};
+/* Their plans are made without the daemon. */
+static const char *const planned_by_readers[] = { "balance", "consolidate", "node drain", NULL };
+
+static bool is_among(const struct cli_command *command, const char *const *list)
+{
+	while (*list && strcmp(*list, command->words) != 0)
+		list++;
+	return *list;
+}
+
+bool remote_is_possible(const struct cli_command *command)
+{
+	return !is_among(command, impossible);
+}
+
+enum role remote_role(const struct cli_command *command, bool is_plan)
+{
+	if (is_among(command, of_readers) || (is_plan && is_among(command, planned_by_readers)))
+		return ROLE_READER;
+	return is_among(command, of_operators) ? ROLE_OPERATOR : ROLE_ADMINISTRATOR;
+}
+
+bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_error *ret_error)
+{
+	static const char *const local[] = { "socket", "follow", "ask-secret" };
+	enum role needed = remote_role(call->command, cli_has(call, "plan"));
+	bool is_possible = remote_is_possible(call->command);
+	json_auto_t *self = NULL;
+
+	for (size_t i = 0; i < call->given_n; i++) {
+		const struct cli_option *option = call->given[i].option;
+
+		for (size_t l = 0; l < ARRAY_SIZE(local); l++)
+			is_possible &= strcmp(option->name, local[l]) != 0;
+		if (option->kind == CLI_FILE)
+			needed = ROLE_ADMINISTRATOR;
+	}
+	if (!is_possible) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "bad-request", "%s cannot be run like that "
+					    "from afar: type it on a node", call->command->words);
+		return false;
+	}
+	/* The daemon refuses, so that its log has the refusal. */
+	return ctl_ask_object(ctl, json_pack("{s:s,s:s,s:s}", "do", "whoami", "needs",
+					     role_word(needed), "for", call->command->words),
+			      &self, ret_error);
+}
+
+void remote_prepare(const char *socket, json_t *login)
+{
+	_cleanup_(freep) char *text = json_dumps(login, JSON_COMPACT);
+
+	json_decref(login);
+	signal(SIGPIPE, SIG_IGN);
+	setenv(REMOTE_VARIABLE, "1", 1);
+	setenv("CLUSTERD_SOCKET", socket, 1);
+	if (text)
+		setenv(CLIENT_LOGIN, text, 1);
+}
+
+json_t *remote_run(const json_t *request, bool outlasts)
+{
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	const struct run run = { .argv = &argv, .output_max = RESULT_MAX, .errors_max = SAID_MAX,
+				 .keeps_environment = true, .directory = "/",
+				 .death_signal = outlasts ? 0 : SIGTERM };
+	const json_t *args = json_object_get(request, "args"), *word;
+	const char *input = field_text(request, "input");
+	_cleanup_(freep) char *said = NULL;
+	size_t i;
+	int r;
+
+	argv_add_all(&argv, "/proc/self/exe", "--json", NULL);
+	json_array_foreach(args, i, word)
+		if (json_is_string(word))
+			argv_add(&argv, json_string_value(word));
+	if (!json_array_size(args) || argv.count != json_array_size(args) + 2)
+		return stream_error("bad-request", "args must be an array of texts");
+	r = run_program(&run, input, strlen(input), RUN_MS, &result);
+	if (r < 0)
+		return stream_error("not-ready", "clusterctl cannot be run: %s", strerror(-r));
+	if (!result.exited)
+		return stream_error("unknown-outcome", "the command was ended by signal %d",
+				    result.status);
+	said = buf_steal_str(&result.errors);
+	wire_text_repair(said);
+	return stream_data(json_pack("{s:i,s:o?,s:s}", "exit", result.status, "result",
+				     json_loads(buf_str(&result.output), JSON_DECODE_ANY, NULL),
+				     "said", said));
+}

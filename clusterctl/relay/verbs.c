@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/relay/verbs.h"
+
+#include <unistd.h>
+
+#include "api/json_field.h"
+#include "api/stream.h"
+#include "clusterctl/relay/describe.h"
+#include "clusterctl/relay/remote.h"
+
+enum { COMMAND_WORDS_MAX = 3 };
+
+json_t *relay_line_of_error(struct ctl_error *error)
+{
+	json_t *line = error->json ? json_pack("{s:O}", "error", error->json)
+				   : stream_error(error->code, "%s", error->text);
+
+	ctl_error_free(error);
+	return line;
+}
+
+/* Takes the request. order: what the session is told; NULL: nothing. */
+static json_t *ask_session(struct ctl *ctl, json_t *request, const json_t *order)
+{
+	struct ctl_error error = { 0 };
+	json_auto_t *opened = NULL;
+	json_t *line;
+	int fd;
+
+	if (!ctl_ask_file(ctl, request, &opened, &fd, &error))
+		return relay_line_of_error(&error);
+	ctl_disconnect(ctl);
+	if (order)
+		stream_write_line(fd, json_deep_copy(order));
+	line = stream_read_line(fd, -1);
+	close(fd);
+	return line ? line : stream_error(order ? "unknown-outcome" : "not-ready",
+					  "no answer came: clusterd has ended, or libvirt hangs");
+}
+
+static json_t *answer_picture(struct ctl *ctl, const json_t *request)
+{
+	return ask_session(ctl, json_deep_copy(request), NULL);
+}
+
+static json_t *answer_describe(struct ctl *ctl, const json_t *request)
+{
+	return stream_data(describe_commands(&ctl_cli));
+}
+
+static bool is_administrator(struct ctl *ctl)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_auto_t *self = NULL;
+
+	ctl_ask_object(ctl, ctl_request("whoami"), &self, &error);
+	return role_named(field_text(self, "role")) == ROLE_ADMINISTRATOR;
+}
+
+/* This only chooses the user. The command's own process decides whether it may run. */
+static json_t *answer_run(struct ctl *ctl, const json_t *request)
+{
+	const json_t *args = json_object_get(request, "args");
+	const char *words[COMMAND_WORDS_MAX];
+	const struct cli_command *command;
+	size_t n = 0, used;
+	bool acts;	/* by itself; the others only ask and wait */
+
+	while (n < COMMAND_WORDS_MAX && (words[n] = json_string_value(json_array_get(args, n))))
+		n++;
+	command = cli_find(&ctl_cli, words, n, &used);
+	acts = command && remote_role(command, false) == ROLE_ADMINISTRATOR;
+	if (acts && geteuid() != 0 && is_administrator(ctl))
+		return ask_session(ctl, ctl_request("as-root"), request);
+	ctl_disconnect(ctl);
+	return remote_run(request, acts);
+}
+
+/* The result of a command, as if the daemon had given it. Takes args. */
+static json_t *answer_by_command(struct ctl *ctl, json_t *args)
+{
+	json_auto_t *request = json_pack("{s:o}", "args", args), *line = answer_run(ctl, request);
+	json_t *data = json_object_get(line, "data"), *result = json_object_get(data, "result");
+
+	if (!data)
+		return json_incref(line);
+	if (field_number(data, "exit") == EXIT_OK)
+		return stream_data(json_incref(result));
+	return json_object_get(result, "error")
+		       ? json_incref(result)
+		       : stream_error("invalid", "%s", field_text(data, "said"));
+}
+
+static json_t *answer_disk_new(struct ctl *ctl, const json_t *request)
+{
+	return answer_by_command(ctl, json_pack("[s,s,s]", "__disk-new",
+						field_text(request, "name"),
+						field_text(request, "disk")));
+}
+
+static json_t *answer_media(struct ctl *ctl, const json_t *request)
+{
+	return answer_by_command(ctl, json_pack("[s]", "__media"));
+}
+
+static const struct {
+	const char *name;
+	json_t *(*answer)(struct ctl *ctl, const json_t *request);	/* NULL: it is refused */
+	const char *keys[3];
+} verbs[] = {
+	{ "run", answer_run, { "args", "input" } },
+	{ "describe", answer_describe },
+	{ "picture", answer_picture, { "name" } },
+	{ "disk-new", answer_disk_new, { "name", "disk" } },
+	{ "media", answer_media },
+	{ "backup" }, { "screen" }, { "console" }, { "as-root" }, { "login" }, { "channel-secret" },
+};
+
+json_t *relay_answer_own(struct ctl *ctl, const json_t *request)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
+		json_auto_t *rest = NULL;
+
+		if (!field_is(request, "do", verbs[i].name))
+			continue;
+		if (!verbs[i].answer)
+			return stream_error("bad-request", "%s does not pass a relay: use the "
+					    "daemon's socket", verbs[i].name);
+		rest = json_copy((json_t *)request);
+		json_object_del(rest, "id");
+		json_object_del(rest, "do");
+		for (const char *const *key = verbs[i].keys; *key; key++)
+			json_object_del(rest, *key);
+		if (json_object_size(rest))
+			return stream_error("bad-request", "%s has no key '%.60s'", verbs[i].name,
+					    json_object_iter_key(json_object_iter(rest)));
+		return verbs[i].answer(ctl, request);
+	}
+	return NULL;
+}
