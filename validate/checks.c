@@ -207,6 +207,14 @@ const struct check checks[] = {
 		.of_hosts = true,
 	},
 	{
+		.id = "inventory.roles",
+		.title = "the groups of the roles have the same members on all nodes",
+		.why = "A user loses rights else when the page goes on at another node.",
+		.remedy = "Give these groups the same members in /etc/group of all nodes.",
+		.judge = judge_same, .finding = "role", .level = CHECK_WARN,
+		.of_hosts = true,
+	},
+	{
 		.id = "inventory.host-uuid",
 		.title = "libvirt can tell the nodes apart",
 		.why = "It moves no VM to a machine that it takes for its own: some makers give "

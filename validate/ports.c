@@ -17,6 +17,8 @@ const struct port ports[PORTS_N] = {
 	[PORT_JOIN] = { "TCP", 16515, 16522, "clusterctl join", "while a machine joins" },
 	[PORT_SPEED] = { "TCP", 16523, 16523, "clusterctl validate --speed",
 			 "while it measures: network.speed" },
+	[PORT_SCREEN] = { "TCP", 16525, 16525, "screens of guests",
+			  "between nodes, while somebody looks at one" },
 };
 
 void ports_say(struct buf *out)

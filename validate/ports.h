@@ -19,6 +19,7 @@ enum port_id {
 	PORT_LOCKS,
 	PORT_JOIN,
 	PORT_SPEED,
+	PORT_SCREEN,
 	PORTS_N
 };
 

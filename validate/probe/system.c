@@ -12,6 +12,7 @@
 #include "base/argv.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "process/run.h"
 #include "validate/probe/files.h"
 
@@ -229,6 +230,29 @@ static int system_compare_names(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
+/* A group that is missing has no members either. Those from a directory are not seen here. */
+static void find_roles(const char *root, struct findings *findings)
+{
+	static const char *const groups[] = { "clusterd", "clusterd-operators",
+					      "clusterd-readers" };
+	_cleanup_(freep) char *text = file_text(root, "etc/group");
+
+	for (size_t i = 0; text && i < ARRAY_SIZE(groups); i++) {
+		_cleanup_(freep) char *start = mem_printf("\n%s:", groups[i]), *all = NULL;
+		const char *found = strstr(text, start), *at = found ? found + 1 : ":";
+		_cleanup_(freep) char *line = mem_strndup(at, strcspn(at, "\n"));
+		_cleanup_(freep) const char **names = mem_new_array(const char *, strlen(line));
+		char *rest = strrchr(line, ':') + 1;
+		size_t n = 0;
+
+		while (rest)
+			names[n++] = strsep(&rest, ",");
+		qsort(names, n, sizeof(*names), system_compare_names);
+		all = text_join(names, n, ",");
+		findings_add(findings, "role", groups[i], "%s", *all ? all : "no members");
+	}
+}
+
 /* UEFI, by the names that definitions and running guests have it by. */
 static void find_guest_firmware(const char *root, struct findings *findings)
 {
@@ -282,6 +306,7 @@ void probe_system(const struct probe_place *place, struct findings *findings)
 	find_managers(place->root, findings);
 	find_autostart(place->root, findings);
 	find_libvirt(place->root, findings);
+	find_roles(place->root, findings);
 	find_guest_firmware(place->root, findings);
 	find_corosync(place->root, findings);
 }
