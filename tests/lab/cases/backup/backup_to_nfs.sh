@@ -23,7 +23,8 @@ back_up_from_both $name
 note "the server hangs during a copy"
 done_ ctl settings set backup.stall_s 60
 done_ ctl vm backup now $name --full --no-wait
-until_true "it is being copied" job_is $name copying
+# The server sees the draft at once; an answer of the cluster may take as long as the copy.
+until_true "it is being copied" compgen -G "$nas_dir/store/$name-*/.draft-*"
 signal_nas STOP
 put_mark $name unsaved
 done_ ctl node drain n2 --timeout 600s
