@@ -25,11 +25,8 @@ enum {
 	DRAIN_TURNS = 32, /* twice what a full pipe takes */
 };
 
-static char *const environment[] = {
-	(char[]){ "PATH=/usr/sbin:/usr/bin:/sbin:/bin" },
-	(char[]){ "LC_ALL=C.UTF-8" },
-	NULL,
-};
+static char plain_path[] = "PATH=/usr/sbin:/usr/bin:/sbin:/bin";
+static char plain_locale[] = "LC_ALL=C.UTF-8";
 
 struct running {
 	struct run run;
@@ -64,6 +61,7 @@ static void __attribute__((noreturn))
 execute(const struct run *run, char *const *words, enum group group, const int fds[3], pid_t parent,
 	volatile int *ret_error)
 {
+	char *const environment[] = { plain_path, plain_locale, run->variable, NULL };
 	const struct sigaction plain = { .sa_handler = SIG_DFL };
 	sigset_t none;
 	bool ok = true;
@@ -254,7 +252,8 @@ static void child_reap(struct running *child, struct run_result *result)
 /* Its whole group: the processes that it started would be left without a parent. */
 static void end_and_free(struct running *child, struct run_result *result)
 {
-	kill(-child->pid, SIGKILL);
+	if (result->timed_out || !child->run.leaves_processes)
+		kill(-child->pid, SIGKILL);
 	child_reap(child, result);
 	close_fd(&child->in);
 	close_fd(&child->out);
@@ -328,7 +327,7 @@ int run_finish(struct running *child, const void *input, size_t len, uint64_t ti
 
 void run_drop(struct running *child)
 {
-	struct run_result result;
+	struct run_result result = { .timed_out = true };
 
 	if (child)
 		end_and_free(child, &result);

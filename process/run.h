@@ -33,7 +33,9 @@ struct run {
 	int stop_fds[2];
 	uint64_t term_ms;       /* in place of RUN_TERM_MS */
 	bool keeps_environment; /* ours; otherwise it has PATH and LC_ALL only */
+	char *variable;         /* NAME=VALUE, beside these two */
 	bool is_private;        /* the files it makes are for their owner alone */
+	bool leaves_processes;  /* if it ends by itself, those that it has started go on */
 	/*
 	 * Sent to the program when the thread that started it ends; it would not notice otherwise.
 	 */
