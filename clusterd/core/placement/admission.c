@@ -14,6 +14,7 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/projected.h"
 #include "clusterd/core/state/record.h"
+#include "messages/outside.h"
 #include "placement/failover_check.h"
 #include "placement/vm_group.h"
 #include "wire/limits.h"
@@ -314,9 +315,28 @@ static void say_cover(const struct loss *loss, struct buf *text)
 			 loss->losses);
 }
 
+/* The record of a command that does no more than change it; else NULL. */
+static const void *edited_record(const struct state *state, const Wire__Command *command)
+{
+	switch (command->body_case) {
+	case WIRE__COMMAND__BODY_VM_SET:
+		return state_vm_named(state, command->vm_set->name);
+	case WIRE__COMMAND__BODY_VM_EDIT:
+		return state_vm_named(state, command->vm_edit->name);
+	case WIRE__COMMAND__BODY_NODE_SET:
+		return state_node_named(state, command->node_set->name);
+	case WIRE__COMMAND__BODY_VOLUME_SET:
+		return state_volume_named(state, command->volume_set->name);
+	default:
+		return NULL;
+	}
+}
+
 Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,
 				 const Wire__Command *command)
 {
+	const ProtobufCMessage *record = edited_record(state, command);
+	_cleanup_(wire_freep) ProtobufCMessage *before = record ? wire_dup(record) : NULL;
 	Wire__Verdict *verdict = apply_try(state, command);
 	_cleanup_(buf_free) struct buf text = { 0 };
 	const char *name = affected_vm_name(command);
@@ -330,6 +350,12 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 		state_end(state, true);
 		return verdict;
 	}
+	record = edited_record(state, command);
+	if (before && record && wire_equal(before, record)) {
+		state_end(state, true);
+		record_text(&verdict->text, MSG_PLAN_SAME);
+		return verdict;
+	}
 	projected_make(state, loads, ready, &after);
 	if (vm && projected_counts(vm))
 		verdict->node = say_place(state, loads, ready, &after, vm, &text);
@@ -337,7 +363,8 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	if (*verdict->text)
 		add_part(&text, "the answer would be: %s", verdict->text);
 	look_at_loss(state, loads, ready, command, &after, verdict->node, &loss);
-	say_cover(&loss, &text);
+	if (command->body_case != WIRE__COMMAND__BODY_CHANNEL_SET)
+		say_cover(&loss, &text);
 	if (loss.worse)
 		say_loss(state, command, &loss, why, sizeof(why));
 	projected_free(&after);

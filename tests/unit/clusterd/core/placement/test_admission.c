@@ -279,7 +279,19 @@ static void test_plan(void)
 	world_free(world);
 }
 
+static void test_plan_of_nothing(void)
+{
+	struct world *world = world_with_two();
+
+	world_set(world, "a", "stop_timeout", "60s");
+	world_only_plan(world, true);
+	CU_ASSERT_STRING_EQUAL(world_set(world, "a", "stop_timeout", "1m"), "nothing would change");
+	CU_ASSERT_PTR_NULL(strstr(world_set(world, "a", "stop_timeout", "2m"), "would change"));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/placement/admission", { "silent", test_silent }, { "breaks", test_breaks },
 	  { "refused", test_refused }, { "off", test_off }, { "changed", test_changed },
 	  { "grown", test_grown }, { "moved", test_moved }, { "two_losses", test_two_losses },
-	  { "one_left", test_one_left }, { "by_itself", test_by_itself }, { "plan", test_plan })
+	  { "one_left", test_one_left }, { "by_itself", test_by_itself }, { "plan", test_plan },
+	  { "plan of nothing", test_plan_of_nothing })
