@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+namespace: clusterd
+name: cluster
+version: 0.1.0
+description: VMs, nodes, volumes and settings of a clusterd cluster
+readme: README.md
+authors: [the clusterd project]
+license: [GPL-2.0-or-later]
+build_ignore: [local.mk]

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# ansible: the collection clusterd.cluster, where Ansible looks for collections of the system.
+
+collectiondir = $(datadir)/ansible/collections/ansible_collections/clusterd/cluster
+dist_collection_DATA = %D%/README.md %D%/galaxy.yml
+
+collection_metadir = $(collectiondir)/meta
+dist_collection_meta_DATA = %D%/meta/runtime.yml
+
+collection_fragmentsdir = $(collectiondir)/plugins/doc_fragments
+dist_collection_fragments_DATA = %D%/plugins/doc_fragments/connection.py
+
+collection_inventorydir = $(collectiondir)/plugins/inventory
+dist_collection_inventory_DATA = %D%/plugins/inventory/vms.py
+
+collection_utilsdir = $(collectiondir)/plugins/module_utils
+dist_collection_utils_DATA = %D%/plugins/module_utils/cluster.py %D%/plugins/module_utils/task.py
+
+collection_modulesdir = $(collectiondir)/plugins/modules
+dist_collection_modules_DATA = \
+	%D%/plugins/modules/node.py \
+	%D%/plugins/modules/setting.py \
+	%D%/plugins/modules/vm.py \
+	%D%/plugins/modules/vm_info.py \
+	%D%/plugins/modules/volume.py

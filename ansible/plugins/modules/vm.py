@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Add, change, start, stop and remove a VM."""
+from __future__ import annotations
+
+import hashlib
+from xml.dom import minidom
+from xml.parsers.expat import ExpatError
+
+from ..module_utils.cluster import Record, Refusal
+from ..module_utils.task import Task, as_text, run_module
+
+DOCUMENTATION = """
+module: vm
+short_description: Add, change, start, stop and remove a VM
+extends_documentation_fragment: clusterd.cluster.connection
+description:
+  - Changes only what differs, and waits until that is done. The cluster chooses the node.
+  - A new VM is made of I(definition), of I(clone_of), or of I(create) alone.
+options:
+  name: {description: Its name., type: str, required: true}
+  state:
+    description: C(present) leaves a VM running or stopped, and a new one stopped. C(absent) shuts it down first.
+    type: str
+    choices: [present, running, stopped, absent]
+    default: present
+  definition:
+    description:
+      - Its XML for libvirt. A running VM gets a changed one at its next start.
+      - It is applied if this text is not the one that was applied last, and then replaces changes that were made in other ways.
+    type: str
+  clone_of: {description: The template or VM of which a new one is a clone., type: str}
+  create:
+    description: Options of C(clusterctl vm add) or C(vm clone), such as C(disk) and C(nic). An existing VM ignores them.
+    type: dict
+    default: {}
+  memory_mib: {description: Its memory., type: int}
+  vcpus: {description: Its virtual CPUs., type: int}
+  settings: {description: Keys of C(clusterctl vm set). Others stay as they are., type: dict, default: {}}
+  force: {description: Switch it off without a shutdown., type: bool, default: false}
+  with_disks: {description: C(absent) also deletes its disks., type: bool, default: false}
+"""
+
+EXAMPLES = """
+- clusterd.cluster.vm:
+    name: web1
+    create: {disk: ["data1:20G"], nic: [bridge=br0]}
+    memory_mib: 4096
+    settings: {priority: high, tags: [web]}
+    state: running
+"""
+
+RETURN = """
+vm: {description: The VM as C(clusterctl vm show --json) has it; null if there is none., type: dict, returned: success}
+"""
+
+NAMESPACE = "https://clusterd.example/xmlns/source/1"
+OPTIONS = {
+    "state": {"type": "str", "choices": ["present", "running", "stopped", "absent"], "default": "present"},
+    "definition": {"type": "str"},
+    "clone_of": {"type": "str"},
+    "create": {"type": "dict", "default": {}},
+    "memory_mib": {"type": "int"},
+    "vcpus": {"type": "int"},
+    "settings": {"type": "dict", "default": {}},
+    "force": {"type": "bool", "default": False},
+    "with_disks": {"type": "bool", "default": False},
+}
+
+
+def sum_of(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def stamped_definition(task: Task) -> str:
+    """The cluster completes a definition, so only a sum in it can tell whether a text is new. clusterd-gate writes the same."""
+    try:
+        document = minidom.parseString(task.params["definition"])
+    except ExpatError as error:
+        raise Refusal("invalid", f"the definition is not XML: {error}") from error
+    parts = {part.nodeName: part for part in document.documentElement.childNodes}
+    if "name" not in parts or [text.nodeValue for text in parts["name"].childNodes] != [task.name]:
+        raise Refusal("invalid", f"the <name> of the definition must be {task.name}")
+    metadata = parts.get("metadata") or document.documentElement.appendChild(document.createElement("metadata"))
+    for old in metadata.getElementsByTagNameNS(NAMESPACE, "text"):
+        old.parentNode.removeChild(old)
+    stamp = metadata.appendChild(document.createElement("source:text"))
+    stamp.setAttribute("xmlns:source", NAMESPACE)
+    stamp.setAttribute("sha256", sum_of(task.params["definition"]))
+    return document.toxml()
+
+
+def add(task: Task) -> None:
+    params = task.params
+    options = {**params["create"], "stopped": True, "set": [f"{key}={as_text(value)}" for key, value in params["settings"].items()]}
+    if params["definition"]:
+        task.run("vm add", options, "-", stdin=stamped_definition(task))
+    elif params["clone_of"]:
+        task.run("vm clone", options, params["clone_of"], task.name)
+    elif params["create"]:
+        size = {"memory": params["memory_mib"] and f"{params['memory_mib']}M", "cpus": params["vcpus"]}
+        task.run("vm add", {**size, **options}, task.name)
+    else:
+        raise Refusal("no-such", f"there is no VM {task.name}: give definition, clone_of or create to add it")
+    task.note("state", "absent", params["state"])
+
+
+def redefine(task: Task) -> None:
+    before = task.cluster.ask("dumpxml", name=task.name)
+    if sum_of(task.params["definition"]) in before["xml"]:
+        return
+    edit = {"name": task.name, "xml": stamped_definition(task), "digest": before["digest"], "as_new": True}
+    task.change("vm-edit", **edit)
+    after = edit if task.checks else task.cluster.ask("dumpxml", name=task.name)
+    task.note("definition", before["xml"].splitlines(), after["xml"].splitlines())
+
+
+def resize(task: Task, vm: Record) -> None:
+    present = {"memory_mib": vm["at_next_start"]["memory_now_mib"], "vcpus": vm["at_next_start"]["vcpus_now"]}
+    size = {key: task.params[key] for key, value in present.items() if task.params[key] not in (None, value)}
+    if size:
+        task.change("vm-size", name=task.name, **size)
+        task.note("size", present, {**present, **size})
+
+
+def bring_to(task: Task, vm: Record, wanted: str) -> None:
+    force = task.params["force"] and wanted == "stopped"
+    states = ("running", "migrating") if wanted == "running" else ("stopped", "saved", "failed")
+
+    def is_there() -> bool:
+        now = task.cluster.ask("vm", name=task.name)
+        if now["state"] == "failed" and wanted == "running":
+            raise Refusal("failed", f"{task.name} has failed: {now['detail']}")
+        return now["state"] in states
+
+    if vm["wanted"] == wanted and vm["state"] in states:
+        return
+    if vm["wanted"] != wanted or vm["state"] == "failed" or force:
+        task.command("vm_want", wanted=wanted, force=force)
+        task.note("state", vm["state"], wanted)
+    task.until(f"{task.name} to be {wanted}", is_there)
+
+
+def remove(task: Task, vm: Record) -> None:
+    # A role that may not remove it must not shut the guest down first.
+    try:
+        task.cluster.ask("command", plan=True, command={"vm_remove": {"name": task.name}})
+    except Refusal as refusal:
+        if refusal.code != "wrong-state":
+            raise
+    bring_to(task, vm, "stopped")
+    if not task.checks or vm["state"] == "stopped":
+        task.run("vm remove", {"yes": True, "with-disks": task.params["with_disks"]}, task.name)
+    task.note("state", vm["state"], "absent")
+
+
+def settings_of(vm: Record) -> Record:
+    return {**{key: value for key, value in vm.items() if not isinstance(value, dict)},
+            "ha": not vm["no_ha"], "managed": not vm["unmanaged"], "balance": not vm["no_balance"],
+            "template": vm["is_template"], "stop_timeout": f"{vm['stop_timeout_s']}s"}
+
+
+def work(task: Task) -> Record:
+    state = task.params["state"]
+    if {"memory", "vcpus"} & set(task.params["settings"]):
+        raise Refusal("invalid", "the size is no setting here: use the options memory_mib and vcpus")
+    vm = task.cluster.vm(task.name)
+    if state == "absent":
+        if vm:
+            remove(task, vm)
+        return {"vm": None}
+    if vm:
+        if task.params["definition"]:
+            redefine(task)
+        task.settle("vm set", settings_of(vm))
+    else:
+        add(task)
+        if task.checks:
+            return {"vm": None}
+    vm = task.cluster.ask("vm", name=task.name)
+    if state == "stopped":
+        bring_to(task, vm, state)
+    resize(task, vm)
+    if state == "running":
+        bring_to(task, vm, state)
+    return {"vm": task.cluster.vm(task.name)}
+
+
+if __name__ == "__main__":
+    run_module(work, OPTIONS, mutually_exclusive=[("definition", "clone_of")])

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Read VMs."""
+from __future__ import annotations
+
+from ..module_utils.cluster import Record
+from ..module_utils.task import Task, run_module
+
+DOCUMENTATION = """
+module: vm_info
+short_description: Read VMs
+extends_documentation_fragment: clusterd.cluster.connection
+description: Returns all VMs, or those that match.
+options:
+  name: {description: Only this one; it comes with its definition., type: str}
+  tag: {description: Only those with this tag., type: str}
+"""
+
+EXAMPLES = """
+- clusterd.cluster.vm_info: {tag: web}
+  register: web
+"""
+
+RETURN = """
+vms: {description: The VMs as C(clusterctl vm list --json) has them., type: list, elements: dict, returned: success}
+"""
+
+
+def work(task: Task) -> Record:
+    vms = [task.cluster.vm(task.name)] if task.name else task.cluster.ask("vms")
+    return {"vms": [vm for vm in vms if vm and task.params["tag"] in (None, *vm["tags"])]}
+
+
+if __name__ == "__main__":
+    run_module(work, {"name": {"type": "str"}, "tag": {"type": "str"}})
