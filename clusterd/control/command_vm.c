@@ -18,6 +18,8 @@
 #include "domain/definition.h"
 #include "domain/edit.h"
 #include "domain/hardware.h"
+#include "domain/metadata.h"
+#include "domain/xml_tree.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
 
@@ -76,8 +78,9 @@ static int check_vlan_feature(struct command_builder *builder, const Wire__Essen
 	return 0;
 }
 
-int command_definition(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
-		       struct domain **ret)
+/* An empty <genid/> gets kept_genid, or for NULL a new one. */
+static int read_definition(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
+			   const char *kept_genid, struct domain **ret)
 {
 	const struct state *state = builder->source->state;
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VOLUME);
@@ -91,7 +94,7 @@ int command_definition(struct command_builder *builder, const char *xml, const W
 	char why[DOMAIN_WHY_SIZE], genid[SHELL_UUID_SIZE];
 
 	runtime_uuid(genid);
-	rules.genid = genid;
+	rules.genid = kept_genid ?: genid;
 	rules.tpm = feature_level(state) >= FEATURE_TPM ? DOMAIN_TPM_COPIED : DOMAIN_TPM_LOCAL;
 	for (size_t i = 0; i < n; i++)
 		volumes[i] = ((const Wire__Volume *)state_at(state, WIRE__TABLE__TABLE_VOLUME, i))
@@ -104,6 +107,12 @@ int command_definition(struct command_builder *builder, const char *xml, const W
 		return -EINVAL;
 	*ret = steal_ptr(domain);
 	return 0;
+}
+
+int command_definition(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
+		       struct domain **ret)
+{
+	return read_definition(builder, xml, vm, NULL, ret);
 }
 
 static char *canonical_xml(const struct domain *domain)
@@ -285,12 +294,27 @@ static int check_digest(struct command_builder *builder, const Wire__Vm *vm, uin
 	return 0;
 }
 
+/* Completes it as vm-add has done, so that the same file makes the same definition. */
+static int read_as_new(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
+		       struct domain **ret)
+{
+	_cleanup_(freep) char *roomy = with_ports(xml);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(dom_freep) xmlDoc *present = NULL;
+	const xmlNode *genid = NULL;
+
+	if (dom_read(vm->xml, strlen(vm->xml), DOMAIN_HOOK_MAX, &present, &why) == 0)
+		genid = dom_child(xmlDocGetRootElement(present), "genid");
+	return read_definition(builder, roomy, vm, genid ? dom_text(genid) : NULL, ret);
+}
+
 int command_vm_edit(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "xml", "digest", NULL };
+	static const char *const keys[] = { "name", "xml", "digest", "as_new", NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	Wire__VmEdit *edit = wire_new(&wire__vm_edit__descriptor);
 	const Wire__Vm *vm = NULL;
+	bool as_new = false;
 	const char *xml;
 	int error;
 
@@ -304,7 +328,10 @@ int command_vm_edit(struct command_builder *builder)
 	if (!error)
 		error = command_need_text(builder, "xml", &xml);
 	if (!error)
-		error = command_definition(builder, xml, vm, &domain);
+		error = command_take_bool(builder, "as_new", &as_new);
+	if (!error)
+		error = as_new ? read_as_new(builder, xml, vm, &domain)
+			       : command_definition(builder, xml, vm, &domain);
 	if (error)
 		return error;
 	if (strcmp(domain_uuid(domain), vm->uuid) != 0 ||
