@@ -58,8 +58,11 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret_error);
 /* Checks the sums, makes all files that have a path or none, and lets go of the store. */
 bool restore_make_files(struct restore *restore, struct ctl_error *ret_error);
-/* Removes the files again if the cluster has refused them, or else says that they stay. */
-void restore_give_up(struct restore *restore, int exit);
+/* Removes the files again if the cluster has refused them, or else says that they stay: false. */
+bool restore_give_up(struct restore *restore, int exit);
+
+/* Whether a VM is built on an image that is replaced, which must stay then; that is said. */
+bool restore_old_file_is_needed(const struct restore *restore, const char *path);
 
 /* The directory for the copies of the TPM of import.xml, for the caller to free; NULL: none. */
 char *restore_tpm_directory(const struct restore *restore);

@@ -211,20 +211,44 @@ bool restore_make_files(struct restore *restore, struct ctl_error *ret_error)
 	return true;
 }
 
-void restore_give_up(struct restore *restore, int exit)
+bool restore_give_up(struct restore *restore, int exit)
 {
 	if (exit == EXIT_FAILED || exit == EXIT_NO_SUCH || exit == EXIT_DENIED) {
 		remove_landed(restore);
-		return;
+		return true;
 	}
 	for (size_t i = 0; i < restore->files_n; i++)
 		if (restore->files[i].has_landed)
 			ctl_say("%s stays, for the cluster may use it. If clusterctl vm disk list "
 				"shows the old disks or none, delete it and repeat the command.",
 				restore->files[i].path);
+	return false;
 }
 
 /* ---- the rest ---- */
+
+/* A VM whose disks are built on that image; NULL: there is none. */
+static const char *vm_built_on(const json_t *vms, const char *image)
+{
+	const json_t *vm, *disk;
+	size_t v, d;
+
+	json_array_foreach(vms, v, vm)
+		json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), d,
+				   disk)
+			if (field_lists(json_object_get(disk, "chain"), image))
+				return field_text(vm, "name");
+	return NULL;
+}
+
+bool restore_old_file_is_needed(const struct restore *restore, const char *path)
+{
+	const char *clone = vm_built_on(restore->import.vms, path);
+
+	if (clone)
+		ctl_say("%s must stay: %s is built on it", path, clone);
+	return clone;
+}
 
 char *restore_tpm_directory(const struct restore *restore)
 {

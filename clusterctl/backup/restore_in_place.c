@@ -4,6 +4,7 @@
  * the paths; that edit is refused if the definition has changed since it was read.
  */
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -115,20 +116,6 @@ static bool refuse_edit(const char *why, struct ctl_error *ret_error)
 	return false;
 }
 
-/* A VM whose disks are built on that image; NULL: there is none. */
-static const char *vm_built_on(const json_t *vms, const char *image)
-{
-	const json_t *vm, *disk;
-	size_t v, d;
-
-	json_array_foreach(vms, v, vm)
-		json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), d,
-				   disk)
-			if (field_lists(json_object_get(disk, "chain"), image))
-				return field_text(vm, "name");
-	return NULL;
-}
-
 /* The name of the point keeps a new file from taking the path of an old one that is lost. */
 static bool place_beside(struct in_place *place, struct restore_file *file, const char *old,
 			 struct ctl_error *ret_error)
@@ -136,11 +123,9 @@ static bool place_beside(struct in_place *place, struct restore_file *file, cons
 	_cleanup_(freep) char *stem =
 		mem_printf("%s-%s", file->copy.what, place->restore->found.point->name);
 	const char *first = field_text(json_array_get(present_disks(place), 0), "source");
-	const char *clone = vm_built_on(place->restore->import.vms, old);
 
-	if (clone)
-		ctl_say("%s must stay: %s is built on it", old, clone);
-	else if (*old && (access(old, F_OK) == 0 || errno != ENOENT))
+	if (*old && !restore_old_file_is_needed(place->restore, old) &&
+	    (access(old, F_OK) == 0 || errno != ENOENT))
 		json_array_append_new(place->old_files, json_string(old));
 	return restore_place(place->restore, file, *old ? old : first, stem, ret_error);
 }
@@ -327,13 +312,34 @@ static bool await_resting_vm(struct ctl *ctl, const char *name, struct ctl_error
 	}
 }
 
-static int in_place_switch(struct in_place *place, json_t *steps)
+static int switch_disks_and_tpm(struct in_place *place, json_t *steps)
 {
 	struct restore *restore = place->restore;
-	struct ctl *ctl = restore->import.ctl;
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 	bool has_tpm;
+	int exit;
+
+	if (!send_edit(place, false, &verdict, &error)) {
+		exit = ctl_fail(restore->import.ctl, &error);
+		if (!restore_give_up(restore, exit) && place->tpm)
+			ctl_say("Warning: the TPM is not restored, and the disks may be: repeat "
+				"the command in any case before you start %s.",
+				restore->import.name);
+		return exit;
+	}
+	has_tpm = put_tpm_back(place);
+	exit = in_place_conclude(place, verdict, steps);
+	return has_tpm ? exit : EXIT_FAILED;
+}
+
+static int in_place_switch(struct in_place *place, json_t *steps)
+{
+	static const int ending[] = { SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE };
+	struct restore *restore = place->restore;
+	struct ctl *ctl = restore->import.ctl;
+	struct ctl_error error = { 0 };
+	sigset_t held, before;
 	int exit;
 
 	if (!restore_make_files(restore, &error) ||
@@ -341,14 +347,18 @@ static int in_place_switch(struct in_place *place, json_t *steps)
 		restore_give_up(restore, EXIT_FAILED);
 		return ctl_fail(ctl, &error);
 	}
-	if (!send_edit(place, false, &verdict, &error)) {
-		exit = ctl_fail(ctl, &error);
-		restore_give_up(restore, exit);
-		return exit;
-	}
-	has_tpm = put_tpm_back(place);
-	exit = in_place_conclude(place, verdict, steps);
-	return has_tpm ? exit : EXIT_FAILED;
+	if (!place->tpm)
+		return switch_disks_and_tpm(place, steps);
+	/* No signal parts the two steps. For SIGKILL and a node's death, words have to do. */
+	ctl_say("%s gets the disks now, and then the TPM. If this command dies here, repeat it "
+		"before you start the VM.", restore->import.name);
+	sigemptyset(&held);
+	for (size_t i = 0; i < ARRAY_SIZE(ending); i++)
+		sigaddset(&held, ending[i]);
+	sigprocmask(SIG_BLOCK, &held, &before);
+	exit = switch_disks_and_tpm(place, steps);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	return exit;
 }
 
 int restore_in_place(struct restore *restore)

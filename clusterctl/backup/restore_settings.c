@@ -62,6 +62,72 @@ json_t *restore_settings_choose(const json_t *settings, bool is_copy, bool is_fo
 	return changes;
 }
 
+/*
+ * Without those that name nodes, volumes, VMs or CPUs: a cluster that lacks these cannot set them.
+ * field is NULL where a record shows the value in effect, and not whether it was set.
+ */
+static const struct setting_default {
+	const char *key, *value, *field;
+} defaults[] = {
+	{ "template", "no", "is_template" },
+	{ "priority", "medium", "priority" },
+	{ "drain", "live", "drain" },
+	{ "ha", "yes", "no_ha" },
+	{ "balance", "yes", "no_balance" },
+	{ "os", "other", "is_windows" },
+	{ "on_guest_shutdown", "stop", "restart_on_shutdown" },
+	{ "cold_start_on_lost_save", "no", "cold_start_on_lost_save" },
+	{ "quick_if_needed", "no", "quick_if_needed" },
+	{ "on_hang", "", NULL },
+	{ "hang_timeout", "0s", NULL },
+	{ "stop_timeout", "0s", "stop_timeout_s" },
+	{ "max_blackout", "0s", "max_blackout_ms" },
+	{ "max_move", "0s", "max_move_s" },
+	{ "apart", "", "apart" },
+	{ "spread", "", "spread" },
+	{ "together", "", "together" },
+	{ "near", "", "near" },
+	{ "ready", "started", "ready" },
+	{ "tags", "", "tags" },
+	{ "notes", "", "notes" },
+	{ "backup", "", "schedule" },
+	{ "backup_keep", "", NULL },
+};
+
+/* Each change is an event, so those that are known to change nothing are not sent. */
+static bool may_be_set(const json_t *vm, const struct setting_default *row)
+{
+	const json_t *record = is_of_backups(row->key) ? json_object_get(vm, "backup") : vm;
+	const json_t *value = row->field ? json_object_get(record, row->field) : NULL;
+
+	return !row->field || json_is_true(value) || json_integer_value(value) ||
+	       json_array_size(value) ||
+	       (json_string_length(value) && !field_is(record, row->field, row->value));
+}
+
+static bool has_change(const json_t *changes, const char *key)
+{
+	const json_t *change;
+	size_t i;
+
+	json_array_foreach(changes, i, change)
+		if (field_is(change, "key", key))
+			return true;
+	return false;
+}
+
+json_t *restore_settings_cleared(const json_t *vm, const json_t *changes)
+{
+	json_t *cleared = json_array();
+
+	for (size_t i = 0; i < ARRAY_SIZE(defaults); i++)
+		if (may_be_set(vm, &defaults[i]) && !has_change(changes, defaults[i].key))
+			json_array_append_new(cleared,
+					      json_pack("{s:s,s:s}", "key", defaults[i].key,
+							"value", defaults[i].value));
+	return cleared;
+}
+
 /* Takes the changes over. */
 static bool settings_send(struct ctl *ctl, const char *vm, json_t *changes,
 			  struct ctl_error *ret_error)

@@ -13,6 +13,12 @@
 json_t *restore_settings_choose(const json_t *settings, bool is_copy, bool is_foreign);
 
 /*
+ * A point names no setting that has its default. Returns the changes that bring those back to it
+ * which the record `vm` may have, and the point's `changes` lack.
+ */
+json_t *restore_settings_cleared(const json_t *vm, const json_t *changes);
+
+/*
  * Sets each one that the cluster takes, and says why it does not take the others: they may name
  * nodes or VMs that it does not have. Returns those others as texts KEY=VALUE.
  */

@@ -17,6 +17,7 @@
 #include "clusterctl/site/lock.h"
 #include "clusterctl/site/note.h"
 #include "clusterctl/site/peer_call.h"
+#include "clusterctl/site/replica.h"
 #include "clusterctl/site/standby.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/staging.h"
@@ -77,14 +78,14 @@ static char *notes_on(const json_t *volume, const char *uuid)
 	return backup_path_above(standby);
 }
 
-static void find_note(struct takeover *takeover)
+static void find_note(struct takeover *takeover, const char *uuid)
 {
 	const json_t *volume;
 	size_t i;
 
-	takeover->note_name = mem_printf("%s.taken", takeover->copy->uuid);
+	takeover->note_name = mem_printf("%s.taken", uuid);
 	json_array_foreach(takeover->volumes, i, volume) {
-		_cleanup_(freep) char *directory = notes_on(volume, takeover->copy->uuid);
+		_cleanup_(freep) char *directory = notes_on(volume, uuid);
 
 		takeover->note = note_read(directory, takeover->note_name);
 		if (takeover->note) {
@@ -135,9 +136,32 @@ static bool note_is_of_vm(const struct takeover *takeover)
 	       term_of(takeover->vm) > field_number(note, "own_term");
 }
 
-static void add_path(json_t *paths, const char *path)
+/* The paths of all that the tries since the VM's last change of sides have made; may be NULL. */
+static json_t *made_before(const struct takeover *takeover)
 {
-	if (path && *path && !field_lists(paths, path) && access(path, F_OK) == 0)
+	return field_number(takeover->note, "own_term") == term_of(takeover->vm)
+		       ? json_object_get(takeover->note, "made")
+		       : NULL;
+}
+
+static json_t *new_files_of(const struct restore *restore)
+{
+	json_t *paths = json_array();
+
+	for (size_t i = 0; i < restore->files_n; i++)
+		if (restore->files[i].path)
+			json_array_append_new(paths, json_string(restore->files[i].path));
+	return paths;
+}
+
+/* A new file may have taken the path of an old one that was gone. */
+static void add_old_file(const struct takeover *takeover, json_t *paths, const char *path)
+{
+	const struct restore *restore = &takeover->arrival.restore;
+	_cleanup_(json_decrefp) json_t *fresh = new_files_of(restore);
+
+	if (path && *path && !field_lists(paths, path) && !field_lists(fresh, path) &&
+	    access(path, F_OK) == 0 && !restore_old_file_is_needed(restore, path))
 		json_array_append_new(paths, json_string(path));
 }
 
@@ -151,12 +175,12 @@ static json_t *old_files_of(const struct takeover *takeover)
 	json_array_foreach(disks_of(takeover->vm), i, item)
 		if (!field_true(item, "cdrom") && !field_true(item, "readonly") &&
 		    !field_true(item, "shareable"))
-			add_path(paths, field_text(item, "source"));
-	add_path(paths, variables);
+			add_old_file(takeover, paths, field_text(item, "source"));
+	add_old_file(takeover, paths, variables);
 	json_array_foreach(json_object_get(takeover->note, "files"), i, item)
-		add_path(paths, field_text(item, "path"));
+		add_old_file(takeover, paths, field_text(item, "path"));
 	json_array_foreach(json_object_get(takeover->note, "old_files"), i, item)
-		add_path(paths, json_string_value(item));
+		add_old_file(takeover, paths, json_string_value(item));
 	return paths;
 }
 
@@ -164,7 +188,11 @@ static json_t *note_make(const struct takeover *takeover)
 {
 	const struct takeover_wish *wish = takeover->wish;
 	json_t *note = restore_answer(&takeover->arrival.restore);
+	json_t *made = new_files_of(&takeover->arrival.restore);
 
+	json_array_extend(made, made_before(takeover));
+	json_object_set_new(note, "made", made);
+	json_object_set_new(note, "adds", json_boolean(!takeover->vm));
 	json_object_update_new(note, json_pack("{s:I,s:I,s:b,s:b,s:o,s:o}", "term", wish->term,
 					       "own_term", term_of(takeover->vm), "handed",
 					       wish->is_handed, "starts", wish->starts, "settings",
@@ -276,6 +304,8 @@ static bool send_definition(const struct takeover *takeover, bool is_plan,
 	if (!takeover->vm && takeover->wish->is_plan && takeover->wish->is_handed &&
 	    takeover->wish->starts)
 		json_object_set_new(request, "wanted", json_string("running"));
+	else if (!takeover->vm)
+		json_object_set_new(request, "away", json_true());
 	return ctl_change(takeover->ctl, request, &verdict, ret_error);
 }
 
@@ -312,6 +342,8 @@ static bool define_vm(struct takeover *takeover, struct ctl_error *ret_error)
 	if (!is_away(takeover->vm))
 		return site_refuse(ret_error, "wrong-state", "%s was told to stay meanwhile, with "
 				   "its old disks", takeover->copy->name);
+	if (field_true(takeover->note, "adds") && note_is_of_vm(takeover))
+		return true;
 	return send_definition(takeover, false, ret_error) &&
 	       definition_get(takeover->ctl, takeover->copy->name, &xml, ret_error) &&
 	       arrival_put_tpm(arrival, tpm_directory_in(xml), ret_error);
@@ -385,11 +417,14 @@ static bool take_side(const struct takeover *takeover, json_t *verdict,
 	const struct copy *copy = takeover->copy;
 	const json_t *note = takeover->note;
 	_cleanup_(freep) char *back = bridges_reversed(copy->replica.bridges);
-	_cleanup_(json_decrefp) json_t *changes = json_copy(json_object_get(note, "settings"));
+	json_t *settings = json_object_get(note, "settings");
+	_cleanup_(json_decrefp) json_t *changes =
+		takeover->vm ? restore_settings_cleared(takeover->vm, settings) : json_array();
 
 	/* The way back needs the points that both sites have. */
 	json_array_append_new(changes, json_pack("{s:s,s:s}", "key", "backup_to", "value",
 						 copy->store));
+	json_array_extend(changes, settings);
 	json_object_set_new(verdict, "not_set",
 			    restore_settings_apply(takeover->ctl, copy->name, changes));
 	return site_command(takeover->ctl, "replica_ask",
@@ -444,6 +479,32 @@ static bool finish(struct takeover *takeover, json_t *verdict, struct ctl_error 
 
 /* ---- the whole ---- */
 
+/* The replica names the point of a failover until points go back; "": it is not known. */
+static const char *point_taken(const struct takeover *takeover)
+{
+	const json_t *replica =
+		site_find(replicas_of(takeover->vm), "peer", copy_sender(takeover->copy));
+
+	if (takeover->note)
+		return field_text(takeover->note, "point");
+	return field_true(replica, "paused")
+		       ? replica_point_name(field_text(json_object_get(replica, "sent"), "point"))
+		       : "";
+}
+
+/* A VM that is this site's may have run, so no failover gives it other disks. */
+static bool has_wished_point(const struct takeover *takeover, struct ctl_error *ret_error)
+{
+	const char *point = takeover->wish->point, *taken = point_taken(takeover);
+	const char *name = takeover->copy->name;
+
+	return takeover->wish->is_handed || !*point || strcmp(point, taken) == 0 ||
+	       site_refuse(ret_error, "wrong-state", "%s belongs to this site already%s%s: to go "
+			   "to that point, stop it, and type clusterctl vm backup restore %s %s "
+			   "--in-place", name, *taken ? ", and was made of " : "", taken, name,
+			   point);
+}
+
 /* Afterwards the note is that of the cluster's VM, or NULL if nothing is left to do. */
 static bool reach_record(struct takeover *takeover, struct ctl_error *ret_error)
 {
@@ -457,12 +518,12 @@ static bool reach_record(struct takeover *takeover, struct ctl_error *ret_error)
 		return site_refuse(ret_error, "wrong-state",
 				   "%s has its replica in another cluster", copy->name);
 	if (word && !is_away(takeover->vm)) {
-		if (note_is_of_vm(takeover))
-			return true;
-		json_decref(steal_ptr(takeover->note));
-		return (*field_text(word, "peer") &&
-			(!wish->is_handed || term_of(takeover->vm) > wish->term)) ||
-		       site_refuse(ret_error, "exists", "the cluster has a %s of its own, with the "
+		if (!note_is_of_vm(takeover))
+			json_decref(steal_ptr(takeover->note));
+		if (takeover->note || (*field_text(word, "peer") &&
+				       (!wish->is_handed || term_of(takeover->vm) > wish->term)))
+			return has_wished_point(takeover, ret_error);
+		return site_refuse(ret_error, "exists", "the cluster has a %s of its own, with the "
 				   "same uuid: clusterctl vm remove %s makes way for that of %s",
 				   copy->name, copy->name, copy_sender(copy));
 	}
@@ -487,13 +548,32 @@ bool takeover_run(struct site *site, struct copy *copy, const struct takeover_wi
 	    !site_refresh(site, ret_error))
 		return false;
 	takeover.volumes = copy_volumes(site);
-	find_note(&takeover);
+	find_note(&takeover, copy->uuid);
 	if (!reach_record(&takeover, ret_error))
 		return false;
 	verdict = verdict_of(&takeover);
 	if (takeover.note && !wish->is_plan && !finish(&takeover, verdict, ret_error))
 		return false;
 	*ret_verdict = steal_ptr(verdict);
+	return true;
+}
+
+bool takeover_has_spared(const struct site *site, const json_t *vm, struct ctl_error *ret_error)
+{
+	_cleanup_(takeover_free) struct takeover takeover = { .volumes = copy_volumes(site),
+							      .vm = json_incref((json_t *)vm) };
+	const char *name = field_text(vm, "name");
+	const json_t *disk;
+	size_t i;
+
+	find_note(&takeover, field_text(vm, "uuid"));
+	json_array_foreach(disks_of(vm), i, disk)
+		if (field_lists(made_before(&takeover), field_text(disk, "source")))
+			return site_refuse(ret_error, "wrong-state", "%s does not have its old "
+					   "disks, but %s of a takeover that is not finished: "
+					   "repeat the switch at the other site, or clusterctl "
+					   "replica failover %s here", name,
+					   field_text(disk, "source"), name);
 	return true;
 }
 

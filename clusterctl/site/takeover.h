@@ -4,7 +4,7 @@
  *
  *	1. The standby disks are brought to the point, and linked into VOLUME/NAME/.
  *	2. VOLUME/.clusterd/standby/UUID.taken notes all that the other steps need.
- *	3. The cluster gets the definition: a new record, or that of the VM which is away.
+ *	3. The cluster gets the definition: in a new record or the old one; either is away.
  *	4. It gets the settings, and the VM becomes this site's, with a higher term.
  *	5. The VM is started, and the note removed.
  *
@@ -31,6 +31,9 @@ struct takeover_wish {
  */
 bool takeover_run(struct site *site, struct copy *copy, const struct takeover_wish *wish,
 		  json_t **ret_verdict, struct ctl_error *ret_error);
+
+/* False: a takeover that is not finished has given files of a point to that VM, which is away. */
+bool takeover_has_spared(const struct site *site, const json_t *vm, struct ctl_error *ret_error);
 
 /* Says which old files of such a verdict stay, at the site of that name or, for NULL, here. */
 void takeover_say_old_files(const json_t *verdict, const char *site);

@@ -18,6 +18,8 @@ static char *side_problem(const struct state *state, const Wire__Vm *vm)
 	const Wire__Replica *replica = site_cluster_replica(state, vm);
 	const char *peer = site_peer_name(state, replica), *name = vm->name;
 
+	if (site_is_arriving(vm))
+		return mem_printf(MSG_SITE_ARRIVING, name, name);
 	if (*vm->site->handed)
 		return mem_printf(MSG_SITE_NOWHERE, name, peer, name, name);
 	if (site_state(vm) == SITE_STATE(AWAY))

@@ -13,6 +13,7 @@
 #include "clusterctl/site/lock.h"
 #include "clusterctl/site/note.h"
 #include "clusterctl/site/peer_call.h"
+#include "clusterctl/site/takeover.h"
 
 static int ask_of_call(struct ctl *ctl, const struct cli_call *call, const char *what,
 		       const char *done)
@@ -166,9 +167,11 @@ int cmd_replica_stay(struct ctl *ctl, const struct cli_call *call)
 	_cleanup_(json_decrefp) json_t *vm = NULL;
 	struct ctl_error error = { 0 };
 
-	if (!site_ask_vm(ctl, cli_word(call, 0), &vm, &error) ||
-	    (replica_side_is(vm, "away") && !cli_has(call, "force") &&
-	     !(site_open(&site, ctl, &error) && peer_lets_it_stay(&site, vm, &error))))
+	if (!site_ask_vm(ctl, cli_word(call, 0), &vm, &error))
+		return ctl_fail(ctl, &error);
+	if (replica_side_is(vm, "away") &&
+	    (!site_open(&site, ctl, &error) || !takeover_has_spared(&site, vm, &error) ||
+	     (!cli_has(call, "force") && !peer_lets_it_stay(&site, vm, &error))))
 		return ctl_fail(ctl, &error);
 	return ask_of_call(ctl, call, "stay",
 			   "%s belongs to this site; if it is off, clusterctl vm "

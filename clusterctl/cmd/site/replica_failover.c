@@ -149,6 +149,11 @@ int cmd_replica_failover(struct ctl *ctl, const struct cli_call *call)
 		if (!is_confirmed(call, copy, point))
 			return EXIT_FAILED;
 		wish.point = point->name;
+	} else if (cli_has(call, "point")) {
+		point = copy_choose(copy, cli_value(call, "point"), &error);
+		if (!point)
+			return ctl_fail(ctl, &error);
+		wish.point = point->name;
 	}
 	/* --timeout is not for the question to a dead site, nor for that to the user. */
 	if (ctl->timeout_ms)

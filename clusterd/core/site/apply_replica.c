@@ -210,6 +210,8 @@ static bool site_stay(struct apply *apply, Wire__Vm *vm, Wire__Replica *replica,
 
 	if (site_state(vm) == SITE_STATE(HERE))
 		return true;
+	if (site_is_arriving(vm))
+		return apply_site_allows_start(apply, vm);
 	if (!force && (!replica || replica_is_claimed(replica)))
 		return REFUSED(WRONG_STATE, MSG_REPLICA_CLAIMED, other_site(apply, vm), vm->name);
 	/* The peer may take it yet, with the next term. */
@@ -373,6 +375,8 @@ void apply_replica_step(struct apply *apply)
 
 bool apply_site_allows_start(struct apply *apply, const Wire__Vm *vm)
 {
+	if (site_is_arriving(vm))
+		return REFUSED(WRONG_STATE, MSG_SITE_ARRIVING, vm->name, vm->name);
 	if (site_state(vm) == SITE_STATE(LEAVING))
 		return REFUSED(WRONG_STATE, MSG_SITE_IS_LEAVING, vm->name, other_site(apply, vm),
 			       vm->name, vm->name);

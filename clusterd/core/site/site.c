@@ -71,6 +71,13 @@ Wire__VmSite__State site_state(const Wire__Vm *vm)
 	return vm->site ? vm->site->state : SITE_STATE(HERE);
 }
 
+/* A VM that has left this site has had a point or a term here. */
+bool site_is_arriving(const Wire__Vm *vm)
+{
+	return site_state(vm) == SITE_STATE(AWAY) && !vm->site->term && !vm->site->n_replicas &&
+	       !(vm->backup && vm->backup->last);
+}
+
 Wire__SiteVm__There site_word(const Wire__Vm *vm)
 {
 	if (site_state(vm) == SITE_STATE(AWAY))

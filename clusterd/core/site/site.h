@@ -12,6 +12,7 @@
  *	  |                +----STAY----> HERE
  *	  +--it is off, and the peer has it with a higher term--> AWAY
  *
+ * - A takeover adds a new record as AWAY, so no VM starts without its term.
  * - Only a VM that is HERE starts. After the site was down it also waits for the peer's word.
  * - A switch loses nothing: HAND names a point that was taken after LEAVE, and has arrived.
  * - A dead site looks like a cut line, so a VM may run at both. Neither is ended then, nothing is
@@ -45,6 +46,8 @@ Wire__Replica *site_cluster_replica(const struct state *state, const Wire__Vm *v
 /* For a text; also without a replica. */
 const char *site_peer_name(const struct state *state, const Wire__Replica *replica);
 Wire__VmSite__State site_state(const Wire__Vm *vm);
+/* A takeover has added the record, and has not come to TAKE. */
+bool site_is_arriving(const Wire__Vm *vm);
 /* This site's word on the VM, for a peer. */
 Wire__SiteVm__There site_word(const Wire__Vm *vm);
 

@@ -253,6 +253,7 @@ void apply_vm_add(struct apply *apply)
 	const Wire__Vm *given = apply->command->vm_add->vm;
 	const Wire__VmOrigin *origin = apply->command->vm_add->origin;
 	_cleanup_(buf_free) struct buf tags = { 0 };
+	Wire__VmSite site = WIRE__VM_SITE__INIT;
 	Wire__Vm vm = WIRE__VM__INIT;
 
 	if (!given || !vm_ok(apply, given) || !apply_vm_tags(apply, "", given->tags, &tags))
@@ -288,6 +289,11 @@ void apply_vm_add(struct apply *apply)
 	vm.cold_start_on_lost_save = given->cold_start_on_lost_save;
 	if (origin)
 		apply_clone_inherit(apply, origin, &vm);
+	if (given->site && given->site->state == WIRE__VM_SITE__STATE__AWAY) {
+		site.state = WIRE__VM_SITE__STATE__AWAY;
+		vm.site = &site;
+		vm.wanted = WIRE__VM__WANTED__STOPPED;
+	}
 	vm.since_ms = apply->command->time_ms;
 	location_check_begin(&vm, apply->index);
 	if (vm.wanted != WIRE__VM__WANTED__STOPPED)

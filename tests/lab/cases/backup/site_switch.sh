@@ -33,6 +33,7 @@ standby_is_current() { [[ $(ctl replica list --json | field '[(c["standby"] or {
 
 pair_sites
 add_heavy_stepping
+done_ ctl vm set $name ha=no backup_keep=5 priority=high on_hang=none
 done_ ctl vm start $name
 steps_on
 done_ ctl replica add $name --to "$peer" --every 1h
@@ -48,6 +49,7 @@ has_moved near far 0
 equal "what the near site warns of" "" "$(vm_of $name 'd["site"]["problem"]')"
 
 note "the line is cut after the hand-over"
+done_ far ctl vm set $name ha=yes backup_keep= on_hang=
 boots=$(step_boots)
 /usr/bin/python3 -IS -c 'import fcntl, os, sys, time
 with open(sys.argv[1], "w") as lock:
@@ -70,6 +72,9 @@ wait $first || fail "one switch: $(<"$scratch/first")"
 wait $second || fail "the other switch: $(<"$scratch/second")"
 note "$(<"$scratch/first")" "$(<"$scratch/second")"
 has_moved far near "$boots"
+equal "its settings, of which the far site has cleared three" "(False, False, 'tell', 'high')" \
+	"$(vm_of $name 'd["no_ha"], d["backup"]["keep"] == "5", d["on_hang"], d["priority"]')"
+! grep "is not set" "$scratch/first" "$scratch/second" || fail "a setting was refused"
 
 note "a VM that is off stays off"
 done_ ctl vm stop $name

@@ -132,6 +132,14 @@ static char *prepared(const json_t *request, const char *name)
 	return backup_file_read(path, 1 << 16, &text) == 0 ? buf_steal_str(&text) : NULL;
 }
 
+static void interrupt_client(int fd)
+{
+	struct ucred client;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &client, &(socklen_t){ sizeof(client) }) == 0)
+		kill(client.pid, SIGTERM);
+}
+
 /* A file that begins with ! has the code of a refusal. Plans are never refused. */
 static void serve_daemon(int fd)
 {
@@ -148,6 +156,8 @@ static void serve_daemon(int fd)
 				? mem_printf(NO("%s", "the daemon says no"), data + 1)
 				: mem_printf(OK("%s"), is_plain ? "{}" : data);
 
+		if (!is_plain && strstr(data, "interrupts"))
+			interrupt_client(fd);
 		fake_daemon_reply(fd, json_object_get(request, "id"), 0, reply);
 	}
 	close(fd);
@@ -509,18 +519,25 @@ static void test_failover(void)
 		shell("grep -w $(stat -c %i @/data1/web1/sda.raw) @/inodes; rm @/says/replica_ask;"
 		      "[ $(ls @/data1/web1 | wc -l) = 3 ]; [ ! -e " STANDBY " ]"));
 
-	has_vm(WORD("off", "0", ""), RECORD("@/data1/web1/sda.raw", ""));
+	CU_ASSERT(WAS_ASKED("`away`:true,`do`:`vm-add`"));
+	has_vm(WORD("away", "0", ""), RECORD("@/data1/web1/sda.raw", ",`site`:{`state`:`away`}"));
 	put("@/says/vm_want", "!unknown-outcome");
 	RUN(FAILOVER, 6, "the daemon says no");
 	CU_ASSERT(WAS_ASKED("`bridges`:`br0=br7`,`every_s`:300,`handed`:false,`keep`:24"));
-	CU_ASSERT(WAS_ASKED("`term`:3,`what`:`take`") && !WAS_ASKED("vm-add"));
+	CU_ASSERT(WAS_ASKED("`term`:3,`what`:`take`") && !WAS_ASKED("`xml`"));
 
 	has_vm(WORD("off", "4", "paris"), RECORD("@/data1/web1/sda.raw", SITE("here", "4", "")));
 	CU_ASSERT(shell("rm @/says/vm_want"));
+	RUN(FAILOVER " --point " POINT(1), 1, "was made of " POINT(3));
+	CU_ASSERT(!WAS_ASKED("command"));
 	RUN(FAILOVER, 0, "clusterctl replica protect web1");
 	CU_ASSERT(WAS_ASKED("`wanted`:`running`") && !WAS_ASKED("replica_ask"));
 	RUN(FAILOVER, 0, "belongs to this site already");
 	CU_ASSERT(!WAS_ASKED("command"));
+	put("@/says/vm", RECORD("/a", ",`site`:{`replicas`:[{`peer`:`paris`,`paused`:true,`sent`:{"
+				      "`point`:`web1/" POINT(3) "`}}]}"));
+	RUN(FAILOVER " --point 2026-12-21T1403", 0, "belongs to this site already");
+	RUN(FAILOVER " --point " POINT(1), 1, "restore web1 " POINT(1) " --in-place");
 }
 
 static void test_earlier_point(void)
@@ -565,6 +582,75 @@ static void test_take_in_place(void)
 	CU_ASSERT(WAS_ASKED("`what`:`take`") && !WAS_ASKED("vm_want"));
 }
 
+#define IS_AWAY(disk, more)                                                                        \
+	has_vm(WORD("away", "2", "paris"), RECORD("@/data1/web1/" disk, SITE("away", "2", "") more))
+
+static void set_up_return(void)
+{
+	set_up();
+	put("@/says/dumpxml", "{`xml`:`<domain/>`}");
+	CU_ASSERT(shell("mkdir @/data1/web1; echo old >@/data1/web1/old.raw"));
+	IS_AWAY("old.raw", "");
+}
+
+static void test_old_files(void)
+{
+	set_up_return();
+	put("@/says/vms", "[{`name`:`thin`,`essence`:{`disks`:[{`chain`:["
+			  "`@/data1/web1/old.raw`]}]}}]");
+	RUN(FAILOVER " --plan --json", 0, "must stay: thin is built on it");
+	CU_ASSERT(holds("@/out", "`old_files`: []"));
+
+	/* The old disk is gone, and the new one gets its name. */
+	IS_AWAY("sda.raw", "");
+	RUN(FAILOVER " --json", 0, "`old_files`: []");
+	CU_ASSERT(VM_SHOWS(1));
+}
+
+static void test_stay_after_takeover(void)
+{
+	set_up_return();
+	put("@/says/vm-edit", "!unknown-outcome");
+	RUN(FAILOVER, 6, "stay for the next try");
+	RUN("replica stay web1 --force", 0, "belongs to this site");
+	IS_AWAY("sda.raw", "");
+	RUN("replica stay web1 --force", 1, "does not have its old disks");
+	ARRIVES(2);
+	RUN(FAILOVER, 6, "sda-2.raw and its other new files stay");
+	RUN("replica stay web1 --force", 1, "does not have its old disks");
+	CU_ASSERT(!WAS_ASKED("replica_ask"));
+}
+
+static void test_cleared_settings(void)
+{
+	set_up_return();
+	IS_AWAY("old.raw", ",`no_ha`:true,`priority`:`medium`,`tags`:[`old`]");
+	AGREES(TAKE(1));
+	CU_ASSERT(WAS_ASKED("`ha`,`value`:`yes`") && WAS_ASKED("`backup_keep`,`value`:``"));
+	CU_ASSERT(!WAS_ASKED("priority") && !WAS_ASKED("`tags`,`value`:``") && WAS_ASKED("`shop`"));
+}
+
+/* The way to another point after a failover. A signal comes with the answer to its edit. */
+static void test_restore_in_place(void)
+{
+	struct outcome outcome;
+
+	set_up_return();
+	has_vm(WORD("off", "4", "paris"),
+	       RECORD("@/data1/web1/old.raw",
+		      ",`xml`:`<domain type='kvm'><name>web1</name><metadata><t:copies xmlns:t='"
+		      TPM_NAMESPACE "' dir='@/data1/.clusterd/tpm/" UUID "'/></metadata><uuid>" UUID
+		      "</uuid><memory>524288</memory><os><type>hvm</type></os><devices>"
+		      DISK("disk", "sda", "raw", "@/data1/web1/old.raw") "<tpm><backend "
+		      "type='emulator' version='2.0' persistent_state='yes'/></tpm></devices>"
+		      "</domain>`"));
+	put("@/says/vm-edit", "{`interrupts`:true}");
+	outcome = fake_daemon_run("vm backup restore web1 " POINT(1) " --in-place --yes", "");
+	CU_ASSERT(strstr(outcome.err, "web1 is restored") != NULL);
+	CU_ASSERT(holds("@/data1/.clusterd/tpm/" UUID "/1", "sealed"));
+	outcome_free(&outcome);
+}
+
 static void test_trial(void)
 {
 	set_up();
@@ -599,4 +685,7 @@ static void test_trial(void)
 UNIT_MAIN("clusterctl/cmd/replica", { "peers", test_peers }, { "add", test_add },
 	  { "away", test_away }, { "questions", test_questions }, { "standby", test_standby },
 	  { "failover", test_failover }, { "earlier point", test_earlier_point },
-	  { "take in place", test_take_in_place }, { "test", test_trial })
+	  { "take in place", test_take_in_place }, { "old files", test_old_files },
+	  { "stay after takeover", test_stay_after_takeover },
+	  { "cleared settings", test_cleared_settings },
+	  { "restore in place", test_restore_in_place }, { "test", test_trial })

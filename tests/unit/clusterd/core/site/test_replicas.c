@@ -340,6 +340,26 @@ static void test_failover(void)
 	world_free(world);
 }
 
+static void test_arrival(void)
+{
+	struct world *world = world_with_peer();
+
+	want(world, WANTED(STOPPED));
+	DONE(command(world, "vm_remove", json_pack("{s:s}", "name", VM)));
+	pass_s(world, 10);
+	DONE(request(world, "vm-add", json_pack("{s:s,s:b}", "xml", BOTH_DISKS, "away", true)));
+	pass_s(world, 10);
+	CU_ASSERT(!world_runs(world, VM) && site_word(world_vm(world, VM)) == SITE_THERE(AWAY));
+	REFUSED(command(world, "vm_want", json_pack("{s:s,s:s}", "name", VM, "wanted", "running")),
+		MSG_SITE_ARRIVING);
+	REFUSED(ask_with(world, "stay", json_pack("{s:b}", "force", true)), MSG_SITE_ARRIVING);
+	WARNS(world, MSG_SITE_ARRIVING);
+	DONE(take(world, 3, false));
+	want(world, WANTED(RUNNING));
+	CU_ASSERT(world_runs(world, VM) && world_vm(world, VM)->site->term == 4);
+	world_free(world);
+}
+
 static void test_both_run(void)
 {
 	for (unsigned is_right = 0; is_right < 2; is_right++) {
@@ -495,6 +515,6 @@ UNIT_MAIN("clusterd/core/site/replicas", { "interval", test_interval },
 	  { "failing sends", test_failing_sends }, { "each backup", test_each_backup },
 	  { "switch", test_switch }, { "stay", test_stay }, { "failover", test_failover },
 	  { "both run", test_both_run }, { "dead site returns", test_dead_site_returns },
-	  { "points hide no failure", test_points_hide_no_failure },
+	  { "points hide no failure", test_points_hide_no_failure }, { "arrival", test_arrival },
 	  { "old records", test_old_records }, { "no way around force", test_no_way_around_force },
 	  { "one node survives", test_one_node_survives }, { "refused", test_refused })
