@@ -146,6 +146,7 @@ static bool check_old_images(struct backup_work *work, const char *path)
 	if (r == 0)
 		r = backup_sums_check_due(point, &work->alive, &why);
 	if (r == -EBADMSG) {
+		work->board->damaged = true;
 		work->board->succeeded = false;
 		backup_work_remark(work,
 				   "it cannot be restored, because %s: the next one copies that "

@@ -242,6 +242,7 @@ static int send_reply(const struct watch *watch, uint64_t id)
 	line[wire_text_fit(line, WIRE_TEXT_MAX)] = '\0';
 	wire_text_line(line);
 	reply.code = is_ok ? WIRE__AGENT_REPLY__CODE__OK : WIRE__AGENT_REPLY__CODE__FAILED;
+	reply.damaged = board->damaged;
 	if (is_ok) {
 		point.point = board->point;
 		point.job = board->job;

@@ -18,6 +18,7 @@ struct backup_board {
 	atomic_uint_fast64_t done, total;
 	atomic_bool waits_for_lock;
 	atomic_bool ended; /* the worker has written its text */
+	atomic_bool damaged; /* an image that the newest point needs differs from its sum */
 	/* The step has succeeded, also if the worker is killed; the point below is complete. */
 	atomic_bool succeeded;
 	char point[256];

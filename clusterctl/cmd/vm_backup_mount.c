@@ -24,6 +24,9 @@ static int mount_point(struct ctl *ctl, const struct backup_point *point, const 
 
 	if (r < 0)
 		return r;
+	if (!backup_point_seems_good(point))
+		ctl_say("Warning: %s is damaged, or built on a damaged point, so files may have "
+			"wrong contents: clusterctl vm backup list shows the others", point->name);
 	for (size_t i = 0; i < point->n_disks; i++) {
 		_cleanup_(freep) char *image = backup_point_image_path(point,
 								       point->disks[i].target);

@@ -132,17 +132,28 @@ static bool is_confirmed(const struct cli_call *call, const struct point_removal
 					     removal->vms.items[0].name));
 }
 
-/* Else the cluster would go on showing the age of a point that is gone. */
-static void tell_if_none_is_left(struct ctl *ctl, const struct point_removal *removal)
+/* Without a point, none is left. The daemon knows which one is its last. */
+static void tell_removed(struct ctl *ctl, const struct stored_vm *vm, const char *point)
 {
-	const struct stored_vms *vms = &removal->vms;
+	store_tell_cluster(ctl, json_pack("{s:s,s:s,s:b,s:s*}", "do", "vm-backup", "name", vm->uuid,
+					  "removed", true, "point", point));
+}
 
-	if (cli_has(ctl->call, "plan") || cli_has(ctl->call, "from") || vms->trouble.text ||
-	    !vms->items[0].is_in_cluster ||
-	    (removal->point && (vms->n > 1 || removal->vm->catalogue.n > 1)))
+/* Else the cluster would go on showing the age of a point that is gone. */
+static void tell_what_is_gone(struct ctl *ctl, const struct stored_vms *vms, const json_t *removed)
+{
+	const json_t *name;
+	size_t i, n = 0;
+
+	if (cli_has(ctl->call, "plan") || cli_has(ctl->call, "from") || !vms->items->is_in_cluster)
 		return;
-	store_tell_cluster(ctl, json_pack("{s:s,s:s,s:b}", "do", "vm-backup", "name",
-					  vms->items[0].uuid, "removed", true));
+	for (i = 0; i < vms->n; i++)
+		n += vms->items[i].catalogue.n;
+	if (json_array_size(removed) == n && !vms->trouble.text)
+		tell_removed(ctl, vms->items, NULL);
+	else
+		json_array_foreach(removed, i, name)
+			tell_removed(ctl, vms->items, json_string_value(name));
 }
 
 int cmd_vm_backup_remove(struct ctl *ctl, const struct cli_call *call)
@@ -163,11 +174,11 @@ int cmd_vm_backup_remove(struct ctl *ctl, const struct cli_call *call)
 		if (!removal.vm || removal.vm == &removal.vms.items[i])
 			r = remove_in_directory(ctl, &removal.vms.items[i], removal.point, removed,
 						&why);
+	tell_what_is_gone(ctl, &removal.vms, removed);
 	if (r < 0) {
 		error = store_error(r, &why);
 		return ctl_fail(ctl, &error);
 	}
-	tell_if_none_is_left(ctl, &removal);
 	if (!ctl->json)
 		return EXIT_OK;
 	return ctl_print_json(json_pack("{s:s,s:O,s:O}", "vm", removal.vms.items[0].name, "points",

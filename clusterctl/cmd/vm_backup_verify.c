@@ -94,6 +94,24 @@ static bool subject_is_due(const struct subject *subject, bool is_leader)
 			     is_leader);
 }
 
+/* After a change of backup_to, its points are in another store than its present one. */
+static bool has_no_point(struct ctl *ctl, const char *uuid)
+{
+	_cleanup_(found_point_free) struct found_point found = { 0 };
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+
+	return !find_point(ctl, &(struct find_query){ .name = uuid }, &found, &error) &&
+	       error.exit == EXIT_NO_SUCH;
+}
+
+static void tell_not_verified(struct ctl *ctl, const char *uuid, const struct ctl_error *error)
+{
+	bool is_lost = error->exit == EXIT_NO_SUCH && has_no_point(ctl, uuid);
+
+	store_tell_cluster(ctl, json_pack("{s:s,s:s,s:s,s:b}", "do", "vm-backup-failed", "name",
+					  uuid, "text", error->text, "newest", is_lost));
+}
+
 /* NULL: it is not due. The store is read only now, since another node may have been at work. */
 static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 {
@@ -113,8 +131,7 @@ static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 		return row;
 	if (error.exit != EXIT_NO_SUCH || !(query.from || *field_text(backup, "spoilt"))) {
 		if (is_leader && !cli_has(ctl->call, "plan"))
-			store_tell_cluster(ctl, json_pack("{s:s,s:s,s:s}", "do", "vm-backup-failed",
-							  "name", query.name, "text", error.text));
+			tell_not_verified(ctl, query.name, &error);
 		ctl_say("%s is not verified: %s", field_text(vm, "name"), error.text);
 		row = json_pack("{s:s,s:o?,s:n,s:s,s:n}", "result", "not-tried", "text",
 				json_string(error.text), "screenshot", "vm", field_text(vm, "name"),

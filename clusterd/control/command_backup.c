@@ -12,10 +12,27 @@
 #include "messages/backup.h"
 #include "wire/limits.h"
 
+/* Without "point", all are removed. */
+static int take_removal(struct command_builder *builder, const Wire__Vm *vm, Wire__BackupAsk *ask)
+{
+	const char *last = vm->backup && vm->backup->last ? vm->backup->last->point : "";
+	const char *slash = strrchr(last, '/'), *point = NULL;
+	_cleanup_(freep) char *text = NULL;
+
+	if (command_given(builder, "point") && command_need_text(builder, "point", &point))
+		return -EINVAL;
+	if (point && strcmp(point, slash ? slash + 1 : last) != 0)
+		return REFUSE(builder, "stale", "that is not the last backup of %s", vm->name);
+	text = mem_printf(point ? MSG_BACKUP_LAST_REMOVED : MSG_BACKUP_ALL_REMOVED,
+			  builder->source->who);
+	wire_set(&ask->spoilt, text);
+	return 0;
+}
+
 int command_backup(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "cancel", "freeze", "full", "replica",
-					    "removed", NULL };
+					    "removed", "point", NULL };
 	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
 	Wire__BackupAsk *ask = wire_new(&wire__backup_ask__descriptor);
 	bool cancel = false, freeze = true, full = false, replica = false, removed = false;
@@ -33,11 +50,8 @@ int command_backup(struct command_builder *builder)
 	    command_take_bool(builder, "removed", &removed))
 		return -EINVAL;
 	wire_set(&ask->name, vm->name);
-	if (removed) {
-		unfit = mem_printf(MSG_BACKUP_ALL_REMOVED, builder->source->who);
-		wire_set(&ask->spoilt, unfit);
-		return 0;
-	}
+	if (removed)
+		return take_removal(builder, vm, ask);
 	/* The job would fail for this, but a plan would not show it. */
 	unfit = cancel ? NULL : backup_plan(builder->source->state, vm, 0, snapshot);
 	if (unfit)
@@ -81,7 +95,7 @@ int command_backup_failed(struct command_builder *builder)
 	if (command_only_keys(builder, keys) || command_take_vm(builder, &vm) ||
 	    command_need_feature(builder, FEATURE_BACKUPS) ||
 	    command_take_bool(builder, "newest", &newest) ||
-	    ((newest || command_given(builder, "point")) &&
+	    (command_given(builder, "point") &&
 	     command_need_text(builder, "point", &given_point)) ||
 	    command_need_text(builder, "text", &given_why))
 		return -EINVAL;

@@ -24,7 +24,7 @@ static struct {
 	struct backup_agent agents[WORLD_NODES + 1][BACKUP_LANES];
 	Wire__AgentReply__Code answers[STEP(AFTER) + 1];
 	uint64_t drafts[DRAFTS_MAX], newest;
-	bool is_kept[DRAFTS_MAX];
+	bool is_kept[DRAFTS_MAX], is_damaged;
 	size_t drafts_n, points_n;
 	Wire__BackupPoint newest_point;
 	char newest_name[32];
@@ -47,6 +47,11 @@ void backups_reset(void)
 void backups_answer(Wire__BackupOrder__Step step, Wire__AgentReply__Code code)
 {
 	store.answers[step] = code;
+}
+
+void backups_damage(void)
+{
+	store.is_damaged = true;
 }
 
 const Wire__BackupOrder *backups_order(unsigned node)
@@ -113,6 +118,7 @@ static void finish_order(struct world *world, unsigned node, struct backup_agent
 	point.job = order->job;
 	point.at_ms = order->snapshot ? order->snapshot->at_ms : 0;
 	reply.point = &point;
+	reply.damaged = store.is_damaged && reply.code != CODE(OK);
 	reply.text = (char *)(reply.code == CODE(OK) ? "" : "the store is full");
 	world_reply(world, node, agent->ask, &reply);
 }

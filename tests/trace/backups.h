@@ -19,6 +19,8 @@
 void backups_reset(void);
 /* Agents end orders of that step so; TIMEOUT: not yet. */
 void backups_answer(Wire__BackupOrder__Step step, Wire__AgentReply__Code code);
+/* From now on, an order that fails has found damage. */
+void backups_damage(void);
 /* The order that the node's agent works on; NULL: none. */
 const Wire__BackupOrder *backups_order(unsigned node);
 

@@ -421,6 +421,8 @@ static bool take_backup_step(struct apply *apply, Wire__Vm *vm, const Wire__Back
 	/* A snapshot that is not taken in time is not merged soon either. */
 	if (job->state == BACKUP_STATE(SNAPSHOT))
 		backup_job(vm)->node = 0;
+	if (step->damaged)
+		record_text(&vm->backup->spoilt, MSG_BACKUP_DAMAGED);
 	job_fail(apply, vm, step->text);
 	return true;
 }

@@ -71,6 +71,7 @@ static void add_after(const struct state *state, Wire__BackupOrder *order, const
 	add_setting(order, "after", buf_str(&names));
 }
 
+/* Defaults are left out; restore_settings_cleared() of clusterctl must know them. */
 static void add_settings(const struct state *state, Wire__BackupOrder *order, const Wire__Vm *vm)
 {
 	static const char *const priorities[] = { NULL, "high", "low" };
@@ -237,6 +238,7 @@ static void report_backup(struct core *core, const Wire__BackupJob *job, struct 
 	step.done = task->done;
 	step.total = task->total;
 	step.point = reply ? reply->point : NULL;
+	step.damaged = reply && reply->damaged;
 	step.text = text = message_cut(reply ? reply->text : task->ask ? "" : MSG_BACKUP_AGENT_LATE,
 				       WIRE_TEXT_MAX - 400);
 	core_propose_body(core, &step.base, update);

@@ -428,7 +428,9 @@ static void test_damaged(void)
 	CU_ASSERT(shell("sed -i 's/\"checked_ms\": [0-9]*/\"checked_ms\": 1/' %s/backup.json",
 			scene.points[4]));
 	CU_ASSERT(!scene_step(&scene, KEEP) && scene_said(&scene, "cannot be restored"));
+	CU_ASSERT(scene.reply->damaged);
 	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
+	CU_ASSERT(!scene.reply->damaged);
 	CU_ASSERT(shell("rm %s/vda.qcow2", scene.points[6]));
 	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_FULL);
 	scene_end(&scene);

@@ -558,6 +558,10 @@ static void test_unknown_outcome(void)
 			 EDITS(NO("unknown-outcome", "nobody knows")) },
 	     .exit = 6, .err = "stays, for the cluster may use it");
 	CU_ASSERT(shows("@/data1/web1/vda-" THIRD ".raw", "raw", 3));
+	PLAY(.line = "vm backup restore web1 --in-place --yes",
+	     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF,
+			 EDITS(NO("unknown-outcome", "nobody knows")) },
+	     .exit = 6, .err = "the TPM is not restored, and the disks may be");
 }
 
 /* The second volume's copy is interrupted, when the first one has its files already. */
@@ -649,7 +653,10 @@ static void test_remove(void)
 	CU_ASSERT_EQUAL(count(HOME "/*"), 3);
 
 	PLAY(.line = "vm backup remove web1 " SECOND " --yes",
-	     .script = { VOLUMES, ASKS("vms", "[" WEB1 "]") }, .err = SECOND " of web1 is removed");
+	     .script = { VOLUMES, ASKS("vms", "[" WEB1 "]"),
+			 { "{\"do\":\"vm-backup\",\"removed\":true,\"point\":\"" SECOND "\"}",
+			   { NO("stale", "not the last") } } },
+	     .err = SECOND " of web1 is removed");
 	CU_ASSERT_EQUAL(count(HOME "/*"), 2);
 	PLAY(.line = "vm backup restore web1" FROM TO_FILE, .err = "is restored from " THIRD);
 	CU_ASSERT(shows("@/data1/disk", "raw", 3));
@@ -657,6 +664,23 @@ static void test_remove(void)
 	PLAY(.line = "vm backup remove web1 --all --yes" FROM, .err = "No backup of web1 is left");
 	CU_ASSERT_EQUAL(count(HOME "/*"), 0);
 	argv_free(&texts);
+}
+
+#define LOOKS VOLUMES_WITH("," STORE("new")), ASKS("vms", "[" WEB1 "]")
+#define MISSES_POINT(spoils)                                                                       \
+	ASKS("status", "{}"),                                                                      \
+	ASKS("vms", "[{\"uuid\":\"" UUID "\",\"backup\":{\"store\":\"new\",\"last\":{}}}]"),       \
+	LOOKS, LOOKS, { "{\"do\":\"vm-backup-failed\",\"newest\":" spoils "}", { OK("{}") } }
+
+static void test_empty_store(void)
+{
+	set_up();
+	CU_ASSERT_EQUAL(run("mkdir", "@/new", NULL), 0);
+	PLAY(.line = "vm backup verify --due", .script = { MISSES_POINT("false") }, .exit = 1,
+	     .err = "is not verified");
+	CU_ASSERT_EQUAL(run("rm", "-r", HOME, NULL), 0);
+	PLAY(.line = "vm backup verify --due", .script = { MISSES_POINT("true") }, .exit = 1,
+	     .err = "is not verified");
 }
 
 /* ---- after cluster restore ---- */
@@ -755,6 +779,6 @@ UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_ch
 	  { "to file", test_to_file }, { "second VM", test_second_vm }, { "itself", test_itself },
 	  { "in place", test_in_place }, { "unknown outcome", test_unknown_outcome },
 	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
-	  { "forged", test_forged }, { "remove", test_remove },
+	  { "forged", test_forged }, { "remove", test_remove }, { "empty store", test_empty_store },
 	  { "all, interrupted", test_all_interrupted }, { "what is left", test_what_is_left },
 	  { "all, of others", test_all_of_others })

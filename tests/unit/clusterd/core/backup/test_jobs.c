@@ -805,6 +805,38 @@ static void test_same_export(void)
 	world_free(world);
 }
 
+static const char *spoilt_after_backup(struct world *world, Wire__AgentReply__Code code)
+{
+	backups_answer(ORDER(KEEP), code);
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	world_settle(world, 30000);
+	return world_vm(world, VM)->backup->spoilt;
+}
+
+static const char *spoilt_after(struct world *world, const char *verb, const char *flag,
+				const char *key, const char *text)
+{
+	request(world, verb, json_pack("{s:s,s:b,s:s}", "name", VM, flag, true, key, text));
+	return world_vm(world, VM)->backup->spoilt;
+}
+
+static void test_spoilt(void)
+{
+	struct world *world = world_with_store();
+
+	CU_ASSERT(!*spoilt_after_backup(world, CODE(FAILED)));
+	backups_damage();
+	CU_ASSERT(said_has(spoilt_after_backup(world, CODE(FAILED)), SAID(MSG_BACKUP_DAMAGED)));
+	CU_ASSERT(!*spoilt_after_backup(world, CODE(OK)));
+	CU_ASSERT(!*spoilt_after(world, "vm-backup", "removed", "point", "older"));
+	CU_ASSERT(said_has(spoilt_after(world, "vm-backup", "removed", "point",
+					backups_newest_point()->point),
+			   SAID(MSG_BACKUP_LAST_REMOVED)));
+	CU_ASSERT(said_has(spoilt_after(world, "vm-backup-failed", "newest", "text", "none"),
+			   SAID(MSG_BACKUP_NOT_VERIFIED)));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "requests meanwhile", test_requests_meanwhile }, { "cut off", test_cut_off },
 	  { "ends early", test_ends_early }, { "stalled merge", test_stalled_merge },
@@ -815,7 +847,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "device and a lone volume", test_device_lone_volume },
 	  { "device and a full volume", test_device_full_volume },
 	  { "variables", test_variables }, { "disk format", test_disk_format },
-	  { "same export", test_same_export }, { "lanes", test_lanes },
+	  { "same export", test_same_export }, { "lanes", test_lanes }, { "spoilt", test_spoilt },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
