@@ -172,6 +172,18 @@ static int take_os(struct command_builder *builder, Wire__Vm *vm)
 	return command_need_feature(builder, FEATURE_WINDOWS);
 }
 
+static int take_away(struct command_builder *builder, Wire__Vm *vm)
+{
+	bool is_away = false;
+	int error = command_take_bool(builder, "away", &is_away);
+
+	if (error || !is_away)
+		return error;
+	vm->site = wire_new(&wire__vm_site__descriptor);
+	vm->site->state = WIRE__VM_SITE__STATE__AWAY;
+	return command_need_feature(builder, FEATURE_PEERS);
+}
+
 static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 {
 	bool managed = true, ha = true, is_template = false;
@@ -191,6 +203,8 @@ static int take_vm_keys(struct command_builder *builder, Wire__Vm *vm)
 		error = command_need_feature(builder, FEATURE_TEMPLATES);
 	if (!error)
 		error = take_os(builder, vm);
+	if (!error)
+		error = take_away(builder, vm);
 	if (!error)
 		error = command_take_number(builder, "stop_timeout_s", &vm->stop_timeout_s);
 	if (!error)
@@ -241,7 +255,7 @@ int command_vm_add(struct command_builder *builder)
 					    "possible_owners", "preferred_owners",
 					    "stop_timeout_s", "apart", "spread", "together",
 					    "near", "after", "ready", "tags", "notes", "keep_names",
-					    "template", "clone_of", "os", NULL };
+					    "template", "clone_of", "os", "away", NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(freep) char *roomy = NULL;
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);
