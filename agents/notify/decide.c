@@ -278,12 +278,10 @@ static void decide_problems(struct round *round)
 
 static void begin_look(struct decide_memory *memory, const struct decide_input *in)
 {
-	uint64_t blind_ms = in->now_ms - memory->looked_ms;
-
-	if (blind_ms > FAILOVER_MS)
+	/* A problem that is seen before and after a long gap may not have lasted. */
+	if (in->now_ms - memory->looked_ms > SETTLE_MS)
 		decide_forget(memory);
-	if (!memory->steady_ms || blind_ms > SETTLE_MS ||
-	    memory->epoch != field_number(in->outbox, "epoch"))
+	if (!memory->steady_ms || memory->epoch != field_number(in->outbox, "epoch"))
 		memory->steady_ms = in->now_ms;
 	memory->epoch = field_number(in->outbox, "epoch");
 	memory->looked_ms = in->now_ms;

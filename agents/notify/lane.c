@@ -122,14 +122,16 @@ static void send_next(struct lane *lane, const struct lane_look *look)
 	bool leads = field_true(look->outbox, "open") && field_true(look->outbox, "leads");
 	bool alerts = field_is(json_object_get(lane->channel, "params"), "format", "alertmanager");
 	json_int_t sent = field_number(lane->channel, "sent");
+	bool has_notice = leads && sent < field_number(look->outbox, "last");
 	bool repeats = look->now_ms >= lane->repeat_ms;
 
 	if (field_is(lane->channel, "kind", "heartbeat")) {
 		if (leads && repeats)
 			lane_send(lane, look, NULL, 0);
-	} else if (lane->own) {
+	} else if (lane->own && !(has_notice && lane->sends_own)) {
+		/* After a failure it takes turns with the notices, so that it blocks none. */
 		lane_send(lane, look, lane->own, 0);
-	} else if (leads && sent < field_number(look->outbox, "last")) {
+	} else if (has_notice) {
 		if (lane->delivered <= sent)
 			send_notice(lane, look, sent);
 	} else if (alerts && repeats && leads) {

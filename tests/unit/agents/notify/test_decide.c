@@ -81,6 +81,8 @@ static void test_warnings(void)
 {
 	begin();
 	TELLS(100, NODE, "", "");
+	now_ms += 30000;
+	TELLS(100, NODE, "", "");
 	TELLS(300, "{'key':'halt','severity':'critical','expected':true}", "", "");
 	TELLS(5, NODE, "", "");
 	TELLS(9000, NODE "," ROOM, "", "(begins node n3, begins room)");

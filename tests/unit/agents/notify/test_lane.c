@@ -9,13 +9,14 @@
 
 static struct world {
 	json_t *channel;
-	int tries, reports;
-	bool fails, loses_reports;
+	int tries, reports, sent;
+	bool fails, loses_reports, refuses_own;
 } world;
 
 void job_start(struct job *job, const char *socket, const json_t *channel, const json_t *message)
 {
-	*job = (struct job){ .busy = true, .problem = { world.fails ? 'x' : 0 } };
+	*job = (struct job){ .busy = true,
+			     .problem = { world.fails || json_is_null(message) ? 'x' : 0 } };
 	world.tries++;
 }
 
@@ -55,8 +56,10 @@ static void ten_minutes(const char *outbox_text, const char *channel_text, struc
 	world = how;
 	world.channel = channel;
 	json_object_set_new(channel, "params", json_object());
+	lane_post(&lane, how.refuses_own ? json_null() : NULL);
 	for (look.now_ms = 1000; look.now_ms <= 600000; look.now_ms += 1000)
 		lane_step(&lane, channel, &look);
+	world.sent = (int)field_number(channel, "sent");
 	lane_close(&lane);
 }
 
@@ -68,6 +71,8 @@ static void test_notices(void)
 	CU_ASSERT(world.tries == 1 && world.reports > 1);
 	ten_minutes(LEADER, "{}", (struct world){ .fails = true });
 	CU_ASSERT(world.tries == 14 && world.reports == 10);
+	ten_minutes(LEADER, "{}", (struct world){ .refuses_own = true });
+	CU_ASSERT_EQUAL(world.sent, 3);
 }
 
 static void test_heartbeat(void)
