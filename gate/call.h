@@ -25,6 +25,7 @@ struct call {
 	enum gate_place place;
 	struct client *daemon;
 	json_t *login;
+	bool is_reader;
 
 	unsigned status;
 	const char *type;

@@ -13,14 +13,16 @@
 
 #define BEARER "Bearer "
 
-enum { PLACE_WAIT_MS = 10000, KEY_MAX = 256, COMPLAINT_MAX = 1000 };
+enum { PLACE_WAIT_MS = 10000, BARRED_DELAY_MS = 1000, KEY_MAX = 256, COMPLAINT_MAX = 1000 };
 
 static int take_place(struct call *call, enum gate_place place)
 {
 	call_release(call);
+	if (place == GATE_SLOW && call->is_reader)
+		place = GATE_SLOW_READER;
 	if (!gate_place_take(place, place == GATE_STREAM ? 0 : PLACE_WAIT_MS))
-		return call_fail(call, "limit", "this gate already serves %d such requests: try "
-				 "later, or on another node", GATE_PLACES);
+		return call_fail(call, "limit", "this gate serves too many such requests: try "
+				 "later, or on another node");
 	call->place = place;
 	return 0;
 }
@@ -45,6 +47,7 @@ int gate_move_to(struct call *call, enum gate_place place)
 	request = json_pack("{ss}", "do", "login");
 	json_object_update(request, call->login);
 	identity = gate_ask(call, request);
+	call->is_reader = field_is(identity, "role", "reader");
 	if (!identity)
 		call_release(call);
 	return identity ? 0 : -EINVAL;
@@ -59,24 +62,30 @@ static void ask_for_key(struct call *call)
 int gate_login(struct call *call)
 {
 	const char *given = call_header(call, "authorization") ?: "";
+	bool is_barred = gate_wrong_key_bars(call->from, clock_ms());
 	const size_t skip = strlen(BEARER);
 	int r;
 
-	if (gate_wrong_key_bars(call->from, clock_ms()))
-		return call_fail(call, "limit", "too many wrong keys came from %s: wait a minute",
-				 call->from);
 	if (strncasecmp(given, BEARER, skip) != 0 || !given[skip] || strlen(given) > KEY_MAX) {
 		ask_for_key(call);
 		return call_fail(call, "denied", "send the header 'Authorization: Bearer KEY'; "
 				 "clusterctl key add makes a key");
 	}
 	call->login = json_pack("{ss ss}", "key", given + skip, "from", call->from);
+	/* Good keys still pass: they may share the address with a program whose key has ended. */
+	if (is_barred)
+		clock_sleep(BARRED_DELAY_MS);
 	r = gate_move_to(call, GATE_QUICK);
-	if (field_is(call->error, "code", "denied")) {
-		ask_for_key(call);
-		gate_wrong_key_note(call->from, clock_ms());
-		fprintf(stderr, "a key from %s was refused\n", call->from);
+	if (!field_is(call->error, "code", "denied"))
+		return r;
+	if (is_barred) {
+		json_decref(steal_ptr(call->error));
+		return call_fail(call, "limit", "this key is wrong, like too many others from %s",
+				 call->from);
 	}
+	ask_for_key(call);
+	gate_wrong_key_note(call->from, clock_ms());
+	fprintf(stderr, "a key from %s was refused\n", call->from);
 	return r;
 }
 

@@ -25,13 +25,14 @@ static uint64_t arrivals_ms[GATE_CONNECTIONS_MAX * 4];
 bool gate_place_take(enum gate_place kind, uint64_t wait_ms)
 {
 	struct timespec end = clock_deadline(wait_ms);
+	unsigned most = kind == GATE_SLOW_READER ? GATE_SLOW_READER_PLACES : GATE_PLACES;
 	bool has_room;
 	int r = 0;
 
 	pthread_mutex_lock(&lock);
-	while (taken[kind] == GATE_PLACES && r == 0)
+	while (taken[kind] == most && r == 0)
 		r = pthread_cond_clockwait(&place_left, &lock, CLOCK_MONOTONIC, &end);
-	has_room = taken[kind] < GATE_PLACES;
+	has_room = taken[kind] < most;
 	taken[kind] += has_room;
 	pthread_mutex_unlock(&lock);
 	return has_room;

@@ -17,10 +17,18 @@ enum {
 	GATE_WRONG_KEYS_MAX = 10,
 	GATE_WRONG_KEYS_MS = 60000,
 	GATE_PLACES = 8, /* of each kind; the daemon has 48 for all clients without privileges */
+	GATE_SLOW_READER_PLACES = 4,
 };
 
-/* A place is the right to use the daemon. With three kinds, slow calls keep out no quick ones. */
-enum gate_place { GATE_NO_PLACE, GATE_QUICK, GATE_SLOW, GATE_STREAM, GATE_PLACE_KINDS };
+/* A place is the right to use the daemon. Calls of one kind keep out none of another. */
+enum gate_place {
+	GATE_NO_PLACE,
+	GATE_QUICK,
+	GATE_SLOW,
+	GATE_SLOW_READER,
+	GATE_STREAM,
+	GATE_PLACE_KINDS,
+};
 
 bool gate_place_take(enum gate_place kind, uint64_t wait_ms);
 void gate_place_leave(enum gate_place kind);

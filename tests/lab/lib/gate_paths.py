@@ -158,11 +158,11 @@ class Paths(unittest.TestCase):
         self.assertEqual(len(ids), 1)
 
     def test_wrong_keys(self) -> None:
-        """Its name makes it the last one: this address is barred afterwards."""
+        """Its name makes it the last one: this address is slowed afterwards."""
         for _ in range(10):
             self.expect(401, "GET /v1/status", key="wrong", node=2)
-        self.expect(429, "GET /v1/status", node=2)
-        self.expect(200, "GET /v1/status")
+        self.expect(429, "GET /v1/status", key="wrong", node=2)
+        self.expect(200, "GET /v1/status", node=2)
 
 
 if __name__ == "__main__":

@@ -132,6 +132,8 @@ static void test_places(void)
 	for (int i = 0; i < GATE_PLACES; i++)
 		CU_ASSERT_TRUE(gate_place_take(GATE_STREAM, 0));
 	CU_ASSERT_FALSE(gate_place_take(GATE_STREAM, 1));
+	for (int i = 0; i < GATE_PLACES; i++)
+		CU_ASSERT_EQUAL(gate_place_take(GATE_SLOW_READER, 0), i < GATE_SLOW_READER_PLACES);
 	CU_ASSERT_TRUE(gate_place_take(GATE_SLOW, 0));
 	gate_place_leave(GATE_STREAM);
 	CU_ASSERT_TRUE(gate_place_take(GATE_STREAM, 0));
