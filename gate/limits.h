@@ -16,7 +16,7 @@ enum {
 	GATE_WAIT_MAX_S = 3600,
 	GATE_WRONG_KEYS_MAX = 10,
 	GATE_WRONG_KEYS_MS = 60000,
-	GATE_PLACES = 8, /* of each kind; the daemon has 48 for all clients without privileges */
+	GATE_PLACES = 8, /* of each kind; the daemon has 48 for the gate and operators */
 	GATE_SLOW_READER_PLACES = 4,
 };
 
