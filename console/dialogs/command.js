@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A button and a dialog for any command of clusterctl, made from what "describe" says of it.
+import { hasRole, isCurrent, model } from "../lib/model.js";
+import { button, hint } from "../lib/parts.js";
+import { capital, label } from "../lib/words.js";
+import { commandTask, openDialog } from "./dialog.js";
+import { designOf, field, fields, folded, lines } from "./fields.js";
+import { note } from "./outcome.js";
+
+// The dialog sets these options itself, or they need a terminal or write a file.
+const HIDDEN = ["plan", "ask-secret", "secret-stdin", "follow", "html", "snapshot", "print", "due", "if-due", "nagios", "output"];
+const LEAVES = /^(vm (start|stop|reboot|pause|resume|backup now|disk move)|node resume|balance|consolidate)$/;
+const DANGER = /\b(remove|reset|revert|stop|failover|offline|disarm|approve)$/;
+const FEW_FIELDS = 4;
+
+function whyNot(command) {
+  if (!hasRole(command.role)) return `This needs the role ${command.role}; ${model.me.user} has the role ${model.me.role}.`;
+  if (model.lost) return "clusterd does not answer on this node.";
+  return command.changes && !isCurrent() ? "Nothing can be changed without quorum." : "";
+}
+
+/** A button that needs the right to a command. A disabled one can still be reached and pressed, and then tells why. */
+export function guarded(text, words, onclick, { unless = /** @type {string | false} */ (false), look = "" } = {}) {
+  const command = model.commands.get(words);
+  if (!command) return null;
+  const why = whyNot(command) || unless;
+  if (why) return button(text, () => note("idle", text, why), { "aria-disabled": "true", title: why });
+  return button(text, onclick, { class: look, title: capital(command.brief) });
+}
+
+/** The inputs of a command. Each has an id in the values, and a prefix that its value gets on the command line. */
+function inputsOf(command, given) {
+  const isOwn = ({ name, value }) => HIDDEN.includes(name) || name === "yes" && !value || name === "now" && !command.args.length;
+  const args = command.args.slice(given.length).flatMap(arg => {
+    if (arg.kind === "keys" && command.keys) return command.keys.map(key => ({ ...key, id: `${key.name}=`, prefix: `${key.name}=` }));
+    return { ...arg, ...arg.kind === "keys" && { name: "parameters", value: arg.name }, id: arg.name, prefix: "",
+      needed: ["one", "many"].includes(arg.count), repeats: ["many", "some"].includes(arg.count) };
+  });
+  const options = command.options.filter(option => !isOwn(option))
+    .map(option => ({ ...option, id: `--${option.name}`, prefix: `--${option.name}=` }));
+  return { args, options };
+}
+
+function wordsOf(input, value) {
+  if (value === true) return [input.id];
+  return lines(value || "").map(text => input.prefix + text);
+}
+
+function secretOf(command) {
+  if (!command.options.some(option => option.name === "secret-stdin")) return null;
+  if (command.words.startsWith("notify"))
+    return { prefix: "", title: "Secrets", rows: 2, help: "url=…, token=… or user=NAME:PASSWORD, one on each line; stored encrypted" };
+  if (command.words.startsWith("cluster")) return { prefix: "", title: "Passphrase", type: "password" };
+  return { prefix: "password=", title: "Password", type: "password", help: "if it needs one; stored encrypted" };
+}
+
+/**
+ * @param {string} words
+ * @param {string[]} given its first arguments, which the form does not ask for
+ * @param {any} design replaces parts of the dialog's design; `inputs` does so for fields, by their ids, and keeps them in view
+ */
+export function openCommand(words, given, { inputs = {}, values = {}, ...design }) {
+  const command = model.commands.get(words);
+  const { args, options } = inputsOf(command, given);
+  const secret = secretOf(command);
+  const isRare = option => args.length + options.length > FEW_FIELDS && !option.needed && !(option.id in inputs || option.id in values);
+  openDialog({
+    title: capital(command.brief),
+    verb: command.role === "reader" ? "Show" : label(words.split(" ").at(-1)),
+    values: { ...values },
+    danger: DANGER.test(words),
+    leaves: LEAVES.test(words),
+    stays: !command.changes || words === "key add",
+    form(now) {
+      const show = input => field(now, input.id, { ...designOf(input), ...inputs[input.id] });
+      return [hint(command.help),
+        fields(args.map(show), options.filter(one => !isRare(one)).map(show), secret && field(now, "secret", secret)),
+        options.some(isRare) && folded("More options", options.filter(isRare).map(show))];
+    },
+    task(now) {
+      const collect = list => list.flatMap(input => wordsOf(input, now[input.id]));
+      // An empty argument before a filled one would give that one its place.
+      const isGap = input => input.prefix === "" && collect(args.slice(args.indexOf(input))).length > 0;
+      const missing = [...args, ...options].filter(input => (input.needed || isGap(input)) && !collect([input]).length);
+      if (missing.length) return `Still needed: ${missing.map(input => inputs[input.id]?.title ?? label(input.name)).join(", ")}.`;
+      if (command.args.at(-1)?.count === "many" && args.length && !collect(args).length) return "Fill in at least one field.";
+      const input = secret && now.secret ? `${secret.prefix}${now.secret}\n` : undefined;
+      return commandTask(words, [...collect(options), ...input ? ["--secret-stdin"] : []], [...given, ...collect(args)], input);
+    },
+    ...design,
+  });
+}
+
+/**
+ * The button that opens the dialog of a command.
+ * @param {string[]} given
+ * @param {any} design as for openCommand() and guarded()
+ */
+export function action(text, words, given = [], design = {}) {
+  const title = given.length ? `${text}: ${given.join(", ")}` : text;
+  return guarded(text, words, () => openCommand(words, given, { title, verb: text, ...design }), design);
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The dialogs for the settings and for the definition of a VM.
+import { relay } from "../lib/daemon.js";
+import { model } from "../lib/model.js";
+import { commandTask, inTurn, openDialog } from "./dialog.js";
+import { designOf, field, fields, folded } from "./fields.js";
+
+const FIRST = ["memory", "vcpus", "ha", "priority", "tags", "notes"];
+export const BACKUP_KEYS = ["backup", "backup_to", "backup_keep"];
+const GROUPS = {
+  "Backups": BACKUP_KEYS,
+  "Where it runs": ["owners", "prefer", "apart", "spread", "together", "near", "balance"],
+  "Start, stop and hangs": ["after", "ready", "stop_timeout", "on_guest_shutdown", "on_hang", "hang_timeout", "cold_start_on_lost_save"],
+  "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "cpu"],
+};
+const TITLES = { vcpus: "Virtual CPUs", ha: "Failover", backup: "Schedule", backup_to: "Store", backup_keep: "Keep" };
+// An emptied field means this.
+const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started" };
+
+/** The settings of a VM's record, as `vm set` takes them. */
+function settingsOf(vm) {
+  const yes = value => value ? "yes" : "no";
+  const time = (value, unit) => value ? value + unit : "";
+  const nodes = ids => ids.map(id => model.nodes.find(node => node.id === id)?.name).join(",");
+  const size = value => value % 1024 ? `${value}M` : `${value / 1024}G`;
+  const range = (now, most, format) => now && now !== most ? `${format(now)}/${format(most)}` : format(most);
+  const next = vm.at_next_start;
+  const alike = ["notes", "priority", "drain", "on_hang", "cpu", "apart", "spread", "together", "near", "ready", "tags", "after"];
+  return {
+    ...Object.fromEntries(alike.map(name => [name, String(vm[name])])),
+    memory: range(next.memory_now_mib, next.memory_mib, size), vcpus: range(next.vcpus_now, next.vcpus, String),
+    backup: vm.backup?.schedule, backup_to: vm.backup?.store, backup_keep: vm.backup?.keep,
+    ha: yes(!vm.no_ha), managed: yes(!vm.unmanaged), template: yes(vm.is_template), balance: yes(!vm.no_balance),
+    cold_start_on_lost_save: yes(vm.cold_start_on_lost_save), quick_if_needed: yes(vm.quick_if_needed),
+    owners: nodes(vm.possible_owners), prefer: nodes(vm.preferred_owners),
+    os: vm.is_windows ? "windows" : "other", on_guest_shutdown: vm.restart_on_shutdown ? "restart" : "stop",
+    stop_timeout: time(vm.stop_timeout_s, "s"), hang_timeout: time(vm.hang_timeout_s, "s"),
+    downtime: time(vm.max_blackout_ms, "ms"), migration_timeout: time(vm.max_move_s, "s"),
+  };
+}
+
+/**
+ * Only changed settings are sent.
+ * @param {string[]} names
+ * @param {any} [vm] the whole record, if it is one VM
+ * @param {string[]} [only] the keys to show
+ */
+export function openSettings(names, vm, only) {
+  const before = vm ? settingsOf(vm) : {};
+  const keys = new Map(model.commands.get("vm set").keys.map(key => [key.name, key]));
+  const placed = [...FIRST, ...Object.values(GROUPS).flat()];
+  const groups = Object.entries({ ...GROUPS, Others: [...keys.keys()].filter(name => !placed.includes(name)) });
+  openDialog({
+    title: `Settings of ${names.length === 1 ? names[0] : `${names.length} VMs`}`, verb: "Save", values: { ...before },
+    form(values) {
+      const show = name => field(values, name, { ...designOf(keys.get(name)), title: TITLES[name] });
+      return [fields((only ?? FIRST).map(show)), !only && groups.map(([title, group]) => folded(title, group.map(show)))];
+    },
+    task(values) {
+      const changes = [...keys.keys()].filter(name => (values[name] ?? "") !== (before[name] ?? ""))
+        .map(name => `${name}=${values[name] || (CLEARED[name] ?? (keys.get(name).value === "TIME" ? "0" : ""))}`);
+      // The size needs a command of its own.
+      const isSize = change => /^(memory|vcpus)=/.test(change);
+      const tasks = [changes.filter(change => !isSize(change)), changes.filter(isSize)].filter(part => part.length)
+        .map(part => commandTask("vm set", [], [names.join(","), ...part]));
+      return tasks.length ? tasks.reduce(inTurn) : "Nothing is changed yet.";
+    },
+  });
+}
+
+/** The digest makes the cluster refuse the change if somebody else has changed the definition meanwhile. */
+export function openDefinition({ name, xml, digest }) {
+  openDialog({
+    title: `Definition of ${name}`, verb: "Save", values: { xml },
+    form: values => field(values, "xml", { title: "libvirt's XML", rows: 20 }),
+    task(values) {
+      const send = async plan => ({ exit: 0, said: "", result: await relay.ask({ do: "vm-edit", name, digest, xml: values.xml, plan }) });
+      return values.xml === xml ? "Nothing is changed yet." : { plan: () => send(true), go: () => send(false) };
+    },
+  });
+}

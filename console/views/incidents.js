@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Each incident as a timeline: from the loss of a node over its fencing to the start of each VM.
+import { action } from "../dialogs/command.js";
+import { note } from "../dialogs/outcome.js";
+import { h } from "../lib/dom.js";
+import { detail, model } from "../lib/model.js";
+import { badge, button, card, heading, hint, loaded, notice } from "../lib/parts.js";
+import { count, duration, percent, when } from "../lib/words.js";
+
+const KINDS = { "lost": "was lost", "daemon-down": "ran without its clusterd", "storage-lost": "lost a volume" };
+const titleOf = incident => `${incident.name} ${KINDS[incident.kind] ?? incident.kind} at ${when(incident.lost_ms)}`;
+
+function summaryOf({ text, reason, vms, vms_more: more, budget_ms: budget }) {
+  const back = vms.map(vm => vm.up_ms).filter(Boolean);
+  return [reason, text,
+    back.length > 0 && `${count(back.length, "VM")} back after ${duration(Math.max(...back))} at most (budget ${duration(budget)})`,
+    more > 0 && `${more} more are not listed`].filter(Boolean).join(" · ");
+}
+
+/** The lanes of the timeline, in ms since the incident began. */
+function lanesOf(incident) {
+  const now = incident.over ? incident.end_ms : Math.max(0, model.look.time_ms - incident.lost_ms);
+  const tries = incident.tries.map(one => {
+    const to = one.off ? Math.max(one.last_ms, incident.end_ms) : one.last_ms;
+    return { name: one.device || "administrator", from: one.first_ms, to, tone: one.off ? "busy" : "bad",
+      text: one.off ? `proven off after ${duration(to)}` : `${one.text || "no answer yet"} (${count(one.times, "attempt")})` };
+  });
+  return [...tries, ...incident.vms.map(({ name, free_ms: from, up_ms: to, ...vm }) => {
+    if (to) return { name, from, to, tone: "good", text: `runs on ${vm.node_name} after ${duration(to)}` };
+    if (vm.awaited) return { name, from, to: now, tone: "warn", text: from ? "waits for its start" : "waits for the proof" };
+    return { name, from, to: from, tone: "idle", text: vm.stopped ? "was stopped" : "was not restarted" };
+  })];
+}
+
+function timeline(lanes) {
+  const end = Math.ceil(Math.max(1, ...lanes.map(lane => lane.to)) / 4000) * 4000;
+  return h("div.timeline", h("span"), h("div.spread.hint", [0, 1, 2, 3, 4].map(i => h("span", i && duration(end * i / 4)))), h("span"),
+    lanes.map(({ name, from, to, tone, text }) => [h("strong", name),
+      h("div.lane", { class: tone, vars: { from: `${percent(from, end)}%`, part: `${percent(to - from, end)}%` } }), h("span", text)]));
+}
+
+async function copy(incident) {
+  const report = [titleOf(incident), summaryOf(incident), ...lanesOf(incident).map(lane => `  ${lane.name}: ${lane.text}`)].join("\n");
+  try {
+    await navigator.clipboard.writeText(report);
+    note("good", "The report is in the clipboard");
+  } catch {
+    note("warn", "The browser refuses the clipboard. Copy the report from here:", report);
+  }
+}
+
+function incidentCard(incident) {
+  const lanes = lanesOf(incident);
+  const isLost = incident.end === "open" && incident.kind === "lost";
+  const answer = (text, word) => action(text, `incident ${word}`, [`${incident.id}`], { title: `${text} of ${incident.name}` });
+  return h("div", { key: incident.id }, card(titleOf(incident),
+    [incident.over ? badge("over", "good") : badge("open", "bad"),
+      incident.end === "open" && [answer("Approve fencing", "approve"), answer("Deny fencing", "deny")],
+      button("Copy report", () => copy(incident))],
+    h("p", summaryOf(incident)), !incident.over && incident.why && notice("warn", incident.why), lanes.length > 0 && timeline(lanes),
+    isLost && hint("If no device can prove it, and you have seen that it is off: ",
+      h("code", `clusterctl node confirm-dead ${incident.name}`))));
+}
+
+export const incidentsView = () => [heading("Incidents"), loaded(detail({ do: "incidents" }), all => all.length
+  ? [...all].reverse().map(incidentCard)
+  : h("p.card.empty", "No node has failed. When one does, this page shows how it was proven off, and when each VM ran again."))];

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The last validation of the cluster.
+import { action } from "../dialogs/command.js";
+import { h } from "../lib/dom.js";
+import { detail, model } from "../lib/model.js";
+import { badge, card, heading, hint, loaded, table } from "../lib/parts.js";
+import { count, when } from "../lib/words.js";
+
+const report = ({ passed, results, at_ms: at, who }) => card(`${count(passed, "check")} passed, ${results.length} did not`,
+  hint(`${when(at)}, by ${who}`), table([...results].sort((a, b) => b.failed - a.failed), {
+    Result: result => badge(result.failed ? "failed" : "warning"),
+    Check: result => result.check,
+    Nodes: result => model.nodes.filter(node => result.nodes.includes(node.id)).map(node => node.name).join(", "),
+    Found: result => result.detail,
+  }, "Nothing needs your attention."));
+
+export const validateView = () => [
+  heading("Validate", null, action("Validate now", "validate", [], { look: "primary", leaves: true,
+    inputs: { KIND: { title: "Kinds of checks", help: "one on each line; empty: all" } } })),
+  loaded(detail({ do: "validation" }), last => last ? report(last)
+    : h("p.card.empty", "The cluster was never validated. A validation checks nodes, network, storage and fencing while the VMs run.")),
+];

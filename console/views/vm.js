@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// One VM: its buttons, its summary, and its tabs.
+import { action, guarded } from "../dialogs/command.js";
+import { openMove } from "../dialogs/vm_move.js";
+import { openDefinition, openSettings } from "../dialogs/vm_settings.js";
+import { preview, screenView } from "../guest/screen.js";
+import { serialView } from "../guest/serial.js";
+import { h } from "../lib/dom.js";
+import { graphs } from "../lib/graph.js";
+import { detail, every } from "../lib/model.js";
+import { badge, card, facts, heading, loaded, menu, meter, notice, path, progress, table, tabs, vmState } from "../lib/parts.js";
+import { mib, when } from "../lib/words.js";
+import { vmBackups } from "./backups.js";
+import { operationsTable, recentEvents } from "./events.js";
+import { hardware, snapshots } from "./vm_hardware.js";
+import { VM_COLUMNS } from "./vms.js";
+
+const TITLES = { "": "Summary", screen: "Screen", serial: "Serial console", hardware: "Hardware", snapshots: "Snapshots",
+  backups: "Backups", events: "History", definition: "Definition" };
+
+/** @param {BriefVm} vm */
+function buttons(vm, whole) {
+  const act = (text, word, design = {}) => action(text, `vm ${word}`, [vm.name], design);
+  const isOff = ["stopped", "failed", "saved"].includes(vm.state);
+  const running = { unless: vm.state !== "running" && `${vm.name} is ${vm.state}.` };
+  const after = () => { location.hash = path("vms"); };
+  return [
+    isOff ? act("Start", "start", { look: "primary", unless: vm.is_template && "A template never starts: clone it." })
+      : act("Shut down", "stop"),
+    vm.state === "paused" && act("Resume", "resume", { look: "primary" }),
+    vm.to_name || whole?.queued || whole?.disk_move ? act("Cancel move", "cancel")
+      : guarded("Move", "vm migrate", () => openMove([vm]), { unless: isOff && running.unless }),
+    guarded("Settings", "vm set", () => openSettings([vm.name], whole), { unless: !whole && "They are being read." }),
+    menu("More", act("Reboot", "reboot", running), act("Pause", "pause", running), act("Reset", "reset", running),
+      act("Switch off", "stop", { values: { "--force": true } }), act("Clone", "clone"), act("Rename", "rename", { after }),
+      act("Accept changes", "accept"), action("Explain placement", "why vm", [vm.name]), act("Remove", "remove", { after })),
+  ];
+}
+
+/** @param {BriefVm} vm */
+function summary(vm, whole) {
+  const { guest, protected: { power_loss_reason: powerLoss } } = whole;
+  const reach = detail({ do: "reach", name: vm.name }, `${vm.owner_name} ${every(30)}`);
+  return [h("div.grid",
+    card("Facts", null, facts({
+      "Node": VM_COLUMNS.Node(vm), "Since": when(whole.since_ms), "Memory": mib(vm.memory_mib), "Processor": VM_COLUMNS.Processor(vm),
+      "Failover": whole.protected.ok ? "starts elsewhere if its node fails" : whole.protected.reason, "Priority": whole.priority,
+      "On power loss": powerLoss && h("details", h("summary", "not protected"), powerLoss),
+      "Last backup": when(vm.backup_ms), "Tags": vm.tags.join(", "), "Notes": whole.notes, "System": guest?.os,
+      "Host name": guest?.host_name, "Addresses": guest?.addresses.map(one => one.address).join(", "),
+    }), guest?.file_systems.map(system => meter(system.mount, system.used_mib, system.size_mib))),
+    card("Where it could go", null, loaded(reach, ([one]) => table(one?.nodes ?? [],
+      { Node: node => node.name, Possible: node => node.ok ? badge("yes", "good") : node.why }, "There is no other node."))),
+    preview(vm)),
+  graphs({ name: vm.name })];
+}
+
+const definition = name => loaded(detail({ do: "dumpxml", name }), dump =>
+  card("libvirt's XML", guarded("Edit", "vm set", () => openDefinition(dump)), h("pre", dump.xml)));
+
+function tabView(vm, tab, answer) {
+  switch (tab) {
+    case "screen": return screenView(vm);
+    case "serial": return serialView(vm);
+    case "hardware": return loaded(answer, hardware);
+    case "snapshots": return loaded(answer, snapshots);
+    case "backups": return loaded(answer, vmBackups);
+    case "definition": return definition(vm.name);
+    case "events": return [recentEvents(`vm ${vm.name}`, 30), card("Operations", null, operationsTable(one => one.vm === vm.id))];
+    default: return loaded(answer, whole => summary(vm, whole));
+  }
+}
+
+/** @param {BriefVm} vm */
+export function vmView(vm, tab) {
+  const answer = detail({ do: "vm", name: vm.name });
+  const whole = answer.data;
+  return [
+    heading(vm.name, [badge(vmState(vm)), vm.owner_name && h("span.hint", !vm.to_name && "on ", VM_COLUMNS.Node(vm)), progress(vm)],
+      buttons(vm, whole)),
+    vm.detail && notice(vm.op ? "busy" : "warn", vm.detail),
+    whole?.pending && notice("busy", `At its next start: ${whole.pending}`),
+    whole?.warnings.map(text => notice("warn", text)),
+    tabs("VM", ["vms", vm.name], TITLES, tab),
+    h("div.view", { key: `tab ${tab}` }, tabView(vm, tab, answer)),
+  ];
+}

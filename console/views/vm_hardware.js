@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The disks, network cards and snapshots of a VM.
+import { action, guarded } from "../dialogs/command.js";
+import { openSettings } from "../dialogs/vm_settings.js";
+import { model } from "../lib/model.js";
+import { badge, card, facts, hint, menu, table } from "../lib/parts.js";
+import { mib, when } from "../lib/words.js";
+
+function disks({ name, essence }) {
+  const offers = model.volumes.filter(volume => !volume.for_backups).map(volume => `${volume.name}:20G`);
+  const where = { title: "Volume and size", help: "or the path of an image that exists", example: offers[0], offers };
+  return card("Disks", action("Add disk", "vm disk add", [name], { inputs: { "VOLUME:SIZE|PATH": where } }), table(essence.disks, {
+    Disk: disk => disk.target,
+    Image: disk => disk.source,
+    Kind: disk => disk.cdrom ? "CD drive" : [disk.format, disk.readonly && ", read-only"],
+    Actions: disk => menu("Change",
+      Object.entries({ grow: "Grow", move: "Move to a volume", set: "Set limits", track: "Track changes", remove: "Remove" })
+        .map(([word, text]) => action(text, `vm disk ${word}`, [name, disk.target]))),
+  }));
+}
+
+const cards = ({ name, essence }) => card("Network cards", action("Add network card", "vm nic add", [name]), table(essence.nics, {
+  Address: nic => nic.mac,
+  Network: nic => [`${nic.kind} ${nic.source}`, nic.vlan > 0 && `, VLAN ${nic.vlan}`],
+  Model: nic => nic.model,
+  Actions: nic => [action("Change", "vm nic set", [name], { values: { "mac=": nic.mac } }),
+    action("Remove", "vm nic remove", [name, nic.mac])],
+}));
+
+export const hardware = vm => [
+  card("Size", guarded("Resize", "vm set", () => openSettings([vm.name], vm, ["memory", "vcpus"])),
+    facts({ "Memory": mib(vm.in_force.memory_now_mib), "Virtual CPUs": vm.in_force.vcpus_now, "Machine": vm.essence.machine })),
+  disks(vm),
+  cards(vm),
+];
+
+export const snapshots = vm => card("Snapshots", action("Take snapshot", "vm snapshot add", [vm.name], { look: "primary" }),
+  table(vm.snapshots, {
+    Name: one => one.name,
+    Taken: one => [when(one.at_ms), hint(one.who)],
+    Holds: one => one.image ? "disks and memory" : "disks",
+    State: one => [badge(one.state), hint(one.text)],
+    Actions: one => [action("Revert", "vm snapshot revert", [vm.name, one.name]),
+      action("Remove", "vm snapshot remove", [vm.name, one.name])],
+  }, "No snapshots. Take one before a risky change, and you can go back to it."));
