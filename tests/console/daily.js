@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// An administrator's day. It begins with web1 on n1 and db1 on n2, and with the users of tests/lab/lib/console.sh.
+import assert from "node:assert/strict";
+import { ctl, lab, open, serve, steps, until } from "./browser.js";
+
+const HOSTILE = "<b id=planted>bold</b> 'a' \"b\" $(c)";
+const ui = await open(await serve("n1", "alice"));
+const { keyboard } = ui.page;
+const vm = name => ctl("vm", "show", name);
+const hasFocus = locator => locator.evaluate(element => element === document.activeElement);
+const more = () => ui.body.locator("summary", { hasText: /^More$/ }).click();
+
+async function pressByKeyboard(locator) {
+  await until("it is enabled", () => locator.isEnabled());
+  for (let tabs = 0; !await hasFocus(locator); tabs++) {
+    assert(tabs < 80, "Tab does not reach it");
+    await keyboard.press("Tab");
+  }
+  await keyboard.press("Enter");
+}
+
+const screenShowsText = () => until("the screen shows something", () => ui.body.locator(".screen canvas").evaluate(canvas =>
+  canvas.width > 0 && canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data.some((n, i) => i % 4 < 3 && n > 100)));
+
+await steps({
+  async "a tile keeps the focus while its VM moves"() {
+    await ui.tile("web1", "n1").focus();
+    ctl("vm", "migrate", "web1", "n3");
+    assert(await hasFocus(ui.tile("web1", "n3")));
+  },
+
+  async "a move by keyboard alone is recorded with the user's name"() {
+    await pressByKeyboard(ui.tile("web1", "n3"));
+    await pressByKeyboard(ui.button("Move"));
+    await ui.sees("Best node");
+    await keyboard.press("ArrowDown");
+    await ui.sees("vm migrate web1 n1");
+    await ui.sees(/would/, ui.dialog.locator(".notice"));
+    await ui.audit("move");
+    await pressByKeyboard(ui.button("Move", ui.dialog));
+    await ui.succeeds();
+    assert.equal(vm("web1").owner_name, "n1");
+    await ui.go("vms/web1/events");
+    await ui.sees(/by alice/);
+  },
+
+  async "a dragged tile asks first, and a slow move shows progress and can be cancelled"() {
+    ctl("settings", "set", "migration.bandwidth_mib_s", "2");
+    await ui.go("");
+    await ui.tile("web1", "n1").dragTo(ui.node("n3"));
+    await ui.button("Move", ui.dialog).click();
+    await until("progress", () => ui.node("n3").getByRole("progressbar").evaluate(bar => bar.value > 0));
+    await ui.page.mouse.move(0, 0);
+    await ui.audit("moving");
+    await ui.go("vms/web1");
+    await ui.button("Cancel move").click();
+    await ui.button("Cancel move", ui.dialog).click();
+    for (const text of ["Cancel move: web1: done", "Move web1: "])
+      await ui.button("Dismiss", ui.body.locator(".notes .notice", { hasText: text })).click();
+    assert.equal(vm("web1").owner_name, "n1");
+  },
+
+  async "a setting of the cluster is changed, and a wrong value refused"() {
+    await ui.go("settings");
+    await ui.body.getByLabel("Search settings").fill("bandwidth");
+    await ui.button("Change", ui.row("migration.bandwidth_mib_s")).click();
+    await ui.fill({ Value: "-fast" });
+    await ui.button("Save").click();
+    await ui.dialog.locator(".bad").waitFor();
+    await ui.fill({ Value: "0" });
+    await ui.confirm("Save");
+  },
+
+  async "the drain wizard goes on after a reload"() {
+    await ui.go("");
+    await ui.node("n2").getByRole("link", { name: "Drain" }).click();
+    await ui.sees("while it runs", ui.row("db1"));
+    await ui.audit("drain");
+    await ui.button("Drain n2").click();
+    await ui.sees("n2 is empty: you can");
+    await ui.page.reload();
+    await ui.sees("live migration", ui.row("db1"));
+    await ui.shot("drained");
+    await ui.act("Resume");
+    await until("db1 is back", () => vm("db1").owner_name === "n2");
+  },
+
+  async "settings of a VM: a refusal comes first, and markup stays text"() {
+    await ui.go("vms/web1");
+    await ui.button("Settings").click();
+    await ui.fill({ Memory: "much" });
+    await ui.dialog.locator(".bad").waitFor();
+    assert(await ui.button("Save").isDisabled());
+    await ui.audit("vm-settings");
+    await ui.fill({ Memory: "96M", Notes: HOSTILE, Tags: "shop", Priority: "high" });
+    await ui.confirm("Save");
+    await ui.sees(HOSTILE);
+    assert.deepEqual([vm("web1").notes, vm("web1").priority], [HOSTILE, "high"]);
+  },
+
+  async "the serial console of a guest on another node answers"() {
+    await ui.go("vms/db1/serial");
+    await until("the guest calculates", async () => {
+      await keyboard.type("\necho sum-$((40+2))\n");
+      return (await ui.body.locator(".terminal").innerText()).includes("sum-42");
+    });
+    await ui.audit("serial");
+    await keyboard.press("Shift+Escape");
+    assert(await hasFocus(ui.button("Take over")));
+  },
+
+  async "a new VM is made"() {
+    await ui.go("vms");
+    await ui.button("New VM").click();
+    await ui.dialog.getByText("More options").click();
+    await ui.fill({ "Name": "fresh", "Memory (GiB)": "0.125", "Virtual CPUs": "1", "Disk (GiB)": "16M",
+      "Network": "", "Firmware": "bios" });
+    await ui.audit("new-vm");
+    await ui.confirm("Create VM");
+    assert.equal(vm("fresh").essence.memory_mib, 128);
+  },
+
+  async "its screen follows it to another node"() {
+    await ui.go("vms/fresh/screen");
+    await screenShowsText();
+    const to = vm("fresh").owner_name === "n1" ? "n2" : "n1";
+    ctl("vm", "migrate", "fresh", to);
+    await ui.sees(`on ${to}`);
+    await screenShowsText();
+    await ui.audit("screen");
+    lab(["exec", to, "virsh", "qemu-monitor-command", "fresh", "--hmp", "trace-event input_event_key_qcode on"]);
+    await ui.button("Type here").click();
+    await keyboard.press("q");
+    await until("QEMU gets the key", () => lab(["exec", to, "cat", "/var/log/libvirt/qemu/fresh.log"]).includes("qcode q,"));
+    await ui.go("vms/fresh");
+    await until("its picture", () => ui.body.getByAltText("Screen of fresh").evaluate(image => image.naturalWidth > 0));
+    await ui.audit("vm");
+  },
+
+  async "snapshot, backup and restore"() {
+    await ui.go("vms/fresh/snapshots");
+    await ui.act("Take snapshot", { Snapshot: "before" });
+    await ui.act("Remove", {}, { within: ui.row("before") });
+    await ui.go("backups");
+    await ui.act("Add store", { "Name": "store", "Where": `dir:${process.env.CONSOLE_STORE}`, "Declared shared": true });
+    await until("all nodes have the store", () => !ctl("volume", "show", "store").missing_on.length);
+    await ui.go("vms/fresh/backups");
+    await ui.act("Back up now");
+    await ui.act("Restore");
+    await ui.audit("vm-backups");
+    await ui.go("vms/fresh-restored");
+    await more();
+    await ui.act("Remove", { "With disks": true });
+  },
+
+  async "hardware and definition"() {
+    await ui.go("vms/fresh/hardware");
+    await more();
+    await ui.act("Switch off");
+    await ui.act("Settings", { Memory: "160M", Tags: "new" }, { verb: "Save" });
+    assert.deepEqual([vm("fresh").essence.memory_mib, vm("fresh").tags], [160, ["new"]]);
+    await ui.act("Add disk", { "Volume and size": "shared:16M" });
+    await ui.sees("vdb");
+    await ui.audit("hardware");
+    await ui.go("vms/fresh/definition");
+    await ui.act("Edit", { "libvirt's XML": vm("fresh").xml.replace("</name>", "</name><title>edited</title>") }, { verb: "Save" });
+    assert.match(vm("fresh").xml, /edited/);
+  },
+
+  async "an action takes only the VMs that the search shows"() {
+    await ui.go("vms");
+    await ui.body.getByLabel("Select all").check();
+    await ui.body.getByLabel("Search VMs").fill("not tag:shop");
+    await ui.sees("2 selected");
+    await ui.act("Settings", { Priority: "low" }, { verb: "Save" });
+    assert.deepEqual(["web1", "db1", "fresh"].map(name => vm(name).priority), ["high", "low", "low"]);
+  },
+
+  async "a recommendation is applied"() {
+    ctl("vm", "migrate", "db1", "n1");
+    ctl("vm", "set", "web1,db1", "apart=shop");
+    await ui.go("");
+    await ui.act("Balance");
+    assert.notEqual(vm("web1").owner_name, vm("db1").owner_name);
+  },
+
+  async "keys and channels"() {
+    await ui.go("settings/access");
+    await ui.button("Add key").click();
+    await ui.fill({ Name: "robot", Role: "reader", For: "1d" });
+    await ui.button("Add key", ui.dialog).click();
+    await ui.sees(/^\S{30,}$/, ui.dialog);
+    await ui.audit("key");
+    await ui.button("Close").click();
+    await ui.sees(/\d{4}-\d\d-\d\d/, ui.row("robot"));
+    await ui.act("Remove", {}, { within: ui.row("robot") });
+    await ui.go("settings/notifications");
+    await ui.act("Add channel", { Name: "ops", Kind: "program", Program: "quiet" });
+    await ui.act("Remove", {}, { within: ui.row("ops") });
+  },
+
+  async "a fence device is added with its password, and the cluster validated"() {
+    const parameters = ctl("fence", "list").find(one => one.name === "bmc-n3").params.map(one => `${one.key}=${one.value}`);
+    await ui.go("nodes/n3");
+    await ui.act("Add fence device", { Name: "second", Agent: "fence_ipmilan", Parameters: parameters.join("\n"), Password: "test" });
+    await ui.sees("passed", ui.row("second"));
+    await ui.go("validate");
+    await ui.button("Validate now").click();
+    await ui.button("Validate now", ui.dialog).click();
+    await ui.sees(/checks passed/);
+    await ui.button("Dismiss", ui.body.locator(".notes .notice:not(.busy)")).click();
+  },
+
+  async "the other views are accessible"() {
+    for (const path of ["", "vms", "nodes", "nodes/n1", "volumes", "volumes/shared", "backups", "events", "validate", "settings"]) {
+      await ui.go(path);
+      await ui.audit(path || "overview");
+    }
+  },
+
+  async "every command has a form"() {
+    await ui.go("settings/commands");
+    const broken = await ui.body.evaluate(async body => {
+      const names = [];
+      for (const button of body.querySelectorAll("td button")) {
+        button.click();
+        await new Promise(resolve => setTimeout(resolve, 10));
+        if (/undefined|\[object/.test(body.querySelector("dialog")?.textContent)) names.push(button.textContent);
+      }
+      return names;
+    });
+    assert.deepEqual(broken, []);
+    await ui.page.close();
+  },
+
+  async "an operator may test a fence device, but not remove it"() {
+    const olga = await open(await serve("n1", "olga"));
+    await olga.go("nodes/n2");
+    await olga.act("Test");
+    assert.match(await olga.button("Remove", olga.row("bmc-n2")).getAttribute("title"), /needs the role administrator/);
+    await olga.page.close();
+  },
+
+  async "a reader is told why nothing can be changed"() {
+    const rita = await open(await serve("n1", "rita"));
+    await rita.go("vms/web1/screen");
+    await rita.sees("This needs the role operator.");
+    await rita.button("Shut down").press("Enter");
+    await rita.sees("rita has the role reader");
+    assert.equal(await rita.dialog.count(), 0);
+  },
+});

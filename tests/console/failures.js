@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Nodes die: another one, and the page's own. It begins with web1 and db1 on n3, and leaves n1 and n3 off.
+import assert from "node:assert/strict";
+import { ctl, lab, open, serve, steps } from "./browser.js";
+
+const first = await serve("n1");
+const ui = await open(first);
+
+await steps({
+  async "the page outlasts a restart of its daemon"() {
+    await ui.tile("web1", "n3").waitFor();
+    lab(["service", "n1", "stop", "clusterd"]);
+    await ui.sees("shows the state as of");
+    assert(await ui.button("New VM").isDisabled());
+    lab(["service", "n1", "start", "clusterd"]);
+    await ui.body.locator(".stale").waitFor({ state: "detached" });
+    await ui.sees(/^up$/, ui.node("n1"));
+  },
+
+  async "the death of another node is shown, and then its timeline"() {
+    lab(["kill", "n3"]);
+    await ui.sees(/^(lost|off|dead)/, ui.node("n3"));
+    await ui.audit("lost");
+    await ui.go("incidents");
+    await ui.sees("2 VMs back after");
+    await ui.audit("incident");
+    await ui.button("Copy report").click();
+    await ui.sees("is in the clipboard");
+    assert.match(await ui.page.evaluate(() => window.navigator.clipboard.readText()), /n3 was lost[^]*bmc-n3: proven off[^]*web1: runs on/);
+  },
+
+  async "the death of its own node sends the browser to another, which has no quorum"() {
+    const second = await serve("n2");
+    // Without a browser, that session would end before it is needed.
+    await open(second);
+    ctl("node", "set", "n2", `web=${second.url}`);
+    await ui.go("nodes/n2");
+    await ui.sees(second.url, ui.body.locator("dl"));
+    lab(["kill", "n1"]);
+    first.stop();
+    const begun = Date.now();
+    await ui.page.waitForURL(`${second.url}/clusterd#/nodes/n2`);
+    console.log(`on the other node after ${Date.now() - begun} ms`);
+    await ui.sees("no quorum");
+    await ui.go("");
+    assert.match(await ui.button("New VM").getAttribute("title"), /without quorum/);
+    await ui.audit("no-quorum");
+  },
+});
