@@ -54,10 +54,12 @@ const nodeFacts = ({ facts: has, ...node }, web) => facts({
   "Votes": node.voter ? "yes" : "no",
   "Failure domain": node.failure_domain,
   "Proven off by": node.unprovable || node.proofs.map(proof => proof.name).join(", ") || "nothing",
-  "Validated": when(node.validated_ms), "Processors": has && `${has.cpus} × ${has.cpu_vendor} ${has.cpu_model}`,
+  "Validated": when(node.validated_ms),
+  "Processors": has && `${has.cpus} × ${has.cpu_vendor} ${has.cpu_model}`,
   "Bridges": has?.bridges.join(", "), "Web console": web,
   "Moves VMs at": node.links.map(to => `${bytes(to.bytes_s)}/s to ${model.nodes.find(one => one.id === to.node)?.name}`).join(", "),
-  "Versions": has && `clusterd ${has.daemon_version}, libvirt ${has.libvirt_version}, QEMU ${has.qemu_version}, Linux ${has.kernel_version}`,
+  "Versions": has &&
+    `clusterd ${has.daemon_version}, libvirt ${has.libvirt_version}, QEMU ${has.qemu_version}, Linux ${has.kernel_version}`,
 });
 
 /** @param {BriefNode} node */

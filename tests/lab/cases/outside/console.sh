@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh --create
+# limit: 900
 # shellcheck disable=SC1091
 . "$lab_home/lib/console.sh"
 # shellcheck disable=SC1091
