@@ -35,7 +35,11 @@ static int client_log_in(struct client *client, const char *login)
 	r = client_ask(client, request, LOGIN_MS, &reply);
 	if (r < 0 || !reply.error)
 		return r;
-	return field_is(reply.error, "code", "limit") ? -EUSERS : -EKEYREJECTED;
+	if (field_is(reply.error, "code", "denied"))
+		return -EKEYREJECTED;
+	if (field_is(reply.error, "code", "limit"))
+		return -EUSERS;
+	return field_is(reply.error, "code", "no-quorum") ? -ENOTCONN : -EPROTO;
 }
 
 int client_open(const char *path, struct client **ret)

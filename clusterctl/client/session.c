@@ -80,7 +80,7 @@ static struct ctl_error error_of_errno(const struct ctl *ctl, int r)
 				      ctl->socket);
 	case -EKEYREJECTED:
 		return ctl_error_make(EXIT_DENIED, "denied", "clusterd refuses the login: the key "
-				      "is unknown or has ended, or clusterd is not ready for it");
+				      "is unknown, has ended, or is not for that address");
 	case -EUSERS:
 		return ctl_error_make(EXIT_FAILED, "limit", "clusterd has too many clients");
 	case -E2BIG:

@@ -70,6 +70,8 @@ bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_erro
 					    "from afar: type it on a node", call->command->words);
 		return false;
 	}
+	/* The relay that reads its words may end first. */
+	signal(SIGPIPE, SIG_IGN);
 	/* The daemon refuses, so that its log has the refusal. */
 	return ctl_ask_object(ctl, json_pack("{s:s,s:s,s:s}", "do", "whoami", "needs",
 					     role_word(needed), "for", call->command->words),

@@ -64,16 +64,17 @@ static json_t *answer_run(struct ctl *ctl, const json_t *request)
 	const char *words[COMMAND_WORDS_MAX];
 	const struct cli_command *command;
 	size_t n = 0, used;
-	bool acts;	/* by itself; the others only ask and wait */
+	enum role role;
 
 	while (n < COMMAND_WORDS_MAX && (words[n] = json_string_value(json_array_get(args, n))))
 		n++;
 	command = cli_find(&ctl_cli, words, n, &used);
-	acts = command && remote_role(command, false) == ROLE_ADMINISTRATOR;
-	if (acts && geteuid() != 0 && is_administrator(ctl))
+	role = command ? remote_role(command, false) : ROLE_READER;
+	if (role == ROLE_ADMINISTRATOR && geteuid() != 0 && is_administrator(ctl))
 		return ask_session(ctl, ctl_request("as-root"), request);
 	ctl_disconnect(ctl);
-	return remote_run(request, acts);
+	/* A change of several steps is not left half done because a tab is closed. */
+	return remote_run(request, role > ROLE_READER);
 }
 
 /* The result of a command, as if the daemon had given it. Takes args. */

@@ -61,6 +61,8 @@ void control_client_drop(struct client *client)
 	if (client->dead)
 		return;
 	client->dead = true;
+	if (client->pool)
+		--*steal_ptr(client->pool);
 	if (client->state == COPYING)
 		store_backup_cancel(client->operator->store);
 	disk_users_forget(client->operator->disk_users, client);
@@ -83,7 +85,6 @@ void control_client_free(struct client *client)
 	struct control *operator= client->operator;
 
 	operator->clients_n--;
-	operator->untrusted_n -= !client->peer.trusted;
 	json_decref(client->id);
 	read_request_free(client->reading);
 	forget_change(client);

@@ -122,6 +122,18 @@ static bool is_plain_root(struct client *client, const char *verb)
 	return false;
 }
 
+/* A relay that root runs for a reader must not take root's places. False: there is no other. */
+static bool leave_trusted_place(struct client *client)
+{
+	if (client->pool)
+		return true;
+	if (client->operator->untrusted_n >= CONTROL_UNTRUSTED_MAX)
+		return false;
+	client->pool = &client->operator->untrusted_n;
+	++*client->pool;
+	return true;
+}
+
 static void log_in(struct client *client, const json_t *request)
 {
 	const char *user = field_text(request, "for");
@@ -136,6 +148,8 @@ static void log_in(struct client *client, const json_t *request)
 	} else if (*user && (!wire_text_ok(user, strlen(user), false) ||
 			     text_copy(client->peer.name, sizeof(client->peer.name), user) < 0)) {
 		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "for");
+	} else if (limit && limit < ROLE_ADMINISTRATOR && !leave_trusted_place(client)) {
+		control_client_refuse(client, "limit", MSG_REQUEST_MANY_CLIENTS);
 	} else {
 		client->access.has_logged_in = true;
 		client->access.limit = limit;

@@ -13,7 +13,7 @@
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
 
-enum { RESTART_MS = 2000 };
+enum { RESTART_MS = 2000, KEPT_FOR_COMMANDS = 8 };
 
 struct helpers {
 	const struct runtime *runtime;
@@ -62,7 +62,7 @@ int helpers_open_session(struct helpers *helpers, const char *kind, const char *
 {
 	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
 	_cleanup_(argv_free) struct argv argv = { 0 };
-	size_t i = 0;
+	size_t i = strcmp(kind, "run") == 0 ? 0 : KEPT_FOR_COMMANDS;
 	int pair[2], r;
 
 	if (!helpers)

@@ -34,7 +34,7 @@ struct overview {
 	struct feed feed;
 	struct idmap vms;		/* struct vm_memo */
 	json_t *problems;		/* NULL before the first look */
-	uint64_t looks;			/* that are done */
+	uint64_t looks, promised;	/* that are done; that readers wait for */
 	uint64_t cause;			/* cause_of() when the last one began */
 	uint64_t wanted_ms, begun_ms, told_ms, due_ms;
 	struct rate_limit time;
@@ -256,10 +256,8 @@ static void mark_end(struct overview *overview, const struct view_source *view)
 	overview->told_ms = clock_ms();
 }
 
-static bool needs_look(const struct overview *overview, const struct read_source *source)
+static bool is_worth_a_look(const struct overview *overview, const struct read_source *source)
 {
-	if (!overview->problems)
-		return true;
 	return !rate_limit_delay_us(&overview->time, TIME_PARTS, BURST_US, clock_us()) &&
 	       (overview->cause != cause_of(source) || clock_ms() >= overview->begun_ms + OLD_MS);
 }
@@ -286,7 +284,9 @@ bool overview_work(struct overview *overview, const struct read_source *source)
 		forget_all(overview);
 		return true;
 	}
-	if (overview->stage == RESTS && needs_look(overview, source)) {
+	if (overview->stage == RESTS &&
+	    (!overview->problems || overview->looks < overview->promised ||
+	     is_worth_a_look(overview, source))) {
 		overview->cause = cause_of(source);
 		begin_look(overview, view);
 	}
@@ -324,7 +324,14 @@ bool overview_is_due(const struct overview *overview, uint64_t *ret_in_ms)
 
 uint64_t overview_ask(struct overview *overview, const struct read_source *source)
 {
-	return overview->looks + (overview->stage != RESTS || needs_look(overview, source));
+	bool is_looking = overview->stage != RESTS;
+	/* The look in progress may have begun before the last change. */
+	uint64_t look = overview->looks + is_looking +
+			(is_worth_a_look(overview, source) || (!is_looking && !overview->problems));
+
+	if (look > overview->promised)
+		overview->promised = look;
+	return look;
 }
 
 json_t *overview_problems(struct overview *overview, uint64_t look)

@@ -41,6 +41,7 @@ struct client {
 	int fd, events;			/* POLL…: what its descriptor is listened to for */
 	struct unix_peer peer;
 	struct access access;
+	size_t *pool;			/* the count that it is in besides clients_n; or NULL */
 	enum client_state state;
 	json_t *id;			/* of the request at hand */
 	unsigned seq;
@@ -73,7 +74,7 @@ struct control {
 	char path[120];
 	long group;
 	struct client *clients;
-	size_t clients_n, untrusted_n;
+	size_t clients_n, untrusted_n, staff_n;
 	uint64_t next_tag;
 	struct runtime_timer check_timer;
 	struct disk_users *disk_users;	/* NULL: disks are not checked */

@@ -169,7 +169,8 @@ static void clients_sweep(void *context)
 				  clients_sweep, operator);
 }
 
-static void add_client(struct control *operator, int fd, const struct unix_peer *peer)
+static void add_client(struct control *operator, int fd, const struct unix_peer *peer,
+		       const struct access *access, size_t *pool)
 {
 	struct client *client = mem_new(struct client);
 
@@ -177,43 +178,54 @@ static void add_client(struct control *operator, int fd, const struct unix_peer 
 	client->fd = fd;
 	client->unsent_fd = -1;
 	client->peer = *peer;
-	if (!peer->trusted)
-		access_read_groups(&client->access, fd);
+	client->access = *access;
 	client->id = json_null();
 	control_client_set_state(client, IDLE);
 	client->next = operator->clients;
 	operator->clients = client;
 	operator->clients_n++;
-	operator->untrusted_n += !peer->trusted;
 	client->events = POLLIN;
 	if (qb_loop_poll_add(operator->runtime->loop, QB_LOOP_HIGH, fd, client->events, client,
 			     control_client_on_event) < 0) {
 		client->dead = true;
 		runtime_close_fd(&client->fd);
+	} else if (pool) {
+		client->pool = pool;
+		++*pool;
 	}
 	if (!operator->check_timer.handle)
 		runtime_timer_arm(operator->runtime, &operator->check_timer, CHECK_MS,
 				  clients_sweep, operator);
 }
 
-static bool clients_are_at_limit(const struct control *operator, const struct unix_peer * peer)
+/* Readers cannot lock operators out, and neither can lock out administrators. */
+static bool clients_are_at_limit(const struct control *operator, const size_t *pool)
 {
-	return operator->clients_n >= OPERATOR_CLIENTS_MAX ||
-	       (!peer->trusted && operator->untrusted_n >= CONTROL_UNTRUSTED_MAX);
+	if (pool == &operator->staff_n)
+		return *pool >= CONTROL_STAFF_MAX;
+	return operator->clients_n - operator->staff_n >= OPERATOR_CLIENTS_MAX ||
+	       (pool && *pool >= CONTROL_UNTRUSTED_MAX);
 }
 
 static void client_admit(struct control *operator, int fd, const struct unix_peer *peer)
 {
 	_cleanup_(freep) char *text = NULL;
+	struct access access = { 0 };
+	size_t *pool = NULL;
 	json_t *full;
 
+	if (!peer->trusted) {
+		access_read_groups(&access, fd);
+		pool = access.is_gate || access.of_groups == ROLE_OPERATOR ? &operator->staff_n
+									   : &operator->untrusted_n;
+	}
 	/* Clients that went away only wait for the sweep. */
-	if (clients_are_at_limit(operator, peer)) {
+	if (clients_are_at_limit(operator, pool)) {
 		runtime_timer_stop(operator->runtime, &operator->check_timer);
 		clients_sweep(operator);
 	}
-	if (!clients_are_at_limit(operator, peer)) {
-		add_client(operator, fd, peer);
+	if (!clients_are_at_limit(operator, pool)) {
+		add_client(operator, fd, peer, &access, pool);
 		return;
 	}
 	full = json_pack("{s:n, s:i, s:b, s:b, s:{s:s, s:s}}", "id", "seq", 0, "last", 1, "ok", 0,

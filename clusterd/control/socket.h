@@ -22,6 +22,7 @@ struct cluster_query;
 enum {
 	OPERATOR_CLIENTS_MAX = 64,
 	CONTROL_UNTRUSTED_MAX = 48,	/* of them; the rest is kept for trusted clients */
+	CONTROL_STAFF_MAX = 48,		/* besides: operators and the gate */
 	OPERATOR_REQUEST_MAX = 64 * 1024,
 	OPERATOR_RECORD_MAX = 60 * 1024,
 	OPERATOR_ANSWER_MS = 30000,	/* then the outcome of a change is unknown */
