@@ -17,7 +17,7 @@
 
 #define MARK "<!-- tools/fill_fields writes what follows -->\n"
 
-enum { TABLES_MAX = 80, WORD_SIZE = 40 };
+enum { TABLES_MAX = 160, WORD_SIZE = 40 };
 
 static const struct view_table *const records[] = {
 	&view_status_table, &view_node,  &view_vm,       &view_volume,   &view_fence,

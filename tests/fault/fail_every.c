@@ -408,6 +408,11 @@ static void tell_snapshot(void)
 	pass(3000);
 	ask("{'replica_ask': {'name': '" IMAGES_VM "', 'what': 'remove'}}");
 	ask("{'peer_set': {'name': 'far', 'remove': true}}");
+	ask("{'key_set': {'key': {'name': 'ci', 'role': 'reader', 'until_ms': 9000000000000, "
+	    "'sha256': '" PEERS_KEY "'}}}");
+	ask("{'channel_set': {'channel': {'name': 'ops'}}}");
+	ask("{'channel_report': {'name': 'ops', 'problem': 'refused'}}");
+	ask("{'notice': {'number': 1, 'items': [{'key': 'room'}]}}");
 	ask_of_disk_move();
 	ask("{'vm_remove': {'name': '" IMAGES_VM "'}}");
 }

@@ -40,7 +40,8 @@ static void test_say(void)
 			       "TCP 49152-49215 for memory and disks of VMs that move, "
 			       "TCP 21064 for locks of GFS2 (DLM), "
 			       "TCP 16515-16522 for clusterctl join, "
-			       "TCP 16523 for clusterctl validate --speed");
+			       "TCP 16523 for clusterctl validate --speed, "
+			       "TCP 16525 for screens of guests");
 }
 
 /* Administrators read it there to set up a firewall: "| TCP 16514 | libvirtd | …". */

@@ -53,7 +53,7 @@ static void test_offers(void)
 		{ "",
 		  "status events operation vm node volume fence disarm arm incident peer replica "
 		  "headroom balance consolidate plan why why-not cpu create token join validate "
-		  "cluster settings help" },
+		  "cluster notify metrics relay key settings help" },
 		{ "v", "vm volume validate" },
 		{ "validate|", "all system" },
 		{ "vm|m", "migrate" },

@@ -160,7 +160,7 @@ static void test_bad(void)
 		{ "migarte web1", "unknown command 'migarte'; did you mean 'vm migrate'?\n" },
 		{ "shutdown web1", "did you mean 'vm stop' or 'cluster stop'?\n" },
 		{ "destroy web1", "did you mean 'vm stop NAME --force'?\nThat is like" },
-		{ "test cluster", "did you mean 'fence test' or 'replica test'?\n" },
+		{ "test cluster", "did you mean 'fence test', 'replica test' or 'notify test'?\n" },
 		{ "check", "did you mean 'validate'?\n" },
 		{ "what-if node-fail n1", "did you mean 'node-fails'?\n" },
 		{ "events -n 5",
@@ -205,7 +205,7 @@ static void test_bad(void)
 		{ "node set n1 drained=yes",
 		  "unknown key 'drained'; did you mean 'placement' (whether it takes VMs; those "
 		  "that it has stay)?\n"
-		  "Keys: placement failure_domain witness vote address link gone\n" },
+		  "Keys: placement failure_domain witness vote address link gone web\n" },
 		{ "node set drained=yes", "did you mean 'placement' (whether it takes VMs" },
 		{ "node set drained=yes", "clusterctl: node set: NAME is missing before "
 					  "'drained=yes'\n" },
