@@ -39,10 +39,12 @@ export function commandTask(words, options, args, input = /** @type {string | un
   const dashes = args.some(word => word.startsWith("-")) ? ["--"] : [];
   const line = (...more) => [...words.split(" "), ...options, ...more, ...dashes, ...args];
   const now = ["balance", "consolidate"].includes(words) ? ["--now"] : [];
+  // For these two, --yes would vouch that a VM runs nowhere else, or switch off a guard.
+  const confirms = has("yes") && !["accept", "import"].includes(line()[1]);
   return {
     line: commandLine(line(...now)),
     plan: has("plan") ? () => run(line("--plan"), input) : undefined,
-    go: () => run(line(...now, ...has("yes") ? ["--yes"] : []), input),
+    go: () => run(line(...now, ...confirms ? ["--yes"] : []), input),
   };
 }
 
