@@ -2,7 +2,7 @@
 #ifndef API_ROLE_H
 #define API_ROLE_H
 
-/* What a client of the control socket may do. Each role includes those before it. */
+/* The roles of clients of the control socket. Each role includes those before it. */
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a client may do, and the verbs that are neither questions nor changes. */
+/* The rights of a client, and the verbs that are neither questions nor changes. */
 #include "clusterd/control/private.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_CONTROL_USAGE_COUNTERS_H
 #define CLUSTERD_CONTROL_USAGE_COUNTERS_H
 
-/* What the vm agent has told last of this node: its counters, its guests', and free room. */
+/* The last report of the vm agent on this node: its counters, its guests', and free room. */
 
 #include <jansson.h>
 
