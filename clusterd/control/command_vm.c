@@ -322,6 +322,41 @@ static int read_as_new(struct command_builder *builder, const char *xml, const W
 	return read_definition(builder, roomy, vm, genid ? dom_text(genid) : NULL, ret);
 }
 
+static bool has_source(const Wire__Essence *essence, const char *source)
+{
+	for (size_t i = 0; i < essence->n_disks; i++)
+		if (strcmp(essence->disks[i]->source, source) == 0)
+			return true;
+	return false;
+}
+
+/* Returns the source of a writable disk that the other lacks, or NULL. */
+static const char *disk_only_in(const Wire__Essence *one, const Wire__Essence *other)
+{
+	for (size_t i = 0; i < one->n_disks; i++) {
+		const Wire__Disk *disk = one->disks[i];
+
+		if (!disk->readonly && !disk->cdrom && !has_source(other, disk->source))
+			return disk->source;
+	}
+	return NULL;
+}
+
+/*
+ * A restore, a takeover and a move give disks new paths, and may keep the old files. A text that
+ * is kept elsewhere knows nothing of that, and would start the guest with old data.
+ */
+static int check_disks_stay(struct command_builder *builder, const Wire__Vm *vm,
+			    const Wire__Essence *wanted)
+{
+	const char *lost = vm->essence ? disk_only_in(vm->essence, wanted) : NULL;
+	const char *gained = lost ? disk_only_in(wanted, vm->essence) : NULL;
+
+	if (gained)
+		return REFUSE(builder, "invalid", MSG_VM_DISK_REPLACED, vm->name, lost, gained);
+	return 0;
+}
+
 int command_vm_edit(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "xml", "digest", "as_new", NULL };
@@ -351,6 +386,8 @@ int command_vm_edit(struct command_builder *builder)
 	if (strcmp(domain_uuid(domain), vm->uuid) != 0 ||
 	    strcmp(domain_name(domain), vm->name) != 0)
 		return REFUSE(builder, "invalid", MSG_VM_NAME_STAYS, vm->name);
+	if (as_new && check_disks_stay(builder, vm, domain_essence(domain)) < 0)
+		return -EINVAL;
 	wire_set(&edit->name, vm->name);
 	edit->xml = canonical_xml(domain);
 	edit->essence = wire_dup(&domain_essence(domain)->base);
