@@ -43,7 +43,11 @@ def has_vms_to_move(task: Task) -> bool:
 
 def drain(task: Task, node: Record) -> None:
     if node["drain"]:
-        task.await_operation(node["drain"]["op"])
+        # Another's drain may fail where this one, with other options, does not.
+        task.until(f"the drain of {task.name}", lambda: not task.cluster.ask("node", name=task.name)["drain"])
+        node = task.cluster.ask("node", name=task.name)
+    if node["drain"]:
+        task.note("state", "draining", "drained")
     # A node that takes no VMs may still have some, as after a drain that failed.
     elif not node["drained"] or has_vms_to_move(task):
         task.command("node_drain", shutdown=task.params["shutdown"])

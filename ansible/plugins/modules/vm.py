@@ -145,10 +145,11 @@ def remove(task: Task, vm: Record) -> None:
     try:
         task.cluster.ask("command", plan=True, command={"vm_remove": {"name": task.name}})
     except Refusal as refusal:
-        if refusal.code != "wrong-state":
+        shutdown_helps = vm["maybe"] and vm["state"] != "saved" and not vm["unmanaged"]
+        if refusal.code != "wrong-state" or not shutdown_helps:
             raise
     bring_to(task, vm, "stopped")
-    if not task.checks or vm["state"] == "stopped":
+    if not task.checks or not vm["maybe"]:
         task.run("vm remove", {"yes": True, "with-disks": task.params["with_disks"]}, task.name)
     task.note("state", vm["state"], "absent")
 

@@ -31,6 +31,14 @@
         - [not-ready, {name: web1, ca_path: null}]
       loop_control: {label: "{{ item[0] }}"}
 
+    - clusterd.cluster.vm: {name: web1, settings: {managed: false}}
+    - name: check mode foresees that a VM cannot be removed
+      clusterd.cluster.vm: {name: web1, state: absent}
+      check_mode: true
+      register: result
+      failed_when: result.code != 'wrong-state'
+    - clusterd.cluster.vm: {name: web1, settings: {managed: true}}
+
     - clusterd.cluster.vm: {name: web1, settings: {notes: !unsafe "{{ 6 * 7 }}"}}
     - clusterd.cluster.vm_info: {tag: web}
       register: info
