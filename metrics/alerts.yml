@@ -48,7 +48,7 @@ groups:
           summary: "The metrics of {{ $labels.instance }} are not renewed"
           description: "systemctl status clusterd-metrics"
       - alert: ClusterdNodeAway
-        expr: max without (instance, state) (clusterd_node_state{state=~"daemon-down|lost|off"}) == 1
+        expr: max without (instance, state) (clusterd_node_state{state=~"daemon-down|lost|off|left"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -131,3 +131,17 @@ groups:
         annotations:
           summary: "Channel {{ $labels.channel }} does not deliver"
           description: "clusterctl notify list"
+      - alert: ClusterdSecondSite
+        expr: max without (instance) (clusterd_site_problems) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A peer or a replica has a problem"
+          description: "clusterctl status names it"
+      # For problems without a rule of their own. The severity is that of the problems.
+      - alert: ClusterdLastingProblem
+        expr: max without (instance) (clusterd_problems) > 0
+        for: 30m
+        annotations:
+          summary: "Problems that last: {{ $value }}"
+          description: "clusterctl status names them"

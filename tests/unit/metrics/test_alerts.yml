@@ -26,6 +26,8 @@ tests:
       - {series: 'clusterd_fence_tested_timestamp_seconds{instance="n1",device="d",node="n2"}', values: 0x60 -3000000x250}
       - {series: 'clusterd_backups_overdue{instance="n1"}', values: 0x60 1x250}
       - {series: 'clusterd_notifications_failing{instance="n1",channel="ops"}', values: 0x60 1x250}
+      - {series: 'clusterd_site_problems{instance="n1"}', values: 0x60 1x250}
+      - {series: 'clusterd_problems{instance="n1",severity="critical"}', values: 0x60 1x250}
       - {series: 'clusterd_up{instance="n3"}', values: 1x60}
       - {series: 'node_textfile_mtime_seconds{file="/x/clusterd.prom"}', values: 0+60x60 3600x250}
     promql_expr_test:
@@ -51,6 +53,8 @@ tests:
           - {labels: '{alertname="ClusterdFenceUntested"}', value: 1}
           - {labels: '{alertname="ClusterdBackupOverdue"}', value: 1}
           - {labels: '{alertname="ClusterdChannelFails"}', value: 1}
+          - {labels: '{alertname="ClusterdSecondSite"}', value: 1}
+          - {labels: '{alertname="ClusterdLastingProblem"}', value: 1}
   - name: a fault outlasts the leader, and one node without quorum is none
     interval: 1m
     input_series:
