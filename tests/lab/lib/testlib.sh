@@ -99,7 +99,7 @@ done_() { # COMMAND...: it ends with 0, else the case fails with what it said.
 field() {
 	/usr/bin/python3 -IS -c 'import json, sys
 d = json.load(sys.stdin)
-v = eval(sys.argv[1], {"d": d})
+v = eval(sys.argv[1], {"d": d, "json": json})
 print(v if not isinstance(v, bool) else str(v).lower())' "$1"
 }
 
@@ -489,7 +489,9 @@ view_of() { # NODE
 	ctl_on "$1" vm list --json
 	ctl_on "$1" settings get --json
 	ctl_on "$1" fence list --json
-	ctl_on "$1" volume list --json
+	# The room of a plain directory is no record: each node measures it by itself.
+	ctl_on "$1" volume list --json | field 'json.dumps([{key: value for key, value in v.items()
+		if v["driver"] != "dir" or key not in ("size_mib", "free_mib")} for v in d])'
 }
 agree() {
 	local node first
