@@ -51,6 +51,20 @@ done
 has "the log" 'denied user="reader.5003." verb=vm_want' "$(cat "$lab_dir/nodes/n1/var/log/clusterd.log")"
 has "the line for Nagios" '^[A-Z]+: .* \| nodes_up=2;;;0;2 vms_running=1;' "$(as reader status --nagios || true)"
 
+note "readers that take all their places lock nobody else out"
+holders=()
+for _ in {1..11}; do
+	exec {holder}> >(as root relay --read-only >>"$scratch/watches")
+	printf '{"id": %d, "do": "watch"}\n' {1..6} >&"$holder"
+	holders+=("$holder")
+done
+has_refused() { (($(grep -o '"code":"limit"' "$scratch/watches" | wc -l) >= 66 - 48)); }
+until_true "the last watches are refused" has_refused
+done_ as operator vm list
+done_ as admin vm list
+for holder in "${holders[@]}"; do exec {holder}>&-; done
+until_true "readers have places again" as reader vm list
+
 lab exec n1 sed -i 's/^clusterd-readers:.*/&zoe,ann/' /etc/group
 has "what a validation finds" 'clusterd-readers.*ann,zoe' "$(ctl validate inventory 2>&1 || true)"
 
