@@ -119,6 +119,10 @@ int client_send(struct client *client, json_t *request)
 		while (sent < 0 && errno == EINTR);
 		if (sent < 0)
 			r = -errno;
+		/* A daemon with too many clients says so unasked, and closes. */
+		if (r == -EPIPE && client->id == 1 &&
+		    recv(client->fd, client->record, 1, MSG_PEEK | MSG_DONTWAIT) > 0)
+			r = 0;
 	}
 	/* There may have been a secret in it. */
 	explicit_bzero(text, sizeof(text));
@@ -161,6 +165,9 @@ static int client_receive_json(struct client *client, json_t **ret)
 	ssize_t n = receive_record(client);
 	json_t *json;
 
+	/* The kernel reports that our request was not read before it hands out such a refusal. */
+	if (n < 0 && errno == ECONNRESET)
+		n = receive_record(client);
 	if (n < 0)
 		return -errno;
 	if (n == 0)

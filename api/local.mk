@@ -24,3 +24,4 @@ noinst_LIBRARIES += %D%/libapi.a
 
 unit_tests += tests/unit/api/test_health
 EXTRA_DIST += %D%/README.md
+unit_tests += tests/unit/api/test_refusal

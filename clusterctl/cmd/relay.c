@@ -97,6 +97,9 @@ static json_t *pass_on(struct job *job, struct ctl *ctl)
 		if (waits[1].revents)
 			return stream_data(json_array());
 		n = recv(fd, record, CLIENT_REPLY_MAX, 0);
+		/* A refusal may wait behind it. */
+		if (n < 0 && errno == ECONNRESET)
+			continue;
 		line = n > 0 ? pass_record(job, record, (size_t)n)
 			     : stream_error("no-daemon", "clusterd has gone away before the end "
 					    "of its answer; a change may have been made");
