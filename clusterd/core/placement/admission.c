@@ -308,11 +308,10 @@ static void say_cover(const struct loss *loss, struct buf *text)
 			 "admission %u", loss->losses > 1 ? "nodes died" : "a node died",
 			 loss->losses);
 	else if (loss->losses == 1)
-		add_part(text, "any node may die then: every VM that others may run finds a place");
+		add_part(text, "there is room for a failover of any node then");
 	else
-		add_part(text, "%sany %u nodes may die at once then: every VM that others may "
-			 "run finds a place", loss->proven ? "" : "as far as was tried, ",
-			 loss->losses);
+		add_part(text, "%sthere is room for a failover of any %u nodes at once then",
+			 loss->proven ? "" : "as far as was tried, ", loss->losses);
 }
 
 /* The record of a command that does no more than change it; else NULL. */

@@ -225,7 +225,7 @@ static void test_by_itself(void)
 	world_free(world);
 }
 
-#define ANY_NODE "any node may die then: every VM that others may run finds a place"
+#define ANY_NODE "there is room for a failover of any node then"
 
 static void plan_vms(struct world *world)
 {
