@@ -59,7 +59,7 @@ static bool matches_state(const json_t *vm, const char *state)
 bool selection_is_on(const json_t *vm, const char *node)
 {
 	return field_is(vm, "owner_name", node) || field_is(vm, "from_name", node) ||
-	       field_is(vm, "to_name", node);
+	       (*field_text(vm, "owner_name") && field_is(vm, "to_name", node));
 }
 
 /* The value as records have it, borrowed; NULL with an error: a typo must not go unnoticed. */
