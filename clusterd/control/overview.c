@@ -18,7 +18,7 @@ enum {
 	LOOK_GAP_MS = 500,
 	OLD_MS = 10000,		/* loads and the clock change what is shown, too */
 	UNWANTED_MS = 120000,
-	TIME_PARTS = 100, BURST_US = 500000,
+	TIME_PARTS = 100, BURST_US = 250000,
 	CPU_STEP = 5, PROBLEMS_MAX = 200, SUBJECTS_MAX = 100,
 };
 
