@@ -126,7 +126,7 @@ class Paths(unittest.TestCase):
         self.assertTrue(self.expect(200, f"PUT {VM}", size, If_Match=tag)["changed"])
         self.assertFalse(self.expect(200, f"PUT {VM}", size)["changed"])
         self.expect(412, f"PUT {VM}", vm, If_Match=tag)
-        old = self.expect(422, f"PUT {VM}", {"definition": xml.replace("<source file='/clusterstorage/", "<source file='/clusterstorage/old-")})
+        old = self.expect(422, f"PUT {VM}", {"definition": xml.replace(".raw'", ".old'")})
         self.assertIn("may hold old data", str(old))
         self.assertFalse(self.expect(200, f"PUT {VM}", vm)["changed"])
         vm["definition"] = xml.replace("</name>", "</name><title>é</title>")
