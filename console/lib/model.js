@@ -41,6 +41,8 @@ function publish(tables, look) {
   const rows = name => [...tables[name]?.values() ?? []];
   model.status = rows("status")[0];
   for (const name of ["nodes", "vms", "volumes"]) model[name] = rows(name).sort(byName);
+  // A start has a destination, too, and keeps it if it fails. For the views, a destination means a move.
+  for (const vm of model.vms) if (!vm.from_name) vm.to_name = "";
   model.problems = rows("problems").sort((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
   model.progress = new Map(tables.progress);
   model.look = look;
