@@ -9,8 +9,11 @@ dist_console_dialogs_DATA = \
 	%D%/dialogs/channel.js \
 	%D%/dialogs/command.js \
 	%D%/dialogs/dialog.js \
+	%D%/dialogs/effects.js \
 	%D%/dialogs/fields.js \
 	%D%/dialogs/outcome.js \
+	%D%/dialogs/risks.js \
+	%D%/dialogs/vm_import.js \
 	%D%/dialogs/vm_move.js \
 	%D%/dialogs/vm_new.js \
 	%D%/dialogs/vm_settings.js

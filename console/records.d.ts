@@ -24,5 +24,8 @@ interface BriefVolume {
 interface Problem { key: string; severity: "warning" | "critical"; text: string; subjects: string[]; expected: boolean }
 interface Progress { name: string; total: number; done: number; eta_ms: number }
 
+/** The options of a command by their names: true for a switch, else the values with commas. */
+type Options = Record<string, any>;
+
 /** The answer to "run". */
 interface Ran { exit: number; result: any; said: string }

@@ -4,13 +4,14 @@ import { hasRole, isCurrent, model } from "../lib/model.js";
 import { button, hint } from "../lib/parts.js";
 import { capital, label } from "../lib/words.js";
 import { commandTask, openDialog } from "./dialog.js";
+import { EFFECTS } from "./effects.js";
 import { designOf, field, fields, folded, lines } from "./fields.js";
 import { note } from "./outcome.js";
 
 // The dialog sets these options itself, or they need a terminal or write a file.
-const HIDDEN = ["plan", "ask-secret", "secret-stdin", "follow", "html", "snapshot", "print", "due", "if-due", "nagios", "output"];
+const HIDDEN = ["plan", "yes", "ask-secret", "secret-stdin", "follow", "html", "snapshot", "print", "due", "if-due", "nagios", "output"];
 const LEAVES = /^(vm (start|stop|reboot|pause|resume|backup now|disk move)|node resume|balance|consolidate)$/;
-const DANGER = /\b(remove|reset|revert|stop|failover|offline|disarm|approve)$/;
+const SELECTION = /[,=*?[]/;
 const FEW_FIELDS = 4;
 
 function whyNot(command) {
@@ -30,7 +31,7 @@ export function guarded(text, words, onclick, { unless = /** @type {string | fal
 
 /** The inputs of a command. Each has an id in the values, and a prefix that its value gets on the command line. */
 function inputsOf(command, given) {
-  const isOwn = ({ name, value }) => HIDDEN.includes(name) || name === "yes" && !value || name === "now" && !command.args.length;
+  const isOwn = ({ name }) => HIDDEN.includes(name) || name === "now" && !command.args.length;
   const args = command.args.slice(given.length).flatMap(arg => {
     if (arg.kind === "keys" && command.keys) return command.keys.map(key => ({ ...key, id: `${key.name}=`, prefix: `${key.name}=` }));
     return { ...arg, ...arg.kind === "keys" && { name: "parameters", value: arg.name }, id: arg.name, prefix: "",
@@ -55,38 +56,63 @@ function secretOf(command) {
 }
 
 /**
+ * @typedef {object} Way one use of a command, with only the fields that it takes
+ * @property {Record<string, any>} [inputs] the designs of its fields, by their ids
+ * @property {string[]} [more] the ids of those that are folded away
+ * @property {string[]} [fixed] options that it always has
+ */
+
+/** Which inputs are in view, and which are folded away. */
+function layoutOf({ args, options }, inputs, values, /** @type {Way | undefined} */ way) {
+  const designs = way?.inputs ?? inputs;
+  const all = [...args, ...options].map(input => ({ ...input, isArg: args.includes(input),
+    needed: input.needed || designs[input.id]?.needed, design: { ...designOf(input), ...designs[input.id] } }));
+  const pick = ids => ids.flatMap(id => all.filter(input => input.id === id));
+  if (way) return { usual: pick(Object.keys(designs)), rare: pick(way.more ?? []), fixed: way.fixed ?? [] };
+  const isRare = input => all.length > FEW_FIELDS && !input.isArg && !input.needed && !(input.id in inputs || input.id in values);
+  return { usual: all.filter(input => !isRare(input)), rare: all.filter(isRare), fixed: [] };
+}
+
+function taskOf(command, given, { usual, rare, fixed }, values) {
+  const all = [...usual, ...rare];
+  const args = all.filter(input => input.isArg);
+  const collect = list => list.flatMap(input => wordsOf(input, values[input.id]));
+  // An empty argument before a filled one would give that one its place.
+  const isGap = input => input.prefix === "" && collect(args.slice(args.indexOf(input))).length > 0;
+  const missing = all.filter(input => (input.needed || isGap(input)) && !collect([input]).length);
+  if (missing.length) return `Still needed: ${missing.map(input => input.design.title).join(", ")}.`;
+  if (command.args.at(-1)?.count === "many" && args.length && !collect(args).length) return "Fill in at least one field.";
+  const secret = values.secret ? `${secretOf(command)?.prefix}${values.secret}\n` : undefined;
+  const options = [...fixed, ...collect(all.filter(input => !input.isArg)), ...secret ? ["--secret-stdin"] : []];
+  const task = commandTask(command.words, options, [...given, ...collect(args)], secret);
+  return SELECTION.test(task.name ?? "") ? "Name only one: each must be confirmed by its name." : task;
+}
+
+/**
  * @param {string} words
  * @param {string[]} given its first arguments, which the form does not ask for
- * @param {any} design replaces parts of the dialog's design; `inputs` does so for fields, by their ids, and keeps them in view
+ * @param {any} design replaces parts of the dialog's design; `inputs` does so for fields, by their ids, and keeps them in view.
+ *   `way` is the only Way, `ways` has several to choose from, by their titles.
  */
-export function openCommand(words, given, { inputs = {}, values = {}, ...design }) {
+export function openCommand(words, given, { inputs = {}, values = {}, way, ways = {}, ...design }) {
   const command = model.commands.get(words);
-  const { args, options } = inputsOf(command, given);
   const secret = secretOf(command);
-  const isRare = option => args.length + options.length > FEW_FIELDS && !option.needed && !(option.id in inputs || option.id in values);
+  const choices = Object.keys(ways);
+  const layout = now => layoutOf(inputsOf(command, given), inputs, values, way ?? ways[now.way]);
   openDialog({
     title: capital(command.brief),
     verb: command.role === "reader" ? "Show" : label(words.split(" ").at(-1)),
-    values: { ...values },
-    danger: DANGER.test(words),
+    values: { ...values, way: choices[0] },
     leaves: LEAVES.test(words),
     stays: !command.changes || words === "key add",
     form(now) {
-      const show = input => field(now, input.id, { ...designOf(input), ...inputs[input.id] });
-      return [hint(command.help),
-        fields(args.map(show), options.filter(one => !isRare(one)).map(show), secret && field(now, "secret", secret)),
-        options.some(isRare) && folded("More options", options.filter(isRare).map(show))];
+      const { usual, rare } = layout(now);
+      const show = input => field(now, input.id, input.design);
+      const needsHelp = !way && (usual.length > 0 || !(words in EFFECTS));
+      return [now.way ? field(now, "way", { title: "How", choices }) : needsHelp && hint(command.help),
+        fields(usual.map(show), secret && field(now, "secret", secret)), rare.length > 0 && folded("More options", rare.map(show))];
     },
-    task(now) {
-      const collect = list => list.flatMap(input => wordsOf(input, now[input.id]));
-      // An empty argument before a filled one would give that one its place.
-      const isGap = input => input.prefix === "" && collect(args.slice(args.indexOf(input))).length > 0;
-      const missing = [...args, ...options].filter(input => (input.needed || isGap(input)) && !collect([input]).length);
-      if (missing.length) return `Still needed: ${missing.map(input => inputs[input.id]?.title ?? label(input.name)).join(", ")}.`;
-      if (command.args.at(-1)?.count === "many" && args.length && !collect(args).length) return "Fill in at least one field.";
-      const input = secret && now.secret ? `${secret.prefix}${now.secret}\n` : undefined;
-      return commandTask(words, [...collect(options), ...input ? ["--secret-stdin"] : []], [...given, ...collect(args)], input);
-    },
+    task: now => taskOf(command, given, layout(now), now),
     ...design,
   });
 }

@@ -5,7 +5,10 @@ import { h, redraw } from "../lib/dom.js";
 import { model, refresh } from "../lib/model.js";
 import { button, hint, notice } from "../lib/parts.js";
 import { commandLine } from "../lib/words.js";
+import { effectOf } from "./effects.js";
+import { field } from "./fields.js";
 import { note, outcome, sentences } from "./outcome.js";
+import { riskOf } from "./risks.js";
 
 const TYPING_MS = 400;
 
@@ -13,6 +16,9 @@ const TYPING_MS = 400;
  * @typedef {object} Task
  * @property {() => Promise<Ran>} go
  * @property {() => Promise<Ran>} [plan]
+ * @property {() => string} [effect] what would happen, where no plan tells it
+ * @property {string} [name] the user must type it first
+ * @property {boolean} [danger]
  * @property {string} [line] the same for a shell
  *
  * @typedef {object} Design
@@ -21,31 +27,40 @@ const TYPING_MS = 400;
  * @property {Record<string, any>} values what the fields hold
  * @property {(values: any) => any} form
  * @property {(values: any) => Task | string} task or a sentence about what is missing
- * @property {boolean} [danger]
  * @property {boolean} [leaves] it closes at once, because the page shows the progress
  * @property {boolean} [stays] it shows the answer until it is closed
- * @property {() => void} [after] follows a success
+ * @property {boolean} [isBrief] of that answer only the sentences
+ * @property {(values: any) => void} [after] follows a success
  */
 
-/** @type {(Design & {key: number, edits: number, busy?: boolean, noteId?: number, planned?: Ran, ran?: Ran}) | null} */
+/** @type {(Design & {key: number, edits: number, typed?: string, busy?: boolean, noteId?: number, planned?: Ran, ran?: Ran}) | null} */
 let shown = null;
 let lastKey = 0;
 // Plans take turns: that of a move measures the guest, which is busy meanwhile.
 let planning = Promise.resolve();
 
+/** @returns {Options} */
+function byNames(options) {
+  const found = {};
+  for (const [name, value = true] of options.map(word => word.slice(2).split(/=(.*)/)))
+    found[name] = name in found ? `${found[name]}, ${value}` : value;
+  return found;
+}
+
 /** @returns {Task} */
 export function commandTask(words, options, args, input = /** @type {string | undefined} */ (undefined)) {
-  const has = name => model.commands.get(words).options.some(option => option.name === name && !option.value);
+  const given = byNames(options);
+  const { name, danger, yes } = riskOf(words, args, given);
   const dashes = args.some(word => word.startsWith("-")) ? ["--"] : [];
   const line = (...more) => [...words.split(" "), ...options, ...more, ...dashes, ...args];
   const now = ["balance", "consolidate"].includes(words) ? ["--now"] : [];
-  // For these two, --yes would vouch that a VM runs nowhere else, or switch off a guard.
-  const confirms = has("yes") && !["accept", "import"].includes(line()[1]);
-  return {
-    line: commandLine(line(...now)),
-    plan: has("plan") ? () => run(line("--plan"), input) : undefined,
-    go: () => run(line(...now, ...confirms ? ["--yes"] : []), input),
-  };
+  const task = { name, danger, line: commandLine(line(...now)), effect: () => effectOf(words, args, given),
+    go: () => run(line(...now, ...yes), input) };
+  // Only a warm import has a plan. For the others, --print reads the source and lists the changes.
+  if (words === "vm import" && !given.warm)
+    return { ...task, plan: () => run(line("--print")).then(ran => ran.result?.xml ? { ...ran, result: null } : ran) };
+  const hasPlan = model.commands.get(words).options.some(option => option.name === "plan");
+  return hasPlan ? { ...task, plan: () => run(line("--plan"), input) } : task;
 }
 
 /** Two tasks with plans as one. The second follows only a success of the first. */
@@ -56,17 +71,30 @@ export function inTurn(first, second) {
     const other = await second[step]();
     return { ...other, said: one.said + other.said };
   };
-  return { line: `${first.line} && ${second.line}`, plan: both("plan"), go: both("go") };
+  return { line: `${first.line} && ${second.line}`, effect: () => `${first.effect()} ${second.effect()}`,
+    plan: both("plan"), go: both("go") };
 }
 
 const asFailure = error => ({ exit: 1, result: null, said: error.message });
 // A plan for several VMs also ends with 1 if only some of them can go ahead.
 const isRefused = ({ exit, result }) => exit !== 0 && !(result?.moves || Array.isArray(result) && result.some(turn => turn.exit === 0));
 
+const noteEnd = (title, ran, id) => note(ran.exit ? "bad" : "good", `${title}: ${ran.exit ? "failed" : "done"}`, sentences(ran), id);
+const underWay = new Set();
+
+/** For a button beside which the view has said what would happen. A double click counts once. */
+export async function runAtOnce(title, task) {
+  if (underWay.has(task.line)) return;
+  underWay.add(task.line);
+  const id = note("busy", title, "Under way…");
+  noteEnd(title, await task.go().catch(asFailure), id);
+  underWay.delete(task.line);
+}
+
 function plan(dialog, delayMs) {
   const edits = ++dialog.edits;
   const isLatest = () => dialog === shown && edits === dialog.edits;
-  dialog.planned = dialog.ran = undefined;
+  dialog.planned = dialog.ran = dialog.typed = undefined;
   redraw();
   const ask = async () => {
     const planned = isLatest() && await dialog.task(dialog.values).plan?.().catch(asFailure);
@@ -91,10 +119,12 @@ function close(dialog) {
 
 const isOver = dialog => dialog.ran?.exit === 0;
 
-function isReady(dialog, task) {
+function isPossible(dialog, task) {
   if (typeof task === "string" || dialog.busy || isOver(dialog)) return false;
   return !task.plan || Boolean(dialog.planned) && !isRefused(dialog.planned) && dialog.planned.result?.moves?.length !== 0;
 }
+
+const isReady = (dialog, task) => isPossible(dialog, task) && (!task.name || dialog.typed?.trim() === task.name);
 
 async function submit(dialog) {
   const task = dialog.task(dialog.values);
@@ -108,23 +138,37 @@ async function submit(dialog) {
   refresh();
   if (dialog === shown && (ran.exit || dialog.stays)) return;
   // The answer may be a secret that is told only once.
-  if (dialog.stays && !dialog.leaves) return note("warn", dialog.title, outcome(ran, "good", true), dialog.noteId);
-  if (dialog === shown) dialog.after?.();
+  if (dialog.stays && !dialog.leaves) return note("warn", dialog.title, outcome(ran, "good", !dialog.isBrief), dialog.noteId);
+  if (dialog === shown) dialog.after?.(dialog.values);
   close(dialog);
-  note(ran.exit ? "bad" : "good", `${dialog.title}: ${ran.exit ? "failed" : "done"}`, sentences(ran), dialog.noteId);
+  noteEnd(dialog.title, ran, dialog.noteId);
 }
 
 function forecast(dialog, task) {
   if (dialog.busy) return notice("busy", "Under way… It goes on if you close this dialog.");
-  if (dialog.ran) return outcome(dialog.ran, "good", dialog.stays);
+  if (dialog.ran) return outcome(dialog.ran, "good", dialog.stays && !dialog.isBrief);
   if (typeof task === "string") return hint(task);
-  return task.plan && [h("h3", "What would happen"), dialog.planned ? outcome(dialog.planned, "busy") : hint("Asking the cluster…")];
+  const effect = !dialog.planned?.exit && task.effect?.();
+  const tone = task.danger ? "warn" : "busy";
+  return (effect || task.plan) && [h("h3", "What would happen"), effect && notice(tone, effect),
+    task.plan && (dialog.planned ? outcome(dialog.planned, tone) : hint("Asking the cluster…"))];
+}
+
+function nameField(dialog, task) {
+  // The name changes nothing about the plan.
+  const oninput = event => {
+    event.stopPropagation();
+    redraw();
+  };
+  return task.name && isPossible(dialog, task) &&
+    h("div.confirm", { oninput }, field(dialog, "typed", { title: `Type ${task.name} to confirm` }));
 }
 
 export function dialogView() {
   const dialog = shown;
   if (!dialog) return null;
   const task = dialog.task(dialog.values);
+  const { line = "", danger = false } = typeof task === "string" ? {} : task;
   const mount = element => {
     element.showModal();
     return () => element.close();
@@ -138,7 +182,8 @@ export function dialogView() {
       h("h2", { id: "dialog-title" }, dialog.title),
       !isOver(dialog) && h("div.body", h("fieldset", { disabled: dialog.busy }, dialog.form(dialog.values))),
       h("div.forecast", { role: "status", tabindex: (dialog.planned || dialog.ran) && 0 }, forecast(dialog, task)),
-      h("div.foot", h("code.hint", typeof task !== "string" && task.line),
+      nameField(dialog, task),
+      h("div.foot", h("code.hint", line),
         button(dialog.busy || dialog.ran ? "Close" : "Cancel", () => close(dialog)),
-        !isOver(dialog) && h("button", { class: dialog.danger ? "danger" : "primary", disabled: !isReady(dialog, task) }, dialog.verb))));
+        !isOver(dialog) && h("button", { class: danger ? "danger" : "primary", disabled: !isReady(dialog, task) }, dialog.verb))));
 }

@@ -12,6 +12,13 @@ import { addVolumeButton, volumeMeter } from "./volumes.js";
 const OLDEST = 50;
 const stores = () => model.volumes.filter(volume => volume.for_backups);
 
+const RESTORE_WAYS = {
+  "As a new VM": { inputs: { "--as": { title: "New name", needed: true }, "--volume": {} } },
+  "In place of its present disks": { fixed: ["--in-place"],
+    inputs: { "--disk": { help: "only this one; empty: all", example: "vda" }, "--volume": {} } },
+  "One disk to a file": { inputs: { "--disk": { help: "", example: "vda", needed: true }, "--to": { title: "File", needed: true } } },
+};
+
 function points({ name, backup }) {
   const { role } = model.commands.get("vm backup list");
   if (!stores().length) return hint("There is no store for backups yet. ", h("a", { href: path("backups") }, "Add one."));
@@ -25,15 +32,18 @@ function points({ name, backup }) {
       Verified: ({ verified }) => verified?.at_ms
         ? [verified.ok ? badge("good", "good") : badge("failed"), hint(verified.text)] : "not yet",
       Actions: ({ point }) => [action("Restore", "vm backup restore", [name, point],
-        { values: { "--as": `${name}-restored`, "--in-place": false }, inputs: { "--as": { title: "As a new VM" } } }),
+        { values: { "--as": `${name}-restored` }, ways: RESTORE_WAYS }),
       action("Verify", "vm backup verify", [name, point]), action("Remove", "vm backup remove", [name, point])],
     }, sentences(ran) || "No backups yet."));
 }
 
 function replicas({ name, site }) {
   const each = (texts, design = {}) => Object.entries(texts).map(([word, text]) => action(text, `replica ${word}`, [name], design));
+  const offers = detail({ do: "peers" }).data?.map(peer => peer.name);
+  const add = offers && each({ add: "Add replica" }, { values: { "--to": offers[0] }, inputs: { "--to": { title: "Peer", offers } },
+    unless: !offers.length && "Add the other site or a vault first, under Backups." });
   return card("Replicas at other sites",
-    [each({ add: "Add replica" }), site && menu("Sites", each({ switch: "Switch sites", stay: "Keep it here", protect: "Protect again" }))],
+    [add, site && menu("Sites", each({ switch: "Switch sites", stay: "Keep it here", protect: "Protect again" }))],
     site?.problem && notice("warn", site.problem),
     table(site?.replicas ?? [], {
       Peer: one => one.peer,

@@ -24,6 +24,7 @@ function buttons(vm, whole) {
   const isOff = ["stopped", "failed", "saved"].includes(vm.state);
   const running = { unless: vm.state !== "running" && `${vm.name} is ${vm.state}.` };
   const after = () => { location.hash = path("vms"); };
+  const showNew = values => { location.hash = path("vms", values["NEW-NAME"].trim()); };
   return [
     isOff ? act("Start", "start", { look: "primary", unless: vm.is_template && "A template never starts: clone it." })
       : act("Shut down", "stop"),
@@ -32,8 +33,22 @@ function buttons(vm, whole) {
       : guarded("Move", "vm migrate", () => openMove([vm]), { unless: isOff && running.unless }),
     guarded("Settings", "vm set", () => openSettings([vm.name], whole), { unless: !whole && "They are being read." }),
     menu("More", act("Reboot", "reboot", running), act("Pause", "pause", running), act("Reset", "reset", running),
-      act("Switch off", "stop", { values: { "--force": true } }), act("Clone", "clone"), act("Rename", "rename", { after }),
-      act("Accept changes", "accept"), action("Explain placement", "why vm", [vm.name]), act("Remove", "remove", { after })),
+      act("Switch off", "stop", { values: { "--force": true } }),
+      act("Clone", "clone", { inputs: { "--volume": {}, "--stopped": {}, ...vm.is_template && { "--linked": {} } }, after: showNew,
+        unless: vm.runs && `Shut ${vm.name} down first: only a template or a VM that is off can be cloned.` }),
+      act("Rename", "rename", { after: showNew }), action("Explain placement", "why vm", [vm.name]), act("Remove", "remove", { after })),
+  ];
+}
+
+/** What only an administrator can decide. Each button accepts one thing, never the other. */
+function questions({ name, changed_outside: changed, chain_seen: chain, not_looked: unheard }, isHeldUp) {
+  const accept = (text, option) => action(text, "vm accept", [name], { way: { fixed: [option] } });
+  return [
+    (changed || chain) &&
+      notice("warn", `Changed outside of the cluster: ${changed || "the files of its disks"}`, accept("Accept changes", "--changed")),
+    // Every new VM waits for a moment until the nodes have looked.
+    unheard.length > 0 && isHeldUp &&
+      notice("warn", `It is not known whether ${name} runs on ${unheard.join(", ")}.`, accept("It does not run there", "--not-running")),
   ];
 }
 
@@ -79,6 +94,7 @@ export function vmView(vm, tab) {
     heading(vm.name, [badge(vmState(vm)), vm.owner_name && h("span.hint", !vm.to_name && "on ", VM_COLUMNS.Node(vm)), progress(vm)],
       buttons(vm, whole)),
     vm.detail && notice(vm.op ? "busy" : "warn", vm.detail),
+    whole && questions(whole, Boolean(vm.detail)),
     whole?.pending && notice("busy", `At its next start: ${whole.pending}`),
     whole?.warnings.map(text => notice("warn", text)),
     tabs("VM", ["vms", vm.name], TITLES, tab),

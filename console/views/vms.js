@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The list of VMs, with a search, and actions on several at once.
 import { action, guarded } from "../dialogs/command.js";
+import { importButton } from "../dialogs/vm_import.js";
 import { openMove } from "../dialogs/vm_move.js";
 import { newVmButton } from "../dialogs/vm_new.js";
 import { openSettings } from "../dialogs/vm_settings.js";
@@ -54,7 +55,7 @@ export function vmsView() {
   const key = SORTS[list.sort];
   const vms = searchVms(model.vms, list.query).sort((a, b) => list.direction * compare(a[key], b[key]));
   return [
-    heading("VMs", hint(`${vms.length} of ${model.vms.length}`), newVmButton(), action("Import", "vm import")),
+    heading("VMs", hint(`${vms.length} of ${model.vms.length}`), newVmButton(), importButton()),
     h("div.card",
       // A VM that the search hides is not acted on.
       row(search(list, "Search VMs", "Search: web node:n2 tag:db not protected"), bulkActions(vms.filter(vm => list.chosen.has(vm.id)))),

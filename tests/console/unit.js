@@ -2,7 +2,9 @@
 // The parts of the page that need no browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { riskOf } from "../../console/dialogs/risks.js";
 import { Terminal, keyText } from "../../console/guest/terminal.js";
+import { model } from "../../console/lib/model.js";
 import { searchVms } from "../../console/lib/vm_search.js";
 import { bytes, commandLine, duration, label } from "../../console/lib/words.js";
 
@@ -34,6 +36,22 @@ test("the search for VMs", () => {
     { name: "db1", state: "paused", owner_name: "n10", to_name: "", tags: [], protection: "no" }];
   assert.deepEqual(["", "web", "node:n1", "not protected", "tag:shop paused"].map(query => searchVms(vms, query).map(vm => vm.name).join()),
     ["Web1,db1", "Web1", "Web1", "db1", ""]);
+});
+
+for (const [words, value, args, options, name, yes] of [
+  ["vm accept", null, ["a"], {}, "", []],
+  ["vm accept", null, ["a"], { changed: true }, "", []],
+  ["vm accept", null, ["a"], { "not-running": true }, "a", ["--yes"]],
+  ["vm import", null, ["a.xml"], {}, "", []],
+  ["vm backup remove", null, ["a", "2026"], {}, "", ["--yes"]],
+  ["vm backup remove", null, ["a"], { all: true }, "a", ["--yes"]],
+  ["replica failover", "VM", ["a"], {}, "a", ["--yes=a"]],
+  ["validate", "NODE", [], {}, "", []],
+  ["validate", "NODE", [], { switch: "n3" }, "n3", ["--yes=n3"]],
+]) test(`the confirmation of ${words} ${Object.keys(options)}`, () => {
+  model.commands.set(words, { options: [{ name: "yes", value }] });
+  const risk = riskOf(words, args, options);
+  assert.deepEqual([risk.name, risk.yes], [name, yes]);
 });
 
 test("words", () => assert.deepEqual([bytes(0), bytes(1536), duration(11240), label("NEW-VM"), commandLine(["notes=it's $x"])],

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What would come of a command, in words, if it has no --plan, or one that tells only whether the cluster agrees.
+import { detail, model } from "../lib/model.js";
+import { count, mib } from "../lib/words.js";
+
+const named = (records, name) => records?.find(one => one.name === name);
+const listed = verb => detail({ do: verb }).data;
+const numbered = (verb, id) => listed(verb)?.find(one => one.id === Number(id));
+const names = records => records.map(one => one.name).join(", ");
+const switchedBy = name => named(listed("fences"), name)?.node_names;
+const lostNode = id => numbered("incidents", id)?.name ?? `The node of incident ${id}`;
+const peerOf = ({ to }) => to ?? "its peer";
+const gets = ([name, ...pairs]) => `${name} would get ${pairs.join(", ") || "a new secret"}.`;
+const twice = ({ force }) => force && "If the other site has it too, it may run twice.";
+const tested = options => options["no-test"] ? "It would not be tested." : "It would be tested, which switches nothing.";
+const unmounted = name => `${name} would be unmounted on all nodes, so no VM with a disk on it could start. ` +
+  "That is refused while such a VM runs.";
+
+function placed(name) {
+  const node = named(model.vms, name)?.owner_name;
+  return node ? `${name} on ${node}` : name;
+}
+
+function accept([name], options) {
+  const vm = detail({ do: "vm", name }).data;
+  if (options["not-running"])
+    return [`You would vouch that ${name} does not run on ${vm?.not_looked.join(", ") || "the nodes that could not look"}.`,
+      "If it runs there, it will run twice, and two guests write to its disks. Look there first, with virsh list."];
+  return [`The cluster would take the definition and disks of ${name} as they are now.`,
+    vm?.changed_outside && `Changed: ${vm.changed_outside}.`,
+    vm?.chain_seen && "Its disks are not those of its last run: if they are older, the guest loses what it wrote since."];
+}
+
+function cancel([name]) {
+  const vm = named(model.vms, name);
+  return vm?.to_name ? `${name} would stay on ${vm.from_name}, unless its move to ${vm.to_name} is in its last moments.`
+    : `${name} would stay where it is. A move that waits, the move of a disk, or the merge of a snapshot would end.`;
+}
+
+function addDisk([name, where], options) {
+  const [, volume, size] = where.match(/^([^/:]+):([\d.]+[KMGT]?)$/i) ?? [];
+  const free = named(model.volumes, volume)?.free_mib;
+  const disk = size ? `a new, empty disk of ${size} on ${volume}${free ? ` (${mib(free)} free)` : ""}` : `${where} as a disk`;
+  return `${name} would get ${disk}, ${named(model.vms, name)?.runs && !options["next-start"] ? "while it runs" : "from its next start"}.`;
+}
+
+function importVm(files, { from, warm, name, stopped }) {
+  if (warm || !files.length) return "";
+  if (from) return `The cluster would take over ${files[0]} from libvirt on ${from}. If it runs, it keeps running.` +
+    (stopped ? "" : " If it is off, it is started.");
+  return `${files.join(", ")} would become ${name ? `the VM ${name}` : "a VM"}, which ${stopped ? "stays off" : "starts at once"}.`;
+}
+
+function removeFence([name]) {
+  const bare = switchedBy(name)?.filter(node => !listed("fences").some(one => one.name !== name && one.node_names.includes(node)));
+  return [`The cluster would forget ${name} and its password.`, bare && (bare.length
+    ? `${bare.join(", ")} would have no fence device: VMs there fail over only if a watchdog or the storage can fence the node.`
+    : "Each of its nodes has another fence device.")];
+}
+
+function arm() {
+  const lost = names(model.nodes.filter(node => node.state === "lost"));
+  return ["Fencing and failover would resume.", lost ? `${lost} would be fenced at once.` : "No node is lost, so none would be fenced."];
+}
+
+function upgrade(_, options) {
+  const { name, feature_level: level, feature_possible: possible } = model.status.cluster;
+  const behind = options["leave-behind"];
+  if (possible <= level && !behind) return `${name} would stay at feature level ${level}, the highest that all nodes know.`;
+  return [`${name} would go from feature level ${level} to ${behind ? `the highest that all nodes but ${behind} know` : possible}.`,
+    "Older versions of clusterd could no longer take part. There is no way back."];
+}
+
+const validate = (_, options) => [`${count(model.nodes.length, "node")} would be checked while the VMs run.`,
+  options.reset && `${options.reset} would be reset by its watchdog.`,
+  options.switch && `${options.switch} would be switched off and on by each of its fence devices.`,
+  options.speed && "The network between the nodes would be put under load.",
+  options.device && `The LUN ${options.device} would be written to.`,
+  options["move-owners"] && "Each node would own each volume in turn."];
+
+function set([name, value]) {
+  const old = named(listed("settings"), name);
+  const shown = text => text === "" ? "empty" : `${text} ${/^\d+$/.test(text) && old?.unit || ""}`.trim();
+  return `${name} would change ${old ? `from ${shown(old.value)} ` : ""}to ${shown(value)}, on all nodes at once.`;
+}
+
+/** @type {Record<string, (args: any, options: any) => string | any[]>} */
+export const EFFECTS = {
+  "vm start": ([name], { cold }) => `${name} would ${named(model.vms, name)?.state === "saved"
+    ? cold ? "boot, and lose its saved memory" : "go on from its saved memory" : "start"}.`,
+  "vm stop": ([name], { force }) => force ? `${placed(name)} would be switched off at once. What is not yet on its disks is lost.`
+    : `${placed(name)} would be asked to shut down, and stay off until you start it.`,
+  "vm remove": ([name], options) => [`The cluster would forget ${name}.`,
+    options["with-disks"] ? "The disks in its directories are deleted for good." : "Its disks stay."],
+  "vm set": gets,
+  "vm rename": ([name, next]) => `${name} would be called ${next}. Its disks keep their paths.`,
+  "vm reboot": ([name]) => `The guest of ${placed(name)} would be asked to reboot. It may ignore that.`,
+  "vm reset": ([name]) => `${placed(name)} would restart at once, without a shutdown. What it has not yet written to its disks is lost.`,
+  "vm pause": ([name]) => `${placed(name)} would stand still, and answer nobody, until you resume it. It keeps its memory.`,
+  "vm resume": ([name]) => `${placed(name)} would go on from where it was paused.`,
+  "vm cancel": cancel,
+  "vm accept": accept,
+  "vm import": importVm,
+  "vm disk add": addDisk,
+  "vm backup now": ([name], { full }) => `${name} would get a new ${full ? "full " : ""}backup.`,
+  "vm backup cancel": ([name]) => `The backup of ${name} that is under way would end. Earlier ones stay.`,
+  "vm backup mount": args => `The files in a backup of ${args[0]} would appear read-only in ${args.at(-1)} on ${model.status.node.name}.`,
+  "vm backup unmount": ([directory]) => `${directory} on ${model.status.node.name} would no longer show the files of a backup.`,
+  "operation cancel": ([id]) => `Operation ${id} would end, unless it is too late, and ` +
+    `${numbered("operations", id)?.subject ?? "its VM"} would stay where it is.`,
+  "node add": ([name], { address, replace }) => [`The cluster would expect ${name} at ${address}.`,
+    replace && `It takes the place of ${replace}.`, "You copy the keys, and start Corosync and clusterd there."],
+  "node resume": ([name], { failback }) => [`${name} would take VMs again.`, failback && "Its VMs move back."],
+  "node set": gets,
+  "node remove": ([name]) => `${name} would no longer belong to the cluster.`,
+  "volume set": gets,
+  "volume grow": ([name]) => `${name} would become as large as its LUN, while its VMs run. It cannot shrink again.`,
+  "volume move": ([name, node]) => `${node} would become the owner of ${name}. Its VMs notice nothing.`,
+  "volume offline": ([name]) => unmounted(name),
+  "volume maintenance": ([name]) => [unmounted(name), "Its owner keeps the device, for you to check the file system."],
+  "volume online": ([name], options) => [`${name} would be mounted on all nodes.`,
+    options["take-over"] && "The cluster that existed before this forced one would lose it."],
+  "volume remove": ([name]) => `The cluster would forget ${name}, and no longer protect what is on it. Its content stays.`,
+  "fence add": ([name, agent], options) =>
+    [`The cluster would use ${name} (${agent}) to cut the power of ${options.node ?? "its node"} when that is lost.`, tested(options)],
+  "fence set": ([name], options) => [`${name} would get the values above, and keep its others.`, tested(options)],
+  "fence test": ([name, node]) =>
+    `${name} would be asked whether ${node ?? switchedBy(name)?.[0] ?? "its first node"} has power. That switches nothing.`,
+  "fence remove": removeFence,
+  "disarm": (_, options) => `For ${options.for}, no lost node would be fenced, and its VMs would not start elsewhere.`,
+  "arm": arm,
+  "incident approve": ([id]) => `${lostNode(id)} would be powered off despite the safety limit, with all that may still run on it. ` +
+    "Its VMs then start elsewhere.",
+  "incident deny": ([id]) => `${lostNode(id)} would not be powered off. Its VMs wait until it is back, or off.`,
+  "peer remove": ([name]) => `The cluster would no longer send to ${name}, nor accept anything from it.`,
+  "replica add": ([name], { to, every }) => `${name} would be sent to ${to}, then its changes${every ? ` every ${every}` : ""}.`,
+  "replica sync": ([name], options) => `The latest changes of ${name} would be sent to ${peerOf(options)} now.`,
+  "replica pause": ([name], options) => `Nothing of ${name} would be sent to ${peerOf(options)} until you resume that.`,
+  "replica resume": ([name], options) => `${name} would be sent to ${peerOf(options)} again, with all that has changed meanwhile.`,
+  "replica remove": ([name], options) => [`The replica of ${name} would end. The points that have arrived stay.`, twice(options)],
+  "replica stay": ([name], options) => [`${name} could start here again, with the disks that it has here.`, twice(options)],
+  "replica protect": ([name]) => `This site's ${name} would be the right one. The other site gives its own up once that is off.`,
+  "validate": validate,
+  "cluster backup": ([file]) => `The cluster's records would be written to ${file} on ${model.status.node.name}, without disks or keys.`,
+  "cluster backup disable": () => "The cluster's records and keys would not be backed up, and nothing would warn of that.",
+  "cluster backup unpack": ([from, to]) => to ? `The records and keys in ${from} would be written to ${to} on ${model.status.node.name}.`
+    : `The passphrase would be tried on ${from}. Nothing is written.`,
+  "cluster stop": (_, { guests }) => [`${count(model.vms.filter(vm => vm.runs && !vm.unmanaged).length, "running VM")} would be`,
+    `${{ save: "saved", shutdown: "shut down" }[guests] ?? "stopped"}. You can then switch off the nodes, and none is fenced.`],
+  "cluster start": () => `The VMs that were stopped with ${model.status.cluster.name} would start again; saved ones with their memory.`,
+  "cluster upgrade": upgrade,
+  "cluster ring": () => `clusterd would write corosync.conf on ${names(model.nodes)} from now on. The old file is kept.`,
+  "notify add": ([name, kind]) => `The cluster would use the channel ${name} (${kind}) from now on.`,
+  "notify set": gets,
+  "notify remove": ([name]) => `${name} would get no more messages.`,
+  "notify test": ([name]) => `${name} would get a test message from each node that takes part.`,
+  "key add": ([name], { role, from }) => `Whoever has the key ${name} could use the cluster by HTTPS${role ? ` as ${role}` : ""}, ` +
+    `from ${from ?? "any address"}. Its secret is shown only once.`,
+  "key remove": ([name]) => `Programs with the key ${name} would be locked out at once, on all nodes.`,
+  "settings set": set,
+};
+
+export const effectOf = (words, args, options) => [EFFECTS[words]?.(args, options)].flat().filter(Boolean).join(" ");
