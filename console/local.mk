@@ -26,6 +26,7 @@ dist_console_guest_DATA = \
 
 console_libdir = $(consoledir)/lib
 dist_console_lib_DATA = \
+	%D%/lib/advice.js \
 	%D%/lib/daemon.js \
 	%D%/lib/dom.js \
 	%D%/lib/elsewhere.js \
@@ -44,6 +45,7 @@ dist_console_views_DATA = \
 	%D%/views/health.js \
 	%D%/views/incidents.js \
 	%D%/views/nodes.js \
+	%D%/views/recommendations.js \
 	%D%/views/settings.js \
 	%D%/views/validate.js \
 	%D%/views/vm.js \

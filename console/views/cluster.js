@@ -9,6 +9,7 @@ import { card, heading, hint, link, menu, meter, nodeBadge, path, progress, tone
 import { count, mib, sum } from "../lib/words.js";
 import { recentEvents } from "./events.js";
 import { drainLink, nodeMeters } from "./nodes.js";
+import { recommendations } from "./recommendations.js";
 import { volumeMeter } from "./volumes.js";
 
 const MOST_NAMED_TILES = 40;
@@ -88,6 +89,7 @@ export function clusterView() {
         action("Stop cluster", "cluster stop"))),
     figures(),
     h("div.grid", model.nodes.map(nodeCard)),
+    recommendations(),
     homeless.length > 0 && card("Not running", null, h("div.loose", tiles(homeless, null))),
     h("div.columns", recentEvents("", 6), h("div.view",
       card("Volumes", h("a", { href: path("volumes") }, "All volumes"), model.volumes.map(volume => volumeMeter(volume, volume.name))),
