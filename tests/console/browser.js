@@ -16,6 +16,7 @@ const DESKTOP = { width: 1440, height: 900 };
 
 export const lab = (args, input = "") => execFileSync(`${labDir}/lab`, args, { encoding: "utf8", input, stdio: "pipe" });
 export const ctl = (...args) => JSON.parse(lab(["ctl", ...args, "--json"]) || "null");
+export const farCtl = (...args) => JSON.parse(execFileSync(`${labDir}/far/clusterctl`, [...args, "--json"], { stdio: "pipe" }));
 
 export async function until(what, holds) {
   for (const end = Date.now() + LIMIT_MS; !await holds(); await sleep(200)) assert(Date.now() < end, `in vain for: ${what}`);
@@ -46,12 +47,14 @@ export async function serve(node, user = "root", env = {}) {
 
 class Session {
   faults = [];
+  sent = [];
 
   constructor(page) {
     this.page = page;
     this.body = page.frameLocator("iframe[name$='/clusterd']").locator("body");
     this.dialog = this.body.locator("dialog");
     page.setDefaultTimeout(LIMIT_MS);
+    page.on("websocket", socket => socket.on("framesent", frame => this.sent.push(String(frame.payload))));
     // Cockpit's own pages complain of the services that a lab lacks.
     page.on("pageerror", error => /\/clusterd\//.test(error.stack) && this.faults.push(error.stack));
     page.on("console", message => {
@@ -95,6 +98,15 @@ class Session {
   async confirm(verb) {
     await this.button(verb, this.dialog).click();
     await this.succeeds();
+  }
+
+  /** The button is red, and waits for the right name. */
+  async confirmByName(verb, name) {
+    await this.fill({ [`Type ${name} to confirm`]: `${name}x` });
+    assert(await this.dialog.locator("button.danger").isDisabled());
+    await this.fill({ [`Type ${name} to confirm`]: name });
+    await this.shot(`confirm-${verb}`);
+    await this.confirm(verb);
   }
 
   /** Presses a button, fills in its dialog, and confirms. */

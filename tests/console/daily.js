@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // An administrator's day. It begins with web1 on n1 and db1 on n2, and with the users of tests/lab/lib/console.sh.
 import assert from "node:assert/strict";
-import { ctl, lab, open, serve, steps, until } from "./browser.js";
+import { EFFECTS } from "../../console/dialogs/effects.js";
+import { ctl, farCtl, lab, open, serve, steps, until } from "./browser.js";
 
 const HOSTILE = "<b id=planted>bold</b> 'a' \"b\" $(c)";
 const ui = await open(await serve("n1", "alice"));
 const { keyboard } = ui.page;
 const vm = name => ctl("vm", "show", name);
+const firstDisk = name => vm(name).essence.disks.find(disk => !disk.cdrom);
 const hasFocus = locator => locator.evaluate(element => element === document.activeElement);
 const more = () => ui.body.locator("summary", { hasText: /^More$/ }).click();
 
@@ -68,6 +70,7 @@ await steps({
     await ui.button("Save").click();
     await ui.dialog.locator(".bad").waitFor();
     await ui.fill({ Value: "0" });
+    await ui.sees(/would change from 2 .*to 0/);
     await ui.confirm("Save");
   },
 
@@ -81,6 +84,27 @@ await steps({
     await ui.page.reload();
     await ui.sees("live migration", ui.row("db1"));
     await ui.shot("drained");
+  },
+
+  async "while the node is away, only a typed name vouches that a VM does not run there"() {
+    lab(["service", "n2", "stop", "clusterd"]);
+    await ui.sees("n2 is away");
+    lab(["ctl", "vm", "add", "-", "--no-wait"], lab(["guest", "unsure"]));
+    await ui.go("vms/unsure");
+    await ui.button("It does not run there").click();
+    await ui.sees(/does not run on n2\. .* run twice/);
+    assert.equal(await ui.button("Accept changes").count(), 0);
+    await ui.confirmByName("It does not run there", "unsure");
+    assert.deepEqual(vm("unsure").not_looked, []);
+    ctl("vm", "stop", "unsure", "--force");
+    ctl("vm", "remove", "unsure");
+  },
+
+  async "the wizard's last step brings the node back"() {
+    await ui.go("nodes/n2/drain");
+    lab(["service", "n2", "start", "clusterd"]);
+    await ui.sees("Bring it back", ui.body.locator("[aria-current=step]"));
+    await ui.shot("back");
     await ui.act("Resume");
     await until("db1 is back", () => vm("db1").owner_name === "n2");
   },
@@ -114,10 +138,11 @@ await steps({
     await ui.button("New VM").click();
     await ui.dialog.getByText("More options").click();
     await ui.fill({ "Name": "fresh", "Memory (GiB)": "0.125", "Virtual CPUs": "1", "Disk (GiB)": "16M",
-      "Network": "", "Firmware": "bios" });
+      "Install from": "installer.iso (shared)", "Network": "br0 (bridge)", "Firmware": "bios" });
     await ui.audit("new-vm");
     await ui.confirm("Create VM");
-    assert.equal(vm("fresh").essence.memory_mib, 128);
+    const { memory_mib: memory, disks, nics } = vm("fresh").essence;
+    assert.deepEqual([memory, disks.find(disk => disk.cdrom).source, nics[0].source], [128, "/clusterstorage/installer.iso", "br0"]);
   },
 
   async "its screen follows it to another node"() {
@@ -140,6 +165,9 @@ await steps({
   async "snapshot, backup and restore"() {
     await ui.go("vms/fresh/snapshots");
     await ui.act("Take snapshot", { Snapshot: "before" });
+    await ui.button("Revert").click();
+    await ui.fill({ Stop: true });
+    await ui.confirmByName("Revert", "fresh");
     await ui.act("Remove", {}, { within: ui.row("before") });
     await ui.go("backups");
     await ui.act("Add store", { "Name": "store", "Where": `dir:${process.env.CONSOLE_STORE}`, "Declared shared": true });
@@ -150,7 +178,22 @@ await steps({
     await ui.audit("vm-backups");
     await ui.go("vms/fresh-restored");
     await more();
-    await ui.act("Remove", { "With disks": true });
+    await ui.button("Remove").click();
+    await ui.fill({ "With disks": true });
+    await ui.confirmByName("Remove", "fresh-restored");
+  },
+
+  async "a command without a plan says what would happen"() {
+    await ui.go("vms/fresh");
+    await more();
+    await ui.button("Reset").click();
+    await ui.sees(`fresh on ${vm("fresh").owner_name} would restart at once`);
+    await ui.shot("reset");
+    await ui.button("Cancel").click();
+    const { commands } = JSON.parse(lab(["ctl", "relay"], '{"id":1,"do":"describe"}\n')).data;
+    const unplanned = commands.filter(one => one.remote && one.changes && one.role !== "reader" &&
+      !one.options.some(option => option.name === "plan"));
+    assert.deepEqual(unplanned.map(one => one.words).filter(words => !(words in EFFECTS)), []);
   },
 
   async "hardware and definition"() {
@@ -176,12 +219,75 @@ await steps({
     assert.deepEqual(["web1", "db1", "fresh"].map(name => vm(name).priority), ["high", "low", "low"]);
   },
 
-  async "a recommendation is applied"() {
+  async "a disk that was changed from outside is accepted"() {
+    const { source, format } = firstDisk("fresh");
+    lab(["exec", "n1", "qemu-img", "create", "-f", "qcow2", "-b", source, "-F", format, `${source}.top`]);
+    lab(["exec", "n1", "touch", "-d", "next hour", `${source}.top`]);
+    assert.throws(() => ctl("vm", "start", "fresh"));
+    await ui.go("vms/fresh");
+    await ui.button("Accept changes").click();
+    await ui.sees("vm accept --changed fresh", ui.dialog);
+    assert.equal(await ui.body.getByText("Cancel move").count(), 0);
+    await ui.shot("accept");
+    await ui.confirm("Accept changes");
+    assert.equal(vm("fresh").chain_seen, "");
+    ctl("vm", "stop", "fresh", "--force");
+  },
+
+  async "a backup is restored in place"() {
+    const before = firstDisk("fresh").source;
+    await ui.go("vms/fresh/backups");
+    await ui.button("Restore").click();
+    await ui.fill({ How: "In place of its present disks" });
+    await ui.sees("Type fresh to confirm");
+    await ui.audit("restore");
+    await ui.confirmByName("Restore", "fresh");
+    assert.notEqual(firstDisk("fresh").source, before);
+  },
+
+  async "a disk image is imported, and the VM cloned"() {
+    await ui.go("vms");
+    await ui.button("Import").click();
+    await ui.dialog.getByText("More options").click();
+    await ui.fill({ Files: "/clusterstorage/old.vmdk", Name: "old", Stopped: true, Memory: "64M", Bus: "sata", Firmware: "bios" });
+    await ui.sees("would become the VM old, which stays off");
+    await ui.button("Import", ui.dialog).click();
+    await ui.dialog.locator(".good").waitFor();
+    await ui.shot("imported");
+    await ui.button("Close").click();
+    await ui.go("vms/old");
+    await more();
+    await ui.act("Clone", { "New name": "twin", "Stopped": true });
+    await ui.sees("twin", ui.body.locator("h1"));
+    assert.equal(vm("twin").essence.memory_mib, 64);
+  },
+
+  async "a second site gets a replica"() {
+    farCtl(...ctl("peer", "token").command.split(" ").slice(1));
+    const [name, addresses, , token] = farCtl("peer", "token").command.split(" ").slice(3);
+    await ui.go("backups");
+    await ui.act("Add peer", { Name: name, Addresses: addresses, Token: token });
+    await ui.go("vms/twin/backups");
+    await ui.act("Add replica", { Every: "10m" });
+    await ui.act("Pause", {}, { within: ui.row("10 min") });
+    await ui.sees("paused", ui.row("10 min"));
+    await ui.shot("replica");
+    await ui.act("Remove", {}, { within: ui.row("10 min") });
+  },
+
+  async "a recommendation has its reason, and takes one click"() {
     ctl("vm", "migrate", "db1", "n1");
     ctl("vm", "set", "web1,db1", "apart=shop");
+    ctl("settings", "set", "balance.mode", "recommend");
+    // Guests this small would hardly be worth a move.
+    ctl("settings", "set", "placement.overhead_mib", "1024");
     await ui.go("");
-    await ui.act("Balance");
+    await ui.sees(/evens the nodes: n1 uses \d+ % .*apart=shop/);
+    await ui.audit("recommendation");
+    await ui.button(/^Move to n/).click();
+    await ui.succeeds();
     assert.notEqual(vm("web1").owner_name, vm("db1").owner_name);
+    await ui.body.getByText("Broken now").waitFor({ state: "detached" });
   },
 
   async "keys and channels"() {

@@ -16,6 +16,7 @@ const range = (n, make) => Array.from({ length: n }, (_, i) => make(i));
 send(real);
 const pulse = setInterval(() => send([]), 5000);
 const ui = await open(await serve("n1", "root", { CONSOLE_REPLAY: file }));
+const plans = () => ui.sent.filter(text => text.includes('["balance","--plan"]')).length;
 
 async function timed(what, changes, selector) {
   const begun = Date.now();
@@ -58,6 +59,33 @@ await steps({
     await ui.go("vms");
     await ui.body.getByLabel("Search VMs").fill("guest99 not node:n4");
     await ui.sees(/^9 of 10\d\d$/);
+  },
+
+  async "with so many VMs, neither changes nor visits repeat the balancer's plan"() {
+    const before = plans();
+    assert(before > 0);
+    for (const state of ["running", "failed"]) {
+      real.at(-1).record.index++;
+      await ui.go("");
+      await timed("a change", [changed("vms", 1000, { name: "guest0", state })], `#tile-1000[aria-label*=${state}]`);
+      await ui.go("volumes");
+    }
+    assert.equal(plans(), before);
+  },
+
+  async "a LUN is removed only by its name, and an upgrade warns"() {
+    const cluster = { ...sample("status").cluster, feature_level: 1, feature_possible: 2 };
+    send([changed("volumes", 99, { name: "san", driver: "gfs2" }), changed("status", 1, { cluster })]);
+    await ui.go("settings/commands");
+    await ui.button("volume remove").click();
+    await ui.fill({ Name: "san" });
+    await ui.sees("Type san to confirm");
+    assert(await ui.dialog.locator("button.danger").isDisabled());
+    await ui.button("Cancel").click();
+    await ui.button("cluster upgrade").click();
+    await ui.sees(/from feature level 1 to 2.*no way back/);
+    assert(await ui.dialog.locator("button.danger").isEnabled());
+    await ui.button("Cancel").click();
   },
 
   async "a server without a cluster is told how to begin"() {
