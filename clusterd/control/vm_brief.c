@@ -5,6 +5,7 @@
 #include "api/sentences.h"
 #include "base/cleanup.h"
 #include "base/digest.h"
+#include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/view_guest.h"
 #include "clusterd/control/words.h"
@@ -57,6 +58,7 @@ static const struct view_field watched_fields[] = {
 	{ "cpu_percent", NUMBER, "how busy these are; -1: unknown. `watch` tells steps of 5",
 	  view_added },
 	{ "protection", TEXT, "`yes`, `no`, or `exempt` where none is wanted", view_added },
+	{ "power_loss", BOOLEAN, "it is protected even if its node's BMC loses power", view_added },
 	{ "backup_ms", NUMBER, "when its last good backup was made; 0: it has none", view_added },
 	{ "runs", BOOLEAN, "its guest runs or moves, or only the clusterd of its node is away",
 	  view_added },
@@ -98,6 +100,7 @@ json_t *vm_brief_of(const struct view_source *source, const Wire__Vm *vm, const 
 	view_set_text(json, "protection", field_true(protected, "ok")	     ? "yes"
 					  : field_true(protected, "applies") ? "no"
 									     : "exempt");
+	view_set_bool(json, "power_loss", field_true(protected, "power_loss"));
 	view_set_number(json, "backup_ms", has_backup ? vm->backup->last->at_ms : 0);
 	view_set_bool(json, "runs", guest_runs(source, vm));
 	return json;
@@ -126,6 +129,7 @@ uint64_t vm_brief_digest(const struct view_source *source, const Wire__Vm *vm)
 	digest = digest_add_u64(digest, 2U * source->standing.open + guest_runs(source, vm));
 	digest = digest_add_u64(digest, protect_judge(source, vm, text, sizeof(text)));
 	digest = add_text(digest, text);
+	digest = digest_add_u64(digest, power_loss_is_covered(source, vm, text, sizeof(text)));
 	derived_vm_why(source, vm, text, sizeof(text));
 	digest = add_text(digest, text);
 	derived_vm_detail(source, vm, text, sizeof(text));
