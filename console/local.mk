@@ -20,6 +20,7 @@ dist_console_dialogs_DATA = \
 
 console_guestdir = $(consoledir)/guest
 dist_console_guest_DATA = \
+	%D%/guest/keys.js \
 	%D%/guest/screen.js \
 	%D%/guest/serial.js \
 	%D%/guest/terminal.js

@@ -4,6 +4,7 @@ import { spawn } from "../lib/daemon.js";
 import { h, redraw } from "../lib/dom.js";
 import { detail, every, hasRole } from "../lib/model.js";
 import { badge, button, card, hint, notice, path } from "../lib/parts.js";
+import { keysMenu, textForm } from "./keys.js";
 
 const NOVNC = "../novnc/core/rfb.js";
 const RETRY_MS = 1000;
@@ -84,13 +85,16 @@ export function screenView(vm) {
   const props = { disabled: !rfb };
   return whyClosed(vm) || card("Screen",
     [rfb ? badge("connected", "good") : !problem && badge("connecting", "busy"), button("Type here", () => rfb.focus(), props),
-      button("Ctrl+Alt+Del", () => rfb.sendCtrlAltDel(), props),
+      keysMenu(rfb),
       button("Full screen", () => document.querySelector(".screen")?.requestFullscreen().then(() => rfb.focus()), props)],
     problem && [notice("warn", problem), picture(vm.name, every(2))],
     h("div.screen", { key: `on ${vm.owner_name}`, hidden: Boolean(problem), mount(element) {
       element.addEventListener("keydown", releaseKeyboard, true);
+      // noVNC releases held keys only when the whole window loses the focus.
+      element.addEventListener("focusout", () => window.dispatchEvent(new Event("blur")));
       return show(element, vm.name);
     } }),
+    !problem && textForm(rfb),
     rfb && hint("Shift+Esc takes the keyboard back from the guest."));
 }
 
