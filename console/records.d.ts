@@ -5,7 +5,7 @@ declare const cockpit: any;
 interface BriefNode {
   id: number; name: string; state: string; state_text: string; why: string; since_ms: number; web: string;
   current: boolean; member: boolean; ready: boolean; witness: boolean; drained: boolean; agent_ok: boolean; fenceable: boolean;
-  vms: number; memory_used_mib: number; memory_mib: number; cpus: number; quarantine: object | null;
+  vms: number; memory_used_mib: number; memory_mib: number; cpus: number; quarantine: object | null; unprovable: string;
   load: { cpu: number; cpus: number } | null;
   drain: { op: number; vms: number; left: number; about_ms: number } | null;
 }
@@ -14,6 +14,7 @@ interface BriefVm {
   id: number; name: string; state: string; detail: string; last_known: string; wanted: string; tags: string[];
   owner_name: string; from_name: string; to_name: string; op: number; memory_mib: number; vcpus: number; cpu_percent: number;
   protection: "yes" | "no" | "exempt"; is_template: boolean; unmanaged: boolean; backup_ms: number; runs: boolean;
+  power_loss: boolean;
 }
 
 interface BriefVolume {

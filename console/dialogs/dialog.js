@@ -2,7 +2,7 @@
 // The one dialog that every change goes through: a form, what would come of it, and a button with a verb.
 import { run } from "../lib/daemon.js";
 import { h, redraw } from "../lib/dom.js";
-import { model, refresh } from "../lib/model.js";
+import { fenceWarning, model, refresh } from "../lib/model.js";
 import { button, hint, notice } from "../lib/parts.js";
 import { commandLine } from "../lib/words.js";
 import { effectOf } from "./effects.js";
@@ -150,7 +150,8 @@ function forecast(dialog, task) {
   if (typeof task === "string") return hint(task);
   const effect = !dialog.planned?.exit && task.effect?.();
   const tone = task.danger ? "warn" : "busy";
-  return (effect || task.plan) && [h("h3", "What would happen"), effect && notice(tone, effect),
+  const warning = fenceWarning(dialog.planned?.result?.node);
+  return (effect || task.plan) && [h("h3", "What would happen"), effect && notice(tone, effect), warning && notice("warn", warning),
     task.plan && (dialog.planned ? outcome(dialog.planned, tone) : hint("Asking the cluster…"))];
 }
 
@@ -171,6 +172,10 @@ export function dialogView() {
   const { line = "", danger = false } = typeof task === "string" ? {} : task;
   const mount = element => {
     element.showModal();
+    // The browser would choose the box around the fields, if that scrolls.
+    const first = element.querySelector("input, select, textarea");
+    if (first?.tagName === "TEXTAREA") first.setSelectionRange(0, 0);
+    if (document.activeElement?.matches(".body")) first?.focus();
     return () => element.close();
   };
   const onsubmit = event => {
@@ -183,7 +188,7 @@ export function dialogView() {
       !isOver(dialog) && h("div.body", h("fieldset", { disabled: dialog.busy }, dialog.form(dialog.values))),
       h("div.forecast", { role: "status", tabindex: (dialog.planned || dialog.ran) && 0 }, forecast(dialog, task)),
       nameField(dialog, task),
-      h("div.foot", h("code.hint", line),
+      h("div.foot", h("code.hint", line.split(" ").map(word => [h("span", word), " "])),
         button(dialog.busy || dialog.ran ? "Close" : "Cancel", () => close(dialog)),
         !isOver(dialog) && h("button", { class: danger ? "danger" : "primary", disabled: !isReady(dialog, task) }, dialog.verb))));
 }

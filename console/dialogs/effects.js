@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What would come of a command, in words, if it has no --plan, or one that tells only whether the cluster agrees.
-import { detail, model } from "../lib/model.js";
+import { detail, fenceWarning, model } from "../lib/model.js";
 import { count, mib } from "../lib/words.js";
 
 const named = (records, name) => records?.find(one => one.name === name);
@@ -89,7 +89,8 @@ export const EFFECTS = {
   "vm start": ([name], { cold }) => `${name} would ${named(model.vms, name)?.state === "saved"
     ? cold ? "boot, and lose its saved memory" : "go on from its saved memory" : "start"}.`,
   "vm stop": ([name], { force }) => force ? `${placed(name)} would be switched off at once. What is not yet on its disks is lost.`
-    : `${placed(name)} would be asked to shut down, and stay off until you start it.`,
+    : `${placed(name)} would be asked to shut down, and stay off until you start it. ` +
+      "A guest other than Windows is switched off if it takes longer than its stop timeout.",
   "vm remove": ([name], options) => [`The cluster would forget ${name}.`,
     options["with-disks"] ? "The disks in its directories are deleted for good." : "Its disks stay."],
   "vm set": gets,
@@ -110,7 +111,7 @@ export const EFFECTS = {
     `${numbered("operations", id)?.subject ?? "its VM"} would stay where it is.`,
   "node add": ([name], { address, replace }) => [`The cluster would expect ${name} at ${address}.`,
     replace && `It takes the place of ${replace}.`, "You copy the keys, and start Corosync and clusterd there."],
-  "node resume": ([name], { failback }) => [`${name} would take VMs again.`, failback && "Its VMs move back."],
+  "node resume": ([name], { failback }) => [`${name} would take VMs again.`, failback && "Its VMs move back.", fenceWarning(name)],
   "node set": gets,
   "node remove": ([name]) => `${name} would no longer belong to the cluster.`,
   "volume set": gets,

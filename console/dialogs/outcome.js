@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Shows what a command has answered: in its dialog, or as a note in the corner once that is closed.
 import { h, redraw } from "../lib/dom.js";
-import { button, facts, notice, table } from "../lib/parts.js";
+import { fenceWarning } from "../lib/model.js";
+import { badge, button, facts, notice, table } from "../lib/parts.js";
 import { bytes, duration, label, mib, when } from "../lib/words.js";
 
 const WAYS = { live: "while it runs", quick: "paused meanwhile", stop: "shut down, then started", start: "started anew" };
@@ -21,7 +22,7 @@ export function sentences({ result, said }) {
 export const moves = plan => table(plan.moves, {
   VM: move => move.vm,
   From: move => move.from,
-  To: move => move.to,
+  To: move => [move.to, fenceWarning(move.to) && [" ", badge("cannot be fenced", "warn")]],
   How: move => WAYS[move.how ?? move.kind] ?? move.kind,
   ...plan.about_ms ? { Takes: move => move.about_ms > 0 && `about ${duration(move.about_ms)}` } : {},
 }, "No VM has to move.");

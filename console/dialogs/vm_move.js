@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The dialog that moves VMs: each node with its room, or with the reason why it cannot take the VM.
 import { h } from "../lib/dom.js";
-import { ONCE, detail, model } from "../lib/model.js";
+import { ONCE, detail, fenceWarning, model } from "../lib/model.js";
 import { meter } from "../lib/parts.js";
 import { count, mib } from "../lib/words.js";
 import { commandTask, openDialog } from "./dialog.js";
@@ -16,7 +16,7 @@ function form(vms, values) {
   return [h("div", { role: "radiogroup", "aria-label": "Destination" },
     choice("", "Best node", h("span.hint", "The cluster chooses, by room, load and rules.")),
     model.nodes.filter(node => !node.witness && vms.some(vm => vm.owner_name !== node.name)).map(node => {
-      const why = reach?.find(other => other.name === node.name && !other.ok)?.why;
+      const why = reach?.find(other => other.name === node.name && !other.ok)?.why || fenceWarning(node.name);
       const free = mib(Math.max(0, node.memory_mib - node.memory_used_mib));
       return choice(node.name, node.name,
         why ? h("span.mark.warn", why) : meter("Memory", node.memory_used_mib, node.memory_mib, `${free} free`));

@@ -27,6 +27,18 @@ export const isCurrent = () => !model.lost && Boolean(model.status?.current);
 export const hasRole = role => ROLES.indexOf(model.me.role) >= ROLES.indexOf(role);
 export const vmsOn = name => model.vms.filter(vm => [vm.owner_name, vm.from_name, vm.to_name].includes(name));
 
+/** The warning for a node whose VMs would not fail over, or "". */
+export function fenceWarning(name) {
+  const isBare = model.nodes.length > 1 && model.nodes.some(node => node.name === name && !node.witness && !node.fenceable);
+  return isBare ? `${name} cannot be fenced: if it fails, its VMs do not start elsewhere.` : "";
+}
+
+/** Most views show only the first problem, so a reminder must not come before a fault. */
+function urgency({ severity, expected, key }) {
+  if (severity === "critical") return 2;
+  return expected || /^(cluster-backup|key)\b/.test(key) ? 0 : 1;
+}
+
 let silence = 0;
 
 function expectLook() {
@@ -43,7 +55,7 @@ function publish(tables, look) {
   for (const name of ["nodes", "vms", "volumes"]) model[name] = rows(name).sort(byName);
   // A start has a destination, too, and keeps it if it fails. For the views, a destination means a move.
   for (const vm of model.vms) if (!vm.from_name) vm.to_name = "";
-  model.problems = rows("problems").sort((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
+  model.problems = rows("problems").sort((a, b) => urgency(b) - urgency(a));
   model.progress = new Map(tables.progress);
   model.look = look;
   model.lost = "";

@@ -4,7 +4,7 @@ import { action } from "../dialogs/command.js";
 import { openMove } from "../dialogs/vm_move.js";
 import { newVmButton } from "../dialogs/vm_new.js";
 import { h } from "../lib/dom.js";
-import { detail, every, hasRole, isCurrent, model, vmsOn } from "../lib/model.js";
+import { detail, every, fenceWarning, hasRole, isCurrent, model, vmsOn } from "../lib/model.js";
 import { card, heading, hint, link, menu, meter, nodeBadge, path, progress, toneOf, vmState } from "../lib/parts.js";
 import { count, mib, sum } from "../lib/words.js";
 import { recentEvents } from "./events.js";
@@ -21,8 +21,9 @@ function tile(vm, nodeName, isNamed) {
   const way = vm.to_name && (arrives ? ` ← ${vm.from_name}` : ` → ${vm.to_name}`);
   const about = [vmState(vm), mib(vm.memory_mib), vm.cpu_percent >= 0 && `processor ${vm.cpu_percent} %`,
     vm.protection === "no" && "not protected", vm.detail].filter(Boolean).join(", ");
+  const tone = vm.state === "running" && vm.protection === "no" ? "warn" : toneOf(vm.state);
   return h("a.tile.mark", {
-    key: vm.id, id: !arrives && `tile-${vm.id}`, href: path("vms", vm.name), class: toneOf(vm.state), vars: { weight: vm.memory_mib },
+    key: vm.id, id: !arrives && `tile-${vm.id}`, href: path("vms", vm.name), class: tone, vars: { weight: vm.memory_mib },
     "aria-label": `${vm.name}${way}: ${about}`, ondragstart: event => event.dataTransfer.setData(VM_TYPE, vm.name),
   }, isNamed && [vm.name, way, progress(vm, false)]);
 }
@@ -46,7 +47,8 @@ function nodeCard(node) {
       if (vm && vm.owner_name !== node.name) openMove([vm], node.name);
     },
   }, h("div.heading", h("h2", link("nodes", node.name)), nodeBadge(node), h("span.end", drainLink(node))),
-  node.why && hint(node.why), nodeMeters(node),
+  node.why && hint(node.why),
+  node.state === "up" && fenceWarning(node.name) && h("a.mark.warn", { href: path("nodes") }, "It cannot be fenced"), nodeMeters(node),
   vms.length ? tiles(vms, node.name) : hint(node.witness ? "A witness votes, and runs no VMs." : "No VMs"));
 }
 
@@ -55,21 +57,24 @@ function figures() {
   const hosts = nodes.filter(node => node.state === "up" && !node.witness);
   const figure = (title, part, whole, text) => h("div.card.figure", h("span.hint", title),
     h("div", h("strong", isCurrent() ? part : "?"), ` of ${whole}`), h("small.hint", text));
+  const exposed = vms.filter(vm => vm.protection === "yes" && vm.power_loss === false).length;
   const [used, memory] = [sum(hosts, node => node.memory_used_mib), sum(hosts, node => node.memory_mib)];
   return h("div.grid.small",
     figure("Nodes up", nodes.filter(node => node.state === "up").length, nodes.length,
       `quorum needs ${count(status.quorum.needed, "vote")}`),
     figure("VMs running", vms.filter(vm => vm.runs).length, vms.filter(vm => !vm.is_template).length, "drag one to a node to move it"),
     figure("Protected", vms.filter(vm => vm.protection === "yes").length, vms.filter(vm => vm.protection !== "exempt").length,
-      "start elsewhere if their node fails"),
-    h("div.card.figure", h("span.hint", "Memory given to VMs"), h("div", h("strong", mib(used)), ` of ${mib(memory)}`),
-      meter("Full", used, memory)));
+      `start elsewhere if their node fails${exposed ? `; ${exposed} not if it loses power with its BMC` : ""}`),
+    h("div.card.figure", h("span.hint", "Memory given to VMs"),
+      h("div", h("strong", mib(used)), " ", h("span.whole", `of ${mib(memory)}`)),
+      meter("In use", used, memory)));
 }
 
 function nextSteps() {
   const steps = [
     [model.nodes.length > 1 && model.nodes.some(node => node.ready && !node.witness && !node.fenceable), path("nodes"),
-      "Add fence devices", "VMs fail over only when their node is proven off."],
+      model.nodes.some(node => node.unprovable) ? "Check the fence devices" : "Add fence devices",
+      "VMs fail over only when their node is proven off."],
     [!model.volumes.some(volume => !volume.for_backups), path("volumes"), "Add a volume", "All nodes must reach the disks of a VM."],
     [!model.vms.length, path("vms"), "Create or import a VM", "The cluster chooses its node."],
     [!model.volumes.some(volume => volume.for_backups), path("backups"), "Set up backups", "There is no store for them yet."],

@@ -2,7 +2,7 @@
 // The first line of every view: what is wrong, or that nothing is.
 import { h } from "../lib/dom.js";
 import { otherPages } from "../lib/elsewhere.js";
-import { isCurrent, model } from "../lib/model.js";
+import { fenceWarning, isCurrent, model } from "../lib/model.js";
 import { notice, path, toneOf } from "../lib/parts.js";
 import { count, when } from "../lib/words.js";
 
@@ -11,6 +11,7 @@ function placeOf({ key, subjects }) {
   const [kind, name] = key.split(" ");
   if (kind === "node" && model.nodes.some(node => node.name === name && node.state === "lost")) return path("incidents");
   if (name && ["node", "volume", "vm"].includes(kind)) return path(`${kind}s`, name);
+  if (kind === "vms-unprotected" && fenceWarning(model.vms.find(vm => vm.name === subjects[0])?.owner_name)) return path("nodes");
   if (kind.startsWith("vms")) return subjects.length === 1 ? path("vms", subjects[0]) : path("vms");
   if (kind === "channel") return path("settings", "notifications");
   if (kind === "key") return path("settings", "access");

@@ -4,7 +4,7 @@ import { action } from "../dialogs/command.js";
 import { note } from "../dialogs/outcome.js";
 import { h } from "../lib/dom.js";
 import { detail, model } from "../lib/model.js";
-import { badge, button, card, heading, hint, loaded, notice } from "../lib/parts.js";
+import { badge, button, card, heading, hint, loaded, notice, path } from "../lib/parts.js";
 import { count, duration, percent, when } from "../lib/words.js";
 
 const KINDS = { "lost": "was lost", "daemon-down": "ran without its clusterd", "storage-lost": "lost a volume" };
@@ -14,6 +14,7 @@ function summaryOf({ text, reason, vms, vms_more: more, budget_ms: budget }) {
   const back = vms.map(vm => vm.up_ms).filter(Boolean);
   return [reason, text,
     back.length > 0 && `${count(back.length, "VM")} back after ${duration(Math.max(...back))} at most (budget ${duration(budget)})`,
+    back.length > 0 && "counted from when the cluster noticed: the outage began earlier, and guests still have to boot",
     more > 0 && `${more} more are not listed`].filter(Boolean).join(" · ");
 }
 
@@ -61,6 +62,11 @@ function incidentCard(incident) {
     isLost && hint("If no device can prove it, and you have seen that it is off: ",
       h("code", `clusterctl node confirm-dead ${incident.name}`))));
 }
+
+/** The failovers of one VM, the newest first. */
+export const restartsOf = id => [...detail({ do: "incidents" }).data ?? []].reverse().flatMap(incident =>
+  incident.vms.filter(one => one.vm === id && one.free_ms && one.up_ms).map(one =>
+    notice("idle", `Restarted on ${one.node_name}, because ${titleOf(incident)}.`, h("a", { href: path("incidents") }, "Incident"))));
 
 export const incidentsView = () => [heading("Incidents"), loaded(detail({ do: "incidents" }), all => all.length
   ? [...all].reverse().map(incidentCard)

@@ -3,7 +3,7 @@
 import { action } from "../dialogs/command.js";
 import { h } from "../lib/dom.js";
 import { graphs } from "../lib/graph.js";
-import { detail, model, vmsOn } from "../lib/model.js";
+import { detail, fenceWarning, model, vmsOn } from "../lib/model.js";
 import { badge, card, facts, heading, hint, link, loaded, meter, nodeBadge, notice, path, table } from "../lib/parts.js";
 import { byName, bytes, mib, when } from "../lib/words.js";
 import { recentEvents } from "./events.js";
@@ -30,6 +30,7 @@ const fences = name => card("Fence devices",
   action("Add fence device", "fence add", [], { inputs: FENCE_INPUTS, values: { "--node": name } }),
   loaded(detail({ do: "fences" }), all => table(all.filter(device => !name || device.node_names.includes(name)).sort(byName), {
     "Name": device => [device.name, hint(device.agent)],
+    "Address": device => device.params.find(({ key }) => ["ip", "ipaddr"].includes(key))?.value,
     "Switches": device => device.node_names.join(", "),
     "Last test": device => device.tested_ms ? [badge("passed", "good"), " ", when(device.tested_ms)]
       : [device.test_node ? badge("failed") : badge("untested", "warn"), hint(device.test_result)],
@@ -41,7 +42,7 @@ export const nodesView = () => [
   heading("Nodes"),
   h("div.card", table(model.nodes, {
     Name: node => [link("nodes", node.name), node.name === model.status.standing.leader_name && h("span.tag", "leader")],
-    State: node => [nodeBadge(node), hint(node.why)],
+    State: node => [nodeBadge(node), hint(node.why || fenceWarning(node.name))],
     VMs: node => node.vms,
     Load: node => h("div.pair", nodeMeters(node)),
     Actions: drainLink,

@@ -4,7 +4,7 @@ import { action, guarded } from "../dialogs/command.js";
 import { commandTask, runAtOnce } from "../dialogs/dialog.js";
 import { advice } from "../lib/advice.js";
 import { h } from "../lib/dom.js";
-import { model } from "../lib/model.js";
+import { fenceWarning, model } from "../lib/model.js";
 import { card, hint, link } from "../lib/parts.js";
 import { count, percent } from "../lib/words.js";
 
@@ -27,7 +27,8 @@ export function recommendations() {
   const apply = ({ vm, to }) => runAtOnce(`Move ${vm}`, commandTask("vm migrate", ["--live"], [vm, to]));
   return moves.length > 0 && card("Recommendations", moves.length > 1 && action("Apply all", "balance"),
     moves.slice(0, SHOWN).map(move => h("div.row", { key: `${move.vm} ${move.to}` },
-      h("div.grows", link("vms", move.vm), ` should move from ${move.from} to ${move.to}, while it runs.`, hint(reason(move, broken))),
+      h("div.grows", link("vms", move.vm), ` should move from ${move.from} to ${move.to}, while it runs.`, hint(reason(move, broken)),
+        fenceWarning(move.to) && h("p.mark.warn", fenceWarning(move.to))),
       h("span.end", guarded(`Move to ${move.to}`, "vm migrate", () => apply(move))))),
     moves.length > SHOWN && hint(`And ${count(moves.length - SHOWN, "more move")}.`));
 }

@@ -12,6 +12,7 @@ import { badge, card, facts, heading, loaded, menu, meter, notice, path, progres
 import { mib, when } from "../lib/words.js";
 import { vmBackups } from "./backups.js";
 import { operationsTable, recentEvents } from "./events.js";
+import { restartsOf } from "./incidents.js";
 import { hardware, snapshots } from "./vm_hardware.js";
 import { VM_COLUMNS } from "./vms.js";
 
@@ -25,8 +26,10 @@ function buttons(vm, whole) {
   const running = { unless: vm.state !== "running" && `${vm.name} is ${vm.state}.` };
   const after = () => { location.hash = path("vms"); };
   const showNew = values => { location.hash = path("vms", values["NEW-NAME"].trim()); };
+  const way = { inputs: { ...vm.state !== "stopped" && { "--cold": { title: "Boot anew" } },
+    ...whole?.after.length && { "--now": { title: "Skip the start order" } } } };
   return [
-    isOff ? act("Start", "start", { look: "primary", unless: vm.is_template && "A template never starts: clone it." })
+    isOff ? act("Start", "start", { look: "primary", way, unless: vm.is_template && "A template never starts: clone it." })
       : act("Shut down", "stop"),
     vm.state === "paused" && act("Resume", "resume", { look: "primary" }),
     vm.to_name || whole?.queued || whole?.disk_move ? act("Cancel move", "cancel")
@@ -81,7 +84,8 @@ function tabView(vm, tab, answer) {
     case "snapshots": return loaded(answer, snapshots);
     case "backups": return loaded(answer, vmBackups);
     case "definition": return definition(vm.name);
-    case "events": return [recentEvents(`vm ${vm.name}`, 30), card("Operations", null, operationsTable(one => one.vm === vm.id))];
+    case "events": return [restartsOf(vm.id).slice(0, 3), recentEvents(`vm ${vm.name}`, 30),
+      card("Operations", null, operationsTable(one => one.vm === vm.id))];
     default: return loaded(answer, whole => summary(vm, whole));
   }
 }
