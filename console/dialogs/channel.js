@@ -8,7 +8,7 @@ const KINDS = [["mail", "Mail"], ["webhook", "Webhook: Slack, ntfy, …"], ["pro
 const CA = { title: "Certificates to trust", help: "optional: a file on each node" };
 const PARAMETERS = {
   mail: { to: { example: "ops@example.org", help: "several with commas" }, from: { help: "optional" } },
-  webhook: { format: { choices: [["", "–"], "json", "slack", ["text", "text (ntfy)"], "alertmanager"] }, ca: CA },
+  webhook: { format: { choices: [["", "default (json)"], "json", "slack", ["text", "text (ntfy)"], "alertmanager"] }, ca: CA },
   program: { name: { title: "Program", help: "a file in /etc/clusterd/notify.d, on each node" } },
   heartbeat: { ca: CA },
 };

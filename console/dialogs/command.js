@@ -44,7 +44,7 @@ function inputsOf(command, given) {
 
 function wordsOf(input, value) {
   if (value === true) return [input.id];
-  return lines(value || "").map(text => input.prefix + text);
+  return lines(value || "").map(text => input.prefix + (input.design.toWord?.(text) ?? text));
 }
 
 function secretOf(command) {
@@ -57,23 +57,26 @@ function secretOf(command) {
 
 /**
  * @typedef {object} Way one use of a command, with only the fields that it takes
- * @property {Record<string, any>} [inputs] the designs of its fields, by their ids
+ * @property {Record<string, any>} [inputs] the designs of its fields, by their ids; toWord() in one turns its text into the command's
  * @property {string[]} [more] the ids of those that are folded away
+ * @property {boolean} [hasSecret]
  * @property {string[]} [fixed] options that it always has
  */
 
 /** Which inputs are in view, and which are folded away. */
-function layoutOf({ args, options }, inputs, values, /** @type {Way | undefined} */ way) {
+function layoutOf(command, given, { inputs, values }, /** @type {Way | undefined} */ way) {
+  const { args, options } = inputsOf(command, given);
+  const secret = (!way || way.hasSecret) && secretOf(command);
   const designs = way?.inputs ?? inputs;
   const all = [...args, ...options].map(input => ({ ...input, isArg: args.includes(input),
     needed: input.needed || designs[input.id]?.needed, design: { ...designOf(input), ...designs[input.id] } }));
   const pick = ids => ids.flatMap(id => all.filter(input => input.id === id));
-  if (way) return { usual: pick(Object.keys(designs)), rare: pick(way.more ?? []), fixed: way.fixed ?? [] };
+  if (way) return { usual: pick(Object.keys(designs)), rare: pick(way.more ?? []), fixed: way.fixed ?? [], secret };
   const isRare = input => all.length > FEW_FIELDS && !input.isArg && !input.needed && !(input.id in inputs || input.id in values);
-  return { usual: all.filter(input => !isRare(input)), rare: all.filter(isRare), fixed: [] };
+  return { usual: all.filter(input => !isRare(input)), rare: all.filter(isRare), fixed: [], secret };
 }
 
-function taskOf(command, given, { usual, rare, fixed }, values) {
+function taskOf(command, given, { usual, rare, fixed, secret }, values) {
   const all = [...usual, ...rare];
   const args = all.filter(input => input.isArg);
   const collect = list => list.flatMap(input => wordsOf(input, values[input.id]));
@@ -82,9 +85,9 @@ function taskOf(command, given, { usual, rare, fixed }, values) {
   const missing = all.filter(input => (input.needed || isGap(input)) && !collect([input]).length);
   if (missing.length) return `Still needed: ${missing.map(input => input.design.title).join(", ")}.`;
   if (command.args.at(-1)?.count === "many" && args.length && !collect(args).length) return "Fill in at least one field.";
-  const secret = values.secret ? `${secretOf(command)?.prefix}${values.secret}\n` : undefined;
-  const options = [...fixed, ...collect(all.filter(input => !input.isArg)), ...secret ? ["--secret-stdin"] : []];
-  const task = commandTask(command.words, options, [...given, ...collect(args)], secret);
+  const stdin = secret && values.secret ? `${secret.prefix}${values.secret}\n` : undefined;
+  const options = [...fixed, ...collect(all.filter(input => !input.isArg)), ...stdin ? ["--secret-stdin"] : []];
+  const task = commandTask(command.words, options, [...given, ...collect(args)], stdin);
   return SELECTION.test(task.name ?? "") ? "Name only one: each must be confirmed by its name." : task;
 }
 
@@ -96,9 +99,8 @@ function taskOf(command, given, { usual, rare, fixed }, values) {
  */
 export function openCommand(words, given, { inputs = {}, values = {}, way, ways = {}, ...design }) {
   const command = model.commands.get(words);
-  const secret = secretOf(command);
   const choices = Object.keys(ways);
-  const layout = now => layoutOf(inputsOf(command, given), inputs, values, way ?? ways[now.way]);
+  const layout = now => layoutOf(command, given, { inputs, values }, way ?? ways[now.way]);
   openDialog({
     title: capital(command.brief),
     verb: command.role === "reader" ? "Show" : label(words.split(" ").at(-1)),
@@ -106,9 +108,9 @@ export function openCommand(words, given, { inputs = {}, values = {}, way, ways 
     leaves: LEAVES.test(words),
     stays: !command.changes || words === "key add",
     form(now) {
-      const { usual, rare } = layout(now);
+      const { usual, rare, secret } = layout(now);
       const show = input => field(now, input.id, input.design);
-      const needsHelp = !way && (usual.length > 0 || !(words in EFFECTS));
+      const needsHelp = !way && (usual.some(input => input.isArg) || !(words in EFFECTS));
       return [now.way ? field(now, "way", { title: "How", choices }) : needsHelp && hint(command.help),
         fields(usual.map(show), secret && field(now, "secret", secret)), rare.length > 0 && folded("More options", rare.map(show))];
     },

@@ -28,10 +28,11 @@ function form(values, nics) {
     field(values, "volume", { choices: volumes().map(one => [one.name, one.name + (one.free_mib ? ` (${mib(one.free_mib)} free)` : "")]) }),
     field(values, "cdrom", { title: "Install from", help: "the ISO files on your volumes",
       choices: [["", "Nothing"], ...media.map(file => [file.path, `${file.path.split("/").at(-1)} (${file.volume})`])] }),
-    field(values, "nic", { title: "Network", choices: [...nics, ["", "None"]] }),
+    field(values, "nic", { title: "Network", choices: [...nics, ["", "None"]],
+      help: nics.length ? "" : "no bridge was found: make one on each node, such as br0" }),
+    field(values, "firmware", { choices: [["", "UEFI, if all nodes have it"], ["uefi", "UEFI"], ["bios", "BIOS"]] }),
     field(values, "start", { title: "Start it now", type: "checkbox" })),
   folded("More options",
-    field(values, "firmware", { choices: [["", "UEFI, if all nodes have it"], ["uefi", "UEFI"], ["bios", "BIOS"]] }),
     field(values, "vlan", { example: "none" }),
     field(values, "set", { title: "Settings", example: "priority=high", help: "one on each line", rows: 2 }))];
 }

@@ -23,7 +23,8 @@ function graph({ title, format, floor }, values, stepMs) {
   return h("div.graph", h("div.spread", title, h("strong", last === undefined ? "no data yet" : format(last))),
     h("svg", { viewBox: `0 0 ${steps} 100`, preserveAspectRatio: "none", role: "img", "aria-label": `${title}, at most ${format(peak)}` },
       h("path", { d: values.map(bar).join("") })),
-    h("div.spread.hint", h("span", `${duration(steps * stepMs)} ago`), h("span", `peak ${format(peak)}`), h("span", "now")));
+    h("div.spread.hint", h("span", `${duration(steps * stepMs)} ago`),
+      h("span", `peak ${format(peak)}, scale ${format(Math.max(peak, floor))}`), h("span", "now")));
 }
 
 /** @param {{name?: string, node?: string}} subject */

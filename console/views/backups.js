@@ -11,6 +11,10 @@ import { addVolumeButton, volumeMeter } from "./volumes.js";
 
 const OLDEST = 50;
 const stores = () => model.volumes.filter(volume => volume.for_backups);
+const backUp = (name, look = "") =>
+  action("Back up now", "vm backup now", [name], { look, unless: !stores().length && "Add a store first." });
+const PERIODS = { h: "hourly", d: "daily", w: "weekly", m: "monthly", y: "yearly" };
+const kept = text => text?.replace(/[hdwmy]\b/g, unit => ` ${PERIODS[unit]}`).replaceAll(",", ", ");
 
 const RESTORE_WAYS = {
   "As a new VM": { inputs: { "--as": { title: "New name", needed: true }, "--volume": {} } },
@@ -21,7 +25,7 @@ const RESTORE_WAYS = {
 
 function points({ name, backup }) {
   const { role } = model.commands.get("vm backup list");
-  if (!stores().length) return hint("There is no store for backups yet. ", h("a", { href: path("backups") }, "Add one."));
+  if (!stores().length) return notice("idle", "There is no store for backups yet.", addVolumeButton("Add store", "backups"));
   if (!hasRole(role)) return hint(`The list of backups needs the role ${role}.`);
   // This reads the store, so it is repeated only after a backup.
   return loaded(detail({ do: "run", args: ["vm", "backup", "list", "--", name] }, backup?.last?.at_ms ?? 0), ran =>
@@ -57,11 +61,11 @@ function replicas({ name, site }) {
 export function vmBackups(vm) {
   const { name, backup } = vm;
   return [card("Backups", [
-    backup?.job ? action("Cancel backup", "vm backup cancel", [name]) : action("Back up now", "vm backup now", [name], { look: "primary" }),
+    backup?.job ? action("Cancel backup", "vm backup cancel", [name]) : backUp(name, "primary"),
     guarded("Schedule", "vm set", () => openSettings([name], vm, BACKUP_KEYS))],
   backup?.problem && notice("warn", backup.problem),
   backup?.job && meter(`Backup: ${backup.job.state}`, backup.job.done, backup.job.total),
-  facts({ Schedule: backup?.schedule || "only when asked", Store: backup?.store, Keep: backup?.keep }), points(vm)), replicas(vm)];
+  facts({ Schedule: backup?.schedule || "only when asked", Store: backup?.store, Keep: kept(backup?.keep) }), points(vm)), replicas(vm)];
 }
 
 const peers = () => card("Other sites and vaults",
@@ -89,7 +93,7 @@ export function backupsView() {
       table([...model.vms].sort((a, b) => a.backup_ms - b.backup_ms).slice(0, OLDEST), {
         "VM": vm => h("a", { href: path("vms", vm.name, "backups") }, vm.name),
         "Last backup": vm => [when(vm.backup_ms), overdue.some(one => one.name === vm.name) && badge("overdue", "warn")],
-        "Actions": vm => action("Back up now", "vm backup now", [vm.name], { unless: !stores().length && "Add a store first." }),
+        "Actions": vm => backUp(vm.name),
       })),
     peers(),
   ];

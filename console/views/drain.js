@@ -14,6 +14,8 @@ import { VM_COLUMNS } from "./vms.js";
 const STEPS = ["Plan", "Move the VMs", "Do your work", "Bring it back"];
 const DEFAULTS = { shutdown: false, deadline: "" };
 const choices = { ...DEFAULTS };
+// The node that this visit has seen drained. After the resume, its record looks as before the first step.
+let maintained = "";
 
 async function begin(name, options) {
   const problem = await commandTask("node drain", [...options, "--no-wait"], [name]).go()
@@ -75,14 +77,22 @@ function emptyStep({ name, state }, isBack) {
 }
 
 /** @param {BriefNode} node */
+const lastWord = ({ name, state }) => card("The maintenance is over", h("a", { href: path() }, "Back to the overview"),
+  state === "up" ? notice("good", `${name} takes VMs again.`) : notice("warn", `${name} takes VMs again once it is up.`),
+  table(vmsOn(name), VM_COLUMNS, "It has no VMs yet."));
+
+/** @param {BriefNode} node */
 export function drainView(node) {
   const drain = node.drained && detail({ do: "operations" }).data?.findLast(one => one.kind === "drain" && one.node === node.id);
   const isBack = drain?.ended_ms > 0 && node.state === "up" && node.since_ms > drain.ended_ms;
-  const step = [!node.drained, Boolean(node.drain) || vmsOn(node.name).length > 0, !isBack, true].indexOf(true);
+  if (node.drained) maintained = node.name;
+  const step = !node.drained && maintained === node.name ? STEPS.length
+    : [!node.drained, Boolean(node.drain) || vmsOn(node.name).length > 0, !isBack, true].indexOf(true);
   return [
     heading(`Maintenance of ${node.name}`, nodeBadge(node)),
-    h("ol.steps", STEPS.map((title, i) => h("li", { "aria-current": i === step && "step", class: i < step && "past" }, title))),
-    h("div", { key: `step ${step}` }, [planStep, movingStep, emptyStep, emptyStep][step](node, isBack)),
+    h("ol.steps", { mount: () => () => { maintained = ""; } },
+      STEPS.map((title, i) => h("li", { "aria-current": i === step && "step", class: i < step && "past" }, title))),
+    h("div", { key: `step ${step}` }, [planStep, movingStep, emptyStep, emptyStep, lastWord][step](node, isBack)),
     drain && card("Moves", null, operationsTable(one => one.id > drain.id && one.vm > 0 && one.on_name === node.name)),
   ];
 }

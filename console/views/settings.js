@@ -30,8 +30,10 @@ const settings = () => card("Changed ones first", search(filters.settings, "Sear
 const notifications = () => card("Channels", guarded("Add channel", "notify add", () => openChannel(), { look: "primary" }),
   loaded(detail({ do: "channels" }), all => table(all, {
     Name: one => [one.name, h("span.tag", one.kind)],
-    Target: one => Object.entries(one.params).map(pair => pair.join("=")).join(" "),
+    Target: one => Object.entries(one.params).map(pair => pair.join("=")).join(" ") || one.has_secret && hint("kept secret"),
     State: one => one.problem ? [badge("failed"), hint(one.problem)] : `${one.waiting || "nothing"} waiting`,
+    Tested: one => [when(one.test_ms),
+      one.tests.map(({ node_name: node, problem }) => [" ", problem ? badge(`${node} failed`, "bad") : badge(node, "good")])],
     Actions: one => [action("Test", "notify test", [one.name]), guarded("Change", "notify set", () => openChannel(one)),
       action("Remove", "notify remove", [one.name])],
   }, "None. With a channel, the cluster tells you of trouble by mail, by a webhook or by a program of yours.")));

@@ -2,15 +2,22 @@
 // The disks, network cards and snapshots of a VM.
 import { action, guarded } from "../dialogs/command.js";
 import { openSettings } from "../dialogs/vm_settings.js";
-import { model } from "../lib/model.js";
+import { detail, hasRole, model } from "../lib/model.js";
 import { badge, card, facts, hint, menu, table } from "../lib/parts.js";
-import { mib, when } from "../lib/words.js";
+import { bytes, mib, when } from "../lib/words.js";
+
+const BOOT_WORDS = { hd: "disk", cdrom: "CD", interface: "network" };
 
 function disks({ name, essence }) {
   const offers = model.volumes.filter(volume => !volume.for_backups).map(volume => `${volume.name}:20G`);
   const where = { title: "Volume and size", help: "or the path of an image that exists", example: offers[0], offers };
+  // This opens the images, so it is repeated only with other hardware.
+  const listed = hasRole(model.commands.get("vm disk list").role) &&
+    detail({ do: "run", args: ["vm", "disk", "list", "--", name] }, essence.digest).data?.result;
+  const sizeOf = ({ target }) => Array.isArray(listed) && listed.find(one => one.target === target)?.size_bytes;
   return card("Disks", action("Add disk", "vm disk add", [name], { inputs: { "VOLUME:SIZE|PATH": where } }), table(essence.disks, {
     Disk: disk => disk.target,
+    ...listed && { Size: disk => sizeOf(disk) > 0 && bytes(sizeOf(disk)) },
     Image: disk => disk.source,
     Kind: disk => disk.cdrom ? "CD drive" : [disk.format, disk.readonly && ", read-only"],
     Actions: disk => menu("Change",
@@ -27,14 +34,30 @@ const cards = ({ name, essence }) => card("Network cards", action("Add network c
     action("Remove", "vm nic remove", [name, nic.mac])],
 }));
 
+function bootFacts(vmName) {
+  const xml = detail({ do: "dumpxml", name: vmName }).data?.xml;
+  if (!xml) return {};
+  const domain = new DOMParser().parseFromString(xml, "text/xml");
+  const order = boot => Number(boot.getAttribute("order"));
+  const device = boot => boot.getAttribute("dev") ??
+    boot.parentNode.querySelector("target")?.getAttribute("dev") ?? boot.parentNode.tagName;
+  const devices = [...domain.querySelectorAll("boot")].sort((a, b) => order(a) - order(b)).map(device);
+  return {
+    "Firmware": domain.querySelector("os[firmware=efi], os > loader[type=pflash]") ? "UEFI" : "BIOS",
+    "Boots from": domain.querySelector("os > kernel")?.textContent ?? devices.map(name => BOOT_WORDS[name] ?? name).join(", then "),
+  };
+}
+
 export const hardware = vm => [
-  card("Size", guarded("Resize", "vm set", () => openSettings([vm.name], vm, ["memory", "vcpus"])),
-    facts({ "Memory": mib(vm.in_force.memory_now_mib), "Virtual CPUs": vm.in_force.vcpus_now, "Machine": vm.essence.machine })),
+  card("Machine", guarded("Resize", "vm set", () => openSettings([vm.name], vm, ["memory", "vcpus"])),
+    facts({ "Memory": mib(vm.in_force.memory_now_mib), "Virtual CPUs": vm.in_force.vcpus_now, "Type": vm.essence.machine,
+      ...bootFacts(vm.name) })),
   disks(vm),
   cards(vm),
 ];
 
-export const snapshots = vm => card("Snapshots", action("Take snapshot", "vm snapshot add", [vm.name], { look: "primary" }),
+export const snapshots = vm => card("Snapshots", action("Take snapshot", "vm snapshot add", [vm.name], { look: "primary",
+  inputs: { SNAPSHOT: { title: "Name" } }, values: { SNAPSHOT: `at-${when(Date.now()).replace(" ", "-").replaceAll(":", "")}` } }),
   table(vm.snapshots, {
     Name: one => one.name,
     Taken: one => [when(one.at_ms), hint(one.who)],

@@ -7,11 +7,24 @@ import { badge, card, facts, heading, hint, link, loaded, menu, meter, notice, t
 import { mib } from "../lib/words.js";
 import { recentEvents } from "./events.js";
 
-const ADD_INPUTS = { "NAME": { example: "data1" }, "WHERE": { help: "nfs:SERVER:/EXPORT or dir:/PATH; empty for a LUN" },
-  "--device": {}, "--format": {}, "--declared-shared": {} };
+function addWays(use) {
+  const fixed = [`--for=${use}`];
+  const NAME = { example: use === "vms" ? "data1" : "store" };
+  const where = (kind, design) => ({ ...design, needed: true, toWord: text => `${kind}:${text}` });
+  return {
+    "An NFS export": { fixed,
+      inputs: { NAME, WHERE: where("nfs", { title: "Export", example: "nas1:/export/data", help: "the cluster mounts it" }) } },
+    "A directory that all nodes share already": { fixed,
+      inputs: { NAME, "WHERE": where("dir", { title: "Directory", example: "/srv/data" }),
+        "--declared-shared": { title: "It is the same directory on all nodes", help: "", needed: true } } },
+    "A LUN of a SAN": { fixed, hasSecret: true,
+      inputs: { NAME, "--device": { help: "its WWID, from Find LUNs under Volumes" }, "--format": {}, "--existing": {}, "--driver": {},
+        "--iscsi": { title: "iSCSI target", help: "one port for each path, with commas" }, "--user": {} },
+      more: ["--lun", "--nodes", "--format-anyway"] },
+  };
+}
 
-export const addVolumeButton = (text, use) =>
-  action(text, "volume add", [], { look: "primary", inputs: ADD_INPUTS, values: { "--for": use } });
+export const addVolumeButton = (text, use) => action(text, "volume add", [], { look: "primary", ways: addWays(use) });
 
 /** @param {BriefVolume} volume */
 export const volumeMeter = ({ size_mib: size, free_mib: free, missing_on: missing }, title = "Used") => [

@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 const require = createRequire(import.meta.url);
 const { lab_dir: labDir, CONSOLE_SHOTS: shots, CONSOLE_LIMIT_S: limit = 120 } = process.env;
 const LIMIT_MS = limit * 1000;
-const DESKTOP = { width: 1440, height: 900 };
+export const DESKTOP = { width: 1440, height: 900 };
 
 export const lab = (args, input = "") => execFileSync(`${labDir}/lab`, args, { encoding: "utf8", input, stdio: "pipe" });
 export const ctl = (...args) => JSON.parse(lab(["ctl", ...args, "--json"]) || "null");

@@ -2,7 +2,7 @@
 // An administrator's day. It begins with web1 on n1 and db1 on n2, and with the users of tests/lab/lib/console.sh.
 import assert from "node:assert/strict";
 import { EFFECTS } from "../../console/dialogs/effects.js";
-import { ctl, farCtl, lab, open, serve, steps, until } from "./browser.js";
+import { DESKTOP, ctl, farCtl, lab, open, serve, steps, until } from "./browser.js";
 
 const HOSTILE = "<b id=planted>bold</b> 'a' \"b\" $(c)";
 const ui = await open(await serve("n1", "alice"));
@@ -106,6 +106,7 @@ await steps({
     await ui.sees("Bring it back", ui.body.locator("[aria-current=step]"));
     await ui.shot("back");
     await ui.act("Resume");
+    await ui.sees("The maintenance is over");
     await until("db1 is back", () => vm("db1").owner_name === "n2");
   },
 
@@ -135,8 +136,10 @@ await steps({
 
   async "a new VM is made"() {
     await ui.go("vms");
+    await ui.page.setViewportSize({ width: 390, height: 800 });
     await ui.button("New VM").click();
-    await ui.dialog.getByText("More options").click();
+    assert(await hasFocus(ui.dialog.getByLabel("Name", { exact: true })));
+    await ui.page.setViewportSize(DESKTOP);
     await ui.fill({ "Name": "fresh", "Memory (GiB)": "0.125", "Virtual CPUs": "1", "Disk (GiB)": "16M",
       "Install from": "installer.iso (shared)", "Network": "br0 (bridge)", "Firmware": "bios" });
     await ui.audit("new-vm");
@@ -156,7 +159,15 @@ await steps({
     lab(["exec", to, "virsh", "qemu-monitor-command", "fresh", "--hmp", "trace-event input_event_key_qcode on"]);
     await ui.button("Type here").click();
     await keyboard.press("q");
-    await until("QEMU gets the key", () => lab(["exec", to, "cat", "/var/log/libvirt/qemu/fresh.log"]).includes("qcode q,"));
+    await keyboard.press("Shift+Escape");
+    await ui.body.getByLabel("Text for the guest").fill("1!");
+    await ui.button("Send").click();
+    const keys = () => [...lab(["exec", to, "cat", "/var/log/libvirt/qemu/fresh.log"]).matchAll(/qcode (\w+), down (\d)/g)]
+      .map(([, key, down]) => "-+"[down] + key).join(" ");
+    await until("QEMU gets the keys, and Shift does not stick", () => keys().endsWith("+q -q +shift -shift +1 -1 +shift +1 -1 -shift"));
+    await ui.body.getByText("Keys", { exact: true }).click();
+    await ui.button("Ctrl+Alt+Del").click();
+    await until("QEMU gets all three", () => keys().endsWith("+ctrl +alt +delete -delete -alt -ctrl"));
     await ui.go("vms/fresh");
     await until("its picture", () => ui.body.getByAltText("Screen of fresh").evaluate(image => image.naturalWidth > 0));
     await ui.audit("vm");
@@ -164,15 +175,16 @@ await steps({
 
   async "snapshot, backup and restore"() {
     await ui.go("vms/fresh/snapshots");
-    await ui.act("Take snapshot", { Snapshot: "before" });
+    await ui.act("Take snapshot");
     await ui.button("Revert").click();
     await ui.fill({ Stop: true });
     await ui.confirmByName("Revert", "fresh");
-    await ui.act("Remove", {}, { within: ui.row("before") });
-    await ui.go("backups");
-    await ui.act("Add store", { "Name": "store", "Where": `dir:${process.env.CONSOLE_STORE}`, "Declared shared": true });
-    await until("all nodes have the store", () => !ctl("volume", "show", "store").missing_on.length);
+    await ui.act("Remove", {}, { within: ui.row("at-2") });
     await ui.go("vms/fresh/backups");
+    assert(await ui.button("Back up now").isDisabled());
+    await ui.act("Add store", { "How": "A directory that all nodes share already", "Name": "store", "Directory": process.env.CONSOLE_STORE,
+      "It is the same directory on all nodes": true });
+    await until("all nodes have the store", () => !ctl("volume", "show", "store").missing_on.length);
     await ui.act("Back up now");
     await ui.act("Restore");
     await ui.audit("vm-backups");
@@ -203,7 +215,8 @@ await steps({
     await ui.act("Settings", { Memory: "160M", Tags: "new" }, { verb: "Save" });
     assert.deepEqual([vm("fresh").essence.memory_mib, vm("fresh").tags], [160, ["new"]]);
     await ui.act("Add disk", { "Volume and size": "shared:16M" });
-    await ui.sees("vdb");
+    await ui.sees("16 MiB", ui.row("vdb"));
+    await ui.sees("BIOS");
     await ui.audit("hardware");
     await ui.go("vms/fresh/definition");
     await ui.act("Edit", { "libvirt's XML": vm("fresh").xml.replace("</name>", "</name><title>edited</title>") }, { verb: "Save" });
@@ -302,6 +315,8 @@ await steps({
     await ui.act("Remove", {}, { within: ui.row("robot") });
     await ui.go("settings/notifications");
     await ui.act("Add channel", { Name: "ops", Kind: "program", Program: "quiet" });
+    await ui.act("Test");
+    await ui.sees("n3", ui.row("ops"));
     await ui.act("Remove", {}, { within: ui.row("ops") });
   },
 

@@ -27,6 +27,8 @@ await steps({
     await ui.button("Copy report").click();
     await ui.sees("is in the clipboard");
     assert.match(await ui.page.evaluate(() => window.navigator.clipboard.readText()), /n3 was lost[^]*bmc-n3: proven off[^]*web1: runs on/);
+    await ui.go("vms/web1/events");
+    await ui.sees(/Restarted on n\d, because n3 was lost/);
   },
 
   async "the death of its own node sends the browser to another, which has no quorum"() {

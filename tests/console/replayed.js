@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// States that a lab cannot have: its real records are changed, and replayed in place of "watch". It needs the running VM web1.
+// States that a lab cannot have: its real records are changed, and replayed in place of "watch". It follows daily.js.
 import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { clearInterval, setInterval } from "node:timers";
@@ -48,6 +48,24 @@ await steps({
     await ui.sees(MARKUP);
     send(range(9, i => ({ table: "problems", id: i + 1, record: null })));
     await ui.sees("All is well.");
+  },
+
+  async "a node that cannot be fenced is marked, and comes before a reminder"() {
+    const problem = (id, key) => ({ table: "problems", id, record: { key, severity: "warning", text: key, subjects: ["web1"] } });
+    const nodes = real.filter(change => change.table === "nodes");
+    send([...nodes.map(node => ({ ...node, record: { ...node.record, fenceable: false } })), changed("vms", sample("vms").id,
+      { power_loss: false }), problem(1, "cluster-backup"), problem(2, "vms-unprotected")]);
+    await ui.sees("It cannot be fenced", ui.node("n3"));
+    await ui.sees("not if it loses power");
+    await ui.shot("unfenced");
+    await ui.go("vms/fresh");
+    await ui.button("Start").click();
+    await ui.sees("cannot be fenced", ui.dialog);
+    await ui.button("Cancel").click();
+    await ui.body.getByRole("link", { name: "Show" }).first().click();
+    await ui.button("Test", ui.row("bmc-n3")).waitFor();
+    send(nodes);
+    await ui.go("");
   },
 
   async "1,000 VMs are drawn, changed and searched"() {
