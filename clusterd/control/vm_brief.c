@@ -123,13 +123,15 @@ uint64_t vm_brief_digest(const struct view_source *source, const Wire__Vm *vm)
 	uint64_t digest = add_text(digest_start(), derived_vm_state(source, vm));
 	struct derived_retry retry;
 	char text[JUDGE_WHY_SIZE];
+	enum protection protection = protect_judge(source, vm, text, sizeof(text));
 
 	digest = add_text(digest, derived_vm_last_known(source, vm));
 	digest = add_text(digest, derived_name(source->state, vm->owner));
 	digest = digest_add_u64(digest, 2U * source->standing.open + guest_runs(source, vm));
-	digest = digest_add_u64(digest, protect_judge(source, vm, text, sizeof(text)));
+	digest = digest_add_u64(digest, protection);
 	digest = add_text(digest, text);
-	digest = digest_add_u64(digest, power_loss_is_covered(source, vm, text, sizeof(text)));
+	if (protection == PROTECTED && power_loss_is_covered(source, vm, text, sizeof(text)))
+		digest = digest_add_u64(digest, 1);
 	derived_vm_why(source, vm, text, sizeof(text));
 	digest = add_text(digest, text);
 	derived_vm_detail(source, vm, text, sizeof(text));
