@@ -18,7 +18,7 @@ for word; do
 		size=${behind%%[!0-9]*}
 		word=${word%%'"size":'*}'"size":'$((size - less))${behind#"$size"}
 		;;
-	-m/[1-9]*[0-9])
+	-m/[1-9] | -m/[1-9]*[0-9])
 		word=size=$((word * 1024 - less / 1024))K
 		;;
 	-m/*,*) ;; # with slots for more, it is made of parts that are not touched above
