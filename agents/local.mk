@@ -57,6 +57,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/selffence/watchdog_pipe.h \
 	%D%/vm/backing_chain.c \
 	%D%/vm/backing_chain.h \
+	%D%/vm/bridge_uplink.c \
+	%D%/vm/bridge_uplink.h \
 	%D%/vm/capabilities.c \
 	%D%/vm/capabilities.h \
 	%D%/vm/carry/disk_copy.c \

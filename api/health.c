@@ -192,6 +192,14 @@ static void judge_room(struct health_check *health_check, const json_t *status)
 		health_found(health_check, STATUS_WARNING, "cluster", "%s", room);
 }
 
+static void judge_maintenance(struct health_check *health_check, const json_t *status)
+{
+	const char *problem = field_text(json_object_get(status, "maintenance"), "problem");
+
+	if (*problem)
+		health_found(health_check, STATUS_WARNING, "cluster", "%s", problem);
+}
+
 static void judge_list(struct health_check *health_check, const char *field, const char *kind)
 {
 	const json_t *item;
@@ -616,6 +624,7 @@ struct health_check *health_begin(const json_t *status, const json_t *nodes)
 		{ "quorum", judge_quorum },   { "forced", judge_forced }, { "halt", judge_halt },
 		{ "disarmed", judge_disarm }, { "corosync", judge_ring },
 		{ "voters", judge_voters },   { "room", judge_room },
+		{ "maintenance", judge_maintenance },
 	};
 	struct health_check *health_check = mem_new(struct health_check);
 	const json_t *node;
@@ -629,6 +638,7 @@ struct health_check *health_begin(const json_t *status, const json_t *nodes)
 	judge_list(health_check, "site_problems", "site");
 	judge_list(health_check, "overdue_backups", "backup");
 	judge_list(health_check, "channel_problems", "channel");
+	judge_list(health_check, "uplink_problems", "uplink");
 	about(health_check, "cluster-backup", "");
 	judge_cluster_backup(health_check, status);
 	json_array_foreach(nodes, i, node)

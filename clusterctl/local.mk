@@ -8,11 +8,20 @@
 noinst_LIBRARIES += %D%/libclusterctl.a
 %C%_libclusterctl_a_SOURCES = \
 	%D%/cmd/key.c \
+	%D%/cmd/maintain.c \
+	%D%/cmd/maintain_start.c \
 	%D%/cmd/relay.c \
 	%D%/cmd/session.c \
 	%D%/cmd/vm_screen.c \
 	%D%/cmd/volume_files.c \
 	%D%/commands/access.c \
+	%D%/commands/maintain.c \
+	%D%/maintain/flaws.c \
+	%D%/maintain/flaws.h \
+	%D%/maintain/patch.c \
+	%D%/maintain/steps.c \
+	%D%/maintain/turn.c \
+	%D%/maintain/turn.h \
 	%D%/relay/describe.c \
 	%D%/relay/describe.h \
 	%D%/relay/remote.c \
@@ -418,3 +427,6 @@ tests_unit_clusterctl_cmd_test_replica_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=conf_o
 
 # The completion in a real bash, with the program that was built.
 checkers += %D%/completion/check
+
+dist_pkglibexec_SCRIPTS = %D%/maintain/clusterd-apt
+dist_doc_DATA += doc/maintenance.md

@@ -19,6 +19,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/access.h \
 	%D%/control/client_own.c \
 	%D%/control/command_channel.c \
+	%D%/control/command_maintain.c \
 	%D%/control/feed.c \
 	%D%/control/feed.h \
 	%D%/control/helpers.c \
@@ -27,6 +28,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/history.h \
 	%D%/control/overview.c \
 	%D%/control/overview.h \
+	%D%/control/read_maintenance.c \
 	%D%/control/read_outside.c \
 	%D%/control/read_private.h \
 	%D%/control/tally.c \
@@ -178,6 +180,9 @@ fill_in = $(SED) \
 %D%/clusterd-verify.service: %D%/clusterd-verify.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
+%D%/clusterd-maintain.service: %D%/clusterd-maintain.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
+
 %D%/clusterd-backup.service: %D%/clusterd-backup.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
@@ -187,7 +192,7 @@ fill_in = $(SED) \
 if WITH_SYSTEMD_UNIT
 systemdsystemunit_DATA = %D%/clusterd.service %D%/clusterd-drain.service \
 	%D%/clusterd-watchdog.service %D%/clusterd-validate.service \
-	%D%/clusterd-backup.service %D%/clusterd-backup.timer \
+	%D%/clusterd-backup.service %D%/clusterd-backup.timer %D%/clusterd-maintain.service \
 	%D%/clusterd-validate.timer %D%/clusterd-verify.service %D%/clusterd-verify.timer
 endif
 sysusersdir = $(prefix)/lib/sysusers.d
@@ -201,11 +206,12 @@ install-data-local:
 
 EXTRA_DIST += %D%/README.md %D%/clusterd.service.in %D%/clusterd-drain.service.in \
 	%D%/clusterd-watchdog.service.in %D%/clusterd-validate.service.in \
-	%D%/clusterd-backup.service.in %D%/clusterd-backup.timer \
+	%D%/clusterd-backup.service.in %D%/clusterd-backup.timer %D%/clusterd-maintain.service.in \
 	%D%/clusterd-verify.service.in %D%/clusterd-verify.timer \
 	%D%/clusterd-validate.timer %D%/tmpfiles.d/clusterd.conf.in
 CLEANFILES += %D%/clusterd.service %D%/clusterd-drain.service %D%/clusterd-watchdog.service \
 	%D%/clusterd-validate.service %D%/clusterd-verify.service %D%/clusterd-backup.service \
+	%D%/clusterd-maintain.service \
 	%D%/tmpfiles.d/clusterd.conf
 
 unit_tests += \

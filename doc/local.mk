@@ -11,6 +11,7 @@
 
 man_pages = \
 	%D%/clusterctl-access.8 \
+	%D%/clusterctl-maintain.8 \
 	%D%/clusterctl-cluster.8 \
 	%D%/clusterctl-cpu.8 \
 	%D%/clusterctl-fence.8 \
@@ -44,6 +45,7 @@ FILL_PAGE = tools/fill_page$(EXEEXT)
 $(man_pages): Makefile $(FILL_PAGE)
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in | $(FILL_PAGE) $(@F) >$@.tmp && mv $@.tmp $@
 %D%/clusterctl-access.8: %D%/clusterctl-access.8.in
+%D%/clusterctl-maintain.8: %D%/clusterctl-maintain.8.in
 %D%/clusterctl-cluster.8: %D%/clusterctl-cluster.8.in
 %D%/clusterctl-cpu.8: %D%/clusterctl-cpu.8.in
 %D%/clusterctl-fence.8: %D%/clusterctl-fence.8.in

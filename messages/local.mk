@@ -20,6 +20,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/end.def \
 	%D%/fence.def \
 	%D%/fence.h \
+	%D%/maintain.def \
+	%D%/maintain.h \
 	%D%/marks.h \
 	%D%/message.c \
 	%D%/message.h \

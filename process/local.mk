@@ -12,6 +12,8 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/priority.c \
 	%D%/priority.h \
 	%D%/run.c \
+	%D%/tcp_probe.c \
+	%D%/tcp_probe.h \
 	%D%/run.h
 
 EXTRA_DIST += %D%/README.md

@@ -54,6 +54,10 @@ static const struct limit limits[] = {
 	{ "Notice", "items", 0, 16, false },
 	{ "Outbox", "told", 0, 128, false },
 	{ "Outbox", "reported", 0, 256, false },
+	{ "Maintenance", "run", WIRE_TEXT_MAX, 0, true },
+	{ "Maintenance", "before", WIRE_TEXT_MAX, 0, true },
+	{ "Maintenance", "after", WIRE_TEXT_MAX, 0, true },
+	{ NULL, "versions", WIRE_FILE_MAX, 0, true },
 
 	{ "JoinAsk", "links", 0, 8, false },
 	{ "JoinAsk", "addresses", 0, 64, false },

@@ -15,6 +15,7 @@
 #include "config.h"
 
 #include "agents/common/addresses.h"
+#include "agents/vm/bridge_uplink.h"
 #include "agents/vm/capabilities.h"
 #include "agents/vm/device/tap_vlan.h"
 #include "agents/vm/host_memory.h"
@@ -124,6 +125,21 @@ static void gather_bridges(Wire__NodeFacts *facts)
 				       facts->bridges[i]);
 }
 
+static void gather_uplinks(Wire__NodeFacts *facts)
+{
+	clear_names(&facts->linked_bridges, &facts->n_linked_bridges);
+	clear_names(&facts->unlinked_bridges, &facts->n_unlinked_bridges);
+	for (size_t i = 0; i < facts->n_bridges; i++) {
+		const char *name = facts->bridges[i];
+		enum bridge_uplink uplink = bridge_uplink_read("/sys/class/net", name);
+
+		if (uplink == UPLINK_UP)
+			facts_add_name(&facts->linked_bridges, &facts->n_linked_bridges, name);
+		if (uplink == UPLINK_DOWN)
+			facts_add_name(&facts->unlinked_bridges, &facts->n_unlinked_bridges, name);
+	}
+}
+
 /* Guests outlive the packages that started them: the directory is theirs, and gone with a boot. */
 static bool is_without_libvirt(void)
 {
@@ -144,6 +160,7 @@ static void gather_kernel(const char *key, Wire__NodeFacts *facts)
 
 	host_memory_gather("", facts);
 	gather_bridges(facts);
+	gather_uplinks(facts);
 	addresses_list(&facts->addresses, &facts->n_addresses);
 	facts->no_libvirt = is_without_libvirt();
 	facts->no_key = key && access(key, F_OK) < 0;

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The request that asks whether a guest is ready: nothing is done to it. */
-#include <errno.h>
-#include <netdb.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <libvirt/libvirt-qemu.h>
 
@@ -14,42 +9,10 @@
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
+#include "process/tcp_probe.h"
 #include "wire/message.h"
 
 enum { CONNECT_MS = 1000, PING_S = 2, SPARE_MS = 5000 };
-
-/* The connection is there, or was refused, by then. 0, or -errno. */
-static int connect_wait(int fd, int timeout_ms)
-{
-	struct pollfd wait = { .fd = fd, .events = POLLOUT };
-	socklen_t size = sizeof(int);
-	int error = 0, n = poll(&wait, 1, timeout_ms);
-
-	if (n <= 0)
-		return n < 0 ? -errno : -ETIMEDOUT;
-	return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0 ? -errno : -error;
-}
-
-int vm_ready_connect(const char *address, uint32_t port, int timeout_ms)
-{
-	struct addrinfo hints = { .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
-				  .ai_socktype = SOCK_STREAM }, *to = NULL;
-	char service[12];
-	int fd, r = 0;
-
-	snprintf(service, sizeof(service), "%u", port);
-	if (getaddrinfo(address, service, &hints, &to) != 0)
-		return -EINVAL;
-	fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd < 0 || connect(fd, to->ai_addr, to->ai_addrlen) < 0)
-		r = -errno;
-	if (r == -EINPROGRESS)
-		r = connect_wait(fd, timeout_ms);
-	if (fd >= 0)
-		close(fd);
-	freeaddrinfo(to);
-	return r;
-}
 
 /* An agent that is not there in time leaves libvirt as it was. */
 static bool guest_agent_ping(struct request *request, struct libvirt_connection *link,
@@ -82,7 +45,7 @@ void vm_do_ready(struct request *request, struct libvirt_connection *link)
 		is_ready = false;
 		snprintf(why, sizeof(why), "others were asked first");
 	} else if (ready->address[0]) {
-		r = vm_ready_connect(ready->address, ready->port, CONNECT_MS);
+		r = tcp_probe(ready->address, ready->port, CONNECT_MS);
 		is_ready = r == 0;
 		snprintf(why, sizeof(why), "%s", r ? strerror(-r) : "");
 	} else {

@@ -355,8 +355,6 @@ void vm_press_end(struct agent *agent, struct guest *guest);
 /* ---- readiness.c */
 
 void vm_do_ready(struct request *request, struct libvirt_connection *link);
-/* Does an IP address take a connection within that time? 0, or -errno. */
-int vm_ready_connect(const char *address, uint32_t port, int timeout_ms);
 
 /* ---- trouble/capture.c */
 

@@ -74,6 +74,7 @@ static const struct setting_default {
 	{ "drain", "live", "drain" },
 	{ "ha", "yes", "no_ha" },
 	{ "balance", "yes", "no_balance" },
+	{ "protect_network", "yes", "no_protect_network" },
 	{ "os", "other", "is_windows" },
 	{ "on_guest_shutdown", "stop", "restart_on_shutdown" },
 	{ "cold_start_on_lost_save", "no", "cold_start_on_lost_save" },

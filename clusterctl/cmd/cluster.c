@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Commands for the whole cluster: its feature level, and stopping it. */
 #include "api/json_field.h"
+#include "base/text.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "process/clock.h"
 
 static json_t *names_to_leave(const struct cli_call *call)
 {
@@ -134,13 +136,23 @@ int cmd_cluster_upgrade(struct ctl *ctl, const struct cli_call *call)
 	return exit;
 }
 
+enum { STOP_DEADLINE_MAX_MS = 86400000, STOP_SPARE_MS = 30000 };
+
 int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = "", .done = "all VMs are off" };
 	const char *guests = cli_value(call, "guests");
 	bool save = guests && strcmp(guests, "save") == 0;
 	struct ctl_error error;
+	json_t *fields;
+	uint64_t ms = 0;
 
+	if (cli_has(call, "deadline") && (text_parse_duration(cli_value(call, "deadline"), &ms) ||
+					  ms < 1000 || ms > STOP_DEADLINE_MAX_MS)) {
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "--deadline must be a time from 1s to 24h, like 3m");
+		return ctl_fail(ctl, &error);
+	}
 	if (guests && !save && strcmp(guests, "shutdown") != 0) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
 				       "--guests is shutdown or save, not '%s'", guests);
@@ -151,7 +163,15 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 		if (!confirm_can_ask("--yes") || !confirm_ask("Stop them?", NULL))
 			return EXIT_FAILED;
 	}
-	return change_command(ctl, "cluster_stop", json_pack("{s:b}", "save", save), &change);
+	fields = json_pack("{s:b}", "save", save);
+	if (ms)
+		json_object_set_new(fields, "for_s", json_integer((json_int_t)(ms / 1000)));
+	/* The caller must get to switch its node off, whatever happens to the cluster. */
+	if (ms && !ctl->timeout_ms) {
+		ctl->timeout_ms = ms + STOP_SPARE_MS;
+		ctl->end_ms = clock_ms() + ctl->timeout_ms;
+	}
+	return change_command(ctl, "cluster_stop", fields, &change);
 }
 
 int cmd_cluster_start(struct ctl *ctl, const struct cli_call *call)

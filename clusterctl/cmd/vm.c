@@ -241,6 +241,7 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 	show_line(table, "template", field_true(vm, "is_template") ? "yes" : "");
 	show_line(table, "ha", field_true(vm, "no_ha") ? "no" : "yes");
 	show_line(table, "balance", field_true(vm, "no_balance") ? "no" : "yes");
+	show_line(table, "protect_network", field_true(vm, "no_protect_network") ? "no" : "");
 	show_line(table, "drain", field_text(vm, "drain"));
 	show_line(table, "priority", field_text(vm, "priority"));
 	show_line(table, "owners", *owners ? owners : "all nodes");

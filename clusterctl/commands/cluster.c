@@ -207,6 +207,8 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "guests", "shutdown|save", "shut VMs down (the default), or save their "
 						     "memory" },
+			{ "deadline", "TIME", "stop less important VMs first, and power off what "
+					      "still runs after this time", CLI_TIME },
 			NO_QUESTION,
 		},
 		.flags = CLI_CHANGES,

@@ -49,4 +49,11 @@ command_fn cmd_why_vm, cmd_why_not, cmd_snapshot;
 command_fn cmd_events;
 command_fn cmd_help, cmd_complete;
 
+int cmd_maintain_start(struct ctl *ctl, const struct cli_call *call);
+int cmd_maintain_status(struct ctl *ctl, const struct cli_call *call);
+int cmd_maintain_pause(struct ctl *ctl, const struct cli_call *call);
+int cmd_maintain_resume(struct ctl *ctl, const struct cli_call *call);
+int cmd_maintain_cancel(struct ctl *ctl, const struct cli_call *call);
+int cmd_maintain_turn(struct ctl *ctl, const struct cli_call *call);
+
 #endif

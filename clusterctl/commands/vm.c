@@ -37,6 +37,7 @@ static const struct cli_key set_keys[] = {
 	{ "managed", "yes|no", "whether the cluster starts, moves and restarts it" },
 	{ "template", "yes|no", "whether it only serves for vm clone, and never starts" },
 	{ "balance", "yes|no", "whether it may be moved because a node is too busy" },
+	{ "protect_network", "yes|no", "whether it leaves a node whose bridge has no uplink" },
 	{ "drain", "live|quick|stop|leave", "how it leaves a node that is drained" },
 	{ "owners", "NODE,...|all", "nodes that may run it", CLI_NODE },
 	{ "prefer", "NODE,...", "nodes that it prefers, the best first", CLI_NODE },

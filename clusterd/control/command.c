@@ -196,6 +196,7 @@ static const char *const bodies[] = {
 	"node_dead", "cluster_disarm", "cluster_arm", "incident_answer",
 	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse",
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
+	"maintain_ask", "maintain_step",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
@@ -254,6 +255,8 @@ static int make_command(struct command_builder *builder)
 		return REFUSE(builder, "bad-request", MSG_REQUEST_COMMAND_EMPTY, name);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_VM_SET)
 		return check_changes(builder, builder->command->vm_set);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_MAINTAIN_ASK)
+		return command_check_maintain(builder, builder->command->maintain_ask);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_SETTING_SET)
 		return command_check_setting(builder, builder->command->setting_set);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_VOLUME_SET &&

@@ -113,4 +113,7 @@ int command_channel_set(struct command_builder *builder);
 int command_fence_add(struct command_builder *builder);
 int command_fence_set(struct command_builder *builder);
 
+/* command_maintain.c: also fills in the time at which it begins. */
+int command_check_maintain(struct command_builder *builder, Wire__MaintainAsk *ask);
+
 #endif

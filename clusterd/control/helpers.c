@@ -13,15 +13,15 @@
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
 
-enum { RESTART_MS = 2000, KEPT_FOR_COMMANDS = 8 };
+enum { RESTART_MS = 2000, REMIND_MS = 10000, KEPT_FOR_COMMANDS = 8 };
 
 struct helpers {
 	const struct runtime *runtime;
 	const char *agent_dir, *socket;
 	char *clusterctl;
-	struct agent_process *sessions[HELPERS_SESSIONS_MAX], *notifier;
-	bool wants_notifier;
-	struct runtime_timer restart;
+	struct agent_process *sessions[HELPERS_SESSIONS_MAX], *notifier, *systemctl;
+	bool wants_notifier, wants_maintainer;
+	struct runtime_timer restart, remind;
 };
 
 struct helpers *helpers_new(const struct runtime *runtime, const char *agent_dir,
@@ -41,6 +41,8 @@ void helpers_free(struct helpers *helpers)
 	for (size_t i = 0; i < HELPERS_SESSIONS_MAX; i++)
 		agent_process_leave(helpers->sessions[i]);
 	agent_process_leave(helpers->notifier);
+	runtime_timer_stop(helpers->runtime, &helpers->remind);
+	agent_process_leave(helpers->systemctl);
 	free(helpers->clusterctl);
 	free(helpers);
 }
@@ -123,4 +125,29 @@ void helpers_want_notifier(struct helpers *helpers, bool is_wanted)
 		runtime_timer_arm(helpers->runtime, &helpers->restart, 0, start_notifier, helpers);
 	else if (helpers->notifier)
 		agent_process_signal(helpers->notifier, SIGTERM);
+}
+
+static void start_maintainer(void *context)
+{
+	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	struct helpers *helpers = context;
+
+	runtime_timer_fired(&helpers->remind);
+	if (!helpers->wants_maintainer)
+		return;
+	argv_add_all(&argv, "/usr/bin/env", "PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin",
+		     "systemctl", "start", "--no-block", "clusterd-maintain.service", NULL);
+	if (!helpers->systemctl && agent_process_spawn(helpers->runtime, &argv, &ops,
+						       &helpers->systemctl, &helpers->systemctl))
+		log_warning("maintainer not started");
+	runtime_timer_arm(helpers->runtime, &helpers->remind, REMIND_MS, start_maintainer, helpers);
+}
+
+void helpers_want_maintainer(struct helpers *helpers, bool is_wanted)
+{
+	if (!helpers || helpers->wants_maintainer == is_wanted)
+		return;
+	helpers->wants_maintainer = is_wanted;
+	runtime_timer_arm(helpers->runtime, &helpers->remind, 0, start_maintainer, helpers);
 }

@@ -25,5 +25,10 @@ int helpers_open_session(struct helpers *helpers, const char *kind, const char *
 			 const char *what, int *ret_fd);
 /* While it is wanted, it is started again after each death. */
 void helpers_want_notifier(struct helpers *helpers, bool is_wanted);
+/*
+ * The same for the patching of this node. That is a unit of its own: dpkg needs rights that the
+ * daemon has given up, and must outlive the daemon's upgrade.
+ */
+void helpers_want_maintainer(struct helpers *helpers, bool is_wanted);
 
 #endif

@@ -565,6 +565,9 @@ static const struct verb verbs[] = {
 	{ "keys", 0, 0, read_keys, .role = ROLE_ADMINISTRATOR },
 	{ "outbox", 0, 0, read_outbox, .role = ROLE_ADMINISTRATOR },
 	{ "notice", KEY_AFTER, 0, read_notice, .role = ROLE_ADMINISTRATOR },
+	{ "maintenance", 0, 0, read_maintenance },
+	{ "maintenance-turn", 0, 0, read_turn, .role = ROLE_ADMINISTRATOR },
+	{ "maintenance-versions", 0, 0, read_versions, .role = ROLE_ADMINISTRATOR },
 };
 
 static const struct verb *verb_named(const char *name)

@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/control/words.h"
+#include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/outside/outside.h"
 #include "clusterd/log.h"
 #include "clusterd/store/backup.h"
@@ -95,6 +96,8 @@ void control_stepped(struct control *operator)
 		operator->unseen_ms[__builtin_ctzll(gone)] = clock_wall_ms();
 	operator->members = standing.members;
 	helpers_want_notifier(operator->helpers, outside_outbox(core_state(operator->core)));
+	helpers_want_maintainer(operator->helpers, standing.open &&
+		maintenance_has_work(maintenance_of(core_state(operator->core)), operator->node));
 }
 
 static struct client *waiting_for(struct control *operator, uint64_t tag)

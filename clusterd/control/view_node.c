@@ -230,6 +230,8 @@ static const struct view_field facts_fields[] = {
 	{ "volumes", TEXTS, "the volumes whose directory it has" },
 	{ "bridges", TEXTS, "its bridges" },
 	{ "vlan_bridges", TEXTS, "those of them that filter VLANs" },
+	{ "linked_bridges", TEXTS, "those with an uplink that has a carrier" },
+	{ "unlinked_bridges", TEXTS, "those whose uplinks all lack it" },
 	{ "networks", TEXTS, "the libvirt networks that are active" },
 	{ "addresses", OBJECTS, "where other machines reach it, one address for each network",
 	  .of = &address_table },

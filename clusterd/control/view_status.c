@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/view_backup.h"
@@ -14,9 +15,12 @@
 #include "clusterd/control/view_site.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/disarm.h"
+#include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/placement/admission.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/uplink.h"
+#include "messages/vm.h"
 #include "wire/json.h"
 
 enum { LIST_MAX = 20, WARNINGS_MAX = 10, WORD_SIZE = 40 };
@@ -72,6 +76,7 @@ static const struct view_field halt_fields[] = {
 	{ "over", BOOLEAN, "all VMs are off, or cannot be stopped" },
 	{ "save", BOOLEAN, "the memory of VMs is saved where that is possible" },
 	{ "op", NUMBER, "the id of the operation" },
+	{ "for_s", NUMBER, "its deadline, counted from `since_ms`; 0: none" },
 	{ "booted", BOOLEAN, "a node has booted since" },
 	{ "up", NUMBER, "the nodes that were up then, as bits" },
 	{ 0 },
@@ -424,6 +429,42 @@ static json_t *status_warnings(const struct view *view)
 	return list;
 }
 
+static const char *lost_bridge(const struct state *state, const Wire__Node *node)
+{
+	const char *bridge = NULL;
+
+	if (node->state != WIRE__NODE__STATE__UP || !node->facts ||
+	    !node->facts->n_unlinked_bridges)
+		return NULL;
+	for (size_t i = 0; !bridge && i < state_count(state, WIRE__TABLE__TABLE_VM); i++)
+		bridge = uplink_lost(state_at(state, WIRE__TABLE__TABLE_VM, i), node);
+	return bridge;
+}
+
+static json_t *status_uplinks(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		const char *bridge = lost_bridge(state, node);
+		_cleanup_(freep) char *reason = NULL;
+
+		if (!bridge)
+			continue;
+		reason = mem_printf(MSG_VM_UPLINK_LOST, bridge, node->name);
+		json_array_append_new(list,
+				      json_pack("{s:s,s:s}", "name", node->name, "reason", reason));
+	}
+	return list;
+}
+
+static json_t *status_maintenance(const struct view *view)
+{
+	return view_part(&view_maintenance, view, maintenance_of(view->source->state));
+}
+
 static const struct view_field status_fields[] = {
 	VIEW_AS_OF,
 	{ "cluster", OBJECT, "the cluster; `null` until the node has learnt of one", status_cluster,
@@ -445,6 +486,10 @@ static const struct view_field status_fields[] = {
 	  status_sites, &unprotected_table },
 	{ "channel_problems", OBJECTS, "channels of notifications that have failed for an hour",
 	  view_channel_problems, &unprotected_table },
+	{ "uplink_problems", OBJECTS, "nodes on which a bridge of VMs has no uplink",
+	  status_uplinks, &unprotected_table },
+	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
+	  &view_maintenance },
 	{ "room", TEXT,
 	  "a sentence if a VM would find no place after the failure of any node (of "
 	  "`placement.losses` nodes): which VM, and what to do. `\"\"` also with "
@@ -481,7 +526,7 @@ json_t *view_status(const struct view_source *source)
 static const struct view_field watched_fields[] = {
 	{ "current" }, { "as_of_ms" }, { "cluster" }, { "node" }, { "standing" }, { "quorum" },
 	{ "room" }, { "cluster_backup" }, { "overdue_backups" }, { "site_problems" },
-	{ "channel_problems" },
+	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

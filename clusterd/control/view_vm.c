@@ -490,6 +490,7 @@ static const struct view_field vm_fields[] = {
 	  "where these two allow no live migration, it is saved and restored" },
 	{ "drain", WORD, "how it leaves a node that is drained" },
 	{ "no_balance", BOOLEAN, "it is not moved off a busy node (`balance=no`)" },
+	{ "no_protect_network", BOOLEAN, "nor off a bridge without uplink (`protect_network=no`)" },
 	{ "apart", TEXT, "it never shares a node with a VM that has one of these labels here" },
 	{ "spread", TEXT, "the same, if there is room" },
 	{ "together", TEXT, "it always shares a node with the VMs that have these labels here" },

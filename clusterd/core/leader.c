@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "clusterd/core/cluster/halt_deadline.h"
 #include "clusterd/core/leader_private.h"
 
 struct leader *leader_new(void)
@@ -22,6 +23,7 @@ void leader_free(struct leader *leader)
 	idmap_free(&leader->scheduled, NULL);
 	idmap_free(&leader->replicated, NULL);
 	idmap_free(&leader->backups, free);
+	idmap_free(&leader->outages, free);
 	leader_evacuees_forget(leader);
 	free(leader);
 }
@@ -55,7 +57,7 @@ static void forget_proposals(struct leader *leader)
 	struct watched_vm *watched;
 
 	leader->placed_ms = leader->voters_ms = leader->leaving_ms = 0;
-	leader->halted_ms = leader->armed_ms = leader->ring_ms = 0;
+	leader->halted_ms = leader->armed_ms = leader->ring_ms = leader->maintained_ms = 0;
 	for (size_t i = 0; i < sizeof(leader->nodes) / sizeof(leader->nodes[0]); i++)
 		leader->nodes[i].proposed_ms = leader->nodes[i].drained_ms = 0;
 	idmap_each (&leader->vms, i, watched)
@@ -74,20 +76,28 @@ static void leader_run_tasks(struct core *core, struct update *update)
 {
 	const Wire__Halt *halt = state_cluster(core->state)->halt;
 	struct leader *leader = core->leader;
+	uint64_t next_ms;
 
 	if (leader->epoch != core->standing.epoch)
 		forget_proposals(leader);
 	leader->epoch = core->standing.epoch;
 	watch_nodes(core);
+	/* An uplink may have come and gone while nobody looked here. */
+	if (!leader->watching || halt)
+		idmap_free(&leader->outages, free);
 	leader->watching = true;
 	leader_disarm(core, update);
 	leader_vms(core, update);
 	if (halt && !halt->over)
 		leader_stop(core, update);
-	else
+	/* After its deadline, one slow VM must not keep all nodes from going down. */
+	if (!halt || halt->over || halt_stage(halt, core->wall_ms, &next_ms) == HALT_FORCE)
 		leader_drains(core, update);
-	if (!halt)
+	if (!halt) {
+		leader_uplinks(core, update);
 		leader_balance(core, update);
+	}
+	leader_maintenance(core, update);
 	leader_moves(core, update);
 	leader_backups(core, update);
 	/* These come last, for VMs that are to start ask for newer proofs. */

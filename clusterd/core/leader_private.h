@@ -25,6 +25,7 @@ struct watched_node {
 	uint64_t too_old;		/* the proof that is too old for a start; 0 = none */
 	uint64_t proposed_ms;
 	uint64_t drained_ms;		/* that its drain is over was proposed last */
+	uint64_t turn, turn_ms;		/* the entry of its step of maintenance, and since when */
 };
 
 struct watched_vm {
@@ -57,6 +58,8 @@ struct leader {
 	uint64_t backup_minute;		/* of the wall clock, when schedules were looked at last */
 	struct idmap replicated;	/* by VM id: of those whose replicas have an interval */
 	uint64_t replica_tick;		/* when those were looked at last */
+	struct idmap outages;		/* of uplinks, by a digest of node and bridge */
+	uint64_t outages_ms;		/* their VMs were looked at last */
 	bool starting;			/* in this run VMs were given places, or are about to be */
 	uint64_t placed_ms;		/* VMs were given their places last */
 	bool place_again;		/* something has changed since */
@@ -69,6 +72,7 @@ struct leader {
 	uint64_t tests_ms;		/* a fence test without an executor was ended last */
 	uint64_t armed_ms;		/* that the cluster is armed again was proposed last */
 	uint64_t ring_ms;		/* and that corosync.conf is in force */
+	uint64_t maintained_ms;		/* and a step of maintenance */
 };
 
 /*
@@ -209,6 +213,12 @@ void leader_stop(struct core *core, struct update *update);
 
 /* clusterd/core/vm/leader_balance.c: VMs leave nodes that are too busy. */
 void leader_balance(struct core *core, struct update *update);
+
+/* clusterd/core/vm/leader_uplink.c: VMs leave bridges that have lost their uplink. */
+void leader_uplinks(struct core *core, struct update *update);
+
+/* clusterd/core/maintain/leader_maintenance.c: whose turn it is to be patched. */
+void leader_maintenance(struct core *core, struct update *update);
 
 /* clusterd/core/backup/leader_backup.c: the jobs of VMs that were noted since they changed. */
 void leader_backups(struct core *core, struct update *update);

@@ -22,6 +22,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/backup/schedule.c \
 	%D%/backup/schedule.h \
 	%D%/broadcast.c \
+	%D%/cluster/halt_deadline.h \
 	%D%/core.c \
 	%D%/core.h \
 	%D%/core_private.c \
@@ -37,6 +38,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/leader.h \
 	%D%/leader_private.c \
 	%D%/leader_private.h \
+	%D%/maintain/apply_maintenance.c \
+	%D%/maintain/leader_maintenance.c \
+	%D%/maintain/maintenance.c \
+	%D%/maintain/maintenance.h \
 	%D%/outside/apply_key.c \
 	%D%/outside/apply_notify.c \
 	%D%/outside/outside.c \
@@ -216,6 +221,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/host_resources.h \
 	%D%/vm/identity.c \
 	%D%/vm/identity.h \
+	%D%/vm/leader_uplink.c \
 	%D%/vm/template.c \
 	%D%/vm/template.h \
 	%D%/vm/leader_balance.c \
@@ -248,6 +254,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/start_order.h \
 	%D%/vm/start_queue.c \
 	%D%/vm/start_queue.h \
+	%D%/vm/uplink.c \
+	%D%/vm/uplink.h \
 	%D%/volume/apply_lvm_disks.c \
 	%D%/volume/apply_lvm_extend.c \
 	%D%/volume/apply_lvm_found.c \
@@ -404,3 +412,5 @@ unit_tests += tests/unit/clusterd/core/cluster/test_corosync_conf
 tests_unit_clusterd_core_cluster_test_corosync_conf_LDADD = tests/trace/libtrace.a $(LDADD)
 
 EXTRA_DIST += %D%/README.md
+unit_tests += tests/unit/clusterd/core/maintain/test_maintenance
+tests_unit_clusterd_core_maintain_test_maintenance_LDADD = tests/trace/libtrace.a $(LDADD)

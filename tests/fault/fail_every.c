@@ -413,6 +413,9 @@ static void tell_snapshot(void)
 	ask("{'channel_set': {'channel': {'name': 'ops'}}}");
 	ask("{'channel_report': {'name': 'ops', 'problem': 'refused'}}");
 	ask("{'notice': {'number': 1, 'items': [{'key': 'room'}]}}");
+	ask("{'maintain_ask': {'order': {'run': 'true', 'turns': [{'node': 2}]}}}");
+	pass(2000);
+	ask("{'maintain_ask': {'what': 'cancel'}}");
 	ask_of_disk_move();
 	ask("{'vm_remove': {'name': '" IMAGES_VM "'}}");
 }

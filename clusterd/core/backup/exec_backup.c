@@ -84,6 +84,7 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_setting(order, "template", vm->is_template ? "yes" : NULL);
 	add_setting(order, "ha", vm->no_ha ? "no" : NULL);
 	add_setting(order, "balance", vm->no_balance ? "no" : NULL);
+	add_setting(order, "protect_network", vm->no_protect_network ? "no" : NULL);
 	add_setting(order, "os", vm->is_windows ? "windows" : NULL);
 	add_setting(order, "on_guest_shutdown", vm->restart_on_shutdown ? "restart" : NULL);
 	add_setting(order, "cold_start_on_lost_save", vm->cold_start_on_lost_save ? "yes" : NULL);

@@ -347,6 +347,7 @@ void apply_force(struct apply *apply)
 	}
 	void_operations(apply);
 	apply_incidents_void(apply);
+	apply_maintenance_cancel(apply);
 	announce_force(apply);
 }
 

@@ -41,6 +41,11 @@ void apply_cluster_stop(struct apply *apply)
 			    MSG_CLUSTER_STOPPING,
 			    halt.save ? MSG_CLUSTER_VMS_SAVED : MSG_CLUSTER_VMS_STOPPED, halt.who);
 	}
+	/* Each node asks when the battery is low; the first deadline holds. */
+	if (apply->command->cluster_stop->for_s && !cluster->halt->for_s) {
+		cluster->halt->for_s = apply->command->cluster_stop->for_s;
+		cluster->halt->since_ms = apply->command->time_ms;
+	}
 	apply->op = cluster->halt->op;
 	apply_commit(apply, cluster);
 }

@@ -10,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/cluster/halt_deadline.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/start_order.h"
@@ -20,9 +21,11 @@
 
 /* A node whose daemon starts anew is back by then. */
 enum { AWAY_MS = 30000 };
+enum { RANKS = 3 };
 
 struct halting {
 	const Wire__Halt *halt;
+	enum halt_stage stage;
 	size_t busy, stays_n;
 	const Wire__Vm *stays;		/* the first that cannot be stopped … */
 	uint32_t away;			/* … for it is, or may be, on this node */
@@ -36,7 +39,8 @@ static void halt_stop_vm(struct core *core, const struct halting *halting, const
 	Wire__VmStep step = WIRE__VM_STEP__INIT;
 	char why[200];
 
-	if (halting->halt->save && vm->n_maybe == 1 && !snapshots_are_busy(vm))
+	if (halting->halt->save && halting->stage != HALT_FORCE && vm->n_maybe == 1 &&
+	    !snapshots_are_busy(vm))
 		image = stale_image_place(core->state, vm, why, sizeof(why));
 	step.next = image ? WIRE__VM__PHASE__SAVING : WIRE__VM__PHASE__STOPPING;
 	step.image = image ? image : (char *)"";
@@ -72,6 +76,16 @@ static uint32_t holder_away(struct core *core, const Wire__Vm *vm, struct update
 	return 0;
 }
 
+static void halt_force_vm(struct core *core, const Wire__Vm *vm, struct update *update)
+{
+	Wire__VmStep step = WIRE__VM_STEP__INIT;
+
+	step.next = vm->phase;
+	step.force = true;
+	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->force)
+		leader_propose_step(core, vm, &step, update);
+}
+
 static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *vm,
 		    struct update *update)
 {
@@ -88,8 +102,31 @@ static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *
 	if (runs && acts && vm->action != WIRE__VM__ACTION__CHANGE &&
 	    vm->action != WIRE__VM__ACTION__SNAPSHOT)
 		halt_stop_vm(core, halting, vm, update);
+	else if (acts && halting->stage == HALT_FORCE)
+		halt_force_vm(core, vm, update);
 	else if (acts)
 		leader_save_overdue(core, vm, update);
+}
+
+static unsigned rank_of(const struct halting *halting, const Wire__Vm *vm)
+{
+	if (!halting->halt->for_s || halting->stage >= HALT_ALL)
+		return 0;
+	if (vm->priority == WIRE__VM__PRIORITY__HIGH)
+		return RANKS - 1;
+	return vm->priority == WIRE__VM__PRIORITY__MEDIUM && halting->stage < HALT_MEDIUM;
+}
+
+static void halt_level(struct core *core, struct halting *halting, const struct order_stop *stops,
+		       size_t n, struct update *update)
+{
+	for (unsigned rank = 0; rank < RANKS && !halting->busy; rank++)
+		for (size_t i = 0; i < n; i++) {
+			const Wire__Vm *vm = state_vm(core->state, stops[i].vm);
+
+			if (vm->n_maybe && rank_of(halting, vm) == rank)
+				halt_vm(core, halting, vm, update);
+		}
 }
 
 static void halt_propose_end(struct core *core, const struct halting *halting,
@@ -117,19 +154,21 @@ void leader_stop(struct core *core, struct update *update)
 {
 	struct halting halting = { .halt = state_cluster(core->state)->halt };
 	struct order_stop *stops;
+	uint64_t next_ms;
 	size_t n;
 
 	if (!halting.halt || halting.halt->over)
 		return;
+	halting.stage = halt_stage(halting.halt, core->wall_ms, &next_ms);
+	if (next_ms)
+		update_wake(update, core->now_ms + (next_ms - core->wall_ms));
 	n = order_to_stop(core->state, &stops);
-	for (size_t i = 0; i < n; i++) {
-		const Wire__Vm *vm = state_vm(core->state, stops[i].vm);
-
-		/* The others have their turn when these are off. */
-		if (halting.busy && stops[i].level > stops[i - 1].level)
-			break;
-		if (vm->n_maybe)
-			halt_vm(core, &halting, vm, update);
+	/* The others have their turn when these are off. */
+	for (size_t first = 0, end = 0; first < n && !halting.busy; first = end) {
+		while (end < n &&
+		       (halting.stage >= HALT_ALL || stops[end].level == stops[first].level))
+			end++;
+		halt_level(core, &halting, stops + first, end - first, update);
 	}
 	/* Something of one that is off can be left, too. */
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VM); i++) {

@@ -13,6 +13,7 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
+#include "clusterd/core/vm/uplink.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
 #include "messages/carry.h"
@@ -212,6 +213,17 @@ static const char *tied_reason(const Wire__Vm *vm, const Wire__Essence *runs,
 	return room;
 }
 
+static const char *uplink_reason(const struct state *state, const Wire__Vm *vm,
+				 const Wire__Node *node, char *room, size_t size)
+{
+	const char *bridge = uplink_lost_by_move(state, vm, node);
+
+	if (!bridge)
+		return NULL;
+	snprintf(room, size, MSG_VM_NO_UPLINK, bridge);
+	return room;
+}
+
 const char *place_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 			  const Wire__Node *node, char *room, size_t size)
 {
@@ -229,6 +241,8 @@ const char *place_blocked(const struct state *state, uint64_t ready, const Wire_
 	why = node_blocks_vm(state, ready, vm, runs, node, room, size);
 	if (!why)
 		why = tied_reason(vm, runs, node, room, size);
+	if (!why && vm->phase == WIRE__VM__PHASE__RUN)
+		why = uplink_reason(state, vm, node, room, size);
 	return why ? why : cpu_move_blocked(state, vm, node, room, size);
 }
 
@@ -494,7 +508,8 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 
 		node_usage_check_devices(&layout, state, vms[i]);
 		wanted[i] = node_usage_at(&layout, vms[i]->id);
-		layout.vms[wanted[i]].starts = best_of(mask, avoid, quarantine);
+		layout.vms[wanted[i]].starts =
+			best_of(mask, avoid, quarantine | uplink_lost_nodes(state, vms[i]));
 		again[wanted[i]] = mask & ~layout.vms[wanted[i]].starts;
 		/* The last try is kept for another node: after that it would be given up. */
 		if (vms[i]->tries + 1 >= tries)
@@ -560,7 +575,9 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 
 		node_usage_check_devices(&layout, state, evacuees[i].vm);
 		leaving[i] = node_usage_at(&layout, evacuees[i].vm->id);
-		layout.vms[leaving[i]].moves = best_of(mask, evacuees[i].avoided, quarantine);
+		layout.vms[leaving[i]].moves =
+			best_of(mask, evacuees[i].avoided,
+				quarantine | uplink_lost_nodes(state, evacuees[i].vm));
 		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)
 			node_usage_takes_next(state, loads, evacuees[i].vm,
 					      layout.vms[leaving[i]].takes);

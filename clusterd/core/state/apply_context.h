@@ -44,6 +44,7 @@ apply_fn apply_carry_report;
 apply_fn apply_backup_ask, apply_backup_step;
 apply_fn apply_peer_set, apply_peer_heard, apply_replica_ask, apply_replica_step;
 apply_fn apply_key_set, apply_channel_set, apply_channel_report, apply_notice;
+apply_fn apply_maintain_ask, apply_maintain_step;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
 	apply_fence_result, apply_went_alone;
@@ -115,6 +116,9 @@ void apply_vm_op_end(struct apply *apply, Wire__Vm *vm, Wire__Operation__Outcome
 
 /* apply_feature.c: is the cluster at this feature's level? Apply may differ by nothing else. */
 bool apply_has(const struct apply *apply, uint32_t feature);
+
+/* ../maintain/apply_maintenance.c: nothing if none is under way. */
+void apply_maintenance_cancel(struct apply *apply);
 
 /* apply_validation.c: the node is removed, and its baseline with it. */
 void apply_baseline_forget(struct apply *apply, uint32_t node);

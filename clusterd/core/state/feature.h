@@ -47,6 +47,9 @@ enum feature {
 	FEATURE_PEERS = 2,
 	/* Keys of programs, notifications, the address of a page, and free room on record. */
 	FEATURE_OUTSIDE = 2,
+	FEATURE_MAINTAIN = 2,		/* nodes are patched in turns */
+	FEATURE_STOP_DEADLINE = 2,	/* a cluster stop has one */
+	FEATURE_UPLINKS = 2,		/* VMs leave a bridge without one */
 	FEATURE_CARRY = 2,	/* a VM migrates with its local disks */
 	FEATURE_TAGS = 2,	/* a VM has tags and notes, and can be renamed */
 	FEATURE_TEMPLATES = 2,	/* templates and clones; no VM writes what another is built on */

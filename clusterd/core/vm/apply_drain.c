@@ -2,9 +2,11 @@
 /* Draining and resuming nodes. leader_drain.c decides which VM goes where. */
 #include <stdio.h>
 
+#include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/drain.h"
+#include "messages/maintain.h"
 #include "messages/vm.h"
 
 static void close_node(struct apply *apply, Wire__Node *node)
@@ -154,6 +156,11 @@ void apply_node_resume(struct apply *apply)
 
 	if (!record || !apply_may_return(apply, record))
 		return;
+	if (maintenance_needs_empty(maintenance_of(apply->state), (uint32_t)record->id)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_MAINTAIN_NODE_BUSY,
+			     record->name);
+		return;
+	}
 	if (resume->failback && record->state != WIRE__NODE__STATE__UP) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_VM_FAILBACK_NOT_UP,
 			     record->name);

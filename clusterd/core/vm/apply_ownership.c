@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "clusterd/core/cluster/halt_deadline.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -355,6 +356,19 @@ static const char *step_stop(struct apply *apply, Wire__Vm *vm)
 	return NULL;
 }
 
+static const char *step_force(struct apply *apply, Wire__Vm *vm)
+{
+	const Wire__Halt *halt = state_cluster(apply->state)->halt;
+	uint64_t next_ms;
+
+	if (vm->phase != PHASE(STOPPING) || vm->force ||
+	    halt_stage(halt, apply->command->time_ms, &next_ms) != HALT_FORCE)
+		return MSG_VM_STALE;
+	vm->force = true;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_FORCED_BY_DEADLINE);
+	return NULL;
+}
+
 void apply_vm_tell_waiting(struct apply *apply, Wire__Vm *vm)
 {
 	const Wire__Operation *op = vm->op ? state_operation(apply->state, vm->op) : NULL;
@@ -369,6 +383,8 @@ void apply_vm_tell_waiting(struct apply *apply, Wire__Vm *vm)
 
 static const char *take_leader_step(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *s)
 {
+	if (s->force)
+		return step_force(apply, vm);
 	if (s->settled) {
 		vm->tries = 0;
 		vm->tried_nodes = 0;

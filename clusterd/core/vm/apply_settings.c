@@ -138,6 +138,16 @@ static bool set_balance(struct apply *apply, Wire__Vm *vm, const char *value)
 	return true;
 }
 
+static bool set_protect_network(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	bool yes;
+
+	if (!yes_no(apply, "protect_network", value, &yes))
+		return false;
+	vm->no_protect_network = !yes;
+	return true;
+}
+
 static bool set_quick(struct apply *apply, Wire__Vm *vm, const char *value)
 {
 	bool yes;
@@ -335,6 +345,7 @@ static const struct {
 	{ "managed", set_managed },
 	{ "template", set_template, FEATURE_TEMPLATES },
 	{ "balance", set_balance },
+	{ "protect_network", set_protect_network, FEATURE_UPLINKS },
 	{ "drain", set_drain },
 	{ "owners", set_owners },
 	{ "prefer", set_prefer },

@@ -113,6 +113,7 @@ void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire
 	vm->on_hang = source->on_hang;
 	vm->hang_timeout_s = source->hang_timeout_s;
 	vm->no_balance = source->no_balance;
+	vm->no_protect_network = source->no_protect_network;
 	vm->max_blackout_ms = source->max_blackout_ms;
 	vm->max_move_s = source->max_move_s;
 	vm->quick_if_needed = source->quick_if_needed;

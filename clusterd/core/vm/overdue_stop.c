@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/vm/overdue_stop.h"
 
+#include "clusterd/core/cluster/halt_deadline.h"
 #include "clusterd/core/vm/drain.h"
 #include "messages/vm.h"
 
@@ -17,6 +18,8 @@ bool overdue_stop_needs_save(const struct state *state, const Wire__Vm *vm, uint
 
 	if (!owner || vm->n_maybe != 1)
 		return false;
+	if (halt_stage(state_cluster(state)->halt, wall_ms, &next_ms) == HALT_SAVE_WINDOWS)
+		return true;
 	if (owner->drain && owner->drain->shutdown)
 		return vm->overdue || drain_stage(owner, wall_ms, &next_ms) == DRAIN_QUICK;
 	return vm->overdue && state_cluster(state)->halt;

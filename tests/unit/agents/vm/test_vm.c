@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
+#include "process/tcp_probe.h"
 #include "tests/unit/unit.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -281,10 +282,10 @@ static void test_ready_connect(void)
 	CU_ASSERT_EQUAL_FATAL(bind(fd, (struct sockaddr *)&address, size), 0);
 	CU_ASSERT_EQUAL_FATAL(getsockname(fd, (struct sockaddr *)&address, &size), 0);
 	port = ntohs(address.sin_port);
-	CU_ASSERT_EQUAL(vm_ready_connect("127.0.0.1", port, 60000), -ECONNREFUSED);
+	CU_ASSERT_EQUAL(tcp_probe("127.0.0.1", port, 60000), -ECONNREFUSED);
 	CU_ASSERT_EQUAL_FATAL(listen(fd, 1), 0);
-	CU_ASSERT_EQUAL(vm_ready_connect("127.0.0.1", port, 60000), 0);
-	CU_ASSERT_EQUAL(vm_ready_connect("no-address", port, 60000), -EINVAL);
+	CU_ASSERT_EQUAL(tcp_probe("127.0.0.1", port, 60000), 0);
+	CU_ASSERT_EQUAL(tcp_probe("no-address", port, 60000), -EINVAL);
 	close(fd);
 }
 

@@ -53,7 +53,7 @@ static void test_offers(void)
 		{ "",
 		  "status events operation vm node volume fence disarm arm incident peer replica "
 		  "headroom balance consolidate plan why why-not cpu create token join validate "
-		  "cluster notify metrics relay key settings help" },
+		  "cluster maintain notify metrics relay key settings help" },
 		{ "v", "vm volume validate" },
 		{ "validate|", "all system" },
 		{ "vm|m", "migrate" },
@@ -84,7 +84,7 @@ static void test_offers(void)
 		  "--help --version" },
 		{ "vm|stop|--f", "--force" },
 		{ "vm|list|--no", "" },
-		{ "vm|set|web1|p", "priority= prefer=" },
+		{ "vm|set|web1|p", "priority= protect_network= prefer=" },
 		{ "vm|set|web1|priority=", "priority=high priority=medium priority=low" },
 		{ "vm|set|web1|priority=m", "priority=medium" },
 		{ "vm|set|web1|priority=low|ha=", "ha=yes ha=no" },

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "messages/cluster.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -17,14 +18,20 @@ static const char *ask(struct world *world, Wire__Command *command)
 	return answer;
 }
 
-static const char *stop(struct world *world, bool save)
+static const char *stop_within(struct world *world, bool save, uint32_t for_s)
 {
 	Wire__Command *command = wire_new(&wire__command__descriptor);
 
 	command->body_case = WIRE__COMMAND__BODY_CLUSTER_STOP;
 	command->cluster_stop = wire_new(&wire__cluster_stop__descriptor);
 	command->cluster_stop->save = save;
+	command->cluster_stop->for_s = for_s;
 	return ask(world, command);
+}
+
+static const char *stop(struct world *world, bool save)
+{
+	return stop_within(world, save, 0);
 }
 
 static const char *start(struct world *world)
@@ -186,6 +193,57 @@ static void test_node(void)
 	world_free(world);
 }
 
+static struct world *world_with_priorities(void)
+{
+	static const char *const names[] = { "high", "low", "medium" };
+	struct world *world = world_new(3);
+
+	world_raise_level(world, 2);
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		world_add_vm(world, names[i], 512);
+		world_set(world, names[i], "priority", names[i]);
+	}
+	world_settle(world, 3000);
+	return world;
+}
+
+static void test_least_important_first(void)
+{
+	struct world *world = world_with_priorities();
+
+	stop_within(world, false, 180);
+	while (world_runs(world, "low"))
+		world_tick(world);
+	CU_ASSERT_EQUAL(world_vm(world, "medium")->phase, WIRE__VM__PHASE__RUN);
+	while (world_runs(world, "medium"))
+		world_tick(world);
+	CU_ASSERT_EQUAL(world_vm(world, "high")->phase, WIRE__VM__PHASE__RUN);
+	world_settle(world, 3000);
+	CU_ASSERT(halt(world)->over);
+	world_free(world);
+}
+
+static void test_slow_vm_holds_none_up(void)
+{
+	struct world *world = world_with_priorities();
+	uint64_t begun_ms = world_now(world);
+
+	world_hang_libvirt(world, world_runs(world, "low"), true);
+	stop_within(world, false, 18);
+	while (world_vm(world, "medium")->phase == WIRE__VM__PHASE__RUN)
+		world_tick(world);
+	CU_ASSERT_EQUAL((world_now(world) - begun_ms) / 1000, 3);
+	stop_within(world, false, 600);
+	while (world_vm(world, "high")->phase == WIRE__VM__PHASE__RUN)
+		world_tick(world);
+	CU_ASSERT_EQUAL((world_now(world) - begun_ms) / 1000, 6);
+	world_settle(world, 20000);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_FORCED_BY_DEADLINE), 1);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/cluster/stop", { "stopped", test_stopped },
 	  { "cold_start", test_cold_start }, { "saved", test_saved }, { "cannot", test_cannot },
-	  { "leader", test_leader }, { "node", test_node })
+	  { "leader", test_leader }, { "node", test_node },
+	  { "least important first", test_least_important_first },
+	  { "slow VM holds none up", test_slow_vm_holds_none_up })

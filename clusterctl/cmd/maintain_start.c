@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* maintain start: the plan of a maintenance, the question, and the order. */
+#include "api/json_field.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/confirm.h"
+#include "clusterctl/commands/commands.h"
+#include "clusterctl/maintain/flaws.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/report/show.h"
+
+#define SOAK_MAX_MS (30 * UINT64_C(86400000))
+
+static bool refuse_usage(struct ctl_error *ret, const char *text)
+{
+	*ret = ctl_error_make(EXIT_USAGE, "invalid", "%s", text);
+	return false;
+}
+
+static bool read_order(const struct cli_call *call, json_t **ret, struct ctl_error *ret_error)
+{
+	const char *reboot = cli_value(call, "reboot") ?: "auto";
+	uint64_t soak_ms = 0, parallel = 1;
+
+	if (strcmp(reboot, "auto") && strcmp(reboot, "yes") && strcmp(reboot, "no"))
+		return refuse_usage(ret_error, "--reboot must be auto, yes or no");
+	if (cli_has(call, "soak") &&
+	    (text_parse_duration(cli_value(call, "soak"), &soak_ms) < 0 || soak_ms > SOAK_MAX_MS))
+		return refuse_usage(ret_error, "--soak must be a time like 24h, at most 30d");
+	if (cli_has(call, "parallel") &&
+	    text_parse_uint(cli_value(call, "parallel"), 1, 64, &parallel) < 0)
+		return refuse_usage(ret_error, "--parallel must be a number of nodes");
+	if (cli_has(call, "at") && !*cli_value(call, "at"))
+		return refuse_usage(ret_error, "--at is empty: write 02:00, or 'sun 02:00'");
+	*ret = json_pack("{s:b,s:s,s:s,s:s,s:s,s:i,s:i,s:[]}", "packages",
+			 cli_has(call, "packages"), "run", cli_value(call, "run") ?: "", "before",
+			 cli_value(call, "before") ?: "", "after", cli_value(call, "after") ?: "",
+			 "reboot", reboot, "soak_s", (int)(soak_ms / 1000), "parallel",
+			 (int)parallel, "turns");
+	return *ret || refuse_usage(ret_error, "a command must be UTF-8");
+}
+
+static bool takes_vms(const json_t *node)
+{
+	return !field_true(node, "witness") && !field_true(node, "drained");
+}
+
+/* The first node must try the patches under guests. The leader waits, so that it changes once. */
+static void add_all_turns(const json_t *status, json_t *turns)
+{
+	json_int_t leader = field_number(json_object_get(status, "standing"), "leader");
+	const json_t *node;
+	size_t i;
+
+	for (int rank = 0; rank < 3; rank++)
+		json_array_foreach(json_object_get(status, "nodes"), i, node) {
+			json_int_t id = field_number(node, "id");
+
+			if (rank == (takes_vms(node) ? id == leader : 2))
+				json_array_append_new(turns, json_pack("{s:I}", "node", id));
+		}
+}
+
+static bool add_turns(const char *given, const json_t *status, json_t *turns,
+		      struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *names = mem_strdup(given);
+	char *rest = names, *name;
+
+	if (!given)
+		add_all_turns(status, turns);
+	while ((name = strsep(&rest, ","))) {
+		json_int_t id = ctl_node_id(json_object_get(status, "nodes"), name);
+
+		if (!id) {
+			*ret_error = ctl_error_no_such(name, "there is no node '%s'", name);
+			return false;
+		}
+		json_array_append_new(turns, json_pack("{s:I}", "node", id));
+	}
+	return true;
+}
+
+/* ---------------------------------------------------------------- the plan */
+
+/* Returns NULL for a VM that just migrates. */
+static const char *fate_of(const json_t *vm, const json_t *order)
+{
+	if (field_is(vm, "drain", "leave"))
+		return field_is(order, "reboot", "no") ? "stays on its node while that is patched"
+						       : "is shut down if its node reboots";
+	if (field_true(vm, "unmanaged") || field_true(vm, "no_ha") ||
+	    json_array_size(json_object_get(vm, "possible_owners")) == 1)
+		return "cannot leave its node, so the maintenance stops there: stop it, or set "
+		       "drain=leave";
+	if (field_is(vm, "drain", "stop"))
+		return "is shut down, and started on another node";
+	return field_is(vm, "drain", "quick") ? "is saved and restored, twice" : NULL;
+}
+
+static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *nodes,
+			 const json_t *vms)
+{
+	json_t *names = json_array(), *warnings = json_array(), *turn, *vm, *text;
+	json_auto_t *flaws = json_object();
+	const char *key;
+	size_t i, j;
+
+	json_array_foreach(json_object_get(order, "turns"), i, turn) {
+		const json_t *node = field_with_id(nodes, field_number(turn, "node"));
+		const char *name = field_text(node, "name");
+
+		if (field_true(node, "drained"))
+			json_array_append_new(warnings, json_sprintf("%s is drained, and stays so "
+				"until clusterctl node resume", name));
+		if (i == 0 && !takes_vms(node))
+			json_array_append_new(warnings, json_sprintf("%s comes first, and has no "
+				"guests that would try the patches", name));
+		json_array_append_new(names, json_string(name));
+		json_array_foreach(vms, j, vm)
+			if (field_is(vm, "owner_name", name) && fate_of(vm, order))
+				json_array_append_new(warnings, json_sprintf("VM %s %s",
+					field_text(vm, "name"), fate_of(vm, order)));
+	}
+	flaws_of_cluster(ctl, flaws);
+	json_object_foreach(flaws, key, text)
+		json_array_append_new(warnings, json_sprintf("it stops unless this is mended: %s",
+							     json_string_value(text)));
+	return json_pack("{s:b,s:o,s:o}", "plan", true, "nodes", names, "warnings", warnings);
+}
+
+static void say_plan(const struct cli_call *call, const json_t *order, const json_t *plan)
+{
+	_cleanup_(freep) char *nodes = show_texts(json_object_get(plan, "nodes"));
+
+	ctl_say("%s%s, these nodes take turns: %s. Each", cli_has(call, "at") ? "At " : "Now",
+		cli_value(call, "at") ?: "", nodes);
+	if (cli_has(call, "before"))
+		ctl_say("  runs: %s", cli_value(call, "before"));
+	ctl_say("  moves its VMs away");
+	if (cli_has(call, "packages"))
+		ctl_say("  upgrades its packages, to the versions that the first node gets");
+	if (cli_has(call, "run"))
+		ctl_say("  runs: %s", cli_value(call, "run"));
+	if (!field_is(order, "reboot", "no"))
+		ctl_say("  reboots%s", field_is(order, "reboot", "auto") ? " if it needs to" : "");
+	ctl_say("  is checked, and takes its VMs back");
+	if (cli_has(call, "after"))
+		ctl_say("  runs: %s", cli_value(call, "after"));
+	if (field_number(order, "soak_s"))
+		ctl_say("After the first node it waits for %s.", cli_value(call, "soak"));
+	if (field_number(order, "parallel") > 1)
+		ctl_say("After the first, up to %s go at a time.", cli_value(call, "parallel"));
+	change_warn(plan);
+}
+
+static json_t *request_of(const struct cli_call *call, json_t *order, bool is_plan)
+{
+	return json_pack("{s:s,s:b,s:{s:{s:O,s:s}}}", "do", "command", "plan", is_plan, "command",
+			 "maintain_ask", "order", order, "at", cli_value(call, "at") ?: "");
+}
+
+int cmd_maintain_start(struct ctl *ctl, const struct cli_call *call)
+{
+	static const struct change change = {
+		.name = "", .done = "the cluster does it by itself: see clusterctl maintain status",
+	};
+	json_auto_t *order = NULL, *status = NULL, *vms = NULL, *verdict = NULL, *plan = NULL;
+	struct ctl_error error;
+
+	if (!read_order(call, &order, &error) ||
+	    !ctl_ask_object(ctl, ctl_request("status"), &status, &error) ||
+	    !add_turns(cli_value(call, "nodes"), status, json_object_get(order, "turns"), &error) ||
+	    !ctl_change(ctl, request_of(call, order, true), &verdict, &error) ||
+	    !ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
+		return ctl_fail(ctl, &error);
+	plan = make_plan(ctl, order, json_object_get(status, "nodes"), vms);
+	say_plan(call, order, plan);
+	if (cli_has(call, "plan"))
+		return ctl->json ? ctl_print_json(json_incref(plan)) : EXIT_OK;
+	if (!cli_has(call, "yes") && (!confirm_can_ask("--yes") || !confirm_ask("Begin?", NULL)))
+		return EXIT_FAILED;
+	return change_run(ctl, request_of(call, order, false), &change);
+}
