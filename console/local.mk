@@ -46,6 +46,7 @@ dist_console_views_DATA = \
 	%D%/views/health.js \
 	%D%/views/incidents.js \
 	%D%/views/nodes.js \
+	%D%/views/patching.js \
 	%D%/views/recommendations.js \
 	%D%/views/settings.js \
 	%D%/views/validate.js \

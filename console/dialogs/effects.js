@@ -146,11 +146,16 @@ export const EFFECTS = {
   "cluster backup disable": () => "The cluster's records and keys would not be backed up, and nothing would warn of that.",
   "cluster backup unpack": ([from, to]) => to ? `The records and keys in ${from} would be written to ${to} on ${model.status.node.name}.`
     : `The passphrase would be tried on ${from}. Nothing is written.`,
-  "cluster stop": (_, { guests }) => [`${count(model.vms.filter(vm => vm.runs && !vm.unmanaged).length, "running VM")} would be`,
-    `${{ save: "saved", shutdown: "shut down" }[guests] ?? "stopped"}. You can then switch off the nodes, and none is fenced.`],
+  "cluster stop": (_, { guests, deadline }) => [`${count(model.vms.filter(vm => vm.runs && !vm.unmanaged).length, "running VM")} would be`,
+    `${{ save: "saved", shutdown: "shut down" }[guests] ?? "stopped"}. You can then switch off the nodes, and none is fenced.`,
+    deadline && `What still runs after ${deadline} is powered off.`],
   "cluster start": () => `The VMs that were stopped with ${model.status.cluster.name} would start again; saved ones with their memory.`,
   "cluster upgrade": upgrade,
   "cluster ring": () => `clusterd would write corosync.conf on ${names(model.nodes)} from now on. The old file is kept.`,
+  "maintain pause": () => "A node whose turn it is would finish it, and no further one would begin.",
+  "maintain resume": (_, { skip, now }) => skip ? "The node that has failed would stay as it is, and the next one would begin."
+    : `The patching would go on${now ? " at once" : ""}. A step that has failed is repeated.`,
+  "maintain cancel": () => "No further step would begin. A command that runs is not ended, and a drained node stays so.",
   "notify add": ([name, kind]) => `The cluster would use the channel ${name} (${kind}) from now on.`,
   "notify set": gets,
   "notify remove": ([name]) => `${name} would get no more messages.`,

@@ -16,7 +16,7 @@ function placeOf({ key, subjects }) {
   if (kind === "channel") return path("settings", "notifications");
   if (kind === "key") return path("settings", "access");
   if (kind === "volume-full") return path("volumes");
-  if (["fencing", "drained", "voters"].includes(kind)) return path("nodes");
+  if (["fencing", "drained", "voters", "maintenance", "uplink"].includes(kind)) return path("nodes");
   return /backup|site|peer/.test(kind) && path("backups");
 }
 

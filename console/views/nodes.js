@@ -7,6 +7,7 @@ import { detail, fenceWarning, model, vmsOn } from "../lib/model.js";
 import { badge, card, facts, heading, hint, link, loaded, meter, nodeBadge, notice, path, table } from "../lib/parts.js";
 import { byName, bytes, mib, when } from "../lib/words.js";
 import { recentEvents } from "./events.js";
+import { patchingCard } from "./patching.js";
 import { VM_COLUMNS } from "./vms.js";
 
 const FENCE_INPUTS = {
@@ -48,6 +49,7 @@ export const nodesView = () => [
     Actions: drainLink,
   }), hint("To add a node, run ", h("code", "clusterctl token"), " as root on one of these, and type what it prints on the new server.")),
   fences(""),
+  patchingCard(),
 ];
 
 const nodeFacts = ({ facts: has, ...node }, web) => facts({

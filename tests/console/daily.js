@@ -320,6 +320,19 @@ await steps({
     await ui.act("Remove", {}, { within: ui.row("ops") });
   },
 
+  async "patching stops at a hook that fails, and is given up"() {
+    await ui.go("nodes");
+    await ui.button("Patch nodes").click();
+    await ui.sees("these nodes take turns");
+    await ui.audit("patching-plan");
+    await keyboard.press("Escape");
+    ctl("maintain", "start", "--yes", "--run", "true", "--before", "echo '<b>no</b>'; false");
+    await ui.sees("<b>no</b>", ui.row("preparing failed"));
+    await ui.audit("patching");
+    await ui.act("Give up");
+    await ui.sees("Cancelled. Ordered by");
+  },
+
   async "a fence device is added with its password, and the cluster validated"() {
     const parameters = ctl("fence", "list").find(one => one.name === "bmc-n3").params.map(one => `${one.key}=${one.value}`);
     await ui.go("nodes/n3");

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The patching of all nodes in turns: its order, and how far it is.
+import { action } from "../dialogs/command.js";
+import { model } from "../lib/model.js";
+import { badge, card, hint, link, table } from "../lib/parts.js";
+import { capital, when } from "../lib/words.js";
+
+const INPUTS = { "--reboot": {}, "--at": { title: "Begin at", example: "sun 02:00" }, "--soak": { example: "24h" } };
+const MORE = ["--nodes", "--parallel", "--before", "--after"];
+const WAYS = {
+  "Upgrade the packages with apt": { fixed: ["--packages"], inputs: INPUTS, more: MORE },
+  "Run a command": { inputs: { "--run": { title: "Command", needed: true, help: "runs as root on each node" }, ...INPUTS }, more: MORE },
+};
+
+const control = (text, verb, ...fixed) => action(text, `maintain ${verb}`, [], { way: { inputs: {}, fixed }, stays: false });
+
+function actions(run) {
+  if (!run || ["done", "cancelled"].includes(run.state)) return action("Patch nodes", "maintain start", [], { ways: WAYS, stays: false });
+  return [run.state === "running" ? control("Pause", "pause") : control("Go on", "resume"),
+    run.state === "running" && run.not_before_ms > 0 && control("Go on now", "resume", "--now"),
+    run.state === "stopped" && control("Skip the node", "resume", "--skip"), control("Give up", "cancel")];
+}
+
+function stepBadge({ step, reason }, run) {
+  if (reason) return [badge(`${step} failed`, "bad"), hint(reason)];
+  return ["waiting", "done", "skipped"].includes(step) || run.state === "cancelled" ? badge(step) : badge(step, "busy");
+}
+
+export function patchingCard() {
+  const run = model.status.maintenance;
+  if (!run) return card("Patching", actions(run), hint("The cluster can drain, patch and reboot its nodes in turns, while the VMs run."));
+  return card("Patching", actions(run),
+    hint(`${capital(run.state)}. Ordered by ${run.who}, ${when(run.begun_ms)}.`,
+      run.state === "running" && run.not_before_ms > 0 && ` The next node waits until ${when(run.not_before_ms)}.`),
+    table(run.turns, {
+      Node: turn => link("nodes", turn.node_name),
+      Step: turn => stepBadge(turn, run),
+      Since: turn => turn.since_ms > 0 && when(turn.since_ms),
+    }));
+}
