@@ -148,7 +148,7 @@ function forecast(dialog, task) {
   if (dialog.busy) return notice("busy", "Under way… It goes on if you close this dialog.");
   if (dialog.ran) return outcome(dialog.ran, "good", dialog.stays && !dialog.isBrief);
   if (typeof task === "string") return hint(task);
-  const effect = !dialog.planned?.exit && task.effect?.();
+  const effect = !(dialog.planned && isRefused(dialog.planned)) && task.effect?.();
   const tone = task.danger ? "warn" : "busy";
   const warning = fenceWarning(dialog.planned?.result?.node);
   return (effect || task.plan) && [h("h3", "What would happen"), effect && notice(tone, effect), warning && notice("warn", warning),

@@ -86,8 +86,8 @@ function set([name, value]) {
 
 /** @type {Record<string, (args: any, options: any) => string | any[]>} */
 export const EFFECTS = {
-  "vm start": ([name], { cold }) => `${name} would ${named(model.vms, name)?.state === "saved"
-    ? cold ? "boot, and lose its saved memory" : "go on from its saved memory" : "start"}.`,
+  "vm start": ([name], { cold }) => `${name} would ${cold ? "boot, and lose any saved memory"
+    : named(model.vms, name)?.state === "saved" ? "go on from its saved memory" : "start"}.`,
   "vm stop": ([name], { force }) => force ? `${placed(name)} would be switched off at once. What is not yet on its disks is lost.`
     : `${placed(name)} would be asked to shut down, and stay off until you start it. ` +
       "A guest other than Windows is switched off if it takes longer than its stop timeout.",
@@ -114,6 +114,7 @@ export const EFFECTS = {
   "node resume": ([name], { failback }) => [`${name} would take VMs again.`, failback && "Its VMs move back.", fenceWarning(name)],
   "node set": gets,
   "node remove": ([name]) => `${name} would no longer belong to the cluster.`,
+  "volume add": (_, options) => [options["format-anyway"] && "All that is on this LUN would be destroyed."],
   "volume set": gets,
   "volume grow": ([name]) => `${name} would become as large as its LUN, while its VMs run. It cannot shrink again.`,
   "volume move": ([name, node]) => `${node} would become the owner of ${name}. Its VMs notice nothing.`,
@@ -138,7 +139,9 @@ export const EFFECTS = {
   "replica sync": ([name], options) => `The latest changes of ${name} would be sent to ${peerOf(options)} now.`,
   "replica pause": ([name], options) => `Nothing of ${name} would be sent to ${peerOf(options)} until you resume that.`,
   "replica resume": ([name], options) => `${name} would be sent to ${peerOf(options)} again, with all that has changed meanwhile.`,
-  "replica remove": ([name], options) => [`The replica of ${name} would end. The points that have arrived stay.`, twice(options)],
+  "replica remove": ([name], options) => [`At the site of ${name}, this ends the sending; at the other, it deletes the standby disks.`,
+    "The points that have arrived stay.", twice(options)],
+  "replica failover": (_, options) => [twice(options)],
   "replica stay": ([name], options) => [`${name} could start here again, with the disks that it has here.`, twice(options)],
   "replica protect": ([name]) => `This site's ${name} would be the right one. The other site gives its own up once that is off.`,
   "validate": validate,

@@ -3,7 +3,7 @@
 import { model } from "../lib/model.js";
 
 const DANGEROUS = /\b(remove|reset|revert|stop|failover|offline|maintenance|disarm|approve|upgrade)$/;
-const DANGEROUS_OPTIONS = ["force", "format", "format-anyway", "take-over", "abandon", "same-network"];
+const DANGEROUS_OPTIONS = ["force", "cold", "format", "format-anyway", "take-over", "abandon", "same-network"];
 
 const isLun = name => !["dir", "nfs"].includes(model.volumes.find(volume => volume.name === name)?.driver ?? "");
 
@@ -14,6 +14,7 @@ const NAMES = {
   "vm snapshot revert": ([name]) => name,
   "vm backup restore": ([name], options) => options["in-place"] && (name ?? options.from),
   "vm backup remove": ([name, point]) => !point && name,
+  "volume add": ([name], options) => options["format-anyway"] && name,
   "volume remove": ([name]) => isLun(name) && name,
   "replica failover": ([name]) => name,
   "replica stay": ([name], options) => options.force && name,

@@ -14,14 +14,14 @@ const SHIFTED = /[A-Z~!@#$%^&*()_+{}|:"<>?]/;
 // The guest's keyboard has a small buffer.
 const KEY_MS = 40;
 
-let typing = Promise.resolve();
+const queues = new WeakMap();
 
 function press(rfb, chord) {
-  typing = typing.then(() => new Promise(resolve => {
+  queues.set(rfb, Promise.resolve(queues.get(rfb)).then(() => new Promise(resolve => {
     setTimeout(resolve, KEY_MS);
     for (const key of chord) rfb.sendKey(key, null, true);
     for (const key of [...chord].reverse()) rfb.sendKey(key, null, false);
-  }));
+  })));
 }
 
 export const keysMenu = rfb => menu("Keys", Object.entries(CHORDS).map(([name, chord]) =>
@@ -35,6 +35,6 @@ export function textForm(rfb) {
   };
   return h("form.row", { onsubmit },
     h("input.search", { name: "text", "aria-label": "Text for the guest", placeholder: "Text to type, as on a US keyboard",
-      pattern: "[ -~]*", title: "Only ASCII characters", autocomplete: "off", autocapitalize: "off", spellcheck: "false" }),
+      pattern: "[ -~]{0,500}", title: "At most 500 ASCII characters", autocomplete: "off", autocapitalize: "off", spellcheck: "false" }),
     h("button", { disabled: !rfb }, "Send"));
 }

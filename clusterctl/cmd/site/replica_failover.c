@@ -32,6 +32,9 @@ static bool ask_other_site(struct ctl *ctl, const struct copy *copy, json_int_t 
 				   "clusterctl replica switch %s there moves it without loss. If "
 				   "its storage is dead, stop it there, or add --force",
 				   copy->name, peer, copy->name);
+	if (field_is(word, "there", "runs"))
+		ctl_say("%s answers that %s is running there: it will run at both sites.", peer,
+			copy->name);
 	if (field_is(word, "there", "off"))
 		ctl_say("%s answers that %s is off: clusterctl replica switch %s there would lose "
 			"nothing.", peer, copy->name, copy->name);
