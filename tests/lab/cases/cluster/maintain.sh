@@ -66,6 +66,8 @@ until_true "n3 is being patched" logged "run n3"
 kill_daemon n1
 lab kill n3
 rm "$lab_dir/shared/hold-n3"
+until_true "n1 takes part again" open_on n1
+until_true "n1 is up" node_is n1 up
 lab start n3
 via=n2
 limit_s=400 until_true "all are done" is_at 'done done done done'
