@@ -221,20 +221,34 @@ int backup_image_reopen(const char *path, struct backup_image **ret, struct buf 
 	return backup_image_reopen_as(path, "qcow2", ret, why);
 }
 
-int backup_image_reopen_as(const char *path, const char *format, struct backup_image **ret,
-			   struct buf *why)
+static int reopen_with(const char *path, const char *format, const char *cache, const char *discard,
+		       struct backup_image **ret, struct buf *why)
 {
 	_cleanup_(backup_image_freep) struct backup_image *image = image_new(path, true);
 	_cleanup_(argv_free) struct argv words = { 0 };
-	int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC), r;
+	int r;
 
-	argv_add_all(&words, "qemu-nbd", "--format", format,
-		     fd >= 0 ? "--cache=none" : "--cache=writeback", path, NULL);
-	backup_closep(&fd);
+	argv_add_all(&words, "qemu-nbd", "--format", format, "--cache", cache, "--discard", discard,
+		     path, NULL);
 	r = serve(image, &words, NULL, why);
 	if (r == 0)
 		*ret = steal_ptr(image);
 	return r;
+}
+
+int backup_image_reopen_as(const char *path, const char *format, struct backup_image **ret,
+			   struct buf *why)
+{
+	int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	const char *cache = fd >= 0 ? "none" : "writeback";
+
+	backup_closep(&fd);
+	return reopen_with(path, format, cache, "ignore", ret, why);
+}
+
+int backup_image_reopen_cached(const char *path, struct backup_image **ret, struct buf *why)
+{
+	return reopen_with(path, "qcow2", "writeback", "unmap", ret, why);
 }
 
 int backup_image_finish(struct backup_image *image, struct buf *why)

@@ -39,6 +39,8 @@ int backup_image_reopen(const char *path, struct backup_image **ret, struct buf 
 /* The same for an image of any format that is not in a store. */
 int backup_image_reopen_as(const char *path, const char *format, struct backup_image **ret,
 			   struct buf *why);
+/* The same for qcow2 through the page cache, which suits one request at a time; zeros free room. */
+int backup_image_reopen_cached(const char *path, struct backup_image **ret, struct buf *why);
 /* Ends the writing: the file is complete and durable then. */
 int backup_image_finish(struct backup_image *image, struct buf *why);
 void backup_image_free(struct backup_image *image);

@@ -341,6 +341,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/staging.h \
 	%D%/vm/vhd.c \
 	%D%/vm/vhd.h \
+	%D%/vm/warm/copy_file.c \
+	%D%/vm/warm/copy_file.h \
 	%D%/vm/warm/disk_pass.c \
 	%D%/vm/warm/disk_pass.h \
 	%D%/vm/warm/guest.c \

@@ -150,7 +150,7 @@ static bool warm_options_fit(const struct cli_call *call, struct ctl_error *ret_
 	} others[] = {
 		{ "from", "that takes over a domain whose disks are on a volume already" },
 		{ "copy-disks", "the copies go to --volume" },
-		{ "format", "the copies are raw" },
+		{ "format", "the setting vm.disk_format says it" },
 		{ "cloud-init", "the guest stays as it is" },
 		{ "yes", "nothing is asked" },
 		{ "memory", "the definition says it", true },

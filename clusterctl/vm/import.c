@@ -423,7 +423,9 @@ bool import_add_part(struct import *import, const char *what, const struct impor
 
 void import_add_brought(struct import *import, const char *what, const char *file)
 {
-	import->copies[import->copies_n++] = (struct import_copy){ .format = "raw",
+	const char *format = strcmp(strrchr(file, '.'), ".qcow2") == 0 ? "qcow2" : "raw";
+
+	import->copies[import->copies_n++] = (struct import_copy){ .format = format,
 								   .what = mem_strdup(what),
 								   .file = mem_strdup(file) };
 }

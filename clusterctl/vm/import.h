@@ -58,7 +58,7 @@ struct import {
 	/* The last step in that directory, before it gets its place; NULL: there is none. */
 	bool (*finish)(struct import *import, const char *directory, struct ctl_error *ret_error);
 	/*
-	 * Instead of all copying: brings the disks as raw files, which are not here before, and may
+	 * Instead of all copying: brings the disks as files, which are not here before, and may
 	 * go on with import_land_and_add(). Returns the exit. NULL: there is no need.
 	 */
 	int (*bring)(struct import *import);
@@ -119,7 +119,7 @@ bool import_add_part(struct import *import, const char *what, const struct impor
  */
 bool import_add_copy(struct import *import, const char *what, const char *path, const char *from,
 		     const char *to, struct ctl_error *ret_error);
-/* The same for a disk that bring() makes as that file. */
+/* The same for a disk that bring() makes as that file, which ends in .raw or .qcow2. */
 void import_add_brought(struct import *import, const char *what, const char *file);
 /* Forgets the last of them again. */
 void import_drop_copy(struct import *import);

@@ -6,14 +6,11 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/session.h"
+#include "clusterctl/vm/warm/copy_file.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <gnutls/crypto.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 /* A request waits while the one before it is answered, so it must fit into a socket's buffer. */
 enum { BATCH_BLOCKS = 128, SHA256_BYTES = 32 };
@@ -22,19 +19,13 @@ struct copying {
 	const struct disk_pass *pass;
 	struct warm_reader *reader;
 	struct buf *why;
-	int fd;
+	struct copy_file file;
 	uint64_t size, blocks, next; /* the first block that was not asked for yet */
 	struct buf changed;	     /* a byte for each block; empty: all are compared */
 	struct buf data;
 	uint8_t *block;
 	uint64_t read_bytes, copied_bytes;
 };
-
-static bool copy_fail(const struct copying *copying)
-{
-	buf_printf(copying->why, "%s: %s", copying->pass->path, strerror(errno));
-	return false;
-}
 
 static bool copy_distrust(const struct copying *copying)
 {
@@ -55,19 +46,19 @@ static size_t block_length(const struct copying *copying, uint64_t block)
 static bool block_checksum(struct copying *copying, uint64_t block, char *ret)
 {
 	size_t length = block_length(copying, block);
-	off_t at = (off_t)(block * WARM_BLOCK), data = lseek(copying->fd, at, SEEK_DATA);
 	uint8_t sum[SHA256_BYTES];
 
 	*ret = '\0';
-	if (data < 0 ? errno == ENXIO : data >= at + (off_t)length)
+	if (copy_file_is_hole(&copying->file, block * WARM_BLOCK, length))
 		return true;
-	errno = EIO;
-	if (pread(copying->fd, copying->block, length, at) != (ssize_t)length)
-		return copy_fail(copying);
+	if (!copy_file_read(&copying->file, block * WARM_BLOCK, length, copying->block))
+		return false;
 	if (!copying->block[0] && memcmp(copying->block, copying->block + 1, length - 1) == 0)
 		return true;
-	if (gnutls_hash_fast(GNUTLS_DIG_SHA256, copying->block, length, sum) < 0)
-		return copy_fail(copying);
+	if (gnutls_hash_fast(GNUTLS_DIG_SHA256, copying->block, length, sum) < 0) {
+		buf_append_str(copying->why, "GnuTLS computes no SHA-256 here");
+		return false;
+	}
 	for (size_t i = 0; i < sizeof(sum); i++)
 		snprintf(ret + 2 * i, 3, "%02x", sum[i]);
 	return true;
@@ -76,46 +67,13 @@ static bool block_checksum(struct copying *copying, uint64_t block, char *ret)
 static bool block_write(struct copying *copying, uint64_t block)
 {
 	size_t length = block_length(copying, block);
-	const uint8_t *data = copying->data.data;
-	off_t at = (off_t)(block * WARM_BLOCK);
 
 	if (copying->data.len && copying->data.len != length)
 		return copy_distrust(copying);
 	copying->copied_bytes += copying->data.len;
-	if (!copying->data.len) {
-		if (fallocate(copying->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at,
-			      (off_t)length) == 0)
-			return true;
-		data = memset(copying->block, 0, length);
-	}
-	for (size_t done = 0; done < length;) {
-		ssize_t n = pwrite(copying->fd, data + done, length - done, at + (off_t)done);
-
-		if (n < 0)
-			return copy_fail(copying);
-		done += (size_t)n;
-	}
-	return true;
-}
-
-/* After a failed write the cache may hold what the disk does not, so it is dropped. */
-static bool copy_sync(const struct copying *copying)
-{
-	if (fsync(copying->fd) < 0)
-		return copy_fail(copying);
-	posix_fadvise(copying->fd, 0, 0, POSIX_FADV_DONTNEED);
-	return true;
-}
-
-/* By that a pass knows the file that the one before it has left. */
-static json_t *copy_stamp(const struct copying *copying)
-{
-	struct stat st;
-
-	if (fstat(copying->fd, &st) < 0)
-		return NULL;
-	return json_sprintf("%ju %jd %jd.%09ld", (uintmax_t)st.st_ino, (intmax_t)st.st_size,
-			    (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
+	if (!copying->data.len)
+		return copy_file_zero(&copying->file, block * WARM_BLOCK, length);
+	return copy_file_write(&copying->file, block * WARM_BLOCK, length, copying->data.data);
 }
 
 /* ---- batches ---- */
@@ -198,7 +156,7 @@ static bool copy_blocks(struct copying *copying)
 static bool copy_open_disk(struct copying *copying, json_t **ret)
 {
 	const struct disk_pass *pass = copying->pass;
-	json_t *stamp = copy_stamp(copying);
+	json_t *stamp = copy_file_stamp(&copying->file);
 	bool is_as_left = json_equal(stamp, json_object_get(pass->since, "copy"));
 	json_t *request = json_pack("{s:s,s:s,s:s,s:b,s:b,s:O?}", "do", "open", "name",
 				    pass->disk->name, "file", pass->disk->from, "last",
@@ -213,7 +171,7 @@ static bool copy_open_disk(struct copying *copying, json_t **ret)
 static bool copy_take_size(struct copying *copying, const json_t *opened)
 {
 	char was[TEXT_QUANTITY_SIZE], is[TEXT_QUANTITY_SIZE];
-	struct stat st;
+	bool is_tracked = field_true(opened, "tracked"), has_size;
 
 	copying->size = (uint64_t)field_number(opened, "size");
 	if (!copying->size || copying->size > (uint64_t)WARM_BLOCKS_MAX * WARM_BLOCK) {
@@ -221,19 +179,15 @@ static bool copy_take_size(struct copying *copying, const json_t *opened)
 		return false;
 	}
 	copying->blocks = (copying->size + WARM_BLOCK - 1) / WARM_BLOCK;
-	if (fstat(copying->fd, &st) < 0)
-		return copy_fail(copying);
-	if (field_true(opened, "tracked") ? copying->changed.len != copying->blocks ||
-						    (uint64_t)st.st_size != copying->size
-					  : copying->changed.len != 0)
+	has_size = copy_file_has_size(&copying->file, copying->size);
+	if (is_tracked ? copying->changed.len != copying->blocks || !has_size
+		       : copying->changed.len != 0)
 		return copy_distrust(copying);
-	if ((uint64_t)st.st_size == copying->size)
-		return true;
-	if (st.st_size)
+	if (copying->file.size && !has_size)
 		ctl_say("%s had %s, and has %s now: so has its copy", copying->pass->disk->name,
-			text_format_bytes(was, (uint64_t)st.st_size),
+			text_format_bytes(was, copying->file.size),
 			text_format_bytes(is, copying->size));
-	return ftruncate(copying->fd, (off_t)copying->size) == 0 || copy_fail(copying);
+	return copy_file_begin(&copying->file, copying->size, !is_tracked);
 }
 
 bool disk_pass_run(const struct disk_pass *pass, struct warm_reader *reader, json_t **ret_report,
@@ -243,18 +197,16 @@ bool disk_pass_run(const struct disk_pass *pass, struct warm_reader *reader, jso
 	json_t *opened = NULL, *closed = NULL, *since;
 	bool ok;
 
-	copying.fd = open(pass->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (copying.fd < 0)
-		return copy_fail(&copying);
 	copying.block = mem_new_array(uint8_t, WARM_BLOCK);
-	ok = copy_sync(&copying) && copy_open_disk(&copying, &opened) &&
-	     copy_take_size(&copying, opened) && copy_blocks(&copying) &&
+	ok = copy_file_open(&copying.file, pass->path, pass->disk->format, why) &&
+	     copy_open_disk(&copying, &opened) && copy_take_size(&copying, opened) &&
+	     copy_blocks(&copying) &&
 	     warm_reader_ask(reader, json_pack("{s:s}", "do", "close"), &closed, why) &&
-	     copy_sync(&copying);
+	     copy_file_finish(&copying.file);
 	if (ok) {
 		since = json_object_get(closed, "since");
 		*ret_since = json_is_object(since) ? json_pack("{s:O,s:o}", "source", since, "copy",
-							       copy_stamp(&copying))
+							       copy_file_stamp(&copying.file))
 						   : NULL;
 		*ret_report = json_pack("{s:s,s:I,s:s,s:s,s:I,s:I}", "disk", pass->disk->name,
 					"size_bytes", (json_int_t)copying.size, "method",
@@ -268,6 +220,6 @@ bool disk_pass_run(const struct disk_pass *pass, struct warm_reader *reader, jso
 	buf_free(&copying.changed);
 	buf_free(&copying.data);
 	free(copying.block);
-	close(copying.fd);
+	copy_file_close(&copying.file);
 	return ok;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A pass over one disk: it makes a raw file here equal to the disk at the old home.
+ * A pass over one disk: it makes an image here equal to the disk at the old home.
  *
  * The checksums of the copy are taken from the file in each pass, so its content may be anything
  * before: a pass that was cut off needs no repair. Only tracking relies on an earlier pass.
@@ -14,6 +14,7 @@ struct warm_disk {
 	char *name; /* there: vda, scsi0:0, nvram */
 	char *from; /* as its description has it */
 	char *file; /* of the copy */
+	const char *format; /* of that: raw, qcow2 */
 };
 
 struct disk_pass {

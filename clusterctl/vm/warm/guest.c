@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/vm/identity.h"
+#include "clusterctl/vm/staging.h"
 #include "domain/definition.h"
 
 #include <string.h>
@@ -64,11 +65,33 @@ const char *warm_guest_twin(const struct warm_guest *guest, const json_t *vms)
 	return twin;
 }
 
+/* A copy that is there keeps its format: a new one might have to be made while the guest is off. */
+static const char *guest_choose_format(const struct import *import, const char *disk)
+{
+	static const char *const formats[] = { "raw", "qcow2" };
+	_cleanup_(freep) char *work = staging_lasting_path(import->volume, import->name);
+	_cleanup_(freep) char *stem = import_name_like(disk);
+
+	for (size_t i = 0; i < ARRAY_SIZE(formats); i++) {
+		_cleanup_(freep) char *path = mem_printf("%s/files/%s.%s", work, stem, formats[i]);
+
+		if (access(path, F_OK) != 0)
+			continue;
+		if (strcmp(formats[i], "raw") == 0 && strcmp(import->disk_format, "qcow2") == 0)
+			ctl_say("- the copy of %s was begun as a raw image, and stays one: "
+				"clusterctl vm disk track converts it when the VM runs here", disk);
+		return formats[i];
+	}
+	return import->disk_format;
+}
+
 /* The copy is called as the disk is there, which stays so when other disks come or go. */
 static const struct warm_disk *guest_add_disk(struct warm_guest *guest, const char *name,
-					      const char *from, struct ctl_error *ret_error)
+					      const char *from, const char *format,
+					      struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *stem = import_name_like(name), *file = mem_printf("%s.raw", stem);
+	_cleanup_(freep) char *stem = import_name_like(name);
+	_cleanup_(freep) char *file = mem_printf("%s.%s", stem, format);
 	bool fits = guest->disks_n < ARRAY_SIZE(guest->disks) &&
 		    text_valid_name(stem, DISK_NAME_MAX);
 
@@ -82,7 +105,7 @@ static const struct warm_disk *guest_add_disk(struct warm_guest *guest, const ch
 		return NULL;
 	}
 	guest->disks[guest->disks_n] =
-		(struct warm_disk){ mem_strdup(name), mem_strdup(from), steal_ptr(file) };
+		(struct warm_disk){ mem_strdup(name), mem_strdup(from), steal_ptr(file), format };
 	return &guest->disks[guest->disks_n++];
 }
 
@@ -90,6 +113,17 @@ static const struct warm_disk *guest_add_disk(struct warm_guest *guest, const ch
 
 /* A path there means nothing here, even if it looks like one on a volume. */
 static const struct import_target nowhere;
+
+/* A disk that is encrypted or shared can only be raw. */
+static const char *guest_domain_format(const struct warm_guest *guest, const struct import *import,
+				       const char *target)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	return domain_import_check_copy(guest->foreign, target, "qcow2", &why) == 0
+		       ? guest_choose_format(import, target)
+		       : "raw";
+}
 
 static bool guest_move_disks(struct warm_guest *guest, struct import *import,
 			     struct ctl_error *ret_error)
@@ -99,18 +133,20 @@ static bool guest_move_disks(struct warm_guest *guest, struct import *import,
 	size_t at = 0;
 
 	while (domain_import_stray_disk(guest->foreign, &nowhere, &at, &found)) {
-		const struct warm_disk *disk = guest_add_disk(guest, found.target, "", ret_error);
+		const char *format = guest_domain_format(guest, import, found.target);
+		const struct warm_disk *disk =
+			guest_add_disk(guest, found.target, "", format, ret_error);
 		_cleanup_(freep) char *path = NULL;
 
 		if (!disk)
 			return false;
-		if (domain_import_check_copy(guest->foreign, disk->name, "raw", &why) < 0) {
+		if (domain_import_check_copy(guest->foreign, disk->name, format, &why) < 0) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
 			return false;
 		}
 		path = import_place(import, disk->file);
-		domain_import_suit_copy(guest->foreign, disk->name, "raw", &said);
-		domain_import_move_disk(guest->foreign, disk->name, path, "raw");
+		domain_import_suit_copy(guest->foreign, disk->name, format, &said);
+		domain_import_move_disk(guest->foreign, disk->name, path, format);
 	}
 	import_say_lines(&said);
 	return true;
@@ -127,7 +163,7 @@ static bool guest_move_variables(struct warm_guest *guest, struct import *import
 
 	if (!domain_import_stray_nvram(guest->foreign, &nowhere))
 		return true;
-	if (kept && !guest_add_disk(guest, "nvram", "", ret_error))
+	if (kept && !guest_add_disk(guest, "nvram", "", "raw", ret_error))
 		return false;
 	import_say_firmware(is_here ? "" : loader, kept);
 	path = import_place(import, "nvram.raw");
@@ -164,7 +200,7 @@ static int guest_import_described(struct warm_guest *guest, struct import *impor
 	}
 	for (size_t i = 0; i < described->disks_n; i++) {
 		if (!guest_add_disk(guest, described->disks[i].label, described->disks[i].file,
-				    &error))
+				    guest_choose_format(import, described->disks[i].label), &error))
 			return ctl_fail(import->ctl, &error);
 		told.disks[i].path = guest->disks[i].file;
 	}

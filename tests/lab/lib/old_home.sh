@@ -46,10 +46,10 @@ pass() { # OPTION...
 }
 of_pass() { field "d['warm']['disks'][$1]['$2']" <"$scratch/pass"; } # DISK-NUMBER FIELD
 
+size_of() { old qemu-img info -f "$1" --output=json "$2" | field 'd["virtual-size"]'; } # FORMAT PATH
 same_disk() { # FORMAT IMAGE COPY
-	done_ old qemu-img compare -f "$1" -F raw "$images/$2" "/clusterstorage/$3"
-	equal "the size of $3" "$(old qemu-img info -f "$1" --output=json "$images/$2" | field 'd["virtual-size"]')" \
-		"$(stat -c %s "$shared/$3")"
+	done_ old qemu-img compare -f "$1" -F "${3##*.}" "$images/$2" "/clusterstorage/$3"
+	equal "the size of $3" "$(size_of "$1" "$images/$2")" "$(size_of "${3##*.}" "/clusterstorage/$3")"
 }
 
 forget_old_guest() {

@@ -52,7 +52,9 @@ pass
 refused 1 'still runs on old' warm --finish
 done_ qemu-io -c 'write -P 2 1M 4k' "$images/vm-100-disk-0.qcow2"
 echo stopped >"$images/state"
+done_ ctl settings set vm.disk_format qcow2
 pass --finish --stopped
+has "the advice" 'begun as a raw image.*vm disk track' "$(cat "$scratch/said")"
 equal "what the last pass copied" "262144 0" "$(of_pass 0 copied_bytes) $(of_pass 1 copied_bytes)"
 same_disk qcow2 vm-100-disk-0.qcow2 pve/scsi0.raw
 same_disk raw vm-100-disk-1 pve/scsi1.raw
@@ -95,7 +97,8 @@ equal "what the last pass copied" 262144 "$(of_pass 0 copied_bytes)"
 done_ test -e "$images/gone"
 runs web-1
 done_ ctl vm stop web-1 --force
-same_disk vmdk 'web 1/web 1.vmdk' web-1/scsi0-0.raw
+same_disk vmdk 'web 1/web 1.vmdk' web-1/scsi0-0.qcow2
+equal "its format" qcow2 "$(vm_of web-1 'd["essence"]["disks"][0]["format"]')"
 has "its card" 00:0c:29:00:00:01 "$(ctl vm dumpxml web-1)"
 
 note "libvirt: variables of UEFI, a disk in a storage pool, one with an awkward name, and a crash"
@@ -125,7 +128,7 @@ old_write 1 'write -P 4 2M 4k'
 stop_old_guest
 pass --finish --stopped
 equal "how its disks went" "tracked tracked" "$(of_pass 0 method) $(of_pass 1 method)"
-same_disk qcow2 "$odd" uefi/vdb.raw
-same_disk qcow2 vm-100-disk-0.qcow2 uefi/vda.raw
+same_disk qcow2 "$odd" uefi/vdb.qcow2
+same_disk qcow2 vm-100-disk-0.qcow2 uefi/vda.qcow2
 done_ old cmp /var/lib/libvirt/qemu/nvram/uefi_VARS.fd /clusterstorage/uefi/nvram.raw
 done_ ctl vm start uefi

@@ -6,6 +6,7 @@
 name=warm-ssh source=qemu+ssh://root@old:2222/system from=n1
 # shellcheck source=/dev/null
 . "$lab_home/lib/old_home.sh"
+. "$lab_home/lib/backups.sh"
 top=a.qcow2
 no_job() { ! old_virsh backup-dumpxml; }
 no_reader() { ! old pgrep -f '^python3 -I -c|^qemu-nbd'; }
@@ -15,7 +16,7 @@ ends_equal() { # METHOD
 	is_shut_off >/dev/null || stop_old_guest
 	pass
 	equal "how it went" "$1" "$(of_pass 0 method)"
-	same_disk qcow2 $top .clusterd/warm/$name/files/vda.raw
+	same_disk qcow2 $top .clusterd/warm/$name/files/vda.qcow2
 	done_ old_virsh start
 	pass
 }
@@ -41,6 +42,7 @@ stall() { # OPTION...
 }
 
 start_sshd
+add_vault
 define_old_guest
 done_ old_virsh start
 until_true "it ticks" ticked $name 0 3
@@ -94,6 +96,10 @@ done_ old_virsh blockresize vda 80M
 old_write 0 'write -P 8 70M 4k'
 ends_equal compared
 
+note "the copy is damaged"
+truncate -s 10 "$shared/.clusterd/warm/$name/files/vda.qcow2"
+ends_equal compared
+
 note "a snapshot in a file of its own is made and merged; another stays"
 done_ old_virsh snapshot-create-as one --disk-only --no-metadata --diskspec vdb,snapshot=no
 old_write 0 'write -P 9 45M 4k'
@@ -135,11 +141,14 @@ equal "what is left of the passes" "" "$(ls "$shared/.clusterd/warm")"
 
 note "the last pass is the only one, and the VM starts beside its barred definition"
 pass --finish --stopped
-same_disk qcow2 $top $name/vda.raw
-same_disk raw b.raw $name/vdb.raw
+same_disk qcow2 $top $name/vda.qcow2
+same_disk raw b.raw $name/vdb.qcow2
 start_on $name n2
+done_ ctl vm backup now $name
+done_ ctl vm backup now $name
+equal "its second backup" tracked "$(vm_of $name 'd["backup"]["last"]["kind"]')"
 done_ ctl vm disk add $name shared:1M
-has "its disks on record" "$name/vda.raw.*$name/vdb.raw.*$name/vdc.raw" "$(ctl vm dumpxml $name | tr -d '\n')"
+has "its disks on record" "$name/vda.qcow2.*$name/vdb.qcow2.*$name/vdc.qcow2" "$(ctl vm dumpxml $name | tr -d '\n')"
 remove_vms
 refused 1 'moved-to-clusterd' old_virsh start
 forget_old_guest
