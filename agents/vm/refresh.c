@@ -298,7 +298,8 @@ void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,
 	guest_send_news(agent, news);
 	guest_unlock(guest);
 	/* Its live definition is reported again, too. */
-	guest_queue_look(agent, guest, (struct guest_look){ .live = true });
+	if (news->state != WIRE__DOMAIN_NEWS__STATE__ABSENT)
+		guest_queue_look(agent, guest, (struct guest_look){ .live = true });
 }
 
 /* ---------------------------------------------------------------- strangers */

@@ -25,6 +25,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/handover.h \
 	%D%/hotplug.c \
 	%D%/hotplug.h \
+	%D%/known_processes.c \
+	%D%/known_processes.h \
 	%D%/late_write.c \
 	%D%/late_write.h \
 	%D%/lifecycle.c \

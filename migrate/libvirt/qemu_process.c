@@ -16,14 +16,15 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "migrate/libvirt/known_processes.h"
 #include "migrate/libvirt/process_origin.h"
 #include "process/clock.h"
 
 /* libvirt's command lines are some KiB long; the uuid stands near the beginning. */
 enum { CMDLINE_MAX = 64 * 1024, PATH_SIZE = 64, STAT_SIZE = 1024 };
 
-/* PF_EXITING; the number has been the same since Linux 2.6. */
-enum { IS_EXITING = 0x4 };
+/* PF_EXITING and PF_KTHREAD; the numbers have been the same since Linux 2.6. */
+enum { IS_EXITING = 0x4, IS_OF_KERNEL = 0x200000 };
 
 /* A thread of TCG sets itself up in less than a millisecond, and rests while it is stopped. */
 enum { TCG_RAN_NS = 10 * 1000 * 1000 };
@@ -169,6 +170,27 @@ static bool pid_matches(const char *pid, const char *uuid, char *text)
 	       process_origin_may_be_libvirt("", (pid_t)strtol(pid, NULL, 10));
 }
 
+/* False: it is certainly not the guest's. */
+static bool may_match(const struct dirent *entry, const char *uuid, char *text)
+{
+	char path[PATH_SIZE];
+	struct stat_line stat;
+	size_t len, found_len;
+	const char *found;
+
+	if (!is_number(entry->d_name) || known_process_is_other(entry, uuid))
+		return false;
+	snprintf(path, sizeof(path), "/proc/%.12s/cmdline", entry->d_name);
+	len = qemu_process_read_file(path, text, CMDLINE_MAX);
+	found = guest_of_cmdline(text, len, &found_len);
+	snprintf(path, sizeof(path), "/proc/%.12s/stat", entry->d_name);
+	if (found && found_len)
+		known_process_note(entry, found, found_len);
+	else if (!len && read_stat(path, &stat) && (stat.flags & IS_OF_KERNEL))
+		known_process_note(entry, "", 0);
+	return found || !len;
+}
+
 int qemu_process_find(const char *uuid, pid_t *ret_pid)
 {
 	_cleanup_(closedirp) DIR *proc = opendir("/proc");
@@ -182,7 +204,7 @@ int qemu_process_find(const char *uuid, pid_t *ret_pid)
 		entry = readdir(proc);
 		if (!entry)
 			return errno ? -errno : -ESRCH;
-		if (is_number(entry->d_name) && pid_matches(entry->d_name, uuid, text)) {
+		if (may_match(entry, uuid, text) && pid_matches(entry->d_name, uuid, text)) {
 			*ret_pid = (pid_t)strtol(entry->d_name, NULL, 10);
 			return 0;
 		}

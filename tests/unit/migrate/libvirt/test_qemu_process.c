@@ -3,10 +3,12 @@
 #include "migrate/libvirt/qemu_process.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,7 +20,7 @@
 
 #define UUID "5c0ffee5-0000-4000-8000-00000000beef"
 
-enum { PATIENCE_MS = 60000 };
+enum { PATIENCE_MS = 60000, NO_NAMESPACE = 77 };
 
 #define LINE(text) text, sizeof(text) - 1
 
@@ -396,8 +398,56 @@ static void test_meter(void)
 	CU_ASSERT_FALSE(stood_to_end("while True: pass", 2, 30));
 }
 
+/* In a pid namespace of its own, the test can choose the next pid. */
+static bool finds_guest_with_used_pid(void)
+{
+	pid_t found = 0, pid = start("import time; time.sleep(60)");
+	char *uuid = (char *)own_uuid();
+	FILE *last;
+
+	if (qemu_process_find(uuid, &found) < 0)
+		return false;
+	kill(pid, SIGKILL);
+	waitpid(pid, NULL, 0);
+	last = fopen("/proc/sys/kernel/ns_last_pid", "we");
+	if (!last || fprintf(last, "%d", (int)pid - 1) < 0 || fclose(last) != 0)
+		_exit(NO_NAMESPACE);
+	uuid[0]++;
+	return start("import time; time.sleep(60)") == pid && qemu_process_find(uuid, &found) == 0;
+}
+
+static int exit_status_of(pid_t pid)
+{
+	int status = 0;
+
+	return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+}
+
+static void test_pid_used_again(void)
+{
+	pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		if (unshare(CLONE_NEWPID | CLONE_NEWNS) < 0 ||
+		    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+			_exit(NO_NAMESPACE);
+		pid = fork();
+		if (pid != 0)
+			_exit(exit_status_of(pid));
+		if (mount("proc", "/proc", "proc", 0, NULL) < 0)
+			_exit(NO_NAMESPACE);
+		_exit(finds_guest_with_used_pid() ? 0 : 1);
+	}
+	status = exit_status_of(pid);
+	if (status == NO_NAMESPACE)
+		printf("# the next pid cannot be chosen here\n");
+	else
+		CU_ASSERT_EQUAL(status, 0);
+}
+
 UNIT_MAIN("migrate/libvirt/qemu_process", { "cmdline", test_cmdline }, { "waiting", test_waiting },
-	  { "strangers", test_strangers },
+	  { "strangers", test_strangers }, { "pid-used-again", test_pid_used_again },
 	  { "finds-and-kills", test_finds_and_kills }, { "headless", test_headless },
 	  { "virtual-cpus", test_virtual_cpus }, { "ends", test_ends },
 	  { "ends-unseen", test_ends_unseen },
