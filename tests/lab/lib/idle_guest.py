@@ -26,7 +26,13 @@ XML = """<domain type='qemu'>
     <video><model type='none'/></video>
     <memballoon model='none'/>
   </devices>
-</domain>
+{more}</domain>
+"""
+# At each start and arrival libvirt asks QEMU for 398 features of the processor one by one, which is half the cost of a
+# migration. Without this capability libvirt 9 asks for all at once.
+FEW_QUESTIONS = """  <qemu:capabilities xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>
+    <qemu:del capability='cpu-unavailable-features'/>
+  </qemu:capabilities>
 """
 
 
@@ -41,7 +47,7 @@ def boot_sector() -> bytes:
         return Path(folder, "idle.raw").read_bytes()
 
 
-def make(lab: Path, name: str, vcpus: int = 1, tick_log2_s: int = -1) -> str:
+def make(lab: Path, name: str, vcpus: int = 1, tick_log2_s: int = -1, more: str = "") -> str:
     """It ticks every 2 ** tick_log2_s seconds. Its disk has no lock that would keep a second copy from starting."""
     if not 0 < len(name.encode()) <= NAME_MAX:
         raise SystemExit(f"a name has 1 to {NAME_MAX} bytes")
@@ -52,7 +58,7 @@ def make(lab: Path, name: str, vcpus: int = 1, tick_log2_s: int = -1) -> str:
         disk.seek(SETTINGS_AT)
         disk.write(bytes([hz_log2, hz_log2 + tick_log2_s]) + name.encode())
         disk.truncate(1 << 20)
-    return XML.format(name=name, vcpus=vcpus)
+    return XML.format(name=name, vcpus=vcpus, more=more)
 
 
 if __name__ == "__main__":
