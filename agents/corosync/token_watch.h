@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef AGENTS_COROSYNC_TOKEN_WATCH_H
+#define AGENTS_COROSYNC_TOKEN_WATCH_H
+
+/*
+ * The token watch tells the daemon which nodes Corosync is about to give up. Corosync's links know
+ * that after half a token's time; its clients are told after 2.2.
+ */
+
+#include "agents/common/channel.h"
+
+/* Outlasts restarts of Corosync. Returns when the daemon is gone: -EPIPE, or another error. */
+int token_watch_run(struct channel *channel);
+
+#endif
