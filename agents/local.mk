@@ -119,6 +119,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/snapshot/copy.c \
 	%D%/vm/snapshot/copy_image.c \
 	%D%/vm/snapshot/copy_image.h \
+	%D%/vm/snapshot/device_bitmap.c \
+	%D%/vm/snapshot/device_bitmap.h \
 	%D%/vm/snapshot/disk_job.c \
 	%D%/vm/snapshot/layer_file.c \
 	%D%/vm/snapshot/layer_file.h \

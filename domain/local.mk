@@ -15,6 +15,7 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/cpu.h \
 	%D%/definition.c \
 	%D%/definition.h \
+	%D%/device/changes_file.h \
 	%D%/device/disk_limits.c \
 	%D%/device/disk_limits.h \
 	%D%/device/disk_discard.c \

@@ -13,6 +13,7 @@
 #include "backup/qcow2.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "domain/device/changes_file.h"
 #include "process/run.h"
 
 /* NFS may remember an earlier time and size until the file is opened. */
@@ -83,6 +84,8 @@ int frozen_disk_find(const Wire__BackupOrder *order, const Wire__SnapshotLayer *
 		add_recorded(record, disk);
 	if (backup_order_is_at_rest(order))
 		drop_unlinked(disk);
+	else if (layer->device)
+		disk->changes = mem_printf("%s" CHANGES_FILE_ENDING, layer->top);
 	for (size_t i = 0; r == 0 && i < disk->n; i++)
 		r = look_at(disk->layers[i].path, &disk->seen[i], why);
 	return r == 0 && disk->n > 1 ? find_last_format(disk, why) : r;
@@ -92,6 +95,7 @@ void frozen_disk_free(struct frozen_disk *disk)
 {
 	free(disk->layers);
 	free(disk->seen);
+	free(disk->changes);
 	*disk = (struct frozen_disk){ 0 };
 }
 
@@ -164,8 +168,10 @@ uint8_t *frozen_disk_changes(const struct frozen_disk *disk, uint64_t job,
 		backup_clusters_add(clusters, before->size, disk->size - before->size);
 	for (size_t i = 0; i < disk->n; i++) {
 		const struct backup_layer *layer = &disk->layers[i];
+		const struct backup_layer beside = { disk->changes, "qcow2" };
 
-		if (!add_bitmap(disk, layer, bitmap, before->size, clusters, progress))
+		if (!add_bitmap(disk, disk->changes ? &beside : layer, bitmap, before->size,
+				clusters, progress))
 			break;
 		if (strcmp(layer->path, before->top) == 0 ||
 		    strcmp(layer->path, before->source) == 0)

@@ -15,6 +15,7 @@ struct frozen_disk {
 	size_t n;
 	char last_format[16];
 	uint64_t size;
+	char *changes; /* the file with the bitmap of a running VM's device; else NULL */
 };
 
 /* It must stay at its address until it is freed. */

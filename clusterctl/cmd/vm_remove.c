@@ -20,6 +20,7 @@
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "domain/definition.h"
+#include "domain/device/changes_file.h"
 #include "domain/device/tpm.h"
 #include "domain/import.h"
 
@@ -158,8 +159,12 @@ static bool take_nvram(struct ctl *ctl, struct removal *removal, struct ctl_erro
 
 static void removal_add_file(struct removal *removal, const char *path)
 {
+	_cleanup_(freep) char *changes = mem_printf("%s" CHANGES_FILE_ENDING, path);
+
 	if (*path && !removal_has_file(removal, path))
 		argv_add(&removal->files, path);
+	if (*path && !removal_has_file(removal, changes) && access(changes, F_OK) == 0)
+		argv_add(&removal->files, changes);
 }
 
 /* The cluster has made the top images wherever they lie, but not the oldest one below them. */

@@ -31,10 +31,11 @@ static bool node_is_below(const json_t *node, const Wire__VmSnapshot *snapshot)
 	return false;
 }
 
-static bool has_qcow2_below(const Wire__VmSnapshot *snapshot)
+static bool may_have_bitmaps(const Wire__VmSnapshot *snapshot)
 {
 	for (size_t i = 0; i < snapshot->n_layers; i++)
-		if (strcmp(snapshot->layers[i]->format, "qcow2") == 0)
+		if (strcmp(snapshot->layers[i]->format, "qcow2") == 0 ||
+		    snapshot->layers[i]->device)
 			return true;
 	return false;
 }
@@ -66,7 +67,7 @@ void bitmaps_drop_stale(virDomainPtr domain, const Wire__VmSnapshot *snapshot, u
 {
 	_cleanup_(freep) char *kept = mem_printf(BITMAP_PREFIX "%" PRIu64, job);
 
-	if (has_qcow2_below(snapshot))
+	if (may_have_bitmaps(snapshot))
 		bitmaps_drop(domain, snapshot, kept);
 }
 

@@ -19,6 +19,7 @@
 #include "agents/vm/snapshot_overlay.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "domain/device/changes_file.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/run.h"
 
@@ -234,7 +235,7 @@ int layer_file_copy(const char *from, const char *to)
 	return replace_file(to, data, (size_t)n, &st);
 }
 
-int layer_file_delete(const char *path)
+static int delete_with_draft(const char *path)
 {
 	_cleanup_(freep) char *draft = draft_path(path);
 
@@ -242,6 +243,14 @@ int layer_file_delete(const char *path)
 	if (unlink(path) < 0)
 		return errno == ENOENT ? 0 : -errno;
 	return sync_directory_of(path);
+}
+
+int layer_file_delete(const char *path)
+{
+	_cleanup_(freep) char *changes = mem_printf("%s" CHANGES_FILE_ENDING, path);
+
+	delete_with_draft(changes);
+	return delete_with_draft(path);
 }
 
 /* ---------------------------------------------------------------- marks */

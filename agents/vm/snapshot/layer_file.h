@@ -28,7 +28,7 @@ int layer_file_write(const char *path, const char *text);
 /* The same with the content of another file, and with its owner. */
 int layer_file_copy(const char *from, const char *to);
 int layer_file_sync(const char *path);
-/* A file that is not there counts as deleted. */
+/* A file that is not there counts as deleted. Its file of changes goes, too. */
 int layer_file_delete(const char *path);
 
 /*

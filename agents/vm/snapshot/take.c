@@ -6,6 +6,7 @@
 #include <libvirt/virterror.h>
 
 #include "agents/vm/snapshot/bitmaps.h"
+#include "agents/vm/snapshot/device_bitmap.h"
 #include "agents/vm/snapshot/layer_file.h"
 #include "agents/vm/snapshot/work.h"
 #include "base/mem.h"
@@ -278,6 +279,12 @@ static bool is_on_new_images(const struct snapshot_work *work)
 	return count_disks_on(work, true) == work->order->snapshot->n_layers;
 }
 
+static void renew_bitmaps(const struct snapshot_work *work)
+{
+	bitmaps_drop_stale(work->domain, work->order->snapshot, work->order->last_backup);
+	device_bitmaps_begin(work->domain, work->order->snapshot);
+}
+
 void snapshot_switch(struct snapshot_work *work)
 {
 	_cleanup_(buf_free) struct buf remarks = { 0 };
@@ -291,8 +298,7 @@ void snapshot_switch(struct snapshot_work *work)
 		is_refusal = true;
 	} else if (!is_on_new_images(work) && is_on_old_images(work)) {
 		if (work->order->snapshot->backup)
-			bitmaps_drop_stale(work->domain, work->order->snapshot,
-					   work->order->last_backup);
+			renew_bitmaps(work);
 		if (freezes)
 			freeze_guest(work, &remarks);
 		error = order_snapshot(work, &is_refusal);
@@ -304,6 +310,8 @@ void snapshot_switch(struct snapshot_work *work)
 		return;
 	if (!snapshot_work_resume(work))
 		return;
+	if (is_on_new_images(work) && work->order->snapshot->backup)
+		device_bitmaps_store(work->domain, work->order->snapshot, work->order->last_backup);
 	if (is_on_new_images(work))
 		report_taken(work, &remarks);
 	else if (is_on_old_images(work))
