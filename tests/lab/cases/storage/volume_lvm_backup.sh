@@ -10,6 +10,13 @@
 name=backed-up-lvm
 its_disk() { vm_of "$1" '" ".join(d["essence"]["disks"][0][k] for k in ("kind", "source"))'; }
 
+# Slow nodes report now and then that the volume does not answer, and it drops no disk meanwhile.
+remove_guest() { # NAME
+	done_ ctl vm remove "$1"
+	until_true "its disk is dropped" ctl volume set data1 "drop=$1/vda.raw"
+	rm -r "${nas_dir:?}/vms/$1"
+}
+
 prepare_nodes n1 n2
 add_volume data1 --driver lvm
 start_nas
@@ -18,13 +25,15 @@ volume_lun=2 add_volume store --for backups
 add_on_volume $name data1 n1
 done_ ctl vm set $name backup_keep=1
 one_boot=$(boot $name)
-put_mark $name mark
+put_mark $name first
 done_ ctl vm disk add $name files:8M --timeout 600s
 
 done_ ctl vm backup now $name --timeout 600s
 equal "snapshots that are left" 0 "$(vm_of $name 'len(d["snapshots"])')"
 equal "its disk" "block /clusterstorage/data1/$name/vda.raw" "$(its_disk $name)"
 writes_on $name data1 n1
+back_up_mark $name second tracked
+put_mark $name mark
 done_ ctl vm migrate $name n2 --live
 done_ ctl vm backup now $name --timeout 600s
 equal "its problem" "" "$(vm_of $name 'd["backup"]["problem"]')"
@@ -36,8 +45,11 @@ done_ ctl vm backup restore $name --as again --timeout 600s
 equal "the restored disk" "block /clusterstorage/data1/again/vda.raw" "$(its_disk again)"
 equal "what it has" mark "$(block_of again data1 n2 256)"
 equal "changes by other tools" 0 "$(count_events snapshot.lost,vm.change-adopted,vm.changed-outside)"
-done_ ctl vm remove again --with-disks
-remove_volume data1 $name
+done_ ctl vm stop $name --force
+remove_guest again
+remove_guest $name
+done_ ctl volume offline data1 --timeout 900s
+done_ ctl volume remove data1 --yes
 remove_store
 done_ ctl volume offline files --timeout 900s
 done_ ctl volume remove files --yes
