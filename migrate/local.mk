@@ -7,6 +7,8 @@
 
 noinst_LIBRARIES += %D%/libmigrate.a
 %C%_libmigrate_a_SOURCES = \
+	%D%/copy_method.c \
+	%D%/copy_method.h \
 	%D%/cpu_features.c \
 	%D%/cpu_features.h \
 	%D%/machine_type.c \
@@ -16,6 +18,7 @@ noinst_LIBRARIES += %D%/libmigrate.a
 	%D%/phase.c \
 	%D%/phase.h
 unit_tests += tests/unit/migrate/test_cpu_features tests/unit/migrate/test_migration_forecast \
-	      tests/unit/migrate/test_machine_type tests/unit/migrate/test_phase
+	      tests/unit/migrate/test_machine_type tests/unit/migrate/test_phase \
+	      tests/unit/migrate/test_copy_method
 
 EXTRA_DIST += %D%/README.md

@@ -15,6 +15,8 @@ enum { FIRST_PAUSE_MS = 30, LINGER_MS = 200 };
 enum { SPEED_UPDATE_MS = 250 };
 /* The very first figures are those of the buffers before the link. */
 enum { FIRST_LOOKS = 10 };
+/* The state of the devices, two commits, the end of the source, and the resume. */
+enum { HAND_OVER_MS = 100 };
 
 /* a * b / c without overflow, as far as the result has room. */
 static uint64_t multiply_divide(uint64_t a, uint64_t b, uint64_t c)
@@ -81,6 +83,8 @@ void forecast(const struct forecast_input *input, struct forecast *ret)
 			break;
 	}
 	ret->pause_ms = pause_ms;
+	if (input->dirtied_n)
+		ret->working_set = smaller_of(left, input->dirtied[input->dirtied_n - 1].bytes);
 	if (pause_ms > input->pause_ms) {
 		ret->pause_ms = multiply_divide(pause_ms, MARGIN, 100);
 		ret->verdict = ret->pause_ms <= input->blackout_ms ? FORECAST_LONGER_PAUSE
@@ -88,6 +92,11 @@ void forecast(const struct forecast_input *input, struct forecast *ret)
 	}
 	if (input->total_ms && ret->copy_ms > input->total_ms)
 		ret->verdict = FORECAST_TAKES_TOO_LONG;
+}
+
+uint64_t forecast_standstill_ms(const struct forecast *forecast)
+{
+	return forecast->pause_ms + HAND_OVER_MS;
 }
 
 enum progress_verdict migration_progress_pass(struct migration_progress *progress, uint64_t now_ms,
@@ -100,7 +109,7 @@ enum progress_verdict migration_progress_pass(struct migration_progress *progres
 	if (pass == 0)
 		progress->begun_ms = now_ms;
 	/* The first one copies all; how much is left after it is the first that counts. */
-	if (pass < 2 || left < progress->least - progress->least / 10) {
+	if (pass < (progress->has_cache ? 4 : 2) || left < progress->least - progress->least / 10) {
 		progress->least = left;
 		progress->least_ms = now_ms;
 		return PROGRESS_GOES_ON;

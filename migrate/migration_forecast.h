@@ -43,9 +43,12 @@ struct forecast {
 	enum forecast_verdict verdict;
 	uint64_t copy_ms;		/* until the pause */
 	uint64_t pause_ms;		/* that it ends with */
+	uint64_t working_set;		/* bytes that were seen to change; not extrapolated */
 };
 /* The link has some bandwidth. */
 void forecast(const struct forecast_input *input, struct forecast *ret);
+/* How long the guest stands still: for the last copy, and then for the hand-over. */
+uint64_t forecast_standstill_ms(const struct forecast *forecast);
 
 /*
  * While it is under way. Told at the beginning of each pass how much is left, it says when that
@@ -54,6 +57,7 @@ void forecast(const struct forecast_input *input, struct forecast *ret);
  */
 struct migration_progress {
 	unsigned passes;
+	bool has_cache;			/* XBZRLE, whose gain shows two passes later */
 	uint64_t begun_ms;
 	uint64_t least, least_ms;	/* that was left, and when */
 };

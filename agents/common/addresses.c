@@ -25,7 +25,7 @@ union address {
 };
 
 /* Asks its driver, which reports -1 or nothing if it does not know the speed. */
-static bool is_fast(const char *interface)
+static uint32_t speed_mbit(const char *interface)
 {
 	char path[64 + IF_NAMESIZE];
 	long mbit_s = 0;
@@ -37,7 +37,7 @@ static bool is_fast(const char *interface)
 		mbit_s = 0;
 	if (file)
 		fclose(file);
-	return mbit_s >= FAST_MBIT_S;
+	return mbit_s > 0 && mbit_s < INT32_MAX ? (uint32_t)mbit_s : 0;
 }
 
 static const void *bytes_of(const struct sockaddr *any, size_t *ret_n)
@@ -84,7 +84,8 @@ static Wire__NetAddress *address_from_interface(const struct ifaddrs *entry)
 	inet_ntop(entry->ifa_addr->sa_family, bytes_of(entry->ifa_addr, &n), text, sizeof(text));
 	wire_set(&made->address, text);
 	made->prefix = prefix_of(entry->ifa_netmask);
-	made->fast = is_fast(entry->ifa_name);
+	made->mbit = speed_mbit(entry->ifa_name);
+	made->fast = made->mbit >= FAST_MBIT_S;
 	return made;
 }
 

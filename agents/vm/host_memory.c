@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -19,7 +20,7 @@ static uint64_t host_reserve_mib(uint64_t mib)
 	return part < mib / 4 ? part : mib / 4;
 }
 
-static uint64_t total_kib(const char *root)
+static uint64_t meminfo_kib(const char *root, const char *key)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/proc/meminfo", root);
 	FILE *file = fopen(path, "re");
@@ -27,10 +28,16 @@ static uint64_t total_kib(const char *root)
 	char line[200];
 
 	while (file && fgets(line, sizeof(line), file))
-		sscanf(line, "MemTotal: %" SCNu64 " kB", &total);
+		if (strncmp(line, key, strlen(key)) == 0)
+			sscanf(line + strlen(key), "%" SCNu64, &total);
 	if (file)
 		fclose(file);
 	return total;
+}
+
+uint64_t host_memory_available(const char *root)
+{
+	return meminfo_kib(root, "MemAvailable:") * 1024;
 }
 
 static uint64_t hugepages_read_number(const char *root, const char *pool, const char *name)
@@ -84,7 +91,7 @@ static uint64_t gather_pools(const char *root, Wire__NodeFacts *facts)
 
 void host_memory_gather(const char *root, Wire__NodeFacts *facts)
 {
-	uint64_t total = total_kib(root) / 1024, pools = gather_pools(root, facts);
+	uint64_t total = meminfo_kib(root, "MemTotal:") / 1024, pools = gather_pools(root, facts);
 
 	facts->memory_mib = total - host_reserve_mib(total);
 	facts->memory_mib -= pools < facts->memory_mib ? pools : facts->memory_mib;

@@ -10,5 +10,7 @@
  * guests. root: "" for this machine, or a directory with its proc and sys.
  */
 void host_memory_gather(const char *root, Wire__NodeFacts *facts);
+/* The bytes that could be had now without swapping; 0: not known. */
+uint64_t host_memory_available(const char *root);
 
 #endif

@@ -136,6 +136,7 @@ static void send_progress(struct request *request, const struct vm_move *move, u
 {
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	Wire__Progress progress = WIRE__PROGRESS__INIT;
+	char method[COPY_METHOD_NAME_SIZE];
 
 	if (channel_is_backlogged(request->agent->channel))
 		return;
@@ -147,7 +148,9 @@ static void send_progress(struct request *request, const struct vm_move *move, u
 	progress.eta_ms = paused_ms ? 0 : move->last.eta_ms;
 	progress.paused_ms = paused_ms;
 	progress.foreseen_ms = move->ahead.copy_ms;
-	progress.foreseen_pause_ms = move->ahead.pause_ms;
+	if (move->ahead.copy_ms || move->ahead.pause_ms)
+		progress.foreseen_pause_ms = forecast_standstill_ms(&move->ahead);
+	progress.method = (char *)copy_method_name(method, move->method);
 	progress.held_ms = move->last.held_ms;
 	progress.of_disks = move->last.of_disks && !paused_ms;
 	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
@@ -284,6 +287,50 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 	return false;
 }
 
+/* After a try in vain: XBZRLE where whole pages were too many, one channel where several broke. */
+static bool take_next_method(struct request *request, struct migration *move,
+			     const struct outcome *outcome)
+{
+	struct copy_means means;
+
+	if (outcome->code == OUTCOME_FAILED && move->method.channels && !move->was_aborted) {
+		move->method.channels = 0;
+		return true;
+	}
+	if (outcome->code != OUTCOME_HOPELESS || move->method.cache)
+		return false;
+	means = vm_copy_means(request->body->migrate);
+	move->method = (struct copy_method){ .cache = copy_method_cache(&means, move->stuck_at) };
+	return move->method.cache != 0;
+}
+
+/* Once the guest has stood still, a copy may be complete: that is for the hand-over to settle. */
+static bool may_try_again(struct request *request, virConnectPtr conn)
+{
+	const struct vm_move *move = &request->guest->move;
+	bool has_run;
+
+	pthread_mutex_lock(&request->agent->lock);
+	has_run = !move->suspended && !move->paused_before && !request->agent->lost &&
+		  move->life == request->agent->life;
+	pthread_mutex_unlock(&request->agent->lock);
+	return has_run && !request->body->migrate->carry && virConnectIsAlive(conn) == 1 &&
+	       !atomic_load(&request->answered);
+}
+
+static void try_methods(struct request *request, virConnectPtr conn, struct migration *move,
+			struct forecast ahead, struct outcome *ret)
+{
+	do {
+		pthread_mutex_lock(&request->agent->lock);
+		request->guest->move.ahead = ahead;
+		request->guest->move.method = move->method;
+		pthread_mutex_unlock(&request->agent->lock);
+		migrate_run(conn, move, ret);
+		ahead = (struct forecast){ 0 };
+	} while (take_next_method(request, move, ret) && may_try_again(request, conn));
+}
+
 /* False: it did not even begin. */
 static bool run_move(struct request *request, virConnectPtr conn, struct outcome *ret)
 {
@@ -316,7 +363,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 
 	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &method, ret) ||
 	    !other_backup_spares(conn, move.uuid, ask->ends_backup, ret) ||
-	    !vm_look_ahead(request, conn, &ahead, ret) ||
+	    !vm_look_ahead(request, conn, &ahead, &move.method, ret) ||
 	    (ask->carry && !vm_carry_begin(request, conn, ret)))
 		return false;
 	/* The forecast is that of the memory alone. */
@@ -324,10 +371,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 		ahead.copy_ms = 0;
 	move.max_downtime_ms = ahead.verdict == FORECAST_LONGER_PAUSE ? (uint32_t)ahead.pause_ms
 								      : ask->max_downtime_ms;
-	pthread_mutex_lock(&request->agent->lock);
-	request->guest->move.ahead = ahead;
-	pthread_mutex_unlock(&request->agent->lock);
-	migrate_run(conn, &move, ret);
+	try_methods(request, conn, &move, ahead, ret);
 	return ret->code != OUTCOME_REFUSED;
 }
 

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/vm/host_memory.h"
 #include "agents/vm/vm.h"
+#include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "migrate/libvirt/connection.h"
@@ -55,26 +57,25 @@ static uint64_t disks_take_ms(const Wire__DomMigrate *ask, uint64_t bandwidth, u
 	return send_ms > walk_ms ? send_ms : walk_ms;
 }
 
-/* The part of the migration before the memory; gives its length. */
-static size_t say_disks(const Wire__DomMigrate *ask, uint64_t bandwidth, char *ret_text,
-			size_t size)
+/* The part of the migration before the memory. */
+static void say_disks(const Wire__DomMigrate *ask, uint64_t bandwidth, struct buf *text)
 {
 	char bytes[TEXT_QUANTITY_SIZE], copy[TEXT_QUANTITY_SIZE];
 	uint64_t used, copy_ms = disks_take_ms(ask, bandwidth, &used);
 
-	snprintf(ret_text, size,
-		 "about %s for %zu local disk%s with %s, which the other node has room for; then "
-		 "for the memory ", text_format_ms(copy, copy_ms), ask->carry->n_disks,
-		 ask->carry->n_disks == 1 ? "" : "s", text_format_bytes(bytes, used));
-	return strlen(ret_text);
+	buf_printf(text,
+		   "about %s for %zu local disk%s with %s, which the other node has room for; then "
+		   "for the memory ", text_format_ms(copy, copy_ms), ask->carry->n_disks,
+		   ask->carry->n_disks == 1 ? "" : "s", text_format_bytes(bytes, used));
 }
 
 /* One sentence for people: how it will go, or what is against it and what to do. */
 static void estimate_describe(const char *name, const struct forecast_input *input,
-			      const struct forecast *forecast, char *ret_text, size_t size)
+			      const struct forecast *forecast, struct copy_method method,
+			      char *ret_text, size_t size)
 {
 	char figures[200], copy[TEXT_QUANTITY_SIZE], pause[TEXT_QUANTITY_SIZE];
-	char limit[TEXT_QUANTITY_SIZE];
+	char limit[TEXT_QUANTITY_SIZE], how[COPY_METHOD_NAME_SIZE];
 
 	say_figures(input, figures, sizeof(figures));
 	text_format_ms(copy, forecast->copy_ms);
@@ -82,8 +83,9 @@ static void estimate_describe(const char *name, const struct forecast_input *inp
 	switch (forecast->verdict) {
 	case FORECAST_GOOD:
 	case FORECAST_LONGER_PAUSE:
-		snprintf(ret_text, size, "about %s, and a pause of %s at the end: %s", copy, pause,
-			 figures);
+		snprintf(ret_text, size, "about %s by %s, and a pause of %s at the end: %s", copy,
+			 copy_method_name(how, method),
+			 text_format_ms(pause, forecast_standstill_ms(forecast)), figures);
 		break;
 	case FORECAST_PAUSE_TOO_LONG:
 		snprintf(ret_text, size,
@@ -102,7 +104,32 @@ static void estimate_describe(const char *name, const struct forecast_input *inp
 	}
 }
 
+/* Whole pages would need too long a pause: what is tried about that. */
+static void say_ways_out(const struct copy_means *means, const struct forecast *ahead,
+			 struct buf *text)
+{
+	struct copy_method method = { .cache = copy_method_cache(means, ahead->working_set) };
+	char how[COPY_METHOD_NAME_SIZE];
+
+	if (method.cache)
+		buf_printf(text, "by %s, if the guest changes little of each page; otherwise ",
+			   copy_method_name(how, method));
+}
+
 /* ---------------------------------------------------------------- the outlook */
+
+struct copy_means vm_copy_means(const Wire__DomMigrate *ask)
+{
+	/* Other migrations and guests need memory, too. */
+	uint64_t spare = host_memory_available("") / 2 / (ask->at_once ? ask->at_once : 1);
+
+	return (struct copy_means){
+		.channels = ask->channels,
+		.link_mbit = ask->link_mbit,
+		.limit_mib_s = ask->bandwidth_mib_s,
+		.cache_max = ask->cache_mib < spare >> 20 ? ask->cache_mib << 20 : spare,
+	};
+}
 
 static struct forecast_input input_of(const Wire__DomMigrate *ask, virDomainPtr domain)
 {
@@ -135,18 +162,20 @@ static void estimate_measure(virDomainPtr domain, bool closely, const atomic_boo
 }
 
 bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast *ret_ahead,
-		   struct outcome *ret)
+		   struct copy_method *ret_method, struct outcome *ret)
 {
 	const Wire__DomMigrate *ask = request->body->migrate;
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	struct forecast_input input;
-	struct forecast ahead;
+	struct copy_means means = vm_copy_means(ask);
+	struct forecast ahead = { 0 };
 	uint64_t copy_ms;
 	bool sure;
 
 	if (connection_domain(conn, request->guest->uuid, &domain) < 0)
 		return true;
 	input = input_of(ask, domain);
+	*ret_method = copy_method_choose(&means, input.memory, &ahead);
 	if (!input.bandwidth)
 		return true;
 	/* The link's present speed is certain only if it is limited. */
@@ -158,26 +187,52 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	else
 		estimate_measure(domain, sure || copy_ms >= VERY_LONG_MS, &request->guest->cancel,
 				 &input, &ahead);
+	*ret_method = copy_method_choose(&means, input.memory, &ahead);
+	/* The forecast is one of whole pages. */
+	if (ret_method->cache)
+		return true;
 	*ret_ahead = ahead;
 	if (ahead.verdict == FORECAST_GOOD || ahead.verdict == FORECAST_LONGER_PAUSE || !sure)
 		return true;
 	ret->code = OUTCOME_HOPELESS;
-	estimate_describe(request->body->domain->name, &input, &ahead, ret->text,
+	estimate_describe(request->body->domain->name, &input, &ahead, *ret_method, ret->text,
 			  sizeof(ret->text));
 	return false;
+}
+
+static void say_plan(struct request *request, virDomainPtr domain, struct buf *text)
+{
+	const Wire__DomMigrate *ask = request->body->action->migrate;
+	struct forecast_input input = input_of(ask, domain);
+	struct copy_means means = vm_copy_means(ask);
+	bool guessed = !input.bandwidth;
+	char course[WIRE_TEXT_MAX + 1];
+	struct forecast ahead;
+
+	if (guessed)
+		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
+	estimate_measure(domain, true, &request->answered, &input, &ahead);
+	if (ask->carry)
+		say_disks(ask, input.bandwidth, text);
+	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG)
+		say_ways_out(&means, &ahead, text);
+	estimate_describe(request->body->domain->name, &input, &ahead,
+			  copy_method_choose(&means, input.memory, &ahead), course, sizeof(course));
+	buf_printf(text, "%s", course);
+	if (!input.dirtied_n)
+		buf_printf(text, "; how much of it the guest changes could not be measured");
+	if (guessed)
+		buf_printf(text, "; how fast the link is, the first migration over it will tell");
 }
 
 void vm_do_plan(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomMigrate *ask = request->body->action->migrate;
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
-	struct forecast_input input;
-	struct forecast ahead;
-	char text[WIRE_TEXT_MAX + 1], why[VM_WHY_SIZE];
+	_cleanup_(buf_free) struct buf text = { 0 };
+	char why[VM_WHY_SIZE];
 	struct outcome outcome;
 	virConnectPtr conn;
-	bool guessed;
-	size_t len;
 
 	if (!ask) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED,
@@ -198,20 +253,6 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED, outcome.text, NULL);
 		return;
 	}
-	input = input_of(ask, domain);
-	guessed = !input.bandwidth;
-	if (guessed)
-		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
-	estimate_measure(domain, true, &request->answered, &input, &ahead);
-	len = ask->carry ? say_disks(ask, input.bandwidth, text, sizeof(text)) : 0;
-	estimate_describe(request->body->domain->name, &input, &ahead, text + len,
-			  sizeof(text) - len);
-	len = strlen(text);
-	if (!input.dirtied_n)
-		len += (size_t)snprintf(text + len, sizeof(text) - len,
-					"; how much of it the guest changes could not be measured");
-	if (guessed)
-		snprintf(text + len, sizeof(text) - len,
-			 "; how fast the link is, the first migration over it will tell");
-	request_finish(request, link, WIRE__AGENT_REPLY__CODE__OK, text, NULL);
+	say_plan(request, domain, &text);
+	request_finish(request, link, WIRE__AGENT_REPLY__CODE__OK, buf_str(&text), NULL);
 }

@@ -51,6 +51,7 @@ struct vm_move {
 	uint64_t asked_ms; /* when we were first asked to hand it over; 0: not yet */
 	struct migrate_progress last; /* as it was reported */
 	struct forecast ahead;     /* before it began; all 0: nothing was foreseen */
+	struct copy_method method;
 	struct qemu_process_vcpus vcpus; /* when they were stopped, or else when it began */
 	unsigned life; /* agent->life when it began; another one: events were missed */
 	uint64_t number; /* agent->moves when it began */
@@ -298,7 +299,9 @@ bool guest_read_last_word(struct agent *agent, struct guest *guest);
  * for certain, with the reason in ret.
  */
 bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast *ret_ahead,
-		   struct outcome *ret);
+		   struct copy_method *ret_method, struct outcome *ret);
+/* What the request and this node's free memory allow. */
+struct copy_means vm_copy_means(const Wire__DomMigrate *ask);
 /* The action PLAN: how a live move would go. */
 void vm_do_plan(struct request *request, struct libvirt_connection *link);
 

@@ -37,6 +37,7 @@ enum {
 	START_MS = 120000,   /* for the destination's QEMU, as vm.start_timeout_s */
 	MAX_PARAMS = 8,
 	HELD_MIB_S = 1,
+	QEMU_PAUSE_MAX_MS = 2000000,
 	DISK_RATE_MS = 1000,
 	DISK_SILENCE_MS = 20000, /* a silent destination may hold the guest for so long */
 	OUTLIVED_MS = 5000, /* longer than keepalives take to find out that libvirtd hangs */
@@ -75,6 +76,9 @@ struct watcher {
 	struct migration_progress progress;
 	uint32_t pass;
 	uint64_t pause_ms; /* that it needs to end */
+	uint64_t left;     /* at the beginning of the last pass */
+	uint64_t pages, pages_ms; /* of XBZRLE: all that were sent by then, and when that was */
+	uint64_t page_rate;       /* bytes of memory a second, in the pass before; 0: not known */
 	struct progress_pause pause; /* that QEMU may make */
 };
 
@@ -294,16 +298,44 @@ static void set_pause(struct watcher *w, virDomainPtr domain, uint64_t pause_ms)
 	w->pause.since_ms = clock_ms();
 }
 
+/* With XBZRLE far more memory moves than bytes are sent. */
+static void note_page_rate(struct watcher *w, virTypedParameterPtr params, int n, uint64_t now_ms)
+{
+	uint64_t size = param_u64(params, n, VIR_DOMAIN_JOB_MEMORY_PAGE_SIZE);
+	uint64_t pages = param_u64(params, n, VIR_DOMAIN_JOB_MEMORY_NORMAL) +
+			 param_u64(params, n, VIR_DOMAIN_JOB_COMPRESSION_PAGES) -
+			 param_u64(params, n, VIR_DOMAIN_JOB_COMPRESSION_OVERFLOW);
+
+	if (w->pages_ms && now_ms > w->pages_ms && pages > w->pages)
+		w->page_rate = (pages - w->pages) * size * 1000 / (now_ms - w->pages_ms);
+	w->pages = pages;
+	w->pages_ms = now_ms;
+}
+
+static uint64_t memory_rate(const struct watcher *w)
+{
+	return w->page_rate > w->speed.now ? w->page_rate : w->speed.now;
+}
+
+/* QEMU divides whole pages by the bytes that it sends: it overrates the pause by XBZRLE's gain. */
+static uint64_t pause_for_qemu(const struct watcher *w)
+{
+	uint64_t ms = w->speed.now ? w->pause_ms * memory_rate(w) / w->speed.now : w->pause_ms;
+
+	return ms < QEMU_PAUSE_MAX_MS ? ms : QEMU_PAUSE_MAX_MS;
+}
+
 /* At the beginning of a pass: will it come to an end by itself? */
 static void judge_progress(struct watcher *w, virDomainPtr domain, uint64_t remaining,
 			   uint64_t now_ms)
 {
 	const struct migration *move = w->move;
 	/* It has begun since the last look: half of that time has gone by, as a rule. */
-	uint64_t left = remaining + w->speed.now / 1000 * POLL_MS / 2;
+	uint64_t left = remaining + memory_rate(w) / 1000 * POLL_MS / 2;
 	enum progress_verdict verdict = migration_progress_pass(
-		&w->progress, now_ms, left, w->speed.now, move->max_blackout_ms, &w->pause_ms);
+		&w->progress, now_ms, left, memory_rate(w), move->max_blackout_ms, &w->pause_ms);
 
+	w->left = left;
 	/* Before anything else it has to have had the pause that any guest may have. */
 	if (verdict != PROGRESS_GOES_ON && w->pause.ms < move->max_downtime_ms) {
 		set_pause(w, domain, move->max_downtime_ms);
@@ -314,8 +346,8 @@ static void judge_progress(struct watcher *w, virDomainPtr domain, uint64_t rema
 	case PROGRESS_GOES_ON:
 		break;
 	case PROGRESS_NEEDS_PAUSE:
-		if (w->pause_ms > w->pause.ms)
-			set_pause(w, domain, w->pause_ms);
+		if (pause_for_qemu(w) > w->pause.ms)
+			set_pause(w, domain, pause_for_qemu(w));
 		break;
 	case PROGRESS_HOPELESS:
 		if (move->max_blackout_ms && w->aborted == ABORT_NONE)
@@ -345,6 +377,8 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 	/* Numbers are not begun anew for the next migration of a guest. */
 	if (p.total && p.pass != w->pass) {
 		w->pass = p.pass;
+		if (w->move->method.cache)
+			note_page_rate(w, params, n, now_ms);
 		judge_progress(w, domain, remaining, now_ms);
 		if (w->progress.passes > 1)
 			migration_progress_pause_pass(&w->pause, now_ms, remaining, w->speed.now);
@@ -547,6 +581,7 @@ static int watcher_start(struct watcher *w, const struct migration *move, bool h
 		.begun_ms = clock_ms(),
 		.moved_ms = clock_ms(),
 		.held = held,
+		.progress.has_cache = move->method.cache != 0,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 		.ended_cond = PTHREAD_COND_INITIALIZER,
 	};
@@ -556,7 +591,8 @@ static int watcher_start(struct watcher *w, const struct migration *move, bool h
 		w->lost_ms = w->begun_ms;
 	if (w->pause.most_ms)
 		set_pause(w, domain, migration_progress_pause_next(&w->pause, w->begun_ms));
-	if (move->carry && qemu_process_find(move->uuid, &pid) == 0)
+	/* An abort does not reach a channel of multifd that waits for a silent destination. */
+	if ((move->carry || move->method.channels) && qemu_process_find(move->uuid, &pid) == 0)
 		copy_sockets_begin(&w->sockets, pid);
 	r = pthread_create(&w->thread, NULL, migration_watch_thread, w);
 	if (r != 0) {
@@ -584,7 +620,22 @@ static unsigned move_flags(const struct migration *move, bool unsafe)
 {
 	return VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
 	       VIR_MIGRATE_ABORT_ON_ERROR | (move->tls ? VIR_MIGRATE_TLS : 0) |
-	       (unsafe ? VIR_MIGRATE_UNSAFE : 0) | (move->carry ? VIR_MIGRATE_NON_SHARED_DISK : 0);
+	       (unsafe ? VIR_MIGRATE_UNSAFE : 0) | (move->carry ? VIR_MIGRATE_NON_SHARED_DISK : 0) |
+	       (move->method.channels ? VIR_MIGRATE_PARALLEL : 0) |
+	       (move->method.cache ? VIR_MIGRATE_COMPRESSED : 0);
+}
+
+static int add_method(struct copy_method method, virTypedParameterPtr *params, int *n, int *max)
+{
+	if (method.channels)
+		return virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS,
+					    (int)method.channels);
+	if (!method.cache)
+		return 0;
+	if (virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION, "xbzrle") < 0)
+		return -1;
+	return virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE,
+				       method.cache);
 }
 
 /* Without a name libvirt would copy all disks, and the shared ones onto themselves. */
@@ -613,6 +664,8 @@ static int migration_call(virDomainPtr domain, const struct migration *move, boo
 	if (r == 0)
 		r = virTypedParamsAddULLong(&params, &n, &max, VIR_MIGRATE_PARAM_BANDWIDTH,
 					    held ? HELD_MIB_S : full_speed(move));
+	if (r == 0)
+		r = add_method(move->method, &params, &n, &max);
 	if (r == 0 && move->carry)
 		r = add_disks(move->carry, &params, &n, &max);
 	if (r == 0)
@@ -702,7 +755,7 @@ static void say_endless(virDomainPtr domain, const struct watcher *w, struct out
 	char pause[TEXT_QUANTITY_SIZE], limit[TEXT_QUANTITY_SIZE], speed[TEXT_QUANTITY_SIZE];
 	const char *name = virDomainGetName(domain);
 
-	text_format_bytes(speed, w->speed.now);
+	text_format_bytes(speed, memory_rate(w));
 	if (w->aborted == ABORT_HOPELESS)
 		outcome_set(ret, OUTCOME_HOPELESS,
 			    "it changes its memory as fast as it is copied: that needs a pause of "
@@ -778,5 +831,7 @@ void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret
 	}
 	error = mem_strdup(r < 0 ? connection_error() : "");
 	watcher_stop(&watcher);
+	move->stuck_at = watcher.aborted == ABORT_HOPELESS ? watcher.left : 0;
+	move->was_aborted = watcher.aborted != ABORT_NONE;
 	judge_end(domain, &watcher, r, error, ret);
 }

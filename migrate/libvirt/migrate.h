@@ -20,6 +20,7 @@
 
 #include <libvirt/libvirt.h>
 
+#include "migrate/copy_method.h"
 #include "migrate/libvirt/result.h"
 #include "wire/schema.pb-c.h"
 
@@ -50,6 +51,9 @@ struct migration {
 	size_t shared_n;
 	/* Disks to copy into files that the destination has; NULL: none. */
 	const Wire__Carry *carry;
+	struct copy_method method;
+	uint64_t stuck_at; /* result: the bytes that no allowed pause would carry; 0: not so */
+	bool was_aborted;  /* result: by us, for whatever reason */
 
 	/*
 	 * Others go first: the destination is made ready meanwhile, and next to nothing copied.

@@ -51,6 +51,7 @@ enum feature {
 	FEATURE_STOP_DEADLINE = 2,	/* a cluster stop has one */
 	FEATURE_UPLINKS = 2,		/* VMs leave a bridge without one */
 	FEATURE_CARRY = 2,	/* a VM migrates with its local disks */
+	FEATURE_COPY_METHODS = 2,	/* memory moves in other ways than by plain pre-copy */
 	FEATURE_TAGS = 2,	/* a VM has tags and notes, and can be renamed */
 	FEATURE_TEMPLATES = 2,	/* templates and clones; no VM writes what another is built on */
 	FEATURE_TROUBLE = 2,	/* a guest that hangs is found, and dealt with */

@@ -26,6 +26,8 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__queued__descriptor, 4, FEATURE_CARRY },
 	{ &wire__vm_move__descriptor, 8, FEATURE_CARRY },
 	{ &wire__progress__descriptor, 11, FEATURE_CARRY },
+	{ &wire__progress__descriptor, 370, FEATURE_COPY_METHODS },
+	{ &wire__net_address__descriptor, 370, FEATURE_COPY_METHODS },
 	{ &wire__command__descriptor, 286, FEATURE_CARRY },
 	{ &wire__vm__descriptor, 35, FEATURE_UNFIT_NODES },
 	{ &wire__vm__descriptor, 36, FEATURE_UNFIT_NODES },

@@ -368,7 +368,7 @@ void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, cha
 {
 	const Wire__Operation *op = vm->op ? state_operation(apply->state, vm->op) : NULL;
 	char copy[TEXT_QUANTITY_SIZE], pause[TEXT_QUANTITY_SIZE], speed[TEXT_QUANTITY_SIZE];
-	char copy_foreseen[96], pause_foreseen[96], rate[96] = "";
+	char copy_foreseen[96], pause_foreseen[96], rate[96] = "", how[256];
 	uint64_t now_ms = apply->command->time_ms, paused_ms, copied_ms;
 
 	ret_text[0] = '\0';
@@ -385,8 +385,10 @@ void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, cha
 	if (op->course->rate)
 		snprintf(rate, sizeof(rate), MSG_VM_AT_RATE,
 			 text_format_bytes(speed, op->course->rate));
+	snprintf(how, sizeof(how), MSG_VM_BY_METHOD, rate, op->course->method);
 	snprintf(ret_text, size, MSG_VM_COPIED, text_format_ms(copy, copied_ms), copy_foreseen,
-		 rate, text_format_ms(pause, now_ms - paused_ms), pause_foreseen);
+		 op->course->method[0] ? how : rate,
+		 text_format_ms(pause, now_ms - paused_ms), pause_foreseen);
 }
 
 /* ------------------------------------------------------------------ how it would go */

@@ -33,6 +33,13 @@ const char *network_address(const struct state *state, uint32_t id)
 	return address ? address->address : node->address;
 }
 
+uint32_t network_mbit(const struct state *state, uint32_t id)
+{
+	const Wire__NetAddress *address = reported_address(state, state_node(state, id));
+
+	return address ? address->mbit : 0;
+}
+
 bool network_is_fast(const struct state *state, uint32_t id)
 {
 	const Wire__NetAddress *address = reported_address(state, state_node(state, id));

@@ -16,6 +16,8 @@
 
 /* A node's address for migrations; NULL: it has no address in that network. */
 const char *network_address(const struct state *state, uint32_t node);
+/* The speed of its interface there; 0: not known. */
+uint32_t network_mbit(const struct state *state, uint32_t node);
 /* Is its interface there one of 25 Gbit/s or more? */
 bool network_is_fast(const struct state *state, uint32_t node);
 /* How fast memory went from one to the other lately, in bytes a second; 0: not known. */
