@@ -111,7 +111,7 @@ static enum vm_phase_gone phase_stop(struct vm_phase_state *op)
 
 static enum vm_phase_gone back_to_source(struct vm_phase_state *op)
 {
-	if (!phase_node_holds(op, op->from))
+	if (op->postcopy || !phase_node_holds(op, op->from))
 		return phase_stop(op);
 	op->owner = op->from;
 	vm_phase_move(op, VM_PHASE_RUN);
@@ -190,7 +190,7 @@ enum vm_phase_gone vm_phase_node_gone(struct vm_phase_state *op, uint32_t node, 
 		if (node == op->to)
 			return destination_gone(op);
 		if (node == op->from)
-			return source_gone(op, handed_over);
+			return source_gone(op, handed_over || op->postcopy);
 		return VM_PHASE_GONE_NOTHING;
 	}
 }

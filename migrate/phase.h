@@ -39,6 +39,11 @@
  * And it may turn up there again, started by somebody else, while the copy waits, runs or is being
  * destroyed: from each of these phases that leads to OFF, with both of them in maybe.
  *
+ * By post-copy the destination begins to run at some moment of COPYING that no commit marks, and
+ * its being ready means that it has run and has all the memory. So the roles are reversed: however
+ * the source goes, the destination may go on; and without the destination the source must not. Only
+ * the source's own word that the guest never left leads to ABORTING.
+ *
  * Source: the hand-over of migrate/README.md, whose faults are those of libvirt's
  * peer-to-peer protocol (virDomainMigratePerform3 .. Finish3 .. Confirm3).
  */
@@ -72,6 +77,7 @@ struct vm_phase_state {
 	enum vm_phase phase;
 	uint32_t owner, from, to;
 	uint64_t maybe;
+	bool postcopy; /* of COPYING and GO */
 };
 
 static inline uint64_t vm_phase_bit(uint32_t node)

@@ -128,6 +128,7 @@ check_LIBRARIES += %D%/sim/libworld.a
 	%D%/sim/model/host.h \
 	%D%/sim/model/host_agent.c \
 	%D%/sim/model/host_move.c \
+	%D%/sim/model/host_postcopy.c \
 	%D%/sim/model/host_power.c \
 	%D%/sim/model/host_private.h \
 	%D%/sim/model/machine.c \

@@ -14,6 +14,7 @@
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "domain/definition.h"
+#include "migrate/libvirt/copy_sockets.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 #include "wire/limits.h"
@@ -204,6 +205,18 @@ static void note_ran(struct agent *agent, struct guest *guest)
 	pthread_mutex_unlock(&agent->lock);
 }
 
+static void note_postcopy(struct agent *agent, struct guest *guest,
+			  const struct domain_state *observed)
+{
+	pid_t pid;
+
+	pthread_mutex_lock(&agent->lock);
+	guest->handed_over |= observed->state == DOMAIN_STATE_PAUSED;
+	pthread_mutex_unlock(&agent->lock);
+	if (observed->state == DOMAIN_STATE_RUNNING && qemu_process_find(guest->uuid, &pid) == 0)
+		copy_sockets_limit_accepted(pid, COPY_SOCKETS_POSTCOPY_MS);
+}
+
 static void note_present(struct agent *agent, struct guest *guest,
 			 const struct domain_state *observed)
 {
@@ -219,6 +232,8 @@ static void note_present(struct agent *agent, struct guest *guest,
 		guest->live_told = false;
 		guest->copy_lost = false;
 	}
+	if (domain_state_is_postcopy(observed))
+		note_postcopy(agent, guest, observed);
 	if (observed->state == DOMAIN_STATE_INCOMING) {
 		guest->arrived_id = observed->libvirt_id;
 	} else if (observed->state == DOMAIN_STATE_RUNNING) {
@@ -386,6 +401,7 @@ static void note_told(struct agent *agent, struct guest *guest)
 	guest->told = true;
 	pthread_mutex_lock(&agent->lock);
 	guest->state = guest->last.state;
+	guest->in_postcopy = domain_state_is_postcopy(&guest->last);
 	pthread_cond_broadcast(&guest->changed);
 	pthread_mutex_unlock(&agent->lock);
 }

@@ -15,6 +15,7 @@
 #include "migrate/libvirt/handover.h"
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/other_backup.h"
+#include "migrate/libvirt/postcopy.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/saved_memory.h"
 #include "migrate/libvirt/write_lock.h"
@@ -331,14 +332,11 @@ static void try_methods(struct request *request, virConnectPtr conn, struct migr
 	} while (take_next_method(request, move, ret) && may_try_again(request, conn));
 }
 
-/* False: it did not even begin. */
-static bool run_move(struct request *request, virConnectPtr conn, struct outcome *ret)
+static struct migration migration_of(struct request *request)
 {
 	const Wire__DomMigrate *ask = request->body->migrate;
-	struct migration_method method = { true, ask->shared_paths, ask->n_shared_paths,
-					   ask->carry != NULL };
-	struct forecast ahead = { 0 };
-	struct migration move = {
+
+	return (struct migration){
 		.libvirt_uri = request->agent->uri,
 		.uuid = request->guest->uuid,
 		.connect_uri = ask->connect_uri,
@@ -347,6 +345,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 		.host = ask->host,
 		.tls = ask->tls,
 		.bandwidth_mib_s = ask->bandwidth_mib_s,
+		.speed = ask->speed,
 		.max_blackout_ms = ask->max_blackout_ms,
 		.max_total_ms = ask->max_total_ms,
 		.stall_ms = ask->stall_ms,
@@ -360,6 +359,16 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 		.progress = tell_progress,
 		.context = request,
 	};
+}
+
+/* False: it did not even begin. */
+static bool run_move(struct request *request, virConnectPtr conn, struct outcome *ret)
+{
+	const Wire__DomMigrate *ask = request->body->migrate;
+	struct migration_method method = { true, ask->shared_paths, ask->n_shared_paths,
+					   ask->carry != NULL };
+	struct forecast ahead = { 0 };
+	struct migration move = migration_of(request);
 
 	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &method, ret) ||
 	    !other_backup_spares(conn, move.uuid, ask->ends_backup, ret) ||
@@ -452,6 +461,26 @@ static bool outlast_libvirtd(struct request *request, virConnectPtr conn)
 	return true;
 }
 
+/* There is no hand-over, so the events of the move are not noted. */
+static void do_postcopy(struct request *request, struct libvirt_connection *link,
+			virConnectPtr conn)
+{
+	struct outcome outcome = { OUTCOME_FAILED, "it is being moved or saved already" };
+	struct migration move = migration_of(request);
+	int r;
+
+	pthread_mutex_lock(&request->agent->lock);
+	r = begin_job_locked(request);
+	if (r == 0)
+		request->guest->move = (struct vm_move){ 0 };
+	pthread_mutex_unlock(&request->agent->lock);
+	if (r == 0) {
+		postcopy_run(conn, &move, &outcome);
+		end_move(request, outcome.code == OUTCOME_OK);
+	}
+	migrate_request_finish(request, link, &outcome);
+}
+
 void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 {
 	virConnectPtr conn = connect_or_finish(request, link);
@@ -462,6 +491,10 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 
 	if (!conn)
 		return;
+	if (request->body->migrate->postcopy) {
+		do_postcopy(request, link, conn);
+		return;
+	}
 	guest_state = look_how_it_stands(request, link);
 	if (!check_active(request, link, conn, guest_state))
 		return;

@@ -116,6 +116,19 @@ static void say_ways_out(const struct copy_means *means, const struct forecast *
 			   copy_method_name(how, method));
 }
 
+/* Post-copy sends each page once. */
+static void say_postcopy(const struct forecast_input *input, struct buf *text)
+{
+	uint64_t copy_ms = input->memory / (input->bandwidth / 1000 + 1);
+	char copy[TEXT_QUANTITY_SIZE];
+
+	if (!input->total_ms || copy_ms <= input->total_ms)
+		buf_printf(text,
+			   "about %s by post-copy: meanwhile the guest is slow, and if either node "
+			   "fails, or their connection, it loses its memory and starts again. "
+			   "Without post-copy ", text_format_ms(copy, copy_ms));
+}
+
 /* ---------------------------------------------------------------- the outlook */
 
 struct copy_means vm_copy_means(const Wire__DomMigrate *ask)
@@ -205,20 +218,26 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 	const Wire__DomMigrate *ask = request->body->action->migrate;
 	struct forecast_input input = input_of(ask, domain);
 	struct copy_means means = vm_copy_means(ask);
-	bool guessed = !input.bandwidth;
+	bool guessed = !input.bandwidth, is_hopeless;
 	char course[WIRE_TEXT_MAX + 1];
 	struct forecast ahead;
 
 	if (guessed)
 		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
 	estimate_measure(domain, true, &request->answered, &input, &ahead);
+	is_hopeless = ahead.verdict != FORECAST_GOOD && ahead.verdict != FORECAST_LONGER_PAUSE;
 	if (ask->carry)
 		say_disks(ask, input.bandwidth, text);
 	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG)
 		say_ways_out(&means, &ahead, text);
+	if (ask->may_postcopy && is_hopeless)
+		say_postcopy(&input, text);
 	estimate_describe(request->body->domain->name, &input, &ahead,
 			  copy_method_choose(&means, input.memory, &ahead), course, sizeof(course));
 	buf_printf(text, "%s", course);
+	if (ask->may_postcopy && !is_hopeless)
+		buf_printf(text, "; if that does not end, by post-copy, in which the failure of "
+				 "either node restarts it");
 	if (!input.dirtied_n)
 		buf_printf(text, "; how much of it the guest changes could not be measured");
 	if (guessed)

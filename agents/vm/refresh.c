@@ -232,7 +232,8 @@ void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_loo
 
 static bool is_unsure(const struct guest *guest)
 {
-	return guest->state == DOMAIN_STATE_UNKNOWN || guest->state == DOMAIN_STATE_SHUTTING;
+	return guest->state == DOMAIN_STATE_UNKNOWN || guest->state == DOMAIN_STATE_SHUTTING ||
+	       guest->in_postcopy;
 }
 
 /* Those that a filter takes. The table only grows, so it can be walked without the lock. */

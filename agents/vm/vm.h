@@ -93,6 +93,7 @@ struct guest {
 	atomic_bool has_own_disk; /* own_disks.c */
 	atomic_bool in_carry;     /* carry/request.c */
 	enum domain_state_kind state; /* as reported last */
+	bool in_postcopy;             /* the same */
 	pthread_cond_t changed; /* signalled when state changes */
 	struct heartbeat heartbeat;
 
@@ -231,7 +232,7 @@ struct guest_look {
 void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_look how);
 /* Looks at every domain that is known. */
 void guest_queue_all(struct agent *agent, struct guest_look how);
-/* Looks at those whose state does not last: UNKNOWN, SHUTTING. */
+/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy. */
 void guest_queue_unsure(struct agent *agent);
 /* An event about a domain that is not known: it may be ours. */
 void guest_queue_stranger(struct agent *agent, const char *uuid);

@@ -79,6 +79,7 @@ static const struct setting_default {
 	{ "on_guest_shutdown", "stop", "restart_on_shutdown" },
 	{ "cold_start_on_lost_save", "no", "cold_start_on_lost_save" },
 	{ "quick_if_needed", "no", "quick_if_needed" },
+	{ "postcopy_if_needed", "no", "postcopy_if_needed" },
 	{ "on_hang", "", NULL },
 	{ "hang_timeout", "0s", NULL },
 	{ "stop_timeout", "0s", "stop_timeout_s" },

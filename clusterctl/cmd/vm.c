@@ -267,6 +267,7 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 		     "migration.max_blackout_ms of the cluster");
 	line_of_time(table, "migration_timeout", field_number(vm, "max_move_s") * 1000,
 		     "migration.max_total_s of the cluster");
+	show_line(table, "postcopy_if_needed", field_true(vm, "postcopy_if_needed") ? "yes" : "");
 	show_line(table, "quick_if_needed", field_true(vm, "quick_if_needed") ? "yes" : "no");
 }
 

@@ -56,6 +56,8 @@ static const struct cli_key set_keys[] = {
 	  .old = "max_move" },
 	{ "quick_if_needed", "yes|no",
 	  "whether it is saved and restored where these two allow no live migration" },
+	{ "postcopy_if_needed", "yes|no",
+	  "whether post-copy is tried before that; a failure of either node then restarts it" },
 	{ "apart", "LABEL,...",
 	  "never share a node with another VM that has this label here; db/domain: nor a failure "
 	  "domain; db:2: at most two do" },

@@ -658,6 +658,13 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 	const Wire__Node *mute = mute_source(source, vm);
 	bool on_record = location_check_is_why(vm->detail);
 
+	if (vm->by_postcopy && vm->phase != WIRE__VM__PHASE__RESUMING) {
+		if (!derived_vm_waits(source, vm, ret_detail, size))
+			snprintf(ret_detail, size, MSG_VM_POSTCOPY_RUNS,
+				 derived_name(source->state, vm->from),
+				 derived_name(source->state, vm->to));
+		return;
+	}
 	if (mute && vm->phase == WIRE__VM__PHASE__ABORTING) {
 		snprintf(ret_detail, size, MSG_VM_MAY_STAND_STILL,
 			 derived_name(source->state, vm->to), mute->name);

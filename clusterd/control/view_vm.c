@@ -486,6 +486,7 @@ static const struct view_field vm_fields[] = {
 	  "longest pause at the end of a live migration (`downtime`); 0: the setting" },
 	{ "max_move_s", NUMBER,
 	  "longest duration of a live migration (`migration_timeout`); 0: the setting" },
+	{ "postcopy_if_needed", BOOLEAN, "where these two allow no pre-copy, post-copy is used" },
 	{ "quick_if_needed", BOOLEAN,
 	  "where these two allow no live migration, it is saved and restored" },
 	{ "drain", WORD, "how it leaves a node that is drained" },

@@ -77,6 +77,14 @@ struct local_carry {
 	Wire__Carry *measured;		/* in that answer, or NULL */
 };
 
+/* A post-copy from or to here (clusterd/core/vm/exec_postcopy.c). */
+struct local_postcopy {
+	uint64_t generation;		/* that the rest is about */
+	uint64_t done, moved_ms;	/* bytes, and when they last changed */
+	uint64_t looked_ms;
+	bool has_run;			/* at the destination */
+};
+
 struct local_vm {
 	uint64_t vm;
 	uint64_t moves_generation, moved_ms;	/* of the last ask for a move, and when */
@@ -102,6 +110,7 @@ struct local_vm {
 	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
 	struct local_pulse pulse;
 	struct local_carry carry;
+	struct local_postcopy postcopy;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
 
 	struct exec_slot slots[SLOTS];
@@ -397,6 +406,8 @@ void exec_backup_free(struct executor *executor);
 void exec_run(struct vm_context *context);
 /* While libvirt does not answer here: what can be done all the same for a guest that leaves. */
 void exec_run_without_libvirt(struct vm_context *context);
+/* clusterd/core/vm/exec_postcopy.c. False: the VM is in no post-copy from or to this node. */
+bool exec_postcopy(struct vm_context *context);
 
 /*
  * Asks (clusterd/core/vm/exec_requests.c). Busy: one is under way, or had no answer just now. Arms

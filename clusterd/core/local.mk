@@ -213,6 +213,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/drain.h \
 	%D%/vm/exec_hotplug.c \
 	%D%/vm/exec_inventory.c \
+	%D%/vm/exec_postcopy.c \
 	%D%/vm/exec_readiness.c \
 	%D%/vm/exec_requests.c \
 	%D%/vm/exec_running_definition.c \
@@ -280,7 +281,9 @@ noinst_LIBRARIES += %D%/libcore.a
 unit_tests += tests/unit/clusterd/core/vm/test_life
 tests_unit_clusterd_core_vm_test_life_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_handover
+unit_tests += tests/unit/clusterd/core/vm/test_postcopy
 tests_unit_clusterd_core_vm_test_handover_LDADD = tests/trace/libtrace.a $(LDADD)
+tests_unit_clusterd_core_vm_test_postcopy_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_lvm_disks
 tests_unit_clusterd_core_volume_test_lvm_disks_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_existing

@@ -11,7 +11,7 @@ const GROUPS = {
   "Backups": BACKUP_KEYS,
   "Where it runs": ["owners", "prefer", "apart", "spread", "together", "near", "balance", "protect_network"],
   "Start, stop and hangs": ["after", "ready", "stop_timeout", "on_guest_shutdown", "on_hang", "hang_timeout", "cold_start_on_lost_save"],
-  "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "cpu"],
+  "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "postcopy_if_needed", "cpu"],
 };
 const TITLES = { vcpus: "Virtual CPUs", ha: "Failover", backup: "Schedule", backup_to: "Store", backup_keep: "Keep" };
 // An emptied field means this.
@@ -31,7 +31,7 @@ function settingsOf(vm) {
     memory: range(next.memory_now_mib, next.memory_mib, size), vcpus: range(next.vcpus_now, next.vcpus, String),
     backup: vm.backup?.schedule, backup_to: vm.backup?.store, backup_keep: vm.backup?.keep,
     ha: yes(!vm.no_ha), managed: yes(!vm.unmanaged), template: yes(vm.is_template), balance: yes(!vm.no_balance),
-    protect_network: yes(!vm.no_protect_network),
+    protect_network: yes(!vm.no_protect_network), postcopy_if_needed: yes(vm.postcopy_if_needed),
     cold_start_on_lost_save: yes(vm.cold_start_on_lost_save), quick_if_needed: yes(vm.quick_if_needed),
     owners: nodes(vm.possible_owners), prefer: nodes(vm.preferred_owners),
     os: vm.is_windows ? "windows" : "other", on_guest_shutdown: vm.restart_on_shutdown ? "restart" : "stop",

@@ -2,8 +2,8 @@
 #include "migrate/libvirt/copy_sockets.h"
 
 #include <dirent.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
 #include "base/mem.h"
 
 enum { PROBE_S = 2 };
@@ -95,6 +96,88 @@ void copy_sockets_limit(const struct copy_sockets *sockets, unsigned silence_ms)
 	if (dir)
 		closedir(dir);
 	close(pidfd);
+}
+
+/* 0: it has none. */
+static uint16_t socket_port(int pidfd, int number, int *ret_listens)
+{
+	int fd = (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
+	struct sockaddr_in6 address = { 0 }; /* IPv4 has its port in the same place */
+	socklen_t size = sizeof(address), int_size = sizeof(*ret_listens);
+	bool is_ip;
+
+	if (fd < 0)
+		return 0;
+	is_ip = getsockname(fd, (struct sockaddr *)&address, &size) == 0 &&
+		(address.sin6_family == AF_INET || address.sin6_family == AF_INET6) &&
+		getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, ret_listens, &int_size) == 0;
+	close(fd);
+	return is_ip ? address.sin6_port : 0;
+}
+
+static void limit_accepted(int pidfd, DIR *dir, unsigned silence_ms)
+{
+	_cleanup_(freep) bool *is_served = mem_new_array(bool, UINT16_MAX + 1);
+	const struct copy_sockets none = { 0 };
+	int number, listens = 0;
+	ino_t inode;
+
+	while ((number = next_new_socket(&none, dir, &inode)) >= 0) {
+		uint16_t port = socket_port(pidfd, number, &listens);
+
+		is_served[port] |= port && listens;
+	}
+	rewinddir(dir);
+	while ((number = next_new_socket(&none, dir, &inode)) >= 0)
+		if (is_served[socket_port(pidfd, number, &listens)] && !listens)
+			socket_limit(pidfd, number, silence_ms);
+}
+
+void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms)
+{
+	int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
+	DIR *dir;
+
+	if (pidfd < 0)
+		return;
+	dir = open_descriptors(pid);
+	if (dir) {
+		limit_accepted(pidfd, dir, silence_ms);
+		closedir(dir);
+	}
+	close(pidfd);
+}
+
+static uint64_t socket_sent(int pidfd, int number)
+{
+	int fd = (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
+	struct tcp_info info = { 0 };
+	socklen_t size = sizeof(info);
+
+	if (fd < 0)
+		return 0;
+	getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+	close(fd);
+	return info.tcpi_bytes_acked;
+}
+
+uint64_t copy_sockets_sent(pid_t pid)
+{
+	int pidfd = (int)syscall(SYS_pidfd_open, pid, 0), number;
+	const struct copy_sockets none = { 0 };
+	uint64_t sent = 0;
+	ino_t inode;
+	DIR *dir;
+
+	if (pidfd < 0)
+		return 0;
+	dir = open_descriptors(pid);
+	while (dir && (number = next_new_socket(&none, dir, &inode)) >= 0)
+		sent += socket_sent(pidfd, number);
+	if (dir)
+		closedir(dir);
+	close(pidfd);
+	return sent;
 }
 
 void copy_sockets_free(struct copy_sockets *sockets)

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The connections over which QEMU copies disks. libvirt gives them no time limit, and QEMU waits
- * for their answers even to end the copy. A destination that falls silent would so hold the guest
- * until TCP gives up, a quarter of an hour later.
+ * The connections over which QEMU copies disks or memory. libvirt gives them no time limit, and
+ * QEMU waits for their answers even to end the copy. A node that falls silent would so hold the
+ * guest until TCP gives up, a quarter of an hour later.
  */
 #ifndef MIGRATE_LIBVIRT_COPY_SOCKETS_H
 #define MIGRATE_LIBVIRT_COPY_SOCKETS_H
 
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 struct copy_sockets {
@@ -24,5 +25,14 @@ void copy_sockets_begin(struct copy_sockets *sockets, pid_t pid);
  */
 void copy_sockets_limit(const struct copy_sockets *sockets, unsigned silence_ms);
 void copy_sockets_free(struct copy_sockets *sockets);
+
+enum { COPY_SOCKETS_POSTCOPY_MS = 10000 };
+/*
+ * The same for the connections that the process has accepted. The destination of a post-copy takes
+ * a new one only when it has lost the old one.
+ */
+void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms);
+/* The bytes that have arrived over all of its present TCP connections. */
+uint64_t copy_sockets_sent(pid_t pid);
 
 #endif

@@ -48,6 +48,11 @@ const char *domain_state_pause_reason(int reason)
 									  : "unknown";
 }
 
+bool domain_state_is_postcopy(const struct domain_state *state)
+{
+	return strncmp(state->reason, "postcopy", strlen("postcopy")) == 0;
+}
+
 /* libvirt has no such domain running; what has the kernel? */
 static void look_for_process(const char *uuid, struct domain_state *observed)
 {
@@ -147,14 +152,19 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 		observed->reason = "";
 }
 
-static void judge_running(virDomainPtr domain, const struct domain_state_hint *hint,
+static void judge_running(virDomainPtr domain, int reason, const struct domain_state_hint *hint,
 			  struct domain_state *observed)
 {
 	virDomainJobInfo job = { .type = VIR_DOMAIN_JOB_NONE };
 
 	observed->state = DOMAIN_STATE_RUNNING;
 	observed->job = hint->job;
-	if (!hint->job && virDomainGetJobInfo(domain, &job) == 0)
+	/* QEMU is not asked then: it may be waiting for a page. */
+	if (reason == VIR_DOMAIN_RUNNING_POSTCOPY || reason == VIR_DOMAIN_RUNNING_POSTCOPY_FAILED) {
+		observed->reason = "postcopy";
+		observed->job = true;
+	}
+	if (!observed->job && virDomainGetJobInfo(domain, &job) == 0)
 		observed->job = may_be_ours(domain, &job);
 }
 
@@ -178,7 +188,7 @@ static void domain_state_judge(virDomainPtr domain, const char *uuid,
 	case VIR_DOMAIN_RUNNING:
 	case VIR_DOMAIN_BLOCKED:
 	case VIR_DOMAIN_PMSUSPENDED: /* asleep by its own will; it can wake at any time */
-		judge_running(domain, hint, observed);
+		judge_running(domain, reason, hint, observed);
 		break;
 	case VIR_DOMAIN_PAUSED:
 		judge_paused(domain, uuid, reason, hint, observed);

@@ -46,6 +46,9 @@ struct domain_state_hint {
 void domain_state_take(virConnectPtr conn, const char *why, const char *uuid,
 		       const struct domain_state_hint *hint, struct domain_state *ret);
 
+/* Its memory is on two nodes. The source is PAUSED, the destination RUNNING with a reason. */
+bool domain_state_is_postcopy(const struct domain_state *state);
+
 /* The word for a pause's reason of libvirt, "user", "ioerror", ... */
 const char *domain_state_pause_reason(int reason);
 

@@ -39,6 +39,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/mount_list.h \
 	%D%/other_backup.c \
 	%D%/other_backup.h \
+	%D%/postcopy.c \
+	%D%/postcopy.h \
 	%D%/process_origin.c \
 	%D%/process_origin.h \
 	%D%/qemu_process.c \

@@ -649,18 +649,26 @@ static int add_disks(const Wire__Carry *carry, virTypedParameterPtr *params, int
 	return r;
 }
 
+int migrate_add_route(const struct migration *move, virTypedParameterPtr *params, int *n, int *max)
+{
+	int r;
+
+	r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_URI, move->data_uri);
+	if (r == 0 && *move->target)
+		r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_LISTEN_ADDRESS,
+					    move->target);
+	if (r == 0 && move->tls && *move->host)
+		r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_TLS_DESTINATION,
+					    move->host);
+	return r;
+}
+
 static int migration_call(virDomainPtr domain, const struct migration *move, bool held, bool unsafe)
 {
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
 
-	r = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_URI, move->data_uri);
-	if (r == 0 && *move->target)
-		r = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_LISTEN_ADDRESS,
-					    move->target);
-	if (r == 0 && move->tls && *move->host)
-		r = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_TLS_DESTINATION,
-					    move->host);
+	r = migrate_add_route(move, &params, &n, &max);
 	if (r == 0)
 		r = virTypedParamsAddULLong(&params, &n, &max, VIR_MIGRATE_PARAM_BANDWIDTH,
 					    held ? HELD_MIB_S : full_speed(move));
@@ -697,9 +705,7 @@ static int migrate_patiently(virDomainPtr domain, const struct migration *move, 
 	return r;
 }
 
-/* libvirt refused for want of shared storage: do we know better? */
-static int unsafe_refusal_overrule(virDomainPtr domain, const struct migration *move,
-				   struct outcome *ret)
+int migrate_overrule_unsafe(virDomainPtr domain, const struct migration *move, struct outcome *ret)
 {
 	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
 	char why[sizeof(ret->text)];
@@ -823,7 +829,7 @@ void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret
 	}
 	r = migrate_patiently(domain, move, held, false);
 	if (r < 0 && connection_error_code() == VIR_ERR_MIGRATE_UNSAFE) {
-		if (unsafe_refusal_overrule(domain, move, ret) < 0) {
+		if (migrate_overrule_unsafe(domain, move, ret) < 0) {
 			watcher_stop(&watcher);
 			return;
 		}

@@ -42,6 +42,7 @@ struct migration {
 	const char *host;        /* the name in its certificate; "": that in data_uri */
 	bool tls;
 	uint32_t bandwidth_mib_s; /* 0: no limit */
+	uint64_t speed;           /* bytes a second that went there lately; 0: not known */
 	uint32_t max_downtime_ms; /* 0: QEMU's */
 	uint32_t max_blackout_ms; /* if it does not end with that, up to this; 0: no more */
 	uint32_t max_total_ms;    /* until it is over, without the disks; 0: any */
@@ -71,6 +72,11 @@ struct migration {
  * was begun. ABSENT: it is gone, though libvirt calls the move failed.
  */
 void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret);
+
+/* Adds libvirt's parameters for where the memory goes; -1 with connection_error(). */
+int migrate_add_route(const struct migration *move, virTypedParameterPtr *params, int *n, int *max);
+/* libvirt refused for want of shared storage. 0: we know better; otherwise the reason is in ret. */
+int migrate_overrule_unsafe(virDomainPtr domain, const struct migration *move, struct outcome *ret);
 
 /* Aborts the job of libvirt that is on the guest: move or save, no backup. OK if there is none. */
 void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret);

@@ -27,6 +27,9 @@ void world_vm_passes(struct world *world, const Wire__Vm *vm)
 	size_t i = (size_t)rng_next(&rng);
 	uint32_t node;
 
+	/* Its first try is given up, as a rule. */
+	if (vm->postcopy_if_needed && !vm->by_postcopy && vm->phase == PHASE(COPYING))
+		return;
 	if (vm->id != world->strike.vm ||
 	    vm->phase != (world->strike.draw & 1 ? quick[i % ARRAY_SIZE(quick)]
 						 : live[i % ARRAY_SIZE(live)]))

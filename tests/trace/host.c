@@ -705,6 +705,29 @@ static bool move_fails(const struct host *host, const struct waiting *waiting)
 				      (!is_hopeless(host) || waiting->step == 1));
 }
 
+/* Switch, then complete. The source stays, as if libvirt's confirmation were lost. */
+static void do_postcopy(struct host *host, struct waiting *waiting, struct domain_here *domain,
+			struct host *to)
+{
+	struct domain_here *there = take(to, waiting->request->domain);
+	bool has_left = domain->state == STATE(PAUSED);
+
+	if (!to->agent || !is_hopeless(host)) {
+		answer(host, waiting, has_left ? CODE(FAILED) : CODE(RAN_ON), "cannot connect");
+	} else if (!has_left) {
+		waiting->step = 1;
+		there->on_lun = domain->on_lun;
+		tell(host, "%s switches to n%u", domain->name, to->node);
+		become(host, domain, STATE(PAUSED), "postcopy");
+		become(to, there, STATE(RUNNING), "postcopy");
+	} else if (!exists(there)) {
+		answer(host, waiting, CODE(HOPELESS), "it is lost there");
+	} else if (waiting->step++) {
+		become(to, there, STATE(RUNNING), "");
+		answer(host, waiting, CODE(FAILED), "no confirmation");
+	}
+}
+
 /* Begin, copy, complete: the source stays frozen until it is handed over. */
 static void do_migrate(struct host *host, struct waiting *waiting)
 {
@@ -714,6 +737,10 @@ static void do_migrate(struct host *host, struct waiting *waiting)
 
 	if (!exists(domain)) {
 		answer(host, waiting, waiting->step >= 2 ? CODE(OK) : CODE(FAILED), "gone");
+		return;
+	}
+	if (to && waiting->request->migrate->postcopy) {
+		do_postcopy(host, waiting, domain, to);
 		return;
 	}
 	if (!to || !to->agent || move_fails(host, waiting)) {

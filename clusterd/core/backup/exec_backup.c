@@ -89,6 +89,7 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_setting(order, "on_guest_shutdown", vm->restart_on_shutdown ? "restart" : NULL);
 	add_setting(order, "cold_start_on_lost_save", vm->cold_start_on_lost_save ? "yes" : NULL);
 	add_setting(order, "quick_if_needed", vm->quick_if_needed ? "yes" : NULL);
+	add_setting(order, "postcopy_if_needed", vm->postcopy_if_needed ? "yes" : NULL);
 	add_setting(order, "on_hang", vm->on_hang);
 	add_time(order, "hang_timeout", vm->hang_timeout_s, "s");
 	add_time(order, "stop_timeout", vm->stop_timeout_s, "s");

@@ -60,6 +60,8 @@ static bool vm_settle(struct apply *apply, Wire__Vm *vm)
 	    vm->phase != WIRE__VM__PHASE__ABORTING)
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED,
 				MSG_VM_STOPPED_IN_QUEUE);
+	if (vm->phase < WIRE__VM__PHASE__COPYING || vm->phase > WIRE__VM__PHASE__RESUMING)
+		vm->by_postcopy = false;
 	apply_carries_settle(apply, vm);
 	apply_snapshots_settle(apply, vm);
 	apply_backup_settle(apply, vm);

@@ -189,6 +189,7 @@ void vm_to_op(const Wire__Vm *vm, struct vm_phase_state *ret_op)
 		.from = vm->from,
 		.to = vm->to,
 		.maybe = vm_holders(vm),
+		.postcopy = vm->by_postcopy,
 	};
 }
 

@@ -265,6 +265,7 @@ const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep 
 	}
 	record_message((ProtobufCMessage **)&vm->queued, NULL);
 	apply_op_mark(apply, vm->op, MSG_VM_MARK_TURN, vm->owner, apply->command->time_ms);
+	vm->by_postcopy = queued->postcopy && vm->postcopy_if_needed;
 	migration_begin(apply, vm, queued->to, queued->how, step->image);
 	if (queued->with_disks)
 		apply_carry_begin(apply, vm, queued->to, 0);
@@ -372,7 +373,9 @@ void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, cha
 	uint64_t now_ms = apply->command->time_ms, paused_ms, copied_ms;
 
 	ret_text[0] = '\0';
-	if (!op || !op->course)
+	if (vm->by_postcopy)
+		snprintf(ret_text, size, MSG_VM_POSTCOPY_DONE);
+	if (!op || !op->course || vm->by_postcopy)
 		return;
 	paused_ms = op->course->paused_ms;
 	if (paused_ms < begun_ms(op) || now_ms < paused_ms)
@@ -533,6 +536,12 @@ void apply_vm_cancel(struct apply *apply)
 		return;
 	if (apply_snapshots_cancel(apply, vm)) {
 		apply_vm_close(apply, vm);
+		return;
+	}
+	if (vm->by_postcopy) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_POSTCOPY_NO_CANCEL,
+			     vm->name, node_name(apply->state, vm->to));
+		record_free(vm);
 		return;
 	}
 	if (vm->phase != WIRE__VM__PHASE__COPYING && vm->phase != WIRE__VM__PHASE__SAVING &&

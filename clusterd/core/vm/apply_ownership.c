@@ -136,6 +136,13 @@ static void lost_on_arrival(struct apply *apply, Wire__Vm *vm, uint32_t node, co
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, "%s", vm->detail);
 }
 
+static void lost_in_postcopy(struct apply *apply, Wire__Vm *vm, const char *why)
+{
+	record_textf(&vm->detail, MSG_VM_POSTCOPY_LOST, node_name(apply->state, vm->from),
+		     node_name(apply->state, vm->to), why);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, "%s", vm->detail);
+}
+
 void apply_vm_gone(struct apply *apply, Wire__Vm *vm, uint32_t node, enum vm_end end,
 		   const char *why)
 {
@@ -156,7 +163,9 @@ void apply_vm_gone(struct apply *apply, Wire__Vm *vm, uint32_t node, enum vm_end
 	vm_from_op(vm, &op);
 	if (op.phase != before)
 		vm->since_ms = apply->command->time_ms;
-	if (arrived && gone == VM_PHASE_GONE_STOPPED && end != VM_END_DEATH)
+	if (vm->by_postcopy && before == VM_PHASE_COPYING && gone == VM_PHASE_GONE_STOPPED)
+		lost_in_postcopy(apply, vm, why);
+	else if (arrived && gone == VM_PHASE_GONE_STOPPED && end != VM_END_DEATH)
 		lost_on_arrival(apply, vm, node, why);
 	after_gone(apply, vm, gone, before, end == VM_END_DEATH, why);
 	if (end == VM_END_DEATH && gone == VM_PHASE_GONE_STOPPED)

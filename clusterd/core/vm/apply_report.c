@@ -406,13 +406,31 @@ static bool goes_on_by_file(struct apply *apply, Wire__Vm *vm, const Wire__VmRep
 	return true;
 }
 
+/* QEMU must know of post-copy from the start, so it is a migration of its own. */
+static bool goes_on_by_postcopy(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r)
+{
+	Wire__Vm__Queued queued = WIRE__VM__QUEUED__INIT;
+
+	if (!vm->postcopy_if_needed || vm->by_postcopy || vm->cancel || carry_under_way(vm) ||
+	    r->cause != WIRE__VM_REPORT__CAUSE__HOPELESS || !apply_op_running(apply, vm->op) ||
+	    vm->wanted != WIRE__VM__WANTED__RUNNING)
+		return false;
+	queued.to = vm->to;
+	queued.postcopy = true;
+	queued.how = WIRE__VM_MOVE__HOW__LIVE;
+	record_message((ProtobufCMessage **)&vm->queued, &queued.base);
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_POSTCOPY_NEXT,
+		       node_name(apply->state, vm->from), node_name(apply->state, vm->to), r->text);
+	return true;
+}
+
 static bool on_move_failed(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
 
 	if (!report->from || vm->phase != PHASE(COPYING))
 		return false;
-	if (!goes_on_by_file(apply, vm, report->r))
+	if (!goes_on_by_postcopy(apply, vm, report->r) && !goes_on_by_file(apply, vm, report->r))
 		move_ended(apply, vm, "live", report->r->text);
 	record_text(&vm->detail, vm->cancel ? MSG_VM_NOT_MIGRATED : report->r->text);
 	apply_vm_move_to(apply, vm, VM_PHASE_ABORTING);

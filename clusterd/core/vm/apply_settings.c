@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The settings of a VM. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -145,6 +146,18 @@ static bool set_protect_network(struct apply *apply, Wire__Vm *vm, const char *v
 	if (!yes_no(apply, "protect_network", value, &yes))
 		return false;
 	vm->no_protect_network = !yes;
+	return true;
+}
+
+static bool set_postcopy(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	bool yes;
+
+	if (!yes_no(apply, "postcopy_if_needed", value, &yes))
+		return false;
+	vm->postcopy_if_needed = yes;
+	if (yes)
+		snprintf(apply->text, sizeof(apply->text), MSG_VM_POSTCOPY_ALLOWED, vm->name);
 	return true;
 }
 
@@ -359,6 +372,7 @@ static const struct {
 	{ "max_blackout", set_max_blackout },
 	{ "max_move", set_max_move },
 	{ "quick_if_needed", set_quick },
+	{ "postcopy_if_needed", set_postcopy, FEATURE_COPY_METHODS },
 	{ "apart", set_apart },
 	{ "spread", set_spread },
 	{ "together", set_together },

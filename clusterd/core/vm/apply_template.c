@@ -117,6 +117,7 @@ void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire
 	vm->max_blackout_ms = source->max_blackout_ms;
 	vm->max_move_s = source->max_move_s;
 	vm->quick_if_needed = source->quick_if_needed;
+	vm->postcopy_if_needed = source->postcopy_if_needed;
 	vm->restart_on_shutdown = source->restart_on_shutdown;
 	vm->cold_start_on_lost_save = source->cold_start_on_lost_save;
 }

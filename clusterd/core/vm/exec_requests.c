@@ -199,6 +199,8 @@ static void allow_methods(const struct state *state, const Wire__Vm *vm, uint32_
 	migrate->link_mbit = here < there ? here : there;
 	migrate->cache_mib = (essence ? essence->memory_mib : 0) *
 			     state_setting_number(state, SET_MIGRATION_XBZRLE_PERCENT) / 100;
+	migrate->may_postcopy = vm->postcopy_if_needed && !migrate->carry;
+	migrate->postcopy = vm->by_postcopy;
 }
 
 static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *vm, uint32_t node)

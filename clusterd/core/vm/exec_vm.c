@@ -63,7 +63,7 @@ static const char *result_text(const struct vm_context *context, const struct ex
 static bool paused_by_move(const struct vm_context *context)
 {
 	static const char *const reasons[] = { "migration", "postmigrate", "save", "restored",
-					       "postcopy", "api-error" };
+					       "api-error" };
 	const char *reason = context->local->reason;
 
 	if (!domain_is(context, STATE(PAUSED)) && !domain_is(context, STATE(COMPLETE)))
@@ -627,7 +627,7 @@ void exec_run_without_libvirt(struct vm_context *context)
 {
 	const Wire__Vm *vm = context->vm;
 
-	if (vm->unmanaged || !is_self(context, vm->from))
+	if (vm->unmanaged || vm->by_postcopy || !is_self(context, vm->from))
 		return;
 	if (vm->phase == WIRE__VM__PHASE__GO)
 		phase_go(context);
@@ -837,6 +837,6 @@ void exec_run(struct vm_context *context)
 		return;
 	if (vm->phase == WIRE__VM__PHASE__STARTING && !is_self(context, vm->owner))
 		no_part(context);
-	else
+	else if (!exec_postcopy(context))
 		handlers[vm->phase](context);
 }

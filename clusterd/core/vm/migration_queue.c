@@ -165,8 +165,9 @@ void queue_say(const struct state *state, const Wire__Vm *vm, char *ret_text, si
 	const char *why;
 
 	if (vm->phase == WIRE__VM__PHASE__ABORTING) {
-		snprintf(ret_text, size, MSG_VM_QUICK_SOON, node_name(state, from),
-			 node_name(state, to));
+		snprintf(ret_text, size,
+			 vm->queued->postcopy ? MSG_VM_POSTCOPY_SOON : MSG_VM_QUICK_SOON,
+			 node_name(state, from), node_name(state, to));
 		return;
 	}
 	queue_load(state, &load);

@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/fencing/incident.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "tests/sim/model/admin_private.h"
 #include "wire/message.h"
@@ -336,6 +337,9 @@ Wire__Command *admin_move(const char *name, uint32_t to, bool quick)
 
 void admin_send_away(struct world *world, const Wire__Vm *vm, bool quick)
 {
+	if (!quick && vm->id % 2 == 0 && !vm->postcopy_if_needed &&
+	    feature_level(invariants_state(world->invariants)) >= FEATURE_COPY_METHODS)
+		admin_command(world, 0, admin_set_vm(vm->name, "postcopy_if_needed", "yes"), false);
 	admin_command(world, 0, admin_move(vm->name, 0, quick), false);
 }
 

@@ -37,7 +37,8 @@ static void describe(const struct host *host, const struct guest *guest, Wire__D
 	ret->state = host_is_hung(host) ? STATE(UNKNOWN) : guest->state;
 	ret->job = guest->job != 0;
 	ret->cause = guest->cause;
-	ret->reason = (char *)(ret->state == STATE(PAUSED) || ret->state == STATE(COMPLETE)
+	ret->reason = (char *)(ret->state == STATE(PAUSED) || ret->state == STATE(COMPLETE) ||
+				       ret->state == STATE(RUNNING)
 				       ? guest->reason : "");
 	ret->text = (char *)(ret->state == STATE(ABSENT) ? "its process ended" : "");
 }

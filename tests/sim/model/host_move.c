@@ -122,7 +122,8 @@ static void move_switches(struct host *host, struct job *job, struct guest *gues
 		return;
 	}
 	/* See set_hasty() in admin.c. */
-	if (job->request->migrate->max_blackout_ms == 1 && guest->memory % 4 != 0) {
+	if ((job->request->migrate->max_blackout_ms == 1 || job->request->migrate->may_postcopy) &&
+	    guest->memory % 4 != 0) {
 		world_tell(host->world, "n%u: %s changes too fast", host->node, guest->name);
 		job_give_up_move(host, job, hopeless);
 		return;
@@ -162,8 +163,11 @@ static void move_finishes(struct host *host, struct job *job, struct guest *gues
 void job_migrate(struct host *host, struct job *job)
 {
 	struct guest *guest = job_subject(host, job);
+	struct host *to = destination(host, job);
 
-	if (job->step == 0)
+	if (job->request->migrate->postcopy)
+		job_postcopy(host, job, linked(host, to) ? to : NULL);
+	else if (job->step == 0)
 		move_begins(host, job);
 	else if (!guest)
 		job_give_up_move(host, job, "it is gone");

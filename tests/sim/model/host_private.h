@@ -9,6 +9,7 @@
  *	host_agent.c	the vm agent: its requests, their progress, and its reports
  *	host_power.c	guests that are started, stopped, paused, resumed
  *	host_move.c	guests that are moved, live or by way of a file
+ *	host_postcopy.c	and by post-copy
  */
 
 #include "tests/sim/model/host.h"
@@ -121,6 +122,8 @@ void job_kill(struct host *host, struct job *job);
 void job_pause(struct host *host, struct job *job);
 void job_resume(struct host *host, struct job *job);
 void job_migrate(struct host *host, struct job *job);
+/* to: NULL if it cannot be reached. */
+void job_postcopy(struct host *host, struct job *job, struct host *to);
 void job_hand_over(struct host *host, struct job *job);
 void job_cancel(struct host *host, struct job *job);
 void job_save(struct host *host, struct job *job);

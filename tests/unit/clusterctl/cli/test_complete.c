@@ -84,7 +84,7 @@ static void test_offers(void)
 		  "--help --version" },
 		{ "vm|stop|--f", "--force" },
 		{ "vm|list|--no", "" },
-		{ "vm|set|web1|p", "priority= protect_network= prefer=" },
+		{ "vm|set|web1|p", "priority= protect_network= prefer= postcopy_if_needed=" },
 		{ "vm|set|web1|priority=", "priority=high priority=medium priority=low" },
 		{ "vm|set|web1|priority=m", "priority=medium" },
 		{ "vm|set|web1|priority=low|ha=", "ha=yes ha=no" },

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "migrate/libvirt/postcopy.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <libvirt/virterror.h>
+
+#include "base/mem.h"
+#include "migrate/libvirt/connection.h"
+#include "migrate/libvirt/copy_sockets.h"
+#include "migrate/libvirt/dirty_rate.h"
+#include "migrate/libvirt/other_backup.h"
+#include "migrate/libvirt/qemu_process.h"
+#include "process/clock.h"
+
+enum {
+	CRAWL_MIB_S = 1,
+	CRAWL_PAUSE_MS = 1, /* at that speed not even one page fits into it */
+	SWITCH_LOOK_MS = 20,
+	LOOK_MS = 250,
+	START_MS = 120000, /* for the destination's QEMU */
+};
+
+enum source_stage {
+	SOURCE_UNSURE,
+	SOURCE_BUSY,	/* the guest is here, with a job */
+	SOURCE_STAYS,	/* and without one */
+	SOURCE_LEFT,
+};
+
+static enum source_stage source_stage(virDomainPtr domain)
+{
+	virDomainJobInfo job;
+	/* First: without a job, no migration changes the state any more. */
+	bool idle = virDomainGetJobInfo(domain, &job) == 0 &&
+		    (job.type == VIR_DOMAIN_JOB_NONE || other_backup_runs(domain));
+	int state, reason;
+
+	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state == VIR_DOMAIN_SHUTOFF ||
+	    state == VIR_DOMAIN_SHUTDOWN)
+		return SOURCE_UNSURE;
+	if (state != VIR_DOMAIN_PAUSED)
+		return idle ? SOURCE_STAYS : SOURCE_BUSY;
+	switch (reason) {
+	case VIR_DOMAIN_PAUSED_POSTCOPY:
+	case VIR_DOMAIN_PAUSED_POSTCOPY_FAILED:
+		return SOURCE_LEFT;
+	case VIR_DOMAIN_PAUSED_USER:
+	case VIR_DOMAIN_PAUSED_IOERROR:
+	case VIR_DOMAIN_PAUSED_WATCHDOG:
+		return idle ? SOURCE_STAYS : SOURCE_UNSURE;
+	default:
+		return SOURCE_UNSURE;
+	}
+}
+
+/* ---------------------------------------------------------------- the second thread */
+
+struct postcopy_watch {
+	const struct migration *move;
+	struct libvirt_connection link;
+	virDomainPtr domain;
+	struct copy_sockets sockets;
+	uint64_t begun_ms;
+	bool switched;
+	atomic_bool ended;
+};
+
+static uint64_t job_number(virTypedParameterPtr params, int n, const char *name)
+{
+	unsigned long long value = 0;
+
+	virTypedParamsGetULLong(params, n, name, &value);
+	return value;
+}
+
+/* False: QEMU has not begun to copy, or does not say. */
+static bool tell_job(virDomainPtr domain, const struct migration *move)
+{
+	struct migrate_progress progress = { .pass = 1 };
+	virTypedParameterPtr params = NULL;
+	uint64_t left;
+	int n = 0, type;
+
+	if (virDomainGetJobStats(domain, &type, &params, &n, 0) < 0)
+		return false;
+	progress.total = job_number(params, n, VIR_DOMAIN_JOB_MEMORY_TOTAL);
+	progress.rate = job_number(params, n, VIR_DOMAIN_JOB_MEMORY_BPS);
+	left = job_number(params, n, VIR_DOMAIN_JOB_MEMORY_REMAINING);
+	virTypedParamsFree(params, n);
+	progress.done = progress.total > left ? progress.total - left : 0;
+	progress.eta_ms = progress.rate ? left * 1000 / progress.rate : 0;
+	if (progress.total)
+		move->progress(move->context, &progress);
+	return progress.total != 0;
+}
+
+/*
+ * A restarted libvirtd has no figures, and a copy that goes on must not count as stalled. Whole MiB
+ * leave out what idle connections send.
+ */
+static void tell_sent(const struct postcopy_watch *w)
+{
+	struct migrate_progress progress = { .pass = 1 };
+
+	progress.done = copy_sockets_sent(w->sockets.pid) >> 20 << 20;
+	if (progress.done)
+		w->move->progress(w->move->context, &progress);
+}
+
+/* libvirt refuses to abort once the guest has left. */
+static void watch_look(struct postcopy_watch *w)
+{
+	bool copies;
+
+	copy_sockets_limit(&w->sockets, COPY_SOCKETS_POSTCOPY_MS);
+	copies = tell_job(w->domain, w->move);
+	if (w->switched && !copies)
+		tell_sent(w);
+	if (w->switched)
+		return;
+	w->switched = copies && virDomainMigrateStartPostCopy(w->domain, 0) == 0;
+	if (!w->switched && (copies || clock_ms() > w->begun_ms + START_MS))
+		virDomainAbortJob(w->domain);
+	/* Unable to switch or abort, it could end as a pre-copy. The agent's end aborts it. */
+	if (!w->switched && virConnectIsAlive(w->link.conn) != 1 && !atomic_load(&w->ended)) {
+		fprintf(stderr, "agent kind=vm ended reason=\"libvirtd left before post-copy\"\n");
+		_exit(1);
+	}
+}
+
+static void *postcopy_watch_thread(void *context)
+{
+	struct postcopy_watch *w = context;
+
+	do {
+		watch_look(w);
+		clock_sleep(w->switched ? LOOK_MS : SWITCH_LOOK_MS);
+	} while (!atomic_load(&w->ended));
+	return NULL;
+}
+
+/* ---------------------------------------------------------------- the call */
+
+static int postcopy_call(virDomainPtr domain, virConnectPtr there, const struct migration *move,
+			 unsigned flags)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr arrived = NULL;
+	virTypedParameterPtr params = NULL;
+	int n = 0, max = 0, r = migrate_add_route(move, &params, &n, &max);
+
+	flags |= VIR_MIGRATE_LIVE | VIR_MIGRATE_POSTCOPY | (move->tls ? VIR_MIGRATE_TLS : 0);
+	if (r == 0)
+		r = virTypedParamsAddULLong(&params, &n, &max, VIR_MIGRATE_PARAM_BANDWIDTH,
+					    CRAWL_MIB_S);
+	if (r == 0)
+		r = virTypedParamsAddULLong(&params, &n, &max, VIR_MIGRATE_PARAM_BANDWIDTH_POSTCOPY,
+					    move->bandwidth_mib_s);
+	if (r == 0)
+		arrived = virDomainMigrate3(domain, there, params, (unsigned)n, flags);
+	virTypedParamsFree(params, n);
+	return arrived ? 0 : -EIO;
+}
+
+static void call_failed(const struct migration *move, struct outcome *ret)
+{
+	const char *error = connection_error();
+	const char *advice = strcasestr(error, "postcopy is not supported")
+				     ? "it may need sysctl vm.unprivileged_userfaultfd=1 there: "
+				     : migrate_tls_advice(move->tls, error);
+
+	outcome_set(ret, OUTCOME_FAILED, "post-copy failed: %s%s", advice, error);
+}
+
+static void call_and_judge(virDomainPtr domain, virConnectPtr there, const struct migration *move,
+			   bool has_left, struct outcome *ret)
+{
+	unsigned flags = has_left ? VIR_MIGRATE_POSTCOPY_RESUME : 0;
+	int r = has_left ? 0 : virDomainMigrateSetMaxDowntime(domain, CRAWL_PAUSE_MS, 0);
+
+	if (r == 0)
+		r = postcopy_call(domain, there, move, flags);
+	if (r < 0 && connection_error_code() == VIR_ERR_MIGRATE_UNSAFE) {
+		if (migrate_overrule_unsafe(domain, move, ret) < 0)
+			return;
+		r = postcopy_call(domain, there, move, flags | VIR_MIGRATE_UNSAFE);
+	}
+	if (r < 0)
+		call_failed(move, ret);
+	else
+		outcome_set(ret, OUTCOME_OK, "%s", "");
+}
+
+static void reach_and_call(virDomainPtr domain, const struct migration *move, bool has_left,
+			   struct outcome *ret)
+{
+	_cleanup_(connection_close) struct libvirt_connection link = { .uri = move->connect_uri };
+	_cleanup_(connection_domain_freep) virDomainPtr copy = NULL;
+	virConnectPtr there;
+
+	if (connection_get(&link, &there) < 0)
+		call_failed(move, ret);
+	else if (has_left && connection_domain(there, move->uuid, &copy) == -ENOENT)
+		outcome_set(ret, OUTCOME_HOPELESS, "the destination has lost it");
+	else
+		call_and_judge(domain, there, move, has_left, ret);
+}
+
+static void run_watched(virDomainPtr domain, const struct migration *move, bool has_left,
+			struct outcome *ret)
+{
+	struct postcopy_watch w = { .move = move, .link.uri = move->libvirt_uri,
+				    .begun_ms = clock_ms(), .switched = has_left };
+	virConnectPtr conn;
+	pthread_t thread;
+	pid_t pid;
+
+	if (qemu_process_find(move->uuid, &pid) == 0)
+		copy_sockets_begin(&w.sockets, pid);
+	if (connection_get(&w.link, &conn) < 0 ||
+	    connection_domain(conn, move->uuid, &w.domain) < 0) {
+		call_failed(move, ret);
+	} else if (pthread_create(&thread, NULL, postcopy_watch_thread, &w) != 0) {
+		outcome_set(ret, OUTCOME_FAILED, "there is no thread for post-copy");
+	} else {
+		reach_and_call(domain, move, has_left, ret);
+		atomic_store(&w.ended, true);
+		pthread_join(thread, NULL);
+	}
+	connection_domain_freep(&w.domain);
+	connection_close(&w.link);
+	copy_sockets_free(&w.sockets);
+}
+
+/* Once begun it cannot be given up, so its limit is judged by the forecast. */
+static bool may_begin(virDomainPtr domain, const struct migration *move, struct outcome *ret)
+{
+	uint64_t limit = (uint64_t)move->bandwidth_mib_s << 20;
+	uint64_t speed = limit && (limit < move->speed || !move->speed) ? limit : move->speed;
+	int state, reason;
+
+	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_RUNNING)
+		outcome_set(ret, OUTCOME_FAILED, "post-copy takes only a guest that runs");
+	else if (speed && move->max_total_ms &&
+		 dirty_rate_memory(domain) / (speed / 1000 + 1) > move->max_total_ms)
+		outcome_set(ret, OUTCOME_FAILED,
+			    "even post-copy takes longer than migration_timeout allows; allow more "
+			    "(clusterctl vm set %s migration_timeout=TIME)",
+			    virDomainGetName(domain));
+	else
+		return other_backup_spares(virDomainGetConnect(domain), move->uuid, false, ret);
+	return false;
+}
+
+void postcopy_run(virConnectPtr conn, const struct migration *move, struct outcome *ret)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	int r = connection_domain(conn, move->uuid, &domain);
+
+	outcome_set(ret, r == -ENOENT ? OUTCOME_ABSENT : OUTCOME_FAILED,
+		    "libvirt does not say how far the post-copy is");
+	switch (r < 0 ? SOURCE_UNSURE : source_stage(domain)) {
+	case SOURCE_UNSURE:
+		break;
+	case SOURCE_BUSY:
+		virDomainAbortJob(domain);
+		break;
+	case SOURCE_LEFT:
+		/* libvirt refuses that while QEMU still copies; the progress is told anyway. */
+		run_watched(domain, move, true, ret);
+		break;
+	case SOURCE_STAYS:
+		if (may_begin(domain, move, ret))
+			run_watched(domain, move, false, ret);
+		if (ret->code != OUTCOME_OK)
+			ret->code = source_stage(domain) == SOURCE_STAYS ? OUTCOME_RAN_ON
+									 : OUTCOME_FAILED;
+		break;
+	}
+}

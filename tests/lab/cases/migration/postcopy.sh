@@ -1,0 +1,36 @@
+# shellcheck shell=bash disable=SC2154
+# a guest moves by post-copy, and survives a cut stream and the deaths of daemons and libvirtd
+# SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh --create
+# set: long
+# limit: 1200
+name=postcopy
+. "$lab_home/lib/postcopy.sh"
+add_restless
+has "the plan" 'by post-copy: .* loses its memory' "$(ctl vm migrate $name n2 --plan 2>&1)"
+switch_over
+refused 1 'moves by post-copy' ctl vm cancel $name
+arrives
+has "the result" 'moved by post-copy' "$(ctl operation list)"
+
+note "the stream is cut, and mended"
+switch_over
+cut_stream
+until_true "the source notices" libvirt_says "$from" 'post-copy failed'
+# A QEMU that itself waits for a page takes no order to recover.
+end=arrives
+lab exec "$to" timeout 30 virsh domblkstat $name vda >/dev/null || end=starts_again
+note "expected: it $end"
+mend_stream
+$end
+
+# Shorter than the rest of the copy: whoever takes it up must see that it goes on.
+set_for_now migration.postcopy_stall_s 12
+for side in from to; do
+	for victim in clusterd libvirtd; do
+		switch_over
+		note "$victim dies on ${!side} ($side)"
+		lab service "${!side}" kill $victim
+		arrives
+	done
+done
