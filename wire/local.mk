@@ -15,6 +15,8 @@ noinst_LIBRARIES += %D%/libwire.a
 	%D%/json.h \
 	%D%/json_field.h \
 	%D%/json_parse.c \
+	%D%/json_text.c \
+	%D%/json_text.h \
 	%D%/limits.c \
 	%D%/limits.h \
 	%D%/message.c \

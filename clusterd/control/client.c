@@ -22,6 +22,7 @@
 #include "process/clock.h"
 #include "wire/json.h"
 #include "wire/limits.h"
+#include "wire/json_text.h"
 #include "wire/message.h"
 
 /* The others of the loop wait that long, or for one page, or for one thing that is shown. */
@@ -172,17 +173,16 @@ static void client_flush(struct client *client)
 /* Takes record. False: it is larger than a record may be. */
 static bool send_record(struct client *client, json_t *record)
 {
+	char text[OPERATOR_RECORD_MAX];
 	size_t size;
 
 	words_show(record);
-	size = json_dumpb(record, NULL, 0, JSON_COMPACT);
-	if (size == 0 || size > OPERATOR_RECORD_MAX) {
-		json_decref(record);
-		return false;
-	}
-	client->unsent = mem_array(size, 1);
-	client->unsent_size = json_dumpb(record, client->unsent, size, JSON_COMPACT);
+	size = wire_json_text(record, text, sizeof(text));
 	json_decref(record);
+	if (size == 0 || size > sizeof(text))
+		return false;
+	client->unsent = mem_dup(text, size);
+	client->unsent_size = size;
 	client->since_ms = clock_ms();
 	client_flush(client);
 	return true;

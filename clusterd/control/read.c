@@ -31,6 +31,7 @@
 #include "messages/vm.h"
 #include "process/clock.h"
 #include "wire/json.h"
+#include "wire/json_text.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -75,23 +76,26 @@ int refuse_vm(struct api_error *refusal, const char *name)
 
 static size_t size_of(const json_t *json)
 {
-	return json_dumpb(json, NULL, 0, JSON_COMPACT);
+	return wire_json_text(json, NULL, 0);
 }
 
-/* An item that is too large for a record loses its largest parts, and says so. */
-static void make_fit(json_t *item)
+/* An item too large for a record loses its largest parts, and says so. Returns its size. */
+static size_t make_fit(json_t *item)
 {
 	static const char *const parts[] = { "xml", "live", "essence", "facts", "marks",
 					    "vms" };
+	size_t size = size_of(item);
 	char key[40];
 
-	for (size_t i = 0; i < ARRAY_SIZE(parts) && size_of(item) > PAGE_MAX; i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(parts) && size > PAGE_MAX; i++) {
 		if (!json_object_get(item, parts[i]))
 			continue;
 		json_object_del(item, parts[i]);
 		snprintf(key, sizeof(key), "%s_left_out", parts[i]);
 		json_object_set_new(item, key, json_true());
+		size = size_of(item);
 	}
+	return size;
 }
 
 /* All tables' records begin with base and id. */
@@ -147,8 +151,7 @@ static json_t *fill_page(struct read_request *reading, const struct view_source 
 			continue;
 		item = make_item(reading, source, record);
 		words_show(item);
-		make_fit(item);
-		used += size_of(item) + 1;
+		used += make_fit(item) + 1;
 		if (used > PAGE_MAX && json_array_size(list) > 0) {
 			json_decref(item);
 			break;

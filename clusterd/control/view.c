@@ -95,7 +95,7 @@ static void view_add(const struct view_table *table, const struct view_field *fi
 		json_t *value = field->make ? field->make(view) : view_value(view, field);
 
 		if (value)
-			json_object_set_new(json, field->name, value);
+			json_object_set_new_nocheck(json, field->name, value);
 	}
 }
 

@@ -58,7 +58,7 @@ static void show_text(json_t *json, const char *field, const char *text)
 /* Restores the messages that clusterctl knows by key, where version 1.0 wrote the sentence. */
 static bool restore_old_message(const char *field, const json_t *value, struct buf *out)
 {
-	return json_is_string(value) &&
+	return json_string_length(value) &&
 	       (strcmp(field, "text") == 0 || strcmp(field, "detail") == 0) &&
 	       released_restore(json_string_value(value), out);
 }
@@ -69,23 +69,38 @@ static bool is_message(const json_t *json)
 	       message_any(json_string_value(json), json_string_length(json));
 }
 
+/* Most objects have no message, and need no list of them. */
+static void note_message(json_t **texts, const char *field, json_t *text)
+{
+	_cleanup_(buf_free) struct buf restored = { 0 };
+
+	if (is_message(text))
+		json_incref(text);
+	else if (restore_old_message(field, text, &restored))
+		text = json_string_nocheck(buf_str(&restored));
+	else
+		return;
+	if (!*texts)
+		*texts = json_object();
+	json_object_set_new(*texts, field, text);
+}
+
 /* An object cannot be added to while it is walked through. */
 static void show_fields(json_t *json)
 {
-	json_t *before = json_copy(json), *value;
+	json_t *texts = NULL, *value;
 	const char *field;
 
-	json_object_foreach(before, field, value) {
-		_cleanup_(buf_free) struct buf restored = { 0 };
-
-		if (is_message(value))
-			show_text(json, field, json_string_value(value));
-		else if (restore_old_message(field, value, &restored))
-			show_text(json, field, buf_str(&restored));
-		else
+	for (void *at = json_object_iter(json); at; at = json_object_iter_next(json, at)) {
+		value = json_object_iter_value(at);
+		if (json_is_string(value))
+			note_message(&texts, json_object_iter_key(at), value);
+		else if (json_is_object(value) || json_is_array(value))
 			words_show(value);
 	}
-	json_decref(before);
+	json_object_foreach(texts, field, value)
+		show_text(json, field, json_string_value(value));
+	json_decref(texts);
 }
 
 void words_show(json_t *json)

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "tests/unit/unit.h"
+#include "wire/json_text.h"
 #include "wire/message.h"
 #include "wire/schema.pb-c.h"
 
@@ -282,7 +283,29 @@ static void test_short_why(void)
 	CU_ASSERT_STRING_EQUAL(why, "expecte");
 }
 
+static void test_text(void)
+{
+	char bytes[128], ours[1000] = "", theirs[1000] = "";
+	json_t *json;
+	size_t size;
+
+	for (size_t i = 0; i < sizeof(bytes); i++)
+		bytes[i] = (char)i;
+	json = json_pack("{s:s%, s:[I, I, i, f, b, b, n], s:[{}, [], s]}", "a\"b", bytes,
+			 sizeof(bytes), "", (json_int_t)INT64_MIN, (json_int_t)INT64_MAX, 0, 0.1, 1,
+			 0, "größe", "");
+	size = json_dumpb(json, theirs, sizeof(theirs), JSON_COMPACT);
+	CU_ASSERT(size > sizeof(bytes));
+	CU_ASSERT_EQUAL(wire_json_text(json, NULL, 0), size);
+	for (size_t room = 0; room <= size; room++) {
+		CU_ASSERT_EQUAL(wire_json_text(json, ours, room), size);
+		CU_ASSERT_EQUAL(ours[room], 0);
+	}
+	CU_ASSERT_STRING_EQUAL(ours, theirs);
+	json_decref(json);
+}
+
 UNIT_MAIN("wire/json", { "out", test_out }, { "defaults", test_defaults },
 	  { "numbers", test_numbers }, { "words", test_words }, { "secrets", test_secrets },
 	  { "round_trip", test_round_trip }, { "null", test_null }, { "refused", test_refused },
-	  { "long_list", test_long_list }, { "short_why", test_short_why })
+	  { "long_list", test_long_list }, { "short_why", test_short_why }, { "text", test_text })
