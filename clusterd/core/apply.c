@@ -233,6 +233,10 @@ static void forget_operation(struct apply *apply)
 
 	if (count <= OPERATIONS_MAX)
 		return;
+	/* A rack's death begins a thousand starts. Its proofs, and what clients wait for, stay. */
+	if (apply_has(apply, FEATURE_KEPT_OUTCOMES) &&
+	    count - state_running_count(apply->state) <= OPERATIONS_MAX / 2)
+		return;
 	for (size_t i = 0; i < count; i++) {
 		const Wire__Operation *op =
 			state_at(apply->state, WIRE__TABLE__TABLE_OPERATION, i);

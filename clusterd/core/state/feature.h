@@ -56,6 +56,7 @@ enum feature {
 	FEATURE_TEMPLATES = 2,	/* templates and clones; no VM writes what another is built on */
 	FEATURE_TROUBLE = 2,	/* a guest that hangs is found, and dealt with */
 	FEATURE_SCOPED_RULES = 2,	/* apart and spread by failure domain, and up to a number */
+	FEATURE_KEPT_OUTCOMES = 2,	/* running operations do not displace all finished ones */
 	FEATURE_WINDOWS = 2,	/* os=windows: no time limit powers such a VM off */
 	FEATURE_FORGOTTEN = 2,	/* a guest that libvirt has forgotten is on record as that */
 	FEATURE_TPM = 2,	/* nodes keep a copy of a TPM's state on a volume */

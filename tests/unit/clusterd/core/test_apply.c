@@ -2,6 +2,7 @@
 /* Tests apply's rules that keep a VM from running twice, one by one, on a bare state. */
 #include <string.h>
 
+#include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
 #include "tests/unit/apply_fixture.h"
 #include "tests/unit/unit.h"
@@ -682,6 +683,38 @@ static void test_remove_unmanaged(void)
 	fixture_free(fixture);
 }
 
+static bool outcome_outlives_many_starts(uint32_t level)
+{
+	struct fixture *fixture = fixture_new();
+	Wire__Cluster cluster = *state_cluster(fixture->state);
+	Wire__Operation op = WIRE__OPERATION__INIT;
+	struct update update;
+	size_t before;
+	bool kept;
+
+	update_init(&update);
+	cluster.feature_level = level;
+	state_put(fixture->state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base, &update);
+	op.kind = WIRE__OPERATION__KIND__START;
+	for (op.id = 100; op.id <= 1100; op.id++) {
+		op.outcome = op.id == 100 ? WIRE__OPERATION__OUTCOME__DONE
+					  : WIRE__OPERATION__OUTCOME__RUNNING;
+		state_put(fixture->state, WIRE__TABLE__TABLE_OPERATION, op.id, &op.base, &update);
+	}
+	update_reset(&update);
+	before = state_count(fixture->state, WIRE__TABLE__TABLE_OPERATION);
+	CU_ASSERT_EQUAL(fixture_want(fixture, WIRE__VM__WANTED__STOPPED, 0), 0);
+	kept = state_count(fixture->state, WIRE__TABLE__TABLE_OPERATION) == before + 1;
+	fixture_free(fixture);
+	return kept;
+}
+
+static void test_kept_outcomes(void)
+{
+	CU_ASSERT(outcome_outlives_many_starts(FEATURE_KEPT_OUTCOMES));
+	CU_ASSERT_FALSE(outcome_outlives_many_starts(1));
+}
+
 UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "unclean_end", test_unclean_end }, { "last_up", test_last_up },
 	  { "old_facts", test_old_facts },
@@ -698,4 +731,5 @@ UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "start_while_stopping", test_start_while_stopping },
 	  { "stop_of_a_start", test_stop_of_a_start },
 	  { "image_of_a_stopped", test_image_of_a_stopped },
+	  { "kept_outcomes", test_kept_outcomes },
 	  { "remove_unmanaged", test_remove_unmanaged })
