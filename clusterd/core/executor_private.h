@@ -227,6 +227,7 @@ struct executor {
 	uint64_t grown_ms;		/* when one of them was seen to have grown; 0 = never */
 	Wire__BeatsState *beats;	/* clusterd-beat's last report; NULL: not yet */
 	struct buf beats_order;		/* the last order, packed */
+	uint64_t beats_watched;		/* `watched` when it was made */
 	uint64_t beats_ms, beats_epoch;	/* of the last proposal about that */
 	uint64_t beats_lost;		/* the last session that has ended its guests; 0 = none */
 	uint64_t pulse_ms, pulse_epoch;	/* and of others' heartbeats on volumes */

@@ -36,6 +36,7 @@ struct watched_vm {
 	uint64_t look;			/* the one that is waited for */
 	uint64_t look_ms;		/* since when; 0 = none is */
 	uint64_t proof_ms;		/* the same of newer proofs that nodes are off */
+	uint64_t no_place_ms;		/* why it has no place was proposed last */
 	uint32_t kept;			/* node with room for it while it waits for another VM */
 };
 
@@ -64,6 +65,8 @@ struct leader {
 	uint64_t placed_ms;		/* VMs were given their places last */
 	bool place_again;		/* something has changed since */
 	uint64_t place_wake_ms;		/* if not, this is when they are to be placed again */
+	size_t no_room_n;		/* so many were to start then, and none had a place; or 0 */
+	uint64_t no_room_memory;	/* node_usage_memory_digest() at that time */
 	uint64_t voters_ms;		/* other voters were proposed last */
 	uint64_t leaving_ms;		/* and the removal of a leaving node */
 	uint64_t balanced_ms;		/* it was looked whether nodes are too busy */

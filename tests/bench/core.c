@@ -28,6 +28,7 @@ enum {
 	COMMANDS = 3000,
 	CHANGE_EVERY = 4,		/* chunks of a snapshot */
 	STARTS = 20,			/* VMs that are off, behind the others */
+	REPORTS = 20,
 	VM_MIB = 1024, QEMU_MIB = 266,	/* what one needs */
 };
 
@@ -50,6 +51,7 @@ struct flight {
 
 struct fixture {
 	uint32_t nodes, vms;
+	uint32_t unplaced;		/* the last of the VMs are too large for any node */
 	struct subject leader, joiner;	/* a joiner without a core is not there */
 	struct flight *flights;
 	size_t first, last, cap;
@@ -208,9 +210,10 @@ static void load_node(const struct fixture *fixture, struct core *core, uint32_t
 	load_record(core, WIRE__TABLE__TABLE_NODE, id, &node.base);
 }
 
+/* 0: it is off. */
 static uint32_t owner_of(const struct fixture *fixture, uint32_t vm)
 {
-	return vm % fixture->nodes + 1;
+	return vm < fixture->vms - fixture->unplaced ? vm % fixture->nodes + 1 : 0;
 }
 
 static void load_vm(const struct fixture *fixture, struct core *core, uint32_t number)
@@ -249,8 +252,11 @@ static void load_vm(const struct fixture *fixture, struct core *core, uint32_t n
 	vm.maybe = &holders;
 	vm.n_maybe = 1;
 	vm.seen = WIRE__VM__SEEN__ACTIVE;
-	if (number >= fixture->vms) {
+	if (number >= fixture->vms)
 		vm.wanted = WIRE__VM__WANTED__STOPPED;
+	else if (!holder.node)
+		essence.memory_mib = node_mib(fixture);
+	if (!holder.node) {
 		vm.phase = WIRE__VM__PHASE__OFF;
 		vm.owner = vm.n_maybe = 0;
 		vm.seen = WIRE__VM__SEEN__NOTHING;
@@ -649,6 +655,44 @@ static void measure_starts(struct fixture *fixture)
 	print_series("start_us", &fixture->start);
 }
 
+static void forge_load(struct fixture *fixture, uint32_t node)
+{
+	_cleanup_(wire_freep) Wire__Load *load = wire_new(&wire__load__descriptor);
+
+	load->guests = mem_new_array(Wire__GuestLoad *, fixture->vms);
+	for (uint32_t number = node - 1; owner_of(fixture, number); number += fixture->nodes) {
+		Wire__GuestLoad *guest = wire_new(&wire__guest_load__descriptor);
+
+		guest->vm = VM_ID + number;
+		guest->cpu = number % 100;
+		guest->resident_mib = VM_MIB;
+		load->cpu += guest->cpu;
+		load->guests[load->n_guests++] = guest;
+	}
+	forge(fixture, node, FRAME_LOAD, &load->base);
+}
+
+/* What a report costs, with all that follows in the next second. */
+static void measure_unplaced(struct fixture *fixture, const char *name, bool of_load)
+{
+	const Wire__Vm *last = state_vm(core_state(fixture->leader.core), VM_ID + fixture->vms - 1);
+	struct series series = { 0 };
+
+	assert(!last->owner && *last->detail);
+	for (uint32_t n = 0; n < REPORTS; n++) {
+		fixture->leader.total_ns = 0;
+		if (of_load)
+			forge_load(fixture, n % fixture->nodes + 1);
+		else
+			forge_report(fixture, 1, n % 2 == 0);
+		deliver(fixture);
+		tick(fixture, 500);
+		tick(fixture, 500);
+		note(&series, fixture->leader.total_ns);
+	}
+	print_series(name, &series);
+}
+
 static void measure_snapshot(struct fixture *fixture)
 {
 	struct core_standing standing;
@@ -673,9 +717,11 @@ static void measure_snapshot(struct fixture *fixture)
 	       (double)fixture->joiner.total_ns / 1e6, (double)fixture->joiner.longest_ns / 1e6);
 }
 
-static void measure(uint32_t nodes, uint32_t vms)
+static void measure(uint32_t nodes, uint32_t vms, uint32_t unplaced)
 {
-	struct fixture fixture = { .nodes = nodes, .vms = vms, .now_ms = 1000 };
+	struct fixture fixture = {
+		.nodes = nodes, .vms = vms, .unplaced = unplaced, .now_ms = 1000
+	};
 	double before_mib = rss_mib();
 	uint64_t ns = now_ns();
 
@@ -686,9 +732,15 @@ static void measure(uint32_t nodes, uint32_t vms)
 	meet(&fixture);
 	agent_comes(&fixture);
 	tick(&fixture, 60000);
-	measure_commands(&fixture);
-	measure_starts(&fixture);
-	measure_snapshot(&fixture);
+	if (unplaced) {
+		measure_unplaced(&fixture, "load_report_us", true);
+		measure_unplaced(&fixture, "vm_report_us", false);
+		printf("    \"unplaced\": %" PRIu32 "\n", unplaced);
+	} else {
+		measure_commands(&fixture);
+		measure_starts(&fixture);
+		measure_snapshot(&fixture);
+	}
 	printf("  }");
 	core_free(fixture.leader.core);
 	core_free(fixture.joiner.core);
@@ -698,7 +750,7 @@ static void measure(uint32_t nodes, uint32_t vms)
 }
 
 /* In a process of its own, so that its memory can be measured. */
-static int measure_apart(uint32_t nodes, uint32_t vms)
+static int measure_apart(uint32_t nodes, uint32_t vms, uint32_t unplaced)
 {
 	int status = -1;
 	pid_t child;
@@ -706,7 +758,7 @@ static int measure_apart(uint32_t nodes, uint32_t vms)
 	fflush(stdout);
 	child = fork();
 	if (child == 0) {
-		measure(nodes, vms);
+		measure(nodes, vms, unplaced);
 		exit(EXIT_SUCCESS);
 	}
 	if (child < 0 || waitpid(child, &status, 0) != child)
@@ -717,12 +769,12 @@ static int measure_apart(uint32_t nodes, uint32_t vms)
 int main(void)
 {
 	static const struct {
-		uint32_t nodes, vms;
-	} cases[] = { { 3, 20 }, { 64, 8000 } };
+		uint32_t nodes, vms, unplaced;
+	} cases[] = { { 3, 20, 0 }, { 64, 8000, 0 }, { 64, 8000, 1000 } };
 
 	printf("[\n");
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		if (measure_apart(cases[i].nodes, cases[i].vms) < 0)
+		if (measure_apart(cases[i].nodes, cases[i].vms, cases[i].unplaced) < 0)
 			return EXIT_FAILURE;
 		printf(i + 1 < ARRAY_SIZE(cases) ? ",\n" : "\n]\n");
 	}

@@ -386,12 +386,22 @@ static void run_others(struct core *core, struct update *update)
 	}
 }
 
+/* The order names thousands of VMs, but only says which are managed: most changes keep it. */
+static bool order_stands(const struct core *core)
+{
+	return !core->eager && core->queue.reconcilers[RECONCILER_BEATS].heard == TOPIC_TABLE(VM) &&
+	       core->executor->beats_watched == core->executor->watched &&
+	       !core_self(core)->rehearsal;
+}
+
 void exec_run_self_fence(struct core *core, struct update *update)
 {
 	if (!reconcile_queue_begin(core, RECONCILER_BEATS, update))
 		return;
 	run_own(core, update);
 	run_others(core, update);
-	exec_order_self_fence(core, update);
+	if (!order_stands(core))
+		exec_order_self_fence(core, update);
+	core->executor->beats_watched = core->executor->watched;
 	reconcile_queue_end(core, RECONCILER_BEATS, update);
 }

@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/placement/candidates.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
@@ -22,6 +23,8 @@
 #include "placement/explain.h"
 #include "placement/place.h"
 #include "wire/limits.h"
+
+enum { CANDIDATES_FROM = 100 };		/* pairs of a VM and a node */
 
 static bool name_is_listed(char *const *names, size_t n, const char *name)
 {
@@ -359,10 +362,11 @@ static void explain_no_node(const struct state *state, const struct node_usage *
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE) && nodes.len < size;
 	     i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
-		const char *why = place_blocked(state, ready, vm, node, room, sizeof(room));
+		bool offered = may & plan_bit((uint32_t)node->id);
+		const char *why =
+			offered ? NULL : place_blocked(state, ready, vm, node, room, sizeof(room));
 
-		if (!why && ((moves && node->id == vm->owner) ||
-			     !(may & plan_bit((uint32_t)node->id))))
+		if (!why && ((moves && node->id == vm->owner) || !offered))
 			why = left_out(state, vm, (uint32_t)node->id);
 		if (!why) {
 			say_judged(state, layout, &judged[i], room, sizeof(room));
@@ -486,12 +490,26 @@ static uint64_t best_of(uint64_t mask, uint64_t avoided, uint64_t quarantine)
 	return mask & ~avoided ? mask & ~avoided : mask;
 }
 
+/* By the VMs' positions; NULL if it is quicker to ask each node about each of those n VMs. */
+static uint64_t *candidates_for_many(const struct state *state, uint64_t ready, size_t n)
+{
+	size_t all = state_count(state, WIRE__TABLE__TABLE_VM);
+	uint64_t *nodes;
+
+	if (n * state_count(state, WIRE__TABLE__TABLE_NODE) < all / 4 + CANDIDATES_FROM)
+		return NULL;
+	nodes = mem_new_array(uint64_t, all);
+	candidates_find(state, ready, nodes);
+	return nodes;
+}
+
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
 	       struct placement_request *ret_places)
 {
 	uint64_t *again = mem_new_array(uint64_t, state_count(state, WIRE__TABLE__TABLE_VM));
 	uint64_t tries = state_setting_number(state, SET_RESTART_TRIES_TOTAL);
+	_cleanup_(freep) uint64_t *candidates = candidates_for_many(state, ready, n);
 	uint32_t *wanted = mem_new_array(uint32_t, n);
 	struct placement_place restart = { .vms = wanted, .vms_n = n };
 	uint64_t quarantine = in_quarantine(state);
@@ -499,7 +517,10 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 
 	node_usage_make(state, loads, NULL, &layout);
 	for (size_t i = 0; i < n; i++) {
-		uint64_t mask = allowed_nodes(state, ready, vms[i]);
+		uint32_t at = node_usage_at(&layout, vms[i]->id);
+		uint64_t mask = candidates && vms[i]->phase == WIRE__VM__PHASE__OFF
+					? candidates[at]
+					: allowed_nodes(state, ready, vms[i]);
 		uint64_t avoid = avoided ? avoided[i] : 0;
 
 		/* The VM has been tried often enough where it failed. */
@@ -507,7 +528,7 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 			mask &= ~vms[i]->failed_nodes;
 
 		node_usage_check_devices(&layout, state, vms[i]);
-		wanted[i] = node_usage_at(&layout, vms[i]->id);
+		wanted[i] = at;
 		layout.vms[wanted[i]].starts =
 			best_of(mask, avoid, quarantine | uplink_lost_nodes(state, vms[i]));
 		again[wanted[i]] = mask & ~layout.vms[wanted[i]].starts;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/placement/balance.h"
 #include "clusterd/core/state/record.h"
@@ -185,6 +186,21 @@ void node_usage_left(const struct state *state, const struct loads *loads, const
 		for (int r = 0; r < PLAN_RESOURCES; r++)
 			ret[r] -= of_vm[r];
 	}
+}
+
+uint64_t node_usage_memory_digest(const struct state *state, const struct loads *loads)
+{
+	struct terms by = usage_terms(state);
+	uint64_t digest = digest_start();
+	int64_t takes[PLAN_RESOURCES];
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		vm_demand(vm, by, loads_last_of_vm(loads, vm->id), false, takes);
+		digest = digest_add_u64(digest, (uint64_t)takes[PLAN_MEMORY]);
+	}
+	return digest_finish(digest);
 }
 
 int node_usage_priority(const Wire__Vm *vm)

@@ -34,6 +34,9 @@ enum plan_resource node_usage_memory_of(const Wire__Essence *essence);
 int64_t node_usage_cpu(const struct loads *loads, const Wire__Vm *vm);
 int64_t node_usage_others(const struct loads *loads, const Wire__Node *node);
 
+/* It changes when a report of load changes the memory that a VM takes. */
+uint64_t node_usage_memory_digest(const struct state *state, const struct loads *loads);
+
 /* 0 is the lowest. */
 int node_usage_priority(const Wire__Vm *vm);
 

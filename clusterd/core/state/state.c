@@ -148,10 +148,9 @@ static void forget_place(struct state *state, struct row *row)
 		idmap_remove(&state->requests, index);
 }
 
-static void remove_row(struct state *state, uint32_t table, uint64_t id)
+/* The row has left its table, or is about to be replaced there. */
+static void forget_row(struct state *state, uint32_t table, uint64_t id, struct row *row)
 {
-	struct row *row = idmap_remove(&state->tables[table], id);
-
 	if (!row)
 		return;
 	state->digest = digest_set_remove(state->digest, row->digest);
@@ -189,7 +188,8 @@ static void set_row(struct state *state, uint32_t table, uint64_t id,
 {
 	struct row *row = mem_array(1, sizeof(*row) + size + 1);
 
-	remove_row(state, table, id);
+	/* Its slot stays: to remove it and put it back would move half of the table twice. */
+	forget_row(state, table, id, idmap_get(&state->tables[table], id));
 	row->type = state_table_descriptor(table);
 	row->packed = (struct buf){ .data = row->bytes, .cap = size + 1 };
 	buf_append(&row->packed, data, size);
@@ -230,7 +230,7 @@ static void keep_past(struct state *state, uint32_t table, uint64_t id)
 
 static void delete_row(struct state *state, uint32_t table, uint64_t id)
 {
-	remove_row(state, table, id);
+	forget_row(state, table, id, idmap_remove(&state->tables[table], id));
 	if (table == WIRE__TABLE__TABLE_SETTING)
 		note_setting(state, id);
 	note_change(state, table, id);

@@ -10,14 +10,16 @@
 
 #include "base/mem.h"
 #include "clusterd/core/placement/place.h"
+#include "clusterd/core/placement/usage.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
+#include "messages/cluster.h"
 #include "messages/vm.h"
 
 /* Placing many takes long, and each frame that is delivered would make it happen again. */
-enum { PLACE_FEW = 16, PLACE_PAUSE_MS = 200 };
+enum { PLACE_FEW = 16, PLACE_PAUSE_MS = 200, NO_PLACE_AGAIN_MS = 60000 };
 
 static struct watched_vm *watch_vm(struct core *core, const Wire__Vm *vm)
 {
@@ -273,6 +275,26 @@ static bool keep_those_due(struct core *core, struct start_queue *turns, struct 
 	return any;
 }
 
+/*
+ * The reason names the free memory of nodes, so any start or stop changes it for all that wait.
+ * Where they are many, it is renewed only now and then.
+ */
+static void say_no_place(struct core *core, const Wire__Vm *vm, const char *why,
+			 struct update *update)
+{
+	struct watched_vm *watched = watch_vm(core, vm);
+
+	if (vm->begun_ms && watched->no_place_ms && message_is(vm->detail, MSG_PLACE_NONE) &&
+	    idmap_count(&core->leader->waiting) > PLACE_FEW &&
+	    !leader_lasted(core, watched->no_place_ms, NO_PLACE_AGAIN_MS, update))
+		return;
+	/* Also recorded for the VMs that wait until this one has been tried. */
+	if (detail_is_recorded(core, vm, why) && vm->begun_ms)
+		return;
+	leader_step(core, vm, WIRE__VM__PHASE__OFF, 0, why, false, update);
+	watched->no_place_ms = watched->proposed_ms;
+}
+
 /* True: it is to start there, now or as soon as other starts are over. */
 static bool start_placed(struct core *core, struct start_queue *turns,
 			 const struct placement_request *place, struct update *update)
@@ -284,9 +306,7 @@ static bool start_placed(struct core *core, struct start_queue *turns,
 		return false;
 	}
 	if (!place->node) {
-		/* Also recorded for the VMs that wait until this one has been tried. */
-		if (!detail_is_recorded(core, vm, place->why) || !vm->begun_ms)
-			leader_step(core, vm, WIRE__VM__PHASE__OFF, 0, place->why, false, update);
+		say_no_place(core, vm, place->why, update);
 		return false;
 	}
 	if (start_queue_full(turns, vm, place->node))
@@ -295,11 +315,36 @@ static bool start_placed(struct core *core, struct start_queue *turns,
 	return propose_on(core, vm, WIRE__VM__PHASE__STARTING, place->node, "", update);
 }
 
+/* wanted: so many VMs are to start, of which n were due. */
+static void note_no_room(struct core *core, const struct placement_request *places, size_t n,
+			 size_t wanted)
+{
+	bool none = n > PLACE_FEW && n == wanted;
+
+	for (size_t i = 0; none && i < n; i++)
+		none = !places[i].node;
+	core->leader->no_room_n = none ? n : 0;
+	if (none)
+		core->leader->no_room_memory = node_usage_memory_digest(core->state, &core->loads);
+}
+
+/* The load of processors only chooses among nodes with room, so most reports help no VM. */
+static bool still_no_room(struct core *core, size_t n)
+{
+	const struct leader *leader = core->leader;
+
+	return n && n == leader->no_room_n && !leader->place_again &&
+	       !(core->queue.reconcilers[RECONCILER_LEADER].heard & ~TOPIC_LOADS) &&
+	       (!leader->place_wake_ms || core->now_ms < leader->place_wake_ms) &&
+	       leader->no_room_memory == node_usage_memory_digest(core->state, &core->loads);
+}
+
 static void place_starts(struct core *core, struct starts *starts, struct update *update)
 {
 	struct placement_request *places = mem_new_array(struct placement_request, starts->n);
 	uint64_t before_ms = update_wakes_apart(update);
 	struct start_queue turns = { 0 };
+	size_t wanted = starts->n;
 
 	if (starts->n)
 		leader_learn_turns(core, &turns, update);
@@ -315,6 +360,7 @@ static void place_starts(struct core *core, struct starts *starts, struct update
 		if (start_queue_named(&turns, state_vm(core->state, place->vm)) == (i < starts->n))
 			core->leader->starting |= start_placed(core, &turns, place, update);
 	}
+	note_no_room(core, places, starts->n, wanted);
 	leader_wait_for_turns(core, &turns, update);
 	core->leader->place_wake_ms = update_wakes_together(update, before_ms);
 	start_queue_forget(&turns);
@@ -326,6 +372,22 @@ static void forget_old_proofs(struct core *core)
 {
 	for (uint32_t id = 1; id <= 64; id++)
 		core->leader->nodes[id].too_old = 0;
+}
+
+static void place_if_due(struct core *core, struct starts *starts, struct update *update)
+{
+	struct leader *leader = core->leader;
+	bool in_vain = still_no_room(core, starts->n);
+
+	leader->starting = !in_vain && starts->n && placed_lately(core, starts->n, update);
+	/* An eager core tries all the same, so tests see if that makes a difference. */
+	if (in_vain && !core->eager) {
+		if (leader->place_wake_ms)
+			update_wake(update, leader->place_wake_ms);
+	} else if (!leader->starting) {
+		forget_old_proofs(core);
+		place_starts(core, starts, update);
+	}
 }
 
 static void start_vms(struct core *core, const uint64_t *ids, size_t count, struct update *update)
@@ -345,11 +407,7 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 		starts.avoided[starts.n] = nodes_to_avoid(core, vm);
 		starts.stays[starts.n++] = stay_on(core, vm);
 	}
-	core->leader->starting = starts.n && placed_lately(core, starts.n, update);
-	if (!core->leader->starting) {
-		forget_old_proofs(core);
-		place_starts(core, &starts, update);
-	}
+	place_if_due(core, &starts, update);
 	free(starts.vms);
 	free(starts.avoided);
 	free(starts.stays);

@@ -400,6 +400,53 @@ static void test_kept_room(void)
 	world_free(world);
 }
 
+enum { WAITING = 20 };
+
+static void tell_resident(struct world *world, uint32_t mib)
+{
+	const Wire__Vm *vm = world_vm(world, "hog");
+	Wire__GuestLoad guest = WIRE__GUEST_LOAD__INIT, *guests = &guest;
+	Wire__Load load = WIRE__LOAD__INIT;
+
+	guest.vm = vm->id;
+	guest.resident_mib = mib;
+	load.guests = &guests;
+	load.n_guests = 1;
+	world_load(world, vm->owner, &load);
+	world_settle(world, 1000);
+}
+
+/* Their reasons do not fill the log, and a report of load alone can still give one a place. */
+static void test_many_without_room(void)
+{
+	struct world *world = world_new(2);
+	char name[16], why[1000];
+	uint64_t index;
+
+	world_add_vm(world, "other", 3000);
+	world_settle(world, 1000);
+	world_add_vm(world, "hog", 100);
+	world_settle(world, 1000);
+	tell_resident(world, 2000);
+	for (unsigned i = 0; i < WAITING; i++) {
+		snprintf(name, sizeof(name), "vm%u", i);
+		world_add_vm(world, name, i ? 60000 : 3000);
+	}
+	world_settle(world, 1000);
+	snprintf(why, sizeof(why), "%s", world_vm(world, "vm1")->detail);
+	index = state_index(core_state(world_core(world, 1)));
+	tell_resident(world, 2500);
+	tell_resident(world, 3000);
+	CU_ASSERT(state_index(core_state(world_core(world, 1))) < index + WAITING);
+	world_settle(world, 61000);
+	CU_ASSERT_STRING_NOT_EQUAL(world_vm(world, "vm1")->detail, why);
+	tell_resident(world, 3000);
+	CU_ASSERT_EQUAL(world_runs(world, "vm0"), 0);
+	tell_resident(world, 100);
+	CU_ASSERT(world_has(world, "vm0", world_vm(world, "hog")->owner));
+	world_free(world);
+}
+
 static const char *start_now(struct world *world, const char *vm)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -494,4 +541,4 @@ UNIT_MAIN("clusterd/core/vm/start_order", { "ready words", test_ready_words },
 	  { "many", test_many }, { "restart", test_restart }, { "late", test_late },
 	  { "late for a failed one", test_late_for_a_failed_one }, { "given up", test_given_up },
 	  { "kept room", test_kept_room }, { "asked", test_asked }, { "stopping", test_stopping },
-	  { "settings", test_settings })
+	  { "many without room", test_many_without_room }, { "settings", test_settings })
