@@ -158,6 +158,7 @@ check_LIBRARIES += %D%/sim/libworld.a
 	%D%/sim/version.h \
 	%D%/sim/world.c \
 	%D%/sim/world.h \
+	%D%/sim/uuid_map.h \
 	%D%/sim/world_begin.c \
 	%D%/sim/world_faults.c \
 	%D%/sim/world_heal.c \
@@ -168,6 +169,10 @@ check_PROGRAMS += %D%/sim/sim
 %C%_sim_sim_LDFLAGS = $(AM_LDFLAGS) $(fault_wraps)
 %C%_sim_sim_LDADD = %D%/sim/libworld.a %D%/sim/libsim.a %D%/fault/libfault.a \
 	%D%/next/libbuild.a %D%/next/next.o $(DAEMON_LIBS) $(DAEMON_EXT)
+check_PROGRAMS += %D%/sim/large
+%C%_sim_large_SOURCES = %D%/sim/large.c
+%C%_sim_large_LDADD = %D%/sim/libworld.a %D%/sim/libsim.a clusterd/core/libcore.a $(PURE_LIBS) \
+	$(COMMON_LIBS) $(COMMON_EXT)
 check_PROGRAMS += %D%/sim/repsim
 %C%_sim_repsim_SOURCES = %D%/sim/repsim.c
 %C%_sim_repsim_LDADD = %D%/sim/libsim.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS) \

@@ -25,6 +25,7 @@ struct invariants *invariants_new(struct world *world)
 	invariants->world = world;
 	invariants->version = world->config.next ? world->config.next : &version_this;
 	invariants->state = invariants->version->state_new();
+	invariants->guests = mem_new_array(struct guest_truth, WORLD_VMS + world->config.vms);
 	return invariants;
 }
 
@@ -35,6 +36,9 @@ void invariants_free(struct invariants *invariants)
 		buf_free(&invariants->entries[i].command);
 	free(invariants->entries);
 	free(invariants->said);
+	free(invariants->guests);
+	idmap_free(&invariants->by_uuid, NULL);
+	idmap_free(&invariants->due, NULL);
 	idmap_free(&invariants->requests, NULL);
 	idmap_free(&invariants->epochs, free);
 	idmap_free(&invariants->wrong, NULL);
@@ -127,13 +131,32 @@ static void tell_entry(struct invariants *invariants, const Wire__Entry *entry,
 		   detail_of(command, detail), *verdict->text ? ": " : "", verdict->text);
 }
 
+/* All VMs; in a large world those that the entry has changed, unless a node came or went. */
+static void find_due_vms(struct invariants *invariants)
+{
+	struct state *state = invariants->state;
+	struct state_changes changes = state_take_changes(state);
+	bool all = !invariants->world->config.vms ||
+		   state_count(state, WIRE__TABLE__TABLE_NODE) != invariants->nodes;
+	size_t n = all ? state_count(state, WIRE__TABLE__TABLE_VM) : changes.vms_n;
+
+	idmap_free(&invariants->due, NULL);
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Vm *vm = all ? state_at(state, WIRE__TABLE__TABLE_VM, i)
+					 : state_vm(state, changes.vms[i]);
+
+		if (vm)
+			idmap_put(&invariants->due, vm->id, (void *)vm);
+	}
+}
+
 /* Every possible holder of a guest is a node on record. */
 static void check_holders(struct invariants *invariants)
 {
 	const struct state *state = invariants->state;
 
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
-		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+	for (size_t i = 0; i < idmap_count(&invariants->due); i++) {
+		const Wire__Vm *vm = idmap_at(&invariants->due, i, NULL);
 
 		for (size_t k = 0; k < vm->n_maybe; k++)
 			if (!state_node(state, vm->maybe[k]->node))
@@ -239,12 +262,15 @@ static void learn(struct invariants *invariants, const Wire__Entry *entry, uint3
 	tell_entry(invariants, entry, verdict);
 	check_refused(invariants, verdict);
 	note_voters(invariants, &voters);
+	find_due_vms(invariants);
 	note_nodes(invariants);
 	check_holders(invariants);
 	check_budget(invariants, verdict->op);
 	check_half(invariants, verdict->op, entry->epoch, by);
 	invariants_check_proofs(invariants);
 	invariants_check_records(invariants, entry, verdict);
+	if (invariants->world->config.vms)
+		invariants_check_due_guests(invariants);
 	wire_free(verdict);
 	invariants->version->build->update_reset(&update);
 	invariants->world->counts.commits++;
@@ -257,6 +283,10 @@ void invariants_genesis(struct invariants *invariants, const struct update *upda
 	for (size_t i = 0; i < update->persists_n; i++) {
 		const struct persist *persist = &update->persists[i];
 
+		if (persist->kind == PERSIST_PUT && persist->table == WIRE__TABLE__TABLE_VM &&
+		    state_load(invariants->state, persist->table, persist->id, persist->data.data,
+			       persist->data.len) < 0)
+			world_fail(invariants->world, "a VM of the beginning is refused");
 		if (persist->kind != PERSIST_APPEND)
 			continue;
 		entry.index = persist->index;
@@ -265,6 +295,7 @@ void invariants_genesis(struct invariants *invariants, const struct update *upda
 		entry.command.len = persist->data.len;
 		learn(invariants, &entry, 0);
 	}
+	invariants->entries[0].state = state_digest(invariants->state);
 }
 
 static void check_entry(struct invariants *invariants, const struct machine *machine,
@@ -373,7 +404,8 @@ static void check_applied(struct invariants *invariants, struct machine *machine
 		return;
 	find_disks(invariants);
 	invariants_check_disks(invariants);
-	invariants_check_guests(invariants);
+	if (!invariants->world->config.vms)
+		invariants_check_guests(invariants);
 }
 
 /* A node that is ready in an epoch has all entries committed before it. */
@@ -514,7 +546,8 @@ void invariants_step(struct invariants *invariants, struct machine *machine)
 	invariants_check_alone(invariants, machine);
 	if (machine->lost)
 		find_disk(invariants, machine);
-	if (invariants->world->counts.events >= invariants->looked + 1000)
+	if (!invariants->world->config.vms &&
+	    invariants->world->counts.events >= invariants->looked + 1000)
 		invariants_all(invariants);
 }
 

@@ -36,17 +36,25 @@ void invariants_check_guests(struct invariants *invariants)
 			truth_check_held(invariants, &invariants->guests[i]);
 }
 
+void invariants_check_due_guests(struct invariants *invariants)
+{
+	const Wire__Vm *vm;
+
+	idmap_each (&invariants->due, i, vm)
+		truth_check_held(invariants, invariants_guest(invariants, vm->uuid));
+}
+
 /* ---------------------------------------------------------------- guests */
 
 struct guest_truth *invariants_guest(struct invariants *invariants, const char *uuid)
 {
-	struct guest_truth *guest;
+	struct guest_truth *guest = uuid_map_get(&invariants->by_uuid, uuid);
 
-	for (size_t i = 0; i < invariants->guests_n; i++)
-		if (strcmp(invariants->guests[i].uuid, uuid) == 0)
-			return &invariants->guests[i];
-	assert(invariants->guests_n < WORLD_VMS);
+	if (guest)
+		return guest;
+	assert(invariants->guests_n < WORLD_VMS + invariants->world->config.vms);
 	guest = &invariants->guests[invariants->guests_n++];
+	uuid_map_put(&invariants->by_uuid, uuid, guest);
 	snprintf(guest->uuid, sizeof(guest->uuid), "%s", uuid);
 	guest->disk = ++invariants->last_stamp;
 	return guest;

@@ -97,7 +97,9 @@ struct invariants {
 	uint64_t alone[WORLD_NODES + 1];
 	uint64_t to_be_alone[WORLD_NODES + 1]; /* promised, perhaps never opened */
 	struct lie lies[WORLD_NODES + 1];
-	struct guest_truth guests[WORLD_VMS];
+	struct guest_truth *guests;
+	struct idmap by_uuid;
+	struct idmap due; /* by id: the records of VMs that are checked after this entry */
 	size_t guests_n;
 	uint64_t last_stamp;
 	struct image images[INVARIANTS_IMAGES];
@@ -117,6 +119,7 @@ void invariants_check_shot(struct invariants *invariants, const struct machine *
 			   const struct ask *ask);
 /* Each guest runs where the log lets it. */
 void invariants_check_guests(struct invariants *invariants);
+void invariants_check_due_guests(struct invariants *invariants);
 struct guest_truth *invariants_guest(struct invariants *invariants, const char *uuid);
 /* An entry was applied: no node starts a VM that another may have, and its reports are true. */
 void invariants_check_records(struct invariants *invariants, const Wire__Entry *entry,

@@ -127,8 +127,8 @@ void invariants_check_records(struct invariants *invariants, const Wire__Entry *
 	    verdict->code == WIRE__VERDICT__CODE__OK)
 		admin_adds_vm(invariants->world, command->vm_add->vm->uuid);
 	check_incidents(invariants);
-	for (size_t i = 0; i < state_count(invariants->state, WIRE__TABLE__TABLE_VM); i++) {
-		const Wire__Vm *vm = state_at(invariants->state, WIRE__TABLE__TABLE_VM, i);
+	for (size_t i = 0; i < idmap_count(&invariants->due); i++) {
+		const Wire__Vm *vm = idmap_at(&invariants->due, i, NULL);
 		struct guest_truth *guest = invariants_guest(invariants, vm->uuid);
 
 		note_begun(invariants, guest, vm);

@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "base/cleanup.h"
 #include "base/digest.h"
@@ -154,6 +155,37 @@ static void note(struct machine *machine, const struct event *event, const struc
 	world->digest = digest;
 }
 
+static uint64_t worked_ns(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+	return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+/* Reading the clock takes longer than most steps, so only two nodes are timed. */
+static void step_core(struct machine *machine, const struct event *event, struct update *update)
+{
+	struct world *world = machine->world;
+	uint32_t leader = machine->core->standing.leader;
+	bool timed = world->config.vms &&
+		     (!leader || machine->id == leader || machine->id == world->nodes);
+	uint64_t ns = timed ? worked_ns() : 0;
+	struct step_cost *cost = &world->member_cost;
+
+	machine->runs->build->core_step(machine->core, event, update);
+	if (!timed)
+		return;
+	if (machine->id == machine->core->standing.leader)
+		cost = &world->leader_cost;
+	else if (machine->id != world->nodes)
+		return;
+	ns = worked_ns() - ns;
+	cost->total_ns += ns;
+	if (ns > cost->longest_ns)
+		cost->longest_ns = ns;
+}
+
 static void take(struct machine *machine, struct event *event)
 {
 	const struct build *build = machine->runs->build;
@@ -163,7 +195,7 @@ static void take(struct machine *machine, struct event *event)
 	event->now_ms = machine_boot_ms(machine);
 	event->wall_ms = machine_wall_ms(machine);
 	build->update_init(&update);
-	build->core_step(machine->core, event, &update);
+	step_core(machine, event, &update);
 	note(machine, event, &update);
 	/* Before its disk and its messages are given away. */
 	invariants_step(world->invariants, machine);

@@ -28,7 +28,7 @@
 
 enum {
 	WORLD_NODES = 64,
-	WORLD_VMS = 64,
+	WORLD_VMS = 64,			/* that administrators add */
 	WORLD_SPARES = 2,		/* machines that are no nodes at first, at most */
 };
 
@@ -39,6 +39,7 @@ struct world;
 struct world_config {
 	uint64_t seed;
 	uint32_t nodes;			/* at the beginning: 1 … WORLD_NODES */
+	uint32_t vms;			/* on record at the beginning: a large world (large.c) */
 	bool eager;			/* cores look at everything at each step (core.h) */
 	const struct storage_backend_kind *backend; /* what disks are kept in (storage_backend.h) */
 	const struct version *next;	/* nodes may have this one; NULL: there is but one */

@@ -8,12 +8,28 @@
 #include "base/mem.h"
 #include "clusterd/core/log/view_change.h"
 #include "tests/sim/model/processor.h"
+#include "wire/message.h"
+
+/* By the log each VM would take an entry of each node, which all nodes apply: far too long. */
+static void add_founding_vms(const struct world *world, struct update *update)
+{
+	for (uint32_t number = 1; number <= world->config.vms; number++) {
+		struct persist *persist = update_persist(update, PERSIST_PUT);
+		Wire__Vm *vm = admin_founding_vm(number);
+
+		persist->table = WIRE__TABLE__TABLE_VM;
+		persist->id = vm->id;
+		wire_pack(&vm->base, &persist->data);
+		wire_free(vm);
+	}
+}
 
 static void genesis(struct world *world, uint64_t knowing, bool known)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__Genesis body = WIRE__GENESIS__INIT;
 	Wire__Cluster cluster = WIRE__CLUSTER__INIT;
+	Wire__Halt halt = WIRE__HALT__INIT;
 	Wire__Ring ring = WIRE__RING__INIT;
 	Wire__Node nodes[WORLD_NODES], *list[WORLD_NODES];
 	uint32_t voters[WORLD_NODES];
@@ -38,6 +54,12 @@ static void genesis(struct world *world, uint64_t knowing, bool known)
 		nodes[i].disk_id = known ? world->machines[i + 1].disk->id : 0;
 		list[i] = &nodes[i];
 	}
+	/* Stopped, or the first node that is up would get all VMs. */
+	if (world->config.vms) {
+		halt.over = true;
+		cluster.halt = &halt;
+		cluster.feature_level = version_this.level;
+	}
 	if (world->config.ring)
 		cluster.ring = &ring;
 	body.cluster = &cluster;
@@ -49,6 +71,7 @@ static void genesis(struct world *world, uint64_t knowing, bool known)
 		update_init(&update);
 		if (core_genesis(&command, &update) < 0)
 			world_fail(world, "genesis is refused");
+		add_founding_vms(world, &update);
 		if (left == knowing)
 			invariants_genesis(world->invariants, &update);
 		machine_found(&world->machines[nodes_lowest(left)], &update);
@@ -62,7 +85,7 @@ static uint32_t some_spares(const struct world_config *config)
 	struct rng rng = { config->seed ^ UINT64_C(0x5ba7e5) };
 	uint32_t n = rng_below(&rng, 2) ? 1 + rng_below(&rng, WORLD_SPARES) : 0;
 
-	return config->nodes + n <= WORLD_NODES ? n : 0;
+	return config->nodes + n <= WORLD_NODES && !config->vms ? n : 0;
 }
 
 /* In half of the worlds, a log so short that a lagging node gets a snapshot; drawn apart, too. */
@@ -89,6 +112,13 @@ struct world *world_new(const struct world_config *config)
 	world->sync_us = 100 << rng_below(&world->rng, 9);
 	world->job_ms = 1 << rng_below(&world->rng, 7);
 	world->log_keep = some_log(config);
+	/* Its figures are to be comparable between seeds. */
+	if (config->vms) {
+		world->place_us = 2000;
+		world->sync_us = 10000;
+		world->job_ms = 16;
+		world->log_keep = 0;
+	}
 	config->backend->begin(config->seed);
 	net_init(world);
 	world->invariants = invariants_new(world);
@@ -101,7 +131,7 @@ struct world *world_new(const struct world_config *config)
 		world->machines[id].rate = 990000 + rng_below(&world->rng, 20000);
 	}
 	/* Either a young cluster, of which but one node knows; or all of them do. */
-	if (rng_below(&world->rng, 4) == 0)
+	if (rng_below(&world->rng, 4) == 0 && !config->vms)
 		genesis(world, node_bit(1 + rng_below(&world->rng, world->voters)), false);
 	else
 		genesis(world, (UINT64_C(2) << (world->founders - 1)) - 1, true);

@@ -31,6 +31,7 @@
 #include "tests/sim/model/storage_backend.h"
 #include "tests/sim/queue.h"
 #include "tests/sim/invariants.h"
+#include "tests/sim/uuid_map.h"
 #include "tests/sim/version.h"
 #include "tests/sim/world.h"
 
@@ -120,6 +121,11 @@ struct strike {
 	uint64_t vm, draw;
 };
 
+/* Processor time of one core's steps. */
+struct step_cost {
+	uint64_t total_ns, longest_ns;
+};
+
 struct world {
 	struct world_config config;
 	struct rng rng;			/* for everything but the list of faults */
@@ -154,6 +160,7 @@ struct world {
 	uint64_t log_keep;		/* entries that logs keep; 0: as the daemon has it */
 	uint32_t place_us, sync_us, job_ms;	/* how fast things are here */
 	struct world_counts counts;
+	struct step_cost leader_cost, member_cost;	/* in a large world; the last node's */
 	char wrong[512];
 };
 
@@ -312,6 +319,8 @@ void admin_upgrade(struct world *world, uint32_t node, uint64_t draw);
 void admin_daemon_gone(struct world *world, uint32_t node);
 /* Asks for what a cluster needs to begin with: devices, a volume, guests. */
 void admin_furnish(struct world *world);
+/* The record of a VM that a large world begins with: it was looked for, and is to start. */
+Wire__Vm *admin_founding_vm(uint32_t number);
 /* Drops all requests that are not done yet. */
 void admin_give_up(struct world *world);
 /* Asks for what is so already: an entry more. */

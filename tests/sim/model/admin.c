@@ -37,7 +37,7 @@ struct admin *admin_new(struct world *world)
 	struct admin *admin = mem_new(struct admin);
 
 	admin->world = world;
-	admin->vms = 1 + rng_below(&world->rng, 8);
+	admin->vms = world->config.vms ? 0 : 1 + rng_below(&world->rng, 8);
 	return admin;
 }
 
@@ -260,7 +260,7 @@ static void name_vm(char ret_name[16], uint32_t vm)
 	snprintf(ret_name, 16, "vm%u", vm);
 }
 
-static Wire__Command *add_vm(uint32_t number)
+Wire__Command *admin_add_vm(uint32_t number)
 {
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);
 	Wire__Vm *vm = wire_new(&wire__vm__descriptor);
@@ -279,6 +279,18 @@ static Wire__Command *add_vm(uint32_t number)
 	vm->wanted = WIRE__VM__WANTED__RUNNING;
 	add->vm = vm;
 	return COMMAND(VM_ADD, add);
+}
+
+Wire__Vm *admin_founding_vm(uint32_t number)
+{
+	_cleanup_(wire_freep) Wire__Command *command = admin_add_vm(WORLD_VMS + number);
+	Wire__Vm *vm = steal_ptr(command->vm_add->vm);
+
+	/* Ids are entries of the log, which does not get so far. */
+	vm->id = UINT32_MAX + (uint64_t)number;
+	vm->priority = (Wire__Vm__Priority)(number % 3);
+	vm->essence->memory_mib = 1024 << number % 4;
+	return vm;
 }
 
 static Wire__Command *remove_vm(uint32_t vm, bool force)
@@ -647,7 +659,7 @@ static Wire__Command *some_command(struct world *world, struct rng *rng)
 	if (what < 78)
 		return some_vm_setting(world, rng, name);
 	if (what < 82)
-		return add_vm(vm);
+		return admin_add_vm(vm);
 	if (what < 84)
 		return remove_vm(vm, rng_below(rng, 2));
 	if (what < 88)
@@ -683,7 +695,7 @@ void admin_furnish(struct world *world)
 	for (uint32_t node = 1; world->founders == 2 && node <= 2; node++)
 		admin_command(world, 3 - node, admin_fence(node, true), true);
 	for (uint32_t vm = 1; vm <= world->admin->vms; vm++)
-		admin_command(world, 0, add_vm(vm), true);
+		admin_command(world, 0, admin_add_vm(vm), true);
 }
 
 static bool runs_at(const struct world *world, const Wire__Vm *vm)

@@ -33,6 +33,7 @@ void admin_command(struct world *world, uint32_t node, Wire__Command *command, b
 Wire__Command *admin_new_command(Wire__Command__BodyCase body, ProtobufCMessage *message);
 #define COMMAND(body, message) admin_new_command(WIRE__COMMAND__BODY_##body, &(message)->base)
 
+Wire__Command *admin_add_vm(uint32_t number);
 Wire__Command *admin_add_fence(uint32_t node);
 /* Tests its device, or removes that. */
 Wire__Command *admin_fence(uint32_t node, bool test);

@@ -186,6 +186,8 @@ static void act(struct bmc *bmc, struct call *call)
 	if (target->power && call->target == call->node)
 		invariants_cut(world->invariants, &world->machines[call->executor], call->target);
 	machine_power_off(target);
+	if (world->config.vms)
+		return;
 	/* An administrator switches it on again some time later. */
 	machine_power_on(target,
 			 world->healed || slow ? 5000 : world_some(world, 5000, 120000));

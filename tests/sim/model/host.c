@@ -15,6 +15,7 @@ struct host *host_new(struct world *world, uint32_t node)
 	host->world = world;
 	host->machine = &world->machines[node];
 	host->node = node;
+	host->guests = mem_new_array(struct guest, WORLD_VMS + world->config.vms);
 	return host;
 }
 
@@ -23,6 +24,8 @@ void host_free(struct host *host)
 	if (!host)
 		return;
 	idmap_free(&host->jobs, job_free);
+	idmap_free(&host->by_uuid, NULL);
+	free(host->guests);
 	free(host);
 }
 
@@ -47,10 +50,7 @@ bool host_refuses(struct host *host, unsigned what)
 
 struct guest *guest_find(struct host *host, const char *uuid)
 {
-	for (size_t i = 0; i < host->guests_n; i++)
-		if (strcmp(host->guests[i].uuid, uuid) == 0)
-			return &host->guests[i];
-	return NULL;
+	return uuid_map_get(&host->by_uuid, uuid);
 }
 
 struct guest *guest_know(struct host *host, const Wire__DomainRef *ref)
@@ -58,8 +58,9 @@ struct guest *guest_know(struct host *host, const Wire__DomainRef *ref)
 	struct guest *guest = guest_find(host, ref->uuid);
 
 	if (!guest) {
-		assert(host->guests_n < WORLD_VMS);
+		assert(host->guests_n < WORLD_VMS + host->world->config.vms);
 		guest = &host->guests[host->guests_n++];
+		uuid_map_put(&host->by_uuid, ref->uuid, guest);
 		*guest = (struct guest){ .reason = "" };
 		snprintf(guest->uuid, sizeof(guest->uuid), "%s", ref->uuid);
 		snprintf(guest->name, sizeof(guest->name), "%s", ref->name);
@@ -176,6 +177,7 @@ void host_power_off(struct host *host)
 		invariants_ends(host->world->invariants, host->node, host->guests[i].uuid);
 	}
 	host->guests_n = 0;
+	idmap_free(&host->by_uuid, NULL);
 	host->hung_us = host->stuck_us = host->failing_us = 0;
 	host->told_hung = false;
 }

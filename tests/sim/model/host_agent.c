@@ -74,7 +74,9 @@ static void host_tell_guest(struct host *host, const struct guest *guest, uint64
 
 	describe(host, guest, &ref, &body);
 	body.watch = watch;
+	/* This definition has no memory, and a large world is to run out of that. */
 	if ((body.state == STATE(RUNNING) || body.state == STATE(PAUSED)) &&
+	    !host->world->config.vms &&
 	    processor_needs(host->world->processors, guest->uuid, &needs)) {
 		/* Without one it would be what a guest may have (core/vm/apply_hotplug.c). */
 		live.digest = 2;
@@ -95,6 +97,9 @@ static void host_tell_facts(struct host *host, bool whole)
 	char *volumes[] = { (char *)"shared" };
 
 	facts.memory_mib = 8192;
+	/* The VMs of a large world take three quarters of this. */
+	if (host->world->config.vms)
+		facts.memory_mib = UINT64_C(5600) * host->world->config.vms / host->world->nodes;
 	facts.cpus = 4;
 	facts.agent_ok = !host->told_hung;
 	facts.agent_reason = (char *)(host->told_hung ? "libvirt hung" : "");

@@ -57,7 +57,8 @@ struct host {
 	struct world *world;
 	struct machine *machine;
 	uint32_t node;
-	struct guest guests[WORLD_VMS];
+	struct guest *guests;
+	struct idmap by_uuid;
 	size_t guests_n;
 	struct idmap jobs;		/* by number: struct job */
 	unsigned failures;

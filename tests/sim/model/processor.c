@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/model/processor.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +8,7 @@
 #include "base/mem.h"
 #include "migrate/cpu_features.h"
 #include "tests/sim/rng.h"
+#include "tests/sim/uuid_map.h"
 #include "tests/sim/world.h"
 
 /* A host-model is a name, what that implies, and all that there is. */
@@ -22,15 +22,13 @@ static const struct cpu kinds[] = {
 
 /* The processor that a guest was shown at its last start. */
 struct shown {
-	char uuid[40];
 	char *vendor, *features;
 };
 
 struct processors {
 	bool told;
 	const struct cpu *machines[WORLD_NODES + 1];
-	struct shown guests[WORLD_VMS];
-	size_t guests_n;
+	struct idmap guests;		/* struct shown */
 };
 
 struct processors *processors_new(uint64_t seed)
@@ -45,12 +43,19 @@ struct processors *processors_new(uint64_t seed)
 	return processors;
 }
 
+static void shown_free(void *value)
+{
+	struct shown *shown = value;
+
+	free(shown->vendor);
+	free(shown->features);
+	free(shown);
+}
+
 void processors_free(struct processors *processors)
 {
-	for (size_t i = 0; processors && i < processors->guests_n; i++) {
-		free(processors->guests[i].vendor);
-		free(processors->guests[i].features);
-	}
+	if (processors)
+		idmap_free(&processors->guests, shown_free);
 	free(processors);
 }
 
@@ -68,10 +73,7 @@ void processor_tell(const struct processors *processors, uint32_t machine, Wire_
 
 static struct shown *find(const struct processors *processors, const char *uuid)
 {
-	for (size_t i = 0; i < processors->guests_n; i++)
-		if (strcmp(processors->guests[i].uuid, uuid) == 0)
-			return (struct shown *)&processors->guests[i];
-	return NULL;
+	return uuid_map_get(&processors->guests, uuid);
 }
 
 static const char *basic_of(const char *model)
@@ -103,9 +105,8 @@ bool processor_start(struct processors *processors, uint32_t machine, const char
 		return false;
 	}
 	if (!shown) {
-		assert(processors->guests_n < WORLD_VMS && strlen(uuid) < sizeof(shown->uuid));
-		shown = &processors->guests[processors->guests_n++];
-		memcpy(shown->uuid, uuid, strlen(uuid) + 1);
+		shown = mem_new(struct shown);
+		uuid_map_put(&processors->guests, uuid, shown);
 	}
 	free(shown->vendor);
 	free(shown->features);
