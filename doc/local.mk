@@ -35,6 +35,7 @@ dist_doc_DATA += %D%/disk-move.md %D%/templates.md %D%/vm-snapshots.md %D%/windo
 dist_doc_DATA += %D%/second-site.md %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md
 dist_doc_DATA += %D%/burnt-down.md
 dist_doc_DATA += %D%/failover.md
+dist_doc_DATA += %D%/large-clusters.md
 dist_doc_DATA += %D%/recovery.md %D%/snapshot.md %D%/storage.md %D%/timing.md %D%/troubleshooting.md %D%/validate.md
 dist_doc_DATA += %D%/vault.md
 doc_DATA = %D%/clusterd.conf

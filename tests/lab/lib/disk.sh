@@ -7,15 +7,16 @@ capabilities=var/cache/libvirt/qemu/capabilities
 
 # What every machine has. Directories that are in its /etc already stay its own.
 write_plain_disk() {
-	local node=$1 disk=$dir/nodes/$1 entry
+	local node=$1 disk=$dir/nodes/$1 entry targets=()
 	mkdir -p "$disk/etc/lab" "$disk"/var/{log,tmp,spool,lib}
 	chmod 1777 "$disk/var/tmp"
 	ln -s /run "$disk/var/run"
 	ln -s /run/lock "$disk/var/lock"
 	for entry in "$(debian_of "$node")"/etc/*; do
 		entry=/etc/${entry##*/}
-		[[ -e $disk$entry ]] || ln -s "/.machine-etc/${entry##*/}" "$disk$entry"
+		[[ -e $disk$entry ]] || targets+=("/.machine-etc/${entry##*/}")
 	done
+	ln -s -t "$disk/etc" "${targets[@]}"
 	rm -f "$disk"/etc/{hostname,hosts,machine-id,clusterd,clusterd-vault}
 	printf '%s\n' "$node" >"$disk/etc/hostname"
 	tr -d - </proc/sys/kernel/random/uuid >"$disk/etc/machine-id"

@@ -39,7 +39,10 @@ run_vault() {
 
 # The node has booted, and runs from here on.
 run_services() {
-	supervise corosync 1 true corosync -f &
+	local fairly=()
+	# The corosync.conf of clusterd leaves Corosync its priority, so it must lack the right to it.
+	[[ $create == no || $realtime == yes ]] || fairly=(setpriv --bounding-set -sys_nice)
+	supervise corosync 1 true "${fairly[@]}" corosync -f &
 	supervise libvirtd 1 true libvirtd --listen &
 	if product_is_built; then
 		product_supervise &

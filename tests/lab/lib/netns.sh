@@ -25,7 +25,8 @@ up_option() {
 		other_nodes+="${other_nodes:+ }$2"
 		;;
 	--far)
-		[[ ${2:-} =~ ^[1-$max_nodes]$ ]] || misuse "--far wants a number of nodes, 1 to $max_nodes"
+		[[ ${2:-} =~ ^[1-9][0-9]?$ ]] && (($2 <= max_nodes)) ||
+			misuse "--far wants a number of nodes, 1 to $max_nodes"
 		far_nodes=$2
 		;;
 	--vault) has_vault=yes words=1 ;;

@@ -18,7 +18,7 @@ id=${node#n}
 plug_wire() {
 	local device=$1 bridge=$2 prefix=$3 port=$4
 	in_switch ip link delete "$port" 2>/dev/null || true
-	ip link add "$device" address "02:${prefix//./:}:00:00:0$id" type veth \
+	ip link add "$device" address "02:${prefix//./:}:00:00:$(printf %02x "$id")" type veth \
 		peer name "$port" netns /proc/1/ns/net
 	in_switch ip link set "$port" master "$bridge"
 	ip address add "$prefix.0.$id/24" dev "$device"

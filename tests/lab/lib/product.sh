@@ -157,6 +157,7 @@ product_register() {
 	for node in $(node_names); do
 		# A node that is alone has nobody who could fence it.
 		((nodes == 1)) || register_bmc "$node" &
+		wait_for_batch "$node"
 	done
 	if [[ $create == no ]]; then
 		# The lab's libvirt listens without certificates.

@@ -110,9 +110,10 @@ command_up() {
 	done
 	((nodes <= max_nodes)) || misuse "a lab has at most $max_nodes nodes"
 	# What Corosync does else is up to clusterctl then.
-	[[ $create == no || "$bare $realtime $coefficient_ms" == "no yes 125" ]] ||
-		misuse "--create goes without --bare, --no-realtime and --coefficient"
+	[[ $create == no || "$bare $coefficient_ms" == "no 125" ]] ||
+		misuse "--create goes without --bare and --coefficient"
 	check_options
+	limit_s=$((limit_s * ((nodes + 7) / 8)))
 	need_tools
 	if world_pid >/dev/null; then
 		fail "a lab is already up in $dir" "its process is $(world_pid)" \
@@ -150,6 +151,7 @@ bring_up() {
 	[[ -z $far_nodes ]] || far_up &
 	for node in $(node_names) ${has_vault:+vault}; do
 		in_world "$lab_home/lab" -d "$dir" start "$node" &
+		wait_for_batch "$node"
 	done
 	wait_for_jobs
 	if [[ $create == yes ]]; then
@@ -165,6 +167,11 @@ bring_up() {
 		[[ $create == yes ]] || product_genesis
 		product_register
 	fi
+}
+
+# Too many at once would miss their deadlines.
+wait_for_batch() { # NODE
+	[[ $1 != n* ]] || ((${1#n} % 8)) || wait_for_jobs
 }
 
 wait_for_jobs() {

@@ -22,7 +22,7 @@ plug_wire() { # PORT BRIDGE
 
 card() { # PORT PREFIX
 	printf '%s\n' -netdev "tap,id=$1,ifname=$1,script=no,downscript=no" \
-		-device "virtio-net-pci,netdev=$1,romfile=,mac=02:$2:00:00:0$id"
+		-device "virtio-net-pci,netdev=$1,romfile=,mac=02:$2:00:00:$(printf %02x "$id")"
 }
 
 # Roots of directories that the node mounts by their tags.
