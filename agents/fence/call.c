@@ -436,13 +436,18 @@ static bool start_known(struct agent_call *agent_call, struct running **ret)
 	return false;
 }
 
+static uint32_t recheck_ms(const struct agent_call *agent_call)
+{
+	return timeout_ms(agent_call) / 4;
+}
+
 /*
  * A machine that was off a moment ago needs no order if it still is. True: answered. The question
  * has a part of the order's time, so a device that has become slow is still told.
  */
 static bool is_still_off(struct agent_call *agent_call)
 {
-	uint32_t part_ms = timeout_ms(agent_call) / 4;
+	uint32_t part_ms = recheck_ms(agent_call);
 	_cleanup_(freep) char *text = NULL;
 	uint64_t begun_ms = clock_ms();
 	struct running *status;
@@ -514,6 +519,7 @@ static void do_stand_by(struct agent_call *agent_call)
 	_cleanup_(freep) char *text = NULL;
 	struct fence_standby *standby;
 	struct running *status;
+	uint64_t end_ms;
 
 	if (!start_known(agent_call, &status))
 		return;
@@ -522,8 +528,10 @@ static void do_stand_by(struct agent_call *agent_call)
 	while (standby->waiting_n < ARRAY_SIZE(standby->waiting) &&
 	       start_step(agent_call, FENCE_OUTPUT_MAX, &standby->waiting[standby->waiting_n]) == 0)
 		standby->waiting_n++;
+	/* To ask a slower device again would only use up the order's time. */
+	end_ms = clock_ms() + recheck_ms(agent_call);
 	standby->said_off = finish_step(agent_call, status, "status", &text) == SAID_OFF &&
-			    !wants_order(agent_call);
+			    !wants_order(agent_call) && clock_ms() < end_ms;
 	agent_call->standby = standby;
 }
 
