@@ -135,6 +135,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/status.c \
 	%D%/cmd/token.c \
 	%D%/cmd/validate.c \
+	%D%/cmd/validate_guests.c \
 	%D%/cmd/vm.c \
 	%D%/cmd/vm_add.c \
 	%D%/cmd/vm_backup_list.c \
@@ -268,6 +269,22 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/site/standby.h \
 	%D%/site/takeover.c \
 	%D%/site/takeover.h \
+	%D%/soak/cleanup.c \
+	%D%/soak/cleanup.h \
+	%D%/soak/disturb.c \
+	%D%/soak/guest.c \
+	%D%/soak/guest.h \
+	%D%/soak/listener.c \
+	%D%/soak/listener.h \
+	%D%/soak/plan.c \
+	%D%/soak/plan.h \
+	%D%/soak/record.c \
+	%D%/soak/record.h \
+	%D%/soak/run.c \
+	%D%/soak/run.h \
+	%D%/soak/watch.c \
+	%D%/soak/witness.c \
+	%D%/soak/witness.h \
 	%D%/validate/facts.c \
 	%D%/validate/facts.h \
 	%D%/validate/facts_firmware.c \
@@ -420,6 +437,7 @@ unit_tests += \
 	tests/unit/clusterctl/plan/test_cluster_model \
 	tests/unit/clusterctl/plan/test_json_strict \
 	tests/unit/clusterctl/cli/test_table \
+	tests/unit/clusterctl/soak/test_witness \
 	tests/unit/clusterctl/validate/test_report \
 	tests/unit/clusterctl/client/test_wait_operation \
 	tests/unit/clusterctl/vm/test_image_complete

@@ -134,6 +134,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view_operation.c \
 	%D%/control/view_site.c \
 	%D%/control/view_site.h \
+	%D%/control/view_soak.c \
 	%D%/control/view_status.c \
 	%D%/control/view_vm.c \
 	%D%/control/view_volume.c \

@@ -33,6 +33,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/site.h \
 	%D%/snapshot.def \
 	%D%/snapshot.h \
+	%D%/soak.def \
+	%D%/soak.h \
 	%D%/vm.def \
 	%D%/vm.h \
 	%D%/volume.def \

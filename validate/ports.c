@@ -19,6 +19,7 @@ const struct port ports[PORTS_N] = {
 			 "while it measures: network.speed" },
 	[PORT_SCREEN] = { "TCP", 16525, 16525, "screens of guests",
 			  "between nodes, while somebody looks at one" },
+	[PORT_SOAK] = { "TCP", 16527, 16527, "clusterctl validate guests", "while it runs" },
 };
 
 void ports_say(struct buf *out)

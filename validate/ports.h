@@ -20,6 +20,7 @@ enum port_id {
 	PORT_JOIN,
 	PORT_SPEED,
 	PORT_SCREEN,
+	PORT_SOAK,
 	PORTS_N
 };
 

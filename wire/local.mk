@@ -22,6 +22,7 @@ noinst_LIBRARIES += %D%/libwire.a
 	%D%/message.c \
 	%D%/message.h \
 	%D%/protocol.c \
+	%D%/soak.h \
 	%D%/utf8.c \
 	%D%/utf8.h \
 	%D%/vm_action.c \

@@ -158,7 +158,8 @@ static void offer_longer(struct completing *c, const char *typed)
 
 	for (size_t i = 0; (longer = cli_command_at(c->cli, i)); i++)
 		if (strncmp(longer->words, c->command->words, len) == 0 &&
-		    longer->words[len] == ' ' && cli_is_listed(longer))
+		    longer->words[len] == ' ' && !strchr(longer->words + len + 1, ' ') &&
+		    cli_is_listed(longer))
 			completion_offer(c, "", longer->words + len + 1, "", typed);
 }
 

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/soak/cleanup.h"
 #include "clusterctl/validate/facts.h"
 #include "clusterctl/validate/fence_check.h"
 #include "clusterctl/validate/owner_test.h"
@@ -330,7 +331,12 @@ int cmd_validate(struct ctl *ctl, const struct cli_call *call)
 	int exit;
 
 	if (!take_kind(cli_word(call, 0), &kind, &error) || !take_options(ctl, kind, &error) ||
-	    !take_due(ctl, kind, node, &error) || !look_if_due(ctl, &why_not, &error))
+	    !take_due(ctl, kind, node, &error))
+		return ctl_fail(ctl, &error);
+	/* The node of a soak may have died, and its janitor with it. */
+	if (cli_has(call, "if-due"))
+		soak_clean_abandoned(ctl);
+	if (!look_if_due(ctl, &why_not, &error))
 		return ctl_fail(ctl, &error);
 	if (*why_not) {
 		ctl_say("nothing to do: %s", why_not);

@@ -114,6 +114,46 @@ static const struct cli_command commands[] = {
 			   "  clusterctl validate system --reset n3",
 	},
 	{
+		.words = "validate guests",
+		.options = {
+			{ "for", "TIME", "how long at least, like 72h", CLI_TIME, .needed = true },
+			{ "volume", "VOLUME", "where they write, if there are several",
+			  CLI_VOLUME },
+			{ "cut", "NODE,...", "also cut the power of these nodes", CLI_NODE },
+			{ "cut-every", "TIME", "time between cuts (default 1h)", CLI_TIME },
+			{ "move-every", "TIME", "time between moves (default 10s)", CLI_TIME },
+			{ "max-pause", "TIME", "a longer pause is a fault (default 5s)", CLI_TIME },
+			{ "iso", "FILE", "also move a guest that boots this file", CLI_FILE },
+			{ "emulated", NULL, "run the guests without KVM" },
+			ONLY_PLAN,
+			NO_QUESTION,
+		},
+		.run = cmd_validate_guests,
+		.brief = "soak the cluster with guests that check their writes",
+		.help = "Runs test guests that write and check what they wrote, moves them over "
+			"all pairs of nodes, and reports lost writes and pauses. It shows its plan "
+			"and asks first, touches no other VM, and removes its own. The exit is 1 "
+			"after a fault, and 6 if it has ended early without one.",
+		.example = "  clusterctl validate guests --for 10m\n"
+			   "  clusterctl validate guests --for 72h --cut n2,n3",
+	},
+	{
+		.words = "validate guests status",
+		.run = cmd_validate_guests_status,
+		.brief = "show the progress or the result of the last soak",
+		.help = "Shows the figures of the last validate guests, and exits as that does; "
+			"with 0 while it runs without a fault.",
+		.example = "  clusterctl validate guests status",
+	},
+	{
+		.words = "validate guests stop",
+		.run = cmd_validate_guests_stop,
+		.brief = "end a soak, and remove its guests",
+		.help = "Ends validate guests from any node, and removes its guests and their "
+			"disks, also if its own node has died.",
+		.example = "  clusterctl validate guests stop",
+	},
+	{
 		.words = "cluster backup",
 		.args = { { "FILE", CLI_FILE, CLI_ONE } },
 		.options = { REPLACE_FILE },

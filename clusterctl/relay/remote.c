@@ -14,7 +14,7 @@ enum { RUN_MS = 7 * 24 * 3600 * 1000, RESULT_MAX = 128 << 20, SAID_MAX = 1 << 20
 static const char *const impossible[] = {
 	"vm console", "vm screen", "vm edit", "create", "token", "join", "cluster restore",
 	"node confirm-dead", "relay", "help", "peer answer", "__complete", "__session",
-	"__maintain", NULL
+	"__maintain", "validate guests", NULL
 };
 static const char *const of_readers[] = {
 	"status", "events", "operation list", "operation show", "operation wait", "vm list",
@@ -22,7 +22,7 @@ static const char *const of_readers[] = {
 	"volume show", "volume devices", "fence list", "incident list", "incident show",
 	"peer list", "headroom", "plan", "plan export", "why vm", "why-not", "what-if node-fails",
 	"cpu list", "cpu check", "cpu baseline", "cpu show", "settings get", "metrics",
-	"notify list", "maintain status", NULL
+	"notify list", "maintain status", "validate guests status", NULL
 };
 static const char *const of_operators[] = {
 	"vm start", "vm stop", "vm reboot", "vm reset", "vm pause", "vm resume", "vm migrate",

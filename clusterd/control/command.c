@@ -194,7 +194,7 @@ static const char *const bodies[] = {
 	"feature_raise",
 	"node_add", "node_remove", "node_drain", "node_resume",
 	"node_dead", "cluster_disarm", "cluster_arm", "incident_answer",
-	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse",
+	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse", "soak_step",
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
 	"maintain_ask", "maintain_step",
 };

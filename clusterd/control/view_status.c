@@ -460,6 +460,13 @@ static json_t *status_uplinks(const struct view *view)
 	return list;
 }
 
+static json_t *status_soak(const struct view *view)
+{
+	const Wire__Cluster *cluster = state_cluster(view->source->state);
+
+	return view_part(&view_soak, view, cluster ? cluster->soak : NULL);
+}
+
 static json_t *status_maintenance(const struct view *view)
 {
 	return view_part(&view_maintenance, view, maintenance_of(view->source->state));
@@ -490,6 +497,8 @@ static const struct view_field status_fields[] = {
 	  status_uplinks, &unprotected_table },
 	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
 	  &view_maintenance },
+	{ "soak", OBJECT, "the last run of `clusterctl validate guests`; `null`: none", status_soak,
+	  &view_soak },
 	{ "room", TEXT,
 	  "a sentence if a VM would find no place after the failure of any node (of "
 	  "`placement.losses` nodes): which VM, and what to do. `\"\"` also with "
@@ -526,7 +535,7 @@ json_t *view_status(const struct view_source *source)
 static const struct view_field watched_fields[] = {
 	{ "current" }, { "as_of_ms" }, { "cluster" }, { "node" }, { "standing" }, { "quorum" },
 	{ "room" }, { "cluster_backup" }, { "overdue_backups" }, { "site_problems" },
-	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" },
+	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

@@ -36,6 +36,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_QUARANTINE_END] = apply_quarantine_end,
 	[WIRE__COMMAND__BODY_NODE_DOWN] = apply_node_down,
 	[WIRE__COMMAND__BODY_VALIDATION_KEEP] = apply_validation_keep,
+	[WIRE__COMMAND__BODY_SOAK_STEP] = apply_soak_step,
 	[WIRE__COMMAND__BODY_MEASURE_REPORT] = apply_measure_report,
 	[WIRE__COMMAND__BODY_NODE_DRAIN] = apply_node_drain,
 	[WIRE__COMMAND__BODY_DRAIN_END] = apply_drain_end,

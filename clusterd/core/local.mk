@@ -75,6 +75,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/cluster/apply_membership.c \
 	%D%/cluster/apply_node.c \
 	%D%/cluster/apply_replace.c \
+	%D%/cluster/apply_soak.c \
 	%D%/cluster/apply_stop.c \
 	%D%/cluster/apply_validation.c \
 	%D%/cluster/apply_voters.c \

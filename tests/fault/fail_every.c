@@ -508,6 +508,7 @@ static void tell_story(void)
 	ask("{'setting_set': {'name': 'vm.stop_timeout_s', 'value': '200'}}");
 	ask("{'node_pulse': {'node': 3, 'incarnation': 1}}");
 	ask("{'quarantine_end': {'node': 3}}");
+	ask("{'soak_step': {'soak': {'uuid': '00000000-0000-4000-8000-000000000000'}}}");
 	ask("{'validation_keep': {'validation': {'kinds': ['system'], 'passed': 3, 'results': "
 	    "[{'check': 'system.swap', 'detail': 'n1: 2000 MiB', 'nodes': [1]}]}, "
 	    "'nodes': [1, 2]}}");

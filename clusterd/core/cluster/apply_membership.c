@@ -15,6 +15,7 @@
 #include "clusterd/core/volume/volume.h"
 #include "messages/cluster.h"
 #include "wire/limits.h"
+#include "wire/soak.h"
 
 enum { NODE_MAX = 64, GONE_MAX = 64 };
 
@@ -37,6 +38,13 @@ static const char *kept_by(const struct state *state, const Wire__Vm *vm, const 
 	return vm_holds(vm, (uint32_t)node->id) || location_check_sought(vm)
 		       ? run_by(state, vm, node)
 		       : NULL;
+}
+
+static const char *kept_beside_soak(const struct state *state, const Wire__Vm *vm,
+				    const Wire__Node *node)
+{
+	return soak_owns(state_cluster(state)->soak->uuid, vm->uuid) ? NULL
+								     : kept_by(state, vm, node);
 }
 
 static const char *held_by(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
@@ -109,6 +117,12 @@ bool apply_node_idle(struct apply *apply, const Wire__Node *node, const char *wh
 		     size_t size)
 {
 	return is_free_of(apply, kept_by, node, what, ret_why, size);
+}
+
+bool apply_node_only_soaks(struct apply *apply, const Wire__Node *node, const char *what,
+			   char *ret_why, size_t size)
+{
+	return is_free_of(apply, kept_beside_soak, node, what, ret_why, size);
 }
 
 /* Would nothing be lost with the node, by the records? */

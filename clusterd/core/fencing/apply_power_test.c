@@ -3,6 +3,7 @@
 #include "clusterd/core/fencing/power_test.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "clusterd/core/fencing/disarm.h"
@@ -10,11 +11,14 @@
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/resize.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/soak.h"
 #include "wire/limits.h"
 #include "wire/message.h"
+#include "wire/soak.h"
 
 /* The size of a message that quotes a device. */
 enum { SAID_MAX = 2 * WIRE_TEXT_MAX };
@@ -39,6 +43,23 @@ const Wire__Node *power_test_in_doubt(const struct state *state)
 			return node;
 	}
 	return NULL;
+}
+
+bool power_test_may_hit_vm(const struct state *state, uint32_t node)
+{
+	const Wire__Soak *soak = state_cluster(state)->soak;
+
+	if (!soak || !record_has_node(soak->cut, soak->n_cut, node))
+		return node_may_hold_managed(state, node);
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (!vm->unmanaged && !soak_owns(soak->uuid, vm->uuid) &&
+		    (vm_holds(vm, node) ||
+		     (location_check_doubted(state, 0, vm) & vm_phase_bit(node))))
+			return true;
+	}
+	return false;
 }
 
 static void power_test_store_node(struct apply *apply, Wire__Node *node)
@@ -73,8 +94,20 @@ static bool works_on_none(struct apply *apply, const Wire__Node *node)
 	return true;
 }
 
+static bool soak_may_cut(struct apply *apply, const char *uuid, const Wire__Node *node)
+{
+	const Wire__Soak *soak = state_cluster(apply->state)->soak;
+
+	if (soak && soak->state == WIRE__SOAK__STATE__RUNNING && strcmp(soak->uuid, uuid) == 0 &&
+	    record_has_node(soak->cut, soak->n_cut, (uint32_t)node->id))
+		return true;
+	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_SOAK_NOT_NAMED, node->name);
+	return false;
+}
+
 static bool is_empty(struct apply *apply, const Wire__Node *node)
 {
+	const char *soak = apply->command->node_rehearse->soak;
 	char why[SAID_MAX];
 
 	if (node->state != WIRE__NODE__STATE__UP) {
@@ -82,12 +115,15 @@ static bool is_empty(struct apply *apply, const Wire__Node *node)
 			     node->name);
 		return false;
 	}
-	if (!node->witness && !node->drained) {
+	if (*soak && !soak_may_cut(apply, soak, node))
+		return false;
+	if (!*soak && !node->witness && !node->drained) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_TAKES_VMS,
 			     node->name, node->name);
 		return false;
 	}
-	if (apply_node_idle(apply, node, MSG_POWER_TEST_CANNOT, why, sizeof(why)))
+	if (*soak ? apply_node_only_soaks(apply, node, MSG_POWER_TEST_CANNOT, why, sizeof(why))
+		  : apply_node_idle(apply, node, MSG_POWER_TEST_CANNOT, why, sizeof(why)))
 		return works_on_none(apply, node);
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, "%s", why);
 	return false;

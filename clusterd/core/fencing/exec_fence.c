@@ -256,7 +256,7 @@ static const char *reason_not_to_try(const struct core *core, const Wire__Operat
 {
 	if (core_clock_ms(core) >= op->clock_ms + CORE_FENCE_ANSWER_MS)
 		return MSG_FENCE_NOT_HEARD;
-	if (node_may_hold_managed(core->state, op->node))
+	if (power_test_may_hit_vm(core->state, op->node))
 		return MSG_FENCE_VM_THERE;
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);

@@ -341,6 +341,9 @@ static void power_off(struct core *core, const Wire__Node *node, struct watched_
  */
 static bool holds_up_vms(const struct core *core, const Wire__Node *node)
 {
+	/* A soak's guests wait for the proof of its test: fence.budget is for the other VMs. */
+	if (node->rehearsal && !power_test_may_hit_vm(core->state, (uint32_t)node->id))
+		return wrong_node_is_victim(core->state, node);
 	return wrong_node_is_victim(core->state, node) ||
 	       node_may_hold_managed(core->state, (uint32_t)node->id);
 }

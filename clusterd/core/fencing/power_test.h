@@ -21,6 +21,7 @@
  * A test begins only where nothing can be lost: on a node without VMs that takes none, and while
  * all others are up. So the node's silence is no incident, no guard counts it, and no VM comes
  * there before the test is over. Its device is believed as in earnest, and no sooner.
+ * For a soak that has named it, the node need not be drained, and may run that soak's guests.
  *
  * If cables are swapped, another node goes off instead, and its device would switch off this one
  * next. So no power is cut while a node that was to go off has not gone, unless an administrator
@@ -43,5 +44,8 @@ bool power_test_is_asked(const struct state *state, const Wire__Operation *op);
 
 /* The node whose device was to switch it off, and that was not seen to go; NULL: there is none. */
 const Wire__Node *power_test_in_doubt(const struct state *state);
+
+/* As node_may_hold_managed(), but without the guests of a soak that has named the node. */
+bool power_test_may_hit_vm(const struct state *state, uint32_t node);
 
 #endif

@@ -59,7 +59,7 @@ apply_fn apply_cluster_stop, apply_cluster_start, apply_cluster_disarm, apply_cl
 apply_fn apply_incident_answer;
 apply_fn apply_node_pulse, apply_quarantine_end, apply_node_down;
 apply_fn apply_node_rehearse, apply_rehearsal_step;
-apply_fn apply_validation_keep, apply_measure_report;
+apply_fn apply_validation_keep, apply_measure_report, apply_soak_step;
 apply_fn apply_ring_report, apply_ring_force, apply_ring_begin;
 apply_fn apply_force;
 
@@ -142,6 +142,9 @@ bool apply_node_vacant(struct apply *apply, const Wire__Node *node, const char *
 /* The same, except for VMs that are not looked for: the node stays in the cluster. */
 bool apply_node_idle(struct apply *apply, const Wire__Node *node, const char *what, char *ret_why,
 		     size_t size);
+/* The same, apart from the guests of the last soak. */
+bool apply_node_only_soaks(struct apply *apply, const Wire__Node *node, const char *what,
+			   char *ret_why, size_t size);
 /* Is there such a node, and may records name it because it was not replaced? Refuses nothing. */
 bool apply_node_stays(struct apply *apply, uint32_t id);
 /* Removes the nodes that were to be removed and do not vote any more. */

@@ -47,6 +47,7 @@ enum feature {
 	FEATURE_PEERS = 2,
 	/* Keys of programs, notifications, the address of a page, and free room on record. */
 	FEATURE_OUTSIDE = 2,
+	FEATURE_SOAK = 2,		/* validate guests */
 	FEATURE_MAINTAIN = 2,		/* nodes are patched in turns */
 	FEATURE_STOP_DEADLINE = 2,	/* a cluster stop has one */
 	FEATURE_UPLINKS = 2,		/* VMs leave a bridge without one */

@@ -15,6 +15,7 @@
 #include "messages/outside.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
+#include "messages/soak.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "tests/unit/unit.h"

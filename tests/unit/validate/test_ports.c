@@ -41,7 +41,8 @@ static void test_say(void)
 			       "TCP 21064 for locks of GFS2 (DLM), "
 			       "TCP 16515-16522 for clusterctl join, "
 			       "TCP 16523 for clusterctl validate --speed, "
-			       "TCP 16525 for screens of guests");
+			       "TCP 16525 for screens of guests, "
+			       "TCP 16527 for clusterctl validate guests");
 }
 
 /* Administrators read it there to set up a firewall: "| TCP 16514 | libvirtd | …". */

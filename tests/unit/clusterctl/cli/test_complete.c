@@ -55,7 +55,8 @@ static void test_offers(void)
 		  "headroom balance consolidate plan why why-not cpu create token join validate "
 		  "cluster maintain notify metrics relay key settings help" },
 		{ "v", "vm volume validate" },
-		{ "validate|", "all system" },
+		{ "validate|", "guests all system" },
+		{ "validate|guests|", "status stop" },
 		{ "vm|m", "migrate" },
 		{ "vm|re", "reboot reset resume remove rename" },
 		{ "vmx|", "" },

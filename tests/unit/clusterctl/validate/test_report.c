@@ -488,6 +488,7 @@ static void test_command(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+#define NO_SOAK { "{\"do\":\"status\"}", { OK("{\"soak\":null}") } }
 #define NIGHTLY(value)                                                                             \
 	{ "{\"do\":\"settings\"}",                                                                \
 	  { OK("[{\"name\":\"validate.nightly\",\"value\":\"" value "\"}]") } }
@@ -510,40 +511,40 @@ static void test_if_due(void)
 		  .exit = 2,
 		  .err = "--if-due is about all checks of all nodes: leave out system" },
 		{ .line = "validate --if-due",
-		  .script = { NIGHTLY("no") },
+		  .script = { NO_SOAK, NIGHTLY("no") },
 		  .err = "nothing to do: validate.nightly is not set to yes" },
 		{ .line = "validate --if-due --json",
-		  .script = { NIGHTLY("no") },
+		  .script = { NO_SOAK, NIGHTLY("no") },
 		  .out = "{\n  \"not_due\": \"validate.nightly is not set to yes\"\n}\n",
 		  .err = "nothing to do" },
 		{ .line = "validate --if-due",
-		  .script = { NIGHTLY("yes"), LEADER("1"),
+		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("1"),
 			      { "{\"do\":\"validation\"}", { hour_ago } } },
 		  .err = "nothing to do: the last validation is not 12 hours old" },
 		/* By the clock of another node. */
 		{ .line = "validate --if-due",
-		  .script = { NIGHTLY("yes"), LEADER("1"),
+		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("1"),
 			      { "{\"do\":\"validation\"}", { soon } } },
 		  .err = "nothing to do: the last validation is not 12 hours old" },
 		/* Two nodes at the same time are one too many; none is one too few. */
 		{ .line = "validate --if-due",
-		  .script = { NIGHTLY("yes"), LEADER("2"),
+		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("2"),
 			      { "{\"do\":\"validation\"}", { day_ago } } },
 		  .err = "nothing to do: that is up to the leader" },
 		{ .line = "validate --if-due",
-		  .script = { NIGHTLY("yes"), LEADER("1"),
+		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("1"),
 			      { "{\"do\":\"validation\"}", { day_ago } },
 			      { "{\"do\":\"nodes\"}", { NO("busy", "it was asked") } } },
 		  .exit = 1,
 		  .err = "it was asked" },
 		{ .line = "validate --if-due",
-		  .script = { NIGHTLY("yes"), LEADER("1"),
+		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("1"),
 			      { "{\"do\":\"validation\"}", { OK("null") } },
 			      { "{\"do\":\"nodes\"}", { NO("busy", "it was asked") } } },
 		  .exit = 1,
 		  .err = "it was asked" },
 		{ .line = "validate --if-due",
-		  .script = { NIGHTLY("yes"), LEADER("2"),
+		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("2"),
 			      { "{\"do\":\"validation\"}", { two_days_ago } },
 			      { "{\"do\":\"nodes\"}", { NO("busy", "it was asked") } } },
 		  .exit = 1,
