@@ -29,6 +29,7 @@ console_libdir = $(consoledir)/lib
 dist_console_lib_DATA = \
 	%D%/lib/advice.js \
 	%D%/lib/daemon.js \
+	%D%/lib/density.js \
 	%D%/lib/dom.js \
 	%D%/lib/elsewhere.js \
 	%D%/lib/graph.js \
@@ -49,6 +50,7 @@ dist_console_views_DATA = \
 	%D%/views/patching.js \
 	%D%/views/recommendations.js \
 	%D%/views/settings.js \
+	%D%/views/soak.js \
 	%D%/views/validate.js \
 	%D%/views/vm.js \
 	%D%/views/vm_hardware.js \

@@ -145,6 +145,7 @@ export const EFFECTS = {
   "replica stay": ([name], options) => [`${name} could start here again, with the disks that it has here.`, twice(options)],
   "replica protect": ([name]) => `This site's ${name} would be the right one. The other site gives its own up once that is off.`,
   "validate": validate,
+  "validate guests stop": () => "The soak would end, and its test guests and their disks would be removed. No other VM is touched.",
   "cluster backup": ([file]) => `The cluster's records would be written to ${file} on ${model.status.node.name}, without disks or keys.`,
   "cluster backup disable": () => "The cluster's records and keys would not be backed up, and nothing would warn of that.",
   "cluster backup unpack": ([from, to]) => to ? `The records and keys in ${from} would be written to ${to} on ${model.status.node.name}.`

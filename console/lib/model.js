@@ -25,7 +25,7 @@ export const model = {
 
 export const isCurrent = () => !model.lost && Boolean(model.status?.current);
 export const hasRole = role => ROLES.indexOf(model.me.role) >= ROLES.indexOf(role);
-export const vmsOn = name => model.vms.filter(vm => [vm.owner_name, vm.from_name, vm.to_name].includes(name));
+export const vmsOn = name => model.vms.filter(vm => vm.owner_name === name || vm.from_name === name || vm.to_name === name);
 
 /** The warning for a node whose VMs would not fail over, or "". */
 export function fenceWarning(name) {

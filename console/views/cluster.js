@@ -3,17 +3,26 @@
 import { action } from "../dialogs/command.js";
 import { openMove } from "../dialogs/vm_move.js";
 import { newVmButton } from "../dialogs/vm_new.js";
+import { densityOf } from "../lib/density.js";
 import { h } from "../lib/dom.js";
 import { detail, every, fenceWarning, hasRole, isCurrent, model, vmsOn } from "../lib/model.js";
-import { card, heading, hint, link, menu, meter, nodeBadge, path, progress, toneOf, vmState } from "../lib/parts.js";
+import { badge, card, heading, hint, link, menu, meter, nodeBadge, path, progress, toneOf, vmState } from "../lib/parts.js";
 import { count, mib, sum } from "../lib/words.js";
 import { recentEvents } from "./events.js";
 import { drainLink, nodeMeters } from "./nodes.js";
 import { recommendations } from "./recommendations.js";
+import { soakLine } from "./soak.js";
 import { volumeMeter } from "./volumes.js";
 
 const MOST_NAMED_TILES = 40;
+const MOST_TILES = 100;
+const MOST_LARGE_CARDS = 12;
+const MOST_ODD_TILES = 4;
 const VM_TYPE = "application/x-clusterd-vm";
+
+const isLarge = () => model.nodes.length > MOST_LARGE_CARDS;
+const isExposed = vm => vm.state === "running" && vm.protection === "no";
+const vmTone = vm => isExposed(vm) ? "warn" : toneOf(vm.state);
 
 /** @param {BriefVm} vm */
 function tile(vm, nodeName, isNamed) {
@@ -21,14 +30,28 @@ function tile(vm, nodeName, isNamed) {
   const way = vm.to_name && (arrives ? ` ← ${vm.from_name}` : ` → ${vm.to_name}`);
   const about = [vmState(vm), mib(vm.memory_mib), vm.cpu_percent >= 0 && `processor ${vm.cpu_percent} %`,
     vm.protection === "no" && "not protected", vm.detail].filter(Boolean).join(", ");
-  const tone = vm.state === "running" && vm.protection === "no" ? "warn" : toneOf(vm.state);
   return h("a.tile.mark", {
-    key: vm.id, id: !arrives && `tile-${vm.id}`, href: path("vms", vm.name), class: tone, vars: { weight: vm.memory_mib },
+    key: vm.id, id: !arrives && `tile-${vm.id}`, href: path("vms", vm.name), class: vmTone(vm), vars: { weight: vm.memory_mib },
     "aria-label": `${vm.name}${way}: ${about}`, ondragstart: event => event.dataTransfer.setData(VM_TYPE, vm.name),
   }, isNamed && [vm.name, way, progress(vm, false)]);
 }
 
+/** In place of too many tiles: the VMs that do not simply run, by name if they are few, else counted. */
+function oddOnes(vms, nodeName) {
+  const groups = {};
+  for (const vm of vms) if (vmTone(vm) !== "good") (groups[isExposed(vm) ? "not protected" : vmState(vm)] ??= []).push(vm);
+  return h("div.tiles.loose", Object.entries(groups).map(([state, group]) => group.length > MOST_ODD_TILES
+    ? badge(`${group.length} ${state}`, vmTone(group[0])) : group.map(vm => tile(vm, nodeName, true))));
+}
+
+/** A dot for each VM. It is too small to aim at, so the whole leads to the list. */
+const dots = (vms, nodeName) => h("a.dots",
+  { href: nodeName ? path("nodes", nodeName) : path("vms"), "aria-label": `List these ${vms.length} VMs` },
+  vms.map(vm => h("i", { class: vmTone(vm) })));
+
 function tiles(vms, nodeName) {
+  if (nodeName && isLarge()) return oddOnes(vms, nodeName);
+  if (vms.length > MOST_TILES) return [dots(vms, nodeName), oddOnes(vms, nodeName)];
   const isNamed = vms.length <= MOST_NAMED_TILES;
   return h("div.tiles", { class: !isNamed && "squares" }, vms.map(vm => tile(vm, nodeName, isNamed)));
 }
@@ -36,6 +59,7 @@ function tiles(vms, nodeName) {
 /** @param {BriefNode} node */
 function nodeCard(node) {
   const vms = vmsOn(node.name);
+  const density = densityOf(node, vms);
   return h("section.card.node", {
     key: node.id, "aria-label": `Node ${node.name}`, class: toneOf(node.state),
     ondragover(event) {
@@ -46,7 +70,8 @@ function nodeCard(node) {
       event.preventDefault();
       if (vm && vm.owner_name !== node.name) openMove([vm], node.name);
     },
-  }, h("div.heading", h("h2", link("nodes", node.name)), nodeBadge(node), h("span.end", drainLink(node))),
+  }, h("div.heading", h("h2", link("nodes", node.name)), nodeBadge(node), !isLarge() && h("span.end", drainLink(node))),
+  density.vms > 0 && h("p", density.text, !isLarge() && density.ratio && h("span.hint.whole", ` (${density.ratio})`)),
   node.why && hint(node.why),
   node.state === "up" && fenceWarning(node.name) && h("a.mark.warn", { href: path("nodes") }, "It cannot be fenced"), nodeMeters(node),
   vms.length ? tiles(vms, node.name) : hint(node.witness ? "A witness votes, and runs no VMs." : "No VMs"));
@@ -62,7 +87,8 @@ function figures() {
   return h("div.grid.small",
     figure("Nodes up", nodes.filter(node => node.state === "up").length, nodes.length,
       `quorum needs ${count(status.quorum.needed, "vote")}`),
-    figure("VMs running", vms.filter(vm => vm.runs).length, vms.filter(vm => !vm.is_template).length, "drag one to a node to move it"),
+    figure("VMs running", vms.filter(vm => vm.runs).length, vms.filter(vm => !vm.is_template).length,
+      `with ${count(sum(vms, vm => vm.runs ? vm.vcpus : 0), "vCPU")}${isLarge() ? "" : "; drag a VM to a node to move it"}`),
     figure("Protected", vms.filter(vm => vm.protection === "yes").length, vms.filter(vm => vm.protection !== "exempt").length,
       `start elsewhere if their node fails${exposed ? `; ${exposed} not if it loses power with its BMC` : ""}`),
     h("div.card.figure", h("span.hint", "Memory given to VMs"),
@@ -92,8 +118,9 @@ export function clusterView() {
       newVmButton(), action("Balance", "balance"),
       menu("More", action("Consolidate", "consolidate"), action("Show headroom", "headroom"), action("Suspend fencing", "disarm"),
         action("Stop cluster", "cluster stop"))),
+    soakLine(),
     figures(),
-    h("div.grid", model.nodes.map(nodeCard)),
+    h("div.grid", { class: isLarge() && "compact" }, model.nodes.map(nodeCard)),
     recommendations(),
     homeless.length > 0 && card("Not running", null, h("div.loose", tiles(homeless, null))),
     h("div.columns", recentEvents("", 6), h("div.view",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The nodes and their fence devices.
 import { action } from "../dialogs/command.js";
+import { densityOf } from "../lib/density.js";
 import { h } from "../lib/dom.js";
 import { graphs } from "../lib/graph.js";
 import { detail, fenceWarning, model, vmsOn } from "../lib/model.js";
@@ -44,12 +45,16 @@ export const nodesView = () => [
   h("div.card", table(model.nodes, {
     Name: node => [link("nodes", node.name), node.name === model.status.standing.leader_name && h("span.tag", "leader")],
     State: node => [nodeBadge(node), hint(node.why || fenceWarning(node.name))],
-    VMs: node => node.vms,
+    "Running VMs": node => densityOf(node, model.vms).vms,
+    "Virtual CPUs"(node) {
+      const { vcpus, ratio } = densityOf(node, model.vms);
+      return [vcpus, ratio && h("span.hint", ` (${ratio})`)];
+    },
     Load: node => h("div.pair", nodeMeters(node)),
     Actions: drainLink,
   }), hint("To add a node, run ", h("code", "clusterctl token"), " as root on one of these, and type what it prints on the new server.")),
-  fences(""),
   patchingCard(),
+  fences(""),
 ];
 
 const nodeFacts = ({ facts: has, ...node }, web) => facts({
@@ -73,10 +78,11 @@ export function nodeView(node) {
       action("What if it fails?", "plan", ["restart", name], { title: `If ${name} failed now`, verb: "Show" }),
       action("Settings", "node set", [name], { verb: "Save" }), action("Remove", "node remove", [name])),
     node.why && notice("warn", node.why),
-    h("div.grid", card("Facts", null, nodeMeters(node), loaded(detail({ do: "node", name }), whole => nodeFacts(whole, node.web))),
+    h("div.grid", card("Facts", null, h("p", densityOf(node, model.vms).text), nodeMeters(node),
+      loaded(detail({ do: "node", name }), whole => nodeFacts(whole, node.web))),
       recentEvents(`node ${name}`, 6)),
     graphs({ node: name }),
-    card("VMs", null, table(vmsOn(name), VM_COLUMNS)),
     fences(name),
+    card("VMs", null, table(vmsOn(name), VM_COLUMNS)),
   ];
 }

@@ -5,6 +5,7 @@ import { h } from "../lib/dom.js";
 import { detail, model } from "../lib/model.js";
 import { badge, card, heading, hint, loaded, table } from "../lib/parts.js";
 import { count, when } from "../lib/words.js";
+import { soakCard } from "./soak.js";
 
 const report = ({ passed, results, at_ms: at, who }) => card(`${count(passed, "check")} passed, ${results.length} did not`,
   hint(`${when(at)}, by ${who}`), table([...results].sort((a, b) => b.failed - a.failed), {
@@ -17,6 +18,7 @@ const report = ({ passed, results, at_ms: at, who }) => card(`${count(passed, "c
 export const validateView = () => [
   heading("Validate", null, action("Validate now", "validate", [], { look: "primary", leaves: true,
     inputs: { KIND: { title: "Kinds of checks", help: "one on each line; empty: all" } } })),
+  soakCard(),
   loaded(detail({ do: "validation" }), last => last ? report(last)
     : h("p.card.empty", "The cluster was never validated. A validation checks nodes, network, storage and fencing while the VMs run.")),
 ];

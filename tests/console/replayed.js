@@ -91,6 +91,50 @@ await steps({
     assert.equal(plans(), before);
   },
 
+  async "a node with 384 VMs, and 64 nodes, show their density and the one VM that has failed"() {
+    const node = i => changed("nodes", i + 1, { name: `n${i + 1}`, cpus: 64, memory_mib: 2 ** 20,
+      memory_used_mib: (800 - i * 137 % 600) * 1024, load: { cpus: 64, cpu: 45000 - i * 7919 % 40000 } });
+    const guest = (i, owner) => changed("vms", 1000 + i, { name: `guest${i}`, owner_name: `n${owner}`, protection: "yes",
+      state: i === 384 ? "failed" : "running", runs: i !== 384, vcpus: i < 128 ? 2 : 1 });
+    const gone = (table, ids) => ids.map(id => ({ table, id, record: null }));
+    await ui.go("");
+    send([...gone("vms", [...real.filter(one => one.table === "vms").map(one => one.id), ...range(1000, i => 1000 + i)]),
+      ...gone("nodes", range(9, i => 4 + i)), ...range(3, node), ...range(455, i => guest(i, i < 385 ? 1 : i < 445 ? 2 : 3))]);
+    await ui.sees("384 running VMs, 512 vCPUs (8 per processor)", ui.node("n1"));
+    await ui.sees("guest384", ui.node("n1"));
+    await ui.audit("dense");
+    await timed("64 nodes with 8,000 VMs drawn", [...range(64, node), ...range(7615, i => guest(385 + i, 2 + i % 63))], ".compact");
+    await ui.sees("120 running VMs", ui.node("n64"));
+    await ui.sees("guest384", ui.node("n1"));
+    await ui.audit("many-nodes");
+    await ui.go("nodes");
+    await ui.sees("512 (8 per processor)");
+    await ui.shot("many-nodes-list");
+    send([...gone("vms", range(8000, i => 1000 + i)), ...gone("nodes", range(61, i => 4 + i)), ...real]);
+  },
+
+  async "a soak shows its progress, its silence and its result"() {
+    const now = real.at(-1).record.time_ms;
+    const figures = { writes: 16200000, lost_writes: 0, moves: 10800, pairs: 6, cuts: 30, pause_median_ms: 85, pause_p99_ms: 210,
+      pause_max_ms: 340, failover_max_ms: 6200, stall_max_ms: 120, faults: 0, findings: [] };
+    const show = members => send([changed("status", 1, { soak: { state: "running", cleaned: false, volume: "data1", pairs: 6, cut: [3],
+      who: "root", node_name: "n1", for_ms: 72 * 3600e3, begun_ms: now - 30 * 3600e3, at_ms: now, figures, ...members } })]);
+    await ui.go("");
+    show({});
+    await ui.body.getByRole("link", { name: "Show the soak" }).click();
+    await ui.sees("6 of 6 pairs");
+    await ui.audit("soak");
+    await ui.button("Stop the soak").click();
+    await ui.sees("No other VM is touched", ui.dialog);
+    await ui.button("Cancel").click();
+    show({ at_ms: now - 3600e3 });
+    await ui.sees("has not reported since");
+    show({ state: "failed", cleaned: true, figures: { ...figures, lost_writes: 1, faults: 3, findings: [MARKUP] } });
+    await ui.sees(MARKUP);
+    await ui.sees("And 2 more faults");
+    await ui.shot("soak-failed");
+  },
+
   async "a LUN is removed only by its name, and an upgrade warns"() {
     const cluster = { ...sample("status").cluster, feature_level: 1, feature_possible: 2 };
     send([changed("volumes", 99, { name: "san", driver: "gfs2" }), changed("status", 1, { cluster })]);
