@@ -17,12 +17,16 @@ note "the stream is cut, and mended"
 switch_over
 cut_stream
 until_true "the source notices" libvirt_says "$from" 'post-copy failed'
-# A QEMU that itself waits for a page takes no order to recover.
-end=arrives
-lab exec "$to" timeout 30 virsh domblkstat $name vda >/dev/null || end=starts_again
-note "expected: it $end"
 mend_stream
-$end
+limit_s=300 until_true "it runs" runs $name
+if happened vm.postcopy-lost; then
+	# A QEMU that itself waits for a page takes no order to recover.
+	grep -Eq 'current job is \((async nested|query)' "$lab_dir/nodes/$to/var/log/libvirtd.log" ||
+		fail "its memory was lost, although no call hung in QEMU's monitor"
+	starts_again
+else
+	arrives
+fi
 
 # Shorter than the rest of the copy: whoever takes it up must see that it goes on.
 set_for_now migration.postcopy_stall_s 12
