@@ -227,6 +227,15 @@ static bool counted_fence(const struct apply *apply, const Wire__Operation *op)
 	       op->clock_ms + BUDGET_WINDOW_MAX_MS > apply->clock_ms;
 }
 
+/* It says by which device a node is off, and may be older than all the starts that follow. */
+static bool is_last_proof(struct apply *apply, const Wire__Operation *op)
+{
+	const Wire__Node *node = state_node(apply->state, op->node);
+
+	return apply_has(apply, FEATURE_KEPT_OUTCOMES) &&
+	       op->kind == WIRE__OPERATION__KIND__FENCE && node && node->proven == op->index;
+}
+
 /* The oldest finished one goes; those under way stay, however old. */
 static void forget_operation(struct apply *apply)
 {
@@ -234,7 +243,7 @@ static void forget_operation(struct apply *apply)
 
 	if (count <= OPERATIONS_MAX)
 		return;
-	/* A rack's death begins a thousand starts. Its proofs, and what clients wait for, stay. */
+	/* A rack's death begins a thousand starts. Outcomes that clients wait for stay. */
 	if (apply_has(apply, FEATURE_KEPT_OUTCOMES) &&
 	    count - state_running_count(apply->state) <= OPERATIONS_MAX / 2)
 		return;
@@ -242,7 +251,8 @@ static void forget_operation(struct apply *apply)
 		const Wire__Operation *op =
 			state_at(apply->state, WIRE__TABLE__TABLE_OPERATION, i);
 
-		if (op->outcome == WIRE__OPERATION__OUTCOME__RUNNING || counted_fence(apply, op))
+		if (op->outcome == WIRE__OPERATION__OUTCOME__RUNNING || counted_fence(apply, op) ||
+		    is_last_proof(apply, op))
 			continue;
 		state_del(apply->state, WIRE__TABLE__TABLE_OPERATION, op->id, apply->update);
 		return;

@@ -683,25 +683,51 @@ static void test_remove_unmanaged(void)
 	fixture_free(fixture);
 }
 
-static bool outcome_outlives_many_starts(uint32_t level)
+static void add_many_starts(struct fixture *fixture, uint32_t level, uint64_t done)
 {
-	struct fixture *fixture = fixture_new();
 	Wire__Cluster cluster = *state_cluster(fixture->state);
 	Wire__Operation op = WIRE__OPERATION__INIT;
 	struct update update;
-	size_t before;
-	bool kept;
 
 	update_init(&update);
 	cluster.feature_level = level;
 	state_put(fixture->state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base, &update);
 	op.kind = WIRE__OPERATION__KIND__START;
 	for (op.id = 100; op.id <= 1100; op.id++) {
-		op.outcome = op.id == 100 ? WIRE__OPERATION__OUTCOME__DONE
-					  : WIRE__OPERATION__OUTCOME__RUNNING;
+		op.outcome = op.id < 100 + done ? WIRE__OPERATION__OUTCOME__DONE
+						: WIRE__OPERATION__OUTCOME__RUNNING;
 		state_put(fixture->state, WIRE__TABLE__TABLE_OPERATION, op.id, &op.base, &update);
 	}
 	update_reset(&update);
+}
+
+static void test_kept_proof(void)
+{
+	struct fixture *fixture = fixture_new();
+	uint64_t op;
+
+	CU_ASSERT_EQUAL(fixture_verdict(fixture, 2, WIRE__NODE__STATE__LOST), 0);
+	op = fixture_begin_fence(fixture, 2);
+	CU_ASSERT_EQUAL(fixture_end_fence(fixture, op, true), 0);
+	add_many_starts(fixture, FEATURE_KEPT_OUTCOMES, 1000);
+	/* Beyond any window of fence.budget. */
+	fixture->passed_ms += 2 * 86400000;
+	for (unsigned i = 0; i < 20; i++) {
+		fixture_want(fixture, WIRE__VM__WANTED__STOPPED, 0);
+		fixture_want(fixture, WIRE__VM__WANTED__RUNNING, 0);
+	}
+	CU_ASSERT_PTR_NULL(state_operation(fixture->state, 100));
+	CU_ASSERT_PTR_NOT_NULL(state_operation(fixture->state, op));
+	fixture_free(fixture);
+}
+
+static bool outcome_outlives_many_starts(uint32_t level)
+{
+	struct fixture *fixture = fixture_new();
+	size_t before;
+	bool kept;
+
+	add_many_starts(fixture, level, 1);
 	before = state_count(fixture->state, WIRE__TABLE__TABLE_OPERATION);
 	CU_ASSERT_EQUAL(fixture_want(fixture, WIRE__VM__WANTED__STOPPED, 0), 0);
 	kept = state_count(fixture->state, WIRE__TABLE__TABLE_OPERATION) == before + 1;
@@ -731,5 +757,5 @@ UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "start_while_stopping", test_start_while_stopping },
 	  { "stop_of_a_start", test_stop_of_a_start },
 	  { "image_of_a_stopped", test_image_of_a_stopped },
-	  { "kept_outcomes", test_kept_outcomes },
+	  { "kept_outcomes", test_kept_outcomes }, { "kept_proof", test_kept_proof },
 	  { "remove_unmanaged", test_remove_unmanaged })
