@@ -528,11 +528,16 @@ static void do_stand_by(struct agent_call *agent_call)
 	while (standby->waiting_n < ARRAY_SIZE(standby->waiting) &&
 	       start_step(agent_call, FENCE_OUTPUT_MAX, &standby->waiting[standby->waiting_n]) == 0)
 		standby->waiting_n++;
+	agent_call->standby = standby;
+	/* A device with plugs may take one session at a time, which another node's order needs. */
+	if (agent_call->call->plug[0]) {
+		run_drop(status);
+		return;
+	}
 	/* To ask a slower device again would only use up the order's time. */
 	end_ms = clock_ms() + recheck_ms(agent_call);
 	standby->said_off = finish_step(agent_call, status, "status", &text) == SAID_OFF &&
 			    !wants_order(agent_call) && clock_ms() < end_ms;
-	agent_call->standby = standby;
 }
 
 static void fence_action_run(struct agent_call *agent_call)
