@@ -13,7 +13,7 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/volume/volume.h"
-#include "csv/volume.h"
+#include "domain/hardware.h"
 #include "domain/volume_path.h"
 
 /* ------------------------------------------------------------------ nodes */
@@ -41,10 +41,22 @@ static bool same_cpu(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
 	       strcmp(a->cpu_models, b->cpu_models) == 0;
 }
 
+/* Such a name keeps a VM from all nodes but this one, even from one that reports the same. */
+static bool has_changed_disk_name(const Wire__NodeFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_disk_names; i++) {
+		const char *sign = strchr(facts->disk_names[i], '=');
+
+		if (sign && !sign[1])
+			return true;
+	}
+	return false;
+}
+
 static bool facts_are_alike(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
 {
 	return same_cpu(a, b) && strcmp(a->machines, b->machines) == 0 &&
-	       strcmp(a->emulator, b->emulator) == 0 &&
+	       strcmp(a->emulator, b->emulator) == 0 && !has_changed_disk_name(a) &&
 	       same_names(a->n_bridges, a->bridges, b->n_bridges, b->bridges) &&
 	       same_names(a->n_vlan_bridges, a->vlan_bridges, b->n_vlan_bridges, b->vlan_bridges) &&
 	       same_names(a->n_networks, a->networks, b->n_networks, b->networks) &&
@@ -169,14 +181,14 @@ static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 	if (vm->disk_move)
 		digest = digest_with_text(digest, vm->disk_move->to);
 	for (size_t v = 0; v < q->rare_n; v++)
-		for (size_t d = 0; d < essence->n_disks; d++)
-			if (volume_holds(q->rare[v]->target, essence->disks[d]->source))
-				digest = digest_add_u64(digest, q->rare[v]->id);
+		if (volume_has_part_of(q->rare[v], essence))
+			digest = digest_add_u64(digest, q->rare[v]->id);
 	for (size_t v = 0; vm->n_snapshots && v < q->rare_n; v++)
 		if (volume_has_layer_of(q->rare[v], vm))
 			digest = digest_add_u64(digest, q->rare[v]->id);
 	for (size_t d = 0; d < essence->n_disks; d++)
-		if (domain_path_is_passing(essence->disks[d]->source))
+		if (domain_path_is_passing(essence->disks[d]->source) &&
+		    domain_disk_is_written(essence->disks[d]))
 			digest = digest_add_u64(digest_with_text(digest, essence->disks[d]->source),
 						host_resource_wrote(q->state, vm));
 	while (q->lacks_n && (name = host_resource_next(essence, &at)))

@@ -155,4 +155,58 @@ static void test_one_by_one(void)
 	}
 }
 
-UNIT_MAIN("clusterd/core/placement/candidates", { "one_by_one", test_one_by_one })
+static void put_twin_node(struct state *state, uint32_t id, const char *disk_name)
+{
+	char *volumes[] = { (char *)"v1" }, *disk_names[] = { (char *)disk_name };
+	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
+	Wire__Node node = WIRE__NODE__INIT;
+
+	facts.agent_ok = true;
+	facts.volumes = volumes;
+	facts.n_volumes = id % 2;
+	facts.disk_names = disk_names;
+	facts.n_disk_names = 1;
+	node.id = id;
+	node.state = WIRE__NODE__STATE__UP;
+	node.facts = &facts;
+	put(state, WIRE__TABLE__TABLE_NODE, id, &node.base);
+}
+
+static void put_twin_vm(struct state *state, struct rng *rng, uint64_t id)
+{
+	char *files[] = { (char *)"/srv/v1/nvram" };
+	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
+	Wire__Essence essence = WIRE__ESSENCE__INIT;
+	Wire__Vm vm = WIRE__VM__INIT;
+
+	disk.source = some(rng, "/dev/sdb", "/srv/disk");
+	disk.readonly = once_in(rng, 2);
+	essence.disks = &disks;
+	essence.n_disks = 1;
+	essence.state = files;
+	essence.n_state = once_in(rng, 2);
+	vm.id = id;
+	vm.essence = &essence;
+	vm.last_node = vm.ran_on = 1 + rng_below(rng, 4);
+	put(state, WIRE__TABLE__TABLE_VM, id, &vm.base);
+}
+
+/* Only VMs and nodes that differ in little share their answers. */
+static void test_nearly_alike(void)
+{
+	for (uint64_t seed = 1; seed <= 10; seed++) {
+		struct state *state = state_new();
+		struct rng rng = { seed };
+
+		for (uint32_t id = 1; id <= NODES; id++)
+			put_twin_node(state, id, some(&rng, "/dev/sdb=", "/dev/sdb=/dev/mapper/a"));
+		put_volume(state, 1);
+		for (uint64_t id = 1; id <= VMS; id++)
+			put_twin_vm(state, &rng, id);
+		compare(state, UINT64_MAX);
+		state_free(state);
+	}
+}
+
+UNIT_MAIN("clusterd/core/placement/candidates", { "one_by_one", test_one_by_one },
+	  { "nearly alike", test_nearly_alike })
