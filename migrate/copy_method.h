@@ -15,6 +15,12 @@
 
 #include "migrate/migration_forecast.h"
 
+/*
+ * Unless it is set, multifd needs this version of QEMU on both sides. Before 9.0 a channel that
+ * fails to connect can crash the source, and 9 does not get along with older ones.
+ */
+enum { COPY_METHOD_MULTIFD_QEMU = 10 };
+
 /* All 0: plain pre-copy. */
 struct copy_method {
 	uint32_t channels;	/* multifd */

@@ -300,7 +300,7 @@ static bool take_next_method(struct request *request, struct migration *move,
 	}
 	if (outcome->code != OUTCOME_HOPELESS || move->method.cache)
 		return false;
-	means = vm_copy_means(request->body->migrate);
+	means = vm_copy_means(request->body->migrate, request->guest->uuid);
 	move->method = (struct copy_method){ .cache = copy_method_cache(&means, move->stuck_at) };
 	return move->method.cache != 0;
 }

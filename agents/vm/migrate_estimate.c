@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agents/vm/host_memory.h"
+#include "agents/vm/qemu_version.h"
 #include "agents/vm/vm.h"
 #include "base/buf.h"
 #include "base/mem.h"
@@ -12,6 +13,7 @@
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/dirty_rate.h"
 #include "migrate/libvirt/other_backup.h"
+#include "migrate/libvirt/qemu_process.h"
 #include "wire/limits.h"
 
 enum {
@@ -131,14 +133,23 @@ static void say_postcopy(const struct forecast_input *input, struct buf *text)
 
 /* ---------------------------------------------------------------- the outlook */
 
-struct copy_means vm_copy_means(const Wire__DomMigrate *ask)
+/* A guest may have been started before its node's QEMU was upgraded. */
+static bool is_fit_for_multifd(const char *uuid)
+{
+	pid_t pid;
+
+	return qemu_process_find(uuid, &pid) == 0 &&
+	       qemu_version_of(pid) >= QEMU_VERSION(COPY_METHOD_MULTIFD_QEMU, 0, 0);
+}
+
+struct copy_means vm_copy_means(const Wire__DomMigrate *ask, const char *uuid)
 {
 	/* Other migrations and guests need memory, too. */
 	uint64_t spare = host_memory_available("") / 2 / (ask->at_once ? ask->at_once : 1);
 
 	return (struct copy_means){
 		.channels = ask->channels,
-		.link_mbit = ask->link_mbit,
+		.link_mbit = ask->link_mbit && is_fit_for_multifd(uuid) ? ask->link_mbit : 0,
 		.limit_mib_s = ask->bandwidth_mib_s,
 		.cache_max = ask->cache_mib < spare >> 20 ? ask->cache_mib << 20 : spare,
 	};
@@ -180,7 +191,7 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	const Wire__DomMigrate *ask = request->body->migrate;
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	struct forecast_input input;
-	struct copy_means means = vm_copy_means(ask);
+	struct copy_means means = vm_copy_means(ask, request->guest->uuid);
 	struct forecast ahead = { 0 };
 	uint64_t copy_ms;
 	bool sure;
@@ -217,7 +228,7 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 {
 	const Wire__DomMigrate *ask = request->body->action->migrate;
 	struct forecast_input input = input_of(ask, domain);
-	struct copy_means means = vm_copy_means(ask);
+	struct copy_means means = vm_copy_means(ask, request->guest->uuid);
 	bool guessed = !input.bandwidth, is_hopeless;
 	char course[WIRE_TEXT_MAX + 1];
 	struct forecast ahead;

@@ -301,8 +301,8 @@ bool guest_read_last_word(struct agent *agent, struct guest *guest);
  */
 bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast *ret_ahead,
 		   struct copy_method *ret_method, struct outcome *ret);
-/* What the request and this node's free memory allow. */
-struct copy_means vm_copy_means(const Wire__DomMigrate *ask);
+/* What the request, the guest's QEMU and this node's free memory allow. */
+struct copy_means vm_copy_means(const Wire__DomMigrate *ask, const char *uuid);
 /* The action PLAN: how a live move would go. */
 void vm_do_plan(struct request *request, struct libvirt_connection *link);
 

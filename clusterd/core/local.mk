@@ -234,6 +234,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/leader_vm.c \
 	%D%/vm/location_check.c \
 	%D%/vm/location_check.h \
+	%D%/vm/migration_methods.c \
+	%D%/vm/migration_methods.h \
 	%D%/vm/migration_network.c \
 	%D%/vm/migration_network.h \
 	%D%/vm/migration_queue.c \
@@ -353,6 +355,7 @@ tests_unit_clusterd_core_vm_test_location_check_stale_LDADD = tests/trace/libtra
 unit_tests += tests/unit/clusterd/core/placement/test_admission
 tests_unit_clusterd_core_placement_test_admission_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/placement/test_candidates
+unit_tests += tests/unit/clusterd/core/vm/test_migration_methods
 unit_tests += tests/unit/clusterd/core/vm/test_identity
 tests_unit_clusterd_core_vm_test_identity_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_affinity

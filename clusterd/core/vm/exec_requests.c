@@ -7,11 +7,11 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
-#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/migration_methods.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -186,23 +186,6 @@ uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm)
 	return pause_ms;
 }
 
-/* Below their feature level nobody could switch them off. */
-static void allow_methods(const struct state *state, const Wire__Vm *vm, uint32_t to,
-			  Wire__DomMigrate *migrate)
-{
-	uint32_t here = network_mbit(state, vm->owner), there = network_mbit(state, to);
-	const Wire__Essence *essence = vm_in_force(vm);
-
-	if (feature_level(state) < FEATURE_COPY_METHODS)
-		return;
-	migrate->channels = (uint32_t)state_setting_number(state, SET_MIGRATION_CHANNELS);
-	migrate->link_mbit = here < there ? here : there;
-	migrate->cache_mib = (essence ? essence->memory_mib : 0) *
-			     state_setting_number(state, SET_MIGRATION_XBZRLE_PERCENT) / 100;
-	migrate->may_postcopy = vm->postcopy_if_needed && !migrate->carry;
-	migrate->postcopy = vm->by_postcopy;
-}
-
 static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *vm, uint32_t node)
 {
 	const struct state *state = core->state;
@@ -237,7 +220,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	exec_shared_paths(state, &migrate->shared_paths, &migrate->n_shared_paths);
 	if (carry_under_way(vm))
 		migrate->carry = wire_dup(&carry_under_way(vm)->base);
-	allow_methods(state, vm, node, migrate);
+	migration_methods_allow(state, vm, node, migrate);
 	return migrate;
 }
 

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CORE_VM_MIGRATION_METHODS_H
+#define CLUSTERD_CORE_VM_MIGRATION_METHODS_H
+
+/* The methods from which the source's agent may choose (migrate/copy_method.h). */
+
+#include "clusterd/core/state/state.h"
+
+/* Adds them to a request that already names its local disks. */
+void migration_methods_allow(const struct state *state, const Wire__Vm *vm, uint32_t to,
+			     Wire__DomMigrate *migrate);
+
+#endif

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests where multifd and XBZRLE are allowed with the default settings. */
+#include "clusterd/core/vm/migration_methods.h"
+
+#include "tests/unit/unit.h"
+
+static void put(struct state *state, uint32_t table, uint64_t id, const ProtobufCMessage *record)
+{
+	struct update update;
+
+	update_init(&update);
+	state_put(state, table, id, record, &update);
+	update_reset(&update);
+}
+
+static void put_node(struct state *state, uint32_t id, const char *qemu, Wire__Drain *drain)
+{
+	Wire__NetAddress address = WIRE__NET_ADDRESS__INIT, *addresses = &address;
+	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
+	Wire__Node node = WIRE__NODE__INIT;
+
+	node.address = address.address = (char *)"192.0.2.1";
+	address.mbit = 25000;
+	facts.addresses = &addresses;
+	facts.n_addresses = 1;
+	facts.qemu_version = (char *)qemu;
+	node.id = id;
+	node.facts = &facts;
+	node.drain = drain;
+	put(state, WIRE__TABLE__TABLE_NODE, id, &node.base);
+}
+
+static Wire__DomMigrate allowed(const char *from, const char *to, Wire__Carry *carry,
+				Wire__Drain *drain)
+{
+	Wire__DomMigrate migrate = WIRE__DOM_MIGRATE__INIT;
+	Wire__Cluster cluster = WIRE__CLUSTER__INIT;
+	Wire__Essence essence = WIRE__ESSENCE__INIT;
+	Wire__Vm vm = WIRE__VM__INIT;
+	struct state *state = state_new();
+
+	cluster.id = 1;
+	cluster.feature_level = 2;
+	put(state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
+	put_node(state, 1, from, drain);
+	put_node(state, 2, to, NULL);
+	essence.memory_mib = 4096;
+	vm.essence = &essence;
+	vm.owner = 1;
+	migrate.carry = carry;
+	migration_methods_allow(state, &vm, 2, &migrate);
+	state_free(state);
+	return migrate;
+}
+
+static void test_multifd(void)
+{
+	Wire__Carry carry = WIRE__CARRY__INIT;
+
+	CU_ASSERT_EQUAL(allowed("10.0.2", "10.1.0", NULL, NULL).link_mbit, 25000);
+	CU_ASSERT_EQUAL(allowed("7.2.19", "10.0.2", NULL, NULL).link_mbit, 0);
+	CU_ASSERT_EQUAL(allowed("10.0.2", "7.2.19", NULL, NULL).link_mbit, 0);
+	CU_ASSERT_EQUAL(allowed("10.0.2", "", NULL, NULL).link_mbit, 0);
+	CU_ASSERT_EQUAL(allowed("10.0.2", "10.0.2", &carry, NULL).link_mbit, 0);
+}
+
+static void test_xbzrle(void)
+{
+	Wire__Drain drain = WIRE__DRAIN__INIT;
+
+	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", NULL, &drain).cache_mib, 1024);
+	drain.until_ms = 1;
+	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", NULL, &drain).cache_mib, 0);
+}
+
+UNIT_MAIN("clusterd/core/vm/migration_methods", { "multifd", test_multifd },
+	  { "xbzrle", test_xbzrle })
