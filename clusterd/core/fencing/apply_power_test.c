@@ -10,11 +10,13 @@
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/fencing/self_fence.h"
+#include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/resize.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/maintain.h"
 #include "messages/soak.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -136,6 +138,11 @@ static bool other_node_allows_test(struct apply *apply, const Wire__Node *other)
 			     other->name, (unsigned long long)other->rehearsal->op);
 		return false;
 	}
+	/* It is up, but may have been allowed to reboot. */
+	if (maintenance_has_work(maintenance_of(apply->state), (uint32_t)other->id)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_MAINTAIN_NODE_BUSY, other->name);
+		return false;
+	}
 	if (other->state == WIRE__NODE__STATE__UP)
 		return true;
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_OTHER_DOWN,
@@ -170,6 +177,22 @@ static bool is_calm(struct apply *apply)
 	return false;
 }
 
+/* A soak cuts unattended for days, in which VMs may come and a device may be replaced. */
+static bool soak_risks_vms(const struct apply *apply, const Wire__FenceTarget *target)
+{
+	const char *soak = apply->command->node_rehearse->soak;
+
+	if (!*soak || target->switched_ms)
+		return false;
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (!soak_owns(soak, vm->uuid))
+			return true;
+	}
+	return false;
+}
+
 /* A device that was never tested, or is another machine's, is not told to cut any power. */
 static const Wire__Fence *find_device(struct apply *apply, const Wire__Node *node,
 				      const char *name)
@@ -186,7 +209,8 @@ static const Wire__Fence *find_device(struct apply *apply, const Wire__Node *nod
 	else if (target->wrong_ms && target->unswitched_ms)
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_WRONG_DEVICE,
 			     name, node->name, name);
-	else if (target->wrong_ms || (!target->tested_ms && !target->unswitched_ms))
+	else if (target->wrong_ms || (!target->tested_ms && !target->unswitched_ms) ||
+		 soak_risks_vms(apply, target))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_UNTESTED, name,
 			     node->name, name, node->name);
 	else
@@ -253,6 +277,8 @@ void apply_node_rehearse(struct apply *apply)
 {
 	const Wire__NodeRehearse *asked = apply->command->node_rehearse;
 	const Wire__Node *node = state_node_named(apply->state, asked->name);
+	/* No watchdog is starved below a soak's guests: it would be recorded as broken. */
+	bool by_device = asked->device[0] || asked->soak[0];
 	const Wire__Fence *fence = NULL;
 
 	if (!node)
@@ -262,8 +288,8 @@ void apply_node_rehearse(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_OWN_NODE,
 			     node->name);
 	else if (is_calm(apply) && is_empty(apply, node) && others_are_well(apply, node) &&
-		 (asked->device[0] ? (fence = find_device(apply, node, asked->device)) != NULL
-				   : has_watchdog(apply, node)))
+		 (by_device ? (fence = find_device(apply, node, asked->device)) != NULL
+			    : has_watchdog(apply, node)))
 		power_test_begin(apply, node, fence);
 }
 

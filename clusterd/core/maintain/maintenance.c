@@ -78,7 +78,7 @@ bool maintenance_can_spare(const struct state *state, const Wire__Maintenance *r
 		const Wire__Node *voter = state_node(state, id);
 
 		left += id != node && voter && voter->state == WIRE__NODE__STATE__UP &&
-			!is_under_way(maintenance_turn(run, id));
+			!voter->rehearsal && !is_under_way(maintenance_turn(run, id));
 	}
 	/* One or two voters have no majority to spare, and could never be patched. */
 	return 2 * left > cluster->n_voters || left + 1 >= cluster->n_voters;

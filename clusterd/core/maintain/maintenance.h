@@ -47,7 +47,7 @@ bool maintenance_has_work(const Wire__Maintenance *run, uint32_t node);
 bool maintenance_needs_empty(const Wire__Maintenance *run, uint32_t node);
 /* The turn that may begin when its time has come, or NULL. */
 const Wire__Turn *maintenance_next(const struct state *state, const Wire__Maintenance *run);
-/* Whether a quorum stays without that node, and without those whose turn it is. */
+/* Whether a quorum stays without that node, those whose turn it is, and one in a power test. */
 bool maintenance_can_spare(const struct state *state, const Wire__Maintenance *run, uint32_t node);
 
 const char *maintenance_step_word(Wire__Turn__Step step);

@@ -8,7 +8,9 @@
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/state/record.h"
+#include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/soak.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -678,6 +680,92 @@ static void test_not_reset(void)
 	world_free(world);
 }
 
+static char *soak_uuid(struct world *world)
+{
+	return state_vm_named(core_state(world_core(world, 1)), "soak-guest")->uuid;
+}
+
+/* It has named n3, which takes VMs and runs its guest. */
+static void begin_soak(struct world *world)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__SoakStep step = WIRE__SOAK_STEP__INIT;
+	Wire__Soak soak = WIRE__SOAK__INIT;
+
+	world_raise_level(world, 2);
+	world_add_vm(world, "soak-guest", 16);
+	world_settle(world, 5000);
+	set_node(world, "n3", "placement", "yes");
+	world_move(world, "soak-guest", 3, WIRE__VM_MOVE__HOW__LIVE);
+	world_settle(world, 10000);
+	CU_ASSERT(world_has(world, "soak-guest", 3));
+	soak.uuid = soak_uuid(world);
+	soak.cut = &(uint32_t){ 3 };
+	soak.n_cut = 1;
+	step.soak = &soak;
+	command.body_case = WIRE__COMMAND__BODY_SOAK_STEP;
+	command.soak_step = &step;
+	CU_ASSERT_STRING_EQUAL(world_ask(world, 1, &command), "");
+}
+
+static const char *soak_cuts(struct world *world, const char *name, const char *device)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__NodeRehearse asked = WIRE__NODE_REHEARSE__INIT;
+
+	asked.name = (char *)name;
+	asked.device = (char *)device;
+	asked.soak = soak_uuid(world);
+	command.body_case = WIRE__COMMAND__BODY_NODE_REHEARSE;
+	command.node_rehearse = &asked;
+	return world_ask(world, 1, &command);
+}
+
+static void test_soak(void)
+{
+	struct world *world = begin(3);
+	uint64_t op;
+
+	CU_ASSERT_STRING_EQUAL(rehearse(world, 1, "n3", "bmc-n3"), "");
+	world_settle(world, 60000);
+	begin_soak(world);
+	CU_ASSERT_STRING_EQUAL(soak_cuts(world, "n3", "bmc-n3"), "");
+	op = world_verdict(world)->op;
+	CU_ASSERT_STRING_NOT_EQUAL(world_move(world, "a", 3, WIRE__VM_MOVE__HOW__LIVE), "");
+	world_settle(world, 60000);
+	CU_ASSERT(ended(world, op, DONE, "bmc-n3"));
+	CU_ASSERT(world_runs(world, "soak-guest") && !world_has(world, "soak-guest", 3));
+	CU_ASSERT_EQUAL(incidents(world), 0);
+	CU_ASSERT_STRING_EQUAL(world_move(world, "a", 3, WIRE__VM_MOVE__HOW__LIVE), "");
+	world_settle(world, 10000);
+	CU_ASSERT(said_has(soak_cuts(world, "n3", "bmc-n3"), SAID(MSG_NODE_VM_THERE)));
+	world_free(world);
+}
+
+static void test_soak_refused(void)
+{
+	struct world *world = begin_armed();
+
+	begin_soak(world);
+	CU_ASSERT(said_has(soak_cuts(world, "n2", "bmc-n2"), SAID(MSG_SOAK_NOT_NAMED)));
+	CU_ASSERT(said_has(soak_cuts(world, "n3", ""), SAID(MSG_POWER_TEST_NO_DEVICE)));
+	/* The device has never switched, and its plug is that of the node of VM a. */
+	world_plug(world, 3, 1);
+	CU_ASSERT(said_has(soak_cuts(world, "n3", "bmc-n3"), SAID(MSG_POWER_TEST_UNTESTED)));
+	world_free(world);
+}
+
+/* Without other VMs, a device that has only answered will do. */
+static void test_soak_alone(void)
+{
+	struct world *world = world_new(3);
+
+	test_device(world, "bmc-n3");
+	begin_soak(world);
+	CU_ASSERT_STRING_EQUAL(soak_cuts(world, "n3", "bmc-n3"), "");
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/fencing/power_test", { "switched off and on", test_switched },
 	  { "refused", test_refused }, { "unbound", test_unbound },
 	  { "the executor dies", test_executor_dies }, { "no order", test_no_order },
@@ -689,4 +777,5 @@ UNIT_MAIN("clusterd/core/fencing/power_test", { "switched off and on", test_swit
 	  { "on in vain", test_on_in_vain }, { "button", test_button },
 	  { "old answer", test_old_answer }, { "no VM there", test_no_vm_there },
 	  { "reset", test_reset }, { "reset alone", test_reset_alone }, { "booted", test_booted },
-	  { "not reset", test_not_reset })
+	  { "not reset", test_not_reset }, { "soak", test_soak },
+	  { "soak refused", test_soak_refused }, { "soak alone", test_soak_alone })

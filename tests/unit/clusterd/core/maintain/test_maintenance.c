@@ -109,6 +109,21 @@ static void test_unsafe(void)
 	CU_ASSERT(TRY(3) && HAS_FAILED(3, MSG_MAINTAIN_INTERRUPTED));
 }
 
+/* Whichever comes first, a reboot and a power test do not take two of three voters. */
+static void test_power_test(void)
+{
+	begin(3, "");
+	CU_ASSERT(say("{'node_drain':{'name':'n1'}}"));
+	CU_ASSERT(say("{'fence_test':{'name':'bmc-n1','executor':2}}"));
+	/* So n1 is still up during its test. */
+	world_fence_fails(world, "no answer in time");
+	advance(3, TURN(REBOOTING));
+	CU_ASSERT(TRY(3) && !say("{'node_rehearse':{'name':'n1','device':'bmc-n1'}}"));
+	CU_ASSERT(STEP(3, "'what':'fail','reason':'bad'"));
+	CU_ASSERT(say("{'node_rehearse':{'name':'n1','device':'bmc-n1'}}"));
+	CU_ASSERT(ASK("'what':'resume'") && TRY(3) && HAS_FAILED(3, MSG_MAINTAIN_NO_QUORUM));
+}
+
 static void test_node_stays_away(void)
 {
 	begin(5, "");
@@ -166,4 +181,4 @@ static void test_missed(void)
 UNIT_MAIN("clusterd/core/maintain/maintenance", { "turns", test_turns }, { "unsafe", test_unsafe },
 	  { "node stays away", test_node_stays_away }, { "parallel", test_parallel },
 	  { "versions", test_versions }, { "missed", test_missed },
-	  { "hook hangs", test_hook_hangs })
+	  { "hook hangs", test_hook_hangs }, { "power test", test_power_test })
