@@ -48,11 +48,6 @@ const char *domain_state_pause_reason(int reason)
 									  : "unknown";
 }
 
-bool domain_state_is_postcopy(const struct domain_state *state)
-{
-	return strncmp(state->reason, "postcopy", strlen("postcopy")) == 0;
-}
-
 /* libvirt has no such domain running; what has the kernel? */
 static void look_for_process(const char *uuid, struct domain_state *observed)
 {

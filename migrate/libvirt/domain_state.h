@@ -15,6 +15,7 @@
 #define MIGRATE_LIBVIRT_DOMAIN_STATE_H
 
 #include <stdbool.h>
+#include <string.h>
 
 #include <libvirt/libvirt.h>
 
@@ -47,7 +48,10 @@ void domain_state_take(virConnectPtr conn, const char *why, const char *uuid,
 		       const struct domain_state_hint *hint, struct domain_state *ret);
 
 /* Its memory is on two nodes. The source is PAUSED, the destination RUNNING with a reason. */
-bool domain_state_is_postcopy(const struct domain_state *state);
+static inline bool domain_state_is_postcopy(const struct domain_state *state)
+{
+	return strncmp(state->reason, "postcopy", strlen("postcopy")) == 0;
+}
 
 /* The word for a pause's reason of libvirt, "user", "ioerror", ... */
 const char *domain_state_pause_reason(int reason);

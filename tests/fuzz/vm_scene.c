@@ -21,6 +21,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "migrate/libvirt/block_inactive.h"
+#include "migrate/libvirt/copy_sockets.h"
 #include "migrate/libvirt/dirty_rate.h"
 #include "migrate/libvirt/handover.h"
 #include "migrate/libvirt/hotplug.h"
@@ -29,6 +30,7 @@
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/other_backup.h"
+#include "migrate/libvirt/postcopy.h"
 #include "migrate/libvirt/saved_memory.h"
 #include "migrate/libvirt/stable_name.h"
 #include "migrate/libvirt/start_mark.h"
@@ -630,6 +632,18 @@ void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret
 	take_outcome(ret);
 	if (ret->code == OUTCOME_OK || ret->code == OUTCOME_ABSENT)
 		note_gone(move->uuid, true);
+}
+
+void postcopy_run(virConnectPtr conn, const struct migration *move, struct outcome *ret)
+{
+	struct migration copy = *move;
+
+	migrate_run(conn, &copy, ret);
+}
+
+/* The pids of the scene are made up, and may be those of real processes. */
+void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms)
+{
 }
 
 void handover_run(virConnectPtr conn, const struct handover *handover, struct outcome *ret)
