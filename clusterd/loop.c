@@ -316,8 +316,6 @@ static void on_event(void *context, struct event *event)
 	update_reset(&loop->update);
 	loop->stepping = false;
 	loop_publish_events(loop);
-	if (!loop->token_watcher && state_count(core_state(loop->core), WIRE__TABLE__TABLE_FENCE))
-		loop->token_watcher = token_watcher_new(&loop->runtime, loop->conf->agent_dir);
 	log_stall_end(begun, event_name(event->kind));
 }
 
@@ -517,7 +515,6 @@ static void loop_tear_down(struct loop *loop)
 	/* Leaving the group comes first: the others need not wait for our disk. */
 	process_group_free(loop->group);
 	agents_free(loop->agents);
-	token_watcher_free(loop->token_watcher);
 	selffence_files_free(loop->selffence);
 	cluster_query_free(loop->survey);
 	hook_free(loop->hook);

@@ -21,7 +21,6 @@
 #include "clusterd/loop.h"
 #include "clusterd/runtime.h"
 #include "clusterd/selffence_files.h"
-#include "clusterd/token_watcher.h"
 
 enum { LOOP_WHY_SIZE = 500 };
 
@@ -33,7 +32,6 @@ struct loop {
 	struct update update;
 	struct process_group *group;
 	struct agents *agents;
-	struct token_watcher *token_watcher; /* once there is a fence device */
 	struct selffence *selffence;
 	struct control *operator;
 	struct hook *hook;
