@@ -122,6 +122,8 @@ static void test_power_test(void)
 	CU_ASSERT(STEP(3, "'what':'fail','reason':'bad'"));
 	CU_ASSERT(say("{'node_rehearse':{'name':'n1','device':'bmc-n1'}}"));
 	CU_ASSERT(ASK("'what':'resume'") && TRY(3) && HAS_FAILED(3, MSG_MAINTAIN_NO_QUORUM));
+	world_free(world);
+	world = NULL;
 }
 
 static void test_node_stays_away(void)
