@@ -67,7 +67,7 @@ int read_turn(struct read_request *reading, const struct view_source *source, js
 	}
 	*ret_data = json = wire_to_json(&maintenance_turn(run, source->node)->base, true);
 	json_object_set_new(json, "order", wire_to_json(&run->base, true));
-	view_set_text(json, "name", source->standing.name);
+	view_set_text(json, "name", node->name);
 	view_set_bool(json, "is_first", !maintenance_count(run, TURN(DONE), TURN(DONE)));
 	view_set_number(json, "away", maintenance_count(run, TURN(PATCHING), TURN(REBOOTING)));
 	view_set_bool(json, "witness", node->witness);
