@@ -151,7 +151,7 @@ int soak_janitor_start(struct ctl *ctl, const json_t *order)
 			close(ends[1]);
 		return r;
 	}
-	/* What ends the command must not end this, too. */
+	/* This process must outlive whatever ends the command. */
 	setsid();
 	signal(SIGTERM, SIG_IGN);
 	close(ends[1]);

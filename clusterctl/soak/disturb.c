@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a soak does to its guests: live migrations and power cuts (run.h). */
+/* A soak puts its guests through live migrations and power cuts (run.h). */
 #include "api/json_field.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/report/show.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the guests of a soak do, as faults and figures (run.h). */
+/* The behaviour of a soak's guests, as faults and figures (run.h). */
 #include <inttypes.h>
 
 #include "api/json_field.h"

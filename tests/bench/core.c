@@ -672,7 +672,7 @@ static void forge_load(struct fixture *fixture, uint32_t node)
 	forge(fixture, node, FRAME_LOAD, &load->base);
 }
 
-/* What a report costs, with all that follows in the next second. */
+/* The cost of a report, with all that follows in the next second. */
 static void measure_unplaced(struct fixture *fixture, const char *name, bool of_load)
 {
 	const Wire__Vm *last = state_vm(core_state(fixture->leader.core), VM_ID + fixture->vms - 1);

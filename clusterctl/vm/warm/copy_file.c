@@ -78,7 +78,7 @@ bool copy_file_open(struct copy_file *file, const char *path, const char *format
 
 void copy_file_close(struct copy_file *file)
 {
-	/* What a failed pass has brought need not cross the network again. */
+	/* The data of a failed pass need not cross the network again. */
 	if (file->image)
 		nbd_flush(file->image->nbd, 0);
 	backup_image_free(file->image);
