@@ -126,6 +126,7 @@ static void desk_close(struct desk *desk)
 	control_client_drop(desk->client);
 	control_client_free(desk->client);
 	runtime_timer_stop(desk->operator.runtime, &desk->operator.overview_timer);
+	runtime_timer_stop(desk->operator.runtime, &desk->operator.turn_timer);
 	overview_free(desk->operator.overview);
 	tally_free(&desk->operator.tally);
 	close(desk->fd);
@@ -249,6 +250,13 @@ static bool has_hidden(const json_t *request, const struct fuzz_in *block)
 	       !memmem(first + 1, behind, secret, strlen(secret));
 }
 
+/* A reader's share goes by the clock, so a busy machine would make it wait for a timer. */
+static void give_turn(struct desk *desk, int32_t events)
+{
+	desk->operator.turns = (struct rate_limit){ 0 };
+	control_client_on_event(desk->client->fd, events, desk->client);
+}
+
 static void ask(struct desk *desk, const struct fuzz_in *block)
 {
 	json_t *request = json_loadb((const char *)block->data, block->size,
@@ -262,7 +270,7 @@ static void ask(struct desk *desk, const struct fuzz_in *block)
 	desk->needs_no_role = field_is(request, "do", "alive") || field_is(request, "do", "login");
 	fuzz_must(send(desk->fd, block->data, block->size, MSG_DONTWAIT) == (ssize_t)block->size,
 		  "cannot ask");
-	control_client_on_event(client->fd, POLLIN, client);
+	give_turn(desk, POLLIN);
 	if (desk->command)
 		carry_out(desk);
 	for (int turns = 0; turns < TURNS_MAX; turns++) {
@@ -270,7 +278,7 @@ static void ask(struct desk *desk, const struct fuzz_in *block)
 
 		if (client->dead || client->state == IDLE || (n == 0 && client->caught_up))
 			break;
-		control_client_on_event(client->fd, POLLOUT, client);
+		give_turn(desk, POLLOUT);
 	}
 	take_records(desk, id);
 	fuzz_must(!client->dead, "somebody who asks is hung up on");
