@@ -9,6 +9,7 @@ noinst_LIBRARIES += %D%/libprocess.a
 %C%_libprocess_a_SOURCES = \
 	%D%/clock.c \
 	%D%/clock.h \
+	%D%/cmap_text.h \
 	%D%/priority.c \
 	%D%/priority.h \
 	%D%/run.c \

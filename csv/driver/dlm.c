@@ -21,6 +21,7 @@
 #include "base/text.h"
 #include "csv/driver/driver.h"
 #include "messages/volume.h"
+#include "process/cmap_text.h"
 #include "process/run.h"
 
 enum { SYSTEMCTL_MS = 30000, STATUS_MS = 1000 };
@@ -242,7 +243,7 @@ static int ask_corosync(char **ret, char *why)
 	cs_error_t r = cmap_initialize(&cmap);
 
 	if (r == CS_OK) {
-		r = cmap_get_string(cmap, "totem.cluster_name", ret);
+		r = cmap_text_get(cmap, "totem.cluster_name", ret);
 		cmap_finalize(cmap);
 	}
 	if (r == CS_OK || r == CS_ERR_NOT_EXIST)

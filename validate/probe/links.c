@@ -17,6 +17,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "process/cmap_text.h"
 
 static uint32_t own_id(cmap_handle_t config)
 {
@@ -108,7 +109,7 @@ static int count_links(cmap_handle_t config, const struct probe_place *place, ui
 
 		snprintf(key, sizeof(key), "nodelist.node.%" PRIu32 ".ring%" PRIu32 "_addr", self,
 			 link);
-		if (!(links >> link & 1) || cmap_get_string(config, key, &address) != CS_OK)
+		if (!(links >> link & 1) || cmap_text_get(config, key, &address) != CS_OK)
 			continue;
 		card = card_of(address);
 		ways += card && probe_is_several(place->root, card, PROBE_DEPTH);

@@ -19,6 +19,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "process/cmap_text.h"
 #include "validate/probe/address.h"
 
 enum {
@@ -81,7 +82,7 @@ static void find_address(cmap_handle_t config, const char *text, struct route *r
 		return;
 	route->to.any.sa_family = AF_UNSPEC;
 	snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".ip", route->node);
-	if (cmap_get_string(config, key, &all) != CS_OK)
+	if (cmap_text_get(config, key, &all) != CS_OK)
 		return;
 	snprintf(ring, sizeof(ring), "r(%" PRIu32 ") ip(", route->link);
 	at = strstr(all, ring);
@@ -111,7 +112,7 @@ static void find_routes(cmap_handle_t config, struct echo *echo)
 
 			snprintf(key, sizeof(key), "nodelist.node.%" PRIu32 ".ring%" PRIu32 "_addr",
 				 place, link);
-			if (cmap_get_string(config, key, &text) != CS_OK)
+			if (cmap_text_get(config, key, &text) != CS_OK)
 				continue;
 			find_address(config, text, &route);
 			echo->routes = mem_resize(echo->routes, echo->n + 1, sizeof(route));
