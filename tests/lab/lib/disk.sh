@@ -143,7 +143,7 @@ write_qemu_conf() {
 # a node that is emulated. The cache knows it of each kind of node; if that is out
 # of date, which libvirt itself sees, the first node of that kind asks anew.
 give_capabilities() { # NODE FROM
-	[[ ! -d $2 ]] || cp -a "$2/." "$dir/nodes/$1/$capabilities/"
+	[[ ! -d $2 ]] || flock "$cache/capabilities.lock" cp -a "$2/." "$dir/nodes/$1/$capabilities/"
 }
 
 need_capabilities() {
@@ -166,7 +166,6 @@ ask_capabilities() { # CACHED NODE...
 		for node in "${@:3}"; do
 			give_capabilities "$node" "$found" 2>/dev/null || true
 		done
-		rm -rf "$cached"
-		cp -a "$found" "$cached"
+		{ flock 9 && rm -rf "$cached" && cp -a "$found" "$cached"; } 9>"$cache/capabilities.lock"
 	fi
 }
