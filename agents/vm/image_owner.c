@@ -95,16 +95,16 @@ size_t image_owner_choose(const struct buf *xml, Wire__Disk *const *disks, size_
 	return chosen;
 }
 
-size_t image_owner_give(virConnectPtr conn, const Wire__Disk *const *disks, size_t n,
+size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const *disks, size_t n,
 			const char **ret_targets)
 {
-	_cleanup_(freep) char *capabilities = NULL;
+	const char *capabilities;
 	uid_t user;
 	gid_t group;
 
 	if (!n || !is_left_to_libvirt())
 		return 0;
-	capabilities = virConnectGetCapabilities(conn);
+	capabilities = connection_capabilities(link);
 	if (!capabilities || !image_owner_of_qemu(capabilities, &user, &group))
 		return 0;
 	for (size_t i = 0; i < n; i++) {

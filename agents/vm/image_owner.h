@@ -13,9 +13,8 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#include <libvirt/libvirt.h>
-
 #include "base/buf.h"
+#include "migrate/libvirt/connection.h"
 #include "wire/schema.pb-c.h"
 
 /*
@@ -30,7 +29,7 @@ size_t image_owner_choose(const struct buf *xml, Wire__Disk *const *disks, size_
  * lets that be. Gives their targets, borrowed from disks; room for n. None where libvirt leaves
  * owners alone anyway.
  */
-size_t image_owner_give(virConnectPtr conn, const Wire__Disk *const *disks, size_t n,
+size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const *disks, size_t n,
 			const char **ret_targets);
 
 /* QEMU's user by libvirt's capabilities; false: they do not tell. */

@@ -285,8 +285,8 @@ static bool make_definition(struct request *request, struct libvirt_connection *
 }
 
 /* From here on its images and its variables of UEFI are QEMU's, and libvirt is told so. */
-static void give_images(const Wire__DomStart *start, const struct chain *chain, virConnectPtr conn,
-			struct buf *xml)
+static void give_images(const Wire__DomStart *start, const struct chain *chain,
+			struct libvirt_connection *link, struct buf *xml)
 {
 	const Wire__Disk **disks = mem_new_array(const Wire__Disk *, chain->n + 1);
 	const char **targets = mem_new_array(const char *, chain->n + 1);
@@ -303,7 +303,7 @@ static void give_images(const Wire__DomStart *start, const struct chain *chain, 
 	if (path)
 		n += image_owner_choose(xml, &as_disk, 1, (const char *const *)start->shared_paths,
 					start->n_shared_paths, disks + n);
-	n = image_owner_give(conn, disks, n, targets);
+	n = image_owner_give(link, disks, n, targets);
 	if (n && domain_keep_owner(buf_str(xml), xml->len, targets, n, &kept) == 0) {
 		buf_reset(xml);
 		buf_append(xml, kept.data, kept.len);
@@ -352,7 +352,7 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	    !check_chain(request, link, conn, &chain) || !check_own(request, link, conn) ||
 	    !check_overlays(request, link, &chain) || !fetch_tpm(request, link, &xml))
 		return;
-	give_images(start, &chain, conn, &xml);
+	give_images(start, &chain, link, &xml);
 	if (guest_making(request->agent, request->guest) < 0) {
 		tpm_keeper_after_start(request->guest->uuid, false);
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED,

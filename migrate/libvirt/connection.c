@@ -140,6 +140,14 @@ void connection_close(struct libvirt_connection *link)
 	if (link->conn)
 		virConnectClose(link->conn);
 	link->conn = NULL;
+	free(steal_ptr(link->capabilities));
+}
+
+const char *connection_capabilities(struct libvirt_connection *link)
+{
+	if (!link->capabilities)
+		link->capabilities = virConnectGetCapabilities(link->conn);
+	return link->capabilities;
 }
 
 /* When a hook refuses, libvirt's message begins with the hook's whole environment. */

@@ -20,6 +20,7 @@
 struct libvirt_connection {
 	const char *uri; /* borrowed */
 	virConnectPtr conn;
+	char *capabilities;
 };
 
 /* Starts libvirt's event loop in a thread of its own; once, before the first connection. */
@@ -33,6 +34,11 @@ int connection_loop_wait(int timeout_ms);
 /* The connection; -ENOTCONN with connection_error(). May block for as long as libvirtd hangs. */
 int connection_get(struct libvirt_connection *link, virConnectPtr *ret_conn);
 void connection_close(struct libvirt_connection *link);
+/*
+ * The capabilities as this open connection first got them, or NULL: for facts that change only when
+ * libvirtd restarts. At each question it searches for all emulators and reads all processors anew.
+ */
+const char *connection_capabilities(struct libvirt_connection *link);
 
 /* libvirt's message about the last call of this thread that failed; good until the next call. */
 const char *connection_error(void);

@@ -391,7 +391,7 @@ size_t image_owner_choose(const struct buf *xml, Wire__Disk *const *disks, size_
 	return 0;
 }
 
-size_t image_owner_give(virConnectPtr conn, const Wire__Disk *const *disks, size_t n,
+size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const *disks, size_t n,
 			const char **ret_targets)
 {
 	return 0;
