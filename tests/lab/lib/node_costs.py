@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the services of a node of the lab use."""
+import contextlib
 import os
+import signal
+import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 
 from benchlib import Lab
@@ -27,3 +31,14 @@ def size_of(pid: int) -> dict[str, int]:
 
 def store_kib(lab: Lab, node: str) -> int:
     return sum(file.stat().st_size for file in (lab.dir / "nodes" / node / "var/lib/clusterd").glob("cluster.db*")) >> 10
+
+
+@contextlib.contextmanager
+def profiled(file: str | None) -> Iterator[None]:
+    perf = subprocess.Popen(["perf", "record", "-q", "-e", "cpu-clock", "-a", "-F", "499", "-o", file]) if file else None
+    try:
+        yield
+    finally:
+        if perf:
+            perf.send_signal(signal.SIGINT)
+            perf.wait()
