@@ -38,6 +38,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/fence/call.h \
 	%D%/fence/metadata.c \
 	%D%/fence/metadata.h \
+	%D%/fence/quote.c \
+	%D%/fence/quote.h \
 	%D%/hook/ask_daemon.c \
 	%D%/hook/ask_daemon.h \
 	%D%/hook/vlans.c \
@@ -193,7 +195,8 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-peer
 	$(NBD_LIBS) $(GNUTLS_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-ring
-%C%_clusterd_agent_ring_SOURCES = %D%/corosync/main.c
+%C%_clusterd_agent_ring_SOURCES = %D%/corosync/main.c %D%/corosync/token_watch.c \
+	%D%/corosync/token_watch.h
 %C%_clusterd_agent_ring_LDADD = $(AGENT_LIBS) $(CFG_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-volume

@@ -29,6 +29,7 @@ enum {
 	SILENT_MS = 60000,
 	TERM_MS = 1000,		/* between SIGTERM and SIGKILL */
 	BACKUPS_MAX = 8,
+	STANDBYS_MAX = 4,
 	PEERS_MAX = 14,		/* a listener, greetings, sends, and some that are ending */
 	CHECK_MS = 5000,	/* at most between two looks at the clock */
 };
@@ -50,6 +51,7 @@ struct fence {
 	struct agents *agents;
 	uint64_t ask, end_ms;	/* SIGTERM then, SIGKILL TERM_MS later */
 	bool terminated;
+	char stands_by_for[WIRE_NAME_MAX + 1]; /* a node, until a call about it comes */
 	struct agent_process *child;
 };
 
@@ -399,10 +401,59 @@ static int start_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	return 0;
 }
 
+static struct fence *find_standby(const struct agents *agents, const char *node)
+{
+	for (size_t i = 0; *node && i < idmap_count(&agents->fences); i++) {
+		struct fence *fence = idmap_at(&agents->fences, i, NULL);
+
+		if (!fence->terminated && strcmp(fence->stands_by_for, node) == 0)
+			return fence;
+	}
+	return NULL;
+}
+
+/* One for a node until its deadline, so a link that flaps does not flood the device. */
+static void start_standby(struct agents *agents, uint64_t id, uint32_t deadline_ms,
+			  const Wire__AgentRequest *request)
+{
+	const char *node = request->fence->node_name;
+	struct fence *fence;
+	size_t n = 0;
+
+	idmap_each (&agents->fences, i, fence)
+		n += fence->kind == AGENT_FENCE;
+	if (n >= STANDBYS_MAX || find_standby(agents, node) ||
+	    start_fence(agents, id, AGENT_FENCE, deadline_ms, request) < 0)
+		return;
+	fence = idmap_get(&agents->fences, id);
+	snprintf(fence->stands_by_for, sizeof(fence->stands_by_for), "%s", node);
+	log_info("agent kind=fence stands-by node=%s", node);
+}
+
+static bool give_to_standby(struct agents *agents, uint64_t id, uint32_t deadline_ms,
+			    const Wire__AgentRequest *request)
+{
+	struct fence *fence = request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE
+				      ? find_standby(agents, request->fence->node_name)
+				      : NULL;
+
+	if (!fence || idmap_get(&agents->fences, id) ||
+	    agent_process_send(fence->child, FRAME_AGENT_REQUEST, id, &request->base) < 0)
+		return false;
+	idmap_remove(&agents->fences, fence->ask);
+	fence->ask = id;
+	fence->end_ms = clock_ms() + deadline_ms;
+	fence->stands_by_for[0] = '\0';
+	idmap_put(&agents->fences, id, fence);
+	return true;
+}
+
 static void ask_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 		      uint32_t deadline_ms, const Wire__AgentRequest *request)
 {
-	int error = start_fence(agents, id, kind, deadline_ms, request);
+	int error = give_to_standby(agents, id, deadline_ms, request)
+			    ? 0
+			    : start_fence(agents, id, kind, deadline_ms, request);
 	char text[300];
 
 	if (!error) {
@@ -505,6 +556,9 @@ void agents_ask(struct agents *agents, uint64_t id, enum agent_kind kind, uint32
 {
 	if (kind == AGENT_VOLUME)
 		volume_agents_order(agents->volumes, id, request);
+	else if (request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE &&
+		 request->fence->action == WIRE__FENCE_CALL__ACTION__STAND_BY)
+		start_standby(agents, id, deadline_ms, request);
 	else if (idmap_count(&agents->owed) >= AGENTS_ASKS_MAX)
 		reply_expect(agents, id, kind, 0);
 	else if (kind == AGENT_VM)

@@ -11,6 +11,7 @@
  *               hello; killed when it says nothing at all for 60 s while asks are overdue,
  *               or not even hello for 10 s.
  *   fence call: its process is ended when the ask's deadline has passed, or it is cancelled.
+ *               One that stands by is not answered, and gets the next call about its node.
  *   ring:       the same, for a look at corosync.conf; one at a time.
  *   probe:      the same, for a look at how this node is set up.
  *   backup:     the same, for a step of a backup; it tells its progress as news.

@@ -68,6 +68,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/secrets.h \
 	%D%/selffence_files.c \
 	%D%/selffence_files.h \
+	%D%/token_watcher.c \
+	%D%/token_watcher.h \
 	%D%/unix_socket.c \
 	%D%/unix_socket.h \
 	%D%/volume_agents.c \

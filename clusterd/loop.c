@@ -293,6 +293,18 @@ static bool is_of_survey(struct loop *loop, const struct event *event)
 		cluster_query_hear(loop->survey, &event->frame));
 }
 
+/* Its first requests wait for a ring that has formed (agents/corosync/token_watch.h). */
+static void need_token_watcher(struct loop *loop)
+{
+	struct core_standing standing;
+
+	if (loop->token_watcher || !state_count(core_state(loop->core), WIRE__TABLE__TABLE_FENCE))
+		return;
+	core_standing(loop->core, &standing);
+	if (standing.open)
+		loop->token_watcher = token_watcher_new(&loop->runtime, loop->conf->agent_dir);
+}
+
 static void on_event(void *context, struct event *event)
 {
 	struct loop *loop = context;
@@ -316,6 +328,7 @@ static void on_event(void *context, struct event *event)
 	update_reset(&loop->update);
 	loop->stepping = false;
 	loop_publish_events(loop);
+	need_token_watcher(loop);
 	log_stall_end(begun, event_name(event->kind));
 }
 
@@ -515,6 +528,7 @@ static void loop_tear_down(struct loop *loop)
 	/* Leaving the group comes first: the others need not wait for our disk. */
 	process_group_free(loop->group);
 	agents_free(loop->agents);
+	token_watcher_free(loop->token_watcher);
 	selffence_files_free(loop->selffence);
 	cluster_query_free(loop->survey);
 	hook_free(loop->hook);

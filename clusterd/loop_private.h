@@ -21,6 +21,7 @@
 #include "clusterd/loop.h"
 #include "clusterd/runtime.h"
 #include "clusterd/selffence_files.h"
+#include "clusterd/token_watcher.h"
 
 enum { LOOP_WHY_SIZE = 500 };
 
@@ -32,6 +33,7 @@ struct loop {
 	struct update update;
 	struct process_group *group;
 	struct agents *agents;
+	struct token_watcher *token_watcher; /* once there is a fence device */
 	struct selffence *selffence;
 	struct control *operator;
 	struct hook *hook;

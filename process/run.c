@@ -325,6 +325,13 @@ int run_finish(struct running *child, const void *input, size_t len, uint64_t ti
 	return 0;
 }
 
+bool run_has_ended(const struct running *child)
+{
+	struct pollfd end = { .fd = child->pidfd, .events = POLLIN };
+
+	return poll(&end, 1, 0) > 0;
+}
+
 void run_drop(struct running *child)
 {
 	struct run_result result = { .timed_out = true };

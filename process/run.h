@@ -73,6 +73,8 @@ int run_start(const struct run *run, struct running **ret);
  */
 int run_finish(struct running *running, const void *input, size_t len, uint64_t timeout_ms,
 	       struct run_result *ret);
+/* Does not wait. */
+bool run_has_ended(const struct running *running);
 /* Ends it. NULL is fine. */
 void run_drop(struct running *running);
 

@@ -3,6 +3,7 @@
  * clusterd-agent-ring: brings this node's corosync.conf to what the daemon asks for on descriptor
  * 3, has Corosync read it on request, reports the state of both, and ends. With --tell it writes to
  * stdout which nodes Corosync here knows, for people; with --json the same for clusterctl.
+ * With --watch it stays, and tells the daemon of a late token (token_watch.h).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -18,6 +19,7 @@
 
 #include "agents/common/serve.h"
 #include "agents/corosync/conf_file.h"
+#include "agents/corosync/token_watch.h"
 #include "base/cleanup.h"
 #include "process/clock.h"
 #include "wire/message.h"
@@ -278,6 +280,7 @@ static int print_running(void (*print)(const struct ring *running))
 
 int main(int argc, char **argv)
 {
+	bool watches = argc == 2 && strcmp(argv[1], "--watch") == 0;
 	struct channel *channel;
 	int r;
 
@@ -286,12 +289,13 @@ int main(int argc, char **argv)
 	if (argc == 2 && strcmp(argv[1], "--json") == 0)
 		return print_running(print_json);
 	signal(SIGPIPE, SIG_IGN);
-	if (argc != 1 || channel_new(CHANNEL_FD, &channel) < 0) {
+	if ((argc != 1 && !watches) || channel_new(CHANNEL_FD, &channel) < 0) {
 		fprintf(stderr, "usage: clusterd-agent-ring [--tell | --json] (without these it is "
 				"started by clusterd, which talks to it on descriptor 3)\n");
 		return 2;
 	}
-	r = serve_requests(channel, "ring", ring_request_answer, NULL);
+	r = watches ? token_watch_run(channel)
+		    : serve_requests(channel, "ring", ring_request_answer, NULL);
 	if (r < 0 && r != -EPIPE)
 		fprintf(stderr, "agent kind=ring ended reason=\"%s\"\n", strerror(-r));
 	channel_free(channel);

@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
+#include "agents/fence/quote.h"
 #include "process/clock.h"
 #include "process/run.h"
 #include "base/cleanup.h"
@@ -141,80 +143,25 @@ int fence_input(const Wire__FenceCall *call, const char *action, struct buf *out
 	return r;
 }
 
-/* ---------------------------------------------------------------- masking */
-
 static void secret_erase(struct buf *secret)
 {
 	if (secret->data)
 		explicit_bzero(secret->data, secret->cap);
 }
 
-/* Marks all bytes of the text that belong to one value of the secret, wherever it is in it. */
-static void mark_value(const char *text, size_t len, const char *value, size_t size, bool *hidden)
-{
-	const char *at = text, *hit;
-
-	while ((hit = memmem(at, len - (size_t)(at - text), value, size)) != NULL) {
-		memset(hidden + (hit - text), true, size);
-		at = hit + 1;
-	}
-}
-
-/* The end of a text that was cut may be the beginning of the value. */
-static void mark_beginning(const char *text, size_t len, const char *value, size_t size,
-			   bool *hidden)
-{
-	for (size_t n = size - 1 < len ? size - 1 : len; n > 0; n--)
-		if (memcmp(text + len - n, value, n) == 0) {
-			memset(hidden + len - n, true, n);
-			return;
-		}
-}
-
-static void mark_secret(const char *text, size_t len, const char *secret, size_t secret_len,
-			bool cut, bool *hidden)
-{
-	while (secret_len > 0) {
-		const char *end = memchr(secret, '\n', secret_len);
-		size_t n = end ? (size_t)(end - secret) : secret_len;
-		const char *equals = memchr(secret, '=', n);
-		size_t value = equals ? (size_t)(secret + n - equals) - 1 : n;
-
-		if (value > 0)
-			mark_value(text, len, secret + n - value, value, hidden);
-		if (value > 0 && cut)
-			mark_beginning(text, len, secret + n - value, value, hidden);
-		secret += end ? n + 1 : n;
-		secret_len -= end ? n + 1 : n;
-	}
-}
-
-/* Two values may overlap in the text: all are marked first, so that no part of either stays. */
-static char *secrets_mask(const char *text, size_t len, const void *secret, size_t secret_len,
-			  bool cut)
-{
-	_cleanup_(freep) bool *hidden = mem_new_array(bool, len);
-	struct buf out = { 0 };
-
-	mark_secret(text, len, secret, secret_len, cut, hidden);
-	for (size_t i = 0; i < len; i++)
-		if (!hidden[i])
-			buf_append_byte(&out, (uint8_t)text[i]);
-		else if (i == 0 || !hidden[i - 1])
-			buf_append_str(&out, "***");
-	return buf_steal_str(&out);
-}
-
-char *fence_mask(const char *text, size_t len, const void *secret, size_t secret_len)
-{
-	return secrets_mask(text, len, secret, secret_len, false);
-}
-
 /* ---------------------------------------------------------------- steps */
 
 enum said { SAID_NOTHING, SAID_DONE, SAID_OFF, SAID_LATE };
 
+struct fence_standby {
+	char *agent;                /* known to switch power */
+	struct running *waiting[2]; /* for their input: enough for an order and its check */
+	size_t waiting_n;
+	bool said_off;
+};
+
 struct agent_call {
+	struct fence_standby *standby; /* or NULL */
 	const Wire__FenceCall *call;
 	const int *stop_fds;
 	char *path;
@@ -244,51 +191,15 @@ static int start_step(const struct agent_call *agent_call, size_t output_max, st
 			   .errors_max = FENCE_OUTPUT_MAX,
 			   .stop_fds = { agent_call->stop_fds[0], agent_call->stop_fds[1] } };
 
+	while (agent_call->standby && agent_call->standby->waiting_n) {
+		*ret = agent_call->standby->waiting[--agent_call->standby->waiting_n];
+		/* Whatever it said without its input is not about this node. */
+		if (!run_has_ended(*ret))
+			return 0;
+		run_drop(steal_ptr(*ret));
+	}
 	argv_add(&argv, agent_call->path);
 	return run_start(&run, ret);
-}
-
-const char *fence_skip_time(const char *line)
-{
-	static const char form[] = "0000-00-00 00:00:00,000 ";
-	size_t i = 0;
-
-	while (form[i] && (form[i] == '0' ? line[i] >= '0' && line[i] <= '9' : line[i] == form[i]))
-		i++;
-	return form[i] ? line : line + i;
-}
-
-const char *fence_last_line(char *text)
-{
-	size_t len = strlen(text);
-
-	for (;;) {
-		char *start, *line;
-
-		while (len && (text[len - 1] == '\n' || text[len - 1] == ' '))
-			len--;
-		text[len] = '\0';
-		start = strrchr(text, '\n');
-		line = start ? start + 1 : text;
-		if (!start || !strstr(line, "'-h' for usage"))
-			return line;
-		/* Above it may be nothing but empty lines. */
-		if (strspn(text, " \n") >= (size_t)(start - text))
-			return line;
-		len = (size_t)(start - text);
-	}
-}
-
-char *fence_quote(const char *text, size_t len, const void *secret, size_t secret_len)
-{
-	_cleanup_(freep) char *clean =
-		secrets_mask(text, len, secret, secret_len, len >= FENCE_OUTPUT_MAX);
-
-	for (char *c = clean; *c; c++) {
-		if (((unsigned char)*c < ' ' && *c != '\n') || (unsigned char)*c > '~')
-			*c = ' ';
-	}
-	return mem_strndup(fence_skip_time(fence_last_line(clean)), FENCE_QUOTE_MAX);
 }
 
 static char *fence_output_quote(const struct agent_call *agent_call,
@@ -504,8 +415,10 @@ static bool start_known(struct agent_call *agent_call, struct running **ret)
 	_cleanup_(freep) char *why = NULL;
 	struct running *metadata = NULL, *running = NULL;
 	enum fence_kind kind;
-	int r = start_step(agent_call, FENCE_KIND_METADATA_MAX, &metadata);
+	int r = 0;
 
+	if (!agent_call->standby)
+		r = start_step(agent_call, FENCE_KIND_METADATA_MAX, &metadata);
 	if (r == 0)
 		r = start_step(agent_call, FENCE_OUTPUT_MAX, &running);
 	if (r < 0) {
@@ -513,7 +426,7 @@ static bool start_known(struct agent_call *agent_call, struct running **ret)
 		set_not_run(agent_call, -r);
 		return false;
 	}
-	kind = find_kind(agent_call, metadata, &why);
+	kind = metadata ? find_kind(agent_call, metadata, &why) : FENCE_KIND_POWER;
 	if (kind == FENCE_KIND_POWER) {
 		*ret = running;
 		return true;
@@ -526,6 +439,35 @@ static bool start_known(struct agent_call *agent_call, struct running **ret)
 	return false;
 }
 
+static uint32_t recheck_ms(const struct agent_call *agent_call)
+{
+	return timeout_ms(agent_call) / 4;
+}
+
+/*
+ * A machine that was off a moment ago needs no order if it still is. True: answered. The question
+ * has a part of the order's time, so a device that has become slow is still told.
+ */
+static bool is_still_off(struct agent_call *agent_call)
+{
+	uint32_t part_ms = recheck_ms(agent_call);
+	_cleanup_(freep) char *text = NULL;
+	uint64_t begun_ms = clock_ms();
+	struct running *status;
+
+	if (!agent_call->standby || !agent_call->standby->said_off ||
+	    start_step(agent_call, FENCE_OUTPUT_MAX, &status) < 0)
+		return false;
+	agent_call->spent_ms = timeout_ms(agent_call) - part_ms;
+	if (finish_step(agent_call, status, "status", &text) == SAID_OFF &&
+	    !wants_order(agent_call)) {
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__OFF, "off");
+		return true;
+	}
+	agent_call->spent_ms = (uint32_t)MIN(clock_ms() - begun_ms, part_ms);
+	return false;
+}
+
 static void do_off(struct agent_call *agent_call)
 {
 	_cleanup_(freep) char *off_text = NULL, *status_text = NULL;
@@ -533,7 +475,7 @@ static void do_off(struct agent_call *agent_call)
 	enum said off_said, status_said;
 	int r;
 
-	if (!start_known(agent_call, &off))
+	if (is_still_off(agent_call) || !start_known(agent_call, &off))
 		return;
 	/* The status process starts up while the order runs. */
 	r = start_step(agent_call, FENCE_OUTPUT_MAX, &status);
@@ -575,6 +517,32 @@ static void do_one(struct agent_call *agent_call, const char *action)
 		  text);
 }
 
+static void do_stand_by(struct agent_call *agent_call)
+{
+	_cleanup_(freep) char *text = NULL;
+	struct fence_standby *standby;
+	struct running *status;
+	uint64_t end_ms;
+
+	if (!start_known(agent_call, &status))
+		return;
+	standby = mem_new(struct fence_standby);
+	standby->agent = mem_strdup(agent_call->call->agent);
+	while (standby->waiting_n < ARRAY_SIZE(standby->waiting) &&
+	       start_step(agent_call, FENCE_OUTPUT_MAX, &standby->waiting[standby->waiting_n]) == 0)
+		standby->waiting_n++;
+	agent_call->standby = standby;
+	/* A device with plugs may take one session at a time, which another node's order needs. */
+	if (agent_call->call->plug[0]) {
+		run_drop(status);
+		return;
+	}
+	/* To ask a slower device again would only use up the order's time. */
+	end_ms = clock_ms() + recheck_ms(agent_call);
+	standby->said_off = finish_step(agent_call, status, "status", &text) == SAID_OFF &&
+			    !wants_order(agent_call) && clock_ms() < end_ms;
+}
+
 static void fence_action_run(struct agent_call *agent_call)
 {
 	switch (agent_call->call->action) {
@@ -593,13 +561,13 @@ static void fence_action_run(struct agent_call *agent_call)
 	}
 }
 
-static void find_and_act(struct agent_call *agent_call)
+static void find_and_act(struct agent_call *agent_call, void (*act)(struct agent_call *))
 {
 	_cleanup_(freep) char *text = NULL;
 
 	agent_call->path = find_agent(agent_call->call->agent);
 	if (agent_call->path) {
-		fence_action_run(agent_call);
+		act(agent_call);
 		return;
 	}
 	text = mem_printf(
@@ -639,29 +607,62 @@ enum fence_kind fence_call_kind(const char *agent, uint32_t timeout_ms, char **r
 	return kind;
 }
 
-Wire__AgentReply *fence_call(const Wire__FenceCall *call, const int stop_fds[2])
+static void check_and_act(struct agent_call *agent_call, void (*act)(struct agent_call *))
 {
-	struct agent_call agent_call = { .call = call,
-					 .stop_fds = stop_fds,
-					 .reply = wire_new(&wire__agent_reply__descriptor) };
+	const Wire__FenceCall *call = agent_call->call;
 	_cleanup_(buf_free) struct buf input = { 0 };
 
+	agent_call->reply = wire_new(&wire__agent_reply__descriptor);
 	if (!fence_name_ok(call->agent)) {
-		set_reply(&agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
 			  "the name of the fence agent is not of the form fence_NAME");
-		return agent_call.reply;
+		return;
 	}
 	if (fence_input(call, "status", &input) < 0)
-		set_reply(&agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
 			  "a parameter of the fence device has an unfit name, or a value with a "
 			  "line break: remove the device, and add it again");
 	else if (input.len > RUN_INPUT_MAX)
-		set_reply(&agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
+		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
 			  "the parameters of the fence device are longer than 64 KiB: remove the "
 			  "device, and add it again");
 	else
-		find_and_act(&agent_call);
+		find_and_act(agent_call, act);
 	secret_erase(&input);
-	free(agent_call.path);
+	free(agent_call->path);
+}
+
+Wire__AgentReply *fence_call_with(struct fence_standby *standby, const Wire__FenceCall *call,
+				  const int stop_fds[2])
+{
+	struct agent_call agent_call = { .call = call, .stop_fds = stop_fds };
+
+	if (standby && strcmp(standby->agent, call->agent) == 0)
+		agent_call.standby = standby;
+	check_and_act(&agent_call, fence_action_run);
 	return agent_call.reply;
+}
+
+Wire__AgentReply *fence_call(const Wire__FenceCall *call, const int stop_fds[2])
+{
+	return fence_call_with(NULL, call, stop_fds);
+}
+
+struct fence_standby *fence_stand_by(const Wire__FenceCall *call, const int stop_fds[2])
+{
+	struct agent_call agent_call = { .call = call, .stop_fds = stop_fds };
+
+	check_and_act(&agent_call, do_stand_by);
+	wire_free(agent_call.reply);
+	return agent_call.standby;
+}
+
+void fence_standby_free(struct fence_standby *standby)
+{
+	if (!standby)
+		return;
+	while (standby->waiting_n)
+		run_drop(standby->waiting[--standby->waiting_n]);
+	free(standby->agent);
+	free(standby);
 }

@@ -25,6 +25,19 @@
 Wire__AgentReply *fence_call(const Wire__FenceCall *call, const int stop_fds[2]);
 
 /*
+ * Gets ready for a call that may come: reads the metadata, starts interpreters, and asks the device
+ * for its status. It switches nothing, and its answer proves nothing. Returns early once one of
+ * stop_fds is readable. NULL: nothing is ready.
+ */
+struct fence_standby;
+struct fence_standby *fence_stand_by(const Wire__FenceCall *call, const int stop_fds[2]);
+/* As fence_call(), with what is ready, if that is the same agent. */
+Wire__AgentReply *fence_call_with(struct fence_standby *standby, const Wire__FenceCall *call,
+				  const int stop_fds[2]);
+/* NULL is fine. */
+void fence_standby_free(struct fence_standby *standby);
+
+/*
  * The kind of the named agent by its metadata on this node, within that time; an agent that is not
  * installed is FENCE_KIND_UNKNOWN. ret_text: the parameters of a power agent, one per line, else
  * the reason (see metadata.h); the caller frees it.
@@ -41,31 +54,5 @@ bool fence_name_ok(const char *name);
  * key of ours among the parameters (action, nodename).
  */
 int fence_input(const Wire__FenceCall *call, const char *action, struct buf *out);
-
-/*
- * Text with the values of all lines key=value of the secret replaced by "***", one for what
- * overlaps or touches. The caller frees it.
- */
-char *fence_mask(const char *text, size_t len, const void *secret, size_t secret_len);
-
-/* Skips the "2026-01-31 10:20:30,456 " with which agents begin a line. */
-const char *fence_skip_time(const char *line);
-
-/*
- * The last line of a text with content; if that only points to the agent's help, the line above.
- * Cuts the text behind it; "" if there is none.
- */
-const char *fence_last_line(char *text);
-
-enum {
-	FENCE_OUTPUT_MAX = 16 * 1024, /* bytes of what an agent writes that are kept */
-	FENCE_QUOTE_MAX = 300,        /* and of that in a text of ours */
-};
-
-/*
- * An agent's output, for people: its last line, in ASCII, without what is in the secret. The caller
- * frees it.
- */
-char *fence_quote(const char *text, size_t len, const void *secret, size_t secret_len);
 
 #endif

@@ -64,28 +64,49 @@ static void block_signals(sigset_t *ret_set)
 	sigprocmask(SIG_BLOCK, ret_set, NULL);
 }
 
+static void erase_secret(const Wire__FenceCall *call)
+{
+	if (call->secret.data)
+		explicit_bzero(call->secret.data, call->secret.len);
+}
+
+static bool is_stand_by(const Wire__AgentRequest *request)
+{
+	return request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE &&
+	       request->fence->action == WIRE__FENCE_CALL__ACTION__STAND_BY;
+}
+
+DEFINE_CLEANUP(struct fence_standby *, fence_standby_free);
+
 static int fence_request_serve(struct channel *channel, int signals)
 {
 	_cleanup_(wire_freep) Wire__AgentRequest *request = NULL;
 	_cleanup_(wire_freep) Wire__AgentReply *reply = NULL;
+	_cleanup_(fence_standby_freep) struct fence_standby *standby = NULL;
 	int stop_fds[2] = { CHANNEL_FD, signals };
 	uint64_t id = 0;
 	int r = serve_hello(channel, "fence");
 
 	if (r == 0)
 		r = await_request(channel, signals, &id, &request);
+	if (r == 0 && is_stand_by(request)) {
+		standby = fence_stand_by(request->fence, stop_fds);
+		erase_secret(request->fence);
+		wire_free(steal_ptr(request));
+		r = await_request(channel, signals, &id, &request);
+	}
 	if (r < 0)
 		return r;
 	if (request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE) {
-		reply = fence_call(request->fence, stop_fds);
+		reply = fence_call_with(standby, request->fence, stop_fds);
+		fence_standby_free(steal_ptr(standby));
 		/*
 		 * No leftover process may switch a node off when this call has been answered: a
 		 * process that hangs in the kernel is waited for, and the daemon gives the call up
 		 * when its time is over.
 		 */
 		subreaper_end(NULL);
-		if (request->fence->secret.data)
-			explicit_bzero(request->fence->secret.data, request->fence->secret.len);
+		erase_secret(request->fence);
 	} else {
 		reply = wire_new(&wire__agent_reply__descriptor);
 		reply->code = WIRE__AGENT_REPLY__CODE__REFUSED;

@@ -200,6 +200,9 @@ void executor_news(struct core *core, const Wire__AgentNews *news, struct update
 	case WIRE__AGENT_NEWS__BODY_VOLUME:
 		exec_volume_news(core, news->volume);
 		break;
+	case WIRE__AGENT_NEWS__BODY_SILENT:
+		exec_stand_by(core, news->silent->nodes, update);
+		break;
 	case WIRE__AGENT_NEWS__BODY_BEATS:
 		exec_self_fence_news(core, news->beats);
 		break;

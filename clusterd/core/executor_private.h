@@ -276,6 +276,8 @@ void exec_hear_probe(struct core *core, const Wire__Command *command, uint64_t e
 void exec_fence_free(void *value);
 /* A copy of an agent's reply, for callers that test its text; NULL for NULL. */
 Wire__AgentReply *exec_fence_answer(const Wire__AgentReply *reply);
+/* clusterd/core/fencing/exec_stand_by.c: these nodes are about to leave the ring. */
+void exec_stand_by(struct core *core, uint64_t silent, struct update *update);
 
 /*
  * exec_stale_image.c: removes what no VM needs any more from the volumes, as far as it is this

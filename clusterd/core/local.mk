@@ -34,6 +34,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/executor.h \
 	%D%/executor_private.c \
 	%D%/executor_private.h \
+	%D%/fencing/exec_stand_by.c \
 	%D%/leader.c \
 	%D%/leader.h \
 	%D%/leader_private.c \

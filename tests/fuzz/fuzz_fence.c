@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "agents/fence/call.h"
+#include "agents/fence/quote.h"
 #include "process/run.h"
 #include "base/cleanup.h"
 #include "base/mem.h"

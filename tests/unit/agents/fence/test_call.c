@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agents/fence/quote.h"
 #include "base/mem.h"
 #include "process/run.h"
 #include "tests/unit/unit.h"

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/corosync/token_watch.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+
+#include <corosync/cmap.h>
+
+#include "wire/schema.pb-c.h"
+
+/* More links are possible by hand. A node that only those reach is reported, which does no harm. */
+enum { NODES_MAX = 64, LINKS_MAX = 2, CONNECT_MS = 2000 };
+
+struct token_watch {
+	cmap_handle_t stats;
+	uint8_t connected[NODES_MAX][LINKS_MAX];
+};
+
+static void on_link_changed(cmap_handle_t stats, cmap_track_handle_t track, int32_t event,
+			    const char *key, struct cmap_notify_value now,
+			    struct cmap_notify_value before, void *context)
+{
+	uint8_t *connected = context;
+
+	if (now.len == sizeof(*connected))
+		*connected = *(const uint8_t *)now.data;
+}
+
+/* Corosync tracks keys that do not exist yet, so nodes and links that come later are covered. */
+static bool track_link(struct token_watch *watch, unsigned node, unsigned link)
+{
+	uint8_t *connected = &watch->connected[node - 1][link];
+	char key[CMAP_KEYNAME_MAXLEN];
+	cmap_track_handle_t track;
+
+	snprintf(key, sizeof(key), "stats.knet.node%u.link%u.connected", node, link);
+	if (cmap_track_add(watch->stats, key, CMAP_TRACK_MODIFY, on_link_changed, connected,
+			   &track) != CS_OK)
+		return false;
+	cmap_get_uint8(watch->stats, key, connected);
+	return true;
+}
+
+static bool track_links(struct token_watch *watch)
+{
+	for (unsigned node = 1; node <= NODES_MAX; node++)
+		for (unsigned link = 0; link < LINKS_MAX; link++)
+			if (!track_link(watch, node, link))
+				return false;
+	return true;
+}
+
+static uint64_t reached_nodes(const struct token_watch *watch)
+{
+	uint64_t nodes = 0;
+
+	for (unsigned at = 0; at < NODES_MAX; at++)
+		for (unsigned link = 0; link < LINKS_MAX; link++)
+			if (watch->connected[at][link])
+				nodes |= UINT64_C(1) << at;
+	return nodes;
+}
+
+static int tell_silent_nodes(struct channel *channel, uint64_t nodes)
+{
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+	Wire__SilentNodes silent = WIRE__SILENT_NODES__INIT;
+
+	silent.nodes = nodes;
+	news.body_case = WIRE__AGENT_NEWS__BODY_SILENT;
+	news.silent = &silent;
+	return channel_send(channel, FRAME_AGENT_NEWS, 0, &news.base);
+}
+
+/* Waits for the descriptor or the time, if not -1. 1: it is closed. -EPIPE: the daemon is gone. */
+static int await_corosync(int fd, int ms)
+{
+	struct pollfd fds[] = { { .fd = CHANNEL_FD }, { .fd = fd, .events = POLLIN } };
+
+	poll(fds, 2, ms);
+	return fds[0].revents ? -EPIPE : (fds[1].revents & ~POLLIN) != 0;
+}
+
+/* 0: Corosync has ended. */
+static int watch_links(struct channel *channel, struct token_watch *watch, int fd)
+{
+	uint64_t before = reached_nodes(watch), ever = before;
+	int r = 0;
+
+	while (r == 0 && cmap_dispatch(watch->stats, CS_DISPATCH_ALL) == CS_OK) {
+		uint64_t reached = reached_nodes(watch);
+
+		if (before & ~reached)
+			r = tell_silent_nodes(channel, ever & ~reached);
+		before = reached;
+		ever |= reached;
+		if (r == 0)
+			r = await_corosync(fd, -1);
+	}
+	return r < 0 ? r : 0;
+}
+
+static int connect_and_watch(struct channel *channel)
+{
+	struct token_watch watch = { 0 };
+	int fd, r = 0;
+
+	if (cmap_initialize_map(&watch.stats, CMAP_MAP_STATS) != CS_OK)
+		return 0;
+	if (cmap_fd_get(watch.stats, &fd) == CS_OK && track_links(&watch))
+		r = watch_links(channel, &watch, fd);
+	cmap_finalize(watch.stats);
+	return r;
+}
+
+int token_watch_run(struct channel *channel)
+{
+	int r;
+
+	do {
+		r = connect_and_watch(channel);
+		if (r == 0)
+			r = await_corosync(-1, CONNECT_MS);
+	} while (r == 0);
+	return r;
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/token_watcher.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/agent_process.h"
+#include "clusterd/log.h"
+
+enum { RESTART_MS = 60000 };
+
+struct token_watcher {
+	const struct runtime *runtime;
+	struct argv argv;
+	struct agent_process *child;
+	struct runtime_timer timer;
+};
+
+static void start_watcher(void *context);
+
+static void on_watcher_frame(void *context, const struct frame_header *header,
+			     const ProtobufCMessage *body)
+{
+	const struct token_watcher *watcher = context;
+	struct event event = { .kind = EVENT_AGENT_NEWS, .news = (const void *)body };
+
+	if (header->type == FRAME_AGENT_NEWS &&
+	    event.news->body_case == WIRE__AGENT_NEWS__BODY_SILENT)
+		watcher->runtime->event(watcher->runtime->context, &event);
+}
+
+static void on_watcher_dead(void *context, const char *how)
+{
+	struct token_watcher *watcher = context;
+
+	log_warning("agent kind=ring down reason=\"%s\"", how);
+	agent_process_free(steal_ptr(watcher->child));
+	runtime_timer_arm(watcher->runtime, &watcher->timer, RESTART_MS, start_watcher, watcher);
+}
+
+static void start_watcher(void *context)
+{
+	static const struct agent_process_ops ops = { on_watcher_frame, on_watcher_dead };
+	struct token_watcher *watcher = context;
+	int r;
+
+	runtime_timer_fired(&watcher->timer);
+	r = agent_process_spawn(watcher->runtime, &watcher->argv, &ops, watcher, &watcher->child);
+	if (r < 0)
+		on_watcher_dead(watcher, strerror(-r));
+}
+
+struct token_watcher *token_watcher_new(const struct runtime *runtime, const char *dir)
+{
+	struct token_watcher *watcher = mem_new(struct token_watcher);
+
+	watcher->runtime = runtime;
+	argv_addf(&watcher->argv, "%s/clusterd-agent-ring", dir);
+	argv_add(&watcher->argv, "--watch");
+	runtime_timer_arm(runtime, &watcher->timer, 0, start_watcher, watcher);
+	return watcher;
+}
+
+void token_watcher_free(struct token_watcher *watcher)
+{
+	if (!watcher)
+		return;
+	runtime_timer_stop(watcher->runtime, &watcher->timer);
+	agent_process_free(watcher->child);
+	argv_free(&watcher->argv);
+	free(watcher);
+}
