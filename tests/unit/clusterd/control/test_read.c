@@ -3,7 +3,10 @@
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/unit.h"
 
+#include "api/json_field.h"
 #include "base/mem.h"
+#include "clusterd/control/read_private.h"
+#include "clusterd/core/maintain/maintenance.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -433,6 +436,32 @@ static void test_validated(void)
 	core_free(core);
 }
 
+/* Right after a boot, the daemon may not know its own name yet. */
+static void test_turn_after_boot(void)
+{
+	struct core *core = control_fixture_core(0, 0);
+	struct view_source source = control_fixture_source(core);
+	Wire__Turn turn = WIRE__TURN__INIT, *turns = &turn;
+	Wire__Maintenance run = WIRE__MAINTENANCE__INIT;
+	Wire__Setting record = WIRE__SETTING__INIT;
+	json_auto_t *answer = NULL;
+	struct api_error refusal;
+	bool last;
+
+	turn.node = source.node;
+	turn.step = TURN(CHECKING);
+	run.state = MAINTENANCE(RUNNING);
+	run.turns = &turns;
+	run.n_turns = 1;
+	record.id = MAINTENANCE_RECORD;
+	record.maintenance = &run;
+	control_fixture_load(core, WIRE__TABLE__TABLE_SETTING, record.id, &record.base);
+	source.standing.name = "";
+	CU_ASSERT_EQUAL(read_turn(NULL, &source, &answer, &last, &refusal), 0);
+	CU_ASSERT_STRING_EQUAL(field_text(answer, "name"), "n1");
+	core_free(core);
+}
+
 UNIT_MAIN("clusterd/control/read", { "pages", test_pages },
 	  { "reservation_test", test_reservation_test }, { "xml in parts", test_xml_in_parts },
 	  { "bad questions", test_bad_questions }, { "events", test_events },
@@ -440,4 +469,4 @@ UNIT_MAIN("clusterd/control/read", { "pages", test_pages },
 	  { "volume nodes", test_volume_nodes },
 	  { "volume of gone nodes", test_volume_of_gone_nodes }, { "as of", test_as_of },
 	  { "operations", test_operations }, { "pending", test_pending },
-	  { "validated", test_validated })
+	  { "validated", test_validated }, { "turn after boot", test_turn_after_boot })
