@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/proof.h"
@@ -96,6 +97,22 @@ static bool works_on_none(struct apply *apply, const Wire__Node *node)
 	return true;
 }
 
+/* A node without VMs may still copy the disks of those that run elsewhere. */
+static bool backs_up_none(struct apply *apply, const Wire__Node *node)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		const Wire__BackupJob *job = backup_job(vm);
+
+		if (!backup_is_at_work(job) || job->node != node->id)
+			continue;
+		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_SOAK_BACKUP_RUNS, node->name,
+			     vm->name);
+		return false;
+	}
+	return true;
+}
+
 static bool soak_may_cut(struct apply *apply, const char *uuid, const Wire__Node *node)
 {
 	const Wire__Soak *soak = state_cluster(apply->state)->soak;
@@ -126,7 +143,7 @@ static bool is_empty(struct apply *apply, const Wire__Node *node)
 	}
 	if (*soak ? apply_node_only_soaks(apply, node, MSG_POWER_TEST_CANNOT, why, sizeof(why))
 		  : apply_node_idle(apply, node, MSG_POWER_TEST_CANNOT, why, sizeof(why)))
-		return works_on_none(apply, node);
+		return works_on_none(apply, node) && (!*soak || backs_up_none(apply, node));
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, "%s", why);
 	return false;
 }
@@ -209,10 +226,12 @@ static const Wire__Fence *find_device(struct apply *apply, const Wire__Node *nod
 	else if (target->wrong_ms && target->unswitched_ms)
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_WRONG_DEVICE,
 			     name, node->name, name);
-	else if (target->wrong_ms || (!target->tested_ms && !target->unswitched_ms) ||
-		 soak_risks_vms(apply, target))
+	else if (target->wrong_ms || (!target->tested_ms && !target->unswitched_ms))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_UNTESTED, name,
 			     node->name, name, node->name);
+	else if (soak_risks_vms(apply, target))
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_SOAK_UNSWITCHED, name,
+			     node->name, node->name);
 	else
 		return fence;
 	return NULL;

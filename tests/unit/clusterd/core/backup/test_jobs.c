@@ -15,7 +15,9 @@
 #include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
 #include "messages/cluster.h"
+#include "messages/fence.h"
 #include "messages/snapshot.h"
+#include "messages/soak.h"
 #include "messages/vm.h"
 #include "tests/trace/backups.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
@@ -214,6 +216,32 @@ static void end_long_copy(struct world *world)
 	CU_ASSERT_EQUAL(backup_operation(world)->outcome, OUTCOME(DONE));
 	CU_ASSERT(!job_of(world) && !backup_spent_snapshot(world_vm(world, VM)));
 	world_free(world);
+}
+
+#define SOAK_UUID "50a450a4-0000-4000-8000-000000000000"
+
+/* It names no device, which is the last thing to be looked at. */
+static const char *soak_cuts(struct world *world, const char *node)
+{
+	return command(world, "node_rehearse",
+		       json_pack("{s:s,s:s}", "name", node, "soak", SOAK_UUID));
+}
+
+static void test_soak_meanwhile(void)
+{
+	struct world *world = world_with_long_copy();
+
+	CU_ASSERT_STRING_EQUAL(world_move(world, VM, 1, WIRE__VM_MOVE__HOW__LIVE), "");
+	world_settle(world, 5000);
+	CU_ASSERT_STRING_EQUAL(command(world, "soak_step",
+				       json_pack("{s:{s:s,s:[i,i]}}", "soak", "uuid", SOAK_UUID,
+						 "cut", 2, 3)), "");
+	REFUSED(soak_cuts(world, "n2"), MSG_SOAK_BACKUP_RUNS);
+	REFUSED(soak_cuts(world, "n3"), MSG_POWER_TEST_NO_DEVICE);
+	backups_answer(ORDER(COPY), CODE(OK));
+	world_settle(world, 30000);
+	REFUSED(soak_cuts(world, "n2"), MSG_POWER_TEST_NO_DEVICE);
+	end_long_copy(world);
 }
 
 static void test_requests_meanwhile(void)
@@ -848,6 +876,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "device and a full volume", test_device_full_volume },
 	  { "variables", test_variables }, { "disk format", test_disk_format },
 	  { "same export", test_same_export }, { "lanes", test_lanes }, { "spoilt", test_spoilt },
+	  { "soak meanwhile", test_soak_meanwhile },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })

@@ -751,7 +751,7 @@ static void test_soak_refused(void)
 	CU_ASSERT(said_has(soak_cuts(world, "n3", ""), SAID(MSG_POWER_TEST_NO_DEVICE)));
 	/* The device has never switched, and its plug is that of the node of VM a. */
 	world_plug(world, 3, 1);
-	CU_ASSERT(said_has(soak_cuts(world, "n3", "bmc-n3"), SAID(MSG_POWER_TEST_UNTESTED)));
+	CU_ASSERT(said_has(soak_cuts(world, "n3", "bmc-n3"), SAID(MSG_SOAK_UNSWITCHED)));
 	world_free(world);
 }
 
