@@ -437,6 +437,7 @@ unit_tests += \
 	tests/unit/clusterctl/plan/test_cluster_model \
 	tests/unit/clusterctl/plan/test_json_strict \
 	tests/unit/clusterctl/cli/test_table \
+	tests/unit/clusterctl/soak/test_record \
 	tests/unit/clusterctl/soak/test_witness \
 	tests/unit/clusterctl/validate/test_report \
 	tests/unit/clusterctl/client/test_wait_operation \

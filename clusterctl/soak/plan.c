@@ -137,10 +137,30 @@ static const char *device_with(const json_t *fences, json_int_t node, const char
 	return NULL;
 }
 
+/* A device that has only answered will do while there are no VMs but the guests of that soak. */
+static bool risks_no_vm(struct ctl *ctl, const char *node, const char *uuid,
+			struct ctl_error *ret_error)
+{
+	json_auto_t *vms = NULL;
+	const json_t *vm;
+	size_t i;
+
+	if (!ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error))
+		return false;
+	json_array_foreach(vms, i, vm)
+		if (!soak_owns(uuid, field_text(vm, "uuid")))
+			return REFUSE("no fence device has switched %s off yet, and one with "
+				      "swapped cables would hit your VMs: first clusterctl "
+				      "validate fencing --switch %s", node, node);
+	return true;
+}
+
 static bool add_cut(struct ctl *ctl, struct soak_plan *plan, const json_t *status, const char *name,
 		    struct ctl_error *ret_error)
 {
 	json_int_t id = ctl_node_id(json_object_get(status, "nodes"), name);
+	/* The guests of the last soak are gone before this one may begin. */
+	const char *last = field_text(json_object_get(status, "soak"), "uuid");
 	json_auto_t *fences = NULL;
 	const char *device;
 
@@ -154,14 +174,12 @@ static bool add_cut(struct ctl *ctl, struct soak_plan *plan, const json_t *statu
 			      "another node", name);
 	if (!field_with_id(plan->nodes, id))
 		return REFUSE("%s takes no guests: see clusterctl node show %s", name, name);
-	if (!soak_node_is_free(ctl, name, "", ret_error) ||
+	if (!soak_node_is_free(ctl, name, last, ret_error) ||
 	    !ctl_ask_list(ctl, ctl_request("fences"), &fences, ret_error))
 		return false;
 	device = device_with(fences, id, "switched_ms");
-	if (!device && field_number(json_object_get(status, "vms"), "total"))
-		return REFUSE("no fence device has switched %s off yet, and one with swapped "
-			      "cables would hit your VMs: first clusterctl validate fencing "
-			      "--switch %s", name, name);
+	if (!device && !risks_no_vm(ctl, name, last, ret_error))
+		return false;
 	device = device ?: device_with(fences, id, "tested_ms");
 	if (!device)
 		return REFUSE("%s has no tested fence device: see clusterctl fence list", name);
@@ -236,13 +254,18 @@ json_t *soak_plan_describe(const struct soak_plan *plan)
 	if (!plan->kvm)
 		SAY("Their processors are emulated, so KVM is not tested.");
 	if (plan->iso)
-		SAY("One more, with %d MiB, boots %s.", SOAK_ISO_MIB, plan->iso);
-	SAY("They move over all %lld pairs of nodes, then one every %s until %s are over.",
-	    soak_plan_pairs(plan), TIME(plan->move_every_ms), TIME(plan->for_ms));
+		SAY("One more, with %d MiB, boots %s; its writes and pauses are not checked.",
+		    SOAK_ISO_MIB, plan->iso);
+	if (soak_plan_pairs(plan))
+		SAY("They move over all %lld pairs of nodes, then one every %s until %s are over.",
+		    soak_plan_pairs(plan), TIME(plan->move_every_ms), TIME(plan->for_ms));
+	else
+		SAY("Only one node takes part, so moves are NOT TESTED. The soak lasts %s.",
+		    TIME(plan->for_ms));
 	json_array_foreach(plan->cuts, i, node)
 		SAY("%s LOSES ITS POWER by %s, with all that runs there, every %s; not while it "
-		    "has another VM.", field_text(node, "name"), field_text(node, "device"),
-		    TIME(plan->cut_every_ms));
+		    "has another VM or works on a backup.", field_text(node, "name"),
+		    field_text(node, "device"), TIME(plan->cut_every_ms));
 	SAY("%s", json_array_size(plan->cuts)
 		    ? "Meanwhile the cluster lacks a node, and VMs on GFS2 pause for some seconds."
 		    : "No node loses its power.");

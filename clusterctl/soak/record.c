@@ -34,14 +34,18 @@ static void print_soak(const struct ctl *ctl, const json_t *record)
 	const json_t *figures = json_object_get(record, "figures"), *finding;
 	size_t i;
 
-	show_linef(table, "soak", "%s, after %s of %s", field_text(record, "state"),
+	show_linef(table, "soak", "%s%s, after %s of %s", field_text(record, "state"),
+		   field_number(record, "pairs") ? "" : " without moves",
 		   TIME(ran_ms > 0 ? ran_ms : 0), TIME(field_number(record, "for_ms")));
 	show_linef(table, "by", "%s", field_text(record, "who"));
-	show_linef(table, "writes", "%lld on volume %s", FIGURE("writes"),
-		   field_text(record, "volume"));
+	show_linef(table, "writes", "%lld on volume %s; those of an --iso guest are never checked",
+		   FIGURE("writes"), field_text(record, "volume"));
 	show_linef(table, "lost writes", "%lld", FIGURE("lost_writes"));
-	show_linef(table, "moves", "%lld, over %lld of %lld pairs of nodes", FIGURE("moves"),
-		   FIGURE("pairs"), field_number(record, "pairs"));
+	if (field_number(record, "pairs"))
+		show_linef(table, "moves", "%lld, over %lld of %lld pairs of nodes",
+			   FIGURE("moves"), FIGURE("pairs"), field_number(record, "pairs"));
+	else
+		show_line(table, "moves", "NOT TESTED: only one node takes part");
 	if (FIGURE("pause_max_ms"))
 		show_linef(table, "their pauses", "median %s, 99 %% within %s, longest %s",
 			   TIME(FIGURE("pause_median_ms")), TIME(FIGURE("pause_p99_ms")),

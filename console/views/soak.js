@@ -20,7 +20,7 @@ const howToBegin = () => hint("To begin one, type as root on a node: ", h("code"
 
 const figures = ({ figures: found, pairs, cut, volume }) => h("div.grid.small",
   figure("Lost writes", number(found.lost_writes), `of ${number(found.writes)} on ${volume}`),
-  figure("Moves", number(found.moves), `${found.pairs} of ${pairs} pairs of nodes`),
+  figure("Moves", number(found.moves), pairs ? `${found.pairs} of ${pairs} pairs of nodes` : "not tested: only one node takes part"),
   figure("Longest pause of a move", found.pause_max_ms ? duration(found.pause_max_ms) : "–",
     found.pause_max_ms > 0 && `median ${duration(found.pause_median_ms)}, 99 % ${duration(found.pause_p99_ms)}`),
   figure("Longest other pause", duration(found.stall_max_ms), "between two writes"),
@@ -38,7 +38,7 @@ export function soakCard() {
       state === "running" && h("progress.grows", { max: 100, value: percent(ranFor(soak), soak.for_ms), "aria-label": "Progress" })),
     hint(`Begun by ${soak.who}, ${when(soak.begun_ms)}.`, named && ` Named for power cuts: ${named}.`),
     state === "silent" && notice("warn", `Its command on ${soak.node_name} has not reported since ${when(soak.at_ms)}.`),
-    figures(soak),
+    figures(soak), hint("The writes of an --iso guest are never checked."),
     findings.map(text => notice("bad", text)), faults > findings.length && hint(`And ${count(faults - findings.length, "more fault")}.`),
     soak.cleaned && howToBegin());
 }

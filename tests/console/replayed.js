@@ -129,6 +129,8 @@ await steps({
     await ui.button("Cancel").click();
     show({ at_ms: now - 3600e3 });
     await ui.sees("has not reported since");
+    show({ pairs: 0 });
+    await ui.sees("not tested: only one node");
     show({ state: "failed", cleaned: true, figures: { ...figures, lost_writes: 1, faults: 3, findings: [MARKUP] } });
     await ui.sees(MARKUP);
     await ui.sees("And 2 more faults");

@@ -38,11 +38,16 @@ has "the findings" 'has paused for' "$(result 'd["figures"]["findings"]')"
 is_cleaned ""
 
 note "its node dies"
+done_ ctl fence test bmc-n3
 begin_soak --for 1h
 may_fence n1
 lab kill n1
 # shellcheck disable=SC2034
 via=n2
+left=$(basename "$(soak_folder)")-3
+until_true "a guest is left" runs "$left"
+[[ $(owner "$left") == n3 ]] || until_true "it is on n3" ctl vm migrate "$left" n3
+until_true "that is no obstacle to the next soak" ctl validate guests --for 1h --cut n3 --plan
 done_ ctl validate guests stop
 is_cleaned ""
 is_on n1 || lab start n1
