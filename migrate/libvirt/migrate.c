@@ -37,7 +37,6 @@ enum {
 	START_MS = 120000,   /* for the destination's QEMU, as vm.start_timeout_s */
 	MAX_PARAMS = 8,
 	HELD_MIB_S = 1,
-	QEMU_PAUSE_MAX_MS = 2000000,
 	DISK_RATE_MS = 1000,
 	DISK_SILENCE_MS = 20000, /* a silent destination may hold the guest for so long */
 	OUTLIVED_MS = 5000, /* longer than keepalives take to find out that libvirtd hangs */
@@ -77,8 +76,6 @@ struct watcher {
 	uint32_t pass;
 	uint64_t pause_ms; /* that it needs to end */
 	uint64_t left;     /* at the beginning of the last pass */
-	uint64_t pages, pages_ms; /* of XBZRLE: all that were sent by then, and when that was */
-	uint64_t page_rate;       /* bytes of memory a second, in the pass before; 0: not known */
 	struct progress_pause pause; /* that QEMU may make */
 };
 
@@ -298,47 +295,25 @@ static void set_pause(struct watcher *w, virDomainPtr domain, uint64_t pause_ms)
 	w->pause.since_ms = clock_ms();
 }
 
-/* With XBZRLE far more memory moves than bytes are sent. */
-static void note_page_rate(struct watcher *w, virTypedParameterPtr params, int n, uint64_t now_ms)
-{
-	uint64_t size = param_u64(params, n, VIR_DOMAIN_JOB_MEMORY_PAGE_SIZE);
-	uint64_t pages = param_u64(params, n, VIR_DOMAIN_JOB_MEMORY_NORMAL) +
-			 param_u64(params, n, VIR_DOMAIN_JOB_COMPRESSION_PAGES) -
-			 param_u64(params, n, VIR_DOMAIN_JOB_COMPRESSION_OVERFLOW);
-
-	if (w->pages_ms && now_ms > w->pages_ms && pages > w->pages)
-		w->page_rate = (pages - w->pages) * size * 1000 / (now_ms - w->pages_ms);
-	w->pages = pages;
-	w->pages_ms = now_ms;
-}
-
-static uint64_t memory_rate(const struct watcher *w)
-{
-	return w->page_rate > w->speed.now ? w->page_rate : w->speed.now;
-}
-
-/* QEMU divides whole pages by the bytes that it sends: it overrates the pause by XBZRLE's gain. */
-static uint64_t pause_for_qemu(const struct watcher *w)
-{
-	uint64_t ms = w->speed.now ? w->pause_ms * memory_rate(w) / w->speed.now : w->pause_ms;
-
-	return ms < QEMU_PAUSE_MAX_MS ? ms : QEMU_PAUSE_MAX_MS;
-}
-
-/* At the beginning of a pass: will it come to an end by itself? */
+/*
+ * At the beginning of a pass: will it come to an end by itself? The pause is that of whole pages,
+ * also with XBZRLE: the guest may rewrite them at any time, and the last copy cannot be called off.
+ */
 static void judge_progress(struct watcher *w, virDomainPtr domain, uint64_t remaining,
 			   uint64_t now_ms)
 {
 	const struct migration *move = w->move;
 	/* It has begun since the last look: half of that time has gone by, as a rule. */
-	uint64_t left = remaining + memory_rate(w) / 1000 * POLL_MS / 2;
+	uint64_t left = remaining + w->speed.now / 1000 * POLL_MS / 2;
 	enum progress_verdict verdict = migration_progress_pass(
-		&w->progress, now_ms, left, memory_rate(w), move->max_blackout_ms, &w->pause_ms);
+		&w->progress, now_ms, left, w->speed.now, move->max_blackout_ms, &w->pause_ms);
+	/* XBZRLE is the last try, and its passes differ so much that one may still fit. */
+	uint32_t due_ms = move->method.cache ? move->max_blackout_ms : move->max_downtime_ms;
 
 	w->left = left;
-	/* Before anything else it has to have had the pause that any guest may have. */
-	if (verdict != PROGRESS_GOES_ON && w->pause.ms < move->max_downtime_ms) {
-		set_pause(w, domain, move->max_downtime_ms);
+	/* Before anything else it has to have had the pause that is due to it. */
+	if (verdict != PROGRESS_GOES_ON && w->pause.ms < due_ms) {
+		set_pause(w, domain, due_ms);
 		w->progress.least_ms = now_ms;
 		return;
 	}
@@ -346,8 +321,8 @@ static void judge_progress(struct watcher *w, virDomainPtr domain, uint64_t rema
 	case PROGRESS_GOES_ON:
 		break;
 	case PROGRESS_NEEDS_PAUSE:
-		if (pause_for_qemu(w) > w->pause.ms)
-			set_pause(w, domain, pause_for_qemu(w));
+		if (w->pause_ms > w->pause.ms)
+			set_pause(w, domain, w->pause_ms);
 		break;
 	case PROGRESS_HOPELESS:
 		if (move->max_blackout_ms && w->aborted == ABORT_NONE)
@@ -377,8 +352,6 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 	/* Numbers are not begun anew for the next migration of a guest. */
 	if (p.total && p.pass != w->pass) {
 		w->pass = p.pass;
-		if (w->move->method.cache)
-			note_page_rate(w, params, n, now_ms);
 		judge_progress(w, domain, remaining, now_ms);
 		if (w->progress.passes > 1)
 			migration_progress_pause_pass(&w->pause, now_ms, remaining, w->speed.now);
@@ -761,8 +734,16 @@ static void say_endless(virDomainPtr domain, const struct watcher *w, struct out
 	char pause[TEXT_QUANTITY_SIZE], limit[TEXT_QUANTITY_SIZE], speed[TEXT_QUANTITY_SIZE];
 	const char *name = virDomainGetName(domain);
 
-	text_format_bytes(speed, memory_rate(w));
-	if (w->aborted == ABORT_HOPELESS)
+	text_format_bytes(speed, w->speed.now);
+	/* XBZRLE leaves the link idle, so its speed does not tell which pause would do. */
+	if (w->aborted == ABORT_HOPELESS && w->move->method.cache)
+		outcome_set(ret, OUTCOME_HOPELESS,
+			    "it changes its memory as fast as it is copied: even with XBZRLE its "
+			    "pause could be more than downtime allows (%s); allow what vm migrate "
+			    "--plan names (clusterctl vm set %s downtime=TIME), or save and "
+			    "restore it (vm migrate --quick)",
+			    text_format_ms(limit, w->move->max_blackout_ms), name);
+	else if (w->aborted == ABORT_HOPELESS)
 		outcome_set(ret, OUTCOME_HOPELESS,
 			    "it changes its memory as fast as it is copied: that needs a pause of "
 			    "%s at %s/s, more than downtime allows (%s); allow it (clusterctl "

@@ -39,10 +39,11 @@ void migration_methods_allow(const struct state *state, const Wire__Vm *vm, uint
 	if (feature_level(state) < FEATURE_COPY_METHODS)
 		return;
 	migrate->channels = (uint32_t)state_setting_number(state, SET_MIGRATION_CHANNELS);
-	/* With disks, no pre-copy would follow if multifd failed. */
-	if (!migrate->carry)
+	/* A try in vain would cost a whole copy of the disks. */
+	if (!migrate->carry) {
 		migrate->link_mbit = here < there ? here : there;
-	migrate->cache_mib = xbzrle_cache_mib(state, vm);
+		migrate->cache_mib = xbzrle_cache_mib(state, vm);
+	}
 	migrate->may_postcopy = vm->postcopy_if_needed && !migrate->carry;
 	migrate->postcopy = vm->by_postcopy;
 }

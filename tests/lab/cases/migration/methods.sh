@@ -27,4 +27,10 @@ done_ ctl vm set methods-busy downtime=2s
 set_for_now migration.bandwidth_mib_s 5
 set_for_now migration.xbzrle_percent 100
 has "the plan" 'by XBZRLE with a cache of' "$(ctl vm migrate methods-busy n2 --plan 2>&1)"
+# QEMU itself logs each limit that it is given.
+done_ lab exec n1 virsh qemu-monitor-command methods-busy --hmp log trace:handle_qmp_command
 moves_by methods-busy n2 XBZRLE
+longest=$(grep -ao '"downtime-limit": *[0-9]*' "$lab_dir/nodes/n1/var/log/libvirt/qemu/methods-busy.log" |
+	tr -dc '0-9\n' | sort -n | tail -n 1)
+note "QEMU was allowed a pause of $longest ms"
+((longest > 0 && longest <= 2000)) || fail "QEMU was allowed a pause of $longest ms"

@@ -67,7 +67,9 @@ static void test_multifd(void)
 static void test_xbzrle(void)
 {
 	Wire__Drain drain = WIRE__DRAIN__INIT;
+	Wire__Carry carry = WIRE__CARRY__INIT;
 
+	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", &carry, NULL).cache_mib, 0);
 	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", NULL, &drain).cache_mib, 1024);
 	drain.until_ms = 1;
 	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", NULL, &drain).cache_mib, 0);
