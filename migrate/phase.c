@@ -30,6 +30,13 @@ static bool phase_node_holds(const struct vm_phase_state *op, uint32_t node)
 	return (op->maybe & vm_phase_bit(node)) != 0;
 }
 
+/* A post-copy has lost its destination, and only the source knows whether the guest had left. */
+static bool awaits_source(const struct vm_phase_state *op)
+{
+	return op->postcopy && op->phase == VM_PHASE_COPYING && op->owner &&
+	       !phase_node_holds(op, op->to);
+}
+
 /* Owner, and the other end of a move, as each phase demands them. */
 const char *vm_phase_broken(const struct vm_phase_state *op)
 {
@@ -46,7 +53,7 @@ const char *vm_phase_broken(const struct vm_phase_state *op)
 			       : NULL;
 	case VM_PHASE_COPYING:
 	case VM_PHASE_ABORTING:
-		if (op->from == op->to || !phase_node_holds(op, op->to))
+		if (op->from == op->to || (!phase_node_holds(op, op->to) && !awaits_source(op)))
 			return "the destination may hold it";
 		if (op->owner == 0)
 			return phase_node_holds(op, op->from)
@@ -139,6 +146,8 @@ static enum vm_phase_gone handed_over_by_source(struct vm_phase_state *op)
 
 static enum vm_phase_gone source_gone(struct vm_phase_state *op, bool handed_over)
 {
+	if (awaits_source(op))
+		return phase_stop(op);
 	switch (op->phase) {
 	case VM_PHASE_COPYING:
 	case VM_PHASE_GO:
@@ -154,6 +163,8 @@ static enum vm_phase_gone source_gone(struct vm_phase_state *op, bool handed_ove
 
 static enum vm_phase_gone destination_gone(struct vm_phase_state *op)
 {
+	if (awaits_source(op))
+		return VM_PHASE_GONE_WAIT;
 	switch (op->phase) {
 	case VM_PHASE_COPYING:
 	case VM_PHASE_ABORTING:
@@ -200,7 +211,7 @@ bool vm_phase_node_found(struct vm_phase_state *op, uint32_t node)
 	bool gone =
 		op->phase == VM_PHASE_RESUMING ||
 		((op->phase == VM_PHASE_COPYING || op->phase == VM_PHASE_ABORTING) && !op->owner);
-	bool back = gone && node == op->from;
+	bool back = (gone && node == op->from) || (awaits_source(op) && node == op->to);
 
 	op->maybe |= vm_phase_bit(node);
 	if (!back)

@@ -42,7 +42,8 @@
  * By post-copy the destination begins to run at some moment of COPYING that no commit marks, and
  * its being ready means that it has run and has all the memory. So the roles are reversed: however
  * the source goes, the destination may go on; and without the destination the source must not. Only
- * the source's own word that the guest never left leads to ABORTING.
+ * the source's own word that the guest never left leads to ABORTING. If the destination is gone,
+ * COPYING lasts until that word, which then leads to RUN, or until the source is gone, too.
  *
  * Source: the hand-over of migrate/README.md, whose faults are those of libvirt's
  * peer-to-peer protocol (virDomainMigratePerform3 .. Finish3 .. Confirm3).
@@ -108,7 +109,7 @@ enum vm_phase_gone {
 	VM_PHASE_GONE_NOTHING,	/* it had no part */
 	VM_PHASE_GONE_STOPPED,	/* it was running or to run there: it is off now */
 	VM_PHASE_GONE_GO_ON,	/* the source has handed over: the destination may let it run */
-	VM_PHASE_GONE_WAIT,    /* the same, but the destination has yet to say that it is ready */
+	VM_PHASE_GONE_WAIT,    /* one end of a live move is gone: the other has yet to report */
 	VM_PHASE_GONE_GIVE_UP,	/* source gone without that word: the copy must not run */
 	VM_PHASE_GONE_BACK,		/* destination gone: the source runs it; new right */
 	VM_PHASE_GONE_IMAGE,	/* destination gone before the image was consumed: it is the VM */
@@ -119,6 +120,7 @@ enum vm_phase_gone vm_phase_node_gone(struct vm_phase_state *op, uint32_t node, 
  * A node holds the VM that by the record did not. Puts it into maybe. True if it is the source of a
  * live move and was gone: what it has now may have written to the disks, and no copy of the memory
  * may run any more. Then no node owns the VM; it is OFF, and each of them has to be proven gone.
+ * The same holds for the destination of a post-copy that was gone.
  */
 bool vm_phase_node_found(struct vm_phase_state *op, uint32_t node);
 

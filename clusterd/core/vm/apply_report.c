@@ -424,12 +424,28 @@ static bool goes_on_by_postcopy(struct apply *apply, Wire__Vm *vm, const Wire__V
 	return true;
 }
 
+/* The destination of a post-copy died before the switch: no copy is left to be destroyed. */
+static void stays_without_abort(struct apply *apply, Wire__Vm *vm, const char *why)
+{
+	move_ended(apply, vm, "live", why);
+	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, why);
+	record_text(&vm->detail, "");
+	vm->cancel = false;
+	vm->generation++;
+	vm->from = vm->to = 0;
+	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
+}
+
 static bool on_move_failed(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
 
 	if (!report->from || vm->phase != PHASE(COPYING))
 		return false;
+	if (!vm_holds(vm, vm->to)) {
+		stays_without_abort(apply, vm, report->r->text);
+		return true;
+	}
 	if (!goes_on_by_postcopy(apply, vm, report->r) && !goes_on_by_file(apply, vm, report->r))
 		move_ended(apply, vm, "live", report->r->text);
 	record_text(&vm->detail, vm->cancel ? MSG_VM_NOT_MIGRATED : report->r->text);

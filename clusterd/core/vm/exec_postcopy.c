@@ -52,17 +52,25 @@ static bool has_stalled(struct vm_context *context)
 	       has_waited(context, progress ? progress->done : 0, limit_s * 1000);
 }
 
+static bool is_split(const struct local_vm *local)
+{
+	return local->reason && strncmp(local->reason, "postcopy", strlen("postcopy")) == 0;
+}
+
 /* News that the guest runs here may be old. Only the agent's answer shows that it never left. */
 static void postcopy_source(struct vm_context *context)
 {
 	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
+	bool is_alone = !vm_holds(context->vm, context->vm->to);
 
 	if (context->local->state == STATE(ABSENT))
-		exec_report_absent(context, context->local->cause, MSG_VM_HANDED_OVER);
+		exec_report_absent(context, context->local->cause,
+				   is_alone ? MSG_VM_POSTCOPY_BROKE : MSG_VM_HANDED_OVER);
 	else if (done && done->code == CODE(RAN_ON))
 		exec_report(context, WIRE__VM_REPORT__WHAT__MOVE_FAILED, CAUSE(HOPELESS),
 			    done->text);
 	else if (context->vm->phase == WIRE__VM__PHASE__GO ||
+		 (is_alone && is_split(context->local)) ||
 		 (done && done->code == CODE(HOPELESS)) || has_stalled(context))
 		end_copy(context);
 	else if (!exec_busy(context, SLOT_MAIN) && !exec_too_soon(context, ASK_MIGRATE))
@@ -74,7 +82,7 @@ static bool has_run_and_is_whole(const struct local_vm *local)
 {
 	const char *reason = local->reason ? local->reason : "";
 
-	if (local->job || strncmp(reason, "postcopy", strlen("postcopy")) == 0)
+	if (local->job || is_split(local))
 		return false;
 	return local->state == STATE(RUNNING) ||
 	       (local->state == STATE(PAUSED) &&

@@ -40,12 +40,13 @@ starts_again() {
 	until_true "it runs" runs "$name"
 }
 
-# Neither side hears of it.
-cut_stream() {
-	lab exec $to nft -f - <<-'END'
+block_ports() { # PORTS VERDICT
+	lab exec $to nft -f - <<-END
 		table ip postcopy {
-			chain input { type filter hook input priority 0; tcp dport 49152-49215 drop; }
+			chain input { type filter hook input priority 0; tcp dport $1 $2; }
 		}
 	END
 }
+# Neither side hears of it.
+cut_stream() { block_ports 49152-49215 drop; }
 mend_stream() { lab exec $to nft delete table ip postcopy; }

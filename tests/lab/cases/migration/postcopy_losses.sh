@@ -8,6 +8,19 @@ name=postcopy-losses
 . "$lab_home/lib/postcopy.sh"
 add_restless
 
+note "the destination dies before the switch, which costs nothing"
+one_boot=$(boot $name) to=n2
+block_ports '{ 16509, 16514 }' drop
+done_ ctl vm migrate $name n2 --no-wait
+until_true "the post-copy is committed" detail_is $name vm.postcopy-runs
+may_fence n2
+lab kill n2
+until_true "n2 is fenced" happened fence.proven-off 'node n2'
+is_on n2 || lab start n2
+limit_s=150 until_true "it stays" runs_on $name n1
+ticks_on $name
+equal "its boot" "$one_boot" "$(boot $name)"
+
 for side in from to; do
 	switch_over
 	note "QEMU dies on ${!side} ($side)"

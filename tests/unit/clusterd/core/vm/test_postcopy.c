@@ -129,6 +129,27 @@ static void test_qemu_or_node_dies(void)
 	}
 }
 
+static void test_destination_dies_before_the_switch(void)
+{
+	for (unsigned crashes = 0; crashes < 2; crashes++) {
+		struct world *world = committed();
+
+		/* The proof of the death comes before the source's word. */
+		world_stop_agent(world, 1);
+		world_kill_node(world, 2);
+		world_settle(world, 60000);
+		CU_ASSERT_EQUAL(world_vm(world, "web1")->n_maybe, 1);
+		CU_ASSERT_EQUAL(world_vm(world, "web1")->phase, WIRE__VM__PHASE__COPYING);
+		if (crashes)
+			world_copy_ends(world, "web1", 1, WIRE__VM_REPORT__CAUSE__CRASHED);
+		world_start_agent(world, 1);
+		world_settle(world, 60000);
+		CU_ASSERT_EQUAL(strstr(world_story(world), "web1 starts") != NULL, crashes);
+		CU_ASSERT(world_has(world, "web1", crashes ? world_runs(world, "web1") : 1));
+		world_free(world);
+	}
+}
+
 static void test_source_dies_after_the_last_page(void)
 {
 	struct world *world = committed();
@@ -156,5 +177,6 @@ UNIT_MAIN("clusterd/core/vm/postcopy",
 	  { "only if needed and allowed", test_only_if_needed_and_allowed },
 	  { "never left", test_never_left }, { "daemon or agent dies", test_daemon_or_agent_dies },
 	  { "qemu or node dies", test_qemu_or_node_dies },
+	  { "destination dies before the switch", test_destination_dies_before_the_switch },
 	  { "source dies after the last page", test_source_dies_after_the_last_page },
 	  { "stall", test_stall })
