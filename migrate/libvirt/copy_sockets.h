@@ -26,7 +26,13 @@ void copy_sockets_begin(struct copy_sockets *sockets, pid_t pid);
 void copy_sockets_limit(const struct copy_sockets *sockets, unsigned silence_ms);
 void copy_sockets_free(struct copy_sockets *sockets);
 
-enum { COPY_SOCKETS_POSTCOPY_MS = 10000 };
+/*
+ * The stream of a post-copy is kept for as long as TCP tries often: it sends again after about 100
+ * s, and next after 200. A new stream needs the monitor of the destination's QEMU, which does not
+ * answer while QEMU itself waits for a page.
+ */
+enum { COPY_SOCKETS_POSTCOPY_MS = 110000 };
+
 /*
  * The same for the connections that the process has accepted. The destination of a post-copy takes
  * a new one only when it has lost the old one.

@@ -13,9 +13,18 @@ refused 1 'moves by post-copy' ctl vm cancel $name
 arrives
 has "the result" 'moved by post-copy' "$(ctl operation list)"
 
-note "the stream is cut, and mended"
+note "the stream is silent for a while"
+# The sixth repetition comes after 13 s.
+was_long_silent() { lab exec "$from" ss -Htni 'dport >= 49152 and dport <= 49215' | grep 'backoff:[6-9]' >/dev/null; }
 switch_over
 cut_stream
+until_true "the source has tried six times" was_long_silent
+mend_stream
+arrives
+
+note "the stream is reset, and mended"
+switch_over
+block_ports 49152-49215 'reject with tcp reset'
 until_true "the source notices" libvirt_says "$from" 'post-copy failed'
 mend_stream
 limit_s=300 until_true "it runs" runs $name
