@@ -7,7 +7,7 @@ moves_by() { # NAME NODE METHOD
 	local before one_boot
 	before=$(ticks "$1") one_boot=$(boot "$1")
 	done_ ctl vm migrate "$1" "$2"
-	has "the result" "copied in .* by $3" "$(ctl operation list | grep "$1" | tee /dev/stderr)"
+	has "the result" "copied in .* by $3" "$(ctl operation list | grep "$1")"
 	until_true "it ticks on $2" ticked_on "$1" "$2" "$before"
 	equal "its boot" "$one_boot" "$(boot "$1")"
 }
