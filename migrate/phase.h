@@ -129,4 +129,7 @@ uint32_t vm_phase_runner(const struct vm_phase_state *op);
 /* Is a move under way, so that other requests must wait? */
 bool vm_phase_moving(enum vm_phase phase);
 
+/* A refusal with these words passes soon, so the source tries again. libvirt uses them, too. */
+#define VM_PHASE_LEAVING "is already being removed"
+
 #endif

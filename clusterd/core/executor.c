@@ -12,6 +12,7 @@
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "messages/cluster.h"
+#include "migrate/phase.h"
 #include "wire/message.h"
 
 struct executor *executor_new(void)
@@ -488,6 +489,15 @@ static bool has_right(const struct core *core, const Wire__Vm *vm, const struct 
 	return false;
 }
 
+/*
+ * The call that moved the guest away can outlast its process. At its end libvirt drops whichever
+ * domain has that uuid by then, and leaves its QEMU running (virDomainObjListRemove()).
+ */
+static bool is_still_leaving(const struct local_vm *local)
+{
+	return local && local->slots[SLOT_MAIN].id && local->slots[SLOT_MAIN].kind == ASK_MIGRATE;
+}
+
 static void explain_start_refusal(const struct core *core, const Wire__Vm *vm, char *ret_why,
 				  size_t size)
 {
@@ -514,6 +524,11 @@ int executor_may_run(const struct core *core, const char *uuid, enum core_right 
 	if (!vm || vm->unmanaged || strcmp(vm->uuid, uuid) != 0)
 		return -ENOENT;
 	local = idmap_get(&core->executor->vms, vm->id);
+	if (has_right(core, vm, local, right) && is_still_leaving(local)) {
+		snprintf(ret_why, size, "%s has just left this node, and " VM_PHASE_LEAVING
+			 " here: try again", vm->name);
+		return 0;
+	}
 	if (has_right(core, vm, local, right) && !(local && local->dropped == vm->generation))
 		return 1;
 	explain_start_refusal(core, vm, ret_why, size);

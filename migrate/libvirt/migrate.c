@@ -26,11 +26,12 @@
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/migration_forecast.h"
+#include "migrate/phase.h"
 #include "process/clock.h"
 #include "wire/message.h"
 
 enum {
-	PUT_AWAY_MS = 1500,
+	PUT_AWAY_MS = 10000,
 	POLL_MS = 50,
 	TELL_MS = 250, /* between two progress reports */
 	LAST_WORD_MS = 1000, /* the abort comes this long before the deadline */
@@ -659,10 +660,11 @@ static int migration_call(virDomainPtr domain, const struct migration *move, boo
 /*
  * A guest that comes back at once to where it just was: libvirt there may still be putting away
  * what it left, and refuses for 200 ms, before anything is copied. No code of its own tells that.
+ * Our hook refuses for as long as the last move's call lasts.
  */
 static bool still_put_away(void)
 {
-	return strstr(connection_error(), "is already being removed") ||
+	return strstr(connection_error(), VM_PHASE_LEAVING) ||
 	       strstr(connection_error(), "is already being started");
 }
 

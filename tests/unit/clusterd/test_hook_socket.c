@@ -196,8 +196,31 @@ static void test_asked_before(void)
 	world_free(world);
 }
 
+static void test_return_during_the_last_move(void)
+{
+	struct world *world = world_new(3);
+	char uuid[40], why[300];
+	struct local_vm *local;
+	struct core *core;
+
+	world_uuid("web1", uuid);
+	CU_ASSERT_STRING_EQUAL(world_add_vm(world, "web1", 64), "");
+	world_settle(world, 5000);
+	CU_ASSERT_STRING_EQUAL(world_move(world, "web1", 2, WIRE__VM_MOVE__HOW__LIVE), "");
+	CU_ASSERT_TRUE(world_until(world, "n1: web1 copies to n2"));
+	core = world->machines[2].core;
+	local = idmap_get(&core->executor->vms, world_vm(world, "web1")->id);
+	local->slots[SLOT_MAIN] = (struct exec_slot){ .id = 1, .kind = ASK_MIGRATE };
+	CU_ASSERT_EQUAL(core_may_run(core, uuid, RIGHT_INCOMING, why, sizeof(why)), 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "is already being removed"));
+	local->slots[SLOT_MAIN] = (struct exec_slot){ 0 };
+	CU_ASSERT_EQUAL(core_may_run(core, uuid, RIGHT_INCOMING, why, sizeof(why)), 1);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/hook_socket", { "a guest that is managed=no", test_unmanaged },
 	  { "a node that lags", test_lagging }, { "unchecked node", test_unchecked_node },
 	  { "a right of before", test_right_of_before },
 	  { "asked before", test_asked_before },
+	  { "return during the last move", test_return_during_the_last_move },
 	  { "a right that was given up", test_right_given_up })
