@@ -27,9 +27,9 @@ void copy_sockets_limit(const struct copy_sockets *sockets, unsigned silence_ms)
 void copy_sockets_free(struct copy_sockets *sockets);
 
 /*
- * The stream of a post-copy is kept for as long as TCP tries often: it sends again after about 100
- * s, and next after 200. A new stream needs the monitor of the destination's QEMU, which does not
- * answer while QEMU itself waits for a page.
+ * TCP doubles its waits, so the stream of a post-copy outlasts a silence of half this time. A new
+ * stream needs the monitor of the destination's QEMU, which does not answer while QEMU itself waits
+ * for a page.
  */
 enum { COPY_SOCKETS_POSTCOPY_MS = 110000 };
 

@@ -366,7 +366,7 @@ static bool on_ready(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
 
-	if (!report->to || vm->phase != PHASE(COPYING))
+	if (!report->to || vm->phase != PHASE(COPYING) || !vm_holds(vm, vm->to))
 		return false;
 	vm->generation++;
 	vm->owner = vm->to;
@@ -431,6 +431,7 @@ static void stays_without_abort(struct apply *apply, Wire__Vm *vm, const char *w
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, why);
 	record_text(&vm->detail, "");
 	vm->cancel = false;
+	vm->vouched = 0;
 	vm->generation++;
 	vm->from = vm->to = 0;
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);

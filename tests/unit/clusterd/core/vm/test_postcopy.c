@@ -164,7 +164,7 @@ static void test_stall(void)
 {
 	for (unsigned is_long = 0; is_long < 2; is_long++) {
 		struct world *world = switched();
-		uint64_t until_ms = world_now(world) + (is_long ? 125000 : 110000);
+		uint64_t until_ms = world_now(world) + (is_long ? 245000 : 230000);
 
 		while (world_now(world) < until_ms)
 			if (!world_step(world))
