@@ -4,7 +4,7 @@
 // (fuzz.h): the secret, what an agent wrote, its metadata, its name, a plug, how its runs end, and
 // parameters. No agent is run: run.c is here.
 //
-// Covers: agents/fence/call.c agents/fence/metadata.c
+// Covers: agents/fence/call.c agents/fence/quote.c agents/fence/metadata.c
 #include "tests/fuzz/fuzz.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a late token makes one node ready to fence, which switches nothing by itself
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: fresh --token 12000
+# lab: fresh --token 20000
 # set: more
 may_fence n3
 fence_agent() { lab exec "$1" pgrep -of '^[^ ]*clusterd-agent-fence'; }
