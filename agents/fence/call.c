@@ -193,7 +193,7 @@ static int start_step(const struct agent_call *agent_call, size_t output_max, st
 
 	while (agent_call->standby && agent_call->standby->waiting_n) {
 		*ret = agent_call->standby->waiting[--agent_call->standby->waiting_n];
-		/* Whatever it said without its input is not about this node. */
+		/* An answer from before its input is not about this node. */
 		if (!run_has_ended(*ret))
 			return 0;
 		run_drop(steal_ptr(*ret));
