@@ -12,6 +12,7 @@
 #include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/stale_arrival.h"
 
 /*
  * A virtual CPU that never ran has used 0.5 ms; one that ran for 50 ms in an idle guest under TCG
@@ -175,6 +176,11 @@ static void domain_state_judge(virDomainPtr domain, const char *uuid,
 		else
 			snprintf(observed->text, sizeof(observed->text), "%.250s",
 				 connection_error());
+		return;
+	}
+	if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_STARTING_UP &&
+	    stale_arrival_is(virDomainGetName(domain))) {
+		look_for_process(uuid, observed);
 		return;
 	}
 	id = virDomainGetID(domain);

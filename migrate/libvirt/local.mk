@@ -54,6 +54,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/source_stopped.h \
 	%D%/stable_name.c \
 	%D%/stable_name.h \
+	%D%/stale_arrival.c \
+	%D%/stale_arrival.h \
 	%D%/start_mark.c \
 	%D%/start_mark.h \
 	%D%/storage_pool.c \

@@ -788,6 +788,11 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 		say_endless(domain, w, ret);
 	else if (w->aborted == ABORT_LATE)
 		outcome_set(ret, OUTCOME_TIMEOUT, "it did not end before its deadline");
+	else if (strstr(error, "' is already active"))
+		outcome_set(ret, OUTCOME_FAILED,
+			    "%.200s. If no QEMU runs for it there, a libvirtd that died has left "
+			    "it: remove /run/libvirt/qemu/%s.xml there, and restart libvirtd",
+			    error, virDomainGetName(domain));
 	else
 		say_failed(domain, w->move, error, ret);
 }

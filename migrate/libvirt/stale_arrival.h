@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MIGRATE_LIBVIRT_STALE_ARRIVAL_H
+#define MIGRATE_LIBVIRT_STALE_ARRIVAL_H
+
+/*
+ * If libvirtd dies while it prepares an arrival, before it has noted the process, the next one
+ * loads the domain but does not recover it (qemuProcessReconnectHelper()). It stays "starting up"
+ * without a process, and its job refuses even a destroy. Only a restart without its status file
+ * removes it.
+ */
+
+#include <stdbool.h>
+
+/* Whether the status file of that domain is such a one. */
+bool stale_arrival_is(const char *name);
+
+#endif
