@@ -34,7 +34,7 @@ static void print_soak(const struct ctl *ctl, const json_t *record)
 	const json_t *figures = json_object_get(record, "figures"), *finding;
 	size_t i;
 
-	show_linef(table, "soak", "%s%s, after %s of %s", field_text(record, "state"),
+	show_linef(table, "soak", "%s%s, after %s (planned: %s)", field_text(record, "state"),
 		   field_number(record, "pairs") ? "" : " without moves",
 		   TIME(ran_ms > 0 ? ran_ms : 0), TIME(field_number(record, "for_ms")));
 	show_linef(table, "by", "%s", field_text(record, "who"));

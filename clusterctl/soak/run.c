@@ -174,6 +174,13 @@ static bool await_writes(struct soak *soak, uint64_t more)
 	return !soak->is_over;
 }
 
+static bool await_first_writes(struct soak *soak)
+{
+	ctl_say("Waiting for the guests: up to %d min to start, and as long for a first write",
+		SOAK_SILENCE_MS / 60000);
+	return soak_locate(soak) && await_writes(soak, 1);
+}
+
 /* Returns the state in which it ends. */
 static const char *exercise(struct soak *soak)
 {
@@ -183,7 +190,7 @@ static const char *exercise(struct soak *soak)
 
 	if (!add_guests(soak, &error)) {
 		soak_fault(soak, "%s", error.text);
-	} else if (soak_locate(soak) && await_writes(soak, 1)) {
+	} else if (await_first_writes(soak)) {
 		ctl_say("The guests write; clusterctl validate guests status shows the figures");
 		disturb_guests(soak, end_ms);
 		/* They read back all that they wrote while they were disturbed. */
@@ -254,7 +261,7 @@ int soak_run(struct ctl *ctl, const struct soak_plan *plan)
 	state = exercise(&soak);
 	/* A second Ctrl-C leaves the rest to the janitor. */
 	subprocess_let_signals();
-	ctl_say("The test guests are removed");
+	ctl_say("Removing the test guests");
 	exit = conclude(&soak, order, state);
 	soak_janitor_dismiss(janitor);
 	soak_listener_close(soak.listener);
