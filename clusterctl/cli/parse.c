@@ -528,6 +528,16 @@ static void drop_to(struct cli_call *call)
 	call->words_n = 2;
 }
 
+static const char *surplus_hint(const struct cli_call *call, size_t position)
+{
+	if (position == 1 && call->command->args[0].kind == CLI_VM)
+		return ": separate several VMs with commas, and quote a *";
+	for (size_t i = 0; i < call->given_n; i++)
+		if (strcmp(call->given[i].option->value ?: "", "COMMAND") == 0)
+			return ": put a command of several words in quotes";
+	return "";
+}
+
 static int check_words(struct parser *p)
 {
 	struct cli_call *call = p->call;
@@ -547,11 +557,8 @@ static int check_words(struct parser *p)
 		if (r < 0)
 			return r;
 		if (!arg) {
-			parser_complain(
-				p, "'%s' is too much%s\n", call->words[i],
-				i == 1 && call->command->args[0].kind == CLI_VM
-					? ": separate several VMs with commas, and quote a *"
-					: "");
+			parser_complain(p, "'%s' is too much%s\n", call->words[i],
+					surplus_hint(call, i));
 			point_to_help(p);
 			return -EINVAL;
 		}

@@ -114,7 +114,9 @@ static const struct phrase {
 	  "Others are prefer, apart, together and after: clusterctl vm set --help" },
 	{ "maintenance-mode", "disarm --for 30m" },
 	{ "maintenance", "node drain NAME", false,
-	  "It moves all VMs off the node. To suspend fencing for a while: disarm --for 30m" },
+	  "It moves all VMs off the node. To suspend fencing for a while: disarm --for 30m\n"
+	  "To patch all nodes in turn: maintain start, maintain status" },
+	{ "maintain stop", "maintain cancel", false, "To go on later: maintain pause" },
 	{ "ha-manager", "vm set NAME ha=yes", false, "That is the default." },
 	{ "crm-command", "node drain NAME" },
 	{ "vm cleanup", "vm start NAME" },

@@ -186,6 +186,9 @@ static void test_bad(void)
 		{ "node maintenance n1",
 		  "unknown command 'node maintenance'; did you mean 'node drain NAME'?\n"
 		  "It moves all VMs off the node." },
+		{ "maintenance status", "maintain start, maintain status\n" },
+		{ "maintain stop", "'maintain cancel'?\nTo go on later: maintain pause\n" },
+		{ "maintain start --run echo hi", "a command of several words in quotes\n" },
 		{ "node offline n1", "did you mean 'node drain NAME'?\n" },
 		{ "vm poweroff web1",
 		  "did you mean 'vm stop NAME --force'?\nThat is like pulling" },
