@@ -2,12 +2,51 @@
 /* maintain status, pause, resume and cancel; and the turn of this node. */
 #include "api/json_field.h"
 #include "clusterctl/commands/commands.h"
+#include "clusterctl/maintain/flaws.h"
 #include "clusterctl/maintain/turn.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"
 
 enum { LOOK_MS = 1000 };
+
+static bool is_midway(const json_t *turn)
+{
+	return !field_is(turn, "step", "waiting") && !field_is(turn, "step", "done") &&
+	       !field_is(turn, "step", "skipped");
+}
+
+/* The cluster does not record why a node waits, so this asks what that node asks. */
+static void show_hindrances(struct ctl *ctl, struct table *head, const json_t *run)
+{
+	json_auto_t *flaws = json_object();
+	bool may_wait = false;
+	json_t *turn, *text;
+	const char *key;
+	size_t i;
+
+	json_array_foreach(json_object_get(run, "turns"), i, turn)
+		may_wait |= is_midway(turn) && !field_is(turn, "step", "patching") &&
+			    !field_is(turn, "step", "rebooting");
+	if (may_wait)
+		flaws_of_cluster(ctl, flaws);
+	json_object_del(flaws, FLAW_UNKNOWN);
+	json_object_foreach(flaws, key, text)
+		show_line(head, "held up by", json_string_value(text));
+	if (json_object_size(flaws))
+		show_line(head, "stops", "if that lasts longer than the setting maintain.settle_s");
+}
+
+static void add_step_cell(struct table *table, const json_t *turn, bool is_cancelled)
+{
+	if (is_cancelled && field_is(turn, "step", "waiting"))
+		table_cell(table, "not begun");
+	else
+		table_cellf(table, "%s%s%s",
+			    is_cancelled && is_midway(turn) ? "cancelled while " : "",
+			    field_text(turn, "step"),
+			    *field_text(turn, "reason") ? " (failed)" : "");
+}
 
 static void show_maintenance(struct ctl *ctl, const json_t *run)
 {
@@ -25,12 +64,13 @@ static void show_maintenance(struct ctl *ctl, const json_t *run)
 	if (field_is(run, "state", "running") && field_number(run, "not_before_ms"))
 		show_linef(head, "waits until", "%s (or clusterctl maintain resume --now)",
 			   show_time(time, field_number(run, "not_before_ms")));
+	if (field_is(run, "state", "running") || field_is(run, "state", "paused"))
+		show_hindrances(ctl, head, run);
 	json_array_foreach(json_object_get(run, "turns"), i, turn) {
 		json_int_t since_ms = field_number(turn, "since_ms");
 
 		table_cell(table, field_text(turn, "node_name"));
-		table_cellf(table, "%s%s", field_text(turn, "step"),
-			    *field_text(turn, "reason") ? " (failed)" : "");
+		add_step_cell(table, turn, field_is(run, "state", "cancelled"));
 		table_cell(table, since_ms ? show_time(time, since_ms) : "-");
 	}
 	table_write(head, stdout, ctl->colour);
@@ -82,10 +122,28 @@ int cmd_maintain_resume(struct ctl *ctl, const struct cli_call *call)
 	return ask_maintenance(ctl, "resume", "the maintenance goes on");
 }
 
+static void say_drained_nodes(struct ctl *ctl)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_auto_t *status = NULL;
+	const json_t *node;
+	size_t i;
+
+	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error))
+		return;
+	json_array_foreach(json_object_get(status, "nodes"), i, node)
+		if (field_true(node, "drained"))
+			ctl_say("%s stays drained until clusterctl node resume %s",
+				field_text(node, "name"), field_text(node, "name"));
+}
+
 int cmd_maintain_cancel(struct ctl *ctl, const struct cli_call *call)
 {
-	return ask_maintenance(ctl, "cancel", "the maintenance is cancelled; a node whose turn it "
-			       "was stays drained until clusterctl node resume");
+	int exit = ask_maintenance(ctl, "cancel", "the maintenance is cancelled");
+
+	if (exit == EXIT_OK)
+		say_drained_nodes(ctl);
+	return exit;
 }
 
 int cmd_maintain_turn(struct ctl *ctl, const struct cli_call *call)

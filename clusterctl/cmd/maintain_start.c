@@ -142,8 +142,11 @@ static void say_plan(const struct cli_call *call, const json_t *order, const jso
 		ctl_say("  upgrades its packages, to the versions that the first node gets");
 	if (cli_has(call, "run"))
 		ctl_say("  runs: %s", cli_value(call, "run"));
-	if (!field_is(order, "reboot", "no"))
-		ctl_say("  reboots%s", field_is(order, "reboot", "auto") ? " if it needs to" : "");
+	if (field_is(order, "reboot", "yes"))
+		ctl_say("  reboots");
+	if (field_is(order, "reboot", "auto"))
+		ctl_say("  reboots if it has /run/reboot-required, or a kernel or initrd newer "
+			"than its boot (--reboot auto)");
 	ctl_say("  is checked, and takes its VMs back");
 	if (cli_has(call, "after"))
 		ctl_say("  runs: %s", cli_value(call, "after"));

@@ -146,9 +146,17 @@ static bool kernel_is_newer_than_boot(void)
 
 bool turn_needs_reboot(const struct turn *turn)
 {
+	const char *why = NULL;
+
 	if (!field_is(turn_order(turn), "reboot", "auto"))
 		return field_is(turn_order(turn), "reboot", "yes");
-	return access("/run/reboot-required", F_OK) == 0 || kernel_is_newer_than_boot();
+	if (access("/run/reboot-required", F_OK) == 0)
+		why = "/run/reboot-required exists";
+	else if (kernel_is_newer_than_boot())
+		why = "a kernel or initrd in /boot is newer than the boot";
+	if (why)
+		ctl_say("needs a reboot: %s", why);
+	return why;
 }
 
 bool turn_reboot(struct turn *turn)
