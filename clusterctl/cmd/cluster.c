@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Commands for the whole cluster: its feature level, and stopping it. */
 #include "api/json_field.h"
+#include "api/json_message.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/commands/commands.h"
@@ -136,7 +137,24 @@ int cmd_cluster_upgrade(struct ctl *ctl, const struct cli_call *call)
 	return exit;
 }
 
-enum { STOP_DEADLINE_MAX_MS = 86400000, STOP_SPARE_MS = 30000 };
+enum { STOP_DEADLINE_MAX_MS = 86400000, STOP_SPARE_MS = 30000, STOP_EVENTS = 1000 };
+
+static void warn_of_forced(struct ctl *ctl, uint64_t since_ms)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_auto_t *events = NULL;
+	const json_t *event;
+	size_t i;
+
+	if (!ctl_ask_list(ctl, json_pack("{s:s,s:i}", "do", "events", "limit", STOP_EVENTS),
+			  &events, &error))
+		return;
+	json_array_foreach(events, i, event)
+		if (field_number(event, "time_ms") >= (json_int_t)since_ms &&
+		    strcmp(field_message(event, "text"), "vm.forced-by-deadline") == 0)
+			ctl_say("Warning: %s %s", field_text(event, "subject"),
+				field_text(event, "text"));
+}
 
 int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 {
@@ -145,7 +163,8 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 	bool save = guests && strcmp(guests, "save") == 0;
 	struct ctl_error error;
 	json_t *fields;
-	uint64_t ms = 0;
+	uint64_t ms = 0, begun_ms = clock_wall_ms();
+	int exit;
 
 	if (cli_has(call, "deadline") && (text_parse_duration(cli_value(call, "deadline"), &ms) ||
 					  ms < 1000 || ms > STOP_DEADLINE_MAX_MS)) {
@@ -171,7 +190,10 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 		ctl->timeout_ms = ms + STOP_SPARE_MS;
 		ctl->end_ms = clock_ms() + ctl->timeout_ms;
 	}
-	return change_command(ctl, "cluster_stop", fields, &change);
+	exit = change_command(ctl, "cluster_stop", fields, &change);
+	if (exit == EXIT_OK && ms && ctl->wait)
+		warn_of_forced(ctl, begun_ms);
+	return exit;
 }
 
 int cmd_cluster_start(struct ctl *ctl, const struct cli_call *call)
