@@ -422,6 +422,7 @@ unit_tests += \
 	tests/unit/clusterctl/backup/test_verify_due \
 	tests/unit/clusterctl/recovery/test_recovery \
 	tests/unit/clusterctl/cmd/test_incident \
+	tests/unit/clusterctl/cmd/test_maintain \
 	tests/unit/clusterctl/test_man \
 	tests/unit/clusterctl/client/test_normalize \
 	tests/unit/clusterctl/vm/test_new_disk \

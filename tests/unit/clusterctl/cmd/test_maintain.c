@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests that a maintenance says what holds it up, and what it leaves when it is cancelled. */
+#include "base/cleanup.h"
+#include "tests/unit/fake_daemon.h"
+#include "tests/unit/unit.h"
+
+#define RUN(state)                                                                                 \
+	{ "{\"do\":\"maintenance\"}",                                                              \
+	  { OK("{\"current\":true,\"maintenance\":{\"state\":\"" state "\",\"turns\":["            \
+	       "{\"step\":\"draining\"},{\"step\":\"waiting\"}]}}") } }
+
+static void test_status(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "maintain status",
+		  .script = { RUN("running"),
+			      { "{\"do\":\"problems\"}",
+				{ OK("[{\"key\":\"uplink n3\",\"text\":\"no carrier\"},"
+				     "{\"key\":\"backup\",\"text\":\"overdue\"}]") } } },
+		  .out = "no carrier", .not_out = "overdue" },
+		{ .line = "maintain status", .script = { RUN("cancelled") },
+		  .out = "cancelled while draining", .not_out = "waiting" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
+static void test_cancel(void)
+{
+	fake_daemon_play(&(struct scene){
+		.line = "maintain cancel",
+		.script = { { "{\"do\":\"command\"}", { OK("{}") } },
+			    { "{\"do\":\"status\"}",
+			      { OK("{\"nodes\":[{\"name\":\"n1\"},"
+				   "{\"name\":\"n3\",\"drained\":true}]}") } } },
+		.err = "clusterctl node resume n3", .not_err = "n1" });
+}
+
+UNIT_MAIN("clusterctl/cmd/maintain", { "status", test_status }, { "cancel", test_cancel })
