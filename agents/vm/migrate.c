@@ -90,6 +90,19 @@ static bool would_end(virConnectPtr conn, const char *uuid)
 		qemu_version_of(pid) < QEMU_VERSION(MOVES_INACTIVE, 0, 0));
 }
 
+/* Never during a move, whose source gives up its disks on purpose. */
+static void mend_disks_of_last_move(struct request *request, virConnectPtr conn)
+{
+	const struct guest *guest = request->guest;
+	pid_t pid;
+
+	pthread_mutex_lock(&request->agent->lock);
+	pid = guest->move.could_write && !guest->jobs && !guest->handed_over ? guest->move.pid : 0;
+	pthread_mutex_unlock(&request->agent->lock);
+	if (pid)
+		inactive_mend(conn, guest->uuid, pid);
+}
+
 /* False: answered, QEMU would end the guest instead. */
 static bool check_active(struct request *request, struct libvirt_connection *link,
 			 virConnectPtr conn, struct guest_state guest_state)
@@ -101,6 +114,7 @@ static bool check_active(struct request *request, struct libvirt_connection *lin
 		migrate_request_finish(request, link, &outcome);
 		return false;
 	}
+	mend_disks_of_last_move(request, conn);
 	if (!guest_state.torn && (guest_state.ran || !would_end(conn, request->guest->uuid)))
 		return true;
 	outcome_set(&outcome, OUTCOME_REFUSED,
@@ -514,8 +528,10 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	if (end_move(request, outcome.code == OUTCOME_OK) &&
 	    (outcome.code == OUTCOME_ABSENT || outlasted))
 		outcome_set(&outcome, OUTCOME_OK, "handed over");
-	if (begun && outcome.code != OUTCOME_OK)
+	if (begun && outcome.code != OUTCOME_OK) {
+		mend_disks_of_last_move(request, conn);
 		note_failed(request, link, guest_state.paused);
+	}
 	migrate_request_finish(request, link, &outcome);
 }
 

@@ -13,6 +13,7 @@
 #define MIGRATE_LIBVIRT_BLOCK_INACTIVE_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include <libvirt/libvirt.h>
 
@@ -23,5 +24,11 @@
  * failed move.
  */
 bool inactive_is(virConnectPtr conn, const char *uuid);
+/*
+ * QEMU 7.2 can let a guest run on with inactive disks, if its migration is cancelled at the switch.
+ * The next write, move or save then ends it. This activates them, if the guest runs in that
+ * process, which had write locks, and has none.
+ */
+void inactive_mend(virConnectPtr conn, const char *uuid, pid_t pid);
 
 #endif

@@ -5,7 +5,8 @@
  * QEMU locks a byte of each image for what it may do with it, and gives the one for writing up when
  * a migration has taken all of the guest's memory away. Resuming the guest after that ("cont")
  * takes it again first, and a pause keeps it. So a QEMU that had it before a move, and has it no
- * more, has not run since its memory was complete at the destination.
+ * more, has not run since its memory was complete at the destination; or, after the defect that
+ * block_inactive.h names, has at least written nothing.
  *
  * Source: raw_apply_lock_bytes() of block/file-posix.c and migration_completion(), QEMU 7.2.
  */

@@ -456,6 +456,10 @@ bool disk_identity_doubts(const char *dir, const char *root, const char *name)
 	return false;
 }
 
+void inactive_mend(virConnectPtr conn, const char *uuid, pid_t pid)
+{
+}
+
 int write_lock_is_held(pid_t pid)
 {
 	return (int)fuzz_below(&scene.script, 2);
