@@ -320,6 +320,11 @@ int run_start(const struct run *run, struct running **ret)
 	return 0;
 }
 
+bool run_has_ended(const struct running *running)
+{
+	return false;
+}
+
 void run_drop(struct running *running)
 {
 	free(running);
