@@ -2,6 +2,8 @@
 #ifndef PROCESS_CMAP_TEXT_H
 #define PROCESS_CMAP_TEXT_H
 
+/* Reads a text from Corosync's map. It is inline so that only its users link libcmap. */
+
 #include <stddef.h>
 
 #include <corosync/cmap.h>
