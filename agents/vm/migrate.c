@@ -91,32 +91,38 @@ static bool would_end(virConnectPtr conn, const char *uuid)
 }
 
 /* Never during a move, whose source gives up its disks on purpose. */
-static void mend_disks_of_last_move(struct request *request, virConnectPtr conn)
+static void mend_inactive_disks(struct request *request, virConnectPtr conn)
 {
 	const struct guest *guest = request->guest;
-	pid_t pid;
+	bool is_leaving;
 
 	pthread_mutex_lock(&request->agent->lock);
-	pid = guest->move.could_write && !guest->jobs && !guest->handed_over ? guest->move.pid : 0;
+	is_leaving = guest->jobs || guest->handed_over;
 	pthread_mutex_unlock(&request->agent->lock);
-	if (pid)
-		inactive_mend(conn, guest->uuid, pid);
+	if (!is_leaving)
+		inactive_mend(conn, guest->uuid);
 }
 
-/* False: answered, QEMU would end the guest instead. */
-static bool check_active(struct request *request, struct libvirt_connection *link,
-			 virConnectPtr conn, struct guest_state guest_state)
+/*
+ * The connection for a move or a save, taken after the look, which may have opened another one.
+ * NULL: answered, also if QEMU would end the guest instead.
+ */
+static virConnectPtr connect_if_active(struct request *request, struct libvirt_connection *link,
+				       struct guest_state guest_state)
 {
+	virConnectPtr conn = connect_or_finish(request, link);
 	struct outcome outcome;
 
+	if (!conn)
+		return NULL;
 	if (guest_state.held) {
 		outcome_set(&outcome, OUTCOME_FAILED, "libvirt does not say how it is");
 		migrate_request_finish(request, link, &outcome);
-		return false;
+		return NULL;
 	}
-	mend_disks_of_last_move(request, conn);
+	mend_inactive_disks(request, conn);
 	if (!guest_state.torn && (guest_state.ran || !would_end(conn, request->guest->uuid)))
-		return true;
+		return conn;
 	outcome_set(&outcome, OUTCOME_REFUSED,
 		    "%s, and has not run since: QEMU would end it if it were moved again; resume "
 		    "it first: clusterctl vm resume %s",
@@ -124,7 +130,7 @@ static bool check_active(struct request *request, struct libvirt_connection *lin
 				     : "it came here paused, by a live migration",
 		    request->body->domain->name);
 	migrate_request_finish(request, link, &outcome);
-	return false;
+	return NULL;
 }
 
 /*
@@ -476,13 +482,15 @@ static bool outlast_libvirtd(struct request *request, virConnectPtr conn)
 }
 
 /* There is no hand-over, so the events of the move are not noted. */
-static void do_postcopy(struct request *request, struct libvirt_connection *link,
-			virConnectPtr conn)
+static void do_postcopy(struct request *request, struct libvirt_connection *link)
 {
 	struct outcome outcome = { OUTCOME_FAILED, "it is being moved or saved already" };
+	virConnectPtr conn = connect_or_finish(request, link);
 	struct migration move = migration_of(request);
 	int r;
 
+	if (!conn)
+		return;
 	pthread_mutex_lock(&request->agent->lock);
 	r = begin_job_locked(request);
 	if (r == 0)
@@ -497,20 +505,19 @@ static void do_postcopy(struct request *request, struct libvirt_connection *link
 
 void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 {
-	virConnectPtr conn = connect_or_finish(request, link);
 	bool begun, outlasted = false;
 	struct outcome outcome;
 	struct guest_state guest_state;
+	virConnectPtr conn;
 	int r;
 
-	if (!conn)
-		return;
 	if (request->body->migrate->postcopy) {
-		do_postcopy(request, link, conn);
+		do_postcopy(request, link);
 		return;
 	}
 	guest_state = look_how_it_stands(request, link);
-	if (!check_active(request, link, conn, guest_state))
+	conn = connect_if_active(request, link, guest_state);
+	if (!conn)
 		return;
 	r = begin_move(request, conn, guest_state.paused);
 	if (r < 0) {
@@ -529,7 +536,7 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	    (outcome.code == OUTCOME_ABSENT || outlasted))
 		outcome_set(&outcome, OUTCOME_OK, "handed over");
 	if (begun && outcome.code != OUTCOME_OK) {
-		mend_disks_of_last_move(request, conn);
+		mend_inactive_disks(request, conn);
 		note_failed(request, link, guest_state.paused);
 	}
 	migrate_request_finish(request, link, &outcome);
@@ -712,13 +719,13 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
 	struct migration_method method = { false, ask->shared_paths, ask->n_shared_paths, false };
-	virConnectPtr conn = connect_or_finish(request, link);
+	virConnectPtr conn = connect_if_active(request, link, look_how_it_stands(request, link));
 	struct agent *agent = request->agent;
 	struct guest *guest = request->guest;
 	struct outcome outcome;
 	int r;
 
-	if (!conn || !check_active(request, link, conn, look_how_it_stands(request, link)))
+	if (!conn)
 		return;
 	if ((ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) ||
 	    !other_backup_spares(conn, guest->uuid, ask->ends_backup, &outcome)) {

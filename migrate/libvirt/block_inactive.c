@@ -3,12 +3,16 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <libvirt/libvirt-qemu.h>
 
+#include "domain/definition.h"
+#include "domain/hardware.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/write_lock.h"
+#include "wire/message.h"
 
 /*
  * "user" is what libvirt says of one that a live migration brought, and of every pause by command;
@@ -35,16 +39,41 @@ bool inactive_is(virConnectPtr conn, const char *uuid)
 	       (qemu_process_vcpus_read(pid, &vcpus) < 0 || !vcpus.ran);
 }
 
-void inactive_mend(virConnectPtr conn, const char *uuid, pid_t pid)
+/* QEMU locks files and devices, but not what it reaches by a network. */
+static bool needs_write_lock(virDomainPtr domain)
+{
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
+	_cleanup_(wire_freep) Wire__Essence *live = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (!xml || domain_essence_read(xml, strlen(xml), NULL, &live, why, sizeof(why)) < 0)
+		return false;
+	for (size_t i = 0; i < live->n_disks; i++)
+		if (domain_disk_is_written(live->disks[i]) && domain_disk_has_path(live->disks[i]))
+			return true;
+	return false;
+}
+
+/* A job may be the migration of an agent that has died: its source must not be resumed. */
+static bool runs_without_job(virDomainPtr domain)
+{
+	virDomainJobInfo job;
+	int state, reason;
+
+	return virDomainGetJobInfo(domain, &job) == 0 && job.type == VIR_DOMAIN_JOB_NONE &&
+	       virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_RUNNING;
+}
+
+void inactive_mend(virConnectPtr conn, const char *uuid)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	_cleanup_(freep) char *reply = NULL;
-	int state, reason, r;
-	pid_t found;
+	pid_t pid;
+	int r;
 
-	if (write_lock_is_held(pid) != 0 || qemu_process_find(uuid, &found) < 0 || found != pid ||
-	    connection_domain(conn, uuid, &domain) < 0 ||
-	    virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_RUNNING)
+	if (qemu_process_find(uuid, &pid) < 0 || write_lock_is_held(pid) != 0 ||
+	    connection_domain(conn, uuid, &domain) < 0 || !needs_write_lock(domain) ||
+	    !runs_without_job(domain))
 		return;
 	/* libvirt resumes no guest that runs, and a pause before would outlast our death. */
 	r = virDomainQemuMonitorCommand(domain, "{\"execute\":\"cont\"}", &reply, 0);

@@ -13,7 +13,6 @@
 #define MIGRATE_LIBVIRT_BLOCK_INACTIVE_H
 
 #include <stdbool.h>
-#include <sys/types.h>
 
 #include <libvirt/libvirt.h>
 
@@ -26,9 +25,9 @@
 bool inactive_is(virConnectPtr conn, const char *uuid);
 /*
  * QEMU 7.2 can let a guest run on with inactive disks, if its migration is cancelled at the switch.
- * The next write, move or save then ends it. This activates them, if the guest runs in that
- * process, which had write locks, and has none.
+ * The next write, move or save then ends it. This activates them, if the guest runs, has a file
+ * or device to write to, and holds no write lock.
  */
-void inactive_mend(virConnectPtr conn, const char *uuid, pid_t pid);
+void inactive_mend(virConnectPtr conn, const char *uuid);
 
 #endif
