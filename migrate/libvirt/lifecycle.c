@@ -11,6 +11,7 @@
 #include "migrate/libvirt/domain_state.h"
 #include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/stale_arrival.h"
 #include "migrate/libvirt/start_mark.h"
 #include "process/clock.h"
 
@@ -72,7 +73,9 @@ static void judge_present(virConnectPtr conn, const char *uuid, uint64_t vm, uin
 	if (connection_domain(conn, uuid, &domain) < 0 || virDomainIsActive(domain) != 1)
 		return;
 	r = has_mark(domain, vm, generation);
-	if (r < 0)
+	if (stale_arrival_is(virDomainGetName(domain)))
+		outcome_set(ret, OUTCOME_FAILED, STALE_ARRIVAL_REMEDY, virDomainGetName(domain));
+	else if (r < 0)
 		outcome_set(ret, OUTCOME_FAILED,
 			    "it is there already, but what it is cannot be told: %s",
 			    connection_error());

@@ -25,6 +25,7 @@
 #include "migrate/libvirt/mount_list.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/stale_arrival.h"
 #include "migrate/migration_forecast.h"
 #include "migrate/phase.h"
 #include "process/clock.h"
@@ -790,8 +791,7 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 		outcome_set(ret, OUTCOME_TIMEOUT, "it did not end before its deadline");
 	else if (strstr(error, "' is already active"))
 		outcome_set(ret, OUTCOME_FAILED,
-			    "%.200s. If no QEMU runs for it there, a libvirtd that died has left "
-			    "it: remove /run/libvirt/qemu/%s.xml there, and restart libvirtd",
+			    "%.200s. If no QEMU runs for it there, " STALE_ARRIVAL_REMEDY,
 			    error, virDomainGetName(domain));
 	else
 		say_failed(domain, w->move, error, ret);

@@ -11,6 +11,11 @@
 
 #include <stdbool.h>
 
+/* Takes the domain's name. */
+#define STALE_ARRIVAL_REMEDY \
+	"a libvirtd that died has left it: remove /run/libvirt/qemu/%s.xml there, and restart " \
+	"libvirtd"
+
 /* Whether the status file of that domain is such a one. */
 bool stale_arrival_is(const char *name);
 

@@ -27,6 +27,14 @@ done_ ctl vm migrate $name n1 --live --no-wait
 until_true "libvirtd has died" lab exec n1 test -d /run/died
 until_true "it is settled" settled $name
 until_true "the next migration names the remedy" names_remedy
+equal "its boot" "$one_boot" "$(boot $name)"
+done_ ctl vm stop $name --force
+done_ ctl vm set $name prefer=n1
+done_ ctl vm start $name
+until_true "another node has started it" runs $name
+has "the start on n1 names the remedy" "remove $status there" "$(ctl events --limit 5 --json)"
+ticks_on $name
+one_boot=$(boot $name)
 lab exec n1 umount -l /usr/bin/qemu-system-x86_64
 lab exec n1 rm $status
 lab service n1 restart libvirtd
