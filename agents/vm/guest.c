@@ -244,7 +244,7 @@ static void note_present(struct agent *agent, struct guest *guest,
 	guest->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
 }
 
-static bool is_made(struct agent *agent, struct guest *guest)
+bool guest_is_being_made(struct agent *agent, struct guest *guest)
 {
 	bool made;
 
@@ -308,13 +308,13 @@ static bool is_only_remembered(struct agent *agent, struct guest *guest,
 void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_connection *link)
 {
 	Wire__VmReport__Cause cause = guest->cause;
-	bool made = is_made(agent, guest);
+	bool made = guest_is_being_made(agent, guest);
 	struct domain_state observed;
 
 	take_domain_state(agent, guest, link, &observed);
 	if (is_only_remembered(agent, guest, &observed))
 		observed = not_there();
-	if (observed.state == DOMAIN_STATE_ABSENT && (made || is_made(agent, guest)))
+	if (observed.state == DOMAIN_STATE_ABSENT && (made || guest_is_being_made(agent, guest)))
 		observed = being_made();
 	if (observed.state == DOMAIN_STATE_ABSENT)
 		note_absent(agent, guest);

@@ -82,7 +82,7 @@ static int on_lifecycle(virConnectPtr conn, virDomainPtr domain, int event, int 
 			heartbeat_resumed(agent, guest);
 		else
 			heartbeat_doubt(agent, guest);
-		guest_queue_look(agent, guest, how);
+		guest_queue_event(agent, guest, how);
 	} else if (event != VIR_DOMAIN_EVENT_STOPPED && event != VIR_DOMAIN_EVENT_UNDEFINED) {
 		guest_queue_stranger(agent, uuid);
 	}

@@ -363,8 +363,8 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	tpm_keeper_after_start(request->guest->uuid, outcome.code == OUTCOME_OK);
 	disk_error_explain(start->disks, start->n_disks, "this node", outcome.text, text,
 			   sizeof(text));
+	guest_tell_started(request->agent, request->guest, link);
 	request_finish(request, link, request_code(outcome.code), text, chain.digest);
-	guest_queue_look(request->agent, request->guest, (struct guest_look){ .live = true });
 }
 
 /* ---------------------------------------------------------------- stop */

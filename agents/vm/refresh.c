@@ -22,6 +22,7 @@
 enum {
 	SETTLE_TRIES = 200, /* of a millisecond */
 	WATCH_LOOK_MS = 3000, /* for another look to end: the other guests wait, too */
+	STARTED_LOOK_MS = 1000, /* the same: the answer to a start waits */
 };
 
 /* ---------------------------------------------------------------- what runs */
@@ -140,6 +141,17 @@ void guest_tell_live(struct agent *agent, struct guest *guest, struct libvirt_co
 	guest_unlock(guest);
 }
 
+void guest_tell_started(struct agent *agent, struct guest *guest, struct libvirt_connection *link)
+{
+	if (guest_lock(guest, STARTED_LOOK_MS) < 0) {
+		guest_queue_look(agent, guest, (struct guest_look){ .live = true });
+		return;
+	}
+	guest_look_locked(agent, guest, link);
+	tell_live_locked(agent, guest, link);
+	guest_unlock(guest);
+}
+
 /* ---------------------------------------------------------------- queued looks */
 
 struct look_job {
@@ -183,7 +195,9 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	how.live |= guest->look_live;
 	guest->look_live = false;
 	pthread_mutex_unlock(&agent->lock);
-	if (how.live || !guest->live_told)
+	/* The definition is not final before the guest runs: QEMU may lack CPU features. */
+	if ((how.live || !guest->live_told) &&
+	    (guest->last.state == DOMAIN_STATE_RUNNING || !guest_is_being_made(agent, guest)))
 		tell_live_locked(agent, guest, link);
 	guest_unlock(guest);
 }
@@ -230,10 +244,16 @@ void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_loo
 	}
 }
 
+void guest_queue_event(struct agent *agent, struct guest *guest, struct guest_look how)
+{
+	if (!guest_is_being_made(agent, guest))
+		guest_queue_look(agent, guest, how);
+}
+
 static bool is_unsure(const struct guest *guest)
 {
 	return guest->state == DOMAIN_STATE_UNKNOWN || guest->state == DOMAIN_STATE_SHUTTING ||
-	       guest->in_postcopy;
+	       guest->in_postcopy || guest->making;
 }
 
 /* Those that a filter takes. The table only grows, so it can be walked without the lock. */

@@ -26,7 +26,7 @@ static void status_file_queue_look(struct agent *agent, const char *name, size_t
 			guest = agent->guests[i];
 	pthread_mutex_unlock(&agent->lock);
 	if (guest)
-		guest_queue_look(agent, guest, (struct guest_look){ .live = true });
+		guest_queue_event(agent, guest, (struct guest_look){ .live = true });
 }
 
 static void on_written(int watch, int fd, int events, void *context)

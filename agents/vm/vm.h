@@ -210,6 +210,7 @@ Wire__DomainNews *guest_news_locked(struct agent *agent, struct guest *guest);
  */
 int guest_making(struct agent *agent, struct guest *guest);
 void guest_made(struct agent *agent, struct guest *guest);
+bool guest_is_being_made(struct agent *agent, struct guest *guest);
 /* Its process is known to be gone, whatever libvirt still makes of it. */
 void guest_gone_locked(struct agent *agent, struct guest *guest);
 /* The result of the last look is void. */
@@ -230,9 +231,11 @@ struct guest_look {
 	bool forced, live, settle;
 };
 void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_look how);
+/* The same after an event. A start causes a dozen, and ends with a look that stands for all. */
+void guest_queue_event(struct agent *agent, struct guest *guest, struct guest_look how);
 /* Looks at every domain that is known. */
 void guest_queue_all(struct agent *agent, struct guest_look how);
-/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy. */
+/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy, being made. */
 void guest_queue_unsure(struct agent *agent);
 /* An event about a domain that is not known: it may be ours. */
 void guest_queue_stranger(struct agent *agent, const char *uuid);
@@ -243,6 +246,8 @@ void guest_queue_stranger(struct agent *agent, const char *uuid);
 int guest_adopt_all(struct agent *agent, virConnectPtr conn, struct libvirt_connection *link);
 /* In a worker: reports its live definition, changed or not. */
 void guest_tell_live(struct agent *agent, struct guest *guest, struct libvirt_connection *link);
+/* In a worker, after a start: if the guest is there, one report has its state and definition. */
+void guest_tell_started(struct agent *agent, struct guest *guest, struct libvirt_connection *link);
 /* Looks and reports, as the answer to a Watch; UNKNOWN when another look hangs. */
 void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,
 		      struct libvirt_connection *link);
