@@ -177,6 +177,10 @@ static void phase_starting(struct vm_context *context)
 	}
 	if (domain_is(context, STATE(RUNNING)) || is_parked_here(context, done)) {
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
+		/* One write to each node's disk then takes all that is to be said of the start. */
+		if (context->vm->action == WIRE__VM__ACTION__NO_ACTION &&
+		    !snapshots_are_busy(context->vm))
+			exec_tell_live(context);
 		return;
 	}
 	if (exec_busy(context, SLOT_MAIN))
