@@ -9,13 +9,15 @@
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
 
-enum { RESTART_MS = 60000 };
+/* The pause doubles with each death: one that cannot start must not fill the log. */
+enum { RESTART_MIN_MS = 1000, RESTART_MAX_MS = 64000 };
 
 struct token_watcher {
 	const struct runtime *runtime;
 	struct argv argv;
 	struct agent_process *child;
 	struct runtime_timer timer;
+	uint32_t restart_ms;
 };
 
 static void start_watcher(void *context);
@@ -37,7 +39,10 @@ static void on_watcher_dead(void *context, const char *how)
 
 	log_warning("agent kind=ring down reason=\"%s\"", how);
 	agent_process_free(steal_ptr(watcher->child));
-	runtime_timer_arm(watcher->runtime, &watcher->timer, RESTART_MS, start_watcher, watcher);
+	runtime_timer_arm(watcher->runtime, &watcher->timer, watcher->restart_ms, start_watcher,
+			  watcher);
+	if (watcher->restart_ms < RESTART_MAX_MS)
+		watcher->restart_ms *= 2;
 }
 
 static void start_watcher(void *context)
@@ -57,6 +62,7 @@ struct token_watcher *token_watcher_new(const struct runtime *runtime, const cha
 	struct token_watcher *watcher = mem_new(struct token_watcher);
 
 	watcher->runtime = runtime;
+	watcher->restart_ms = RESTART_MIN_MS;
 	argv_addf(&watcher->argv, "%s/clusterd-agent-ring", dir);
 	argv_add(&watcher->argv, "--watch");
 	runtime_timer_arm(runtime, &watcher->timer, 0, start_watcher, watcher);

@@ -6,10 +6,23 @@
 may_fence n3
 fence_agent() { lab exec "$1" pgrep -of '^[^ ]*clusterd-agent-fence'; }
 has_none() { ! fence_agent "$1"; }
+watcher() { lab exec n1 pgrep -f 'agent-ring --watch$'; }
 watcher_requests() {
-	lab exec n1 corosync-cmapctl -m stats "stats.ipcs.service0.$(lab exec n1 pgrep -f 'agent-ring --watch$')." |
+	lab exec n1 corosync-cmapctl -m stats "stats.ipcs.service0.$(watcher)." |
 		sed -n 's/.*[.]requests .* = //p'
 }
+# It asks twice for each of two links of 64 nodes.
+is_watching() { (($(watcher_requests) + 0 >= 256)); }
+is_another_watching() { [[ $(watcher) != "$1" ]] && is_watching; }
+
+note "the watcher comes back after its own death, and after Corosync's"
+until_true "n1 watches" is_watching
+first_watcher=$(watcher)
+lab exec n1 kill -KILL "$first_watcher"
+until_true "another one watches" is_another_watching "$first_watcher"
+lab service n1 restart corosync
+until_true "it watches the new Corosync" is_watching
+until_true "all are up" all_up
 
 add_on patient n3
 set_for_now fence.timeout_s 600
