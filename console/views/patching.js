@@ -23,7 +23,9 @@ function actions(run) {
 
 function stepBadge({ step, reason }, run) {
   if (reason) return [badge(`${step} failed`, "bad"), hint(reason)];
-  return ["waiting", "done", "skipped"].includes(step) || run.state === "cancelled" ? badge(step) : badge(step, "busy");
+  if (["done", "skipped"].includes(step)) return badge(step);
+  if (run.state === "cancelled") return badge(step === "waiting" ? "not begun" : `cancelled while ${step}`);
+  return step === "waiting" ? badge(step) : badge(step, "busy");
 }
 
 export function patchingCard() {

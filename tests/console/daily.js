@@ -331,6 +331,7 @@ await steps({
     await ui.audit("patching");
     await ui.act("Give up");
     await ui.sees("Cancelled. Ordered by");
+    await ui.sees("not begun");
   },
 
   async "a fence device is added with its password, and the cluster validated"() {
