@@ -14,6 +14,7 @@
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "domain/definition.h"
+#include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/copy_sockets.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
@@ -325,12 +326,29 @@ void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_
 	guest->last = observed;
 }
 
+void guest_mend_disks_locked(struct agent *agent, struct guest *guest,
+			     struct libvirt_connection *link)
+{
+	char why[VM_WHY_SIZE];
+	virConnectPtr conn;
+
+	/* Never during a move, whose source gives up its disks on purpose. */
+	if (guest->last.state == DOMAIN_STATE_RUNNING && !guest->last.job &&
+	    !read_ending(agent, guest).handed_over && agent_connect(agent, link, &conn, why) == 0)
+		inactive_mend(conn, guest->uuid);
+}
+
 int guest_making(struct agent *agent, struct guest *guest)
 {
 	if (guest_lock(guest, MAKING_LOOK_MS) < 0)
 		return -EBUSY;
 	pthread_mutex_lock(&agent->lock);
 	guest->making++;
+	/* The new life may end before any look has seen it. */
+	if (guest->present_id < 0) {
+		guest->stopped = -1;
+		guest->ending = guest->copy_lost = false;
+	}
 	pthread_mutex_unlock(&agent->lock);
 	if (guest->last.state == DOMAIN_STATE_ABSENT || guest->last.state == DOMAIN_STATE_UNKNOWN) {
 		guest->last = being_made();

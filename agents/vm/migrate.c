@@ -71,6 +71,7 @@ static struct guest_state look_how_it_stands(struct request *request,
 		return guest_state;
 	}
 	guest_look_locked(request->agent, guest, link);
+	guest_mend_disks_locked(request->agent, guest, link);
 	guest_state.paused = guest->last.state == DOMAIN_STATE_PAUSED;
 	guest_state.ran = guest->ran_id >= 0 && guest->ran_id == guest->last.libvirt_id;
 	/* A guest that cannot be seen now has not run, as far as is known. */
@@ -90,19 +91,6 @@ static bool would_end(virConnectPtr conn, const char *uuid)
 		qemu_version_of(pid) < QEMU_VERSION(MOVES_INACTIVE, 0, 0));
 }
 
-/* Never during a move, whose source gives up its disks on purpose. */
-static void mend_inactive_disks(struct request *request, virConnectPtr conn)
-{
-	const struct guest *guest = request->guest;
-	bool is_leaving;
-
-	pthread_mutex_lock(&request->agent->lock);
-	is_leaving = guest->jobs || guest->handed_over;
-	pthread_mutex_unlock(&request->agent->lock);
-	if (!is_leaving)
-		inactive_mend(conn, guest->uuid);
-}
-
 /*
  * The connection for a move or a save, taken after the look, which may have opened another one.
  * NULL: answered, also if QEMU would end the guest instead.
@@ -120,7 +108,6 @@ static virConnectPtr connect_if_active(struct request *request, struct libvirt_c
 		migrate_request_finish(request, link, &outcome);
 		return NULL;
 	}
-	mend_inactive_disks(request, conn);
 	if (!guest_state.torn && (guest_state.ran || !would_end(conn, request->guest->uuid)))
 		return conn;
 	outcome_set(&outcome, OUTCOME_REFUSED,
@@ -415,6 +402,7 @@ static void note_failed(struct request *request, struct libvirt_connection *link
 	if (guest_lock(guest, LOOK_MS) < 0)
 		return;
 	guest_look_locked(request->agent, guest, link);
+	guest_mend_disks_locked(request->agent, guest, link);
 	if (guest->last.state == DOMAIN_STATE_PAUSED)
 		guest->torn_id = guest->last.libvirt_id;
 	else if (guest->last.state == DOMAIN_STATE_UNKNOWN && paused)
@@ -535,10 +523,8 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	if (end_move(request, outcome.code == OUTCOME_OK) &&
 	    (outcome.code == OUTCOME_ABSENT || outlasted))
 		outcome_set(&outcome, OUTCOME_OK, "handed over");
-	if (begun && outcome.code != OUTCOME_OK) {
-		mend_inactive_disks(request, conn);
+	if (begun && outcome.code != OUTCOME_OK)
 		note_failed(request, link, guest_state.paused);
-	}
 	migrate_request_finish(request, link, &outcome);
 }
 

@@ -191,6 +191,9 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 		guest_look_locked(agent, guest, link);
 	}
 	guest_tell_locked(agent, guest, how.forced);
+	/* A move may have been cancelled while libvirtd or the agent was away. */
+	if (how.forced || !guest->live_told)
+		guest_mend_disks_locked(agent, guest, link);
 	pthread_mutex_lock(&agent->lock);
 	how.live |= guest->look_live;
 	guest->look_live = false;

@@ -200,6 +200,9 @@ struct guest *guest_of(struct agent *agent, const Wire__DomainRef *ref);
 int guest_lock(struct guest *guest, uint64_t timeout_ms);
 void guest_unlock(struct guest *guest);
 void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_connection *link);
+/* After a look: activates the disks of a guest that runs without them (block_inactive.h). */
+void guest_mend_disks_locked(struct agent *agent, struct guest *guest,
+			     struct libvirt_connection *link);
 /* An empty report about that domain; free with wire_free(). */
 Wire__DomainNews *guest_news_about(struct agent *agent, struct guest *guest);
 /* The result of the last look; free with wire_free(). Notes it as reported. */

@@ -10,6 +10,7 @@
 #include "domain/definition.h"
 #include "domain/hardware.h"
 #include "migrate/libvirt/connection.h"
+#include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/write_lock.h"
 #include "wire/message.h"
@@ -39,8 +40,19 @@ bool inactive_is(virConnectPtr conn, const char *uuid)
 	       (qemu_process_vcpus_read(pid, &vcpus) < 0 || !vcpus.ran);
 }
 
-/* QEMU locks files and devices, but not what it reaches by a network. */
-static bool needs_write_lock(virDomainPtr domain)
+/* QEMU locks files and devices, but not what it reaches by a network or a socket. */
+static bool is_file_or_device(virConnectPtr conn, const Wire__Disk *disk)
+{
+	_cleanup_(freep) char *path = NULL;
+	bool unknown;
+
+	if (strcmp(disk->kind, "volume") != 0)
+		return strcmp(disk->kind, "file") == 0 || strcmp(disk->kind, "block") == 0;
+	path = local_disk_path(conn, disk->source, &unknown);
+	return path && path[0] == '/';
+}
+
+static bool needs_write_lock(virConnectPtr conn, virDomainPtr domain)
 {
 	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
 	_cleanup_(wire_freep) Wire__Essence *live = NULL;
@@ -49,7 +61,8 @@ static bool needs_write_lock(virDomainPtr domain)
 	if (!xml || domain_essence_read(xml, strlen(xml), NULL, &live, why, sizeof(why)) < 0)
 		return false;
 	for (size_t i = 0; i < live->n_disks; i++)
-		if (domain_disk_is_written(live->disks[i]) && domain_disk_has_path(live->disks[i]))
+		if (domain_disk_is_written(live->disks[i]) &&
+		    is_file_or_device(conn, live->disks[i]))
 			return true;
 	return false;
 }
@@ -72,7 +85,7 @@ void inactive_mend(virConnectPtr conn, const char *uuid)
 	int r;
 
 	if (qemu_process_find(uuid, &pid) < 0 || write_lock_is_held(pid) != 0 ||
-	    connection_domain(conn, uuid, &domain) < 0 || !needs_write_lock(domain) ||
+	    connection_domain(conn, uuid, &domain) < 0 || !needs_write_lock(conn, domain) ||
 	    !runs_without_job(domain))
 		return;
 	/* libvirt resumes no guest that runs, and a pause before would outlast our death. */

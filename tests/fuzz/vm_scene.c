@@ -456,7 +456,7 @@ bool disk_identity_doubts(const char *dir, const char *root, const char *name)
 	return false;
 }
 
-void inactive_mend(virConnectPtr conn, const char *uuid, pid_t pid)
+void inactive_mend(virConnectPtr conn, const char *uuid)
 {
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# a guest that runs with inactive disks survives its next migration, also if the agent is new
+# a guest that runs with inactive disks gets them back: before a migration, and after a restart of the agent or libvirtd
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 name=inactive-disks
@@ -29,6 +29,12 @@ run_with_inactive_disks
 ticks_on $name
 ! has_write_lock || skip "this QEMU activates the disks by itself"
 kill_agents "$from"
+until_true "the new agent has activated them" has_write_lock
+run_with_inactive_disks
+lab service "$from" restart libvirtd
+until_true "they are activated through the new libvirtd" has_write_lock
+until_true "all are up" all_up
+run_with_inactive_disks
 until_true "it has moved" ctl vm migrate $name "$to" --live
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"
