@@ -8,8 +8,9 @@
 #include "base/mem.h"
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
+#include "process/clock.h"
 
-/* The pause doubles with each death: one that cannot start must not fill the log. */
+/* The pause doubles with each early death: one that cannot start must not fill the log. */
 enum { RESTART_MIN_MS = 1000, RESTART_MAX_MS = 64000 };
 
 struct token_watcher {
@@ -18,6 +19,7 @@ struct token_watcher {
 	struct agent_process *child;
 	struct runtime_timer timer;
 	uint32_t restart_ms;
+	uint64_t started_ms;
 };
 
 static void start_watcher(void *context);
@@ -39,6 +41,8 @@ static void on_watcher_dead(void *context, const char *how)
 
 	log_warning("agent kind=ring down reason=\"%s\"", how);
 	agent_process_free(steal_ptr(watcher->child));
+	if (clock_ms() >= watcher->started_ms + RESTART_MAX_MS)
+		watcher->restart_ms = RESTART_MIN_MS;
 	runtime_timer_arm(watcher->runtime, &watcher->timer, watcher->restart_ms, start_watcher,
 			  watcher);
 	if (watcher->restart_ms < RESTART_MAX_MS)
@@ -52,6 +56,7 @@ static void start_watcher(void *context)
 	int r;
 
 	runtime_timer_fired(&watcher->timer);
+	watcher->started_ms = clock_ms();
 	r = agent_process_spawn(watcher->runtime, &watcher->argv, &ops, watcher, &watcher->child);
 	if (r < 0)
 		on_watcher_dead(watcher, strerror(-r));
