@@ -46,3 +46,5 @@ until_true "all are up" all_up
 done_ happened vm.forced-by-deadline 'vm deaf'
 done_ happened cluster.vms-off
 equal "drained nodes" 0 "$(ctl node list --json | field 'sum(n["drained"] for n in d)')"
+has "the warning of a stop by hand" 'Warning: vm deaf' "$(ctl cluster stop --yes --deadline 3s 2>&1)"
+done_ ctl cluster start
