@@ -280,7 +280,10 @@ static void fence_reply(struct core *core, uint64_t ask, const Wire__AgentReply 
 		if (fence->ask == ask && !fence->over) {
 			fence->over = true;
 			fence->over_ms = core->now_ms;
+			fence->over_epoch = core->standing.epoch;
 			fence->reply = exec_fence_answer(reply);
+		} else if (fence->renewal == ask) {
+			exec_fence_renewed(core, fence, reply);
 		}
 }
 

@@ -128,6 +128,8 @@ struct fence_task {
 	uint32_t node;			/* whose power it is about */
 	bool over;
 	uint64_t over_ms;		/* since when */
+	uint64_t over_epoch;		/* in this one a power test renews its "off"; 0: in none */
+	uint64_t renewal;		/* the ask for that; 0: none is open */
 	Wire__AgentReply *reply;	/* once over; NULL: no answer */
 	const char *instead;		/* why nothing was asked, or NULL */
 	uint64_t said_ms, said_epoch;
@@ -276,6 +278,8 @@ void exec_hear_probe(struct core *core, const Wire__Command *command, uint64_t e
 void exec_fence_free(void *value);
 /* A copy of an agent's reply, for callers that test its text; NULL for NULL. */
 Wire__AgentReply *exec_fence_answer(const Wire__AgentReply *reply);
+void exec_fence_renewed(const struct core *core, struct fence_task *task,
+			const Wire__AgentReply *reply);
 /* clusterd/core/fencing/exec_stand_by.c: these nodes are about to leave the ring. */
 void exec_stand_by(struct core *core, uint64_t silent, struct update *update);
 

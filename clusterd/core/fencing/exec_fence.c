@@ -18,6 +18,7 @@ enum {
 	REPEAT_MS = 1000,
 	/* A heartbeat that has stopped is missed within that time. < CORE_FENCE_ANSWER_MS */
 	DOUBT_MS = 8000,
+	RENEW_MS = CORE_FENCE_ANSWER_MS - 2000,
 	SAME_NODES_MS = 1000,	/* a round among the same nodes takes 10 to 100 ms */
 };
 
@@ -89,10 +90,14 @@ uint64_t core_ask_fence(struct core *core, const Wire__Fence *fence, uint32_t no
 	return ask->id;
 }
 
+static bool is_off_reply(const Wire__AgentReply *reply)
+{
+	return reply && reply->code == WIRE__AGENT_REPLY__CODE__OFF;
+}
+
 static bool says_dead(const struct fence_task *task, const Wire__Operation *op)
 {
-	return op->kind == WIRE__OPERATION__KIND__FENCE && task->reply &&
-	       task->reply->code == WIRE__AGENT_REPLY__CODE__OFF;
+	return op->kind == WIRE__OPERATION__KIND__FENCE && is_off_reply(task->reply);
 }
 
 /*
@@ -321,6 +326,8 @@ static void drop_fence(struct core *core, struct fence_task *task, struct update
 {
 	if (task->ask && !task->over)
 		update_cancel(update, task->ask);
+	if (task->renewal)
+		update_cancel(update, task->renewal);
 	exec_fence_free(idmap_remove(&core->executor->fences, task->op));
 }
 
@@ -336,10 +343,43 @@ static void fence_spare_node(struct core *core, struct fence_task *task, struct 
 	task->instead = MSG_FENCE_SPARED;
 }
 
+/*
+ * A power test stops the ring until Corosync gives the node up, which with many nodes takes longer
+ * than an answer holds. So the device is asked meanwhile whether the node is still off.
+ */
+static void renew_test_answer(struct core *core, struct fence_task *task,
+			      const Wire__Operation *op, struct update *update)
+{
+	const Wire__Fence *fence = state_get(core->state, WIRE__TABLE__TABLE_FENCE, op->device);
+
+	if (op->kind != WIRE__OPERATION__KIND__SWITCH_TEST || !fence || task->renewal ||
+	    !is_off_reply(task->reply) || task->over_epoch != core->standing.epoch)
+		return;
+	if (core->now_ms < task->over_ms + RENEW_MS)
+		update_wake(update, task->over_ms + RENEW_MS);
+	else
+		task->renewal = core_ask_fence(core, fence, op->node,
+					       WIRE__FENCE_CALL__ACTION__STATUS, update);
+}
+
+void exec_fence_renewed(const struct core *core, struct fence_task *task,
+			const Wire__AgentReply *reply)
+{
+	task->renewal = 0;
+	if (is_off_reply(reply))
+		task->over_ms = core->now_ms;
+	else
+		task->over_epoch = 0;
+}
+
 static void run_fence(struct core *core, const Wire__Operation *op, struct update *update)
 {
 	struct fence_task *task = idmap_get(&core->executor->fences, op->id);
 
+	if (task)
+		renew_test_answer(core, task, op, update);
+	if (task && task->renewal)
+		return;
 	/* No epoch was open for long, and the machine may be on again: its device is asked anew. */
 	if (task && task->over && core->now_ms >= task->over_ms + CORE_FENCE_ANSWER_MS) {
 		drop_fence(core, task, update);

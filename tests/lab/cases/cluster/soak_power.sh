@@ -2,7 +2,7 @@
 # validate guests cuts the power of a named node, never below another VM, and finds writes that a crash has lost
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: long
-# lab: fresh
+# lab: fresh --token 7000
 # limit: 900
 # shellcheck disable=SC1091
 . "$lab_home/lib/soak.sh"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "clusterd/core/executor_private.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/fencing/self_fence.h"
@@ -12,6 +13,7 @@
 #include "messages/fence.h"
 #include "messages/soak.h"
 #include "tests/trace/world.h"
+#include "tests/trace/world_private.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
 
@@ -565,6 +567,39 @@ static void test_old_answer(void)
 	world_free(world);
 }
 
+static void pass(struct world *world, uint64_t ms)
+{
+	for (uint64_t end_ms = world->now_ms + ms; world->now_ms < end_ms;)
+		world_tick(world);
+}
+
+static bool fence_answer_is_kept(struct world *world)
+{
+	const struct idmap *tasks = &world_core(world, 1)->executor->fences;
+	const struct fence_task *task = idmap_count(tasks) ? idmap_at(tasks, 0, NULL) : NULL;
+
+	return task && task->reply;
+}
+
+/* Corosync needs 25 s to miss the node, and delivers nothing until then. */
+static void test_slow_ring(void)
+{
+	for (int stays_off = 0; stays_off <= 1; stays_off++) {
+		struct world *world = begin(3);
+
+		/* The world misses a node at once, so the device only says that it is off. */
+		world_miswire(world, 3, true);
+		CU_ASSERT_STRING_EQUAL(rehearse(world, 1, "n3", "bmc-n3"), "");
+		for (unsigned node = 1; node <= 3; node++)
+			world_lag(world, node, 60000);
+		pass(world, 5000);
+		world_miswire(world, 3, stays_off);
+		pass(world, 20000);
+		CU_ASSERT_EQUAL(fence_answer_is_kept(world), stays_off);
+		world_free(world);
+	}
+}
+
 /* It is resumed too soon: no VM comes before it is up. */
 static void test_no_vm_there(void)
 {
@@ -775,6 +810,7 @@ UNIT_MAIN("clusterd/core/fencing/power_test", { "switched off and on", test_swit
 	  { "own device", test_own_device }, { "swapped with a third", test_swapped_with_third },
 	  { "others are fenced", test_others_are_fenced }, { "stays off", test_stays_off },
 	  { "on in vain", test_on_in_vain }, { "button", test_button },
+	  { "slow ring", test_slow_ring },
 	  { "old answer", test_old_answer }, { "no VM there", test_no_vm_there },
 	  { "reset", test_reset }, { "reset alone", test_reset_alone }, { "booted", test_booted },
 	  { "not reset", test_not_reset }, { "soak", test_soak },
