@@ -487,7 +487,9 @@ static bool has_right(const struct core *core, const Wire__Vm *vm, const struct 
 		return owner && vm->phase == WIRE__VM__PHASE__RESTORING &&
 		       is_asked(local, vm, ASK_RESTORE);
 	case RIGHT_INCOMING:
-		return vm->to == core->node && vm->phase == WIRE__VM__PHASE__COPYING;
+		/* A post-copy runs as it arrives, so a record of an earlier boot will not do. */
+		return vm->to == core->node && vm->phase == WIRE__VM__PHASE__COPYING &&
+		       (!vm->by_postcopy || core_self(core));
 	}
 	return false;
 }

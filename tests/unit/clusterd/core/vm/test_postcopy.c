@@ -4,6 +4,7 @@
 
 #include "messages/vm.h"
 #include "tests/trace/world.h"
+#include "tests/trace/world_private.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
 
@@ -173,10 +174,31 @@ static void test_stall(void)
 	}
 }
 
+/* It has booted, and has not heard yet that it was fenced: the source may still be calling. */
+static void test_destination_has_booted(void)
+{
+	struct world *world = switched();
+	char uuid[40], why[300];
+	const Wire__Vm *stored;
+
+	world_uuid("web1", uuid);
+	world_settle(world, 3000);
+	CU_ASSERT_EQUAL(core_may_run(world_core(world, 2), uuid, RIGHT_INCOMING, why, sizeof(why)),
+			1);
+	world_kill_node(world, 2);
+	world_start_node(world, 2);
+	stored = state_vm_named(core_state(world_core(world, 2)), "web1");
+	CU_ASSERT(stored->by_postcopy && stored->phase == WIRE__VM__PHASE__COPYING);
+	CU_ASSERT_EQUAL(core_may_run(world_core(world, 2), uuid, RIGHT_INCOMING, why, sizeof(why)),
+			0);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/postcopy",
 	  { "only if needed and allowed", test_only_if_needed_and_allowed },
 	  { "never left", test_never_left }, { "daemon or agent dies", test_daemon_or_agent_dies },
 	  { "qemu or node dies", test_qemu_or_node_dies },
 	  { "destination dies before the switch", test_destination_dies_before_the_switch },
 	  { "source dies after the last page", test_source_dies_after_the_last_page },
+	  { "destination has booted", test_destination_has_booted },
 	  { "stall", test_stall })
