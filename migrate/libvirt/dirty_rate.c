@@ -47,6 +47,15 @@ static uint64_t read_rate(virDomainPtr domain)
 	return ((uint64_t)(mib_s > 0 ? mib_s : 0) << 20) + 1;
 }
 
+/* QEMU samples few pages and rounds down, so it may find less changed after a longer time. */
+static void add_point(struct forecast_input *input, uint64_t ms, uint64_t bytes)
+{
+	uint64_t least = input->dirtied_n ? input->dirtied[input->dirtied_n - 1].bytes : 0;
+
+	input->dirtied[input->dirtied_n++] =
+		(struct forecast_point){ .ms = ms, .bytes = bytes > least ? bytes : least };
+}
+
 void dirty_rate_sample(virDomainPtr domain, unsigned seconds, const atomic_bool *cancel,
 		       struct forecast_input *input)
 {
@@ -62,8 +71,5 @@ void dirty_rate_sample(virDomainPtr domain, unsigned seconds, const atomic_bool 
 		rate = read_rate(domain);
 	} while (!rate && clock_ms() < end_ms && !atomic_load(cancel));
 	if (rate)
-		input->dirtied[input->dirtied_n++] = (struct forecast_point){
-			.ms = seconds * UINT64_C(1000),
-			.bytes = (rate - 1) * seconds,
-		};
+		add_point(input, seconds * UINT64_C(1000), (rate - 1) * seconds);
 }

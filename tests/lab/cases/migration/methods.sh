@@ -21,8 +21,8 @@ done_ ctl settings set migration.channels 0
 moves_by methods-idle n1 pre-copy
 
 note "a guest that changes a word in each page, twice as fast as pages are copied"
-guest_mib=160 guest_options="tick.dirty_mb_s=12 tick.wss_mb=24" add_on methods-busy n1
-# Whole pages would need 5 s. The link is so slow that a busy processor is not the limit.
+guest_mib=160 guest_options="tick.dirty_mb_s=12 tick.wss_mb=40" add_on methods-busy n1
+# Whole pages would need 8 s. The link is so slow that a busy processor is not the limit.
 done_ ctl vm set methods-busy downtime=2s
 set_for_now migration.bandwidth_mib_s 5
 set_for_now migration.xbzrle_percent 100
