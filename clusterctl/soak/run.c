@@ -17,7 +17,7 @@
 #include "process/clock.h"
 #include "validate/ports.h"
 
-enum { REPORT_TRIES = 30, AGAIN_MS = 1000 };
+enum { REPORT_TRIES = 30, PORT_TRIES = 20, AGAIN_MS = 1000 };
 
 /* ---- the guests ---- */
 
@@ -98,11 +98,23 @@ static bool add_guest(struct soak *soak, struct ctl_error *ret_error)
 	return true;
 }
 
+/* A soak that was just stopped keeps the port until its next report is refused. */
+static int open_listener(struct soak *soak, const char *address, size_t writers)
+{
+	int r = soak_listener_open(address, writers, &soak->listener);
+
+	for (unsigned try = 1; r == -EADDRINUSE && try < PORT_TRIES; try++) {
+		clock_sleep(AGAIN_MS);
+		r = soak_listener_open(address, writers, &soak->listener);
+	}
+	return r;
+}
+
 static bool add_guests(struct soak *soak, struct ctl_error *ret_error)
 {
 	const char *address = field_text(soak->plan->self, "address");
 	size_t writers = json_array_size(soak->plan->nodes);
-	int r = soak_listener_open(address, writers, &soak->listener);
+	int r = open_listener(soak, address, writers);
 
 	if (r < 0)
 		return SOAK_REFUSE(ret_error, "failed", "the guests report to TCP port %u of %s, "
@@ -178,6 +190,8 @@ static bool await_first_writes(struct soak *soak)
 {
 	ctl_say("Waiting for the guests: up to %d min to start, and as long for a first write",
 		SOAK_SILENCE_MS / 60000);
+	if (soak->plan->kvm)
+		ctl_say("If the nodes are VMs themselves and nothing is written, try --emulated");
 	return soak_locate(soak) && await_writes(soak, 1);
 }
 
@@ -258,13 +272,15 @@ int soak_run(struct ctl *ctl, const struct soak_plan *plan)
 		return ctl_fail(ctl, &error);
 	}
 	subprocess_hold_signals();
+	json_object_set_new(order, "begun_ms", json_integer((json_int_t)clock_wall_ms()));
 	state = exercise(&soak);
+	json_object_set_new(order, "at_ms", json_integer((json_int_t)clock_wall_ms()));
+	soak_listener_close(steal_ptr(soak.listener));
 	/* A second Ctrl-C leaves the rest to the janitor. */
 	subprocess_let_signals();
 	ctl_say("Removing the test guests");
 	exit = conclude(&soak, order, state);
 	soak_janitor_dismiss(janitor);
-	soak_listener_close(soak.listener);
 	free(soak.pauses_ms);
 	return exit;
 }

@@ -37,9 +37,14 @@ soak_ends 1 failed
 has "the findings" 'has paused for' "$(result 'd["figures"]["findings"]')"
 is_cleaned ""
 
-note "its node dies"
+note "the next one begins right after a stop"
 done_ ctl fence test bmc-n3
 begin_soak --for 1h
+rm "$scratch/said" "$scratch/result"
+done_ ctl_on n2 validate guests stop
+begin_soak --for 1h
+
+note "its node dies"
 may_fence n1
 lab kill n1
 # shellcheck disable=SC2034
