@@ -2,6 +2,7 @@
 #include "clusterctl/client/wait_operation.h"
 
 #include "api/json_field.h"
+#include "api/json_message.h"
 #include "base/buf.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
@@ -124,6 +125,8 @@ char *wait_line(const json_t *operation, const json_t *vm, const json_t *node,
 		buf_printf(&line, ", %s", field_text(operation, "text"));
 	else if (field_is(operation, "kind", "backup") && job)
 		buf_printf(&line, ", %s", field_text(job, "state"));
+	else if (strcmp(field_message(vm, "detail"), "vm.postcopy-runs") == 0)
+		buf_append_str(&line, ", post-copy (needs both nodes)");
 	else if (*field_text(vm, "phase"))
 		buf_printf(&line, ", %s", field_text(vm, "phase"));
 	append_progress(&line, operation, field_is(operation, "kind", "backup") ? job : progress);

@@ -38,7 +38,7 @@ static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 	plan_query_done(&question);
 }
 
-/* A VM that has a place may still be unable to migrate there live. */
+/* A VM that has a place may still be unable to migrate there live, or only at a risk. */
 static void say_not_live(struct ctl *ctl, const char *node)
 {
 	struct ctl_error error = { 0 };
@@ -48,10 +48,16 @@ static void say_not_live(struct ctl *ctl, const char *node)
 
 	if (!ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
 		ctl_error_free(&error);
-	json_array_foreach(vms, i, vm)
-		if (field_is(vm, "owner_name", node) && *field_text(vm, "not_live"))
+	json_array_foreach(vms, i, vm) {
+		if (!field_is(vm, "owner_name", node))
+			continue;
+		if (*field_text(vm, "not_live"))
 			ctl_say("%s may not be moved live: %s", field_text(vm, "name"),
 				field_text(vm, "not_live"));
+		else if (field_true(vm, "postcopy_if_needed") && field_is(vm, "drain", "live"))
+			ctl_say("%s may move by post-copy, in which the failure of either node "
+				"restarts it", field_text(vm, "name"));
+	}
 	json_decref(vms);
 }
 
