@@ -399,7 +399,8 @@ static void judge_halt(struct health_check *health_check, const json_t *status)
 	if (json_is_object(halt))
 		health_found(
 			health_check, STATUS_WARNING, "cluster",
-			"all VMs are stopped, by %s since %s; clusterctl cluster start runs them",
+			"all VMs are stopped, by %s since %s; clusterctl cluster start runs them, "
+			"and so does a reboot of the nodes",
 			field_text(halt, "who"), show_time(time, field_number(halt, "since_ms")));
 }
 
