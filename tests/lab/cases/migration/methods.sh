@@ -21,12 +21,14 @@ done_ ctl settings set migration.channels 0
 moves_by methods-idle n1 pre-copy
 
 note "a guest that changes a word in each page, twice as fast as pages are copied"
-guest_mib=160 guest_options="tick.dirty_mb_s=12 tick.wss_mb=40" add_on methods-busy n1
-# Whole pages would need 8 s. The link is so slow that a busy processor is not the limit.
+guest_mib=160 guest_options="tick.dirty_mb_s=12 tick.wss_mb=24" add_on methods-busy n1
+# Whole pages would need 5 s. The link is so slow that a busy processor is not the limit.
 done_ ctl vm set methods-busy downtime=2s
 set_for_now migration.bandwidth_mib_s 5
 set_for_now migration.xbzrle_percent 100
-has "the plan" 'by XBZRLE with a cache of' "$(ctl vm migrate methods-busy n2 --plan 2>&1)"
+# QEMU samples 80 random pages of so small a guest, of which six change in a second: some samples find too few.
+plans_xbzrle() { [[ $(ctl vm migrate methods-busy n2 --plan 2>&1) == *'by XBZRLE with a cache of'* ]]; }
+until_true "the plan names XBZRLE" plans_xbzrle
 # QEMU itself logs each limit that it is given.
 done_ lab exec n1 virsh qemu-monitor-command methods-busy --hmp log trace:handle_qmp_command
 moves_by methods-busy n2 XBZRLE
