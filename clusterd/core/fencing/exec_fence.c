@@ -370,6 +370,10 @@ void exec_fence_renewed(const struct core *core, struct fence_task *task,
 		task->over_ms = core->now_ms;
 	else
 		task->over_epoch = 0;
+	if (reply && reply->code == WIRE__AGENT_REPLY__CODE__ON) {
+		wire_free(steal_ptr(task->reply));
+		task->instead = MSG_FENCE_ON;
+	}
 }
 
 static void run_fence(struct core *core, const Wire__Operation *op, struct update *update)
@@ -378,7 +382,7 @@ static void run_fence(struct core *core, const Wire__Operation *op, struct updat
 
 	if (task)
 		renew_test_answer(core, task, op, update);
-	if (task && task->renewal)
+	if (task && task->renewal && core->now_ms >= task->over_ms + CORE_FENCE_ANSWER_MS)
 		return;
 	/* No epoch was open for long, and the machine may be on again: its device is asked anew. */
 	if (task && task->over && core->now_ms >= task->over_ms + CORE_FENCE_ANSWER_MS) {
@@ -459,6 +463,11 @@ void exec_end_fences(struct core *core, struct update *update)
 	for (size_t i = idmap_count(fences); i-- > 0;) {
 		struct fence_task *task = idmap_at(fences, i, NULL);
 
+		/* One of two nodes now calls the device, which may take only one session. */
+		if (task->renewal && state_cluster(core->state)->n_voters == 2) {
+			update_cancel(update, task->renewal);
+			task->renewal = 0;
+		}
 		/* An answer that has just come may still be reported when the next epoch opens. */
 		if (!task->over && !fence_outlasts_round(core, task, update))
 			drop_fence(core, task, update);

@@ -594,7 +594,9 @@ static void test_slow_ring(void)
 			world_lag(world, node, 60000);
 		pass(world, 5000);
 		world_miswire(world, 3, stays_off);
-		pass(world, 20000);
+		pass(world, 4000);
+		CU_ASSERT_EQUAL(fence_answer_is_kept(world), stays_off);
+		pass(world, 16000);
 		CU_ASSERT_EQUAL(fence_answer_is_kept(world), stays_off);
 		world_free(world);
 	}
