@@ -332,9 +332,10 @@ void guest_mend_disks_locked(struct agent *agent, struct guest *guest,
 	char why[VM_WHY_SIZE];
 	virConnectPtr conn;
 
-	/* Never during a move, whose source gives up its disks on purpose. */
+	/* A move gives up the disks on purpose, and a snapshot's pause must not be undone. */
 	if (guest->last.state == DOMAIN_STATE_RUNNING && !guest->last.job &&
-	    !read_ending(agent, guest).handed_over && agent_connect(agent, link, &conn, why) == 0)
+	    !read_ending(agent, guest).handed_over && !atomic_load(&guest->in_snapshot) &&
+	    agent_connect(agent, link, &conn, why) == 0)
 		inactive_mend(conn, guest->uuid);
 }
 
