@@ -471,6 +471,17 @@ static bool is_asked(const struct local_vm *local, const Wire__Vm *vm, enum exec
 	return slot && slot->id && slot->kind == kind && slot->generation == vm->generation;
 }
 
+/*
+ * A right to receive a guest ends with the node's boot. That matters because a post-copy runs as it
+ * arrives, and the stored record may still be that of the pre-copy before it.
+ */
+static bool is_boot_on_record(const struct core *core)
+{
+	const Wire__Node *self = state_node(core->state, core->node);
+
+	return self && self->boot_id == core->boot_id;
+}
+
 static bool has_right(const struct core *core, const Wire__Vm *vm, const struct local_vm *local,
 		      enum core_right right)
 {
@@ -487,9 +498,8 @@ static bool has_right(const struct core *core, const Wire__Vm *vm, const struct 
 		return owner && vm->phase == WIRE__VM__PHASE__RESTORING &&
 		       is_asked(local, vm, ASK_RESTORE);
 	case RIGHT_INCOMING:
-		/* A post-copy runs as it arrives, so a record of an earlier boot will not do. */
 		return vm->to == core->node && vm->phase == WIRE__VM__PHASE__COPYING &&
-		       (!vm->by_postcopy || core_self(core));
+		       is_boot_on_record(core);
 	}
 	return false;
 }
