@@ -262,8 +262,13 @@ class Lab:
         return wait_for(f"{name} ticks", lambda: self.first_tick(name, since_ms, not_on))
 
     def writers(self, name, since_ms=0):
-        """Raises if the guest ran twice at the same time."""
-        self.run("writers", name, since_ms)
+        """Raises if the guest ran twice at the same time, and keeps the evidence."""
+        try:
+            self.run("writers", name, since_ms)
+        except subprocess.CalledProcessError as error:
+            self.keep = True
+            say(f"{error.stdout}logs and ticks stay in {self.dir}")
+            raise
 
     def start_watchdogs(self, nodes):
         """After each boot, too; without them the setting fence.self does nothing."""
