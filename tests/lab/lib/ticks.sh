@@ -43,13 +43,13 @@ ticks_gap() {
 # the next one speaks: then A>B>A by two migrations is three processes, one
 # after the other. A process that speaks again after another one ran beside it.
 # So does one whose canary found another writer on the disk.
-# One port in 28000 is taken by two processes of a node. The boot tells most
-# of them apart; after hundreds of migrations, ask about the last of them only.
+# One port in 28000 is taken by two processes of a node: after hundreds of
+# migrations, ask about the last of them only.
 ticks_writers() { # NAME SINCE_MS
 	awk -v since="$2" '
 	$1 < since { next }
 	{
-		process = $2 ":" $8 "/" $4
+		process = $2 ":" $8
 		if (process != current) {
 			if (process in heard) {
 				printf "%s ms: %s ticks again, %d ms after %s began (boots %s and %s)\n",
