@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -41,18 +42,39 @@ int backup_vm_directory(const char *store, const char *name, const char *uuid, c
 	return 0;
 }
 
+static bool is_point_of_peer(const char *vm_path, const char *name)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, name);
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	return backup_point_open(path, &point, &why) == 0 && *point->from;
+}
+
+/* Each site counts its own jobs, so a peer's point may have the name: then the next minute's. */
+static void choose_point_name(const char *vm_path, uint64_t job, time_t at_s, char *ret,
+			      size_t size)
+{
+	do {
+		struct tm local = { 0 };
+		char date[32];
+
+		localtime_r(&at_s, &local);
+		strftime(date, sizeof(date), "%Y-%m-%dT%H%M", &local);
+		snprintf(ret, size, "%s-%" PRIu64, date, job);
+		at_s += 60;
+	} while (is_point_of_peer(vm_path, ret));
+}
+
 int backup_draft_make(const char *vm_path, uint64_t job, uint64_t at_ms, char **ret,
 		      struct buf *why)
 {
 	_cleanup_(freep) char *stem = NULL, *path = NULL;
-	time_t at_s = (time_t)(at_ms / 1000);
-	struct tm local = { 0 };
-	char date[64];
+	char name[64];
 	int r;
 
-	localtime_r(&at_s, &local);
-	strftime(date, sizeof(date), "%Y-%m-%dT%H%M", &local);
-	stem = mem_printf("%s/" DRAFT "%s-%" PRIu64, vm_path, date, job);
+	choose_point_name(vm_path, job, (time_t)(at_ms / 1000), name, sizeof(name));
+	stem = mem_printf("%s/" DRAFT "%s", vm_path, name);
 	path = backup_path_unique(stem);
 	r = mkdir(path, 0700) < 0 ? -errno : backup_file_sync(vm_path);
 	if (r < 0)

@@ -643,8 +643,30 @@ static void test_after(void)
 	scene_end(&scene);
 }
 
+/* Both sites have a job of one number in one minute. */
+static void test_name_of_peer(void)
+{
+	_cleanup_(backup_point_freep) struct backup_point *sent = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_backup(&scene);
+	CU_ASSERT_FATAL(backup_point_open(scene.points[1], &sent, &why) == 0);
+	memset(sent->from, 'a', sizeof(sent->from) - 1);
+	CU_ASSERT_EQUAL(backup_point_save(sent, &why), 0);
+	/* A job that is repeated, as after a death, makes no further point. */
+	for (int try = 0; try < 2; try++) {
+		CU_ASSERT(scene_step(&scene, WIRE__BACKUP_ORDER__STEP__COPY));
+		CU_ASSERT(scene_step(&scene, WIRE__BACKUP_ORDER__STEP__KEEP));
+		CU_ASSERT(scene_is_true(&scene, 1));
+		CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 1");
+	}
+	scene_end(&scene);
+}
+
 UNIT_MAIN("agents/backup/agent", { "files", test_files },
-	  { "received base", test_received_base },
+	  { "received base", test_received_base }, { "name of a peer", test_name_of_peer },
 	  { "changing disks", test_changing_disks }, { "bitmaps", test_bitmaps },
 	  { "grown", test_grown }, { "at rest", test_at_rest },
 	  { "rolled back", test_rolled_back }, { "linked anew", test_linked_anew },
