@@ -13,6 +13,8 @@ wrap_qemu() {
 	# Whole machines have a KVM of their own, and nothing there.
 	if [[ -d $dir/still ]]; then
 		cp -r "$dir/still" run/lab/
+		touch run/lab/qemu/count
+		mount --bind "$dir/qemu-count" run/lab/qemu/count
 	fi
 	for qemu in usr/bin/qemu-system-{x86_64,i386}; do
 		[[ -e $qemu ]] || continue

@@ -76,9 +76,11 @@ kvm_carries_guests() {
 }
 
 # Guests use KVM where it carries them. Elsewhere they are emulated, and one of the type kvm never runs:
-# see lib/still.c. lib/qemu.sh uses what is in DIR/still.
+# see lib/still.c. lib/qemu.sh uses what is in DIR/still, and counts processes in DIR/qemu-count.
 prepare_nodes() {
 	mkdir -p "$dir/still"
+	touch "$dir/qemu-count"
+	chmod a+w "$dir/qemu-count"
 	if kvm_carries_guests; then
 		[[ -n ${emulated:-} ]] || touch "$dir/kvm-carries"
 		return 0

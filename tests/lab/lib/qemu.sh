@@ -26,6 +26,14 @@ for word; do
 		size=${word#size=}
 		word=size=$((${size%k} - less / 1024))K
 		;;
+	-chardev/udp,*,port=7000,*,localport=0)
+		# Ticks name their process by its port. The kernel would choose one at random, even one in use:
+		# QEMU sets SO_REUSEADDR. The offset after an append is a number that no other process gets.
+		if [ -e /run/lab/qemu/count ]; then
+			{ printf . >&9 && read -r _ count </proc/self/fdinfo/9; } 9>>/run/lab/qemu/count || exit
+			word=${word%0}$((10000 + count % 22000))
+		fi
+		;;
 	esac
 	option=$word
 	set -- "$@" "$word"

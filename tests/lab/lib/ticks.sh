@@ -43,8 +43,8 @@ ticks_gap() {
 # the next one speaks: then A>B>A by two migrations is three processes, one
 # after the other. A process that speaks again after another one ran beside it.
 # So does one whose canary found another writer on the disk.
-# One port in 28000 is taken by two processes of a node: after hundreds of
-# migrations, ask about the last of them only.
+# A port repeats after 22000 processes (qemu.sh). On whole machines it is
+# chosen at random: after hundreds of migrations, ask about the last ones only.
 ticks_writers() { # NAME SINCE_MS
 	awk -v since="$2" '
 	$1 < since { next }
