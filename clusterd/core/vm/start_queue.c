@@ -14,6 +14,8 @@
 
 /* A rank is a priority, with the lowest bit for those that others wait for. */
 enum { PRIORITIES = 3, NAMED = 1 };
+/* A start that takes longer waits for something else than a processor: a disk, or a lease. */
+enum { COMPUTING_MS = 5000 };
 
 static unsigned priority_of(unsigned rank)
 {
@@ -103,6 +105,27 @@ static bool is_starting(struct start_queue *turns, const Wire__Vm *vm)
 	return true;
 }
 
+static bool lacks_processors(const struct start_queue *turns, uint32_t node)
+{
+	const Wire__Node *record = state_node(turns->state, node);
+
+	return record && record->facts && record->facts->cpus &&
+	       turns->computing[node] > record->facts->cpus;
+}
+
+/* first_ms: by node, when the first of its new starts is new no more. */
+static void note_computing(struct start_queue *turns, const Wire__Vm *vm, uint64_t *first_ms)
+{
+	uint64_t until_ms = vm->start_ms + COMPUTING_MS;
+
+	if (turns->view.clock_ms >= until_ms)
+		return;
+	if (!turns->computing[vm->owner]++ || until_ms < first_ms[vm->owner])
+		first_ms[vm->owner] = until_ms;
+	if (lacks_processors(turns, vm->owner))
+		note_until(turns, first_ms[vm->owner]);
+}
+
 /* Nothing has been in its way so far but its turn. */
 static bool is_about_to(const struct start_queue *turns, const Wire__Vm *vm)
 {
@@ -133,6 +156,7 @@ void start_queue_learn(const struct state *state, struct start_order_view view,
 		       struct start_queue *ret)
 {
 	size_t volumes_n = state_count(state, WIRE__TABLE__TABLE_VOLUME);
+	uint64_t first_ms[ARRAY_SIZE(ret->computing)] = { 0 };
 
 	*ret = (struct start_queue){
 		.state = state,
@@ -144,8 +168,10 @@ void start_queue_learn(const struct state *state, struct start_order_view view,
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 		bool starts = is_starting(ret, vm);
 
-		if (starts)
+		if (starts) {
 			start_queue_take(ret, vm, vm->owner);
+			note_computing(ret, vm, first_ms);
+		}
 		if (vm->tries || (ret->first && ret->ranks[i] <= ret->wave) ||
 		    !(starts || is_about_to(ret, vm)))
 			continue;
@@ -189,7 +215,8 @@ static const Wire__Volume *full_volume(const struct start_queue *turns, const Wi
 
 static bool node_starts_at_limit(const struct start_queue *turns, uint32_t node)
 {
-	return turns->on_node[node] >= state_setting_number(turns->state, SET_VM_STARTS_PER_NODE);
+	return lacks_processors(turns, node) ||
+	       turns->on_node[node] >= state_setting_number(turns->state, SET_VM_STARTS_PER_NODE);
 }
 
 bool start_queue_full(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node)

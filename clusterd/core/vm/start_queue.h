@@ -18,6 +18,9 @@
  * A place is free again when the start has ended, well or not, or has taken longer than
  * vm.start_timeout_s. A VM that arrives by migration needs none.
  *
+ * While a node has more new starts than processors, one more would only slow them. Its free places
+ * are filled later and together, which takes one placement and one write to each node's log.
+ *
  * The turns are made from the records, so any node can say what a VM waits for.
  */
 
@@ -31,9 +34,10 @@ struct start_queue {
 	const struct state *state;
 	struct start_order_view view;
 	uint64_t until_ms;		/* on the cluster's clock: when a start that is under way
-					 * loses its place; 0 = none does */
+					 * loses its place or is new no more; 0 = never */
 	uint32_t on_node[65];		/* starts, by node */
 	uint32_t *on_volume;		/* and by position in the table of volumes */
+	uint32_t computing[65];		/* by node: new starts that are on record already */
 	uint8_t *ranks;			/* by position in the table of VMs */
 	const Wire__Vm *first;		/* of the most important that are starting, or about to */
 	unsigned wave;			/* its rank */

@@ -99,6 +99,57 @@ static void expect(const struct state *state, uint64_t clock_ms, uint64_t id, co
 
 #define FULL "waits for its turn: other VMs on volume data are being started (volume.starts)"
 
+#define BUSY "waits for its turn: nodes are starting other VMs (vm.starts_per_node)"
+
+static void put_node(struct state *state, uint32_t cpus)
+{
+	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
+	Wire__Node node = WIRE__NODE__INIT;
+
+	facts.cpus = cpus;
+	facts.agent_ok = true;
+	node.id = 1;
+	node.name = (char *)"n1";
+	node.state = WIRE__NODE__STATE__UP;
+	node.facts = &facts;
+	load(state, WIRE__TABLE__TABLE_NODE, 1, &node.base);
+}
+
+/* How many more VMs one placement gives to a node that began some starts at 1 ms. */
+static unsigned count_places(uint32_t cpus, unsigned starting, uint64_t clock_ms, uint64_t wake_ms)
+{
+	struct start_order_view view = { .clock_ms = clock_ms, .heard = UINT64_MAX };
+	struct state *state = state_new();
+	struct start_queue turns;
+	unsigned places = 0;
+
+	put_node(state, cpus);
+	put(state, vm_off(1));
+	for (unsigned i = 0; i < starting; i++)
+		put_starting(state, 2 + i);
+	start_queue_learn(state, view, &turns);
+	CU_ASSERT_EQUAL(turns.until_ms, wake_ms);
+	for (; !start_queue_full(&turns, state_vm(state, 1), 1); places++)
+		start_queue_take(&turns, state_vm(state, 1), 1);
+	expect(state, clock_ms, 1, places ? "" : BUSY);
+	start_queue_forget(&turns);
+	state_free(state);
+	return places;
+}
+
+static void test_few_processors(void)
+{
+	CU_ASSERT_EQUAL(count_places(2, 0, 1, 0), 8);
+	CU_ASSERT_EQUAL(count_places(2, 7, 1, 5001), 0);
+	CU_ASSERT_EQUAL(count_places(2, 3, 5000, 5001), 0);
+	CU_ASSERT_EQUAL(count_places(2, 2, 1, START_MS + 1), 6);
+	/* Starts that hang keep only their own places. */
+	CU_ASSERT_EQUAL(count_places(2, 3, 5001, START_MS + 1), 5);
+	CU_ASSERT_EQUAL(count_places(2, 8, 5001, START_MS + 1), 0);
+	CU_ASSERT_EQUAL(count_places(8, 7, 1, START_MS + 1), 1);
+	CU_ASSERT_EQUAL(count_places(0, 7, 1, START_MS + 1), 1);
+}
+
 static void test_volume(void)
 {
 	struct state *state = begin();
@@ -228,4 +279,5 @@ static void test_restart(void)
 }
 
 UNIT_MAIN("clusterd/core/vm/start_queue", { "volume", test_volume }, { "waves", test_waves },
-	  { "inherited", test_inherited }, { "restart", test_restart })
+	  { "inherited", test_inherited }, { "restart", test_restart },
+	  { "few processors", test_few_processors })
