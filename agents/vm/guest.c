@@ -345,6 +345,7 @@ int guest_making(struct agent *agent, struct guest *guest)
 		return -EBUSY;
 	pthread_mutex_lock(&agent->lock);
 	guest->making++;
+	guest->making_ms = clock_ms();
 	/* The new life may end before any look has seen it. */
 	if (guest->present_id < 0) {
 		guest->stopped = -1;

@@ -23,6 +23,7 @@ enum {
 	SETTLE_TRIES = 200, /* of a millisecond */
 	WATCH_LOOK_MS = 3000, /* for another look to end: the other guests wait, too */
 	STARTED_LOOK_MS = 1000, /* the same: the answer to a start waits */
+	SLOW_START_MS = 5000, /* a quicker one needs only the look at its end */
 };
 
 /* ---------------------------------------------------------------- what runs */
@@ -255,8 +256,10 @@ void guest_queue_event(struct agent *agent, struct guest *guest, struct guest_lo
 
 static bool is_unsure(const struct guest *guest)
 {
+	if (guest->making)
+		return clock_ms() >= guest->making_ms + SLOW_START_MS;
 	return guest->state == DOMAIN_STATE_UNKNOWN || guest->state == DOMAIN_STATE_SHUTTING ||
-	       guest->in_postcopy || guest->making;
+	       guest->in_postcopy;
 }
 
 /* Those that a filter takes. The table only grows, so it can be walked without the lock. */

@@ -83,6 +83,7 @@ struct guest {
 	unsigned jobs; /* moves and saves of ours on it */
 	bool pressed; /* a call waits for what its agent does */
 	unsigned making; /* starts and restores of ours that have not come back */
+	uint64_t making_ms; /* when the last of them began */
 	atomic_bool cancel;
 	struct vm_move move;
 	struct final_status last_word; /* of its last move, until it is seen to run after that */
@@ -238,7 +239,7 @@ void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_loo
 void guest_queue_event(struct agent *agent, struct guest *guest, struct guest_look how);
 /* Looks at every domain that is known. */
 void guest_queue_all(struct agent *agent, struct guest_look how);
-/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy, being made. */
+/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy, a slow start. */
 void guest_queue_unsure(struct agent *agent);
 /* An event about a domain that is not known: it may be ours. */
 void guest_queue_stranger(struct agent *agent, const char *uuid);
