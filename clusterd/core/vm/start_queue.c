@@ -118,8 +118,11 @@ static void note_computing(struct start_queue *turns, const Wire__Vm *vm, uint64
 {
 	uint64_t until_ms = vm->start_ms + COMPUTING_MS;
 
-	if (turns->view.clock_ms >= until_ms)
+	/* A daemon whose clock lags behind the start's cannot tell its age. */
+	if (turns->view.clock_ms >= until_ms || turns->view.clock_ms + 1 < vm->start_ms)
 		return;
+	if (rank_of(turns, vm) > turns->computing_rank[vm->owner])
+		turns->computing_rank[vm->owner] = (uint8_t)rank_of(turns, vm);
 	if (!turns->computing[vm->owner]++ || until_ms < first_ms[vm->owner])
 		first_ms[vm->owner] = until_ms;
 	if (lacks_processors(turns, vm->owner))
@@ -215,17 +218,23 @@ static const Wire__Volume *full_volume(const struct start_queue *turns, const Wi
 
 static bool node_starts_at_limit(const struct start_queue *turns, uint32_t node)
 {
-	return lacks_processors(turns, node) ||
-	       turns->on_node[node] >= state_setting_number(turns->state, SET_VM_STARTS_PER_NODE);
+	return turns->on_node[node] >= state_setting_number(turns->state, SET_VM_STARTS_PER_NODE);
+}
+
+static bool waits_for_processors(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
+{
+	return lacks_processors(turns, node) && !vm->hurried &&
+	       priority_of(rank_of(turns, vm)) <= priority_of(turns->computing_rank[node]);
 }
 
 bool start_queue_full(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
 {
-	return node_starts_at_limit(turns, node) || full_volume(turns, vm);
+	return node_starts_at_limit(turns, node) || waits_for_processors(turns, vm, node) ||
+	       full_volume(turns, vm);
 }
 
 /* Nodes that could take it, as far as that is simple, and start as many as they may. */
-static bool are_full(const struct start_queue *turns, const Wire__Vm *vm)
+static bool are_full(const struct start_queue *turns, const Wire__Vm *vm, bool or_busy)
 {
 	bool any = false;
 
@@ -235,7 +244,8 @@ static bool are_full(const struct start_queue *turns, const Wire__Vm *vm)
 		if (node->state != WIRE__NODE__STATE__UP || !node_takes_vms(node) ||
 		    !vm_allows_node(vm, (uint32_t)node->id))
 			continue;
-		if (!node_starts_at_limit(turns, (uint32_t)node->id))
+		if (!node_starts_at_limit(turns, (uint32_t)node->id) &&
+		    !(or_busy && waits_for_processors(turns, vm, (uint32_t)node->id)))
 			return false;
 		any = true;
 	}
@@ -257,6 +267,8 @@ void start_queue_say(const struct start_queue *turns, const Wire__Vm *vm, char *
 			 turns->first->name);
 	else if (volume)
 		snprintf(ret_text, size, MSG_VM_TURN_OF_VOLUME, volume->name);
-	else if (are_full(turns, vm))
+	else if (are_full(turns, vm, false))
 		snprintf(ret_text, size, MSG_VM_TURN_OF_NODES);
+	else if (are_full(turns, vm, true))
+		snprintf(ret_text, size, MSG_VM_TURN_OF_PROCESSORS);
 }

@@ -19,7 +19,8 @@
  * vm.start_timeout_s. A VM that arrives by migration needs none.
  *
  * While a node has more new starts than processors, one more would only slow them. Its free places
- * are filled later and together, which takes one placement and one write to each node's log.
+ * are filled later and together, which takes one placement and one write to each node's log. A VM
+ * that is hurried, or more important than all of them, does not wait for that.
  *
  * The turns are made from the records, so any node can say what a VM waits for.
  */
@@ -38,6 +39,7 @@ struct start_queue {
 	uint32_t on_node[65];		/* starts, by node */
 	uint32_t *on_volume;		/* and by position in the table of volumes */
 	uint32_t computing[65];		/* by node: new starts that are on record already */
+	uint8_t computing_rank[65];	/* the highest of them */
 	uint8_t *ranks;			/* by position in the table of VMs */
 	const Wire__Vm *first;		/* of the most important that are starting, or about to */
 	unsigned wave;			/* its rank */

@@ -99,7 +99,8 @@ static void expect(const struct state *state, uint64_t clock_ms, uint64_t id, co
 
 #define FULL "waits for its turn: other VMs on volume data are being started (volume.starts)"
 
-#define BUSY "waits for its turn: nodes are starting other VMs (vm.starts_per_node)"
+#define BUSY "waits for its turn: nodes are starting more VMs than they have processors"
+#define AT_LIMIT "waits for its turn: nodes are starting other VMs (vm.starts_per_node)"
 
 static void put_node(struct state *state, uint32_t cpus)
 {
@@ -131,7 +132,7 @@ static unsigned count_places(uint32_t cpus, unsigned starting, uint64_t clock_ms
 	CU_ASSERT_EQUAL(turns.until_ms, wake_ms);
 	for (; !start_queue_full(&turns, state_vm(state, 1), 1); places++)
 		start_queue_take(&turns, state_vm(state, 1), 1);
-	expect(state, clock_ms, 1, places ? "" : BUSY);
+	expect(state, clock_ms, 1, places ? "" : starting < 8 ? BUSY : AT_LIMIT);
 	start_queue_forget(&turns);
 	state_free(state);
 	return places;
@@ -148,6 +149,31 @@ static void test_few_processors(void)
 	CU_ASSERT_EQUAL(count_places(2, 8, 5001, START_MS + 1), 0);
 	CU_ASSERT_EQUAL(count_places(8, 7, 1, START_MS + 1), 1);
 	CU_ASSERT_EQUAL(count_places(0, 7, 1, START_MS + 1), 1);
+}
+
+static void test_who_waits_for_processors(void)
+{
+	struct state *state = state_new();
+	Wire__Vm vm = vm_off(1), later = vm_off(4);
+
+	put_node(state, 2);
+	put_starting(state, 2);
+	put_starting(state, 3);
+	later.phase = PHASE(STARTING);
+	later.owner = 1;
+	later.begun_ms = later.start_ms = 1001;
+	put(state, later);
+	put(state, vm);
+	expect(state, 999, 1, "");
+	expect(state, 1000, 1, BUSY);
+	vm.hurried = true;
+	put(state, vm);
+	expect(state, 1000, 1, "");
+	vm.hurried = false;
+	vm.priority = PRIORITY(HIGH);
+	put(state, vm);
+	expect(state, 1000, 1, "");
+	state_free(state);
 }
 
 static void test_volume(void)
@@ -280,4 +306,5 @@ static void test_restart(void)
 
 UNIT_MAIN("clusterd/core/vm/start_queue", { "volume", test_volume }, { "waves", test_waves },
 	  { "inherited", test_inherited }, { "restart", test_restart },
-	  { "few processors", test_few_processors })
+	  { "few processors", test_few_processors },
+	  { "who waits for processors", test_who_waits_for_processors })
