@@ -39,10 +39,10 @@ struct process_group *process_group_new(const struct runtime *runtime,
 void process_group_free(struct process_group *group);
 
 /*
- * Multicasts a frame, soon. Takes what the buffer holds. Not an error without Corosync or
- * with a full outbox: the frame is lost, as frames are, and a new view follows.
+ * Multicasts frames, soon, and as one message if they fit. Takes what the buffers hold. Not an
+ * error without Corosync or with a full outbox: they are lost, as frames are, and a view follows.
  */
-void process_group_send(struct process_group *group, struct buf *frame);
+void process_group_send(struct process_group *group, struct buf *frames, size_t n);
 
 /*
  * Whether Corosync has delivered, or is about to deliver, more than the core has read. A daemon

@@ -22,6 +22,7 @@ struct item {
 	struct item *next;
 	enum item_kind kind;
 	uint32_t sender;
+	bool more;				/* another frame of its message follows */
 	size_t cost;				/* bytes of memory */
 	size_t size;				/* bytes, or nodes */
 	_Alignas(uint32_t) uint8_t bytes[];	/* of the frame, or node ids ascending */
@@ -78,6 +79,7 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *name, uint32_
 		struct item *item = new_item(ITEM_FRAME, sender, first, 1);
 
 		memcpy(item->bytes, at, first);
+		item->more = first < size;
 		put_item(group, item);
 		at += first;
 		size -= first;
@@ -237,9 +239,17 @@ static void work_on(void *context)
 	process_group_work_inbox(group);
 }
 
+static void set_gathering(const struct runtime *runtime, bool *gathers, bool on)
+{
+	if (*gathers != on)
+		runtime->gather(runtime->context, on);
+	*gathers = on;
+}
+
 void process_group_work_inbox(struct process_group *group)
 {
 	uint64_t begun = clock_ms();
+	bool gathers = false;
 
 	runtime_timer_stop(group->runtime, &group->work_timer);
 	while (group->inbox && clock_ms() - begun < SLICE_MS) {
@@ -249,9 +259,12 @@ void process_group_work_inbox(struct process_group *group)
 		if (!group->inbox)
 			group->inbox_tail = &group->inbox;
 		group->inbox_bytes -= item->cost;
+		set_gathering(group->runtime, &gathers, gathers || item->more);
 		tell_item(group, item);
+		set_gathering(group->runtime, &gathers, item->more);
 		free(item);
 	}
+	set_gathering(group->runtime, &gathers, false);
 	/* By a timer: libqb may let its jobs wait for 50 ms. */
 	if (group->inbox)
 		runtime_timer_arm(group->runtime, &group->work_timer, 0, work_on, group);

@@ -24,7 +24,7 @@ static void send_on(void *context)
 
 	runtime_timer_fired(&group->send_timer);
 	group->send_waits = false;
-	process_group_send(group, NULL);
+	process_group_send(group, NULL, 0);
 }
 
 static void send_later(struct process_group *group)
@@ -114,23 +114,29 @@ static void outbox_defer_send(struct process_group *group)
 	runtime_timer_arm(group->runtime, &group->send_timer, 0, send_on, group);
 }
 
-void process_group_send(struct process_group *group, struct buf *frame)
+static void outbox_put(struct process_group *group, struct buf *frame)
 {
 	struct outgoing *out;
 
-	if (frame && (!group->joined || group->broken)) {
+	if (!group->joined || group->broken) {
 		group->counts.lost++;
 		buf_free(frame);
 		return;
 	}
-	if (frame) {
-		out = mem_new(struct outgoing);
-		out->frame = *frame;
-		*frame = (struct buf){ 0 };
-		*group->outbox_tail = out;
-		group->outbox_tail = &out->next;
-		group->outbox_bytes += out->frame.len;
-	}
+	out = mem_new(struct outgoing);
+	out->frame = *frame;
+	*frame = (struct buf){ 0 };
+	*group->outbox_tail = out;
+	group->outbox_tail = &out->next;
+	group->outbox_bytes += out->frame.len;
+}
+
+void process_group_send(struct process_group *group, struct buf *frames, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		outbox_put(group, &frames[i]);
+	if (n && (!group->joined || group->broken))
+		return;
 	if (group->outbox_bytes > GROUP_OUTBOX_MAX)
 		process_group_break_off(group, "outbox", CS_ERR_QUEUE_FULL);
 	if (group->broken || group->send_waits || !group->outbox)

@@ -253,7 +253,7 @@ unit_tests += \
 	tests/unit/clusterd/test_disk_history
 tests_unit_clusterd_test_hook_socket_LDADD = tests/trace/libtrace.a $(LDADD)
 tests_unit_clusterd_test_cpg_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=cpg_mcast_joined,--wrap=cpg_context_get
+	-Wl,--wrap=cpg_mcast_joined,--wrap=cpg_context_get,--wrap=clock_ms
 # On a disk that fails, and without Corosync.
 tests_unit_clusterd_test_loop_store_LDFLAGS = $(AM_LDFLAGS) $(fault_wraps) \
 	-Wl,--wrap=process_group_new,--wrap=process_group_free,--wrap=process_group_send,--wrap=store_submit \

@@ -84,6 +84,14 @@ static void loop_submit_writes(struct loop *loop, struct update *update)
 	}
 }
 
+static void on_gather(void *context, bool on)
+{
+	struct loop *loop = context;
+
+	if (loop->store)
+		store_gather(loop->store, on);
+}
+
 /* The request then holds the secret in clear; agents_ask wipes it. A sentence for each failure. */
 static int open_secret(struct loop *loop, const struct ask *ask, char *why, size_t size)
 {
@@ -168,8 +176,8 @@ static void tell_beating(struct loop *loop, const struct update *update)
 static void loop_carry_out_update(struct loop *loop, struct update *update)
 {
 	loop_submit_writes(loop, update);
-	for (size_t i = 0; i < update->frames_n; i++)
-		process_group_send(loop->group, &update->frames[i]);
+	if (update->frames_n)
+		process_group_send(loop->group, update->frames, update->frames_n);
 	tell_beating(loop, update);
 	for (size_t i = 0; i < update->cancels_n; i++)
 		agents_cancel(loop->agents, update->cancels[i]);
@@ -248,7 +256,7 @@ static bool send_survey(void *context, uint16_t type, const ProtobufCMessage *bo
 		buf_free(&frame);
 		return false;
 	}
-	process_group_send(loop->group, &frame);
+	process_group_send(loop->group, &frame, 1);
 	return true;
 }
 
@@ -557,7 +565,7 @@ int loop_run(const struct conf *conf, struct store *store)
 	int error;
 
 	update_init(&loop.update);
-	loop.runtime = (struct runtime){ qb_loop_create(), on_event, on_fatal, &loop };
+	loop.runtime = (struct runtime){ qb_loop_create(), on_event, on_fatal, on_gather, &loop };
 	error = loop_set_up(&loop, why, sizeof(why));
 	if (error) {
 		log_error("fatal reason=\"%s\"", why[0] ? why : strerror(-error));

@@ -24,6 +24,8 @@ struct runtime {
 	void (*event)(void *context, struct event *event);
 	/* The daemon cannot go on: why is a sentence. Returns; the loop then ends. */
 	void (*fatal)(void *context, const char *why);
+	/* Brackets events that came together: one write to the disk is to take them all. */
+	void (*gather)(void *context, bool on);
 	void *context;
 };
 

@@ -40,6 +40,8 @@ struct store {
 	struct copying *copying;	/* backup.c; NULL: none is asked for */
 	uint64_t durable;
 	char why[STORE_WHY_BYTES];
+
+	bool gathers;			/* of the loop alone: store_gather() */
 };
 
 /*

@@ -266,9 +266,16 @@ int store_submit(struct store *store, struct persist *persists, size_t n, uint64
 	pthread_mutex_unlock(&store->lock);
 	if (error)
 		free_batches(batch);
-	else
+	else if (!store->gathers)
 		pthread_cond_signal(&store->work);
 	return error;
+}
+
+void store_gather(struct store *store, bool on)
+{
+	store->gathers = on;
+	if (!on)
+		pthread_cond_signal(&store->work);
 }
 
 int store_poll(struct store *store, uint64_t *ret_durable, char *ret_why, size_t size)

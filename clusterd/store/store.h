@@ -98,6 +98,8 @@ int store_fd(const struct store *store);
  * for a disk that does not keep up; the store can take nothing more.
  */
 int store_submit(struct store *store, struct persist *persists, size_t n, uint64_t seq);
+/* While on, a submit does not wake the writer: it would sync the first of several alone. */
+void store_gather(struct store *store, bool on);
 
 /* The highest durable seq so far. -EIO with a sentence: writing failed, for ever. */
 int store_poll(struct store *store, uint64_t *ret_durable, char *ret_why, size_t size);

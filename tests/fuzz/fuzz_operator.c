@@ -95,7 +95,7 @@ static void desk_open(struct desk *desk, uint8_t who)
 	if (!loop)
 		loop = qb_loop_create();
 	fuzz_must(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == 0, "no sockets");
-	*desk = (struct desk){ .runtime = { loop, take_event, NULL, desk }, .fd = pair[1] };
+	*desk = (struct desk){ .runtime = { loop, take_event, NULL, NULL, desk }, .fd = pair[1] };
 	desk->operator=(struct control){
 		.runtime = &desk->runtime,
 		.config = { .run_dir = "/run",

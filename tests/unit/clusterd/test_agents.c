@@ -258,7 +258,7 @@ static void world_open(struct world *world, const char *behaviour)
 	link_self(world, "clusterd-agent-fence", true);
 	behave(world, behaviour);
 	setenv("CLUSTERD_TEST", "1", 1);
-	world->runtime = (struct runtime){ qb_loop_create(), on_event, NULL, world };
+	world->runtime = (struct runtime){ qb_loop_create(), on_event, NULL, NULL, world };
 	world->agents = agents_new(&world->runtime, world->dir, "test:///default", "/secret.key");
 }
 

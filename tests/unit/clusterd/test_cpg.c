@@ -2,6 +2,7 @@
 /* Tests what the daemon gives to libcpg, and which views it makes of Corosync's reports. */
 #include "clusterd/cpg_private.h"
 
+#include "base/cleanup.h"
 #include "tests/unit/unit.h"
 
 /* cpg_mcast_joined() copies them behind its own header, into an array of 64. */
@@ -13,6 +14,7 @@ static struct {
 	bool busy;
 	size_t frames, most_parts;
 	struct buf views;
+	uint64_t now_ms, frame_ms;
 } test;
 
 cs_error_t __wrap_cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee,
@@ -42,11 +44,28 @@ static void on_event(void *context, struct event *event)
 {
 	if (event->kind == EVENT_VIEW)
 		buf_append_str(&test.views, event->view.ring_only ? "ring " : "view ");
+	if (event->kind == EVENT_FRAME) {
+		buf_append_str(&test.views, "f");
+		test.now_ms += test.frame_ms;
+	}
+}
+
+static void on_gather(void *context, bool on)
+{
+	buf_append_str(&test.views, on ? "(" : ")");
+}
+
+uint64_t __wrap_clock_ms(void);
+uint64_t __wrap_clock_ms(void)
+{
+	return test.now_ms;
 }
 
 static void begin(void)
 {
-	test.runtime = (struct runtime){ .loop = qb_loop_create(), .event = on_event };
+	test.frames = test.most_parts = 0;
+	test.runtime = (struct runtime){ .loop = qb_loop_create(), .event = on_event,
+					 .gather = on_gather };
 	test.group = (struct process_group){ .runtime = &test.runtime, .joined = true };
 	test.group.inbox_tail = &test.group.inbox;
 	test.group.outbox_tail = &test.group.outbox;
@@ -68,7 +87,7 @@ static void test_many_frames_wait(void)
 		struct buf frame = { 0 };
 
 		buf_append(&frame, &i, 1);
-		process_group_send(&test.group, &frame);
+		process_group_send(&test.group, &frame, 1);
 	}
 	test.busy = false;
 	qb_loop_run(test.runtime.loop);
@@ -108,5 +127,46 @@ static void test_a_ring_alone_is_a_view(void)
 	end();
 }
 
+static void test_one_step_is_one_message(void)
+{
+	struct buf frames[3] = { 0 };
+
+	begin();
+	for (uint8_t i = 0; i < 3; i++)
+		buf_append(&frames[i], &i, 1);
+	process_group_send(&test.group, frames, 3);
+	CU_ASSERT_EQUAL(test.frames, 3);
+	CU_ASSERT_EQUAL(test.most_parts, 3);
+	end();
+}
+
+static void deliver(unsigned frames)
+{
+	const struct frame_header header = { .type = FRAME_READY };
+	_cleanup_(buf_free) struct buf frame = { 0 }, message = { 0 };
+	Wire__Ready body = WIRE__READY__INIT;
+
+	CU_ASSERT_EQUAL_FATAL(frame_encode(&header, &body.base, &frame), 0);
+	while (frames--)
+		buf_append(&message, frame.data, frame.len);
+	process_group_inbox_model.cpg_deliver_fn(0, NULL, 1, 1, message.data, message.len);
+}
+
+static void test_one_message_is_one_write(void)
+{
+	begin();
+	deliver(3);
+	deliver(1);
+	deliver(2);
+	CU_ASSERT_STRING_EQUAL(views_of(""), "(fff)f(ff)");
+	/* No write waits while others have their turn in the loop. */
+	test.frame_ms = 10;
+	deliver(5);
+	CU_ASSERT_STRING_EQUAL(views_of(""), "(ff)(ff)f");
+	end();
+}
+
 UNIT_MAIN("clusterd/cpg", { "many frames wait", test_many_frames_wait },
-	  { "a ring alone is a view", test_a_ring_alone_is_a_view })
+	  { "a ring alone is a view", test_a_ring_alone_is_a_view },
+	  { "one step is one message", test_one_step_is_one_message },
+	  { "one message is one write", test_one_message_is_one_write })

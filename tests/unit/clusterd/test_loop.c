@@ -124,7 +124,7 @@ bool process_group_is_behind(const struct process_group *group)
 	return group->view || group->first < group->n;
 }
 
-void process_group_send(struct process_group *group, struct buf *frame)
+static void send_one(struct process_group *group, struct buf *frame)
 {
 	struct frame_header header;
 	ProtobufCMessage *body;
@@ -136,6 +136,12 @@ void process_group_send(struct process_group *group, struct buf *frame)
 	group->frames[group->n++] = *frame;
 	*frame = (struct buf){ 0 };
 	arm(group);
+}
+
+void process_group_send(struct process_group *group, struct buf *frames, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		send_one(group, &frames[i]);
 }
 
 /* ---------------------------------------------------------------- its house */

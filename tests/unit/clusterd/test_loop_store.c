@@ -52,7 +52,7 @@ struct process_group {
 struct process_group *__wrap_process_group_new(const struct runtime *runtime,
 			       void (*node_known)(void *context, uint32_t node), void *context);
 void __wrap_process_group_free(struct process_group *group);
-void __wrap_process_group_send(struct process_group *group, struct buf *frame);
+void __wrap_process_group_send(struct process_group *group, struct buf *frames, size_t n);
 int __wrap_store_submit(struct store *store, struct persist *persists, size_t n, uint64_t seq);
 int __real_store_submit(struct store *store, struct persist *persists, size_t n, uint64_t seq);
 int __wrap_store_poll(struct store *store, uint64_t *ret_durable, char *ret_why, size_t size);
@@ -116,11 +116,13 @@ void __wrap_process_group_free(struct process_group *group)
 	free(group);
 }
 
-void __wrap_process_group_send(struct process_group *group, struct buf *frame)
+void __wrap_process_group_send(struct process_group *group, struct buf *frames, size_t n)
 {
-	CU_ASSERT_FATAL(test.frames_n < FRAMES_MAX);
-	test.frames[test.frames_n++] = *frame;
-	*frame = (struct buf){ 0 };
+	for (size_t i = 0; i < n; i++) {
+		CU_ASSERT_FATAL(test.frames_n < FRAMES_MAX);
+		test.frames[test.frames_n++] = frames[i];
+		frames[i] = (struct buf){ 0 };
+	}
 }
 
 /* ---------------------------------------------------------------- what is written */

@@ -84,7 +84,7 @@ static void desk_open(struct desk *desk)
 	memset(desk, 0, sizeof(*desk));
 	snprintf(desk->dir, sizeof(desk->dir), "/tmp/clusterd-operator-XXXXXX");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(desk->dir));
-	desk->runtime = (struct runtime){ qb_loop_create(), take_nothing, NULL, NULL };
+	desk->runtime = (struct runtime){ .loop = qb_loop_create(), .event = take_nothing };
 	desk->core = control_fixture_core(2, 100);
 	control_fixture_voters(desk->core, 1);
 	config.run_dir = desk->dir;

@@ -290,6 +290,26 @@ static int count_entry(void *context, uint64_t index, uint64_t epoch, const void
 	return 0;
 }
 
+static void test_gather(void)
+{
+	struct store *store;
+
+	make_dir();
+	store = open_store();
+	CU_ASSERT_EQUAL_FATAL(store_start(store), 0);
+	for (uint64_t seq = 1; seq < 30; seq += 3) {
+		store_gather(store, true);
+		submit(store, seq);
+		submit(store, seq + 1);
+		store_gather(store, false);
+		CU_ASSERT_EQUAL(wait_durable(store, seq + 1), seq + 1);
+		submit(store, seq + 2);
+		CU_ASSERT_EQUAL(wait_durable(store, seq + 2), seq + 2);
+	}
+	store_close(store);
+	remove_dir();
+}
+
 static void test_thread(void)
 {
 	struct store *store;
@@ -770,4 +790,4 @@ UNIT_MAIN("clusterd/store/store", { "new", test_new }, { "every kind", test_ever
 	  { "damaged content", test_damaged_content },
 	  { "not a database", test_not_a_database }, { "newer version", test_newer_version },
 	  { "opened twice", test_opened_twice }, { "failed write", test_failed_write },
-	  { "room", test_room }, { "thin out", test_thin_out })
+	  { "room", test_room }, { "thin out", test_thin_out }, { "gather", test_gather })
