@@ -135,34 +135,130 @@ static size_t take_texts(const json_t *list, char **texts, size_t max)
 	return n;
 }
 
-/* look: only a precheck. */
-static bool send_ask(const struct join_client *client, struct tls *tls, const char *name, bool look,
-		     const json_t *links, const struct buf *key, struct ctl_error *ret_error)
+struct join_question {
+	const char *name;
+	bool look; /* only a precheck */
+	const json_t *links;
+	const struct buf *key;
+};
+
+/* -errno comes with *ret_error, here and in all steps of a call. */
+static int send_ask(const struct join_client *client, struct tls *tls,
+		    const struct join_question *question, struct ctl_error *ret_error)
 {
-	_cleanup_(buf_free) struct buf request = { 0 }, why = { 0 };
+	_cleanup_(buf_free) struct buf to_sign = { 0 }, why = { 0 };
 	Wire__JoinAsk ask = WIRE__JOIN_ASK__INIT;
 	char *addresses[4], *all[ADDRESSES_MAX];
 	json_t *own;
 	int error;
 
 	if (!ask_clusterd(&ask, ret_error))
-		return false;
-	if (certificate_ask(name, key, &request, &why) < 0)
-		return join_client_fail(ret_error, "failed", buf_str(&why));
+		return -EIO;
+	if (certificate_ask(question->name, question->key, &to_sign, &why) < 0) {
+		join_client_fail(ret_error, "failed", buf_str(&why));
+		return -EIO;
+	}
 	ask.secret = (ProtobufCBinaryData){ TOKEN_SECRET_SIZE, (uint8_t *)client->token->secret };
-	*(look ? &ask.look_as : &ask.name) = (char *)name;
+	*(question->look ? &ask.look_as : &ask.name) = (char *)question->name;
 	ask.version = (char *)PACKAGE_VERSION;
 	ask.replaces = (char *)(client->replaces ? client->replaces : "");
-	ask.request = (ProtobufCBinaryData){ request.len, request.data };
+	ask.request = (ProtobufCBinaryData){ to_sign.len, to_sign.data };
 	ask.links = addresses;
-	ask.n_links = take_texts(links, addresses, ARRAY_SIZE(addresses));
+	ask.n_links = take_texts(question->links, addresses, ARRAY_SIZE(addresses));
 	own = local_address_list(AF_UNSPEC);
 	ask.addresses = all;
 	ask.n_addresses = take_texts(own, all, ARRAY_SIZE(all));
 	error = tls_send(tls, FRAME_JOIN_ASK, &ask.base, clock_ms() + CONNECT_MS);
 	json_decref(own);
-	return !error || join_client_fail(ret_error, "failed",
-					  "the node of the cluster has closed the connection");
+	if (error)
+		join_client_fail(ret_error, "failed",
+				 "the node of the cluster has closed the connection");
+	return error;
+}
+
+/* ---- a call ---- */
+
+struct join_call {
+	struct tls *tls;
+	uint64_t end_ms;          /* for all answers */
+	ProtobufCMessage *answer; /* the latest one */
+};
+
+static void call_end(struct join_call *call)
+{
+	frame_body_free(call->answer);
+	tls_close(call->tls);
+	*call = (struct join_call){ 0 };
+}
+
+static int next_answer(struct join_call *call, struct ctl_error *ret_error)
+{
+	int error;
+
+	frame_body_free(steal_ptr(call->answer));
+	error = tls_receive(call->tls, FRAME_JOIN_ANSWER, call->end_ms, &call->answer);
+	if (error)
+		join_client_fail(
+			ret_error, "failed",
+			"the connection to the cluster broke before all was there; nothing was "
+			"changed here, and the same command may be repeated");
+	return error;
+}
+
+/* Consumes the connection, also on failure. */
+static int open_tls(struct join_client *client, struct tls **ret, struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int error = tls_ask(client->fd, client->token->pin, TOKEN_PIN_SIZE, clock_ms() + TURN_MS,
+			    ret, &why);
+
+	client->fd = -1;
+	if (error == -EKEYREJECTED)
+		join_client_fail(
+			ret_error, "refused",
+			"who answers there is not the one who made this token: it is an old one, "
+			"or the address is that of another machine; nothing was told to it");
+	else if (error == -ETIMEDOUT)
+		*ret_error = ctl_error_make(
+			EXIT_FAILED, "busy",
+			"%s takes the connection and says nothing: it is busy with another machine "
+			"that joins, or was cut off; nothing was changed here, repeat this in a "
+			"minute",
+			client->host);
+	else if (error)
+		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
+					    "%s does not speak as a cluster does: %s", client->host,
+					    why.len ? buf_str(&why) : strerror(-error));
+	return error;
+}
+
+static int call_once(struct join_client *client, const struct join_question *question,
+		     struct join_call *call, struct ctl_error *ret_error)
+{
+	int error = open_tls(client, &call->tls, ret_error);
+
+	if (!error)
+		error = send_ask(client, call->tls, question, ret_error);
+	call->end_ms = clock_ms() + ANSWER_MS;
+	return error ? error : next_answer(call, ret_error);
+}
+
+/*
+ * True: the call has its first answer. The node hangs up on all callers when the token is used up,
+ * which may be at any moment before that. A second call tells this from a broken connection, and
+ * does no harm, because the node knows a machine by its key.
+ */
+static bool call_begin(struct join_client *client, const struct join_question *question,
+		       struct join_call *call, struct ctl_error *ret_error)
+{
+	int error = call_once(client, question, call, ret_error);
+
+	if (error != -ECONNRESET)
+		return !error;
+	ctl_error_free(ret_error);
+	call_end(call);
+	return join_client_open(client, ret_error) &&
+	       call_once(client, question, call, ret_error) == 0;
 }
 
 /* ---- the answers ---- */
@@ -221,77 +317,6 @@ static bool handle_join_answer(const Wire__JoinAnswer *answer, struct setup_file
 	return take_files(answer, files, ret_cluster, ret_error);
 }
 
-/* The next one; false: none came. For frame_body_free(). */
-static bool next_answer(struct tls *tls, uint64_t end_ms, ProtobufCMessage **ret,
-			struct ctl_error *ret_error)
-{
-	*ret = NULL;
-	return tls_receive(tls, FRAME_JOIN_ANSWER, end_ms, ret) == 0 || join_client_fail(
-		ret_error, "failed",
-		"the connection to the cluster broke before all was there; nothing was changed "
-		"here, and the same command may be repeated");
-}
-
-static bool receive_answers(struct tls *tls, struct setup_files *files, char ret_cluster[64],
-			    struct ctl_error *ret_error)
-{
-	uint64_t end_ms = clock_ms() + ANSWER_MS;
-	bool done = false, good = true;
-
-	while (good && !done) {
-		ProtobufCMessage *answer;
-
-		if (!next_answer(tls, end_ms, &answer, ret_error))
-			return false;
-		good = handle_join_answer((const Wire__JoinAnswer *)answer, files, ret_cluster,
-					  &done, ret_error);
-		frame_body_free(answer);
-	}
-	return good;
-}
-
-/* Consumes the connection, also on failure. */
-static int start_handshake(struct join_client *client, struct tls **ret, struct buf *why)
-{
-	int fd = client->fd;
-
-	client->fd = -1;
-	return tls_ask(fd, client->token->pin, TOKEN_PIN_SIZE, clock_ms() + TURN_MS, ret, why);
-}
-
-static bool open_tls(struct join_client *client, struct tls **ret, struct ctl_error *ret_error)
-{
-	_cleanup_(buf_free) struct buf why = { 0 };
-	int error = start_handshake(client, ret, &why);
-
-	/* The node stops listening when the token is used up, which may be just now. */
-	if (error == -ECONNRESET) {
-		if (!join_client_open(client, ret_error))
-			return false;
-		error = start_handshake(client, ret, &why);
-	}
-	if (!error)
-		return true;
-	if (error == -EKEYREJECTED)
-		return join_client_fail(
-			ret_error, "refused",
-			"who answers there is not the one who made this token: it is an old one, "
-			"or the address is that of another machine; nothing was told to it");
-	if (error == -ETIMEDOUT) {
-		*ret_error = ctl_error_make(
-			EXIT_FAILED, "busy",
-			"%s takes the connection and says nothing: it is busy with another machine "
-			"that joins, or was cut off; nothing was changed here, repeat this in a "
-			"minute",
-			client->host);
-		return false;
-	}
-	*ret_error =
-		ctl_error_make(EXIT_FAILED, "failed", "%s does not speak as a cluster does: %s",
-			       client->host, why.len ? buf_str(&why) : strerror(-error));
-	return false;
-}
-
 void join_client_close(struct join_client *client)
 {
 	if (client->fd >= 0)
@@ -302,11 +327,15 @@ void join_client_close(struct join_client *client)
 bool join_client_enter(struct join_client *client, const char *name, const json_t *links,
 		       struct setup_files *files, char ret_cluster[64], struct ctl_error *ret_error)
 {
-	_cleanup_(tls_closep) struct tls *tls = NULL;
+	const struct join_question question = { .name = name, .links = links, .key = &files->key };
+	_cleanup_(call_end) struct join_call call = { 0 };
+	bool done = false, good = call_begin(client, &question, &call, ret_error);
 
-	return open_tls(client, &tls, ret_error) &&
-	       send_ask(client, tls, name, false, links, &files->key, ret_error) &&
-	       receive_answers(tls, files, ret_cluster, ret_error);
+	while (good && !done)
+		good = handle_join_answer((const Wire__JoinAnswer *)call.answer, files, ret_cluster,
+					  &done, ret_error) &&
+		       (done || next_answer(&call, ret_error) == 0);
+	return good;
 }
 
 /* ---- the precheck ---- */
@@ -332,24 +361,21 @@ static bool handle_precheck_answer(const Wire__JoinAnswer *answer, struct preche
 bool join_client_look(struct join_client *client, const char *name, const json_t *links,
 		      struct precheck *ret, char ret_cluster[64], struct ctl_error *ret_error)
 {
-	_cleanup_(tls_closep) struct tls *tls = NULL;
+	_cleanup_(call_end) struct join_call call = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 	struct buf key = { 0 }; /* for this one time */
-	uint64_t end_ms = clock_ms() + ANSWER_MS;
+	const struct join_question question = {
+		.name = name, .look = true, .links = links, .key = &key
+	};
 	bool done = false, good;
 
 	if (certificate_make_key(&key, &why) < 0)
 		return join_client_fail(ret_error, "failed", buf_str(&why));
-	good = open_tls(client, &tls, ret_error) &&
-	       send_ask(client, tls, name, true, links, &key, ret_error);
+	good = call_begin(client, &question, &call, ret_error);
 	certificate_wipe(&key);
-	while (good && !done) {
-		ProtobufCMessage *answer;
-
-		good = next_answer(tls, end_ms, &answer, ret_error) &&
-		       handle_precheck_answer((const Wire__JoinAnswer *)answer, ret, ret_cluster,
-					      &done, ret_error);
-		frame_body_free(answer);
-	}
+	while (good && !done)
+		good = handle_precheck_answer((const Wire__JoinAnswer *)call.answer, ret,
+					      ret_cluster, &done, ret_error) &&
+		       (done || next_answer(&call, ret_error) == 0);
 	return good;
 }

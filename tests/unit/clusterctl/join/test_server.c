@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -564,15 +565,37 @@ static void test_time_is_over(void)
 	remove_root();
 }
 
-/* Listens for one connection, and is gone when that says its first word. */
-static pid_t start_last_moment(struct token *ret_token)
+enum moment { AT_HELLO, AFTER_HANDSHAKE, AFTER_REQUEST, MOMENTS };
+
+static bool serve_until(enum moment moment, int fd, const struct buf *certificate,
+			const struct buf *key)
+{
+	uint64_t end_ms = clock_ms() + LONG_MS;
+	ProtobufCMessage *ask = NULL;
+	struct buf why = { 0 };
+	struct tls *tls = NULL;
+
+	if (moment == AT_HELLO)
+		return recv(fd, &(char){ 0 }, 1, MSG_PEEK) == 1;
+	return tls_answer(fd, certificate, key, end_ms, &tls, &why) == 0 &&
+	       (moment == AFTER_HANDSHAKE || tls_receive(tls, FRAME_JOIN_ASK, end_ms, &ask) == 0);
+}
+
+/* Listens for one connection, and is gone at that moment of it. */
+static pid_t start_last_moment(enum moment moment, struct token *ret_token)
 {
 	struct sockaddr_in at = { .sin_family = AF_INET,
 				  .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	socklen_t size = sizeof(at);
 	int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct buf key = { 0 }, certificate = { 0 }, why = { 0 };
+	uint8_t pin[CERTIFICATE_PIN_SIZE];
 	pid_t pid;
 
+	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
+	CU_ASSERT_EQUAL_FATAL(certificate_make_own(&key, &certificate, &why), 0);
+	CU_ASSERT_EQUAL_FATAL(tls_pin(&certificate, pin), 0);
+	memcpy(ret_token->pin, pin, TOKEN_PIN_SIZE);
 	CU_ASSERT_EQUAL_FATAL(bind(listener, (const struct sockaddr *)&at, size), 0);
 	CU_ASSERT_EQUAL_FATAL(listen(listener, 1), 0);
 	CU_ASSERT_EQUAL_FATAL(getsockname(listener, (struct sockaddr *)&at, &size), 0);
@@ -580,37 +603,61 @@ static pid_t start_last_moment(struct token *ret_token)
 	pid = fork();
 	if (pid == 0) {
 		int fd = accept(listener, NULL, NULL);
-		char first;
 
-		recv(fd, &first, 1, MSG_PEEK);
 		close(listener);
-		close(fd);
-		_exit(0);
+		_exit(!serve_until(moment, fd, &certificate, &key));
 	}
 	close(listener);
+	certificate_wipe(&key);
+	buf_free(&certificate);
 	return pid;
+}
+
+static void check_last_moment(enum moment moment, bool looks)
+{
+	struct token token = { 0 };
+	pid_t other = start_last_moment(moment, &token);
+	struct join_client knock = { .host = "127.0.0.1", .token = &token, .fd = -1 };
+	struct setup_files files = { 0 };
+	struct ctl_error error = { 0 };
+	struct precheck fit = { 0 };
+	struct buf why = { 0 };
+	json_t *links = json_array();
+	char cluster[64];
+	int status;
+
+	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&files.key, &why), 0);
+	CU_ASSERT_FATAL(join_client_open(&knock, &error));
+	CU_ASSERT_FALSE(looks ? join_client_look(&knock, "n2", links, &fit, cluster, &error)
+			      : join_client_enter(&knock, "n2", links, &files, cluster, &error));
+	CU_ASSERT_PTR_NOT_NULL_FATAL(error.text);
+	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "it has been used"));
+	CU_ASSERT_EQUAL(knock.fd, -1);
+	CU_ASSERT_EQUAL(waitpid(other, &status, 0), other);
+	CU_ASSERT_EQUAL(status, 0);
+	ctl_error_free(&error);
+	setup_files_free(&files);
+	json_decref(links);
 }
 
 /* Another machine has used the token up just as this one comes with it. */
 static void test_last_moment(void)
 {
-	struct token token = { 0 };
-	pid_t other = start_last_moment(&token);
-	struct join_client knock = { .host = "127.0.0.1", .token = &token, .fd = -1 };
-	struct ctl_error error = { 0 };
-	struct precheck fit = { 0 };
-	json_t *links = json_array();
-	char cluster[64];
-	int status;
+	_cleanup_(freep) char *path = mem_strdup(getenv("PATH"));
+	_cleanup_(freep) char *clusterd = NULL;
 
-	CU_ASSERT_FATAL(join_client_open(&knock, &error));
-	CU_ASSERT_FALSE(join_client_look(&knock, "n2", links, &fit, cluster, &error));
-	CU_ASSERT_PTR_NOT_NULL_FATAL(error.text);
-	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "it has been used"));
-	CU_ASSERT_EQUAL(knock.fd, -1);
-	CU_ASSERT_EQUAL(waitpid(other, &status, 0), other);
-	ctl_error_free(&error);
-	json_decref(links);
+	fake_root_make(root);
+	fake_root_put(root, "/clusterd",
+		      "#!/bin/sh\necho protocols 1 to 1, feature levels up to 1\n");
+	clusterd = mem_printf("%s/clusterd", root);
+	CU_ASSERT_EQUAL_FATAL(chmod(clusterd, 0700), 0);
+	setenv("PATH", root, true);
+	for (enum moment moment = AT_HELLO; moment < MOMENTS; moment++) {
+		check_last_moment(moment, true);
+		check_last_moment(moment, false);
+	}
+	setenv("PATH", path, true);
+	fake_root_remove(root);
 }
 
 static void test_set_up(void)
