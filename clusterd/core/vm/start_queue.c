@@ -13,7 +13,7 @@
 #include "messages/vm.h"
 
 /* A rank is a priority, with the lowest bit for those that others wait for. */
-enum { PRIORITIES = 3, NAMED = 1 };
+enum { NAMED = 1 };
 /* A start that takes longer waits for something else than a processor: a disk, or a lease. */
 enum { COMPUTING_MS = 5000 };
 
@@ -80,7 +80,7 @@ static void rank_all(struct start_queue *turns)
 	if (!any)
 		return;
 	queue = mem_new_array(size_t, n);
-	for (unsigned priority = PRIORITIES; priority-- > 0;)
+	for (unsigned priority = START_PRIORITIES; priority-- > 0;)
 		pass_on(turns, queue, priority);
 	free(queue);
 }
@@ -105,12 +105,12 @@ static bool is_starting(struct start_queue *turns, const Wire__Vm *vm)
 	return true;
 }
 
-static bool lacks_processors(const struct start_queue *turns, uint32_t node)
+static bool lacks_processors(const struct start_queue *turns, uint32_t node, unsigned priority)
 {
 	const Wire__Node *record = state_node(turns->state, node);
 
 	return record && record->facts && record->facts->cpus &&
-	       turns->computing[node] > record->facts->cpus;
+	       turns->computing[node][priority] > record->facts->cpus;
 }
 
 /* first_ms: by node, when the first of its new starts is new no more. */
@@ -121,11 +121,11 @@ static void note_computing(struct start_queue *turns, const Wire__Vm *vm, uint64
 	/* A daemon whose clock lags behind the start's cannot tell its age. */
 	if (turns->view.clock_ms >= until_ms || turns->view.clock_ms + 1 < vm->start_ms)
 		return;
-	if (rank_of(turns, vm) > turns->computing_rank[vm->owner])
-		turns->computing_rank[vm->owner] = (uint8_t)rank_of(turns, vm);
-	if (!turns->computing[vm->owner]++ || until_ms < first_ms[vm->owner])
+	for (unsigned priority = 0; priority <= priority_of(rank_of(turns, vm)); priority++)
+		turns->computing[vm->owner][priority]++;
+	if (!first_ms[vm->owner] || until_ms < first_ms[vm->owner])
 		first_ms[vm->owner] = until_ms;
-	if (lacks_processors(turns, vm->owner))
+	if (lacks_processors(turns, vm->owner, 0))
 		note_until(turns, first_ms[vm->owner]);
 }
 
@@ -223,8 +223,7 @@ static bool node_starts_at_limit(const struct start_queue *turns, uint32_t node)
 
 static bool waits_for_processors(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
 {
-	return lacks_processors(turns, node) && !vm->hurried &&
-	       priority_of(rank_of(turns, vm)) <= priority_of(turns->computing_rank[node]);
+	return !vm->hurried && lacks_processors(turns, node, priority_of(rank_of(turns, vm)));
 }
 
 bool start_queue_full(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
@@ -233,16 +232,32 @@ bool start_queue_full(const struct start_queue *turns, const Wire__Vm *vm, uint3
 	       full_volume(turns, vm);
 }
 
-/* Nodes that could take it, as far as that is simple, and start as many as they may. */
+/* As far as that is simple. */
+static bool could_take(const Wire__Node *node, const Wire__Vm *vm)
+{
+	return node && node->state == WIRE__NODE__STATE__UP && node_takes_vms(node) &&
+	       vm_allows_node(vm, (uint32_t)node->id);
+}
+
+/* 0: none. */
+static uint32_t first_preferred(const struct start_queue *turns, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < vm->n_preferred_owners; i++)
+		if (could_take(state_node(turns->state, vm->preferred_owners[i]), vm))
+			return vm->preferred_owners[i];
+	return 0;
+}
+
+/* The node that it prefers, or else all that could take it, start as many as they may. */
 static bool are_full(const struct start_queue *turns, const Wire__Vm *vm, bool or_busy)
 {
+	uint32_t preferred = first_preferred(turns, vm);
 	bool any = false;
 
 	for (size_t i = 0; i < state_count(turns->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(turns->state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (node->state != WIRE__NODE__STATE__UP || !node_takes_vms(node) ||
-		    !vm_allows_node(vm, (uint32_t)node->id))
+		if (!could_take(node, vm) || (preferred && node->id != preferred))
 			continue;
 		if (!node_starts_at_limit(turns, (uint32_t)node->id) &&
 		    !(or_busy && waits_for_processors(turns, vm, (uint32_t)node->id)))

@@ -19,8 +19,8 @@
  * vm.start_timeout_s. A VM that arrives by migration needs none.
  *
  * While a node has more new starts than processors, one more would only slow them. Its free places
- * are filled later and together, which takes one placement and one write to each node's log. A VM
- * that is hurried, or more important than all of them, does not wait for that.
+ * are filled later and together, which takes one placement and one write to each node's log. Starts
+ * of a lower priority do not count for that, and a VM that is hurried does not wait.
  *
  * The turns are made from the records, so any node can say what a VM waits for.
  */
@@ -31,6 +31,8 @@
 
 #include "clusterd/core/vm/start_order.h"
 
+enum { START_PRIORITIES = 3 };
+
 struct start_queue {
 	const struct state *state;
 	struct start_order_view view;
@@ -38,8 +40,8 @@ struct start_queue {
 					 * loses its place or is new no more; 0 = never */
 	uint32_t on_node[65];		/* starts, by node */
 	uint32_t *on_volume;		/* and by position in the table of volumes */
-	uint32_t computing[65];		/* by node: new starts that are on record already */
-	uint8_t computing_rank[65];	/* the highest of them */
+	uint32_t computing[65][START_PRIORITIES]; /* by node: new starts that are on record
+					 * already, and have at least that priority */
 	uint8_t *ranks;			/* by position in the table of VMs */
 	const Wire__Vm *first;		/* of the most important that are starting, or about to */
 	unsigned wave;			/* its rank */

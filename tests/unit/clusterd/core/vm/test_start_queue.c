@@ -102,18 +102,18 @@ static void expect(const struct state *state, uint64_t clock_ms, uint64_t id, co
 #define BUSY "waits for its turn: nodes are starting more VMs than they have processors"
 #define AT_LIMIT "waits for its turn: nodes are starting other VMs (vm.starts_per_node)"
 
-static void put_node(struct state *state, uint32_t cpus)
+static void put_node(struct state *state, uint32_t id, uint32_t cpus)
 {
 	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
 	Wire__Node node = WIRE__NODE__INIT;
 
 	facts.cpus = cpus;
 	facts.agent_ok = true;
-	node.id = 1;
-	node.name = (char *)"n1";
+	node.id = id;
+	node.name = (char *)(id == 1 ? "n1" : "n2");
 	node.state = WIRE__NODE__STATE__UP;
 	node.facts = &facts;
-	load(state, WIRE__TABLE__TABLE_NODE, 1, &node.base);
+	load(state, WIRE__TABLE__TABLE_NODE, id, &node.base);
 }
 
 /* How many more VMs one placement gives to a node that began some starts at 1 ms. */
@@ -124,7 +124,7 @@ static unsigned count_places(uint32_t cpus, unsigned starting, uint64_t clock_ms
 	struct start_queue turns;
 	unsigned places = 0;
 
-	put_node(state, cpus);
+	put_node(state, 1, cpus);
 	put(state, vm_off(1));
 	for (unsigned i = 0; i < starting; i++)
 		put_starting(state, 2 + i);
@@ -156,7 +156,7 @@ static void test_who_waits_for_processors(void)
 	struct state *state = state_new();
 	Wire__Vm vm = vm_off(1), later = vm_off(4);
 
-	put_node(state, 2);
+	put_node(state, 1, 2);
 	put_starting(state, 2);
 	put_starting(state, 3);
 	later.phase = PHASE(STARTING);
@@ -173,6 +173,27 @@ static void test_who_waits_for_processors(void)
 	vm.priority = PRIORITY(HIGH);
 	put(state, vm);
 	expect(state, 1000, 1, "");
+	/* One of its own priority is too few to hold it up. */
+	later.priority = PRIORITY(HIGH);
+	put(state, later);
+	expect(state, 1000, 1, "");
+	state_free(state);
+}
+
+static void test_waits_for_preferred(void)
+{
+	struct state *state = state_new();
+	Wire__Vm vm = vm_off(1);
+	uint32_t owners[] = { 3, 1, 2 };
+
+	put_node(state, 1, 1);
+	put_node(state, 2, 1);
+	put_starting(state, 2);
+	put_starting(state, 3);
+	vm.preferred_owners = owners;
+	vm.n_preferred_owners = ARRAY_SIZE(owners);
+	put(state, vm);
+	expect(state, 1, 1, BUSY);
 	state_free(state);
 }
 
@@ -307,4 +328,5 @@ static void test_restart(void)
 UNIT_MAIN("clusterd/core/vm/start_queue", { "volume", test_volume }, { "waves", test_waves },
 	  { "inherited", test_inherited }, { "restart", test_restart },
 	  { "few processors", test_few_processors },
-	  { "who waits for processors", test_who_waits_for_processors })
+	  { "who waits for processors", test_who_waits_for_processors },
+	  { "waits for preferred", test_waits_for_preferred })
