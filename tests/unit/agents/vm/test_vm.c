@@ -289,7 +289,7 @@ static void test_ready_connect(void)
 	close(fd);
 }
 
-static sem_t go_on, never;
+static sem_t go_on;
 
 static void wait_to_go_on(struct job *job, struct libvirt_connection *link)
 {
@@ -298,7 +298,8 @@ static void wait_to_go_on(struct job *job, struct libvirt_connection *link)
 
 static void wait_for_ever(struct job *job, struct libvirt_connection *link)
 {
-	sem_wait(&never);
+	for (;;)
+		pause();
 }
 
 static void free_job(struct job *job)
@@ -326,7 +327,6 @@ static void test_look_again(void)
 
 	begin();
 	sem_init(&go_on, 0, 0);
-	sem_init(&never, 0, 0);
 	agent.pool = pool_new(agent.uri);
 	agent.facts = vm_facts_new();
 	agent.local = vm_local_new();
@@ -346,9 +346,31 @@ static void test_look_again(void)
 	end();
 }
 
+/* Events are dropped during a start, so only this look would see a start that hangs. */
+static void test_slow_start(void)
+{
+	Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
+	struct guest *guest;
+
+	begin();
+	agent.pool = pool_new(agent.uri);
+	fill(POOL_SHORT, POOL_SHORT_MAX, wait_for_ever);
+	ref.uuid = (char *)UUID;
+	ref.name = (char *)"web1";
+	guest = guest_of(&agent, &ref);
+	guest->making = 1;
+	guest->making_ms = clock_ms() + 60000;
+	guest_queue_unsure(&agent);
+	CU_ASSERT_FALSE(guest->look_queued);
+	guest->making_ms = clock_ms() - 5000;
+	guest_queue_unsure(&agent);
+	CU_ASSERT_TRUE(guest->look_queued);
+	end();
+}
+
 UNIT_MAIN("agents/vm/vm", { "ready connect", test_ready_connect },
 	  { "long-name", test_long_name }, { "named-again", test_named_again },
 	  { "uuid", test_uuid },
 	  { "start-another", test_start_another }, { "large-xml", test_large_xml },
 	  { "save-given-up", test_save_given_up }, { "handed-over", test_handed_over },
-	  { "look-again", test_look_again })
+	  { "look-again", test_look_again }, { "slow-start", test_slow_start })
