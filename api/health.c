@@ -700,3 +700,14 @@ void health_free(struct health *health)
 	json_decref(health->causes);
 	*health = (struct health){ 0 };
 }
+
+bool health_stops_patching(const json_t *problem)
+{
+	static const char *const keys[] = { "halt", "disarmed", "forced", "corosync", "volume ",
+					    "uplink ", "vms-down", "vms-hung", NULL };
+
+	if (strncmp(field_text(problem, "key"), "node ", strlen("node ")) == 0)
+		return !field_true(problem, "expected");
+	return field_is(problem, "severity", "critical") ||
+	       text_begins_with_any(field_text(problem, "key"), keys);
+}

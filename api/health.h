@@ -36,6 +36,9 @@ bool health_add_vm(struct health_check *health_check, const json_t *vm);
 void health_end(struct health_check *health_check, size_t vms_n, const json_t *volumes,
 		struct health *ret);
 
+/* Whether a maintenance waits for the end of a problem, as the verb "problems" gives it. */
+bool health_stops_patching(const json_t *problem);
+
 /* "ok", "warning", "critical", "unknown". */
 const char *health_word(enum status_exit level);
 

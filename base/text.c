@@ -442,3 +442,10 @@ char *text_format_bytes(char out[TEXT_QUANTITY_SIZE], uint64_t bytes)
 		format_tenths(out, bytes, GIB_BYTES, "GiB");
 	return out;
 }
+
+bool text_begins_with_any(const char *text, const char *const *prefixes)
+{
+	while (*prefixes && strncmp(text, *prefixes, strlen(*prefixes)) != 0)
+		prefixes++;
+	return *prefixes;
+}

@@ -75,4 +75,7 @@ char *text_format_ms(char out[TEXT_QUANTITY_SIZE], uint64_t ms);
 char *text_format_mib(char out[TEXT_QUANTITY_SIZE], uint64_t mib);
 char *text_format_bytes(char out[TEXT_QUANTITY_SIZE], uint64_t bytes);
 
+/* prefixes ends with NULL. */
+bool text_begins_with_any(const char *text, const char *const *prefixes);
+
 #endif

@@ -22,7 +22,7 @@ interface BriefVolume {
   size_mib: number; free_mib?: number; missing_on: string[];
 }
 
-interface Problem { key: string; severity: "warning" | "critical"; text: string; subjects: string[]; expected: boolean }
+interface Problem { key: string; severity: "warning" | "critical"; text: string; subjects: string[]; expected: boolean; stops_patching: boolean }
 interface Progress { name: string; total: number; done: number; eta_ms: number }
 
 /** The options of a command by their names: true for a switch, else the values with commas. */

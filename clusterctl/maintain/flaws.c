@@ -3,9 +3,11 @@
 
 #include <errno.h>
 
+#include "api/health.h"
 #include "api/json_field.h"
 #include "api/program.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
 #include "process/tcp_probe.h"
 
@@ -29,24 +31,6 @@ static json_t *list_or_flaw(struct ctl *ctl, json_t *request, json_t *flaws)
 	return list;
 }
 
-static bool begins_with_any(const char *text, const char *const *prefixes)
-{
-	while (*prefixes && strncmp(text, *prefixes, strlen(*prefixes)) != 0)
-		prefixes++;
-	return *prefixes;
-}
-
-static bool forbids_turn(const json_t *problem)
-{
-	static const char *const keys[] = { "halt", "disarmed", "forced", "corosync", "volume ",
-					    "uplink ", "vms-down", "vms-hung", NULL };
-
-	if (strncmp(field_text(problem, "key"), "node ", strlen("node ")) == 0)
-		return !field_true(problem, "expected");
-	return field_is(problem, "severity", "critical") ||
-	       begins_with_any(field_text(problem, "key"), keys);
-}
-
 void flaws_of_cluster(struct ctl *ctl, json_t *flaws)
 {
 	json_auto_t *problems = list_or_flaw(ctl, ctl_request("problems"), flaws);
@@ -54,7 +38,7 @@ void flaws_of_cluster(struct ctl *ctl, json_t *flaws)
 	size_t i;
 
 	json_array_foreach(problems, i, problem)
-		if (forbids_turn(problem))
+		if (health_stops_patching(problem))
 			add_flaw(flaws, "problem ", field_text(problem, "key"),
 				 json_string(field_text(problem, "text")));
 }
@@ -102,7 +86,7 @@ static void add_check(json_t *flaws, const json_t *check)
 		return;
 	if (fails)
 		add_flaw(flaws, "fails ", id, json_incref(text));
-	if (begins_with_any(id, links))
+	if (text_begins_with_any(id, links))
 		add_flaw(flaws, id, detail, json_incref(text));
 	if (field_is(check, "kind", "storage"))
 		add_flaw(flaws, "warns ", id, json_incref(text));

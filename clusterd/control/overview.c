@@ -136,7 +136,7 @@ static void look_at_volume(struct overview *overview, const struct view_source *
 
 static json_t *problem_of(const struct overview *overview, const json_t *cause, uint64_t wall_ms)
 {
-	json_t *all = json_object_get(cause, "subjects"), *subjects = json_array();
+	json_t *all = json_object_get(cause, "subjects"), *subjects = json_array(), *problem;
 	const char *key = field_text(cause, "key");
 	json_int_t since_ms = (json_int_t)wall_ms;
 	const json_t *before;
@@ -147,10 +147,13 @@ static json_t *problem_of(const struct overview *overview, const json_t *cause, 
 			since_ms = field_number(before, "since_ms");
 	for (i = 0; i < json_array_size(all) && i < SUBJECTS_MAX; i++)
 		json_array_append(subjects, json_array_get(all, i));
-	return json_pack("{s:s,s:s,s:s,s:o,s:i,s:I,s:b}", "key", key, "severity",
-			 field_text(cause, "level"), "text", field_text(cause, "text"), "subjects",
-			 subjects, "count", (int)json_array_size(all), "since_ms", since_ms,
-			 "expected", field_true(cause, "expected"));
+	problem = json_pack("{s:s,s:s,s:s,s:o,s:i,s:I,s:b}", "key", key, "severity",
+			    field_text(cause, "level"), "text", field_text(cause, "text"),
+			    "subjects", subjects, "count", (int)json_array_size(all), "since_ms",
+			    since_ms, "expected", field_true(cause, "expected"));
+	json_object_set_new(problem, "stops_patching",
+			    json_boolean(health_stops_patching(problem)));
+	return problem;
 }
 
 static void vm_memo_free(void *value)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The patching of all nodes in turns: its order, and how far it is.
 import { action } from "../dialogs/command.js";
+import { h } from "../lib/dom.js";
 import { model } from "../lib/model.js";
-import { badge, card, hint, link, table } from "../lib/parts.js";
+import { badge, card, hint, link, notice, table } from "../lib/parts.js";
 import { capital, when } from "../lib/words.js";
 
 const INPUTS = { "--reboot": {}, "--at": { title: "Begin at", example: "sun 02:00" }, "--soak": { example: "24h" } };
@@ -28,12 +29,23 @@ function stepBadge({ step, reason }, run) {
   return step === "waiting" ? badge(step) : badge(step, "busy");
 }
 
+/** In the other steps a node does not look at the cluster. */
+const mayWait = turn => ["preparing", "draining", "checking", "returning"].includes(turn.step);
+
+function hindrances(run) {
+  const isGoing = ["running", "paused"].includes(run.state);
+  const problems = isGoing && run.turns.some(mayWait) ? model.problems.filter(problem => problem.stops_patching) : [];
+  return problems.length > 0 && notice("warn", [problems.map(problem => h("div", `Held up by: ${problem.text}`)),
+    hint("Patching stops if that lasts longer than the setting maintain.settle_s.")]);
+}
+
 export function patchingCard() {
   const run = model.status.maintenance;
   if (!run) return card("Patching", actions(run), hint("The cluster can drain, patch and reboot its nodes in turns, while the VMs run."));
   return card("Patching", actions(run),
     hint(`${capital(run.state)}. Ordered by ${run.who}, ${when(run.begun_ms)}.`,
       run.state === "running" && run.not_before_ms > 0 && ` The next node waits until ${when(run.not_before_ms)}.`),
+    hindrances(run),
     table(run.turns, {
       Node: turn => link("nodes", turn.node_name),
       Step: turn => stepBadge(turn, run),

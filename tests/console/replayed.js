@@ -137,6 +137,19 @@ await steps({
     await ui.shot("soak-failed");
   },
 
+  async "patching names the problems that hold it up"() {
+    const problem = (id, text, stops_patching) =>
+      ({ table: "problems", id, record: { key: `new-${id}`, severity: "warning", text, subjects: [], stops_patching } });
+    const maintenance = { state: "running", who: "root", begun_ms: 1, turns: [{ node_name: "n1", step: "checking", since_ms: 1 }] };
+    await ui.go("nodes");
+    send([changed("status", 1, { maintenance }), problem(1, "a reminder", false), problem(2, MARKUP, true)]);
+    await ui.sees(`Held up by: ${MARKUP}`);
+    assert.equal(await ui.body.getByText("Held up by").count(), 1);
+    await ui.audit("patching-held");
+    send([1, 2].map(id => ({ table: "problems", id, record: null })));
+    await ui.body.getByText("Held up by").waitFor({ state: "detached" });
+  },
+
   async "a LUN is removed only by its name, and an upgrade warns"() {
     const cluster = { ...sample("status").cluster, feature_level: 1, feature_possible: 2 };
     send([changed("volumes", 99, { name: "san", driver: "gfs2" }), changed("status", 1, { cluster })]);

@@ -141,6 +141,7 @@ static void test_overview(void)
 	CU_ASSERT(field_is(down, "key", "vms-down") && field_is(down, "severity", "critical"));
 	CU_ASSERT_EQUAL(field_number(down, "count"), 299);
 	CU_ASSERT_EQUAL(field_number(down, "since_ms"), 5000);
+	CU_ASSERT(field_true(down, "stops_patching"));
 
 	now_us += UINT64_C(3600000000);
 	overview_work(overview, &source);
