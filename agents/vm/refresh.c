@@ -169,8 +169,33 @@ static struct guest_look take_look_request(struct agent *agent, struct guest *gu
 	how = (struct guest_look){ guest->look_forced, guest->look_live, guest->look_settle };
 	/* From here on an event queues another look: this one may be too early for it. */
 	guest->look_queued = guest->look_forced = guest->look_live = guest->look_settle = false;
+	/* QEMU is silent during a long switch: more looks would only fill the pool. */
+	guest->in_switch = false;
 	pthread_mutex_unlock(&agent->lock);
 	return how;
+}
+
+/* A migration outlives the agent that began it, and so does its stuck cancel. */
+static void watch_stray_switch(struct agent *agent, struct guest *guest,
+			       struct libvirt_connection *link)
+{
+	char why[VM_WHY_SIZE];
+	virConnectPtr conn;
+	bool is_ours;
+
+	if (guest->last.state != DOMAIN_STATE_PAUSED || !guest->last.job ||
+	    strcmp(guest->last.reason, "migration") != 0) {
+		guest->stuck = (struct stuck_cancel){ 0 };
+		return;
+	}
+	pthread_mutex_lock(&agent->lock);
+	is_ours = guest->jobs || guest->making;
+	pthread_mutex_unlock(&agent->lock);
+	if (!is_ours && agent_connect(agent, link, &conn, why) == 0)
+		stuck_cancel_watch(&guest->stuck, conn, guest->uuid);
+	pthread_mutex_lock(&agent->lock);
+	guest->in_switch = true;
+	pthread_mutex_unlock(&agent->lock);
 }
 
 static void run_look(struct job *job, struct libvirt_connection *link)
@@ -192,6 +217,7 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 		guest_look_locked(agent, guest, link);
 	}
 	guest_tell_locked(agent, guest, how.forced);
+	watch_stray_switch(agent, guest, link);
 	/* A move may have been cancelled while libvirtd or the agent was away. */
 	if (how.forced || !guest->live_told)
 		guest_mend_disks_locked(agent, guest, link);
@@ -259,7 +285,7 @@ static bool is_unsure(const struct guest *guest)
 	if (guest->making)
 		return clock_ms() >= guest->making_ms + SLOW_START_MS;
 	return guest->state == DOMAIN_STATE_UNKNOWN || guest->state == DOMAIN_STATE_SHUTTING ||
-	       guest->in_postcopy;
+	       guest->in_postcopy || (guest->in_switch && !guest->jobs);
 }
 
 /* Those that a filter takes. The table only grows, so it can be walked without the lock. */

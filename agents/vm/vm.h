@@ -32,6 +32,7 @@
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/result.h"
+#include "migrate/libvirt/stuck_cancel.h"
 #include "migrate/migration_forecast.h"
 #include "wire/schema.pb-c.h"
 
@@ -95,6 +96,7 @@ struct guest {
 	atomic_bool in_carry;     /* carry/request.c */
 	enum domain_state_kind state; /* as reported last */
 	bool in_postcopy;             /* the same */
+	bool in_switch; /* the last look found it paused by a migration, and no other has begun */
 	pthread_cond_t changed; /* signalled when state changes */
 	struct heartbeat heartbeat;
 
@@ -107,6 +109,7 @@ struct guest {
 	int ran_id;     /* libvirt_id of the life in which it was last seen to run; -1: none */
 	bool copy_lost; /* it went while its memory was arriving */
 	int torn_id;    /* of one that stood still after a live move failed, and has since */
+	struct stuck_cancel stuck;
 	bool live_told;
 	uint64_t live_digest; /* of the last report */
 	uint64_t live_raw;    /* of the XML it was read from: most often nothing has changed */
@@ -239,7 +242,7 @@ void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_loo
 void guest_queue_event(struct agent *agent, struct guest *guest, struct guest_look how);
 /* Looks at every domain that is known. */
 void guest_queue_all(struct agent *agent, struct guest_look how);
-/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy, a slow start. */
+/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy, a slow start or switch. */
 void guest_queue_unsure(struct agent *agent);
 /* An event about a domain that is not known: it may be ours. */
 void guest_queue_stranger(struct agent *agent, const char *uuid);

@@ -60,6 +60,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/start_mark.h \
 	%D%/storage_pool.c \
 	%D%/storage_pool.h \
+	%D%/stuck_cancel.c \
+	%D%/stuck_cancel.h \
 	%D%/vcpu_time.c \
 	%D%/vcpu_time.h \
 	%D%/write_lock.c \

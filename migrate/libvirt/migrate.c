@@ -26,6 +26,7 @@
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stale_arrival.h"
+#include "migrate/libvirt/stuck_cancel.h"
 #include "migrate/migration_forecast.h"
 #include "migrate/phase.h"
 #include "process/clock.h"
@@ -69,6 +70,7 @@ struct watcher {
 	uint64_t disk_done;
 	uint64_t disk_rate, disk_rate_done, disk_rate_ms; /* and when that was last computed */
 	struct copy_sockets sockets;
+	struct stuck_cancel stuck;
 
 	uint64_t begun_ms, told_ms;
 	bool held;
@@ -517,6 +519,7 @@ static void watch_once(struct watcher *w)
 			virDomainAbortJob(domain);
 		w->aborted_ms = now_ms;
 	}
+	stuck_cancel_watch(&w->stuck, conn, w->move->uuid);
 }
 
 static bool wait_for_end(struct watcher *w)

@@ -14,6 +14,7 @@
 #include "migrate/libvirt/dirty_rate.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/stuck_cancel.h"
 #include "process/clock.h"
 
 enum {
@@ -64,6 +65,7 @@ struct postcopy_watch {
 	struct libvirt_connection link;
 	virDomainPtr domain;
 	struct copy_sockets sockets;
+	struct stuck_cancel stuck;
 	uint64_t begun_ms;
 	bool switched;
 	atomic_bool ended;
@@ -118,6 +120,7 @@ static void watch_look(struct postcopy_watch *w)
 
 	copy_sockets_limit(&w->sockets, COPY_SOCKETS_POSTCOPY_MS);
 	copies = tell_job(w->domain, w->move);
+	stuck_cancel_watch(&w->stuck, w->link.conn, w->move->uuid);
 	if (w->switched && !copies)
 		tell_sent(w);
 	if (w->switched)

@@ -460,6 +460,10 @@ void inactive_mend(virConnectPtr conn, const char *uuid)
 {
 }
 
+void stuck_cancel_watch(struct stuck_cancel *watch, virConnectPtr conn, const char *uuid)
+{
+}
+
 int write_lock_is_held(pid_t pid)
 {
 	return (int)fuzz_below(&scene.script, 2);

@@ -49,7 +49,7 @@ esac
 still=
 if [ -e /run/lab/still/still ]; then
 	still=/run/lab/still/still
-	export LD_PRELOAD=/run/lab/still/still.so
+	export LD_PRELOAD="/run/lab/still/still.so${LD_PRELOAD:+ $LD_PRELOAD}"
 fi
 exec $still "/run/lab/qemu/$program" "$@" \
 	-L /usr/share/qemu -L /usr/share/seabios -L /usr/lib/ipxe/qemu

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A stuck cancel is a migration that QEMU before 10 never ends, and whose guest stands still.
+ *
+ * QEMU has stopped the guest for the switch, and is about to wait for libvirt's word to go on. A
+ * cancel in between does not end that wait, and libvirt waits for the cancel. QMP's
+ * migrate-continue for the state "cancelling" ends both, and the guest runs on here. The
+ * destination lacks the state of the devices, and in any other state QEMU refuses the command.
+ */
+#ifndef MIGRATE_LIBVIRT_STUCK_CANCEL_H
+#define MIGRATE_LIBVIRT_STUCK_CANCEL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <libvirt/libvirt.h>
+
+/* All zero at first. */
+struct stuck_cancel {
+	uint64_t looked_ms;
+	bool stood; /* at that look */
+};
+
+/*
+ * Call it often while a migration leaves; it asks libvirt once a second. It blocks while QEMU sends
+ * the last memory.
+ */
+void stuck_cancel_watch(struct stuck_cancel *watch, virConnectPtr conn, const char *uuid);
+
+#endif

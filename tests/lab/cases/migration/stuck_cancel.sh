@@ -1,0 +1,55 @@
+# shellcheck shell=bash disable=SC2154
+# a migration is cancelled just when QEMU has stopped the guest: the guest runs on, also after a restart of the agent
+# SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh
+# set: more
+name=stuck-cancel
+held_switch=/clusterstorage/held_switch.so
+is_cancelling() { [[ $(lab exec n1 virsh qemu-monitor-command $name '{"execute":"query-migrate"}') == *'"cancelling"'* ]]; }
+
+move_to() { [[ $(owner $name) == "$1" ]] || ctl vm migrate $name "$1" --live; }
+
+hold_a_migration() {
+	until_true "all are up" all_up
+	until_true "it is on n1" move_to n1
+	done_ lab exec n1 touch /run/switch-hold
+	done_ ctl vm migrate $name n2 --live --no-wait
+	until_true "QEMU is at the switch" lab exec n1 rmdir /run/switch-held
+}
+
+# A new agent repeats the migration, so the guest may end up on either node.
+runs_on() {
+	done_ lab exec n1 rm /run/switch-hold
+	ticks_on $name
+	until_true "it is settled" settled $name
+	done_ lab exec n1 rm -rf /run/switch-held
+	equal "its boot" "$one_boot" "$(boot $name)"
+}
+
+lab exec n1 grep -qa qemu_mutex_iothread_locked /run/lab/qemu/qemu-system-x86_64 || skip "this QEMU cannot be held"
+done_ gcc -O2 -shared -fPIC -o "$lab_dir/shared/held_switch.so" "$lab_home/lib/held_switch.c"
+lab exec n1 sh -c 'cat >/run/held-qemu && chmod 0755 /run/held-qemu' <<-END
+	#!/bin/sh
+	LD_PRELOAD=$held_switch exec $lab_home/lib/qemu.sh "\$@"
+END
+done_ lab exec n1 mount --bind /run/held-qemu /usr/bin/qemu-system-x86_64
+"$lab_home/lib/idle_guest.py" "$lab_dir" $name | done_ ctl vm add - --stopped
+start_on $name n1
+one_boot=$(boot $name)
+
+note "libvirt cancels, because the destination's libvirtd is gone"
+hold_a_migration
+lab service n2 restart libvirtd
+until_true "QEMU cancels" is_cancelling
+runs_on
+
+note "the agent that began the migration is gone"
+hold_a_migration
+kill_agents n1
+lab exec n1 virsh domjobabort $name || true
+until_true "QEMU cancels" is_cancelling
+runs_on
+
+until_true "it has moved" move_to n3
+ticks_on $name
+equal "its boot" "$one_boot" "$(boot $name)"
