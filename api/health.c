@@ -316,10 +316,16 @@ static bool is_asked_for(const json_t *vm)
 	return field_is(vm, "state", "unknown") && field_is(vm, "phase", "off");
 }
 
+static bool waits_for_turn(const json_t *vm)
+{
+	return text_begins_with_any(field_message(vm, "detail"),
+				    (const char *const[]){ "vm.turn-of-", NULL });
+}
+
 /*
  * The severity of a VM that should run and is not seen running. A VM that has just been asked for,
  * or whose node has just died, is stopped or starting while its operation is under way, and that
- * passes. A VM whose start has failed, or that waits for something, is down.
+ * passes. A VM whose start has failed, or that waits for more than its turn, is down.
  */
 static enum status_exit level_of_down(const struct health_check *health_check, const json_t *vm)
 {
@@ -330,7 +336,7 @@ static enum status_exit level_of_down(const struct health_check *health_check, c
 		return STATUS_WARNING;
 	if (field_is(vm, "state", "stopping") || (field_is(vm, "state", "saved") && has_op))
 		return STATUS_WARNING;
-	if (field_is(vm, "state", "starting") && !has_failed)
+	if ((field_is(vm, "state", "starting") || waits_for_turn(vm)) && !has_failed)
 		return STATUS_WARNING;
 	if ((field_is(vm, "state", "stopped") || is_asked_for(vm)) && has_op && !has_failed &&
 	    !*field_text(vm, "detail"))

@@ -76,8 +76,8 @@ static const struct {
 	[UNPROVABLE] = { STATUS_WARNING,
 	  "The last test of a node's fence device failed, and it has no other good one." },
 	[PASSING] = { STATUS_WARNING,
-	  "A VM that should run is starting, for the first time or after its node "
-	  "failed." },
+	  "A VM that should run is starting or waits for its turn to start, for the first time "
+	  "or after its node failed." },
 	[RUNS_ON] = { STATUS_WARNING,
 	  "A VM is unknown because clusterd on its node was stopped or does not answer; "
 	  "it probably runs." },
@@ -337,6 +337,14 @@ static void test_cases(void)
 				   "say why; clusterctl vm resume web1" },
 		{ "just asked for", PASSING, NULL, NULL, "{\"state\": \"stopped\", \"op\": 4}",
 		  STATUS_WARNING, "WARNING: VM web1 should run and is stopped" },
+		{ "waits for its turn", PASSING, NULL, NULL,
+		  "{\"state\": \"stopped\", \"op\": 4, \"detail\": \"waits\","
+		  " \"detail_message\": \"vm.turn-of-nodes\"}",
+		  STATUS_WARNING, "WARNING: VM web1 should run and is stopped: waits" },
+		{ "waits for its turn after a failed start", RETRIED, NULL, NULL,
+		  "{\"state\": \"stopped\", \"op\": 4, \"tries\": 1, \"detail\": \"waits\","
+		  " \"detail_message\": \"vm.turn-of-nodes\"}",
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is stopped: waits" },
 		{ "stopped", DOWN, NULL, NULL, "{\"state\": \"stopped\", \"op\": 0}",
 		  STATUS_CRITICAL,
 		  "CRITICAL: VM web1 should run and is stopped" },
