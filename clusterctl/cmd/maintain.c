@@ -117,12 +117,18 @@ int cmd_maintain_pause(struct ctl *ctl, const struct cli_call *call)
 	return ask_maintenance(ctl, "pause", "no further node begins until maintain resume");
 }
 
-int cmd_maintain_resume(struct ctl *ctl, const struct cli_call *call)
+static bool is_skipped(const json_t *status, const json_t *node)
 {
-	return ask_maintenance(ctl, "resume", "the maintenance goes on");
+	const json_t *run = json_object_get(status, "maintenance"), *turn;
+	size_t i;
+
+	json_array_foreach(json_object_get(run, "turns"), i, turn)
+		if (field_number(turn, "node") == field_number(node, "id"))
+			return field_is(turn, "step", "skipped");
+	return false;
 }
 
-static void say_drained_nodes(struct ctl *ctl)
+static void say_drained_nodes(struct ctl *ctl, bool only_skipped)
 {
 	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 	json_auto_t *status = NULL;
@@ -132,9 +138,19 @@ static void say_drained_nodes(struct ctl *ctl)
 	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error))
 		return;
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
-		if (field_true(node, "drained"))
+		if (field_true(node, "drained") && (!only_skipped || is_skipped(status, node)))
 			ctl_say("%s stays drained until clusterctl node resume %s",
 				field_text(node, "name"), field_text(node, "name"));
+}
+
+int cmd_maintain_resume(struct ctl *ctl, const struct cli_call *call)
+{
+	int exit = ask_maintenance(ctl, "resume", "the maintenance goes on");
+
+	/* The next node may be drained by now, and the maintenance resumes that one itself. */
+	if (exit == EXIT_OK && cli_has(call, "skip"))
+		say_drained_nodes(ctl, true);
+	return exit;
 }
 
 int cmd_maintain_cancel(struct ctl *ctl, const struct cli_call *call)
@@ -142,7 +158,7 @@ int cmd_maintain_cancel(struct ctl *ctl, const struct cli_call *call)
 	int exit = ask_maintenance(ctl, "cancel", "the maintenance is cancelled");
 
 	if (exit == EXIT_OK)
-		say_drained_nodes(ctl);
+		say_drained_nodes(ctl, false);
 	return exit;
 }
 

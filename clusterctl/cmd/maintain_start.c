@@ -22,6 +22,9 @@ static bool read_order(const struct cli_call *call, json_t **ret, struct ctl_err
 	const char *reboot = cli_value(call, "reboot") ?: "auto";
 	uint64_t soak_ms = 0, parallel = 1;
 
+	if (cli_has(call, "packages") && *(cli_value(call, "run") ?: ""))
+		return refuse_usage(ret_error, "--packages and --run exclude each other; "
+					       "--before and --after add a command to either");
 	if (strcmp(reboot, "auto") && strcmp(reboot, "yes") && strcmp(reboot, "no"))
 		return refuse_usage(ret_error, "--reboot must be auto, yes or no");
 	if (cli_has(call, "soak") &&

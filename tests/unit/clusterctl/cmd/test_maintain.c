@@ -36,4 +36,24 @@ static void test_cancel(void)
 		.err = "clusterctl node resume n3", .not_err = "n1" });
 }
 
-UNIT_MAIN("clusterctl/cmd/maintain", { "status", test_status }, { "cancel", test_cancel })
+static void test_skip(void)
+{
+	fake_daemon_play(&(struct scene){
+		.line = "maintain resume --skip",
+		.script = { { "{\"do\":\"command\"}", { OK("{}") } },
+			    { "{\"do\":\"status\"}",
+			      { OK("{\"nodes\":[{\"id\":1,\"name\":\"n1\",\"drained\":true},"
+				   "{\"id\":3,\"name\":\"n3\",\"drained\":true}],"
+				   "\"maintenance\":{\"turns\":[{\"node\":3,\"step\":\"skipped\"},"
+				   "{\"node\":1,\"step\":\"draining\"}]}}") } } },
+		.err = "n3 stays drained until clusterctl node resume n3", .not_err = "n1" });
+}
+
+static void test_two_kinds_of_work(void)
+{
+	fake_daemon_play(&(struct scene){ .line = "maintain start --run true --packages", .exit = 2,
+					  .err = "--packages and --run exclude each other" });
+}
+
+UNIT_MAIN("clusterctl/cmd/maintain", { "status", test_status }, { "cancel", test_cancel },
+	  { "skip", test_skip }, { "two kinds of work", test_two_kinds_of_work })
