@@ -546,6 +546,7 @@ static const struct view_field vm_internal[] = {
 	{ "vouched", NUMBER,
 	  "the nodes that had it and are off only by an administrator's word, as bits" },
 	{ "away_from", NUMBER, "the id of the node that was drained of it" },
+	{ "called_back", BOOLEAN, "it goes back there when its present migration has ended" },
 	{ "relieved", OBJECT, "when it was last moved off a busy node", .of = &relieved_table },
 	{ "begun_ms", NUMBER, "when its turn to start came, by the cluster's clock" },
 	{ "start_ms", NUMBER, "when it last started, by the cluster's clock" },

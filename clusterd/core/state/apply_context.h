@@ -292,6 +292,8 @@ void apply_drain_over(struct apply *apply, Wire__Node *node, Wire__Operation__Ou
 		      const char *text);
 /* VMs that were to leave the node stay; failback: those that have left return. Counts these. */
 unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback);
+/* Sends a VM back that a failback has found on its way, once it has arrived. */
+void apply_failback_settle(struct apply *apply, Wire__Vm *vm);
 
 /* apply_wanted_state.c: may anything be asked of the VM's state? */
 bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm);

@@ -39,6 +39,7 @@ enum feature {
 	 * VMs that a drain has moved away can also be called back after the node takes VMs again.
 	 */
 	FEATURE_WAY_BACK = 2,
+	FEATURE_CALLED_BACK = 2,	/* also those that are still on their way */
 	FEATURE_REMOVAL_WAITS = 2,	/* ring_removal_waits_for() */
 	FEATURE_MESSAGES = 2,	/* records keep messages as numbers and arguments */
 	FEATURE_SNAPSHOTS = 2,

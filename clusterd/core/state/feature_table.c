@@ -22,6 +22,7 @@ static const struct feature_field fields[] = {
 	{ &wire__essence__descriptor, 240, FEATURE_SECOND },		/* loader */
 	{ &wire__essence__descriptor, 241, FEATURE_SECOND },		/* nvram_template */
 	{ &wire__vm__descriptor, 110 /* ran_on */, FEATURE_RAN_ON },
+	{ &wire__vm__descriptor, 71, FEATURE_CALLED_BACK },
 	{ &wire__vm__descriptor, 297, FEATURE_CARRY },
 	{ &wire__vm__queued__descriptor, 4, FEATURE_CARRY },
 	{ &wire__vm_move__descriptor, 8, FEATURE_CARRY },

@@ -2,6 +2,8 @@
 /* Draining and resuming nodes. leader_drain.c decides which VM goes where. */
 #include <stdio.h>
 
+#include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
@@ -117,6 +119,12 @@ static bool forgets_failback(const struct apply *apply, const Wire__Vm *vm, uint
 		(vm->owner == node && vm->phase == WIRE__VM__PHASE__RUN));
 }
 
+/* Its migration has begun, or waits for a second try by another method. */
+static bool is_on_its_way(const Wire__Vm *vm)
+{
+	return vm_phase_moving((enum vm_phase)vm->phase) || (vm->queued && !vm->queued->drain);
+}
+
 unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback)
 {
 	unsigned n = 0;
@@ -138,13 +146,55 @@ unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback)
 		if (leaves)
 			apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED,
 					MSG_VM_NODE_RESUMED);
-		if (forgets)
+		if (forgets && failback && apply_has(apply, FEATURE_CALLED_BACK) &&
+		    is_on_its_way(vm)) {
+			vm->called_back = true;
+			n++;
+		} else if (forgets) {
 			vm->away_from = 0;
-		if (forgets && failback && vm->owner != node)
-			n += apply_vm_send(apply, vm, node);
+			if (failback && vm->owner != node)
+				n += apply_vm_send(apply, vm, node);
+		}
 		apply_vm_close(apply, vm);
 	}
 	return n;
+}
+
+/* The command at hand is about something else: it keeps its verdict, and is not the reason. */
+static bool send_back(struct apply *apply, Wire__Vm *vm, const Wire__Node *home)
+{
+	_cleanup_(freep) char *text = mem_strdup(apply->text);
+	_cleanup_(freep) char *reason = mem_printf(MSG_VM_BY_FAILBACK, home->name);
+	uint64_t own_op = apply->op;
+	bool is_sent = apply_vm_send(apply, vm, (uint32_t)home->id);
+	Wire__Operation *op;
+
+	apply->op = own_op;
+	snprintf(apply->text, sizeof(apply->text), "%s", text);
+	if (!is_sent)
+		return false;
+	op = state_open(apply->state, WIRE__TABLE__TABLE_OPERATION, vm->op);
+	record_text(&op->reason, reason);
+	apply_put(apply, op);
+	record_free(op);
+	return true;
+}
+
+/* A VM that cannot go now stays away on record, for another failback. */
+void apply_failback_settle(struct apply *apply, Wire__Vm *vm)
+{
+	const Wire__Node *home = vm->called_back ? state_node(apply->state, vm->away_from) : NULL;
+	bool runs = vm->phase == WIRE__VM__PHASE__RUN;
+
+	if (!home || home->drained) {
+		vm->called_back = false;
+		return;
+	}
+	if (is_on_its_way(vm) || (runs && apply_op_running(apply, vm->op)))
+		return;
+	vm->called_back = false;
+	if (runs && (vm->owner == home->id || send_back(apply, vm, home)))
+		vm->away_from = 0;
 }
 
 void apply_node_resume(struct apply *apply)

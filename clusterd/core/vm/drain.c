@@ -49,7 +49,7 @@ void drain_say_away(const struct state *state, const char *name, char *ret, size
 	for (size_t i = 0; node && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
-		if (vm->away_from == node->id && vm->owner != node->id)
+		if (vm->away_from == node->id && vm->owner != node->id && !vm->called_back)
 			buf_printf(&names, "%s%s", n++ ? ", " : "", vm->name);
 	}
 	if (n == 0)

@@ -493,6 +493,84 @@ static void test_through_two(void)
 	}
 }
 
+/* The drain of n1 is under way, and has got no further than copying or saving a. */
+static struct world *world_in_flight(bool quick, bool raised)
+{
+	struct world *world = world_with_six();
+
+	if (raised)
+		raise_level(world);
+	if (quick)
+		world_set(world, "a", "drain", "quick");
+	world_copy_slowly(world, !quick);
+	drain(world, 1, 0);
+	while (world_vm(world, "a")->phase == WIRE__VM__PHASE__RUN && world_step(world))
+		;
+	CU_ASSERT_EQUAL(world_vm(world, "a")->phase,
+			quick ? WIRE__VM__PHASE__SAVING : WIRE__VM__PHASE__COPYING);
+	return world;
+}
+
+/* Returns where a runs in the end. */
+static unsigned land(struct world *world)
+{
+	world_copy_slowly(world, false);
+	world_settle(world, 60000);
+	CU_ASSERT_FALSE(world_vm(world, "a")->called_back);
+	return world_runs(world, "a");
+}
+
+static void test_failback_in_flight(void)
+{
+	for (int quick = 0; quick <= 1; quick++) {
+		struct world *world = world_in_flight(quick, true);
+
+		CU_ASSERT_PTR_NULL(strstr(resume(world, 1, true), "0 of them come back"));
+		CU_ASSERT(world_vm(world, "a")->called_back);
+		CU_ASSERT_EQUAL(land(world), 1);
+		CU_ASSERT_EQUAL(world_runs(world, "d"), 1);
+		CU_ASSERT_EQUAL(world_vm(world, "a")->away_from, 0);
+		world_free(world);
+	}
+}
+
+static void test_failback_never_left(void)
+{
+	struct world *world = world_in_flight(false, true);
+	Wire__Command *command = wire_new(&wire__command__descriptor);
+
+	resume(world, 1, true);
+	command->body_case = WIRE__COMMAND__BODY_VM_CANCEL;
+	command->vm_cancel = wire_new(&wire__vm_cancel__descriptor);
+	wire_set(&command->vm_cancel->name, "a");
+	ask(world, command);
+	world_settle(world, 5000);
+	CU_ASSERT_EQUAL(land(world), 1);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->away_from, 0);
+	world_free(world);
+}
+
+static void test_failback_drained_again(void)
+{
+	struct world *world = world_in_flight(false, true);
+
+	resume(world, 1, true);
+	drain(world, 1, 0);
+	CU_ASSERT(land(world) > 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(resume(world, 1, true), "2 of them come back"));
+	CU_ASSERT_EQUAL(land(world), 1);
+	world_free(world);
+}
+
+static void test_failback_in_flight_at_first_level(void)
+{
+	struct world *world = world_in_flight(false, false);
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(resume(world, 1, true), "0 of them come back"));
+	CU_ASSERT(land(world) > 1);
+	world_free(world);
+}
+
 /* Where the way back is lost, the answer has the other one. */
 static void test_first_level(void)
 {
@@ -522,4 +600,8 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "nowhere_to_save", test_nowhere_to_save },
 	  { "old_failure", test_old_failure }, { "cancelled", test_cancelled },
 	  { "second_thought", test_second_thought }, { "through_two", test_through_two },
+	  { "failback_in_flight", test_failback_in_flight },
+	  { "failback_never_left", test_failback_never_left },
+	  { "failback_drained_again", test_failback_drained_again },
+	  { "failback_in_flight_at_first_level", test_failback_in_flight_at_first_level },
 	  { "first_level", test_first_level })
