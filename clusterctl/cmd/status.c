@@ -82,6 +82,17 @@ static void print_changed(const json_t *nodes)
 	json_decref(names);
 }
 
+/* A pause is easily forgotten. A maintenance that has stopped is among the problems. */
+static void print_maintenance(const json_t *status)
+{
+	const json_t *run = json_object_get(status, "maintenance");
+
+	if (field_is(run, "state", "running"))
+		printf("patching a maintenance is under way: see clusterctl maintain status\n");
+	else if (field_is(run, "state", "paused"))
+		printf("patching a maintenance is paused: clusterctl maintain resume, or cancel\n");
+}
+
 static void print_counts(json_t *counts, const char *before)
 {
 	const char *state;
@@ -217,6 +228,7 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 		print_head(sources->status);
 		print_level(sources->status);
 		print_changed(sources->nodes);
+		print_maintenance(sources->status);
 		print_vms(sources->status);
 		print_nodes(ctl, sources->nodes);
 		print_causes(ctl, &health);

@@ -55,5 +55,26 @@ static void test_two_kinds_of_work(void)
 					  .err = "--packages and --run exclude each other" });
 }
 
+#define CLUSTER_STATUS(state)                                                                      \
+	.line = "status",                                                                          \
+	.script = { { "{\"do\":\"status\"}",                                                       \
+		      { OK("{\"cluster\":{},\"standing\":{\"open\":true},\"quorum\":{\"have\":"    \
+			   "true},\"maintenance\":{\"state\":\"" state "\"}}") } },                \
+		    { "{\"do\":\"nodes\"}", { OK(NODES) } },                                       \
+		    { "{\"do\":\"vms\"}", { OK("[]") } },                                          \
+		    { "{\"do\":\"volumes\"}", { OK("[]") } } }
+
+static void test_cluster_status(void)
+{
+	static const struct scene scenes[] = {
+		{ CLUSTER_STATUS("running"), .out = "patching a maintenance is under way" },
+		{ CLUSTER_STATUS("paused"), .out = "patching a maintenance is paused" },
+		{ CLUSTER_STATUS("done"), .out = "OK: ", .not_out = "patching" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
 UNIT_MAIN("clusterctl/cmd/maintain", { "status", test_status }, { "cancel", test_cancel },
-	  { "skip", test_skip }, { "two kinds of work", test_two_kinds_of_work })
+	  { "skip", test_skip }, { "two kinds of work", test_two_kinds_of_work },
+	  { "cluster status", test_cluster_status })
