@@ -8,6 +8,7 @@
 #include "clusterctl/maintain/flaws.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/soak/record.h"
 
 #define SOAK_MAX_MS (30 * UINT64_C(86400000))
 
@@ -101,9 +102,11 @@ static const char *fate_of(const json_t *vm, const json_t *order)
 	return field_is(vm, "drain", "quick") ? "is saved and restored, twice" : NULL;
 }
 
-static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *nodes,
+static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *status,
 			 const json_t *vms)
 {
+	const json_t *nodes = json_object_get(status, "nodes");
+	const json_t *soak = json_object_get(status, "soak");
 	json_t *names = json_array(), *warnings = json_array(), *turn, *vm, *text;
 	json_auto_t *flaws = json_object();
 	const char *key;
@@ -125,6 +128,10 @@ static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *nod
 				json_array_append_new(warnings, json_sprintf("VM %s %s",
 					field_text(vm, "name"), fate_of(vm, order)));
 	}
+	if (field_is(soak, "state", "running") && !soak_record_is_silent(soak))
+		json_array_append_new(warnings, json_string("validate guests is running, and a "
+			"drain or reboot causes faults in it: first clusterctl validate guests "
+			"stop"));
 	flaws_of_cluster(ctl, flaws);
 	json_object_foreach(flaws, key, text)
 		json_array_append_new(warnings, json_sprintf("it stops unless this is mended: %s",
@@ -180,7 +187,7 @@ int cmd_maintain_start(struct ctl *ctl, const struct cli_call *call)
 	    !ctl_change(ctl, request_of(call, order, true), &verdict, &error) ||
 	    !ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
 		return ctl_fail(ctl, &error);
-	plan = make_plan(ctl, order, json_object_get(status, "nodes"), vms);
+	plan = make_plan(ctl, order, status, vms);
 	say_plan(call, order, plan);
 	if (cli_has(call, "plan"))
 		return ctl->json ? ctl_print_json(json_incref(plan)) : EXIT_OK;

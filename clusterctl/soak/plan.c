@@ -189,6 +189,14 @@ static bool add_cut(struct ctl *ctl, struct soak_plan *plan, const json_t *statu
 	return true;
 }
 
+static bool has_maintenance(const json_t *status)
+{
+	const json_t *run = json_object_get(status, "maintenance");
+
+	return field_is(run, "state", "running") || field_is(run, "state", "paused") ||
+	       field_is(run, "state", "stopped");
+}
+
 bool soak_plan_make(struct ctl *ctl, struct soak_plan *plan, struct ctl_error *ret_error)
 {
 	const char *iso = cli_value(ctl->call, "iso"), *cut = cli_value(ctl->call, "cut");
@@ -215,6 +223,7 @@ bool soak_plan_make(struct ctl *ctl, struct soak_plan *plan, struct ctl_error *r
 	    (iso && !find_iso(iso, plan, volumes, ret_error)))
 		return false;
 	plan->kvm &= !cli_has(ctl->call, "emulated");
+	plan->has_maintenance = has_maintenance(status);
 	for (char *rest = names; rest;)
 		if (!add_cut(ctl, plan, status, strsep(&rest, ","), ret_error))
 			return false;
@@ -269,6 +278,9 @@ json_t *soak_plan_describe(const struct soak_plan *plan)
 	SAY("%s", json_array_size(plan->cuts)
 		    ? "Meanwhile the cluster lacks a node, and VMs on GFS2 pause for some seconds."
 		    : "No node loses its power.");
+	if (plan->has_maintenance)
+		SAY("Warning: a maintenance is not over, and its drains and reboots cause faults: "
+		    "see clusterctl maintain status.");
 	return json_pack("{s:o,s:s,s:I,s:O,s:o}", "nodes", names, "volume",
 			 field_text(plan->volume, "name"), "pairs", soak_plan_pairs(plan), "cuts",
 			 plan->cuts, "text", text);

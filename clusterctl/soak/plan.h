@@ -14,6 +14,7 @@ struct soak_plan {
 	json_t *self;	/* this node */
 	char *iso;	/* NULL: none */
 	bool kvm;
+	bool has_maintenance;	/* one is not over */
 };
 
 bool soak_plan_make(struct ctl *ctl, struct soak_plan *plan, struct ctl_error *ret_error);

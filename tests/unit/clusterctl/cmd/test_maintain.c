@@ -75,6 +75,28 @@ static void test_cluster_status(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+#define PLAN_BESIDE(soak)                                                                          \
+	.line = "maintain start --packages --plan",                                                \
+	.script = { { "{\"do\":\"status\"}", { OK("{\"nodes\":" NODES ",\"soak\":" soak "}") } },  \
+		    { "{\"do\":\"command\"}", { OK("{}") } },                                      \
+		    { "{\"do\":\"vms\"}", { OK("[]") } },                                          \
+		    { "{\"do\":\"problems\"}", { OK("[]") } } }
+
+static void test_plan_beside_soak(void)
+{
+	static const struct scene scenes[] = {
+		{ PLAN_BESIDE("{\"state\":\"running\",\"at_ms\":99999999999999}"),
+		  .err = "Warning: validate guests is running" },
+		/* Its command has died long ago. */
+		{ PLAN_BESIDE("{\"state\":\"running\",\"at_ms\":1}"), .err = "take turns",
+		  .not_err = "validate" },
+		{ PLAN_BESIDE("{\"state\":\"passed\"}"), .err = "take turns",
+		  .not_err = "validate" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
 UNIT_MAIN("clusterctl/cmd/maintain", { "status", test_status }, { "cancel", test_cancel },
 	  { "skip", test_skip }, { "two kinds of work", test_two_kinds_of_work },
-	  { "cluster status", test_cluster_status })
+	  { "cluster status", test_cluster_status }, { "beside a soak", test_plan_beside_soak })

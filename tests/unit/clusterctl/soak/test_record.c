@@ -50,6 +50,9 @@ static void test_plan(void)
 	CU_ASSERT(plan_says(&plan, "all 2 pairs") && !plan_says(&plan, "NOT TESTED"));
 	plan.iso = mem_strdup("live.iso");
 	CU_ASSERT(plan_says(&plan, "live.iso; its writes and pauses are not checked"));
+	CU_ASSERT_FALSE(plan_says(&plan, "maintenance"));
+	plan.has_maintenance = true;
+	CU_ASSERT(plan_says(&plan, "Warning: a maintenance is not over"));
 }
 
 UNIT_MAIN("clusterctl/soak/record", { "report", test_report }, { "plan", test_plan })
