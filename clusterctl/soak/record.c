@@ -63,6 +63,7 @@ static void print_soak(const struct ctl *ctl, const json_t *record)
 int soak_record_show(struct ctl *ctl, json_t *record)
 {
 	bool runs = field_is(record, "state", "running") && !soak_record_is_silent(record);
+	const json_t *figures = json_object_get(record, "figures");
 
 	if (!ctl->json)
 		print_soak(ctl, record);
@@ -72,7 +73,10 @@ int soak_record_show(struct ctl *ctl, json_t *record)
 	if (!runs && !field_true(record, "cleaned"))
 		ctl_say("It reports no more, and its guests may be left: clusterctl validate "
 			"guests stop removes them");
-	if (field_number(json_object_get(record, "figures"), "faults"))
+	if (runs && !ctl->json && !FIGURE("writes"))
+		ctl_say("The guests have not written yet. If the nodes are VMs themselves and it "
+			"stays so, stop the soak and try --emulated");
+	if (FIGURE("faults"))
 		return EXIT_FAILED;
 	return runs || field_is(record, "state", "passed") ? EXIT_OK : EXIT_UNKNOWN;
 }

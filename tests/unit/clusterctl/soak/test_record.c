@@ -27,6 +27,18 @@ static void test_report(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+#define WRITTEN(writes)                                                                            \
+	.line = "validate guests status", .out = "running",                                        \
+	.script = { { "{\"do\":\"status\"}",                                                       \
+		      { OK("{\"soak\":{\"state\":\"running\",\"at_ms\":99999999999999,"            \
+			   "\"figures\":{\"writes\":" writes "}}}") } } }
+
+static void test_no_writes(void)
+{
+	fake_daemon_play(&(struct scene){ WRITTEN("0"), .err = "try --emulated" });
+	fake_daemon_play(&(struct scene){ WRITTEN("1"), .not_err = "--emulated" });
+}
+
 static bool plan_says(const struct soak_plan *plan, const char *words)
 {
 	json_auto_t *described = soak_plan_describe(plan);
@@ -55,4 +67,5 @@ static void test_plan(void)
 	CU_ASSERT(plan_says(&plan, "Warning: a maintenance is not over"));
 }
 
-UNIT_MAIN("clusterctl/soak/record", { "report", test_report }, { "plan", test_plan })
+UNIT_MAIN("clusterctl/soak/record", { "report", test_report }, { "plan", test_plan },
+	  { "no writes", test_no_writes })
