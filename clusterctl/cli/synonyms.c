@@ -513,12 +513,15 @@ const char *synonym_instead(const struct cli_command *command, const char *optio
 				      "vm set NAME prefer=NODE" },
 		{ "vm start", "on", "The cluster chooses the node. To prefer one: "
 				    "vm set NAME prefer=NODE" },
+		{ "vm start", "all", "The name '*' selects all VMs: vm start '*'" },
+		{ "vm stop", "all", "The name '*' selects all VMs: vm stop '*'" },
 		{ "vm stop", "now", "The guest is asked to shut down at once in any case; --force "
 				    "is like pulling the plug." },
 		{ "vm add", "size", "A disk is --disk VOLUME:SIZE." },
 		{ "vm add", "network", "A network card is --nic bridge=BRIDGE." },
 		{ "vm add", "bridge", "A network card is --nic bridge=BRIDGE." },
 		{ "volume add", "path", "A directory is dir:/PATH, after the name." },
+		{ "validate", "for", "Did you mean 'validate guests'?" },
 	};
 
 	for (size_t i = 0; command && i < ARRAY_SIZE(notes); i++)

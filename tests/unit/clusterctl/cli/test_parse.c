@@ -173,6 +173,8 @@ static void test_bad(void)
 		{ "vm start web1 web2", "'web2' is too much: separate several VMs with commas" },
 		{ "vm start web1 --node n2",
 		  "unknown option --node\nThe cluster chooses the node." },
+		{ "vm start --all", "selects all VMs: vm start '*'\n" },
+		{ "validate guest --for 1m", "Did you mean 'validate guests'?\n" },
 		{ "vm stop web1 --now", "unknown option --now" },
 		{ "vm migrate --to n2 web1",
 		  "unknown option --to\nThe VM comes first, then the node:" },
