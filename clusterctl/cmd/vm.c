@@ -514,8 +514,10 @@ static bool ask_move(struct ctl *ctl, const struct cli_call *call, json_int_t to
 	if (!ctl_change(ctl, change_or_plan(ctl, move_request(call, to, false)), &predicted,
 			ret_error))
 		return false;
-	ctl_say("%s", field_text(predicted, "text"));
 	ok = ctl_change(ctl, move_request(call, to, true), ret_verdict, ret_error);
+	/* The prediction takes no notice of a migration that waits already. */
+	if (ok || strcmp(ret_error->code, "busy") != 0)
+		ctl_say("%s", field_text(predicted, "text"));
 	if (ok)
 		json_object_update_missing(*ret_verdict, predicted);
 	json_decref(predicted);

@@ -570,6 +570,10 @@ static void test_plan(void)
 				     "\"outcome\":\"done\",\"text\":\"2 s\"}") } } },
 		  .err = "web1 would be on n2\nWarning: if n1 died, db would have no place\n"
 			 "web1: 2 s\n" },
+		{ .line = "vm migrate web1 --plan",
+		  .script = { { ASKS_MOVE "false}},\"plan\":true}", { OK(FORETOLD) } },
+			      { ASKS_MOVE "true}}}", { NO("busy", "a migration waits") } } },
+		  .exit = 1, .err = "a migration waits", .not_err = "would be on" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
