@@ -35,6 +35,20 @@ static uint32_t count_evacuees(const struct state *state, const Wire__Node *node
 	return n;
 }
 
+static void forget_call_back(struct apply *apply, uint32_t node)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *record = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		Wire__Vm *vm;
+
+		if (!record->called_back || record->away_from != node)
+			continue;
+		vm = apply_vm_open(apply, record->id);
+		vm->called_back = false;
+		apply_vm_close(apply, vm);
+	}
+}
+
 void apply_node_drain(struct apply *apply)
 {
 	const Wire__NodeDrain *asked = apply->command->node_drain;
@@ -74,6 +88,7 @@ void apply_node_drain(struct apply *apply)
 	}
 	node->drained = true;
 	close_node(apply, node);
+	forget_call_back(apply, (uint32_t)apply->id);
 }
 
 void apply_drain_over(struct apply *apply, Wire__Node *node, Wire__Operation__Outcome outcome,
@@ -171,8 +186,11 @@ static bool send_back(struct apply *apply, Wire__Vm *vm, const Wire__Node *home)
 
 	apply->op = own_op;
 	snprintf(apply->text, sizeof(apply->text), "%s", text);
-	if (!is_sent)
+	if (!is_sent) {
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_NOT_SENT_BACK,
+			       home->name, vm->name, home->name);
 		return false;
+	}
 	op = state_open(apply->state, WIRE__TABLE__TABLE_OPERATION, vm->op);
 	record_text(&op->reason, reason);
 	apply_put(apply, op);
@@ -190,6 +208,10 @@ void apply_failback_settle(struct apply *apply, Wire__Vm *vm)
 		vm->called_back = false;
 		return;
 	}
+	/* The first try has failed, and a second one would only take it away from home. */
+	if (runs && vm->owner == home->id && vm->queued)
+		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED,
+				MSG_VM_NODE_RESUMED);
 	if (is_on_its_way(vm) || (runs && apply_op_running(apply, vm->op)))
 		return;
 	vm->called_back = false;

@@ -562,6 +562,46 @@ static void test_failback_drained_again(void)
 	world_free(world);
 }
 
+static void test_failback_withdrawn(void)
+{
+	struct world *world = world_in_flight(false, true);
+
+	resume(world, 1, true);
+	drain(world, 1, 0);
+	resume(world, 1, false);
+	CU_ASSERT(land(world) > 1);
+	world_free(world);
+}
+
+static void test_failback_refused_on_arrival(void)
+{
+	struct world *world = world_in_flight(false, true);
+
+	resume(world, 1, true);
+	world_set(world, "a", "owners", "n2,n3");
+	CU_ASSERT(land(world) > 1);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->away_from, 1);
+	world_free(world);
+}
+
+static void test_failback_spares_second_try(void)
+{
+	struct world *world = world_with_six();
+
+	raise_level(world);
+	world_set(world, "a", "quick_if_needed", "yes");
+	world_fail_moves(world, "hopeless");
+	drain(world, 1, 0);
+	while (world_vm(world, "a")->phase == WIRE__VM__PHASE__RUN && world_step(world))
+		;
+	resume(world, 1, true);
+	while (world_vm(world, "a")->called_back && world_step(world))
+		CU_ASSERT_NOT_EQUAL_FATAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__SAVING);
+	CU_ASSERT_EQUAL(land(world), 1);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->away_from, 0);
+	world_free(world);
+}
+
 static void test_failback_in_flight_at_first_level(void)
 {
 	struct world *world = world_in_flight(false, false);
@@ -603,5 +643,8 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "failback_in_flight", test_failback_in_flight },
 	  { "failback_never_left", test_failback_never_left },
 	  { "failback_drained_again", test_failback_drained_again },
+	  { "failback_withdrawn", test_failback_withdrawn },
+	  { "failback_refused_on_arrival", test_failback_refused_on_arrival },
+	  { "failback_spares_second_try", test_failback_spares_second_try },
 	  { "failback_in_flight_at_first_level", test_failback_in_flight_at_first_level },
 	  { "first_level", test_first_level })
