@@ -169,10 +169,15 @@ static struct guest_look take_look_request(struct agent *agent, struct guest *gu
 	how = (struct guest_look){ guest->look_forced, guest->look_live, guest->look_settle };
 	/* From here on an event queues another look: this one may be too early for it. */
 	guest->look_queued = guest->look_forced = guest->look_live = guest->look_settle = false;
-	/* QEMU is silent during a long switch: more looks would only fill the pool. */
-	guest->in_switch = false;
 	pthread_mutex_unlock(&agent->lock);
 	return how;
+}
+
+static void note_switch(struct agent *agent, struct guest *guest, bool in_switch)
+{
+	pthread_mutex_lock(&agent->lock);
+	guest->in_switch = in_switch;
+	pthread_mutex_unlock(&agent->lock);
 }
 
 /* A migration outlives the agent that began it, and so does its stuck cancel. */
@@ -193,9 +198,7 @@ static void watch_stray_switch(struct agent *agent, struct guest *guest,
 	pthread_mutex_unlock(&agent->lock);
 	if (!is_ours && agent_connect(agent, link, &conn, why) == 0)
 		stuck_cancel_watch(&guest->stuck, conn, guest->uuid);
-	pthread_mutex_lock(&agent->lock);
-	guest->in_switch = true;
-	pthread_mutex_unlock(&agent->lock);
+	note_switch(agent, guest, true);
 }
 
 static void run_look(struct job *job, struct libvirt_connection *link)
@@ -205,6 +208,8 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	struct guest *guest = look->guest;
 	struct guest_look how = take_look_request(agent, guest);
 
+	/* QEMU is silent during a long switch: more looks would only fill the pool. */
+	note_switch(agent, guest, false);
 	if (guest_lock(guest, VM_LOOK_MS) < 0) {
 		guest_queue_look(agent, guest, how);
 		return;

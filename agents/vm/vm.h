@@ -242,7 +242,7 @@ void guest_queue_look(struct agent *agent, struct guest *guest, struct guest_loo
 void guest_queue_event(struct agent *agent, struct guest *guest, struct guest_look how);
 /* Looks at every domain that is known. */
 void guest_queue_all(struct agent *agent, struct guest_look how);
-/* Looks at those whose state does not last: UNKNOWN, SHUTTING, post-copy, a slow start or switch. */
+/* Looks at those in a passing state: UNKNOWN, SHUTTING, post-copy, a slow start, a switch. */
 void guest_queue_unsure(struct agent *agent);
 /* An event about a domain that is not known: it may be ours. */
 void guest_queue_stranger(struct agent *agent, const char *uuid);

@@ -519,6 +519,7 @@ static void watch_once(struct watcher *w)
 			virDomainAbortJob(domain);
 		w->aborted_ms = now_ms;
 	}
+	w->stuck.is_aborted = w->aborted != ABORT_NONE && !w->sees_backup;
 	stuck_cancel_watch(&w->stuck, conn, w->move->uuid);
 }
 

@@ -12,12 +12,12 @@
 
 enum { LOOK_MS = 1000 };
 
-static bool stands_for_migration(virDomainPtr domain)
+static bool may_be_stuck(const struct stuck_cancel *watch, virDomainPtr domain)
 {
 	int state, reason;
 
 	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
-	       reason == VIR_DOMAIN_PAUSED_MIGRATION;
+	       (reason == VIR_DOMAIN_PAUSED_MIGRATION || watch->is_aborted);
 }
 
 static void end_wait(virDomainPtr domain, const char *uuid)
@@ -40,7 +40,7 @@ void stuck_cancel_watch(struct stuck_cancel *watch, virConnectPtr conn, const ch
 		watch->looked_ms = clock_ms();
 	if (clock_ms() < watch->looked_ms + LOOK_MS)
 		return;
-	watch->stood = connection_domain(conn, uuid, &domain) == 0 && stands_for_migration(domain);
+	watch->stood = connection_domain(conn, uuid, &domain) == 0 && may_be_stuck(watch, domain);
 	/* libvirt calls a guest tainted after any such command, so a usual pause gets none. */
 	if (stood && watch->stood)
 		end_wait(domain, uuid);

@@ -18,7 +18,8 @@
 /* All zero at first. */
 struct stuck_cancel {
 	uint64_t looked_ms;
-	bool stood; /* at that look */
+	bool stood;      /* at that look */
+	bool is_aborted; /* set by the caller: a guest that was paused before may be stuck, too */
 };
 
 /*

@@ -9,12 +9,18 @@ is_cancelling() { [[ $(lab exec n1 virsh qemu-monitor-command $name '{"execute":
 
 move_to() { [[ $(owner $name) == "$1" ]] || ctl vm migrate $name "$1" --live; }
 
+# The first try may come too soon after the last fault.
+reaches_switch() {
+	lab exec n1 rmdir /run/switch-held && return
+	! settled $name || ctl vm migrate $name n2 --live --no-wait
+	return 1
+}
+
 hold_a_migration() {
 	until_true "all are up" all_up
 	until_true "it is on n1" move_to n1
 	done_ lab exec n1 touch /run/switch-hold
-	done_ ctl vm migrate $name n2 --live --no-wait
-	until_true "QEMU is at the switch" lab exec n1 rmdir /run/switch-held
+	until_true "QEMU is at the switch" reaches_switch
 }
 
 # A new agent repeats the migration, so the guest may end up on either node.
@@ -49,6 +55,17 @@ kill_agents n1
 lab exec n1 virsh domjobabort $name || true
 until_true "QEMU cancels" is_cancelling
 runs_on
+
+note "the guest was paused before"
+until_true "all are up" all_up
+until_true "it is on n1" move_to n1
+done_ ctl vm pause $name
+hold_a_migration
+done_ ctl vm cancel $name --no-wait
+until_true "QEMU cancels" is_cancelling
+done_ lab exec n1 rm /run/switch-hold
+until_true "it is resumed" ctl vm resume $name
+ticks_on $name
 
 until_true "it has moved" move_to n3
 ticks_on $name
