@@ -20,17 +20,23 @@ static bool is_midway(const json_t *turn)
 static void show_hindrances(struct ctl *ctl, struct table *head, const json_t *run)
 {
 	json_auto_t *flaws = json_object();
-	bool may_wait = false;
+	bool may_wait = false, waits_for_vms = false;
 	json_t *turn, *text;
 	const char *key;
 	size_t i;
 
-	json_array_foreach(json_object_get(run, "turns"), i, turn)
-		may_wait |= is_midway(turn) && !field_is(turn, "step", "patching") &&
-			    !field_is(turn, "step", "rebooting");
+	json_array_foreach(json_object_get(run, "turns"), i, turn) {
+		if (!is_midway(turn) || field_is(turn, "step", "patching") ||
+		    field_is(turn, "step", "rebooting"))
+			continue;
+		may_wait = true;
+		waits_for_vms |= !field_is(turn, "step", "checking");
+	}
 	if (may_wait)
 		flaws_of_cluster(ctl, flaws);
 	json_object_del(flaws, FLAW_UNKNOWN);
+	if (!waits_for_vms)
+		json_object_del(flaws, "problem vms-down");
 	json_object_foreach(flaws, key, text)
 		show_line(head, "held up by", json_string_value(text));
 	if (json_object_size(flaws))

@@ -29,12 +29,12 @@ function stepBadge({ step, reason }, run) {
   return step === "waiting" ? badge(step) : badge(step, "busy");
 }
 
-/** In the other steps a node does not look at the cluster. */
-const mayWait = turn => ["preparing", "draining", "checking", "returning"].includes(turn.step);
+/** In the other steps a node does not look at the cluster. A VM that is down may be waiting for the node that is checked. */
+const waitsFor = ({ step }, { key }) => ["preparing", "draining", "returning"].includes(step) || step === "checking" && key !== "vms-down";
 
 function hindrances(run) {
   const isGoing = ["running", "paused"].includes(run.state);
-  const problems = isGoing && run.turns.some(mayWait) ? model.problems.filter(problem => problem.stops_patching) : [];
+  const problems = model.problems.filter(problem => isGoing && problem.stops_patching && run.turns.some(turn => waitsFor(turn, problem)));
   return problems.length > 0 && notice("warn", [problems.map(problem => h("div", `Held up by: ${problem.text}`)),
     hint("Patching stops if that lasts longer than the setting maintain.settle_s.")]);
 }
