@@ -373,4 +373,6 @@ UNIT_MAIN("agents/vm/vm", { "ready connect", test_ready_connect },
 	  { "uuid", test_uuid },
 	  { "start-another", test_start_another }, { "large-xml", test_large_xml },
 	  { "save-given-up", test_save_given_up }, { "handed-over", test_handed_over },
-	  { "look-again", test_look_again }, { "slow-start", test_slow_start })
+	  { "slow-start", test_slow_start },
+	  /* The last one: its agent lasts as long as the process. */
+	  { "look-again", test_look_again })
