@@ -16,6 +16,8 @@
 enum { NAMED = 1 };
 /* A start that takes longer waits for something else than a processor: a disk, or a lease. */
 enum { COMPUTING_MS = 5000 };
+/* QEMU and libvirtd answer each other in turns, so one start does not keep a processor busy. */
+enum { STARTS_PER_PROCESSOR = 2 };
 
 static unsigned priority_of(unsigned rank)
 {
@@ -108,9 +110,11 @@ static bool is_starting(struct start_queue *turns, const Wire__Vm *vm)
 static bool lacks_processors(const struct start_queue *turns, uint32_t node, unsigned priority)
 {
 	const Wire__Node *record = state_node(turns->state, node);
+	uint64_t cpus = record && record->facts ? record->facts->cpus : 0;
+	uint64_t computing = turns->computing[node][priority];
 
-	return record && record->facts && record->facts->cpus &&
-	       turns->computing[node][priority] > record->facts->cpus;
+	return cpus && (computing > cpus ||
+			computing + turns->placed[node] >= cpus * STARTS_PER_PROCESSOR);
 }
 
 /* first_ms: by node, when the first of its new starts is new no more. */
@@ -147,12 +151,18 @@ static bool has_disk_on(const Wire__Vm *vm, const Wire__Volume *volume)
 	return false;
 }
 
-void start_queue_take(struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
+static void count_start(struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
 {
 	turns->on_node[node]++;
 	for (size_t i = 0; i < state_count(turns->state, WIRE__TABLE__TABLE_VOLUME); i++)
 		turns->on_volume[i] +=
 			has_disk_on(vm, state_at(turns->state, WIRE__TABLE__TABLE_VOLUME, i));
+}
+
+void start_queue_take(struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
+{
+	count_start(turns, vm, node);
+	turns->placed[node]++;
 }
 
 void start_queue_learn(const struct state *state, struct start_order_view view,
@@ -172,7 +182,7 @@ void start_queue_learn(const struct state *state, struct start_order_view view,
 		bool starts = is_starting(ret, vm);
 
 		if (starts) {
-			start_queue_take(ret, vm, vm->owner);
+			count_start(ret, vm, vm->owner);
 			note_computing(ret, vm, first_ms);
 		}
 		if (vm->tries || (ret->first && ret->ranks[i] <= ret->wave) ||

@@ -18,9 +18,10 @@
  * A place is free again when the start has ended, well or not, or has taken longer than
  * vm.start_timeout_s. A VM that arrives by migration needs none.
  *
- * While a node has more new starts than processors, one more would only slow them. Its free places
- * are filled later and together, which takes one placement and one write to each node's log. Starts
- * of a lower priority do not count for that, and a VM that is hurried does not wait.
+ * A node has at most two new starts for each processor: more would only slow each other. Its free
+ * places are filled when one for each processor is left, and together, which takes one placement
+ * and one write to each node's log. Starts of a lower priority do not count for that, and a VM that
+ * is hurried does not wait.
  *
  * The turns are made from the records, so any node can say what a VM waits for.
  */
@@ -42,6 +43,7 @@ struct start_queue {
 	uint32_t *on_volume;		/* and by position in the table of volumes */
 	uint32_t computing[65][START_PRIORITIES]; /* by node: new starts that are on record
 					 * already, and have at least that priority */
+	uint32_t placed[65];		/* and those that start_queue_take() has added */
 	uint8_t *ranks;			/* by position in the table of VMs */
 	const Wire__Vm *first;		/* of the most important that are starting, or about to */
 	unsigned wave;			/* its rank */

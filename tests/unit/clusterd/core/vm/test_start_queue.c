@@ -140,12 +140,15 @@ static unsigned count_places(uint32_t cpus, unsigned starting, uint64_t clock_ms
 
 static void test_few_processors(void)
 {
-	CU_ASSERT_EQUAL(count_places(2, 0, 1, 0), 8);
+	CU_ASSERT_EQUAL(count_places(2, 0, 1, 0), 4);
+	CU_ASSERT_EQUAL(count_places(1, 0, 1, 0), 2);
+	CU_ASSERT_EQUAL(count_places(4, 0, 1, 0), 8);
 	CU_ASSERT_EQUAL(count_places(2, 7, 1, 5001), 0);
 	CU_ASSERT_EQUAL(count_places(2, 3, 5000, 5001), 0);
-	CU_ASSERT_EQUAL(count_places(2, 2, 1, START_MS + 1), 6);
+	CU_ASSERT_EQUAL(count_places(2, 2, 1, START_MS + 1), 2);
 	/* Starts that hang keep only their own places. */
-	CU_ASSERT_EQUAL(count_places(2, 3, 5001, START_MS + 1), 5);
+	CU_ASSERT_EQUAL(count_places(2, 3, 5001, START_MS + 1), 4);
+	CU_ASSERT_EQUAL(count_places(2, 5, 5001, START_MS + 1), 3);
 	CU_ASSERT_EQUAL(count_places(2, 8, 5001, START_MS + 1), 0);
 	CU_ASSERT_EQUAL(count_places(8, 7, 1, START_MS + 1), 1);
 	CU_ASSERT_EQUAL(count_places(0, 7, 1, START_MS + 1), 1);
