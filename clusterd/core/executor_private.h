@@ -261,6 +261,8 @@ void exec_report_self(struct core *core, struct update *update);
 void exec_run_watch(struct core *core, struct update *update);
 /* The last Watch has no answer, or a bad one: what it named was not reported. */
 void exec_forget_watch(struct core *core);
+/* Is the report of a look to go with the others of its Watch? Arms a wake-up. */
+bool exec_look_waits_for_rest(struct vm_context *context);
 void exec_watch_free(struct executor *executor);
 
 /*

@@ -15,6 +15,7 @@
 enum {
 	WATCH_MS = 30000,
 	WATCH_PAUSE_MS = 200,			/* between two Watches */
+	LOOKS_TOGETHER_MS = 1000,		/* for the rest of one that is slow */
 	WATCH_MAX = 1024,
 	FIELD_BYTES = 4,			/* tag and length of one in a list */
 	WATCH_BYTES = 24 * 1024,		/* of domains; and of volumes: a frame has 60 KiB */
@@ -180,14 +181,31 @@ static Wire__DomainRef *domain_ref(const Wire__Vm *vm)
 	return ref;
 }
 
-/* A VM that does not fit comes with the next one; the agent knows it by its mark if it runs. */
-static void watch_domains(struct core *core, Wire__Watch *watch)
+/* The agent follows a guest that runs, whether a Watch names it or not. */
+static bool is_followed(const struct core *core, const Wire__Vm *vm)
+{
+	const struct local_vm *local = idmap_get(&core->executor->vms, vm->id);
+
+	return vm->phase == WIRE__VM__PHASE__RUN && local && local->known &&
+	       local->state == WIRE__DOMAIN_NEWS__STATE__RUNNING;
+}
+
+/*
+ * A VM that does not fit comes with the next one; the agent knows it by its mark if it runs.
+ * only_looks: nothing else calls for this Watch, so it need not ask libvirt about each guest here.
+ */
+static void watch_domains(struct core *core, bool only_looks, Wire__Watch *watch)
 {
 	size_t n = state_count(core->state, WIRE__TABLE__TABLE_VM), bytes = 0;
 	unsigned *ranks = mem_new_array(unsigned, n);
 
-	for (size_t i = 0; i < n; i++)
-		ranks[i] = watch_rank(core, state_at(core->state, WIRE__TABLE__TABLE_VM, i));
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
+
+		ranks[i] = watch_rank(core, vm);
+		if (only_looks && ranks[i] == RANK_REST && is_followed(core, vm))
+			ranks[i] = RANKS;
+	}
 	watch->domains = mem_new_array(Wire__DomainRef *, WATCH_MAX);
 	for (size_t at = 0; at < RANKS * n; at++) {
 		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, at % n);
@@ -249,6 +267,8 @@ static void ask_watch(struct core *core, uint64_t digest, struct update *update)
 	struct executor *executor = core->executor;
 	struct ask *ask = core_ask(core, AGENT_VM, WATCH_MS, update);
 	Wire__AgentRequest *request = wire_new(&wire__agent_request__descriptor);
+	bool only_looks =
+		executor->watch && executor->inventory && executor->watch_digest == digest;
 
 	executor->watch = ask->id;
 	request->deadline_ms = WATCH_MS;
@@ -256,7 +276,7 @@ static void ask_watch(struct core *core, uint64_t digest, struct update *update)
 	request->watch = wire_new(&wire__watch__descriptor);
 	request->watch->memory_mib = core->memory_mib;
 	request->watch->load_ms = loads_report_ms(core->state);
-	watch_domains(core, request->watch);
+	watch_domains(core, only_looks, request->watch);
 	watch_volumes(core, request->watch);
 	host_resource_names(core->state, LOCAL_BYTES, &request->watch->local,
 			    &request->watch->n_local);
@@ -267,6 +287,19 @@ static void ask_watch(struct core *core, uint64_t digest, struct update *update)
 	executor->watch_ms = core->now_ms;
 	executor->watch_told = executor->watch_over = false;
 	executor->watch_digest = digest;
+}
+
+/* One after the other, each report would cost a write on every node. */
+bool exec_look_waits_for_rest(struct vm_context *context)
+{
+	const struct executor *executor = context->core->executor;
+	uint64_t until_ms = executor->watch_ms + LOOKS_TOGETHER_MS;
+
+	if (!executor->watch || context->local->watch != executor->watch || executor->watch_told ||
+	    context->core->now_ms >= until_ms)
+		return false;
+	update_wake(context->update, until_ms);
+	return true;
 }
 
 void exec_run_watch(struct core *core, struct update *update)

@@ -833,7 +833,7 @@ void exec_run(struct vm_context *context)
 			ask_once(context, SLOT_SIDE, ASK_KILL);
 		else if (here && !(vm->look && vm->n_maybe))
 			exec_report(context, SAYS(PRESENT), CAUSE(UNKNOWN), "");
-		else if (!here && looked_for(context))
+		else if (!here && looked_for(context) && !exec_look_waits_for_rest(context))
 			exec_report(context, SAYS(ABSENT), CAUSE(UNKNOWN), MSG_VM_NOT_HERE);
 		return;
 	}
