@@ -248,6 +248,7 @@ static Wire__Cluster *make_cluster(const struct bootstrap *genesis, const char *
 		cluster->ring = wire_new(&wire__ring__descriptor);
 		cluster->ring->token_ms = genesis->token_ms;
 		cluster->ring->coefficient_ms = RING_COEFFICIENT_MS;
+		cluster->ring->idle_rounds = RING_IDLE_ROUNDS;
 	}
 	return cluster;
 }

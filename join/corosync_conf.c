@@ -68,9 +68,11 @@ static void render_rest(struct buf *out, const struct ring *ring)
 	buf_printf(out,
 		   "totem {\n\tversion: 2\n\tcluster_name: %s\n\ttransport: " RING_TRANSPORT
 		   "\n\tcrypto_cipher: " RING_CIPHER "\n\tcrypto_hash: " RING_HASH "\n"
-		   "\ttoken: %" PRIu32 "\n\ttoken_coefficient: %" PRIu32 "\n}\n",
+		   "\ttoken: %" PRIu32 "\n\ttoken_coefficient: %" PRIu32 "\n",
 		   ring->name, ring->token_ms, ring->coefficient_ms);
-	buf_append_str(out, "nodelist {\n");
+	if (ring->idle_rounds)
+		buf_printf(out, "\tseqno_unchanged_const: %" PRIu32 "\n", ring->idle_rounds);
+	buf_append_str(out, "}\nnodelist {\n");
 	for (size_t i = 0; i < ring->nodes_n; i++)
 		render_node(out, &ring->nodes[i], links);
 	buf_append_str(out, "}\n");
@@ -125,8 +127,8 @@ bool ring_same(const struct ring *a, const struct ring *b)
 	size_t links = ring_links(a);
 
 	if (strcmp(a->name, b->name) != 0 || a->token_ms != b->token_ms ||
-	    a->coefficient_ms != b->coefficient_ms || a->foreign != b->foreign ||
-	    a->nodes_n != b->nodes_n || ring_links(b) != links)
+	    a->coefficient_ms != b->coefficient_ms || a->idle_rounds != b->idle_rounds ||
+	    a->foreign != b->foreign || a->nodes_n != b->nodes_n || ring_links(b) != links)
 		return false;
 	for (size_t i = 0; i < a->nodes_n; i++)
 		if (!same_node(&a->nodes[i], &b->nodes[i], links))

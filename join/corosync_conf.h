@@ -18,6 +18,12 @@ enum {
 	RING_TOKEN_MIN_MS = 500,
 	RING_TOKEN_MAX_MS = 60000,
 	RING_COEFFICIENT_MS = 125,
+	/*
+	 * After a message the token goes round so often before it rests, at real-time priority.
+	 * Corosync's 30 cost more than the message. A lost one is asked for in the fifth round
+	 * (miss_count_const), so fewer than these would make it wait for a resting token.
+	 */
+	RING_IDLE_ROUNDS = 10,
 };
 
 /* In each file. */
@@ -37,6 +43,8 @@ struct ring {
 	uint64_t version; /* of the file: the log entry that changed what is in it */
 	const char *name; /* of the cluster */
 	uint32_t token_ms, coefficient_ms;
+	/* 0: Corosync's default. A node with more than the others has to wait for the token. */
+	uint32_t idle_rounds;
 	bool foreign; /* of one that runs: by another transport, or encrypted otherwise */
 	struct ring_node nodes[RING_NODES_MAX]; /* by id, ascending */
 	size_t nodes_n;

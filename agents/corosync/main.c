@@ -105,6 +105,7 @@ static bool read_running(struct ring *ring)
 	ring->name = name ? name : strdup("");
 	ring->token_ms = number_at(config, "totem.token");
 	ring->coefficient_ms = number_at(config, "totem.token_coefficient");
+	ring->idle_rounds = number_at(config, "totem.seqno_unchanged_const");
 	ring->foreign = !cmap_key_has_value(config, "totem.transport", "knet", RING_TRANSPORT) ||
 			!cmap_key_has_value(config, "totem.crypto_cipher", "none", RING_CIPHER) ||
 			!cmap_key_has_value(config, "totem.crypto_hash", "none", RING_HASH);
@@ -166,7 +167,8 @@ static void take_order(const Wire__RingOrder *order, struct ring *ret)
 	*ret = (struct ring){ .version = order->version,
 			      .name = order->name,
 			      .token_ms = order->token_ms,
-			      .coefficient_ms = order->coefficient_ms };
+			      .coefficient_ms = order->coefficient_ms,
+			      .idle_rounds = order->idle_rounds };
 	for (size_t i = 0; i < order->n_nodes && i < RING_NODES_MAX; i++) {
 		const Wire__RingNode *from = order->nodes[i];
 		struct ring_node *node = &ret->nodes[ret->nodes_n++];
@@ -194,6 +196,8 @@ static enum conf_install how_to_install(const Wire__RingOrder *order, const stru
 	bool takes_over = order->take && read_running(&running);
 
 	if (takes_over) {
+		/* No file by hand needs to have these: the reload brings them to all nodes. */
+		running.idle_rounds = want->idle_rounds;
 		takes_over = ring_same(&running, want);
 		free_running(&running);
 	}
@@ -260,6 +264,9 @@ static void print_json(const struct ring *running)
 	json = json_pack("{s:s?,s:b,s:{s:i,s:i,s:o}}", "cluster", running->name, "foreign",
 			 running->foreign, "ring", "token_ms", (int)running->token_ms,
 			 "coefficient_ms", (int)running->coefficient_ms, "nodes", nodes);
+	if (running->idle_rounds)
+		json_object_set_new(json_object_get(json, "ring"), "idle_rounds",
+				    json_integer(running->idle_rounds));
 	json_dumpf(json, stdout, 0);
 	putchar('\n');
 	json_decref(json);

@@ -18,6 +18,7 @@ static char *corosync_conf_of(const json_t *wanted, uint32_t id)
 		.version = 1,
 		.name = field_text(wanted, "cluster"),
 		.coefficient_ms = RING_COEFFICIENT_MS,
+		.idle_rounds = RING_IDLE_ROUNDS,
 		.nodes = { { .id = id, .name = field_text(wanted, "node") } },
 		.nodes_n = 1,
 	};

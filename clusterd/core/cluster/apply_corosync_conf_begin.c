@@ -90,6 +90,7 @@ static void begin_ring(struct apply *apply, const Wire__RingBegin *begin)
 
 	ring.token_ms = begin->token_ms;
 	ring.coefficient_ms = begin->coefficient_ms;
+	ring.idle_rounds = begin->idle_rounds;
 	record_message((ProtobufCMessage **)&cluster->ring, &ring.base);
 	apply_commit(apply, cluster);
 }

@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
 #include "join/corosync_conf.h"
@@ -104,6 +105,8 @@ static void fit_cluster(struct apply *apply, const struct bare_server *server)
 
 	ring.token_ms = server->token_ms;
 	ring.coefficient_ms = RING_COEFFICIENT_MS;
+	if (feature_level(apply->state) >= FEATURE_IDLE_ROUNDS)
+		ring.idle_rounds = RING_IDLE_ROUNDS;
 	record_message((ProtobufCMessage **)&cluster->ring, &ring.base);
 	cluster->forced->unheard = 0;
 	CLEAR(cluster->halt);

@@ -84,7 +84,8 @@ bool ring_on_record(const struct state *state, struct ring *ret_ring)
 	*ret_ring = (struct ring){ .version = cluster->ring->version,
 				   .name = cluster->name,
 				   .token_ms = cluster->ring->token_ms,
-				   .coefficient_ms = cluster->ring->coefficient_ms };
+				   .coefficient_ms = cluster->ring->coefficient_ms,
+				   .idle_rounds = cluster->ring->idle_rounds };
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
@@ -103,6 +104,8 @@ uint32_t ring_sum(const struct ring *ring)
 
 	buf_printf(&fields, "%s %" PRIu32 " %" PRIu32, ring->name, ring->token_ms,
 		   ring->coefficient_ms);
+	if (ring->idle_rounds)
+		buf_printf(&fields, " %" PRIu32, ring->idle_rounds);
 	for (size_t i = 0; i < ring->nodes_n; i++) {
 		const struct ring_node *node = &ring->nodes[i];
 

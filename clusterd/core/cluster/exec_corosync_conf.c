@@ -97,6 +97,7 @@ static Wire__RingOrder *order_of(const struct ring *ring)
 	wire_set(&order->name, ring->name);
 	order->token_ms = ring->token_ms;
 	order->coefficient_ms = ring->coefficient_ms;
+	order->idle_rounds = ring->idle_rounds;
 	order->nodes = mem_new_array(Wire__RingNode *, ring->nodes_n);
 	for (size_t i = 0; i < ring->nodes_n; i++) {
 		const struct ring_node *from = &ring->nodes[i];

@@ -41,6 +41,7 @@ enum feature {
 	FEATURE_WAY_BACK = 2,
 	FEATURE_CALLED_BACK = 2,	/* also those that are still on their way */
 	FEATURE_REMOVAL_WAITS = 2,	/* ring_removal_waits_for() */
+	FEATURE_IDLE_ROUNDS = 2,	/* of Corosync's token */
 	FEATURE_MESSAGES = 2,	/* records keep messages as numbers and arguments */
 	FEATURE_SNAPSHOTS = 2,
 	FEATURE_DISK_MOVE = 2,

@@ -14,6 +14,7 @@
 static const struct feature_field fields[] = {
 	{ &wire__node__descriptor, 203, FEATURE_GONE },
 	{ &wire__command__descriptor, 202, FEATURE_SECOND },		/* ring_begin */
+	{ &wire__ring__descriptor, 9, FEATURE_IDLE_ROUNDS },
 	{ &wire__fence_add__descriptor, 2, FEATURE_SECOND },
 	{ &wire__node_facts__descriptor, 230, FEATURE_SECOND },	/* address_bits */
 	{ &wire__node_facts__descriptor, 231, FEATURE_SECOND },	/* host_uuid */

@@ -72,6 +72,7 @@ write_corosync_conf() {
 		    crypto_hash: sha256
 		    token: $token_ms
 		    token_coefficient: $coefficient_ms
+		    seqno_unchanged_const: 10
 		}
 		system {
 		    sched_rr: $realtime

@@ -100,6 +100,7 @@ static void test_ring(void)
 	CU_ASSERT_EQUAL(bootstrap_command(&genesis, "u", 1, &command, why, sizeof(why)), 0);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(command->genesis->cluster->ring);
 	CU_ASSERT_EQUAL(command->genesis->cluster->ring->token_ms, 3000);
+	CU_ASSERT_EQUAL(command->genesis->cluster->ring->idle_rounds, 10);
 	CU_ASSERT_EQUAL_FATAL(command->genesis->nodes[0]->n_ring_links, 2);
 	CU_ASSERT_STRING_EQUAL(command->genesis->nodes[0]->ring_links[1], "10.2.0.1");
 	CU_ASSERT_STRING_EQUAL(command->genesis->nodes[1]->ring_links[0], "10.0.0.2");

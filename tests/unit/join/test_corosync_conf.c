@@ -129,7 +129,22 @@ static void test_same(void)
 	other = two;
 	other.foreign = true;
 	CU_ASSERT_FALSE(ring_same(&two, &other));
+	other = two;
+	other.idle_rounds = RING_IDLE_ROUNDS;
+	CU_ASSERT_FALSE(ring_same(&two, &other));
+}
+
+static void test_idle_rounds(void)
+{
+	struct ring ring = two;
+	char *text;
+
+	ring.idle_rounds = 12;
+	text = ring_render(&ring);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "\n\tseqno_unchanged_const: 12\n}\nnodelist {\n"));
+	free(text);
 }
 
 UNIT_MAIN("join/corosync_conf", { "text", test_text }, { "links_of_all", test_links_of_all },
-	  { "origin", test_origin }, { "same", test_same })
+	  { "origin", test_origin }, { "same", test_same },
+	  { "idle_rounds", test_idle_rounds })

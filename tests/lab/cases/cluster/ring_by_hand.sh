@@ -19,6 +19,7 @@ for node in $(nodes); do
 	equal "the file of $node" "$(file_of n1 "")" "$(file_of "$node" "")"
 	equal "the one before it" "$by_hand" "$(file_of "$node" .before)"
 done
+lab exec n1 grep -qx '.seqno_unchanged_const: 10' /etc/corosync/corosync.conf
 differ "the file" "$by_hand" "$(file_of n1 "")"
 refused 1 'already writes corosync.conf of this cluster' ctl cluster ring
 equal "the processes of Corosync" "$pids" "$(for node in $(nodes); do corosync_pid "$node"; done)"

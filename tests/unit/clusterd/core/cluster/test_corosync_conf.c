@@ -166,6 +166,7 @@ static const char *take_over(struct world *world, size_t nodes, const char *last
 		all[i] = &nodes_of[i];
 	}
 	begin.token_ms = 3000;
+	begin.idle_rounds = 12;
 	begin.nodes = all;
 	begin.n_nodes = nodes;
 	command.body_case = WIRE__COMMAND__BODY_RING_BEGIN;
@@ -191,6 +192,7 @@ static void test_taken_over(void)
 	CU_ASSERT_TRUE(is_in_force(world));
 	CU_ASSERT_TRUE(ring_on_record(core_state(world_core(world, 1)), &ring));
 	CU_ASSERT_STRING_EQUAL(ring.nodes[2].links[0], "10.0.0.3");
+	CU_ASSERT_EQUAL(ring.idle_rounds, 12);
 	CU_ASSERT_PTR_NOT_NULL(strstr(take_over(world, 3, "10.0.0.3"), "already"));
 	world_free(world);
 }
@@ -583,6 +585,9 @@ static void test_sum(void)
 	ring.version++;
 	ring.nodes[0].links_n = 1;
 	CU_ASSERT_EQUAL(ring_sum(&ring), 0x1f5d618e);
+	ring.idle_rounds = 10;
+	CU_ASSERT_NOT_EQUAL(ring_sum(&ring), 0x1f5d618e);
+	ring.idle_rounds = 0;
 	ring.nodes[0].links[0] = "10.0.0.3";
 	CU_ASSERT_NOT_EQUAL(ring_sum(&ring), 0x1f5d618e);
 }
