@@ -18,6 +18,8 @@ enum { NAMED = 1 };
 enum { COMPUTING_MS = 5000 };
 /* QEMU and libvirtd answer each other in turns, so one start does not keep a processor busy. */
 enum { STARTS_PER_PROCESSOR = 2 };
+/* For so few the gain is smaller than the loss if the first ones wait for their disks. */
+enum { FEW_WAITING = 16 };
 
 static unsigned priority_of(unsigned rank)
 {
@@ -113,8 +115,9 @@ static bool lacks_processors(const struct start_queue *turns, uint32_t node, uns
 	uint64_t cpus = record && record->facts ? record->facts->cpus : 0;
 	uint64_t computing = turns->computing[node][priority];
 
-	return cpus && (computing > cpus ||
-			computing + turns->placed[node] >= cpus * STARTS_PER_PROCESSOR);
+	if (!cpus || (!computing && turns->waiting <= FEW_WAITING))
+		return false;
+	return computing > cpus || computing + turns->placed[node] >= cpus * STARTS_PER_PROCESSOR;
 }
 
 /* first_ms: by node, when the first of its new starts is new no more. */
@@ -184,6 +187,8 @@ void start_queue_learn(const struct state *state, struct start_order_view view,
 		if (starts) {
 			count_start(ret, vm, vm->owner);
 			note_computing(ret, vm, first_ms);
+		} else {
+			ret->waiting += vm_is_to_start(vm);
 		}
 		if (vm->tries || (ret->first && ret->ranks[i] <= ret->wave) ||
 		    !(starts || is_about_to(ret, vm)))

@@ -21,7 +21,7 @@
  * A node has at most two new starts for each processor: more would only slow each other. Its free
  * places are filled when one for each processor is left, and together, which takes one placement
  * and one write to each node's log. Starts of a lower priority do not count for that, and a VM that
- * is hurried does not wait.
+ * is hurried does not wait. While few VMs wait, a node without new starts fills all its places.
  *
  * The turns are made from the records, so any node can say what a VM waits for.
  */
@@ -44,6 +44,7 @@ struct start_queue {
 	uint32_t computing[65][START_PRIORITIES]; /* by node: new starts that are on record
 					 * already, and have at least that priority */
 	uint32_t placed[65];		/* and those that start_queue_take() has added */
+	size_t waiting;			/* VMs that are to start */
 	uint8_t *ranks;			/* by position in the table of VMs */
 	const Wire__Vm *first;		/* of the most important that are starting, or about to */
 	unsigned wave;			/* its rank */

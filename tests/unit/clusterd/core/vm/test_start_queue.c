@@ -140,18 +140,41 @@ static unsigned count_places(uint32_t cpus, unsigned starting, uint64_t clock_ms
 
 static void test_few_processors(void)
 {
-	CU_ASSERT_EQUAL(count_places(2, 0, 1, 0), 4);
-	CU_ASSERT_EQUAL(count_places(1, 0, 1, 0), 2);
-	CU_ASSERT_EQUAL(count_places(4, 0, 1, 0), 8);
+	CU_ASSERT_EQUAL(count_places(2, 0, 1, 0), 8);
+	CU_ASSERT_EQUAL(count_places(1, 1, 1, START_MS + 1), 1);
+	CU_ASSERT_EQUAL(count_places(4, 1, 1, START_MS + 1), 7);
 	CU_ASSERT_EQUAL(count_places(2, 7, 1, 5001), 0);
 	CU_ASSERT_EQUAL(count_places(2, 3, 5000, 5001), 0);
 	CU_ASSERT_EQUAL(count_places(2, 2, 1, START_MS + 1), 2);
 	/* Starts that hang keep only their own places. */
-	CU_ASSERT_EQUAL(count_places(2, 3, 5001, START_MS + 1), 4);
-	CU_ASSERT_EQUAL(count_places(2, 5, 5001, START_MS + 1), 3);
+	CU_ASSERT_EQUAL(count_places(2, 3, 5001, START_MS + 1), 5);
 	CU_ASSERT_EQUAL(count_places(2, 8, 5001, START_MS + 1), 0);
 	CU_ASSERT_EQUAL(count_places(8, 7, 1, START_MS + 1), 1);
 	CU_ASSERT_EQUAL(count_places(0, 7, 1, START_MS + 1), 1);
+}
+
+static unsigned count_first_places(unsigned waiting)
+{
+	struct start_order_view view = { .clock_ms = 1, .heard = UINT64_MAX };
+	struct state *state = state_new();
+	struct start_queue turns;
+	unsigned places = 0;
+
+	put_node(state, 1, 2);
+	for (unsigned id = 1; id <= waiting; id++)
+		put(state, vm_off(id));
+	start_queue_learn(state, view, &turns);
+	for (; !start_queue_full(&turns, state_vm(state, 1), 1); places++)
+		start_queue_take(&turns, state_vm(state, 1), 1);
+	start_queue_forget(&turns);
+	state_free(state);
+	return places;
+}
+
+static void test_many_wait(void)
+{
+	CU_ASSERT_EQUAL(count_first_places(16), 8);
+	CU_ASSERT_EQUAL(count_first_places(17), 4);
 }
 
 static void test_who_waits_for_processors(void)
@@ -330,6 +353,6 @@ static void test_restart(void)
 
 UNIT_MAIN("clusterd/core/vm/start_queue", { "volume", test_volume }, { "waves", test_waves },
 	  { "inherited", test_inherited }, { "restart", test_restart },
-	  { "few processors", test_few_processors },
+	  { "few processors", test_few_processors }, { "many wait", test_many_wait },
 	  { "who waits for processors", test_who_waits_for_processors },
 	  { "waits for preferred", test_waits_for_preferred })
