@@ -248,7 +248,9 @@ static Wire__Cluster *make_cluster(const struct bootstrap *genesis, const char *
 		cluster->ring = wire_new(&wire__ring__descriptor);
 		cluster->ring->token_ms = genesis->token_ms;
 		cluster->ring->coefficient_ms = RING_COEFFICIENT_MS;
-		cluster->ring->idle_rounds = RING_IDLE_ROUNDS;
+		/* Several nodes have formed their ring by files of an administrator. */
+		if (genesis->nodes_n == 1)
+			cluster->ring->idle_rounds = RING_IDLE_ROUNDS;
 	}
 	return cluster;
 }

@@ -21,9 +21,11 @@ enum {
 	/*
 	 * After a message the token goes round so often before it rests, at real-time priority.
 	 * Corosync's 30 cost more than the message. A lost one is asked for in the fifth round
-	 * (miss_count_const), so fewer than these would make it wait for a resting token.
+	 * (miss_count_const), and should not have to wait for a resting token.
 	 */
 	RING_IDLE_ROUNDS = 10,
+	RING_IDLE_ROUNDS_MIN = 6,
+	RING_IDLE_ROUNDS_MAX = 1000,
 };
 
 /* In each file. */

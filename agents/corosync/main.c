@@ -196,8 +196,9 @@ static enum conf_install how_to_install(const Wire__RingOrder *order, const stru
 	bool takes_over = order->take && read_running(&running);
 
 	if (takes_over) {
-		/* No file by hand needs to have these: the reload brings them to all nodes. */
-		running.idle_rounds = want->idle_rounds;
+		/* A reload mends these; but a node that is off would miss fewer than Corosync's. */
+		if (!want->idle_rounds || want->nodes_n == 1)
+			running.idle_rounds = want->idle_rounds;
 		takes_over = ring_same(&running, want);
 		free_running(&running);
 	}

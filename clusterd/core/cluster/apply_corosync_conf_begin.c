@@ -90,7 +90,10 @@ static void begin_ring(struct apply *apply, const Wire__RingBegin *begin)
 
 	ring.token_ms = begin->token_ms;
 	ring.coefficient_ms = begin->coefficient_ms;
-	ring.idle_rounds = begin->idle_rounds;
+	/* No command changes them later, so a harmful number gives way to Corosync's default. */
+	if (begin->idle_rounds >= RING_IDLE_ROUNDS_MIN &&
+	    begin->idle_rounds <= RING_IDLE_ROUNDS_MAX)
+		ring.idle_rounds = begin->idle_rounds;
 	record_message((ProtobufCMessage **)&cluster->ring, &ring.base);
 	apply_commit(apply, cluster);
 }

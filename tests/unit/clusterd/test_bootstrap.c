@@ -71,6 +71,19 @@ static void fill(struct bootstrap *genesis, const char *kinds)
 	}
 }
 
+static void test_ring_of_one(void)
+{
+	struct bootstrap genesis = { .name = "demo" };
+	Wire__Command *command;
+	char why[400];
+
+	CU_ASSERT_EQUAL(bootstrap_add_node(&genesis, "1=n1,10.0.0.1", why, sizeof(why)), 0);
+	CU_ASSERT_EQUAL(bootstrap_set_ring(&genesis, "lan", why, sizeof(why)), 0);
+	CU_ASSERT_EQUAL_FATAL(bootstrap_command(&genesis, "u", 1, &command, why, sizeof(why)), 0);
+	CU_ASSERT_EQUAL(command->genesis->cluster->ring->idle_rounds, 10);
+	wire_free(command);
+}
+
 /* Without --ring nothing of it is on record. */
 static void test_ring(void)
 {
@@ -100,7 +113,7 @@ static void test_ring(void)
 	CU_ASSERT_EQUAL(bootstrap_command(&genesis, "u", 1, &command, why, sizeof(why)), 0);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(command->genesis->cluster->ring);
 	CU_ASSERT_EQUAL(command->genesis->cluster->ring->token_ms, 3000);
-	CU_ASSERT_EQUAL(command->genesis->cluster->ring->idle_rounds, 10);
+	CU_ASSERT_EQUAL(command->genesis->cluster->ring->idle_rounds, 0);
 	CU_ASSERT_EQUAL_FATAL(command->genesis->nodes[0]->n_ring_links, 2);
 	CU_ASSERT_STRING_EQUAL(command->genesis->nodes[0]->ring_links[1], "10.2.0.1");
 	CU_ASSERT_STRING_EQUAL(command->genesis->nodes[1]->ring_links[0], "10.0.0.2");
@@ -230,4 +243,4 @@ static void test_command(void)
 
 UNIT_MAIN("clusterd/bootstrap", { "node texts", test_node_texts }, { "place", test_place },
 	  { "voters", test_voters }, { "command", test_command }, { "ring", test_ring },
-	  { "network", test_network })
+	  { "ring of one", test_ring_of_one }, { "network", test_network })

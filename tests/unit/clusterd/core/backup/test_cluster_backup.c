@@ -193,6 +193,7 @@ static void expect_bare(const struct state *old)
 	CU_ASSERT_PTR_NULL(state_inconsistency(state));
 	CU_ASSERT(ring_on_record(state, &ring) && ring.nodes_n == 1 && ring.nodes[0].id == 3);
 	CU_ASSERT_STRING_EQUAL(ring.nodes[0].links[0], "192.0.2.9");
+	CU_ASSERT_EQUAL(ring.idle_rounds, feature_level(state) >= 2 ? 10 : 0);
 	CU_ASSERT(bare_node_is_vacant(state_node(state, 2)));
 	CU_ASSERT(bare_vm_waits(vm) && vm->wanted == WIRE__VM__WANTED__STOPPED);
 	CU_ASSERT(!vm->n_snapshots && !vm->n_unused && !backup_job(vm) && !vm->op && !vm->parked);
