@@ -151,7 +151,8 @@ static void test_begins(void)
 	world_free(world);
 }
 
-static const char *take_over(struct world *world, size_t nodes, const char *last)
+static const char *take_over_with(struct world *world, size_t nodes, const char *last,
+				  uint32_t idle_rounds)
 {
 	char *links[][1] = { { (char *)"10.0.0.1" }, { (char *)"10.0.0.2" }, { (char *)last } };
 	Wire__RingNode nodes_of[ARRAY_SIZE(links)], *all[ARRAY_SIZE(links)];
@@ -166,12 +167,34 @@ static const char *take_over(struct world *world, size_t nodes, const char *last
 		all[i] = &nodes_of[i];
 	}
 	begin.token_ms = 3000;
-	begin.idle_rounds = 12;
+	begin.idle_rounds = idle_rounds;
 	begin.nodes = all;
 	begin.n_nodes = nodes;
 	command.body_case = WIRE__COMMAND__BODY_RING_BEGIN;
 	command.ring_begin = &begin;
 	return world_ask(world, 1, &command);
+}
+
+static const char *take_over(struct world *world, size_t nodes, const char *last)
+{
+	return take_over_with(world, nodes, last, 12);
+}
+
+static void test_idle_rounds_taken_over(void)
+{
+	static const struct {
+		uint32_t running, kept;
+	} cases[] = { { 0, 0 }, { 5, 0 }, { 6, 6 }, { 1000, 1000 }, { 1001, 0 } };
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct world *world = world_new(3);
+
+		raise_level(world);
+		CU_ASSERT_STRING_EQUAL(take_over_with(world, 3, "10.0.0.3", cases[i].running), "");
+		world_settle(world, 30000);
+		CU_ASSERT_EQUAL(ring_of(world)->idle_rounds, cases[i].kept);
+		world_free(world);
+	}
 }
 
 /* Administrators wrote it until now, and know it better than the cluster. */
@@ -873,4 +896,5 @@ UNIT_MAIN("clusterd/core/cluster/corosync_conf",
 	  { "removal of a node that is gone", test_removal_of_gone_node },
 	  { "removal of both nodes that are off", test_removal_of_both },
 	  { "a removed one stays", test_removed_one_stays }, { "a full disk", test_full_disk },
-	  { "deaths", test_deaths }, { "links", test_links })
+	  { "deaths", test_deaths }, { "links", test_links },
+	  { "idle rounds taken over", test_idle_rounds_taken_over })
