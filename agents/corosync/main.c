@@ -196,7 +196,10 @@ static enum conf_install how_to_install(const Wire__RingOrder *order, const stru
 	bool takes_over = order->take && read_running(&running);
 
 	if (takes_over) {
-		/* A reload mends these; but a node that is off would miss fewer than Corosync's. */
+		/*
+		 * The next reload sets the idle rounds. A node that is off misses it, so on several
+		 * nodes a number other than Corosync's default must be in force already.
+		 */
 		if (!want->idle_rounds || want->nodes_n == 1)
 			running.idle_rounds = want->idle_rounds;
 		takes_over = ring_same(&running, want);
