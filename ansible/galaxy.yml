@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 namespace: clusterd
 name: cluster
-version: 0.1.0
+version: 0.2.0
 description: VMs, nodes, volumes and settings of a clusterd cluster
 readme: README.md
 authors: [the clusterd project]

@@ -15,6 +15,6 @@
 
 #include "clusterd/core/state/feature.h"
 
-enum { FEATURE_NEXT = FEATURE_SECOND + 1 };
+enum { FEATURE_NEXT = FEATURE_THIRD + 1 };
 
 #endif

@@ -26,7 +26,7 @@
 
 enum feature {
 	FEATURE_FIRST = 1,	/* all that the first version could do */
-	/* Level 2 is not released yet: whatever apply learns until then is a line here, = 2. */
+	/* Level 2 is released, and therefore closed. */
 	FEATURE_SECOND = 2,
 	FEATURE_GONE = 2,	/* a node that is gone for good blocks no additions */
 	FEATURE_EMULATED = 2,	/* what KVM emulates anyway keeps no guest from a node */
@@ -68,6 +68,8 @@ enum feature {
 	FEATURE_PORTALS = 2,	/* the portals of a volume change */
 	FEATURE_LVM_GROWTH = 2,	/* a disk on a volume without files grows */
 	FEATURE_DEVICE_SETTINGS = 2,	/* VLANs; devices change while they are in use */
+	/* Level 3 is not released yet: whatever apply learns until then is a line here, = 3. */
+	FEATURE_THIRD = 3,
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */
