@@ -40,6 +40,12 @@ static uint64_t period_of(enum retention_unit unit, uint64_t local_s, size_t ind
 
 enum { ONLY_GOOD = 1, ONLY_BACKUPS = 2 };
 
+static bool takes_a_place(const struct backup_candidate *candidate, unsigned int only)
+{
+	return !candidate->is_received && !(only & ONLY_GOOD && !candidate->is_good) &&
+	       !(only & ONLY_BACKUPS && candidate->for_replica);
+}
+
 static void keep_periods(enum retention_unit unit, uint32_t count, unsigned int only,
 			 struct backup_candidate *candidates, size_t n)
 {
@@ -48,8 +54,7 @@ static void keep_periods(enum retention_unit unit, uint32_t count, unsigned int 
 	while (count && n-- > 0) {
 		uint64_t period = period_of(unit, candidates[n].local_s, n);
 
-		if (period == last || (only & ONLY_GOOD && !candidates[n].is_good) ||
-		    (only & ONLY_BACKUPS && candidates[n].for_replica))
+		if (period == last || !takes_a_place(&candidates[n], only))
 			continue;
 		candidates[n].is_kept = true;
 		last = period;
@@ -61,7 +66,7 @@ void backup_keep_choose(const struct retention *retention, struct backup_candida
 			size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		candidates[i].is_kept = i == n - 1;
+		candidates[i].is_kept = i == n - 1 || candidates[i].is_received;
 	for (enum retention_unit unit = 0; unit < RETENTION_UNITS; unit++)
 		for (unsigned int only = 0; only <= (ONLY_GOOD | ONLY_BACKUPS); only++)
 			keep_periods(unit, retention->counts[unit], only, candidates, n);

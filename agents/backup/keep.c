@@ -59,6 +59,7 @@ static void choose(struct backup_work *work, const struct backup_catalogue *cata
 		candidates[i].local_s = local_seconds(points[i]->at_ms);
 		candidates[i].is_good = backup_point_seems_good(points[i]);
 		candidates[i].for_replica = points[i]->for_replica;
+		candidates[i].is_received = *points[i]->from;
 		candidates[i].bytes = backup_point_bytes(points[i]);
 		backup_progress_step(&work->alive, 0);
 	}

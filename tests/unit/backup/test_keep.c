@@ -7,7 +7,7 @@
 
 enum { DAY = 86400, MONDAY = 20451 /* 2025-12-29 */, MOST = 400 };
 
-/* The states and the result have a letter for each point: good or bad, Kept or not. */
+/* The states and the result have a letter for each point: good, bad or received; Kept or not. */
 static const char *chosen(const char *keep, const int *days, const char *states)
 {
 	static char result[MOST];
@@ -18,7 +18,8 @@ static const char *chosen(const char *keep, const int *days, const char *states)
 	CU_ASSERT_EQUAL_FATAL(retention_parse(keep, &retention), 0);
 	for (size_t i = 0; i < n; i++)
 		candidates[i] = (struct backup_candidate){ (uint64_t)(MONDAY + days[i]) * DAY + i,
-							   states[i] == 'g', false };
+							   states[i] != 'b',
+							   .is_received = states[i] == 'r' };
 	backup_keep_choose(&retention, candidates, n);
 	for (size_t i = 0; i < n; i++)
 		result[i] = candidates[i].is_kept ? 'K' : '.';
@@ -57,5 +58,14 @@ static void test_damaged(void)
 	CU_ASSERT_STRING_EQUAL(chosen("3d", days, "bbbbbg"), "...KKK");
 }
 
+static void test_received(void)
+{
+	const int days[] = { 0, 1, 2, 2, 2, 2 };
+
+	CU_ASSERT_STRING_EQUAL(chosen("7d,4w", days, "rrrrrg"), "KKKKKK");
+	/* After the way back they are between this site's own points, and push none out. */
+	CU_ASSERT_STRING_EQUAL(chosen("2", days, "ggrrrg"), ".KKKKK");
+}
+
 UNIT_MAIN("backup/keep", { "periods", test_periods }, { "clock", test_clock },
-	  { "damaged", test_damaged })
+	  { "damaged", test_damaged }, { "received", test_received })

@@ -138,7 +138,11 @@ static void test_received_base(void)
 	CU_ASSERT(shell("sed -i 's/^{/{\"from\":{\"peer\":\"%064d\"},/' %s/backup.json; "
 			"qemu-io -c 'write -P 2 2M 1k' volume/vda; "
 			"qemu-img bitmap --add volume/vda clusterd-1", 0, scene.points[1]));
+	scene.order.keep = (char *)"1";
 	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
+	scene_backup(&scene);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 3");
+	CU_ASSERT(scene_is_true(&scene, 1));
 	scene_end(&scene);
 }
 
