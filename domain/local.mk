@@ -7,10 +7,14 @@
 
 noinst_LIBRARIES += %D%/libdomain.a
 %C%_libdomain_a_SOURCES = \
+	%D%/allowed.c \
+	%D%/allowed.h \
 	%D%/canonical.c \
 	%D%/canonical.h \
 	%D%/clone.c \
 	%D%/clone.h \
+	%D%/compare.c \
+	%D%/compare.h \
 	%D%/cpu.c \
 	%D%/cpu.h \
 	%D%/definition.c \
@@ -47,6 +51,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/hardware_devices.c \
 	%D%/hardware_read.c \
 	%D%/hardware_read.h \
+	%D%/homecoming.c \
+	%D%/homecoming.h \
 	%D%/host_devices.c \
 	%D%/host_devices.h \
 	%D%/host_files.c \
@@ -67,6 +73,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/metadata.h \
 	%D%/nics.c \
 	%D%/nics.h \
+	%D%/part.c \
+	%D%/part.h \
 	%D%/redact.c \
 	%D%/redact.h \
 	%D%/refusal.c \
@@ -113,6 +121,8 @@ unit_tests += \
 	tests/unit/domain/test_clone \
 	tests/unit/domain/test_foreign_vm \
 	tests/unit/domain/test_hardware \
+	tests/unit/domain/test_allowed \
+	tests/unit/domain/test_compare \
 	tests/unit/domain/test_import \
 	tests/unit/domain/test_template \
 	tests/unit/domain/test_windows \

@@ -5,77 +5,10 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "domain/allowed.h"
 #include "domain/hardware.h"
 #include "domain/xml_tree.h"
 #include "wire/message.h"
-
-#define ADDRESS "type domain bus slot function multifunction controller target unit port"
-
-/* All that is taken over. A name that is '*' stands for any; an element needs its parent's row. */
-static const struct rule {
-	const char *parent, *name, *attributes;
-	bool has_text;
-} rules[] = {
-	{ "domain", "vcpu", "current", true },
-	{ "domain", "os", "firmware" },
-	{ "os", "type", "arch machine", true },
-	{ "os", "boot", "dev" },
-	{ "os", "firmware", "" },
-	{ "firmware", "feature", "enabled name" },
-	{ "domain", "features", "" },
-	{ "features", "acpi", "" },
-	{ "features", "apic", "eoi" },
-	{ "features", "pae", "" },
-	{ "features", "smm", "state" },
-	{ "features", "gic", "version" },
-	{ "features", "ioapic", "driver" },
-	{ "features", "vmport", "state" },
-	{ "features", "hyperv", "mode" },
-	{ "hyperv", "*", "state retries value" },
-	{ "stimer", "direct", "state" },
-	{ "domain", "cpu", "mode match check" },
-	{ "cpu", "model", "fallback", true },
-	{ "cpu", "vendor", "", true },
-	{ "cpu", "topology", "sockets dies clusters cores threads" },
-	{ "cpu", "feature", "policy name" },
-	{ "domain", "clock", "offset timezone adjustment basis" },
-	{ "clock", "timer", "name present tickpolicy" },
-	{ "domain", "devices", "" },
-	{ "devices", "controller", "type index model ports" },
-	{ "controller", "target", "chassis chassisNr port busNr" },
-	{ "controller", "master", "startport" },
-	{ "controller", "address", ADDRESS },
-	{ "disk", "target", "dev bus" },
-	{ "disk", "boot", "order" },
-	{ "disk", "serial", "", true },
-	{ "disk", "wwn", "", true },
-	{ "disk", "blockio", "logical_block_size physical_block_size" },
-	{ "disk", "address", ADDRESS },
-};
-
-/* Whether a list of words with blanks between them has this one. */
-static bool is_among(const char *words, const char *word)
-{
-	size_t len = word ? strlen(word) : 0;
-
-	for (const char *at = words; len && *at; at += strspn(at, " ")) {
-		size_t n = strcspn(at, " ");
-
-		if (n == len && memcmp(at, word, n) == 0)
-			return true;
-		at += n;
-	}
-	return false;
-}
-
-static const struct rule *rule_of(const xmlNode *node)
-{
-	for (size_t i = 0; !node->ns && i < ARRAY_SIZE(rules); i++)
-		if (dom_is(node->parent, rules[i].parent) &&
-		    (rules[i].name[0] == '*' || dom_is(node, rules[i].name)))
-			return &rules[i];
-	return NULL;
-}
 
 /* A new last child. Attributes follow as names and values, up to a NULL name. */
 static __attribute__((sentinel)) xmlNode *append(xmlNode *parent, const char *name, ...)
@@ -96,43 +29,14 @@ static __attribute__((sentinel)) xmlNode *append(xmlNode *parent, const char *na
 	return node;
 }
 
-static void copy_allowed(xmlNode *to, const xmlNode *from)
-{
-	for (const xmlNode *node = dom_element(from); node; node = dom_element_next(node)) {
-		const struct rule *rule = rule_of(node);
-		xmlNode *copy;
-
-		if (!rule)
-			continue;
-		copy = append(to, rule->name[0] == '*' ? (const char *)node->name : rule->name,
-			      NULL);
-		for (const xmlAttr *a = node->properties; a; a = a->next) {
-			const char *name = (const char *)a->name;
-
-			if (!a->ns && is_among(rule->attributes, name) && dom_attr(node, name))
-				dom_set_attr(copy, name, dom_attr(node, name));
-		}
-		if (rule->has_text)
-			dom_set_text(copy, dom_text(node));
-		else
-			copy_allowed(copy, node);
-	}
-}
-
 /* ---------------------------------------------------------------- booting */
-
-/* Packages put firmware there, and nothing secret. */
-static bool is_packaged(const char *path)
-{
-	return strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 && !strstr(path, "..");
-}
 
 static int add_firmware(xmlNode *os, const xmlNode *from, const char *nvram_path, struct buf *why)
 {
 	const xmlNode *loader = dom_child(from, "loader"), *nvram = dom_child(from, "nvram");
 	const char *path = loader ? dom_text(loader) : "", *template = dom_attr(nvram, "template");
 
-	if (*path && !is_packaged(path)) {
+	if (*path && !allowed_is_packaged(path)) {
 		buf_printf(why, "its firmware %s is not below /usr/share", path);
 		return -EINVAL;
 	}
@@ -149,7 +53,8 @@ static int add_firmware(xmlNode *os, const xmlNode *from, const char *nvram_path
 	 */
 	if (nvram || dom_attr_is(from, "firmware", "efi") || dom_attr_is(loader, "type", "pflash"))
 		dom_set_text(append(os, "nvram", "template",
-				    template && is_packaged(template) ? template : NULL, NULL),
+				    template && allowed_is_packaged(template) ? template : NULL,
+				    NULL),
 			     nvram_path);
 	return 0;
 }
@@ -192,7 +97,7 @@ static bool add_disk(xmlNode *devices, const xmlNode *from, const struct sandbox
 	if (socket)
 		append(append(disk, "source", "protocol", "nbd", NULL), "host", "transport", "unix",
 		       "socket", socket, NULL);
-	copy_allowed(disk, from);
+	allowed_copy_for_boot(disk, from);
 	return socket != NULL;
 }
 
@@ -203,11 +108,20 @@ static const xmlNode *emulated_tpm(const xmlNode *domain)
 	return dom_attr_is(dom_child(tpm, "backend"), "type", "emulator") ? tpm : NULL;
 }
 
+static const char *video_of(const xmlNode *devices)
+{
+	static const char *const models[] = { "cirrus", "virtio", "bochs" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(models); i++)
+		if (dom_attr_is(dom_child(dom_child(devices, "video"), "model"), "type", models[i]))
+			return models[i];
+	return "vga";
+}
+
 static int add_devices(xmlNode *devices, const xmlNode *domain, const struct sandbox_files *files,
 		       struct buf *why)
 {
 	const xmlNode *from = dom_child(domain, "devices"), *tpm = emulated_tpm(domain);
-	const char *video = dom_of(dom_child(from, "video"), "model", "type");
 	size_t disks_n = 0;
 
 	for (const xmlNode *disk = dom_child(from, "disk"); disk; disk = dom_next(disk, "disk"))
@@ -219,8 +133,7 @@ static int add_devices(xmlNode *devices, const xmlNode *domain, const struct san
 	if (tpm)
 		append(append(devices, "tpm", "model", dom_attr(tpm, "model"), NULL), "backend",
 		       "type", "emulator", "version", dom_of(tpm, "backend", "version"), NULL);
-	append(append(devices, "video", NULL), "model", "type",
-	       is_among("cirrus virtio bochs", video) ? video : "vga", NULL);
+	append(append(devices, "video", NULL), "model", "type", video_of(from), NULL);
 	append(devices, "serial", "type", "null", NULL);
 	/* libvirt makes the socket, in a directory of this domain. */
 	append(append(devices, "channel", "type", "unix", NULL), "target", "type", "virtio", "name",
@@ -298,7 +211,7 @@ int sandbox_write(const char *xml, size_t size, const struct sandbox_files *file
 	dom_set_text(append(domain, "memory", "unit", "MiB", NULL), memory);
 	if (dom_child(from, "genid"))
 		append(domain, "genid", NULL);
-	copy_allowed(domain, from);
+	allowed_copy_for_boot(domain, from);
 	os = dom_child(domain, "os") ?: append(domain, "os", NULL);
 	devices = dom_child(domain, "devices") ?: append(domain, "devices", NULL);
 	add_kernel(os, dom_child(from, "os"), files);

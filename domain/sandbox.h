@@ -7,7 +7,8 @@
  * disk controllers, and nothing that reaches the host or a network.
  *
  * The definition of a backup is not trusted. So the sandbox takes over only the elements and
- * attributes of a list, and the caller gives all of its paths, except that of the firmware.
+ * attributes of domain/allowed.h that a boot needs, and the caller gives all of its paths, except
+ * that of the firmware.
  */
 
 #include <stdbool.h>
