@@ -261,6 +261,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/site/note.h \
 	%D%/site/peer_call.c \
 	%D%/site/peer_call.h \
+	%D%/site/peer_settings.c \
+	%D%/site/peer_settings.h \
 	%D%/site/replica.c \
 	%D%/site/replica.h \
 	%D%/site/site.c \
@@ -311,6 +313,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/clone/seed.h \
 	%D%/vm/clone/source_image.c \
 	%D%/vm/clone/source_image.h \
+	%D%/vm/admission.c \
+	%D%/vm/admission.h \
 	%D%/vm/console.c \
 	%D%/vm/console.h \
 	%D%/vm/definition.h \

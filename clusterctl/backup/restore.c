@@ -232,6 +232,7 @@ void restore_close(struct restore *restore)
 	}
 	new_disks_free(&restore->devices);
 	free(restore->definition);
+	free(restore->original);
 	json_decref(restore->settings);
 	buf_free(&restore->tpm);
 	found_point_free(&restore->found);

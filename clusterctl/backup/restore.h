@@ -25,6 +25,9 @@ struct restore {
 	struct import import;		/* has name and xml of the VM that gets the files */
 	struct found_point found;
 	char *definition;		/* as the point has it */
+	char *original;			/* the same, if a peer's was changed before; or NULL */
+	const char *own;		/* the one in the record that gets the point; or NULL */
+	bool is_of_peer;
 	json_t *settings;		/* an object of texts */
 	struct restore_file files[IMPORT_COPIES_MAX];
 	size_t disks_n, files_n;	/* the disks come first */

@@ -18,6 +18,7 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"
+#include "clusterctl/vm/admission.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/lvm_disk.h"
@@ -211,6 +212,7 @@ static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
 	buf_reset(&text);
 	domain_edit_write(hardware, &text);
 	restore->import.xml = buf_steal_str(&text);
+	admission_say_losses(xml, restore->import.xml);
 	place->tpm = restore->tpm.len ? tpm_directory_in(xml) : NULL;
 	return true;
 }

@@ -14,6 +14,7 @@
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
+#include "clusterctl/vm/admission.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/identity.h"
@@ -21,6 +22,7 @@
 #include "domain/device/tpm.h"
 #include "domain/hardware.h"
 #include "domain/metadata.h"
+#include "domain/screen.h"
 #include "domain/volume_path.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -219,6 +221,32 @@ static bool renew_identity(struct restore *restore, const Wire__Essence *essence
 	return true;
 }
 
+static bool admit_definition(struct restore *restore, const char *variables, const char *said,
+			     struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *files = json_array();
+	const struct admission admission = {
+		.origin = restore->is_of_peer ? ADMISSION_PEER : ADMISSION_STORE,
+		.original = restore->original ?: restore->definition,
+		.said = said,
+		.files = files,
+		.uuid = restore->found.point->uuid,
+		.own = restore->own,
+	};
+
+	for (size_t i = 0; i < restore->files_n; i++)
+		if (restore->files[i].path)
+			json_array_append_new(files, json_string(restore->files[i].path));
+	if (variables)
+		json_array_append_new(files, json_string(variables));
+	if (!admission_run(&restore->import, &admission, ret_error))
+		return false;
+	if (domain_has_open_screen(restore->import.xml))
+		ctl_say("Warning: its display has a port and no password, because a restore point "
+			"holds none: clusterctl vm edit %s sets one", restore->import.name);
+	return true;
+}
+
 bool restore_make_definition(struct restore *restore, struct ctl_error *ret_error)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
@@ -250,6 +278,7 @@ bool restore_make_definition(struct restore *restore, struct ctl_error *ret_erro
 		tpm_unsettle_text(&text);
 	import->xml = buf_steal_str(&text);
 	return renew_identity(restore, essence, variables, ret_error) &&
+	       admit_definition(restore, variables, buf_str(&said), ret_error) &&
 	       import_check_definition(import, ret_error);
 }
 

@@ -20,6 +20,7 @@
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/vm/definition.h"
 
 bool restore_vm_waits(const json_t *vm)
 {
@@ -214,13 +215,25 @@ static int give_point(struct restore *restore, const json_t *vm)
 	return manage_again(restore);
 }
 
+/* The list of VMs has no definitions. */
+static bool define_with_record(struct restore *restore, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *own = NULL;
+	bool ok = definition_get(restore->import.ctl, restore->import.name, &own, ret_error);
+
+	restore->own = own;
+	ok = ok && restore_make_definition(restore, ret_error);
+	restore->own = NULL;
+	return ok;
+}
+
 static bool prepare_point(struct restore *restore, const json_t *vm, struct ctl_error *ret_error)
 {
 	const bool is_named = cli_word(restore->import.call, 1);
 
 	if (!disks_are_lost(vm, ret_error) ||
 	    (!is_named && !restore_old_cluster_has_ended(vm, restore->found.point, ret_error)) ||
-	    !restore_make_definition(restore, ret_error) ||
+	    !define_with_record(restore, ret_error) ||
 	    !send_definition(restore, vm, true, ret_error))
 		return false;
 	for (size_t i = 0; i < restore->files_n; i++)

@@ -29,6 +29,9 @@ static const char *options_conflict(const struct cli_call *call)
 		       "--in-place and --to";
 	if (cli_has(call, "as") + in_place + to > 1)
 		return "--as, --in-place and --to are three ways of restoring: choose one";
+	if (cli_has(call, "trust") && (in_place || to))
+		return "--trust is not for this: --in-place and --to do not use the point's "
+		       "definition";
 	if (to && !cli_has(call, "disk"))
 		return "--to writes one disk: say with --disk TARGET which";
 	if (to && names_other_format(cli_value(call, "to")))

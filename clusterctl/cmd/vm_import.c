@@ -27,6 +27,7 @@ static const struct {
 						 "domrename there changes it while it is off" },
 	{ "copy-disks", IMPORT_DEFINITION, "disk images go to --volume" },
 	{ "yes", IMPORT_DEFINITION, "nothing is asked" },
+	{ "trust", IMPORT_DEFINITION, "only a definition of libvirt can name parts of a node" },
 	{ "volume", IMPORT_IMAGES, "--copy-disks VOLUME copies the disks of a definition" },
 	{ "memory", IMPORT_IMAGES, "the definition says it" },
 	{ "vcpus", IMPORT_IMAGES, "the definition says it" },

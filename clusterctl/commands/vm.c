@@ -303,6 +303,8 @@ static const struct cli_command commands[] = {
 			CLOUD_INIT,
 			SETTINGS,
 			{ "stopped", NULL, "do not start it" },
+			{ "trust", NULL, "keep the files, sockets and programs of a node that its "
+					 "definition names" },
 			{ "print", NULL, "only print the definition that it would get" },
 			NO_QUESTION,
 		},

@@ -59,6 +59,8 @@ static const struct cli_command commands[] = {
 			{ "to", "FILE", "write that disk to a new image file", CLI_FILE },
 			{ "volume", "VOLUME", "put the disks on this volume (default: where they "
 					      "were)", CLI_VOLUME },
+			{ "trust", NULL, "keep the files, sockets and programs of a node that the "
+					 "point's definition names" },
 			FROM_DIRECTORY,
 			ONLY_PLAN,
 			NO_QUESTION,

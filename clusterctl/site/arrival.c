@@ -8,6 +8,7 @@
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
 #include "clusterctl/site/bridges.h"
+#include "clusterctl/site/peer_settings.h"
 #include "domain/hardware.h"
 #include "wire/message.h"
 
@@ -68,7 +69,7 @@ static bool suit_definition(struct restore *restore, const struct copy *copy,
 		return false;
 	drop_other_disks(restore, foreign, essence);
 	domain_import_write(foreign, &text);
-	free(restore->definition);
+	restore->original = restore->definition;
 	restore->definition = buf_steal_str(&text);
 	return true;
 }
@@ -88,19 +89,32 @@ static void overlook_itself(struct restore *restore, const struct copy *copy)
 		}
 }
 
-/* No point has the kernel of a VM that needs no boot loader. */
-static bool has_kernel(const struct restore *restore, struct ctl_error *ret_error)
+/* The caller frees it; "" if the definition starts none. */
+static char *kernel_of(const char *xml)
 {
 	const struct import_target nowhere = { 0 };
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
-	const char *xml = restore->import.xml, *kernel = "";
 	char why[DOMAIN_WHY_SIZE];
 
-	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) == 0)
-		kernel = domain_import_stray_kernel(foreign, &nowhere);
-	return !*kernel || access(kernel, F_OK) == 0 ||
+	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
+		return mem_strdup("");
+	return mem_strdup(domain_import_stray_kernel(foreign, &nowhere));
+}
+
+/* No point has the kernel of a VM that needs no boot loader, and it cannot boot without. */
+static bool has_kernel(const struct restore *restore, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *wanted = kernel_of(restore->definition);
+	_cleanup_(freep) char *given = kernel_of(restore->import.xml);
+
+	if (*wanted && (!*given || (strstr(restore->definition, "<initrd>") &&
+				    !strstr(restore->import.xml, "<initrd>"))))
+		return site_refuse(ret_error, "invalid", "it starts the kernel %s, and a peer may "
+				   "not name that file or its <initrd>: put both into one "
+				   "directory of a volume that is no VM's, at both sites", wanted);
+	return !*given || access(given, F_OK) == 0 ||
 	       site_refuse(ret_error, "invalid", "it starts the kernel %s, which is not sent: copy "
-			   "that and its <initrd> to the same place at this site", kernel);
+			   "that and its <initrd> to the same place at this site", given);
 }
 
 bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *copy,
@@ -130,6 +144,8 @@ bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *c
 		return site_refuse(ret_error, "exists", "another VM of this cluster is called %s: "
 				   "clusterctl vm rename frees the name", copy->name);
 	restore->keeps_genid = wish->keeps_genid;
+	restore->is_of_peer = true;
+	restore->own = wish->own ? field_text(wish->own, "xml") : NULL;
 	return restore_define_vm(restore, ret_error) && has_kernel(restore, ret_error);
 }
 
@@ -139,21 +155,14 @@ void arrival_close(struct arrival *arrival)
 	argv_free(&arrival->words);
 }
 
-json_t *arrival_settings(const struct arrival *arrival)
+json_t *arrival_settings(const struct arrival *arrival, const struct copy *copy, const json_t *own)
 {
-	/* These name nodes and a volume of the other site, whatever has such a name here. */
-	static const char *const foreign[] = { "owners", "prefer", "backup_to" };
-	_cleanup_(json_decrefp) json_t *settings = json_copy(arrival->restore.settings);
-	bool is_second = cli_has(&arrival->call, "as");
+	const struct peer_settings_scene scene = { arrival->restore.import.vms, copy_sender(copy),
+						   own, cli_has(&arrival->call, "as") };
+	_cleanup_(json_decrefp) json_t *settings =
+		peer_settings_choose(arrival->restore.settings, &scene);
 
-	for (size_t i = 0; i < ARRAY_SIZE(foreign); i++)
-		json_object_del(settings, foreign[i]);
-	if (is_second) {
-		json_object_del(settings, "notes");
-		json_object_del(settings, "after");
-		json_object_del(settings, "priority");
-	}
-	return restore_settings_choose(settings, is_second, false);
+	return restore_settings_choose(settings, scene.is_test, false);
 }
 
 /* ha decides which definitions the cluster takes. */

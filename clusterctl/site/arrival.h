@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Arrival: a restore (clusterctl/backup/restore.h) that makes a VM of a peer's point. The peer is
- * not trusted, so the VM gets no disk or medium but those that the point has.
+ * not trusted, so the VM gets no disk or medium but those that the point has, and nothing of a
+ * node. A VM that comes back gets such parts from its old record.
  */
 #ifndef CLUSTERCTL_SITE_ARRIVAL_H
 #define CLUSTERCTL_SITE_ARRIVAL_H
@@ -13,6 +14,7 @@ struct arrival_wish {
 	const char *point, *volume;	/* their names */
 	const char *as;			/* the name of a second VM; NULL: it is the VM itself */
 	const char *bridge;		/* for all of its cards; NULL: those of the replica */
+	const json_t *own;		/* the record of the VM, which is away; NULL: none */
 	bool is_unplugged;
 	bool avoids_own_network;	/* `bridge` must be none that the VM itself would use */
 	bool keeps_genid;
@@ -30,8 +32,8 @@ bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *c
 		  const struct arrival_wish *wish, struct ctl_error *ret_error);
 void arrival_close(struct arrival *arrival);
 
-/* The point's settings that hold in this cluster, as changes for vm_set. */
-json_t *arrival_settings(const struct arrival *arrival);
+/* The point's settings that hold in this cluster, as changes for vm_set. own: as in the wish. */
+json_t *arrival_settings(const struct arrival *arrival, const struct copy *copy, const json_t *own);
 /* The request that adds the VM, stopped. */
 json_t *arrival_request(const struct arrival *arrival);
 /* Puts the TPM's state into that directory, which it frees; NULL: the VM has no place for one. */

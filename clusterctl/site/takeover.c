@@ -184,11 +184,18 @@ static json_t *old_files_of(const struct takeover *takeover)
 	return paths;
 }
 
+/* A record that an earlier try has added holds nothing of this cluster's own. */
+static const json_t *old_vm(const struct takeover *takeover)
+{
+	return term_of(takeover->vm) || !field_true(takeover->note, "adds") ? takeover->vm : NULL;
+}
+
 static json_t *note_make(const struct takeover *takeover)
 {
 	const struct takeover_wish *wish = takeover->wish;
 	json_t *note = restore_answer(&takeover->arrival.restore);
 	json_t *made = new_files_of(&takeover->arrival.restore);
+	json_t *settings = arrival_settings(&takeover->arrival, takeover->copy, old_vm(takeover));
 
 	json_array_extend(made, made_before(takeover));
 	json_object_set_new(note, "made", made);
@@ -196,8 +203,7 @@ static json_t *note_make(const struct takeover *takeover)
 	json_object_update_new(note, json_pack("{s:I,s:I,s:b,s:b,s:o,s:o}", "term", wish->term,
 					       "own_term", term_of(takeover->vm), "handed",
 					       wish->is_handed, "starts", wish->starts, "settings",
-					       arrival_settings(&takeover->arrival), "old_files",
-					       old_files_of(takeover)));
+					       settings, "old_files", old_files_of(takeover)));
 	return note;
 }
 
@@ -379,6 +385,7 @@ static bool make_vm(struct takeover *takeover, struct ctl_error *ret_error)
 				    wish->volume ? wish->volume : copy->replica.volume, copy->uuid,
 				    ret_error);
 	wanted.volume = field_text(volume, "name");
+	wanted.own = old_vm(takeover);
 	if (!volume || !arrival_open(&takeover->arrival, ctl, copy, &wanted, ret_error))
 		return false;
 	if (note_has_files(takeover)) {

@@ -48,6 +48,8 @@ struct import {
 	size_t copies_n;
 	bool has_place; /* some file of it is to be in a directory of its own on the volume */
 	bool joins;	/* which is there already, with disks of it */
+	bool has_new_variables; /* the file with those of UEFI is made for it */
+	const char *original;	/* the definition before a warm import gave it its files; or NULL */
 	char *xml;
 	char *kept; /* the file in which that is beside the disks until the cluster has it */
 	/*

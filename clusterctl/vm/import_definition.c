@@ -5,9 +5,11 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/confirm.h"
+#include "clusterctl/vm/admission.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
 #include "domain/definition.h"
+#include "domain/volume_path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -79,53 +81,52 @@ static bool place_nics(const struct import *import, struct foreign *foreign,
 
 /* ---- its disks ---- */
 
-/* Whether a file system of this machine, or a layer below one, holds it; a guest's disk is free. */
-static bool is_in_use(const char *path)
-{
-	struct stat st;
-	int fd;
-
-	if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode))
-		return false;
-	fd = open(path, O_RDONLY | O_EXCL | O_CLOEXEC);
-	if (fd < 0)
-		return errno == EBUSY;
-	close(fd);
-	return false;
-}
-
 /*
  * A definition may come from a stranger, and clusterctl, which may read everything, gives the guest
- * whatever it names as a disk. No guest has its disks in these directories.
+ * a copy of whatever it names. These directories hold nothing but images. A file that is missing is
+ * reported later.
  */
-static bool is_of_system(const char *path)
+static bool is_known_image(const char *path)
 {
 	static const char *const directories[] = {
-		"/etc/",      "/boot/",      "/proc/",        "/sys/",       "/var/log/",
-		"/var/mail/", "/var/spool/", "/var/backups/", "/var/cache/", "/dev/mem",
+		"/var/lib/libvirt/images", "/var/lib/libvirt/qemu/nvram", "/var/lib/vz/images",
 	};
 	_cleanup_(freep) char *real = realpath(path, NULL);
 
-	for (size_t i = 0; i < ARRAY_SIZE(directories); i++)
-		if (strncmp(real ? real : path, directories[i], strlen(directories[i])) == 0 ||
-		    strncmp(path, directories[i], strlen(directories[i])) == 0)
+	if (!real)
+		return errno == ENOENT;
+	for (size_t i = 0; i < ARRAY_SIZE(directories); i++) {
+		_cleanup_(freep) char *directory = realpath(directories[i], NULL);
+		const char *known = directory;
+
+		if (known && domain_path_on_volume(real, &known, 1, NULL))
 			return true;
-	return is_in_use(path);
+	}
+	return false;
 }
 
+static void note_unknown(const char *path, const char *what, struct buf *unknown)
+{
+	if (path && *path && !is_known_image(path))
+		buf_printf(unknown, "%s%s (%s)", unknown->len ? ", " : "", path, what);
+}
+
+/* The variables of UEFI are copied without --copy-disks, too. */
 static bool is_intended(const struct import *import, const struct foreign *foreign)
 {
-	_cleanup_(buf_free) struct buf odd = { 0 };
+	_cleanup_(buf_free) struct buf unknown = { 0 };
 	struct import_disk disk;
 	size_t at = 0;
 
-	while (domain_import_stray_disk(foreign, &import->home, &at, &disk))
-		if (*disk.path && is_of_system(disk.path))
-			buf_printf(&odd, "%s%s (%s)", odd.len ? ", " : "", disk.path, disk.target);
-	if (!odd.len || cli_has(import->call, "yes") || cli_has(import->call, "print"))
+	while (cli_has(import->call, "copy-disks") &&
+	       domain_import_stray_disk(foreign, &import->home, &at, &disk))
+		note_unknown(disk.path, disk.target, &unknown);
+	if (cli_has(import->call, "copy-disks") || domain_import_volume(foreign, &import->home))
+		note_unknown(domain_import_stray_nvram(foreign, &import->home), "nvram", &unknown);
+	if (!unknown.len || cli_has(import->call, "yes") || cli_has(import->call, "print"))
 		return true;
-	ctl_say("It names as its disks what belongs to this machine, and would get a copy: %s",
-		buf_str(&odd));
+	ctl_say("It names files of this machine outside of the usual directories for images, and "
+		"would get a copy: %s", buf_str(&unknown));
 	return confirm_can_ask("--yes") && confirm_ask("Copy that into the guest?", NULL);
 }
 
@@ -279,6 +280,7 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 	file = kept ? mem_strdup(import->copies[import->copies_n - 1].file)
 		    : import_free_file(import, "nvram", "raw");
 	path = import_place(import, file);
+	import->has_new_variables = true;
 	domain_import_move_nvram(foreign, path, kept && has_loader);
 	import_say_firmware(has_loader ? "" : loader, kept);
 	return true;
@@ -324,11 +326,14 @@ static char *libvirt_objection(const struct foreign *foreign)
 }
 
 /* Another node may have a newer libvirt, so --stopped gets past it. */
-static bool libvirt_reads(const struct import *import, const struct foreign *foreign,
-			  struct ctl_error *ret_error)
+static bool libvirt_reads(const struct import *import, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *objection = libvirt_objection(foreign);
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	_cleanup_(freep) char *objection = NULL;
+	char why[DOMAIN_WHY_SIZE];
 
+	if (domain_import_read(import->xml, strlen(import->xml), &foreign, why, sizeof(why)) == 0)
+		objection = libvirt_objection(foreign);
 	if (!objection)
 		return true;
 	if (cli_has(import->call, "stopped") || cli_has(import->call, "print")) {
@@ -373,19 +378,18 @@ static bool has_identity(const struct foreign *foreign)
 	return has;
 }
 
-static bool definition_prepare(struct import *import, struct foreign *foreign,
+static bool definition_prepare(struct import *import, struct foreign *foreign, struct buf *said,
 			       struct ctl_error *ret_error)
 {
 	const char *volume = cli_value(import->call, "copy-disks"), *format;
-	_cleanup_(buf_free) struct buf said = { 0 };
 	_cleanup_(freep) char *name = NULL, *directory = NULL;
 
 	if (!import_word(import, "format", "raw", "qcow2", &format, ret_error) ||
 	    !import_check_bridge(import, cli_value(import->call, "network"), ret_error) ||
 	    (volume && !import_choose_volume(import, volume, ret_error)))
 		return false;
-	domain_import_adapt(foreign, &import->home, &said);
-	import_say_lines(&said);
+	domain_import_adapt(foreign, &import->home, said);
+	import_say_lines(said);
 	if (!import_can_start(import, foreign, ret_error))
 		return false;
 	/* A file without a name is no definition, which is reported later. */
@@ -409,10 +413,26 @@ static bool definition_prepare(struct import *import, struct foreign *foreign,
 	return copy_nvram(import, foreign, ret_error);
 }
 
+/* Variables that have just got a place are new ones, whoever has a directory of that name. */
+static bool definition_admit(struct import *import, const struct foreign *foreign,
+			     const char *original, const struct buf *said,
+			     struct ctl_error *ret_error)
+{
+	static const struct import_target nowhere;
+	const char *variables = domain_import_stray_nvram(foreign, &nowhere);
+	_cleanup_(json_decrefp) json_t *files = json_array();
+	const struct admission admission = { ADMISSION_IMPORT, import->original ?: original,
+					     buf_str(said), files };
+
+	if (variables && (import->has_new_variables || import->original))
+		json_array_append_new(files, json_string(variables));
+	return admission_run(import, &admission, ret_error);
+}
+
 int import_definition(struct import *import, const char *path, const char *xml)
 {
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
-	_cleanup_(buf_free) struct buf text = { 0 };
+	_cleanup_(buf_free) struct buf text = { 0 }, said = { 0 };
 	struct ctl_error error = { 0 };
 	char why[DOMAIN_WHY_SIZE];
 
@@ -426,14 +446,16 @@ int import_definition(struct import *import, const char *path, const char *xml)
 					       : why);
 		return ctl_fail(import->ctl, &error);
 	}
-	if (cli_has(import->call, "copy-disks") && !is_intended(import, foreign))
+	if (!is_intended(import, foreign))
 		return EXIT_FAILED;
-	if (!definition_prepare(import, foreign, &error))
+	if (!definition_prepare(import, foreign, &said, &error))
 		return ctl_fail(import->ctl, &error);
 	domain_import_write(foreign, &text);
 	import->xml = buf_steal_str(&text);
+	if (!definition_admit(import, foreign, xml, &said, &error))
+		return ctl_fail(import->ctl, &error);
 	if (import->has_place &&
-	    (!import_check_definition(import, &error) || !libvirt_reads(import, foreign, &error)))
+	    (!import_check_definition(import, &error) || !libvirt_reads(import, &error)))
 		return ctl_fail(import->ctl, &error);
 	return import_carry_out(import);
 }

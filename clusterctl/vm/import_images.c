@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/vm/admission.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
@@ -196,6 +197,7 @@ static bool take_definition(struct import *import, const char *directory,
 	_cleanup_(freep) char *path = mem_printf("%s/%s.xml", directory, import->name);
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
 	_cleanup_(buf_free) struct buf xml = { 0 }, said = { 0 }, text = { 0 };
+	_cleanup_(json_decrefp) json_t *files = json_array();
 	const char *bridge = cli_value(import->call, "network");
 	const struct vm_template *spec = &((struct guest *)import)->spec;
 	const struct import_target nowhere = { 0 };
@@ -228,6 +230,7 @@ static bool take_definition(struct import *import, const char *directory,
 		_cleanup_(freep) char *place = import_place(import, "nvram.raw");
 
 		domain_import_move_nvram(foreign, place, false);
+		json_array_append_new(files, json_string(place));
 	}
 	domain_import_adapt(foreign, &import->home, &said);
 	if (!spec->kvm)
@@ -238,7 +241,9 @@ static bool take_definition(struct import *import, const char *directory,
 	free(import->xml);
 	import->xml = buf_steal_str(&text);
 	discard_offer_to_copies(import->volume, import->name, &import->xml);
-	return true;
+	/* The original is the program's own work, so there is nothing to compare it with. */
+	return admission_run(import, &(struct admission){ ADMISSION_IMPORT, "", .files = files },
+			     ret_error);
 }
 
 /*

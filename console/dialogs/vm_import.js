@@ -17,7 +17,7 @@ function ways() {
     "From a definition of libvirt": {
       inputs: { "FILE": { help: `the whole path of the XML ${place}`, rows: 0, needed: true }, "--name": {}, "--copy-disks": {},
         "--network": {}, "--stopped": {} },
-      more: ["--os", "--format", "--cloud-init", "--set"],
+      more: ["--os", "--format", "--cloud-init", "--set", "--trust"],
     },
     "From libvirt on a node of this cluster": {
       inputs: { "--from": { title: "Node", help: "", needed: true }, "FILE": guest, "--stopped": {} },

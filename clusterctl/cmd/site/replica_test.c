@@ -76,7 +76,7 @@ static bool make_test(struct site *site, const struct copy *copy, const struct a
 		restore_give_up(restore, ret_error->exit);
 		return false;
 	}
-	changes = arrival_settings(&arrival);
+	changes = arrival_settings(&arrival, copy, NULL);
 	json_decref(restore_settings_apply(site->ctl, wish->as, changes));
 	return true;
 }

@@ -181,6 +181,7 @@ static int guest_import_domain(struct warm_guest *guest, struct import *import)
 	    !guest_move_variables(guest, import, &error))
 		return ctl_fail(import->ctl, &error);
 	domain_import_write(guest->foreign, &xml);
+	import->original = field_text(guest->answer, "text");
 	return import_definition(import, cli_word(import->call, 0), buf_str(&xml));
 }
 

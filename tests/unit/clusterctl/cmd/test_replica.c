@@ -38,7 +38,7 @@
 #define DEFINITION                                                                                 \
 	"<domain type='kvm'><name>web1</name><uuid>" UUID "</uuid><genid>" GENID "</genid>"        \
 	"<memory unit='MiB'>512</memory><os firmware='efi'><type>hvm</type><nvram>/far/nvram"      \
-	"</nvram></os><devices>" DISK("disk", "sda", "raw", "/far/a")                              \
+	"</nvram>%s</os><devices>%s" DISK("disk", "sda", "raw", "/far/a")                          \
 	DISK("disk", "sdb", "qcow2", "/far/b") DISK("cdrom", "sdc", "raw", "@/data1/secret")       \
 	"<interface type='bridge'><mac address='" MAC "'/><source bridge='br7'/></interface>"      \
 	"<tpm model='tpm-crb'><backend type='emulator' version='2.0' persistent_state='yes'/>"     \
@@ -223,25 +223,32 @@ static void start_servers(void)
 
 #define T(text) ((char *)(text))
 
+/* What the points have beyond the usual. */
+static const char *point_os = "", *point_devices = "";
+static struct backup_setting point_wishes[3];
+static size_t point_wishes_n;
+
 /* Point N writes a cluster of its own, and zeroes half of that of the point before. */
 static void make_point(int n)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/2026-12-21T140%d-%d", whole("@/points"), n, n);
 	_cleanup_(freep) char *parent = mem_printf("2026-12-21T140%d-%d", n - 1, n - 1);
+	_cleanup_(freep) char *definition = mem_printf(DEFINITION, point_os, point_devices);
 	_cleanup_(freep) char *line = mem_printf(
 		"mkdir -p %s; cd %s; echo variables >nvram; echo sealed >tpm; echo `%s` >"
 		BACKUP_DEFINITION "; for d in sda sdb; do qemu-img create -f qcow2 $d.qcow2 1M "
 		"$([ %d = 1 ] || echo -F qcow2 -b ../%s/$d.qcow2); qemu-io -t unsafe -c 'write -P "
 		"%d %dk 64k' -c 'write -z %dk %dk' $d.qcow2; done",
-		path, path, DEFINITION, n, parent, n, n * 64, (n - 1) * 64, n == 3 ? 64 : 32);
+		path, path, definition, n, parent, n, n * 64, (n - 1) * 64, n == 3 ? 64 : 32);
 	struct backup_file files[] = { { T("sda.qcow2") }, { T("sdb.qcow2") }, { T(BACKUP_TPM) },
 				       { T(BACKUP_NVRAM) }, { T(BACKUP_DEFINITION) } };
 	struct backup_disk disks[] = { { T("sda"), 1 << 20, T("raw") },
 				       { T("sdb"), 1 << 20, T("qcow2") } };
-	struct backup_setting settings[] = { { T("owners"), T("n7") }, { T("tags"), T("shop") } };
+	struct backup_setting settings[] = { { T("owners"), T("n7") }, { T("tags"), T("shop") },
+					     point_wishes[0], point_wishes[1], point_wishes[2] };
 	struct backup_point point = { path, .vm = T("web1"), .uuid = T(UUID), .at_ms = (uint64_t)n,
-				      .sequence = (uint64_t)n, .settings = settings, 2, disks, 2,
-				      files, ARRAY_SIZE(files) };
+				      .sequence = (uint64_t)n, .settings = settings,
+				      2 + point_wishes_n, disks, 2, files, ARRAY_SIZE(files) };
 	_cleanup_(buf_free) struct buf why = { 0 };
 
 	CU_ASSERT_FATAL(shell(line));
@@ -627,7 +634,66 @@ static void test_cleared_settings(void)
 	IS_AWAY("old.raw", ",`no_ha`:true,`priority`:`medium`,`tags`:[`old`]");
 	AGREES(TAKE(1));
 	CU_ASSERT(WAS_ASKED("`ha`,`value`:`yes`") && WAS_ASKED("`backup_keep`,`value`:``"));
-	CU_ASSERT(!WAS_ASKED("priority") && !WAS_ASKED("`tags`,`value`:``") && WAS_ASKED("`shop`"));
+	CU_ASSERT(!WAS_ASKED("priority") && !WAS_ASKED("`tags`,`value`:``") &&
+		  WAS_ASKED("`old,shop`"));
+}
+
+#define PARTS_OF_NODE                                                                              \
+	"<filesystem><source dir='@/data1/db'/><target dir='db'/></filesystem>"                    \
+	"<interface type='ethernet'><downscript path='/bin/program'/></interface>"
+#define STARTS(initrd) "<kernel>@/data1/boot/kernel</kernel><initrd>" initrd "</initrd>"
+#define LOCAL_VMS                                                                                  \
+	"[{`name`:`db`,`priority`:`low`,`together`:`pair`,`tags`:[`shop`]},{`name`:`sent`,"        \
+	"`apart`:`web`,`site`:{`term`:1,`replicas`:[{`peer`:`paris`}]}}]"
+
+static void set_up_hostile(const char *os)
+{
+	static const struct backup_setting wishes[] = {
+		{ T("priority"), T("high") }, { T("apart"), T("pair/domain,web") },
+		{ T("after"), T("db,sent") },
+	};
+
+	point_os = os;
+	point_devices = PARTS_OF_NODE;
+	memcpy(point_wishes, wishes, sizeof(wishes));
+	point_wishes_n = ARRAY_SIZE(wishes);
+	set_up();
+	CU_ASSERT(shell("rm -r @/points " HOME "/" POINT(1)));
+	make_point(1);
+	ARRIVES(1);
+	CU_ASSERT(shell("mkdir -p @/data1/boot @/data1/db; cd @/data1; "
+			"touch boot/kernel boot/initrd db/initrd ref"));
+	put("@/says/vms", LOCAL_VMS);
+}
+
+/* It replaces the points, and so is the last test. */
+static void test_hostile_peer(void)
+{
+	set_up_hostile(STARTS("@/data1/db/initrd"));
+	ANSWERS(TAKE(1), "a peer may not name that file");
+	CU_ASSERT(!WAS_ASKED("vm-add"));
+
+	set_up_hostile(STARTS("@/data1/boot/initrd"));
+	AGREES(TAKE(1));
+	CU_ASSERT(WAS_ASKED("boot/initrd") && !WAS_ASKED("filesystem") && !WAS_ASKED("program"));
+	CU_ASSERT(holds("@/out", "dir='@/data1/db'") && holds("@/out", "path='/bin/program'"));
+	CU_ASSERT(WAS_ASKED("`priority`,`value`:`low`") && WAS_ASKED("`apart`,`value`:`web`") &&
+		  WAS_ASKED("`after`,`value`:`sent`") && !WAS_ASKED("`shop`"));
+	CU_ASSERT(holds("@/out", "tags=shop apart=pair/domain after=db") &&
+		  holds("@/out", "owners=n7"));
+
+	/* At home it has what its record says, and not what the peer says. */
+	set_up_hostile("");
+	put("@/says/dumpxml", "{`xml`:`<domain/>`}");
+	IS_AWAY("old.raw", ",`priority`:`high`,`together`:`pair`,`xml`:`<domain><devices>"
+			   DISK("cdrom", "sdc", "raw", "@/data1/ref")
+			   DISK("cdrom", "sdd", "raw", "@/data1/gone")
+			   "<filesystem><source dir='/own'/></filesystem></devices></domain>`");
+	AGREES(TAKE(1));
+	CU_ASSERT(WAS_ASKED("data1/ref") && WAS_ASKED("/own") && !WAS_ASKED("data1/db"));
+	CU_ASSERT(!WAS_ASKED("data1/gone") && holds("@/out", "data1/gone"));
+	CU_ASSERT(WAS_ASKED("`priority`,`value`:`high`") && WAS_ASKED("`together`,`value`:`pair`"));
+	argv_free(&texts);
 }
 
 /* The way to another point after a failover. A signal comes with the answer to its edit. */
@@ -679,7 +745,6 @@ static void test_trial(void)
 	RUN("replica test-end web1-test --plan", 0, "web1-test would be switched off");
 	RUN("replica test-end web1", 0, "sda.raw is removed");
 	CU_ASSERT(WAS_ASKED("`force`:true,`name`:`web1-test`,`wanted`:`stopped`"));
-	argv_free(&texts);
 }
 
 UNIT_MAIN("clusterctl/cmd/replica", { "peers", test_peers }, { "add", test_add },
@@ -688,4 +753,5 @@ UNIT_MAIN("clusterctl/cmd/replica", { "peers", test_peers }, { "add", test_add }
 	  { "take in place", test_take_in_place }, { "old files", test_old_files },
 	  { "stay after takeover", test_stay_after_takeover },
 	  { "cleared settings", test_cleared_settings },
-	  { "restore in place", test_restore_in_place }, { "test", test_trial })
+	  { "restore in place", test_restore_in_place }, { "test", test_trial },
+	  { "hostile peer", test_hostile_peer })

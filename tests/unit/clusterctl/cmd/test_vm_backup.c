@@ -697,6 +697,7 @@ static void test_empty_store(void)
 #define LOST "\"source\":\"@/data1/web1/vda.raw\""
 #define WEB1_WAITS WAITS("web1", UUID, AFTER, LOST)
 #define ALL "vm backup restore --all --from @/store --volume data1"
+#define OWN_RECORD ASKS("dumpxml", "{\"xml\":\"<domain/>\"}")
 #define TABLE ASKS("status", "{\"current\":true}")
 #define MANAGES SETS("web1", "managed", "yes", OK("{}"))
 
@@ -709,7 +710,7 @@ static void test_all_interrupted(void)
 	PLAY(.line = ALL,
 	     .script = { STATUS(BEFORE, AFTER),
 			 ASKS("vms", "[" WEB1_WAITS "," WAITS("db", OTHER_UUID, AFTER, LOST) "]"),
-			 CLUSTER(WEB1_WAITS), MAY("vm-edit"),
+			 CLUSTER(WEB1_WAITS), OWN_RECORD, MAY("vm-edit"),
 			 EDITS(NO("unknown-outcome", "nobody knows")), TABLE },
 	     .exit = 6, .out = "db    skipped", .err = "stays");
 	CU_ASSERT_EQUAL(count("@/data1/web1/vda.raw"), 0);
@@ -730,7 +731,8 @@ static void test_all_interrupted(void)
 	CU_ASSERT_EQUAL(run("rm", "-r", HOME "/2026-12-22T0200-4", NULL), 0);
 	PLAY(.line = ALL,
 	     .script = { STATUS(BEFORE, AFTER), ASKS("vms", "[" WEB1_WAITS "]"),
-			 CLUSTER(WEB1_WAITS), MAY("vm-edit"), EDITS(OK("{}")), MANAGES, TABLE },
+			 CLUSTER(WEB1_WAITS), OWN_RECORD, MAY("vm-edit"), EDITS(OK("{}")), MANAGES,
+			 TABLE },
 	     .out = "web1  restored", .err = left.gl_pathv[0]);
 	globfree(&left);
 }
@@ -744,7 +746,7 @@ static void test_what_is_left(void)
 	put("@/data2/base/vda.raw", "of a template");
 	put("@/data1/web1/old.raw", "merged into");
 	PLAY(.line = "vm backup restore web1 --plan",
-	     .script = { CLUSTER(BUILT_ON("@/data2/base/vda.raw")), MAY("vm-edit") },
+	     .script = { CLUSTER(BUILT_ON("@/data2/base/vda.raw")), OWN_RECORD, MAY("vm-edit") },
 	     .err = "vda: @/data1/web1/vda-");
 	PLAY(.line = "vm backup restore web1",
 	     .script = { CLUSTER(BUILT_ON("@/data1/web1/old.raw")) }, .exit = 1,

@@ -268,14 +268,13 @@ static char *make_device(void)
 	return mem_strndup((const char *)tool.out.data, strcspn((char *)tool.out.data, "\n"));
 }
 
-/* A device is copied without a question, but for one that this machine itself works with. */
+/* A device is in no directory for images, so it is copied only after a question. */
 static void test_devices(void)
 {
 	static const char form[] =
 		XML("<disk type='block'><source dev='%s'/><target dev='vda'/></disk>");
 	static const struct exchange taken[] = { { ASK("vm"), { OK(VM1) } }, { 0 } };
 	_cleanup_(freep) char *device = NULL, *xml = NULL;
-	int held;
 
 	set_up();
 	device = has_tools() ? make_device() : NULL;
@@ -284,12 +283,10 @@ static void test_devices(void)
 		return;
 	}
 	xml = mem_printf(form, device);
-	held = open(device, O_RDONLY | O_EXCL | O_CLOEXEC);
-	CU_ASSERT_TRUE(held >= 0);
-	scenario("vm import - --copy-disks data1", xml, 1, NULL, "what belongs to this machine",
+	scenario("vm import - --copy-disks data1", xml, 1, NULL, "It names files of this machine",
 		 NULL);
-	close(held);
-	scenario("vm import - --copy-disks data1", xml, 1, NULL, "there is a VM 'shop'", taken);
+	scenario("vm import - --copy-disks data1 --yes", xml, 1, NULL, "there is a VM 'shop'",
+		 taken);
 	CU_ASSERT_EQUAL(run("losetup", "-d", device, NULL), 0);
 }
 
@@ -310,8 +307,12 @@ static void test_firmware(void)
 	place = mem_printf("<nvram>%s/shop/nvram.raw</nvram>", volume);
 	scenario("vm import - --print", here, 1, NULL, "--copy-disks VOLUME puts them there", NULL);
 	scenario("vm import - --copy-disks data1 --print", here, 0, place, "nvram: ", NULL);
-	scenario("vm import - --copy-disks data1 --print", here, 0, "<loader type=\"pflash\">",
-		 "nvram: ", NULL);
+	scenario("vm import - --copy-disks data1", here, 1, NULL, "(nvram)\nNothing was changed",
+		 NULL);
+	scenario("vm import - --copy-disks data1 --print", here, 0, "<os firmware=\"efi\">",
+		 "it gets the UEFI firmware of each node", NULL);
+	scenario("vm import - --copy-disks data1 --print --trust", here, 0,
+		 "<loader type=\"pflash\">", "nvram: ", NULL);
 	scenario("vm import - --copy-disks data1 --print", away, 0, place, "stay on that host",
 		 NULL);
 	scenario("vm import - --copy-disks data1 --print", away, 0, "<os firmware=\"efi\">",
@@ -390,7 +391,7 @@ static void test_disks_are_copied(void)
 	xml = mem_printf(XML("<disk type='file'><driver type='qcow2'/><source file='%s'/>"
 			     "<target dev='vda'/></disk>"),
 			 image);
-	scenario("vm import - --copy-disks data1", xml, 0, NULL, "shop is added", add);
+	scenario("vm import - --copy-disks data1 --yes", xml, 0, NULL, "shop is added", add);
 	copy = path_of("shop/vda.qcow2");
 	CU_ASSERT_EQUAL(run("qemu-img", "compare", image, copy, NULL), 0);
 	CU_ASSERT_EQUAL(count_in("shop"), 1);
@@ -417,8 +418,41 @@ static void test_networks(void)
 		 "its network card on 'ovirtmgmt' is in the VLAN 42: say with --network", NULL);
 	scenario("vm import - --print --network br0", other, 0, "<source bridge=\"br0\"/>", "",
 		 no_vms);
-	scenario("vm import - --print", direct, 0, "<source dev=\"bond1\" mode=\"bridge\"/>",
+	scenario("vm import - --print --trust", direct, 0, "<source dev=\"bond1\"",
 		 "hangs on bond1, as that host calls one of its own", NULL);
+	scenario("vm import - --print", direct, 0, "<devices/>",
+		 "--trust keeps them:\n- <interface type='direct'><source dev='bond1'", NULL);
+}
+
+/* A file on a volume may be read, unless it is another VM's or the cluster's. */
+static void test_files_of_others(void)
+{
+	static const struct {
+		const char *file;
+		bool stays;
+	} cases[] = {
+		{ "iso/debian.iso", true }, { "db/shared.iso", true }, { "disks/db.raw", false },
+		{ "db/old.raw", false }, { "/./db//old.raw", false },
+		{ "db/cloud-init.iso", false },
+	};
+	_cleanup_(freep) char *vms = NULL;
+
+	set_up();
+	vms = mem_printf(OK("[{\"name\":\"db\",\"essence\":{\"disks\":["
+			    "{\"source\":\"%s/disks/db.raw\"},"
+			    "{\"source\":\"%s/db/cloud-init.iso\",\"readonly\":true},"
+			    "{\"source\":\"%s/db/shared.iso\",\"cdrom\":true}]}}]"),
+			 volume, volume, volume);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(freep) char *xml = mem_printf(
+			XML("<disk device='cdrom'><source file='%s/%s'/>"
+			    "<target dev='sda'/></disk>"),
+			volume, cases[i].file);
+
+		scenario("vm import - --print", xml, 0, cases[i].stays ? cases[i].file : "<disk",
+			 cases[i].stays ? "" : "the drive is empty",
+			 (struct exchange[]){ { ASK("vms"), { vms } }, { 0 } });
+	}
 }
 
 /* Without a bridge the hint says how to make one; with another one it gives the name. */
@@ -459,13 +493,14 @@ static void test_in_place(void)
 	CU_ASSERT_EQUAL(mkdir(directory, 0711), 0);
 	CU_ASSERT_EQUAL(run("truncate", "-s", "1M", disk, NULL), 0);
 	CU_ASSERT_EQUAL(run("truncate", "-s", "528K", variables, NULL), 0);
-	scenario("vm import -", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that of",
+	scenario("vm import -", xml, 1, NULL, "OVMF_VARS_4M.fd (nvram)\nNothing was changed", NULL);
+	scenario("vm import - --yes", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that",
 		 add);
 	CU_ASSERT_TRUE(exists("uefi/vda.raw"));
 	CU_ASSERT_TRUE(exists("uefi/nvram.raw"));
 	CU_ASSERT_EQUAL(count_in("uefi"), 2);
 	/* Again, as if the cluster had forgotten it: in the place of nothing. */
-	scenario("vm import - --copy-disks data1", xml, 0, NULL, "uefi is added", add);
+	scenario("vm import - --copy-disks data1 --yes", xml, 0, NULL, "uefi is added", add);
 	CU_ASSERT_TRUE(exists("uefi/nvram-2.raw"));
 	CU_ASSERT_EQUAL(count_in("uefi"), 3);
 	/* Its variables are on the volume, too: they stay, unless they are of the 2 MB build. */
@@ -474,7 +509,7 @@ static void test_in_place(void)
 	variables = path_of("uefi/nvram.raw");
 	xml = mem_printf(form, variables, volume);
 	scenario("vm import -", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that of",
-		 add + 2);	/* nothing to copy, so nothing is asked before */
+		 (struct exchange[]){ no_vms[0], add[2], add[3], { 0 } });
 	CU_ASSERT_EQUAL(run("truncate", "-s", "128K", variables, NULL), 0);
 	scenario("vm import -", xml, 0, NULL, "choose the boot loader once", add);
 	CU_ASSERT_EQUAL(count_in("uefi"), 3);
@@ -995,7 +1030,7 @@ static void test_same_name(void)
 
 UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_bad_values },
 	  { "definition", test_definition }, { "stray disks", test_stray_disks },
-	  { "devices", test_devices },
+	  { "devices", test_devices }, { "files of others", test_files_of_others },
 	  { "firmware", test_firmware },
 	  { "firmware unnamed", test_firmware_unnamed }, { "programs", test_programs },
 	  { "networks", test_networks }, { "bridges", test_bridges },
