@@ -42,6 +42,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/fence/quote.h \
 	%D%/hook/ask_daemon.c \
 	%D%/hook/ask_daemon.h \
+	%D%/hook/tls_file.c \
+	%D%/hook/tls_file.h \
 	%D%/hook/vlans.c \
 	%D%/hook/vlans.h \
 	%D%/selffence/heartbeat_cpg.c \
@@ -212,13 +214,15 @@ pkglibexec_PROGRAMS += %D%/clusterd-dlm-fence
 pkglibexec_PROGRAMS += %D%/clusterd-qemu-hook
 %C%_clusterd_qemu_hook_SOURCES = %D%/hook/main.c
 %C%_clusterd_qemu_hook_LDADD = %D%/libagents.a process/libprocess.a conf/libconf.a \
-	wire/libwire.a base/libbase.a $(JANSSON_LIBS) $(INIH_LIBS)
+	migrate/libmigrate.a domain/libdomain.a wire/libwire.a base/libbase.a $(JANSSON_LIBS) \
+	$(INIH_LIBS)
 
 # The vm agent of a node that has another processor, for the lab; see its head.
 noinst_PROGRAMS += tests/agents/clusterd-agent-vm-planted
 tests_agents_clusterd_agent_vm_planted_SOURCES = %D%/vm/main.c tests/agents/planted_cpu.c
 tests_agents_clusterd_agent_vm_planted_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=virConnectGetDomainCapabilities,--wrap=usage_of_node
+	-Wl,--wrap=virConnectGetDomainCapabilities,--wrap=usage_of_node \
+	-Wl,--wrap=migration_progress_pass
 tests_agents_clusterd_agent_vm_planted_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 # And a watchdog for a node that has none.
@@ -251,6 +255,7 @@ unit_tests += \
 	tests/unit/agents/dlm/test_ask_daemon \
 	tests/unit/agents/fence/test_call \
 	tests/unit/agents/hook/test_ask_daemon \
+	tests/unit/agents/hook/test_tls_file \
 	tests/unit/agents/common/test_addresses \
 	tests/unit/agents/vm/test_host_resources \
 	tests/unit/agents/vm/test_host_memory \

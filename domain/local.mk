@@ -81,6 +81,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/refusal.h \
 	%D%/running.c \
 	%D%/running.h \
+	%D%/tls_policy.c \
+	%D%/tls_policy.h \
 	%D%/sandbox.c \
 	%D%/sandbox.h \
 	%D%/screen.c \
@@ -130,6 +132,7 @@ unit_tests += \
 	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \
 	tests/unit/domain/test_running \
+	tests/unit/domain/test_tls_policy \
 	tests/unit/domain/test_sandbox \
 	tests/unit/domain/test_volume_path \
 	tests/unit/domain/test_image_owner tests/unit/domain/test_disk_policy \

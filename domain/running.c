@@ -8,6 +8,7 @@
 #include "domain/definition.h"
 #include "domain/hardware.h"
 #include "domain/metadata.h"
+#include "domain/tls_policy.h"
 #include "domain/xml_tree.h"
 #include "wire/message.h"
 
@@ -55,7 +56,10 @@ char *domain_running_definition(const char *live, const char *inactive)
 {
 	struct domain_mark mark;
 
-	if (domain_metadata(live, strlen(live), &mark) < 0)
-		return running_with_defined_cpu(live, inactive);
-	return mem_strdup(running_is_same(live, inactive, &mark) ? inactive : live);
+	if (domain_metadata(live, strlen(live), &mark) < 0) {
+		_cleanup_(freep) char *plain = domain_tls_policy_drop(live);
+
+		return running_with_defined_cpu(plain, inactive);
+	}
+	return domain_tls_policy_drop(running_is_same(live, inactive, &mark) ? inactive : live);
 }

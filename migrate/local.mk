@@ -16,9 +16,11 @@ noinst_LIBRARIES += %D%/libmigrate.a
 	%D%/migration_forecast.c \
 	%D%/migration_forecast.h \
 	%D%/phase.c \
-	%D%/phase.h
+	%D%/phase.h \
+	%D%/tls_policy.c \
+	%D%/tls_policy.h
 unit_tests += tests/unit/migrate/test_cpu_features tests/unit/migrate/test_migration_forecast \
 	      tests/unit/migrate/test_machine_type tests/unit/migrate/test_phase \
-	      tests/unit/migrate/test_copy_method
+	      tests/unit/migrate/test_copy_method tests/unit/migrate/test_tls_policy
 
 EXTRA_DIST += %D%/README.md

@@ -5,8 +5,9 @@
  * Installed as /etc/libvirt/hooks/qemu.d/clusterd; libvirt gives the definition on stdin and takes
  * an exit status other than 0 as a refusal, with stderr as the reason. For "migrate" and "restore"
  * it takes what is written to stdout as the definition to use instead: that is how a guest whose
- * screen listened on an address of another node gets one of this node. At "start", which also
- * precedes a guest that comes by a migration or from a file, its taps are put into their VLANs.
+ * screen listened on an address of another node gets one of this node, and how the QEMU of a guest
+ * that arrives live gets its TLS policy. At "start", which also precedes a guest that comes by a
+ * migration or from a file, its taps are put into their VLANs.
  *
  * Only prepare, start, migrate and restore are asked about. All else passes at once: a refusal of
  * "reconnect" would end running guests when libvirtd starts anew, and this program must not call
@@ -20,6 +21,7 @@
 #include <unistd.h>
 
 #include "agents/hook/ask_daemon.h"
+#include "agents/hook/tls_file.h"
 #include "agents/hook/vlans.h"
 #include "agents/vm/device/tap_vlan.h"
 #include "agents/vm/graphics_address.h"
@@ -27,9 +29,13 @@
 #include "base/cleanup.h"
 #include "conf/conf.h"
 #include "conf/state_file.h"
+#include "domain/tls_policy.h"
 #include "process/clock.h"
 
 enum { LIMIT_MS = 2000, PATH_SIZE = 150 };
+
+static const char unreadable[] =
+	"clusterd's hook could not read the definition that libvirt gave it";
 
 /* Reads libvirt's input. NULL: it exceeds the limit of time or size. */
 static char *read_input(size_t *ret_len, uint64_t deadline_ms)
@@ -88,12 +94,28 @@ static bool is_over(const char *dir)
 }
 
 /* Writes the definition that libvirt is to use here, if it differs from the one that came. */
-static void hook_adapt_xml(const char *operation, const char *xml, size_t len)
+static int hook_adapt_xml(const char *operation, const char *xml, size_t len)
 {
 	_cleanup_(buf_free) struct buf changed = { 0 };
+	_cleanup_(freep) char *with_policy = NULL;
+	const char *here = xml;
+	char why[400];
 
-	if (hook_announces(operation) && graphics_address_adapt_here(xml, len, &changed))
-		fwrite(changed.data, 1, changed.len, stdout);
+	if (graphics_address_adapt_here(xml, len, &changed))
+		here = buf_str(&changed);
+	if (strcmp(operation, "migrate") == 0) {
+		if (!hook_tls_file_write("", why, sizeof(why)))
+			return hook_refuse(why);
+		here = with_policy = domain_tls_policy_add(here);
+		if (!here)
+			return hook_refuse(unreadable);
+	} else if (domain_tls_policy_is_in(xml)) {
+		/* Saved memory names the file, too. Its guest can run without it. */
+		hook_tls_file_write("", why, sizeof(why));
+	}
+	if (strcmp(here, xml) != 0)
+		fputs(here, stdout);
+	return 0;
 }
 
 /* wrong: the error in clusterd.conf, which names the directory; or "". */
@@ -109,8 +131,7 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 	_cleanup_(freep) char *xml = read_input(&len, deadline_ms);
 
 	if (!xml || hook_read_xml(xml, len, &guest) < 0)
-		return hook_refuse(
-			"clusterd's hook could not read the definition that libvirt gave it");
+		return hook_refuse(unreadable);
 	if (guest.marked && is_over(dir))
 		return hook_refuse(
 			"this node was cut off from the others, which may have started this "
@@ -132,9 +153,7 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 	    (strcmp(operation, "start") == 0 &&
 	     !hook_enter_vlans(xml, tap_vlan_set, why, sizeof(why))))
 		return hook_refuse(why);
-	if (guest.marked)
-		hook_adapt_xml(operation, xml, len);
-	return 0;
+	return guest.marked && hook_announces(operation) ? hook_adapt_xml(operation, xml, len) : 0;
 }
 
 /* The guest has ended, so the daemon is not asked. */

@@ -24,6 +24,7 @@
 enum {
 	DROPS_MAX = POOL_STUCK_MAX / 2, /* they are asked for again and again, and may all hang */
 	GONE_MS = 10000,
+	START_MS = 120000, /* for the destination's QEMU, if an older daemon does not say */
 	LOOK_MS = 1000, /* for a look of another thread to end */
 	LOCK_MS = 20,   /* a look that takes longer is held up by libvirt */
 	STOOD_TRIES = 30, /* of 1 ms: the standstill watcher lags only by its events */
@@ -351,6 +352,8 @@ static struct migration migration_of(struct request *request)
 		.target = ask->target,
 		.host = ask->host,
 		.tls = ask->tls,
+		.to_older = ask->to_older,
+		.start_ms = ask->start_ms ? ask->start_ms : START_MS,
 		.bandwidth_mib_s = ask->bandwidth_mib_s,
 		.speed = ask->speed,
 		.max_blackout_ms = ask->max_blackout_ms,

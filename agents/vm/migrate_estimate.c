@@ -14,6 +14,8 @@
 #include "migrate/libvirt/dirty_rate.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/tls_limit.h"
+#include "migrate/tls_policy.h"
 #include "wire/limits.h"
 
 enum {
@@ -169,6 +171,20 @@ static struct forecast_input input_of(const Wire__DomMigrate *ask, virDomainPtr 
 	};
 }
 
+/* It is refused at once if its first pass alone would reach that limit. */
+static bool fits_tls_limit(const Wire__DomMigrate *ask, uint64_t memory, struct outcome *ret)
+{
+	uint64_t disks = 0;
+
+	/* libvirt counts the holes of a disk as sent. */
+	for (size_t i = 0; ask->carry && i < ask->carry->n_disks; i++)
+		disks += ask->carry->disks[i]->size;
+	if (!ask->tls || !ask->to_older || !tls_policy_limit_is_near(memory + disks, 0, 0))
+		return true;
+	tls_limit_say(TLS_LIMIT_SIZE, true, OUTCOME_HOPELESS, ret);
+	return false;
+}
+
 /*
  * A sample of one second mostly shows that the move will go well. It does not show how much
  * downtime the guest needs: a small part of its memory may be all that it ever changes.
@@ -199,6 +215,8 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	if (connection_domain(conn, request->guest->uuid, &domain) < 0)
 		return true;
 	input = input_of(ask, domain);
+	if (!fits_tls_limit(ask, input.memory, ret))
+		return false;
 	*ret_method = copy_method_choose(&means, input.memory, &ahead);
 	if (!input.bandwidth)
 		return true;
@@ -229,7 +247,8 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 	const Wire__DomMigrate *ask = request->body->action->migrate;
 	struct forecast_input input = input_of(ask, domain);
 	struct copy_means means = vm_copy_means(ask, request->guest->uuid);
-	bool guessed = !input.bandwidth, is_hopeless;
+	bool guessed = !input.bandwidth, is_hopeless, is_limited = ask->tls && ask->to_older;
+	bool may_postcopy = ask->may_postcopy && !is_limited;
 	char course[WIRE_TEXT_MAX + 1];
 	struct forecast ahead;
 
@@ -241,14 +260,18 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 		say_disks(ask, input.bandwidth, text);
 	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG)
 		say_ways_out(&means, &ahead, text);
-	if (ask->may_postcopy && is_hopeless)
+	if (may_postcopy && is_hopeless)
 		say_postcopy(&input, text);
 	estimate_describe(request->body->domain->name, &input, &ahead,
 			  copy_method_choose(&means, input.memory, &ahead), course, sizeof(course));
 	buf_printf(text, "%s", course);
-	if (ask->may_postcopy && !is_hopeless)
+	if (may_postcopy && !is_hopeless)
 		buf_printf(text, "; if that does not end, by post-copy, in which the failure of "
 				 "either node restarts it");
+	if (is_limited)
+		buf_printf(text, "; it is cancelled before it has sent %d GiB, because the "
+				 "destination's clusterd is older than 0.2.0",
+			   TLS_POLICY_LIMIT_GIB);
 	if (!input.dirtied_n)
 		buf_printf(text, "; how much of it the guest changes could not be measured");
 	if (guessed)
@@ -279,6 +302,7 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 			  &(struct migration_method){ true, ask->shared_paths, ask->n_shared_paths,
 						      ask->carry != NULL },
 			  &outcome) ||
+	    !fits_tls_limit(ask, dirty_rate_memory(domain), &outcome) ||
 	    !other_backup_spares(conn, request->guest->uuid, false, &outcome)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED, outcome.text, NULL);
 		return;

@@ -27,11 +27,12 @@ void copy_sockets_limit(const struct copy_sockets *sockets, unsigned silence_ms)
 void copy_sockets_free(struct copy_sockets *sockets);
 
 /*
- * TCP doubles its waits, so the stream of a post-copy outlasts a silence of half this time. A new
- * stream needs the monitor of the destination's QEMU, which does not answer while QEMU itself waits
- * for a page.
+ * The stream of a post-copy is never ended for a silence: this is the most that the setting
+ * migration.postcopy_stall_s takes. A new stream would need the monitor of the destination's QEMU,
+ * which does not answer while QEMU itself waits for a page. The probes still find a stream that the
+ * other side has lost.
  */
-enum { COPY_SOCKETS_POSTCOPY_MS = 110000 };
+enum { COPY_SOCKETS_POSTCOPY_MS = 86400 * 1000 };
 
 /*
  * The same for the connections that the process has accepted. The destination of a post-copy takes

@@ -16,10 +16,14 @@ uint64_t dirty_rate_memory(virDomainPtr domain)
 	virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
 	int n = virDomainMemoryStats(domain, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
 	uint64_t most = (uint64_t)virDomainGetMaxMemory(domain) * 1024, used = most;
+	char uuid[VIR_UUID_STRING_BUFLEN];
+	pid_t pid;
 
 	for (int i = 0; i < n; i++)
 		if (stats[i].tag == VIR_DOMAIN_MEMORY_STAT_RSS)
 			used = stats[i].val * 1024;
+	if (virDomainGetUUIDString(domain, uuid) == 0 && qemu_process_find(uuid, &pid) == 0)
+		used += qemu_process_huge_bytes(pid);
 	virResetLastError();
 	return used < most ? used : most;
 }

@@ -15,8 +15,10 @@
 #include "migrate/libvirt/stale_arrival.h"
 
 /*
- * A virtual CPU that never ran has used 0.5 ms; one that ran for 50 ms in an idle guest under TCG
- * 12 ms. The limit only decides for a guest whose arrival was not watched.
+ * Under TCG a virtual CPU that never ran has used 0.5 ms; one that ran for 50 ms in an idle guest
+ * 12 ms. Under KVM its thread also creates it and loads its registers, which may take any time, so
+ * there only the time within the guest counts. Both decide only for a guest whose arrival was not
+ * watched.
  */
 enum { NEVER_RAN_NS = 3 * 1000 * 1000 };
 enum { DISKS_NAMED = 8 };
@@ -93,7 +95,7 @@ static bool never_ran(const char *uuid)
 	pid_t pid;
 
 	return qemu_process_find(uuid, &pid) == 0 && qemu_process_vcpus_read(pid, &vcpus) == 0 &&
-	       vcpus.most_ns < NEVER_RAN_NS;
+	       (vcpus.by_kvm ? !vcpus.ran : vcpus.most_ns < NEVER_RAN_NS);
 }
 
 /* libvirt has one reason for all errors; QEMU knows for each disk whether it lacked room. */

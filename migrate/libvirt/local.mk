@@ -62,6 +62,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/storage_pool.h \
 	%D%/stuck_cancel.c \
 	%D%/stuck_cancel.h \
+	%D%/tls_limit.c \
+	%D%/tls_limit.h \
 	%D%/vcpu_time.c \
 	%D%/vcpu_time.h \
 	%D%/write_lock.c \

@@ -27,8 +27,10 @@
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stale_arrival.h"
 #include "migrate/libvirt/stuck_cancel.h"
+#include "migrate/libvirt/tls_limit.h"
 #include "migrate/migration_forecast.h"
 #include "migrate/phase.h"
+#include "migrate/tls_policy.h"
 #include "process/clock.h"
 #include "wire/message.h"
 
@@ -37,7 +39,6 @@ enum {
 	POLL_MS = 50,
 	TELL_MS = 250, /* between two progress reports */
 	LAST_WORD_MS = 1000, /* the abort comes this long before the deadline */
-	START_MS = 120000,   /* for the destination's QEMU, as vm.start_timeout_s */
 	MAX_PARAMS = 8,
 	HELD_MIB_S = 1,
 	DISK_RATE_MS = 1000,
@@ -50,6 +51,7 @@ static const unsigned long any_mib_s = INT64_MAX >> 20;
 /* Why the watcher aborted the job; libvirt does not tell. */
 enum abort_reason {
 	ABORT_NONE, ABORT_CANCEL, ABORT_STALL, ABORT_LATE, ABORT_HOPELESS, ABORT_TOO_LONG,
+	ABORT_TLS_LIMIT,
 };
 
 struct watcher {
@@ -67,6 +69,8 @@ struct watcher {
 	uint64_t aborted_ms; /* when the abort was last sent */
 	uint64_t moved_ms;   /* when the figures last changed */
 	uint64_t processed, remaining;
+	uint64_t sent;       /* of memory and disks */
+	bool sends_any_amount;
 	uint64_t disk_done;
 	uint64_t disk_rate, disk_rate_done, disk_rate_ms; /* and when that was last computed */
 	struct copy_sockets sockets;
@@ -440,6 +444,7 @@ static void look_at_job(struct watcher *w, virDomainPtr domain)
 	w->sees_backup = r == 0 && param_u64(params, n, VIR_DOMAIN_JOB_OPERATION) ==
 					   VIR_DOMAIN_JOB_OPERATION_BACKUP;
 	if (r == 0 && type != VIR_DOMAIN_JOB_NONE && !w->sees_backup) {
+		w->sent = param_u64(params, n, VIR_DOMAIN_JOB_DATA_PROCESSED);
 		if (w->held)
 			migration_hold(w, domain, params, n, clock_ms());
 		else if (w->move->carry && !w->processed &&
@@ -458,9 +463,22 @@ static void look_at_job(struct watcher *w, virDomainPtr domain)
  */
 static uint32_t stall_limit_ms(const struct watcher *w)
 {
-	uint32_t limit_ms = w->move->stall_ms;
+	uint32_t limit_ms = w->move->stall_ms, start_ms = w->move->start_ms;
 
-	return w->processed || w->remaining || limit_ms > START_MS ? limit_ms : START_MS;
+	return w->processed || w->remaining || limit_ms > start_ms ? limit_ms : start_ms;
+}
+
+/* Most migrations end long before that limit, and need not ask the destination. */
+static void watch_tls_limit(struct watcher *w)
+{
+	uint64_t speed = w->speed.now > w->disk_rate ? w->speed.now : w->disk_rate;
+
+	if (w->aborted != ABORT_NONE || w->sends_any_amount ||
+	    !tls_policy_limit_is_near(w->sent, speed, w->pause.ms))
+		return;
+	w->sends_any_amount = tls_limit_is_lifted(w->move);
+	if (!w->sends_any_amount)
+		w->aborted = ABORT_TLS_LIMIT;
 }
 
 static enum abort_reason must_abort(const struct watcher *w, uint64_t now_ms)
@@ -511,6 +529,7 @@ static void watch_once(struct watcher *w)
 	if (!reaches_libvirt(w, &conn) || connection_domain(conn, w->move->uuid, &domain) < 0)
 		return;
 	look_at_job(w, domain);
+	watch_tls_limit(w);
 	now_ms = clock_ms();
 	w->aborted = must_abort(w, now_ms);
 	/* An abort before the job began has no effect: send it again. */
@@ -628,11 +647,15 @@ static int add_disks(const Wire__Carry *carry, virTypedParameterPtr *params, int
 	return r;
 }
 
-int migrate_add_route(const struct migration *move, virTypedParameterPtr *params, int *n, int *max)
+int migrate_add_route(virDomainPtr domain, const struct migration *move,
+		      virTypedParameterPtr *params, int *n, int *max)
 {
+	_cleanup_(freep) char *xml = tls_limit_definition(domain, move);
 	int r;
 
 	r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_URI, move->data_uri);
+	if (r == 0 && xml)
+		r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_DEST_XML, xml);
 	if (r == 0 && *move->target)
 		r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_LISTEN_ADDRESS,
 					    move->target);
@@ -647,7 +670,7 @@ static int migration_call(virDomainPtr domain, const struct migration *move, boo
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
 
-	r = migrate_add_route(move, &params, &n, &max);
+	r = migrate_add_route(domain, move, &params, &n, &max);
 	if (r == 0)
 		r = virTypedParamsAddULLong(&params, &n, &max, VIR_MIGRATE_PARAM_BANDWIDTH,
 					    held ? HELD_MIB_S : full_speed(move));
@@ -791,6 +814,8 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 			    stall_limit_ms(w), error);
 	else if (w->aborted == ABORT_HOPELESS || w->aborted == ABORT_TOO_LONG)
 		say_endless(domain, w, ret);
+	else if (w->aborted == ABORT_TLS_LIMIT)
+		tls_limit_say(TLS_LIMIT_SIZE, w->move->to_older, OUTCOME_HOPELESS, ret);
 	else if (w->aborted == ABORT_LATE)
 		outcome_set(ret, OUTCOME_TIMEOUT, "it did not end before its deadline");
 	else if (strstr(error, "' is already active"))

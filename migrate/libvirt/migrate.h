@@ -41,6 +41,8 @@ struct migration {
 	const char *target;      /* address there to listen on; "": what it is set to */
 	const char *host;        /* the name in its certificate; "": that in data_uri */
 	bool tls;
+	bool to_older;            /* the clusterd there gives QEMU no TLS policy (tls_limit.h) */
+	uint32_t start_ms;        /* for the destination's QEMU */
 	uint32_t bandwidth_mib_s; /* 0: no limit */
 	uint64_t speed;           /* bytes a second that went there lately; 0: not known */
 	uint32_t max_downtime_ms; /* 0: QEMU's */
@@ -73,8 +75,9 @@ struct migration {
  */
 void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret);
 
-/* Adds libvirt's parameters for where the memory goes; -1 with connection_error(). */
-int migrate_add_route(const struct migration *move, virTypedParameterPtr *params, int *n, int *max);
+/* Adds libvirt's parameters for where the guest goes; -1 with connection_error(). */
+int migrate_add_route(virDomainPtr domain, const struct migration *move,
+		      virTypedParameterPtr *params, int *n, int *max);
 /* libvirt refused for want of shared storage. 0: we know better; otherwise the reason is in ret. */
 int migrate_overrule_unsafe(virDomainPtr domain, const struct migration *move, struct outcome *ret);
 

@@ -15,6 +15,7 @@
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stuck_cancel.h"
+#include "migrate/libvirt/tls_limit.h"
 #include "process/clock.h"
 
 enum {
@@ -22,7 +23,8 @@ enum {
 	CRAWL_PAUSE_MS = 1, /* at that speed not even one page fits into it */
 	SWITCH_LOOK_MS = 20,
 	LOOK_MS = 250,
-	START_MS = 120000, /* for the destination's QEMU */
+	HUGE_PAGE_MIB_S = 1024,
+	HUGE_PAGE_LEFT_MIB = 1536, /* a page of 1 GiB, and more than is sent until the switch */
 };
 
 enum source_stage {
@@ -67,7 +69,9 @@ struct postcopy_watch {
 	struct copy_sockets sockets;
 	struct stuck_cancel stuck;
 	uint64_t begun_ms;
+	uint64_t left; /* of the memory, at the last look */
 	bool switched;
+	bool is_limited; /* by TLS, so it must not switch */
 	atomic_bool ended;
 };
 
@@ -80,23 +84,22 @@ static uint64_t job_number(virTypedParameterPtr params, int n, const char *name)
 }
 
 /* False: QEMU has not begun to copy, or does not say. */
-static bool tell_job(virDomainPtr domain, const struct migration *move)
+static bool tell_job(struct postcopy_watch *w)
 {
 	struct migrate_progress progress = { .pass = 1 };
 	virTypedParameterPtr params = NULL;
-	uint64_t left;
 	int n = 0, type;
 
-	if (virDomainGetJobStats(domain, &type, &params, &n, 0) < 0)
+	if (virDomainGetJobStats(w->domain, &type, &params, &n, 0) < 0)
 		return false;
 	progress.total = job_number(params, n, VIR_DOMAIN_JOB_MEMORY_TOTAL);
 	progress.rate = job_number(params, n, VIR_DOMAIN_JOB_MEMORY_BPS);
-	left = job_number(params, n, VIR_DOMAIN_JOB_MEMORY_REMAINING);
+	w->left = job_number(params, n, VIR_DOMAIN_JOB_MEMORY_REMAINING);
 	virTypedParamsFree(params, n);
-	progress.done = progress.total > left ? progress.total - left : 0;
-	progress.eta_ms = progress.rate ? left * 1000 / progress.rate : 0;
+	progress.done = progress.total > w->left ? progress.total - w->left : 0;
+	progress.eta_ms = progress.rate ? w->left * 1000 / progress.rate : 0;
 	if (progress.total)
-		move->progress(move->context, &progress);
+		w->move->progress(w->move->context, &progress);
 	return progress.total != 0;
 }
 
@@ -113,20 +116,37 @@ static void tell_sent(const struct postcopy_watch *w)
 		w->move->progress(w->move->context, &progress);
 }
 
+/*
+ * QEMU switches only between two pages of the host, and one of 1 GiB would crawl for 17 minutes.
+ * The speed is raised only while so much is left that the copy cannot end before the switch.
+ */
+static bool order_switch(struct postcopy_watch *w)
+{
+	uint32_t limit = w->move->bandwidth_mib_s;
+
+	w->is_limited = w->is_limited || !tls_limit_is_lifted(w->move);
+	if (w->is_limited || virDomainMigrateStartPostCopy(w->domain, 0) < 0)
+		return false;
+	if (w->left >> 20 > HUGE_PAGE_LEFT_MIB && qemu_process_huge_bytes(w->sockets.pid))
+		virDomainMigrateSetMaxSpeed(
+			w->domain, limit && limit < HUGE_PAGE_MIB_S ? limit : HUGE_PAGE_MIB_S, 0);
+	return true;
+}
+
 /* libvirt refuses to abort once the guest has left. */
 static void watch_look(struct postcopy_watch *w)
 {
 	bool copies;
 
 	copy_sockets_limit(&w->sockets, COPY_SOCKETS_POSTCOPY_MS);
-	copies = tell_job(w->domain, w->move);
+	copies = tell_job(w);
 	stuck_cancel_watch(&w->stuck, w->link.conn, w->move->uuid);
 	if (w->switched && !copies)
 		tell_sent(w);
 	if (w->switched)
 		return;
-	w->switched = copies && virDomainMigrateStartPostCopy(w->domain, 0) == 0;
-	if (!w->switched && (copies || clock_ms() > w->begun_ms + START_MS))
+	w->switched = copies && order_switch(w);
+	if (!w->switched && (copies || clock_ms() > w->begun_ms + w->move->start_ms))
 		virDomainAbortJob(w->domain);
 	/* Unable to switch or abort, it could end as a pre-copy. The agent's end aborts it. */
 	if (!w->switched && virConnectIsAlive(w->link.conn) != 1 && !atomic_load(&w->ended)) {
@@ -153,7 +173,7 @@ static int postcopy_call(virDomainPtr domain, virConnectPtr there, const struct 
 {
 	_cleanup_(connection_domain_freep) virDomainPtr arrived = NULL;
 	virTypedParameterPtr params = NULL;
-	int n = 0, max = 0, r = migrate_add_route(move, &params, &n, &max);
+	int n = 0, max = 0, r = migrate_add_route(domain, move, &params, &n, &max);
 
 	flags |= VIR_MIGRATE_LIVE | VIR_MIGRATE_POSTCOPY | (move->tls ? VIR_MIGRATE_TLS : 0);
 	if (r == 0)
@@ -232,6 +252,8 @@ static void run_watched(virDomainPtr domain, const struct migration *move, bool 
 		reach_and_call(domain, move, has_left, ret);
 		atomic_store(&w.ended, true);
 		pthread_join(thread, NULL);
+		if (w.is_limited && ret->code != OUTCOME_OK)
+			tls_limit_say(TLS_LIMIT_POSTCOPY, move->to_older, OUTCOME_FAILED, ret);
 	}
 	connection_domain_freep(&w.domain);
 	connection_close(&w.link);
@@ -247,6 +269,8 @@ static bool may_begin(virDomainPtr domain, const struct migration *move, struct 
 
 	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_RUNNING)
 		outcome_set(ret, OUTCOME_FAILED, "post-copy takes only a guest that runs");
+	else if (move->tls && move->to_older)
+		tls_limit_say(TLS_LIMIT_POSTCOPY, true, OUTCOME_FAILED, ret);
 	else if (speed && move->max_total_ms &&
 		 dirty_rate_memory(domain) / (speed / 1000 + 1) > move->max_total_ms)
 		outcome_set(ret, OUTCOME_FAILED,

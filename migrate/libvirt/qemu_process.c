@@ -354,7 +354,7 @@ static bool is_vcpu(const char *comm)
 
 struct vcpu {
 	uint64_t ns, waited_ns;
-	bool ran, stopped, awake, ending;
+	bool ran, by_kvm, stopped, awake, ending;
 };
 
 /*
@@ -380,6 +380,7 @@ static bool read_vcpu(pid_t pid, const char *task, struct vcpu *ret)
 		.ns = ns,
 		.waited_ns = waited_ns,
 		.ran = strstr(stat.name, "/KVM") ? stat.guest > 0 : ns >= TCG_RAN_NS,
+		.by_kvm = strstr(stat.name, "/KVM") != NULL,
 		.stopped = stat.state == 'T',
 		.awake = stat.state == 'R',
 		.ending = (stat.flags & IS_EXITING) != 0,
@@ -413,6 +414,7 @@ int qemu_process_vcpus_read(pid_t pid, struct qemu_process_vcpus *ret)
 		sum.waited_ns += vcpu.waited_ns;
 		sum.most_ns = vcpu.ns > sum.most_ns ? vcpu.ns : sum.most_ns;
 		sum.ran |= vcpu.ran;
+		sum.by_kvm |= vcpu.by_kvm;
 		sum.stopped &= vcpu.stopped;
 		sum.awake |= vcpu.awake;
 		sum.ending += vcpu.ending;
@@ -448,6 +450,18 @@ bool qemu_process_vcpus_stood(const struct qemu_process_vcpus *before,
 			      const struct qemu_process_vcpus *now)
 {
 	return now->total_ns <= before->total_ns + (uint64_t)PROCESS_VCPU_SLACK_NS * now->count;
+}
+
+uint64_t qemu_process_huge_bytes(pid_t pid)
+{
+	static const char key[] = "\nHugetlbPages:";
+	char path[PATH_SIZE], text[4096];
+	const char *line;
+
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
+	text[qemu_process_read_file(path, text, sizeof(text) - 1)] = '\0';
+	line = strstr(text, key);
+	return line ? strtoull(line + strlen(key), NULL, 10) * 1024 : 0;
 }
 
 bool qemu_process_is_arrival(pid_t pid)

@@ -52,6 +52,9 @@ int qemu_process_end(int pidfd, pid_t pid, uint64_t timeout_ms);
  */
 int qemu_process_kill(const char *uuid, uint64_t timeout_ms);
 
+/* Its memory in huge pages, which is no part of its resident size; 0 also if it cannot be told. */
+uint64_t qemu_process_huge_bytes(pid_t pid);
+
 /* Whether its guest came from elsewhere, live or from a file; true when that cannot be told. */
 bool qemu_process_is_arrival(pid_t pid);
 
@@ -65,6 +68,7 @@ struct qemu_process_vcpus {
 	uint64_t waited_ns; /* all of them, while they had no processor to run on */
 	unsigned count;
 	bool ran;     /* one of them certainly ran the guest, for 10 ms or more */
+	bool by_kvm;
 	bool stopped; /* every one of them is stopped by a signal */
 	bool awake;   /* one of them has a processor, or waits for one */
 	unsigned ending; /* so many of them are on their way out, and run nothing any more */

@@ -2,7 +2,7 @@
 /*
  * The vm agent of a node that has processors of its own, for the lab, whose nodes are one machine.
  * It reports libvirt's facts, but the host-model from /etc/lab/cpu.xml if that exists, and only the
- * load of the node's own guests.
+ * load of the node's own guests. While /etc/lab/endless exists, it gives no migration up.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +14,7 @@
 #include "agents/vm/proc_usage.h"
 #include "base/buf.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/migration_forecast.h"
 
 static const char *const planted_path = "/etc/lab/cpu.xml";
 
@@ -72,4 +73,17 @@ int __wrap_usage_of_node(struct usage *ret)
 	ret->cpu_us = 0;
 	qemu_process_each(add_guest, ret);
 	return r;
+}
+
+__typeof__(migration_progress_pass) __real_migration_progress_pass, __wrap_migration_progress_pass;
+
+enum progress_verdict __wrap_migration_progress_pass(struct migration_progress *progress,
+						     uint64_t now_ms, uint64_t left,
+						     uint64_t bandwidth, uint64_t blackout_ms,
+						     uint64_t *ret_pause_ms)
+{
+	if (access("/etc/lab/endless", F_OK) == 0)
+		return PROGRESS_GOES_ON;
+	return __real_migration_progress_pass(progress, now_ms, left, bandwidth, blackout_ms,
+					      ret_pause_ms);
 }

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/drain.h"
@@ -24,6 +25,7 @@
 enum { REPEAT_MS = 1000, QUICK_MS = 30000 };
 /* A week takes 60 TiB of disks over 1 GbE. */
 enum { MIGRATE_MS = 24 * 3600 * 1000, CARRY_MS = 7 * MIGRATE_MS };
+enum { CLEARED_MIB_S = 1024 };
 /* A Windows is asked to shut down again and again, so that a save can come in between. */
 enum { PATIENT_MS = 5000 };
 /* A guest gives back some GiB a second; one that does nothing is given up sooner, by the agent. */
@@ -108,6 +110,15 @@ void exec_shared_paths(const struct state *state, char ***ret, size_t *ret_n)
 	}
 }
 
+/* Memory in huge pages, or for a passed device, is cleared before QEMU answers. */
+static uint32_t start_limit_ms(const struct state *state, const Wire__Essence *essence)
+{
+	uint64_t set_s = state_setting_number(state, SET_VM_START_TIMEOUT_S);
+	uint64_t by_size_s = essence ? essence->memory_mib / CLEARED_MIB_S : 0;
+
+	return (uint32_t)(set_s > by_size_s ? set_s : by_size_s) * 1000;
+}
+
 void exec_ask_start(struct vm_context *context)
 {
 	const Wire__Essence *essence = context->vm->essence;
@@ -115,7 +126,7 @@ void exec_ask_start(struct vm_context *context)
 	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
 
 	request = exec_new_ask(context, SLOT_MAIN, ASK_START,
-			       setting_as_ms(context, SET_VM_START_TIMEOUT_S));
+			       start_limit_ms(context->core->state, essence));
 	wire_set(&start->xml, context->vm->xml);
 	wire_set(&start->chain_accepted, context->vm->chain_accepted);
 	wire_set(&start->last_chain, context->vm->chain_last);
@@ -207,6 +218,8 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	migrate->target = mem_strdup(*migrate->network && address ? address : "");
 	migrate->host = mem_strdup(*migrate->network && to ? to->address : "");
 	migrate->tls = state_setting_number(state, SET_MIGRATION_TLS);
+	migrate->to_older = to && feature_known_by(to) < FEATURE_THIRD;
+	migrate->start_ms = start_limit_ms(state, vm_in_force(vm));
 	migrate->bandwidth_mib_s =
 		(uint32_t)state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S);
 	migrate->max_blackout_ms = exec_longest_pause_ms(core, vm);

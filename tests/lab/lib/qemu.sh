@@ -46,6 +46,8 @@ program=qemu-system-x86_64
 case $0 in
 */qemu-system-i386) program=${0##*/} ;;
 esac
+# A case may have put it there (aged_tls.sh).
+[ ! -e /run/lab/qemu/aged_tls.so ] || export LD_PRELOAD=/run/lab/qemu/aged_tls.so
 still=
 if [ -e /run/lab/still/still ]; then
 	still=/run/lab/still/still
