@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Linked into a unit test, this has the released version apply each entry that the test applies, on
- * an equal state. At feature level 1 both must answer the same and leave the same records, to the
- * last byte. Differences and, at the end, a line "COMPARED DIFFER" go to the file $TWIN_REPORT.
+ * an equal state. At feature levels 1 and 2 both must answer the same and leave the same records,
+ * to the last byte. Differences and, at the end, a line "COMPARED DIFFER" go to the file
+ * $TWIN_REPORT.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -19,7 +20,7 @@
 #include "wire/command.h"
 #include "wire/json.h"
 
-enum { TWINS = 8, SHOWN_MAX = 20 };
+enum { TWINS = 8, SHOWN_MAX = 20, RELEASED_LEVEL = FEATURE_SECOND };
 
 /*
  * States of the released version, each with the position and digest of the state here that it
@@ -249,10 +250,10 @@ void __wrap_apply_entry(struct state *state, const Wire__Entry *entry, struct up
 			Wire__Verdict **ret_verdict, uint64_t *ret_request)
 {
 	const struct released_bytes command = { entry->command.data, entry->command.len };
-	struct twin *twin = feature_level(state) <= FEATURE_FIRST ? twin_of(state) : NULL;
+	struct twin *twin = feature_level(state) <= RELEASED_LEVEL ? twin_of(state) : NULL;
 
 	__real_apply_entry(state, entry, update, ret_verdict, ret_request);
-	if (twin && feature_level(state) <= FEATURE_FIRST)
+	if (twin && feature_level(state) <= RELEASED_LEVEL)
 		compare(twin, state, entry->index, entry->epoch, &command, *ret_verdict);
 }
 
@@ -261,7 +262,7 @@ void __wrap_apply_command(struct state *state, const Wire__Command *command, uin
 			  uint64_t *ret_request)
 {
 	static uint8_t unreadable[] = { 0xff };
-	struct twin *twin = feature_level(state) <= FEATURE_FIRST ? twin_of(state) : NULL;
+	struct twin *twin = feature_level(state) <= RELEASED_LEVEL ? twin_of(state) : NULL;
 	struct released_bytes bytes = { unreadable, sizeof(unreadable) };
 	_cleanup_(buf_free) struct buf packed = { 0 };
 
@@ -270,6 +271,6 @@ void __wrap_apply_command(struct state *state, const Wire__Command *command, uin
 		bytes = (struct released_bytes){ packed.data, packed.len };
 	}
 	__real_apply_command(state, command, index, epoch, update, ret_verdict, ret_request);
-	if (twin && feature_level(state) <= FEATURE_FIRST)
+	if (twin && feature_level(state) <= RELEASED_LEVEL)
 		compare(twin, state, index, epoch, &bytes, *ret_verdict);
 }

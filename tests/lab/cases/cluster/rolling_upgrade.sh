@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # one node after the other gets the next version, and one goes back too late
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
 # lab: fresh
 name=rolling
 # The exit status tells the cluster's health, which other checks cover.
@@ -36,33 +37,33 @@ add_on $name n2
 one_boot=$(boot $name)
 for node in n1 n2 n3; do
 	note "$node gets the next version"
-	equal "the level that all know" 2 "$(possible)"
+	equal "the level that all know" 3 "$(possible)"
 	install_on "$node" next
 	until_true "all are up" all_up
 	[[ $node == n3 ]] ||
-		has "what an upgrade says" 'n3 knows levels up to 2' "$(ctl cluster upgrade --yes 2>&1)"
-	equal "the level" 2 "$(level)"
+		has "what an upgrade says" 'n3 knows levels up to 3' "$(ctl cluster upgrade --yes 2>&1)"
+	equal "the level" 3 "$(level)"
 	has "what is said of a note" '"ok": *false' "$(set_note $name hello)"
 	before=$(ticks $name)
 	done_ ctl vm migrate $name "$node" --live
 	until_true "it ticks on $node" ticked_on $name "$node" "$before"
 done
-until_true "all know the next level" is_possible 3
-has "what the status says" 'all nodes could use 2: run clusterctl cluster upgrade' "$(status)"
+until_true "all know the next level" is_possible 4
+has "what the status says" 'all nodes could use 4: run clusterctl cluster upgrade' "$(status)"
 
 note "one goes back, and comes again"
 install_on n1 this
 until_true "all are up" all_up
-until_true "not all know it" is_possible 1
+until_true "not all know it" is_possible 3
 install_on n1 next
 until_true "all are up" all_up
-until_true "all know the next level" is_possible 3
+until_true "all know the next level" is_possible 4
 
 note "the level is raised"
 refused 1 'no way back' ctl cluster upgrade
-equal "the level" 2 "$(level)"
-done_ ctl cluster upgrade --yes
 equal "the level" 3 "$(level)"
+done_ ctl cluster upgrade --yes
+equal "the level" 4 "$(level)"
 has "what is said of a note" '"ok": *true' "$(set_note $name hello)"
 until_true "an event says so" happened any "vm $name" 'text=note: hello'
 
@@ -70,7 +71,7 @@ note "an older version comes back"
 via=n1
 install_on n3 this
 until_true "it is left out" left_out n3
-has "why" 'knows feature levels up to 2, but the cluster is at 3' "$(node_of n3 'd["why"]')"
+has "why" 'knows feature levels up to 3, but the cluster is at 4' "$(node_of n3 'd["why"]')"
 has "what it says itself" 'left out: the clusterd here' "$(ctl_on n3 status || true)"
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"

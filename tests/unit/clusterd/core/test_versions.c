@@ -18,9 +18,9 @@
 #include "wire/command.h"
 
 /* The texts about this version, and about a cluster at the level of the next one. */
-#define KNOWS_THIS "knows 2"
-#define AT_NEXT "at feature level 3 now"
-static_assert(FEATURE_NEXT == 3, "the two texts above name the levels");
+#define KNOWS_THIS "knows 3"
+#define AT_NEXT "at feature level 4 now"
+static_assert(FEATURE_NEXT == 4, "the two texts above name the levels");
 
 static const struct state *state_of(struct world *world, unsigned node)
 {
