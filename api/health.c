@@ -131,7 +131,7 @@ static void found_vm(struct health_check *health_check, enum status_exit level, 
 	found_vm_alone(health_check, level, vm, one, many, why, why);
 }
 
-/* No quorum, or left out. A clusterd of version 1.0 gives the words alone. */
+/* No quorum, or left out. A clusterd of the first release gives the words alone. */
 static bool says_enough(const json_t *standing)
 {
 	const char *key = field_text(standing, "why_not_message");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads the message in a text field of a record: its key and its arguments, which the daemon sends
- * beside the text. What a daemon of version 1.0 sends goes through messages/released.h.
+ * beside the text. What a daemon of the first release sends goes through messages/released.h.
  */
 #ifndef API_JSON_MESSAGE_H
 #define API_JSON_MESSAGE_H

@@ -3,8 +3,8 @@
 #define MESSAGES_RELEASED_H
 
 /*
- * Translates what version 1.0 sent or stored as plain text. This is the only module that reads
- * sentences; all other code goes by keys, arguments and typed fields.
+ * Translates what the first release sent or stored as plain text. This is the only module that
+ * reads sentences; all other code goes by keys, arguments and typed fields.
  */
 
 #include <stdbool.h>
@@ -31,7 +31,7 @@ bool released_has_suggestion(const char *text);
 /* "n1: no such disk": the length of the node's name; 0 if there is none. */
 size_t released_node_length(const char *text);
 
-/* ---- texts that keep the form of version 1.0, because records and older nodes have it ---- */
+/* ---- texts that keep the first release's form, because records and older nodes have it ---- */
 
 /* The length of a text without the quotation that ends an error of migrate/libvirt/disk_error.c. */
 size_t released_length_without_quote(const char *text);

@@ -493,7 +493,7 @@ static json_t *move_request(const struct cli_call *call, json_int_t to, bool mea
 	json_t *move = json_pack("{s:s,s:I,s:s,s:b}", "name", cli_word(call, 0), "to", to, "how",
 				 cli_has(call, "quick") ? "quick" : "live", "plan", measure);
 
-	/* A daemon of version 1.0 does not know the field. */
+	/* A daemon of the first release does not know the field. */
 	if (cli_has(call, "with-disks"))
 		json_object_set_new(move, "with_disks", json_true());
 	return json_pack("{s:s,s:{s:o}}", "do", "command", "command", "vm_move", move);

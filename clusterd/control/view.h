@@ -50,7 +50,7 @@ struct view_table {
 	const char *title;                        /* its heading in doc/operator.md */
 	const ProtobufCMessageDescriptor *record; /* NULL: a function makes the whole object */
 	const struct view_field *fields;
-	/* Internal fields. Version 1.0 showed them, so they stay; NULL: none. */
+	/* Internal fields. The first release showed them, so they stay; NULL: none. */
 	const struct view_field *internal;
 	const struct view_table *like;
 };

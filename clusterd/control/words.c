@@ -55,7 +55,7 @@ static void show_text(json_t *json, const char *field, const char *text)
 	json_object_set_new(json, field, message_text_json(text));
 }
 
-/* Restores the messages that clusterctl knows by key, where version 1.0 wrote the sentence. */
+/* Restores the messages that clusterctl knows by key, where the first release wrote words. */
 static bool restore_old_message(const char *field, const json_t *value, struct buf *out)
 {
 	return json_string_length(value) &&

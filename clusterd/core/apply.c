@@ -118,7 +118,7 @@ void apply_refuse_within(struct apply *apply, const char *why, size_t max)
 	uint32_t level = feature_level(apply->state);
 	_cleanup_(freep) char *kept = record_keep_text(why, level);
 
-	/* Within a character, too: verdict_of() makes of that what version 1.0 made of it. */
+	/* Within a character, too: verdict_of() makes of that what the first release made of it. */
 	if (level < FEATURE_MESSAGES && strlen(kept) > max)
 		kept[max] = '\0';
 	apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, "%s", kept);

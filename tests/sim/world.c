@@ -17,7 +17,7 @@
 #include "messages/message.h"
 #include "wire/message.h"
 
-/* Messages as version 1.0 had them: what a mutant breaks is found by its words. */
+/* Messages as the first release had them: what a mutant breaks is found by its words. */
 __attribute__((format(printf, 2, 0))) static void put_words(struct buf *out, const char *format,
 							    va_list args)
 {

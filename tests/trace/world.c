@@ -182,7 +182,7 @@ static void fence_later(struct world *world, unsigned node, const struct ask *as
 	world->fences[n].on = call->action == WIRE__FENCE_CALL__ACTION__ON;
 }
 
-/* In the words of version 1.0. */
+/* In the words of the first release. */
 static void hear_verdict(struct world *world, const Wire__Verdict *verdict)
 {
 	wire_free(world->verdict);

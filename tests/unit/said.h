@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Said: a text that may have messages in it (messages/message.h), for tests. A test asks by
- * MSG_X what was said; where it is about the words themselves, by those of version 1.0, which never
- * change.
+ * MSG_X what was said; where it is about the words themselves, by those of the first release, which
+ * never change.
  */
 #ifndef TESTS_UNIT_SAID_H
 #define TESTS_UNIT_SAID_H
@@ -12,7 +12,7 @@
 
 struct state;
 
-/* In the words of version 1.0. Good until the eighth call after this one. */
+/* In the words of the first release. Good until the eighth call after this one. */
 const char *said_words(const char *text);
 
 /* Does it begin with that message? args: "vm=a node=n2", each as it is in JSON; NULL: any. */

@@ -67,7 +67,7 @@ apply_fn apply_force;
 
 void apply_refuse(struct apply *apply, Wire__Verdict__Code code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* INVALID. At the level of version 1.0 the reason is cut to max bytes, as that version does. */
+/* INVALID. At feature level 1 the reason is cut to max bytes, as the first release does. */
 void apply_refuse_within(struct apply *apply, const char *why, size_t max);
 /* INVALID: key must be one of a few words (base/spelling.h). */
 void apply_refuse_word(struct apply *apply, const char *key, const char *value,

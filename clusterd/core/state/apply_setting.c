@@ -10,7 +10,7 @@
 #include "messages/cluster.h"
 #include "wire/limits.h"
 
-/* Version 1.0 has cut what is wrong with a long value there. */
+/* The first release has cut what is wrong with a long value there. */
 enum { FIRST_WHY_MAX = 299 };
 
 void apply_setting_set(struct apply *apply)

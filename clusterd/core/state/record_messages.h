@@ -4,8 +4,8 @@
 
 /*
  * The messages (messages/message.h) in records and commands, as the cluster's feature level has
- * them: below FEATURE_MESSAGES the sentences of version 1.0, which all nodes keep alike; from it on
- * numbers and arguments.
+ * them: below FEATURE_MESSAGES the sentences of the first release, which all nodes keep alike; from
+ * it on numbers and arguments.
  */
 
 #include <stdbool.h>

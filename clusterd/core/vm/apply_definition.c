@@ -102,7 +102,7 @@ static const Wire__Disk *disk_of_other(const Wire__Essence *essence, const Wire_
 
 static bool disks_free(struct apply *apply, const char *name, const Wire__Essence *essence)
 {
-	enum { WHY_MAX = 499 };		/* as much as version 1.0 had on record */
+	enum { WHY_MAX = 499 };		/* as much as the first release had on record */
 	char why[1000];
 
 	if (!lvm_disks_fit(apply->state, essence, why, sizeof(why))) {

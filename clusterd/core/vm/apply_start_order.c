@@ -134,7 +134,7 @@ static void drop_after(Wire__Vm *vm, uint64_t id)
 	vm->n_after = kept;
 }
 
-/* Version 1.0 had room for that many bytes of them: so much is on record everywhere. */
+/* The first release had room for that many bytes of them: so much is on record everywhere. */
 static size_t names_max(const Wire__Vm *removed, bool with_disks)
 {
 	return (with_disks ? 982 : 966) - strlen(removed->name);

@@ -138,7 +138,7 @@ static void visit_predecessors(struct walk *walk, const Wire__Vm *vm, size_t fro
 /* Backwards, for that is how it is known. */
 static void say_cycle(struct walk *walk, size_t at, char *ret_why, size_t size)
 {
-	enum { WHY_MAX = 511 }; /* as much as version 1.0 had on record */
+	enum { WHY_MAX = 511 }; /* as much as the first release had on record */
 	const Wire__Vm *first = state_at(walk->state, WIRE__TABLE__TABLE_VM, at);
 	_cleanup_(buf_free) struct buf steps = { 0 };
 	_cleanup_(freep) char *why = NULL, *cut = NULL;

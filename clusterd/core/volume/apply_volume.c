@@ -109,7 +109,7 @@ static bool format_ok(struct apply *apply, const Wire__Volume *given)
 
 static bool may_add(struct apply *apply, const Wire__Volume *given)
 {
-	enum { WHY_MAX = 255 };		/* as much as version 1.0 had on record */
+	enum { WHY_MAX = 255 };		/* as much as the first release had on record */
 	const struct volume_iscsi iscsi = volume_iscsi_of(given);
 	const struct volume_given check = {
 		.name = given->name,

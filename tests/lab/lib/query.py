@@ -38,7 +38,7 @@ CATALOGUE = read_catalogue()
 
 
 class Message:
-    """A row of messages/*.def. Its words of version 1.0 and of today have {name} for each argument."""
+    """A row of messages/*.def. Its words of the first release and of today have {name} for each argument."""
 
     def __init__(self, key: str) -> None:
         row = re.search(rf'"{re.escape(key)}",\s*"([\w ]*)",((?:{STRING}|[^"])*?)\)\n(?!\t)', CATALOGUE)
@@ -121,7 +121,7 @@ class Query:
             return record.get(prefix + "args", {})
         if key:
             return None
-        # Version 1.0 and feature level 1 record only a text, in words that never change.
+        # The first release and feature level 1 record only a text, in words that never change.
         found = (message.released_args(record[field]) for message in self.messages)
         return next((args for args in found if args is not None), None)
 

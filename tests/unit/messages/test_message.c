@@ -150,7 +150,7 @@ static void test_nested(void)
 			       "n1: replaced by another request; n2: it is off");
 }
 
-/* Cut by its words, as text without marks would be; and read as version 1.0 has stored it. */
+/* Cut by its words, as text without marks would be; and read as the first release has stored it. */
 static void test_cut(void)
 {
 	static const char sentence[] = "there is no VM 'a b' in this cluster; clusterctl vm list "

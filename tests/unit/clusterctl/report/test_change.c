@@ -455,7 +455,7 @@ static void test_start_failed(void)
 		  .exit = 1,
 		  .err = "(operation 9):\n  n1, n2: disk vda (/srv/a) is not there on this node: "
 			 "mount its storage, or correct its path\n" },
-		/* Version 1.0 sends the sentences alone. */
+		/* The first release sends the sentences alone. */
 		{ .line = "operation wait 9",
 		  .script = { { "{\"do\":\"operation\"}", { START_FAILED } },
 			      { "{\"do\":\"events\"}",

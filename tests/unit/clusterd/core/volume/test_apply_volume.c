@@ -42,7 +42,7 @@ static int add_on(struct fixture *fixture)
 	return fixture_apply(fixture, 1, 101, &command);
 }
 
-/* Version 1.0 has cut that refusal within a character, and put a blank for what was left of it. */
+/* The first release cut that refusal within a character, and put a blank for the rest of it. */
 static void test_long_driver(void)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
