@@ -258,6 +258,9 @@ static void check_section(struct reading *reading, const char *line)
 	if (end && (end - line != 9 || memcmp(line, "[clusterd", 9) != 0))
 		conf_complain(reading, "there is no section %.*s: the only one is [clusterd]",
 			      (int)(end + 1 - line), line);
+	/* inih would drop the rest of the line. */
+	if (end && !strchr("#;", end[1 + strspn(end + 1, " \t\r\n")]))
+		conf_complain(reading, "text follows [clusterd]: put each key on its own line");
 }
 
 /* inih does not tell lines to its callers, so they are counted where it reads them. */
@@ -270,6 +273,12 @@ static char *conf_read_line(char *line, int size, void *user)
 		return NULL;
 	reading->line++;
 	len = strlen(line);
+	/* A comment would hide all that follows it, and the defaults would hold. */
+	if (line[strcspn(line, "\r") + strspn(line + strcspn(line, "\r"), "\r\n")]) {
+		conf_complain(reading, "a line ends with CR alone: save the file with the line "
+			      "ends of Linux or Windows");
+		return NULL;
+	}
 	if (len > CONF_LINE_MAX || (len > 0 && line[len - 1] != '\n' && !feof(reading->file))) {
 		conf_complain(reading, "the line is too long: at most %d characters",
 			      CONF_LINE_MAX);
