@@ -1,32 +1,48 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "domain/redact.h"
 
+#include <string.h>
+
+#include "base/cleanup.h"
 #include "domain/definition.h"
 #include "domain/xml_tree.h"
 
-static void drop_children(xmlNode *parent, const char *name)
+/* A serial number like "ds=nocloud;s=https://user:password@host/" tells cloud-init its source. */
+static bool is_secret_entry(const xmlNode *entry)
 {
-	xmlNode *child;
-
-	while ((child = dom_child(parent, name)))
-		dom_drop(child);
+	return dom_is(entry->parent, "sysinfo") || strstr(dom_text(entry), "://");
 }
 
-/* Ignition, cloud-init, kickstart and systemd get passwords and keys by these. */
-static void drop_guest_input(xmlNode *root)
+/* Ignition, cloud-init, kickstart and systemd get passwords and keys by most of these. */
+static bool is_secret(const xmlNode *node)
+{
+	static const char *const names[] = { "cookies", "cmdline", "oemStrings", "initarg",
+					     "initenv", "bootloader_args",
+					     /* in QEMU's namespace */
+					     "commandline", "override" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		if (xmlStrEqual(node->name, BAD_CAST names[i]))
+			return true;
+	return dom_is(node, "entry") && is_secret_entry(node);
+}
+
+/* A source can stand in a disk, in each of its backing stores, in a mirror and in <nvram>. */
+static void blank_below(xmlNode *parent)
 {
 	xmlNode *next;
 
-	drop_children(dom_child(root, "os"), "cmdline");
-	for (xmlNode *at = dom_child(root, "sysinfo"); at; at = dom_next(at, "sysinfo")) {
-		drop_children(at, "entry");
-		drop_children(at, "oemStrings");
-	}
-	/* It is in QEMU's namespace. */
-	for (xmlNode *at = root->children; at; at = next) {
+	for (xmlNode *at = parent->children; at; at = next) {
 		next = at->next;
-		if (at->type == XML_ELEMENT_NODE && xmlStrEqual(at->name, BAD_CAST "commandline"))
+		if (at->type != XML_ELEMENT_NODE)
+			continue;
+		if (is_secret(at)) {
 			dom_drop(at);
+			continue;
+		}
+		dom_drop_attr(at, "passwd");
+		dom_drop_attr(at, "query");
+		blank_below(at);
 	}
 }
 
@@ -35,21 +51,12 @@ int domain_blank(const char *xml, size_t size, struct buf *out)
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int r = dom_read(xml, size, DOMAIN_XML_MAX, &doc, &why);
-	xmlNode *root, *devices;
+	xmlNode *root;
 
 	if (r < 0)
 		return r;
 	root = xmlDocGetRootElement(doc);
-	devices = dom_child(root, "devices");
-	for (xmlNode *at = dom_child(devices, "graphics"); at; at = dom_next(at, "graphics"))
-		dom_drop_attr(at, "passwd");
-	for (xmlNode *at = dom_child(devices, "disk"); at; at = dom_next(at, "disk")) {
-		xmlNode *cookies = dom_child(dom_child(at, "source"), "cookies");
-
-		if (cookies)
-			dom_drop(cookies);
-	}
-	drop_guest_input(root);
+	blank_below(root);
 	dom_write(root, out);
 	return 0;
 }

@@ -4,9 +4,10 @@
 
 /*
  * A definition without its secrets, for those who may read it and not use the guest: the passwords
- * of its screens, and the cookies with which its disks are fetched. libvirt leaves out the same
- * when it is not asked for them (VIR_DOMAIN_XML_SECURE). Free text for the guest goes, too: the
- * command lines of its kernel and of QEMU, entries of fw_cfg, and OEM strings.
+ * of its screens, and the cookies and signed queries with which its images are fetched, at any
+ * depth. Free text for the guest goes, too: the command lines of its kernel and of QEMU, entries of
+ * fw_cfg, OEM strings, and entries of SMBIOS with a URL. Ansible's modules hide the same
+ * (ansible/plugins/module_utils/redact.py).
  */
 
 #include <stddef.h>
