@@ -14,7 +14,8 @@ collection_inventorydir = $(collectiondir)/plugins/inventory
 dist_collection_inventory_DATA = %D%/plugins/inventory/vms.py
 
 collection_utilsdir = $(collectiondir)/plugins/module_utils
-dist_collection_utils_DATA = %D%/plugins/module_utils/cluster.py %D%/plugins/module_utils/task.py
+dist_collection_utils_DATA = %D%/plugins/module_utils/cluster.py %D%/plugins/module_utils/redact.py \
+	%D%/plugins/module_utils/task.py
 
 collection_modulesdir = $(collectiondir)/plugins/modules
 dist_collection_modules_DATA = \

@@ -7,6 +7,7 @@ from xml.dom import minidom
 from xml.parsers.expat import ExpatError
 
 from ..module_utils.cluster import Record, Refusal
+from ..module_utils.redact import HIDDEN, vm_without_secrets, without_secrets
 from ..module_utils.task import Task, as_text, run_module
 
 DOCUMENTATION = """
@@ -50,13 +51,16 @@ EXAMPLES = """
 """
 
 RETURN = """
-vm: {description: The VM as C(clusterctl vm show --json) has it; null if there is none., type: dict, returned: success}
+vm:
+  description: The VM as C(clusterctl vm show --json) has it, with the secrets of its definition hidden; null if there is none.
+  type: dict
+  returned: success
 """
 
 NAMESPACE = "https://clusterd.example/xmlns/source/1"
 OPTIONS = {
     "state": {"type": "str", "choices": ["present", "running", "stopped", "absent"], "default": "present"},
-    "definition": {"type": "str"},
+    "definition": {"type": "str", "no_log": True},
     "clone_of": {"type": "str"},
     "create": {"type": "dict", "default": {}},
     "memory_mib": {"type": "int"},
@@ -73,6 +77,8 @@ def sum_of(text: str) -> str:
 
 def stamped_definition(task: Task) -> str:
     """The cluster completes a definition, so only a sum in it can tell whether a text is new. clusterd-gate writes the same."""
+    if HIDDEN in task.params["definition"]:
+        raise Refusal("invalid", f"the definition has {HIDDEN} in place of a secret: read it by vm_info with with_secrets")
     try:
         document = minidom.parseString(task.params["definition"])
     except ExpatError as error:
@@ -111,7 +117,7 @@ def redefine(task: Task) -> None:
     edit = {"name": task.name, "xml": stamped_definition(task), "digest": before["digest"], "as_new": True}
     task.change("vm-edit", **edit)
     after = edit if task.checks else task.cluster.ask("dumpxml", name=task.name)
-    task.note("definition", before["xml"].splitlines(), after["xml"].splitlines())
+    task.note("definition", without_secrets(before["xml"]).splitlines(), without_secrets(after["xml"]).splitlines())
 
 
 def resize(task: Task, vm: Record) -> None:
@@ -183,7 +189,7 @@ def work(task: Task) -> Record:
     resize(task, vm)
     if state == "running":
         bring_to(task, vm, state)
-    return {"vm": task.cluster.vm(task.name)}
+    return {"vm": vm_without_secrets(task.cluster.vm(task.name))}
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ..module_utils.cluster import Record
+from ..module_utils.redact import vm_without_secrets
 from ..module_utils.task import Task, run_module
 
 DOCUMENTATION = """
@@ -13,6 +14,7 @@ description: Returns all VMs, or those that match.
 options:
   name: {description: Only this one; it comes with its definition., type: str}
   tag: {description: Only those with this tag., type: str}
+  with_secrets: {description: Do not hide the passwords and keys in the definition. Give the task C(no_log)., type: bool, default: false}
 """
 
 EXAMPLES = """
@@ -27,8 +29,10 @@ vms: {description: The VMs as C(clusterctl vm list --json) has them., type: list
 
 def work(task: Task) -> Record:
     vms = [task.cluster.vm(task.name)] if task.name else task.cluster.ask("vms")
+    if not task.params["with_secrets"]:
+        vms = [vm_without_secrets(vm) for vm in vms]
     return {"vms": [vm for vm in vms if vm and task.params["tag"] in (None, *vm["tags"])]}
 
 
 if __name__ == "__main__":
-    run_module(work, {"name": {"type": "str"}, "tag": {"type": "str"}})
+    run_module(work, {"name": {"type": "str"}, "tag": {"type": "str"}, "with_secrets": {"type": "bool", "default": False}})

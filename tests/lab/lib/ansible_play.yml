@@ -19,6 +19,19 @@
         - [vm, {name: db1, vcpus: 1, memory_mib: 192, settings: {priority: high, balance: false}}]
       loop_control: {label: "{{ item[0] }} {{ item[1].name }}"}
 
+    - name: no result and no diff has the password of a screen
+      clusterd.cluster.vm: {name: web1, definition: "{{ web1 | replace('</devices>', screen + '</devices>') }}"}
+      vars: {screen: "<graphics type='vnc' passwd='hush1234'/>"}
+      register: edited
+    - clusterd.cluster.vm_info: {name: web1}
+      register: hidden
+    - clusterd.cluster.vm_info: {name: web1, with_secrets: true}
+      register: whole
+    - assert:
+        that:
+          - edited is changed and 'hush1234' not in [edited, hidden] | to_json
+          - "'hush1234' in whole.vms[0].xml"
+
     - name: refusals
       clusterd.cluster.vm: "{{ https | combine(item[1]) }}"
       register: result
@@ -26,6 +39,7 @@
       loop:
         - [denied, {name: web1, state: absent, force: true, key: "{{ lookup('file', folder + '/operator') }}"}]
         - [invalid, {name: web1, settings: {priority: utmost}}]
+        - [invalid, {name: web1, definition: "{{ hidden.vms[0].xml }}"}]
         - [invalid, {name: other, definition: "{{ web1 }}"}]
         - [invalid, {name: web1, endpoints: ["http://10.77.0.2"]}]
         - [not-ready, {name: web1, ca_path: null}]
