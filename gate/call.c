@@ -90,6 +90,12 @@ int call_fail(struct call *call, const char *code, const char *format, ...)
 	return call_fail_with(call, error);
 }
 
+int call_fail_too_large(struct call *call)
+{
+	call->status = 413;
+	return call_fail(call, "bad-request", "a request has at most %d bytes", CLIENT_REQUEST_MAX);
+}
+
 unsigned call_status_of(const char *code)
 {
 	static const struct {

@@ -14,6 +14,7 @@ struct call {
 	char from[INET6_ADDRSTRLEN];
 	json_t *headers, *query; /* objects; the names of headers are in lower case */
 	struct buf input;
+	bool is_body_unread; /* it was refused for its announced length */
 	int hangup; /* readable once the client is gone */
 
 	const struct route *route;
@@ -48,10 +49,11 @@ bool call_is_abandoned(const struct call *call, int wait_ms);
 void call_write(struct call *call, json_t *json);
 void call_set_header(struct call *call, const char *name, json_t *text);
 
-/* Both return -EINVAL. The code decides the status, unless the caller sets one. */
+/* All return -EINVAL. The code decides the status, unless the caller sets one. */
 int call_fail(struct call *call, const char *code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 int call_fail_with(struct call *call, json_t *error);
+int call_fail_too_large(struct call *call);
 unsigned call_status_of(const char *code);
 
 /* Settles status, type and output. */

@@ -11,16 +11,20 @@
 #include "process/clock.h"
 #include "process/run.h"
 
-#define BEARER "Bearer "
+#define BEARER "Bearer"
 
 enum { PLACE_WAIT_MS = 10000, BARRED_DELAY_MS = 1000, KEY_MAX = 256, COMPLAINT_MAX = 1000 };
 
 static int take_place(struct call *call, enum gate_place place)
 {
+	uint64_t wait_ms = place == GATE_STREAM ? 0 : PLACE_WAIT_MS;
+
 	call_release(call);
 	if (place == GATE_SLOW && call->is_reader)
 		place = GATE_SLOW_READER;
-	if (!gate_place_take(place, place == GATE_STREAM ? 0 : PLACE_WAIT_MS))
+	if (place == GATE_STREAM && call->is_reader)
+		place = GATE_STREAM_READER;
+	if (!gate_place_take(place, wait_ms))
 		return call_fail(call, "limit", "this gate serves too many such requests: try "
 				 "later, or on another node");
 	call->place = place;
@@ -63,10 +67,12 @@ int gate_login(struct call *call)
 {
 	const char *given = call_header(call, "authorization") ?: "";
 	bool is_barred = gate_wrong_key_bars(call->from, clock_ms());
-	const size_t skip = strlen(BEARER);
+	size_t skip = strlen(BEARER);
+	size_t blanks = strncasecmp(given, BEARER, skip) == 0 ? strspn(given + skip, " \t") : 0;
 	int r;
 
-	if (strncasecmp(given, BEARER, skip) != 0 || !given[skip] || strlen(given) > KEY_MAX) {
+	skip += blanks;
+	if (!blanks || !given[skip] || strlen(given) > KEY_MAX) {
 		ask_for_key(call);
 		return call_fail(call, "denied", "send the header 'Authorization: Bearer KEY'; "
 				 "clusterctl key add makes a key");
@@ -89,18 +95,12 @@ int gate_login(struct call *call)
 	return r;
 }
 
-static int fail_too_large(struct call *call)
-{
-	call->status = 413;
-	return call_fail(call, "bad-request", "a request has at most %d bytes", CLIENT_REQUEST_MAX);
-}
-
 int gate_send(struct call *call, json_t *request)
 {
 	int r = client_send(call->daemon, request);
 
 	if (r == -E2BIG)
-		return fail_too_large(call);
+		return call_fail_too_large(call);
 	return r < 0 ? call_fail(call, "no-daemon", "clusterd takes no request: %s", strerror(-r))
 		     : 0;
 }
@@ -157,7 +157,7 @@ int gate_run(struct call *call, const char *word, const char *input, struct buf 
 	int r;
 
 	if (strlen(input) > CLIENT_REQUEST_MAX)
-		return fail_too_large(call);
+		return call_fail_too_large(call);
 	if (take_place(call, GATE_SLOW) < 0)
 		return -EINVAL;
 	argv_add_all(&argv, program, word, "--socket", call->socket, NULL);

@@ -28,6 +28,8 @@ int gate_route_find(struct call *call)
 {
 	_cleanup_(buf_free) struct buf allowed = { 0 };
 	json_auto_t *as_text = json_string(call->path);
+	/* The library leaves the body out. */
+	const char *method = strcmp(call->method, "HEAD") == 0 ? "GET" : call->method;
 
 	if (!as_text)
 		return call_fail(call, "bad-request", "the path is not text in UTF-8");
@@ -36,18 +38,24 @@ int gate_route_find(struct call *call)
 
 		if (!path_matches(route->path, call->path, &name))
 			continue;
-		if (strcmp(route->method, call->method) == 0) {
+		if (strcmp(route->method, method) == 0) {
 			call->route = route;
 			call->type = route->type;
 			call->name = steal_ptr(name);
 			return 0;
 		}
-		buf_printf(&allowed, "%s%s", allowed.len ? ", " : "", route->method);
+		buf_printf(&allowed, "%s%s, ", route->method,
+			   strcmp(route->method, "GET") == 0 ? ", HEAD" : "");
 	}
 	if (!allowed.len)
 		return call_fail(call, "no-such", "there is no such path: see /v1/openapi.json");
-	call->status = 405;
+	buf_append_str(&allowed, "OPTIONS");
 	call_set_header(call, "Allow", json_string(buf_str(&allowed)));
+	if (strcmp(method, "OPTIONS") == 0) {
+		call->status = 204;
+		return -EALREADY;
+	}
+	call->status = 405;
 	return call_fail(call, "bad-request", "this path takes %s", buf_str(&allowed));
 }
 

@@ -5,6 +5,8 @@
 #include <ctype.h>
 #include <errno.h>
 #include <microhttpd.h>
+#include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 
@@ -53,13 +55,17 @@ static enum MHD_Result take_value(void *context, enum MHD_ValueKind kind, const 
 	_cleanup_(freep) char *name = mem_strdup(key);
 	struct call *call = context;
 	bool is_header = kind == MHD_HEADER_KIND;
+	size_t len = value ? strlen(value) : 0;
 
+	/* Blanks at the end are no part of a header's value (RFC 9110, 5.5). */
+	while (is_header && len && isblank((unsigned char)value[len - 1]))
+		len--;
 	for (char *at = name; is_header && *at; at++)
 		*at = (char)tolower((unsigned char)*at);
 	if (!is_header && json_object_get(call->query, name))
 		call_fail(call, "bad-request", "the query has '%s' twice", name);
 	if (json_object_set_new(is_header ? call->headers : call->query, name,
-				json_string(value ?: "")) < 0)
+				json_stringn(value ?: "", len)) < 0)
 		call_fail(call, "bad-request", "headers and query must be text in UTF-8");
 	return MHD_YES;
 }
@@ -109,7 +115,8 @@ static enum MHD_Result respond(struct MHD_Connection *connection, struct call *c
 							   MHD_RESPMEM_PERSISTENT);
 	if (!response)
 		return MHD_NO;
-	MHD_add_response_header(response, "Content-Type", call->type);
+	if (call->status != 204)
+		MHD_add_response_header(response, "Content-Type", call->type);
 	MHD_add_response_header(response, "Cache-Control", "no-store");
 	MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
 	json_object_foreach(call->answer_headers, name, value)
@@ -117,6 +124,12 @@ static enum MHD_Result respond(struct MHD_Connection *connection, struct call *c
 	result = MHD_queue_response(connection, call->status, response);
 	MHD_destroy_response(response);
 	return result;
+}
+
+/* The library has refused a length that is no number. */
+static bool announces_too_much(const struct call *call)
+{
+	return strtoull(call_header(call, "content-length") ?: "", NULL, 10) > GATE_BODY_MAX;
 }
 
 /* Called for the headers, for each part of the body, and at its end. */
@@ -128,8 +141,13 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 	struct call *call = *state;
 
 	if (!call) {
-		*state = begin_call(connection);
-		return MHD_YES;
+		*state = call = begin_call(connection);
+		if (!announces_too_much(call))
+			return MHD_YES;
+		call->is_body_unread = true;
+		call_fail_too_large(call);
+		call_finish(call);
+		return respond(connection, call);
 	}
 	if (*len == 0) {
 		gate_arrival_expect(socket_of(connection), 0);
@@ -139,21 +157,37 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 		gate_serve(call);
 		return respond(connection, call);
 	}
-	if (call->input.len + *len <= GATE_BODY_MAX) {
+	if (call->input.len + *len <= GATE_BODY_MAX)
 		buf_append(&call->input, part, *len);
-	} else {
-		call->status = 413;
-		call_fail(call, "bad-request", "a request has at most %d bytes",
-			  CLIENT_REQUEST_MAX);
-	}
+	else
+		call_fail_too_large(call);
 	*len = 0;
 	return MHD_YES;
+}
+
+/*
+ * To close a socket with unread data resets it, and a client that is still sending would lose the
+ * answer. The limit for the arrival of a request ends this wait, too.
+ */
+static void discard_body(int fd)
+{
+	struct pollfd readable = { .fd = fd, .events = POLLIN };
+	uint64_t end_ms = clock_ms() + GATE_ARRIVAL_MS;
+	char part[STREAM_BLOCK];
+
+	while (clock_ms() < end_ms && poll(&readable, 1, GATE_ARRIVAL_MS) > 0 &&
+	       recv(fd, part, sizeof(part), MSG_DONTWAIT) > 0)
+		;
 }
 
 static void on_answered(void *context, struct MHD_Connection *connection, void **state,
 			enum MHD_RequestTerminationCode why)
 {
-	if (*state)
+	const struct call *call = *state;
+
+	if (call && call->is_body_unread)
+		discard_body(socket_of(connection));
+	if (call)
 		call_free(steal_ptr(*state));
 	if (why == MHD_REQUEST_TERMINATED_COMPLETED_OK)
 		gate_arrival_expect(socket_of(connection), clock_ms() + GATE_ARRIVAL_MS);

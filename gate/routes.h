@@ -25,7 +25,10 @@ struct route {
 
 extern const struct route gate_routes[];
 
-/* Finds the route; reads query and body by it. On failure the call has an error. */
+/*
+ * Finds the route; reads query and body by it. On failure the call has its answer: an error, or for
+ * OPTIONS the methods of the path.
+ */
 int gate_route_find(struct call *call);
 int gate_route_read(struct call *call);
 /* All from the request to the answer, or to the beginning of a stream. */

@@ -16,7 +16,7 @@ enum { LOOK_MS = 500, SIGN_OF_LIFE_MS = 10000 };
 
 /* They would change whose connection it is, pass a descriptor, or show a screen or a secret. */
 static const char *const local_verbs[] = { "login", "backup", "screen", "console", "picture",
-					   "as-root", "channel-secret", NULL };
+					   "as-root", "read-as-root", "channel-secret", NULL };
 static const char *const relay_verbs[] = { "run", "describe", "disk-new", "media", NULL };
 
 static void end_stream(struct call *call)
@@ -43,7 +43,7 @@ static bool pass_record(struct call *call, int wait_ms)
 	if (r == -ETIMEDOUT)
 		return false;
 	if (r < 0) {
-		if (call->place == GATE_STREAM)
+		if (call->place == GATE_STREAM || call->place == GATE_STREAM_READER)
 			call_fail(call, "no-daemon", "clusterd has closed the connection");
 		else
 			gate_fail_unanswered(call, r);
@@ -96,7 +96,8 @@ static void write_events(struct call *call, const struct client_record *record)
 void gate_serve_feed(struct call *call)
 {
 	const char *verb = call->route->verb, *last = call_header(call, "last-event-id");
-	bool follows = strstr(call_header(call, "accept") ?: "", EVENT_STREAM);
+	bool follows = strstr(call_header(call, "accept") ?: "", EVENT_STREAM) &&
+		       strcmp(call->method, "HEAD") != 0;
 	json_auto_t *request = json_pack("{ss sb}", "do", verb, "follow", follows);
 	uint64_t after;
 

@@ -61,8 +61,25 @@ class Paths(unittest.TestCase):
         self.expect(400, f"DELETE {VM}?plan")
         self.expect(400, f"DELETE {VM}", If_Match='"1"')
         self.expect(400, f"PUT {VM}", {"size": {"do": "status"}})
-        for size in (62000, 1 << 20):
+        for size in (62000, 1 << 20, 20 << 20):
             self.expect(413, f"PUT {VM}", {"definition": "x" * size})
+
+    def test_large_body_is_not_awaited(self) -> None:
+        for more in ({}, {"Expect": "100-continue"}):
+            self.expect(413, f"PUT {VM}", key="", Content_Length=str(4 << 30), **more)
+
+    def test_head_and_options(self) -> None:
+        for path in ("/healthz", "/v1/settings", "/v1/watch"):
+            with fetch(f"HEAD {path}", Accept=STREAM) as response:
+                self.assertEqual(response.status, 200, path)
+                self.assertGreater(int(response.headers["Content-Length"]), 0)
+        with fetch("HEAD /v1/settings", key="") as response:
+            self.assertEqual(response.status, 401)
+        self.assertEqual(self.expect(204, f"OPTIONS {VM}", key=""), b"")
+        self.assertEqual(self.headers["Allow"], "GET, HEAD, PUT, DELETE, OPTIONS")
+
+    def test_blanks_around_a_key(self) -> None:
+        self.assertEqual(self.expect(200, "GET /v1/whoami", key=f" {KEYS['reader']} \t")["role"], "reader")
 
     def test_commands(self) -> None:
         self.assertEqual(self.expect(200, "POST /v1/commands/node/show", {"args": ["n2"]}, key="reader")["result"]["id"], 2)
@@ -107,6 +124,9 @@ class Paths(unittest.TestCase):
         with contextlib.ExitStack() as streams, concurrent.futures.ThreadPoolExecutor(30) as pool:
             for _ in range(8):
                 next_data(streams.enter_context(await_stream()))
+            self.expect(429, "GET /v1/watch", key="reader", Accept=STREAM)
+            for _ in range(8):
+                next_data(streams.enter_context(await_stream("operator")))
             self.expect(429, "GET /v1/watch", Accept=STREAM)
             list(pool.map(lambda _: self.expect(200, "GET /v1/nodes"), range(90)))
         with await_stream() as stream:

@@ -126,7 +126,7 @@ class Gate(Relay):
             return response.read().splitlines()
 
     def test_local_verbs(self) -> None:
-        for verb in "login backup screen console picture as-root channel-secret".split():
+        for verb in "login backup screen console picture as-root read-as-root channel-secret".split():
             self.assertEqual(self.code({"id": 1, "do": verb}), "denied", verb)
 
 
