@@ -15,6 +15,8 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "api/role.h"
+
 struct ctl;
 struct cli_call;
 
@@ -102,6 +104,9 @@ enum { CLI_ARGS = 4, CLI_OPTIONS = 24 };
 
 struct cli_command {
 	const char *words; /* "vm migrate" */
+	enum role role;	     /* the lowest that may run it by a relay; not given: administrator */
+	enum role plan_role; /* the same with --plan, if that is lower */
+	bool reads_as_root;  /* it only lists, but from files that belong to root */
 	struct cli_arg args[CLI_ARGS];
 	struct cli_option options[CLI_OPTIONS];
 	const struct cli_key *keys; /* of CLI_KEYS; ends with a NULL name; NULL: any key */

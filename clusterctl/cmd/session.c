@@ -35,6 +35,18 @@ static int serve_run(struct ctl *ctl, const char *user)
 	return answer(remote_run(order, true));
 }
 
+/* Any reader can send the order, so it must be a list, and gets only a reader's rights. */
+static int serve_read(struct ctl *ctl, const char *user)
+{
+	json_auto_t *order = stream_read_line(STDIN_FILENO, ORDER_MS);
+	const struct cli_command *command = remote_command(&ctl_cli, order);
+
+	if (!command || !command->reads_as_root)
+		return answer(stream_error("denied", "only lists are read as root for a reader"));
+	remote_prepare(ctl->socket, json_pack("{s:s,s:s}", "for", user, "role", "reader"));
+	return answer(remote_run(order, false));
+}
+
 /* vm console outlives the end of its input, and would keep the console from the next user. */
 static void *end_with_client(void *context)
 {
@@ -104,6 +116,8 @@ int cmd_session(struct ctl *ctl, const struct cli_call *call)
 	priority_give_way();
 	if (strcmp(kind, "run") == 0)
 		return serve_run(ctl, cli_word(call, 1));
+	if (strcmp(kind, "read") == 0)
+		return serve_read(ctl, cli_word(call, 1));
 	alarm(OPEN_S);
 	conf_of_node(&conf, why);
 	if (!vm_location_find(ctl, name, conf.libvirt_uri, &place, &error))

@@ -139,6 +139,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "validate guests status",
+		.role = ROLE_READER,
 		.run = cmd_validate_guests_status,
 		.brief = "show the progress or the result of the last soak",
 		.help = "Shows the figures of the last validate guests, and exits as that does; "
@@ -202,6 +203,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "cluster backup list",
+		.role = ROLE_READER,
+		.reads_as_root = true,
 		.options = { { "from", "DIR", "use this store, without a cluster", CLI_FILE } },
 		.run = cmd_cluster_backup_list,
 		.brief = "list the backups of records and keys",

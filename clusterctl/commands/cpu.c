@@ -5,6 +5,7 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "cpu list",
+		.role = ROLE_READER,
 		.run = cmd_cpu_list,
 		.brief = "list where each VM can move to, by its CPU",
 		.help = "Lists the CPU of each VM, the nodes to which it could move now, and why "
@@ -13,6 +14,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "cpu check",
+		.role = ROLE_READER,
 		.args = { { "VM", CLI_VM, CLI_ONE }, { "NODE", CLI_NODE, CLI_ONE } },
 		.run = cmd_cpu_check,
 		.brief = "check whether a VM could move to a node now",
@@ -22,6 +24,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "cpu baseline",
+		.role = ROLE_READER,
 		.run = cmd_cpu_baseline,
 		.brief = "show the CPU that VMs get by default",
 		.help = "Shows for each node its own CPU, and the one that VMs with cpu=cluster "
@@ -31,6 +34,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "cpu show",
+		.role = ROLE_READER,
 		.args = { { "NODE", CLI_NODE, CLI_ONE } },
 		.run = cmd_cpu_show,
 		.brief = "show all CPU features and models of a node",

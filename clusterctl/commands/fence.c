@@ -10,6 +10,7 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "fence list",
+		.role = ROLE_READER,
 		.run = cmd_fence_list,
 		.brief = "list all fence devices",
 		.help = "Lists the fence devices, the nodes that they fence, and their last test. "
@@ -43,6 +44,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "fence test",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_FENCE, CLI_ONE }, { "NODE", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
 			{ "seen", NULL, "you have checked that it switches the machine that "
@@ -110,6 +112,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "incident list",
+		.role = ROLE_READER,
 		.run = cmd_incident_list,
 		.brief = "list failures of nodes, and how they ended",
 		.help = "Lists the last incidents, open ones first. RECOVERY is the time until the "
@@ -118,6 +121,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "incident show",
+		.role = ROLE_READER,
 		.args = { { "ID", CLI_INCIDENT, CLI_OPTIONAL } },
 		.run = cmd_incident_show,
 		.brief = "show what was done about a failed node",

@@ -28,6 +28,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "maintain status",
+		.role = ROLE_READER,
 		.options = { { "follow", NULL, "first wait until it runs no more" } },
 		.run = cmd_maintain_status,
 		.brief = "show how far the patching is",

@@ -19,6 +19,7 @@ static const struct cli_key channel_keys[] = {
 static const struct cli_command commands[] = {
 	{
 		.words = "notify list",
+		.role = ROLE_READER,
 		.run = cmd_notify_list,
 		.brief = "list the channels by which people are told",
 		.help = "Lists the channels, how many messages wait for each, and why it does not "
@@ -75,6 +76,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "metrics",
+		.role = ROLE_READER,
 		.options = {
 			{ "output", "FILE", "replace this file, for node_exporter", CLI_FILE },
 			{ "every", "TIME", "with --output: do so again and again", CLI_TIME },

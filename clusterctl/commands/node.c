@@ -17,6 +17,7 @@ static const struct cli_key node_keys[] = {
 static const struct cli_command commands[] = {
 	{
 		.words = "node list",
+		.role = ROLE_READER,
 		.run = cmd_node_list,
 		.brief = "list all nodes",
 		.help = "Lists the nodes with their state, what their VMs use, and the fence "
@@ -26,6 +27,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "node show",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_NODE, CLI_ONE } },
 		.run = cmd_node_show,
 		.brief = "show a node and what it offers",
@@ -36,6 +38,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "node drain",
+		.role = ROLE_OPERATOR,
+		.plan_role = ROLE_READER,
 		.args = { { "NAME", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
 			{ "shutdown", NULL, "the node is about to be switched off: shut down VMs "
@@ -57,6 +61,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "node resume",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_NODE, CLI_ONE } },
 		.options = {
 			{ "failback", NULL, "bring back the VMs that the drain moved away" },

@@ -17,6 +17,7 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "headroom",
+		.role = ROLE_READER,
 		.options = { OF_SNAPSHOT },
 		.run = cmd_headroom,
 		.brief = "check whether any node may fail",
@@ -27,6 +28,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "balance",
+		.role = ROLE_OPERATOR,
+		.plan_role = ROLE_READER,
 		.options = { PLAN_OR_NOW },
 		.flags = CLI_CHANGES,
 		.run = cmd_balance,
@@ -40,6 +43,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "consolidate",
+		.role = ROLE_OPERATOR,
+		.plan_role = ROLE_READER,
 		.options = { PLAN_OR_NOW },
 		.flags = CLI_CHANGES,
 		.run = cmd_consolidate,
@@ -50,6 +55,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "plan",
+		.role = ROLE_READER,
 		.args = { { "WHAT", CLI_TEXT, CLI_OPTIONAL, plan_query_words },
 			  { "OF", CLI_TEXT, CLI_OPTIONAL } },
 		.options = { OF_SNAPSHOT },
@@ -64,6 +70,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "plan export",
+		.role = ROLE_READER,
 		.run = cmd_snapshot,
 		.brief = "write the cluster to a file, to plan elsewhere",
 		.help = "Writes nodes, VMs and rules as a JSON document to stdout. With --snapshot "
@@ -73,6 +80,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "why vm",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { OF_SNAPSHOT },
 		.run = cmd_why_vm,
@@ -83,6 +91,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "why-not",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NODE", CLI_NODE, CLI_ONE } },
 		.options = { OF_SNAPSHOT },
 		.run = cmd_why_not,
@@ -92,6 +101,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "what-if node-fails",
+		.role = ROLE_READER,
 		.args = { { "NODE", CLI_NODE, CLI_ONE } },
 		.options = { OF_SNAPSHOT },
 		.flags = CLI_OLD,
@@ -102,6 +112,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "snapshot",
+		.role = ROLE_READER,
 		.flags = CLI_OLD,
 		.run = cmd_snapshot,
 		.brief = "the earlier name of plan export",

@@ -43,6 +43,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "replica list",
+		.role = ROLE_READER,
+		.reads_as_root = true,
 		.args = { { "VM", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_replica_list,
 		.brief = "list what is sent from here, and what has arrived",

@@ -5,6 +5,7 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "settings get",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_SETTING, CLI_OPTIONAL } },
 		.run = cmd_settings_get,
 		.brief = "show all settings, or the value of one",

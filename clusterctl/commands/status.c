@@ -5,6 +5,7 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "status",
+		.role = ROLE_READER,
 		.options = { { "nagios", NULL, "only the first line, with performance data" } },
 		.run = cmd_status,
 		.brief = "show whether all is well",
@@ -16,6 +17,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "events",
+		.role = ROLE_READER,
 		.options = {
 			{ "follow", NULL, "show each new event, until Ctrl-C" },
 			{ "limit", "N", "how many events (default 50)" },
@@ -27,6 +29,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "operation list",
+		.role = ROLE_READER,
 		.run = cmd_operation_list,
 		.brief = "list running and finished operations",
 		.help = "Lists the operations that are running, and those that ended a while ago, "
@@ -35,6 +38,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "operation show",
+		.role = ROLE_READER,
 		.args = { { "ID", CLI_OPERATION, CLI_ONE } },
 		.run = cmd_operation_show,
 		.brief = "show an operation with its timeline",
@@ -43,6 +47,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "operation wait",
+		.role = ROLE_READER,
 		.args = { { "ID", CLI_OPERATION, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_operation_wait,
@@ -53,6 +58,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "operation cancel",
+		.role = ROLE_OPERATOR,
 		.args = { { "ID", CLI_OPERATION, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_operation_cancel,

@@ -95,6 +95,7 @@ static const struct cli_key disk_keys[] = {
 static const struct cli_command commands[] = {
 	{
 		.words = "vm list",
+		.role = ROLE_READER,
 		.args = { { "NODE|SELECTION", CLI_NODE, CLI_OPTIONAL } },
 		.run = cmd_vm_list,
 		.brief = "list all VMs, or some",
@@ -109,6 +110,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm show",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.run = cmd_vm_show,
 		.brief = "show a VM and its settings",
@@ -118,6 +120,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm start",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
 			{ "cold", NULL, "discard saved memory and boot" },
@@ -134,6 +137,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm stop",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
 			{ "force", NULL, "switch it off at once, like pulling the plug" },
@@ -150,6 +154,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm reboot",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
@@ -159,6 +164,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm reset",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { NO_QUESTION },
 		.flags = CLI_CHANGES | CLI_DESTROYS,
@@ -170,6 +176,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm pause",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
@@ -179,6 +186,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm resume",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
@@ -188,6 +196,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm migrate",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NODE", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
 			{ "live", NULL, "move it while it runs (the default)" },
@@ -207,6 +216,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm cancel",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_cancel,
@@ -218,6 +228,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm console",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { { "force", NULL, "end the session of another user" } },
 		.flags = CLI_ONE_VM,
@@ -230,6 +241,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm screen",
+		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_screen,
@@ -394,6 +406,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm disk list",
+		.role = ROLE_READER,
+		.reads_as_root = true,
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_vm_disk_list,
 		.brief = "list disks, with their sizes and limits",
@@ -494,6 +508,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm snapshot list",
+		.role = ROLE_READER,
+		.reads_as_root = true,
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_vm_snapshot_list,
 		.brief = "list snapshots",
@@ -550,6 +566,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm nic list",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_vm_nic_list,
 		.brief = "list network cards, with their settings",
@@ -610,6 +627,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm dumpxml",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.run = cmd_vm_dumpxml,
 		.brief = "print a VM's definition",

@@ -37,6 +37,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm backup list",
+		.role = ROLE_READER,
+		.reads_as_root = true,
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.options = { FROM_DIRECTORY },
 		.run = cmd_vm_backup_list,

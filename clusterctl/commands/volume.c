@@ -15,6 +15,7 @@ static const struct cli_key volume_keys[] = {
 static const struct cli_command commands[] = {
 	{
 		.words = "volume list",
+		.role = ROLE_READER,
 		.run = cmd_volume_list,
 		.brief = "list all volumes",
 		.help = "Lists the volumes, and the nodes that do not reach them.",
@@ -22,6 +23,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "volume show",
+		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
 		.run = cmd_volume_show,
 		.brief = "show a volume, and how each node reaches it",
@@ -30,6 +32,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "volume devices",
+		.role = ROLE_READER,
 		.options = { { "all", NULL, "also list disks that only one node sees" } },
 		.run = cmd_volume_devices,
 		.brief = "list LUNs that could become volumes",
@@ -81,6 +84,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "volume vms",
+		.role = ROLE_READER,
+		.reads_as_root = true,
 		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
 		.run = cmd_volume_vms,
 		.brief = "list VMs on a volume that the cluster lacks",

@@ -10,27 +10,13 @@
 #include "wire/limits.h"
 
 enum { RUN_MS = 7 * 24 * 3600 * 1000, RESULT_MAX = 128 << 20, SAID_MAX = 1 << 20 };
+enum { COMMAND_WORDS_MAX = 3 };
 
 static const char *const impossible[] = {
 	"vm console", "vm screen", "vm edit", "create", "token", "join", "cluster restore",
 	"node confirm-dead", "relay", "help", "peer answer", "__complete", "__session",
 	"__maintain", "validate guests", NULL
 };
-static const char *const of_readers[] = {
-	"status", "events", "operation list", "operation show", "operation wait", "vm list",
-	"vm show", "vm nic list", "vm dumpxml", "node list", "node show", "volume list",
-	"volume show", "volume devices", "fence list", "incident list", "incident show",
-	"peer list", "headroom", "plan", "plan export", "why vm", "why-not", "what-if node-fails",
-	"cpu list", "cpu check", "cpu baseline", "cpu show", "settings get", "metrics",
-	"notify list", "maintain status", "validate guests status", NULL
-};
-static const char *const of_operators[] = {
-	"vm start", "vm stop", "vm reboot", "vm reset", "vm pause", "vm resume", "vm migrate",
-	"vm cancel", "vm console", "vm screen", "operation cancel", "node drain", "node resume",
-	"balance", "consolidate", "fence test", NULL
-};
-/* Their plans are made without the daemon. */
-static const char *const planned_by_readers[] = { "balance", "consolidate", "node drain", NULL };
 
 static bool is_among(const struct cli_command *command, const char *const *list)
 {
@@ -46,9 +32,20 @@ bool remote_is_possible(const struct cli_command *command)
 
 enum role remote_role(const struct cli_command *command, bool is_plan)
 {
-	if (is_among(command, of_readers) || (is_plan && is_among(command, planned_by_readers)))
-		return ROLE_READER;
-	return is_among(command, of_operators) ? ROLE_OPERATOR : ROLE_ADMINISTRATOR;
+	if (is_plan && command->plan_role)
+		return command->plan_role;
+	return command->role ?: ROLE_ADMINISTRATOR;
+}
+
+const struct cli_command *remote_command(const struct cli *cli, const json_t *request)
+{
+	const json_t *args = json_object_get(request, "args");
+	const char *words[COMMAND_WORDS_MAX];
+	size_t n = 0, used;
+
+	while (n < COMMAND_WORDS_MAX && (words[n] = json_string_value(json_array_get(args, n))))
+		n++;
+	return cli_find(cli, words, n, &used);
 }
 
 bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_error *ret_error)

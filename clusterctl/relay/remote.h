@@ -4,8 +4,8 @@
 
 /*
  * Commands that are run for somebody else: by the verb "run" of a relay. The daemon judges each of
- * their requests. But a command also acts by itself, as the relay's user, who may be root; so all
- * but those listed here are for administrators.
+ * their requests. But a command also acts by itself, as the relay's user, who may be root; so a
+ * command is for administrators unless its row in the table of commands names another role.
  */
 
 #include "api/role.h"
@@ -17,6 +17,8 @@
 /* False: it needs a terminal, or a person at the machine. */
 bool remote_is_possible(const struct cli_command *command);
 enum role remote_role(const struct cli_command *command, bool is_plan);
+/* The command that the first words of {"args"} name; NULL: none. */
+const struct cli_command *remote_command(const struct cli *cli, const json_t *request);
 
 /* For the command's own process, after it has parsed its words. */
 bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_error *ret_error);

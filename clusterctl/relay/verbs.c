@@ -8,8 +8,6 @@
 #include "clusterctl/relay/describe.h"
 #include "clusterctl/relay/remote.h"
 
-enum { COMMAND_WORDS_MAX = 3 };
-
 json_t *relay_line_of_error(struct ctl_error *error)
 {
 	json_t *line = error->json ? json_pack("{s:O}", "error", error->json)
@@ -60,18 +58,14 @@ static bool is_administrator(struct ctl *ctl)
 /* This only chooses the user. The command's own process decides whether it may run. */
 static json_t *answer_run(struct ctl *ctl, const json_t *request)
 {
-	const json_t *args = json_object_get(request, "args");
-	const char *words[COMMAND_WORDS_MAX];
-	const struct cli_command *command;
-	size_t n = 0, used;
-	enum role role;
+	const struct cli_command *command = remote_command(&ctl_cli, request);
+	enum role role = command ? remote_role(command, false) : ROLE_READER;
+	bool reads = command && command->reads_as_root;
 
-	while (n < COMMAND_WORDS_MAX && (words[n] = json_string_value(json_array_get(args, n))))
-		n++;
-	command = cli_find(&ctl_cli, words, n, &used);
-	role = command ? remote_role(command, false) : ROLE_READER;
-	if (role == ROLE_ADMINISTRATOR && geteuid() != 0 && is_administrator(ctl))
+	if (geteuid() != 0 && (role == ROLE_ADMINISTRATOR || reads) && is_administrator(ctl))
 		return ask_session(ctl, ctl_request("as-root"), request);
+	if (geteuid() != 0 && reads)
+		return ask_session(ctl, ctl_request("read-as-root"), request);
 	ctl_disconnect(ctl);
 	/* A change of several steps is not left half done because a tab is closed. */
 	return remote_run(request, role > ROLE_READER);
@@ -115,6 +109,7 @@ static const struct {
 	{ "disk-new", answer_disk_new, { "name", "disk" } },
 	{ "media", answer_media },
 	{ "backup" }, { "screen" }, { "console" }, { "as-root" }, { "login" }, { "channel-secret" },
+	{ "read-as-root" },
 };
 
 json_t *relay_answer_own(struct ctl *ctl, const json_t *request)

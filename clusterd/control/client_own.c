@@ -193,6 +193,11 @@ static void open_root(struct client *client, const json_t *request)
 	open_session(client, "run", "-");
 }
 
+static void open_root_reader(struct client *client, const json_t *request)
+{
+	open_session(client, "read", "-");
+}
+
 static void tell_channel_secret(struct client *client, const json_t *request)
 {
 	const struct state *state = core_state(client->operator->core);
@@ -289,6 +294,7 @@ static const struct own_verb {
 	{ "picture", ROLE_OPERATOR, open_guest, { "name" } },
 	{ "console", ROLE_OPERATOR, open_guest, { "name", "force" } },
 	{ "as-root", ROLE_ADMINISTRATOR, open_root },
+	{ "read-as-root", ROLE_READER, open_root_reader },
 	{ "backup", ROLE_ADMINISTRATOR, begin_backup },
 	{ "channel-secret", ROLE_ADMINISTRATOR, tell_channel_secret, { "name" } },
 };

@@ -13,7 +13,7 @@
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
 
-enum { RESTART_MS = 2000, REMIND_MS = 10000, KEPT_FOR_COMMANDS = 8 };
+enum { RESTART_MS = 2000, REMIND_MS = 10000, KEPT_FOR_COMMANDS = 8, READERS_MAX = 16 };
 
 struct helpers {
 	const struct runtime *runtime;
@@ -59,12 +59,20 @@ static void on_session_dead(void *context, const char *how)
 	agent_process_free(steal_ptr(*session));
 }
 
+/* A kind takes only the places from this one on, so a lower role cannot lock a higher one out. */
+static size_t first_place_of(const char *kind)
+{
+	if (strcmp(kind, "read") == 0)
+		return HELPERS_SESSIONS_MAX - READERS_MAX;
+	return strcmp(kind, "run") == 0 ? 0 : KEPT_FOR_COMMANDS;
+}
+
 int helpers_open_session(struct helpers *helpers, const char *kind, const char *user,
 			 const char *what, int *ret_fd)
 {
 	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
 	_cleanup_(argv_free) struct argv argv = { 0 };
-	size_t i = strcmp(kind, "run") == 0 ? 0 : KEPT_FOR_COMMANDS;
+	size_t i = first_place_of(kind);
 	int pair[2], r;
 
 	if (!helpers)

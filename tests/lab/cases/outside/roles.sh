@@ -31,6 +31,28 @@ equal "the new disk" 4194304 "$(lab exec n2 stat -c %s "$path")"
 lab exec n1 mv "$path" "$path.ISO"
 equal "the media" "$path.ISO" "$(relay admin '"do": "media"' | field 'd["data"][0]["path"]')"
 
+note "every role sees the lists that are read from root's files"
+mkdir -m 700 "$scratch/store"
+done_ ctl volume add store "dir:$scratch/store" --declared-shared --for backups
+done_ ctl vm backup now $name
+run_as() { relay "$1" '"do": "run", "args": ["'"${2// /\", \"}"'"]' | field 'json.dumps(d["data"])'; }
+for user in reader admin; do
+	has "$user's backups" '"exit": 0.*"store": "store"' "$(run_as $user "vm backup list $name")"
+	has "$user's disks" '"exit": 0.*8388608' "$(run_as $user "vm disk list $name")"
+	for list in "vm snapshot list" "replica list" "volume vms shared"; do
+		has "$user's $list" '"exit": 0' "$(run_as $user "$list")"
+	done
+done
+equal "a reader's own store" denied "$(code reader '"do": "run", "args": ["vm", "backup", "list", "--from", "/var"]')"
+equal "another command in a reader's session" denied "$(lab exec n1 setpriv --reuid 5003 --regid 65534 --groups 5003 \
+	/usr/bin/python3 -c 'import json, socket
+daemon = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+daemon.connect("/run/clusterd/operator.sock")
+daemon.sendall(b"""{"id": 1, "do": "read-as-root"}\n""")
+session = socket.socket(fileno=socket.recv_fds(daemon, 4096, 1)[1][0])
+session.sendall(b"""{"args": ["vm", "list"]}\n""")
+print(json.loads(session.makefile().readline())["error"]["code"])')"
+
 note "nobody does more than the role allows"
 refused 7 "no permission" as other vm list
 done_ as reader vm list
