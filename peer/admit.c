@@ -122,6 +122,7 @@ int peer_admit(struct peer_visit *visit, const char *name, const char *uuid, cha
 	       int *ret_fd, struct buf *why)
 {
 	_cleanup_(freep) char *vm_path = NULL, *incoming = NULL;
+	_cleanup_(backup_closep) int lock = -1;
 	int r = peer_room_admit(visit->partner->room, uuid, visit->line, why);
 
 	if (r == 0)
@@ -133,8 +134,13 @@ int peer_admit(struct peer_visit *visit, const char *name, const char *uuid, cha
 		return backup_fail_at(why, -errno, incoming);
 	if (!backup_is_directory(incoming))
 		return backup_fail_at(why, -ENOTDIR, incoming);
-	r = peer_admit_lock(visit, incoming, true, ret_fd, why);
+	r = peer_admit_lock(visit, incoming, true, &lock, why);
 	if (r == 0)
-		*ret = steal_ptr(vm_path);
-	return r;
+		r = peer_room_note_sender(visit->partner->room, vm_path, why);
+	if (r < 0)
+		return r;
+	*ret = steal_ptr(vm_path);
+	*ret_fd = lock;
+	lock = -1;
+	return 0;
 }

@@ -17,7 +17,6 @@
 #include "peer/visit.h"
 #include "process/clock.h"
 
-#define ARRIVING ".arriving"
 #define NOTE PEER_INCOMING "/note.json"
 
 enum {
@@ -104,7 +103,7 @@ static bool resume(struct peer_arrival *arrival)
 	if (json_unpack(note, "{so ss sI sI ss sI}", "what", &what, "directory", &directory, "disk",
 			&disk, "offset", &offset, "writer", &writer, "at_s", &at_s) < 0 ||
 	    !json_equal(what, arrival->what) ||
-	    strncmp(directory, ARRIVING, strlen(ARRIVING)) != 0 ||
+	    strncmp(directory, PEER_ARRIVING, strlen(PEER_ARRIVING)) != 0 ||
 	    !text_valid_name(directory + 1, BACKUP_NAME_MAX) || disk < 0 || offset < 0 ||
 	    (size_t)disk + (offset > 0) > point->n_disks || offset % SECTOR ||
 	    (*writer && strcmp(writer, host.nodename) != 0 &&
@@ -126,7 +125,7 @@ static bool resume(struct peer_arrival *arrival)
 
 int peer_arrival_begin(struct peer_arrival *arrival, struct buf *why)
 {
-	_cleanup_(freep) char *stem = mem_printf("%s/" ARRIVING, arrival->vm_path);
+	_cleanup_(freep) char *stem = mem_printf("%s/" PEER_ARRIVING, arrival->vm_path);
 	_cleanup_(argv_free) struct argv names = { 0 };
 	int r;
 

@@ -43,7 +43,12 @@ int peer_admit_lock(struct peer_visit *visit, const char *path, bool is_exclusiv
 int peer_admit_one_more(const char *path, struct buf *why);
 /* The folder in a VM's directory with the senders' lock, and the state of a transfer. */
 #define PEER_INCOMING ".incoming"
-/* The file in a vault's directory of a VM with the name of the cluster that it belongs to. */
+/* The beginning of the name of a point that has not arrived whole. */
+#define PEER_ARRIVING ".arriving"
+/*
+ * The file in a vault's directory of a VM with the name of the cluster that it belongs to. At a
+ * cluster, one in PEER_INCOMING has the key of the last sender, if that has a limit of room.
+ */
 #define PEER_OWNER ".owner"
 enum { PEER_OWNER_MAX = 256 };
 

@@ -69,7 +69,8 @@ static int make_partners(const struct vault_settings *settings, struct peer_part
 		if (first < i)
 			partners[i].room = partners[first].room;
 		else if (bytes)
-			r = peer_room_new(settings->directory, name, bytes, &partners[i].room, why);
+			r = peer_room_new(settings->directory, name, NULL, bytes, &partners[i].room,
+					  why);
 	}
 	return r;
 }

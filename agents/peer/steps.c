@@ -148,18 +148,26 @@ static int serve_peers(struct step *step)
 	_cleanup_(freep) char *handler = api_clusterctl_path();
 	struct peer_site site = { &step->identity, partners, 0, handler };
 	_cleanup_(backup_closep) int fd = -1;
-	int r;
+	int r = 0;
 
 	if (!order->port || order->port > UINT16_MAX)
 		return backup_fail(&step->why, -EINVAL, "the order lacks a port");
 	/* A vault asks nothing, so its key opens nothing here. */
-	for (size_t i = 0; i < order->n_peers; i++)
-		if (!order->peers[i]->vault)
-			partners[site.n_partners++] = (struct peer_partner){
-				order->peers[i]->name, order->peers[i]->key,
-				i < order->n_stores ? order->stores[i] : ""
-			};
-	r = peer_listen_open(NULL, (uint16_t)order->port, &fd, &step->why);
+	for (size_t i = 0; r == 0 && i < order->n_peers; i++) {
+		const Wire__Peer *peer = order->peers[i];
+		struct peer_partner *partner = &partners[site.n_partners];
+
+		if (peer->vault)
+			continue;
+		site.n_partners++;
+		*partner = (struct peer_partner){ peer->name, peer->key,
+						  i < order->n_stores ? order->stores[i] : "" };
+		if (peer->room_bytes && *partner->store)
+			r = peer_room_new(partner->store, peer->name, peer->key, peer->room_bytes,
+					  &partner->room, &step->why);
+	}
+	if (r == 0)
+		r = peer_listen_open(NULL, (uint16_t)order->port, &fd, &step->why);
 	return r < 0 ? r : peer_listen(&site, fd, &step->why);
 }
 

@@ -23,6 +23,8 @@ static const struct cli_command commands[] = {
 			{ "token", "TOKEN", "as the other site has printed it", .needed = true },
 			{ "store", "VOLUME", "the store that takes its points (default: the first "
 					     "one)", CLI_VOLUME },
+			{ "room", "SIZE|all", "the space that its points may take there (default: "
+					      "all)", CLI_SIZE },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
@@ -35,6 +37,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "peer list",
+		.role = ROLE_READER,
 		.run = cmd_peer_list,
 		.brief = "list the peers, and whether they answer",
 		.help = "Lists the other clusters and the vaults that this cluster knows.",

@@ -271,6 +271,10 @@ static int make_command(struct command_builder *builder)
 	     builder->command->body_case == WIRE__COMMAND__BODY_REPLICA_ASK) &&
 	    command_need_feature(builder, FEATURE_PEERS))
 		return -EINVAL;
+	if (builder->command->body_case == WIRE__COMMAND__BODY_PEER_SET &&
+	    builder->command->peer_set->room_bytes &&
+	    command_need_feature(builder, FEATURE_PEER_ROOM))
+		return -EINVAL;
 	if (builder->command->body_case >= WIRE__COMMAND__BODY_KEY_SET &&
 	    builder->command->body_case <= WIRE__COMMAND__BODY_NOTICE &&
 	    command_need_feature(builder, FEATURE_OUTSIDE))

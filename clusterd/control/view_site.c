@@ -126,6 +126,7 @@ static const struct view_field peer_fields[] = {
 	{ "key", TEXT, "the SHA-256 of its public key" },
 	{ "vault", BOOLEAN, "it is a vault, and no cluster" },
 	{ "store", TEXT, "the volume that takes its points; `\"\"`: none", view_peer_store },
+	{ "room_bytes", NUMBER, "the space that its points may take there; 0: no limit" },
 	{ "reached", BOOLEAN, "it answers", view_peer_reached },
 	{ "problem", TEXT, "why it does not; `\"\"`: it does, or was not asked yet",
 	  .from = "text" },

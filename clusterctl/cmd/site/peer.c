@@ -13,6 +13,9 @@
 #include "peer/connect.h"
 #include "peer/token.h"
 
+#define ROOM_MIN (UINT64_C(1) << 20)
+#define ROOM_MAX (UINT64_C(1) << 53)
+
 /* NULL with an error. */
 static json_t *addresses_of_text(const char *text, struct ctl_error *ret_error)
 {
@@ -132,6 +135,25 @@ static bool read_token(const char *text, struct peer_token *ret, struct ctl_erro
 	return r == 0;
 }
 
+/* Adds only what was given: an older daemon refuses keys that it does not know. */
+static bool read_room(const struct cli_call *call, json_t *peer, struct ctl_error *ret_error)
+{
+	const char *room = cli_value(call, "room");
+	uint64_t bytes = 0;
+
+	if (room && strcmp(room, "all") == 0) {
+		json_object_set_new(peer, "no_room_limit", json_true());
+	} else if (room && text_parse_size(room, &bytes) == 0 && bytes >= ROOM_MIN &&
+		   bytes <= ROOM_MAX) {
+		json_object_set_new(peer, "room_bytes", json_integer((json_int_t)bytes));
+	} else if (room) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--room is a size from 1M to "
+					    "8192T, such as 2T, or all; not '%s'", room);
+		return false;
+	}
+	return true;
+}
+
 /* NULL with an error. */
 static json_t *peer_of_call(const struct cli_call *call, struct ctl_error *ret_error)
 {
@@ -147,8 +169,9 @@ static json_t *peer_of_call(const struct cli_call *call, struct ctl_error *ret_e
 			ret_error, "invalid",
 			"that is this cluster's own token: type the command "
 			"at the other site. If that has the same secret key, it cannot be a peer");
-	else if (token.is_vault && cli_has(call, "store"))
-		site_refuse(ret_error, "invalid", "a vault sends no points: leave out --store");
+	else if (token.is_vault && (cli_has(call, "store") || cli_has(call, "room")))
+		site_refuse(ret_error, "invalid", "a vault sends no points: leave out --%s",
+			    cli_has(call, "store") ? "store" : "room");
 	else
 		return json_pack("{s:s,s:O,s:i,s:s,s:b,s:s*}", "name", cli_word(call, 0),
 				 "addresses", addresses, "port", (int)token.port, "key", token.key,
@@ -193,10 +216,11 @@ int cmd_peer_add(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	_cleanup_(json_decrefp) json_t *peer = peer_of_call(call, &error), *verdict = NULL;
 
-	if (!peer || !ctl_change(ctl,
-				 change_or_plan(ctl, json_pack("{s:s,s:{s:O}}", "do", "command",
-							       "command", "peer_set", peer)),
-				 &verdict, &error))
+	if (!peer || !read_room(call, peer, &error) ||
+	    !ctl_change(ctl,
+			change_or_plan(ctl, json_pack("{s:s,s:{s:O}}", "do", "command", "command",
+						      "peer_set", peer)),
+			&verdict, &error))
 		return ctl_fail(ctl, &error);
 	change_warn(verdict);
 	ctl_say("%s %s a peer", cli_word(call, 0), cli_has(call, "plan") ? "would be" : "is");
@@ -210,7 +234,8 @@ int cmd_peer_add(struct ctl *ctl, const struct cli_call *call)
 static void row_of_peer(struct table *table, const json_t *peer, void *context)
 {
 	_cleanup_(freep) char *addresses = show_texts(json_object_get(peer, "addresses"));
-	char time[SHOW_TIME_SIZE];
+	uint64_t room = (uint64_t)field_number(peer, "room_bytes");
+	char time[SHOW_TIME_SIZE], size[TEXT_QUANTITY_SIZE];
 
 	table_cell(table, field_text(peer, "name"));
 	table_cell(table, field_true(peer, "vault") ? "vault" : "cluster");
@@ -221,7 +246,11 @@ static void row_of_peer(struct table *table, const json_t *peer, void *context)
 	else
 		table_cell(table, "unknown");
 	table_cell(table, show_time(time, field_number(peer, "since_ms")));
-	table_cell(table, field_text(peer, "store"));
+	if (room)
+		table_cellf(table, "%s, up to %s", field_text(peer, "store"),
+			    text_format_bytes(size, room));
+	else
+		table_cell(table, field_text(peer, "store"));
 	table_cell(table, addresses);
 	table_cell(table, field_text(peer, "problem"));
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * peer answer: the handler of the receiver (peer/README.md). A peer is not trusted. It learns only
- * of VMs that have to do with it, and changes only those whose points it has sent.
+ * peer answer: the handler of the receiver (peer/README.md). A peer is not trusted. It changes
+ * only the VMs whose points it has sent. It learns the uuid of each VM, and whether it runs.
  */
 #include <sys/mman.h>
 #include <unistd.h>
@@ -70,7 +70,10 @@ static void add_words(const struct asked *asked, bool has_sides, json_t *words)
 							       field_number(vm, "term")));
 }
 
-/* The other VMs follow while there is room, for one may be restored from the peer's points. */
+/*
+ * The other VMs follow while there is room. One may be restored from the peer's points, or may have
+ * lost its replica while the peer still has a copy: a failover there must learn that it runs here.
+ */
 static bool answer_vms(struct asked *asked, struct ctl_error *ret_error)
 {
 	json_t *words = json_array();

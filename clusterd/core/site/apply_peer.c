@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
 #include "messages/backup.h"
 #include "messages/site.h"
 #include "messages/vm.h"
@@ -117,6 +118,8 @@ static bool peer_put(struct apply *apply, Wire__Cluster *cluster, const Wire__Pe
 	peer->port = set->port;
 	if (store)
 		peer->store = store->id;
+	if (apply_has(apply, FEATURE_PEER_ROOM) && (set->room_bytes || set->no_room_limit))
+		peer->room_bytes = set->room_bytes;
 	PEER_EVENT(INFO, MSG_PEER_SET, peer->name, peer->addresses[0], apply->command->who);
 	return true;
 }

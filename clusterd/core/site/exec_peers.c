@@ -156,6 +156,7 @@ static uint64_t listener_digest(const struct core *core)
 			continue;
 		any = true;
 		digest = digest_add_u64(digest, cluster->peers[i]->id);
+		digest = digest_add_u64(digest, cluster->peers[i]->room_bytes);
 		digest = digest_add_text(digest, store_here(core, cluster->peers[i]));
 	}
 	return any ? digest_add_u64(digest, state_setting_number(core->state, SET_PEER_PORT)) | 1

@@ -70,6 +70,7 @@ enum feature {
 	FEATURE_DEVICE_SETTINGS = 2,	/* VLANs; devices change while they are in use */
 	/* Level 3 is not released yet: whatever apply learns until then is a line here, = 3. */
 	FEATURE_THIRD = 3,
+	FEATURE_PEER_ROOM = 3,	/* the points of a peer have a limit of space */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

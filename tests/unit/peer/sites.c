@@ -25,6 +25,7 @@
 struct site site_a, site_b, site_c;
 Wire__PeerOrder site_order;
 Wire__Replica site_replica;
+uint64_t site_room_bytes;
 Wire__AgentReply *site_reply;
 uint64_t site_total;
 char *sites_build;
@@ -88,6 +89,7 @@ void sites_begin(void)
 	wire__peer_order__init(&site_order);
 	wire__replica__init(&site_replica);
 	site_replica.keep = 99;
+	site_room_bytes = 0;
 }
 
 void site_stop(struct site_agent *agent)
@@ -324,6 +326,7 @@ struct site_agent site_order_start(const struct site *from, const struct peer_pl
 	peer.addresses = (char **)to->addresses;
 	peer.n_addresses = to->n_addresses;
 	peer.port = to->port;
+	peer.room_bytes = site_room_bytes;
 	peer.key = (char *)to->key;
 	order.step = step;
 	order.peers = (Wire__Peer *[]){ &peer };

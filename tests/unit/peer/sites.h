@@ -31,6 +31,7 @@ extern struct site site_a, site_b, site_c;
 /* The next SEND has these; sites_begin() resets them. */
 extern Wire__PeerOrder site_order;
 extern Wire__Replica site_replica;
+extern uint64_t site_room_bytes; /* that the next LISTEN gives its peer */
 extern Wire__AgentReply *site_reply; /* the last one */
 extern uint64_t site_total;	      /* of the last Progress */
 extern char *sites_build;

@@ -488,6 +488,41 @@ static void test_full_store(void)
 	sites_end();
 }
 
+static void give_room(uint64_t bytes)
+{
+	site_room_bytes = bytes;
+	site_listen(B, A);
+}
+
+static void test_room(void)
+{
+	begin();
+	site_write(A, 0, 3 * MIB, -1);
+	site_point(A, NULL);
+	give_room(2 * MIB);
+	CU_ASSERT(!site_send(A, B) && site_said("peer add --room") && site_count(B) == 0);
+	/* An unfinished first transfer counts, although no replica file names its sender. */
+	CU_ASSERT(shell("cd b/store/" SITE_VM "; mkdir .arriving-x; truncate -s 9M .arriving-x/a;"
+			"cd ..; mv " SITE_VM " x-33333333-2222-4333-8444-555555555555"));
+	give_room(8 * MIB);
+	CU_ASSERT(!site_send(A, B) && site_said("to 8 MiB"));
+	CU_ASSERT(shell("rm -r b/store/x-*"));
+	site_sent(A, B);
+	/* The site's own backups in that directory do not count. */
+	site_write(B, 0, 4 * MIB, -1);
+	B->job = 20;
+	site_point(B, "");
+	site_write(A, 0, 2 * MIB, -1);
+	site_point(A, NULL);
+	CU_ASSERT(site_send(A, B));
+	site_write(A, 0, 4 * MIB, -1);
+	site_point(A, NULL);
+	CU_ASSERT(!site_send(A, B) && site_said("to 8 MiB") && site_count(B) == 3);
+	give_room(0);
+	CU_ASSERT(site_send(A, B));
+	sites_end();
+}
+
 /* ---------------------------------------------------------------- questions */
 
 static bool greet(const struct site *from, const struct peer_place *to)
@@ -581,4 +616,4 @@ UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments 
 	  { "deferring", test_deferring }, { "resume", test_resume }, { "disks", test_disks },
 	  { "cuts", test_cuts }, { "stall and kill", test_stall_and_kill },
 	  { "two senders", test_two_senders }, { "full store", test_full_store },
-	  { "questions", test_questions }, { "strangers", test_strangers })
+	  { "room", test_room }, { "questions", test_questions }, { "strangers", test_strangers })

@@ -473,6 +473,33 @@ static void test_one_node_survives(void)
 	world_free(world);
 }
 
+static const char *set_room(struct world *world, const char *key, json_t *value)
+{
+	return command(world, "peer_set",
+		       json_pack("{s:s,s:[s],s:i,s:s,s:o}", "name", PEER, "addresses", "192.0.2.50",
+				 "port", 16523, "key", PEERS_KEY, key, value));
+}
+
+static uint64_t room_of_peer(struct world *world)
+{
+	return site_peer_named(state_cluster(core_state(world_core(world, 1))), PEER)->room_bytes;
+}
+
+static void test_room(void)
+{
+	struct world *world = world_with_peer();
+
+	CU_ASSERT(*set_room(world, "room_bytes", json_integer(1 << 30)));
+	CU_ASSERT_EQUAL(room_of_peer(world), 0);
+	world_raise_level(world, FEATURE_PEER_ROOM);
+	DONE(set_room(world, "room_bytes", json_integer(1 << 30)));
+	DONE(set_peer(world, PEER, "192.0.2.51", PEERS_KEY));
+	CU_ASSERT_EQUAL(room_of_peer(world), 1 << 30);
+	DONE(set_room(world, "no_room_limit", json_true()));
+	CU_ASSERT_EQUAL(room_of_peer(world), 0);
+	world_free(world);
+}
+
 /* ------------------------------------------------------------------ bad input */
 
 static void test_refused(void)
@@ -517,4 +544,5 @@ UNIT_MAIN("clusterd/core/site/replicas", { "interval", test_interval },
 	  { "both run", test_both_run }, { "dead site returns", test_dead_site_returns },
 	  { "points hide no failure", test_points_hide_no_failure }, { "arrival", test_arrival },
 	  { "old records", test_old_records }, { "no way around force", test_no_way_around_force },
-	  { "one node survives", test_one_node_survives }, { "refused", test_refused })
+	  { "one node survives", test_one_node_survives }, { "room", test_room },
+	  { "refused", test_refused })
