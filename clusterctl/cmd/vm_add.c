@@ -236,6 +236,7 @@ static bool set_later(struct ctl *ctl, const char *name, json_t *changes,
 		       json_pack("{s:s,s:{s:{s:s,s:O}}}", "do", "command", "command", "vm_set",
 				 "name", name, "changes", changes),
 		       &verdict, &error)) {
+		change_warn(verdict);
 		json_decref(verdict);
 		return true;
 	}

@@ -47,7 +47,7 @@ void vm_backup_cell(struct table *table, const json_t *vm)
 
 	table_cell_toned(table, field_true(backup, "overdue") ? TABLE_WARN : TABLE_PLAIN,
 			 *field_text(backup, "spoilt") ? "spoilt"
-			 : age ? age : vm_backup_is_used(vm) ? "none yet" : "");
+			 : age ? age : vm_backup_is_used(vm) ? "none yet" : "no schedule");
 }
 
 static void line_of_job(struct table *table, const json_t *job)
@@ -103,7 +103,8 @@ void vm_backup_lines(struct table *table, const json_t *vm)
 			   *field_text(backup, "spoilt") ? "; but " : "",
 			   field_text(backup, "spoilt"));
 	else
-		show_line(table, "last backup", "none yet");
+		show_line(table, "last backup",
+			  "none yet since it was added; vm backup list shows earlier ones");
 	if (json_is_object(json_object_get(backup, "job")))
 		line_of_job(table, json_object_get(backup, "job"));
 	json_array_foreach(json_object_get(json_object_get(vm, "site"), "replicas"), i, replica)

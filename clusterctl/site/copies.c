@@ -173,6 +173,22 @@ static bool is_in_present_store(const struct copy *copy)
 	return field_is(copy->peer, "store", copy->store);
 }
 
+static struct ctl_error namesakes_error(const struct copies *copies, const char *name)
+{
+	_cleanup_(buf_free) struct buf list = { 0 };
+
+	for (const struct copy *copy = copies->items; copy < copies->items + copies->n; copy++) {
+		const struct backup_point *newest = copy_newest(copy);
+
+		buf_printf(&list, "%s%s from %s (%s%s)", list.len ? ", " : "", copy->uuid,
+			   copy_sender(copy), newest ? "newest point " : "no point",
+			   newest ? newest->name : "");
+	}
+	return ctl_error_make(EXIT_USAGE, "invalid",
+			      "several copies are called %s: name one by its uuid: %s", name,
+			      buf_str(&list));
+}
+
 struct copy *copies_find(const struct site *site, const char *name, struct copies *ret,
 			 struct ctl_error *ret_error)
 {
@@ -181,11 +197,7 @@ struct copy *copies_find(const struct site *site, const char *name, struct copie
 	copies_read(site, name, ret);
 	for (struct copy *copy = ret->items; copy < ret->items + ret->n; copy++) {
 		if (found && strcmp(found->uuid, copy->uuid) != 0) {
-			*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-						    "several copies are called %s: name one by its "
-						    "uuid, %s from %s or %s from %s", name,
-						    found->uuid, copy_sender(found), copy->uuid,
-						    copy_sender(copy));
+			*ret_error = namesakes_error(ret, name);
 			return NULL;
 		}
 		if (!found || (is_in_present_store(copy) && copy_newest(copy)))

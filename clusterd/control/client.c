@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "clusterd/control/command.h"
 #include "clusterd/control/command_disk_name.h"
+#include "clusterd/control/view_backup.h"
 #include "clusterd/control/words.h"
 #include "clusterd/log.h"
 #include "clusterd/store/backup.h"
@@ -443,6 +444,7 @@ static void on_disks_known(void *context, const struct disk_users_answer *answer
 static void begin_change(struct client *client, const json_t *request)
 {
 	struct control *operator= client->operator;
+	_cleanup_(freep) char *warning = NULL;
 	struct api_error refusal;
 
 	if (!control_client_may(client, access_name_change(request), access_change_role(request)))
@@ -451,6 +453,9 @@ static void begin_change(struct client *client, const json_t *request)
 		send_refusal(client, &refusal, NULL);
 		return;
 	}
+	warning = view_backup_warning_of(core_state(operator->core), client->command);
+	if (warning)
+		client_warn(client, "%s", warning);
 	client->plan = json_is_true(json_object_get(request, "plan"));
 	control_client_set_state(client, WAITING);
 	control_client_listen(client);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/control/view_backup.h"
 
+#include <string.h>
+
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/retention.h"
@@ -8,7 +10,10 @@
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
+#include "messages/snapshot.h"
+#include "wire/message.h"
 
 static const struct view_field point_fields[] = {
 	{ "point", TEXT, "its directory below the store" },
@@ -103,6 +108,30 @@ void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json
 		json_array_append_new(list, view_text(text));
 	if (vm->backup && *vm->backup->text)
 		json_array_append_new(list, view_text(vm->backup->text));
+}
+
+/* NULL: nothing in its record prevents a backup. */
+static char *why_backups_fail(const struct state *state, const Wire__Vm *vm)
+{
+	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
+
+	if (vm->n_snapshots >= SNAPSHOTS_MAX && !backup_snapshot(vm) && !backup_vm_rests(state, vm))
+		return mem_printf(MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
+	return backup_plan(state, vm, 0, snapshot);
+}
+
+char *view_backup_warning_of(const struct state *state, const Wire__Command *command)
+{
+	bool is_set = command->body_case == WIRE__COMMAND__BODY_VM_SET;
+	const Wire__Vm *vm = is_set ? state_vm_named(state, command->vm_set->name) : NULL;
+	_cleanup_(freep) char *why = NULL;
+	struct schedule schedule;
+
+	for (size_t i = 0; vm && !why && i < command->vm_set->n_changes; i++)
+		if (strcmp(command->vm_set->changes[i]->key, "backup") == 0 &&
+		    schedule_parse(command->vm_set->changes[i]->value, &schedule) == 0)
+			why = why_backups_fail(state, vm);
+	return why ? mem_printf("the scheduled backups of %s will fail: %s", vm->name, why) : NULL;
 }
 
 void view_backup_list_overdue(const struct view_source *source, const Wire__Vm *vm, json_t *list)

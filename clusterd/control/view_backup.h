@@ -17,4 +17,10 @@ void view_backup_list_overdue(const struct view_source *source, const Wire__Vm *
 extern const struct view_table view_cluster_backup_table;
 json_t *view_cluster_backup(const struct view *view);
 
+/*
+ * A warning for the caller to free if the command gives a schedule to a VM that cannot be backed up
+ * as it is; else NULL.
+ */
+char *view_backup_warning_of(const struct state *state, const Wire__Command *command);
+
 #endif

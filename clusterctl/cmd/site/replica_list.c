@@ -179,6 +179,27 @@ static void write_rows(const struct ctl *ctl, const char *const *columns, const 
 	table_write(table, stdout, ctl->colour);
 }
 
+/* The table has no room for uuids, which only copies of one name need. */
+static void say_namesake_copies(const json_t *arrived)
+{
+	const json_t *row, *other;
+	size_t i, k;
+
+	json_array_foreach(arrived, i, row) {
+		const json_t *points = json_object_get(row, "points");
+		const json_t *newest = json_array_get(points, json_array_size(points) - 1);
+		bool has_namesake = false;
+
+		json_array_foreach(arrived, k, other)
+			has_namesake |= field_is(other, "vm", field_text(row, "vm")) &&
+					!field_is(other, "uuid", field_text(row, "uuid"));
+		if (has_namesake)
+			ctl_say("The %s %s%s has the uuid %s.", field_text(row, "vm"),
+				newest ? "whose newest point is " : "without a point",
+				field_text(newest, "point"), field_text(row, "uuid"));
+	}
+}
+
 static void write_tables(const struct ctl *ctl, const json_t *sent, const json_t *arrived,
 			 bool with_points)
 {
@@ -194,6 +215,7 @@ static void write_tables(const struct ctl *ctl, const json_t *sent, const json_t
 	for (size_t i = 0; with_points && i < json_array_size(arrived); i++)
 		write_rows(ctl, of_points, json_object_get(json_array_get(arrived, i), "points"),
 			   row_of_point, &any);
+	say_namesake_copies(arrived);
 	if (!any)
 		ctl_say("There are no replicas: clusterctl replica add VM --to PEER");
 }

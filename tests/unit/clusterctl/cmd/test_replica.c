@@ -336,6 +336,9 @@ static void check(const char *line, const char *input, int exit, const char *tex
 
 static void test_peers(void)
 {
+	static const struct {
+		const char *typed, *asked;
+	} rooms[] = { { "1.5G", "1610612736" }, { "all", "no_room_limit" }, { "4K" }, { "much" } };
 	_cleanup_(freep) char *add = NULL, *typo = NULL;
 	char token[PEER_TOKEN_TEXT_SIZE];
 
@@ -350,6 +353,12 @@ static void test_peers(void)
 	CU_ASSERT(WAS_ASKED(paris.key));
 	put("@/says/peer-vms", "{`ok`:true}");
 	RUN(add, 0, "paris answers");
+	for (size_t i = 0; i < ARRAY_SIZE(rooms); i++) {
+		_cleanup_(freep) char *line = mem_printf("%s --room %s", add, rooms[i].typed);
+
+		RUN(line, rooms[i].asked ? 0 : 2, rooms[i].asked ? "is a peer" : "--room is a");
+		CU_ASSERT(!rooms[i].asked || WAS_ASKED(rooms[i].asked));
+	}
 	typo = mem_printf("peer add paris 127.0.0.1 --token %.60s", token);
 	RUN(typo, 2, "no token");
 	CU_ASSERT(shell("cp @/own.key @/kept.key; cp @/paris.key @/own.key"));
@@ -488,6 +497,17 @@ static void test_standby(void)
 	RUN("replica remove web1", 0, "are removed");
 	CU_ASSERT(shell("[ ! -e " STANDBY " ]; [ -e " HOME "/" POINT(3) " ]"));
 	RUN("replica list", 0, "There are no replicas");
+}
+
+static void test_namesakes(void)
+{
+#define SECOND "33333333-2222-4333-8444-555555555555"
+	set_up();
+	CU_ASSERT(shell("cp -a " HOME " @/store/web1-" SECOND));
+	ARRIVES(2);
+	RUN("replica list", 0, "whose newest point is " POINT(1) " has the uuid " SECOND);
+	RUN("replica test web1", 2, SECOND " from paris (newest point " POINT(1) ")");
+	RUN("replica test web1", 2, "from paris (newest point " POINT(2) ")");
 }
 
 #define FAILOVER "replica failover web1 --yes web1"
@@ -749,6 +769,7 @@ static void test_trial(void)
 
 UNIT_MAIN("clusterctl/cmd/replica", { "peers", test_peers }, { "add", test_add },
 	  { "away", test_away }, { "questions", test_questions }, { "standby", test_standby },
+	  { "namesakes", test_namesakes },
 	  { "failover", test_failover }, { "earlier point", test_earlier_point },
 	  { "take in place", test_take_in_place }, { "old files", test_old_files },
 	  { "stay after takeover", test_stay_after_takeover },
