@@ -27,6 +27,23 @@ static bool valid_line(const char *line, size_t len)
 	return key > 0 && key < len && line[key] == '=' && !memchr(line, '\0', len);
 }
 
+/* Empties the lines that have only blanks, so that whoever reads them later need not know these. */
+static size_t empty_blank_lines(char *text, size_t len)
+{
+	size_t to = 0;
+
+	for (size_t from = 0; from < len; from++) {
+		size_t end = from + strspn(text + from, " \t");
+
+		if ((to == 0 || text[to - 1] == '\n') && (end == len || text[end] == '\n'))
+			from = end;
+		if (from < len)
+			text[to++] = text[from];
+	}
+	memset(text + to, 0, len - to);
+	return to;
+}
+
 static int check_lines(struct buf *lines, unsigned *ret_line)
 {
 	unsigned number = 0;
@@ -76,6 +93,7 @@ int secret_read(int fd, struct buf *ret_lines, unsigned *ret_line)
 		return -EILSEQ;
 	lines.len = input_file((char *)lines.data, lines.len);
 	lines.data[lines.len] = '\0';
+	lines.len = empty_blank_lines((char *)lines.data, lines.len);
 	r = check_lines(&lines, ret_line);
 	if (r < 0)
 		return r;
@@ -152,6 +170,10 @@ static bool read_stdin(struct buf *secret, struct ctl_error *ret_error)
 					    "line %u of stdin is not of the form KEY=VALUE: for a "
 					    "password write password=…",
 					    line);
+	else if (r == -E2BIG)
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "the secrets on stdin are too large: the limit is %d "
+					    "bytes", SECRET_MAX);
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "no secret on stdin: %s",
 					    r == -ENODATA  ? "it is empty"
@@ -172,6 +194,7 @@ static bool ask_terminal(const char *name, struct buf *secret, struct ctl_error 
 		ctl_error_make(EXIT_USAGE, "invalid", "no password: %s",
 			       r == -ENOTTY ? "there is no terminal to ask at, use --secret-stdin"
 			       : r == -ENODATA ? "nothing was typed"
+			       : r == -E2BIG   ? "it is too long"
 			       : r == -EINTR   ? "interrupted"
 					       : strerror(-r));
 	return false;
