@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -76,7 +77,7 @@ static int run_qemu_img(struct argv *argv, char *ret_why, size_t size)
 	snprintf(ret_why, size, "%s", r < 0 ? strerror(-r)
 			       : result.timed_out ? "qemu-img did not end within a minute"
 						  : buf_str(&result.errors));
-	return r < 0 ? r : -EIO;
+	return r < 0 ? r : result.timed_out ? -ETIME : -EIO;
 }
 
 /* As in libvirt, a refusal is no error: that file system may not need the change. */
@@ -144,20 +145,39 @@ int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret
 	return r;
 }
 
-/* Where the file system cannot, as NFS 4.1, qemu-img would write every block instead. */
-static bool can_reserve(const char *draft)
+/*
+ * Where the file system cannot, as NFS 4.1, qemu-img would write every block instead. GFS2 does
+ * that itself, because it has no unwritten extents.
+ */
+static bool reserves_quickly(const char *draft)
 {
+	enum { MAGIC_OF_GFS2 = 0x01161970 };
 	_cleanup_(layer_fd_close) int fd =
 		open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	struct statfs fs;
 
-	return fd >= 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) == 0;
+	return fd >= 0 && fstatfs(fd, &fs) == 0 && fs.f_type != MAGIC_OF_GFS2 &&
+	       fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) == 0;
+}
+
+static int create_empty(const char *draft, const char *format, uint64_t bytes, bool reserves,
+			char *ret_why, size_t size)
+{
+	_cleanup_(argv_free) struct argv argv = { 0 };
+
+	unlink(draft);
+	argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", format, "-o",
+		     reserves && reserves_quickly(draft) ? "preallocation=falloc"
+							 : "preallocation=off",
+		     "--", draft, NULL);
+	argv_addf(&argv, "%" PRIu64, bytes);
+	return run_qemu_img(&argv, ret_why, size);
 }
 
 int layer_file_make_empty(const char *path, const char *format, uint64_t bytes, bool reserves,
 			  const char *like, char *ret_why, size_t size)
 {
 	_cleanup_(freep) char *draft = draft_path(path);
-	_cleanup_(argv_free) struct argv argv = { 0 };
 	char why[TOOL_ERRORS_MAX + 1] = "";
 	struct stat st;
 	int r;
@@ -167,13 +187,12 @@ int layer_file_make_empty(const char *path, const char *format, uint64_t bytes, 
 	} else if (errno != ENOENT || stat(like, &st) < 0) {
 		r = -errno;
 	} else {
-		unlink(draft);
-		argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", format, "-o",
-			     can_reserve(draft) && reserves ? "preallocation=falloc"
-							    : "preallocation=off",
-			     "--", draft, NULL);
-		argv_addf(&argv, "%" PRIu64, bytes);
-		r = run_qemu_img(&argv, why, sizeof(why));
+		r = create_empty(draft, format, bytes, reserves, why, sizeof(why));
+		/* Other file systems may write zeros, too. */
+		if (r == -ETIME && reserves) {
+			*why = '\0';
+			r = create_empty(draft, format, bytes, false, why, sizeof(why));
+		}
 		if (r == 0)
 			r = publish_image(draft, path, &st);
 	}
