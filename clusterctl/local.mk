@@ -313,6 +313,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/clone/seed.h \
 	%D%/vm/clone/source_image.c \
 	%D%/vm/clone/source_image.h \
+	%D%/vm/clone/yaml_blanks.c \
+	%D%/vm/clone/yaml_blanks.h \
 	%D%/vm/admission.c \
 	%D%/vm/admission.h \
 	%D%/vm/console.c \
@@ -360,6 +362,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/ovf_manifest.h \
 	%D%/vm/staging.c \
 	%D%/vm/staging.h \
+	%D%/vm/vm_directory.c \
+	%D%/vm/vm_directory.h \
 	%D%/vm/vhd.c \
 	%D%/vm/vhd.h \
 	%D%/vm/warm/copy_file.c \

@@ -78,11 +78,23 @@ static const json_t *volume_by_default(const struct import *import, const char *
 /* A VM that was removed may have left its directory, whose files stay as they are. */
 static void import_aim(struct import *import, const char *volume)
 {
-	_cleanup_(freep) char *directory = mem_printf("%s/%s", volume, import->name);
+	_cleanup_(freep) char *directory = mem_printf("%s/%s", volume, import_directory(import));
 	struct stat st;
 
 	import->volume = volume;
 	import->joins = lstat(directory, &st) == 0;
+}
+
+/* The renamed VM may name files in its directory that its first start has yet to make. */
+static bool takes_former_name(const struct import *import)
+{
+	const json_t *vm;
+	size_t i;
+
+	json_array_foreach(import->vms, i, vm)
+		if (field_lists(json_object_get(vm, "former_names"), import->name))
+			return cli_has(import->call, "as");
+	return false;
 }
 
 /* The variables of UEFI cannot follow a disk to an lvm volume. */
@@ -139,6 +151,9 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 	if (volume_disk_is_for(volume))
 		return restore_device_place(restore, file, volume, marked, ret_error);
 	file->volume = field_text(volume, "target");
+	import->volume = file->volume;
+	if (takes_former_name(import) && !import_choose_directory(import, ret_error))
+		return false;
 	import_aim(import, file->volume);
 	file->copy.file = import_free_file(import, marked, file->copy.format);
 	file->path = import_place(import, file->copy.file);
@@ -182,7 +197,7 @@ static void remove_landed(struct restore *restore)
 		file->has_landed &= !file->copy.is_device;
 		if (!file->has_landed)
 			continue;
-		directory = mem_printf("%s/%s", file->volume, restore->import.name);
+		directory = mem_printf("%s/%s", file->volume, import_directory(&restore->import));
 		unlink(file->path);
 		rmdir(directory);
 		file->has_landed = false;

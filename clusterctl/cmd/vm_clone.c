@@ -24,6 +24,7 @@
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
+#include "clusterctl/vm/staging.h"
 #include "domain/clone.h"
 #include "domain/volume_path.h"
 #include "process/clock.h"
@@ -132,7 +133,7 @@ static bool clone_choose_volume(struct clone *clone, struct ctl_error *ret_error
 
 static char *clone_directory(const struct clone *clone)
 {
-	return mem_printf("%s/%s", clone->import.volume, clone->import.name);
+	return mem_printf("%s/%s", clone->import.volume, import_directory(&clone->import));
 }
 
 static bool clone_check_name(const struct clone *clone, struct ctl_error *ret_error)
@@ -169,13 +170,10 @@ static bool clone_check_place(const struct clone *clone, struct ctl_error *ret_e
 	if (lstat(kept, &st) == 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
 					    "%s has the whole disks of a VM that was never added: "
-					    "add it with clusterctl vm add %s, or remove that "
-					    "directory", directory, kept);
+					    "add it with clusterctl vm add %s, or give the clone "
+					    "another name", directory, kept);
 	else
-		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "%s is there already, and may hold the only disks of a "
-					    "guest: give the clone another name, or, if nobody "
-					    "needs them, remove that directory", directory);
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists", STAGING_PLACE_TAKEN, directory);
 	return false;
 }
 
@@ -347,7 +345,7 @@ static bool clone_renew(struct clone *clone, struct ctl_error *ret_error)
 	char why[DOMAIN_WHY_SIZE], uuid[DOMAIN_UUID_SIZE], genid[DOMAIN_UUID_SIZE];
 	struct import *import = &clone->import;
 	_cleanup_(freep) char *nvram =
-		mem_printf("%s/%s/" VARIABLES_FILE, import->volume, import->name);
+		mem_printf("%s/%s/" VARIABLES_FILE, import->volume, import_directory(import));
 	const struct clone_identity identity = { import->name, uuid, genid, nvram, some_vm_has_mac,
 						 import->vms };
 	struct buf text = { 0 };
@@ -384,11 +382,12 @@ static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 			    json_pack("{s:s,s:s}", "do", "vm", "name", cli_word(import->call, 0)),
 			    &clone->source, ret_error) ||
 	    !import_ask_vms(import, ret_error) || !clone_check_name(clone, ret_error) ||
-	    !clone_choose_volume(clone, ret_error) || !clone_check_place(clone, ret_error) ||
+	    !clone_choose_volume(clone, ret_error) || !import_choose_directory(import, ret_error) ||
+	    !clone_check_place(clone, ret_error) ||
 	    !clone_take_disks(clone, ret_error) || !clone_take_variables(clone, ret_error) ||
 	    !clone_renew(clone, ret_error) || !import_attach_seed(import, ret_error))
 		return false;
-	discard_offer_to_copies(import->volume, import->name, &import->xml);
+	discard_offer_to_copies(import->volume, import_directory(import), &import->xml);
 	source_image_stamp(clone->read, &clone->stamp);
 	clone->more = json_pack(
 		"{s:{s:I,s:I,s:s,s:O*}}", "clone_of", "vm", field_number(clone->source, "id"),

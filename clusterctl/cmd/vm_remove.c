@@ -19,6 +19,7 @@
 #include "clusterctl/vm/clone/seed.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/vm_directory.h"
 #include "domain/definition.h"
 #include "domain/device/changes_file.h"
 #include "domain/device/tpm.h"
@@ -52,14 +53,9 @@ static bool is_in_own_place(const json_t *volumes, const char *name, const char 
 	const json_t *volume;
 	size_t i;
 
-	json_array_foreach (volumes, i, volume) {
-		_cleanup_(freep) char *place =
-			mem_printf("%s/%s/", field_text(volume, "target"), name);
-		size_t len = strlen(place);
-
-		if (strncmp(path, place, len) == 0 && path[len] && !strchr(path + len, '/'))
+	json_array_foreach (volumes, i, volume)
+		if (vm_directory_has(field_text(volume, "target"), name, path))
 			return true;
-	}
 	return false;
 }
 

@@ -58,6 +58,7 @@ void image_free(struct image *image)
 	for (size_t i = 0; i < image->parts_n; i++)
 		free(image->parts[i]);
 	free(image->parts);
+	argv_free(&image->below);
 	*image = (struct image){ 0 };
 }
 
@@ -89,10 +90,21 @@ static bool is_itself(const char *path, const char *other)
 	return same || strcmp(other, path) == 0;
 }
 
+static int refuse_outside_archive(const char *other, struct buf *why)
+{
+	return image_refuse(why,
+			    "a disk in it takes data from another file, %s, which could give a "
+			    "file of this machine to the guest: if you trust the archive, unpack "
+			    "it with tar into an empty directory, and import its .ovf file",
+			    *other ? other : "without a name");
+}
+
 static int add_part(struct image *image, const char *other, struct buf *why)
 {
 	if (is_itself(image->path, other))
 		return 0;
+	if (image->is_in_archive)
+		return refuse_outside_archive(other, why);
 	if (!is_beside(image->path, other))
 		return image_refuse(
 			why,
@@ -152,6 +164,8 @@ static int judge_backing(const json_t *info, struct image *image, struct buf *wh
 		return 0;
 	if (!*full)
 		full = name;
+	if (image->is_in_archive)
+		return refuse_outside_archive(name, why);
 	if (!is_beside(image->path, full))
 		return image_refuse(why,
 				    "it only has the changes to %s, which does not lie beside it: "
@@ -204,9 +218,11 @@ static char *directory_of(const char *path)
 	return mem_printf("%.*s", slash && slash > path ? (int)(slash - path) : 1, path);
 }
 
-int image_judge(const char *json, size_t size, const char *path, struct image *ret, struct buf *why)
+static int judge_text(const char *json, size_t size, const char *path, bool is_in_archive,
+		      struct image *ret, struct buf *why)
 {
-	struct image image = { .path = mem_strdup(path), .directory = directory_of(path) };
+	struct image image = { .path = mem_strdup(path), .directory = directory_of(path),
+			       .is_in_archive = is_in_archive };
 	json_t *info = json_loadb(json, size, 0, NULL);
 	int r = image_judge_info(info, &image, why);
 
@@ -216,6 +232,11 @@ int image_judge(const char *json, size_t size, const char *path, struct image *r
 	else
 		image_free(&image);
 	return r;
+}
+
+int image_judge(const char *json, size_t size, const char *path, struct image *ret, struct buf *why)
+{
+	return judge_text(json, size, path, false, ret, why);
 }
 
 /* ---- looking ---- */
@@ -325,9 +346,11 @@ static char *image_json_spec(const char *path, const char *format, const struct 
 		json_decref(file);
 		return NULL;
 	}
+	/* QEMU takes only whole sectors, and tar pads each member to these. */
 	if (span->size)
 		file = json_pack("{s:s,s:I,s:I,s:o}", "driver", "raw", "offset",
-				 (json_int_t)span->offset, "size", (json_int_t)span->size, "file",
+				 (json_int_t)span->offset, "size",
+				 (json_int_t)((span->size + SECTOR - 1) / SECTOR * SECTOR), "file",
 				 file);
 	whole = json_pack("{s:o}", "file", file);
 	if (format)
@@ -364,7 +387,8 @@ static int ask_info(const char *path, const char *format, const struct span *spa
 	argv_add(&tool.words, spelled ? spelled : path);
 	r = image_run_tool(&tool, why);
 	if (r == 0)
-		r = image_judge((const char *)tool.out.data, tool.out.len, path, ret, why);
+		r = judge_text((const char *)tool.out.data, tool.out.len, path, span->size, ret,
+			       why);
 	if (r == 0)
 		ret->spelled = image_json_spec(path, ret->format, span);
 	return r;
@@ -416,7 +440,7 @@ static int read_one(const char *path, const char *format, const struct span *spa
 	return r;
 }
 
-static int check_chain(const struct image *top, struct buf *why)
+static int check_chain(struct image *top, struct buf *why)
 {
 	_cleanup_(freep) char *path = mem_strdup(top->backing);
 	_cleanup_(freep) char *format = mem_strdup(top->backing_format);
@@ -428,6 +452,10 @@ static int check_chain(const struct image *top, struct buf *why)
 		r = read_one(path, format, &(struct span){ 0 }, &image, why);
 		if (r < 0)
 			return r;
+		if (i > 0)
+			argv_add(&top->below, path);
+		for (size_t k = 0; k < image.parts_n; k++)
+			argv_add(&top->below, image.parts[k]);
 		free(path);
 		free(format);
 		path = steal_ptr(image.backing);

@@ -3,8 +3,8 @@
  * Image: a disk image from somewhere else, as qemu-img sees it.
  *
  * The image is not trusted: its name says nothing about its format, and its content may name any
- * file of this machine as a part of it. So only files beside it can be parts, and programs that
- * read it run within limits.
+ * file of this machine as a part of it. So only files beside it can be parts, one in an archive can
+ * have none, and programs that read it run within limits.
  */
 #ifndef CLUSTERCTL_VM_IMAGE_INFO_H
 #define CLUSTERCTL_VM_IMAGE_INFO_H
@@ -28,6 +28,8 @@ struct image {
 	char **parts;         /* other files beside it that hold its data */
 	size_t parts_n;
 	uint64_t parts_size; /* what they must have together at least; 0: not known */
+	struct argv below;   /* all other files that its backing file consists of */
+	bool is_in_archive;  /* path is that archive */
 	bool is_unlocked;    /* it is read without QEMU's locks */
 };
 void image_free(struct image *image);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -12,9 +13,13 @@
 
 #include "api/json_field.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/client/session.h"
+#include "process/clock.h"
 
 enum { QCOW2_SIZE_AT = 24 };	/* QEMU's docs/interop/qcow2 */
+enum { PIECE_BYTES = 256 << 20, QUIET_MS = 2000, SHOW_EVERY_MS = 1000 };
 
 static int qcow2_read_size(int fd, uint64_t *ret)
 {
@@ -63,27 +68,68 @@ bool image_size_is_reserved(const struct image_size *size)
 	return size->used >= size->bytes;
 }
 
-/* A qcow2 image grows at its end, by the guest's data and by 10 bytes for each 64 KiB of them. */
-static int reserve_for_qcow2(int fd, uint64_t bytes)
+/* A terminal shows the progress; a log gets one line. */
+static void show_reserving(const char *path, uint64_t done, uint64_t total, uint64_t took_ms,
+			   bool is_first)
 {
-	enum { DATA_PER_TABLE_BYTE = 4096, TABLES_MIN = 1 << 20 };
+	char size[TEXT_QUANTITY_SIZE], left[TEXT_QUANTITY_SIZE];
+	uint64_t left_s = took_ms * ((total - done) >> 20) / (done >> 20) / 1000 + 1;
 
-	return fallocate(fd, FALLOC_FL_KEEP_SIZE, 0,
-			 (off_t)(bytes + bytes / DATA_PER_TABLE_BYTE + TABLES_MIN));
+	text_format_ms(left, left_s * 1000);
+	if (is_first)
+		ctl_say("Reserving %s for %s takes about %s more, because this file system "
+			"writes all of it. A thin disk needs no such time.",
+			text_format_bytes(size, total), strrchr(path, '/') + 1, left);
+	if (isatty(STDERR_FILENO))
+		fprintf(stderr, "\r\033[K%d %%, %s left", (int)(done / (total / 100)), left);
+}
+
+/*
+ * In pieces, because GFS2 writes zeros over all of it, and keeps the file locked meanwhile. Not
+ * posix_fallocate(): where the file system cannot, that writes beside the guest.
+ */
+static int reserve_range(const char *path, int mode, uint64_t from, uint64_t to)
+{
+	int fd = open(path, O_WRONLY | O_CLOEXEC), r = fd < 0 ? -errno : 0;
+	uint64_t begun_ms = clock_ms(), show_ms = begun_ms + QUIET_MS;
+	bool is_shown = false;
+
+	for (uint64_t at = from; r == 0 && at < to; at += PIECE_BYTES) {
+		if (at > from && clock_ms() >= show_ms) {
+			show_reserving(path, at - from, to - from, clock_ms() - begun_ms,
+				       !is_shown);
+			show_ms = clock_ms() + SHOW_EVERY_MS;
+			is_shown = true;
+		}
+		if (subprocess_interrupted())
+			r = -EINTR;
+		else if (fallocate(fd, mode, (off_t)at,
+				   (off_t)(to - at < PIECE_BYTES ? to - at : PIECE_BYTES)) < 0)
+			r = -errno;
+	}
+	if (is_shown && isatty(STDERR_FILENO))
+		fprintf(stderr, "\r\033[K");
+	if (fd >= 0)
+		close(fd);
+	return r;
 }
 
 int image_size_reserve(const char *path, const char *format, uint64_t from, uint64_t to)
 {
-	int fd = open(path, O_WRONLY | O_CLOEXEC), r = 0;
+	enum { DATA_PER_TABLE_BYTE = 4096, TABLES_MIN = 1 << 20 };
 
-	if (fd < 0)
-		return -errno;
-	/* Not posix_fallocate(): where the file system cannot, that writes beside the guest. */
-	if ((strcmp(format, "qcow2") == 0 ? reserve_for_qcow2(fd, to)
-					  : fallocate(fd, 0, (off_t)from, (off_t)(to - from))) < 0)
-		r = -errno;
-	close(fd);
-	return r;
+	if (strcmp(format, "qcow2") != 0)
+		return reserve_range(path, 0, from, to);
+	/* A qcow2 image grows at its end, by the guest's data and by 10 bytes for each 64 KiB. */
+	return reserve_range(path, FALLOC_FL_KEEP_SIZE, 0,
+			     to + to / DATA_PER_TABLE_BYTE + TABLES_MIN);
+}
+
+int image_size_reserve_file(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) < 0 ? -errno : reserve_range(path, 0, 0, (uint64_t)st.st_size);
 }
 
 /* QEMU resizes no image with a bitmap that a crash has broken. Those of backups are ours. */

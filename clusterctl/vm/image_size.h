@@ -18,8 +18,13 @@ int image_size_read(const char *path, const char *format, struct image_size *ret
 /* Whether it has all its room on the volume already. */
 bool image_size_is_reserved(const struct image_size *size);
 
-/* Sets room aside for the new part of an image, and changes none of its data. 0 or -errno. */
+/*
+ * Sets room aside for the new part of an image, and changes none of its data. It shows its progress
+ * if it is slow. 0 or -errno; -EINTR: subprocess_interrupted().
+ */
 int image_size_reserve(const char *path, const char *format, uint64_t from, uint64_t to);
+/* The same for the whole length of a file. */
+int image_size_reserve_file(const char *path);
 
 /*
  * Enlarges an image that no guest has open; qemu-img checks that by QEMU's locks. As

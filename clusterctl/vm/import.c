@@ -11,6 +11,7 @@
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/staging.h"
+#include "clusterctl/vm/vm_directory.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
 #include "process/clock.h"
@@ -19,11 +20,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <iconv.h>
+#include <locale.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 enum { NAME_MAX_HERE = 32 }; /* of a disk */
+enum { ASCII_PER_BYTE = 4 }; /* the two bytes of ½ become " 1/2 " */
 
 /* For the judgement alone: the cluster gives a definition without a uuid one of its own. */
 #define SOME_UUID "00000000-0000-4000-8000-000000000000"
@@ -106,6 +110,7 @@ void import_end(struct import *import)
 	while (import->copies_n > 0)
 		import_drop_copy(import);
 	seed_free(&import->seed);
+	free(import->directory);
 	free(import->kept);
 	free(import->xml);
 	free((void *)import->home.volumes);
@@ -330,15 +335,29 @@ bool import_word(const struct import *import, const char *option, const char *on
 	return true;
 }
 
+bool import_choose_directory(struct import *import, struct ctl_error *ret_error)
+{
+	if (!import->directory)
+		import->directory =
+			vm_directory_choose(import->ctl, import->volume, import->name, ret_error);
+	return import->directory;
+}
+
+const char *import_directory(const struct import *import)
+{
+	return import->directory ?: import->name;
+}
+
 char *import_place(struct import *import, const char *file)
 {
 	import->has_place = true;
-	return mem_printf("%s/%s/%s", import->volume, import->name, file);
+	return mem_printf("%s/%s/%s", import->volume, import_directory(import), file);
 }
 
 static bool copy_name_is_taken(const struct import *import, const char *file)
 {
-	_cleanup_(freep) char *path = mem_printf("%s/%s/%s", import->volume, import->name, file);
+	_cleanup_(freep) char *path =
+		mem_printf("%s/%s/%s", import->volume, import_directory(import), file);
 	struct stat st;
 
 	for (size_t i = 0; i < import->copies_n; i++)
@@ -380,6 +399,11 @@ static bool note_copy(struct import *import, const char *what, const char *path,
 		text_format_bytes(size, copy->image.size),
 		copy->image.backing ? ", with what it changes: " : "",
 		copy->image.backing ? copy->image.backing : "");
+	/* An image can name any file beside it, and the guest gets the content. */
+	for (size_t i = 0; i < copy->image.parts_n; i++)
+		ctl_say("%s: also reads %s", what, copy->image.parts[i]);
+	for (size_t i = 0; i < copy->image.below.count; i++)
+		ctl_say("%s: also reads %s", what, copy->image.below.items[i]);
 	return true;
 }
 
@@ -562,7 +586,7 @@ static bool import_make_disks(struct import *import, const struct incoming *inco
 	if (!check_space(import, incoming, ret_error))
 		return false;
 	if (import->copies_n)
-		ctl_say("Copying to %s/%s", import->volume, import->name);
+		ctl_say("Copying to %s/%s", import->volume, import_directory(import));
 	if (import->convert && !import->convert(import, directory, ret_error))
 		return false;
 	for (size_t i = 0; !import->convert && i < import->copies_n; i++)
@@ -601,8 +625,10 @@ bool import_copy_all(struct import *import, struct ctl_error *ret_error)
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(import->ctl);
 	subprocess_hold_signals();
-	if (incoming || (import->joins ? staging_join : staging_open)(import->volume, import->name,
-								      &incoming, &why) == 0)
+	if (incoming)
+		staging_aim(incoming, import_directory(import));
+	if (incoming || (import->joins ? staging_join : staging_open)(
+				import->volume, import_directory(import), &incoming, &why) == 0)
 		ok = import_fill_staging(import, incoming, ret_error);
 	else
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
@@ -628,7 +654,7 @@ static bool choose_seed_volume(struct import *import, struct ctl_error *ret_erro
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "--cloud-init puts a file beside a disk of the VM, and "
 					    "none of them is a file on a volume");
-	return import->volume;
+	return import->volume && import_choose_directory(import, ret_error);
 }
 
 bool import_attach_seed(struct import *import, struct ctl_error *ret_error)
@@ -730,11 +756,31 @@ bool import_check_definition(const struct import *import, struct ctl_error *ret_
 	return false;
 }
 
-char *import_name_like(const char *name)
+/* "Fië" as "Fie". The C library knows the letters of most Latin scripts, and has ? for others. */
+static char *without_accents(const char *name)
+{
+	size_t left = strlen(name), room = left * ASCII_PER_BYTE;
+	char *plain = mem_new_array(char, room + 1), *to = plain, *from = (char *)name;
+	locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0), before = uselocale(utf8);
+	iconv_t converter = iconv_open("ASCII//TRANSLIT", "UTF-8");
+	bool is_open = converter != (iconv_t)-1;
+
+	if (!is_open || iconv(converter, &from, &left, &to, &room) == (size_t)-1)
+		memcpy(plain, name, strlen(name) + 1);
+	if (is_open)
+		iconv_close(converter);
+	uselocale(before);
+	if (utf8)
+		freelocale(utf8);
+	return plain;
+}
+
+char *import_name_like(const char *elsewhere)
 {
 	char *like = mem_new_array(char, WIRE_NAME_MAX + 1), *to = like;
+	_cleanup_(freep) char *plain = without_accents(elsewhere);
 
-	for (; *name && to < like + WIRE_NAME_MAX; name++) {
+	for (const char *name = plain; *name && to < like + WIRE_NAME_MAX; name++) {
 		bool fits = strchr("._-", *name) || (*name >= '0' && *name <= '9') ||
 			    ((*name | 0x20) >= 'a' && (*name | 0x20) <= 'z');
 
@@ -862,7 +908,7 @@ int import_carry_out(struct import *import)
 	struct ctl_error error = { 0 };
 	bool added;
 
-	discard_offer_to_copies(import->volume, import->name, &import->xml);
+	discard_offer_to_copies(import->volume, import_directory(import), &import->xml);
 	if (!import_attach_seed(import, &error) || !import_check_definition(import, &error))
 		return ctl_fail(import->ctl, &error);
 	if (cli_has(import->call, "print"))

@@ -43,6 +43,7 @@ struct import {
 	struct import_target home;
 	const char *name;   /* of the VM */
 	const char *volume; /* the path of the one that gets the copies; NULL: none was chosen */
+	char *directory;    /* its name there, once import_choose_directory() was asked */
 	const char *disk_format; /* the default of a volume that import_choose_volume() chose */
 	struct import_copy copies[IMPORT_COPIES_MAX];
 	size_t copies_n;
@@ -100,7 +101,7 @@ bool import_word(const struct import *import, const char *option, const char *on
 		 const char *other, const char **ret, struct ctl_error *ret_error);
 
 /* "Web Server (old)" as "Web-Server-old"; "" if nothing of it can stay. The caller frees it. */
-char *import_name_like(const char *name);
+char *import_name_like(const char *elsewhere);
 /* Whether a VM can be called so here; if not, the error offers a name that is like it. */
 bool import_name_fits(const char *name, struct ctl_error *ret_error);
 /*
@@ -125,6 +126,10 @@ bool import_add_copy(struct import *import, const char *what, const char *path, 
 void import_add_brought(struct import *import, const char *what, const char *file);
 /* Forgets the last of them again. */
 void import_drop_copy(struct import *import);
+/* Once name and volume are known: a directory that no other VM uses (vm_directory.h). */
+bool import_choose_directory(struct import *import, struct ctl_error *ret_error);
+/* The name of that directory; the VM's name if none was chosen. */
+const char *import_directory(const struct import *import);
 /* Where a file of the VM will be, in a directory made for it; the caller frees it. */
 char *import_place(struct import *import, const char *file);
 /* A name for a file there that takes the place of no other; the caller frees it. */

@@ -405,8 +405,11 @@ static bool definition_prepare(struct import *import, struct foreign *foreign, s
 	}
 	domain_import_rename(foreign, name);
 	import->name = domain_import_name(foreign);
-	directory = mem_printf("%s/%s", import->volume ? import->volume : "", import->name);
+	directory = mem_printf("%s/%s", import->volume ?: "", import_directory(import));
 	import->joins = import->volume && domain_import_lies_in(foreign, directory);
+	if (import->volume && !import->joins && *name &&
+	    !import_choose_directory(import, ret_error))
+		return false;
 	if (!copy_disks(import, foreign, format, ret_error))
 		return false;
 	move_disks(import, foreign);

@@ -240,7 +240,7 @@ static bool take_definition(struct import *import, const char *directory,
 	domain_import_write(foreign, &text);
 	free(import->xml);
 	import->xml = buf_steal_str(&text);
-	discard_offer_to_copies(import->volume, import->name, &import->xml);
+	discard_offer_to_copies(import->volume, import_directory(import), &import->xml);
 	/* The original is the program's own work, so there is nothing to compare it with. */
 	return admission_run(import, &(struct admission){ ADMISSION_IMPORT, "", .files = files },
 			     ret_error);
@@ -410,7 +410,8 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	    !import_word(import, "firmware", "uefi", "bios", &firmware, ret_error) ||
 	    !import_word(import, "bus", "sata", "virtio", &bus, ret_error) ||
 	    !import_check_bridge(import, cli_value(import->call, "network"), ret_error) ||
-	    !import_choose_volume(import, cli_value(import->call, "volume"), ret_error))
+	    !import_choose_volume(import, cli_value(import->call, "volume"), ret_error) ||
+	    !import_choose_directory(import, ret_error))
 		return false;
 	format = format ? format : import->disk_format;
 	guest->spec.name = import->name;

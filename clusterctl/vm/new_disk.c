@@ -18,8 +18,10 @@
 #include "clusterctl/client/volume.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/found/present_disk.h"
+#include "clusterctl/vm/image_size.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/staging.h"
+#include "clusterctl/vm/vm_directory.h"
 
 enum { NAMES_TRIED = 1000 };
 
@@ -240,12 +242,26 @@ static char *free_name(const struct new_disks *disks, const struct new_disk *dis
 	return path;
 }
 
+bool new_disks_choose_directories(struct new_disks *disks, struct ctl *ctl,
+				  struct ctl_error *ret_error)
+{
+	for (struct new_disk *disk = disks->disks; disk < disks->disks + disks->n; disk++) {
+		if (disk->is_device || disk->is_there)
+			continue;
+		disk->directory =
+			vm_directory_choose(ctl, disk_volume_path(disk), disks->vm, ret_error);
+		if (!disk->directory)
+			return false;
+	}
+	return true;
+}
+
 /* The file of a disk that was removed from the VM may still be there. */
 static char *free_place(const struct new_disks *disks, const struct new_disk *disk,
 			const char *stem, const char *end)
 {
 	_cleanup_(freep) char *whole =
-		mem_printf("%s/%s/%s", disk_volume_path(disk), disks->vm, stem);
+		mem_printf("%s/%s/%s", disk_volume_path(disk), disk->directory ?: disks->vm, stem);
 
 	return free_name(disks, disk, whole, end);
 }
@@ -312,15 +328,21 @@ static bool can_set_aside(const char *path)
 int new_disk_create(const char *path, const char *format, uint64_t bytes, bool thin, char **ret_why)
 {
 	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
+	bool reserves = !thin && can_set_aside(path);
 	int r;
 
+	/* This and the reservation make up qemu-img's "falloc", which shows no progress. */
 	argv_add_all(&tool.words, "qemu-img", "create", "-q", "-f", format, "-o",
-		     thin || !can_set_aside(path) ? "preallocation=off" : "preallocation=falloc",
+		     reserves && strcmp(format, "qcow2") == 0 ? "preallocation=metadata"
+							      : "preallocation=off",
 		     path, NULL);
 	argv_addf(&tool.words, "%" PRIu64, bytes);
 	r = subprocess_run(&tool);
 	if (r < 0)
 		*ret_why = subprocess_why(&tool, r);
+	else if (reserves && (r = image_size_reserve_file(path)) < 0)
+		*ret_why = mem_printf("its space cannot be reserved: %s",
+				      r == -EINTR ? "interrupted" : strerror(-r));
 	return r;
 }
 
@@ -405,7 +427,8 @@ static bool fill_volume(struct new_disks *disks, const struct new_disk *first,
 					    field_text(first->volume, "name"));
 		return false;
 	}
-	if (staging_join(disk_volume_path(first), disks->vm, &incoming, &why) < 0) {
+	if (staging_join(disk_volume_path(first), first->directory ?: disks->vm, &incoming,
+			 &why) < 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
 		return false;
 	}
@@ -482,6 +505,7 @@ void new_disks_free(struct new_disks *disks)
 	while (disks->incoming_n > 0)
 		staging_close(disks->incoming[--disks->incoming_n]);
 	for (size_t i = 0; i < disks->n; i++) {
+		free(disks->disks[i].directory);
 		free(disks->disks[i].file);
 		free(disks->disks[i].path);
 	}

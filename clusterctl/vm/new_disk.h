@@ -4,7 +4,7 @@
  *
  *	data1:20G[,format=qcow2][,thin=yes]	becomes	PATH-OF-data1/VM/vda.raw
  *
- * Its room is set aside at once, unless it is thin or its file system cannot do that: so it
+ * Its room is set aside first, unless it is thin or its file system cannot do that: so it
  * does not run out of it later, and asynchronous writes never wait for more. On a volume without
  * files the cluster makes it.
  */
@@ -21,6 +21,7 @@ struct new_disk {
 	const char *format; /* raw, qcow2 */
 	bool thin;
 	bool discards; /* it gives back what its guest frees (discard.h) */
+	char *directory; /* its name on the volume; NULL: that of the VM */
 	char *file; /* its name there, once new_disks_place() chose it */
 	char *path; /* and where it will be */
 	bool is_device; /* and not a file */
@@ -60,6 +61,9 @@ bool new_disk_volume_is_mounted(const json_t *volume);
 bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *word,
 		    struct ctl_error *ret_error);
 
+/* For a new VM: keeps its disks out of directories that other VMs use (vm_directory.h). */
+bool new_disks_choose_directories(struct new_disks *disks, struct ctl *ctl,
+				  struct ctl_error *ret_error);
 /* Names its file after the target that the disk will have, or nearly so if there is one. */
 void new_disks_place(struct new_disks *disks, size_t disk, const char *target);
 

@@ -93,7 +93,7 @@ static bool new_vm_read_disks(struct new_vm *new_vm, struct ctl_error *ret_error
 		    !new_disks_read(&new_vm->disks, new_vm->import.volumes,
 				    call->given[i].value, ret_error))
 			return false;
-	return true;
+	return new_disks_choose_directories(&new_vm->disks, new_vm->import.ctl, ret_error);
 }
 
 /* ---- a machine ---- */

@@ -169,13 +169,17 @@ int ova_read(const char *path, struct ova *ret, struct buf *why)
 		return -EINVAL;
 	}
 	reader.end = (uint64_t)st.st_size;
-	while (ova.files_n < FILES_MAX && read_entry(&reader, &ova))
+	while (ova.files_n <= FILES_MAX && read_entry(&reader, &ova))
 		;
 	/* An archive ends with blocks of zeros, or without them. */
-	if (reader.at < reader.end && pread(reader.fd, &next, 1, (off_t)reader.at) == 1 && next) {
+	if (ova.files_n > FILES_MAX)
+		buf_printf(why, "the archive has more than %d files, which is the limit: unpack it "
+			   "with tar, and import its .ovf file", FILES_MAX);
+	else if (reader.at < reader.end && pread(reader.fd, &next, 1, (off_t)reader.at) == 1 &&
+		 next)
 		buf_append_str(why, "the archive is damaged or cut off: bring it again");
+	if (why->len)
 		ova_free(&ova);
-	}
 	free(reader.name);
 	close(reader.fd);
 	*ret = ova;
@@ -230,6 +234,11 @@ int ova_text(const char *path, const struct ova *ova, const char *end, size_t ma
 			ret->data[ret->len] = 0;
 			return 0;
 		}
+	}
+	if (file && file->size > max) {
+		buf_printf(why, "its file %.100s is too large: the limit is %zu KiB", file->name,
+			   max / 1024);
+		return -EINVAL;
 	}
 	buf_printf(why,
 		   "it is an archive without a description of a guest (%s): unpack it with "

@@ -161,11 +161,7 @@ static int staging_create(const char *volume, const char *name, bool joins, stru
 	incoming->volume = mem_strdup(volume);
 	incoming->place = mem_printf("%s/%s", volume, name);
 	if (!joins && lstat(incoming->place, &st) == 0)
-		r = staging_fail(why, EEXIST,
-				 "%s is there already, and may hold the only disks of a guest, "
-				 "also of one that was removed: give the VM another name "
-				 "(--name), or, if nobody needs them, remove that directory",
-				 incoming->place);
+		r = staging_fail(why, EEXIST, STAGING_PLACE_TAKEN, incoming->place);
 	else if ((r = staging_make_dirs(incoming)) < 0)
 		staging_fail(why, -r, "nothing can be written to %s: %s", volume, strerror(-r));
 	if (r < 0)
@@ -218,6 +214,12 @@ int staging_resume(const char *volume, const char *name, struct incoming **ret, 
 				    strerror(-r));
 	*ret = steal_ptr(incoming);
 	return 0;
+}
+
+void staging_aim(struct incoming *incoming, const char *name)
+{
+	free(incoming->place);
+	incoming->place = mem_printf("%s/%s", incoming->volume, name);
 }
 
 void staging_discard(struct incoming *incoming)

@@ -22,7 +22,13 @@
 
 struct incoming;
 
-/* For the files of a VM of that name. volume: its path. -errno with a sentence in why. */
+/* It advises no removal: the cluster may not know every use of a file, such as a backing file. */
+#define STAGING_PLACE_TAKEN                                                                        \
+	"%s is there already, and may hold the only disks of a guest, also of one that was "       \
+	"removed: give the VM another name, or choose another volume. clusterctl volume vms "      \
+	"lists the disks that no VM has"
+
+/* For the files of a directory of that name. volume: its path. -errno with a sentence in why. */
 int staging_open(const char *volume, const char *name, struct incoming **ret, struct buf *why);
 
 /* The same for files that join those that the VM may have. */
@@ -32,6 +38,8 @@ int staging_join(const char *volume, const char *name, struct incoming **ret, st
 int staging_resume(const char *volume, const char *name, struct incoming **ret, struct buf *why);
 /* The directory that holds its files/; other files there end with it. The caller frees it. */
 char *staging_lasting_path(const char *volume, const char *name);
+/* Its files are to land in a directory of another name. */
+void staging_aim(struct incoming *incoming, const char *name);
 /* Closes a lasting directory, and removes it. */
 void staging_discard(struct incoming *incoming);
 

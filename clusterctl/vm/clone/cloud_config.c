@@ -11,6 +11,7 @@
 #include "base/spelling.h"
 #include "base/text.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/vm/clone/yaml_blanks.h"
 
 enum { USER_MAX = 32, HOST_MAX = 253, LABEL_MAX = 63 };
 
@@ -124,9 +125,9 @@ static int take_user_data(json_t *values, const char *path, struct buf *why)
 /* "ssh-ed25519 AAAA… comment": the first four bytes of every key are a small number. */
 static bool is_public_key(const char *line)
 {
-	const char *blank = strchr(line, ' ');
+	const char *blank = line + strcspn(line, " \t");
 
-	return blank && starts_with(blank, " AAAA") &&
+	return starts_with(blank + strspn(blank, " \t"), "AAAA") &&
 	       (starts_with(line, "ssh-") || starts_with(line, "ecdsa-") ||
 		starts_with(line, "sk-"));
 }
@@ -137,7 +138,9 @@ static void add_public_key(json_t *values, const char *line)
 	_cleanup_(freep) char *key = mem_strndup(line, strcspn(line, "\r\n"));
 
 	for (char *at = key; *at; at++)
-		if (*at < ' ' || *at > '~')
+		if (*at == '\t')
+			*at = ' ';
+		else if (*at < ' ' || *at > '~')
 			*at = '?';
 	json_array_append_new(values, json_string(key));
 }
@@ -155,6 +158,7 @@ static int take_ssh_keys(json_t *values, const char *value, struct buf *why)
 		return -EINVAL;
 	rest = lines = mem_strdup(text.len ? buf_str(&text) : value);
 	while ((line = strsep(&rest, "\r\n")) != NULL) {
+		line += strspn(line, " \t");
 		if (is_public_key(line))
 			add_public_key(values, line);
 		else if (*line && *line != '#')
@@ -202,13 +206,24 @@ static const struct cloud_key *cloud_find_key(const char *name, struct buf *why)
 	return NULL;
 }
 
-static int cloud_take_pair(struct cloud_config *config, char *value, struct buf *why)
+/* In dns=192.0.2.53,192.0.2.54 the second address is another value of the key before it. */
+static bool continues_list(const struct cloud_key *before, const char *word)
 {
-	const struct cloud_key *key = cloud_find_key(strsep(&value, "="), why);
+	return before && before->repeats && before->is_good && before->is_good(word) &&
+	       (strpbrk(word, ".:") || before->is_good == is_subnet);
+}
+
+/* *last: the key of the pair before it in the same word, or NULL; then its own. */
+static int cloud_take_pair(struct cloud_config *config, char *value, const struct cloud_key **last,
+			   struct buf *why)
+{
+	const struct cloud_key *key =
+		continues_list(*last, value) ? *last : cloud_find_key(strsep(&value, "="), why);
 	json_t *values;
 
 	if (!key)
 		return -EINVAL;
+	*last = key;
 	if (!value || !*value)
 		return cloud_refuse(why, "%s needs a value: %s=...", key->name, key->name);
 	if (!key->repeats && values_of(config, key->name))
@@ -227,13 +242,14 @@ static int cloud_take_pair(struct cloud_config *config, char *value, struct buf 
 int cloud_config_take(struct cloud_config *config, const char *word, struct buf *why)
 {
 	_cleanup_(freep) char *copy = mem_strdup(word);
+	const struct cloud_key *last = NULL;
 	char *rest = copy;
 	int r = 0;
 
 	if (!config->values)
 		config->values = json_object();
 	while (r == 0 && rest)
-		r = cloud_take_pair(config, strsep(&rest, ","), why);
+		r = cloud_take_pair(config, strsep(&rest, ","), &last, why);
 	return r;
 }
 
@@ -246,6 +262,37 @@ static const char *value_in_family(const struct cloud_config *config, const char
 	json_array_foreach(values_of(config, key), i, value)
 		if (family_of(json_string_value(value)) == family)
 			return json_string_value(value);
+	return NULL;
+}
+
+static bool subnet_has(const char *subnet, const char *address)
+{
+	_cleanup_(freep) char *own = mem_strndup(subnet, strcspn(subnet, "/"));
+	uint8_t ours[sizeof(struct in6_addr)], theirs[sizeof(struct in6_addr)];
+	int family = family_of(subnet);
+	uint64_t bits;
+
+	if (!family || inet_pton(family, own, ours) != 1 ||
+	    inet_pton(family, address, theirs) != 1 ||
+	    text_parse_uint(strchr(subnet, '/') + 1, 1, 128, &bits) < 0)
+		return false;
+	for (uint64_t bit = 0; bit < bits; bit++)
+		if ((ours[bit / 8] ^ theirs[bit / 8]) & 0x80 >> bit % 8)
+			return false;
+	return true;
+}
+
+/* The first of the values of ip from which a gateway is reached; NULL: from none. */
+static const char *subnet_of_gateway(const struct cloud_config *config, const char *gateway)
+{
+	const json_t *ip;
+	size_t i;
+
+	if (subnet_has("fe80::/10", gateway))
+		return value_in_family(config, "ip", AF_INET6);
+	json_array_foreach(values_of(config, "ip"), i, ip)
+		if (subnet_has(json_string_value(ip), gateway))
+			return json_string_value(ip);
 	return NULL;
 }
 
@@ -278,6 +325,34 @@ int cloud_config_check(const struct cloud_config *config, struct buf *why)
 	if (!values_of(config, "ip") && (values_of(config, "dns") || values_of(config, "search")))
 		return cloud_refuse(why, "dns and search need ip=ADDRESS/PREFIX or ip=dhcp");
 	return check_gateways(config, why);
+}
+
+static void warn_of_yaml(const char *key, const char *text, struct argv *warnings)
+{
+	unsigned line = 0;
+	const char *flaw = text ? yaml_blanks_flaw(text, &line) : NULL;
+
+	if (flaw)
+		argv_addf(warnings, "line %u of %s has %s where YAML takes only spaces, so "
+			  "cloud-init may ignore the whole file: correct it, and create the VM "
+			  "again", line, key, flaw);
+}
+
+void cloud_config_warn(const struct cloud_config *config, struct argv *warnings)
+{
+	const char *user_data = value_of(config, "user-data");
+	const json_t *gateway;
+	size_t i;
+
+	if (user_data && starts_with(user_data + strspn(user_data, " \t\r\n"), "#cloud-config"))
+		warn_of_yaml("user-data", user_data, warnings);
+	warn_of_yaml("network-config", value_of(config, "network-config"), warnings);
+	json_array_foreach(values_of(config, "gateway"), i, gateway)
+		if (!subnet_of_gateway(config, json_string_value(gateway)))
+			argv_addf(warnings, "the gateway %s is outside the subnet of the guest, so "
+				  "older versions of cloud-init set up no route to it: check the "
+				  "address, or give network-config=FILE with an on-link route",
+				  json_string_value(gateway));
 }
 
 void cloud_config_free(struct cloud_config *config)
@@ -331,14 +406,15 @@ static json_t *make_meta_data(const struct cloud_config *config, const char *vm,
 static json_t *make_subnet(const struct cloud_config *config, const char *ip)
 {
 	int family = family_of(ip);
+	const char *gateway = value_in_family(config, "gateway", family);
 	/* A second address of a family would add the default route again, which fails. */
-	bool is_first = value_in_family(config, "ip", family) == ip;
+	bool has_route = gateway && (subnet_of_gateway(config, gateway)
+					     ?: value_in_family(config, "ip", family)) == ip;
 
 	if (!family)
 		return json_pack("{s:s}", "type", "dhcp4");
 	return json_pack("{s:s,s:s,s:s*}", "type", family == AF_INET ? "static" : "static6",
-			 "address", ip, "gateway",
-			 is_first ? value_in_family(config, "gateway", family) : NULL);
+			 "address", ip, "gateway", has_route ? gateway : NULL);
 }
 
 /* Version 1 is the one that cloud-init can write for every distribution. */

@@ -9,6 +9,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "base/argv.h"
 #include "base/buf.h"
 
 enum { CLOUD_FILE_MAX = 1024 * 1024 };
@@ -21,6 +22,8 @@ struct cloud_config {
 int cloud_config_take(struct cloud_config *config, const char *word, struct buf *why);
 /* Whether all that was taken goes together. -EINVAL with a sentence. */
 int cloud_config_check(const struct cloud_config *config, struct buf *why);
+/* Adds a sentence for each thing that is taken, but may not work in the guest. */
+void cloud_config_warn(const struct cloud_config *config, struct argv *warnings);
 void cloud_config_free(struct cloud_config *config);
 
 /* Whether it sets up a network card, which it finds by its address. */

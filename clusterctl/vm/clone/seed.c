@@ -21,6 +21,15 @@ bool seed_is_asked(const struct seed *seed)
 	return seed->config.values;
 }
 
+static void seed_warn(const struct seed *seed)
+{
+	_cleanup_(argv_free) struct argv warnings = { 0 };
+
+	cloud_config_warn(&seed->config, &warnings);
+	for (size_t i = 0; i < warnings.count; i++)
+		ctl_say("Warning: %s.", warnings.items[i]);
+}
+
 bool seed_read(struct seed *seed, const struct cli_call *call, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -103,6 +112,7 @@ bool seed_attach(struct seed *seed, const char *vm, const char *path, char **xml
 
 	if (!random_uuid(instance, ret_error))
 		return false;
+	seed_warn(seed);
 	seed->path = mem_strdup(path);
 	if (domain_edit_read(*xml, strlen(*xml), &hardware, why, sizeof(why)) == 0) {
 		seed_drop_earlier(hardware, *xml);

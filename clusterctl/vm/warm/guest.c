@@ -177,7 +177,7 @@ static int guest_import_domain(struct warm_guest *guest, struct import *import)
 	struct ctl_error error = { 0 };
 
 	domain_import_rename(guest->foreign, guest->name);
-	if (!guest_move_disks(guest, import, &error) ||
+	if (!import_choose_directory(import, &error) || !guest_move_disks(guest, import, &error) ||
 	    !guest_move_variables(guest, import, &error))
 		return ctl_fail(import->ctl, &error);
 	domain_import_write(guest->foreign, &xml);

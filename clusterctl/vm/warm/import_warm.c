@@ -146,7 +146,8 @@ static bool warm_lock(struct warm *warm, const char *name, struct ctl_error *ret
 static bool warm_check_place(const struct warm *warm, struct ctl_error *ret_error)
 {
 	const char *name = warm->guest.name;
-	_cleanup_(freep) char *place = mem_printf("%s/%s", warm->import->volume, name);
+	_cleanup_(freep) char *place =
+		mem_printf("%s/%s", warm->import->volume, import_directory(warm->import));
 	_cleanup_(freep) char *kept = mem_printf("%s/%s.xml", place, name);
 	struct stat st;
 
@@ -158,11 +159,7 @@ static bool warm_check_place(const struct warm *warm, struct ctl_error *ret_erro
 					    "cluster has not got yet: clusterctl vm add %s",
 					    place, kept);
 	else
-		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "%s is there already, and may hold the only disks of a "
-					    "guest: give the VM another name (--name), or, if "
-					    "nobody needs them, remove that directory",
-					    place);
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists", STAGING_PLACE_TAKEN, place);
 	return false;
 }
 
@@ -497,7 +494,10 @@ static bool warm_release_guest(struct warm *warm, struct ctl_error *ret_error)
 	json_t *forgotten = NULL;
 
 	if (field_true(warm->progress, "barred") && field_true(warm->first, "barred")) {
-		if (!warm_check_twin(warm, ret_error) || !warm_check_place(warm, ret_error) ||
+		warm->import->name = warm->guest.name;
+		if (!warm_check_twin(warm, ret_error) ||
+		    !import_choose_directory(warm->import, ret_error) ||
+		    !warm_check_place(warm, ret_error) ||
 		    !warm_ask(warm, "", ctl_request("unbar"), NULL, ret_error))
 			return false;
 		ctl_say("%s can start on %s again", warm->called, warm->home);

@@ -14,6 +14,7 @@
 
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/vm/import.h"
 #include "clusterctl/vm/staging.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
@@ -585,6 +586,48 @@ static void import_brought(const char *file, const char *options, int exit, cons
 	scenario(line, NULL, exit, strstr(options, "--print") ? "<domain" : NULL, err, more);
 }
 
+static void test_other_files(void)
+{
+	static const char *const makers[] = {
+		"qemu-img create -q -f qcow2 -o data_file=$PWD/private o.img 1M",
+		"qemu-img create -q -f qcow2 -u -b $PWD/private -F raw o.img 1M",
+		"printf '# Disk DescriptorFile\\nversion=1\\nCID=fffffffe\\nparentCID=ffffffff\\n"
+		"createType=\"monolithicFlat\"\\nRW 4 FLAT \"%s\" 0\\n' $PWD/private >o.img",
+	};
+
+	set_up();
+	if (!has_tools())
+		return;
+	write_text("o.ovf", OVF_OF("href='o.img'"));
+	for (size_t i = 0; i < ARRAY_SIZE(makers); i++) {
+		prepare(makers[i]);
+		prepare("tar -cf o.ova o.ovf o.img");
+		import_brought("o.ova", "", 1, "takes data from another file", NULL);
+		import_brought("o.ovf", " --print", 0, "/private", NULL);
+	}
+	prepare("mv o.img mid.vmdk; qemu-img create -q -f qcow2 -u -b mid.vmdk -F vmdk o.img 1M");
+	import_brought("o.ovf", " --print", 0, "/private", NULL);
+	/* The file of an empty qcow2 image does not end at a sector. */
+	prepare("qemu-img create -q -f qcow2 o.img 16M; tar -cf o.ova o.ovf o.img");
+	import_brought("o.ova", " --print", 0, "(qcow2, 16 MiB)", NULL);
+	prepare("mkdir many; cd many; touch $(seq 999); tar -rf ../o.ova *");
+	import_brought("o.ova", "", 1, "more than 1000 files", NULL);
+}
+
+static void test_name_like(void)
+{
+	static const char *const names[][2] = { { "Fi\u00eb S\u00eem\u00ee", "Fie-Simi" },
+						{ "Stra\u00dfe \u0141e\u0301", "Strasse-Le" },
+						{ "a\u65e5\u672cb", "a-b" },
+						{ "a\xff" "b", "a-b" } };
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		_cleanup_(freep) char *like = import_name_like(names[i][0]);
+
+		CU_ASSERT_STRING_EQUAL(like, names[i][1]);
+	}
+}
+
 /* Chunks are joined by cat. Snapshots have the same names, and joined they are the oldest. */
 static void test_snapshots(void)
 {
@@ -941,7 +984,8 @@ static void test_refused_at_the_end(void)
 						   { ASK("vm-add"),
 						     { NO("no-quorum", "no majority") } },
 						   { 0 } };
-	static const struct exchange again[] = { WHOSE, { ASK("vm"), { NO_VM } }, { 0 } };
+	static const struct exchange again[] = { { ASK("vms"), { OK("[]") } }, WHOSE,
+						 { ASK("vm"), { NO_VM } }, { 0 } };
 	_cleanup_(freep) char *image = NULL, *line = NULL;
 
 	set_up();
@@ -1038,6 +1082,7 @@ UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_
 	  { "described", test_described }, { "identity", test_identity },
 	  { "two storages", test_two_storages }, { "snapshots", test_snapshots },
 	  { "manifest", test_manifest }, { "disks are copied", test_disks_are_copied },
+	  { "other files", test_other_files }, { "name like", test_name_like },
 	  { "images", test_images }, { "windows", test_windows },
 	  { "name is taken", test_name_is_taken },
 	  { "refused at the end", test_refused_at_the_end }, { "killed", test_killed },

@@ -21,6 +21,8 @@
 #define NO_VM NO("no-such", "there is no VM of that name")
 #define ADDED OK("{\"text\":\"\",\"op\":0,\"record\":5}")
 #define ASK(verb) "{\"do\":\"" verb "\"}"
+/* The VM's directory exists, and no VM uses it. */
+#define NO_USER { ASK("vms"), { OK("[]") } }
 
 static char *volume, *volumes;
 
@@ -142,7 +144,8 @@ static void test_refused(void)
 	place = mem_printf("%s/web1", volume);
 	mkdir(place, 0755);
 	write_file("web1/vda.raw");
-	scenario("vm add web1 --disk data1:1M", NULL, 1, "no node has that much", refused);
+	scenario("vm add web1 --disk data1:1M", NULL, 1, "no node has that much",
+		 (struct exchange[]){ NO_USER, refused[0], refused[1], { 0 } });
 	CU_ASSERT_TRUE(exists("web1/vda.raw"));
 	CU_ASSERT_FALSE(exists("web1/vda-2.raw"));
 }
@@ -174,7 +177,8 @@ static void test_made(void)
 	CU_ASSERT(file.st_blocks >= 2048);
 	CU_ASSERT_TRUE(exists("shop/vdb.qcow2"));
 	/* To a definition they are added, behind those that it has. */
-	scenario("vm add - --disk data1:1M --stopped", xml, 0, "shop is added", added);
+	scenario("vm add - --disk data1:1M --stopped", xml, 0, "shop is added",
+		 (struct exchange[]){ NO_USER, added[0], added[1], added[2], { 0 } });
 	CU_ASSERT_TRUE(exists("shop/vdb.raw"));
 }
 
