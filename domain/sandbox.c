@@ -59,6 +59,19 @@ static int add_firmware(xmlNode *os, const xmlNode *from, const char *nvram_path
 	return 0;
 }
 
+/* The cluster names a CPU only at a start, and QEMU's default is too old for many a guest. */
+static void add_cpu(xmlNode *domain)
+{
+	xmlNode *cpu = dom_child(domain, "cpu");
+
+	if (!dom_attr_is(domain, "type", "kvm") || *dom_text(dom_child(cpu, "model")) ||
+	    (dom_attr(cpu, "mode") && !dom_attr_is(cpu, "mode", "custom")))
+		return;
+	cpu = cpu ?: append(domain, "cpu", NULL);
+	dom_set_attr(cpu, "mode", "host-model");
+	dom_drop_attr(cpu, "match");
+}
+
 static void add_kernel(xmlNode *os, const xmlNode *from, const struct sandbox_files *files)
 {
 	if (!dom_child(from, "kernel"))
@@ -214,6 +227,7 @@ int sandbox_write(const char *xml, size_t size, const struct sandbox_files *file
 	allowed_copy_for_boot(domain, from);
 	os = dom_child(domain, "os") ?: append(domain, "os", NULL);
 	devices = dom_child(domain, "devices") ?: append(domain, "devices", NULL);
+	add_cpu(domain);
 	add_kernel(os, dom_child(from, "os"), files);
 	if (add_firmware(os, dom_child(from, "os"), files->nvram, why) < 0 ||
 	    add_devices(devices, from, files, why) < 0)

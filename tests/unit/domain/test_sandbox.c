@@ -99,6 +99,19 @@ static void test_same_machine(void)
 	CU_ASSERT_PTR_NULL(strstr(xml, "<kernel"));
 }
 
+static void test_cpu(void)
+{
+	_cleanup_(freep) char *none = sandbox("", "", DISK("vda", ""), 0);
+	_cleanup_(freep) char *layout =
+		sandbox("", "<cpu><topology sockets='1'/></cpu>", DISK("vda", ""), 0);
+	_cleanup_(freep) char *own =
+		sandbox("", "<cpu><model>EPYC</model></cpu>", DISK("vda", ""), 0);
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(none, "<cpu mode=\"host-model\"/>"));
+	CU_ASSERT(strstr(layout, "<cpu mode=\"host-model\">") && strstr(layout, "<topology"));
+	CU_ASSERT_PTR_NULL(strstr(own, "host-model"));
+}
+
 static void test_own_variables(void)
 {
 	_cleanup_(freep) char *xml = sandbox("<loader type='pflash'>/usr/share/a.fd</loader>", "",
@@ -137,4 +150,4 @@ static void test_needs(void)
 
 UNIT_MAIN("domain/sandbox", { "nothing of the host", test_nothing_of_the_host },
 	  { "same machine", test_same_machine }, { "refusals", test_refusals },
-	  { "own variables", test_own_variables }, { "needs", test_needs })
+	  { "own variables", test_own_variables }, { "needs", test_needs }, { "cpu", test_cpu })
