@@ -57,10 +57,23 @@ static bool may_use(const struct filter *filter, enum allowed_use use, const cha
 	return filter->terms->may_use(filter->terms->context, use, path);
 }
 
+/* Other packages have links to their settings below /usr/share. */
+static bool is_firmware(const char *path)
+{
+	static const char directories[] = "OVMF ovmf AAVMF edk2 edk2-ovmf qemu qemu-efi "
+					  "qemu-efi-aarch64 seabios vgabios ipxe";
+	_cleanup_(freep) char *directory = NULL;
+
+	if (!allowed_is_packaged(path))
+		return false;
+	path += strlen("/usr/share/");
+	directory = mem_strndup(path, strcspn(path, "/"));
+	return is_among(directories, directory);
+}
+
 static bool may_load(const struct filter *filter, const char *path)
 {
-	return !path || !*path || allowed_is_packaged(path) ||
-	       may_use(filter, ALLOWED_READING, path);
+	return !path || !*path || is_firmware(path) || may_use(filter, ALLOWED_READING, path);
 }
 
 /* An IP address in the usual form, and none of those by which every machine reaches itself. */
@@ -181,6 +194,12 @@ static bool check_random(const struct filter *filter, const xmlNode *rng)
 		    (*dom_text(at) && !is_among("/dev/urandom /dev/random", dom_text(at))))
 			return false;
 	return true;
+}
+
+/* QEMU takes the name of a keymap for that of a file. */
+static bool check_screen(const struct filter *filter, const xmlNode *graphics)
+{
+	return !strchr(dom_attr(graphics, "keymap") ?: "", '/');
 }
 
 static bool check_tpm(const struct filter *filter, const xmlNode *tpm)
@@ -425,7 +444,7 @@ static const struct rule {
 
 	{ "devices", "graphics", "!type=vnc|spice port tlsPort autoport websocket listen keymap "
 				 "sharePolicy powerControl passwd passwdValidTo connected "
-				 "defaultMode" },
+				 "defaultMode", 0, check_screen },
 	{ "graphics", "listen", "!type=address|socket|none address" },
 	{ "graphics", "gl", "!enable=no" },
 	{ "graphics", "channel image jpeg zlib playback streaming filetransfer",

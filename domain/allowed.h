@@ -42,7 +42,7 @@ int allowed_filter(const char *xml, const struct allowed_terms *terms, struct bu
 void allowed_filter_tree(xmlNode *domain, const struct allowed_terms *terms, struct buf *refused);
 /* Copies the allowed children, with theirs, that a boot depends on. None has a path. */
 void allowed_copy_for_boot(xmlNode *to, const xmlNode *from);
-/* Packages put firmware there, and nothing secret. */
+/* Whether it is below /usr/share, where packages put firmware. */
 bool allowed_is_packaged(const char *path);
 
 #endif

@@ -51,8 +51,10 @@ static xmlDoc *make_bare(const struct homecoming *homecoming)
 		return NULL;
 	allowed_filter_tree(xmlDocGetRootElement(doc), &terms, &said);
 	devices = dom_child(xmlDocGetRootElement(doc), "devices");
-	for (xmlNode *at = dom_child(devices, "graphics"); at; at = dom_next(at, "graphics"))
+	for (xmlNode *at = dom_child(devices, "graphics"); at; at = dom_next(at, "graphics")) {
 		dom_drop_attr(at, "passwd");
+		dom_drop_attr(at, "passwdValidTo");
+	}
 	return doc;
 }
 
@@ -172,6 +174,11 @@ static void merge_children(const struct homecoming *homecoming, const xmlNode *o
 		else if (counterpart)
 			merge_parts(homecoming, kept.ones[i], kept.others[i], counterpart);
 	}
+	/* What has taken the place of a part on its way goes again. */
+	for (size_t i = 0; i < returned.n; i++)
+		if (returned.others[i] && !part_one_of(&kept, returned.ones[i]) &&
+		    !dom_is(returned.ones[i], "metadata"))
+			dom_drop(returned.others[i]);
 	for (size_t i = 0; i < kept.n; i++)
 		if (dom_is(kept.ones[i], "disk"))
 			merge_disk(homecoming, kept.ones[i], back);
