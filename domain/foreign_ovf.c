@@ -4,6 +4,7 @@
  * and not on their namespaces, so only the names count here.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 
@@ -54,12 +55,33 @@ static const char *attr_of(const xmlNode *node, const char *name)
 	return "";
 }
 
+static const xmlNode *ovf_child(const xmlNode *parent, const char *name)
+{
+	const xmlNode *node = dom_element(parent);
+
+	while (node && !element_is(node, name))
+		node = dom_element_next(node);
+	return node;
+}
+
+/* Marks in the tree say what was used: a whole element, or something within it. */
+static char used_whole, used_in_part;
+
+static void mark_used(const xmlNode *node, char *how)
+{
+	for (xmlNode *at = (xmlNode *)node; at && at->type == XML_ELEMENT_NODE; at = at->parent)
+		if (at->_private != &used_whole)
+			at->_private = at == node ? how : &used_in_part;
+}
+
+/* The parent counts as used only if its reader says so. */
 static const char *ovf_child_text(const xmlNode *parent, const char *name)
 {
-	for (const xmlNode *node = dom_element(parent); node; node = dom_element_next(node))
-		if (element_is(node, name))
-			return dom_text(node);
-	return "";
+	xmlNode *node = (xmlNode *)ovf_child(parent, name);
+
+	if (node)
+		node->_private = &used_whole;
+	return dom_text(node);
 }
 
 static uint64_t ovf_child_number(const xmlNode *parent, const char *name, uint64_t max)
@@ -140,6 +162,7 @@ static int ovf_add_disk(const xmlNode *root, const xmlNode *item, struct foreign
 	const xmlNode *disk = disk_of(root, item), *reference;
 	int r;
 
+	mark_used(item, &used_in_part);
 	file = disk ? attr_of(disk, "fileRef") : id;
 	reference = element_with_attr(root, "File", "id", file);
 	if (!reference && disk && !*file) {
@@ -240,9 +263,10 @@ static const char *mac_of_adapter(const xmlNode *system, size_t nth)
 			if (text_parse_uint(attr_of(at, "slot"), 0, ADAPTERS_MAX, &its) < 0 ||
 			    its != slot || strcasecmp(attr_of(at, "enabled"), "true") != 0)
 				continue;
-			if (nth-- == 0)
-				return attr_of(at, "MACAddress");
-			break;
+			if (nth-- > 0)
+				break;
+			mark_used(at, &used_whole);
+			return attr_of(at, "MACAddress");
 		}
 	return "";
 }
@@ -251,7 +275,7 @@ static int add_nic(const xmlNode *system, const xmlNode *item, struct foreign_vm
 		   struct buf *why)
 {
 	const char *mac = ovf_child_text(item, "Address"),
-		   *model = ovf_child_text(item, "ResourceSubType");
+		   *model = dom_text(ovf_child(item, "ResourceSubType"));
 	int r;
 
 	if (!*mac)
@@ -259,6 +283,8 @@ static int add_nic(const xmlNode *system, const xmlNode *item, struct foreign_vm
 	if (!*mac)
 		mac = mac_of_adapter(system, ret->nics_n);
 	/* Where oVirt has virtio it says 3. */
+	if (strcmp(model, "3") == 0)
+		mark_used(ovf_child(item, "ResourceSubType"), &used_whole);
 	r = foreign_vm_add_nic(ret, mac, ovf_child_text(item, "Connection"),
 			       strcmp(model, "3") == 0 ? "virtio" : NULL, why);
 	/* In the words of oVirt and of VMware. */
@@ -274,14 +300,18 @@ static int add_item(const xmlNode *system, const xmlNode *item, struct foreign_v
 {
 	switch (ovf_child_number(item, "ResourceType", UINT32_MAX)) {
 	case PROCESSOR:
+		mark_used(item, &used_in_part);
 		add_processors(item, ret);
 		return 0;
 	case MEMORY:
+		mark_used(item, &used_in_part);
 		ret->memory_mib = ovf_memory_mib(item);
 		return 0;
 	case NETWORK_CARD:
+		mark_used(item, &used_in_part);
 		return add_nic(system, item, ret, why);
 	case PASSTHROUGH:
+		mark_used(item, &used_whole);
 		foreign_vm_say(ret, "a PCI device of that host is left out");
 		return 0;
 	default:
@@ -332,6 +362,8 @@ static void read_firmware(const xmlNode *system, struct foreign_vm *ret)
 	const xmlNode *firmware = next_of(system, system, "Firmware");
 	uint64_t bios = ovf_child_number(system, "BiosType", 4);
 
+	mark_used(config, &used_whole);
+	mark_used(firmware, &used_whole);
 	ret->uefi = strcasecmp(attr_of(config, "value"), "efi") == 0 ||
 		    strncasecmp(attr_of(firmware, "type"), "EFI", 3) == 0 || bios >= 3;
 	ret->bios = !ret->uefi && (config || bios);
@@ -347,9 +379,11 @@ static int read_items(const xmlNode *root, const xmlNode *system, struct foreign
 	int r = 0;
 
 	for (const xmlNode *at = system; r == 0 && (at = element_following(system, at)) != NULL;) {
-		if (!is_item(at) || !is_chosen(at, configuration))
+		if (!is_item(at))
 			continue;
-		if (ovf_child_number(at, "ResourceType", UINT32_MAX) == DISK)
+		if (!is_chosen(at, configuration))
+			mark_used(at, &used_whole);
+		else if (ovf_child_number(at, "ResourceType", UINT32_MAX) == DISK)
 			add_slot(root, at, &slots);
 		else
 			r = add_item(system, at, ret, why);
@@ -359,16 +393,64 @@ static int read_items(const xmlNode *root, const xmlNode *system, struct foreign
 	return r;
 }
 
+/* These say what an element is called or where it is plugged in, and nothing of the guest. */
+static bool is_label(const xmlNode *node)
+{
+	static const char *const names[] = { "Info", "Caption", "ElementName", "InstanceID",
+					     "Parent", "AddressOnParent", "AllocationUnits" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		if (element_is(node, names[i]))
+			return true;
+	return element_is(node, "Description") && is_item(node->parent);
+}
+
+/* Never a value: that of a property may be a password. */
+static void put_label(const xmlNode *node, struct buf *names)
+{
+	const char *label = attr_of(node, "key");
+
+	if (is_item(node))
+		label = dom_text(ovf_child(node, "ElementName") ?: ovf_child(node, "Caption"));
+	if (*label)
+		buf_printf(names, "%.*s", (int)strcspn(label, "\r\n"), label);
+	else if (is_item(node))
+		buf_printf(names, "an item of type %" PRIu64,
+			   ovf_child_number(node, "ResourceType", UINT32_MAX));
+	else
+		buf_append_str(names, (const char *)node->name);
+}
+
+/* The parser bounds the depth. */
+static void list_unused(const xmlNode *parent, struct buf *names)
+{
+	for (const xmlNode *at = dom_element(parent); at; at = dom_element_next(at)) {
+		if (at->_private == &used_in_part)
+			list_unused(at, names);
+		if (at->_private || is_label(at))
+			continue;
+		buf_append_str(names, names->len ? ", " : "");
+		put_label(at, names);
+		if (is_item(parent)) {
+			buf_append_str(names, " of ");
+			put_label(parent, names);
+		}
+	}
+}
+
 static int read_system(const xmlNode *root, const xmlNode *system, struct foreign_vm *ret,
 		       struct buf *why)
 {
 	const char *name = ovf_child_text(system, "Name");
+	_cleanup_(buf_free) struct buf unused = { 0 };
 	int r = read_items(root, system, ret, why);
 
 	ret->name = mem_strdup(*name ? name : attr_of(system, "id"));
 	read_firmware(system, ret);
 	if (ret->uefi)
 		foreign_vm_tell_variables(ret);
+	list_unused(system, &unused);
+	foreign_vm_tell_unused(ret, &unused);
 	return r;
 }
 

@@ -12,25 +12,11 @@ enum { UNITS = 31, MEMORY_MIB_MAX = 64 * 1024 * 1024, VCPUS_MAX = 4096, SOCKETS_
 
 static const char *const disk_buses[] = { "virtio", "scsi", "sata", "ide" };
 
-/* "a,b=c,d=e": the value of b; without a key the first word. The caller frees it. */
-static char *part_of(const char *value, const char *key)
-{
-	size_t n = key ? strlen(key) : 0;
-
-	if (!key)
-		return mem_strndup(value, strcspn(value, ","));
-	for (const char *at = value; *at; at += *at == ',') {
-		if (strncmp(at, key, n) == 0 && at[n] == '=')
-			return mem_strndup(at + n + 1, strcspn(at + n + 1, ","));
-		at += strcspn(at, ",");
-	}
-	return mem_strdup("");
-}
-
 /* STORAGE:NAME, which the "scsi0: Adaptec: reset" of a kernel's log is not. */
-static bool names_volume(const char *value)
+static bool names_volume(const struct key_value *lines, const char *value)
 {
-	_cleanup_(freep) char *first = part_of(value, NULL), *told = part_of(value, "file");
+	_cleanup_(freep) char *first = key_value_part(lines, value, NULL);
+	_cleanup_(freep) char *told = key_value_part(lines, value, "file");
 	const char *volume = *told ? told : first, *colon = strchr(volume, ':');
 
 	return colon && colon > volume && colon[1] && !strpbrk(volume, " \t");
@@ -46,7 +32,7 @@ bool foreign_vm_is_proxmox(const char *text)
 	key_value_read(text, ':', &lines);
 	for (size_t bus = 0; bus < ARRAY_SIZE(disk_buses); bus++)
 		for (unsigned i = 0; i < UNITS; i++)
-			if (names_volume(key_value_get(&lines, "%s%u", disk_buses[bus], i)))
+			if (names_volume(&lines, key_value_get(&lines, "%s%u", disk_buses[bus], i)))
 				return true;
 	for (size_t i = 0; i < ARRAY_SIZE(usual); i++)
 		n += *key_value_get(&lines, "%s", usual[i]) != '\0';
@@ -78,32 +64,41 @@ static int proxmox_read_disk(const struct key_value *lines, const char *name,
 			     struct foreign_vm *ret, struct buf *why)
 {
 	const char *value = key_value_get(lines, "%s", name);
-	_cleanup_(freep) char *file = part_of(value, NULL), *media = part_of(value, "media");
-	_cleanup_(freep) char *told = part_of(value, "file");
+	_cleanup_(freep) char *file = key_value_part(lines, value, NULL);
+	_cleanup_(freep) char *media = key_value_part(lines, value, "media");
+	_cleanup_(freep) char *told = key_value_part(lines, value, "file");
 
-	if (!*value || strcmp(file, "none") == 0)
+	/* The image itself tells these. */
+	free(key_value_part(lines, value, "size"));
+	free(key_value_part(lines, value, "format"));
+	if (!*value || (strcmp(file, "none") == 0 && !*media))
 		return 0;
 	if (strcmp(media, "cdrom") == 0) {
 		foreign_vm_say(ret, "its drive %s with %s is left out%s", name, file,
 			       strstr(file, "cloudinit") ? ": what it has set up stays" : "");
 		return 0;
 	}
+	if (strncmp(name, "scsi", 4) == 0 && strcmp(proxmox_disk_bus(lines, name), "scsi") != 0)
+		foreign_vm_say(ret, "its SCSI controller (scsihw) for %s is left out", name);
 	return foreign_vm_add_disk(ret, name, *told ? told : file, proxmox_disk_bus(lines, name),
 				   why);
 }
 
 /* boot: order=scsi0;net0, or bootdisk: scsi0 as it was before. The caller frees it. */
-static char *boot_disk(const struct key_value *lines)
+static char *boot_disk(const struct key_value *lines, struct foreign_vm *ret)
 {
-	_cleanup_(freep) char *order = part_of(key_value_get(lines, "boot"), "order");
+	_cleanup_(freep) char *order = key_value_part(lines, key_value_get(lines, "boot"), "order");
 
 	for (const char *at = order; *at; at += *at == ';') {
 		size_t n = strcspn(at, ";");
 		_cleanup_(freep) char *name = mem_strndup(at, n);
-		_cleanup_(freep) char *media = part_of(key_value_get(lines, "%s", name), "media");
+		_cleanup_(freep) char *media =
+			key_value_part(lines, key_value_get(lines, "%s", name), "media");
 
 		if (strncmp(name, "net", 3) != 0 && strcmp(media, "cdrom") != 0)
 			return steal_ptr(name);
+		if (strncmp(name, "net", 3) == 0)
+			foreign_vm_say(ret, "it does not try to boot from its card %s first", name);
 		at += n;
 	}
 	return mem_strdup(key_value_get(lines, "bootdisk"));
@@ -112,7 +107,7 @@ static char *boot_disk(const struct key_value *lines)
 static int proxmox_read_disks(const struct key_value *lines, struct foreign_vm *ret,
 			      struct buf *why)
 {
-	_cleanup_(freep) char *boots = boot_disk(lines);
+	_cleanup_(freep) char *boots = boot_disk(lines, ret);
 	int r = *boots ? proxmox_read_disk(lines, boots, ret, why) : 0;
 
 	for (size_t bus = 0; bus < ARRAY_SIZE(disk_buses); bus++)
@@ -141,12 +136,16 @@ static const char *model_of(const char *name)
  * virtio=BC:24:11:2E:C5:B1,bridge=vmbr0,tag=10; by other tools also virtio,macaddr=BC:24:...
  * and model=virtio,macaddr=BC:24:...
  */
-static int read_nic(const char *value, struct foreign_vm *ret, struct buf *why)
+static int read_nic(const struct key_value *lines, const char *value, struct foreign_vm *ret,
+		    struct buf *why)
 {
-	_cleanup_(freep) char *first = part_of(value, NULL), *bridge = part_of(value, "bridge");
-	_cleanup_(freep) char *tag = part_of(value, "tag"), *down = part_of(value, "link_down");
-	_cleanup_(freep) char *told = part_of(value, "model"), *mac = part_of(value, "macaddr");
-	_cleanup_(freep) char *trunks = part_of(value, "trunks");
+	_cleanup_(freep) char *first = key_value_part(lines, value, NULL);
+	_cleanup_(freep) char *bridge = key_value_part(lines, value, "bridge");
+	_cleanup_(freep) char *tag = key_value_part(lines, value, "tag");
+	_cleanup_(freep) char *down = key_value_part(lines, value, "link_down");
+	_cleanup_(freep) char *told = key_value_part(lines, value, "model");
+	_cleanup_(freep) char *mac = key_value_part(lines, value, "macaddr");
+	_cleanup_(freep) char *trunks = key_value_part(lines, value, "trunks");
 	_cleanup_(freep) char *model = mem_strndup(first, strcspn(first, "="));
 	int r;
 
@@ -174,7 +173,7 @@ static int read_nics(const struct key_value *lines, struct foreign_vm *ret, stru
 	for (unsigned i = 0; r == 0 && i < UNITS; i++) {
 		if (!*key_value_get(lines, "net%u", i))
 			continue;
-		r = read_nic(key_value_get(lines, "net%u", i), ret, why);
+		r = read_nic(lines, key_value_get(lines, "net%u", i), ret, why);
 		if (r == 0 && i < ON_FIRST_BUS && strcmp(ret->machine, "pc") == 0)
 			ret->nics[ret->nics_n - 1].pci_slot = FIRST_SLOT + i;
 	}
@@ -183,6 +182,7 @@ static int read_nics(const struct key_value *lines, struct foreign_vm *ret, stru
 
 static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 {
+	_cleanup_(buf_free) struct buf unread = { 0 };
 	static const struct {
 		const char *key, *what;
 	} parts[] = {
@@ -204,20 +204,34 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 			       "of its disk encryption at hand, if it has one");
 	if (*key_value_get(lines, "efidisk0"))
 		foreign_vm_tell_variables(ret);
+	if (strstr(key_value_get(lines, "efidisk0"), "pre-enrolled-keys=1"))
+		foreign_vm_say(ret, "secure boot is off");
+	key_value_unread(lines, &unread);
+	foreign_vm_tell_unused(ret, &unread);
 }
 
 static void proxmox_read_uuid(const struct key_value *lines, struct foreign_vm *ret)
 {
-	_cleanup_(freep) char *uuid = part_of(key_value_get(lines, "smbios1"), "uuid");
+	_cleanup_(freep) char *uuid =
+		key_value_part(lines, key_value_get(lines, "smbios1"), "uuid");
 
 	foreign_vm_set_uuid(ret, uuid);
+}
+
+/* The main part of a value may stand first, without its name. The caller frees it. */
+static char *main_part(const struct key_value *lines, const char *key, const char *name)
+{
+	const char *value = key_value_get(lines, "%s", key);
+
+	return key_value_part(lines, value, memchr(value, '=', strcspn(value, ",")) ? name : NULL);
 }
 
 int foreign_vm_proxmox(const char *text, struct foreign_vm *ret, struct buf *why)
 {
 	_cleanup_(key_value_free) struct key_value lines = { 0 };
 	struct foreign_vm described = { 0 };
-	const char *memory, *arch;
+	_cleanup_(freep) char *memory = NULL, *machine = NULL;
+	const char *arch;
 	int r;
 
 	key_value_read(text, ':', &lines);
@@ -226,9 +240,8 @@ int foreign_vm_proxmox(const char *text, struct foreign_vm *ret, struct buf *why
 	arch = key_value_get(&lines, "arch");
 	if (*arch && strcmp(arch, "x86_64") != 0)
 		return foreign_vm_is_not_x86(arch, why);
-	memory = key_value_get(&lines, "memory");
-	if (strncmp(memory, "current=", 8) == 0)
-		memory += 8;
+	memory = main_part(&lines, "memory", "current");
+	machine = main_part(&lines, "machine", "type");
 	if (text_parse_uint(memory, 1, MEMORY_MIB_MAX, &described.memory_mib) < 0)
 		described.memory_mib = 512;	/* which is what it has there if it is not told */
 	described.name = mem_strdup(key_value_get(&lines, "name"));
@@ -237,10 +250,12 @@ int foreign_vm_proxmox(const char *text, struct foreign_vm *ret, struct buf *why
 	described.vcpus = described.cores * proxmox_number(&lines, "sockets", SOCKETS_MAX);
 	described.uefi = strcmp(key_value_get(&lines, "bios"), "ovmf") == 0;
 	described.bios = !described.uefi;
-	described.machine = strstr(key_value_get(&lines, "machine"), "q35") ? "q35" : "pc";
+	described.machine = strstr(machine, "q35") ? "q35" : "pc";
 	r = proxmox_read_disks(&lines, &described, why);
 	if (r == 0)
 		r = read_nics(&lines, &described, why);
+	if (*text == '#')
+		foreign_vm_say(&described, "its notes are left out");
 	tell_rest(&lines, &described);
 	if (r == 0)
 		*ret = described;

@@ -77,6 +77,13 @@ void foreign_vm_say(struct foreign_vm *described, const char *format, ...)
 	buf_append_byte(&described->said, '\n');
 }
 
+void foreign_vm_tell_unused(struct foreign_vm *described, const struct buf *names)
+{
+	if (names->len)
+		foreign_vm_say(described, "these parts of its description are not used: %s",
+			       buf_str(names));
+}
+
 void foreign_vm_set_uuid(struct foreign_vm *described, const char *text)
 {
 	enum { DIGITS = 32 };

@@ -4,8 +4,8 @@
 
 /*
  * A guest as another hypervisor describes it: VMware (.vmx), Proxmox VE (100.conf), or any program
- * that writes OVF. Only what a definition can be made of is taken; for each thing else that the
- * guest could miss there is a line in said.
+ * that writes OVF. Only what a definition can be made of is taken; said names each key or item
+ * that a reader has not asked for.
  */
 
 #include <stdbool.h>
@@ -64,6 +64,8 @@ int foreign_vm_add_nic(struct foreign_vm *described, const char *mac, const char
 		       const char *model, struct buf *why);
 void foreign_vm_say(struct foreign_vm *described, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Notes the names of what no reader has asked for; there may be none. */
+void foreign_vm_tell_unused(struct foreign_vm *described, const struct buf *names);
 /* Takes a text with 32 hex digits and any other characters between them as the uuid. */
 void foreign_vm_set_uuid(struct foreign_vm *described, const char *text);
 /* Its memory lies in a file there, and its disks lack what that holds: -EINVAL with a sentence. */

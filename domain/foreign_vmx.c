@@ -67,8 +67,8 @@ static int vmx_read_disk(const struct key_value *lines, const char *name, struct
 	    (!*present && !text_has_suffix(file, ".vmdk")))
 		return 0;
 	if (strcasestr(type, "cdrom") || text_has_suffix(file, ".iso")) {
-		if (text_has_suffix(file, ".iso"))
-			foreign_vm_say(ret, "its drive %s with %s is left out", name, file);
+		foreign_vm_say(ret, "its drive %s%s%s is left out", name, *file ? " with " : "",
+			       file);
 		return 0;
 	}
 	if (!text_has_suffix(file, ".vmdk")) {
@@ -105,23 +105,30 @@ static bool is_unplugged(const struct key_value *lines, unsigned nic)
 	return *connected && !key_value_is_on(connected);
 }
 
+/* The key for the other kind of address may be left over from an earlier setting. */
+static const char *vmx_mac(const struct key_value *lines, unsigned nic)
+{
+	const char *kind = key_value_get(lines, "ethernet%u.addressType", nic), *mac = "";
+
+	if (strcasecmp(kind, "generated") != 0 && strcasecmp(kind, "vpx") != 0)
+		mac = key_value_get(lines, "ethernet%u.address", nic);
+	return *mac ? mac : key_value_get(lines, "ethernet%u.generatedAddress", nic);
+}
+
 static int read_nics(const struct key_value *lines, struct foreign_vm *ret, struct buf *why)
 {
 	int r = 0;
 
 	for (unsigned i = 0; r == 0 && i < DESCRIBED_NICS_MAX; i++) {
-		const char *mac = key_value_get(lines, "ethernet%u.address", i);
 		const char *network = key_value_get(lines, "ethernet%u.networkName", i);
 		_cleanup_(freep) char *name = NULL;
 
 		if (!key_value_is_on(key_value_get(lines, "ethernet%u.present", i)))
 			continue;
-		if (!*mac)
-			mac = key_value_get(lines, "ethernet%u.generatedAddress", i);
 		if (!*network)
 			network = key_value_get(lines, "ethernet%u.connectionType", i);
 		name = vmx_unescape(network);
-		r = foreign_vm_add_nic(ret, mac, name, NULL, why);
+		r = foreign_vm_add_nic(ret, vmx_mac(lines, i), name, NULL, why);
 		if (r == 0)
 			ret->nics[ret->nics_n - 1].unplugged = is_unplugged(lines, i);
 	}
@@ -130,6 +137,7 @@ static int read_nics(const struct key_value *lines, struct foreign_vm *ret, stru
 
 static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 {
+	_cleanup_(buf_free) struct buf unread = { 0 };
 	static const struct {
 		const char *key, *what;
 	} parts[] = {
@@ -154,6 +162,8 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 		foreign_vm_say(ret, "secure boot is off");
 	if (ret->uefi)
 		foreign_vm_tell_variables(ret);
+	key_value_unread(lines, &unread);
+	foreign_vm_tell_unused(ret, &unread);
 }
 
 /*

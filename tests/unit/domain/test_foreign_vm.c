@@ -9,6 +9,8 @@
 #include "base/mem.h"
 #include "tests/unit/unit.h"
 
+#define UNUSED "these parts of its description are not used: "
+
 /* All that was understood, in a few lines. */
 static void sum_up(const struct foreign_vm *described, struct buf *out)
 {
@@ -71,11 +73,19 @@ static void test_vmx(void)
 		  "its drive ide1:0 with /vmfs/debian.iso is left out\n"
 		  "secure boot is off\n"
 		  "the variables of its UEFI firmware stay on that host: if it does not find its "
-		  "system, choose the boot loader once in the firmware's menu\n" },
+		  "system, choose the boot loader once in the firmware's menu\n" UNUSED
+		  ".encoding\n" },
 		{ "displayName = \"a\"\nmemsize = \"512\"\nscsi0:64.present = \"TRUE\"\n"
 		  "scsi0:64.fileName = \"b.vmdk\"\n",
 		  "a: 512 MiB, 1/0, bios ?\nscsi0:64 b.vmdk ?\n" },
 		{ "displayName = \"a\"\nmemsize = \"512\"\n", "a: 512 MiB, 1/0, bios ?\n" },
+		{ "displayName = \"a\"\nethernet0.present = \"TRUE\"\n"
+		  "ethernet0.addressType = \"generated\"\n"
+		  "ethernet0.address = \"00:50:56:00:00:01\"\n"
+		  "ethernet0.generatedAddress = \"00:0c:29:00:00:02\"\n"
+		  "sched.cpu.min = \"2000\"\nguestinfo.password = \"secret\"\n",
+		  "a: 0 MiB, 1/0, bios ?\n00:0c:29:00:00:02 on , ?\n" UNUSED
+		  "ethernet0.address, sched.cpu.min, guestinfo.password\n" },
 		{ "checkpoint.vmState = \"a.vmss\"\n",
 		  "it is suspended: let it go on there and shut it down, or what it has not "
 		  "written "
@@ -114,8 +124,15 @@ static void test_proxmox(void)
 		  "BC:24:11:2E:C5:B1 on vmbr0.10, virtio\n"
 		  "BC:24:11:2E:C5:B2 on vmbr1, e1000, out\n"
 		  "its drive ide2 with local:iso/debian.iso is left out\n"
+		  "its notes are left out\n"
 		  "the variables of its UEFI firmware stay on that host: if it does not find its "
-		  "system, choose the boot loader once in the firmware's menu\n" },
+		  "system, choose the boot loader once in the firmware's menu\n" UNUSED
+		  "firewall=1 of net0\n" },
+		{ "memory: current=2048,max=4096\nprotection: 1\ncipassword: secret\n"
+		  "virtio0: local:a,backup=0,size=1G,mbps=5\n",
+		  ": 2048 MiB, 1/1, bios pc\nvirtio0 local:a virtio\n" UNUSED
+		  "max=4096 of memory, protection, cipassword, backup=0 of virtio0, mbps=5 of "
+		  "virtio0\n" },
 		{ "bootdisk: sata0\nide0: local:100/a.raw\nsata0: file=local:100/b.raw,size=1G\n",
 		  ": 512 MiB, 1/1, bios pc\nsata0 local:100/b.raw sata\nide0 local:100/a.raw "
 		  "ide\n" },
@@ -129,7 +146,8 @@ static void test_proxmox(void)
 		  "02:11:22:33:44:66 on vmbr1, rtl8139\n"
 		  "02:11:22:33:44:77 on vmbr2, pcnet\n"
 		  "02:11:22:33:44:88 on vmbr2, e1000\n"
-		  "its card on vmbr1 gets all VLANs of its bridge, not 210;310 alone\n" },
+		  "its card on vmbr1 gets all VLANs of its bridge, not 210;310 alone\n" UNUSED
+		  "firewall=1 of net0\n" },
 		{ "arch: aarch64\nbios: ovmf\nscsi0: local:vm-100-disk-0\n",
 		  "it is a machine with a processor aarch64: only x86_64 is imported" },
 		{ "arch: x86_64\nname: a\n", "a: 512 MiB, 1/1, bios pc\n" },
@@ -206,7 +224,16 @@ static void test_ovf(void)
 		  "<Adapter slot='1' enabled='false' MACAddress='080027000000'/></Machine>"
 		  "</VirtualSystem></Envelope>",
 		  "vb: 0 MiB, 0/0, ? ?\n08:00:27:a1:b2:c3 on NAT, ?\n"
-		  "08:00:27:a1:b2:c4 on Bridged, ?\n" },
+		  "08:00:27:a1:b2:c4 on Bridged, ?\n" UNUSED "Adapter\n" },
+		/* The parts that no reader asks for are named. */
+		{ "<Envelope" SPACES "><VirtualSystem><Name>a</Name><ProductSection/><Hardware>"
+		  ITEM("4", "<ElementName>RAM</ElementName><VirtualQuantity>64</VirtualQuantity>"
+			    "<Reservation>64</Reservation>")
+		  ITEM("15", "<ElementName>CD 1</ElementName>") ITEM("35", "")
+		  "<vmw:Config vmw:key='nestedHVEnabled' vmw:value='true'/>"
+		  "</Hardware></VirtualSystem></Envelope>",
+		  "a: 64 MiB, 0/0, ? ?\n" UNUSED "ProductSection, Reservation of RAM, CD 1, an "
+		  "item of type 35, nestedHVEnabled\n" },
 		/* As oVirt does. */
 		{ "<ovf:Envelope" SPACES "><References><File ovf:href='g/v' "
 					 "ovf:id='v'/></References>"
