@@ -78,6 +78,10 @@ static void first_error(void *parser, xmlError *error)
 
 	if (error->code == XML_ERR_NO_MEMORY)
 		abort();
+	/* libxml2 advises an option that only a programmer could set. */
+	if (why->len == 0 && strstr(message, "Excessive depth"))
+		buf_printf(why, "the definition is nested too deeply: line %d: at most 256 "
+				"elements may be within one another", error->line);
 	if (why->len == 0 && error->level > XML_ERR_WARNING)
 		buf_printf(why, "the definition is not well-formed XML: line %d: %.*s",
 			   error->line, (int)strcspn(message, "\r\n"), message);

@@ -63,10 +63,13 @@ static bool source_read_text(const struct cli_call *call, struct buf *ret,
 
 	if (r == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path,
-				    r == -EFBIG    ? "too large for a definition"
-				    : r == -EILSEQ ? "not UTF-8 text"
-						   : strerror(-r));
+	if (r == -EFBIG)
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "%s: too large for a definition: the limit is %d KiB",
+					    path, DOMAIN_XML_MAX / 1024);
+	else
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path,
+					    r == -EILSEQ ? "not UTF-8 text" : strerror(-r));
 	return false;
 }
 

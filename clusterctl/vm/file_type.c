@@ -78,6 +78,8 @@ static char *root_of(const char *text)
 
 		if (strncasecmp(text, "<!DOCTYPE html", 14) == 0)
 			return mem_strdup("html");
+		if (strncmp(text, "<!DOCTYPE", 9) == 0)
+			return mem_strdup("!DOCTYPE");
 		if (!end)
 			return mem_strdup("");
 		text = strchr(end, '>') + 1;
@@ -99,6 +101,8 @@ static enum file_type judge_xml(const char *text, struct buf *why)
 		{ "html", "a web page, as a server sends it in place of a file: fetch it again, "
 			  "and "
 			  "see what the page says" },
+		{ "!DOCTYPE", "XML with a document type (<!DOCTYPE>), which could pull in other "
+			      "files: remove that declaration" },
 		{ "VirtualBox", "the description of a guest of VirtualBox: VBoxManage export NAME "
 				"-o "
 				"NAME.ova writes one that can be imported" },

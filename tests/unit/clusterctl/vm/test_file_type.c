@@ -41,6 +41,7 @@ static void test_judged(void)
 
 		{ BYTES("\n<html><h1>404 Not Found</h1>"), BROUGHT_OTHER, "a web page" },
 		{ BYTES("<!doctype HTML>"), BROUGHT_OTHER, "a web page" },
+		{ BYTES("<!DOCTYPE a [<!ENTITY b \"c\">]><Envelope/>"), BROUGHT_OTHER, "DOCTYPE" },
 		{ BYTES("<?xml version='1.0'?><VirtualBox/>"), BROUGHT_OTHER, "VBoxManage export" },
 		{ BYTES("<domstatus state='running'>"), BROUGHT_OTHER, "virsh dumpxml" },
 		{ BYTES("# virsh dumpxml web1\n<domain/>"), BROUGHT_OTHER, "before <domain" },
