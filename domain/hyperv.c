@@ -2,7 +2,9 @@
 #include "domain/hyperv.h"
 
 #include <assert.h>
+#include <string.h>
 
+#include "base/cleanup.h"
 #include "domain/definition.h"
 #include "domain/xml_tree.h"
 
@@ -32,23 +34,111 @@ const char *hyperv_clock(bool kvm)
 		   : "  <clock offset='localtime'/>\n";
 }
 
-void hyperv_suit(xmlNode *domain)
+static xmlNode *hyperv_of(const xmlNode *domain)
 {
-	bool kvm = dom_attr_is(domain, "type", "kvm");
+	return dom_child(dom_child(domain, "features"), "hyperv");
+}
+
+static xmlNode *timer_named(const xmlNode *domain, const char *name)
+{
+	xmlNode *timer = dom_child(dom_child(domain, "clock"), "timer");
+
+	while (timer && !dom_attr_is(timer, "name", name))
+		timer = dom_next(timer, "timer");
+	return timer;
+}
+
+/* <domain> with the usual <hyperv> and <clock>. */
+static xmlDoc *usual_parts(bool kvm)
+{
 	_cleanup_(buf_free) struct buf text = { 0 }, why = { 0 };
-	_cleanup_(dom_freep) xmlDoc *doc = NULL;
-	xmlNode *features = dom_child(domain, "features"), *wanted, *hyperv;
+	xmlDoc *doc = NULL;
 	int r;
 
 	buf_printf(&text, "<domain>%s%s</domain>", hyperv_features(kvm), hyperv_clock(kvm));
 	r = dom_read(buf_str(&text), text.len, DOMAIN_XML_MAX, &doc, &why);
 	assert(r == 0);
-	wanted = xmlDocGetRootElement(doc);
-	hyperv = dom_child(wanted, "hyperv");
+	return doc;
+}
+
+/* QEMU refuses the synthetic timers without the clock of Hyper-V. Returns whether it was off. */
+static bool need_clock(xmlNode *domain)
+{
+	xmlNode *clock = dom_child(domain, "clock"), *timer = timer_named(domain, "hypervclock");
+
+	if (!dom_attr_is(dom_child(hyperv_of(domain), "stimer"), "state", "on") ||
+	    dom_attr_is(timer, "present", "yes"))
+		return false;
+	if (!clock) {
+		clock = dom_add_after(dom_child(domain, "features"), "clock");
+		dom_set_attr(clock, "offset", "utc");
+	}
+	timer = timer ?: dom_add_first(clock, "timer");
+	dom_set_attr(timer, "name", "hypervclock");
+	dom_set_attr(timer, "present", "yes");
+	return true;
+}
+
+void hyperv_suit(xmlNode *domain)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = usual_parts(dom_attr_is(domain, "type", "kvm"));
+	const xmlNode *hyperv = dom_child(xmlDocGetRootElement(doc), "hyperv");
+	const xmlNode *clock = dom_child(xmlDocGetRootElement(doc), "clock");
+	xmlNode *features = dom_child(domain, "features");
+
 	if (!dom_child(domain, "clock"))
-		dom_copy_into(domain, dom_child(wanted, "clock"));
+		dom_copy_into(domain, clock);
+	for (const xmlNode *at = dom_child(clock, "timer"); at; at = dom_next(at, "timer"))
+		if (!timer_named(domain, dom_attr(at, "name")))
+			dom_copy_into(dom_child(domain, "clock"), at);
 	if (!features)
 		features = dom_add_first(domain, "features");
 	if (hyperv && !dom_child(features, "hyperv"))
 		dom_copy_into(features, hyperv);
+	need_clock(domain);
+}
+
+/* QEMU refuses to take over a guest that has switched it on, unless the frequency is fixed. */
+static bool is_reenlightened(const xmlNode *domain)
+{
+	return dom_attr_is(dom_child(hyperv_of(domain), "reenlightenment"), "state", "on") &&
+	       !dom_attr(timer_named(domain, "tsc"), "frequency");
+}
+
+void hyperv_let_migrate(xmlNode *domain, struct buf *said)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	xmlNode *hyperv;
+
+	while (dom_attr_is(hyperv = hyperv_of(domain), "mode", "passthrough")) {
+		doc = doc ?: usual_parts(true);
+		dom_copy_after(hyperv, dom_child(xmlDocGetRootElement(doc), "hyperv"));
+		dom_drop(hyperv);
+		buf_append_str(said, "it gets the usual Hyper-V features in place of all that a "
+				     "node has (mode='passthrough'), which forbids a migration\n");
+	}
+	while (is_reenlightened(domain)) {
+		dom_drop(dom_child(hyperv, "reenlightenment"));
+		buf_append_str(said, "the Hyper-V feature reenlightenment is left out: without a "
+				     "fixed TSC frequency it can make a migration fail\n");
+	}
+	if (need_clock(domain))
+		buf_append_str(said, "it gets the timer hypervclock, without which QEMU refuses "
+				     "the Hyper-V feature stimer\n");
+}
+
+const char *hyperv_migration_obstacle(const char *xml)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (!strstr(xml, "<hyperv") || dom_read(xml, strlen(xml), DOMAIN_XML_MAX, &doc, &why) < 0)
+		return NULL;
+	if (dom_attr_is(hyperv_of(xmlDocGetRootElement(doc)), "mode", "passthrough"))
+		return "QEMU neither migrates nor saves a guest with <hyperv mode='passthrough'>: "
+		       "name the features one by one";
+	if (is_reenlightened(xmlDocGetRootElement(doc)))
+		return "a migration fails once the guest uses the Hyper-V feature reenlightenment: "
+		       "remove that, or give <timer name='tsc'> a frequency";
+	return NULL;
 }

@@ -3,8 +3,7 @@
 #define DOMAIN_HYPERV_H
 
 /*
- * The interfaces of Hyper-V and the clock for a Windows guest, as elements of a definition. For use
- * inside of domain/ only.
+ * The interfaces of Hyper-V and the clock for a Windows guest, as elements of a definition.
  *
  * Windows expects the local time in its clock. Without the interfaces that Hyper-V has for its
  * guests, an idle Windows under KVM keeps a processor busy, and a busy host can make it stop with a
@@ -14,12 +13,18 @@
 #include <libxml/tree.h>
 #include <stdbool.h>
 
+#include "base/buf.h"
+
 /* <hyperv>, for <features>; "" without KVM, which alone has them. */
 const char *hyperv_features(bool kvm);
 /* <clock> */
 const char *hyperv_clock(bool kvm);
 
-/* Adds either to a definition that says nothing of its own there. */
+/* Adds either to a definition that says nothing of its own there, and the timers that it lacks. */
 void hyperv_suit(xmlNode *domain);
+/* Replaces the features with which a guest cannot start or migrate; a line in said for each. */
+void hyperv_let_migrate(xmlNode *domain, struct buf *said);
+/* Which feature of that definition forbids a migration, and what to do; NULL: none does. */
+const char *hyperv_migration_obstacle(const char *xml);
 
 #endif

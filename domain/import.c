@@ -5,10 +5,12 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "domain/canonical.h"
 #include "domain/cpu.h"
 #include "domain/definition.h"
 #include "domain/device/genid.h"
+#include "domain/device/vlans.h"
 #include "domain/disk_policy.h"
 #include "domain/host_devices.h"
 #include "domain/host_files.h"
@@ -168,11 +170,29 @@ void domain_import_drop_genid(struct foreign *foreign)
 		dom_add_first(foreign->root, "genid");
 }
 
-/* A bridge of the kernel knows no virtual ports, and libvirt gives it no tags. */
+/* The one VLAN that the card is in, by libvirt's <vlan> or by the metadata; 0: none, or several. */
+static uint32_t vlan_of(const xmlNode *nic)
+{
+	const xmlNode *vlan = dom_child(nic, "vlan"), *tag = dom_child(vlan, "tag");
+	uint64_t id = 0;
+
+	if (!tag)
+		return vlans_of_card(xmlDocGetRootElement(nic->doc),
+				     or_nothing(dom_of(nic, "mac", "address")));
+	if (dom_next(tag, "tag") || dom_attr_is(vlan, "trunk", "yes") ||
+	    text_parse_uint(or_nothing(dom_attr(tag, "id")), 1, VLAN_MAX, &id) < 0)
+		return 0;
+	return (uint32_t)id;
+}
+
+/* A bridge of the kernel knows no virtual ports, and its tags are in the metadata. */
 static void put_on_bridge(xmlNode *nic, const char *bridge)
 {
 	static const char *const others[] = { "source", "virtualport", "vlan", "backend" };
+	const char *mac = dom_of(nic, "mac", "address");
 
+	if (mac)
+		vlans_set(xmlDocGetRootElement(nic->doc), mac, vlan_of(nic));
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		import_drop_children(nic, others[i]);
 	dom_set_attr(nic, "type", "bridge");
@@ -206,7 +226,9 @@ bool domain_import_next_nic(const struct foreign *foreign, size_t *at, struct im
 		return false;
 	*at += 1;
 	ret->kind = or_nothing(dom_attr(nic, "type"));
-	ret->vlan = or_nothing(dom_of(dom_child(nic, "vlan"), "tag", "id"));
+	ret->vlan = vlan_of(nic);
+	ret->trunk = ret->vlan ? "" : or_nothing(dom_of(dom_child(nic, "vlan"), "tag", "id"));
+	ret->has_port = dom_child(nic, "virtualport");
 	ret->mac = or_nothing(dom_of(nic, "mac", "address"));
 	ret->source = "";
 	for (size_t i = 0; i < ARRAY_SIZE(names) && !*ret->source; i++)
@@ -218,15 +240,31 @@ void domain_import_set_nic(struct foreign *foreign, size_t at, const char *bridg
 {
 	xmlNode *nic = nic_at(foreign, at);
 
-	if (nic && bridge)
+	if (nic && bridge) {
 		put_on_bridge(nic, bridge);
-	else if (nic)
+	} else if (nic) {
+		vlans_set(foreign->root, or_nothing(dom_of(nic, "mac", "address")), 0);
 		dom_drop(nic);
+	}
 }
 
-void domain_import_drop_mac(struct foreign *foreign, size_t at)
+void domain_import_set_mac(struct foreign *foreign, size_t at, const char *mac)
 {
-	import_drop_children(nic_at(foreign, at), "mac");
+	xmlNode *nic = nic_at(foreign, at);
+	const char *old = or_nothing(dom_of(nic, "mac", "address"));
+	const uint32_t vlan = vlans_of_card(foreign->root, old);
+
+	vlans_set(foreign->root, old, 0);
+	import_drop_children(nic, "mac");
+	if (!nic || !*mac)
+		return;
+	dom_set_attr(dom_add_first(nic, "mac"), "address", mac);
+	vlans_set(foreign->root, mac, vlan);
+}
+
+void domain_import_set_vlan(struct foreign *foreign, const char *mac, uint32_t vlan)
+{
+	vlans_set(foreign->root, mac, vlan);
 }
 
 void domain_import_unplug_nic(struct foreign *foreign, size_t at)
@@ -615,6 +653,7 @@ void domain_import_adapt(struct foreign *foreign, const struct import_target *ho
 		steps[i](&import_context);
 	host_specific_leave(foreign->root, home, said);
 	host_files_leave(foreign->root, home, said);
+	hyperv_let_migrate(foreign->root, said);
 }
 
 static bool known_somewhere(const struct import_target *home, const char *machine)

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/buf.h"
 #include "base/cleanup.h"
@@ -48,14 +49,17 @@ void domain_import_set_bridge(struct foreign *foreign, const char *bridge);
 struct import_nic {
 	const char *kind;		/* bridge, network, direct, … */
 	const char *source;		/* the name of that; "" if it has none */
-	const char *vlan;		/* a tag; "" if it has none */
+	uint32_t vlan;			/* the one that it is in; 0: none */
+	const char *trunk;		/* else its first tag, which no bridge gives it; or "" */
+	bool has_port;			/* of a switch (<virtualport>) */
 	const char *mac;		/* "" if it has none */
 };
 bool domain_import_next_nic(const struct foreign *foreign, size_t *at, struct import_nic *ret);
-/* Puts that one on a bridge of the nodes; NULL: takes it out. */
+/* Puts that one on a bridge of the nodes, in its VLAN if it has an address; NULL: takes it out. */
 void domain_import_set_nic(struct foreign *foreign, size_t at, const char *bridge);
-/* It gets a new address. */
-void domain_import_drop_mac(struct foreign *foreign, size_t at);
+/* "": the cluster gives it a new address, and it is in no VLAN. */
+void domain_import_set_mac(struct foreign *foreign, size_t at, const char *mac);
+void domain_import_set_vlan(struct foreign *foreign, const char *mac, uint32_t vlan);
 /* Pulls its cable. */
 void domain_import_unplug_nic(struct foreign *foreign, size_t at);
 

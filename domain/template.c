@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+#include "domain/device/vlans.h"
 #include "domain/hyperv.h"
 
 enum { LETTERS = 26 };
@@ -56,12 +58,28 @@ static void xml_put_escaped(struct buf *out, const char *before, const char *tex
 	buf_append_str(out, after);
 }
 
+static void put_vlans(const struct vm_template *spec, struct buf *out)
+{
+	_cleanup_(buf_free) struct buf cards = { 0 };
+
+	for (size_t i = 0; i < spec->nics_n; i++)
+		if (spec->nics[i].vlan)
+			buf_printf(&cards, "%s%s=%" PRIu32, cards.len ? " " : "", spec->nics[i].mac,
+				   spec->nics[i].vlan);
+	if (cards.len)
+		xml_put_escaped(out,
+				"  <metadata>\n    <" VLANS_PREFIX ":vlans xmlns:" VLANS_PREFIX
+				"='" VLANS_NAMESPACE "' cards='",
+				buf_str(&cards), "'/>\n  </metadata>\n");
+}
+
 static void put_machine(const struct vm_template *spec, struct buf *out)
 {
 	buf_printf(out, "<domain type='%s'>\n", spec->kvm ? "kvm" : "qemu");
 	xml_put_escaped(out, "  <name>", spec->name, "</name>\n");
 	if (spec->uuid && *spec->uuid)
 		xml_put_escaped(out, "  <uuid>", spec->uuid, "</uuid>\n");
+	put_vlans(spec, out);
 	if (spec->genid)
 		buf_append_str(out, "  <genid/>\n");
 	/* virt-v2v reads it, too, and takes every unit for this one. */

@@ -26,6 +26,7 @@ struct template_nic {
 	const char *model;		/* NULL: as virtio says */
 	bool unplugged;			/* its cable is out */
 	unsigned pci_slot;		/* on the first bus; 0: libvirt chooses */
+	uint32_t vlan;			/* needs mac; 0: none */
 };
 
 struct vm_template {

@@ -13,6 +13,7 @@
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/new_vm.h"
 #include "domain/device/tpm.h"
+#include "domain/hyperv.h"
 #include "wire/limits.h"
 
 #include <errno.h>
@@ -333,10 +334,13 @@ int definition_add_with(struct ctl *ctl, const struct cli_call *call, const char
 			json_t *more, bool *ret_added)
 {
 	json_t *request = new_request(call, xml, more), *later = json_array();
+	const char *obstacle = hyperv_migration_obstacle(xml);
 	struct ctl_error error = { 0 };
 	int exit;
 
 	*ret_added = false;
+	if (obstacle)
+		ctl_say("Warning: %s.", obstacle);
 	if (put_settings(call, request, later, &error)) {
 		normalize_owners(ctl, request);
 		exit = vm_add_send(ctl, request, later, ret_added);

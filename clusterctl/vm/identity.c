@@ -3,6 +3,7 @@
 
 #include "api/json_field.h"
 #include "clusterctl/client/session.h"
+#include "process/clock.h"
 
 #include <strings.h>
 
@@ -63,6 +64,16 @@ bool identity_keeps_mac(const json_t *vms, const char *mac)
 	return !owner;
 }
 
+void identity_new_mac(const json_t *vms, const char *name, size_t card, char ret[DOMAIN_MAC_SIZE])
+{
+	/* Two clusters on one network may import guests of the same name. */
+	uint64_t position = (clock_wall_ms() << 16) + (card << 8);
+
+	do
+		domain_mac(name, position++, ret);
+	while (identity_of_mac(vms, ret));
+}
+
 bool identity_keeps_uuid(const json_t *vms, const char *uuid)
 {
 	const char *owner = identity_of_uuid(vms, uuid);
@@ -83,7 +94,13 @@ void identity_settle(const json_t *vms, struct foreign *foreign)
 		domain_import_set_uuid(foreign, "");
 		domain_import_drop_genid(foreign);
 	}
-	while (domain_import_next_nic(foreign, &at, &nic))
-		if (!identity_keeps_mac(vms, nic.mac))
-			domain_import_drop_mac(foreign, at - 1);
+	while (domain_import_next_nic(foreign, &at, &nic)) {
+		char mac[DOMAIN_MAC_SIZE] = "";
+
+		if (identity_keeps_mac(vms, nic.mac) && (*nic.mac || !nic.vlan))
+			continue;
+		if (nic.vlan)
+			identity_new_mac(vms, domain_import_name(foreign), at, mac);
+		domain_import_set_mac(foreign, at - 1, mac);
+	}
 }

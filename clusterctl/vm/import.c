@@ -276,7 +276,7 @@ bool import_check_bridge(const struct import *import, const char *bridge,
 	return true;
 }
 
-bool import_find_bridge(const struct import *import, const char *network, const char *vlan,
+bool import_find_bridge(const struct import *import, const char *network, const char *trunk,
 			const char **ret, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *names = import_bridges(import);
@@ -289,19 +289,42 @@ bool import_find_bridge(const struct import *import, const char *network, const 
 			found = json_string_value(name);
 	json_decref(bridges);
 	*ret = found;
-	if (n == 0 || (found && !*vlan))
+	if (n == 0 || (found && !*trunk))
 		return true;
 	if (found)
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "its network card on '%s' is in the VLAN %s: say with "
-					    "--network BRIDGE which bridge of the nodes is in that",
-					    network, vlan);
+					    "its network card on '%s' has the tag %s, and a card "
+					    "here is in one VLAN from 1 to 4094, or in none: say "
+					    "with --network BRIDGE where it goes without its tags",
+					    network, trunk);
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "it has a network card on '%s', which no node has: say "
 					    "with --network BRIDGE where that is here; there is %s",
 					    network, names);
 	return false;
+}
+
+void import_say_vlan(const struct import *import, const char *bridge, uint32_t vlan)
+{
+	bool filters = !import_knows_nodes(import);
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(import->nodes, i, node)
+		filters |= node_has(node, "vlan_bridges", bridge);
+	ctl_say("- its network card on %s stays in VLAN %u", bridge, (unsigned)vlan);
+	if (!filters)
+		ctl_say("Warning: %s filters VLANs on no node, so the VM cannot start: switch that "
+			"on, or, if %s itself is in VLAN %u, take the tag off with clusterctl vm "
+			"nic set NAME vlan=none.", bridge, bridge, (unsigned)vlan);
+}
+
+void import_warn_of_joined(const char *one, const char *other, const char *bridge)
+{
+	ctl_say("Warning: its network cards were on different networks, such as '%s' and '%s', "
+		"and are both on %s now: clusterctl vm nic set NAME MAC bridge=BRIDGE parts them "
+		"again.", one, other, bridge);
 }
 
 /* Nodes that have not reported yet are assumed to have KVM, as all but test clusters do. */

@@ -160,10 +160,14 @@ bool import_has_network(const struct import *import, const char *kind, const cha
 /*
  * The bridge of the nodes for a card that was on that network elsewhere: one of the same name, or
  * the only one that there is. NULL: no node has any. False with an error: there are several, or the
- * card had a VLAN tag ("": none), which a bridge does not give: it would be in another LAN.
+ * card had tags ("": none) that a bridge cannot give it: it would be in another LAN.
  */
-bool import_find_bridge(const struct import *import, const char *network, const char *vlan,
+bool import_find_bridge(const struct import *import, const char *network, const char *trunk,
 			const char **ret, struct ctl_error *ret_error);
+/* Says that a card keeps its VLAN, and whether that bridge can do it. */
+void import_say_vlan(const struct import *import, const char *bridge, uint32_t vlan);
+/* Cards of these two networks are on one bridge now. */
+void import_warn_of_joined(const char *one, const char *other, const char *bridge);
 /* Says that its firmware is not here ("": it is), and that the variables of that do not come. */
 void import_say_firmware(const char *missing, bool has_variables);
 /* Says each line of a text, as a change that was made. */
@@ -175,6 +179,7 @@ struct import_told {
 	char *name; /* that it has here */
 	struct import_files disks[DESCRIBED_DISKS_MAX];
 	const char *bridges[DESCRIBED_NICS_MAX]; /* NULL: it has no such card here */
+	uint32_t vlans[DESCRIBED_NICS_MAX];	 /* 0: none */
 	bool is_windows; /* for disks that are brought, and cannot be looked at */
 };
 

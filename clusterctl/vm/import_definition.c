@@ -42,7 +42,7 @@ static bool place_nic(const struct import *import, const struct import_nic *nic,
 {
 	const char *bridge;
 
-	if (!import_find_bridge(import, nic->source, nic->vlan, &bridge, ret_error))
+	if (!import_find_bridge(import, nic->source, nic->trunk, &bridge, ret_error))
 		return false;
 	if (bridge)
 		ctl_say("- its network card on the %s '%s' of that host is on the bridge %s",
@@ -55,23 +55,48 @@ static bool place_nic(const struct import *import, const struct import_nic *nic,
 	return true;
 }
 
+/* libvirt before version 11 refuses <vlan> on a bridge of the kernel. */
+static bool needs_own_tag(const struct import_nic *nic)
+{
+	return nic->vlan && !nic->has_port && strcmp(nic->kind, "bridge") == 0;
+}
+
+/* seen: by bridge here, the network that its first card was on; true once that was warned of. */
+static void note_network(json_t *seen, const char *bridge, const char *network)
+{
+	const json_t *first = json_object_get(seen, bridge);
+
+	if (!first) {
+		json_object_set_new(seen, bridge, json_string(network));
+	} else if (json_is_string(first) && strcmp(json_string_value(first), network) != 0) {
+		import_warn_of_joined(json_string_value(first), network, bridge);
+		json_object_set_new(seen, bridge, json_true());
+	}
+}
+
 /* Without the name of its network, no node can start the VM. */
 static bool place_nics(const struct import *import, struct foreign *foreign,
 		       struct ctl_error *ret_error)
 {
-	const char *asked = cli_value(import->call, "network");
+	_cleanup_(json_decrefp) json_t *seen = json_object();
 	struct import_nic nic;
 	size_t at = 0;
 
-	if (asked)
-		domain_import_set_bridge(foreign, asked);
-	while (!asked && domain_import_next_nic(foreign, &at, &nic)) {
-		const char *bridge;
+	while (domain_import_next_nic(foreign, &at, &nic)) {
+		_cleanup_(freep) char *own = mem_strdup(nic.source);
+		const char *bridge = cli_value(import->call, "network");
+		const bool stays = !bridge && is_left(import, &nic);
 
-		if (is_left(import, &nic))
-			continue;
-		if (!place_nic(import, &nic, &bridge, ret_error))
+		if (stays)
+			bridge = own;
+		else if (!bridge && !place_nic(import, &nic, &bridge, ret_error))
 			return false;
+		if (bridge && *bridge)
+			note_network(seen, bridge, own);
+		if (stays && !needs_own_tag(&nic))
+			continue;
+		if (bridge && nic.vlan)
+			import_say_vlan(import, bridge, nic.vlan);
 		domain_import_set_nic(foreign, at - 1, bridge);
 		/* A dropped card no longer has an index. */
 		at -= !bridge;
@@ -374,7 +399,7 @@ static bool has_identity(const struct foreign *foreign)
 	size_t at = 0;
 
 	while (!has && domain_import_next_nic(foreign, &at, &nic))
-		has = *nic.mac;
+		has = *nic.mac || nic.vlan;
 	return has;
 }
 
@@ -396,13 +421,15 @@ static bool definition_prepare(struct import *import, struct foreign *foreign, s
 	name = *domain_import_name(foreign) || cli_has(import->call, "name")
 		       ? import_choose_name(import, domain_import_name(foreign), ret_error)
 		       : mem_strdup("");
-	if (!name || !place_nics(import, foreign, ret_error))
+	if (!name)
 		return false;
 	if (has_identity(foreign)) {
 		if (!import_ask_vms(import, ret_error))
 			return false;
 		identity_settle(import->vms, foreign);
 	}
+	if (!place_nics(import, foreign, ret_error))
+		return false;
 	domain_import_rename(foreign, name);
 	import->name = domain_import_name(foreign);
 	directory = mem_printf("%s/%s", import->volume ?: "", import_directory(import));

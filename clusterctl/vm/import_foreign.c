@@ -13,6 +13,7 @@
 #include "clusterctl/vm/ova.h"
 #include "clusterctl/vm/ovf_manifest.h"
 #include "domain/definition.h"
+#include "domain/device/vlans.h"
 #include "process/clock.h"
 
 #include <errno.h>
@@ -183,6 +184,20 @@ static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 
 /* ---- its network cards ---- */
 
+static void warn_of_joined(const struct import_told *told)
+{
+	const struct foreign_vm_nic *nics = told->described->nics;
+
+	for (size_t i = 0; i < told->described->nics_n; i++)
+		for (size_t k = 0; told->bridges[i] && k < i; k++)
+			if (told->bridges[k] && strcmp(told->bridges[i], told->bridges[k]) == 0 &&
+			    strcmp(nics[i].network, nics[k].network) != 0) {
+				import_warn_of_joined(nics[k].network, nics[i].network,
+						      told->bridges[i]);
+				return;
+			}
+}
+
 bool import_find_bridges(const struct import *import, struct import_told *told,
 			 struct ctl_error *ret_error)
 {
@@ -191,13 +206,14 @@ bool import_find_bridges(const struct import *import, struct import_told *told,
 
 	for (size_t i = 0; i < described->nics_n; i++) {
 		const struct foreign_vm_nic *nic = &described->nics[i];
-		const char *bridge = asked;
+		const char *bridge = asked, *odd = "";
+		uint64_t vlan = 0;
 
-		if (!bridge &&
-		    !import_find_bridge(import, nic->network, nic->vlan ? nic->vlan : "",
-					&bridge, ret_error))
+		if (nic->vlan && text_parse_uint(nic->vlan, 1, VLAN_MAX, &vlan) < 0)
+			odd = nic->vlan;
+		if (!bridge && !import_find_bridge(import, nic->network, odd, &bridge, ret_error))
 			return false;
-		if (bridge && !asked && strcmp(bridge, nic->network) != 0)
+		if (bridge && strcmp(bridge, nic->network) != 0)
 			ctl_say("- its network card on '%s' is on %s here", nic->network, bridge);
 		if (!bridge)
 			ctl_say("- its network card on '%s' is left out: no node has a bridge for "
@@ -207,8 +223,15 @@ bool import_find_bridges(const struct import *import, struct import_told *told,
 			ctl_say("- its network card on '%s' has its cable out, as it had there: "
 				"<link state='up'/> in clusterctl vm edit plugs it in",
 				nic->network);
+		if (bridge && *odd)
+			ctl_say("- the tag %s of its network card on '%s' is left out: it is no "
+				"VLAN from 1 to %d", odd, nic->network, VLAN_MAX);
+		else if (bridge && vlan)
+			import_say_vlan(import, bridge, (uint32_t)vlan);
 		told->bridges[i] = bridge;
+		told->vlans[i] = (uint32_t)vlan;
 	}
+	warn_of_joined(told);
 	return true;
 }
 

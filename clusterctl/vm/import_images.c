@@ -175,6 +175,7 @@ struct guest {
 	struct import import; /* first, so that convert() finds the rest */
 	struct vm_template spec;
 	struct template_nic nics[DESCRIBED_NICS_MAX];
+	char macs[DESCRIBED_NICS_MAX][DOMAIN_MAC_SIZE]; /* new ones, of cards in a VLAN */
 };
 
 static bool guest_write_file(const char *path, const char *text, struct ctl_error *ret_error)
@@ -215,9 +216,11 @@ static bool take_definition(struct import *import, const char *directory,
 		domain_import_set_uuid(foreign, spec->uuid);
 	if (bridge)
 		domain_import_set_bridge(foreign, bridge);
-	for (size_t i = 0; i < spec->nics_n; i++)
+	for (size_t i = 0; i < spec->nics_n; i++) {
 		if (spec->nics[i].unplugged)
 			domain_import_unplug_nic(foreign, i);
+		domain_import_set_vlan(foreign, spec->nics[i].mac, spec->nics[i].vlan);
+	}
 	while (domain_import_stray_disk(foreign, &nowhere, &at, &disk)) {
 		_cleanup_(freep) char *target = mem_strdup(disk.target);
 		_cleanup_(freep) char *format = mem_strdup(disk.format);
@@ -345,9 +348,15 @@ static bool take_identity(struct guest *guest, const struct import_told *told,
 	if ((*told->described->uuid || guest->spec.nics_n) &&
 	    !import_ask_vms(import, ret_error))
 		return false;
-	for (size_t i = 0; i < guest->spec.nics_n; i++)
-		if (!identity_keeps_mac(import->vms, guest->nics[i].mac))
-			guest->nics[i].mac = "";
+	for (size_t i = 0; i < guest->spec.nics_n; i++) {
+		struct template_nic *nic = &guest->nics[i];
+
+		if (identity_keeps_mac(import->vms, nic->mac) && *nic->mac)
+			continue;
+		if (nic->vlan)
+			identity_new_mac(import->vms, import->name, i, guest->macs[i]);
+		nic->mac = guest->macs[i];
+	}
 	if (!*told->described->uuid)
 		ctl_say("- the uuid of its machine is not told: it gets a new one, and licences, "
 			"as that of Windows, may have to be activated again");
@@ -379,7 +388,8 @@ static void add_nics(struct guest *guest, const struct import_told *told)
 			guest->nics[n++] = (struct template_nic){
 				told->bridges[i], told->described->nics[i].mac,
 				told->described->nics[i].model, told->described->nics[i].unplugged,
-				guest->import.bring ? told->described->nics[i].pci_slot : 0
+				guest->import.bring ? told->described->nics[i].pci_slot : 0,
+				told->vlans[i]
 			};
 	guest->spec.nics = guest->nics;
 	guest->spec.nics_n = n;

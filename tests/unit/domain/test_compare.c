@@ -83,7 +83,7 @@ static void test_homecoming(void)
 			 CD("<source file='/v/i'/>") CARD(MAC1, "<downscript path='/p'/>")
 			 "<filesystem><source dir='/v/d'/></filesystem>"
 			 "<serial type='file'><source path='/log'/></serial>"
-			 "<graphics type='vnc' passwd='secret'/>"),
+			 "<graphics type='vnc' passwd='secret' passwdValidTo='2099'/>"),
 		  DOMAIN("<vcpu>4</vcpu>",
 			 DISK("vda", "/v/new", "") CD("") CARD(MAC1, "<mtu size='9000'/>")
 			 "<serial type='pty'/><graphics type='vnc'/>"),
@@ -93,7 +93,7 @@ static void test_homecoming(void)
 			 CARD(MAC1, "<downscript path='/p'/><mtu size='9000'/>")
 			 "<filesystem><source dir='/v/d'/></filesystem>"
 			 "<serial type='file'><source path='/log'/></serial>"
-			 "<graphics type='vnc' passwd='secret'/>") },
+			 "<graphics type='vnc' passwd='secret' passwdValidTo='2099'/>") },
 		/* What was removed at the peer stays removed, and so does an image that is gone. */
 		{ DOMAIN("", DISK("vdb", "/v/b", "") DISK("vdz", "/v/gone", "<readonly/>")
 			     CARD(MAC1, "<script path='/p'/>")),
@@ -104,6 +104,10 @@ static void test_homecoming(void)
 		  DOMAIN("", DISK("vdb", "/v/new", SLOT("0x07"))),
 		  DOMAIN("", DISK("vdb", "/v/new", SLOT("0x07"))
 			     DISK("vdc", "/v/ref2", "<readonly/>")) },
+		/* What has stood in for a part goes again. */
+		{ DOMAIN("<features><hyperv mode='passthrough'/></features>", ""),
+		  DOMAIN("<features><hyperv><vapic state='on'/></hyperv></features>", ""),
+		  DOMAIN("<features><hyperv mode='passthrough'/></features>", "") },
 		/* The peer cannot get a shared image opened for writing. */
 		{ DOMAIN("", CD("<source file='/v/i'/>")),
 		  DOMAIN("", "<disk type='file' device='floppy'><target dev='sda'/></disk>"),

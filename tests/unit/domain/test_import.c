@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "domain/definition.h"
+#include "domain/hyperv.h"
 #include "tests/unit/data.h"
 #include "tests/unit/unit.h"
 
@@ -211,6 +212,40 @@ static void test_windows(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&told_xml), "<domain type=\"qemu\">"));
 }
 
+/* virt-v2v 2.6 writes a clock without timers, and QEMU wants that of Hyper-V for stimer. */
+static void test_timers(void)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = read_ok(
+		"<domain type='kvm'><clock offset='utc'><timer name='hpet' present='yes'/></clock>"
+		"</domain>");
+	_cleanup_(buf_free) struct buf xml = { 0 };
+
+	domain_import_suit_windows(foreign);
+	domain_import_write(foreign, &xml);
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), "name=\"hypervclock\" present=\"yes\""));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), "name=\"rtc\""));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&xml), "offset=\"utc\""));
+	CU_ASSERT_PTR_NULL(strstr(buf_str(&xml), "present=\"no\""));
+	CU_ASSERT_PTR_NULL(hyperv_migration_obstacle(buf_str(&xml)));
+	CU_ASSERT_PTR_NOT_NULL(hyperv_migration_obstacle(
+		"<domain><features><hyperv mode='passthrough'/></features></domain>"));
+	CU_ASSERT_PTR_NOT_NULL(hyperv_migration_obstacle(
+		"<domain><features><hyperv><reenlightenment state='on'/></hyperv></features>"
+		"</domain>"));
+}
+
+static void test_too_deep(void)
+{
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	struct foreign *foreign = NULL;
+	char why[DOMAIN_WHY_SIZE] = "";
+
+	for (int i = 0; i < 300; i++)
+		buf_append_str(&xml, "<domain>");
+	CU_ASSERT(domain_import_read(buf_str(&xml), xml.len, &foreign, why, sizeof(why)) < 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "at most 256 elements"));
+}
+
 /* A definition that needs no change stays, without a remark. */
 static void test_left_alone(void)
 {
@@ -324,6 +359,11 @@ static void test_elsewhere(void)
 		  "<avic state='on'/></hyperv></features></domain>", "Hyper-V feature xmm_input",
 		  "emsr_bitmap", "avic" },
 		{ "<domain><os><type machine=''/></os></domain>", "", "machine" },
+		{ "<domain><features><hyperv mode='passthrough'/></features></domain>",
+		  "forbids a migration", "passthrough", "hypervclock" },
+		{ "<domain><features><hyperv><reenlightenment state='on'/><ipi state='on'/>"
+		  "</hyperv></features><clock><timer name='tsc' frequency='9'/></clock></domain>",
+		  "reenlightenment is left out", "reenlightenment", "ipi" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -574,14 +614,15 @@ static void test_identity(void)
 	CU_ASSERT_TRUE(domain_import_next_nic(foreign, &at, &nic));
 	CU_ASSERT_STRING_EQUAL(nic.mac, "52:54:00:00:00:01");
 	domain_import_set_uuid(foreign, "");
-	domain_import_drop_mac(foreign, 0);
+	domain_import_set_mac(foreign, 0, "");
 	domain_import_write(foreign, &out);
 	CU_ASSERT_PTR_NULL(strstr(buf_str(&out), "34124d56"));
 	CU_ASSERT_PTR_NULL(strstr(buf_str(&out), "52:54:00"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&out), "S1"));
 }
 
-UNIT_MAIN("domain/import", { "identity", test_identity },
+UNIT_MAIN("domain/import", { "timers", test_timers }, { "too deep", test_too_deep },
+	  { "identity", test_identity },
 	  { "untied", test_untied }, { "result", test_result },
 	  { "stray disks", test_stray_disks }, { "nvram", test_nvram },
 	  { "nvram moves", test_nvram_moves }, { "windows", test_windows },

@@ -214,6 +214,9 @@ static void test_definition(void)
 		 "<name>new</name>", "- the emulator", NULL);
 	scenario("vm import - --print", "<domain type='xen'/>", 1, NULL, "only kvm and qemu", NULL);
 	scenario("vm import - --print", "<domain>", 1, NULL, "not well-formed XML", NULL);
+	scenario("vm import - --print", XML("<disk type='file' device='cdrom'><source file='/a' "
+					    "startupPolicy='optional'/><target dev='sda'/></disk>"),
+		 0, "<disk", "startupPolicy='optional'/> of <disk> sda is left out", NULL);
 	/* A name that is not good here is changed, unless it was asked for. */
 	scenario("vm import - --print",
 		 "<domain type='kvm'><name>Home Assistant (2)</name>"
@@ -409,16 +412,25 @@ static void test_networks(void)
 		XML("<interface type='bridge'><mac address='52:54:00:6b:3c:58'/><source "
 		    "bridge='%s'/>"
 		    "<vlan><tag id='42'/></vlan></interface>");
+	static const char two[] =
+		XML("<interface type='bridge'><source bridge='dmz'/><vlan><tag id='7'/></vlan>"
+		    "</interface><interface type='bridge'><source bridge='lan'/><vlan><tag id='8'/>"
+		    "<tag id='9'/></vlan></interface>");
 	static const char direct[] =
 		XML("<interface type='direct'><source dev='bond1' mode='bridge'/></interface>");
 	_cleanup_(freep) char *there = mem_printf(on, "br0"), *other = mem_printf(on, "ovirtmgmt");
 
 	set_up();
-	scenario("vm import - --print", there, 0, "<tag id=\"42\"/>", "", no_vms);
-	scenario("vm import - --print", other, 2, NULL,
-		 "its network card on 'ovirtmgmt' is in the VLAN 42: say with --network", NULL);
-	scenario("vm import - --print --network br0", other, 0, "<source bridge=\"br0\"/>", "",
+	scenario("vm import - --print", there, 0, "52:54:00:6b:3c:58=42", "stays in VLAN 42",
 		 no_vms);
+	scenario("vm import - --print", other, 0, "52:54:00:6b:3c:58=42", "filters VLANs on no",
+		 no_vms);
+	scenario("vm import - --print --network br0", other, 0, "52:54:00:6b:3c:58=42", "", no_vms);
+	scenario("vm import - --print --network br0", two, 0, "=7\"", "such as 'dmz' and 'lan'",
+		 no_vms);
+	scenario("vm import - --print", two, 2, NULL, "on 'lan' has the tag 8", no_vms);
+	scenario("vm import - --print --network br0", two, 0, "<source bridge=\"br0\"/>",
+		 "<tag id='9'/></vlan> of <interface> is left out", no_vms);
 	scenario("vm import - --print --trust", direct, 0, "<source dev=\"bond1\"",
 		 "hangs on bond1, as that host calls one of its own", NULL);
 	scenario("vm import - --print", direct, 0, "<devices/>",
@@ -774,6 +786,25 @@ static void test_two_storages(void)
 	CU_ASSERT_EQUAL(run("cmp", slow, second, NULL), 0);
 }
 
+/* The second card has no address, by which its VLAN could be recorded. */
+static void test_tags(void)
+{
+	_cleanup_(freep) char *image = NULL, *line = NULL;
+
+	set_up();
+	if (!has_tools())
+		return;
+	image = make_image("qcow2");
+	write_text("101.conf", "name: dmz\nmemory: 64\nvirtio0: a:image\n"
+			       "net0: virtio=02:00:00:00:00:01,bridge=vmbr0,tag=110\n"
+			       "net1: virtio,bridge=vmbr1,tag=120\n");
+	line = mem_printf("vm import %s/101.conf %s --network br0 --print", fake_daemon_directory,
+			  image);
+	scenario(line, NULL, 0, "02:00:00:00:00:01=110 52:54:00:", "such as 'vmbr0' and 'vmbr1'",
+		 no_vms);
+	scenario(line, NULL, 0, "=120'", "stays in VLAN 120", no_vms);
+}
+
 #define TWIN                                                                                       \
 	"[{\"id\":3,\"name\":\"web1\","                                                            \
 	"\"uuid\":\"34124d56-7856-bc9a-def0-123456789abc\","                                       \
@@ -1080,6 +1111,7 @@ UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_
 	  { "networks", test_networks }, { "bridges", test_bridges },
 	  { "in place", test_in_place }, { "archive", test_archive },
 	  { "described", test_described }, { "identity", test_identity },
+	  { "tags", test_tags },
 	  { "two storages", test_two_storages }, { "snapshots", test_snapshots },
 	  { "manifest", test_manifest }, { "disks are copied", test_disks_are_copied },
 	  { "other files", test_other_files }, { "name like", test_name_like },
