@@ -360,6 +360,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/ova.h \
 	%D%/vm/ovf_manifest.c \
 	%D%/vm/ovf_manifest.h \
+	%D%/vm/settings_compare.c \
+	%D%/vm/settings_compare.h \
 	%D%/vm/staging.c \
 	%D%/vm/staging.h \
 	%D%/vm/vm_directory.c \
@@ -410,6 +412,7 @@ unit_tests += \
 	tests/unit/clusterctl/client/test_confirm \
 	tests/unit/clusterctl/vm/test_import_files \
 	tests/unit/clusterctl/vm/test_file_type \
+	tests/unit/clusterctl/vm/test_settings_compare \
 	tests/unit/clusterctl/report/test_change \
 	tests/unit/clusterctl/cli/test_parse \
 	tests/unit/clusterctl/cli/test_complete \

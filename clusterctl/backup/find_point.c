@@ -6,6 +6,7 @@
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
+#include "clusterctl/vm/identity.h"
 
 enum { NAMED_MAX = 6 };
 
@@ -99,6 +100,15 @@ bool choose_point(struct stored_vms *vms, const char *typed, const struct stored
 	return true;
 }
 
+/* An intruder may have chosen the name in a later point, so that one is never taken unasked. */
+static const char *name_for(const struct find_query *query, const struct stored_vm *vm,
+			    const struct backup_point *point)
+{
+	if (identity_of_uuid(query->vms, vm->uuid))
+		return vm->name;
+	return query->name && strcasecmp(query->name, vm->uuid) != 0 ? query->name : point->vm;
+}
+
 bool find_point(struct ctl *ctl, const struct find_query *query, struct found_point *ret,
 		struct ctl_error *ret_error)
 {
@@ -123,7 +133,7 @@ bool find_point(struct ctl *ctl, const struct find_query *query, struct found_po
 		return false;
 	}
 	ret->is_held = true;
-	ret->name = mem_strdup(vm->name);
+	ret->name = mem_strdup(name_for(query, vm, ret->point));
 	if (strcmp(ret->point->uuid, vm->uuid) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s lies among the points of %s, but "

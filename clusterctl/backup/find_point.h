@@ -14,7 +14,7 @@ bool choose_point(struct stored_vms *vms, const char *typed, const struct stored
 
 struct found_point {
 	struct backup_point *point;	/* opened under the lock; its chains are not checked yet */
-	char *name;			/* of its VM: in the cluster, or else its last one */
+	char *name;			/* of its VM: in the cluster, as typed, or in the point */
 	bool is_held;
 	int lock;			/* the reader's, while it is held; may be -1 */
 	struct store_watch *watch;	/* ends clusterctl if the store hangs (store_watch.h) */

@@ -18,6 +18,7 @@
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/identity.h"
+#include "clusterctl/vm/settings_compare.h"
 #include "domain/clone.h"
 #include "domain/device/tpm.h"
 #include "domain/hardware.h"
@@ -244,6 +245,9 @@ static bool admit_definition(struct restore *restore, const char *variables, con
 	if (domain_has_open_screen(restore->import.xml))
 		ctl_say("Warning: its display has a port and no password, because a restore point "
 			"holds none: clusterctl vm edit %s sets one", restore->import.name);
+	else if (strstr(restore->import.xml, "<graphics") &&
+		 !strstr(restore->import.xml, " passwd="))
+		ctl_say("- its display has no password: a restore point holds none");
 	return true;
 }
 
@@ -356,10 +360,15 @@ int restore_as_vm(struct restore *restore)
 	struct import *import = &restore->import;
 	_cleanup_(freep) char *trial = NULL;
 	struct ctl_error error = { 0 };
+	const json_t *vm;
+	size_t i;
 
 	if (!restore_define_vm(restore, &error))
 		return ctl_fail(import->ctl, &error);
 	restore_say_lost_tpm(restore);
+	json_array_foreach(import->vms, i, vm)
+		if (field_is(vm, "uuid", restore->found.point->uuid))
+			settings_say_replicas(vm, import->name);
 	changes = restore_settings_choose(restore->settings, is_copy(restore),
 					  !domain_path_on_volume(restore->found.point->path,
 								 import->home.volumes,

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/commands/commands.h"
+#include "clusterctl/vm/admission.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/clone/source_image.h"
 #include "clusterctl/vm/definition.h"
@@ -24,6 +25,7 @@
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
+#include "clusterctl/vm/settings_compare.h"
 #include "clusterctl/vm/staging.h"
 #include "domain/clone.h"
 #include "domain/volume_path.h"
@@ -42,6 +44,8 @@ struct clone {
 	json_t *read;		/* paths of all files of the source that it is made of */
 	struct buf stamp;	/* of these, before they were read */
 	json_t *more;		/* keys for vm-add */
+	struct cli_call call;	/* as typed, and with --set for what it inherits */
+	struct argv inherited;	/* the texts of these */
 };
 
 static void clone_free(struct clone *clone)
@@ -55,6 +59,7 @@ static void clone_free(struct clone *clone)
 	json_decref(clone->read);
 	json_decref(clone->more);
 	buf_free(&clone->stamp);
+	argv_free(&clone->inherited);
 	import_end(&clone->import);
 }
 
@@ -365,6 +370,28 @@ static bool clone_renew(struct clone *clone, struct ctl_error *ret_error)
 	return true;
 }
 
+/* The cluster gives a clone the other settings itself. */
+static void clone_inherit_backups(struct clone *clone)
+{
+	static const char *const keys[] = { "backup_to", "backup_keep", "backup" };
+	struct cli_call *call = &clone->call;
+
+	*call = *clone->import.call;
+	clone->import.call = call;
+	for (size_t i = 0; i < ARRAY_SIZE(keys) && call->given_n < CLI_GIVEN_MAX; i++) {
+		const char *value = json_string_value(
+			settings_field(clone->source, cli_key(call->command, keys[i])));
+
+		if (!value || !*value || settings_call_sets(call, keys[i]))
+			continue;
+		argv_addf(&clone->inherited, "%s=%s", keys[i], value);
+		call->given[call->given_n++] = (struct cli_given){
+			cli_option(call->cli, call->command, "set", strlen("set")),
+			clone->inherited.items[clone->inherited.count - 1]
+		};
+	}
+}
+
 static bool clone_try(struct clone *clone, struct ctl_error *ret_error)
 {
 	struct import *import = &clone->import;
@@ -388,6 +415,8 @@ static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 	    !clone_renew(clone, ret_error) || !import_attach_seed(import, ret_error))
 		return false;
 	discard_offer_to_copies(import->volume, import_directory(import), &import->xml);
+	admission_say_losses(field_text(clone->source, "xml"), import->xml);
+	clone_inherit_backups(clone);
 	source_image_stamp(clone->read, &clone->stamp);
 	clone->more = json_pack(
 		"{s:{s:I,s:I,s:s,s:O*}}", "clone_of", "vm", field_number(clone->source, "id"),
@@ -458,6 +487,26 @@ static void clone_undo(struct clone *clone)
 	rmdir(directory);
 }
 
+/* The record of the clone tells what it really has. */
+static void clone_say_lost_settings(const struct clone *clone)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	_cleanup_(buf_free) struct buf lost = { 0 };
+	_cleanup_(json_decrefp) json_t *vm = NULL;
+	const struct import *import = &clone->import;
+
+	restart_timeout(import->ctl);
+	if (ctl_ask_object(import->ctl, json_pack("{s:s,s:s}", "do", "vm", "name", import->name),
+			   &vm, &error)) {
+		/* That a clone is no template is its purpose. */
+		json_object_set(vm, "is_template", json_object_get(clone->source, "is_template"));
+		settings_compare(clone->source, vm, import->call, &lost);
+	}
+	if (lost.len)
+		ctl_say("These settings stay with the source:%s", buf_str(&lost));
+	settings_say_replicas(clone->source, import->name);
+}
+
 static int clone_make(struct clone *clone)
 {
 	_cleanup_(freep) char *directory = clone_directory(clone);
@@ -475,6 +524,8 @@ static int clone_make(struct clone *clone)
 		return ctl_fail(import->ctl, &error);
 	restart_timeout(import->ctl);
 	exit = definition_add_with(import->ctl, import->call, import->xml, clone->more, &added);
+	if (added)
+		clone_say_lost_settings(clone);
 	if (!has_files)
 		return exit;
 	if (added && import->kept)

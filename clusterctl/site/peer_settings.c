@@ -141,6 +141,7 @@ json_t *peer_settings_choose(const json_t *settings, const struct peer_settings_
 	static const char *const of_site[] = { "owners", "prefer", "backup_to" };
 	static const char *const of_original[] = { "notes", "after" };
 	_cleanup_(buf_free) struct buf left = { 0 };
+	_cleanup_(freep) char *own_after = NULL;
 	json_t *chosen = json_copy((json_t *)settings);
 
 	leave_out(chosen, of_site, ARRAY_SIZE(of_site),
@@ -155,7 +156,8 @@ json_t *peer_settings_choose(const json_t *settings, const struct peer_settings_
 
 		choose_list(chosen, scene, labelled[i], own, is_label_of_local_vm, &left);
 	}
-	choose_list(chosen, scene, "after", "", is_name_of_local_vm, &left);
+	own_after = list_of(scene->own, "after");
+	choose_list(chosen, scene, "after", own_after, is_name_of_local_vm, &left);
 	if (left.len)
 		ctl_say("- these settings are left out, because they would tie it to VMs that the "
 			"other site has not sent:%s", buf_str(&left));

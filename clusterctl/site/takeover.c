@@ -20,6 +20,7 @@
 #include "clusterctl/site/replica.h"
 #include "clusterctl/site/standby.h"
 #include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/settings_compare.h"
 #include "clusterctl/vm/staging.h"
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
@@ -288,9 +289,10 @@ static bool await_old_vm(struct takeover *takeover, struct ctl_error *ret_error)
 	return site_refuse(
 		ret_error, "wrong-state",
 		"the old %s has snapshots or saved memory, which "
-		"fit only its old disks: remove them (vm stop --force drops the memory), "
-		"or that VM with clusterctl vm remove %s, which leaves its disks",
-		name, name);
+		"fit only its old disks: remove them with clusterctl vm snapshot remove %s "
+		"SNAPSHOT (vm stop --force drops the memory), or that VM with clusterctl vm remove "
+		"%s, which leaves its disks",
+		name, name, name);
 }
 
 static bool send_definition(const struct takeover *takeover, bool is_plan,
@@ -418,6 +420,19 @@ static bool make_vm(struct takeover *takeover, struct ctl_error *ret_error)
 
 /* ---- 4 and 5: its side, and the start ---- */
 
+static void say_changed_settings(const struct takeover *takeover)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	_cleanup_(buf_free) struct buf changed = { 0 };
+	_cleanup_(json_decrefp) json_t *vm = NULL;
+
+	if (old_vm(takeover) && site_ask_vm(takeover->ctl, takeover->copy->uuid, &vm, &error))
+		settings_compare(takeover->vm, vm, NULL, &changed);
+	if (changed.len)
+		ctl_say("- it had these settings here, and now has those of the other site:%s",
+			buf_str(&changed));
+}
+
 static bool take_side(const struct takeover *takeover, json_t *verdict,
 		      struct ctl_error *ret_error)
 {
@@ -434,6 +449,7 @@ static bool take_side(const struct takeover *takeover, json_t *verdict,
 	json_array_extend(changes, settings);
 	json_object_set_new(verdict, "not_set",
 			    restore_settings_apply(takeover->ctl, copy->name, changes));
+	say_changed_settings(takeover);
 	return site_command(takeover->ctl, "replica_ask",
 			    json_pack("{s:s,s:s,s:s,s:I,s:I,s:s,s:I,s:b,s:{s:s++,s:I}}", "name",
 				      copy->name, "what", "take", "peer", copy_sender(copy),

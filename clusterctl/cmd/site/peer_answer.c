@@ -315,9 +315,16 @@ static json_t *notes_of(int fd)
 	json_t *notes = json_array();
 
 	text[n > 0 ? n : 0] = '\0';
+	if (n == NOTES_MAX && strrchr(text, '\n'))
+		*strrchr(text, '\n') = '\0';
 	while ((line = strsep(&rest, "\n")))
 		if (*line)
 			json_array_append_new(notes, json_string(line));
+	if (n == NOTES_MAX)
+		json_array_append_new(notes,
+				      json_sprintf("Warning: this list ends after %d bytes, and "
+						   "more may be left out: compare vm dumpxml and "
+						   "vm show at both sites.", NOTES_MAX));
 	return notes;
 }
 

@@ -233,6 +233,25 @@ static void warn_of_vaults(const struct change_of_sides *sides)
 				peer_name(sides));
 }
 
+/* The other site sees only the point, and cannot name what that lacks. */
+static void warn_of_what_stays(const struct change_of_sides *sides)
+{
+	const json_t *snapshot;
+	size_t i;
+
+	if (!replica_side_is(sides->vm, "here"))
+		return;
+	json_array_foreach(json_object_get(sides->vm, "snapshots"), i, snapshot)
+		if (!field_number(snapshot, "backup"))
+			ctl_say("Warning: its snapshot %s stays here, and the way back is refused "
+				"until you remove it: clusterctl vm snapshot remove %s %s",
+				field_text(snapshot, "name"), sides->name,
+				field_text(snapshot, "name"));
+	if (strstr(field_text(sides->vm, "xml"), " passwd="))
+		ctl_say("Warning: the password of its display is not sent, so it has none at %s.",
+			peer_name(sides));
+}
+
 static int fail_on_the_way(struct change_of_sides *sides, struct ctl_error *error)
 {
 	const char *name = sides->name;
@@ -342,6 +361,7 @@ int cmd_replica_switch(struct ctl *ctl, const struct cli_call *call)
 	      !site_ask_vm(ctl, sides.name, &sides.vm, &error))))
 		return ctl_fail(ctl, &error);
 	sides.starts = has_run(&sides);
+	warn_of_what_stays(&sides);
 	if (cli_has(call, "plan"))
 		return show_plan(&sides);
 	if ((replica_side_is(sides.vm, "here") && !leave(&sides, &error)) ||

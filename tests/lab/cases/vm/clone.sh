@@ -44,6 +44,12 @@ clone_fails() { # PATTERN
 	[[ ! -e $shared/copy ]] || fail "files of the clone are left"
 }
 
+note "a clone has the backup settings of its source, and the answer names those that it lacks"
+done_ ctl vm set gold backup_keep=3d,2m tags=base
+has "what vm clone says" 'stay with the source: tags=base$' "$(ctl vm clone gold copy --stopped 2>&1)"
+equal "what it keeps" 3d,2m "$(vm_of copy 'd["backup"]["keep"]')"
+done_ ctl vm remove copy --with-disks
+
 note "the source starts and stops during the copy"
 begin_clone
 done_ ctl vm start gold

@@ -420,6 +420,9 @@ static void test_away(void)
 	put("@/says/peer-take", "{`ok`:true,`problem`:`no memory`,`old_files`:[`/old`]}");
 	RUN("replica switch web1", 1, "at paris stay until you delete them: /old");
 	CU_ASSERT(WAS_ASKED("`point`:`" POINT(2) "`,`start`:true,`term`:3"));
+	has_vm(WORD("off", "3", "paris"),
+	       RECORD("/a", SITE("here", "3", "") ",`snapshots`:[{`name`:`s1`}]"));
+	RUN("replica switch web1 --plan", 0, "vm snapshot remove web1 s1");
 }
 
 /* ---- the receiver ---- */

@@ -444,6 +444,12 @@ static void test_itself(void)
 	PLAY(.line = "vm backup restore --from @/model --plan",
 	     .script = { CLUSTER(""), MAY("vm-add"), MAY("vm-add") },
 	     .err = "no volume of this cluster; it had backup=02:00");
+
+	/* The name in a later point does not become that of an earlier one. */
+	CU_ASSERT_EQUAL(run("sed", "-i", "s/\"web1\"/\"other\"/", HOME "/" THIRD "/backup.json",
+			    NULL), 0);
+	PLAY(.line = "vm backup restore " UUID " " FIRST " --plan",
+	     .script = { CLUSTER(""), MAY("vm-add"), MAY("vm-add") }, .err = ": web1 as it was");
 }
 
 static void test_in_place(void)
