@@ -67,12 +67,11 @@ int gate_login(struct call *call)
 {
 	const char *given = call_header(call, "authorization") ?: "";
 	bool is_barred = gate_wrong_key_bars(call->from, clock_ms());
-	size_t skip = strlen(BEARER);
-	size_t blanks = strncasecmp(given, BEARER, skip) == 0 ? strspn(given + skip, " \t") : 0;
+	size_t scheme = strcspn(given, " \t"), skip = scheme + strspn(given + scheme, " \t");
 	int r;
 
-	skip += blanks;
-	if (!blanks || !given[skip] || strlen(given) > KEY_MAX) {
+	if (scheme != strlen(BEARER) || strncasecmp(given, BEARER, scheme) != 0 || !given[skip] ||
+	    strlen(given) > KEY_MAX) {
 		ask_for_key(call);
 		return call_fail(call, "denied", "send the header 'Authorization: Bearer KEY'; "
 				 "clusterctl key add makes a key");

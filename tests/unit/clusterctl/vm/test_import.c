@@ -603,8 +603,8 @@ static void test_other_files(void)
 	static const char *const makers[] = {
 		"qemu-img create -q -f qcow2 -o data_file=$PWD/private o.img 1M",
 		"qemu-img create -q -f qcow2 -u -b $PWD/private -F raw o.img 1M",
-		"printf '# Disk DescriptorFile\\nversion=1\\nCID=fffffffe\\nparentCID=ffffffff\\n"
-		"createType=\"monolithicFlat\"\\nRW 4 FLAT \"%s\" 0\\n' $PWD/private >o.img",
+		("printf '# Disk DescriptorFile\\nversion=1\\nCID=fffffffe\\nparentCID=ffffffff\\n"
+		 "createType=\"monolithicFlat\"\\nRW 4 FLAT \"%s\" 0\\n' $PWD/private >o.img"),
 	};
 
 	set_up();
