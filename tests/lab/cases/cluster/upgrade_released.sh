@@ -35,11 +35,12 @@ has "the plan" 'cancelled before it has sent 56 GiB' "$(ctl vm migrate moving n3
 moves_live moving n3
 [[ $(lab exec n3 virsh dumpxml moving) != *GNUTLS* ]] || fail "the release got the TLS policy"
 
-note "no post-copy goes to the release"
+note "no post-copy goes to the release: the drain stops, and names the guest"
 name=restless
 add_restless
 one_boot=$(boot $name)
-refused 1 'post-copy is not used.*older than 0.2.0' ctl vm migrate $name n2
+refused 1 "$name.*post-copy is not used.*older than 0.2.0" ctl node drain n1
+done_ ctl node resume n1
 until_true "it stays" runs_on $name n1
 equal "its boot" "$one_boot" "$(boot $name)"
 done_ ctl vm stop $name --force

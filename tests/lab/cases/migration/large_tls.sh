@@ -38,6 +38,18 @@ done
 start_anew $name
 moves n2 'TLS1.3 CHACHA20'
 for node in n1 n2; do lab exec $node rm /etc/gnutls/config; done
+
+note "a local disk has a stream of its own"
+done_ ctl vm stop $name --force
+for node in n1 n2; do lab exec $node mkdir -p /var/lib/local-images; done
+lab exec n1 sh -c 'head -c 128M /dev/urandom >/var/lib/local-images/large.raw'
+sum=$(lab exec n1 sha1sum /var/lib/local-images/large.raw)
+done_ ctl vm disk add $name /var/lib/local-images/large.raw
+start_on $name n1
+streams=$(aged_streams $name n1 TLS1.2)
+moves n2 TLS1.2 --with-disks
+equal "the streams of memory and disk" $((streams + 2)) "$(aged_streams $name n1 TLS1.2)"
+equal "the disk" "$sum" "$(lab exec n2 sha1sum /var/lib/local-images/large.raw)"
 remove_vms
 
 note "no post-copy begins to a node without the hook"
