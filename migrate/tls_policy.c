@@ -18,7 +18,8 @@ static const char without_old[] = "[overrides]\n"
 				  "disabled-version = tls1.0\n"
 				  "disabled-version = tls1.1\n";
 static const char without_tls13[] = "disabled-version = tls1.3\n";
-static const char without_aes[] = "tls-disabled-cipher = AES-128-GCM\n"
+static const char without_aes[] = "disabled-version = tls1.2\n"
+				  "tls-disabled-cipher = AES-128-GCM\n"
 				  "tls-disabled-cipher = AES-256-GCM\n"
 				  "tls-disabled-cipher = AES-128-CCM\n"
 				  "tls-disabled-cipher = AES-128-CCM-8\n";
@@ -64,25 +65,20 @@ static bool is_readable(const char *line)
 	return *line == '[' ? strchr(line, ']') != NULL : behind_key == '=' || behind_key == ':';
 }
 
-bool tls_policy_make(const char *host, struct buf *out)
+void tls_policy_make(const char *host, struct buf *out)
 {
 	bool lists_allowed = config_sets(host, "override-mode", "allowlist");
 	bool has_tls12 = lists_allowed ? config_sets(host, "enabled-version", "tls1.2")
 				       : !config_sets(host, "disabled-version", "tls1.2");
 	char *line;
 
-	/* A list of allowed ciphers does not bind QEMU, which names its own priorities. */
-	if (lists_allowed && !has_tls12)
-		return false;
 	buf_append_str(out, head);
-	while ((line = next_line(&host))) {
-		if (is_readable(line) && !line_sets(line, "enabled-version", "tls1.3"))
+	while (!lists_allowed && (line = next_line(&host))) {
+		if (is_readable(line))
 			buf_printf(out, "%s\n", line);
 		free(line);
 	}
-	if (!lists_allowed)
-		buf_printf(out, "%s%s", without_old, has_tls12 ? without_tls13 : without_aes);
-	return true;
+	buf_printf(out, "%s%s", without_old, has_tls12 ? without_tls13 : without_aes);
 }
 
 bool tls_policy_limit_is_near(uint64_t sent, uint64_t speed, uint64_t pause_ms)

@@ -18,10 +18,11 @@
 #include "base/buf.h"
 
 /*
- * Appends a configuration of GnuTLS that forbids all that the host's does, and renews no key. False
- * if the host's leaves no such way.
+ * Appends a configuration of GnuTLS that forbids all that the host's does, and renews no key. A
+ * host's list of what is allowed is not taken over: it binds no program that names its own
+ * priorities, as QEMU does, and beside it nothing can be forbidden.
  */
-bool tls_policy_make(const char *host, struct buf *out);
+void tls_policy_make(const char *host, struct buf *out);
 
 /* What is sent at most to a QEMU without that policy. */
 enum { TLS_POLICY_LIMIT_GIB = 56 };

@@ -204,6 +204,15 @@ enum hook_answer hook_judge(const char *reply, size_t len, char *ret_why, size_t
 	return answer;
 }
 
+static bool reply_says_managed(const char *reply, size_t len)
+{
+	json_t *json = json_loadb(reply, len, 0, NULL);
+	bool managed = json_is_true(json_object_get(json, "managed"));
+
+	json_decref(json);
+	return managed;
+}
+
 enum hook_answer hook_ask(const char *path, const struct hook_question *q, char *ret_why,
 			  size_t why_size)
 {
@@ -221,6 +230,8 @@ enum hook_answer hook_ask(const char *path, const struct hook_question *q, char 
 		snprintf(ret_why, why_size, "%s: %s", path, strerror(-r));
 		return HOOK_NO_ANSWER;
 	}
+	if (q->ret_managed)
+		*q->ret_managed = reply_says_managed(reply, len);
 	return hook_judge(reply, len, ret_why, why_size);
 }
 

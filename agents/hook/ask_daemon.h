@@ -51,6 +51,7 @@ struct hook_question {
 	const char *what;     /* "start", "incoming", "restore" */
 	bool marked;          /* it bears our mark */
 	uint64_t deadline_ms; /* clock_ms() */
+	bool *ret_managed;    /* it is the cluster's, perhaps without the mark; may be NULL */
 };
 
 /* Asks on the socket at path. ret_why: the daemon's sentence, or why there is no answer. */

@@ -94,24 +94,26 @@ static bool is_over(const char *dir)
 }
 
 /* Writes the definition that libvirt is to use here, if it differs from the one that came. */
-static int hook_adapt_xml(const char *operation, const char *xml, size_t len)
+static int hook_adapt_xml(const char *operation, const char *xml, size_t len, bool marked)
 {
 	_cleanup_(buf_free) struct buf changed = { 0 };
 	_cleanup_(freep) char *with_policy = NULL;
 	const char *here = xml;
 	char why[400];
 
-	if (graphics_address_adapt_here(xml, len, &changed))
+	if (marked && graphics_address_adapt_here(xml, len, &changed))
 		here = buf_str(&changed);
-	if (strcmp(operation, "migrate") == 0) {
-		if (!hook_tls_file_write("", why, sizeof(why)))
-			return hook_refuse(why);
+	if (strcmp(operation, "restore") == 0) {
+		/* Saved memory may name the file, too. Its guest can run without it. */
+		if (domain_tls_policy_is_in(xml))
+			hook_tls_file_write("", why, sizeof(why));
+	} else if (hook_tls_file_write("", why, sizeof(why))) {
 		here = with_policy = domain_tls_policy_add(here);
 		if (!here)
 			return hook_refuse(unreadable);
-	} else if (domain_tls_policy_is_in(xml)) {
-		/* Saved memory names the file, too. Its guest can run without it. */
-		hook_tls_file_write("", why, sizeof(why));
+	} else if (access(DOMAIN_TLS_POLICY_DIR "/server-cert.pem", F_OK) == 0) {
+		/* Without a certificate the migration is not encrypted, and needs no policy. */
+		return hook_refuse(why);
 	}
 	if (strcmp(here, xml) != 0)
 		fputs(here, stdout);
@@ -124,7 +126,9 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 {
 	const char *announced;
 	char path[PATH_SIZE], why[600] = "";
-	struct hook_question q = { .what = question, .deadline_ms = deadline_ms };
+	bool managed = false;
+	struct hook_question q = { .what = question, .deadline_ms = deadline_ms,
+				   .ret_managed = &managed };
 	struct hook_guest guest;
 	enum hook_answer answer;
 	size_t len = 0;
@@ -153,7 +157,10 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 	    (strcmp(operation, "start") == 0 &&
 	     !hook_enter_vlans(xml, tap_vlan_set, why, sizeof(why))))
 		return hook_refuse(why);
-	return guest.marked && hook_announces(operation) ? hook_adapt_xml(operation, xml, len) : 0;
+	/* A guest that was taken over while it ran has no mark. */
+	if (!hook_announces(operation) || (!guest.marked && !managed))
+		return 0;
+	return hook_adapt_xml(operation, xml, len, guest.marked);
 }
 
 /* The guest has ended, so the daemon is not asked. */

@@ -88,12 +88,7 @@ bool hook_tls_file_write(const char *root, char *ret_why, size_t why_size)
 			 "that file", strerror(-r));
 		return false;
 	}
-	if (!tls_policy_make(buf_str(&host), &policy)) {
-		snprintf(ret_why, why_size,
-			 "the destination's " HOST_POLICY " does not allow TLS 1.2, without which "
-			 "a large migration crashes QEMU: add 'enabled-version = TLS1.2' there");
-		return false;
-	}
+	tls_policy_make(buf_str(&host), &policy);
 	if (policy_is_there(path, &policy))
 		return true;
 	make_folders(root);

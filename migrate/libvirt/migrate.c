@@ -41,6 +41,7 @@ enum {
 	LAST_WORD_MS = 1000, /* the abort comes this long before the deadline */
 	MAX_PARAMS = 8,
 	HELD_MIB_S = 1,
+	TLS_ASK_MIB = 1024,
 	DISK_RATE_MS = 1000,
 	DISK_SILENCE_MS = 20000, /* a silent destination may hold the guest for so long */
 	OUTLIVED_MS = 5000, /* longer than keepalives take to find out that libvirtd hangs */
@@ -70,7 +71,7 @@ struct watcher {
 	uint64_t moved_ms;   /* when the figures last changed */
 	uint64_t processed, remaining;
 	uint64_t sent;       /* of memory and disks */
-	bool sends_any_amount;
+	struct tls_question *tls;
 	uint64_t disk_done;
 	uint64_t disk_rate, disk_rate_done, disk_rate_ms; /* and when that was last computed */
 	struct copy_sockets sockets;
@@ -468,16 +469,17 @@ static uint32_t stall_limit_ms(const struct watcher *w)
 	return w->processed || w->remaining || limit_ms > start_ms ? limit_ms : start_ms;
 }
 
-/* Most migrations end long before that limit, and need not ask the destination. */
+/* A small migration need not ask the destination; a large one has the answer long before. */
 static void watch_tls_limit(struct watcher *w)
 {
 	uint64_t speed = w->speed.now > w->disk_rate ? w->speed.now : w->disk_rate;
 
-	if (w->aborted != ABORT_NONE || w->sends_any_amount ||
-	    !tls_policy_limit_is_near(w->sent, speed, w->pause.ms))
+	if (!w->move->tls || w->aborted != ABORT_NONE || w->sent >> 20 < TLS_ASK_MIB)
 		return;
-	w->sends_any_amount = tls_limit_is_lifted(w->move);
-	if (!w->sends_any_amount)
+	if (!w->tls)
+		w->tls = tls_question_ask(w->move);
+	else if (!tls_question_says_lifted(w->tls) &&
+		 tls_policy_limit_is_near(w->sent, speed, w->pause.ms))
 		w->aborted = ABORT_TLS_LIMIT;
 }
 
@@ -607,6 +609,7 @@ static void watcher_stop(struct watcher *w)
 	pthread_cond_signal(&w->ended_cond);
 	pthread_mutex_unlock(&w->lock);
 	pthread_join(w->thread, NULL);
+	tls_question_free(w->tls);
 	copy_sockets_free(&w->sockets);
 }
 
@@ -650,7 +653,7 @@ static int add_disks(const Wire__Carry *carry, virTypedParameterPtr *params, int
 int migrate_add_route(virDomainPtr domain, const struct migration *move,
 		      virTypedParameterPtr *params, int *n, int *max)
 {
-	_cleanup_(freep) char *xml = tls_limit_definition(domain, move);
+	_cleanup_(freep) char *xml = tls_limit_definition(domain);
 	int r;
 
 	r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_URI, move->data_uri);

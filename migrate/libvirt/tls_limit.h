@@ -15,10 +15,21 @@
 bool tls_limit_is_lifted(const struct migration *move);
 
 /*
- * The definition for an older clusterd, which could not read one with the policy; for free(). NULL:
- * the guest goes as it is.
+ * The same question in a thread of its own, for a caller that must not wait for a libvirtd that
+ * hangs. It is repeated a few times. Until there is an answer, and for NULL, the limit holds.
  */
-char *tls_limit_definition(virDomainPtr domain, const struct migration *move);
+struct tls_question;
+struct tls_question *tls_question_ask(const struct migration *move);
+bool tls_question_says_lifted(struct tls_question *question);
+/* The thread may outlive this. */
+void tls_question_free(struct tls_question *question);
+
+/*
+ * The definition without the policy of this node, for free(); NULL: the guest goes as it is. Only
+ * the destination's hook may add the policy: it is no proof otherwise, and an older clusterd cannot
+ * read it.
+ */
+char *tls_limit_definition(virDomainPtr domain);
 
 /* Says why the guest does not move, and what to do. */
 enum tls_limit_cause { TLS_LIMIT_SIZE, TLS_LIMIT_POSTCOPY };

@@ -14,6 +14,8 @@
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
 
+#define ALLOWED "[global]\noverride-mode = allowlist\n[overrides]\n"
+
 enum { TLS12 = 1, TLS13 = 2, AES128 = 4, AES256 = 8, CHACHA = 16, OLD = 32, BROKEN = 64 };
 
 /* What QEMU's priorities leave. */
@@ -48,8 +50,7 @@ static int offered_with(const char *host)
 	int status = 0;
 	pid_t pid;
 
-	if (!tls_policy_make(host, &policy))
-		return 0;
+	tls_policy_make(host, &policy);
 	fake_root_make(root);
 	fake_root_put(root, "/policy", buf_str(&policy));
 	snprintf(path, sizeof(path), "%s/policy", root);
@@ -76,8 +77,8 @@ static void test_no_key_is_renewed(void)
 		  TLS12 | AES128 | CHACHA },
 		{ "[overrides]\nno setting\n[open\n; a = b\n", TLS12 | ALL },
 		{ "[overrides]\nDisabled-Version=TLS1.2 \n", TLS13 | CHACHA },
-		{ "[global]\noverride-mode = allowlist\n[overrides]\nenabled-version = TLS1.3\n",
-		  0 },
+		{ ALLOWED "enabled-version = TLS1.3\n", TLS13 | CHACHA },
+		{ ALLOWED "enabled-version = TLS1.3\nenabled-version = TLS1.2\n", TLS12 | ALL },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -87,17 +88,6 @@ static void test_no_key_is_renewed(void)
 			printf("case %zu: %d\n", i, offered);
 		CU_ASSERT_EQUAL(offered, cases[i].offered);
 	}
-}
-
-static void test_list_of_allowed(void)
-{
-	_cleanup_(buf_free) struct buf policy = { 0 };
-
-	CU_ASSERT_TRUE(tls_policy_make("[global]\noverride-mode = allowlist\n[overrides]\n"
-				       "enabled-version = TLS1.3\nenabled-version = TLS1.2\n",
-				       &policy));
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&policy), "[overrides]\nenabled-version = TLS1.2\n"));
-	CU_ASSERT_PTR_NULL(strstr(buf_str(&policy), "1.3"));
 }
 
 static void test_limit(void)
@@ -113,4 +103,4 @@ static void test_limit(void)
 }
 
 UNIT_MAIN("migrate/tls_policy", { "no key is renewed", test_no_key_is_renewed },
-	  { "list of allowed", test_list_of_allowed }, { "limit", test_limit })
+	  { "limit", test_limit })

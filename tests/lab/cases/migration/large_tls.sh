@@ -15,11 +15,12 @@ age_tls
 policy=$(host_policy n2)
 add_on $name n1
 definition=$(ctl vm dumpxml $name)
-moves n2 TLS1.2
-equal "the host's policy" "$policy" "$(host_policy n2)"
 done_ ctl settings set migration.channels 2
-moves n1 TLS1.2
+moves n2 TLS1.2
+has "the result" 'by multifd over 2 channels' "$(ctl operation list)"
+equal "the host's policy" "$policy" "$(host_policy n2)"
 done_ ctl settings set migration.channels 0
+moves n1 TLS1.2
 
 note "the policy is no part of its definition, also after a change of its hardware and a quick migration"
 done_ ctl vm disk add $name shared:1M
@@ -50,6 +51,16 @@ streams=$(aged_streams $name n1 TLS1.2)
 moves n2 TLS1.2 --with-disks
 equal "the streams of memory and disk" $((streams + 2)) "$(aged_streams $name n1 TLS1.2)"
 equal "the disk" "$sum" "$(lab exec n2 sha1sum /var/lib/local-images/large.raw)"
+remove_vms
+
+note "a guest that was taken over while it ran has no mark"
+name=adopted
+guests+=("$name")
+lab guest $name | lab exec n1 sh -c 'cat >/run/adopted.xml && virsh create /run/adopted.xml'
+until_true "$name ticks" ticked $name 0 3
+done_ ctl vm import $name --from n1
+until_true "it runs on n1" runs_on $name n1
+moves n2 TLS1.2
 remove_vms
 
 note "no post-copy begins to a node without the hook"

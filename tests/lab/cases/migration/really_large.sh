@@ -43,10 +43,6 @@ equal "its boot" "$one_boot" "$(boot $name)"
 
 note "to a node without the hook"
 lab exec n1 rm /etc/libvirt/hooks/qemu.d/clusterd
-# A QEMU that has arrived takes the policy along in its definition.
-done_ ctl vm set $name prefer=n2
-start_anew $name
-one_boot=$(boot $name)
 endless touch
 done_ ctl vm migrate $name n1 --no-wait
 until_true "it is on its way" has_qemu n1 $name
