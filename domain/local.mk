@@ -9,6 +9,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 %C%_libdomain_a_SOURCES = \
 	%D%/allowed.c \
 	%D%/allowed.h \
+	%D%/boot_medium.c \
+	%D%/boot_medium.h \
 	%D%/canonical.c \
 	%D%/canonical.h \
 	%D%/clone.c \
@@ -39,6 +41,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/edit.c \
 	%D%/edit.h \
 	%D%/edit_private.h \
+	%D%/fixed_ports.c \
+	%D%/fixed_ports.h \
 	%D%/foreign_ovf.c \
 	%D%/foreign_proxmox.c \
 	%D%/foreign_vm.c \
@@ -116,6 +120,8 @@ EXTRA_DIST += \
 	tests/unit/data/domain/terse.xml
 
 unit_tests += \
+	tests/unit/domain/test_boot_medium \
+	tests/unit/domain/test_fixed_ports \
 	tests/unit/domain/test_screen \
 	tests/unit/domain/test_redact \
 	tests/unit/domain/test_nics \
