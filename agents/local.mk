@@ -86,8 +86,12 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/handover_watch.c \
 	%D%/vm/host_memory.c \
 	%D%/vm/host_memory.h \
+	%D%/vm/file_check.c \
+	%D%/vm/file_check.h \
 	%D%/vm/host_resources.c \
 	%D%/vm/host_resources.h \
+	%D%/vm/image_files.c \
+	%D%/vm/image_files.h \
 	%D%/vm/image_owner.c \
 	%D%/vm/image_owner.h \
 	%D%/vm/inventory.c \
@@ -257,6 +261,7 @@ unit_tests += \
 	tests/unit/agents/hook/test_ask_daemon \
 	tests/unit/agents/hook/test_tls_file \
 	tests/unit/agents/common/test_addresses \
+	tests/unit/agents/vm/test_file_check \
 	tests/unit/agents/vm/test_host_resources \
 	tests/unit/agents/vm/test_host_memory \
 	tests/unit/agents/vm/test_snapshot_overlay \

@@ -106,6 +106,8 @@ static const struct limit limits[] = {
 	{ "NodeFacts", "disk_names", WIRE_PATH_MAX, 0, false },
 	{ "Watch", "local", WIRE_PATH_MAX, 256, false },
 	{ "Watch", "elsewhere", 0, 256, false },
+	{ "Watch", "files", 0, 2048, false },
+	{ "NeededFile", "vms", 0, 2048, false },
 	{ "SameDisk", "disk", WIRE_PATH_MAX, 0, false },
 	{ "AgentReply", "lasting", WIRE_PATH_MAX, 0, false },
 	{ "SameDisk", "others", WIRE_PATH_MAX, 4096, false },

@@ -11,6 +11,7 @@
 #include "agents/vm/device/update.h"
 #include "agents/vm/disk_identity.h"
 #include "agents/vm/graphics_address.h"
+#include "agents/vm/image_files.h"
 #include "agents/vm/image_owner.h"
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/snapshot_overlay.h"
@@ -210,6 +211,21 @@ static bool check_own(struct request *request, struct libvirt_connection *link, 
 	return false;
 }
 
+/* False: answered. The same for the files below its disks. */
+static bool check_own_below(struct request *request, struct libvirt_connection *link,
+			    const struct chain *chain)
+{
+	const Wire__DomStart *start = request->body->start;
+	char why[WIRE_TEXT_MAX + 1];
+
+	if (!start->elsewhere ||
+	    !image_files_have_own(chain->disks, chain->n, (const char *const *)start->shared_paths,
+				  start->n_shared_paths, false, why, sizeof(why)))
+		return true;
+	request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
+	return false;
+}
+
 /* A worker may still be making files for a QEMU that has died; they are to be deleted, too. */
 static void await_snapshot_worker(const struct guest *guest)
 {
@@ -350,6 +366,7 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	}
 	if (!check_snapshot_files(request, link, conn) ||
 	    !check_chain(request, link, conn, &chain) || !check_own(request, link, conn) ||
+	    !check_own_below(request, link, &chain) ||
 	    !check_overlays(request, link, &chain) || !fetch_tpm(request, link, &xml))
 		return;
 	give_images(start, &chain, link, &xml);

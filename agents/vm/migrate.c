@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agents/common/addresses.h"
+#include "agents/vm/image_files.h"
 #include "agents/vm/qemu_version.h"
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/vm.h"
@@ -289,6 +290,9 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 	if (!xml || ((method->with_disks ||
 		      migrate_judge_own(conn, xml, (const char *const *)method->shared,
 					method->shared_n, why, sizeof(why)) != -EPERM) &&
+		     image_files_can_leave(xml, request->guest->uuid,
+					   (const char *const *)method->shared, method->shared_n,
+					   why, sizeof(why)) &&
 		     migrate_judge_awake(domain, why, sizeof(why)) == 0 &&
 		     (!method->live || migrate_judge_snapshots(domain, why, sizeof(why)) == 0)))
 		return true;

@@ -18,6 +18,7 @@
 #include "agents/vm/bridge_uplink.h"
 #include "agents/vm/capabilities.h"
 #include "agents/vm/device/tap_vlan.h"
+#include "agents/vm/file_check.h"
 #include "agents/vm/host_memory.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
@@ -370,6 +371,7 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 	await_volumes(agent);
 	clear_names(&facts->volumes, &facts->n_volumes);
 	whole = vm_local_gather(agent, facts);
+	vm_files_gather(agent, facts);
 	now_ms = clock_ms();
 	pthread_mutex_lock(&agent->lock);
 	/* A volume that hangs must not hold back the node's other facts. */
@@ -446,6 +448,7 @@ void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 		agent->facts->watched_ms = clock_ms();
 	pthread_mutex_unlock(&agent->lock);
 	vm_local_watch(agent, watch);
+	vm_files_watch(agent, watch);
 	vm_facts_queue(agent, false);
 }
 
@@ -651,6 +654,7 @@ void vm_facts_check(struct agent *agent, uint64_t now_ms)
 	      (!agent->facts->told_whole && agent->facts->watched_ms &&
 	       now_ms >= agent->facts->watched_ms + VOLUME_FIRST_MS);
 	pthread_mutex_unlock(&agent->lock);
+	vm_files_check(agent);
 	if (changed)
 		tell_verdict(agent);
 	if (due)

@@ -128,6 +128,14 @@ struct vm_volume {
 	uint64_t size_mib, free_mib; /* when it was last seen */
 };
 
+/* file_check.c; under agent->lock */
+struct vm_files {
+	Wire__Watch *wanted;	/* the files of the last Watch; NULL: none ever had any */
+	Wire__NodeFacts *found; /* the result of the last check; NULL: there was none */
+	uint64_t due_ms;
+	bool checking;
+};
+
 struct agent {
 	const char *uri, *key;
 	struct channel *channel;
@@ -154,6 +162,7 @@ struct agent {
 	pthread_mutex_t watch_lock; /* one Watch at a time */
 	struct vm_facts *facts;
 	struct vm_local *local;
+	struct vm_files files;
 	atomic_bool looks_for_own_disks;
 	struct vm_sweep *sweep;
 };

@@ -71,6 +71,7 @@ enum feature {
 	/* Level 3 is not released yet: whatever apply learns until then is a line here, = 3. */
 	FEATURE_THIRD = 3,
 	FEATURE_PEER_ROOM = 3,	/* the points of a peer have a limit of space */
+	FEATURE_NEEDED_FILES = 3,	/* nodes report missing files and local backing files */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

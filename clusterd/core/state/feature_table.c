@@ -19,6 +19,7 @@ static const struct feature_field fields[] = {
 	{ &wire__node_facts__descriptor, 230, FEATURE_SECOND },	/* address_bits */
 	{ &wire__node_facts__descriptor, 231, FEATURE_SECOND },	/* host_uuid */
 	{ &wire__node_facts__descriptor, 240, FEATURE_SECOND },	/* disk_names */
+	{ &wire__node_facts__descriptor, 420, FEATURE_NEEDED_FILES },	/* files */
 	{ &wire__needs__descriptor, 230, FEATURE_SECOND },		/* address_bits */
 	{ &wire__essence__descriptor, 240, FEATURE_SECOND },		/* loader */
 	{ &wire__essence__descriptor, 241, FEATURE_SECOND },		/* nvram_template */

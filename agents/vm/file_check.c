@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/vm/file_check.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "agents/vm/image_files.h"
+#include "agents/vm/vm.h"
+#include "base/mem.h"
+#include "csv/volume.h"
+#include "migrate/libvirt/local_disk.h"
+#include "process/clock.h"
+#include "wire/limits.h"
+#include "wire/message.h"
+
+#define FOUND(x) WIRE__NEEDED_FILE__FOUND__##x
+#define ROLE(x) WIRE__NEEDED_FILE__ROLE__##x
+
+enum {
+	STUCK_MS = 30000,	/* a check that takes longer hangs on some mount */
+	EVERY_MS = 10000,
+	AFTER_FAULT_MS = 2000,	/* a file that is back is to hold up no move for long */
+	FIELD_BYTES = 4,	/* tag and length */
+};
+
+/* ---------------------------------------------------------------- one check */
+
+struct file_check {
+	const Wire__Watch *watch;
+	char *(*deleted_of)(void *context, uint64_t vm);
+	void *context;
+	Wire__NeededFile **notes;
+	size_t notes_n;
+};
+
+static const char *volume_root(const Wire__Watch *watch, const char *path)
+{
+	for (size_t i = 0; i < watch->n_shared_paths; i++)
+		if (volume_holds(watch->shared_paths[i], path))
+			return watch->shared_paths[i];
+	return NULL;
+}
+
+/* Any other error, and a volume that is gone as a whole, say nothing about the file. */
+static bool file_is_missing(const Wire__Watch *watch, const char *path)
+{
+	const char *root = volume_root(watch, path);
+	struct stat st;
+
+	return stat(path, &st) < 0 && (errno == ENOENT || errno == ENOTDIR) &&
+	       (!root || stat(root, &st) == 0);
+}
+
+static Wire__NeededFile__Found look_for_file(const struct file_check *check, const char *path,
+					     bool written, const char *deleted)
+{
+	const Wire__Watch *watch = check->watch;
+
+	if (file_is_missing(watch, path))
+		return FOUND(MISSING);
+	if (deleted && image_files_was_deleted(deleted, path))
+		return FOUND(REPLACED);
+	return written && local_disk_is(path, (const char *const *)watch->shared_paths,
+					watch->n_shared_paths)
+		       ? FOUND(OWN)
+		       : FOUND(THERE);
+}
+
+static void note_vm(Wire__NeededFile *note, uint64_t vm)
+{
+	size_t at = note->n_vms;
+
+	while (at > 0 && note->vms[at - 1] > vm)
+		at--;
+	if (at > 0 && note->vms[at - 1] == vm)
+		return;
+	note->vms = mem_resize(note->vms, note->n_vms + 1, sizeof(*note->vms));
+	memmove(note->vms + at + 1, note->vms + at, (note->n_vms++ - at) * sizeof(*note->vms));
+	note->vms[at] = vm;
+}
+
+/* Many clones may be built on one file: they share its note. */
+static void note_file(struct file_check *check, const Wire__NeededFile *asked, const char *path,
+		      Wire__NeededFile__Role role, Wire__NeededFile__Found found)
+{
+	Wire__NeededFile *note = NULL;
+
+	for (size_t i = 0; !note && i < check->notes_n; i++)
+		if (check->notes[i]->role == role && check->notes[i]->found == found &&
+		    check->notes[i]->use == asked->use && strcmp(check->notes[i]->path, path) == 0)
+			note = check->notes[i];
+	if (!note) {
+		note = wire_new(&wire__needed_file__descriptor);
+		wire_set(&note->path, path);
+		note->role = role;
+		note->found = found;
+		note->use = asked->use;
+		check->notes = mem_resize(check->notes, check->notes_n + 1, sizeof(*check->notes));
+		check->notes[check->notes_n++] = note;
+	}
+	for (size_t i = 0; i < asked->n_vms; i++)
+		note_vm(note, asked->vms[i]);
+}
+
+/* A merge deletes a backing file just after the image has stopped naming it. */
+static bool is_still_below(const char *image, const char *path)
+{
+	_cleanup_(image_files_free) struct image_files below = { 0 };
+
+	image_files_below(image, &below);
+	for (size_t i = 0; i < below.n; i++)
+		if (strcmp(below.files[i].path, path) == 0)
+			return true;
+	return false;
+}
+
+static void check_below(struct file_check *check, const Wire__NeededFile *asked, bool written,
+			const char *deleted)
+{
+	const char *root = volume_root(check->watch, asked->path);
+	_cleanup_(image_files_free) struct image_files below = { 0 };
+
+	image_files_below(asked->path, &below);
+	for (size_t i = 0; i < below.n; i++) {
+		const char *path = below.files[i].path;
+		Wire__NeededFile__Found found = look_for_file(check, path, written, deleted);
+
+		if (found == FOUND(THERE) ? !root || root != volume_root(check->watch, path)
+					  : is_still_below(asked->path, path))
+			note_file(check, asked, path, below.files[i].role, found);
+	}
+}
+
+static void check_file(struct file_check *check, const Wire__NeededFile *asked)
+{
+	bool is_open =
+		asked->role == ROLE(DISK) && asked->use != WIRE__NEEDED_FILE__USE__NEXT_START;
+	_cleanup_(freep) char *deleted =
+		is_open ? check->deleted_of(check->context, asked->vms[0]) : NULL;
+	Wire__NeededFile__Found found = look_for_file(check, asked->path, asked->written, deleted);
+
+	/* NodeFacts.lacks has the own disks that are on no volume. */
+	if (found != FOUND(THERE) &&
+	    (found != FOUND(OWN) || volume_root(check->watch, asked->path)))
+		note_file(check, asked, asked->path, asked->role, found);
+	if (asked->qcow2 && found != FOUND(REPLACED))
+		check_below(check, asked, asked->written && found != FOUND(OWN), deleted);
+}
+
+void file_check_run(const Wire__Watch *watch, char *(*deleted_of)(void *context, uint64_t vm),
+		    void *context, Wire__NodeFacts *facts)
+{
+	struct file_check check = { watch, deleted_of, context };
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < watch->n_files; i++)
+		if (watch->files[i]->n_vms && watch->files[i]->path[0] == '/')
+			check_file(&check, watch->files[i]);
+	facts->files = mem_new_array(Wire__NeededFile *, check.notes_n);
+	/* In three rounds: faults, CD images, the rest. */
+	for (size_t i = 0; i < 3 * check.notes_n; i++) {
+		Wire__NeededFile **note = &check.notes[i % check.notes_n];
+		size_t size;
+
+		if (!*note || i / check.notes_n < ((*note)->found == FOUND(THERE)   ? 2U
+						   : (*note)->role == ROLE(MEDIUM) ? 1U
+										   : 0U))
+			continue;
+		size = protobuf_c_message_get_packed_size(&(*note)->base) + FIELD_BYTES;
+		if (facts->n_files < FILE_CHECK_MAX && bytes + size <= FILE_CHECK_BYTES &&
+		    wire_check(&(*note)->base, NULL) == 0) {
+			facts->files[facts->n_files++] = steal_ptr(*note);
+			bytes += size;
+		}
+		wire_free(steal_ptr(*note));
+	}
+	free(check.notes);
+}
+
+/* ---------------------------------------------------------------- the agent's checks */
+
+struct files_job {
+	struct job job;
+	struct agent *agent;
+	Wire__Watch *wanted;
+	struct guest_process {
+		uint64_t vm;
+		pid_t pid;
+	} *processes;
+	size_t processes_n;
+};
+
+static void note_guest_process(void *context, const char *uuid, pid_t pid)
+{
+	struct files_job *job = context;
+	struct guest *guest = guest_find(job->agent, uuid);
+
+	if (!guest)
+		return;
+	job->processes = mem_resize(job->processes, job->processes_n + 1, sizeof(*job->processes));
+	pthread_mutex_lock(&job->agent->lock);
+	job->processes[job->processes_n++] = (struct guest_process){ guest->vm, pid };
+	pthread_mutex_unlock(&job->agent->lock);
+}
+
+static char *deleted_of_guest(void *context, uint64_t vm)
+{
+	const struct files_job *job = context;
+
+	for (size_t i = 0; i < job->processes_n; i++)
+		if (job->processes[i].vm == vm)
+			return image_files_deleted(job->processes[i].pid);
+	return NULL;
+}
+
+static bool has_fault(const Wire__NodeFacts *found)
+{
+	return found->n_files && (found->files[0]->found == FOUND(MISSING) ||
+				  found->files[0]->found == FOUND(REPLACED));
+}
+
+static void files_job_run(struct job *any, struct libvirt_connection *link)
+{
+	struct files_job *job = (struct files_job *)any;
+	struct vm_files *files = &job->agent->files;
+	Wire__NodeFacts *found = wire_new(&wire__node_facts__descriptor), *old;
+	uint64_t begun_ms = clock_ms(), pause_ms;
+	bool news;
+
+	if (job->wanted->n_files)
+		qemu_process_each(note_guest_process, job);
+	file_check_run(job->wanted, deleted_of_guest, job, found);
+	/* On slow storage, checks take a tenth of the time at most. */
+	pause_ms = has_fault(found) ? AFTER_FAULT_MS : EVERY_MS;
+	if (pause_ms < 10 * (clock_ms() - begun_ms))
+		pause_ms = 10 * (clock_ms() - begun_ms);
+	pthread_mutex_lock(&job->agent->lock);
+	old = files->found;
+	news = old ? !wire_equal(&old->base, &found->base) : found->n_files > 0;
+	files->found = found;
+	if (wire_equal(&files->wanted->base, &job->wanted->base))
+		files->due_ms = clock_ms() + (pause_ms < 6 * EVERY_MS ? pause_ms : 6 * EVERY_MS);
+	pthread_mutex_unlock(&job->agent->lock);
+	wire_free(old);
+	if (news)
+		vm_facts_queue(job->agent, false);
+}
+
+static void files_job_late(struct job *any)
+{
+}
+
+static void files_job_free(struct job *any)
+{
+	struct files_job *job = (struct files_job *)any;
+
+	pthread_mutex_lock(&job->agent->lock);
+	job->agent->files.checking = false;
+	pthread_mutex_unlock(&job->agent->lock);
+	wire_free(job->wanted);
+	free(job->processes);
+	free(job);
+}
+
+/* One job at a time: where a mount hangs, one thread does, and what was found before holds. */
+void vm_files_check(struct agent *agent)
+{
+	struct vm_files *files = &agent->files;
+	Wire__Watch *wanted = NULL;
+	struct files_job *job;
+
+	pthread_mutex_lock(&agent->lock);
+	if (files->wanted && !files->checking && clock_ms() >= files->due_ms) {
+		wanted = wire_dup(&files->wanted->base);
+		files->checking = true;
+	}
+	pthread_mutex_unlock(&agent->lock);
+	if (!wanted)
+		return;
+	job = mem_new(struct files_job);
+	*job = (struct files_job){
+		.job = { .due_ms = clock_ms() + STUCK_MS,
+			 .run = files_job_run,
+			 .late = files_job_late,
+			 .free = files_job_free },
+		.agent = agent,
+		.wanted = wanted,
+	};
+	if (pool_submit(agent->pool, POOL_LONG, &job->job) < 0)
+		files_job_free(&job->job);
+}
+
+void vm_files_watch(struct agent *agent, const Wire__Watch *watch)
+{
+	Wire__Watch only = WIRE__WATCH__INIT, *old = NULL;
+	struct vm_files *files = &agent->files;
+
+	only.files = watch->files;
+	only.n_files = watch->n_files;
+	only.shared_paths = watch->shared_paths;
+	only.n_shared_paths = watch->n_shared_paths;
+	pthread_mutex_lock(&agent->lock);
+	if (files->wanted ? !wire_equal(&files->wanted->base, &only.base) : only.n_files > 0) {
+		old = files->wanted;
+		files->wanted = wire_dup(&only.base);
+		files->due_ms = 0;
+	}
+	pthread_mutex_unlock(&agent->lock);
+	wire_free(old);
+	vm_files_check(agent);
+}
+
+void vm_files_gather(struct agent *agent, Wire__NodeFacts *facts)
+{
+	const Wire__NodeFacts *found;
+
+	pthread_mutex_lock(&agent->lock);
+	found = agent->files.found;
+	if (found && found->n_files) {
+		facts->files = mem_new_array(Wire__NeededFile *, found->n_files);
+		for (size_t i = 0; i < found->n_files; i++)
+			facts->files[facts->n_files++] = wire_dup(&found->files[i]->base);
+	}
+	pthread_mutex_unlock(&agent->lock);
+}
