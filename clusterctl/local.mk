@@ -200,6 +200,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/join/setup_services.c \
 	%D%/plan/cluster_model.c \
 	%D%/plan/cluster_model.h \
+	%D%/plan/cluster_model_document.c \
+	%D%/plan/cluster_model_document.h \
 	%D%/plan/cluster_model_live.c \
 	%D%/plan/cluster_model_live.h \
 	%D%/plan/cluster_model_read.c \

@@ -39,6 +39,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view_outside.h \
 	%D%/control/vm_brief.c \
 	%D%/control/vm_brief.h \
+	%D%/control/vm_faults.c \
+	%D%/control/vm_faults.h \
 	%D%/cpg.c \
 	%D%/cpg.h \
 	%D%/cpg_private.h \
@@ -235,6 +237,7 @@ unit_tests += \
 	tests/unit/clusterd/control/test_read \
 	tests/unit/clusterd/control/test_view \
 	tests/unit/clusterd/control/test_command_disk_name \
+	tests/unit/clusterd/control/test_judge \
 	tests/unit/clusterd/control/test_planner_export \
 	tests/unit/clusterd/control/test_access \
 	tests/unit/clusterd/control/test_figures \

@@ -20,6 +20,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/end.def \
 	%D%/fence.def \
 	%D%/fence.h \
+	%D%/judge.def \
+	%D%/judge.h \
 	%D%/maintain.def \
 	%D%/maintain.h \
 	%D%/marks.h \

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/explain.h"
 
+#include <stdlib.h>
+
+#include "base/mem.h"
 #include "placement/vm_group.h"
 
 struct question {
@@ -104,5 +107,67 @@ uint32_t placement_explain_vm(struct assignment *assignment, uint32_t vm, bool m
 		node_explain(&q, assignment->of->nodes[i].node, &ret[i]);
 	assignment_set(assignment, vm, on);
 	vm_groups_free(&units);
+	return q.chosen;
+}
+
+/* ---- a move by hand ---- */
+
+static uint32_t rule_that_binds(const struct assignment *assignment, uint32_t vm)
+{
+	uint32_t t = assignment->ties_of[vm];
+
+	while (assignment->of->rules[assignment->ties[t]].apart ||
+	       !assignment->of->rules[assignment->ties[t]].must)
+		t++;
+	return assignment->ties[t];
+}
+
+uint32_t placement_explain_move(struct assignment *assignment, uint32_t vm,
+				struct explain_node *ret)
+{
+	const struct plan_cluster *cluster = assignment->of;
+	uint32_t *party = mem_new_array(uint32_t, cluster->vms_n), blocker[PLAN_NODES];
+	struct question q = { .assignment = assignment, .vm = vm };
+	uint64_t on = assignment->on[vm], blocked = 0, own;
+	struct vm_groups units;
+	size_t n = 0;
+
+	for (uint32_t v = 0; v < cluster->vms_n; v++)
+		if (v != vm && assignment->bundle[v] == assignment->bundle[vm] &&
+		    assignment->on[v] == on)
+			party[n++] = v;
+	vm_groups_make(assignment, &vm, 1, false, &units);
+	assignment_lift(assignment, party, n);
+	for (size_t i = 0; i < n; i++) {
+		const struct plan_vm *partner = &cluster->vms[party[i]];
+		uint64_t barred = ~(assignment_ruled(assignment, party[i], partner->moves) | on);
+
+		for (uint64_t left = barred & ~blocked; left; left &= left - 1)
+			blocker[plan_lowest(left) - 1] = party[i];
+		blocked |= barred;
+		for (int r = 0; r < PLAN_RESOURCES; r++)
+			units.all->takes[r] += partner->takes[r];
+	}
+	own = cluster->vms[vm].moves | on;
+	units.all->may = own & ~blocked;
+	q.unit = units.all;
+	q.chosen = vm_group_choose(assignment, q.unit, &q.reason);
+	units.all->may = own;
+	for (size_t i = 0; i < cluster->nodes_n; i++) {
+		uint32_t node = cluster->nodes[i].node;
+
+		node_explain(&q, node, &ret[i]);
+		if (ret[i].verdict < JUDGE_FULL || !n ||
+		    (ret[i].verdict > JUDGE_FULL && !(blocked & plan_bit(node))))
+			continue;
+		ret[i].verdict = JUDGE_TOGETHER;
+		ret[i].rule = rule_that_binds(assignment, vm);
+		ret[i].other = blocked & plan_bit(node) ? blocker[node - 1] : party[0];
+	}
+	for (size_t i = 0; i < n; i++)
+		assignment_set(assignment, party[i], on);
+	assignment_set(assignment, vm, on);
+	vm_groups_free(&units);
+	free(party);
 	return q.chosen;
 }

@@ -39,5 +39,8 @@ struct explain_node {
  */
 uint32_t placement_explain_vm(struct assignment *assignment, uint32_t vm, bool move,
 			      struct explain_node *ret);
+/* The same for a running VM that is moved by hand: its partners on its node would follow it. */
+uint32_t placement_explain_move(struct assignment *assignment, uint32_t vm,
+				struct explain_node *ret);
 
 #endif

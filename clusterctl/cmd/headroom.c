@@ -8,7 +8,7 @@
 #include "clusterctl/plan/query.h"
 #include "clusterctl/report/show.h"
 
-/* The unplaced VMs that no other node may run: room is not their problem. */
+/* The unplaced VMs that no other node is meant to run: room is not their problem. */
 static json_t *tied_in(const struct cluster_model *snapshot, const struct plan_query *planning)
 {
 	json_t *tied = json_array();
@@ -16,13 +16,14 @@ static json_t *tied_in(const struct cluster_model *snapshot, const struct plan_q
 	for (size_t i = 0; i < planning->plan.unplaced_n; i++) {
 		uint32_t vm = planning->plan.unplaced[i];
 
-		if (!(snapshot->cluster.vms[vm].starts & ~planning->nodes))
+		if (!(snapshot->cluster.vms[vm].starts & ~planning->nodes) &&
+		    !cluster_model_is_stranded(snapshot, vm))
 			json_array_append_new(tied, json_string(snapshot->vm_names[vm]));
 	}
 	return tied;
 }
 
-/* The plan for the death of each node that is up: [{node, moves, unplaced, tied}]. */
+/* The plan for the death of each node that is up: [{node, moves, unplaced, tied, …}]. */
 static json_t *plans_of(const struct cluster_model *snapshot)
 {
 	json_t *plans = json_array();
@@ -38,6 +39,10 @@ static json_t *plans_of(const struct cluster_model *snapshot)
 				 json_object_get(json, "moves"), "unplaced",
 				 json_object_get(json, "unplaced"), "tied",
 				 tied_in(snapshot, &planning));
+		json_object_set_new(plan, "no_failover",
+				    json_string(field_text(json, "no_failover")));
+		json_object_set_new(plan, "failover_waits",
+				    json_string(field_text(json, "failover_waits")));
 		json_array_append_new(plans, plan);
 		json_decref(json);
 		plan_query_done(&planning);
@@ -45,7 +50,7 @@ static json_t *plans_of(const struct cluster_model *snapshot)
 	return plans;
 }
 
-/* VMs that have no place for lack of room. */
+/* VMs that should have a place, and have none. */
 static size_t count_without_room(const json_t *plan)
 {
 	return json_array_size(json_object_get(plan, "unplaced")) -
@@ -86,7 +91,13 @@ static void print_unplaced(const json_t *plans)
 	json_array_foreach(plans, i, plan) {
 		size_t n = count_without_room(plan);
 
-		if (n)
+		if (*field_text(plan, "failover_waits"))
+			printf("If %s dies, its VMs do not restart by themselves: %s\n",
+			       field_text(plan, "node"), field_text(plan, "failover_waits"));
+		if (*field_text(plan, "no_failover"))
+			printf("If %s dies, no VM restarts: %s\n", field_text(plan, "node"),
+			       field_text(plan, "no_failover"));
+		else if (n)
 			printf("If %s dies, %zu VM%s no place; why: clusterctl plan restart "
 			       "%s\n", field_text(plan, "node"), n, n == 1 ? " has" : "s have",
 			       field_text(plan, "node"));
@@ -104,9 +115,15 @@ int cmd_headroom(struct ctl *ctl, const struct cli_call *call)
 	snapshot = cluster_model_live_or_file(ctl, cli_value(call, "snapshot"), NULL, &error);
 	if (!snapshot)
 		return ctl_fail(ctl, &error);
+	if (cluster_model_no_failover(snapshot, 0)) {
+		error = ctl_error_make(EXIT_NO_QUORUM, "no-quorum", "the headroom is not known: %s",
+				       cluster_model_no_failover(snapshot, 0));
+		return ctl_fail(ctl, &error);
+	}
 	plans = plans_of(snapshot);
 	json_array_foreach(plans, i, plan)
-		covered &= count_without_room(plan) == 0;
+		covered &= count_without_room(plan) == 0 && !*field_text(plan, "no_failover") &&
+			   !*field_text(plan, "failover_waits");
 	if (ctl->json) {
 		ctl_print_json(plans);
 		return covered ? EXIT_OK : EXIT_FAILED;

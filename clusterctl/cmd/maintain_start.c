@@ -6,6 +6,8 @@
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/maintain/flaws.h"
+#include "clusterctl/plan/cluster_model_live.h"
+#include "clusterctl/plan/query.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/soak/record.h"
@@ -87,19 +89,40 @@ static bool add_turns(const char *given, const json_t *status, json_t *turns,
 
 /* ---------------------------------------------------------------- the plan */
 
+static bool is_bound(const json_t *vm)
+{
+	return field_true(vm, "unmanaged") || field_true(vm, "no_ha") ||
+	       json_array_size(json_object_get(vm, "possible_owners")) == 1;
+}
+
 /* Returns NULL for a VM that just migrates. */
 static const char *fate_of(const json_t *vm, const json_t *order)
 {
 	if (field_is(vm, "drain", "leave"))
 		return field_is(order, "reboot", "no") ? "stays on its node while that is patched"
 						       : "is shut down if its node reboots";
-	if (field_true(vm, "unmanaged") || field_true(vm, "no_ha") ||
-	    json_array_size(json_object_get(vm, "possible_owners")) == 1)
+	if (is_bound(vm))
 		return "cannot leave its node, so the maintenance stops there: stop it, or set "
 		       "drain=leave";
 	if (field_is(vm, "drain", "stop"))
 		return "is shut down, and started on another node";
 	return field_is(vm, "drain", "quick") ? "is saved and restored, twice" : NULL;
+}
+
+/* The plan of the node's drain, as things are now. fate_of() has said what settings cause. */
+static void warn_of_stayers(struct cluster_model *model, const char *node, const json_t *vms,
+			    json_t *warnings)
+{
+	json_auto_t *stayers = model ? plan_query_stayers(model, node, false) : NULL;
+	const json_t *item, *vm;
+	size_t i, j;
+
+	json_array_foreach(json_object_get(stayers, "unplaced"), i, item)
+		json_array_foreach(vms, j, vm)
+			if (field_is(vm, "name", field_text(item, "vm")) && !is_bound(vm))
+				json_array_append_new(warnings, json_sprintf("VM %s cannot leave "
+					"%s, so the maintenance stops there: %s",
+					field_text(vm, "name"), node, field_text(item, "why")));
 }
 
 static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *status,
@@ -109,9 +132,14 @@ static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *sta
 	const json_t *soak = json_object_get(status, "soak");
 	json_t *names = json_array(), *warnings = json_array(), *turn, *vm, *text;
 	json_auto_t *flaws = json_object();
+	struct ctl_error unheard = { 0 };
+	_cleanup_(cluster_model_freep) struct cluster_model *model =
+		json_array_size(vms) ? cluster_model_live_or_file(ctl, NULL, NULL, &unheard) : NULL;
 	const char *key;
 	size_t i, j;
 
+	if (!model)
+		ctl_error_free(&unheard);
 	json_array_foreach(json_object_get(order, "turns"), i, turn) {
 		const json_t *node = field_with_id(nodes, field_number(turn, "node"));
 		const char *name = field_text(node, "name");
@@ -127,6 +155,7 @@ static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *sta
 			if (field_is(vm, "owner_name", name) && fate_of(vm, order))
 				json_array_append_new(warnings, json_sprintf("VM %s %s",
 					field_text(vm, "name"), fate_of(vm, order)));
+		warn_of_stayers(model, name, vms, warnings);
 	}
 	if (field_is(soak, "state", "running") && !soak_record_is_silent(soak))
 		json_array_append_new(warnings, json_string("validate guests is running, and a "

@@ -12,7 +12,6 @@
 static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 {
 	_cleanup_(cluster_model_freep) struct cluster_model *snapshot = NULL;
-	struct plan_query question = { .kind = PLANNING_DRAIN };
 	struct ctl_error error = { 0 };
 	const json_t *item;
 	json_t *json;
@@ -23,19 +22,13 @@ static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 		ctl_error_free(&error);
 		return;
 	}
-	question.nodes = plan_bit(cluster_model_node(snapshot, name)) & snapshot->up;
-	if (!question.nodes)
-		return;
-	cluster_model_for_drain(snapshot, shutdown);
-	plan_query_run(snapshot, &question);
-	json = plan_query_json(snapshot, &question);
+	json = plan_query_stayers(snapshot, name, shutdown);
 	json_array_foreach(json_object_get(json, "unplaced"), i, item)
 		ctl_say("%s has to stay on %s: %s", field_text(item, "vm"), name,
 			field_text(item, "why"));
 	json_array_foreach(json_object_get(json, "left"), i, item)
 		ctl_say("%s stays on %s: it is set drain=leave", json_string_value(item), name);
 	json_decref(json);
-	plan_query_done(&question);
 }
 
 /* A VM that has a place may still be unable to migrate there live, or only at a risk. */

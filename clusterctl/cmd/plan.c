@@ -175,7 +175,8 @@ static size_t unplaced_if(const struct printer *printer, enum plan_query_kind ki
 			  enum placement_room room)
 {
 	struct cluster_model snapshot = *printer->snapshot;
-	struct plan_query planning = { .kind = kind, .nodes = printer->planning->nodes };
+	struct plan_query planning = { .kind = kind, .nodes = printer->planning->nodes,
+				       .is_planned = true };
 	size_t n;
 
 	snapshot.room = room;
@@ -208,7 +209,7 @@ static void plan_print_advice(const struct printer *printer)
 	enum placement_room room = printer->snapshot->room;
 	size_t n = printer->planning->plan.unplaced_n;
 
-	if (n > ADVISED_MAX)
+	if (n > ADVISED_MAX || printer->planning->no_failover)
 		n = 0;
 	if (is_about_losses(printer->planning))
 		kind = PLANNING_RESTART;
@@ -254,7 +255,7 @@ static void show_summary(const struct printer *printer)
 	}
 	if (*before)
 		printf(".\n");
-	else if (!is_about_losses(printer->planning))
+	else if (!is_about_losses(printer->planning) && !printer->planning->no_failover)
 		printf("There is nothing to do.\n");
 }
 
@@ -324,8 +325,10 @@ static void show_cover(const struct printer *printer)
 
 	if (!cover)
 		return;
-	if (!field_true(cover, "covered"))
+	if (printer->planning->cover.cases_open)
 		show_open(printer, cover);
+	else if (printer->planning->no_failover)
+		printf("Apart from that, every VM would find a place on the others.\n");
 	else if (losses == 1)
 		printf("Any %snode may die: every VM finds a place on the others.\n", other);
 	else
@@ -344,6 +347,13 @@ static void show_before(const struct printer *printer)
 	const json_t *item;
 	size_t i, n = printer->planning->new_n;
 
+	if (printer->planning->no_failover)
+		printf("No VM would restart%s: %s.\n",
+		       is_about_losses(printer->planning) ? " after the worst such failure" : "",
+		       printer->planning->no_failover);
+	if (*field_text(printer->json, "failover_waits"))
+		printf("No VM would restart by itself: %s.\n",
+		       field_text(printer->json, "failover_waits"));
 	json_array_foreach(json_object_get(printer->json, "broken"), i, item)
 		printf("Broken now: %s.\n", json_string_value(item));
 	if (n)
@@ -385,7 +395,8 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 		cluster_model_for_drain(snapshot, question->shutdown);
 	plan_query_run(snapshot, question);
 	json = plan_query_json(snapshot, question);
-	good = !question->plan.unplaced_n && !question->cover.cases_open;
+	good = !question->plan.unplaced_n && !question->cover.cases_open &&
+	       !question->no_failover && !*field_text(json, "failover_waits");
 	if (ctl->json) {
 		plan_query_add_peak(snapshot, question, json);
 		ctl_print_json(json);

@@ -37,7 +37,8 @@ static bool why_judge_nodes(struct ctl *ctl, const char *name, struct judged *re
 	assignment = assignment_new(&ret->snapshot->cluster);
 	ret->vm = (uint32_t)vm;
 	ret->on = ret->snapshot->cluster.vms[vm].on;
-	ret->chosen = placement_explain_vm(assignment, ret->vm, ret->on != 0, ret->nodes);
+	ret->chosen = ret->on ? placement_explain_move(assignment, ret->vm, ret->nodes)
+			      : placement_explain_vm(assignment, ret->vm, false, ret->nodes);
 	assignment_free(assignment);
 	return true;
 }
@@ -50,6 +51,12 @@ static char *words_for(const struct judged *judged, const struct explain_node *n
 	return buf_steal_str(&text);
 }
 
+static bool is_unknown(const struct judged *judged, const struct explain_node *node)
+{
+	return node->verdict == JUDGE_RULED_OUT &&
+	       cluster_model_is_unknown(judged->snapshot, judged->vm, node->node);
+}
+
 static json_t *json_of(const struct judged *judged)
 {
 	json_t *nodes = json_array();
@@ -58,11 +65,14 @@ static json_t *json_of(const struct judged *judged)
 		const struct explain_node *node = &judged->nodes[i];
 		_cleanup_(freep) char *why = words_for(judged, node);
 		const char *name = judged->snapshot->node_names[node->node];
+		bool ok = node->verdict >= JUDGE_BREAKS_RULE;
 
 		json_array_append_new(
-			nodes, json_pack("{s:s, s:b, s:b, s:s}", "name", name, "here",
-					 (judged->on & plan_bit(node->node)) != 0, "ok",
-					 node->verdict >= JUDGE_BREAKS_RULE, "why", why));
+			nodes, json_pack("{s:s, s:b, s:b, s:s, s:s}", "name", name, "here",
+					 (judged->on & plan_bit(node->node)) != 0, "ok", ok,
+					 "answer",
+					 ok ? "yes" : is_unknown(judged, node) ? "unknown" : "no",
+					 "why", why));
 	}
 	return json_pack("{s:s, s:o}", "name", judged->snapshot->vm_names[judged->vm], "nodes",
 			 nodes);
@@ -179,6 +189,8 @@ static int why_print_node(const struct judged *judged, const struct explain_node
 
 	if (judged->on & plan_bit(node->node))
 		printf("%s is on %s\n", vm, name);
+	else if (is_unknown(judged, node))
+		printf("It is not known whether %s can go to %s, which %s\n", vm, name, why);
 	else if (node->verdict < JUDGE_BREAKS_RULE)
 		printf("%s is not on %s: %s\n", vm, name, why);
 	else if (!judged->on)

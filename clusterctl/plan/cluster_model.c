@@ -214,6 +214,22 @@ static const char *missing_need(const struct cluster_model *snapshot, const json
 	return "";
 }
 
+static const json_t *vm_json(const struct cluster_model *snapshot, uint32_t vm)
+{
+	return json_array_get(json_object_get(snapshot->json, "vms"), vm);
+}
+
+bool cluster_model_is_unknown(const struct cluster_model *snapshot, uint32_t vm, uint32_t node)
+{
+	return nodes_named(snapshot, json_object_get(vm_json(snapshot, vm), "unknown")) &
+	       plan_bit(node);
+}
+
+bool cluster_model_is_stranded(const struct cluster_model *snapshot, uint32_t vm)
+{
+	return field_true(vm_json(snapshot, vm), "stranded");
+}
+
 const char *cluster_model_barred(const struct cluster_model *snapshot, uint32_t vm, uint32_t node,
 				 bool move, char *room)
 {
@@ -224,11 +240,13 @@ const char *cluster_model_barred(const struct cluster_model *snapshot, uint32_t 
 		[BAR_OWNERS] = "not among its owners",
 		[BAR_CPU] = "the processor lacks something that it needs",
 	};
-	const json_t *json = json_array_get(json_object_get(snapshot->json, "vms"), vm);
+	const json_t *json = vm_json(snapshot, vm);
 	uint64_t bars[BARS];
 	int b = 0;
 
 	find_bars(snapshot, json, move, bars);
+	if (cluster_model_is_unknown(snapshot, vm, node) && !(bars[BAR_TOLD] & plan_bit(node)))
+		b = BAR_TOLD;
 	while (b < BARS && (bars[b] & plan_bit(node)))
 		b++;
 	if (b == BARS)
@@ -239,4 +257,47 @@ const char *cluster_model_barred(const struct cluster_model *snapshot, uint32_t 
 		return field_text(vm_bars_json(json, move), snapshot->node_names[node]);
 	snprintf(room, SNAPSHOT_WHY_SIZE, "no %s", missing_need(snapshot, json, node));
 	return room;
+}
+
+/* ---- whether the others would act ---- */
+
+static const char *first_text(const char *const *by_node, uint64_t nodes)
+{
+	for (; nodes; nodes &= nodes - 1)
+		if (by_node[plan_lowest(nodes)])
+			return by_node[plan_lowest(nodes)];
+	return NULL;
+}
+
+const char *cluster_model_no_failover(const struct cluster_model *snapshot, uint64_t dead)
+{
+	size_t nodes = snapshot->cluster.nodes_n;
+
+	if ((unsigned)__builtin_popcountll(snapshot->voters) < snapshot->votes_needed)
+		return "the node that answers has no quorum";
+	if ((unsigned)__builtin_popcountll(snapshot->voters & ~dead) < snapshot->votes_needed)
+		return "the cluster would lose its quorum";
+	if (snapshot->votes_needed && nodes > 2 &&
+	    2 * (size_t)__builtin_popcountll(dead & snapshot->up) >= nodes)
+		return "half of the cluster would be lost, and no node fenced";
+	return first_text(snapshot->no_failover, dead);
+}
+
+const char *cluster_model_failover_waits(const struct cluster_model *snapshot, uint64_t dead)
+{
+	return first_text(snapshot->failover_waits, dead);
+}
+
+const char *cluster_model_no_failover_of_any(const struct cluster_model *snapshot, unsigned losses)
+{
+	const char *why;
+	uint64_t dead = 0;
+
+	for (uint64_t left = snapshot->up; left && losses; losses--, left &= ~dead) {
+		uint64_t worst = left & snapshot->voters ? left & snapshot->voters : left;
+
+		dead |= worst & -worst;
+	}
+	why = cluster_model_no_failover(snapshot, dead);
+	return why ? why : first_text(snapshot->no_failover, snapshot->up);
 }

@@ -44,6 +44,10 @@ struct cluster_model {
 	uint64_t links[PLAN_NODES + 1][PLAN_NODES + 1];
 	uint32_t at_once[PLAN_NODES + 1];	/* migrations that a node has side by side */
 	uint64_t up, takes_vms;			/* masks of nodes */
+	uint64_t voters;			/* those that count towards the quorum now */
+	unsigned votes_needed;			/* 0: the document does not say */
+	/* By number: why nothing would restart after its death, or only after a person's word. */
+	const char *no_failover[PLAN_NODES + 1], *failover_waits[PLAN_NODES + 1];
 	uint64_t cpu[PLAN_NODES + 1];		/* what their processors give, by number */
 	json_t *node_of, *vm_of;		/* name -> number, position */
 	json_t *having;				/* what nodes have -> mask of them */
@@ -89,6 +93,18 @@ int64_t cluster_model_vm(const struct cluster_model *snapshot, const char *name)
  */
 const char *cluster_model_barred(const struct cluster_model *snapshot, uint32_t vm, uint32_t node,
 				 bool move, char *room);
+
+/* The node is barred only because it is not known whether the VM could go on there. */
+bool cluster_model_is_unknown(const struct cluster_model *snapshot, uint32_t vm, uint32_t node);
+/* The VM should fail over, and a fault of its files may keep it from that. */
+bool cluster_model_is_stranded(const struct cluster_model *snapshot, uint32_t vm);
+
+/* NULL, or why no VM would restart if these nodes died now; for none, why none does as it is. */
+const char *cluster_model_no_failover(const struct cluster_model *snapshot, uint64_t dead);
+/* NULL, or why their VMs would restart only after an administrator has confirmed the death. */
+const char *cluster_model_failover_waits(const struct cluster_model *snapshot, uint64_t dead);
+/* NULL, or why nothing would restart after the death of the worst so many nodes. */
+const char *cluster_model_no_failover_of_any(const struct cluster_model *snapshot, unsigned losses);
 
 /*
  * For the reader (cluster_model_read.c): the mask of all that cluster_model_barred() does not bar.

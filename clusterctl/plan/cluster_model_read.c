@@ -217,12 +217,26 @@ static uint32_t domain_number(struct reader *r, const char *name)
 	return (uint32_t)field_number(r->domain_of, name);
 }
 
+static void read_failover(struct reader *r, const json_t *node, uint32_t id)
+{
+	struct json_strict *s = &r->strict;
+	int64_t needed = json_strict_number(s, node, "votes_needed", 0, PLAN_NODES, 0);
+
+	if (needed > r->to->votes_needed)
+		r->to->votes_needed = (unsigned)needed;
+	if (json_strict_true(s, node, "votes", false))
+		r->to->voters |= plan_bit(id);
+	r->to->no_failover[id] = json_strict_sentence(s, node, "no_failover");
+	r->to->failover_waits[id] = json_strict_sentence(s, node, "failover_waits");
+}
+
 static void read_node(struct reader *r, const json_t *node, uint32_t before, struct plan_node *ret)
 {
 	static const char *const fields[] = {
 		"id",	       "name",		"up",	"takes_vms", "memory_mib", "reserve_mib",
 		"pages_2m_mib", "pages_1g_mib", "cpus", "load",	     "net_mbit",   "cpu_mask",
 		"has",	       "vcpus",		"links", "moves_at_once", "failure_domain",
+		"votes",       "votes_needed",	"no_failover", "failover_waits",
 		NULL,
 	};
 	struct json_strict *s = &r->strict;
@@ -247,6 +261,7 @@ static void read_node(struct reader *r, const json_t *node, uint32_t before, str
 		r->to->up |= plan_bit(id);
 	if (json_strict_true(s, node, "takes_vms", true))
 		r->to->takes_vms |= plan_bit(id);
+	read_failover(r, node, id);
 }
 
 static void read_nodes(struct reader *r)
@@ -342,7 +357,7 @@ static void check_barred(struct reader *r, const json_t *vm, const char *field)
 		if (!json_is_string(why))
 			json_strict_fault(&r->strict, "%s must say in words why not on %s", field,
 					  name);
-		json_strict_text(&r->strict, barred, name);
+		json_strict_sentence(&r->strict, barred, name);
 	}
 }
 
@@ -375,7 +390,8 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 		"id",	     "name",	  "node",  "also",   "memory_mib", "overhead_mib",
 		"pages",     "vcpus",	  "cpu_load", "net_load", "priority", "group",
 		"owners",    "preferred", "cpu_mask", "needs",	  "barred",   "barred_moves",
-		"movable",   "drain",	  "used_mib", "balance", NULL,
+		"movable",   "drain",	  "used_mib", "balance",  "unknown",  "stranded",
+		NULL,
 	};
 	struct json_strict *s = &r->strict;
 
@@ -390,6 +406,8 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 	check_barred(r, vm, "barred");
 	check_barred(r, vm, "barred_moves");
 	nodes_in(r, vm, "owners");
+	nodes_in(r, vm, "unknown");
+	json_strict_true(s, vm, "stranded", false);
 	json_strict_texts(s, vm, "needs", LIST_MAX);
 	json_strict_mask(s, vm, "cpu_mask");
 	json_strict_true(s, vm, "movable", true);

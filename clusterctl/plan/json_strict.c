@@ -13,7 +13,7 @@
 #include "base/spelling.h"
 #include "wire/utf8.h"
 
-enum { TEXT_MAX = 255, SHOWN_MAX = 64 };
+enum { TEXT_MAX = 255, SENTENCE_MAX = 2000, SHOWN_MAX = 64 };
 
 void json_strict_fault(struct json_strict *strict, const char *format, ...)
 {
@@ -161,17 +161,17 @@ uint64_t json_strict_mask(struct json_strict *strict, const json_t *object, cons
 	return 0;
 }
 
-static bool check_text(struct json_strict *strict, const json_t *value, const char *field)
+static bool check_text(struct json_strict *strict, const json_t *value, const char *field, int max)
 {
 	size_t len = json_string_length(value);
 	_cleanup_(freep) char *is = NULL;
 
-	if (json_is_string(value) && len >= 1 && len <= TEXT_MAX &&
+	if (json_is_string(value) && len >= 1 && len <= (size_t)max &&
 	    wire_text_ok(json_string_value(value), len, false))
 		return true;
 	is = value_excerpt(value);
 	json_strict_fault(strict, "%s: %s is no text of 1 to %d bytes without control characters",
-			  field, is, TEXT_MAX);
+			  field, is, max);
 	return false;
 }
 
@@ -179,7 +179,17 @@ const char *json_strict_text(struct json_strict *strict, const json_t *object, c
 {
 	const json_t *value = strict_field_value(strict, object, field);
 
-	return value && check_text(strict, value, field) ? json_string_value(value) : NULL;
+	return value && check_text(strict, value, field, TEXT_MAX) ? json_string_value(value)
+								   : NULL;
+}
+
+const char *json_strict_sentence(struct json_strict *strict, const json_t *object,
+				 const char *field)
+{
+	const json_t *value = strict_field_value(strict, object, field);
+
+	return value && check_text(strict, value, field, SENTENCE_MAX) ? json_string_value(value)
+								       : NULL;
 }
 
 int json_strict_word(struct json_strict *strict, const json_t *object, const char *field,
@@ -225,7 +235,7 @@ const json_t *json_strict_texts(struct json_strict *strict, const json_t *object
 	size_t i;
 
 	json_array_foreach(list, i, value)
-		if (!check_text(strict, value, field))
+		if (!check_text(strict, value, field, TEXT_MAX))
 			return NULL;
 	return list;
 }

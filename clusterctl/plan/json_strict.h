@@ -42,6 +42,9 @@ bool json_strict_true(struct json_strict *strict, const json_t *object, const ch
 uint64_t json_strict_mask(struct json_strict *strict, const json_t *object, const char *field);
 /* NULL if it is missing, or no text of 1 to 255 bytes without control characters. */
 const char *json_strict_text(struct json_strict *strict, const json_t *object, const char *field);
+/* The same for a reason in words, which may hold paths and is longer. */
+const char *json_strict_sentence(struct json_strict *strict, const json_t *object,
+				 const char *field);
 /* Which of the words it is; `missing` if it is not there. */
 int json_strict_word(struct json_strict *strict, const json_t *object, const char *field,
 		     const char *const *words, size_t words_n, int missing);

@@ -97,7 +97,12 @@ static void run_restart(const struct cluster_model *snapshot, struct plan_query 
 		restart.vms_n = vms_of(planning->assignment, nodes, vms);
 	if (restart.move)
 		restart.vms_n = keep_evacuees(snapshot, vms, restart.vms_n);
-	placement_place_plan(planning->assignment, &restart, &planning->plan);
+	if (planning->kind == PLANNING_RESTART && !planning->is_planned)
+		planning->no_failover = cluster_model_no_failover(snapshot, planning->nodes);
+	for (size_t i = 0; planning->no_failover && i < restart.vms_n; i++)
+		plan_add_unplaced(&planning->plan, vms[i]);
+	if (!planning->no_failover)
+		placement_place_plan(planning->assignment, &restart, &planning->plan);
 	free(vms);
 }
 
@@ -159,6 +164,7 @@ void plan_query_run(const struct cluster_model *snapshot, struct plan_query *pla
 
 	planning->assignment = assignment_new(&snapshot->cluster);
 	planning->plan = (struct plan){ 0 };
+	planning->no_failover = NULL;
 	balance.high = snapshot->high;
 	switch (planning->kind) {
 	case PLANNING_BALANCE:
@@ -167,6 +173,8 @@ void plan_query_run(const struct cluster_model *snapshot, struct plan_query *pla
 		break;
 	case PLANNING_ADMISSION:
 		run_admission(snapshot, planning);
+		planning->no_failover =
+			cluster_model_no_failover_of_any(snapshot, planning->losses);
 		break;
 	case PLANNING_CONSOLIDATE:
 		run_consolidate(snapshot, planning);
@@ -347,7 +355,10 @@ static json_t *unplaced_of(const struct cluster_model *snapshot, const struct pl
 			     snapshot->drains[vm] != SNAPSHOT_STOP;
 		struct buf why = { 0 };
 
-		plan_explain_write_all(snapshot, planning->assignment, vm, moves, &why);
+		if (planning->no_failover && planning->kind == PLANNING_RESTART)
+			buf_append_str(&why, planning->no_failover);
+		else
+			plan_explain_write_all(snapshot, planning->assignment, vm, moves, &why);
 		json_array_append_new(unplaced,
 				      json_pack("{s:s, s:s}", "vm", snapshot->vm_names[vm], "why",
 						buf_str(&why)));
@@ -390,8 +401,8 @@ static json_t *cover_of(const struct cluster_model *snapshot, const struct plan_
 {
 	const struct failover_check *cover = &planning->cover;
 	json_t *json = json_pack("{s:i, s:b, s:I, s:I, s:o}", "losses", (int)planning->losses,
-				 "covered", cover->cases_open == 0, "cases",
-				 (json_int_t)cover->cases, "cases_open",
+				 "covered", cover->cases_open == 0 && !planning->no_failover,
+				 "cases", (json_int_t)cover->cases, "cases_open",
 				 (json_int_t)cover->cases_open, "tied",
 				 tied_in(snapshot, planning));
 
@@ -473,6 +484,7 @@ json_t *plan_query_json(const struct cluster_model *snapshot, const struct plan_
 	static const double unit = 4294967296.0;
 	bool covers = asks_for_cover(planning);
 	bool unproven = planning->plan.gave_up || (covers && !planning->cover.proven);
+	const char *waits = cluster_model_failover_waits(snapshot, planning->nodes);
 	char digest[20];
 	json_t *json;
 
@@ -491,6 +503,26 @@ json_t *plan_query_json(const struct cluster_model *snapshot, const struct plan_
 	}
 	if (planning->kind == PLANNING_CONSOLIDATE)
 		json_object_set_new(json, "empty", names_in(snapshot, planning->empty));
+	if (planning->no_failover)
+		json_object_set_new(json, "no_failover", json_string(planning->no_failover));
+	if (waits && planning->kind == PLANNING_RESTART && planning->plan.steps_n)
+		json_object_set_new(json, "failover_waits", json_string(waits));
 	json_object_set_new(json, "broken", plan_query_broken(snapshot));
+	return json;
+}
+
+json_t *plan_query_stayers(struct cluster_model *snapshot, const char *node, bool shutdown)
+{
+	struct plan_query drain = { .kind = PLANNING_DRAIN };
+	json_t *json;
+
+	drain.nodes = plan_bit(cluster_model_node(snapshot, node)) & snapshot->up;
+	if (!drain.nodes)
+		return NULL;
+	cluster_model_for_drain(snapshot, shutdown);
+	plan_query_run(snapshot, &drain);
+	json = json_pack("{s:o, s:o}", "unplaced", unplaced_of(snapshot, &drain), "left",
+			 left_in(snapshot, &drain));
+	plan_query_done(&drain);
 	return json;
 }

@@ -25,9 +25,11 @@ struct plan_query {
 	uint64_t nodes;
 	unsigned losses;
 	bool shutdown;			/* of PLANNING_DRAIN: they are to be switched off */
+	bool is_planned;		/* of PLANNING_RESTART: they are emptied, and do not die */
 	/* the answer */
 	struct assignment *assignment;		/* as it is after the plan */
 	struct plan plan;
+	const char *no_failover;	/* NULL, or why no VM would restart, whatever the room */
 	size_t new_n;			/* VMs that were nowhere, and are taken as started first */
 	struct failover_check cover;		/* of PLANNING_ADMISSION and PLANNING_CONSOLIDATE */
 	uint64_t empty;			/* of the latter: nodes that can be switched off then */
@@ -50,6 +52,12 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
  * of texts.
  */
 json_t *plan_query_broken(const struct cluster_model *snapshot);
+
+/*
+ * {"unplaced", "left"} of the plan for a node's drain, for which it prepares the model; NULL if the
+ * node is not up.
+ */
+json_t *plan_query_stayers(struct cluster_model *snapshot, const char *node, bool shutdown);
 
 /* As doc/snapshot.md says, but for peak_kib. */
 json_t *plan_query_json(const struct cluster_model *snapshot, const struct plan_query *planning);

@@ -18,6 +18,7 @@
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/forgotten.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/migration_queue.h"
@@ -27,6 +28,7 @@
 #include "messages/cluster.h"
 #include "messages/disk_move.h"
 #include "messages/fence.h"
+#include "messages/judge.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
@@ -652,6 +654,36 @@ static void say_snapshot_work(const Wire__Vm *vm, char *ret_detail, size_t size)
 			 snapshot->name);
 }
 
+struct judge derived_judge(const struct view_source *source)
+{
+	return (struct judge){ source->state, source->busy.loads, source->standing.ready,
+			       !derived_knows(source) };
+}
+
+static bool detail_names_disk(const char *detail, const Wire__Disk *disk)
+{
+	/* A snapshot gives the disk another path, but its image is where it was. */
+	for (size_t i = 0; i < disk->n_chain; i++)
+		if (strstr(detail, disk->chain[i]))
+			return true;
+	return disk->source[0] && strstr(detail, disk->source);
+}
+
+/* The record has the path that the disk had when the guest was paused. */
+static bool paused_disk_has_moved(const Wire__Vm *vm)
+{
+	const Wire__Essence *essence = vm_in_force(vm);
+
+	if (!essence || !disk_pause_by_disk(vm->seen_reason) || !strchr(vm->detail, '/') ||
+	    (!message_is(vm->detail, MSG_VM_DISK_FULL) &&
+	     !message_is(vm->detail, MSG_VM_DISK_ERROR)))
+		return false;
+	for (size_t i = 0; i < essence->n_disks; i++)
+		if (detail_names_disk(vm->detail, essence->disks[i]))
+			return false;
+	return true;
+}
+
 void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, char *ret_detail,
 		       size_t size)
 {
@@ -680,6 +712,10 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 	if (is_not_resumed(source, vm)) {
 		snprintf(ret_detail, size, MSG_VM_NOT_RESUMED,
 			 derived_name(source->state, vm->owner));
+		return;
+	}
+	if (paused_disk_has_moved(vm)) {
+		snprintf(ret_detail, size, MSG_JUDGE_DISK_HAS_MOVED, vm->name);
 		return;
 	}
 	snprintf(ret_detail, size, "%s", vm->detail);

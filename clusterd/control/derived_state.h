@@ -13,7 +13,10 @@
 #include <stdint.h>
 
 #include "clusterd/core/core.h"
+#include "clusterd/core/placement/judge.h"
 #include "wire/limits.h"
+
+struct outlook;
 
 /* The state that is shown, the node that shows it, and the time. */
 struct view_source {
@@ -28,9 +31,10 @@ struct view_source {
 	const uint64_t *unseen_ms;
 	/* Learned by the first that needs them, for all others; NULL: each learns them itself. */
 	struct start_queue *turns;
-	bool room; /* where a VM can go depends on free memory, too */
+	bool room; /* where a VM can go depends on room and rules, too */
 	int32_t utc_offset_s;	/* of the local time; only the status needs it */
 	const struct usage_counters *usage;	/* NULL: nothing is known */
+	struct outlook *outlook; /* shared by all readers; NULL: protection ignores other VMs */
 };
 
 enum { JUDGE_NODES = 64 };
@@ -90,6 +94,9 @@ bool derived_vm_at_rest(const Wire__Vm *vm);
  * gives way to the next, and a majority of the voters is here, no node acts.
  */
 bool derived_knows(const struct view_source *source);
+
+/* The judge of what this node knows. */
+struct judge derived_judge(const struct view_source *source);
 
 /* Nodes, bit n-1 each, that may run a VM which no node has by the record: they have yet to look. */
 uint64_t derived_vm_not_looked(const struct view_source *source, const Wire__Vm *vm);

@@ -6,6 +6,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "messages/carry.h"
+#include "messages/judge.h"
 #include "messages/vm.h"
 
 /* Goes by the start of a line of domain/hardware_devices.c. */
@@ -41,6 +42,20 @@ static bool needs_its_disks(const struct state *state, const Wire__Vm *vm)
 	return false;
 }
 
+/* As the source's agent judges it (migrate/libvirt/migrate.c). */
+static const Wire__Disk *cached_disk(const Wire__Essence *essence)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++) {
+		const Wire__Disk *disk = essence->disks[i];
+
+		if (disk->source[0] && !disk->readonly && !disk->cdrom && !disk->shareable &&
+		    strcmp(disk->kind, "network") != 0 && strcmp(disk->cache, "none") != 0 &&
+		    strcmp(disk->cache, "directsync") != 0)
+			return disk;
+	}
+	return NULL;
+}
+
 bool live_obstacle(const struct view_source *source, const Wire__Vm *vm, struct buf *out)
 {
 	const Wire__Essence *essence = vm_in_force(vm);
@@ -57,6 +72,8 @@ bool live_obstacle(const struct view_source *source, const Wire__Vm *vm, struct 
 		buf_printf(out, MSG_VM_LIVE_DEVICE, device);
 	else if (needs_its_disks(source->state, vm))
 		buf_printf(out, MSG_CARRY_ONLY_IF_ASKED, vm->name);
+	else if (cached_disk(essence) && !vm->no_ha)
+		buf_printf(out, MSG_JUDGE_CACHED, cached_disk(essence)->target, vm->name);
 	else
 		return false;
 	return true;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "clusterd/core/placement/place.h"
+#include "clusterd/core/placement/judge.h"
 #include "clusterd/core/vm/cpu_compat.h"
 
 /* ---------------------------------------------------------------- processors */
@@ -45,6 +45,7 @@ json_t *migration_targets_cpu(const struct view_source *source, const void *reco
 static const struct view_field target_fields[] = {
 	{ "name", TEXT, "the node" },
 	{ "ok", BOOLEAN, "the VM can go there" },
+	{ "answer", TEXT, "`yes`, `no` or `unknown`" },
 	{ "why", TEXT, "if not, why" },
 	{ 0 },
 };
@@ -53,17 +54,16 @@ static const struct view_table target_table = { "Possible node", NULL, target_fi
 static json_t *reach_of_node(const struct view_source *source, const Wire__Vm *vm,
 			     const Wire__Node *node)
 {
-	char why[CPU_WHY_SIZE];
-	const char *blocked = place_blocked(source->state, source->standing.ready, vm, node, why,
-					    sizeof(why));
+	const struct judge judge = derived_judge(source);
 	json_t *json = json_object();
+	struct judgement judged;
+	bool ok = (source->room ? judge_node : judge_alone)(&judge, vm, judge_usual_way(vm), node,
+							    &judged);
 
-	if (!blocked && source->room &&
-	    !place_has_room(source->state, source->busy.loads, vm, node, why, sizeof(why)))
-		blocked = why;
 	view_set_text(json, "name", node->name);
-	view_set_bool(json, "ok", !blocked);
-	view_set_text(json, "why", blocked);
+	view_set_bool(json, "ok", ok);
+	view_set_text(json, "answer", judge_word(judged.answer));
+	view_set_text(json, "why", judged.why);
 	return json;
 }
 

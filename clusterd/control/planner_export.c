@@ -4,9 +4,10 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "clusterd/control/drain_progress.h"
+#include "clusterd/control/protection.h"
 #include "clusterd/control/words.h"
 #include "clusterd/core/fencing/quarantine.h"
-#include "clusterd/core/placement/place.h"
+#include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -68,6 +69,21 @@ static int64_t busy_processors(const struct view_source *source, const Wire__Nod
 	return busy;
 }
 
+static void set_failover(json_t *json, const struct view_source *source, const Wire__Node *node)
+{
+	struct protect_failover failover;
+
+	protect_failover(source, node, &failover);
+	if (failover.votes)
+		json_object_set_new(json, "votes", json_true());
+	if (failover.votes_needed)
+		set_number(json, "votes_needed", (int64_t)failover.votes_needed);
+	if (*failover.never && is_up(source, node))
+		json_object_set_new(json, "no_failover", view_text(failover.never));
+	if (*failover.waits && is_up(source, node))
+		json_object_set_new(json, "failover_waits", view_text(failover.waits));
+}
+
 json_t *planner_export_of_node(const struct view_source *source, const void *record)
 {
 	const Wire__Node *node = record;
@@ -93,31 +109,31 @@ json_t *planner_export_of_node(const struct view_source *source, const void *rec
 		json_object_set_new(json, "links", links_of(source->state, (uint32_t)node->id));
 	set_number(json, "moves_at_once",
 		   queue_at_once(source->state, (uint32_t)node->id, (uint32_t)node->id));
+	set_failover(json, source, node);
 	words_only(json);
 	return json;
 }
 
 /* ---------------------------------------------------------------- VMs */
 
-typedef const char *blocked_fn(const struct state *state, uint64_t ready, const Wire__Vm *vm,
-			       const Wire__Node *node, char *room, size_t size);
-
-/* {node: why}, of those nodes that would take others. */
+/* {node: why}, of those nodes that would take others. unknown: gets those of which that is. */
 static json_t *barred_nodes_json(const struct view_source *source, const Wire__Vm *vm,
-				 blocked_fn *blocked)
+				 enum judge_way way, uint64_t *unknown)
 {
+	const struct judge judge = derived_judge(source);
 	const struct state *state = source->state;
 	json_t *json = json_object();
-	char room[CPU_WHY_SIZE];
+	struct judgement judged;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
-		const char *why = NULL;
 
-		if (is_up(source, node) && node_takes_vms(node))
-			why = blocked(state, source->standing.ready, vm, node, room, sizeof(room));
-		if (why)
-			json_object_set_new(json, node->name, json_string(why));
+		if ((!judge.no_quorum && !(is_up(source, node) && node_takes_vms(node))) ||
+		    judge_alone(&judge, vm, way, node, &judged))
+			continue;
+		json_object_set_new(json, node->name, json_string(judged.why));
+		if (judged.answer == JUDGE_UNKNOWN)
+			*unknown |= plan_bit((uint32_t)node->id);
 	}
 	return json;
 }
@@ -183,14 +199,37 @@ static void set_devices(json_t *json, const Wire__Vm *vm)
 				    json_string(buf_str(&names)));
 }
 
+static void set_ports(json_t *json, const Wire__Vm *vm)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+	struct fixed_ports ports;
+
+	affinity_ports(vm, &ports);
+	for (size_t i = 0; i < ports.n; i++)
+		buf_printf(&names, "%s%s", i ? "," : "", ports.names[i]);
+	if (names.len)
+		json_object_set_new(json, affinity_keys[AFFINITY_PORT],
+				    json_string(buf_str(&names)));
+}
+
+/* It should fail over, and its files are why it may not. */
+static bool is_stranded(const struct state *state, const Wire__Vm *vm)
+{
+	char why[JUDGE_WHY_SIZE];
+
+	return !vm->no_ha && (needed_files_lost(state, vm, NEEDED_TO_START, why, sizeof(why)) ||
+			      needed_files_outside(state, vm, why, sizeof(why)));
+}
+
 json_t *planner_export_of_vm(const struct view_source *source, const void *record)
 {
 	const Wire__Vm *vm = record;
 	const struct state *state = source->state;
 	uint64_t on = node_usage_on(vm, vm), owner = on & plan_bit(vm->owner);
 	json_t *json = json_pack("{s:s, s:s}", "name", vm->name, "priority", priority_name(vm));
-	json_t *starts = barred_nodes_json(source, vm, place_start_blocked);
-	json_t *moves = barred_nodes_json(source, vm, place_blocked);
+	uint64_t unknown = 0;
+	json_t *starts = barred_nodes_json(source, vm, JUDGE_BY_START, &unknown);
+	json_t *moves = barred_nodes_json(source, vm, judge_usual_way(vm), &unknown);
 
 	set_number(json, "id", (int64_t)vm->id);
 	if (source->busy.loads)
@@ -210,6 +249,13 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 			json_object_set_new(json, affinity_keys[key], json_string(words));
 	}
 	set_devices(json, vm);
+	set_ports(json, vm);
+	if (vm->no_ha && *vm->together)
+		json_object_set_new(json, "bound", json_true());
+	if (is_stranded(state, vm))
+		json_object_set_new(json, "stranded", json_true());
+	if (unknown)
+		json_object_set_new(json, "unknown", node_names_json(state, unknown));
 	if (vm->no_balance)
 		json_object_set_new(json, "balance", json_false());
 	if (vm->drain)

@@ -25,6 +25,7 @@
 #include "clusterd/control/socket.h"
 #include "clusterd/control/tally.h"
 #include "clusterd/control/usage_counters.h"
+#include "clusterd/core/placement/outlook.h"
 #include "clusterd/unix_socket.h"
 
 /*
@@ -83,6 +84,7 @@ struct control {
 	struct rate_limit denials;	/* in the log */
 	struct helpers *helpers;	/* NULL: no process is started */
 	struct overview *overview;
+	struct outlook outlook;
 	struct runtime_timer overview_timer, sample_timer;
 	struct history history;
 	struct tally tally;

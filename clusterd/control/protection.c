@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "clusterd/control/vm_faults.h"
+#include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/proof.h"
@@ -14,6 +17,7 @@
 #include "domain/volume_path.h"
 #include "fence/unsafe_param.h"
 #include "messages/fence.h"
+#include "messages/judge.h"
 #include "messages/vm.h"
 
 /* The VM is not meant to fail over. */
@@ -349,6 +353,9 @@ static bool has_all_disks(const struct view_source *source, const Wire__Vm *vm, 
 			 disk->target);
 		return false;
 	}
+	if (vm_faults_stop_restart(source->state, vm, ret_why, size) ||
+	    needed_files_outside(source->state, vm, ret_why, size))
+		return false;
 	/* Only the VM's node sees where a path on a volume really leads. */
 	if (load && load->told && load->told->own_disk) {
 		snprintf(ret_why, size, "%s", MSG_PROTECT_DISK_LINKED);
@@ -432,6 +439,45 @@ static bool has_failover_target(const struct view_source *source, const Wire__Vm
 	return false;
 }
 
+/* With placement.admission=off or placement.losses=0, the administrator answers for room. */
+static bool keeps_its_place(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
+			    size_t size)
+{
+	const struct state *state = source->state;
+	const struct outlook_cause *cause;
+
+	if (!source->outlook)
+		return true;
+	outlook_refresh(source->outlook, state, source->busy.loads, source->standing.ready,
+			source->standing.index, source->wall_ms);
+	cause = outlook_of(source->outlook, vm->id);
+	if (cause && cause->nodes)
+		snprintf(ret_why, size, MSG_PROTECT_NO_PLACE_RULE, cause->nodes);
+	else if (cause && cause->lacking && state_setting_number(state, SET_PLACEMENT_LOSSES) &&
+		 strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "off") != 0)
+		snprintf(ret_why, size, MSG_PROTECT_NO_PLACE_ROOM, cause->lacking);
+	else
+		return true;
+	record_line(ret_why, size);
+	return false;
+}
+
+void protect_failover(const struct view_source *source, const Wire__Node *node,
+		      struct protect_failover *ret)
+{
+	const Wire__Cluster *cluster = state_cluster(source->state);
+
+	*ret = (struct protect_failover){ 0 };
+	if (!cluster)
+		return;
+	ret->votes = derived_knows(source) &&
+		     voters_present(source, vm_phase_bit((uint32_t)node->id)) > 0;
+	ret->votes_needed = voters_needed(source);
+	if (others_can_act(source, node, ret->never, sizeof(ret->never)) &&
+	    death_is_provable(source, node, ret->waits, sizeof(ret->waits)))
+		others_have_key(source, node, ret->waits, sizeof(ret->waits));
+}
+
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
 			      char *ret_why, size_t size)
 {
@@ -445,7 +491,8 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 	    !others_have_key(source, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||
 	    !has_all_disks(source, vm, ret_why, size) ||
-	    !has_failover_target(source, vm, ret_why, size))
+	    !has_failover_target(source, vm, ret_why, size) ||
+	    !keeps_its_place(source, vm, ret_why, size))
 		return NOT_PROTECTED;
 	return PROTECTED;
 }

@@ -14,12 +14,21 @@
 #include "clusterd/control/derived_state.h"
 
 /*
- * NOT_MEANT: no failover is wanted. The reason is a few words, except for PROTECTED. Room on the
- * other nodes is not looked at.
+ * NOT_MEANT: no failover is wanted. The reason is a few words, except for PROTECTED.
  */
 enum protection { PROTECTED, NOT_PROTECTED, PROTECTION_EXEMPT };
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
 			      char *ret_why, size_t size);
+
+/* The part of that which is the same for all VMs of a node. */
+struct protect_failover {
+	bool votes;			/* the node counts towards the quorum now */
+	size_t votes_needed;
+	char never[JUDGE_WHY_SIZE];	/* why the others would not act after its death, or "" */
+	char waits[JUDGE_WHY_SIZE];	/* why they would wait for an administrator, or "" */
+};
+void protect_failover(const struct view_source *source, const Wire__Node *node,
+		      struct protect_failover *ret);
 
 /*
  * Why the death of a node could not be proven though there is a device for it, as the last test of

@@ -764,7 +764,7 @@ struct view_source read_view_source(const struct read_source *source, struct sta
 		.wall_ms = source->wall_ms, .closed_ms = source->closed_ms,
 		.membership = core_membership(source->core), .unseen_ms = source->unseen_ms,
 		.busy = core_balance(source->core),
-		.turns = turns, .usage = source->usage,
+		.turns = turns, .usage = source->usage, .outlook = source->outlook,
 	};
 
 	core_standing(source->core, &view.standing);

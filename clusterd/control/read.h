@@ -48,6 +48,7 @@ struct read_source {
 	struct tally *tally;
 	const struct usage_counters *usage;
 	size_t clients_n;
+	struct outlook *outlook;	/* as in derived_state.h */
 };
 
 /* turns: an empty one, for start_queue_forget() afterwards. */

@@ -40,6 +40,7 @@ struct read_source control_read_source(struct control *operator)
 		.tally = &operator->tally,
 		.usage = &operator->usage,
 		.clients_n = operator->clients_n,
+		.outlook = &operator->outlook,
 	};
 }
 
@@ -376,6 +377,7 @@ void control_free(struct control *operator)
 	disk_users_free(operator->disk_users);
 	helpers_free(operator->helpers);
 	overview_free(operator->overview);
+	outlook_free(&operator->outlook);
 	history_free(&operator->history);
 	tally_free(&operator->tally);
 	usage_counters_free(&operator->usage);

@@ -13,6 +13,7 @@
 #include "clusterd/control/view_backup.h"
 #include "clusterd/control/view_outside.h"
 #include "clusterd/control/view_site.h"
+#include "clusterd/control/vm_faults.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/maintain/maintenance.h"
@@ -495,6 +496,11 @@ static const struct view_field status_fields[] = {
 	  view_channel_problems, &unprotected_table },
 	{ "uplink_problems", OBJECTS, "nodes on which a bridge of VMs has no uplink",
 	  status_uplinks, &unprotected_table },
+	{ "file_problems", OBJECTS, "VMs that miss a file which they need, at most 20",
+	  vm_faults_of_files, &unprotected_table },
+	{ "rule_problems", OBJECTS,
+	  "for each rule `apart` or `together` that is broken, one of its VMs, at most 20",
+	  vm_faults_of_rules, &unprotected_table },
 	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
 	  &view_maintenance },
 	{ "soak", OBJECT, "the last run of `clusterctl validate guests`; `null`: none", status_soak,
@@ -536,6 +542,7 @@ static const struct view_field watched_fields[] = {
 	{ "current" }, { "as_of_ms" }, { "cluster" }, { "node" }, { "standing" }, { "quorum" },
 	{ "room" }, { "cluster_backup" }, { "overdue_backups" }, { "site_problems" },
 	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
+	{ "file_problems" }, { "rule_problems" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

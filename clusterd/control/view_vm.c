@@ -13,6 +13,7 @@
 #include "clusterd/control/view_carry.h"
 #include "clusterd/control/view_guest.h"
 #include "clusterd/control/view_site.h"
+#include "clusterd/control/vm_faults.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -155,6 +156,7 @@ static json_t *view_vm_warnings(const struct view *view)
 		if (protect_advise(state, vm, i, &text))
 			json_array_append_new(list, view_text(buf_str(&text)));
 	}
+	vm_faults_warn(state, vm, list);
 	if (affinity_warn_of_namesake(state, vm, &namesake))
 		json_array_append_new(list, view_text(buf_str(&namesake)));
 	view_carry_warn(view, list);

@@ -211,6 +211,7 @@ struct executor {
 	uint64_t watch;			/* ask id of the last Watch */
 	uint64_t watch_again_ms;	/* it had no answer: not before then */
 	uint64_t watch_digest;		/* of what that Watch is about */
+	uint64_t watch_files;		/* and of its files */
 	uint64_t watch_ms;		/* when it was asked */
 	bool watch_told;		/* all that it names was reported */
 	bool watch_over;		/* it was answered */
@@ -223,6 +224,8 @@ struct executor {
 	struct idmap ranks;		/* by VM id: struct watch_rank */
 	size_t rank_n[RANKS + 1];	/* how many VMs have it */
 	uint64_t watched;		/* of the cluster's VMs and what they name: a digest */
+	uint64_t files;			/* the same of the files that this node checks … */
+	uint64_t files_basis;		/* … and needed_files_basis() for that */
 	struct idmap fences;		/* by operation: struct fence_duty */
 	struct idmap leftovers;		/* by volume: struct leftover_duty */
 	struct idmap volumes;		/* by volume: struct volume_duty */

@@ -95,6 +95,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 		leader_drains(core, update);
 	if (!halt) {
 		leader_uplinks(core, update);
+		leader_follow(core, update);
 		leader_balance(core, update);
 	}
 	leader_maintenance(core, update);

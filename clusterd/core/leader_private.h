@@ -61,6 +61,7 @@ struct leader {
 	uint64_t replica_tick;		/* when those were looked at last */
 	struct idmap outages;		/* of uplinks, by a digest of node and bridge */
 	uint64_t outages_ms;		/* their VMs were looked at last */
+	uint64_t follow_ms;		/* VMs were last found to follow others; 0 = none are */
 	bool starting;			/* in this run VMs were given places, or are about to be */
 	uint64_t placed_ms;		/* VMs were given their places last */
 	bool place_again;		/* something has changed since */
@@ -219,6 +220,8 @@ void leader_balance(struct core *core, struct update *update);
 
 /* clusterd/core/vm/leader_uplink.c: VMs leave bridges that have lost their uplink. */
 void leader_uplinks(struct core *core, struct update *update);
+/* leader_follow.c */
+void leader_follow(struct core *core, struct update *update);
 
 /* clusterd/core/maintain/leader_maintenance.c: whose turn it is to be patched. */
 void leader_maintenance(struct core *core, struct update *update);

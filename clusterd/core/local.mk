@@ -148,8 +148,14 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/placement/balance.h \
 	%D%/placement/candidates.c \
 	%D%/placement/candidates.h \
+	%D%/placement/judge.c \
+	%D%/placement/judge.h \
 	%D%/placement/load_reports.c \
 	%D%/placement/load_reports.h \
+	%D%/placement/needed_files.c \
+	%D%/placement/needed_files.h \
+	%D%/placement/outlook.c \
+	%D%/placement/outlook.h \
 	%D%/placement/place.c \
 	%D%/placement/place.h \
 	%D%/placement/projected.c \
@@ -220,6 +226,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/exec_running_definition.c \
 	%D%/vm/exec_vm.c \
 	%D%/vm/forgotten.h \
+	%D%/vm/follow.c \
+	%D%/vm/follow.h \
 	%D%/vm/host_resources.c \
 	%D%/vm/host_resources.h \
 	%D%/vm/identity.c \
@@ -229,6 +237,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/template.h \
 	%D%/vm/leader_balance.c \
 	%D%/vm/leader_drain.c \
+	%D%/vm/leader_follow.c \
 	%D%/vm/leader_migrate.c \
 	%D%/vm/leader_start_queue.c \
 	%D%/vm/leader_vm.c \

@@ -22,8 +22,8 @@ static const uint64_t topics_of[RECONCILERS] = {
 	/* The cluster's record has the feature level: facts above it are not reported. */
 	[RECONCILER_SELF] = TOPIC_TABLE(CLUSTER) | TOPIC_TABLE(NODE) | TOPIC_TABLE(VOLUME) |
 			    TOPIC_HERE | TOPIC_OWN,
-	[RECONCILER_WATCH] =
-		TOPIC_TABLE(VOLUME) | TOPIC_TABLE(SETTING) | TOPIC_HERE | TOPIC_OWN | TOPIC_VM,
+	[RECONCILER_WATCH] = TOPIC_TABLE(CLUSTER) | TOPIC_TABLE(NODE) | TOPIC_TABLE(VOLUME) |
+			     TOPIC_TABLE(SETTING) | TOPIC_HERE | TOPIC_OWN | TOPIC_VM,
 	/*
 	 * Devices and VMs are looked at when a call begins, which is an operation; nodes also when
 	 * it has ended.

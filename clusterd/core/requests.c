@@ -7,14 +7,15 @@
 #include "base/mem.h"
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/placement/admission.h"
+#include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/drain.h"
-#include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/cluster.h"
+#include "messages/judge.h"
 #include "wire/command.h"
 #include "wire/message.h"
 
@@ -76,22 +77,11 @@ static bool can_send(struct core *core, const Wire__Vm *vm, char *why, size_t si
 	return false;
 }
 
-/* The VM's own node, and the nodes that its memory cannot be sent to. */
-static uint64_t excluded_targets(const struct core *core, const Wire__Vm *vm, Wire__VmMove__How how)
-{
-	uint64_t nodes = vm_phase_bit(vm->owner);
-
-	for (uint32_t id = 1; how == WIRE__VM_MOVE__HOW__LIVE && id <= 64; id++)
-		if (!network_address(core->state, id))
-			nodes |= vm_phase_bit(id);
-	return nodes;
-}
-
 static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, Wire__VmMove *move,
 					char *why, size_t size)
 {
 	_cleanup_(carry_view_free) struct carry_view view = { 0 };
-	uint64_t ready = core->standing.ready_nodes;
+	const struct judge judge = { core->state, &core->loads, core->standing.ready_nodes };
 	char *image;
 
 	if (vm->phase != WIRE__VM__PHASE__RUN || move->to == vm->owner)
@@ -100,14 +90,11 @@ static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, W
 		return WIRE__VERDICT__CODE__NOT_READY;
 	if (move->with_disks)
 		vm = carry_view_make(core->state, vm, &view);
-	if (!move->to) {
-		move->to = place_one(core->state, &core->loads, ready, vm,
-				     excluded_targets(core, vm, move->how), why, size);
-		if (!move->to)
-			return WIRE__VERDICT__CODE__NO_CAPACITY;
-	} else if (!place_fits(core->state, &core->loads, ready, vm, move->to, why, size)) {
+	move->to = judge_move(&judge, vm,
+			      move->how == WIRE__VM_MOVE__HOW__LIVE ? JUDGE_LIVE : JUDGE_BY_SAVING,
+			      move->to, why, size);
+	if (!move->to)
 		return WIRE__VERDICT__CODE__NO_CAPACITY;
-	}
 	if (move->how != WIRE__VM_MOVE__HOW__QUICK)
 		return WIRE__VERDICT__CODE__OK;
 	image = stale_image_place(core->state, vm, why, size);
@@ -326,16 +313,38 @@ static void say_way_back(const struct core *core, const Wire__Command *command, 
 		drain_say_away(core->state, command->node_resume->name, why, size);
 }
 
+/* Appends to a warning, which may be empty. */
+static void say_followers(const struct core *core, const Wire__Command *command, char *why,
+			  size_t size)
+{
+	const Wire__Vm *vm = command->body_case == WIRE__COMMAND__BODY_VM_MOVE
+				     ? state_vm_named(core->state, command->vm_move->name)
+				     : NULL;
+	_cleanup_(buf_free) struct buf names = { 0 }, all = { 0 };
+
+	if (vm && !command->vm_move->plan)
+		judge_name_followers(core->state, vm, &names);
+	if (!names.len)
+		return;
+	buf_printf(&all, "%s%s", why, *why ? "; " : "");
+	buf_printf(&all, MSG_JUDGE_FOLLOWS, buf_str(&names),
+		   node_name(core->state, command->vm_move->to));
+	record_linef(why, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX, "%s", buf_str(&all));
+}
+
 static Wire__Verdict *request_predict(struct core *core, const Wire__Command *command)
 {
 	Wire__Verdict *verdict = admission_predict(core->state, &core->loads,
 						   core->standing.ready_nodes, command);
 	char why[1200] = "";
 
-	if (verdict->code == WIRE__VERDICT__CODE__OK && !*verdict->warning) {
+	if (verdict->code != WIRE__VERDICT__CODE__OK)
+		return verdict;
+	snprintf(why, sizeof(why), "%s", verdict->warning);
+	if (!*why)
 		say_way_back(core, command, why, sizeof(why));
-		wire_set(&verdict->warning, why);
-	}
+	say_followers(core, command, why, sizeof(why));
+	wire_set(&verdict->warning, why);
 	return verdict;
 }
 
@@ -348,6 +357,7 @@ static Wire__Verdict__Code request_admit(struct core *core, const Wire__Command 
 		return WIRE__VERDICT__CODE__NO_CAPACITY;
 	if (!*why)
 		say_way_back(core, command, why, size);
+	say_followers(core, command, why, size);
 	pending->warning = *why ? mem_strdup(why) : NULL;
 	return WIRE__VERDICT__CODE__OK;
 }

@@ -11,9 +11,12 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
+#include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/projected.h"
 #include "clusterd/core/state/record.h"
+#include "messages/judge.h"
 #include "messages/outside.h"
 #include "placement/failover_check.h"
 #include "placement/vm_group.h"
@@ -149,8 +152,29 @@ static const char *vm_name(const struct state *state, const Wire__Command *comma
 	return vm ? vm->name : command->vm_add->vm->name;
 }
 
+/* The cause, and what to do about it. */
+static void say_cause(const struct state *state, const Wire__Command *command,
+		      struct projected_usage *projected, const struct loss *loss, struct buf *text)
+{
+	bool adds = command && command->body_case == WIRE__COMMAND__BODY_VM_ADD;
+	_cleanup_(outlook_cause_free) struct outlook_cause cause;
+
+	outlook_explain(state, projected, loss->set.nodes, loss->set.vm,
+			adds ? command->vm_add->vm->name : "", &cause);
+	if (cause.nodes)
+		buf_printf(text, ":%s; change that, add a node", cause.nodes);
+	else if (!cause.lacking)
+		buf_append_str(text, ": no other node may run it; allow another one");
+	else if (message_is(cause.lacking, MSG_JUDGE_MEMORY))
+		buf_append_str(text, ": stop or shrink something, add memory");
+	else
+		buf_printf(text, ": the others have too little %s; stop or shrink something",
+			   cause.lacking);
+}
+
 static void say_loss(const struct state *state, const Wire__Command *command,
-		     const struct loss *loss, char *ret, size_t size)
+		     struct projected_usage *projected, const struct loss *loss, char *ret,
+		     size_t size)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
 	uint64_t nodes = loss->set.nodes;
@@ -166,8 +190,10 @@ static void say_loss(const struct state *state, const Wire__Command *command,
 			   loss->set.unplaced > 2 ? "s" : "");
 	if (loss->set.gave_up)
 		buf_append_str(&text, " (not proven: the search ended at its limit)");
-	snprintf(ret, size, "%s: stop or shrink something, add memory, or clusterctl settings set "
-		 "placement.admission off", buf_str(&text));
+	say_cause(state, command, projected, loss, &text);
+	snprintf(ret, size, "%s, or clusterctl settings set placement.admission off",
+		 buf_str(&text));
+	record_line(ret, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX);
 }
 
 /* ------------------------------------------------------------------ as things are */
@@ -188,7 +214,7 @@ void admission_stands(const struct state *state, const struct loads *loads, uint
 			i++;
 		loss.set = sets[i];
 		loss.vm = now.layout.vms[loss.set.vm].vm;
-		say_loss(state, NULL, &loss, ret_why, size);
+		say_loss(state, NULL, &now, &loss, ret_why, size);
 	}
 	projected_free(&now);
 }
@@ -228,7 +254,7 @@ bool admission_judge(struct state *state, const struct loads *loads, uint64_t re
 	state_end(state, true);
 	look_at_loss(state, loads, ready, command, &after, node, &loss);
 	if (loss.worse)
-		say_loss(state, command, &loss, ret_why, size);
+		say_loss(state, command, &after, &loss, ret_why, size);
 	projected_free(&after);
 	return !loss.refused;
 }
@@ -331,6 +357,20 @@ static const void *edited_record(const struct state *state, const Wire__Command 
 	}
 }
 
+/* The start itself is tried, as the file may be back by then; its forecast goes by the report. */
+static bool would_not_start(const struct state *state, const Wire__Command *command,
+			    const Wire__Vm *vm, Wire__Verdict *verdict)
+{
+	char lost[WIRE_TEXT_MAX - 200];
+
+	if (command->body_case != WIRE__COMMAND__BODY_VM_WANT || !vm || vm->n_maybe ||
+	    !needed_files_lost(state, vm, NEEDED_TO_START, lost, sizeof(lost)))
+		return false;
+	verdict->code = WIRE__VERDICT__CODE__WRONG_STATE;
+	record_textf(&verdict->text, MSG_JUDGE_WOULD_NOT_START, vm->name, lost);
+	return true;
+}
+
 Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,
 				 const Wire__Command *command)
 {
@@ -345,7 +385,8 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	struct loss loss;
 
 	verdict->op = verdict->id = 0;
-	if (verdict->code != WIRE__VERDICT__CODE__OK) {
+	if (verdict->code != WIRE__VERDICT__CODE__OK ||
+	    would_not_start(state, command, vm, verdict)) {
 		state_end(state, true);
 		return verdict;
 	}
@@ -365,7 +406,7 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	if (command->body_case != WIRE__COMMAND__BODY_CHANNEL_SET)
 		say_cover(&loss, &text);
 	if (loss.worse)
-		say_loss(state, command, &loss, why, sizeof(why));
+		say_loss(state, command, &after, &loss, why, sizeof(why));
 	projected_free(&after);
 	if (loss.refused) {
 		verdict->code = WIRE__VERDICT__CODE__NO_CAPACITY;

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
@@ -159,7 +160,7 @@ static uint64_t digest_with_text(uint64_t digest, const char *text)
 	return digest_add(digest, text, strlen(text) + 1);
 }
 
-/* All of it that place_start_blocked() reads, except the allowed nodes. */
+/* All of it that place_node_lacks() reads, except the allowed nodes. */
 static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 {
 	const Wire__Essence *essence = vm->essence;
@@ -209,8 +210,8 @@ static uint64_t compute_able_nodes(const struct question *q, const Wire__Vm *vm)
 	anywhere.unfit_nodes = 0;
 	anywhere.n_carries = 0;
 	for (size_t k = 0; k < q->kinds_n; k++)
-		if (!place_start_blocked(q->state, q->ready, &anywhere, q->kinds[k].one, room,
-					 sizeof(room)))
+		if (!place_node_lacks(q->state, q->ready, &anywhere, q->kinds[k].one, room,
+				      sizeof(room)))
 			nodes |= q->kinds[k].nodes;
 	return nodes;
 }
@@ -255,6 +256,7 @@ uint64_t candidates_find(const struct state *state, uint64_t ready, uint64_t *re
 
 		ret_nodes[i] = allowed_nodes(vm) & able_nodes(q, vm) & ~vm->unfit_nodes &
 			       ~carry_stale_nodes(vm, vm->essence);
+		ret_nodes[i] &= ~needed_files_barred(state, vm, ret_nodes[i]);
 	}
 	free(q->rare);
 	free(q->lacks);

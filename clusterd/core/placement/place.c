@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/placement/candidates.h"
+#include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
@@ -19,6 +20,7 @@
 #include "csv/volume.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
+#include "messages/judge.h"
 #include "messages/vm.h"
 #include "placement/explain.h"
 #include "placement/place.h"
@@ -194,14 +196,22 @@ static const char *unfit_reason(const Wire__Vm *vm, const Wire__Node *node, char
 	return room;
 }
 
-const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
-				const Wire__Node *node, char *room, size_t size)
+const char *place_node_lacks(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+			     const Wire__Node *node, char *room, size_t size)
 {
 	const char *why = node_blocks_vm(state, ready, vm, vm->essence, node, room, size);
 
 	if (!why)
 		why = cpu_start_blocked(vm, node, room, size);
 	return why ? why : unfit_reason(vm, node, room, size);
+}
+
+const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+				const Wire__Node *node, char *room, size_t size)
+{
+	const char *why = place_node_lacks(state, ready, vm, node, room, size);
+
+	return why ? why : needed_files_against(state, vm, NEEDED_TO_START, node, room, size);
 }
 
 /* Devices that the VM has from its node stay there. */
@@ -246,7 +256,9 @@ const char *place_blocked(const struct state *state, uint64_t ready, const Wire_
 		why = tied_reason(vm, runs, node, room, size);
 	if (!why && vm->phase == WIRE__VM__PHASE__RUN)
 		why = uplink_reason(state, vm, node, room, size);
-	return why ? why : cpu_move_blocked(state, vm, node, room, size);
+	if (!why)
+		why = cpu_move_blocked(state, vm, node, room, size);
+	return why ? why : needed_files_against(state, vm, NEEDED_TO_GO_ON, node, room, size);
 }
 
 bool place_may_come(const struct state *state, uint64_t ready, const Wire__Vm *vm, uint64_t asked)
@@ -320,20 +332,29 @@ static int lacking_resource(const int64_t *left, const int64_t *takes)
 	return r;
 }
 
+void place_say_rule(const struct affinity_rules *rules, uint32_t at, const char *other, char *room,
+		    size_t size)
+{
+	const struct affinity_rule *rule = &rules->names[at];
+
+	if (rule->key == AFFINITY_TOGETHER)
+		snprintf(room, size, MSG_PLACE_TOGETHER, other, rule->word);
+	else if (rule->key == AFFINITY_PORT)
+		snprintf(room, size, MSG_JUDGE_PORT, other, rule->word);
+	else
+		snprintf(room, size,
+			 rules->rules[at].by_domain ? MSG_PLACE_APART_DOMAIN : MSG_PLACE_APART,
+			 other, affinity_keys[rule->key], rule->word);
+}
+
 /* Says what the planner has against a node that nothing else forbids. */
 static void say_judged(const struct state *state, const struct node_usage *layout,
 		       const struct explain_node *judged, char *room, size_t size)
 {
-	const struct affinity_rule *rule = &layout->rules.names[judged->rule];
 	const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, judged->other);
 
-	if (judged->verdict == JUDGE_APART)
-		snprintf(room, size,
-			 layout->rules.rules[judged->rule].by_domain ? MSG_PLACE_APART_DOMAIN
-								     : MSG_PLACE_APART,
-			 other->name, affinity_keys[rule->key], rule->word);
-	else if (judged->verdict == JUDGE_TOGETHER)
-		snprintf(room, size, MSG_PLACE_TOGETHER, other->name, rule->word);
+	if (judged->verdict == JUDGE_APART || judged->verdict == JUDGE_TOGETHER)
+		place_say_rule(&layout->rules, judged->rule, other->name, room, size);
 	else
 		say_short((int)judged->resource, judged->left, judged->takes, room, size);
 }
@@ -649,13 +670,17 @@ bool place_has_room(const struct state *state, const struct loads *loads, const 
 	return r == PLAN_HARD;
 }
 
-/* The request names that node: others that must be together with it can follow. */
-static const char *must_be_apart(const struct state *state, const Wire__Vm *vm, uint32_t node,
-				 char *room, size_t size)
+const char *place_rival(const struct state *state, const Wire__Vm *vm, uint32_t node, char *room,
+			size_t size)
 {
 	char word[AFFINITY_DEVICE_MAX + 1];
-	const Wire__Vm *other = affinity_against(state, vm, node, word);
+	const Wire__Vm *other = affinity_port_taken(state, vm, node, word);
 
+	if (other) {
+		snprintf(room, size, MSG_JUDGE_PORT, other->name, word);
+		return room;
+	}
+	other = affinity_against(state, vm, node, word);
 	if (!other)
 		return NULL;
 	if (strchr(word, '/'))
@@ -679,7 +704,7 @@ bool place_fits(const struct state *state, const struct loads *loads, uint64_t r
 	}
 	why = place_blocked(state, ready, vm, record, room, sizeof(room));
 	if (!why)
-		why = must_be_apart(state, vm, node, room, sizeof(room));
+		why = place_rival(state, vm, node, room, sizeof(room));
 	if (why) {
 		snprintf(ret_why, size, MSG_PLACE_NOT_THERE, record->name, vm->name, why);
 		if (carry_would_help(state, vm, record))

@@ -14,6 +14,7 @@
 
 #include "clusterd/core/placement/load_reports.h"
 #include "clusterd/core/state/state.h"
+#include "clusterd/core/vm/affinity.h"
 
 /* NULL, or why the node takes no VM at all, in words. */
 const char *place_unfit(uint64_t ready, const Wire__Node *node, char *room, size_t size);
@@ -26,6 +27,15 @@ const char *place_start_blocked(const struct state *state, uint64_t ready, const
 				const Wire__Node *node, char *room, size_t size);
 const char *place_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 			  const Wire__Node *node, char *room, size_t size);
+/* The part of place_start_blocked() that is the same for all VMs with the same needs. */
+const char *place_node_lacks(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+			     const Wire__Node *node, char *room, size_t size);
+/* NULL, or the VM there from which it must be apart, by a rule or for a fixed port, in words. */
+const char *place_rival(const struct state *state, const Wire__Vm *vm, uint32_t node, char *room,
+			size_t size);
+/* Says that the rule at that position keeps a VM from a node, because of the other VM. */
+void place_say_rule(const struct affinity_rules *rules, uint32_t at, const char *other, char *room,
+		    size_t size);
 
 /*
  * Is there a node, but those of `asked`, that can take it, or that may when it is back or takes VMs
@@ -69,7 +79,10 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 /* One VM, away from the nodes of `not`. 0 and why if there is no place. */
 uint32_t place_one(const struct state *state, const struct loads *loads, uint64_t ready,
 		   const Wire__Vm *vm, uint64_t not, char *ret_why, size_t size);
-/* Has this one node room for the VM, and no filter against it? */
+/*
+ * Has this one node room for the VM, and no filter against it? VMs that must be together move one
+ * after the other, so that rule is for judge.h, before the first of them moves.
+ */
 bool place_fits(const struct state *state, const struct loads *loads, uint64_t ready,
 		const Wire__Vm *vm, uint32_t node, char *ret_why, size_t size);
 

@@ -108,7 +108,7 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 
 		ret->layout.vms[v].on = goes_to(vm) & ret->alive;
 		ret->layout.vms[v].starts = projected_counts(vm) ? candidates[v] : 0;
-		if (!ret->layout.vms[v].on && ret->layout.vms[v].starts)
+		if (ret->layout.vms[v].starts)
 			node_usage_check_devices(&ret->layout, state, vm);
 	}
 	ret->assignment = assignment_new(&ret->layout.cluster);

@@ -270,8 +270,12 @@ void node_usage_check_devices(struct node_usage *layout, const struct state *sta
 			      const Wire__Vm *vm)
 {
 	const Wire__Essence *essence = vm_in_force(vm);
+	struct fixed_ports ports;
 
-	if (layout->checks_devices || !essence || !host_resource_tie(essence))
+	if (layout->checks_devices || !essence)
+		return;
+	affinity_ports(vm, &ports);
+	if (!ports.n && !host_resource_tie(essence))
 		return;
 	affinity_forget(&layout->rules);
 	learn_rules(layout, state, true);

@@ -61,8 +61,8 @@ struct node_usage {
 void node_usage_make(const struct state *state, const struct loads *loads, const Wire__Vm *judged,
 		     struct node_usage *ret);
 /*
- * This VM is to be placed, and devices are given to one VM each: if it needs any, the rules say so
- * from now on. Before the planner has the cluster.
+ * This VM is to be placed, and devices and fixed ports are given to one VM each: if it needs any,
+ * the rules say so from now on. Before the planner has the cluster.
  */
 void node_usage_check_devices(struct node_usage *layout, const struct state *state,
 			      const Wire__Vm *vm);

@@ -58,6 +58,16 @@ void record_line(char *text, size_t size)
 	wire_text_line(text);
 }
 
+void record_linef(char *text, size_t size, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, size, format, args);
+	va_end(args);
+	record_line(text, size);
+}
+
 void record_message(ProtobufCMessage **field, const ProtobufCMessage *value)
 {
 	ProtobufCMessage *copy = value ? record_copy(value) : NULL;

@@ -27,6 +27,9 @@ void record_textf(char **field, const char *format, ...) __attribute__((format(p
  * carry it, or it would never be equal to what is on record. size: of the array.
  */
 void record_line(char *text, size_t size);
+/* snprintf(), and then that. */
+void record_linef(char *text, size_t size, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 /* Replaces a message field by a copy of value, or by nothing. */
 void record_message(ProtobufCMessage **field, const ProtobufCMessage *value);
 /* Replaces a byte string by a copy of value; NULL: by nothing. */

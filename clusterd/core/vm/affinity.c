@@ -15,12 +15,13 @@
 #include "messages/vm.h"
 #include "placement/rules.h"
 
-const char *const affinity_keys[AFFINITIES + 1] = {
+const char *const affinity_keys[AFFINITY_PORT + 1] = {
 	[AFFINITY_APART] = "apart",
 	[AFFINITY_SPREAD] = "spread",
 	[AFFINITY_TOGETHER] = "together",
 	[AFFINITY_NEAR] = "near",
 	[AFFINITY_DEVICE] = "device",
+	[AFFINITY_PORT] = "port",
 };
 
 char **affinity_words(Wire__Vm *vm, enum affinity key)
@@ -122,6 +123,8 @@ static int compare_ties(const void *a, const void *b)
 struct ties {
 	struct tie *all;
 	size_t n, room;
+	struct fixed_ports **ports;	/* the words of those ties, which no record has */
+	size_t ports_n;
 };
 
 static void add_tie(struct ties *ties, struct tie tie)
@@ -159,6 +162,26 @@ static void add_devices(struct ties *ties, const Wire__Vm *vm, uint32_t at)
 		if (!known)
 			add_tie(ties, (struct tie){ AFFINITY_DEVICE, name, len, at });
 	}
+}
+
+void affinity_ports(const Wire__Vm *vm, struct fixed_ports *ret)
+{
+	fixed_ports_find(vm->xml, vm->essence, vm->n_maybe || vm->image[0] ? vm->live : NULL, ret);
+}
+
+static void add_ports(struct ties *ties, const Wire__Vm *vm, uint32_t at)
+{
+	struct fixed_ports found, *kept;
+
+	affinity_ports(vm, &found);
+	if (!found.n)
+		return;
+	kept = mem_dup(&found, sizeof(found));
+	ties->ports = mem_resize(ties->ports, ties->ports_n + 1, sizeof(*ties->ports));
+	ties->ports[ties->ports_n++] = kept;
+	for (size_t i = 0; i < kept->n; i++)
+		add_tie(ties,
+			(struct tie){ AFFINITY_PORT, kept->names[i], strlen(kept->names[i]), at });
 }
 
 /* The words as they would be with this change. */
@@ -221,6 +244,9 @@ static void make_rules(struct ties *ties, struct affinity_rules *ret)
 			add_rule(ret, &ties->all[i], next - i, &ret->members[i]);
 	}
 	free(ties->all);
+	while (ties->ports_n)
+		free(ties->ports[--ties->ports_n]);
+	free(ties->ports);
 }
 
 /*
@@ -250,8 +276,10 @@ void affinity_learn(const struct state *state, bool devices, struct affinity_rul
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
 		add_words(&ties, vm, (uint32_t)i);
-		if (devices)
-			add_devices(&ties, vm, (uint32_t)i);
+		if (!devices)
+			continue;
+		add_devices(&ties, vm, (uint32_t)i);
+		add_ports(&ties, vm, (uint32_t)i);
 	}
 	make_rules(&ties, ret);
 	loosen_bound(state, ret);
@@ -343,6 +371,54 @@ const Wire__Vm *affinity_against(const struct state *state, const Wire__Vm *vm, 
 		snprintf(ret_word, AFFINITY_DEVICE_MAX + 1, "%.*s", (int)len, word);
 	}
 	return found == SIZE_MAX ? NULL : state_at(state, WIRE__TABLE__TABLE_VM, found);
+}
+
+const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
+				    char ret_port[FIXED_PORT_SIZE])
+{
+	struct fixed_ports own, theirs;
+
+	affinity_ports(vm, &own);
+	for (size_t i = 0; own.n && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (other->id == vm->id || !(node_usage_on(other, vm) & plan_bit(node)))
+			continue;
+		affinity_ports(other, &theirs);
+		for (size_t pair = 0; pair < own.n * theirs.n; pair++)
+			if (strcmp(own.names[pair % own.n], theirs.names[pair / own.n]) == 0) {
+				memcpy(ret_port, own.names[pair % own.n], FIXED_PORT_SIZE);
+				return other;
+			}
+	}
+	return NULL;
+}
+
+/* As loosen_bound(). */
+static bool word_is_loose(const struct state *state, const char *word, size_t len)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (vm->no_ha && affinity_list_has(vm->together, word, len))
+			return true;
+	}
+	return false;
+}
+
+bool affinity_binds(const struct state *state, const Wire__Vm *vm, const Wire__Vm *other,
+		    char *ret_word)
+{
+	const char *rest = vm->together, *word;
+	size_t len;
+
+	while (vm->id != other->id && (word = affinity_next_word(&rest, &len)) != NULL)
+		if (affinity_list_has(other->together, word, len) &&
+		    !word_is_loose(state, word, len)) {
+			snprintf(ret_word, AFFINITY_WORD_MAX + 1, "%.*s", (int)len, word);
+			return true;
+		}
+	return false;
 }
 
 /* ---------------------------------------------------------------- words that only look alike */

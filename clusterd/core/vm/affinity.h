@@ -6,10 +6,12 @@
  * Affinity: which VMs keep away from each other, and which stick together. Each VM names words,
  * "dcs,web"; those that name the same one under the same key are meant. And a device that a node
  * gives to one guest it cannot give to another: those that name the same one are apart, too.
+ * The same holds for fixed ports.
  */
 
 #include "base/buf.h"
 #include "clusterd/core/state/state.h"
+#include "domain/fixed_ports.h"
 #include "placement/cluster.h"
 
 enum affinity {
@@ -18,13 +20,14 @@ enum affinity {
 	AFFINITY_TOGETHER,		/* always on one node */
 	AFFINITY_NEAR,			/* the same, where that costs no VM its place */
 	AFFINITIES,
-	AFFINITY_DEVICE = AFFINITIES /* no VM setting: what host_resource_next_tie() tells */
+	AFFINITY_DEVICE = AFFINITIES, /* no VM setting: what host_resource_next_tie() tells */
+	AFFINITY_PORT,			/* nor this: affinity_ports() */
 };
 enum { AFFINITY_WORDS = 8, AFFINITY_WORD_MAX = 30 };
 enum { AFFINITY_DEVICE_MAX = 41 };	/* "mdev UUID"; a word with "/domain:999" is as long */
 
-/* "apart", … and "device" */
-extern const char *const affinity_keys[AFFINITIES + 1];
+/* "apart", … "device" and "port" */
+extern const char *const affinity_keys[AFFINITY_PORT + 1];
 /* Where the VM keeps its words. */
 char **affinity_words(Wire__Vm *vm, enum affinity key);
 /*
@@ -52,7 +55,7 @@ struct affinity_rules {
 		char word[AFFINITY_DEVICE_MAX + 1];
 	} *names;			/* by rule */
 };
-/* devices: whether these count; to read them of all VMs takes longer than all else. */
+/* devices: whether these and ports count; to read them takes longer than all else. */
 void affinity_learn(const struct state *state, bool devices, struct affinity_rules *ret);
 void affinity_forget(struct affinity_rules *rules);
 
@@ -69,5 +72,18 @@ bool affinity_possible(const struct state *state, const Wire__Vm *changed, char 
  */
 const Wire__Vm *affinity_against(const struct state *state, const Wire__Vm *vm, uint32_t node,
 				 char *ret_word);
+
+/* The fixed ports of its definition, and of its guest. */
+void affinity_ports(const Wire__Vm *vm, struct fixed_ports *ret);
+/* Another VM on the node that has one of its fixed ports, and that port; NULL: there is none. */
+const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
+				    char ret_port[FIXED_PORT_SIZE]);
+
+/*
+ * Whether a word of together= binds the two; ret_word, of AFFINITY_WORD_MAX + 1 bytes, is the first
+ * one. A word that a VM with ha=no has binds none.
+ */
+bool affinity_binds(const struct state *state, const Wire__Vm *vm, const Wire__Vm *other,
+		    char *ret_word);
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/cluster/bare.h"
+#include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
@@ -398,6 +399,14 @@ static bool writes_backing_file(const Wire__Essence *essence, const Wire__Essenc
 	return false;
 }
 
+static bool keeps_local_data(const struct apply *apply, const Wire__Essence *before,
+			     const Wire__Essence *after)
+{
+	return host_resource_keeps_disk(apply->state, before, after) ||
+	       (apply_has(apply, FEATURE_NEEDED_FILES) &&
+		needed_files_keep_outside(apply->state, before, after));
+}
+
 /* A change of one disk must not end what guards the data of the others. */
 static void take_edited_disks(struct apply *apply, Wire__Vm *vm, const char *xml,
 			      const Wire__Essence *essence)
@@ -407,7 +416,7 @@ static void take_edited_disks(struct apply *apply, Wire__Vm *vm, const char *xml
 		      !domain_images_equal(vm->essence, essence);
 
 	if (guards)
-		vm->ran_on = host_resource_keeps_disk(apply->state, vm->essence, essence)
+		vm->ran_on = keeps_local_data(apply, vm->essence, essence)
 				     ? host_resource_ran_on(apply->state, vm)
 				     : 0;
 	apply_vm_take_definition(vm, xml, essence);

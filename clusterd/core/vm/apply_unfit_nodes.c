@@ -48,6 +48,9 @@ static Wire__NodeFacts *copy_hardware_facts(const Wire__NodeFacts *facts)
 	for (size_t i = 0; i < copy->n_addresses; i++)
 		wire_free(copy->addresses[i]);
 	copy->n_addresses = 0;
+	/* These follow the VMs from node to node, so they would have starts tried without end. */
+	while (copy->n_files)
+		wire_free(copy->files[--copy->n_files]);
 	return copy;
 }
 

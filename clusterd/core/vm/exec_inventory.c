@@ -7,9 +7,11 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/volume.h"
+#include "wire/limits.h"
 #include "wire/message.h"
 
 enum {
@@ -18,14 +20,18 @@ enum {
 	LOOKS_TOGETHER_MS = 1000,		/* for the rest of one that is slow */
 	WATCH_MAX = 1024,
 	FIELD_BYTES = 4,			/* tag and length of one in a list */
+	ID_BYTES = 11,				/* a number in a list, at most */
 	WATCH_BYTES = 24 * 1024,		/* of domains; and of volumes: a frame has 60 KiB */
 	LOCAL_BYTES = 8 * 1024,
+	ALL_BYTES = 57 * 1024,			/* files get what the other lists leave of that */
+	FILES_PAUSE_MS = 3000,			/* before a Watch that only has other files */
 };
 
 /* A VM's share in the next Watch. */
 struct watch_rank {
 	unsigned rank;
 	uint64_t part;			/* of it in executor->watched */
+	uint64_t files;			/* and in executor->files; 0: none */
 };
 
 static unsigned watch_rank(const struct core *core, const Wire__Vm *vm)
@@ -53,6 +59,8 @@ static void forget_rank(struct executor *executor, uint64_t vm)
 		return;
 	executor->rank_n[rank->rank]--;
 	executor->watched = digest_set_remove(executor->watched, rank->part);
+	if (rank->files)
+		executor->files = digest_set_remove(executor->files, rank->files);
 	free(rank);
 }
 
@@ -69,6 +77,9 @@ static uint64_t watch_part(const struct core *core, const Wire__Vm *vm)
 		return 0;
 	while (vm->essence && (name = host_resource_next(vm->essence, &at)))
 		digest = digest_add(digest, name, strlen(name) + 1);
+	for (size_t below = 0; (name = host_resource_next_below(vm, &below));)
+		if (!host_resource_is_on_volume(core->state, name))
+			digest = digest_add(digest, name, strlen(name) + 1);
 	for (size_t i = 0; i < ARRAY_SIZE(firmware); i++)
 		if (firmware[i])
 			digest = digest_add(digest, firmware[i], strlen(firmware[i]) + 1);
@@ -77,6 +88,21 @@ static uint64_t watch_part(const struct core *core, const Wire__Vm *vm)
 	    host_resource_is_any(core->state, vm))
 		digest = digest_add_u64(digest, 1);
 	return digest_finish(digest);
+}
+
+static void digest_name(void *digest, const char *name)
+{
+	*(uint64_t *)digest = digest_add(*(uint64_t *)digest, name, strlen(name) + 1);
+}
+
+static void digest_file(void *context, const Wire__NeededFile *file)
+{
+	uint64_t *digest = context;
+
+	*digest = digest_add_u64(*digest ? *digest : digest_start(), file->vms[0]);
+	*digest = digest_add_u64(*digest, file->role << 8 | file->use << 4 |
+						  (unsigned)(2 * file->qcow2 + file->written));
+	digest_name(digest, file->path);
 }
 
 static void note_rank(struct core *core, uint64_t id)
@@ -93,6 +119,9 @@ static void note_rank(struct core *core, uint64_t id)
 	rank->part = watch_part(core, vm);
 	executor->rank_n[rank->rank]++;
 	executor->watched = digest_set_add(executor->watched, rank->part);
+	needed_files_each(core->state, vm, core->node, digest_file, &rank->files);
+	if (rank->files)
+		executor->files = digest_set_add(executor->files, rank->files);
 	idmap_put(&executor->ranks, id, rank);
 }
 
@@ -100,17 +129,26 @@ void exec_watch_free(struct executor *executor)
 {
 	idmap_free(&executor->ranks, free);
 	memset(executor->rank_n, 0, sizeof(executor->rank_n));
-	executor->watched = 0;
+	executor->watched = executor->files = 0;
 }
 
 static void rank_vms(struct core *core)
 {
+	uint64_t basis = needed_files_basis(core->state, core->node);
 	size_t n;
 	bool all;
 	uint64_t *ids = reconcile_queue_take_vms(core, RECONCILER_WATCH, &n, &all);
 
-	if (all)
+	if (all || basis != core->executor->files_basis) {
 		exec_watch_free(core->executor);
+		for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VM); i++) {
+			const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
+
+			note_rank(core, vm->id);
+		}
+		n = 0;
+	}
+	core->executor->files_basis = basis;
 	for (size_t i = 0; i < n; i++)
 		note_rank(core, ids[i]);
 	free(ids);
@@ -246,6 +284,73 @@ static void watch_volumes(const struct core *core, Wire__Watch *watch)
 	}
 }
 
+struct watched_files {
+	Wire__Watch *watch;
+	size_t bytes, max;
+};
+
+/* Many VMs share a kernel, firmware or CD image. */
+static Wire__NeededFile *same_file(const Wire__Watch *watch, const Wire__NeededFile *file)
+{
+	for (size_t i = 0; file->role != WIRE__NEEDED_FILE__ROLE__DISK && i < watch->n_files; i++)
+		if (watch->files[i]->role == file->role && watch->files[i]->use == file->use &&
+		    strcmp(watch->files[i]->path, file->path) == 0)
+			return watch->files[i];
+	return NULL;
+}
+
+static void watch_file(void *context, const Wire__NeededFile *file)
+{
+	struct watched_files *files = context;
+	Wire__Watch *watch = files->watch;
+	Wire__NeededFile *same = same_file(watch, file);
+
+	files->bytes += same ? ID_BYTES
+			     : protobuf_c_message_get_packed_size(&file->base) + FIELD_BYTES;
+	if (files->bytes > ALL_BYTES || (same ? same->n_vms : watch->n_files) == files->max)
+		return;
+	if (same) {
+		same->vms = mem_resize(same->vms, same->n_vms + 1, sizeof(*same->vms));
+		same->vms[same->n_vms++] = file->vms[0];
+		return;
+	}
+	watch->files = mem_resize(watch->files, watch->n_files + 1, sizeof(*watch->files));
+	watch->files[watch->n_files++] = wire_dup(&file->base);
+}
+
+/* The files of VMs that are to run come first; those that do not fit are not checked. */
+static void watch_files(const struct core *core, Wire__Watch *watch)
+{
+	struct watched_files files = { watch, 0, wire_list_max(&wire__watch__descriptor, "files") };
+	size_t n = state_count(core->state, WIRE__TABLE__TABLE_VM);
+
+	if (!core->executor->files)
+		return;
+	exec_shared_paths(core->state, &watch->shared_paths, &watch->n_shared_paths);
+	files.bytes = protobuf_c_message_get_packed_size(&watch->base);
+	/* Without all volumes, the agent would take files on the others for its own. */
+	if (watch->n_shared_paths > WIRE_LIST_MAX || files.bytes > ALL_BYTES) {
+		while (watch->n_shared_paths)
+			free(watch->shared_paths[--watch->n_shared_paths]);
+		return;
+	}
+	for (size_t at = 0; at < 2 * n; at++) {
+		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, at % n);
+
+		if ((vm->wanted != WIRE__VM__WANTED__STOPPED) == (at < n))
+			needed_files_each(core->state, vm, core->node, watch_file, &files);
+	}
+}
+
+/* The files that this node checks, and those that the checks of all nodes have found. */
+static uint64_t files_digest(const struct core *core)
+{
+	uint64_t digest = digest_add_u64(digest_start(), core->executor->files);
+
+	host_resource_each_reported(core->state, digest_name, &digest);
+	return digest_finish(digest);
+}
+
 /* When the next Watch is due, 0 for none. */
 static uint64_t watch_due_ms(const struct core *core, uint64_t digest)
 {
@@ -259,7 +364,10 @@ static uint64_t watch_due_ms(const struct core *core, uint64_t digest)
 	rank = first_rank(core);
 	if (executor->watch_digest != digest || rank < RANK_AGAIN)
 		return executor->watch_ms + WATCH_PAUSE_MS;
-	return rank == RANK_AGAIN ? executor->watch_ms + UNANSWERED_MS : 0;
+	if (rank == RANK_AGAIN)
+		return executor->watch_ms + UNANSWERED_MS;
+	return executor->watch_files != files_digest(core) ? executor->watch_ms + FILES_PAUSE_MS
+							   : 0;
 }
 
 static void ask_watch(struct core *core, uint64_t digest, struct update *update)
@@ -283,6 +391,8 @@ static void ask_watch(struct core *core, uint64_t digest, struct update *update)
 	host_resource_elsewhere(core->state, core->node, request->watch->local,
 				request->watch->n_local, &request->watch->elsewhere,
 				&request->watch->n_elsewhere);
+	watch_files(core, request->watch);
+	executor->watch_files = files_digest(core);
 	ask->request = request;
 	executor->watch_ms = core->now_ms;
 	executor->watch_told = executor->watch_over = false;

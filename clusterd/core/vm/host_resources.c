@@ -307,6 +307,42 @@ static void add_resource_name(struct names_found *found, const char *name)
 	found->names[found->n++] = name;
 }
 
+const char *host_resource_next_below(const Wire__Vm *vm, size_t *at)
+{
+	const Wire__Essence *essence = vm->essence;
+	size_t place = 0;
+
+	for (size_t d = 0; essence && d < essence->n_disks; d++)
+		for (size_t i = 0; i < essence->disks[d]->n_chain; i++)
+			if (essence->disks[d]->chain[i][0] == '/' && place++ == *at) {
+				++*at;
+				return essence->disks[d]->chain[i];
+			}
+	return NULL;
+}
+
+void host_resource_each_reported(const struct state *state,
+				 void (*take)(void *context, const char *name), void *context)
+{
+	for (size_t n = 0; n < state_count(state, WIRE__TABLE__TABLE_NODE); n++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, n);
+
+		for (size_t i = 0; node->facts && i < node->facts->n_files; i++) {
+			const Wire__NeededFile *file = node->facts->files[i];
+
+			if ((file->role == WIRE__NEEDED_FILE__ROLE__BACKING ||
+			     file->role == WIRE__NEEDED_FILE__ROLE__DATA) &&
+			    !host_resource_is_on_volume(state, file->path))
+				take(context, file->path);
+		}
+	}
+}
+
+static void add_reported_name(void *found, const char *name)
+{
+	add_resource_name(found, name);
+}
+
 /* Sorted; some of them several times. */
 static size_t collect_resource_names(const struct state *state, const char ***ret)
 {
@@ -323,7 +359,10 @@ static size_t collect_resource_names(const struct state *state, const char ***re
 			add_resource_name(&found, name);
 		add_resource_name(&found, host_resource_template(vm));
 		add_resource_name(&found, host_resource_running_loader(vm));
+		for (at = 0; (name = host_resource_next_below(vm, &at));)
+			add_resource_name(&found, name);
 	}
+	host_resource_each_reported(state, add_reported_name, &found);
 	if (found.n > 1)
 		qsort(found.names, found.n, sizeof(*found.names), compare_resource_names);
 	*ret = found.names;

@@ -32,6 +32,12 @@ const char *host_resource_template(const Wire__Vm *vm);
 /* The firmware with which it runs, which it needs where it goes on; NULL: there is none. */
 const char *host_resource_running_loader(const Wire__Vm *vm);
 
+/* The backing files on the VM's record, as host_resource_next(). */
+const char *host_resource_next_below(const Wire__Vm *vm, size_t *at);
+/* The backing and data files outside of volumes that nodes have found; some several times. */
+void host_resource_each_reported(const struct state *state,
+				 void (*take)(void *context, const char *name), void *context);
+
 /* In the sorted list of a node's facts. */
 bool host_resource_is_in(char *const *names, size_t n, const char *name);
 

@@ -147,7 +147,7 @@ static const struct bad {
 	{ B("\"barred_moves\":{\"n1\":true}"),
 	  "vms[1] (b): barred_moves must say in words why not on n1" },
 	{ B("\"barred\":{\"n1\":\"\\u0007\"}"),
-	  "vms[1] (b): n1: \"\\u0007\" is no text of 1 to 255 bytes without control characters" },
+	  "vms[1] (b): n1: \"\\u0007\" is no text of 1 to 2000 bytes without control characters" },
 	/* ---- rules ---- */
 	{ RULES("{\"kind\":\"apart\"}"), "rules[0]: it has no name" },
 	{ RULES("{\"name\":\"r\"}"), "rules[0] (r): kind is missing: apart or together" },

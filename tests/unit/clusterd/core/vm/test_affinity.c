@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "clusterd/core/state/feature.h"
 #include "tests/trace/world.h"
+#include "tests/unit/said.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
 
@@ -207,6 +208,39 @@ static void test_together(void)
 	world_free(world);
 }
 
+/* The others follow one that is moved, also through a chain of words; none follows a failure. */
+static void test_follow(void)
+{
+	struct world *world = world_new(3);
+	unsigned from, to;
+
+	start_with(world, "a", "together", "x");
+	start_with(world, "b", "together", "x,y");
+	start_with(world, "c", "together", "y");
+	from = world_runs(world, "a");
+	to = from % 3 + 1;
+	world_fail_moves(world, "the link broke");
+	world_move(world, "a", to, WIRE__VM_MOVE__HOW__LIVE);
+	world_settle(world, 30000);
+	world_fail_moves(world, NULL);
+	CU_ASSERT(world_has(world, "a", from) && world_has(world, "b", from));
+
+	CU_ASSERT_STRING_EQUAL(world_move(world, "a", to, WIRE__VM_MOVE__HOW__LIVE), "");
+	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(world_verdict(world)->warning),
+				      "also moves b, c"));
+	world_settle(world, 30000);
+	CU_ASSERT(world_has(world, "a", to) && world_has(world, "b", to));
+	CU_ASSERT(world_has(world, "c", to));
+
+	/* Without a node, the best one for all of them is chosen. */
+	CU_ASSERT_STRING_EQUAL(world_move(world, "c", 0, WIRE__VM_MOVE__HOW__QUICK), "");
+	world_settle(world, 30000);
+	CU_ASSERT_NOT_EQUAL(world_runs(world, "c"), to);
+	CU_ASSERT(world_has(world, "a", world_runs(world, "c")));
+	CU_ASSERT(world_has(world, "b", world_runs(world, "c")));
+	world_free(world);
+}
+
 /* One of them is bound to its node, which was away: the other one has left without it. */
 static void test_together_with_bound(void)
 {
@@ -249,7 +283,7 @@ static void test_contradiction(void)
 }
 
 UNIT_MAIN("clusterd/core/vm/affinity", { "valid", test_valid }, { "apart", test_apart },
-	  { "spread", test_spread }, { "together", test_together },
+	  { "spread", test_spread }, { "together", test_together }, { "follow", test_follow },
 	  { "together_with_bound", test_together_with_bound },
 	  { "contradiction", test_contradiction }, { "scopes", test_scopes },
 	  { "spread over rooms", test_spread_over_rooms }, { "apart by room", test_apart_by_room },

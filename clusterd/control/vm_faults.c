@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/vm_faults.h"
+
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/placement/usage.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/vm/follow.h"
+#include "domain/boot_medium.h"
+#include "messages/judge.h"
+
+enum {
+	FAULTS_MAX = 20,
+	FOLLOWS_MS = 10000,	/* a VM that can follow its partner is on its way by then */
+};
+
+/* ---------------------------------------------------------------- files */
+
+enum gravity { ONLY_WARNS, IS_PROBLEM, STOPS_RESTART };
+
+static enum gravity say_medium(const Wire__Vm *vm, const Wire__NeededFile *note, char *ret,
+			       size_t size)
+{
+	bool is_next = note->use != WIRE__NEEDED_FILE__USE__RUNNING;
+
+	if (is_next && boot_medium_is_seed(note->path)) {
+		record_linef(ret, size, MSG_FILE_NO_SEED, note->path);
+		return IS_PROBLEM;
+	}
+	if (is_next && boot_medium_is_only(vm->xml, note->path)) {
+		record_linef(ret, size, MSG_FILE_NO_BOOT_MEDIUM, note->path);
+		return STOPS_RESTART;
+	}
+	record_linef(ret, size, MSG_FILE_NO_MEDIUM, note->path);
+	return ONLY_WARNS;
+}
+
+static enum gravity say_loss_of(const Wire__Vm *vm, const Wire__NeededFile *note,
+				const Wire__Node *by, char *ret, size_t size)
+{
+	bool is_open = vm->n_maybe && note->role != WIRE__NEEDED_FILE__ROLE__BOOT &&
+		       note->use != WIRE__NEEDED_FILE__USE__NEXT_START;
+	char loss[WIRE_TEXT_MAX];
+
+	if (note->role == WIRE__NEEDED_FILE__ROLE__MEDIUM)
+		return say_medium(vm, note, ret, size);
+	if (note->role == WIRE__NEEDED_FILE__ROLE__STATE) {
+		record_linef(ret, size, MSG_FILE_NO_VARIABLES, note->path);
+	} else {
+		needed_note_say_loss(note, by, loss, sizeof(loss));
+		record_linef(ret, size, is_open ? MSG_FILE_ADVICE_OPEN : MSG_FILE_ADVICE, loss);
+	}
+	return note->use == WIRE__NEEDED_FILE__USE__RUNNING ? IS_PROBLEM : STOPS_RESTART;
+}
+
+/* The sentence about the first loss that is at least so grave; false: there is none. */
+static bool next_loss(struct needed_notes *notes, enum gravity least, char *ret, size_t size)
+{
+	const Wire__NeededFile *note;
+	const Wire__Node *by;
+
+	while ((note = needed_notes_next(notes, &by)))
+		if (needed_note_is_loss(notes->state, notes->vm, note, by) &&
+		    say_loss_of(notes->vm, note, by, ret, size) >= least)
+			return true;
+	return false;
+}
+
+void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
+{
+	struct needed_notes notes = needed_notes_of(state, vm);
+	char text[JUDGE_WHY_SIZE];
+
+	while (next_loss(&notes, ONLY_WARNS, text, sizeof(text)))
+		json_array_append_new(list, view_text(text));
+	if (!vm->no_ha && needed_files_outside(state, vm, text, sizeof(text)))
+		json_array_append_new(list, view_text(text));
+}
+
+bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char *ret_why,
+			    size_t size)
+{
+	struct needed_notes notes = needed_notes_of(state, vm);
+
+	return needed_files_lost(state, vm, NEEDED_TO_START, ret_why, size) ||
+	       next_loss(&notes, STOPS_RESTART, ret_why, size);
+}
+
+static void add_fault(json_t *list, const Wire__Vm *vm, const char *reason)
+{
+	if (json_array_size(list) < FAULTS_MAX)
+		json_array_append_new(list, json_pack("{s:s, s:o}", "name", vm->name, "reason",
+						      view_text(reason)));
+}
+
+json_t *vm_faults_of_files(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+		struct needed_notes notes = needed_notes_of(state, vm);
+		_cleanup_(freep) char *reason = NULL;
+		char text[JUDGE_WHY_SIZE];
+
+		if (!next_loss(&notes, IS_PROBLEM, text, sizeof(text)))
+			continue;
+		reason = mem_printf(MSG_FILE_PROBLEM, vm->name, text);
+		add_fault(list, vm, reason);
+	}
+	return list;
+}
+
+/* ---------------------------------------------------------------- rules */
+
+static bool is_about_to_follow(const struct view_source *source, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_OPERATION); i++) {
+		const Wire__Operation *op =
+			state_at(source->state, WIRE__TABLE__TABLE_OPERATION, i);
+
+		if (follow_leader(source->state, op, source->wall_ms, FOLLOWS_MS) &&
+		    follow_is_due(source->state, op, vm))
+			return true;
+	}
+	return false;
+}
+
+static const Wire__Vm *rule_member(const struct state *state, const struct plan_rule *rule,
+				   size_t i)
+{
+	return state_at(state, WIRE__TABLE__TABLE_VM, rule->vms[i]);
+}
+
+static bool runs_in_place(const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__RUN && !vm->queued;
+}
+
+/* The members move one after the other, and are apart meanwhile. */
+static void check_together(const struct view_source *source, const struct plan_rule *rule,
+			   const char *word, json_t *list)
+{
+	const struct state *state = source->state;
+	const Wire__Vm *first = NULL, *other = NULL;
+	_cleanup_(freep) char *reason = NULL;
+
+	for (size_t i = 0; i < rule->vms_n; i++) {
+		const Wire__Vm *vm = rule_member(state, rule, i);
+		const Wire__Node *owner = state_node(state, vm->owner);
+
+		if (!vm->n_maybe)
+			continue;
+		if (!runs_in_place(vm) || !owner || owner->drain)
+			return;
+		first = first ? first : vm;
+		other = other || vm->owner == first->owner ? other : vm;
+	}
+	if (!other || is_about_to_follow(source, first) || is_about_to_follow(source, other))
+		return;
+	reason = mem_printf(MSG_JUDGE_SPLIT, word, first->name, node_name(state, first->owner),
+			    other->name, node_name(state, other->owner), other->name,
+			    node_name(state, first->owner));
+	add_fault(list, other, reason);
+}
+
+static void check_apart(const struct state *state, const struct plan_rule *rule, const char *word,
+			json_t *list)
+{
+	const Wire__Vm *first[PLAN_NODES] = { 0 };
+	uint32_t count[PLAN_NODES] = { 0 };
+
+	for (size_t i = 0; i < rule->vms_n; i++) {
+		const Wire__Vm *vm = rule_member(state, rule, i);
+		_cleanup_(freep) char *reason = NULL;
+		uint32_t at;
+
+		if (!runs_in_place(vm) || !plan_bit(vm->owner))
+			continue;
+		at = (rule->by_domain ? plan_lowest(node_usage_domain(state, vm->owner))
+				      : vm->owner) - 1;
+		first[at] = first[at] ? first[at] : vm;
+		if (++count[at] <= (rule->most ? rule->most : 1))
+			continue;
+		reason = mem_printf(MSG_JUDGE_CROWDED, word, first[at]->name, vm->name, vm->name);
+		add_fault(list, vm, reason);
+		return;
+	}
+}
+
+json_t *vm_faults_of_rules(const struct view *view)
+{
+	const struct view_source *source = view->source;
+	json_t *list = json_array();
+	struct affinity_rules rules;
+
+	if (!derived_knows(source))
+		return list;
+	affinity_learn(source->state, false, &rules);
+	for (size_t r = 0; r < rules.rules_n; r++)
+		if (rules.rules[r].must && rules.rules[r].apart)
+			check_apart(source->state, &rules.rules[r], rules.names[r].word, list);
+		else if (rules.rules[r].must)
+			check_together(source, &rules.rules[r], rules.names[r].word, list);
+	affinity_forget(&rules);
+	return list;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CONTROL_VM_FAULTS_H
+#define CLUSTERD_CONTROL_VM_FAULTS_H
+
+/* Files that VMs miss and rules that they break, as warnings and as problems of the status. */
+
+#include "clusterd/control/view.h"
+
+/* Appends a sentence for each of the VM's missing files. */
+void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list);
+/* Whether a missing file would keep the VM from starting, or from booting as it did; and which. */
+bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char *ret_why,
+			    size_t size);
+
+/* Both are lists of {name, reason}. A CD image that the guest can do without is no problem. */
+json_t *vm_faults_of_files(const struct view *view);
+json_t *vm_faults_of_rules(const struct view *view);
+
+#endif

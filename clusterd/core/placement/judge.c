@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/core/placement/judge.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/placement/place.h"
+#include "clusterd/core/placement/usage.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/migration_network.h"
+#include "messages/cluster.h"
+#include "messages/judge.h"
+
+const char *judge_word(enum judge_answer answer)
+{
+	return answer == JUDGE_YES ? "yes" : answer == JUDGE_NO ? "no" : "unknown";
+}
+
+enum judge_way judge_usual_way(const Wire__Vm *vm)
+{
+	if (vm->phase == WIRE__VM__PHASE__OFF || vm->phase == WIRE__VM__PHASE__FAILED)
+		return JUDGE_BY_START;
+	return vm->phase == WIRE__VM__PHASE__RUN && vm->drain != WIRE__VM__DRAIN__QUICK
+		       ? JUDGE_LIVE
+		       : JUDGE_BY_SAVING;
+}
+
+/* why: NULL for yes. */
+static bool judge_conclude(const char *why, struct judgement *ret)
+{
+	if (why != ret->why)
+		record_linef(ret->why, sizeof(ret->why), "%s", why ? why : "");
+	ret->answer = !why ? JUDGE_YES
+		      : message_is(why, MSG_JUDGE_UNKNOWN) || message_is(why, MSG_JUDGE_NO_QUORUM)
+			      ? JUDGE_UNKNOWN
+			      : JUDGE_NO;
+	return !why;
+}
+
+/* ------------------------------------------------------------------ one VM */
+
+static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
+			       uint32_t to, char *room, size_t size)
+{
+	const Wire__Node *owner = state_node(judge->state, vm->owner);
+	char why[WIRE_TEXT_MAX];
+
+	if (vm->phase != WIRE__VM__PHASE__RUN || !owner || to == vm->owner)
+		return NULL;
+	if (!(judge->ready & plan_bit(vm->owner)) || !owner->facts || !owner->facts->agent_ok)
+		record_linef(room, size, MSG_JUDGE_NO_SOURCE, owner->name);
+	else if (way == JUDGE_LIVE &&
+		 network_blocked(judge->state, vm->owner, to, why, sizeof(why)))
+		record_linef(room, size, MSG_JUDGE_NO_ROUTE, why);
+	else
+		return NULL;
+	return room;
+}
+
+bool judge_alone(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
+		 const Wire__Node *node, struct judgement *ret)
+{
+	const char *why;
+	char lost[WIRE_TEXT_MAX];
+
+	if (judge->no_quorum)
+		return judge_conclude(MSG_JUDGE_NO_QUORUM, ret);
+	why = (way == JUDGE_BY_START ? place_start_blocked : place_blocked)(
+		judge->state, judge->ready, vm, node, ret->why, sizeof(ret->why));
+	if (!why && way != JUDGE_BY_START)
+		why = way_blocked(judge, vm, way, (uint32_t)node->id, ret->why, sizeof(ret->why));
+	/* A start would be tried, and would fail. */
+	if (!why && !vm->n_maybe &&
+	    needed_files_lost(judge->state, vm,
+			      way == JUDGE_BY_START ? NEEDED_TO_START : NEEDED_TO_GO_ON, lost,
+			      sizeof(lost))) {
+		record_linef(ret->why, sizeof(ret->why), MSG_FILE_STOPS, lost);
+		why = ret->why;
+	}
+	return judge_conclude(why, ret);
+}
+
+/* ------------------------------------------------------------------ VMs that are together */
+
+/* A VM, and those that must be together with it and would follow it. */
+struct party {
+	const Wire__Vm **vms;
+	size_t n;
+};
+
+static void party_free(struct party *party)
+{
+	free(party->vms);
+}
+
+static bool party_has(const struct party *party, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < party->n; i++)
+		if (party->vms[i]->id == vm->id)
+			return true;
+	return false;
+}
+
+static void party_add(struct party *party, const Wire__Vm *vm)
+{
+	party->vms = mem_resize(party->vms, party->n + 1, sizeof(*party->vms));
+	party->vms[party->n++] = vm;
+}
+
+static bool stays_for_now(const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__RUN && !vm->queued;
+}
+
+static void party_find(const struct state *state, const Wire__Vm *vm, struct party *ret)
+{
+	char word[AFFINITY_WORD_MAX + 1];
+
+	*ret = (struct party){ 0 };
+	party_add(ret, vm);
+	for (size_t m = 0; vm->phase == WIRE__VM__PHASE__RUN && *vm->together && m < ret->n; m++)
+		for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+			const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+			if (other->owner == vm->owner && *other->together && stays_for_now(other) &&
+			    !party_has(ret, other) &&
+			    affinity_binds(state, ret->vms[m], other, word))
+				party_add(ret, other);
+		}
+}
+
+void judge_name_followers(const struct state *state, const Wire__Vm *vm, struct buf *out)
+{
+	enum { NAMED = 5 };
+	_cleanup_(party_free) struct party party;
+
+	party_find(state, vm, &party);
+	for (size_t i = 1; i < party.n && i <= NAMED; i++)
+		buf_printf(out, "%s%s", i > 1 ? ", " : "", party.vms[i]->name);
+	if (party.n > NAMED + 1)
+		buf_append_str(out, ", …");
+}
+
+static uint64_t bound_for(const Wire__Vm *vm)
+{
+	if (vm->queued)
+		return plan_bit(vm->queued->to);
+	return vm->n_maybe && vm->to ? plan_bit(vm->to) : vm_holders(vm);
+}
+
+/* Where partners are elsewhere already, the VM may only join one of them. */
+static bool is_away_from_partners(const struct state *state, const struct party *party,
+				  const Wire__Vm *vm, uint32_t node, char *room, size_t size)
+{
+	char word[AFFINITY_WORD_MAX + 1];
+	bool is_away = false;
+
+	for (size_t i = 0; *vm->together && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (!*other->together || !other->n_maybe || party_has(party, other) ||
+		    !affinity_binds(state, vm, other, word))
+			continue;
+		if (bound_for(other) & plan_bit(node))
+			return false;
+		if (!is_away)
+			record_linef(room, size, MSG_PLACE_TOGETHER, other->name, word);
+		is_away = true;
+	}
+	return is_away;
+}
+
+static bool member_may_go(const struct judge *judge, const struct party *party, const Wire__Vm *vm,
+			  enum judge_way way, const Wire__Node *node, struct judgement *ret)
+{
+	uint32_t to = (uint32_t)node->id;
+
+	if (!judge_alone(judge, vm, way, node, ret))
+		return false;
+	if (place_rival(judge->state, vm, to, ret->why, sizeof(ret->why)) ||
+	    is_away_from_partners(judge->state, party, vm, to, ret->why, sizeof(ret->why)))
+		return judge_conclude(ret->why, ret);
+	return true;
+}
+
+static bool party_has_room(const struct judge *judge, const struct party *party,
+			   const Wire__Node *node, int64_t *ret_left_mib)
+{
+	int64_t left[PLAN_RESOURCES], takes[PLAN_RESOURCES];
+	bool fits = true;
+
+	node_usage_left(judge->state, judge->loads, node, party->vms[0], left);
+	for (size_t i = 0; i < party->n; i++) {
+		node_usage_takes(judge->state, judge->loads, party->vms[i], takes);
+		for (int r = 0; r < PLAN_HARD; r++) {
+			left[r] -= takes[r];
+			fits &= takes[r] <= 0 || left[r] >= 0;
+		}
+	}
+	*ret_left_mib = left[PLAN_MEMORY];
+	return fits;
+}
+
+static bool party_may_go(const struct judge *judge, const struct party *party, enum judge_way way,
+			 const Wire__Node *node, struct judgement *ret)
+{
+	const Wire__Vm *vm = party->vms[0];
+	struct judgement other;
+	int64_t left_mib;
+
+	if (!member_may_go(judge, party, vm, way, node, ret))
+		return false;
+	for (size_t i = 1; i < party->n; i++) {
+		const Wire__Vm *partner = party->vms[i];
+
+		if (partner->unmanaged) {
+			record_linef(ret->why, sizeof(ret->why), MSG_JUDGE_PARTNER_STAYS,
+				     partner->name);
+			return judge_conclude(ret->why, ret);
+		}
+		if (member_may_go(judge, party, partner,
+				  way == JUDGE_LIVE ? judge_usual_way(partner) : way, node, &other))
+			continue;
+		record_linef(ret->why, sizeof(ret->why), MSG_JUDGE_PARTNER, partner->name,
+			     other.why);
+		judge_conclude(ret->why, ret);
+		ret->answer = other.answer;
+		return false;
+	}
+	if (!place_has_room(judge->state, judge->loads, vm, node, ret->why, sizeof(ret->why)))
+		return judge_conclude(ret->why, ret);
+	if (party->n == 1 || party_has_room(judge, party, node, &left_mib))
+		return judge_conclude(NULL, ret);
+	record_linef(ret->why, sizeof(ret->why), MSG_JUDGE_GROUP_FULL, party->vms[1]->name);
+	return judge_conclude(ret->why, ret);
+}
+
+bool judge_node(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
+		const Wire__Node *node, struct judgement *ret)
+{
+	_cleanup_(party_free) struct party party;
+
+	party_find(judge->state, vm, &party);
+	return party_may_go(judge, &party, way, node, ret);
+}
+
+/* ------------------------------------------------------------------ requests */
+
+/* The lower, the better: its preferred owners in their order, then all others. */
+static size_t preference(const Wire__Vm *vm, uint32_t node)
+{
+	size_t i = 0;
+
+	while (i < vm->n_preferred_owners && vm->preferred_owners[i] != node)
+		i++;
+	return i;
+}
+
+/* The planner would keep the VM with its partners, which are where it comes from. */
+static uint32_t best_for_party(const struct judge *judge, const struct party *party,
+			       enum judge_way way, char *ret_why, size_t size)
+{
+	const Wire__Vm *vm = party->vms[0];
+	_cleanup_(buf_free) struct buf nodes = { 0 };
+	int64_t most_mib = 0, left_mib;
+	uint32_t best = 0;
+
+	for (size_t i = 0; i < state_count(judge->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(judge->state, WIRE__TABLE__TABLE_NODE, i);
+		uint32_t id = (uint32_t)node->id;
+		struct judgement judged;
+
+		if (id == vm->owner || !party_may_go(judge, party, way, node, &judged)) {
+			buf_printf(&nodes, nodes.len ? MSG_PLACE_NEXT_NODE : MSG_PLACE_NODE,
+				   node->name, id == vm->owner ? MSG_PLACE_FROM : judged.why);
+			continue;
+		}
+		party_has_room(judge, party, node, &left_mib);
+		if (!best || preference(vm, id) < preference(vm, best) ||
+		    (preference(vm, id) == preference(vm, best) && left_mib > most_mib)) {
+			best = id;
+			most_mib = left_mib;
+		}
+	}
+	if (!best)
+		record_linef(ret_why, size, MSG_PLACE_NONE, vm->name, buf_str(&nodes));
+	return best;
+}
+
+/* The VM's own node, and the nodes that its memory cannot be sent to. */
+static uint64_t excluded_targets(const struct state *state, const Wire__Vm *vm, enum judge_way way)
+{
+	uint64_t nodes = plan_bit(vm->owner);
+
+	for (uint32_t id = 1; way == JUDGE_LIVE && id <= PLAN_NODES; id++)
+		if (!network_address(state, id))
+			nodes |= plan_bit(id);
+	return nodes;
+}
+
+uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_way way, uint32_t to,
+		    char *ret_why, size_t size)
+{
+	const struct state *state = judge->state;
+	_cleanup_(party_free) struct party party;
+	struct judgement judged;
+
+	party_find(state, vm, &party);
+	if (!to && party.n > 1)
+		return best_for_party(judge, &party, way, ret_why, size);
+	if (!to)
+		return place_one(state, judge->loads, judge->ready, vm,
+				 excluded_targets(state, vm, way), ret_why, size);
+	/* These refusals say what to do, and so does apply's for a missing route. */
+	if (!place_fits(state, judge->loads, judge->ready, vm, to, ret_why, size))
+		return 0;
+	if (party_may_go(judge, &party, way, state_node(state, to), &judged) ||
+	    message_is(judged.why, MSG_JUDGE_NO_ROUTE))
+		return to;
+	record_linef(ret_why, size, MSG_PLACE_NOT_THERE, node_name(state, to), vm->name,
+		     judged.why);
+	return 0;
+}

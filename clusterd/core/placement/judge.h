@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CORE_PLACEMENT_JUDGE_H
+#define CLUSTERD_CORE_PLACEMENT_JUDGE_H
+
+/*
+ * The judge answers "can this VM run on that node, and will it get there?" for all who ask. Each
+ * layer adds to the one before it:
+ *
+ *	place_blocked()   the node itself, and the VM's files (needed_files.h)
+ *	judge_alone()     the way there; the planner of clusterctl gets this for each VM and node
+ *	judge_node()      rules, fixed ports and room, also for the VMs that must go along
+ *	outlook.h         the same for all VMs of a node that dies
+ *
+ * Unknown stops a move that is planned. The restart after a failure asks place.h alone, which
+ * counts only what is known against a start.
+ */
+
+#include "base/buf.h"
+#include "clusterd/core/placement/load_reports.h"
+#include "clusterd/core/state/state.h"
+#include "wire/limits.h"
+
+struct judge {
+	const struct state *state;
+	const struct loads *loads;	/* NULL: by the records alone */
+	uint64_t ready;			/* as in place.h */
+	bool no_quorum;
+};
+
+enum judge_way { JUDGE_BY_START, JUDGE_BY_SAVING, JUDGE_LIVE };
+enum judge_answer { JUDGE_YES, JUDGE_NO, JUDGE_UNKNOWN };
+
+struct judgement {
+	enum judge_answer answer;
+	char why[WIRE_TEXT_MAX];	/* in words after the node's name; "" for yes */
+};
+
+/* "yes", "no", "unknown" */
+const char *judge_word(enum judge_answer answer);
+/* The way by which the VM gets to another node, unless a request says otherwise. */
+enum judge_way judge_usual_way(const Wire__Vm *vm);
+
+/* Both return whether the answer is yes. */
+bool judge_alone(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
+		 const Wire__Node *node, struct judgement *ret);
+bool judge_node(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
+		const Wire__Node *node, struct judgement *ret);
+
+/*
+ * The node to which a running VM moves: the one that is asked for, or for 0 the best one. If there
+ * is none, 0 and the refusal.
+ */
+uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_way way, uint32_t to,
+		    char *ret_why, size_t size);
+
+/* Appends the names of the VMs that follow if this one moves (clusterd/core/vm/follow.h). */
+void judge_name_followers(const struct state *state, const Wire__Vm *vm, struct buf *out);
+
+#endif

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CORE_PLACEMENT_OUTLOOK_H
+#define CLUSTERD_CORE_PLACEMENT_OUTLOOK_H
+
+/*
+ * The outlook says which VMs would have no place if their node died, and why: it makes the plan
+ * that the leader would make. VMs that no other node may run are not in it; place.h says why.
+ */
+
+#include "base/idmap.h"
+#include "clusterd/core/placement/projected.h"
+
+/* Why a VM has no place. */
+struct outlook_cause {
+	char *nodes;		/* the nodes with their objections; NULL: all of them lack room */
+	const char *lacking;	/* what the first one without room lacks, in words; NULL: none */
+};
+void outlook_cause_free(struct outlook_cause *cause);
+
+/*
+ * Plans for the death of these nodes, and tells the cause for the VM at that position. new_name: of
+ * a VM that the projection has and the state has not. The projection is as before afterwards.
+ */
+void outlook_explain(const struct state *state, struct projected_usage *projected, uint64_t dead,
+		     uint32_t vm, const char *new_name, struct outlook_cause *ret);
+
+/* The outlook for the death of each node, kept for all who ask until it is out of date. */
+struct outlook {
+	struct idmap causes;		/* by VM id: struct outlook_cause */
+	uint64_t index, ready, made_ms;
+	bool is_made;
+};
+void outlook_free(struct outlook *outlook);
+/* index: of the last entry that was applied. */
+void outlook_refresh(struct outlook *outlook, const struct state *state, const struct loads *loads,
+		     uint64_t ready, uint64_t index, uint64_t now_ms);
+/* NULL: it would have a place. */
+const struct outlook_cause *outlook_of(const struct outlook *outlook, uint64_t vm);
+
+#endif

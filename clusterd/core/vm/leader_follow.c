@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The leader sends VMs after a partner that has been moved (follow.h). */
+#include "clusterd/core/leader_private.h"
+
+#include <stdlib.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/core/placement/place.h"
+#include "clusterd/core/vm/follow.h"
+#include "clusterd/core/volume/stale_image.h"
+#include "messages/judge.h"
+
+enum {
+	FOLLOW_PAUSE_MS = 2000,		/* a client that moves them one by one goes first */
+	FOLLOW_WITHIN_MS = 600 * 1000,	/* a follower may be busy, or lack room, for so long */
+};
+
+static void propose_follow(struct core *core, const Wire__Operation *op, const Wire__Vm *first,
+			   const Wire__Vm *vm, struct update *update)
+{
+	_cleanup_(freep) char *who = mem_printf(MSG_JUDGE_BY_TOGETHER, first->name), *image = NULL;
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__VmMove move = WIRE__VM_MOVE__INIT;
+	char why[1200];
+
+	if (vm->queued || vm->action != WIRE__VM__ACTION__NO_ACTION || vm->n_maybe != 1 ||
+	    !leader_acts(core, vm->owner) ||
+	    !place_fits(core->state, &core->loads, core->standing.ready_nodes, vm, op->to, why,
+			sizeof(why)))
+		return;
+	/* The first one's live migration may have become a quick one by its own setting. */
+	if (vm->drain == WIRE__VM__DRAIN__QUICK ||
+	    (op->kind == WIRE__OPERATION__KIND__QUICK && !first->quick_if_needed)) {
+		image = stale_image_place(core->state, vm, why, sizeof(why));
+		if (!image)
+			return;
+		move.how = WIRE__VM_MOVE__HOW__QUICK;
+		move.image = image;
+	}
+	move.name = vm->name;
+	move.to = op->to;
+	command.who = who;
+	command.body_case = WIRE__COMMAND__BODY_VM_MOVE;
+	command.vm_move = &move;
+	core_propose(core, &command, update);
+}
+
+/* Returns whether a VM is to follow; with act, those that can are sent. */
+static bool find_followers(struct core *core, bool act, struct update *update)
+{
+	const struct state *state = core->state;
+	_cleanup_(freep) bool *sent = NULL;
+	size_t vms_n = state_count(state, WIRE__TABLE__TABLE_VM);
+
+	for (size_t o = state_count(state, WIRE__TABLE__TABLE_OPERATION); o-- > 0;) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, o);
+		const Wire__Vm *first = follow_leader(state, op, core->wall_ms, FOLLOW_WITHIN_MS);
+
+		for (size_t i = 0; first && i < vms_n; i++) {
+			const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+			if ((sent && sent[i]) || !follow_is_due(state, op, vm))
+				continue;
+			if (!act)
+				return true;
+			sent = sent ? sent : mem_new_array(bool, vms_n);
+			sent[i] = true;
+			propose_follow(core, op, first, vm, update);
+		}
+	}
+	return sent;
+}
+
+void leader_follow(struct core *core, struct update *update)
+{
+	struct leader *leader = core->leader;
+
+	if (leader->follow_ms && !leader_lasted(core, leader->follow_ms, FOLLOW_PAUSE_MS, update))
+		return;
+	leader->follow_ms = find_followers(core, leader->follow_ms, update) ? core->now_ms : 0;
+	if (leader->follow_ms)
+		update_wake(update, core->now_ms + FOLLOW_PAUSE_MS);
+}
