@@ -21,6 +21,8 @@ struct cause {
 	json_t *subjects;
 	char *key;
 	bool is_expected;
+	json_t *nodes;		/* an object with the names of the nodes that its VMs are on */
+	bool is_listed;
 };
 
 struct health_check {
@@ -71,7 +73,7 @@ static struct cause *add_cause(struct health_check *health_check, enum status_ex
 	cause = &health_check->causes[health_check->causes_n++];
 	*cause = (struct cause){ level, mem_strdup(one), mem_strdup(many), mem_strdup(why),
 				 json_array(), mem_strdup(health_check->key),
-				 health_check->is_expected };
+				 health_check->is_expected, json_object() };
 	return cause;
 }
 
@@ -123,6 +125,7 @@ static void found_vm_alone(struct health_check *health_check, enum status_exit l
 		cause = add_cause(health_check, level, text, many, why);
 	add_problem(health_check, level, name, text);
 	json_array_append_new(cause->subjects, json_string(name));
+	json_object_set_new(cause->nodes, field_text(vm, "owner_name"), json_true());
 }
 
 static void found_vm(struct health_check *health_check, enum status_exit level, const json_t *vm,
@@ -184,10 +187,23 @@ static void judge_voters(struct health_check *health_check, const json_t *status
 		health_found(health_check, STATUS_WARNING, "cluster", "%s", weak);
 }
 
+/* The cluster is meant to do without the room of a drained node for a while. */
+static bool any_node_is_drained(const struct health_check *health_check)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(health_check->nodes, i, node)
+		if (field_true(node, "drained"))
+			return true;
+	return false;
+}
+
 static void judge_room(struct health_check *health_check, const json_t *status)
 {
 	const char *room = field_text(status, "room");
 
+	health_check->is_expected |= *room && any_node_is_drained(health_check);
 	if (*room)
 		health_found(health_check, STATUS_WARNING, "cluster", "%s", room);
 }
@@ -381,6 +397,9 @@ static void judge_protection(struct health_check *health_check, const json_t *vm
 
 	about(health_check, "vms-unprotected", "");
 	health_check->is_expected |= cluster_has(health_check, "disarm");
+	if (text_begins_with_any(field_message(protected, "reason"),
+				 (const char *const[]){ "protect.no-place-", NULL }))
+		health_check->is_expected |= any_node_is_drained(health_check);
 	if (!field_true(protected, "ok") && !json_is_false(json_object_get(protected, "applies")))
 		found_vm(health_check, STATUS_WARNING, vm, "is not protected", "are not protected",
 			 field_text(protected, "reason"));
@@ -584,16 +603,84 @@ static json_t *json_of_cause(const struct cause *cause)
 			 "expected", cause->is_expected);
 }
 
+/* Problems that others follow from have the lower rank: the cluster, nodes, storage, files. */
+enum { RANK_OF_CLUSTER, RANK_OF_NODE, RANK_OF_VOLUME, RANK_OF_FILE, RANK_OF_REST, RANKS };
+
+static int rank_of(const struct cause *cause)
+{
+	static const char *const kinds[RANK_OF_REST][5] = {
+		{ "quorum", "forced", "halt", "disarmed" },
+		{ "node " },
+		{ "volume", "uplink " },
+		{ "file " },
+	};
+	int rank = 0;
+
+	while (rank < RANK_OF_REST && !text_begins_with_any(cause->key, kinds[rank]))
+		rank++;
+	return rank;
+}
+
+static bool text_has_name(const char *text, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (const char *at = text; len && (at = strstr(at, name)); at++)
+		if ((at == text || strchr(" /(", at[-1])) && strchr(" /),;:", at[len]))
+			return true;
+	return false;
+}
+
+/* VMs are down because of a node, volume or file if they are on it, or their reason names it. */
+static bool follows_from(const struct cause *effect, const struct cause *cause)
+{
+	const char *name = json_string_value(json_array_get(cause->subjects, 0));
+	int rank = rank_of(cause);
+
+	if (!*effect->many || rank == RANK_OF_CLUSTER || rank == RANK_OF_REST)
+		return false;
+	if (rank == RANK_OF_FILE)
+		return name_is_listed(effect->subjects, name);
+	return (rank == RANK_OF_NODE && json_object_get(effect->nodes, name)) ||
+	       text_has_name(effect->why, name);
+}
+
+static void list_cause(struct cause *cause, json_t *list)
+{
+	if (!cause->is_listed)
+		json_array_append_new(list, json_of_cause(cause));
+	cause->is_listed = true;
+}
+
+/*
+ * The worst come first, and among equals those that others follow from. But a critical problem
+ * comes after its own cause, though that is only a warning, unless a lack of quorum explains all.
+ */
+static void order_causes(struct health_check *health_check, json_t *list)
+{
+	struct cause *causes = health_check->causes;
+	size_t n = health_check->causes_n;
+	bool is_explained = false;
+
+	for (int turn = 0; turn < 2 * RANKS; turn++)
+		for (size_t i = 0; i < n; i++) {
+			if ((causes[i].level == STATUS_CRITICAL) != (turn < RANKS) ||
+			    rank_of(&causes[i]) != turn % RANKS)
+				continue;
+			for (size_t k = 0; turn < RANKS && !is_explained && k < n; k++)
+				if (!causes[k].is_listed && !*causes[k].many &&
+				    follows_from(&causes[i], &causes[k]))
+					list_cause(&causes[k], list);
+			list_cause(&causes[i], list);
+			is_explained |= turn == RANK_OF_CLUSTER;
+		}
+}
+
 static json_t *take_causes(struct health_check *health_check)
 {
-	static const enum status_exit levels[] = { STATUS_CRITICAL, STATUS_WARNING };
 	json_t *list = json_array();
 
-	for (size_t l = 0; l < ARRAY_SIZE(levels); l++)
-		for (size_t i = 0; i < health_check->causes_n; i++)
-			if (health_check->causes[i].level == levels[l])
-				json_array_append_new(list,
-						      json_of_cause(&health_check->causes[i]));
+	order_causes(health_check, list);
 	for (size_t i = 0; i < health_check->causes_n; i++) {
 		struct cause *cause = &health_check->causes[i];
 
@@ -602,6 +689,7 @@ static json_t *take_causes(struct health_check *health_check)
 		free(cause->why);
 		free(cause->key);
 		json_decref(cause->subjects);
+		json_decref(cause->nodes);
 	}
 	free(health_check->causes);
 	return list;
@@ -646,6 +734,8 @@ struct health_check *health_begin(const json_t *status, const json_t *nodes)
 	judge_list(health_check, "overdue_backups", "backup");
 	judge_list(health_check, "channel_problems", "channel");
 	judge_list(health_check, "uplink_problems", "uplink");
+	judge_list(health_check, "file_problems", "file");
+	judge_list(health_check, "rule_problems", "rule");
 	about(health_check, "cluster-backup", "");
 	judge_cluster_backup(health_check, status);
 	json_array_foreach(nodes, i, node)

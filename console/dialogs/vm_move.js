@@ -10,16 +10,19 @@ import { field, folded } from "./fields.js";
 /** @param {BriefVm[]} vms */
 function form(vms, values) {
   const reach = vms.length === 1 ? detail({ do: "reach", name: vms[0].name }, ONCE).data?.[0]?.nodes : null;
-  const choice = (name, title, about) => h("label.choice", { key: name },
-    h("input", { type: "radio", name: "to", checked: values.to === name, oninput: () => { values.to = name; } }),
+  const choice = (name, title, about, disabled) => h("label.choice", { key: name },
+    h("input", { type: "radio", name: "to", disabled, checked: values.to === name, oninput: () => { values.to = name; } }),
     h("strong", title), about);
   return [h("div", { role: "radiogroup", "aria-label": "Destination" },
     choice("", "Best node", h("span.hint", "The cluster chooses, by room, load and rules.")),
     model.nodes.filter(node => !node.witness && vms.some(vm => vm.owner_name !== node.name)).map(node => {
-      const why = reach?.find(other => other.name === node.name && !other.ok)?.why || fenceWarning(node.name);
+      const refusal = reach?.find(other => other.name === node.name && !other.ok)?.why;
+      const why = refusal || fenceWarning(node.name);
       const free = mib(Math.max(0, node.memory_mib - node.memory_used_mib));
       return choice(node.name, node.name,
-        why ? h("span.mark.warn", why) : meter("Memory", node.memory_used_mib, node.memory_mib, `${free} free`));
+        why ? h("span.mark.warn", why) : meter("Memory", node.memory_used_mib, node.memory_mib, `${free} free`),
+        // The answer is for a live migration without disks.
+        Boolean(refusal) && !values.quick && !values["with-disks"]);
     })),
   folded("More options",
     field(values, "quick", { type: "checkbox", title: "Pause it during the move", help: "works however busy the guest is" }),

@@ -9,21 +9,25 @@ import { count, when } from "../lib/words.js";
 /** @param {Problem} problem */
 function placeOf({ key, subjects }) {
   const [kind, name] = key.split(" ");
-  if (kind === "node" && model.nodes.some(node => node.name === name && node.state === "lost")) return path("incidents");
+  const hasDied = node => node.state === "lost" || (node.state === "off" && !node.drained);
+  if (kind === "node" && model.nodes.some(node => node.name === name && hasDied(node))) return path("incidents");
+  if (["file", "rule"].includes(kind)) return path("vms", name);
   if (name && ["node", "volume", "vm"].includes(kind)) return path(`${kind}s`, name);
   if (kind === "vms-unprotected" && fenceWarning(model.vms.find(vm => vm.name === subjects[0])?.owner_name)) return path("nodes");
   if (kind.startsWith("vms")) return subjects.length === 1 ? path("vms", subjects[0]) : path("vms");
   if (kind === "channel") return path("settings", "notifications");
   if (kind === "key") return path("settings", "access");
   if (kind === "volume-full") return path("volumes");
-  if (["fencing", "drained", "voters", "maintenance", "uplink"].includes(kind)) return path("nodes");
+  if (["fencing", "drained", "voters", "maintenance", "uplink", "room"].includes(kind)) return path("nodes");
   return /backup|site|peer/.test(kind) && path("backups");
 }
 
 /** @param {Problem} problem */
 function problemLine(problem) {
   const href = placeOf(problem);
-  return notice(problem.expected ? "busy" : toneOf(problem.severity), problem.text, href && h("a", { href }, "Show"));
+  const isDeath = href === path("incidents");
+  return notice(problem.expected ? "busy" : isDeath ? "bad" : toneOf(problem.severity), problem.text,
+    href && h("a", { href }, isDeath ? "Show the incident" : "Show"));
 }
 
 const isQuorum = problem => problem.key === "quorum";

@@ -55,6 +55,8 @@ function questions({ name, changed_outside: changed, chain_seen: chain, not_look
   ];
 }
 
+const possible = node => node.ok ? badge("yes", "good") : [node.answer === "unknown" && badge("unknown", "warn"), " ", node.why];
+
 /** @param {BriefVm} vm */
 function summary(vm, whole) {
   const { guest, protected: { power_loss_reason: powerLoss } } = whole;
@@ -63,12 +65,13 @@ function summary(vm, whole) {
     card("Facts", null, facts({
       "Node": VM_COLUMNS.Node(vm), "Since": when(whole.since_ms), "Memory": mib(vm.memory_mib), "Processor": VM_COLUMNS.Processor(vm),
       "Failover": whole.protected.ok ? "starts elsewhere if its node fails" : whole.protected.reason, "Priority": whole.priority,
+      "Rules": ["apart", "together", "spread", "near"].filter(key => whole[key]).map(key => `${key}: ${whole[key]}`).join("; "),
       "On power loss": powerLoss && h("details", h("summary", "not protected"), powerLoss),
       "Last backup": when(vm.backup_ms), "Tags": vm.tags.join(", "), "Notes": whole.notes, "System": guest?.os,
       "Host name": guest?.host_name, "Addresses": guest?.addresses.map(one => one.address).join(", "),
     }), guest?.file_systems.map(system => meter(system.mount, system.used_mib, system.size_mib))),
     card("Where it could go", null, loaded(reach, ([one]) => table(one?.nodes ?? [],
-      { Node: node => node.name, Possible: node => node.ok ? badge("yes", "good") : node.why }, "There is no other node."))),
+      { Node: node => node.name, Possible: possible }, "There is no other node."))),
     preview(vm)),
   graphs({ name: vm.name })];
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/health.h"
 #include "api/json_field.h"
+#include "base/buf.h"
+#include "base/cleanup.h"
 #include "base/mem.h"
 #include "tests/unit/unit.h"
 
@@ -46,6 +48,8 @@ enum row {
 	RING,
 	WEAK,
 	ROOM,
+	MISSES_FILE,
+	BREAKS_RULE,
 	LACKS_VOLUME,
 	FULL,
 	NO_QUORUM,
@@ -106,6 +110,9 @@ static const struct {
 	  "Neither of two nodes would continue alone, or only one of them votes." },
 	[ROOM] = { STATUS_WARNING,
 	  "If a node failed, a VM would have no place on the others." },
+	[MISSES_FILE] = { STATUS_WARNING,
+	  "A VM misses a file that it needs, even if it is off." },
+	[BREAKS_RULE] = { STATUS_WARNING, "A rule apart or together is broken." },
 	[LACKS_VOLUME] = { STATUS_WARNING,
 	  "A node does not reach a volume, or has a problem with it, such as a path "
 	  "that is down." },
@@ -236,6 +243,12 @@ static void test_cases(void)
 		  STATUS_WARNING, "WARNING: neither goes on" },
 		{ "no room", ROOM, "{\"room\": \"if n1 died, a would have no place\"}", NULL, NULL,
 		  STATUS_WARNING, "WARNING: if n1 died, a would have no place" },
+		{ "a file", MISSES_FILE,
+		  "{\"file_problems\": [{\"name\": \"a\", \"reason\": \"no disk\"}]}", NULL, NULL,
+		  STATUS_WARNING, "WARNING: no disk" },
+		{ "a rule", BREAKS_RULE,
+		  "{\"rule_problems\": [{\"name\": \"a\", \"reason\": \"split\"}]}", NULL, NULL,
+		  STATUS_WARNING, "WARNING: split" },
 		{ "a path is down", LACKS_VOLUME, NULL, NULL, NULL, STATUS_WARNING,
 		  "WARNING: volume data1 on n1: 1 of 2 paths work",
 		  "{\"missing_on\": [\"n1\"], \"members\": [{\"node_name\": \"n1\", "
@@ -375,7 +388,7 @@ static void test_cases(void)
 		  "WARNING: node n1 is daemon-down (and 1 more)" },
 		{ "its node is lost", UNKNOWN, NULL, "{\"state\": \"lost\"}",
 		  "{\"state\": \"unknown\"}", STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is unknown (and 1 more)" },
+		  "CRITICAL: node n1 is lost (and 1 more)" },
 		{ "starting", PASSING, NULL, NULL, "{\"state\": \"starting\"}", STATUS_WARNING,
 		  "WARNING: VM web1 should run and is starting" },
 		{ "moving", WELL, NULL, NULL, "{\"state\": \"migrating\"}", STATUS_WELL,
@@ -415,9 +428,9 @@ static void test_cases(void)
 		{ "changed", CHANGED, NULL, NULL, "{\"changed_outside\": \"memory 1 -> 2\"}",
 		  STATUS_WARNING,
 		  "WARNING: VM web1 was changed outside of the cluster: memory 1 -> 2" },
-		{ "the worst first", UNKNOWN, NULL, "{\"state\": \"off\", \"reason\": \"\"}",
+		{ "the worst counts", UNKNOWN, NULL, "{\"state\": \"off\", \"reason\": \"\"}",
 		  "{\"state\": \"unknown\", \"protected\": {\"ok\": false, \"reason\": \"\"}}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is unknown (and 1 more)" },
+		  STATUS_CRITICAL, "CRITICAL: node n1 is off (and 1 more)" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
@@ -525,6 +538,43 @@ static void test_advice_for_many(void)
 	}
 }
 
+/* A node or a file comes before the VMs that are down because of it, and room after both. */
+static void test_cause_first(void)
+{
+	static const struct {
+		const char *owner, *file_of, *keys;
+	} cases[] = {
+		{ "n2", "other", "node n2,vms-down,file other,room," },
+		{ "n1", "web1", "file web1,vms-down,node n2,room," },
+		{ "n1", "other", "vms-down,node n2,file other,room," },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		json_auto_t *status = load(status_well), *nodes = load(nodes_well);
+		json_auto_t *vms = json_pack("[{s:s,s:s,s:s,s:s}]", "name", "web1", "wanted",
+					     "running", "state", "unknown", "owner_name",
+					     cases[i].owner);
+		_cleanup_(buf_free) struct buf keys = { 0 };
+		struct health health = { 0 };
+		const json_t *cause;
+		size_t c;
+
+		json_object_set_new(json_array_get(nodes, 1), "state", json_string("lost"));
+		json_object_set_new(json_array_get(nodes, 0), "drained", json_boolean(i == 1));
+		json_object_set_new(status, "room", json_string("no place"));
+		json_object_set_new(status, "file_problems",
+				    json_pack("[{s:s,s:s}]", "name", cases[i].file_of, "reason",
+					      "gone"));
+		health_judge(status, nodes, vms, NULL, &health);
+		json_array_foreach(health.causes, c, cause)
+			buf_printf(&keys, "%s,", field_text(cause, "key"));
+		CU_ASSERT_STRING_EQUAL(buf_str(&keys), cases[i].keys);
+		CU_ASSERT_EQUAL(health.level, STATUS_CRITICAL);
+		CU_ASSERT_EQUAL(field_true(json_array_get(health.causes, 3), "expected"), i == 1);
+		health_free(&health);
+	}
+}
+
 /* Nonsense from a daemon still gets a judgement, and never that all is well. */
 static void test_nonsense(void)
 {
@@ -542,5 +592,5 @@ static void test_nonsense(void)
 }
 
 UNIT_MAIN("api/health", { "cases", test_cases }, { "nonsense", test_nonsense },
-	  { "page", test_page }, { "causes", test_causes },
+	  { "page", test_page }, { "causes", test_causes }, { "cause first", test_cause_first },
 	  { "advice for many", test_advice_for_many })
