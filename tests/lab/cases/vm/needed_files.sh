@@ -1,0 +1,85 @@
+# shellcheck shell=bash disable=SC2016,SC2154
+# files that are deleted, replaced or on one node alone; a fixed port; VMs that must stay together
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+dir=/clusterstorage/needed base=/var/needed-base.qcow2
+
+# define NAME FORMAT DEVICES OPTION...: a VM without a guest, on the disk NAME.img.
+define() {
+	guests+=("$1")
+	done_ ctl vm add - "${@:4}" <<-XML
+		<domain type='qemu'><name>$1</name><memory unit='MiB'>32</memory><vcpu>1</vcpu>
+		<os><type arch='x86_64' machine='pc'>hvm</type></os><devices>
+		<disk type='file' device='disk'><driver name='qemu' type='$2' cache='none'/>
+		<source file='$dir/$1.img'/><target dev='vda' bus='virtio'/></disk>$3</devices></domain>
+	XML
+}
+on_n1() { done_ lab exec n1 "$@"; }
+files_missing() { [[ $(ctl status --json | field '" ".join(p["name"] for p in d["file_problems"])' || true) == "$1" ]]; }
+has_warning() { vm_of "$1" '" ".join(d["warnings"])' | grep -E "$2" >/dev/null; }
+may_go() { [[ $(ctl why-not "$1" "$2" --json | field 'd["answer"]') == "$3" ]]; }
+# all_refuse NAME NODE PATTERN: the forecasts and the move itself name the same cause.
+all_refuse() {
+	has "what why-not says" "$3" "$(ctl why-not "$1" "$2")"
+	refused 1 "$3" ctl vm migrate "$1" "$2" --plan
+	refused 1 "$3" ctl vm migrate "$1" "$2"
+	refused 1 "$3" ctl vm migrate "$1" "$2" --quick
+}
+on_n1 sh -c "mkdir -p $dir; cd $dir; truncate -s 8M cd.img one.img two.img three.img setup.iso"
+
+note "a backing file on one node's own disk, and another file by that name on the next node"
+for node in n1 n2; do
+	done_ lab exec $node qemu-img create -q -f qcow2 $base 8M
+done
+on_n1 qemu-img create -q -f qcow2 -F qcow2 -b $base $dir/over.img
+define over qcow2 "" --set prefer=n1
+until_true "over runs on n1" runs_on over n1
+own_is_known() { ctl why-not over n2 | grep "own storage of n1" >/dev/null; }
+until_true "n1 has reported it" own_is_known
+all_refuse over n2 "does not share its backing file $base"
+has "its protection" "backing file $base is not on a volume" "$(vm_of over 'd["protected"]["reason"]')"
+has "the headroom" "If n1 dies, 1 VM has no place" "$(ctl headroom || true)"
+has "the plan of patching" "VM over cannot leave n1.*$base" "$(ctl maintain start --run true --plan 2>&1)"
+
+note "on a volume, it holds the VM no longer"
+done_ ctl vm stop over --force
+on_n1 sh -c "mv $base $dir/base.qcow2 && qemu-img rebase -u -F qcow2 -b $dir/base.qcow2 $dir/over.img"
+done_ lab exec n2 rm $base
+until_true "n2 could start it" may_go over n2 yes
+on_n1 mv $dir/base.qcow2 $dir/away
+until_true "the backing file of a stopped VM is missed" files_missing over
+refused 1 "over would not start: its backing file $dir/base.qcow2 is missing" ctl vm start over --plan
+on_n1 mv $dir/away $dir/base.qcow2
+
+note "a deleted CD image is a warning; a disk that is replaced below its guest is a problem"
+define cd raw "<disk type='file' device='cdrom'><source file='$dir/setup.iso'/><target dev='hdc' bus='ide'/></disk>" \
+	--set prefer=n1
+until_true "cd runs on n1" runs_on cd n1
+on_n1 rm $dir/setup.iso
+until_true "its CD image is missed" has_warning cd "CD image $dir/setup.iso is missing"
+until_true "that is no problem" files_missing ""
+equal "its protection" true "$(vm_of cd 'd["protected"]["ok"]')"
+on_n1 sh -c "rm $dir/cd.img && truncate -s 8M $dir/cd.img"
+refused 1 "$dir/cd.img .*replaced" ctl vm migrate cd n2
+until_true "its disk is missed" files_missing cd
+all_refuse cd n2 "$dir/cd.img was replaced"
+has "the first line of the status" "^WARNING: VM cd: its disk image" "$(ctl status | sed -n 1p || true)"
+equal "its protection" false "$(vm_of cd 'd["protected"]["ok"]')"
+done_ ctl vm stop cd --force
+
+note "a fixed port keeps two VMs apart, and a partner follows"
+port="<serial type='tcp'><source mode='bind' host='127.0.0.1' service='4555'/></serial>"
+define one raw "$port" --set prefer=n1 --set together=pair
+define two raw "" --set together=pair
+define three raw "$port" --set prefer=n1,n2
+until_true "three runs on n2" runs_on three n2
+all_refuse one n2 'port(=| \()4555'
+refused 1 "cannot take one, which must stay together with it" ctl vm migrate two n2
+has "the answer" "also moves two to n3" "$(ctl vm migrate one n3 2>&1)"
+until_true "two has followed" runs_on two n3
+for name in one two three; do
+	done_ ctl vm stop $name --force
+done
+remove_vms
+guests=()
+on_n1 rm -r $dir
