@@ -3,6 +3,7 @@
  * vm disk move and track. The cluster makes and deletes image files; the disks of lvm volumes are
  * asked for and given back here, as vm disk add and vm remove do.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
@@ -17,6 +18,8 @@
 #include "clusterctl/vm/image_size.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
+#include "domain/definition.h"
+#include "domain/device/disk_image.h"
 #include "domain/volume_path.h"
 
 enum { MIB = 1 << 20, EXTENT = 4 * MIB };
@@ -247,6 +250,38 @@ static void drop_left_device(struct ctl *ctl, const struct disk_move *move, cons
 	ctl_error_free(&error);
 }
 
+/* Whether the disk had all its space, and its new file is to have that, too. */
+static bool move_keeps_reservation(const struct disk_move *move)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	const char *xml = field_text(move->record, "xml");
+	char why[DOMAIN_WHY_SIZE];
+
+	return !move->device.n && move->size.bytes &&
+	       (image_size_is_reserved(&move->size) ||
+		volume_disk_is_for(find_present_volume(move))) &&
+	       domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0 &&
+	       !domain_disk_image_discards(hardware, field_text(move->disk, "target"));
+}
+
+/* QEMU leaves holes for zeros, and the agent reserves nothing where that takes long. */
+static void reserve_moved_disk(struct ctl *ctl, const json_t *disk)
+{
+	const char *path = field_text(disk, "source"), *format = field_text(disk, "format");
+	struct image_size size = { 0 };
+	int r = image_size_read(path, format, &size);
+
+	/* The daemon closes a connection that is idle for long. */
+	ctl_disconnect(ctl);
+	if (r == 0 && !image_size_is_reserved(&size))
+		r = size.bytes - size.used < size.free
+			    ? image_size_reserve(path, format, 0, size.bytes)
+			    : -ENOSPC;
+	if (r < 0)
+		ctl_say("Warning: the space of %s cannot be reserved from this node, so it may "
+			"take space only as the guest fills it: %s", path, strerror(-r));
+}
+
 /* The record tells where the disk is, whatever has become of the operation. */
 static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, int exit)
 {
@@ -264,6 +299,11 @@ static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, in
 		drop_left_device(ctl, move, move->device.disks[0].path, is_over);
 	if (is_over && strcmp(now, from) != 0)
 		ctl_say("It is %s now.", now);
+	if (is_over && strcmp(now, from) != 0 && move_keeps_reservation(move))
+		reserve_moved_disk(ctl, find_moving_disk(vm, move->target));
+	else if (!is_over && move_keeps_reservation(move))
+		ctl_say("Warning: the new image may take space only as the guest fills it, because "
+			"this command reserves that when it has waited for the end of the move.");
 	ctl_error_free(&error);
 	json_decref(vm);
 }

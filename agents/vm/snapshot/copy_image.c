@@ -140,7 +140,7 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 			 text_format_bytes(left, room.free), SPARE_PERCENT);
 		return -ENOSPC;
 	}
-	/* The copy itself gives a raw image all its space, with progress and without a deadline. */
+	/* QEMU's copy would make holes in a raw image again; clusterctl reserves it afterwards. */
 	return layer_file_make_empty(move->to, move->format, bytes,
 				     !discards && strcmp(move->format, "raw") != 0 &&
 					     image_used(move->from, bytes) >= bytes,

@@ -27,6 +27,11 @@ has "the answer" "It is /var/second/$name/vda.*raw now" "$(ctl vm disk move $nam
 equal "its state" stopped "$(state $name)"
 equal "boots of a VM that is off" 0 "$(step_boots)"
 equal "its files" "second:vda.N.raw vdb.qcow2" "$(files)"
+guests+=(reserved)
+done_ ctl vm add reserved --memory 64M --firmware bios --disk shared:8M --stopped
+done_ ctl vm disk move reserved vda second
+(($(du -k "$second"/reserved/vda.*.raw | cut -f 1) >= 8192)) || fail "a moved disk has lost its reserved space"
+done_ ctl vm remove reserved --with-disks --yes
 qemu-img snapshot -c inside "$lab_dir/shared/$name/vdb.qcow2"
 refused 1 "snapshots inside the image" ctl vm disk move $name vdb second
 qemu-img snapshot -d inside "$lab_dir/shared/$name/vdb.qcow2"
