@@ -196,6 +196,12 @@ static bool check_random(const struct filter *filter, const xmlNode *rng)
 	return true;
 }
 
+/* The user network of QEMU also leads to the ports that a node has only for itself. */
+static bool check_card(const struct filter *filter, const xmlNode *card)
+{
+	return !dom_attr_is(card, "type", "user") || may_use(filter, ALLOWED_USER_NETWORK, "");
+}
+
 /* QEMU takes the name of a keymap for that of a file. */
 static bool check_screen(const struct filter *filter, const xmlNode *graphics)
 {
@@ -417,8 +423,9 @@ static const struct rule {
 	{ "controller", "pcihole64", "unit", TEXT },
 	{ "controller", "driver", "queues cmd_per_lun max_sectors ioeventfd iothread " VIRTIO },
 
-	/* The other kinds take a device or a socket of the node, or reach its own addresses. */
-	{ "devices", "interface", "!type=bridge|network trustGuestRxFilters" },
+	/* The other kinds take a device or a socket of the node. */
+	{ "devices", "interface", "!type=bridge|network|user trustGuestRxFilters", 0, check_card },
+	{ "interface", "ip", "address family prefix" },
 	{ "interface", "source", "bridge network portgroup macTableManager" },
 	{ "interface", "mac model link mtu port target",
 	  "address type check state size isolated dev" },

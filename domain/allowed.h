@@ -21,6 +21,7 @@ enum allowed_use {
 	ALLOWED_READING,	/* a CD image, a read-only disk, a backing file, a ROM, a table */
 	ALLOWED_KERNEL,		/* a kernel, and the files beside it that it is started with */
 	ALLOWED_SERVER,		/* a disk on the network; the path is "" */
+	ALLOWED_USER_NETWORK,	/* a card whose connections the node makes; the path is "" */
 };
 
 struct allowed_terms {

@@ -130,7 +130,7 @@ static bool may_use(void *context, enum allowed_use use, const char *path)
 	struct judge *judge = context;
 	const enum admission_origin origin = judge->admission->origin;
 
-	if (use == ALLOWED_SERVER)
+	if (use == ALLOWED_SERVER || use == ALLOWED_USER_NETWORK)
 		return origin != ADMISSION_PEER;
 	if (field_lists(judge->admission->files, path))
 		return true;

@@ -88,7 +88,8 @@ static void test_nothing_of_the_host(void)
 		DEVICES("<graphics type='vnc' keymap='/HOST'/>"),
 		DEVICES("<interface type='ethernet'><target dev='HOST'/></interface>"),
 		DEVICES("<interface type='direct'><source dev='HOST'/></interface>"),
-		DEVICES("<interface type='user'><alias name='HOST'/></interface>"),
+		DEVICES("<interface type='user'><backend type='passt' logFile='/HOST'/>"
+			"</interface>"),
 		DEVICES("<filesystem><binary path='/HOST'/><source dir='/v/a'/></filesystem>"),
 		DEVICES("<rng><backend model='random'>/HOST</backend></rng>"),
 		DEVICES("<rng><backend model='egd' type='unix'><source path='/HOST'/></backend>"
@@ -168,7 +169,7 @@ static void test_ordinary_guests(void)
 	static const char *const files[] = { "domain/plain.live.xml", "domain/terse.live.xml",
 					     "domain/firmware.live.xml", "domain/full.live.xml",
 					     "domain/devices.live.xml", "domain/foreign.xml" };
-	static const char *const of_host[] = { "<interface type='user'", "<interface type='direct'",
+	static const char *const of_host[] = { "<interface type='direct'",
 					       "<disk type='volume'", "<console type='udp'",
 					       "<serial type='tcp'", "<shmem" };
 	static const struct import_target home;

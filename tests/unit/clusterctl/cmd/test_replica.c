@@ -663,6 +663,7 @@ static void test_cleared_settings(void)
 
 #define PARTS_OF_NODE                                                                              \
 	"<filesystem><source dir='@/data1/db'/><target dir='db'/></filesystem>"                    \
+	"<interface type='user'/>"                                                                 \
 	"<interface type='ethernet'><downscript path='/bin/program'/></interface>"
 #define STARTS(initrd) "<kernel>@/data1/boot/kernel</kernel><initrd>" initrd "</initrd>"
 #define LOCAL_VMS                                                                                  \
@@ -699,6 +700,7 @@ static void test_hostile_peer(void)
 	set_up_hostile(STARTS("@/data1/boot/initrd"));
 	AGREES(TAKE(1));
 	CU_ASSERT(WAS_ASKED("boot/initrd") && !WAS_ASKED("filesystem") && !WAS_ASKED("program"));
+	CU_ASSERT(holds("@/out", "- <interface type='user'/>"));
 	CU_ASSERT(holds("@/out", "dir='@/data1/db'") && holds("@/out", "path='/bin/program'"));
 	CU_ASSERT(WAS_ASKED("`priority`,`value`:`low`") && WAS_ASKED("`apart`,`value`:`web`") &&
 		  WAS_ASKED("`after`,`value`:`sent`") && !WAS_ASKED("`shop`"));
