@@ -10,6 +10,8 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/clock.c \
 	%D%/clock.h \
 	%D%/cmap_text.h \
+	%D%/merge_space.c \
+	%D%/merge_space.h \
 	%D%/priority.c \
 	%D%/priority.h \
 	%D%/run.c \
@@ -21,4 +23,5 @@ EXTRA_DIST += %D%/README.md
 
 unit_tests += \
 	tests/unit/process/test_clock \
+	tests/unit/process/test_merge_space \
 	tests/unit/process/test_run

@@ -2,27 +2,23 @@
 #include "agents/backup/merge_room.h"
 
 #include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 
-#include "agents/vm/snapshot/layer_file.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "process/clock.h"
+#include "process/merge_space.h"
 
 enum {
 	LOOK_MS = 1000,
 	LOOKS = 30, /* until the merge begins, the guest writes as much as in the last ones */
-	SPARE_PERCENT = 5, /* of the volume, as the merge wants it */
 	FLOOR_MAX = 1 << 30,
 	DEVICE_MARGIN = 4, /* no spare room covers what the guest writes during that merge */
 };
 
 struct top {
 	bool is_known;
-	dev_t volume;
-	struct layer_room below;
+	struct merge_space space;
 	uint64_t grows;	      /* the image below, by a merge that begins soon */
 	uint64_t writes;      /* the guest, until then */
 	uint64_t used[LOOKS]; /* a ring */
@@ -42,39 +38,33 @@ static const char *image_on_volume(const Wire__SnapshotLayer *layer)
 
 static void look_at_top(const Wire__SnapshotLayer *layer, struct top *top)
 {
-	struct layer_room room;
-	struct stat st;
-	uint64_t before;
+	const struct merge_images images = { layer->top, layer->below, layer->format,
+					     layer->device };
+	uint64_t used, before;
 
-	top->is_known = layer_file_room(layer->top, &room) == 0 && stat(layer->top, &st) == 0 &&
-			layer_file_room(image_on_volume(layer), &top->below) == 0;
+	top->is_known = merge_space_measure(&images, &top->space) == 0;
 	if (!top->is_known)
 		return;
-	top->volume = st.st_dev;
-	before = top->looks ? top->used[top->looks < LOOKS ? 0 : top->looks % LOOKS] : room.used;
-	top->used[top->looks++ % LOOKS] = room.used;
-	top->writes = room.used - least(before, room.used);
-	top->grows = room.used + top->writes;
-	if (layer->device) {
-		top->grows = 0;
+	used = top->space.top_used;
+	before = top->looks ? top->used[top->looks < LOOKS ? 0 : top->looks % LOOKS] : used;
+	top->used[top->looks++ % LOOKS] = used;
+	top->writes = used - least(before, used);
+	top->grows = least(used + top->writes, top->space.unallocated);
+	if (layer->device)
 		top->writes *= DEVICE_MARGIN;
-	} else if (strcmp(layer->format, "raw") == 0) {
-		top->grows = least(top->grows,
-				   top->below.length - least(top->below.used, top->below.length));
-	}
 }
 
 /* The bytes that must be free on the volume of that one. */
 static uint64_t room_needed(const struct top *tops, size_t n, const struct top *one)
 {
-	uint64_t grows = 0, writes = 0, percent = one->below.total / 100;
+	uint64_t grows = 0, writes = 0, total = one->space.total;
 
 	for (size_t i = 0; i < n; i++)
-		if (tops[i].is_known && tops[i].volume == one->volume) {
+		if (tops[i].is_known && tops[i].space.volume == one->space.volume) {
 			grows += tops[i].grows;
 			writes += tops[i].writes;
 		}
-	return grows + least(grows, percent * SPARE_PERCENT) + writes + least(percent, FLOOR_MAX);
+	return merge_space_needed(grows, total) + writes + least(total / 100, FLOOR_MAX);
 }
 
 void merge_room_watch(struct backup_work *work)
@@ -89,13 +79,13 @@ void merge_room_watch(struct backup_work *work)
 		for (size_t i = 0; i < snapshot->n_layers; i++) {
 			uint64_t needed = room_needed(tops, snapshot->n_layers, &tops[i]);
 
-			if (!tops[i].is_known || tops[i].below.free > needed)
+			if (!tops[i].is_known || tops[i].space.free > needed)
 				continue;
 			snprintf(work->board->room_text, sizeof(work->board->room_text),
 				 "the volume of %.500s has %s left, and merging what the guest "
 				 "writes during the backup needs %s: free some space there",
 				 image_on_volume(snapshot->layers[i]),
-				 text_format_bytes(left, tops[i].below.free),
+				 text_format_bytes(left, tops[i].space.free),
 				 text_format_bytes(need, needed));
 			return;
 		}
