@@ -731,6 +731,7 @@ struct health_check *health_begin(const json_t *status, const json_t *nodes)
 		parts[i].judge(health_check, status);
 	}
 	judge_list(health_check, "site_problems", "site");
+	judge_list(health_check, "stalled_disks", "vms-stalled");
 	judge_list(health_check, "overdue_backups", "backup");
 	judge_list(health_check, "channel_problems", "channel");
 	judge_list(health_check, "uplink_problems", "uplink");

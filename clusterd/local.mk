@@ -123,6 +123,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view.c \
 	%D%/control/view.h \
 	%D%/control/view_answer.c \
+	%D%/control/view_disk_work.c \
+	%D%/control/view_disk_work.h \
 	%D%/control/view_event.c \
 	%D%/control/view_fence.c \
 	%D%/control/view_backup.c \

@@ -31,6 +31,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/outside.h \
 	%D%/released.c \
 	%D%/released.h \
+	%D%/retention.def \
+	%D%/retention.h \
 	%D%/site.def \
 	%D%/site.h \
 	%D%/snapshot.def \

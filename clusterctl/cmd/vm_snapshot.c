@@ -16,6 +16,7 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"
+#include "process/merge_space.h"
 #include "wire/limits.h"
 
 static json_t *snapshot_request(const struct cli_call *call, const char *verb)
@@ -86,38 +87,73 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 	return conclude_plan(ctl, verdict, steps, &change);
 }
 
-static int plan_removal(struct ctl *ctl, const struct cli_call *call, json_t *request,
-			const struct change *change)
+static const json_t *snapshot_named(const json_t *vm, const char *name)
 {
-	_cleanup_(json_decrefp) json_t *vm = NULL;
-	json_t *verdict = NULL, *steps, *snapshot;
-	struct ctl_error error = { 0 };
+	const json_t *snapshot;
 	size_t i;
 
-	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error) ||
-	    !snapshot_ask_vm(ctl, call, &vm, &error)) {
-		json_decref(verdict);
-		return ctl_fail(ctl, &error);
-	}
-	steps = json_array();
 	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
-		if (field_is(snapshot, "name", cli_word(call, 1)))
-			snapshot_steps_remove(steps, vm, snapshot, cli_has(call, "forget"));
-	return conclude_plan(ctl, verdict, steps, change);
+		if (field_is(snapshot, "name", name))
+			return snapshot;
+	return NULL;
+}
+
+/*
+ * True also if this machine does not see the images: the VM's node checks again. But below feature
+ * level 3 its refusal comes after the snapshot has been given up.
+ */
+static bool merge_may_fit(const json_t *snapshot, struct ctl_error *ret_error)
+{
+	const json_t *layers = json_object_get(snapshot, "layers"), *layer;
+	size_t i, n = json_array_size(layers);
+	_cleanup_(freep) struct merge_images *images = mem_new_array(struct merge_images, n);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct stat st;
+
+	json_array_foreach(layers, i, layer) {
+		const char *below = field_text(layer, "below");
+
+		images[i] = (struct merge_images){ field_text(layer, "top"), below,
+						   field_text(layer, "format"),
+						   stat(below, &st) == 0 && S_ISBLK(st.st_mode) };
+	}
+	if (merge_space_check(images, n, field_text(snapshot, "image"), &why) != -ENOSPC)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
+				    "snapshot %s is not removed, and stays as it was: %s. Or add "
+				    "--forget, which merges nothing, and then move the disk to "
+				    "another volume", field_text(snapshot, "name"), buf_str(&why));
+	return false;
 }
 
 int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
 {
-	bool forget = cli_has(call, "forget");
+	bool forget = cli_has(call, "forget"), is_plan = cli_has(call, "plan");
 	struct change change = { .name = cli_word(call, 0),
 				 .done = forget ? "the snapshot of %s is forgotten; its images stay"
 						: "the snapshot of %s is removed" };
-	json_t *request = snapshot_request(call, "vm-snapshot-remove");
+	_cleanup_(json_decrefp) json_t *vm = NULL;
+	json_t *request, *verdict = NULL, *steps;
+	struct ctl_error error = { 0 };
+	const json_t *snapshot;
 
+	if (!snapshot_ask_vm(ctl, call, &vm, &error))
+		return ctl_fail(ctl, &error);
+	snapshot = snapshot_named(vm, cli_word(call, 1));
+	/* The node's own refusal frees a VM from a stalled merge. */
+	if (!forget && (is_plan || field_is(snapshot, "state", "ready")) &&
+	    !merge_may_fit(snapshot, &error))
+		return ctl_fail(ctl, &error);
+	request = snapshot_request(call, "vm-snapshot-remove");
 	json_object_set_new(request, "forget", json_boolean(forget));
-	if (cli_has(call, "plan"))
-		return plan_removal(ctl, call, request, &change);
-	return change_run(ctl, request, &change);
+	if (!is_plan)
+		return change_run(ctl, request, &change);
+	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
+		return ctl_fail(ctl, &error);
+	steps = json_array();
+	if (snapshot)
+		snapshot_steps_remove(steps, vm, snapshot, forget);
+	return conclude_plan(ctl, verdict, steps, &change);
 }
 
 /* ---- list ---- */
@@ -163,7 +199,11 @@ static void row_of_snapshot(struct table *table, const json_t *snapshot, void *c
 							   : "disks");
 	table_cell_toned(table, field_is(snapshot, "state", "ready") ? TABLE_PLAIN : TABLE_WARN,
 			 is_stalled ? "stalled" : field_text(snapshot, "state"));
-	table_cell(table, is_stalled ? field_text(snapshot, "text") : "");
+	table_cell(table, is_stalled ? field_text(snapshot, "text")
+			  : field_is(snapshot, "state", "ready") &&
+					  field_true(snapshot, "partly_merged")
+				  ? "partly merged, so it allows no revert"
+				  : "");
 }
 
 int cmd_vm_snapshot_list(struct ctl *ctl, const struct cli_call *call)

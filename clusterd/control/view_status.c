@@ -11,6 +11,7 @@
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/view_backup.h"
+#include "clusterd/control/view_disk_work.h"
 #include "clusterd/control/view_outside.h"
 #include "clusterd/control/view_site.h"
 #include "clusterd/control/vm_faults.h"
@@ -30,6 +31,7 @@ enum { LIST_MAX = 20, WARNINGS_MAX = 10, WORD_SIZE = 40 };
 struct status_vms {
 	uint64_t protected, power_loss;
 	json_t *phases, *states, *last_known, *unprotected, *backups, *sites;
+	json_t *disks;
 };
 
 /* ---------------------------------------------------------------- the cluster */
@@ -297,6 +299,8 @@ static void status_list_vm(const struct view_source *source, const Wire__Vm *vm,
 {
 	if (json_array_size(vms->backups) < LIST_MAX)
 		view_backup_list_overdue(source, vm, vms->backups);
+	if (json_array_size(vms->disks) < LIST_MAX)
+		view_disk_work_list_stalled(source, vm, vms->disks);
 	if (json_array_size(vms->sites) < LIST_MAX)
 		view_site_list_vm(source, vm, vms->sites);
 }
@@ -362,6 +366,13 @@ static json_t *status_unprotected(const struct view *view)
 	const struct status_vms *vms = view->record;
 
 	return vms->unprotected;
+}
+
+static json_t *status_disks(const struct view *view)
+{
+	const struct status_vms *vms = view->record;
+
+	return vms->disks;
 }
 
 static json_t *status_backups(const struct view *view)
@@ -485,8 +496,10 @@ static const struct view_field status_fields[] = {
 	{ "unprotected", OBJECTS, "VMs that are not protected and should be, at most 20",
 	  status_unprotected, &unprotected_table },
 	{ "overdue_backups", OBJECTS,
-	  "VMs without a good backup for twice their interval, at most 20", status_backups,
-	  &unprotected_table },
+	  "VMs without a good backup for twice their interval, or whose backups keep failing, at "
+	  "most 20", status_backups, &unprotected_table },
+	{ "stalled_disks", OBJECTS, "VMs with a stalled snapshot or move of a disk, at most 20",
+	  status_disks, &unprotected_table },
 	{ "cluster_backup", OBJECT, "the backup of the cluster's records and keys",
 	  view_cluster_backup, &view_cluster_backup_table },
 	{ "site_problems", OBJECTS,
@@ -530,6 +543,7 @@ json_t *view_status(const struct view_source *source)
 				  .last_known = json_object(),
 				  .unprotected = json_array(),
 				  .backups = json_array(),
+				  .disks = json_array(),
 				  .sites = json_array() };
 
 	view_site_list_peers(source, vms.sites);
@@ -541,6 +555,7 @@ json_t *view_status(const struct view_source *source)
 static const struct view_field watched_fields[] = {
 	{ "current" }, { "as_of_ms" }, { "cluster" }, { "node" }, { "standing" }, { "quorum" },
 	{ "room" }, { "cluster_backup" }, { "overdue_backups" }, { "site_problems" },
+	{ "stalled_disks" },
 	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
 	{ "file_problems" }, { "rule_problems" },
 	{ 0 },
@@ -550,7 +565,8 @@ const struct view_table view_status_watched = { "Brief status", NULL, watched_fi
 
 json_t *view_status_brief(const struct view_source *source)
 {
-	struct status_vms vms = { .backups = json_array(), .sites = json_array() };
+	struct status_vms vms = { .backups = json_array(), .sites = json_array(),
+				  .disks = json_array() };
 
 	view_site_list_peers(source, vms.sites);
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++)

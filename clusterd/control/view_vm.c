@@ -372,6 +372,7 @@ static const struct view_field snapshot_fields[] = {
 	{ "name", TEXT, "its name" },
 	{ "state", WORD, "whether it is ready, being taken, or being removed" },
 	{ "stalled", BOOLEAN, "the work on it waits for a start, or for the same command again" },
+	{ "partly_merged", BOOLEAN, "a removal may have merged a part, so it allows no revert" },
 	{ "text", TEXT, "why it is stalled, or what else should be known of it" },
 	{ "at_ms", NUMBER, "when it was taken" },
 	{ "who", TEXT, "by whom" },

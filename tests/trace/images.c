@@ -27,7 +27,7 @@ struct model_image {
 static struct {
 	struct model_image all[IMAGES], *open[DISKS];
 	uint64_t writes;
-	Wire__AgentReply__Code answers[STEP(RESUME) + 1];
+	Wire__AgentReply__Code answers[STEP(CHECK) + 1];
 	char xml[WIRE_XML_MAX + 1];	/* of its last start */
 } model;
 
@@ -218,7 +218,7 @@ bool images_work(const Wire__AgentRequest *request, bool *paused, Wire__AgentRep
 	const Wire__VmSnapshot *snapshot = order->snapshot;
 
 	*ret_code = model.answers[order->step];
-	if (*ret_code != CODE(OK))
+	if (*ret_code != CODE(OK) || order->step == STEP(CHECK))
 		return true;
 	if (order->move)
 		return model_move(order, paused, ret_code);

@@ -12,13 +12,15 @@
 #include "agents/vm/snapshot/apparmor.h"
 #include "agents/vm/snapshot/layer_file.h"
 #include "agents/vm/snapshot/work.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "domain/device/disk_image.h"
 #include "process/clock.h"
+#include "process/merge_space.h"
 
 enum {
 	CLOSE_MS = 5000,	/* for QEMU to close the image that it has left */
-	SPARE_PERCENT = 5,	/* of the volume */
+	ROOM_LOOK_MS = 250,
 };
 
 struct merge {
@@ -134,33 +136,37 @@ static bool is_still_on_top(struct merge *merge)
 
 /* ---------------------------------------------------------------- the beginning */
 
+/* For the first n layers. The daemon has the snapshot's memory deleted after the check. */
+static bool layers_have_room(const Wire__VmSnapshot *snapshot, size_t n, struct outcome *ret_end)
+{
+	_cleanup_(freep) struct merge_images *images = mem_new_array(struct merge_images, n);
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	for (size_t i = 0; i < n; i++) {
+		const Wire__SnapshotLayer *layer = snapshot->layers[i];
+
+		images[i] = (struct merge_images){ layer->top, layer->below, layer->format,
+						   layer->device };
+	}
+	if (merge_space_check(images, n, snapshot->image, &why) == 0)
+		return true;
+	outcome_set(ret_end, OUTCOME_REFUSED, "%s", buf_str(&why));
+	return false;
+}
+
+/* The file with the snapshot's memory may not be deleted yet. */
 static bool merge_has_room(struct merge *merge)
 {
-	char need[TEXT_QUANTITY_SIZE], left[TEXT_QUANTITY_SIZE];
-	struct layer_room top, below;
-	int r = layer_file_room(merge->layer->top, &top);
-	uint64_t grows;
+	struct outcome refusal;
 
-	if (r == 0)
-		r = layer_file_room(merge->layer->below, &below);
-	if (r < 0) {
-		outcome_set(&merge->end, OUTCOME_REFUSED, "%.400s: %s", merge->layer->top,
-			    strerror(-r));
-		return false;
+	while (!layers_have_room(merge->work->order->snapshot, 1, &refusal)) {
+		if (clock_ms() >= merge->until_ms) {
+			merge->end = refusal;
+			return false;
+		}
+		clock_sleep(ROOM_LOOK_MS);
 	}
-	grows = top.used;
-	/* A raw image grows only into its holes, so a full volume can be freed by a merge. */
-	if (strcmp(merge->layer->format, "raw") == 0 && below.used + grows > below.length)
-		grows = below.length > below.used ? below.length - below.used : 0;
-	if (grows == 0 || below.free > grows + (grows > below.total / 100 * SPARE_PERCENT
-							? below.total / 100 * SPARE_PERCENT
-							: grows))
-		return true;
-	outcome_set(&merge->end, OUTCOME_REFUSED,
-		    "%.300s may grow by %s, and its volume has %s left: free some space first",
-		    merge->layer->below, text_format_bytes(need, grows),
-		    text_format_bytes(left, below.free));
-	return false;
+	return true;
 }
 
 /* QEMU writes to the image below, and to the header of the one above the top. */
@@ -336,4 +342,57 @@ void snapshot_merge(struct snapshot_work *work)
 		outcome_set(&merge.end, OUTCOME_CANCELLED, "%s", "");
 	while (merge_look(&merge) && merge_turn(&merge, look_ms))
 		look_ms += look_ms < DISK_JOB_LOOK_MAX_MS ? DISK_JOB_LOOK_MIN_MS : 0;
+}
+
+/* ---------------------------------------------------------------- the check */
+
+/* No merge is under way or has ended unnoticed, so the record may call the snapshot ready. */
+static bool layer_is_as_recorded(const struct merge *merge)
+{
+	const struct snapshot_work *work = merge->work;
+	const Wire__Disk *disk = snapshot_work_disk(work, merge->layer->target);
+	const char *top = merge->layer->top, *above = image_above(disk, merge->layer->below);
+	enum layer_mark mark;
+
+	if (!above || strcmp(above, top) != 0 || (merge->has_job && job_is_commit(merge)) ||
+	    (layer_file_read_mark(top, work->request->body->domain->generation, &mark) == 0 &&
+	     mark != LAYER_UNMARKED))
+		return false;
+	/* libvirt may have lost track of the image in an earlier merge. */
+	return !work->order->snapshot->partly_merged || work->state != VIR_DOMAIN_PAUSED ||
+	       strcmp(disk->source, top) != 0 || active_image_is(work->domain, top) == 1;
+}
+
+static void check_layer(struct merge *merge)
+{
+	const char *above = image_above(snapshot_work_disk(merge->work, merge->layer->target),
+					merge->layer->top);
+
+	if (merge->has_job)
+		outcome_set(&merge->end, OUTCOME_REFUSED, "other tools work on its disk %s",
+			    merge->layer->target);
+	else if (*above || snapshot_work_may_mirror(merge->work, &merge->end))
+		merge_may_write(merge, above);
+}
+
+/* Anything unusual is left to the merge, which finds out what has happened. */
+void snapshot_check_merge(struct snapshot_work *work)
+{
+	const Wire__VmSnapshot *snapshot = work->order->snapshot;
+	struct merge merge = { .work = work };
+
+	for (size_t i = 0; i < snapshot->n_layers; i++) {
+		merge.layer = snapshot->layers[i];
+		if (!merge_look(&merge))
+			return;
+		if (!layer_is_as_recorded(&merge)) {
+			outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
+			return;
+		}
+		if (!merge_is_ending(&merge))
+			check_layer(&merge);
+	}
+	if (!merge_is_ending(&merge))
+		layers_have_room(snapshot, snapshot->n_layers, &merge.end);
+	work->outcome = merge.end;
 }

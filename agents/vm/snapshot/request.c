@@ -102,6 +102,8 @@ static void snapshot_run_step(struct snapshot_work *work)
 		snapshot_make(work);
 	else if (order->step == STEP(SWITCH))
 		snapshot_switch(work);
+	else if (order->step == STEP(CHECK))
+		snapshot_check_merge(work);
 	else
 		snapshot_merge(work);
 }
@@ -118,6 +120,8 @@ static void snapshot_without_domain(struct snapshot_work *work, int error)
 		snapshot_tidy(work);
 	else if (is_forgotten && work->order->move)
 		outcome_set(&work->outcome, OUTCOME_HOPELESS, "%s", "");
+	else if (is_forgotten && work->order->step == STEP(CHECK))
+		outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
 	else if (is_forgotten && merges)
 		outcome_set(&work->outcome, OUTCOME_REFUSED,
 			    "libvirt has forgotten the guest, which may stand still. Nothing is "

@@ -58,6 +58,7 @@ void snapshot_resume_on_copy(struct snapshot_work *work);
 void snapshot_make(struct snapshot_work *work);
 void snapshot_switch(struct snapshot_work *work);
 /* merge.c */
+void snapshot_check_merge(struct snapshot_work *work);
 void snapshot_merge(struct snapshot_work *work);
 
 #endif

@@ -72,6 +72,10 @@ enum feature {
 	FEATURE_THIRD = 3,
 	FEATURE_PEER_ROOM = 3,	/* the points of a peer have a limit of space */
 	FEATURE_NEEDED_FILES = 3,	/* nodes report missing files and local backing files */
+	FEATURE_MERGE_CHECK = 3,	/* a merge that cannot begin leaves its snapshot ready */
+	FEATURE_POINTS_NAMED = 3,	/* events name restore points that are removed or skipped */
+	FEATURE_BACKUP_ENDS_OFF = 3,	/* the backup of a stopped VM ends when that is off again */
+	FEATURE_SPARE_SNAPSHOT = 3,	/* a backup may take one snapshot more than the limit */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -14,6 +14,7 @@
 #include "messages/judge.h"
 #include "messages/maintain.h"
 #include "messages/outside.h"
+#include "messages/retention.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
 #include "messages/soak.h"

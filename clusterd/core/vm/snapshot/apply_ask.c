@@ -6,12 +6,14 @@
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/site/apply_site.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
+#include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
@@ -204,13 +206,15 @@ static bool guest_runs(const Wire__Vm *vm)
 
 static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnapshot *given)
 {
+	size_t has_spare = given->backup && apply_has(apply, FEATURE_SPARE_SNAPSHOT);
+
 	if (!text_valid_name(given->name, WIRE_NAME_MAX))
 		return REFUSED(INVALID, MSG_SNAPSHOT_NAME_INVALID, WIRE_NAME_MAX, given->name);
 	if (snapshots_unfinished(vm))
 		return refuse_unfinished(apply, vm);
 	if (snapshots_named(vm, given->name))
 		return REFUSED(EXISTS, MSG_SNAPSHOT_EXISTS, vm->name, given->name);
-	if (vm->n_snapshots >= SNAPSHOTS_MAX)
+	if (vm->n_snapshots >= SNAPSHOTS_MAX + has_spare)
 		return REFUSED(LIMIT, MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
 	/* A revert would bring back hardware that the guest has never had. */
 	if (!apply_snapshots_take_work(apply, vm) ||
@@ -278,10 +282,13 @@ bool apply_snapshots_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot 
 		return false;
 	if (snapshot != vm->snapshots[vm->n_snapshots - 1])
 		distrust_bitmap(vm, snapshot->backup);
+	apply_snapshots_check_first(apply, snapshot);
+	if (!snapshot->checks || snapshot->stalled)
+		record_text(&snapshot->text, "");
+	if (!snapshot->checks)
+		apply_snapshots_drop_memory(apply, snapshot);
 	snapshot->state = SNAPSHOT_STATE(MERGING);
 	snapshot->stalled = false;
-	record_text(&snapshot->text, "");
-	apply_snapshots_drop_memory(apply, snapshot);
 	apply_snapshots_begin_request(apply, vm, KIND(MERGE));
 	if (!snapshot->backup)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_ASKED_REMOVE,
@@ -335,6 +342,8 @@ static bool may_revert(struct apply *apply, const Wire__Vm *vm, const Wire__VmSn
 
 	if (unfinished && unfinished->id <= snapshot->id)
 		return refuse_unfinished(apply, vm);
+	if (snapshot->partly_merged)
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_PARTLY_MERGED, vm->name, snapshot->name);
 	if (!is_stopped(vm) && !ask->check)
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_REVERT_RUNS, vm->name, vm->name);
 	if (location_check_missing(apply->state, vm))

@@ -4,10 +4,12 @@
 
 #include "base/mem.h"
 #include "clusterd/core/backup/apply_backup.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "messages/disk_move.h"
+#include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "wire/message.h"
 
@@ -142,6 +144,34 @@ void apply_snapshots_not_taken(struct apply *apply, Wire__Vm *vm, Wire__VmSnapsh
 	apply_snapshots_drop(apply, vm, snapshot, true);
 }
 
+/* A merge that an older version has begun is not marked, and may have written anything. */
+void apply_snapshots_check_first(struct apply *apply, Wire__VmSnapshot *snapshot)
+{
+	if (!apply_has(apply, FEATURE_MERGE_CHECK) || snapshot->backup)
+		return;
+	snapshot->partly_merged |= snapshot->state == SNAPSHOT_STATE(MERGING) && !snapshot->checks;
+	snapshot->checks = true;
+}
+
+bool apply_snapshots_untouched(const Wire__VmSnapshot *snapshot)
+{
+	return snapshot && snapshot->checks && !snapshot->partly_merged;
+}
+
+void apply_snapshots_not_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot,
+				const char *why)
+{
+	_cleanup_(freep) char *text =
+		mem_printf(snapshot->partly_merged ? MSG_SNAPSHOT_MERGE_LEFT
+						   : MSG_SNAPSHOT_MERGE_REFUSED,
+			   snapshot->name, why);
+
+	snapshot->state = SNAPSHOT_STATE(READY);
+	snapshot->checks = false;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
+	apply_snapshots_note_failure(apply, vm, text);
+}
+
 void apply_snapshots_end_operation(struct apply *apply, Wire__Vm *vm)
 {
 	const Wire__Operation *op = own_operation(apply, vm);
@@ -150,7 +180,7 @@ void apply_snapshots_end_operation(struct apply *apply, Wire__Vm *vm)
 	if (!op)
 		return;
 	if (message_is(failure, MSG_SNAPSHOT_CANCELLED) ||
-	    message_is(failure, MSG_DISK_MOVE_CANCELLED))
+	    message_is(failure, MSG_SNAPSHOT_KEPT) || message_is(failure, MSG_DISK_MOVE_CANCELLED))
 		apply_vm_op_end(apply, vm, OUTCOME(CANCELLED), failure);
 	else if (*failure)
 		apply_vm_op_end(apply, vm, OUTCOME(FAILED), failure);
@@ -209,6 +239,9 @@ static void settle_ended_vm(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot 
 		apply_snapshots_drop_memory(apply, snapshot);
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_TAKEN,
 			       snapshot->name);
+	} else if (apply_snapshots_untouched(snapshot) && !vm->parked &&
+		   (vm->wanted == WIRE__VM__WANTED__STOPPED || vm->phase == PHASE(FAILED))) {
+		apply_snapshots_not_merged(apply, vm, snapshot, MSG_SNAPSHOT_ENDED_BEFORE);
 	}
 }
 
@@ -269,7 +302,9 @@ void apply_snapshots_settle(struct apply *apply, Wire__Vm *vm)
 		settle_running_vm(apply, vm, snapshot);
 	} else if (snapshot && apply_vm_is_off(vm)) {
 		settle_ended_vm(apply, vm, snapshot);
-	} else if (snapshot && vm->phase == PHASE(STARTING)) {
+	} else if (snapshot && vm->phase == PHASE(STARTING) && !snapshot->checks) {
+		if (snapshot->stalled && snapshot->state == SNAPSHOT_STATE(MERGING))
+			apply_snapshots_check_first(apply, snapshot);
 		snapshot->stalled = false;
 		record_text(&snapshot->text, "");
 	}

@@ -9,6 +9,7 @@
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "domain/hardware.h"
+#include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "wire/message.h"
@@ -78,6 +79,17 @@ static bool step_not_taken(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *
 	return true;
 }
 
+static bool step_checked(struct apply *apply, Wire__VmSnapshot *snapshot)
+{
+	if (!snapshot->checks)
+		return false;
+	snapshot->checks = false;
+	snapshot->partly_merged = true;
+	record_text(&snapshot->text, "");
+	apply_snapshots_drop_memory(apply, snapshot);
+	return true;
+}
+
 static bool step_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot,
 			const Wire__SnapshotStep *step)
 {
@@ -87,6 +99,8 @@ static bool step_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *sna
 	if (snapshot->state != SNAPSHOT_STATE(MERGING) || !layer || !has_definition(vm, step) ||
 	    snapshots_disk_has(disk, layer->top) || !snapshots_disk_has(disk, layer->below))
 		return false;
+	/* Another tool, or a start, may be ahead of the check. */
+	step_checked(apply, snapshot);
 	take_images(vm, snapshot, step);
 	apply_snapshots_drop_layer(vm, snapshot, layer);
 	if (snapshot->n_layers)
@@ -101,6 +115,7 @@ static bool step_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *sna
 static void stall_snapshot(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot,
 			   const char *why)
 {
+	step_checked(apply, snapshot);
 	snapshot->stalled = true;
 	record_text(&snapshot->text, why);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_SNAPSHOT_STALLED,
@@ -112,6 +127,11 @@ static bool step_put_off(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *sn
 {
 	if (snapshot->state != SNAPSHOT_STATE(MERGING))
 		return false;
+	if (vm->cancel && apply_snapshots_untouched(snapshot)) {
+		apply_snapshots_not_merged(apply, vm, snapshot, MSG_SNAPSHOT_KEPT);
+		apply_snapshots_note_failure(apply, vm, MSG_SNAPSHOT_KEPT);
+		return true;
+	}
 	if (vm->cancel) {
 		stall_snapshot(apply, vm, snapshot, MSG_SNAPSHOT_CANCELLED);
 		return true;
@@ -154,6 +174,13 @@ static bool take_snapshot_step(struct apply *apply, Wire__Vm *vm, const Wire__Sn
 		return step_taken(apply, vm, snapshot, step);
 	case STEP(NOT_TAKEN):
 		return step_not_taken(apply, vm, snapshot, step);
+	case STEP(CHECKED):
+		return step_checked(apply, snapshot);
+	case STEP(REFUSED):
+		if (!snapshot->checks)
+			return false;
+		apply_snapshots_not_merged(apply, vm, snapshot, step->text);
+		return true;
 	case STEP(MERGED):
 		return step_merged(apply, vm, snapshot, step);
 	case STEP(STALLED):

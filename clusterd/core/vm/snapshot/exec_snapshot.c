@@ -143,7 +143,10 @@ static bool report_answer(struct vm_context *context, const Wire__VmSnapshot *sn
 
 	if (done->code == CODE(OK) && order == ORDER(TIDY))
 		report_step(context, NULL, STEP(TIDIED), "", done);
-	else if (order == ORDER(TIDY))
+	else if (order == ORDER(CHECK) && (done->code == CODE(OK) || done->code == CODE(REFUSED)))
+		report_step(context, snapshot,
+			    done->code == CODE(OK) ? STEP(CHECKED) : STEP(REFUSED), "", done);
+	else if (order == ORDER(TIDY) || order == ORDER(CHECK))
 		return false;
 	else if (done->code == CODE(OK) && live_shows(context, snapshot, order))
 		report_step(context, snapshot,
@@ -222,7 +225,7 @@ static Wire__DomSnapshot__Step next_order(const struct vm_context *context,
 	if (vm->cancel || snapshots_must_yield(context->core->state, vm) ||
 	    (done && done->op == step_tag(vm, snapshot, ORDER(END_MERGE))))
 		return ORDER(END_MERGE);
-	return ORDER(MERGE);
+	return snapshot->checks ? ORDER(CHECK) : ORDER(MERGE);
 }
 
 void exec_snapshot(struct vm_context *context)

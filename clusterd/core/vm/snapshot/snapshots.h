@@ -11,7 +11,9 @@
  *
  * MAKING     the owner makes the top images, empty
  * SWITCHING  the definition names them; the owner puts the guest on them
- * MERGING    the owner merges top into below, one disk after the other
+ * MERGING    the owner merges top into below, one disk after the other. For an administrator's
+ *            snapshot it first checks that it can, and the snapshot is READY again if not. Only
+ *            after the record says `partly_merged` is anything written, and a revert is refused
  *
  * A start from the record finds every write that the guest has flushed, whenever a node dies:
  * - An empty image shows what is below it, so the record names it before the guest uses it.

@@ -7,8 +7,10 @@
 
 #include "base/mem.h"
 #include "clusterd/control/command.h"
+#include "clusterd/control/view_disk_work.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
+#include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
 #include "tests/unit/unit.h"
@@ -62,12 +64,15 @@ static void check_rest(struct world *world, uint64_t write)
 enum task { TAKE, MERGE_NEWEST, MERGE_OLDER, REVERT, TASKS };
 
 /* False: the task was over before that many steps. */
-static bool die_after(unsigned steps, enum task task, bool is_off, enum death death)
+static bool die_after(unsigned steps, enum task task, bool is_off, enum death death,
+		      bool checks)
 {
 	struct world *world = world_with_snapshots();
 	uint64_t write = task == REVERT ? 1 : 3;
 	bool is_busy = true;
 
+	if (checks)
+		world_raise_level(world, FEATURE_MERGE_CHECK);
 	if (is_off || task == REVERT)
 		want(world, WIRE__VM__WANTED__STOPPED);
 	CU_ASSERT_STRING_EQUAL(task == TAKE     ? take(world, "c")
@@ -89,6 +94,12 @@ static bool die_after(unsigned steps, enum task task, bool is_off, enum death de
 	want(world, WIRE__VM__WANTED__RUNNING);
 	check_rest(world, write);
 	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SNAPSHOT_LOST), 0);
+	/* A stop before the check leaves the snapshot as it was. */
+	if (checks && death == STOP && world_vm(world, VM)->n_snapshots == 2) {
+		CU_ASSERT(!snapshots_named(world_vm(world, VM), "a")->partly_merged &&
+			  !snapshots_named(world_vm(world, VM), "b")->partly_merged);
+		task = TAKE;
+	}
 	if (task != TAKE)
 		CU_ASSERT_EQUAL(world_vm(world, VM)->n_snapshots, 1);
 	/* The oldest snapshot that is left still shows its moment. */
@@ -104,10 +115,14 @@ static void test_deaths(void)
 {
 	unsigned stride = unit_stride(), runs = 0;
 
-	for (unsigned i = 0; i < TASKS * 2 * DEATHS; i++)
-		for (unsigned steps = i % stride;
-		     runs++, die_after(steps, i % TASKS, i / TASKS % 2, i / TASKS / 2);)
-			steps += stride;
+	for (unsigned i = 0; i < TASKS * 2 * DEATHS; i++) {
+		bool merges = i % TASKS == MERGE_NEWEST || i % TASKS == MERGE_OLDER;
+
+		for (int checks = 0; checks <= merges; checks++)
+			for (unsigned steps = i % stride; runs++,
+			     die_after(steps, i % TASKS, i / TASKS % 2, i / TASKS / 2, checks);)
+				steps += stride;
+	}
 	printf("%u deaths\n", runs);
 	CU_ASSERT(runs > 500 / stride);
 }
@@ -185,6 +200,86 @@ static void test_merge_yields(void)
 	world_free(world);
 }
 
+static bool status_says(struct world *world, const char *message)
+{
+	const struct view_source source = { .state = core_state(world_core(world, 1)) };
+	json_t *list = json_array();
+	const char *reason;
+	bool says;
+
+	view_disk_work_list_stalled(&source, world_vm(world, VM), list);
+	reason = json_string_value(json_object_get(json_array_get(list, 0), "reason"));
+	says = message ? reason && message_is(reason, message) : !reason;
+	json_decref(list);
+	return says;
+}
+
+static void test_merge_refused(void)
+{
+	struct world *world = world_with_snapshots();
+
+	world_raise_level(world, FEATURE_MERGE_CHECK);
+	images_answer(STEP(CHECK), CODE(REFUSED));
+	merge(world, "b");
+	world_settle(world, 1000);
+	CU_ASSERT_EQUAL(last_operation(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
+	REFUSED(last_operation(world)->text, MSG_SNAPSHOT_MERGE_REFUSED);
+	check_rest(world, 3);
+
+	images_answer(STEP(CHECK), CODE(TIMEOUT));
+	merge(world, "b");
+	ask_bare(world, "vm_cancel", json_pack("{s:s}", "name", VM));
+	world_settle(world, 2000);
+	CU_ASSERT_EQUAL(last_operation(world)->outcome, WIRE__OPERATION__OUTCOME__CANCELLED);
+	check_rest(world, 3);
+
+	want(world, WIRE__VM__WANTED__STOPPED);
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_starts(world, node, "no QEMU");
+	merge(world, "b");
+	world_settle(world, 1000);
+	CU_ASSERT_EQUAL(last_operation(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_starts(world, node, NULL);
+	CU_ASSERT(status_says(world, NULL));
+	CU_ASSERT_STRING_EQUAL(revert(world, "b", true), "");
+	world_settle(world, 1000);
+	check_rest(world, 2);
+	world_free(world);
+}
+
+/* It has stalled before the feature level was raised, so nothing tells how far it got. */
+static void test_stalled_before(void)
+{
+	for (int by_start = 0; by_start <= 1; by_start++) {
+		struct world *world = world_with_snapshots();
+
+		images_answer(STEP(MERGE), CODE(REFUSED));
+		images_answer(STEP(CHECK), CODE(REFUSED));
+		merge(world, "b");
+		world_settle(world, 1000);
+		CU_ASSERT(status_says(world, MSG_SNAPSHOT_MERGE_BLOCKS));
+		world_raise_level(world, FEATURE_MERGE_CHECK);
+		CU_ASSERT(status_says(world, MSG_SNAPSHOT_MERGE_STUCK));
+		if (by_start) {
+			want(world, WIRE__VM__WANTED__STOPPED);
+			want(world, WIRE__VM__WANTED__RUNNING);
+		} else {
+			merge(world, "b");
+			world_settle(world, 1000);
+			REFUSED(last_operation(world)->text, MSG_SNAPSHOT_MERGE_LEFT);
+		}
+		CU_ASSERT(status_says(world, NULL));
+		check_rest(world, 3);
+		want(world, WIRE__VM__WANTED__STOPPED);
+		REFUSED(revert(world, "b", true), MSG_SNAPSHOT_PARTLY_MERGED);
+		CU_ASSERT_STRING_EQUAL(revert(world, "a", true), "");
+		world_settle(world, 1000);
+		check_rest(world, 1);
+		world_free(world);
+	}
+}
+
 static void test_no_node_starts(void)
 {
 	struct world *world = world_with_snapshots();
@@ -241,4 +336,5 @@ static void test_refusals(void)
 
 UNIT_MAIN("clusterd/core/vm/snapshots", { "deaths", test_deaths }, { "not taken", test_not_taken },
 	  { "unknown stays", test_unknown_stays }, { "merge yields", test_merge_yields },
+	  { "merge refused", test_merge_refused }, { "stalled before", test_stalled_before },
 	  { "no node starts", test_no_node_starts }, { "refusals", test_refusals })
