@@ -14,6 +14,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/backup/keep.c \
 	%D%/backup/merge_room.c \
 	%D%/backup/merge_room.h \
+	%D%/backup/removals.c \
+	%D%/backup/removals.h \
 	%D%/backup/work.c \
 	%D%/backup/work.h \
 	%D%/common/addresses.c \

@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "process/clock.h"
 
-#define DRAFT ".draft-"
+#define DRAFT BACKUP_DRAFT
 
 enum { FORGOTTEN_S = 30 * 24 * 3600 };
 

@@ -38,12 +38,13 @@ static uint64_t period_of(enum retention_unit unit, uint64_t local_s, size_t ind
 	}
 }
 
-enum { ONLY_GOOD = 1, ONLY_BACKUPS = 2 };
+enum { ONLY_GOOD = 1, ONLY_BACKUPS = 2, ONLY_SCHEDULED = 4, ALL_FILTERS = 7 };
 
 static bool takes_a_place(const struct backup_candidate *candidate, unsigned int only)
 {
 	return !candidate->is_received && !(only & ONLY_GOOD && !candidate->is_good) &&
-	       !(only & ONLY_BACKUPS && candidate->for_replica);
+	       !(only & ONLY_BACKUPS && candidate->for_replica) &&
+	       !(only & ONLY_SCHEDULED && !candidate->is_scheduled);
 }
 
 static void keep_periods(enum retention_unit unit, uint32_t count, unsigned int only,
@@ -68,7 +69,7 @@ void backup_keep_choose(const struct retention *retention, struct backup_candida
 	for (size_t i = 0; i < n; i++)
 		candidates[i].is_kept = i == n - 1 || candidates[i].is_received;
 	for (enum retention_unit unit = 0; unit < RETENTION_UNITS; unit++)
-		for (unsigned int only = 0; only <= (ONLY_GOOD | ONLY_BACKUPS); only++)
+		for (unsigned int only = 0; only <= ALL_FILTERS; only++)
 			keep_periods(unit, retention->counts[unit], only, candidates, n);
 }
 

@@ -15,6 +15,7 @@ struct backup_candidate {
 	bool is_kept;	  /* the result */
 	uint64_t bytes;	  /* of its own files; only for backup_keep_defer() */
 	bool for_replica;
+	bool is_scheduled; /* a schedule has made it, or may have */
 	bool is_received; /* a peer has sent it */
 };
 
@@ -22,8 +23,8 @@ struct backup_candidate {
  * The candidates are in the order in which they were made, the oldest first. The present time plays
  * no part, and a jump of the clock only begins another hour, day, week, month or year. The newest
  * one stays. Damaged ones age like all others, but never push out a good one. Likewise, those
- * for a replica never push out a backup. Received ones all stay, and take no place: after the loss
- * of their site they are the only copies.
+ * for a replica never push out a backup, and those made by hand never a scheduled one. Received
+ * ones all stay, and take no place: after the loss of their site they are the only copies.
  */
 void backup_keep_choose(const struct retention *retention, struct backup_candidate *candidates,
 			size_t n);

@@ -85,6 +85,14 @@ char *backup_point_image_path(const struct backup_point *point, const char *targ
 	return mem_printf("%s/%s" BACKUP_IMAGE_ENDING, point->path, target);
 }
 
+bool backup_point_may_be_scheduled(const struct backup_point *point)
+{
+	for (size_t i = 0; !point->by_hand && !point->for_replica && i < point->n_settings; i++)
+		if (strcmp(point->settings[i].key, "backup") == 0)
+			return true;
+	return false;
+}
+
 uint64_t backup_point_bytes(const struct backup_point *point)
 {
 	uint64_t bytes = 0;
@@ -287,6 +295,7 @@ static bool read_record(json_t *root, struct backup_point *point)
 	point->sequence = (uint64_t)sequence;
 	point->frozen = frozen;
 	point->for_replica = json_is_true(json_object_get(root, "for_replica"));
+	point->by_hand = json_is_true(json_object_get(root, "by_hand"));
 	point->read_bytes = (uint64_t)read_bytes;
 	point->disks = mem_new_array(struct backup_disk, json_array_size(disks));
 	json_array_foreach(disks, i, json)
@@ -411,6 +420,8 @@ json_t *backup_point_json(const struct backup_point *point)
 
 	if (root && point->for_replica)
 		json_object_set_new(root, "for_replica", json_true());
+	if (root && point->by_hand)
+		json_object_set_new(root, "by_hand", json_true());
 	if (root && *point->from)
 		json_object_set_new(root, "from",
 				    json_pack("{ss sI}", "peer", point->from, "at_ms",

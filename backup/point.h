@@ -90,6 +90,7 @@ struct backup_point {
 	uint64_t arrived_ms; /* from that peer, by the receiver's clock */
 	bool frozen;
 	bool for_replica; /* neither a schedule nor vm backup now has asked for it */
+	bool by_hand;	  /* vm backup now has; versions before 0.2.0 do not note that */
 	enum backup_kind kind; /* of the disk that needed most work */
 	uint64_t read_bytes;
 	struct backup_setting *settings;
@@ -117,6 +118,8 @@ struct backup_file *backup_point_file(const struct backup_point *point, const ch
 struct backup_file *backup_point_image(const struct backup_point *point, const char *target);
 /* For the caller to free. */
 char *backup_point_image_path(const struct backup_point *point, const char *target);
+/* Whether a schedule has made it, or may have. */
+bool backup_point_may_be_scheduled(const struct backup_point *point);
 /* The length of its own files. */
 uint64_t backup_point_bytes(const struct backup_point *point);
 

@@ -229,6 +229,7 @@ static void delete_leftovers(const char *vm_path, const struct backup_catalogue 
 			     const struct backup_progress *progress)
 {
 	delete_by_prefix(vm_path, TRASH ".", progress);
+	delete_by_prefix(vm_path, BACKUP_REMOVALS ".new.", progress);
 	for (size_t i = 0; i < catalogue->n; i++) {
 		delete_by_prefix(catalogue->points[i]->path, JOINED ".", progress);
 		delete_by_prefix(catalogue->points[i]->path, BACKUP_RECORD ".new.", progress);
@@ -242,6 +243,45 @@ void backup_remove_leftovers(const char *vm_path, const struct backup_progress *
 
 	backup_catalogue_read(vm_path, &catalogue, &why);
 	delete_leftovers(vm_path, &catalogue, progress);
+}
+
+static void list_unfinished(const char *vm_path, struct argv *ret)
+{
+	static const char *const unfinished[] = { BACKUP_DRAFT, BACKUP_ARRIVING ".", TRASH "." };
+	_cleanup_(argv_free) struct argv names = { 0 };
+
+	backup_directory_list(vm_path, &names);
+	for (size_t i = 0; i < names.count; i++) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, names.items[i]);
+
+		for (size_t k = 0; k < ARRAY_SIZE(unfinished); k++)
+			if (strncmp(names.items[i], unfinished[k], strlen(unfinished[k])) == 0 &&
+			    backup_is_directory(path))
+				argv_add(ret, names.items[i]);
+	}
+}
+
+bool backup_has_unfinished(const char *vm_path)
+{
+	_cleanup_(argv_free) struct argv names = { 0 };
+
+	list_unfinished(vm_path, &names);
+	return names.count;
+}
+
+int backup_remove_unfinished(const char *vm_path, struct buf *why)
+{
+	_cleanup_(argv_free) struct argv names = { 0 };
+
+	list_unfinished(vm_path, &names);
+	for (size_t i = 0; i < names.count; i++) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, names.items[i]);
+		int r = backup_discard(path, NULL);
+
+		if (r < 0)
+			return backup_fail_at(why, r, path);
+	}
+	return 0;
 }
 
 /* That point is left to the caller; NULL = none. */

@@ -21,6 +21,9 @@ int backup_remove_finish(const char *vm_path, const struct backup_progress *prog
 			 struct buf *why);
 /* Only deletes the half-written files of interrupted removals, which needs no room. */
 void backup_remove_leftovers(const char *vm_path, const struct backup_progress *progress);
+/* Whether the directory has drafts, points that have arrived in part, or half-deleted ones. */
+bool backup_has_unfinished(const char *vm_path);
+int backup_remove_unfinished(const char *vm_path, struct buf *why);
 
 /*
  * Replaces a disk's image by one with the data of the first n > 1 images of its chain. For a draft,

@@ -128,6 +128,32 @@ uint64_t backup_catalogue_next_sequence(const struct backup_catalogue *catalogue
 	return sequence;
 }
 
+bool backup_point_is_gone(const char *path)
+{
+	return lstat(path, &(struct stat){ 0 }) < 0 && errno == ENOENT;
+}
+
+void backup_catalogue_gone(const struct backup_catalogue *catalogue, struct argv *names)
+{
+	for (size_t i = 0; i < catalogue->n; i++)
+		if (backup_point_is_gone(catalogue->points[i]->path))
+			argv_add(names, catalogue->points[i]->name);
+}
+
+char *backup_names_text(const struct argv *names)
+{
+	enum { TEXT_FULL = 400 }; /* an event has other words, too */
+	struct buf text = { 0 };
+	size_t i = 0;
+
+	for (; i < names->count && (text.len < TEXT_FULL || i == names->count - 1); i++)
+		buf_printf(&text, "%s%s", i ? ", " : "", names->items[i]);
+	if (i < names->count)
+		buf_printf(&text, ", and %zu more up to %s", names->count - i,
+			   names->items[names->count - 1]);
+	return buf_steal_str(&text);
+}
+
 /* The node's own disk would take the backup, and hide it when the mount is back. */
 int backup_store_check_mounted(const char *store, struct buf *why)
 {

@@ -4,9 +4,15 @@
 #define BACKUP_STORE_H
 
 #include "backup/point.h"
+#include "base/argv.h"
 
 /* A file in a store that is no mount point. The directory below a missing mount lacks it. */
 #define BACKUP_STORE_MARK ".clusterd-store"
+/* The names of points in the making begin so: this site's, and those that a peer sends. */
+#define BACKUP_DRAFT ".draft-"
+#define BACKUP_ARRIVING ".arriving"
+/* A file with the points that a retention is removing. */
+#define BACKUP_REMOVALS ".removals"
 
 struct backup_vm {
 	char *path; /* STORE/NAME-UUID */
@@ -39,8 +45,15 @@ void backup_catalogue_free(struct backup_catalogue *catalogue);
 struct backup_point *backup_catalogue_find(const struct backup_catalogue *catalogue,
 					   const char *name);
 struct backup_point *backup_catalogue_newest(const struct backup_catalogue *catalogue);
+/* Whether the point with that path is known to be deleted. */
+bool backup_point_is_gone(const char *path);
 /* The sequence of a point that is added now. */
 uint64_t backup_catalogue_next_sequence(const struct backup_catalogue *catalogue);
+
+/* Appends the names of its points that are no longer in the store. */
+void backup_catalogue_gone(const struct backup_catalogue *catalogue, struct argv *names);
+/* "A, B, C" for people, who get about 20 names and the last one; for the caller to free. */
+char *backup_names_text(const struct argv *names);
 
 /*
  * Locks a VM's directory: shared to read or add points, exclusive to remove one. Points are opened

@@ -23,6 +23,8 @@ struct sending {
 	const char *vm_path;
 	uint64_t done, total, line_bytes;
 	char checked[2 * BACKUP_NAME_MAX + 2]; /* the point and base whose sums were good */
+	struct peer_sent *sent;
+	json_t *refused; /* the names of older backups that the peer does not take */
 };
 
 /* One connection. */
@@ -176,32 +178,89 @@ static bool is_listed(const json_t *names, const char *name)
 	return false;
 }
 
+/* The position behind the newest point that the peer has, or had; 0: there is none. */
+static size_t first_unsent(const struct attempt *attempt)
+{
+	const json_t *has = json_object_get(attempt->offered, "has");
+	const char *last_sent = attempt->all->send->last_sent ?: "";
+	size_t n = attempt->catalogue.n;
+
+	for (; n > 0; n--) {
+		const struct backup_point *point = attempt->catalogue.points[n - 1];
+
+		if (is_own(attempt->all, point) &&
+		    (is_listed(has, point->name) || strcmp(point->name, last_sent) == 0))
+			break;
+	}
+	return n;
+}
+
+/* The point is at or behind that position. */
+static bool is_missed(const struct attempt *attempt, const struct backup_point *point, size_t first)
+{
+	return is_own(attempt->all, point) && !point->for_replica &&
+	       (first || point->at_ms >= attempt->all->send->since_ms);
+}
+
+static const struct backup_point *newest_point(const struct attempt *attempt)
+{
+	const json_t *has = json_object_get(attempt->offered, "has");
+
+	for (size_t i = attempt->catalogue.n; i-- > 0;) {
+		const struct backup_point *point = attempt->catalogue.points[i];
+
+		if (is_own(attempt->all, point) &&
+		    (is_listed(has, point->name) || backup_point_seems_good(point)))
+			return point;
+	}
+	return NULL;
+}
+
+static void choose_older(struct attempt *attempt)
+{
+	const char *begun = json_string_value(json_object_get(attempt->offered, "begun")) ?: "";
+	const struct sending *all = attempt->all;
+	size_t first = first_unsent(attempt);
+
+	for (size_t i = first; i < attempt->catalogue.n; i++) {
+		const struct backup_point *point = attempt->catalogue.points[i];
+		bool is_due = (is_own(all, point) && strcmp(point->name, begun) == 0) ||
+			      (all->send->each_backup && is_missed(attempt, point, first));
+
+		if (point == attempt->point)
+			return;
+		if (is_due && !is_listed(all->refused, point->name) &&
+		    backup_point_seems_good(point)) {
+			attempt->point = point;
+			attempt->is_older = true;
+			return;
+		}
+	}
+}
+
+static void note_skipped(const struct attempt *attempt)
+{
+	size_t first = first_unsent(attempt);
+
+	for (size_t i = first; i < attempt->catalogue.n; i++) {
+		const struct backup_point *point = attempt->catalogue.points[i];
+
+		if (point->sequence < attempt->point->sequence && is_missed(attempt, point, first))
+			argv_add(&attempt->all->sent->skipped, point->name);
+	}
+}
+
 /* No point is sent after a newer one, or the peer would take it for the newest. */
 static int choose(struct attempt *attempt, struct buf *why)
 {
-	const char *begun = json_string_value(json_object_get(attempt->offered, "begun")) ?: "";
-	const json_t *has = json_object_get(attempt->offered, "has");
 	const json_t *bases = json_object_get(attempt->offered, "bases");
 	const struct backup_catalogue *catalogue = &attempt->catalogue;
 
-	for (size_t i = catalogue->n; i-- > 0;) {
-		const struct backup_point *point = catalogue->points[i];
-
-		if (!is_own(attempt->all, point))
-			continue;
-		if (is_listed(has, point->name)) {
-			attempt->point = attempt->point ?: point;
-			break;
-		}
-		if ((attempt->point && strcmp(point->name, begun) != 0) ||
-		    !backup_point_seems_good(point))
-			continue;
-		attempt->is_older = attempt->point;
-		attempt->point = point;
-	}
+	attempt->point = newest_point(attempt);
 	if (!attempt->point)
 		return backup_fail(why, -EBADMSG, "all backups in %s are damaged: make a new one",
 				   attempt->all->vm_path);
+	choose_older(attempt);
 	for (size_t i = catalogue->n; !attempt->base && i-- > 0;)
 		if (is_listed(bases, catalogue->points[i]->name) &&
 		    backup_point_seems_good(catalogue->points[i]))
@@ -268,6 +327,11 @@ static int prepare(struct attempt *attempt, json_t **ret_wanted, struct buf *why
 		return r;
 	hold(attempt);
 	r = ask_within(attempt, QUICK_ANSWER_MS, describe(attempt), ret_wanted, why);
+	/* The peer may have a damaged point of that name, which must not hold up all newer ones. */
+	if (r == -EREMOTE && attempt->is_older) {
+		json_array_append_new(attempt->all->refused, json_string(attempt->point->name));
+		attempt->is_hopeful = true;
+	}
 	if (r < 0 || json_is_true(json_object_get(*ret_wanted, "had")))
 		return r;
 	r = check_files(attempt, *ret_wanted, why);
@@ -377,7 +441,7 @@ static int send_wanted(struct attempt *attempt, json_t *wanted, struct buf *why)
 }
 
 /* -EAGAIN: another attempt is due. */
-static int try_once(struct sending *all, struct backup_point **ret, struct buf *why)
+static int try_once(struct sending *all, struct buf *why)
 {
 	_cleanup_(attempt_free) struct attempt attempt = {
 		all, { on_moved, &attempt }, { on_working, &attempt }, { on_reading, &attempt }
@@ -393,17 +457,25 @@ static int try_once(struct sending *all, struct backup_point **ret, struct buf *
 		return attempt.is_hopeful ? -EAGAIN : r;
 	attempt.base = NULL;
 	hold(&attempt);
-	if (attempt.is_older)
+	note_skipped(&attempt);
+	if (attempt.is_older && !all->send->each_backup)
 		return backup_fail(why, -EAGAIN, "it asks for older points again and again");
-	return backup_point_open(attempt.point->path, ret, why);
+	all->sent->has_newer = attempt.is_older;
+	return backup_point_open(attempt.point->path, &all->sent->point, why);
 }
 
-int peer_send_point(const struct peer_send *send, struct backup_point **ret, uint64_t *ret_bytes,
-		    struct buf *why)
+void peer_sent_free(struct peer_sent *sent)
+{
+	backup_point_free(sent->point);
+	argv_free(&sent->skipped);
+}
+
+int peer_send_point(const struct peer_send *send, struct peer_sent *ret, struct buf *why)
 {
 	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
 	_cleanup_(buf_free) struct buf failure = { 0 };
-	struct sending all = { send };
+	_cleanup_(json_decrefp) json_t *refused = json_array();
+	struct sending all = { send, .sent = ret, .refused = refused };
 	int r = backup_store_check_mounted(send->store, why);
 
 	if (r == 0)
@@ -414,12 +486,12 @@ int peer_send_point(const struct peer_send *send, struct backup_point **ret, uin
 		return backup_fail(why, -ENODATA, "%s has no backup of the VM", send->store);
 	all.vm_path = backup_vms_find(&vms, send->uuid)->path;
 	r = -EAGAIN;
-	for (int i = 0; r == -EAGAIN && i < ATTEMPTS_MAX; i++) {
+	for (size_t i = 0; r == -EAGAIN && i < ATTEMPTS_MAX + json_array_size(refused); i++) {
 		buf_reset(&failure);
-		r = try_once(&all, ret, &failure);
+		r = try_once(&all, &failure);
 	}
 	if (r < 0)
 		return backup_fail(why, r, "%s", buf_str(&failure));
-	*ret_bytes = all.line_bytes;
+	ret->bytes = all.line_bytes;
 	return 0;
 }

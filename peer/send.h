@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sends a VM's newest point to a peer, as the difference to the newest one that both have. */
+/* Sends a point of a VM to a peer, as the difference to the newest one that both have. */
 #ifndef PEER_SEND_H
 #define PEER_SEND_H
 
 #include "backup/replica_file.h"
+#include "base/argv.h"
 #include "peer/connect.h"
 
 struct peer_send {
@@ -16,14 +17,24 @@ struct peer_send {
 	/* Called whenever the work moves, with the bytes of the disks that are to be looked at. */
 	void (*moved)(void *context, uint64_t done, uint64_t total);
 	void *context;
+	bool each_backup;      /* the oldest backup that the peer lacks goes first */
+	const char *last_sent; /* the name of the last point that has arrived; NULL: none has */
+	uint64_t since_ms;     /* a peer without a point of this site misses no older backup */
 };
 
+struct peer_sent {
+	struct backup_point *point; /* that the peer has now */
+	uint64_t bytes;		    /* went over the line */
+	bool has_newer;		    /* another call is due */
+	struct argv skipped;	    /* older backups, which the peer will never get */
+};
+void peer_sent_free(struct peer_sent *sent);
+
 /*
- * Sends the newest good point that this site has made, after an older one whose transfer was cut.
- * *ret is the point that the peer has then; *ret_bytes went over the line. -ENODATA: the store has
- * no point of this site.
+ * Sends the newest good point that this site has made, after an older one whose transfer was cut;
+ * or, with each_backup, only the next one. -ENODATA: the store has no point of this site. The
+ * caller frees *ret in any case.
  */
-int peer_send_point(const struct peer_send *send, struct backup_point **ret, uint64_t *ret_bytes,
-		    struct buf *why);
+int peer_send_point(const struct peer_send *send, struct peer_sent *ret, struct buf *why);
 
 #endif

@@ -71,6 +71,7 @@ static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t 
 	_cleanup_(freep) struct backup_candidate *candidates = NULL;
 	_cleanup_(buf_free) struct buf unfinished = { 0 };
 	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(argv_free) struct argv gone = { 0 };
 	struct removal removal = { visit, vm_path };
 	const struct backup_progress removing = { on_removing, &removal };
 	int r = backup_lock(vm_path, BACKUP_LOCK_EXCLUSIVE, &lock, why);
@@ -83,7 +84,14 @@ static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t 
 		return r;
 	candidates = mem_new_array(struct backup_candidate, catalogue.n);
 	choose(visit, &catalogue, vm_path, within_limits(keep), candidates);
-	return backup_remove_batch(&catalogue, candidates, &removing, why);
+	r = backup_remove_batch(&catalogue, candidates, &removing, why);
+	backup_catalogue_gone(&catalogue, &gone);
+	for (size_t i = 0; i < gone.count; i++) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, gone.items[i]);
+
+		peer_visit_log(visit, "had a point that --keep has removed", path);
+	}
+	return r;
 }
 
 static int check_below(struct peer_visit *visit, const char *path, struct buf *why)

@@ -5,6 +5,7 @@
 
 #include <stdatomic.h>
 
+#include "backup/store.h"
 #include "peer/listen.h"
 
 /* What the listener and the process of a connection know of each other, in shared memory. */
@@ -44,7 +45,7 @@ int peer_admit_one_more(const char *path, struct buf *why);
 /* The folder in a VM's directory with the senders' lock, and the state of a transfer. */
 #define PEER_INCOMING ".incoming"
 /* The beginning of the name of a point that has not arrived whole. */
-#define PEER_ARRIVING ".arriving"
+#define PEER_ARRIVING BACKUP_ARRIVING
 /*
  * The file in a vault's directory of a VM with the name of the cluster that it belongs to. At a
  * cluster, one in PEER_INCOMING has the key of the last sender, if that has a limit of room.

@@ -41,6 +41,7 @@ static int expire_points(const char *vm_path, uint64_t limit_ms, bool has_lock, 
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	_cleanup_(freep) struct backup_candidate *candidates = NULL;
+	_cleanup_(argv_free) struct argv gone = { 0 };
 	int r = backup_catalogue_read(vm_path, &catalogue, why);
 
 	if (r < 0)
@@ -48,7 +49,13 @@ static int expire_points(const char *vm_path, uint64_t limit_ms, bool has_lock, 
 	candidates = mem_new_array(struct backup_candidate, catalogue.n);
 	if (!choose(&catalogue, limit_ms, candidates))
 		return 0;
-	return has_lock ? backup_remove_batch(&catalogue, candidates, NULL, why) : 1;
+	if (!has_lock)
+		return 1;
+	r = backup_remove_batch(&catalogue, candidates, NULL, why);
+	backup_catalogue_gone(&catalogue, &gone);
+	for (size_t i = 0; i < gone.count; i++)
+		fprintf(stderr, "%s/%s has expired, and is removed\n", vm_path, gone.items[i]);
+	return r;
 }
 
 static int expire_vm(const char *vm_path, uint64_t limit_ms, struct buf *why)

@@ -357,6 +357,7 @@ static void describe(const struct backup_work *work, uint64_t sequence, struct b
 	draft->sequence = sequence;
 	draft->frozen = order->snapshot->frozen;
 	draft->for_replica = order->frequent;
+	draft->by_hand = order->by_hand && !order->frequent;
 	draft->kind = order->snapshot->n_layers ? BACKUP_TRACKED : BACKUP_FULL;
 	draft->settings = mem_new_array(struct backup_setting, order->n_settings);
 	for (size_t i = 0; i < order->n_settings; i++)
@@ -365,6 +366,22 @@ static void describe(const struct backup_work *work, uint64_t sequence, struct b
 		};
 	draft->disks = mem_new_array(struct backup_disk, order->snapshot->n_layers);
 	draft->files = mem_new_array(struct backup_file, order->snapshot->n_layers + OTHER_FILES);
+}
+
+/* The record is older than the store after a restore of the cluster, or after a cancelled KEEP. */
+static void point_out_loss(struct backup_work *work, const struct backup_catalogue *catalogue)
+{
+	const Wire__BackupPoint *last = work->order->expects_last ? work->order->last : NULL;
+	const struct backup_point *newest = backup_catalogue_newest(catalogue);
+	const char *slash = last ? strrchr(last->point, '/') : NULL;
+
+	if (!slash || backup_catalogue_find(catalogue, slash + 1) ||
+	    (newest && newest->at_ms >= last->at_ms))
+		return;
+	backup_work_remark(work, "%s %s no longer in %s: check who has deleted %s, unless the VM "
+			   "had another store then", slash + 1,
+			   catalogue->n ? "is" : "and all earlier restore points are",
+			   work->order->path, catalogue->n ? "it" : "them");
 }
 
 static int write_draft(struct drafting *drafting)
@@ -392,6 +409,7 @@ static int write_draft(struct drafting *drafting)
 	if (r < 0)
 		return r;
 	drafting->catalogue = &catalogue;
+	point_out_loss(work, &catalogue);
 	newest = backup_catalogue_newest(&catalogue);
 	describe(work, backup_catalogue_next_sequence(&catalogue), drafting->draft);
 	if (newest && !order->full && strcmp(newest->uuid, work->domain->uuid) == 0)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "agents/backup/removals.h"
 #include "agents/backup/work.h"
 #include "backup/batch.h"
 #include "backup/chain.h"
@@ -59,6 +60,7 @@ static void choose(struct backup_work *work, const struct backup_catalogue *cata
 		candidates[i].local_s = local_seconds(points[i]->at_ms);
 		candidates[i].is_good = backup_point_seems_good(points[i]);
 		candidates[i].for_replica = points[i]->for_replica;
+		candidates[i].is_scheduled = backup_point_may_be_scheduled(points[i]);
 		candidates[i].is_received = *points[i]->from;
 		candidates[i].bytes = backup_point_bytes(points[i]);
 		backup_progress_step(&work->alive, 0);
@@ -92,7 +94,7 @@ static void remove_singly(struct backup_work *work, const char *vm_path,
 
 static void remove_unkept(struct backup_work *work, const char *vm_path,
 			  const struct backup_catalogue *catalogue,
-			  const struct retention *retention)
+			  const struct retention *retention, json_t *removals)
 {
 	_cleanup_(freep) struct backup_candidate *candidates =
 		mem_new_array(struct backup_candidate, catalogue->n);
@@ -100,20 +102,50 @@ static void remove_unkept(struct backup_work *work, const char *vm_path,
 
 	choose(work, catalogue, retention, candidates);
 	keep_pinned(work, vm_path, catalogue, candidates);
-	if (!work->order->frequent) {
+	if (work->order->frequent)
+		backup_keep_defer(candidates, catalogue->n);
+	for (size_t i = 0; i < catalogue->n; i++)
+		if (!candidates[i].is_kept)
+			removals_add(removals, catalogue->points[i]);
+	removals_save(removals, vm_path);
+	if (!work->order->frequent)
 		remove_singly(work, vm_path, catalogue, candidates);
-		return;
-	}
-	backup_keep_defer(candidates, catalogue->n);
-	if (backup_remove_batch(catalogue, candidates, &work->alive, &why) < 0)
+	else if (backup_remove_batch(catalogue, candidates, &work->alive, &why) < 0)
 		backup_work_remark(work, "older backups were not removed: %s", buf_str(&why));
+}
+
+static void finish_removals(struct backup_work *work, const char *vm_path, json_t *removals)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue before = { 0 };
+	_cleanup_(buf_free) struct buf ignored = { 0 }, why = { 0 };
+
+	backup_catalogue_read(vm_path, &before, &ignored);
+	if (backup_remove_finish(vm_path, &work->alive, &why) < 0)
+		backup_work_remark(work, "an interrupted removal was given up: %s", buf_str(&why));
+	for (size_t i = 0; i < before.n; i++)
+		if (backup_point_is_gone(before.points[i]->path))
+			removals_add(removals, before.points[i]);
+}
+
+static int remove_and_tell(struct backup_work *work, const char *vm_path,
+			   const struct retention *retention, struct buf *why)
+{
+	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+	_cleanup_(json_decrefp) json_t *removals = removals_read(vm_path);
+	int r;
+
+	finish_removals(work, vm_path, removals);
+	r = backup_catalogue_read(vm_path, &catalogue, why);
+	if (r == 0)
+		remove_unkept(work, vm_path, &catalogue, retention, removals);
+	removals_tell(removals, vm_path, work);
+	return r;
 }
 
 static void apply_retention(struct backup_work *work, const char *vm_path)
 {
-	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	const char *keep = *work->order->keep ? work->order->keep : RETENTION_DEFAULT;
-	_cleanup_(buf_free) struct buf why = { 0 }, unfinished = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(backup_closep) int lock = -1;
 	struct retention retention;
 	int r = retention_parse(keep, &retention);
@@ -122,14 +154,11 @@ static void apply_retention(struct backup_work *work, const char *vm_path)
 		backup_fail(&why, r, "'%s' does not say how many are kept", keep);
 	if (r == 0)
 		r = backup_lock(vm_path, BACKUP_LOCK_EXCLUSIVE, &lock, &why);
-	if (r == 0 && backup_remove_finish(vm_path, &work->alive, &unfinished) < 0)
-		backup_work_remark(work, "an interrupted removal was given up: %s",
-				   buf_str(&unfinished));
 	if (r == 0)
-		r = backup_catalogue_read(vm_path, &catalogue, &why);
+		r = remove_and_tell(work, vm_path, &retention, &why);
 	if (r == 0)
-		remove_unkept(work, vm_path, &catalogue, &retention);
-	else if (r != -EBUSY)
+		return;
+	if (r != -EBUSY)
 		backup_work_remark(work, "no older backup was removed: %s", buf_str(&why));
 	else if (!work->order->frequent)
 		backup_work_remark(work,

@@ -252,6 +252,7 @@ static int send_reply(const struct watch *watch, uint64_t id)
 		point.stored_bytes = board->stored_bytes;
 		point.frozen = board->frozen;
 		reply.point = &point;
+		reply.removed = board->removed;
 	}
 	return channel_send(watch->channel, FRAME_AGENT_REPLY, id, &reply.base);
 }

@@ -26,6 +26,7 @@ struct backup_board {
 	unsigned kind;
 	bool frozen;
 	char text[BACKUP_WORK_TEXT_SIZE];	    /* why it has failed, or a remark */
+	char removed[BACKUP_WORK_TEXT_SIZE];	    /* the points that KEEP has removed */
 	char room_text[BACKUP_WORK_TEXT_SIZE];	    /* of merge_room_watch() */
 	char errors_end[BACKUP_WORK_TEXT_SIZE / 2]; /* of the program of AFTER */
 };

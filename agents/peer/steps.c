@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "api/program.h"
+#include "backup/store.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "peer/ask.h"
@@ -95,8 +96,10 @@ static void on_moved(void *context, uint64_t done, uint64_t total)
 	board->steps++;
 }
 
-static void tell_sent(struct step *step, const struct backup_point *point, uint64_t bytes)
+static void tell_sent(struct step *step, const struct peer_sent *result)
 {
+	const struct backup_point *point = result->point;
+	_cleanup_(freep) char *skipped = backup_names_text(&result->skipped);
 	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
 	_cleanup_(freep) char *name = mem_printf("%s/%s", strrchr(vm_path, '/') + 1, point->name);
 	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
@@ -107,19 +110,21 @@ static void tell_sent(struct step *step, const struct backup_point *point, uint6
 	sent.at_ms = point->at_ms;
 	sent.kind = (Wire__BackupPoint__Kind)point->kind;
 	sent.read_bytes = step->board->total;
-	sent.stored_bytes = bytes;
+	sent.stored_bytes = result->bytes;
 	sent.frozen = point->frozen;
 	reply.point = &sent;
+	reply.has_newer = result->has_newer;
+	reply.skipped = skipped;
 	leave_reply(step->board, &reply);
 }
 
-static int send_newest(struct step *step)
+static int send_next_point(struct step *step)
 {
-	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(peer_sent_free) struct peer_sent sent = { 0 };
 	const Wire__DomainRef *domain = step->request->domain;
 	const Wire__PeerOrder *order = step->order;
 	struct backup_replica replica = { .term = order->term };
-	uint64_t bytes = 0;
+	const char *slash;
 	int r;
 
 	if (!domain || !backup_valid_uuid(domain->uuid) || !order->replica ||
@@ -129,14 +134,16 @@ static int send_newest(struct step *step)
 		return backup_fail(&step->why, -EINVAL, "the order lacks a VM, store or replica");
 	replica.every_s = order->replica->every_s;
 	replica.keep = order->replica->keep;
+	slash = order->replica->sent ? strrchr(order->replica->sent->point, '/') : NULL;
 	r = peer_send_point(
 		&(struct peer_send){ &step->identity, &step->place, order->stores[0], domain->uuid,
 				     &replica, order->rate,
 				     (order->stall_s ?: PEER_STALL_DEFAULT_S) * UINT64_C(1000),
-				     on_moved, step->board },
-		&point, &bytes, &step->why);
+				     on_moved, step->board, order->each_backup,
+				     slash ? slash + 1 : NULL, order->replica->since_ms },
+		&sent, &step->why);
 	if (r == 0)
-		tell_sent(step, point, bytes);
+		tell_sent(step, &sent);
 	return r;
 }
 
@@ -185,7 +192,7 @@ static int run_step(struct step *step)
 	if (order->step == WIRE__PEER_ORDER__STEP__GREET)
 		return greet(step);
 	if (order->step == WIRE__PEER_ORDER__STEP__SEND)
-		return send_newest(step);
+		return send_next_point(step);
 	return backup_fail(&step->why, -EINVAL, "the order has an unknown step");
 }
 

@@ -9,6 +9,7 @@
 #include "api/json_field.h"
 #include "backup/chain.h"
 #include "backup/file.h"
+#include "backup/remove.h"
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/vm/identity.h"
@@ -19,6 +20,7 @@ struct search {
 	struct find_query query;
 	const char *uuid;	/* of the cluster's VM that has the name; "": none has it */
 	struct stored_vms *found;
+	bool may_miss_store;	/* its directory may only be the place where it is mounted */
 };
 
 struct find_query find_query_of(const struct cli_call *call)
@@ -136,7 +138,8 @@ static void take_directory(struct search *search, const char *store, const char 
 		return;
 	}
 	newest = backup_catalogue_newest(&vm.catalogue);
-	if (!vm.catalogue.n || (!newest && !listed))
+	if ((!vm.catalogue.n && !(search->query.with_unfinished && backup_has_unfinished(path))) ||
+	    (!newest && !listed))
 		return;
 	vm.path = mem_strdup(path);
 	vm.store = mem_strdup(store);
@@ -165,6 +168,7 @@ static bool take_store(struct search *search, const char *store, const char *pat
 		note_trouble(search, store_error(r, &why));
 		return true;
 	}
+	search->may_miss_store |= backup_store_check_mounted(path, &why) < 0;
 	has_it = backup_vms_find(&vms, search->uuid);
 	for (size_t i = 0; i < vms.n; i++)
 		if (!has_it || strcmp(vms.items[i].uuid, search->uuid) == 0)
@@ -265,6 +269,31 @@ static bool ask_unless_known(struct ctl *ctl, const char *verb, const json_t **l
 	return true;
 }
 
+/* Else the cluster would go on showing the age of a point that somebody has deleted. */
+static void tell_loss(const struct search *search)
+{
+	const json_t *vm;
+	size_t i;
+
+	if (search->query.from || search->query.store || search->found->trouble.text ||
+	    search->may_miss_store || cli_has(search->ctl->call, "plan"))
+		return;
+	json_array_foreach(search->query.vms, i, vm) {
+		const json_t *backup = json_object_get(vm, "backup");
+		const char *point = field_text(json_object_get(backup, "last"), "point");
+		const char *last = strrchr(point, '/'), *uuid = field_text(vm, "uuid");
+		bool is_found = false;
+
+		for (size_t k = 0; k < search->found->n; k++)
+			is_found |= strcmp(search->found->items[k].uuid, uuid) == 0;
+		if (last && !is_found && !*field_text(backup, "spoilt") &&
+		    (!search->query.name || strcmp(uuid, search->uuid) == 0))
+			store_tell_cluster(search->ctl,
+					   json_pack("{s:s,s:s,s:b,s:s}", "do", "vm-backup", "name",
+						     uuid, "lost", true, "point", last + 1));
+	}
+}
+
 bool find_vms(struct ctl *ctl, const struct find_query *query, struct stored_vms *ret,
 	      struct ctl_error *ret_error)
 {
@@ -285,6 +314,7 @@ bool find_vms(struct ctl *ctl, const struct find_query *query, struct stored_vms
 	if (!(query->from ? search_directory : search_cluster)(&search, ret_error))
 		return false;
 	prefer_vm_of_cluster(&search);
+	tell_loss(&search);
 	if (ret->n || !query->name)
 		return true;
 	if (!stored_vms_take_trouble(ret, ret_error))

@@ -17,6 +17,7 @@ struct find_query {
 	/* The daemon's lists. NULL: the daemon is asked, but not if `from` is given. */
 	const json_t *vms, *volumes;
 	const char *store;	/* only this one of the cluster's; NULL: all */
+	bool with_unfinished;	/* also directories that have only parts of points */
 };
 
 /* NAME, POINT and --from of a command. */

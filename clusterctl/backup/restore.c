@@ -86,6 +86,10 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 	restore->is_damaged = r == -EBADMSG;
 	if (restore->is_damaged && !cli_has(restore->import.call, "from"))
 		store_tell_bad_point(restore->import.ctl, point, NULL, buf_str(&why));
+	if (restore->is_damaged && point->n_disks)
+		buf_printf(&why, ". To save what can still be read of a disk, unchecked: qemu-img "
+			   "convert --salvage -f qcow2 -O raw %s/%s" BACKUP_IMAGE_ENDING " FILE",
+			   point->path, target ?: point->disks[0].target);
 	if (r < 0)
 		*ret_error = store_error(r, &why);
 	return r == 0;

@@ -78,6 +78,7 @@ static json_t *point_json(const struct stored_vm *vm, const struct backup_point 
 			(json_int_t)backup_point_bytes(point), "frozen", point->frozen, "verified",
 			verification_json(&point->verified), "disks", disks);
 	json_object_set_new(row, "for_replica", json_boolean(point->for_replica));
+	json_object_set_new(row, "received", json_boolean(*point->from));
 	set_clean_text(row, "vm", vm->name);
 	set_clean_text(row, "uuid", vm->uuid);
 	set_clean_text(row, "store", vm->store);

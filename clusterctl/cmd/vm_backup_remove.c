@@ -24,9 +24,10 @@ static void point_removal_free(struct point_removal *removal)
 static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 			  struct point_removal *removal, struct ctl_error *ret_error)
 {
-	const struct find_query query = find_query_of(call);
+	struct find_query query = find_query_of(call);
 	struct stored_vms *vms = &removal->vms;
 
+	query.with_unfinished = !query.point;
 	if (!query.point == !cli_has(call, "all")) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "name either a point or --all");
 		return false;
@@ -63,6 +64,9 @@ static json_t *removal_steps(const struct point_removal *removal)
 			json_array_append_new(steps, json_sprintf("All points in %s will be "
 								  "deleted: %zu.", vm->path,
 								  vm->catalogue.n));
+		if (!removal->point && backup_has_unfinished(vm->path))
+			json_array_append_new(steps, json_sprintf("Unfinished copies in %s will be "
+								  "deleted.", vm->path));
 		for (size_t i = 0; vm == removal->vm && i < vm->catalogue.n; i++)
 			if (is_built_on(vm->catalogue.points[i], removal->point->name))
 				json_array_append_new(steps,
@@ -119,7 +123,7 @@ static int remove_in_directory(struct ctl *ctl, const struct stored_vm *vm,
 	for (size_t i = vm->catalogue.n; r == 0 && i-- > 0;)
 		if (!points[i]->flaw)
 			r = remove_one(vm, points[i], is_plan, removed, why);
-	return r;
+	return r < 0 || is_plan ? r : backup_remove_unfinished(vm->path, why);
 }
 
 static bool is_confirmed(const struct cli_call *call, const struct point_removal *removal)

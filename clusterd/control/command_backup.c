@@ -10,32 +10,56 @@
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/cluster_backup.h"
 #include "messages/backup.h"
+#include "messages/retention.h"
 #include "wire/limits.h"
 
-/* Without "point", all are removed. */
-static int take_removal(struct command_builder *builder, const Wire__Vm *vm, Wire__BackupAsk *ask)
+static void put_note(Wire__Command *command, Wire__Event__Severity severity, const Wire__Vm *vm,
+		     const char *text)
 {
+	_cleanup_(freep) char *subject = mem_printf("vm %s", vm->name);
+
+	command->body_case = WIRE__COMMAND__BODY_NOTE;
+	command->note = wire_new(&wire__note__descriptor);
+	command->note->severity = severity;
+	wire_set(&command->note->subject, subject);
+	wire_set(&command->note->text, text);
+}
+
+/* Without "point", all are removed. is_lost: nobody has asked for that, and all are gone. */
+static int take_removal(struct command_builder *builder, const Wire__Vm *vm, bool is_lost)
+{
+	enum { POINT_MAX = 128 };
 	const char *last = vm->backup && vm->backup->last ? vm->backup->last->point : "";
-	const char *slash = strrchr(last, '/'), *point = NULL;
+	const char *slash = strrchr(last, '/'), *point = NULL, *who = builder->source->who;
+	Wire__Command *command = builder->command;
 	_cleanup_(freep) char *text = NULL;
 
-	if (command_given(builder, "point") && command_need_text(builder, "point", &point))
+	if ((is_lost || command_given(builder, "point")) &&
+	    command_need_text(builder, "point", &point))
 		return -EINVAL;
-	if (point && strcmp(point, slash ? slash + 1 : last) != 0)
+	if (!point || strcmp(point, slash ? slash + 1 : last) == 0) {
+		text = is_lost ? mem_printf(MSG_BACKUP_POINTS_LOST, point)
+			       : mem_printf(point ? MSG_BACKUP_LAST_REMOVED
+						  : MSG_BACKUP_ALL_REMOVED, who);
+		wire_set(&command->backup_ask->spoilt, text);
+		return 0;
+	}
+	if (is_lost || !text_valid_name(point, POINT_MAX))
 		return REFUSE(builder, "stale", "that is not the last backup of %s", vm->name);
-	text = mem_printf(point ? MSG_BACKUP_LAST_REMOVED : MSG_BACKUP_ALL_REMOVED,
-			  builder->source->who);
-	wire_set(&ask->spoilt, text);
+	text = mem_printf(MSG_BACKUP_POINT_REMOVED, point, who);
+	wire_free(steal_ptr(command->backup_ask));
+	put_note(command, WIRE__EVENT__SEVERITY__INFO, vm, text);
 	return 0;
 }
 
 int command_backup(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "cancel", "freeze", "full", "replica",
-					    "removed", "point", NULL };
+					    "removed", "lost", "point", NULL };
 	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
 	Wire__BackupAsk *ask = wire_new(&wire__backup_ask__descriptor);
 	bool cancel = false, freeze = true, full = false, replica = false, removed = false;
+	bool lost = false;
 	_cleanup_(freep) char *unfit = NULL;
 	const Wire__Vm *vm = NULL;
 
@@ -47,11 +71,12 @@ int command_backup(struct command_builder *builder)
 	    command_take_bool(builder, "freeze", &freeze) ||
 	    command_take_bool(builder, "full", &full) ||
 	    command_take_bool(builder, "replica", &replica) ||
-	    command_take_bool(builder, "removed", &removed))
+	    command_take_bool(builder, "removed", &removed) ||
+	    command_take_bool(builder, "lost", &lost))
 		return -EINVAL;
 	wire_set(&ask->name, vm->name);
-	if (removed)
-		return take_removal(builder, vm, ask);
+	if (removed || lost)
+		return take_removal(builder, vm, lost);
 	/* The job would fail for this, but a plan would not show it. */
 	unfit = cancel ? NULL : backup_plan(builder->source->state, vm, 0, snapshot);
 	if (unfit)
@@ -61,17 +86,6 @@ int command_backup(struct command_builder *builder)
 	ask->full = full;
 	ask->for_replica = replica;
 	return 0;
-}
-
-static void put_warning(Wire__Command *command, const Wire__Vm *vm, const char *text)
-{
-	_cleanup_(freep) char *subject = mem_printf("vm %s", vm->name);
-
-	command->body_case = WIRE__COMMAND__BODY_NOTE;
-	command->note = wire_new(&wire__note__descriptor);
-	command->note->severity = WIRE__EVENT__SEVERITY__WARNING;
-	wire_set(&command->note->subject, subject);
-	wire_set(&command->note->text, text);
 }
 
 static void put_spoilt(Wire__Command *command, const Wire__Vm *vm, const char *text)
@@ -105,7 +119,10 @@ int command_backup_failed(struct command_builder *builder)
 	message_clean(why);
 	text = *point ? mem_printf(MSG_BACKUP_VERIFY_FAILED, point, who, why)
 		      : mem_printf(MSG_BACKUP_NOT_VERIFIED, who, why);
-	(newest ? put_spoilt : put_warning)(builder->command, vm, text);
+	if (newest)
+		put_spoilt(builder->command, vm, text);
+	else
+		put_note(builder->command, WIRE__EVENT__SEVERITY__WARNING, vm, text);
 	return 0;
 }
 

@@ -9,9 +9,12 @@
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
+#include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "wire/message.h"
 
@@ -86,6 +89,41 @@ static const struct view_field backup_fields[] = {
 const struct view_table view_backup_table = { "Backups of a VM", &wire__vm_backup__descriptor,
 					      backup_fields };
 
+static bool has_too_many_snapshots(const struct state *state, const Wire__Vm *vm)
+{
+	return vm->n_snapshots >= SNAPSHOTS_MAX && feature_level(state) < FEATURE_SPARE_SNAPSHOT &&
+	       !backup_snapshot(vm) && !backup_vm_rests(state, vm);
+}
+
+/* NULL: nothing in its record prevents a backup. */
+static char *why_backups_fail(const struct state *state, const Wire__Vm *vm)
+{
+	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
+
+	if (has_too_many_snapshots(state, vm))
+		return mem_printf(MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
+	return backup_plan(state, vm, 0, snapshot);
+}
+
+/* NULL: nothing is known that keeps its schedule from working. */
+static char *obstacle_text(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__VmBackup *backup = vm->backup;
+	_cleanup_(freep) char *why = NULL;
+
+	if (!backup || !*backup->schedule || backup->job || bare_vm_waits(vm) ||
+	    site_state(vm) == SITE_STATE(AWAY))
+		return NULL;
+	/* A plan reads the definition, which is too slow for all VMs of a large cluster. */
+	if (backup->failures || !backup->last || has_too_many_snapshots(state, vm))
+		why = why_backups_fail(state, vm);
+	if (why)
+		return mem_printf(MSG_BACKUP_IMPOSSIBLE, vm->name, why);
+	if (backup->failures < BACKUP_TRIES)
+		return NULL;
+	return mem_printf(MSG_BACKUP_GIVEN_UP, (int)backup->failures, vm->name, vm->name);
+}
+
 /* NULL: it is not. */
 static char *overdue_text(const struct view_source *source, const Wire__Vm *vm)
 {
@@ -95,7 +133,7 @@ static char *overdue_text(const struct view_source *source, const Wire__Vm *vm)
 	if (is_spoilt(vm))
 		return mem_printf(MSG_BACKUP_SPOILT, vm->name, vm->backup->spoilt, vm->name);
 	if (!ms)
-		return NULL;
+		return obstacle_text(source->state, vm);
 	return mem_printf(MSG_BACKUP_OVERDUE, vm->name, text_format_ms(time, ms - ms % MINUTE_MS),
 			  vm->name);
 }
@@ -108,16 +146,6 @@ void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json
 		json_array_append_new(list, view_text(text));
 	if (vm->backup && *vm->backup->text)
 		json_array_append_new(list, view_text(vm->backup->text));
-}
-
-/* NULL: nothing in its record prevents a backup. */
-static char *why_backups_fail(const struct state *state, const Wire__Vm *vm)
-{
-	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
-
-	if (vm->n_snapshots >= SNAPSHOTS_MAX && !backup_snapshot(vm) && !backup_vm_rests(state, vm))
-		return mem_printf(MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
-	return backup_plan(state, vm, 0, snapshot);
 }
 
 char *view_backup_warning_of(const struct state *state, const Wire__Command *command)

@@ -192,7 +192,7 @@ struct backup_task {
 	uint64_t ask;			/* 0: it is over */
 	Wire__AgentReply *reply;	/* once it is over; NULL: no answer */
 	uint64_t done, total;
-	uint64_t said_ms, said_epoch;
+	uint64_t said_ms, said_epoch, noted_epoch;
 };
 
 /* An ask without an answer is not repeated before that. */
@@ -411,6 +411,12 @@ void exec_run_backup(struct core *core, struct update *update);
 bool exec_backup_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply);
 void exec_backup_progress(struct core *core, const Wire__Progress *progress);
 void exec_backup_free(struct executor *executor);
+/*
+ * Below FEATURE_POINTS_NAMED, a report makes no event about points that are removed or skipped.
+ * This proposes one then, once in each epoch.
+ */
+void exec_note_points(struct core *core, uint64_t vm, Wire__Event__Severity severity,
+		      const char *text, uint64_t *noted_epoch, struct update *update);
 
 /* The handler of the VM's phase, for a node that has a part in it. */
 void exec_run(struct vm_context *context);

@@ -28,6 +28,7 @@ static struct {
 	size_t drafts_n, points_n;
 	Wire__BackupPoint newest_point;
 	char newest_name[32];
+	const char *removed;
 } store;
 
 void world_backup_end(unsigned node, uint64_t ask)
@@ -52,6 +53,11 @@ void backups_answer(Wire__BackupOrder__Step step, Wire__AgentReply__Code code)
 void backups_damage(void)
 {
 	store.is_damaged = true;
+}
+
+void backups_remove(const char *points)
+{
+	store.removed = points;
 }
 
 const Wire__BackupOrder *backups_order(unsigned node)
@@ -118,6 +124,8 @@ static void finish_order(struct world *world, unsigned node, struct backup_agent
 	point.job = order->job;
 	point.at_ms = order->snapshot ? order->snapshot->at_ms : 0;
 	reply.point = &point;
+	if (store.removed && order->step == STEP(KEEP))
+		reply.removed = (char *)store.removed;
 	reply.damaged = store.is_damaged && reply.code != CODE(OK);
 	reply.text = (char *)(reply.code == CODE(OK) ? "" : "the store is full");
 	world_reply(world, node, agent->ask, &reply);

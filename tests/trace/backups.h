@@ -21,6 +21,8 @@ void backups_reset(void);
 void backups_answer(Wire__BackupOrder__Step step, Wire__AgentReply__Code code);
 /* From now on, an order that fails has found damage. */
 void backups_damage(void);
+/* From now on, each KEEP says that it has removed these points. */
+void backups_remove(const char *points);
 /* The order that the node's agent works on; NULL: none. */
 const Wire__BackupOrder *backups_order(unsigned node);
 

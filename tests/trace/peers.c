@@ -25,7 +25,7 @@ static struct {
 	Wire__AgentReply__Code send_answer;
 	Wire__SiteVm__There there;
 	char uuid[40];
-	size_t points_n;
+	size_t points_n, lag;
 } peer;
 
 void peers_reset(void)
@@ -41,6 +41,11 @@ void peers_cut(uint64_t nodes)
 void peers_answer_sends(Wire__AgentReply__Code code)
 {
 	peer.send_answer = code;
+}
+
+void peers_lag(size_t points)
+{
+	peer.lag = points;
 }
 
 void peers_say(const char *uuid, Wire__SiteVm__There there, uint64_t term)
@@ -106,6 +111,9 @@ static void finish_call(struct world *world, struct peer_agent agent)
 		reply.point = (Wire__BackupPoint *)backups_newest_point();
 		peer.newest = backups_newest();
 		peer.points_n++;
+		reply.has_newer = peer.lag > 0;
+		reply.skipped = (char *)(peer.lag ? "gap" : "");
+		peer.lag -= reply.has_newer;
 	}
 	world_reply(world, agent.node, agent.ask, &reply);
 }

@@ -18,6 +18,8 @@ void peers_reset(void);
 void peers_cut(uint64_t nodes);
 /* Sends end so; TIMEOUT: not yet. */
 void peers_answer_sends(Wire__AgentReply__Code code);
+/* So many sends bring an older point, and each of them skips the backup "gap". */
+void peers_lag(size_t points);
 /* Its word on one VM. */
 void peers_say(const char *uuid, Wire__SiteVm__There there, uint64_t term);
 

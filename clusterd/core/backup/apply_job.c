@@ -9,6 +9,7 @@
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "messages/backup.h"
@@ -342,6 +343,19 @@ static void job_succeed(struct apply *apply, Wire__BackupJob *job)
 	job_conclude(apply, job, OUTCOME(DONE), text);
 }
 
+/* The answer has limited room, so the names come after all else. */
+static void note_removed(struct apply *apply, Wire__Vm *vm, const char *removed)
+{
+	Wire__BackupJob *job = backup_job(vm);
+	_cleanup_(freep) char *before = NULL;
+
+	if (!*removed)
+		return;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, "%s", removed);
+	before = mem_strdup(job->text);
+	record_textf(&job->text, "%s; %s", before, removed);
+}
+
 static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep *step)
 {
 	Wire__BackupJob *job = backup_job(vm);
@@ -350,6 +364,8 @@ static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 	char size[TEXT_QUANTITY_SIZE];
 
 	record_text(&job->draft->point, step->point->point);
+	if (apply_has(apply, FEATURE_POINTS_NAMED))
+		job->draft->store = job->store;
 	record_message((ProtobufCMessage **)&vm->backup->last, &job->draft->base);
 	apply_site_note_point(apply, vm, "");
 	done = mem_printf(job->draft->frozen ? MSG_BACKUP_DONE : MSG_BACKUP_DONE_UNFROZEN,
@@ -361,6 +377,7 @@ static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 	if (job->for_replica) {
 		note_remark(apply, vm, step->text);
 		job_conclude(apply, job, OUTCOME(DONE), done);
+		note_removed(apply, vm, step->removed);
 		return;
 	}
 	vm->backup->failures = 0;
@@ -371,6 +388,7 @@ static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 	if (*job->text)
 		record_textf(&vm->backup->text, MSG_BACKUP_REMARK, job->text);
 	record_textf(&job->text, "%s%s%s", done, *job->text ? "; " : "", vm->backup->text);
+	note_removed(apply, vm, step->removed);
 	if (*state_setting(apply->state, SET_BACKUP_AFTER))
 		job_move_to(apply, job, BACKUP_STATE(AFTER));
 	else
@@ -484,6 +502,18 @@ static bool merge_is_awaited(const Wire__Vm *vm, const Wire__VmSnapshot *snapsho
 				      : snapshot && snapshot->state == SNAPSHOT_STATE(READY);
 }
 
+/* A stopped VM that was started for the job's snapshot is not off again yet. */
+static bool stop_is_awaited(struct apply *apply, const Wire__Vm *vm)
+{
+	const Wire__Operation *op =
+		apply_op_running(apply, vm->op) ? state_operation(apply->state, vm->op) : NULL;
+
+	return apply_has(apply, FEATURE_BACKUP_ENDS_OFF) && op &&
+	       vm->phase == WIRE__VM__PHASE__STOPPING &&
+	       (op->kind == WIRE__OPERATION__KIND__SNAPSHOT ||
+		op->kind == WIRE__OPERATION__KIND__MERGE);
+}
+
 /* Each start raises the generation before a QEMU opens an image. */
 static void settle_resting(struct apply *apply, Wire__Vm *vm)
 {
@@ -513,6 +543,7 @@ void apply_backup_settle(struct apply *apply, Wire__Vm *vm)
 	else if (backup_reads(vm) && (!snapshot || (job->state == BACKUP_STATE(COPYING) &&
 						    !images_are_frozen(vm, snapshot))))
 		job_fail(apply, vm, MSG_BACKUP_SNAPSHOT_GONE);
-	if (job->state == BACKUP_STATE(MERGING) && (!job->node || !merge_is_awaited(vm, snapshot)))
+	if (job->state == BACKUP_STATE(MERGING) &&
+	    (!job->node || !(merge_is_awaited(vm, snapshot) || stop_is_awaited(apply, vm))))
 		job_end(apply, vm);
 }

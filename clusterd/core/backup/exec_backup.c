@@ -6,10 +6,13 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/retention.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/drain.h"
 #include "messages/backup.h"
+#include "messages/retention.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -111,11 +114,22 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_setting(order, "backup_keep", vm->backup->keep);
 }
 
+static bool expects_last_point(const Wire__Vm *vm)
+{
+	const Wire__VmBackup *backup = vm->backup;
+
+	return backup->last &&
+	       (!backup->last->store || backup->last->store == backup->job->store) &&
+	       !message_is(backup->spoilt, MSG_BACKUP_ALL_REMOVED) &&
+	       !message_is(backup->spoilt, MSG_BACKUP_LAST_REMOVED);
+}
+
 static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__BackupOrder *order)
 {
 	order->step = WIRE__BACKUP_ORDER__STEP__COPY;
 	order->snapshot = wire_dup(&backup_frozen(vm)->base);
 	order->last = vm->backup->last ? wire_dup(&vm->backup->last->base) : NULL;
+	order->expects_last = expects_last_point(vm);
 	if (backup_job(vm)->resting)
 		wire_set(&order->xml, vm->xml);
 	order->disks = mem_new_array(Wire__Disk *, vm->essence->n_disks);
@@ -125,6 +139,24 @@ static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__Back
 	order->full = backup_job(vm)->full;
 	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;
 	order->duty_percent = (uint32_t)state_setting_number(state, SET_BACKUP_DUTY_PERCENT);
+}
+
+static void add_backlogs(const struct state *state, const Wire__Vm *vm, Wire__BackupOrder *order)
+{
+	size_t n = vm->site ? vm->site->n_replicas : 0;
+
+	order->backlogs = mem_new_array(Wire__BackupBacklog *, n);
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Replica *replica = vm->site->replicas[i];
+		Wire__BackupBacklog *backlog;
+
+		if (!replica_takes_each_backup(state, replica))
+			continue;
+		backlog = wire_new(&wire__backup_backlog__descriptor);
+		wire_set(&backlog->peer, site_peer_name(state, replica));
+		backlog->after_ms = replica->sent ? replica->sent->at_ms : replica->since_ms;
+		order->backlogs[order->n_backlogs++] = backlog;
+	}
 }
 
 /* The next point for a peer is sent as its difference to the last one there. */
@@ -145,11 +177,13 @@ static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *
 {
 	Wire__BackupOrder *order = wire_new(&wire__backup_order__descriptor);
 	const Wire__BackupJob *job = backup_job(vm);
+	const Wire__Operation *op = job->op ? state_operation(state, job->op) : NULL;
 	_cleanup_(freep) char *program = mem_printf("%s/backup.d/%s", CLUSTERD_CONF_DIR,
 						    state_setting(state, SET_BACKUP_AFTER));
 
 	order->job = job->id;
 	order->frequent = job->for_replica;
+	order->by_hand = op && !message_is(op->reason, MSG_BACKUP_BY_SCHEDULE);
 	order->stall_s = (uint32_t)state_setting_number(state, SET_BACKUP_STALL_S);
 	order->point = job->draft ? wire_dup(&job->draft->base) : NULL;
 	wire_set(&order->path, backup_job_store(state, job)->target);
@@ -157,6 +191,7 @@ static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *
 		order_copy(state, vm, order);
 	} else if (job->state == BACKUP_STATE(KEEPING)) {
 		order_keep(vm, order);
+		add_backlogs(state, vm, order);
 	} else {
 		order->step = WIRE__BACKUP_ORDER__STEP__AFTER;
 		wire_set(&order->program, program);
@@ -214,12 +249,34 @@ void exec_backup_progress(struct core *core, const Wire__Progress *progress)
 	}
 }
 
+void exec_note_points(struct core *core, uint64_t vm, Wire__Event__Severity severity,
+		      const char *text, uint64_t *noted_epoch, struct update *update)
+{
+	_cleanup_(freep) char *subject = mem_printf("vm %s", state_vm(core->state, vm)->name);
+	Wire__Note note = WIRE__NOTE__INIT;
+
+	if (feature_level(core->state) >= FEATURE_POINTS_NAMED ||
+	    *noted_epoch == core->standing.epoch)
+		return;
+	*noted_epoch = core->standing.epoch;
+	note.severity = severity;
+	note.subject = subject;
+	note.text = (char *)text;
+	core_propose_body(core, &note.base, update);
+}
+
+static char *removal_text(const Wire__Vm *vm, const char *points)
+{
+	return mem_printf(MSG_BACKUP_POINTS_REMOVED,
+			  *vm->backup->keep ? vm->backup->keep : RETENTION_DEFAULT, points);
+}
+
 static void report_backup(struct core *core, const Wire__BackupJob *job, struct update *update)
 {
 	struct backup_task *task = &core->executor->backups[backup_lane(job)];
 	const Wire__AgentReply *reply = task->reply;
 	Wire__BackupStep step = WIRE__BACKUP_STEP__INIT;
-	_cleanup_(freep) char *text = NULL;
+	_cleanup_(freep) char *text = NULL, *removed = NULL;
 
 	if ((task->ask && (job->state != BACKUP_STATE(COPYING) || task->done == job->done)) ||
 	    core_said_lately(core, &task->said_ms, &task->said_epoch,
@@ -243,6 +300,12 @@ static void report_backup(struct core *core, const Wire__BackupJob *job, struct 
 	step.damaged = reply && reply->damaged;
 	step.text = text = message_cut(reply ? reply->text : task->ask ? "" : MSG_BACKUP_AGENT_LATE,
 				       WIRE_TEXT_MAX - 400);
+	if (reply && *reply->removed) {
+		step.removed = removed =
+			removal_text(state_vm(core->state, task->vm), reply->removed);
+		exec_note_points(core, task->vm, WIRE__EVENT__SEVERITY__INFO, removed,
+				 &task->noted_epoch, update);
+	}
 	core_propose_body(core, &step.base, update);
 }
 

@@ -8,6 +8,7 @@
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
 #include "messages/backup.h"
 #include "messages/site.h"
 #include "messages/vm.h"
@@ -336,6 +337,8 @@ static void step_sent(struct apply *apply, Wire__Vm *vm, Wire__Replica *replica,
 	if (step->point && (!replica->sent || replica->failures >= REPLICA_FAILURES_TOLD))
 		SITE_EVENT(INFO, MSG_REPLICA_ARRIVED, site_peer_name(apply->state, replica),
 			   step->point->point);
+	if (*step->text && apply_has(apply, FEATURE_POINTS_NAMED))
+		SITE_EVENT(WARNING, "%s", step->text);
 	replica->served = step->mark;
 	replica->failures = 0;
 	record_text(&replica->text, "");

@@ -6,6 +6,8 @@
 #include "base/mem.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/volume/volume.h"
+#include "messages/retention.h"
+#include "messages/site.h"
 #include "wire/message.h"
 
 #define CODE(x) WIRE__AGENT_REPLY__CODE__##x
@@ -137,8 +139,15 @@ static void report_send(struct core *core, const Wire__Replica *replica, struct 
 	}
 	step.vm = send->vm;
 	step.peer = send->peer;
-	step.mark = send->mark;
+	/* Marks are odd, so an even one leaves the replica pending. */
+	step.mark = step.point && reply->has_newer ? (send->served | 1) + 1 : send->mark;
 	step.failures = send->failures;
+	if (step.point && *reply->skipped) {
+		step.text = why = mem_printf(MSG_REPLICA_SKIPPED,
+					     site_peer_name(core->state, replica), reply->skipped);
+		exec_note_points(core, send->vm, WIRE__EVENT__SEVERITY__WARNING, why,
+				 &send->noted_epoch, update);
+	}
 	core_propose_body(core, &step.base, update);
 }
 
@@ -169,6 +178,7 @@ static void begin_send(struct core *core, const Wire__Vm *vm, const Wire__Replic
 	peer_order_add(request->peer, site_peer(state_cluster(core->state), replica->peer),
 		       backup_store(core->state, vm)->target);
 	request->peer->replica = wire_dup(&replica->base);
+	request->peer->each_backup = replica_takes_each_backup(core->state, replica);
 	request->peer->term = vm->site->term;
 	request->peer->rate = state_setting_number(core->state, SET_REPLICA_BANDWIDTH_MIB_S) << 20;
 	send->vm = vm->id;

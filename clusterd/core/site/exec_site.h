@@ -38,7 +38,7 @@ struct point_send {
 	uint64_t vm, peer;		/* 0: unused */
 	uint64_t mark, served;		/* the point; Replica.served when it began */
 	uint32_t failures;
-	uint64_t done, total;
+	uint64_t done, total, noted_epoch;
 };
 
 struct site_tasks {

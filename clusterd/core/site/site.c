@@ -127,6 +127,13 @@ static bool replica_works(const Wire__Vm *vm, const Wire__Replica *replica)
 	       site_state(vm) != SITE_STATE(AWAY);
 }
 
+bool replica_takes_each_backup(const struct state *state, const Wire__Replica *replica)
+{
+	const Wire__Peer *peer = site_peer(state_cluster(state), replica->peer);
+
+	return !replica->every_s || (peer && peer->vault);
+}
+
 bool replica_is_pending(const Wire__Vm *vm, const Wire__Replica *replica)
 {
 	return replica_works(vm, replica) && replica_mark(vm) &&

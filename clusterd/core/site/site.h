@@ -59,6 +59,8 @@ bool replica_outranks(const Wire__Vm *vm, const Wire__Replica *replica);
 bool replica_is_news(const Wire__Replica *replica, const Wire__SiteVm *word);
 /* Identifies the VM's last point, for Replica.served; 0: it has none. */
 uint64_t replica_mark(const Wire__Vm *vm);
+/* The peer gets each backup, the oldest first. Any other is best served by the newest point. */
+bool replica_takes_each_backup(const struct state *state, const Wire__Replica *replica);
 /* The last point is to be sent, once the peer answers. */
 bool replica_is_pending(const Wire__Vm *vm, const Wire__Replica *replica);
 /* For how long the peer has had no new point, if that is more than twice the interval; else 0. */

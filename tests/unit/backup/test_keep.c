@@ -7,7 +7,7 @@
 
 enum { DAY = 86400, MONDAY = 20451 /* 2025-12-29 */, MOST = 400 };
 
-/* The states and the result have a letter for each point: good, bad or received; Kept or not. */
+/* A letter for each point: it is good, bad, received or scheduled; in the result Kept or not. */
 static const char *chosen(const char *keep, const int *days, const char *states)
 {
 	static char result[MOST];
@@ -19,6 +19,7 @@ static const char *chosen(const char *keep, const int *days, const char *states)
 	for (size_t i = 0; i < n; i++)
 		candidates[i] = (struct backup_candidate){ (uint64_t)(MONDAY + days[i]) * DAY + i,
 							   states[i] != 'b',
+							   .is_scheduled = states[i] == 's',
 							   .is_received = states[i] == 'r' };
 	backup_keep_choose(&retention, candidates, n);
 	for (size_t i = 0; i < n; i++)
@@ -67,5 +68,15 @@ static void test_received(void)
 	CU_ASSERT_STRING_EQUAL(chosen("2", days, "ggrrrg"), ".KKKKK");
 }
 
+static void test_scheduled(void)
+{
+	const int days[] = { 0, 1, 2, 2, 2, 2 };
+
+	CU_ASSERT_STRING_EQUAL(chosen("7d", days, "sssggg"), "KKK..K");
+	CU_ASSERT_STRING_EQUAL(chosen("1", days, "sssggg"), "..K..K");
+	CU_ASSERT_STRING_EQUAL(chosen("1", days, "sssggs"), ".....K");
+}
+
 UNIT_MAIN("backup/keep", { "periods", test_periods }, { "clock", test_clock },
-	  { "damaged", test_damaged }, { "received", test_received })
+	  { "damaged", test_damaged }, { "received", test_received },
+	  { "scheduled", test_scheduled })

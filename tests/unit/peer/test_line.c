@@ -154,6 +154,36 @@ static void test_damage(void)
 	sites_end();
 }
 
+static bool sends_job(uint64_t job, bool has_newer, const char *skipped)
+{
+	return site_send(A, B) && site_reply->point->job == job &&
+	       site_reply->has_newer == has_newer && strcmp(site_reply->skipped, skipped) == 0;
+}
+
+static void test_each_backup(void)
+{
+	begin();
+	site_order.each_backup = true;
+	site_sent(A, B);
+	for (int i = 2; i <= 7; i++)
+		step(A, 0, i == 5 ? FIRST : NULL);
+	/* 3 is only for a replica, the peer refuses the name of 4, and 6 is damaged here. */
+	CU_ASSERT(shell("sed -i 's/^{/{\"for_replica\":true,/' " A_VM "/*-3/backup.json; "
+			"mkdir " B_VM "/2027-01-15T0800-4; "
+			"sed -i '/definition.xml/,/}/s/false/true/' " A_VM "/*-6/backup.json"));
+	CU_ASSERT(sends_job(2, true, ""));
+	CU_ASSERT(sends_job(5, true, "2027-01-15T0800-4"));
+	CU_ASSERT(sends_job(7, false, "2027-01-15T0800-6"));
+	CU_ASSERT(shell("rmdir " B_VM "/2027-01-15T0800-4") && site_count(B) == 4);
+	CU_ASSERT(site_is_true(B));
+
+	site_order.each_backup = false;
+	step(A, 0, NULL);
+	step(A, 0, NULL);
+	CU_ASSERT(sends_job(9, false, "2027-01-15T0800-8"));
+	sites_end();
+}
+
 static bool keep_frequent(const char *pinned)
 {
 	_cleanup_(freep) char *program = mem_printf("%s/agents/clusterd-agent-backup", sites_build);
@@ -612,6 +642,7 @@ static void test_strangers(void)
 
 UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments },
 	  { "shapes", test_shapes }, { "damage", test_damage }, { "retention", test_retention },
+	  { "each backup", test_each_backup },
 	  { "backlog", test_backlog }, { "shared base", test_shared_base },
 	  { "deferring", test_deferring }, { "resume", test_resume }, { "disks", test_disks },
 	  { "cuts", test_cuts }, { "stall and kill", test_stall_and_kill },

@@ -40,6 +40,19 @@ done_ lab exec vault clusterctl cluster backup unpack $held --secret-stdin <<<"p
 sums=$(sums_in_vault)
 has "the vault's files" "$good/vdb.qcow2" "$sums"
 
+note "backups that are made while the vault is away reach it later"
+done_ ctl vm set $name backup_keep=10
+done_ lab exec vault systemctl stop clusterd-vault
+missed=()
+for _ in 1 2 3; do
+	done_ ctl vm backup now $name
+	missed+=("$(last_point $name)")
+done
+done_ lab exec vault systemctl start clusterd-vault
+has_last() { [[ $(sent_point) == "${missed[2]}" ]]; }
+until_true "the vault has the last one" has_last
+for point in "${missed[@]}"; do has "its list" "$point" "$(lab exec vault clusterd-vault list)"; done
+
 note "its disk is ruined, and backed up until the cluster has no good point"
 done_ ctl vm stop $name --force
 qemu-io -c 'write -P 1 0 9M' "$lab_dir/shared/$name/vdb.qcow2" >/dev/null

@@ -323,6 +323,70 @@ static void test_retention(void)
 	scene_end(&scene);
 }
 
+static const char *name_of(const struct scene *scene, uint64_t job)
+{
+	return strrchr(scene->points[job], '/') + 1;
+}
+
+/* The point of the schedule is as an older version writes it. */
+static void test_by_hand(void)
+{
+	Wire__BackupBacklog backlog = WIRE__BACKUP_BACKLOG__INIT, *backlogs[] = { &backlog };
+	Wire__Param schedule = WIRE__PARAM__INIT, *settings[] = { &schedule };
+	struct scene scene;
+
+	scene_begin(&scene);
+	schedule.key = (char *)"backup";
+	schedule.value = (char *)"02:00";
+	scene.order.settings = settings;
+	scene.order.n_settings = 1;
+	scene.order.keep = (char *)"1";
+	scene_backup(&scene);
+	scene.order.by_hand = true;
+	scene_backup(&scene);
+	CU_ASSERT_STRING_EQUAL(scene.reply->removed, "");
+	backlog.peer = (char *)"vault1";
+	backlog.after_ms = scene.snapshot.at_ms;
+	scene.order.backlogs = backlogs;
+	scene.order.n_backlogs = 1;
+	scene_backup(&scene);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 3");
+	CU_ASSERT_STRING_EQUAL(scene.reply->removed, name_of(&scene, 2));
+	CU_ASSERT_STRING_EQUAL(scene.reply->text, "");
+
+	/* A worker has removed point 2 and was killed, and 3 has never been sent. */
+	CU_ASSERT(shell("echo '{\"%s\":{}}' >" SCENE_VM "/.removals", name_of(&scene, 2)));
+	scene.order.by_hand = false;
+	scene_backup(&scene);
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "4");
+	for (uint64_t job = 1; job <= 3; job++) {
+		CU_ASSERT_PTR_NOT_NULL(strstr(scene.reply->removed, name_of(&scene, job)));
+		CU_ASSERT_EQUAL(strstr(scene.reply->text, name_of(&scene, job)) != NULL, job == 3);
+	}
+	CU_ASSERT(scene_said(&scene, "vault1 will not get") && shell(NO_LEFTOVERS));
+	scene_end(&scene);
+}
+
+static void test_lost_directory(void)
+{
+	Wire__BackupPoint last = WIRE__BACKUP_POINT__INIT;
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_backup(&scene);
+	last.point = scene.points[1] + strlen("store/");
+	last.at_ms = scene.snapshot.at_ms;
+	scene.order.last = &last;
+	scene.order.expects_last = true;
+	CU_ASSERT(scene_copy(&scene) && !*scene.reply->text);
+	CU_ASSERT(backup_has_unfinished(SCENE_VM));
+	CU_ASSERT(backup_remove_unfinished(SCENE_VM, NULL) == 0 && shell(NO_LEFTOVERS));
+	CU_ASSERT(scene_is_true(&scene, 1) && shell("rm -r " SCENE_VM));
+	CU_ASSERT(scene_copy(&scene) && scene_said(&scene, "all earlier restore points are no"));
+	CU_ASSERT(scene_said(&scene, name_of(&scene, 1)));
+	scene_end(&scene);
+}
+
 static void test_points_of_replica(void)
 {
 	struct scene scene;
@@ -675,6 +739,7 @@ UNIT_MAIN("agents/backup/agent", { "files", test_files },
 	  { "grown", test_grown }, { "at rest", test_at_rest },
 	  { "rolled back", test_rolled_back }, { "linked anew", test_linked_anew },
 	  { "retention", test_retention }, { "killed", test_killed },
+	  { "by hand", test_by_hand }, { "lost directory", test_lost_directory },
 	  { "points of a replica", test_points_of_replica },
 	  { "killed at the switch", test_killed_at_switch }, { "damaged", test_damaged },
 	  { "untrusted", test_untrusted }, { "stopped", test_stopped },

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "clusterd/control/view.h"
+#include "clusterd/control/view_backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/snapshot/new_files.h"
@@ -16,6 +16,7 @@
 #include "messages/backup.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "messages/soak.h"
 #include "messages/vm.h"
@@ -865,6 +866,103 @@ static void test_spoilt(void)
 	world_free(world);
 }
 
+static void test_removed_points(void)
+{
+	struct world *world = world_with_store();
+
+	backups_remove("monday, tuesday");
+	back_up_wholly(world);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_POINTS_REMOVED), 1);
+	world_raise_level(world, FEATURE_POINTS_NAMED);
+	back_up_wholly(world);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_POINTS_REMOVED), 2);
+	CU_ASSERT_PTR_NOT_NULL(strstr(backup_operation(world)->text, "monday, tuesday"));
+
+	spoilt_after(world, "vm-backup", "removed", "point", "older");
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_POINT_REMOVED), 1);
+	CU_ASSERT(!*spoilt_after(world, "vm-backup", "lost", "point", "older"));
+	CU_ASSERT(said_has(spoilt_after(world, "vm-backup", "lost", "point",
+					backups_newest_point()->point),
+			   SAID(MSG_BACKUP_POINTS_LOST)));
+	world_free(world);
+}
+
+static void test_by_hand(void)
+{
+	struct world *world = world_with_store();
+
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	world_set(world, VM, "backup", "every 1m");
+	while (!backups_order(2))
+		world_tick(world);
+	CU_ASSERT(!backups_order(2)->by_hand && !backups_order(2)->expects_last);
+	world_set(world, VM, "backup", "no");
+	backups_answer(ORDER(COPY), CODE(OK));
+	world_settle(world, 3000);
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	back_up(world);
+	world_settle(world, 3000);
+	CU_ASSERT(backups_order(2)->by_hand && backups_order(2)->expects_last);
+	world_free(world);
+}
+
+/* It is started with its processors stopped, because no node has looked for it yet. */
+static void test_never_ran(void)
+{
+	struct world *world = world_with_store();
+
+	world_raise_level(world, FEATURE_BACKUP_ENDS_OFF);
+	want(world, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_STRING_EQUAL(command(world, "vm_remove", json_pack("{s:s}", "name", VM)), "");
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s,s:s}", "xml", BOTH_DISKS,
+								  "wanted", "stopped")), "");
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	while (job_of(world))
+		world_tick(world);
+	CU_ASSERT(backups_points() == 1 && world_vm(world, VM)->generation > 0);
+	CU_ASSERT(world_vm(world, VM)->phase == WIRE__VM__PHASE__OFF && is_tidy(world));
+	world_free(world);
+}
+
+static bool status_says(struct world *world, const char *message)
+{
+	const struct view_source source = { .state = core_state(world_core(world, 1)),
+					    .wall_ms = world_wall_ms(world) };
+	json_t *list = json_array();
+	const char *reason;
+	bool says;
+
+	view_backup_list_overdue(&source, world_vm(world, VM), list);
+	reason = json_string_value(json_object_get(json_array_get(list, 0), "reason"));
+	says = message ? reason && message_is(reason, message) : !reason;
+	json_decref(list);
+	return says;
+}
+
+static void test_obstacles(void)
+{
+	struct world *world = world_with_store();
+
+	world_set(world, VM, "backup", "every 4h");
+	for (char name[] = "a"; *name < 'a' + SNAPSHOTS_MAX; (*name)++) {
+		CU_ASSERT(status_says(world, NULL));
+		CU_ASSERT_STRING_EQUAL(snapshot(world, "vm-snapshot-add", name), "");
+	}
+	CU_ASSERT(status_says(world, MSG_BACKUP_IMPOSSIBLE));
+	world_raise_level(world, FEATURE_SPARE_SNAPSHOT);
+	CU_ASSERT(status_says(world, NULL));
+	REFUSED(snapshot(world, "vm-snapshot-add", "more"), MSG_SNAPSHOT_LIMIT);
+	back_up(world);
+	world_settle(world, 3000);
+	CU_ASSERT(backups_points() == 1 && world_vm(world, VM)->n_snapshots == SNAPSHOTS_MAX);
+
+	backups_answer(ORDER(COPY), CODE(FAILED));
+	while (world_vm(world, VM)->backup->failures < BACKUP_TRIES || job_of(world))
+		world_tick(world);
+	CU_ASSERT(status_says(world, MSG_BACKUP_GIVEN_UP));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "requests meanwhile", test_requests_meanwhile }, { "cut off", test_cut_off },
 	  { "ends early", test_ends_early }, { "stalled merge", test_stalled_merge },
@@ -876,6 +974,8 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
 	  { "device and a full volume", test_device_full_volume },
 	  { "variables", test_variables }, { "disk format", test_disk_format },
 	  { "same export", test_same_export }, { "lanes", test_lanes }, { "spoilt", test_spoilt },
+	  { "removed points", test_removed_points }, { "by hand", test_by_hand },
+	  { "never ran", test_never_ran }, { "obstacles", test_obstacles },
 	  { "soak meanwhile", test_soak_meanwhile },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },

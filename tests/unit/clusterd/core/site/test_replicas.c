@@ -9,6 +9,7 @@
 #include "clusterd/core/backup/schedule.h"
 #include "messages/backup.h"
 #include "messages/cluster.h"
+#include "messages/retention.h"
 #include "messages/site.h"
 #include "tests/trace/backups.h"
 #include "tests/trace/peers.h"
@@ -238,6 +239,24 @@ static void test_each_backup(void)
 	pass_s(world, 600);
 	CU_ASSERT(backups_points() == 1 && peers_points() == 1);
 	world_free(world);
+}
+
+static void test_backlog(void)
+{
+	for (uint32_t level = FEATURE_PEERS; level <= FEATURE_POINTS_NAMED; level++) {
+		struct world *world = world_with_peer();
+
+		if (level > FEATURE_PEERS)
+			world_raise_level(world, level);
+		DONE(add_replica(world, PEER, 0));
+		peers_lag(3);
+		DONE(request(world, "vm-backup", json_pack("{s:s}", "name", VM)));
+		pass_s(world, 60);
+		CU_ASSERT_EQUAL(peers_points(), 4);
+		CU_ASSERT(!replica_is_pending(world_vm(world, VM), replica_of(world)));
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_REPLICA_SKIPPED), 3);
+		world_free(world);
+	}
 }
 
 /* ------------------------------------------------------------------ changes of sides */
@@ -540,6 +559,7 @@ static void test_refused(void)
 UNIT_MAIN("clusterd/core/site/replicas", { "interval", test_interval },
 	  { "VM that is off", test_vm_that_is_off }, { "cut line", test_cut_line },
 	  { "failing sends", test_failing_sends }, { "each backup", test_each_backup },
+	  { "backlog", test_backlog },
 	  { "switch", test_switch }, { "stay", test_stay }, { "failover", test_failover },
 	  { "both run", test_both_run }, { "dead site returns", test_dead_site_returns },
 	  { "points hide no failure", test_points_hide_no_failure }, { "arrival", test_arrival },

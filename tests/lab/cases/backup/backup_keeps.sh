@@ -1,0 +1,96 @@
+# shellcheck shell=bash disable=SC2154
+# restore points go only with a word; a merge without free space leaves its snapshot, and backups go on
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+# lab: fresh
+. "$lab_home/lib/backups.sh"
+name=tight
+points() { ctl vm backup list $name --json | field '" ".join(p["point"] for p in d)'; }
+snapshot() { vm_of $name 'd["snapshots"][0]["'"$1"'"]'; }
+on_n1() { lab exec n1 clusterctl "$@"; }
+# Only n1 has the images, so on n2 the refusal is that of the VM's node.
+on_n2() { lab exec n2 clusterctl "$@"; }
+write() { # LENGTH
+	local command
+	for command in "write -P 1 1M $1" flush; do
+		done_ lab exec n1 virsh qemu-monitor-command $name --hmp \
+			"qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend \"$command\""
+	done
+}
+add_tight() { # OPTION OF qemu-img...
+	done_ lab exec n1 qemu-img create -f qcow2 "$@"
+	cat >"$scratch/$name.xml" <<-END
+		<domain type='qemu'><name>$name</name><memory unit='MiB'>32</memory>
+		<os><type arch='x86_64' machine='pc'>hvm</type></os><devices><disk type='file' device='disk'>
+		<driver name='qemu' type='qcow2'/><source file='/var/small/vda.qcow2'/><target dev='vda' bus='virtio'/>
+		</disk></devices></domain>
+	END
+	done_ ctl vm add - --stopped --set owners=n1 <"$scratch/$name.xml"
+}
+
+add_vault
+done_ lab exec n1 sh -c 'mkdir /var/small && mount -t tmpfs -o size=64M none /var/small'
+done_ ctl volume add small dir:/var/small --declared-shared --no-wait
+add_tight /var/small/vda.qcow2 60M
+
+note "a VM that has never run is off when its backup has ended"
+until_true "n1 has the volume" ctl vm backup now $name --plan
+done_ ctl vm backup now $name
+equal "its state" stopped "$(state $name)"
+
+note "retention names what it removes"
+first=$(points)
+has "the answer" "has removed these restore points: $first" "$(ctl vm backup now $name 2>&1)"
+equal "events" 1 "$(count_events backup.points-removed "points=$first")"
+
+note "the VM's directory is deleted in the store"
+last=$(points)
+rm -r "${vault:?}/$name"-*
+refused 3 "no backup" ctl vm backup list $name
+equal "events" 1 "$(count_events backup.points-lost "point=$last")"
+has "the answer" "$last and all earlier restore points are no longer" "$(ctl vm backup now $name 2>&1)"
+
+note "a merge for which there is no space"
+done_ ctl vm start $name
+done_ ctl vm snapshot add $name s
+write 40M
+refused 1 "stays as it was.*free some space" on_n1 vm snapshot remove $name s --plan
+refused 1 "stays as it was.*free some space" on_n1 vm snapshot remove $name s
+refused 1 "stays as it was.*free some space" on_n2 vm snapshot remove $name s
+equal "its snapshot" "ready false" "$(snapshot state) $(snapshot partly_merged)"
+done_ ctl vm backup now $name
+done_ on_n1 vm snapshot revert $name s --stop --yes
+
+note "a merge that has begun is a problem until the command is repeated"
+write 8M
+done_ lab exec n1 virsh blockcommit $name vda --active --shallow --bandwidth 20000 --bytes
+done_ ctl vm snapshot remove $name s --no-wait
+has_begun() { [[ $(snapshot partly_merged) == true ]]; }
+until_true "it has begun" has_begun
+done_ ctl vm cancel $name
+has "the status" "gets no backup.*vm snapshot remove $name s " "$(ctl status || true)"
+done_ lab exec n1 fallocate -l 45M /var/small/ballast
+refused 1 "no longer holds up backups" on_n1 vm snapshot remove $name s
+equal "problems" "[]" "$({ ctl status --json || true; } | field 'd["stalled_disks"]')"
+refused 1 "may have merged a part" on_n1 vm snapshot revert $name s --stop --yes
+done_ lab exec n1 rm /var/small/ballast
+done_ ctl vm backup now $name
+
+note "the copy of a VM that is removed during its backup"
+done_ ctl settings set backup.bandwidth_mib_s 1
+done_ ctl vm backup remove $name --all --yes
+done_ ctl vm backup now $name --no-wait
+has_image() { [[ -n $(find "$vault" -name '*.qcow2') ]]; }
+until_true "it is being copied" has_image
+done_ ctl vm stop $name --force
+done_ ctl vm remove $name
+until_true "the store is free" ctl vm backup remove $name --all --yes
+! has_image || fail "its draft stays"
+
+note "an image that has all its space needs none for a merge"
+done_ lab exec n1 sh -c 'rm /var/small/vda.*'
+add_tight -o preallocation=falloc /var/small/vda.qcow2 30M
+done_ ctl vm start $name
+done_ ctl vm snapshot add $name s
+write 20M
+done_ on_n1 vm snapshot remove $name s
