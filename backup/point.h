@@ -21,6 +21,7 @@
 #define BACKUP_DEFINITION "definition.xml"
 #define BACKUP_NVRAM "nvram"
 #define BACKUP_TPM "tpm" /* swtpm's tpm2-00.permall, as agents/vm/device/tpm_copies.h keeps it */
+#define BACKUP_SEED "seed.iso" /* of cloud-init */
 #define BACKUP_IMAGE_ENDING ".qcow2"
 
 enum {

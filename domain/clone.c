@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "domain/boot_medium.h"
 #include "domain/device/genid.h"
 #include "domain/device/vlans.h"
 #include "domain/edit_private.h"
@@ -165,4 +166,10 @@ bool domain_clone_add_seed(struct hardware *hardware, const char *path)
 		dom_set_attr(edit_find_device(hardware, WIRE__DOM_CHANGE__KIND__DISK, target),
 			     "device", "cdrom");
 	return true;
+}
+
+bool domain_disk_is_seed(const Wire__Disk *disk)
+{
+	return (disk->readonly || disk->cdrom) && strcmp(disk->kind, "file") == 0 &&
+	       boot_medium_is_seed(disk->source);
 }

@@ -37,5 +37,7 @@ const char *domain_clone_first_mac(struct hardware *hardware, const char *otherw
  * driver: kernels for clouds have none for SATA. False: no target is free there.
  */
 bool domain_clone_add_seed(struct hardware *hardware, const char *path);
+/* Whether the disk is such a seed. */
+bool domain_disk_is_seed(const Wire__Disk *disk);
 
 #endif

@@ -19,12 +19,13 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "domain/clone.h"
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
 #include "domain/xml_tree.h"
 #include "process/clock.h"
 
-enum { SMALL_FILE_MAX = 128 << 20, OTHER_FILES = 3 }; /* ARM has 64 MiB of variables */
+enum { SMALL_FILE_MAX = 128 << 20, OTHER_FILES = 4 }; /* ARM has 64 MiB of variables */
 
 struct disk_plan {
 	struct frozen_disk frozen;
@@ -111,6 +112,24 @@ static int copy_variables(struct drafting *drafting)
 	return r < 0 ? r : put_file(drafting, BACKUP_NVRAM, &variables);
 }
 
+/* The disks are worth a backup without it. */
+static int copy_seed(struct drafting *drafting)
+{
+	const Wire__BackupOrder *order = drafting->work->order;
+	_cleanup_(buf_free) struct buf seed = { 0 };
+	int r = *order->seed ? backup_file_read(order->seed, SMALL_FILE_MAX, &seed) : -ENODEV;
+
+	if (r == 0)
+		return put_file(drafting, BACKUP_SEED, &seed);
+	for (size_t i = 0; i < order->n_disks; i++)
+		if (domain_disk_is_seed(order->disks[i]))
+			backup_work_remark(drafting->work, "the cloud-init seed %s is not in the "
+					   "backup: %s", order->disks[i]->source,
+					   *order->seed ? strerror(-r)
+							: "it is on no volume of the copying node");
+	return 0;
+}
+
 /* domain_blank() would also drop what a restored guest needs, its kernel's command line. */
 static int copy_small_files(struct drafting *drafting)
 {
@@ -137,6 +156,8 @@ static int copy_small_files(struct drafting *drafting)
 	r = put_file(drafting, BACKUP_DEFINITION, &blank);
 	if (r == 0)
 		r = copy_variables(drafting);
+	if (r == 0)
+		r = copy_seed(drafting);
 	return r < 0 ? r : copy_tpm(drafting, domain);
 }
 

@@ -11,7 +11,10 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/report/show.h"
+#include "domain/clone.h"
 #include "domain/definition.h"
+#include "domain/hardware.h"
+#include "wire/message.h"
 #include "wire/utf8.h"
 
 enum { TPM_STATE_MAX = 1 << 20 };
@@ -156,6 +159,30 @@ static int read_own_file(const struct restore *restore, const char *name, size_t
 	return backup_sums_check_file(point, name, NULL, why);
 }
 
+/* It goes into the drive that the point's definition has a seed in. */
+static void take_seed(struct restore *restore)
+{
+	const struct backup_point *point = restore->found.point;
+	const struct backup_file *seed = backup_point_file(point, BACKUP_SEED);
+	_cleanup_(freep) char *path = mem_printf("%s/" BACKUP_SEED, point->path);
+	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
+	const char *xml = restore->definition;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (!seed || restore->files_n == IMPORT_COPIES_MAX ||
+	    domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
+		return;
+	for (size_t i = 0; !restore->seed && i < essence->n_disks; i++) {
+		const Wire__Disk *disk = essence->disks[i];
+
+		if (!domain_disk_is_seed(disk) || !text_valid_name(disk->target, BACKUP_NAME_MAX) ||
+		    restore_disk(restore, disk->target))
+			continue;
+		add_file(restore, disk->target, path, "raw", seed->sum.length);
+		restore->seed = &restore->files[restore->files_n - 1];
+	}
+}
+
 static int take_other_files(struct restore *restore, struct buf *why)
 {
 	const struct backup_point *point = restore->found.point;
@@ -173,6 +200,7 @@ static int take_other_files(struct restore *restore, struct buf *why)
 	if (variables)
 		add_file(restore, "nvram", path, "raw", variables->sum.length);
 	restore->definition = buf_steal_str(&xml);
+	take_seed(restore);
 	restore->settings = json_object();
 	for (size_t i = 0; i < point->n_settings; i++)
 		json_object_set_new(restore->settings, point->settings[i].key,
@@ -248,10 +276,13 @@ struct restore_file *restore_disk(struct restore *restore, const char *target)
 	for (size_t i = 0; i < restore->disks_n; i++)
 		if (strcmp(restore->files[i].copy.what, target) == 0)
 			return &restore->files[i];
-	return NULL;
+	return restore->seed && strcmp(restore->seed->copy.what, target) == 0 ? restore->seed
+									      : NULL;
 }
 
 struct restore_file *restore_variables(struct restore *restore)
 {
-	return restore->files_n > restore->disks_n ? &restore->files[restore->disks_n] : NULL;
+	struct restore_file *file = &restore->files[restore->disks_n];
+
+	return restore->files_n > restore->disks_n && file != restore->seed ? file : NULL;
 }

@@ -11,7 +11,7 @@
 #include "clusterctl/vm/import.h"
 #include "clusterctl/vm/new_disk.h"
 
-/* A disk of the point, or its variables of UEFI. */
+/* A disk of the point, its variables of UEFI, or its seed of cloud-init. */
 struct restore_file {
 	struct import_copy copy;	/* copy.what is the disk's target */
 	const char *volume;		/* the path of the one that it goes to */
@@ -31,6 +31,7 @@ struct restore {
 	json_t *settings;		/* an object of texts */
 	struct restore_file files[IMPORT_COPIES_MAX];
 	size_t disks_n, files_n;	/* the disks come first */
+	struct restore_file *seed;	/* the last of them; NULL: the point has none */
 	struct new_disks devices;	/* for those that go to an lvm volume */
 	struct buf tpm;			/* its state; empty: the point has none */
 	char mark[RESTORE_MARK_SIZE];	/* ends the stem of each file; "": nothing does */
@@ -44,7 +45,7 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 		  struct ctl_error *ret_error);
 void restore_close(struct restore *restore);
 
-/* NULL: the point has none. */
+/* NULL: the point has none. The seed counts as a disk here. */
 struct restore_file *restore_disk(struct restore *restore, const char *target);
 struct restore_file *restore_variables(struct restore *restore);
 

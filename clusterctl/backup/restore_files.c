@@ -21,6 +21,8 @@ const char restore_old_guest[] =
 
 /* ---- where to ---- */
 
+static const char uefi_needs_file[] = "UEFI keeps its variables";
+
 static bool volume_takes_files(const json_t *volume)
 {
 	return !volume_disk_is_for(volume) && !field_true(volume, "for_backups");
@@ -97,8 +99,9 @@ static bool takes_former_name(const struct import *import)
 	return false;
 }
 
-/* The variables of UEFI cannot follow a disk to an lvm volume. */
-static const json_t *volume_for_variables(const struct import *import, struct ctl_error *ret_error)
+/* The variables of UEFI and the seed cannot follow a disk to an lvm volume. */
+static const json_t *volume_with_files(const struct import *import, const char *needs_file,
+				       struct ctl_error *ret_error)
 {
 	const json_t *volume;
 	size_t i;
@@ -107,15 +110,16 @@ static const json_t *volume_for_variables(const struct import *import, struct ct
 		if (volume_takes_files(volume))
 			return volume;
 	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-				    "UEFI keeps its variables in a file, and no volume has files: "
-				    "add one that does (dir:, nfs: or a LUN with GFS2)");
+				    "%s in a file, and no volume has files: add one that does "
+				    "(dir:, nfs: or a LUN with GFS2)", needs_file);
 	return NULL;
 }
 
 char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret_error)
 {
 	struct import *import = &restore->import;
-	const json_t *volume = import->volume ? NULL : volume_for_variables(import, ret_error);
+	const json_t *volume =
+		import->volume ? NULL : volume_with_files(import, uefi_needs_file, ret_error);
 	_cleanup_(freep) char *file = NULL;
 
 	if (import->volume) {
@@ -138,7 +142,9 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 	char size[TEXT_QUANTITY_SIZE];
 
 	if (volume_disk_is_for(volume) && file == restore_variables(restore))
-		volume = volume_for_variables(import, ret_error);
+		volume = volume_with_files(import, uefi_needs_file, ret_error);
+	else if (volume_disk_is_for(volume) && file == restore->seed)
+		volume = volume_with_files(import, "cloud-init has its seed", ret_error);
 	if (!volume)
 		return false;
 	if (!new_disk_volume_is_mounted(volume)) {
@@ -155,7 +161,10 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 	if (takes_former_name(import) && !import_choose_directory(import, ret_error))
 		return false;
 	import_aim(import, file->volume);
-	file->copy.file = import_free_file(import, marked, file->copy.format);
+	/* A seed is known by its name. */
+	file->copy.file = file == restore->seed
+				  ? import_free_file(import, SEED_STEM, SEED_END)
+				  : import_free_file(import, marked, file->copy.format);
 	file->path = import_place(import, file->copy.file);
 	ctl_say("%s: %s (%s)", file->copy.what, file->path,
 		text_format_bytes(size, file->copy.image.size));

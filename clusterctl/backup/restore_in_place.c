@@ -172,6 +172,21 @@ static bool replace_variables(struct in_place *place, struct foreign *foreign,
 	return true;
 }
 
+/* The VM keeps the seed that it has, unless that file is gone. */
+static bool replace_lost_seed(struct in_place *place, struct foreign *foreign,
+			      struct ctl_error *ret_error)
+{
+	struct restore_file *file = place->restore->seed;
+	const char *old = file ? field_text(present_disk(place, file->copy.what), "source") : "";
+
+	if (!seed_is_path(old) || access(old, F_OK) == 0 || errno != ENOENT)
+		return true;
+	if (!restore_place(place->restore, file, old, SEED_STEM, ret_error))
+		return false;
+	domain_import_move_disk(foreign, file->copy.what, file->path, file->copy.format);
+	return true;
+}
+
 /* A disk keeps its cache mode, and one that was removed since comes back. */
 static void settle_disk(const struct in_place *place, struct hardware *hardware,
 			const struct restore_file *file)
@@ -200,13 +215,16 @@ static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
 	for (size_t i = 0; i < restore->disks_n; i++)
 		if (!replace_disk(place, foreign, &restore->files[i], ret_error))
 			return false;
-	if (!replace_variables(place, foreign, ret_error) || !random_uuid(genid, ret_error))
+	if (!replace_variables(place, foreign, ret_error) ||
+	    !replace_lost_seed(place, foreign, ret_error) || !random_uuid(genid, ret_error))
 		return false;
 	domain_import_write(foreign, &text);
 	if (domain_edit_read(buf_str(&text), text.len, &hardware, why, sizeof(why)) < 0)
 		return refuse_edit(why, ret_error);
 	for (size_t i = 0; i < restore->disks_n; i++)
 		settle_disk(place, hardware, &restore->files[i]);
+	if (restore->seed && restore->seed->path)
+		settle_disk(place, hardware, restore->seed);
 	restore_devices_define(restore, hardware);
 	domain_clone_renew_genid(hardware, genid);
 	buf_reset(&text);

@@ -174,8 +174,9 @@ static json_t *old_files_of(const struct takeover *takeover)
 	size_t i;
 
 	json_array_foreach(disks_of(takeover->vm), i, item)
-		if (!field_true(item, "cdrom") && !field_true(item, "readonly") &&
-		    !field_true(item, "shareable"))
+		if ((!field_true(item, "cdrom") && !field_true(item, "readonly") &&
+		     !field_true(item, "shareable")) ||
+		    (takeover->arrival.restore.seed && seed_is_path(field_text(item, "source"))))
 			add_old_file(takeover, paths, field_text(item, "source"));
 	add_old_file(takeover, paths, variables);
 	json_array_foreach(json_object_get(takeover->note, "files"), i, item)
@@ -218,7 +219,8 @@ static int stage_file(const struct takeover *takeover, const struct restore_file
 		standby_image(file->volume, takeover->copy->uuid, file->copy.what);
 	_cleanup_(buf_free) struct buf content = { 0 };
 	int r = is_disk ? 0 : backup_sums_check_file(takeover->arrival.restore.found.point,
-						     BACKUP_NVRAM, NULL, why);
+						     strrchr(file->copy.image.path, '/') + 1, NULL,
+						     why);
 
 	if (r < 0)
 		return r;

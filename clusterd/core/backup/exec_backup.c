@@ -11,6 +11,8 @@
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/drain.h"
+#include "clusterd/core/volume/volume.h"
+#include "domain/clone.h"
 #include "messages/backup.h"
 #include "messages/retention.h"
 #include "wire/limits.h"
@@ -124,6 +126,21 @@ static bool expects_last_point(const Wire__Vm *vm)
 	       !message_is(backup->spoilt, MSG_BACKUP_LAST_REMOVED);
 }
 
+/* A node that lacks the seed's volume could hang there, so the agent only warns then. */
+static void add_seed(const struct state *state, const Wire__Vm *vm, Wire__BackupOrder *order)
+{
+	for (size_t i = 0; i < vm->essence->n_disks; i++) {
+		const Wire__Disk *disk = vm->essence->disks[i];
+		const Wire__Volume *volume = volume_of_path(state, disk->source);
+
+		if (!domain_disk_is_seed(disk))
+			continue;
+		if (volume && volume_is_reached(state, volume, backup_job(vm)->node))
+			wire_set(&order->seed, disk->source);
+		return;
+	}
+}
+
 static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__BackupOrder *order)
 {
 	order->step = WIRE__BACKUP_ORDER__STEP__COPY;
@@ -136,6 +153,7 @@ static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__Back
 	for (size_t i = 0; i < vm->essence->n_disks; i++)
 		order->disks[order->n_disks++] = wire_dup(&vm->essence->disks[i]->base);
 	add_settings(state, order, vm);
+	add_seed(state, vm, order);
 	order->full = backup_job(vm)->full;
 	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;
 	order->duty_percent = (uint32_t)state_setting_number(state, SET_BACKUP_DUTY_PERCENT);

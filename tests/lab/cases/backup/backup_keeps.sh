@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh
+need_programs genisoimage:genisoimage
 . "$lab_home/lib/backups.sh"
 name=tight
 points() { ctl vm backup list $name --json | field '" ".join(p["point"] for p in d)'; }
@@ -94,3 +95,24 @@ done_ ctl vm start $name
 done_ ctl vm snapshot add $name s
 write 20M
 done_ on_n1 vm snapshot remove $name s
+
+note "a restored VM has its own cloud-init seed"
+guests+=(seeded twin)
+seed_of() { echo "$lab_dir/shared/$1/cloud-init.iso"; }
+has_own_seed() { # NAME
+	has "its disks" "/$1/cloud-init.iso" "$(ctl vm disk list "$1")"
+	cmp "$(seed_of "$1")" "$scratch/seed" || fail "$1 has another seed"
+	equal "the mode of its seed" 600 "$(stat -c %a "$(seed_of "$1")")"
+}
+done_ ctl settings set backup.bandwidth_mib_s 0
+done_ ctl vm add seeded --disk shared:1M --memory 32M --cpus 1 --stopped --cloud-init user=admin
+cp "$(seed_of seeded)" "$scratch/seed"
+done_ ctl vm backup now seeded
+done_ ctl vm backup restore seeded --as twin
+done_ ctl vm remove seeded --with-disks --yes
+has_own_seed twin
+done_ ctl vm backup restore seeded
+has_own_seed seeded
+rm "$(seed_of seeded)"
+done_ ctl vm backup restore seeded --in-place --yes
+has_own_seed seeded
