@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the states and reasons shown for a node or a VM that no record holds by itself. */
+#include "messages/judge.h"
 #include "messages/vm.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
@@ -9,6 +10,7 @@
 #include "base/mem.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
+#include "clusterd/core/vm/disk_pause.h"
 #include "wire/message.h"
 
 #include <errno.h>
@@ -250,6 +252,35 @@ static void test_vm_not_resumed(void)
 	source.wall_ms += 10000;
 	derived_vm_detail(&source, &vm, detail, sizeof(detail));
 	CU_ASSERT_TRUE(message_is(detail, MSG_VM_NOT_RESUMED));
+	core_free(core);
+}
+
+/* A guest that a full volume has paused is not said to wait for a path that it has left. */
+static void test_vm_disk_has_moved(void)
+{
+	struct core *core = control_fixture_core(0, 0);
+	struct view_source source = control_fixture_source(core);
+	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
+	_cleanup_(buf_free) struct buf recorded = { 0 };
+	Wire__Essence essence = WIRE__ESSENCE__INIT;
+	char detail[JUDGE_WHY_SIZE];
+	Wire__Vm vm = WIRE__VM__INIT;
+
+	disk.target = (char *)"vda";
+	disk.source = (char *)"/full/a.raw";
+	essence.disks = &disks;
+	essence.n_disks = 1;
+	vm.essence = &essence;
+	vm.phase = WIRE__VM__PHASE__RUN;
+	vm.owner = 1;
+	vm.seen_reason = (char *)"nospace";
+	disk_pause_explain(source.state, &vm, vm.seen_reason, "vda", &recorded);
+	vm.detail = (char *)buf_str(&recorded);
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_TRUE(message_is(detail, MSG_VM_DISK_FULL));
+	disk.source = (char *)"/roomy/a.raw";
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_TRUE(message_is(detail, MSG_JUDGE_DISK_HAS_MOVED));
 	core_free(core);
 }
 
@@ -766,7 +797,7 @@ static void test_vm_turn(void)
 }
 
 UNIT_MAIN("clusterd/control/derived_state", { "vm last known", test_vm_last_known },
-	  { "vm between", test_vm_between },
+	  { "vm between", test_vm_between }, { "vm disk has moved", test_vm_disk_has_moved },
 	  { "vm not resumed", test_vm_not_resumed }, { "vm waits", test_vm_waits },
 	  { "vm turn", test_vm_turn }, { "vm sought", test_vm_sought },
 	  { "node unseen", test_node_unseen },
