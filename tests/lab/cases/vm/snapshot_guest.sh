@@ -32,11 +32,13 @@ done_ on_owner virsh domjobabort $name
 rm "$lab_dir/shared/backup.xml"
 
 note "a slow merge is cancelled, and then gives way to a drain"
+has_begun() { [[ $(newest partly_merged) == true ]]; }
 # QEMU's job goes on from one request to the next, so the cluster takes this one for its own.
 merge_slowly() {
 	ask_guest $name '^filled-0' 'dd if=/dev/urandom of=/dev/vda bs=1M seek=1 count=15 conv=fsync; echo filled-$?'
 	done_ on_owner virsh blockcommit $name vda --active --shallow --bandwidth 20000 --bytes
 	done_ ctl vm snapshot remove $name cold --no-wait
+	until_true "it has begun" has_begun
 }
 merge_slowly
 refused 1 "busy with a snapshot" ctl vm migrate $name
