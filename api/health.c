@@ -464,6 +464,23 @@ static void judge_unsure_vm(struct health_check *health_check, const json_t *vm)
 			       "clusterctl vm list says what is known last", field_text(vm, "why"));
 }
 
+/* The detail has the advice, unless it has something more pressing to say. */
+static void judge_freeze(struct health_check *health_check, const json_t *vm)
+{
+	bool is_owed = field_is(vm, "freeze", "thaw-owed");
+	const char *message = field_message(vm, "detail");
+
+	if (!is_owed && !field_is(vm, "freeze", "frozen"))
+		return;
+	about(health_check, "vms-frozen", "");
+	found_vm_alone(health_check, STATUS_WARNING, vm, is_owed ? "waits for a thaw" : "is frozen",
+		       is_owed ? "wait for a thaw of their file systems" : "are frozen",
+		       "clusterctl vm list says more",
+		       strcmp(message, is_owed ? "vm.thaw-owed" : "vm.frozen") == 0
+			       ? field_text(vm, "detail")
+			       : "its guest may be unable to write to its file systems");
+}
+
 static void judge_vm(struct health_check *health_check, const json_t *vm)
 {
 	static const char *const off[] = { "stopped", "stopping", "failed", NULL };
@@ -497,6 +514,7 @@ static void judge_vm(struct health_check *health_check, const json_t *vm)
 	    field_is(vm, "state", "running"))
 		found_vm(health_check, STATUS_WARNING, vm, "has a guest that hangs",
 			 "have guests that hang", "");
+	judge_freeze(health_check, vm);
 	about(health_check, "vms-changed", "");
 	if (*field_text(vm, "changed_outside"))
 		found_vm(health_check, STATUS_WARNING, vm, "was changed outside of the cluster",

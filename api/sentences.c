@@ -81,6 +81,12 @@ char *show_vm_paused(const json_t *vm, const char *name)
 				  "resume %s", name);
 	if (strcmp(reason, "ioerror") == 0 || strcmp(reason, "nospace") == 0)
 		return stopped_by_disk(vm, reason, name);
+	if (strcmp(reason, "asleep") == 0)
+		return mem_printf("the guest has put itself to sleep; to wake it: clusterctl vm "
+				  "resume %s", name);
+	if (strcmp(reason, "crashed") == 0)
+		return mem_printf("the guest has crashed, and is kept for a dump (on_crash); to "
+				  "boot it: clusterctl vm reset %s", name);
 	if (strcmp(reason, "api-error") == 0)
 		return mem_strdup("libvirt paused it for a migration or a snapshot, and could not "
 				  "let it go on; the cluster tries again");

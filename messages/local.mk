@@ -22,6 +22,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/fence.h \
 	%D%/judge.def \
 	%D%/judge.h \
+	%D%/guest.def \
+	%D%/guest.h \
 	%D%/maintain.def \
 	%D%/maintain.h \
 	%D%/marks.h \

@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/trouble/guest_facts.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/trouble/ladder.h"
 #include "messages/vm.h"
 
@@ -92,7 +93,16 @@ bool view_guest_hangs(const struct view_source *source, const Wire__Vm *vm, char
 		      size_t size)
 {
 	_cleanup_(buf_free) struct buf next = { 0 };
+	_cleanup_(freep) char *freeze = NULL;
 
+	if (guest_state_is_own(vm))
+		return false;
+	if (vm->freeze && vm->phase == WIRE__VM__PHASE__RUN && vm->seen == WIRE__VM__SEEN__ACTIVE) {
+		freeze = guest_state_say_freeze(vm->freeze, vm->name,
+						derived_name(source->state, vm->owner));
+		snprintf(ret_text, size, "%s", freeze);
+		return true;
+	}
 	if (ladder_trouble(vm)->state != WIRE__TROUBLE__STATE__HUNG || !ladder_is_free(vm))
 		return false;
 	ladder_say_next(vm, vm->seen == WIRE__VM__SEEN__SUSPENDED, &next);

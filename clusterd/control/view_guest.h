@@ -14,7 +14,7 @@ json_t *view_vm_trouble(const struct view *view);
 json_t *view_vm_on_hang(const struct view *view);
 json_t *view_vm_hang_timeout(const struct view *view);
 
-/* The sentence about a guest that hangs; false: it does not. */
+/* The sentence about a guest that hangs, or whose writes do; false: neither. */
 bool view_guest_hangs(const struct view_source *source, const Wire__Vm *vm, char *ret_text,
 		      size_t size);
 

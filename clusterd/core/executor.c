@@ -65,6 +65,7 @@ static void forget_agent(struct core *core)
 		local->watch = local->watch_look = local->looked = 0;
 		local->pulse.kind = WIRE__GUEST_PULSE__KIND__UNKNOWN;
 		local->pulse.fired = 0;
+		local->upkeep.is_known = false;
 		memset(local->slots, 0, sizeof(local->slots));
 		memset(local->quiet_ms, 0, sizeof(local->quiet_ms));
 	}
@@ -128,6 +129,8 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 		wire_free(steal_ptr(local->live));
 		wire_free(steal_ptr(local->needs));
 		local->live_reported = local->needs_epoch = 0;
+		free(local->upkeep.clock_failure);
+		local->upkeep = (struct local_upkeep){ 0 };
 	}
 	if (news->live) {
 		wire_free(local->live);
@@ -197,6 +200,10 @@ void executor_news(struct core *core, const Wire__AgentNews *news, struct update
 	case WIRE__AGENT_NEWS__BODY_PULSE:
 		if (news->pulse->domain)
 			exec_trouble_news(core, vm_of(core, news->pulse->domain), news->pulse);
+		break;
+	case WIRE__AGENT_NEWS__BODY_UPKEEP:
+		if (news->upkeep->domain)
+			exec_upkeep_news(core, vm_of(core, news->upkeep->domain), news->upkeep);
 		break;
 	case WIRE__AGENT_NEWS__BODY_VOLUME:
 		exec_volume_news(core, news->volume);

@@ -70,6 +70,15 @@ struct local_pulse {
 	uint64_t capture_for;		/* the hang and rung of the last ask for a capture */
 };
 
+/* The freeze and the clock of a guest here (clusterd/core/trouble/exec_upkeep.c). */
+struct local_upkeep {
+	bool is_known;			/* this agent has told of this life of the guest */
+	Wire__Vm__Freeze freeze;
+	Wire__Vm__Freeze noted;		/* by the last event, where no record keeps it */
+	uint64_t again_ms;		/* no report of it before */
+	char *clock_failure;		/* that is yet to be told; NULL: none */
+};
+
 /* Disks that migrate from or to here (clusterd/core/vm/carry/exec_carry.c). */
 struct local_carry {
 	uint64_t id, since_ms;		/* the carry whose preparation is awaited, and since when */
@@ -109,6 +118,7 @@ struct local_vm {
 	uint64_t stop_generation, stop_ms;	/* of a stop that waits, and since when */
 	uint64_t ready_digest;			/* digest of the Vm.ready by which it was asked */
 	struct local_pulse pulse;
+	struct local_upkeep upkeep;
 	struct local_carry carry;
 	struct local_postcopy postcopy;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
@@ -368,6 +378,9 @@ void exec_tell_ready(struct vm_context *context);
  */
 bool exec_trouble(struct vm_context *context);
 void exec_trouble_news(struct core *core, const Wire__Vm *vm, const Wire__GuestPulse *pulse);
+/* clusterd/core/trouble/exec_upkeep.c: reports the freeze and the clock of a guest that is here. */
+void exec_upkeep(struct vm_context *context);
+void exec_upkeep_news(struct core *core, const Wire__Vm *vm, const Wire__GuestUpkeep *news);
 
 /*
  * clusterd/core/fencing/exec_self_fence.c: this node's lease, and others' silence

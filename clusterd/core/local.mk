@@ -62,8 +62,11 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/state_machine.c \
 	%D%/trouble/apply_trouble.c \
 	%D%/trouble/exec_trouble.c \
+	%D%/trouble/exec_upkeep.c \
 	%D%/trouble/guest_facts.c \
 	%D%/trouble/guest_facts.h \
+	%D%/trouble/guest_state.c \
+	%D%/trouble/guest_state.h \
 	%D%/trouble/ladder.c \
 	%D%/trouble/ladder.h \
 	%D%/update.c \
@@ -417,6 +420,8 @@ unit_tests += tests/unit/clusterd/core/fencing/test_exec_self_fence tests/unit/c
 tests_unit_clusterd_core_fencing_test_exec_self_fence_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/trouble/test_ladder
 tests_unit_clusterd_core_trouble_test_ladder_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/trouble/test_guest_state
+tests_unit_clusterd_core_trouble_test_guest_state_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/state/test_verify
 unit_tests += tests/unit/clusterd/core/vm/test_start_order
 tests_unit_clusterd_core_vm_test_start_order_LDADD = tests/trace/libtrace.a $(LDADD)

@@ -427,6 +427,7 @@ bool apply_facts_differ(const Wire__NodeFacts *before, const Wire__NodeFacts *no
 enum vm_end {
 	VM_END_TOLD,		/* the node says so */
 	VM_END_HANDED_OVER,	/* and that the guest stood still since it was copied */
+	VM_END_SHUT_DOWN,	/* or that the guest shut itself down during a migration */
 	VM_END_DEATH,		/* the node died, the VM did nothing wrong */
 };
 /* The node is proven not to hold the VM any more, for a reason in words. */

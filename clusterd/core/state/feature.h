@@ -76,6 +76,7 @@ enum feature {
 	FEATURE_POINTS_NAMED = 3,	/* events name restore points that are removed or skipped */
 	FEATURE_BACKUP_ENDS_OFF = 3,	/* the backup of a stopped VM ends when that is off again */
 	FEATURE_SPARE_SNAPSHOT = 3,	/* a backup may take one snapshot more than the limit */
+	FEATURE_GUEST_STATES = 3,	/* a guest sleeps, crashes, is frozen, or ends in a move */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

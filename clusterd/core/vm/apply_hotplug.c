@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
 
@@ -40,7 +41,7 @@ static bool can_begin(struct apply *apply, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = state_node(apply->state, vm->owner);
 
-	if (!apply_vm_may_want(apply, vm))
+	if (!apply_vm_may_want(apply, vm) || apply_guest_state_refuses(apply, vm))
 		return false;
 	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
 	    vm->seen == WIRE__VM__SEEN__SUSPENDED) {

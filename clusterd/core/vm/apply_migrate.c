@@ -10,6 +10,7 @@
 #include "clusterd/core/placement/balance.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
@@ -406,6 +407,8 @@ static bool may_plan(struct apply *apply, const Wire__Vm *vm)
 			     why);
 		return false;
 	}
+	if (apply_guest_state_refuses(apply, vm))
+		return false;
 	if (vm->wanted == WIRE__VM__WANTED__RUNNING && vm->seen != WIRE__VM__SEEN__SUSPENDED &&
 	    vm->action == WIRE__VM__ACTION__NO_ACTION)
 		return true;

@@ -32,13 +32,16 @@ static void begin_restart(struct apply *apply, Wire__Vm *vm, const char *why)
  * The source of a live move is gone and has not said that the guest stood still there since it was
  * copied: what is at the destination may be older than the disks.
  */
-static void memory_lost(struct apply *apply, Wire__Vm *vm, enum vm_phase before, const char *why)
+static void memory_lost(struct apply *apply, Wire__Vm *vm, enum vm_phase before, enum vm_end end,
+			const char *why)
 {
 	const char *from = node_name(apply->state, vm->from), *to = node_name(apply->state, vm->to);
 
 	/* A right that the destination had is taken back. */
 	vm->generation++;
 	record_message((ProtobufCMessage **)&vm->queued, NULL);
+	if (end == VM_END_SHUT_DOWN)
+		return;
 	record_textf(&vm->detail, MSG_VM_ENDED_MIGRATING, from, to, why);
 	if (before == VM_PHASE_GO)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_COPY_GIVEN_UP,
@@ -54,6 +57,7 @@ static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase b
 		apply_snapshots_end_operation(apply, vm);
 	apply_image_unused(apply, vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
+	vm->freeze = WIRE__VM__FREEZE__THAWED;
 	if (vm->overdue)
 		record_text(&vm->detail, "");
 	vm->force = vm->cancel = vm->overdue = false;
@@ -92,17 +96,17 @@ static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase b
 }
 
 static void after_gone(struct apply *apply, Wire__Vm *vm, enum vm_phase_gone gone,
-		       enum vm_phase before, bool death, const char *why)
+		       enum vm_phase before, enum vm_end end, const char *why)
 {
 	switch (gone) {
 	case VM_PHASE_GONE_NOTHING:
 	case VM_PHASE_GONE_WAIT:
 		return;
 	case VM_PHASE_GONE_STOPPED:
-		handle_vm_stopped(apply, vm, before, death, why);
+		handle_vm_stopped(apply, vm, before, end == VM_END_DEATH, why);
 		return;
 	case VM_PHASE_GONE_GIVE_UP:
-		memory_lost(apply, vm, before, why);
+		memory_lost(apply, vm, before, end, why);
 		return;
 	case VM_PHASE_GONE_GO_ON:
 		apply_op_mark(apply, vm->op, MSG_VM_MARK_SOURCE_GONE, vm->from,
@@ -163,11 +167,13 @@ void apply_vm_gone(struct apply *apply, Wire__Vm *vm, uint32_t node, enum vm_end
 	vm_from_op(vm, &op);
 	if (op.phase != before)
 		vm->since_ms = apply->command->time_ms;
-	if (vm->by_postcopy && before == VM_PHASE_COPYING && gone == VM_PHASE_GONE_STOPPED)
+	if (end == VM_END_SHUT_DOWN)
+		; /* Its memory is no loss. */
+	else if (vm->by_postcopy && before == VM_PHASE_COPYING && gone == VM_PHASE_GONE_STOPPED)
 		lost_in_postcopy(apply, vm, why);
 	else if (arrived && gone == VM_PHASE_GONE_STOPPED && end != VM_END_DEATH)
 		lost_on_arrival(apply, vm, node, why);
-	after_gone(apply, vm, gone, before, end == VM_END_DEATH, why);
+	after_gone(apply, vm, gone, before, end, why);
 	if (end == VM_END_DEATH && gone == VM_PHASE_GONE_STOPPED)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_WAS_ON,
 			       node_name(apply->state, node), why);
@@ -292,6 +298,7 @@ static const char *step_start(struct apply *apply, Wire__Vm *vm, const Wire__VmS
 	vm->last_node = step->node;
 	vm->pending_restart = false;
 	vm->unpause = false;
+	vm->freeze = WIRE__VM__FREEZE__THAWED;
 	apply_trouble_new_boot(vm);
 	record_message((ProtobufCMessage **)&vm->live, NULL);
 	record_text(&vm->changed_outside, "");

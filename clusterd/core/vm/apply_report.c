@@ -7,13 +7,17 @@
 #include "base/mem.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/carry/carry.h"
+#include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/forgotten.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/overdue_stop.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
+#include "messages/guest.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
 #include "wire/vm_action.h"
@@ -128,6 +132,9 @@ static bool on_running(struct apply *apply, const struct report *report)
 		record_text(&vm->detail, "");
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RUNS_AGAIN,
 			       node_name(apply->state, report->id));
+	} else if (guest_state_is_own(vm) && apply_has(apply, FEATURE_GUEST_STATES)) {
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RUNS_AGAIN,
+			       node_name(apply->state, report->id));
 	}
 	vm->seen = WIRE__VM__SEEN__ACTIVE;
 	record_text(&vm->seen_reason, "");
@@ -159,6 +166,8 @@ static bool on_paused(struct apply *apply, const struct report *report)
 	found_at_owner(report);
 	vm->seen = WIRE__VM__SEEN__SUSPENDED;
 	record_text(&vm->seen_reason, report->r->pause_reason);
+	if (apply_guest_state_note(apply, vm))
+		return true;
 	/* The pause is a merge's, and ends with that however long it lasts. */
 	if (vm->action == WIRE__VM__ACTION__SNAPSHOT && vm->wanted == WIRE__VM__WANTED__RUNNING &&
 	    !disk_pause_by_disk(report->r->pause_reason))
@@ -262,6 +271,46 @@ static bool note_absent_on_node(struct apply *apply, const struct report *report
 	return true;
 }
 
+/* The guest runs at the source, but in a post-copy at the destination. */
+static bool shut_down_moving(const struct apply *apply, const struct report *report)
+{
+	const Wire__Vm *vm = report->vm;
+
+	return report->r->cause == WIRE__VM_REPORT__CAUSE__GUEST_SHUTDOWN &&
+	       apply_has(apply, FEATURE_GUEST_STATES) &&
+	       vm_phase_moving((enum vm_phase)vm->phase) && !has_run(vm->phase) &&
+	       (report->from || (report->to && vm->by_postcopy));
+}
+
+static void end_move_by_shutdown(struct apply *apply, const struct report *report)
+{
+	Wire__Vm *vm = report->vm;
+	_cleanup_(freep) char *why =
+		mem_printf(MSG_VM_SHUT_DOWN_MIGRATING, node_name(apply->state, vm->from),
+			   node_name(apply->state, vm->to));
+
+	handle_guest_end(apply, vm, report);
+	/* A save for a stop of the cluster has no destination. */
+	record_text(&vm->detail, vm->to ? why : MSG_VM_GUEST_SHUT_DOWN);
+	apply_vm_gone(apply, vm, report->id, VM_END_SHUT_DOWN,
+		      vm->to ? why : MSG_VM_GUEST_SHUT_DOWN);
+}
+
+/* The end of a VM that stays off would count as the success of whatever was under way. */
+static void fail_by_shutdown(struct apply *apply, const struct report *report)
+{
+	Wire__Vm *vm = report->vm;
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
+
+	/* A snapshot that has come so far is taken by the end (apply_settle.c). */
+	if (report->r->cause == WIRE__VM_REPORT__CAUSE__GUEST_SHUTDOWN &&
+	    apply_has(apply, FEATURE_GUEST_STATES) && vm->wanted != WIRE__VM__WANTED__STOPPED &&
+	    !(snapshot && snapshot->state == SNAPSHOT_STATE(SWITCHING)) &&
+	    (vm->action != WIRE__VM__ACTION__SNAPSHOT || snapshot || disk_move_is_due(vm)))
+		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED,
+				MSG_VM_SHUT_DOWN_MEANWHILE);
+}
+
 static bool on_absent(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
@@ -272,6 +321,12 @@ static bool on_absent(struct apply *apply, const struct report *report)
 
 	if (!vm_holds(vm, report->id))
 		return note_absent_on_node(apply, report);
+	if (shut_down_moving(apply, report)) {
+		end_move_by_shutdown(apply, report);
+		return true;
+	}
+	if (owner && before == PHASE(RUN))
+		fail_by_shutdown(apply, report);
 	if (owner && has_run(before))
 		handle_guest_end(apply, vm, report);
 	if (report->from && before == PHASE(SAVING))
@@ -505,7 +560,9 @@ static bool on_save_failed(struct apply *apply, const struct report *report)
 			vm->cancel ? MSG_VM_NOT_MIGRATED : report->r->text);
 	/* It was paused to be saved, and perhaps no daemon was there to resume it. */
 	vm->unpause = vm->wanted == WIRE__VM__WANTED__RUNNING &&
-		      vm->seen == WIRE__VM__SEEN__ACTIVE;
+		      (vm->seen == WIRE__VM__SEEN__ACTIVE ||
+		       (guest_state_is(vm, GUEST_ASLEEP) &&
+			apply_has(apply, FEATURE_GUEST_STATES)));
 	vm->cancel = false;
 	vm->generation++;
 	vm->from = vm->to = 0;
@@ -589,6 +646,25 @@ static bool on_forgotten(struct apply *apply, const struct report *report)
 	return true;
 }
 
+static bool on_freeze(struct apply *apply, const struct report *report)
+{
+	Wire__VmReport__What what = report->r->what;
+	Wire__Vm *vm = report->vm;
+	Wire__Vm__Freeze freeze = what == WIRE__VM_REPORT__WHAT__THAWED ? WIRE__VM__FREEZE__THAWED
+				  : what == WIRE__VM_REPORT__WHAT__FROZEN
+					  ? WIRE__VM__FREEZE__FROZEN
+					  : WIRE__VM__FREEZE__THAW_OWED;
+	_cleanup_(freep) char *text = NULL;
+
+	if (!report->owner || vm->phase != PHASE(RUN) || vm->freeze == freeze)
+		return false;
+	vm->freeze = freeze;
+	text = guest_state_say_freeze(freeze, vm->name, node_name(apply->state, report->id));
+	apply_event_vm(apply, freeze ? WIRE__EVENT__SEVERITY__WARNING : WIRE__EVENT__SEVERITY__INFO,
+		       vm, "%s", text);
+	return true;
+}
+
 static bool on_backup_ended(struct apply *apply, const struct report *report)
 {
 	if (report->from)
@@ -609,6 +685,9 @@ static report_fn *const reports[] = {
 	[WIRE__VM_REPORT__WHAT__GO_REFUSED] = on_go_refused,
 	[WIRE__VM_REPORT__WHAT__OVERDUE] = on_overdue,
 	[WIRE__VM_REPORT__WHAT__FORGOTTEN] = on_forgotten,
+	[WIRE__VM_REPORT__WHAT__THAWED] = on_freeze,
+	[WIRE__VM_REPORT__WHAT__THAW_OWED] = on_freeze,
+	[WIRE__VM_REPORT__WHAT__FROZEN] = on_freeze,
 	[WIRE__VM_REPORT__WHAT__BACKUP_ENDED] = on_backup_ended,
 	[WIRE__VM_REPORT__WHAT__SAVED] = on_saved,
 	[WIRE__VM_REPORT__WHAT__SAVE_FAILED] = on_save_failed,

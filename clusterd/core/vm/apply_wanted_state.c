@@ -10,6 +10,7 @@
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/overdue_stop.h"
 #include "messages/backup.h"
@@ -79,6 +80,9 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 		vm->wanted == WIRE__VM__WANTED__PAUSED ||
 		(vm->phase == WIRE__VM__PHASE__RUN && vm->seen == WIRE__VM__SEEN__SUSPENDED);
 
+	if (guest_state_is(vm, GUEST_CRASHED) && !is_away(apply, vm) &&
+	    apply_guest_state_refuses(apply, vm))
+		return;
 	if (is_stopping(vm) && vm->overdue && !vm->force && !is_away(apply, vm)) {
 		apply_overdue_stop_withdraw(apply, vm);
 		vm->wanted = WIRE__VM__WANTED__RUNNING;
@@ -170,11 +174,13 @@ static void want_paused(struct apply *apply, Wire__Vm *vm)
 			     vm->name);
 		return;
 	}
-	if (!apply_vm_unchanging(apply, vm))
+	if ((guest_state_is(vm, GUEST_CRASHED) && apply_guest_state_refuses(apply, vm)) ||
+	    !apply_vm_unchanging(apply, vm))
 		return;
 	vm->wanted = WIRE__VM__WANTED__PAUSED;
 	vm->unpause = false;
-	if (vm->seen == WIRE__VM__SEEN__SUSPENDED) {
+	if (vm->seen == WIRE__VM__SEEN__SUSPENDED &&
+	    !(guest_state_is(vm, GUEST_ASLEEP) && apply_has(apply, FEATURE_GUEST_STATES))) {
 		/* A VM that its disk has paused no longer resumes by itself. */
 		record_text(&vm->detail, "");
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_ALREADY_PAUSED, vm->name);
@@ -186,6 +192,7 @@ static void want_paused(struct apply *apply, Wire__Vm *vm)
 static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action action)
 {
 	const struct vm_action *row = vm_action_ordered(action);
+	bool ends_pause = apply_guest_state_takes(apply, vm, action);
 
 	if (!row) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_ACTION_INVALID);
@@ -206,9 +213,11 @@ static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action acti
 			     vm->name, node_name(apply->state, vm->owner));
 		return;
 	}
-	if (vm->wanted == WIRE__VM__WANTED__PAUSED || vm->seen == WIRE__VM__SEEN__SUSPENDED) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RESET_PAUSED, vm->name,
-			     vm->name);
+	if (!ends_pause &&
+	    (vm->wanted == WIRE__VM__WANTED__PAUSED || vm->seen == WIRE__VM__SEEN__SUSPENDED)) {
+		if (!apply_guest_state_refuses(apply, vm))
+			apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RESET_PAUSED,
+				     vm->name, vm->name);
 		return;
 	}
 	if (row->changes_disks && vm->pending_restart) {
@@ -218,6 +227,8 @@ static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action acti
 	}
 	if (!apply_vm_unchanging(apply, vm))
 		return;
+	if (ends_pause && vm->wanted == WIRE__VM__WANTED__PAUSED)
+		vm->wanted = WIRE__VM__WANTED__RUNNING;
 	new_op(apply, vm, row->kind);
 	vm->action = action;
 	vm->action_op = vm->op;

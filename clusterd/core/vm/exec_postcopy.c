@@ -89,6 +89,15 @@ static bool has_run_and_is_whole(const struct local_vm *local)
 		(local->postcopy.has_run || disk_pause_by_disk(reason)));
 }
 
+/* The guest runs here while its memory arrives, and may shut itself down. */
+static void report_copy_gone(struct vm_context *context, const char *text)
+{
+	if (context->local->cause == CAUSE(GUEST_SHUTDOWN))
+		exec_report_absent(context, CAUSE(GUEST_SHUTDOWN), context->local->text);
+	else
+		exec_report_absent(context, CAUSE(INCOMING_LOST), text);
+}
+
 static void postcopy_destination(struct vm_context *context)
 {
 	struct local_vm *local = context->local;
@@ -97,14 +106,14 @@ static void postcopy_destination(struct vm_context *context)
 	local->postcopy.has_run |= local->state == STATE(RUNNING);
 	if (context->vm->phase == WIRE__VM__PHASE__GO) {
 		if (is_absent)
-			exec_report_absent(context, CAUSE(INCOMING_LOST), MSG_VM_COPY_GONE);
+			report_copy_gone(context, MSG_VM_COPY_GONE);
 	} else if (has_run_and_is_whole(local)) {
 		exec_report(context, WIRE__VM_REPORT__WHAT__READY, CAUSE(UNKNOWN), "");
 	} else if (!context->vm->owner && ((is_absent && local->postcopy.has_run) ||
 					   has_waited(context, 0, LAST_PAGES_MS))) {
 		/* Only now can the source not make another copy here. */
 		if (is_absent)
-			exec_report_absent(context, CAUSE(INCOMING_LOST), MSG_VM_POSTCOPY_BROKE);
+			report_copy_gone(context, MSG_VM_POSTCOPY_BROKE);
 		else
 			end_copy(context);
 	}

@@ -425,7 +425,9 @@ static char *pause_reason(const struct vm_context *context, Wire__VmReport__What
 	static const char *const others[] = { "unknown", "api-error" };
 	char *reason = context->local->reason;
 
-	if (context->local->state == WIRE__DOMAIN_NEWS__STATE__RUNNING || !reason)
+	/* A guest that sleeps counts as paused only where its owner says so. */
+	if (!reason || (context->local->state == WIRE__DOMAIN_NEWS__STATE__RUNNING &&
+			what != WIRE__VM_REPORT__WHAT__PAUSED))
 		return (char *)"";
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (what == WIRE__VM_REPORT__WHAT__PRESENT && strcmp(reason, others[i]) == 0)

@@ -9,6 +9,7 @@
 
 #include "clusterd/core/executor_private.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/forgotten.h"
@@ -45,6 +46,27 @@ static bool domain_is(const struct vm_context *context, Wire__DomainNews__State 
 static bool is_absent(const struct vm_context *context)
 {
 	return domain_is(context, STATE(ABSENT));
+}
+
+static bool has_reason(const struct vm_context *context, const char *reason)
+{
+	return context->local->reason && strcmp(context->local->reason, reason) == 0;
+}
+
+/* Below that level only a resume leads to a reset. */
+static bool stays_crashed(const struct vm_context *context)
+{
+	return has_reason(context, GUEST_CRASHED) &&
+	       feature_level(context->core->state) >= FEATURE_GUEST_STATES;
+}
+
+/* The end of a move may be the guest's own doing. An overdue guest was asked to shut down. */
+static Wire__VmReport__Cause shutdown_or(const struct vm_context *context,
+					 Wire__VmReport__Cause other)
+{
+	return context->local->cause == CAUSE(GUEST_SHUTDOWN) && !context->vm->overdue
+		       ? CAUSE(GUEST_SHUTDOWN)
+		       : other;
 }
 
 static bool is_self(const struct vm_context *context, uint32_t node)
@@ -253,7 +275,9 @@ static void run_running(struct vm_context *context)
 	if (vm->seen != WIRE__VM__SEEN__ACTIVE || vm->unpause || looked_for(context) ||
 	    forgotten_is_on_record(vm))
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
-	do_action(context);
+	/* Only the repeats of the last report are held back, so the action's report waits. */
+	if (!guest_state_is_own(vm))
+		do_action(context);
 }
 
 /* After it has stood still for as long again; one that only went on for a moment waits longest. */
@@ -299,7 +323,7 @@ static void run_paused(struct vm_context *context)
 	 * right to.
 	 */
 	if (context->local->dropped != vm->generation && vm->wanted == WIRE__VM__WANTED__RUNNING &&
-	    (vm->unpause || paused_by_move(context))) {
+	    (vm->unpause || paused_by_move(context)) && !stays_crashed(context)) {
 		ask_once(context, SLOT_MAIN, ASK_RESUME);
 		return;
 	}
@@ -310,6 +334,8 @@ static void run_paused(struct vm_context *context)
 	else if (disk_pause_by_disk(reason) && vm->wanted == WIRE__VM__WANTED__RUNNING &&
 		 context->local->dropped != vm->generation && !vm->change)
 		retry_paused_write(context);
+	else if (guest_state_is_own(vm))
+		do_action(context); /* No resume comes that it could wait for. */
 }
 
 /* Only the agent may let the guest go on meanwhile: it knows which images that would write. */
@@ -318,13 +344,14 @@ static void run_snapshot(struct vm_context *context)
 	const struct local_vm *local = context->local;
 
 	if (domain_is(context, STATE(PAUSED)) && context->vm->seen == WIRE__VM__SEEN__ACTIVE &&
-	    (disk_pause_by_disk(local->reason) ||
+	    (disk_pause_by_disk(local->reason) || stays_crashed(context) ||
 	     (strcmp(local->reason, "user") == 0 &&
 	      context->core->now_ms >= local->state_ms + MERGE_PAUSE_MS)))
 		exec_report(context, SAYS(PAUSED), CAUSE(UNKNOWN),
 			    disk_pause_by_disk(local->reason) ? local->text : "");
-	else if (domain_is(context, STATE(RUNNING)) && context->vm->disk_move &&
-		 disk_pause_by_disk(context->vm->seen_reason))
+	else if (domain_is(context, STATE(RUNNING)) && !has_reason(context, GUEST_ASLEEP) &&
+		 ((context->vm->disk_move && disk_pause_by_disk(context->vm->seen_reason)) ||
+		  guest_state_is(context->vm, GUEST_ASLEEP)))
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	exec_snapshot(context);
 	exec_tell_ready(context);
@@ -341,6 +368,7 @@ static void phase_run(struct vm_context *context)
 		no_part(context);
 		return;
 	}
+	exec_upkeep(context);
 	if (exec_trouble(context))
 		return;
 	if (has_image_work(context->vm) && !is_absent(context)) {
@@ -349,7 +377,12 @@ static void phase_run(struct vm_context *context)
 	}
 	switch (context->local->state) {
 	case STATE(RUNNING):
-		run_running(context);
+		/* A guest that is to be paused must not wake by itself. */
+		if (has_reason(context, GUEST_ASLEEP) &&
+		    context->vm->wanted != WIRE__VM__WANTED__PAUSED)
+			run_paused(context);
+		else
+			run_running(context);
 		break;
 	case STATE(PAUSED):
 	case STATE(COMPLETE):
@@ -648,11 +681,12 @@ static void phase_resuming(struct vm_context *context)
 	if (domain_is(context, STATE(RUNNING)))
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	else if (is_absent(context))
-		exec_report_absent(context, CAUSE(INCOMING_LOST), result_text(context, NULL));
+		exec_report_absent(context, shutdown_or(context, CAUSE(INCOMING_LOST)),
+				   result_text(context, NULL));
 	else if (!domain_is(context, STATE(COMPLETE)) && !domain_is(context, STATE(PAUSED)) &&
 		 !domain_is(context, STATE(INCOMING)))
 		return;
-	else if (context->vm->wanted == WIRE__VM__WANTED__PAUSED)
+	else if (context->vm->wanted == WIRE__VM__WANTED__PAUSED || stays_crashed(context))
 		/* The guest is here and is to stay paused: it does not run even for a moment. */
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	else
@@ -680,7 +714,8 @@ static void save_over(struct vm_context *context, const struct exec_done *done)
 	if (done->code == WIRE__AGENT_REPLY__CODE__OK)
 		exec_report(context, SAYS(SAVED), CAUSE(UNKNOWN), "");
 	else if (is_absent(context))
-		exec_report_absent(context, CAUSE(CRASHED), result_text(context, done));
+		exec_report_absent(context, shutdown_or(context, CAUSE(CRASHED)),
+				   result_text(context, done));
 	else
 		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN), result_text(context, done));
 }

@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -107,7 +108,7 @@ static bool guest_is_to_run(const Wire__Vm *vm)
 {
 	return vm->wanted != WIRE__VM__WANTED__PAUSED && !vm->force &&
 	       (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause ||
-		disk_pause_by_disk(vm->seen_reason));
+		disk_pause_by_disk(vm->seen_reason) || guest_state_is(vm, GUEST_ASLEEP));
 }
 
 static void ask_move(struct vm_context *context)

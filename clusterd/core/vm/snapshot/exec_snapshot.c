@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -23,6 +24,8 @@
 #define STEP(x) WIRE__SNAPSHOT_STEP__WHAT__##x
 
 enum { STEP_MS = 120000, REPORT_AGAIN_MS = 1000 };
+/* Windows waits for its VSS writers, and then up to 60 s for the freeze itself. */
+enum { FREEZE_S = 60, FREEZE_WINDOWS_S = 180 };
 
 /* ------------------------------------------------------------------ reports */
 
@@ -196,13 +199,17 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 	const Wire__Vm *vm = context->vm;
 	uint64_t save_ms = state_setting_number(context->core->state, SET_VM_SAVE_TIMEOUT_S) * 1000;
 	bool saves = step == ORDER(SWITCH) && *snapshot->image;
-	Wire__DomSnapshot *order = exec_snapshot_order(context, step_tag(vm, snapshot, step),
-						       saves ? (uint32_t)save_ms : 0);
+	bool freezes = step == ORDER(SWITCH) && snapshot->frozen;
+	uint32_t freeze_s = !freezes ? 0 : vm->is_windows ? FREEZE_WINDOWS_S : FREEZE_S;
+	Wire__DomSnapshot *order = exec_snapshot_order(
+		context, step_tag(vm, snapshot, step), saves ? (uint32_t)save_ms : freeze_s * 1000);
 
 	order->step = step;
+	order->freeze_s = freeze_s;
 	order->snapshot = snapshot ? running_disks_translate(snapshot, vm->live) : NULL;
 	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING &&
-		      (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause);
+		      (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause ||
+		       guest_state_is(vm, GUEST_ASLEEP));
 	order->max_blackout_ms = exec_longest_pause_ms(context->core, vm);
 	order->last_backup = vm->backup ? backup_bitmap(vm->backup->last) : 0;
 	if (step == ORDER(MAKE))
