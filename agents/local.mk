@@ -148,12 +148,20 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/trouble/capture.c \
 	%D%/vm/trouble/capture_files.c \
 	%D%/vm/trouble/capture_files.h \
+	%D%/vm/trouble/guest_agent.c \
+	%D%/vm/trouble/guest_agent.h \
 	%D%/vm/trouble/guest_answers.c \
 	%D%/vm/trouble/guest_answers.h \
 	%D%/vm/trouble/heartbeat.c \
 	%D%/vm/trouble/heartbeat.h \
+	%D%/vm/trouble/owed.c \
+	%D%/vm/trouble/owed.h \
+	%D%/vm/trouble/pauses.c \
+	%D%/vm/trouble/pauses.h \
 	%D%/vm/trouble/silence.c \
 	%D%/vm/trouble/silence.h \
+	%D%/vm/trouble/upkeep.c \
+	%D%/vm/trouble/upkeep.h \
 	%D%/vm/usage_delta.c \
 	%D%/vm/usage_delta.h \
 	%D%/vm/vm.c \

@@ -31,7 +31,8 @@ static void drop_marks(xmlNode *domain, xmlNode *metadata)
 	for (xmlNode *node = dom_element(metadata); node; node = next) {
 		next = dom_element_next(node);
 		if (!node->ns || !node->ns->href ||
-		    strcmp((const char *)node->ns->href, DOMAIN_METADATA_NAMESPACE) != 0)
+		    (strcmp((const char *)node->ns->href, DOMAIN_METADATA_NAMESPACE) != 0 &&
+		     strcmp((const char *)node->ns->href, DOMAIN_OWED_NAMESPACE) != 0))
 			continue;
 		cpu_take_back(domain, node);
 		image_owner_take_back(domain, node);

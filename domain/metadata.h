@@ -26,6 +26,8 @@
 
 #define DOMAIN_METADATA_NAMESPACE "https://clusterd.example/xmlns/domain/1"
 #define DOMAIN_METADATA_PREFIX "clusterd"
+/* A running guest may have a second element, until it ends (agents/vm/trouble/owed.h). */
+#define DOMAIN_OWED_NAMESPACE "https://clusterd.example/xmlns/owed/1"
 
 enum { DOMAIN_UUID_SIZE = 37 };
 

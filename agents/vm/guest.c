@@ -54,11 +54,12 @@ static struct guest *new_guest(const char *uuid)
 
 	snprintf(guest->uuid, sizeof(guest->uuid), "%s", uuid);
 	pthread_mutex_init(&guest->order, NULL);
+	pthread_mutex_init(&guest->upkeep.talk, NULL);
 	pthread_condattr_init(&clock);
 	pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
 	pthread_cond_init(&guest->changed, &clock);
 	pthread_condattr_destroy(&clock);
-	guest->stopped = -1;
+	guest->stopped = guest->shutdown = -1;
 	guest->present_id = guest->arrived_id = guest->ran_id = guest->torn_id = -1;
 	guest->state = DOMAIN_STATE_UNKNOWN;
 	guest->last = (struct domain_state){ .state = DOMAIN_STATE_UNKNOWN,
@@ -126,7 +127,7 @@ void guest_unlock(struct guest *guest)
 
 /* The evidence about its end: libvirt's last event, and our own action. */
 struct ending {
-	int stopped;
+	int stopped, shutdown;
 	bool ordered, handed_over, copy_lost;
 };
 
@@ -135,7 +136,8 @@ static struct ending read_ending(struct agent *agent, struct guest *guest)
 	struct ending ending;
 
 	pthread_mutex_lock(&agent->lock);
-	ending = (struct ending){ guest->stopped, guest->ending, guest->handed_over };
+	ending = (struct ending){ guest->stopped, guest->shutdown, guest->ending,
+				  guest->handed_over };
 	pthread_mutex_unlock(&agent->lock);
 	return ending;
 }
@@ -155,11 +157,17 @@ static Wire__VmReport__Cause judge_cause(const struct ending *ending)
 		return WIRE__VM_REPORT__CAUSE__HANDED_OVER;
 	if (ending->ordered)
 		return WIRE__VM_REPORT__CAUSE__KILLED;
+	/* A migration that breaks by it may be the first to end the domain, as a failure. */
+	if (ending->shutdown == VIR_DOMAIN_EVENT_SHUTDOWN_GUEST)
+		return WIRE__VM_REPORT__CAUSE__GUEST_SHUTDOWN;
 	if (ending->copy_lost)
 		return WIRE__VM_REPORT__CAUSE__INCOMING_LOST;
 	switch (ending->stopped) {
 	case VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN:
-		return WIRE__VM_REPORT__CAUSE__GUEST_SHUTDOWN;
+		/* libvirt says the same of a QEMU that has ended by a signal. */
+		return ending->shutdown == VIR_DOMAIN_EVENT_SHUTDOWN_HOST
+			       ? WIRE__VM_REPORT__CAUSE__OUTSIDE
+			       : WIRE__VM_REPORT__CAUSE__GUEST_SHUTDOWN;
 	case VIR_DOMAIN_EVENT_STOPPED_DESTROYED:
 		return WIRE__VM_REPORT__CAUSE__OUTSIDE;
 	case VIR_DOMAIN_EVENT_STOPPED_CRASHED:
@@ -224,7 +232,7 @@ static void note_present(struct agent *agent, struct guest *guest,
 	if (observed->libvirt_id != guest->present_id) {
 		/* A new life: the end of the last one is no evidence about it. */
 		pthread_mutex_lock(&agent->lock);
-		guest->stopped = -1;
+		guest->stopped = guest->shutdown = -1;
 		guest->ending = guest->handed_over = false;
 		guest->look_live = true;
 		final_status_forget(&guest->last_word);
@@ -324,6 +332,7 @@ void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_
 	if (!same_domain_state(&observed, &guest->last) || cause != guest->cause)
 		guest->told = false;
 	guest->last = observed;
+	upkeep_seen(agent, guest, &observed);
 }
 
 void guest_mend_disks_locked(struct agent *agent, struct guest *guest,
@@ -348,7 +357,7 @@ int guest_making(struct agent *agent, struct guest *guest)
 	guest->making_ms = clock_ms();
 	/* The new life may end before any look has seen it. */
 	if (guest->present_id < 0) {
-		guest->stopped = -1;
+		guest->stopped = guest->shutdown = -1;
 		guest->ending = guest->copy_lost = false;
 	}
 	pthread_mutex_unlock(&agent->lock);
@@ -371,6 +380,7 @@ void guest_gone_locked(struct agent *agent, struct guest *guest)
 {
 	note_absent(agent, guest);
 	guest->last = not_there();
+	upkeep_seen(agent, guest, &guest->last);
 	guest->told = false;
 }
 

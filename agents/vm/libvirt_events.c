@@ -43,6 +43,24 @@ static void note_suspended(struct agent *agent, struct guest *guest, virConnectP
 	guest_watch_standstill(agent, guest, conn);
 }
 
+/*
+ * libvirt's migration of a sleeping guest never ends, and cannot be cancelled once the memory is
+ * copied. A crashed one would be resumed at the destination.
+ */
+static void cancel_upset_move_locked(struct guest *guest, int event, int detail)
+{
+	if (!guest->move.active || guest->move.suspended)
+		return;
+	if (event == VIR_DOMAIN_EVENT_PMSUSPENDED)
+		guest->move.upset = "the guest put itself to sleep during the migration: try "
+				    "again, which wakes it, and switch sleep off in it";
+	else if (event == VIR_DOMAIN_EVENT_CRASHED && detail == VIR_DOMAIN_EVENT_CRASHED_PANICKED)
+		guest->move.upset = "the guest crashed during the migration";
+	else
+		return;
+	atomic_store(&guest->cancel, true);
+}
+
 static void note_event(struct agent *agent, struct guest *guest, virConnectPtr conn, int event,
 		       int detail)
 {
@@ -51,8 +69,11 @@ static void note_event(struct agent *agent, struct guest *guest, virConnectPtr c
 	pthread_mutex_lock(&agent->lock);
 	if (event == VIR_DOMAIN_EVENT_STOPPED)
 		guest->stopped = detail;
+	if (event == VIR_DOMAIN_EVENT_SHUTDOWN)
+		guest->shutdown = detail;
+	cancel_upset_move_locked(guest, event, detail);
 	if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_RESUMED) {
-		guest->stopped = -1; /* a late event of an earlier life */
+		guest->stopped = guest->shutdown = -1; /* a late event of an earlier life */
 		guest->handed_over = false;
 	}
 	if (event == VIR_DOMAIN_EVENT_RESUMED)
@@ -76,6 +97,7 @@ static int on_lifecycle(virConnectPtr conn, virDomainPtr domain, int event, int 
 	guest = guest_find(agent, uuid);
 	if (guest) {
 		note_event(agent, guest, conn, event, detail);
+		upkeep_event(agent, guest, event, detail);
 		if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_STOPPED)
 			heartbeat_new_boot(agent, guest);
 		else if (event == VIR_DOMAIN_EVENT_RESUMED)
@@ -134,8 +156,10 @@ static void on_reboot(virConnectPtr conn, virDomainPtr domain, void *context)
 {
 	struct guest *guest = guest_of_event(context, domain);
 
-	if (guest)
-		heartbeat_new_boot(context, guest);
+	if (!guest)
+		return;
+	heartbeat_new_boot(context, guest);
+	upkeep_new_boot(context, guest);
 }
 
 static void on_guest_agent(virConnectPtr conn, virDomainPtr domain, int state, int reason,

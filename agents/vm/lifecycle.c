@@ -646,7 +646,11 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 static void guest_reboot(struct request *request, struct libvirt_connection *link)
 {
 	bool by_agent = vm_press_begin(request->agent, request->guest);
+	char why[VM_WHY_SIZE];
+	virConnectPtr conn;
 
+	if (agent_connect(request->agent, link, &conn, why) == 0)
+		upkeep_before_shutdown(request->guest, conn);
 	do_simply(request, link, by_agent ? lifecycle_reboot : lifecycle_reboot_button);
 	if (by_agent)
 		vm_press_end(request->agent, request->guest);

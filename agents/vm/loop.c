@@ -53,6 +53,7 @@ static uint64_t keep_time(struct agent *agent, uint64_t *unsure_ms)
 	vm_facts_check(agent, now_ms);
 	vm_sweep_check(agent, now_ms);
 	heartbeat_check(agent, now_ms);
+	upkeep_check(agent, now_ms);
 	if (now_ms >= *unsure_ms) {
 		guest_queue_unsure(agent);
 		*unsure_ms = now_ms + UNSURE_MS;

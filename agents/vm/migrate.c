@@ -110,6 +110,10 @@ static virConnectPtr connect_if_active(struct request *request, struct libvirt_c
 		migrate_request_finish(request, link, &outcome);
 		return NULL;
 	}
+	if (!upkeep_before_leaving(request->agent, request->guest, conn, &outcome)) {
+		migrate_request_finish(request, link, &outcome);
+		return NULL;
+	}
 	if (!guest_state.torn && (guest_state.ran || !would_end(conn, request->guest->uuid)))
 		return conn;
 	outcome_set(&outcome, OUTCOME_REFUSED,
@@ -375,6 +379,15 @@ static struct migration migration_of(struct request *request)
 	};
 }
 
+/* The agent itself cancels a move whose guest falls asleep or crashes (libvirt_events.c). */
+static void explain_cancel(struct request *request, struct outcome *outcome)
+{
+	pthread_mutex_lock(&request->agent->lock);
+	if (outcome->code == OUTCOME_CANCELLED && request->guest->move.upset)
+		outcome_set(outcome, OUTCOME_FAILED, "%s", request->guest->move.upset);
+	pthread_mutex_unlock(&request->agent->lock);
+}
+
 /* False: it did not even begin. */
 static bool run_move(struct request *request, virConnectPtr conn, struct outcome *ret)
 {
@@ -482,10 +495,17 @@ static void do_postcopy(struct request *request, struct libvirt_connection *link
 	struct outcome outcome = { OUTCOME_FAILED, "it is being moved or saved already" };
 	virConnectPtr conn = connect_or_finish(request, link);
 	struct migration move = migration_of(request);
+	struct outcome refusal;
 	int r;
 
 	if (!conn)
 		return;
+	if (!upkeep_before_leaving(request->agent, request->guest, conn, &refusal)) {
+		/* Only a guest that has not left can sleep or crash here. */
+		refusal.code = OUTCOME_RAN_ON;
+		migrate_request_finish(request, link, &refusal);
+		return;
+	}
 	pthread_mutex_lock(&request->agent->lock);
 	r = begin_job_locked(request);
 	if (r == 0)
@@ -526,6 +546,7 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	begun = run_move(request, conn, &outcome);
 	if (begun && outcome.code != OUTCOME_OK)
 		outlasted = outlast_libvirtd(request, conn);
+	explain_cancel(request, &outcome);
 	/* libvirt calls it a failure when we ended the source before it could. */
 	if (end_move(request, outcome.code == OUTCOME_OK) &&
 	    (outcome.code == OUTCOME_ABSENT || outlasted))

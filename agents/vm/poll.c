@@ -119,7 +119,8 @@ static bool is_same_state(const struct domain_state *told, const virDomainStatsR
 		return false;
 	if (state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED ||
 	    state == VIR_DOMAIN_PMSUSPENDED)
-		return told->state == DOMAIN_STATE_RUNNING;
+		return told->state == DOMAIN_STATE_RUNNING &&
+		       domain_state_is_asleep(told) == (state == VIR_DOMAIN_PMSUSPENDED);
 	/* A guest that lacks space is looked at each time: libvirt calls that an I/O error, too. */
 	return state == VIR_DOMAIN_PAUSED && told->state == DOMAIN_STATE_PAUSED &&
 	       strcmp(told->reason, domain_state_pause_reason(state_of(record, "state.reason"))) ==

@@ -49,8 +49,10 @@ static void run_press(struct job *job, struct libvirt_connection *link)
 	char why[VM_WHY_SIZE];
 	virConnectPtr conn;
 
-	if (agent_connect(press->agent, link, &conn, why) == 0)
-		lifecycle_ask_agent(conn, press->guest->uuid, press->life);
+	if (agent_connect(press->agent, link, &conn, why) < 0)
+		return;
+	upkeep_before_shutdown(press->guest, conn);
+	lifecycle_ask_agent(conn, press->guest->uuid, press->life);
 }
 
 static void press_is_late(struct job *job)

@@ -24,6 +24,7 @@
 #include "agents/common/channel.h"
 #include "agents/common/worker_pool.h"
 #include "agents/vm/trouble/heartbeat.h"
+#include "agents/vm/trouble/upkeep.h"
 #include "agents/vm/usage_delta.h"
 #include "domain/metadata.h"
 #include "domain/nics.h"
@@ -46,6 +47,7 @@ enum {
 struct vm_move {
 	bool active; /* libvirt's job is ours and has not returned */
 	bool paused_before, suspended, resumed;
+	const char *upset; /* static: what the guest did that has cancelled the move; or NULL */
 	bool could_write; /* when it began (migrate/libvirt/write_lock.h) */
 	pid_t pid;
 	uint64_t suspended_ms;
@@ -79,6 +81,7 @@ struct guest {
 	bool listed; /* by the last Watch */
 	bool look_queued, look_forced, look_live, look_settle;
 	int stopped;   /* VIR_DOMAIN_EVENT_STOPPED_..., -1: none since it last appeared */
+	int shutdown;  /* the same of VIR_DOMAIN_EVENT_SHUTDOWN_... */
 	bool ending;   /* its end was ordered by us */
 	bool handed_over; /* since its last move stopped it, it has not run here, nor will it */
 	unsigned jobs; /* moves and saves of ours on it */
@@ -99,6 +102,7 @@ struct guest {
 	bool in_switch; /* the last look found it paused by a migration, and no other has begun */
 	pthread_cond_t changed; /* signalled when state changes */
 	struct heartbeat heartbeat;
+	struct upkeep upkeep; /* has a lock of its own, too */
 
 	/* under order */
 	bool told;
@@ -150,6 +154,7 @@ struct agent {
 	unsigned presses; /* calls that wait for what a guest's agent does */
 	bool pinging[HEARTBEAT_LANES]; /* trouble/heartbeat.c */
 	bool dumping; /* trouble/capture.c */
+	unsigned visitors; /* trouble/upkeep.c */
 	uint64_t moves; /* that ever began */
 	bool connected;
 	bool closed;           /* libvirtd closed it: that ends, or has ended */

@@ -190,8 +190,11 @@ static void domain_state_judge(virDomainPtr domain, const char *uuid,
 	switch (state) {
 	case VIR_DOMAIN_RUNNING:
 	case VIR_DOMAIN_BLOCKED:
-	case VIR_DOMAIN_PMSUSPENDED: /* asleep by its own will; it can wake at any time */
 		judge_running(domain, reason, hint, observed);
+		break;
+	case VIR_DOMAIN_PMSUSPENDED: /* asleep by its own will; it can wake at any time */
+		judge_running(domain, VIR_DOMAIN_RUNNING_UNKNOWN, hint, observed);
+		observed->reason = "asleep";
 		break;
 	case VIR_DOMAIN_PAUSED:
 		judge_paused(domain, uuid, reason, hint, observed);

@@ -53,6 +53,19 @@ static inline bool domain_state_is_postcopy(const struct domain_state *state)
 	return strncmp(state->reason, "postcopy", strlen("postcopy")) == 0;
 }
 
+/* It is RUNNING then, because it can wake at any time. */
+static inline bool domain_state_is_asleep(const struct domain_state *state)
+{
+	return strcmp(state->reason, "asleep") == 0;
+}
+
+/* By libvirt's state and reason. A reset turns the first form into the second. */
+static inline bool domain_state_has_crashed(int state, int reason)
+{
+	return state == VIR_DOMAIN_CRASHED ||
+	       (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_CRASHED);
+}
+
 /* The word for a pause's reason of libvirt, "user", "ioerror", ... */
 const char *domain_state_pause_reason(int reason);
 

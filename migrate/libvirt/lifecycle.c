@@ -17,6 +17,9 @@
 
 /* A write that fails again does so within milliseconds, where nothing queues it. */
 enum { RETRY_LOOKS = 20, RETRY_LOOK_MS = 50 };
+enum { WAKE_MS = 10000, WAKE_LOOK_MS = 20 };
+/* Until a guest is fully awake it ignores its power button, and takes a reset for a wake-up. */
+enum { WAKE_DRIVERS_MS = 5000 };
 
 /* 0 and the domain; else the outcome is set. */
 static int domain_look_up(virConnectPtr conn, const char *uuid, virDomainPtr *ret_domain,
@@ -101,18 +104,62 @@ void lifecycle_on(virConnectPtr conn, const char *uuid, const char *xml, uint64_
 	}
 }
 
+static bool is_asleep(virDomainPtr domain)
+{
+	int state, reason;
+
+	return virDomainGetState(domain, &state, &reason, 0) == 0 &&
+	       state == VIR_DOMAIN_PMSUSPENDED;
+}
+
+bool lifecycle_wake(virDomainPtr domain, struct outcome *ret)
+{
+	uint64_t until_ms = clock_ms() + WAKE_MS;
+
+	if (!is_asleep(domain))
+		return true;
+	/* QEMU refuses if the guest has just woken by itself. */
+	if (virDomainPMWakeup(domain, 0) < 0) {
+		outcome_set(ret, OUTCOME_FAILED, "the guest is asleep, and cannot be woken: %s",
+			    connection_error());
+		return !is_asleep(domain);
+	}
+	while (is_asleep(domain)) {
+		if (clock_ms() >= until_ms) {
+			outcome_set(ret, OUTCOME_FAILED, "the guest is asleep, and does not wake");
+			return false;
+		}
+		clock_sleep(WAKE_LOOK_MS);
+	}
+	return true;
+}
+
+/* As domain_look_up(), of a guest that is awake afterwards. */
+static int domain_awake(virConnectPtr conn, const char *uuid, virDomainPtr *ret_domain,
+			struct outcome *outcome)
+{
+	int r = domain_look_up(conn, uuid, ret_domain, outcome);
+
+	return r < 0 || lifecycle_wake(*ret_domain, outcome) ? r : -EIO;
+}
+
 int lifecycle_hears(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	int state, reason;
 
-	if (domain_look_up(conn, uuid, &domain, ret) < 0)
+	if (domain_awake(conn, uuid, &domain, ret) < 0)
 		return -1;
 	if (virDomainGetState(domain, &state, &reason, 0) < 0) {
 		outcome_from_call(-1, ret);
 		return -1;
 	}
-	if (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED) {
+	if (domain_state_has_crashed(state, reason)) {
+		outcome_set(ret, OUTCOME_REFUSED,
+			    "it has crashed and cannot hear the power button");
+		return -1;
+	}
+	if (state == VIR_DOMAIN_PAUSED) {
 		outcome_set(ret, OUTCOME_REFUSED,
 			    "it is paused (%s) and cannot hear the power button",
 			    domain_state_pause_reason(reason));
@@ -213,11 +260,13 @@ void lifecycle_pause(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	int state, reason;
 
-	if (domain_look_up(conn, uuid, &domain, ret) < 0)
+	if (domain_awake(conn, uuid, &domain, ret) < 0)
 		return;
-	if (virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED)
+	if (virDomainGetState(domain, &state, &reason, 0) == 0 &&
+	    (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED))
 		outcome_set(ret, OUTCOME_OK, "it was paused already (%s)",
-			    domain_state_pause_reason(reason));
+			    state == VIR_DOMAIN_PAUSED ? domain_state_pause_reason(reason)
+						       : "crashed");
 	else
 		outcome_from_call(virDomainSuspend(domain), ret);
 }
@@ -228,7 +277,7 @@ void lifecycle_resume(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	_cleanup_(freep) char *error = NULL;
 	int state = VIR_DOMAIN_NOSTATE, reason = 0;
 
-	if (domain_look_up(conn, uuid, &domain, ret) < 0)
+	if (domain_awake(conn, uuid, &domain, ret) < 0)
 		return;
 	/* Resuming one that runs is no error to libvirt; success alone proves no life. */
 	if (virDomainResume(domain) < 0)
@@ -268,26 +317,44 @@ void lifecycle_retry(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	}
 }
 
+static bool wake_fully(virDomainPtr domain, struct outcome *ret)
+{
+	if (!is_asleep(domain))
+		return true;
+	if (!lifecycle_wake(domain, ret))
+		return false;
+	clock_sleep(WAKE_DRIVERS_MS);
+	return true;
+}
+
+/* A reset leaves the processors of a sleeping or crashed guest stopped. */
 void lifecycle_reset(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	int state, reason;
 
-	if (domain_look_up(conn, uuid, &domain, ret) == 0)
-		outcome_from_call(virDomainReset(domain, 0), ret);
+	if (domain_look_up(conn, uuid, &domain, ret) < 0 || !wake_fully(domain, ret))
+		return;
+	outcome_from_call(virDomainReset(domain, 0), ret);
+	if (ret->code == OUTCOME_OK && virDomainGetState(domain, &state, &reason, 0) == 0 &&
+	    domain_state_has_crashed(state, reason))
+		outcome_from_call(virDomainResume(domain), ret);
+}
+
+static void reboot_by(virConnectPtr conn, const char *uuid, unsigned flags, struct outcome *ret)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+
+	if (domain_look_up(conn, uuid, &domain, ret) == 0 && wake_fully(domain, ret))
+		outcome_from_call(virDomainReboot(domain, flags), ret);
 }
 
 void lifecycle_reboot(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
-	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
-
-	if (domain_look_up(conn, uuid, &domain, ret) == 0)
-		outcome_from_call(virDomainReboot(domain, VIR_DOMAIN_REBOOT_DEFAULT), ret);
+	reboot_by(conn, uuid, VIR_DOMAIN_REBOOT_DEFAULT, ret);
 }
 
 void lifecycle_reboot_button(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
-	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
-
-	if (domain_look_up(conn, uuid, &domain, ret) == 0)
-		outcome_from_call(virDomainReboot(domain, VIR_DOMAIN_REBOOT_ACPI_POWER_BTN), ret);
+	reboot_by(conn, uuid, VIR_DOMAIN_REBOOT_ACPI_POWER_BTN, ret);
 }

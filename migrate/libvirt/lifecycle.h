@@ -24,6 +24,12 @@ void lifecycle_on(virConnectPtr conn, const char *uuid, const char *xml, uint64_
 		  uint64_t generation, bool paused, struct outcome *ret);
 
 /*
+ * Wakes a guest that sleeps (ACPI S3); false with the reason in ret. The functions below that need
+ * a guest awake do this themselves.
+ */
+bool lifecycle_wake(virDomainPtr domain, struct outcome *ret);
+
+/*
  * Whether it can be asked to end: which life of it that would be, by libvirt's id; or -1 with
  * ABSENT, REFUSED (it cannot hear it) or FAILED. From then on it ends when it powers off, whatever
  * its on_poweroff says.

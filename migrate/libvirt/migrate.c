@@ -219,8 +219,8 @@ int migrate_judge_awake(virDomainPtr domain, char *ret_why, size_t why_size)
 	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_PMSUSPENDED)
 		return 0;
 	snprintf(ret_why, why_size,
-		 "the guest has put itself to sleep, and cannot be moved so: wake it on its node "
-		 "(virsh dompmwakeup %s) and switch sleep off in it, or stop it",
+		 "the guest has put itself to sleep: wake it with clusterctl vm resume %s, and "
+		 "switch sleep off in it",
 		 virDomainGetName(domain));
 	return -EPERM;
 }

@@ -292,6 +292,20 @@ void heartbeat_doubt(struct agent *agent, struct guest *guest)
 {
 }
 
+void upkeep_seen(struct agent *agent, struct guest *guest, const struct domain_state *seen)
+{
+}
+
+void upkeep_before_shutdown(struct guest *guest, virConnectPtr conn)
+{
+}
+
+bool upkeep_before_leaving(struct agent *agent, struct guest *guest, virConnectPtr conn,
+			   struct outcome *ret)
+{
+	return true;
+}
+
 /* No capture gets as far as libvirt, or the files of this machine. */
 int capture_directory_make(const char *root, const char *vm, uint64_t wall_ms, char **ret_path)
 {

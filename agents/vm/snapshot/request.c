@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "domain/guest_channel.h"
 #include "domain/hardware.h"
+#include "migrate/libvirt/lifecycle.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "wire/message.h"
 
@@ -26,9 +27,14 @@ static bool is_overtaken(const struct request *request)
 
 bool snapshot_work_look(struct snapshot_work *work)
 {
-	_cleanup_(freep) char *xml = virDomainGetXMLDesc(work->domain, 0);
+	_cleanup_(freep) char *xml = NULL;
 	char why[DOMAIN_WHY_SIZE];
+	struct outcome unheard;
 
+	/* libvirt neither pauses a sleeping guest nor takes its snapshot, and says so. */
+	if (!is_overtaken(work->request))
+		lifecycle_wake(work->domain, &unheard);
+	xml = virDomainGetXMLDesc(work->domain, 0);
 	domain_edit_free(steal_ptr(work->live));
 	wire_free(steal_ptr(work->essence));
 	if (!xml || virDomainGetState(work->domain, &work->state, &work->reason, 0) < 0) {
@@ -39,6 +45,11 @@ bool snapshot_work_look(struct snapshot_work *work)
 	    domain_essence_read(xml, strlen(xml), NULL, &work->essence, why, sizeof(why)) < 0) {
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", why);
 		return false;
+	}
+	/* A pause would hide the crash, and a resume would follow it. */
+	if (domain_state_has_crashed(work->state, work->reason)) {
+		work->state = VIR_DOMAIN_PAUSED;
+		work->reason = VIR_DOMAIN_PAUSED_CRASHED;
 	}
 	work->has_guest_agent = domain_guest_channel(xml) == GUEST_CHANNEL_OPEN;
 	if (work->state != VIR_DOMAIN_SHUTOFF && !is_overtaken(work->request))
@@ -59,7 +70,7 @@ bool snapshot_work_resume(struct snapshot_work *work)
 {
 	if (!work->order->runs || work->state != VIR_DOMAIN_PAUSED ||
 	    snapshot_work_is_stopped_by_disk(work) || work->reason == VIR_DOMAIN_PAUSED_WATCHDOG ||
-	    virDomainResume(work->domain) == 0)
+	    work->reason == VIR_DOMAIN_PAUSED_CRASHED || virDomainResume(work->domain) == 0)
 		return true;
 	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "it cannot be resumed: %s",
 		    connection_error());

@@ -14,10 +14,8 @@
 #include "domain/device/disk_image.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/saved_memory.h"
-#include "process/clock.h"
 
-/* Windows gives up a freeze after 10 s by itself. */
-enum { GUEST_AGENT_S = 10, THAW_MS = 45000, THAW_PAUSE_MS = 500 };
+enum { FREEZE_DEFAULT_S = 60, SHORT_JOB_MS = 1000 };
 enum { FULL_PERCENT = 95 };
 
 static size_t count_disks_on(const struct snapshot_work *work, bool top)
@@ -133,6 +131,13 @@ void snapshot_make(struct snapshot_work *work)
 		outcome_set(&work->outcome, refusal_code(work), "%s", foreign_job);
 		return;
 	}
+	if (*snapshot->image && work->state == VIR_DOMAIN_PAUSED &&
+	    work->reason == VIR_DOMAIN_PAUSED_CRASHED) {
+		outcome_set(&work->outcome, OUTCOME_REFUSED,
+			    "the guest has crashed, and could not run from this memory: leave out "
+			    "--memory");
+		return;
+	}
 	if (!devices_can_be_merged(work) || (*snapshot->image && !memory_has_room(work)))
 		return;
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
@@ -153,47 +158,30 @@ void snapshot_make(struct snapshot_work *work)
 /* ---------------------------------------------------------------- freezing */
 
 /* libvirt's own flag for this waits for a guest agent without end, and holds up migrations. */
-static void freeze_guest(struct snapshot_work *work, struct buf *remarks)
+static struct upkeep_freeze freeze_guest(struct snapshot_work *work, struct buf *remarks)
 {
-	if (!work->has_guest_agent) {
+	if (work->state == VIR_DOMAIN_PAUSED)
+		buf_append_str(remarks, work->reason == VIR_DOMAIN_PAUSED_CRASHED ? "it has crashed"
+										  : "it is paused");
+	else if (!work->has_guest_agent)
 		buf_append_str(remarks, "no guest agent runs in it");
-		return;
-	}
-	virDomainAgentSetResponseTimeout(work->domain, GUEST_AGENT_S, 0);
-	work->frozen = virDomainFSFreeze(work->domain, NULL, 0, 0) >= 0;
-	if (!work->frozen)
-		buf_printf(remarks, "its guest agent did not freeze it: %.200s",
-			   connection_error());
-}
-
-/*
- * After every outcome: a guest agent that wakes up late freezes its guest after the call has
- * failed. False: libvirtd is away, and the next request must do it.
- */
-static bool thaw_guest(struct snapshot_work *work, struct buf *remarks)
-{
-	uint64_t until_ms = clock_ms() + THAW_MS;
-	int r;
-
-	virDomainAgentSetResponseTimeout(work->domain, GUEST_AGENT_S, 0);
-	while ((r = virDomainFSThaw(work->domain, NULL, 0, 0)) < 0 && !connection_error_is_loss() &&
-	       clock_ms() < until_ms &&
-	       (work->frozen || connection_error_code() == VIR_ERR_AGENT_UNRESPONSIVE ||
-		connection_error_code() == VIR_ERR_AGENT_UNSYNCED))
-		clock_sleep(THAW_PAUSE_MS);
-	if (r < 0 && connection_error_is_loss()) {
-		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", connection_error());
-		return false;
-	}
-	if (r < 0 && clock_ms() >= until_ms)
-		buf_printf(remarks,
-			   "%sthe guest may still be frozen: try virsh domfsthaw on its node",
-			   remarks->len ? "; " : "");
-	virDomainAgentSetResponseTimeout(work->domain, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
-	return true;
+	else
+		return upkeep_freeze(work->request->agent, work->request->guest, work->domain,
+				     work->order->freeze_s ? work->order->freeze_s
+							   : FREEZE_DEFAULT_S,
+				     remarks);
+	return (struct upkeep_freeze){ 0 };
 }
 
 /* ---------------------------------------------------------------- switching */
+
+/* A guest that resets itself in a loop keeps libvirt busy for ever, with one short job for each. */
+static bool is_busy(const struct snapshot_work *work, const virDomainControlInfo *control)
+{
+	return control->state != VIR_DOMAIN_CONTROL_OK &&
+	       (control->state == VIR_DOMAIN_CONTROL_ERROR || control->stateTime >= SHORT_JOB_MS ||
+		!upkeep_has_just_booted(work->request->agent, work->request->guest));
+}
 
 /* A call of an agent that has died may still be under way in libvirtd. */
 static bool look_when_idle(struct snapshot_work *work)
@@ -203,9 +191,8 @@ static bool look_when_idle(struct snapshot_work *work)
 
 	if (has_foreign_job(work))
 		return snapshot_work_look(work);
-	if (virDomainGetControlInfo(work->domain, &control, 0) < 0 ||
-	    control.state != VIR_DOMAIN_CONTROL_OK || virDomainGetJobInfo(work->domain, &job) < 0 ||
-	    job.type != VIR_DOMAIN_JOB_NONE) {
+	if (virDomainGetControlInfo(work->domain, &control, 0) < 0 || is_busy(work, &control) ||
+	    virDomainGetJobInfo(work->domain, &job) < 0 || job.type != VIR_DOMAIN_JOB_NONE) {
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "libvirt is busy with it");
 		return false;
 	}
@@ -290,6 +277,7 @@ void snapshot_switch(struct snapshot_work *work)
 	_cleanup_(buf_free) struct buf remarks = { 0 };
 	bool freezes = work->order->snapshot->frozen, is_refusal = false, is_ordered = false;
 	_cleanup_(freep) char *error = NULL;
+	struct upkeep_freeze freeze = { 0 };
 
 	if (!look_when_idle(work))
 		return;
@@ -300,12 +288,12 @@ void snapshot_switch(struct snapshot_work *work)
 		if (work->order->snapshot->backup)
 			renew_bitmaps(work);
 		if (freezes)
-			freeze_guest(work, &remarks);
+			freeze = freeze_guest(work, &remarks);
 		error = order_snapshot(work, &is_refusal);
 		is_ordered = true;
+		work->frozen = upkeep_thaw(work->request->agent, work->request->guest, work->domain,
+					   freeze, &remarks);
 	}
-	if (freezes && work->has_guest_agent && !thaw_guest(work, &remarks))
-		return;
 	if (error ? !look_when_idle(work) : is_ordered && !snapshot_work_look(work))
 		return;
 	if (!snapshot_work_resume(work))

@@ -24,11 +24,14 @@ struct snapshot_work {
 	bool frozen, memory;
 };
 
-/* Reads the live definition and the state; false with the outcome TIMEOUT. */
+/*
+ * Reads the live definition and the state; false with the outcome TIMEOUT. A guest that sleeps is
+ * woken, and one that has crashed counts as paused.
+ */
 bool snapshot_work_look(struct snapshot_work *work);
 /* NULL: the guest has no such disk. */
 const Wire__Disk *snapshot_work_disk(const struct snapshot_work *work, const char *target);
-/* Lets a guest go on that is to run, unless a disk or its watchdog stopped it; false: TIMEOUT. */
+/* Resumes a guest that is to run, unless a disk, watchdog or crash stopped it; false: TIMEOUT. */
 bool snapshot_work_resume(struct snapshot_work *work);
 
 /* disk_job.c */

@@ -167,7 +167,7 @@ static void ping_guest(virDomainPtr domain, struct visit *visit)
 }
 
 /* A guest agent may refuse any question, and all of them while its file systems are frozen. */
-static void tell_guest_facts(struct agent *agent, virDomainPtr domain, uint64_t vm)
+static void tell_guest_facts(struct agent *agent, virDomainPtr domain, const struct visit *visit)
 {
 	_cleanup_(wire_freep) Wire__GuestFacts *facts = wire_new(&wire__guest_facts__descriptor);
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
@@ -186,13 +186,15 @@ static void tell_guest_facts(struct agent *agent, virDomainPtr domain, uint64_t 
 			guest_answer_read(question, answer, facts);
 		any |= answer != NULL;
 	}
-	facts->vm = vm;
+	facts->vm = visit->vm;
 	facts->told_ms = clock_wall_ms();
 	load.facts = facts;
 	news.body_case = WIRE__AGENT_NEWS__BODY_LOAD;
 	news.load = &load;
 	if (any)
 		agent_send_news(agent, &news);
+	else
+		upkeep_seems_frozen(agent, visit->guest);
 }
 
 /* ---------------------------------------------------------------- whose turn it is */
@@ -299,7 +301,7 @@ static void run_pings(struct job *job, struct libvirt_connection *link)
 			ping_guest(domain, &visit);
 		if (visit_end(ping->agent, &visit) && visit.kind == PULSE(ANSWERS) &&
 		    visit.wants_facts)
-			tell_guest_facts(ping->agent, domain, visit.vm);
+			tell_guest_facts(ping->agent, domain, &visit);
 	}
 }
 

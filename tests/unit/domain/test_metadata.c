@@ -103,6 +103,17 @@ static void test_real(void)
 	}
 }
 
+/* A new guest must not inherit the thaw that was owed to the one before. */
+static void test_nothing_owed_at_start(void)
+{
+	static const char xml[] = "<domain><name>a</name><metadata><o:owed thaw='yes' xmlns:o='"
+				  DOMAIN_OWED_NAMESPACE "'/></metadata></domain>";
+	_cleanup_(buf_free) struct buf out = { 0 };
+
+	CU_ASSERT_EQUAL(domain_for_start(xml, strlen(xml), 13, 4, NULL, NULL, &out), 0);
+	CU_ASSERT_EQUAL(count(buf_str(&out), "thaw"), 0);
+}
+
 static void test_for_start(void)
 {
 	static const char xml[] = "<domain type='kvm' id='3'><name>old</name><memory>1</memory>"
@@ -281,4 +292,5 @@ UNIT_MAIN("domain/metadata", { "read", test_read }, { "real", test_real },
 	  { "for_start", test_for_start }, { "reboots", test_reboots },
 	  { "implied watchdog", test_implied_watchdog }, { "sockets", test_sockets },
 	  { "firmware chosen", test_firmware_chosen }, { "firmware wished", test_firmware_wished },
-	  { "for_start_refused", test_for_start_refused })
+	  { "for_start_refused", test_for_start_refused },
+	  { "nothing is owed at a start", test_nothing_owed_at_start })

@@ -11,6 +11,7 @@
 
 #include "agents/vm/trouble/capture_files.h"
 #include "agents/vm/trouble/guest_answers.h"
+#include "agents/vm/trouble/pauses.h"
 #include "agents/vm/trouble/silence.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
@@ -214,7 +215,48 @@ static void test_resume_after_watchdog(void)
 	channel_free(daemon);
 }
 
+static void see(struct pauses *pauses, enum domain_state_kind state, const char *reason,
+		uint64_t now_ms)
+{
+	pauses_seen(pauses, &(struct domain_state){ .state = state, .reason = reason }, now_ms);
+}
+
+static void test_pauses(void)
+{
+	struct pauses pauses = { 0 };
+
+	see(&pauses, DOMAIN_STATE_PAUSED, "starting", 1000);
+	pauses_begin(&pauses, 1000);
+	see(&pauses, DOMAIN_STATE_RUNNING, "", 9000);
+	CU_ASSERT_FALSE(pauses_are_long(&pauses));
+	/* Short ones add up, and count once although both an event and a look tell of them. */
+	pauses_begin(&pauses, 10000);
+	see(&pauses, DOMAIN_STATE_PAUSED, "user", 10100);
+	pauses_end(&pauses, 10600);
+	see(&pauses, DOMAIN_STATE_RUNNING, "", 10700);
+	CU_ASSERT_FALSE(pauses_are_long(&pauses));
+	see(&pauses, DOMAIN_STATE_RUNNING, "asleep", 11000);
+	see(&pauses, DOMAIN_STATE_RUNNING, "", 11400);
+	CU_ASSERT(pauses_are_long(&pauses));
+	see(&pauses, DOMAIN_STATE_PAUSED, "ioerror", 12000);
+	CU_ASSERT_EQUAL(pauses_take(&pauses).sum_ms, 1000);
+	see(&pauses, DOMAIN_STATE_RUNNING, "", 19000);
+	CU_ASSERT_EQUAL(pauses_take(&pauses).sum_ms, 7000);
+
+	/* The guest runs at the source while its memory arrives. */
+	pauses = (struct pauses){ 0 };
+	see(&pauses, DOMAIN_STATE_INCOMING, "migration", 1000);
+	see(&pauses, DOMAIN_STATE_COMPLETE, "", 60000);
+	see(&pauses, DOMAIN_STATE_RUNNING, "", 60050);
+	CU_ASSERT(pauses.has_arrived && pauses.sum_ms == 50 && !pauses_are_long(&pauses));
+
+	pauses = (struct pauses){ 0 };
+	see(&pauses, DOMAIN_STATE_PAUSED, "migration", 1000);
+	see(&pauses, DOMAIN_STATE_RUNNING, "", 1050);
+	CU_ASSERT(pauses_are_long(&pauses));
+}
+
 UNIT_MAIN("agents/vm/trouble", { "answers", test_answers }, { "bad answers", test_bad_answers },
 	  { "silence", test_silence }, { "channel", test_channel }, { "captures", test_captures },
-	  { "room for a core", test_room_for_core },
+	  { "room for a core", test_room_for_core }, { "pauses", test_pauses },
 	  { "a resume after the watchdog", test_resume_after_watchdog })
