@@ -32,6 +32,7 @@ man_pages = \
 
 dist_doc_DATA += %D%/architecture.md %D%/coming-from.md %D%/first-cluster.md %D%/glossary.md %D%/import.md %D%/operator.md
 dist_doc_DATA += %D%/disk-move.md %D%/templates.md %D%/vm-snapshots.md %D%/windows.md
+dist_doc_DATA += %D%/guest-states.md
 dist_doc_DATA += %D%/second-site.md %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md
 dist_doc_DATA += %D%/burnt-down.md
 dist_doc_DATA += %D%/failover.md

@@ -347,7 +347,8 @@ static json_t *revert_losses(const struct revert *revert)
 		losses,
 		json_sprintf("The guest may have an old %spassword in its Windows domain%s.",
 			     revert->has_memory ? "clock, and an old " : "",
-			     revert->has_memory ? "" : "; a TPM does not go back"));
+			     revert->has_memory ? "; its guest agent, if any, sets the clock"
+						: "; a TPM does not go back"));
 	return losses;
 }
 
