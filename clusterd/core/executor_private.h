@@ -453,6 +453,8 @@ void exec_shared_paths(const struct state *state, char ***ret, size_t *ret_n);
 void exec_ask_start(struct vm_context *context);
 /* The VM's time to shut down. */
 uint32_t exec_stop_timeout_ms(const struct vm_context *context);
+/* A Windows may be installing updates, unless it has crashed. */
+bool exec_stop_is_patient(const struct vm_context *context);
 void exec_ask_stop(struct vm_context *context);
 void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_request kind);
 void exec_ask_migrate(struct vm_context *context);

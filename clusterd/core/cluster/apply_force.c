@@ -148,6 +148,7 @@ static void void_vm(struct apply *apply, const Wire__Vm *record)
 	apply_vm_order_reset(vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
 	record_text(&vm->seen_reason, "");
+	vm->freeze = WIRE__VM__FREEZE__THAWED;
 	location_check_begin(vm, apply->index);
 	apply_commit(apply, vm);
 }

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -154,9 +155,16 @@ uint32_t exec_stop_timeout_ms(const struct vm_context *context)
 	return grace_s ? grace_s * 1000 : setting_as_ms(context, SET_VM_STOP_TIMEOUT_S);
 }
 
+bool exec_stop_is_patient(const struct vm_context *context)
+{
+	const char *reason = context->local->reason;
+
+	return context->vm->is_windows && !(reason && strcmp(reason, GUEST_CRASHED) == 0);
+}
+
 void exec_ask_stop(struct vm_context *context)
 {
-	bool patient = context->vm->is_windows;
+	bool patient = exec_stop_is_patient(context);
 	uint32_t grace_ms = patient ? PATIENT_MS : exec_stop_timeout_ms(context);
 	Wire__DomStop *stop = wire_new(&wire__dom_stop__descriptor);
 	Wire__AgentRequest *request;

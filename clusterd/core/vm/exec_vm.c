@@ -479,7 +479,7 @@ static void phase_stopping(struct vm_context *context)
 		gone_off(context);
 		return;
 	}
-	if (context->vm->is_windows && !context->vm->force && !context->vm->overdue)
+	if (exec_stop_is_patient(context) && !context->vm->force && !context->vm->overdue)
 		tell_overdue(context);
 	if (context->vm->force && !ends_with_bitmaps(context))
 		ask_once(context, SLOT_SIDE, ASK_KILL);

@@ -127,6 +127,19 @@ static void test_crashed(void)
 	world_free(world);
 }
 
+/* It can be neither shut down nor saved, so patience would never end. */
+static void test_crashed_windows_stops(void)
+{
+	struct world *world = begin(BELOW);
+
+	world_set(world, VM, "os", "windows");
+	world_fail_stops(world, "it has crashed");
+	show_state(world, GUEST_CRASHED);
+	want(world, WANTED(STOPPED));
+	CU_ASSERT_EQUAL(world_vm(world, VM)->phase, WIRE__VM__PHASE__OFF);
+	world_free(world);
+}
+
 static void test_freeze(void)
 {
 	struct world *world = begin(FEATURE_GUEST_STATES);
@@ -241,6 +254,7 @@ static void test_shutdown_during_work(void)
 
 UNIT_MAIN("clusterd/core/trouble/guest_state", { "asleep", test_asleep },
 	  { "asleep, and work on its disks", test_asleep_runs_after_work },
-	  { "crashed", test_crashed }, { "freeze", test_freeze },
+	  { "crashed", test_crashed }, { "a crashed Windows stops", test_crashed_windows_stops },
+	  { "freeze", test_freeze },
 	  { "events below the level", test_events_below_the_level },
 	  { "a shutdown during other work", test_shutdown_during_work })
