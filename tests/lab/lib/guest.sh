@@ -5,6 +5,8 @@
 
 guest_modules=(virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev
 	virtio_pci virtio_console virtio_blk virtio_balloon evdev button)
+# Only the guest of guest_agent.sh loads these.
+guest_ext4_modules=(crc16 crc32c_generic mbcache jbd2 ext4)
 guest_applets=(sh mount insmod acpid hostname sed setsid cttyhack poweroff reboot
 	sync sleep cat ls dmesg ps kill dd free uptime)
 
@@ -42,7 +44,7 @@ fetch_kernel() (
 	mkdir -p "$1/package"
 	cd "$1/package" || exit
 	fetch_package
-	for module in "${guest_modules[@]}"; do
+	for module in "${guest_modules[@]}" "${guest_ext4_modules[@]}"; do
 		patterns+=("*/$module.ko*")
 	done
 	dpkg-deb --fsys-tarfile ./*.deb |
@@ -63,7 +65,7 @@ is_builtin() { grep -qs "/$2\.ko\$" "$1/modules.builtin"; } # KERNEL MODULE
 # One that was kept from before may lack some.
 has_modules() { # KERNEL
 	local module
-	for module in "${guest_modules[@]}"; do
+	for module in "${guest_modules[@]}" "${guest_ext4_modules[@]}"; do
 		[[ -e $1/$module.ko ]] || is_builtin "$1" "$module" || return 1
 	done
 }

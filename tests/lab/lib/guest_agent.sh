@@ -17,7 +17,7 @@ need_qemu_ga() (
 )
 
 need_agent_initrd() {
-	local boot=$lab_dir/shared/boot root=$scratch/initrd file
+	local boot=$lab_dir/shared/boot root=$scratch/initrd file n=0
 	[[ ! -e $boot/initrd-agent ]] || return 0
 	need_qemu_ga || fail "the package qemu-guest-agent could not be fetched"
 	install -D "$qemu_ga" "$root/bin/qemu-ga"
@@ -31,10 +31,40 @@ need_agent_initrd() {
 		{
 			until [ -e /dev/vport0p1 ]; do sleep 0.2; done
 			busybox ip address add 192.0.2.7/24 dev lo
-			exec qemu-ga -p /dev/vport0p1 -t /
+			qemu-ga -p /dev/vport0p1 -t / -F/hook
+			[ ! -e /lapse ] || exec sh /lapsing-agent <>/dev/vport0p1 >&0
 		} &
 		exec /init
 	END
+	# A freeze takes as long as /hold exists.
+	install /dev/stdin "$root/hook" <<-'END'
+		#!/bin/sh
+		while [ "$1" = freeze ] && [ -e /hold ]; do : >/in-hook; sleep 0.2; done
+	END
+	# qemu-ga sets no clock without this program.
+	install -D /dev/stdin "$root/sbin/hwclock" <<<'#!/bin/sh'
+	# It answers as the guest agent of a Windows does whose VSS has let writes go on.
+	install /dev/stdin "$root/lapsing-agent" <<-'END'
+		: >/lapsing
+		state=thawed
+		while :; do
+			read -r line || { sleep 0.2; continue; }
+			case $line in
+			*guest-sync*) echo "{\"return\":$(echo "$line" | sed 's/[^0-9]//g')}" ;;
+			*fsfreeze-status*) echo "{\"return\":\"$state\"}" ;;
+			*fsfreeze-freeze*) state=frozen && echo '{"return":1}' ;;
+			*fsfreeze-thaw*)
+				[ $state = thawed ] && echo '{"return":0}' ||
+					echo '{"error":{"class":"GenericError","desc":"fsfreeze is limited up to 10 seconds"}}'
+				state=thawed ;;
+			*) echo '{"return":{}}' ;;
+			esac
+		done
+	END
+	mkdir "$root/ext4"
+	for file in crc16 crc32c_generic mbcache jbd2 ext4; do
+		[[ ! -e ${qemu_ga%/*}/kernel/$file.ko ]] || cp "${qemu_ga%/*}/kernel/$file.ko" "$root/ext4/$((++n)).ko"
+	done
 	{
 		cat "$boot/initrd"
 		(cd "$root" && find . | cpio -o -H newc -R 0:0 --quiet) | gzip -1
@@ -45,7 +75,7 @@ need_agent_initrd() {
 add_with_agent() {
 	local name=$1 node=$2 devices
 	devices="<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>"
-	devices+="<watchdog model='ib700' action='$3'/>"
+	devices+="<watchdog model='ib700' action='$3'/>${guest_devices:-}"
 	lab guest "$name" 128 rdinit=/init-agent |
 		sed "s,^ *<memballoon,$devices&,; s,/initrd<,/initrd-agent<,; s,<model type='none'/>,<model type='vga'/>," \
 			>"$scratch/$name.xml"
@@ -53,6 +83,14 @@ add_with_agent() {
 	guests+=("$name")
 	done_ ctl vm add "$scratch/$name.xml" --stopped "${@:4}"
 	start_on "$name" "$node"
+}
+
+# qemu-ga freezes only file systems on block devices, and says "thawed" of a guest without one.
+# The guest needs a second disk: $guest_devices.
+mount_file_system() { # NAME
+	# shellcheck disable=SC2016	# the guest's shell expands it
+	ask_guest "$1" '^mounted-0' 'for m in /ext4/*; do insmod $m; done; busybox mkdir /data
+		busybox mke2fs /dev/vdb >/dev/null && mount -t ext4 /dev/vdb /data; echo mounted-$?'
 }
 
 trouble_is() { vm_of "$1" 'd["trouble"]["state"]' | tee /dev/stderr | grep -x "$2" >/dev/null; } # NAME STATE

@@ -6,7 +6,6 @@
 name=frozen
 on_owner() { lab exec "$(owner $name)" "$@"; }
 newest() { vm_of $name "d['snapshots'][-1]['$1']"; }
-is_thawed() { on_owner virsh qemu-agent-command $name '{"execute":"guest-fsfreeze-status"}' | grep thawed; }
 has_job() { on_owner virsh blockjob $name vda | grep -i commit; }
 
 add_with_agent $name n1 pause
@@ -14,13 +13,12 @@ until_true "its guest agent answers" trouble_is $name well
 one_boot=$(boot $name)
 done_ ctl vm snapshot add $name cold
 equal "whether it was frozen" true "$(newest frozen)"
-done_ is_thawed
 
-note "a guest agent that wakes up late freezes the guest after all, and is told to thaw it"
-ask_guest $name '^signalled-0' 'busybox killall -STOP qemu-ga; echo signalled-$?; sleep 15; busybox killall -CONT qemu-ga'
+note "a guest agent that is silent is not asked to freeze"
+ask_guest $name '^signalled-0' 'busybox killall -STOP qemu-ga; echo signalled-$?'
 done_ ctl vm snapshot add $name late
 equal "whether it was frozen" false "$(newest frozen)"
-until_true "it is thawed" is_thawed
+signal_agent $name CONT
 done_ ctl vm snapshot remove $name late
 
 note "another tool's backup"

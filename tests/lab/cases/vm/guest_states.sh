@@ -1,0 +1,86 @@
+# shellcheck shell=bash disable=SC2154
+# a guest puts itself to sleep, crashes, and powers off; it sleeps and powers off during a migration, too
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+# limit: 900
+name=wilful
+on_owner() { lab exec "$(owner $name)" "$@"; }
+# The console ends with the guest.
+type_in() { { printf '\n%s\n' "$1" | ctl vm console $name --force || true; } >/dev/null 2>&1 & }
+reason_is() { vm_of $name 'd["state"] + " " + d["seen_reason"]' | tee /dev/stderr | grep -x "paused $1" >/dev/null; }
+awake() {
+	until_true "it runs" runs $name
+	ticks_on $name
+}
+fall_asleep() {
+	awake
+	type_in 'echo mem >/sys/power/state'
+	until_true "it sleeps" reason_is asleep
+}
+# Under emulation this kernel does not survive its wake-up, and no reset cures that. So libvirt is the witness.
+wakes_by() { # ARGUMENT OF clusterctl...
+	done_ ctl "$@"
+	until_true "it runs" runs $name
+	has "libvirt's state" running "$(on_owner virsh domstate $name)"
+	start_anew $name
+}
+# QEMU's pvpanic device needs no driver.
+crash='printf "\001" | dd of=/dev/port bs=1 seek=1285'
+copies() { on_owner virsh domjobinfo $name | grep 'Memory processed' >/dev/null; }
+fails_by() { # COMMAND PATTERN: the guest runs the command during a slow migration
+	local op
+	awake
+	done_ ctl vm migrate $name --no-wait
+	op=$(vm_of $name 'd["op"]')
+	until_true "its memory is being copied" copies
+	type_in "$1"
+	refused 1 "$2" ctl operation wait "$op"
+}
+
+guests+=("$name")
+lab guest $name 96 | sed "s,<on_crash>destroy,<on_crash>preserve,; s,^ *<memballoon,<panic model='isa'/>&," >"$scratch/$name.xml"
+done_ ctl vm add "$scratch/$name.xml" --stopped
+start_on $name n1
+
+note "asleep"
+fall_asleep
+has "the status" "VM $name .*put itself to sleep.*vm resume $name" "$(ctl status || true)"
+refused 1 "is asleep" ctl vm migrate $name n2 --plan
+wakes_by vm resume $name
+fall_asleep
+wakes_by vm snapshot add $name one
+done_ ctl vm snapshot remove $name one
+fall_asleep
+wakes_by vm migrate $name
+done_ ctl vm migrate $name --quick
+until_true "its clock is said to be behind" happened vm.clock-no-agent "vm $name"
+set_for_now migration.bandwidth_mib_s 1
+fails_by 'echo mem >/sys/power/state' "put itself to sleep during the migration"
+until_true "it sleeps" reason_is asleep
+wakes_by vm reset $name
+
+note "crashed"
+awake
+type_in "$crash"
+until_true "it has crashed" reason_is crashed
+one_boot=$(boot $name)
+has "the status" "VM $name .*has crashed.*vm reset $name" "$(ctl status || true)"
+refused 1 "has crashed.*vm reset $name" ctl vm resume $name
+refused 1 "has crashed.*vm reset $name" ctl vm migrate $name
+refused 1 "has crashed.*vm reset $name" ctl vm migrate $name --quick
+done_ ctl vm snapshot add $name two
+done_ ctl vm snapshot remove $name two
+has "libvirt's state" crashed "$(on_owner virsh domstate $name)"
+done_ ctl vm reset $name
+until_true "it has booted" other_boot $name "$one_boot"
+
+note "a signal to QEMU is no shutdown of the guest"
+awake
+one_boot=$(boot $name)
+done_ on_owner bash -c "kill -TERM $(qemu_pids "$(owner $name)" $name)"
+until_true "it is started again" other_boot $name "$one_boot"
+
+note "it powers off"
+fails_by 'poweroff -f' "shut itself down during its migration"
+equal "what it is, and should be" "stopped stopped" "$(vm_of $name 'd["state"] + " " + d["wanted"]')"
+equal "errors" 0 "$(count_events vm.ended-migrating)"
