@@ -45,7 +45,8 @@ static void note_suspended(struct agent *agent, struct guest *guest, virConnectP
 
 /*
  * libvirt's migration of a sleeping guest never ends, and cannot be cancelled once the memory is
- * copied. A crashed one would be resumed at the destination.
+ * copied. A crashed one would be resumed at the destination; libvirt tells of a crash only until
+ * its job has begun.
  */
 static void cancel_upset_move_locked(struct guest *guest, int event, int detail)
 {
