@@ -9,6 +9,7 @@
 
 #include "clusterd/core/cluster/halt_deadline.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/location_check.h"
@@ -58,6 +59,9 @@ static void handle_vm_stopped(struct apply *apply, Wire__Vm *vm, enum vm_phase b
 	apply_image_unused(apply, vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
 	vm->freeze = WIRE__VM__FREEZE__THAWED;
+	/* No start follows that would replace the two nodes of its migration. */
+	if (vm->wanted == WIRE__VM__WANTED__STOPPED && apply_has(apply, FEATURE_GUEST_STATES))
+		vm->from = vm->to = 0;
 	if (vm->overdue)
 		record_text(&vm->detail, "");
 	vm->force = vm->cancel = vm->overdue = false;

@@ -20,6 +20,8 @@ static struct world *begin(uint32_t level)
 
 	if (level > FEATURE_SNAPSHOTS)
 		world_raise_level(world, level);
+	/* A new level causes a Watch, whose answer would replace what a test shows. */
+	world_settle(world, SETTLE_MS);
 	return world;
 }
 
@@ -234,6 +236,7 @@ static void shut_down_during(enum work work, uint32_t level, bool restarts)
 	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_SHUT_DOWN_INSIDE), stays_off);
 	if (level != BELOW) {
 		CU_ASSERT(op && op->outcome == OUTCOME(FAILED));
+		CU_ASSERT_EQUAL(world_vm(world, VM)->to, 0);
 		CU_ASSERT(op && said_has(op->text, SAID(work >= DISK_MOVE
 								? MSG_VM_SHUT_DOWN_MEANWHILE
 								: MSG_VM_SHUT_DOWN_MIGRATING)));
