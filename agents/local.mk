@@ -224,6 +224,13 @@ pkglibexec_PROGRAMS += %D%/clusterd-dlm-fence
 %C%_clusterd_dlm_fence_LDADD = %D%/libagents.a csv/driver/libcsvdriver.a process/libprocess.a \
 	conf/libconf.a wire/libwire.a base/libbase.a $(CFG_LIBS) $(JANSSON_LIBS) $(INIH_LIBS)
 
+# Built, so that it is beside the agents in a build directory, too.
+pkglibexec_SCRIPTS = %D%/clusterd-hold-restarts
+%D%/clusterd-hold-restarts: %D%/hold-restarts
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(INSTALL_SCRIPT) $(srcdir)/%D%/hold-restarts $@
+CLEANFILES += %D%/clusterd-hold-restarts
+EXTRA_DIST += %D%/hold-restarts
+
 # Runs three times for each start of a guest: links next to nothing.
 pkglibexec_PROGRAMS += %D%/clusterd-qemu-hook
 %C%_clusterd_qemu_hook_SOURCES = %D%/hook/main.c

@@ -113,7 +113,7 @@ static bool fetch_versions(struct turn *turn, const char *path)
 	       turn_fail(turn, "%s cannot be written: %m", path);
 }
 
-bool turn_upgrade_packages(struct turn *turn)
+static bool upgrade_packages(struct turn *turn)
 {
 	_cleanup_(freep) char *program = mem_printf("%s/clusterd-apt", turn->conf.agent_dir);
 	_cleanup_(freep) char *path = mem_printf("%s/maintain.versions", turn->conf.state_dir);
@@ -122,6 +122,20 @@ bool turn_upgrade_packages(struct turn *turn)
 		return run_logged(turn, "apt", program, "upgrade", NULL) &&
 		       report_versions(turn, program);
 	return fetch_versions(turn, path) && run_logged(turn, "apt", program, "upgrade", path);
+}
+
+/* A drained node keeps its volumes mounted, and GFS2 does not outlive a restart of Corosync. */
+bool turn_patch(struct turn *turn)
+{
+	static const char name[] = "clusterd-hold-restarts";
+	_cleanup_(freep) char *hold = mem_printf("%s/%s", turn->conf.agent_dir, name);
+	bool is_patched;
+
+	if (!run_logged(turn, name, hold, "begin", "maintain"))
+		return false;
+	is_patched = field_true(turn_order(turn), "packages") ? upgrade_packages(turn)
+							      : turn_run_command(turn, "run");
+	return run_logged(turn, name, hold, "end", "maintain") && is_patched;
 }
 
 /* ---------------------------------------------------------------- the reboot */

@@ -186,8 +186,7 @@ static const char *step_drain(struct turn *turn)
 
 static const char *step_patch(struct turn *turn)
 {
-	if (field_true(turn_order(turn), "packages") ? !turn_upgrade_packages(turn)
-						     : !turn_run_command(turn, "run"))
+	if (!turn_patch(turn))
 		return NULL;
 	return turn_needs_reboot(turn) ? "rebooting" : "checking";
 }

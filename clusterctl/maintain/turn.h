@@ -41,7 +41,8 @@ const char *turn_do_step(struct turn *turn);
 
 /* patch.c: a command of the order, by its key; nothing if there is none. */
 bool turn_run_command(struct turn *turn, const char *key);
-bool turn_upgrade_packages(struct turn *turn);
+/* Upgrades the packages, or runs the order's own command. */
+bool turn_patch(struct turn *turn);
 bool turn_needs_reboot(const struct turn *turn);
 /* True: it has booted already. Otherwise it returns only if the reboot does not come. */
 bool turn_reboot(struct turn *turn);
