@@ -41,6 +41,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/snapshot.h \
 	%D%/soak.def \
 	%D%/soak.h \
+	%D%/stuck.def \
+	%D%/stuck.h \
 	%D%/vm.def \
 	%D%/vm.h \
 	%D%/volume.def \

@@ -19,6 +19,7 @@
 #include "messages/site.h"
 #include "messages/snapshot.h"
 #include "messages/soak.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 

@@ -15,12 +15,12 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "migrate/libvirt/late_write.h"
+#include "migrate/libvirt/network_disk.h"
 #include "migrate/libvirt/process_origin.h"
 #include "migrate/libvirt/qemu_process.h"
 
-#define LIBVIRT_DIR "/run/libvirt/qemu"
-
 enum { PATH_SIZE = 50, STAT_SIZE = 1024, CMDLINE_MAX = 128 * 1024, IS_EXITING = 0x4 };
+enum { STATUS_MAX = 1024 * 1024 };
 
 DEFINE_CLEANUP(DIR *, closedir);
 DEFINE_CLEANUP(FILE *, fclose);
@@ -160,7 +160,7 @@ bool kill_guests_any_starts(const char *dir)
 bool kill_guests_end(char *const *uuids, size_t n)
 {
 	struct search search = { .uuids = uuids, .n = n, .kill = true };
-	bool starts = kill_guests_any_starts(LIBVIRT_DIR);
+	bool starts = kill_guests_any_starts(KILL_GUESTS_LIBVIRT_DIR);
 
 	/*
 	 * In this order: a process that is starting or ending in one pass is seen by the next one,
@@ -168,6 +168,51 @@ bool kill_guests_end(char *const *uuids, size_t n)
 	 */
 	return qemu_process_each(guest_process_visit, &search) && !search.found && !starts &&
 	       !any_is_ending() && !late_write_is_left(NULL);
+}
+
+struct disk_search {
+	struct search guests;
+	const char *dir;
+};
+
+/* libvirt writes that file before the process becomes QEMU, and after each change of a disk. */
+static bool status_has_network_disk(const char *dir, const char *uuid)
+{
+	_cleanup_(closedirp) DIR *files = opendir(dir);
+	_cleanup_(freep) char *text = mem_array(1, STATUS_MAX);
+	_cleanup_(freep) char *element = mem_printf("<uuid>%s</uuid>", uuid);
+	bool is_known = false;
+	struct dirent *entry;
+
+	while (files && (entry = readdir(files))) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", dir, entry->d_name);
+		const char *end = strrchr(entry->d_name, '.');
+
+		if (!end || strcmp(end, ".xml") != 0)
+			continue;
+		text[qemu_process_read_file(path, text, STATUS_MAX - 1)] = '\0';
+		if (!strcasestr(text, element))
+			continue;
+		if (network_disk_is_in(text))
+			return true;
+		is_known = true;
+	}
+	return !is_known;
+}
+
+static void guest_disks_visit(void *context, const char *uuid, pid_t pid)
+{
+	struct disk_search *search = context;
+
+	if (!search->guests.found && guest_is_listed(&search->guests, uuid))
+		search->guests.found = status_has_network_disk(search->dir, uuid);
+}
+
+bool kill_guests_have_network_disk(const char *dir, char *const *uuids, size_t n)
+{
+	struct disk_search search = { { .uuids = uuids, .n = n }, dir };
+
+	return !qemu_process_each(guest_disks_visit, &search) || search.guests.found;
 }
 
 static bool is_network(const char *type)

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define KILL_GUESTS_LIBVIRT_DIR "/run/libvirt/qemu"
+
 /* How many of them run here; -errno: that cannot be told. */
 int kill_guests_count(char *const *uuids, size_t n);
 
@@ -23,6 +25,12 @@ bool kill_guests_end(char *const *uuids, size_t n);
  * True also when that cannot be told.
  */
 bool kill_guests_any_starts(const char *dir);
+
+/*
+ * Does one of them run with a network disk (migrate/libvirt/network_disk.h), by libvirt's status
+ * files in dir? True also when that cannot be told.
+ */
+bool kill_guests_have_network_disk(const char *dir, char *const *uuids, size_t n);
 
 /*
  * Is there a file system, by such a file as /proc/self/mountinfo, whose server may be sent a write

@@ -11,7 +11,8 @@
  *	and the watchdog is fed on only while none of them is there, by a look a moment ago.
  *
  * If this process hangs or a guest does not end, the machine is reset. So it is if guests ran and
- * there is a network file system: the kernel goes on sending what they wrote when they are gone.
+ * there is a network file system, or one has a network disk: the kernel goes on sending what they
+ * wrote when they are gone.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -262,20 +263,30 @@ static void write_state(struct selffence *selffence)
 /* ------------------------------------------------------------------ when it is over */
 
 /*
- * Guests run that are to be killed. Their writes to a network file system are resent by the kernel
- * even after they have ended: then the watchdog is not fed any more. That must be known before they
- * are gone, also to a process after this one, which would find none.
+ * Guests run that are to be killed. Their writes to a network file system or a network disk are
+ * resent by the kernel even after they have ended: then the watchdog is not fed any more. That must
+ * be known before they are gone, also to a process after this one, which would find none.
  */
 static void see_writes(struct selffence *selffence)
 {
-	if (selffence->state.doomed || !kill_guests_may_write_on("/proc/self/mountinfo"))
+	const Wire__BeatsOrder *order = selffence->order;
+	const char *target;
+
+	if (selffence->state.doomed)
+		return;
+	if (kill_guests_may_write_on("/proc/self/mountinfo"))
+		target = "network file system";
+	else if (kill_guests_have_network_disk(KILL_GUESTS_LIBVIRT_DIR, order->guests,
+					       order->n_guests))
+		target = "network disk";
+	else
 		return;
 	selffence->state.doomed = true;
 	pthread_mutex_lock(&selffence->group.lock);
 	write_state(selffence);
 	pthread_mutex_unlock(&selffence->group.lock);
 	fprintf(stderr, "beat machine-is-reset reason=\"guests ran here, and what they wrote to a "
-		"network file system may still be on its way\"\n");
+		"%s may still be on its way\"\n", target);
 	/* The sooner the better: the node may reach the others again meanwhile. */
 	tell_feeder(selffence, WATCHDOG_TIMEOUT_S, clock_ms());
 }
@@ -523,6 +534,7 @@ int main(int argc, char **argv)
 	conf_of_node(&conf, wrong);
 	selffence.dir = conf.run_dir;
 	wire__beats_state__init(&selffence.state);
+	selffence.state.knows_network_disks = true;
 	selffence.state.silent = selffence.silent_list;
 	for (size_t i = 0; i < BEATS_NODES; i++)
 		wire__beats_suspect__init(&selffence.silent[i]);

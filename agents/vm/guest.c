@@ -16,6 +16,7 @@
 #include "domain/definition.h"
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/copy_sockets.h"
+#include "migrate/libvirt/network_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 #include "wire/limits.h"
@@ -320,6 +321,9 @@ void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_
 	bool made = guest_is_being_made(agent, guest);
 	struct domain_state observed;
 
+	/* QEMU flushes its disks before a hand-over, and the guest is paused until it is absent. */
+	if (read_ending(agent, guest).handed_over)
+		network_disk_forget(guest->uuid);
 	take_domain_state(agent, guest, link, &observed);
 	if (is_only_remembered(agent, guest, &observed))
 		observed = not_there();

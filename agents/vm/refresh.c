@@ -13,6 +13,7 @@
 #include "domain/hardware.h"
 #include "domain/running.h"
 #include "migrate/libvirt/late_write.h"
+#include "migrate/libvirt/network_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/start_mark.h"
 #include "process/clock.h"
@@ -90,6 +91,7 @@ static void note_writes(const char *uuid, const char *xml)
 
 	if (strstr(xml, "io_uring") && qemu_process_find(uuid, &pid) == 0)
 		late_write_note(uuid, pid);
+	network_disk_note(uuid, xml);
 }
 
 /* Reports the hardware of the running guest, if it differs from the last report. */

@@ -10,6 +10,7 @@
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/fencing/disarm.h"
+#include "clusterd/core/fencing/network_disks.h"
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/fencing/self_fence.h"
@@ -18,6 +19,7 @@
 #include "fence/unsafe_param.h"
 #include "messages/fence.h"
 #include "messages/judge.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 
 /* The VM is not meant to fail over. */
@@ -487,6 +489,10 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 	snprintf(ret_why, size, "%s", why ? why : "");
 	if (exempt)
 		return PROTECTION_EXEMPT;
+	if (!why && network_disks_outlive_lease(vm, owner)) {
+		snprintf(ret_why, size, MSG_PROTECT_NETWORK_DISK, owner->name, owner->name);
+		return NOT_PROTECTED;
+	}
 	if (why || !death_is_provable(source, owner, ret_why, size) ||
 	    !others_have_key(source, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||

@@ -122,6 +122,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/fencing/leader_power_test.c \
 	%D%/fencing/leader_retry.c \
 	%D%/fencing/power_test.h \
+	%D%/fencing/network_disks.c \
+	%D%/fencing/network_disks.h \
 	%D%/fencing/proof.c \
 	%D%/fencing/proof.h \
 	%D%/fencing/quarantine.h \

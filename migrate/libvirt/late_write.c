@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "migrate/libvirt/network_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 
@@ -23,7 +24,7 @@ enum {
 };
 
 const char late_write_text[] = "its QEMU process is gone, but a write of it is still under way "
-			       "(io_uring), probably waiting for storage";
+			       "(io_uring or a network disk), probably waiting for storage";
 
 struct noted {
 	char uuid[40];
@@ -191,7 +192,7 @@ bool late_write_is_left(const char *uuid)
 			forget_locked(i);
 	}
 	pthread_mutex_unlock(&lock);
-	return left;
+	return left || network_disk_write_is_left(uuid);
 }
 
 int late_write_wait(const char *uuid, uint64_t timeout_ms)

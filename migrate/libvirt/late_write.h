@@ -6,7 +6,8 @@
  * while a path hangs it is gone, and what it wrote lands on the disk once that is back. By then the
  * guest may run elsewhere. Such a write keeps its file open, and so the locks that QEMU has on each
  * image that it writes (docs/devel of QEMU, image locking): as long as a lock is left that no
- * process has, something is under way.
+ * process has, something is under way. A write to a network disk is left in a socket in the same
+ * way (network_disk.h), and counts here, too.
  */
 #ifndef MIGRATE_LIBVIRT_LATE_WRITE_H
 #define MIGRATE_LIBVIRT_LATE_WRITE_H

@@ -37,6 +37,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/migrate.h \
 	%D%/mount_list.c \
 	%D%/mount_list.h \
+	%D%/network_disk.c \
+	%D%/network_disk.h \
 	%D%/other_backup.c \
 	%D%/other_backup.h \
 	%D%/postcopy.c \
@@ -78,6 +80,7 @@ unit_tests += \
 	tests/unit/migrate/libvirt/test_stable_name \
 	tests/unit/migrate/libvirt/test_final_status \
 	tests/unit/migrate/libvirt/test_late_write \
+	tests/unit/migrate/libvirt/test_network_disk \
 	tests/unit/migrate/libvirt/test_connection \
 	tests/unit/migrate/libvirt/test_mount_list \
 	tests/unit/migrate/libvirt/test_migrate \

@@ -29,6 +29,7 @@
 #include "migrate/libvirt/lifecycle.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/migrate.h"
+#include "migrate/libvirt/network_disk.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/postcopy.h"
 #include "migrate/libvirt/saved_memory.h"
@@ -439,6 +440,19 @@ int migrate_judge_snapshots(virDomainPtr domain, char *ret_why, size_t why_size)
 }
 
 void late_write_note(const char *uuid, pid_t pid)
+{
+}
+
+bool late_write_is_left(const char *uuid)
+{
+	return false;
+}
+
+void network_disk_note(const char *uuid, const char *xml)
+{
+}
+
+void network_disk_forget(const char *uuid)
 {
 }
 

@@ -226,7 +226,7 @@ const char *world_add_vm_with(struct world *world, const char *name, const char 
 			      const char *device);
 /*
  * The same, with disks at these paths; NULL: no second one. A node can be cut off from the disks
- * below WORLD_LUN.
+ * below WORLD_LUN. A first disk that is no absolute path is a network disk.
  */
 #define WORLD_LUN "/clusterstorage/data1/"
 const char *world_add_vm_on(struct world *world, const char *name, const char *disk,

@@ -129,6 +129,8 @@ const char *world_add_vm_on(struct world *world, const char *name, const char *d
 	vdb.target = (char *)"vdb";
 	vdb.source = (char *)second;
 	vda.kind = vdb.kind = (char *)"block";
+	if (disk[0] != '/')
+		vda.kind = (char *)"network";
 	vda.format = vdb.format = (char *)"raw";
 	essence.memory_mib = 512;
 	essence.disks = disks;

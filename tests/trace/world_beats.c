@@ -98,6 +98,7 @@ static void tell_state(struct world *world, unsigned node)
 	state.session = beats->session;
 	state.over = beats->phase == BEATS_OVER;
 	state.doomed = is_doomed(machine);
+	state.knows_network_disks = !machine->has_old_beat;
 	state.present = lease_present(beats, world->now_ms);
 	if (beats->phase == BEATS_HELD || state.over) {
 		state.lease_ms = (uint32_t)beats->lease_ms;

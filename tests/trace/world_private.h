@@ -51,6 +51,7 @@ struct machine {
 	const char *corosync;      /* its version; NULL: that of all */
 	uint64_t ahead_ms;         /* its wall clock is */
 	bool writes_late;          /* its guests' disks are on a network file system */
+	bool has_old_beat;         /* its clusterd-beat is that of version 0.1.0 */
 	Wire__BeatsOrder *ordered; /* NULL: nothing was, since the boot */
 	struct buf beats_told;     /* to its daemon, packed */
 };

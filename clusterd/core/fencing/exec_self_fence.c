@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "clusterd/core/fencing/network_disks.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/log/voters.h"
 #include "clusterd/core/state/record.h"
@@ -45,6 +46,21 @@ void exec_self_fence_free(struct executor *executor)
 {
 	wire_free(executor->beats);
 	buf_free(&executor->beats_order);
+}
+
+/* Its clusterd-beat would kill a guest whose writes go on (network_disks.h). */
+static bool beat_is_too_old(const struct core *core)
+{
+	const Wire__BeatsState *beats = core->executor->beats;
+
+	return beats && !beats->knows_network_disks &&
+	       network_disks_are_on(core->state, core->node);
+}
+
+/* Such a session only tells why there is no lease: it is neither held nor ever armed. */
+static bool is_held_back(const Wire__SelfFence *fence)
+{
+	return !fence->lease_ms && strcmp(fence->why, NETWORK_DISKS_OLD_WATCHDOG) == 0;
 }
 
 /* ------------------------------------------------------------------ what it is to do */
@@ -225,7 +241,7 @@ void exec_order_self_fence(struct core *core, struct update *update)
 		add_voters(core, order);
 		add_volumes(core, order);
 	}
-	if (self->self_fence) {
+	if (self->self_fence && !is_held_back(self->self_fence)) {
 		order->session = self->self_fence->session;
 		order->voters = self->self_fence->voters;
 		order->starve = is_to_be_reset(core, self);
@@ -284,6 +300,18 @@ static void self_fence_propose_arm(struct core *core, const Wire__BeatsState *be
 	take_step(core, WIRE__SELF_FENCE_SET__WHAT__ARM, &state, update);
 }
 
+static void hold_session_back(struct core *core, const Wire__SelfFence *fence,
+			      struct update *update)
+{
+	Wire__SelfFence state = WIRE__SELF_FENCE__INIT;
+
+	state.why = (char *)NETWORK_DISKS_OLD_WATCHDOG;
+	if (fence->lease_ms || !beat_is_too_old(core))
+		take_step(core, WIRE__SELF_FENCE_SET__WHAT__END, NULL, update);
+	else if (!is_held_back(fence))
+		take_step(core, WIRE__SELF_FENCE_SET__WHAT__ARM, &state, update);
+}
+
 /*
  * Could the others hold a majority without this node, and prove anything of it? If not, a session
  * is useless, and at the next death it would end guests for nothing.
@@ -340,6 +368,8 @@ static void run_own(struct core *core, struct update *update)
 		return;
 	if (is_to_end(core, fence, beats))
 		take_step(core, WIRE__SELF_FENCE_SET__WHAT__END, NULL, update);
+	else if (is_held_back(fence) || beat_is_too_old(core))
+		hold_session_back(core, fence, update);
 	else if (beats && !fence->lease_ms &&
 		 (*beats->why ? strcmp(beats->why, fence->why) != 0
 			      : beats->lease_ms && beats->watchdog_ms))

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/fencing/network_disks.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/fence.h"
@@ -112,6 +113,37 @@ static void test_late_writes(void)
 	world_kill_node(world, 3);
 	world_settle(world, 40000);
 	CU_ASSERT_TRUE(world_runs(world, vm) == 1 || world_runs(world, vm) == 2);
+	world_free(world);
+}
+
+/* An upgrade leaves the old clusterd-beat running, which resets no node for a network disk. */
+static void test_old_beat(void)
+{
+	struct world *world = begin(3);
+	const Wire__Vm *vm;
+	Wire__Node old;
+	unsigned node;
+
+	for (node = 1; node <= 3; node++)
+		world->machines[node].has_old_beat = true;
+	world_add_vm_on(world, "rbd", "pool/rbd", NULL);
+	world_settle(world, 10000);
+	node = world_runs(world, "rbd");
+	CU_ASSERT_NOT_EQUAL_FATAL(node, 0);
+	for (unsigned n = 1; n <= 3; n++)
+		CU_ASSERT_EQUAL(is_armed(world, n), n != node);
+	CU_ASSERT_STRING_EQUAL(fence_of(world, 1, node)->why, NETWORK_DISKS_OLD_WATCHDOG);
+	CU_ASSERT_EQUAL(world->machines[node].ordered->session, 0);
+
+	world->machines[node].has_old_beat = false;
+	world_settle(world, 10000);
+	CU_ASSERT_TRUE(is_armed(world, node));
+	/* An old daemon stays armed, and the VM is not protected there. */
+	vm = state_vm_named(core_state(world_core(world, 1)), "rbd");
+	old = *state_node(core_state(world_core(world, 1)), node);
+	CU_ASSERT_FALSE(network_disks_outlive_lease(vm, &old));
+	old.feature_max = 2;
+	CU_ASSERT_TRUE(network_disks_outlive_lease(vm, &old));
 	world_free(world);
 }
 
@@ -366,7 +398,8 @@ static void test_removed(void)
 }
 
 UNIT_MAIN("clusterd/core/fencing/exec_self_fence", { "cut off", test_cut_off },
-	  { "late writes", test_late_writes }, { "volumes", test_volumes },
+	  { "late writes", test_late_writes }, { "old beat", test_old_beat },
+	  { "volumes", test_volumes },
 	  { "removed", test_removed }, { "just enough", test_just_enough },
 	  { "no daemon", test_no_daemon }, { "off", test_off }, { "disarmed", test_disarmed },
 	  { "force", test_force }, { "flapping", test_flapping }, { "brake", test_brake })
