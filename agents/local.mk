@@ -219,6 +219,11 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-volume
 %C%_clusterd_agent_volume_SOURCES = %D%/volume/main.c
 %C%_clusterd_agent_volume_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
+pkglibexec_PROGRAMS += %D%/clusterd-libvirt-repair
+%C%_clusterd_libvirt_repair_SOURCES = %D%/repair/main.c
+%C%_clusterd_libvirt_repair_LDADD = migrate/libvirt/libmigratelibvirt.a process/libprocess.a \
+	base/libbase.a $(LIBXML_LIBS) -lpthread
+
 pkglibexec_PROGRAMS += %D%/clusterd-dlm-fence
 %C%_clusterd_dlm_fence_SOURCES = %D%/dlm/main.c
 %C%_clusterd_dlm_fence_LDADD = %D%/libagents.a csv/driver/libcsvdriver.a process/libprocess.a \

@@ -193,6 +193,10 @@ fill_in = $(SED) \
 %D%/clusterd-backup.service: %D%/clusterd-backup.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
+%D%/drop-in/clusterd.conf: %D%/libvirt-repair.conf.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/%D%/libvirt-repair.conf.in >$@.tmp && \
+		mv $@.tmp $@
+
 %D%/tmpfiles.d/clusterd.conf: %D%/tmpfiles.d/clusterd.conf.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
@@ -201,6 +205,10 @@ systemdsystemunit_DATA = %D%/clusterd.service %D%/clusterd-drain.service \
 	%D%/clusterd-watchdog.service %D%/clusterd-validate.service \
 	%D%/clusterd-backup.service %D%/clusterd-backup.timer %D%/clusterd-maintain.service \
 	%D%/clusterd-validate.timer %D%/clusterd-verify.service %D%/clusterd-verify.timer
+libvirtd_dropindir = $(systemdsystemunitdir)/libvirtd.service.d
+libvirtd_dropin_DATA = %D%/drop-in/clusterd.conf
+virtqemud_dropindir = $(systemdsystemunitdir)/virtqemud.service.d
+virtqemud_dropin_DATA = %D%/drop-in/clusterd.conf
 endif
 sysusersdir = $(prefix)/lib/sysusers.d
 dist_sysusers_DATA = %D%/sysusers.d/clusterd.conf
@@ -214,11 +222,11 @@ install-data-local:
 EXTRA_DIST += %D%/README.md %D%/clusterd.service.in %D%/clusterd-drain.service.in \
 	%D%/clusterd-watchdog.service.in %D%/clusterd-validate.service.in \
 	%D%/clusterd-backup.service.in %D%/clusterd-backup.timer %D%/clusterd-maintain.service.in \
-	%D%/clusterd-verify.service.in %D%/clusterd-verify.timer \
+	%D%/clusterd-verify.service.in %D%/clusterd-verify.timer %D%/libvirt-repair.conf.in \
 	%D%/clusterd-validate.timer %D%/tmpfiles.d/clusterd.conf.in
 CLEANFILES += %D%/clusterd.service %D%/clusterd-drain.service %D%/clusterd-watchdog.service \
 	%D%/clusterd-validate.service %D%/clusterd-verify.service %D%/clusterd-backup.service \
-	%D%/clusterd-maintain.service \
+	%D%/clusterd-maintain.service %D%/drop-in/clusterd.conf \
 	%D%/tmpfiles.d/clusterd.conf
 
 unit_tests += \

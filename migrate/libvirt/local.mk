@@ -58,6 +58,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/stable_name.h \
 	%D%/stale_arrival.c \
 	%D%/stale_arrival.h \
+	%D%/status_repair.c \
+	%D%/status_repair.h \
 	%D%/start_mark.c \
 	%D%/start_mark.h \
 	%D%/storage_pool.c \
@@ -78,6 +80,7 @@ unit_tests += \
 	tests/unit/migrate/libvirt/test_handover \
 	tests/unit/migrate/libvirt/test_saved_memory \
 	tests/unit/migrate/libvirt/test_stable_name \
+	tests/unit/migrate/libvirt/test_status_repair \
 	tests/unit/migrate/libvirt/test_final_status \
 	tests/unit/migrate/libvirt/test_late_write \
 	tests/unit/migrate/libvirt/test_network_disk \

@@ -6,7 +6,8 @@
  * If libvirtd dies while it prepares an arrival, before it has noted the process, the next one
  * loads the domain but does not recover it (qemuProcessReconnectHelper()). It stays "starting up"
  * without a process, and its job refuses even a destroy. Only a restart without its status file
- * removes it.
+ * removes it. The package removes that file before each start of libvirtd (status_repair.h); this
+ * is for a node on which that has not happened.
  */
 
 #include <stdbool.h>

@@ -45,7 +45,7 @@ run_services() {
 	# The corosync.conf of clusterd leaves Corosync its priority, so it must lack the right to it.
 	[[ $create == no || $realtime == yes ]] || fairly=(setpriv --bounding-set -sys_nice)
 	supervise corosync 1 true "${fairly[@]}" corosync -f &
-	supervise libvirtd 1 true libvirtd --listen &
+	supervise libvirtd 1 product_prepares_libvirtd libvirtd --listen &
 	if product_is_built; then
 		product_supervise &
 	fi

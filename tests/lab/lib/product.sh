@@ -24,6 +24,12 @@ product_supervise() {
 		"$LAB_BUILD/clusterd/clusterd" "$LAB_BUILD/tests/next/clusterd-next"
 }
 
+# The package's drop-in for libvirtd.service. A build of the released version has no such program.
+product_prepares_libvirtd() {
+	local repair=$LAB_BUILD/agents/clusterd-libvirt-repair
+	[[ ! -x $repair ]] || "$repair" >>/var/log/libvirtd.log 2>&1 || true
+}
+
 # It is stopped until its administrator has set it up.
 product_supervise_vault() {
 	supervise clusterd-vault 0.2 true "$LAB_BUILD/vault/clusterd-vault" serve

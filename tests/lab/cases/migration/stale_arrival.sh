@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# libvirtd dies before it has noted the process of an arrival: the migration ends, and the next one names the remedy
+# libvirtd dies before it has noted the process of an arrival: the migration ends, and the next one succeeds
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
 # set: more
@@ -18,25 +18,23 @@ die_at_next_start() {
 	lab exec n1 mount --bind /run/dying-qemu /usr/bin/qemu-system-x86_64
 }
 
-names_remedy() { [[ $(ctl vm migrate $name n1 --live 2>&1) == *"remove $status there, and restart libvirtd"* ]]; }
-
 add_on $name n2
 one_boot=$(boot $name)
 die_at_next_start
 done_ ctl vm migrate $name n1 --live --no-wait
 until_true "libvirtd has died" lab exec n1 test -d /run/died
 until_true "it is settled" settled $name
-until_true "the next migration names the remedy" names_remedy
-equal "its boot" "$one_boot" "$(boot $name)"
-done_ ctl vm stop $name --force
-done_ ctl vm set $name prefer=n1
-done_ ctl vm start $name
-until_true "another node has started it" runs $name
-has "the start on n1 names the remedy" "remove $status there" "$(ctl events --limit 5 --json)"
-ticks_on $name
-one_boot=$(boot $name)
-lab exec n1 umount -l /usr/bin/qemu-system-x86_64
-lab exec n1 rm $status
-lab service n1 restart libvirtd
+until_true "the file is removed" grep "libvirt-repair removed file=$status" "$lab_dir/nodes/n1/var/log/libvirtd.log"
 until_true "n1 takes it" ctl vm migrate $name n1 --live
+ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"
+
+note "the same at a start"
+done_ ctl vm stop $name --force
+done_ ctl vm set $name owners=n1 prefer=n1
+lab exec n1 rmdir /run/died
+done_ ctl vm start $name --no-wait
+until_true "libvirtd has died" lab exec n1 test -d /run/died
+until_true "it boots" other_boot $name "$one_boot"
+until_true "it runs on n1" runs_on $name n1
+lab exec n1 umount -l /usr/bin/qemu-system-x86_64

@@ -127,14 +127,30 @@ steps_on
 equal "its files" "$kept" "$(files)"
 check_by_boot $name
 
-note "libvirtd dies before it has noted that the guest has changed images"
+note "libvirtd dies at the end of a copy that was cancelled, with notes that it cannot read"
+# shellcheck disable=SC2016
+move_and_forget 'sed -e "s/job=.copy./job=\"\"/" \
+	-e "/<blockjob /s/state=.running./state=\"aborting\" newstate=\"cancelled\"/" $notes >$notes.old
+	virsh blockjob $vm vda --abort'
+until_true "all are up" all_up
+until_true "the copy has begun again" is_copying
+done_ ctl vm cancel $name
+until_true "it is over" is_free
+steps_on
+equal "its files" "$kept" "$(files)"
+equal "forgotten guests" 0 "$(count_events vm.forgotten)"
+until_true "it migrates" ctl vm migrate $name "$(others "$(owner $name)" | head -n 1)" --live
+check_by_boot $name
+
+note "libvirtd dies while the guest changes images, with notes that it cannot read"
 # shellcheck disable=SC2016
 move_and_forget 'virsh blockjob $vm vda --bandwidth 0
 	until grep -q "ready=.yes" $notes; do sleep 0.05; done
-	virsh suspend $vm; cp $notes $notes.old; virsh blockjob $vm vda --pivot'
+	virsh suspend $vm; sed "s/job=.copy./job=\"\"/" $notes >$notes.old; virsh blockjob $vm vda --pivot'
 until_true "it is said to be unfinished" happened disk-move.stalled "vm $name"
 until_true "all are up" all_up
 steps_on
+has "status" "lost track of disk vda.*vm stop $name" "$(ctl status || true)"
 refused 1 "libvirt has lost track" ctl vm disk move $name vdb shared
 check_by_boot $name
 until_true "it is tidied up" is_free

@@ -65,11 +65,7 @@ one_death() { # VICTIM
 		until_true "it takes a start" ctl vm start $name
 	fi
 	until_true "it runs, and is at rest" is_at_rest "$([[ $1 != libvirtd ]] || echo stalled)"
-	if [[ $1 == libvirtd && $(ctl vm snapshot list $name) == *"libvirt has forgotten"* ]]; then
-		note "libvirt has forgotten it"
-	else
-		steps_on
-	fi
+	steps_on
 	bring_back "$1" "$node" "$daemon"
 	check_by_boot $name
 	until_true "all is finished" is_at_rest

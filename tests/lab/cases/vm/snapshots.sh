@@ -126,9 +126,20 @@ refused 1 "libvirt has lost track" ctl vm snapshot remove $name lost
 steps_on
 is_finished_by_boot
 
-note "libvirtd dies with notes that it cannot read"
+note "libvirtd dies with notes that it cannot read, and they are repaired"
 # shellcheck disable=SC2016
-merge_and_forget forgotten 'virsh suspend $vm; sed "s/job=.active-commit./job=\"\"/" $notes >$notes.old
+merge_and_forget untyped 'virsh suspend $vm; sed "s/job=.active-commit./job=\"\"/" $notes >$notes.old
+	virsh blockjob $vm vda --pivot'
+until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=untyped
+until_true "all are up" all_up
+steps_on
+equal "forgotten guests" 0 "$(count_events vm.forgotten)"
+is_finished_by_boot
+
+note "the same, but the notes do not say what the job was"
+# shellcheck disable=SC2016
+merge_and_forget forgotten 'virsh suspend $vm
+	sed "s/job=.active-commit./job=\"\"/; /<blockjob /,/<.blockjob>/d" $notes >$notes.old
 	virsh blockjob $vm vda --pivot'
 until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=forgotten
 has "the list" "libvirt has forgotten" "$(ctl vm snapshot list $name)"
