@@ -78,6 +78,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/device/tpm_copies.h \
 	%D%/vm/device/tpm_keeper.c \
 	%D%/vm/device/tpm_keeper.h \
+	%D%/vm/device/tpm_stand_in.c \
+	%D%/vm/device/tpm_stand_in.h \
 	%D%/vm/device/update.c \
 	%D%/vm/device/update.h \
 	%D%/vm/disk_identity.c \
@@ -85,6 +87,7 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/graphics_address.c \
 	%D%/vm/graphics_address.h \
 	%D%/vm/guest.c \
+	%D%/vm/guest_faults.c \
 	%D%/vm/handover_watch.c \
 	%D%/vm/host_memory.c \
 	%D%/vm/host_memory.h \

@@ -103,6 +103,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/disk_users.h \
 	%D%/control/drain_progress.c \
 	%D%/control/drain_progress.h \
+	%D%/control/stuck.c \
+	%D%/control/stuck.h \
 	%D%/control/live_migration.c \
 	%D%/control/live_migration.h \
 	%D%/control/migration_targets.c \
@@ -240,6 +242,7 @@ unit_tests += \
 	tests/unit/clusterd/test_loop \
 	tests/unit/clusterd/test_loop_store \
 	tests/unit/clusterd/control/test_drain_progress \
+	tests/unit/clusterd/control/test_stuck \
 	tests/unit/clusterd/control/test_derived_state \
 	tests/unit/clusterd/control/test_live_migration \
 	tests/unit/clusterd/control/test_power_loss \

@@ -195,6 +195,8 @@ static void note_absent(struct agent *agent, struct guest *guest)
 		clock_sleep(5);
 		ending = read_ending(agent, guest);
 	}
+	if (atomic_exchange(&guest->has_fault, false))
+		vm_facts_queue(agent, false);
 	/* Another node may start it as soon as its end is reported. */
 	if (!ending.handed_over)
 		tpm_keeper_settle(guest->uuid);

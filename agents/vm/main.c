@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agents/vm/device/tpm_keeper.h"
+#include "agents/vm/device/tpm_stand_in.h"
 #include "agents/vm/vm.h"
 #include "wire/json.h"
 #include "wire/message.h"
@@ -29,6 +31,11 @@ int main(int argc, char **argv)
 	bool has_key = argc == 5 && strcmp(argv[3], "--key") == 0;
 	int r;
 
+	if (argc == 1 && strcmp(argv[0], TPM_STAND_IN_NAME) == 0) {
+		signal(SIGPIPE, SIG_IGN);
+		tpm_keeper_stand_in();
+		_exit(0);
+	}
 	if (argc == 4 && strcmp(argv[1], "--uri") == 0 && strcmp(argv[3], "--tell") == 0)
 		return node_facts_print(argv[2]);
 	if ((argc != 3 && !has_key) || strcmp(argv[1], "--uri") != 0) {
@@ -38,6 +45,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
+	tpm_stand_in_relieve();
 	r = agent_run(argv[2], has_key ? argv[4] : NULL);
 	if (r < 0)
 		fprintf(stderr, "agent kind=vm ended reason=\"%s\"\n", strerror(-r));

@@ -543,6 +543,7 @@ static void run_gather(struct job *job, struct libvirt_connection *link)
 	agent->facts->gathered_ms = clock_ms();
 	pthread_mutex_unlock(&agent->lock);
 	gather_kernel(agent->key, facts);
+	vm_faults_gather(agent, facts);
 	whole = gather_volumes(agent, facts);
 	asked = agent_connect(agent, link, &conn, why) == 0;
 	if (asked)

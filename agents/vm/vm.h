@@ -96,6 +96,7 @@ struct guest {
 	uint64_t balloon_mib; /* … of which its balloon leaves it so much; 0: all */
 	Wire__Essence *live;  /* … and its hardware; NULL: none was read */
 	atomic_bool has_own_disk; /* own_disks.c */
+	atomic_bool has_fault;    /* guest_faults.c has reported a write that is left */
 	atomic_bool in_carry;     /* carry/request.c */
 	enum domain_state_kind state; /* as reported last */
 	bool in_postcopy;             /* the same */
@@ -404,6 +405,8 @@ void vm_facts_add_rooms(struct agent *agent, Wire__Usage *usage);
  * for it, and by then it must be known which of them lack what it names.
  */
 void vm_facts_tell_lacks(struct agent *agent);
+/* guest_faults.c: adds them to the facts; never blocks. */
+void vm_faults_gather(struct agent *agent, Wire__NodeFacts *facts);
 /*
  * Queues their gathering; fresh: what libvirt can do may have changed. Reported when they differ.
  */

@@ -215,6 +215,15 @@ static const struct view_field address_fields[] = {
 static const struct view_table address_table = { "Address", &wire__net_address__descriptor,
 						 address_fields };
 
+static const struct view_field fault_fields[] = {
+	{ "uuid", TEXT, "the VM" },
+	{ "kind", WORD, "its TPM is not copied to its volume, or a write has outlived its QEMU" },
+	{ "cause", TEXT, "why its TPM is not copied" },
+	{ 0 },
+};
+static const struct view_table fault_table = { "Fault of a guest", &wire__guest_fault__descriptor,
+					       fault_fields };
+
 static const struct view_field facts_fields[] = {
 	{ "memory_mib", NUMBER, "its memory, without huge pages" },
 	{ "pages_2m_mib", NUMBER, "its memory in huge pages of 2 MiB" },
@@ -232,6 +241,8 @@ static const struct view_field facts_fields[] = {
 	{ "vlan_bridges", TEXTS, "those of them that filter VLANs" },
 	{ "linked_bridges", TEXTS, "those with an uplink that has a carrier" },
 	{ "unlinked_bridges", TEXTS, "those whose uplinks all lack it" },
+	{ "guest_faults", OBJECTS, "faults of its guests that only it can see, at most 20",
+	  .of = &fault_table },
 	{ "networks", TEXTS, "the libvirt networks that are active" },
 	{ "addresses", OBJECTS, "where other machines reach it, one address for each network",
 	  .of = &address_table },

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
+#include "clusterd/control/stuck.h"
 #include "clusterd/control/view_backup.h"
 #include "clusterd/control/view_disk_work.h"
 #include "clusterd/control/view_outside.h"
@@ -472,6 +473,11 @@ static json_t *status_uplinks(const struct view *view)
 	return list;
 }
 
+static json_t *status_stuck(const struct view *view)
+{
+	return stuck_list(view->source);
+}
+
 static json_t *status_soak(const struct view *view)
 {
 	const Wire__Cluster *cluster = state_cluster(view->source->state);
@@ -514,6 +520,8 @@ static const struct view_field status_fields[] = {
 	{ "rule_problems", OBJECTS,
 	  "for each rule `apart` or `together` that is broken, one of its VMs, at most 20",
 	  vm_faults_of_rules, &unprotected_table },
+	{ "stuck", OBJECTS, "VMs, nodes and volumes whose work does not go on, at most 20",
+	  status_stuck, &unprotected_table },
 	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
 	  &view_maintenance },
 	{ "soak", OBJECT, "the last run of `clusterctl validate guests`; `null`: none", status_soak,
@@ -557,7 +565,7 @@ static const struct view_field watched_fields[] = {
 	{ "room" }, { "cluster_backup" }, { "overdue_backups" }, { "site_problems" },
 	{ "stalled_disks" },
 	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
-	{ "file_problems" }, { "rule_problems" },
+	{ "file_problems" }, { "rule_problems" }, { "stuck" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

@@ -3,15 +3,18 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agents/vm/device/tpm_copies.h"
+#include "agents/vm/device/tpm_stand_in.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "domain/device/tpm.h"
@@ -20,13 +23,14 @@
 #include "process/clock.h"
 
 #define STATE_DIRECTORY "/var/lib/libvirt/swtpm/%s/tpm2"
-/* Not in the daemon's directory, which may go with the daemon while the guests run on. */
-#define LINKS "/run/clusterd-tpm"
+#define LINKS TPM_STAND_IN_DIR
 
 enum {
 	LOOK_MS = 50,
 	RETRY_MS = 1000,
 	SETTLE_MS = 5000,
+	STAND_IN_MS = 200, /* between its looks for an agent */
+	GUESTS_LOOKS = 10, /* of those between two looks for guests */
 	IDLE_MS = 600000, /* a thread outlasts its guest, and waits for one that starts */
 };
 
@@ -37,11 +41,12 @@ struct keeper {
 	_Atomic uint64_t copied; /* the digest of the state that is on the volume */
 	atomic_bool has_thread;
 	atomic_bool is_new; /* libvirt is making the TPM, and may fail half way */
+	_Atomic uint64_t behind_ms; /* since when a change is not on the volume; 0: all are */
+	atomic_int error;	    /* of the last try, as logged */
 
 	pthread_mutex_t lock; /* held while the volume is written */
 	char *copy;	      /* NULL: it has claimed none */
 	uint64_t needed_ms;   /* when it was last claimed, or its guest seen */
-	int error;	      /* as logged last */
 };
 
 static pthread_mutex_t keepers_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -66,17 +71,52 @@ static struct keeper *keeper_of(const char *uuid, bool make)
 	return keeper;
 }
 
+/*
+ * The stand-in of an earlier agent may be in the middle of a copy, which must not land after a
+ * later one. Returns a descriptor that holds the lock, or -errno.
+ */
+static int lock_against_stand_in(const struct keeper *keeper)
+{
+	_cleanup_(freep) char *path = mem_printf(LINKS "/%s.lock", keeper->uuid);
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return -errno;
+	while (flock(fd, LOCK_EX) < 0 && errno == EINTR)
+		continue;
+	return fd;
+}
+
+static int store_state(struct keeper *keeper, uint64_t *ret_digest)
+{
+	int fd = lock_against_stand_in(keeper), r;
+
+	if (fd < 0)
+		return fd;
+	if (tpm_stand_in_is_relieved())
+		_exit(0);
+	r = tpm_copies_store(keeper->local, keeper->copy, ret_digest);
+	close(fd);
+	return r;
+}
+
 /* The file's times would not do: they are too coarse to tell two quick changes apart. */
 static int copy_if_changed(struct keeper *keeper)
 {
 	uint64_t digest = tpm_copies_digest(keeper->local);
 	int r;
 
-	if (!keeper->copy || keeper->is_new || !digest || digest == keeper->copied)
+	if (!keeper->copy || keeper->is_new || !digest || digest == keeper->copied) {
+		keeper->behind_ms = 0;
 		return 0;
-	r = tpm_copies_store(keeper->local, keeper->copy, &digest);
-	if (r == 0)
+	}
+	if (!keeper->behind_ms)
+		keeper->behind_ms = clock_ms();
+	r = store_state(keeper, &digest);
+	if (r == 0) {
 		keeper->copied = digest;
+		keeper->behind_ms = 0;
+	}
 	if (r < 0 && r != keeper->error)
 		fprintf(stderr, "agent kind=vm tpm-not-copied uuid=%s reason=\"%s\"\n",
 			keeper->uuid, strerror(-r));
@@ -104,6 +144,7 @@ static bool keeper_retires(struct keeper *keeper)
 	link = link_path(keeper->uuid);
 	unlink(link);
 	free(steal_ptr(keeper->copy));
+	keeper->behind_ms = 0;
 	keeper->has_thread = false;
 	return true;
 }
@@ -136,6 +177,7 @@ static int keeper_begin(struct keeper *keeper, char *copy)
 	keeper->copy = copy;
 	keeper->copied = 0;
 	keeper->needed_ms = clock_ms();
+	tpm_stand_in_start();
 	if (keeper->has_thread)
 		return 0;
 	r = -pthread_create(&thread, NULL, keeper_thread, keeper);
@@ -283,4 +325,41 @@ void tpm_keeper_settle(const char *uuid)
 
 	while (keeper_is_behind(keeper) && clock_ms() < until_ms)
 		clock_sleep(LOOK_MS / 5);
+}
+
+void tpm_keeper_each_behind(void (*tell)(void *context, const char *uuid, const char *cause),
+			    void *context)
+{
+	pthread_mutex_lock(&keepers_lock);
+	for (const struct keeper *keeper = keepers; keeper; keeper = keeper->next) {
+		uint64_t behind_ms = keeper->behind_ms;
+		int error = keeper->error;
+
+		if (behind_ms && clock_ms() >= behind_ms + SETTLE_MS)
+			tell(context, keeper->uuid,
+			     error ? strerror(-error) : "the volume does not answer");
+	}
+	pthread_mutex_unlock(&keepers_lock);
+}
+
+/* In the stand-in no keeper is added any more, so the list needs no lock. */
+static bool any_has_work(void)
+{
+	pid_t pid;
+
+	for (const struct keeper *keeper = keepers; keeper; keeper = keeper->next)
+		if (qemu_process_find(keeper->uuid, &pid) != -ESRCH || keeper_is_behind(keeper))
+			return true;
+	return false;
+}
+
+void tpm_keeper_stand_in(void)
+{
+	tpm_stand_in_wait();
+	if (tpm_stand_in_is_relieved())
+		return;
+	tpm_keeper_take_up();
+	for (unsigned n = 1; !tpm_stand_in_is_relieved() && (n % GUESTS_LOOKS || any_has_work());
+	     n++)
+		clock_sleep(STAND_IN_MS);
 }

@@ -28,4 +28,11 @@ int tpm_keeper_before_resume(const char *uuid, const char *xml, char *ret_why, s
 /* Waits, for 5 s at most, until the last change is on the volume. */
 void tpm_keeper_settle(const char *uuid);
 
+/* Tells of each guest whose last change has waited longer than that. Never blocks. */
+void tpm_keeper_each_behind(void (*tell)(void *context, const char *uuid, const char *cause),
+			    void *context);
+
+/* All the work of the stand-in (tpm_stand_in.h); the process is to end afterwards. */
+void tpm_keeper_stand_in(void);
+
 #endif

@@ -77,6 +77,7 @@ enum feature {
 	FEATURE_BACKUP_ENDS_OFF = 3,	/* the backup of a stopped VM ends when that is off again */
 	FEATURE_SPARE_SNAPSHOT = 3,	/* a backup may take one snapshot more than the limit */
 	FEATURE_GUEST_STATES = 3,	/* a guest sleeps, crashes, is frozen, or ends in a move */
+	FEATURE_GUEST_FAULTS = 3,	/* a node's facts name TPMs that are not copied, and more */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

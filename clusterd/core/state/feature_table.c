@@ -88,6 +88,7 @@ static const struct feature_field fields[] = {
 	{ &wire__vm_step__descriptor, 330, FEATURE_STOP_DEADLINE },
 	{ &wire__node_facts__descriptor, 330, FEATURE_UPLINKS },
 	{ &wire__node_facts__descriptor, 331, FEATURE_UPLINKS },
+	{ &wire__node_facts__descriptor, 460, FEATURE_GUEST_FAULTS },
 	{ &wire__vm__descriptor, 330, FEATURE_UPLINKS },
 	{ &wire__progress__descriptor, 260, FEATURE_DISK_MOVE },
 	{ &wire__command__descriptor, 262, FEATURE_DISK_MOVE },

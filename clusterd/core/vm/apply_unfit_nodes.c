@@ -51,6 +51,9 @@ static Wire__NodeFacts *copy_hardware_facts(const Wire__NodeFacts *facts)
 	/* These follow the VMs from node to node, so they would have starts tried without end. */
 	while (copy->n_files)
 		wire_free(copy->files[--copy->n_files]);
+	for (size_t i = 0; i < copy->n_guest_faults; i++)
+		wire_free(copy->guest_faults[i]);
+	copy->n_guest_faults = 0;
 	return copy;
 }
 

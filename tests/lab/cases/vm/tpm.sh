@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2016
 # a secret in a TPM, and the generation ID, outlive migrations, a stop and the death of a node
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
@@ -54,6 +54,31 @@ equal "the code of NV_DefineSpace" 00000000 "${answer:12:8}"
 store a1a2a3a4a5a6a7a8
 until_true "the secret is on the volume" is_copied
 equal "the mode of the copy" 600 "$(stat -c %a "$(latest_copy)")"
+
+note "a change while clusterd is stopped, and one that the volume refuses"
+via=n2
+lab service n1 stop clusterd
+until_true "n1 has no agent" lab exec n1 sh -c '! pgrep -f "^[^ ]*clusterd-agent-vm"'
+# clusterctl has no console now, so the command goes to the guest's terminal.
+secret=9192939495969798
+lab exec n1 sh -c 'cat >"$(virsh ttyconsole safe | head -n 1)"' <<-END
+
+	echo 80020000002b000001374000000101500016000000094000000900000000000008${secret}0000 | busybox xxd -r -p >/c
+	exec 3<>/dev/tpm0; cat /c >&3; dd bs=99 count=1 <&3 >/r 2>&-; exec 3<&-
+END
+until_true "the secret is on the volume" is_copied
+lab service n1 start clusterd
+until_true "all are up" all_up
+until_true "one stand-in is left" lab exec n1 sh -c '[ "$(pgrep -cx clusterd-tpm)" = 1 ]'
+is_a_problem() { [[ $(ctl status || true) == *"the TPM of VM safe is not copied from n1"* ]]; }
+is_no_problem() { ! is_a_problem; }
+obstacle=$(latest_copy).new
+mkdir "$obstacle"
+store 8182838485868788
+until_true "status tells of it" is_a_problem
+rmdir "$obstacle"
+until_true "the secret is on the volume" is_copied
+until_true "the problem is over" is_no_problem
 
 note "live migration, and twice a quick one"
 done_ ctl vm migrate safe n2

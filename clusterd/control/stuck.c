@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/stuck.h"
+
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/control/view.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
+#include "clusterd/core/volume/resize.h"
+#include "messages/stuck.h"
+
+#define PHASE_IS(vm, name) ((vm)->phase == WIRE__VM__PHASE__##name)
+
+enum {
+	STUCK_MAX = 20,
+	HAND_OVER_MS = 30000,	/* it takes less than a second, or a restart of libvirtd */
+	KILL_MS = 120000,	/* for the largest QEMU to free its memory */
+};
+
+/* Takes the reason over; NULL: there is none. */
+static void add_stuck(json_t *list, const char *name, char *reason)
+{
+	if (reason && json_array_size(list) < STUCK_MAX)
+		json_array_append_new(list, json_pack("{s:s,s:o}", "name", name, "reason",
+						      view_text(reason)));
+	free(reason);
+}
+
+/* ---------------------------------------------------------------- VMs */
+
+static char *about_vm(const Wire__Vm *vm, char *text)
+{
+	char *whole = text ? mem_printf(MSG_STUCK_VM, vm->name, text) : NULL;
+
+	free(text);
+	return whole;
+}
+
+static char *why_between_nodes(const struct view_source *source, const Wire__Vm *vm)
+{
+	char detail[JUDGE_WHY_SIZE];
+
+	/* The memory of a post-copy flows in these phases, under a time limit of its own. */
+	if (!(PHASE_IS(vm, GO) || PHASE_IS(vm, RESUMING) || PHASE_IS(vm, ABORTING) ||
+	      PHASE_IS(vm, CONSUMED)) ||
+	    (vm->by_postcopy && !PHASE_IS(vm, RESUMING)) ||
+	    source->wall_ms < vm->since_ms + HAND_OVER_MS)
+		return NULL;
+	derived_vm_detail(source, vm, detail, sizeof(detail));
+	if (strcmp(detail, vm->detail) != 0)
+		return about_vm(vm, mem_strdup(detail));
+	return mem_printf(MSG_STUCK_MOVE, vm->name, derived_name(source->state, vm->owner),
+			  vm->name);
+}
+
+/* A VM that is to run again is reported as down already. */
+static char *why_not_off(const struct view_source *source, const Wire__Vm *vm)
+{
+	uint64_t grace_s =
+		vm->stop_timeout_s ?: state_setting_number(source->state, SET_VM_STOP_TIMEOUT_S);
+
+	if (!PHASE_IS(vm, STOPPING) || vm->wanted != WIRE__VM__WANTED__STOPPED)
+		return NULL;
+	if (vm->overdue && !vm->force)
+		return mem_printf(MSG_STUCK_WINDOWS, vm->name, vm->name, vm->name);
+	if (source->wall_ms < vm->since_ms + grace_s * 1000 + KILL_MS)
+		return NULL;
+	return mem_printf(MSG_STUCK_STOP, vm->name, derived_name(source->state, vm->owner));
+}
+
+static char *why_copy_stays(const struct state *state, const Wire__Vm *vm)
+{
+	Wire__DomCarry__Work work;
+
+	for (size_t i = 0; i < vm->n_carries; i++) {
+		const Wire__Carry *carry = vm->carries[i];
+		uint32_t next = carry_is_over(carry) ? carry_next(carry, &work) : 0;
+
+		if (next && carry->text[0] && !carry->plan)
+			return mem_printf(MSG_STUCK_CARRY, vm->name, node_name(state, next),
+					  carry->text);
+	}
+	return NULL;
+}
+
+static char *why_faulty(const Wire__Vm *vm, const Wire__Node *node)
+{
+	for (size_t i = 0; node->facts && i < node->facts->n_guest_faults; i++) {
+		const Wire__GuestFault *fault = node->facts->guest_faults[i];
+
+		if (strcmp(fault->uuid, vm->uuid) != 0)
+			continue;
+		if (fault->kind == WIRE__GUEST_FAULT__KIND__TPM_NOT_COPIED)
+			return mem_printf(MSG_STUCK_TPM, vm->name, node->name, fault->cause,
+					  node->name);
+		if (vm_holds(vm, (uint32_t)node->id))
+			return mem_printf(MSG_STUCK_LATE_WRITE, vm->name, node->name);
+	}
+	return NULL;
+}
+
+/* A node that is away is the problem itself. */
+static char *why_vm_is_stuck(const struct view_source *source, const Wire__Vm *vm)
+{
+	const Wire__Node *node = state_node(source->state, vm->owner ?: vm->ran_on);
+	char *why;
+
+	if (!node || !derived_node_here(source, node) || vm->unmanaged)
+		return NULL;
+	why = why_faulty(vm, node) ?: why_between_nodes(source, vm);
+	return why ?: why_not_off(source, vm) ?: why_copy_stays(source->state, vm);
+}
+
+/* ---------------------------------------------------------------- nodes */
+
+/* A drain that has failed leaves its node closed, and is not repeated. */
+static char *why_not_empty(const struct view_source *source, const Wire__Node *node)
+{
+	if (!node->drained || node->drain || !derived_node_here(source, node))
+		return NULL;
+	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(source->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (vm->owner == node->id && PHASE_IS(vm, RUN) && !vm->queued &&
+		    vm->drain != WIRE__VM__DRAIN__LEAVE)
+			return mem_printf(MSG_STUCK_DRAIN, node->name, vm->name, node->name,
+					  node->name);
+	}
+	return NULL;
+}
+
+/* ---------------------------------------------------------------- volumes */
+
+static char *why_volume_waits(const struct view_source *source, const Wire__Volume *volume)
+{
+	for (size_t i = 0; i < volume->n_members; i++) {
+		const Wire__VolumeMember *member = volume->members[i];
+		const Wire__Node *node = state_node(source->state, member->node);
+
+		/* A node's own reason is a problem already. */
+		if (!node || !derived_node_here(source, node) || member->reason[0] ||
+		    !resize_is_using(member))
+			continue;
+		if (member->keeps)
+			return mem_printf(MSG_STUCK_DISK_IN_USE, volume->name, node->name);
+		if (member->lun_mib && resize_waits_for(volume, member))
+			return mem_printf(MSG_STUCK_GROWTH, volume->name, node->name, volume->name);
+	}
+	return NULL;
+}
+
+json_t *stuck_list(const struct view_source *source)
+{
+	const struct state *state = source->state;
+	json_t *list = json_array();
+
+	if (!source->standing.open)
+		return list;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		add_stuck(list, vm->name, why_vm_is_stuck(source, vm));
+	}
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		add_stuck(list, node->name, why_not_empty(source, node));
+	}
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		add_stuck(list, volume->name, why_volume_waits(source, volume));
+	}
+	return list;
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which waits of VMs, nodes and volumes are problems, and which are not yet. */
+#include "clusterd/control/stuck.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "clusterd/core/core.h"
+#include "tests/unit/control_fixture.h"
+#include "tests/unit/said.h"
+#include "tests/unit/unit.h"
+#include "wire/message.h"
+
+#define PHASE(name) .phase = WIRE__VM__PHASE__##name
+#define RUNS PHASE(RUN), .wanted = WIRE__VM__WANTED__RUNNING
+
+/* words: of the only problem; NULL: there is none. Frees the core. */
+static void expect(struct core *core, uint64_t wall_ms, const char *words)
+{
+	struct view_source source = control_fixture_source(core);
+	json_t *list;
+	const char *text;
+
+	source.wall_ms = wall_ms;
+	list = stuck_list(&source);
+	text = json_string_value(json_object_get(json_array_get(list, 0), "reason"));
+	CU_ASSERT_EQUAL(json_array_size(list), words != NULL);
+	if (words && !strstr(said_words(text ?: ""), words))
+		CU_FAIL(words);
+	json_decref(list);
+	core_free(core);
+}
+
+/* VM a is on n1, with the differences that are given. */
+static struct core *core_with(const Wire__Vm *given)
+{
+	struct core *core = control_fixture_core(0, 0);
+	Wire__Vm vm = WIRE__VM__INIT;
+
+	vm.id = 50;
+	vm.name = (char *)"a";
+	vm.uuid = (char *)"u";
+	vm.owner = 1;
+	vm.phase = given->phase;
+	vm.wanted = given->wanted;
+	vm.overdue = given->overdue;
+	vm.by_postcopy = given->by_postcopy;
+	vm.stop_timeout_s = given->stop_timeout_s;
+	vm.drain = given->drain;
+	control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm.id, &vm.base);
+	return core;
+}
+
+static void test_vms(void)
+{
+	const struct {
+		Wire__Vm vm;
+		uint64_t wall_s;
+		const char *words;
+	} cases[] = {
+		{ { RUNS }, 9999, NULL },
+		{ { PHASE(COPYING) }, 9999, NULL },
+		{ { PHASE(GO) }, 29, NULL },
+		{ { PHASE(GO) }, 30, "clusterctl vm stop a --force" },
+		{ { PHASE(GO), .by_postcopy = true }, 9999, NULL },
+		{ { PHASE(ABORTING) }, 30, "clusterctl vm stop a --force" },
+		{ { PHASE(CONSUMED) }, 30, "clusterctl vm stop a --force" },
+		{ { PHASE(RESUMING) }, 30, "libvirt does not resume it" },
+		{ { PHASE(STOPPING) }, 299, NULL },
+		{ { PHASE(STOPPING) }, 300, "has not stopped on n1" },
+		{ { PHASE(STOPPING), .stop_timeout_s = 600 }, 300, NULL },
+		{ { PHASE(STOPPING), .overdue = true }, 1, "clusterctl vm start a" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		expect(core_with(&cases[i].vm), cases[i].wall_s * 1000, cases[i].words);
+}
+
+static void test_drain(void)
+{
+	struct core *core = core_with(&(Wire__Vm){ RUNS });
+
+	control_fixture_host(core, 1, WIRE__NODE__STATE__UP, true);
+	expect(core, 0, "clusterctl node resume n1");
+	core = core_with(&(Wire__Vm){ RUNS, .drain = WIRE__VM__DRAIN__LEAVE });
+	control_fixture_host(core, 1, WIRE__NODE__STATE__UP, true);
+	expect(core, 0, NULL);
+}
+
+static void expect_of_volume(bool keeps, uint64_t lun_mib, const char *words)
+{
+	struct core *core = control_fixture_core(0, 0);
+	Wire__VolumeMember one = WIRE__VOLUME_MEMBER__INIT, two, *members[] = { &one, &two };
+	Wire__Volume volume = WIRE__VOLUME__INIT;
+
+	one.node = 1;
+	one.right = WIRE__VOLUME_MEMBER__RIGHT__ADMITTED;
+	one.lun_mib = 200;
+	two = one;
+	two.node = 2;
+	two.keeps = keeps;
+	two.lun_mib = lun_mib;
+	volume.id = 60;
+	volume.name = (char *)"v";
+	volume.grow = 1;
+	volume.members = members;
+	volume.n_members = 2;
+	control_fixture_load(core, WIRE__TABLE__TABLE_VOLUME, volume.id, &volume.base);
+	expect(core, 0, words);
+}
+
+static void test_volumes(void)
+{
+	expect_of_volume(false, 0, NULL);
+	expect_of_volume(false, 200, NULL);
+	expect_of_volume(false, 100, "n2 sees a smaller LUN");
+	expect_of_volume(true, 200, "a program on n2 has it open");
+}
+
+UNIT_MAIN("clusterd/control/stuck", { "vms", test_vms }, { "drain", test_drain },
+	  { "volumes", test_volumes })
