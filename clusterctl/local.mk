@@ -20,6 +20,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/maintain/flaws.h \
 	%D%/maintain/patch.c \
 	%D%/maintain/steps.c \
+	%D%/maintain/stranded.c \
+	%D%/maintain/stranded.h \
 	%D%/maintain/turn.c \
 	%D%/maintain/turn.h \
 	%D%/relay/describe.c \

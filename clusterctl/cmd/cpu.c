@@ -32,7 +32,8 @@ static char *detail_of_reach(const json_t *vm)
 	json_array_foreach(nodes, i, node)
 		if (!field_true(node, "ok"))
 			buf_printf(&text, "%s%s %s", text.len ? "; " : "", field_text(node, "name"),
-				   field_text(node, "why"));
+				   field_text(node, *field_text(node, "cpu_why") ? "cpu_why"
+										 : "why"));
 	if (!text.len && *field_text(vm, "gain"))
 		buf_printf(&text, "restart to gain %s", field_text(vm, "gain"));
 	return buf_steal_str(&text);

@@ -7,6 +7,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/maintain/flaws.h"
+#include "clusterctl/maintain/stranded.h"
 #include "clusterctl/maintain/turn.h"
 #include "process/clock.h"
 
@@ -43,7 +44,7 @@ static json_t *find_own_vms(struct turn *turn)
 	return uuids;
 }
 
-/* The file has the node's flaws from before its turn, and its VMs under the key "vms". */
+/* The file has the node's flaws from before its turn, and the keys "vms" and "cpu". */
 static char *known_flaws_path(const struct turn *turn)
 {
 	return mem_printf("%s/maintain.json", turn->conf.state_dir);
@@ -71,6 +72,8 @@ static bool keep_known_flaws(struct turn *turn)
 		return turn_fail(turn, "%s", field_text(flaws, FLAW_UNKNOWN));
 	if (json_object_set_new(flaws, "vms", find_own_vms(turn)) < 0)
 		return turn_fail(turn, "clusterd does not list the node's VMs");
+	if (json_object_set_new(flaws, "cpu", stranded_note(turn)) < 0)
+		return false;
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	is_kept = (fd >= 0 && json_dumpfd(flaws, fd, JSON_INDENT(1)) == 0 && fsync(fd) == 0) ||
 		  turn_fail(turn, "%s cannot be written: %s", path, strerror(errno));
@@ -196,16 +199,26 @@ static const char *step_reboot(struct turn *turn)
 	return turn_reboot(turn) ? "checking" : NULL;
 }
 
+static bool strands_no_guest(struct turn *turn)
+{
+	_cleanup_(freep) char *path = known_flaws_path(turn);
+	json_auto_t *known = json_load_file(path, 0, NULL);
+
+	return stranded_is_none(turn, json_object_get(known, "cpu"), json_object_get(known, "vms"));
+}
+
 static const char *step_check(struct turn *turn)
 {
-	return gets_well(turn, OF_NODE) ? "returning" : NULL;
+	return gets_well(turn, OF_NODE) && strands_no_guest(turn) ? "returning" : NULL;
 }
 
 static const char *step_return(struct turn *turn)
 {
 	bool stays = field_true(turn->record, "witness") || field_true(turn->record, "was_drained");
+	bool are_back = stays || take_vms_back(turn);
 
-	return (stays || take_vms_back(turn)) && gets_well(turn, OF_GUESTS) &&
+	/* Without a reboot, the node may have reported what it has lost only after the check. */
+	return strands_no_guest(turn) && are_back && gets_well(turn, OF_GUESTS) &&
 	       turn_goes_on(turn) && turn_run_command(turn, "after") ? "done" : NULL;
 }
 

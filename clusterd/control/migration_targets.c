@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/placement/judge.h"
+#include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/cpu_compat.h"
 
 /* ---------------------------------------------------------------- processors */
@@ -47,9 +48,22 @@ static const struct view_field target_fields[] = {
 	{ "ok", BOOLEAN, "the VM can go there" },
 	{ "answer", TEXT, "`yes`, `no` or `unknown`" },
 	{ "why", TEXT, "if not, why" },
+	{ "cpu_why", TEXT,
+	  "why the CPU or machine type of the running or saved guest does not fit there, even if "
+	  "`why` names another obstacle; else `\"\"`" },
 	{ 0 },
 };
 static const struct view_table target_table = { "Possible node", NULL, target_fields };
+
+static json_t *reach_of_cpu(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
+{
+	bool has_memory = vm->phase != WIRE__VM__PHASE__OFF && vm->phase != WIRE__VM__PHASE__FAILED;
+	char why[CPU_WHY_SIZE];
+
+	if (!has_memory || !vm_allows_node(vm, (uint32_t)node->id))
+		return view_text("");
+	return view_text(cpu_move_blocked(state, vm, node, why, sizeof(why)) ?: "");
+}
 
 static json_t *reach_of_node(const struct view_source *source, const Wire__Vm *vm,
 			     const Wire__Node *node)
@@ -64,6 +78,7 @@ static json_t *reach_of_node(const struct view_source *source, const Wire__Vm *v
 	view_set_bool(json, "ok", ok);
 	view_set_text(json, "answer", judge_word(judged.answer));
 	view_set_text(json, "why", judged.why);
+	json_object_set_new(json, "cpu_why", reach_of_cpu(source->state, vm, node));
 	return json;
 }
 
@@ -100,6 +115,8 @@ static const struct view_field reach_fields[] = {
 	{ "name" },
 	{ "state" },
 	{ "owner_name" },
+	{ "uuid" },
+	{ "drain" },
 	{ "cpu" },
 	{ "model", TEXT, "the processor model that it has; `\"\"`: it is off", reach_model },
 	{ "gain", TEXT, "the processor features that it would get by another start", reach_gain },

@@ -5,38 +5,8 @@
 # set: more
 name=cpu
 
-# The node's own host-model, changed by a sed script, is what its agent tells from now on.
-plant() { # NODE SCRIPT
-	# shellcheck disable=SC2016	# the inner shell expands it
-	lab exec "$1" bash -c '
-		set -e
-		virsh domcapabilities --virttype qemu |
-			sed -n "/<mode name=.host-model./,/<\/mode>/p" | sed "$0" >/etc/lab/cpu.xml
-		mkdir -p /etc/lab/agents
-		ln -sf "$1"/agents/clusterd-* /etc/lab/agents
-		ln -sf "$1/tests/agents/clusterd-agent-vm-planted" /etc/lab/agents/clusterd-agent-vm
-		sed -i "s|^agent_dir = .*|agent_dir = /etc/lab/agents|" /etc/clusterd/clusterd.conf' \
-		"$2" "$LAB_BUILD"
-	lab service "$1" restart clusterd
-}
-
-fact() { ctl node show "$1" --json | field "d['facts']['$2']"; }
-has_vendor() { [[ $(fact "$1" cpu_vendor) == "$2" ]]; }
-lacks_feature() { [[ " $(fact "$1" cpu_features) " != *" $2 "* ]]; }
-takes_guests() { ctl node show "$1" --json | field 'd["ready"] and d["facts"]["agent_ok"]' | grep -x true; }
-
-# Guests that run and tell are emulated here. What a node with KVM tells of is what KVM gives.
-has_no_kvm() { [[ $(fact "$1" kvm) == false ]]; }
-for node in $(nodes); do
-	[[ -c /dev/kvm ]] || break
-	lab exec "$node" sh -c 'mount --bind /dev/null /dev/kvm && rm -rf /var/cache/libvirt/qemu/capabilities'
-	lab service "$node" restart libvirtd
-done
-for node in $(nodes); do
-	until_true "$node tells of emulated processors" has_no_kvm "$node"
-	until_true "$node takes guests" takes_guests "$node"
-done
-
+. "$lab_home/lib/planted_cpu.sh"
+report_emulated_cpus
 add_on $name n1
 read_flags $name
 shows avx2
