@@ -11,6 +11,7 @@
 #include "messages/cluster.h"
 #include "messages/disk_move.h"
 #include "messages/fence.h"
+#include "messages/guest.h"
 #include "messages/judge.h"
 #include "messages/maintain.h"
 #include "messages/outside.h"
