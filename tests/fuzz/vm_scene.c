@@ -265,6 +265,10 @@ int connection_get(struct libvirt_connection *link, virConnectPtr *ret_conn)
 	return 0;
 }
 
+void connection_close(struct libvirt_connection *link)
+{
+}
+
 /* An error text as libvirt may give it; not every byte is fit to pass on. */
 const char *connection_error(void)
 {

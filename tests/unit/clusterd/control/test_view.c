@@ -65,8 +65,8 @@ static void compare(const json_t *old, const json_t *new, const char *place)
 		json_array_foreach (old, i, value)
 			compare(value, json_array_get(new, i), place);
 	} else if (!json_equal(old, new) && !(is_sentence(old) && is_sentence(new))) {
-		/* VMs get fewer features than that version gave them. */
-		if (strcmp(place, "cpu/beyond") != 0)
+		/* The version is another one, and it gives VMs fewer features. */
+		if (strcmp(place, "cpu/beyond") != 0 && strcmp(place, "status/node/version") != 0)
 			fail(place, "it has another value");
 	}
 }
