@@ -170,6 +170,10 @@ void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 	must_be_asked(WIRE__AGENT_REQUEST__BODY_WATCH, NULL);
 }
 
+void vm_facts_queue(struct agent *agent, bool fresh)
+{
+}
+
 void vm_facts_tell_lacks(struct agent *agent)
 {
 	(void)agent;
