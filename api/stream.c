@@ -56,13 +56,13 @@ bool stream_write_line(int fd, json_t *line)
 	return text && stream_write(fd, text, strlen(text)) && stream_write(fd, "\n", 1);
 }
 
-json_t *stream_read_line(int fd, int timeout_ms)
+json_t *stream_read_short_line(int fd, int timeout_ms, size_t max)
 {
 	_cleanup_(buf_free) struct buf line = { 0 };
 	uint64_t end_ms = clock_ms() + (uint64_t)timeout_ms;
 	const uint8_t *end = NULL;
 
-	while (!end && line.len < LINE_MAX_SIZE) {
+	while (!end && line.len < max) {
 		uint8_t *part = buf_reserve(&line, PART);
 		ssize_t n;
 
@@ -76,7 +76,12 @@ json_t *stream_read_line(int fd, int timeout_ms)
 			return NULL;
 		line.len += (size_t)n;
 	}
-	return json_loadb((char *)line.data, line.len, 0, NULL);
+	return end && line.len <= max ? json_loadb((char *)line.data, line.len, 0, NULL) : NULL;
+}
+
+json_t *stream_read_line(int fd, int timeout_ms)
+{
+	return stream_read_short_line(fd, timeout_ms, LINE_MAX_SIZE);
 }
 
 struct direction {

@@ -23,6 +23,8 @@ bool stream_write_line(int fd, json_t *line);
 bool stream_write(int fd, const void *data, size_t size);
 /* Reads from a socket, and nothing behind the line. NULL: none came. timeout_ms < 0: for ever. */
 json_t *stream_read_line(int fd, int timeout_ms);
+/* The same from an untrusted sender: parsed JSON takes many times the memory of its text. */
+json_t *stream_read_short_line(int fd, int timeout_ms, size_t max);
 
 /* One end of stream_join(). The functions are as read() and write(), and NULL for those. */
 struct stream_end {

@@ -18,7 +18,7 @@
 #include "screen/guest.h"
 #include "screen/line.h"
 
-enum { OPEN_S = 45, ORDER_MS = 10000 };
+enum { OPEN_S = 45, ORDER_MS = 10000, READER_ORDER_MAX = 4096 };
 
 static int answer(json_t *line)
 {
@@ -38,9 +38,12 @@ static int serve_run(struct ctl *ctl, const char *user)
 /* Any reader can send the order, so it must be a list, and gets only a reader's rights. */
 static int serve_read(struct ctl *ctl, const char *user)
 {
-	json_auto_t *order = stream_read_line(STDIN_FILENO, ORDER_MS);
+	json_auto_t *order = stream_read_short_line(STDIN_FILENO, ORDER_MS, READER_ORDER_MAX);
 	const struct cli_command *command = remote_command(&ctl_cli, order);
 
+	if (!order)
+		return answer(stream_error("bad-request", "the order must be one line of JSON with "
+					   "at most %d bytes", READER_ORDER_MAX));
 	if (!command || !command->reads_as_root)
 		return answer(stream_error("denied", "only lists are read as root for a reader"));
 	remote_prepare(ctl->socket, json_pack("{s:s,s:s}", "for", user, "role", "reader"));

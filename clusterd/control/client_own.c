@@ -166,7 +166,9 @@ static void open_session(struct client *client, const char *kind, const char *wh
 				     &client->unsent_fd);
 
 	if (r == -EUSERS)
-		control_client_refuse(client, "limit", MSG_SESSION_TOO_MANY, HELPERS_SESSIONS_MAX);
+		control_client_refuse(client, "limit", MSG_SESSION_TOO_MANY,
+				      strcmp(kind, "read") == 0 ? HELPERS_READERS_MAX
+								: HELPERS_SESSIONS_MAX);
 	else if (r < 0)
 		control_client_refuse(client, "not-ready", MSG_SESSION_FAILED, strerror(-r));
 	else

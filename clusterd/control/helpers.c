@@ -13,7 +13,7 @@
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
 
-enum { RESTART_MS = 2000, REMIND_MS = 10000, KEPT_FOR_COMMANDS = 8, READERS_MAX = 16 };
+enum { RESTART_MS = 2000, REMIND_MS = 10000, KEPT_FOR_COMMANDS = 8 };
 
 struct helpers {
 	const struct runtime *runtime;
@@ -63,7 +63,7 @@ static void on_session_dead(void *context, const char *how)
 static size_t first_place_of(const char *kind)
 {
 	if (strcmp(kind, "read") == 0)
-		return HELPERS_SESSIONS_MAX - READERS_MAX;
+		return HELPERS_SESSIONS_MAX - HELPERS_READERS_MAX;
 	return strcmp(kind, "run") == 0 ? 0 : KEPT_FOR_COMMANDS;
 }
 

@@ -10,7 +10,7 @@
 
 #include "clusterd/runtime.h"
 
-enum { HELPERS_SESSIONS_MAX = 64 };
+enum { HELPERS_SESSIONS_MAX = 64, HELPERS_READERS_MAX = 16 };
 
 struct helpers;
 

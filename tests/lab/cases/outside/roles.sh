@@ -44,14 +44,18 @@ for user in reader admin; do
 	done
 done
 equal "a reader's own store" denied "$(code reader '"do": "run", "args": ["vm", "backup", "list", "--from", "/var"]')"
-equal "another command in a reader's session" denied "$(lab exec n1 setpriv --reuid 5003 --regid 65534 --groups 5003 \
-	/usr/bin/python3 -c 'import json, socket
+order_as_reader() { # ORDER BLANKS: prints the code of the refusal
+	lab exec n1 setpriv --reuid 5003 --regid 65534 --groups 5003 /usr/bin/python3 -c 'import json, socket, sys
 daemon = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
 daemon.connect("/run/clusterd/operator.sock")
 daemon.sendall(b"""{"id": 1, "do": "read-as-root"}\n""")
 session = socket.socket(fileno=socket.recv_fds(daemon, 4096, 1)[1][0])
-session.sendall(b"""{"args": ["vm", "list"]}\n""")
-print(json.loads(session.makefile().readline())["error"]["code"])')"
+session.sendall((sys.argv[1] + " " * int(sys.argv[2]) + "\n").encode())
+print(json.loads(session.makefile().readline()).get("error", {}).get("code"))' "$@"
+}
+equal "another command in a reader's session" denied "$(order_as_reader '{"args": ["vm", "list"]}' 0)"
+equal "a list in that session" None "$(order_as_reader '{"args": ["vm", "disk", "list"]}' 4000)"
+equal "a large order" bad-request "$(order_as_reader '{"args": ["vm", "disk", "list"]}' 4096)"
 
 note "nobody does more than the role allows"
 refused 7 "no permission" as other vm list
