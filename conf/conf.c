@@ -269,10 +269,17 @@ static char *conf_read_line(char *line, int size, void *user)
 	struct reading *reading = user;
 	size_t len;
 
+	/* Then the last NUL is the one that fgets() has put behind what it read. */
+	memset(line, '\n', (size_t)size);
 	if (!fgets(line, size, reading->file))
 		return NULL;
 	reading->line++;
 	len = strlen(line);
+	if (memchr(line + len + 1, '\0', (size_t)size - len - 1)) {
+		conf_complain(reading, "the line has a NUL byte, so the file is damaged or in "
+			      "UTF-16: write it again in UTF-8");
+		return NULL;
+	}
 	/* A comment would hide all that follows it, and the defaults would hold. */
 	if (line[strcspn(line, "\r") + strspn(line + strcspn(line, "\r"), "\r\n")]) {
 		conf_complain(reading, "a line ends with CR alone: save the file with the line "

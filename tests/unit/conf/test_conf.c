@@ -9,13 +9,13 @@
 #include <syslog.h>
 #include <unistd.h>
 
-static int read_text(const char *text, struct conf *conf, char *why, size_t size)
+static int read_bytes(const char *text, size_t len, struct conf *conf, char *why, size_t size)
 {
 	char path[] = "/tmp/clusterd-test-conf-XXXXXX";
 	int fd = mkstemp(path), result;
 
 	CU_ASSERT_FATAL(fd >= 0);
-	CU_ASSERT_FATAL(write(fd, text, strlen(text)) == (ssize_t)strlen(text));
+	CU_ASSERT_FATAL(write(fd, text, len) == (ssize_t)len);
 	close(fd);
 	conf_init(conf);
 	why[0] = '\0';
@@ -25,6 +25,11 @@ static int read_text(const char *text, struct conf *conf, char *why, size_t size
 		memmove(why, why + strlen(path), strlen(why + strlen(path)) + 1);
 	unlink(path);
 	return result;
+}
+
+static int read_text(const char *text, struct conf *conf, char *why, size_t size)
+{
+	return read_bytes(text, strlen(text), conf, why, size);
 }
 
 static void test_defaults(void)
@@ -162,6 +167,21 @@ static void test_long_line(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, ":2: the line is too long"));
 }
 
+/* UTF-16, a file of zeros after a crash, and text behind a NUL in the last line. */
+static void test_nul(void)
+{
+	static const char texts[][17] = { "\0[\0c\0]\0\n", "", "[clusterd]\0x = 1" };
+	char why[300];
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		_cleanup_(conf_free) struct conf conf = { 0 };
+
+		CU_ASSERT_EQUAL(read_bytes(texts[i], sizeof(texts[i]), &conf, why, sizeof(why)),
+				-EINVAL);
+		CU_ASSERT_PTR_NOT_NULL(strstr(why, ":1: the line has a NUL byte"));
+	}
+}
+
 static void test_no_file(void)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 };
@@ -173,5 +193,5 @@ static void test_no_file(void)
 
 UNIT_MAIN("conf/conf", { "defaults", test_defaults }, { "sample", test_sample },
 	  { "all keys", test_all_keys }, { "refusals", test_refusals },
-	  { "rest", test_rest }, { "long line", test_long_line },
+	  { "rest", test_rest }, { "long line", test_long_line }, { "NUL", test_nul },
 	  { "no file", test_no_file })
