@@ -8,6 +8,7 @@
 
 #include "api/json_field.h"
 #include "base/mem.h"
+#include "clusterctl/vm/vm_directory.h"
 #include "domain/allowed.h"
 #include "domain/compare.h"
 #include "domain/homecoming.h"
@@ -68,12 +69,17 @@ static bool lists_file(const json_t *paths, const char *path)
 
 static bool is_in_directory_of(const struct import *import, const json_t *vm, const char *path)
 {
-	for (size_t i = 0; i < import->home.volumes_n; i++) {
-		_cleanup_(freep) char *directory =
-			mem_printf("%s/%s", import->home.volumes[i], field_text(vm, "name"));
+	/* Any part of the path may be the name of that directory, NAME or NAME@2. */
+	for (const char *part = path; (part = strchr(part, '/')) != NULL;) {
+		_cleanup_(freep) char *owner = vm_directory_owner(++part);
 
-		if (is_below(path, directory))
-			return true;
+		for (size_t i = 0; field_is(vm, "name", owner) && i < import->home.volumes_n; i++) {
+			_cleanup_(freep) char *directory = mem_printf(
+				"%s/%.*s", import->home.volumes[i], (int)strcspn(part, "/"), part);
+
+			if (is_below(path, directory))
+				return true;
+		}
 	}
 	return false;
 }

@@ -66,6 +66,16 @@ char *vm_directory_choose(struct ctl *ctl, const char *volume, const char *name,
 	return steal_ptr(directory);
 }
 
+char *vm_directory_owner(const char *directory)
+{
+	size_t len = strcspn(directory, "/"), name = strcspn(directory, "@/");
+	const char *number = directory + name + 1;
+	bool is_numbered = name < len && *number >= '1' && *number <= '9' &&
+			   name + 1 + strspn(number, "0123456789") == len;
+
+	return mem_strndup(directory, is_numbered ? name : len);
+}
+
 bool vm_directory_has(const char *volume, const char *name, const char *path)
 {
 	_cleanup_(freep) char *place = mem_printf("%s/%s", volume, name);

@@ -16,6 +16,9 @@
 char *vm_directory_choose(struct ctl *ctl, const char *volume, const char *name,
 			  struct ctl_error *ret_error);
 
+/* "web1" for "web1@2" and for "web1/vda.raw"; the caller frees it. */
+char *vm_directory_owner(const char *directory);
+
 /* Whether a path is that of a file directly in such a directory of that name. */
 bool vm_directory_has(const char *volume, const char *name, const char *path);
 

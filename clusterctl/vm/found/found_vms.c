@@ -15,6 +15,7 @@
 #include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/image_info.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/vm_directory.h"
 #include "wire/limits.h"
 
 struct found_image {
@@ -239,7 +240,8 @@ static bool is_name_taken(const json_t *records, const char *name)
 /* The original of a copy may run under the folder's name. */
 static char *choose_name(const struct findings *all, const json_t *found, const char *folder)
 {
-	const char *stem = text_valid_name(folder, WIRE_NAME_MAX) ? folder : "vm";
+	_cleanup_(freep) char *owner = vm_directory_owner(folder);
+	const char *stem = text_valid_name(owner, WIRE_NAME_MAX) ? owner : "vm";
 	char *name = mem_strdup(stem);
 
 	for (int n = 2; is_name_taken(all->vms, name) || is_name_taken(found, name); n++) {

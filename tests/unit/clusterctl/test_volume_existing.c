@@ -39,6 +39,13 @@ static void test_opened(void)
 		{ .line = ADD " --no-wait",
 		  .err = "fast is on record already",
 		  .script = { VOLUMES("\"format\":\"existing\""), SETS("want", "online") } },
+		/* It was the second VM of that name. */
+		{ .line = "volume vms fast",
+		  .out = "# db@2\nclusterctl vm add db --stopped --firmware bios --disk "
+			 "'/clusterstorage/fast/db@2/vda.raw'\n",
+		  .err = "keeps no definitions",
+		  .script = { ONLINE("{\"id\":3,\"name\":\"db@2/vda.raw\",\"state\":\"there\"}"),
+			      { "{\"do\":\"vms\"}", { OK("[]") } } } },
 		/* A slow node has yet to activate the disk. */
 		{ .line = "volume vms fast",
 		  .out = "# db\nclusterctl vm add db --stopped --firmware bios --disk "

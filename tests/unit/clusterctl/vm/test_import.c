@@ -446,7 +446,8 @@ static void test_files_of_others(void)
 	} cases[] = {
 		{ "iso/debian.iso", true }, { "db/shared.iso", true }, { "disks/db.raw", false },
 		{ "db/old.raw", false }, { "/./db//old.raw", false },
-		{ "db/cloud-init.iso", false },
+		{ "db/cloud-init.iso", false }, { "db@2/old.raw", false }, { "db@x/a.iso", true },
+		{ "iso/db/a.iso", true },
 	};
 	_cleanup_(freep) char *vms = NULL;
 
