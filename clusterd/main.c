@@ -428,7 +428,7 @@ static int main_restore(const struct conf *conf, const struct options *options)
 	snprintf(command, sizeof(command), "clusterd%s%s --restore %s%s%s",
 		 options->conf_given ? " -c " : "", options->conf_given ? options->conf : "",
 		 options->restore, options->as ? " --as " : "", options->as ? options->as : "");
-	if (restore_open(conf->state_dir, options->restore,
+	if (restore_load(conf->state_dir, options->restore,
 			 options->bare ? node->name : options->as, &here, &restore, why,
 			 sizeof(why)) < 0)
 		return config_error(why);

@@ -244,7 +244,7 @@ static int expect_none(const char *state_dir, char *ret_why, size_t size)
 	return 0;
 }
 
-int restore_open(const char *state_dir, const char *path, const char *as,
+int restore_load(const char *state_dir, const char *path, const char *as,
 		 const struct restore_here *here, struct restore **ret, char *ret_why, size_t size)
 {
 	struct restore *restore = mem_new(struct restore);

@@ -29,7 +29,7 @@ struct restore_here {
  * -ENODATA, -EBADMSG, -EPROTO: the file is none that can be restored, or not for that node; else
  * -errno. ret_why is a sentence for each.
  */
-int restore_open(const char *state_dir, const char *path, const char *as,
+int restore_load(const char *state_dir, const char *path, const char *as,
 		 const struct restore_here *here, struct restore **ret, char *ret_why, size_t size);
 /* Without restore_finish nothing is left of it. NULL is fine. */
 void restore_free(struct restore *restore);

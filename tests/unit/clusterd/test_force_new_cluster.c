@@ -210,7 +210,7 @@ static int restore_here(const char *as, uint32_t node, const char *host, char *w
 {
 	const struct restore_here here = { node, host };
 	struct restore *restore = NULL;
-	int error = restore_open(dir, backup, as, &here, &restore, why, size);
+	int error = restore_load(dir, backup, as, &here, &restore, why, size);
 
 	if (!error)
 		error = force_new_cluster_write(restore_forcing(restore), "root", why, size);
@@ -276,7 +276,7 @@ static void test_restore(void)
 
 	begin_restore();
 	/* Told of, and not done: nothing is left. */
-	CU_ASSERT_EQUAL_FATAL(restore_open(dir, backup, NULL, &here, &restore, why,
+	CU_ASSERT_EQUAL_FATAL(restore_load(dir, backup, NULL, &here, &restore, why,
 					   sizeof(why)), 0);
 	expect_told(restore_forcing(restore), texts);
 	restore_free(restore);

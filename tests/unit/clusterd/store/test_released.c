@@ -225,7 +225,7 @@ static void test_backup(void)
 	struct state *state;
 
 	begin(false);
-	if (restore_open(dir, backup, NULL, &here, &restore, why, sizeof(why)) ||
+	if (restore_load(dir, backup, NULL, &here, &restore, why, sizeof(why)) ||
 	    force_new_cluster_write(restore_forcing(restore), "root", why, sizeof(why)) ||
 	    restore_finish(restore, why, sizeof(why)))
 		printf("restore: %s\n", why);
