@@ -78,7 +78,7 @@ def sum_of(text: str) -> str:
 def stamped_definition(task: Task) -> str:
     """The cluster completes a definition, so only a sum in it can tell whether a text is new. clusterd-gate writes the same."""
     if HIDDEN in task.params["definition"]:
-        raise Refusal("invalid", f"the definition has {HIDDEN} in place of a secret: read it by vm_info with with_secrets")
+        raise Refusal("invalid", f"the definition has {HIDDEN} in place of a secret: read it with vm_info, and leave with_secrets on")
     try:
         document = minidom.parseString(task.params["definition"])
     except ExpatError as error:

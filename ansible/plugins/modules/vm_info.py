@@ -14,7 +14,7 @@ description: Returns all VMs, or those that match.
 options:
   name: {description: Only this one; it comes with its definition., type: str}
   tag: {description: Only those with this tag., type: str}
-  with_secrets: {description: Do not hide the passwords and keys in the definition. Give the task C(no_log)., type: bool, default: false}
+  with_secrets: {description: With false the passwords and keys in the definition are hidden. Otherwise give the task C(no_log)., type: bool, default: true}
 """
 
 EXAMPLES = """
@@ -35,4 +35,4 @@ def work(task: Task) -> Record:
 
 
 if __name__ == "__main__":
-    run_module(work, {"name": {"type": "str"}, "tag": {"type": "str"}, "with_secrets": {"type": "bool", "default": False}})
+    run_module(work, {"name": {"type": "str"}, "tag": {"type": "str"}, "with_secrets": {"type": "bool", "default": True}})

@@ -23,9 +23,9 @@
       clusterd.cluster.vm: {name: web1, definition: "{{ web1 | replace('</devices>', screen + '</devices>') }}"}
       vars: {screen: "<graphics type='vnc' passwd='hush1234'/>"}
       register: edited
-    - clusterd.cluster.vm_info: {name: web1}
+    - clusterd.cluster.vm_info: {name: web1, with_secrets: false}
       register: hidden
-    - clusterd.cluster.vm_info: {name: web1, with_secrets: true}
+    - clusterd.cluster.vm_info: {name: web1}
       register: whole
     - assert:
         that:
