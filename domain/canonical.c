@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "domain/cpu.h"
 #include "domain/device/genid.h"
+#include "domain/device/medium.h"
 #include "domain/image_owner.h"
 #include "domain/metadata.h"
 #include "domain/xml_tree.h"
@@ -47,6 +48,7 @@ void canonical_drop_mark(xmlNode *domain)
 {
 	xmlNode *next;
 
+	image_owner_take_back_later(domain);
 	for (xmlNode *node = dom_child(domain, "metadata"); node; node = next) {
 		/* Other elements may go with the mark. */
 		next = dom_next(node, "metadata");
@@ -235,6 +237,7 @@ void canonical_clean(xmlNode *domain)
 
 	canonical_drop_mark(domain);
 	genid_unpin(domain);
+	medium_drop_notes(domain);
 	clean_labels(domain);
 	clean_firmware(domain);
 	clean_resource(domain);

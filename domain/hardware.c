@@ -177,16 +177,30 @@ static void diff_devices(struct buf *out, const Wire__Essence *a, const Wire__Es
 	}
 }
 
+/* "2 of 4" where there is room to grow. */
+static void diff_amount(struct buf *out, uint64_t now, uint64_t max)
+{
+	if (now)
+		buf_printf(out, "%" PRIu64 " of ", now);
+	buf_printf(out, "%" PRIu64, max);
+}
+
 static void diff_numbers(struct buf *out, const Wire__Essence *a, const Wire__Essence *b)
 {
 	if (a->memory_mib != b->memory_mib) {
 		list_begin_item(out);
-		buf_printf(out, "memory %" PRIu64 " -> %" PRIu64 " MiB", a->memory_mib,
-			   b->memory_mib);
+		buf_append_str(out, "memory ");
+		diff_amount(out, a->memory_now_mib, a->memory_mib);
+		buf_append_str(out, " -> ");
+		diff_amount(out, b->memory_now_mib, b->memory_mib);
+		buf_append_str(out, " MiB");
 	}
 	if (a->vcpus != b->vcpus) {
 		list_begin_item(out);
-		buf_printf(out, "vcpus %" PRIu32 " -> %" PRIu32, a->vcpus, b->vcpus);
+		buf_append_str(out, "vcpus ");
+		diff_amount(out, a->vcpus_now, a->vcpus);
+		buf_append_str(out, " -> ");
+		diff_amount(out, b->vcpus_now, b->vcpus);
 	}
 	if (a->page_mib != b->page_mib) {
 		list_begin_item(out);

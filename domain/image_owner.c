@@ -7,6 +7,8 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "domain/device/disk_image.h"
+#include "domain/edit_private.h"
 #include "domain/hardware_read.h"
 #include "domain/metadata.h"
 #include "domain/xml_tree.h"
@@ -73,9 +75,21 @@ bool image_owner_is_named(const xmlNode *domain, const char *target)
 {
 	const xmlNode *of_all = label_of(domain);
 
-	return label_of(disk_source_by_target(domain, target)) || dom_child(of_all, "label") ||
+	return label_of(disk_source_by_target(domain, target)) ||
+	       (dom_child(of_all, "label") && !dom_attr_is(of_all, "type", "dynamic")) ||
 	       dom_child(of_all, "baselabel") || dom_attr_is(of_all, "relabel", "no") ||
 	       dom_attr_is(of_all, "type", "none");
+}
+
+static void image_owner_label(xmlNode *source)
+{
+	xmlNode *label;
+
+	if (!source || label_of(source))
+		return;
+	label = dom_add_first(source, LABEL);
+	dom_set_attr(label, "model", "dac");
+	dom_set_attr(label, "relabel", "no");
 }
 
 void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets, size_t n)
@@ -83,7 +97,7 @@ void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets
 	_cleanup_(buf_free) struct buf kept = { 0 };
 
 	for (size_t i = 0; i < n; i++) {
-		xmlNode *source, *label;
+		xmlNode *source;
 
 		if (image_owner_is_named(domain, targets[i]))
 			continue;
@@ -92,9 +106,7 @@ void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets
 		source = disk_source_by_target(domain, targets[i]);
 		if (!source)
 			continue;
-		label = dom_add_first(source, LABEL);
-		dom_set_attr(label, "model", "dac");
-		dom_set_attr(label, "relabel", "no");
+		image_owner_label(source);
 		buf_printf(&kept, "%s%s", kept.len ? " " : "", targets[i]);
 	}
 	if (kept.len)
@@ -115,4 +127,41 @@ void image_owner_take_back(xmlNode *domain, const xmlNode *mark)
 		if (is_variables(target))
 			variables_shorten(domain);
 	}
+}
+
+static xmlNode *later_list_of(const xmlNode *domain)
+{
+	for (xmlNode *at = dom_element(dom_child(domain, "metadata")); at;
+	     at = dom_element_next(at))
+		if (at->ns && xmlStrEqual(at->ns->href, BAD_CAST DISK_OWNER_NAMESPACE))
+			return at;
+	return NULL;
+}
+
+void image_owner_take_back_later(xmlNode *domain)
+{
+	xmlNode *list;
+
+	while ((list = later_list_of(domain))) {
+		image_owner_take_back(domain, list);
+		dom_drop(list);
+	}
+}
+
+char *domain_disk_owner_list(const struct hardware *live, const char *target)
+{
+	const char *before = dom_attr(later_list_of(live->root), "owner");
+	_cleanup_(freep) char *copy = mem_strdup(before ? before : "");
+	_cleanup_(buf_free) struct buf targets = { 0 };
+	char *rest = copy, *word;
+
+	while ((word = strsep(&rest, " ")))
+		if (*word && strcmp(word, target) != 0)
+			buf_printf(&targets, "%s ", word);
+	return mem_printf("<images owner='%s%s'/>", buf_str(&targets), target);
+}
+
+void domain_disk_keep_owner(struct hardware *hardware, const char *target)
+{
+	image_owner_label(disk_source_by_target(hardware->root, target));
 }

@@ -15,6 +15,9 @@
  *	</source>
  *
  * The variables of UEFI count as a disk here, with the target DOMAIN_VARIABLES_TARGET.
+ *
+ * Images that enter a running guest are listed in an element of their own, with the same attribute:
+ * libvirt cannot change the mark without moving the <cpu> in it into the mark's namespace.
  */
 
 #include <libxml/tree.h>
@@ -30,5 +33,7 @@ bool image_owner_is_named(const xmlNode *domain, const char *target);
 void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets, size_t n);
 /* Undoes that; nothing if the mark tells of nothing. */
 void image_owner_take_back(xmlNode *domain, const xmlNode *mark);
+/* The same for the images that entered later; their list goes, too. */
+void image_owner_take_back_later(xmlNode *domain);
 
 #endif

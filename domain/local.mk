@@ -21,6 +21,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/cpu.h \
 	%D%/definition.c \
 	%D%/definition.h \
+	%D%/device/boot_order.c \
+	%D%/device/boot_order.h \
 	%D%/device/changes_file.h \
 	%D%/device/disk_limits.c \
 	%D%/device/disk_limits.h \
@@ -30,6 +32,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/disk_image.h \
 	%D%/device/genid.c \
 	%D%/device/genid.h \
+	%D%/device/medium.c \
+	%D%/device/medium.h \
 	%D%/device/nic.c \
 	%D%/device/nic.h \
 	%D%/device/tpm.c \
@@ -73,6 +77,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/key_value.h \
 	%D%/lifecycle.c \
 	%D%/lifecycle.h \
+	%D%/prerequisites.c \
+	%D%/prerequisites.h \
 	%D%/metadata.c \
 	%D%/metadata.h \
 	%D%/nics.c \
@@ -135,6 +141,7 @@ unit_tests += \
 	tests/unit/domain/test_template \
 	tests/unit/domain/test_windows \
 	tests/unit/domain/test_edit \
+	tests/unit/domain/test_drives \
 	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \
 	tests/unit/domain/test_running \

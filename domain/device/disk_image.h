@@ -44,4 +44,14 @@ enum disk_mirror domain_disk_mirror(const struct hardware *live, const char *tar
 void domain_snapshot_order(const struct hardware *live, const Wire__VmSnapshot *snapshot,
 			   struct buf *out);
 
+/*
+ * For an image that enters a running guest (domain/image_owner.h). The first tells libvirt to leave
+ * its owner alone. The second gives the list of such disks with that one, as
+ * virDomainSetMetadata() takes it, for free().
+ */
+#define DISK_OWNER_NAMESPACE "https://clusterd.example/xmlns/owner/1"
+#define DISK_OWNER_PREFIX "clusterd-owner"
+void domain_disk_keep_owner(struct hardware *hardware, const char *target);
+char *domain_disk_owner_list(const struct hardware *live, const char *target);
+
 #endif
