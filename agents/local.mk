@@ -72,6 +72,10 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/carry/request.c \
 	%D%/vm/cpu_xml.c \
 	%D%/vm/cpu_xml.h \
+	%D%/vm/device/drives.c \
+	%D%/vm/device/drives.h \
+	%D%/vm/device/new_disk.c \
+	%D%/vm/device/new_disk.h \
 	%D%/vm/device/tap_vlan.c \
 	%D%/vm/device/tap_vlan.h \
 	%D%/vm/device/tpm_copies.c \
@@ -169,6 +173,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/usage_delta.h \
 	%D%/vm/vm.c \
 	%D%/vm/vm.h \
+	%D%/vm/way_on.c \
+	%D%/vm/way_on.h \
 	%D%/volume/agent.c \
 	%D%/volume/agent.h \
 	%D%/volume/kill_guests.c \

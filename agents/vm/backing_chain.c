@@ -269,16 +269,16 @@ int chain_read(Wire__Disk *const *disks, size_t n, uint64_t timeout_ms, struct c
 	return 0;
 }
 
-int chain_check_device(const char *xml, uint64_t timeout_ms, char *ret_why, size_t why_size)
+int chain_read_device(const char *xml, uint64_t timeout_ms, struct chain *ret, char *ret_why,
+		      size_t why_size)
 {
 	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
 	_cleanup_(buf_free) struct buf domain = { 0 };
-	_cleanup_(chain_free) struct chain chain = { 0 };
 	int r;
 
 	buf_printf(&domain, "<domain><devices>%s</devices></domain>", xml);
 	r = domain_essence_read(buf_str(&domain), domain.len, NULL, &essence, ret_why, why_size);
-	return r < 0 ? r : chain_read(essence->disks, essence->n_disks, timeout_ms, &chain, ret_why,
+	return r < 0 ? r : chain_read(essence->disks, essence->n_disks, timeout_ms, ret, ret_why,
 				      why_size);
 }
 
@@ -298,4 +298,44 @@ bool chain_is_expected(const char *now, const char *accepted, const char *last,
 		return !accepted[0];
 	domain_chain_digest(declared, n, digest);
 	return strcmp(now, digest) == 0;
+}
+
+static bool chain_is_below_any(Wire__Disk *const *disks, size_t n, const char *path)
+{
+	for (size_t i = 0; i < n; i++)
+		for (size_t c = 0; c < disks[i]->n_chain; c++)
+			if (strcmp(disks[i]->chain[c], path) == 0)
+				return true;
+	return false;
+}
+
+/* Leaves out up to `more` of the first `before` disks, in each way, and puts them back. */
+static bool chain_matches_without(Wire__Disk **disks, size_t n, size_t before, unsigned more,
+				  const char *last)
+{
+	char digest[DOMAIN_CHAIN_DIGEST_SIZE];
+	bool matches;
+
+	domain_chain_digest(disks, n, digest);
+	matches = strcmp(digest, last) == 0;
+	for (size_t i = 0; !matches && more && i < before; i++) {
+		Wire__Disk *gained = disks[i];
+
+		if (gained->cdrom || chain_is_below_any(disks, n, gained->source))
+			continue;
+		disks[i] = disks[n - 1];
+		matches = chain_matches_without(disks, n - 1, i, more - 1, last);
+		disks[i] = gained;
+	}
+	return matches;
+}
+
+bool chain_has_only_gained(Wire__Disk *const *disks, size_t n, const char *last)
+{
+	enum { GAINED_MAX = 3 };
+	_cleanup_(freep) Wire__Disk **copy = mem_new_array(Wire__Disk *, n + 1);
+
+	for (size_t i = 0; i < n; i++)
+		copy[i] = disks[i];
+	return last[0] && chain_matches_without(copy, n, n, GAINED_MAX, last);
 }

@@ -37,7 +37,14 @@ int chain_read(Wire__Disk *const *disks, size_t n, uint64_t timeout_ms, struct c
  * Whether a guest that runs may get that device, as libvirt is told of it: -errno with a sentence
  * as above. Devices other than disks are allowed.
  */
-int chain_check_device(const char *xml, uint64_t timeout_ms, char *ret_why, size_t why_size);
+int chain_read_device(const char *xml, uint64_t timeout_ms, struct chain *ret, char *ret_why,
+		      size_t why_size);
+
+/*
+ * Whether the disks are those of the last run and some new ones, which an edit has added for the
+ * next start. Older versions refuse that start, and forget which disks the last run had.
+ */
+bool chain_has_only_gained(Wire__Disk *const *disks, size_t n, const char *last);
 
 /*
  * Whether the present chain is the expected one: that which an administrator accepted, else that of

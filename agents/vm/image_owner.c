@@ -10,6 +10,8 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "domain/definition.h"
+#include "domain/device/disk_image.h"
 #include "domain/metadata.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/qemu_process.h"
@@ -114,4 +116,30 @@ size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const
 		ret_targets[i] = disks[i]->target;
 	}
 	return n;
+}
+
+int image_owner_enter(struct libvirt_connection *link, virDomainPtr domain, Wire__Disk *disk,
+		      const Wire__AgentRequest *request)
+{
+	_cleanup_(domain_edit_freep) struct hardware *live = NULL;
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0), *list = NULL;
+	_cleanup_(buf_free) struct buf text = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+	const Wire__Disk *chosen;
+	const char *target;
+
+	if (!xml)
+		return -EIO;
+	buf_append_str(&text, xml);
+	if (domain_edit_read(xml, text.len, &live, why, sizeof(why)) < 0 ||
+	    !image_owner_choose(&text, &disk, 1, (const char *const *)request->shared_paths,
+				request->n_shared_paths, &chosen) ||
+	    !image_owner_give(link, &chosen, 1, &target))
+		return 0;
+	/* The list comes first: a label that is not on it would become part of the definition. */
+	list = domain_disk_owner_list(live, target);
+	if (virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, list, DISK_OWNER_PREFIX,
+				 DISK_OWNER_NAMESPACE, VIR_DOMAIN_AFFECT_LIVE) < 0)
+		return -EIO;
+	return 1;
 }

@@ -31,6 +31,13 @@ size_t image_owner_choose(const struct buf *xml, Wire__Disk *const *disks, size_
  */
 size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const *disks, size_t n,
 			const char **ret_targets);
+/*
+ * Both for one image that is about to enter a running guest, as a new disk or in place of the
+ * image of one. 1: the caller labels it with domain_disk_keep_owner(). 0: libvirt sees to it, or it
+ * has the label. -EIO: see connection_error().
+ */
+int image_owner_enter(struct libvirt_connection *link, virDomainPtr domain, Wire__Disk *disk,
+		      const Wire__AgentRequest *request);
 
 /* QEMU's user by libvirt's capabilities; false: they do not tell. */
 bool image_owner_of_qemu(const char *capabilities, uid_t *ret_user, gid_t *ret_group);

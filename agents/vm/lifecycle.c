@@ -7,6 +7,8 @@
 #include <strings.h>
 
 #include "agents/vm/backing_chain.h"
+#include "agents/vm/device/drives.h"
+#include "agents/vm/device/new_disk.h"
 #include "agents/vm/device/tpm_keeper.h"
 #include "agents/vm/device/update.h"
 #include "agents/vm/disk_identity.h"
@@ -88,7 +90,10 @@ static void resolve_disk(virConnectPtr conn, Wire__Disk *disk)
 	wire_set(&disk->kind, strncmp(path, "/dev/", strlen("/dev/")) == 0 ? "block" : "file");
 }
 
-/* The disks of the chain have their paths; its digest is of the names that the definition has. */
+/*
+ * The disks of the chain have their paths; its digest is of the names that the definition has.
+ * 1: it is the expected one; 0: it is not.
+ */
 static int read_start_chain(const Wire__DomStart *start, virConnectPtr conn, struct chain *ret,
 			    char *ret_why, size_t why_size)
 {
@@ -100,7 +105,9 @@ static int read_start_chain(const Wire__DomStart *start, virConnectPtr conn, str
 	for (size_t i = 0; i < copy->n_disks; i++)
 		resolve_disk(conn, copy->disks[i]);
 	r = chain_read(copy->disks, copy->n_disks, CHAIN_MS, ret, ret_why, why_size);
-	if (r < 0 || ret->n == 0)
+	if (r == 0)
+		r = chain_check_state(start->xml, ret_why, why_size);
+	if (r < 0)
 		return r;
 	named = mem_new_array(Wire__Disk, ret->n);
 	list = mem_new_array(Wire__Disk *, ret->n);
@@ -110,6 +117,13 @@ static int read_start_chain(const Wire__DomStart *start, virConnectPtr conn, str
 		list[i] = &named[i];
 	}
 	domain_chain_digest(list, ret->n, ret->digest);
+	if (chain_is_expected(ret->digest, start->chain_accepted, start->last_chain, start->disks,
+			      start->n_disks) ||
+	    chain_has_only_gained(list, ret->n, start->last_chain))
+		return 1;
+	snprintf(ret_why, why_size,
+		 "the disks' backing files are not those of its last run; starting it might "
+		 "destroy newer data");
 	return 0;
 }
 
@@ -121,43 +135,50 @@ static bool check_chain(struct request *request, struct libvirt_connection *link
 	char why[WIRE_TEXT_MAX + 1];
 	int r = read_start_chain(start, conn, ret, why, sizeof(why));
 
-	if (r == 0)
-		r = chain_check_state(start->xml, why, sizeof(why));
-	if (r < 0) {
+	if (r < 0)
 		refuse_disk(request, link, r, why);
-		return false;
-	}
-	if (!chain_is_expected(ret->digest, start->chain_accepted, start->last_chain, start->disks,
-			       start->n_disks)) {
-		say_changed(request, link,
-			    "the disks' backing files are not those of its last run; starting it "
-			    "might destroy newer data", ret);
-		return false;
-	}
-	return true;
+	else if (r == 0)
+		say_changed(request, link, why, ret);
+	return r > 0;
 }
 
-/* False: answered. A snapshot that the cluster has not heard of has newer data than a disk. */
-static bool check_overlays(struct request *request, struct libvirt_connection *link,
-			   const struct chain *chain)
+/* A snapshot that the cluster has not heard of has newer data than a disk. */
+static bool has_unknown_overlay(const char *name, const Wire__DomStart *start,
+				const struct chain *chain, char *ret_why, size_t why_size)
 {
-	const Wire__DomStart *start = request->body->start;
-	char why[WIRE_TEXT_MAX + 1];
-
 	/* A chain that an administrator has accepted is right, whatever else is there. */
 	if (strcmp(chain->digest, start->chain_accepted) == 0)
-		return true;
+		return false;
 	for (size_t i = 0; i < chain->n; i++) {
 		const char *path = chain->disks[i]->source;
 
 		if (domain_disk_is_written(start->disks[i]) && path[0] == '/' &&
-		    overlay_check(request->body->domain->name, start->disks[i], path, why,
-				  sizeof(why)) < 0) {
-			say_changed(request, link, why, chain);
-			return false;
-		}
+		    overlay_check(name, start->disks[i], path, ret_why, why_size) < 0)
+			return true;
 	}
-	return true;
+	return false;
+}
+
+/* False: answered. */
+static bool check_overlays(struct request *request, struct libvirt_connection *link,
+			   const struct chain *chain)
+{
+	char why[WIRE_TEXT_MAX + 1];
+
+	if (!has_unknown_overlay(request->body->domain->name, request->body->start, chain, why,
+				 sizeof(why)))
+		return true;
+	say_changed(request, link, why, chain);
+	return false;
+}
+
+bool vm_disks_could_start(const struct request *request, virConnectPtr conn,
+			  const Wire__DomStart *start, char *ret_why, size_t why_size)
+{
+	_cleanup_(chain_free) struct chain chain = { 0 };
+
+	return read_start_chain(start, conn, &chain, ret_why, why_size) > 0 &&
+	       !has_unknown_overlay(request->body->domain->name, start, &chain, ret_why, why_size);
 }
 
 /* False: answered. By another uuid another guest would be started, which may run elsewhere. */
@@ -328,6 +349,16 @@ static void give_images(const Wire__DomStart *start, const struct chain *chain,
 	free(disks);
 }
 
+static void empty_drives(const struct request *request, struct buf *xml)
+{
+	_cleanup_(freep) char *emptied = drives_without_gone(buf_str(xml), request->body);
+
+	if (!emptied)
+		return;
+	buf_reset(xml);
+	buf_append_str(xml, emptied);
+}
+
 static void start_it(struct request *request, virConnectPtr conn, const struct buf *xml,
 		     struct outcome *ret)
 {
@@ -370,6 +401,7 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	    !check_overlays(request, link, &chain) || !fetch_tpm(request, link, &xml))
 		return;
 	give_images(start, &chain, link, &xml);
+	empty_drives(request, &xml);
 	if (guest_making(request->agent, request->guest) < 0) {
 		tpm_keeper_after_start(request->guest->uuid, false);
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED,
@@ -622,13 +654,14 @@ static void guest_change(virConnectPtr conn, struct request *request, struct out
 void vm_do_change(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomChange *change = request->body->change;
+	_cleanup_(chain_free) struct chain chain = { 0 };
 	char why[VM_WHY_SIZE], text[WIRE_TEXT_MAX + 1];
 	struct outcome outcome;
 	virConnectPtr conn;
 	int r = 0;
 
 	if (change->kind == WIRE__DOM_CHANGE__KIND__DISK && *change->xml)
-		r = chain_check_device(change->xml, CHAIN_MS, text, sizeof(text));
+		r = chain_read_device(change->xml, CHAIN_MS, &chain, text, sizeof(text));
 	if (r < 0) {
 		guest_tell_live(request->agent, request->guest, link);
 		refuse_disk(request, link, r, text);
@@ -636,8 +669,11 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 	}
 	if (agent_connect(request->agent, link, &conn, why) < 0)
 		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
-	else
+	else if (chain.n == 0)
 		guest_change(conn, request, &outcome);
+	else if (!chain.disks[0]->cdrom ||
+		 !drives_change(conn, request->body, chain.disks[0], &outcome))
+		new_disk_plug(request, link, conn, &chain, &outcome);
 	/* The live definition is reported before the answer: the daemon wants both by then. */
 	guest_tell_live(request->agent, request->guest, link);
 	lifecycle_request_finish(request, link, &outcome);

@@ -5,10 +5,12 @@
 #include <string.h>
 
 #include "agents/common/addresses.h"
+#include "agents/vm/device/drives.h"
 #include "agents/vm/image_files.h"
 #include "agents/vm/qemu_version.h"
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/vm.h"
+#include "agents/vm/way_on.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "migrate/libvirt/block_inactive.h"
@@ -290,6 +292,8 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 
 	if (connection_domain(conn, request->guest->uuid, &domain) == 0)
 		xml = virDomainGetXMLDesc(domain, 0);
+	if (xml && !way_on_may_leave(request, conn, xml, method->live, ret))
+		return false;
 	/* If the guest is gone or cannot be asked, the move itself finds that out. */
 	if (!xml || ((method->with_disks ||
 		      migrate_judge_own(conn, xml, (const char *const *)method->shared,
@@ -400,6 +404,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &method, ret) ||
 	    !other_backup_spares(conn, move.uuid, ask->ends_backup, ret) ||
 	    !vm_look_ahead(request, conn, &ahead, &move.method, ret) ||
+	    !drives_eject_gone(conn, request->body, ret) ||
 	    (ask->carry && !vm_carry_begin(request, conn, ret)))
 		return false;
 	/* The forecast is that of the memory alone. */
@@ -408,6 +413,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 	move.max_downtime_ms = ahead.verdict == FORECAST_LONGER_PAUSE ? (uint32_t)ahead.pause_ms
 								      : ask->max_downtime_ms;
 	try_methods(request, conn, &move, ahead, ret);
+	way_on_judge_failure(request, conn, ret);
 	return ret->code != OUTCOME_REFUSED;
 }
 
@@ -742,7 +748,8 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	if (!conn)
 		return;
 	if ((ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) ||
-	    !other_backup_spares(conn, guest->uuid, ask->ends_backup, &outcome)) {
+	    !other_backup_spares(conn, guest->uuid, ask->ends_backup, &outcome) ||
+	    (ask->leaves && !drives_eject_gone(conn, request->body, &outcome))) {
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
@@ -778,6 +785,7 @@ void vm_do_restore(struct request *request, struct libvirt_connection *link)
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
+	drives_before_restore(conn, request->body, &xml);
 	if (guest_making(request->agent, request->guest) < 0) {
 		outcome_set(&outcome, OUTCOME_FAILED, "libvirt does not say how it is");
 	} else {

@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "agents/vm/capabilities.h"
+#include "agents/vm/device/drives.h"
 #include "agents/vm/vm.h"
 #include "base/digest.h"
 #include "base/mem.h"
 #include "domain/definition.h"
+#include "domain/device/medium.h"
 #include "domain/hardware.h"
 #include "domain/running.h"
 #include "migrate/libvirt/late_write.h"
@@ -35,7 +37,7 @@ enum {
  */
 static char *inactive_xml(virDomainPtr domain, const char *live_xml, Wire__Essence *live)
 {
-	_cleanup_(freep) char *stored = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
+	_cleanup_(freep) char *stored = drives_xml_as_defined(domain, VIR_DOMAIN_XML_INACTIVE);
 	_cleanup_(freep) char *xml = stored ? domain_running_definition(live_xml, stored) : NULL;
 	_cleanup_(domain_freep) struct domain *parsed = NULL;
 	struct domain_rules rules = { .runs = true };
@@ -99,7 +101,7 @@ static void tell_live_locked(struct agent *agent, struct guest *guest,
 			     struct libvirt_connection *link)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
-	_cleanup_(freep) char *xml = NULL, *next_xml = NULL;
+	_cleanup_(freep) char *xml = NULL, *next_xml = NULL, *defined = NULL;
 	_cleanup_(wire_freep) Wire__Essence *live = NULL;
 	_cleanup_(wire_freep) Wire__DomainNews *news = NULL;
 	char why[DOMAIN_WHY_SIZE];
@@ -117,19 +119,23 @@ static void tell_live_locked(struct agent *agent, struct guest *guest,
 	raw = digest_bytes(xml, strlen(xml));
 	if (guest->live_told && guest->live_raw == raw)
 		return;
-	if (domain_essence_read(xml, strlen(xml), NULL, &live, why, sizeof(why)) < 0)
+	defined = domain_medium_put_back(xml) ?: mem_strdup(xml);
+	if (domain_essence_read(defined, strlen(defined), NULL, &live, why, sizeof(why)) < 0)
 		return;
 	guest->live_raw = raw;
 	note_writes(guest->uuid, xml);
 	note_cards(agent, guest, xml, live);
-	if (guest->live_told && guest->live_digest == live_digest(live))
+	/* The digest does not show which drives run empty. */
+	if (guest->live_told && guest->live_digest == live_digest(live) &&
+	    strcmp(defined, xml) == 0)
 		return;
 	guest->live_told = true;
 	guest->live_digest = live_digest(live);
 	news = guest_news_locked(agent, guest);
 	news->live = steal_ptr(live);
 	news->needs = capabilities_needs(conn, xml);
-	next_xml = inactive_xml(domain, xml, news->live);
+	drives_tell_emptied(domain, xml, news);
+	next_xml = inactive_xml(domain, defined, news->live);
 	if (next_xml)
 		wire_set(&news->live_xml, next_xml);
 	guest_send_news(agent, news);

@@ -368,6 +368,14 @@ void vm_do_restore(struct request *request, struct libvirt_connection *link);
 void vm_do_drop_image(struct request *request, struct libvirt_connection *link);
 void vm_do_watch(struct request *request, struct libvirt_connection *link);
 
+/* Whether a start would accept the disks as they are now; changes nothing. */
+bool vm_disks_could_start(const struct request *request, virConnectPtr conn,
+			  const Wire__DomStart *start, char *ret_why, size_t why_size);
+
+/* ---- way_on.c */
+
+void vm_do_check(struct request *request, struct libvirt_connection *link);
+
 /* ---- snapshot/request.c */
 
 void vm_do_snapshot(struct request *request, struct libvirt_connection *link);

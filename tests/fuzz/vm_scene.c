@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agents/vm/backing_chain.h"
+#include "agents/vm/device/drives.h"
 #include "agents/vm/device/update.h"
 #include "agents/vm/disk_identity.h"
 #include "agents/vm/image_owner.h"
@@ -18,6 +19,7 @@
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/trouble/capture_files.h"
+#include "agents/vm/way_on.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "migrate/libvirt/block_inactive.h"
@@ -420,6 +422,58 @@ size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const
 	return 0;
 }
 
+int image_owner_enter(struct libvirt_connection *link, virDomainPtr domain, Wire__Disk *disk,
+		      const Wire__AgentRequest *request)
+{
+	return 0;
+}
+
+/* Every file of a guest is there, so that none is looked for on this machine. */
+bool way_on_may_leave(const struct request *request, virConnectPtr conn, const char *live_xml,
+		      bool is_live, struct outcome *ret)
+{
+	return true;
+}
+
+void way_on_judge_failure(const struct request *request, virConnectPtr conn,
+			  struct outcome *outcome)
+{
+}
+
+void vm_do_check(struct request *request, struct libvirt_connection *link)
+{
+	request_finish(request, link, WIRE__AGENT_REPLY__CODE__OK, "", NULL);
+}
+
+char *drives_without_gone(const char *xml, const Wire__AgentRequest *request)
+{
+	return NULL;
+}
+
+void drives_before_restore(virConnectPtr conn, const Wire__AgentRequest *request, char **xml)
+{
+}
+
+bool drives_eject_gone(virConnectPtr conn, const Wire__AgentRequest *request, struct outcome *ret)
+{
+	return true;
+}
+
+char *drives_xml_as_defined(virDomainPtr domain, unsigned flags)
+{
+	return virDomainGetXMLDesc(domain, flags);
+}
+
+void drives_tell_emptied(virDomainPtr domain, const char *xml, Wire__DomainNews *news)
+{
+}
+
+bool drives_change(virConnectPtr conn, const Wire__AgentRequest *request, const Wire__Disk *wanted,
+		   struct outcome *ret)
+{
+	return false;
+}
+
 char *local_disk_path(virConnectPtr conn, const char *name, bool *ret_unknown)
 {
 	*ret_unknown = false;
@@ -518,7 +572,13 @@ int chain_check_state(const char *xml, char *ret_why, size_t why_size)
 	return 0;
 }
 
-int chain_check_device(const char *xml, uint64_t timeout_ms, char *ret_why, size_t why_size)
+bool chain_has_only_gained(Wire__Disk *const *disks, size_t n, const char *last)
+{
+	return false;
+}
+
+int chain_read_device(const char *xml, uint64_t timeout_ms, struct chain *ret, char *ret_why,
+		      size_t why_size)
 {
 	if (fuzz_below(&scene.script, 4) < 3)
 		return 0;

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "agents/vm/image_owner.h"
 #include "agents/vm/snapshot/active_image.h"
 #include "agents/vm/snapshot/copy_image.h"
 #include "agents/vm/snapshot/layer_file.h"
@@ -89,6 +90,23 @@ static int guest_is_on_copy(const struct copy *copy)
 	return r;
 }
 
+/* The new file exists. False: see connection_error(). */
+static bool order_copy(struct snapshot_work *work, const Wire__DiskMove *move, struct buf *out)
+{
+	Wire__Disk disk = WIRE__DISK__INIT;
+	int r;
+
+	disk.kind = (char *)(move->to_device ? "block" : "file");
+	disk.target = move->target;
+	disk.source = move->to;
+	r = image_owner_enter(work->link, work->domain, &disk, work->request->body);
+	/* The copy inherits the labels of the present image. */
+	if (r > 0)
+		domain_disk_keep_owner(work->live, move->target);
+	domain_disk_copy_order(work->live, move, out);
+	return r >= 0;
+}
+
 static void begin_copy(struct copy *copy)
 {
 	struct snapshot_work *work = copy->work;
@@ -106,7 +124,6 @@ static void begin_copy(struct copy *copy)
 		flags |= VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES;
 	if (move->to_device)
 		stale_label_drop(work->request->guest->uuid, move->to);
-	domain_disk_copy_order(work->live, move, &xml);
 	if (virDomainGetBlockInfo(work->domain, move->target, &info, 0) == 0) {
 		if (copy_image_prepare(move, snapshot_work_disk(work, move->target), info.capacity,
 				       domain_disk_image_discards(work->live, move->target), why,
@@ -114,7 +131,8 @@ static void begin_copy(struct copy *copy)
 			outcome_set(&copy->end, OUTCOME_REFUSED, "%s", why);
 			return;
 		}
-		copy->kept->begun = virDomainBlockCopy(work->domain, move->target, buf_str(&xml),
+		copy->kept->begun = order_copy(work, move, &xml) &&
+				    virDomainBlockCopy(work->domain, move->target, buf_str(&xml),
 						       &rate, move->rate != 0, flags) == 0;
 	}
 	if (!copy->kept->begun)

@@ -164,7 +164,8 @@ static void snapshot_answer(struct snapshot_work *work, struct libvirt_connectio
 
 void vm_do_snapshot(struct request *request, struct libvirt_connection *link)
 {
-	struct snapshot_work work = { .request = request, .order = request->body->snapshot };
+	struct snapshot_work work = { .request = request, .link = link,
+				      .order = request->body->snapshot };
 	char why[VM_WHY_SIZE];
 	virConnectPtr conn;
 	int r;

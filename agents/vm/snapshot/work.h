@@ -12,6 +12,7 @@
 
 struct snapshot_work {
 	struct request *request;
+	struct libvirt_connection *link;
 	const Wire__DomSnapshot *order;
 	virDomainPtr domain;
 	/* By the last look: */

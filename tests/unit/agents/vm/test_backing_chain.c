@@ -145,14 +145,35 @@ static void test_device(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(chain_free) struct chain chain = { 0 };
 		char why[600] = "";
 
-		CU_ASSERT_EQUAL(chain_check_device(cases[i].xml, 1000, why, sizeof(why)),
+		CU_ASSERT_EQUAL(chain_read_device(cases[i].xml, 1000, &chain, why, sizeof(why)),
 				cases[i].error);
 		CU_ASSERT_EQUAL(!*why, !cases[i].error);
 		if (cases[i].error == -ENOENT)
 			CU_ASSERT_PTR_NOT_NULL(strstr(why, "disk vdb (/nowhere/to/be/found)"));
 	}
+}
+
+static void test_gained(void)
+{
+	Wire__Disk a = WIRE__DISK__INIT, b = WIRE__DISK__INIT, c = WIRE__DISK__INIT;
+	Wire__Disk *all[] = { &a, &b, &c }, *ran[] = { &a, &c };
+	char last[DOMAIN_CHAIN_DIGEST_SIZE];
+
+	a.target = a.source = (char *)"vda";
+	b.target = b.source = (char *)"vdb";
+	c.target = c.source = (char *)"vdc";
+	domain_chain_digest(ran, 2, last);
+	CU_ASSERT(chain_has_only_gained(all, 3, last));
+	CU_ASSERT_FALSE(chain_has_only_gained(all, 2, last));
+	/* The new disk is what the last run has left behind by a snapshot. */
+	c.chain = &b.source;
+	c.n_chain = 1;
+	CU_ASSERT_FALSE(chain_has_only_gained(all, 3, last));
+	domain_chain_digest(ran, 2, last);
+	CU_ASSERT_FALSE(chain_has_only_gained(all, 3, last));
 }
 
 static int check_data(const char *directory, const char *data, char why[600])
@@ -230,4 +251,5 @@ static void test_place(void)
 
 UNIT_MAIN("agents/vm/backing_chain", { "header", test_header }, { "parse", test_parse },
 	  { "expected", test_expected }, { "read", test_read }, { "device", test_device },
-	  { "data file", test_data_file }, { "place", test_place })
+	  { "data file", test_data_file }, { "place", test_place },
+	  { "gained", test_gained })
