@@ -46,6 +46,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/vm.def \
 	%D%/vm.h \
 	%D%/volume.def \
-	%D%/volume.h
+	%D%/volume.h \
+	%D%/way_on.def \
+	%D%/way_on.h
 unit_tests += tests/unit/messages/test_message
 EXTRA_DIST += %D%/README.md

@@ -22,6 +22,7 @@
 #include "messages/stuck.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
+#include "messages/way_on.h"
 
 enum {
 	DEPTH_MAX = 32,		/* marks within marks; two for each message within another */

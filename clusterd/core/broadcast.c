@@ -10,6 +10,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/trouble/guest_facts.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+#include "clusterd/core/vm/way_on.h"
 #include "wire/message.h"
 
 /* A little more than it takes to start a destination's QEMU, so that no link idles meanwhile. */
@@ -68,11 +69,13 @@ void broadcast_keep_progress(struct core *core, uint64_t vm, const Wire__Progres
 		reconcile_queue_hear(&core->queue, TOPIC_ENDING);
 }
 
-static void hear_progress(struct core *core, const Wire__Progress *progress)
+static void hear_progress(struct core *core, uint32_t sender, const Wire__Progress *progress)
 {
 	const Wire__Vm *vm = progress->domain ? state_vm(core->state, progress->domain->vm) : NULL;
 
-	if (vm)
+	if (vm && progress->checked_for)
+		way_on_hear(core, sender, progress);
+	else if (vm)
 		broadcast_keep_progress(core, vm->id, progress);
 }
 
@@ -94,7 +97,8 @@ bool broadcast_hear(struct core *core, const struct event_frame *frame)
 	if (!core_is_from_member(core, frame))
 		return true;
 	if (frame->header->type == FRAME_PROGRESS) {
-		hear_progress(core, (const Wire__Progress *)(const void *)frame->body);
+		hear_progress(core, frame->sender,
+			      (const Wire__Progress *)(const void *)frame->body);
 		return true;
 	}
 	if (load->facts) {

@@ -80,6 +80,7 @@ void core_free(struct core *core)
 	write_behind_free(&core->behind);
 	two_node_fence_free(&core->two_node);
 	idmap_free(&core->progress, wire_free);
+	idmap_free(&core->checks, wire_free);
 	loads_free(&core->loads);
 	leader_free(core->leader);
 	executor_free(core->executor);

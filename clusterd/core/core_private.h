@@ -52,6 +52,7 @@ struct core {
 	struct leader *leader;
 	struct idmap pendings;		/* by request: struct pending */
 	struct idmap progress;		/* by VM: Wire__Progress */
+	struct idmap checks;		/* the same, with the last check (vm/way_on.h) */
 	struct loads loads;
 	struct digest_vote digests;
 	struct reconcile_queue queue;

@@ -125,6 +125,7 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	local->job = news->job;
 	replace_string(&local->reason, news->reason);
 	replace_string(&local->text, news->text);
+	exec_learn_emptied(local, news);
 	if (news->state == WIRE__DOMAIN_NEWS__STATE__ABSENT) {
 		wire_free(steal_ptr(local->live));
 		wire_free(steal_ptr(local->needs));
@@ -364,6 +365,7 @@ static void run_vms(struct core *core, struct update *update)
 	bool all;
 	uint64_t *ids;
 
+	exec_hear_stops(core);
 	if (!reconcile_queue_begin(core, RECONCILER_VMS, update))
 		return;
 	ids = reconcile_queue_take_vms(core, RECONCILER_VMS, &n, &all);

@@ -29,6 +29,7 @@ void exec_free(void *value)
 	free(local->live_xml);
 	free(local->upkeep.clock_failure);
 	wire_free(local->carry.measured);
+	wire_free(local->way_on.emptied);
 	for (unsigned slot = 0; slot < SLOTS; slot++) {
 		free(local->done[slot].text);
 		free(local->done[slot].chain);

@@ -32,14 +32,16 @@ enum exec_request {
 	ASK_CHANGE,
 	ASK_RETRY,
 	ASK_SNAPSHOT,
+	ASK_CHECK,
 };
 
 /*
  * Asks at a time: the long one, one that may overtake it (cancel, kill, hand-over), one that only
  * looks whether the guest is ready, a change of its hardware or snapshots, which may take long, the
- * capture of one that hangs, and work on the files of disks that migrate.
+ * capture of one that hangs, work on the files of disks that migrate, and the check whether it
+ * could run again.
  */
-enum { SLOT_MAIN, SLOT_SIDE, SLOT_PROBE, SLOT_CHANGE, SLOT_CAPTURE, SLOT_CARRY, SLOTS };
+enum { SLOT_MAIN, SLOT_SIDE, SLOT_PROBE, SLOT_CHANGE, SLOT_CAPTURE, SLOT_CARRY, SLOT_CHECK, SLOTS };
 
 struct exec_slot {
 	uint64_t id;			/* 0 = free */
@@ -94,6 +96,15 @@ struct local_postcopy {
 	bool has_run;			/* at the destination */
 };
 
+/* Whether a guest here could run again (clusterd/core/vm/exec_way_on.c). */
+struct local_way_on {
+	uint64_t answer_ms, epoch;	/* of the last check that was broadcast */
+	uint64_t refused;		/* the hang and rung of the last restart that was refused */
+	Wire__Essence *emptied;		/* only its drives that run empty; NULL: none does */
+	uint64_t emptied_generation;	/* for which that was reported */
+	uint64_t void_chain;		/* see exec_before_command(); 0 = none */
+};
+
 struct local_vm {
 	uint64_t vm;
 	uint64_t moves_generation, moved_ms;	/* of the last ask for a move, and when */
@@ -121,6 +132,7 @@ struct local_vm {
 	struct local_upkeep upkeep;
 	struct local_carry carry;
 	struct local_postcopy postcopy;
+	struct local_way_on way_on;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
 
 	struct exec_slot slots[SLOTS];
@@ -231,6 +243,7 @@ struct executor {
 	uint64_t first_ms;		/* when the first one could be made */
 	unsigned starting;		/* start asks under way */
 	bool crowded;			/* so many that another one had to wait */
+	uint64_t stops;			/* digest of the cluster stop and of this node's drain */
 	struct idmap ranks;		/* by VM id: struct watch_rank */
 	size_t rank_n[RANKS + 1];	/* how many VMs have it */
 	uint64_t watched;		/* of the cluster's VMs and what they name: a digest */
@@ -341,12 +354,24 @@ void exec_volume_free(void *value);
 void exec_tell_live(struct vm_context *context);
 /* Can the definition with which a guest runs take the place of this one? */
 bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence);
+/* That definition, with what the running guest cannot know of the stored one. For free(). */
+char *exec_adopted_xml(const struct local_vm *local, const char *stored);
 
 /*
  * clusterd/core/vm/exec_hotplug.c: changes the hardware of a guest that runs here, and reports the
  * result.
  */
 void exec_change(struct vm_context *context);
+
+/* clusterd/core/vm/exec_way_on.c: the check that a drain or a cluster stop waits for. */
+void exec_tell_way_on(struct vm_context *context);
+/* Makes all VMs due when a drain of this node or a cluster stop has begun or ended. */
+void exec_hear_stops(struct core *core);
+/* Whether a guest that hangs could start again; false also until that is known. key: the hang. */
+bool exec_may_restart(struct vm_context *context, uint64_t key);
+/* Warns of drives that run empty because their images were missing. */
+void exec_tell_emptied(struct vm_context *context);
+void exec_learn_emptied(struct local_vm *local, const Wire__DomainNews *news);
 
 /* clusterd/core/vm/carry/exec_carry.c: the work that a carry waits for, in any phase. */
 void exec_carry(struct vm_context *context);
@@ -450,7 +475,17 @@ Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot, enum
 uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm);
 /* The paths of volumes that are declared shared, or that the cluster mounts. */
 void exec_shared_paths(const struct state *state, char ***ret, size_t *ret_n);
+/* What a start of the VM here asks of the agent. */
+Wire__DomStart *exec_start_order(const struct vm_context *context);
 void exec_ask_start(struct vm_context *context);
+/*
+ * A command is about to be applied. If the record shows that the chain of the last run says nothing
+ * about the next start (pending_disks.h), this node remembers that: the command may drop the
+ * evidence.
+ */
+void exec_before_command(struct core *core, const Wire__Command *command);
+/* The time to save or restore the VM's memory. */
+uint32_t exec_save_timeout_ms(const struct vm_context *context);
 /* The VM's time to shut down. */
 uint32_t exec_stop_timeout_ms(const struct vm_context *context);
 /* A Windows may be installing updates, unless it has crashed. */

@@ -37,6 +37,7 @@ struct watched_vm {
 	uint64_t look_ms;		/* since when; 0 = none is */
 	uint64_t proof_ms;		/* the same of newer proofs that nodes are off */
 	uint64_t no_place_ms;		/* why it has no place was proposed last */
+	uint64_t check_op, check_ms;	/* that waits for a check (vm/way_on.h), and since when */
 	uint32_t kept;			/* node with room for it while it waits for another VM */
 };
 

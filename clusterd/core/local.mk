@@ -224,6 +224,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/drain.c \
 	%D%/vm/drain.h \
 	%D%/vm/exec_hotplug.c \
+	%D%/vm/exec_way_on.c \
 	%D%/vm/exec_inventory.c \
 	%D%/vm/exec_postcopy.c \
 	%D%/vm/exec_readiness.c \
@@ -243,6 +244,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/leader_balance.c \
 	%D%/vm/leader_drain.c \
 	%D%/vm/leader_follow.c \
+	%D%/vm/leader_way_on.c \
+	%D%/vm/pending_disks.c \
+	%D%/vm/pending_disks.h \
+	%D%/vm/way_on.h \
 	%D%/vm/leader_migrate.c \
 	%D%/vm/leader_start_queue.c \
 	%D%/vm/leader_vm.c \
@@ -267,6 +272,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/snapshot/new_files.h \
 	%D%/vm/snapshot/running_disks.c \
 	%D%/vm/snapshot/running_disks.h \
+	%D%/vm/snapshot/running_hardware.c \
+	%D%/vm/snapshot/running_hardware.h \
+	%D%/vm/snapshot/revert_place.c \
+	%D%/vm/snapshot/revert_place.h \
 	%D%/vm/snapshot/snapshots.c \
 	%D%/vm/snapshot/snapshots.h \
 	%D%/vm/start_order.c \
@@ -331,6 +340,8 @@ unit_tests += tests/unit/clusterd/core/cluster/test_stop
 tests_unit_clusterd_core_cluster_test_stop_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_drain
 tests_unit_clusterd_core_vm_test_drain_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_pending_edit
+tests_unit_clusterd_core_vm_test_pending_edit_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/state/test_cluster_clock
 tests_unit_clusterd_core_state_test_cluster_clock_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/fencing/test_leader_fence

@@ -14,6 +14,7 @@
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/volume/stale_image.h"
+#include "clusterd/core/vm/snapshot/revert_place.h"
 #include "messages/cluster.h"
 #include "messages/judge.h"
 #include "wire/command.h"
@@ -232,6 +233,11 @@ static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *com
 		vm = state_vm_named(core->state, command->vm_change->name);
 		return !vm || place_changes(core->state, &core->loads, core->standing.ready_nodes,
 					    vm, command->vm_change, why, size)
+			       ? WIRE__VERDICT__CODE__OK
+			       : WIRE__VERDICT__CODE__NO_CAPACITY;
+	case WIRE__COMMAND__BODY_SNAPSHOT_ASK:
+		return revert_has_place(core->state, &core->loads, core->standing.ready_nodes,
+					command->snapshot_ask, why, size)
 			       ? WIRE__VERDICT__CODE__OK
 			       : WIRE__VERDICT__CODE__NO_CAPACITY;
 	case WIRE__COMMAND__BODY_FENCE_TEST:

@@ -30,6 +30,7 @@ static void on_apply(void *above, const Wire__Entry *entry, struct update *updat
 	Wire__Verdict *verdict;
 	uint64_t request;
 
+	exec_before_command(core, command);
 	apply_command(core->state, command, entry->index, entry->epoch, &core->behind.changes,
 		      &verdict, &request);
 	if (command && command->body_case == WIRE__COMMAND__BODY_CHECK)

@@ -70,6 +70,7 @@ struct host {
 	struct waiting asks[ASKS];
 	struct host *peers[PEERS];
 	const char *fails[HOST_ACTS];
+	Wire__AgentRequest *last[HOST_ACTS];
 	uint64_t lun_mib;
 	const char *complaint;	/* of its volume, which works */
 	uint64_t pulse; /* nodes whose heartbeats move there */
@@ -110,6 +111,8 @@ static void drop_asks(struct host *host, bool all)
 
 void host_free(struct host *host)
 {
+	for (size_t i = 0; i < HOST_ACTS; i++)
+		wire_free(host->last[i]);
 	drop_asks(host, true);
 	free(host->leased);
 	free(host);
@@ -118,6 +121,17 @@ void host_free(struct host *host)
 void host_meet(struct host *host, unsigned node, struct host *peer)
 {
 	host->peers[node] = peer;
+}
+
+const Wire__AgentRequest *host_last_ask(const struct host *host, enum host_act_kind kind)
+{
+	return host->last[kind];
+}
+
+static void keep_ask(struct host *host, enum host_act_kind kind, const Wire__AgentRequest *request)
+{
+	wire_free(host->last[kind]);
+	host->last[kind] = wire_dup(&request->base);
 }
 
 void host_fail(struct host *host, enum host_act_kind kind, const char *why)
@@ -614,16 +628,20 @@ static void do_snapshot(struct host *host, struct waiting *waiting)
 	answer(host, waiting, code, "");
 }
 
+static Wire__AgentReply__Code failure_code(const char *why)
+{
+	return why && strncmp(why, "unfit", strlen("unfit")) == 0 ? CODE(UNFIT) : CODE(FAILED);
+}
+
 static void do_start(struct host *host, struct waiting *waiting)
 {
 	struct domain_here *domain = take(host, waiting->request->domain);
 
+	keep_ask(host, HOST_START, waiting->request);
 	if (host->fails[HOST_START]) {
 		domain->state = STATE(ABSENT);
-		answer(host, waiting,
-		       strncmp(host->fails[HOST_START], "unfit", strlen("unfit")) == 0
-			       ? CODE(UNFIT)
-			       : CODE(FAILED), host->fails[HOST_START]);
+		answer(host, waiting, failure_code(host->fails[HOST_START]),
+		       host->fails[HOST_START]);
 		return;
 	}
 	if (strcmp(domain->name, COPIES_VM) == 0 && !(copies_nodes() >> (host->node - 1) & 1)) {
@@ -747,7 +765,8 @@ static void do_migrate(struct host *host, struct waiting *waiting)
 		there = to ? find(to, domain->vm) : NULL;
 		if (exists(there) && there->state == STATE(INCOMING))
 			end(to, there, WIRE__VM_REPORT__CAUSE__INCOMING_LOST);
-		answer(host, waiting, is_hopeless(host) ? CODE(HOPELESS) : CODE(FAILED),
+		answer(host, waiting,
+		       is_hopeless(host) ? CODE(HOPELESS) : failure_code(host->fails[HOST_MOVE]),
 		       host->fails[HOST_MOVE] ? host->fails[HOST_MOVE] : "cannot connect");
 		return;
 	}
@@ -1322,10 +1341,16 @@ static void act_on(struct host *host, struct waiting *waiting)
 		do_hand_over(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_SAVE:
+		keep_ask(host, HOST_SAVE, waiting->request);
 		do_save(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_RESTORE:
 		do_restore(host, waiting);
+		break;
+	case WIRE__AGENT_REQUEST__BODY_CHECK:
+		answer(host, waiting,
+		       host->fails[HOST_CHECK] ? failure_code(host->fails[HOST_CHECK]) : CODE(OK),
+		       host->fails[HOST_CHECK] ? host->fails[HOST_CHECK] : "");
 		break;
 	case WIRE__AGENT_REQUEST__BODY_DROP_IMAGE:
 		do_drop(host, waiting);

@@ -17,7 +17,8 @@
 struct host;
 
 enum host_act_kind {
-	HOST_START, HOST_MOVE, HOST_SAVE, HOST_STOP, HOST_RESTORE, HOST_DROP, HOST_CHANGE, HOST_ACTS
+	HOST_START, HOST_MOVE, HOST_SAVE, HOST_STOP, HOST_RESTORE, HOST_DROP, HOST_CHANGE,
+	HOST_CHECK, HOST_ACTS
 };
 
 struct host *host_new(void *world, unsigned node);
@@ -84,6 +85,8 @@ bool host_act(struct host *host);
 
 size_t host_running(const struct host *host, uint64_t *ret_vms, size_t max);
 bool host_runs(const struct host *host, uint64_t vm);
+/* The last request of that kind, for a start or a save; NULL: there was none. */
+const Wire__AgentRequest *host_last_ask(const struct host *host, enum host_act_kind kind);
 /* Does what it writes reach its disk? */
 bool host_writes(const struct host *host, uint64_t vm);
 /* The uuid of a guest here; was it started by other tools, and not taken over since? */

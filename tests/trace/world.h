@@ -144,6 +144,11 @@ void world_fail_stops(struct world *world, const char *why);	/* of a Windows */
 void world_fail_restores(struct world *world, unsigned node, const char *why);
 void world_fail_drops(struct world *world, unsigned node, const char *why);
 void world_fail_changes(struct world *world, unsigned node, const char *why);
+/* "unfit…": its guests could not run again; else the check has no result. */
+void world_fail_checks(struct world *world, unsigned node, const char *why);
+/* What its agent was asked last; NULL: nothing of that kind. */
+const Wire__AgentRequest *world_last_start(const struct world *world, unsigned node);
+const Wire__AgentRequest *world_last_save(const struct world *world, unsigned node);
 /* Saves have no result in time and go on until they are called off, or end late after all. */
 void world_save_slowly(struct world *world, bool yes);
 void world_save_ends(struct world *world, const char *vm);

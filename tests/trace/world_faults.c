@@ -319,6 +319,21 @@ void world_fail_changes(struct world *world, unsigned node, const char *why)
 	host_fail(world->machines[node].host, HOST_CHANGE, why);
 }
 
+void world_fail_checks(struct world *world, unsigned node, const char *why)
+{
+	host_fail(world->machines[node].host, HOST_CHECK, why);
+}
+
+const Wire__AgentRequest *world_last_start(const struct world *world, unsigned node)
+{
+	return host_last_ask(world->machines[node].host, HOST_START);
+}
+
+const Wire__AgentRequest *world_last_save(const struct world *world, unsigned node)
+{
+	return host_last_ask(world->machines[node].host, HOST_SAVE);
+}
+
 void world_fail_restores(struct world *world, unsigned node, const char *why)
 {
 	host_fail(world->machines[node].host, HOST_RESTORE, why);

@@ -15,8 +15,10 @@
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/start_order.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+#include "clusterd/core/vm/way_on.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/cluster.h"
+#include "messages/way_on.h"
 #include "wire/limits.h"
 
 /* A node whose daemon starts anew is back by then. */
@@ -29,6 +31,7 @@ struct halting {
 	size_t busy, stays_n;
 	const Wire__Vm *stays;		/* the first that cannot be stopped … */
 	uint32_t away;			/* … for it is, or may be, on this node */
+	char blocked[2 * WIRE_TEXT_MAX];	/* why the first one is left running; or "" */
 };
 
 /* Memory for which there is no volume is given up. */
@@ -91,16 +94,27 @@ static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *
 {
 	bool runs = vm->phase == WIRE__VM__PHASE__RUN, acts = leader_acts(core, vm->owner);
 	uint32_t away = holder_away(core, vm, update);
+	/* A change of its hardware, or work on a snapshot, is over soon. */
+	bool is_due = runs && acts && vm->action != WIRE__VM__ACTION__CHANGE &&
+		      vm->action != WIRE__VM__ACTION__SNAPSHOT;
+	char why[WIRE_TEXT_MAX];
+	enum way_on way = is_due ? leader_way_on(core, vm, why, sizeof(why), update) : WAY_ON_CLEAR;
 
+	if (way == WAY_ON_BLOCKED) {
+		if (!halting->blocked[0])
+			snprintf(halting->blocked, sizeof(halting->blocked),
+				 MSG_VM_NOT_SAVED_FOR_STOP, why);
+		return;
+	}
 	if (!away || (acts && (runs || vm->phase == WIRE__VM__PHASE__STOPPING))) {
 		halting->busy++;
 	} else if (halting->stays_n++ == 0) {
 		halting->stays = vm;
 		halting->away = away;
 	}
-	/* A change of its hardware, or work on a snapshot, is over soon. */
-	if (runs && acts && vm->action != WIRE__VM__ACTION__CHANGE &&
-	    vm->action != WIRE__VM__ACTION__SNAPSHOT)
+	if (way == WAY_ON_AWAITED)
+		return;
+	if (is_due)
 		halt_stop_vm(core, halting, vm, update);
 	else if (acts && halting->stage == HALT_FORCE)
 		halt_force_vm(core, vm, update);
@@ -134,7 +148,7 @@ static void halt_propose_end(struct core *core, const struct halting *halting,
 {
 	const Wire__Vm *vm = halting->stays;
 	Wire__DrainEnd body = WIRE__DRAIN_END__INIT;
-	char text[WIRE_TEXT_MAX];
+	char text[sizeof(halting->blocked)];
 
 	if (leader_proposed_lately(core, &core->leader->halted_ms, update))
 		return;
@@ -142,10 +156,12 @@ static void halt_propose_end(struct core *core, const struct halting *halting,
 		snprintf(text, sizeof(text), MSG_CLUSTER_VMS_STAY, halting->stays_n,
 			 halting->stays_n == 1 ? "" : "s", node_name(core->state, halting->away),
 			 vm->name);
+	else if (halting->blocked[0])
+		snprintf(text, sizeof(text), "%s", halting->blocked);
 	else
 		snprintf(text, sizeof(text), MSG_CLUSTER_VMS_OFF);
 	body.op = halting->halt->op;
-	body.empty = !vm;
+	body.empty = !vm && !halting->blocked[0];
 	body.text = text;
 	core_propose_body(core, &body.base, update);
 }

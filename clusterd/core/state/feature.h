@@ -78,6 +78,9 @@ enum feature {
 	FEATURE_SPARE_SNAPSHOT = 3,	/* a backup may take one snapshot more than the limit */
 	FEATURE_GUEST_STATES = 3,	/* a guest sleeps, crashes, is frozen, or ends in a move */
 	FEATURE_GUEST_FAULTS = 3,	/* a node's facts name TPMs that are not copied, and more */
+	FEATURE_PENDING_EDITS = 3,	/* a pending edit blocks neither a start nor a snapshot */
+	FEATURE_COLD_TRIES = 3,	/* failed restores use up no tries of the cold start after them */
+	FEATURE_PAUSED_QUICK = 3,	/* a paused VM returns from a drain by a quick migration */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

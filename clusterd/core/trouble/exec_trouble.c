@@ -233,6 +233,9 @@ bool exec_trouble(struct vm_context *context)
 		exec_ask_capture(context);
 		return true;
 	}
+	if (what == SAYS(CLIMB) && ladder_next(vm, NULL) == RUNG_RESTART &&
+	    !exec_may_restart(context, capture_key(vm)))
+		return false;
 	if (what != SAYS(NONE))
 		report_guest(context, what, "");
 	return false;

@@ -11,7 +11,10 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/trouble/guest_state.h"
+#include "clusterd/core/vm/pending_disks.h"
+#include "domain/hardware.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
 
@@ -147,6 +150,9 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 	const Wire__Operation *op = state_operation(apply->state, vm->action_op);
 	const Wire__Essence *live = report->live ? report->live->live : NULL;
 	const char *why = report->text[0] ? report->text : MSG_VM_CAUSE_UNKNOWN;
+	/* The edit that waits has voided the chain of the last run, and it stays void. */
+	bool has_no_chain = apply_has(apply, FEATURE_PENDING_EDITS) && !vm->chain_last[0] &&
+			    vm->live && live && pending_disks_kept_images(vm->live, live);
 	_cleanup_(freep) char *text = NULL;
 
 	vm->action = WIRE__VM__ACTION__NO_ACTION;
@@ -165,6 +171,8 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 		vm->pending_restart = false;
 	if (report->live)
 		apply_vm_runs_as(apply, vm, report->live);
+	if (has_no_chain && vm->pending_restart && !domain_images_equal(vm->essence, live))
+		record_text(&vm->chain_last, "");
 	record_message((ProtobufCMessage **)&vm->change, NULL);
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__DONE, text);
 }

@@ -12,6 +12,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
 #include "clusterd/core/vm/overdue_stop.h"
@@ -494,7 +495,9 @@ void apply_vm_move(struct apply *apply)
 
 bool apply_vm_send(struct apply *apply, Wire__Vm *vm, uint32_t to)
 {
-	bool quick = vm->drain == WIRE__VM__DRAIN__QUICK;
+	bool quick = vm->drain == WIRE__VM__DRAIN__QUICK ||
+		     (apply_has(apply, FEATURE_PAUSED_QUICK) &&
+		      drain_is_quick_for_pause(apply->state, vm));
 	Wire__VmMove move = WIRE__VM_MOVE__INIT;
 	Wire__Verdict__Code code = apply->code;
 	_cleanup_(freep) char *image = NULL;

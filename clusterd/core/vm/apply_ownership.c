@@ -352,6 +352,8 @@ static const char *step_failed(struct apply *apply, Wire__Vm *vm, const Wire__Vm
 static const char *step_cold(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *step)
 {
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_COLD_START, step->detail);
+	if (apply_has(apply, FEATURE_COLD_TRIES))
+		vm->tries = 0;
 	apply_image_unused(apply, vm);
 	apply_vm_order_reset(vm);
 	apply_vm_move_to(apply, vm, VM_PHASE_OFF);

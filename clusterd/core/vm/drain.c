@@ -5,8 +5,10 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/volume/stale_image.h"
 #include "messages/vm.h"
 
 const char *const drain_words[DRAIN_WORDS] = {
@@ -37,6 +39,16 @@ bool drain_leaves(const Wire__Node *node, const Wire__Vm *vm)
 bool drain_waits_for(const Wire__Node *node, const Wire__Vm *vm)
 {
 	return vm_holds(vm, (uint32_t)node->id) && !drain_leaves(node, vm);
+}
+
+bool drain_is_quick_for_pause(const struct state *state, const Wire__Vm *vm)
+{
+	_cleanup_(freep) char *image = NULL;
+	char why[400];
+
+	if (vm->drain == WIRE__VM__DRAIN__LIVE && vm->wanted == WIRE__VM__WANTED__PAUSED)
+		image = stale_image_place(state, vm, why, sizeof(why));
+	return image;
 }
 
 void drain_say_away(const struct state *state, const char *name, char *ret, size_t size)

@@ -39,4 +39,10 @@ bool drain_waits_for(const Wire__Node *node, const Wire__Vm *vm);
  */
 void drain_say_away(const struct state *state, const char *name, char *ret, size_t size);
 
+/*
+ * Whether a VM with drain=live goes by a quick migration because it is paused. It loses nothing by
+ * that, and after a live one QEMU before version 10 could not move it again.
+ */
+bool drain_is_quick_for_pause(const struct state *state, const Wire__Vm *vm);
+
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
 #include "clusterd/core/trouble/guest_state.h"
@@ -16,6 +17,7 @@
 #include "clusterd/core/vm/migration_methods.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/pending_disks.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
@@ -69,6 +71,36 @@ bool exec_too_soon(struct vm_context *context, enum exec_request kind)
 
 /* ------------------------------------------------------------------ asks */
 
+static bool volume_works_here(const struct core *core, const Wire__Volume *volume)
+{
+	const Wire__Node *self = state_node(core->state, core->node);
+
+	for (size_t i = 0; self && self->facts && i < self->facts->n_volumes; i++)
+		if (strcmp(self->facts->volumes[i], volume->name) == 0)
+			return true;
+	return false;
+}
+
+static void name_media_volumes(const struct core *core, const Wire__Essence *essence,
+			       Wire__AgentRequest *request)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++) {
+		const Wire__Disk *disk = essence->disks[i];
+		const Wire__Volume *volume =
+			disk->cdrom ? volume_of_path(core->state, disk->source) : NULL;
+		size_t n = request->n_media_volumes, at = 0;
+
+		if (!volume || !volume_works_here(core, volume))
+			continue;
+		while (at < n && strcmp(request->media_volumes[at], volume->target) != 0)
+			at++;
+		if (at < n)
+			continue;
+		request->media_volumes = mem_resize(request->media_volumes, n + 1, sizeof(char *));
+		request->media_volumes[request->n_media_volumes++] = mem_strdup(volume->target);
+	}
+}
+
 Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot,
 				 enum exec_request kind, uint32_t deadline_ms)
 {
@@ -82,6 +114,8 @@ Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot,
 	wire_set(&domain->name, context->vm->name);
 	request->domain = domain;
 	request->deadline_ms = deadline_ms;
+	name_media_volumes(context->core, context->vm->essence, request);
+	name_media_volumes(context->core, context->vm->live, request);
 	ask->request = request;
 	context->local->slots[slot] = (struct exec_slot){
 		.id = ask->id,
@@ -120,17 +154,43 @@ static uint32_t start_limit_ms(const struct state *state, const Wire__Essence *e
 	return (uint32_t)(set_s > by_size_s ? set_s : by_size_s) * 1000;
 }
 
-void exec_ask_start(struct vm_context *context)
+/* Names the chain of the last run together with the images of the next start. */
+static uint64_t chain_key(const Wire__Vm *vm)
+{
+	uint64_t key = digest_add(digest_start(), vm->chain_last, strlen(vm->chain_last) + 1);
+	char next[DOMAIN_CHAIN_DIGEST_SIZE] = "";
+
+	if (vm->essence)
+		domain_chain_digest(vm->essence->disks, vm->essence->n_disks, next);
+	return digest_finish(digest_add(key, next, strlen(next))) | 1;
+}
+
+void exec_before_command(struct core *core, const Wire__Command *command)
+{
+	const Wire__Vm *vm = NULL;
+
+	if (command && command->body_case == WIRE__COMMAND__BODY_VM_STEP)
+		vm = state_vm(core->state, command->vm_step->vm);
+	else if (command && command->body_case == WIRE__COMMAND__BODY_VM_EDIT)
+		vm = state_vm_named(core->state, command->vm_edit->name);
+	else if (command && command->body_case == WIRE__COMMAND__BODY_VM_CHANGE)
+		vm = state_vm_named(core->state, command->vm_change->name);
+	if (!vm || !pending_disks_void_chain(vm))
+		return;
+	executor_vm(core->executor, vm->id)->way_on.void_chain = chain_key(vm);
+	reconcile_queue_hear_vm(&core->queue, vm->id);
+}
+
+Wire__DomStart *exec_start_order(const struct vm_context *context)
 {
 	const Wire__Essence *essence = context->vm->essence;
-	Wire__AgentRequest *request;
 	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
 
-	request = exec_new_ask(context, SLOT_MAIN, ASK_START,
-			       start_limit_ms(context->core->state, essence));
 	wire_set(&start->xml, context->vm->xml);
 	wire_set(&start->chain_accepted, context->vm->chain_accepted);
-	wire_set(&start->last_chain, context->vm->chain_last);
+	if (!pending_disks_void_chain(context->vm) &&
+	    context->local->way_on.void_chain != chain_key(context->vm))
+		wire_set(&start->last_chain, context->vm->chain_last);
 	start->n_disks = essence ? essence->n_disks : 0;
 	start->disks = mem_new_array(Wire__Disk *, start->n_disks);
 	start->cpu = cpu_for_start(context->core->state, context->vm,
@@ -144,8 +204,16 @@ void exec_ask_start(struct vm_context *context)
 	exec_shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
 	start->files = exec_snapshot_files(context->core->state, context->vm);
 	start->paused = context->vm->parked;
+	return start;
+}
+
+void exec_ask_start(struct vm_context *context)
+{
+	uint32_t limit_ms = start_limit_ms(context->core->state, context->vm->essence);
+	Wire__AgentRequest *request = exec_new_ask(context, SLOT_MAIN, ASK_START, limit_ms);
+
 	request->body_case = WIRE__AGENT_REQUEST__BODY_START;
-	request->start = start;
+	request->start = exec_start_order(context);
 }
 
 uint32_t exec_stop_timeout_ms(const struct vm_context *context)
@@ -313,10 +381,23 @@ void exec_ask_hand_over(struct vm_context *context)
 		(uint32_t)state_setting_number(context->core->state, SET_MIGRATION_GUARD_MS);
 }
 
+/* With a fixed limit a large guest would be paused for all of it, and then not be saved. */
+uint32_t exec_save_timeout_ms(const struct vm_context *context)
+{
+	enum { PORTION_MIB = 64 * 1024, LONGEST_MS = 7 * MIGRATE_MS };
+	const Wire__Essence *essence = vm_in_force(context->vm);
+	uint64_t portions = essence && essence->memory_mib > PORTION_MIB
+				    ? (essence->memory_mib - 1) / PORTION_MIB + 1
+				    : 1;
+	uint32_t each_ms = setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S);
+
+	return portions < LONGEST_MS / each_ms ? (uint32_t)portions * each_ms : LONGEST_MS;
+}
+
 void exec_ask_save(struct vm_context *context)
 {
-	Wire__AgentRequest *request = exec_new_ask(context, SLOT_MAIN, ASK_SAVE,
-						   setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
+	Wire__AgentRequest *request =
+		exec_new_ask(context, SLOT_MAIN, ASK_SAVE, exec_save_timeout_ms(context));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_SAVE;
 	request->save = wire_new(&wire__dom_save__descriptor);
@@ -330,8 +411,8 @@ void exec_ask_save(struct vm_context *context)
 
 void exec_ask_restore(struct vm_context *context)
 {
-	Wire__AgentRequest *request = exec_new_ask(context, SLOT_MAIN, ASK_RESTORE,
-						   setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S));
+	Wire__AgentRequest *request =
+		exec_new_ask(context, SLOT_MAIN, ASK_RESTORE, exec_save_timeout_ms(context));
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_RESTORE;
 	request->restore = wire_new(&wire__dom_restore__descriptor);
@@ -375,6 +456,7 @@ void exec_ask_change(struct vm_context *context)
 	wire_free(steal_ptr(context->local->live));
 	request->body_case = WIRE__AGENT_REQUEST__BODY_CHANGE;
 	request->change = wire_dup(&context->vm->change->how->base);
+	exec_shared_paths(context->core->state, &request->shared_paths, &request->n_shared_paths);
 }
 
 /* ------------------------------------------------------------------ reports */
@@ -471,6 +553,7 @@ void exec_report_action(struct vm_context *context, Wire__VmReport__What what, c
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
 	char difference[WIRE_TEXT_MAX + 1] = "";
+	_cleanup_(freep) char *xml = NULL;
 
 	if (vm_reported_lately(context, what))
 		return;
@@ -481,7 +564,7 @@ void exec_report_action(struct vm_context *context, Wire__VmReport__What what, c
 		live.difference = difference;
 		live.adopt = exec_may_adopt(local, expected);
 		if (live.adopt)
-			live.xml = local->live_xml;
+			live.xml = xml = exec_adopted_xml(local, context->vm->xml);
 		report.live = &live;
 	}
 	report.what = what;

@@ -2,7 +2,9 @@
 /* This node's report of a running guest: its running definition, and what that needs. */
 #include <string.h>
 
+#include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "domain/device/boot_order.h"
 #include "domain/hardware.h"
 #include "migrate/cpu_features.h"
 #include "wire/limits.h"
@@ -32,6 +34,13 @@ bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence)
 	return local->live_xml && strlen(local->live_xml) <= WIRE_XML_MAX;
 }
 
+char *exec_adopted_xml(const struct local_vm *local, const char *stored)
+{
+	_cleanup_(freep) char *kept = domain_boot_order_kept(local->live_xml, stored);
+
+	return kept && strlen(kept) <= WIRE_XML_MAX ? steal_ptr(kept) : mem_strdup(local->live_xml);
+}
+
 /* The definition that runs is not the one on record: say it for each change. */
 static void tell_definition(struct vm_context *context)
 {
@@ -43,6 +52,7 @@ static void tell_definition(struct vm_context *context)
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
 	char difference[WIRE_TEXT_MAX + 1], chain[DOMAIN_CHAIN_DIGEST_SIZE];
+	_cleanup_(freep) char *xml = NULL;
 
 	if (!local->live || !known)
 		return;
@@ -65,7 +75,8 @@ static void tell_definition(struct vm_context *context)
 	live.live = local->live;
 	live.difference = difference;
 	live.adopt = exec_may_adopt(local, vm->essence);
-	live.xml = live.adopt ? local->live_xml : (char *)protobuf_c_empty_string;
+	if (live.adopt)
+		live.xml = xml = exec_adopted_xml(local, vm->xml);
 	command.body_case = WIRE__COMMAND__BODY_VM_LIVE;
 	command.vm_live = &live;
 	core_propose(context->core, &command, context->update);
@@ -133,4 +144,5 @@ void exec_tell_live(struct vm_context *context)
 {
 	tell_definition(context);
 	tell_needs(context);
+	exec_tell_emptied(context);
 }

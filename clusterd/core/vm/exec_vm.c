@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "clusterd/core/executor_private.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/trouble/guest_state.h"
@@ -18,6 +19,7 @@
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "wire/limits.h"
 #include "wire/vm_action.h"
 
@@ -401,6 +403,7 @@ static void phase_run(struct vm_context *context)
 		 !snapshots_are_switching(context->vm))
 		exec_tell_live(context);
 	exec_tell_ready(context);
+	exec_tell_way_on(context);
 }
 
 /* The agent says how it went off, in a reply that may come after the news that it has. */
@@ -546,6 +549,15 @@ static bool tell_backup_ended(struct vm_context *context, const struct exec_done
 	return true;
 }
 
+/* By this message a drain knows that a quick migration would not help. */
+static void report_unfit_move(struct vm_context *context, const struct exec_done *done)
+{
+	_cleanup_(freep) char *why = message_cut(result_text(context, done), WIRE_TEXT_MAX - 100);
+	_cleanup_(freep) char *text = mem_printf(MSG_VM_NO_RESTORE_EITHER, why);
+
+	exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN), text);
+}
+
 static void copying_source(struct vm_context *context)
 {
 	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
@@ -564,6 +576,10 @@ static void copying_source(struct vm_context *context)
 		return;
 	if (tell_backup_ended(context, done)) {
 		exec_ask_migrate(context);
+		return;
+	}
+	if (done && done->code == WIRE__AGENT_REPLY__CODE__UNFIT) {
+		report_unfit_move(context, done);
 		return;
 	}
 	if (done || context->vm->cancel) {

@@ -14,8 +14,10 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/drain.h"
+#include "clusterd/core/vm/way_on.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "wire/limits.h"
 
 enum {
@@ -23,6 +25,8 @@ enum {
 	AGAIN_MS = 10000,		/* after a try */
 	LOOK_MS = 2000,			/* after no place was found */
 	STUCK_MS = 10000,		/* a node whose clusterd starts anew is back by then */
+	DOWN_MS = 75000,		/* for a VM that has left; outlasts a restart pause */
+	QUEUED_MS = 600000,		/* the same if it only waits for its turn to start */
 };
 
 /* A VM that is to go, on this leader's clock. */
@@ -46,6 +50,9 @@ struct drain {
 	size_t stays_n;
 	const Wire__Vm *left;		/* the first one that is set to stay, and how many are */
 	size_t left_n;
+	size_t arriving;		/* VMs that have left, and are about to run elsewhere */
+	const Wire__Vm *down;		/* the first one that has left, and does not run */
+	const struct state *state;
 };
 
 static void evacuee_free(void *value)
@@ -99,12 +106,51 @@ static void drain_cannot_move(struct core *core, struct drain *drain, const Wire
 
 /* ---- which ones ---- */
 
-/* When its time is up, one that should go live goes by way of a file. */
+/* The failed operations of the VM in this drain, the newest first. *at begins as SIZE_MAX. */
+static const Wire__Operation *next_failure(const struct drain *drain, const Wire__Vm *vm,
+					   size_t *at)
+{
+	size_t n = state_count(drain->state, WIRE__TABLE__TABLE_OPERATION);
+
+	for (*at = *at < n ? *at : n; *at > 0;) {
+		const Wire__Operation *op =
+			state_at(drain->state, WIRE__TABLE__TABLE_OPERATION, --*at);
+
+		if (op->id <= drain->node->drain->op)
+			break;
+		if (op->vm == vm->id && op->outcome == WIRE__OPERATION__OUTCOME__FAILED)
+			return op;
+	}
+	return NULL;
+}
+
+/*
+ * When its time is up, one that should go live goes by way of a file. A paused one does so from the
+ * start, unless that has failed.
+ */
 static Wire__Vm__Drain drain_method(const struct drain *drain, const Wire__Vm *vm)
 {
-	return drain->stage == DRAIN_QUICK && vm->drain == WIRE__VM__DRAIN__LIVE
-		       ? WIRE__VM__DRAIN__QUICK
-		       : vm->drain;
+	size_t at = SIZE_MAX;
+
+	if (vm->drain != WIRE__VM__DRAIN__LIVE)
+		return vm->drain;
+	if (drain->stage == DRAIN_QUICK ||
+	    (drain_is_quick_for_pause(drain->state, vm) && !next_failure(drain, vm, &at)))
+		return WIRE__VM__DRAIN__QUICK;
+	return WIRE__VM__DRAIN__LIVE;
+}
+
+/* The nodes on which a try of this drain has shown that the VM cannot be restored there. */
+static uint64_t nodes_without_restore(const struct drain *drain, const Wire__Vm *vm)
+{
+	const Wire__Operation *op;
+	uint64_t nodes = 0;
+
+	for (size_t at = SIZE_MAX; (op = next_failure(drain, vm, &at));)
+		if (op->to && (message_is(op->text, MSG_VM_NO_RESTORE_EITHER) ||
+			       message_is(op->text, MSG_VM_RUNS_ELSEWHERE)))
+			nodes |= vm_phase_bit(op->to);
+	return nodes;
 }
 
 /*
@@ -139,7 +185,12 @@ static bool may_try(const struct core *core, const struct drain *drain, const Wi
 		    const struct evacuee *evacuee)
 {
 	uint64_t ready = core->standing.ready_nodes, left;
+	uint64_t unfit = drain_method(drain, vm) == WIRE__VM__DRAIN__QUICK
+				 ? nodes_without_restore(drain, vm)
+				 : 0;
 
+	if (unfit && !(place_movable(core->state, ready, vm) & ~unfit & ~vm_phase_bit(vm->owner)))
+		return false;
 	if (evacuee->tries < TRIES)
 		return true;
 	if (drain_method(drain, vm) != WIRE__VM__DRAIN__LIVE)
@@ -148,27 +199,20 @@ static bool may_try(const struct core *core, const struct drain *drain, const Wi
 	return left != 0;
 }
 
-/* How the last try of this drain went; what failed before it says nothing. */
-static const char *last_try(const struct state *state, const struct drain *drain,
-			    const Wire__Vm *vm)
-{
-	for (size_t i = state_count(state, WIRE__TABLE__TABLE_OPERATION); i-- > 0;) {
-		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, i);
-
-		if (op->id <= drain->node->drain->op)
-			break;
-		if (op->vm == vm->id && op->outcome == WIRE__OPERATION__OUTCOME__FAILED)
-			return op->text;
-	}
-	return "";
-}
-
 /* The VM was tried often enough. */
 static void drain_give_up_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
 			     struct update *update)
 {
-	const char *how = last_try(core->state, drain, vm);
+	unsigned tries = evacuee_of(core, drain, vm->id)->tries;
+	size_t at = SIZE_MAX;
+	const Wire__Operation *last = next_failure(drain, vm, &at);
+	const char *how = last ? last->text : "";
 	char why[2 * WIRE_TEXT_MAX], no_place[400] = "";
+
+	/* The count begins again with each stage, and this one may have had no try. */
+	if (!tries && last)
+		for (tries = 1; next_failure(drain, vm, &at);)
+			tries++;
 
 	/* Without a place for its memory not one of them has begun. */
 	if (drain_method(drain, vm) == WIRE__VM__DRAIN__QUICK)
@@ -176,8 +220,26 @@ static void drain_give_up_vm(struct core *core, struct drain *drain, const Wire_
 	if (*no_place)
 		how = no_place;
 	snprintf(why, sizeof(why), *how ? MSG_VM_TRIED_IN_VAIN_WHY : MSG_VM_TRIED_IN_VAIN, vm->name,
-		 evacuee_of(core, drain, vm->id)->tries, how);
+		 tries, how);
 	drain_cannot_move(core, drain, vm, why, update);
+}
+
+/* A VM that is to be stopped, and started elsewhere, waits for its owner's check. */
+static void drain_queue_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
+			   const struct evacuee *evacuee, struct update *update)
+{
+	struct evicted_vm evicted = { vm, drain_method(drain, vm), evacuee->tried };
+	char why[WIRE_TEXT_MAX];
+	enum way_on way = leader_way_on(core, vm, why, sizeof(why), update);
+
+	if (evicted.method == WIRE__VM__DRAIN__QUICK)
+		evicted.avoided = nodes_without_restore(drain, vm) ?: evacuee->tried;
+	if (way == WAY_ON_CLEAR)
+		drain->vms[drain->vms_n++] = evicted;
+	else if (way == WAY_ON_AWAITED)
+		drain->busy++;
+	else
+		say_stays(drain, why);
 }
 
 static void drain_check_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
@@ -201,9 +263,7 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 		else
 			drain->busy++;
 	} else if (may_try(core, drain, vm, evacuee)) {
-		drain->vms[drain->vms_n++] = (struct evicted_vm){ .vm = vm,
-								  .method = drain_method(drain, vm),
-								  .avoided = evacuee->tried };
+		drain_queue_vm(core, drain, vm, evacuee, update);
 	} else if (drain->stage == DRAIN_QUICK || !drain->node->drain->until_ms) {
 		drain_give_up_vm(core, drain, vm, update);
 	} else {
@@ -294,16 +354,104 @@ static void send_all(struct core *core, struct drain *drain, struct update *upda
 
 /* ---- the end ---- */
 
+/* A node that goes off, or has died, waits for nobody; nor does one in a stopped cluster. */
+static bool drain_has_sent(const struct core *core, const struct drain *drain, const Wire__Vm *vm)
+{
+	const struct evacuee *evacuee = idmap_get(&core->leader->evacuees, vm->id);
+	const Wire__Node *node = drain->node;
+	const Wire__Operation *op = state_operation(core->state, node->drain->op);
+
+	if (node->drain->shutdown || node->state != WIRE__NODE__STATE__UP ||
+	    state_cluster(core->state)->halt || vm->unmanaged || vm->parked ||
+	    vm->wanted == WIRE__VM__WANTED__STOPPED)
+		return false;
+	/* A new leader has only the record. */
+	return (evacuee && evacuee->op == node->drain->op) ||
+	       (op && vm->away_from == node->id && vm->since_ms >= op->begun_ms);
+}
+
+/* The drain is over only when the VMs that it has sent away run again, or do not. */
+static void drain_follow_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
+			    struct update *update)
+{
+	uint64_t until_ms = vm->since_ms + (vm->detail[0] ? DOWN_MS : QUEUED_MS);
+
+	switch (vm->phase) {
+	case WIRE__VM__PHASE__STARTING:
+	case WIRE__VM__PHASE__RESUMING:
+	case WIRE__VM__PHASE__RESTORING:
+	case WIRE__VM__PHASE__CONSUMED:
+	case WIRE__VM__PHASE__OFF:
+	case WIRE__VM__PHASE__SAVED:
+	case WIRE__VM__PHASE__FAILED:
+		break;
+	default:
+		return;
+	}
+	if (vm->owner && leader_acts(core, vm->owner)) {
+		drain->arriving++;
+	} else if (vm->phase != WIRE__VM__PHASE__FAILED && core->wall_ms < until_ms) {
+		update_wake(update, core->now_ms + (until_ms - core->wall_ms));
+		drain->arriving++;
+	} else if (!drain->down) {
+		drain->down = vm;
+	}
+}
+
+static bool operation_has_cold_start(const Wire__Operation *op)
+{
+	for (size_t i = 0; i < op->n_marks; i++)
+		if (message_is(op->marks[i]->what, MSG_VM_MARK_PLACED))
+			return true;
+	return false;
+}
+
+/* The operation that has restarted a VM whose migration lost its memory; NULL: there is none. */
+static const Wire__Operation *drain_find_restart(const struct core *core, const struct drain *drain)
+{
+	for (size_t i = state_count(core->state, WIRE__TABLE__TABLE_OPERATION); i-- > 0;) {
+		const Wire__Operation *op = state_at(core->state, WIRE__TABLE__TABLE_OPERATION, i);
+		const Wire__Vm *vm = state_vm(core->state, op->vm);
+		const Wire__Operation *before;
+		size_t at = i;
+
+		if (op->id <= drain->node->drain->op)
+			break;
+		if (!vm || !operation_has_cold_start(op) || !drain_has_sent(core, drain, vm))
+			continue;
+		if (op->kind == WIRE__OPERATION__KIND__QUICK)
+			return op;
+		before = next_failure(drain, vm, &at);
+		if (op->kind == WIRE__OPERATION__KIND__RESTART && before &&
+		    before->ended_ms == op->begun_ms && before->node == drain->node->id &&
+		    (before->kind == WIRE__OPERATION__KIND__LIVE ||
+		     before->kind == WIRE__OPERATION__KIND__QUICK))
+			return op;
+	}
+	return NULL;
+}
+
 static void drain_propose_end(struct core *core, const struct drain *drain, struct update *update)
 {
 	struct watched_node *watched = &core->leader->nodes[drain->node->id];
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__DrainEnd body = WIRE__DRAIN_END__INIT;
+	const Wire__Operation *restart;
 	char text[2 * WIRE_TEXT_MAX];
 
 	if (leader_proposed_lately(core, &watched->drained_ms, update))
 		return;
-	if (drain->there == 0 && drain->left_n == 1)
+	restart = drain->there ? NULL : drain_find_restart(core, drain);
+	if (drain->down)
+		snprintf(text, sizeof(text), MSG_VM_DRAIN_LEFT_DOWN, drain->down->name,
+			 drain->node->name,
+			 drain->down->detail[0] ? drain->down->detail : MSG_VM_NOT_STARTED_YET);
+	else if (restart)
+		snprintf(text, sizeof(text), MSG_VM_DRAIN_RESTARTED, drain->node->name,
+			 restart->vm_name,
+			 restart->kind == WIRE__OPERATION__KIND__RESTART ? restart->reason
+									 : MSG_VM_NO_NODE_RESTORED);
+	else if (drain->there == 0 && drain->left_n == 1)
 		snprintf(text, sizeof(text), MSG_VM_DRAINED_BUT_ONE, drain->node->name,
 			 drain->left->name);
 	else if (drain->there == 0 && drain->left_n)
@@ -318,7 +466,7 @@ static void drain_propose_end(struct core *core, const struct drain *drain, stru
 	record_line(text, sizeof(text));
 	body.node = (uint32_t)drain->node->id;
 	body.op = drain->node->drain->op;
-	body.empty = drain->there == 0;
+	body.empty = drain->there == 0 && !drain->down && !restart;
 	body.text = text;
 	command.body_case = WIRE__COMMAND__BODY_DRAIN_END;
 	command.drain_end = &body;
@@ -344,6 +492,7 @@ static void reconcile_drain(struct core *core, const Wire__Node *node, struct up
 	bool acts = leader_acts(core, (uint32_t)node->id);
 	struct drain drain = {
 		.node = node,
+		.state = core->state,
 		.stage = stage_of(core, node, update),
 		.vms = mem_new_array(struct evicted_vm, all),
 	};
@@ -351,8 +500,11 @@ static void reconcile_drain(struct core *core, const Wire__Node *node, struct up
 	for (size_t i = 0; i < all; i++) {
 		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
 
-		if (!vm_holds(vm, (uint32_t)node->id))
+		if (!vm_holds(vm, (uint32_t)node->id)) {
+			if (vm->phase != WIRE__VM__PHASE__RUN && drain_has_sent(core, &drain, vm))
+				drain_follow_vm(core, &drain, vm, update);
 			continue;
+		}
 		if (drain_leaves(node, vm)) {
 			drain.left = drain.left ? drain.left : vm;
 			drain.left_n++;
@@ -364,7 +516,7 @@ static void reconcile_drain(struct core *core, const Wire__Node *node, struct up
 	}
 	if (acts)
 		send_all(core, &drain, update);
-	if (drain.there == 0 || (acts && drain.busy == 0))
+	if (!drain.arriving && (drain.there == 0 || (acts && drain.busy == 0)))
 		drain_propose_end(core, &drain, update);
 	free(drain.vms);
 }

@@ -15,6 +15,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
+#include "clusterd/core/vm/cpu_compat.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
 
@@ -420,6 +421,24 @@ static bool waits_for_restore(const struct core *core, const Wire__Vm *vm)
 	       place_may_come(core->state, core->standing.ready_nodes, vm, vm->tried_nodes);
 }
 
+/* The node that a drain has saved the VM on is still at its work, and takes it back; 0: not so. */
+static uint32_t drained_source(const struct core *core, const Wire__Vm *vm)
+{
+	const Wire__Node *record = state_node(core->state, vm->last_node);
+	char room[CPU_WHY_SIZE];
+	Wire__Node node;
+
+	if (!record || !record->drain || record->drain->shutdown ||
+	    (vm->tried_nodes & vm_phase_bit(vm->last_node)))
+		return 0;
+	node = *record;
+	node.drained = false;
+	if (place_blocked(core->state, core->standing.ready_nodes, vm, &node, room, sizeof(room)) ||
+	    !place_has_room(core->state, &core->loads, vm, &node, room, sizeof(room)))
+		return 0;
+	return vm->last_node;
+}
+
 /* A saved VM goes where it was sent, else back, else anywhere that has not failed. */
 static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 {
@@ -444,6 +463,8 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 			snprintf(not_there, sizeof(not_there), "%s", why);
 	}
 	node = place_one(core->state, &core->loads, ready, vm, vm->tried_nodes, why, sizeof(why));
+	if (!node)
+		node = drained_source(core, vm);
 	if (node)
 		propose_on(core, vm, WIRE__VM__PHASE__RESTORING, node, not_there, update);
 	else if (vm->tried_nodes && (vm->cold_start_on_lost_save || !waits_for_restore(core, vm)))

@@ -367,6 +367,7 @@ static const struct kind {
 	[BODY(WATCH)] = { do_watch, false, false },
 	[BODY(READY)] = { do_ready, false, false },
 	[BODY(CHANGE)] = { do_nothing, true, false },
+	[BODY(CHECK)] = { do_nothing, true, false },
 };
 
 void host_job_due(struct host *host, uint64_t number)

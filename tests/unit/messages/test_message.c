@@ -22,6 +22,7 @@
 #include "messages/stuck.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
+#include "messages/way_on.h"
 #include "tests/unit/unit.h"
 
 /* Rows like the product's, sorted for binary search. */

@@ -11,6 +11,7 @@
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
+#include "clusterd/core/vm/snapshot/running_hardware.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
 #include "messages/retention.h"
@@ -218,7 +219,7 @@ static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnap
 		return REFUSED(LIMIT, MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
 	/* A revert would bring back hardware that the guest has never had. */
 	if (!apply_snapshots_take_work(apply, vm) ||
-	    (!given->backup && !apply_snapshots_same_hardware(apply, vm)))
+	    (!given->backup && !running_hardware_allows(apply, vm, given)))
 		return false;
 	if (*given->image && !guest_runs(vm))
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_MEMORY_NOT_RUNNING, vm->name);

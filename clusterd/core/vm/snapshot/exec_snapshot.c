@@ -13,6 +13,7 @@
 #include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
+#include "clusterd/core/vm/snapshot/running_hardware.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "messages/snapshot.h"
@@ -89,7 +90,7 @@ static void report_step(struct vm_context *context, const Wire__VmSnapshot *snap
 			const struct exec_done *done)
 {
 	const Wire__Vm *vm = context->vm;
-	_cleanup_(freep) char *text = NULL, *xml = NULL;
+	_cleanup_(freep) char *text = NULL, *xml = NULL, *remarks = NULL;
 	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
 	Wire__SnapshotStep step = WIRE__SNAPSHOT_STEP__INIT;
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -101,7 +102,8 @@ static void report_step(struct vm_context *context, const Wire__VmSnapshot *snap
 	step.snapshot = snapshot ? snapshot->id : vm->action_op;
 	step.what = what;
 	step.target = (char *)target;
-	step.text = text = message_cut(done->text, WIRE_TEXT_MAX - 200);
+	remarks = what == STEP(TAKEN) ? running_hardware_remarks(vm, snapshot, done->text) : NULL;
+	step.text = text = message_cut(remarks ? remarks : done->text, WIRE_TEXT_MAX - 200);
 	step.frozen = done->frozen;
 	step.memory = done->memory;
 	step.other_backup = done->code == CODE(OTHER_BACKUP);
@@ -176,6 +178,9 @@ Wire__DomSnapshot *exec_snapshot_order(struct vm_context *context, uint64_t tag,
 	request->body_case = WIRE__AGENT_REQUEST__BODY_SNAPSHOT;
 	request->snapshot = wire_new(&wire__dom_snapshot__descriptor);
 	context->local->slots[SLOT_CHANGE].op = request->snapshot->op = tag;
+	if (context->vm->disk_move)
+		exec_shared_paths(context->core->state, &request->shared_paths,
+				  &request->n_shared_paths);
 	wire_free(steal_ptr(context->local->live));
 	return request->snapshot;
 }
@@ -197,12 +202,12 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 		     Wire__DomSnapshot__Step step)
 {
 	const Wire__Vm *vm = context->vm;
-	uint64_t save_ms = state_setting_number(context->core->state, SET_VM_SAVE_TIMEOUT_S) * 1000;
 	bool saves = step == ORDER(SWITCH) && *snapshot->image;
 	bool freezes = step == ORDER(SWITCH) && snapshot->frozen;
 	uint32_t freeze_s = !freezes ? 0 : vm->is_windows ? FREEZE_WINDOWS_S : FREEZE_S;
 	Wire__DomSnapshot *order = exec_snapshot_order(
-		context, step_tag(vm, snapshot, step), saves ? (uint32_t)save_ms : freeze_s * 1000);
+		context, step_tag(vm, snapshot, step),
+		saves ? exec_save_timeout_ms(context) : freeze_s * 1000);
 
 	order->step = step;
 	order->freeze_s = freeze_s;
@@ -213,7 +218,7 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 	order->max_blackout_ms = exec_longest_pause_ms(context->core, vm);
 	order->last_backup = vm->backup ? backup_bitmap(vm->backup->last) : 0;
 	if (step == ORDER(MAKE))
-		wire_set(&order->xml, vm->xml);
+		order->xml = running_hardware_definition(vm, snapshot, context->local->live_xml);
 	if (step == ORDER(TIDY))
 		list_unused(context->core->state, vm, &order->n_unused, &order->unused);
 }

@@ -2,8 +2,10 @@
 /* Tests stopping and restarting the whole cluster, and stopping a node without losing its VMs. */
 #include <string.h>
 
+#include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -242,8 +244,27 @@ static void test_slow_vm_holds_none_up(void)
 	world_free(world);
 }
 
+/* A guest that could not be restored keeps running, unless the power is about to fail. */
+static void test_no_way_on(void)
+{
+	struct world *world = world_with_three();
+	unsigned node = world_runs(world, "web");
+
+	world_raise_level(world, FEATURE_STOP_DEADLINE);
+	world_fail_checks(world, node, "unfit: its disk was deleted");
+	stop(world, true);
+	world_settle(world, 60000);
+	CU_ASSERT(world_has(world, "web", node) && halt(world)->over);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_NOT_SAVED_FOR_STOP), 1);
+	stop_within(world, true, 300);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_vm(world, "web")->phase, WIRE__VM__PHASE__SAVED);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/cluster/stop", { "stopped", test_stopped },
 	  { "cold_start", test_cold_start }, { "saved", test_saved }, { "cannot", test_cannot },
 	  { "leader", test_leader }, { "node", test_node },
 	  { "least important first", test_least_important_first },
-	  { "slow VM holds none up", test_slow_vm_holds_none_up })
+	  { "slow VM holds none up", test_slow_vm_holds_none_up },
+	  { "no_way_on", test_no_way_on })

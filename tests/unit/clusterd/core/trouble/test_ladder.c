@@ -6,6 +6,7 @@
 
 #include "clusterd/core/state/feature.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/unit.h"
 
@@ -265,8 +266,24 @@ static void test_settings(void)
 	world_free(old);
 }
 
+static void test_no_way_on(void)
+{
+	struct world *world = begin("restart");
+	unsigned first = world_runs(world, "web");
+
+	world_fail_checks(world, first, "unfit: its kernel is missing");
+	hang(world);
+	pass(world, 60000);
+	CU_ASSERT_EQUAL(told(world), 1000);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_HANG_NO_RESTART), 1);
+	world_fail_checks(world, first, "the check has no result");
+	pass(world, 20000);
+	CU_ASSERT_EQUAL(told(world), 1001);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/trouble/ladder", { "words", test_words }, { "default", test_default },
 	  { "each rung once", test_each_rung_once }, { "no other node", test_no_other_node },
 	  { "no false alarm", test_no_false_alarm }, { "watchdog", test_watchdog },
 	  { "an answer after the watchdog", test_answer_after_watchdog },
-	  { "flood", test_flood }, { "settings", test_settings })
+	  { "flood", test_flood }, { "no way on", test_no_way_on }, { "settings", test_settings })

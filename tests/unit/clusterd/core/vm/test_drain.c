@@ -5,6 +5,7 @@
 
 #include "clusterd/core/state/feature.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -628,6 +629,126 @@ static void test_first_level(void)
 	world_free(world);
 }
 
+/* ---- no step without a way on ---- */
+
+static bool drain_failed_with(struct world *world, const char *text)
+{
+	return drain_op(world)->outcome == WIRE__OPERATION__OUTCOME__FAILED &&
+	       strstr(drain_op(world)->text, text);
+}
+
+static void test_stop_without_way_on(void)
+{
+	struct world *world = world_with_six();
+
+	world_set(world, "a", "drain", "stop");
+	world_fail_checks(world, 1, "unfit: its kernel is missing");
+	drain(world, 1, 0);
+	world_settle(world, 60000);
+	CU_ASSERT(drain_failed_with(world, "a keeps running, because it could not run again: "
+					   "unfit: its kernel is missing"));
+	world_fail_checks(world, 1, "libvirt hangs");
+	drain(world, 1, 0);
+	world_settle(world, 60000);
+	CU_ASSERT(drain_failed_with(world, "n1 could not check"));
+	CU_ASSERT_EQUAL(last_kind(world, "a"), WIRE__OPERATION__KIND__START);
+	/* A node that goes off asks no more. */
+	drain_so(world, 1, 0, true);
+	world_settle(world, 60000);
+	CU_ASSERT(world_runs(world, "a") > 1);
+	world_free(world);
+}
+
+static void test_no_turn_to_quick(void)
+{
+	struct world *world = world_with_six();
+
+	world_raise_level(world, FEATURE_MESSAGES);
+	world_fail_moves(world, "unfit: no such bridge");
+	drain(world, 1, 300);
+	world_settle(world, 400000);
+	CU_ASSERT(world_has(world, "a", 1));
+	CU_ASSERT_PTR_NULL(world_last_save(world, 1));
+	CU_ASSERT(drain_failed_with(world, "no such bridge"));
+	world_free(world);
+}
+
+static void test_saved_returns(void)
+{
+	struct world *world = world_with_six();
+
+	world_set(world, "a", "drain", "quick");
+	world_fail_restores(world, 2, "no such file");
+	world_fail_restores(world, 3, "no such file");
+	drain(world, 1, 0);
+	world_settle(world, 120000);
+	CU_ASSERT(world_has(world, "a", 1));
+	CU_ASSERT(drain_failed_with(world, "1 VM on n1 cannot leave it: a "));
+	world_free(world);
+}
+
+static void test_lost_is_no_success(void)
+{
+	for (int cold = 0; cold < 2; cold++) {
+		struct world *world = world_with_six();
+
+		world_raise_level(world, FEATURE_COLD_TRIES);
+		world_set(world, "a", "drain", "quick");
+		world_set(world, "a", "cold_start_on_lost_save", cold ? "yes" : "no");
+		for (unsigned n = 1; n <= 3; n++)
+			world_fail_restores(world, n, "the image is damaged");
+		drain(world, 1, 0);
+		world_settle(world, 120000);
+		CU_ASSERT_EQUAL(drain_op(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
+		CU_ASSERT(message_is(drain_op(world)->text,
+				     cold ? MSG_VM_DRAIN_RESTARTED : MSG_VM_DRAIN_LEFT_DOWN));
+		CU_ASSERT_EQUAL(world_runs(world, "a") != 0, cold);
+		world_free(world);
+	}
+}
+
+static void test_ended_on_the_way(void)
+{
+	struct world *world = world_with_six();
+
+	world_copy_slowly(world, true);
+	drain(world, 1, 0);
+	while (world_vm(world, "a")->phase != WIRE__VM__PHASE__COPYING)
+		world_tick(world);
+	world_settle(world, 1000);
+	world_copy_ends(world, "a", 1, WIRE__VM_REPORT__CAUSE__CRASHED);
+	world_copy_slowly(world, false);
+	world_settle(world, 120000);
+	CU_ASSERT(world_runs(world, "a") > 1);
+	CU_ASSERT(drain_failed_with(world, "a lost its memory on the way"));
+	world_free(world);
+}
+
+static void test_paused_goes_quick(void)
+{
+	struct world *world = world_with_six();
+
+	world_raise_level(world, FEATURE_PAUSED_QUICK);
+	world_want(world, "a", WIRE__VM__WANTED__PAUSED);
+	world_settle(world, 3000);
+	for (unsigned turn = 0; turn < 2; turn++) {
+		if (turn == 0)
+			drain(world, 1, 0);
+		else
+			resume(world, 1, true);
+		world_settle(world, 30000);
+		CU_ASSERT_EQUAL(world_vm(world, "a")->owner == 1, turn == 1);
+		CU_ASSERT_EQUAL(last_kind(world, "a"), WIRE__OPERATION__KIND__QUICK);
+		CU_ASSERT_EQUAL(last_kind(world, "d"), WIRE__OPERATION__KIND__LIVE);
+	}
+	world_fail_saves(world, "no space left");
+	drain(world, 1, 0);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(last_kind(world, "a"), WIRE__OPERATION__KIND__LIVE);
+	CU_ASSERT_EQUAL(drain_op(world)->outcome, WIRE__OPERATION__OUTCOME__DONE);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_stays },
 	  { "own_ways", test_own_ways }, { "stop_without_place", test_stop_without_place },
 	  { "stop_without_device", test_stop_without_device },
@@ -647,4 +768,9 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "failback_refused_on_arrival", test_failback_refused_on_arrival },
 	  { "failback_spares_second_try", test_failback_spares_second_try },
 	  { "failback_in_flight_at_first_level", test_failback_in_flight_at_first_level },
-	  { "first_level", test_first_level })
+	  { "first_level", test_first_level },
+	  { "stop_without_way_on", test_stop_without_way_on },
+	  { "no_turn_to_quick", test_no_turn_to_quick }, { "saved_returns", test_saved_returns },
+	  { "lost_is_no_success", test_lost_is_no_success },
+	  { "ended_on_the_way", test_ended_on_the_way },
+	  { "paused_goes_quick", test_paused_goes_quick })

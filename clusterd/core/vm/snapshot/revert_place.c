@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/core/vm/snapshot/revert_place.h"
+
+#include <stdio.h>
+
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
+#include "messages/way_on.h"
+
+/* NULL: the node can run it. The memory that the VM has now is free by then. */
+static const char *revert_obstacle(const struct state *state, const struct loads *loads,
+				   uint64_t ready, const Wire__Vm *reverted, const Wire__Node *node,
+				   char *room, size_t size)
+{
+	const Wire__Vm *vm = state_vm(state, reverted->id);
+	uint64_t freed_mib = node->id == vm->owner ? vm_in_force(vm)->memory_mib : 0;
+	const char *why = place_blocked(state, ready, reverted, node, room, size);
+	Wire__Essence more = *reverted->essence;
+	Wire__Vm grown = *reverted;
+
+	if (why || more.memory_mib <= freed_mib)
+		return why;
+	more.memory_mib -= freed_mib;
+	more.memory_now_mib = 0;
+	grown.essence = &more;
+	return place_has_room(state, loads, &grown, node, room, size) ? NULL : room;
+}
+
+bool revert_has_place(const struct state *state, const struct loads *loads, uint64_t ready,
+		      const Wire__SnapshotAsk *ask, char *ret_why, size_t size)
+{
+	const Wire__Vm *vm = state_vm_named(state, ask->name);
+	const Wire__VmSnapshot *snapshot =
+		vm && ask->snapshot ? snapshots_named(vm, ask->snapshot->name) : NULL;
+	bool has_place = false, restores;
+	Wire__Vm reverted;
+
+	if (ask->what != WIRE__SNAPSHOT_ASK__WHAT__REVERT || !ask->check || !ask->start ||
+	    !snapshot || !ask->essence || vm->phase != WIRE__VM__PHASE__RUN)
+		return true;
+	restores = *snapshot->image && !ask->cold;
+	reverted = *vm;
+	reverted.essence = ask->essence;
+	reverted.live = NULL;
+	reverted.needs = restores ? snapshot->needs : NULL;
+	reverted.phase = restores ? WIRE__VM__PHASE__SAVED : WIRE__VM__PHASE__OFF;
+	reverted.owner = 0;
+	reverted.n_maybe = 0;
+	reverted.unfit_nodes = 0;
+	for (size_t i = 0; !has_place && i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		char room[CPU_WHY_SIZE];
+		const char *why =
+			revert_obstacle(state, loads, ready, &reverted, node, room, sizeof(room));
+
+		has_place = !why;
+		if (why && (i == 0 || node->id == vm->owner))
+			snprintf(ret_why, size, MSG_SNAPSHOT_REVERT_NO_PLACE, vm->name, node->name,
+				 why);
+	}
+	if (has_place)
+		ret_why[0] = '\0';
+	return has_place;
+}
