@@ -366,6 +366,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/ovf_manifest.h \
 	%D%/vm/settings_compare.c \
 	%D%/vm/settings_compare.h \
+	%D%/vm/revert_files.c \
+	%D%/vm/revert_files.h \
 	%D%/vm/staging.c \
 	%D%/vm/staging.h \
 	%D%/vm/vm_directory.c \

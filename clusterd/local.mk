@@ -94,6 +94,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/command_private.h \
 	%D%/control/command_setting.c \
 	%D%/control/command_size.c \
+	%D%/control/command_drive.c \
 	%D%/control/command_snapshot.c \
 	%D%/control/command_vm.c \
 	%D%/control/command_volume.c \

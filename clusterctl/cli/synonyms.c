@@ -202,6 +202,7 @@ static const struct phrase {
 	{ "setvcpus", "vm set NAME vcpus=4" },
 	{ "attach-disk", "vm disk add" },
 	{ "detach-disk", "vm disk remove" },
+	{ "change-media", "vm cd insert NAME ISO" },
 	{ "attach-interface", "vm nic add NAME bridge=BRIDGE" },
 	{ "detach-interface", "vm nic remove" },
 	{ "dominfo", "vm show", true },

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The hardware of a VM: vm set memory= and vcpus=, vm disk and vm nic. */
+/* The hardware of a VM: vm set memory=, vcpus= and boot=, vm disk, vm cd and vm nic. */
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { MAGIC_SIZE = 4, TARGET_SIZE = 4 };
@@ -139,12 +140,40 @@ static json_t *changes_of(struct ctl *ctl, const struct cli_call *call)
 	return changes;
 }
 
+/* NULL: the words set no boot order. */
+static const char *find_boot_order(const struct cli_call *call)
+{
+	char key[PARAMS_KEY_MAX];
+	const char *value;
+
+	for (size_t i = 1; i < call->words_n; i++)
+		if (cli_split(call->words[i], key, sizeof(key), &value) && strcmp(key, "boot") == 0)
+			return value;
+	return NULL;
+}
+
+static int set_boot_order(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error;
+
+	if (call->words_n == 2)
+		return hardware_send_change(ctl, call,
+					    json_pack("{s:s,s:s,s:s}", "do", "vm-boot", "name",
+						      cli_word(call, 0), "order",
+						      find_boot_order(call)));
+	error = ctl_error_make(EXIT_USAGE, "invalid",
+			       "boot is set in a command of its own: it changes the definition");
+	return ctl_fail(ctl, &error);
+}
+
 int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
 	size_t sizes = count_sizes(call);
 	struct ctl_error error = { 0 };
 
+	if (find_boot_order(call))
+		return set_boot_order(ctl, call);
 	if (sizes && sizes == call->words_n - 1)
 		return set_size(ctl, call);
 	if (sizes || cli_has(call, "next-start")) {
@@ -376,6 +405,36 @@ static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
 	return exit;
 }
 
+/* By its name, or by the first volume descriptor of ISO 9660 or UDF. */
+static bool looks_like_cd(const char *path)
+{
+	enum { DESCRIPTOR_AT = 32769, ID_SIZE = 5 };
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char id[ID_SIZE + 1] = "";
+
+	if (fd >= 0 && pread(fd, id, ID_SIZE, DESCRIPTOR_AT) != ID_SIZE)
+		id[0] = '\0';
+	if (fd >= 0)
+		close(fd);
+	return ends_in(path, ".iso") || ends_in(path, ".ISO") || strcmp(id, "CD001") == 0 ||
+	       strcmp(id, "BEA01") == 0;
+}
+
+/* A guest that writes to an ISO damages it for every other VM. */
+static bool disk_is_meant(const struct cli_call *call, const char *path,
+			  struct ctl_error *ret_error)
+{
+	if (cli_has(call, "readonly") || cli_has(call, "format") || cli_has(call, "size") ||
+	    !looks_like_cd(path))
+		return true;
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "%s is a CD image: clusterctl vm cd insert %s %s puts it into "
+				    "a drive. To add it as a disk, use --readonly, or --format raw "
+				    "to let the guest write to it", path, cli_word(call, 0),
+				    cli_word(call, 1));
+	return false;
+}
+
 static int disk_add_file(struct ctl *ctl, const struct cli_call *call)
 {
 	struct ctl_error error = { 0 };
@@ -383,7 +442,8 @@ static int disk_add_file(struct ctl *ctl, const struct cli_call *call)
 	const char *format = path ? choose_format(call, path, &error) : NULL;
 	json_t *request;
 
-	if (!format || !disk_prepare_file(ctl, call, path, format, &error))
+	if (!format || !disk_is_meant(call, path, &error) ||
+	    !disk_prepare_file(ctl, call, path, format, &error))
 		return ctl_fail(ctl, &error);
 	request = disk_request(call, path, format);
 	if (cli_has(call, "size")) {
@@ -407,6 +467,42 @@ int cmd_vm_disk_remove(struct ctl *ctl, const struct cli_call *call)
 
 	put_text(request, "target", cli_word(call, 1));
 	return hardware_send_change(ctl, call, request);
+}
+
+/* ---- vm cd ---- */
+
+static int cd_send(struct ctl *ctl, const struct cli_call *call, const char *verb, const char *path)
+{
+	json_t *request = request_of(call, verb);
+
+	put_text(request, "source", path);
+	put_text(request, "target", cli_value(call, "target"));
+	json_object_set_new(request, "force", json_boolean(cli_has(call, "force")));
+	return hardware_send_change(ctl, call, request);
+}
+
+int cmd_vm_cd_insert(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error = { 0 };
+	_cleanup_(freep) char *path = disk_resolve_path(ctl, cli_word(call, 1), &error);
+	struct stat st;
+
+	if (!path)
+		return ctl_fail(ctl, &error);
+	if (is_missing(path))
+		error = ctl_error_make(EXIT_FAILED, "invalid",
+				       "there is no %s: copy the image there first", path);
+	else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+		error = ctl_error_make(EXIT_FAILED, "invalid",
+				       "%s is a directory: name the image in it", path);
+	else
+		return cd_send(ctl, call, "vm-cd-insert", path);
+	return ctl_fail(ctl, &error);
+}
+
+int cmd_vm_cd_eject(struct ctl *ctl, const struct cli_call *call)
+{
+	return cd_send(ctl, call, "vm-cd-eject", NULL);
 }
 
 /* ---- settings of devices ---- */

@@ -16,6 +16,7 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"
+#include "clusterctl/vm/revert_files.h"
 #include "process/merge_space.h"
 #include "wire/limits.h"
 
@@ -312,7 +313,9 @@ static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct rev
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s is not stopped: "
 					    "clusterctl vm stop %s first, or add --stop", vm, vm);
 	else
-		return revert_read_definition(revert, ret_error);
+		return revert_read_definition(revert, ret_error) &&
+		       revert_files_exist(revert->vm, revert->snapshot, revert->xml,
+					  revert->has_memory, ret_error);
 	return false;
 }
 

@@ -20,13 +20,18 @@
 			CLI_TEXT, .repeats = true                                                  \
 	}
 
-/* The first SIZE_KEYS are for vm set only: a new definition has these values itself. */
-enum { SIZE_KEYS = 2 };
+#define CD_OPTIONS                                                                                 \
+	{ "target", "TARGET", "which drive, like sda, if the VM has several", CLI_DISK },          \
+	{ "force", NULL, "open the tray even if the guest has locked it" }, NEXT_START
+
+/* The first HARDWARE_KEYS are for vm set only: a new definition has these values itself. */
+enum { HARDWARE_KEYS = 3 };
 
 static const struct cli_key set_keys[] = {
 	{ "memory", "SIZE|SIZE/MAX", "memory, like 4G; 4G/16G lets it grow to 16G while it runs",
 	  CLI_SIZE },
 	{ "vcpus", "N|N/MAX", "virtual CPUs, like 2; 2/8 lets it grow to 8 while it runs" },
+	{ "boot", "DEVICE,...", "what it boots from, in order: disk, cdrom, network, or like vda" },
 	{ "tags", "TAG,...", "tags to select it by; +TAG adds one, -TAG removes one", CLI_TAG },
 	{ "notes", "TEXT", "a line for other administrators" },
 	{ "backup", "WHEN|no", "when it is backed up, like 02:00, 'sun 03:00' or 'every 4h'" },
@@ -71,7 +76,7 @@ static const struct cli_key set_keys[] = {
 	{ 0 },
 };
 
-#define add_keys (set_keys + SIZE_KEYS)
+#define add_keys (set_keys + HARDWARE_KEYS)
 
 static const struct cli_key nic_set_keys[] = {
 	{ "mac", "ADDRESS", "which card, if the VM has several; the address alone will do",
@@ -389,7 +394,8 @@ static const struct cli_command commands[] = {
 		.brief = "change settings, memory or CPUs of a VM",
 		.help = "Changes all given settings of a VM, or none. Set memory and vcpus in a "
 			"command of their own. They change while the VM runs, as far as possible; "
-			"the answer says what waits for its next start.",
+			"the answer says what waits for its next start. Set boot in a command of "
+			"its own, too; it holds from the next start on.",
 		.example = "  clusterctl vm set web1 priority=high owners=n1,n2 stop_timeout=90s\n"
 			   "  clusterctl vm set web1 memory=8G vcpus=4",
 	},
@@ -505,6 +511,28 @@ static const struct cli_command commands[] = {
 		.help = "Removes the disk that vm show lists as TARGET. Unmount it in the guest "
 			"first. Its file stays, and the answer says where.",
 		.example = "  clusterctl vm disk remove web1 vdb",
+	},
+	{
+		.words = "vm cd insert",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "ISO", CLI_FILE, CLI_ONE } },
+		.options = { ONLY_PLAN, CD_OPTIONS },
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_cd_insert,
+		.brief = "put an ISO into a CD drive, also while the VM runs",
+		.help = "Puts an image into a CD drive of a VM, in place of the one that is there. "
+			"ISO is VOLUME:FILE, or a path that all nodes reach. A VM without a drive "
+			"gets one at its next start.",
+		.example = "  clusterctl vm cd insert web1 data1:iso/rescue.iso",
+	},
+	{
+		.words = "vm cd eject",
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.options = { ONLY_PLAN, CD_OPTIONS },
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_cd_eject,
+		.brief = "empty a CD drive, also while the VM runs",
+		.help = "Takes the image out of a CD drive of a VM. The drive and the file stay.",
+		.example = "  clusterctl vm cd eject web1",
 	},
 	{
 		.words = "vm snapshot list",

@@ -294,6 +294,8 @@ static const struct {
 	{ "vm-nic-add", command_nic_add },   { "vm-nic-remove", command_nic_remove },
 	{ "vm-disk-set", command_disk_set }, { "vm-disk-grow", command_disk_grow },
 	{ "vm-nic-set", command_nic_set },   { "vm-rename", command_vm_rename },
+	{ "vm-cd-insert", command_cd_insert },
+	{ "vm-cd-eject", command_cd_eject }, { "vm-boot", command_vm_boot },
 	{ "vm-disk-move", command_disk_move },
 	{ "vm-snapshot-add", command_snapshot_add },
 	{ "vm-snapshot-remove", command_snapshot_remove },

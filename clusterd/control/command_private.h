@@ -97,6 +97,11 @@ int command_vm_rename(struct command_builder *builder);
 int command_vm_size(struct command_builder *builder);
 int command_disk_add(struct command_builder *builder);
 int command_disk_remove(struct command_builder *builder);
+int command_cd_insert(struct command_builder *builder);
+int command_cd_eject(struct command_builder *builder);
+int command_vm_boot(struct command_builder *builder);
+/* Turns an edit that changes only the medium of one drive into a change of the running guest. */
+void command_edit_medium(struct command_builder *builder, const Wire__Vm *vm);
 int command_disk_set(struct command_builder *builder);
 int command_disk_grow(struct command_builder *builder);
 int command_disk_move(struct command_builder *builder);

@@ -395,6 +395,7 @@ int command_vm_edit(struct command_builder *builder)
 	wire_set(&edit->name, vm->name);
 	edit->xml = canonical_xml(domain);
 	edit->essence = wire_dup(&domain_essence(domain)->base);
+	command_edit_medium(builder, vm);
 	return 0;
 }
 

@@ -103,6 +103,8 @@ export const EFFECTS = {
   "vm accept": accept,
   "vm import": importVm,
   "vm disk add": addDisk,
+  "vm cd insert": ([name, image]) => `${name} would get ${image} in a CD drive, in place of the image that is there.`,
+  "vm cd eject": ([name]) => `A CD drive of ${name} would be empty. The file stays.`,
   "vm backup now": ([name], { full }) => `${name} would get a new ${full ? "full " : ""}backup.`,
   "vm backup cancel": ([name]) => `The backup of ${name} that is under way would end. Earlier ones stay.`,
   "vm backup mount": args => `The files in a backup of ${args[0]} would appear read-only in ${args.at(-1)} on ${model.status.node.name}.`,

@@ -10,10 +10,11 @@ export const BACKUP_KEYS = ["backup", "backup_to", "backup_keep"];
 const GROUPS = {
   "Backups": BACKUP_KEYS,
   "Where it runs": ["owners", "prefer", "apart", "spread", "together", "near", "balance", "protect_network"],
-  "Start, stop and hangs": ["after", "ready", "stop_timeout", "on_guest_shutdown", "on_hang", "hang_timeout", "cold_start_on_lost_save"],
+  "Start, stop and hangs": ["boot", "after", "ready", "stop_timeout", "on_guest_shutdown", "on_hang", "hang_timeout",
+    "cold_start_on_lost_save"],
   "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "postcopy_if_needed", "cpu"],
 };
-const TITLES = { vcpus: "Virtual CPUs", ha: "Failover", backup: "Schedule", backup_to: "Store", backup_keep: "Keep" };
+const TITLES = { vcpus: "Virtual CPUs", boot: "Boot order", ha: "Failover", backup: "Schedule", backup_to: "Store", backup_keep: "Keep" };
 // An emptied field means this.
 const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started" };
 
@@ -60,9 +61,9 @@ export function openSettings(names, vm, only) {
     task(values) {
       const changes = [...keys.keys()].filter(name => (values[name] ?? "") !== (before[name] ?? ""))
         .map(name => `${name}=${values[name] || (CLEARED[name] ?? (keys.get(name).value === "TIME" ? "0" : ""))}`);
-      // The size needs a command of its own.
-      const isSize = change => /^(memory|vcpus)=/.test(change);
-      const tasks = [changes.filter(change => !isSize(change)), changes.filter(isSize)].filter(part => part.length)
+      // The size and the boot order need commands of their own.
+      const turnOf = change => /^(memory|vcpus)=/.test(change) ? 2 : change.startsWith("boot=") ? 1 : 0;
+      const tasks = [0, 1, 2].map(turn => changes.filter(change => turnOf(change) === turn)).filter(part => part.length)
         .map(part => commandTask("vm set", [], [names.join(","), ...part]));
       return tasks.length ? tasks.reduce(inTurn) : "Nothing is changed yet.";
     },

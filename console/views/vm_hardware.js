@@ -8,6 +8,18 @@ import { bytes, mib, when } from "../lib/words.js";
 
 const BOOT_WORDS = { hd: "disk", cdrom: "CD", interface: "network" };
 
+function insertCd(name, text, target = "") {
+  const example = `${model.volumes.find(volume => !volume.for_backups)?.name ?? "data1"}:rescue.iso`;
+  return action(text, "vm cd insert", [name],
+    { inputs: { ISO: { title: "Image", help: "VOLUME:FILE, or a path that all nodes reach", example } }, values: { "--target": target } });
+}
+
+const driveActions = (name, { target, source }) => [
+  insertCd(name, source ? "Change CD" : "Insert CD", target),
+  source && action("Eject", "vm cd eject", [name], { values: { "--target": target } }),
+  action("Remove drive", "vm disk remove", [name, target]),
+].filter(Boolean);
+
 function disks({ name, essence }) {
   const offers = model.volumes.filter(volume => !volume.for_backups).map(volume => `${volume.name}:20G`);
   const where = { title: "Volume and size", help: "or the path of an image that exists", example: offers[0], offers };
@@ -15,13 +27,14 @@ function disks({ name, essence }) {
   const listed = hasRole(model.commands.get("vm disk list").role) &&
     detail({ do: "run", args: ["vm", "disk", "list", "--", name] }, essence.digest).data?.result;
   const sizeOf = ({ target }) => Array.isArray(listed) && listed.find(one => one.target === target)?.size_bytes;
-  return card("Disks", action("Add disk", "vm disk add", [name], { inputs: { "VOLUME:SIZE|PATH": where } }), table(essence.disks, {
+  const actions = [action("Add disk", "vm disk add", [name], { inputs: { "VOLUME:SIZE|PATH": where } }), insertCd(name, "Insert CD")];
+  return card("Disks", actions, table(essence.disks, {
     Disk: disk => disk.target,
     ...listed && { Size: disk => sizeOf(disk) > 0 && bytes(sizeOf(disk)) },
-    Image: disk => disk.source,
+    Image: disk => disk.source || disk.cdrom && hint("empty"),
     Kind: disk => disk.cdrom ? "CD drive" : [disk.format, disk.readonly && ", read-only"],
-    Actions: disk => menu("Change",
-      Object.entries({ grow: "Grow", move: "Move to a volume", set: "Set limits", track: "Track changes", remove: "Remove" })
+    Actions: disk => menu("Change", disk.cdrom ? driveActions(name, disk)
+      : Object.entries({ grow: "Grow", move: "Move to a volume", set: "Set limits", track: "Track changes", remove: "Remove" })
         .map(([word, text]) => action(text, `vm disk ${word}`, [name, disk.target]))),
   }));
 }
@@ -49,7 +62,8 @@ function bootFacts(vmName) {
 }
 
 export const hardware = vm => [
-  card("Machine", guarded("Resize", "vm set", () => openSettings([vm.name], vm, ["memory", "vcpus"])),
+  card("Machine", [guarded("Resize", "vm set", () => openSettings([vm.name], vm, ["memory", "vcpus"])),
+    guarded("Boot order", "vm set", () => openSettings([vm.name], vm, ["boot"]))],
     facts({ "Memory": mib(vm.in_force.memory_now_mib), "Virtual CPUs": vm.in_force.vcpus_now, "Type": vm.essence.machine,
       ...bootFacts(vm.name) })),
   disks(vm),

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/vm/revert_files.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "api/json_field.h"
+#include "domain/definition.h"
+#include "domain/prerequisites.h"
+
+/* Whether both paths begin with the same directory, as /clusterstorage. */
+static bool revert_is_beside(const char *path, const char *other)
+{
+	size_t n = *other == '/' ? strcspn(other + 1, "/") + 2 : 0;
+
+	return n && strncmp(path, other, n) == 0;
+}
+
+static bool revert_file_exists(const json_t *snapshot, const char *role, const char *path,
+			       const char *advice, struct ctl_error *ret_error)
+{
+	if (!revert_is_beside(path, field_text(snapshot, "definition")) ||
+	    access(path, F_OK) == 0 || errno != ENOENT)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+				    "the snapshot %s needs the %s %s, which is missing, so the VM "
+				    "could not run after the revert: put the file back%s",
+				    field_text(snapshot, "name"), role, path, advice);
+	return false;
+}
+
+/* The layer's image, and all that it is built on. */
+static bool revert_layer_exists(const json_t *vm, const json_t *snapshot, const json_t *layer,
+				struct ctl_error *ret_error)
+{
+	const json_t *disk, *image;
+	bool exists =
+		revert_file_exists(snapshot, "image", field_text(layer, "below"), "", ret_error);
+	size_t d, i;
+
+	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), d, disk) {
+		bool is_below = false;
+
+		json_array_foreach(json_object_get(disk, "chain"), i, image) {
+			const char *path = json_string_value(image) ?: "";
+
+			if (exists && is_below)
+				exists = revert_file_exists(snapshot, "image", path, "", ret_error);
+			is_below |= strcmp(path, field_text(layer, "below")) == 0;
+		}
+	}
+	return exists;
+}
+
+static bool revert_has_layer(const json_t *snapshot, const char *target)
+{
+	const json_t *layer;
+	size_t i;
+
+	json_array_foreach(json_object_get(snapshot, "layers"), i, layer)
+		if (field_is(layer, "target", target))
+			return true;
+	return false;
+}
+
+/* The disks with layers may have been merged since; a missing CD image means an empty drive. */
+static bool revert_others_exist(const json_t *snapshot, const char *xml,
+				struct ctl_error *ret_error)
+{
+	_cleanup_(domain_prerequisites_free) struct prerequisites list = { 0 };
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	/* The daemon refuses a definition that cannot be read. */
+	if (domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0)
+		domain_prerequisites(hardware, &list);
+	for (size_t i = 0; i < list.n; i++) {
+		const struct prerequisite *item = &list.items[i];
+
+		if (item->kind != PREREQUISITE_MEDIUM && !item->optional &&
+		    !revert_has_layer(snapshot, item->target) &&
+		    !revert_file_exists(snapshot, item->role, item->name, "", ret_error))
+			return false;
+	}
+	return true;
+}
+
+bool revert_files_exist(const json_t *vm, const json_t *snapshot, const char *xml, bool with_memory,
+			struct ctl_error *ret_error)
+{
+	const json_t *layer;
+	size_t i;
+
+	json_array_foreach(json_object_get(snapshot, "layers"), i, layer)
+		if (!revert_layer_exists(vm, snapshot, layer, ret_error))
+			return false;
+	return revert_file_exists(snapshot, "UEFI variables", field_text(snapshot, "variables"), "",
+				  ret_error) &&
+	       revert_file_exists(snapshot, "memory",
+				  with_memory ? field_text(snapshot, "image") : "",
+				  ", or use --cold", ret_error) &&
+	       revert_others_exist(snapshot, xml, ret_error);
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The files that a VM needs after a revert. The revert deletes all that the guest has written since
+ * the snapshot, so they are looked for before it.
+ */
+#ifndef CLUSTERCTL_VM_REVERT_FILES_H
+#define CLUSTERCTL_VM_REVERT_FILES_H
+
+#include "clusterctl/client/session.h"
+
+/*
+ * vm and snapshot: as the daemon shows them; xml: the snapshot's definition. Only what is beside
+ * the snapshot's own files or on a volume is judged: other files may be on another node.
+ */
+bool revert_files_exist(const json_t *vm, const json_t *snapshot, const char *xml, bool with_memory,
+			struct ctl_error *ret_error);
+
+#endif

@@ -1,0 +1,100 @@
+# shellcheck shell=bash disable=SC2154
+# CDs are changed while the guest runs; a deleted image means an empty drive; no guest is saved or stopped for good
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+name=cd home=$lab_dir/shared/cd there=/clusterstorage/cd
+guests+=("$name")
+mkdir -p "$home"
+truncate -s 1M "$home"/{one,two}.iso "$home"/{vda,data}.raw
+done_ ctl vm add - --set prefer=n1 <<-END
+	<domain type='qemu'><name>$name</name><memory unit='MiB'>64</memory>
+	<os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features><devices>
+	<disk type='file' device='disk'><source file='$there/vda.raw'/><target dev='vda' bus='virtio'/></disk>
+	<disk type='file' device='disk'><source file='$there/data.raw'/><target dev='vdb' bus='virtio'/></disk>
+	<disk type='file' device='cdrom'><source file='$there/one.iso'/><target dev='hdc' bus='ide'/></disk>
+	</devices></domain>
+END
+
+in_drive() { lab exec "$(owner $name)" virsh domblklist $name | awk '$1 == "hdc" { print $2 }'; }
+defined() { vm_of $name '[k["source"] for k in d["essence"]["disks"] if k["cdrom"]][0]'; }
+warned() { (($(count_events vm.drive-emptied drive=hdc path=$there/two.iso) > $1)); }
+# COMMAND...: the image is deleted before it, and is in the drive again afterwards.
+goes_on_empty() {
+	local warnings
+	warnings=$(count_events vm.drive-emptied)
+	rm "$home/two.iso"
+	done_ "$@"
+	until_true "it runs" runs $name
+	until_true "there is a warning" warned "$warnings"
+	equal "its drive" - "$(in_drive)"
+	equal "the image of its definition" $there/two.iso "$(defined)"
+	truncate -s 1M "$home/two.iso"
+	done_ ctl vm cd insert $name shared:cd/two.iso
+	equal "its drive" $there/two.iso "$(in_drive)"
+}
+
+note "insert, eject, edit; the boot order outlasts them"
+done_ ctl vm set $name boot=cdrom,vdb
+refused 1 "no 'network' to boot from" ctl vm set $name boot=network
+refused 1 'there is no .*three.iso' ctl vm cd insert $name shared:cd/three.iso
+refused 2 'is a CD image' ctl vm disk add $name shared:cd/two.iso
+done_ ctl vm cd eject $name
+equal "drive and definition" "- " "$(in_drive) $(defined)"
+done_ ctl vm cd insert $name shared:cd/one.iso
+printf '#!/bin/sh\nsed -i s/one.iso/two.iso/ "$1"\n' >"$scratch/editor"
+chmod +x "$scratch/editor"
+done_ lab exec n1 env EDITOR="$scratch/editor" TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name
+equal "drive and definition" "$there/two.iso $there/two.iso" "$(in_drive) $(defined)"
+has "its definition" 'dev="hdc".*<boot order="1"/>' "$(ctl vm dumpxml $name)"
+
+note "a deleted image"
+goes_on_empty ctl vm migrate $name n2 --live
+goes_on_empty ctl vm migrate $name n3 --quick
+done_ ctl cluster stop --guests save --yes
+goes_on_empty ctl cluster start
+done_ ctl vm stop $name --force
+goes_on_empty ctl vm start $name
+has "what runs" "dev='hdc'.*<boot order='1'/>" "$(lab exec "$(owner $name)" virsh dumpxml $name)"
+equal "changes taken over from outside" 0 "$(count_events vm.change-adopted)"
+
+note "a disk is gone: the guest is neither saved nor stopped"
+node=$(owner $name)
+pid=$(qemu_pids "$node" $name)
+mv "$home/data.raw" "$home/data.away"
+refused 1 'data.raw' ctl vm migrate $name --quick
+done_ ctl vm set $name drain=stop
+refused 1 'data.raw' ctl node drain "$node"
+done_ ctl node resume "$node"
+refused 1 'keeps running.*data.raw is missing' ctl cluster stop --guests save --yes
+done_ ctl cluster start
+mv "$home/data.away" "$home/data.raw"
+equal "its process" "$pid" "$(qemu_pids "$node" $name)"
+
+note "a snapshot with memory while an edit waits, and the revert to it"
+done_ ctl vm set $name memory=96M
+done_ ctl vm snapshot add $name before --memory
+mv "$home/data.raw" "$home/data.away"
+refused 1 'data.raw, which is missing' ctl vm snapshot revert $name before --stop --yes
+mv "$home/data.away" "$home/data.raw"
+equal "its process" "$pid" "$(qemu_pids "$node" $name)"
+done_ ctl vm snapshot revert $name before --stop --yes
+equal "memory and pending" "64 False" "$(vm_of $name '"%d %s" % (d["essence"]["memory_mib"], d["pending_restart"])')"
+
+note "a disk for the next start, and one that is plugged in: that gets the label of a start"
+node=$(owner $name)
+set_ownership() { lab exec "$node" sed -i "s/^dynamic_ownership = .*/dynamic_ownership = $1/" /etc/libvirt/qemu.conf; }
+done_ ctl vm disk add $name shared:1M --next-start
+set_ownership 1
+ctl vm disk add $name shared:1M || true
+set_ownership 0
+has "what runs" "vdd.raw'[^/]*<seclabel model='dac' relabel='no'/>" "$(lab exec "$node" virsh dumpxml $name)"
+
+note "a disk that was replaced"
+rm "$home/vdd.raw"
+truncate -s 1M "$home/vdd.raw"
+for how in --live --quick; do
+	refused 1 'vdd.raw.* deleted' ctl vm migrate $name $how
+done
+done_ ctl vm stop $name --force
+done_ ctl vm start $name
+equal "its disks" 4 "$(lab exec "$(owner $name)" virsh domblklist $name | grep -c ' vd')"
