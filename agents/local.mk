@@ -317,4 +317,4 @@ tests_unit_agents_vm_test_node_facts_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=pool_submit,--wrap=connection_get
 
 # What misbehaves, in namespaces of its own.
-checkers += tests/agents/check-limits tests/agents/check-watchdog
+checkers += tests/agents/check-hold tests/agents/check-limits tests/agents/check-watchdog
