@@ -115,10 +115,25 @@ static char *why_vm_is_stuck(const struct view_source *source, const Wire__Vm *v
 
 /* ---------------------------------------------------------------- nodes */
 
-/* A drain that has failed leaves its node closed, and is not repeated. */
+static bool last_drain_has_failed(const struct state *state, const Wire__Node *node)
+{
+	for (size_t i = state_count(state, WIRE__TABLE__TABLE_OPERATION); i-- > 0;) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, i);
+
+		if (op->kind == WIRE__OPERATION__KIND__DRAIN && op->node == node->id)
+			return op->outcome == WIRE__OPERATION__OUTCOME__FAILED;
+	}
+	return false;
+}
+
+/*
+ * A drain that has failed leaves its node closed, and is not repeated. placement=no closes a node,
+ * too, but that one is meant to keep its VMs.
+ */
 static char *why_not_empty(const struct view_source *source, const Wire__Node *node)
 {
-	if (!node->drained || node->drain || !derived_node_here(source, node))
+	if (!node->drained || node->drain || !derived_node_here(source, node) ||
+	    !last_drain_has_failed(source->state, node))
 		return NULL;
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(source->state, WIRE__TABLE__TABLE_VM, i);

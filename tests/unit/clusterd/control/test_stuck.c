@@ -76,14 +76,39 @@ static void test_vms(void)
 		expect(core_with(&cases[i].vm), cases[i].wall_s * 1000, cases[i].words);
 }
 
-static void test_drain(void)
+static void add_drain(struct core *core, uint64_t id, uint32_t node,
+		      Wire__Operation__Outcome outcome)
 {
-	struct core *core = core_with(&(Wire__Vm){ RUNS });
+	Wire__Operation op = WIRE__OPERATION__INIT;
+
+	op.id = id;
+	op.kind = WIRE__OPERATION__KIND__DRAIN;
+	op.node = node;
+	op.outcome = outcome;
+	control_fixture_load(core, WIRE__TABLE__TABLE_OPERATION, id, &op.base);
+}
+
+/* n1 takes no VMs, and the drain of that node has failed. */
+static struct core *core_after_drain(const Wire__Vm *vm, uint32_t node)
+{
+	struct core *core = core_with(vm);
 
 	control_fixture_host(core, 1, WIRE__NODE__STATE__UP, true);
-	expect(core, 0, "clusterctl node resume n1");
-	core = core_with(&(Wire__Vm){ RUNS, .drain = WIRE__VM__DRAIN__LEAVE });
-	control_fixture_host(core, 1, WIRE__NODE__STATE__UP, true);
+	add_drain(core, 70, node, WIRE__OPERATION__OUTCOME__FAILED);
+	return core;
+}
+
+static void test_drain(void)
+{
+	struct core *core;
+
+	expect(core_after_drain(&(Wire__Vm){ RUNS }, 1), 0, "clusterctl node resume n1");
+	expect(core_after_drain(&(Wire__Vm){ RUNS, .drain = WIRE__VM__DRAIN__LEAVE }, 1), 0, NULL);
+
+	/* With placement=no, n1 keeps its VMs on purpose. */
+	expect(core_after_drain(&(Wire__Vm){ RUNS }, 2), 0, NULL);
+	core = core_after_drain(&(Wire__Vm){ RUNS }, 1);
+	add_drain(core, 71, 1, WIRE__OPERATION__OUTCOME__DONE);
 	expect(core, 0, NULL);
 }
 
