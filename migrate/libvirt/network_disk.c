@@ -23,13 +23,16 @@
 /* A file for each guest, with a range of ports in each line. It has to outlive the daemon. */
 #define NOTES "/run/clusterd-network-disks"
 
-/* libvirt turns a disk of an rbd or iSCSI pool into a network disk, and does not show that. */
-#define WRITTEN "(//devices/disk|//devices/hostdev)[not(readonly)]"
+#define WRITTEN "(//devices/disk|//devices/hostdev|//os/nvram)[not(readonly)]"
 #define SOURCES \
-	WRITTEN "//source[@protocol][not(ancestor::backingStore)]|" \
-	WRITTEN "[@type='volume' or @type='vhostuser']/source"
+	WRITTEN "//source[@protocol or @pool][not(ancestor::backingStore)]|" \
+	WRITTEN "[@type='vhostuser']/source"
 
 enum { PORT_MAX = 65535, NOTE_MAX = 16384 };
+
+enum { QUIET = XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING };
+
+const char *network_disk_pools = "/run/libvirt/storage";
 
 DEFINE_CLEANUP(DIR *, closedir);
 DEFINE_CLEANUP(FILE *, fclose);
@@ -55,34 +58,80 @@ static const char *usual_ports(const char *protocol)
 	return protocol ? "1 65535\n" : RBD_PORTS "3260 3260\n";
 }
 
-static void add_ports(xmlNode *source, struct buf *ports)
+/* "": there is none. */
+static char *attribute_of(xmlNode *node, const char *name)
 {
-	xmlChar *protocol = xmlGetProp(source, BAD_CAST "protocol");
+	xmlChar *value = xmlGetProp(node, BAD_CAST name);
+	char *text = mem_strdup(value ? (char *)value : "");
 
-	buf_append_str(ports, usual_ports((char *)protocol));
-	xmlFree(protocol);
-	for (xmlNode *host = source->children; host; host = host->next) {
-		xmlChar *named = xmlGetProp(host, BAD_CAST "port");
+	xmlFree(value);
+	return text;
+}
+
+static xmlNode *child_of(xmlNode *parent, const char *name)
+{
+	xmlNode *child = parent ? parent->children : NULL;
+
+	while (child && !xmlStrEqual(child->name, BAD_CAST name))
+		child = child->next;
+	return child;
+}
+
+static void add_ports(const char *protocol, xmlNode *source, struct buf *ports)
+{
+	buf_append_str(ports, usual_ports(protocol));
+	for (xmlNode *host = source ? source->children : NULL; host; host = host->next) {
+		_cleanup_(freep) char *named = attribute_of(host, "port");
 		uint64_t port;
 
-		if (named && text_parse_uint((char *)named, 1, PORT_MAX, &port) == 0)
+		if (text_parse_uint(named, 1, PORT_MAX, &port) == 0)
 			buf_printf(ports, "%u %u\n", (unsigned)port, (unsigned)port);
-		xmlFree(named);
 	}
+}
+
+/*
+ * A disk of a pool is a file or a block device, unless QEMU itself logs in to the pool's iSCSI
+ * target (virDomainStorageSourceTranslateSourcePool()). A pool that was stopped has no file.
+ */
+static void add_ports_of_pool(xmlNode *source, const char *name, struct buf *ports)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s.xml", network_disk_pools, name);
+	_cleanup_(xmlFreeDocp) xmlDoc *doc =
+		access(path, R_OK) == 0 ? xmlReadFile(path, NULL, QUIET) : NULL;
+	xmlNode *pool = doc ? child_of(xmlDocGetRootElement(doc), "pool") : NULL;
+	_cleanup_(freep) char *type = attribute_of(pool, "type");
+	_cleanup_(freep) char *mode = attribute_of(source, "mode");
+
+	if (!*type || strcmp(type, "rbd") == 0)
+		add_ports(NULL, child_of(pool, "source"), ports);
+	else if (strcmp(type, "gluster") == 0)
+		add_ports(type, child_of(pool, "source"), ports);
+	else if (strcmp(type, "iscsi-direct") == 0 || strcmp(mode, "direct") == 0)
+		add_ports("iscsi", child_of(pool, "source"), ports);
+}
+
+static void add_ports_of_source(xmlNode *source, struct buf *ports)
+{
+	_cleanup_(freep) char *protocol = attribute_of(source, "protocol");
+	_cleanup_(freep) char *pool = attribute_of(source, "pool");
+
+	if (*pool && !*protocol)
+		add_ports_of_pool(source, pool, ports);
+	else
+		add_ports(*protocol ? protocol : NULL, source, ports);
 }
 
 static int read_ports(const char *xml, struct buf *ports)
 {
 	_cleanup_(xmlFreeDocp) xmlDoc *doc =
-		xmlReadMemory(xml, (int)strlen(xml), NULL, NULL,
-			      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+		xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, QUIET);
 	_cleanup_(xmlXPathFreeContextp) xmlXPathContext *context =
 		doc ? xmlXPathNewContext(doc) : NULL;
 	_cleanup_(xmlXPathFreeObjectp) xmlXPathObject *found =
 		context ? xmlXPathEval(BAD_CAST SOURCES, context) : NULL;
 
 	for (int i = 0; found && i < xmlXPathNodeSetGetLength(found->nodesetval); i++)
-		add_ports(found->nodesetval->nodeTab[i], ports);
+		add_ports_of_source(found->nodesetval->nodeTab[i], ports);
 	return found ? 0 : -EBADMSG;
 }
 

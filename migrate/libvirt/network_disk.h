@@ -12,6 +12,9 @@
 
 #include <stdbool.h>
 
+/* The directory of libvirt's status files of storage pools. Only tests change it. */
+extern const char *network_disk_pools;
+
 /*
  * Whether a guest with that definition, live or from libvirt's status file, writes to a disk by way
  * of a socket. True also if the text cannot be read.

@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
 
 #define RBD "<source protocol='rbd' name='vms/a'/>"
@@ -39,4 +40,39 @@ static void test_is_in(void)
 	}
 }
 
-UNIT_MAIN("migrate/libvirt/network_disk", { "is in", test_is_in })
+static void test_pools(void)
+{
+	static const struct {
+		const char *type, *mode;
+		bool yes;
+	} cases[] = {
+		{ "dir", "", false },	     { "logical", "", false },
+		{ "iscsi", "", false },	     { "iscsi", "mode='direct'", true },
+		{ "iscsi-direct", "", true }, { "rbd", "", true },
+		{ "", "", true },
+	};
+	static char root[FAKE_ROOT_SIZE];
+
+	fake_root_make(root);
+	network_disk_pools = root;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(freep) char *pool =
+			mem_printf("<poolstate>\n<pool type='%s'/></poolstate>", cases[i].type);
+		_cleanup_(freep) char *live =
+			mem_printf("<domain><devices><disk type='volume'><source pool='p' "
+				   "volume='a' %s/></disk></devices></domain>", cases[i].mode);
+
+		fake_root_put(root, "p.xml", pool);
+		CU_ASSERT_EQUAL(network_disk_is_in(live), cases[i].yes);
+	}
+	fake_root_remove(root);
+}
+
+static void test_nvram(void)
+{
+	CU_ASSERT_FALSE(network_disk_is_in("<domain><os><nvram>/a</nvram></os></domain>"));
+	CU_ASSERT_TRUE(network_disk_is_in("<domain><os><nvram>" RBD "</nvram></os></domain>"));
+}
+
+UNIT_MAIN("migrate/libvirt/network_disk", { "is in", test_is_in }, { "pools", test_pools },
+	  { "nvram", test_nvram })
