@@ -31,15 +31,29 @@ static bool tag_has(const char *tag, const char *name, const char *value)
 	return text_starts(found, value) && strchr("'\"", found[strlen(value)]);
 }
 
+/* The length of the address in a port's name. It is 0 for all addresses, and for the usual one. */
+static int address_length(const char *address)
+{
+	static const char *const usual[] = { "0.0.0.0", "::", "127.0.0.1", "localhost" };
+	size_t len = strcspn(address, "'\",");
+
+	for (size_t i = 0; i < sizeof(usual) / sizeof(*usual); i++)
+		if (len == strlen(usual[i]) && text_starts(address, usual[i]))
+			return 0;
+	return (int)len;
+}
+
 /* -1 and 0 leave the choice to libvirt. */
-static void port_add(struct fixed_ports *ports, bool udp, const char *digits)
+static void port_add(struct fixed_ports *ports, bool udp, const char *digits, const char *address)
 {
 	long port = strtol(digits, NULL, 10);
+	int len = address_length(address);
 	char name[FIXED_PORT_SIZE];
 
-	if (port < 1 || port > 65535 || ports->n == FIXED_PORTS_MAX)
+	if (port < 1 || port > 65535 || ports->n == FIXED_PORTS_MAX ||
+	    snprintf(name, sizeof(name), "%s%u%s%.*s", udp ? "udp " : "", (uint16_t)port,
+		     len ? " on " : "", len, address) >= (int)sizeof(name))
 		return;
-	snprintf(name, sizeof(name), "%s%u", udp ? "udp " : "", (uint16_t)port);
 	for (size_t i = 0; i < ports->n; i++)
 		if (strcmp(ports->names[i], name) == 0)
 			return;
@@ -48,22 +62,32 @@ static void port_add(struct fixed_ports *ports, bool udp, const char *digits)
 
 static void ports_of_screen(const char *tag, struct fixed_ports *ports)
 {
+	const char *next = strchr(tag + 1, '<');
+
+	/* libvirt ignores the ports of a screen that is not on the network. */
+	if (*tag_value(tag, "socket") ||
+	    (next && text_starts(next, "<listen ") &&
+	     (tag_has(next, "type", "none") || tag_has(next, "type", "socket"))))
+		return;
 	if (!tag_has(tag, "autoport", "yes")) {
-		port_add(ports, false, tag_value(tag, "port"));
-		port_add(ports, false, tag_value(tag, "tlsPort"));
+		port_add(ports, false, tag_value(tag, "port"), "");
+		port_add(ports, false, tag_value(tag, "tlsPort"), "");
 	}
-	port_add(ports, false, tag_value(tag, "websocket"));
+	port_add(ports, false, tag_value(tag, "websocket"), "");
 }
 
-/* device: the last tag with a type, which says what its source is. */
+/*
+ * device: the last tag with a type, which says what its source is. Character devices can share a
+ * UDP port, as each is connected to its peer; network cards would get each other's packets.
+ */
 static void ports_of_source(const char *tag, const char *device, struct fixed_ports *ports)
 {
 	bool udp = tag_has(device, "type", "udp");
 
 	if (text_starts(tag, "<local ") ? udp : tag_has(device, "type", "server"))
-		port_add(ports, udp, tag_value(tag, "port"));
-	else if (tag_has(tag, "mode", "bind") && (udp || tag_has(device, "type", "tcp")))
-		port_add(ports, udp, tag_value(tag, "service"));
+		port_add(ports, udp, tag_value(tag, "port"), tag_value(tag, "address"));
+	else if (tag_has(tag, "mode", "bind") && tag_has(device, "type", "tcp"))
+		port_add(ports, false, tag_value(tag, "service"), tag_value(tag, "host"));
 }
 
 static void ports_of_devices(const char *xml, struct fixed_ports *ports)
@@ -86,8 +110,7 @@ static void ports_of_devices(const char *xml, struct fixed_ports *ports)
 static bool may_have_sockets(const Wire__Essence *essence)
 {
 	for (size_t i = 0; i < essence->n_devices; i++)
-		if (strstr(essence->devices[i], " tcp") || strstr(essence->devices[i], " udp") ||
-		    strstr(essence->devices[i], " egd"))
+		if (strstr(essence->devices[i], " tcp") || strstr(essence->devices[i], " egd"))
 			return true;
 	for (size_t i = 0; i < essence->n_nics; i++)
 		if (strcmp(essence->nics[i]->kind, "server") == 0 ||
@@ -118,6 +141,6 @@ void fixed_ports_find(const char *xml, const Wire__Essence *defined, const Wire_
 		const char *port = strstr(running->devices[i], " port ");
 
 		if (port && text_starts(running->devices[i], "graphics "))
-			port_add(ret, false, port + strlen(" port "));
+			port_add(ret, false, port + strlen(" port "), "");
 	}
 }

@@ -5,17 +5,18 @@
 /*
  * The fixed ports on which a guest's QEMU listens on its node: of screens, of character devices
  * such as a serial port, and of network cards that are sockets. Two guests with the same one cannot
- * share a node. Addresses are not compared, as libvirt reserves a screen's port for all of them.
+ * share a node. libvirt reserves a screen's port for all addresses; any other port is another one
+ * on another address. Only what is sure to clash gets one name, as that also stops a failover.
  */
 
 #include <stddef.h>
 
 #include "wire/schema.pb-c.h"
 
-enum { FIXED_PORTS_MAX = 16, FIXED_PORT_SIZE = sizeof("udp 65535") };
+enum { FIXED_PORTS_MAX = 16, FIXED_PORT_SIZE = 42 };
 
 struct fixed_ports {
-	char names[FIXED_PORTS_MAX][FIXED_PORT_SIZE];	/* "5901", "udp 4555"; each once */
+	char names[FIXED_PORTS_MAX][FIXED_PORT_SIZE];	/* "5901", "udp 7 on ::1"; each once */
 	size_t n;
 };
 

@@ -38,7 +38,14 @@ static void test_devices(void)
 		{ "<channel type='tcp'><target type='virtio' name='a'/><source mode='bind' "
 		  "service='7'/></channel><graphics type='vnc' port='5901'/>", "7,5901," },
 		{ "<serial type='udp'><source mode='bind' service='9'/><source mode='connect' "
-		  "service='10'/></serial>", "udp 9," },
+		  "service='10'/></serial>", "" },
+		{ "<serial type='tcp'><source mode='bind' host='127.0.0.1' service='1'/></serial>"
+		  "<serial type='tcp'><source mode='bind' host='127.0.0.12' service='1'/></serial>",
+		  "1,1 on 127.0.0.12," },
+		{ "<graphics type='vnc' port='5901'><listen type='none'/></graphics>", "" },
+		{ "<graphics type='vnc' port='5901' socket='/run/a'/>", "" },
+		{ "<graphics type='vnc' port='5901'><listen type='address' address='::1'/>"
+		  "</graphics>", "5901," },
 		{ "<redirdev bus='usb' type='tcp'><source mode='bind' service='4000'/></redirdev>",
 		  "4000," },
 		{ "<rng model='virtio'><backend model='egd' type='tcp'><source mode='bind' "
@@ -47,7 +54,7 @@ static void test_devices(void)
 		  "<interface type='client'><source address='::1' port='5559'/></interface>",
 		  "5558," },
 		{ "<interface type='udp'><source address='::1' port='1'><local address='::1' "
-		  "port='2'/></source></interface>", "udp 2," },
+		  "port='2'/></source></interface>", "udp 2 on ::1," },
 		{ "<graphics type='vnc' port='65536'/>", "" },
 	};
 
