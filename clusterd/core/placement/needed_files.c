@@ -397,11 +397,24 @@ static bool is_beside(const char *image, const char *path)
 	return slash && strncmp(image, path, (size_t)(slash - image) + 1) == 0;
 }
 
-static bool chains_are_against(const struct state *state, const Wire__Vm *vm, enum needed_for to,
-			       const Wire__Node *node, char *room, size_t size)
+/*
+ * The definition keeps the backing files that it knew if the running one cannot be adopted, also
+ * when the image was merged with them since. The digest is of those that the guest really had.
+ */
+static bool chains_are_outdated(const Wire__Vm *vm)
 {
-	const Wire__Essence *is = to == NEEDED_TO_GO_ON && vm->live ? vm->live : vm->essence;
+	char digest[DOMAIN_CHAIN_DIGEST_SIZE];
 
+	if (!vm->chain_last[0])
+		return false;
+	domain_chain_digest(vm->essence->disks, vm->essence->n_disks, digest);
+	return strcmp(digest, vm->chain_last) != 0;
+}
+
+static bool chains_are_against(const struct state *state, const Wire__Vm *vm, enum needed_for to,
+			       const Wire__Essence *is, const Wire__Node *node, char *room,
+			       size_t size)
+{
 	for (size_t d = 0; is && d < is->n_disks; d++) {
 		const Wire__Disk *disk = is->disks[d];
 		const char *outside;
@@ -425,12 +438,14 @@ static bool chains_are_against(const struct state *state, const Wire__Vm *vm, en
 const char *needed_files_against(const struct state *state, const Wire__Vm *vm, enum needed_for to,
 				 const Wire__Node *node, char *room, size_t size)
 {
+	const Wire__Essence *is = to == NEEDED_TO_GO_ON && vm->live ? vm->live : vm->essence;
 	char lost[WIRE_TEXT_MAX];
 
 	if (vm->n_maybe && needed_files_lost(state, vm, to, lost, sizeof(lost)))
 		record_linef(room, size, MSG_FILE_STOPS, lost);
 	else if (!notes_are_against(state, vm, to, node, room, size) &&
-		 !chains_are_against(state, vm, to, node, room, size))
+		 (!chains_are_against(state, vm, to, is, node, room, size) ||
+		  (is == vm->essence && chains_are_outdated(vm))))
 		return NULL;
 	return room;
 }
@@ -481,7 +496,8 @@ const char *needed_files_outside(const struct state *state, const Wire__Vm *vm, 
 			role = note->role;
 		}
 	for (size_t d = 0; !path && vm->essence && d < vm->essence->n_disks; d++)
-		if (vm->essence->disks[d]->n_chain && is_as_it_ran(state, vm))
+		if (outside_below(state, vm->essence->disks[d]) && is_as_it_ran(state, vm) &&
+		    (vm->pending_restart || !chains_are_outdated(vm)))
 			path = outside_below(state, vm->essence->disks[d]);
 	if (!path)
 		return NULL;

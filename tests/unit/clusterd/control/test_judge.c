@@ -40,6 +40,7 @@ struct scene {
 		const char *apart, *together;
 		enum fault fault;
 		bool is_off;		/* it has last run on its node */
+		bool is_flat;		/* it last ran without the base that its record names */
 	} vms[VMS_MAX + 1];
 	uint32_t dead;			/* that node is proven off, and its VMs are to restart */
 	uint32_t lacks_base;
@@ -114,12 +115,19 @@ static void load_scene_vm(struct core *core, const struct scene *scene, size_t i
 	const struct scene_vm *of = &scene->vms[i];
 	Wire__Holder holder = WIRE__HOLDER__INIT, *holders = &holder;
 	Wire__Operation restart = WIRE__OPERATION__INIT;
-	char name[] = { (char)('a' + i), 0 }, why[200];
+	char name[] = { (char)('a' + i), 0 }, why[200], chain[DOMAIN_CHAIN_DIGEST_SIZE];
 	_cleanup_(freep) char *xml = definition_of(of, name[0]);
 	Wire__Vm vm = WIRE__VM__INIT;
 
 	CU_ASSERT_EQUAL_FATAL(domain_essence_read(xml, strlen(xml), NULL, &vm.essence, why,
 						  sizeof(why)), 0);
+	if (of->fault >= OWN_BASE) {
+		Wire__Disk ran = *vm.essence->disks[1];	/* vda comes after sdc */
+
+		ran.n_chain = !of->is_flat;
+		domain_chain_digest((Wire__Disk *[]){ &ran }, 1, chain);
+		vm.chain_last = chain;
+	}
 	vm.id = FIRST_VM + i;
 	vm.name = name;
 	vm.xml = xml;
@@ -291,6 +299,8 @@ static void test_causes(void)
 		  "may have other data in the backing file " BASE, "is not on a volume", true },
 		{ { { { 1, .fault = SHARED_BASE } }, .lacks_base = 2 }, JUDGE_NO, "has no " BASE,
 		  "is not on a volume", true },
+		{ { { { 1, .fault = UNCHECKED_BASE, .is_flat = true },
+		      { 3, 7000 } }, .lacks_base = 2 }, JUDGE_YES, "", "", true },
 		/* Without reports, the source's agent decides. */
 		{ { { { 1, .fault = OWN_BASE } }, .level = 2 }, JUDGE_YES, "", "is not on a volume",
 		  true },
