@@ -313,6 +313,8 @@ unit_tests += \
 	tests/unit/agents/vm/test_vm \
 	tests/unit/agents/volume/test_agent \
 	tests/unit/agents/selffence/test_watchdog_pipe
+tests_unit_agents_vm_test_file_check_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=pool_submit,--wrap=vm_facts_queue
 tests_unit_agents_vm_test_node_facts_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=pool_submit,--wrap=connection_get
 

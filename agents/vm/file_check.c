@@ -190,6 +190,7 @@ struct files_job {
 		pid_t pid;
 	} *processes;
 	size_t processes_n;
+	bool is_given_up;	/* under agent->lock */
 };
 
 static void note_guest_process(void *context, const char *uuid, pid_t pid)
@@ -237,6 +238,11 @@ static void files_job_run(struct job *any, struct libvirt_connection *link)
 	if (pause_ms < 10 * (clock_ms() - begun_ms))
 		pause_ms = 10 * (clock_ms() - begun_ms);
 	pthread_mutex_lock(&job->agent->lock);
+	if (job->is_given_up && !wire_equal(&files->wanted->base, &job->wanted->base)) {
+		pthread_mutex_unlock(&job->agent->lock);
+		wire_free(found);
+		return;
+	}
 	old = files->found;
 	news = old ? !wire_equal(&old->base, &found->base) : found->n_files > 0;
 	files->found = found;
@@ -248,23 +254,41 @@ static void files_job_run(struct job *any, struct libvirt_connection *link)
 		vm_facts_queue(job->agent, false);
 }
 
+/* A Watch leaves out the files of a volume that is away, so the check of another one may end. */
 static void files_job_late(struct job *any)
 {
+	struct files_job *job = (struct files_job *)any;
+	struct vm_files *files = &job->agent->files;
+
+	pthread_mutex_lock(&job->agent->lock);
+	if (!files->has_given_up) {
+		files->has_given_up = job->is_given_up = true;
+		files->checking = false;
+		if (wire_equal(&files->wanted->base, &job->wanted->base))
+			files->due_ms = UINT64_MAX;
+	}
+	pthread_mutex_unlock(&job->agent->lock);
 }
 
 static void files_job_free(struct job *any)
 {
 	struct files_job *job = (struct files_job *)any;
+	struct vm_files *files = &job->agent->files;
 
 	pthread_mutex_lock(&job->agent->lock);
-	job->agent->files.checking = false;
+	if (job->is_given_up)
+		files->has_given_up = false;
+	else
+		files->checking = false;
+	if (files->due_ms == UINT64_MAX && !files->has_given_up)
+		files->due_ms = 0;
 	pthread_mutex_unlock(&job->agent->lock);
 	wire_free(job->wanted);
 	free(job->processes);
 	free(job);
 }
 
-/* One job at a time: where a mount hangs, one thread does, and what was found before holds. */
+/* Where a mount hangs, at most two threads do, and what was found before holds meanwhile. */
 void vm_files_check(struct agent *agent)
 {
 	struct vm_files *files = &agent->files;

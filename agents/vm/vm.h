@@ -139,6 +139,7 @@ struct vm_files {
 	Wire__NodeFacts *found; /* the result of the last check; NULL: there was none */
 	uint64_t due_ms;
 	bool checking;
+	bool has_given_up;	/* on a check that still hangs */
 };
 
 struct agent {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "agents/vm/image_files.h"
+#include "agents/vm/vm.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -147,6 +148,70 @@ static void test_leave(void)
 	end();
 }
 
+static struct job *jobs[4];
+static size_t jobs_n;
+
+int __wrap_pool_submit(struct pool *pool, enum pool_lane lane, struct job *job);
+int __wrap_pool_submit(struct pool *pool, enum pool_lane lane, struct job *job)
+{
+	CU_ASSERT_FATAL(jobs_n < ARRAY_SIZE(jobs));
+	jobs[jobs_n++] = job;
+	return 0;
+}
+
+void __wrap_vm_facts_queue(struct agent *agent, bool fresh);
+void __wrap_vm_facts_queue(struct agent *agent, bool fresh)
+{
+}
+
+static void watch_kernel(struct agent *agent, const char *path)
+{
+	Wire__NeededFile file = WIRE__NEEDED_FILE__INIT, *list = &file;
+	Wire__Watch watch = WIRE__WATCH__INIT;
+	uint64_t vm = 7;
+
+	file.vms = &vm;
+	file.n_vms = 1;
+	file.path = (char *)path;
+	file.role = WIRE__NEEDED_FILE__ROLE__BOOT;
+	watch.files = &list;
+	watch.n_files = 1;
+	vm_files_watch(agent, &watch);
+}
+
+static void finish_job(size_t i)
+{
+	jobs[i]->run(jobs[i], NULL);
+	jobs[i]->free(jobs[i]);
+}
+
+/* The files on other volumes are still checked, and what the first check finds is outdated. */
+static void test_hanging_mount(void)
+{
+	struct agent agent = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+	watch_kernel(&agent, "/nonexistent/hangs");
+	jobs[0]->late(jobs[0]);
+	vm_files_check(&agent);
+	CU_ASSERT_EQUAL(jobs_n, 1);
+	watch_kernel(&agent, "/nonexistent/other");
+	CU_ASSERT_EQUAL_FATAL(jobs_n, 2);
+	finish_job(1);
+	watch_kernel(&agent, "/nonexistent/hangs-too");
+	jobs[2]->late(jobs[2]);
+	watch_kernel(&agent, "/nonexistent/waits");
+	CU_ASSERT_EQUAL(jobs_n, 3);
+	finish_job(0);
+	CU_ASSERT_STRING_EQUAL(agent.files.found->files[0]->path, "/nonexistent/other");
+	finish_job(2);
+	vm_files_check(&agent);
+	CU_ASSERT_EQUAL_FATAL(jobs_n, 4);
+	finish_job(3);
+	CU_ASSERT_STRING_EQUAL(agent.files.found->files[0]->path, "/nonexistent/waits");
+	wire_free(agent.files.found);
+	wire_free(agent.files.wanted);
+}
+
 /* Offsets and lengths in a header may be anything. */
 static void test_damaged_headers(void)
 {
@@ -163,4 +228,5 @@ static void test_damaged_headers(void)
 }
 
 UNIT_MAIN("agents/vm/file_check", { "chains", test_chains }, { "replaced", test_replaced },
-	  { "leave", test_leave }, { "damaged headers", test_damaged_headers })
+	  { "leave", test_leave }, { "hanging mount", test_hanging_mount },
+	  { "damaged headers", test_damaged_headers })
