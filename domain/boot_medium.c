@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "domain/definition.h"
+#include "domain/hardware_read.h"
 #include "domain/xml_tree.h"
 
 bool boot_medium_is_seed(const char *path)
@@ -84,4 +85,16 @@ bool boot_medium_is_only(const char *xml, const char *path)
 		if (boots_otherwise(os, at, by_order, path))
 			return false;
 	return !dom_child(os, "kernel");
+}
+
+bool boot_medium_is_variables(const char *xml, const char *path)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const char *nvram;
+
+	if (dom_read(xml, strlen(xml), DOMAIN_XML_MAX, &doc, &why) < 0)
+		return false;
+	nvram = hardware_read_nvram(xmlDocGetRootElement(doc));
+	return nvram && strcmp(nvram, path) == 0;
 }

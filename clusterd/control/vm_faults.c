@@ -49,7 +49,10 @@ static enum gravity say_loss_of(const Wire__Vm *vm, const Wire__NeededFile *note
 	if (note->role == WIRE__NEEDED_FILE__ROLE__MEDIUM)
 		return say_medium(vm, note, ret, size);
 	if (note->role == WIRE__NEEDED_FILE__ROLE__STATE) {
-		record_linef(ret, size, MSG_FILE_NO_VARIABLES, note->path);
+		record_linef(ret, size,
+			     boot_medium_is_variables(vm->xml, note->path) ? MSG_FILE_NO_VARIABLES
+									   : MSG_FILE_NO_STATE,
+			     note->path);
 	} else {
 		needed_note_say_loss(note, by, loss, sizeof(loss));
 		record_linef(ret, size, is_open ? MSG_FILE_ADVICE_OPEN : MSG_FILE_ADVICE, loss);

@@ -47,4 +47,15 @@ static void test_seed(void)
 	CU_ASSERT_FALSE(boot_medium_is_seed("/v/cloud-init/a.iso"));
 }
 
-UNIT_MAIN("domain/boot_medium", { "only", test_only }, { "seed", test_seed })
+static void test_variables(void)
+{
+	static const char xml[] = "<domain><os firmware='efi'><nvram>/v/a.fd</nvram></os><devices>"
+				  "<filesystem><source dir='/v/a'/></filesystem></devices>"
+				  "</domain>";
+
+	CU_ASSERT(boot_medium_is_variables(xml, "/v/a.fd"));
+	CU_ASSERT_FALSE(boot_medium_is_variables(xml, "/v/a"));
+}
+
+UNIT_MAIN("domain/boot_medium", { "only", test_only }, { "seed", test_seed },
+	  { "variables", test_variables })

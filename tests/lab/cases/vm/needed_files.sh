@@ -17,6 +17,7 @@ define() {
 on_n1() { done_ lab exec n1 "$@"; }
 files_missing() { [[ $(ctl status --json | field '" ".join(p["name"] for p in d["file_problems"])' || true) == "$1" ]]; }
 has_warning() { vm_of "$1" '" ".join(d["warnings"])' | grep -E "$2" >/dev/null; }
+status_says() { { ctl status || true; } | grep -F "$1" >/dev/null; }
 may_go() { [[ $(ctl why-not "$1" "$2" --json | field 'd["answer"]') == "$3" ]]; }
 # all_refuse NAME NODE PATTERN: the forecasts and the move itself name the same cause.
 all_refuse() {
@@ -66,6 +67,27 @@ all_refuse cd n2 "$dir/cd.img was replaced"
 has "the first line of the status" "^WARNING: VM cd: its disk image" "$(ctl status | sed -n 1p || true)"
 equal "its protection" false "$(vm_of cd 'd["protected"]["ok"]')"
 done_ ctl vm stop cd --force
+
+note "a seed, UEFI variables and the only boot medium"
+on_n1 sh -c "cd $dir; truncate -s 1M code.fd cloud-init.iso live.iso vars.fd"
+drive() { echo "<disk type='file' device='cdrom'><source file='$dir/$1'/><target dev='$2' bus='ide'/></disk>"; }
+guests+=(live)
+done_ ctl vm add - --set prefer=n1 <<-XML
+	<domain type='qemu'><name>live</name><memory unit='MiB'>32</memory><vcpu>1</vcpu>
+	<os><type arch='x86_64' machine='pc'>hvm</type><boot dev='cdrom'/>
+	<loader readonly='yes' type='pflash'>$dir/code.fd</loader><nvram>$dir/vars.fd</nvram></os>
+	<features><acpi/></features><devices>$(drive live.iso hdc)$(drive cloud-init.iso hdd)</devices></domain>
+XML
+until_true "live runs on n1" runs_on live n1
+unprotected_for() { vm_of live 'd["protected"]["reason"]' | grep "$1" >/dev/null; }
+on_n1 rm $dir/cloud-init.iso
+until_true "its seed is missed" status_says "VM live: its cloud-init seed $dir/cloud-init.iso is missing"
+equal "its protection" true "$(vm_of live 'd["protected"]["ok"]')"
+on_n1 mv $dir/vars.fd $dir/away
+until_true "its variables are missed" unprotected_for "UEFI variables $dir/vars.fd are missing"
+on_n1 sh -c "cd $dir; mv away vars.fd; rm live.iso"
+until_true "its boot medium is missed" unprotected_for "only boot medium $dir/live.iso is missing"
+done_ ctl vm stop live --force
 
 note "a fixed port keeps two VMs apart, and a partner follows"
 port="<serial type='tcp'><source mode='bind' host='127.0.0.1' service='4555'/></serial>"
