@@ -89,10 +89,13 @@ static bool has_run_and_is_whole(const struct local_vm *local)
 		(local->postcopy.has_run || disk_pause_by_disk(reason)));
 }
 
-/* The guest runs here while its memory arrives, and may shut itself down. */
+/*
+ * The guest runs here while its memory arrives, and may shut itself down. Until it has run, the
+ * cause may be that of an earlier stay on this node.
+ */
 static void report_copy_gone(struct vm_context *context, const char *text)
 {
-	if (context->local->cause == CAUSE(GUEST_SHUTDOWN))
+	if (context->local->postcopy.has_run && context->local->cause == CAUSE(GUEST_SHUTDOWN))
 		exec_report_absent(context, CAUSE(GUEST_SHUTDOWN), context->local->text);
 	else
 		exec_report_absent(context, CAUSE(INCOMING_LOST), text);
