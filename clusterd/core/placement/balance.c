@@ -11,6 +11,7 @@
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "messages/cluster.h"
 #include "placement/offload.h"
@@ -94,7 +95,7 @@ static bool may_move(const struct balance_view *view, const Wire__Vm *vm)
 	return vm->phase == WIRE__VM__PHASE__RUN && vm->n_maybe == 1 && !vm->queued &&
 	       vm->wanted != WIRE__VM__WANTED__STOPPED && !vm->unmanaged && !vm->no_ha &&
 	       !vm->no_balance && vm->action == WIRE__VM__ACTION__NO_ACTION &&
-	       !vm_is_resting(view, vm);
+	       !guest_state_is_own(vm) && !vm_is_resting(view, vm);
 }
 
 /* Over the slowest link that it may go by. */

@@ -10,8 +10,10 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "messages/cluster.h"
+#include "messages/guest.h"
 #include "messages/judge.h"
 
 const char *judge_word(enum judge_answer answer)
@@ -52,6 +54,8 @@ static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, en
 		return NULL;
 	if (!(judge->ready & plan_bit(vm->owner)) || !owner->facts || !owner->facts->agent_ok)
 		record_linef(room, size, MSG_JUDGE_NO_SOURCE, owner->name);
+	else if (guest_state_is(vm, GUEST_CRASHED))
+		record_linef(room, size, MSG_JUDGE_CRASHED, vm->name);
 	else if (way == JUDGE_LIVE &&
 		 network_blocked(judge->state, vm->owner, to, why, sizeof(why)))
 		record_linef(room, size, MSG_JUDGE_NO_ROUTE, why);

@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "clusterd/core/placement/balance.h"
+#include "clusterd/core/trouble/guest_state.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
-#include "tests/trace/world.h"
+#include "tests/trace/world_private.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
 
@@ -149,6 +150,29 @@ static void test_left_alone(void)
 	world_free(world);
 }
 
+/* Its load is still in the averages. */
+static void test_crashed_stays(void)
+{
+	struct world *world = world_with_five();
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+	Wire__DomainNews domain = WIRE__DOMAIN_NEWS__INIT;
+	Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
+
+	pass(world, 10, busy, ARRAY_SIZE(busy));
+	ref.vm = world_vm(world, "d")->id;
+	ref.uuid = world_vm(world, "d")->uuid;
+	domain.domain = &ref;
+	domain.state = WIRE__DOMAIN_NEWS__STATE__PAUSED;
+	domain.reason = (char *)GUEST_CRASHED;
+	news.body_case = WIRE__AGENT_NEWS__BODY_DOMAIN;
+	news.domain = &domain;
+	world_news(world, 1, &news);
+	pass(world, 12, busy, ARRAY_SIZE(busy));
+	CU_ASSERT(guest_state_is(world_vm(world, "d"), GUEST_CRASHED));
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ADVICE, "vm=d"), 0);
+	world_free(world);
+}
+
 /* Its node is half idle, but it has to wait: for a guest with pinned processors, say. */
 static void test_waits(void)
 {
@@ -217,4 +241,5 @@ static void test_waits_for_room(void)
 UNIT_MAIN("clusterd/core/placement/balance", { "restarted", test_restarted },
 	  { "waits_for_room", test_waits_for_room }, { "recommended", test_recommended },
 	  { "moved", test_moved }, { "left_alone", test_left_alone }, { "waits", test_waits },
-	  { "next_leader", test_next_leader })
+	  { "next_leader", test_next_leader },
+	  { "a crashed guest stays", test_crashed_stays })

@@ -2,6 +2,7 @@
 /* Tests what the cluster makes of a guest that sleeps, crashes, is frozen or shuts itself down. */
 #include "clusterd/core/trouble/guest_state.h"
 
+#include "clusterd/core/placement/judge.h"
 #include "messages/guest.h"
 #include "messages/vm.h"
 #include "tests/trace/world_private.h"
@@ -126,6 +127,23 @@ static void test_crashed(void)
 	REFUSED(act(world, "reset"), MSG_VM_RESET_PAUSED);
 	want(world, WANTED(RUNNING));
 	CU_ASSERT_STRING_EQUAL(act(world, "reset"), "");
+	world_free(world);
+}
+
+static void test_crashed_cannot_move(void)
+{
+	struct world *world = begin(BELOW);
+	struct judge judge = { .state = core_state(world_core(world, 1)), .ready = UINT64_MAX };
+	struct judgement judged;
+
+	show_state(world, GUEST_ASLEEP);
+	CU_ASSERT(judge_alone(&judge, world_vm(world, VM), JUDGE_LIVE, state_node(judge.state, 3),
+			      &judged));
+	show_state(world, GUEST_CRASHED);
+	for (enum judge_way way = JUDGE_BY_START; way <= JUDGE_LIVE; way++) {
+		judge_alone(&judge, world_vm(world, VM), way, state_node(judge.state, 3), &judged);
+		CU_ASSERT_EQUAL(message_is(judged.why, MSG_JUDGE_CRASHED), way != JUDGE_BY_START);
+	}
 	world_free(world);
 }
 
@@ -255,9 +273,39 @@ static void test_shutdown_during_work(void)
 	}
 }
 
+/* The destination's agent keeps the cause of the guest's last end there until it has a new copy. */
+static void test_earlier_shutdown(void)
+{
+	struct world *world = begin(FEATURE_GUEST_STATES);
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+	Wire__DomainNews domain = WIRE__DOMAIN_NEWS__INIT;
+	Wire__DomainRef ref;
+
+	world_fail_moves(world, "hopeless");
+	world_set(world, VM, "postcopy_if_needed", "yes");
+	world_move(world, VM, 3, WIRE__VM_MOVE__HOW__LIVE);
+	for (int i = 0; i < 10000 && !world_vm(world, VM)->by_postcopy; i++)
+		world_tick(world);
+	CU_ASSERT(world_vm(world, VM)->by_postcopy);
+	world_copy_slowly(world, true);
+	world_copy_ends(world, VM, 2, WIRE__VM_REPORT__CAUSE__CRASHED);
+	ref = ref_of(world);
+	domain.domain = &ref;
+	domain.state = WIRE__DOMAIN_NEWS__STATE__ABSENT;
+	domain.cause = SHUTDOWN;
+	news.body_case = WIRE__AGENT_NEWS__BODY_DOMAIN;
+	news.domain = &domain;
+	world_news(world, 3, &news);
+	world_settle(world, 30000);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->wanted, WANTED(RUNNING));
+	CU_ASSERT_NOT_EQUAL(world_runs(world, VM), 0);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/trouble/guest_state", { "asleep", test_asleep },
 	  { "asleep, and work on its disks", test_asleep_runs_after_work },
 	  { "crashed", test_crashed }, { "a crashed Windows stops", test_crashed_windows_stops },
-	  { "freeze", test_freeze },
+	  { "a crashed guest cannot move", test_crashed_cannot_move }, { "freeze", test_freeze },
 	  { "events below the level", test_events_below_the_level },
-	  { "a shutdown during other work", test_shutdown_during_work })
+	  { "a shutdown during other work", test_shutdown_during_work },
+	  { "the shutdown of an earlier stay", test_earlier_shutdown })
