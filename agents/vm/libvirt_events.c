@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
 
 #include "agents/vm/vm.h"
@@ -45,20 +46,16 @@ static void note_suspended(struct agent *agent, struct guest *guest, virConnectP
 
 /*
  * libvirt's migration of a sleeping guest never ends, and cannot be cancelled once the memory is
- * copied. A crashed one would be resumed at the destination; libvirt tells of a crash only until
- * its job has begun.
+ * copied. A crashed one would be resumed at the destination.
  */
-static void cancel_upset_move_locked(struct guest *guest, int event, int detail)
+static void cancel_upset_move_locked(struct guest *guest, bool has_panicked)
 {
 	if (!guest->move.active || guest->move.suspended)
 		return;
-	if (event == VIR_DOMAIN_EVENT_PMSUSPENDED)
-		guest->move.upset = "the guest put itself to sleep during the migration: try "
-				    "again, which wakes it, and switch sleep off in it";
-	else if (event == VIR_DOMAIN_EVENT_CRASHED && detail == VIR_DOMAIN_EVENT_CRASHED_PANICKED)
-		guest->move.upset = "the guest crashed during the migration";
-	else
-		return;
+	guest->move.has_panicked = has_panicked;
+	guest->move.upset = has_panicked ? "the guest crashed during the migration"
+					 : "the guest put itself to sleep during the migration: "
+					   "try again, which wakes it, and switch sleep off in it";
 	atomic_store(&guest->cancel, true);
 }
 
@@ -72,7 +69,10 @@ static void note_event(struct agent *agent, struct guest *guest, virConnectPtr c
 		guest->stopped = detail;
 	if (event == VIR_DOMAIN_EVENT_SHUTDOWN)
 		guest->shutdown = detail;
-	cancel_upset_move_locked(guest, event, detail);
+	if (event == VIR_DOMAIN_EVENT_PMSUSPENDED)
+		cancel_upset_move_locked(guest, false);
+	if (event == VIR_DOMAIN_EVENT_CRASHED && detail == VIR_DOMAIN_EVENT_CRASHED_PANICKED)
+		cancel_upset_move_locked(guest, true);
 	if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_RESUMED) {
 		guest->stopped = guest->shutdown = -1; /* a late event of an earlier life */
 		guest->handed_over = false;
@@ -184,6 +184,23 @@ static void on_watchdog(virConnectPtr conn, virDomainPtr domain, int action, voi
 				action == VIR_DOMAIN_EVENT_WATCHDOG_PAUSE);
 }
 
+/*
+ * libvirt handles a panic only after a migration, and takes the pause that follows it for the end
+ * of the copy. QEMU's own event comes at once, and before that of the pause.
+ */
+static void on_panic(virConnectPtr conn, virDomainPtr domain, const char *event, long long seconds,
+		     unsigned micros, const char *details, void *context)
+{
+	struct agent *agent = context;
+	struct guest *guest = guest_of_event(agent, domain);
+
+	if (!guest)
+		return;
+	pthread_mutex_lock(&agent->lock);
+	cancel_upset_move_locked(guest, true);
+	pthread_mutex_unlock(&agent->lock);
+}
+
 static void on_close(virConnectPtr conn, int reason, void *context)
 {
 	struct agent *agent = context;
@@ -272,12 +289,18 @@ static bool keep_once(struct agent *agent)
 	}
 	memset(ids, -1, sizeof(ids));
 	if (listen_to_events(agent, conn, ids) == 0) {
+		/* Only the QEMU driver has these events. */
+		int panics = virConnectDomainQemuMonitorEventRegister(conn, NULL, "GUEST_PANICKED",
+								      on_panic, agent, NULL, 0);
+
 		if (!agent->status_watched)
 			vm_status_watch(agent);
 		set_connected(agent, true, "");
 		guest_adopt_all(agent, conn, NULL);
 		wait_until_lost(agent);
 		set_connected(agent, false, "the connection broke");
+		if (panics >= 0)
+			virConnectDomainQemuMonitorEventDeregister(conn, panics);
 	} else {
 		set_connected(agent, false, connection_error());
 	}

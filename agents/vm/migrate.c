@@ -16,6 +16,7 @@
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/handover.h"
+#include "migrate/libvirt/lifecycle.h"
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/postcopy.h"
@@ -384,12 +385,17 @@ static struct migration migration_of(struct request *request)
 }
 
 /* The agent itself cancels a move whose guest falls asleep or crashes (libvirt_events.c). */
-static void explain_cancel(struct request *request, struct outcome *outcome)
+static void settle_cancel(struct request *request, virConnectPtr conn, struct outcome *outcome)
 {
+	bool has_panicked;
+
 	pthread_mutex_lock(&request->agent->lock);
+	has_panicked = outcome->code == OUTCOME_CANCELLED && request->guest->move.has_panicked;
 	if (outcome->code == OUTCOME_CANCELLED && request->guest->move.upset)
 		outcome_set(outcome, OUTCOME_FAILED, "%s", request->guest->move.upset);
 	pthread_mutex_unlock(&request->agent->lock);
+	if (has_panicked)
+		lifecycle_keep_crashed(conn, request->guest->uuid);
 }
 
 /* False: it did not even begin. */
@@ -552,7 +558,7 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	begun = run_move(request, conn, &outcome);
 	if (begun && outcome.code != OUTCOME_OK)
 		outlasted = outlast_libvirtd(request, conn);
-	explain_cancel(request, &outcome);
+	settle_cancel(request, conn, &outcome);
 	/* libvirt calls it a failure when we ended the source before it could. */
 	if (end_move(request, outcome.code == OUTCOME_OK) &&
 	    (outcome.code == OUTCOME_ABSENT || outlasted))

@@ -48,6 +48,7 @@ struct vm_move {
 	bool active; /* libvirt's job is ours and has not returned */
 	bool paused_before, suspended, resumed;
 	const char *upset; /* static: what the guest did that has cancelled the move; or NULL */
+	bool has_panicked; /* that is what it did */
 	bool could_write; /* when it began (migrate/libvirt/write_lock.h) */
 	pid_t pid;
 	uint64_t suspended_ms;

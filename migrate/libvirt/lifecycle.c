@@ -17,6 +17,7 @@
 
 /* A write that fails again does so within milliseconds, where nothing queues it. */
 enum { RETRY_LOOKS = 20, RETRY_LOOK_MS = 50 };
+enum { PANIC_LOOKS = 40, PANIC_LOOK_MS = 50 };
 enum { WAKE_MS = 10000, WAKE_LOOK_MS = 20 };
 /* Until a guest is fully awake it ignores its power button, and takes a reset for a wake-up. */
 enum { WAKE_DRIVERS_MS = 5000 };
@@ -327,6 +328,28 @@ static bool wake_fully(virDomainPtr domain, struct outcome *ret)
 	return true;
 }
 
+/* libvirt's state stays as it is. */
+static bool stop_if_crashed(virDomainPtr domain)
+{
+	int state, reason;
+
+	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_CRASHED &&
+	       virDomainSuspend(domain) == 0;
+}
+
+void lifecycle_keep_crashed(virConnectPtr conn, const char *uuid)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+
+	if (connection_domain(conn, uuid, &domain) < 0)
+		return;
+	for (int i = 0; i < PANIC_LOOKS && !stop_if_crashed(domain); i++) {
+		if (virDomainIsActive(domain) != 1)
+			return;
+		clock_sleep(PANIC_LOOK_MS);
+	}
+}
+
 /* A reset leaves the processors of a sleeping or crashed guest stopped. */
 void lifecycle_reset(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
@@ -335,6 +358,8 @@ void lifecycle_reset(virConnectPtr conn, const char *uuid, struct outcome *ret)
 
 	if (domain_look_up(conn, uuid, &domain, ret) < 0 || !wake_fully(domain, ret))
 		return;
+	/* libvirt notices a resume only of processors that were stopped. */
+	stop_if_crashed(domain);
 	outcome_from_call(virDomainReset(domain, 0), ret);
 	if (ret->code == OUTCOME_OK && virDomainGetState(domain, &state, &reason, 0) == 0 &&
 	    domain_state_has_crashed(state, reason))

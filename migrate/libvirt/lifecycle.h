@@ -30,6 +30,12 @@ void lifecycle_on(virConnectPtr conn, const char *uuid, const char *xml, uint64_
 bool lifecycle_wake(virDomainPtr domain, struct outcome *ret);
 
 /*
+ * After a cancelled migration libvirt resumes a guest that has panicked, and only then follows its
+ * on_crash. This waits for that, and stops the processors of a guest that is kept.
+ */
+void lifecycle_keep_crashed(virConnectPtr conn, const char *uuid);
+
+/*
  * Whether it can be asked to end: which life of it that would be, by libvirt's id; or -1 with
  * ABSENT, REFUSED (it cannot hear it) or FAILED. From then on it ends when it powers off, whatever
  * its on_poweroff says.

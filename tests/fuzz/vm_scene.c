@@ -647,6 +647,10 @@ static void power(Wire__AgentRequest__BodyCase kind, const char *uuid, struct ou
 	take_outcome(ret);
 }
 
+void lifecycle_keep_crashed(virConnectPtr conn, const char *uuid)
+{
+}
+
 void lifecycle_pause(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	power(WIRE__AGENT_REQUEST__BODY_PAUSE, uuid, ret);

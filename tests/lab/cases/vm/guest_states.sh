@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# a guest puts itself to sleep, crashes, and powers off; it sleeps and powers off during a migration, too
+# a guest puts itself to sleep, crashes, and powers off; it does each during a migration, too
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # limit: 900
@@ -71,6 +71,15 @@ refused 1 "has crashed.*vm reset $name" ctl vm migrate $name --quick
 done_ ctl vm snapshot add $name two
 done_ ctl vm snapshot remove $name two
 has "libvirt's state" crashed "$(on_owner virsh domstate $name)"
+done_ ctl vm reset $name
+until_true "it has booted" other_boot $name "$one_boot"
+
+note "it crashes during a migration"
+fails_by "$crash" "crashed during the migration"
+until_true "it has crashed" reason_is crashed
+has "its processors" '"running":false' "$(on_owner virsh qemu-monitor-command $name '{"execute":"query-status"}')"
+refused 1 "has crashed" ctl vm migrate $name "$(owner $name | tr 123 231)"
+one_boot=$(boot $name)
 done_ ctl vm reset $name
 until_true "it has booted" other_boot $name "$one_boot"
 
