@@ -37,7 +37,8 @@ enum {
  */
 static char *inactive_xml(virDomainPtr domain, const char *live_xml, Wire__Essence *live)
 {
-	_cleanup_(freep) char *stored = drives_xml_as_defined(domain, VIR_DOMAIN_XML_INACTIVE);
+	_cleanup_(freep) char *stored =
+		drives_xml_as_defined(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
 	_cleanup_(freep) char *xml = stored ? domain_running_definition(live_xml, stored) : NULL;
 	_cleanup_(domain_freep) struct domain *parsed = NULL;
 	struct domain_rules rules = { .runs = true };
@@ -113,7 +114,8 @@ static void tell_live_locked(struct agent *agent, struct guest *guest,
 	if (agent_connect(agent, link, &conn, why) < 0 ||
 	    connection_domain(conn, guest->uuid, &domain) < 0)
 		return;
-	xml = virDomainGetXMLDesc(domain, 0);
+	/* It may replace the stored definition, whose screen must keep its password. */
+	xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_SECURE);
 	if (!xml)
 		return;
 	raw = digest_bytes(xml, strlen(xml));
