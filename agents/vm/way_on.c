@@ -12,6 +12,7 @@
 #include "agents/vm/image_files.h"
 #include "base/mem.h"
 #include "domain/definition.h"
+#include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/local_disk.h"
 
 enum way { WAY_LIVE, WAY_RESTORE, WAY_START };
@@ -187,7 +188,8 @@ static void way_check_start(const struct request *request, virConnectPtr conn, s
 	else if (way_is_clear(request, conn, buf_str(&xml), WAY_START, ret) &&
 		 (!check->is_edited || way_libvirt_accepts(conn, buf_str(&xml), ret)) &&
 		 !vm_disks_could_start(request, conn, start, ret->text, sizeof(ret->text)))
-		ret->code = OUTCOME_UNFIT;
+		/* A guest that hangs on this node's storage may well start on another node. */
+		ret->code = disk_error_is_of_access(ret->text) ? OUTCOME_FAILED : OUTCOME_UNFIT;
 }
 
 static void way_check_restore(const struct request *request, virConnectPtr conn,

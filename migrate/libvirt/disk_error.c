@@ -79,6 +79,18 @@ void disk_error_say(const Wire__Disk *disk, const char *where, const char *said,
 	fold_lines(ret);
 }
 
+bool disk_error_is_of_access(const char *said)
+{
+	static const char *const signs[] = { "Input/output error", "Stale file handle",
+					     "Transport endpoint is not connected",
+					     "Connection timed out", "did not end within" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(signs); i++)
+		if (strstr(said, signs[i]))
+			return true;
+	return false;
+}
+
 static bool error_names_disk(const Wire__Disk *disk, const char *said)
 {
 	bool named = error_names_path(said, disk->source);

@@ -6,6 +6,7 @@
 #ifndef MIGRATE_LIBVIRT_DISK_ERROR_H
 #define MIGRATE_LIBVIRT_DISK_ERROR_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "wire/schema.pb-c.h"
@@ -22,5 +23,8 @@ void disk_error_explain(Wire__Disk *const *disks, size_t n, const char *where, c
 /* The same for the disks of a definition; NULL, or not to be read: only the error. */
 void disk_error_explain_xml(const char *xml, const char *where, const char *said, char *ret,
 			    size_t size);
+
+/* Whether the error is one of this node's access to its storage, and says nothing of the image. */
+bool disk_error_is_of_access(const char *said);
 
 #endif

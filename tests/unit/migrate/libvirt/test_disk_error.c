@@ -125,5 +125,13 @@ static void test_definition(void)
 	CU_ASSERT_STRING_EQUAL(text, said);
 }
 
+static void test_access(void)
+{
+	CU_ASSERT_TRUE(disk_error_is_of_access("Could not read '/s/a': Input/output error"));
+	CU_ASSERT_TRUE(disk_error_is_of_access("/usr/bin/qemu-img did not end within 9 ms"));
+	CU_ASSERT_FALSE(disk_error_is_of_access("Cannot open '/s/a': No such file or directory"));
+	CU_ASSERT_FALSE(disk_error_is_of_access("Image is not in qcow2 format"));
+}
+
 UNIT_MAIN("migrate/libvirt/disk_error", { "explained", test_explained }, { "said", test_said },
-	  { "definition", test_definition })
+	  { "definition", test_definition }, { "access", test_access })
