@@ -11,6 +11,7 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "domain/device/boot_order.h"
 #include "domain/device/medium.h"
+#include "domain/hardware.h"
 #include "messages/message.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
@@ -132,6 +133,33 @@ static int change_medium(struct hardware_change *changing, const char *path)
 	return error;
 }
 
+/* The written disk that has that image, on top or below; NULL: there is none. */
+static const Wire__Disk *find_disk_of_image(const Wire__Essence *essence, const char *path)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++)
+		if (domain_disk_is_written(essence->disks[i]) &&
+		    snapshots_disk_has(essence->disks[i], path))
+			return essence->disks[i];
+	return NULL;
+}
+
+/* QEMU lets nobody write an image that a drive holds: that VM could not start, or not merge. */
+static int refuse_disk_as_medium(struct command_builder *builder, const char *path)
+{
+	const struct state *state = builder->source->state;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+		const Wire__Disk *disk = find_disk_of_image(vm->essence, path)
+						 ?: find_disk_of_image(vm_in_force(vm), path);
+
+		if (disk)
+			return REFUSE(builder, "invalid", MSG_VM_CD_IS_DISK, path, disk->target,
+				      vm->name);
+	}
+	return 0;
+}
+
 int command_cd_insert(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "source", "target", "force", "next_start",
@@ -144,6 +172,8 @@ int command_cd_insert(struct command_builder *builder)
 		error = command_need_text(builder, "source", &path);
 	if (!error && path[0] != '/')
 		error = REFUSE(builder, "invalid", MSG_VM_DISK_PATH, path);
+	if (!error)
+		error = refuse_disk_as_medium(builder, path);
 	return error ? error : change_medium(&changing, path);
 }
 

@@ -141,6 +141,10 @@ static void test_media(void)
 	REFUSED(request(world, "vm-cd-eject",
 			json_pack("{s:s,s:s}", "name", "web", "target", "vda")),
 		MSG_VM_CD_NO_DRIVE);
+	REFUSED(request(world, "vm-cd-insert",
+			json_pack("{s:s,s:s}", "name", "web", "source",
+				  snapshots_disk(world_vm(world, "web")->essence, "vda")->source)),
+		MSG_VM_CD_IS_DISK);
 	CU_ASSERT_STRING_EQUAL(request(world, "vm-cd-insert",
 				       json_pack("{s:s,s:s}", "name", "web", "source",
 						 "/clusterstorage/shared/a.iso")), "");
