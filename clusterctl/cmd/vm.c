@@ -14,6 +14,8 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/vm_backup.h"
+#include "domain/definition.h"
+#include "domain/device/boot_order.h"
 #include "wire/json.h"
 #include "wire/limits.h"
 #include "wire/vm_action.h"
@@ -295,6 +297,17 @@ static void lines_of_disks(struct table *table, const json_t *essence)
 	}
 }
 
+static void line_of_boot_order(struct table *table, const char *xml)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(buf_free) struct buf order = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0)
+		domain_boot_order_read(hardware, &order);
+	show_line(table, "boot", buf_str(&order));
+}
+
 static void lines_of_snapshots(struct table *table, const json_t *vm)
 {
 	char time[SHOW_TIME_SIZE];
@@ -436,6 +449,7 @@ static void print_vm(struct ctl *ctl, const json_t *vm, const json_t *nodes)
 	line_of_size(table, vm, "vcpus", vcpus_of);
 	show_vm_load(table, vm);
 	lines_of_disks(table, json_object_get(vm, "essence"));
+	line_of_boot_order(table, field_text(vm, "xml"));
 	show_vm_guest(table, vm);
 	lines_of_warnings(table, vm);
 	lines_of_settings(table, vm, nodes);

@@ -230,6 +230,8 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 	uint64_t unknown = 0;
 	json_t *starts = barred_nodes_json(source, vm, JUDGE_BY_START, &unknown);
 	json_t *moves = barred_nodes_json(source, vm, judge_usual_way(vm), &unknown);
+	Wire__Vm__Drain drain =
+		drain_is_quick_for_pause(state, vm) ? WIRE__VM__DRAIN__QUICK : vm->drain;
 
 	set_number(json, "id", (int64_t)vm->id);
 	if (source->busy.loads)
@@ -258,8 +260,8 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 		json_object_set_new(json, "unknown", node_names_json(state, unknown));
 	if (vm->no_balance)
 		json_object_set_new(json, "balance", json_false());
-	if (vm->drain)
-		json_object_set_new(json, "drain", json_string(drain_words[vm->drain]));
+	if (drain)
+		json_object_set_new(json, "drain", json_string(drain_words[drain]));
 	if (vm->n_preferred_owners)
 		json_object_set_new(json, "preferred", preferred_owners_json(state, vm));
 	/* Without barred_moves, what bars a start bars a move. */

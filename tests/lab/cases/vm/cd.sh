@@ -12,6 +12,7 @@ done_ ctl vm add - --set prefer=n1 <<-END
 	<disk type='file' device='disk'><source file='$there/vda.raw'/><target dev='vda' bus='virtio'/></disk>
 	<disk type='file' device='disk'><source file='$there/data.raw'/><target dev='vdb' bus='virtio'/></disk>
 	<disk type='file' device='cdrom'><source file='$there/one.iso'/><target dev='hdc' bus='ide'/></disk>
+	<graphics type='vnc' passwd='open49'><listen type='none'/></graphics>
 	</devices></domain>
 END
 
@@ -35,6 +36,7 @@ goes_on_empty() {
 
 note "insert, eject, edit; the boot order outlasts them"
 done_ ctl vm set $name boot=cdrom,vdb
+has "vm show" 'boot:? +hdc,vdb' "$(ctl vm show $name)"
 refused 1 "no 'network' to boot from" ctl vm set $name boot=network
 refused 1 'there is no .*three.iso' ctl vm cd insert $name shared:cd/three.iso
 refused 2 'is a CD image' ctl vm disk add $name shared:cd/two.iso
@@ -46,6 +48,11 @@ chmod +x "$scratch/editor"
 done_ lab exec n1 env EDITOR="$scratch/editor" TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name
 equal "drive and definition" "$there/two.iso $there/two.iso" "$(in_drive) $(defined)"
 has "its definition" 'dev="hdc".*<boot order="1"/>' "$(ctl vm dumpxml $name)"
+
+note "the plan of a drain knows how a paused VM goes"
+done_ ctl vm pause $name
+has "the plan" "$name [^|]*(quick|saved)" "$(ctl node drain n1 --plan | tr '\n' '|')"
+done_ ctl vm resume $name
 
 note "a deleted image"
 goes_on_empty ctl vm migrate $name n2 --live
@@ -79,6 +86,7 @@ mv "$home/data.away" "$home/data.raw"
 equal "its process" "$pid" "$(qemu_pids "$node" $name)"
 done_ ctl vm snapshot revert $name before --stop --yes
 equal "memory and pending" "64 False" "$(vm_of $name '"%d %s" % (d["essence"]["memory_mib"], d["pending_restart"])')"
+has "its screen" 'passwd="open49"' "$(ctl vm dumpxml $name)"
 
 note "a disk for the next start, and one that is plugged in: that gets the label of a start"
 node=$(owner $name)
