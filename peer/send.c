@@ -216,13 +216,24 @@ static const struct backup_point *newest_point(const struct attempt *attempt)
 	return NULL;
 }
 
+/* After a failover, the store may have backups that are older than points which the peer made. */
+static size_t first_sendable(const struct attempt *attempt)
+{
+	size_t first = first_unsent(attempt), n = attempt->catalogue.n;
+
+	while (n > first &&
+	       strcmp(attempt->catalogue.points[n - 1]->from, attempt->all->send->place->key) != 0)
+		n--;
+	return n;
+}
+
 static void choose_older(struct attempt *attempt)
 {
 	const char *begun = json_string_value(json_object_get(attempt->offered, "begun")) ?: "";
 	const struct sending *all = attempt->all;
 	size_t first = first_unsent(attempt);
 
-	for (size_t i = first; i < attempt->catalogue.n; i++) {
+	for (size_t i = first_sendable(attempt); i < attempt->catalogue.n; i++) {
 		const struct backup_point *point = attempt->catalogue.points[i];
 		bool is_due = (is_own(all, point) && strcmp(point->name, begun) == 0) ||
 			      (all->send->each_backup && is_missed(attempt, point, first));

@@ -184,6 +184,27 @@ static void test_each_backup(void)
 	sites_end();
 }
 
+/* A backup from before a failover must not become the newest point at the other site. */
+static void test_each_after_failover(void)
+{
+	begin();
+	site_order.each_backup = true;
+	site_sent(A, B);
+	CU_ASSERT(shell("cp a/vda.raw b"));
+	step(A, 0, NULL);
+	site_listen(A, B);
+	B->job = 10;
+	step(B, MIB, NULL);
+	site_sent(B, A);
+	CU_ASSERT(shell("cp b/vda.raw a"));
+	step(A, 2 * MIB, "");
+	step(A, 0, NULL);
+	CU_ASSERT(sends_job(3, true, "2027-01-15T0800-2"));
+	CU_ASSERT(sends_job(4, false, ""));
+	CU_ASSERT(!site_has(B, "2027-01-15T0800-2") && site_is_true(B));
+	sites_end();
+}
+
 static bool keep_frequent(const char *pinned)
 {
 	_cleanup_(freep) char *program = mem_printf("%s/agents/clusterd-agent-backup", sites_build);
@@ -642,7 +663,7 @@ static void test_strangers(void)
 
 UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments },
 	  { "shapes", test_shapes }, { "damage", test_damage }, { "retention", test_retention },
-	  { "each backup", test_each_backup },
+	  { "each backup", test_each_backup }, { "each after failover", test_each_after_failover },
 	  { "backlog", test_backlog }, { "shared base", test_shared_base },
 	  { "deferring", test_deferring }, { "resume", test_resume }, { "disks", test_disks },
 	  { "cuts", test_cuts }, { "stall and kill", test_stall_and_kill },
