@@ -65,7 +65,7 @@ bool restore_make_files(struct restore *restore, struct ctl_error *ret_error);
 /* Removes the files again if the cluster has refused them, or else says that they stay: false. */
 bool restore_give_up(struct restore *restore, int exit);
 
-/* Whether a VM is built on an image that is replaced, which must stay then; that is said. */
+/* Whether a VM is built on a file that is replaced, or another one uses it; that is said. */
 bool restore_old_file_is_needed(const struct restore *restore, const char *path);
 
 /* The directory for the copies of the TPM of import.xml, for the caller to free; NULL: none. */

@@ -265,13 +265,31 @@ static const char *vm_built_on(const json_t *vms, const char *image)
 	return NULL;
 }
 
+/* A VM that an older version has restored shares the seed of its original. NULL: there is none. */
+static const char *other_vm_with(const struct restore *restore, const char *image)
+{
+	const json_t *vm, *disk;
+	size_t v, d;
+
+	json_array_foreach(restore->import.vms, v, vm)
+		json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), d,
+				   disk)
+			if (field_is(disk, "source", image) &&
+			    !field_is(vm, "uuid", restore->found.point->uuid))
+				return field_text(vm, "name");
+	return NULL;
+}
+
 bool restore_old_file_is_needed(const struct restore *restore, const char *path)
 {
 	const char *clone = vm_built_on(restore->import.vms, path);
+	const char *user = other_vm_with(restore, path);
 
 	if (clone)
 		ctl_say("%s must stay: %s is built on it", path, clone);
-	return clone;
+	else if (user)
+		ctl_say("%s must stay: %s uses it", path, user);
+	return clone || user;
 }
 
 char *restore_tpm_directory(const struct restore *restore)

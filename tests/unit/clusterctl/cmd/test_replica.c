@@ -630,6 +630,10 @@ static void test_old_files(void)
 			  "`@/data1/web1/old.raw`]}]}}]");
 	RUN(FAILOVER " --plan --json", 0, "must stay: thin is built on it");
 	CU_ASSERT(holds("@/out", "`old_files`: []"));
+	put("@/says/vms", "[{`name`:`twin`,`essence`:{`disks`:[{`readonly`:true,`source`:"
+			  "`@/data1/web1/old.raw`}]}}]");
+	RUN(FAILOVER " --plan --json", 0, "must stay: twin uses it");
+	CU_ASSERT(holds("@/out", "`old_files`: []"));
 
 	/* The old disk is gone, and the new one gets its name. */
 	IS_AWAY("sda.raw", "");
