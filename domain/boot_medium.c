@@ -15,7 +15,7 @@ bool boot_medium_is_seed(const char *path)
 
 	if (!file || strncmp(file, "/cloud-init", len) != 0)
 		return false;
-	if (file[len] == '-')
+	if (file[len] == '-' && file[len + 1] != '.')
 		len += 1 + strspn(file + len + 1, "0123456789");
 	return strcmp(file + len, ".iso") == 0;
 }

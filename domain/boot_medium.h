@@ -13,7 +13,7 @@
  */
 bool boot_medium_is_only(const char *xml, const char *path);
 
-/* The image is the seed that the cluster has made for cloud-init. */
+/* By its name, the image is a seed that the cluster has made for cloud-init. */
 bool boot_medium_is_seed(const char *path);
 
 /* The file has the guest's UEFI variables, and with them its boot entries. */

@@ -22,6 +22,7 @@
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "domain/boot_medium.h"
 #include "domain/clone.h"
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
@@ -179,7 +180,7 @@ static bool replace_lost_seed(struct in_place *place, struct foreign *foreign,
 	struct restore_file *file = place->restore->seed;
 	const char *old = file ? field_text(present_disk(place, file->copy.what), "source") : "";
 
-	if (!seed_is_path(old) || access(old, F_OK) == 0 || errno != ENOENT)
+	if (!boot_medium_is_seed(old) || access(old, F_OK) == 0 || errno != ENOENT)
 		return true;
 	if (!restore_place(place->restore, file, old, SEED_STEM, ret_error))
 		return false;

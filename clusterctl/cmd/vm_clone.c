@@ -27,6 +27,7 @@
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/settings_compare.h"
 #include "clusterctl/vm/staging.h"
+#include "domain/boot_medium.h"
 #include "domain/clone.h"
 #include "domain/volume_path.h"
 #include "process/clock.h"
@@ -326,7 +327,7 @@ static void clone_settle_disks(const struct clone *clone, struct hardware *hardw
 
 	json_array_foreach(source_disks(clone), i, disk) {
 		const char *path = field_text(disk, "source");
-		bool is_seed = field_true(disk, "readonly") && seed_is_path(path);
+		bool is_seed = field_true(disk, "readonly") && boot_medium_is_seed(path);
 
 		if (is_copied(disk) && *field_text(disk, "cache"))
 			domain_clone_set_cache(hardware, field_text(disk, "target"),

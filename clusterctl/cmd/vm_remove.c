@@ -16,10 +16,10 @@
 #include "base/mem.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
-#include "clusterctl/vm/clone/seed.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/vm_directory.h"
+#include "domain/boot_medium.h"
 #include "domain/definition.h"
 #include "domain/device/changes_file.h"
 #include "domain/device/tpm.h"
@@ -252,7 +252,8 @@ static bool removal_collect(struct ctl *ctl, const char *name, struct removal *r
 			argv_add(&removal->names, json_string_value(former));
 	take_snapshot_files(removal, vm);
 	json_array_foreach (json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
-		if (ok && (!field_true(disk, "cdrom") || seed_is_path(field_text(disk, "source"))))
+		if (ok && (!field_true(disk, "cdrom") ||
+			   boot_medium_is_seed(field_text(disk, "source"))))
 			removal_add_disk(removal, field_text(disk, "source"));
 	ok = ok && take_nvram(ctl, removal, ret_error) && are_unused(ctl, removal, ret_error);
 	json_decref(vm);

@@ -22,6 +22,7 @@
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/settings_compare.h"
 #include "clusterctl/vm/staging.h"
+#include "domain/boot_medium.h"
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
 #include "process/clock.h"
@@ -176,7 +177,8 @@ static json_t *old_files_of(const struct takeover *takeover)
 	json_array_foreach(disks_of(takeover->vm), i, item)
 		if ((!field_true(item, "cdrom") && !field_true(item, "readonly") &&
 		     !field_true(item, "shareable")) ||
-		    (takeover->arrival.restore.seed && seed_is_path(field_text(item, "source"))))
+		    (takeover->arrival.restore.seed &&
+		     boot_medium_is_seed(field_text(item, "source"))))
 			add_old_file(takeover, paths, field_text(item, "source"));
 	add_old_file(takeover, paths, variables);
 	json_array_foreach(json_object_get(takeover->note, "files"), i, item)

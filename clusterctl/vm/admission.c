@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "clusterctl/vm/vm_directory.h"
 #include "domain/allowed.h"
+#include "domain/boot_medium.h"
 #include "domain/compare.h"
 #include "domain/homecoming.h"
 #include "domain/volume_path.h"
@@ -101,7 +102,7 @@ static bool belongs_to(const struct judge *judge, const json_t *vm, const char *
 			continue;
 		if (use == ALLOWED_DISK && field_true(disk, "shareable"))
 			return false;
-		return use != ALLOWED_READING || (seed_is_path(path) && !is_itself) ||
+		return use != ALLOWED_READING || (boot_medium_is_seed(path) && !is_itself) ||
 		       !(field_true(disk, "readonly") || field_true(disk, "cdrom"));
 	}
 	return lists_file(json_object_get(essence, "state"), path) ||

@@ -8,7 +8,7 @@
 #include "clusterctl/site/bridges.h"
 #include "clusterctl/site/peer_call.h"
 #include "clusterctl/site/replica.h"
-#include "clusterctl/vm/clone/seed.h"
+#include "domain/boot_medium.h"
 #include "wire/limits.h"
 
 enum {
@@ -108,7 +108,7 @@ static void warn_of_disks(const json_t *vm, json_int_t every_s)
 	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), i, disk) {
 		const char *target = field_text(disk, "target");
 
-		if (!*field_text(disk, "source") || seed_is_path(field_text(disk, "source")))
+		if (!*field_text(disk, "source") || boot_medium_is_seed(field_text(disk, "source")))
 			continue;
 		if (field_true(disk, "cdrom") || field_true(disk, "readonly"))
 			ctl_say("Warning: %s (%s) is only read, and is not sent.", target,

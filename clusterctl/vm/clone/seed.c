@@ -3,13 +3,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/vm/clone/random_uuid.h"
+#include "domain/boot_medium.h"
 #include "domain/clone.h"
 #include "domain/hardware.h"
 #include "wire/message.h"
@@ -58,14 +58,6 @@ void seed_free(struct seed *seed)
 	json_decref(steal_ptr(seed->files));
 }
 
-bool seed_is_path(const char *path)
-{
-	const char *file = strrchr(path, '/');
-
-	return file && (strcmp(file, "/" SEED_STEM "." SEED_END) == 0 ||
-			fnmatch("/" SEED_STEM "-[0-9]*." SEED_END, file, 0) == 0);
-}
-
 /* cloud-init would take either of two seeds. */
 static void seed_drop_earlier(struct hardware *hardware, const char *xml)
 {
@@ -77,7 +69,7 @@ static void seed_drop_earlier(struct hardware *hardware, const char *xml)
 	for (size_t i = 0; i < essence->n_disks; i++) {
 		const Wire__Disk *disk = essence->disks[i];
 
-		if (!disk->readonly || !seed_is_path(disk->source))
+		if (!disk->readonly || !boot_medium_is_seed(disk->source))
 			continue;
 		ctl_say("- its earlier seed %s is left out", disk->source);
 		domain_edit_remove(hardware, WIRE__DOM_CHANGE__KIND__DISK, disk->target);

@@ -10,6 +10,7 @@
 #include "clusterctl/client/session.h"
 #include "clusterctl/vm/clone/cloud_config.h"
 
+/* boot_medium_is_seed() knows a seed by this name. */
 #define SEED_STEM "cloud-init"
 #define SEED_END "iso"
 
@@ -30,8 +31,5 @@ bool seed_attach(struct seed *seed, const char *vm, const char *path, char **xml
 
 /* Makes the image in a directory of staging.h. */
 bool seed_write(const struct seed *seed, const char *directory, struct ctl_error *ret_error);
-
-/* Whether a disk that the guest only reads is a seed, by its name. */
-bool seed_is_path(const char *path);
 
 #endif

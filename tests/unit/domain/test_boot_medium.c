@@ -44,6 +44,8 @@ static void test_seed(void)
 	CU_ASSERT(boot_medium_is_seed("/v/a/cloud-init.iso"));
 	CU_ASSERT(boot_medium_is_seed("/v/a/cloud-init-2.iso"));
 	CU_ASSERT_FALSE(boot_medium_is_seed("/v/cloud-init-tools.iso"));
+	CU_ASSERT_FALSE(boot_medium_is_seed("/v/cloud-init-24.1-tools.iso"));
+	CU_ASSERT_FALSE(boot_medium_is_seed("/v/cloud-init-.iso"));
 	CU_ASSERT_FALSE(boot_medium_is_seed("/v/cloud-init/a.iso"));
 }
 

@@ -41,7 +41,6 @@ void apply_snapshots_drop(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *s
 /* The layer's top is merged: the next snapshot rests on its below now. Frees the layer. */
 void apply_snapshots_drop_layer(Wire__Vm *vm, Wire__VmSnapshot *snapshot,
 				Wire__SnapshotLayer *layer);
-/* An event, and the operation fails with the same words when all is tidied up. */
 /* The owner is to check the merge of an administrator's snapshot before it begins or goes on. */
 void apply_snapshots_check_first(struct apply *apply, Wire__VmSnapshot *snapshot);
 /* It is to be merged, and nothing has been written for that yet. NULL: no. */
@@ -49,6 +48,7 @@ bool apply_snapshots_untouched(const Wire__VmSnapshot *snapshot);
 /* Makes it ready again, and says why. */
 void apply_snapshots_not_merged(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot,
 				const char *why);
+/* An event, and the operation fails with the same words when all is tidied up. */
 void apply_snapshots_not_taken(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot,
 			       const char *why);
 void apply_snapshots_note_failure(struct apply *apply, const Wire__Vm *vm, const char *text);
