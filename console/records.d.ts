@@ -14,7 +14,7 @@ interface BriefVm {
   id: number; name: string; state: string; detail: string; last_known: string; wanted: string; tags: string[];
   owner_name: string; from_name: string; to_name: string; op: number; memory_mib: number; vcpus: number; cpu_percent: number;
   protection: "yes" | "no" | "exempt"; is_template: boolean; unmanaged: boolean; backup_ms: number; runs: boolean;
-  power_loss: boolean;
+  power_loss: boolean; seen_reason: string;
 }
 
 interface BriefVolume {
