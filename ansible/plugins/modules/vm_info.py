@@ -14,7 +14,10 @@ description: Returns all VMs, or those that match.
 options:
   name: {description: Only this one; it comes with its definition., type: str}
   tag: {description: Only those with this tag., type: str}
-  with_secrets: {description: With false the passwords and keys in the definition are hidden. Otherwise give the task C(no_log)., type: bool, default: true}
+  with_secrets:
+    description: With false the passwords and keys in the definition are hidden. Otherwise give the task C(no_log).
+    type: bool
+    default: true
 """
 
 EXAMPLES = """
