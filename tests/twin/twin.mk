@@ -11,14 +11,15 @@ twin_tests = $(filter-out vm/test_apply_impossible,$(twin_able))
 twin-list:
 	@printf '%s\n' $(twin_tests)
 
-# One object, of all that apply needs there. Only released_*() can be seen from outside it.
+# One object, of all that apply needs there. Only the functions of released.c can be seen from outside it.
 tests/twin/released.o: $(twin_sources)released.c $(twin_sources)released.h $(RELEASED)/clusterd/core/libcore.a
 	@$(MKDIR_P) tests/twin
 	$(AM_V_CC)$(CC) -I$(RELEASED)/../.. -I$(RELEASED) -idirafter $(twin_sources)../.. -D_GNU_SOURCE \
 		$(PROTOBUFC_CFLAGS) $(AM_CFLAGS) $(CFLAGS) -c -o tests/twin/released.part $<
 	$(AM_V_GEN)$(LD) -r -o tests/twin/released.all tests/twin/released.part --start-group \
 		$(filter-out $(RELEASED)/tests/%,$(wildcard $(RELEASED)/*/*.a $(RELEASED)/*/*/*.a)) --end-group && \
-		$(OBJCOPY) --wildcard --keep-global-symbol='released_*' tests/twin/released.all $@
+		$(NM) -g --defined-only -j tests/twin/released.part >tests/twin/released.names && \
+		$(OBJCOPY) --keep-global-symbols=tests/twin/released.names tests/twin/released.all $@
 
 tests/twin/twin.o: $(twin_sources)twin.c $(twin_sources)released.h clusterd/core/libcore.a
 	@$(MKDIR_P) tests/twin

@@ -26,7 +26,7 @@ sends() { # NODE GIB
 endless() { lab exec n1 "$@" /etc/lab/endless && lab exec n2 "$@" /etc/lab/endless; }
 
 tell_own_load n1 n2
-guest_mib=1100 guest_options="tick.dirty_mb_s=2000 tick.wss_mb=900" add_on $name n1
+guest_mib=192 guest_options="tick.dirty_mb_s=600 tick.wss_mb=64" add_on $name n1
 one_boot=$(boot $name)
 done_ ctl vm set $name downtime=60s migration_timeout=2h
 set_for_now migration.max_downtime_ms 1
