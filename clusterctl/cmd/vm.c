@@ -14,6 +14,7 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/vm_backup.h"
+#include "clusterctl/vm/definition.h"
 #include "domain/definition.h"
 #include "domain/device/boot_order.h"
 #include "wire/json.h"
@@ -513,6 +514,18 @@ static json_t *move_request(const struct cli_call *call, json_int_t to, bool mea
 	return json_pack("{s:s,s:{s:o}}", "do", "command", "command", "vm_move", move);
 }
 
+/* The plan is still of use to someone who may not read the definition. */
+static void warn_of_definition(struct ctl *ctl, const char *name)
+{
+	_cleanup_(freep) char *xml = NULL;
+	struct ctl_error unseen = { 0 };
+
+	if (definition_get(ctl, name, &xml, &unseen))
+		definition_warn_of_obstacle(xml);
+	else
+		ctl_error_free(&unseen);
+}
+
 /*
  * With --plan, asks first where the VM would go and what that means for others, then how it would
  * move. Both go into one answer.
@@ -528,6 +541,7 @@ static bool ask_move(struct ctl *ctl, const struct cli_call *call, json_int_t to
 	if (!ctl_change(ctl, change_or_plan(ctl, move_request(call, to, false)), &predicted,
 			ret_error))
 		return false;
+	warn_of_definition(ctl, cli_word(call, 0));
 	ok = ctl_change(ctl, move_request(call, to, true), ret_verdict, ret_error);
 	/* The prediction takes no notice of a migration that waits already. */
 	if (ok || strcmp(ret_error->code, "busy") != 0)

@@ -325,6 +325,14 @@ bool definition_try_with(struct ctl *ctl, const struct cli_call *call, const cha
 	return ok;
 }
 
+void definition_warn_of_obstacle(const char *xml)
+{
+	const char *obstacle = hyperv_migration_obstacle(xml);
+
+	if (obstacle)
+		ctl_say("Warning: %s.", obstacle);
+}
+
 int definition_add(struct ctl *ctl, const struct cli_call *call, const char *xml, bool *ret_added)
 {
 	return definition_add_with(ctl, call, xml, NULL, ret_added);
@@ -334,13 +342,11 @@ int definition_add_with(struct ctl *ctl, const struct cli_call *call, const char
 			json_t *more, bool *ret_added)
 {
 	json_t *request = new_request(call, xml, more), *later = json_array();
-	const char *obstacle = hyperv_migration_obstacle(xml);
 	struct ctl_error error = { 0 };
 	int exit;
 
 	*ret_added = false;
-	if (obstacle)
-		ctl_say("Warning: %s.", obstacle);
+	definition_warn_of_obstacle(xml);
 	if (put_settings(call, request, later, &error)) {
 		normalize_owners(ctl, request);
 		exit = vm_add_send(ctl, request, later, ret_added);

@@ -252,6 +252,7 @@ static enum round send_text(struct edit *edit, const char *xml, int *ret_exit)
 	if (edit->digest)
 		json_object_set(request, "digest", edit->digest);
 	if (ctl_change(edit->ctl, change_or_plan(edit->ctl, request), &verdict, &error)) {
+		definition_warn_of_obstacle(xml);
 		*ret_exit = change_finish(edit->ctl, verdict, &change);
 		if (cli_has(edit->ctl->call, "plan"))
 			keep_file(edit);

@@ -8,6 +8,9 @@
 /* The XML, which the caller frees. */
 bool definition_get(struct ctl *ctl, const char *name, char **ret_xml, struct ctl_error *ret_error);
 
+/* Warns if it has a feature with which its guest cannot migrate. */
+void definition_warn_of_obstacle(const char *xml);
+
 /* Whether --set of the call says what vm add would take, as far as that is known here. */
 bool definition_check_settings(const struct cli_call *call, struct ctl_error *ret_error);
 

@@ -108,6 +108,15 @@ static void test_edit(void)
 			      { OK("{\"op\":0,\"text\":\"web1 is changed; it runs on\"}") } } },
 		.err = "web1 is changed; it runs on\n",
 	};
+	static const struct scene immovable = {
+		.line = "vm edit web1",
+		.script = { { "{\"do\":\"vm\"}", { OK(DIGEST) } },
+			    { "{\"do\":\"dumpxml\"}",
+			      { OK("{\"xml\":\"<domain id='1'><features>"
+				   "<hyperv mode='passthrough'/></features></domain>\"}") } },
+			    { "{\"do\":\"vm-edit\"}", { OK("{\"op\":0}") } } },
+		.err = "Warning: QEMU neither migrates nor saves a guest with <hyperv",
+	};
 	static const struct scene interrupted = {
 		.line = "vm edit web1",
 		.script = { { "{\"do\":\"vm\"}", { OK(DIGEST) } },
@@ -135,6 +144,7 @@ static void test_edit(void)
 	fake_daemon_play(&unchanged);
 	fake_daemon_play(&unchanged_json);
 	fake_daemon_play(&pending);
+	fake_daemon_play(&immovable);
 	CU_ASSERT_EQUAL(count_files(), 0);
 	/* A line end that an editor adds is no change; nor is a comment. */
 	setenv("EDITOR", "sed -i $a\\", 1);

@@ -564,6 +564,7 @@ static void test_plan(void)
 		  .err = "nothing is against it\n" },
 		{ .line = "vm migrate web1 --plan",
 		  .script = { { ASKS_MOVE "false}},\"plan\":true}", { OK(FORETOLD) } },
+			      { "{\"do\":\"dumpxml\"}", { NO("denied", "not for this role") } },
 			      { ASKS_MOVE "true}}}", { OK("{\"op\":9,\"text\":\"\"}") } },
 			      { "{\"do\":\"operation\"}",
 				{ OK("{\"id\":9,\"kind\":\"plan\",\"vm_name\":\"web1\","
@@ -572,8 +573,12 @@ static void test_plan(void)
 			 "web1: 2 s\n" },
 		{ .line = "vm migrate web1 --plan",
 		  .script = { { ASKS_MOVE "false}},\"plan\":true}", { OK(FORETOLD) } },
+			      { "{\"do\":\"dumpxml\"}",
+				{ OK("{\"xml\":\"<domain><features><hyperv mode='passthrough'/>"
+				     "</features></domain>\"}") } },
 			      { ASKS_MOVE "true}}}", { NO("busy", "a migration waits") } } },
-		  .exit = 1, .err = "a migration waits", .not_err = "would be on" },
+		  .exit = 1, .err = "name the features one by one.\nclusterctl: a migration waits",
+		  .not_err = "would be on" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
