@@ -350,6 +350,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/import_files.h \
 	%D%/vm/import_foreign.c \
 	%D%/vm/import_images.c \
+	%D%/vm/known_image.c \
+	%D%/vm/known_image.h \
 	%D%/vm/libvirt_host.c \
 	%D%/vm/libvirt_host.h \
 	%D%/vm/location.c \

@@ -107,6 +107,10 @@ static bool server_is_allowed(const struct filter *filter, const xmlNode *source
 
 	if (!is_among(protocols, dom_attr(source, "protocol")))
 		return false;
+	/* These would send a secret of the node as it is to the server. */
+	if (is_among("http https ftp ftps", dom_attr(source, "protocol")) &&
+	    (dom_child(source, "auth") || dom_child(source->parent, "auth")))
+		return false;
 	for (const xmlNode *at = dom_child(source, "host"); at; at = dom_next(at, "host"))
 		if (dom_attr(at, "socket") || !is_remote_host(dom_attr(at, "name")))
 			return false;
@@ -154,7 +158,7 @@ static bool check_disk(const struct filter *filter, const xmlNode *disk)
 
 static bool check_backing(const struct filter *filter, const xmlNode *store)
 {
-	return storage_is_allowed(filter, store, ALLOWED_READING);
+	return storage_is_allowed(filter, store, ALLOWED_BACKING);
 }
 
 static bool check_data_store(const struct filter *filter, const xmlNode *store)
@@ -173,11 +177,19 @@ static bool check_firmware(const struct filter *filter, const xmlNode *node)
 	return may_load(filter, dom_text(node));
 }
 
-/* QEMU refuses the others without a kernel. */
+/* QEMU takes a colon for the start of another path. */
+static bool check_table(const struct filter *filter, const xmlNode *table)
+{
+	return !strchr(dom_text(table), ':') && check_firmware(filter, table);
+}
+
+/* QEMU refuses the others without a kernel. A multiboot kernel takes a list for its initrd. */
 static bool check_kernel(const struct filter *filter, const xmlNode *node)
 {
 	const xmlNode *kernel = dom_child(node->parent, "kernel");
 
+	if (dom_is(node, "initrd") && strchr(dom_text(node), ','))
+		return false;
 	return kernel && may_use(filter, ALLOWED_KERNEL, dom_text(kernel)) &&
 	       (dom_is(node, "cmdline") || may_use(filter, ALLOWED_KERNEL, dom_text(node)));
 }
@@ -202,10 +214,21 @@ static bool check_card(const struct filter *filter, const xmlNode *card)
 	return !dom_attr_is(card, "type", "user") || may_use(filter, ALLOWED_USER_NETWORK, "");
 }
 
+/* libvirt does not quote addresses and ports, so QEMU would take the rest for more options. */
+static bool has_comma(const xmlNode *node, const char *attribute)
+{
+	return strchr(dom_attr(node, attribute) ?: "", ',');
+}
+
 /* QEMU takes the name of a keymap for that of a file. */
 static bool check_screen(const struct filter *filter, const xmlNode *graphics)
 {
-	return !strchr(dom_attr(graphics, "keymap") ?: "", '/');
+	return !strchr(dom_attr(graphics, "keymap") ?: "", '/') && !has_comma(graphics, "listen");
+}
+
+static bool check_listener(const struct filter *filter, const xmlNode *listen)
+{
+	return !has_comma(listen, "address");
 }
 
 static bool check_tpm(const struct filter *filter, const xmlNode *tpm)
@@ -218,6 +241,8 @@ static bool check_port_end(const xmlNode *port, const xmlNode *source)
 {
 	const char *host = dom_attr(source, "host"), *service = dom_attr(source, "service");
 
+	if (has_comma(source, "host") || has_comma(source, "service"))
+		return false;
 	if (!dom_attr_is(port, "type", "udp"))
 		return !dom_attr_is(port, "type", "unix") || !dom_attr(source, "path");
 	if (dom_attr_is(source, "mode", "bind"))
@@ -361,7 +386,7 @@ static const struct rule {
 	{ "os", "kernel initrd dtb cmdline", "", TEXT, check_kernel },
 	{ "os", "bootmenu bios acpi", "enable timeout useserial rebootTimeout" },
 	{ "os", "smbios", "!mode=emulate|sysinfo" },
-	{ "acpi", "table", "type", TEXT, check_firmware },
+	{ "acpi", "table", "type", TEXT, check_table },
 	{ "domain", "sysinfo", "type" },
 	{ "sysinfo", "bios system baseBoard chassis oemStrings", "" },
 	{ "sysinfo bios system baseBoard chassis oemStrings", "entry", "name", TEXT, check_entry },
@@ -452,7 +477,7 @@ static const struct rule {
 	{ "devices", "graphics", "!type=vnc|spice port tlsPort autoport websocket listen keymap "
 				 "sharePolicy powerControl passwd passwdValidTo connected "
 				 "defaultMode", 0, check_screen },
-	{ "graphics", "listen", "!type=address|socket|none address" },
+	{ "graphics", "listen", "!type=address|socket|none address", 0, check_listener },
 	{ "graphics", "gl", "!enable=no" },
 	{ "graphics", "channel image jpeg zlib playback streaming filetransfer",
 	  "name mode compression enable" },

@@ -18,7 +18,8 @@
 enum allowed_use {
 	ALLOWED_DISK,		/* the guest writes to it */
 	ALLOWED_VARIABLES,	/* of UEFI */
-	ALLOWED_READING,	/* a CD image, a read-only disk, a backing file, a ROM, a table */
+	ALLOWED_READING,	/* a CD image, a read-only disk, a ROM, a table */
+	ALLOWED_BACKING,	/* it is read as an image of the format that the definition says */
 	ALLOWED_KERNEL,		/* a kernel, and the files beside it that it is started with */
 	ALLOWED_SERVER,		/* a disk on the network; the path is "" */
 	ALLOWED_USER_NETWORK,	/* a card whose connections the node makes; the path is "" */

@@ -2,6 +2,7 @@
 #include "clusterctl/vm/admission.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -9,6 +10,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/vm/vm_directory.h"
+#include "clusterctl/vm/lvm_disk.h"
 #include "domain/allowed.h"
 #include "domain/boot_medium.h"
 #include "domain/compare.h"
@@ -32,20 +34,40 @@ static bool is_below(const char *path, const char *directory)
 }
 
 /* The cluster keeps TPMs, standby disks and unfinished copies in hidden directories. */
-static bool is_on_volume_for_vms(const struct import *import, const char *path)
+static bool is_on_volume_for_vms(const struct import *import, const char *path, bool is_resolved)
 {
 	const json_t *volume;
 	bool is = false;
 	size_t i;
 
 	json_array_foreach(import->volumes, i, volume) {
-		if (!is_below(path, field_text(volume, "target")))
+		const char *target = field_text(volume, "target");
+		_cleanup_(freep) char *real = is_resolved ? realpath(target, NULL) : NULL;
+
+		if (!is_below(path, real ?: target))
 			continue;
 		if (field_true(volume, "for_backups"))
 			return false;
 		is = true;
 	}
 	return is && !strstr(path, "/.clusterd/");
+}
+
+/*
+ * An archive that was unpacked on a volume can have links to anywhere. The disks of an lvm volume
+ * are links, too, but only the cluster creates those.
+ */
+static bool stays_on_volumes(const struct import *import, const char *path)
+{
+	_cleanup_(freep) char *real = NULL;
+	const json_t *volume;
+
+	if (!is_on_volume_for_vms(import, path, false))
+		return false;
+	if (volume_disk_name(import->volumes, path, &volume))
+		return true;
+	real = realpath(path, NULL);
+	return !real || is_on_volume_for_vms(import, real, true);
 }
 
 static bool is_same_file(const char *one, const char *other)
@@ -139,9 +161,12 @@ static bool may_use(void *context, enum allowed_use use, const char *path)
 
 	if (use == ALLOWED_SERVER || use == ALLOWED_USER_NETWORK)
 		return origin != ADMISSION_PEER;
+	/* A raw copy that is opened as qcow2 could name any file as its own backing file. */
 	if (field_lists(judge->admission->files, path))
-		return true;
-	if (!is_on_volume_for_vms(judge->import, path) ||
+		return use != ALLOWED_BACKING;
+	if (use == ALLOWED_BACKING)
+		use = ALLOWED_READING;
+	if (!stays_on_volumes(judge->import, path) ||
 	    (origin == ADMISSION_PEER && (use != ALLOWED_KERNEL || !is_beside_kernel(judge, path))))
 		return false;
 	/* The cluster refuses an import with another VM's disk, and says whose it is. */

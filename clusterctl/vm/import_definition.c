@@ -8,8 +8,8 @@
 #include "clusterctl/vm/admission.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/import.h"
+#include "clusterctl/vm/known_image.h"
 #include "domain/definition.h"
-#include "domain/volume_path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -106,33 +106,10 @@ static bool place_nics(const struct import *import, struct foreign *foreign,
 
 /* ---- its disks ---- */
 
-/*
- * A definition may come from a stranger, and clusterctl, which may read everything, gives the guest
- * a copy of whatever it names. These directories hold nothing but images. A file that is missing is
- * reported later.
- */
-static bool is_known_image(const char *path)
+static void note_unknown(const struct import *import, const char *path, const char *what,
+			 struct buf *unknown)
 {
-	static const char *const directories[] = {
-		"/var/lib/libvirt/images", "/var/lib/libvirt/qemu/nvram", "/var/lib/vz/images",
-	};
-	_cleanup_(freep) char *real = realpath(path, NULL);
-
-	if (!real)
-		return errno == ENOENT;
-	for (size_t i = 0; i < ARRAY_SIZE(directories); i++) {
-		_cleanup_(freep) char *directory = realpath(directories[i], NULL);
-		const char *known = directory;
-
-		if (known && domain_path_on_volume(real, &known, 1, NULL))
-			return true;
-	}
-	return false;
-}
-
-static void note_unknown(const char *path, const char *what, struct buf *unknown)
-{
-	if (path && *path && !is_known_image(path))
+	if (path && *path && !known_image(path, import->volumes))
 		buf_printf(unknown, "%s%s (%s)", unknown->len ? ", " : "", path, what);
 }
 
@@ -145,14 +122,16 @@ static bool is_intended(const struct import *import, const struct foreign *forei
 
 	while (cli_has(import->call, "copy-disks") &&
 	       domain_import_stray_disk(foreign, &import->home, &at, &disk))
-		note_unknown(disk.path, disk.target, &unknown);
+		note_unknown(import, disk.path, disk.target, &unknown);
 	if (cli_has(import->call, "copy-disks") || domain_import_volume(foreign, &import->home))
-		note_unknown(domain_import_stray_nvram(foreign, &import->home), "nvram", &unknown);
-	if (!unknown.len || cli_has(import->call, "yes") || cli_has(import->call, "print"))
+		note_unknown(import, domain_import_stray_nvram(foreign, &import->home), "nvram",
+			     &unknown);
+	if (!unknown.len || cli_has(import->call, "yes"))
 		return true;
-	ctl_say("It names files of this machine outside of the usual directories for images, and "
-		"would get a copy: %s", buf_str(&unknown));
-	return confirm_can_ask("--yes") && confirm_ask("Copy that into the guest?", NULL);
+	ctl_say("It names files of this machine that may not be its own, and would get a copy: %s",
+		buf_str(&unknown));
+	return cli_has(import->call, "print") ||
+	       (confirm_can_ask("--yes") && confirm_ask("Copy that into the guest?", NULL));
 }
 
 static bool copy_disk(struct import *import, const struct foreign *foreign,

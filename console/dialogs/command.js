@@ -31,7 +31,9 @@ export function guarded(text, words, onclick, { unless = /** @type {string | fal
 
 /** The inputs of a command. Each has an id in the values, and a prefix that its value gets on the command line. */
 function inputsOf(command, given) {
-  const isOwn = ({ name }) => HIDDEN.includes(name) || name === "now" && !command.args.length;
+  // An import asks only for some files, which its forecast names, so the answer is a field.
+  const isAsked = name => name === "yes" && command.words === "vm import";
+  const isOwn = ({ name }) => HIDDEN.includes(name) && !isAsked(name) || name === "now" && !command.args.length;
   const args = command.args.slice(given.length).flatMap(arg => {
     if (arg.kind === "keys" && command.keys) return command.keys.map(key => ({ ...key, id: `${key.name}=`, prefix: `${key.name}=` }));
     return { ...arg, ...arg.kind === "keys" && { name: "parameters", value: arg.name }, id: arg.name, prefix: "",

@@ -16,7 +16,8 @@ function ways() {
     },
     "From a definition of libvirt": {
       inputs: { "FILE": { help: `the whole path of the XML ${place}`, rows: 0, needed: true }, "--name": {}, "--copy-disks": {},
-        "--network": {}, "--stopped": {} },
+        "--network": {}, "--stopped": {},
+        "--yes": { title: "Copy any file", help: "also devices, and files that may not be the guest's own" } },
       more: ["--os", "--format", "--cloud-init", "--set", "--trust"],
     },
     "From libvirt on a node of this cluster": {

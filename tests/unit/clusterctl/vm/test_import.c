@@ -260,6 +260,81 @@ static void test_stray_disks(void)
 	CU_ASSERT_EQUAL(count_in("."), 0);
 }
 
+/* An image is copied from anywhere without a question; other files, and detours, are not. */
+static void test_known_images(void)
+{
+	static const struct {
+		const char *name, *make;
+		bool is_known;
+	} cases[] = {
+		{ "old.qcow2", "qemu-img create -q -f qcow2 $0 1M", true },
+		{ "blank.raw", "truncate -s 1M $0", true },
+		{ "parted.raw", "printf '%510s\\125\\252' x >$0; truncate -s 1M $0", true },
+		{ "private.key", "(head -c 1 /dev/zero; seq 9999) >$0", false },
+		{ "swap", "(head -c 4086 /dev/zero; echo SWAPSPACE2) >$0", false },
+		{ "detour", "truncate -s 1M $1/db.raw; ln -s $1/db.raw $0", false },
+	};
+	static const struct exchange taken[] = { { ASK("vm"), { OK(VM1) } }, { 0 } };
+
+	set_up();
+	for (size_t i = 0; i < ARRAY_SIZE(cases) && has_tools(); i++) {
+		_cleanup_(freep) char *other = path_of("db.raw");
+		_cleanup_(freep) char *path =
+			mem_printf("%s/%s", fake_daemon_directory, cases[i].name);
+		_cleanup_(freep) char *xml = mem_printf(
+			XML("<disk type='file'><source file='%s'/><target dev='vda'/></disk>"),
+			path);
+
+		CU_ASSERT_EQUAL(run("sh", "-c", cases[i].make, path, volume, NULL), 0);
+		scenario("vm import - --copy-disks data1", xml, 1, NULL,
+			 cases[i].is_known ? "there is a VM 'shop'" : "Nothing was changed: --yes",
+			 cases[i].is_known ? taken : NULL);
+		if (!cases[i].is_known)
+			scenario("vm import - --copy-disks data1 --print", xml, 0, "<disk",
+				 "may not be its own", NULL);
+		CU_ASSERT_EQUAL(run("rm", "-f", path, other, NULL), 0);
+	}
+}
+
+/* A link on a volume is judged by where it leads. */
+static void test_links(void)
+{
+	_cleanup_(freep) char *link = NULL, *outside = NULL, *inside = NULL, *xml = NULL;
+
+	set_up();
+	link = path_of("link.iso");
+	inside = path_of("debian.iso");
+	outside = mem_printf("%s/outside.iso", fake_daemon_directory);
+	xml = mem_printf(XML("<disk device='cdrom'><source file='%s'/><target dev='sda'/></disk>"),
+			 link);
+	CU_ASSERT_EQUAL(run("touch", inside, outside, NULL), 0);
+	CU_ASSERT_EQUAL(run("ln", "-sf", outside, link, NULL), 0);
+	scenario("vm import - --print", xml, 0, "<disk", "the drive is empty", NULL);
+	CU_ASSERT_EQUAL(run("ln", "-sf", inside, link, NULL), 0);
+	scenario("vm import - --print", xml, 0, "link.iso", "",
+		 (struct exchange[]){ { ASK("vms"), { OK("[]") } }, { 0 } });
+	CU_ASSERT_EQUAL(run("rm", link, inside, outside, NULL), 0);
+}
+
+/* The definition must not choose the format in which a copy is opened. */
+static void test_copy_as_backing_file(void)
+{
+	_cleanup_(freep) char *vars = NULL, *xml = NULL;
+
+	set_up();
+	if (!has_tools())
+		return;
+	vars = make_image("raw");
+	xml = mem_printf("<domain type='kvm'><name>shop</name><memory unit='MiB'>512</memory><os>"
+			 "<type>hvm</type><nvram>%s</nvram><loader type='pflash'/></os><devices>"
+			 "<disk><source file='%s/a.qcow2'/><backingStore><format type='qcow2'/>"
+			 "<source file='%s/shop/nvram.raw'/></backingStore><target dev='vda'/>"
+			 "</disk></devices></domain>", vars, volume, volume);
+	CU_ASSERT_EQUAL(truncate(vars, IMPORT_VARIABLES_OF_4M), 0);
+	scenario("vm import - --copy-disks data1 --print", xml, 0, "a.qcow2",
+		 "--trust keeps them:\n- <backingStore>", NULL);
+}
+
 /* A loop device, which nothing holds; NULL if there can be none here. */
 static char *make_device(void)
 {
@@ -506,7 +581,7 @@ static void test_in_place(void)
 	xml = mem_printf(form, variables, volume);
 	CU_ASSERT_EQUAL(mkdir(directory, 0711), 0);
 	CU_ASSERT_EQUAL(run("truncate", "-s", "1M", disk, NULL), 0);
-	CU_ASSERT_EQUAL(run("truncate", "-s", "528K", variables, NULL), 0);
+	CU_ASSERT_EQUAL(run("sh", "-c", "echo x >$0; truncate -s 528K $0", variables, NULL), 0);
 	scenario("vm import -", xml, 1, NULL, "OVMF_VARS_4M.fd (nvram)\nNothing was changed", NULL);
 	scenario("vm import - --yes", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that",
 		 add);
@@ -1106,7 +1181,10 @@ static void test_same_name(void)
 
 UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_bad_values },
 	  { "definition", test_definition }, { "stray disks", test_stray_disks },
-	  { "devices", test_devices }, { "files of others", test_files_of_others },
+	  { "devices", test_devices },
+	  { "known images", test_known_images }, { "links", test_links },
+	  { "copy as backing file", test_copy_as_backing_file },
+	  { "files of others", test_files_of_others },
 	  { "firmware", test_firmware },
 	  { "firmware unnamed", test_firmware_unnamed }, { "programs", test_programs },
 	  { "networks", test_networks }, { "bridges", test_bridges },
