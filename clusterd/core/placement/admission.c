@@ -172,6 +172,20 @@ static void say_cause(const struct state *state, const Wire__Command *command,
 			   cause.lacking);
 }
 
+/* A drained node is often the whole cause. */
+static void say_drained(const struct state *state, struct buf *text)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->drained && !*node->leaving && !node->gone) {
+			buf_printf(text, "; %s is drained, and takes VMs again after clusterctl "
+					 "node resume %s", node->name, node->name);
+			return;
+		}
+	}
+}
+
 static void say_loss(const struct state *state, const Wire__Command *command,
 		     struct projected_usage *projected, const struct loss *loss, char *ret,
 		     size_t size)
@@ -191,8 +205,9 @@ static void say_loss(const struct state *state, const Wire__Command *command,
 	if (loss->set.gave_up)
 		buf_append_str(&text, " (not proven: the search ended at its limit)");
 	say_cause(state, command, projected, loss, &text);
-	snprintf(ret, size, "%s, or clusterctl settings set placement.admission off",
-		 buf_str(&text));
+	buf_append_str(&text, ", or clusterctl settings set placement.admission off");
+	say_drained(state, &text);
+	snprintf(ret, size, "%s", buf_str(&text));
 	record_line(ret, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX);
 }
 

@@ -134,8 +134,9 @@ void exec_tell_emptied(struct vm_context *context)
 	told->emptied_generation = vm->generation;
 	for (size_t i = 0; i < told->emptied->n_disks; i++) {
 		const Wire__Disk *drive = told->emptied->disks[i];
-		_cleanup_(freep) char *text = mem_printf(MSG_VM_DRIVE_EMPTIED, drive->target,
-							 drive->source, vm->name, vm->name);
+		_cleanup_(freep) char *text =
+			mem_printf(MSG_VM_DRIVE_EMPTIED, drive->target, drive->source, vm->name,
+				   drive->source, vm->name);
 
 		propose_warning(context, text);
 	}

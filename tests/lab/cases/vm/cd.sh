@@ -30,7 +30,8 @@ goes_on_empty() {
 	equal "its drive" - "$(in_drive)"
 	equal "the image of its definition" $there/two.iso "$(defined)"
 	truncate -s 1M "$home/two.iso"
-	done_ ctl vm cd insert $name shared:cd/two.iso
+	has "the advice" "vm cd insert $name $there/two.iso," "$(find_events vm.drive-emptied)"
+	done_ ctl vm cd insert $name $there/two.iso
 	equal "its drive" $there/two.iso "$(in_drive)"
 }
 

@@ -74,6 +74,17 @@ static const char *stands(struct world *world)
 	return why;
 }
 
+static void test_names_a_drained_node(void)
+{
+	struct world *world = world_with_two();
+
+	world_set_node(world, "n3", "placement", "no");
+	settle(world);
+	CU_ASSERT_PTR_NOT_NULL(strstr(stands(world), CURE "; n3 is drained, and takes VMs again "
+							  "after clusterctl node resume n3"));
+	world_free(world);
+}
+
 /* It is done all the same, and the node and the VM are the right ones. */
 static void test_breaks(void)
 {
@@ -290,7 +301,8 @@ static void test_plan_of_nothing(void)
 	world_free(world);
 }
 
-UNIT_MAIN("clusterd/core/placement/admission", { "silent", test_silent }, { "breaks", test_breaks },
+UNIT_MAIN("clusterd/core/placement/admission", { "silent", test_silent },
+	  { "names a drained node", test_names_a_drained_node }, { "breaks", test_breaks },
 	  { "refused", test_refused }, { "off", test_off }, { "changed", test_changed },
 	  { "grown", test_grown }, { "moved", test_moved }, { "two_losses", test_two_losses },
 	  { "one_left", test_one_left }, { "by_itself", test_by_itself }, { "plan", test_plan },
