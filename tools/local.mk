@@ -38,6 +38,7 @@ EXTRA_DIST += \
 	debian/clusterd.prerm \
 	debian/control \
 	debian/copyright \
+	debian/dpkg.cfg \
 	debian/needrestart/clusterd.conf \
 	debian/rules \
 	debian/source/format \
