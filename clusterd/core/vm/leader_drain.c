@@ -36,6 +36,7 @@ struct evacuee {
 	unsigned tries;			/* in it */
 	uint64_t tried;			/* nodes to which it did not come */
 	uint64_t next_ms;		/* neither sent nor looked for a place before */
+	uint64_t until_ms, until_wall_ms; /* it has left, and is waited for so long */
 	uint64_t stuck_ms;		/* there is no place for it since; 0 = there was one … */
 	char *why;			/* … and why */
 };
@@ -370,11 +371,22 @@ static bool drain_has_sent(const struct core *core, const struct drain *drain, c
 	       (op && vm->away_from == node->id && vm->since_ms >= op->begun_ms);
 }
 
+/* It is converted once: two clocks differ by a millisecond from one reading to the next. */
+static uint64_t on_own_clock(const struct core *core, struct evacuee *evacuee, uint64_t wall_ms)
+{
+	if (evacuee->until_wall_ms != wall_ms) {
+		evacuee->until_wall_ms = wall_ms;
+		evacuee->until_ms =
+			core->now_ms + (wall_ms > core->wall_ms ? wall_ms - core->wall_ms : 0);
+	}
+	return evacuee->until_ms;
+}
+
 /* The drain is over only when the VMs that it has sent away run again, or do not. */
 static void drain_follow_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
 			    struct update *update)
 {
-	uint64_t until_ms = vm->since_ms + (vm->detail[0] ? DOWN_MS : QUEUED_MS);
+	uint64_t until_ms;
 
 	switch (vm->phase) {
 	case WIRE__VM__PHASE__STARTING:
@@ -388,10 +400,12 @@ static void drain_follow_vm(struct core *core, struct drain *drain, const Wire__
 	default:
 		return;
 	}
+	until_ms = on_own_clock(core, evacuee_of(core, drain, vm->id),
+				vm->since_ms + (vm->detail[0] ? DOWN_MS : QUEUED_MS));
 	if (vm->owner && leader_acts(core, vm->owner)) {
 		drain->arriving++;
-	} else if (vm->phase != WIRE__VM__PHASE__FAILED && core->wall_ms < until_ms) {
-		update_wake(update, core->now_ms + (until_ms - core->wall_ms));
+	} else if (vm->phase != WIRE__VM__PHASE__FAILED && core->now_ms < until_ms) {
+		update_wake(update, until_ms);
 		drain->arriving++;
 	} else if (!drain->down) {
 		drain->down = vm;
