@@ -72,7 +72,7 @@ via=n1
 install_on n3 this
 until_true "it is left out" left_out n3
 has "why" 'knows feature levels up to 3, but the cluster is at 4' "$(node_of n3 'd["why"]')"
-has "what it says itself" 'left out: the clusterd here' "$(ctl_on n3 status || true)"
+has "what it says itself" 'left out: clusterd here' "$(ctl_on n3 status || true)"
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"
 install_on n3 next
