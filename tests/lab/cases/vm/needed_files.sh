@@ -2,6 +2,7 @@
 # files that are deleted, replaced or on one node alone; a fixed port; VMs that must stay together
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
+# lab: fresh
 dir=/clusterstorage/needed base=/var/needed-base.qcow2
 
 # define NAME FORMAT DEVICES OPTION...: a VM without a guest, on the disk NAME.img.
@@ -61,7 +62,7 @@ until_true "its CD image is missed" has_warning cd "CD image $dir/setup.iso is m
 until_true "that is no problem" files_missing ""
 equal "its protection" true "$(vm_of cd 'd["protected"]["ok"]')"
 on_n1 sh -c "rm $dir/cd.img && truncate -s 8M $dir/cd.img"
-refused 1 "$dir/cd.img .*replaced" ctl vm migrate cd n2
+refused 1 "$dir/cd.img[) ].*replaced" ctl vm migrate cd n2
 until_true "its disk is missed" files_missing cd
 all_refuse cd n2 "$dir/cd.img was replaced"
 has "the first line of the status" "^WARNING: VM cd: its disk image" "$(ctl status | sed -n 1p || true)"
