@@ -30,26 +30,30 @@ static bool way_read_list(const char *xml, struct prerequisites *ret)
 
 /* ---------------------------------------------------------------- one prerequisite */
 
-static bool way_lacks_path(const char *path)
+/* A file server may hide from root what QEMU's user can open. */
+static int way_lacks_path(const char *path)
 {
 	struct stat st;
 
-	return stat(path, &st) < 0 && (errno == ENOENT || errno == ENOTDIR);
+	if (stat(path, &st) == 0 || errno == EACCES || errno == EPERM)
+		return 0;
+	return errno == ENOENT || errno == ENOTDIR ? 1 : -errno;
 }
 
-static bool way_lacks_network(virConnectPtr conn, const char *name)
+static int way_lacks_network(virConnectPtr conn, const char *name)
 {
 	virNetworkPtr network = virNetworkLookupByName(conn, name);
-	bool lacks;
+	int active;
 
 	if (!network)
-		return connection_error_code() == VIR_ERR_NO_NETWORK;
-	lacks = virNetworkIsActive(network) == 0;
+		return connection_error_code() == VIR_ERR_NO_NETWORK ? 1 : -EIO;
+	active = virNetworkIsActive(network);
 	virNetworkFree(network);
-	return lacks;
+	return active < 0 ? -EIO : !active;
 }
 
-static bool way_lacks(virConnectPtr conn, const struct prerequisite *item)
+/* 1: it is missing; 0: it is there; -errno: that cannot be told. */
+static int way_lacks(virConnectPtr conn, const struct prerequisite *item)
 {
 	_cleanup_(freep) char *path = NULL;
 	bool unknown = false;
@@ -61,7 +65,9 @@ static bool way_lacks(virConnectPtr conn, const struct prerequisite *item)
 		return way_lacks_network(conn, item->name);
 	case PREREQUISITE_POOLED:
 		path = local_disk_path(conn, item->name, &unknown);
-		return path ? path[0] == '/' && way_lacks_path(path) : unknown;
+		if (!path)
+			return unknown;
+		return path[0] == '/' ? way_lacks_path(path) : 0;
 	default:
 		return way_lacks_path(item->name);
 	}
@@ -84,6 +90,8 @@ static bool way_is_clear_of(const struct request *request, virConnectPtr conn,
 			    enum way way, struct outcome *ret)
 {
 	bool is_gone = drives_image_is_gone(item, request->body);
+	bool is_needed = !is_gone && way != WAY_LIVE && !(way == WAY_START && item->optional);
+	int lacks = is_needed ? way_lacks(conn, item) : 0;
 
 	if (is_gone && list->has_only_media)
 		outcome_set(ret, OUTCOME_UNFIT,
@@ -95,8 +103,11 @@ static bool way_is_clear_of(const struct request *request, virConnectPtr conn,
 			    "its disk %s (%.300s) was deleted or replaced, and only the running "
 			    "guest still has the data: copy them out of the guest before you stop "
 			    "it", item->target, item->name);
-	else if (!is_gone && way != WAY_LIVE && !(way == WAY_START && item->optional) &&
-		 way_lacks(conn, item))
+	else if (lacks < 0)
+		outcome_set(ret, OUTCOME_FAILED,
+			    "its %s %.300s cannot be checked (%s): fix that first", item->role,
+			    item->name, strerror(-lacks));
+	else if (lacks)
 		outcome_set(ret, OUTCOME_UNFIT,
 			    "its %s %.300s is %s, so the guest could not be %s: %s", item->role,
 			    item->name, item->kind == PREREQUISITE_NETWORK ? "down" : "missing",

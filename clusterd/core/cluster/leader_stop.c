@@ -100,7 +100,7 @@ static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *
 	char why[WIRE_TEXT_MAX];
 	enum way_on way = is_due ? leader_way_on(core, vm, why, sizeof(why), update) : WAY_ON_CLEAR;
 
-	if (way == WAY_ON_BLOCKED) {
+	if (way == WAY_ON_BLOCKED || way == WAY_ON_UNKNOWN) {
 		if (!halting->blocked[0])
 			snprintf(halting->blocked, sizeof(halting->blocked),
 				 MSG_VM_NOT_SAVED_FOR_STOP, why);

@@ -50,8 +50,11 @@ static bool way_on_is_overdue(struct core *core, const Wire__Vm *vm, uint64_t op
 {
 	struct watched_vm *watched = idmap_get(&core->leader->vms, vm->id);
 
-	if (!watched)
-		return true;
+	/* The time begins when this leader has seen the VM. */
+	if (!watched) {
+		update_wake(update, core->now_ms + RESULT_MS);
+		return false;
+	}
 	if (watched->check_op != op) {
 		watched->check_op = op;
 		watched->check_ms = core->now_ms;

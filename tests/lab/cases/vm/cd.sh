@@ -75,8 +75,20 @@ refused 1 'data.raw' ctl node drain "$node"
 done_ ctl node resume "$node"
 refused 1 'keeps running.*data.raw is missing' ctl cluster stop --guests save --yes
 done_ ctl cluster start
-mv "$home/data.away" "$home/data.raw"
+ln -s data.raw "$home/data.raw"
+refused 1 'data.raw cannot be checked' ctl vm migrate $name --quick
+mv -T "$home/data.away" "$home/data.raw"
 equal "its process" "$pid" "$(qemu_pids "$node" $name)"
+
+note "an edit is discarded"
+done_ ctl vm set $name memory=80M
+done_ ctl vm set $name boot=vda
+done_ ctl vm disk remove $name vdb --next-start
+done_ ctl vm discard-edit $name
+equal "memory, disks and pending" "64 3 False" \
+	"$(vm_of $name '"%d %d %s" % (d["essence"]["memory_mib"], len(d["essence"]["disks"]), d["pending_restart"])')"
+has "vm show" 'boot:? +hdc,vdb' "$(ctl vm show $name)"
+refused 1 'no edit waits' ctl vm discard-edit $name
 
 note "a snapshot with memory while an edit waits, and the revert to it"
 done_ ctl vm set $name memory=96M

@@ -244,14 +244,13 @@ static void test_slow_vm_holds_none_up(void)
 	world_free(world);
 }
 
-/* A guest that could not be restored keeps running, unless the power is about to fail. */
-static void test_no_way_on(void)
+static void keeps_running_after(const char *check)
 {
 	struct world *world = world_with_three();
 	unsigned node = world_runs(world, "web");
 
 	world_raise_level(world, FEATURE_STOP_DEADLINE);
-	world_fail_checks(world, node, "unfit: its disk was deleted");
+	world_fail_checks(world, node, check);
 	stop(world, true);
 	world_settle(world, 60000);
 	CU_ASSERT(world_has(world, "web", node) && halt(world)->over);
@@ -260,6 +259,13 @@ static void test_no_way_on(void)
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(world_vm(world, "web")->phase, WIRE__VM__PHASE__SAVED);
 	world_free(world);
+}
+
+/* A guest that may not be restorable keeps running, unless the power is about to fail. */
+static void test_no_way_on(void)
+{
+	keeps_running_after("unfit: its disk was deleted");
+	keeps_running_after("libvirt hung");
 }
 
 UNIT_MAIN("clusterd/core/cluster/stop", { "stopped", test_stopped },
