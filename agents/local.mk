@@ -124,6 +124,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/request.c \
 	%D%/vm/same_disk.c \
 	%D%/vm/same_disk.h \
+	%D%/vm/save_watch.c \
+	%D%/vm/save_watch.h \
 	%D%/vm/shutdown_request.c \
 	%D%/vm/snapshot/active_image.c \
 	%D%/vm/snapshot/active_image.h \
@@ -295,6 +297,7 @@ unit_tests += \
 	tests/unit/agents/vm/test_file_check \
 	tests/unit/agents/vm/test_host_resources \
 	tests/unit/agents/vm/test_host_memory \
+	tests/unit/agents/vm/test_save_watch \
 	tests/unit/agents/vm/test_snapshot_overlay \
 	tests/unit/agents/vm/test_snapshot_start \
 	tests/unit/agents/vm/test_image_owner \

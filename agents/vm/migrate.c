@@ -8,6 +8,7 @@
 #include "agents/vm/device/drives.h"
 #include "agents/vm/image_files.h"
 #include "agents/vm/qemu_version.h"
+#include "agents/vm/save_watch.h"
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/vm.h"
 #include "agents/vm/way_on.h"
@@ -36,6 +37,7 @@ enum {
 	NEAR_MS = 5000,     /* a move that has no more to go than this is worth waiting for */
 	NOTICE_MS = 2000,   /* for the loss of the other connection to show, too */
 	CLOSING_LOOK_MS = 20,
+	SAVE_STALL_MINUTES = 10, /* outlasts the failover of an array or a file server */
 	MOVES_INACTIVE = 10, /* QEMU's version, see migrate/libvirt/block_inactive.h */
 };
 
@@ -741,6 +743,31 @@ static bool ended_otherwise(struct agent *agent, struct guest *guest)
 	return otherwise;
 }
 
+/* The daemon then cancels the save, as it does at the deadline. */
+static void give_up_save(void *context)
+{
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+	_cleanup_(freep) char *text =
+		mem_printf("the save of its memory made no progress for %d minutes: check the "
+			   "volume that it is written to", SAVE_STALL_MINUTES);
+
+	reply.code = WIRE__AGENT_REPLY__CODE__TIMEOUT;
+	reply.text = text;
+	request_answer(context, &reply);
+}
+
+static void run_save(struct request *request, virConnectPtr conn, struct outcome *ret)
+{
+	struct guest *guest = request->guest;
+	struct save_watch *watch = NULL;
+	pid_t pid;
+
+	if (qemu_process_find(guest->uuid, &pid) == 0)
+		watch = save_watch_begin(pid, SAVE_STALL_MINUTES * 60000, give_up_save, request);
+	saved_memory_save(conn, guest->uuid, request->body->save->path, &guest->cancel, ret);
+	save_watch_end(watch);
+}
+
 void vm_do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
@@ -768,7 +795,7 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
-	saved_memory_save(conn, guest->uuid, ask->path, &guest->cancel, &outcome);
+	run_save(request, conn, &outcome);
 	if (outcome.code == OUTCOME_OK && ended_otherwise(agent, guest))
 		outcome_set(&outcome, OUTCOME_ABSENT,
 			    "it ended in another way than by being saved");

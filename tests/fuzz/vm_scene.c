@@ -19,6 +19,7 @@
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/trouble/capture_files.h"
+#include "agents/vm/save_watch.h"
 #include "agents/vm/way_on.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -433,6 +434,17 @@ bool way_on_may_leave(const struct request *request, virConnectPtr conn, const c
 		      bool is_live, struct outcome *ret)
 {
 	return true;
+}
+
+/* The scene has one thread, and its own time. */
+struct save_watch *save_watch_begin(pid_t pid, uint64_t stall_ms, void (*stalled)(void *context),
+				    void *context)
+{
+	return NULL;
+}
+
+void save_watch_end(struct save_watch *watch)
+{
 }
 
 void way_on_judge_failure(const struct request *request, virConnectPtr conn,

@@ -381,7 +381,10 @@ void exec_ask_hand_over(struct vm_context *context)
 		(uint32_t)state_setting_number(context->core->state, SET_MIGRATION_GUARD_MS);
 }
 
-/* With a fixed limit a large guest would be paused for all of it, and then not be saved. */
+/*
+ * With the default a large guest would be paused for all of it, and then not be saved. An
+ * administrator's limit holds for every guest.
+ */
 uint32_t exec_save_timeout_ms(const struct vm_context *context)
 {
 	enum { PORTION_MIB = 64 * 1024, LONGEST_MS = 7 * MIGRATE_MS };
@@ -391,6 +394,8 @@ uint32_t exec_save_timeout_ms(const struct vm_context *context)
 				    : 1;
 	uint32_t each_ms = setting_as_ms(context, SET_VM_SAVE_TIMEOUT_S);
 
+	if (state_get(context->core->state, WIRE__TABLE__TABLE_SETTING, SET_VM_SAVE_TIMEOUT_S + 1))
+		return each_ms;
 	return portions < LONGEST_MS / each_ms ? (uint32_t)portions * each_ms : LONGEST_MS;
 }
 

@@ -174,13 +174,17 @@ static void test_save_limit(void)
 	static const struct {
 		const char *runs;
 		uint32_t hours;
-	} cases[] = { { WEB(65536, ""), 1 }, { WEB(1048576, ""), 16 } };
+		const char *set;
+	} cases[] = { { WEB(65536, ""), 1 }, { WEB(1048576, ""), 16 },
+		      { WEB(1048576, ""), 2, "7200" } };
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct world *world = world_with_web(WEB(64, ""), 2);
 		Wire__ClusterStop stop = WIRE__CLUSTER_STOP__INIT;
 		Wire__Command command = WIRE__COMMAND__INIT;
 
+		if (cases[i].set)
+			world_set_cluster(world, "vm.save_timeout_s", cases[i].set);
 		runs_as(world, cases[i].runs);
 		stop.save = true;
 		command.body_case = WIRE__COMMAND__BODY_CLUSTER_STOP;
