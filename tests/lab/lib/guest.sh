@@ -50,6 +50,7 @@ fetch_kernel() (
 	dpkg-deb --fsys-tarfile ./*.deb |
 		tar -x --wildcards --transform='s,.*/,,' "${patterns[@]}" || true
 	unwrap_kernel vmlinuz-* >../vmlinux
+	mv vmlinuz-* ../vmlinuz
 	mv modules.builtin ..
 	find . -name '*.ko.xz' -exec xz -d {} +
 	for module in *.ko; do
@@ -65,6 +66,7 @@ is_builtin() { grep -qs "/$2\.ko\$" "$1/modules.builtin"; } # KERNEL MODULE
 # One that was kept from before may lack some.
 has_modules() { # KERNEL
 	local module
+	[[ -e $1/vmlinuz ]] || return 1
 	for module in "${guest_modules[@]}" "${guest_ext4_modules[@]}"; do
 		[[ -e $1/$module.ko ]] || is_builtin "$1" "$module" || return 1
 	done
@@ -122,7 +124,7 @@ need_boot_files() (
 	[[ ! -e $boot/initrd ]] || return 0
 	need_kernel || because "the guest's kernel could not be fetched" "$cache/log"
 	mkdir -p "$boot"
-	cp "$cache/kernel/vmlinux" "$boot/vmlinux"
+	cp "$cache/kernel"/{vmlinux,vmlinuz} "$boot"
 	build_initrd "$dir/initrd.d" >"$boot/initrd.new"
 	mv "$boot/initrd.new" "$boot/initrd"
 )

@@ -10,6 +10,7 @@ The source address tells the node, the source port tells one QEMU process of
 it from the next. One process receives all ticks, so the order of the lines is
 the order of arrival.
 """
+import os
 import re
 import socket
 import sys
@@ -34,7 +35,8 @@ def main(address, port, directory):
                 print("not a tick:", source, repr(line), flush=True)
                 continue
             name = line.split()[0]
-            if name not in logs:
+            # A case may remove a log, to wait for the first tick of a new guest.
+            if name not in logs or os.fstat(logs[name].fileno()).st_nlink == 0:
                 logs[name] = open(f"{directory}/{name}.log", "a", buffering=1)
             logs[name].write(f"{arrived_ms} {source[0]} {line} {source[1]}\n")
 

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # limit: 900
+# shellcheck disable=SC1091
+. "$lab_home/lib/backups.sh"
 name=wilful
 on_owner() { lab exec "$(owner $name)" "$@"; }
 # The console ends with the guest.
@@ -17,12 +19,19 @@ fall_asleep() {
 	type_in 'echo mem >/sys/power/state'
 	until_true "it sleeps" reason_is asleep
 }
-# Under emulation this kernel does not survive its wake-up, and no reset cures that. So libvirt is the witness.
 wakes_by() { # ARGUMENT OF clusterctl...
+	local before
+	fall_asleep
+	before=$(boot $name)
 	done_ ctl "$@"
-	until_true "it runs" runs $name
-	has "libvirt's state" running "$(on_owner virsh domstate $name)"
-	start_anew $name
+	awake
+	equal "its boot after $*" "$before" "$(boot $name)"
+}
+boots_by() { # ARGUMENT OF clusterctl...
+	local before
+	before=$(boot $name)
+	done_ ctl "$@"
+	until_true "it has booted after $*" other_boot $name "$before"
 }
 # QEMU's pvpanic device needs no driver.
 crash='printf "\001" | dd of=/dev/port bs=1 seek=1285'
@@ -38,32 +47,51 @@ fails_by() { # COMMAND PATTERN: the guest runs the command during a slow migrati
 }
 
 guests+=("$name")
-lab guest $name 96 | sed "s,<on_crash>destroy,<on_crash>preserve,; s,^ *<memballoon,<panic model='isa'/>&," >"$scratch/$name.xml"
-done_ ctl vm add "$scratch/$name.xml" --stopped
+# Only a guest with vmlinuz survives its wake-up.
+lab guest $name 128 | sed "s,<on_crash>destroy,<on_crash>preserve,; s,^ *<memballoon,<panic model='isa'/>&,
+	s,/vmlinux<,/vmlinuz<," >"$scratch/$name.xml"
+done_ ctl vm add "$scratch/$name.xml" --stopped --set stop_timeout=10m
 start_on $name n1
 
 note "asleep"
 fall_asleep
 has "the status" "VM $name .*put itself to sleep.*vm resume $name" "$(ctl status || true)"
 refused 1 "is asleep" ctl vm migrate $name n2 --plan
-wakes_by vm resume $name
-fall_asleep
+done_ ctl vm resume $name
 wakes_by vm snapshot add $name one
-done_ ctl vm snapshot remove $name one
-fall_asleep
+wakes_by vm snapshot remove $name one
+add_vault
+wakes_by vm backup now $name
+done_ ctl volume remove vault --yes
 wakes_by vm migrate $name
-done_ ctl vm migrate $name --quick
+node=$(owner $name)
+wakes_by node drain "$node"
+done_ ctl node resume "$node"
+wakes_by vm migrate $name --quick
 until_true "its clock is said to be behind" happened vm.clock-no-agent "vm $name"
+fall_asleep
+one_boot=$(boot $name)
+done_ ctl cluster stop --guests save --yes
+done_ ctl cluster start
+awake
+equal "its boot after a save" "$one_boot" "$(boot $name)"
+fall_asleep
+boots_by vm reboot $name
 set_for_now migration.bandwidth_mib_s 1
 fails_by 'echo mem >/sys/power/state' "put itself to sleep during the migration"
 until_true "it sleeps" reason_is asleep
-wakes_by vm reset $name
+boots_by vm reset $name
+# This is its last wake-up, and the other kernel boots sooner.
+done_ lab exec n1 env EDITOR='sed -i s,/vmlinuz<,/vmlinux<,' TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name
+fall_asleep
+# A guest that misses its power button would hold this up for its stop_timeout.
+done_ ctl cluster stop --yes --timeout 2m
+boots_by cluster start
 
 note "crashed"
 awake
 type_in "$crash"
 until_true "it has crashed" reason_is crashed
-one_boot=$(boot $name)
 has "the status" "VM $name .*has crashed.*vm reset $name" "$(ctl status || true)"
 refused 1 "has crashed.*vm reset $name" ctl vm resume $name
 refused 1 "has crashed.*vm reset $name" ctl vm migrate $name
@@ -71,17 +99,14 @@ refused 1 "has crashed.*vm reset $name" ctl vm migrate $name --quick
 done_ ctl vm snapshot add $name two
 done_ ctl vm snapshot remove $name two
 has "libvirt's state" crashed "$(on_owner virsh domstate $name)"
-done_ ctl vm reset $name
-until_true "it has booted" other_boot $name "$one_boot"
+boots_by vm reset $name
 
 note "it crashes during a migration"
 fails_by "$crash" "crashed during the migration"
 until_true "it has crashed" reason_is crashed
 has "its processors" '"running":false' "$(on_owner virsh qemu-monitor-command $name '{"execute":"query-status"}')"
 refused 1 "has crashed" ctl vm migrate $name "$(owner $name | tr 123 231)"
-one_boot=$(boot $name)
-done_ ctl vm reset $name
-until_true "it has booted" other_boot $name "$one_boot"
+boots_by vm reset $name
 
 note "a signal to QEMU is no shutdown of the guest"
 awake
