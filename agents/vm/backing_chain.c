@@ -332,10 +332,12 @@ static bool chain_matches_without(Wire__Disk **disks, size_t n, size_t before, u
 
 bool chain_has_only_gained(Wire__Disk *const *disks, size_t n, const char *last)
 {
-	enum { GAINED_MAX = 3 };
+	/* Each set of disks is tried, or among many disks each that lacks only a few. */
+	enum { FEW_DISKS = 12, GAINED_MAX = 3 };
 	_cleanup_(freep) Wire__Disk **copy = mem_new_array(Wire__Disk *, n + 1);
 
 	for (size_t i = 0; i < n; i++)
 		copy[i] = disks[i];
-	return last[0] && chain_matches_without(copy, n, n, GAINED_MAX, last);
+	return last[0] && chain_matches_without(copy, n, n, n > FEW_DISKS ? GAINED_MAX : FEW_DISKS,
+						last);
 }

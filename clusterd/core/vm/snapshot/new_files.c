@@ -71,7 +71,7 @@ static const char *why_disk_is_unfit(const struct state *state, const struct har
 								  : MSG_SNAPSHOT_DISK_WRAPPED;
 }
 
-/* A backup without such a disk would look complete, and is not. NULL: there is none. */
+/* A disk that gets another image at the next start; NULL: there is none. */
 static const Wire__Disk *find_replaced_disk(const Wire__Vm *vm)
 {
 	const Wire__Disk *disk;
@@ -92,9 +92,6 @@ static char *list_images(const struct state *state, const Wire__Vm *vm, bool for
 	const Wire__Disk *replaced = find_replaced_disk(vm);
 	char why[DOMAIN_WHY_SIZE];
 
-	if (replaced)
-		return mem_printf(MSG_SNAPSHOT_DISK_REPLACED, replaced->target, vm->name, vm->name,
-				  vm->name);
 	if (domain_edit_read(vm->xml, strlen(vm->xml), &hardware, why, sizeof(why)) < 0)
 		return mem_strdup(why);
 	snapshot->layers = mem_new_array(Wire__SnapshotLayer *, vm->essence->n_disks);
@@ -115,6 +112,9 @@ static char *list_images(const struct state *state, const Wire__Vm *vm, bool for
 		layer->device = strcmp(disk->kind, "block") == 0;
 		wire_set(&layer->format, *disk->format ? disk->format : "raw");
 	}
+	if (!snapshot->n_layers && replaced)
+		return mem_printf(MSG_SNAPSHOT_DISK_REPLACED, replaced->target, vm->name, vm->name,
+				  vm->name);
 	return snapshot->n_layers ? NULL : mem_printf(MSG_SNAPSHOT_NO_DISKS, vm->name);
 }
 

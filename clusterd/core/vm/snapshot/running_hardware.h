@@ -5,7 +5,7 @@
 /*
  * A snapshot of a VM with a pending edit has the hardware that the guest runs with. Its layers are
  * those of the disks that the edit keeps (running_disks.h), so it lacks a disk that the edit
- * removes.
+ * removes or gives another image.
  */
 
 #include "clusterd/core/state/apply_context.h"

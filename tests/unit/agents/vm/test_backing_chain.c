@@ -168,6 +168,8 @@ static void test_gained(void)
 	domain_chain_digest(ran, 2, last);
 	CU_ASSERT(chain_has_only_gained(all, 3, last));
 	CU_ASSERT_FALSE(chain_has_only_gained(all, 2, last));
+	CU_ASSERT(chain_has_only_gained((Wire__Disk *[]){ ran[0], all[1], all[1], all[1], all[1],
+							  ran[1] }, 6, last));
 	/* The new disk is what the last run has left behind by a snapshot. */
 	c.chain = &b.source;
 	c.n_chain = 1;

@@ -406,6 +406,9 @@ static void test_edit_waits(void)
 	CU_ASSERT_EQUAL(back_up_wholly(world), OUTCOME(DONE));
 	CU_ASSERT(said_has(world_vm(world, VM)->backup->text, SAID(MSG_BACKUP_DISK_LEFT)));
 	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK("vda") DISK_AS("new", "vdb"))), "");
+	CU_ASSERT_EQUAL(back_up_wholly(world), OUTCOME(DONE));
+	CU_ASSERT(said_has(world_vm(world, VM)->backup->text, SAID(MSG_BACKUP_DISK_LEFT)));
+	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK_AS("new", "vda"))), "");
 	REFUSED(back_up(world), MSG_SNAPSHOT_DISK_REPLACED);
 	CU_ASSERT_EQUAL(world_events_any(world, 1, MSG_SNAPSHOT_LOST, MSG_VM_CHANGE_ADOPTED), 0);
 	world_free(world);
