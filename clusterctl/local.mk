@@ -368,6 +368,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/ovf_manifest.h \
 	%D%/vm/settings_compare.c \
 	%D%/vm/settings_compare.h \
+	%D%/vm/cd_image.c \
+	%D%/vm/cd_image.h \
 	%D%/vm/revert_files.c \
 	%D%/vm/revert_files.h \
 	%D%/vm/staging.c \

@@ -14,6 +14,7 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/definition.h"
 #include "domain/definition.h"
 #include "process/run.h"
@@ -240,18 +241,26 @@ static bool is_unchanged(const char *before, const char *after)
 
 enum round { ROUND_AGAIN, ROUND_OVER };
 
+static json_t *edit_request(const struct edit *edit, const char *xml)
+{
+	json_t *request =
+		json_pack("{s:s,s:s,s:s}", "do", "vm-edit", "name", edit->name, "xml", xml);
+
+	if (edit->digest)
+		json_object_set(request, "digest", edit->digest);
+	return change_or_plan(edit->ctl, request);
+}
+
 /* Sends what was typed. */
 static enum round send_text(struct edit *edit, const char *xml, int *ret_exit)
 {
 	struct change change = { .name = edit->name, .done = "%s is changed" };
 	struct ctl_error error = { 0 };
-	json_t *request, *verdict = NULL;
+	json_t *verdict = NULL;
 	bool said = false;
 
-	request = json_pack("{s:s,s:s,s:s}", "do", "vm-edit", "name", edit->name, "xml", xml);
-	if (edit->digest)
-		json_object_set(request, "digest", edit->digest);
-	if (ctl_change(edit->ctl, change_or_plan(edit->ctl, request), &verdict, &error)) {
+	if (cd_image_edit_is_fit(edit->ctl, edit->before, xml, &error) &&
+	    ctl_change(edit->ctl, edit_request(edit, xml), &verdict, &error)) {
 		definition_warn_of_obstacle(xml);
 		*ret_exit = change_finish(edit->ctl, verdict, &change);
 		if (cli_has(edit->ctl->call, "plan"))

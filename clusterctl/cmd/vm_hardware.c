@@ -8,13 +8,13 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/new_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum { MAGIC_SIZE = 4, TARGET_SIZE = 4 };
@@ -485,18 +485,13 @@ int cmd_vm_cd_insert(struct ctl *ctl, const struct cli_call *call)
 {
 	struct ctl_error error = { 0 };
 	_cleanup_(freep) char *path = disk_resolve_path(ctl, cli_word(call, 1), &error);
-	struct stat st;
 
-	if (!path)
+	if (!path || !cd_image_is_fit(ctl, path, &error))
 		return ctl_fail(ctl, &error);
-	if (is_missing(path))
-		error = ctl_error_make(EXIT_FAILED, "invalid",
-				       "there is no %s: copy the image there first", path);
-	else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
-		error = ctl_error_make(EXIT_FAILED, "invalid",
-				       "%s is a directory: name the image in it", path);
-	else
+	if (!is_missing(path))
 		return cd_send(ctl, call, "vm-cd-insert", path);
+	error = ctl_error_make(EXIT_FAILED, "invalid", "there is no %s: copy the image there first",
+			       path);
 	return ctl_fail(ctl, &error);
 }
 

@@ -143,21 +143,48 @@ static const Wire__Disk *find_disk_of_image(const Wire__Essence *essence, const 
 	return NULL;
 }
 
-/* QEMU lets nobody write an image that a drive holds: that VM could not start, or not merge. */
-static int refuse_disk_as_medium(struct command_builder *builder, const char *path)
+/*
+ * QEMU lets nobody write an image that a drive holds: that VM could not start, or not merge. The VM
+ * with the drive counts as it will be: an edit may turn its disk into a drive.
+ */
+static int refuse_disk_as_medium(struct command_builder *builder, const Wire__Vm *own,
+				 const Wire__Essence *edited, const char *path)
 {
 	const struct state *state = builder->source->state;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-		const Wire__Disk *disk = find_disk_of_image(vm->essence, path)
-						 ?: find_disk_of_image(vm_in_force(vm), path);
+		const Wire__Disk *disk = find_disk_of_image(vm == own ? edited : vm->essence, path);
 
+		if (!disk && vm != own)
+			disk = find_disk_of_image(vm_in_force(vm), path);
 		if (disk)
 			return REFUSE(builder, "invalid", MSG_VM_CD_IS_DISK, path, disk->target,
 				      vm->name);
 	}
 	return 0;
+}
+
+static bool has_medium(const Wire__Essence *essence, const char *path)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++)
+		if (essence->disks[i]->cdrom && strcmp(essence->disks[i]->source, path) == 0)
+			return true;
+	return false;
+}
+
+int command_check_media(struct command_builder *builder, const Wire__Vm *vm,
+			const Wire__Essence *edited)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < edited->n_disks; i++) {
+		const Wire__Disk *drive = edited->disks[i];
+
+		if (drive->cdrom && *drive->source && !has_medium(vm->essence, drive->source))
+			error = refuse_disk_as_medium(builder, vm, edited, drive->source);
+	}
+	return error;
 }
 
 int command_cd_insert(struct command_builder *builder)
@@ -173,7 +200,7 @@ int command_cd_insert(struct command_builder *builder)
 	if (!error && path[0] != '/')
 		error = REFUSE(builder, "invalid", MSG_VM_DISK_PATH, path);
 	if (!error)
-		error = refuse_disk_as_medium(builder, path);
+		error = refuse_disk_as_medium(builder, NULL, NULL, path);
 	return error ? error : change_medium(&changing, path);
 }
 

@@ -97,8 +97,12 @@ int command_vm_rename(struct command_builder *builder);
 int command_vm_size(struct command_builder *builder);
 int command_disk_add(struct command_builder *builder);
 int command_disk_remove(struct command_builder *builder);
+int command_discard_edit(struct command_builder *builder);
 int command_cd_insert(struct command_builder *builder);
 int command_cd_eject(struct command_builder *builder);
+/* Refuses an edit that puts a VM's disk into a drive. */
+int command_check_media(struct command_builder *builder, const Wire__Vm *vm,
+			const Wire__Essence *edited);
 int command_vm_boot(struct command_builder *builder);
 /* Turns an edit that changes only the medium of one drive into a change of the running guest. */
 void command_edit_medium(struct command_builder *builder, const Wire__Vm *vm);

@@ -392,6 +392,8 @@ int command_vm_edit(struct command_builder *builder)
 		return REFUSE(builder, "invalid", MSG_VM_NAME_STAYS, vm->name);
 	if (as_new && check_disks_stay(builder, vm, domain_essence(domain)) < 0)
 		return -EINVAL;
+	if (command_check_media(builder, vm, domain_essence(domain)) < 0)
+		return -EINVAL;
 	wire_set(&edit->name, vm->name);
 	edit->xml = canonical_xml(domain);
 	edit->essence = wire_dup(&domain_essence(domain)->base);

@@ -44,9 +44,18 @@ refused 2 'is a CD image' ctl vm disk add $name shared:cd/two.iso
 done_ ctl vm cd eject $name
 equal "drive and definition" "- " "$(in_drive) $(defined)"
 done_ ctl vm cd insert $name shared:cd/one.iso
-printf '#!/bin/sh\nsed -i s/one.iso/two.iso/ "$1"\n' >"$scratch/editor"
-chmod +x "$scratch/editor"
-done_ lab exec n1 env EDITOR="$scratch/editor" TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name
+edit_to() { lab exec n1 env EDITOR="sed -i s/one.iso/$1/" TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name; }
+truncate -s 1M "$scratch/local.iso"
+ln -sf "$scratch/local.iso" "$home/off.iso"
+ln -sf data.raw "$home/disk.iso"
+ln -sf nothing "$home/broken.iso"
+ln -sf one.iso "$home/latest.iso"
+for wrong in 'off.iso on no volume' 'disk.iso belongs to disk vdb' 'data.raw belongs to disk vdb' 'broken.iso leads to no file'; do
+	refused 1 "${wrong#* }" ctl vm cd insert $name "shared:cd/${wrong%% *}"
+	refused 1 "${wrong#* }" edit_to "${wrong%% *}"
+done
+done_ ctl vm cd insert $name shared:cd/latest.iso --plan
+done_ edit_to two.iso
 equal "drive and definition" "$there/two.iso $there/two.iso" "$(in_drive) $(defined)"
 has "its definition" 'dev="hdc".*<boot order="1"/>' "$(ctl vm dumpxml $name)"
 

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/vm/cd_image.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "api/json_field.h"
+#include "base/mem.h"
+#include "clusterctl/vm/lvm_disk.h"
+#include "domain/definition.h"
+#include "domain/hardware.h"
+#include "domain/prerequisites.h"
+
+/* The path by which the cluster knows that file, for free(); NULL: it is on no volume. */
+static char *cd_path_on_volume(const json_t *volumes, const char *path, bool is_resolved)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(volumes, i, volume) {
+		const char *target = field_text(volume, "target");
+		_cleanup_(freep) char *real = is_resolved ? realpath(target, NULL) : NULL;
+		const char *top = real ?: target;
+
+		if (*top && domain_path_on_volume(path, &top, 1, NULL))
+			return mem_printf("%s%s", target, path + strlen(top));
+	}
+	return NULL;
+}
+
+static bool cd_is_image_of(const json_t *disk, const char *path)
+{
+	const json_t *image;
+	size_t i;
+
+	if (field_true(disk, "cdrom") || field_true(disk, "readonly"))
+		return false;
+	json_array_foreach(json_object_get(disk, "chain"), i, image)
+		if (strcmp(json_string_value(image) ?: "", path) == 0)
+			return true;
+	return field_is(disk, "source", path);
+}
+
+static bool cd_is_no_disk(struct ctl *ctl, const char *link, const char *path,
+			  struct ctl_error *ret_error)
+{
+	static const char *const forms[] = { "essence", "live" };
+	_cleanup_(json_decrefp) json_t *vms = NULL;
+	const json_t *vm, *disk;
+	size_t v, d;
+
+	if (!ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error))
+		return false;
+	json_array_foreach(vms, v, vm)
+		for (size_t f = 0; f < ARRAY_SIZE(forms); f++)
+			json_array_foreach(json_object_get(json_object_get(vm, forms[f]), "disks"),
+					   d, disk) {
+				if (!cd_is_image_of(disk, path))
+					continue;
+				*ret_error = ctl_error_make(
+					EXIT_FAILED, "invalid",
+					"%s leads to an image that belongs to disk %s of %s, and a "
+					"drive would lock it against that VM: insert a copy of it",
+					link, field_text(disk, "target"), field_text(vm, "name"));
+				return false;
+			}
+	return true;
+}
+
+/* The disks of an lvm volume are links, too, but only the cluster creates those. */
+static bool cd_link_is_fit(struct ctl *ctl, const char *path, const char *real,
+			   struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *named = NULL, *known = NULL;
+	_cleanup_(json_decrefp) json_t *volumes = NULL;
+	const json_t *volume;
+
+	if (!ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error))
+		return false;
+	named = cd_path_on_volume(volumes, path, false);
+	known = cd_path_on_volume(volumes, real, true);
+	if (known || !named || volume_disk_name(volumes, path, &volume))
+		return cd_is_no_disk(ctl, path, known ?: real, ret_error);
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "%s leads to %s, which is on no volume, so other nodes may not "
+				    "find it: copy the image to the volume", path, real);
+	return false;
+}
+
+bool cd_image_is_fit(struct ctl *ctl, const char *path, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *real = realpath(path, NULL);
+	const char *fault = NULL;
+	struct stat st;
+
+	if (!real && (errno == ENOENT || errno == ELOOP) && lstat(path, &st) == 0)
+		fault = "is a symbolic link that leads to no file: name the image itself";
+	else if (!real || stat(real, &st) < 0)
+		return true;
+	else if (S_ISDIR(st.st_mode))
+		fault = "is a directory: name the image in it";
+	else if (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode))
+		fault = "is neither a file nor a block device: name a CD image";
+	else
+		return strcmp(real, path) == 0 || cd_link_is_fit(ctl, path, real, ret_error);
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s %s", path, fault);
+	return false;
+}
+
+/* The daemon refuses a definition that cannot be read. */
+static void cd_list_needs(const char *xml, struct prerequisites *ret)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0)
+		domain_prerequisites(hardware, ret);
+}
+
+static bool cd_is_listed(const struct prerequisites *list, const char *path)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (list->items[i].kind == PREREQUISITE_MEDIUM &&
+		    strcmp(list->items[i].name, path) == 0)
+			return true;
+	return false;
+}
+
+bool cd_image_edit_is_fit(struct ctl *ctl, const char *before, const char *after,
+			  struct ctl_error *ret_error)
+{
+	_cleanup_(domain_prerequisites_free) struct prerequisites old = { 0 }, new = { 0 };
+
+	cd_list_needs(before, &old);
+	cd_list_needs(after, &new);
+	for (size_t i = 0; i < new.n; i++) {
+		const struct prerequisite *item = &new.items[i];
+
+		if (item->kind != PREREQUISITE_MEDIUM || cd_is_listed(&old, item->name))
+			continue;
+		if (!cd_image_is_fit(ctl, item->name, ret_error))
+			return false;
+		if (!item->optional && access(item->name, F_OK) < 0 && errno == ENOENT)
+			ctl_say("Warning: this node does not find %s, the image of drive %s",
+				item->name, item->target);
+	}
+	return true;
+}
