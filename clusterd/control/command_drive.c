@@ -126,6 +126,7 @@ static int change_medium(struct hardware_change *changing, const char *path)
 		return REFUSE(changing->builder, "wrong-state", MSG_VM_CD_OLD_NODE, vm->name,
 			      node_name(state, vm->owner));
 	domain_medium_set(changing->hardware, target, path);
+	domain_medium_forget(changing->hardware, target);
 	say_medium(&changing->text, target, path, when);
 	error = hardware_change_plug(changing, DISK, target);
 	if (!error && force && changing->change->how)

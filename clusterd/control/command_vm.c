@@ -16,6 +16,7 @@
 #include "clusterd/core/vm/start_order.h"
 #include "clusterd/runtime.h"
 #include "domain/definition.h"
+#include "domain/device/medium.h"
 #include "domain/edit.h"
 #include "domain/hardware.h"
 #include "domain/metadata.h"
@@ -94,9 +95,11 @@ static int read_definition(struct command_builder *builder, const char *xml, con
 				      .refuse_local_state = !vm->no_ha,
 				      .mac_is_used = other_has_mac, .context = &question };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
+	_cleanup_(freep) char *filled = domain_medium_put_back_stored(xml, vm->xml);
 	_cleanup_(buf_free) struct buf size = { 0 };
 	char why[DOMAIN_WHY_SIZE], genid[SHELL_UUID_SIZE];
 
+	xml = filled ?: xml;
 	runtime_uuid(genid);
 	rules.genid = kept_genid ?: genid;
 	rules.tpm = feature_level(state) >= FEATURE_TPM ? DOMAIN_TPM_COPIED : DOMAIN_TPM_LOCAL;

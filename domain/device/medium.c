@@ -187,20 +187,45 @@ char *domain_medium_notes(const struct hardware *hardware)
 	return buf_steal_str(&out);
 }
 
+/* NULL: it has no notes. */
+static struct hardware *medium_read_noted(const char *xml)
+{
+	struct hardware *hardware = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (strstr(xml, MEDIUM_NAMESPACE))
+		domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why));
+	return hardware;
+}
+
+static bool medium_has_note(const struct hardware *hardware, const char *target)
+{
+	for (const xmlNode *note = dom_element(medium_notes_of(hardware->root)); target && note;
+	     note = dom_element_next(note))
+		if (dom_attr_is(note, "target", target))
+			return true;
+	return false;
+}
+
 char *domain_medium_put_back(const char *xml)
 {
-	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
-	char why[DOMAIN_WHY_SIZE];
+	return domain_medium_put_back_stored(xml, xml);
+}
+
+char *domain_medium_put_back_stored(const char *xml, const char *stored)
+{
+	_cleanup_(domain_edit_freep) struct hardware *noted = medium_read_noted(stored);
+	_cleanup_(domain_edit_freep) struct hardware *hardware =
+		noted ? medium_read_noted(xml) : NULL;
 	struct buf out = { 0 };
 
-	if (!strstr(xml, MEDIUM_NAMESPACE) ||
-	    domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) < 0)
+	if (!hardware)
 		return NULL;
-	for (const xmlNode *note = dom_element(medium_notes_of(hardware->root)); note;
+	for (const xmlNode *note = dom_element(medium_notes_of(noted->root)); note;
 	     note = dom_element_next(note)) {
 		xmlNode *drive = medium_noted_drive(hardware, note);
 
-		if (drive)
+		if (drive && medium_has_note(hardware, dom_attr(note, "target")))
 			medium_load(drive, dom_attr(note, "file"),
 				    dom_attr(note, "format") ?: "raw", dom_attr(note, "policy"));
 	}

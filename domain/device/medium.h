@@ -7,7 +7,8 @@
  *	  <drive target="sda" file="/clusterstorage/iso/setup.iso" format="raw"/>
  *	</clusterd-media:emptied>
  *
- * The note goes wherever the guest goes. No stored definition has one.
+ * The note goes wherever the guest goes. A stored definition has one only if a node of version
+ * 0.1.0 has adopted such a guest as it ran; its next start or edit puts the medium back.
  */
 #ifndef DOMAIN_DEVICE_MEDIUM_H
 #define DOMAIN_DEVICE_MEDIUM_H
@@ -34,6 +35,8 @@ char *domain_medium_notes(const struct hardware *hardware);
 
 /* A running guest's XML with the noted media back in their drives, for free(); NULL: no notes. */
 char *domain_medium_put_back(const char *xml);
+/* The same for an edit of a stored definition. Only notes that the stored one has, too, count. */
+char *domain_medium_put_back_stored(const char *xml, const char *stored);
 /* For canonical_clean(). */
 void medium_drop_notes(xmlNode *domain);
 

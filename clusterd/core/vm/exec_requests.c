@@ -20,6 +20,8 @@
 #include "clusterd/core/vm/pending_disks.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
+#include "domain/definition.h"
+#include "domain/device/medium.h"
 #include "domain/hardware.h"
 #include "messages/message.h"
 #include "wire/limits.h"
@@ -101,6 +103,18 @@ static void name_media_volumes(const struct core *core, const Wire__Essence *ess
 	}
 }
 
+/* The media that a stored definition has only in its notes (domain/device/medium.h). */
+static void name_noted_volumes(const struct core *core, const char *stored,
+			       Wire__AgentRequest *request)
+{
+	_cleanup_(freep) char *xml = domain_medium_put_back(stored);
+	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (xml && domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) == 0)
+		name_media_volumes(core, essence, request);
+}
+
 Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot,
 				 enum exec_request kind, uint32_t deadline_ms)
 {
@@ -116,6 +130,7 @@ Wire__AgentRequest *exec_new_ask(struct vm_context *context, unsigned slot,
 	request->deadline_ms = deadline_ms;
 	name_media_volumes(context->core, context->vm->essence, request);
 	name_media_volumes(context->core, context->vm->live, request);
+	name_noted_volumes(context->core, context->vm->xml, request);
 	ask->request = request;
 	context->local->slots[slot] = (struct exec_slot){
 		.id = ask->id,
@@ -185,8 +200,9 @@ Wire__DomStart *exec_start_order(const struct vm_context *context)
 {
 	const Wire__Essence *essence = context->vm->essence;
 	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
+	_cleanup_(freep) char *filled = domain_medium_put_back(context->vm->xml);
 
-	wire_set(&start->xml, context->vm->xml);
+	wire_set(&start->xml, filled ?: context->vm->xml);
 	wire_set(&start->chain_accepted, context->vm->chain_accepted);
 	if (!pending_disks_void_chain(context->vm) &&
 	    context->local->way_on.void_chain != chain_key(context->vm))
