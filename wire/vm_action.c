@@ -49,3 +49,9 @@ bool vm_action_changes_disks(Wire__Vm__Action action)
 
 	return row && row->changes_disks;
 }
+
+bool vm_action_discards_edit(const Wire__DomChange *how)
+{
+	return how && how->kind == WIRE__DOM_CHANGE__KIND__SIZE && how->n_settings == 1 &&
+	       strcmp(how->settings[0]->key, DOM_CHANGE_DISCARD) == 0;
+}

@@ -41,4 +41,11 @@ const struct vm_action *vm_action_ordered(Wire__Vm__Action action);
 /* Is a VM being given other disks by an order? */
 bool vm_action_changes_disks(Wire__Vm__Action action);
 
+/*
+ * A change of size with this setting changes nothing in the guest. It discards the edit that waits
+ * for the next start: the record adopts the running definition, which the owner reports at its end.
+ */
+#define DOM_CHANGE_DISCARD "discard-edit"
+bool vm_action_discards_edit(const Wire__DomChange *how);
+
 #endif

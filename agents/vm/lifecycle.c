@@ -29,6 +29,7 @@
 #include "process/clock.h"
 #include "wire/limits.h"
 #include "wire/message.h"
+#include "wire/vm_action.h"
 
 enum {
 	CHAIN_MS = 10000,  /* for qemu-img */
@@ -669,6 +670,8 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 	}
 	if (agent_connect(request->agent, link, &conn, why) < 0)
 		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
+	else if (vm_action_discards_edit(change))
+		outcome_set(&outcome, OUTCOME_OK, "%s", "");
 	else if (chain.n == 0)
 		guest_change(conn, request, &outcome);
 	else if (!chain.disks[0]->cdrom ||

@@ -190,6 +190,13 @@ int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 		&change);
 }
 
+int cmd_vm_discard_edit(struct ctl *ctl, const struct cli_call *call)
+{
+	return hardware_send_change(
+		ctl, call,
+		json_pack("{s:s,s:s}", "do", "vm-discard-edit", "name", cli_word(call, 0)));
+}
+
 /* ---- where a disk is ---- */
 
 /* VOLUME:FILE as a path, which the caller frees; a path stays what it is. */

@@ -32,7 +32,7 @@ command_fn cmd_replica_add, cmd_replica_list, cmd_replica_sync, cmd_replica_remo
 command_fn cmd_replica_pause, cmd_replica_resume, cmd_replica_test, cmd_replica_test_end;
 command_fn cmd_replica_switch, cmd_replica_failover, cmd_replica_stay, cmd_replica_protect;
 command_fn cmd_vm_disk_list, cmd_vm_disk_add, cmd_vm_disk_grow, cmd_vm_disk_set, cmd_vm_disk_remove;
-command_fn cmd_vm_cd_insert, cmd_vm_cd_eject;
+command_fn cmd_vm_cd_insert, cmd_vm_cd_eject, cmd_vm_discard_edit;
 command_fn cmd_vm_nic_list, cmd_vm_nic_add, cmd_vm_nic_set, cmd_vm_nic_remove;
 command_fn cmd_vm_act; /* start, stop, reset …: wire/vm_action.h */
 command_fn cmd_vm_migrate, cmd_vm_cancel, cmd_vm_accept;

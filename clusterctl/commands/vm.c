@@ -654,6 +654,16 @@ static const struct cli_command commands[] = {
 		.example = "  EDITOR=nano clusterctl vm edit web1",
 	},
 	{
+		.words = "vm discard-edit",
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_discard_edit,
+		.brief = "discard the changes that wait for a VM's next start",
+		.help = "Gives a running VM the definition back that its guest runs with. The "
+			"guest notices nothing, and no file is deleted.",
+		.example = "  clusterctl vm discard-edit web1",
+	},
+	{
 		.words = "vm dumpxml",
 		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },

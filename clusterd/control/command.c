@@ -296,6 +296,7 @@ static const struct {
 	{ "vm-nic-set", command_nic_set },   { "vm-rename", command_vm_rename },
 	{ "vm-cd-insert", command_cd_insert },
 	{ "vm-cd-eject", command_cd_eject }, { "vm-boot", command_vm_boot },
+	{ "vm-discard-edit", command_discard_edit },
 	{ "vm-disk-move", command_disk_move },
 	{ "vm-snapshot-add", command_snapshot_add },
 	{ "vm-snapshot-remove", command_snapshot_remove },

@@ -7,6 +7,8 @@
 #include "base/mem.h"
 #include "messages/message.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
+#include "wire/vm_action.h"
 
 void hardware_change_end(struct hardware_change *changing)
 {
@@ -122,4 +124,29 @@ void hardware_order_setting(Wire__DomChange *how, const char *key, const char *v
 	wire_set(&setting->value, value);
 	how->settings = mem_resize(how->settings, how->n_settings + 1, sizeof(*how->settings));
 	how->settings[how->n_settings++] = setting;
+}
+
+int command_discard_edit(struct command_builder *builder)
+{
+	static const char *const keys[] = { "name", NULL };
+	_cleanup_(hardware_change_end) struct hardware_change changing;
+	int error = hardware_change_begin(builder, keys, &changing);
+	const Wire__Vm *vm = changing.vm;
+
+	if (!error)
+		error = command_need_feature(builder, FEATURE_PENDING_EDITS);
+	if (error)
+		return error;
+	if (!changing.runs || !vm->pending_restart || !vm->live)
+		return REFUSE(builder, "wrong-state", MSG_VM_NO_EDIT_WAITS, vm->name);
+	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
+	    vm->seen == WIRE__VM__SEEN__SUSPENDED)
+		return REFUSE(builder, "wrong-state", MSG_VM_DISCARD_NOT_RUNNING, vm->name);
+	/* The checks of an edit then apply to the hardware that the definition will have. */
+	changing.change->essence = wire_dup(&vm->live->base);
+	wire_set(&changing.change->xml, vm->xml);
+	wire_set(&changing.change->text, MSG_VM_EDIT_DISCARDED);
+	hardware_order_setting(changing_guest(&changing, WIRE__DOM_CHANGE__KIND__SIZE, ""),
+			       DOM_CHANGE_DISCARD, "yes");
+	return 0;
 }

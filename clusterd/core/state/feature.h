@@ -78,7 +78,7 @@ enum feature {
 	FEATURE_SPARE_SNAPSHOT = 3,	/* a backup may take one snapshot more than the limit */
 	FEATURE_GUEST_STATES = 3,	/* a guest sleeps, crashes, is frozen, or ends in a move */
 	FEATURE_GUEST_FAULTS = 3,	/* a node's facts name TPMs that are not copied, and more */
-	FEATURE_PENDING_EDITS = 3,	/* a pending edit blocks neither a start nor a snapshot */
+	FEATURE_PENDING_EDITS = 3,	/* a pending edit blocks no start or snapshot, and can go */
 	FEATURE_COLD_TRIES = 3,	/* failed restores use up no tries of the cold start after them */
 	FEATURE_PAUSED_QUICK = 3,	/* a paused VM returns from a drain by a quick migration */
 };

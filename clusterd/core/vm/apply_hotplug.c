@@ -16,7 +16,9 @@
 #include "clusterd/core/vm/pending_disks.h"
 #include "domain/hardware.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "wire/limits.h"
+#include "wire/vm_action.h"
 
 /* Both definitions are in the record for a while, and the rest of it has room, too. */
 enum { BOTH_MAX = WIRE_RECORD_MAX - 4096 };
@@ -144,6 +146,19 @@ void apply_vm_change_drop(Wire__Vm *vm)
 	record_message((ProtobufCMessage **)&vm->change, NULL);
 }
 
+/* False: the definition keeps the edit. */
+static bool adopt_running(struct apply *apply, Wire__Vm *vm, const Wire__VmLive *live)
+{
+	if (!live || !live->live || !live->adopt)
+		return false;
+	vm->pending_restart = false;
+	apply_vm_runs_as(apply, vm, live);
+	vm->pending_restart = vm->live != NULL;
+	/* The edit may have removed the disks for which the record kept this node. */
+	vm->ran_on = vm->owner;
+	return !vm->pending_restart;
+}
+
 void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *report)
 {
 	const Wire__VmChange *change = vm->change;
@@ -153,23 +168,31 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 	/* The edit that waits has voided the chain of the last run, and it stays void. */
 	bool has_no_chain = apply_has(apply, FEATURE_PENDING_EDITS) && !vm->chain_last[0] &&
 			    vm->live && live && pending_disks_kept_images(vm->live, live);
+	bool discards = apply_has(apply, FEATURE_PENDING_EDITS) && change &&
+			vm_action_discards_edit(change->how);
+	bool is_done = report->what == WIRE__VM_REPORT__WHAT__ACTION_DONE;
 	_cleanup_(freep) char *text = NULL;
 
 	vm->action = WIRE__VM__ACTION__NO_ACTION;
-	if (report->what != WIRE__VM_REPORT__WHAT__ACTION_DONE) {
+	if (is_done && discards && !adopt_running(apply, vm, report->live)) {
+		is_done = false;
+		why = MSG_VM_DISCARD_FAILED;
+	}
+	if (!is_done) {
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm,
 			       MSG_VM_HARDWARE_NOT_CHANGED, why);
 		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, why);
 		return;
 	}
-	apply_vm_take_definition(vm, change->xml, change->essence);
+	if (!discards)
+		apply_vm_take_definition(vm, change->xml, change->essence);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_HARDWARE_CHANGED_BY,
 		       change->text, op ? op->reason : "");
 	text = mem_printf(MSG_VM_HARDWARE_CHANGED, vm->name, change->text);
 	/* The VM may have waited for a restart to get what it now runs with. */
 	if (live && live->digest == vm->essence->digest)
 		vm->pending_restart = false;
-	if (report->live)
+	if (report->live && !discards)
 		apply_vm_runs_as(apply, vm, report->live);
 	if (has_no_chain && vm->pending_restart && !domain_images_equal(vm->essence, live))
 		record_text(&vm->chain_last, "");

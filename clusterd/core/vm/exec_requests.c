@@ -26,6 +26,7 @@
 #include "messages/message.h"
 #include "wire/limits.h"
 #include "wire/message.h"
+#include "wire/vm_action.h"
 
 enum { REPEAT_MS = 1000, QUICK_MS = 30000 };
 /* A week takes 60 TiB of disks over 1 GbE. */
@@ -570,6 +571,7 @@ void exec_report(struct vm_context *context, Wire__VmReport__What what, Wire__Vm
 void exec_report_action(struct vm_context *context, Wire__VmReport__What what, const char *text,
 			const Wire__Essence *expected)
 {
+	const Wire__VmChange *change = context->vm->change;
 	struct local_vm *local = context->local;
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
@@ -584,7 +586,10 @@ void exec_report_action(struct vm_context *context, Wire__VmReport__What what, c
 		live.live = local->live;
 		live.difference = difference;
 		live.adopt = exec_may_adopt(local, expected);
-		if (live.adopt)
+		/* A boot order for the next start is discarded with the rest. */
+		if (live.adopt && change && vm_action_discards_edit(change->how))
+			live.xml = local->live_xml;
+		else if (live.adopt)
 			live.xml = xml = exec_adopted_xml(local, context->vm->xml);
 		report.live = &live;
 	}

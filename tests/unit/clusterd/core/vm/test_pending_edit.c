@@ -3,16 +3,20 @@
 #include "base/mem.h"
 #include "clusterd/core/vm/snapshot/running_hardware.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+#include "domain/device/medium.h"
 #include "domain/hardware.h"
+#include "domain/metadata.h"
+#include "messages/cluster.h"
 #include "messages/snapshot.h"
 #include "messages/way_on.h"
 #include "tests/trace/host.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
 
-#define WEB(mib, devices)                                                                          \
+#define WEB(mib, devices) WEB_WITH(mib, "", devices)
+#define WEB_WITH(mib, more, devices)                                                               \
 	"<domain type='qemu'><name>web</name><uuid>00000000-0000-4000-8000-000000000049</uuid>"    \
 	"<memory unit='MiB'>" #mib "</memory><os><type arch='x86_64' machine='pc'>hvm</type></os>" \
-	"<devices>" devices "</devices></domain>"
+	more "<devices>" devices "</devices></domain>"
 #define DRIVE(file, target)                                                                        \
 	"<disk type='file' device='cdrom'><driver name='qemu' type='raw'/>"                        \
 	"<source file='/clusterstorage/shared/" file "'/>"                                        \
@@ -106,13 +110,13 @@ static const char *take(struct world *world, bool memory)
 	return answer;
 }
 
-static void test_snapshot(void)
+static void snapshot_lacks_vdb(const char *edited)
 {
 	struct world *world = world_with_images();
 	_cleanup_(freep) char *xml = NULL;
 	const Wire__Vm *vm;
 
-	CU_ASSERT_STRING_EQUAL(edit(world, VM, DEFINITION(DISK("vda") DISK("vdc"))), "");
+	CU_ASSERT_STRING_EQUAL(edit(world, VM, edited), "");
 	REFUSED(take(world, false), MSG_SNAPSHOT_OTHER_HARDWARE);
 	world_raise_level(world, FEATURE_PENDING_EDITS);
 	REFUSED(take(world, true), MSG_SNAPSHOT_MEMORY_DISK_GOES);
@@ -122,6 +126,33 @@ static void test_snapshot(void)
 	CU_ASSERT(said_has(vm->snapshots[0]->text, SAID(MSG_SNAPSHOT_LACKS_DISK)));
 	xml = running_hardware_definition(vm, vm->snapshots[0], BOTH_DISKS);
 	CU_ASSERT(strstr(xml, "vda.raw") && !strstr(xml, "vdb") && !strstr(xml, "vdc"));
+	world_free(world);
+}
+
+static void test_snapshot(void)
+{
+	snapshot_lacks_vdb(DEFINITION(DISK("vda") DISK("vdc")));
+	snapshot_lacks_vdb(DEFINITION(DISK("vda") DISK_AS("new", "vdb")));
+}
+
+static const char *discard(struct world *world)
+{
+	return request(world, "vm-discard-edit", json_pack("{s:s}", "name", "web"));
+}
+
+static void test_discard(void)
+{
+	struct world *world = world_with_web(WEB(64, DISK("vda")), 2);
+
+	CU_ASSERT_STRING_EQUAL(edit(world, "web", WEB(96, DISK_AS("new", "vda"))), "");
+	REFUSED(discard(world), MSG_REQUEST_NEEDS_LEVEL);
+	world_raise_level(world, FEATURE_PENDING_EDITS);
+	/* The agent of this world reports no running definition, so there is none to adopt. */
+	CU_ASSERT_STRING_EQUAL(discard(world), "");
+	world_settle(world, 1000);
+	CU_ASSERT(said_has(last_operation(world)->text, SAID(MSG_VM_DISCARD_FAILED)));
+	CU_ASSERT(world_vm(world, "web")->pending_restart);
+	CU_ASSERT_EQUAL(world_vm(world, "web")->essence->memory_mib, 96);
 	world_free(world);
 }
 
@@ -159,6 +190,8 @@ static void test_edit_of_medium(void)
 {
 	struct world *world = world_with_web(WEB(64, DISK("vda") DRIVE("a.iso", "hda")), 2);
 
+	REFUSED(edit(world, "web", WEB(64, DISK("vda") DRIVE("vda.raw", "hda"))),
+		MSG_VM_CD_IS_DISK);
 	CU_ASSERT_STRING_EQUAL(edit(world, "web", WEB(64, DISK("vda") DRIVE("b.iso", "hda"))), "");
 	CU_ASSERT_STRING_EQUAL(medium_of(world, "hda"), "/clusterstorage/shared/b.iso");
 	CU_ASSERT_EQUAL(last_operation(world)->kind, WIRE__OPERATION__KIND__CHANGE);
@@ -168,7 +201,52 @@ static void test_edit_of_medium(void)
 	world_free(world);
 }
 
-/* The limit is for each 64 GiB. */
+#define NOTES(file)                                                                                \
+	"<metadata><m:emptied xmlns:m='" MEDIUM_NAMESPACE "'><drive target='hda' file='" file \
+	"'/></m:emptied><o:owed xmlns:o='" DOMAIN_OWED_NAMESPACE "' thaw='yes'/></metadata>"
+#define EMPTIED(mib, file)                                                                         \
+	WEB_WITH(mib, NOTES(file), DISK("vda") "<disk type='file' device='cdrom'>"                 \
+					       "<target dev='hda' bus='ide'/></disk>")
+#define A_ISO "/clusterstorage/shared/a.iso"
+
+/* The last release takes a guest's notes and its empty drive for a change by another tool. */
+static struct world *world_with_adopted_notes(void)
+{
+	struct world *world = world_with_web(WEB(64, DISK("vda") DRIVE("a.iso", "hda")), 2);
+
+	runs_as(world, EMPTIED(64, A_ISO));
+	CU_ASSERT_STRING_EQUAL(medium_of(world, "hda"), "");
+	return world;
+}
+
+static void test_adopted_notes(void)
+{
+	struct world *world = world_with_adopted_notes();
+	_cleanup_(buf_free) struct buf started = { 0 };
+	const char *xml;
+
+	chain_after_failover(world);
+	xml = world_last_start(world, world_runs(world, "web"))->start->xml;
+	CU_ASSERT_EQUAL(domain_for_start(xml, strlen(xml), 1, 1, NULL, NULL, &started), 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&started), "<source file=\"" A_ISO));
+	CU_ASSERT_PTR_NULL(strstr(buf_str(&started), "thaw"));
+	world_free(world);
+
+	/* The note of an edit gives it no other file. */
+	world = world_with_adopted_notes();
+	CU_ASSERT_STRING_EQUAL(edit(world, "web", EMPTIED(96, "/other.iso")), "");
+	CU_ASSERT_STRING_EQUAL(medium_of(world, "hda"), A_ISO);
+	CU_ASSERT_PTR_NULL(strstr(world_vm(world, "web")->xml, "metadata"));
+	world_free(world);
+
+	world = world_with_adopted_notes();
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-cd-eject",
+				       json_pack("{s:s,s:b}", "name", "web", "next_start", 1)), "");
+	CU_ASSERT_PTR_NULL(strstr(world_vm(world, "web")->xml, "a.iso"));
+	world_free(world);
+}
+
+/* The default is for each 64 GiB; a limit that was set is for the whole guest. */
 static void test_save_limit(void)
 {
 	static const struct {
@@ -199,4 +277,5 @@ static void test_save_limit(void)
 
 UNIT_MAIN("clusterd/core/vm/pending_edit", { "restart", test_restart },
 	  { "snapshot", test_snapshot }, { "media", test_media },
-	  { "edit of a medium", test_edit_of_medium }, { "save limit", test_save_limit })
+	  { "edit of a medium", test_edit_of_medium }, { "save limit", test_save_limit },
+	  { "adopted notes", test_adopted_notes }, { "discard", test_discard })
