@@ -98,8 +98,9 @@ static void leave_merge(struct merge *merge, const struct outcome *outcome)
 }
 
 /*
- * A libvirtd that dies just after the change of images goes on naming the top one, without a job.
- * The guest is paused then, or has been resumed here after the mark. False with an outcome.
+ * A libvirtd that dies just after the change of images goes on naming the top one, without a job,
+ * unless its status file is repaired. The guest is paused then, or has been resumed here after the
+ * mark. False with an outcome.
  */
 static bool is_still_on_top(struct merge *merge)
 {
@@ -114,7 +115,7 @@ static bool is_still_on_top(struct merge *merge)
 	enum layer_mark mark;
 	int r = layer_file_read_mark(top, generation, &mark), on_top;
 
-	if (work->state != VIR_DOMAIN_PAUSED && (r < 0 || mark == LAYER_UNMARKED))
+	if (work->state != VIR_DOMAIN_PAUSED && r == 0 && mark == LAYER_UNMARKED)
 		return true;
 	on_top = active_image_is(work->domain, top);
 	if (on_top == 1)
@@ -346,21 +347,28 @@ void snapshot_merge(struct snapshot_work *work)
 
 /* ---------------------------------------------------------------- the check */
 
-/* No merge is under way or has ended unnoticed, so the record may call the snapshot ready. */
-static bool layer_is_as_recorded(const struct merge *merge)
+/*
+ * 1: no merge is under way or has ended unnoticed, so the record may call the snapshot ready.
+ * -1: that is not known.
+ */
+static int layer_is_as_recorded(const struct merge *merge)
 {
 	const struct snapshot_work *work = merge->work;
 	const Wire__Disk *disk = snapshot_work_disk(work, merge->layer->target);
 	const char *top = merge->layer->top, *above = image_above(disk, merge->layer->below);
 	enum layer_mark mark;
+	int r = layer_file_read_mark(top, work->request->body->domain->generation, &mark);
 
 	if (!above || strcmp(above, top) != 0 || (merge->has_job && job_is_commit(merge)) ||
-	    (layer_file_read_mark(top, work->request->body->domain->generation, &mark) == 0 &&
-	     mark != LAYER_UNMARKED))
-		return false;
+	    (r == 0 && mark != LAYER_UNMARKED))
+		return 0;
+	/* Only the image that the guest wrote is ever marked. */
+	if (strcmp(disk->source, top) != 0)
+		return 1;
 	/* libvirt may have lost track of the image in an earlier merge. */
-	return !work->order->snapshot->partly_merged || work->state != VIR_DOMAIN_PAUSED ||
-	       strcmp(disk->source, top) != 0 || active_image_is(work->domain, top) == 1;
+	if (r < 0 || (work->order->snapshot->partly_merged && work->state == VIR_DOMAIN_PAUSED))
+		return active_image_is(work->domain, top);
+	return 1;
 }
 
 static void check_layer(struct merge *merge)
@@ -380,15 +388,20 @@ void snapshot_check_merge(struct snapshot_work *work)
 {
 	const Wire__VmSnapshot *snapshot = work->order->snapshot;
 	struct merge merge = { .work = work };
+	int r;
 
 	for (size_t i = 0; i < snapshot->n_layers; i++) {
 		merge.layer = snapshot->layers[i];
 		if (!merge_look(&merge))
 			return;
-		if (!layer_is_as_recorded(&merge)) {
+		r = layer_is_as_recorded(&merge);
+		if (r < 0)
+			outcome_set(&work->outcome, OUTCOME_TIMEOUT, "QEMU does not say which "
+				    "image its disk %s is on", merge.layer->target);
+		else if (r == 0)
 			outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
+		if (r <= 0)
 			return;
-		}
 		if (!merge_is_ending(&merge))
 			check_layer(&merge);
 	}
