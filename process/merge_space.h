@@ -25,10 +25,17 @@ struct merge_space {
 	dev_t volume; /* of below, or of top if below is a device */
 	uint64_t free, total;
 	uint64_t top_used;
-	uint64_t unallocated; /* below cannot grow by more; UINT64_MAX: no limit is known */
+	uint64_t full; /* below, when all of the disk is written; UINT64_MAX: no limit is known */
 };
 
 int merge_space_measure(const struct merge_images *images, struct merge_space *ret);
+/*
+ * The space of below that a merge overwrites in place. Compressed clusters and blocks that other
+ * files share do not count. This reads all tables of the image, so ask only if space is short.
+ */
+uint64_t merge_space_reusable(const struct merge_images *images);
+/* How much below may grow when so many bytes are merged into it. */
+uint64_t merge_space_growth(const struct merge_space *space, uint64_t merged, uint64_t reusable);
 /* The free space that a volume needs for images that grow by so much. */
 uint64_t merge_space_needed(uint64_t grows, uint64_t total);
 

@@ -14,7 +14,7 @@
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
 
-enum { MIB = 1 << 20 };
+enum { MIB = 1 << 20, GIB = 1 << 30 };
 
 #define RUN(line) CU_ASSERT(succeeds("(" line ") >/dev/null"))
 #define MAKE "qemu-img create -f qcow2 "
@@ -32,11 +32,11 @@ static bool succeeds(const char *line)
 
 static uint64_t unallocated(const char *below, const char *format)
 {
+	const struct merge_images images = { "top", below, format };
 	struct merge_space space = { 0 };
 
-	CU_ASSERT_EQUAL(merge_space_measure(&(struct merge_images){ "top", below, format }, &space),
-			0);
-	return space.unallocated;
+	CU_ASSERT_EQUAL(merge_space_measure(&images, &space), 0);
+	return merge_space_growth(&space, GIB, merge_space_reusable(&images));
 }
 
 static void test_growth(void)
@@ -50,13 +50,19 @@ static void test_growth(void)
 	CU_ASSERT_EQUAL(unallocated("full", "qcow2"), 0);
 	CU_ASSERT(unallocated("thin", "qcow2") > 7 * MIB);
 	CU_ASSERT_EQUAL((unallocated("raw", "raw") + MIB / 2) / MIB, 6);
+	/* A write to a compressed cluster takes a new one, and frees nothing at once. */
+	RUN("head -c 6M /dev/urandom | base64 -w 0 >text && "
+	    "qemu-img convert -c -O qcow2 text packed && "
+	    "qemu-img convert -O qcow2 -o extended_l2=on text extended");
+	CU_ASSERT(unallocated("packed", "qcow2") >= 8 * MIB);
+	CU_ASSERT(unallocated("extended", "qcow2") < MIB);
 	/* The disk has grown since the snapshot. */
 	RUN("qemu-img resize top 12M");
 	CU_ASSERT_EQUAL((unallocated("full", "qcow2") + MIB / 2) / MIB, 4);
 	CU_ASSERT_EQUAL((unallocated("raw", "raw") + MIB / 2) / MIB, 10);
 	RUN("qemu-img snapshot -c inner full");
-	CU_ASSERT_EQUAL(unallocated("full", "qcow2"), UINT64_MAX);
-	CU_ASSERT_EQUAL(unallocated("raw", "qcow2"), UINT64_MAX);
+	CU_ASSERT_EQUAL(unallocated("full", "qcow2"), GIB);
+	CU_ASSERT_EQUAL(unallocated("raw", "qcow2"), GIB);
 	CU_ASSERT(chdir("/") == 0);
 	fake_root_remove(root);
 }
