@@ -233,7 +233,7 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-volume
 pkglibexec_PROGRAMS += %D%/clusterd-libvirt-repair
 %C%_clusterd_libvirt_repair_SOURCES = %D%/repair/main.c
 %C%_clusterd_libvirt_repair_LDADD = migrate/libvirt/libmigratelibvirt.a process/libprocess.a \
-	base/libbase.a $(LIBXML_LIBS) -lpthread
+	base/libbase.a $(JANSSON_LIBS) $(LIBXML_LIBS) -lpthread
 
 pkglibexec_PROGRAMS += %D%/clusterd-dlm-fence
 %C%_clusterd_dlm_fence_SOURCES = %D%/dlm/main.c

@@ -45,6 +45,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/postcopy.h \
 	%D%/process_origin.c \
 	%D%/process_origin.h \
+	%D%/qemu_monitor.c \
+	%D%/qemu_monitor.h \
 	%D%/qemu_process.c \
 	%D%/qemu_process.h \
 	%D%/result.h \
@@ -58,6 +60,10 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/stable_name.h \
 	%D%/stale_arrival.c \
 	%D%/stale_arrival.h \
+	%D%/status_file.c \
+	%D%/status_file.h \
+	%D%/status_jobs.c \
+	%D%/status_jobs.h \
 	%D%/status_repair.c \
 	%D%/status_repair.h \
 	%D%/start_mark.c \

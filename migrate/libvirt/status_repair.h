@@ -6,6 +6,7 @@
  *   status while the mirror is still there (qemuBlockJobEventProcess()). Its parser refuses
  *   job='', so the guest is forgotten while its QEMU lives. The file's list of jobs has the type.
  *   The mirrors of a migration are not in the definition, so they never have this fault.
+ * - The file may name other images than the guest is on after such a job (status_jobs.h).
  * - A start or an arrival that has no process yet is never recovered (stale_arrival.h).
  *
  * Only guests of the cluster are repaired, and a file stays as it is in case of any doubt.

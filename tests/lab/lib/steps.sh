@@ -67,3 +67,19 @@ add_second_volume() {
 	done_ ctl volume add second dir:/var/second --declared-shared
 }
 disk_of() { vm_of "$1" '[k["source"] for k in d["essence"]["disks"] if k["target"] == "'"$2"'"][0]'; }
+
+# Prints commands for the guest's node. libvirtd dies with the notes in $notes.old, and its only
+# block job gets these commands of QEMU, of which the next libvirtd knows nothing.
+behind_libvirt() { # COMMAND...
+	cat <<-END
+		touch /run/lab/libvirtd.stopped
+		kill -KILL \$libvirtd
+		until [[ -e /run/lab/libvirtd.idle ]]; do sleep 0.05; done
+		mv \$notes.old \$notes
+		/usr/bin/python3 -IS "$lab_home/lib/end_job.py" \$notes $*
+		kill -KILL \$agent
+		rm /run/lab/libvirtd.stopped
+		echo >/run/lab/libvirtd.bell
+		exit
+	END
+}

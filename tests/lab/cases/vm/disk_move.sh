@@ -142,11 +142,37 @@ equal "forgotten guests" 0 "$(count_events vm.forgotten)"
 until_true "it migrates" ctl vm migrate $name "$(others "$(owner $name)" | head -n 1)" --live
 check_by_boot $name
 
+# shellcheck disable=SC2016
+until_ready='virsh blockjob $vm vda --bandwidth 0
+	until grep -q "ready=.yes" $notes; do sleep 0.05; done
+	virsh suspend $vm
+	cp $notes $notes.old
+'
+ends_by_itself() {
+	until_true "all are up" all_up
+	until_true "it is over" is_free
+	steps_on
+	equal "its files" "second:vda.N.raw second:vdb.N.qcow2" "$(files)"
+	done_ ctl vm disk move $name vda shared
+}
+
 note "libvirtd dies while the guest changes images, with notes that it cannot read"
 # shellcheck disable=SC2016
-move_and_forget 'virsh blockjob $vm vda --bandwidth 0
-	until grep -q "ready=.yes" $notes; do sleep 0.05; done
-	virsh suspend $vm; sed "s/job=.copy./job=\"\"/" $notes >$notes.old; virsh blockjob $vm vda --pivot'
+move_and_forget "$until_ready"'sed -i "s/job=.copy./job=\"\"/" $notes.old; virsh blockjob $vm vda --pivot'
+ends_by_itself
+
+note "libvirtd dies before it has noted that it has ordered the change, or closed the old image"
+move_and_forget "$until_ready$(behind_libvirt job-complete)"
+ends_by_itself
+move_and_forget "$until_ready$(behind_libvirt job-complete job-dismiss)"
+ends_by_itself
+equal "stalled moves" 0 "$(count_events disk-move.stalled)"
+until_true "it migrates" ctl vm migrate $name "$(others "$(owner $name)" | head -n 1)" --live
+
+note "libvirtd dies while the guest changes images, with notes that know of no copy"
+# shellcheck disable=SC2016
+move_and_forget "$until_ready"'sed -i "/<mirror/,/<.mirror>/d; /<blockjob /,/<.blockjob>/d" $notes.old
+	virsh blockjob $vm vda --pivot'
 until_true "it is said to be unfinished" happened disk-move.stalled "vm $name"
 until_true "all are up" all_up
 steps_on

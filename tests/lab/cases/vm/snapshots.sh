@@ -116,27 +116,85 @@ until_true "it is merged while the guest runs" is_free
 steps_on
 is_finished_by_boot
 
+# The guest is not started again until all of these have ended, so each builds on the last repair.
+ends_by_itself() {
+	until_true "all are up" all_up
+	until_true "it is merged while the guest runs" is_free
+	steps_on
+	equal "its files" "vda.raw vdb.qcow2" "$(files)"
+}
+stalled=$(count_events snapshot.stalled)
+
 note "libvirtd dies before it has noted that the guest has changed images"
 # shellcheck disable=SC2016
-merge_and_forget lost 'virsh suspend $vm; cp $notes $notes.old; virsh blockjob $vm vda --pivot'
-until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=lost
-until_true "all are up" all_up
-steps_on
-refused 1 "libvirt has lost track" ctl vm snapshot remove $name lost
-steps_on
-is_finished_by_boot
+merge_and_forget typed 'virsh suspend $vm; cp $notes $notes.old; virsh blockjob $vm vda --pivot'
+ends_by_itself
 
 note "libvirtd dies with notes that it cannot read, and they are repaired"
 # shellcheck disable=SC2016
 merge_and_forget untyped 'virsh suspend $vm; sed "s/job=.active-commit./job=\"\"/" $notes >$notes.old
 	virsh blockjob $vm vda --pivot'
-until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=untyped
+ends_by_itself
+
+note "libvirtd dies before it has closed the image that the guest has left"
+# shellcheck disable=SC2016
+merge_and_forget open 'virsh suspend $vm; cp $notes $notes.old
+	'"$(behind_libvirt job-complete job-dismiss)"
+ends_by_itself
+
+note "libvirtd dies before it has noted that it has cancelled the merge"
+# shellcheck disable=SC2016
+merge_and_forget cancelled 'cp $notes $notes.old; '"$(behind_libvirt block-job-cancel)"
+ends_by_itself
+
+note "libvirtd dies before it has noted the merge of an older snapshot"
+take older
+take newer
+# shellcheck disable=SC2016
+done_ lab exec "$(owner $name)" bash -ec '
+	agent=$(pgrep -f "^[^ ]*clusterd-agent-vm") libvirtd=$(cat /run/lab/libvirtd.pid)
+	vm=$2 notes=/run/libvirt/qemu/$2.xml
+	kill -STOP $agent
+	"$1" vm snapshot remove $vm older --no-wait
+	virsh blockcommit $vm vda --top "$3" --shallow --bandwidth 1 --bytes
+	cp $notes $notes.old
+	virsh blockjob $vm vda --bandwidth 0
+	while grep -q "<blockjob " $notes; do sleep 0.05; done
+	kill -STOP $libvirtd
+	mv $notes.old $notes
+	kill -KILL $libvirtd $agent' forget "$LAB_BUILD/clusterctl/clusterctl" $name \
+	"$(vm_of $name 'd["snapshots"][0]["layers"][0]["top"]')"
 until_true "all are up" all_up
-steps_on
+until_true "it is merged" happened snapshot.removed "vm $name" snapshot=older
+until_true "the other is removed" ctl vm snapshot remove $name newer
+ends_by_itself
+equal "stalled snapshots" "$stalled" "$(count_events snapshot.stalled)"
 equal "forgotten guests" 0 "$(count_events vm.forgotten)"
+until_true "it migrates" ctl vm migrate $name "$(others "$(owner $name)" | head -n 1)" --live
 is_finished_by_boot
 
-note "the same, but the notes do not say what the job was"
+note "libvirtd dies as the guest changes images, with notes that know of no merge"
+# shellcheck disable=SC2016
+merge_and_forget lost 'virsh suspend $vm
+	sed "/<mirror/,/<.mirror>/d; /<blockjob /,/<.blockjob>/d" $notes >$notes.old
+	virsh blockjob $vm vda --pivot'
+until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=lost
+until_true "all are up" all_up
+steps_on
+refused 1 "libvirt has lost track" ctl vm snapshot remove $name lost
+steps_on
+
+note "a top image whose mark cannot be read does not count as unmarked"
+top=$disks/$(basename "$(vm_of $name 'd["snapshots"][0]["layers"][0]["top"]')")
+mv "$top" "$top.away"
+refused 6 "" ctl vm snapshot remove $name lost --timeout 2s
+mv "$top.away" "$top"
+is_stalled() { [[ $(vm_of $name 'd["snapshots"][0]["stalled"] and not d["op"]') == true ]]; }
+until_true "it has stalled again" is_stalled
+equal "snapshots that were called ready" 0 "$(count_events snapshot.merge-left)"
+is_finished_by_boot
+
+note "the notes cannot be read, and do not say what the job was"
 # shellcheck disable=SC2016
 merge_and_forget forgotten 'virsh suspend $vm
 	sed "s/job=.active-commit./job=\"\"/; /<blockjob /,/<.blockjob>/d" $notes >$notes.old
