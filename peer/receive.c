@@ -45,7 +45,7 @@ static void receipt_release(struct receipt *receipt)
 
 static int malformed(struct buf *why, const char *what)
 {
-	return backup_fail(why, -EINVAL, "the sender's %s is not valid", what);
+	return backup_fail(why, -EINVAL, PEER_MALFORMED "%s is not valid", what);
 }
 
 static int ask_handler(struct receipt *receipt, const char *ask, uint64_t timeout_ms,
@@ -307,11 +307,9 @@ static int take_point(struct receipt *receipt, struct buf *why)
 	    backup_point_seems_good(there))
 		return note_replica(receipt, why);
 	if (lstat(path, &(struct stat){ 0 }) == 0)
-		return backup_fail(
-			why, -EEXIST,
-			"it has another or a damaged point with the name %s, which stays: "
-			"make a new backup",
-			receipt->name);
+		return backup_fail(why, -EEXIST,
+				   PEER_NAME_TAKEN "%s, which stays: make a new backup",
+				   receipt->name);
 	if (!disks_are_valid(receipt, point, &base))
 		return malformed(why, "list of disks");
 	r = peer_admit_one_more(receipt->vm_path, why);

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "peer/arrival.h"
 #include "peer/stream.h"
+#include "peer/visit.h"
 #include "process/clock.h"
 
 enum { OFFERED_MAX = 400, ATTEMPTS_MAX = 8, LOCK_RETRY_MS = 200, HOLD_AGAIN_MS = 3600 * 1000 };
@@ -178,12 +179,11 @@ static bool is_listed(const json_t *names, const char *name)
 	return false;
 }
 
-/* The position behind the newest point that the peer has, or had; 0: there is none. */
-static size_t first_unsent(const struct attempt *attempt)
+/* The position behind the newest of the first n points that the peer has, or had; 0: none. */
+static size_t behind_sent(const struct attempt *attempt, size_t n)
 {
 	const json_t *has = json_object_get(attempt->offered, "has");
 	const char *last_sent = attempt->all->send->last_sent ?: "";
-	size_t n = attempt->catalogue.n;
 
 	for (; n > 0; n--) {
 		const struct backup_point *point = attempt->catalogue.points[n - 1];
@@ -193,6 +193,11 @@ static size_t first_unsent(const struct attempt *attempt)
 			break;
 	}
 	return n;
+}
+
+static size_t first_unsent(const struct attempt *attempt)
+{
+	return behind_sent(attempt, attempt->catalogue.n);
 }
 
 /* The point is at or behind that position. */
@@ -249,14 +254,27 @@ static void choose_older(struct attempt *attempt)
 	}
 }
 
+/* A sender that died after its point had arrived has not named the backups before that one. */
+static size_t first_untold(const struct attempt *attempt)
+{
+	const char *last_sent = attempt->all->send->last_sent ?: "";
+	size_t first = first_unsent(attempt), before = first ? behind_sent(attempt, first - 1) : 0;
+
+	if (before && strcmp(attempt->catalogue.points[before - 1]->name, last_sent) == 0)
+		return before;
+	return first;
+}
+
 static void note_skipped(const struct attempt *attempt)
 {
-	size_t first = first_unsent(attempt);
+	const json_t *has = json_object_get(attempt->offered, "has");
+	size_t first = first_untold(attempt);
 
 	for (size_t i = first; i < attempt->catalogue.n; i++) {
 		const struct backup_point *point = attempt->catalogue.points[i];
 
-		if (point->sequence < attempt->point->sequence && is_missed(attempt, point, first))
+		if (point->sequence < attempt->point->sequence && !is_listed(has, point->name) &&
+		    is_missed(attempt, point, first))
 			argv_add(&attempt->all->sent->skipped, point->name);
 	}
 }
@@ -338,8 +356,9 @@ static int prepare(struct attempt *attempt, json_t **ret_wanted, struct buf *why
 		return r;
 	hold(attempt);
 	r = ask_within(attempt, QUICK_ANSWER_MS, describe(attempt), ret_wanted, why);
-	/* The peer may have a damaged point of that name, which must not hold up all newer ones. */
-	if (r == -EREMOTE && attempt->is_older) {
+	/* Such a point must not hold up all newer ones. A lack of space, for example, passes. */
+	if (r == -EREMOTE && attempt->is_older &&
+	    (strstr(buf_str(why), PEER_NAME_TAKEN) || strstr(buf_str(why), PEER_MALFORMED))) {
 		json_array_append_new(attempt->all->refused, json_string(attempt->point->name));
 		attempt->is_hopeful = true;
 	}

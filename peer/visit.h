@@ -8,6 +8,13 @@
 #include "backup/store.h"
 #include "peer/listen.h"
 
+/*
+ * These words begin the refusals of a point that no later try changes. The sender reads them, also
+ * from released versions, so they are part of the protocol.
+ */
+#define PEER_NAME_TAKEN "it has another or a damaged point with the name "
+#define PEER_MALFORMED "the sender's "
+
 /* What the listener and the process of a connection know of each other, in shared memory. */
 enum { PEER_SEAT_FREE, PEER_SEAT_STRANGER, PEER_SEAT_ENDED, PEER_SEAT_PARTNER /* + its index */ };
 struct peer_seat {

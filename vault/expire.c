@@ -99,8 +99,8 @@ static void expire_records(const char *directory, uint64_t limit_ms)
 	for (size_t i = 0; i < names.count; i++) {
 		_cleanup_(freep) char *path = mem_printf("%s/%s", directory, names.items[i]);
 
-		if (arrival_of(directory, names.items[i]) < last_ms)
-			unlink(path);
+		if (arrival_of(directory, names.items[i]) < last_ms && unlink(path) == 0)
+			fprintf(stderr, "%s has expired, and is removed\n", path);
 	}
 }
 

@@ -14,6 +14,7 @@
 enum {
 	EVERY_DEFAULT_S = 300,
 	EVERY_MIN_S = 60,
+	KEEP_DEFAULT = 24,
 	OFTEN_S = 3600,
 	PATIENCE_MS = 15000, /* the other site may just have added this one, and opens its port */
 };
@@ -120,6 +121,18 @@ static void warn_of_disks(const json_t *vm, json_int_t every_s)
 	}
 }
 
+/* These removals are too frequent for events, so their rule is stated here. */
+static void say_retention(const json_t *peer, json_int_t keep)
+{
+	if (field_true(peer, "vault"))
+		ctl_say("%s removes older restore points after the days that are set there "
+			"(clusterd-vault show), and names each in its journal.",
+			field_text(peer, "name"));
+	else
+		ctl_say("%s keeps the newest %lld restore points (--keep), removes older ones, and "
+			"names each in its journal.", field_text(peer, "name"), (long long)keep);
+}
+
 int cmd_replica_add(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(json_decrefp) json_t *fields = replica_ask(cli_word(call, 0), "add"), *vm = NULL;
@@ -139,6 +152,7 @@ int cmd_replica_add(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	every_s = field_number(fields, "every_s");
 	warn_of_disks(vm, every_s);
+	say_retention(peer, field_number(fields, "keep") ?: KEEP_DEFAULT);
 	done = mem_printf("%%s is sent to %s %s%s", field_text(peer, "name"),
 			  every_s ? "every " : "after each backup",
 			  every_s ? text_format_ms(every, (uint64_t)every_s * 1000) : "");

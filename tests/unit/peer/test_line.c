@@ -545,6 +545,34 @@ static void give_room(uint64_t bytes)
 	site_listen(B, A);
 }
 
+static void test_passing_refusal(void)
+{
+	Wire__BackupPoint sent = WIRE__BACKUP_POINT__INIT;
+
+	sent.point = (char *)SITE_VM "/2027-01-15T0800-3";
+	begin();
+	site_order.each_backup = true;
+	site_sent(A, B);
+	step(A, 0, NULL);
+	step(A, 0, NULL);
+	/* The offer is taken, and the point is refused before its data. */
+	CU_ASSERT(shell("mkdir " B_VM "/.incoming/note.json"));
+	CU_ASSERT(!site_send(A, B) && site_said("note.json"));
+	CU_ASSERT(shell("! grep -q T0800-3 " A_VM "/.hold-* && "
+			"rmdir " B_VM "/.incoming/note.json"));
+	CU_ASSERT(sends_job(2, true, "") && sends_job(3, false, ""));
+
+	/* The cluster has not heard that 5 has arrived, and so not that 4 never will. */
+	site_order.each_backup = false;
+	step(A, 0, NULL);
+	step(A, 0, NULL);
+	CU_ASSERT(sends_job(5, false, "2027-01-15T0800-4"));
+	site_replica.sent = &sent;
+	CU_ASSERT(sends_job(5, false, "2027-01-15T0800-4"));
+	site_replica.sent = NULL;
+	sites_end();
+}
+
 static void test_room(void)
 {
 	begin();
@@ -663,7 +691,9 @@ static void test_strangers(void)
 
 UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments },
 	  { "shapes", test_shapes }, { "damage", test_damage }, { "retention", test_retention },
-	  { "each backup", test_each_backup }, { "each after failover", test_each_after_failover },
+	  { "each backup", test_each_backup },
+	  { "passing refusal", test_passing_refusal },
+	  { "each after failover", test_each_after_failover },
 	  { "backlog", test_backlog }, { "shared base", test_shared_base },
 	  { "deferring", test_deferring }, { "resume", test_resume }, { "disks", test_disks },
 	  { "cuts", test_cuts }, { "stall and kill", test_stall_and_kill },
