@@ -47,6 +47,8 @@ static struct core *core_with(const Wire__Vm *given)
 	vm.by_postcopy = given->by_postcopy;
 	vm.stop_timeout_s = given->stop_timeout_s;
 	vm.drain = given->drain;
+	vm.carries = given->carries;
+	vm.n_carries = given->n_carries;
 	control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm.id, &vm.base);
 	return core;
 }
@@ -74,6 +76,38 @@ static void test_vms(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		expect(core_with(&cases[i].vm), cases[i].wall_s * 1000, cases[i].words);
+}
+
+static void expect_of_carry(Wire__Carry carry, const char *words)
+{
+	Wire__Carry *carries[] = { &carry };
+
+	expect(core_with(&(Wire__Vm){ RUNS, .carries = carries, .n_carries = 1 }), 0, words);
+}
+
+/* The VM has come from n2 with its disks, or has failed to go there. */
+static void test_stale_copy(void)
+{
+	Wire__Carry carry = WIRE__CARRY__INIT;
+
+	carry.from = 2;
+	carry.to = 1;
+	carry.step = WIRE__CARRY__STEP__MOVED;
+	expect_of_carry(carry, NULL);
+	carry.text = (char *)"it fails";
+	expect_of_carry(carry, "stale copy of its disks from a migration: on n1, it fails");
+	carry.confirmed = true;
+	expect_of_carry(carry, "stale copy of its disks from a migration: on n2, it fails");
+
+	carry.from = 1;
+	carry.to = 2;
+	carry.step = WIRE__CARRY__STEP__STAYED;
+	expect_of_carry(carry, "on n2, it fails");
+	carry.plan = 70;
+	expect_of_carry(carry, NULL);
+	carry.plan = 0;
+	carry.step = WIRE__CARRY__STEP__MAKE;
+	expect_of_carry(carry, NULL);
 }
 
 static void add_drain(struct core *core, uint64_t id, uint32_t node,
@@ -143,4 +177,4 @@ static void test_volumes(void)
 }
 
 UNIT_MAIN("clusterd/control/stuck", { "vms", test_vms }, { "drain", test_drain },
-	  { "volumes", test_volumes })
+	  { "stale copy", test_stale_copy }, { "volumes", test_volumes })
