@@ -8,6 +8,8 @@ noinst_LIBRARIES += %D%/libbackup.a
 %C%_libbackup_a_SOURCES = \
 	%D%/batch.c \
 	%D%/batch.h \
+	%D%/candidate.c \
+	%D%/candidate.h \
 	%D%/chain.c \
 	%D%/chain.h \
 	%D%/cluster/archive.c \

@@ -37,6 +37,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/find_point.h \
 	%D%/backup/find_vms.c \
 	%D%/backup/find_vms.h \
+	%D%/backup/forecast.c \
+	%D%/backup/forecast.h \
 	%D%/backup/guest_mount.c \
 	%D%/backup/guest_mount.h \
 	%D%/backup/restore.c \

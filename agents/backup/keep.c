@@ -4,11 +4,11 @@
 
 #include <errno.h>
 #include <string.h>
-#include <time.h>
 
 #include "agents/backup/removals.h"
 #include "agents/backup/work.h"
 #include "backup/batch.h"
+#include "backup/candidate.h"
 #include "backup/chain.h"
 #include "backup/draft.h"
 #include "backup/hold.h"
@@ -16,15 +16,6 @@
 #include "backup/store.h"
 #include "backup/sums.h"
 #include "base/mem.h"
-
-static uint64_t local_seconds(uint64_t at_ms)
-{
-	time_t at_s = (time_t)(at_ms / 1000);
-	struct tm local = { 0 };
-
-	localtime_r(&at_s, &local);
-	return at_s + local.tm_gmtoff > 0 ? (uint64_t)(at_s + local.tm_gmtoff) : 0;
-}
 
 /* Peers need these as the base of the next point that they get. */
 static void keep_pinned(const struct backup_work *work, const char *vm_path,
@@ -57,12 +48,7 @@ static void choose(struct backup_work *work, const struct backup_catalogue *cata
 		candidates[first].is_kept = true;
 	}
 	for (size_t i = first; i < catalogue->n; i++) {
-		candidates[i].local_s = local_seconds(points[i]->at_ms);
-		candidates[i].is_good = backup_point_seems_good(points[i]);
-		candidates[i].for_replica = points[i]->for_replica;
-		candidates[i].is_scheduled = backup_point_may_be_scheduled(points[i]);
-		candidates[i].is_received = *points[i]->from;
-		candidates[i].bytes = backup_point_bytes(points[i]);
+		candidates[i] = backup_candidate_of(points[i]);
 		backup_progress_step(&work->alive, 0);
 	}
 	backup_keep_choose(retention, candidates + first, catalogue->n - first);

@@ -5,7 +5,6 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "base/retention.h"
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
@@ -54,9 +53,7 @@ static json_t *view_backup_store(const struct view *view)
 
 static json_t *view_backup_keep(const struct view *view)
 {
-	const Wire__VmBackup *backup = view->record;
-
-	return view_text(*backup->keep ? backup->keep : RETENTION_DEFAULT);
+	return view_text(backup_retention(view->source->state, view->whole->record));
 }
 
 /* Without a schedule, no point is expected. */

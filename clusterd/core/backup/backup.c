@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/backup/backup.h"
 
+#include "base/retention.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/new_files.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -39,6 +41,15 @@ const Wire__Volume *backup_store_by_id(const struct state *state, uint64_t id)
 const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm)
 {
 	return backup_store_by_id(state, vm->backup ? vm->backup->store : 0);
+}
+
+/* Without the count, a second backup by hand would remove the first one of that day. */
+const char *backup_retention(const struct state *state, const Wire__Vm *vm)
+{
+	if (*vm->backup->keep)
+		return vm->backup->keep;
+	return feature_level(state) >= FEATURE_KEEP_LAST ? "3," RETENTION_DEFAULT
+							 : RETENTION_DEFAULT;
 }
 
 const Wire__Volume *backup_job_store(const struct state *state, const Wire__BackupJob *job)

@@ -52,6 +52,8 @@ enum backup_lane backup_lane(const Wire__BackupJob *job);
 Wire__BackupJob *backup_job(const Wire__Vm *vm);
 /* 0: the first one. */
 const Wire__Volume *backup_store_by_id(const struct state *state, uint64_t id);
+/* The setting backup_keep of a VM that has a record of backups, or its default. */
+const char *backup_retention(const struct state *state, const Wire__Vm *vm);
 /* Where the VM's next job writes. */
 const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm);
 const Wire__Volume *backup_job_store(const struct state *state, const Wire__BackupJob *job);

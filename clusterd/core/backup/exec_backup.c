@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "base/retention.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
@@ -178,12 +177,12 @@ static void add_backlogs(const struct state *state, const Wire__Vm *vm, Wire__Ba
 }
 
 /* The next point for a peer is sent as its difference to the last one there. */
-static void order_keep(const Wire__Vm *vm, Wire__BackupOrder *order)
+static void order_keep(const struct state *state, const Wire__Vm *vm, Wire__BackupOrder *order)
 {
 	size_t n = vm->site ? vm->site->n_replicas : 0;
 
 	order->step = WIRE__BACKUP_ORDER__STEP__KEEP;
-	wire_set(&order->keep, vm->backup->keep);
+	wire_set(&order->keep, backup_retention(state, vm));
 	order->pinned = mem_new_array(char *, n);
 	for (size_t i = 0; i < n; i++)
 		if (vm->site->replicas[i]->sent)
@@ -208,7 +207,7 @@ static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *
 	if (job->state == BACKUP_STATE(COPYING)) {
 		order_copy(state, vm, order);
 	} else if (job->state == BACKUP_STATE(KEEPING)) {
-		order_keep(vm, order);
+		order_keep(state, vm, order);
 		add_backlogs(state, vm, order);
 	} else {
 		order->step = WIRE__BACKUP_ORDER__STEP__AFTER;
@@ -283,10 +282,9 @@ void exec_note_points(struct core *core, uint64_t vm, Wire__Event__Severity seve
 	core_propose_body(core, &note.base, update);
 }
 
-static char *removal_text(const Wire__Vm *vm, const char *points)
+static char *removal_text(const struct state *state, const Wire__Vm *vm, const char *points)
 {
-	return mem_printf(MSG_BACKUP_POINTS_REMOVED,
-			  *vm->backup->keep ? vm->backup->keep : RETENTION_DEFAULT, points);
+	return mem_printf(MSG_BACKUP_POINTS_REMOVED, backup_retention(state, vm), points);
 }
 
 static void report_backup(struct core *core, const Wire__BackupJob *job, struct update *update)
@@ -320,7 +318,7 @@ static void report_backup(struct core *core, const Wire__BackupJob *job, struct 
 				       WIRE_TEXT_MAX - 400);
 	if (reply && *reply->removed) {
 		step.removed = removed =
-			removal_text(state_vm(core->state, task->vm), reply->removed);
+			removal_text(core->state, state_vm(core->state, task->vm), reply->removed);
 		exec_note_points(core, task->vm, WIRE__EVENT__SEVERITY__INFO, removed,
 				 &task->noted_epoch, update);
 	}

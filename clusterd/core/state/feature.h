@@ -74,6 +74,7 @@ enum feature {
 	FEATURE_NEEDED_FILES = 3,	/* nodes report missing files and local backing files */
 	FEATURE_MERGE_CHECK = 3,	/* a merge that cannot begin leaves its snapshot ready */
 	FEATURE_POINTS_NAMED = 3,	/* events name restore points that are removed or skipped */
+	FEATURE_KEEP_LAST = 3,		/* backup_keep also keeps the last three by default */
 	FEATURE_BACKUP_ENDS_OFF = 3,	/* the backup of a stopped VM ends when that is off again */
 	FEATURE_SPARE_SNAPSHOT = 3,	/* a backup may take one snapshot more than the limit */
 	FEATURE_GUEST_STATES = 3,	/* a guest sleeps, crashes, is frozen, or ends in a move */

@@ -41,14 +41,19 @@ equal "its state" stopped "$(state $name)"
 
 note "retention names what it removes"
 first=$(points)
+done_ ctl vm backup now $name
+equal "points by default" 2 "$(points | wc -w)"
+done_ ctl vm set $name backup_keep=2
+has "the plan" "would remove these restore points: $first\. " "$(ctl vm backup now $name --plan 2>&1)"
 has "the answer" "has removed these restore points: $first" "$(ctl vm backup now $name 2>&1)"
 equal "events" 1 "$(count_events backup.points-removed "points=$first")"
 
 note "the VM's directory is deleted in the store"
-last=$(points)
+last=$(points | cut -d " " -f 2)
 rm -r "${vault:?}/$name"-*
 refused 3 "no backup" ctl vm backup list $name
 equal "events" 1 "$(count_events backup.points-lost "point=$last")"
+done_ ctl vm set $name backup_keep=1
 has "the answer" "$last and all earlier restore points are no longer" "$(ctl vm backup now $name 2>&1)"
 
 note "a merge for which there is no space"
@@ -79,7 +84,11 @@ done_ ctl vm backup now $name
 
 note "the copy of a VM that is removed during its backup"
 done_ ctl settings set backup.bandwidth_mib_s 1
-done_ ctl vm backup remove $name --all --yes
+has "the answer" "will remove these restore points: $(points)\. " \
+	"$(ctl vm backup now $name --full --no-wait 2>&1)"
+done_ ctl vm backup cancel $name
+until_true "the store is free" ctl vm backup remove $name --all --yes
+until_true "the snapshot is merged" is_tidy $name
 done_ ctl vm backup now $name --no-wait
 has_image() { [[ -n $(find "$vault" -name '*.qcow2') ]]; }
 until_true "it is being copied" has_image

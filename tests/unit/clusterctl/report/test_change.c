@@ -124,7 +124,8 @@ static void test_backup_in_the_way(void)
 	static const struct scene scenes[] = {
 		{ .line = "vm backup now web1 --no-wait",
 		  .script = { HELD("backup.under-way"), COPIES("0"), HAS_BACKUP("{\"job\":null}"),
-			      { "{\"do\":\"vm-backup\"}", { OK("{\"op\":9}") } } },
+			      { "{\"do\":\"vm-backup\"}", { OK("{\"op\":9}") } },
+			      HAS_BACKUP("{\"job\":null}") },
 		  .err = "operation 9 has begun" },
 		{ .line = "vm backup now web1",
 		  .script = { HELD("backup.under-way"), COPIES("7"), HELD("backup.under-way"),

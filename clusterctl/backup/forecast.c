@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/forecast.h"
+
+#include <string.h>
+
+#include "api/json_field.h"
+#include "backup/candidate.h"
+#include "backup/store.h"
+#include "base/mem.h"
+#include "clusterctl/backup/store_watch.h"
+#include "process/clock.h"
+
+static void list_unkept(const struct backup_catalogue *catalogue, const json_t *backup,
+			struct argv *names)
+{
+	_cleanup_(freep) struct backup_candidate *candidates =
+		mem_new_array(struct backup_candidate, catalogue->n + 1);
+	uint64_t job = (uint64_t)field_number(json_object_get(backup, "job"), "id");
+	struct retention retention;
+	size_t first = 0, n = catalogue->n;
+
+	if (retention_parse(field_text(backup, "keep"), &retention) < 0)
+		return;
+	while (first < n && catalogue->points[first]->flaw)
+		first++;
+	for (size_t i = first; i < n; i++) {
+		/* The backup was quicker, and its answer names what it has removed. */
+		if (job && catalogue->points[i]->job == job && !*catalogue->points[i]->from)
+			return;
+		candidates[i] = backup_candidate_of(catalogue->points[i]);
+	}
+	candidates[n] = (struct backup_candidate){ backup_local_seconds(clock_wall_ms()), true };
+	backup_keep_choose(&retention, candidates + first, n + 1 - first);
+	for (size_t i = first; i < n; i++)
+		if (!candidates[i].is_kept)
+			argv_add(names, catalogue->points[i]->name);
+}
+
+static void read_unkept(struct ctl *ctl, const json_t *vm, const char *store, struct argv *names)
+{
+	_cleanup_(store_watch_endp) struct store_watch *watch = store_watch_begin(ctl, store);
+	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
+	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const struct backup_vm *found;
+
+	if (backup_store_list(store, &vms, &why) == 0 &&
+	    (found = backup_vms_find(&vms, field_text(vm, "uuid"))) &&
+	    backup_catalogue_read(found->path, &catalogue, &why) == 0)
+		list_unkept(&catalogue, json_object_get(vm, "backup"), names);
+}
+
+static void say_unkept(const json_t *vm, const struct argv *names, bool is_plan)
+{
+	_cleanup_(freep) char *text = backup_names_text(names);
+	bool has_peers = json_array_size(json_object_get(json_object_get(vm, "site"), "replicas"));
+
+	ctl_say("After this backup of %s, backup_keep=%s %s remove these restore points%s: %s. "
+		"clusterctl vm set %s backup_keep=... keeps more.",
+		field_text(vm, "name"), field_text(json_object_get(vm, "backup"), "keep"),
+		is_plan ? "would" : "will", has_peers ? ", unless a peer still needs them" : "",
+		text, field_text(vm, "name"));
+}
+
+void forecast_removals(struct ctl *ctl, const char *name)
+{
+	_cleanup_(json_decrefp) json_t *vm = NULL, *volumes = NULL;
+	_cleanup_(ctl_error_free) struct ctl_error ignored = { 0 };
+	_cleanup_(argv_free) struct argv names = { 0 };
+	bool is_plan = cli_has(ctl->call, "plan");
+	const json_t *backup, *volume;
+	size_t i;
+
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm, &ignored))
+		return;
+	backup = json_object_get(vm, "backup");
+	if (!json_is_object(is_plan ? backup : json_object_get(backup, "job")) ||
+	    !ctl_ask_list(ctl, ctl_request("volumes"), &volumes, &ignored))
+		return;
+	json_array_foreach(volumes, i, volume)
+		if (field_is(volume, "name", field_text(backup, "store")) &&
+		    store_answers(field_text(volume, "target"), &ignored))
+			read_unkept(ctl, vm, field_text(volume, "target"), &names);
+	if (names.count)
+		say_unkept(vm, &names, is_plan);
+}
