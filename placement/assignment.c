@@ -230,9 +230,10 @@ static int64_t part_measured(const struct assignment *assignment, uint32_t n, co
  * The node with the lowest burden is the emptiest. Measured load changes every minute, and a little
  * of it does no harm, so it counts by its square. Memory always counts as well: otherwise all VMs
  * placed in that minute would go to one node. A node that is full by its load comes after all that
- * are not.
+ * are not. Load counts in steps, the first at an eighth of the node: otherwise its noise would
+ * decide between equal nodes, and a plan would be void with the next report.
  */
-enum { FULL = 1 << 20 };
+enum { FULL = 1 << 20, BURDEN_STEP = FULL / 128 };
 
 static int64_t node_fullness(const struct assignment *assignment, uint32_t node,
 			     const int64_t *takes)
@@ -240,7 +241,8 @@ static int64_t node_fullness(const struct assignment *assignment, uint32_t node,
 	int64_t measured = part_measured(assignment, node, takes);
 
 	return part_of_memory(assignment, node, takes) +
-	       (measured < FULL ? measured * measured / FULL / 2 : 2 * (int64_t)FULL);
+	       (measured < FULL ? measured * measured / FULL / 2 / BURDEN_STEP * BURDEN_STEP
+				: 2 * (int64_t)FULL);
 }
 
 /* Emptier ones first, of equals the lower number. */

@@ -159,6 +159,26 @@ static void test_drains(void)
 	scenario(scenes, ARRAY_SIZE(scenes), true);
 }
 
+/* A plan would be void with the next report if a little load decided between equal nodes. */
+static void test_little_load(void)
+{
+	static const int64_t takes[PLAN_RESOURCES] = { 10 };
+	struct plan_node nodes[] = {
+		{ 1, .has = { 100, [PLAN_CPU] = 8000 } }, { 2, .has = { 100, [PLAN_CPU] = 8000 } },
+	};
+	const struct plan_cluster cluster = { nodes, ARRAY_SIZE(nodes) };
+
+	for (int64_t load = 300; load <= 1200; load += 300) {
+		struct assignment *assignment;
+
+		nodes[0].uses[PLAN_CPU] = load;
+		assignment = assignment_new(&cluster);
+		CU_ASSERT_EQUAL(assignment_emptiest(assignment, takes, 3), load < 1000 ? 1 : 2);
+		assignment_free(assignment);
+	}
+}
+
 UNIT_MAIN("placement/place", { "places", test_places }, { "packs", test_packs },
 	  { "together", test_together }, { "apart", test_apart },
-	  { "makes_room", test_makes_room }, { "drains", test_drains })
+	  { "makes_room", test_makes_room }, { "drains", test_drains },
+	  { "little_load", test_little_load })
