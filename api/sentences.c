@@ -67,6 +67,12 @@ static char *stopped_by_disk(const json_t *vm, const char *reason, const char *n
 	return mem_printf("%s; when that is mended: clusterctl vm resume %s", what, name);
 }
 
+static bool is_reason_of_move(const char *reason)
+{
+	return strcmp(reason, "migration") == 0 || strcmp(reason, "postmigrate") == 0 ||
+	       strcmp(reason, "save") == 0 || strcmp(reason, "restored") == 0;
+}
+
 char *show_vm_paused(const json_t *vm, const char *name)
 {
 	const char *reason = field_text(vm, "seen_reason");
@@ -75,6 +81,9 @@ char *show_vm_paused(const json_t *vm, const char *name)
 		return mem_strdup("");
 	/* The reason is the same if the cluster paused the VM on request. */
 	if (strcmp(reason, "user") == 0 && !field_is(vm, "wanted", "running"))
+		return mem_strdup("");
+	/* libvirt gives a paused guest the reason of its last move. */
+	if (field_is(vm, "wanted", "paused") && is_reason_of_move(reason))
 		return mem_strdup("");
 	if (strcmp(reason, "user") == 0)
 		return mem_printf("from outside, by virsh or another tool; clusterctl vm "

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Nodes that are emptied for maintenance, and take VMs again. */
+#include <string.h>
+
 #include "api/json_field.h"
+#include "api/json_message.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/commands/commands.h"
@@ -54,6 +57,41 @@ static void say_not_live(struct ctl *ctl, const char *node)
 	json_decref(vms);
 }
 
+/* The id of the newest event; 0: it is not known. */
+static json_int_t newest_event(struct ctl *ctl)
+{
+	json_auto_t *events = NULL;
+	struct ctl_error error = { 0 };
+
+	if (!ctl_ask_list(ctl, json_pack("{s:s,s:i}", "do", "events", "limit", 1), &events, &error))
+		ctl_error_free(&error);
+	return field_number(json_array_get(events, 0), "id");
+}
+
+/* Only the node where a guest arrives knows that, and says it in an event. */
+static void say_emptied_drives(struct ctl *ctl, json_int_t after)
+{
+	enum { AT_ONCE = 500 };
+	struct ctl_error error = { 0 };
+	size_t n = 1, i;
+
+	while (after && n) {
+		json_auto_t *events = NULL;
+		const json_t *event;
+
+		if (!ctl_ask_list(ctl, json_pack("{s:s,s:I,s:i}", "do", "events", "after", after,
+						 "limit", AT_ONCE), &events, &error))
+			ctl_error_free(&error);
+		n = json_array_size(events);
+		json_array_foreach(events, i, event) {
+			after = field_number(event, "id");
+			if (strcmp(field_message(event, "text"), "vm.drive-emptied") == 0)
+				ctl_say("Warning: %s %s", field_text(event, "subject"),
+					field_text(event, "text"));
+		}
+	}
+}
+
 /* The named node or, for a shutdown, the local one. The caller frees it. */
 static char *node_to_drain(struct ctl *ctl, const struct cli_call *call,
 			   struct ctl_error *ret_error)
@@ -80,7 +118,9 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 	const char *deadline = cli_value(call, "deadline");
 	struct plan_query question = { .kind = PLANNING_DRAIN,
 				       .shutdown = cli_has(call, "shutdown") };
+	json_int_t before;
 	uint64_t ms = 0;
+	int exit;
 
 	if (!name)
 		return ctl_fail(ctl, &error);
@@ -97,11 +137,15 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	}
 	say_blockers(ctl, change.name, question.shutdown);
-	return change_command(ctl, "node_drain",
+	before = ctl->wait && !question.shutdown ? newest_event(ctl) : 0;
+	exit = change_command(ctl, "node_drain",
 			      json_pack("{s:s, s:I, s:b}", "name", change.name, "for_s",
 					(json_int_t)(ms / 1000), "shutdown",
 					question.shutdown),
 			      &change);
+	if (exit == EXIT_OK || exit == EXIT_FAILED)
+		say_emptied_drives(ctl, before);
+	return exit;
 }
 
 /* A resumed node that is not up cannot take VMs yet. */

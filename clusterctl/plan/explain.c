@@ -86,7 +86,7 @@ void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool 
 		buf_append_str(out, "would do, but is less preferred");
 		break;
 	case JUDGE_FULLER:
-		buf_printf(out, "would do, but less well (%u %% full with it)",
+		buf_printf(out, "would do, but another node is emptier (%u %% full with it)",
 			   judged->fullness / 10);
 		break;
 	case JUDGE_CHOSEN:

@@ -223,8 +223,9 @@ static bool set_memory(const struct changing *changing)
 		return true;
 	if (changing->outcome->code == OUTCOME_OK)
 		outcome_set(changing->outcome, OUTCOME_FAILED,
-			    "the guest came to %" PRIu64 " MiB and no further: it needs what it "
-			    "has, or has no driver for its balloon (virtio_balloon)", mib);
+			    "the guest's memory stayed at %" PRIu64 " MiB and did not reach "
+			    "%" PRIu64 " MiB: the guest needs that memory, or has no balloon "
+			    "driver (virtio_balloon)", mib, change->memory_mib);
 	put_memory_back(changing);
 	return false;
 }
