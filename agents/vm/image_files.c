@@ -2,6 +2,7 @@
 #include "agents/vm/image_files.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -213,6 +214,46 @@ bool image_files_was_deleted(const char *deleted, const char *path)
 	return strstr(deleted, line) && (stat(path, &st) < 0 || S_ISREG(st.st_mode));
 }
 
+/* NFS remembers names for up to a minute, unless their directory is opened and has changed. */
+static bool stat_afresh(const char *path, struct stat *ret)
+{
+	_cleanup_(freep) char *real = realpath(path, NULL);
+	int fd = -1;
+
+	if (real) {
+		strrchr(real, '/')[1] = '\0';
+		fd = open(real, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	}
+	if (fd >= 0)
+		close(fd);
+	return stat(path, ret) == 0;
+}
+
+bool image_files_holds_other(pid_t pid, const char *path)
+{
+	_cleanup_(freep) char *fds = mem_printf("/proc/%d/fd", (int)pid);
+	bool is_held = false, is_sure = true, has_any = false;
+	struct stat named, held;
+	struct dirent *entry;
+	DIR *dir;
+
+	if (!stat_afresh(path, &named) || !S_ISREG(named.st_mode) || !(dir = opendir(fds)))
+		return false;
+	while (!is_held && (entry = readdir(dir))) {
+		if (entry->d_name[0] == '.')
+			continue;
+		has_any = true;
+		/* A file system that was mounted again has another device number. */
+		if (fstatat(dirfd(dir), entry->d_name, &held, 0) == 0)
+			is_held = held.st_ino == named.st_ino &&
+				  (held.st_dev == named.st_dev || held.st_size == named.st_size);
+		else
+			is_sure &= errno == ESTALE || errno == ENOENT;
+	}
+	closedir(dir);
+	return has_any && is_sure && !is_held;
+}
+
 /* ---------------------------------------------------------------- moves and starts */
 
 static const char *role_words(Wire__NeededFile__Role role)
@@ -264,7 +305,19 @@ bool image_files_have_own(Wire__Disk *const *disks, size_t n, const char *const 
 	return false;
 }
 
-static bool has_deleted(const Wire__Disk *disk, const char *deleted, char *ret_why, size_t size)
+/* libvirt lists the files that QEMU has open. */
+static const char *replaced_file(const Wire__Disk *disk, pid_t pid)
+{
+	if (strcmp(disk->kind, "file") == 0 && image_files_holds_other(pid, disk->source))
+		return disk->source;
+	for (size_t i = 0; i < disk->n_chain; i++)
+		if (disk->chain[i][0] == '/' && image_files_holds_other(pid, disk->chain[i]))
+			return disk->chain[i];
+	return NULL;
+}
+
+static bool has_deleted(const Wire__Disk *disk, pid_t pid, const char *deleted, char *ret_why,
+			size_t size)
 {
 	_cleanup_(image_files_free) struct image_files below = { 0 };
 	const char *path = image_files_was_deleted(deleted, disk->source) ? disk->source : NULL;
@@ -273,6 +326,7 @@ static bool has_deleted(const Wire__Disk *disk, const char *deleted, char *ret_w
 	for (size_t i = 0; !path && i < below.n; i++)
 		if (image_files_was_deleted(deleted, below.files[i].path))
 			path = below.files[i].path;
+	path = path ? path : replaced_file(disk, pid);
 	if (path)
 		snprintf(ret_why, size,
 			 "the file %.250s of its disk %s was deleted or replaced, and only the "
@@ -298,7 +352,7 @@ bool image_files_can_leave(const char *live_xml, const char *uuid, const char *c
 	deleted = image_files_deleted(pid);
 	for (size_t i = 0; i < live->n_disks; i++)
 		if (!live->disks[i]->cdrom && live->disks[i]->source[0] == '/' &&
-		    has_deleted(live->disks[i], deleted, ret_why, size))
+		    has_deleted(live->disks[i], pid, deleted, ret_why, size))
 			return false;
 	return true;
 }

@@ -39,6 +39,11 @@ void image_files_free(struct image_files *files);
 char *image_files_deleted(pid_t pid);
 /* Whether that list has the file that was at this path. */
 bool image_files_was_deleted(const char *deleted, const char *path);
+/*
+ * Whether a process that has opened the file at this path holds another one than is there now. This
+ * also shows a file that was renamed, as NFS does with one that is deleted while it is open.
+ */
+bool image_files_holds_other(pid_t pid, const char *path);
 
 /*
  * Whether a disk that the guest writes is built on a file of this node alone. Another node may
