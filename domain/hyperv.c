@@ -127,18 +127,33 @@ void hyperv_let_migrate(xmlNode *domain, struct buf *said)
 				     "the Hyper-V feature stimer\n");
 }
 
-const char *hyperv_migration_obstacle(const char *xml)
+enum hyperv_obstacle hyperv_find_obstacle(const char *xml)
 {
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
+	const char *from = strstr(xml, "<hyperv");
 
-	if (!strstr(xml, "<hyperv") || dom_read(xml, strlen(xml), DOMAIN_XML_MAX, &doc, &why) < 0)
-		return NULL;
+	/* host-passthrough is a mode of CPUs, and common. */
+	if (!from ||
+	    !(strstr(from, "'passthrough'") || strstr(from, "\"passthrough\"") ||
+	      strstr(from, "<reenlightenment")) ||
+	    dom_read(xml, strlen(xml), DOMAIN_XML_MAX, &doc, &why) < 0)
+		return HYPERV_MIGRATES;
 	if (dom_attr_is(hyperv_of(xmlDocGetRootElement(doc)), "mode", "passthrough"))
+		return HYPERV_PASSTHROUGH;
+	return is_reenlightened(xmlDocGetRootElement(doc)) ? HYPERV_REENLIGHTENED : HYPERV_MIGRATES;
+}
+
+const char *hyperv_migration_obstacle(const char *xml)
+{
+	switch (hyperv_find_obstacle(xml)) {
+	case HYPERV_PASSTHROUGH:
 		return "QEMU neither migrates nor saves a guest with <hyperv mode='passthrough'>: "
 		       "name the features one by one";
-	if (is_reenlightened(xmlDocGetRootElement(doc)))
+	case HYPERV_REENLIGHTENED:
 		return "a migration fails once the guest uses the Hyper-V feature reenlightenment: "
 		       "remove that, or give <timer name='tsc'> a frequency";
-	return NULL;
+	default:
+		return NULL;
+	}
 }

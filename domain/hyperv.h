@@ -24,7 +24,15 @@ const char *hyperv_clock(bool kvm);
 void hyperv_suit(xmlNode *domain);
 /* Replaces the features with which a guest cannot start or migrate; a line in said for each. */
 void hyperv_let_migrate(xmlNode *domain, struct buf *said);
-/* Which feature of that definition forbids a migration, and what to do; NULL: none does. */
+
+enum hyperv_obstacle {
+	HYPERV_MIGRATES,
+	HYPERV_PASSTHROUGH,	/* QEMU neither migrates nor saves the guest */
+	HYPERV_REENLIGHTENED,	/* once the guest uses it, QEMU takes its memory back nowhere */
+};
+/* This is cheap for a definition without such a feature. */
+enum hyperv_obstacle hyperv_find_obstacle(const char *xml);
+/* The same in words, with what to do; NULL: there is none. */
 const char *hyperv_migration_obstacle(const char *xml);
 
 #endif

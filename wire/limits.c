@@ -108,6 +108,7 @@ static const struct limit limits[] = {
 	{ "Watch", "local", WIRE_PATH_MAX, 256, false },
 	{ "Watch", "elsewhere", 0, 256, false },
 	{ "Watch", "files", 0, 2048, false },
+	{ "NeededFile", "path", WIRE_PATH_MAX, 0, false },
 	{ "NeededFile", "vms", 0, 2048, false },
 	{ "SameDisk", "disk", WIRE_PATH_MAX, 0, false },
 	{ "AgentReply", "lasting", WIRE_PATH_MAX, 0, false },

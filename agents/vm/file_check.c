@@ -149,34 +149,113 @@ static void check_file(struct file_check *check, const Wire__NeededFile *asked)
 		check_below(check, asked, asked->written && found != FOUND(OWN), deleted);
 }
 
+/* ---------------------------------------------------------------- the report */
+
+enum rank { RANK_FAULT, RANK_MEDIUM, RANK_REST };
+
+struct report_room {
+	size_t notes, bytes;
+};
+
+static enum rank rank_of(const Wire__NeededFile *note)
+{
+	return note->found == FOUND(THERE)  ? RANK_REST
+	       : note->role == ROLE(MEDIUM) ? RANK_MEDIUM
+					    : RANK_FAULT;
+}
+
+static bool room_takes(struct report_room *room, const Wire__NeededFile *note)
+{
+	size_t size = protobuf_c_message_get_packed_size(&note->base) + FIELD_BYTES;
+
+	if (!room->notes || size > room->bytes || wire_check(&note->base, NULL) != 0)
+		return false;
+	room->notes--;
+	room->bytes -= size;
+	return true;
+}
+
+/* Moves the notes of that rank to the report, as far as they fit. Returns whether all did. */
+static bool report_rank(struct file_check *check, enum rank rank, struct report_room *room,
+			Wire__NodeFacts *facts)
+{
+	bool all = true;
+
+	for (size_t i = 0; i < check->notes_n; i++) {
+		if (!check->notes[i] || rank_of(check->notes[i]) != rank)
+			continue;
+		if (room_takes(room, check->notes[i]))
+			facts->files[facts->n_files++] = steal_ptr(check->notes[i]);
+		else
+			all = false;
+	}
+	return all;
+}
+
+static bool faults_fit(const struct file_check *check, struct report_room room)
+{
+	for (size_t i = 0; i < check->notes_n; i++)
+		if (rank_of(check->notes[i]) != RANK_REST && !room_takes(&room, check->notes[i]))
+			return false;
+	return true;
+}
+
+static void notes_free(struct file_check *check)
+{
+	for (size_t i = 0; i < check->notes_n; i++)
+		wire_free(check->notes[i]);
+	free(check->notes);
+}
+
+/* A quarter of the report names files, and the rest has the VMs of the other faults by volume. */
+static void report_in_short(struct file_check *check, struct report_room *room,
+			    Wire__NodeFacts *facts)
+{
+	enum { LAST_BYTES = 16 };
+	struct report_room named = { room->notes / 4, room->bytes / 4 };
+	struct file_check sums = { check->watch };
+
+	room->notes -= named.notes + 1;
+	room->bytes -= named.bytes + LAST_BYTES;
+	report_rank(check, RANK_FAULT, &named, facts);
+	report_rank(check, RANK_MEDIUM, &named, facts);
+	for (size_t i = 0; i < check->notes_n; i++) {
+		const Wire__NeededFile *note = check->notes[i];
+		_cleanup_(freep) char *place = NULL;
+
+		if (!note || rank_of(note) == RANK_REST)
+			continue;
+		place = mem_printf("%s/*", volume_root(check->watch, note->path) ?: "");
+		note_file(&sums, note, place, note->role, note->found);
+	}
+	if (!report_rank(&sums, RANK_FAULT, room, facts)) {
+		Wire__NeededFile *last = wire_new(&wire__needed_file__descriptor);
+
+		last->found = FOUND(MISSING);
+		facts->files[facts->n_files++] = last;
+	}
+	report_rank(&sums, RANK_MEDIUM, room, facts);
+	notes_free(&sums);
+}
+
 void file_check_run(const Wire__Watch *watch, char *(*deleted_of)(void *context, uint64_t vm),
 		    void *context, Wire__NodeFacts *facts)
 {
+	struct report_room room = { FILE_CHECK_MAX, FILE_CHECK_BYTES };
 	struct file_check check = { watch, deleted_of, context };
-	size_t bytes = 0;
 
 	for (size_t i = 0; i < watch->n_files; i++)
 		if (watch->files[i]->n_vms && watch->files[i]->path[0] == '/')
 			check_file(&check, watch->files[i]);
-	facts->files = mem_new_array(Wire__NeededFile *, check.notes_n);
-	/* In three rounds: faults, CD images, the rest. */
-	for (size_t i = 0; i < 3 * check.notes_n; i++) {
-		Wire__NeededFile **note = &check.notes[i % check.notes_n];
-		size_t size;
-
-		if (!*note || i / check.notes_n < ((*note)->found == FOUND(THERE)   ? 2U
-						   : (*note)->role == ROLE(MEDIUM) ? 1U
-										   : 0U))
-			continue;
-		size = protobuf_c_message_get_packed_size(&(*note)->base) + FIELD_BYTES;
-		if (facts->n_files < FILE_CHECK_MAX && bytes + size <= FILE_CHECK_BYTES &&
-		    wire_check(&(*note)->base, NULL) == 0) {
-			facts->files[facts->n_files++] = steal_ptr(*note);
-			bytes += size;
-		}
-		wire_free(steal_ptr(*note));
+	facts->files = mem_new_array(Wire__NeededFile *, FILE_CHECK_MAX);
+	if (faults_fit(&check, room)) {
+		report_rank(&check, RANK_FAULT, &room, facts);
+		report_rank(&check, RANK_MEDIUM, &room, facts);
+	} else {
+		report_in_short(&check, &room, facts);
 	}
-	free(check.notes);
+	report_rank(&check, RANK_REST, &room, facts);
+	notes_free(&check);
 }
 
 /* ---------------------------------------------------------------- the agent's checks */

@@ -11,7 +11,10 @@
 
 struct agent;
 
-/* The limits of a report, which is part of the node's record. Faults get their place first. */
+/*
+ * The limits of a report, which is part of the node's record. Faults get their place first, and
+ * those beyond the limits are summed up (clusterd/core/placement/needed_files.h).
+ */
 enum { FILE_CHECK_MAX = 64, FILE_CHECK_BYTES = 12 * 1024 };
 
 /*

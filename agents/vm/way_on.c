@@ -12,10 +12,12 @@
 #include "agents/vm/image_files.h"
 #include "base/mem.h"
 #include "domain/definition.h"
+#include "domain/hyperv.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/local_disk.h"
 
-enum way { WAY_LIVE, WAY_RESTORE, WAY_START };
+/* A start has two parts: its bridges and networks, which nodes report in their facts, come last. */
+enum way { WAY_LIVE, WAY_RESTORE, WAY_START, WAY_START_NETS };
 
 static bool way_read_list(const char *xml, struct prerequisites *ret)
 {
@@ -73,8 +75,24 @@ static int way_lacks(virConnectPtr conn, const struct prerequisite *item)
 	}
 }
 
-/* The guest's data are in a file without a name then, whatever has that name now. */
-static bool way_holds_deleted(const char *uuid, const char *path)
+/* A pending edit may name a disk that the guest has never opened. */
+static bool way_runs_with(virConnectPtr conn, const char *uuid, const char *path)
+{
+	_cleanup_(domain_prerequisites_free) struct prerequisites list = { 0 };
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	_cleanup_(freep) char *xml = NULL;
+
+	if (connection_domain(conn, uuid, &domain) == 0)
+		xml = virDomainGetXMLDesc(domain, 0);
+	way_read_list(xml, &list);
+	for (size_t i = 0; i < list.n; i++)
+		if (strcmp(list.items[i].name, path) == 0)
+			return true;
+	return false;
+}
+
+/* The guest's data are in a file without that name then, whatever has the name now. */
+static bool way_holds_deleted(virConnectPtr conn, const char *uuid, const char *path)
 {
 	_cleanup_(freep) char *deleted = NULL;
 	pid_t pid;
@@ -82,7 +100,8 @@ static bool way_holds_deleted(const char *uuid, const char *path)
 	if (qemu_process_find(uuid, &pid) < 0)
 		return false;
 	deleted = image_files_deleted(pid);
-	return image_files_was_deleted(deleted, path);
+	return image_files_was_deleted(deleted, path) ||
+	       (image_files_holds_other(pid, path) && way_runs_with(conn, uuid, path));
 }
 
 static bool way_is_clear_of(const struct request *request, virConnectPtr conn,
@@ -98,7 +117,7 @@ static bool way_is_clear_of(const struct request *request, virConnectPtr conn,
 			    "its CD image %.300s is missing, and it has no disk to run from: put "
 			    "the file back", item->name);
 	else if (item->kind == PREREQUISITE_DISK &&
-		 way_holds_deleted(request->guest->uuid, item->name))
+		 way_holds_deleted(conn, request->guest->uuid, item->name))
 		outcome_set(ret, OUTCOME_UNFIT,
 			    "its disk %s (%.300s) was deleted or replaced, and only the running "
 			    "guest still has the data: copy them out of the guest before you stop "
@@ -111,12 +130,19 @@ static bool way_is_clear_of(const struct request *request, virConnectPtr conn,
 		outcome_set(ret, OUTCOME_UNFIT,
 			    "its %s %.300s is %s, so the guest could not be %s: %s", item->role,
 			    item->name, item->kind == PREREQUISITE_NETWORK ? "down" : "missing",
-			    way == WAY_START ? "started again" : "restored",
+			    way >= WAY_START ? "started again" : "restored",
 			    item->kind == PREREQUISITE_MEDIUM ? "put it back, or eject it"
 							      : "put it back first");
 	else
 		return true;
 	return false;
+}
+
+static bool way_is_about(enum way way, const struct prerequisite *item)
+{
+	bool is_net = item->kind == PREREQUISITE_NETWORK || strcmp(item->role, "bridge") == 0;
+
+	return way < WAY_START || is_net == (way == WAY_START_NETS);
 }
 
 static bool way_is_clear(const struct request *request, virConnectPtr conn, const char *xml,
@@ -128,8 +154,14 @@ static bool way_is_clear(const struct request *request, virConnectPtr conn, cons
 		outcome_set(ret, OUTCOME_FAILED, "its definition cannot be read");
 		return false;
 	}
+	if (way == WAY_RESTORE && hyperv_find_obstacle(xml) != HYPERV_MIGRATES) {
+		outcome_set(ret, OUTCOME_UNFIT, "it is not saved, because %s",
+			    hyperv_migration_obstacle(xml));
+		return false;
+	}
 	for (size_t i = 0; i < list.n; i++)
-		if (!way_is_clear_of(request, conn, &list, &list.items[i], way, ret))
+		if (way_is_about(way, &list.items[i]) &&
+		    !way_is_clear_of(request, conn, &list, &list.items[i], way, ret))
 			return false;
 	return true;
 }
@@ -201,6 +233,11 @@ static void way_check_start(const struct request *request, virConnectPtr conn, s
 		 !vm_disks_could_start(request, conn, start, ret->text, sizeof(ret->text)))
 		/* A guest that hangs on this node's storage may well start on another node. */
 		ret->code = disk_error_is_of_access(ret->text) ? OUTCOME_FAILED : OUTCOME_UNFIT;
+	/* The daemon knows whether another node has them. */
+	if (ret->code == OUTCOME_OK &&
+	    !way_is_clear(request, conn, buf_str(&xml), WAY_START_NETS, ret) &&
+	    ret->code == OUTCOME_UNFIT)
+		ret->code = OUTCOME_REFUSED;
 }
 
 static void way_check_restore(const struct request *request, virConnectPtr conn,

@@ -155,6 +155,10 @@ static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *sta
 			if (field_is(vm, "owner_name", name) && fate_of(vm, order))
 				json_array_append_new(warnings, json_sprintf("VM %s %s",
 					field_text(vm, "name"), fate_of(vm, order)));
+			else if (field_is(vm, "owner_name", name) && *field_text(vm, "not_live"))
+				json_array_append_new(warnings, json_sprintf("VM %s may not be "
+					"moved live: %s", field_text(vm, "name"),
+					field_text(vm, "not_live")));
 		warn_of_stayers(model, name, vms, warnings);
 	}
 	if (field_is(soak, "state", "running") && !soak_record_is_silent(soak))

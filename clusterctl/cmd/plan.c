@@ -392,7 +392,7 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 		cluster_model_for_balance(snapshot);
 	}
 	if (question->kind == PLANNING_DRAIN)
-		cluster_model_for_drain(snapshot, question->shutdown);
+		cluster_model_for_drain(snapshot, question->nodes, question->shutdown);
 	plan_query_run(snapshot, question);
 	json = plan_query_json(snapshot, question);
 	good = !question->plan.unplaced_n && !question->cover.cases_open &&

@@ -87,6 +87,7 @@ void cluster_model_free(struct cluster_model *snapshot)
 	free(snapshot->vm_names);
 	free(snapshot->drains);
 	free(snapshot->used_mib);
+	free(snapshot->guests);
 	free(snapshot->stays);
 	free(snapshot->rule_names);
 	json_decref(snapshot->node_of);
@@ -112,15 +113,24 @@ void cluster_model_for_balance(struct cluster_model *snapshot)
 			vms[i].moves = 0;
 }
 
-void cluster_model_for_drain(struct cluster_model *snapshot, bool shutdown)
+void cluster_model_for_drain(struct cluster_model *snapshot, uint64_t nodes, bool shutdown)
 {
 	struct plan_vm *vms = (struct plan_vm *)snapshot->cluster.vms;
 
 	for (size_t i = 0; i < snapshot->cluster.vms_n; i++) {
+		const struct cluster_model_guest *guest = &snapshot->guests[i];
+		bool restarts;
+
 		if (shutdown && snapshot->drains[i] == SNAPSHOT_LEAVE)
 			snapshot->drains[i] = SNAPSHOT_STOP;
 		if (snapshot->drains[i] == SNAPSHOT_STOP)
 			vms[i].moves = vms[i].starts;
+		if (vms[i].moves & ~guest->avoided & ~vms[i].on)
+			vms[i].moves &= ~guest->avoided;
+		restarts = snapshot->drains[i] == SNAPSHOT_STOP && (vms[i].on & nodes);
+		memcpy(vms[i].takes, restarts ? guest->next : guest->now,
+		       PLAN_HARD * sizeof(*vms[i].takes));
+		vms[i].on |= guest->queued_to;
 	}
 }
 
@@ -251,6 +261,8 @@ const char *cluster_model_barred(const struct cluster_model *snapshot, uint32_t 
 		b++;
 	if (b == BARS)
 		return NULL;
+	if (b == BAR_TAKES && snapshot->why_none[node])
+		return snapshot->why_none[node];
 	if (texts[b])
 		return texts[b];
 	if (b == BAR_TOLD)

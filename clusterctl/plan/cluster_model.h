@@ -39,6 +39,11 @@ struct cluster_model {
 	const char **vm_names, **rule_names;	/* by position */
 	enum cluster_model_drain *drains;		/* of VMs, by position */
 	uint64_t *used_mib;			/* the same: memory that goes with it */
+	struct cluster_model_guest {		/* the same: what only a drain goes by */
+		int64_t now[PLAN_RESOURCES];	/* it takes until its next start, … */
+		int64_t next[PLAN_RESOURCES];	/* … and from then on */
+		uint64_t queued_to, avoided;
+	} *guests;
 	bool *stays;				/* the same: balance=no */
 	/* MiB/s from one node to the other; 0: not known. */
 	uint64_t links[PLAN_NODES + 1][PLAN_NODES + 1];
@@ -48,6 +53,7 @@ struct cluster_model {
 	unsigned votes_needed;			/* 0: the document does not say */
 	/* By number: why nothing would restart after its death, or only after a person's word. */
 	const char *no_failover[PLAN_NODES + 1], *failover_waits[PLAN_NODES + 1];
+	const char *why_none[PLAN_NODES + 1];	/* … why it takes no VMs; NULL: not said */
 	uint64_t cpu[PLAN_NODES + 1];		/* what their processors give, by number */
 	json_t *node_of, *vm_of;		/* name -> number, position */
 	json_t *having;				/* what nodes have -> mask of them */
@@ -78,10 +84,11 @@ void cluster_model_fill_processors(struct cluster_model *snapshot);
 void cluster_model_for_balance(struct cluster_model *snapshot);
 
 /*
- * Prepares for a drain: a VM that is shut down for it may go wherever it can start. With shutdown,
- * that includes VMs that would otherwise stay on the node.
+ * Prepares for a drain of these nodes, as the leader does: a VM that is shut down for it may go
+ * wherever it can start. With shutdown, that includes VMs that would otherwise stay on the node.
+ * The model can be prepared again for other nodes.
  */
-void cluster_model_for_drain(struct cluster_model *snapshot, bool shutdown);
+void cluster_model_for_drain(struct cluster_model *snapshot, uint64_t nodes, bool shutdown);
 
 /* The number of a node, and the position of a VM, by name; 0 and -1: there is none. */
 uint32_t cluster_model_node(const struct cluster_model *snapshot, const char *name);

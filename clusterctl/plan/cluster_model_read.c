@@ -236,7 +236,7 @@ static void read_node(struct reader *r, const json_t *node, uint32_t before, str
 		"id",	       "name",		"up",	"takes_vms", "memory_mib", "reserve_mib",
 		"pages_2m_mib", "pages_1g_mib", "cpus", "load",	     "net_mbit",   "cpu_mask",
 		"has",	       "vcpus",		"links", "moves_at_once", "failure_domain",
-		"votes",       "votes_needed",	"no_failover", "failover_waits",
+		"votes",       "votes_needed",	"no_failover", "failover_waits", "why_none",
 		NULL,
 	};
 	struct json_strict *s = &r->strict;
@@ -261,6 +261,7 @@ static void read_node(struct reader *r, const json_t *node, uint32_t before, str
 		r->to->up |= plan_bit(id);
 	if (json_strict_true(s, node, "takes_vms", true))
 		r->to->takes_vms |= plan_bit(id);
+	r->to->why_none[id] = json_strict_sentence(s, node, "why_none");
 	read_failover(r, node, id);
 }
 
@@ -336,6 +337,25 @@ static void read_takes(struct reader *r, const json_t *vm, int64_t *ret)
 	ret[PLAN_NET] = json_strict_thousandths(s, vm, "net_load", MBIT_MAX, 0);
 }
 
+static void read_guest(struct reader *r, const json_t *vm, const int64_t *takes,
+		       struct cluster_model_guest *ret)
+{
+	static const char *const fields[] = { "memory_mib", "overhead_mib", "pages", "vcpus",
+					      NULL };
+	const char *to = json_strict_text(&r->strict, vm, "queued_to");
+	const json_t *running = json_object_get(vm, "running");
+
+	ret->queued_to = to ? plan_bit(reader_node_id(r, "queued_to", to)) : 0;
+	ret->avoided = nodes_in(r, vm, "avoided");
+	memcpy(ret->next, takes, sizeof(ret->next));
+	if (!running || json_is_null(running)) {
+		memcpy(ret->now, takes, sizeof(ret->now));
+		return;
+	}
+	json_strict_fields(&r->strict, running, fields);
+	read_takes(r, running, ret->now);
+}
+
 static void read_preferred(struct reader *r, const json_t *vm, uint32_t *ret)
 {
 	const json_t *list = json_strict_texts(&r->strict, vm, "preferred", PLAN_PREFERRED), *name;
@@ -391,6 +411,7 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 		"pages",     "vcpus",	  "cpu_load", "net_load", "priority", "group",
 		"owners",    "preferred", "cpu_mask", "needs",	  "barred",   "barred_moves",
 		"movable",   "drain",	  "used_mib", "balance",  "unknown",  "stranded",
+		"running",   "queued_to", "avoided",
 		NULL,
 	};
 	struct json_strict *s = &r->strict;
@@ -401,6 +422,7 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 	ret->priority = read_priority(r, vm);
 	ret->on = read_on(r, vm);
 	read_takes(r, vm, ret->takes);
+	read_guest(r, vm, ret->takes, &r->to->guests[i]);
 	read_preferred(r, vm, ret->preferred);
 	learn_group(r, vm, i);
 	check_barred(r, vm, "barred");
@@ -431,6 +453,7 @@ static void read_vms(struct reader *r)
 	to->vm_names = mem_new_array(const char *, json_array_size(list));
 	to->drains = mem_new_array(enum cluster_model_drain, json_array_size(list));
 	to->used_mib = mem_new_array(uint64_t, json_array_size(list));
+	to->guests = mem_new_array(struct cluster_model_guest, json_array_size(list));
 	to->stays = mem_new_array(bool, json_array_size(list));
 	to->cluster.vms = vms;
 	json_array_foreach(list, i, vm) {
@@ -459,9 +482,11 @@ static void check_totals(struct reader *r)
 	for (size_t v = 0; v < cluster->vms_n; v++)
 		for (int i = 0; i < PLAN_RESOURCES; i++) {
 			const struct plan_vm *vm = &cluster->vms[v];
-			int places = __builtin_popcountll(vm->on);
+			const struct cluster_model_guest *guest = &r->to->guests[v];
+			int places = __builtin_popcountll(vm->on | guest->queued_to);
 
-			total[i] += vm->takes[i] * (places ? places : 1);
+			total[i] += (vm->takes[i] > guest->now[i] ? vm->takes[i] : guest->now[i]) *
+				    (places ? places : 1);
 			if (total[i] > TOTAL_MAX)
 				json_strict_fault(&r->strict,
 						  "all VMs together have more %s than can "

@@ -519,7 +519,7 @@ json_t *plan_query_stayers(struct cluster_model *snapshot, const char *node, boo
 	drain.nodes = plan_bit(cluster_model_node(snapshot, node)) & snapshot->up;
 	if (!drain.nodes)
 		return NULL;
-	cluster_model_for_drain(snapshot, shutdown);
+	cluster_model_for_drain(snapshot, drain.nodes, shutdown);
 	plan_query_run(snapshot, &drain);
 	json = json_pack("{s:o, s:o}", "unplaced", unplaced_of(snapshot, &drain), "left",
 			 left_in(snapshot, &drain));

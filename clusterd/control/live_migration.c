@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "clusterd/core/placement/judge.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "messages/carry.h"
@@ -68,7 +69,11 @@ bool live_obstacle(const struct view_source *source, const Wire__Vm *vm, struct 
 		buf_printf(out, MSG_VM_LIVE_SNAPSHOT, load->told->snapshot, vm->name);
 		return true;
 	}
-	if (device)
+	if (judge_definition(vm, JUDGE_LIVE))
+		buf_append_str(out, judge_definition(vm, JUDGE_LIVE));
+	else if (judge_definition(vm, JUDGE_BY_SAVING))
+		buf_append_str(out, MSG_JUDGE_REENLIGHTENED);
+	else if (device)
 		buf_printf(out, MSG_VM_LIVE_DEVICE, device);
 	else if (needs_its_disks(source->state, vm))
 		buf_printf(out, MSG_CARRY_ONLY_IF_ASKED, vm->name);

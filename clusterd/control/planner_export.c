@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/control/planner_export.h"
 
+#include <string.h>
+
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "clusterd/control/drain_progress.h"
@@ -15,6 +17,8 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/uplink.h"
+#include "messages/cluster.h"
 
 static void set_number(json_t *object, const char *key, int64_t number)
 {
@@ -84,6 +88,13 @@ static void set_failover(json_t *json, const struct view_source *source, const W
 		json_object_set_new(json, "failover_waits", view_text(failover.waits));
 }
 
+static const char *why_no_vms(const Wire__Node *node)
+{
+	return node->witness   ? MSG_PLACE_WITNESS
+	       : node->drained ? MSG_PLACE_DRAINED
+			       : MSG_PLACE_QUARANTINE;
+}
+
 json_t *planner_export_of_node(const struct view_source *source, const void *record)
 {
 	const Wire__Node *node = record;
@@ -109,6 +120,8 @@ json_t *planner_export_of_node(const struct view_source *source, const void *rec
 		json_object_set_new(json, "links", links_of(source->state, (uint32_t)node->id));
 	set_number(json, "moves_at_once",
 		   queue_at_once(source->state, (uint32_t)node->id, (uint32_t)node->id));
+	if (!node_takes_vms(node))
+		json_object_set_new(json, "why_none", view_text(why_no_vms(node)));
 	set_failover(json, source, node);
 	words_only(json);
 	return json;
@@ -164,12 +177,10 @@ static const char *priority_name(const Wire__Vm *vm)
 							 : "medium";
 }
 
-static void set_takes(json_t *json, const struct view_source *source, const Wire__Vm *vm)
+static void set_takes(json_t *json, const Wire__Essence *essence, const int64_t *takes)
 {
-	int64_t memory = vm->essence ? (int64_t)vm->essence->memory_mib : 0;
-	int64_t takes[PLAN_RESOURCES];
+	int64_t memory = essence ? (int64_t)essence->memory_mib : 0;
 
-	node_usage_takes_next(source->state, source->busy.loads, vm, takes);
 	set_number(json, "vcpus", takes[PLAN_VCPUS]);
 	if (takes[PLAN_PAGES_2M] || takes[PLAN_PAGES_1G]) {
 		bool small = takes[PLAN_PAGES_2M];
@@ -182,6 +193,34 @@ static void set_takes(json_t *json, const struct view_source *source, const Wire
 	memory = memory > 0 && memory <= takes[PLAN_MEMORY] ? memory : takes[PLAN_MEMORY];
 	set_number(json, "memory_mib", memory);
 	set_number(json, "overhead_mib", takes[PLAN_MEMORY] - memory);
+}
+
+/* A guest keeps its size until its next start, also when it migrates. */
+static void set_sizes(json_t *json, const struct view_source *source, const Wire__Vm *vm)
+{
+	int64_t next[PLAN_RESOURCES], now[PLAN_RESOURCES];
+	json_t *running;
+
+	node_usage_takes_next(source->state, source->busy.loads, vm, next);
+	node_usage_takes(source->state, source->busy.loads, vm, now);
+	set_takes(json, vm->essence, next);
+	if (memcmp(now, next, sizeof(now)) == 0)
+		return;
+	running = json_object();
+	set_takes(running, vm->live, now);
+	json_object_set_new(json, "running", running);
+}
+
+/* The leader knows these when it drains a node (place_evacuees()). */
+static void set_drain_terms(json_t *json, const struct state *state, const Wire__Vm *vm)
+{
+	uint64_t avoided = uplink_lost_nodes(state, vm);
+
+	if (vm->queued && state_node(state, vm->queued->to))
+		json_object_set_new(json, "queued_to",
+				    json_string(derived_name(state, vm->queued->to)));
+	if (avoided)
+		json_object_set_new(json, "avoided", node_names_json(state, avoided));
 }
 
 /* Devices that it has, or needs, of its node: as if they were one more affinity. */
@@ -229,14 +268,21 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 	json_t *json = json_pack("{s:s, s:s}", "name", vm->name, "priority", priority_name(vm));
 	uint64_t unknown = 0;
 	json_t *starts = barred_nodes_json(source, vm, JUDGE_BY_START, &unknown);
-	json_t *moves = barred_nodes_json(source, vm, judge_usual_way(vm), &unknown);
-	Wire__Vm__Drain drain =
-		drain_is_quick_for_pause(state, vm) ? WIRE__VM__DRAIN__QUICK : vm->drain;
+	bool is_quick = drain_is_quick_for_pause(state, vm);
+	json_t *moves = barred_nodes_json(
+		source, vm, is_quick && vm->n_maybe ? JUDGE_BY_SAVING : judge_usual_way(vm),
+		&unknown);
+	/* A drain does not stop a VM with managed=no, either. */
+	Wire__Vm__Drain drain = vm->unmanaged && vm->drain == WIRE__VM__DRAIN__STOP
+					? WIRE__VM__DRAIN__LIVE
+				: is_quick ? WIRE__VM__DRAIN__QUICK
+					   : vm->drain;
 
 	set_number(json, "id", (int64_t)vm->id);
 	if (source->busy.loads)
 		set_processors(json, "cpu_load", node_usage_cpu(source->busy.loads, vm));
-	set_takes(json, source, vm);
+	set_sizes(json, source, vm);
+	set_drain_terms(json, state, vm);
 	set_number(json, "used_mib", (int64_t)drain_memory(source, vm));
 	if (owner)
 		json_object_set_new(json, "node", json_string(derived_name(state, vm->owner)));

@@ -332,6 +332,11 @@ static bool is_device(const struct state *state, const Wire__Disk *disk)
 	       !volume_of_path(state, disk->source);
 }
 
+static bool is_in_network(const struct state *state, const Wire__Disk *disk)
+{
+	return disk->source[0] && is_kind(disk, "network");
+}
+
 /* A node does not see the page cache of another. */
 static bool is_cached(const struct state *state, const Wire__Disk *disk)
 {
@@ -377,6 +382,7 @@ static const struct advice {
 	{ is_device, MSG_PROTECT_DEVICE, MSG_PROTECT_DEVICES },
 	{ is_cached, MSG_PROTECT_CACHED, MSG_PROTECT_CACHED_MANY },
 	{ has_passing_name, MSG_PROTECT_PASSING, MSG_PROTECT_PASSING_MANY },
+	{ is_in_network, MSG_PROTECT_NETWORK, MSG_PROTECT_NETWORKS },
 };
 
 bool protect_advise(const struct state *state, const Wire__Vm *vm, size_t which, struct buf *out)

@@ -48,7 +48,7 @@ void protect_voters(const struct view_source *source, char *ret_why, size_t size
  * Advice on a VM's disks, one sentence of each kind. Returns whether that kind applies, and appends
  * its sentence to out.
  */
-enum { PROTECT_ADVICES = 4 };
+enum { PROTECT_ADVICES = 5 };
 bool protect_advise(const struct state *state, const Wire__Vm *vm, size_t which, struct buf *out);
 
 #endif

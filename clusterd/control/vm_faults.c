@@ -87,10 +87,15 @@ void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
 bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char *ret_why,
 			    size_t size)
 {
+	const Wire__Node *by = needed_files_unlisted(state, vm);
 	struct needed_notes notes = needed_notes_of(state, vm);
 
-	return needed_files_lost(state, vm, NEEDED_TO_START, ret_why, size) ||
-	       next_loss(&notes, STOPS_RESTART, ret_why, size);
+	if (needed_files_lost(state, vm, NEEDED_TO_START, ret_why, size) ||
+	    next_loss(&notes, STOPS_RESTART, ret_why, size))
+		return true;
+	if (by)
+		record_linef(ret_why, size, MSG_FILE_UNLISTED, by->name);
+	return by;
 }
 
 static void add_fault(json_t *list, const Wire__Vm *vm, const char *reason)
@@ -103,7 +108,10 @@ static void add_fault(json_t *list, const Wire__Vm *vm, const char *reason)
 json_t *vm_faults_of_files(const struct view *view)
 {
 	const struct state *state = view->source->state;
+	_cleanup_(freep) char *rest = NULL;
+	const Wire__Vm *last = NULL;
 	json_t *list = json_array();
+	size_t n = 0;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
@@ -111,10 +119,15 @@ json_t *vm_faults_of_files(const struct view *view)
 		_cleanup_(freep) char *reason = NULL;
 		char text[JUDGE_WHY_SIZE];
 
-		if (!next_loss(&notes, IS_PROBLEM, text, sizeof(text)))
+		if (!next_loss(&notes, IS_PROBLEM, text, sizeof(text)) || ++n > FAULTS_MAX)
 			continue;
 		reason = mem_printf(MSG_FILE_PROBLEM, vm->name, text);
-		add_fault(list, vm, reason);
+		add_fault(list, last = vm, reason);
+	}
+	if (n > FAULTS_MAX) {
+		rest = mem_printf(MSG_FILE_MORE_PROBLEMS, last->name, n - FAULTS_MAX);
+		json_array_remove(list, FAULTS_MAX - 1);
+		add_fault(list, last, rest);
 	}
 	return list;
 }

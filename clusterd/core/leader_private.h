@@ -211,6 +211,8 @@ void leader_wait_for_turns(struct core *core, const struct start_queue *turns,
 
 /* clusterd/core/vm/leader_drain.c: VMs leave nodes that are to be empty. */
 void leader_drains(struct core *core, struct update *update);
+/* The node for which a drain has stopped the VM; 0: none has. */
+uint32_t leader_drain_target(const struct core *core, const Wire__Vm *vm);
 void leader_evacuees_forget(struct leader *leader);
 
 /* clusterd/core/cluster/leader_stop.c: all VMs are stopped. */

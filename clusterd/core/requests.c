@@ -11,12 +11,10 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
-#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "clusterd/core/vm/snapshot/revert_place.h"
 #include "messages/cluster.h"
-#include "messages/judge.h"
 #include "wire/command.h"
 #include "wire/message.h"
 
@@ -81,16 +79,14 @@ static bool can_send(struct core *core, const Wire__Vm *vm, char *why, size_t si
 static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, Wire__VmMove *move,
 					char *why, size_t size)
 {
-	_cleanup_(carry_view_free) struct carry_view view = { 0 };
-	const struct judge judge = { core->state, &core->loads, core->standing.ready_nodes };
+	const struct judge judge = { core->state, &core->loads, core->standing.ready_nodes,
+				     .with_disks = move->with_disks };
 	char *image;
 
 	if (vm->phase != WIRE__VM__PHASE__RUN || move->to == vm->owner)
 		return WIRE__VERDICT__CODE__OK; /* apply has the sentence for it */
 	if (!can_send(core, vm, why, size))
 		return WIRE__VERDICT__CODE__NOT_READY;
-	if (move->with_disks)
-		vm = carry_view_make(core->state, vm, &view);
 	move->to = judge_move(&judge, vm,
 			      move->how == WIRE__VM_MOVE__HOW__LIVE ? JUDGE_LIVE : JUDGE_BY_SAVING,
 			      move->to, why, size);
@@ -326,16 +322,15 @@ static void say_followers(const struct core *core, const Wire__Command *command,
 	const Wire__Vm *vm = command->body_case == WIRE__COMMAND__BODY_VM_MOVE
 				     ? state_vm_named(core->state, command->vm_move->name)
 				     : NULL;
-	_cleanup_(buf_free) struct buf names = { 0 }, all = { 0 };
+	const Wire__Node *to = vm ? state_node(core->state, command->vm_move->to) : NULL;
+	_cleanup_(buf_free) struct buf all = { 0 };
 
-	if (vm && !command->vm_move->plan)
-		judge_name_followers(core->state, vm, &names);
-	if (!names.len)
+	if (!to || command->vm_move->plan)
 		return;
-	buf_printf(&all, "%s%s", why, *why ? "; " : "");
-	buf_printf(&all, MSG_JUDGE_FOLLOWS, buf_str(&names),
-		   node_name(core->state, command->vm_move->to));
-	record_linef(why, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX, "%s", buf_str(&all));
+	buf_append_str(&all, why);
+	judge_say_partners(core->state, vm, to, &all);
+	if (all.len > strlen(why))
+		record_linef(why, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX, "%s", buf_str(&all));
 }
 
 static Wire__Verdict *request_predict(struct core *core, const Wire__Command *command)

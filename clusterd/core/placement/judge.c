@@ -11,7 +11,9 @@
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/trouble/guest_state.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/migration_network.h"
+#include "domain/hyperv.h"
 #include "messages/cluster.h"
 #include "messages/guest.h"
 #include "messages/judge.h"
@@ -30,29 +32,53 @@ enum judge_way judge_usual_way(const Wire__Vm *vm)
 		       : JUDGE_BY_SAVING;
 }
 
+static bool is_unknown(const char *why)
+{
+	return message_is(why, MSG_JUDGE_UNKNOWN) || message_is(why, MSG_JUDGE_NO_QUORUM) ||
+	       message_is(why, MSG_JUDGE_UNLISTED);
+}
+
 /* why: NULL for yes. */
 static bool judge_conclude(const char *why, struct judgement *ret)
 {
 	if (why != ret->why)
 		record_linef(ret->why, sizeof(ret->why), "%s", why ? why : "");
-	ret->answer = !why ? JUDGE_YES
-		      : message_is(why, MSG_JUDGE_UNKNOWN) || message_is(why, MSG_JUDGE_NO_QUORUM)
-			      ? JUDGE_UNKNOWN
-			      : JUDGE_NO;
+	ret->answer = !why ? JUDGE_YES : is_unknown(why) ? JUDGE_UNKNOWN : JUDGE_NO;
 	return !why;
 }
 
 /* ------------------------------------------------------------------ one VM */
 
+/* A live migration that fails leaves the guest running; a restore that fails has lost it. */
+const char *judge_definition(const Wire__Vm *vm, enum judge_way way)
+{
+	if (way == JUDGE_BY_START || vm->pending_restart)
+		return NULL;
+	switch (hyperv_find_obstacle(vm->xml)) {
+	case HYPERV_PASSTHROUGH:
+		return MSG_JUDGE_PASSTHROUGH;
+	case HYPERV_REENLIGHTENED:
+		return way == JUDGE_BY_SAVING ? MSG_JUDGE_NO_RESTORE : NULL;
+	default:
+		return NULL;
+	}
+}
+
 static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
 			       uint32_t to, char *room, size_t size)
 {
 	const Wire__Node *owner = state_node(judge->state, vm->owner);
+	const char *obstacle;
 	char why[WIRE_TEXT_MAX];
 
 	if (vm->phase != WIRE__VM__PHASE__RUN || !owner || to == vm->owner)
 		return NULL;
-	if (!(judge->ready & plan_bit(vm->owner)) || !owner->facts || !owner->facts->agent_ok)
+	obstacle = judge_definition(vm, way);
+	if (vm->unmanaged)
+		record_linef(room, size, MSG_JUDGE_UNMANAGED);
+	else if (obstacle)
+		record_linef(room, size, MSG_JUDGE_NO_WAY, obstacle);
+	else if (!(judge->ready & plan_bit(vm->owner)) || !owner->facts || !owner->facts->agent_ok)
 		record_linef(room, size, MSG_JUDGE_NO_SOURCE, owner->name);
 	else if (guest_state_is(vm, GUEST_CRASHED))
 		record_linef(room, size, MSG_JUDGE_CRASHED, vm->name);
@@ -136,16 +162,38 @@ static void party_find(const struct state *state, const Wire__Vm *vm, struct par
 		}
 }
 
-void judge_name_followers(const struct state *state, const Wire__Vm *vm, struct buf *out)
+static void name_one_more(struct buf *names, size_t *n, const char *name)
 {
 	enum { NAMED = 5 };
+
+	if (++*n <= NAMED + 1)
+		buf_printf(names, "%s%s", *n > 1 ? ", " : "", *n > NAMED ? "…" : name);
+}
+
+static struct buf *next_clause(struct buf *text)
+{
+	buf_append_str(text, text->len ? "; " : "");
+	return text;
+}
+
+void judge_say_partners(const struct state *state, const Wire__Vm *vm, const Wire__Node *to,
+			struct buf *out)
+{
+	_cleanup_(buf_free) struct buf following = { 0 }, waiting = { 0 };
 	_cleanup_(party_free) struct party party;
+	size_t following_n = 0, waiting_n = 0;
 
 	party_find(state, vm, &party);
-	for (size_t i = 1; i < party.n && i <= NAMED; i++)
-		buf_printf(out, "%s%s", i > 1 ? ", " : "", party.vms[i]->name);
-	if (party.n > NAMED + 1)
-		buf_append_str(out, ", …");
+	for (size_t i = 1; i < party.n; i++)
+		if (carry_would_help(state, party.vms[i], to))
+			name_one_more(&waiting, &waiting_n, party.vms[i]->name);
+		else
+			name_one_more(&following, &following_n, party.vms[i]->name);
+	if (following_n)
+		buf_printf(next_clause(out), MSG_JUDGE_FOLLOWS, buf_str(&following), to->name);
+	if (waiting_n)
+		buf_printf(next_clause(out), MSG_JUDGE_BRING, buf_str(&waiting),
+			   waiting_n == 1 ? buf_str(&waiting) : "NAME", to->name);
 }
 
 static uint64_t bound_for(const Wire__Vm *vm)
@@ -180,8 +228,13 @@ static bool is_away_from_partners(const struct state *state, const struct party 
 static bool member_may_go(const struct judge *judge, const struct party *party, const Wire__Vm *vm,
 			  enum judge_way way, const Wire__Node *node, struct judgement *ret)
 {
+	_cleanup_(carry_view_free) struct carry_view view = { 0 };
 	uint32_t to = (uint32_t)node->id;
 
+	if (judge->with_disks && carry_would_help(judge->state, vm, node)) {
+		vm = carry_view_make(judge->state, vm, &view);
+		way = JUDGE_LIVE;
+	}
 	if (!judge_alone(judge, vm, way, node, ret))
 		return false;
 	if (place_rival(judge->state, vm, to, ret->why, sizeof(ret->why)) ||
@@ -263,11 +316,21 @@ static size_t preference(const Wire__Vm *vm, uint32_t node)
 	return i;
 }
 
+/* A member whose local disks the node lacks; NULL: there is none, or they come along already. */
+static const Wire__Vm *member_with_disks(const struct judge *judge, const struct party *party,
+					 const Wire__Node *node)
+{
+	for (size_t i = 0; !judge->with_disks && i < party->n; i++)
+		if (carry_would_help(judge->state, party->vms[i], node))
+			return party->vms[i];
+	return NULL;
+}
+
 /* The planner would keep the VM with its partners, which are where it comes from. */
 static uint32_t best_for_party(const struct judge *judge, const struct party *party,
 			       enum judge_way way, char *ret_why, size_t size)
 {
-	const Wire__Vm *vm = party->vms[0];
+	const Wire__Vm *vm = party->vms[0], *with_disks = NULL;
 	_cleanup_(buf_free) struct buf nodes = { 0 };
 	int64_t most_mib = 0, left_mib;
 	uint32_t best = 0;
@@ -280,6 +343,7 @@ static uint32_t best_for_party(const struct judge *judge, const struct party *pa
 		if (id == vm->owner || !party_may_go(judge, party, way, node, &judged)) {
 			buf_printf(&nodes, nodes.len ? MSG_PLACE_NEXT_NODE : MSG_PLACE_NODE,
 				   node->name, id == vm->owner ? MSG_PLACE_FROM : judged.why);
+			with_disks = with_disks ?: member_with_disks(judge, party, node);
 			continue;
 		}
 		party_has_room(judge, party, node, &left_mib);
@@ -291,6 +355,8 @@ static uint32_t best_for_party(const struct judge *judge, const struct party *pa
 	}
 	if (!best)
 		record_linef(ret_why, size, MSG_PLACE_NONE, vm->name, buf_str(&nodes));
+	if (!best && with_disks)
+		place_add_carry_hint(with_disks, ret_why, size);
 	return best;
 }
 
@@ -310,21 +376,33 @@ uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_wa
 {
 	const struct state *state = judge->state;
 	_cleanup_(party_free) struct party party;
+	_cleanup_(carry_view_free) struct carry_view view = { 0 };
+	const char *obstacle = judge_definition(vm, way);
+	const Wire__Vm *with_disks;
 	struct judgement judged;
 
+	if (judge->with_disks)
+		vm = carry_view_make(state, vm, &view);
 	party_find(state, vm, &party);
+	if (obstacle) {
+		record_linef(ret_why, size, MSG_JUDGE_CANNOT_LEAVE, vm->name, obstacle);
+		return 0;
+	}
 	if (!to && party.n > 1)
 		return best_for_party(judge, &party, way, ret_why, size);
 	if (!to)
 		return place_one(state, judge->loads, judge->ready, vm,
 				 excluded_targets(state, vm, way), ret_why, size);
-	/* These refusals say what to do, and so does apply's for a missing route. */
+	/* These refusals say what to do, and so do apply's for a route and for managed=no. */
 	if (!place_fits(state, judge->loads, judge->ready, vm, to, ret_why, size))
 		return 0;
 	if (party_may_go(judge, &party, way, state_node(state, to), &judged) ||
-	    message_is(judged.why, MSG_JUDGE_NO_ROUTE))
+	    message_is(judged.why, MSG_JUDGE_NO_ROUTE) || vm->unmanaged)
 		return to;
 	record_linef(ret_why, size, MSG_PLACE_NOT_THERE, node_name(state, to), vm->name,
 		     judged.why);
+	with_disks = member_with_disks(judge, &party, state_node(state, to));
+	if (with_disks)
+		place_add_carry_hint(with_disks, ret_why, size);
 	return 0;
 }

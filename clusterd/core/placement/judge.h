@@ -25,6 +25,7 @@ struct judge {
 	const struct loads *loads;	/* NULL: by the records alone */
 	uint64_t ready;			/* as in place.h */
 	bool no_quorum;
+	bool with_disks;		/* the VM and its partners take their local disks along */
 };
 
 enum judge_way { JUDGE_BY_START, JUDGE_BY_SAVING, JUDGE_LIVE };
@@ -40,6 +41,12 @@ const char *judge_word(enum judge_answer answer);
 /* The way by which the VM gets to another node, unless a request says otherwise. */
 enum judge_way judge_usual_way(const Wire__Vm *vm);
 
+/*
+ * NULL, or what the definition of a running VM has against that way to any node, as a clause. While
+ * an edit is pending, only the VM's agent knows.
+ */
+const char *judge_definition(const Wire__Vm *vm, enum judge_way way);
+
 /* Both return whether the answer is yes. */
 bool judge_alone(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
 		 const Wire__Node *node, struct judgement *ret);
@@ -53,7 +60,11 @@ bool judge_node(const struct judge *judge, const Wire__Vm *vm, enum judge_way wa
 uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_way way, uint32_t to,
 		    char *ret_why, size_t size);
 
-/* Appends the names of the VMs that follow if this one moves (clusterd/core/vm/follow.h). */
-void judge_name_followers(const struct state *state, const Wire__Vm *vm, struct buf *out);
+/*
+ * Appends which VMs follow if this one moves there (clusterd/core/vm/follow.h), and which wait for
+ * a command of their own, because a local disk moves only if asked.
+ */
+void judge_say_partners(const struct state *state, const Wire__Vm *vm, const Wire__Node *to,
+			struct buf *out);
 
 #endif

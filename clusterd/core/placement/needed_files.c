@@ -220,6 +220,38 @@ struct needed_notes needed_notes_of(const struct state *state, const Wire__Vm *v
 	return notes;
 }
 
+/* The VM's files that a summary may be about. ret_path: the last of them. */
+static size_t count_summed(const struct needed_notes *notes, const Wire__NeededFile *note,
+			   char **ret_path)
+{
+	const Wire__Essence *live = other_hardware(notes->vm), *essence = notes->vm->essence;
+	const Wire__Volume *volume = volume_of_path(notes->state, note->path);
+	Wire__NeededFile file;
+	size_t n = 0;
+
+	for (int pass = 0; pass < 1 + (live != NULL); pass++)
+		for (size_t at = 0; next_named(pass ? live : essence, &at, &file);) {
+			if (file.role != note->role || (pass && names_file(essence, file.path)) ||
+			    volume_of_path(notes->state, file.path) != volume)
+				continue;
+			*ret_path = file.path;
+			n++;
+		}
+	return n;
+}
+
+/* Most VMs have one file that a summary can be about. NULL: the VM has none any more. */
+static const Wire__NeededFile *as_named(struct needed_notes *notes, const Wire__NeededFile *note)
+{
+	size_t n;
+
+	if (!host_resource_is_summary(note->path) || is_below(note))
+		return note;
+	notes->named = *note;
+	n = count_summed(notes, note, &notes->named.path);
+	return n == 1 ? &notes->named : n ? note : NULL;
+}
+
 /* The record may have dropped the file since, and a volume that is away hides all of its files. */
 static bool note_holds(const struct needed_notes *notes, const Wire__NeededFile *note,
 		       const Wire__Node *by)
@@ -228,7 +260,8 @@ static bool note_holds(const struct needed_notes *notes, const Wire__NeededFile 
 
 	return note->n_vms &&
 	       bsearch(&vm->id, note->vms, note->n_vms, sizeof(*note->vms), compare_vm_ids) &&
-	       (is_below(note) || names_file(vm->essence, note->path) ||
+	       (is_below(note) || host_resource_is_summary(note->path) ||
+		names_file(vm->essence, note->path) ||
 		names_file(other_hardware(vm), note->path)) &&
 	       (note->found != FOUND(MISSING) ||
 		!volume_is_away(notes->state, note->path, (uint32_t)by->id)) &&
@@ -243,7 +276,8 @@ const Wire__NeededFile *needed_notes_next(struct needed_notes *notes, const Wire
 		while (by && by->facts && notes->at < by->facts->n_files) {
 			const Wire__NeededFile *note = by->facts->files[notes->at++];
 
-			if (note_holds(notes, note, by)) {
+			note = note_holds(notes, note, by) ? as_named(notes, note) : NULL;
+			if (note) {
 				*ret_by = by;
 				return note;
 			}
@@ -273,11 +307,17 @@ static const char *role_text(Wire__NeededFile__Role role)
 void needed_note_say_loss(const Wire__NeededFile *note, const Wire__Node *by, char *room,
 			  size_t size)
 {
-	if (note->found == FOUND(REPLACED))
+	char place[WIRE_TEXT_MAX];
+
+	if (host_resource_is_summary(note->path)) {
+		record_linef(place, sizeof(place), "%.*s", (int)strlen(note->path) - 1, note->path);
+		record_linef(room, size, MSG_FILE_ONE_OF, role_text(note->role), place, by->name);
+	} else if (note->found == FOUND(REPLACED)) {
 		record_linef(room, size, MSG_FILE_REPLACED, role_text(note->role), note->path);
-	else
+	} else {
 		record_linef(room, size, MSG_FILE_MISSING, role_text(note->role), note->path,
 			     by->name);
+	}
 }
 
 /* A guest starts and moves with an empty drive, and with new variables. */
@@ -303,17 +343,28 @@ const char *needed_files_lost(const struct state *state, const Wire__Vm *vm, enu
 	return NULL;
 }
 
+const Wire__Node *needed_files_unlisted(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Node *by = state_node(state, needed_files_checker(state, vm));
+
+	for (size_t i = 0; by && by->facts && i < by->facts->n_files; i++)
+		if (!by->facts->files[i]->path[0])
+			return by;
+	return NULL;
+}
+
 /* ------------------------------------------------------------------ on another node */
 
-static bool node_lacks_file(const struct state *state, const char *path, const Wire__Node *node,
-			    char *room, size_t size)
+/* A hook may create a device for the start, so a missing one stops no restart after a failure. */
+static bool node_lacks_file(const struct state *state, const Wire__Vm *vm, const char *path,
+			    const Wire__Node *node, char *room, size_t size)
 {
+	bool counts = vm->n_maybe || strncmp(path, "/dev/", strlen("/dev/")) != 0;
 	const Wire__Volume *volume = volume_of_path(state, path);
 
 	if (volume && !volume_is_reached(state, volume, (uint32_t)node->id))
 		record_linef(room, size, MSG_PLACE_NO_VOLUME, volume->name, volume->target);
-	else if (!volume && strncmp(path, "/dev/", strlen("/dev/")) != 0 &&
-		 host_resource_is_in(node->facts->lacks, node->facts->n_lacks, path))
+	else if (!volume && counts && host_resource_is_lacked(state, node->facts, path))
 		record_linef(room, size, MSG_VM_NODE_LACKS, path);
 	else
 		return false;
@@ -339,7 +390,7 @@ static bool notes_are_against(const struct state *state, const Wire__Vm *vm, enu
 		else if (is_own && by->id == node->id)
 			record_linef(room, size, MSG_FILE_OTHER, note->path);
 		else if (note->role == ROLE(DISK) ||
-			 !node_lacks_file(state, note->path, node, room, size))
+			 !node_lacks_file(state, vm, note->path, node, room, size))
 			continue;
 		return true;
 	}
@@ -423,7 +474,7 @@ static bool chains_are_against(const struct state *state, const Wire__Vm *vm, en
 			continue;
 		for (size_t i = 0; i < disk->n_chain; i++)
 			if (!is_beside(disk->source, disk->chain[i]) &&
-			    node_lacks_file(state, disk->chain[i], node, room, size))
+			    node_lacks_file(state, vm, disk->chain[i], node, room, size))
 				return true;
 		outside = to == NEEDED_TO_GO_ON ? outside_below(state, disk) : NULL;
 		if (outside && awaits_report(state, vm, disk, node)) {
@@ -439,10 +490,14 @@ const char *needed_files_against(const struct state *state, const Wire__Vm *vm, 
 				 const Wire__Node *node, char *room, size_t size)
 {
 	const Wire__Essence *is = to == NEEDED_TO_GO_ON && vm->live ? vm->live : vm->essence;
+	const Wire__Node *by =
+		vm->n_maybe && node->id != vm->owner ? needed_files_unlisted(state, vm) : NULL;
 	char lost[WIRE_TEXT_MAX];
 
 	if (vm->n_maybe && needed_files_lost(state, vm, to, lost, sizeof(lost)))
 		record_linef(room, size, MSG_FILE_STOPS, lost);
+	else if (by)
+		record_linef(room, size, MSG_JUDGE_UNLISTED, by->name);
 	else if (!notes_are_against(state, vm, to, node, room, size) &&
 		 (!chains_are_against(state, vm, to, is, node, room, size) ||
 		  (is == vm->essence && chains_are_outdated(vm))))
@@ -460,7 +515,7 @@ static bool has_distant_files(const struct state *state, const Wire__Vm *vm)
 			if (!is_beside(vm->essence->disks[d]->source,
 				       vm->essence->disks[d]->chain[i]))
 				return true;
-	return needed_notes_next(&notes, &by);
+	return needed_notes_next(&notes, &by) || needed_files_unlisted(state, vm);
 }
 
 uint64_t needed_files_barred(const struct state *state, const Wire__Vm *vm, uint64_t nodes)

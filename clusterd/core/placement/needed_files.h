@@ -9,6 +9,10 @@
  * own, and which are on other storage than their image. Every node then looks for those outside of
  * volumes (clusterd/core/vm/host_resources.h).
  *
+ * A report has room for 64 notes. With more faults, a note whose file name is a star lists the VMs
+ * that have one on that volume, or below "/" outside of volumes. If these do not fit either, a note
+ * without a path says so, and the answer for all other VMs of that node is unknown.
+ *
  * A report may be some seconds old. So a missing file keeps a guest that exists where it is, but
  * stops no start: the start finds out. Below FEATURE_NEEDED_FILES there are no reports, and only
  * the backing files on the record of a running VM are known. The agents check again, at every
@@ -34,9 +38,10 @@ struct needed_notes {
 	const Wire__Vm *vm;
 	const Wire__Node *nodes[2];
 	size_t node, at;
+	Wire__NeededFile named;
 };
 struct needed_notes needed_notes_of(const struct state *state, const Wire__Vm *vm);
-/* NULL after the last. ret_by: the node that has reported it. */
+/* NULL after the last; valid until the next call. ret_by: the node that has reported it. */
 const Wire__NeededFile *needed_notes_next(struct needed_notes *notes, const Wire__Node **ret_by);
 /* The note says that no node has the file, or not even the one that the VM has it from. */
 bool needed_note_is_loss(const struct state *state, const Wire__Vm *vm,
@@ -51,6 +56,8 @@ enum needed_for { NEEDED_TO_START, NEEDED_TO_GO_ON };
 /* NULL, or the lost file without which it can do that on no node, as a clause about the VM. */
 const char *needed_files_lost(const struct state *state, const Wire__Vm *vm, enum needed_for to,
 			      char *room, size_t size);
+/* The node that checks the VM's files if it could not report all faults; else NULL. */
+const Wire__Node *needed_files_unlisted(const struct state *state, const Wire__Vm *vm);
 /* NULL, or what its files have against the node, in words after the node's name. */
 const char *needed_files_against(const struct state *state, const Wire__Vm *vm, enum needed_for to,
 				 const Wire__Node *node, char *room, size_t size);

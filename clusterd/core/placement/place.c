@@ -42,9 +42,8 @@ static bool has_net(char *const *names, size_t n, const char *name)
 	return n >= WIRE_LIST_MAX || name_is_listed(names, n, name);
 }
 
-/* The first bridge or network of the VM that the node lacks. */
-static const char *missing_net(const Wire__Essence *essence, const Wire__NodeFacts *facts,
-			       char *room, size_t size)
+const char *place_missing_net(const Wire__Essence *essence, const Wire__NodeFacts *facts,
+			      char *room, size_t size)
 {
 	for (size_t i = 0; i < essence->n_nics; i++) {
 		const Wire__Nic *nic = essence->nics[i];
@@ -128,7 +127,7 @@ static const char *missing_requirement(const struct state *state, const Wire__Vm
 				       const Wire__Essence *essence, const Wire__NodeFacts *facts,
 				       char *room, size_t size)
 {
-	const char *why = missing_net(essence, facts, room, size);
+	const char *why = place_missing_net(essence, facts, room, size);
 
 	if (!why)
 		why = missing_volume(state, vm, essence, facts, room, size);
@@ -299,6 +298,8 @@ static const char *left_out(const struct state *state, const Wire__Vm *vm, uint3
 {
 	if (node == vm->owner)
 		return MSG_PLACE_FROM;
+	if (state_node(state, node)->quarantine)
+		return MSG_PLACE_QUARANTINE;
 	return vm->phase == WIRE__VM__PHASE__OFF || network_address(state, node)
 		       ? MSG_PLACE_TRIED
 		       : MSG_PLACE_NO_ADDRESS;
@@ -359,7 +360,7 @@ static void say_judged(const struct state *state, const struct node_usage *layou
 		say_short((int)judged->resource, judged->left, judged->takes, room, size);
 }
 
-static void add_carry_hint(const Wire__Vm *vm, char *why, size_t size)
+void place_add_carry_hint(const Wire__Vm *vm, char *why, size_t size)
 {
 	snprintf(why + strlen(why), size - strlen(why), MSG_CARRY_HINT, vm->name);
 }
@@ -398,7 +399,7 @@ static void explain_no_node(const struct state *state, const struct node_usage *
 	}
 	snprintf(ret_why, size, MSG_PLACE_NONE, vm->name, buf_str(&nodes));
 	if (lacks_disk)
-		add_carry_hint(vm, ret_why, size);
+		place_add_carry_hint(vm, ret_why, size);
 	record_line(ret_why, size);
 }
 
@@ -613,13 +614,14 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 	node_usage_make(state, loads, NULL, &layout);
 	reserve_queued_moves(state, &layout);
 	for (size_t i = 0; i < n; i++) {
-		uint64_t mask = nodes_for(state, ready, &evacuees[i]);
+		uint64_t mask = nodes_for(state, ready, &evacuees[i]) & ~quarantine;
 
 		node_usage_check_devices(&layout, state, evacuees[i].vm);
 		leaving[i] = node_usage_at(&layout, evacuees[i].vm->id);
-		layout.vms[leaving[i]].moves =
-			best_of(mask, evacuees[i].avoided,
-				quarantine | uplink_lost_nodes(state, evacuees[i].vm));
+		layout.vms[leaving[i]].moves = best_of(mask, evacuees[i].avoided,
+						       uplink_lost_nodes(state, evacuees[i].vm));
+		if (evacuees[i].stay)
+			prefer_node(&layout.vms[leaving[i]], evacuees[i].stay);
 		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)
 			node_usage_takes_next(state, loads, evacuees[i].vm,
 					      layout.vms[leaving[i]].takes);
@@ -708,7 +710,7 @@ bool place_fits(const struct state *state, const struct loads *loads, uint64_t r
 	if (why) {
 		snprintf(ret_why, size, MSG_PLACE_NOT_THERE, record->name, vm->name, why);
 		if (carry_would_help(state, vm, record))
-			add_carry_hint(vm, ret_why, size);
+			place_add_carry_hint(vm, ret_why, size);
 		return false;
 	}
 	if (place_has_room(state, loads, vm, record, room, sizeof(room)))

@@ -16,6 +16,9 @@
 #include "clusterd/core/state/state.h"
 #include "clusterd/core/vm/affinity.h"
 
+/* NULL, or the first bridge or network of that hardware which the node lacks, in words. */
+const char *place_missing_net(const Wire__Essence *essence, const Wire__NodeFacts *facts,
+			      char *room, size_t size);
 /* NULL, or why the node takes no VM at all, in words. */
 const char *place_unfit(uint64_t ready, const Wire__Node *node, char *room, size_t size);
 /*
@@ -33,6 +36,8 @@ const char *place_node_lacks(const struct state *state, uint64_t ready, const Wi
 /* NULL, or the VM there from which it must be apart, by a rule or for a fixed port, in words. */
 const char *place_rival(const struct state *state, const Wire__Vm *vm, uint32_t node, char *room,
 			size_t size);
+/* Appends to a refusal that the VM can take its local disks along. */
+void place_add_carry_hint(const Wire__Vm *vm, char *why, size_t size);
 /* Says that the rule at that position keeps a VM from a node, because of the other VM. */
 void place_say_rule(const struct affinity_rules *rules, uint32_t at, const char *other, char *room,
 		    size_t size);
@@ -65,11 +70,12 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
 	       struct placement_request *ret_places);
 
-/* A VM that runs, and is to leave its node that way. avoided: as above. */
+/* A VM that runs, and is to leave its node that way. avoided and stay: as above. */
 struct evicted_vm {
 	const Wire__Vm *vm;
 	Wire__Vm__Drain method;
 	uint64_t avoided;
+	uint32_t stay;
 };
 /* Other nodes for them. Those that must be together go together. */
 void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/placement/place.h"
 #include "clusterd/core/vm/way_on.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -36,9 +37,36 @@ static const struct exec_done *fresh_check(struct vm_context *context, uint64_t 
 	return NULL;
 }
 
-static char *obstacle_of(const struct exec_done *done)
+/*
+ * REFUSED means that this node lacks a bridge or network, and nothing else. It may have gone from
+ * all nodes at once, so their facts count only when this node's show the loss.
+ */
+static Wire__AgentReply__Code check_result(const struct vm_context *context,
+					   const struct exec_done *done)
 {
-	char *text = message_cut(done->code == WIRE__AGENT_REPLY__CODE__UNFIT ? done->text : "",
+	const struct core *core = context->core;
+	const Wire__Node *self = state_node(core->state, core->node);
+	char room[WIRE_TEXT_MAX];
+
+	if (done->code != WIRE__AGENT_REPLY__CODE__REFUSED)
+		return done->code;
+	if (self && self->facts && (self->facts->n_bridges >= WIRE_LIST_MAX ||
+				    self->facts->n_networks >= WIRE_LIST_MAX))
+		return WIRE__AGENT_REPLY__CODE__UNFIT;
+	if (!self || !self->facts || !context->vm->essence ||
+	    !place_missing_net(context->vm->essence, self->facts, room, sizeof(room)))
+		return WIRE__AGENT_REPLY__CODE__REFUSED;
+	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++)
+		if (!place_start_blocked(core->state, core->standing.ready_nodes, context->vm,
+					 state_at(core->state, WIRE__TABLE__TABLE_NODE, i), room,
+					 sizeof(room)))
+			return WIRE__AGENT_REPLY__CODE__OK;
+	return WIRE__AGENT_REPLY__CODE__UNFIT;
+}
+
+static char *obstacle_of(const struct exec_done *done, Wire__AgentReply__Code code)
+{
+	char *text = message_cut(code == WIRE__AGENT_REPLY__CODE__UNFIT ? done->text : "",
 				 OBSTACLE_MAX);
 
 	wire_text_line(text);
@@ -55,13 +83,14 @@ void exec_tell_way_on(struct vm_context *context)
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	_cleanup_(freep) char *obstacle = NULL;
 	const struct exec_done *done;
+	Wire__AgentReply__Code code;
 
 	/* During an action the disks may not be those of the record. */
 	if (!op || context->vm->action != WIRE__VM__ACTION__NO_ACTION)
 		return;
 	done = fresh_check(context, op, !state_cluster(core->state)->halt);
-	if (!done || (done->code != WIRE__AGENT_REPLY__CODE__OK &&
-		      done->code != WIRE__AGENT_REPLY__CODE__UNFIT) ||
+	code = done ? check_result(context, done) : WIRE__AGENT_REPLY__CODE__FAILED;
+	if ((code != WIRE__AGENT_REPLY__CODE__OK && code != WIRE__AGENT_REPLY__CODE__UNFIT) ||
 	    (told->answer_ms == done->at_ms && told->epoch == core->standing.epoch))
 		return;
 	told->answer_ms = done->at_ms;
@@ -72,7 +101,7 @@ void exec_tell_way_on(struct vm_context *context)
 	/* An older version then takes it for no migration, and for no work on a disk. */
 	result.job = UINT64_MAX;
 	result.checked_for = op;
-	result.obstacle = obstacle = obstacle_of(done);
+	result.obstacle = obstacle = obstacle_of(done, code);
 	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
 	news.progress = &result;
 	broadcast_send(core, &news, context->update);
@@ -110,13 +139,14 @@ bool exec_may_restart(struct vm_context *context, uint64_t key)
 {
 	const struct exec_done *done = fresh_check(context, key, true);
 	_cleanup_(freep) char *obstacle = NULL, *text = NULL;
+	Wire__AgentReply__Code code = done ? check_result(context, done) : 0;
 
-	if (!done || done->code != WIRE__AGENT_REPLY__CODE__UNFIT)
-		return done;
+	if (code != WIRE__AGENT_REPLY__CODE__UNFIT)
+		return done && code != WIRE__AGENT_REPLY__CODE__REFUSED;
 	if (context->local->way_on.refused == key)
 		return false;
 	context->local->way_on.refused = key;
-	obstacle = obstacle_of(done);
+	obstacle = obstacle_of(done, code);
 	text = mem_printf(MSG_VM_HANG_NO_RESTART, obstacle);
 	propose_warning(context, text);
 	return false;

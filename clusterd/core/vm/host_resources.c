@@ -115,6 +115,13 @@ static bool is_made_for_start(const struct state *state, const char *name)
 	return true;
 }
 
+bool host_resource_is_lacked(const struct state *state, const Wire__NodeFacts *facts,
+			     const char *name)
+{
+	return host_resource_is_in(facts->lacks, facts->n_lacks, name) &&
+	       !is_made_for_start(state, name);
+}
+
 bool host_resource_is_written(const Wire__Essence *essence, const char *name)
 {
 	for (size_t i = 0; i < essence->n_disks; i++)
@@ -131,8 +138,7 @@ const char *host_resource_missing(const struct state *state, const Wire__Essence
 	size_t at = 0;
 
 	while (facts->n_lacks && (name = host_resource_next(essence, &at))) {
-		if (!host_resource_is_in(facts->lacks, facts->n_lacks, name) ||
-		    is_made_for_start(state, name))
+		if (!host_resource_is_lacked(state, facts, name))
 			continue;
 		if (file_of(name))
 			snprintf(room, size, MSG_VM_NODE_LACKS_DIRECTORY, file_of(name));
@@ -321,6 +327,13 @@ const char *host_resource_next_below(const Wire__Vm *vm, size_t *at)
 	return NULL;
 }
 
+bool host_resource_is_summary(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash && strcmp(slash + 1, "*") == 0;
+}
+
 void host_resource_each_reported(const struct state *state,
 				 void (*take)(void *context, const char *name), void *context)
 {
@@ -332,6 +345,7 @@ void host_resource_each_reported(const struct state *state,
 
 			if ((file->role == WIRE__NEEDED_FILE__ROLE__BACKING ||
 			     file->role == WIRE__NEEDED_FILE__ROLE__DATA) &&
+			    !host_resource_is_summary(file->path) &&
 			    !host_resource_is_on_volume(state, file->path))
 				take(context, file->path);
 		}

@@ -38,13 +38,16 @@ const char *host_resource_next_below(const Wire__Vm *vm, size_t *at);
 void host_resource_each_reported(const struct state *state,
 				 void (*take)(void *context, const char *name), void *context);
 
+/* The path in a node's report stands for files that it had no room to name (needed_files.h). */
+bool host_resource_is_summary(const char *path);
+
 /* In the sorted list of a node's facts. */
 bool host_resource_is_in(char *const *names, size_t n, const char *name);
 
-/*
- * NULL, or the first that the node lacks, in words after its name. A device for a disk that all
- * nodes lack is none: it may be made when the VM starts.
- */
+/* A device for a disk that all nodes lack does not count: it may be made when the VM starts. */
+bool host_resource_is_lacked(const struct state *state, const Wire__NodeFacts *facts,
+			     const char *name);
+/* NULL, or the first that the node lacks, in words after its name. */
 const char *host_resource_missing(const struct state *state, const Wire__Essence *essence,
 				  const Wire__NodeFacts *facts, char *room, size_t size);
 /* Is that a disk that the VM writes? */

@@ -11,11 +11,13 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/way_on.h"
 #include "clusterd/core/volume/stale_image.h"
+#include "messages/judge.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -35,6 +37,8 @@ struct evacuee {
 	enum drain_stage stage;
 	unsigned tries;			/* in it */
 	uint64_t tried;			/* nodes to which it did not come */
+	bool awaited;			/* its owner's check is */
+	uint32_t planned;		/* its target, while no migration on record names that */
 	uint64_t next_ms;		/* neither sent nor looked for a place before */
 	uint64_t until_ms, until_wall_ms; /* it has left, and is waited for so long */
 	uint64_t stuck_ms;		/* there is no place for it since; 0 = there was one … */
@@ -45,8 +49,9 @@ struct drain {
 	const Wire__Node *node;
 	enum drain_stage stage;
 	size_t there, busy;		/* VMs to go, and those of them that need a while */
-	struct evicted_vm *vms;	/* to be sent now */
+	struct evicted_vm *vms;		/* to be given a target now */
 	size_t vms_n;
+	bool partner_awaited;		/* one of them with together= waits for its check */
 	char stays[WIRE_TEXT_MAX]; /* what keeps the first one of the rest */
 	size_t stays_n;
 	const Wire__Vm *left;		/* the first one that is set to stay, and how many are */
@@ -141,6 +146,15 @@ static Wire__Vm__Drain drain_method(const struct drain *drain, const Wire__Vm *v
 	return WIRE__VM__DRAIN__LIVE;
 }
 
+static enum judge_way drain_way(const struct drain *drain, const Wire__Vm *vm)
+{
+	Wire__Vm__Drain method = drain_method(drain, vm);
+
+	return method == WIRE__VM__DRAIN__LIVE	  ? JUDGE_LIVE
+	       : method == WIRE__VM__DRAIN__QUICK ? JUDGE_BY_SAVING
+						  : JUDGE_BY_START;
+}
+
 /* The nodes on which a try of this drain has shown that the VM cannot be restored there. */
 static uint64_t nodes_without_restore(const struct drain *drain, const Wire__Vm *vm)
 {
@@ -225,20 +239,24 @@ static void drain_give_up_vm(struct core *core, struct drain *drain, const Wire_
 	drain_cannot_move(core, drain, vm, why, update);
 }
 
-/* A VM that is to be stopped, and started elsewhere, waits for its owner's check. */
+/*
+ * A VM that is to be stopped, and started elsewhere, waits for its owner's check. It gets its
+ * target with the others all the same, as it does in the plan of clusterctl.
+ */
 static void drain_queue_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
-			   const struct evacuee *evacuee, struct update *update)
+			   struct evacuee *evacuee, struct update *update)
 {
-	struct evicted_vm evicted = { vm, drain_method(drain, vm), evacuee->tried };
+	struct evicted_vm evicted = { vm, drain_method(drain, vm), evacuee->tried,
+				      evacuee->planned };
 	char why[WIRE_TEXT_MAX];
 	enum way_on way = leader_way_on(core, vm, why, sizeof(why), update);
 
 	if (evicted.method == WIRE__VM__DRAIN__QUICK)
 		evicted.avoided = nodes_without_restore(drain, vm) ?: evacuee->tried;
-	if (way == WAY_ON_CLEAR)
+	evacuee->awaited = way == WAY_ON_AWAITED;
+	drain->partner_awaited |= evacuee->awaited && *vm->together;
+	if (way == WAY_ON_CLEAR || evacuee->awaited)
 		drain->vms[drain->vms_n++] = evicted;
-	else if (way == WAY_ON_AWAITED)
-		drain->busy++;
 	else
 		say_stays(drain, why);
 }
@@ -246,8 +264,9 @@ static void drain_queue_vm(struct core *core, struct drain *drain, const Wire__V
 static void drain_check_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
 			   struct update *update)
 {
-	const struct evacuee *evacuee = evacuee_of(core, drain, vm->id);
-	char why[WIRE_NAME_MAX + 100];
+	struct evacuee *evacuee = evacuee_of(core, drain, vm->id);
+	const char *obstacle = judge_definition(vm, drain_way(drain, vm));
+	char why[WIRE_TEXT_MAX];
 
 	if (vm->unmanaged) {
 		snprintf(why, sizeof(why), MSG_VM_IS_UNMANAGED, vm->name);
@@ -257,6 +276,9 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 		leader_save_overdue(core, vm, update);
 	} else if (vm->drain == WIRE__VM__DRAIN__LEAVE) {
 		drain_cannot_move(core, drain, vm, "", update);
+	} else if (obstacle) {
+		record_linef(why, sizeof(why), MSG_JUDGE_CANNOT_LEAVE, vm->name, obstacle);
+		drain_cannot_move(core, drain, vm, why, update);
 	} else if (core->now_ms < evacuee->next_ms) {
 		update_wake(update, evacuee->next_ms);
 		if (is_stuck(core, drain, vm, evacuee))
@@ -303,6 +325,7 @@ static void drain_evict_vm(struct core *core, const struct drain *drain, const W
 	struct evacuee *evacuee = evacuee_of(core, drain, vm->id);
 
 	evacuee->tries++;
+	evacuee->planned = vm->drain == WIRE__VM__DRAIN__STOP ? to : 0;
 	evacuee->tried |= vm_phase_bit(to);
 	evacuee->stuck_ms = 0;
 	free(steal_ptr(evacuee->why));
@@ -342,15 +365,28 @@ static void send_all(struct core *core, struct drain *drain, struct update *upda
 		place_evacuees(core->state, &core->loads, core->standing.ready_nodes, drain->vms,
 			       drain->vms_n, places);
 	for (size_t i = 0; i < drain->vms_n; i++) {
+		const Wire__Vm *vm = state_vm(core->state, places[i].vm);
+		struct evacuee *evacuee = evacuee_of(core, drain, vm->id);
+
 		if (!places[i].node) {
 			wait_for_place(core, drain, &places[i], update);
 			continue;
 		}
 		drain->busy++;
-		drain_evict_vm(core, drain, state_vm(core->state, places[i].vm), places[i].node,
-			       update);
+		if (!evacuee->awaited && !(drain->partner_awaited && *vm->together))
+			drain_evict_vm(core, drain, vm, places[i].node, update);
+		else if (!evacuee->planned)
+			evacuee->planned = places[i].node;
 	}
 	free(places);
+}
+
+uint32_t leader_drain_target(const struct core *core, const Wire__Vm *vm)
+{
+	const struct evacuee *evacuee = idmap_get(&core->leader->evacuees, vm->id);
+	const Wire__Node *from = evacuee ? state_node(core->state, vm->last_node) : NULL;
+
+	return from && from->drain && from->drain->op == evacuee->op ? evacuee->planned : 0;
 }
 
 /* ---- the end ---- */

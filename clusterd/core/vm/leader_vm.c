@@ -406,7 +406,7 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 			continue;
 		starts.vms[starts.n] = vm;
 		starts.avoided[starts.n] = nodes_to_avoid(core, vm);
-		starts.stays[starts.n++] = stay_on(core, vm);
+		starts.stays[starts.n++] = leader_drain_target(core, vm) ?: stay_on(core, vm);
 	}
 	place_if_due(core, &starts, update);
 	free(starts.vms);

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
-# files that are deleted, replaced or on one node alone; a fixed port; VMs that must stay together
+# files that are deleted, replaced or on one node alone; a fixed port; VMs that must stay together; a drain
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh
@@ -18,6 +18,7 @@ define() {
 on_n1() { done_ lab exec n1 "$@"; }
 files_missing() { [[ $(ctl status --json | field '" ".join(p["name"] for p in d["file_problems"])' || true) == "$1" ]]; }
 has_warning() { vm_of "$1" '" ".join(d["warnings"])' | grep -E "$2" >/dev/null; }
+is_tidy() { [[ $(vm_of "$1" 'not d["carries"]') == true ]]; }
 status_says() { { ctl status || true; } | grep -F "$1" >/dev/null; }
 may_go() { [[ $(ctl why-not "$1" "$2" --json | field 'd["answer"]') == "$3" ]]; }
 # all_refuse NAME NODE PATTERN: the forecasts and the move itself name the same cause.
@@ -28,6 +29,9 @@ all_refuse() {
 	refused 1 "$3" ctl vm migrate "$1" "$2" --quick
 }
 on_n1 sh -c "mkdir -p $dir; cd $dir; truncate -s 8M cd.img one.img two.img three.img setup.iso"
+for node in n1 n2; do
+	done_ lab exec $node ip link add br5 up type bridge
+done
 
 note "a backing file on one node's own disk, and another file by that name on the next node"
 for node in n1 n2; do
@@ -103,6 +107,48 @@ until_true "two has followed" runs_on two n3
 for name in one two three; do
 	done_ ctl vm stop $name --force
 done
+
+note "a pair with local disks moves, one after the other"
+local_dir=/var/needed-local
+for node in n1 n2; do
+	done_ lab exec $node mkdir $local_dir
+done
+on_n1 truncate -s 1M $local_dir/left.img $local_dir/right.img
+dir=$local_dir define left raw "" --set prefer=n1 --set together=local --stopped
+dir=$local_dir define right raw "" --set prefer=n1 --set together=local --stopped
+for name in left right; do
+	until_true "n2 lacks the disk of $name" may_go $name n2 no
+	done_ ctl vm start $name
+done
+refused 1 "vm migrate left --with-disks" ctl vm migrate left
+has "the answer" "vm migrate right n2 --with-disks" "$(ctl vm migrate left n2 --with-disks 2>&1)"
+done_ ctl vm migrate right n2 --with-disks
+for name in left right; do
+	done_ runs_on $name n2
+	until_true "the old disk of $name is gone" is_tidy $name
+	done_ ctl vm stop $name --force
+done
+
+note "a disk that is renamed below its guest, as NFS does it with a deleted one"
+on_n1 sh -c "cd $dir; truncate -s 1M tray.img tray.iso wired.img"
+define tray raw "$(drive tray.iso hdc)" --set prefer=n1
+on_n1 sh -c "cd $dir; mv tray.img .nfs01; cp .nfs01 tray.img"
+refused 1 "$dir/tray.img[) ].*replaced" ctl vm migrate tray n2
+on_n1 mv $dir/.nfs01 $dir/tray.img
+
+note "a drain empties a CD drive, and stops a VM whose bridge only the other nodes still have"
+has_bridge() { [[ $(node_of "$1" '"br5" in d["facts"]["bridges"]') == true ]]; }
+until_true "n1 has its bridge" has_bridge n1
+until_true "n2 has its bridge" has_bridge n2
+define wired raw "<interface type='bridge'><source bridge='br5'/></interface>" \
+	--set prefer=n1 --set drain=stop --set stop_timeout=1s
+on_n1 sh -c "ip link delete br5; rm $dir/tray.iso"
+done_ ctl vm pause tray
+answer=$(ctl node drain n1 2>&1) || fail "the drain has failed: $answer"
+has "its answer" "vm tray runs with drive hdc empty" "$answer"
+done_ runs_on wired n2
+has "what why-not says" "is drained" "$(ctl why-not wired n1)"
+equal "a reason for the pause" "" "$(ctl vm show tray | grep '^paused' || true)"
 remove_vms
 guests=()
 on_n1 rm -r $dir

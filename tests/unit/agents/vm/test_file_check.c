@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "process/run.h"
 #include "tests/unit/unit.h"
+#include "wire/limits.h"
 #include "wire/message.h"
 
 /* In memory, which is no storage that nodes share. */
@@ -127,6 +128,69 @@ static void test_replaced(void)
 	end();
 }
 
+/* NFS renames a file that is deleted while it is open. */
+static void test_renamed(void)
+{
+	_cleanup_(freep) char *path = NULL;
+	int fd;
+
+	begin();
+	path = mem_printf("%s/v/a/split.qcow2", top);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	CU_ASSERT_FALSE(image_files_holds_other(getpid(), path));
+	shell("mv v/a/split.qcow2 v/a/.nfs01; cp v/a/.nfs01 v/a/split.qcow2");
+	CU_ASSERT(image_files_holds_other(getpid(), path));
+	shell("ln -f v/a/.nfs01 v/a/split.qcow2");
+	CU_ASSERT_FALSE(image_files_holds_other(getpid(), path));
+	close(fd);
+	end();
+}
+
+/* So many VMs lack their disk, spread over so many volumes. Returns how many the report lists. */
+static size_t report_losses(size_t n, size_t volumes, bool *ret_incomplete)
+{
+	_cleanup_(wire_freep) Wire__NodeFacts *facts = wire_new(&wire__node_facts__descriptor);
+	_cleanup_(wire_freep) Wire__Watch *watch = wire_new(&wire__watch__descriptor);
+	size_t listed = 0;
+
+	watch->shared_paths = mem_new_array(char *, volumes);
+	while (watch->n_shared_paths < volumes) {
+		watch->shared_paths[watch->n_shared_paths] =
+			mem_printf("%s/%zu", top, watch->n_shared_paths);
+		watch->n_shared_paths++;
+	}
+	watch->files = mem_new_array(Wire__NeededFile *, n);
+	for (size_t i = 0; i < n; i++) {
+		Wire__NeededFile *file = wire_new(&wire__needed_file__descriptor);
+
+		file->path = mem_printf("%s/gone/%zu.raw", watch->shared_paths[i % volumes], i);
+		file->vms = mem_new(uint64_t);
+		file->vms[file->n_vms++] = 1000000 + i;
+		watch->files[watch->n_files++] = file;
+	}
+	file_check_run(watch, own_deleted, NULL, facts);
+	CU_ASSERT_EQUAL(wire_check(&facts->base, NULL), 0);
+	CU_ASSERT(protobuf_c_message_get_packed_size(&facts->base) <= FILE_CHECK_BYTES);
+	*ret_incomplete = false;
+	for (size_t i = 0; i < facts->n_files; i++) {
+		listed += facts->files[i]->n_vms;
+		*ret_incomplete |= !facts->files[i]->path[0];
+	}
+	return listed;
+}
+
+static void test_many_faults(void)
+{
+	bool is_incomplete;
+
+	begin();
+	shell("mkdir $(seq 0 59)");
+	CU_ASSERT(report_losses(FILE_CHECK_MAX, 1, &is_incomplete) == FILE_CHECK_MAX);
+	CU_ASSERT(report_losses(400, 3, &is_incomplete) == 400 && !is_incomplete);
+	CU_ASSERT(report_losses(400, 60, &is_incomplete) < 400 && is_incomplete);
+	end();
+}
+
 /* The check of the agents, which holds at every feature level. */
 static void test_leave(void)
 {
@@ -228,5 +292,6 @@ static void test_damaged_headers(void)
 }
 
 UNIT_MAIN("agents/vm/file_check", { "chains", test_chains }, { "replaced", test_replaced },
+	  { "renamed", test_renamed }, { "many faults", test_many_faults },
 	  { "leave", test_leave }, { "hanging mount", test_hanging_mount },
 	  { "damaged headers", test_damaged_headers })

@@ -412,9 +412,9 @@ static void test_shutdown(void)
 	struct cluster_model *snapshot = load(text, sizeof(text) - 1, why);
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(snapshot);
-	cluster_model_for_drain(snapshot, false);
+	cluster_model_for_drain(snapshot, 0, false);
 	CU_ASSERT_EQUAL(snapshot->drains[1], SNAPSHOT_LEAVE);
-	cluster_model_for_drain(snapshot, true);
+	cluster_model_for_drain(snapshot, 0, true);
 	CU_ASSERT_EQUAL(snapshot->drains[1], SNAPSHOT_STOP);
 	cluster_model_free(snapshot);
 }

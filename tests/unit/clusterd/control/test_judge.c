@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "clusterctl/plan/cluster_model_document.h"
 #include "clusterctl/plan/query.h"
+#include "clusterd/control/live_migration.h"
 #include "clusterd/control/migration_targets.h"
 #include "clusterd/control/planner_export.h"
 #include "clusterd/control/protection.h"
@@ -30,6 +31,11 @@ enum { NODES = 3, VMS_MAX = 7, FIRST_VM = 100, SEEDS = 400 };
 
 #define BASE "/var/lib/base.qcow2"
 
+#define DISK(type, source) \
+	"<disk type='" type "'><driver type='raw' cache='none'/>" source \
+	"<target dev='vdb'/></disk>"
+#define REENLIGHTENED "<hyperv><reenlightenment state='on'/></hyperv>"
+
 /* What the node that checks a VM's files has reported. */
 enum fault { SOUND, DISK_GONE, CD_GONE, OWN_BASE, SHARED_BASE, UNCHECKED_BASE, FAULTS };
 
@@ -40,16 +46,25 @@ struct scene {
 		const char *apart, *together;
 		enum fault fault;
 		bool is_off;		/* it has last run on its node */
+		bool is_summed;		/* the report had no room for the file's name */
+		const char *hyperv;	/* its element */
+		const char *disk;	/* a second one */
+		unsigned next_mib;	/* a pending edit gives it so much */
+		bool stops;		/* drain=stop */
+		uint32_t queued_to;
 		bool is_flat;		/* it last ran without the base that its record names */
 	} vms[VMS_MAX + 1];
 	uint32_t dead;			/* that node is proven off, and its VMs are to restart */
 	uint32_t lacks_base;
+	const char *only_on_n1;		/* the other nodes lack it */
+	uint32_t unlisted;		/* that node has more faults than it can report */
+	uint32_t drained;
 	uint32_t level;			/* 0: the highest */
 };
 
 static void load_scene_node(struct core *core, const struct scene *scene, uint32_t id)
 {
-	Wire__NeededFile notes[VMS_MAX], *list[VMS_MAX];
+	Wire__NeededFile notes[VMS_MAX], *list[VMS_MAX + 1], last = WIRE__NEEDED_FILE__INIT;
 	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
 	Wire__Node node = WIRE__NODE__INIT;
 	char name[8], fence[8], address[16], paths[VMS_MAX][24];
@@ -69,6 +84,7 @@ static void load_scene_node(struct core *core, const struct scene *scene, uint32
 		notes[i].vms = &ids[i];
 		notes[i].n_vms = 1;
 		notes[i].path = is_base ? (char *)BASE : paths[i];
+		notes[i].path = scene->vms[i].is_summed ? (char *)"/v/*" : notes[i].path;
 		notes[i].role = is_base		   ? WIRE__NEEDED_FILE__ROLE__BACKING
 				: fault == CD_GONE ? WIRE__NEEDED_FILE__ROLE__MEDIUM
 						   : WIRE__NEEDED_FILE__ROLE__DISK;
@@ -77,6 +93,8 @@ static void load_scene_node(struct core *core, const struct scene *scene, uint32
 						     : WIRE__NEEDED_FILE__FOUND__THERE;
 		list[facts.n_files++] = &notes[i];
 	}
+	if (scene->unlisted == id)
+		list[facts.n_files++] = &last;
 	snprintf(name, sizeof(name), "n%u", id % 10);
 	snprintf(fence, sizeof(fence), "bmc%u", id % 10);
 	snprintf(address, sizeof(address), "10.0.0.%u", id % 10);
@@ -87,6 +105,9 @@ static void load_scene_node(struct core *core, const struct scene *scene, uint32
 	facts.n_volumes = 1;
 	facts.lacks = lacks;
 	facts.n_lacks = scene->lacks_base == id;
+	if (scene->only_on_n1 && id != 1)
+		lacks[facts.n_lacks++] = (char *)scene->only_on_n1;
+	node.drained = scene->drained == id;
 	node.id = id;
 	node.name = name;
 	node.address = address;
@@ -100,11 +121,13 @@ static char *definition_of(const struct scene_vm *of, char name)
 {
 	return mem_printf(
 		"<domain type='qemu'><name>%c</name><memory unit='MiB'>%u</memory><vcpu>1</vcpu>"
-		"<devices><disk type='file' device='disk'><driver type='qcow2' cache='none'/>"
+		"<features>%s</features><devices>%s"
+		"<disk type='file' device='disk'><driver type='qcow2' cache='none'/>"
 		"<source file='/v/%c.qcow2'/>%s<target dev='vda'/></disk>"
 		"<disk type='file' device='cdrom'><source file='/v/%c.iso'/>"
 		"<target dev='sdc'/></disk><graphics type='vnc' port='%d'/></devices></domain>",
-		name, of->memory_mib ? of->memory_mib : 512, name,
+		name, of->memory_mib ? of->memory_mib : 512, of->hyperv ?: "",
+		of->disk ?: "", name,
 		of->fault >= OWN_BASE
 			? "<backingStore type='file'><source file='" BASE "'/></backingStore>" : "",
 		name, of->port ? (int)of->port : -1);
@@ -117,7 +140,9 @@ static void load_scene_vm(struct core *core, const struct scene *scene, size_t i
 	Wire__Operation restart = WIRE__OPERATION__INIT;
 	char name[] = { (char)('a' + i), 0 }, why[200], chain[DOMAIN_CHAIN_DIGEST_SIZE];
 	_cleanup_(freep) char *xml = definition_of(of, name[0]);
+	Wire__Vm__Queued queued = WIRE__VM__QUEUED__INIT;
 	Wire__Vm vm = WIRE__VM__INIT;
+	Wire__Essence live;
 
 	CU_ASSERT_EQUAL_FATAL(domain_essence_read(xml, strlen(xml), NULL, &vm.essence, why,
 						  sizeof(why)), 0);
@@ -128,6 +153,14 @@ static void load_scene_vm(struct core *core, const struct scene *scene, size_t i
 		domain_chain_digest((Wire__Disk *[]){ &ran }, 1, chain);
 		vm.chain_last = chain;
 	}
+	if (of->next_mib) {
+		live = *vm.essence;
+		vm.live = &live;
+		vm.essence->memory_mib = of->next_mib;
+	}
+	queued.to = of->queued_to;
+	vm.queued = queued.to ? &queued : NULL;
+	vm.drain = of->stops ? WIRE__VM__DRAIN__STOP : WIRE__VM__DRAIN__LIVE;
 	vm.id = FIRST_VM + i;
 	vm.name = name;
 	vm.xml = xml;
@@ -292,6 +325,27 @@ static void test_causes(void)
 		{ { { { 1, .fault = DISK_GONE } } }, JUDGE_NO,
 		  "cannot run it: its disk image /v/a.qcow2 is missing, as n1 reports",
 		  "its disk image /v/a.qcow2 is missing", true },
+		{ { { { 1, .fault = DISK_GONE, .is_summed = true } } }, JUDGE_NO,
+		  "its disk image /v/a.qcow2 is missing", "/v/a.qcow2 is missing", true },
+		{ { { { 1, .fault = DISK_GONE, .is_summed = true,
+			.disk = DISK("file", "<source file='/v/more.raw'/>") } } }, JUDGE_NO,
+		  "a disk image of it in /v/ is missing", "in /v/ is missing", true },
+		{ { { { 1 } }, .unlisted = 1 }, JUDGE_UNKNOWN, "n1 has found more faults",
+		  "n1 has found more faults", true },
+		{ { { { 1, .disk = DISK("block", "<source dev='/dev/vg/a'/>") } },
+		    .only_on_n1 = "/dev/vg/a" }, JUDGE_NO, "has no /dev/vg/a", "has no /dev/vg/a",
+		  false },
+		{ { { { 1, .disk = DISK("volume", "<source pool='p' volume='a'/>") } },
+		    .only_on_n1 = "p/a" }, JUDGE_NO, "has no p/a", "in a pool of libvirt", false },
+		{ { { { 1, .disk = DISK("file", "<source file='/v/more.raw'/><backingStore "
+					"type='block'><source dev='/dev/vg/a'/>"
+					"</backingStore>") } },
+		    .only_on_n1 = "/dev/vg/a" }, JUDGE_NO, "has no /dev/vg/a", "has no /dev/vg/a",
+		  true },
+		{ { { { 1, .hyperv = "<hyperv mode='passthrough'/>" } } }, JUDGE_NO,
+		  "neither migrates nor saves", "", true },
+		{ { { { 1, .hyperv = REENLIGHTENED } } }, JUDGE_YES, "", "", true },
+		{ { { { 1 } }, .drained = 2 }, JUDGE_NO, "takes no VMs", "", true },
 		{ { { { 1, .fault = OWN_BASE } } }, JUDGE_NO,
 		  "does not share its backing file " BASE ", which is on the own storage of n1",
 		  "its backing file " BASE " is not on a volume", false },
@@ -397,6 +451,51 @@ static void test_problems(void)
 	stage_free(&stage);
 }
 
+static void test_reenlightened(void)
+{
+	static const struct scene scene = { { { 1, .hyperv = REENLIGHTENED } } };
+	_cleanup_(buf_free) struct buf warning = { 0 };
+	char why[JUDGE_WHY_SIZE];
+	struct stage stage;
+
+	stage_set(&stage, &scene);
+	CU_ASSERT(live_obstacle(&stage.source, vm_at(&stage, 0), &warning));
+	CU_ASSERT(message_is(buf_str(&warning), MSG_JUDGE_REENLIGHTENED));
+	CU_ASSERT_EQUAL(judge_move(&stage.judge, vm_at(&stage, 0), JUDGE_BY_SAVING, 0, why,
+				   sizeof(why)), 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), "does not restore"));
+	stage_free(&stage);
+}
+
+/* b has a local disk, and a must stay with it. */
+static void test_pair_with_disks(void)
+{
+	static const struct scene scene = {
+		{ { 1, .together = "x" },
+		  { 1, .together = "x", .disk = DISK("file", "<source file='/var/b.raw'/>") } },
+		.only_on_n1 = "/var/b.raw",
+	};
+	_cleanup_(buf_free) struct buf said = { 0 };
+	char why[JUDGE_WHY_SIZE];
+	struct stage stage;
+
+	stage_set(&stage, &scene);
+	for (uint32_t to = 0; to <= 2; to += 2) {
+		stage.judge.with_disks = false;
+		CU_ASSERT_EQUAL(judge_move(&stage.judge, vm_at(&stage, 0), JUDGE_LIVE, to, why,
+					   sizeof(why)), 0);
+		CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), "vm migrate b --with-disks"));
+		stage.judge.with_disks = true;
+		for (size_t i = 0; i < 2; i++)
+			CU_ASSERT_EQUAL(judge_move(&stage.judge, vm_at(&stage, i), JUDGE_LIVE, to,
+						   why, sizeof(why)), 2);
+	}
+	judge_say_partners(stage.source.state, vm_at(&stage, 0), state_node(stage.source.state, 2),
+			   &said);
+	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(buf_str(&said)), "migrate b n2 --with-disks"));
+	stage_free(&stage);
+}
+
 /* ---- random ---- */
 
 static struct scene random_scene(struct rng *rng)
@@ -488,6 +587,66 @@ static void test_all_agree(void)
 	CU_ASSERT(protected > SEEDS / 4 && unprotected > SEEDS / 4);
 }
 
+/* Returns how many VMs get a target when n1 is drained. */
+static unsigned compare_drains(struct scene scene, uint64_t seed)
+{
+	struct plan_query query = { .kind = PLANNING_DRAIN, .nodes = plan_bit(1) };
+	struct placement_request places[VMS_MAX];
+	struct evicted_vm leaving[VMS_MAX];
+	uint32_t planned[VMS_MAX] = { 0 };
+	struct cluster_model *model;
+	struct stage stage;
+	unsigned moved = 0;
+	size_t n = 0;
+
+	stage_set(&stage, &scene);
+	model = model_of(&stage, NULL);
+	cluster_model_for_drain(model, query.nodes, false);
+	plan_query_run(model, &query);
+	for (size_t i = 0; i < query.plan.steps_n; i++)
+		planned[model->cluster.vms[query.plan.steps[i].vm].vm - FIRST_VM] =
+			query.plan.steps[i].to;
+	plan_query_done(&query);
+	cluster_model_free(model);
+	stage_free(&stage);
+	scene.drained = 1;
+	stage_set(&stage, &scene);
+	for (size_t i = 0; scene.vms[i].node; i++)
+		if (vm_at(&stage, i)->owner == 1)
+			leaving[n++] =
+				(struct evicted_vm){ vm_at(&stage, i), vm_at(&stage, i)->drain };
+	if (n)
+		place_evacuees(stage.source.state, NULL, stage.judge.ready, leaving, n, places);
+	for (size_t i = 0; i < n; i++) {
+		if (places[i].node != planned[places[i].vm - FIRST_VM])
+			printf("seed %u: VM %u\n", (unsigned)seed, (unsigned)places[i].vm);
+		CU_ASSERT_EQUAL(places[i].node, planned[places[i].vm - FIRST_VM]);
+		moved += places[i].node != 0;
+	}
+	stage_free(&stage);
+	return moved;
+}
+
+static void test_drain_as_planned(void)
+{
+	unsigned moved = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		struct rng rng = { seed };
+		struct scene scene = random_scene(&rng);
+
+		for (struct scene_vm *vm = scene.vms; vm->node; vm++) {
+			vm->stops = !rng_below(&rng, 4);
+			vm->next_mib = rng_below(&rng, 4) ? 0 : 256U << rng_below(&rng, 5);
+			if (vm->node != 1 && !vm->is_off && !rng_below(&rng, 4))
+				vm->queued_to = vm->node == 2 ? 3 : 2;
+		}
+		moved += compare_drains(scene, seed);
+	}
+	CU_ASSERT(moved > SEEDS / 2);
+}
+
 UNIT_MAIN("clusterd/control/judge", { "causes", test_causes },
 	  { "one node less", test_one_node_less }, { "problems", test_problems },
-	  { "all agree", test_all_agree })
+	  { "reenlightened", test_reenlightened }, { "pair with disks", test_pair_with_disks },
+	  { "all agree", test_all_agree }, { "drain as planned", test_drain_as_planned })

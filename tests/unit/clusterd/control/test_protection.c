@@ -395,7 +395,8 @@ static void test_disks(void)
 		{ { .source = on_volume, .cache = writeback, .readonly = true }, "", { 0 },
 		  false },
 		{ { .source = on_volume, .cache = direct }, "", { 0 }, false },
-		{ { .source = on_volume, .kind = network, .cache = by_default }, "", { 0 },
+		{ { .source = on_volume, .kind = network, .cache = by_default }, "",
+		  { [4] = "disk vda (/srv/vms/a) is reached over the network, and the cluster" },
 		  false },
 		{ { .cache = by_default }, "", { 0 }, false },
 	};

@@ -659,6 +659,26 @@ static void test_stop_without_way_on(void)
 	world_free(world);
 }
 
+/* The plan gives n2 to the larger VM, however long its check and its shutdown take. */
+static void test_stop_keeps_its_target(void)
+{
+	struct world *world = world_new(3);
+
+	world_add_vm(world, "large", 2048);
+	world_settle(world, 3000);
+	world_add_vm(world, "small", 512);
+	world_settle(world, 3000);
+	world_move(world, "small", 1, WIRE__VM_MOVE__HOW__LIVE);
+	world_settle(world, 30000);
+	CU_ASSERT(world_runs(world, "large") == 1 && world_runs(world, "small") == 1);
+	world_set(world, "large", "drain", "stop");
+	drain(world, 1, 0);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_runs(world, "large"), 2);
+	CU_ASSERT_EQUAL(world_runs(world, "small"), 3);
+	world_free(world);
+}
+
 static void test_no_turn_to_quick(void)
 {
 	struct world *world = world_with_six();
@@ -770,6 +790,7 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "failback_in_flight_at_first_level", test_failback_in_flight_at_first_level },
 	  { "first_level", test_first_level },
 	  { "stop_without_way_on", test_stop_without_way_on },
+	  { "stop_keeps_its_target", test_stop_keeps_its_target },
 	  { "no_turn_to_quick", test_no_turn_to_quick }, { "saved_returns", test_saved_returns },
 	  { "lost_is_no_success", test_lost_is_no_success },
 	  { "ended_on_the_way", test_ended_on_the_way },
