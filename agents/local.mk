@@ -44,6 +44,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/fence/quote.h \
 	%D%/hook/ask_daemon.c \
 	%D%/hook/ask_daemon.h \
+	%D%/hook/monitor_link.c \
+	%D%/hook/monitor_link.h \
 	%D%/hook/tls_file.c \
 	%D%/hook/tls_file.h \
 	%D%/hook/vlans.c \
@@ -292,6 +294,7 @@ unit_tests += \
 	tests/unit/agents/dlm/test_ask_daemon \
 	tests/unit/agents/fence/test_call \
 	tests/unit/agents/hook/test_ask_daemon \
+	tests/unit/agents/hook/test_monitor_link \
 	tests/unit/agents/hook/test_tls_file \
 	tests/unit/agents/common/test_addresses \
 	tests/unit/agents/vm/test_file_check \

@@ -9,6 +9,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 %C%_libdomain_a_SOURCES = \
 	%D%/allowed.c \
 	%D%/allowed.h \
+	%D%/arrival_options.c \
+	%D%/arrival_options.h \
 	%D%/boot_medium.c \
 	%D%/boot_medium.h \
 	%D%/canonical.c \
@@ -91,8 +93,6 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/refusal.h \
 	%D%/running.c \
 	%D%/running.h \
-	%D%/tls_policy.c \
-	%D%/tls_policy.h \
 	%D%/sandbox.c \
 	%D%/sandbox.h \
 	%D%/screen.c \
@@ -136,6 +136,7 @@ unit_tests += \
 	tests/unit/domain/test_foreign_vm \
 	tests/unit/domain/test_hardware \
 	tests/unit/domain/test_allowed \
+	tests/unit/domain/test_arrival_options \
 	tests/unit/domain/test_compare \
 	tests/unit/domain/test_import \
 	tests/unit/domain/test_template \
@@ -145,7 +146,6 @@ unit_tests += \
 	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \
 	tests/unit/domain/test_running \
-	tests/unit/domain/test_tls_policy \
 	tests/unit/domain/test_sandbox \
 	tests/unit/domain/test_volume_path \
 	tests/unit/domain/test_image_owner tests/unit/domain/test_disk_policy \

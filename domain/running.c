@@ -8,7 +8,7 @@
 #include "domain/definition.h"
 #include "domain/hardware.h"
 #include "domain/metadata.h"
-#include "domain/tls_policy.h"
+#include "domain/arrival_options.h"
 #include "domain/xml_tree.h"
 #include "wire/message.h"
 
@@ -57,9 +57,10 @@ char *domain_running_definition(const char *live, const char *inactive)
 	struct domain_mark mark;
 
 	if (domain_metadata(live, strlen(live), &mark) < 0) {
-		_cleanup_(freep) char *plain = domain_tls_policy_drop(live);
+		_cleanup_(freep) char *plain = domain_arrival_options_drop(live);
 
 		return running_with_defined_cpu(plain, inactive);
 	}
-	return domain_tls_policy_drop(running_is_same(live, inactive, &mark) ? inactive : live);
+	return domain_arrival_options_drop(running_is_same(live, inactive, &mark) ? inactive
+										  : live);
 }

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "agents/hook/ask_daemon.h"
+#include "agents/hook/monitor_link.h"
 #include "agents/hook/tls_file.h"
 #include "agents/hook/vlans.h"
 #include "agents/vm/device/tap_vlan.h"
@@ -29,7 +30,7 @@
 #include "base/cleanup.h"
 #include "conf/conf.h"
 #include "conf/state_file.h"
-#include "domain/tls_policy.h"
+#include "domain/arrival_options.h"
 #include "process/clock.h"
 
 enum { LIMIT_MS = 2000, PATH_SIZE = 150 };
@@ -155,7 +156,8 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 		return refuse_unasked(*wrong ? wrong : why);
 	if (answer == HOOK_MAY_NOT ||
 	    (strcmp(operation, "start") == 0 &&
-	     !hook_enter_vlans(xml, tap_vlan_set, why, sizeof(why))))
+	     (!hook_enter_vlans(xml, tap_vlan_set, why, sizeof(why)) ||
+	      !hook_monitor_link_make("", xml, guest.uuid, why, sizeof(why)))))
 		return hook_refuse(why);
 	/* A guest that was taken over while it ran has no mark. */
 	if (!hook_announces(operation) || (!guest.marked && !managed))
@@ -170,8 +172,10 @@ static int hook_forget_guest(const char *dir, uint64_t deadline_ms)
 	size_t len = 0;
 	_cleanup_(freep) char *xml = read_input(&len, deadline_ms);
 
-	if (xml && hook_read_xml(xml, len, &guest) == 0)
+	if (xml && hook_read_xml(xml, len, &guest) == 0) {
 		hook_forget(dir, &guest);
+		hook_monitor_link_remove("", guest.uuid);
+	}
 	return 0;
 }
 

@@ -12,7 +12,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "domain/tls_policy.h"
+#include "domain/arrival_options.h"
 #include "migrate/tls_policy.h"
 
 #define HOST_POLICY "/etc/gnutls/config"

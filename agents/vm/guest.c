@@ -229,6 +229,12 @@ static void note_postcopy(struct agent *agent, struct guest *guest,
 		copy_sockets_limit_accepted(pid, COPY_SOCKETS_POSTCOPY_MS);
 }
 
+static bool may_arrive_by_postcopy(const struct domain_state *observed)
+{
+	return observed->state == DOMAIN_STATE_INCOMING ||
+	       (observed->state == DOMAIN_STATE_RUNNING && domain_state_is_postcopy(observed));
+}
+
 static void note_present(struct agent *agent, struct guest *guest,
 			 const struct domain_state *observed)
 {
@@ -242,8 +248,10 @@ static void note_present(struct agent *agent, struct guest *guest,
 		pthread_mutex_unlock(&agent->lock);
 		guest->present_id = observed->libvirt_id;
 		guest->live_told = false;
-		guest->copy_lost = false;
+		guest->copy_lost = guest->stream_attended = false;
 	}
+	if (!guest->stream_attended && may_arrive_by_postcopy(observed))
+		guest->stream_attended = postcopy_stream_attend(guest->uuid);
 	if (domain_state_is_postcopy(observed))
 		note_postcopy(agent, guest, observed);
 	if (observed->state == DOMAIN_STATE_INCOMING) {

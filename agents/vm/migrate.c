@@ -526,6 +526,7 @@ static void do_postcopy(struct request *request, struct libvirt_connection *link
 		request->guest->move = (struct vm_move){ 0 };
 	pthread_mutex_unlock(&request->agent->lock);
 	if (r == 0) {
+		move.stream = &request->guest->stream;
 		postcopy_run(conn, &move, &outcome);
 		end_move(request, outcome.code == OUTCOME_OK);
 	}

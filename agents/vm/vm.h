@@ -33,6 +33,7 @@
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/result.h"
+#include "migrate/libvirt/postcopy_stream.h"
 #include "migrate/libvirt/stuck_cancel.h"
 #include "migrate/migration_forecast.h"
 #include "wire/schema.pb-c.h"
@@ -116,9 +117,12 @@ struct guest {
 	bool copy_lost; /* it went while its memory was arriving */
 	int torn_id;    /* of one that stood still after a live move failed, and has since */
 	struct stuck_cancel stuck;
+	bool stream_attended; /* in this life; see migrate/libvirt/postcopy_stream.h */
 	bool live_told;
 	uint64_t live_digest; /* of the last report */
 	uint64_t live_raw;    /* of the XML it was read from: most often nothing has changed */
+
+	struct postcopy_stream stream; /* of the worker that has the job of a post-copy */
 
 	atomic_bool in_snapshot; /* a worker is at its snapshots, … */
 	struct vm_disk_job disk_job;   /* … and has this */

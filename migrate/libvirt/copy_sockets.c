@@ -2,7 +2,9 @@
 #include "migrate/libvirt/copy_sockets.h"
 
 #include <dirent.h>
+#include <linux/filter.h>
 #include <linux/tcp.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -15,7 +17,9 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 
-enum { PROBE_S = 2 };
+enum { PROBE_S = 2, FIRST_PORT = 49152, LAST_PORT = 49215, CONNECT_REPEATS = 2 };
+/* The kernel's states of TCP. libc has them in a header that conflicts with linux/tcp.h. */
+enum { STATE_ESTABLISHED = 1, STATE_CONNECTING = 2, STATE_LISTENING = 10 };
 
 static bool socket_was_seen(const struct copy_sockets *sockets, ino_t inode)
 {
@@ -115,9 +119,10 @@ static uint16_t socket_port(int pidfd, int number, int *ret_listens)
 	return is_ip ? address.sin6_port : 0;
 }
 
-static void limit_accepted(int pidfd, DIR *dir, unsigned silence_ms)
+/* An array by port, for free(). The directory can be read again afterwards. */
+static bool *served_ports(int pidfd, DIR *dir)
 {
-	_cleanup_(freep) bool *is_served = mem_new_array(bool, UINT16_MAX + 1);
+	bool *is_served = mem_new_array(bool, UINT16_MAX + 1);
 	const struct copy_sockets none = { 0 };
 	int number, listens = 0;
 	ino_t inode;
@@ -128,6 +133,16 @@ static void limit_accepted(int pidfd, DIR *dir, unsigned silence_ms)
 		is_served[port] |= port && listens;
 	}
 	rewinddir(dir);
+	return is_served;
+}
+
+static void limit_accepted(int pidfd, DIR *dir, unsigned silence_ms)
+{
+	_cleanup_(freep) bool *is_served = served_ports(pidfd, dir);
+	const struct copy_sockets none = { 0 };
+	int number, listens = 0;
+	ino_t inode;
+
 	while ((number = next_new_socket(&none, dir, &inode)) >= 0)
 		if (is_served[socket_port(pidfd, number, &listens)] && !listens)
 			socket_limit(pidfd, number, silence_ms);
@@ -146,6 +161,104 @@ void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms)
 		closedir(dir);
 	}
 	close(pidfd);
+}
+
+static bool address_to_uri(const struct sockaddr_in6 *address, socklen_t size, char *ret_uri)
+{
+	char host[64];
+	unsigned port = ntohs(address->sin6_port);
+
+	if (port < FIRST_PORT || port > LAST_PORT ||
+	    getnameinfo((const struct sockaddr *)address, size, host, sizeof(host), NULL, 0,
+			NI_NUMERICHOST) != 0)
+		return false;
+	snprintf(ret_uri, COPY_SOCKETS_URI_SIZE,
+		 address->sin6_family == AF_INET6 ? "tcp:[%s]:%u" : "tcp:%s:%u", host, port);
+	return true;
+}
+
+static bool socket_is_stream(int fd, enum copy_sockets_end end, const bool *is_served,
+			     char *ret_uri)
+{
+	struct sockaddr_in6 address = { 0 };
+	struct tcp_info info = { 0 };
+	socklen_t size = sizeof(address), info_size = sizeof(info);
+	int repeats = CONNECT_REPEATS;
+
+	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &info_size) < 0 ||
+	    getsockname(fd, (struct sockaddr *)&address, &size) < 0)
+		return false;
+	if (end == COPY_SOCKETS_LISTENING)
+		return info.tcpi_state == STATE_LISTENING &&
+		       address_to_uri(&address, size, ret_uri);
+	/* The client of a console can have any port. getpeername() refuses while it connects. */
+	if ((info.tcpi_state != STATE_ESTABLISHED && info.tcpi_state != STATE_CONNECTING) ||
+	    is_served[address.sin6_port] ||
+	    getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &address, &size) < 0 ||
+	    !address_to_uri(&address, size, ret_uri))
+		return false;
+	/* A new try is quicker than TCP, whose waits grow to a minute. */
+	setsockopt(fd, IPPROTO_TCP, TCP_SYNCNT, &repeats, sizeof(repeats));
+	return true;
+}
+
+static int stream_among(int pidfd, DIR *dir, enum copy_sockets_end end, char *ret_uri)
+{
+	_cleanup_(freep) bool *is_served = served_ports(pidfd, dir);
+	const struct copy_sockets none = { 0 };
+	ino_t inode;
+	int number;
+
+	while ((number = next_new_socket(&none, dir, &inode)) >= 0) {
+		int fd = (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
+
+		if (fd >= 0 && socket_is_stream(fd, end, is_served, ret_uri))
+			return fd;
+		if (fd >= 0)
+			close(fd);
+	}
+	return -1;
+}
+
+/* A copy of the socket's descriptor; -1: there is none. */
+static int stream_open(pid_t pid, enum copy_sockets_end end, char *ret_uri)
+{
+	int pidfd = (int)syscall(SYS_pidfd_open, pid, 0), fd = -1;
+	DIR *dir;
+
+	if (pidfd < 0)
+		return -1;
+	dir = open_descriptors(pid);
+	if (dir) {
+		fd = stream_among(pidfd, dir, end, ret_uri);
+		closedir(dir);
+	}
+	close(pidfd);
+	return fd;
+}
+
+bool copy_sockets_find_stream(pid_t pid, enum copy_sockets_end end,
+			      char ret_uri[COPY_SOCKETS_URI_SIZE])
+{
+	int fd = stream_open(pid, end, ret_uri);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
+/* The connections that it has taken already do not get the filter. */
+void copy_sockets_deafen_listener(pid_t pid)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+	const struct sock_fprog filter = { .len = 1, .filter = &drop };
+	char uri[COPY_SOCKETS_URI_SIZE];
+	int fd = stream_open(pid, COPY_SOCKETS_LISTENING, uri);
+
+	if (fd < 0)
+		return;
+	setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
+	close(fd);
 }
 
 static uint64_t socket_sent(int pidfd, int number)

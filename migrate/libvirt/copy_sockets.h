@@ -7,6 +7,7 @@
 #ifndef MIGRATE_LIBVIRT_COPY_SOCKETS_H
 #define MIGRATE_LIBVIRT_COPY_SOCKETS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -28,9 +29,8 @@ void copy_sockets_free(struct copy_sockets *sockets);
 
 /*
  * The stream of a post-copy is never ended for a silence: this is the most that the setting
- * migration.postcopy_stall_s takes. A new stream would need the monitor of the destination's QEMU,
- * which does not answer while QEMU itself waits for a page. The probes still find a stream that the
- * other side has lost.
+ * migration.postcopy_stall_s takes. TCP outlasts a silence without the help of any agent, which a
+ * new stream needs. The probes still find a stream that the other side has lost.
  */
 enum { COPY_SOCKETS_POSTCOPY_MS = 86400 * 1000 };
 
@@ -39,6 +39,19 @@ enum { COPY_SOCKETS_POSTCOPY_MS = 86400 * 1000 };
  * a new one only when it has lost the old one.
  */
 void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms);
+
+enum { COPY_SOCKETS_URI_SIZE = 80 };
+enum copy_sockets_end { COPY_SOCKETS_OUTGOING, COPY_SOCKETS_LISTENING };
+
+/*
+ * Gives the address, as QEMU takes it, of the migration that the process sends or listens for. It
+ * is known by a port in libvirt's default range. False: there is none, and ret_uri is unchanged.
+ */
+bool copy_sockets_find_stream(pid_t pid, enum copy_sockets_end end,
+			      char ret_uri[COPY_SOCKETS_URI_SIZE]);
+/* That listener ignores all further connections, as if a firewall dropped them. */
+void copy_sockets_deafen_listener(pid_t pid);
+
 /* The bytes that have arrived over all of its present TCP connections. */
 uint64_t copy_sockets_sent(pid_t pid);
 

@@ -43,6 +43,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/other_backup.h \
 	%D%/postcopy.c \
 	%D%/postcopy.h \
+	%D%/postcopy_stream.c \
+	%D%/postcopy_stream.h \
 	%D%/process_origin.c \
 	%D%/process_origin.h \
 	%D%/qemu_monitor.c \

@@ -17,6 +17,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "domain/arrival_options.h"
 #include "domain/hardware.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/copy_sockets.h"
@@ -650,10 +651,22 @@ static int add_disks(const Wire__Carry *carry, virTypedParameterPtr *params, int
 	return r;
 }
 
+char *migrate_next_definition(virDomainPtr domain, bool with_monitor)
+{
+	_cleanup_(freep) char *xml =
+		virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
+	_cleanup_(freep) char *plain = xml ? domain_arrival_options_drop(xml) : NULL;
+
+	if (plain && with_monitor)
+		return domain_monitor_add(plain);
+	return plain && strcmp(plain, xml) != 0 ? mem_strdup(plain) : NULL;
+}
+
 int migrate_add_route(virDomainPtr domain, const struct migration *move,
 		      virTypedParameterPtr *params, int *n, int *max)
 {
-	_cleanup_(freep) char *xml = tls_limit_definition(domain);
+	_cleanup_(freep) char *xml =
+		migrate_next_definition(domain, move->stream && !move->to_older);
 	int r;
 
 	r = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_URI, move->data_uri);

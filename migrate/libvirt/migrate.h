@@ -33,6 +33,8 @@ struct migrate_progress {
 	bool of_disks;    /* the figures are those of the disks; the memory follows */
 };
 
+struct postcopy_stream;
+
 struct migration {
 	const char *libvirt_uri; /* of this node */
 	const char *uuid;
@@ -55,6 +57,7 @@ struct migration {
 	/* Disks to copy into files that the destination has; NULL: none. */
 	const Wire__Carry *carry;
 	struct copy_method method;
+	struct postcopy_stream *stream; /* NULL: it is no post-copy */
 	uint64_t stuck_at; /* result: the bytes that no allowed pause would carry; 0: not so */
 	bool was_aborted;  /* result: by us, for whatever reason */
 
@@ -75,6 +78,12 @@ struct migration {
  */
 void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret);
 
+/*
+ * The definition for the guest's next QEMU, for free(); NULL: libvirt's own will do. It lacks the
+ * options of the last arrival (domain/arrival_options.h), which an older clusterd cannot read.
+ * The TLS policy is also a proof only if the destination's own hook has added it.
+ */
+char *migrate_next_definition(virDomainPtr domain, bool with_monitor);
 /* Adds libvirt's parameters for where the guest goes; -1 with connection_error(). */
 int migrate_add_route(virDomainPtr domain, const struct migration *move,
 		      virTypedParameterPtr *params, int *n, int *max);

@@ -13,6 +13,7 @@
 #include "migrate/libvirt/copy_sockets.h"
 #include "migrate/libvirt/dirty_rate.h"
 #include "migrate/libvirt/other_backup.h"
+#include "migrate/libvirt/postcopy_stream.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stuck_cancel.h"
 #include "migrate/libvirt/tls_limit.h"
@@ -139,6 +140,9 @@ static void watch_look(struct postcopy_watch *w)
 	bool copies;
 
 	copy_sockets_limit(&w->sockets, COPY_SOCKETS_POSTCOPY_MS);
+	if (!w->move->to_older && !postcopy_stream_look(w->move->stream, w->sockets.pid) &&
+	    w->switched)
+		postcopy_stream_resume(w->move->stream, w->domain);
 	copies = tell_job(w);
 	stuck_cancel_watch(&w->stuck, w->link.conn, w->move->uuid);
 	if (w->switched && !copies)
@@ -217,8 +221,9 @@ static void call_and_judge(virDomainPtr domain, virConnectPtr there, const struc
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 }
 
+/* libvirt's resume is left for an older destination, and a stream that this agent never saw. */
 static void reach_and_call(virDomainPtr domain, const struct migration *move, bool has_left,
-			   struct outcome *ret)
+			   bool knows_stream, struct outcome *ret)
 {
 	_cleanup_(connection_close) struct libvirt_connection link = { .uri = move->connect_uri };
 	_cleanup_(connection_domain_freep) virDomainPtr copy = NULL;
@@ -228,6 +233,8 @@ static void reach_and_call(virDomainPtr domain, const struct migration *move, bo
 		call_failed(move, ret);
 	else if (has_left && connection_domain(there, move->uuid, &copy) == -ENOENT)
 		outcome_set(ret, OUTCOME_HOPELESS, "the destination has lost it");
+	else if (has_left && knows_stream)
+		outcome_set(ret, OUTCOME_FAILED, "its memory has not all arrived yet");
 	else
 		call_and_judge(domain, there, move, has_left, ret);
 }
@@ -239,17 +246,23 @@ static void run_watched(virDomainPtr domain, const struct migration *move, bool 
 				    .begun_ms = clock_ms(), .switched = has_left };
 	virConnectPtr conn;
 	pthread_t thread;
+	bool knows_stream;
 	pid_t pid;
 
 	if (qemu_process_find(move->uuid, &pid) == 0)
 		copy_sockets_begin(&w.sockets, pid);
+	if (has_left && !move->to_older)
+		postcopy_stream_look(move->stream, w.sockets.pid);
+	else
+		*move->stream = (struct postcopy_stream){ 0 };
+	knows_stream = *move->stream->uri;
 	if (connection_get(&w.link, &conn) < 0 ||
 	    connection_domain(conn, move->uuid, &w.domain) < 0) {
 		call_failed(move, ret);
 	} else if (pthread_create(&thread, NULL, postcopy_watch_thread, &w) != 0) {
 		outcome_set(ret, OUTCOME_FAILED, "there is no thread for post-copy");
 	} else {
-		reach_and_call(domain, move, has_left, ret);
+		reach_and_call(domain, move, has_left, knows_stream, ret);
 		atomic_store(&w.ended, true);
 		pthread_join(thread, NULL);
 		if (w.is_limited && ret->code != OUTCOME_OK)

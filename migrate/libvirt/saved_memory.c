@@ -16,6 +16,7 @@
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/domain_state.h"
+#include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 
@@ -223,6 +224,7 @@ static int pause_first(virDomainPtr domain, struct halt *ret)
 
 static int memory_save(virDomainPtr domain, const char *path)
 {
+	_cleanup_(freep) char *xml = migrate_next_definition(domain, false);
 	virTypedParameterPtr params = NULL;
 	int n = 0, max = 0, r;
 	unsigned flags = VIR_DOMAIN_SAVE_RUNNING;
@@ -230,6 +232,8 @@ static int memory_save(virDomainPtr domain, const char *path)
 	if (can_write_direct(path))
 		flags |= VIR_DOMAIN_SAVE_BYPASS_CACHE;
 	r = virTypedParamsAddString(&params, &n, &max, VIR_DOMAIN_SAVE_PARAM_FILE, path);
+	if (r == 0 && xml)
+		r = virTypedParamsAddString(&params, &n, &max, VIR_DOMAIN_SAVE_PARAM_DXML, xml);
 	if (r == 0)
 		r = virDomainSaveParams(domain, params, n, flags);
 	virTypedParamsFree(params, n);

@@ -4,7 +4,7 @@
 #include <pthread.h>
 
 #include "base/mem.h"
-#include "domain/tls_policy.h"
+#include "domain/arrival_options.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/tls_policy.h"
 #include "process/clock.h"
@@ -76,14 +76,6 @@ void tls_question_free(struct tls_question *question)
 	free(question->connect_uri);
 	free(question->uuid);
 	free(question);
-}
-
-char *tls_limit_definition(virDomainPtr domain)
-{
-	_cleanup_(freep) char *xml =
-		virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
-
-	return xml && domain_tls_policy_is_in(xml) ? domain_tls_policy_drop(xml) : NULL;
 }
 
 void tls_limit_say(enum tls_limit_cause cause, bool to_older, enum outcome_code code,

@@ -24,13 +24,6 @@ bool tls_question_says_lifted(struct tls_question *question);
 /* The thread may outlive this. */
 void tls_question_free(struct tls_question *question);
 
-/*
- * The definition without the policy of this node, for free(); NULL: the guest goes as it is. Only
- * the destination's hook may add the policy: it is no proof otherwise, and an older clusterd cannot
- * read it.
- */
-char *tls_limit_definition(virDomainPtr domain);
-
 /* Says why the guest does not move, and what to do. */
 enum tls_limit_cause { TLS_LIMIT_SIZE, TLS_LIMIT_POSTCOPY };
 void tls_limit_say(enum tls_limit_cause cause, bool to_older, enum outcome_code code,

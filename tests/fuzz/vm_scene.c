@@ -766,6 +766,11 @@ void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms)
 {
 }
 
+bool postcopy_stream_attend(const char *uuid)
+{
+	return false;
+}
+
 void handover_run(virConnectPtr conn, const struct handover *handover, struct outcome *ret)
 {
 	must_be_asked(WIRE__AGENT_REQUEST__BODY_HAND_OVER, handover->uuid);

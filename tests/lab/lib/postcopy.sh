@@ -50,3 +50,14 @@ block_ports() { # PORTS VERDICT
 # Neither side hears of it.
 cut_stream() { block_ports 49152-49215 drop; }
 mend_stream() { lab exec $to nft delete table ip postcopy; }
+
+qemu_says() { lab exec "$1" virsh qemu-monitor-command "$name" query-migrate | grep "\"status\":\"$2\"" >/dev/null; }
+
+# The destination learns of it only after the source has begun to connect again.
+reset_stream() {
+	block_ports 49152-49215 'reject with tcp reset'
+	until_true "the source notices" qemu_says "$from" postcopy-paused
+	until_true "the source tries again" lab exec "$from" grep -q 'Connection refused' "/var/log/libvirt/qemu/$name.log"
+	mend_stream
+	until_true "a new stream runs" qemu_says "$from" postcopy-active
+}

@@ -27,18 +27,8 @@ arrives
 
 note "the stream is reset, and mended"
 switch_over
-block_ports 49152-49215 'reject with tcp reset'
-until_true "the source notices" libvirt_says "$from" 'post-copy failed'
-mend_stream
-limit_s=300 until_true "it runs" runs $name
-if happened vm.postcopy-lost; then
-	# A QEMU that itself waits for a page takes no order to recover.
-	grep -Eq 'current job is \((async nested|query)' "$lab_dir/nodes/$to/var/log/libvirtd.log" ||
-		fail "its memory was lost, although no call hung in QEMU's monitor"
-	starts_again
-else
-	arrives
-fi
+reset_stream
+arrives
 
 # Shorter than the rest of the copy: whoever takes it up must see that it goes on.
 set_for_now migration.postcopy_stall_s 12

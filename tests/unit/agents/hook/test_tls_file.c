@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "domain/tls_policy.h"
+#include "domain/arrival_options.h"
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
 
