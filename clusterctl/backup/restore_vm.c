@@ -354,21 +354,35 @@ static int add_restored(struct restore *restore, const char *trial, json_t *more
 	return exit;
 }
 
+static void say_replicas(const struct restore *restore)
+{
+	static const char start[] = "replica:";
+	const char *name = restore->import.name, *key;
+	json_t *item;
+	size_t i;
+
+	json_array_foreach(restore->import.vms, i, item)
+		if (field_is(item, "uuid", restore->found.point->uuid)) {
+			settings_say_replicas(item, name);
+			return;
+		}
+	json_object_foreach(restore->settings, key, item)
+		if (strncmp(key, start, strlen(start)) == 0)
+			ctl_say("- it had a replica at %s, and has none now: clusterctl replica "
+				"add %s --to %s", key + strlen(start), name, key + strlen(start));
+}
+
 int restore_as_vm(struct restore *restore)
 {
 	_cleanup_(json_decrefp) json_t *more = NULL, *changes = NULL;
 	struct import *import = &restore->import;
 	_cleanup_(freep) char *trial = NULL;
 	struct ctl_error error = { 0 };
-	const json_t *vm;
-	size_t i;
 
 	if (!restore_define_vm(restore, &error))
 		return ctl_fail(import->ctl, &error);
 	restore_say_lost_tpm(restore);
-	json_array_foreach(import->vms, i, vm)
-		if (field_is(vm, "uuid", restore->found.point->uuid))
-			settings_say_replicas(vm, import->name);
+	say_replicas(restore);
 	changes = restore_settings_choose(restore->settings, is_copy(restore),
 					  !domain_path_on_volume(restore->found.point->path,
 								 import->home.volumes,

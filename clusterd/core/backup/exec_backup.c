@@ -34,17 +34,31 @@ void exec_backup_free(struct executor *executor)
 
 /* ------------------------------------------------------------------ orders */
 
-static void add_setting(Wire__BackupOrder *order, const char *key, const char *value)
+static void add_param(Wire__BackupOrder *order, const char *key, const char *value)
 {
-	Wire__Param *param;
+	Wire__Param *param = wire_new(&wire__param__descriptor);
 
-	if (!value || !*value || strlen(value) > WIRE_STRING_MAX)
-		return;
-	param = wire_new(&wire__param__descriptor);
 	wire_set(&param->key, key);
 	wire_set(&param->value, value);
 	order->settings = mem_resize(order->settings, order->n_settings + 1, sizeof(param));
 	order->settings[order->n_settings++] = param;
+}
+
+static void add_setting(Wire__BackupOrder *order, const char *key, const char *value)
+{
+	if (value && *value && strlen(value) <= WIRE_STRING_MAX)
+		add_param(order, key, value);
+}
+
+/* The peer is in the key, because every version of a restore skips a setting without a value. */
+static void add_replicas(const struct state *state, Wire__BackupOrder *order, const Wire__Vm *vm)
+{
+	for (size_t i = 0; vm->site && i < vm->site->n_replicas; i++) {
+		_cleanup_(freep) char *key =
+			mem_printf("replica:%s", site_peer_name(state, vm->site->replicas[i]));
+
+		add_param(order, key, "");
+	}
 }
 
 static void add_time(Wire__BackupOrder *order, const char *key, uint32_t count, const char *unit)
@@ -152,6 +166,7 @@ static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__Back
 	for (size_t i = 0; i < vm->essence->n_disks; i++)
 		order->disks[order->n_disks++] = wire_dup(&vm->essence->disks[i]->base);
 	add_settings(state, order, vm);
+	add_replicas(state, order, vm);
 	add_seed(state, vm, order);
 	order->full = backup_job(vm)->full;
 	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;

@@ -109,3 +109,11 @@ low=$(last_step)
 done_ near ctl replica sync $name
 has_true_point near far "$low"
 far case_end
+
+note "a restore of the removed VM names its replica"
+until_true "no point is being made" is_tidy $name
+done_ ctl vm backup now $name
+done_ ctl vm stop $name --force
+done_ ctl replica remove $name --force
+done_ ctl vm remove $name
+has "the answer" "it had a replica at $peer" "$(ctl vm backup restore $name 2>&1)"
