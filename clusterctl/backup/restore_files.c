@@ -95,7 +95,7 @@ static bool takes_former_name(const struct import *import)
 
 	json_array_foreach(import->vms, i, vm)
 		if (field_lists(json_object_get(vm, "former_names"), import->name))
-			return cli_has(import->call, "as");
+			return true;
 	return false;
 }
 

@@ -11,6 +11,7 @@
 #include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/new_disk.h"
+#include "clusterctl/vm/vm_directory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -378,6 +379,9 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 		return false;
 	/* The argument may have been the VM's uuid. */
 	disks->vm = field_text(vm, "name");
+	if (!vm_directory_holds_disk(field_text(disks->disks[0].volume, "target"), disks->vm, vm) &&
+	    !new_disks_choose_directories(disks, ctl, ret_error))
+		return false;
 	guess_target(vm, target);
 	new_disks_place(disks, 0, wanted && text_valid_name(wanted, 8) ? wanted : target);
 	return new_disks_make(disks, ctl, ret_error);

@@ -246,7 +246,7 @@ static bool make_files(struct takeover *takeover, const json_t *volume,
 
 	if (!standby_update(takeover->ctl, path, restore->found.point, 0, ret_error))
 		return false;
-	r = staging_join(path, restore->import.name, &incoming, &why);
+	r = staging_join(path, import_directory(&restore->import), &incoming, &why);
 	for (size_t i = 0; r == 0 && i < restore->files_n; i++)
 		if (restore->files[i].path)
 			r = stage_file(takeover, &restore->files[i], incoming, i < restore->disks_n,

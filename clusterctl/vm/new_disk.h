@@ -61,7 +61,7 @@ bool new_disk_volume_is_mounted(const json_t *volume);
 bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *word,
 		    struct ctl_error *ret_error);
 
-/* For a new VM: keeps its disks out of directories that other VMs use (vm_directory.h). */
+/* Keeps the disks out of directories that other VMs use (vm_directory.h). */
 bool new_disks_choose_directories(struct new_disks *disks, struct ctl *ctl,
 				  struct ctl_error *ret_error);
 /* Names its file after the target that the disk will have, or nearly so if there is one. */

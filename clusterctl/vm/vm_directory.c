@@ -16,8 +16,23 @@ static bool directory_exists(const char *volume, const char *directory)
 	return lstat(path, &st) == 0;
 }
 
+bool vm_directory_holds_disk(const char *volume, const char *directory, const json_t *vm)
+{
+	_cleanup_(freep) char *inside = mem_printf("%s/%s/", volume, directory);
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
+		if (!field_true(disk, "cdrom") && !field_true(disk, "readonly") &&
+		    !field_true(disk, "shareable") &&
+		    strncmp(field_text(disk, "source"), inside, strlen(inside)) == 0)
+			return true;
+	return false;
+}
+
 /* Whole records name every kind of file: disks, backing files, snapshots, firmware, CD images. */
-static bool append_records(struct ctl *ctl, struct buf *text, struct ctl_error *ret_error)
+static bool append_records(struct ctl *ctl, const char *name, struct buf *text, json_t **ret_own,
+			   struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *vms = NULL;
 	const json_t *vm;
@@ -26,12 +41,14 @@ static bool append_records(struct ctl *ctl, struct buf *text, struct ctl_error *
 	if (!ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error))
 		return false;
 	json_array_foreach(vms, i, vm) {
-		json_t *request =
-			json_pack("{s:s,s:s}", "do", "vm", "name", field_text(vm, "name"));
 		_cleanup_(json_decrefp) json_t *whole = NULL;
 		_cleanup_(freep) char *record = NULL;
 
-		if (ctl_ask_object(ctl, request, &whole, ret_error)) {
+		if (field_is(vm, "name", name) && !*ret_own) {
+			*ret_own = json_incref((json_t *)vm);
+		} else if (ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name",
+							 field_text(vm, "name")),
+					  &whole, ret_error)) {
 			record = json_dumps(whole, JSON_COMPACT);
 			buf_append_str(text, record);
 		} else if (ret_error->exit == EXIT_NO_SUCH) {
@@ -56,10 +73,12 @@ char *vm_directory_choose(struct ctl *ctl, const char *volume, const char *name,
 {
 	_cleanup_(freep) char *directory = mem_strdup(name);
 	_cleanup_(buf_free) struct buf records = { 0 };
+	_cleanup_(json_decrefp) json_t *own = NULL;
 
-	if (directory_exists(volume, name) && !append_records(ctl, &records, ret_error))
+	if (directory_exists(volume, name) && !append_records(ctl, name, &records, &own, ret_error))
 		return NULL;
-	for (int n = 2; records_name_directory(&records, volume, directory); n++) {
+	for (int n = 2; !vm_directory_holds_disk(volume, directory, own) &&
+			records_name_directory(&records, volume, directory); n++) {
 		free(directory);
 		directory = mem_printf("%s@%d", name, n);
 	}

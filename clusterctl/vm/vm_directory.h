@@ -10,11 +10,14 @@
 #include "clusterctl/client/session.h"
 
 /*
- * The first of NAME, NAME@2, ... that no VM of the cluster uses, for the caller to free. It may
- * exist all the same. volume: its path. NULL with an error.
+ * The first of NAME, NAME@2, ... that has a disk of the VM with that name, or that no other VM
+ * uses, for the caller to free. It may exist all the same. volume: its path. NULL with an error.
  */
 char *vm_directory_choose(struct ctl *ctl, const char *volume, const char *name,
 			  struct ctl_error *ret_error);
+
+/* Whether a disk that only this VM writes is in it. vm: its record, or NULL. */
+bool vm_directory_holds_disk(const char *volume, const char *directory, const json_t *vm);
 
 /* "web1" for "web1@2" and for "web1/vda.raw"; the caller frees it. */
 char *vm_directory_owner(const char *directory);

@@ -88,6 +88,36 @@ static int take_copy_rate(struct command_builder *builder, Wire__DiskMove *move)
 	return error;
 }
 
+static bool is_directory_of_another(const struct state *state, const Wire__Vm *vm,
+				    const char *directory)
+{
+	_cleanup_(freep) char *inside = mem_printf("%s/", directory);
+
+	for (size_t i = 0; i < vm->essence->n_disks; i++)
+		if (domain_disk_is_written(vm->essence->disks[i]) &&
+		    volume_holds(directory, vm->essence->disks[i]->source))
+			return false;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (other->id != vm->id && strstr(other->xml, inside))
+			return true;
+	}
+	return false;
+}
+
+/* A renamed VM keeps its directory, so the next VM of that name has NAME@2, as in clusterctl. */
+static char *directory_on(const struct state *state, const Wire__Vm *vm, const Wire__Volume *volume)
+{
+	char *directory = mem_printf("%s/%s", volume->target, vm->name);
+
+	for (int n = 2; is_directory_of_another(state, vm, directory); n++) {
+		free(directory);
+		directory = mem_printf("%s/%s@%d", volume->target, vm->name, n);
+	}
+	return directory;
+}
+
 /*
  * "web1/vda.5f3a9c01.raw": a file by such a name is this move's, so it may be written and deleted.
  * A device is the client's to make, and to name.
@@ -95,6 +125,7 @@ static int take_copy_rate(struct command_builder *builder, Wire__DiskMove *move)
 static int name_new_image(struct command_builder *builder, const Wire__Vm *vm,
 			  const Wire__Volume *volume, Wire__DiskMove *move)
 {
+	_cleanup_(freep) char *directory = directory_on(builder->source->state, vm, volume);
 	_cleanup_(freep) char *path = NULL;
 	const char *device = NULL;
 	int error = move->to_device ? command_need_text(builder, "device", &device) : 0;
@@ -102,7 +133,7 @@ static int name_new_image(struct command_builder *builder, const Wire__Vm *vm,
 	if (error)
 		return error;
 	path = device ? mem_printf("%s/%s", volume->target, device)
-		      : mem_printf("%s/%s/%s.%08x.%s", volume->target, vm->name, move->target,
+		      : mem_printf("%s/%s.%08x.%s", directory, move->target,
 				   (unsigned)builder->source->random, move->format);
 	wire_set(&move->to, path);
 	return 0;

@@ -33,6 +33,16 @@ takes_the_name vm add shop --memory 64M --firmware uefi --disk shared:1M --stopp
 takes_the_name vm import $mould/copy.qcow2 --bus virtio --firmware uefi --name shop --stopped
 takes_the_name vm import $mould/local.xml --copy-disks shared --name shop --stopped
 takes_the_name vm backup restore shop-older --as shop
+
+note "later disks stay out of the renamed VMs' directories, too"
+add shop
+done_ ctl vm disk add shop shared:1M --format qcow2
+done_ ctl vm backup now shop
+done_ ctl vm backup restore shop --in-place --disk vdb --yes
+done_ ctl vm disk move shop vda shared --format raw
+equal "its directories" /clusterstorage/shop@3 "$(vm_of shop '" ".join({x["source"].rsplit("/", 1)[0] for x in d["essence"]["disks"]})')"
+done_ ctl vm remove shop --with-disks --yes
+rm -r "$shared/shop@3"
 done_ ctl vm remove shop-older --with-disks --yes
 equal "the disks that are left" shop/vda.qcow2 "$(disks)"
 

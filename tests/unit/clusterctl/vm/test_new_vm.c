@@ -189,15 +189,18 @@ static void test_disk_add(void)
 		.line = "vm disk add db data1:1M",
 		.err = "db has the disk vdb",
 		.script = { { ASK("volumes"), { NULL } },
-			    { ASK("vm"), { OK("{\"name\":\"db\",\"essence\":{\"disks\":["
-					      "{\"target\":\"vda\"}]}}") } },
+			    { ASK("vm"), { NULL } },
 			    { "{\"do\":\"vm-disk-add\",\"format\":\"raw\",\"thin\":false}",
 			      { OK("{\"op\":0,\"text\":\"db has the disk vdb\"}") } } }
 	};
+	_cleanup_(freep) char *vm = NULL;
 
 	set_up();
 	if (!has_tools())
 		return;
+	vm = mem_printf(OK("{\"name\":\"db\",\"essence\":{\"disks\":[{\"target\":\"vda\","
+			   "\"source\":\"%s/db/vda.raw\"}]}}"), volume);
+	scene.script[1].replies[0] = vm;
 	scene.script[0].replies[0] = volumes;
 	fake_daemon_play(&scene);
 	CU_ASSERT_TRUE(exists("db/vdb.raw"));
