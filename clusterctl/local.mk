@@ -323,6 +323,9 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/clone/yaml_blanks.h \
 	%D%/vm/admission.c \
 	%D%/vm/admission.h \
+	%D%/vm/admission_claims.c \
+	%D%/vm/admission_files.c \
+	%D%/vm/admission_private.h \
 	%D%/vm/console.c \
 	%D%/vm/console.h \
 	%D%/vm/definition.h \
@@ -342,6 +345,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/image_complete.h \
 	%D%/vm/image_info.c \
 	%D%/vm/image_info.h \
+	%D%/vm/image_names.c \
+	%D%/vm/image_names.h \
 	%D%/vm/image_size.c \
 	%D%/vm/image_size.h \
 	%D%/vm/import.c \

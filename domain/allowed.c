@@ -2,15 +2,21 @@
 #include "domain/allowed.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "domain/definition.h"
+#include "domain/device/disk_image.h"
+#include "domain/device/medium.h"
 #include "domain/device/tpm.h"
+#include "domain/metadata.h"
 #include "domain/part.h"
 #include "domain/volume_path.h"
 #include "domain/xml_tree.h"
+
+enum { MULTICAST_FIRST = 224 };
 
 struct filter {
 	const struct allowed_terms *terms;
@@ -76,18 +82,24 @@ static bool may_load(const struct filter *filter, const char *path)
 	return !path || !*path || is_firmware(path) || may_use(filter, ALLOWED_READING, path);
 }
 
-/* An IP address in the usual form, and none of those by which every machine reaches itself. */
+/* An IP address in the usual form; not one for loopback, for the local link or for a group. */
 static bool is_remote_address(const char *text)
 {
 	size_t dots = 0;
 
-	if (*text == '0')
+	if (*text == '0' || strncasecmp(text, "fe", 2) == 0 || strncasecmp(text, "ff", 2) == 0)
 		return false;
 	if (strchr(text, ':'))
 		return strcspn(text, ":") == 4 && !text[strspn(text, "0123456789abcdefABCDEF:")];
 	for (const char *at = text; *at; at++)
-		dots += *at == '.';
-	return dots == 3 && !text[strspn(text, "0123456789.")] && strncmp(text, "127.", 4) != 0;
+		if (*at == '.') {
+			/* A leading zero makes the number octal. */
+			if (at[1] == '0' && at[2] && at[2] != '.')
+				return false;
+			dots++;
+		}
+	return dots == 3 && !text[strspn(text, "0123456789.")] && strncmp(text, "127.", 4) != 0 &&
+	       strncmp(text, "169.254.", 8) != 0 && strtoul(text, NULL, 10) < MULTICAST_FIRST;
 }
 
 /* A resolver also takes 127.1, 0x7f000001 and any name with localhost for the node itself. */
@@ -163,7 +175,20 @@ static bool check_backing(const struct filter *filter, const xmlNode *store)
 
 static bool check_data_store(const struct filter *filter, const xmlNode *store)
 {
-	return storage_is_allowed(filter, store, use_of_disk(store->parent->parent));
+	const xmlNode *image = store->parent->parent;
+
+	if (dom_is(image, "backingStore"))
+		return check_backing(filter, store);
+	return storage_is_allowed(filter, store, use_of_disk(image) == ALLOWED_READING
+							 ? ALLOWED_READING : ALLOWED_DATA);
+}
+
+/* A copy of a disk on the network is a file, which needs no login. */
+static bool check_login(const struct filter *filter, const xmlNode *auth)
+{
+	const xmlNode *source = dom_child(auth->parent, "source") ?: auth->parent;
+
+	return dom_attr(source, "protocol");
 }
 
 static bool check_variables(const struct filter *filter, const xmlNode *nvram)
@@ -191,12 +216,26 @@ static bool check_kernel(const struct filter *filter, const xmlNode *node)
 	if (dom_is(node, "initrd") && strchr(dom_text(node), ','))
 		return false;
 	return kernel && may_use(filter, ALLOWED_KERNEL, dom_text(kernel)) &&
-	       (dom_is(node, "cmdline") || may_use(filter, ALLOWED_KERNEL, dom_text(node)));
+	       (node == kernel || dom_is(node, "cmdline") ||
+		may_use(filter, ALLOWED_INITRD, dom_text(node)));
 }
 
+/* QEMU reads two commas as one that belongs to the value. */
+static bool has_single_comma(const char *text)
+{
+	for (; (text = strchr(text, ',')) != NULL; text += 2)
+		if (text[1] != ',')
+			return true;
+	return false;
+}
+
+/* libvirt does not quote the entries of fw_cfg, so QEMU would take ",file=" for an option. */
 static bool check_entry(const struct filter *filter, const xmlNode *entry)
 {
-	return !dom_attr(entry, "file");
+	return !dom_attr(entry, "file") &&
+	       (!dom_is(entry->parent, "sysinfo") ||
+		(!has_single_comma(dom_attr(entry, "name") ?: "") &&
+		 !has_single_comma(dom_text(entry))));
 }
 
 static bool check_random(const struct filter *filter, const xmlNode *rng)
@@ -236,18 +275,19 @@ static bool check_tpm(const struct filter *filter, const xmlNode *tpm)
 	return dom_attr_is(dom_child(tpm, "backend"), "type", "emulator");
 }
 
-/* Sending to another machine is no more than a network card does. */
-static bool check_port_end(const xmlNode *port, const xmlNode *source)
+/* The node sends the datagrams, so they must not go to itself or to another node. */
+static bool check_port_end(const struct filter *filter, const xmlNode *port, const xmlNode *source)
 {
 	const char *host = dom_attr(source, "host"), *service = dom_attr(source, "service");
 
-	if (has_comma(source, "host") || has_comma(source, "service"))
+	if (has_comma(source, "host") || has_comma(source, "service") ||
+	    has_comma(source, "channel"))
 		return false;
 	if (!dom_attr_is(port, "type", "udp"))
 		return !dom_attr_is(port, "type", "unix") || !dom_attr(source, "path");
 	if (dom_attr_is(source, "mode", "bind"))
 		return !service || !*service || strcmp(service, "0") == 0;
-	return host && is_remote_address(host);
+	return host && is_remote_address(host) && may_use(filter, ALLOWED_DATAGRAMS, host);
 }
 
 /* libvirt makes the socket of a channel itself, and names it after the target. */
@@ -260,7 +300,7 @@ static bool check_port(const struct filter *filter, const xmlNode *port)
 	    (strcmp(type, "unix") != 0 || !dom_is(port, "channel")))
 		return false;
 	for (const xmlNode *at = dom_element(port); at; at = dom_element_next(at)) {
-		if ((dom_is(at, "source") && !check_port_end(port, at)) ||
+		if ((dom_is(at, "source") && !check_port_end(filter, port, at)) ||
 		    (dom_is(at, "target") && strchr(dom_attr(at, "name") ?: "", '/')))
 			return false;
 		has_end |= dom_is(at, "source") && !dom_attr_is(at, "mode", "bind");
@@ -417,11 +457,11 @@ static const struct rule {
 	{ "source", "host", "name port transport=tcp|rdma" },
 	{ "source", "snapshot readahead timeout ssl reconnect initiator cookies slices",
 	  "name size seconds verify delay" },
-	{ "source", "reservations", "!managed=yes" },
 	{ "initiator", "iqn", "name" },
 	{ "cookies", "cookie", "name", TEXT },
 	{ "slices", "slice", "type offset size" },
-	{ "disk source", "auth encryption", "username format engine" },
+	{ "disk source", "auth", "username", 0, check_login },
+	{ "disk source", "encryption", "format engine" },
 	{ "auth encryption", "secret cipher ivgen", "type uuid usage name size mode hash" },
 	{ "disk", "driver", "name=qemu type cache error_policy rerror_policy io ioeventfd "
 			    "event_idx copy_on_read discard discard_no_unref detect_zeroes "
@@ -452,8 +492,8 @@ static const struct rule {
 	{ "devices", "interface", "!type=bridge|network|user trustGuestRxFilters", 0, check_card },
 	{ "interface", "ip", "address family prefix" },
 	{ "interface", "source", "bridge network portgroup macTableManager" },
-	{ "interface", "mac model link mtu port target",
-	  "address type check state size isolated dev" },
+	/* With <target>, libvirt would take over the node's tap of that name. */
+	{ "interface", "mac model link mtu port", "address type check state size isolated" },
 	{ "interface", "rom", "enabled bar <file" },
 	{ "interface", "driver", "name queues rx_queue_size tx_queue_size txmode ioeventfd "
 				 "event_idx rss rss_hash_report " VIRTIO },
@@ -581,22 +621,26 @@ static void filter_attributes(const struct filter *filter, const char *list, xml
 
 /*
  * libvirt reads no metadata, but the cluster writes the state of a TPM where its own mark says. It
- * sets that mark again itself.
+ * sets that mark again itself. The notes of a run also name files, and no definition has any.
  */
 static void filter_metadata(const struct filter *filter, xmlNode *metadata)
 {
+	static const char of_a_run[] = MEDIUM_NAMESPACE " " DISK_OWNER_NAMESPACE " "
+		DOMAIN_METADATA_NAMESPACE " " DOMAIN_OWED_NAMESPACE;
 	_cleanup_(freep) char *own =
 		mem_printf("/.clusterd/tpm/%s", dom_text(dom_child(metadata->parent, "uuid")));
 	xmlNode *next;
 
 	for (xmlNode *at = dom_element(metadata); at; at = next) {
 		const char *directory = dom_attr(at, "dir") ?: "", *end = strstr(directory, own);
+		const char *space = at->ns && at->ns->href ? (const char *)at->ns->href : "";
 
 		next = dom_element_next(at);
-		if (at->ns && xmlStrEqual(at->ns->href, BAD_CAST TPM_NAMESPACE) &&
-		    (!end || strcmp(end, own) != 0 ||
-		     !domain_path_on_volume(directory, filter->terms->volumes,
-					    filter->terms->volumes_n, NULL)))
+		if (is_among(of_a_run, space) ||
+		    (strcmp(space, TPM_NAMESPACE) == 0 &&
+		     (!end || strcmp(end, own) != 0 ||
+		      !domain_path_on_volume(directory, filter->terms->volumes,
+					     filter->terms->volumes_n, NULL))))
 			dom_drop(at);
 	}
 }

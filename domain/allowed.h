@@ -20,7 +20,10 @@ enum allowed_use {
 	ALLOWED_VARIABLES,	/* of UEFI */
 	ALLOWED_READING,	/* a CD image, a read-only disk, a ROM, a table */
 	ALLOWED_BACKING,	/* it is read as an image of the format that the definition says */
-	ALLOWED_KERNEL,		/* a kernel, and the files beside it that it is started with */
+	ALLOWED_DATA,		/* an image keeps in it what the guest writes */
+	ALLOWED_KERNEL,
+	ALLOWED_INITRD,		/* or another file that a kernel is started with */
+	ALLOWED_DATAGRAMS,	/* a serial port sends UDP; the path is the address */
 	ALLOWED_SERVER,		/* a disk on the network; the path is "" */
 	ALLOWED_USER_NETWORK,	/* a card whose connections the node makes; the path is "" */
 };

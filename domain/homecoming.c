@@ -28,7 +28,8 @@ static bool stays_at_home(const xmlNode *disk)
 
 static bool travels(void *context, enum allowed_use use, const char *path)
 {
-	return use == ALLOWED_DISK || use == ALLOWED_VARIABLES || use == ALLOWED_SERVER;
+	return use == ALLOWED_DISK || use == ALLOWED_VARIABLES || use == ALLOWED_SERVER ||
+	       use == ALLOWED_DATA || use == ALLOWED_DATAGRAMS;
 }
 
 static xmlDoc *make_bare(const struct homecoming *homecoming)

@@ -15,6 +15,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/boot_medium.h \
 	%D%/canonical.c \
 	%D%/canonical.h \
+	%D%/claims.c \
+	%D%/claims.h \
 	%D%/clone.c \
 	%D%/clone.h \
 	%D%/compare.c \

@@ -225,7 +225,7 @@ static bool renew_identity(struct restore *restore, const Wire__Essence *essence
 static bool admit_definition(struct restore *restore, const char *variables, const char *said,
 			     struct ctl_error *ret_error)
 {
-	_cleanup_(json_decrefp) json_t *files = json_array();
+	_cleanup_(json_decrefp) json_t *files = json_object();
 	const struct admission admission = {
 		.origin = restore->is_of_peer ? ADMISSION_PEER : ADMISSION_STORE,
 		.original = restore->original ?: restore->definition,
@@ -237,9 +237,10 @@ static bool admit_definition(struct restore *restore, const char *variables, con
 
 	for (size_t i = 0; i < restore->files_n; i++)
 		if (restore->files[i].path)
-			json_array_append_new(files, json_string(restore->files[i].path));
+			json_object_set_new(files, restore->files[i].path,
+					    json_string(restore->files[i].copy.format));
 	if (variables)
-		json_array_append_new(files, json_string(variables));
+		json_object_set_new(files, variables, json_string("raw"));
 	if (!admission_run(&restore->import, &admission, ret_error))
 		return false;
 	if (domain_has_open_screen(restore->import.xml))

@@ -320,8 +320,8 @@ static const struct cli_command commands[] = {
 			CLOUD_INIT,
 			SETTINGS,
 			{ "stopped", NULL, "do not start it" },
-			{ "trust", NULL, "keep the files, sockets and programs of a node that its "
-					 "definition names" },
+			{ "trust", NULL, "do not check which files, sockets, programs and secrets "
+					 "of a node its definition uses" },
 			{ "print", NULL, "only print the definition that it would get" },
 			NO_QUESTION,
 		},

@@ -61,8 +61,8 @@ static const struct cli_command commands[] = {
 			{ "to", "FILE", "write that disk to a new image file", CLI_FILE },
 			{ "volume", "VOLUME", "put the disks on this volume (default: where they "
 					      "were)", CLI_VOLUME },
-			{ "trust", NULL, "keep the files, sockets and programs of a node that the "
-					 "point's definition names" },
+			{ "trust", NULL, "do not check which files, sockets, programs and secrets "
+					 "of a node the point's definition uses" },
 			FROM_DIRECTORY,
 			ONLY_PLAN,
 			NO_QUESTION,

@@ -111,7 +111,8 @@ static bool has_kernel(const struct restore *restore, struct ctl_error *ret_erro
 				    !strstr(restore->import.xml, "<initrd>"))))
 		return site_refuse(ret_error, "invalid", "it starts the kernel %s, and a peer may "
 				   "not name that file or its <initrd>: put both into one "
-				   "directory of a volume that is no VM's, at both sites", wanted);
+				   "directory of a volume that is no VM's, at both sites, with "
+				   "'initr' in the name of the second", wanted);
 	return !*given || access(given, F_OK) == 0 ||
 	       site_refuse(ret_error, "invalid", "it starts the kernel %s, which is not sent: copy "
 			   "that and its <initrd> to the same place at this site", given);

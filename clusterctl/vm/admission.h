@@ -2,7 +2,7 @@
 /*
  * Admission: the last step for each definition from outside. It is held against the list of what is
  * allowed (domain/allowed.h), and the answer names all that it has lost on its way
- * (domain/compare.h). This module decides which files it may use.
+ * (domain/compare.h). This module decides which files, secrets and servers it may use.
  */
 #ifndef CLUSTERCTL_VM_ADMISSION_H
 #define CLUSTERCTL_VM_ADMISSION_H
@@ -19,12 +19,12 @@ struct admission {
 	enum admission_origin origin;
 	const char *original;	/* the definition as it came */
 	const char *said;	/* lines about its changes that were printed; may be NULL */
-	const json_t *files;	/* paths of the files that are made for it; may be NULL */
+	const json_t *files;	/* path: format, of those made for it beside import->copies */
 	const char *uuid;	/* of the VM that a store's point is of; may be NULL */
 	const char *own;	/* the definition that the cluster has of this VM; may be NULL */
 };
 
-/* Changes import->xml. With --trust, nothing is left out of it. */
+/* Changes import->xml. With --trust, nothing in it is left out or refused. */
 bool admission_run(struct import *import, const struct admission *admission,
 		   struct ctl_error *ret_error);
 

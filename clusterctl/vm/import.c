@@ -118,6 +118,7 @@ void import_end(struct import *import)
 	json_decref(import->volumes);
 	json_decref(import->nodes);
 	json_decref(import->vms);
+	json_decref(import->brought);
 }
 
 static char *record_names(const json_t *records)

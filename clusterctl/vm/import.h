@@ -51,6 +51,7 @@ struct import {
 	bool joins;	/* which is there already, with disks of it */
 	bool has_new_variables; /* the file with those of UEFI is made for it */
 	const char *original;	/* the definition before a warm import gave it its files; or NULL */
+	json_t *brought;	/* path: format, of these files; or NULL */
 	char *xml;
 	char *kept; /* the file in which that is beside the disks until the cluster has it */
 	/*

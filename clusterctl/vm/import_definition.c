@@ -429,12 +429,13 @@ static bool definition_admit(struct import *import, const struct foreign *foreig
 {
 	static const struct import_target nowhere;
 	const char *variables = domain_import_stray_nvram(foreign, &nowhere);
-	_cleanup_(json_decrefp) json_t *files = json_array();
+	_cleanup_(json_decrefp) json_t *files = json_object();
 	const struct admission admission = { ADMISSION_IMPORT, import->original ?: original,
 					     buf_str(said), files };
 
 	if (variables && (import->has_new_variables || import->original))
-		json_array_append_new(files, json_string(variables));
+		json_object_set_new(files, variables, json_string("raw"));
+	json_object_update(files, import->brought);
 	return admission_run(import, &admission, ret_error);
 }
 

@@ -198,7 +198,7 @@ static bool take_definition(struct import *import, const char *directory,
 	_cleanup_(freep) char *path = mem_printf("%s/%s.xml", directory, import->name);
 	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
 	_cleanup_(buf_free) struct buf xml = { 0 }, said = { 0 }, text = { 0 };
-	_cleanup_(json_decrefp) json_t *files = json_array();
+	_cleanup_(json_decrefp) json_t *files = json_object();
 	const char *bridge = cli_value(import->call, "network");
 	const struct vm_template *spec = &((struct guest *)import)->spec;
 	const struct import_target nowhere = { 0 };
@@ -233,7 +233,7 @@ static bool take_definition(struct import *import, const char *directory,
 		_cleanup_(freep) char *place = import_place(import, "nvram.raw");
 
 		domain_import_move_nvram(foreign, place, false);
-		json_array_append_new(files, json_string(place));
+		json_object_set_new(files, place, json_string("raw"));
 	}
 	domain_import_adapt(foreign, &import->home, &said);
 	if (!spec->kvm)

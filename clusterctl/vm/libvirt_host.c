@@ -167,6 +167,19 @@ int host_definition(struct host *host, const char *uuid, char **ret, struct buf 
 	return 0;
 }
 
+int host_secret_definition(struct host *host, const char *uuid, char **ret, struct buf *why)
+{
+	virSecretPtr secret = virSecretLookupByUUIDString(host->connection, uuid);
+	char *xml = secret ? virSecretGetXMLDesc(secret, 0) : NULL;
+	int r = xml ? 0 : host_libvirt_error(why);
+
+	if (secret)
+		virSecretFree(secret);
+	if (xml)
+		*ret = xml;
+	return r;
+}
+
 int host_set_autostart(struct host *host, const char *uuid, bool on, struct buf *why)
 {
 	virDomainPtr domain = virDomainLookupByUUIDString(host->connection, uuid);

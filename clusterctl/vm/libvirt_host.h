@@ -36,6 +36,9 @@ int host_find(struct host *host, const char *name, json_t **ret, struct buf *why
 /* The definition of a domain that libvirt would start, for the caller to free. */
 int host_definition(struct host *host, const char *uuid, char **ret, struct buf *why);
 
+/* The definition of a secret, which never has its value, for the caller to free. */
+int host_secret_definition(struct host *host, const char *uuid, char **ret, struct buf *why);
+
 int host_set_autostart(struct host *host, const char *uuid, bool on, struct buf *why);
 
 /* Has libvirt forget the definition. A guest that runs goes on, and its firmware's state stays. */

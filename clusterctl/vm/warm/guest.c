@@ -147,6 +147,8 @@ static bool guest_move_disks(struct warm_guest *guest, struct import *import,
 		path = import_place(import, disk->file);
 		domain_import_suit_copy(guest->foreign, disk->name, format, &said);
 		domain_import_move_disk(guest->foreign, disk->name, path, format);
+		import->brought = import->brought ?: json_object();
+		json_object_set_new(import->brought, path, json_string(format));
 	}
 	import_say_lines(&said);
 	return true;

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "domain/compare.h"
+#include "domain/device/medium.h"
 #include "domain/device/tpm.h"
 #include "domain/import.h"
 #include "domain/template.h"
@@ -16,6 +17,8 @@
 #define OS(parts) "<os><type>hvm</type>" parts "</os>"
 #define DISK(attributes, parts) DEVICES("<disk " attributes ">" parts "<target dev='vda'/></disk>")
 #define CARD(parts) DEVICES("<interface type='bridge'><source bridge='br0'/>" parts "</interface>")
+#define FW_CFG(name, value)                                                                        \
+	"<sysinfo type='fwcfg'><entry name='" name "'>" value "</entry></sysinfo>"
 #define UDP(source) DEVICES("<serial type='udp'><source " source "/></serial>")
 #define SERVER(protocol, host)                                                                     \
 	DISK("type='network'", "<source protocol='" protocol "' name='HOST'>" host "</source>")
@@ -48,6 +51,10 @@ static void test_nothing_of_the_host(void)
 	static const char *const cases[] = {
 		"<bootloader>/HOST</bootloader>",
 		"<sysinfo type='fwcfg'><entry name='opt/a' file='/HOST'/></sysinfo>",
+		FW_CFG("opt/a", "a,string=,file=/HOST"),
+		FW_CFG("opt/a", "a<!-- -->,string=,file=/HOST"),
+		FW_CFG("opt/a", "a,,<![CDATA[,string=,file=/HOST]]>"),
+		FW_CFG("opt/a,file=/HOST", ""),
 		"<q:capabilities><q:add capability='HOST'/></q:capabilities>",
 		"<q:devices><emulator>/HOST</emulator></q:devices>",
 		"<cputune><vcpusched vcpus='HOST' scheduler='fifo'/></cputune>",
@@ -84,6 +91,8 @@ static void test_nothing_of_the_host(void)
 		SERVER("ssh", "<host name='nas'/>"),
 		SERVER("http", "<host name='nas'/><auth><secret type='iscsi' usage='a'/></auth>"),
 		CARD("<downscript path='/HOST'/>"),
+		CARD("<target dev='HOST'/>"),
+		DISK("", "<source file='/v/a'/><auth><secret type='ceph' usage='HOST'/></auth>"),
 		CARD("<backend tap='/HOST'/>"),
 		CARD("<rom file='/HOST'/>"),
 		CARD("<rom file='/usr/share/HOST/settings'/>"),
@@ -104,6 +113,10 @@ static void test_nothing_of_the_host(void)
 		DEVICES("<serial type='tcp'><source mode='bind' service='HOST'/></serial>"),
 		DEVICES("<serial type='pty'><log file='/HOST'/></serial>"),
 		UDP("mode='connect' host='127.0.0.1' service='HOST'"),
+		UDP("mode='connect' host='224.0.0.1' service='HOST'"),
+		UDP("mode='connect' host='169.254.7.7' service='HOST'"),
+		UDP("mode='connect' host='192.0.02.1' service='HOST'"),
+		UDP("mode='connect' host='ff02::1' service='HOST'"),
 		UDP("mode='connect' service='HOST'"),
 		UDP("mode='connect' host='192.0.2.1' service='7,logfile=/HOST'"),
 		UDP("host='192.0.2.1' service='7'/><source mode='bind' host='::,logfile=/HOST'"),
@@ -153,6 +166,11 @@ static void test_what_stays(void)
 		  "<graphics type='rdp' passwd='...'/>\n", "<devices/>" },
 		{ UDP("mode='connect' host='192.0.2.1' service='7'"), "", "192.0.2.1" },
 		{ SERVER("iscsi", "<host name='nas'/>"), "", "nas" },
+		{ FW_CFG("opt/a", "1,,2"), "", "1,,2" },
+		{ DISK("", "<source dev='/v/a'><reservations managed='yes'/></source>"),
+		  "<reservations managed='yes'/> of <source> of <disk> vda\n", "/v/a" },
+		{ "<metadata><q:a/></metadata><metadata><m:emptied xmlns:m='" MEDIUM_NAMESPACE "'>"
+		  "<drive file='/HOST'/></m:emptied></metadata>", "", "<metadata/>" },
 		{ "<metadata><q:os id='x'/></metadata>", "", "q:os" },
 		{ "<metadata><t:c xmlns:t='" TPM_NAMESPACE "' dir='/etc'/></metadata>", "",
 		  "<metadata/>" },

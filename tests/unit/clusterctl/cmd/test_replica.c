@@ -115,6 +115,8 @@ void __wrap_conf_of_node(struct conf *conf, char ret_why[CONF_WHY_SIZE])
 {
 	ret_why[0] = '\0';
 	conf_init(conf);
+	free(conf->libvirt_uri);
+	conf->libvirt_uri = mem_strdup("test:///default");
 	free(conf->secret_key);
 	conf->secret_key = mem_strdup(whole("@/own.key"));
 }
@@ -669,12 +671,14 @@ static void test_cleared_settings(void)
 	"<filesystem><source dir='@/data1/db'/><target dir='db'/></filesystem>"                    \
 	"<interface type='user'/>"                                                                 \
 	"<interface type='ethernet'><downscript path='/bin/program'/></interface>"
+#define SEALED_TPM "<tpm><backend type='emulator'><encryption secret='of-db'/></backend></tpm>"
 #define STARTS(initrd) "<kernel>@/data1/boot/kernel</kernel><initrd>" initrd "</initrd>"
 #define LOCAL_VMS                                                                                  \
-	"[{`name`:`db`,`priority`:`low`,`together`:`pair`,`tags`:[`shop`]},{`name`:`sent`,"        \
+	"[{`name`:`db`,`priority`:`low`,`together`:`pair`,`tags`:[`shop`],"                        \
+	"`former_names`:[`db-old`]},{`name`:`sent`,"                                               \
 	"`apart`:`web`,`site`:{`term`:1,`replicas`:[{`peer`:`paris`}]}}]"
 
-static void set_up_hostile(const char *os)
+static void set_up_hostile(const char *os, const char *devices)
 {
 	static const struct backup_setting wishes[] = {
 		{ T("priority"), T("high") }, { T("apart"), T("pair/domain,web") },
@@ -682,7 +686,7 @@ static void set_up_hostile(const char *os)
 	};
 
 	point_os = os;
-	point_devices = PARTS_OF_NODE;
+	point_devices = devices;
 	memcpy(point_wishes, wishes, sizeof(wishes));
 	point_wishes_n = ARRAY_SIZE(wishes);
 	set_up();
@@ -690,18 +694,37 @@ static void set_up_hostile(const char *os)
 	make_point(1);
 	ARRIVES(1);
 	CU_ASSERT(shell("mkdir -p @/data1/boot @/data1/db; cd @/data1; "
-			"touch boot/kernel boot/initrd db/initrd ref"));
+			"echo MZ >boot/kernel; touch boot/initrd boot/dump.gz db/initrd ref; "
+			"mkdir -p db-old; cp boot/* db-old"));
 	put("@/says/vms", LOCAL_VMS);
 }
 
 /* It replaces the points, and so is the last test. */
 static void test_hostile_peer(void)
 {
-	set_up_hostile(STARTS("@/data1/db/initrd"));
-	ANSWERS(TAKE(1), "a peer may not name that file");
-	CU_ASSERT(!WAS_ASKED("vm-add"));
+	static const char *const barred[] = {
+		STARTS("@/data1/db/initrd"),
+		STARTS("@/data1/boot/dump.gz"),
+		"<kernel>@/data1/boot/dump.gz</kernel>",
+		"<kernel>@/data1/db-old/kernel</kernel>",
+	};
 
-	set_up_hostile(STARTS("@/data1/boot/initrd"));
+	for (size_t i = 0; i < ARRAY_SIZE(barred); i++) {
+		set_up_hostile(barred[i], "");
+		ANSWERS(TAKE(1), "a peer may not name that file");
+		CU_ASSERT(!WAS_ASKED("vm-add"));
+	}
+
+	/* It has a secret only if its record here has that one. */
+	set_up_hostile("", SEALED_TPM);
+	ANSWERS(TAKE(1), "<description>for VM " UUID "</description>");
+	CU_ASSERT(!WAS_ASKED("vm-add"));
+	put("@/says/dumpxml", "{`xml`:`<domain/>`}");
+	IS_AWAY("old.raw", ",`xml`:`<domain><devices>" SEALED_TPM "</devices></domain>`");
+	AGREES(TAKE(1));
+	CU_ASSERT(WAS_ASKED("vm-edit") && WAS_ASKED("of-db"));
+
+	set_up_hostile(STARTS("@/data1/boot/initrd"), PARTS_OF_NODE);
 	AGREES(TAKE(1));
 	CU_ASSERT(WAS_ASKED("boot/initrd") && !WAS_ASKED("filesystem") && !WAS_ASKED("program"));
 	CU_ASSERT(holds("@/out", "- <interface type='user'/>"));
@@ -712,7 +735,7 @@ static void test_hostile_peer(void)
 		  holds("@/out", "owners=n7"));
 
 	/* At home it has what its record says, and not what the peer says. */
-	set_up_hostile("");
+	set_up_hostile("", PARTS_OF_NODE);
 	put("@/says/dumpxml", "{`xml`:`<domain/>`}");
 	IS_AWAY("old.raw", ",`priority`:`high`,`together`:`pair`,`xml`:`<domain><devices>"
 			   DISK("cdrom", "sdc", "raw", "@/data1/ref")

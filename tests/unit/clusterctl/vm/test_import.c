@@ -310,6 +310,8 @@ static void test_links(void)
 	CU_ASSERT_EQUAL(run("touch", inside, outside, NULL), 0);
 	CU_ASSERT_EQUAL(run("ln", "-sf", outside, link, NULL), 0);
 	scenario("vm import - --print", xml, 0, "<disk", "the drive is empty", NULL);
+	CU_ASSERT_EQUAL(run("ln", "-sf", "/nowhere/yet", link, NULL), 0);
+	scenario("vm import - --print", xml, 0, "<disk", "the drive is empty", NULL);
 	CU_ASSERT_EQUAL(run("ln", "-sf", inside, link, NULL), 0);
 	scenario("vm import - --print", xml, 0, "link.iso", "",
 		 (struct exchange[]){ { ASK("vms"), { OK("[]") } }, { 0 } });
@@ -522,12 +524,14 @@ static void test_files_of_others(void)
 		{ "iso/debian.iso", true }, { "db/shared.iso", true }, { "disks/db.raw", false },
 		{ "db/old.raw", false }, { "/./db//old.raw", false },
 		{ "db/cloud-init.iso", false }, { "db@2/old.raw", false }, { "db@x/a.iso", true },
-		{ "iso/db/a.iso", true },
+		{ "iso/db/a.iso", true }, { "was-db/old.raw", false },
+		{ "was-db@2/a.iso", true },
 	};
 	_cleanup_(freep) char *vms = NULL;
 
 	set_up();
-	vms = mem_printf(OK("[{\"name\":\"db\",\"essence\":{\"disks\":["
+	vms = mem_printf(OK("[{\"name\":\"db\",\"former_names\":[\"was-db\"],"
+			    "\"essence\":{\"disks\":["
 			    "{\"source\":\"%s/disks/db.raw\"},"
 			    "{\"source\":\"%s/db/cloud-init.iso\",\"readonly\":true},"
 			    "{\"source\":\"%s/db/shared.iso\",\"cdrom\":true}]}}]"),
@@ -542,6 +546,145 @@ static void test_files_of_others(void)
 			 cases[i].stays ? "" : "the drive is empty",
 			 (struct exchange[]){ { ASK("vms"), { vms } }, { 0 } });
 	}
+}
+
+#define IMAGE(format, file, more)                                                                  \
+	"<disk><driver type='" format "'/><source file='@/in/" file "'/>" more                     \
+	"<target dev='vd" file "'/></disk>"
+#define ON(file, base, format)                                                                     \
+	"qemu-img create -q -f qcow2 -u -b " base " -F " format " " file " 1M;"
+#define WITH_DATA(data) "qemu-img create -q -f qcow2 -o data_file=" data " a 1M;"
+#define NOT_ITS "which is not on a volume for VMs, or is another disk's"
+
+/* @ stands for the volume. The caller frees it. */
+static char *on_volume(const char *text)
+{
+	struct buf made = { 0 };
+
+	for (; *text; text++)
+		if (*text == '@')
+			buf_append_str(&made, volume);
+		else
+			buf_append_byte(&made, (uint8_t)*text);
+	return buf_steal_str(&made);
+}
+
+/* An image that is on a volume already gets only the files that its definition could name. */
+static void test_files_in_headers(void)
+{
+	static const struct {
+		const char *make, *devices, *refusal;
+	} cases[] = {
+		{ ON("a", "b", "qcow2") ON("b", "../base", "raw"), IMAGE("qcow2", "a", "") },
+		{ ON("a", "@/mould/vda", "raw"), IMAGE("qcow2", "a", "") },
+		{ ON("a", "$0", "raw"), IMAGE("raw", "a", "") },
+		{ WITH_DATA("@/in/d"), IMAGE("qcow2", "a", "") },
+		{ "qemu-img create -q -f vmdk -o subformat=monolithicFlat a 1M",
+		  IMAGE("vmdk", "a", "") },
+		{ ON("a", "$0", "raw"), IMAGE("qcow2", "a", ""), NOT_ITS },
+		{ ON("a", "$0", "raw"), IMAGE("qcow2", "a", "<backingStore/>"), NOT_ITS },
+		{ ON("a", "b", "qcow2") ON("b", "../../marker", "raw"), IMAGE("qcow2", "a", ""),
+		  NOT_ITS },
+		{ ON("a", "b", "raw") "ln -s $0 b", IMAGE("qcow2", "a", ""), NOT_ITS },
+		{ ON("a", "@/db/old", "raw"), IMAGE("qcow2", "a", ""), NOT_ITS },
+		{ ON("a", "@/frozen", "raw"), IMAGE("qcow2", "a", ""), NOT_ITS },
+		{ ON("a", "../base", "raw") ON("b", "$0", "raw"),
+		  IMAGE("qcow2", "a", "<backingStore><format type='qcow2'/><source file='@/in/b'/>"
+				      "</backingStore>"), NOT_ITS },
+		{ ON("a", "json:{\\\"driver\\\":\\\"null-co\\\"}", "raw"), IMAGE("qcow2", "a", ""),
+		  "is no plain path" },
+		{ ON("a", "file:$0", "raw"), IMAGE("qcow2", "a", ""), "is no plain path" },
+		{ ON("a", "b", "qcow2") ON("b", "a", "qcow2"), IMAGE("qcow2", "a", ""),
+		  "more than 64 images" },
+		{ WITH_DATA("$0"), IMAGE("qcow2", "a", ""), NOT_ITS },
+		{ WITH_DATA("d"), IMAGE("qcow2", "a", ""), "has no absolute path" },
+		{ WITH_DATA("@/in/d") "ln -f a d", IMAGE("qcow2", "a", ""), "rewrite the header" },
+		{ ON("a", "b", "qcow2") "qemu-img create -q -f qcow2 b 1M",
+		  IMAGE("qcow2", "a", "") IMAGE("raw", "b", ""), "rewrite the header" },
+		{ "qemu-img create -q -f qcow2 a 1M",
+		  "<disk><driver type='qcow2'/><source file='@/in/a'><slices><slice type='storage' "
+		  "offset='512' size='512'/></slices></source><target dev='vda'/></disk>",
+		  "cannot be checked" },
+		{ "qemu-img create -q -f vmdk -o subformat=monolithicFlat a 1M;"
+		  "sed -i s,a-flat,$0, a", IMAGE("vmdk", "a", ""), "marker" },
+		{ "qemu-img create -q -f qed -u -b $0 -F raw a 1M", IMAGE("qed", "a", ""),
+		  "marker" },
+	};
+	_cleanup_(freep) char *vms = NULL, *marker = NULL;
+
+	set_up();
+	marker = mem_printf("%s/marker", fake_daemon_directory);
+	vms = on_volume(OK("[{\"name\":\"db\",\"snapshots\":[{\"layers\":[{\"below\":"
+			   "\"@/frozen\"}]}],\"essence\":{\"disks\":[{\"source\":\"@/db/vda\","
+			   "\"chain\":[\"@/frozen\",\"@/base\"]}]}},{\"name\":\"mould\","
+			   "\"is_template\":true,\"essence\":{\"disks\":[{\"source\":"
+			   "\"@/mould/vda\"}]}}]"));
+	for (size_t i = 0; i < ARRAY_SIZE(cases) && has_tools(); i++) {
+		_cleanup_(freep) char *line = mem_printf(
+			"mkdir @/in; cd @/in; truncate -s 1M $0 ../base; %s", cases[i].make);
+		_cleanup_(freep) char *text = mem_printf(XML("%s"), cases[i].devices);
+		_cleanup_(freep) char *make = on_volume(line), *xml = on_volume(text);
+
+		CU_ASSERT_EQUAL(run("sh", "-ec", make, marker, NULL), 0);
+		scenario("vm import - --print", xml, cases[i].refusal ? 1 : 0,
+			 cases[i].refusal ? NULL : "/in/a", cases[i].refusal ?: "",
+			 (struct exchange[]){ { ASK("vms"), { vms } }, { 0 } });
+		scenario("vm import - --print --trust", xml, 0, "/in/a", "", NULL);
+		CU_ASSERT_EQUAL(run("sh", "-ec", "rm -r $0/in $0/base", volume, NULL), 0);
+	}
+}
+
+#define ON_SERVER(format, source, parts)                                                           \
+	XML("<disk type='network'><driver type='" format "'/><source name='a/b' " source ">" parts \
+	    "</source><target dev='vda'/></disk>")
+#define NAS "<host name='nas'/>"
+
+/* An import asks for --trust before it gives a secret or the node's own rights to a VM. */
+static void test_secrets_and_servers(void)
+{
+	static const struct {
+		const char *xml, *refusal;
+	} cases[] = {
+		{ ON_SERVER("raw", "protocol='iscsi'", NAS) },
+		{ ON_SERVER("raw", "protocol='rbd'",
+			    NAS "<auth username='u'><secret type='ceph' usage='s'/></auth>"),
+		  "its disk vda is refused: it uses libvirt's secret s for rbd://nas/a/b" },
+		{ ON_SERVER("raw", "protocol='nbd'",
+			    NAS "<encryption format='luks'><secret uuid='s'/></encryption>"),
+		  "secret s, which may be another VM's" },
+		{ XML("<tpm><backend type='emulator'><encryption secret='s'/></backend></tpm>"),
+		  "its TPM is refused" },
+		{ ON_SERVER("qcow2", "protocol='nbd'", NAS), "the image's header names" },
+		{ ON_SERVER("raw", "protocol='nbd' tls='yes'", NAS), "its own TLS certificate" },
+		{ ON_SERVER("raw", "protocol='nfs'", NAS), "its own access rights" },
+		{ ON_SERVER("raw", "protocol='nbd'", "<host name='n1.lan'/>"), "is a node" },
+		{ ON_SERVER("raw", "protocol='rbd'", NAS), "its own keyring" },
+	};
+	static const char udp[] = XML("<serial type='udp'><source mode='connect' "
+				      "host='2001:db8:0::1' service='5405'/></serial>");
+
+	set_up();
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		scenario("vm import - --print", cases[i].xml, cases[i].refusal ? 1 : 0,
+			 cases[i].refusal ? NULL : "nas", cases[i].refusal ?: "", NULL);
+		scenario("vm import - --print --trust", cases[i].xml, 0, "<devices>", "", NULL);
+	}
+	nodes = OK("[{\"id\":1,\"name\":\"n1\",\"ring_links\":[\"2001:db8::1\"]}]");
+	scenario("vm import - --print", udp, 0, "type=\"pty\"", "the port is not connected", NULL);
+	nodes = OK(NODE);
+}
+
+/* A VM's old disk is in no record, but in its directory. */
+static void test_unattached_disk(void)
+{
+	_cleanup_(freep) char *xml = NULL;
+
+	set_up();
+	xml = on_volume(XML(IMAGE("raw", "a", "")));
+	CU_ASSERT_EQUAL(run("sh", "-ec", "mkdir $0/in; touch $0/in/a", volume, NULL), 0);
+	scenario("vm import - --print", xml, 0, "<devices/>", "--trust keeps them:\n- <disk>",
+		 (struct exchange[]){ { ASK("vms"), { OK("[{\"name\":\"in\"}]") } }, { 0 } });
+	CU_ASSERT_EQUAL(run("sh", "-ec", "rm -r $0/in", volume, NULL), 0);
 }
 
 /* Without a bridge the hint says how to make one; with another one it gives the name. */
@@ -559,6 +702,7 @@ static void test_bridges(void)
 static void test_in_place(void)
 {
 	static const struct exchange add[] = {
+		{ ASK("vms"), { OK("[]") } },
 		WHOSE,
 		{ "{\"do\":\"vm\",\"name\":\"uefi\"}", { NO_VM } },
 		{ ASK("vm-add"), { ADDED } },
@@ -598,7 +742,7 @@ static void test_in_place(void)
 	variables = path_of("uefi/nvram.raw");
 	xml = mem_printf(form, variables, volume);
 	scenario("vm import -", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that of",
-		 (struct exchange[]){ no_vms[0], add[2], add[3], { 0 } });
+		 (struct exchange[]){ add[0], add[3], add[4], { 0 } });
 	CU_ASSERT_EQUAL(run("truncate", "-s", "128K", variables, NULL), 0);
 	scenario("vm import -", xml, 0, NULL, "choose the boot loader once", add);
 	CU_ASSERT_EQUAL(count_in("uefi"), 3);
@@ -1185,6 +1329,9 @@ UNIT_MAIN("clusterctl/vm/import", { "usage", test_usage }, { "bad values", test_
 	  { "known images", test_known_images }, { "links", test_links },
 	  { "copy as backing file", test_copy_as_backing_file },
 	  { "files of others", test_files_of_others },
+	  { "files in headers", test_files_in_headers },
+	  { "secrets and servers", test_secrets_and_servers },
+	  { "unattached disk", test_unattached_disk },
 	  { "firmware", test_firmware },
 	  { "firmware unnamed", test_firmware_unnamed }, { "programs", test_programs },
 	  { "networks", test_networks }, { "bridges", test_bridges },
