@@ -145,6 +145,15 @@ static bool way_is_about(enum way way, const struct prerequisite *item)
 	return way < WAY_START || is_net == (way == WAY_START_NETS);
 }
 
+static bool way_has_obstacle(const char *xml, enum hyperv_obstacle obstacle, struct outcome *ret)
+{
+	if (hyperv_find_obstacle(xml) != obstacle)
+		return false;
+	outcome_set(ret, OUTCOME_UNFIT, "it is not saved, because %s",
+		    hyperv_migration_obstacle(xml));
+	return true;
+}
+
 static bool way_is_clear(const struct request *request, virConnectPtr conn, const char *xml,
 			 enum way way, struct outcome *ret)
 {
@@ -154,11 +163,8 @@ static bool way_is_clear(const struct request *request, virConnectPtr conn, cons
 		outcome_set(ret, OUTCOME_FAILED, "its definition cannot be read");
 		return false;
 	}
-	if (way == WAY_RESTORE && hyperv_find_obstacle(xml) != HYPERV_MIGRATES) {
-		outcome_set(ret, OUTCOME_UNFIT, "it is not saved, because %s",
-			    hyperv_migration_obstacle(xml));
+	if (way == WAY_RESTORE && way_has_obstacle(xml, HYPERV_REENLIGHTENED, ret))
 		return false;
-	}
 	for (size_t i = 0; i < list.n; i++)
 		if (way_is_about(way, &list.items[i]) &&
 		    !way_is_clear_of(request, conn, &list, &list.items[i], way, ret))
@@ -171,6 +177,9 @@ static bool way_is_clear(const struct request *request, virConnectPtr conn, cons
 bool way_on_may_leave(const struct request *request, virConnectPtr conn, const char *live_xml,
 		      bool is_live, struct outcome *ret)
 {
+	/* A cluster stop is not refused for this: it shuts down a guest that cannot be saved. */
+	if (!is_live && way_has_obstacle(live_xml, HYPERV_PASSTHROUGH, ret))
+		return false;
 	return way_is_clear(request, conn, live_xml, is_live ? WAY_LIVE : WAY_RESTORE, ret);
 }
 
