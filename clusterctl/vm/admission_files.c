@@ -130,6 +130,20 @@ static bool lists_file(const json_t *paths, const char *path)
 	return false;
 }
 
+/* A VM that has taken the name of a renamed one has its disks in NAME@2, and nothing in NAME. */
+static bool has_later_directory(const char *volume, const char *directory, const json_t *vm)
+{
+	_cleanup_(freep) char *later = mem_printf("%s/%s@", volume, directory);
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
+		if (!field_true(disk, "cdrom") && !field_true(disk, "readonly") &&
+		    strncmp(field_text(disk, "source"), later, strlen(later)) == 0)
+			return !vm_directory_holds_disk(volume, directory, vm);
+	return false;
+}
+
 static bool is_in_directory_of(const struct import *import, const json_t *vm, const char *path)
 {
 	/* Any part of the path may be the name of that directory: NAME, NAME@2, or an old name. */
@@ -144,7 +158,7 @@ static bool is_in_directory_of(const struct import *import, const json_t *vm, co
 			_cleanup_(freep) char *directory = mem_printf("%s/%s", volume, name);
 
 			/* OLD@2 is usually that of the VM which took the old name. */
-			if (is_below(path, directory) &&
+			if (is_below(path, directory) && !has_later_directory(volume, name, vm) &&
 			    (has_name || strcmp(name, owner) == 0 ||
 			     vm_directory_holds_disk(volume, name, vm)))
 				return true;
@@ -170,9 +184,22 @@ static bool snapshots_have(const json_t *vm, const char *path)
 	return false;
 }
 
+static bool is_disk_of_template(const json_t *vm, const char *path)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), i, disk)
+		if (field_true(vm, "is_template") &&
+		    (is_same_file(path, field_text(disk, "source")) ||
+		     lists_file(json_object_get(disk, "chain"), path)))
+			return true;
+	return false;
+}
+
 /*
  * A file that a VM only reads, or shares, is not its own, except for its seed of cloud-init. Images
- * may be built on a template's disk, and on the base image of other VMs.
+ * may be built on the base image of other VMs.
  */
 static bool belongs_to(const struct judge *judge, const json_t *vm, const char *path,
 		       enum allowed_use use)
@@ -190,8 +217,6 @@ static bool belongs_to(const struct judge *judge, const json_t *vm, const char *
 
 		if (!is_source && !lists_file(json_object_get(disk, "chain"), path))
 			continue;
-		if (use == ALLOWED_BACKING && field_true(vm, "is_template"))
-			return false;
 		if (!is_source && use == ALLOWED_BACKING)
 			continue;
 		/* The cluster refuses an import with another VM's disk, and says whose it is. */
@@ -215,6 +240,10 @@ static bool belongs_to_a_vm(struct judge *judge, const char *path, enum allowed_
 
 	if (judge->error.text || !import_ask_vms(judge->import, &judge->error))
 		return true;
+	/* Images may be built on a template's disk, whichever VM has that directory's name. */
+	json_array_foreach(judge->import->vms, i, vm)
+		if (use == ALLOWED_BACKING && is_disk_of_template(vm, path))
+			return false;
 	json_array_foreach(judge->import->vms, i, vm)
 		if (belongs_to(judge, vm, path, use) ||
 		    (real && strcmp(real, path) != 0 && belongs_to(judge, vm, real, use)))

@@ -577,6 +577,7 @@ static void test_files_in_headers(void)
 	} cases[] = {
 		{ ON("a", "b", "qcow2") ON("b", "../base", "raw"), IMAGE("qcow2", "a", "") },
 		{ ON("a", "@/mould/vda", "raw"), IMAGE("qcow2", "a", "") },
+		{ ON("a", "@/db/golden", "raw"), IMAGE("qcow2", "a", "") },
 		{ ON("a", "$0", "raw"), IMAGE("raw", "a", "") },
 		{ WITH_DATA("@/in/d"), IMAGE("qcow2", "a", "") },
 		{ "qemu-img create -q -f vmdk -o subformat=monolithicFlat a 1M",
@@ -618,7 +619,7 @@ static void test_files_in_headers(void)
 			   "\"@/frozen\"}]}],\"essence\":{\"disks\":[{\"source\":\"@/db/vda\","
 			   "\"chain\":[\"@/frozen\",\"@/base\"]}]}},{\"name\":\"mould\","
 			   "\"is_template\":true,\"essence\":{\"disks\":[{\"source\":"
-			   "\"@/mould/vda\"}]}}]"));
+			   "\"@/mould/vda\"},{\"source\":\"@/db/golden\"}]}}]"));
 	for (size_t i = 0; i < ARRAY_SIZE(cases) && has_tools(); i++) {
 		_cleanup_(freep) char *line = mem_printf(
 			"mkdir @/in; cd @/in; truncate -s 1M $0 ../base; %s", cases[i].make);
@@ -677,13 +678,18 @@ static void test_secrets_and_servers(void)
 /* A VM's old disk is in no record, but in its directory. */
 static void test_unattached_disk(void)
 {
-	_cleanup_(freep) char *xml = NULL;
+	_cleanup_(freep) char *xml = NULL, *heir = NULL;
 
 	set_up();
 	xml = on_volume(XML(IMAGE("raw", "a", "")));
+	heir = mem_printf(OK("[{\"name\":\"in\",\"essence\":{\"disks\":["
+			     "{\"source\":\"%s/in@2/a\"}]}}]"), volume);
 	CU_ASSERT_EQUAL(run("sh", "-ec", "mkdir $0/in; touch $0/in/a", volume, NULL), 0);
 	scenario("vm import - --print", xml, 0, "<devices/>", "--trust keeps them:\n- <disk>",
 		 (struct exchange[]){ { ASK("vms"), { OK("[{\"name\":\"in\"}]") } }, { 0 } });
+	/* The VM that has the name today never had that directory. */
+	scenario("vm import - --print", xml, 0, "/in/a", "",
+		 (struct exchange[]){ { ASK("vms"), { heir } }, { 0 } });
 	CU_ASSERT_EQUAL(run("sh", "-ec", "rm -r $0/in", volume, NULL), 0);
 }
 
