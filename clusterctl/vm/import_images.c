@@ -228,6 +228,7 @@ static bool take_definition(struct import *import, const char *directory,
 		_cleanup_(freep) char *place = import_place(import, slash ? slash + 1 : "");
 
 		domain_import_move_disk(foreign, target, place, format);
+		json_object_set_new(files, place, json_string(*format ? format : "raw"));
 	}
 	if (domain_import_stray_nvram(foreign, &nowhere)) {
 		_cleanup_(freep) char *place = import_place(import, "nvram.raw");
