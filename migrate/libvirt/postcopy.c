@@ -72,6 +72,7 @@ struct postcopy_watch {
 	uint64_t begun_ms;
 	uint64_t left; /* of the memory, at the last look */
 	bool switched;
+	bool resumes;    /* by postcopy_stream.h, and not by libvirt */
 	bool is_limited; /* by TLS, so it must not switch */
 	atomic_bool ended;
 };
@@ -140,8 +141,7 @@ static void watch_look(struct postcopy_watch *w)
 	bool copies;
 
 	copy_sockets_limit(&w->sockets, COPY_SOCKETS_POSTCOPY_MS);
-	if (!w->move->to_older && !postcopy_stream_look(w->move->stream, w->sockets.pid) &&
-	    w->switched)
+	if (w->resumes && !postcopy_stream_look(w->move->stream, w->sockets.pid) && w->switched)
 		postcopy_stream_resume(w->move->stream, w->domain);
 	copies = tell_job(w);
 	stuck_cancel_watch(&w->stuck, w->link.conn, w->move->uuid);
@@ -221,7 +221,15 @@ static void call_and_judge(virDomainPtr domain, virConnectPtr there, const struc
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 }
 
-/* libvirt's resume is left for an older destination, and a stream that this agent never saw. */
+/* Gluster's bricks have the ports of migrations, so their connections would pass for the stream. */
+static bool uses_gluster(virDomainPtr domain)
+{
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
+
+	return xml && strstr(xml, " protocol='gluster'");
+}
+
+/* libvirt's resume is left for an older destination, and a stream that this agent cannot find. */
 static void reach_and_call(virDomainPtr domain, const struct migration *move, bool has_left,
 			   bool knows_stream, struct outcome *ret)
 {
@@ -251,7 +259,8 @@ static void run_watched(virDomainPtr domain, const struct migration *move, bool 
 
 	if (qemu_process_find(move->uuid, &pid) == 0)
 		copy_sockets_begin(&w.sockets, pid);
-	if (has_left && !move->to_older)
+	w.resumes = !move->to_older && !uses_gluster(domain);
+	if (has_left && w.resumes)
 		postcopy_stream_look(move->stream, w.sockets.pid);
 	else
 		*move->stream = (struct postcopy_stream){ 0 };
