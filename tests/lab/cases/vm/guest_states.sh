@@ -77,16 +77,14 @@ awake
 equal "its boot after a save" "$one_boot" "$(boot $name)"
 fall_asleep
 boots_by vm reboot $name
-set_for_now migration.bandwidth_mib_s 1
-fails_by 'echo mem >/sys/power/state' "put itself to sleep during the migration"
-until_true "it sleeps" reason_is asleep
-boots_by vm reset $name
-# This is its last wake-up, and the other kernel boots sooner.
-done_ lab exec n1 env EDITOR='sed -i s,/vmlinuz<,/vmlinux<,' TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name
 fall_asleep
 # A guest that misses its power button would hold this up for its stop_timeout.
 done_ ctl cluster stop --yes --timeout 2m
 boots_by cluster start
+set_for_now migration.bandwidth_mib_s 1
+fails_by 'echo mem >/sys/power/state' "put itself to sleep during the migration"
+until_true "it sleeps" reason_is asleep
+boots_by vm reset $name
 
 note "crashed"
 awake
