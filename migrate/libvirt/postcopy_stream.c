@@ -102,7 +102,9 @@ static void attend(FILE *monitor, const char *uuid, pid_t pid)
 			fprintf(stderr, "migration of=%s has lost its stream; listening again\n",
 				uuid);
 			listen_again(fileno(monitor), pid, uri);
-		} else if (strstr(line, "Failed to bind")) {
+		} else if (strstr(line, "\"desc\": \"Failed to ")) {
+			/* The old listener keeps its port until the main loop's poll() returns. */
+			fprintf(stderr, "migration of=%s cannot listen yet: %s", uuid, line);
 			clock_sleep(AGAIN_MS);
 			listen_again(fileno(monitor), pid, uri);
 		}
