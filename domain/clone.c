@@ -153,12 +153,12 @@ static char first_disk_letter(const struct hardware *hardware)
 
 bool domain_clone_add_seed(struct hardware *hardware, const char *path)
 {
-	char target[] = { first_disk_letter(hardware), 'd', 'a', '\0' };
+	char target[HARDWARE_TARGET_SIZE] = { first_disk_letter(hardware), 'd', 'a', '\0' };
 	const struct edit_disk disk = { .path = path, .format = "raw", .target = target,
 					.readonly = true };
 
 	while (edit_find_device(hardware, WIRE__DOM_CHANGE__KIND__DISK, target))
-		if (target[2]++ == (*target == 'h' ? 'd' : 'z'))
+		if (!domain_edit_next_target(target))
 			return false;
 	domain_edit_add_disk(hardware, &disk);
 	/* virtio has no CD drives, and IDE and SATA have no disks that are only read. */

@@ -238,11 +238,34 @@ static int set_topology(struct hardware *hardware, uint32_t vcpus, char *ret_why
 	return 0;
 }
 
+static bool is_q35(const struct hardware *hardware)
+{
+	const char *machine = dom_of(dom_child(hardware->root, "os"), "type", "machine");
+	char family[COLLECT_FAMILY_SIZE];
+
+	return strcmp(hardware_read_machine_family(machine ? machine : "", family), "q35") == 0;
+}
+
+/* Interrupts reach further vCPUs only through an IOMMU, and libvirt 9 adds none by itself. */
+static void remap_interrupts(struct hardware *hardware)
+{
+	xmlNode *iommu = edit_need_child(hardware->devices, "iommu");
+	xmlNode *driver = edit_need_child(iommu, "driver");
+
+	dom_set_attr(iommu, "model", "intel");
+	dom_set_attr(driver, "intremap", "on");
+	dom_set_attr(driver, "eim", "on");
+	dom_set_attr(edit_need_child(edit_need_child(hardware->root, "features"), "ioapic"),
+		     "driver", "qemu");
+}
+
 int domain_edit_set_vcpus(struct hardware *hardware, uint32_t max, uint32_t now, char *ret_why,
 			  size_t why_size)
 {
 	xmlNode *vcpu = dom_child(hardware->root, "vcpu");
 	uint32_t before = 1;
+	const char *arch = dom_of(dom_child(hardware->root, "os"), "type", "arch");
+	bool needs_iommu = max > HARDWARE_PLAIN_VCPUS && (!arch || strcmp(arch, "x86_64") == 0);
 	char all[24];
 	unsigned cells;
 	xmlNode *cell = numa_cell(hardware, &cells);
@@ -253,12 +276,18 @@ int domain_edit_set_vcpus(struct hardware *hardware, uint32_t max, uint32_t now,
 		return edit_refuse(ret_why, why_size,
 				   "its vCPUs are shared out among several NUMA "
 				   "cells: change these in its definition (clusterctl vm edit)");
+	if (needs_iommu && !is_q35(hardware))
+		return edit_refuse(ret_why, why_size,
+				   "its machine type takes at most %d vCPUs: give it fewer, or "
+				   "change that to q35 (clusterctl vm edit)", HARDWARE_PLAIN_VCPUS);
 	if (max != before && set_topology(hardware, max, ret_why, why_size) < 0)
 		return -EINVAL;
 	if (max != before && cell && dom_attr(cell, "cpus")) {
 		snprintf(all, sizeof(all), "0-%" PRIu32, max - 1);
 		dom_set_attr(cell, "cpus", all);
 	}
+	if (needs_iommu)
+		remap_interrupts(hardware);
 	if (!vcpu)
 		vcpu = dom_add_after(dom_child(hardware->root, "memory"), "vcpu");
 	edit_set_number(vcpu, NULL, max);
@@ -344,6 +373,23 @@ static xmlNode *edit_insert_device(struct hardware *hardware, const char *elemen
 	for (xmlNode *at = dom_child(hardware->devices, element); at; at = dom_next(at, element))
 		last = at;
 	return last ? dom_add_after(last, element) : dom_add_first(hardware->devices, element);
+}
+
+bool domain_edit_next_target(char target[HARDWARE_TARGET_SIZE])
+{
+	char *last = target + strlen(target) - 1;
+
+	if (strcmp(target, "hdd") == 0 || strcmp(target + 2, "zz") == 0)
+		return false;
+	if (*last < 'z') {
+		++*last;
+	} else if (last == target + 2) {
+		memcpy(last, "aa", sizeof("aa"));
+	} else {
+		last[-1]++;
+		*last = 'a';
+	}
+	return true;
 }
 
 /* "sda" is on SATA where others of its kind are: the guest has a driver for that. */
@@ -438,10 +484,7 @@ void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic)
 
 void domain_edit_spare_ports(struct hardware *hardware)
 {
-	const char *machine = dom_of(dom_child(hardware->root, "os"), "type", "machine");
-	char family[COLLECT_FAMILY_SIZE];
-
-	if (strcmp(hardware_read_machine_family(machine ? machine : "", family), "q35") != 0)
+	if (!is_q35(hardware))
 		return;
 	for (const xmlNode *at = dom_element(hardware->devices); at; at = dom_element_next(at))
 		if (dom_attr_is(dom_child(at, "address"), "type", "pci") ||

@@ -27,6 +27,9 @@ void domain_edit_write(const struct hardware *hardware, struct buf *out);
 
 void domain_edit_set_name(struct hardware *hardware, const char *name);
 
+/* An x86 guest with more vCPUs needs a q35 machine with an IOMMU. */
+enum { HARDWARE_PLAIN_VCPUS = 255 };
+
 /*
  * How much it may have, and has at the start: the same, or less to leave room for more while it
  * runs. -EINVAL with a sentence if other parts of the definition contradict that.
@@ -56,6 +59,9 @@ bool domain_edit_same(const struct hardware *a, const struct hardware *b, hardwa
 void domain_edit_remove(struct hardware *hardware, hardware_kind kind, const char *name);
 
 enum { HARDWARE_TARGET_SIZE = 8 };
+
+/* Makes "vda" "vdb", and "vdz" "vdaa". False: it is the last one of its bus, and stays. */
+bool domain_edit_next_target(char target[HARDWARE_TARGET_SIZE]);
 
 /* Whether the room that an image may take is set aside for it already. */
 enum edit_room { HARDWARE_ROOM_UNKNOWN, HARDWARE_ROOM_FULL, HARDWARE_ROOM_THIN };

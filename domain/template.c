@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "domain/device/vlans.h"
+#include "domain/edit.h"
 #include "domain/hyperv.h"
 
 enum { LETTERS = 26 };
@@ -112,6 +113,8 @@ static void put_machine(const struct vm_template *spec, struct buf *out)
 		buf_append_str(out, hyperv_features(spec->kvm));
 	if (spec->secure)
 		buf_append_str(out, "    <smm state='on'/>\n");
+	if (spec->vcpus > HARDWARE_PLAIN_VCPUS)
+		buf_append_str(out, "    <ioapic driver='qemu'/>\n");
 	buf_append_str(out, "  </features>\n");
 	/* A Windows for desktops uses no more than two processors, with all their cores. */
 	if (spec->cores > 1 && spec->vcpus % spec->cores == 0)
@@ -230,6 +233,10 @@ void template_write(const struct vm_template *spec, struct buf *out)
 	put_controllers(spec, out);
 	put_network(spec, out);
 	put_helpers(spec, out);
+	if (spec->vcpus > HARDWARE_PLAIN_VCPUS)
+		buf_append_str(out, "    <iommu model='intel'>\n"
+				    "      <driver intremap='on' eim='on'/>\n"
+				    "    </iommu>\n");
 	/* A serial console for vm console; a screen, and a pointer that finds its place on it. */
 	buf_append_str(out, "    <serial type='pty'/>\n"
 			    "    <input type='tablet' bus='usb'/>\n"

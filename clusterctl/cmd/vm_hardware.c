@@ -12,13 +12,14 @@
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/vm_directory.h"
+#include "domain/edit.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { MAGIC_SIZE = 4, TARGET_SIZE = 4 };
+enum { MAGIC_SIZE = 4 };
 
 static json_t *request_of(const struct cli_call *call, const char *verb)
 {
@@ -353,17 +354,18 @@ static json_t *disk_request(const struct cli_call *call, const char *path, const
 }
 
 /* Nearly always the target that the cluster gives the disk: its file is named after that. */
-static void guess_target(const json_t *vm, char target[TARGET_SIZE])
+static void guess_target(const json_t *vm, char target[HARDWARE_TARGET_SIZE])
 {
 	const json_t *disks = json_object_get(json_object_get(vm, "essence"), "disks"), *disk;
+	bool taken;
 	size_t i;
 
-	text_copy(target, TARGET_SIZE, "vda");
-	for (bool taken = true; taken && target[2] < 'z'; target[2] += taken) {
+	text_copy(target, HARDWARE_TARGET_SIZE, "vda");
+	do {
 		taken = false;
 		json_array_foreach(disks, i, disk)
 			taken |= field_is(disk, "target", target);
-	}
+	} while (taken && domain_edit_next_target(target));
 }
 
 /* VOLUME:SIZE: an image in the directory of the VM. */
@@ -373,7 +375,7 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 	const char *format = cli_value(call, "format"), *wanted = cli_value(call, "target");
 	_cleanup_(freep) char *word = mem_printf("%s%s%s", cli_word(call, 1),
 						 format ? ",format=" : "", format ? format : "");
-	char target[TARGET_SIZE];
+	char target[HARDWARE_TARGET_SIZE];
 
 	if (!new_disks_read(disks, volumes, word, ret_error))
 		return false;

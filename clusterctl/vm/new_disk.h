@@ -13,7 +13,7 @@
 
 #include "clusterctl/client/session.h"
 
-enum { NEWDISKS_MAX = 16 };
+enum { NEWDISKS_MAX = 64 }; /* as many as a VM can have */
 
 struct new_disk {
 	const json_t *volume; /* as the daemon tells it */

@@ -210,8 +210,8 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 		struct edit_disk disk = { .format = made->format, .target = target };
 
 		while (domain_edit_find(hardware, WIRE__DOM_CHANGE__KIND__DISK, target, NULL) &&
-		       target[2] < 'z')
-			target[2]++;
+		       domain_edit_next_target(target))
+			;
 		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
 		disk.is_device = made->is_device;

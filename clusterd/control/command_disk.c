@@ -42,8 +42,8 @@ static void choose_target(const struct hardware_change *changing, char ret[HARDW
 	snprintf(ret, HARDWARE_TARGET_SIZE, "vda");
 	while ((domain_edit_find(changing->hardware, DISK, ret, NULL) ||
 		disk_by_target(changing->runs, ret)) &&
-	       ret[2] < 'z')
-		ret[2]++;
+	       domain_edit_next_target(ret))
+		;
 }
 
 /* Twice in one guest, a disk is written to by two as well. */

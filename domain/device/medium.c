@@ -55,14 +55,14 @@ bool domain_medium_set(struct hardware *hardware, const char *target, const char
 bool domain_medium_add_drive(struct hardware *hardware, char ret_target[HARDWARE_TARGET_SIZE])
 {
 	const char *machine = dom_of(dom_child(hardware->root, "os"), "type", "machine");
-	char family[COLLECT_FAMILY_SIZE], target[] = "sda";
+	char family[COLLECT_FAMILY_SIZE], target[HARDWARE_TARGET_SIZE] = "sda";
 	bool has_ide =
 		strcmp(hardware_read_machine_family(machine ? machine : "", family), "pc") == 0;
 	xmlNode *drive;
 
 	target[0] = has_ide ? 'h' : 's';
 	while (edit_find_device(hardware, DISK, target))
-		if (target[2]++ == (has_ide ? 'd' : 'z'))
+		if (!domain_edit_next_target(target))
 			return false;
 	domain_edit_add_disk(hardware, &(struct edit_disk){ .path = "", .format = "raw",
 							    .target = target, .readonly = true });

@@ -96,8 +96,8 @@ static void test_seed(void)
 		bool cdrom;
 		int room;
 	} cases[] = {
-		{ "vda", "virtio", "vdb", false, 25 },
-		{ "sda", "sata", "sdb", true, 25 },
+		{ "vda", "virtio", "vdb", false, 30 },
+		{ "sda", "sata", "sdb", true, 30 },
 		{ "hda", "ide", "hdb", true, 3 },
 	};
 
@@ -108,12 +108,13 @@ static void test_seed(void)
 		_cleanup_(domain_edit_freep) struct hardware *hardware = machine("", disk);
 		_cleanup_(wire_freep) Wire__Essence *essence = NULL;
 		_cleanup_(buf_free) struct buf xml = { 0 };
-		int room = 0;
+		int room = 1;
 
-		while (domain_clone_add_seed(hardware, "/v/seed"))
+		CU_ASSERT_FATAL(domain_clone_add_seed(hardware, "/v/seed"));
+		essence = essence_of(hardware, &xml);
+		while (room < 30 && domain_clone_add_seed(hardware, "/v/seed"))
 			room++;
 		CU_ASSERT_EQUAL_FATAL(room, cases[i].room);
-		essence = essence_of(hardware, &xml);
 		CU_ASSERT_STRING_EQUAL(essence->disks[1]->target, cases[i].seed);
 		CU_ASSERT(essence->disks[1]->readonly);
 		CU_ASSERT_EQUAL(essence->disks[1]->cdrom, cases[i].cdrom);

@@ -126,6 +126,41 @@ static void test_vcpus(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "2 at a time"));
 }
 
+static void test_many_vcpus(void)
+{
+	_cleanup_(domain_edit_freep) struct hardware *q35 = read_hardware(GUEST("", ""));
+	_cleanup_(domain_edit_freep) struct hardware *pc = read_hardware(
+		"<domain><memory>1</memory><os><type machine='pc'>hvm</type></os></domain>");
+	_cleanup_(domain_freep) struct domain *domain = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	CU_ASSERT_EQUAL(domain_edit_set_vcpus(q35, 255, 255, why, sizeof(why)), 0);
+	CU_ASSERT_FALSE(has(q35, "iommu"));
+	CU_ASSERT_EQUAL(domain_edit_set_vcpus(q35, 256, 2, why, sizeof(why)), 0);
+	CU_ASSERT(has(q35, "<iommu model=\"intel\">") && has(q35, "intremap=\"on\"") &&
+		  has(q35, "eim=\"on\"") && has(q35, "<ioapic driver=\"qemu\"/>"));
+	domain = result(q35);
+	CU_ASSERT_EQUAL(domain_essence(domain)->vcpus, 256);
+	CU_ASSERT_EQUAL(domain_edit_set_vcpus(pc, 256, 256, why, sizeof(why)), -EINVAL);
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "at most 255"));
+}
+
+static void test_targets(void)
+{
+	static const char *const cases[][2] = { { "vda", "vdb" },   { "vdz", "vdaa" },
+						{ "sdaz", "sdba" }, { "sdzz", "sdzz" },
+						{ "hdc", "hdd" },   { "hdd", "hdd" } };
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		char target[HARDWARE_TARGET_SIZE];
+
+		snprintf(target, sizeof(target), "%s", cases[i][0]);
+		CU_ASSERT_EQUAL(domain_edit_next_target(target),
+				strcmp(cases[i][0], cases[i][1]) != 0);
+		CU_ASSERT_STRING_EQUAL(target, cases[i][1]);
+	}
+}
+
 static void test_disks(void)
 {
 	_cleanup_(domain_edit_freep) struct hardware *hardware = read_hardware(GUEST("", ONE_DISK));
@@ -195,4 +230,4 @@ static void test_ports(void)
 
 UNIT_MAIN("domain/edit", { "memory", test_memory }, { "modules", test_modules },
 	  { "vcpus", test_vcpus }, { "disks", test_disks }, { "nics", test_nics },
-	  { "ports", test_ports })
+	  { "ports", test_ports }, { "many vcpus", test_many_vcpus }, { "targets", test_targets })

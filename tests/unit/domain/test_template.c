@@ -140,5 +140,20 @@ static void test_cable(void)
 	CU_ASSERT_PTR_NULL(strstr(second + 1, written));
 }
 
+static void test_many_vcpus(void)
+{
+	for (uint32_t vcpus = 255; vcpus <= 256; vcpus++) {
+		const struct vm_template fresh = { .name = "big", .kvm = true,
+						   .memory_mib = 4 << 20, .vcpus = vcpus };
+		_cleanup_(buf_free) struct buf xml = { 0 };
+		_cleanup_(domain_freep) struct domain *domain = read_back(&fresh, &xml);
+
+		CU_ASSERT_EQUAL(domain_essence(domain)->memory_mib, 4 << 20);
+		CU_ASSERT_EQUAL(!!strstr(buf_str(&xml), "eim='on'"), vcpus == 256);
+		CU_ASSERT_EQUAL(!!strstr(buf_str(&xml), "<ioapic driver='qemu'/>"), vcpus == 256);
+	}
+}
+
 UNIT_MAIN("domain/template", { "plain", test_plain }, { "virtio", test_virtio },
-	  { "windows", test_windows }, { "cable", test_cable })
+	  { "windows", test_windows }, { "cable", test_cable },
+	  { "many vcpus", test_many_vcpus })
