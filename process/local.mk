@@ -10,6 +10,8 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/clock.c \
 	%D%/clock.h \
 	%D%/cmap_text.h \
+	%D%/image_tool.c \
+	%D%/image_tool.h \
 	%D%/merge_space.c \
 	%D%/merge_space.h \
 	%D%/priority.c \

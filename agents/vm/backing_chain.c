@@ -13,6 +13,7 @@
 
 #include <jansson.h>
 
+#include "process/image_tool.h"
 #include "process/run.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -22,8 +23,6 @@
 
 enum { GFS2_MAGIC = 0x01161970 }; /* linux/gfs2_ondisk.h */
 enum { OUTPUT_MAX = 1024 * 1024, ERRORS_MAX = 1000, CHAIN_MAX = 64 };
-/* The limits that clusterctl uses to read an image: a crafted one can take much more. */
-enum { CPU_S = 30, MEMORY_BYTES = 1024 * 1024 * 1024 };
 
 static const char qemu_img[] = "/usr/bin/qemu-img";
 static const char clustered[] = "/clusterstorage"; /* where the cluster mounts volumes */
@@ -170,15 +169,17 @@ static int ask_qemu_img(Wire__Disk *disk, uint64_t timeout_ms, char *ret_why, si
 {
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	_cleanup_(run_result_free) struct run_result result = { 0 };
+	const struct image_tool_limits limits = image_tool_limits_of(disk->source, disk->format);
 	struct run run = { .argv = &argv,
 			   .output_max = OUTPUT_MAX,
 			   .errors_max = ERRORS_MAX,
-			   .memory_bytes = MEMORY_BYTES,
-			   .cpu_s = CPU_S };
+			   .memory_bytes = limits.memory_bytes,
+			   .cpu_s = limits.cpu_s };
 	int r;
 
 	argv_add_all(&argv, qemu_img, "info", "-U", "--backing-chain", "--output=json", "-f",
 		     disk->format, "--", disk->source, NULL);
+	timeout_ms *= limits.slowness;
 	r = run_program(&run, NULL, 0, timeout_ms, &result);
 	if (r < 0)
 		snprintf(ret_why, why_size, "%s cannot be run: %s", qemu_img, strerror(-r));

@@ -136,7 +136,7 @@ static void extents_take(void *context, const char *text)
 static int run_image_map(const struct image *image, uint64_t size, bool *ret_lacks, struct buf *why)
 {
 	struct extents extents = { 0 };
-	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits,
+	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits(image->size),
 							      .directory = image->directory,
 							      .heard = extents_take,
 							      .context = &extents };
@@ -162,7 +162,7 @@ static int run_image_map(const struct image *image, uint64_t size, bool *ret_lac
 static int run_image_check(const struct image *image, uint64_t size, bool *ret_lacks,
 			   struct buf *why)
 {
-	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits,
+	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits(image->size),
 							      .directory = image->directory };
 	bool ends_beyond;
 	json_t *told;

@@ -8,6 +8,7 @@
 #include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/image_complete.h"
 #include "clusterctl/vm/vhd.h"
+#include "process/image_tool.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -30,11 +31,12 @@ enum {
 	MBR_NTFS = 0x07,
 };
 
-const struct subprocess_limits image_limits = {
-	.time_ms = 60000,
-	.cpu_s = 30,
-	.memory_bytes = UINT64_C(1) << 30,
-};
+struct subprocess_limits image_limits(uint64_t disk_bytes)
+{
+	const struct image_tool_limits limits = image_tool_limits_for(disk_bytes);
+
+	return (struct subprocess_limits){ limits.time_ms, limits.cpu_s, limits.memory_bytes };
+}
 
 static int __attribute__((format(printf, 2, 3)))
 image_refuse(struct buf *why, const char *format, ...)
@@ -375,7 +377,7 @@ void image_add_words(const struct image *image, struct argv *words)
 static int ask_info(const char *path, const char *format, const struct span *span,
 		    struct image *ret, struct buf *why)
 {
-	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits };
+	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits(0) };
 	_cleanup_(freep) char *directory = directory_of(path), *spelled = NULL;
 	int r;
 
@@ -508,7 +510,7 @@ static uint64_t data_of_vhdx(const struct image *image, uint64_t told)
 int image_measure(const struct image *image, uint64_t *ret_data, uint64_t *ret_full,
 		  struct buf *why)
 {
-	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits,
+	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits(image->size),
 							      .directory = image->directory };
 	json_t *told;
 	int r;
@@ -545,7 +547,7 @@ static int image_read_start(const char *path, struct buf *ret)
 
 static int read_head(const struct image *image, struct buf *ret, struct buf *why)
 {
-	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits,
+	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits(image->size),
 							      .directory = image->directory };
 	const char *temporary = getenv("TMPDIR");
 	bool is_told = temporary && *temporary == '/';

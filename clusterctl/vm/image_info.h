@@ -34,8 +34,8 @@ struct image {
 };
 void image_free(struct image *image);
 
-/* As OpenStack has them: enough for every image that is not made to take more. */
-extern const struct subprocess_limits image_limits;
+/* For qemu-img with a disk of that size (process/image_tool.h); 0: it is not known yet. */
+struct subprocess_limits image_limits(uint64_t disk_bytes);
 
 /*
  * Judges the output of `qemu-img info --output=json` for the file at that path. -EINVAL with a

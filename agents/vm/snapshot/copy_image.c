@@ -18,6 +18,10 @@
 /* In percent of the volume: so much must be left by the copy, and is left when it is given up. */
 enum { SPARE_PERCENT = 5, LAST_PERCENT = 1 };
 enum { SEARCH_ONLY = 0711 };
+enum {
+	USUAL_CLUSTER_BITS = 16, CLUSTER_BITS_MAX = 21,
+	TABLE_BYTES = 8, /* for each cluster */
+};
 
 static int refuse_path(const char *path, int r, char *ret_why, size_t size)
 {
@@ -53,13 +57,14 @@ static uint64_t image_used(const char *path, uint64_t bytes)
 
 /* The header of a qcow2 image, as far as a copy would lose or miscount something. */
 struct source_header {
-	uint32_t snapshots;
+	uint32_t snapshots, cluster_bits;
 	bool has_data_file;
 };
 
 static int read_source_header(const Wire__Disk *disk, struct source_header *ret)
 {
-	enum { VERSION_AT = 7, SNAPSHOTS_AT = 60, FEATURES_AT = 79, DATA_FILE = 1 << 2 };
+	enum { VERSION_AT = 7, CLUSTER_BITS_AT = 23, SNAPSHOTS_AT = 60, FEATURES_AT = 79 };
+	enum { DATA_FILE = 1 << 2 };
 	uint8_t header[FEATURES_AT + 1] = { 0 };
 	int fd, r = 0;
 
@@ -72,8 +77,20 @@ static int read_source_header(const Wire__Disk *disk, struct source_header *ret)
 	}
 	memcpy(&ret->snapshots, header + SNAPSHOTS_AT, sizeof(ret->snapshots));
 	ret->snapshots = be32toh(ret->snapshots);
+	ret->cluster_bits = header[CLUSTER_BITS_AT];
 	ret->has_data_file = header[VERSION_AT] >= 3 && (header[FEATURES_AT] & DATA_FILE);
 	return r;
+}
+
+/* A huge disk keeps its large clusters, which make its tables small. 0: the copy has none. */
+static uint32_t copy_cluster_bytes(const Wire__DiskMove *move, const struct source_header *header)
+{
+	uint32_t bits = header->cluster_bits;
+
+	if (strcmp(move->format, "qcow2") != 0)
+		return 0;
+	return 1U << (bits > USUAL_CLUSTER_BITS && bits <= CLUSTER_BITS_MAX ? bits
+									    : USUAL_CLUSTER_BITS);
 }
 
 static uint64_t copy_bytes_needed(const Wire__DiskMove *move, const Wire__Disk *disk,
@@ -113,6 +130,7 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 	char need[TEXT_QUANTITY_SIZE], left[TEXT_QUANTITY_SIZE];
 	struct source_header header = { 0 };
 	struct layer_room room;
+	uint32_t cluster_bytes;
 	uint64_t needed;
 	int r = read_source_header(disk, &header);
 
@@ -133,6 +151,10 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 	if (r < 0)
 		return refuse_path(directory, r, ret_why, size);
 	needed = copy_bytes_needed(move, disk, &header, bytes, discards);
+	cluster_bytes = copy_cluster_bytes(move, &header);
+	/* QEMU marks each cluster of the copy as zero, so even an empty disk gets all tables. */
+	if (cluster_bytes)
+		needed += bytes / cluster_bytes * TABLE_BYTES;
 	if (room.free + image_used(move->to, 0) < needed + room.total / 100 * SPARE_PERCENT) {
 		snprintf(ret_why, size,
 			 "the copy needs %s, and its volume has %s left, of which %d %% must stay "
@@ -141,7 +163,7 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 		return -ENOSPC;
 	}
 	/* QEMU's copy would make holes in a raw image again; clusterctl reserves it afterwards. */
-	return layer_file_make_empty(move->to, move->format, bytes,
+	return layer_file_make_empty(move->to, move->format, bytes, cluster_bytes,
 				     !discards && strcmp(move->format, "raw") != 0 &&
 					     image_used(move->from, bytes) >= bytes,
 				     move->from, ret_why, size);

@@ -189,7 +189,7 @@ static bool bitmap_store(virDomainPtr domain, const json_t *node, const char *na
 	int fd;
 
 	unlink(path);
-	if (layer_file_make_empty(path, "qcow2", (uint64_t)json_number_value(size), false, top,
+	if (layer_file_make_empty(path, "qcow2", (uint64_t)json_number_value(size), 0, false, top,
 				  ret_why, WHY_SIZE) < 0)
 		return false;
 	fd = carrier_load(path);

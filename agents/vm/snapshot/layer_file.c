@@ -20,12 +20,14 @@
 #include "agents/vm/snapshot_overlay.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "domain/device/changes_file.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "process/image_tool.h"
 #include "process/run.h"
 
-enum { TOOL_MS = 60000, TOOL_CPU_S = 30, TOOL_BYTES = 1 << 30, TOOL_ERRORS_MAX = 400 };
-enum { VARIABLES_MAX = 64 << 20 };	/* the flash of an ARM machine */
+enum { TOOL_ERRORS_MAX = 400 };
+enum { COPY_MAX = 600 << 20 };	/* the file of changes of a device of 256 TiB */
 
 struct mark {
 	char word[4];
@@ -64,19 +66,23 @@ static char *draft_path(const char *path)
 	return mem_printf("%.*s.%s.new", (int)(name - path), path, name);
 }
 
-static int run_qemu_img(struct argv *argv, char *ret_why, size_t size)
+static int run_qemu_img(struct argv *argv, struct image_tool_limits limits, char *ret_why,
+			size_t size)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	const struct run run = { .argv = argv, .errors_max = TOOL_ERRORS_MAX,
-				 .memory_bytes = TOOL_BYTES, .cpu_s = TOOL_CPU_S,
+				 .memory_bytes = limits.memory_bytes, .cpu_s = limits.cpu_s,
 				 .is_private = true, .death_signal = SIGKILL };
-	int r = run_program(&run, NULL, 0, TOOL_MS, &result);
+	int r = run_program(&run, NULL, 0, limits.time_ms, &result);
+	char time[TEXT_QUANTITY_SIZE];
 
 	if (r == 0 && result.exited && result.status == 0)
 		return 0;
-	snprintf(ret_why, size, "%s", r < 0 ? strerror(-r)
-			       : result.timed_out ? "qemu-img did not end within a minute"
-						  : buf_str(&result.errors));
+	if (r == 0 && result.timed_out)
+		snprintf(ret_why, size, "qemu-img did not end within %s",
+			 text_format_ms(time, limits.time_ms));
+	else
+		snprintf(ret_why, size, "%s", r < 0 ? strerror(-r) : buf_str(&result.errors));
 	return r < 0 ? r : result.timed_out ? -ETIME : -EIO;
 }
 
@@ -112,7 +118,7 @@ static int add_bitmap(const char *image, uint64_t backup, char *ret_why, size_t 
 	argv_add_all(&argv, "/usr/bin/qemu-img", "bitmap", "--add", "-f", "qcow2", "--", image,
 		     NULL);
 	argv_addf(&argv, BITMAP_PREFIX "%" PRIu64, backup);
-	return run_qemu_img(&argv, ret_why, size);
+	return run_qemu_img(&argv, image_tool_limits_of(image, "qcow2"), ret_why, size);
 }
 
 int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret_why, size_t size)
@@ -132,7 +138,8 @@ int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret
 		unlink(draft);
 		argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", "qcow2", "-F",
 			     layer->format, "-b", layer->below, "--", draft, NULL);
-		r = run_qemu_img(&argv, why, sizeof(why));
+		r = run_qemu_img(&argv, image_tool_limits_of(layer->below, layer->format), why,
+				 sizeof(why));
 		/* A raw image loses the bitmap in the merge. */
 		if (r == 0 && backup && strcmp(layer->format, "qcow2") == 0)
 			r = add_bitmap(draft, backup, why, sizeof(why));
@@ -160,8 +167,8 @@ static bool reserves_quickly(const char *draft)
 	       fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) == 0;
 }
 
-static int create_empty(const char *draft, const char *format, uint64_t bytes, bool reserves,
-			char *ret_why, size_t size)
+static int create_empty(const char *draft, const char *format, uint64_t bytes,
+			uint32_t cluster_bytes, bool reserves, char *ret_why, size_t size)
 {
 	_cleanup_(argv_free) struct argv argv = { 0 };
 
@@ -169,13 +176,20 @@ static int create_empty(const char *draft, const char *format, uint64_t bytes, b
 	argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", format, "-o",
 		     reserves && reserves_quickly(draft) ? "preallocation=falloc"
 							 : "preallocation=off",
-		     "--", draft, NULL);
+		     NULL);
+	if (cluster_bytes) {
+		argv_add(&argv, "-o");
+		argv_addf(&argv, "cluster_size=%" PRIu32, cluster_bytes);
+	}
+	argv_add_all(&argv, "--", draft, NULL);
 	argv_addf(&argv, "%" PRIu64, bytes);
-	return run_qemu_img(&argv, ret_why, size);
+	/* No image is read, and a reservation that takes long is given up. */
+	return run_qemu_img(&argv, image_tool_limits_for(0), ret_why, size);
 }
 
-int layer_file_make_empty(const char *path, const char *format, uint64_t bytes, bool reserves,
-			  const char *like, char *ret_why, size_t size)
+int layer_file_make_empty(const char *path, const char *format, uint64_t bytes,
+			  uint32_t cluster_bytes, bool reserves, const char *like, char *ret_why,
+			  size_t size)
 {
 	_cleanup_(freep) char *draft = draft_path(path);
 	char why[TOOL_ERRORS_MAX + 1] = "";
@@ -187,11 +201,12 @@ int layer_file_make_empty(const char *path, const char *format, uint64_t bytes, 
 	} else if (errno != ENOENT || stat(like, &st) < 0) {
 		r = -errno;
 	} else {
-		r = create_empty(draft, format, bytes, reserves, why, sizeof(why));
+		r = create_empty(draft, format, bytes, cluster_bytes, reserves, why, sizeof(why));
 		/* Other file systems may write zeros, too. */
 		if (r == -ETIME && reserves) {
 			*why = '\0';
-			r = create_empty(draft, format, bytes, false, why, sizeof(why));
+			r = create_empty(draft, format, bytes, cluster_bytes, false, why,
+					 sizeof(why));
 		}
 		if (r == 0)
 			r = publish_image(draft, path, &st);
@@ -210,7 +225,7 @@ int layer_file_relink(const char *image, const char *below, char *ret_why, size_
 		return 0;
 	argv_add_all(&argv, "/usr/bin/qemu-img", "rebase", "-u", "-t", "writeback", "-f", "qcow2",
 		     "-F", "qcow2", "-b", below, "--", image, NULL);
-	return run_qemu_img(&argv, ret_why, size);
+	return run_qemu_img(&argv, image_tool_limits_of(image, "qcow2"), ret_why, size);
 }
 
 static int replace_file(const char *path, const void *data, size_t len, const struct stat *like)
@@ -245,7 +260,7 @@ int layer_file_copy(const char *from, const char *to)
 
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return -errno;
-	if (!S_ISREG(st.st_mode) || st.st_size > VARIABLES_MAX)
+	if (!S_ISREG(st.st_mode) || st.st_size > COPY_MAX)
 		return -EFBIG;
 	data = mem_array(1, (size_t)st.st_size + 1);
 	n = read(fd, data, (size_t)st.st_size);

@@ -17,9 +17,13 @@
  * bitmap it gets (bitmaps.h), or 0.
  */
 int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret_why, size_t size);
-/* The same for an image with nothing below it, with the owner of another one. */
-int layer_file_make_empty(const char *path, const char *format, uint64_t bytes, bool reserves,
-			  const char *like, char *ret_why, size_t size);
+/*
+ * The same for an image with nothing below it, with the owner of another one. cluster_bytes: of a
+ * qcow2 image; 0: QEMU's default.
+ */
+int layer_file_make_empty(const char *path, const char *format, uint64_t bytes,
+			  uint32_t cluster_bytes, bool reserves, const char *like, char *ret_why,
+			  size_t size);
 /* Has the header of a qcow2 image name another qcow2 image as the one below; no data change. */
 int layer_file_relink(const char *image, const char *below, char *ret_why, size_t size);
 

@@ -11,6 +11,7 @@
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterctl/vm/image_size.h"
 
 static int source_image_run(struct subprocess *tool, struct buf *why)
 {
@@ -25,11 +26,14 @@ static int source_image_run(struct subprocess *tool, struct buf *why)
 int source_image_read(const char *path, const char *format, struct image *ret, json_t *chain,
 		      struct buf *why)
 {
-	_cleanup_(subprocess_free) struct subprocess tool = { .limits = image_limits };
+	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
+	struct image_size size = { 0 };
 	json_t *layers, *layer;
 	size_t i;
 	int r;
 
+	image_size_read(path, format, &size);
+	tool.limits = image_limits(size.bytes);
 	argv_add_all(&tool.words, "qemu-img", "info", "--output=json", "--backing-chain", "-U",
 		     "-f", format, path, NULL);
 	r = source_image_run(&tool, why);

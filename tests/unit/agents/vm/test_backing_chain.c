@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "process/run.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
 
@@ -124,6 +125,32 @@ static void test_read(void)
 	wire_set(&disk->format, "raw");
 	CU_ASSERT_EQUAL(chain_read(&disk, 1, 1000, &now, why, sizeof(why)), 0);
 	chain_free(&now);
+	unlink(path);
+}
+
+/* QEMU loads all bitmaps, and each of these takes 512 MiB of address space. */
+static void test_huge(void)
+{
+	_cleanup_(wire_freep) Wire__Disk *disk = new_disk(NULL);
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+	_cleanup_(argv_free) struct argv words = { 0 };
+	_cleanup_(chain_free) struct chain now = { 0 };
+	char why[1000] = "", path[] = "/tmp/clusterd-chain-XXXXXX";
+	_cleanup_(freep) char *below = NULL;
+
+	close(mkstemp(path));
+	below = mem_printf("%s.below", path);
+	argv_add_all(&words, "sh", "-ec",
+		     "qemu-img create -q -f qcow2 $1 256T; qemu-img bitmap --add $1 one; "
+		     "qemu-img bitmap --add $1 two; qemu-img create -q -f qcow2 -F qcow2 -b $1 $0",
+		     path, below, NULL);
+	CU_ASSERT_EQUAL(run_program(&(struct run){ .argv = &words }, NULL, 0, RUN_FOREVER, &result),
+			0);
+	CU_ASSERT(result.exited && result.status == 0);
+	wire_set(&disk->source, path);
+	CU_ASSERT_EQUAL(chain_read(&disk, 1, 10000, &now, why, sizeof(why)), 0);
+	CU_ASSERT(now.n == 1 && now.disks[0]->n_chain == 1);
+	unlink(below);
 	unlink(path);
 }
 
@@ -254,4 +281,4 @@ static void test_place(void)
 UNIT_MAIN("agents/vm/backing_chain", { "header", test_header }, { "parse", test_parse },
 	  { "expected", test_expected }, { "read", test_read }, { "device", test_device },
 	  { "data file", test_data_file }, { "place", test_place },
-	  { "gained", test_gained })
+	  { "gained", test_gained }, { "huge", test_huge })

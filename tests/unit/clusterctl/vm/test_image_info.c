@@ -148,6 +148,36 @@ static void test_formats(void)
 	}
 }
 
+/* QEMU has a cache of 32 MiB for each image of a large disk, as many as restore points have. */
+static void test_long_chain(void)
+{
+	enum { IMAGES = 40 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	char *paths[IMAGES];
+	struct image image = { .format = (char *)"qcow2", .size = UINT64_C(1) << 39 };
+	uint64_t data, full = 0;
+
+	if (!is_there())
+		return;
+	for (size_t i = 0; i < IMAGES; i++) {
+		_cleanup_(subprocess_free) struct subprocess tool = { 0 };
+		_cleanup_(freep) char *name = mem_printf("point-%zu", i);
+
+		image.path = paths[i] = file_of(name);
+		argv_add_all(&tool.words, "qemu-img", "create", "-q", "-f", "qcow2", NULL);
+		if (i)
+			argv_add_all(&tool.words, "-u", "-F", "qcow2", "-b", paths[i - 1], NULL);
+		argv_add_all(&tool.words, paths[i], "512G", NULL);
+		CU_ASSERT_EQUAL(subprocess_run(&tool), 0);
+	}
+	CU_ASSERT_EQUAL(image_measure(&image, &data, &full, &why), 0);
+	CU_ASSERT(full >= image.size);
+	for (size_t i = 0; i < IMAGES; i++) {
+		unlink(paths[i]);
+		free(paths[i]);
+	}
+}
+
 static void check_refused(const char *path, const char *expected)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -401,4 +431,5 @@ static void test_limits(void)
 UNIT_MAIN("clusterctl/vm/image_info", { "judged", test_judged }, { "formats", test_formats },
 	  { "chains", test_chains }, { "packed", test_packed }, { "firmware", test_firmware },
 	  { "windows", test_windows }, { "tool", test_tool },
-	  { "outlived", test_outlived }, { "limits", test_limits })
+	  { "outlived", test_outlived }, { "limits", test_limits },
+	  { "long chain", test_long_chain })
