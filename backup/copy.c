@@ -3,6 +3,7 @@
 
 #include <libnbd.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "backup/sums.h"
 #include "base/mem.h"
@@ -51,11 +52,11 @@ int backup_copy_measure(const struct backup_copy *copy, uint64_t *ret_bytes, str
 {
 	_cleanup_(freep) uint8_t *data = backup_clusters_new(copy->source->size);
 	int r = backup_image_mark(copy->source, BACKUP_EXTENTS_DATA, data, copy->progress, why);
-	uint64_t bytes = 0;
+	uint64_t all = clusters_in(copy->source->size), bytes = 0;
 
 	if (r < 0)
 		return r;
-	for (uint64_t i = 0; i < clusters_in(copy->source->size); i++)
+	for (uint64_t i = 0; (i = backup_clusters_next(data, i, all)) < all; i++)
 		if (is_read(copy, data, i))
 			bytes += bytes_of(copy, i, 1);
 	*ret_bytes = bytes;
@@ -194,9 +195,15 @@ static int copy_all(struct pass *pass, struct buf *why)
 				      copy->progress, why);
 	if (copy->rate && copy->rate / 8 < most * BACKUP_CLUSTER)
 		most = clusters_in(copy->rate / 8 + 1);
-	for (uint64_t i = 0, end; r == 0 && i < all; i = end) {
-		enum deed deed = deed_unread(pass, i);
+	for (uint64_t i = 0, end, in_source = 0, in_backing = 0; r == 0; i = end) {
+		enum deed deed;
 
+		in_source = backup_clusters_next(pass->source_data, MAX(i, in_source), all);
+		in_backing = backup_clusters_next(pass->backing_data, MAX(i, in_backing), all);
+		i = MIN(in_source, in_backing);
+		if (i == all)
+			break;
+		deed = deed_unread(pass, i);
 		for (end = i + 1; end < all && end - i < most && deed_unread(pass, end) == deed;)
 			end++;
 		r = deed == COPY ? copy_run(pass, i, end - i, why)

@@ -100,11 +100,12 @@ int backup_delta_open(const struct backup_point *point, const struct backup_poin
 /* The next clusters that may differ, from *at on; returns their bytes, or 0 at the end. */
 static size_t next_run(const struct backup_delta *delta, uint64_t *at)
 {
-	uint64_t size = delta->now->size, end;
+	uint64_t size = delta->now->size;
+	uint64_t end = backup_clusters_next(delta->clusters, *at / BACKUP_CLUSTER,
+					    (size + BACKUP_CLUSTER - 1) / BACKUP_CLUSTER);
 
-	while (*at < size && !backup_clusters_has(delta->clusters, *at / BACKUP_CLUSTER))
-		*at = (*at / BACKUP_CLUSTER + 1) * BACKUP_CLUSTER;
-	end = *at / BACKUP_CLUSTER;
+	if (*at < end * BACKUP_CLUSTER)
+		*at = end * BACKUP_CLUSTER;
 	for (size_t n = 0; n < RUN_MAX && end * BACKUP_CLUSTER < size &&
 			   backup_clusters_has(delta->clusters, end); n++)
 		end++;

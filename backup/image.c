@@ -20,7 +20,8 @@
 #include "base/mem.h"
 #include "process/run.h"
 
-enum { LISTEN_FD = 3, EXTENTS_STEP = 1 << 30, ERRORS_MAX = 400 };
+enum { LISTEN_FD = 3, ERRORS_MAX = 400 };
+#define EXTENTS_STEP (UINT32_MAX / BACKUP_CLUSTER * BACKUP_CLUSTER) /* NBD has 32 bits for it */
 
 #define CONTEXT_DEPTH "qemu:allocation-depth"
 #define CONTEXT_BITMAP "qemu:dirty-bitmap:"
@@ -296,6 +297,19 @@ void backup_clusters_add(uint8_t *clusters, uint64_t offset, uint64_t bytes)
 bool backup_clusters_has(const uint8_t *clusters, uint64_t index)
 {
 	return clusters[index / 8] & 1 << index % 8;
+}
+
+uint64_t backup_clusters_next(const uint8_t *clusters, uint64_t from, uint64_t end)
+{
+	static const uint8_t none[512];
+
+	while (from < end && !backup_clusters_has(clusters, from)) {
+		bool skips = from % (8 * sizeof(none)) == 0 && end - from >= 8 * sizeof(none) &&
+			     memcmp(clusters + from / 8, none, sizeof(none)) == 0;
+
+		from += skips ? 8 * sizeof(none) : 1;
+	}
+	return from;
 }
 
 struct marking {

@@ -53,6 +53,8 @@ int backup_image_fail(const struct backup_image *image, struct buf *why);
 uint8_t *backup_clusters_new(uint64_t size);
 void backup_clusters_add(uint8_t *clusters, uint64_t offset, uint64_t bytes);
 bool backup_clusters_has(const uint8_t *clusters, uint64_t index);
+/* The first one in the set from that index on, or end. A huge thin disk is mostly gaps. */
+uint64_t backup_clusters_next(const uint8_t *clusters, uint64_t from, uint64_t end);
 
 enum backup_extents {
 	BACKUP_EXTENTS_DATA,	/* not known to be zero */
