@@ -10,6 +10,8 @@ noinst_LIBRARIES += %D%/libpeer.a
 	%D%/arrival.h \
 	%D%/ask.c \
 	%D%/ask.h \
+	%D%/long_work.c \
+	%D%/long_work.h \
 	%D%/connect.c \
 	%D%/connect.h \
 	%D%/frame.c \

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "peer/arrival.h"
+#include "peer/long_work.h"
 #include "peer/visit.h"
 
 enum {
@@ -20,7 +21,6 @@ enum {
 	SMALL_FILE_MAX = 128 << 20,
 	SMALL_FILES_MAX = 16,
 	MAY_MS = 60 * 1000,
-	RECEIVED_MS = 48 * 3600 * 1000, /* the first standby disks take as long as a restore */
 };
 #define YEAR_10000_MS UINT64_C(253402300800000)
 
@@ -331,6 +331,17 @@ static int take_point(struct receipt *receipt, struct buf *why)
 	return r;
 }
 
+/* The first standby disks take as long as a restore. */
+static uint64_t standby_limit_ms(const struct receipt *receipt)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s", receipt->vm_path, receipt->name);
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	backup_point_open(path, &point, &why);
+	return peer_long_work_ms(point);
+}
+
 int peer_receive_point(struct peer_visit *visit, json_t *offer, struct buf *why)
 {
 	struct receipt receipt = { .visit = visit, .senders_lock = -1, .lock = -1 };
@@ -345,7 +356,7 @@ int peer_receive_point(struct peer_visit *visit, json_t *offer, struct buf *why)
 		answer = json_pack("{sb sb}", "ok", true, "had", !receipt.is_new);
 		peer_line_say(visit->line, answer, why);
 		peer_line_linger(visit->line);
-		if (ask_handler(&receipt, "received", RECEIVED_MS, &later) < 0)
+		if (ask_handler(&receipt, "received", standby_limit_ms(&receipt), &later) < 0)
 			peer_visit_log(visit, "failed", buf_str(&later));
 	}
 	if (receipt.is_new)

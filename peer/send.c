@@ -10,6 +10,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "peer/arrival.h"
+#include "peer/long_work.h"
 #include "peer/stream.h"
 #include "peer/visit.h"
 #include "process/clock.h"
@@ -17,7 +18,7 @@
 enum { OFFERED_MAX = 400, ATTEMPTS_MAX = 8, LOCK_RETRY_MS = 200, HOLD_AGAIN_MS = 3600 * 1000 };
 
 /* A peer that only says ALIVE is given so long; the first while this site's store is locked. */
-enum { QUICK_ANSWER_MS = 15 * 60 * 1000, SLOW_ANSWER_MS = 48 * 3600 * 1000 };
+enum { QUICK_ANSWER_MS = 15 * 60 * 1000 };
 
 struct sending {
 	const struct peer_send *send;
@@ -116,30 +117,33 @@ static bool is_own(const struct sending *all, const struct backup_point *point)
 	return !point->flaw && !*point->from && strcmp(point->uuid, all->send->uuid) == 0;
 }
 
-static int make_offer(const struct sending *all, json_t **ret, struct buf *why)
+static int make_offer(const struct sending *all, json_t **ret, uint64_t *ret_answer_ms,
+		      struct buf *why)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	_cleanup_(json_decrefp) json_t *points = json_array();
 	int r = backup_catalogue_read(all->vm_path, &catalogue, why);
-	const char *vm = NULL;
+	const struct backup_point *newest = NULL;
 
 	if (r < 0)
 		return r;
 	for (size_t i = catalogue.n; i-- > 0 && !catalogue.points[i]->flaw;) {
 		const struct backup_point *point = catalogue.points[i];
 
-		if (!vm && is_own(all, point))
-			vm = point->vm;
+		if (!newest && is_own(all, point))
+			newest = point;
 		if (json_array_size(points) < OFFERED_MAX)
 			json_array_append_new(points, json_pack("[s I I]", point->name,
 								(json_int_t)point->at_ms,
 								(json_int_t)point->job));
 	}
-	if (!vm)
+	if (!newest)
 		return backup_fail(why, -ENODATA, "%s has no backup that this site has made",
 				   all->vm_path);
-	*ret = json_pack("{ss ss ss sO so}", "ask", "offer", "uuid", all->send->uuid, "vm", vm,
-			 "points", points, "replica", backup_replica_json(all->send->replica));
+	*ret = json_pack("{ss ss ss sO so}", "ask", "offer", "uuid", all->send->uuid, "vm",
+			 newest->vm, "points", points, "replica",
+			 backup_replica_json(all->send->replica));
+	*ret_answer_ms = peer_long_work_ms(newest);
 	return 0;
 }
 
@@ -149,8 +153,8 @@ static int offer(struct attempt *attempt, struct buf *why)
 	const struct peer_send *send = attempt->all->send;
 	_cleanup_(json_decrefp) json_t *question = NULL;
 	_cleanup_(buf_free) struct buf others = { 0 };
-	int first = 0, r = make_offer(attempt->all, &question, why);
-	uint64_t used = 0;
+	uint64_t used = 0, answer_ms = 0;
+	int first = 0, r = make_offer(attempt->all, &question, &answer_ms, why);
 
 	while (r == 0) {
 		struct buf *text = first ? &others : why;
@@ -160,8 +164,7 @@ static int offer(struct attempt *attempt, struct buf *why)
 			break;
 		attempt->line->patience_ms = send->patience_ms;
 		attempt->line->moved = &attempt->moved;
-		r = ask_within(attempt, SLOW_ANSWER_MS, json_incref(question), &attempt->offered,
-			       text);
+		r = ask_within(attempt, answer_ms, json_incref(question), &attempt->offered, text);
 		if (r == 0)
 			return 0;
 		first = first ?: r;
@@ -467,7 +470,8 @@ static int send_wanted(struct attempt *attempt, json_t *wanted, struct buf *why)
 	attempt->is_hopeful = r == -EIO || attempt->line->error;
 	if (r < 0)
 		return r;
-	return ask_within(attempt, SLOW_ANSWER_MS, json_pack("{ss}", "ask", "commit"), NULL, why);
+	return ask_within(attempt, peer_long_work_ms(attempt->point),
+			  json_pack("{ss}", "ask", "commit"), NULL, why);
 }
 
 /* -EAGAIN: another attempt is due. */

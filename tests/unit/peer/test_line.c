@@ -17,6 +17,7 @@
 #include "backup/replica_file.h"
 #include "base/mem.h"
 #include "peer/ask.h"
+#include "peer/long_work.h"
 #include "peer/records.h"
 #include "peer/token.h"
 #include "process/clock.h"
@@ -689,6 +690,17 @@ static void test_strangers(void)
 	sites_end();
 }
 
+static void test_long_work(void)
+{
+	const uint64_t day_ms = 86400000;
+	struct backup_disk disks[] = { { .size = UINT64_C(32) << 40 },
+				       { .size = UINT64_C(32) << 40 } };
+	const struct backup_point point = { .disks = disks, .n_disks = ARRAY_SIZE(disks) };
+
+	CU_ASSERT_EQUAL(peer_long_work_ms(NULL), 2 * day_ms);
+	CU_ASSERT_EQUAL(peer_long_work_ms(&point) / day_ms, 26);
+}
+
 UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments },
 	  { "shapes", test_shapes }, { "damage", test_damage }, { "retention", test_retention },
 	  { "each backup", test_each_backup },
@@ -698,4 +710,5 @@ UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments 
 	  { "deferring", test_deferring }, { "resume", test_resume }, { "disks", test_disks },
 	  { "cuts", test_cuts }, { "stall and kill", test_stall_and_kill },
 	  { "two senders", test_two_senders }, { "full store", test_full_store },
-	  { "room", test_room }, { "questions", test_questions }, { "strangers", test_strangers })
+	  { "room", test_room }, { "questions", test_questions }, { "strangers", test_strangers },
+	  { "long work", test_long_work })
