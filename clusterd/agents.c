@@ -18,6 +18,7 @@
 #include "clusterd/volume_agents.h"
 #include "messages/message.h"
 #include "process/clock.h"
+#include "wire/deadline.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -294,7 +295,7 @@ static void ask_vm_agent(struct agents *agents, uint64_t id, uint32_t deadline_m
 			      "definition smaller");
 	else
 		reply_expect(agents, id, AGENT_VM,
-			     error ? now : now + deadline_ms + AGENTS_OVERDUE_MS);
+			     error ? now : now + deadline_span_ms(deadline_ms) + AGENTS_OVERDUE_MS);
 }
 
 /* ---------------------------------------------------------------- one process for each ask */
@@ -384,7 +385,8 @@ static int start_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 		argv_add_all(&argv, "--key", agents->secret_key, NULL);
 	fence = mem_new(struct fence);
 	*fence = (struct fence){
-		.kind = kind, .agents = agents, .ask = id, .end_ms = clock_ms() + deadline_ms
+		.kind = kind, .agents = agents, .ask = id,
+		.end_ms = clock_ms() + deadline_span_ms(deadline_ms),
 	};
 	error = agent_process_spawn(agents->runtime, &argv, &ops, fence, &fence->child);
 	if (!error)
@@ -457,7 +459,8 @@ static void ask_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	char text[300];
 
 	if (!error) {
-		reply_expect(agents, id, kind, clock_ms() + deadline_ms + AGENTS_OVERDUE_MS);
+		reply_expect(agents, id, kind,
+			     clock_ms() + deadline_span_ms(deadline_ms) + AGENTS_OVERDUE_MS);
 		return;
 	}
 	log_warning("agent kind=%s ask=%" PRIu64 " not-started reason=\"%s\"",

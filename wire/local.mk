@@ -19,6 +19,7 @@ noinst_LIBRARIES += %D%/libwire.a
 	%D%/json_text.h \
 	%D%/limits.c \
 	%D%/limits.h \
+	%D%/deadline.h \
 	%D%/message.c \
 	%D%/message.h \
 	%D%/protocol.c \

@@ -21,6 +21,7 @@
 #include "base/text.h"
 #include "process/clock.h"
 #include "process/priority.h"
+#include "wire/deadline.h"
 #include "wire/limits.h"
 
 enum {
@@ -125,7 +126,7 @@ static bool is_overdue(struct watch *watch)
 	const Wire__BackupOrder *order = watch->request->backup;
 	bool is_after = order->step == WIRE__BACKUP_ORDER__STEP__AFTER;
 	uint64_t stall_ms = (order->stall_s ?: STALL_DEFAULT_S) * UINT64_C(1000);
-	uint64_t now_ms = clock_ms(), deadline_ms = watch->request->deadline_ms;
+	uint64_t now_ms = clock_ms(), deadline_ms = deadline_span_ms(watch->request->deadline_ms);
 	char time[TEXT_QUANTITY_SIZE];
 
 	if (is_after && !deadline_ms)

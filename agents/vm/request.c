@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
+#include "wire/deadline.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -218,7 +219,7 @@ void vm_request(struct agent *agent, uint64_t id, Wire__AgentRequest *body)
 	int r;
 
 	*request = (struct request){
-		.job = { .due_ms = clock_ms() + deadline_ms,
+		.job = { .due_ms = clock_ms() + deadline_span_ms(deadline_ms),
 			 .run = run_request,
 			 .late = request_is_late,
 			 .free = free_request },

@@ -9,7 +9,7 @@
 #include "process/run.h"
 #include "wire/limits.h"
 
-enum { RUN_MS = 7 * 24 * 3600 * 1000, RESULT_MAX = 128 << 20, SAID_MAX = 1 << 20 };
+enum { RESULT_MAX = 128 << 20, SAID_MAX = 1 << 20 };
 enum { COMMAND_WORDS_MAX = 3 };
 
 static const char *const impossible[] = {
@@ -107,7 +107,8 @@ json_t *remote_run(const json_t *request, bool outlasts)
 			argv_add(&argv, json_string_value(word));
 	if (!json_array_size(args) || argv.count != json_array_size(args) + 2)
 		return stream_error("bad-request", "args must be an array of texts");
-	r = run_program(&run, input, strlen(input), RUN_MS, &result);
+	/* A restore or an import takes as long as its disks need. */
+	r = run_program(&run, input, strlen(input), RUN_FOREVER, &result);
 	if (r < 0)
 		return stream_error("not-ready", "clusterctl cannot be run: %s", strerror(-r));
 	if (!result.exited)

@@ -18,6 +18,7 @@ enum { DRAFTS_MAX = 256 };
 struct backup_agent {
 	uint64_t ask;
 	Wire__BackupOrder *order;
+	uint32_t deadline_ms;
 };
 
 static struct {
@@ -65,6 +66,11 @@ const Wire__BackupOrder *backups_order(unsigned node)
 	return store.agents[node][LANE_BACKUP].order ?: store.agents[node][LANE_REPLICA].order;
 }
 
+uint32_t backups_deadline_ms(unsigned node)
+{
+	return store.agents[node][LANE_BACKUP].deadline_ms;
+}
+
 size_t backups_points(void)
 {
 	return store.points_n;
@@ -87,7 +93,7 @@ void world_backup_ask(unsigned node, const struct ask *ask)
 		&store.agents[node][order->frequent ? LANE_REPLICA : LANE_BACKUP];
 
 	wire_free(agent->order);
-	*agent = (struct backup_agent){ ask->id, wire_dup(&order->base) };
+	*agent = (struct backup_agent){ ask->id, wire_dup(&order->base), ask->deadline_ms };
 }
 
 static size_t copy_to_draft(const Wire__VmSnapshot *snapshot)

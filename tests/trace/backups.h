@@ -25,6 +25,8 @@ void backups_damage(void);
 void backups_remove(const char *points);
 /* The order that the node's agent works on; NULL: none. */
 const Wire__BackupOrder *backups_order(unsigned node);
+/* That of its last order that was not for a replica. */
+uint32_t backups_deadline_ms(unsigned node);
 
 size_t backups_points(void);
 /* The write that the newest point shows; UINT64_MAX: its disks differ, or were gone. */

@@ -1332,6 +1332,7 @@ static void act_on(struct host *host, struct waiting *waiting)
 		answer(host, waiting, CODE(OK), "");
 		break;
 	case WIRE__AGENT_REQUEST__BODY_MIGRATE:
+		keep_ask(host, HOST_MOVE, waiting->request);
 		do_migrate(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_CANCEL:

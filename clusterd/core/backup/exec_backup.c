@@ -14,6 +14,7 @@
 #include "domain/clone.h"
 #include "messages/backup.h"
 #include "messages/retention.h"
+#include "wire/deadline.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -22,7 +23,6 @@
 enum {
 	REPEAT_MS = 1000,
 	PROGRESS_MS = 10000,		/* each report is an entry of the log */
-	STEP_MS = 7 * 86400 * 1000,	/* the agent gives up long before if it makes no progress */
 	PROGRAM_MS = 86400 * 1000,
 };
 
@@ -234,7 +234,7 @@ static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *
 static void ask_backup_agent(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	const Wire__BackupJob *job = backup_job(vm);
-	uint32_t deadline_ms = job->state == BACKUP_STATE(AFTER) ? PROGRAM_MS : STEP_MS;
+	uint32_t deadline_ms = job->state == BACKUP_STATE(AFTER) ? PROGRAM_MS : DEADLINE_NONE;
 	struct ask *ask = core_ask(core, AGENT_BACKUP, deadline_ms, update);
 	Wire__AgentRequest *request = ask->request = wire_new(&wire__agent_request__descriptor);
 

@@ -24,18 +24,20 @@
 #include "domain/device/medium.h"
 #include "domain/hardware.h"
 #include "messages/message.h"
+#include "wire/deadline.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 #include "wire/vm_action.h"
 
 enum { REPEAT_MS = 1000, QUICK_MS = 30000 };
-/* A week takes 60 TiB of disks over 1 GbE. */
-enum { MIGRATE_MS = 24 * 3600 * 1000, CARRY_MS = 7 * MIGRATE_MS };
+enum { MIGRATE_MS = 24 * 3600 * 1000 };
+/* QEMU shows no progress while it marks the copy of a disk as zero. */
+enum { ZEROED_TIB_MS = 60000 };
 enum { CLEARED_MIB_S = 1024 };
 /* A Windows is asked to shut down again and again, so that a save can come in between. */
 enum { PATIENT_MS = 5000 };
 /* A guest gives back some GiB a second; one that does nothing is given up sooner, by the agent. */
-enum { CHANGE_MS = 600000 };
+enum { CHANGE_MS = 600000, CHANGE_MIB_MS = 4 };
 /* A capture gets a minute, and the time that a slow disk takes for the memory. */
 enum { CAPTURE_MS = 60000, CAPTURE_MIB_MS = 20, CAPTURE_MAX_MS = 720000 };
 
@@ -290,6 +292,16 @@ uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm)
 	return pause_ms;
 }
 
+static uint32_t zeroing_ms(const Wire__Vm *vm)
+{
+	const Wire__Carry *carry = carry_under_way(vm);
+	uint64_t ms = 0;
+
+	for (size_t i = 0; carry && i < carry->n_disks; i++)
+		ms += (carry->disks[i]->size >> 40) * ZEROED_TIB_MS;
+	return ms < MIGRATE_MS ? (uint32_t)ms : MIGRATE_MS;
+}
+
 static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *vm, uint32_t node)
 {
 	const struct state *state = core->state;
@@ -312,7 +324,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	migrate->host = mem_strdup(*migrate->network && to ? to->address : "");
 	migrate->tls = state_setting_number(state, SET_MIGRATION_TLS);
 	migrate->to_older = to && feature_known_by(to) < FEATURE_THIRD;
-	migrate->start_ms = start_limit_ms(state, vm_in_force(vm));
+	migrate->start_ms = start_limit_ms(state, vm_in_force(vm)) + zeroing_ms(vm);
 	migrate->bandwidth_mib_s =
 		(uint32_t)state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S);
 	migrate->max_blackout_ms = exec_longest_pause_ms(core, vm);
@@ -375,6 +387,7 @@ void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_reques
 
 void exec_ask_migrate(struct vm_context *context)
 {
+	Wire__DomMigrate *migrate = make_migrate(context->core, context->vm, context->vm->to);
 	Wire__AgentRequest *request;
 
 	if (context->local->moves_generation != context->vm->generation)
@@ -382,10 +395,13 @@ void exec_ask_migrate(struct vm_context *context)
 	context->local->moves_generation = context->vm->generation;
 	context->local->moves++;
 	context->local->moved_ms = context->core->now_ms;
+	/* max_total_ms counts only the memory before post-copy; the rest ends when it stalls. */
 	request = exec_new_ask(context, SLOT_MAIN, ASK_MIGRATE,
-			       carry_under_way(context->vm) ? CARRY_MS : MIGRATE_MS);
+			       migrate->carry || migrate->postcopy || !migrate->max_total_ms
+				       ? DEADLINE_NONE
+				       : MIGRATE_MS);
 	request->body_case = WIRE__AGENT_REQUEST__BODY_MIGRATE;
-	request->migrate = make_migrate(context->core, context->vm, context->vm->to);
+	request->migrate = migrate;
 }
 
 void exec_ask_hand_over(struct vm_context *context)
@@ -472,12 +488,18 @@ void exec_ask_capture(struct vm_context *context)
 
 void exec_ask_change(struct vm_context *context)
 {
-	Wire__AgentRequest *request = exec_new_ask(context, SLOT_CHANGE, ASK_CHANGE, CHANGE_MS);
+	const Wire__DomChange *how = context->vm->change->how;
+	uint64_t mib = how->memory_before_mib > how->memory_mib ? how->memory_before_mib
+								: how->memory_mib;
+	uint64_t deadline_ms = CHANGE_MS + mib * CHANGE_MIB_MS;
+	Wire__AgentRequest *request =
+		exec_new_ask(context, SLOT_CHANGE, ASK_CHANGE,
+			     deadline_ms < DEADLINE_NONE ? (uint32_t)deadline_ms : DEADLINE_NONE);
 
 	/* The running definition is reported anew. */
 	wire_free(steal_ptr(context->local->live));
 	request->body_case = WIRE__AGENT_REQUEST__BODY_CHANGE;
-	request->change = wire_dup(&context->vm->change->how->base);
+	request->change = wire_dup(&how->base);
 	exec_shared_paths(context->core->state, &request->shared_paths, &request->n_shared_paths);
 }
 

@@ -195,6 +195,9 @@ static bool record_has_room(struct apply *apply, const Wire__Vm *vm,
 	size_t more = (vm->live ? 3 : 2) * protobuf_c_message_get_packed_size(&snapshot->base) +
 		      (vm->needs ? protobuf_c_message_get_packed_size(&vm->needs->base) : 0);
 
+	/* Many disks fill the record long before SNAPSHOTS_MAX, and backups must go on then. */
+	if (!snapshot->backup && apply_has(apply, FEATURE_SPARE_SNAPSHOT))
+		more *= 2;
 	return apply_snapshots_have_room(apply, vm, more) ||
 	       REFUSED(LIMIT, MSG_SNAPSHOT_RECORD_FULL, vm->name);
 }

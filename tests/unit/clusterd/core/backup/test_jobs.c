@@ -23,6 +23,7 @@
 #include "tests/trace/backups.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
 #include "tests/unit/volume_fixture.h"
+#include "wire/deadline.h"
 
 #define OUTCOME(x) WIRE__OPERATION__OUTCOME__##x
 #define ORDER(x) WIRE__BACKUP_ORDER__STEP__##x
@@ -966,7 +967,36 @@ static void test_obstacles(void)
 	world_free(world);
 }
 
-UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths },
+/* Snapshots fill its record long before there are SNAPSHOTS_MAX, and its copy may take weeks. */
+static void test_large_vm(void)
+{
+	struct world *world = world_with_store();
+	_cleanup_(freep) char *xml = mem_printf(
+		"%.*s<description>%047800d</description></domain>",
+		(int)(strlen(BOTH_DISKS) - strlen("</domain>")), BOTH_DISKS, 0);
+	const char *answer = "";
+	size_t taken;
+
+	world_raise_level(world, FEATURE_SPARE_SNAPSHOT);
+	CU_ASSERT_STRING_EQUAL(edit(world, xml), "");
+	world_settle(world, 1000);
+	for (char name[] = "a"; !*answer; (*name)++)
+		answer = snapshot(world, "vm-snapshot-add", name);
+	REFUSED(answer, MSG_SNAPSHOT_RECORD_FULL);
+	taken = world_vm(world, VM)->n_snapshots;
+	back_up(world);
+	world_settle(world, 3000);
+	CU_ASSERT(taken > 0 && backups_points() == 1 && world_vm(world, VM)->n_snapshots == taken);
+
+	backups_answer(ORDER(COPY), CODE(TIMEOUT));
+	back_up(world);
+	world_settle(world, 3000);
+	CU_ASSERT_FATAL(job_of(world) && backups_order(job_of(world)->node));
+	CU_ASSERT_EQUAL(backups_deadline_ms(job_of(world)->node), DEADLINE_NONE);
+	world_free(world);
+}
+
+UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "large vm", test_large_vm },
 	  { "requests meanwhile", test_requests_meanwhile }, { "cut off", test_cut_off },
 	  { "ends early", test_ends_early }, { "stalled merge", test_stalled_merge },
 	  { "no snapshot", test_no_snapshot }, { "edit waits", test_edit_waits },

@@ -12,6 +12,7 @@
 #include "tests/trace/world.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/unit.h"
+#include "wire/deadline.h"
 #include "wire/message.h"
 
 #define VM COPIES_VM
@@ -92,6 +93,19 @@ static void check_one_copy(struct world *world)
 	CU_ASSERT_EQUAL(copies_nodes(), 1u << (node - 1));
 	CU_ASSERT_EQUAL(world_vm(world, VM)->ran_on, node);
 	CU_ASSERT_EQUAL(world_vm(world, VM)->n_carries, 0);
+}
+
+static void test_no_deadline(void)
+{
+	struct world *world = world_with_local_disk(FEATURE_CARRY);
+
+	carry_to(world, 3);
+	world_settle(world, REST_MS);
+	CU_ASSERT_EQUAL(world_runs(world, VM), 3);
+	CU_ASSERT_EQUAL(host_last_ask(world->machines[2].host, HOST_MOVE)->deadline_ms,
+			DEADLINE_NONE);
+	CU_ASSERT(deadline_span_ms(DEADLINE_NONE) > UINT64_C(100) * 365 * 86400000);
+	world_free(world);
 }
 
 enum death { NODE, DAEMON, AGENT, GUEST, CANCEL, DEATHS };
@@ -337,4 +351,4 @@ UNIT_MAIN("clusterd/core/vm/carry", { "deaths", test_deaths },
 	  { "unmanaged keeps both", test_unmanaged_keeps_both },
 	  { "a third node", test_third_node }, { "good node removed", test_good_node_removed },
 	  { "started from the old copy", test_started_from_old_copy },
-	  { "refusals", test_refusals })
+	  { "refusals", test_refusals }, { "no deadline", test_no_deadline })
