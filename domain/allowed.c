@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "domain/allowed.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -684,6 +685,7 @@ static void filter_children(const struct filter *filter, xmlNode *parent)
 			dom_drop(at);
 			continue;
 		}
+		assert(rule);
 		filter_attributes(filter, rule->attributes, at);
 		if (dom_is(at, "loader"))
 			protect_firmware(filter, at);

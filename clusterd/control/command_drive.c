@@ -155,9 +155,10 @@ static int refuse_disk_as_medium(struct command_builder *builder, const Wire__Vm
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-		const Wire__Disk *disk = find_disk_of_image(vm == own ? edited : vm->essence, path);
+		bool is_own = own && vm->id == own->id;
+		const Wire__Disk *disk = find_disk_of_image(is_own ? edited : vm->essence, path);
 
-		if (!disk && vm != own)
+		if (!disk && !is_own)
 			disk = find_disk_of_image(vm_in_force(vm), path);
 		if (disk)
 			return REFUSE(builder, "invalid", MSG_VM_CD_IS_DISK, path, disk->target,

@@ -456,7 +456,7 @@ static bool chains_are_outdated(const Wire__Vm *vm)
 {
 	char digest[DOMAIN_CHAIN_DIGEST_SIZE];
 
-	if (!vm->chain_last[0])
+	if (!vm->chain_last[0] || !vm->essence)
 		return false;
 	domain_chain_digest(vm->essence->disks, vm->essence->n_disks, digest);
 	return strcmp(digest, vm->chain_last) != 0;

@@ -101,7 +101,8 @@ void exec_tell_way_on(struct vm_context *context)
 	/* An older version then takes it for no migration, and for no work on a disk. */
 	result.job = UINT64_MAX;
 	result.checked_for = op;
-	result.obstacle = obstacle = obstacle_of(done, code);
+	obstacle = obstacle_of(done, code);
+	result.obstacle = obstacle;
 	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
 	news.progress = &result;
 	broadcast_send(core, &news, context->update);
