@@ -46,6 +46,7 @@ CLUSTERD_LIBRARY([ISCSI],     [libiscsi],           [libiscsi-dev])
 CLUSTERD_LIBRARY([BLKID],     [blkid],              [libblkid-dev])
 CLUSTERD_LIBRARY([NBD],       [libnbd >= 1.14],     [libnbd-dev])
 CLUSTERD_LIBRARY([MHD],       [libmicrohttpd],      [libmicrohttpd-dev])
+CLUSTERD_LIBRARY([ZLIB],      [zlib],               [zlib1g-dev])
 CLUSTERD_LIBRARY([CUNIT],     [cunit],              [libcunit1-dev])
 
 AC_PATH_PROG([PROTOC_C], [protoc-c])

@@ -210,7 +210,7 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-fence
 %C%_clusterd_agent_fence_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-probe
-%C%_clusterd_agent_probe_SOURCES = %D%/probe/main.c
+%C%_clusterd_agent_probe_SOURCES = %D%/probe/log_part.c %D%/probe/log_part.h %D%/probe/main.c
 %C%_clusterd_agent_probe_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-backup

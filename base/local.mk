@@ -25,6 +25,8 @@ noinst_LIBRARIES += %D%/libbase.a
 	%D%/retention.h \
 	%D%/secret_name.c \
 	%D%/secret_name.h \
+	%D%/secret_text.c \
+	%D%/secret_text.h \
 	%D%/spelling.c \
 	%D%/spelling.h \
 	%D%/state_machine.c \
@@ -49,6 +51,7 @@ unit_tests += \
 	tests/unit/base/test_mem \
 	tests/unit/base/test_spelling \
 	tests/unit/base/test_secret_name \
+	tests/unit/base/test_secret_text \
 	tests/unit/base/test_state_machine \
 	tests/unit/base/test_retention \
 	tests/unit/base/test_text \

@@ -127,6 +127,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/node_drain.c \
 	%D%/cmd/operation.c \
 	%D%/cmd/plan.c \
+	%D%/cmd/report.c \
 	%D%/cmd/settings.c \
 	%D%/cmd/site/peer.c \
 	%D%/cmd/site/peer_answer.c \
@@ -183,6 +184,13 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/commands/vm.c \
 	%D%/commands/vm_backup.c \
 	%D%/commands/volume.c \
+	%D%/diagnosis/archive.c \
+	%D%/diagnosis/archive.h \
+	%D%/diagnosis/gather.h \
+	%D%/diagnosis/gather_logs.c \
+	%D%/diagnosis/gather_state.c \
+	%D%/diagnosis/window.c \
+	%D%/diagnosis/window.h \
 	%D%/join/client.c \
 	%D%/join/client.h \
 	%D%/join/first_node.c \
@@ -451,6 +459,7 @@ unit_tests += \
 	tests/unit/clusterctl/recovery/test_recovery \
 	tests/unit/clusterctl/cmd/test_incident \
 	tests/unit/clusterctl/cmd/test_maintain \
+	tests/unit/clusterctl/diagnosis/test_window \
 	tests/unit/clusterctl/test_man \
 	tests/unit/clusterctl/client/test_normalize \
 	tests/unit/clusterctl/vm/test_new_disk \

@@ -12,7 +12,7 @@
 #include "process/clock.h"
 #include "wire/message.h"
 
-enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__DRILL + 1, LOOKS_MAX = 4 };
+enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__LOG + 1, LOOKS_MAX = 4 };
 /* An answer waits for an open epoch as long as it can still count. */
 enum { AGAIN_MS = 50, AGAIN_FOR_MS = SURVEY_MS - SURVEY_LOOK_MS };
 
@@ -237,7 +237,7 @@ static bool is_at_it(struct subject *subject)
 	return n >= LOOKS_MAX;
 }
 
-static void look_into(struct subject *subject, const Wire__Drill *drill)
+static void look_into(struct subject *subject, const Wire__Survey *asked)
 {
 	const struct cluster_query *survey = subject->survey;
 	_cleanup_(wire_freep) Wire__Survey *body = NULL;
@@ -257,7 +257,9 @@ static void look_into(struct subject *subject, const Wire__Drill *drill)
 	if (subject->id == WIRE__SURVEY__SUBJECT__PORTS ||
 	    subject->id == WIRE__SURVEY__SUBJECT__SPEED)
 		survey->ops->add_peers(survey->context, body);
-	body->drill = drill ? wire_dup(&drill->base) : NULL;
+	body->drill = asked->drill ? wire_dup(&asked->drill->base) : NULL;
+	if (subject->id == WIRE__SURVEY__SUBJECT__LOG)
+		body->log = wire_dup(&asked->log->base);
 	body->node = survey->ops->node(survey->context);
 	request.deadline_ms = SURVEY_LOOK_MS;
 	request.body_case = WIRE__AGENT_REQUEST__BODY_SURVEY;
@@ -277,12 +279,13 @@ static void on_end(void *context)
 }
 
 static uint64_t query_broadcast(struct cluster_query *survey, Wire__Survey__Subject subject,
-				Wire__Drill *drill)
+				Wire__Drill *drill, Wire__LogAsk *log)
 {
 	Wire__Survey body = WIRE__SURVEY__INIT;
 
 	body.subject = subject;
 	body.drill = drill;
+	body.log = log;
 	if (!survey->ops->send(survey->context, FRAME_SURVEY, &body.base))
 		return 0;
 	/* Two overlapping queries both end when the later one does. */
@@ -294,7 +297,7 @@ static uint64_t query_broadcast(struct cluster_query *survey, Wire__Survey__Subj
 
 uint64_t cluster_query_begin(struct cluster_query *survey, Wire__Survey__Subject subject)
 {
-	return query_broadcast(survey, subject, NULL);
+	return query_broadcast(survey, subject, NULL, NULL);
 }
 
 uint64_t cluster_query_join(struct cluster_query *survey, Wire__Survey__Subject subject)
@@ -315,7 +318,12 @@ bool cluster_query_may_drill(const struct cluster_query *survey, const Wire__Dri
 
 uint64_t cluster_query_begin_drill(struct cluster_query *survey, Wire__Drill *drill)
 {
-	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__DRILL, drill);
+	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__DRILL, drill, NULL);
+}
+
+uint64_t cluster_query_begin_log(struct cluster_query *survey, Wire__LogAsk *log)
+{
+	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__LOG, NULL, log);
 }
 
 const Wire__Seen *cluster_query_answer(const struct cluster_query *survey,
@@ -364,6 +372,8 @@ static bool is_for_us(struct cluster_query *survey, const Wire__Survey *asked)
 
 	if ((unsigned)asked->subject >= SUBJECTS)
 		return false;
+	if (asked->subject == WIRE__SURVEY__SUBJECT__LOG)
+		return asked->log && asked->log->node == survey->ops->node(survey->context);
 	if (asked->subject != WIRE__SURVEY__SUBJECT__DRILL)
 		return true;
 	if (!drill || !cluster_query_may_drill(survey, drill))
@@ -382,7 +392,7 @@ bool cluster_query_hear(struct cluster_query *survey, const struct event_frame *
 
 	if (frame->header->type == FRAME_SURVEY) {
 		if (is_for_us(survey, asked))
-			look_into(&survey->subjects[asked->subject], asked->drill);
+			look_into(&survey->subjects[asked->subject], asked);
 		return true;
 	}
 	if (frame->header->type != FRAME_SEEN)

@@ -57,6 +57,8 @@ uint64_t cluster_query_join(struct cluster_query *survey, Wire__Survey__Subject 
 bool cluster_query_may_drill(const struct cluster_query *survey, const Wire__Drill *drill);
 /* The same for the nodes that are to do a step of a drill; drill is borrowed for the call. */
 uint64_t cluster_query_begin_drill(struct cluster_query *survey, Wire__Drill *drill);
+/* The same for the node that is to send a part of a log. */
+uint64_t cluster_query_begin_log(struct cluster_query *survey, Wire__LogAsk *log);
 /* Have all these nodes answered since then (bit n-1), or is it too late for that? */
 bool cluster_query_is_over(const struct cluster_query *survey, Wire__Survey__Subject subject,
 			   uint64_t since_ms, uint64_t nodes);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/secret_text.h"
 #include "domain/definition.h"
 #include "domain/xml_tree.h"
 
@@ -46,7 +47,34 @@ static void blank_below(xmlNode *parent)
 	}
 }
 
-int domain_blank(const char *xml, size_t size, struct buf *out)
+/* first: the first child of an element, or of an attribute. */
+static void clean_texts(xmlNode *first)
+{
+	for (xmlNode *at = first; at; at = at->next) {
+		_cleanup_(buf_free) struct buf clean = { 0 };
+
+		if (at->type == XML_ELEMENT_NODE) {
+			for (xmlAttr *attribute = at->properties; attribute;
+			     attribute = attribute->next)
+				clean_texts(attribute->children);
+			clean_texts(at->children);
+		} else if (at->content) {
+			secret_text_remove_value((const char *)at->content, &clean);
+			xmlNodeSetContent(at, BAD_CAST buf_str(&clean));
+		}
+	}
+}
+
+static void blank_free_text(xmlNode *root)
+{
+	xmlNode *node;
+
+	while ((node = dom_child(root, "description")) || (node = dom_child(root, "metadata")))
+		dom_drop(node);
+	clean_texts(root->children);
+}
+
+static int write_blanked(const char *xml, size_t size, bool is_for_report, struct buf *out)
 {
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -57,6 +85,18 @@ int domain_blank(const char *xml, size_t size, struct buf *out)
 		return r;
 	root = xmlDocGetRootElement(doc);
 	blank_below(root);
+	if (is_for_report)
+		blank_free_text(root);
 	dom_write(root, out);
 	return 0;
+}
+
+int domain_blank(const char *xml, size_t size, struct buf *out)
+{
+	return write_blanked(xml, size, false, out);
+}
+
+int domain_blank_for_report(const char *xml, size_t size, struct buf *out)
+{
+	return write_blanked(xml, size, true, out);
 }

@@ -16,5 +16,7 @@
 
 /* Appends it. -EBADMSG: not a definition; -EMSGSIZE: too large; nothing is appended then. */
 int domain_blank(const char *xml, size_t size, struct buf *out);
+/* The same for strangers: without description and metadata, and with base/secret_text.h applied. */
+int domain_blank_for_report(const char *xml, size_t size, struct buf *out);
 
 #endif

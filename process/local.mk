@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# process: programs that are run. Uses base.
+# process: programs that are run. Uses base and zlib.
 #
 # To add a source file: one line below for NAME.c and one for NAME.h, both as %D%/NAME.
 # To add its test: unit_tests += tests/unit/process/test_NAME  (source beside it; links everything).
@@ -10,10 +10,14 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/clock.c \
 	%D%/clock.h \
 	%D%/cmap_text.h \
+	%D%/gzip.c \
+	%D%/gzip.h \
 	%D%/image_tool.c \
 	%D%/image_tool.h \
 	%D%/merge_space.c \
 	%D%/merge_space.h \
+	%D%/node_log.c \
+	%D%/node_log.h \
 	%D%/priority.c \
 	%D%/priority.h \
 	%D%/run.c \
@@ -26,4 +30,5 @@ EXTRA_DIST += %D%/README.md
 unit_tests += \
 	tests/unit/process/test_clock \
 	tests/unit/process/test_merge_space \
+	tests/unit/process/test_node_log \
 	tests/unit/process/test_run

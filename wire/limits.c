@@ -120,6 +120,7 @@ static const struct limit limits[] = {
 	{ NULL, "leases", 0, 512, false },
 	{ "BeatsOrder", "guests", 0, 65536, false },
 	{ "Seen", "findings", 0, 512, false },
+	{ "LogPart", "gzip", 32 * 1024, 0, false },
 	{ "FenceTarget", "told", 0, 4, false },
 	{ "Hello", "pending", 0, 2, false },
 	{ "Incident", "tries", 0, 16, false },

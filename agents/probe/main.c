@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * clusterd-agent-probe --state-dir DIR: looks once into what the daemon asks for on descriptor 3,
- * what this node is or how it reaches the others, or whether two names are one disk here, reports
- * it, and ends. With --tell it writes all of that to stdout, for people.
+ * what this node is or how it reaches the others, whether two names are one disk here, or what a
+ * log says, reports it, and ends. With --tell it writes its findings to stdout, for people.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "agents/common/serve.h"
+#include "agents/probe/log_part.h"
 #include "agents/vm/same_disk.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -210,8 +211,12 @@ static int probe_request_answer(struct channel *channel, uint64_t id,
 		return 0;
 	if (survey->subject == WIRE__SURVEY__SUBJECT__HOST)
 		findings_add(&findings, "clock", "", "%llu", (unsigned long long)survey->heard_ms);
-	probes_run(place, survey, &findings);
-	reply.seen = findings_to_reply(survey->subject, &findings);
+	if (survey->log) {
+		reply.seen = log_part_read(survey->log, NULL);
+	} else {
+		probes_run(place, survey, &findings);
+		reply.seen = findings_to_reply(survey->subject, &findings);
+	}
 	r = channel_send(channel, FRAME_AGENT_REPLY, id, &reply.base);
 	wire_free(reply.seen);
 	return r;

@@ -48,7 +48,7 @@ command_fn cmd_settings_get, cmd_settings_set;
 command_fn cmd_operation_list, cmd_operation_show, cmd_operation_wait, cmd_operation_cancel;
 command_fn cmd_plan, cmd_what_if, cmd_balance, cmd_consolidate, cmd_headroom;
 command_fn cmd_why_vm, cmd_why_not, cmd_snapshot;
-command_fn cmd_events;
+command_fn cmd_events, cmd_report;
 command_fn cmd_help, cmd_complete;
 
 int cmd_maintain_start(struct ctl *ctl, const struct cli_call *call);

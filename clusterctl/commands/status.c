@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of the commands clusterctl status, events and operation. */
+/* The table of the commands clusterctl status, events, report and operation. */
 #include "clusterctl/commands/pages.h"
 
 static const struct cli_command commands[] = {
@@ -26,6 +26,25 @@ static const struct cli_command commands[] = {
 		.brief = "show what happened, and why",
 		.help = "Shows the newest events, oldest first.",
 		.example = "  clusterctl events --follow",
+	},
+	{
+		.words = "report",
+		.args = { { "INCIDENT", CLI_INCIDENT, CLI_OPTIONAL } },
+		.options = {
+			{ "since", "TIME", "begin then: 30m ago, at 14:00 or on a date", CLI_TIME },
+			{ "until", "TIME", "end then (default now)", CLI_TIME },
+			{ "output", "FILE", "the archive (default clusterd-report-DATE.tar.gz)",
+			  CLI_FILE },
+		},
+		.run = cmd_report,
+		.brief = "gather state and logs for a bug report",
+		.help = "Writes the state of the cluster, and the versions and logs of all nodes, "
+			"into one archive without secrets. It covers the last hour, or the time "
+			"around an incident. Parts that cannot be had are named, and the rest is "
+			"still written.",
+		.example = "  clusterctl report\n"
+			   "  clusterctl report 7\n"
+			   "  clusterctl report --since 10m --output /tmp/report.tar.gz",
 	},
 	{
 		.words = "operation list",

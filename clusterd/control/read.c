@@ -48,6 +48,7 @@ enum key {
 	KEY_BRIEF = 1 << 7,
 	KEY_NAMES = 1 << 8,
 	KEY_NODE_NAME = 1 << 9,
+	KEY_LOG = 1 << 10,
 };
 
 void refuse(struct api_error *refusal, const char *code, const char *format, ...)
@@ -428,12 +429,14 @@ static json_t *answer_of(const struct read_request *reading, const struct view_s
 	view_set_bool(json, "answered", seen != NULL);
 	if (reading->verb->subject)
 		json_object_del(json, "luns");
+	if (!reading->log)
+		json_object_del(json, "log");
 	return json;
 }
 
 /*
- * A witness has no volumes, an absent node cannot be asked, and a drill is for the nodes that it
- * names.
+ * A witness has no volumes, an absent node cannot be asked, and a drill or the question for a log
+ * is for the nodes that it names.
  */
 static bool is_asked(const struct read_request *reading, const struct view_source *source,
 		     const Wire__Node *node)
@@ -443,6 +446,8 @@ static bool is_asked(const struct read_request *reading, const struct view_sourc
 	if ((node->witness && !reading->verb->subject) ||
 	    !(source->standing.members >> (node->id - 1) & 1))
 		return false;
+	if (reading->log)
+		return reading->log->node == node->id;
 	for (size_t i = 0; drill && i < drill->n_nodes; i++)
 		if (drill->nodes[i] == node->id)
 			return true;
@@ -455,6 +460,8 @@ static uint64_t ask_nodes(const struct read_request *reading)
 		return 0;
 	if (reading->drill)
 		return cluster_query_begin_drill(reading->survey, reading->drill);
+	if (reading->log)
+		return cluster_query_begin_log(reading->survey, reading->log);
 	return reading->untrusted ? cluster_query_join(reading->survey, reading->verb->subject)
 				  : cluster_query_begin(reading->survey, reading->verb->subject);
 }
@@ -550,6 +557,8 @@ static const struct verb verbs[] = {
 	{ "speed", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__SPEED, .changes = true },
 	{ "drill", KEY_DRILL, 0, page_drill, .subject = WIRE__SURVEY__SUBJECT__DRILL,
 	  .changes = true },
+	{ "log", KEY_LOG, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__LOG,
+	  .role = ROLE_ADMINISTRATOR },
 	{ "validation", 0, 0, page_validation },
 	{ "settings", 0, 0, page_settings },
 	{ "operations", 0, 0, page_list, WIRE__TABLE__TABLE_OPERATION, &view_operation },
@@ -612,16 +621,15 @@ static bool take_names(struct read_request *reading, const json_t *list)
 	return json_is_array(list);
 }
 
-static bool take_drill(struct read_request *reading, const json_t *value)
+/* NULL: the value is no such message. */
+static void *message_of(const json_t *value, const ProtobufCMessageDescriptor *type)
 {
-	ProtobufCMessage *drill = NULL;
+	ProtobufCMessage *message = NULL;
 	char why[REFUSAL_SIZE];
 
-	if (!json_is_object(value) ||
-	    wire_from_json(value, &wire__drill__descriptor, &drill, why, sizeof(why)) < 0)
-		return false;
-	reading->drill = (void *)drill;
-	return true;
+	if (!json_is_object(value) || wire_from_json(value, type, &message, why, sizeof(why)) < 0)
+		return NULL;
+	return message;
 }
 
 static bool take_name(char name[WIRE_NAME_MAX + 1], const json_t *value)
@@ -670,7 +678,11 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 		reading->follow = json_is_true(value);
 		return json_is_boolean(value);
 	case KEY_DRILL:
-		return take_drill(reading, value);
+		reading->drill = message_of(value, &wire__drill__descriptor);
+		return reading->drill != NULL;
+	case KEY_LOG:
+		reading->log = message_of(value, &wire__log_ask__descriptor);
+		return reading->log != NULL;
 	default:
 		return false;
 	}
@@ -685,7 +697,7 @@ static unsigned key_named(const char *name)
 		{ "name", KEY_NAME },	{ "operation", KEY_OPERATION }, { "after", KEY_AFTER },
 		{ "limit", KEY_LIMIT }, { "follow", KEY_FOLLOW },
 		{ "brief", KEY_BRIEF },	{ "drill", KEY_DRILL }, { "names", KEY_NAMES },
-		{ "node", KEY_NODE | KEY_NODE_NAME },
+		{ "node", KEY_NODE | KEY_NODE_NAME }, { "log", KEY_LOG },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -723,6 +735,7 @@ static int take_keys(struct read_request *reading, const json_t *request,
 		       verb->required & KEY_NAME    ? "name"
 		       : verb->required & KEY_NODE  ? "node"
 		       : verb->required & KEY_DRILL ? "drill"
+		       : verb->required & KEY_LOG   ? "log"
 		       : verb->required & KEY_AFTER ? "after"
 						    : "operation");
 		return -EINVAL;
@@ -752,6 +765,7 @@ void read_request_free(struct read_request *reading)
 	if (!reading)
 		return;
 	wire_free(reading->drill);
+	wire_free(reading->log);
 	json_decref(reading->names);
 	json_decref(reading->rest);
 	free(reading);

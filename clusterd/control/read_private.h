@@ -44,6 +44,7 @@ struct read_request {
 	uint64_t digest;		/* of what is read in parts */
 	uint64_t since_ms;		/* when the nodes were asked */
 	Wire__Drill *drill;		/* to do that; else NULL */
+	Wire__LogAsk *log;		/* to send that; else NULL */
 };
 
 /* read_outside.c */

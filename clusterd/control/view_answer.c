@@ -2,6 +2,12 @@
 /* The operator's view of the answers to a question to all nodes, and of the last validation. */
 #include "clusterd/control/view.h"
 
+#include <string.h>
+
+#include "base/base32.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+
 static const struct view_field lun_fields[] = {
 	{ "wwid", TEXT, "its wwid" },
 	{ "size_mib", NUMBER, "its size" },
@@ -35,6 +41,32 @@ static const struct view_field finding_fields[] = {
 static const struct view_table finding_table = { "Finding", &wire__finding__descriptor,
 						 finding_fields };
 
+static json_t *log_part_gzip(const struct view *view)
+{
+	const Wire__LogPart *part = view->record;
+	size_t groups = part->gzip.len / 5 + 1;
+	_cleanup_(freep) uint8_t *padded = mem_new_array(uint8_t, groups * 5);
+	_cleanup_(freep) char *text = mem_new_array(char, groups * 8 + 1);
+
+	if (part->gzip.len)
+		memcpy(padded, part->gzip.data, part->gzip.len);
+	base32_write(padded, groups * 5, text);
+	return view_text(text);
+}
+
+static const struct view_field log_part_fields[] = {
+	{ "turn", NUMBER, "that of the request which it answers" },
+	{ "gzip", TEXT,
+	  "the end of the text before the skipped bytes: gzip, padded with zeros, in base32",
+	  log_part_gzip },
+	{ "size", NUMBER, "the bytes of the whole text" },
+	{ "crc", NUMBER, "its CRC-32C; parts belong together if it is the same" },
+	{ "truncated", BOOLEAN, "a limit has cost the text its oldest lines" },
+	{ 0 },
+};
+static const struct view_table log_part_table = { "Part of a log", &wire__log_part__descriptor,
+						  log_part_fields };
+
 static const struct view_field answer_fields[] = {
 	{ "node_name", TEXT, "the node", view_added },
 	{ "answered", BOOLEAN, "it has answered; if not, the other fields are missing",
@@ -43,6 +75,7 @@ static const struct view_field answer_fields[] = {
 	{ "luns", OBJECTS, "only for `devices`: the LUNs that it sees", .of = &lun_table },
 	{ "left_out", NUMBER, "how many more LUNs there are" },
 	{ "findings", OBJECTS, "what it has found out", .of = &finding_table },
+	{ "log", OBJECT, "only for `log`: the part", .of = &log_part_table },
 	{ 0 },
 };
 const struct view_table view_answer = { "Answer of a node", &wire__seen__descriptor,

@@ -28,7 +28,7 @@ wrap_qemu() {
 give_programs() {
 	mkdir -p run/lab/sbin
 	ln -s "$LAB_BUILD"/{clusterctl/clusterctl,clusterd/clusterd,vault/clusterd-vault} \
-		"$lab_home/lib/systemctl" run/lab/sbin
+		"$lab_home"/lib/{systemctl,journalctl} run/lab/sbin
 	mount --bind run/lab/sbin usr/local/sbin
 }
 
