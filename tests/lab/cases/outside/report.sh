@@ -1,10 +1,11 @@
 # shellcheck shell=bash disable=SC2154
-# a report has the logs of all nodes and no secret; a reader gets the state alone
+# a report has the logs of all nodes and no secret, and names what it lacks: by role, without a node, a quorum or the daemon
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh
 need_programs genisoimage:genisoimage
 via=n1
+may_fence n1
 log_of() { echo "$lab_dir/nodes/$1/var/log/$2.log"; }
 caller=()
 
@@ -92,3 +93,27 @@ caller=()
 equal "the nodes with logs" "" "$(nodes_in reader)"
 has "what is missing" 'nodes/n2: [^;]*may not do that' "$(missing reader)"
 done_ test -s "$scratch/reader/state/vms.json"
+
+note "n1 is cut off: it has no quorum, and is down for the others"
+lab cut n1
+until_true "n1 has no quorum" closed_on n1
+report alone --since 10m
+equal "the nodes with logs" n1 "$(nodes_in alone)"
+has "what is missing" 'nodes/n2: there is no quorum' "$(missing alone)"
+done_ test -s "$scratch/alone/definitions/seeded.xml"
+via=n2
+until_true "n1 is lost" lost_or_off n1
+report incident "$(ctl incident show --json | field 'd["id"]')"
+equal "the nodes with logs" "n2 n3" "$(nodes_in incident)"
+has "what is missing" '^nodes/n1: it is down[^;]*;[^;]*$' "$(missing incident)"
+equal "older lines" 0 "$(grep -c 'half an hour ago' "$scratch/incident/nodes/n2/storage.log" || true)"
+
+note "there is no daemon"
+lab service n1 stop clusterd
+file=$(lab exec n1 env -C /var/tmp clusterctl report 2>"$scratch/said")
+has "what it says" 'clusterd does not answer.*the other nodes' "$(<"$scratch/said")"
+has "its files" nodes/n1/clusterd.log "$(tar -tzf "$lab_dir/nodes/n1/var/tmp/$file")"
+
+lab join n1
+lab service n1 start clusterd
+until_true "all are up" all_up
