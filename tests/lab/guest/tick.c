@@ -213,6 +213,9 @@ int main(void)
 	read_text("/proc/cmdline", cmdline, sizeof(cmdline));
 	if (read_text("/proc/sys/kernel/random/boot_id", boot_id, sizeof(boot_id)) == 0)
 		memcpy(g.boot, boot_id, sizeof(g.boot) - 1);
+	/* Without a name it ticks under its UUID, which tells a clone from its source. */
+	if (read_text("/sys/class/dmi/id/product_uuid", g.name, sizeof(g.name)) == 0)
+		g.name[strcspn(g.name, "\n")] = '\0';
 	setting(cmdline, "tick.name=", g.name, sizeof(g.name));
 	g.interval_ms = setting_number(cmdline, "tick.interval_ms=", 100);
 	g.dirty_mb_s = setting_number(cmdline, "tick.dirty_mb_s=", 0);
