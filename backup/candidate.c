@@ -21,5 +21,6 @@ struct backup_candidate backup_candidate_of(const struct backup_point *point)
 					  .bytes = backup_point_bytes(point),
 					  .for_replica = point->for_replica,
 					  .is_scheduled = backup_point_may_be_scheduled(point),
-					  .is_received = *point->from };
+					  .is_received = *point->from,
+					  .is_partial = backup_point_is_partial(point) };
 }

@@ -38,12 +38,13 @@ static uint64_t period_of(enum retention_unit unit, uint64_t local_s, size_t ind
 	}
 }
 
-enum { ONLY_GOOD = 1, ONLY_BACKUPS = 2, ONLY_SCHEDULED = 4, ALL_FILTERS = 7 };
+enum { ONLY_GOOD = 1, ONLY_BACKUPS = 2, ONLY_SCHEDULED = 4, ONLY_COMPLETE = 8, ALL_FILTERS = 15 };
 
 static bool takes_a_place(const struct backup_candidate *candidate, unsigned int only)
 {
 	return !candidate->is_received && !(only & ONLY_GOOD && !candidate->is_good) &&
 	       !(only & ONLY_BACKUPS && candidate->for_replica) &&
+	       !(only & ONLY_COMPLETE && candidate->is_partial) &&
 	       !(only & ONLY_SCHEDULED && !candidate->is_scheduled);
 }
 

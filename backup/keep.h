@@ -17,14 +17,16 @@ struct backup_candidate {
 	bool for_replica;
 	bool is_scheduled; /* a schedule has made it, or may have */
 	bool is_received; /* a peer has sent it */
+	bool is_partial;  /* it lacks a disk that the guest wrote */
 };
 
 /*
  * The candidates are in the order in which they were made, the oldest first. The present time plays
  * no part, and a jump of the clock only begins another hour, day, week, month or year. The newest
  * one stays. Damaged ones age like all others, but never push out a good one. Likewise, those
- * for a replica never push out a backup, and those made by hand never a scheduled one. Received
- * ones all stay, and take no place: after the loss of their site they are the only copies.
+ * for a replica never push out a backup, those made by hand never a scheduled one, and partial ones
+ * never a complete one. Received ones all stay, and take no place: after the loss of their site
+ * they are the only copies.
  */
 void backup_keep_choose(const struct retention *retention, struct backup_candidate *candidates,
 			size_t n);

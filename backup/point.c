@@ -93,6 +93,14 @@ bool backup_point_may_be_scheduled(const struct backup_point *point)
 	return false;
 }
 
+bool backup_point_is_partial(const struct backup_point *point)
+{
+	for (size_t i = 0; i < point->n_settings; i++)
+		if (strcmp(point->settings[i].key, "partial") == 0)
+			return true;
+	return false;
+}
+
 uint64_t backup_point_bytes(const struct backup_point *point)
 {
 	uint64_t bytes = 0;

@@ -121,6 +121,8 @@ struct backup_file *backup_point_image(const struct backup_point *point, const c
 char *backup_point_image_path(const struct backup_point *point, const char *target);
 /* Whether a schedule has made it, or may have. */
 bool backup_point_may_be_scheduled(const struct backup_point *point);
+/* Whether it lacks a disk that the guest wrote. Versions before 0.2.0 do not note that. */
+bool backup_point_is_partial(const struct backup_point *point);
 /* The length of its own files. */
 uint64_t backup_point_bytes(const struct backup_point *point);
 

@@ -41,22 +41,30 @@ static uint32_t within_limits(uint32_t keep)
 	return keep > RETENTION_POINTS_MAX ? RETENTION_POINTS_MAX : keep ?: 1;
 }
 
-/* Damaged points take no place from good ones, and points of others are not counted. */
+/*
+ * Damaged points take no place from good ones, nor partial points from complete ones. Points of
+ * others are not counted.
+ */
 static void choose(const struct peer_visit *visit, const struct backup_catalogue *catalogue,
 		   const char *vm_path, uint32_t keep, struct backup_candidate *candidates)
 {
 	_cleanup_(argv_free) struct argv held = { 0 };
+	uint32_t keep_complete = keep;
 
 	backup_holds_read(vm_path, &held);
 	for (size_t i = catalogue->n; i-- > 0;) {
 		const struct backup_point *point = catalogue->points[i];
 		bool is_theirs = strcmp(point->from, visit->partner->key) == 0;
+		bool is_complete = !backup_point_is_partial(point);
+		bool has_place = is_complete ? keep_complete : keep;
 
 		candidates[i].local_s = point->at_ms / 1000;
 		candidates[i].bytes = backup_point_bytes(point);
-		candidates[i].is_kept = !is_theirs || keep;
-		if (is_theirs && keep && backup_point_seems_good(point))
-			keep--;
+		candidates[i].is_kept = !is_theirs || has_place;
+		if (is_theirs && has_place && backup_point_seems_good(point)) {
+			keep -= keep > 0;
+			keep_complete -= is_complete;
+		}
 		for (size_t k = 0; k < held.count; k++)
 			candidates[i].is_kept |= strcmp(held.items[k], point->name) == 0;
 		backup_progress_step(&visit->working, 0);

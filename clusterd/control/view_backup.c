@@ -11,6 +11,7 @@
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
 #include "messages/retention.h"
@@ -121,6 +122,25 @@ static char *obstacle_text(const struct state *state, const Wire__Vm *vm)
 	return mem_printf(MSG_BACKUP_GIVEN_UP, (int)backup->failures, vm->name, vm->name);
 }
 
+/* NULL: no pending edit keeps a disk out of its backups, or it gets none. */
+static char *partial_text(const struct state *state, const Wire__Vm *vm)
+{
+	_cleanup_(freep) char *why = NULL;
+	const Wire__Disk *left;
+	size_t at = 0;
+
+	/* A backup by hand that lacks a disk leaves a remark. */
+	if (!vm->pending_restart || !vm->backup ||
+	    (!*vm->backup->schedule && !*vm->backup->text && !(vm->site && vm->site->n_replicas)))
+		return NULL;
+	left = running_disks_next_left(vm, &at);
+	if (!left)
+		return NULL;
+	why = *vm->backup->schedule && !vm->backup->job ? why_backups_fail(state, vm) : NULL;
+	return why ? mem_printf(MSG_BACKUP_IMPOSSIBLE, vm->name, why)
+		   : mem_printf(MSG_BACKUP_PARTIAL, vm->name, left->target, vm->name);
+}
+
 /* NULL: it is not. */
 static char *overdue_text(const struct view_source *source, const Wire__Vm *vm)
 {
@@ -130,7 +150,7 @@ static char *overdue_text(const struct view_source *source, const Wire__Vm *vm)
 	if (is_spoilt(vm))
 		return mem_printf(MSG_BACKUP_SPOILT, vm->name, vm->backup->spoilt, vm->name);
 	if (!ms)
-		return obstacle_text(source->state, vm);
+		return obstacle_text(source->state, vm) ?: partial_text(source->state, vm);
 	return mem_printf(MSG_BACKUP_OVERDUE, vm->name, text_format_ms(time, ms - ms % MINUTE_MS),
 			  vm->name);
 }

@@ -10,6 +10,7 @@
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/drain.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/clone.h"
 #include "messages/backup.h"
@@ -59,6 +60,19 @@ static void add_replicas(const struct state *state, Wire__BackupOrder *order, co
 
 		add_param(order, key, "");
 	}
+}
+
+/*
+ * The mark for backup_point_is_partial() is a setting, because a peer of any version stores those.
+ * The job's remark counts, too: the guest may have stopped since the snapshot.
+ */
+static void add_partial_mark(Wire__BackupOrder *order, const Wire__Vm *vm)
+{
+	size_t at = 0;
+
+	if (running_disks_next_left(vm, &at) ||
+	    message_is(backup_job(vm)->text, MSG_BACKUP_DISK_LEFT))
+		add_param(order, "partial", "");
 }
 
 static void add_time(Wire__BackupOrder *order, const char *key, uint32_t count, const char *unit)
@@ -167,6 +181,7 @@ static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__Back
 		order->disks[order->n_disks++] = wire_dup(&vm->essence->disks[i]->base);
 	add_settings(state, order, vm);
 	add_replicas(state, order, vm);
+	add_partial_mark(order, vm);
 	add_seed(state, vm, order);
 	order->full = backup_job(vm)->full;
 	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;

@@ -7,7 +7,7 @@
 
 enum { DAY = 86400, MONDAY = 20451 /* 2025-12-29 */, MOST = 400 };
 
-/* A letter for each point: it is good, bad, received or scheduled; in the result Kept or not. */
+/* A letter for each point: good, bad, received, scheduled or partial; in the result Kept or not. */
 static const char *chosen(const char *keep, const int *days, const char *states)
 {
 	static char result[MOST];
@@ -20,7 +20,8 @@ static const char *chosen(const char *keep, const int *days, const char *states)
 		candidates[i] = (struct backup_candidate){ (uint64_t)(MONDAY + days[i]) * DAY + i,
 							   states[i] != 'b',
 							   .is_scheduled = states[i] == 's',
-							   .is_received = states[i] == 'r' };
+							   .is_received = states[i] == 'r',
+							   .is_partial = states[i] == 'p' };
 	backup_keep_choose(&retention, candidates, n);
 	for (size_t i = 0; i < n; i++)
 		result[i] = candidates[i].is_kept ? 'K' : '.';
@@ -77,6 +78,15 @@ static void test_scheduled(void)
 	CU_ASSERT_STRING_EQUAL(chosen("1", days, "sssggs"), ".....K");
 }
 
+static void test_partial(void)
+{
+	const int days[] = { 0, 1, 2, 3, 4, 4 };
+
+	CU_ASSERT_STRING_EQUAL(chosen("2", days, "gggppp"), ".KK.KK");
+	CU_ASSERT_STRING_EQUAL(chosen("1d", days, "gggggp"), "....KK");
+	CU_ASSERT_STRING_EQUAL(chosen("2", days, "ggppgg"), "....KK");
+}
+
 UNIT_MAIN("backup/keep", { "periods", test_periods }, { "clock", test_clock },
 	  { "damaged", test_damaged }, { "received", test_received },
-	  { "scheduled", test_scheduled })
+	  { "scheduled", test_scheduled }, { "partial", test_partial })

@@ -233,6 +233,30 @@ static void copy_as_sent(void)
 			"/*T0800-*/backup.json", A->identity.key));
 }
 
+/* The second point is the last complete one, and small enough to go with a batch. */
+static void test_partial_points(void)
+{
+	static const char complete[] = "2027-01-15T0800-2";
+
+	sites_begin();
+	site_listen(B, A);
+	site_write(A, 0, 10 * MIB, 1);
+	site_point(A, NULL);
+	site_lengthen(A, BACKUP_BATCH + 3);
+	step(A, 0, NULL);
+	CU_ASSERT(shell("sed -i 's/\"settings\": *\\[/&{\"key\":\"partial\",\"value\":\"\"}/' "
+			A_VM "/*-[3-9]/backup.json " A_VM "/*0800-[12][0-9]/backup.json"));
+	copy_as_sent();
+	CU_ASSERT(shell("rm -r " B_VM "/%s", A->point));
+	site_replica.keep = 1;
+	CU_ASSERT(site_send(A, B));
+	while (site_count(B) > 3)
+		clock_sleep(10);
+	CU_ASSERT(site_has(B, A->point) && site_has(B, complete) && site_is_true(B));
+	CU_ASSERT(keep_frequent(FIRST) && site_count(A) == 3 && site_has(A, complete));
+	sites_end();
+}
+
 static void test_retention(void)
 {
 	sites_begin();
@@ -710,5 +734,6 @@ UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments 
 	  { "deferring", test_deferring }, { "resume", test_resume }, { "disks", test_disks },
 	  { "cuts", test_cuts }, { "stall and kill", test_stall_and_kill },
 	  { "two senders", test_two_senders }, { "full store", test_full_store },
+	  { "partial points", test_partial_points },
 	  { "room", test_room }, { "questions", test_questions }, { "strangers", test_strangers },
 	  { "long work", test_long_work })

@@ -996,7 +996,42 @@ static void test_large_vm(void)
 	world_free(world);
 }
 
-UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "large vm", test_large_vm },
+/* Makes a backup, and tells whether its order had the mark of a partial point. */
+static bool backs_up_partly(struct world *world)
+{
+	bool is_marked = false;
+
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	for (; job_of(world); world_tick(world)) {
+		const Wire__BackupOrder *order =
+			job_of(world)->node ? backups_order(job_of(world)->node) : NULL;
+
+		for (size_t i = 0; order && i < order->n_settings; i++)
+			is_marked |= strcmp(order->settings[i]->key, "partial") == 0;
+	}
+	return is_marked;
+}
+
+static void test_partial(void)
+{
+	_cleanup_(buf_free) struct buf refusal = { 0 };
+	struct world *world = world_with_store();
+
+	edit_for_next_start(world);
+	CU_ASSERT(!backs_up_partly(world) && status_says(world, NULL));
+	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK("vda") DISK_AS("new", "vdb"))), "");
+	CU_ASSERT(backs_up_partly(world) && backups_points() == 2);
+	CU_ASSERT(status_says(world, MSG_BACKUP_PARTIAL));
+	world_set(world, VM, "backup", "every 4h");
+	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK_AS("new", "vda"))), "");
+	CU_ASSERT(status_says(world, MSG_BACKUP_IMPOSSIBLE));
+	message_words(back_up(world), &refusal);
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&refusal), "start it, or use clusterctl vm discard"));
+	world_free(world);
+}
+
+UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", test_partial },
+	  { "large vm", test_large_vm },
 	  { "requests meanwhile", test_requests_meanwhile }, { "cut off", test_cut_off },
 	  { "ends early", test_ends_early }, { "stalled merge", test_stalled_merge },
 	  { "no snapshot", test_no_snapshot }, { "edit waits", test_edit_waits },
