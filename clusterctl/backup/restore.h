@@ -93,6 +93,11 @@ extern const char restore_old_guest[];
 
 /* Makes import.name and import.xml for a VM that the cluster does not have; places its files. */
 bool restore_define_vm(struct restore *restore, struct ctl_error *ret_error);
+/*
+ * Adds a way on to the refusal of a peer's definition. Nobody can change the definition in a point,
+ * and the peer may be dead. Returns false.
+ */
+bool restore_offer_trust(const struct restore *restore, struct ctl_error *error);
 
 /* The ways of restoring; each returns the exit. */
 int restore_as_vm(struct restore *restore);

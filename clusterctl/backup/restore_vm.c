@@ -222,6 +222,25 @@ static bool renew_identity(struct restore *restore, const Wire__Essence *essence
 	return true;
 }
 
+bool restore_offer_trust(const struct restore *restore, struct ctl_error *error)
+{
+	const struct backup_point *point = restore->found.point;
+	struct ctl_error longer;
+
+	if (!restore->is_of_peer || strcmp(error->code, "invalid") != 0)
+		return false;
+	longer = ctl_error_make(error->exit, "invalid",
+				"%s. If you trust its definition, this command at the receiving "
+				"site restores it as another VM: clusterctl vm backup restore %s "
+				"%s --from %s --volume %s --as NAME --trust",
+				error->text, point->uuid, point->name,
+				cli_value(restore->import.call, "from"),
+				cli_value(restore->import.call, "volume"));
+	ctl_error_free(error);
+	*error = longer;
+	return false;
+}
+
 static bool admit_definition(struct restore *restore, const char *variables, const char *said,
 			     struct ctl_error *ret_error)
 {
@@ -242,7 +261,7 @@ static bool admit_definition(struct restore *restore, const char *variables, con
 	if (variables)
 		json_object_set_new(files, variables, json_string("raw"));
 	if (!admission_run(&restore->import, &admission, ret_error))
-		return false;
+		return restore_offer_trust(restore, ret_error);
 	if (domain_has_open_screen(restore->import.xml))
 		ctl_say("Warning: its display has a port and no password, because a restore point "
 			"holds none: clusterctl vm edit %s sets one", restore->import.name);

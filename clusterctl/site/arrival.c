@@ -108,11 +108,13 @@ static bool has_kernel(const struct restore *restore, struct ctl_error *ret_erro
 	_cleanup_(freep) char *given = kernel_of(restore->import.xml);
 
 	if (*wanted && (!*given || (strstr(restore->definition, "<initrd>") &&
-				    !strstr(restore->import.xml, "<initrd>"))))
-		return site_refuse(ret_error, "invalid", "it starts the kernel %s, and a peer may "
-				   "not name that file or its <initrd>: put both into one "
-				   "directory of a volume that is no VM's, at both sites, with "
-				   "'initr' in the name of the second", wanted);
+				    !strstr(restore->import.xml, "<initrd>")))) {
+		site_refuse(ret_error, "invalid", "it starts the kernel %s, and a peer may not "
+			    "name that file or its <initrd>: both must be at this site, in one "
+			    "directory of a volume that is no VM's, and must be a kernel and a "
+			    "cpio archive or compressed file", wanted);
+		return restore_offer_trust(restore, ret_error);
+	}
 	return !*given || access(given, F_OK) == 0 ||
 	       site_refuse(ret_error, "invalid", "it starts the kernel %s, which is not sent: copy "
 			   "that and its <initrd> to the same place at this site", given);

@@ -253,21 +253,57 @@ static bool belongs_to_a_vm(struct judge *judge, const char *path, enum allowed_
 
 /* ---- the kernel of a peer's VM ---- */
 
+enum { AT_PROTOCOL = 0x202, HEAD_BYTES = AT_PROTOCOL + 4 };
+
+/* A shorter file leaves the rest of head as it is. */
+static int read_head(const char *path, char head[HEAD_BYTES])
+{
+	_cleanup_(freep) char *real = admission_resolve(path);
+	_cleanup_(backup_closep) int fd = backup_file_open(real ?: path);
+
+	return fd < 0 ? fd : read(fd, head, HEAD_BYTES) < 0 ? -errno : 0;
+}
+
 /* ELF, PE, or the boot protocol of Linux. The caller refuses a kernel that is missing. */
 static bool begins_like_kernel(const char *path)
 {
-	enum { AT_PROTOCOL = 0x202 };
-	_cleanup_(freep) char *real = admission_resolve(path);
-	_cleanup_(backup_closep) int fd = backup_file_open(real ?: path);
-	char head[AT_PROTOCOL + 4] = "";
+	char head[HEAD_BYTES] = "";
+	int r = read_head(path, head);
 
-	if (fd < 0 || read(fd, head, sizeof(head)) < 0)
-		return fd == -ENOENT;
+	if (r < 0)
+		return r == -ENOENT;
 	return memcmp(head, "\177ELF", 4) == 0 || memcmp(head, "MZ", 2) == 0 ||
 	       memcmp(head + AT_PROTOCOL, "HdrS", 4) == 0;
 }
 
-/* Any file can be an initrd, so a peer gets only one that was put beside the kernel as such. */
+/* A cpio archive, a compression that Linux unpacks, or a device tree. */
+static bool begins_like_initrd(const char *path)
+{
+	static const struct {
+		const char *bytes;
+		size_t n;
+	} magics[] = {
+		{ "07070", 5 },			/* cpio */
+		{ "\x1f\x8b", 2 },		/* gzip */
+		{ "BZh", 3 },			/* bzip2 */
+		{ "\x5d\0\0", 3 },		/* lzma */
+		{ "\xfd" "7zXZ", 5 },		/* xz */
+		{ "\x89LZO", 4 },		/* lzop */
+		{ "\x02\x21\x4c\x18", 4 },	/* lz4 */
+		{ "\x28\xb5\x2f\xfd", 4 },	/* zstd */
+		{ "\xd0\x0d\xfe\xed", 4 },	/* a device tree */
+	};
+	char head[HEAD_BYTES] = "";
+
+	if (read_head(path, head) < 0)
+		return false;
+	for (size_t i = 0; i < ARRAY_SIZE(magics); i++)
+		if (memcmp(head, magics[i].bytes, magics[i].n) == 0)
+			return true;
+	return false;
+}
+
+/* A guest can read all of its initrd, so a peer gets only one that was put beside the kernel. */
 static bool is_meant_for_boot(struct judge *judge, enum allowed_use use, const char *path)
 {
 	const char *name = strrchr(path, '/');
@@ -277,9 +313,7 @@ static bool is_meant_for_boot(struct judge *judge, enum allowed_use use, const c
 		judge->kernel_directory = mem_strdup(directory);
 	if (strcmp(directory, judge->kernel_directory) != 0)
 		return false;
-	return use == ALLOWED_KERNEL
-		       ? begins_like_kernel(path)
-		       : strstr(name, "initr") || strstr(name, ".cpio") || strstr(name, ".dtb");
+	return use == ALLOWED_KERNEL ? begins_like_kernel(path) : begins_like_initrd(path);
 }
 
 /* ---- addresses ---- */

@@ -673,6 +673,9 @@ static void test_cleared_settings(void)
 	"<interface type='ethernet'><downscript path='/bin/program'/></interface>"
 #define SEALED_TPM "<tpm><backend type='emulator'><encryption secret='of-db'/></backend></tpm>"
 #define STARTS(initrd) "<kernel>@/data1/boot/kernel</kernel><initrd>" initrd "</initrd>"
+#define WITH_TRUST(name)                                                                           \
+	"vm backup restore " UUID " " POINT(1) " --from " HOME " --volume data1 --as " name      \
+	" --trust"
 #define LOCAL_VMS                                                                                  \
 	"[{`name`:`db`,`priority`:`low`,`together`:`pair`,`tags`:[`shop`],"                        \
 	"`former_names`:[`db-old`]},{`name`:`sent`,"                                               \
@@ -694,7 +697,8 @@ static void set_up_hostile(const char *os, const char *devices)
 	make_point(1);
 	ARRIVES(1);
 	CU_ASSERT(shell("mkdir -p @/data1/boot @/data1/db; cd @/data1; "
-			"echo MZ >boot/kernel; touch boot/initrd boot/dump.gz db/initrd ref; "
+			"echo MZ >boot/kernel; touch boot/initrd.key boot/dump.gz ref; "
+			"echo 070701 | tee boot/initrd db/initrd | gzip >boot/ramdisk; "
 			"mkdir -p db-old; cp boot/* db-old"));
 	put("@/says/vms", LOCAL_VMS);
 }
@@ -705,6 +709,7 @@ static void test_hostile_peer(void)
 	static const char *const barred[] = {
 		STARTS("@/data1/db/initrd"),
 		STARTS("@/data1/boot/dump.gz"),
+		STARTS("@/data1/boot/initrd.key"),
 		"<kernel>@/data1/boot/dump.gz</kernel>",
 		"<kernel>@/data1/db-old/kernel</kernel>",
 	};
@@ -712,13 +717,22 @@ static void test_hostile_peer(void)
 	for (size_t i = 0; i < ARRAY_SIZE(barred); i++) {
 		set_up_hostile(barred[i], "");
 		ANSWERS(TAKE(1), "a peer may not name that file");
-		CU_ASSERT(!WAS_ASKED("vm-add"));
+		CU_ASSERT(!WAS_ASKED("vm-add") && holds("@/out", WITH_TRUST("NAME")));
 	}
+	RUN(WITH_TRUST("web2"), 0, "web2");
+	CU_ASSERT(WAS_ASKED("vm-add") && WAS_ASKED("db-old/kernel"));
+
+	set_up_hostile(STARTS("@/data1/boot/ramdisk"), "");
+	AGREES(TAKE(1));
+	CU_ASSERT(WAS_ASKED("boot/ramdisk"));
 
 	/* It has a secret only if its record here has that one. */
 	set_up_hostile("", SEALED_TPM);
 	ANSWERS(TAKE(1), "<description>for VM " UUID "</description>");
-	CU_ASSERT(!WAS_ASKED("vm-add"));
+	CU_ASSERT(!WAS_ASKED("vm-add") && holds("@/out", WITH_TRUST("NAME")));
+	RUN(WITH_TRUST("web2"), 0, "web2");
+	CU_ASSERT(WAS_ASKED("vm-add") && WAS_ASKED("of-db"));
+	set_up_hostile("", SEALED_TPM);
 	put("@/says/dumpxml", "{`xml`:`<domain/>`}");
 	IS_AWAY("old.raw", ",`xml`:`<domain><devices>" SEALED_TPM "</devices></domain>`");
 	AGREES(TAKE(1));
