@@ -53,6 +53,8 @@ static void say_not_live(struct ctl *ctl, const char *node)
 		else if (field_true(vm, "postcopy_if_needed") && field_is(vm, "drain", "live"))
 			ctl_say("%s may move by post-copy, in which the failure of either node "
 				"restarts it", field_text(vm, "name"));
+		if (*field_text(vm, "move_empties") && !field_is(vm, "drain", "leave"))
+			ctl_say("Warning: %s", field_text(vm, "move_empties"));
 	}
 	json_decref(vms);
 }

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/control/vm_faults.h"
+#include "clusterd/core/placement/admission.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/placement/place.h"
@@ -249,6 +250,30 @@ static bool others_can_act(const struct view_source *source, const Wire__Node *o
 		return false;
 	}
 	return true;
+}
+
+static void name_nodes(const struct state *state, uint64_t nodes, struct buf *out)
+{
+	for (uint64_t left = nodes; left; left &= left - 1)
+		buf_printf(out, "%s%s", left == nodes ? "" : left & (left - 1) ? ", " : " and ",
+			   node_name(state, plan_lowest(left)));
+}
+
+void protect_room(const struct view_source *source, char *ret_why, size_t size)
+{
+	const Wire__Cluster *cluster = state_cluster(source->state);
+	_cleanup_(buf_free) struct buf dead_names = { 0 }, missing_names = { 0 };
+	uint64_t missing = 0, dead = admission_stands(source->state, source->busy.loads,
+						      source->standing.ready, ret_why, size);
+
+	for (size_t i = 0; dead && cluster && i < cluster->n_voters; i++)
+		missing |= vm_phase_bit(cluster->voters[i]) & ~source->standing.members;
+	if (!missing || voters_present(source, ~dead) >= voters_needed(source))
+		return;
+	name_nodes(source->state, dead, &dead_names);
+	name_nodes(source->state, missing, &missing_names);
+	record_linef(ret_why, size, MSG_PROTECT_NO_QUORUM_LEFT, buf_str(&dead_names),
+		     buf_str(&missing_names));
 }
 
 /* Nodes that vote, or would if there were enough of them. */

@@ -45,6 +45,12 @@ void protect_node(const struct state *state, uint32_t node, char *ret_why, size_
 void protect_voters(const struct view_source *source, char *ret_why, size_t size);
 
 /*
+ * Which deaths would leave a VM without a place, and why; "" if none would. Where voters are
+ * missing and those deaths would end the quorum, that is the cause, whatever rules and room say.
+ */
+void protect_room(const struct view_source *source, char *ret_why, size_t size);
+
+/*
  * Advice on a VM's disks, one sentence of each kind. Returns whether that kind applies, and appends
  * its sentence to out.
  */

@@ -19,7 +19,6 @@
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/maintain/maintenance.h"
-#include "clusterd/core/placement/admission.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/uplink.h"
@@ -399,8 +398,7 @@ static json_t *status_room(const struct view *view)
 	char why[WIRE_TEXT_MAX] = "";
 
 	if (derived_knows(source))
-		admission_stands(source->state, source->busy.loads, source->standing.ready, why,
-				 sizeof(why));
+		protect_room(source, why, sizeof(why));
 	return view_text(why);
 }
 
@@ -502,8 +500,8 @@ static const struct view_field status_fields[] = {
 	{ "unprotected", OBJECTS, "VMs that are not protected and should be, at most 20",
 	  status_unprotected, &unprotected_table },
 	{ "overdue_backups", OBJECTS,
-	  "VMs without a good backup for twice their interval, or whose backups keep failing, at "
-	  "most 20", status_backups, &unprotected_table },
+	  "VMs without a good backup for twice their interval, or whose backups keep failing or "
+	  "lack a disk, at most 20", status_backups, &unprotected_table },
 	{ "stalled_disks", OBJECTS, "VMs with a stalled snapshot or move of a disk, at most 20",
 	  status_disks, &unprotected_table },
 	{ "cluster_backup", OBJECT, "the backup of the cluster's records and keys",

@@ -14,6 +14,7 @@
 #include "clusterd/control/view_guest.h"
 #include "clusterd/control/view_site.h"
 #include "clusterd/control/vm_faults.h"
+#include "clusterd/core/placement/judge.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -172,6 +173,14 @@ static json_t *view_vm_not_live(const struct view *view)
 
 	live_obstacle(view->source, view->record, &obstacle);
 	return view_text(buf_str(&obstacle));
+}
+
+static json_t *view_vm_move_empties(const struct view *view)
+{
+	_cleanup_(buf_free) struct buf drives = { 0 };
+
+	judge_say_emptied(view->source->state, view->record, &drives);
+	return view_text(buf_str(&drives));
 }
 
 static const struct view_field load_fields[] = {
@@ -466,6 +475,8 @@ static const struct view_field vm_fields[] = {
 	{ "warnings", TEXTS, "sentences about its size, disks and labels that need attention",
 	  view_vm_warnings },
 	{ "not_live", TEXT, "what may prevent a live migration, and what to do", view_vm_not_live },
+	{ "move_empties", TEXT, "the missing CD images whose drives a move would empty",
+	  view_vm_move_empties },
 	{ "load", OBJECT, "what it uses, by the last report; `null`: unknown", view_vm_load,
 	  &load_table },
 	{ "wanted", WORD, "what it should be" },

@@ -333,6 +333,23 @@ static void say_followers(const struct core *core, const Wire__Command *command,
 		record_linef(why, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX, "%s", buf_str(&all));
 }
 
+/* Only a plan needs this: the move itself reports the drives that it has emptied. */
+static void say_emptied(const struct core *core, const Wire__Command *command, char *why,
+			size_t size)
+{
+	const Wire__Vm *vm = command->body_case == WIRE__COMMAND__BODY_VM_MOVE
+				     ? state_vm_named(core->state, command->vm_move->name)
+				     : NULL;
+	_cleanup_(buf_free) struct buf all = { 0 };
+
+	if (!vm)
+		return;
+	buf_append_str(&all, why);
+	judge_say_emptied(core->state, vm, &all);
+	if (all.len > strlen(why))
+		record_linef(why, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX, "%s", buf_str(&all));
+}
+
 static Wire__Verdict *request_predict(struct core *core, const Wire__Command *command)
 {
 	Wire__Verdict *verdict = admission_predict(core->state, &core->loads,
@@ -345,6 +362,7 @@ static Wire__Verdict *request_predict(struct core *core, const Wire__Command *co
 	if (!*why)
 		say_way_back(core, command, why, sizeof(why));
 	say_followers(core, command, why, sizeof(why));
+	say_emptied(core, command, why, sizeof(why));
 	wire_set(&verdict->warning, why);
 	return verdict;
 }

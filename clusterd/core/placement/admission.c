@@ -213,8 +213,8 @@ static void say_loss(const struct state *state, const Wire__Command *command,
 
 /* ------------------------------------------------------------------ as things are */
 
-void admission_stands(const struct state *state, const struct loads *loads, uint64_t ready,
-		      char *ret_why, size_t size)
+uint64_t admission_stands(const struct state *state, const struct loads *loads, uint64_t ready,
+			  char *ret_why, size_t size)
 {
 	_cleanup_(freep) struct failover_set *sets = mem_new_array(struct failover_set, SETS_MAX);
 	struct projected_usage now;
@@ -232,6 +232,7 @@ void admission_stands(const struct state *state, const struct loads *loads, uint
 		say_loss(state, NULL, &now, &loss, ret_why, size);
 	}
 	projected_free(&now);
+	return loss.set.nodes;
 }
 
 /* ------------------------------------------------------------------ requests */

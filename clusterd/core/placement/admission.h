@@ -31,9 +31,9 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 
 /*
  * The same for the present state: which VM would have no place if which nodes died; "" if all would
- * have one, or if the settings turn the check off.
+ * have one, or if the settings turn the check off. Returns those nodes.
  */
-void admission_stands(const struct state *state, const struct loads *loads, uint64_t ready,
-		      char *ret_why, size_t size);
+uint64_t admission_stands(const struct state *state, const struct loads *loads, uint64_t ready,
+			  char *ret_why, size_t size);
 
 #endif

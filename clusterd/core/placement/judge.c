@@ -196,6 +196,14 @@ void judge_say_partners(const struct state *state, const Wire__Vm *vm, const Wir
 			   waiting_n == 1 ? buf_str(&waiting) : "NAME", to->name);
 }
 
+void judge_say_emptied(const struct state *state, const Wire__Vm *vm, struct buf *out)
+{
+	struct needed_notes notes = needed_notes_of(state, vm);
+
+	for (const char *path; (path = needed_notes_next_emptied(&notes));)
+		buf_printf(next_clause(out), MSG_JUDGE_EMPTIES, vm->name, path);
+}
+
 static uint64_t bound_for(const Wire__Vm *vm)
 {
 	if (vm->queued)

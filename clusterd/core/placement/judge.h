@@ -66,5 +66,7 @@ uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_wa
  */
 void judge_say_partners(const struct state *state, const Wire__Vm *vm, const Wire__Node *to,
 			struct buf *out);
+/* Appends the missing CD images whose drives any move of the VM would empty. */
+void judge_say_emptied(const struct state *state, const Wire__Vm *vm, struct buf *out);
 
 #endif

@@ -296,6 +296,19 @@ bool needed_note_is_loss(const struct state *state, const Wire__Vm *vm,
 	       (note->role != ROLE(BOOT) && by->id == data_node(state, vm));
 }
 
+const char *needed_notes_next_emptied(struct needed_notes *notes)
+{
+	const Wire__NeededFile *note;
+	const Wire__Node *by;
+
+	while (notes->vm->n_maybe && (note = needed_notes_next(notes, &by)))
+		if (note->role == ROLE(MEDIUM) && note->found == FOUND(MISSING) &&
+		    note->use != USE(NEXT_START) && !host_resource_is_summary(note->path) &&
+		    needed_note_is_loss(notes->state, notes->vm, note, by))
+			return note->path;
+	return NULL;
+}
+
 static const char *role_text(Wire__NeededFile__Role role)
 {
 	return role == ROLE(BACKING) ? MSG_FILE_BACKING

@@ -50,6 +50,9 @@ bool needed_note_is_loss(const struct state *state, const Wire__Vm *vm,
 void needed_note_say_loss(const Wire__NeededFile *note, const Wire__Node *by, char *room,
 			  size_t size);
 
+/* The path of the next missing CD image whose drive a move would empty; NULL after the last. */
+const char *needed_notes_next_emptied(struct needed_notes *notes);
+
 /* What the VM needs its files for. */
 enum needed_for { NEEDED_TO_START, NEEDED_TO_GO_ON };
 

@@ -65,6 +65,9 @@ on_n1 rm $dir/setup.iso
 until_true "its CD image is missed" has_warning cd "CD image $dir/setup.iso is missing"
 until_true "that is no problem" files_missing ""
 equal "its protection" true "$(vm_of cd 'd["protected"]["ok"]')"
+empties="CD drive of cd empty, because its image $dir/setup.iso"
+has "the plan of a move" "$empties" "$(ctl vm migrate cd n2 --plan 2>&1)"
+has "the plan of a drain" "$empties" "$(ctl node drain n1 --plan 2>&1 || true)"
 on_n1 sh -c "rm $dir/cd.img && truncate -s 8M $dir/cd.img"
 refused 1 "$dir/cd.img[) ].*replaced" ctl vm migrate cd n2
 until_true "its disk is missed" files_missing cd

@@ -417,6 +417,14 @@ static void test_one_node_less(void)
 	admission_stands(stage.source.state, NULL, stage.judge.ready, why, sizeof(why));
 	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), " (apart=db); change that"));
 	CU_ASSERT_PTR_NULL(strstr(said_words(why), "memory"));
+	protect_room(&stage.source, why, sizeof(why));
+	CU_ASSERT_STRING_EQUAL(said_words(why), "if n1 died, the cluster would lose its quorum, "
+						"and no VM would fail over: bring n3 back");
+	/* A node that is only out of service still votes. */
+	stage.source.standing.members |= plan_bit(3);
+	protect_room(&stage.source, why, sizeof(why));
+	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), " (apart=db); change that"));
+	stage.source.standing.members &= ~plan_bit(3);
 	model = model_of(&stage, NULL);
 	plan_query_run(model, &query);
 	CU_ASSERT_STRING_EQUAL(query.no_failover, "the cluster would lose its quorum");
@@ -435,6 +443,7 @@ static void test_problems(void)
 		{ 2, .together = "x", .apart = "db" }, { 2, .apart = "db" },
 	} };
 	json_auto_t *files = NULL, *rules = NULL, *warnings = json_array();
+	_cleanup_(buf_free) struct buf emptied = { 0 };
 	struct stage stage;
 
 	stage_set(&stage, &scene);
@@ -445,6 +454,10 @@ static void test_problems(void)
 	CU_ASSERT_STRING_EQUAL(field_text(json_array_get(files, 0), "name"), "a");
 	CU_ASSERT_EQUAL_FATAL(json_array_size(warnings), 1);
 	CU_ASSERT(message_is(json_string_value(json_array_get(warnings, 0)), MSG_FILE_NO_MEDIUM));
+	judge_say_emptied(stage.source.state, vm_at(&stage, 0), &emptied);
+	CU_ASSERT_EQUAL(emptied.len, 0);
+	judge_say_emptied(stage.source.state, vm_at(&stage, 1), &emptied);
+	CU_ASSERT(message_is(buf_str(&emptied), MSG_JUDGE_EMPTIES));
 	CU_ASSERT_EQUAL_FATAL(json_array_size(rules), 2);
 	CU_ASSERT(message_is(field_text(json_array_get(rules, 0), "reason"), MSG_JUDGE_CROWDED));
 	CU_ASSERT(message_is(field_text(json_array_get(rules, 1), "reason"), MSG_JUDGE_SPLIT));
