@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // One VM: its buttons, its summary, and its tabs.
 import { action, guarded } from "../dialogs/command.js";
+import { commandTask, inTurn, openDialog } from "../dialogs/dialog.js";
 import { openMove } from "../dialogs/vm_move.js";
 import { openDefinition, openSettings } from "../dialogs/vm_settings.js";
 import { preview, screenView } from "../guest/screen.js";
@@ -56,6 +57,20 @@ function questions({ name, changed_outside: changed, chain_seen: chain, not_look
   ];
 }
 
+function openRestart(name) {
+  const effect = () => `${name} would be shut down, and started with the changes. Keep this page open until it runs again.`;
+  openDialog({ title: `Restart to apply: ${name}`, verb: "Restart", values: {}, form: () => null,
+    task: () => ({ ...inTurn(commandTask("vm stop", [], [name]), commandTask("vm start", [], [name])),
+      plan: undefined, effect, danger: true }) });
+}
+
+/** A reboot keeps QEMU, and with it the old hardware, so only a stop and a start apply an edit. */
+function pendingEdit({ name, state }, { pending }) {
+  const unless = state !== "running" && `${name} is ${state}.`;
+  return notice("busy", `At its next start: ${pending}`, guarded("Restart to apply", "vm stop", () => openRestart(name), { unless }),
+    action("Discard", "vm discard-edit", [name], { unless }));
+}
+
 const possible = node => node.ok ? badge("yes", "good") : [node.answer === "unknown" && badge("unknown", "warn"), " ", node.why];
 
 /** @param {BriefVm} vm */
@@ -98,12 +113,13 @@ function tabView(vm, tab, answer) {
 export function vmView(vm, tab) {
   const answer = detail({ do: "vm", name: vm.name });
   const whole = answer.data;
+  const isAboutEdit = whole?.pending && vm.runs && vm.detail.endsWith(whole.pending);
   return [
     heading(vm.name, [badge(vmState(vm)), vm.owner_name && h("span.hint", !vm.to_name && "on ", VM_COLUMNS.Node(vm)), progress(vm)],
       buttons(vm, whole)),
-    vm.detail && notice(vm.op ? "busy" : "warn", vm.detail),
+    vm.detail && !isAboutEdit && notice(vm.op ? "busy" : "warn", vm.detail),
     whole && questions(whole, Boolean(vm.detail)),
-    whole?.pending && notice("busy", `At its next start: ${whole.pending}`),
+    whole?.pending && vm.runs && pendingEdit(vm, whole),
     whole?.warnings.map(text => notice("warn", text)),
     tabs("VM", ["vms", vm.name], TITLES, tab),
     h("div.view", { key: `tab ${tab}` }, tabView(vm, tab, answer)),

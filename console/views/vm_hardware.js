@@ -10,8 +10,9 @@ const BOOT_WORDS = { hd: "disk", cdrom: "CD", interface: "network" };
 
 function insertCd(name, text, target = "") {
   const example = `${model.volumes.find(volume => !volume.for_backups)?.name ?? "data1"}:rescue.iso`;
+  const inputs = { ISO: { title: "Image", help: "VOLUME:FILE, or a path that all nodes reach", example } };
   return action(text, "vm cd insert", [name],
-    { inputs: { ISO: { title: "Image", help: "VOLUME:FILE, or a path that all nodes reach", example } }, values: { "--target": target } });
+    { way: { inputs, more: ["--target", "--force", "--next-start"] }, values: { "--target": target } });
 }
 
 const driveActions = (name, { target, source }) => [

@@ -134,6 +134,58 @@ await steps({
     assert(await hasFocus(ui.button("Take over")));
   },
 
+  async "an edit that waits allows a snapshot, and is applied or discarded; a CD is changed"() {
+    const inDrive = () => vm("db1").essence.disks.find(disk => disk.cdrom).source;
+    const change = () => ui.row("CD drive").getByText("Change", { exact: true }).click();
+    await ui.go("vms/db1/hardware");
+    await ui.button("Insert CD").click();
+    await ui.fill({ Image: "shared:none.iso" });
+    await ui.sees(/there is no .*none.iso/i);
+    await ui.fill({ Image: "shared:installer.iso" });
+    await ui.sees(/cannot get a new drive/);
+    await ui.audit("insert-cd");
+    await ui.confirm("Insert CD");
+    await ui.sees("At its next start");
+    assert.equal(await ui.body.getByText(/next start/).count(), 1);
+    await ui.audit("pending");
+    await ui.go("vms/db1/snapshots");
+    await ui.act("Take snapshot");
+    await ui.act("Remove", {}, { within: ui.row("at-2") });
+    await ui.act("Restart to apply", {}, { verb: "Restart" });
+    assert.deepEqual([vm("db1").state, vm("db1").pending_restart], ["running", false]);
+    await ui.go("vms/db1/hardware");
+    await change();
+    await ui.shot("drive-menu");
+    await ui.act("Eject");
+    assert.equal(inDrive(), "");
+    await change();
+    await ui.act("Insert CD", { Image: "shared:installer.iso" }, { within: ui.row("CD drive") });
+    assert.equal(inDrive(), "/clusterstorage/installer.iso");
+    await ui.act("Boot order", { "Boot order": "cdrom,vda" }, { verb: "Save" });
+    await ui.act("Resize", { Memory: "192M" }, { verb: "Save" });
+    await ui.act("Discard");
+    assert.deepEqual([vm("db1").essence.memory_mib, vm("db1").pending_restart], [96, false]);
+  },
+
+  async "a rule is named where it keeps a VM from a node"() {
+    ctl("vm", "set", "web1,db1", "apart=pair");
+    await ui.go("vms/db1");
+    await ui.sees("apart: pair");
+    await ui.sees(/web1.*apart=pair/, ui.row(vm("web1").owner_name));
+    await ui.button("Move").click();
+    await ui.sees(/web1.*apart=pair/, ui.dialog);
+    assert(await ui.dialog.getByRole("radio", { name: /apart=pair/ }).isDisabled());
+    await ui.shot("rule");
+    await ui.button("Cancel").click();
+    ctl("node", "drain", "n3");
+    await ui.go("");
+    await ui.sees(/no place.*apart=pair/, ui.body.locator(".health"));
+    assert.doesNotMatch(await ui.body.locator(".health").innerText(), /add memory/);
+    await ui.shot("no-place");
+    ctl("node", "resume", "n3");
+    ctl("vm", "set", "web1,db1", "apart=");
+  },
+
   async "a new VM is made"() {
     await ui.go("vms");
     await ui.page.setViewportSize({ width: 390, height: 800 });

@@ -31,6 +31,22 @@ await steps({
     await ui.sees(/Restarted on n\d, because n3 was lost/);
   },
 
+  async "the dead node is the headline, and the forecasts name the rule and the quorum"() {
+    ctl("vm", "migrate", "web1", "n1");
+    ctl("vm", "migrate", "db1", "n2");
+    ctl("vm", "set", "web1,db1", "apart=pair");
+    await ui.go("nodes/n1");
+    await ui.sees("Show the incident", ui.body.locator(".health > .bad").first());
+    await ui.body.locator(".health summary").click();
+    assert.doesNotMatch(await ui.body.locator(".health").innerText(), /add memory/);
+    await ui.shot("headline");
+    await ui.button("What if it fails?").click();
+    await ui.button("Show", ui.dialog).click();
+    await ui.sees(/quorum/, ui.dialog);
+    await ui.shot("what-if");
+    await ui.page.keyboard.press("Escape");
+  },
+
   async "the death of its own node sends the browser to another, which has no quorum"() {
     const second = await serve("n2");
     // Without a browser, that session would end before it is needed.
