@@ -25,7 +25,7 @@ export const moves = plan => table(plan.moves, {
   To: move => [move.to, fenceWarning(move.to) && [" ", badge("cannot be fenced", "warn")]],
   How: move => WAYS[move.how ?? move.kind] ?? move.kind,
   ...plan.about_ms ? { Takes: move => move.about_ms > 0 && `about ${duration(move.about_ms)}` } : {},
-}, "No VM has to move.");
+}, "No VM would move.");
 
 /** Any JSON, for the commands that have no view of their own. */
 export function anyValue(value, name = "") {
