@@ -53,10 +53,31 @@ static void say_not_live(struct ctl *ctl, const char *node)
 		else if (field_true(vm, "postcopy_if_needed") && field_is(vm, "drain", "live"))
 			ctl_say("%s may move by post-copy, in which the failure of either node "
 				"restarts it", field_text(vm, "name"));
-		if (*field_text(vm, "move_empties") && !field_is(vm, "drain", "leave"))
-			ctl_say("Warning: %s", field_text(vm, "move_empties"));
 	}
 	json_decref(vms);
+}
+
+/* Gives the VMs that it has named, as keys in the form of an event's subject. */
+static json_t *say_missing_cds(struct ctl *ctl, const char *node)
+{
+	struct ctl_error error = { 0 };
+	json_auto_t *vms = NULL;
+	json_t *named = json_object();
+	const json_t *vm;
+	size_t i;
+
+	if (!ctl_ask_list(ctl, ctl_request("vms"), &vms, &error))
+		ctl_error_free(&error);
+	json_array_foreach(vms, i, vm) {
+		_cleanup_(freep) char *subject = mem_printf("vm %s", field_text(vm, "name"));
+
+		if (!field_is(vm, "owner_name", node) || !*field_text(vm, "move_empties") ||
+		    field_is(vm, "drain", "leave"))
+			continue;
+		ctl_say("Warning: %s", field_text(vm, "move_empties"));
+		json_object_set_new(named, subject, json_true());
+	}
+	return named;
 }
 
 /* The id of the newest event; 0: it is not known. */
@@ -70,8 +91,11 @@ static json_int_t newest_event(struct ctl *ctl)
 	return field_number(json_array_get(events, 0), "id");
 }
 
-/* Only the node where a guest arrives knows that, and says it in an event. */
-static void say_emptied_drives(struct ctl *ctl, json_int_t after)
+/*
+ * An image that was deleted a moment before the drain is missed only by the move. The event comes
+ * from the guest's new node, so that of the last guest may be too late for this answer.
+ */
+static void say_emptied_drives(struct ctl *ctl, json_int_t after, const json_t *named)
 {
 	enum { AT_ONCE = 500 };
 	struct ctl_error error = { 0 };
@@ -87,7 +111,8 @@ static void say_emptied_drives(struct ctl *ctl, json_int_t after)
 		n = json_array_size(events);
 		json_array_foreach(events, i, event) {
 			after = field_number(event, "id");
-			if (strcmp(field_message(event, "text"), "vm.drive-emptied") == 0)
+			if (strcmp(field_message(event, "text"), "vm.drive-emptied") == 0 &&
+			    !json_object_get(named, field_text(event, "subject")))
 				ctl_say("Warning: %s %s", field_text(event, "subject"),
 					field_text(event, "text"));
 		}
@@ -120,6 +145,7 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 	const char *deadline = cli_value(call, "deadline");
 	struct plan_query question = { .kind = PLANNING_DRAIN,
 				       .shutdown = cli_has(call, "shutdown") };
+	json_auto_t *named = NULL;
 	json_int_t before;
 	uint64_t ms = 0;
 	int exit;
@@ -127,8 +153,10 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 	if (!name)
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan")) {
-		if (!cli_value(call, "snapshot"))
+		if (!cli_value(call, "snapshot")) {
 			say_not_live(ctl, change.name);
+			named = say_missing_cds(ctl, change.name);
+		}
 		return plan_query_answer(ctl, &question, change.name);
 	}
 	if (deadline && (text_parse_duration(deadline, &ms) < 0 || !ms || ms % 1000 ||
@@ -139,6 +167,8 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	}
 	say_blockers(ctl, change.name, question.shutdown);
+	if (!question.shutdown)
+		named = say_missing_cds(ctl, change.name);
 	before = ctl->wait && !question.shutdown ? newest_event(ctl) : 0;
 	exit = change_command(ctl, "node_drain",
 			      json_pack("{s:s, s:I, s:b}", "name", change.name, "for_s",
@@ -146,7 +176,7 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 					question.shutdown),
 			      &change);
 	if (exit == EXIT_OK || exit == EXIT_FAILED)
-		say_emptied_drives(ctl, before);
+		say_emptied_drives(ctl, before, named);
 	return exit;
 }
 

@@ -146,9 +146,10 @@ until_true "n2 has its bridge" has_bridge n2
 define wired raw "<interface type='bridge'><source bridge='br5'/></interface>" \
 	--set prefer=n1 --set drain=stop --set stop_timeout=1s
 on_n1 sh -c "ip link delete br5; rm $dir/tray.iso"
+until_true "its CD image is missed" has_warning tray "CD image $dir/tray.iso is missing"
 done_ ctl vm pause tray
 answer=$(ctl node drain n1 2>&1) || fail "the drain has failed: $answer"
-has "its answer" "vm tray runs with drive hdc empty" "$answer"
+has "its answer" "CD drive of tray empty" "$answer"
 done_ runs_on wired n2
 has "what why-not says" "is drained" "$(ctl why-not wired n1)"
 equal "a reason for the pause" "" "$(ctl vm show tray | grep '^paused' || true)"
