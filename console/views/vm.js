@@ -8,7 +8,7 @@ import { preview, screenView } from "../guest/screen.js";
 import { serialView } from "../guest/serial.js";
 import { h } from "../lib/dom.js";
 import { graphs } from "../lib/graph.js";
-import { detail, every } from "../lib/model.js";
+import { detail, every, model } from "../lib/model.js";
 import { badge, card, facts, heading, loaded, menu, meter, notice, path, progress, table, tabs, vmState } from "../lib/parts.js";
 import { mib, when } from "../lib/words.js";
 import { vmBackups } from "./backups.js";
@@ -58,7 +58,8 @@ function questions({ name, changed_outside: changed, chain_seen: chain, not_look
 }
 
 function openRestart(name) {
-  const effect = () => `${name} would be shut down, and started with the changes. Keep this page open until it runs again.`;
+  const effect = () => `${name} would be shut down, and started with the changes. ` +
+    "If they do not let it start, it stays off. Keep this page open until it runs again.";
   openDialog({ title: `Restart to apply: ${name}`, verb: "Restart", values: {}, form: () => null,
     task: () => ({ ...inTurn(commandTask("vm stop", [], [name]), commandTask("vm start", [], [name])),
       plan: undefined, effect, danger: true }) });
@@ -67,7 +68,10 @@ function openRestart(name) {
 /** A reboot keeps QEMU, and with it the old hardware, so only a stop and a start apply an edit. */
 function pendingEdit({ name, state }, { pending }) {
   const unless = state !== "running" && `${name} is ${state}.`;
-  return notice("busy", `At its next start: ${pending}`, guarded("Restart to apply", "vm stop", () => openRestart(name), { unless }),
+  const lacking = model.status.file_problems?.find(problem => problem.name === name);
+  const cannotStart = lacking && `${name} would not start again: ${lacking.reason}`;
+  return notice("busy", `At its next start: ${pending}`,
+    guarded("Restart to apply", "vm stop", () => openRestart(name), { unless: unless || cannotStart }),
     action("Discard", "vm discard-edit", [name], { unless }));
 }
 
