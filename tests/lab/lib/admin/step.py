@@ -66,7 +66,7 @@ class Step:
         words = [*self.command.split(), *self.words(world, before)]
         if world.has_option(self.command, "--yes"):
             words.append("--yes")
-        if with_plan and world.has_option(self.command, "--plan"):
+        if with_plan and not self.has("--quick") and world.has_option(self.command, "--plan"):
             self.plan = world.ctl(*words, "--plan", environment=self.environment())
         self.answer = world.ctl(*words, environment=self.environment())
 
