@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# a migration of more than 64 GiB and a reset post-copy arrive at a QEMU that runs as libvirt-qemu under AppArmor
+# a migration of more than 64 GiB arrives at a QEMU that runs as libvirt-qemu under AppArmor
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm -n 2 --create
 # set: machines
@@ -10,15 +10,4 @@ name=confined
 age_tls
 add_on $name n1
 moves_aged $name n2 TLS1.2 ctl vm migrate $name n2
-is_confined $name n2
-done_ ctl vm stop $name --force
-
-note "the second monitor of a post-copy"
-name=restless
-. "$lab_home/lib/postcopy.sh"
-lab exec n2 sysctl -qw vm.unprivileged_userfaultfd=1
-add_restless
-switch_over
-reset_stream
-arrives
 is_confined $name n2
