@@ -227,6 +227,13 @@ static bool are_unused(struct ctl *ctl, const struct removal *removal, struct ct
 						    "%s uses %s, too: nothing is removed", name,
 						    used);
 			ok = false;
+		} else if (ok && field_true(whole, "essence_left_out")) {
+			*ret_error = ctl_error_make(
+				EXIT_FAILED, "limit",
+				"%s has too many disks and snapshots to tell whether it uses these "
+				"files, too: nothing is removed. Remove snapshots of %s, or leave "
+				"--with-disks out", name, name);
+			ok = false;
 		}
 		json_decref(whole);
 	}

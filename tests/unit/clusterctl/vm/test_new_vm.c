@@ -366,6 +366,13 @@ static void test_device(void)
 				{ OK("{\"name\":\"web2\",\"essence\":{\"disks\":[{\"source\":"
 				     "\"/y\",\"chain\":[\"/clusterstorage/fast/db/vda.raw\"]}]"
 				     "}}") } } } },
+		{ .line = "vm remove db --with-disks",
+		  .exit = 1,
+		  .err = "web2 has too many disks and snapshots to tell",
+		  .script = { DB, FAST(DISK("db/vda.raw", "there")),
+			      { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } },
+			      { ASK("vms"), { OK("[{\"name\":\"db\"},{\"name\":\"web2\"}]") } },
+			      { ASK("vm"), { OK("{\"essence_left_out\":true}") } } } },
 		{ .line = "vm add web1 --disk fast:10M --firmware uefi",
 		  .exit = 1,
 		  .err = "UEFI keeps its variables in a file, and no volume has files",
