@@ -175,7 +175,7 @@ static void merge_children(const struct homecoming *homecoming, const xmlNode *o
 		else if (counterpart)
 			merge_parts(homecoming, kept.ones[i], kept.others[i], counterpart);
 	}
-	/* What has taken the place of a part on its way goes again. */
+	/* A substitute that a part got on its way is removed again. */
 	for (size_t i = 0; i < returned.n; i++)
 		if (returned.others[i] && !part_one_of(&kept, returned.ones[i]) &&
 		    !dom_is(returned.ones[i], "metadata"))

@@ -28,7 +28,7 @@ static const char *value_of(const xmlAttr *attribute)
 		       : "";
 }
 
-/* What tells it from others of its name; NULL: nothing does. */
+/* The value that tells it from others of its name; NULL: there is none. */
 static const char *identity_of(const xmlNode *node)
 {
 	if (dom_is(node, "disk"))

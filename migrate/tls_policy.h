@@ -24,7 +24,7 @@
  */
 void tls_policy_make(const char *host, struct buf *out);
 
-/* What is sent at most to a QEMU without that policy. */
+/* The most that is sent to a QEMU without that policy. */
 enum { TLS_POLICY_LIMIT_GIB = 56 };
 
 /*

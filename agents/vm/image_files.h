@@ -15,7 +15,7 @@
 
 #include "wire/schema.pb-c.h"
 
-/* What a qcow2 header names. The strings are NULL where it names nothing. */
+/* The files that a qcow2 header names. The strings are NULL where it names nothing. */
 struct image_header {
 	char *backing, *backing_format, *data;
 };

@@ -499,7 +499,7 @@ static void clone_say_lost_settings(const struct clone *clone)
 	restart_timeout(import->ctl);
 	if (ctl_ask_object(import->ctl, json_pack("{s:s,s:s}", "do", "vm", "name", import->name),
 			   &vm, &error)) {
-		/* That a clone is no template is its purpose. */
+		/* A clone is meant not to be a template. */
 		json_object_set(vm, "is_template", json_object_get(clone->source, "is_template"));
 		settings_compare(clone->source, vm, import->call, &lost);
 	}

@@ -10,7 +10,7 @@
 
 #include "clusterctl/maintain/turn.h"
 
-/* What the node offers before its update, and which VMs cannot come anyway; NULL with why. */
+/* The node's CPU before its update, and the VMs that cannot come anyway; NULL with why. */
 json_t *stranded_note(struct turn *turn);
 /*
  * False with why if the update has stranded a guest. before: that note; without one, only the VMs

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the cluster owes a guest, as an element in the <metadata> of its running definition:
+ * The cluster's debts to a guest, as an element in the <metadata> of its running definition:
  *
  *	<owed:owed xmlns:owed="https://clusterd.example/xmlns/owed/1" thaw="yes" clock="yes"/>
  *

@@ -151,7 +151,7 @@ static void take_signs(struct talk *talk)
 			  taken.pauses.is_unmeasured || taken.pauses.sum_ms >= FAR_BEHIND_MS);
 }
 
-/* What an earlier agent or another node has left is read once in each life. */
+/* The debts that an earlier agent or another node has left are read once in each life. */
 static int read_debts(struct talk *talk)
 {
 	unsigned life, noted;

@@ -22,7 +22,7 @@
 struct agent;
 struct guest;
 
-/* What has happened in one life of a guest; under agent->lock. */
+/* The events in one life of a guest; under agent->lock. */
 struct upkeep_signs {
 	unsigned life;	/* +1 with each */
 	int libvirt_id; /* 0: it is not there */
@@ -33,7 +33,7 @@ struct upkeep_signs {
 	uint64_t due_ms; /* of the next visit; 0: none is needed */
 };
 
-/* What follows from that; under talk. */
+/* The debts that follow from them; under talk. */
 struct upkeep_debts {
 	unsigned life; /* that they are about; 0: none were read */
 	unsigned owed, noted; /* OWED_...: in truth, and in the metadata */
