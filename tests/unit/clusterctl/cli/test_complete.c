@@ -51,9 +51,9 @@ static void test_offers(void)
 		const char *line, *offers;
 	} cases[] = {
 		{ "",
-		  "status events operation vm node volume fence disarm arm incident peer replica "
-		  "headroom balance consolidate plan why why-not cpu create token join validate "
-		  "cluster maintain notify metrics relay key settings help" },
+		  "status events report operation vm node volume fence disarm arm incident peer "
+		  "replica headroom balance consolidate plan why why-not cpu create token join "
+		  "validate cluster maintain notify metrics relay key settings help" },
 		{ "v", "vm volume validate" },
 		{ "validate|", "guests all system" },
 		{ "validate|guests|", "status stop" },
