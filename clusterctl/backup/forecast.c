@@ -38,7 +38,8 @@ static void list_unkept(const struct backup_catalogue *catalogue, const json_t *
 
 static void read_unkept(struct ctl *ctl, const json_t *vm, const char *store, struct argv *names)
 {
-	_cleanup_(store_watch_endp) struct store_watch *watch = store_watch_begin(ctl, store);
+	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) =
+		store_watch_begin(ctl, store);
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
