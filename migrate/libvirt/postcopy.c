@@ -199,7 +199,14 @@ static void call_failed(const struct migration *move, struct outcome *ret)
 				     ? "it may need sysctl vm.unprivileged_userfaultfd=1 there: "
 				     : migrate_tls_advice(move->tls, error);
 
-	outcome_set(ret, OUTCOME_FAILED, "post-copy failed: %s%s", advice, error);
+	/* Without the link that the hook makes, QEMU cannot create its second monitor. */
+	if (strstr(error, "postcopy.sock: No such file"))
+		outcome_set(ret, OUTCOME_FAILED,
+			    "post-copy is not used: libvirt on the destination has not run "
+			    "clusterd's hook; check /etc/libvirt/hooks/qemu.d/clusterd there, or "
+			    "save and restore the VM (vm migrate --quick)");
+	else
+		outcome_set(ret, OUTCOME_FAILED, "post-copy failed: %s%s", advice, error);
 }
 
 static void call_and_judge(virDomainPtr domain, virConnectPtr there, const struct migration *move,
