@@ -112,9 +112,13 @@ until_true "its snapshot is merged" is_tidy $name
 note "a copy that stands still is given up"
 done_ ctl settings set backup.stall_s 5
 begin_slow_backup
-until_true "it is stopped" lab exec "$(job_of $name node_name)" pkill -STOP -x qemu-nbd
+copier=$(job_of $name node_name)
+# Each disk has servers of its own, and one that is stopped may have done its work already.
+stop_servers() { lab exec "$copier" pkill -STOP -x qemu-nbd; }
+is_given_up() { stop_servers || true; is_tidy $name; }
+until_true "it is stopped" stop_servers
 steps_on
-until_true "its snapshot is merged" is_tidy $name
+until_true "its snapshot is merged" is_given_up
 has "the warning" "backup has failed.* 5 s" "$(ctl vm show $name)"
 done_ ctl settings set backup.stall_s 600
 done_ ctl settings set backup.bandwidth_mib_s 0
