@@ -85,7 +85,8 @@ done_ ctl node resume "$node"
 refused 1 'keeps running.*data.raw is missing' ctl cluster stop --guests save --yes
 done_ ctl cluster start
 ln -s data.raw "$home/data.raw"
-refused 1 'data.raw cannot be checked' ctl vm migrate $name --quick
+# The node may have reported the missing file meanwhile, and then the request is refused for that.
+refused 1 'data.raw (cannot be checked|is missing, as)' ctl vm migrate $name --quick
 mv -T "$home/data.away" "$home/data.raw"
 equal "its process" "$pid" "$(qemu_pids "$node" $name)"
 
