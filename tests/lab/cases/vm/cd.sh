@@ -77,16 +77,20 @@ equal "changes taken over from outside" 0 "$(count_events vm.change-adopted)"
 note "a disk is gone: the guest is neither saved nor stopped"
 node=$(owner $name)
 pid=$(qemu_pids "$node" $name)
-mv "$home/data.raw" "$home/data.away"
+# A loop takes the file's place in one step, so that no node can report it missing before the refusal.
+ln -s data.raw "$home/data.away"
+python3 -IS -c 'import ctypes, os, sys
+AT_FDCWD, RENAME_EXCHANGE = -100, 2
+one, other = map(os.fsencode, sys.argv[1:])
+sys.exit(ctypes.CDLL(None).renameat2(AT_FDCWD, one, AT_FDCWD, other, RENAME_EXCHANGE))' "$home"/data.{raw,away}
+refused 1 'data.raw cannot be checked' ctl vm migrate $name --quick
+rm "$home/data.raw"
 refused 1 'data.raw' ctl vm migrate $name --quick
 done_ ctl vm set $name drain=stop
 refused 1 'data.raw' ctl node drain "$node"
 done_ ctl node resume "$node"
 refused 1 'keeps running.*data.raw is missing' ctl cluster stop --guests save --yes
 done_ ctl cluster start
-ln -s data.raw "$home/data.raw"
-# The node may have reported the missing file meanwhile, and then the request is refused for that.
-refused 1 'data.raw (cannot be checked|is missing, as)' ctl vm migrate $name --quick
 mv -T "$home/data.away" "$home/data.raw"
 equal "its process" "$pid" "$(qemu_pids "$node" $name)"
 
