@@ -49,7 +49,7 @@ enum copy_sockets_end { COPY_SOCKETS_OUTGOING, COPY_SOCKETS_LISTENING };
  */
 bool copy_sockets_find_stream(pid_t pid, enum copy_sockets_end end,
 			      char ret_uri[COPY_SOCKETS_URI_SIZE]);
-/* That listener ignores all further connections, as if a firewall dropped them. */
+/* The migration's listener ignores all further connections, as if a firewall dropped them. */
 void copy_sockets_deafen_listener(pid_t pid);
 
 /* The bytes that have arrived over all of its present TCP connections. */

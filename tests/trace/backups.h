@@ -25,7 +25,7 @@ void backups_damage(void);
 void backups_remove(const char *points);
 /* The order that the node's agent works on; NULL: none. */
 const Wire__BackupOrder *backups_order(unsigned node);
-/* That of its last order that was not for a replica. */
+/* The deadline of the node's last order that was not for a replica. */
 uint32_t backups_deadline_ms(unsigned node);
 
 size_t backups_points(void);
