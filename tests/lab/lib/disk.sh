@@ -131,6 +131,7 @@ write_freedom() {
 # Nobody keeps a virtlogd.
 write_qemu_conf() {
 	[[ -n $confined ]] || write_freedom
+	[[ -z ${LAB_QEMU_CONF:-} ]] || echo "$LAB_QEMU_CONF"
 	cat <<-END
 		stdio_handler = "file"
 		migration_address = "$(node_address "$1")"

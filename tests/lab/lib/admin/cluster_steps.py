@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Commands for nodes, volumes and the cluster as a whole."""
+"""Commands for nodes, volumes, fencing and the cluster as a whole."""
+from benchlib import wait_for
+
 from .step import LIFE, Step, maybe
 from .world import NODES
 
@@ -15,55 +17,124 @@ class ForCluster(Step):
         return []
 
     def words(self, world, before):
-        return self.args["words"]
+        return self.given
 
+    def may_delete(self, before):
+        """A VM that moves or starts gives up its saved memory, and ends its merges."""
+        return {key for key, _ in self.may_change(before, before)}
+
+    def expects(self, before):
+        """The facts that the cluster must have after exit 0."""
+        return {}
+
+    def judge(self, world, model, before, after):
+        for fact, value in self.expects(before).items():
+            if after.cluster[fact] != value:
+                self.wrong("effect", f"{fact} of the cluster is {after.cluster[fact]!r}, and should be {value!r}")
+
+
+def without(items, item):
+    return {key: items[key] for key in items if key != item} if isinstance(items, dict) else [one for one in items if one != item]
+
+
+# ---------------------------------------------------------------- nodes
 
 class Drain(ForCluster):
-    command, weight, cluster, in_parts = "node drain", 3, {"drained"}, True
+    command, weight, cluster, in_parts = "node drain", 4, {"drained"}, True
 
     @classmethod
     def options(cls, chance, look):
         if len(look.cluster["drained"]) > 1:
             return None
-        return [chance.choice(NODES), *maybe(chance, 0.3, "--deadline", "60s")]
+        busy = sorted(vm["node"] for vm in look.near_vms().values() if vm["node"])
+        return [chance.choice(NODES + 2 * busy), *maybe(chance, 0.3, "--deadline", "20s")]
 
     def may_change(self, before, after):
         """Only a VM that asks for it is stopped; none boots again."""
-        return {(uuid, fact) for uuid, vm in before.vms.items() if vm["node"] == self.args["words"][0]
+        vms = before.near_vms()
+        labels = {vm["together"] for vm in vms.values() if vm["node"] == self.given[0]} - {""}
+        return {(key, fact) for key, vm in vms.items() if vm["node"] == self.given[0] or vm["together"] in labels
                 for fact in (LIFE if vm["drain"] == "stop" else ["node"])}
 
-    def judge(self, world, before, after):
-        node = self.args["words"][0]
-        for vm in after.vms.values():
-            if vm["node"] == node and vm["name"] not in self.answer.text:
-                self.wrong(f"{vm['name']} is still on {node}")
+    def judge(self, world, model, before, after):
+        for vm in after.near_vms().values():
+            if vm["node"] == self.given[0] and vm["name"] not in self.answer.text:
+                self.wrong("effect", f"{vm['name']} is still on {vm['node']}")
         for move in self.plan.data["moves"] if self.plan and self.plan.status == 0 else []:
             if after.vm(move["vm"])["node"] not in (move["to"], ""):
-                self.wrong(f"{move['vm']} is on {after.vm(move['vm'])['node']}, and the plan had said {move['to']}")
+                self.wrong("plan", f"{move['vm']} is on {after.vm(move['vm'])['node']}, and the plan had said {move['to']}")
 
 
 class NodeResume(ForCluster):
-    command, weight, cluster, others = "node resume", 10, {"drained"}, {"node"}
+    command, weight, cluster, others = "node resume", 14, {"drained"}, {"node"}
 
     @classmethod
     def options(cls, chance, look):
         drained = look.cluster["drained"]
         return [chance.choice(drained), *maybe(chance, 0.4, "--failback")] if drained else None
 
+    @classmethod
+    def from_advice(cls, words):
+        return {"words": words} if words else None
+
     def may_change(self, before, after):
         return super().may_change(before, after) if self.has("--failback") else set()
 
-    def judge(self, world, before, after):
-        if self.args["words"][0] in after.cluster["drained"]:
-            self.wrong("it is still drained")
+    def expects(self, before):
+        return {"drained": without(before.cluster["drained"], self.given[0])}
 
 
 class NodeSet(ForCluster):
-    command, weight, cluster = "node set", 1, {"drained"}
+    command, weight, cluster = "node set", 1, {"drained", "domains"}
 
     @classmethod
     def options(cls, chance, look):
         return [chance.choice(NODES), chance.choice(["placement=no", *["placement=yes"] * 3, "failure_domain=rack1"])]
+
+    def expects(self, before):
+        node, word = self.given
+        if word.startswith("failure_domain"):
+            return {"domains": {**before.cluster["domains"], node: "rack1"}}
+        return {"drained": sorted(without(before.cluster["drained"], node) + [node] * (word == "placement=no"))}
+
+
+class NodeRemove(ForCluster):
+    """The fence device of a drained node goes first, as the command's help says."""
+    command, weight, cluster, is_alone, in_parts = "node remove", 1.5, {"nodes", "drained", "domains", "fences"}, True, True
+    others = {"possible_owners", "preferred_owners"}
+
+    @classmethod
+    def options(cls, chance, look):
+        return [NODES[1]] if NODES[1] in look.cluster["drained"] and look.can_lose_a_node() else None
+
+    def do(self, world, before, with_plan):
+        if self.options(None, before):
+            world.ctl("fence", "remove", f"bmc-{NODES[1]}")
+            super().do(world, before, with_plan)
+        else:
+            self.answer.status = 1
+
+    def expects(self, before):
+        return {"nodes": without(before.cluster["nodes"], self.given[0])}
+
+
+class NodeAdd(ForCluster):
+    command, weight, cluster, is_alone = "node add", 30, {"nodes"}, True
+
+    @classmethod
+    def options(cls, chance, look):
+        return None if NODES[1] in look.cluster["nodes"] else [NODES[1], "--address", "10.77.0.2", "--id", "2"]
+
+    def do(self, world, before, with_plan):
+        super().do(world, before, with_plan)
+        if self.answer.status == 0:
+            world.do("service", NODES[1], "stop", "clusterd")
+            world.do("exec", NODES[1], "sh", "-c", "rm /var/lib/clusterd/cluster.db*")
+            world.do("service", NODES[1], "start", "clusterd")
+            wait_for("all nodes vote", lambda: len(world.near.ask(do="status")["quorum"]["voters"]) == len(NODES), pause_s=0.1)
+
+    def expects(self, before):
+        return {"nodes": NODES}
 
 
 class Balance(ForCluster):
@@ -77,6 +148,57 @@ class Balance(ForCluster):
         super().do(world, before, False)
 
 
+class Maintenance(ForCluster):
+    """Each of these commands can let a node begin or end its turn."""
+    cluster, others = {"drained"}, {"node"}
+
+    def may_change(self, before, after):
+        return super().may_change(before, after) | {(key, fact) for key, vm in before.vms.items() if vm["drain"] == "stop" for fact in LIFE}
+
+
+class MaintainStart(Maintenance):
+    """It is rare, because a node's turn takes 20 s."""
+    command, weight = "maintain start", 0.1
+
+    @classmethod
+    def options(cls, chance, look):
+        return ["--run", "true", "--reboot", "no", "--nodes", chance.choice(NODES), *maybe(chance, 0.5, "--at", "sun 04:00")]
+
+    def judge(self, world, model, before, after):
+        if after.maintenance == "done" and after.cluster["drained"] != before.cluster["drained"]:
+            self.wrong("effect", f"the maintenance is done, and {after.cluster['drained']} are drained")
+
+
+class MaintainPause(Maintenance):
+    command, weight = "maintain pause", 10
+
+    @classmethod
+    def options(cls, chance, look):
+        return [] if look.maintenance == "running" else None
+
+
+class MaintainResume(Maintenance):
+    command, weight = "maintain resume", 5
+
+    @classmethod
+    def options(cls, chance, look):
+        return maybe(chance, 0.3, "--skip") if look.maintenance in ("paused", "stopped") else None
+
+
+class MaintainCancel(Maintenance):
+    command, weight = "maintain cancel", 20
+
+    @classmethod
+    def options(cls, chance, look):
+        return [] if look.maintenance in ("running", "paused", "stopped") else None
+
+    def judge(self, world, model, before, after):
+        if after.maintenance in ("running", "paused", "stopped"):
+            self.wrong("effect", f"the maintenance is {after.maintenance}")
+
+
+# ---------------------------------------------------------------- the cluster
+
 class ClusterStop(ForCluster):
     command, weight, cluster, in_parts = "cluster stop", 0.7, {"halted"}, True
 
@@ -85,35 +207,133 @@ class ClusterStop(ForCluster):
         return maybe(chance, 0.7, "--guests", "save")
 
     def may_change(self, before, after):
-        return {(uuid, fact) for uuid in before.vms for fact in (LIFE - {"boot"} if self.has("save") else LIFE)}
+        return {(key, fact) for key in before.near_vms() for fact in LIFE}
 
-    def judge(self, world, before, after):
-        if after.running:
-            self.wrong(f"{', '.join(guest.name for guest in after.running.values())} still run")
+    def judge(self, world, model, before, after):
+        for vm in after.near_vms().values():
+            if vm["node"]:
+                self.wrong("effect", f"{vm['name']} still runs")
+            if self.has("save") and before.vm(vm["name"])["state"] == "running" and vm["state"] != "saved" \
+                    and vm["name"] not in self.answer.text:
+                self.wrong("unnamed", f"{vm['name']} has lost its memory, and the answer does not say so")
 
 
 class ClusterStart(ForCluster):
-    command, weight, cluster, others, in_parts = "cluster start", 60, {"halted"}, LIFE - {"boot"}, True
+    command, weight, cluster, in_parts = "cluster start", 60, {"halted"}, True
 
     @classmethod
     def options(cls, chance, look):
         return [] if look.cluster["halted"] else None
 
+    @classmethod
+    def from_advice(cls, words):
+        return {"words": []}
 
-class SettingsSet(ForCluster):
-    command, weight, cluster = "settings set", 1, {"settings"}
+    def may_change(self, before, after):
+        return {(key, fact) for key, vm in before.near_vms().items() for fact in LIFE if fact != "boot" or vm["state"] != "saved"}
+
+    def expects(self, before):
+        return {"halted": False}
+
+
+class ClusterUpgrade(ForCluster):
+    command, weight, cluster, shapes = "cluster upgrade", 4, {"level", "settings"}, {"mixed"}
 
     @classmethod
     def options(cls, chance, look):
-        return chance.choice([["vm.disk_format", "raw"], ["vm.disk_format", "qcow2"], ["migration.bandwidth_mib_s", "20"],
-                              ["migration.bandwidth_mib_s", "0"], ["migration.bandwidth_mib_s", "-1"]])
+        return [] if look.cluster["level"] < 3 and (not look.old or chance.random() < 0.1) else None
 
-    def judge(self, world, before, after):
-        name, value = self.args["words"]
-        if {**before.cluster["settings"], name: value} != {**after.cluster["settings"],
-                                                           name: str(after.cluster["settings"][name])}:
-            self.wrong(f"{name} is {after.cluster['settings'][name]}, or another setting has changed")
 
+class SettingsSet(ForCluster):
+    """The low bandwidths make moves and backups long enough for other steps to meet them."""
+    command, weight, cluster = "settings set", 2, {"settings"}
+
+    @classmethod
+    def options(cls, chance, look):
+        return list(chance.choice([("vm.disk_format", "raw"), ("vm.disk_format", "qcow2"), ("migration.bandwidth_mib_s", "-1"),
+                                   *((name, rate) for name in ("migration.bandwidth_mib_s", "backup.bandwidth_mib_s") for rate in "0022")]))
+
+    def expects(self, before):
+        return {"settings": {**before.cluster["settings"], self.given[0]: self.given[1]}}
+
+
+class ClusterBackup(ForCluster):
+    command, weight = "cluster backup", 0.2
+
+    @classmethod
+    def options(cls, chance, look):
+        return ["/var/cluster.backup", "--force"]
+
+
+class ClusterBackupEnable(ForCluster):
+    command, weight, cluster, in_parts = "cluster backup enable", 0.08, {"settings"}, True
+
+    @classmethod
+    def options(cls, chance, look):
+        return ["--secret-stdin"]
+
+    def how(self):
+        return {"secret": "passphrase=five words make a passphrase"}
+
+    def judge(self, world, model, before, after):
+        if not world.ctl("cluster", "backup", "list").data:
+            self.wrong("effect", "no backup of the cluster is listed")
+
+
+class ClusterBackupNow(ForCluster):
+    command, weight, cluster, in_parts = "cluster backup now", 0.2, {"settings"}, True
+    judge = ClusterBackupEnable.judge
+
+
+class ClusterBackupDisable(ForCluster):
+    command, weight, cluster = "cluster backup disable", 0.2, {"settings"}
+
+
+class Listed(ForCluster):
+    """It adds its first word to a list of the cluster, or removes it."""
+    weight, given_always = 0.2, []
+
+    @classmethod
+    def options(cls, chance, look):
+        return [chance.choice(["one", "two"]), *cls.given_always]
+
+    def expects(self, before):
+        table, = self.cluster
+        return {table: sorted(without(before.cluster[table], self.given[0]) + self.given[:1] * self.command.endswith("add"))}
+
+
+class KeyAdd(Listed):
+    command, cluster, given_always = "key add", {"keys"}, ["--role", "operator"]
+
+
+class KeyRemove(Listed):
+    command, cluster = "key remove", {"keys"}
+
+
+class NotifyAdd(Listed):
+    command, cluster, given_always = "notify add", {"channels"}, ["program", "name=ignore"]
+
+
+class NotifyRemove(Listed):
+    command, cluster = "notify remove", {"channels"}
+
+
+class NotifyTest(ForCluster):
+    command, weight = "notify test", 0.5
+
+    @classmethod
+    def options(cls, chance, look):
+        return [chance.choice(look.cluster["channels"])] if look.cluster["channels"] else None
+
+
+class NotifySet(NotifyTest):
+    command = "notify set"
+
+    def words(self, world, before):
+        return [*self.given, "name=ignore"]
+
+
+# ---------------------------------------------------------------- fencing
 
 class Disarm(ForCluster):
     command, weight, cluster = "disarm", 0.3, {"disarmed"}
@@ -122,9 +342,12 @@ class Disarm(ForCluster):
     def options(cls, chance, look):
         return ["--for", "1h"]
 
+    def expects(self, before):
+        return {"disarmed": self.command == "disarm"}
 
-class Arm(ForCluster):
-    command, weight, cluster = "arm", 20, {"disarmed"}
+
+class Arm(Disarm):
+    command, weight = "arm", 20
 
     @classmethod
     def options(cls, chance, look):
@@ -132,29 +355,118 @@ class Arm(ForCluster):
 
 
 class FenceTest(ForCluster):
-    command, weight = "fence test", 0.3
+    command, weight = "fence test", 0.2
 
     @classmethod
     def options(cls, chance, look):
-        return [chance.choice(look.cluster["fences"])]
+        return [chance.choice(sorted(look.cluster["fences"]))] if look.cluster["fences"] else None
+
+
+class FenceRemove(FenceTest):
+    command, weight, cluster = "fence remove", 0.3, {"fences"}
+
+    def expects(self, before):
+        return {"fences": without(before.cluster["fences"], self.given[0])}
+
+
+class FenceSet(FenceTest):
+    command, cluster, in_parts = "fence set", {"fences"}, True
+
+    def words(self, world, before):
+        return [*self.given, f"power_timeout={8 + self.number % 3}"]
+
+    def expects(self, before):
+        fences = before.cluster["fences"]
+        return {"fences": {**fences, self.given[0]: {**fences[self.given[0]], "power_timeout": str(8 + self.number % 3)}}}
+
+
+class FenceAdd(ForCluster):
+    """The node's own BMC, as the lab has registered it."""
+    command, weight, cluster, in_parts = "fence add", 5, {"fences"}, True
+
+    @classmethod
+    def options(cls, chance, look):
+        nodes = [node for node in look.cluster["nodes"] if f"bmc-{node}" not in look.cluster["fences"]]
+        node = nodes and chance.choice(nodes)
+        return [f"bmc-{node}", "fence_ipmilan", "--node", node, "--secret-stdin", "ip=10.77.0.254", f"ipport={9000 + int(node[1:])}",
+                "username=ipmiusr", "lanplus=1", "cipher=3", "power_wait=0", "power_timeout=8"] if node else None
+
+    def how(self):
+        return {"secret": "password=test"}
+
+    def judge(self, world, model, before, after):
+        if self.given[0] not in after.cluster["fences"]:
+            self.wrong("effect", "it is not listed")
+
+
+# ---------------------------------------------------------------- volumes
+
+class VolumeAdd(ForCluster):
+    command, weight, cluster = "volume add", 0.4, {"volumes"}
+
+    @classmethod
+    def options(cls, chance, look):
+        return ["third"]
+
+    def words(self, world, before):
+        return [*self.given, f"dir:{world.near.volumes['third']}", "--declared-shared"]
+
+    def expects(self, before):
+        return {"volumes": {**before.cluster["volumes"], "third": "online"}}
 
 
 class VolumeRemove(ForCluster):
-    """Only a volume that is in use, which must be refused."""
-    command, weight = "volume remove", 0.3
+    """A volume for VMs is drawn only while it is in use, which must be refused."""
+    command, weight, cluster = "volume remove", 0.4, {"volumes"}
 
     @classmethod
     def options(cls, chance, look):
-        return ["second"] if any("second" in vm["places"].values() for vm in look.vms.values()) else None
+        return [chance.choice(["third", "second"])]
 
     def do(self, world, before, with_plan):
-        if self.options(None, before):
+        self.is_used = any(self.given[0] in vm["places"].values() for vm in before.vms.values())
+        if self.is_used or self.given == ["third"]:
             super().do(world, before, with_plan)
+        else:
+            self.answer.status = 1
+
+    def judge(self, world, model, before, after):
+        if self.is_used or self.given[0] in after.cluster["volumes"]:
+            self.wrong("effect", "it was in use, or is still listed")
 
 
-class ClusterBackup(ForCluster):
-    command, weight = "cluster backup", 0.3
+class VolumeOffline(ForCluster):
+    command, weight, cluster, more_words = "volume offline", 0.15, {"volumes"}, []
 
     @classmethod
     def options(cls, chance, look):
-        return ["/var/cluster.backup", "--force"]
+        return [chance.choice(["third", "second"]), *cls.more_words]
+
+    def expects(self, before):
+        return {"volumes": {**before.cluster["volumes"], self.given[0]: self.command.split()[1]}} if self.cluster else {}
+
+
+class VolumeMaintenance(VolumeOffline):
+    command = "volume maintenance"
+
+
+class VolumeOnline(VolumeOffline):
+    command, weight = "volume online", 15
+
+    @classmethod
+    def options(cls, chance, look):
+        away = [name for name, want in look.cluster["volumes"].items() if want != "online"]
+        return [chance.choice(away)] if away else super().options(chance, look) if chance.random() < 0.01 else None
+
+
+class VolumeSet(VolumeOffline):
+    """These three are for a LUN. With a directory they must change nothing."""
+    command, weight, cluster, more_words = "volume set", 0.1, set(), ["array_failover=60"]
+
+
+class VolumeGrow(VolumeSet):
+    command, more_words = "volume grow", []
+
+
+class VolumeMove(VolumeSet):
+    command, more_words = "volume move", ["n2"]

@@ -1,37 +1,45 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands for snapshots and restore points."""
-from .guests import digest
-from .step import HARDWARE, LIFE, MOST_VMS, Step, is_off, maybe
-from .vm_steps import free_name
+from .life_steps import COPIED, Creating, free_name, has_room
+from .step import HARDWARE, LIFE, Plain, Step, is_off, maybe
+from .world import bare
 
 
 class SnapshotAdd(Step):
-    command, weight, changes = "vm snapshot add", 4, {"snapshots"}
+    command, weight, changes = "vm snapshot add", 5, {"snapshots"}
 
     @classmethod
     def more(cls, chance, vm, number):
         return {"words": [f"s{number}", *maybe(chance, 0.3, "--memory")]} if len(vm["snapshots"]) < 3 else None
 
     def effect(self, before, after):
-        return {"snapshots": [*before.vm(self.vm)["snapshots"], self.args["words"][0]]}
+        return {"snapshots": [*before.vm(self.vm)["snapshots"], self.given[0]]}
 
     def learn(self, model, before, after):
-        model.keep(before.uuid(self.vm), "snapshot", self.args["words"][0])
+        key = before.key(self.vm)
+        model.take_over((key, self.given[0]), key)
+        if key and not before.records[key]["pending_restart"] and all(
+                before.vms[key][fact] == after.vms.get(key, {}).get(fact) for fact in HARDWARE):
+            model.hardware[key, self.given[0]] = before.vms[key]
 
 
-class SnapshotRemove(Step):
-    command, weight, changes = "vm snapshot remove", 6, {"snapshots"}
+class SnapshotRemove(Plain):
+    command, weight, changes = "vm snapshot remove", 6, {"snapshots", "stalled"}
 
     @classmethod
     def more(cls, chance, vm, number):
         return {"words": [chance.choice(vm["snapshots"])]} if vm["snapshots"] else None
 
+    @classmethod
+    def from_advice(cls, words):
+        return super().from_advice(words) if len(words) > 1 else None
+
     def effect(self, before, after):
-        return {"snapshots": [name for name in before.vm(self.vm)["snapshots"] if name != self.args["words"][0]]}
+        return {"snapshots": [name for name in before.vm(self.vm)["snapshots"] if name != self.given[0]]}
 
 
 class SnapshotRevert(Step):
-    command, weight, changes = "vm snapshot revert", 3, {"snapshots", *LIFE, *HARDWARE}
+    command, weight, changes = "vm snapshot revert", 3, {"snapshots", "stalled", *LIFE, *HARDWARE}
 
     @classmethod
     def more(cls, chance, vm, number):
@@ -39,60 +47,79 @@ class SnapshotRevert(Step):
             return None
         return {"words": [chance.choice(vm["snapshots"]), *maybe(chance, 0.8, "--stop"), *maybe(chance, 0.2, "--cold")]}
 
-    def judge(self, world, before, after):
+    def judge(self, world, model, before, after):
         for name in set(before.vm(self.vm)["snapshots"]) - set(after.vm(self.vm)["snapshots"]):
             if name not in self.answer.text:
-                self.wrong(f"the snapshot {name} is gone, and the answer does not name it")
+                self.wrong("unnamed", f"the snapshot {name} is gone, and the answer does not name it")
+        if then := model.hardware.get((before.key(self.vm), self.given[0])):
+            self.carries_over(then, after.vm(self.vm), [*COPIED, "nics"])
 
     def learn(self, model, before, after):
-        model.bring_back(before.uuid(self.vm), (before.uuid(self.vm), "snapshot", self.args["words"][0]))
+        model.take_over(before.key(self.vm), (before.key(self.vm), self.given[0]))
 
 
-class BackupNow(Step):
-    command, weight, changes = "vm backup now", 5, {"points"}
+class BackupNow(Plain):
+    command, weight, changes = "vm backup now", 6, {"points"}
 
     @classmethod
     def more(cls, chance, vm, number):
         return {"words": maybe(chance, 0.2, "--full")}
 
-    def made(self, before, after):
-        uuid = before.uuid(self.vm)
-        return {point["point"] for point in after.points if point["uuid"] == uuid} - set(before.vm(self.vm)["points"])
-
-    def judge(self, world, before, after):
-        if len(self.made(before, after)) != 1:
-            self.wrong(f"the new restore points are {self.made(before, after)}")
-        for point in set(before.vm(self.vm)["points"]) - set(after.vm(self.vm)["points"]):
-            if point not in self.answer.text:
-                self.wrong(f"the restore point {point} is gone, and the answer does not name it")
-
-    def learn(self, model, before, after):
-        for point in self.made(before, after):
-            model.keep(before.uuid(self.vm), "point", point)
+    def judge(self, world, model, before, after):
+        key = before.key(self.vm)
+        made = [name for name, point in after.points.get(key, {}).items()
+                if name not in before.points.get(key, {}) and not point.get("for_replica")]
+        if not made:
+            self.wrong("effect", "there is no new restore point")
 
 
-class BackupCancel(Step):
-    command, weight, in_parts = "vm backup cancel", 0.5, True
+class BackupCancel(Plain):
+    command, weight, in_parts, is_request = "vm backup cancel", 0.7, True, True
 
 
 class OnPoint(Step):
-    """args["age"] counts back from the newest restore point, whose names are times."""
+    """
+    args["age"] counts back from the newest restore point, whose names are times. The VM may have been removed, and
+    another one may have its name.
+    """
 
     @classmethod
-    def more(cls, chance, vm, number):
-        return {"age": chance.randrange(len(vm["points"]))} if vm["points"] else None
+    def draw(cls, chance, look, number):
+        names = sorted({cls.name_of(look, key) for key in look.points})
+        return {"vm": chance.choice(names), "age": chance.randrange(4)} if names else None
+
+    @staticmethod
+    def name_of(look, key):
+        if key in look.vms:
+            return look.vms[key]["name"]
+        return key.removesuffix(bare(key)) + list(look.points[key].values())[-1]["vm"]
 
     def words(self, world, before):
-        points = (before.vm(self.vm) or {}).get("points") or ["2001-01-01"]
+        keys = sorted((key for key in before.points if self.name_of(before, key) == self.vm),
+                      key=lambda key: max(point["at_ms"] for point in before.points[key].values()))
+        self.key = keys[self.args["age"] % len(keys)] if keys else "none"
+        points = list(before.points.get(self.key, ["2001-01-01"]))
         self.point = points[-1 - self.args["age"] % len(points)]
-        return [self.vm, self.point, *self.args.get("words", [])]
+        return [bare(self.vm if self.key in before.vms else self.key), *[self.point] * (not self.has("--all")), *self.given]
 
 
 class BackupRemove(OnPoint):
-    command, weight, changes = "vm backup remove", 1.5, {"points"}
+    command, weight = "vm backup remove", 2.5
 
-    def effect(self, before, after):
-        return {"points": [point for point in before.vm(self.vm)["points"] if point != self.point]}
+    @classmethod
+    def draw(cls, chance, look, number):
+        args = super().draw(chance, look, number)
+        return args and {**args, "words": maybe(chance, 0.15 if look.vm(args["vm"]) else 0.7, "--all")}
+
+    def removes(self, key, point):
+        return key == self.key and (self.has("--all") or point == self.point)
+
+    def judge(self, world, model, before, after):
+        if any(self.removes(self.key, point) for point in after.points.get(self.key, {}) if point in before.points[self.key]):
+            self.wrong("effect", "it is still listed")
+        left = [str(path) for path in self.site(world).store.glob(f"*{bare(self.key)}/**/*.qcow2")]
+        if self.has("--all") and left and not after.points.get(self.key):
+            self.wrong("litter", f"the store still has {left}")
 
 
 class BackupVerify(OnPoint):
@@ -101,8 +128,13 @@ class BackupVerify(OnPoint):
     def words(self, world, before):
         return [*super().words(world, before), "--sums"]
 
+    def judge_failure(self, before):
+        if self.key in before.points and not before.troubles["full"]:
+            self.wrong("data", "a listed restore point is not whole")
 
-class BackupRestore(OnPoint):
+
+class BackupRestore(OnPoint, Creating):
+    """Without an option a removed VM comes back as itself."""
     command, weight = "vm backup restore", 6
 
     @classmethod
@@ -110,32 +142,44 @@ class BackupRestore(OnPoint):
         args = super().draw(chance, look, number)
         if not args:
             return None
-        how = chance.choice(["--to", *["--as"] * (len(look.vms) < MOST_VMS),
-                             *["--in-place"] * (3 if is_off(look.vm(args["vm"])) else 1)])
-        file = f"/clusterstorage/restored-{number}.raw"
-        return {**args, "words": {"--to": ["--disk", "vda", "--to", file], "--as": ["--as", free_name(chance, look)],
-                                  "--in-place": ["--in-place"]}[how]}
+        vm = look.vm(args["vm"])
+        how = chance.choice(["--to", *["--as"] * 2 * has_room(look), *["--in-place"] * (3 if vm and is_off(vm) else bool(vm)),
+                             *["itself"] * 3 * (not vm and has_room(look))])
+        new = free_name(chance, look, args["vm"]) if how == "--as" else args["vm"] if how == "itself" else None
+        return {**args, **({"new": new} if new else {}), "words": {
+            "--to": ["--disk", "vda"], "--as": ["--as", new and bare(new)], "itself": [],
+            "--in-place": ["--in-place", *maybe(chance, 0.3, "--disk", "vda")]}[how]}
+
+    def is_to_file(self):
+        return self.given[:1] == ["--disk"]
 
     def words(self, world, before):
-        """The ticks need the kernel on the volume and the port to the observer."""
-        trust = ["--trust"] if self.has("--as") and world.has_option(self.command, "--trust") else []
-        return super().words(world, before) + trust
-
-    def do(self, world, before, with_plan):
-        super().do(world, before, with_plan)
-        self.content = None
-        if self.has("--to") and self.answer.status == 0:
-            self.content = world.read_image(self.args["words"][-1], "raw")
-            world.here(self.args["words"][-1]).unlink()
+        return super().words(world, before) + ["--to", world.place / f"restored-{self.number}.raw"] * self.is_to_file()
 
     def may_change(self, before, after):
-        if self.has("--as"):
-            return {(after.uuid(self.args["words"][1]), "exists")}
-        return {(before.uuid(self.vm), fact) for fact in HARDWARE if self.has("--in-place")}
+        if "new" in self.args:
+            return Creating.may_change(self, before, after)
+        return {(self.key, fact) for fact in ("disks", "places", "read_only", "limits") if self.has("--in-place")}
+
+    def judge(self, world, model, before, after):
+        kept = bare(self.key), self.point
+        if self.is_to_file():
+            file = world.place / f"restored-{self.number}.raw"
+            content = world.read_image(world.near, world.near.via, file, "raw", self.vm)
+            file.unlink()
+            model.check(kept, "vda", content, f"vda of {self.vm} from {self.point}", self.vm)
+        elif "new" in self.args:
+            made = self.made(after)
+            if kept in model.hardware:
+                self.carries_over(model.hardware[kept], made, [*COPIED, "priority", "drain", "no_ha"])
+            self.is_on_its_own(before, after)
+
+    def judge_failure(self, before):
+        if self.is_to_file() and self.key in before.points:
+            self.wrong("data", "a listed restore point cannot be restored")
 
     def learn(self, model, before, after):
-        key = before.uuid(self.vm), "point", self.point
-        if self.has("--to"):
-            model.check(model.kept.get(key, {}), "vda", digest(self.content), f"vda of {self.vm} from {self.point}")
-        else:
-            model.bring_back(after.uuid(self.args["words"][1]) if self.has("--as") else key[0], key)
+        if "new" in self.args and not before.vm(self.args["new"]):
+            model.take_over(after.key(self.args["new"]), (bare(self.key), self.point))
+        elif self.has("--in-place"):
+            model.take_over(self.key, (bare(self.key), self.point), self.value("--disk"))

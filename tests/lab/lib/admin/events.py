@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What guests and the surroundings do."""
+"""What guests and the surroundings do, and the commands that only follow the death of a node."""
+import contextlib
+import time
+
 from benchlib import wait_for
 from campaign_faults import Kill, let_go
-from campaign_oracle import Wrong
 
-from .guests import BLOCK
-from .model import MIB
+from .finding import Finding
+from .guests import FIRST_BLOCK, Silent
+from .model import BLOCKS_IN_MIB
 from .step import LIFE, Step, runs
-from .world import ISOS, LIMIT_S, NODES, Look
+from .world import ISOS, NODES, WORK_S, bare
 
 
 class InGuest(Step):
-    line = ""
+    order = ""
 
     @classmethod
     def draw(cls, chance, look, number):
@@ -23,156 +26,346 @@ class InGuest(Step):
     def guest(self, before):
         """None in a shorter script, where the guest does not run."""
         self.answer.status = 1
-        return before.running.get(before.uuid(self.vm)) if runs(before.vm(self.vm) or {"state": ""}) else None
+        return before.running.get(before.key(self.vm)) if runs(before.vm(self.vm) or {"state": ""}) else None
+
+    def give(self, world, guest, order):
+        world.note(f"# the guest {self.vm} gets the order: {order}")
+        with contextlib.suppress(Silent):  # the other step has moved, paused or stopped it
+            self.answer.status = 1 if guest.ask(order) is None else 0
 
     def do(self, world, before, with_plan):
         if guest := self.guest(before):
-            world.note(f"# in the guest {self.vm}: {self.line}")
-            try:
-                world.shells.send(guest, self.line)
-                self.answer.status = 0
-                world.await_end_of_boot(before, self.vm)
-            except OSError:
-                pass  # the other step has taken it away
+            self.give(world, guest, " ".join([self.order, *self.given]))
 
 
 class Write(InGuest):
-    command, weight, in_parts = "guest writes", 18, True
+    command, weight, in_parts = "guest writes", 20, True
 
     @classmethod
     def more(cls, chance, vm, number):
-        return {"target": chance.choice(vm["disks"]), "block": chance.randrange(1, MIB // BLOCK)}
+        target, count = chance.choice(vm["disks"]), chance.choice([1, 1, 1, 3, 20, 200, 500])
+        return {"target": target, "count": count,
+                "block": chance.randint(FIRST_BLOCK, (4 if target == "vda" else 2) * BLOCKS_IN_MIB - count)}
 
     def do(self, world, before, with_plan):
-        guest, self.is_tried = self.guest(before), False
-        if not guest or self.args["target"] not in guest.slots:
-            return
-        world.note(f"# in the guest {self.vm}: write w{self.number} to block {self.args['block']} of {self.args['target']}")
-        self.is_tried = True
-        try:
-            if world.shells.write(guest, self.args["target"], self.args["block"], f"w{self.number}", 15):
-                self.answer.status = 0
-        except (OSError, Wrong):
-            pass  # the guest was moved, paused or stopped meanwhile
+        guest = self.guest(before)
+        self.is_tried = bool(guest) and self.args["target"] in guest.slots
+        if self.is_tried:
+            self.give(world, guest, f"write {guest.slots[self.args['target']]} {self.args['block']} {self.args['count']} {self.number}")
 
     def learn(self, model, before, after):
-        if self.is_tried:
-            model.write(before.uuid(self.vm), self.args["target"], self.args["block"], f"w{self.number}",
-                        self.answer.status == 0)
+        if self.answer.status == 0:
+            model.write(before.key(self.vm), self.args["target"], self.args["block"], self.args["count"], self.number)
+        elif self.is_tried:
+            model.unconfirmed.add(self.number)
 
 
-class GuestReboots(InGuest):
-    command, weight, changes, line = "guest reboots", 1, {"boot"}, "reboot -f"
-
-
-class GuestPowersOff(InGuest):
-    command, weight, changes, line = "guest powers off", 1.5, LIFE, "poweroff -f"
-
-    def effect(self, before, after):
-        return {"wanted": "running" if before.vm(self.vm)["restart_on_shutdown"] else "stopped"}
-
-
-class GuestSleeps(InGuest):
-    command, weight, changes, line = "guest sleeps", 3, {"state"}, "echo mem >/sys/power/state"
+class GuestFreezesSlowly(InGuest):
+    command, weight, order = "guest freezes slowly", 1.5, "freeze-in"
 
     @classmethod
     def more(cls, chance, vm, number):
-        return {} if vm["can_sleep"] else None
+        return {"words": [str(chance.choice([0, 0, 700, 700, 2000]))]}
+
+
+class Deed(InGuest):
+    """The guest ends its boot, or its work."""
+
+
+class GuestReboots(Deed):
+    command, weight, changes, order = "guest reboots", 1, {"boot"}, "reboot"
+
+
+class GuestPowersOff(Deed):
+    command, weight, changes, order = "guest powers off", 2.5, LIFE, "off"
 
     def effect(self, before, after):
-        return {"state": "asleep"}
+        restarts = {look.vm(self.vm)["restart_on_shutdown"] for look in (before, after) if look.vm(self.vm)}
+        return {"wanted": "running" if restarts.pop() else "stopped"} if len(restarts) == 1 else {}
 
 
-class QemuDies(InGuest):
-    command, weight, changes, is_fault = "QEMU dies", 1, LIFE - {"wanted"}, True
+class GuestSleeps(Deed):
+    command, weight, changes, order = "guest sleeps", 1.5, {"state"}, "sleep"
+
+
+class GuestCrashes(Deed):
+    command, weight, changes, order = "guest crashes", 1, LIFE - {"wanted"}, "crash"
+
+    def judge(self, world, model, before, after):
+        comes_back(self, before, after, ("running", "crashed"))
+
+
+def comes_back(step, before, after, states):
+    """A VM that was running can run, unless something is missing that it did not need while it ran."""
+    if after.vm(step.vm)["state"] not in states and not any(before.troubles.values()) and not before.cluster["drained"] \
+            and before.record(step.vm)["protected"]["ok"]:
+        raise Finding("protected", f"{step.vm} was protected, and is {after.vm(step.vm)['state']} after '{step.command}': "
+                      f"{after.record(step.vm)['detail']}", step.vm)
+
+
+class QemuDies(Deed):
+    command, weight, changes, is_fault = "QEMU dies", 1.5, LIFE - {"wanted"}, True
 
     def do(self, world, before, with_plan):
         if guest := self.guest(before):
             world.note(f"# on {guest.node}: kill -KILL the QEMU of {self.vm}")
-            kill = Kill(world.lab, "qemu", guest.node, self.vm)
+            kill = Kill(self.site(world).lab, "qemu", guest.node, bare(self.vm))
             self.answer.status = 0 if kill.strike() else 1
             kill.heal()
 
+    def judge(self, world, model, before, after):
+        comes_back(self, before, after, ("running",))
 
-class IsoGoes(Step):
-    command, weight, is_fault = "an ISO is deleted", 1, True
+
+# ---------------------------------------------------------------- files and storage
+
+class Surroundings(Step):
+    is_fault = True
+
+    def may_delete(self, before):
+        return set()
+
+
+class IsoGoes(Surroundings):
+    command, weight = "an ISO is deleted", 1.5
 
     @classmethod
     def draw(cls, chance, look, number):
-        return {"iso": chance.choice(ISOS)}
+        return {"iso": chance.choice(ISOS + sorted(vm["cd"] for vm in look.near_vms().values() if vm["cd"] in ISOS))}
 
     def do(self, world, before, with_plan):
-        world.note(f"rm -f /clusterstorage/iso/{self.args['iso']}")
-        world.here(f"/clusterstorage/iso/{self.args['iso']}").unlink(missing_ok=True)
+        world.note(f"rm -f {self.args['iso']}")
+        world.near.here(self.args["iso"]).unlink(missing_ok=True)
 
 
-class IsoComes(IsoGoes):
-    command = "an ISO is put back"
+class IsoComes(Surroundings):
+    command, weight = "an ISO is put back", 4
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {"iso": chance.choice(look.troubles["missing"])} if look.troubles["missing"] else None
 
     def do(self, world, before, with_plan):
-        if not world.here(f"/clusterstorage/iso/{self.args['iso']}").exists():
-            world.note(f"# /clusterstorage/iso/{self.args['iso']} is put back")
+        if not world.near.here(self.args["iso"]).exists():
+            world.note(f"# {self.args['iso']} is put back")
             world.make_iso(self.args["iso"])
 
 
-class ServiceRestarts(Step):
-    command, weight, is_fault = "a service restarts", 2.5, True
+class VolumeFills(Surroundings):
+    command, weight = "a volume fills", 1.5
 
     @classmethod
     def draw(cls, chance, look, number):
-        return {"node": chance.choice(NODES), "service": chance.choice(["clusterd", "libvirtd"])}
+        return {"volume": chance.choice(["second", "second", "store"]), "free_kib": chance.choice([0, 300, 1000, 3000, 15000])}
 
     def do(self, world, before, with_plan):
-        world.do("service", self.args["node"], "restart", self.args["service"])
+        world.note(f"# other files leave {self.args['free_kib']} KiB of the volume {self.args['volume']}")
+        world.directories[self.args["volume"]].fill(self.args["free_kib"])
 
 
-class NodeDies(Step):
-    """Takes PROTECTED and headroom at their word."""
-    command, weight, is_fault = "a node dies", 2.6, True
+class VolumeIsFreed(Surroundings):
+    command, weight = "a volume gets space", 10
 
     @classmethod
     def draw(cls, chance, look, number):
-        if look.cluster["disarmed"] or look.cluster["halted"]:
-            return None
-        return {"node": chance.choice(sorted({vm["node"] for vm in look.vms.values()} - {""}) or NODES)}
+        return {"volume": chance.choice(look.troubles["full"])} if look.troubles["full"] else None
 
-    def strike(self, world, node):
-        world.note(f"lab kill {node}")
-        world.lab.run("kill", node)
+    def do(self, world, before, with_plan):
+        world.note(f"# the other files on the volume {self.args['volume']} are deleted")
+        world.directories[self.args["volume"]].free()
+
+
+class StorageStalls(Surroundings):
+    command, weight, shapes = "storage stalls", 8, {"slow"}
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {"seconds": chance.choice([0.5, 1, 1, 2, 6])}
+
+    def do(self, world, before, with_plan):
+        world.note(f"# the volume second does not answer for {self.args['seconds']} s")
+        world.directories["second"].stall(True)
+        time.sleep(self.args["seconds"])
+        world.directories["second"].stall(False)
+
+
+class LineBreaks(Surroundings):
+    command, weight, shapes = "the line is cut", 2.5, {"vault", "sites"}
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return None if look.troubles["line"] else {"how": chance.choice(["reset"] * 5 + ["cut"])}
+
+    def do(self, world, before, with_plan):
+        world.set_line(self.args["how"])
+
+
+class LineWorks(LineBreaks):
+    command, weight = "the line works again", 7
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {"how": ""} if look.troubles["line"] else None
+
+
+# ---------------------------------------------------------------- nodes
+
+class ServiceRestarts(Surroundings):
+    command, weight = "a service restarts", 2.5
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        if len(look.cluster["nodes"]) < len(NODES):
+            return None
+        return {"node": chance.choice(NODES), "service": chance.choice(["clusterd", "libvirtd"]), "how": chance.choice(["restart", "kill"])}
+
+    def do(self, world, before, with_plan):
+        """The look must not take the time before the cluster has noticed for rest."""
+        node, service = self.args["node"], self.args["service"]
+        pid = world.near.root(node) / f"run/lab/{service}.pid"
+        old = pid.read_text()
+        world.do("service", node, self.args["how"], service)
+        wait_for(f"{service} is back", lambda: quietly(pid.read_text) not in (None, "", old) and (
+            service == "libvirtd" or quietly(lambda: world.lab.ask(node, do="status")["current"])))
+        if service == "libvirtd":
+            wait_for("libvirtd answers", lambda: world.near.execute(node, "virsh", "version").returncode == 0, pause_s=0.2)
+
+
+class NodeIsUpgraded(Surroundings):
+    command, weight, shapes = "a node gets this version", 4, {"mixed"}
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {"node": chance.choice(sorted(look.old))} if look.old and len(look.cluster["nodes"]) == len(NODES) else None
+
+    def do(self, world, before, with_plan):
+        if self.args["node"] in world.near.old:
+            world.note(f"# {self.args['node']} gets this version, and its clusterd restarts")
+            world.near.upgrade(self.args["node"])
+            wait_for("clusterd is back", lambda: quietly(lambda: world.lab.ask(self.args["node"], do="status")["current"]))
+
+
+def quietly(question, *args):
+    """None while no daemon answers."""
+    try:
+        return question(*args)
+    except (OSError, ValueError, RuntimeError):
+        return None
+
+
+class NodeDies(Surroundings):
+    """Takes PROTECTED and headroom at their word. Without a fence device it needs the administrator's word."""
+    command, weight = "a node dies", 2.8
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        if not look.can_lose_a_node():
+            return None
+        return {"node": chance.choice(sorted(vm["node"] for vm in look.near_vms().values() if vm["node"]) or NODES)}
+
+    def has_device(self, before):
+        return f"bmc-{self.args['node']}" in before.cluster["fences"]
+
+    def await_loss(self, world):
+        node = self.args["node"]
+        wait_for(f"{node} is lost", lambda: quietly(lambda: world.near.ask(do="node", name=node)["state"] in ("lost", "off")), WORK_S, 0.1)
+
+    def confirm(self, world):
+        """The word is given only for a node that this step has killed."""
+        self.await_loss(world)
+        assert not world.lab.is_on(self.args["node"])
+        self.answer = world.ctl("node", "confirm-dead", self.args["node"], "--yes", f"{self.args['node']}-is-off")
+
+    def strike(self, world, before):
+        world.do("kill", self.args["node"])
+        if not self.has_device(before):
+            self.confirm(world)
 
     def do(self, world, before, with_plan):
         node, self.meanwhile = self.args["node"], None
-        if before.cluster["disarmed"] or before.cluster["halted"]:
+        if not before.can_lose_a_node():
             return
-        self.headroom = next(row for row in world.ctl("headroom").data if row["node"] == node)
-        self.strike(world, node)
-        wait_for(f"{node} is fenced", lambda: world.quietly(let_go, world.lab, world.via, node), LIMIT_S, 0.2)
-        world.settle(away=[node])
-        self.meanwhile = Look(world)
+        self.headroom = next((row for row in world.ctl("headroom").data if row["node"] == node), {"moves": []})
+        self.strike(world, before)
+        wait_for(f"{node} is fenced", lambda: quietly(let_go, world.lab, world.near.via, node), WORK_S, 0.1)
+        self.meanwhile = world.settle(away=[node])
 
     def may_change(self, before, after):
-        return {(uuid, fact) for uuid, vm in before.vms.items() if vm["node"] == self.args["node"]
-                for fact in LIFE - {"wanted"}} | {(uuid, "node") for uuid in before.vms}
+        return {(key, fact) for key, vm in before.near_vms().items() if vm["node"] == self.args["node"] for fact in LIFE - {"wanted"}}
 
-    def judge(self, world, before, after):
-        promised = {move["vm"] for move in self.headroom["moves"] if move["kind"] == "start"} if self.meanwhile else ()
-        for uuid, vm in before.vms.items() if self.meanwhile else ():
-            protected = before.records[uuid]["protected"]
-            if vm["node"] == self.args["node"] and (vm["name"] in promised or protected["ok"] and protected["applies"]) \
-                    and not runs(self.meanwhile.vms[uuid]):
-                raise Wrong(f"{vm['name']} was {'' if protected['ok'] else 'not '}protected, headroom had "
-                            f"{'' if vm['name'] in promised else 'not '}placed it, and it did not run after its node's "
-                            f"death: {self.meanwhile.records[uuid]['detail']}")
+    def may_delete(self, before):
+        return {key for key, _ in self.may_change(before, before)}
+
+    def judge(self, world, model, before, after):
+        if not self.meanwhile:
+            return
+        promised = {move["vm"] for move in self.headroom["moves"] if move["kind"] == "start"}
+        for key, vm in before.near_vms().items():
+            protected = before.records[key]["protected"]
+            is_protected = protected["ok"] and protected["applies"]
+            if vm["node"] != self.args["node"]:
+                continue
+            if is_protected and not self.has_device(before):
+                raise Finding("protected", f"{vm['name']} was protected on a node without a fence device")
+            if (vm["name"] in promised or is_protected) and not self.meanwhile.vms[key]["node"]:
+                raise Finding("protected", f"{vm['name']} was {'' if is_protected else 'not '}protected, headroom had "
+                              f"{'' if vm['name'] in promised else 'not '}placed it, and it did not run after its node's death: "
+                              f"{self.meanwhile.records[key]['detail']}", vm["name"])
 
 
 class NodeIsCut(NodeDies):
     command, weight = "a node is cut off", 0.6
 
-    def strike(self, world, node):
-        world.do("cut", node)
+    @classmethod
+    def draw(cls, chance, look, number):
+        args = super().draw(chance, look, number)
+        return args if args and f"bmc-{args['node']}" in look.cluster["fences"] else None
+
+    def strike(self, world, before):
+        world.do("cut", self.args["node"])
 
     def do(self, world, before, with_plan):
+        self.meanwhile = None
         try:
-            super().do(world, before, with_plan)
+            if self.has_device(before):
+                super().do(world, before, with_plan)
         finally:
             world.do("join", self.args["node"])
+
+
+class ConfirmDead(NodeDies):
+    """The node dies together with its BMC."""
+    command, weight, is_alone = "node confirm-dead", 0.25, True
+
+    def strike(self, world, before):
+        world.do("bmc", self.args["node"], "cut")
+        world.do("kill", self.args["node"])
+        try:
+            self.confirm(world)
+        finally:
+            world.do("bmc", self.args["node"], "join")
+
+
+class IncidentApprove(NodeIsCut):
+    """The node is cut off while the cluster may switch off none. Nothing of it may start elsewhere before the approval."""
+    command, weight, is_alone, denies = "incident approve", 0.2, True, False
+
+    def strike(self, world, before):
+        node = self.args["node"]
+        world.ctl("settings", "set", "fence.budget", "0")
+        super().strike(world, before)
+        self.await_loss(world)
+        incident = [incident["id"] for incident in world.near.ask(do="incidents") if incident["name"] == node][-1]
+        if self.denies:
+            world.ctl("incident", "deny", incident)
+            world.ctl("settings", "set", "fence.budget", before.cluster["settings"]["fence.budget"])
+            time.sleep(1)
+        if not world.lab.is_on(node):
+            raise Finding("effect", f"{node} was switched off without an approval")
+        self.answer = world.ctl("incident", "approve", incident)
+        world.ctl("settings", "set", "fence.budget", before.cluster["settings"]["fence.budget"])
+
+
+class IncidentDeny(IncidentApprove):
+    """The administrator forbids the fencing at first."""
+    command, denies = "incident deny", True

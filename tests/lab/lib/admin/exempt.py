@@ -10,22 +10,11 @@ EXEMPT = {
         validate guests status, cluster backup list, cluster backup unpack, maintain status, notify list, metrics,
         key list, settings get, help, report""",
     "it only connects a terminal or a program": "vm console, vm screen, relay",
-    "it is vm cancel, by the number of the operation": "operation cancel",
-    "it needs a second site or a vault, and this lab has neither": """
-        peer token, peer add, peer remove, replica add, replica sync, replica pause, replica resume, replica remove,
-        replica test, replica test-end, replica switch, replica failover, replica stay, replica protect""",
-    "it needs a volume on a LUN, and this lab has only directories": """
-        volume add, volume set, volume grow, volume move, volume offline, volume maintenance, volume online""",
-    "it changes which nodes there are or what they run, and this lab keeps its three": """
-        create, token, join, node add, node remove, cluster restore, cluster upgrade, cluster ring, maintain start,
-        maintain pause, maintain resume, maintain cancel""",
-    "it needs a node that cannot be fenced, and here each has a device that works": """
-        fence add, fence set, fence remove, node confirm-dead, incident approve, incident deny""",
-    "it boots a machine of its own, which takes minutes under emulation": """
-        vm backup mount, vm backup unmount, validate, validate guests, validate guests stop""",
-    "the model has no place for what it changes": """
-        vm import, notify add, notify set, notify test, notify remove, key add, key remove, cluster backup enable,
-        cluster backup disable, cluster backup now""",
+    "it is part of the setup of a lab with a peer": "peer token",
+    "it makes a cluster, or needs one that wrote its own corosync.conf; this lab is made by hand": """
+        create, token, join, cluster restore, cluster ring""",
+    "it boots Linux, which takes minutes under emulation": "vm backup mount, vm backup unmount",
+    "it is a test of its own, which loads the nodes for minutes": "validate, validate guests, validate guests stop",
 }
 
 

@@ -1,116 +1,157 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The running guests as they really are, seen without clusterd: libvirt's files, their ticks and their shells."""
-import hashlib
+"""The guests (guest/servant.c) as they really are, seen without clusterd: libvirt's files, their ticks and their answers."""
+import functools
+import itertools
 import os
-import re
 import select
+import socket
+import subprocess
+import tempfile
 import time
-import tty
 import xml.etree.ElementTree as xml
+from pathlib import Path
 
-from campaign_oracle import Wrong
+from benchlib import Tail
+
+from .finding import Finding
 
 BLOCK = 4096
-# The ticking guest keeps its canary in the first block of its first disk, so no first block is compared.
-SKIP = BLOCK
-ANSWER_S = 60
+# The guest's program and its canary are in the first blocks of its first disk, so those of no disk are compared.
+FIRST_BLOCK = 5
+MIXED = 0xffffffff
+ANSWER_S = 30
+ORDERS = "lab.orders"
+NUMBERS = itertools.count(1)
+
+DEFINITION = """<domain type='qemu'>
+  <name>{name}</name>
+  <memory unit='MiB'>16</memory>
+  <vcpu current='1'>2</vcpu>
+  <os><type arch='x86_64' machine='pc'>hvm</type></os>
+  <features><acpi/></features>
+  <on_crash>{on_crash}</on_crash>
+  <devices>
+    <disk type='file' device='disk'>
+      <driver name='qemu' type='{form}' cache='none'/><source file='{path}'/><target dev='vda' bus='virtio'/>
+    </disk>
+    <controller type='usb' model='none'/>
+    <console type='udp'><source mode='connect' host='10.78.0.254' service='7000'/><target type='virtio'/></console>
+    <channel type='unix'><target type='virtio' name='{agent}'/><address type='virtio-serial' port='1'/></channel>
+    <channel type='unix'><target type='virtio' name='{orders}'/><address type='virtio-serial' port='2'/></channel>
+    <panic model='isa'/>
+    <video><model type='none'/></video>
+    <memballoon model='none'/>
+    {devices}
+  </devices>
+</domain>
+"""
 
 
-def digest(content):
-    return hashlib.md5(content[SKIP:]).hexdigest()
+def definition(name, path, form, has_agent, on_crash, devices):
+    return DEFINITION.format(name=name, path=path, form=form, on_crash=on_crash, devices="".join(devices), orders=ORDERS,
+                             agent="org.qemu.guest_agent.0" if has_agent else "lab.unused")
+
+
+@functools.cache
+def program():
+    """The beginning of a disk that boots."""
+    source = Path(__file__).resolve().parents[2] / "guest/servant"
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["gcc", "-m32", "-march=i586", "-Os", "-ffreestanding", "-nostdlib", "-static", "-no-pie", "-fno-pic",
+                        "-fno-stack-protector", "-fno-asynchronous-unwind-tables", "-fcf-protection=none",
+                        "-fno-tree-loop-distribute-patterns", "-fno-reorder-functions", "-o", "servant.elf",
+                        "-Wl,-N,-Ttext=0x7c00,-Tbss=0x100000,--build-id=none,--no-warn-rwx-segments",
+                        f"{source}.S", f"{source}.c"], cwd=folder, check=True)
+        subprocess.run(["objcopy", "-O", "binary", "-j", ".text", "-j", ".rodata", "-j", ".data", "servant.elf", "servant.raw"],
+                       cwd=folder, check=True)
+        code = Path(folder, "servant.raw").read_bytes()
+    assert len(code) <= (FIRST_BLOCK - 1) * BLOCK
+    return code
+
+
+def stamps_of(image):
+    """The content of a raw image, as a guest would tell it."""
+    blocks = (image[at:at + BLOCK] for at in range(FIRST_BLOCK * BLOCK, len(image), BLOCK))
+    return tuple(int.from_bytes(block[:4], "little") if block == block[:4] * (BLOCK // 4) else MIXED for block in blocks)
+
+
+class Silent(Exception):
+    """A guest does not answer."""
 
 
 class Running:
     """One QEMU process, by the status file of libvirt."""
 
-    def __init__(self, lab, node, path):
+    def __init__(self, site, node, path):
         status = xml.parse(path).getroot()
         domain = status.find("domain")
-        self.node, self.life = node, (lab.init(node), status.get("pid"))
-        self.uuid, self.name = domain.findtext("uuid"), domain.findtext("name")
-        self.console = f"{lab.root(node)}{domain.find('devices/serial/source').get('path')}"
+        self.node, self.path, self.state = node, path, status.get("state")
+        self.key, self.name = site.prefix + domain.findtext("uuid"), site.prefix + domain.findtext("name")
+        self.socket = next((Path(f"{site.root(node)}{channel.find('source').get('path')}")
+                            for channel in domain.iterfind("devices/channel") if channel.find("target").get("name") == ORDERS), None)
         self.slots = {disk.find("target").get("dev"): int(disk.find("address").get("slot"), 16)
-                      for disk in domain.iterfind("devices/disk[@device='disk']")}
+                      for disk in domain.iterfind("devices/disk[@device='disk']") if disk.find("readonly") is None}
         self.macs = sorted(mac.get("address") for mac in domain.iterfind("devices/interface/mac"))
         self.cd = next((source.get("file") for source in domain.iterfind("devices/disk[@device='cdrom']/source")), None)
 
+    def still_runs(self):
+        return b"<domstatus state='running'" in self.path.read_bytes()
 
-def all_running(lab, nodes):
-    found = []
-    for node in filter(lab.is_on, nodes):
-        for path in (lab.root(node) / "run/libvirt/qemu").glob("*.xml"):
-            try:
-                found.append(Running(lab, node, path))
-            except (OSError, AttributeError, xml.ParseError):
-                pass  # it is beginning or ending
-    return found
+    def ask(self, order, limit_s=ANSWER_S):
+        """Returns the words of its answer, or None if it has refused. An order without an answer may still be carried out."""
+        number, end, heard = next(NUMBERS), time.monotonic() + limit_s, ""
+        try:
+            with socket.socket(socket.AF_UNIX) as port:
+                folder = os.open(self.socket.parent, os.O_PATH)  # the whole path is too long for an address
+                try:
+                    port.settimeout(limit_s)
+                    port.connect(f"/proc/self/fd/{folder}/{self.socket.name}")
+                finally:
+                    os.close(folder)
+                port.sendall(f"\n{number} {order}\n".encode())
+                while time.monotonic() < end:
+                    if not select.select([port], [], [], 0.1)[0]:
+                        if self.still_runs():
+                            continue
+                        break
+                    part = port.recv(65536)
+                    if not part:
+                        break
+                    *lines, heard = (heard + part.decode("ascii", "replace")).split("\n")
+                    for words in map(str.split, lines):
+                        if words[:1] == [str(number)]:
+                            return words[1:-1] if words[-1] == "ok" else None
+        except OSError as error:
+            raise Silent(f"{self.name}: {error}") from error
+        raise Silent(f"{self.name} does not answer")
+
+    def vitals(self, limit_s):
+        """Returns its boot, the seconds by which its clock is behind, and whether it is frozen."""
+        asked_s = time.time()
+        boot, clock_s, frozen = self.ask("state", limit_s)
+        return boot, asked_s - int(clock_s), frozen == "1"
+
+    def read(self, target):
+        runs = self.ask(f"read {self.slots[target]}")
+        if runs is None:
+            raise Finding("data", f"the guest {self.name} cannot read {target}", self.name)
+        return tuple(int(stamp) for stamp, count in (run.split("*") for run in runs) for _ in range(int(count)))
 
 
-def last_tick(lab, uuid):
-    """(ms of arrival, node, boot), or None."""
-    try:
-        with open(lab.tick_log(uuid), "rb") as log:
-            log.seek(max(0, log.seek(0, os.SEEK_END) - 400))
-            words = log.read().decode().split("\n")[-2].split()
-        return int(words[0]), "n" + words[1].rsplit(".", 1)[1], words[3]
-    except (OSError, IndexError):
-        return None
+class Ticks:
+    """Each QEMU process of a guest must fall silent for good before the next one speaks, as for `lab writers`."""
 
+    def __init__(self, folder):
+        self.folder, self.tails, self.processes = folder, {}, {}
 
-class Shells:
-    """The shells on the guests' serial ports. Each stays open, because QEMU takes a second to notice a new reader."""
-
-    def __init__(self):
-        self.open, self.asked = {}, 0
-
-    def port(self, guest):
-        life, port = self.open.get(guest.uuid, (None, None))
-        if life != guest.life:
-            if port is not None:
-                os.close(port)
-                del self.open[guest.uuid]
-            port = os.open(guest.console, os.O_RDWR | os.O_NOCTTY | os.O_NONBLOCK)
-            tty.setraw(port)
-            self.open[guest.uuid] = guest.life, port
-        return port
-
-    def send(self, guest, command):
-        os.write(self.port(guest), f"\n{command}\n".encode())
-
-    def ask(self, guest, command, limit_s=ANSWER_S):
-        """The output of a command that can be repeated. A shell that is still starting swallows its input."""
-        self.asked += 1
-        answer = re.compile(rf"<{self.asked}:([^$]*?):{self.asked}>")
-        end, heard = time.monotonic() + limit_s, ""
-        while time.monotonic() < end:
-            self.send(guest, f'echo "<{self.asked}:$({command}):{self.asked}>"')
-            again = min(end, time.monotonic() + 10)
-            while select.select([self.port(guest)], [], [], max(0, again - time.monotonic()))[0]:
-                part = os.read(self.port(guest), 65536)
-                if not part:
-                    raise OSError("its QEMU has ended")
-                heard += part.decode("ascii", "replace")
-                if found := answer.search(heard):
-                    return found[1].strip()
-        raise Wrong(f"the guest {guest.name} does not answer on its console: {heard[-200:]!r}")
-
-    @staticmethod
-    def on_disk(guest, target, command):
-        """Linux names disks in the order in which it finds them, so the slot tells which one is meant."""
-        return (f"cd /sys/bus/pci/devices/0000:00:{guest.slots[target]:02x}.0/virtio*/block/* && "
-                f"d=/dev/${{PWD##*/}} && {command}")
-
-    def read(self, guest, target):
-        """The digest of a disk as the guest reads it, past its own cache."""
-        return self.ask(guest, self.on_disk(
-            guest, target, f"dd if=$d bs=256k iflag=direct,skip_bytes skip={SKIP} status=none | busybox md5sum"))[:32]
-
-    def write(self, guest, target, block, text, limit_s):
-        return self.ask(guest, self.on_disk(
-            guest, target, f"echo {text} | dd of=$d bs={BLOCK} seek={block} conv=sync,fsync status=none && echo ok"),
-            limit_s) == "ok"
-
-    def close(self):
-        for _, port in self.open.values():
-            os.close(port)
-        self.open = {}
+    def check(self):
+        for log in self.folder.glob("*-*.log"):
+            processes = self.processes.setdefault(log, [])
+            for line in self.tails.setdefault(log, Tail(log)).lines():
+                _, address, uuid, boot, _, _, strange, port = line.split()
+                if processes[-1:] != [(address, port)]:
+                    if (address, port) in processes:
+                        raise Finding("twice", f"the guest {uuid} has run twice at the same time: {line}")
+                    processes.append((address, port))
+                if strange != "0":
+                    raise Finding("twice", f"boot {boot} of the guest {uuid} has found foreign bytes on its disk: {line}")

@@ -1,68 +1,69 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What each disk, snapshot and restore point must hold, kept apart from anything that the cluster says.
 
-A disk has a set of contents, of which one must be true. It has more than one only after steps that overlapped, or a
-write that was not confirmed, and only until it is read. A target is never used twice in a VM, so it names one disk.
+A content is the stamps of a disk's blocks, and a stamp is the number of the step that wrote it. A disk has a set of
+contents, of which one must be true. It has more than one only after steps that overlapped, and only until it is read.
+A target is never used twice in a VM, so it names one disk.
 """
-import copy
+import itertools
 
-from campaign_oracle import Wrong
+from .finding import Finding
+from .guests import BLOCK, FIRST_BLOCK
 
-from .guests import BLOCK, SKIP, digest
-
-MIB = 1 << 20
+BLOCKS_IN_MIB = (1 << 20) // BLOCK
 
 
 class Model:
     def __init__(self):
-        self.disks = {}  # by UUID and target
-        self.kept = {}   # the same by (UUID, "snapshot" or "point", its name)
+        self.disks = {}           # by a VM's key, or by (key, snapshot) or (UUID, restore point); then by target
+        self.hardware = {}        # the facts of a VM at a snapshot or restore point
+        self.unconfirmed = set()  # stamps of writes that may have been carried out in part, or may still be
 
     def copy(self):
-        return copy.deepcopy(self)
+        other = Model()
+        other.disks = {key: dict(disks) for key, disks in self.disks.items()}
+        other.hardware, other.unconfirmed = self.hardware, self.unconfirmed
+        return other
 
-    def include(self, other):
-        """Whatever the other holds may be true, too."""
-        for mine, theirs in ((self.disks, other.disks), (self.kept, other.kept)):
-            for key, disks in theirs.items():
-                for target, contents in disks.items():
-                    mine.setdefault(key, {}).setdefault(target, set()).update(contents)
+    def include(self, key, disks):
+        """These contents may be true, too."""
+        mine = self.disks.setdefault(key, {})
+        for target, contents in disks.items():
+            mine[target] = mine.get(target, frozenset()) | contents
 
-    def add(self, uuid, target, mib):
-        self.disks.setdefault(uuid, {})[target] = {bytes(mib * MIB)}
+    def of(self, key):
+        return self.disks.setdefault(key, {})
 
-    def grow(self, uuid, target, mib):
-        self.change(uuid, target, lambda content: content + bytes(mib * MIB), True)
+    def add(self, key, target, mib):
+        self.of(key)[target] = frozenset({(0,) * (mib * BLOCKS_IN_MIB - FIRST_BLOCK)})
 
-    def write(self, uuid, target, block, text, is_certain):
-        data = f"{text}\n".encode().ljust(BLOCK, b"\0")
-        self.change(uuid, target, lambda content: content[:block * BLOCK] + data + content[(block + 1) * BLOCK:],
-                    is_certain)
+    def grow(self, key, target, mib):
+        self.change(key, target, lambda content: content + (0,) * (mib * BLOCKS_IN_MIB))
 
-    def change(self, uuid, target, how, is_certain):
-        disks = self.disks.get(uuid, {})
-        if target in disks:
-            disks[target] = set(map(how, disks[target])) | (set() if is_certain else disks[target])
+    def write(self, key, target, block, count, stamp):
+        at = block - FIRST_BLOCK
+        self.change(key, target, lambda content: content[:at] + (stamp,) * count + content[at + count:])
 
-    def keep(self, uuid, kind, name):
-        self.kept[uuid, kind, name] = copy.deepcopy(self.disks.get(uuid, {}))
+    def change(self, key, target, how):
+        if target in self.of(key):
+            self.of(key)[target] = frozenset(map(how, self.of(key)[target]))
 
-    def bring_back(self, uuid, key, only=None):
-        for target, contents in self.kept.get(key, {}).items():
-            if only in (None, target):
-                self.disks.setdefault(uuid, {})[target] = set(contents)
+    def take_over(self, key, source, only=None):
+        self.of(key).update({target: contents for target, contents in self.of(source).items() if only in (None, target)})
 
-    def check(self, disks, target, found, what):
-        """found is the digest of what was read."""
-        if target not in disks:
-            raise Wrong(f"{what} should not exist")
-        fitting = {content for content in disks[target] if digest(content) == found}
+    def fits(self, content, found):
+        return content == found or len(content) == len(found) and all(
+            expected == stamp or stamp in self.unconfirmed for expected, stamp in zip(content, found))
+
+    def check(self, key, target, found, what, vm):
+        if target not in self.of(key):
+            raise Finding("data", f"{what} should not exist", vm)
+        fitting = [content for content in self.of(key)[target] if self.fits(content, found)]
         if not fitting:
-            expected = " or ".join(map(describe, disks[target]))
-            raise Wrong(f"{what} has other data than were written: expected {expected}")
-        disks[target] = fitting
+            expected = " or ".join(map(describe, self.of(key)[target]))
+            raise Finding("data", f"{what} has {describe(found)}, and should have {expected}", vm)
+        self.of(key)[target] = frozenset({found})
 
 
 def describe(content):
-    blocks = [content[at:at + BLOCK].rstrip(b"\0\n") for at in range(SKIP, len(content), BLOCK)]
-    return f"{len(content) // MIB} MiB with [{', '.join(block.decode('ascii', 'replace') for block in blocks if block)}]"
+    return "[" + " ".join(f"{stamp}*{len(list(run))}" for stamp, run in itertools.groupby(content)) + "]"

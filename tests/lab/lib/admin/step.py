@@ -1,38 +1,45 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A step: how it is drawn and done, what it may change, and what it must have brought about."""
-from campaign_oracle import Wrong
+import os
 
-from .world import Answer
+from .finding import Finding
+from .look import is_busy, replicas_of
+from .world import Answer, bare
 
 KINDS = {}
 # Facts that belong together.
 LIFE = {"wanted", "state", "node", "boot"}
-HARDWARE = {"memory", "vcpus", "disks", "places", "cd", "nics", "limits"}
+HARDWARE = {"memory", "vcpus", "disks", "places", "read_only", "cd", "nics", "vlans", "limits", "description"}
 MOST_VMS = 4
+# An answer names a fact by one of these words, if not by its value.
+WORDS = {"schedule": ["backup"], "keep": ["backup"], "cd": ["CD"], "limits": ["iotune"], "no_ha": ["ha"]}
 
 
 class Step:
     """args are plain values, so that a step can be done again in another lab, and after other steps."""
     command = ""       # of clusterctl, or a name for what guests and the surroundings do
     weight = 2
+    shapes = None      # those of the lab in which it is drawn, if not all
     changes = set()    # facts of its VM that it may change if it succeeds
     cluster = set()    # and those of the cluster
     others = set()     # and those of all VMs
     in_parts = False   # a failure may leave a part done
     is_fault = False   # other steps may fail because of it
+    is_alone = False   # no other step overlaps it
+    is_request = False  # it returns before the VM is at rest
 
     def __init_subclass__(cls):
-        if cls.command:
+        if "command" in vars(cls):
             KINDS[cls.command] = cls
 
     def __init__(self, number, **args):
         self.number, self.args = number, args
         self.vm = args.get("vm")
+        self.given = args.get("words", [])
         self.answer = Answer("", 0, None, "")
-        self.plan = None
+        self.plan = self.at_return = None
 
-    def again(self):
-        return type(self)(self.number, **self.args)
+    # ------------------------------------------------------------ drawing
 
     @classmethod
     def suits(cls, vm):
@@ -43,8 +50,8 @@ class Step:
     def draw(cls, chance, look, number):
         """The args, or None if it cannot be done now."""
         vms = sorted(look.vms.values(), key=lambda vm: vm["name"])
-        if chance.random() < 0.85:
-            vms = list(filter(cls.suits, vms))
+        if chance.random() < 0.92:
+            vms = [vm for vm in vms if cls.suits(vm) and vm["site"] != "away"]
         if not vms:
             return None
         vm = chance.choice(vms)
@@ -55,41 +62,87 @@ class Step:
     def more(cls, chance, vm, number):
         return {}
 
+    @classmethod
+    def from_advice(cls, words):
+        """The args for these words behind the command, or None if they do not make a step."""
+        return None
+
+    # ------------------------------------------------------------ doing
+
     def words(self, world, before):
         """What follows the command."""
-        return [self.vm, *self.args.get("words", [])]
+        return [bare(self.vm), *self.given]
 
-    def environment(self):
-        return ()
+    def site(self, world):
+        return world.site_of(self.vm)
+
+    def how(self):
+        """Further arguments of World.ctl()."""
+        return {}
 
     def do(self, world, before, with_plan):
-        words = [*self.command.split(), *self.words(world, before)]
-        if world.has_option(self.command, "--yes"):
+        words, site = [*self.command.split(), *self.words(world, before)], self.site(world)
+        if world.has_option(self.command, "--yes") and "--yes" not in words:
             words.append("--yes")
         if with_plan and not self.has("--quick") and world.has_option(self.command, "--plan"):
-            self.plan = world.ctl(*words, "--plan", environment=self.environment())
-        self.answer = world.ctl(*words, environment=self.environment())
+            self.plan = world.ctl(*words, "--plan", site=site, **self.how())
+        self.answer = world.ctl(*words, site=site, **self.how())
+        if self.answer.status == 0 and before.key(self.vm) and not self.is_request and not replicas_of(before.record(self.vm)):
+            try:
+                record = world.site_of(self.vm).ask(do="vm", name=before.record(self.vm)["uuid"])
+                self.at_return = record["state"] if is_busy(record) else None
+            except (OSError, ValueError, RuntimeError):
+                pass  # it is removed
+
+    # ------------------------------------------------------------ judging
 
     def may_change(self, before, after):
-        """(UUID, fact) pairs; the fact "exists" covers all of a VM that comes or goes."""
-        return ({(before.uuid(self.vm), fact) for fact in self.changes}
-                | {(uuid, fact) for uuid in before.vms for fact in self.others})
+        """(key, fact) pairs; the fact "exists" covers all of a VM that comes or goes."""
+        return ({(before.key(self.vm), fact) for fact in self.changes}
+                | {(key, fact) for key in before.vms for fact in self.others})
+
+    def may_delete(self, before):
+        """The keys of the VMs whose files may go."""
+        return {before.key(self.vm)}
 
     def effect(self, before, after):
         """The facts that its VM must have after exit 0."""
         return {}
 
-    def judge(self, world, before, after):
+    def judge(self, world, model, before, after):
         """Further checks of a step that ran alone, and has succeeded."""
+
+    def judge_failure(self, before):
+        """The same for one that has failed."""
 
     def learn(self, model, before, after):
         """Changes the model after exit 0."""
 
     def has(self, word):
-        return word in self.args.get("words", [])
+        return word in self.given
 
-    def wrong(self, what):
-        raise Wrong(f"{what}; {self.answer}")
+    def value(self, option):
+        return self.given[self.given.index(option) + 1] if self.has(option) else None
+
+    def wrong(self, rule, what):
+        raise Finding(rule, f"{what}; {self.answer}", self.vm)
+
+    def carries_over(self, source, made, facts):
+        """A VM that is made of another has these facts of it, unless the answer names what differs."""
+        for fact in facts:
+            was, now = source[fact], made[fact]
+            lost = [item for item in was if item not in now] if isinstance(was, list) else [os.path.basename(str(was))] * (was != now)
+            if lost and not any(word in self.answer.text for word in [fact, *WORDS.get(fact, [])]) and \
+                    not all(item and item in self.answer.text for item in lost):
+                self.wrong("unnamed", f"{fact} of {made['name']} is {now!r} and was {was!r}, and the answer does not say so")
+
+
+class Plain(Step):
+    """Its words are all that it needs, so it can follow an advice."""
+
+    @classmethod
+    def from_advice(cls, words):
+        return {"vm": words[0], "words": words[1:]} if words else None
 
 
 def maybe(chance, share, *words):
@@ -102,3 +155,7 @@ def runs(vm):
 
 def is_off(vm):
     return vm["state"] == "stopped"
+
+
+def volumes_for(name):
+    return ["shared"] if name != bare(name) else ["shared", "second", "second"]

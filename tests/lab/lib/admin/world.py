@@ -1,35 +1,42 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The lab as the random administrator uses it: commands, the cluster's word on its state, and waiting for rest."""
+"""The lab as the random administrator uses it: its shape, commands, and waiting for rest."""
+import contextlib
+import functools
 import json
+import os
 import re
 import shlex
+import shutil
 import subprocess
+import tempfile
 import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchlib import BUILD, Tail, now_ms, say
-from campaign import PATIENT
+from benchlib import BUILD, TOP, Lab, say
 from campaign_faults import let_go
-from campaign_oracle import CRASH, Wrong
 
-from .guests import Shells, all_running, last_tick
+from . import storage
+from .finding import Finding
+from .guests import stamps_of
+from .look import Look, Unrest
+from .site import SHARED, Site
 
 NODES = ["n1", "n2", "n3"]
+FAR = "far:"
 CLUSTERCTL = BUILD / "clusterctl/clusterctl"
-VOLUMES = {"shared": "/clusterstorage/", "second": "/var/second/"}
-STORE = "/var/store"
-ISOS = ["one.iso", "two.iso"]
-BRIDGE = "br9"
-# About ten times what any step should take.
-LIMIT_S = 240
-# An order to a guest can be lost when another step moves it.
-ORDER_S = 30
-SILENT_MS = 1500
-AT_REST = ("off", "run", "saved", "failed")
-SETTINGS = ("tags", "notes", "priority", "no_ha", "unmanaged", "is_template", "no_balance", "drain", "possible_owners",
-            "preferred_owners", "stop_timeout_s", "restart_on_shutdown", "cold_start_on_lost_save", "max_blackout_ms",
-            "quick_if_needed", "apart", "spread", "together", "near", "is_windows")
+SHAPES = {"plain": "three nodes, two volumes and a store", "slow": "the second volume can stall", "vault": "a vault",
+          "sites": "a second cluster of one node", "mixed": "the nodes begin with the last release"}
+ISOS = [f"{SHARED}/iso/one.iso", f"{SHARED}/iso/two.iso"]
+REFERENCE = f"{SHARED}/iso/reference.raw"
+VAULT = "/var/held"
+# Work may take about ten times what any step should take. Without work, nothing explains a wait.
+WORK_S, IDLE_S = 150, 20
+# So many deaths in so short a time are the administrator's doing. A VM that cannot start is given up soon.
+SETTINGS = {"restart.tries_total": "4", "restart.settle_s": "10", "fence.budget": "64", "maintain.settle_s": "5",
+            "vm.stop_timeout_s": "30"}
+# Without this, libvirt asks each new QEMU for 398 features of its CPU one by one: see idle_guest.py.
+FEW_QUESTIONS = 'capability_filters = ["cpu-unavailable-features"]'
 
 
 @dataclass
@@ -39,220 +46,227 @@ class Answer:
     data: object
     text: str
 
-    @property
-    def error(self):
-        return self.data.get("error", {}) if isinstance(self.data, dict) else {}
-
     def __str__(self):
         return f"`{self.line}` -> {self.status}: {self.text.strip()[-900:]}"
 
 
+@functools.cache
+def help_of(clusterctl, command=""):
+    return subprocess.run([clusterctl, *command.split(), "--help"], capture_output=True, text=True, check=False).stdout
+
+
+@functools.cache
 def commands_of(clusterctl):
     """All commands of a build, as its help lists them."""
-    listed = subprocess.run([clusterctl, "--help"], capture_output=True, text=True, check=True).stdout
-    return re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*) {2,}", listed, re.M)
+    return set(re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*) {2,}", help_of(clusterctl), re.M))
 
 
-def facts_of(record, points):
-    """Everything about a VM that no step may change unasked."""
-    disks = [disk for disk in record["essence"]["disks"] if not disk["cdrom"]]
-    backup = record["backup"] or {}
-    return {
-        "name": record["name"], "wanted": record["wanted"], "can_sleep": "/vmlinuz<" in record["xml"],
-        "state": "asleep" if record["seen_reason"] == "asleep" else record["state"],
-        "node": record["owner_name"] if record["phase"] == "run" else "",
-        "memory": record["essence"]["memory_mib"], "vcpus": record["essence"]["vcpus"],
-        "disks": sorted(disk["target"] for disk in disks),
-        "places": {disk["target"]: next(name for name, path in VOLUMES.items() if disk["source"].startswith(path))
-                   for disk in disks},
-        "cd": next((disk["source"] for disk in record["essence"]["disks"] if disk["cdrom"]), None),
-        "nics": sorted(re.findall(r"<mac address=.([0-9a-f:]+)", record["xml"])),
-        "limits": re.findall(r"<total_iops_sec>(\d+)", record["xml"]),
-        "snapshots": [snapshot["name"] for snapshot in record["snapshots"]],
-        "points": points, "schedule": backup.get("schedule", ""),
-        **{key: record[key] for key in SETTINGS},
-    }
+def bare(name):
+    """A name or key without its site."""
+    return name.removeprefix(FAR)
 
 
-class Look:
-    """One look at a cluster that is at rest."""
+def twin(name):
+    """The name or key of the same VM at the other site."""
+    return bare(name) if name.startswith(FAR) else FAR + name
 
-    def __init__(self, world):
-        lab, via = world.lab, world.via
-        self.status = world.ctl("status", quiet=True).data
-        self.records = {vm["uuid"]: lab.ask(via, do="vm", name=name) for name, vm in lab.vms(via).items()}
-        self.points = world.ctl("vm", "backup", "list", quiet=True).data or []
-        self.running = {guest.uuid: guest for guest in all_running(lab, NODES)}
-        self.vms = {uuid: facts_of(record, sorted(p["point"] for p in self.points if p["uuid"] == uuid))
-                    for uuid, record in self.records.items()}
-        for uuid, facts in self.vms.items():
-            facts["boot"] = (last_tick(lab, uuid) or [""])[-1] if facts["state"] != "stopped" else ""
-        self.cluster = {
-            "drained": [node["name"] for node in self.status["nodes"] if node["drained"]],
-            "halted": bool(self.status["cluster"]["halt"]), "disarmed": bool(self.status["cluster"]["disarm"]),
-            "settings": {setting["name"]: setting["value"] for setting in lab.ask(via, do="settings")},
-            "volumes": [volume["name"] for volume in lab.ask(via, do="volumes")],
-            "fences": [fence["name"] for fence in lab.ask(via, do="fences")],
-        }
 
-    def uuid(self, name):
-        return next((uuid for uuid, facts in self.vms.items() if facts["name"] == name), None)
-
-    def vm(self, name):
-        return self.vms.get(self.uuid(name))
-
-    def record(self, name):
-        return self.records.get(self.uuid(name))
+@contextlib.contextmanager
+def new_world(shape):
+    with contextlib.ExitStack() as stack:
+        place = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="clusterd-administer-")))
+        if place.parts[1] in ("var", "run", "dev", "etc"):
+            raise SystemExit(f"nodes do not see {place}: set TMPDIR to a directory such as /tmp")
+        storage.put_in_memory(place)
+        stack.callback(subprocess.run, ["umount", "--lazy", "--quiet", place], check=False)
+        directories = {name: stack.enter_context(contextlib.closing(storage.Directory(place / name, 256, can_stall)))
+                       for name, can_stall in (("second", shape == "slow"), ("store", False))}
+        build = BUILD
+        if shape == "mixed":
+            build = Path(subprocess.check_output([TOP / "tests/released", "build", "last"], text=True).strip()).resolve()
+        os.environ.update(LAB_BUILD=str(build), LAB_QEMU_CONF=FEW_QUESTIONS)
+        lab = Lab("--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"]}.get(shape, []))
+        lab.dir.parent.rmdir()
+        lab.dir, lab.keep = place / "lab", True
+        yield World(stack.enter_context(lab), shape, place, build, directories)
 
 
 class World:
-    def __init__(self, lab):
-        self.lab, self.shells = lab, Shells()
-        self.via = NODES[0]
-        self.script = []  # what was done, as lines for a shell
-        self.known = commands_of(CLUSTERCTL)
-        self.helps = {}
-        self.logs = [Tail(lab.dir / "nodes" / node / "var/log/clusterd.log") for node in NODES]
+    def __init__(self, lab, shape, place, build, directories):
+        self.shape, self.place, self.directories, self.lab = shape, place, directories, lab
+        self.near = Site(lab, "", NODES, build, {name: str(place / name) for name in ("second", "third")}, place / "store")
+        self.sites = [self.near]
+        if shape == "sites":
+            self.sites.append(Site(Lab(given=lab.dir / "far"), FAR, NODES[:1], build, {}, place / "far-store"))
+        self.script = []     # what was done, as lines for a shell
+        self.line = ""       # how the line to the far site or the vault is broken
+        self.peers = {}      # by a site's prefix, the words of peer add that it was given
+        self.listed = {}
+        self.patience_s = IDLE_S
 
     def set_up(self):
-        for folder in (".store", ".second", "iso"):
-            (self.lab.dir / "shared" / folder).mkdir(exist_ok=True)
-        for node in NODES:
-            self.lab.run("exec", node, "sh", "-c", f"ln -sfn /clusterstorage/.store {STORE}; "
-                         "ln -sfn /clusterstorage/.second /var/second")
-            self.add_bridge(node)
+        for site in self.sites:
+            for folder in (site.store, *(site.here(path) for path in site.volumes.values()), site.here(f"{SHARED}/iso")):
+                folder.mkdir(exist_ok=True)
+            for node in site.nodes:
+                site.prepare(node)
+            for name, value in SETTINGS.items():
+                self.must(site, "settings", "set", name, value)
+            self.must(site, "volume", "add", "store", f"dir:{site.store}", "--declared-shared", "--for", "backups")
+            self.must(site, "cluster", "backup", "disable")
+        self.must(self.near, "volume", "add", "second", f"dir:{self.near.volumes['second']}", "--declared-shared")
         for iso in ISOS:
             self.make_iso(iso)
-        self.lab.change(PATIENT)
-        self.lab.ctl("volume", "add", "store", f"dir:{STORE}", "--declared-shared", "--for", "backups")
-        self.lab.ctl("volume", "add", "second", "dir:/var/second", "--declared-shared")
-        self.lab.ctl("cluster", "backup", "disable")
+        self.near.here(REFERENCE).write_bytes(bytes(65536))
+        for node in NODES:
+            self.near.execute(node, "install", "-D", "/bin/true", "/etc/clusterd/notify.d/ignore")
+        if self.shape == "sites":
+            for site, other in (self.sites[::-1], self.sites):
+                told = self.must(other, "peer", "token").data
+                self.add_peer(site, [told["name"], ",".join(told["addresses"]), "--token", told["token"]])
+        if self.shape == "vault":
+            token = self.must(self.near, "peer", "token").data["token"]
+            said = self.lab.run("exec", "vault", "sh", "-ec", f"clusterd-vault setup --directory {VAULT} --days 30 "
+                                f"--accept near={token} 2>&1; systemctl enable --now clusterd-vault")
+            self.add_peer(self.near, re.search(r"peer add (.*)", said)[1].split())
 
-    def add_bridge(self, node):
-        self.lab.run("exec", node, "sh", "-c", f"ip link add {BRIDGE} type bridge 2>/dev/null; ip link set {BRIDGE} up")
+    def add_peer(self, site, words):
+        self.peers[site.prefix] = words
+        self.must(site, "peer", "add", *words)
 
-    def make_iso(self, name):
+    def must(self, site, *words):
+        answer = self.ctl(*words, site=site, quiet=True)
+        if answer.status:
+            raise RuntimeError(f"the lab cannot be set up: {answer}")
+        return answer
+
+    def make_iso(self, path):
         """Only the signature, by which a CD is told from a disk."""
-        (self.lab.dir / "shared/iso" / name).write_bytes(bytes(32768) + b"\1CD001\1".ljust(32768, b"\0"))
+        self.near.here(path).write_bytes(bytes(32768) + b"\1CD001\1".ljust(32768, b"\0"))
 
-    def here(self, path):
-        """A node's path on this machine."""
-        for there, folder in (("/var/second/", ".second/"), ("/var/store/", ".store/"), ("/clusterstorage/", "")):
-            if path.startswith(there):
-                return self.lab.dir / "shared" / folder / path[len(there):]
-        return Path(path)
+    def site_of(self, name):
+        return self.sites[-1] if name and name.startswith(FAR) else self.near
+
+    def known(self):
+        return commands_of(self.near.build / "clusterctl/clusterctl" if self.near.old else CLUSTERCTL)
 
     def has_option(self, command, option):
-        if command not in self.helps:
-            self.helps[command] = subprocess.run([CLUSTERCTL, *command.split(), "--help"], capture_output=True,
-                                                 text=True, check=False).stdout
-        return f"  {option} " in self.helps[command]
+        return f"  {option} " in help_of(self.near.clusterctl()[0], command)
+
+    def troubles(self):
+        return {"full": [name for name, directory in self.directories.items() if directory.is_full()], "line": self.line,
+                "missing": [iso for iso in ISOS if not self.near.here(iso).exists()]}
+
+    # ------------------------------------------------------------ acting
 
     def note(self, line):
         self.script.append(line)
         say(f"   {line}")
 
-    def ctl(self, *words, quiet=False, environment=()):
-        line = shlex.join([*environment, "clusterctl", *map(str, words)])
+    def ctl(self, *words, site=None, quiet=False, environment=None, secret=""):
+        site = site or self.near
+        line = shlex.join([*(f"{name}={value}" for name, value in (environment or {}).items()),
+                           "far/clusterctl" if site.prefix else "clusterctl", *map(str, words)])
         if not quiet:
-            self.note(line)
+            self.note(f"echo {shlex.quote(secret)} | {line}" if secret else line)
         try:
-            done = subprocess.run(self.lab.enter(self.via, "env", *environment, CLUSTERCTL, *words, "--json"),
-                                  stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=LIMIT_S, check=False)
+            done = site.execute(site.via, site.clusterctl()[1], *words, "--json", environment=environment,
+                                input=secret and f"{secret}\n", timeout=WORK_S)
         except subprocess.TimeoutExpired as error:
-            raise Wrong(f"`{line}` has not ended after {LIMIT_S} s") from error
+            raise Finding("endless", f"`{line}` has not ended after {WORK_S} s") from error
         try:
             data = json.loads(done.stdout) if done.stdout.strip() else None
         except ValueError as error:
-            raise Wrong(f"`{line}` has written no JSON document: {done.stdout[:300]}") from error
+            raise Finding("wordless", f"`{line}` has written no JSON document: {done.stdout[:300]}") from error
         answer = Answer(line, done.returncode, data, done.stderr)
         if done.returncode < 0 or done.returncode > 100:
-            raise Wrong(f"clusterctl has crashed: {answer}")
+            raise Finding("crash", f"clusterctl has crashed: {answer}")
         return answer
 
     def do(self, *words):
         self.note(shlex.join(["lab", *words]))
         self.lab.run(*words)
 
-    def read_image(self, path, form):
-        raw = f"/clusterstorage/.read-{time.monotonic_ns()}"
-        done = subprocess.run(self.lab.enter(self.via, "qemu-img", "convert", "-U", "-f", form, "-O", "raw", path, raw),
-                              capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise Wrong(f"{path} cannot be read: {done.stderr.strip()}")
-        content = self.here(raw).read_bytes()
-        self.here(raw).unlink()
-        return content
+    def set_line(self, how):
+        self.do("line", how or "join")
+        self.line = how
 
-    # ------------------------------------------------------------ rest
+    def heal(self):
+        """Ends all lasting troubles."""
+        for directory in self.directories.values():
+            directory.free()
+        if self.line:
+            self.set_line("")
+
+    # ------------------------------------------------------------ looking
+
+    def points(self, site):
+        """The listed restore points. The list is asked for again when a file of the store has changed."""
+        mark = [(folder, name, os.stat(f"{folder}/{name}").st_mtime_ns) for folder, _, names in os.walk(site.store) for name in names]
+        if self.listed.get(site.prefix, (None,))[0] != mark:
+            answer = self.ctl("vm", "backup", "list", site=site, quiet=True)
+            if answer.status:
+                raise Finding("data", f"the restore points are not listed: {answer}")
+            self.listed[site.prefix] = mark, answer.data
+        return self.listed[site.prefix][1]
+
+    def in_vault(self):
+        """Its directories, by UUID and restore point."""
+        return {(record.parts[-3][-36:], record.parts[-2]): record.parent
+                for record in self.near.here(VAULT, "vault").glob("*/[0-9]*/backup.json")}
+
+    def events(self, site, after):
+        return site.ask(do="events", after=after, limit=5000)
+
+    def read_image(self, site, node, path, form, vm):
+        raw = self.place / f"read-{time.monotonic_ns()}"
+        done = site.execute(node, "qemu-img", "convert", "-U", "-f", form, "-O", "raw", path, raw)
+        if done.returncode:
+            raise Finding("data", f"{path} cannot be read: {done.stderr.strip()}", vm)
+        content = stamps_of(raw.read_bytes())
+        raw.unlink()
+        return content
 
     def boot_fenced(self):
         """As an administrator would, it switches on what is off, once the cluster has dealt with that."""
         for node in NODES:
-            if not self.lab.is_on(node) and let_go(self.lab, self.via, node):
-                self.do("start", node)
-                self.add_bridge(node)
-
-    def unrest(self, since_ms, away):
-        """What is still going on, or "". A guest that is called running must tick, on that node."""
-        for node in NODES:
-            if node not in away and not (self.lab.is_on(node) and self.lab.node_up(node, self.via)):
-                return f"{node} is not up"
-        status = self.lab.ask(self.via, do="status")
-        if status["operations"]:
-            return f"the operation {status['operations'][0]['kind']} of {status['operations'][0]['subject']} goes on"
-        qemus = sorted((guest.name, guest.node) for guest in all_running(self.lab, NODES))
-        vms = self.lab.vms(self.via).values()
-        for vm in vms:
-            tick = last_tick(self.lab, vm["uuid"])
-            if vm["phase"] not in AT_REST or vm["state"] == "unknown" or vm["op"] or (vm["backup"] or {}).get("job"):
-                return f"{vm['name']} is {vm['state']} ({vm['phase']}): {vm['detail']}"
-            if vm["state"] == "running" and not (tick and tick[0] > since_ms and tick[1] == vm["owner_name"]):
-                return f"{vm['name']} is called running on {vm['owner_name']}, and does not tick there"
-            if vm["wanted"] == "running" and vm["state"] in ("stopped", "saved") and not vm["detail"]:
-                return f"{vm['name']} should run, is {vm['state']}, and nothing says why"
-        recorded = sorted((vm["name"], vm["owner_name"]) for vm in vms if vm["phase"] == "run")
-        return "" if qemus == recorded else f"libvirt has {qemus}, the records say {recorded}"
+            if not self.lab.is_on(node) and let_go(self.lab, self.near.via, node):
+                self.note(f"lab start {node}")
+                self.near.boot(node)
 
     def settle(self, away=()):
-        """Rest counts only if it has lasted from one tick of each guest to the next."""
-        begun = time.monotonic()
-        since_ms, calm = now_ms(), False
+        """Returns a look at the lab when two in a row have found the same rest."""
+        begun = worked = time.monotonic()
+        last = None
         while True:
             try:
                 if not away:
                     self.boot_fenced()
-                why = self.unrest(since_ms, away)
+                look = Look(self, away)
+                if last and last.mark() == look.mark():
+                    look.complete(self)
+                    return look
+                last, unrest = look, Unrest("the records keep changing", is_work=True)
+            except Unrest as error:
+                last, unrest = None, error
             except (OSError, ValueError, RuntimeError) as error:
-                why = str(error)
-            if calm and not why:
-                return
-            if not why or "tick" not in why:
-                since_ms = now_ms()
-            calm = not why or (calm and "tick" in why)
-            if time.monotonic() > begun + LIMIT_S:
-                raise Wrong(f"no rest after {LIMIT_S} s: {why}")
-            time.sleep(0.15)
+                last, unrest = None, Unrest(f"the daemon does not answer: {error}", is_work=True)
+            now = time.monotonic()
+            worked = now if unrest.is_work else worked
+            if now > begun + WORK_S or now > worked + self.patience_s:
+                raise Finding(unrest.rule, f"after {now - begun:.0f} s: {unrest}", unrest.vm)
+            time.sleep(min(0.3, 0.02 + (now - begun) / 10))
 
-    @staticmethod
-    def quietly(question, *args):
-        """None while no daemon answers."""
-        try:
-            return question(*args)
-        except (OSError, ValueError, RuntimeError):
-            return None
-
-    def await_end_of_boot(self, before, name):
-        """Until the guest ticks under another boot, or has been silent for a while: nothing else shows an order's end."""
-        def has_ended():
-            at_ms, _, boot = last_tick(self.lab, before.uuid(name)) or (0, "", "")
-            return boot != before.vm(name)["boot"] or at_ms < now_ms() - SILENT_MS
-
-        end = time.monotonic() + ORDER_S
-        while not has_ended() and time.monotonic() < end:
-            time.sleep(0.05)
-
-    def no_crash(self):
-        for log in self.logs:
-            for line in filter(CRASH.search, log.lines()):
-                raise Wrong(f"{log.path.relative_to(self.lab.dir)}: {line}")
+    def keep_evidence(self, folder, has_report):
+        folder.mkdir(parents=True, exist_ok=True)
+        for site in self.sites:
+            name = site.prefix.replace(":", "-")
+            with contextlib.suppress(Finding, OSError, ValueError, RuntimeError):
+                (folder / f"{name}events.json").write_text(json.dumps(site.ask(do="events", limit=300), indent=1))
+                (folder / f"{name}vms.json").write_text(json.dumps(site.ask(do="vms"), indent=1))
+                (folder / f"{name}files").write_text("\n".join(sorted(site.files())))
+                archive = self.place / "report.tar.gz"
+                if has_report and "report" in self.known() and not self.ctl("report", "--output", archive, site=site, quiet=True).status:
+                    shutil.move(archive, folder / f"{name}report.tar.gz")
+            for node in site.nodes:
+                shutil.copytree(site.here("/var/log", node), folder / f"{name}{node}", dirs_exist_ok=True)

@@ -1,0 +1,181 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Draws the turns, takes them, and has each judged."""
+import contextlib
+import random
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+
+from benchlib import say
+
+from . import cluster_steps, data_steps, events, hardware_steps, judge, life_steps, site_steps
+from .finding import OF_ANSWERS, Finding
+from .model import Model
+from .step import KINDS
+from .world import NODES, bare
+
+COMMANDS = {name for name, kind in KINDS.items() if kind.__module__ in (
+    module.__name__ for module in (life_steps, hardware_steps, data_steps, cluster_steps, site_steps))} | {
+    kind.command for kind in (events.ConfirmDead, events.IncidentApprove, events.IncidentDeny)}
+# With so many pairs among the turns, a quarter of the steps begin while another one runs.
+PAIRS = 0.38
+DELAYS_S = [0, 0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.6]
+# For so many steps some kinds are drawn more often than usual, so that features meet each other repeatedly.
+SEASON = 40
+
+
+class Turn:
+    """One step, or two of which the second begins a little later."""
+
+    def __init__(self, steps, delay_s=0, with_plan=False):
+        self.steps, self.delay_s, self.with_plan = steps, delay_s, with_plan
+
+    def as_data(self):
+        return {"steps": [[step.command, step.number, step.args] for step in self.steps], "delay_s": self.delay_s, "plan": self.with_plan}
+
+    @classmethod
+    def from_data(cls, data):
+        return cls([KINDS[command](number, **args) for command, number, args in data["steps"]], data["delay_s"], data["plan"])
+
+    def names(self):
+        names = {step.args.get(key) for step in self.steps for key in ("vm", "new")}
+        return {bare(name) for name in names - {None}} | {step.given[0] for step in self.steps if isinstance(step, life_steps.Rename)}
+
+
+def clash(first, second):
+    """Pairs that the lab cannot bear, or whose outcome the model could not tell apart."""
+    def meet(one, other):
+        return isinstance(first, one) and isinstance(second, other) or isinstance(first, other) and isinstance(second, one)
+
+    naming = [step for step in (first, second) if "new" in step.args or isinstance(step, life_steps.Rename)]
+    return (first.is_alone or second.is_alone or first.is_fault and second.is_fault or len(naming) > 1
+            or meet(events.InGuest, events.InGuest) and first.vm == second.vm
+            # A guest would carry out its order when it runs again, in a later turn.
+            or meet(events.Deed, (life_steps.Pause, cluster_steps.ClusterStop, data_steps.SnapshotAdd, events.VolumeFills))
+            or meet(events.NodeDies, (cluster_steps.Disarm, cluster_steps.ClusterStop, cluster_steps.FenceTest, cluster_steps.FenceAdd,
+                                      cluster_steps.Maintenance))
+            or meet(life_steps.Add, (events.VolumeFills, events.StorageStalls)) or meet(cluster_steps.VolumeRemove, object))
+
+
+class Administrator:
+    def __init__(self, world, counts, rarer):
+        """counts has the steps by kind and outcome. rarer has how often each kind has led to a finding."""
+        self.world, self.counts, self.rarer = world, counts, rarer
+        self.model, self.turns, self.images, self.last_events = Model(), [], {}, {}
+        world.set_up()
+        self.look = world.settle()
+
+    # ------------------------------------------------------------ drawing
+
+    def draw_step(self, chance, seed, number, beside=None):
+        """A step is mostly about the VM of the last one, because that is where features meet."""
+        known, shape = self.world.known(), self.world.shape
+        kinds = [kind for name, kind in KINDS.items() if (name in known or name not in COMMANDS) and shape in (kind.shapes or [shape])]
+        weights = [kind.weight * random.Random(f"{seed} {number // SEASON} {kind.command}").choice([0.3, 0.3, 0.7, 0.7, 3])
+                   / (1 + self.rarer[kind.command]) for kind in kinds]
+        last = beside or (self.turns[-1].steps[-1] if self.turns else None)
+        vm = last and (last.args.get("new") or last.vm) if chance.random() < (0.8 if beside else 0.6) else None
+        for _ in range(1000):
+            kind, = chance.choices(kinds, weights)
+            draws = [kind.draw(chance, self.look, number) for _ in range(6 if vm else 1)]
+            args = next((args for args in draws if args and args.get("vm") == vm), draws[0])
+            step = args is not None and kind(number, **args)
+            if step and not (beside and (clash(beside, step) or vm and step.vm != vm and not step.is_fault and chance.random() < 0.7)):
+                return step
+        return None
+
+    def draw(self, seed, number):
+        chance = random.Random(f"{seed} {number}")
+        last = self.turns[-1].steps if self.turns else []
+        if len(last) == 1 and "advised" not in last[0].args and (advice := judge.advice_of(last[0], self.look, number)):
+            return Turn([advice])
+        if len(self.look.vms) < 2 and chance.random() < 0.8:
+            return Turn([life_steps.Add(number, **life_steps.Add.draw(chance, self.look, number))], 0, chance.random() < 0.7)
+        first = self.draw_step(chance, seed, number)
+        second = self.look.vms and not first.is_alone and chance.random() < PAIRS and self.draw_step(chance, seed, number + 1, first)
+        if not second:
+            return Turn([first], 0, chance.random() < 0.7)
+        # A guest's order is over at once, so it overlaps only as the second step.
+        return Turn([second, first] if isinstance(first, events.InGuest) else [first, second], chance.choice(DELAYS_S))
+
+    # ------------------------------------------------------------ acting
+
+    def act(self, turn):
+        """Commands go to a node that no step of the turn strikes."""
+        struck = {step.args.get("node") for step in turn.steps if step.is_fault}
+        self.world.near.via = next(node for node in (NODES[0], NODES[2]) if node not in struck)
+        with ThreadPoolExecutor() as threads:
+            first = threads.submit(turn.steps[0].do, self.world, self.look, turn.with_plan)
+            if len(turn.steps) > 1:
+                with contextlib.suppress(TimeoutError):
+                    first.exception(turn.delay_s)
+                self.counts["overlapping"]["steps"] += not first.done()
+                self.world.note(f"# {turn.delay_s} s later, without waiting for that:")
+                turn.steps[1].do(self.world, self.look, False)
+            first.result()
+
+    def told(self):
+        """The text of the events since the last call."""
+        texts = []
+        for site in self.world.sites:
+            for event in self.world.events(site, self.last_events.get(site.prefix, 0)):
+                self.last_events[site.prefix] = event["id"]
+                texts.append(event["text"])
+        return "\n".join(texts)
+
+    def take(self, turn):
+        """Returns the findings."""
+        before, begun = self.look, time.monotonic()
+        self.turns.append(turn)
+        say(f"{turn.steps[0].number}: {' while '.join(step.command for step in turn.steps)}")
+        try:
+            self.act(turn)
+            for step in turn.steps:
+                if step.answer.line and step.answer.status:
+                    say(f"   -> {step.answer.status}: {step.answer.text.strip()[:400]}")
+            after = self.world.settle()
+        except Finding as finding:
+            finding.vms = finding.vms or [step.vm for step in turn.steps if step.vm]
+            self.is_lost = True
+            return [finding]
+        except TimeoutError as error:
+            self.is_lost = True
+            return [Finding("endless", str(error))]
+        finally:
+            for step in turn.steps:
+                counts = self.counts.setdefault(step.command, Counter())
+                counts["refused" if step.answer.status else "done"] += 1
+                counts["ms"] += round((time.monotonic() - begun) * 1000 / len(turn.steps))
+        self.look, self.is_lost = after, False
+        self.model = judge.learnt(self.model, turn.steps, before, after)
+        verdict = judge.Judge(self.world, self.model, turn.steps, before, after, self.told(), self.images)
+        for key, vm in after.vms.items():
+            # A guest that keeps its memory while it cannot answer is still in the same boot.
+            if key in before.vms and vm["state"] not in ("running", "stopped", "failed") and (key, "boot") not in verdict.allowed:
+                vm["boot"] = before.vms[key]["boot"]
+        return verdict.findings()
+
+    def last_look(self):
+        return judge.Judge(self.world, self.model, [], self.look, self.look, "", self.images).findings()
+
+    def recover(self, findings):
+        """Removes the VMs that the findings have left in no known state. False: only a new lab helps."""
+        if any(finding.rule in ("data", "twice", "endless", "unexpected") for finding in findings):
+            return False
+        if not self.is_lost and all(finding.rule in OF_ANSWERS for finding in findings):
+            return True
+        world, before = self.world, self.look
+        if self.is_lost and not findings[0].vms:
+            return False
+        try:
+            world.heal()
+            for name in {name for finding in findings for name in finding.vms}:
+                for words in (["vm", "stop", "--force"], ["replica", "remove", "--force"], ["vm", "remove", "--yes"]):
+                    world.ctl(*words, bare(name), *["--timeout", "20s"], site=world.site_of(name))
+            self.look = world.settle()
+        except Finding:
+            return False
+        if self.is_lost:
+            self.model = judge.learnt(self.model, self.turns[-1].steps, before, self.look)
+        self.told()
+        return not any(self.look.vm(name) for finding in findings for name in finding.vms)

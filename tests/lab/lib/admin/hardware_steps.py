@@ -1,0 +1,251 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Commands that change the settings and the hardware of VMs."""
+from .site import BRIDGE
+from .step import HARDWARE, Plain, Step, maybe, runs, volumes_for
+from .world import ISOS
+
+
+class Set(Plain):
+    command, weight = "vm set", 10
+    # KEY=VALUE, the fact that shows it, and its value if that can be foretold. Some are drawn more often than others.
+    CHOICES = [
+        ("priority=high", "priority", "high"), ("priority=low", "priority", "low"),
+        ("ha=no", "no_ha", True), *[("ha=yes", "no_ha", False)] * 2,
+        ("template=yes", "is_template", True), *[("template=no", "is_template", False)] * 2, ("balance=no", "no_balance", True),
+        *((f"drain={how}", "drain", how) for how in ("live", "live", "quick", "stop", "leave")),
+        ("owners=n1,n2", "possible_owners", [1, 2]), ("owners=n3", "possible_owners", [3]), *[("owners=all", "possible_owners", [])] * 2,
+        ("prefer=n2", "preferred_owners", [2]), ("prefer=", "preferred_owners", []),
+        ("on_guest_shutdown=restart", "restart_on_shutdown", True), ("on_guest_shutdown=stop", "restart_on_shutdown", False),
+        ("downtime=2s", "max_blackout_ms", 2000), ("quick_if_needed=yes", "quick_if_needed", True),
+        ("postcopy_if_needed=yes", "postcopy_if_needed", True), ("tags=+a", "tags", ["a"]),
+        ("notes=it's <b>\"x\"</b>; $HOME", "notes", "it's <b>\"x\"</b>; $HOME"),
+        ("backup=sun 03:00", "schedule", "sun 03:00"), ("backup=no", "schedule", ""),
+        ("backup_keep=2", "keep", "2"), ("backup_keep=6", "keep", "6"),
+        *((f"{rule}={label}", rule, label) for rule in ("apart", "together", "spread", "near") for label in (rule[0], rule[0], "")),
+        ("memory=24M", "memory", 24), ("memory=32M", "memory", None), ("vcpus=1/2", "vcpus", 2), ("vcpus=1/3", "vcpus", 3),
+    ]
+    FACTS = {word: (fact, None if fact == "memory" else value) for word, fact, value in CHOICES}
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        word, fact, _ = chance.choice(cls.CHOICES)
+        if vm["is_template"] and chance.random() < 0.3:
+            word, fact = "template=no", "is_template"
+        return {"words": [word, *maybe(chance, 0.5 * (fact in HARDWARE), "--next-start")]}
+
+    @classmethod
+    def from_advice(cls, words):
+        return super().from_advice(words) if len(words) == 2 and words[1] in cls.FACTS else None
+
+    def may_change(self, before, after):
+        return {(before.key(self.vm), self.FACTS[self.given[0]][0])}
+
+    def effect(self, before, after):
+        """A guest without a balloon keeps its maximum of memory."""
+        fact, value = self.FACTS[self.given[0]]
+        return {} if value is None else {fact: value}
+
+
+class Edit(Step):
+    command, changes = "vm edit", {"description"}
+
+    def how(self):
+        return {"environment": {"EDITOR": "sed -i -e 's,<description>.*</description>,,' "
+                                          f"-e 's,</name>,&<description>{self.number}</description>,'"}}
+
+    def effect(self, before, after):
+        return {"description": str(self.number)}
+
+
+class DiscardEdit(Plain):
+    command, weight, changes = "vm discard-edit", 1.5, HARDWARE
+    suits = staticmethod(runs)
+
+    def judge(self, world, model, before, after):
+        if after.record(self.vm)["pending_restart"]:
+            self.wrong("effect", f"this is still pending: {after.record(self.vm)['pending']}")
+
+
+class Hardware(Plain):
+    """It changes a running guest at once, or with --next-start only its definition."""
+
+    def live(self, after):
+        return None if self.has("--next-start") else after.running.get(after.key(self.vm))
+
+
+def target_of(number):
+    """Each step has a target of its own."""
+    letters, number = "", number + 26
+    while number:
+        number, rest = divmod(number - 1, 26)
+        letters = chr(ord("a") + rest) + letters
+    return f"vd{letters}"
+
+
+class DiskAdd(Hardware):
+    command, weight, changes = "vm disk add", 5, {"disks", "places"}
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        if len(vm["disks"]) >= 4:
+            return None
+        return {"target": target_of(number),
+                "words": [f"{chance.choice(volumes_for(vm['name']))}:2M", "--target", target_of(number),
+                          *maybe(chance, 0.4, "--format", "raw"), *maybe(chance, 0.3, "--next-start")]}
+
+    @classmethod
+    def from_advice(cls, words):
+        return None
+
+    def effect(self, before, after):
+        return {"disks": sorted([*before.vm(self.vm)["disks"], self.args["target"]])}
+
+    def judge(self, world, model, before, after):
+        if self.live(after) and self.args["target"] not in self.live(after).slots and "next start" not in self.answer.text:
+            self.wrong("effect", "the guest does not have the disk")
+
+    def learn(self, model, before, after):
+        model.add(before.key(self.vm), self.args["target"], 2)
+
+
+class OnDisk(Hardware):
+    """Its first word is one of its VM's disks."""
+    advised_words = 2
+
+    @classmethod
+    def from_advice(cls, words):
+        return super().from_advice(words) if len(words) == cls.advised_words else None
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        return {"words": [chance.choice(vm["disks"]), *cls.options(chance, vm)]}
+
+    @classmethod
+    def options(cls, chance, vm):
+        return []
+
+
+class DiskRemove(OnDisk):
+    command, changes = "vm disk remove", {"disks", "places", "limits"}
+
+    @classmethod
+    def from_advice(cls, words):
+        return None if "vda" in words else super().from_advice(words)
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        """The guest boots from its first disk."""
+        others = [target for target in vm["disks"] if target != "vda"]
+        return super().more(chance, {**vm, "disks": others}, number) if others else None
+
+    @classmethod
+    def options(cls, chance, vm):
+        return maybe(chance, 0.3, "--next-start")
+
+    def effect(self, before, after):
+        return {"disks": [target for target in before.vm(self.vm)["disks"] if target != self.given[0]]}
+
+    def judge(self, world, model, before, after):
+        if self.live(after) and self.given[0] in self.live(after).slots and "next start" not in self.answer.text:
+            self.wrong("effect", "the guest still has the disk")
+
+
+class DiskGrow(OnDisk):
+    command, advised_words = "vm disk grow", None
+
+    @classmethod
+    def options(cls, chance, vm):
+        return ["+1M"]
+
+    def learn(self, model, before, after):
+        model.grow(before.key(self.vm), self.given[0], 1)
+
+
+class DiskMove(OnDisk):
+    command, weight, changes, advised_words = "vm disk move", 3, {"places"}, 3
+
+    @classmethod
+    def options(cls, chance, vm):
+        return [chance.choice(volumes_for(vm["name"])), *maybe(chance, 0.4, "--format", chance.choice(["raw", "qcow2"]))]
+
+    def effect(self, before, after):
+        return {"places": {**before.vm(self.vm)["places"], self.given[0]: self.given[1]}}
+
+
+class DiskTrack(OnDisk):
+    command, weight = "vm disk track", 1
+
+
+class DiskSet(OnDisk):
+    command, weight, changes, advised_words = "vm disk set", 1, {"limits"}, 3
+
+    @classmethod
+    def options(cls, chance, vm):
+        return [chance.choice(["iops=200", "iops=none"])]
+
+
+class CdInsert(Hardware):
+    command, changes = "vm cd insert", {"cd"}
+    from_advice = DiskAdd.from_advice
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        return {"words": [chance.choice(ISOS), *maybe(chance, 0.2, "--next-start")]}
+
+    def effect(self, before, after):
+        return {"cd": self.given[0]}
+
+    def judge(self, world, model, before, after):
+        if self.live(after) and self.live(after).cd != self.given[0] and "next start" not in self.answer.text:
+            self.wrong("effect", f"the guest's drive has {self.live(after).cd}")
+
+
+class CdEject(Hardware):
+    command, weight, changes = "vm cd eject", 1, {"cd"}
+
+    def effect(self, before, after):
+        return {"cd": ""}
+
+    def judge(self, world, model, before, after):
+        if self.live(after) and self.live(after).cd:
+            self.wrong("effect", f"the guest's drive has {self.live(after).cd}")
+
+
+class NicAdd(Hardware):
+    command, weight, changes = "vm nic add", 1, {"nics"}
+    from_advice = DiskAdd.from_advice
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        if len(vm["nics"]) >= 2:
+            return None
+        mac = f"52:54:00:77:{number >> 8 & 255:02x}:{number & 255:02x}"
+        return {"mac": mac, "words": [f"bridge={BRIDGE}", "--mac", mac, *maybe(chance, 0.3, "--next-start")]}
+
+    def effect(self, before, after):
+        return {"nics": sorted([*before.vm(self.vm)["nics"], self.args["mac"]])}
+
+    def judge(self, world, model, before, after):
+        if self.live(after) and self.args["mac"] not in self.live(after).macs and "next start" not in self.answer.text:
+            self.wrong("effect", "the guest does not have the card")
+
+
+class NicSet(Hardware):
+    command, weight, changes = "vm nic set", 1.5, {"vlans"}
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        return {"words": [chance.choice(vm["nics"]), "vlan=none" if vm["vlans"] else chance.choice(["link=down", "link=up"])]} \
+            if vm["nics"] else None
+
+
+class NicRemove(Hardware):
+    command, weight, changes = "vm nic remove", 1.5, {"nics", "vlans"}
+    from_advice = DiskAdd.from_advice
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        return {"words": [chance.choice(vm["nics"]), *maybe(chance, 0.3, "--next-start")]} if vm["nics"] else None
+
+    def effect(self, before, after):
+        return {"nics": [mac for mac in before.vm(self.vm)["nics"] if mac != self.given[0]]}

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One look at the lab: the cluster's word on its state, what really runs, and whether all that is at rest."""
+import os
+import re
+
+from .guests import Silent
+from .site import BRIDGE
+
+AT_REST = ("off", "run", "saved", "failed")
+SETTINGS = ("tags", "notes", "priority", "no_ha", "unmanaged", "is_template", "no_balance", "drain", "possible_owners",
+            "preferred_owners", "stop_timeout_s", "restart_on_shutdown", "cold_start_on_lost_save", "max_blackout_ms",
+            "quick_if_needed", "postcopy_if_needed", "apart", "spread", "together", "near", "is_windows")
+# The cluster sets a clock that is a second behind, and the guest reads whole seconds at its boot and for us.
+BEHIND_S = 5
+ANSWER_S = 2
+# The defaults of backup_keep, which a record shows from its first backup on.
+USUAL_KEEP = ("", "7d,4w", "3,7d,4w")
+
+
+def replicas_of(record):
+    return (record["site"] or {}).get("replicas", [])
+
+
+def is_busy(record):
+    return record["phase"] not in AT_REST or record["state"] == "unknown" or bool(record["op"])
+
+
+def facts_of(site, record):
+    """Everything about a VM that no step may change unasked."""
+    essence, backup = record["essence"], record["backup"] or {}
+    disks = [disk for disk in essence["disks"] if not disk["readonly"] and not disk["cdrom"]]
+    reason = record["seen_reason"] if record["state"] == "paused" else ""
+    return {
+        "name": site.prefix + record["name"], "wanted": record["wanted"], "boot": None,
+        "state": reason if reason in ("asleep", "crashed", "nospace") else record["state"],
+        "node": record["owner_name"] if record["phase"] == "run" else "",
+        "memory": essence["memory_mib"], "vcpus": essence["vcpus"],
+        "disks": sorted(disk["target"] for disk in disks),
+        "places": {disk["target"]: site.volume_of(disk["source"]) for disk in disks},
+        "read_only": sorted(os.path.basename(disk["source"]) for disk in essence["disks"] if disk["readonly"] and not disk["cdrom"]),
+        "cd": next((disk["source"] for disk in essence["disks"] if disk["cdrom"]), ""),
+        "nics": sorted(nic["mac"] for nic in essence["nics"]),
+        "vlans": sorted(str(nic["vlan"]) for nic in essence["nics"] if nic.get("vlan")),
+        "limits": re.findall(r"<total_iops_sec>(\d+)", record["xml"]),
+        "description": "".join(re.findall(r"<description>(.*)</description>", record["xml"])),
+        "snapshots": [snapshot["name"] for snapshot in record["snapshots"] if not snapshot["backup"]],
+        "stalled": [snapshot["name"] for snapshot in record["snapshots"] if snapshot["state"] != "ready" or snapshot["backup"]],
+        "schedule": backup.get("schedule", ""), "keep": "" if backup.get("keep", "") in USUAL_KEEP else backup["keep"],
+        "site": (record["site"] or {}).get("state", "here"),
+        "replicas": {"vault" if replica["vault"] else "site": replica["paused"] for replica in replicas_of(record)},
+        **{key: record[key] for key in SETTINGS},
+    }
+
+
+class Unrest(Exception):
+    """is_work: the cluster says that it is busy, so it may take long."""
+
+    def __init__(self, text, vm=None, is_work=False, rule="rest"):
+        super().__init__(text)
+        self.vm, self.is_work, self.rule = vm, is_work, rule
+
+
+class Look:
+    """Raises Unrest unless both sites are at rest. The nodes in `away` need not be up."""
+
+    def __init__(self, world, away=()):
+        self.records, self.vms, self.running, self.sites = {}, {}, {}, {}
+        self.troubles = world.troubles()
+        self.old = set(world.near.old)
+        for site in world.sites:
+            self.at_site(site, away if site is world.near else ())
+        for key in self.vms:
+            self.at_guest(key)
+
+    def at_site(self, site, away):
+        status = site.ask(do="status")
+        for operation in status["operations"]:
+            raise Unrest(f"the operation {operation['kind']} of {operation['subject']} goes on: {operation['text']}",
+                         operation["vm_name"] and site.prefix + operation["vm_name"], True)
+        nodes = site.ask(do="nodes")
+        volumes = site.ask(do="volumes")
+        for node in nodes:
+            facts = node["facts"] or {}
+            if node["name"] not in away and not (
+                    site.lab.is_on(node["name"]) and node["state"] == "up" and node["ready"] and node["member"] and facts.get("agent_ok")
+                    and BRIDGE in facts["bridges"] and not node["leaving"]
+                    and all(volume["name"] in facts["volumes"] for volume in volumes if volume["want"] == "online")):
+                raise Unrest(f"{site.prefix}{node['name']} is not up with all that it has", is_work=True)
+        if (status["maintenance"] or {}).get("state") == "running" and not status["maintenance"]["not_before_ms"]:
+            raise Unrest("the maintenance goes on", is_work=True)
+        running = site.running()
+        records = [site.ask(do="vm", name=vm["name"]) for vm in site.ask(do="vms", brief=True)]
+        for record in records:
+            key = site.prefix + record["uuid"]
+            self.records[key], self.vms[key], self.sites[key] = record, facts_of(site, record), site
+            self.at_record(record, self.vms[key]["name"])
+        found = sorted((guest.name, guest.node) for guest in running)
+        recorded = sorted((site.prefix + record["name"], record["owner_name"]) for record in records if record["phase"] == "run")
+        if found != recorded:
+            raise Unrest(f"libvirt has {found}, the records say {recorded}", min(set(found) ^ set(recorded))[0])
+        self.running.update((guest.key, guest) for guest in running)
+        if not site.prefix:
+            self.status, self.nodes, self.volumes = status, nodes, volumes
+
+    def at_record(self, record, name):
+        if is_busy(record) or (record["backup"] or {}).get("job") or record["queued"]:
+            raise Unrest(f"{name} is {record['state']} ({record['phase']}): {record['detail']}", name, True)
+        if record["retry"] and record["retry"]["in_ms"]:
+            raise Unrest(f"{name} is started again: {record['detail']}", name, True)
+        if record["wanted"] == "running" and record["state"] in ("stopped", "saved") and not record["detail"]:
+            raise Unrest(f"{name} should run, is {record['state']}, and nothing says why", name)
+        if record["seen_reason"] == "nospace" and not self.troubles["full"] and record["wanted"] == "running":
+            raise Unrest(f"{name} is paused for lack of space, and there is some", name, True)
+        for replica in replicas_of(record) if not self.troubles["line"] and not record["site"] is None else ():
+            if replica["pending"] and not (replica["paused"] or replica["failures"] or record["site"]["problem"]) \
+                    and record["site"]["state"] == "here":
+                raise Unrest(f"a point of {name} is on its way to {replica['peer']}", name, True)
+
+    def at_guest(self, key):
+        """A guest that is called running must answer on that node, thawed and with the right time."""
+        vm, record, guest = self.vms[key], self.records[key], self.running.get(key)
+        if guest and vm["state"] != "running" and guest.state == "running":
+            raise Unrest(f"{vm['name']} is called {vm['state']}, and runs", vm["name"])
+        if vm["state"] != "running":
+            return
+        try:
+            vm["boot"], behind_s, is_frozen = guest.vitals(ANSWER_S)
+        except Silent as error:
+            raise Unrest(f"{vm['name']} is called running on {vm['node']}, and is silent there; libvirt says {guest.state}",
+                         vm["name"], rule="running") from error
+        if is_frozen:
+            raise Unrest(f"{vm['name']} is frozen", vm["name"], record.get("freeze") == "thaw-owed", "frozen")
+        if behind_s > BEHIND_S and "org.qemu.guest_agent.0" in record["xml"]:
+            raise Unrest(f"the clock of {vm['name']} is behind", vm["name"], rule="clock")
+
+    def mark(self):
+        """Two looks with the same mark have seen the same."""
+        return self.vms, [(record["generation"], record["since_ms"], record["essence"], record["live"]) for record in self.records.values()]
+
+    def complete(self, world):
+        """Adds what is only needed of the look that counts."""
+        near = world.near
+        self.files = {site.prefix + path for site in world.sites for path in site.files()}
+        self.uses = {key: self.files_of(key) for key in self.vms}
+        self.points = {}
+        for site in world.sites:
+            for point in world.points(site):
+                self.points.setdefault(site.prefix + point["uuid"], {})[point["point"]] = point
+        self.maintenance = (self.status["maintenance"] or {}).get("state", "")
+        self.cluster = {
+            "nodes": [node["name"] for node in self.nodes],
+            "drained": [node["name"] for node in self.nodes if node["drained"]],
+            "domains": {node["name"]: node["failure_domain"] for node in self.nodes if node["failure_domain"]},
+            "halted": bool(self.status["cluster"]["halt"]), "disarmed": bool(self.status["cluster"]["disarm"]),
+            "level": self.status["cluster"]["feature_level"],
+            "settings": {setting["name"]: str(setting["value"]) for setting in near.ask(do="settings")},
+            "volumes": {volume["name"]: volume["want"] for volume in self.volumes},
+            "fences": {fence["name"]: {param["key"]: param["value"] for param in fence["params"]} for fence in near.ask(do="fences")},
+            **{table: sorted(row["name"] for row in near.ask(do=table)) for table in ("peers", "keys", "channels")},
+        }
+
+    def files_of(self, key):
+        """Each file that a VM's record names, and the images below those."""
+        record, site = self.records[key], self.sites[key]
+        named = {disk["source"] for hardware in (record["essence"], record["live"]) if hardware for disk in hardware["disks"]}
+        for snapshot in record["snapshots"]:
+            named |= {snapshot["image"], snapshot["definition"], *(layer[end] for layer in snapshot["layers"] for end in ("below", "top"))}
+        return {site.prefix + file for path in (named | {record["image"]}) - {""} for file in site.chain(path)}
+
+    def key(self, name):
+        return next((key for key, facts in self.vms.items() if facts["name"] == name), None)
+
+    def vm(self, name):
+        return self.vms.get(self.key(name))
+
+    def record(self, name):
+        return self.records.get(self.key(name))
+
+    def near_vms(self):
+        return {key: vm for key, vm in self.vms.items() if not self.sites[key].prefix}
+
+    def can_lose_a_node(self):
+        return len(self.cluster["nodes"]) == 3 and not self.cluster["disarmed"] and not self.cluster["halted"] \
+            and self.maintenance not in ("running", "paused")
