@@ -53,8 +53,9 @@ plug_in() {
 }
 
 # show PATH: makes a path of the machine visible in the root being built here.
+# Below /var the empty mount point is left from the last boot.
 show() {
-	if [[ ! -e .$1 ]]; then
+	if [[ ! .$1 -ef $1 ]]; then
 		mkdir -p ".$1"
 		mount --rbind "$1" ".$1"
 	fi
