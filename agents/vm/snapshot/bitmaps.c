@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/snapshot/bitmaps.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <libvirt/libvirt-qemu.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agents/vm/snapshot/active_image.h"
 #include "base/cleanup.h"
@@ -74,4 +76,27 @@ void bitmaps_drop_stale(virDomainPtr domain, const Wire__VmSnapshot *snapshot, u
 void bitmaps_drop_broken(virDomainPtr domain)
 {
 	bitmaps_drop(domain, NULL, NULL);
+}
+
+/* By its header. An image that cannot be read may have some. */
+static bool image_has_bitmaps(const char *path)
+{
+	enum { VERSION_AT = 7, AUTOCLEAR_AT = 95, BITMAPS = 1 };
+	uint8_t header[AUTOCLEAR_AT + 1] = { 0 };
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	bool is_read = fd >= 0 && pread(fd, header, sizeof(header), 0) == sizeof(header);
+
+	if (fd >= 0)
+		close(fd);
+	return !is_read || (header[VERSION_AT] >= 3 && (header[AUTOCLEAR_AT] & BITMAPS));
+}
+
+void bitmaps_drop_broken_below(virDomainPtr domain, const Wire__VmSnapshot *snapshot)
+{
+	for (size_t i = 0; i < snapshot->n_layers; i++)
+		if (strcmp(snapshot->layers[i]->format, "qcow2") == 0 &&
+		    image_has_bitmaps(snapshot->layers[i]->below)) {
+			bitmaps_drop_broken(domain);
+			return;
+		}
 }

@@ -287,6 +287,8 @@ void snapshot_switch(struct snapshot_work *work)
 	} else if (!is_on_new_images(work) && is_on_old_images(work)) {
 		if (work->order->snapshot->backup)
 			renew_bitmaps(work);
+		else
+			bitmaps_drop_broken_below(work->domain, work->order->snapshot);
 		if (freezes)
 			freeze = freeze_guest(work, &remarks);
 		error = order_snapshot(work, &is_refusal);
