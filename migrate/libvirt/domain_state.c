@@ -8,6 +8,7 @@
 
 #include <libvirt/virterror.h>
 
+#include "base/cleanup.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/other_backup.h"
@@ -166,6 +167,23 @@ static void judge_running(virDomainPtr domain, int reason, const struct domain_s
 		observed->job = may_be_ours(domain, &job);
 }
 
+/*
+ * libvirt also calls a guest crashed while it ends or reboots it. One that is dumped first counts
+ * as kept, because it stays if the dump fails.
+ */
+static void judge_crashed(virDomainPtr domain, struct domain_state *observed)
+{
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
+
+	if (xml ? strstr(xml, "<on_crash>destroy<") || strstr(xml, "<on_crash>restart<")
+		: connection_error_code() == VIR_ERR_NO_DOMAIN) {
+		observed->state = DOMAIN_STATE_SHUTTING;
+		return;
+	}
+	observed->state = DOMAIN_STATE_PAUSED;
+	observed->reason = "crashed";
+}
+
 static void domain_state_judge(virDomainPtr domain, const char *uuid,
 			       const struct domain_state_hint *hint, struct domain_state *observed)
 {
@@ -202,9 +220,8 @@ static void domain_state_judge(virDomainPtr domain, const char *uuid,
 	case VIR_DOMAIN_SHUTDOWN:
 		observed->state = DOMAIN_STATE_SHUTTING;
 		break;
-	case VIR_DOMAIN_CRASHED: /* kept by on_crash=preserve */
-		observed->state = DOMAIN_STATE_PAUSED;
-		observed->reason = "crashed";
+	case VIR_DOMAIN_CRASHED:
+		judge_crashed(domain, observed);
 		break;
 	case VIR_DOMAIN_SHUTOFF:
 		look_for_process(uuid, observed);
