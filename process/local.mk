@@ -21,6 +21,8 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/priority.c \
 	%D%/priority.h \
 	%D%/run.c \
+	%D%/spare_space.c \
+	%D%/spare_space.h \
 	%D%/tcp_probe.c \
 	%D%/tcp_probe.h \
 	%D%/run.h
@@ -31,4 +33,5 @@ unit_tests += \
 	tests/unit/process/test_clock \
 	tests/unit/process/test_merge_space \
 	tests/unit/process/test_node_log \
-	tests/unit/process/test_run
+	tests/unit/process/test_run \
+	tests/unit/process/test_spare_space

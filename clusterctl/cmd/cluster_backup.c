@@ -49,12 +49,14 @@ static bool is_root(struct ctl_error *ret_error)
 	return geteuid() == 0;
 }
 
-static int plan_backup(struct ctl *ctl, const char *what)
+static int plan_backup(struct ctl *ctl, bool must_be_enabled, const char *what)
 {
 	_cleanup_(save_state_free) struct save_state state = { 0 };
 	struct ctl_error error = { 0 };
 
-	if (!save_state_ask(ctl, &state, &error) || !save_store_is_here(&state, &error))
+	if (!save_state_ask(ctl, &state, &error) ||
+	    (must_be_enabled && !save_is_enabled(&state, &error)) ||
+	    !save_store_is_here(&state, &error))
 		return ctl_fail(ctl, &error);
 	if (ctl->json)
 		return ctl_print_json(json_pack("{s:n,s:s}", "file", "store",
@@ -69,8 +71,9 @@ int cmd_cluster_backup_now(struct ctl *ctl, const struct cli_call *call)
 
 	if (!is_root(&error))
 		return ctl_fail(ctl, &error);
-	return cli_has(call, "plan") ? plan_backup(ctl, "a backup would go to")
-				     : save_and_tell(ctl, cli_has(call, "due"));
+	if (cli_has(call, "plan"))
+		return plan_backup(ctl, !cli_has(call, "due"), "a backup would go to");
+	return save_and_tell(ctl, cli_has(call, "due"));
 }
 
 /* ---- enable and disable ---- */
@@ -100,7 +103,7 @@ int cmd_cluster_backup_enable(struct ctl *ctl, const struct cli_call *call)
 	if (!is_root(&error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan"))
-		return plan_backup(ctl, "it would ask for a passphrase, and back up to");
+		return plan_backup(ctl, false, "it would ask for a passphrase, and back up to");
 	if (!save_state_ask(ctl, &state, &error) || !save_store_is_here(&state, &error))
 		return ctl_fail(ctl, &error);
 	if (field_true(state.backup, "enabled"))

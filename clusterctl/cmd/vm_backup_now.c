@@ -4,6 +4,17 @@
 #include "clusterctl/backup/forecast.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/report/snapshot_steps.h"
+
+/* A guest that has a process is backed up from a snapshot. */
+static bool backup_may_begin(struct ctl *ctl, const char *name, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *vm = NULL;
+
+	return ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm,
+			      ret_error) &&
+	       (!field_is(vm, "phase", "run") || snapshot_steps_may_fit(vm, ret_error));
+}
 
 int cmd_vm_backup_now(struct ctl *ctl, const struct cli_call *call)
 {
@@ -16,6 +27,10 @@ int cmd_vm_backup_now(struct ctl *ctl, const struct cli_call *call)
 
 	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
 		return ctl_fail(ctl, &error);
+	if (cli_has(call, "plan") && !backup_may_begin(ctl, change.name, &error)) {
+		json_decref(verdict);
+		return ctl_fail(ctl, &error);
+	}
 	/* Only now, so that a store that hangs on this machine prevents no backup. */
 	forecast_removals(ctl, change.name);
 	return change_conclude(ctl, verdict, &change);

@@ -21,6 +21,7 @@
 #include "domain/definition.h"
 #include "domain/device/disk_image.h"
 #include "domain/volume_path.h"
+#include "process/spare_space.h"
 
 enum { MIB = 1 << 20, EXTENT = 4 * MIB };
 
@@ -250,18 +251,49 @@ static void drop_left_device(struct ctl *ctl, const struct disk_move *move, cons
 	ctl_error_free(&error);
 }
 
-/* Whether the disk had all its space, and its new file is to have that, too. */
-static bool move_keeps_reservation(const struct disk_move *move)
+/* True also if the definition cannot be read, which asks for less space. */
+static bool moving_disk_discards(const struct disk_move *move)
 {
 	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
 	const char *xml = field_text(move->record, "xml");
 	char why[DOMAIN_WHY_SIZE];
 
+	return domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) != 0 ||
+	       domain_disk_image_discards(hardware, field_text(move->disk, "target"));
+}
+
+/* True also if this machine does not see the image or the volume: the VM's node checks again. */
+static bool copy_may_fit(const struct disk_move *move, struct ctl_error *ret_error)
+{
+	const json_t *chain = json_object_get(move->disk, "chain");
+	size_t n = json_array_size(chain);
+	_cleanup_(freep) const char **below = mem_new_array(const char *, n + 1);
+	const char *format = field_text(move->disk, "format");
+	const struct image_copy copy = {
+		.source = field_text(move->disk, "source"), .format = format,
+		.to_format = move->format ? move->format : format, .chain = below, .n_chain = n,
+		.bytes = move->size.bytes, .discards = moving_disk_discards(move),
+	};
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct copy_space space = { 0 };
+
+	for (size_t i = 0; i < n; i++)
+		below[i] = json_string_value(json_array_get(chain, i));
+	if (move->device.n || !copy.bytes || spare_space_measure_copy(&copy, &space) < 0 ||
+	    spare_space_check_copy(field_text(move->volume, "target"), "", &space, &why) != -ENOSPC)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity", "disk %s would stay %s: %s",
+				    move->target, copy.source, buf_str(&why));
+	return false;
+}
+
+/* Whether the disk had all its space, and its new file is to have that, too. */
+static bool move_keeps_reservation(const struct disk_move *move)
+{
 	return !move->device.n && move->size.bytes &&
 	       (image_size_is_reserved(&move->size) ||
 		volume_disk_is_for(find_present_volume(move))) &&
-	       domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0 &&
-	       !domain_disk_image_discards(hardware, field_text(move->disk, "target"));
+	       !moving_disk_discards(move);
 }
 
 /* QEMU leaves holes for zeros, and the agent reserves nothing where that takes long. */
@@ -320,7 +352,8 @@ static int disk_move_run(struct ctl *ctl, const struct cli_call *call, const cha
 	json_t *verdict = NULL;
 	int exit;
 
-	if (!disk_move_prepare(ctl, call, &move, &error))
+	if (!disk_move_prepare(ctl, call, &move, &error) ||
+	    (cli_has(call, "plan") && !copy_may_fit(&move, &error)))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan")) {
 		json_t *request = disk_move_request(call, &move, move.device.n);

@@ -83,6 +83,10 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 		warn_of_vss(vm, verdict);
 	if (!cli_has(call, "plan"))
 		return change_conclude(ctl, verdict, &change);
+	if (!snapshot_steps_may_fit(vm, &error)) {
+		json_decref(verdict);
+		return ctl_fail(ctl, &error);
+	}
 	steps = json_array();
 	snapshot_steps_add(steps, vm, memory, freeze);
 	return conclude_plan(ctl, verdict, steps, &change);

@@ -267,6 +267,15 @@ static void report_outcome(const struct saving *saving, const char *problem)
 	ctl_error_free(&error);
 }
 
+bool save_is_enabled(const struct save_state *state, struct ctl_error *ret_error)
+{
+	if (field_true(state->backup, "enabled"))
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "the cluster's own backup is off: "
+				    "type clusterctl cluster backup enable");
+	return false;
+}
+
 bool save_cluster(struct ctl *ctl, bool if_due, char **ret_path, struct ctl_error *ret_error)
 {
 	_cleanup_(saving_free) struct saving saving = { ctl, if_due, .lock = -1 };
@@ -276,11 +285,8 @@ bool save_cluster(struct ctl *ctl, bool if_due, char **ret_path, struct ctl_erro
 		return false;
 	if (!is_wanted(&saving))
 		return true;
-	if (!field_true(saving.state.backup, "enabled")) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "the cluster's own backup "
-					    "is off: type clusterctl cluster backup enable");
+	if (!save_is_enabled(&saving.state, ret_error))
 		return false;
-	}
 	ok = attempt(&saving, ret_error);
 	if (saving.is_busy && if_due) {
 		ctl_error_free(ret_error);

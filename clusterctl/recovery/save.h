@@ -15,6 +15,7 @@ struct save_state {
 /* The caller frees *ret in any case. It may hold an earlier answer. */
 bool save_state_ask(struct ctl *ctl, struct save_state *ret, struct ctl_error *ret_error);
 void save_state_free(struct save_state *state);
+bool save_is_enabled(const struct save_state *state, struct ctl_error *ret_error);
 /* Whether there is a store, and it is mounted here and answers. */
 bool save_store_is_here(const struct save_state *state, struct ctl_error *ret_error);
 

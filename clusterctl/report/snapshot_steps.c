@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/report/snapshot_steps.h"
 
+#include <errno.h>
 #include <sys/stat.h>
 
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/session.h"
+#include "process/spare_space.h"
 
 #define STEP(...) json_array_append_new(steps, json_sprintf(__VA_ARGS__))
 
@@ -53,6 +55,26 @@ static void step_of_taking(json_t *steps, const json_t *vm, bool memory, bool fr
 		     "it; else the snapshot has them as after a power failure.");
 	else
 		STEP("The guest runs on; the snapshot has its disks as after a power failure.");
+}
+
+bool snapshot_steps_may_fit(const json_t *vm, struct ctl_error *ret_error)
+{
+	const json_t *live = json_object_get(vm, "live"), *disk;
+	const json_t *hardware = json_is_object(live) ? live : json_object_get(vm, "essence");
+	size_t i;
+
+	json_array_foreach(json_object_get(hardware, "disks"), i, disk) {
+		_cleanup_(buf_free) struct buf why = { 0 };
+
+		if (field_true(disk, "readonly") || field_true(disk, "cdrom") ||
+		    !field_is(disk, "kind", "file") ||
+		    spare_space_check_snapshot(field_text(disk, "source"), 0, &why) != -ENOSPC)
+			continue;
+		*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
+					    "no snapshot would be taken: %s", buf_str(&why));
+		return false;
+	}
+	return true;
 }
 
 void snapshot_steps_add(json_t *steps, const json_t *vm, bool memory, bool freeze)

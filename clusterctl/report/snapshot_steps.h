@@ -9,6 +9,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "clusterctl/client/session.h"
+
+/* True also if this machine does not see the images: the VM's node checks again. */
+bool snapshot_steps_may_fit(const json_t *vm, struct ctl_error *ret_error);
+
 void snapshot_steps_add(json_t *steps, const json_t *vm, bool memory, bool freeze);
 void snapshot_steps_remove(json_t *steps, const json_t *vm, const json_t *snapshot, bool forget);
 /* Only its files. */

@@ -10,13 +10,12 @@
 #include "agents/vm/snapshot/layer_file.h"
 #include "agents/vm/snapshot/work.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "domain/device/disk_image.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/saved_memory.h"
+#include "process/spare_space.h"
 
 enum { FREEZE_DEFAULT_S = 60, SHORT_JOB_MS = 1000 };
-enum { FULL_PERCENT = 95 };
 
 static size_t count_disks_on(const struct snapshot_work *work, bool top)
 {
@@ -64,16 +63,11 @@ static bool refuse_file(struct snapshot_work *work, const char *path, int r)
 
 static bool volume_has_room(struct snapshot_work *work, const char *path, uint64_t bytes)
 {
-	char text[TEXT_QUANTITY_SIZE];
-	struct layer_room room;
+	_cleanup_(buf_free) struct buf why = { 0 };
 
-	if (refuse_file(work, path, layer_file_room(path, &room)))
-		return false;
-	if (room.free > bytes + room.total / 100 * (100 - FULL_PERCENT))
+	if (spare_space_check_snapshot(path, bytes, &why) == 0)
 		return true;
-	outcome_set(&work->outcome, OUTCOME_REFUSED,
-		    "the volume of %.300s has %s left, and would be more than %d %% full: free "
-		    "some space first", path, text_format_bytes(text, room.free), FULL_PERCENT);
+	outcome_set(&work->outcome, OUTCOME_REFUSED, "%s", buf_str(&why));
 	return false;
 }
 
