@@ -291,7 +291,7 @@ static void open_ports(void)
 		device = open_device(slot, SERIAL_ID);
 	out32(device + FEATURES, MULTIPORT);
 	open_ring(&control_ring, device, 3);
-	for (uint16_t i = 0; i < PORTS; i++) {
+	for (uint32_t i = 0; i < PORTS; i++) {
 		open_ring(&ports[i].in, device, (uint16_t)(i ? 2 * i + 2 : 0));
 		open_ring(&ports[i].out, device, (uint16_t)(i ? 2 * i + 3 : 1));
 	}

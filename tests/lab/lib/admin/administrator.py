@@ -10,6 +10,7 @@ from benchlib import say
 
 from . import cluster_steps, data_steps, events, hardware_steps, judge, life_steps, site_steps
 from .finding import OF_ANSWERS, Finding
+from .look import keeps_failing
 from .model import Model
 from .step import KINDS
 from .world import NODES, bare
@@ -86,6 +87,9 @@ class Administrator:
 
     def draw(self, seed, number):
         chance = random.Random(f"{seed} {number}")
+        for key, record in self.look.records.items():
+            if keeps_failing(record):
+                return Turn([life_steps.Stop(number, vm=self.look.vms[key]["name"], words=[])])
         last = self.turns[-1].steps if self.turns else []
         if len(last) == 1 and "advised" not in last[0].args and (advice := judge.advice_of(last[0], self.look, number)):
             return Turn([advice])

@@ -139,7 +139,7 @@ class IsoGoes(Surroundings):
 
 
 class IsoComes(Surroundings):
-    command, weight = "an ISO is put back", 4
+    command, weight = "an ISO is put back", 2.5
 
     @classmethod
     def draw(cls, chance, look, number):

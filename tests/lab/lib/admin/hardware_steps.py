@@ -91,7 +91,7 @@ class DiskAdd(Hardware):
             return None
         return {"target": target_of(number),
                 "words": [f"{chance.choice(volumes_for(vm['name']))}:2M", "--target", target_of(number),
-                          *maybe(chance, 0.4, "--format", "raw"), *maybe(chance, 0.3, "--next-start")]}
+                          *maybe(chance, 0.4, "--format", "raw"), *maybe(chance, 0.45, "--next-start")]}
 
     @classmethod
     def from_advice(cls, words):

@@ -12,6 +12,7 @@ from .world import ISOS, bare, twin
 
 # Words that can be arguments of an advised command, besides the names of VMs.
 ARGUMENT = re.compile(r"--[a-z-]+|[a-z_]+=[a-z0-9,]*|n\d|s\d+|vd[a-z]+|shared|second")
+FULL = re.compile("No space left|the store has no room")
 DELETION = re.compile(r"\b(?:remove|delete) (?:that|this|these|those|it|them|/)")
 
 
@@ -185,6 +186,8 @@ class Judge:
         if step.plan and step.answer.status != 6 and (step.plan.status == 0) != (step.answer.status == 0) \
                 and not self.is_unforeseeable(step):
             step.wrong("plan", f"the plan had said otherwise: {step.plan}")
+        if isinstance(step, events.GuestCrashes) and "kept for a dump" in self.told and self.after.vm(step.vm)["state"] != "crashed":
+            raise Finding("status", f"an event says that {step.vm} is kept for a dump, and it is {self.after.vm(step.vm)['state']}")
         if step.answer.status:
             step.judge_failure(self.before)
             return
@@ -199,7 +202,7 @@ class Judge:
         """No plan knows when the space ends, or whether the line works. A measurement needs a guest that runs."""
         if step.plan.status:
             return step.command == "vm migrate" and self.before.vm(step.vm)["state"] != "running"
-        return bool(self.before.troubles["line"]) or bool(self.before.troubles["full"]) and "No space" in step.answer.text
+        return bool(self.before.troubles["line"]) or bool(self.before.troubles["full"]) and bool(FULL.search(step.answer.text))
 
     def has_its_effect(self, step):
         """Beside another step, that holds for the facts which the other one cannot change."""

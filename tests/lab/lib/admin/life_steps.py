@@ -69,13 +69,13 @@ class Add(Creating):
     def draw(cls, chance, look, number):
         if not has_room(look, MOST_VMS - 1):
             return None
-        settings = maybe(chance, 0.3, "--set", chance.choice(["together=t", "together=t", "apart=a"])) + \
-            maybe(chance, 0.2, "--set", "backup=sun 03:00") + maybe(chance, 0.2, "--set", "drain=quick")
+        settings = maybe(chance, 0.55, "--set", chance.choice(["together=t"] * 3 + ["apart=a"])) + \
+            maybe(chance, 0.5, "--set", "backup=sun 03:00") + maybe(chance, 0.2, "--set", "drain=quick")
         return {"new": free_name(chance, look), "has_agent": chance.random() < 0.6, "volume": chance.choice(["shared", "second"]),
-                "image": chance.choice(["raw", "qcow2", "allocated"] * 3 + ["on a base", "on a local base", "local"]),
+                "image": chance.choice(["raw", "qcow2", "allocated"] * 2 + ["on a base", "on a local base", "local"]),
                 "on_crash": chance.choice(["destroy", "preserve"]), "words": maybe(chance, 0.25, "--stopped") + settings,
-                "devices": [chance.choice(["empty drive", "CD"]), *maybe(chance, 0.25, "read-only disk"),
-                            *maybe(chance, 0.25, "screen"), *maybe(chance, 0.2, "card")]}
+                "devices": [chance.choice(["empty drive", "CD", "CD"]), *maybe(chance, 0.4, "read-only disk"),
+                            *maybe(chance, 0.35, "screen"), *maybe(chance, 0.2, "card")]}
 
     def make_image(self, world, folder):
         """Returns its path and format. Local files are those of the last node."""
@@ -149,7 +149,7 @@ class Clone(Creating):
             return None
         linked = maybe(chance, 0.7 if look.vm(args["vm"])["is_template"] else 0.05, "--linked")
         return {**args, "new": free_name(chance, look, args["vm"]),
-                "words": linked + maybe(chance, 0.3, "--stopped") + maybe(chance, 0.4, "--cloud-init", "user=admin")
+                "words": linked + maybe(chance, 0.3, "--stopped") + maybe(chance, 0.6, "--cloud-init", "user=admin")
                 + maybe(chance, 0.3, "--volume", chance.choice(volumes_for(args["vm"])))}
 
     def words(self, world, before):

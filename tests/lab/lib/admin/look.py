@@ -21,6 +21,11 @@ def replicas_of(record):
     return (record["site"] or {}).get("replicas", [])
 
 
+def keeps_failing(record):
+    """Its next start is so far away that the administrator stops it, and does not wait."""
+    return bool(record["retry"]) and record["retry"]["in_ms"] > 6000
+
+
 def is_busy(record):
     return record["phase"] not in AT_REST or record["state"] == "unknown" or bool(record["op"])
 
@@ -93,7 +98,7 @@ class Look:
         for record in records:
             key = site.prefix + record["uuid"]
             self.records[key], self.vms[key], self.sites[key] = record, facts_of(site, record), site
-            self.at_record(record, self.vms[key]["name"])
+            self.at_record(record, self.vms[key]["name"], status["cluster"]["halt"])
         found = sorted((guest.name, guest.node) for guest in running)
         recorded = sorted((site.prefix + record["name"], record["owner_name"]) for record in records if record["phase"] == "run")
         if found != recorded:
@@ -102,16 +107,16 @@ class Look:
         if not site.prefix:
             self.status, self.nodes, self.volumes = status, nodes, volumes
 
-    def at_record(self, record, name):
+    def at_record(self, record, name, halt):
         if is_busy(record) or (record["backup"] or {}).get("job") or record["queued"]:
             raise Unrest(f"{name} is {record['state']} ({record['phase']}): {record['detail']}", name, True)
-        if record["retry"] and record["retry"]["in_ms"]:
+        if record["retry"] and record["retry"]["in_ms"] and not keeps_failing(record):
             raise Unrest(f"{name} is started again: {record['detail']}", name, True)
-        if record["wanted"] == "running" and record["state"] in ("stopped", "saved") and not record["detail"]:
+        if record["wanted"] == "running" and record["state"] in ("stopped", "saved") and not record["detail"] and not halt:
             raise Unrest(f"{name} should run, is {record['state']}, and nothing says why", name)
         if record["seen_reason"] == "nospace" and not self.troubles["full"] and record["wanted"] == "running":
             raise Unrest(f"{name} is paused for lack of space, and there is some", name, True)
-        for replica in replicas_of(record) if not self.troubles["line"] and not record["site"] is None else ():
+        for replica in replicas_of(record) if not self.troubles["line"] else ():
             if replica["pending"] and not (replica["paused"] or replica["failures"] or record["site"]["problem"]) \
                     and record["site"]["state"] == "here":
                 raise Unrest(f"a point of {name} is on its way to {replica['peer']}", name, True)

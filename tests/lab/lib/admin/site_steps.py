@@ -17,6 +17,11 @@ class ReplicaAdd(Step):
     command, weight, shapes, changes = "replica add", 14, BOTH, {"replicas"}
     suits = staticmethod(lambda vm: not vm["replicas"] and not vm["name"].endswith("-test"))
 
+    @classmethod
+    def draw(cls, chance, look, number):
+        """It waits 15 s for a peer that does not answer."""
+        return None if look.troubles["line"] and chance.random() < 0.99 else super().draw(chance, look, number)
+
     def words(self, world, before):
         """No point is made by the clock."""
         return [bare(self.vm), "--to", world.peers[self.site(world).prefix][0], *["--every", "1d"] * (world.shape == "sites")]

@@ -11,7 +11,7 @@ FILLER = ".filler"
 
 
 def run(*command):
-    subprocess.run(list(map(str, command)), check=True, stdin=subprocess.DEVNULL)
+    subprocess.run(list(map(str, command)), check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
 
 def put_in_memory(folder):
