@@ -8,7 +8,7 @@
 
 # A case may have more patience: limit_s=300 until_true ...
 # shellcheck disable=SC2154
-if grep -q '^walls=vm$' "$lab_dir/settings"; then limit_s=600; else limit_s=120; fi
+if grep -qs '^walls=vm$' "$lab_dir/settings"; then limit_s=600; else limit_s=120; fi
 # The node that clusterctl is run on.
 via=n1
 
@@ -65,7 +65,9 @@ always() { # LOOKS WHAT COMMAND...
 }
 
 equal() { # WHAT EXPECTED SEEN
-	[[ $2 == "$3" ]] || fail "$1: expected '$2', saw '${3:0:300}'"
+	[[ $2 != "$3" ]] || return 0
+	[[ $2 == *$'\n'* ]] || fail "$1: expected '$2', saw '${3:0:300}'"
+	fail "$1: expected <, saw >: $(diff <(echo "$2") <(echo "$3") | grep '^[<>]' | tr -s ' \t\n' ' ' | cut -c 1-600)"
 }
 
 differ() { # WHAT ONE OTHER

@@ -63,8 +63,8 @@ done
 equal "the records after all that" "$before" "$(records)"
 
 note "no capacity: one more guest, too large for any node"
-sed 's|<name>.*<|<name>bad-huge<|; /<uuid>/d; s|<memory .*|<memory unit="MiB">900000</memory>|; s|disks/bad-input|disks/bad-huge|' \
-	"$xml" >"$scratch/bad.xml"
+# It has its disk, because the report of a missing one would change the records at some moment.
+lab guest bad-huge | sed 's|<memory .*|<memory unit="MiB">900000</memory>|' >"$scratch/bad.xml"
 done_ add_file --stopped
 before=$(records)
 refused 1 'MiB' ctl vm start bad-huge
