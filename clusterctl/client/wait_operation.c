@@ -15,7 +15,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum { POLL_MS = 100, LINE_MS = 500, ALONE_MS = 30000 };
+enum { POLL_MS = 100, WAITED_PART = 50, LINE_MS = 500, ALONE_MS = 30000 };
 
 static volatile sig_atomic_t interrupted;
 
@@ -248,12 +248,17 @@ static bool operation_poll(struct ctl *ctl, json_int_t id, json_t **ret_operatio
 	return false;
 }
 
-/* The time until the next query, or until the deadline if that comes first. */
-static uint64_t poll_pause_ms(const struct ctl *ctl)
+/*
+ * The time until the next query, or until the deadline if that comes first. It grows with the wait,
+ * because the queries take time from a node that is slow already.
+ */
+static uint64_t poll_pause_ms(const struct ctl *ctl, uint64_t waited_ms)
 {
-	uint64_t left_ms = ctl->end_ms ? (uint64_t)clock_until(ctl->end_ms) : POLL_MS;
+	uint64_t part_ms = waited_ms / WAITED_PART;
+	uint64_t pause_ms = part_ms < POLL_MS ? POLL_MS : part_ms < LINE_MS ? part_ms : LINE_MS;
+	uint64_t left_ms = ctl->end_ms ? (uint64_t)clock_until(ctl->end_ms) : pause_ms;
 
-	return left_ms < POLL_MS ? left_ms : POLL_MS;
+	return left_ms < pause_ms ? left_ms : pause_ms;
 }
 
 /*
@@ -307,7 +312,7 @@ static bool wait_for_end(struct ctl *ctl, json_int_t id, json_t **operation,
 			shown_ms = clock_ms();
 			show_line(ctl, *operation, shown_ms - begun_ms);
 		}
-		clock_sleep(poll_pause_ms(ctl));
+		clock_sleep(poll_pause_ms(ctl, clock_ms() - begun_ms));
 	}
 }
 
