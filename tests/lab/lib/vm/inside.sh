@@ -59,26 +59,12 @@ prepare_storage() {
 	ln -s ../dlm-control ../dlm-monitor ../dlm_plock /dev/misc/
 }
 
-# With the first machine under KVM, and after the last, Linux changes an instruction of its scheduler. QEMU 7.2
-# may go on with a state that this had on the way, if the other processor came by just then, and the node hangs.
-# So there is one of them always, from before there is another processor.
-keep_a_machine() {
-	read -r < <(exec /usr/bin/python3 -I -c '
-import fcntl, signal
-kvm = open("/dev/kvm", "rb+", buffering=0)
-machine = fcntl.ioctl(kvm, 0xAE01, 0)  # KVM_CREATE_VM
-print("there", flush=True)
-signal.pause()')
-	echo 1 >/sys/devices/system/cpu/cpu1/online
-}
-
 # One that cannot boot is off, so that this is seen.
 trap 'echo o >/proc/sysrq-trigger; sleep 60' EXIT
 # Without a udev, devices have the names that the kernel gives them, in the order of lib/vm/node.sh.
 mount_all
 hostname "$node"
 modprobe -a virtio_net kvm-amd
-keep_a_machine
 echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6
 networks=(10.77.0 10.78.0)
 for way in ${storage:+$storage_ways}; do

@@ -58,11 +58,14 @@ mapfile -t devices < <(
 	share shared "$dir/shared" ""
 )
 kernel_options="console=ttyS0 quiet loglevel=1 mitigations=off cryptomgr.notests no_timer_check"
-kernel_options+=" tsc=unstable clocksource=hpet maxcpus=1 lab.home=$lab_home lab.dir=$dir lab.node=$node"
+# QEMU translates a program again for each address at which it is loaded, so addresses are not random.
+kernel_options+=" norandmaps randomize_kstack_offset=off init_on_alloc=0 nowatchdog"
+kernel_options+=" tsc=unstable clocksource=hpet lab.home=$lab_home lab.dir=$dir lab.node=$node"
 rm -f "$place/broken"
 status=0
+# A second CPU would cost two thirds more: each spins while it waits for the other, which may not be running.
 qemu-system-x86_64 -name "$node" -nodefaults -no-user-config -display none \
-	-accel tcg,thread=multi -cpu "$(cpu_of "$node"),+svm,+npt" -smp 2 -m "$memory_mib" \
+	-accel tcg -cpu "$(cpu_of "$node"),+svm,+npt" -smp 1 -m "$memory_mib" \
 	-kernel "$dir/machine/vmlinux" -initrd "$dir/machine/initrd" -append "$kernel_options" \
 	-serial stdio -chardev "pipe,id=monitor,path=$place/monitor" -mon monitor "${devices[@]}" || status=$?
 # The plug pulled is 0. All else is the emulator's own end, and no fault of what ran in it.
