@@ -44,7 +44,7 @@ LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words \
-	%D%/lab/check-administered %D%/tools/test-check %D%/tools/test-checkers
+	%D%/lab/check-administered %D%/lab/check-sets %D%/tools/test-check %D%/tools/test-checkers
 # The simulator takes longest, and so begins first.
 TESTS = %D%/sim/check-sim $(unit_tests) $(checkers)
 dist_check_SCRIPTS += $(checkers)

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# run-case.sh NAME: one case, in the lab that $lab_dir names. The reason of a
+# run-case.sh NAME: one case, in the lab that $lab_dir names, if it wants one. The reason of a
 # failure goes to descriptor 3, everything else to the log that is its output.
+# shellcheck disable=SC2154
 set -Eeuo pipefail
 
 lab_home=${BASH_SOURCE[0]%/lib/*}
@@ -11,8 +12,9 @@ trap 'fail "line $LINENO of ${BASH_SOURCE[0]##*/} failed: $BASH_COMMAND"' ERR
 
 # shellcheck disable=SC1091
 . "$lab_home/lib/testlib.sh"
-case_begin
+has_lab=$([[ ! -d $lab_dir ]] || echo yes)
+[[ -z $has_lab ]] || case_begin
 # shellcheck disable=SC1090
 . "$lab_home"/cases/*/"$1.sh"
-case_end
+[[ -z $has_lab ]] || case_end
 note "ok"

@@ -2,6 +2,8 @@
 # the programs of doc/vm-backups.md take points to restic and rclone; the store is lost, and their copies restore the VM
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 1
+# set: long
+# setup: extra
 . "$lab_home/lib/steps.sh"
 . "$lab_home/lib/backups.sh"
 need_programs restic:restic rclone:rclone

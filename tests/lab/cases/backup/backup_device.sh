@@ -2,6 +2,7 @@
 # a disk that is a block device is tracked, and backed up while its guest runs, moves and is powered off
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 # limit: 900
 . "$lab_home/lib/steps.sh"
 . "$lab_home/lib/backups.sh"

@@ -2,6 +2,7 @@
 # the line to the second site is cut while points travel, then the source dies: the last point there is true
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 1 --far 1
+# set: long
 # limit: 1500
 # LAB_CUTS says how often, LAB_SEED when; 100 need LAB_LIMIT=20000, too.
 . "$lab_home/lib/steps.sh"

@@ -2,6 +2,7 @@
 # a switch is killed again and again, typed twice at once, and cut off after the hand-over: the VM runs once and loses nothing
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 1 --far 1
+# set: long
 # limit: 900
 . "$lab_home/lib/steps.sh"
 . "$lab_home/lib/backups.sh"

@@ -2,6 +2,7 @@
 # one node goes on when the others are gone for good, and a backup when all stores are
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 # limit: 420
 may_fence n2 n3
 via=n1

@@ -2,6 +2,7 @@
 # 32 nodes join; one dies, then the leader, then a rack; the switch flaps; all get the next version
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 32 --create --token 3000 --no-realtime
+# set: long
 # limit: 3600
 limit_s=600
 rack_size=8

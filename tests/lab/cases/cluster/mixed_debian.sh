@@ -2,6 +2,7 @@
 # Debian 12 and 13 in one cluster: guests move and restart both ways, or are refused for their machine type
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh --other-debian n3
+# set: long
 # limit: 600
 name=mixed plain=mixed-plain pinned=mixed-pinned
 release() { lab exec "$1" sed -n 's/^VERSION_ID="\(.*\)"/\1/p' /etc/os-release; }

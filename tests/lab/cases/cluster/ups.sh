@@ -1,8 +1,9 @@
 # shellcheck shell=bash disable=SC2154
 # NUT reports a low battery: VMs stop by priority and deadline, the nodes go off, and all comes back with the power
 # SPDX-License-Identifier: GPL-2.0-or-later
-# set: more
+# set: long
 # lab: fresh
+# setup: extra
 need_programs upsd:nut-server upsmon:nut-client
 with_nut() { lab exec "$1" env NUT_CONFPATH=/run/nut sh -ec "exec 3>&-; mkdir -p /run/nut; $2"; }
 battery() { with_nut n1 "echo ups.status: $1 >/run/nut/ups.seq"; }

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # the whole cluster is stopped, its nodes are switched off, and what ran goes on
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 add_on stop-db n1
 add_on stop-web n2 --set after=stop-db
 add stop-idle --stopped

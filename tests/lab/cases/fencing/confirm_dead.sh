@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a node died with its power device: somebody vouches for that, and its VMs start elsewhere
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 # limit: 600
 may_fence n3
 not_running_anywhere() { no_qemu n1 word && no_qemu n2 word; }

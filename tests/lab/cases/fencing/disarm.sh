@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # work on the switch: nobody is fenced for it, and all is as it was afterwards
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 # limit: 600
 told() { ctl incident show --json | field "$1"; }
 

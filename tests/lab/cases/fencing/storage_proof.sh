@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2154
 # a node out of the network, whose power device is silent, too: its guest starts elsewhere, for it can write no more
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: vm -n 3 --storage=lio --lun-size 1024
-# set: storage
+# lab: vm --cpu n1=EPYC --cpu n2=Westmere --cpu n3=Skylake-Server --storage=lio --lun-size 384 --token 20000
+# set: machines
 # limit: 2400
 . "$lab_home/lib/volumes.sh"
 name=on-lun

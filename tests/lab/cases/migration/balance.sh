@@ -2,6 +2,7 @@
 # a node that is too busy for a while: what is recommended, and a VM that leaves it by itself
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: core
 # limit: 900
 #
 # The case derives the limit for a busy node from the load of two guests that never rest.

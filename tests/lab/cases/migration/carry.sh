@@ -2,6 +2,7 @@
 # balance --now and consolidate --now: what they say they would do, they do
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 on() { ctl vm list --json | field "sum(vm['owner_name'] == '$1' for vm in d)"; }
 moves() { ctl "$1" --json | field "len(d['moves'])"; }
 is_even() { (($(on n1) && $(on n2) && $(on n3))); }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a node is drained: each VM leaves it in its own way, or stays; near the deadline with a longer pause
 # SPDX-License-Identifier: GPL-2.0-or-later
-# set: more
+# set: core
 # limit: 840
 declare -A first_boot
 names="drain-live drain-quick drain-stop drain-leave"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a guest that changes its memory as fast as it is copied: foretold, given up, or ended by a longer pause
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 name=endless
 longer='it (changes its memory as fast as it is copied: that )?needs a pause of .*, more than downtime allows'
 

@@ -2,7 +2,7 @@
 # a migration of more than 64 GiB arrives at a QEMU that runs as libvirt-qemu under AppArmor
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm -n 2 --create
-# set: machines
+# set: long
 # limit: 1500
 . "$lab_home/lib/aged_tls.sh"
 name=confined

@@ -2,7 +2,7 @@
 # a QEMU that runs as libvirt-qemu under AppArmor can have the second monitor of a post-copy
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm -n 1
-# set: machines
+# set: long
 # limit: 900
 # A guest in an emulated node is too slow to need a post-copy, so this one is started by hand with that option.
 name=monitored uuid=6a1b0000-0000-4000-8000-000000000001

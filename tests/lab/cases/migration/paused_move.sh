@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a paused guest is moved with its memory, and not when QEMU would end it: before it has run after a live move
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 name=paused_move
 qemu=$(lab exec n1 qemu-system-x86_64 --version | sed -n 's/^QEMU emulator version \([0-9]*\).*/\1/p')
 add_on $name n1

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # processors of two vendors and two generations: what guests under KVM are shown, and where they can go
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: vm --cpu n1=EPYC --cpu n2=Westmere --cpu n3=Skylake-Server --storage --token 20000
+# lab: vm --cpu n1=EPYC --cpu n2=Westmere --cpu n3=Skylake-Server --storage=lio --lun-size 384 --token 20000
 # set: machines
 # limit: 1500
 name=on-intel

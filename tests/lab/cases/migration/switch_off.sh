@@ -2,6 +2,7 @@
 # systemd switches a machine off: its VMs leave before anything that they need is stopped
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 #
 # The node's own services go on as ever; systemd is told of others by their names, which only write
 # down when they are stopped, and whether the VM was still here then. It knows no unit but these and

@@ -2,6 +2,7 @@
 # live migration with TLS: of the memory, and of the connection; what is missing or wrong is named
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 name=tls
 pki=$scratch/pki
 pki_of() { echo "$lab_dir/nodes/$1/etc/pki"; }

@@ -2,6 +2,7 @@
 # QEMU, the agents, libvirtd, clusterd or a node dies while a VM moves with its local disks
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 # limit: 900
 . "$lab_home/lib/local_disks.sh"
 name=stepper

@@ -2,6 +2,7 @@
 # the destination falls silent while local disks are copied, and the guest goes on writing
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 # limit: 400
 . "$lab_home/lib/local_disks.sh"
 name=stepper

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a volume without room stops the guest that writes, and only it; it goes on when there is some
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 # limit: 480
 small=/var/small name=full-volume other=full-volume-not
 

@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2154
 # a volume on a SAN: one command, and all nodes have it; it outlives a node that loses its power
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: vm --cpu n1=EPYC --cpu n2=Westmere --cpu n3=Skylake-Server --storage --token 20000
-# set: machines
+# lab: vm --storage
+# set: storage
 # limit: 3600
 . "$lab_home/lib/volumes.sh"
 place=/clusterstorage/data1

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm -n 2 --storage=lio --luns 2 --lun-size 1024
 # set: storage
+# setup: extra
 # limit: 3600
 . "$lab_home/lib/volumes.sh"
 . "$lab_home/lib/backups.sh"

@@ -2,6 +2,8 @@
 # the files of a backup are mounted, read-only, and its point stays meanwhile
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 1
+# set: long
+# setup: extra
 # limit: 1800
 . "$lab_home/lib/points.sh"
 . "$lab_home/lib/backups.sh"

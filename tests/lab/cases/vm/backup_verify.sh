@@ -2,6 +2,7 @@
 # points of backups are booted: one passes, one fails, one stays unknown; the store and the node stay as they were
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 2
+# set: long
 # limit: 1200
 . "$lab_home/lib/guest_agent.sh"
 . "$lab_home/lib/points.sh"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a disk that is not there, or in use: start, live and quick migration say which disk, where, and what to do
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 name=disk-faults
 disks=/clusterstorage/disks
 disk="disk vda ($disks/$name.raw)"

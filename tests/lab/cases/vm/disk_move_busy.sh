@@ -2,6 +2,7 @@
 # a disk moves from a node's own file to a volume, while its guest writes faster than the copy goes; and off a full volume
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 # limit: 900
 . "$lab_home/lib/steps.sh"
 name=stepper

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # a guest agent falls silent: no false alarm, then each rung of on_hang once, also through a daemon's death
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 # limit: 900
 # shellcheck source=tests/lab/lib/guest_agent.sh
 . "$lab_home/lib/guest_agent.sh"

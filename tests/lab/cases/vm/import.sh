@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # guests come from plain libvirt, from another host, and from disk images
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 # limit: 480
 shared=$lab_dir/shared
 images=/var/lib/libvirt/images

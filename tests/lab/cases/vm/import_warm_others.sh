@@ -2,6 +2,8 @@
 # warm imports over ssh from stand-ins for the commands of Proxmox VE and ESXi, and of a guest with UEFI
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
+# setup: extra
 # limit: 900
 from=n1
 # shellcheck source=/dev/null

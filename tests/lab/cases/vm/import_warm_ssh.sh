@@ -2,6 +2,8 @@
 # a warm import over ssh ends with the guest's disk, whatever has happened between its passes
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
+# setup: extra
 # limit: 1500
 name=warm-ssh source=qemu+ssh://root@old:2222/system from=n1
 # shellcheck source=/dev/null

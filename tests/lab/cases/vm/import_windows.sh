@@ -1,6 +1,8 @@
 # shellcheck shell=bash disable=SC2154
 # a Windows guest of Hyper-V gets virtio drivers on its way: virt-v2v, and a disk that it takes for Windows
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
+# setup: extra
 # limit: 1800
 shared=$lab_dir/shared
 name=server

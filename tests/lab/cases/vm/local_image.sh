@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # a VM with a CD-ROM whose image only one node has, and one that wants huge pages where there are none
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 name=cdrom iso=/var/tools.iso
 
 # define NAME SED-SCRIPT: a guest like any other, but for what the script makes of its definition.

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # snapshots of a Linux guest: its guest agent freezes it, or hangs; a backup tool and a slow merge are in the way
 # SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
 # limit: 900
 . "$lab_home/lib/guest_agent.sh"
 name=frozen

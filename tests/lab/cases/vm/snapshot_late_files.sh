@@ -2,6 +2,7 @@
 # QEMU dies while the images of a snapshot are being made: none of them stays
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 . "$lab_home/lib/steps.sh"
 name=stepper
 is_at_rest() { [[ $(vm_of $name 'd["state"] == "running" and not (d["op"] or d["unused"] or d["snapshots"])') == true ]]; }

@@ -2,6 +2,7 @@
 # a secret in a TPM, and the generation ID, outlive migrations, a stop and the death of a node
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
+# set: long
 # limit: 900
 need_programs swtpm:swtpm swtpm_setup:swtpm-tools
 guests+=(safe twin)

@@ -2,6 +2,7 @@
 # a guest's tap is in its VLAN, with its limit, after a start, a change, a live and a quick migration
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm --cpu n1=Skylake-Server --cpu n2=Skylake-Server --cpu n3=Skylake-Server --token 20000
+# set: long
 # limit: 1500
 # Whole machines, because not every kernel has VLANs on bridges, or libvirt's queues for a limit.
 name=tagged
