@@ -7,6 +7,7 @@
 #   # lab: vm [OPTIONS OF vmlab up]     one of machines; others that want the same may have used it
 #   # lab: none                         it starts what it needs by itself; a lab in $lab_dir is removed for it
 #   # set: SET                          one of $sets
+#   # alone: WHY                        no other case runs beside it
 #   # setup: extra                      the packages of tools/setup extra
 #   # build: last|first                 nodes begin with that release (tests/released)
 #   # limit: SECONDS                    (else 400); $LAB_LIMIT goes before it
@@ -19,7 +20,7 @@ cases() { basename -s .sh "$lab_home"/cases/*/*.sh | LC_ALL=C sort; }
 header() { sed -n "1,12s/^# $2: //p" "$lab_home"/cases/*/"$1.sh"; } # CASE KEY
 
 # Whole machines miss their deadlines beside other labs, and a bench would measure those.
-runs_alone() { [[ $(header "$1" lab) =~ ^(vm|none) ]]; } # CASE
+runs_alone() { [[ $(header "$1" lab) =~ ^(vm|none) || -n $(header "$1" alone) ]]; } # CASE
 
 cases_of() { # SET...
 	local name

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh
 # set: core
+# alone: it measures the load of guests
 # limit: 900
 #
 # The case derives the limit for a busy node from the load of two guests that never rest.

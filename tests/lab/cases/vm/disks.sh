@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # vm add makes a VM and its disks; what UEFI remembers goes with it; nothing is left of what failed
 # SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh --emulated
 # set: long
 # limit: 600
 shared=$lab_dir/shared name=made
