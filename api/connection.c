@@ -2,6 +2,7 @@
 #include "api/connection.h"
 
 #include "api/json_field.h"
+#include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "process/clock.h"
@@ -20,6 +21,8 @@ struct client {
 	json_int_t id;  /* of the last request */
 	json_int_t seq; /* of the next record */
 	int file;       /* came with a record; -1: none */
+	json_t *plain;  /* the last request, if "whole" was added to it; else NULL */
+	struct buf parts;
 	char record[CLIENT_REPLY_MAX + 1];
 };
 
@@ -85,6 +88,8 @@ void client_free(struct client *client)
 		return;
 	keep_file(client, -1);
 	close(client->fd);
+	json_decref(client->plain);
+	buf_free(&client->parts);
 	free(client);
 }
 
@@ -101,7 +106,7 @@ int client_take_file(struct client *client)
 	return file;
 }
 
-int client_send(struct client *client, json_t *request)
+static int send_request(struct client *client, json_t *request)
 {
 	char text[CLIENT_REQUEST_MAX + 1];
 	ssize_t sent;
@@ -110,6 +115,8 @@ int client_send(struct client *client, json_t *request)
 
 	json_object_set_new(request, "id", json_integer(++client->id));
 	client->seq = 0;
+	json_decref(steal_ptr(client->plain));
+	buf_free(&client->parts);
 	len = json_dumpb(request, text, sizeof(text), JSON_COMPACT);
 	if (len == 0 || len > CLIENT_REQUEST_MAX) {
 		r = len ? -E2BIG : -EINVAL;
@@ -126,6 +133,33 @@ int client_send(struct client *client, json_t *request)
 	}
 	/* There may have been a secret in it. */
 	explicit_bzero(text, sizeof(text));
+	return r;
+}
+
+bool client_may_get_parts(const json_t *request)
+{
+	static const char *const verbs[] = {
+		"status", "nodes", "node", "vms", "vm", "reach", "snapshot-vms", "site-vms",
+		"volumes", "operations", "operation", "incidents",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (field_is(request, "do", verbs[i]))
+			return !field_true(request, "brief");
+	return false;
+}
+
+int client_send(struct client *client, json_t *request)
+{
+	json_auto_t *whole = NULL;
+	int r;
+
+	if (!client_may_get_parts(request) || json_object_get(request, "whole"))
+		return send_request(client, request);
+	whole = json_copy(request);
+	json_object_set_new(whole, "whole", json_true());
+	r = send_request(client, whole);
+	client->plain = json_copy(request);
 	return r;
 }
 
@@ -183,7 +217,43 @@ static int client_receive_json(struct client *client, json_t **ret)
 	return 0;
 }
 
-/* Decodes a record from its JSON. */
+/* 1: more of them follow. */
+static int join_part(struct client *client, const json_t *json, struct client_record *ret)
+{
+	const json_t *part = json_object_get(json, "part");
+	bool last = field_true(json, "last");
+	json_t *data;
+
+	if (client->parts.len + json_string_length(part) > CLIENT_JOINED_MAX)
+		return -EPROTO;
+	buf_append(&client->parts, json_string_value(part), json_string_length(part));
+	if (field_true(json, "more"))
+		return last ? -EPROTO : 1;
+	data = json_loadb(buf_str(&client->parts), client->parts.len, JSON_REJECT_DUPLICATES, NULL);
+	buf_free(&client->parts);
+	if (!data)
+		return -EPROTO;
+	*ret = (struct client_record){ last, data, NULL };
+	return 0;
+}
+
+/* A daemon before 0.2.0 does not know the key. */
+static bool refuses_whole(const struct client *client, const json_t *error)
+{
+	return client->plain && field_is(error, "code", "bad-request") &&
+	       strstr(field_text(error, "text"), "'whole'");
+}
+
+/* 1: the answer is still to come. */
+static int ask_plainly(struct client *client)
+{
+	json_auto_t *plain = steal_ptr(client->plain);
+	int r = send_request(client, plain);
+
+	return r < 0 ? r : 1;
+}
+
+/* Decodes a record from its JSON. 1: it is none for the caller. */
 static int client_decode_record(struct client *client, json_t *json, struct client_record *ret)
 {
 	json_t *ok = json_object_get(json, "ok"), *last = json_object_get(json, "last");
@@ -193,7 +263,11 @@ static int client_decode_record(struct client *client, json_t *json, struct clie
 	if (seq && json_integer_value(seq) != client->seq)
 		return -EPROTO;
 	client->seq++;
-	if (json_is_true(ok) && data && json_is_boolean(last)) {
+	if (refuses_whole(client, error))
+		return ask_plainly(client);
+	if (json_is_true(ok) && json_is_string(json_object_get(json, "part")))
+		return join_part(client, json, ret);
+	if (json_is_true(ok) && data && json_is_boolean(last) && !client->parts.len) {
 		*ret = (struct client_record){ json_is_true(last), json_incref(data), NULL };
 		return 0;
 	}
@@ -228,7 +302,8 @@ int client_next(struct client *client, int timeout_ms, struct client_record *ret
 		else
 			r = client_decode_record(client, json, ret);
 		json_decref(json);
-		return r;
+		if (r <= 0)
+			return r;
 	}
 }
 

@@ -17,6 +17,7 @@
 enum {
 	CLIENT_REQUEST_MAX = 60 * 1024, /* bytes of a request */
 	CLIENT_REPLY_MAX = 64 * 1024,   /* bytes of a record of a reply */
+	CLIENT_JOINED_MAX = 16 << 20,   /* bytes of data that come in parts */
 	CLIENT_RECORDS_MAX = 100000,    /* records of one reply that ends */
 };
 
@@ -35,7 +36,13 @@ DEFINE_CLEANUP(struct client *, client_free);
 int client_fd(const struct client *client);
 
 /*
- * Sends a request, whose "id" it sets. -E2BIG: larger than CLIENT_REQUEST_MAX; else -errno of
+ * Whether the answer can have an object that is larger than a record. client_send() then asks for
+ * it whole, and client_next() joins its parts.
+ */
+bool client_may_get_parts(const json_t *request);
+
+/*
+ * Sends a request, and gives it an "id". -E2BIG: larger than CLIENT_REQUEST_MAX; else -errno of
  * send(), where -EPIPE and -ECONNRESET mean that the daemon closed the connection.
  */
 int client_send(struct client *client, json_t *request);

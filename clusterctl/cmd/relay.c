@@ -73,6 +73,48 @@ static json_t *pass_record(struct job *job, char *record, size_t size)
 	return is_written ? NULL : stream_data(json_array());
 }
 
+static json_t *daemon_is_gone(void)
+{
+	return stream_error("no-daemon", "clusterd has gone away before the end of its answer; a "
+			    "change may have been made");
+}
+
+static bool write_data(struct job *job, json_t *data)
+{
+	json_t *record = json_pack("{s:I,s:i,s:b,s:b,s:O}", "id", job->id, "seq", job->seq++,
+				   "last", false, "ok", true, "data", data);
+	bool is_written;
+
+	pthread_mutex_lock(&job->relay->output);
+	is_written = stream_write_line(STDOUT_FILENO, record);
+	pthread_mutex_unlock(&job->relay->output);
+	return is_written;
+}
+
+/* A line has no limit, so the relay's client gets in one what the daemon sends in parts. */
+static json_t *pass_joined(struct job *job, struct client *daemon)
+{
+	json_auto_t *request = json_copy(job->request);
+	int r = client_send(daemon, request);
+
+	if (r == -E2BIG)
+		return stream_error("limit", "the request is too large");
+	while (r == 0 || r == -EINTR) {
+		_cleanup_(client_record_free) struct client_record record = { 0 };
+
+		r = client_next(daemon, -1, &record);
+		if (r < 0)
+			continue;
+		if (record.error)
+			return json_pack("{s:O}", "error", record.error);
+		if (record.last)
+			return stream_data(json_incref(record.data));
+		if (!write_data(job, record.data))
+			return stream_data(json_array());
+	}
+	return daemon_is_gone();
+}
+
 static json_t *pass_on(struct job *job, struct ctl *ctl)
 {
 	char record[CLIENT_REPLY_MAX + 1];
@@ -83,6 +125,8 @@ static json_t *pass_on(struct job *job, struct ctl *ctl)
 
 	if (!ctl_connect(ctl, &error))
 		return relay_line_of_error(&error);
+	if (job->cancel < 0 && client_may_get_parts(job->request))
+		return pass_joined(job, ctl->client);
 	fd = client_fd(ctl->client);
 	size = json_dumpb(job->request, record, REQUEST_MAX, JSON_COMPACT);
 	if (size > REQUEST_MAX || (send(fd, record, size, MSG_NOSIGNAL) < 0 && errno == EMSGSIZE))
@@ -100,9 +144,7 @@ static json_t *pass_on(struct job *job, struct ctl *ctl)
 		/* A refusal may wait behind it. */
 		if (n < 0 && errno == ECONNRESET)
 			continue;
-		line = n > 0 ? pass_record(job, record, (size_t)n)
-			     : stream_error("no-daemon", "clusterd has gone away before the end "
-					    "of its answer; a change may have been made");
+		line = n > 0 ? pass_record(job, record, (size_t)n) : daemon_is_gone();
 	}
 	return line;
 }

@@ -29,6 +29,8 @@
 /* The others of the loop wait that long, or for one page, or for one thing that is shown. */
 enum { TURN_MS = 10, PAGES_A_TURN = 4 };
 enum { WHO_SIZE = 160, WORD_SIZE = 40 };
+/* The text of JSON is at most twice as long within a string. */
+enum { PART_MAX = PAGE_MAX / 2 };
 
 /* ---------------------------------------------------------------- life of a client */
 
@@ -90,6 +92,7 @@ void control_client_free(struct client *client)
 	json_decref(client->id);
 	read_request_free(client->reading);
 	forget_change(client);
+	free(client->large.text);
 	free(client->unsent);
 	runtime_close_fd(&client->unsent_fd);
 	free(client);
@@ -204,6 +207,7 @@ static void end_request(struct client *client)
 {
 	read_request_free(client->reading);
 	client->reading = NULL;
+	free(steal_ptr(client->large.text));
 	client->tag = 0;
 	forget_change(client);
 	control_client_set_state(client, IDLE);
@@ -238,17 +242,51 @@ void control_client_refuse(struct client *client, const char *code, const char *
 	send_refusal(client, &refusal, NULL);
 }
 
+static void send_part(struct client *client)
+{
+	const char *rest = client->large.text + client->large.sent;
+	size_t size = wire_text_fit(rest, PART_MAX);
+	bool more = rest[size] != '\0', last = !more && client->large.is_last;
+	json_t *record = new_record(client, last, true);
+
+	json_object_set_new(record, "part", json_stringn_nocheck(rest, size));
+	json_object_set_new(record, "more", json_boolean(more));
+	client->large.sent += size;
+	send_record(client, record);
+	if (!more)
+		free(steal_ptr(client->large.text));
+	if (last)
+		end_request(client);
+}
+
+/* All parts are of one text, so a change between two of them makes no mixture. */
+static void begin_parts(struct client *client, const json_t *data, bool last)
+{
+	size_t size = wire_json_text(data, NULL, 0);
+
+	client->large.text = mem_array(size + 1, 1);
+	client->large.sent = 0;
+	client->large.is_last = last;
+	wire_json_text(data, client->large.text, size);
+	send_part(client);
+}
+
 void control_client_send(struct client *client, json_t *data, bool last)
 {
 	json_t *record = new_record(client, last, true);
 
-	json_object_set_new(record, "data", data);
+	json_object_set(record, "data", data);
 	if (!send_record(client, record)) {
 		client->seq--;
-		control_client_refuse(client, "limit", MSG_REQUEST_ANSWER_TOO_LARGE,
-				      OPERATOR_RECORD_MAX / 1024);
-	} else if (last)
+		if (read_request_takes_parts(client->reading))
+			begin_parts(client, data, last);
+		else
+			control_client_refuse(client, "limit", MSG_REQUEST_ANSWER_TOO_LARGE,
+					      OPERATOR_RECORD_MAX / 1024);
+	} else if (last) {
 		end_request(client);
+	}
+	json_decref(data);
 }
 
 /* The same for data that are JSON already, and fit. */
@@ -273,10 +311,15 @@ static bool pump_page(struct client *client, const struct read_source *source)
 	json_t *data = NULL;
 	bool last = false;
 	_cleanup_(buf_free) struct buf text = { 0 };
-	int error = read_request_is_watch(client->reading)
-			    ? read_watch_page(client->reading, source, &text, &last, &refusal)
-			    : read_request_page(client->reading, source, &data, &last, &refusal);
+	int error;
 
+	if (client->large.text) {
+		send_part(client);
+		return true;
+	}
+	error = read_request_is_watch(client->reading)
+			? read_watch_page(client->reading, source, &text, &last, &refusal)
+			: read_request_page(client->reading, source, &data, &last, &refusal);
 	client->caught_up = error == -EAGAIN;
 	if (client->caught_up)
 		return false;

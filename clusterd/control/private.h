@@ -47,6 +47,11 @@ struct client {
 	json_t *id;			/* of the request at hand */
 	unsigned seq;
 	struct read_request *reading;
+	struct {
+		char *text;		/* of a page that goes out in parts; NULL: there is none */
+		size_t sent;
+		bool is_last;
+	} large;
 	uint64_t tag;			/* of the change it waits for; 0: it is not handed in yet */
 	Wire__Command *command;		/* that change until then */
 	json_t *request;		/* … as it was asked for; NULL: no disk check */

@@ -49,6 +49,7 @@ enum key {
 	KEY_NAMES = 1 << 8,
 	KEY_NODE_NAME = 1 << 9,
 	KEY_LOG = 1 << 10,
+	KEY_WHOLE = 1 << 11,
 };
 
 void refuse(struct api_error *refusal, const char *code, const char *format, ...)
@@ -80,20 +81,44 @@ static size_t size_of(const json_t *json)
 	return wire_json_text(json, NULL, 0);
 }
 
-/* An item too large for a record loses its largest parts, and says so. Returns its size. */
-static size_t make_fit(json_t *item)
+static const char *largest_field(json_t *item)
 {
-	static const char *const parts[] = { "xml", "live", "essence", "facts", "marks",
-					    "vms" };
-	size_t size = size_of(item);
-	char key[40];
+	const char *key, *largest = NULL;
+	size_t most = 0;
+	json_t *value;
 
-	for (size_t i = 0; i < ARRAY_SIZE(parts) && size > PAGE_MAX; i++) {
-		if (!json_object_get(item, parts[i]))
-			continue;
-		json_object_del(item, parts[i]);
-		snprintf(key, sizeof(key), "%s_left_out", parts[i]);
-		json_object_set_new(item, key, json_true());
+	json_object_foreach(item, key, value) {
+		size_t size = size_of(value);
+
+		if (size > most) {
+			most = size;
+			largest = key;
+		}
+	}
+	return largest;
+}
+
+static void leave_out(json_t *item, const char *field)
+{
+	_cleanup_(freep) char *mark = mem_printf("%s_left_out", field);
+
+	if (json_object_del(item, field) == 0)
+		json_object_set_new(item, mark, json_true());
+}
+
+/*
+ * An item too large for a record loses its largest fields, and says so, unless the client takes it
+ * in parts. Returns its size.
+ */
+static size_t make_fit(const struct read_request *reading, json_t *item)
+{
+	static const char *const first[] = { "xml", "live", "essence", "facts", "marks", "vms" };
+	size_t size, turns = ARRAY_SIZE(first) + json_object_size(item);
+
+	words_show(item);
+	size = size_of(item);
+	for (size_t i = 0; !reading->whole && i < turns && size > PAGE_MAX; i++) {
+		leave_out(item, i < ARRAY_SIZE(first) ? first[i] : largest_field(item));
 		size = size_of(item);
 	}
 	return size;
@@ -151,8 +176,7 @@ static json_t *fill_page(struct read_request *reading, const struct view_source 
 		if (table == WIRE__TABLE__TABLE_VM && is_left_out(reading, source, record))
 			continue;
 		item = make_item(reading, source, record);
-		words_show(item);
-		used += make_fit(item) + 1;
+		used += make_fit(reading, item) + 1;
 		if (used > PAGE_MAX && json_array_size(list) > 0) {
 			json_decref(item);
 			break;
@@ -300,7 +324,7 @@ static int page_node(struct read_request *reading, const struct view_source *sou
 	if (!node)
 		return no_such(ret_refusal, "node", reading->name, "node");
 	*ret_data = view_make(&view_node, source, node);
-	make_fit(*ret_data);
+	make_fit(reading, *ret_data);
 	*ret_last = true;
 	return 0;
 }
@@ -320,7 +344,7 @@ static int page_vm(struct read_request *reading, const struct view_source *sourc
 	if (domain_has_open_screen(vm->xml))
 		json_array_append_new(json_object_get(*ret_data, "warnings"),
 				      view_text(MSG_SCREEN_OPEN));
-	make_fit(*ret_data);
+	make_fit(reading, *ret_data);
 	*ret_last = true;
 	return 0;
 }
@@ -381,7 +405,7 @@ static int page_operation(struct read_request *reading, const struct view_source
 	if (!operation)
 		return no_such(ret_refusal, "operation", number, "operation");
 	*ret_data = view_make(&view_operation, source, operation);
-	make_fit(*ret_data);
+	make_fit(reading, *ret_data);
 	*ret_last = true;
 	return 0;
 }
@@ -664,6 +688,9 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 	case KEY_BRIEF:
 		reading->brief = json_is_true(value);
 		return json_is_boolean(value);
+	case KEY_WHOLE:
+		reading->whole = json_is_true(value);
+		return json_is_boolean(value);
 	case KEY_OPERATION:
 		return take_number(&reading->operation, value, INT64_MAX);
 	case KEY_AFTER:
@@ -697,7 +724,7 @@ static unsigned key_named(const char *name)
 		{ "name", KEY_NAME },	{ "operation", KEY_OPERATION }, { "after", KEY_AFTER },
 		{ "limit", KEY_LIMIT }, { "follow", KEY_FOLLOW },
 		{ "brief", KEY_BRIEF },	{ "drill", KEY_DRILL }, { "names", KEY_NAMES },
-		{ "node", KEY_NODE | KEY_NODE_NAME }, { "log", KEY_LOG },
+		{ "node", KEY_NODE | KEY_NODE_NAME }, { "log", KEY_LOG }, { "whole", KEY_WHOLE },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -715,7 +742,7 @@ static int take_keys(struct read_request *reading, const json_t *request,
 	json_t *value;
 
 	json_object_foreach((json_t *)request, name, value) {
-		unsigned key = key_named(name) & (verb->required | verb->optional);
+		unsigned key = key_named(name) & (verb->required | verb->optional | KEY_WHOLE);
 
 		if (strcmp(name, "id") == 0 || strcmp(name, "do") == 0)
 			continue;
@@ -758,6 +785,11 @@ int read_request_new(const char *verb, const json_t *request, struct read_reques
 	}
 	*ret = reading;
 	return 0;
+}
+
+bool read_request_takes_parts(const struct read_request *reading)
+{
+	return reading && reading->whole;
 }
 
 void read_request_free(struct read_request *reading)

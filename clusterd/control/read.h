@@ -66,6 +66,8 @@ enum role read_request_role(const char *verb);
 int read_request_new(const char *verb, const json_t *request, struct read_request **ret,
 		     struct api_error *ret_refusal);
 void read_request_free(struct read_request *reading);
+/* The client joins parts, so its pages may be larger than a record. reading may be NULL. */
+bool read_request_takes_parts(const struct read_request *reading);
 
 /*
  * The next page. 0: ret_data (owned by the caller) and whether it is the last one; -EAGAIN:

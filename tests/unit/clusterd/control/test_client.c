@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests one client on the operator socket. */
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 
 #include <qb/qbloop.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/client/session.h"
@@ -262,6 +264,88 @@ static void test_too_large(void)
 	all = answer_to(&desk, "{\"id\":2,\"do\":\"settings\"}");
 	CU_ASSERT_TRUE(json_is_true(json_object_get(json_array_get(all, 0), "ok")));
 	json_decref(all);
+	desk_close(&desk);
+}
+
+#define ODD_PATH "/clusterstorage/\"\"\"\"\"\"\"\"/€€€€€€€€€€€€.qcow2"
+
+enum { LARGE_DISKS = 30, LARGE_SNAPSHOTS = 16 };
+
+/* Its layers alone are larger than a record. Their names are cut within characters and escapes. */
+static void enlarge_vm(struct desk *desk, const char *name)
+{
+	Wire__Vm *vm = (Wire__Vm *)state_vm_named(core_state(desk->core), name);
+
+	vm->snapshots = mem_new_array(Wire__VmSnapshot *, LARGE_SNAPSHOTS);
+	while (vm->n_snapshots < LARGE_SNAPSHOTS) {
+		Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
+
+		snapshot->layers = mem_new_array(Wire__SnapshotLayer *, LARGE_DISKS);
+		while (snapshot->n_layers < LARGE_DISKS) {
+			Wire__SnapshotLayer *layer = wire_new(&wire__snapshot_layer__descriptor);
+
+			wire_set(&layer->top, ODD_PATH);
+			wire_set(&layer->below, "/clusterstorage/data1/web0/vda.5f3a9c01.qcow2");
+			snapshot->layers[snapshot->n_layers++] = layer;
+		}
+		vm->snapshots[vm->n_snapshots++] = snapshot;
+	}
+}
+
+/* As clusterctl and the gate ask. */
+static json_t *joined_answer(struct desk *desk, const char *text)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/operator.sock", desk->dir);
+	_cleanup_(client_freep) struct client *client = NULL;
+	json_auto_t *request = control_fixture_parse(text);
+	json_t *all = json_array();
+	bool last = false;
+
+	CU_ASSERT_FATAL(client_open(path, &client) == 0 && client_send(client, request) == 0);
+	for (int turns = 0; turns < 10000 && !last; turns++) {
+		_cleanup_(client_record_free) struct client_record record = { 0 };
+
+		run(desk, 1);
+		if (client_next(client, 0, &record) == -ETIMEDOUT)
+			continue;
+		CU_ASSERT_PTR_NOT_NULL_FATAL(record.data);
+		if (json_array_extend(all, record.data) < 0)
+			json_array_append(all, record.data);
+		last = record.last;
+	}
+	CU_ASSERT(last);
+	return all;
+}
+
+static bool is_whole(const json_t *vm)
+{
+	const json_t *snapshot = json_array_get(json_object_get(vm, "snapshots"), 15);
+	const json_t *layer = json_array_get(json_object_get(snapshot, "layers"), 29);
+
+	return field_number(json_object_get(vm, "essence"), "memory_mib") == 512 &&
+	       field_is(layer, "top", ODD_PATH);
+}
+
+static void test_large_vm(void)
+{
+	json_auto_t *one = NULL, *list = NULL, *cut = NULL;
+	const json_t *vm;
+	struct desk desk;
+
+	desk_open(&desk);
+	enlarge_vm(&desk, "web0");
+	one = joined_answer(&desk, "{'do':'vm','name':'web0'}");
+	CU_ASSERT(json_array_size(one) == 1 && is_whole(json_array_get(one, 0)));
+	CU_ASSERT_EQUAL(strlen(field_text(json_array_get(one, 0), "xml")), 100);
+	list = joined_answer(&desk, "{'do':'vms'}");
+	CU_ASSERT(json_array_size(list) == 2 && is_whole(json_array_get(list, 0)));
+	CU_ASSERT(field_is(json_array_get(list, 1), "name", "web1"));
+
+	/* A client that takes no parts still gets its list, and is told what is missing. */
+	cut = joined_answer(&desk, "{'do':'vms','whole':false}");
+	vm = json_array_get(cut, 0);
+	CU_ASSERT(json_array_size(cut) == 2 && field_is(vm, "name", "web0"));
+	CU_ASSERT(field_true(vm, "essence_left_out") && field_true(vm, "snapshots_left_out"));
 	desk_close(&desk);
 }
 
@@ -663,6 +747,7 @@ static void test_backup_refused(void)
 UNIT_MAIN("clusterd/control/client", { "follow_is_quiet", test_follow_is_quiet },
 	  { "stranger", test_stranger }, { "secrets", test_secrets },
 	  { "too_large", test_too_large }, { "strangers_wait", test_strangers_wait },
+	  { "large_vm", test_large_vm },
 	  { "plan", test_plan }, { "disks_of_others", test_disks_of_others },
 	  { "disk_of_another_node", test_disk_of_another_node },
 	  { "disk_reported", test_disk_reported },
