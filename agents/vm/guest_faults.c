@@ -55,7 +55,7 @@ void vm_faults_gather(struct agent *agent, Wire__NodeFacts *facts)
 
 	while ((guest = next_unknown(agent, &at)))
 		if (qemu_process_find(guest->uuid, &pid) == -ESRCH &&
-		    late_write_is_left(guest->uuid)) {
+		    late_write_is_left(guest->uuid) && !late_write_waits_for_memory(guest->uuid)) {
 			guest->has_fault = true;
 			add_fault(facts, guest->uuid, WIRE__GUEST_FAULT__KIND__LATE_WRITE, "");
 		}

@@ -16,7 +16,8 @@
 enum {
 	STUCK_MAX = 20,
 	HAND_OVER_MS = 30000,	/* it takes less than a second, or a restart of libvirtd */
-	KILL_MS = 120000,	/* for the largest QEMU to free its memory */
+	KILL_MS = 120000,
+	FREED_MIB_S = 2048,	/* of a QEMU that has ended, in pages of 4 KiB */
 };
 
 /* Takes the reason over; NULL: there is none. */
@@ -60,12 +61,13 @@ static char *why_not_off(const struct view_source *source, const Wire__Vm *vm)
 {
 	uint64_t grace_s =
 		vm->stop_timeout_s ?: state_setting_number(source->state, SET_VM_STOP_TIMEOUT_S);
+	uint64_t freeing_s = vm_in_force(vm) ? vm_in_force(vm)->memory_mib / FREED_MIB_S : 0;
 
 	if (!PHASE_IS(vm, STOPPING) || vm->wanted != WIRE__VM__WANTED__STOPPED)
 		return NULL;
 	if (vm->overdue && !vm->force)
 		return mem_printf(MSG_STUCK_WINDOWS, vm->name, vm->name, vm->name);
-	if (source->wall_ms < vm->since_ms + grace_s * 1000 + KILL_MS)
+	if (source->wall_ms < vm->since_ms + (grace_s + freeing_s) * 1000 + KILL_MS)
 		return NULL;
 	return mem_printf(MSG_STUCK_STOP, vm->name, derived_name(source->state, vm->owner));
 }

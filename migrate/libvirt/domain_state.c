@@ -65,7 +65,7 @@ static void look_for_process(const char *uuid, struct domain_state *observed)
 	observed->state = DOMAIN_STATE_UNKNOWN;
 	observed->reason = r == 0 ? "forgotten" : "";
 	if (r == -ESRCH)
-		snprintf(observed->text, sizeof(observed->text), "%s", late_write_text);
+		snprintf(observed->text, sizeof(observed->text), "%s", late_write_text(uuid));
 	else if (r == 0)
 		snprintf(observed->text, sizeof(observed->text),
 			 "libvirt has no such domain running, but its QEMU process %d is there",

@@ -23,11 +23,9 @@ enum {
 	WRITE_BYTE = 101, /* which QEMU locks of an image that it writes (RAW_LOCK_PERM_BASE) */
 };
 
-const char late_write_text[] = "its QEMU process is gone, but a write of it is still under way "
-			       "(io_uring or a network disk), probably waiting for storage";
-
 struct noted {
 	char uuid[40];
+	pid_t pid;
 	char (*inodes)[LATE_WRITE_INODE_SIZE];
 	size_t n;
 };
@@ -113,7 +111,7 @@ static void forget_locked(size_t i)
 
 void late_write_note(const char *uuid, pid_t pid)
 {
-	struct noted note = { .n = 0 };
+	struct noted note = { .pid = pid };
 
 	snprintf(note.uuid, sizeof(note.uuid), "%s", uuid);
 	each_file(pid, add_inodes, &note);
@@ -193,6 +191,27 @@ bool late_write_is_left(const char *uuid)
 	}
 	pthread_mutex_unlock(&lock);
 	return left || network_disk_write_is_left(uuid);
+}
+
+bool late_write_waits_for_memory(const char *uuid)
+{
+	pid_t pid = 0;
+
+	pthread_mutex_lock(&lock);
+	for (size_t i = 0; i < noted_n; i++)
+		if (strcasecmp(noted[i].uuid, uuid) == 0)
+			pid = noted[i].pid;
+	pthread_mutex_unlock(&lock);
+	return pid && qemu_process_frees_memory(pid);
+}
+
+const char *late_write_text(const char *uuid)
+{
+	if (late_write_waits_for_memory(uuid))
+		return "its QEMU process has ended, and keeps its disks locked until the kernel "
+		       "has freed its memory";
+	return "its QEMU process is gone, but a write of it is still under way (io_uring or a "
+	       "network disk), probably waiting for storage";
 }
 
 int late_write_wait(const char *uuid, uint64_t timeout_ms)

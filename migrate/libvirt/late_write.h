@@ -26,8 +26,11 @@ void late_write_note(const char *uuid, pid_t pid);
  */
 bool late_write_is_left(const char *uuid);
 
-/* The text that reports such a write. */
-extern const char late_write_text[];
+/* The locks are left because the process still frees its memory, which is no fault. */
+bool late_write_waits_for_memory(const char *uuid);
+
+/* The text that says why something is left; static. */
+const char *late_write_text(const char *uuid);
 
 /* Waits until none is; -ETIMEDOUT. */
 int late_write_wait(const char *uuid, uint64_t timeout_ms);

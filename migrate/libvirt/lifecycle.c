@@ -252,8 +252,10 @@ void lifecycle_off(virConnectPtr conn, const char *uuid, enum lifecycle_off how,
 	if (qemu_process_find(uuid, &pid) == 0)
 		late_write_note(uuid, pid);
 	end_wholly(conn, uuid, how, timeout_ms, ret);
-	if (ret->code == OUTCOME_OK && late_write_wait(uuid, timeout_ms) < 0)
-		outcome_set(ret, OUTCOME_TIMEOUT, "%s", late_write_text);
+	/* The daemon asks again for as long as it takes, so no worker is kept for a large guest. */
+	if (ret->code == OUTCOME_OK ? late_write_wait(uuid, timeout_ms) < 0
+				    : late_write_waits_for_memory(uuid))
+		outcome_set(ret, OUTCOME_TIMEOUT, "%s", late_write_text(uuid));
 }
 
 void lifecycle_pause(virConnectPtr conn, const char *uuid, struct outcome *ret)

@@ -311,6 +311,25 @@ static bool threads_ended(pid_t pid)
 	return tasks && unseen <= 0;
 }
 
+bool qemu_process_frees_memory(pid_t pid)
+{
+	_cleanup_(closedirp) DIR *tasks = NULL;
+	struct dirent *entry;
+	char path[PATH_SIZE];
+
+	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
+	tasks = opendir(path);
+	while (tasks && (entry = readdir(tasks))) {
+		struct stat_line stat;
+
+		snprintf(path, sizeof(path), "/proc/%d/task/%.12s/stat", (int)pid, entry->d_name);
+		if (is_number(entry->d_name) && read_stat(path, &stat) &&
+		    (stat.flags & IS_EXITING) && !stat.memory && stat.state == 'R')
+			return true;
+	}
+	return false;
+}
+
 int qemu_process_end(int pidfd, pid_t pid, uint64_t timeout_ms)
 {
 	uint64_t end = clock_ms() + timeout_ms;

@@ -47,6 +47,12 @@ int qemu_process_wait(int pidfd, uint64_t timeout_ms);
 int qemu_process_end(int pidfd, pid_t pid, uint64_t timeout_ms);
 
 /*
+ * Whether it has ended, and the kernel is at work on its memory: minutes for some TiB. Its images
+ * stay open and locked until then (do_exit() of kernel/exit.c). One that waits for storage sleeps.
+ */
+bool qemu_process_frees_memory(pid_t pid);
+
+/*
  * Kills every process of the guest and waits until they are gone. 0 also when there was none;
  * -ETIMEDOUT: killed, but something is still there.
  */

@@ -17,6 +17,7 @@
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/domain_state.h"
 #include "migrate/libvirt/migrate.h"
+#include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 
@@ -384,7 +385,10 @@ static void say_not_restored(virConnectPtr conn, const char *path, struct outcom
 static void end_remains(virConnectPtr conn, const char *uuid)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	pid_t pid;
 
+	if (qemu_process_find(uuid, &pid) == 0)
+		late_write_note(uuid, pid);
 	if (connection_domain(conn, uuid, &domain) == 0)
 		virDomainDestroy(domain);
 	qemu_process_kill(uuid, 5000);

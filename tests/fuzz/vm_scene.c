@@ -522,6 +522,11 @@ bool late_write_is_left(const char *uuid)
 	return false;
 }
 
+bool late_write_waits_for_memory(const char *uuid)
+{
+	return false;
+}
+
 void network_disk_note(const char *uuid, const char *xml)
 {
 }

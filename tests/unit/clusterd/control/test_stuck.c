@@ -46,6 +46,7 @@ static struct core *core_with(const Wire__Vm *given)
 	vm.overdue = given->overdue;
 	vm.by_postcopy = given->by_postcopy;
 	vm.stop_timeout_s = given->stop_timeout_s;
+	vm.essence = given->essence;
 	vm.drain = given->drain;
 	vm.carries = given->carries;
 	vm.n_carries = given->n_carries;
@@ -55,6 +56,7 @@ static struct core *core_with(const Wire__Vm *given)
 
 static void test_vms(void)
 {
+	static Wire__Essence huge = WIRE__ESSENCE__INIT;
 	const struct {
 		Wire__Vm vm;
 		uint64_t wall_s;
@@ -71,9 +73,12 @@ static void test_vms(void)
 		{ { PHASE(STOPPING) }, 299, NULL },
 		{ { PHASE(STOPPING) }, 300, "has not stopped on n1" },
 		{ { PHASE(STOPPING), .stop_timeout_s = 600 }, 300, NULL },
+		{ { PHASE(STOPPING), .essence = &huge }, 300 + 2047, NULL },
+		{ { PHASE(STOPPING), .essence = &huge }, 300 + 2048, "has not stopped on n1" },
 		{ { PHASE(STOPPING), .overdue = true }, 1, "clusterctl vm start a" },
 	};
 
+	huge.memory_mib = 4 << 20;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		expect(core_with(&cases[i].vm), cases[i].wall_s * 1000, cases[i].words);
 }

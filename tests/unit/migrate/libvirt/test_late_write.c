@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -76,6 +77,7 @@ static void test_left(void)
 	CU_ASSERT_EQUAL(waitpid(pid, &status, 0), pid);
 	CU_ASSERT(late_write_is_left(UUID));
 	CU_ASSERT(late_write_is_left(NULL));
+	CU_ASSERT(!late_write_waits_for_memory(UUID));
 	CU_ASSERT_EQUAL(late_write_wait(UUID, 30), -ETIMEDOUT);
 	/* Its files are closed when it ends: what was known of them stays. */
 	late_write_note(UUID, pid);
@@ -91,4 +93,57 @@ static void test_left(void)
 	fake_root_remove(root);
 }
 
-UNIT_MAIN("migrate/libvirt/late_write", { "lines", test_lines }, { "left", test_left })
+/* A process that alone has the image, and so many pages that their release can be seen. */
+static pid_t start_large(const char *path)
+{
+	enum { BYTES = 256 << 20 };
+	int ready[2];
+	char byte;
+	pid_t pid;
+
+	CU_ASSERT_EQUAL_FATAL(pipe(ready), 0);
+	pid = fork();
+	CU_ASSERT_FATAL(pid >= 0);
+	if (pid == 0) {
+		char *memory = mmap(NULL, BYTES, PROT_READ | PROT_WRITE,
+				    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+		take(path);
+		madvise(memory, BYTES, MADV_NOHUGEPAGE);
+		memset(memory, 1, BYTES);
+		if (nice(10) >= 0 && write(ready[1], "", 1) == 1)
+			pause();
+		_exit(1);
+	}
+	close(ready[1]);
+	CU_ASSERT_EQUAL_FATAL(read(ready[0], &byte, 1), 1);
+	close(ready[0]);
+	return pid;
+}
+
+/* The kernel closes the files of a killed process only after it has freed its memory. */
+static void test_large(void)
+{
+	char root[FAKE_ROOT_SIZE], path[50];
+	bool was_seen = false;
+
+	fake_root_make(root);
+	fake_root_put(root, "a", "");
+	snprintf(path, sizeof(path), "%s/a", root);
+	for (int try = 0; try < 50 && !was_seen; try++) {
+		pid_t pid = start_large(path);
+
+		late_write_note(UUID, pid);
+		CU_ASSERT(!late_write_waits_for_memory(UUID));
+		CU_ASSERT_EQUAL(kill(pid, SIGKILL), 0);
+		while (waitpid(pid, NULL, WNOHANG) == 0)
+			was_seen |= late_write_waits_for_memory(UUID) && late_write_is_left(UUID) &&
+				    strstr(late_write_text(UUID), "has freed its memory");
+		CU_ASSERT(!late_write_is_left(UUID));
+	}
+	CU_ASSERT(was_seen);
+	fake_root_remove(root);
+}
+
+UNIT_MAIN("migrate/libvirt/late_write", { "lines", test_lines }, { "left", test_left },
+	  { "large", test_large })
