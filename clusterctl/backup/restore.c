@@ -131,9 +131,9 @@ static int take_disk(struct restore *restore, const struct backup_disk *disk, st
 	struct import_copy *copy;
 	int r;
 
-	if (restore->files_n + 1 == IMPORT_COPIES_MAX)
+	if (restore->disks_n == IMPORT_DISKS_MAX)
 		return backup_fail(why, -E2BIG, "a restore takes at most %d disks: use --disk",
-				   IMPORT_COPIES_MAX - 1);
+				   IMPORT_DISKS_MAX);
 	r = backup_chain_read(restore->found.point, disk->target, &chain, why);
 	if (r < 0)
 		return r;
@@ -169,8 +169,7 @@ static void take_seed(struct restore *restore)
 	const char *xml = restore->definition;
 	char why[DOMAIN_WHY_SIZE];
 
-	if (!seed || restore->files_n == IMPORT_COPIES_MAX ||
-	    domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
+	if (!seed || domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
 		return;
 	for (size_t i = 0; !restore->seed && i < essence->n_disks; i++) {
 		const Wire__Disk *disk = essence->disks[i];

@@ -17,7 +17,8 @@
 #include "domain/foreign_vm.h"
 #include "domain/import.h"
 
-enum { IMPORT_COPIES_MAX = 64 };
+/* The variables of its firmware and a seed of cloud-init come on top of the disks. */
+enum { IMPORT_DISKS_MAX = 64, IMPORT_COPIES_MAX = IMPORT_DISKS_MAX + 2 };
 
 /*
  * Variables belong to a build of the firmware, by their size: those of the 4 MB build, which every

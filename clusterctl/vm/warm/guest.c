@@ -101,7 +101,7 @@ static const struct warm_disk *guest_add_disk(struct warm_guest *guest, const ch
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "a disk '%s' is not taken: a guest has at most %d, "
 					    "each with a name of its own like vda",
-					    name, IMPORT_COPIES_MAX);
+					    name, IMPORT_DISKS_MAX);
 		return NULL;
 	}
 	guest->disks[guest->disks_n] =

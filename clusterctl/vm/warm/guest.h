@@ -11,7 +11,7 @@
 
 struct warm_guest {
 	char *name; /* that it has here */
-	struct warm_disk disks[IMPORT_COPIES_MAX + 1]; /* and the variables of its firmware */
+	struct warm_disk disks[IMPORT_DISKS_MAX + 1]; /* and the variables of its firmware */
 	size_t disks_n;
 	const json_t *answer;	 /* of the reader */
 	struct foreign *foreign; /* of libvirt; NULL: it is described */
