@@ -24,3 +24,16 @@ struct backup_candidate backup_candidate_of(const struct backup_point *point)
 					  .is_received = *point->from,
 					  .is_partial = backup_point_is_partial(point) };
 }
+
+void backup_candidates_keep_checked(const struct backup_catalogue *catalogue, uint64_t unchecked,
+				    struct backup_candidate *candidates)
+{
+	for (size_t i = catalogue->n; i-- > 0;) {
+		const struct backup_point *point = catalogue->points[i];
+
+		if (!point->flaw && point->sequence < unchecked && backup_point_seems_good(point)) {
+			candidates[i].is_kept = true;
+			return;
+		}
+	}
+}

@@ -42,6 +42,8 @@ noinst_LIBRARIES += %D%/libbackup.a
 	%D%/replica_file.h \
 	%D%/store.c \
 	%D%/store.h \
+	%D%/sum_mark.c \
+	%D%/sum_mark.h \
 	%D%/sums.c \
 	%D%/sums.h
 

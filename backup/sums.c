@@ -10,10 +10,23 @@
 
 #include "backup/chain.h"
 #include "backup/store.h"
+#include "backup/sum_mark.h"
 #include "base/mem.h"
 #include "process/clock.h"
 
 enum { PART = 1 << 20, CHECK_MS = 7 * 24 * 3600 * 1000 };
+/* A turn takes an hour for each day since the point before, but reads some bytes in any case. */
+enum { TURN_SHARE = 24, TURN_MAX_MS = 3600 * 1000, TURN_MIN_BYTES = 64 << 20 };
+
+struct turn {
+	uint64_t end_ms, bytes;
+};
+
+/* NULL: there is no limit. */
+static bool turn_is_over(const struct turn *turn)
+{
+	return turn && turn->bytes >= TURN_MIN_BYTES && clock_ms() >= turn->end_ms;
+}
 
 void backup_sha256_text(const uint8_t *digest, char ret[BACKUP_SHA256_SIZE])
 {
@@ -31,36 +44,63 @@ void backup_sha256(const void *data, size_t len, char ret[BACKUP_SHA256_SIZE])
 	backup_sha256_text(digest, ret);
 }
 
-int backup_sum_file(const char *path, const struct backup_progress *progress,
-		    struct backup_sum *ret)
+/* Reads on from where the sum is. -EINPROGRESS: the turn is over. */
+static int sum_rest(const char *path, struct backup_summing *summing, struct turn *turn,
+		    const struct backup_progress *progress, struct backup_sum *ret)
 {
 	_cleanup_(backup_closep) int fd = backup_file_open(path);
 	_cleanup_(freep) uint8_t *part = mem_resize(NULL, PART, 1);
-	uint8_t digest[BACKUP_SHA256_SIZE / 2];
-	struct backup_sum sum = { 0 };
-	gnutls_hash_hd_t hash;
+	uint8_t digest[SHA256_DIGEST_SIZE];
 	ssize_t n;
-	int r;
 
 	if (fd < 0)
 		return fd;
-	if (gnutls_hash_init(&hash, GNUTLS_DIG_SHA256) < 0)
-		return -ENOTSUP;
+	if (lseek(fd, (off_t)summing->length, SEEK_SET) < 0)
+		return -errno;
 	/* The store is asked, not this node's memory, which the file shall not fill either. */
 	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	while ((n = read(fd, part, PART)) > 0) {
-		gnutls_hash(hash, part, (size_t)n);
-		posix_fadvise(fd, (off_t)sum.length, n, POSIX_FADV_DONTNEED);
-		sum.length += (uint64_t)n;
+		if (turn_is_over(turn) && summing->length % SHA256_BLOCK_SIZE == 0)
+			return -EINPROGRESS;
+		sha256_update(&summing->hash, (size_t)n, part);
+		posix_fadvise(fd, (off_t)summing->length, n, POSIX_FADV_DONTNEED);
+		summing->length += (uint64_t)n;
+		if (turn)
+			turn->bytes += (uint64_t)n;
 		backup_progress_step(progress, (uint64_t)n);
 	}
-	r = n < 0 ? -errno : 0;
-	gnutls_hash_deinit(hash, digest);
-	if (r < 0)
-		return r;
-	backup_sha256_text(digest, sum.sha256);
-	*ret = sum;
+	if (n < 0)
+		return -errno;
+	sha256_digest(&summing->hash, sizeof(digest), digest);
+	backup_sha256_text(digest, ret->sha256);
+	ret->length = summing->length;
 	return 0;
+}
+
+int backup_sum_file(const char *path, const struct backup_progress *progress,
+		    struct backup_sum *ret)
+{
+	struct backup_summing summing = { .length = 0 };
+
+	sha256_init(&summing.hash);
+	return sum_rest(path, &summing, NULL, progress, ret);
+}
+
+static int sum_in_turns(const struct backup_point *point, const struct backup_file *file,
+			struct turn *turn, const struct backup_progress *progress,
+			struct backup_sum *ret)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
+	struct backup_summing summing;
+	int r;
+
+	backup_sum_mark_read(point, file, &summing);
+	r = sum_rest(path, &summing, turn, progress, ret);
+	if (r == -EINPROGRESS)
+		backup_sum_mark_write(point, file, &summing);
+	else if (r == 0)
+		backup_sum_mark_remove(point, file);
+	return r;
 }
 
 static void note_result(const struct backup_point *point, const char *name, bool is_damaged)
@@ -79,15 +119,20 @@ static void note_result(const struct backup_point *point, const char *name, bool
 	backup_point_save(now, &why);
 }
 
-int backup_sums_check_file(const struct backup_point *point, const char *name,
-			   const struct backup_progress *progress, struct buf *why)
+/* Without a turn it reads the whole file. -EINPROGRESS: the turn is over. */
+static int check_file(const struct backup_point *point, const char *name, struct turn *turn,
+		      const struct backup_progress *progress, struct buf *why)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, name);
 	const struct backup_file *file = backup_point_file(point, name);
 	struct backup_sum sum = { 0 };
-	int r = file ? backup_sum_file(path, progress, &sum) : -ENOENT;
+	int r = !file  ? -ENOENT
+		: turn ? sum_in_turns(point, file, turn, progress, &sum)
+		       : backup_sum_file(path, progress, &sum);
 	bool is_good;
 
+	if (r == -EINPROGRESS)
+		return r;
 	/* A bad sector reads as EIO, and so does rot that the file system has found. */
 	if (r < 0 && r != -ENOENT && r != -EBADMSG && r != -EIO)
 		return backup_fail_at(why, r, path);
@@ -98,6 +143,12 @@ int backup_sums_check_file(const struct backup_point *point, const char *name,
 		return 0;
 	return backup_fail(why, -EBADMSG, "%s of %s is %s", name, point->name,
 			   r == -ENOENT ? "missing" : "damaged");
+}
+
+int backup_sums_check_file(const struct backup_point *point, const char *name,
+			   const struct backup_progress *progress, struct buf *why)
+{
+	return check_file(point, name, NULL, progress, why);
 }
 
 int backup_sums_check_top(const struct backup_chain *chain, size_t n,
@@ -111,27 +162,90 @@ int backup_sums_check_top(const struct backup_chain *chain, size_t n,
 	return r;
 }
 
-int backup_sums_check_due(const struct backup_point *point, const struct backup_progress *progress,
-			  struct buf *why)
+/* The images below a point that have to be read. */
+struct due_list {
+	struct backup_chain *chains;
+	size_t chains_n;
+	struct due_image {
+		const struct backup_point *point;
+		const struct backup_file *file;
+		uint64_t checked_ms; /* 0: it is damaged, or its time is wrong */
+	} *images;
+	size_t n;
+	uint64_t before_ms; /* the time of the newest point below */
+};
+
+static void due_list_free(struct due_list *list)
+{
+	for (size_t i = 0; i < list->chains_n; i++)
+		backup_chain_free(&list->chains[i]);
+	free(list->chains);
+	free(list->images);
+}
+
+/* The image that has waited longest comes first, so that each gets its turn. */
+static void due_list_add(struct due_list *list, const struct backup_point *point,
+			 const struct backup_file *file, uint64_t now_ms)
+{
+	bool is_doubted = file->is_damaged || file->checked_ms > now_ms + CHECK_MS;
+	const struct due_image image = { point, file, is_doubted ? 0 : file->checked_ms };
+	size_t at = list->n;
+
+	if (!is_doubted && file->checked_ms + CHECK_MS >= now_ms)
+		return;
+	list->images = mem_resize(list->images, ++list->n, sizeof(image));
+	for (; at && list->images[at - 1].checked_ms > image.checked_ms; at--)
+		list->images[at] = list->images[at - 1];
+	list->images[at] = image;
+}
+
+static int due_list_read(const struct backup_point *point, struct due_list *list, struct buf *why)
 {
 	uint64_t now_ms = clock_wall_ms();
-	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < point->n_disks; i++) {
-		_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	list->chains = mem_new_array(struct backup_chain, point->n_disks);
+	for (size_t i = 0; i < point->n_disks; i++) {
+		struct backup_chain *chain = &list->chains[list->chains_n++];
 		const char *target = point->disks[i].target;
+		int r = backup_chain_read(point, target, chain, why);
 
-		r = backup_chain_read(point, target, &chain, why);
-		for (size_t k = 0; r == 0 && k < chain.n; k++) {
-			const struct backup_file *file =
-				backup_point_image(chain.points[k], target);
-
-			if (file->is_damaged || file->checked_ms + CHECK_MS < now_ms ||
-			    file->checked_ms > now_ms + CHECK_MS)
-				r = backup_sums_check_file(chain.points[k], file->name, progress,
-							   why);
-		}
+		if (r < 0)
+			return r;
+		if (chain->n > 1 && chain->points[1]->at_ms > list->before_ms)
+			list->before_ms = chain->points[1]->at_ms;
+		for (size_t k = 0; k < chain->n; k++)
+			due_list_add(list, chain->points[k],
+				     backup_point_image(chain->points[k], target), now_ms);
 	}
+	return 0;
+}
+
+int backup_sums_check_due(const struct backup_point *point, const struct backup_progress *progress,
+			  uint64_t *ret_unchecked, struct buf *why)
+{
+	_cleanup_(due_list_free) struct due_list list = { 0 };
+	int r = due_list_read(point, &list, why);
+	uint64_t turn_ms =
+		point->at_ms > list.before_ms ? (point->at_ms - list.before_ms) / TURN_SHARE : 0;
+	struct turn turn = { clock_ms() + (turn_ms < TURN_MAX_MS ? turn_ms : TURN_MAX_MS), 0 };
+	uint64_t unchecked = 0;
+
+	for (size_t i = 0; r == 0 && i < list.n; i++) {
+		const struct due_image *image = &list.images[i];
+		/* Known damage must be reported, or seen to be gone, before anything is removed. */
+		struct turn *limit = image->file->is_damaged ? NULL : &turn;
+
+		r = turn_is_over(limit)
+			    ? -EINPROGRESS
+			    : check_file(image->point, image->file->name, limit, progress, why);
+		if (r != -EINPROGRESS)
+			continue;
+		if (!unchecked || image->point->sequence < unchecked)
+			unchecked = image->point->sequence;
+		r = 0;
+	}
+	if (r == 0)
+		*ret_unchecked = unchecked;
 	return r;
 }
 

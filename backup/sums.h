@@ -24,9 +24,13 @@ int backup_sums_check_file(const struct backup_point *point, const char *name,
 /* The same for the first n images of a chain. */
 int backup_sums_check_top(const struct backup_chain *chain, size_t n,
 			  const struct backup_progress *progress, struct buf *why);
-/* The same for the images that a point needs, and that were damaged or not checked for a week. */
+/*
+ * The same for the images that a point needs, and that were damaged or not checked for a week. It
+ * reads for one turn, and the next call goes on. ret_unchecked: the sequence of the oldest point
+ * whose image still waits; 0: none does.
+ */
 int backup_sums_check_due(const struct backup_point *point, const struct backup_progress *progress,
-			  struct buf *why);
+			  uint64_t *ret_unchecked, struct buf *why);
 
 /*
  * The chains and files of a point, and all images that it needs. -EBADMSG: the sentence names the

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "backup/batch.h"
+#include "backup/candidate.h"
 #include "backup/hold.h"
 #include "backup/remove.h"
 #include "backup/sums.h"
@@ -69,11 +70,10 @@ static void choose(const struct peer_visit *visit, const struct backup_catalogue
 			candidates[i].is_kept |= strcmp(held.items[k], point->name) == 0;
 		backup_progress_step(&visit->working, 0);
 	}
-	backup_keep_defer(candidates, catalogue->n);
 }
 
 static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t keep,
-			struct buf *why)
+			uint64_t unchecked, struct buf *why)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	_cleanup_(freep) struct backup_candidate *candidates = NULL;
@@ -92,6 +92,8 @@ static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t 
 		return r;
 	candidates = mem_new_array(struct backup_candidate, catalogue.n);
 	choose(visit, &catalogue, vm_path, within_limits(keep), candidates);
+	backup_candidates_keep_checked(&catalogue, unchecked, candidates);
+	backup_keep_defer(candidates, catalogue.n);
 	r = backup_remove_batch(&catalogue, candidates, &removing, why);
 	backup_catalogue_gone(&catalogue, &gone);
 	for (size_t i = 0; i < gone.count; i++) {
@@ -102,26 +104,28 @@ static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t 
 	return r;
 }
 
-static int check_below(struct peer_visit *visit, const char *path, struct buf *why)
+static int check_below(struct peer_visit *visit, const char *path, uint64_t *ret_unchecked,
+		       struct buf *why)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
 	_cleanup_(backup_closep) int lock = -1;
 	int r = backup_point_open_locked(path, &point, &lock, why);
 
-	return r < 0 ? r : backup_sums_check_due(point, &visit->working, why);
+	return r < 0 ? r : backup_sums_check_due(point, &visit->working, ret_unchecked, why);
 }
 
 void peer_tidy(struct peer_visit *visit, const char *vm_path, const char *name, uint32_t keep)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, name);
 	_cleanup_(buf_free) struct buf why = { 0 };
+	uint64_t unchecked = 0;
 	int r;
 
 	if (!visit->site->handler)
 		peer_visit_log(visit, "sent", path);
-	r = check_below(visit, path, &why);
+	r = check_below(visit, path, &unchecked, &why);
 	if (r == 0 && visit->site->handler)
-		r = remove_older(visit, vm_path, keep, &why);
+		r = remove_older(visit, vm_path, keep, unchecked, &why);
 	if (r < 0 && r != -EBUSY)
 		peer_visit_log(visit, "has older points that were not checked or removed",
 			       buf_str(&why));
@@ -138,5 +142,5 @@ void peer_tidy_backlog(struct peer_visit *visit, const char *vm_path, uint32_t k
 	for (size_t i = 0; i < catalogue.n; i++)
 		theirs += strcmp(catalogue.points[i]->from, visit->partner->key) == 0;
 	if (theirs > within_limits(keep) + 2 * BACKUP_BATCH)
-		remove_older(visit, vm_path, keep, &why);
+		remove_older(visit, vm_path, keep, 0, &why);
 }

@@ -88,6 +88,7 @@ static void remove_unkept(struct backup_work *work, const char *vm_path,
 
 	choose(work, catalogue, retention, candidates);
 	keep_pinned(work, vm_path, catalogue, candidates);
+	backup_candidates_keep_checked(catalogue, work->unchecked, candidates);
 	if (work->order->frequent)
 		backup_keep_defer(candidates, catalogue->n);
 	for (size_t i = 0; i < catalogue->n; i++)
@@ -160,7 +161,7 @@ static bool check_old_images(struct backup_work *work, const char *path)
 	int r = backup_point_open_locked(path, &point, &lock, &why);
 
 	if (r == 0)
-		r = backup_sums_check_due(point, &work->alive, &why);
+		r = backup_sums_check_due(point, &work->alive, &work->unchecked, &why);
 	if (r == -EBADMSG) {
 		work->board->damaged = true;
 		work->board->succeeded = false;
