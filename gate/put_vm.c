@@ -10,7 +10,8 @@
 #include "gate/routes.h"
 #include "gate/stamp.h"
 
-enum { RESIZE_WAIT_S = 120 };
+/* A change of memory takes longer for a larger guest, and ends by itself if it stalls. */
+#define RESIZE_WAIT_S UINT32_MAX
 
 struct put {
 	struct call *call;

@@ -7,6 +7,8 @@
 
 noinst_LIBRARIES += %D%/libprocess.a
 %C%_libprocess_a_SOURCES = \
+	%D%/activity.c \
+	%D%/activity.h \
 	%D%/clock.c \
 	%D%/clock.h \
 	%D%/cmap_text.h \

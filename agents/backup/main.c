@@ -19,6 +19,7 @@
 #include "agents/common/serve.h"
 #include "base/cleanup.h"
 #include "base/text.h"
+#include "process/activity.h"
 #include "process/clock.h"
 #include "process/priority.h"
 #include "wire/deadline.h"
@@ -27,6 +28,7 @@
 enum {
 	TICK_MS = 1000,
 	STALL_DEFAULT_S = 600,
+	PROGRAM_MS = 86400 * 1000, /* the program of AFTER may wait so long for another machine */
 	TIDY_MS = 2000, /* between SIGTERM and SIGKILL to the program of AFTER */
 	DEATH_MS = 500, /* for a worker that was killed; it may hang in the kernel */
 };
@@ -42,7 +44,7 @@ struct watch {
 	struct backup_board *board;
 	struct worker worker, room;
 	int signal_fd;
-	uint64_t begun_ms, moved_ms, steps, told_done, told_total;
+	uint64_t begun_ms, moved_ms, steps, activity, told_done, told_total;
 	struct buf why; /* the worker was ended */
 };
 
@@ -127,10 +129,11 @@ static bool is_overdue(struct watch *watch)
 	bool is_after = order->step == WIRE__BACKUP_ORDER__STEP__AFTER;
 	uint64_t stall_ms = (order->stall_s ?: STALL_DEFAULT_S) * UINT64_C(1000);
 	uint64_t now_ms = clock_ms(), deadline_ms = deadline_span_ms(watch->request->deadline_ms);
+	uint64_t quiet_ms = watch->request->deadline_ms == DEADLINE_NONE ? PROGRAM_MS : 0;
 	char time[TEXT_QUANTITY_SIZE];
 
-	if (is_after && !deadline_ms)
-		deadline_ms = stall_ms;
+	if (is_after && activity_has_moved(watch->worker.pid, &watch->activity))
+		watch->moved_ms = now_ms;
 	if (watch->steps != watch->board->steps) {
 		watch->steps = watch->board->steps;
 		watch->moved_ms = now_ms;
@@ -139,7 +142,12 @@ static bool is_overdue(struct watch *watch)
 		buf_printf(&watch->why, "%s has not ended within %s",
 			   is_after ? order->program : "the work on the store",
 			   text_format_ms(time, deadline_ms));
-	else if (!is_after && now_ms - watch->moved_ms >= stall_ms)
+	else if (now_ms - watch->moved_ms < stall_ms)
+		return false;
+	else if (is_after && now_ms - watch->begun_ms >= quiet_ms)
+		buf_printf(&watch->why, "%s has not ended, and has copied nothing for %s",
+			   order->program, text_format_ms(time, now_ms - watch->moved_ms));
+	else if (!is_after)
 		buf_printf(&watch->why, "nothing has moved for %s: %s",
 			   text_format_ms(time, stall_ms),
 			   watch->board->waits_for_lock ? "the removal of an older backup goes on"

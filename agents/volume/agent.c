@@ -32,6 +32,8 @@
 
 /* One call for each lane, and those that hang. */
 enum { CALLS_MAX = 5 + 2 * RECONCILE_LATE_MAX + 1, TURN_MS = 1000, FILL_MS = 930000 };
+/* gfs2_grow discards the new part in one call, which shows no progress. */
+enum { DISCARD_TIB_MS = 600000 };
 /* A heartbeat that was not seen for so long is not merely late. */
 enum { VOLUME_HEARD_MS = 30000 };
 /* A cluster that uses a volume writes a heartbeat within so many periods, also a slow one. */
@@ -582,9 +584,12 @@ static uint64_t timeout_of(const struct volume_agent *agent, const struct reconc
 		[RECONCILE_GROW] = 60000,    [RECONCILE_SYNC_USAGE] = 60000,
 		[RECONCILE_MAKE] = 300000,
 	};
+	const struct volume_status *status = &agent->reconciler.status;
+	uint64_t new_mib =
+		status->lun_mib > status->size_mib ? status->lun_mib - status->size_mib : 0;
 
 	if (step->fill)
-		return FILL_MS;
+		return FILL_MS + (new_mib >> 20) * DISCARD_TIB_MS;
 	return step->what == RECONCILE_LOOK ? agent->options->patience_ms : timeouts_ms[step->what];
 }
 

@@ -21,6 +21,7 @@
 #include "base/text.h"
 #include "csv/driver/lun_path.h"
 #include "messages/volume.h"
+#include "process/activity.h"
 #include "wire/utf8.h"
 
 enum { ERRNO_MAX = 4095 };
@@ -30,6 +31,7 @@ struct volume_call {
 	pid_t keeper;
 	int pidfd, answer;
 	uint64_t timeout_ms, due_ms; /* due: to be killed, and then to be late */
+	uint64_t activity;
 	bool is_killed, is_late;
 };
 
@@ -295,6 +297,13 @@ static void step_process_reap(struct volume_call *call, struct reconcile_end *re
 	}
 }
 
+/* These write to each part of a LUN, so their time grows with its size. */
+static bool step_goes_on(struct volume_call *call)
+{
+	return (call->step.what == RECONCILE_FORMAT || call->step.fill) &&
+	       activity_has_moved(call->keeper, &call->activity);
+}
+
 enum volume_call_state volume_call_check(struct volume_call *call, uint64_t now_ms,
 					 uint64_t *ret_when_ms, struct reconcile_end *ret_end)
 {
@@ -304,7 +313,9 @@ enum volume_call_state volume_call_check(struct volume_call *call, uint64_t now_
 		step_process_reap(call, ret_end);
 		return VOLUME_CALL_ENDED;
 	}
-	if (now_ms >= call->due_ms && !call->is_killed) {
+	if (now_ms >= call->due_ms && !call->is_killed && step_goes_on(call)) {
+		call->due_ms = now_ms + call->timeout_ms;
+	} else if (now_ms >= call->due_ms && !call->is_killed) {
 		kill(call->keeper, SIGTERM);
 		call->is_killed = true;
 		call->due_ms = now_ms + VOLUME_CALL_GRACE_MS;

@@ -22,7 +22,10 @@ enum { VOLUME_CALL_GRACE_MS = 500 }; /* from being killed to being late */
 
 struct volume_call;
 
-/* Must be called by a process with one thread. spec is used by the worker's copy of it alone. */
+/*
+ * Must be called by a process with one thread. spec is used by the worker's copy of it alone. A
+ * step that makes or grows a file system gets its time again for as long as it reads or writes.
+ */
 int volume_call_start(const struct volume_driver *driver, const struct volume_spec *spec,
 		      const struct reconcile_step *step, uint64_t timeout_ms, uint64_t now_ms,
 		      struct volume_call **ret);

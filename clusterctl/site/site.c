@@ -126,6 +126,52 @@ bool site_ask_vm(struct ctl *ctl, const char *name, json_t **vm, struct ctl_erro
 	return true;
 }
 
+static bool has_merge(const json_t *vm)
+{
+	const json_t *snapshot;
+	size_t i;
+
+	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
+		if (field_number(snapshot, "backup") && !field_true(snapshot, "stalled"))
+			return true;
+	return field_true(vm, "parked");
+}
+
+/* The bytes that its backup has copied, and that the merge afterwards has. */
+static bool ask_work_done(struct ctl *ctl, const json_t *vm, json_int_t *ret_bytes,
+			  struct ctl_error *ret_error)
+{
+	json_t *request = json_pack("{s:s,s:s}", "do", "progress", "name", field_text(vm, "name"));
+	_cleanup_(json_decrefp) json_t *records = NULL;
+
+	if (!ctl_ask(ctl, request, &records, ret_error))
+		return false;
+	*ret_bytes = field_number(json_object_get(json_object_get(vm, "backup"), "job"), "done") +
+		     field_number(json_array_get(records, 0), "done");
+	return true;
+}
+
+bool site_await_merge(struct ctl *ctl, const char *name, uint64_t stall_ms, json_t **vm,
+		      struct ctl_error *ret_error)
+{
+	uint64_t look_ms = clock_ms() + stall_ms;
+	json_int_t before = 0, done = 0;
+
+	while (has_merge(*vm)) {
+		if (clock_ms() >= look_ms) {
+			if (!ask_work_done(ctl, *vm, &done, ret_error))
+				return false;
+			if (done == before)
+				return true;
+			before = done;
+			look_ms = clock_ms() + stall_ms;
+		}
+		if (!site_pause(ctl, ret_error) || !site_ask_vm(ctl, name, vm, ret_error))
+			return false;
+	}
+	return true;
+}
+
 bool site_await(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *operation = NULL;

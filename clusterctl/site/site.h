@@ -26,6 +26,12 @@ const char *site_store(const struct site *site, const char *name, struct ctl_err
 
 /* The whole record of a VM, by its name or uuid. It replaces *vm. */
 bool site_ask_vm(struct ctl *ctl, const char *name, json_t **vm, struct ctl_error *ret_error);
+/*
+ * Waits for the backups of a VM to have their snapshots merged, or to make no progress for
+ * stall_ms. It keeps *vm current. False only with an error.
+ */
+bool site_await_merge(struct ctl *ctl, const char *name, uint64_t stall_ms, json_t **vm,
+		      struct ctl_error *ret_error);
 /* The cluster is within its tries, or between two of them. */
 bool site_vm_fails_to_start(const json_t *vm);
 /* A command of the daemon, without its answer. Takes the fields over. */

@@ -29,7 +29,7 @@
 
 enum {
 	VARIABLES_MAX = 64 << 20,
-	MERGE_MS = 600000,    /* for the snapshot of the last backup of a VM that is away */
+	MERGE_STALL_MS = 600000, /* of the snapshot of the last backup of a VM that is away */
 	ASK_AGAIN_MS = 30000, /* a dead site makes each question wait, so a young answer will do */
 };
 
@@ -267,26 +267,13 @@ static bool make_files(struct takeover *takeover, const json_t *volume,
 
 /* ---- 3: the definition ---- */
 
-static bool has_merge(const json_t *vm)
-{
-	const json_t *snapshot;
-	size_t i;
-
-	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
-		if (field_number(snapshot, "backup") && !field_true(snapshot, "stalled"))
-			return true;
-	return field_true(vm, "parked");
-}
-
 static bool await_old_vm(struct takeover *takeover, struct ctl_error *ret_error)
 {
-	const uint64_t end_ms = clock_ms() + MERGE_MS;
 	const char *name = takeover->copy->name;
 
-	while (has_merge(takeover->vm) && clock_ms() < end_ms)
-		if (!site_pause(takeover->ctl, ret_error) ||
-		    !site_ask_vm(takeover->ctl, takeover->copy->uuid, &takeover->vm, ret_error))
-			return false;
+	if (!site_await_merge(takeover->ctl, takeover->copy->uuid, MERGE_STALL_MS, &takeover->vm,
+			      ret_error))
+		return false;
 	if (!json_array_size(json_object_get(takeover->vm, "snapshots")) &&
 	    !*field_text(takeover->vm, "image"))
 		return true;

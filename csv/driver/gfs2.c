@@ -43,8 +43,6 @@ enum {
 	JOURNAL_MIN_MIB = 8,   /* mkfs.gfs2's own limit */
 	JOURNAL_MAX_MIB = 128, /* and its default */
 	JOURNALS_PART = 16,    /* all journals take at most this part of the LUN */
-	MKFS_MS = 600000,
-	GROW_MS = 900000, /* gfs2_grow discards the new part, which is slow on some arrays */
 	TABLE_SIZE = DLM_CLUSTER_MAX + NAME_MAX_SIZE + 2,
 	SUPER_OFFSET = GFS2_SB_ADDR * GFS2_BASIC_BLOCK,
 	STATFS_S = 86400,      /* see gfs2_mount() */
@@ -229,19 +227,18 @@ static int gfs2_look(const struct volume_spec *spec, struct volume_status *ret, 
 
 /* ---------------------------------------------------------------- making and growing */
 
-static int gfs2_run(const struct argv *argv, uint64_t timeout_ms, char *why)
+/* The agent ends the step when it makes no progress (agents/volume/step_process.h). */
+static int gfs2_run(const struct argv *argv, char *why)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	struct run program = { .argv = argv, .errors_max = 400 };
-	int r = run_program(&program, NULL, 0, timeout_ms, &result);
+	int r = run_program(&program, NULL, 0, RUN_FOREVER, &result);
 
 	if (r == 0 && result.exited && result.status == 0)
 		return 0;
 	message_clean((char *)buf_str(&result.errors));
 	snprintf(why, VOLUME_WHY_SIZE, MSG_PROGRAM_FAILED, argv->items[0],
-		 r < 0              ? strerror(-r)
-		 : result.timed_out ? MSG_PROGRAM_TIMED_OUT
-				    : buf_str(&result.errors));
+		 r < 0 ? strerror(-r) : buf_str(&result.errors));
 	return r < 0 ? r : -EIO;
 }
 
@@ -275,7 +272,7 @@ static int make_file_system(const struct volume_spec *spec, const struct lun_dev
 	argv_addf(&argv, "-j%u", spec->nodes_max);
 	argv_addf(&argv, "-J%u", (unsigned)journal_mib(spec, device->size));
 	argv_add(&argv, partition.file);
-	return gfs2_run(&argv, MKFS_MS, why);
+	return gfs2_run(&argv, why);
 }
 
 /* 1: there is one, made for this volume. -EEXIST: one of another name. */
@@ -369,7 +366,7 @@ static int fill_lun(const struct volume_spec *spec, char *why)
 	int r;
 
 	argv_add_all(&argv, "/usr/sbin/gfs2_grow", spec->path, NULL);
-	r = gfs2_run(&argv, GROW_MS, why);
+	r = gfs2_run(&argv, why);
 	if (r == -EIO && strstr(why, "has not grown")) {
 		*why = '\0';
 		return 0;

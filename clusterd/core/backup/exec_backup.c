@@ -24,7 +24,6 @@
 enum {
 	REPEAT_MS = 1000,
 	PROGRESS_MS = 10000,		/* each report is an entry of the log */
-	PROGRAM_MS = 86400 * 1000,
 };
 
 void exec_backup_free(struct executor *executor)
@@ -249,11 +248,10 @@ static Wire__BackupOrder *make_order(const struct state *state, const Wire__Vm *
 static void ask_backup_agent(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	const Wire__BackupJob *job = backup_job(vm);
-	uint32_t deadline_ms = job->state == BACKUP_STATE(AFTER) ? PROGRAM_MS : DEADLINE_NONE;
-	struct ask *ask = core_ask(core, AGENT_BACKUP, deadline_ms, update);
+	struct ask *ask = core_ask(core, AGENT_BACKUP, DEADLINE_NONE, update);
 	Wire__AgentRequest *request = ask->request = wire_new(&wire__agent_request__descriptor);
 
-	request->deadline_ms = deadline_ms;
+	request->deadline_ms = DEADLINE_NONE;
 	request->domain = wire_new(&wire__domain_ref__descriptor);
 	request->domain->vm = vm->id;
 	wire_set(&request->domain->uuid, vm->uuid);

@@ -21,6 +21,7 @@
 #include "process/clock.h"
 #include "tests/unit/agents/backup/scene.h"
 #include "tests/unit/unit.h"
+#include "wire/deadline.h"
 
 #define COPY WIRE__BACKUP_ORDER__STEP__COPY
 #define KEEP WIRE__BACKUP_ORDER__STEP__KEEP
@@ -504,6 +505,65 @@ static void test_damaged(void)
 	scene_end(&scene);
 }
 
+/* The image of that job gets 160 MiB, which is three turns, and is due for its check. */
+static void make_large_and_due(struct scene *scene, uint64_t job)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/vda.qcow2", scene->points[job]);
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct backup_file *image;
+
+	CU_ASSERT_FATAL(backup_point_open(scene->points[job], &point, &why) == 0);
+	image = backup_point_image(point, "vda");
+	CU_ASSERT(truncate(path, 160 << 20) == 0 && backup_sum_file(path, NULL, &image->sum) == 0);
+	CU_ASSERT(shell("sha256sum %s | grep -q ^%s", path, image->sum.sha256));
+	image->checked_ms = 1;
+	CU_ASSERT_EQUAL(backup_point_save(point, &why), 0);
+}
+
+/* After one more KEEP, which succeeds, the check has come so far; 0: it is over. */
+static bool checks_up_to(struct scene *scene, uint64_t job, unsigned mib)
+{
+	const char *point = scene->points[job];
+
+	if (!scene_step(scene, KEEP))
+		return false;
+	if (mib)
+		return shell("grep -q '^%x ' %s/.checked.vda.qcow2", mib << 20, point);
+	return shell("cd %s; [ ! -e .checked.vda.qcow2 ] && ! grep '_ms\": 1,' backup.json", point);
+}
+
+static void test_checked_in_turns(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	make_points(&scene, 1);
+	scene.order.full = true;
+	make_points(&scene, 1);
+	scene.order.full = false;
+	/* It follows within a millisecond, so that its turn is the shortest. */
+	scene.snapshot.at_ms -= 24 * 3600 * 1000 - 1;
+	make_points(&scene, 1);
+
+	/* The last point with checked images outlasts its retention. */
+	make_large_and_due(&scene, 2);
+	scene.order.keep = (char *)"2";
+	CU_ASSERT(checks_up_to(&scene, 2, 64) && checks_up_to(&scene, 2, 128));
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3");
+	CU_ASSERT(checks_up_to(&scene, 2, 0));
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "2 3");
+
+	/* A damaged mark costs the turns so far, and is not taken for damage of the image. */
+	make_large_and_due(&scene, 2);
+	CU_ASSERT(checks_up_to(&scene, 2, 64));
+	CU_ASSERT(shell("sed -i 's/ [0-9a-f]*/ 0/' %s/.checked.vda.qcow2", scene.points[2]));
+	CU_ASSERT(checks_up_to(&scene, 2, 64) && checks_up_to(&scene, 2, 128));
+	damage(&scene, 2);
+	CU_ASSERT(!scene_step(&scene, KEEP) && scene.reply->damaged);
+	scene_end(&scene);
+}
+
 static void test_untrusted(void)
 {
 	static const char *const changes[] = {
@@ -700,8 +760,19 @@ static void test_after(void)
 	CU_ASSERT(!run_after(&scene, "#!/bin/sh\nsleep 9999", "755"));
 	CU_ASSERT(scene_said(&scene, "has not ended within"));
 
-	/* The program's children end with an agent that is killed. */
+	/* A child that copies keeps it alive for longer than it may stall; complaints do not. */
 	scene.request.deadline_ms = 0;
+	scene.order.stall_s = 3;
+	CU_ASSERT(run_after(&scene, "#!/bin/sh\ntimeout 5 sh -c 'while head -c 1M /dev/zero; do "
+				    "sleep 0.1; done'; true", "755"));
+	CU_ASSERT(!run_after(&scene, "#!/bin/bash\nwhile sleep 1; do echo no >&2; done", "755"));
+	CU_ASSERT(scene_said(&scene, "has copied nothing for"));
+	/* The daemon lets it wait for a day. */
+	scene.request.deadline_ms = DEADLINE_NONE;
+	scene.order.stall_s = 1;
+	CU_ASSERT(run_after(&scene, "#!/bin/sh\nsleep 3", "755"));
+
+	/* The program's children end with an agent that is killed. */
 	fake_root_put(scene.root, "/after",
 		      "#!/bin/sh\nsleep 9999 & : >$CLUSTERD_STORE/runs; wait");
 	scene_start(&scene, AFTER);
@@ -742,6 +813,7 @@ UNIT_MAIN("agents/backup/agent", { "files", test_files },
 	  { "by hand", test_by_hand }, { "lost directory", test_lost_directory },
 	  { "points of a replica", test_points_of_replica },
 	  { "killed at the switch", test_killed_at_switch }, { "damaged", test_damaged },
+	  { "checked in turns", test_checked_in_turns },
 	  { "untrusted", test_untrusted }, { "stopped", test_stopped },
 	  { "source written", test_source_written }, { "hanging store", test_hanging_store },
 	  { "full store", test_full_store }, { "full volume", test_full_volume },

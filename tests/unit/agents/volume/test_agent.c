@@ -357,6 +357,46 @@ static void test_hangs(void)
 }
 
 /* When a call has ended, nothing that it began can act any more. */
+/* Writes 1 MiB whenever the test asks for it, as mkfs.gfs2 does all over a LUN. */
+static int format_on_request(const struct volume_spec *spec, bool force, char *why)
+{
+	static char block[1 << 20];
+	int null = open("/dev/null", O_WRONLY);
+
+	for (; stage->filled < 100; usleep(1000))
+		if (stage->filled < stage->asked && write(null, block, sizeof(block)) > 0)
+			stage->filled++;
+	return -EIO;
+}
+
+static void test_long_format(void)
+{
+	enum { LIMIT_MS = 900000 };
+	const struct volume_driver driver = { .format = format_on_request };
+	const struct reconcile_step step = { .what = RECONCILE_FORMAT };
+	const struct volume_spec spec = { .name = "data1" };
+	uint64_t now_ms = 0, when_ms = LIMIT_MS;
+	struct reconcile_end end = { 0 };
+	struct volume_call *call;
+
+	set_stage();
+	CU_ASSERT_FATAL(volume_call_start(&driver, &spec, &step, LIMIT_MS, now_ms, &call) == 0);
+	for (unsigned turn = 1; turn <= 3; turn++) {
+		stage->asked = turn;
+		for (int i = 0; i < PATIENCE_MS && stage->filled < turn; i++)
+			usleep(1000);
+		now_ms = when_ms;
+		CU_ASSERT_EQUAL(volume_call_check(call, now_ms, &when_ms, &end), VOLUME_CALL_RUNS);
+		CU_ASSERT_EQUAL(when_ms, now_ms + LIMIT_MS);
+	}
+	now_ms = when_ms;
+	volume_call_check(call, now_ms, &when_ms, &end);
+	poll(&(struct pollfd){ volume_call_fd(call), POLLIN, 0 }, 1, PATIENCE_MS);
+	CU_ASSERT_EQUAL(volume_call_check(call, now_ms, &when_ms, &end), VOLUME_CALL_ENDED);
+	CU_ASSERT_EQUAL(end.error, -ETIMEDOUT);
+	volume_call_free(call);
+}
+
 static void test_leaves_nothing(void)
 {
 	set_stage();
@@ -735,7 +775,7 @@ static void test_heartbeat_moves(void)
 }
 
 UNIT_MAIN("agents/volume/agent", { "calls", test_calls }, { "hangs", test_hangs },
-	  { "leaves_nothing", test_leaves_nothing },
+	  { "long_format", test_long_format }, { "leaves_nothing", test_leaves_nothing },
 	  { "leaves_reader", test_leaves_reader }, { "dir", test_dir },
 	  { "hanging_volume", test_hanging_volume }, { "evict", test_evict },
 	  { "heartbeat_hangs", test_heartbeat_hangs },
