@@ -290,12 +290,16 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/soak/disturb.c \
 	%D%/soak/guest.c \
 	%D%/soak/guest.h \
+	%D%/soak/large_guest.c \
+	%D%/soak/large_guest.h \
 	%D%/soak/listener.c \
 	%D%/soak/listener.h \
 	%D%/soak/plan.c \
 	%D%/soak/plan.h \
 	%D%/soak/record.c \
 	%D%/soak/record.h \
+	%D%/soak/ring_watch.c \
+	%D%/soak/ring_watch.h \
 	%D%/soak/run.c \
 	%D%/soak/run.h \
 	%D%/soak/watch.c \
@@ -475,6 +479,7 @@ unit_tests += \
 	tests/unit/clusterctl/plan/test_cluster_model \
 	tests/unit/clusterctl/plan/test_json_strict \
 	tests/unit/clusterctl/cli/test_table \
+	tests/unit/clusterctl/test_sizes \
 	tests/unit/clusterctl/soak/test_record \
 	tests/unit/clusterctl/soak/test_witness \
 	tests/unit/clusterctl/validate/test_report \

@@ -123,6 +123,7 @@ static const struct cli_command commands[] = {
 			{ "cut-every", "TIME", "time between cuts (default 1h)", CLI_TIME },
 			{ "move-every", "TIME", "time between moves (default 10s)", CLI_TIME },
 			{ "max-pause", "TIME", "a longer pause is a fault (default 5s)", CLI_TIME },
+			{ "large", "SIZE", "also move a busy guest with this memory", CLI_SIZE },
 			{ "iso", "FILE", "also move a guest that boots this file", CLI_FILE },
 			{ "emulated", NULL, "run the guests without KVM" },
 			ONLY_PLAN,
@@ -135,6 +136,7 @@ static const struct cli_command commands[] = {
 			"and asks first, touches no other VM, and removes its own. The exit is 1 "
 			"after a fault, and 6 if it has ended early without one.",
 		.example = "  clusterctl validate guests --for 10m\n"
+			   "  clusterctl validate guests --for 2h --large 128G\n"
 			   "  clusterctl validate guests --for 72h --cut n2,n3",
 	},
 	{

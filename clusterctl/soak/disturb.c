@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A soak puts its guests through live migrations and power cuts (run.h). */
 #include "api/json_field.h"
+#include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/soak/record.h"
+#include "clusterctl/soak/ring_watch.h"
 #include "clusterctl/soak/run.h"
 #include "process/clock.h"
+
+#define TIME(ms) text_format_ms((char[TEXT_QUANTITY_SIZE]){ 0 }, ms)
 
 /* A guest that has written so much more has done so after its pause. */
 enum { SURE_WRITES = 10 };
@@ -64,6 +69,47 @@ static bool move_guest(struct soak *soak, struct soak_guest *guest, json_int_t t
 	return true;
 }
 
+/* Half of the token's timeout is also the limit of the other checks of validate. */
+static void judge_latency(struct soak *soak, const char *route, const struct ring_latency *latency)
+{
+	if (latency->is_broken)
+		soak_fault(soak, "Corosync has ended on %s while %s",
+			   field_text(soak->plan->self, "name"), route);
+	else if (latency->longest_ms >= latency->token_ms / 2)
+		soak_fault(soak, "Corosync was delayed by %s while %s, and gives a node up after "
+			   "%s: set migration.network or migration.bandwidth_mib_s",
+			   TIME(latency->longest_ms), route, TIME(latency->token_ms));
+}
+
+/* Memory that was never written is not sent, so the guest fills all of it first. */
+static void move_large_guest(struct soak *soak, struct soak_guest *guest, json_int_t to)
+{
+	const json_t *nodes = soak->plan->nodes;
+	_cleanup_(freep) char *route = mem_printf("%s moved from %s to %s", guest->name,
+						  show_node(guest->node, nodes),
+						  show_node(to, nodes));
+	uint64_t steps = soak_large_steps(soak), done = guest->heard.last.step;
+	struct ring_latency latency;
+	struct ring_watch *watch;
+	bool has_moved;
+
+	if (done < steps && !soak_await_guest(soak, guest, guest->heard.writes + steps - done))
+		return;
+	watch = ring_watch_begin();
+	if (!watch) {
+		soak_fault(soak, "%s is not moved, because Corosync does not answer on %s",
+			   guest->name, field_text(soak->plan->self, "name"));
+		return;
+	}
+	has_moved = move_guest(soak, guest, to);
+	latency = ring_watch_end(watch);
+	if (has_moved)
+		ctl_say("%s in %s, with a pause of %s; Corosync's longest delay was %s of %s",
+			route, TIME(clock_ms() - guest->moved_ms), TIME(guest->pause_ms),
+			TIME(latency.longest_ms), TIME(latency.token_ms));
+	judge_latency(soak, route, &latency);
+}
+
 /* The writer that has rested longest on the node, or else anywhere. NULL: none gets there. */
 static struct soak_guest *writer_on(struct soak *soak, json_int_t node)
 {
@@ -74,7 +120,8 @@ static struct soak_guest *writer_on(struct soak *soak, json_int_t node)
 	SOAK_EACH(soak, guest) {
 		int nearer = (guest->node == node) - (best->node == node);
 
-		if (guest->writes && (nearer ? nearer > 0 : guest->moved_ms < best->moved_ms))
+		if (guest->writes && !guest->is_large &&
+		    (nearer ? nearer > 0 : guest->moved_ms < best->moved_ms))
 			best = guest;
 	}
 	return best->node == node || move_guest(soak, best, node) ? best : NULL;
@@ -83,10 +130,14 @@ static struct soak_guest *writer_on(struct soak *soak, json_int_t node)
 void soak_move(struct soak *soak, json_int_t from, json_int_t to)
 {
 	struct soak_guest *writer = writer_on(soak, from);
-	struct soak_guest *last = &soak->guests[soak->guests_n - 1];
 
-	if (writer && move_guest(soak, writer, to) && !last->writes && last->node == from)
-		move_guest(soak, last, to);
+	if (!writer || !move_guest(soak, writer, to))
+		return;
+	SOAK_EACH(soak, guest)
+		if (guest->node == from && guest->is_large)
+			move_large_guest(soak, guest, to);
+		else if (guest->node == from && !guest->writes)
+			move_guest(soak, guest, to);
 }
 
 static void await_recovery(struct soak *soak, const json_t *cut, json_int_t op)

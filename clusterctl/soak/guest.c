@@ -9,6 +9,7 @@
 #include "backup/file.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterctl/soak/large_guest.h"
 #include "validate/ports.h"
 
 enum { SECTOR = 512, KEY_AT = 400 };
@@ -72,7 +73,7 @@ bool soak_guest_exists(void)
 	return soak_boot_sector[SECTOR - 1] != 0;
 }
 
-int soak_guest_write_disk(const char *path, bool is_device, uint32_t key)
+int soak_guest_write_disk(const char *path, bool is_device, bool is_large, uint32_t key)
 {
 	_cleanup_(freep) uint8_t *disk = mem_array(SOAK_DISK_BYTES, 1);
 	_cleanup_(backup_closep) int fd =
@@ -81,7 +82,7 @@ int soak_guest_write_disk(const char *path, bool is_device, uint32_t key)
 
 	if (fd < 0)
 		return -errno;
-	memcpy(disk, soak_boot_sector, SECTOR);
+	memcpy(disk, is_large ? soak_large_guest_sector() : soak_boot_sector, SECTOR);
 	memcpy(disk + KEY_AT, &key, sizeof(key));
 	n = write(fd, disk, SOAK_DISK_BYTES);
 	if (n < 0 || fsync(fd) < 0)
@@ -92,6 +93,7 @@ int soak_guest_write_disk(const char *path, bool is_device, uint32_t key)
 void soak_guest_define(const struct soak_machine *machine, struct buf *xml)
 {
 	bool writes = machine->address;
+	int mib = (int)machine->large_mib ?: writes ? SOAK_WRITER_MIB : SOAK_ISO_MIB;
 
 	buf_printf(xml, "<domain type='%s'><name>%s</name><uuid>%s</uuid>"
 		   "<memory unit='MiB'>%d</memory>"
@@ -100,8 +102,8 @@ void soak_guest_define(const struct soak_machine *machine, struct buf *xml)
 		   "<controller type='usb' model='none'/><memballoon model='none'/>"
 		   "<disk type='%s' device='%s'><driver name='qemu' type='raw' cache='none'/>"
 		   "<boot order='1'/><source %s='",
-		   machine->kvm ? "kvm" : "qemu", machine->name, machine->uuid,
-		   writes ? SOAK_WRITER_MIB : SOAK_ISO_MIB, machine->is_device ? "block" : "file",
+		   machine->kvm ? "kvm" : "qemu", machine->name, machine->uuid, mib,
+		   machine->is_device ? "block" : "file",
 		   writes ? "disk" : "cdrom", machine->is_device ? "dev" : "file");
 	for (const char *at = machine->disk; *at; at++)
 		buf_printf(xml, strchr("<&'", *at) ? "&#%d;" : "%c", *at);

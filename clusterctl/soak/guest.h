@@ -22,12 +22,13 @@ enum { SOAK_WRITER_MIB = 16, SOAK_ISO_MIB = 2048 };
 /* Whether this build has the boot sector: only one for x86-64 does. */
 bool soak_guest_exists(void);
 /* Writes a whole disk, to a device or to a file that is not there yet. The key is odd. -errno. */
-int soak_guest_write_disk(const char *path, bool is_device, uint32_t key);
+int soak_guest_write_disk(const char *path, bool is_device, bool is_large, uint32_t key);
 
 struct soak_machine {
 	const char *name, *uuid, *disk;
 	bool kvm, is_device;
 	const char *address; /* to which it reports; NULL: its disk is an ISO file */
+	uint64_t large_mib;  /* 0: it is not the large one (large_guest.h) */
 };
 void soak_guest_define(const struct soak_machine *machine, struct buf *xml);
 

@@ -9,6 +9,7 @@
 #include "clusterctl/client/volume.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/soak/guest.h"
+#include "clusterctl/soak/large_guest.h"
 #include "clusterctl/soak/record.h"
 #include "clusterctl/vm/libvirt_host.h"
 #include "clusterctl/vm/location.h"
@@ -21,6 +22,7 @@
 /* A guest's steps have 32 bits. */
 #define YEAR_MS (365 * 86400000ULL)
 #define TIME(ms) text_format_ms((char[TEXT_QUANTITY_SIZE]){ 0 }, ms)
+#define SIZE(mib) text_format_mib((char[TEXT_QUANTITY_SIZE]){ 0 }, (uint64_t)(mib))
 #define REFUSE(...) SOAK_REFUSE(ret_error, "wrong-state", __VA_ARGS__)
 
 static bool read_time(const struct ctl *ctl, const char *option, const char *otherwise,
@@ -33,6 +35,44 @@ static bool read_time(const struct ctl *ctl, const char *option, const char *oth
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--%s needs a time like 30s or 72h, "
 				    "from 1ms to 365d", option);
 	return false;
+}
+
+static bool read_large(const struct ctl *ctl, struct soak_plan *plan, struct ctl_error *ret_error)
+{
+	const char *word = cli_value(ctl->call, "large");
+	uint64_t bytes;
+
+	if (!word)
+		return true;
+	if (text_parse_size(word, &bytes) == 0 && bytes >> 20 >= SOAK_LARGE_MIN_MIB &&
+	    bytes >> 20 <= SOAK_LARGE_MAX_MIB) {
+		plan->large_mib = bytes >> 20;
+		return true;
+	}
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--large needs a size like 128G, from "
+				    "%dM to %dG", SOAK_LARGE_MIN_MIB, SOAK_LARGE_MAX_MIB >> 10);
+	return false;
+}
+
+/* It visits each node, beside a writer. */
+static bool large_guest_fits(const struct soak_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *node;
+	size_t i;
+
+	if (!soak_plan_pairs(plan))
+		return REFUSE("only one node takes part, so the large guest cannot migrate: leave "
+			      "--large out");
+	json_array_foreach(plan->nodes, i, node) {
+		json_int_t free_mib = field_number(json_object_get(node, "facts"), "memory_mib") -
+				      field_number(node, "memory_used_mib");
+
+		if (free_mib < (json_int_t)plan->large_mib + SOAK_WRITER_MIB)
+			return REFUSE("%s has %s of free memory, too little for the large guest: "
+				      "give --large a smaller size", field_text(node, "name"),
+				      SIZE(free_mib > 0 ? free_mib : 0));
+	}
+	return true;
 }
 
 static bool choose_volume(struct ctl *ctl, struct soak_plan *plan, const json_t *volumes,
@@ -208,6 +248,7 @@ bool soak_plan_make(struct ctl *ctl, struct soak_plan *plan, struct ctl_error *r
 	    !read_time(ctl, "move-every", "10s", &plan->move_every_ms, ret_error) ||
 	    !read_time(ctl, "cut-every", "1h", &plan->cut_every_ms, ret_error) ||
 	    !read_time(ctl, "max-pause", "5s", &plan->max_pause_ms, ret_error) ||
+	    !read_large(ctl, plan, ret_error) ||
 	    !ctl_ask_object(ctl, ctl_request("status"), &status, ret_error) ||
 	    !ctl_ask_list(ctl, ctl_request("nodes"), &nodes, ret_error) ||
 	    !ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error))
@@ -220,6 +261,7 @@ bool soak_plan_make(struct ctl *ctl, struct soak_plan *plan, struct ctl_error *r
 		field_with_id(nodes, field_number(json_object_get(status, "node"), "id")));
 	if (!choose_volume(ctl, plan, volumes, ret_error) ||
 	    !choose_nodes(plan, nodes, ret_error) ||
+	    (plan->large_mib && !large_guest_fits(plan, ret_error)) ||
 	    (iso && !find_iso(iso, plan, volumes, ret_error)))
 		return false;
 	plan->kvm &= !cli_has(ctl->call, "emulated");
@@ -246,6 +288,13 @@ json_int_t soak_plan_pairs(const struct soak_plan *plan)
 	return n * (n - 1);
 }
 
+size_t soak_plan_reporters(const struct soak_plan *plan)
+{
+	size_t n = json_array_size(plan->nodes) + !!plan->large_mib;
+
+	return n < SOAK_WRITERS_MAX ? n : SOAK_WRITERS_MAX;
+}
+
 #define SAY(...) json_array_append_new(text, json_sprintf(__VA_ARGS__))
 
 json_t *soak_plan_describe(const struct soak_plan *plan)
@@ -262,6 +311,10 @@ json_t *soak_plan_describe(const struct soak_plan *plan)
 	    field_text(plan->self, "name"));
 	if (!plan->kvm)
 		SAY("Their processors are emulated, so KVM is not tested.");
+	if (plan->large_mib)
+		SAY("One more fills %s of memory, and checks and changes %d MiB of it a second. "
+		    "Its moves load the network, and Corosync's latency is watched meanwhile.",
+		    SIZE(plan->large_mib), SOAK_LARGE_MIB_S);
 	if (plan->iso)
 		SAY("One more, with %d MiB, boots %s; its writes and pauses are not checked.",
 		    SOAK_ISO_MIB, plan->iso);

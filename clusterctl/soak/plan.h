@@ -13,6 +13,7 @@ struct soak_plan {
 	json_t *cuts;	/* [{"id", "name", "device"}] */
 	json_t *self;	/* this node */
 	char *iso;	/* NULL: none */
+	uint64_t large_mib;	/* 0: there is no large guest */
 	bool kvm;
 	bool has_maintenance;	/* one is not over */
 };
@@ -20,6 +21,8 @@ struct soak_plan {
 bool soak_plan_make(struct ctl *ctl, struct soak_plan *plan, struct ctl_error *ret_error);
 void soak_plan_free(struct soak_plan *plan);
 json_int_t soak_plan_pairs(const struct soak_plan *plan);
+/* The guests that have a disk and report: the writers, and after them the large one. */
+size_t soak_plan_reporters(const struct soak_plan *plan);
 /* {"text": [sentences], …} */
 json_t *soak_plan_describe(const struct soak_plan *plan);
 

@@ -34,6 +34,7 @@ static bool make_disk(struct soak *soak, const char *name, const char *path,
 	const json_t *volume = soak->plan->volume;
 	_cleanup_(freep) char *folder = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
 	bool is_device = volume_disk_is_for(volume);
+	bool is_large = soak->guests[soak->guests_n].is_large;
 	int r;
 
 	if (is_device && !volume_disk_make(soak->ctl, field_text(volume, "name"), name,
@@ -43,7 +44,7 @@ static bool make_disk(struct soak *soak, const char *name, const char *path,
 	if (!is_device && !soak->guests_n && (mkdir(folder, 0755) < 0 || chmod(folder, 0755) < 0))
 		r = -errno;
 	else
-		r = soak_guest_write_disk(path, is_device,
+		r = soak_guest_write_disk(path, is_device, is_large,
 					  soak_listener_key(soak->listener, soak->guests_n));
 	return r == 0 ||
 	       SOAK_REFUSE(ret_error, "failed", "%s cannot be made: %s", path, strerror(-r));
@@ -85,7 +86,9 @@ static bool add_guest(struct soak *soak, struct ctl_error *ret_error)
 		 number);
 	memcpy(guest->uuid, soak->uuid, SOAK_STEM_LEN);
 	snprintf(guest->uuid + SOAK_STEM_LEN, sizeof(guest->uuid) - SOAK_STEM_LEN, "%02x", number);
-	guest->writes = number <= json_array_size(plan->nodes);
+	guest->writes = number <= soak_plan_reporters(plan);
+	guest->is_large = plan->large_mib && number == soak_plan_reporters(plan);
+	machine.large_mib = guest->is_large ? plan->large_mib : 0;
 	if (guest->writes) {
 		machine.disk = path;
 		machine.is_device = volume_disk_is_for(plan->volume);
@@ -113,7 +116,7 @@ static int open_listener(struct soak *soak, const char *address, size_t writers)
 static bool add_guests(struct soak *soak, struct ctl_error *ret_error)
 {
 	const char *address = field_text(soak->plan->self, "address");
-	size_t writers = json_array_size(soak->plan->nodes);
+	size_t writers = soak_plan_reporters(soak->plan);
 	int r = open_listener(soak, address, writers);
 
 	if (r < 0)
@@ -174,13 +177,14 @@ static void disturb_guests(struct soak *soak, uint64_t end_ms)
 				   field_text(cut, "name"));
 }
 
-/* Waits until each guest has written so much more. */
-static bool await_writes(struct soak *soak, uint64_t more)
+/* Waits until each guest has written so much more; the large one gets its own number. */
+static bool await_writes(struct soak *soak, uint64_t more, uint64_t more_large)
 {
 	uint64_t goals[ARRAY_SIZE(soak->guests)] = { 0 };
 
 	SOAK_EACH(soak, guest)
-		goals[guest - soak->guests] = guest->heard.writes + more;
+		goals[guest - soak->guests] = guest->heard.writes +
+					      (guest->is_large ? more_large : more);
 	SOAK_EACH(soak, guest)
 		soak_await_guest(soak, guest, goals[guest - soak->guests]);
 	return !soak->is_over;
@@ -192,7 +196,7 @@ static bool await_first_writes(struct soak *soak)
 		SOAK_SILENCE_MS / 60000);
 	if (soak->plan->kvm)
 		ctl_say("If the nodes are VMs themselves and nothing is written, try --emulated");
-	return soak_locate(soak) && await_writes(soak, 1);
+	return soak_locate(soak) && await_writes(soak, 1, 1);
 }
 
 /* Returns the state in which it ends. */
@@ -208,7 +212,8 @@ static const char *exercise(struct soak *soak)
 		ctl_say("The guests write; clusterctl validate guests status shows the figures");
 		disturb_guests(soak, end_ms);
 		/* They read back all that they wrote while they were disturbed. */
-		is_whole = await_writes(soak, SOAK_BLOCKS) && soak_locate(soak);
+		is_whole = await_writes(soak, SOAK_BLOCKS, soak_large_steps(soak)) &&
+			   soak_locate(soak);
 	}
 	for (unsigned try = 1; !soak_report(soak) && try < REPORT_TRIES; try++)
 		clock_sleep(AGAIN_MS);
@@ -227,7 +232,7 @@ static json_t *make_order(const struct soak *soak)
 		json_array_append(ids, json_object_get(cut, "id"));
 	return json_pack("{s:s,s:s,s:i,s:I,s:o,s:I}", "uuid", soak->uuid, "volume",
 			 field_text(plan->volume, "name"), "guests",
-			 (int)json_array_size(plan->nodes), "pairs", soak_plan_pairs(plan), "cut",
+			 (int)soak_plan_reporters(plan), "pairs", soak_plan_pairs(plan), "cut",
 			 ids, "for_ms", (json_int_t)plan->for_ms);
 }
 

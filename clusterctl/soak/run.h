@@ -18,6 +18,7 @@ enum { SOAK_SILENCE_MS = 5 * 60 * 1000 };
 struct soak_guest {
 	char name[32], uuid[SOAK_UUID_LEN + 1];
 	bool writes;			/* it is not that of --iso */
+	bool is_large;			/* it writes only to its memory */
 	json_int_t node, start_ms;	/* at the last look */
 	uint64_t moved_ms;
 	struct witness heard;
@@ -61,6 +62,9 @@ void soak_note_pause(struct soak *soak, uint64_t ms);
 json_t *soak_figures(const struct soak *soak);
 /* Puts them on record. False: that has to be repeated. */
 bool soak_report(struct soak *soak);
+
+/* The steps in which the large guest goes through its memory. */
+uint64_t soak_large_steps(const struct soak *soak);
 
 /* disturb.c: nodes by their ids. Both fetch a guest if the node has none. */
 void soak_move(struct soak *soak, json_int_t from, json_int_t to);

@@ -7,6 +7,7 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/soak/large_guest.h"
 #include "clusterctl/soak/record.h"
 #include "clusterctl/soak/run.h"
 #include "process/clock.h"
@@ -59,8 +60,8 @@ json_t *soak_figures(const struct soak *soak)
 	int pairs = 0;
 
 	for (size_t i = 0; i < SOAK_WRITERS_MAX; i++) {
-		writes += soak->guests[i].heard.writes;
-		lost += soak->guests[i].heard.lost;
+		writes += soak->guests[i].is_large ? 0 : soak->guests[i].heard.writes;
+		lost += soak->guests[i].is_large ? 0 : soak->guests[i].heard.lost;
 		pairs += __builtin_popcountll(soak->paired[i]);
 	}
 	FIGURE("writes", writes);
@@ -89,18 +90,28 @@ bool soak_report(struct soak *soak)
 	return is_kept || was_ended;
 }
 
+uint64_t soak_large_steps(const struct soak *soak)
+{
+	return soak->plan->large_mib / SOAK_LARGE_STEP_MIB;
+}
+
 static void judge_guest(struct soak *soak, struct soak_guest *guest)
 {
 	const char *node = show_node(guest->node, soak->plan->nodes);
 	const struct witness before = guest->heard;
-	const struct witness now =
-		soak_listener_take(soak->listener, (size_t)(guest - soak->guests));
+	struct witness now = soak_listener_take(soak->listener, (size_t)(guest - soak->guests));
 	uint64_t *longest_ms = guest->phase == SOAK_CALM ? &soak->stall_max_ms : &guest->pause_ms;
 
+	/* The large guest loses its steps at each boot, and rightly so. */
+	if (guest->is_large)
+		now.lost = before.lost ?: now.last.wrong;
 	guest->heard = now;
 	if (now.silence_ms > *longest_ms)
 		*longest_ms = now.silence_ms;
-	if (now.lost && !before.lost)
+	if (now.lost && !before.lost && guest->is_large)
+		soak_fault(soak, "%s has found a page of its memory not as it wrote it, on or "
+			   "after %s", guest->name, node);
+	else if (now.lost && !before.lost)
 		soak_fault(soak, "%s has lost writes that volume %s had acknowledged; found at its "
 			   "write %u, on or after %s", guest->name,
 			   field_text(soak->plan->volume, "name"), now.last.step, node);
