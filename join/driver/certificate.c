@@ -16,7 +16,8 @@
 enum {
 	SERIAL_SIZE = 16,
 	DAY_S = 24 * 3600,
-	VALID_S = 3650 * DAY_S,
+	/* Nothing renews them, and libvirtd does not start with one that has expired. */
+	VALID_DAYS = 36500,
 	EARLY_S = DAY_S, /* a node whose clock is behind takes it, too */
 };
 
@@ -109,7 +110,7 @@ static int certificate_begin(const char *name, gnutls_x509_crt_t *ret)
 	if (error >= 0)
 		error = gnutls_x509_crt_set_activation_time(*ret, now - EARLY_S);
 	if (error >= 0)
-		error = gnutls_x509_crt_set_expiration_time(*ret, now + VALID_S);
+		error = gnutls_x509_crt_set_expiration_time(*ret, now + (time_t)VALID_DAYS * DAY_S);
 	return error < 0 ? error : set_name(*ret, name);
 }
 

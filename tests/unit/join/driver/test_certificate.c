@@ -62,6 +62,9 @@ static void test_signed(void)
 	CU_ASSERT_EQUAL(
 		gnutls_x509_crt_get_dn_by_oid(node, GNUTLS_OID_X520_COMMON_NAME, 0, 0, name, &size),
 		0);
+	/* They outlast the cluster, and the year 2038. */
+	CU_ASSERT(gnutls_x509_crt_get_expiration_time(issuer) > time(NULL) + 99LL * 365 * 86400);
+	CU_ASSERT(gnutls_x509_crt_get_expiration_time(node) > time(NULL) + 99LL * 365 * 86400);
 	/* As the cluster calls it, whatever it asked for. */
 	CU_ASSERT_STRING_EQUAL(name, "n2");
 	CU_ASSERT_TRUE(gnutls_x509_crt_check_hostname(node, "10.0.0.2"));
