@@ -26,6 +26,8 @@ export function spawn(args, onData, onEnd) {
   };
 }
 
+const REQUEST_KIB = 64;
+
 class Relay {
   #waiting = new Map();
   #lastId = 0;
@@ -56,9 +58,13 @@ class Relay {
 
   stream(request, onData) {
     return new Promise((resolve, reject) => {
+      const line = new TextEncoder().encode(JSON.stringify({ ...request, id: ++this.#lastId }) + "\n");
+      // The relay refuses a longer one without reading its id, so that answer would never be found.
+      if (line.length > REQUEST_KIB * 1024)
+        throw new Error(`A request has at most ${REQUEST_KIB} KiB: select fewer VMs, or enter less text.`);
       this.#process ??= this.#start();
-      this.#waiting.set(++this.#lastId, { onData, resolve, reject });
-      this.#process.send(JSON.stringify({ ...request, id: this.#lastId }) + "\n");
+      this.#waiting.set(this.#lastId, { onData, resolve, reject });
+      this.#process.send(line);
     });
   }
 

@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { riskOf } from "../../console/dialogs/risks.js";
 import { Terminal, keyText } from "../../console/guest/terminal.js";
+import { run } from "../../console/lib/daemon.js";
 import { model } from "../../console/lib/model.js";
 import { searchVms } from "../../console/lib/vm_search.js";
-import { bytes, commandLine, duration, label } from "../../console/lib/words.js";
+import { bytes, commandLine, duration, label, when } from "../../console/lib/words.js";
 
 function shown(pieces) {
   const terminal = new Terminal();
@@ -30,6 +31,12 @@ test("the terminal tells its size", () => assert.equal(new Terminal().write("\x1
 test("keys", () => assert.deepEqual(
   [{ key: "c", ctrlKey: true }, { key: "V", ctrlKey: true, shiftKey: true }, { key: "ArrowUp" }, { key: "Shift" }].map(keyText),
   ["\x03", "", "\x1b[A", ""]));
+
+test("a command for more VMs than a request holds", () =>
+  assert.rejects(run(["vm", "start", Array.from({ length: 10000 }, (_, i) => `web${i}`).join()]), /at most 64 KiB: select fewer/));
+
+test("the figures of a large VM in an old cluster", () => assert.deepEqual(
+  [bytes(64 * 2 ** 40), duration(3650 * 86400e3), when(2 ** 32 * 1000).slice(0, 7)], ["64 TiB", "3650 days", "2106-02"]));
 
 test("the search for VMs", () => {
   const vms = [{ name: "Web1", state: "running", owner_name: "n1", to_name: "", tags: ["shop"], protection: "yes" },
