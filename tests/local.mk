@@ -58,6 +58,8 @@ AM_TESTS_ENVIRONMENT = \
 # The world of the trace tests: a cluster of cores in one process.
 check_LIBRARIES += %D%/trace/libtrace.a
 %C%_trace_libtrace_a_SOURCES = \
+	%D%/trace/age.c \
+	%D%/trace/age.h \
 	%D%/trace/build.c \
 	%D%/trace/build.h \
 	%D%/trace/disk.c \
@@ -90,6 +92,12 @@ check_LIBRARIES += %D%/trace/libtrace.a
 check_PROGRAMS += %D%/agents/agentctl
 %C%_agents_agentctl_SOURCES = %D%/agents/agentctl.c
 %C%_agents_agentctl_LDADD = $(COMMON_LIBS) $(COMMON_EXT) $(JANSSON_LIBS)
+
+# Makes the store of a node of the lab ten years old; see its head.
+noinst_PROGRAMS += %D%/agents/age_store
+%C%_agents_age_store_SOURCES = %D%/agents/age_store.c %D%/trace/age.c
+%C%_agents_age_store_LDADD = clusterd/libclusterd.a clusterd/core/libcore.a process/libprocess.a \
+	$(PURE_LIBS) $(COMMON_LIBS) $(DAEMON_EXT)
 
 # Calls a volume driver by hand, on a node of the lab; see its head.
 noinst_PROGRAMS += %D%/agents/volumectl

@@ -304,6 +304,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/volume/volume.c \
 	%D%/volume/volume.h
 
+unit_tests += tests/unit/clusterd/core/test_old_cluster
+tests_unit_clusterd_core_test_old_cluster_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_life
 tests_unit_clusterd_core_vm_test_life_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_handover

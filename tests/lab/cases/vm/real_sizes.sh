@@ -1,11 +1,12 @@
 # shellcheck shell=bash disable=SC2154
-# a VM with 30 disks, and a thin disk of 64 TiB, go through snapshots, backups, a restore and moves
+# VMs with 30 and 64 disks, a thin disk of 64 TiB and 256 vCPUs go through snapshots, backups, restores and moves
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh
 # limit: 900
 . "$lab_home/lib/steps.sh"
 . "$lab_home/lib/backups.sh"
+. "$lab_home/lib/gate.sh"
 of_disks() { # NAME FIELD
 	vm_of "$1" '" ".join(k["'"$2"'"] for k in sorted(d["essence"]["disks"], key=lambda k: k["target"].rjust(4)))'
 }
@@ -52,6 +53,47 @@ done_ ctl vm snapshot remove wide one
 equal "its files after the merge" "$files" "$(sources wide)"
 done_ ctl vm stop wide --force
 holds "$(disk_of wide vdad | here)" 2 0
+
+note "64 disks"
+guests+=(widest copy64)
+mkdir "$lab_dir/shared/w"
+for n in {0..63}; do
+	truncate -s 64K "$lab_dir/shared/w/$n"
+	printf "<disk type='file'><driver type='raw'/><source file='/clusterstorage/w/%s'/><target dev='%s' bus='scsi'/></disk>" \
+		"$n" "$(echo sd{a..z} sd{a,b}{a..z} | cut -d ' ' -f $((n + 1)))"
+done >"$scratch/disks"
+printf last | dd of="$lab_dir/shared/w/63" conv=notrunc status=none
+# Each quote has two bytes in JSON, so that the VM is larger than a record of the control socket.
+echo "<domain type='qemu'><name>widest</name><description>$(printf '"%.0s' {1..15000})</description>
+	<memory unit='MiB'>32</memory><os><type machine='pc'>hvm</type></os>
+	<devices><controller type='scsi' model='virtio-scsi'/>$(cat "$scratch/disks")</devices></domain>" | done_ ctl vm add -
+ask() { echo "$1" | ctl relay | field "(lambda d: $2)(d['data'])"; }
+whole='"%d %d" % (len(d["essence"]["disks"]), d["xml"].count("<disk "))'
+equal "a client that takes no parts" true "$(ask '{"id":1,"do":"vm","name":"widest","whole":false}' 'd["xml_left_out"]')"
+equal "clusterctl" "64 64" "$(vm_of widest "$whole")"
+equal "the relay" "64 64" "$(ask '{"id":1,"do":"vm","name":"widest"}' "$whole")"
+start_gates n1
+equal "HTTPS" "64 64" "$(lab exec n1 curl -sS --noproxy '*' --cacert "$gate_dir/cert.pem" \
+	-H "Authorization: Bearer $(cat "$lab_dir/shared/gate/reader")" https://10.77.0.1:16526/v1/vms/widest | field "$whole")"
+stop_gates
+done_ ctl vm stop widest --force
+done_ ctl vm backup now widest
+done_ ctl vm backup restore widest --as copy64
+read -ra restored <<<"$(sources copy64 | here)"
+equal "restored disks, and the last one" "64 last" "${#restored[@]} $(head -c 4 "${restored[63]}")"
+
+note "256 vCPUs"
+if [[ $(node_of n1 'd["facts"]["kvm"] and d["facts"]["max_vcpus"] >= 256') == true ]]; then
+	guests+=(many)
+	done_ ctl vm add many --memory 64M --cpus 256 --firmware bios --disk shared:1M
+	done_ ctl vm migrate many --live
+	equal "its vCPUs in QEMU" 256 "$(lab exec "$(owner many)" virsh qemu-monitor-command many --hmp info cpus | grep -c 'CPU #')"
+	has "its IOMMU" 'intel-iommu.*"eim":"on"' "$(lab exec "$(owner many)" pgrep -af guest=many,)"
+	equal "what differs from its definition" "" "$(vm_of many 'd["changed_outside"]')"
+	done_ ctl vm stop many --force
+else
+	note "left out: they need KVM"
+fi
 
 note "64 TiB"
 guests+=(deep)
