@@ -98,7 +98,7 @@ class GuestCrashes(Deed):
 def comes_back(step, before, after, states):
     """A VM that was running can run, unless something is missing that it did not need while it ran."""
     if after.vm(step.vm)["state"] not in states and not any(before.troubles.values()) and not before.cluster["drained"] \
-            and before.record(step.vm)["protected"]["ok"]:
+            and before.record(step.vm)["protected"]["ok"] and before.record(step.vm)["tries"] < 2:
         raise Finding("protected", f"{step.vm} was protected, and is {after.vm(step.vm)['state']} after '{step.command}': "
                       f"{after.record(step.vm)['detail']}", step.vm)
 

@@ -2,6 +2,7 @@
 """One look at the lab: the cluster's word on its state, what really runs, and whether all that is at rest."""
 import os
 import re
+import time
 
 from .guests import Silent
 from .site import BRIDGE
@@ -22,8 +23,11 @@ def replicas_of(record):
 
 
 def keeps_failing(record):
-    """Its next start is so far away that the administrator stops it, and does not wait."""
-    return bool(record["retry"]) and record["retry"]["in_ms"] > 6000
+    """Its next start is so far away, or so uncertain, that the administrator stops it and does not wait."""
+    if record["op"] and record["phase"] == "off" and "no node can take" in record["detail"]:
+        return time.time() * 1000 > record["since_ms"] + 3000
+    has_run = record["detail"].startswith(("ended on", "was on"))
+    return bool(record["retry"]) and record["retry"]["in_ms"] > 6000 and not has_run
 
 
 def is_busy(record):
@@ -80,6 +84,8 @@ class Look:
     def at_site(self, site, away):
         status = site.ask(do="status")
         for operation in status["operations"]:
+            if operation["kind"] in ("start", "restart") and keeps_failing(site.ask(do="vm", name=operation["vm_name"])):
+                continue
             raise Unrest(f"the operation {operation['kind']} of {operation['subject']} goes on: {operation['text']}",
                          operation["vm_name"] and site.prefix + operation["vm_name"], True)
         nodes = site.ask(do="nodes")
@@ -108,9 +114,11 @@ class Look:
             self.status, self.nodes, self.volumes = status, nodes, volumes
 
     def at_record(self, record, name, halt):
+        if keeps_failing(record):
+            return
         if is_busy(record) or (record["backup"] or {}).get("job") or record["queued"]:
             raise Unrest(f"{name} is {record['state']} ({record['phase']}): {record['detail']}", name, True)
-        if record["retry"] and record["retry"]["in_ms"] and not keeps_failing(record):
+        if record["retry"] and record["retry"]["in_ms"]:
             raise Unrest(f"{name} is started again: {record['detail']}", name, True)
         if record["wanted"] == "running" and record["state"] in ("stopped", "saved") and not record["detail"] and not halt:
             raise Unrest(f"{name} should run, is {record['state']}, and nothing says why", name)

@@ -140,6 +140,11 @@ class ReplicaSwitch(Creating):
     def more(cls, chance, vm, number):
         return {"new": twin(vm["name"])}
 
+    def do(self, world, before, with_plan):
+        """It would wait for a line that is broken."""
+        self.given = ["--timeout", "10s"] if world.line else []
+        super().do(world, before, with_plan and not world.line)
+
     def judge(self, world, model, before, after):
         was, made = before.vm(self.vm), self.made(after)
         if after.vm(self.vm)["site"] != "away" or made["site"] != "here" or (was["wanted"] == "stopped") != (made["wanted"] == "stopped"):
