@@ -88,6 +88,8 @@ def new_world(shape):
         lab = Lab("--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"]}.get(shape, []))
         lab.dir.parent.rmdir()
         lab.dir, lab.keep = place / "lab", True
+        # A signal may also arrive while the lab comes up.
+        stack.callback(subprocess.run, lab.command("down"), capture_output=True, check=False)
         yield World(stack.enter_context(lab), shape, place, build, directories)
 
 
