@@ -50,8 +50,8 @@ class Edit(Step):
     command, changes = "vm edit", {"description"}
 
     def how(self):
-        return {"environment": {"EDITOR": "sed -i -e 's,<description>.*</description>,,' "
-                                          f"-e 's,</name>,&<description>{self.number}</description>,'"}}
+        return {"environment": {"EDITOR": "sed -i -e s,<description>.*</description>,, "
+                                          f"-e s,</name>,&<description>{self.number}</description>,"}}
 
     def effect(self, before, after):
         return {"description": str(self.number)}
