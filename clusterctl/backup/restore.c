@@ -169,7 +169,8 @@ static void take_seed(struct restore *restore)
 	const char *xml = restore->definition;
 	char why[DOMAIN_WHY_SIZE];
 
-	if (!seed || domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
+	if (!seed || seed_is_asked(&restore->import.seed) ||
+	    domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
 		return;
 	for (size_t i = 0; !restore->seed && i < essence->n_disks; i++) {
 		const Wire__Disk *disk = essence->disks[i];
@@ -180,6 +181,31 @@ static void take_seed(struct restore *restore)
 		add_file(restore, disk->target, path, "raw", seed->sum.length);
 		restore->seed = &restore->files[restore->files_n - 1];
 	}
+}
+
+bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error)
+{
+	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
+	struct import *import = &restore->import;
+	struct restore_file *file;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (!seed_is_asked(&import->seed))
+		return true;
+	file = restore->seed = &restore->files[restore->files_n++];
+	file->copy = (struct import_copy){ .what = mem_strdup("new seed"), .format = "raw" };
+	if (!restore_place(restore, file, restore->files[0].path, SEED_STEM, ret_error) ||
+	    !seed_attach(&import->seed, import->name, file->path, &import->xml, ret_error))
+		return false;
+	/* The answer names each file by its target. */
+	if (domain_essence_read(import->xml, strlen(import->xml), NULL, &essence, why,
+				sizeof(why)) == 0)
+		for (size_t i = 0; i < essence->n_disks; i++)
+			if (strcmp(essence->disks[i]->source, file->path) == 0) {
+				free(file->copy.what);
+				file->copy.what = mem_strdup(essence->disks[i]->target);
+			}
+	return true;
 }
 
 static int take_other_files(struct restore *restore, struct buf *why)

@@ -31,7 +31,7 @@ struct restore {
 	json_t *settings;		/* an object of texts */
 	struct restore_file files[IMPORT_COPIES_MAX];
 	size_t disks_n, files_n;	/* the disks come first */
-	struct restore_file *seed;	/* the last of them; NULL: the point has none */
+	struct restore_file *seed;	/* the last of them; NULL: the VM gets none */
 	struct new_disks devices;	/* for those that go to an lvm volume */
 	struct buf tpm;			/* its state; empty: the point has none */
 	char mark[RESTORE_MARK_SIZE];	/* ends the stem of each file; "": nothing does */
@@ -60,6 +60,8 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 		   const char *stem, struct ctl_error *ret_error);
 /* The same for variables of UEFI that the first start makes; for free(). NULL with an error. */
 char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret_error);
+/* With --cloud-init: places a new seed, and adds it to import.xml. It must be the last file. */
+bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error);
 /* Checks the sums, makes all files that have a path or none, and lets go of the store. */
 bool restore_make_files(struct restore *restore, struct ctl_error *ret_error);
 /* Removes the files again if the cluster has refused them, or else says that they stay: false. */

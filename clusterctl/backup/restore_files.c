@@ -131,6 +131,12 @@ char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret
 		      : NULL;
 }
 
+/* The seed of --cloud-init is made, not copied. */
+static bool is_new_seed(const struct restore *restore, const struct restore_file *file)
+{
+	return file == restore->seed && seed_is_asked(&restore->import.seed);
+}
+
 bool restore_place(struct restore *restore, struct restore_file *file, const char *beside,
 		   const char *stem, struct ctl_error *ret_error)
 {
@@ -166,8 +172,11 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 				  ? import_free_file(import, SEED_STEM, SEED_END)
 				  : import_free_file(import, marked, file->copy.format);
 	file->path = import_place(import, file->copy.file);
-	ctl_say("%s: %s (%s)", file->copy.what, file->path,
-		text_format_bytes(size, file->copy.image.size));
+	if (is_new_seed(restore, file))
+		ctl_say("%s: %s", file->copy.what, file->path);
+	else
+		ctl_say("%s: %s (%s)", file->copy.what, file->path,
+			text_format_bytes(size, file->copy.image.size));
 	return true;
 }
 
@@ -182,14 +191,20 @@ static bool file_goes_to(const struct restore_file *file, const char *volume)
 static bool fill_volume(struct restore *restore, const char *volume, struct ctl_error *ret_error)
 {
 	struct import *import = &restore->import;
+	char *new_seed = import->seed.path;
 	bool ok;
 
 	import_aim(import, volume);
 	for (size_t i = 0; i < restore->files_n; i++)
-		if (file_goes_to(&restore->files[i], volume))
+		if (file_goes_to(&restore->files[i], volume) &&
+		    !is_new_seed(restore, &restore->files[i]))
 			import->copies[import->copies_n++] = restore->files[i].copy;
+	/* The import would write the seed to each volume. */
+	if (new_seed && !file_goes_to(restore->seed, volume))
+		import->seed.path = NULL;
 	import->done = "restored";
 	ok = import_copy_all(import, ret_error);
+	import->seed.path = new_seed;
 	import->copies_n = 0;
 	for (size_t i = 0; ok && i < restore->files_n; i++)
 		restore->files[i].has_landed |= file_goes_to(&restore->files[i], volume);

@@ -85,6 +85,8 @@ static const char *why_disk_is_left(const struct restore *restore, const Wire__D
 
 	if (domain_disk_is_written(disk) && is_copy(restore))
 		return "the point has no copy of it, and the original may write to it";
+	if (domain_disk_is_seed(disk) && seed_is_asked(&restore->import.seed))
+		return "--cloud-init makes a new seed";
 	if (!domain_disk_has_path(disk))
 		return NULL;
 	if (!domain_path_on_volume(disk->source, home->volumes, home->volumes_n, NULL))
@@ -303,6 +305,7 @@ bool restore_make_definition(struct restore *restore, struct ctl_error *ret_erro
 	import->xml = buf_steal_str(&text);
 	return renew_identity(restore, essence, variables, ret_error) &&
 	       admit_definition(restore, variables, buf_str(&said), ret_error) &&
+	       restore_add_new_seed(restore, ret_error) &&
 	       import_check_definition(import, ret_error);
 }
 
@@ -334,6 +337,21 @@ void restore_say_lost_tpm(const struct restore *restore)
 		ctl_say("- the point has no state of its TPM: have the recovery key at hand");
 }
 
+/* A guest that cloud-init has set up finds its network card by the MAC address of that time. */
+static void say_addresses(const struct restore *restore)
+{
+	if (!is_copy(restore) || seed_is_asked(&restore->import.seed))
+		return;
+	if (restore->seed && strstr(restore->import.xml, "<interface"))
+		ctl_say("Its guest has the host name of %s, and may have no network: cloud-init "
+			"ties IP addresses to MAC addresses, and those are new. To set it up with "
+			"its own name and addresses, restore it with --cloud-init ip=...",
+			restore->found.name);
+	else
+		ctl_say("Its guest has the host name and the IP addresses of %s.",
+			restore->found.name);
+}
+
 static int add_restored(struct restore *restore, const char *trial, json_t *more,
 			const json_t *changes)
 {
@@ -359,9 +377,7 @@ static int add_restored(struct restore *restore, const char *trial, json_t *more
 				    restore_settings_apply(import->ctl, import->name, changes));
 		ctl_say("%s is restored from %s, and is off. %s", import->name,
 			restore->found.point->name, restore_old_guest);
-		if (is_copy(restore))
-			ctl_say("Its guest has the host name and the IP addresses of %s.",
-				restore->found.name);
+		say_addresses(restore);
 	} else if (!is_plan) {
 		restore_give_up(restore, exit);
 		if (tpm && exit == EXIT_FAILED)

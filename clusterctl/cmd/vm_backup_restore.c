@@ -32,6 +32,8 @@ static const char *options_conflict(const struct cli_call *call)
 	if (cli_has(call, "trust") && (in_place || to))
 		return "--trust is not for this: --in-place and --to do not use the point's "
 		       "definition";
+	if (cli_has(call, "cloud-init") && !cli_has(call, "as"))
+		return "--cloud-init sets a second VM up: add --as NAME";
 	if (to && !cli_has(call, "disk"))
 		return "--to writes one disk: say with --disk TARGET which";
 	if (to && names_other_format(cli_value(call, "to")))

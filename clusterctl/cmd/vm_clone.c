@@ -337,8 +337,8 @@ static void clone_settle_disks(const struct clone *clone, struct hardware *hardw
 					   field_text(disk, "target"));
 		if (is_seed && !seed_is_asked(&clone->import.seed))
 			ctl_say("- the seed of cloud-init stays with the source: without "
-				"--cloud-init the guest may keep its host name, keys and "
-				"addresses");
+				"--cloud-init the guest may keep its host name and keys, and have "
+				"no network, because its MAC addresses are new");
 		else if (!is_seed && *path && !is_copied(disk))
 			ctl_say("%s: %s, shared with the source", field_text(disk, "target"), path);
 	}

@@ -15,6 +15,14 @@ extern const struct cli_page page_cluster, page_plan, page_cpu, page_settings, p
 extern const struct cli_page page_peer, page_replica, page_access, page_maintain;
 
 /* Options of several commands. */
+#define CLOUD_INIT                                                                                 \
+	{                                                                                          \
+		"cloud-init", "KEY=VALUE,...",                                                     \
+			"set the guest up: user, ssh-key, hostname, ip, gateway, dns, search, or " \
+			"the files user-data and network-config",                                  \
+			CLI_TEXT, .repeats = true                                                  \
+	}
+
 #define ONLY_PLAN                                                                                  \
 	{                                                                                          \
 		"plan", NULL, "change nothing, show what would happen"                             \

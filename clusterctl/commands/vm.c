@@ -12,14 +12,6 @@
 		"set", "KEY=VALUE", "a setting, as for vm set", CLI_KEYS, .repeats = true          \
 	}
 
-#define CLOUD_INIT                                                                                 \
-	{                                                                                          \
-		"cloud-init", "KEY=VALUE,...",                                                     \
-			"set the guest up: user, ssh-key, hostname, ip, gateway, dns, search, or " \
-			"the files user-data and network-config",                                  \
-			CLI_TEXT, .repeats = true                                                  \
-	}
-
 #define CD_OPTIONS                                                                                 \
 	{ "target", "TARGET", "which drive, like sda, if the VM has several", CLI_DISK },          \
 	{ "force", NULL, "open the tray even if the guest has locked it" }, NEXT_START

@@ -56,6 +56,7 @@ static const struct cli_command commands[] = {
 			{ "all", NULL, "bring back each VM that the cluster lacks, or that waits "
 				       "for its disks" },
 			{ "as", "NEW-NAME", "make a second VM, with a new UUID and MAC addresses" },
+			CLOUD_INIT,
 			{ "in-place", NULL, "give the stopped VM the disks of the point" },
 			{ "disk", "TARGET", "only this disk, with --in-place or --to", CLI_DISK },
 			{ "to", "FILE", "write that disk to a new image file", CLI_FILE },
@@ -74,6 +75,7 @@ static const struct cli_command commands[] = {
 			"overwrites nothing. Without an option, a VM that the cluster does not "
 			"have comes back as itself. The VM is off afterwards.",
 		.example = "  clusterctl vm backup restore web1 --as web1-old\n"
+			   "  clusterctl vm backup restore web1 --as web2 --cloud-init ip=dhcp\n"
 			   "  clusterctl vm backup restore web1 2026-12-21 --in-place\n"
 			   "  clusterctl vm backup restore web1 --disk vdb --to /srv/vdb.raw\n"
 			   "  clusterctl vm backup restore web1 --from /mnt/store --volume data1\n"

@@ -125,3 +125,29 @@ has_own_seed seeded
 rm "$(seed_of seeded)"
 done_ ctl vm backup restore seeded --in-place --yes
 has_own_seed seeded
+
+note "a second VM has other MAC addresses than its seed names, unless it gets a new seed"
+guests+=(wired plain renewed)
+in_seed() { isoinfo -R -x "/$2" -i "$(seed_of "$1")"; }
+done_ ctl vm add - --disk shared:1M --stopped --cloud-init ip=192.0.2.10/24 <<-END
+	<domain type='qemu'><name>wired</name><memory unit='MiB'>32</memory>
+	<os><type arch='x86_64' machine='pc'>hvm</type></os>
+	<devices><interface type='user'><model type='virtio'/></interface></devices></domain>
+END
+# The first disk and the seed go to one volume, and this disk to another.
+mkdir "$lab_dir/shared/.second"
+for node in $(nodes); do lab exec "$node" ln -s /clusterstorage/.second /var/second; done
+done_ ctl volume add second dir:/var/second --declared-shared
+done_ ctl vm disk add wired second:1M
+done_ ctl vm backup now wired
+has "the answer" "may have no network.*--cloud-init" "$(ctl vm backup restore wired --as plain 2>&1)"
+refused 2 "add --as" ctl vm backup restore wired --in-place --cloud-init ip=dhcp
+done_ ctl vm backup restore wired --as renewed --cloud-init ip=192.0.2.11/24 --plan
+[[ ! -e $lab_dir/shared/renewed ]] || fail "--plan has made files"
+made=$(ctl vm backup restore wired --as renewed --cloud-init ip=192.0.2.11/24 --json)
+equal "its files" "vda vdb vdc" "$(field '" ".join(sorted(f["target"] for f in d["files"]))' <<<"$made")"
+equal "its seeds" "['/clusterstorage/renewed/cloud-init.iso']" \
+	"$(vm_of renewed '[k["source"] for k in d["essence"]["disks"] if k["readonly"]]')"
+equal "seeds on the other volume" "" "$(find "$lab_dir/shared/.second" -name '*.iso')"
+has "its network" "$(vm_of renewed 'd["essence"]["nics"][0]["mac"]').*192\.0\.2\.11/24" "$(in_seed renewed network-config)"
+differ "the instances" "$(in_seed wired meta-data | grep instance-id)" "$(in_seed renewed meta-data | grep instance-id)"
