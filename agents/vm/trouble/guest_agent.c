@@ -104,6 +104,13 @@ static bool clock_is_right(virDomainPtr domain, bool *ret_is_known)
 	       guest_ms + CLOCK_LAG_MS >= (json_int_t)asked_ms;
 }
 
+bool guest_agent_clock_is_behind(virDomainPtr domain)
+{
+	bool is_known;
+
+	return !clock_is_right(domain, &is_known) && is_known;
+}
+
 /* libvirt's own call also drops the ticks that QEMU would make up for. */
 static int set_time(virDomainPtr domain, char *ret_why, size_t size)
 {

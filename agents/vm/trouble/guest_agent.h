@@ -29,6 +29,8 @@ int guest_agent_thaw(virDomainPtr domain);
 /* Thaws the guest. True: it has confirmed that it is not frozen. */
 bool guest_agent_thaw_confirmed(virDomainPtr domain);
 
+/* False, too, if the guest agent does not tell the time. */
+bool guest_agent_clock_is_behind(virDomainPtr domain);
 /* Sets a clock that is behind this node's. -EIO with the reason: it may still be behind. */
 int guest_agent_set_clock(virDomainPtr domain, char *ret_why, size_t size);
 

@@ -144,6 +144,7 @@ static void take_signs(struct talk *talk)
 		debts->owed &= ~(unsigned)OWED_THAW;
 	if (taken.has_booted || (taken.seems_frozen && !debts->frozen_ms))
 		debts->frozen_ms = taken.has_booted ? 0 : clock_ms();
+	debts->is_clock_unsure |= taken.pauses.has_arrived;
 	if (taken.pauses.has_arrived && !talk->is_leaving)
 		taken.pauses.sum_ms += arrival_pause_ms(talk->domain);
 	if (pauses_are_long(&taken.pauses))
@@ -240,7 +241,7 @@ static void talk_end(struct talk *talk)
 {
 	struct upkeep_debts *debts = talk->debts;
 
-	if (!note_debts(talk) || debts->owed || debts->frozen_ms)
+	if (!note_debts(talk) || debts->owed || debts->frozen_ms || debts->is_clock_unsure)
 		visit_again(talk->agent, talk->guest);
 	if (!debts->is_told || debts->told != freeze_of(debts))
 		tell_upkeep(talk, false, "");
@@ -262,6 +263,18 @@ static enum guest_channel channel_of(virDomainPtr domain)
 	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
 
 	return xml ? domain_guest_channel(xml) : GUEST_CHANNEL_UNKNOWN;
+}
+
+/* Only a clock that is seen to be behind becomes a debt, so a silent guest is asked just once. */
+static void check_clock(struct talk *talk)
+{
+	struct upkeep_debts *debts = talk->debts;
+
+	if (debts->is_clock_unsure && !(debts->owed & OWED_CLOCK) &&
+	    channel_of(talk->domain) == GUEST_CHANNEL_OPEN &&
+	    guest_agent_clock_is_behind(talk->domain))
+		owe_clock(debts, false);
+	debts->is_clock_unsure = false;
 }
 
 static void pay_clock(struct talk *talk)
@@ -304,10 +317,13 @@ static void visit_guest(struct agent *agent, struct guest *guest, virDomainPtr d
 	    guest_agent_status(domain) != GUEST_AGENT_FROZEN)
 		debts->frozen_ms = 0;
 	/* A frozen guest refuses to set its clock. */
-	if (debts->owed & OWED_THAW || debts->frozen_ms || talk.is_leaving)
+	if (debts->owed & OWED_THAW || debts->frozen_ms || talk.is_leaving) {
 		debts->clock_ms = clock_ms();
-	else if (debts->owed & OWED_CLOCK)
-		pay_clock(&talk);
+	} else {
+		check_clock(&talk);
+		if (debts->owed & OWED_CLOCK)
+			pay_clock(&talk);
+	}
 	talk_end(&talk);
 }
 

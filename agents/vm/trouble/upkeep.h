@@ -4,8 +4,9 @@
  *
  * A thaw is noted as owed (owed.h) before the freeze is ordered. Whichever agent has the guest then
  * repeats the thaw until the guest confirms it, or boots. The clock is set when a guest runs again
- * after pauses of some length (pauses.h). A freeze by another tool is reported, and left alone
- * unless the guest is to shut down.
+ * after pauses of some length (pauses.h), and checked after each migration, which begins a new
+ * count of them. A freeze by another tool is reported, and left alone unless the guest is to shut
+ * down.
  *
  * Lock: upkeep->talk comes before agent->lock, and is never held with guest->order.
  */
@@ -39,6 +40,7 @@ struct upkeep_debts {
 	unsigned owed, noted; /* OWED_...: in truth, and in the metadata */
 	uint64_t clock_ms;    /* since when the clock could have been set */
 	bool is_far_behind;
+	bool is_clock_unsure; /* it has arrived, with short pauses that nobody has counted */
 	uint64_t frozen_ms; /* since when it is seen frozen by another tool; 0: it is not */
 	bool is_told;
 	Wire__Vm__Freeze told;
