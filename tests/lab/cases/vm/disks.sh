@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # vm add makes a VM and its disks; what UEFI remembers goes with it; nothing is left of what failed
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: fresh --emulated
 # set: long
 # limit: 600
 shared=$lab_dir/shared name=made
@@ -31,6 +30,10 @@ has "its files" 'vda.raw vdb.qcow2 vdc.qcow2' "$(files_of $name)"
 
 if [[ -d /usr/share/OVMF ]]; then
 	note "a variable of its firmware survives each way to another node"
+	# A guest of the type kvm stands still where KVM does not carry guests.
+	done_ ctl vm stop $name --force
+	done_ lab exec n1 env EDITOR="sed -i /^.domain/s/kvm/qemu/" TMPDIR="$scratch" clusterctl vm edit $name
+	done_ ctl vm start $name
 	until_true "its shell is there" has_shell $name
 	until_true "it has one" sets_variable $name
 	done_ ctl vm migrate $name n2
