@@ -41,7 +41,7 @@ static bool find_by_marker(const char *at, struct secret *ret)
 	static const char *const markers[] = {
 		"#cloud-config", "-fw_cfg ", "-smbios ", "-append ", "-object secret",
 		"\"qom-type\":\"secret\"", "<cmdline", "<entry", "<cookie", "<qemu:", "<init",
-		"netroot=", "authorization:", "bearer ", "$6$", "$y$",
+		"netroot=", "authorization:", "bearer ", "$6$", "$y$", "notes=",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(markers); i++)

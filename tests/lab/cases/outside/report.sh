@@ -40,6 +40,7 @@ has "the volume" '"ok":true' "$(printf '{"id": 1, "do": "command", "secret": "%s
 key=$(ctl key add monitor)
 printf '#cloud-config\nruncmd: [echo PLANTED-seed]\n' >"$scratch/user-data"
 done_ ctl vm add seeded --disk vms:1M --memory 32M --stopped --cloud-init "user-data=$scratch/user-data" --set notes=PLANTED-notes
+done_ ctl vm set seeded "notes=root has PLANTED-in-an-event"
 done_ ctl vm add - --set prefer=n2 <<-END
 	<domain type='qemu'>
 	  <name>secretive</name>
