@@ -78,6 +78,7 @@ static json_t *point_json(const struct stored_vm *vm, const struct backup_point 
 			(json_int_t)backup_point_bytes(point), "frozen", point->frozen, "verified",
 			verification_json(&point->verified), "disks", disks);
 	json_object_set_new(row, "for_replica", json_boolean(point->for_replica));
+	json_object_set_new(row, "partial", json_boolean(backup_point_is_partial(point)));
 	json_object_set_new(row, "received", json_boolean(*point->from));
 	set_clean_text(row, "vm", vm->name);
 	set_clean_text(row, "uuid", vm->uuid);
@@ -109,7 +110,8 @@ static void row_of_point(struct table *table, const json_t *row, void *context)
 	table_cell(table, field_text(row, "vm"));
 	table_cell(table, field_text(row, "point"));
 	table_cell(table, is_read && at_ms <= now_ms ? text_format_ms(age, now_ms - at_ms) : "");
-	table_cellf(table, "%s%s", field_text(row, "kind"),
+	table_cellf(table, "%s%s%s", field_text(row, "kind"),
+		    field_true(row, "partial") ? ",partial" : "",
 		    field_true(row, "for_replica") ? ",replica" : "");
 	table_cell(table, is_read ? text_format_bytes(size,
 						      (uint64_t)field_number(row, "stored_bytes"))

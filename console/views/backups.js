@@ -31,7 +31,7 @@ function points({ name, backup }) {
   return loaded(detail({ do: "run", args: ["vm", "backup", "list", "--", name] }, backup?.last?.at_ms ?? 0), ran =>
     table(Array.isArray(ran.result) ? [...ran.result].sort((a, b) => b.at_ms - a.at_ms) : [], {
       Made: point => when(point.at_ms),
-      Kind: point => point.kind,
+      Kind: point => [point.kind, point.partial && [" ", badge("lacks a disk", "warn")]],
       Stored: point => bytes(point.stored_bytes),
       Verified: ({ verified }) => verified?.at_ms
         ? [verified.ok ? badge("good", "good") : badge("failed"), hint(verified.text)] : "not yet",

@@ -56,6 +56,9 @@ back_up tracked
 equal "its bitmaps" 2 "$(qemu-img info "$lab_dir/shared/$name/vdb.qcow2" | grep -c 'name: clusterd-')"
 done_ ctl vm start $name
 done_ ctl vm disk remove $name vdc --next-start
+back_up tracked
+equal "partial points" "$point" "$(ctl vm backup list $name --json | field '" ".join(p["point"] for p in d if p["partial"])')"
+has "its restore" 'lacks a disk' "$(ctl vm backup restore $name "$point" --disk vda --to "$scratch/partial" 2>&1)"
 rm "$lab_dir/shared/$name"/vdc.*
 done_ ctl vm stop $name
 done_ ctl vm start $name
