@@ -89,7 +89,7 @@ check_LIBRARIES += %D%/trace/libtrace.a
 	%D%/trace/world_volume.c
 
 # Talks to one agent by hand; see tests/agents.
-check_PROGRAMS += %D%/agents/agentctl
+noinst_PROGRAMS += %D%/agents/agentctl
 %C%_agents_agentctl_SOURCES = %D%/agents/agentctl.c
 %C%_agents_agentctl_LDADD = $(COMMON_LIBS) $(COMMON_EXT) $(JANSSON_LIBS)
 
