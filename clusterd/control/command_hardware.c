@@ -5,6 +5,7 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/placement/needed_files.h"
 #include "messages/message.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
@@ -132,6 +133,7 @@ int command_discard_edit(struct command_builder *builder)
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	int error = hardware_change_begin(builder, keys, &changing);
 	const Wire__Vm *vm = changing.vm;
+	char loss[WIRE_TEXT_MAX];
 
 	if (!error)
 		error = command_need_feature(builder, FEATURE_PENDING_EDITS);
@@ -142,6 +144,8 @@ int command_discard_edit(struct command_builder *builder)
 	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
 	    vm->seen == WIRE__VM__SEEN__SUSPENDED)
 		return REFUSE(builder, "wrong-state", MSG_VM_DISCARD_NOT_RUNNING, vm->name);
+	if (needed_files_lost(builder->source->state, vm, NEEDED_TO_GO_ON, loss, sizeof(loss)))
+		return REFUSE(builder, "wrong-state", MSG_VM_DISCARD_FILE_LOST, vm->name, loss);
 	/* The checks of an edit then apply to the hardware that the definition will have. */
 	changing.change->essence = wire_dup(&vm->live->base);
 	wire_set(&changing.change->xml, vm->xml);

@@ -175,6 +175,15 @@ static json_t *view_vm_not_live(const struct view *view)
 	return view_text(buf_str(&obstacle));
 }
 
+static json_t *view_vm_not_startable(const struct view *view)
+{
+	char why[JUDGE_WHY_SIZE];
+
+	return view_text(
+		vm_faults_stop_restart(view->source->state, view->record, why, sizeof(why)) ? why
+											    : "");
+}
+
 static json_t *view_vm_move_empties(const struct view *view)
 {
 	_cleanup_(buf_free) struct buf drives = { 0 };
@@ -475,6 +484,8 @@ static const struct view_field vm_fields[] = {
 	{ "warnings", TEXTS, "sentences about its size, disks and labels that need attention",
 	  view_vm_warnings },
 	{ "not_live", TEXT, "what may prevent a live migration, and what to do", view_vm_not_live },
+	{ "not_startable", TEXT, "the missing file that would keep it from starting again",
+	  view_vm_not_startable },
 	{ "move_empties", TEXT, "the missing CD images whose drives a move would empty",
 	  view_vm_move_empties },
 	{ "load", OBJECT, "what it uses, by the last report; `null`: unknown", view_vm_load,

@@ -66,10 +66,9 @@ function openRestart(name) {
 }
 
 /** A reboot keeps QEMU, and with it the old hardware, so only a stop and a start apply an edit. */
-function pendingEdit({ name, state }, { pending }) {
+function pendingEdit({ name, state }, { pending, not_startable: lacking }) {
   const unless = state !== "running" && `${name} is ${state}.`;
-  const lacking = model.status.file_problems?.find(problem => problem.name === name);
-  const cannotStart = lacking && `${name} would not start again: ${lacking.reason}`;
+  const cannotStart = lacking && `${name} would not start again: ${lacking}`;
   return notice("busy", `At its next start: ${pending}`,
     guarded("Restart to apply", "vm stop", () => openRestart(name), { unless: unless || cannotStart }),
     action("Discard", "vm discard-edit", [name], { unless }));

@@ -98,6 +98,13 @@ note "an edit is discarded"
 done_ ctl vm set $name memory=80M
 done_ ctl vm set $name boot=vda
 done_ ctl vm disk remove $name vdb --next-start
+mv "$home/data.raw" "$home/data.away"
+misses_disk() { [[ $(vm_of $name 'any("data.raw" in one for one in d["warnings"])') == "$1" ]]; }
+until_true "the disk is missed" misses_disk true
+equal "what keeps it from starting without that disk" "" "$(vm_of $name 'd["not_startable"]')"
+refused 1 'would not start again.*data.raw' ctl vm discard-edit $name
+mv "$home/data.away" "$home/data.raw"
+until_true "the disk is back" misses_disk false
 done_ ctl vm discard-edit $name
 equal "memory, disks and pending" "64 3 False" \
 	"$(vm_of $name '"%d %d %s" % (d["essence"]["memory_mib"], len(d["essence"]["disks"]), d["pending_restart"])')"
