@@ -55,7 +55,10 @@ static void remove_secrets(json_t *json)
 	json_array_foreach(json, i, value)
 		remove_secrets(value);
 	json_object_foreach(json, name, value) {
-		if (json_string_length(value) && is_withheld(name))
+		/* An event about a setting has its name and its value side by side. */
+		bool is_note = strcmp(name, "value") == 0 && field_is(json, "key", "notes");
+
+		if (json_string_length(value) && (is_note || is_withheld(name)))
 			json_string_set(value, SECRET_TEXT_MARK);
 		remove_secrets(value);
 	}
