@@ -57,8 +57,8 @@ equal "its bitmaps" 2 "$(qemu-img info "$lab_dir/shared/$name/vdb.qcow2" | grep 
 done_ ctl vm start $name
 done_ ctl vm disk remove $name vdc --next-start
 back_up tracked
-equal "partial points" "$point" "$(ctl vm backup list $name --json | field '" ".join(p["point"] for p in d if p["partial"])')"
-has "its restore" 'lacks a disk' "$(ctl vm backup restore $name "$point" --disk vda --to "$scratch/partial" 2>&1)"
+equal "partial points" "${point##*/}" "$(ctl vm backup list $name --json | field '" ".join(p["point"] for p in d if p["partial"])')"
+has "its restore" 'lacks a disk' "$(ctl vm backup restore $name "${point##*/}" --disk vda --to "$scratch/partial" 2>&1)"
 rm "$lab_dir/shared/$name"/vdc.*
 done_ ctl vm stop $name
 done_ ctl vm start $name
