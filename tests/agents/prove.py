@@ -330,9 +330,16 @@ class Proof:
     # ------------------------------------------------------------ moves
 
     @staticmethod
-    def handed_over(reply, yes=True):
-        """The word without which no copy may run."""
-        assert (reply["domain"].get("cause") == "handed-over") == yes, reply
+    def handed_over(agent, guest, reply, yes=True):
+        """The word without which no copy may run. The reply does not wait for it while libvirt has the domain locked."""
+        def is_told(frame):
+            domain = frame["body"].get("domain", {})
+            return domain.get("cause") == "handed-over" and domain["domain"]["uuid"] == guest.uuid
+
+        if yes:
+            agent.wait(is_told, next(at for at, frame in enumerate(agent.frames) if frame["at"] >= reply["at"]))
+        else:
+            assert reply.get("domain", {}).get("cause") != "handed-over", reply
 
     def live_move(self, guest, source, target):
         """One that the agents of both nodes carry out with nobody between them, and its times."""
@@ -342,13 +349,13 @@ class Proof:
         complete = b.news(guest.uuid, "complete", mark)
         over = guest.ask(a, hand_over={"guard_ms": 2000})
         assert over["code"] in ("ok", "absent"), over
-        self.handed_over(over)
         mark = b.mark()
         resume = guest.send(b, resume={"verify": True})
         running = b.news(guest.uuid, "running", mark)
         expect(b.reply(resume), "ok", "running")
         reply = a.reply(request)
         expect(reply, "ok", "absent")
+        self.handed_over(a, guest, over)
         return {"complete_ms": 1000 * (complete["at"] - begun), "hand_over_ms": over["took_ms"],
                 "how": over["text"], "to_running_ms": 1000 * (running["at"] - complete["at"]),
                 "all_ms": 1000 * (reply["at"] - begun)}
@@ -394,7 +401,7 @@ class Proof:
                 time.sleep(wait_s)
                 over = guest.ask(a, hand_over={"guard_ms": 2000})
                 expect(over, code)
-                self.handed_over(over, code == "ok")
+                self.handed_over(a, guest, over, code == "ok")
                 if code == "ok":
                     expect(guest.ask(b, resume={"verify": True}), "ok", "running")
                     expect(a.reply(request), "ok", "absent")
@@ -405,7 +412,7 @@ class Proof:
                                  f"kill -9 $(pgrep -f '[q]emu-system.*{guest.uuid}')")
                     over = guest.ask(a, hand_over={"guard_ms": 2000})
                     expect(over, "absent", "absent")
-                    self.handed_over(over, False)
+                    self.handed_over(a, guest, over, False)
                 print(f"   asked {wait_s} s after completion: {over['code']} {over['text']}, "
                       f"{over['took_ms']} ms")
                 shell.stdin.write("nft flush chain inet lost in\n")
@@ -447,7 +454,7 @@ class Proof:
             over = guest.ask(a, hand_over={"guard_ms": 2000})
             print("   asked again:", over["code"], over["text"])
             assert over["code"] in ("ok", "absent"), over
-            self.handed_over(over)
+            self.handed_over(a, guest, over)
             expect(guest.ask(b, resume={"verify": True}), "ok", "running")
             expect(a.reply(request), "ok", "absent")
         finally:
