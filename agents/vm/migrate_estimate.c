@@ -185,29 +185,6 @@ static bool fits_tls_limit(const Wire__DomMigrate *ask, uint64_t memory, struct 
 	return false;
 }
 
-/* A link that was slower than the limit may be faster now, but never faster than the limit. */
-static bool fits_time_limit(const char *name, const Wire__DomMigrate *ask, uint64_t memory,
-			    struct outcome *ret)
-{
-	const struct forecast_input best = { .memory = memory,
-					     .bandwidth = (uint64_t)ask->bandwidth_mib_s << 20,
-					     .total_ms = ask->max_total_ms };
-	struct forecast ahead;
-	size_t len;
-
-	if (!best.bandwidth)
-		return true;
-	forecast(&best, &ahead);
-	if (ahead.verdict != FORECAST_TAKES_TOO_LONG)
-		return true;
-	ret->code = OUTCOME_HOPELESS;
-	estimate_describe(name, &best, &ahead, (struct copy_method){ 0 }, ret->text,
-			  sizeof(ret->text));
-	len = strlen(ret->text);
-	snprintf(ret->text + len, sizeof(ret->text) - len, ", or raise migration.bandwidth_mib_s");
-	return false;
-}
-
 /*
  * A sample of one second mostly shows that the move will go well. It does not show how much
  * downtime the guest needs: a small part of its memory may be all that it ever changes.
@@ -238,8 +215,7 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	if (connection_domain(conn, request->guest->uuid, &domain) < 0)
 		return true;
 	input = input_of(ask, domain);
-	if (!fits_tls_limit(ask, input.memory, ret) ||
-	    !fits_time_limit(request->body->domain->name, ask, input.memory, ret))
+	if (!fits_tls_limit(ask, input.memory, ret))
 		return false;
 	*ret_method = copy_method_choose(&means, input.memory, &ahead);
 	if (!input.bandwidth)

@@ -34,10 +34,3 @@ done_ ctl vm migrate $name n2
 until_true "it ticks on n2" ticked_on $name n2 "$before"
 equal "its boot" "$one_boot" "$(boot $name)"
 refused 1 'max_blackout is a time like' ctl vm set $name max_blackout=long
-
-note "even the first pass at the bandwidth limit is too long, whatever the link has done before"
-done_ ctl settings set migration.bandwidth_mib_s 40
-done_ ctl vm set $name migration_timeout=2s
-refused 1 'more than migration_timeout allows .* at 40 MiB/s; .* or raise migration.bandwidth_mib_s' ctl vm migrate $name n1
-until_true "it is settled" settled $name
-equal "where it is" "running on n2" "$(vm_of $name 'd["state"] + " on " + d["owner_name"]')"
