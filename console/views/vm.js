@@ -8,7 +8,7 @@ import { preview, screenView } from "../guest/screen.js";
 import { serialView } from "../guest/serial.js";
 import { h } from "../lib/dom.js";
 import { graphs } from "../lib/graph.js";
-import { detail, every, model } from "../lib/model.js";
+import { detail, every } from "../lib/model.js";
 import { badge, card, facts, heading, loaded, menu, meter, notice, path, progress, table, tabs, vmState } from "../lib/parts.js";
 import { mib, when } from "../lib/words.js";
 import { vmBackups } from "./backups.js";
