@@ -26,9 +26,12 @@ static uint64_t bytes_of(pid_t pid)
 	uint64_t by_calls = 0, of_storage = 0;
 	char number[WORD_SIZE];
 
-	/* rchar, wchar, syscr, syscw, read_bytes, write_bytes: proc_pid_io(5). */
+	/*
+	 * rchar, wchar, syscr, syscw, read_bytes, write_bytes: proc_pid_io(5). rchar is left out,
+	 * because it also grows in a script that only starts the same program again and again.
+	 */
 	for (int line = 0; file && line < 6 && fscanf(file, "%*s %31s", number) == 1; line++)
-		if (line < 2)
+		if (line == 1)
 			by_calls += strtoull(number, NULL, 10);
 		else if (line > 3)
 			of_storage += strtoull(number, NULL, 10);
