@@ -279,7 +279,8 @@ static bool copy_may_fit(const struct disk_move *move, struct ctl_error *ret_err
 
 	for (size_t i = 0; i < n; i++)
 		below[i] = json_string_value(json_array_get(chain, i));
-	if (move->device.n || !copy.bytes || spare_space_measure_copy(&copy, &space) < 0 ||
+	if (move->device.n || !copy.bytes || !new_disk_volume_is_mounted(move->volume) ||
+	    spare_space_measure_copy(&copy, &space) < 0 ||
 	    spare_space_check_copy(field_text(move->volume, "target"), "", &space, &why) != -ENOSPC)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity", "disk %s would stay %s: %s",
