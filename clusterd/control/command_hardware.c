@@ -127,6 +127,34 @@ void hardware_order_setting(Wire__DomChange *how, const char *key, const char *v
 	how->settings[how->n_settings++] = setting;
 }
 
+static bool is_optional_disk(const Wire__Essence *essence, const char *path)
+{
+	for (size_t i = 0; i < essence->n_disks; i++)
+		if (essence->disks[i]->optional && strcmp(essence->disks[i]->source, path) == 0)
+			return true;
+	return false;
+}
+
+/* A lost file that no start needs because of the edit, as a clause about the VM. */
+static bool edit_avoids_loss(const struct state *state, const Wire__Vm *vm, char *ret, size_t size)
+{
+	struct needed_notes notes = needed_notes_of(state, vm);
+	const Wire__NeededFile *note;
+	const Wire__Node *by;
+
+	while ((note = needed_notes_next(&notes, &by))) {
+		if (note->use != WIRE__NEEDED_FILE__USE__RUNNING ||
+		    note->role == WIRE__NEEDED_FILE__ROLE__MEDIUM ||
+		    note->role == WIRE__NEEDED_FILE__ROLE__STATE ||
+		    is_optional_disk(vm->live, note->path) ||
+		    !needed_note_is_loss(state, vm, note, by))
+			continue;
+		needed_note_say_loss(note, by, ret, size);
+		return true;
+	}
+	return false;
+}
+
 int command_discard_edit(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", NULL };
@@ -144,7 +172,7 @@ int command_discard_edit(struct command_builder *builder)
 	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
 	    vm->seen == WIRE__VM__SEEN__SUSPENDED)
 		return REFUSE(builder, "wrong-state", MSG_VM_DISCARD_NOT_RUNNING, vm->name);
-	if (needed_files_lost(builder->source->state, vm, NEEDED_TO_GO_ON, loss, sizeof(loss)))
+	if (edit_avoids_loss(builder->source->state, vm, loss, sizeof(loss)))
 		return REFUSE(builder, "wrong-state", MSG_VM_DISCARD_FILE_LOST, vm->name, loss);
 	/* The checks of an edit then apply to the hardware that the definition will have. */
 	changing.change->essence = wire_dup(&vm->live->base);
