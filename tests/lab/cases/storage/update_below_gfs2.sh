@@ -30,7 +30,7 @@ note "systemd runs Corosync and DLM, and GFS2 is mounted"
 done_ lab exec n1 sh -c "mkdir /run/server && setsid -f unshare --mount --pid --uts --ipc --cgroup --fork \
 	$top/tests/package/machine /run/server /clusterstorage/shared/packages n1 >/var/log/server.log 2>&1"
 until_true "systemd is up" server 'systemctl is-active basic.target'
-done_ server 'mount -o remount,rw /sys; mount -t configfs configfs /sys/kernel/config
+done_ server 'mount -o remount,rw /sys
 	mkdir /run/dev; mount -t devtmpfs dev /run/dev; mkdir /dev/misc; ln -s /run/dev/dlm* /dev/misc
 	cd /run/packages; cp corosync.conf authkey /etc/corosync; install -D dlm.conf /etc/dlm/dlm.conf
 	mkdir -p /run/dpkg/updates /run/dpkg/info /etc/systemd/system/dlm.service.d; cp status /run/dpkg
