@@ -11,6 +11,11 @@ refused_by_lun() { lab exec n3 dmesg | grep -i 'reservation conflict'; }
 
 prepare_nodes n1 n2 n3
 add_volume data1
+# udev examines a path again after each heartbeat, which takes a third of an emulated node.
+for node in n1 n2 n3; do
+	done_ lab exec $node sh -c 'mkdir -p /run/udev/rules.d && cd /run/udev/rules.d &&
+		echo "KERNEL==\"sd*\", OPTIONS:=\"nowatch\"" >99-lab.rules && udevadm control --reload'
+done
 add_on_volume $name data1 n3
 
 note "n3 is alone, and lives"
