@@ -11,7 +11,7 @@ limit_s=600
 # shellcheck disable=SC2016	# the node's shell expands it
 server() { lab exec n1 sh -c 'exec nsenter -t "$(pgrep -ox systemd)" -a -- sh -ec "$0"' "$1"; } # SCRIPT
 daemons() { server 'systemctl show -P MainPID corosync dlm' | xargs; }
-update() { done_ server 'dpkg --admindir=/run/dpkg --force-depends --force-confold -i /run/packages/corosync_*.deb'; }
+update='dpkg --admindir=/run/dpkg --force-depends --force-confold -i /run/packages/corosync_*.deb'
 writes() { done_ server "echo $1 >/mnt/$1 && sync /mnt/$1"; }
 
 done_ "$lab_home/vmlab" -d "$lab_dir" up -n 1 --bare --unconfined --storage --lun-size 256
@@ -42,13 +42,12 @@ done_ server "mkfs.gfs2 -K -O -j 1 -J 8 -p lock_dlm -t $(sed -n 's/^name=//p' "$
 writes before
 before=$(daemons)
 
-update
+done_ server "$update"
 equal "the processes of Corosync and DLM" "$before" "$(daemons)"
 writes after
 equal "what asks for a reboot" corosync "$(server 'cat /run/reboot-required.pkgs')"
 equal "holds" "" "$(server 'find /run/systemd/system -name "clusterd-hold-*"')"
 
 note "without the hold, the same command takes the lock manager from below the file system"
-done_ server 'rm /etc/dpkg/dpkg.cfg.d/clusterd'
-update
-differ "the processes of Corosync and DLM" "$before" "$(daemons)"
+done_ server "rm /etc/dpkg/dpkg.cfg.d/clusterd; setsid -f $update >/dev/null 2>&1"
+until_true "DLM is stopped" server 'systemctl is-active dlm | grep -xE "deactivating|failed|inactive"'
