@@ -346,8 +346,9 @@ static json_t *revert_losses(const struct revert *revert)
 			is_kept |= field_is(layer, "target", field_text(disk, "target"));
 		if (!is_kept)
 			json_array_append_new(
-				losses, json_sprintf("It loses its disk %s, which is younger; the "
-						     "oldest image of that stays on the volume.",
+				losses, json_sprintf("It loses its disk %s, which the snapshot "
+						     "lacks; the oldest image of that disk stays "
+						     "on the volume.",
 						     field_text(disk, "target")));
 	}
 	json_array_append_new(
