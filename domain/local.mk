@@ -7,6 +7,8 @@
 
 noinst_LIBRARIES += %D%/libdomain.a
 %C%_libdomain_a_SOURCES = \
+	%D%/adoption.c \
+	%D%/adoption.h \
 	%D%/allowed.c \
 	%D%/allowed.h \
 	%D%/arrival_options.c \

@@ -29,6 +29,7 @@ struct edit {
 	struct ctl *ctl;
 	const char *name;
 	json_int_t id;
+	bool has_memory; /* the guest runs or is saved */
 	char *before;   /* the XML it began with */
 	json_t *digest; /* and its digest as the daemon writes it */
 	char *path;     /* of the file that is edited; NULL: none is there */
@@ -254,7 +255,9 @@ static json_t *edit_request(const struct edit *edit, const char *xml)
 /* Sends what was typed. */
 static enum round send_text(struct edit *edit, const char *xml, int *ret_exit)
 {
-	struct change change = { .name = edit->name, .done = "%s is changed" };
+	struct change change = { .name = edit->name,
+				 .done = edit->has_memory ? "%s is changed from its next start on"
+							  : "%s is changed" };
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 	bool said = false;
@@ -318,6 +321,7 @@ static bool edit_fetch_definition(struct edit *edit, struct ctl_error *ret_error
 		return false;
 	edit->digest = json_incref(json_object_get(json_object_get(vm, "essence"), "digest"));
 	edit->id = field_number(vm, "id");
+	edit->has_memory = !field_is(vm, "phase", "off") && !field_is(vm, "phase", "failed");
 	json_decref(vm);
 	return definition_get(edit->ctl, edit->name, &edit->before, ret_error);
 }

@@ -27,6 +27,7 @@ void exec_free(void *value)
 	wire_free(local->live);
 	wire_free(local->needs);
 	free(local->live_xml);
+	free(local->agreed_xml);
 	free(local->upkeep.clock_failure);
 	wire_free(local->carry.measured);
 	wire_free(local->way_on.emptied);

@@ -121,6 +121,8 @@ struct local_vm {
 	uint64_t state_ms;		/* when state changed last */
 	Wire__Essence *live;
 	char *live_xml;
+	char *agreed_xml;			/* live_xml when the record last agreed */
+	uint64_t agreed_generation;
 	uint64_t live_reported, live_epoch;	/* digest that was sent last, in which epoch */
 	uint64_t live_ms;			/* and when */
 	Wire__Needs *needs;			/* NULL: not known */
@@ -354,8 +356,14 @@ void exec_volume_free(void *value);
 void exec_tell_live(struct vm_context *context);
 /* Can the definition with which a guest runs take the place of this one? */
 bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence);
-/* That definition, with what the running guest cannot know of the stored one. For free(). */
-char *exec_adopted_xml(const struct local_vm *local, const char *stored);
+/* That definition, with the edits of the stored one that the running guest cannot know. */
+struct exec_adopted {
+	char *xml;
+	Wire__Essence *essence;
+};
+void exec_adopt(const struct vm_context *context, const char *stored, const Wire__Essence *essence,
+		struct exec_adopted *ret);
+void exec_adopted_free(struct exec_adopted *adopted);
 
 /*
  * clusterd/core/vm/exec_hotplug.c: changes the hardware of a guest that runs here, and reports the

@@ -598,7 +598,7 @@ void exec_report_action(struct vm_context *context, Wire__VmReport__What what, c
 	Wire__VmReport report = WIRE__VM_REPORT__INIT;
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
 	char difference[WIRE_TEXT_MAX + 1] = "";
-	_cleanup_(freep) char *xml = NULL;
+	_cleanup_(exec_adopted_free) struct exec_adopted adopted = { 0 };
 
 	if (vm_reported_lately(context, what))
 		return;
@@ -609,10 +609,14 @@ void exec_report_action(struct vm_context *context, Wire__VmReport__What what, c
 		live.difference = difference;
 		live.adopt = exec_may_adopt(local, expected);
 		/* A boot order for the next start is discarded with the rest. */
-		if (live.adopt && change && vm_action_discards_edit(change->how))
+		if (live.adopt && change && vm_action_discards_edit(change->how)) {
 			live.xml = local->live_xml;
-		else if (live.adopt)
-			live.xml = xml = exec_adopted_xml(local, context->vm->xml);
+		} else if (live.adopt) {
+			exec_adopt(context, change ? change->xml : context->vm->xml,
+				   change ? change->essence : context->vm->essence, &adopted);
+			live.xml = adopted.xml;
+			live.live = adopted.essence;
+		}
 		report.live = &live;
 	}
 	report.what = what;

@@ -4,10 +4,12 @@
 
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "domain/adoption.h"
 #include "domain/device/boot_order.h"
 #include "domain/hardware.h"
 #include "migrate/cpu_features.h"
 #include "wire/limits.h"
+#include "wire/message.h"
 
 /* Between two tellings of one live definition. */
 enum { LIVE_AGAIN_MS = 30000 };
@@ -34,11 +36,34 @@ bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence)
 	return local->live_xml && strlen(local->live_xml) <= WIRE_XML_MAX;
 }
 
-char *exec_adopted_xml(const struct local_vm *local, const char *stored)
+void exec_adopt(const struct vm_context *context, const char *stored, const Wire__Essence *essence,
+		struct exec_adopted *ret)
 {
-	_cleanup_(freep) char *kept = domain_boot_order_kept(local->live_xml, stored);
+	const struct local_vm *local = context->local;
+	const struct adoption adoption = { local->agreed_xml, local->live_xml, stored, essence };
+	_cleanup_(freep) char *joined = NULL, *kept = NULL;
 
-	return kept && strlen(kept) <= WIRE_XML_MAX ? steal_ptr(kept) : mem_strdup(local->live_xml);
+	ret->essence = wire_dup(&local->live->base);
+	if (local->agreed_xml && local->agreed_generation == context->vm->generation)
+		joined = domain_adopt(&adoption, ret->essence);
+	kept = domain_boot_order_kept(joined ?: local->live_xml, stored);
+	ret->xml = mem_strdup(kept && strlen(kept) <= WIRE_XML_MAX ? kept
+								   : joined ?: local->live_xml);
+}
+
+void exec_adopted_free(struct exec_adopted *adopted)
+{
+	free(adopted->xml);
+	wire_free(adopted->essence);
+}
+
+static void note_agreement(struct local_vm *local, uint64_t generation)
+{
+	local->agreed_generation = generation;
+	if (!local->live_xml || strcmp(local->agreed_xml ?: "", local->live_xml) == 0)
+		return;
+	free(local->agreed_xml);
+	local->agreed_xml = mem_strdup(local->live_xml);
 }
 
 /* The definition that runs is not the one on record: say it for each change. */
@@ -52,7 +77,7 @@ static void tell_definition(struct vm_context *context)
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__VmLive live = WIRE__VM_LIVE__INIT;
 	char difference[WIRE_TEXT_MAX + 1], chain[DOMAIN_CHAIN_DIGEST_SIZE];
-	_cleanup_(freep) char *xml = NULL;
+	_cleanup_(exec_adopted_free) struct exec_adopted adopted = { 0 };
 
 	if (!local->live || !known)
 		return;
@@ -62,6 +87,7 @@ static void tell_definition(struct vm_context *context)
 		/* Another tool may return to what was told last, and that is news again then. */
 		if (local->live_reported != known->digest)
 			local->live_reported = 0;
+		note_agreement(local, vm->generation);
 		return;
 	}
 	if (told_lately(context))
@@ -75,8 +101,11 @@ static void tell_definition(struct vm_context *context)
 	live.live = local->live;
 	live.difference = difference;
 	live.adopt = exec_may_adopt(local, vm->essence);
-	if (live.adopt)
-		live.xml = xml = exec_adopted_xml(local, vm->xml);
+	if (live.adopt) {
+		exec_adopt(context, vm->xml, vm->essence, &adopted);
+		live.xml = adopted.xml;
+		live.live = adopted.essence;
+	}
 	command.body_case = WIRE__COMMAND__BODY_VM_LIVE;
 	command.vm_live = &live;
 	core_propose(context->core, &command, context->update);
