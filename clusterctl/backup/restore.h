@@ -62,6 +62,8 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret_error);
 /* With --cloud-init: places a new seed, and adds it to import.xml. It must be the last file. */
 bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error);
+/* For --plan: whether each volume has the space for its files. */
+bool restore_check_space(struct restore *restore, struct ctl_error *ret_error);
 /* Checks the sums, makes all files that have a path or none, and lets go of the store. */
 bool restore_make_files(struct restore *restore, struct ctl_error *ret_error);
 /* Removes the files again if the cluster has refused them, or else says that they stay: false. */

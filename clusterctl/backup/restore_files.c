@@ -188,17 +188,45 @@ static bool file_goes_to(const struct restore_file *file, const char *volume)
 }
 
 /* The import only borrows the copies. */
-static bool fill_volume(struct restore *restore, const char *volume, struct ctl_error *ret_error)
+static void lend_copies(struct restore *restore, const char *volume)
 {
 	struct import *import = &restore->import;
-	char *new_seed = import->seed.path;
-	bool ok;
 
 	import_aim(import, volume);
 	for (size_t i = 0; i < restore->files_n; i++)
 		if (file_goes_to(&restore->files[i], volume) &&
 		    !is_new_seed(restore, &restore->files[i]))
 			import->copies[import->copies_n++] = restore->files[i].copy;
+}
+
+bool restore_check_space(struct restore *restore, struct ctl_error *ret_error)
+{
+	bool ok = true;
+
+	for (size_t i = 0; ok && i < restore->files_n; i++) {
+		const struct restore_file *file = &restore->files[i];
+		size_t first = 0;
+
+		if (!file->path || file->copy.is_device)
+			continue;
+		while (!file_goes_to(&restore->files[first], file->volume))
+			first++;
+		if (first < i)
+			continue;
+		lend_copies(restore, file->volume);
+		ok = import_check_space(&restore->import, ret_error);
+		restore->import.copies_n = 0;
+	}
+	return ok;
+}
+
+static bool fill_volume(struct restore *restore, const char *volume, struct ctl_error *ret_error)
+{
+	struct import *import = &restore->import;
+	char *new_seed = import->seed.path;
+	bool ok;
+
+	lend_copies(restore, volume);
 	/* The import would write the seed to each volume. */
 	if (new_seed && !file_goes_to(restore->seed, volume))
 		import->seed.path = NULL;

@@ -106,9 +106,9 @@ int restore_to_file(struct restore *restore)
 	if (!choose_file(file, cli_value(import->call, "to"), &directory, &error))
 		return ctl_fail(import->ctl, &error);
 	import->volume = directory;
+	if ((!is_plan && !restore_check_sums(restore, &error)) || !has_room(restore, &error))
+		return ctl_fail(import->ctl, &error);
 	if (!is_plan) {
-		if (!restore_check_sums(restore, &error) || !has_room(restore, &error))
-			return ctl_fail(import->ctl, &error);
 		subprocess_hold_signals();
 		ok = write_image(restore, directory, &error);
 		subprocess_let_signals();

@@ -363,6 +363,8 @@ static int add_restored(struct restore *restore, const char *trial, json_t *more
 	json_t *document = NULL;
 	int exit;
 
+	if (is_plan && !restore_check_space(restore, &error))
+		return ctl_fail(import->ctl, &error);
 	if (!is_plan &&
 	    (!restore_make_files(restore, &error) || !restore_put_tpm(restore, &tpm, &error))) {
 		restore_give_up(restore, EXIT_FAILED);

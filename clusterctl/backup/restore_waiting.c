@@ -259,7 +259,8 @@ int restore_waiting_vm(struct restore *restore)
 	is_copied = restore_vm_has_point(vm, restore->found.point);
 	if (is_copied)
 		ctl_say("%s has its disks from an interrupted restore", import->name);
-	else if (!prepare_point(restore, vm, &error))
+	else if (!prepare_point(restore, vm, &error) ||
+		 (cli_has(import->call, "plan") && !restore_check_space(restore, &error)))
 		return ctl_fail(import->ctl, &error);
 	if (!cli_has(import->call, "plan"))
 		exit = is_copied ? manage_again(restore) : give_point(restore, vm);

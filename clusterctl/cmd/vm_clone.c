@@ -521,7 +521,8 @@ static int clone_make(struct clone *clone)
 		import->kept = mem_printf("%s.xml", import->name);
 	import->finish = finish_files;
 	import->done = "cloned";
-	if (has_files && !import_copy_all(import, &error))
+	if (has_files ? !import_copy_all(import, &error)
+		      : import->has_place && !import_check_space(import, &error))
 		return ctl_fail(import->ctl, &error);
 	restart_timeout(import->ctl);
 	exit = definition_add_with(import->ctl, import->call, import->xml, clone->more, &added);

@@ -24,6 +24,7 @@
 #include <locale.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum { NAME_MAX_HERE = 32 }; /* of a disk */
@@ -566,10 +567,10 @@ bool import_check_room(const struct import *import, uint64_t data, uint64_t full
 	return true;
 }
 
-static bool check_space(const struct import *import, const struct incoming *incoming,
-			struct ctl_error *ret_error)
+bool import_check_space(const struct import *import, struct ctl_error *ret_error)
 {
-	uint64_t data = 0, full = 0, free_bytes;
+	uint64_t data = 0, full = 0;
+	struct statvfs st;
 
 	for (size_t i = 0; i < import->copies_n; i++) {
 		_cleanup_(buf_free) struct buf why = { 0 };
@@ -583,8 +584,8 @@ static bool check_space(const struct import *import, const struct incoming *inco
 		data += one_data;
 		full += one_full;
 	}
-	return staging_free_bytes(incoming, &free_bytes) < 0 ||
-	       import_check_room(import, data, full, free_bytes, ret_error);
+	return statvfs(import->volume, &st) < 0 ||
+	       import_check_room(import, data, full, (uint64_t)st.f_bavail * st.f_frsize, ret_error);
 }
 
 /* Saves the definition, so that an unreachable cluster does not force another copy. */
@@ -604,10 +605,10 @@ static bool keep_definition(const struct import *import, const char *directory,
 	return ok;
 }
 
-static bool import_make_disks(struct import *import, const struct incoming *incoming,
-			      const char *directory, struct ctl_error *ret_error)
+static bool import_make_disks(struct import *import, const char *directory,
+			      struct ctl_error *ret_error)
 {
-	if (!check_space(import, incoming, ret_error))
+	if (!import_check_space(import, ret_error))
 		return false;
 	if (import->copies_n)
 		ctl_say("Copying to %s/%s", import->volume, import_directory(import));
@@ -626,7 +627,7 @@ static bool import_fill_staging(struct import *import, struct incoming *incoming
 	_cleanup_(buf_free) struct buf why = { 0 };
 
 	directory[strlen(directory) - 1] = '\0';
-	if ((!import->bring && !import_make_disks(import, incoming, directory, ret_error)) ||
+	if ((!import->bring && !import_make_disks(import, directory, ret_error)) ||
 	    (import->seed.path && !seed_write(&import->seed, directory, ret_error)) ||
 	    (import->kept && !keep_definition(import, directory, ret_error)) ||
 	    (import->finish && !import->finish(import, directory, ret_error)))

@@ -387,6 +387,22 @@ static bool would_not_start(const struct state *state, const Wire__Command *comm
 	return true;
 }
 
+/* Work on the disks of a VM that is off needs a node to park it on, and fails without one. */
+static bool would_not_park(const struct state *state, const struct loads *loads, uint64_t ready,
+			   uint64_t op_id, Wire__Verdict *verdict)
+{
+	const Wire__Operation *op = state_operation(state, op_id);
+	const Wire__Vm *vm = op ? state_vm(state, op->vm) : NULL;
+	char why[WIRE_TEXT_MAX];
+
+	if (!vm || !vm->parked || vm->n_maybe ||
+	    place_one(state, loads, ready, vm, 0, why, sizeof(why)))
+		return false;
+	verdict->code = WIRE__VERDICT__CODE__NO_CAPACITY;
+	record_text(&verdict->text, why);
+	return true;
+}
+
 Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,
 				 const Wire__Command *command)
 {
@@ -399,10 +415,12 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	char why[WIRE_TEXT_MAX];
 	struct projected_usage after;
 	struct loss loss;
+	uint64_t op = verdict->op;
 
 	verdict->op = verdict->id = 0;
 	if (verdict->code != WIRE__VERDICT__CODE__OK ||
-	    would_not_start(state, command, vm, verdict)) {
+	    would_not_start(state, command, vm, verdict) ||
+	    would_not_park(state, loads, ready, op, verdict)) {
 		state_end(state, true);
 		return verdict;
 	}
