@@ -17,7 +17,8 @@ program_of_guide() { # TOOL
 }
 
 # The third point makes the first one go, so the copy must follow a join. Sets $step.
-back_up_with() { # TOOL
+back_up_with() { # TOOL [PROBLEM OF THE FIRST BACKUP]
+	local problem=${2:-^$}
 	program_of_guide "$1" >"$scratch/$1"
 	done_ lab exec n1 install -D "$scratch/$1" "/etc/clusterd/backup.d/$1"
 	done_ ctl settings set backup.after "$1"
@@ -25,7 +26,8 @@ back_up_with() { # TOOL
 		steps_on
 		done_ ctl vm backup now $name
 		until_true "the program has ended" is_tidy $name
-		equal "its problem" "" "$(vm_of $name 'd["backup"]["problem"]')"
+		has "its problem" "$problem" "$(vm_of $name 'd["backup"]["problem"]')"
+		problem='^$'
 	done
 	step=$(step_in "$(last_point $name)")
 	rm -r "${vault:?}/$name"-*
@@ -56,5 +58,5 @@ restore_from "$scratch/back/clusterstorage/.vault/$name"-*
 
 mkdir "$scratch/offsite"
 printf '[offsite]\ntype = alias\nremote = %s\n' "$scratch/offsite" >"$scratch/rclone.conf"
-back_up_with rclone
+back_up_with rclone "all earlier restore points are no longer in"
 restore_from "$scratch/offsite/vms"
