@@ -8,19 +8,23 @@ nas_dir=$lab_dir/nas
 in_world() { nsenter -t "$(cat "$lab_dir/world.pid")" -m -n -p "$@"; }
 signal_nas() { in_world kill "-$1" "$(cat "$nas_dir/pid")"; }
 
-# It exports /vms, /store, and /squashed, where root has no rights. It ends with the lab.
-start_nas() {
-	local export id=0
-	[[ ! -d $nas_dir ]] || return 0
-	mkdir -p "$nas_dir"/{vms,store,squashed,state}
+# It exports these folders of $nas_dir, or else /vms, /store, and /squashed, where root has no rights. It ends with the lab.
+# shellcheck disable=SC2120
+start_nas() { # [FOLDER...]
+	local export id=0 squash
+	[[ ! -d $nas_dir/state ]] || return 0
+	(($#)) || set -- vms store squashed
+	mkdir -p "$nas_dir/state"
 	cat >"$nas_dir/conf" <<-END
 		NFS_CORE_PARAM { Protocols = 4; Bind_addr = ${nas#nfs:}; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }
 		NFSV4 { Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = $nas_dir/state; }
 		NFS_KRB5 { Active_krb5 = false; }
 	END
-	for export in vms:no_root_squash store:no_root_squash squashed:root_squash; do
-		echo "EXPORT { Export_Id = $((++id)); Path = $nas_dir/${export%:*}; Pseudo = /${export%:*}; Protocols = 4;
-			Access_Type = RW; Squash = ${export#*:}; SecType = sys; FSAL { Name = VFS; } }"
+	for export; do
+		mkdir -p "$nas_dir/$export"
+		[[ $export == squashed ]] && squash=root_squash || squash=no_root_squash
+		echo "EXPORT { Export_Id = $((++id)); Path = $nas_dir/$export; Pseudo = /$export; Protocols = 4;
+			Access_Type = RW; Squash = $squash; SecType = sys; FSAL { Name = VFS; } }"
 	done >>"$nas_dir/conf"
 	in_world ganesha.nfsd -f "$nas_dir/conf" -L "$lab_dir/nas.log" -p "$nas_dir/pid" </dev/null >/dev/null 2>&1 3>&-
 	until_true "the NFS server is up" grep -s 'SERVER INITIALIZED' "$lab_dir/nas.log"

@@ -16,7 +16,7 @@ from .step import KINDS
 from .world import NODES, bare
 
 COMMANDS = {name for name, kind in KINDS.items() if kind.__module__ in (
-    module.__name__ for module in (life_steps, hardware_steps, data_steps, cluster_steps, site_steps))} | {
+    module.__name__ for module in (life_steps, hardware_steps, data_steps, cluster_steps, site_steps)) and kind != cluster_steps.LunGrows} | {
     kind.command for kind in (events.ConfirmDead, events.IncidentApprove, events.IncidentDeny)}
 # With so many pairs among the turns, a quarter of the steps begin while another one runs.
 PAIRS = 0.38
@@ -112,7 +112,7 @@ class Administrator:
             first = threads.submit(turn.steps[0].do, self.world, self.look, turn.with_plan)
             if len(turn.steps) > 1:
                 with contextlib.suppress(TimeoutError):
-                    first.exception(turn.delay_s)
+                    first.exception(turn.delay_s * self.world.near.pace)
                 self.counts["overlapping"]["steps"] += not first.done()
                 self.world.note(f"# {turn.delay_s} s later, without waiting for that:")
                 turn.steps[1].do(self.world, self.look, False)
@@ -175,7 +175,7 @@ class Administrator:
             world.heal()
             for name in {name for finding in findings for name in finding.vms}:
                 for words in (["vm", "stop", "--force"], ["replica", "remove", "--force"], ["vm", "remove", "--yes"]):
-                    world.ctl(*words, bare(name), *["--timeout", "20s"], site=world.site_of(name))
+                    world.ctl(*words, bare(name), *["--timeout", f"{20 * world.near.pace}s"], site=world.site_of(name))
             self.look = world.settle()
         except Finding:
             return False

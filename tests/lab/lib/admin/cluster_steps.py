@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands for nodes, volumes, fencing and the cluster as a whole."""
-from benchlib import wait_for
-
 from .step import LIFE, Step, maybe
-from .world import NODES
+from .world import NODES, SHAPES, WITH_LUN
 
 
 class ForCluster(Step):
@@ -47,7 +45,7 @@ class Drain(ForCluster):
         if len(look.cluster["drained"]) > 1:
             return None
         busy = sorted(vm["node"] for vm in look.near_vms().values() if vm["node"])
-        return [chance.choice(NODES + 2 * busy), *maybe(chance, 0.3, "--deadline", "20s")]
+        return [chance.choice(NODES + 2 * busy), *maybe(chance, 0.3, "--deadline", f"{20 * look.pace}s")]
 
     def may_change(self, before, after):
         """Only a VM that asks for it is stopped; none boots again."""
@@ -102,6 +100,7 @@ class NodeRemove(ForCluster):
     """The fence device of a drained node goes first, as the command's help says."""
     command, weight, cluster, is_alone, in_parts = "node remove", 1.5, {"nodes", "drained", "domains", "fences"}, True, True
     others = {"possible_owners", "preferred_owners"}
+    shapes = SHAPES.keys() - WITH_LUN  # a node that comes back would have to be given the LUN again
 
     @classmethod
     def options(cls, chance, look):
@@ -131,7 +130,7 @@ class NodeAdd(ForCluster):
             world.do("service", NODES[1], "stop", "clusterd")
             world.do("exec", NODES[1], "sh", "-c", "rm /var/lib/clusterd/cluster.db*")
             world.do("service", NODES[1], "start", "clusterd")
-            wait_for("all nodes vote", lambda: len(world.near.ask(do="status")["quorum"]["voters"]) == len(NODES), pause_s=0.1)
+            world.wait_for("all nodes vote", lambda: len(world.near.ask(do="status")["quorum"]["voters"]) == len(NODES))
 
     def expects(self, before):
         return {"nodes": NODES}
@@ -373,11 +372,12 @@ class FenceSet(FenceTest):
     command, cluster, in_parts = "fence set", {"fences"}, True
 
     def words(self, world, before):
-        return [*self.given, f"power_timeout={8 + self.number % 3}"]
+        self.timeout = str(8 * world.near.pace + self.number % 3)
+        return [*self.given, f"power_timeout={self.timeout}"]
 
     def expects(self, before):
         fences = before.cluster["fences"]
-        return {"fences": {**fences, self.given[0]: {**fences[self.given[0]], "power_timeout": str(8 + self.number % 3)}}}
+        return {"fences": {**fences, self.given[0]: {**fences[self.given[0]], "power_timeout": self.timeout}}}
 
 
 class FenceAdd(ForCluster):
@@ -389,7 +389,7 @@ class FenceAdd(ForCluster):
         nodes = [node for node in look.cluster["nodes"] if f"bmc-{node}" not in look.cluster["fences"]]
         node = nodes and chance.choice(nodes)
         return [f"bmc-{node}", "fence_ipmilan", "--node", node, "--secret-stdin", "ip=10.77.0.254", f"ipport={9000 + int(node[1:])}",
-                "username=ipmiusr", "lanplus=1", "cipher=3", "power_wait=0", "power_timeout=8"] if node else None
+                "username=ipmiusr", "lanplus=1", "cipher=3", "power_wait=0", f"power_timeout={8 * look.pace}"] if node else None
 
     def how(self):
         return {"secret": "password=test"}
@@ -409,7 +409,7 @@ class VolumeAdd(ForCluster):
         return ["third"]
 
     def words(self, world, before):
-        return [*self.given, f"dir:{world.near.volumes['third']}", "--declared-shared"]
+        return [*self.given, *world.volume_words(world.near, "third")]
 
     def expects(self, before):
         return {"volumes": {**before.cluster["volumes"], "third": "online"}}
@@ -466,6 +466,24 @@ class VolumeSet(VolumeOffline):
 
 class VolumeGrow(VolumeSet):
     command, more_words = "volume grow", []
+
+
+class LunGrows(VolumeGrow):
+    """The array's administrator has made the LUN larger."""
+    command, weight, shapes = "a LUN grows", 0.7, WITH_LUN
+
+    @classmethod
+    def options(cls, chance, look):
+        return ["second"]
+
+    def do(self, world, before, with_plan):
+        world.do("array", "grow", "1", str(((world.lab.dir / "array/lun1").stat().st_size >> 20) + 128))
+        self.answer = world.ctl("volume", "grow", *self.given, "--timeout", f"{world.work_s}s")
+
+    def judge(self, world, model, before, after):
+        was, now = (next(volume["size_mib"] for volume in look.volumes if volume["name"] == "second") for look in (before, after))
+        if now <= was:
+            self.wrong("effect", f"the volume still has {now} MiB")
 
 
 class VolumeMove(VolumeSet):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands for snapshots and restore points."""
 from .life_steps import COPIED, Creating, free_name, has_room
+from .site import OUTSIDE
 from .step import HARDWARE, LIFE, Plain, Step, is_off, maybe
 from .world import bare
 
@@ -154,7 +155,7 @@ class BackupRestore(OnPoint, Creating):
         return self.given[:1] == ["--disk"]
 
     def words(self, world, before):
-        return super().words(world, before) + ["--to", world.place / f"restored-{self.number}.raw"] * self.is_to_file()
+        return super().words(world, before) + ["--to", f"{OUTSIDE}/restored-{self.number}.raw"] * self.is_to_file()
 
     def may_change(self, before, after):
         if "new" in self.args:
@@ -164,9 +165,7 @@ class BackupRestore(OnPoint, Creating):
     def judge(self, world, model, before, after):
         kept = bare(self.key), self.point
         if self.is_to_file():
-            file = world.place / f"restored-{self.number}.raw"
-            content = world.read_image(world.near, world.near.via, file, "raw", self.vm)
-            file.unlink()
+            content = world.take_raw(self.site(world), self.site(world).via, f"{OUTSIDE}/restored-{self.number}.raw")
             model.check(kept, "vda", content, f"vda of {self.vm} from {self.point}", self.vm)
         elif "new" in self.args:
             made = self.made(after)

@@ -3,14 +3,14 @@
 import contextlib
 import time
 
-from benchlib import wait_for
-from campaign_faults import Kill, let_go
+from campaign_faults import let_go
 
+from . import inside
 from .finding import Finding
 from .guests import FIRST_BLOCK, Silent
 from .model import BLOCKS_IN_MIB
 from .step import LIFE, Step, runs
-from .world import ISOS, NODES, WORK_S, bare
+from .world import ISOS, MACHINES, NODES, WITH_LUN, bare
 
 
 class InGuest(Step):
@@ -109,9 +109,8 @@ class QemuDies(Deed):
     def do(self, world, before, with_plan):
         if guest := self.guest(before):
             world.note(f"# on {guest.node}: kill -KILL the QEMU of {self.vm}")
-            kill = Kill(self.site(world).lab, "qemu", guest.node, bare(self.vm))
-            self.answer.status = 0 if kill.strike() else 1
-            kill.heal()
+            kill = 'pid=$(cat "/run/libvirt/qemu/$0.pid") && kill -KILL "$pid" && while [ -e "/proc/$pid/exe" ]; do sleep 0.01; done'
+            self.answer.status = min(1, self.site(world).execute(guest.node, "sh", "-c", kill, bare(self.vm)).returncode)
 
     def judge(self, world, model, before, after):
         comes_back(self, before, after, ("running",))
@@ -156,7 +155,8 @@ class VolumeFills(Surroundings):
 
     @classmethod
     def draw(cls, chance, look, number):
-        return {"volume": chance.choice(["second", "second", "store"]), "free_kib": chance.choice([0, 300, 1000, 3000, 15000])}
+        volume = chance.choice(["second", "second", "store"])
+        return {"volume": "store" if look.shape in WITH_LUN else volume, "free_kib": chance.choice([0, 300, 1000, 3000, 15000])}
 
     def do(self, world, before, with_plan):
         world.note(f"# other files leave {self.args['free_kib']} KiB of the volume {self.args['volume']}")
@@ -187,6 +187,39 @@ class StorageStalls(Surroundings):
         world.directories["second"].stall(True)
         time.sleep(self.args["seconds"])
         world.directories["second"].stall(False)
+
+
+class StorageIsAway(Surroundings):
+    """The array or the NFS server is away for less time than the guide says that it may be."""
+    command, weight, shapes = "storage is away", 2, MACHINES
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {"seconds": chance.choice([2, 5, 20]), "is_array": look.shape in WITH_LUN and chance.random() < 0.7}
+
+    def do(self, world, before, with_plan):
+        away, back = ("lab array stop", "lab array start") if self.args["is_array"] else ("signal_nas STOP", "signal_nas CONT")
+        world.note(script := f"{away}; sleep {self.args['seconds']}; {back}")
+        world.lab.in_shell(script)
+
+
+class PathIsLost(Surroundings):
+    command, weight, shapes = "a path is lost", 2, WITH_LUN
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return None if look.troubles["path"] else {"path": [chance.choice(NODES), chance.choice("12")]}
+
+    def do(self, world, before, with_plan):
+        world.set_path(self.args["path"])
+
+
+class PathWorks(PathIsLost):
+    command, weight = "a path works again", 10
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {"path": None} if look.troubles["path"] else None
 
 
 class LineBreaks(Surroundings):
@@ -222,13 +255,16 @@ class ServiceRestarts(Surroundings):
     def do(self, world, before, with_plan):
         """The look must not take the time before the cluster has noticed for rest."""
         node, service = self.args["node"], self.args["service"]
-        pid = world.near.root(node) / f"run/lab/{service}.pid"
-        old = pid.read_text()
+
+        def pid():
+            return world.near.call(node, inside.read, f"/run/lab/{service}.pid")
+
+        old = pid()
         world.do("service", node, self.args["how"], service)
-        wait_for(f"{service} is back", lambda: quietly(pid.read_text) not in (None, "", old) and (
+        world.wait_for(f"{service} is back", lambda: quietly(pid) not in (None, b"", old) and (
             service == "libvirtd" or quietly(lambda: world.lab.ask(node, do="status")["current"])))
         if service == "libvirtd":
-            wait_for("libvirtd answers", lambda: world.near.execute(node, "virsh", "version").returncode == 0, pause_s=0.2)
+            world.wait_for("libvirtd answers", lambda: world.near.execute(node, "virsh", "version").returncode == 0)
 
 
 class NodeIsUpgraded(Surroundings):
@@ -242,7 +278,7 @@ class NodeIsUpgraded(Surroundings):
         if self.args["node"] in world.near.old:
             world.note(f"# {self.args['node']} gets this version, and its clusterd restarts")
             world.near.upgrade(self.args["node"])
-            wait_for("clusterd is back", lambda: quietly(lambda: world.lab.ask(self.args["node"], do="status")["current"]))
+            world.wait_for("clusterd is back", lambda: quietly(lambda: world.lab.ask(self.args["node"], do="status")["current"]))
 
 
 def quietly(question, *args):
@@ -268,7 +304,7 @@ class NodeDies(Surroundings):
 
     def await_loss(self, world):
         node = self.args["node"]
-        wait_for(f"{node} is lost", lambda: quietly(lambda: world.near.ask(do="node", name=node)["state"] in ("lost", "off")), WORK_S, 0.1)
+        world.wait_for(f"{node} is lost", lambda: quietly(lambda: world.near.ask(do="node", name=node)["state"] in ("lost", "off")))
 
     def confirm(self, world):
         """The word is given only for a node that this step has killed."""
@@ -287,7 +323,7 @@ class NodeDies(Surroundings):
             return
         self.headroom = next((row for row in world.ctl("headroom").data if row["node"] == node), {"moves": []})
         self.strike(world, before)
-        wait_for(f"{node} is fenced", lambda: quietly(let_go, world.lab, world.near.via, node), WORK_S, 0.1)
+        world.wait_for(f"{node} is fenced", lambda: quietly(let_go, world.lab, world.near.via, node))
         self.meanwhile = world.settle(away=[node])
 
     def may_change(self, before, after):

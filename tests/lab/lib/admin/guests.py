@@ -2,9 +2,6 @@
 """The guests (guest/servant.c) as they really are, seen without clusterd: libvirt's files, their ticks and their answers."""
 import functools
 import itertools
-import os
-import select
-import socket
 import subprocess
 import tempfile
 import time
@@ -13,6 +10,7 @@ from pathlib import Path
 
 from benchlib import Tail
 
+from . import inside
 from .finding import Finding
 
 BLOCK = 4096
@@ -82,48 +80,27 @@ class Silent(Exception):
 class Running:
     """One QEMU process, by the status file of libvirt."""
 
-    def __init__(self, site, node, path):
-        status = xml.parse(path).getroot()
+    def __init__(self, site, node, path, status_xml):
+        status = xml.fromstring(status_xml)
         domain = status.find("domain")
-        self.node, self.path, self.state = node, path, status.get("state")
+        self.site, self.node, self.path, self.state = site, node, path, status.get("state")
         self.key, self.name = site.prefix + domain.findtext("uuid"), site.prefix + domain.findtext("name")
-        self.socket = next((Path(f"{site.root(node)}{channel.find('source').get('path')}")
+        self.socket = next((channel.find("source").get("path")
                             for channel in domain.iterfind("devices/channel") if channel.find("target").get("name") == ORDERS), None)
         self.slots = {disk.find("target").get("dev"): int(disk.find("address").get("slot"), 16)
                       for disk in domain.iterfind("devices/disk[@device='disk']") if disk.find("readonly") is None}
         self.macs = sorted(mac.get("address") for mac in domain.iterfind("devices/interface/mac"))
         self.cd = next((source.get("file") for source in domain.iterfind("devices/disk[@device='cdrom']/source")), None)
 
-    def still_runs(self):
-        return b"<domstatus state='running'" in self.path.read_bytes()
-
     def ask(self, order, limit_s=ANSWER_S):
         """Returns the words of its answer, or None if it has refused. An order without an answer may still be carried out."""
-        number, end, heard = next(NUMBERS), time.monotonic() + limit_s, ""
         try:
-            with socket.socket(socket.AF_UNIX) as port:
-                folder = os.open(self.socket.parent, os.O_PATH)  # the whole path is too long for an address
-                try:
-                    port.settimeout(limit_s)
-                    port.connect(f"/proc/self/fd/{folder}/{self.socket.name}")
-                finally:
-                    os.close(folder)
-                port.sendall(f"\n{number} {order}\n".encode())
-                while time.monotonic() < end:
-                    if not select.select([port], [], [], 0.1)[0]:
-                        if self.still_runs():
-                            continue
-                        break
-                    part = port.recv(65536)
-                    if not part:
-                        break
-                    *lines, heard = (heard + part.decode("ascii", "replace")).split("\n")
-                    for words in map(str.split, lines):
-                        if words[:1] == [str(number)]:
-                            return words[1:-1] if words[-1] == "ok" else None
+            words = self.site.call(self.node, inside.ask_guest, self.socket, self.path, next(NUMBERS), order, limit_s * self.site.pace)
         except OSError as error:
             raise Silent(f"{self.name}: {error}") from error
-        raise Silent(f"{self.name} does not answer")
+        if not words:
+            raise Silent(f"{self.name} does not answer")
+        return words[:-1] if words[-1] == "ok" else None
 
     def vitals(self, limit_s):
         """Returns its boot, the seconds by which its clock is behind, and whether it is frozen."""

@@ -97,6 +97,10 @@ class DiskAdd(Hardware):
     def from_advice(cls, words):
         return None
 
+    def words(self, world, before):
+        self.mib = max(2, world.step_mib)
+        return [word.replace(":2M", f":{self.mib}M") for word in super().words(world, before)]
+
     def effect(self, before, after):
         return {"disks": sorted([*before.vm(self.vm)["disks"], self.args["target"]])}
 
@@ -105,7 +109,7 @@ class DiskAdd(Hardware):
             self.wrong("effect", "the guest does not have the disk")
 
     def learn(self, model, before, after):
-        model.add(before.key(self.vm), self.args["target"], 2)
+        model.add(before.key(self.vm), self.args["target"], self.mib)
 
 
 class OnDisk(Hardware):
@@ -157,8 +161,12 @@ class DiskGrow(OnDisk):
     def options(cls, chance, vm):
         return ["+1M"]
 
+    def words(self, world, before):
+        self.mib = world.step_mib
+        return [*super().words(world, before)[:-1], f"+{self.mib}M"]
+
     def learn(self, model, before, after):
-        model.grow(before.key(self.vm), self.given[0], 1)
+        model.grow(before.key(self.vm), self.given[0], self.mib)
 
 
 class DiskMove(OnDisk):

@@ -87,6 +87,8 @@ class Judge:
         if fact == "state" and ((was["state"], now["state"]) == ("asleep", "running") or "nospace" in (was["state"], now["state"])
                                 and was["node"] and now["node"]):
             return True  # the cluster wakes a guest that it needs awake, and a full volume pauses one
+        if fact == "node" and now["together"] and "to keep it together" in self.told:
+            return any(vm["together"] == now["together"] and vm["node"] == now["node"] for vm in self.before.near_vms().values())
         if fact == "stalled":
             return set(now["stalled"]) <= set(was["stalled"]) or bool(self.before.troubles["full"]) and all(
                 name.startswith("backup-") for name in set(now["stalled"]) - set(was["stalled"]))

@@ -3,9 +3,9 @@
 import os
 import time
 
-from . import guests
+from . import guests, inside
 from .finding import Finding
-from .site import BRIDGE, LOCAL
+from .site import BRIDGE, COMMON, LOCAL, OUTSIDE
 from .step import LIFE, MOST_VMS, Plain, Step, is_off, maybe, runs, volumes_for
 from .world import FAR, ISOS, NODES, REFERENCE, bare
 
@@ -82,13 +82,12 @@ class Add(Creating):
         site, kind = world.near, self.args["image"]
         form = "raw" if kind in ("raw", "local") else "qcow2"
         path = f"{LOCAL}/{self.number}.raw" if kind == "local" else f"{folder}/vda.{form}"
-        raw = {"on a base": f"{site.volumes['shared']}/iso/base-{self.number}.raw", "on a local base": f"{LOCAL}/base-{self.number}.raw",
-               "raw": path, "local": path}.get(kind, f"{world.place}/new.raw")
+        raw = {"on a base": f"{COMMON}/base-{self.number}.raw", "on a local base": f"{LOCAL}/base-{self.number}.raw",
+               "raw": path, "local": path}.get(kind, f"{OUTSIDE}/new.raw")
         world.note(f"# {path} is a guest's disk of {DISK_MIB} MiB: {kind}")
-        site.here(folder).mkdir(parents=True, exist_ok=True)
-        with open(site.here(raw, NODES[-1]), "wb") as image:
-            image.write(guests.program())
-            image.truncate(DISK_MIB << 20)
+        site.write(raw, guests.program(), DISK_MIB << 20, NODES[-1] if raw.startswith(LOCAL) else site.via)
+        if raw != path:
+            site.write(path, b"")  # with its directory
         if "base" in kind:
             site.execute(site.via, "qemu-img", "create", "-f", form, "-u", "-F", "raw", "-b", raw, path, f"{DISK_MIB}M").check_returncode()
         elif form == "qcow2":
@@ -97,15 +96,16 @@ class Add(Creating):
         return path, form
 
     def define(self, world, folder):
-        file, args = world.place / f"{self.args['new']}.xml", self.args
-        file.write_text(guests.definition(args["new"], *self.make_image(world, folder), args["has_agent"], args["on_crash"],
-                                          map(DEVICES.get, args["devices"])))
+        file, args = f"{OUTSIDE}/{self.args['new']}.xml", self.args
+        world.near.write(file, guests.definition(args["new"], *self.make_image(world, folder), args["has_agent"], args["on_crash"],
+                                                 map(DEVICES.get, args["devices"])).encode())
         world.note(f"# {file} has {', '.join(args['devices'] + ['a guest agent'] * args['has_agent'])}")
         return file
 
     def words(self, world, before):
-        folder = f"{world.near.volumes['shared' if before.troubles['full'] else self.args['volume']]}/{self.args['new']}"
-        return [self.define(world, f"{folder}-{self.number}" if world.near.here(folder).exists() else folder), *self.given]
+        site, has_no_place = world.near, before.troubles["full"] or world.shape == "lvm"
+        folder = f"{site.volumes['shared' if has_no_place else self.args['volume']]}/{self.args['new']}"
+        return [self.define(world, f"{folder}-{self.number}" if site.call(site.via, inside.exists, folder) else folder), *self.given]
 
     def learn(self, model, before, after):
         if not before.vm(self.args["new"]):
@@ -127,7 +127,7 @@ class Import(Add):
                           *maybe(chance, 0.3, "--format", chance.choice(["raw", "qcow2"]))]}
 
     def words(self, world, before):
-        return [self.define(world, f"{world.place}/outside"), *self.given]
+        return [self.define(world, OUTSIDE), *self.given]
 
     def do(self, world, before, with_plan):
         super().do(world, before, False)
@@ -244,7 +244,7 @@ class Reset(Plain):
     def do(self, world, before, with_plan):
         """Only the guest shows the end of it."""
         super().do(world, before, with_plan)
-        end, guest = time.monotonic() + world.patience_s, before.running.get(before.key(self.vm))
+        end, guest = time.monotonic() + world.patience_s * world.near.pace, before.running.get(before.key(self.vm))
         try:
             while self.answer.status == 0 and guest and guest.vitals(1)[0] == before.vm(self.vm)["boot"] and time.monotonic() < end:
                 time.sleep(0.05)

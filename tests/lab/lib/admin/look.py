@@ -75,6 +75,7 @@ class Look:
     def __init__(self, world, away=()):
         self.records, self.vms, self.running, self.sites = {}, {}, {}, {}
         self.troubles = world.troubles()
+        self.shape, self.pace = world.shape, world.near.pace
         self.old = set(world.near.old)
         for site in world.sites:
             self.at_site(site, away if site is world.near else ())
@@ -143,7 +144,7 @@ class Look:
                          vm["name"], rule="running") from error
         if is_frozen:
             raise Unrest(f"{vm['name']} is frozen", vm["name"], record.get("freeze") == "thaw-owed", "frozen")
-        if behind_s > BEHIND_S and "org.qemu.guest_agent.0" in record["xml"]:
+        if behind_s > BEHIND_S * self.pace and "org.qemu.guest_agent.0" in record["xml"]:
             raise Unrest(f"the clock of {vm['name']} is behind", vm["name"], rule="clock")
 
     def mark(self):

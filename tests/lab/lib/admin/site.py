@@ -1,95 +1,84 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""One cluster of the lab. Only this file and storage.py know that nodes are namespaces, and volumes directories."""
-import os
-import subprocess
+"""One cluster of the lab. Only this file, machines.py and storage.py know what its nodes and volumes are made of."""
+import contextlib
 import xml.etree.ElementTree as xml
 from pathlib import Path
 
 from benchlib import BUILD, Tail
 from campaign_oracle import CRASH
 
+from . import inside
 from .finding import Finding
 from .guests import Running, Ticks
 
 BRIDGE = "br9"
 SHARED = "/clusterstorage"
+# This directory is on the volume shared in both kinds of lab.
+COMMON = f"{SHARED}/shared/iso"
 LOCAL = "/var/lib/libvirt/images"
+OUTSIDE = "/var/outside"  # a directory of a node for what the administrator brings or takes away
 
 
 class Site:
     """The names and keys of the far site's VMs begin with its prefix, so one look holds both sites."""
+    shared = SHARED
+    pace = 1  # everything may take so many times as long
 
     def __init__(self, lab, prefix, nodes, build, volumes, store):
         self.lab, self.prefix, self.nodes, self.via = lab, prefix, nodes, nodes[0]
-        self.build, self.volumes, self.store = build, {"shared": SHARED, **volumes}, store
+        self.build, self.volumes, self.store = build, {**volumes, "shared": self.shared}, store
         self.old = set() if build == BUILD else set(nodes)  # the nodes that have the last release
         self.ticks = Ticks(lab.dir / "ticks")
         self.logs = [Tail(lab.dir / "nodes" / node / "var/log/clusterd.log") for node in nodes]
 
-    def root(self, node):
-        return self.lab.root(node)
+    def call(self, node, function, *args):
+        """Calls a function of inside.py."""
+        return function(str(self.lab.root(node)), *args)
 
     def ask(self, **request):
         return self.lab.ask(self.via, **request)
 
-    def execute(self, node, *command, environment=None, **more):
-        return subprocess.run(self.lab.enter(node, *command), capture_output=True, text=True, check=False,
-                              env={**os.environ, **(environment or {})}, **{"input": "", **more})
+    def execute(self, node, *command, environment=None, text="", limit_s=None):
+        return inside.run("", self.lab.enter(node, *command), environment or {}, text, limit_s)
 
     def clusterctl(self):
         """The program as this machine has it, and as the node has it."""
         return (self.build if self.via in self.old else BUILD) / "clusterctl/clusterctl", self.build / "clusterctl/clusterctl"
 
     def here(self, path, node=None):
-        """A node's path on this machine."""
-        if path.startswith(SHARED):
-            return self.lab.dir / f"shared{path[len(SHARED):]}"
+        """The path on this machine of a file on the volume shared, or on a node's own disk. The node may be off."""
+        if path.startswith(self.shared):
+            return self.lab.dir / f"shared{path[len(self.shared):]}"
         return self.lab.dir / f"nodes/{node or self.via}{path}" if path.startswith("/var/") else Path(path)
+
+    def write(self, path, data, size=None, node=None):
+        if path.startswith("/var/"):
+            inside.write("", str(self.here(path, node)), data, size)
+        else:
+            self.call(self.via, inside.write, path, data, size)
 
     def volume_of(self, path):
         return next((name for name, place in self.volumes.items() if path.startswith(f"{place}/")), "local")
 
     def files(self):
-        """All files on the volumes for VMs, except those that the cluster hides there for its own use."""
-        found = set()
-        for place in self.volumes.values():
-            top = str(self.here(place))
-            for folder, folders, names in os.walk(top):
-                folders[:] = [name for name in folders if not name.startswith(".")]
-                found.update(f"{place}{folder[len(top):]}/{name}" for name in names if not name.startswith("."))
-        return found
+        return self.call(self.via, inside.files, list(self.volumes.values()))
 
-    def chain(self, path, node=None):
-        """An image with those below it, by their headers. A missing one ends the list."""
-        try:
-            with open(self.here(path, node), "rb") as image:
-                head = image.read(20)
-                if head[:4] != b"QFI\xfb" or not any(head[8:16]):
-                    return [path]
-                image.seek(int.from_bytes(head[8:16], "big"))
-                below = image.read(int.from_bytes(head[16:20], "big")).decode()
-        except FileNotFoundError:
-            return [path]
-        return [path, *self.chain(os.path.normpath(os.path.join(os.path.dirname(path), below)), node)]
+    def chain(self, path):
+        return self.call(self.via, inside.chain, path)
 
     def home_of(self, path):
         """A node that can read the image, and a value that changes with the image or one below it."""
         for node in filter(self.lab.is_on, self.nodes):
-            try:
-                files = [self.here(file, node).stat() for file in self.chain(path, node)]
-                return node, [(file.st_ino, file.st_size, file.st_mtime_ns, file.st_ctime_ns) for file in files]
-            except FileNotFoundError:
-                pass
+            with contextlib.suppress(FileNotFoundError):
+                return node, self.call(node, inside.mark, path)
         return self.via, None
 
     def running(self):
         found = []
         for node in filter(self.lab.is_on, self.nodes):
-            for path in (self.root(node) / "run/libvirt/qemu").glob("*.xml"):
-                try:
-                    found.append(Running(self, node, path))
-                except (OSError, AttributeError, xml.ParseError):
-                    pass  # it is beginning or ending
+            for path, status in self.call(node, inside.domains).items():
+                with contextlib.suppress(AttributeError, xml.ParseError):  # it is beginning or ending
+                    found.append(Running(self, node, path, status))
         return found
 
     def prepare(self, node):
@@ -112,3 +101,20 @@ class Site:
         for log in self.logs:
             for line in filter(CRASH.search, log.lines()):
                 raise Finding("crash", f"{self.prefix}{log.path.relative_to(self.lab.dir)}: {line}")
+
+
+class MachineSite(Site):
+    shared = f"{SHARED}/shared"
+    pace = 6
+
+    def call(self, node, function, *args):
+        return self.lab.call(node, function, *args)
+
+    def execute(self, node, *command, environment=None, text="", limit_s=None):
+        return self.call(node, inside.run, list(map(str, command)), environment or {}, text, limit_s)
+
+    def prepare(self, node):
+        """udev examines a LUN again after each heartbeat, which would take a third of an emulated node."""
+        super().prepare(node)
+        self.call(node, inside.write, "/run/udev/rules.d/99-lab.rules", b'KERNEL=="sd*", OPTIONS:="nowatch"\n', None)
+        self.execute(node, "udevadm", "control", "--reload")

@@ -13,28 +13,33 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchlib import BUILD, TOP, Lab, say
+from benchlib import BUILD, TOP, Lab, say, wait_for
 from campaign_faults import let_go
 
 from . import storage
 from .finding import Finding
 from .guests import stamps_of
 from .look import Look, Unrest
-from .site import SHARED, Site
+from .machines import ARRAY, LUN_MIB, NAS, Machines
+from .site import COMMON, OUTSIDE, SHARED, MachineSite, Site
 
 NODES = ["n1", "n2", "n3"]
 FAR = "far:"
 CLUSTERCTL = BUILD / "clusterctl/clusterctl"
 SHAPES = {"plain": "three nodes, two volumes and a store", "slow": "the second volume can stall", "vault": "a vault",
-          "sites": "a second cluster of one node", "mixed": "the nodes begin with the last release"}
-ISOS = [f"{SHARED}/iso/one.iso", f"{SHARED}/iso/two.iso"]
-REFERENCE = f"{SHARED}/iso/reference.raw"
+          "sites": "a second cluster of one node", "mixed": "the nodes begin with the last release",
+          "gfs2": "whole machines, the second volume is GFS2 on a LUN, and the store is on NFS",
+          "lvm": "likewise with a logical volume for each disk", "nfs": "likewise with an NFS export"}
+WITH_LUN = {"gfs2", "lvm"}
+MACHINES = {*WITH_LUN, "nfs"}
+ISOS = [f"{COMMON}/one.iso", f"{COMMON}/two.iso"]
+REFERENCE = f"{COMMON}/reference.raw"
 VAULT = "/var/held"
 # Work may take about ten times what any step should take. Without work, nothing explains a wait.
 WORK_S, IDLE_S = 150, 20
 # So many deaths in so short a time are the administrator's doing. A VM that cannot start is given up soon.
-SETTINGS = {"restart.tries_total": "3", "restart.settle_s": "10", "fence.budget": "64", "maintain.settle_s": "5",
-            "vm.stop_timeout_s": "30"}
+SETTINGS = {"restart.tries_total": "3", "restart.settle_s": "10", "fence.budget": "64", "maintain.settle_s": "5"}
+STOP_S = 30
 # Without this, libvirt asks each new QEMU for 398 features of its CPU one by one: see idle_guest.py.
 FEW_QUESTIONS = 'capability_filters = ["cpu-unavailable-features"]'
 
@@ -80,12 +85,16 @@ def new_world(shape):
         storage.put_in_memory(place)
         stack.callback(subprocess.run, ["umount", "--lazy", "--quiet", place], check=False)
         directories = {name: stack.enter_context(contextlib.closing(storage.Directory(place / name, 256, can_stall)))
-                       for name, can_stall in (("second", shape == "slow"), ("store", False))}
+                       for name, can_stall in (("second", shape == "slow"), ("third", False), ("store", False))
+                       if name != "second" or shape not in WITH_LUN}
         build = BUILD
         if shape == "mixed":
             build = Path(subprocess.check_output([TOP / "tests/released", "build", "last"], text=True).strip()).resolve()
         os.environ.update(LAB_BUILD=str(build), LAB_QEMU_CONF=FEW_QUESTIONS)
-        lab = Lab("--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"]}.get(shape, []))
+        if shape in MACHINES:
+            lab = Machines("--storage=lio" if shape in WITH_LUN else "--storage", "--lun-size", LUN_MIB, "--token", 20000)
+        else:
+            lab = Lab("--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"]}.get(shape, []))
         lab.dir.parent.rmdir()
         lab.dir, lab.keep = place / "lab", True
         # A signal may also arrive while the lab comes up.
@@ -96,7 +105,8 @@ def new_world(shape):
 class World:
     def __init__(self, lab, shape, place, build, directories):
         self.shape, self.place, self.directories, self.lab = shape, place, directories, lab
-        self.near = Site(lab, "", NODES, build, {name: str(place / name) for name in ("second", "third")}, place / "store")
+        kind, home = (MachineSite, SHARED) if shape in MACHINES else (Site, place)
+        self.near = kind(lab, "", NODES, build, {name: f"{home}/{name}" for name in ("second", "third")}, place / "store")
         self.sites = [self.near]
         if shape == "sites":
             self.sites.append(Site(Lab(given=lab.dir / "far"), FAR, NODES[:1], build, {}, place / "far-store"))
@@ -104,19 +114,35 @@ class World:
         self.line = ""       # how the line to the far site or the vault is broken
         self.peers = {}      # by a site's prefix, the words of peer add that it was given
         self.listed = {}
-        self.patience_s = IDLE_S
+        self.lost_path = None  # the node that has lost a path to the array, and that path
+        self.patience_s, self.work_s = IDLE_S, WORK_S * self.near.pace
+        # The sizes of logical volumes go in steps.
+        self.step_mib = 4 if shape == "lvm" else 1
+
+    def volume_words(self, site, name):
+        """The words of volume add behind the name."""
+        if self.shape not in MACHINES:
+            return [f"dir:{site.store if name == 'store' else site.volumes[name]}", "--declared-shared"]
+        if name == "second" and self.shape in WITH_LUN:
+            return ["--device", self.lab.in_shell("wwid_of 1"), "--iscsi", ARRAY, "--lun", "1", "--nodes", ",".join(NODES),
+                    "--driver", self.shape, "--format", "--timeout", f"{self.work_s}s"]
+        return [f"{NAS}:/{name}", "--timeout", f"{self.work_s}s"]
 
     def set_up(self):
+        if self.shape in MACHINES:
+            self.lab.in_shell(f"start_nas {' '.join(self.directories)}")
+        if self.shape in WITH_LUN:
+            self.lab.in_shell(f"prepare_nodes {' '.join(NODES)}")
         for site in self.sites:
-            for folder in (site.store, *(site.here(path) for path in site.volumes.values()), site.here(f"{SHARED}/iso")):
-                folder.mkdir(exist_ok=True)
+            for folder in (site.store, site.here(COMMON), *(site.here(OUTSIDE, node) for node in site.nodes)):
+                folder.mkdir(parents=True, exist_ok=True)
             for node in site.nodes:
                 site.prepare(node)
-            for name, value in SETTINGS.items():
+            for name, value in {**SETTINGS, "vm.stop_timeout_s": STOP_S * site.pace}.items():
                 self.must(site, "settings", "set", name, value)
-            self.must(site, "volume", "add", "store", f"dir:{site.store}", "--declared-shared", "--for", "backups")
+            self.must(site, "volume", "add", "store", *self.volume_words(site, "store"), "--for", "backups")
             self.must(site, "cluster", "backup", "disable")
-        self.must(self.near, "volume", "add", "second", f"dir:{self.near.volumes['second']}", "--declared-shared")
+        self.must(self.near, "volume", "add", "second", *self.volume_words(self.near, "second"))
         for iso in ISOS:
             self.make_iso(iso)
         self.near.here(REFERENCE).write_bytes(bytes(65536))
@@ -157,7 +183,7 @@ class World:
 
     def troubles(self):
         return {"full": [name for name, directory in self.directories.items() if directory.is_full()], "line": self.line,
-                "missing": [iso for iso in ISOS if not self.near.here(iso).exists()]}
+                "missing": [iso for iso in ISOS if not self.near.here(iso).exists()], "path": self.lost_path}
 
     # ------------------------------------------------------------ acting
 
@@ -173,9 +199,9 @@ class World:
             self.note(f"echo {shlex.quote(secret)} | {line}" if secret else line)
         try:
             done = site.execute(site.via, site.clusterctl()[1], *words, "--json", environment=environment,
-                                input=secret and f"{secret}\n", timeout=WORK_S)
+                                text=secret and f"{secret}\n", limit_s=self.work_s)
         except subprocess.TimeoutExpired as error:
-            raise Finding("endless", f"`{line}` has not ended after {WORK_S} s") from error
+            raise Finding("endless", f"`{line}` has not ended after {self.work_s} s") from error
         try:
             data = json.loads(done.stdout) if done.stdout.strip() else None
         except ValueError as error:
@@ -193,12 +219,19 @@ class World:
         self.do("line", how or "join")
         self.line = how
 
+    def set_path(self, lost):
+        for verb, path in (("join-storage", self.lost_path), ("cut-storage", lost)):
+            if path:
+                self.do(verb, *path)
+        self.lost_path = lost
+
     def heal(self):
         """Ends all lasting troubles."""
         for directory in self.directories.values():
             directory.free()
         if self.line:
             self.set_line("")
+        self.set_path(None)
 
     # ------------------------------------------------------------ looking
 
@@ -221,13 +254,20 @@ class World:
         return site.ask(do="events", after=after, limit=5000)
 
     def read_image(self, site, node, path, form, vm):
-        raw = self.place / f"read-{time.monotonic_ns()}"
+        raw = f"{OUTSIDE}/read-{time.monotonic_ns()}"
         done = site.execute(node, "qemu-img", "convert", "-U", "-f", form, "-O", "raw", path, raw)
         if done.returncode:
             raise Finding("data", f"{path} cannot be read: {done.stderr.strip()}", vm)
-        content = stamps_of(raw.read_bytes())
-        raw.unlink()
+        return self.take_raw(site, node, raw)
+
+    def take_raw(self, site, node, path):
+        """The content of a raw image on the node's own disk, which is deleted."""
+        content = stamps_of(site.here(path, node).read_bytes())
+        site.here(path, node).unlink()
         return content
+
+    def wait_for(self, what, condition):
+        wait_for(what, condition, self.work_s, 0.1 * self.near.pace)
 
     def boot_fenced(self):
         """As an administrator would, it switches on what is off, once the cluster has dealt with that."""
@@ -255,9 +295,9 @@ class World:
                 last, unrest = None, Unrest(f"the daemon does not answer: {error}", is_work=True)
             now = time.monotonic()
             worked = now if unrest.is_work else worked
-            if now > begun + WORK_S or now > worked + self.patience_s:
+            if now > begun + self.work_s or now > worked + self.patience_s * self.near.pace:
                 raise Finding(unrest.rule, f"after {now - begun:.0f} s: {unrest}", unrest.vm)
-            time.sleep(min(0.3, 0.02 + (now - begun) / 10))
+            time.sleep(min(0.3, 0.02 + (now - begun) / 10) * self.near.pace)
 
     def keep_evidence(self, folder, has_report):
         folder.mkdir(parents=True, exist_ok=True)
@@ -267,8 +307,8 @@ class World:
                 (folder / f"{name}events.json").write_text(json.dumps(site.ask(do="events", limit=300), indent=1))
                 (folder / f"{name}vms.json").write_text(json.dumps(site.ask(do="vms"), indent=1))
                 (folder / f"{name}files").write_text("\n".join(sorted(site.files())))
-                archive = self.place / "report.tar.gz"
+                archive = f"{OUTSIDE}/report.tar.gz"
                 if has_report and "report" in self.known() and not self.ctl("report", "--output", archive, site=site, quiet=True).status:
-                    shutil.move(archive, folder / f"{name}report.tar.gz")
+                    shutil.move(site.here(archive), folder / f"{name}report.tar.gz")
             for node in site.nodes:
                 shutil.copytree(site.here("/var/log", node), folder / f"{name}{node}", dirs_exist_ok=True)
