@@ -585,7 +585,8 @@ bool import_check_space(const struct import *import, struct ctl_error *ret_error
 		full += one_full;
 	}
 	return statvfs(import->volume, &st) < 0 ||
-	       import_check_room(import, data, full, (uint64_t)st.f_bavail * st.f_frsize, ret_error);
+	       import_check_room(import, data, full, (uint64_t)st.f_bavail * st.f_frsize,
+				 ret_error);
 }
 
 /* Saves the definition, so that an unreachable cluster does not force another copy. */

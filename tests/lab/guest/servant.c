@@ -17,7 +17,7 @@
 enum { BLOCK = 4096, WORDS = BLOCK / 4, SECTORS = BLOCK / 512, AT_ONCE = 64 };
 enum { CANARY_BLOCK = 4, FIRST_BLOCK = 5 };
 enum { TICKS, AGENT, ORDERS, PORTS, PORT_RING_SIZE = 128 };
-enum { TICK_MS = 100, CANARY_MS = 1000, IDLE_MS = 20 };
+enum { TICK_MS = 100, CANARY_MS = 1000, IDLE_MS = 20, SEND_NAPS = 3000 };
 /* The ports of QEMU's machine, with the power management where SeaBIOS puts it. */
 enum { PM_STATUS = 0x600, PM_ENABLE = 0x602, PM_CONTROL = 0x604, PM_TIMER = 0x608 };
 enum { PM_BUTTON = 0x100, PM_OFF = 0x2000, PM_SLEEP = 0x2400, PM_HZ = 3579545 };
@@ -331,11 +331,16 @@ static void say_number(uint32_t number, uint32_t base, int width, const char *be
 	say(behind);
 }
 
+/* QEMU never returns a buffer that was waiting for a socket when its other end went away. */
 static void send(int port)
 {
 	said[said_length++] = '\n';
 	set_part(&ports[port].out, 0, said, said_length, 0);
-	carry_out(&ports[port].out);
+	offer(&ports[port].out);
+	for (int naps = 0; naps < SEND_NAPS && !is_done(&ports[port].out); naps++)
+		nap(1);
+	if (!is_done(&ports[port].out))
+		open_ports();
 	said_length = 0;
 }
 

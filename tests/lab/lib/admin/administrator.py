@@ -16,7 +16,7 @@ from .step import KINDS
 from .world import NODES, bare
 
 COMMANDS = {name for name, kind in KINDS.items() if kind.__module__ in (
-    module.__name__ for module in (life_steps, hardware_steps, data_steps, cluster_steps, site_steps)) and kind != cluster_steps.LunGrows} | {
+    module.__name__ for module in (life_steps, hardware_steps, data_steps, cluster_steps, site_steps))} | {
     kind.command for kind in (events.ConfirmDead, events.IncidentApprove, events.IncidentDeny)}
 # With so many pairs among the turns, a quarter of the steps begin while another one runs.
 PAIRS = 0.38

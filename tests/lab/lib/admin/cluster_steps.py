@@ -468,23 +468,5 @@ class VolumeGrow(VolumeSet):
     command, more_words = "volume grow", []
 
 
-class LunGrows(VolumeGrow):
-    """The array's administrator has made the LUN larger."""
-    command, weight, shapes = "a LUN grows", 0.7, WITH_LUN
-
-    @classmethod
-    def options(cls, chance, look):
-        return ["second"]
-
-    def do(self, world, before, with_plan):
-        world.do("array", "grow", "1", str(((world.lab.dir / "array/lun1").stat().st_size >> 20) + 128))
-        self.answer = world.ctl("volume", "grow", *self.given, "--timeout", f"{world.work_s}s")
-
-    def judge(self, world, model, before, after):
-        was, now = (next(volume["size_mib"] for volume in look.volumes if volume["name"] == "second") for look in (before, after))
-        if now <= was:
-            self.wrong("effect", f"the volume still has {now} MiB")
-
-
 class VolumeMove(VolumeSet):
     command, more_words = "volume move", ["n2"]

@@ -222,6 +222,23 @@ class PathWorks(PathIsLost):
         return {"path": None} if look.troubles["path"] else None
 
 
+class LunGrows(Step):
+    command, weight, shapes = "a LUN grows", 0.7, WITH_LUN
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {}
+
+    def do(self, world, before, with_plan):
+        world.do("array", "grow", "1", str(((world.lab.dir / "array/lun1").stat().st_size >> 20) + 128))
+        self.answer = world.ctl("volume", "grow", "second", "--timeout", f"{world.work_s}s")
+
+    def judge(self, world, model, before, after):
+        was, now = (next(volume["size_mib"] for volume in look.volumes if volume["name"] == "second") for look in (before, after))
+        if now <= was:
+            self.wrong("effect", f"the volume still has {now} MiB")
+
+
 class LineBreaks(Surroundings):
     command, weight, shapes = "the line is cut", 2.5, {"vault", "sites"}
 

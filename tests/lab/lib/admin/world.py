@@ -310,5 +310,7 @@ class World:
                 archive = f"{OUTSIDE}/report.tar.gz"
                 if has_report and "report" in self.known() and not self.ctl("report", "--output", archive, site=site, quiet=True).status:
                     shutil.move(site.here(archive), folder / f"{name}report.tar.gz")
+            for log in site.ticks.folder.glob("*-*.log"):
+                (folder / f"{name}ticks-{log.name}").write_bytes(log.read_bytes()[-20000:])
             for node in site.nodes:
                 shutil.copytree(site.here("/var/log", node), folder / f"{name}{node}", dirs_exist_ok=True)
