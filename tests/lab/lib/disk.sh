@@ -163,7 +163,7 @@ need_capabilities() {
 
 ask_capabilities() { # CACHED NODE...
 	local cached=$1 first=$2 found=$dir/nodes/$2/$capabilities node
-	in_node "$first" virsh domcapabilities >/dev/null 2>&1 || true
+	in_node "$first" virsh "capabilities; domcapabilities" >/dev/null 2>&1 || true
 	if ! diff -rq "$found" "$cached" >/dev/null 2>&1; then
 		for node in "${@:3}"; do
 			give_capabilities "$node" "$found" 2>/dev/null || true
