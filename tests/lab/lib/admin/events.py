@@ -150,6 +150,44 @@ class IsoComes(Surroundings):
             world.make_iso(self.args["iso"])
 
 
+class MemoryIsDamaged(Surroundings):
+    """A file with saved memory, or the definition of a snapshot, is deleted or loses its end."""
+    command, weight, is_alone = "a saved file is damaged", 1.5, True
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        names = sorted(vm["name"] for key, vm in look.near_vms().items() if cls.files_of(look.records[key]))
+        return {"vm": chance.choice(names), "which": chance.randrange(6), "how": chance.choice(["rm", "truncate"])} if names else None
+
+    @staticmethod
+    def files_of(record):
+        return [file for file in (record["image"], *(snapshot[part] for snapshot in record["snapshots"] if not snapshot["backup"]
+                                                     for part in ("image", "definition"))) if file]
+
+    def do(self, world, before, with_plan):
+        if files := before.record(self.vm) and self.files_of(before.record(self.vm)):
+            file = files[self.args["which"] % len(files)]
+            words = ["rm", "-f", file] if self.args["how"] == "rm" else ["truncate", "--no-create", "--size", "-1000", file]
+            world.note(" ".join(words))
+            world.near.execute(world.near.via, *words)
+            world.damaged.add(file)
+
+
+class BridgeGoes(Surroundings):
+    command, weight, is_there = "a bridge is deleted", 0.7, False
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        return {} if look.troubles["bridge"] == cls.is_there else None
+
+    def do(self, world, before, with_plan):
+        world.set_bridge(self.is_there)
+
+
+class BridgeComes(BridgeGoes):
+    command, weight, is_there = "a bridge is put back", 4, True
+
+
 class VolumeFills(Surroundings):
     command, weight = "a volume fills", 1.5
 

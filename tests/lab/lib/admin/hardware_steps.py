@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands that change the settings and the hardware of VMs."""
-from .site import BRIDGE
+from .site import BRIDGE, OTHER_BRIDGE
 from .step import HARDWARE, Plain, Step, maybe, runs, volumes_for
 from .world import ISOS
 
@@ -220,7 +220,7 @@ class CdEject(Hardware):
 
 
 class NicAdd(Hardware):
-    command, weight, changes = "vm nic add", 1, {"nics"}
+    command, weight, changes = "vm nic add", 2, {"nics"}
     from_advice = DiskAdd.from_advice
 
     @classmethod
@@ -228,7 +228,8 @@ class NicAdd(Hardware):
         if len(vm["nics"]) >= 2:
             return None
         mac = f"52:54:00:77:{number >> 8 & 255:02x}:{number & 255:02x}"
-        return {"mac": mac, "words": [f"bridge={BRIDGE}", "--mac", mac, *maybe(chance, 0.3, "--next-start")]}
+        return {"mac": mac, "words": [f"bridge={chance.choice([BRIDGE, OTHER_BRIDGE])}", "--mac", mac,
+                                      *maybe(chance, 0.3, "--next-start")]}
 
     def effect(self, before, after):
         return {"nics": sorted([*before.vm(self.vm)["nics"], self.args["mac"]])}

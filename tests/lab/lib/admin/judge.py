@@ -13,6 +13,7 @@ from .world import ISOS, bare, twin
 # Words that can be arguments of an advised command, besides the names of VMs.
 ARGUMENT = re.compile(r"--[a-z-]+|[a-z_]+=[a-z0-9,]*|n\d|s\d+|vd[a-z]+|shared|second")
 FULL = re.compile("No space left|the store has no room")
+DOUBT = re.compile(r"\bmay\b|not known|unknown|whether")
 DELETION = re.compile(r"\b(?:remove|delete) (?:that|this|these|those|it|them|/)")
 
 
@@ -131,7 +132,7 @@ class Judge:
         owners |= {key for key, vm in before.vms.items() if vm["stalled"] or vm["wanted"] != "stopped" and not vm["node"]}
         needed = set().union(*after.uses.values())
         unused = {before.sites[key].prefix + file for key, record in before.records.items() for file in record["unused"]}
-        for file in sorted(before.files - after.files - set(ISOS)):
+        for file in sorted(before.files - after.files - set(ISOS) - self.world.damaged):
             is_owned = any(file in before.uses.get(key, ()) for key in owners)
             if file in needed or not (is_owned or file in unused or self.is_named(bare(file))):
                 raise Finding("data" if file in needed else "unnamed", f"{file} is gone; {self.said}")
@@ -182,6 +183,8 @@ class Judge:
                 step.wrong("wordless", "it has failed without a word")
             if answer.status == 0:
                 self.has_its_effect(step)
+            elif any(isinstance(other, events.ServiceRestarts) for other in self.steps):
+                self.admits_its_effect(step)
         if len(self.steps) > 1:
             return
         step, = self.steps
@@ -199,6 +202,13 @@ class Judge:
         # A replica, or a VM that was waiting to start, begins work of its own.
         if step.at_return and not (now and now["replicas"]) and (was["node"] or was["wanted"] == "stopped"):
             step.wrong("early", f"it has returned while {step.vm} was {step.at_return}")
+
+    def admits_its_effect(self, step):
+        """A change of hardware that has failed and still took effect says that it may have. Else it would be repeated."""
+        was, now = self.before.vm(step.vm), self.after.vm(step.vm)
+        if step.answer.status == 1 and step.changes <= HARDWARE and was and now and any(was[fact] != now[fact] for fact in step.changes) \
+                and not DOUBT.search(step.answer.text):
+            step.wrong("unnamed", "it has taken effect, and the answer only says that it has failed")
 
     def is_unforeseeable(self, step):
         """No plan knows when the space ends, or whether the line works. A measurement needs a guest that runs."""
@@ -228,6 +238,8 @@ class Judge:
             if "advised" in step.args and step.answer.status not in (0, 2) and "clusterctl" not in text \
                     and not any(self.before.troubles.values()):
                 step.wrong("advice", f"this was the advice of {step.args['advised']}")
+            if "as root" in text:
+                step.wrong("advice", "it advises root to be root")
             for line in filter(DELETION.search, text.splitlines() if step.answer.status else []):
                 for path in re.findall(r"/[\w/@.-]*\w", line):
                     for key, files in self.after.uses.items():

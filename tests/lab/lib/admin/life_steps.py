@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands that create, start, stop, move and remove VMs."""
 import os
+import re
 import time
 
 from . import guests, inside
 from .finding import Finding
+from .hardware_steps import Set
 from .site import BRIDGE, COMMON, LOCAL, OUTSIDE
 from .step import LIFE, MOST_VMS, Plain, Step, is_off, maybe, runs, volumes_for
 from .world import FAR, ISOS, NODES, REFERENCE, bare
@@ -161,6 +163,9 @@ class Clone(Creating):
         source = {**source, "read_only": [name for name in source["read_only"] if "cloud-init" not in name]}
         self.carries_over(source, self.made(after), [*COPIED, "priority", "drain", "no_ha", "schedule", "keep"])
         self.is_on_its_own(before, after)
+        left = re.search(r"stay with the source:(.*)", self.answer.text)
+        for key in set(re.findall(r" (\w+)=", left[1] if left else "")) - {word.split("=")[0] for word in Set.FACTS}:
+            self.wrong("effect", f"it says that {key} stays with the source, and nobody has set that")
 
     def learn(self, model, before, after):
         if not before.vm(self.args["new"]):
@@ -204,7 +209,7 @@ class Start(Plain):
         return not runs(vm) and not vm["is_template"]
 
     def may_change(self, before, after):
-        has_memory = (before.vm(self.vm) or {}).get("state") in ("running", "paused", "asleep", "saved")
+        has_memory = (before.vm(self.vm) or {}).get("state") in ("running", "paused", "asleep", "saved") and not self.has("--cold")
         return Step.may_change(self, before, after) - {(before.key(self.vm), "boot") if has_memory else None}
 
     def do(self, world, before, with_plan):
@@ -217,7 +222,7 @@ class Start(Plain):
     def judge_failure(self, before):
         vm = before.vm(self.vm)
         if vm and is_off(vm) and not vm["is_template"] and vm["site"] == "here" and not before.cluster["halted"] \
-                and not before.troubles["full"] and self.why and self.why.status == 0 \
+                and not before.troubles["full"] and not before.troubles["damaged"] and self.why and self.why.status == 0 \
                 and any(node["ok"] for node in self.why.data["nodes"]):
             self.wrong("why-not", f"it has not started, though why vm had found a node: {self.why.data['nodes']}")
 

@@ -5,7 +5,7 @@ import re
 import time
 
 from .guests import Silent
-from .site import BRIDGE
+from .site import BRIDGE, OTHER_BRIDGE
 
 AT_REST = ("off", "run", "saved", "failed")
 SETTINGS = ("tags", "notes", "priority", "no_ha", "unmanaged", "is_template", "no_balance", "drain", "possible_owners",
@@ -95,7 +95,7 @@ class Look:
             facts = node["facts"] or {}
             if node["name"] not in away and not (
                     site.lab.is_on(node["name"]) and node["state"] == "up" and node["ready"] and node["member"] and facts.get("agent_ok")
-                    and BRIDGE in facts["bridges"] and not node["leaving"]
+                    and {BRIDGE, OTHER_BRIDGE} & set(facts["bridges"]) == set(site.bridges) and not node["leaving"]
                     and all(volume["name"] in facts["volumes"] for volume in volumes if volume["want"] == "online")):
                 raise Unrest(f"{site.prefix}{node['name']} is not up with all that it has", is_work=True)
         if (status["maintenance"] or {}).get("state") == "running" and not status["maintenance"]["not_before_ms"]:
@@ -156,6 +156,7 @@ class Look:
         near = world.near
         self.files = {site.prefix + path for site in world.sites for path in site.files()}
         self.uses = {key: self.files_of(key) for key in self.vms}
+        self.troubles["damaged"] = sorted(world.damaged & set().union(*self.uses.values()))
         self.points = {}
         for site in world.sites:
             for point in world.points(site):

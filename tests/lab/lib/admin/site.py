@@ -12,6 +12,7 @@ from .finding import Finding
 from .guests import Running, Ticks
 
 BRIDGE = "br9"
+OTHER_BRIDGE = "br8"  # it comes and goes
 SHARED = "/clusterstorage"
 # This directory is on the volume shared in both kinds of lab.
 COMMON = f"{SHARED}/shared/iso"
@@ -28,6 +29,7 @@ class Site:
         self.lab, self.prefix, self.nodes, self.via = lab, prefix, nodes, nodes[0]
         self.build, self.volumes, self.store = build, {**volumes, "shared": self.shared}, store
         self.old = set() if build == BUILD else set(nodes)  # the nodes that have the last release
+        self.bridges = [BRIDGE, OTHER_BRIDGE]
         self.ticks = Ticks(lab.dir / "ticks")
         self.logs = [Tail(lab.dir / "nodes" / node / "var/log/clusterd.log") for node in nodes]
 
@@ -83,7 +85,8 @@ class Site:
 
     def prepare(self, node):
         """Gives a node what it has lost with its power. clusterd waits for that, and so reports all of it at once."""
-        self.execute(node, "sh", "-c", f"rm -f /etc/lab/clusterd.enabled; mkdir -p {LOCAL}; ip link add {BRIDGE} up type bridge")
+        self.execute(node, "sh", "-c", f"rm -f /etc/lab/clusterd.enabled; mkdir -p {LOCAL}; "
+                     + "; ".join(f"ip link add {bridge} up type bridge" for bridge in self.bridges))
         if self.build != BUILD and node not in self.old:
             self.execute(node, "mount", "--bind", BUILD, self.build).check_returncode()
 

@@ -21,7 +21,7 @@ from .finding import Finding
 from .guests import stamps_of
 from .look import Look, Unrest
 from .machines import ARRAY, LUN_MIB, NAS, Machines
-from .site import COMMON, OUTSIDE, SHARED, MachineSite, Site
+from .site import BRIDGE, COMMON, OTHER_BRIDGE, OUTSIDE, SHARED, MachineSite, Site
 
 NODES = ["n1", "n2", "n3"]
 FAR = "far:"
@@ -114,6 +114,7 @@ class World:
         self.line = ""       # how the line to the far site or the vault is broken
         self.peers = {}      # by a site's prefix, the words of peer add that it was given
         self.listed = {}
+        self.damaged = set()   # the files with memory or a definition that the administrator has damaged
         self.lost_path = None  # the node that has lost a path to the array, and that path
         self.patience_s, self.work_s = IDLE_S, WORK_S * self.near.pace
         # The sizes of logical volumes go in steps.
@@ -183,7 +184,8 @@ class World:
 
     def troubles(self):
         return {"full": [name for name, directory in self.directories.items() if directory.is_full()], "line": self.line,
-                "missing": [iso for iso in ISOS if not self.near.here(iso).exists()], "path": self.lost_path}
+                "missing": [iso for iso in ISOS if not self.near.here(iso).exists()], "path": self.lost_path,
+                "bridge": OTHER_BRIDGE not in self.near.bridges}
 
     # ------------------------------------------------------------ acting
 
@@ -225,6 +227,13 @@ class World:
                 self.do(verb, *path)
         self.lost_path = lost
 
+    def set_bridge(self, is_there):
+        self.near.bridges = [BRIDGE, *[OTHER_BRIDGE] * is_there]
+        words = ["ip", "link", *(["add", OTHER_BRIDGE, "up", "type", "bridge"] if is_there else ["delete", OTHER_BRIDGE])]
+        self.note(f"# on all nodes: {' '.join(words)}")
+        for node in filter(self.lab.is_on, NODES):
+            self.near.execute(node, *words)
+
     def heal(self):
         """Ends all lasting troubles."""
         for directory in self.directories.values():
@@ -232,6 +241,8 @@ class World:
         if self.line:
             self.set_line("")
         self.set_path(None)
+        if OTHER_BRIDGE not in self.near.bridges:
+            self.set_bridge(True)
 
     # ------------------------------------------------------------ looking
 
