@@ -5,10 +5,15 @@
 # limit: 480
 . "$lab_home/lib/isolation.sh"
 is_starving() { (($(date +%s) - $(lab exec n3 stat -c %Y /run/lab/watchdog) > 5)); }
+has_booted_since() { (($(node_of n3 'd["incarnation"]') > $1)); }
+# A node of the lab can be back before the others have missed it.
 boot_anew() {
+	local incarnation
+	incarnation=$(node_of n3 'd["incarnation"]')
 	lab kill n3
 	lab start n3
 	done_ lab service n3 start watchdog
+	until_true "the cluster knows of its boot" has_booted_since "$incarnation"
 	until_true "n3 is up" node_is n3 up
 }
 arm_nodes
