@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -31,6 +32,7 @@ struct in_place {
 	struct restore *restore;
 	json_t *vm;		/* its record, before anything was copied */
 	json_t *old_files;	/* paths */
+	json_t *notes;		/* sentences about disks that have changed since the point */
 	char *tpm;		/* the directory of its TPM's copies; NULL: the TPM stays */
 };
 
@@ -38,6 +40,7 @@ static void in_place_free(struct in_place *place)
 {
 	json_decref(place->vm);
 	json_decref(place->old_files);
+	json_decref(place->notes);
 	free(place->tpm);
 }
 
@@ -108,6 +111,96 @@ static bool find_vm(struct in_place *place, struct ctl_error *ret_error)
 				    "--in-place out to bring it back", restore->found.point->uuid,
 				    restore->found.name);
 	return false;
+}
+
+/* ---- which present disk gets which disk of the point ---- */
+
+/*
+ * The present disk that has the image of this disk of the point; NULL: none has. A path of another
+ * site says nothing about the files here.
+ */
+static const json_t *disk_with_image(const struct in_place *place, const struct backup_disk *then)
+{
+	const json_t *disk;
+	size_t i;
+
+	if (place->restore->found.point->from[0])
+		return NULL;
+	json_array_foreach(present_disks(place), i, disk)
+		if (*then->source && field_is(disk, "source", then->source))
+			return disk;
+	return NULL;
+}
+
+static bool was_in_point(const struct in_place *place, const json_t *disk)
+{
+	const struct backup_point *point = place->restore->found.point;
+
+	for (size_t i = 0; disk && i < point->n_disks; i++)
+		if (disk_with_image(place, &point->disks[i]) == disk)
+			return true;
+	return false;
+}
+
+/* It stays on the bus of `taken`. The caller frees it; NULL: there is none. */
+static char *find_free_target(const struct in_place *place, const char *taken)
+{
+	char target[HARDWARE_TARGET_SIZE];
+
+	snprintf(target, sizeof(target), "%.2sa", taken);
+	while (present_disk(place, target) || restore_disk(place->restore, target) ||
+	       backup_point_disk(place->restore->found.point, target))
+		if (!domain_edit_next_target(target))
+			return NULL;
+	return mem_strdup(target);
+}
+
+static void add_note(struct in_place *place, json_t *note)
+{
+	json_array_append_new(place->notes, note);
+}
+
+/*
+ * A disk that was removed and added again may have another target today, so it is known by its
+ * image. A new path under the old target is mostly that of a move or a restore, but nothing
+ * proves that.
+ */
+static bool aim_at_own_disk(struct in_place *place, struct restore_file *file,
+			    struct ctl_error *ret_error)
+{
+	const struct backup_point *point = place->restore->found.point;
+	const struct backup_disk *then = backup_point_disk(point, file->copy.what);
+	const json_t *own = disk_with_image(place, then);
+	const json_t *there = present_disk(place, then->target);
+	char *target;
+
+	if (own == there)
+		return true;
+	if (!own && !was_in_point(place, there)) {
+		if (*then->source && !point->from[0])
+			add_note(place,
+				 json_sprintf("Its disk %s was %s then, and is %s today. If that "
+					      "is another disk, use --disk %s --to FILE instead.",
+					      then->target, then->source,
+					      field_text(there, "source"), then->target));
+		return true;
+	}
+	target = own ? mem_strdup(field_text(own, "target"))
+		     : find_free_target(place, then->target);
+	if (!target) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is another disk today, and "
+					    "no target is free: use --disk %s --to FILE",
+					    then->target, then->target);
+		return false;
+	}
+	add_note(place, own ? json_sprintf("The disk %s of the point is %s today, and is restored "
+					   "there.", then->target, target)
+			    : json_sprintf("The disk %s of the point comes back as %s, because %s "
+					   "is another disk today.", then->target, target,
+					   then->target));
+	free(file->copy.what);
+	file->copy.what = target;
+	return true;
 }
 
 /* ---- its new definition ---- */
@@ -214,7 +307,8 @@ static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
 		return refuse_edit(why, ret_error);
 	for (size_t i = 0; i < restore->disks_n; i++)
-		if (!replace_disk(place, foreign, &restore->files[i], ret_error))
+		if (!aim_at_own_disk(place, &restore->files[i], ret_error) ||
+		    !replace_disk(place, foreign, &restore->files[i], ret_error))
 			return false;
 	if (!replace_variables(place, foreign, ret_error) ||
 	    !replace_lost_seed(place, foreign, ret_error) || !random_uuid(genid, ret_error))
@@ -253,6 +347,7 @@ static json_t *in_place_steps(const struct in_place *place)
 					   restore->disks_n == 1 ? restore->files[0].copy.what
 								 : "these disks",
 					   place->tpm ? " and its TPM" : ""));
+	json_array_extend(steps, place->notes);
 	json_array_foreach(present_disks(place), i, disk)
 		if (!field_true(disk, "cdrom") && !field_true(disk, "readonly") &&
 		    !restore_disk(restore, field_text(disk, "target")))
@@ -384,7 +479,8 @@ static int in_place_switch(struct in_place *place, json_t *steps)
 
 int restore_in_place(struct restore *restore)
 {
-	_cleanup_(in_place_free) struct in_place place = { restore, .old_files = json_array() };
+	_cleanup_(in_place_free) struct in_place place = { restore, .old_files = json_array(),
+							   .notes = json_array() };
 	_cleanup_(json_decrefp) json_t *verdict = NULL, *steps = NULL;
 	const struct cli_call *call = restore->import.call;
 	struct ctl_error error = { 0 };

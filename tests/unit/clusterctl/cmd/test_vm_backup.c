@@ -511,6 +511,70 @@ static void test_in_place(void)
 	CU_ASSERT(has(TPM_HOME "/4.before-restore", "later state"));
 }
 
+/* Gives the disks of the newest point the paths that they had. */
+static void name_sources(void)
+{
+	const char *const sources[] = { "@/data1/web1/vda.raw", "@/data2/web1/vdb.qcow2" };
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	CU_ASSERT_EQUAL_FATAL(backup_point_open(here(HOME "/" THIRD), &point, &why), 0);
+	for (size_t i = 0; i < ARRAY_SIZE(sources); i++) {
+		free(point->disks[i].source);
+		point->disks[i].source = mem_strdup(here(sources[i]));
+	}
+	save_with_sums(point);
+}
+
+#define TODAY(disks, essence)                                                                      \
+	ASKS("vm", "{\"name\":\"web1\",\"wanted\":\"stopped\",\"xml\":\"<domain type='kvm'>"       \
+		   "<name>web1</name><uuid>" UUID "</uuid><memory unit='MiB'>512</memory>"         \
+		   "<os><type>hvm</type></os><devices>" disks "</devices></domain>\","             \
+		   "\"essence\":{\"digest\":\"0x7\",\"disks\":[" essence "]}}")
+#define AT(target, path) "{\"target\":\"" target "\",\"source\":\"" path "\"}"
+#define SWAPPED                                                                                    \
+	TODAY(DISK("vda", "qcow2", "@/data2/web1/vdb.qcow2")                                       \
+		      DISK("vdb", "raw", "@/data1/web1/vda.raw"),                                  \
+	      AT("vda", "@/data2/web1/vdb.qcow2") "," AT("vdb", "@/data1/web1/vda.raw"))
+#define ONLY(path) TODAY(DISK("vda", "qcow2", path), AT("vda", path))
+
+static void test_other_targets(void)
+{
+	_cleanup_(json_decrefp) json_t *one = NULL, *both = NULL, *back = NULL;
+
+	set_up();
+	name_sources();
+	CU_ASSERT_EQUAL(run("mkdir", "-p", "@/data1/web1", "@/data2/web1", NULL), 0);
+	put("@/data1/web1/vda.raw", "today");
+	put("@/data2/web1/vdb.qcow2", "today");
+	PLAY(.line = "vm backup restore web1 --in-place --disk vda --plan",
+	     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .err = "goes back",
+	     .not_err = "today");
+	PLAY(.line = "vm backup restore web1 --in-place --disk vda --plan",
+	     .script = { CLUSTER(WEB1), ONLY("@/data1/new.qcow2"), MAY("vm-edit") },
+	     .err = "vda.raw then, and is @/data1/new.qcow2 today");
+
+	one = ANSWER(.line = "vm backup restore web1 --in-place --disk vda --yes --json",
+		     .script = { CLUSTER(WEB1), SWAPPED, MAY("vm-edit"), SWAPPED, EDITS(OK("{}")) },
+		     .err = "until you delete them: @/data1/web1/vda.raw\n");
+	CU_ASSERT(defines(one, "/data2/web1/vdb.qcow2") && !defines(one, "/web1/vda.raw"));
+	CU_ASSERT(defines(one, "/data1/web1/vdb-" THIRD ".raw"));
+	CU_ASSERT(shows("@/data1/web1/vdb-" THIRD ".raw", "raw", 3));
+
+	both = ANSWER(.line = "vm backup restore web1 --in-place --yes --json",
+		      .script = { CLUSTER(WEB1), SWAPPED, MAY("vm-edit"), SWAPPED,
+				  EDITS(OK("{}")) },
+		      .err = "The disk vdb of the point is vda today");
+	CU_ASSERT(defines(both, "/data2/web1/vda-" THIRD ".qcow2"));
+	CU_ASSERT(defines(both, "/data1/web1/vdb-" THIRD "-2.raw"));
+
+	back = ANSWER(.line = "vm backup restore web1 --in-place --disk vda --yes --json",
+		      .script = { CLUSTER(WEB1), ONLY("@/data2/web1/vdb.qcow2"), MAY("vm-edit"),
+				  ONLY("@/data2/web1/vdb.qcow2"), EDITS(OK("{}")) },
+		      .err = "comes back as vdc", .not_err = "until you delete");
+	CU_ASSERT(defines(back, "/data2/web1/vdb.qcow2") && defines(back, "/vdc-" THIRD ".raw"));
+}
+
 #define FAST(disks)                                                                                \
 	"{\"name\":\"fast\",\"driver\":\"lvm\",\"target\":\"@/fast\",\"disks\":[" disks "]}"
 #define THERE(name) "{\"name\":\"" name "\",\"state\":\"there\"}"
@@ -785,7 +849,8 @@ static void test_all_of_others(void)
 
 UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_choice },
 	  { "to file", test_to_file }, { "second VM", test_second_vm }, { "itself", test_itself },
-	  { "in place", test_in_place }, { "unknown outcome", test_unknown_outcome },
+	  { "in place", test_in_place }, { "other targets", test_other_targets },
+	  { "unknown outcome", test_unknown_outcome },
 	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
 	  { "forged", test_forged }, { "remove", test_remove }, { "empty store", test_empty_store },
 	  { "all, interrupted", test_all_interrupted }, { "what is left", test_what_is_left },
