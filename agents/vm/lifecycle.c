@@ -652,13 +652,54 @@ static void guest_change(virConnectPtr conn, struct request *request, struct out
 	}
 }
 
+static void change_once(virConnectPtr conn, struct request *request,
+			struct libvirt_connection *link, const struct chain *chain,
+			struct outcome *ret)
+{
+	if (vm_action_discards_edit(request->body->change))
+		outcome_set(ret, OUTCOME_OK, "%s", "");
+	else if (chain->n == 0)
+		guest_change(conn, request, ret);
+	else if (!chain->disks[0]->cdrom ||
+		 !drives_change(conn, request->body, chain->disks[0], ret))
+		new_disk_plug(request, link, conn, chain, ret);
+}
+
+/*
+ * A libvirtd that is lost may have made the change, or a part of it. A repeat is harmless, so the
+ * next libvirtd is asked again.
+ */
+static void change_until_known(struct request *request, struct libvirt_connection *link,
+			       const struct chain *chain, struct outcome *ret)
+{
+	enum { RETURN_MS = 30000, LOOK_MS = 200 };
+	uint64_t end_ms = 0;
+	char why[VM_WHY_SIZE];
+	virConnectPtr conn;
+
+	do {
+		if (agent_connect(request->agent, link, &conn, why) == 0) {
+			change_once(conn, request, link, chain, ret);
+			if (ret->code != OUTCOME_FAILED || virConnectIsAlive(conn) == 1)
+				return;
+			end_ms = end_ms ? end_ms : clock_ms() + RETURN_MS;
+		} else if (!end_ms) {
+			outcome_set(ret, OUTCOME_FAILED, "%s", why);
+			return;
+		}
+		clock_sleep(LOOK_MS);
+	} while (clock_ms() < end_ms && !atomic_load(&request->answered));
+	outcome_set(ret, OUTCOME_FAILED,
+		    "libvirtd was lost during the change, so the guest may have it all the same: "
+		    "when libvirtd runs again, see clusterctl vm show before you repeat it");
+}
+
 void vm_do_change(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomChange *change = request->body->change;
 	_cleanup_(chain_free) struct chain chain = { 0 };
-	char why[VM_WHY_SIZE], text[WIRE_TEXT_MAX + 1];
+	char text[WIRE_TEXT_MAX + 1];
 	struct outcome outcome;
-	virConnectPtr conn;
 	int r = 0;
 
 	if (change->kind == WIRE__DOM_CHANGE__KIND__DISK && *change->xml)
@@ -668,15 +709,7 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 		refuse_disk(request, link, r, text);
 		return;
 	}
-	if (agent_connect(request->agent, link, &conn, why) < 0)
-		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
-	else if (vm_action_discards_edit(change))
-		outcome_set(&outcome, OUTCOME_OK, "%s", "");
-	else if (chain.n == 0)
-		guest_change(conn, request, &outcome);
-	else if (!chain.disks[0]->cdrom ||
-		 !drives_change(conn, request->body, chain.disks[0], &outcome))
-		new_disk_plug(request, link, conn, &chain, &outcome);
+	change_until_known(request, link, &chain, &outcome);
 	/* The live definition is reported before the answer: the daemon wants both by then. */
 	guest_tell_live(request->agent, request->guest, link);
 	lifecycle_request_finish(request, link, &outcome);

@@ -127,6 +127,18 @@ for victim in agents clusterd; do
 done
 equal "memory of the guest" 140 "$(live_mib)"
 
+note "libvirtd dies when the guest has just got a network card"
+second=52:54:00:00:16:01
+lab exec "$(owner $name)" bash -c "pid=\$(pidof -s libvirtd); touch /run/lab/armed
+	until [[ \$(</run/libvirt/qemu/$name.xml) == *$second* ]] || ((SECONDS > 120)); do :; done; kill -KILL \$pid" &
+killer=$!
+until_true "the killer is ready" lab exec "$(owner $name)" rm /run/lab/armed
+done_ ctl vm nic add $name bridge=br6 --mac $second
+wait $killer
+until_true "the guest has it" live_has $second
+equal "such cards on record" 1 "$(recorded | grep -c "<mac address=.$second")"
+until_true "the guest lets it go" ctl vm nic remove $name $second
+
 note "what was added is taken away again"
 done_ ctl vm nic remove $name "$mac"
 live_lacks "$mac" || fail "the guest still has the network card"
