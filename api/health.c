@@ -350,7 +350,8 @@ static enum status_exit level_of_down(const struct health_check *health_check, c
 	if (field_is(vm, "state", "unknown") &&
 	    node_is_silent(health_check, field_text(vm, "owner_name")))
 		return STATUS_WARNING;
-	if (field_is(vm, "state", "stopping") || (field_is(vm, "state", "saved") && has_op))
+	if (field_is(vm, "state", "stopping") || field_is(vm, "state", "restoring") ||
+	    (field_is(vm, "state", "saved") && has_op))
 		return STATUS_WARNING;
 	if ((field_is(vm, "state", "starting") || waits_for_turn(vm)) && !has_failed)
 		return STATUS_WARNING;
@@ -358,6 +359,13 @@ static enum status_exit level_of_down(const struct health_check *health_check, c
 	    !*field_text(vm, "detail"))
 		return STATUS_WARNING;
 	return STATUS_CRITICAL;
+}
+
+/* One node could not restore its memory, and the next one tries. */
+static bool restore_has_failed(const json_t *vm)
+{
+	return field_is(vm, "state", "restoring") && field_number(vm, "tries") &&
+	       *field_text(vm, "detail");
 }
 
 /* A VM that is wanted running, by what it is doing. Returns whether it runs or moves. */
@@ -370,7 +378,7 @@ static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 	_cleanup_(freep) char *one = mem_printf("should run and is %s", state);
 	_cleanup_(freep) char *many = mem_printf("should run and are %s", state);
 
-	if (state_is_one_of(state, alive))
+	if (state_is_one_of(state, alive) && !restore_has_failed(vm))
 		return true;
 	about(health_check, "vms-down", "");
 	found_vm_alone(health_check, level_of_down(health_check, vm), vm, one, many, why, own_why);

@@ -198,7 +198,9 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_cluster_start(struct ctl *ctl, const struct cli_call *call)
 {
-	struct change change = { .name = "", .done = "VMs run again that ran before" };
+	struct change change = { .name = "",
+				 .done = "the cluster starts the VMs that ran before: clusterctl "
+					 "status names those that do not run yet" };
 
 	return change_command(ctl, "cluster_start", json_object(), &change);
 }

@@ -109,6 +109,9 @@ static void report_next_step(const char *name, const json_t *vm)
 			"start %s", name);
 	else
 		ctl_say("It is started as soon as that is possible.");
+	if (field_is(vm, "state", "failed") && *field_text(vm, "image"))
+		ctl_say("To boot it from its disks and lose its saved memory: clusterctl vm start "
+			"%s --cold", name);
 	ctl_say("How it stands: clusterctl vm show %s. To take it out: clusterctl vm stop %s, then "
 		"clusterctl vm remove %s", name, name, name);
 }

@@ -371,14 +371,32 @@ static int memory_restore(virConnectPtr conn, const char *path, const char *xml)
 	return r;
 }
 
-/* Reports libvirt's error, and the disk if it is about one. */
+/* QEMU reports an early end of the file as an I/O error; libvirt reads what precedes the memory. */
+static bool is_about_image(const char *said)
+{
+	static const char *const signs[] = { "load of migration failed: Input/output error",
+					     "failed to read qemu header",
+					     "failed to read domain XML", "failed to read cookie" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(signs); i++)
+		if (strstr(said, signs[i]))
+			return true;
+	return false;
+}
+
+/* Reports libvirt's error, and the image or the disk if it is about one. */
 static void say_not_restored(virConnectPtr conn, const char *path, struct outcome *ret)
 {
 	_cleanup_(freep) char *said = mem_strdup(connection_error());
 	_cleanup_(freep) char *xml = virDomainSaveImageGetXMLDesc(conn, path, 0);
 
 	ret->code = OUTCOME_FAILED;
-	disk_error_explain_xml(xml, "this node", said, ret->text, sizeof(ret->text));
+	if (is_about_image(said))
+		outcome_set(ret, OUTCOME_FAILED,
+			    "its saved memory in %.250s is incomplete or cannot be read (%.280s)",
+			    path, said);
+	else
+		disk_error_explain_xml(xml, "this node", said, ret->text, sizeof(ret->text));
 }
 
 /* Ends what a restore left when it failed half way. */

@@ -25,6 +25,19 @@ equal "boots of stop-db, which went on" 1 "$(boots stop-db)"
 equal "the VM that was off" stopped "$(state stop-idle)"
 equal "fencings" 0 "$(count_events fence.begun)"
 
+note "saved memory that is cut short is named, with the way to boot without it"
+done_ ctl cluster stop --guests save --yes
+image=$(vm_of stop-web 'd["image"]')
+done_ lab exec n1 truncate -s 1M "$image"
+has "the answer" "the cluster starts the VMs" "$(ctl cluster start 2>&1)"
+is_given_up() { [[ $(state stop-web) == failed ]]; }
+until_true "stop-web is given up" is_given_up
+has "the status" "its saved memory in $image is incomplete" "$(ctl status || true)"
+refused 1 'clusterctl vm start stop-web --cold' ctl vm start stop-web
+done_ ctl vm start stop-web --cold
+ticks_on stop-web
+equal "boots of stop-web" 2 "$(boots stop-web)"
+
 note "a node that is switched off sends its VMs away"
 node=$(ctl vm show stop-web --json | field 'd["owner_name"]')
 done_ ctl_on "$node" node drain --shutdown
