@@ -452,6 +452,8 @@ case_begin() {
 		wc -c <"$file" >"$scratch/${file//\//_}.length"
 	done
 	healthy
+	# An earlier case may have had a guest of the same name.
+	find "$lab_dir/ticks" -name '*.log' -exec truncate --size 0 {} +
 	first_event=$(last_event)
 }
 
