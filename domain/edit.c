@@ -408,7 +408,7 @@ static const char *bus_for_target(const struct hardware *hardware, const char *t
 
 void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *disk)
 {
-	const char *bus = bus_for_target(hardware, disk->target);
+	const char *bus = disk->bus ? disk->bus : bus_for_target(hardware, disk->target);
 	bool block = disk->is_device || strncmp(disk->path, "/dev/", 5) == 0;
 	xmlNode *device = edit_insert_device(hardware, "disk"), *part;
 

@@ -70,6 +70,7 @@ struct edit_disk {
 	const char *path;		/* of a file, or of a device below /dev */
 	const char *format;		/* raw, qcow2 */
 	const char *target;		/* not taken; what it begins with is its bus */
+	const char *bus;		/* NULL: as the target says */
 	bool is_device;			/* also where its path does not say so */
 	bool readonly;
 	enum edit_room room;

@@ -262,6 +262,8 @@ static const struct cli_command commands[] = {
 			{ "firmware", "uefi|bios", "how a new VM boots (default uefi, if all "
 						   "nodes have it)" },
 			{ "nvram", "PATH", "variables of UEFI that a new VM takes over", CLI_FILE },
+			{ "bus", "sata|virtio", "sata: for a guest without virtio drivers, which "
+						"also gets e1000e cards" },
 			{ "os", "windows|other", "windows: a new VM gets Secure Boot, a TPM and "
 						 "what else that needs" },
 			CLOUD_INIT,

@@ -36,7 +36,7 @@ struct new_vm {
 /* ---- what is asked for ---- */
 
 /* Options that a definition states itself. */
-static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware", "nvram" };
+static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware", "nvram", "bus" };
 
 static const char *machine_option(const struct cli_call *call)
 {
@@ -176,19 +176,20 @@ static bool find_cdrom(const struct new_vm *new_vm, char **ret, struct ctl_error
 
 static char *make_machine(struct new_vm *new_vm, struct ctl_error *ret_error)
 {
-	struct vm_template spec = { .name = new_vm->name,
-				    .kvm = import_has_kvm(&new_vm->import),
-				    .virtio = true };
+	struct vm_template spec = { .name = new_vm->name, .kvm = import_has_kvm(&new_vm->import) };
 	_cleanup_(freep) char *nvram = NULL, *cdrom = NULL, *drivers = NULL;
 	struct buf xml = { 0 };
+	const char *bus;
 
-	if (!new_vm_read_size(new_vm->import.call, &spec, ret_error) ||
+	if (!import_word(&new_vm->import, "bus", "sata", "virtio", &bus, ret_error) ||
+	    !new_vm_read_size(new_vm->import.call, &spec, ret_error) ||
 	    !find_cdrom(new_vm, &cdrom, ret_error) ||
 	    !choose_firmware(new_vm, &nvram, ret_error))
 		return NULL;
 	arguments_warn_vcpus(new_vm->import.nodes, spec.vcpus);
 	spec.nvram = nvram;
 	spec.cdrom = cdrom;
+	spec.virtio = !bus || strcmp(bus, "virtio") == 0;
 	if (windows_is_asked(new_vm->import.call) &&
 	    !windows_suit(&new_vm->import, &spec, &drivers, ret_error))
 		return NULL;
@@ -214,6 +215,7 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 			;
 		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
+		disk.bus = new_vm->lacks_virtio ? "sata" : NULL;
 		disk.is_device = made->is_device;
 		if (!made->is_there)
 			disk.room = made->discards ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;

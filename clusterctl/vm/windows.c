@@ -51,9 +51,11 @@ bool windows_suit(const struct import *import, struct vm_template *spec, char **
 	spec->secure = spec->nvram;
 	spec->cores = spec->vcpus;
 	spec->drivers = *ret_drivers = find_drivers(import, spec->cdrom);
-	spec->virtio = spec->drivers;
 	if (!spec->secure)
 		ctl_say("With BIOS it has neither Secure Boot nor a TPM, which Windows 11 needs");
+	if (cli_has(import->call, "bus"))
+		return true;
+	spec->virtio = spec->drivers;
 	if (spec->drivers)
 		ctl_say("Setup finds its disks after Load driver, from the drive with %s",
 			spec->drivers);

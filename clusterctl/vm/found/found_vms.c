@@ -262,6 +262,14 @@ static void put_firmware(struct buf *line, const struct found_image *first,
 	put_shell_word(line, nvram->path);
 }
 
+/* Images are named after their disk, and a guest that booted from sda or hda may lack virtio. */
+static void put_bus(struct buf *line, const struct found_image *first)
+{
+	if (strcspn(first->file, ".") == 3 &&
+	    (strncmp(first->file, "sd", 2) == 0 || strncmp(first->file, "hd", 2) == 0))
+		buf_append_str(line, " --bus sata");
+}
+
 static bool is_top(const struct found_image *image, const char *folder)
 {
 	return strcmp(image->folder, folder) == 0 && !is_nvram(image) && !image->is_base;
@@ -293,6 +301,7 @@ static json_t *describe_folder(const struct findings *all, const json_t *found, 
 	commands = json_array();
 	buf_printf(&line, "clusterctl vm add %s --stopped", name);
 	put_firmware(&line, first, nvram);
+	put_bus(&line, first);
 	for (const struct found_image *image = first; image < all->images + all->n; image++) {
 		if (!is_top(image, folder))
 			continue;

@@ -4,7 +4,7 @@
 # set: more
 # The guests have no system, so that they cost no time.
 copy=$lab_dir/copy
-guests+=(orig orig-2)
+guests+=(orig orig-2 foreign)
 top_of() { find "$1" -name 'vda.*.qcow2'; }
 
 done_ ctl vm add orig --memory 32M --cpus 1 --disk shared:1M,format=raw --firmware bios
@@ -32,5 +32,18 @@ equal "what is left to add" "" "$(ctl volume vms monday)"
 
 done_ ctl vm stop orig-2 --force
 done_ ctl vm remove orig-2
+
+note "a guest that was imported with SATA may lack virtio drivers, and comes back with SATA"
+rm -r "$copy/orig"
+truncate -s 1M "$copy"/.{one,two}.raw
+done_ ctl vm import "$copy"/.{one,two}.raw --name foreign --memory 32M --vcpus 1 --bus sata --volume monday --stopped
+disks() { ctl vm dumpxml foreign | grep -oE '<source file=[^>]*|<target dev=[^>]*'; }
+imported=$(disks)
+done_ ctl vm remove foreign
+ctl volume vms monday | sed 's/--stopped/--memory 32M --cpus 1/' >"$copy/add.sh"
+done_ lab exec "$via" sh -e "$copy/add.sh"
+equal "its disks" "$imported" "$(disks)"
+done_ ctl vm stop foreign --force
+done_ ctl vm remove foreign
 done_ ctl volume remove monday
 rm -r "$copy"
