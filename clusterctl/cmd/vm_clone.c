@@ -501,6 +501,8 @@ static void clone_say_lost_settings(const struct clone *clone)
 			   &vm, &error)) {
 		/* A clone is meant not to be a template. */
 		json_object_set(vm, "is_template", json_object_get(clone->source, "is_template"));
+		/* It always inherits cpu, but its first start may turn the default to "defined". */
+		json_object_set(vm, "cpu", json_object_get(clone->source, "cpu"));
 		settings_compare(clone->source, vm, import->call, &lost);
 	}
 	if (lost.len)

@@ -50,6 +50,16 @@ has "what vm clone says" 'stay with the source: tags=base$' "$(ctl vm clone gold
 equal "what it keeps" 3d,2m "$(vm_of copy 'd["backup"]["keep"]')"
 done_ ctl vm remove copy --with-disks
 
+note "an emulated clone gets libvirt's CPU at its first start, which is no setting that it lacks"
+done_ ctl vm add - --disk shared:1M --stopped <<-END
+	<domain type='qemu'><name>plain</name><memory unit='MiB'>32</memory>
+	<os><type arch='x86_64' machine='pc'>hvm</type></os><devices/></domain>
+END
+said=$(ctl vm clone plain copy 2>&1)
+[[ $said != *"stay with the source"* ]] || fail "vm clone said: $said"
+done_ ctl vm stop copy --force
+done_ ctl vm remove plain,copy --with-disks --yes
+
 note "the source starts and stops during the copy"
 begin_clone
 done_ ctl vm start gold
