@@ -78,12 +78,16 @@ static bool growth_take_size(struct growth *growth, const char *word, struct ctl
 	uint64_t mib, bytes;
 
 	size = normalized ? normalized : size;
-	if (!size[strspn(size, "0123456789")] || text_parse_mib(size, &mib) < 0 || !mib ||
-	    mib > INT32_MAX) {
+	if (!size[strspn(size, "0123456789")] || text_parse_mib(size, &mib) < 0 || !mib) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "a size is whole MiB with a unit, like 40G, or +10G "
 					    "for that much more, not '%s'",
 					    word);
+		return false;
+	}
+	if (mib > INT32_MAX) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "%s is too large: a size must be below 2048T", word);
 		return false;
 	}
 	bytes = (mib + (*word == '+' ? (growth->now.bytes + MIB - 1) / MIB : 0)) * MIB;

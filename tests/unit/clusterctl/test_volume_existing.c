@@ -46,6 +46,13 @@ static void test_opened(void)
 		  .err = "keeps no definitions",
 		  .script = { ONLINE("{\"id\":3,\"name\":\"db@2/vda.raw\",\"state\":\"there\"}"),
 			      { "{\"do\":\"vms\"}", { OK("[]") } } } },
+		/* Its guest booted from SATA. */
+		{ .line = "volume vms fast",
+		  .out = "# db\nclusterctl vm add db --stopped --firmware bios --bus sata --disk "
+			 "/clusterstorage/fast/db/sda.raw\n",
+		  .err = "keeps no definitions",
+		  .script = { ONLINE("{\"id\":3,\"name\":\"db/sda.raw\",\"state\":\"there\"}"),
+			      { "{\"do\":\"vms\"}", { OK("[]") } } } },
 		/* A slow node has yet to activate the disk. */
 		{ .line = "volume vms fast",
 		  .out = "# db\nclusterctl vm add db --stopped --firmware bios --disk "
@@ -81,6 +88,10 @@ static void test_grown(void)
 		  .err = "was given up meanwhile",
 		  .script = { FINDS, ONLINE(DISK("there", "10") "," PART),
 			      ONLINE(DISK("there", "10")) } },
+		{ .line = "vm disk grow db vda 3000T",
+		  .exit = 1,
+		  .err = "3000T is too large",
+		  .script = { FINDS, ONLINE(DISK("there", "10")) } },
 		{ .line = "vm disk grow db vda 8M",
 		  .exit = 1,
 		  .err = "has 12 MiB, and cannot shrink",
