@@ -177,14 +177,18 @@ static bool take_files(struct restore *restore, struct foreign *foreign,
 static void warn_of_networks(const struct import *import, const struct foreign *foreign)
 {
 	struct import_nic nic;
-	size_t at = 0;
+	size_t at = 0, cards = 0;
 
+	while (domain_import_next_nic(foreign, &at, &nic))
+		cards++;
+	at = 0;
 	while (import_knows_nodes(import) && domain_import_next_nic(foreign, &at, &nic))
 		if ((strcmp(nic.kind, "bridge") == 0 || strcmp(nic.kind, "network") == 0) &&
 		    !import_has_network(import, nic.kind, nic.source))
 			ctl_say("Warning: no node has the %s %s, so it cannot start yet: "
-				"clusterctl vm nic set %s bridge=BRIDGE chooses another", nic.kind,
-				nic.source, import->name);
+				"clusterctl vm nic set %s%s bridge=BRIDGE chooses another%s",
+				nic.kind, nic.source, import->name, cards > 1 ? " MAC" : "",
+				cards > 1 ? ", and clusterctl vm nic list shows the MAC" : "");
 }
 
 static bool mac_is_taken(const void *vms, const char *mac)

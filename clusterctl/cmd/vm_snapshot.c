@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "api/json_field.h"
 #include "base/buf.h"
@@ -260,6 +261,25 @@ static void revert_free(struct revert *revert)
 	free(revert->xml);
 }
 
+/* The images tell a node without the volume from a file that is gone. */
+static struct ctl_error revert_refuse_definition(const json_t *snapshot, int error)
+{
+	const json_t *layer = json_array_get(json_object_get(snapshot, "layers"), 0);
+	const char *path = field_text(snapshot, "definition"), *image = field_text(layer, "below");
+	bool is_damaged = error == ENODATA || error == EBADMSG;
+
+	if (!is_damaged && (error != ENOENT || access(image, F_OK) < 0))
+		return ctl_error_make(EXIT_FAILED, "not-ready",
+				      "%s: %s; run this as root on a node that has the images",
+				      path, strerror(error));
+	return ctl_error_make(EXIT_FAILED, "not-ready",
+			      "the snapshot %s needs the definition %s, which is %s: put the file "
+			      "back. Without it, qemu-img convert -U copies the snapshot's data "
+			      "from its images, such as %s",
+			      field_text(snapshot, "name"), path,
+			      is_damaged ? "damaged" : "missing", image);
+}
+
 static bool revert_read_definition(struct revert *revert, struct ctl_error *ret_error)
 {
 	const char *path = field_text(revert->snapshot, "definition");
@@ -274,10 +294,7 @@ static bool revert_read_definition(struct revert *revert, struct ctl_error *ret_
 	if (!error && !wire_text_ok(revert->xml, strlen(revert->xml), true))
 		error = EBADMSG;
 	if (error)
-		*ret_error =
-			ctl_error_make(EXIT_FAILED, "not-ready",
-				       "%s: %s; run this as root on a node that has the images",
-				       path, strerror(error));
+		*ret_error = revert_refuse_definition(revert->snapshot, error);
 	return !error;
 }
 
@@ -396,6 +413,7 @@ static bool revert_check(struct ctl *ctl, const struct cli_call *call, const str
 
 	json_object_set_new(request, "plan", json_true());
 	ok = ctl_change(ctl, request, &verdict, ret_error);
+	change_warn(verdict);
 	json_decref(verdict);
 	return ok;
 }
@@ -425,6 +443,8 @@ int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
 	struct change change = { .name = cli_word(call, 0) };
 	_cleanup_(json_decrefp) json_t *losses = NULL;
 	struct ctl_error error = { 0 };
+	json_t *verdict = NULL;
+	int exit;
 
 	if (!revert_find(ctl, call, &revert, &error))
 		return ctl_fail(ctl, &error);
@@ -442,5 +462,12 @@ int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
 		return EXIT_FAILED;
 	if (revert.runs && !revert_switch_off(ctl, &revert, &error))
 		return ctl_fail(ctl, &error);
-	return change_run(ctl, revert_request(call, &revert, false), &change);
+	if (!ctl_change(ctl, revert_request(call, &revert, false), &verdict, &error))
+		return ctl_fail(ctl, &error);
+	/* The record is reverted now; the operation has only the start left. */
+	exit = change_conclude(ctl, verdict, &change);
+	if (exit == EXIT_FAILED)
+		ctl_say("%s is reverted all the same: clusterctl vm show %s has its state",
+			change.name, change.name);
+	return exit;
 }

@@ -43,6 +43,12 @@ static bool needs_its_disks(const struct state *state, const Wire__Vm *vm)
 	return false;
 }
 
+static void say_how_disks_move(const struct state *state, const Wire__Vm *vm, struct buf *out)
+{
+	if (!carry_say_built_on(state, vm, 0, out))
+		buf_printf(out, MSG_CARRY_ONLY_IF_ASKED, vm->name);
+}
+
 /* As the source's agent judges it (migrate/libvirt/migrate.c). */
 static const Wire__Disk *cached_disk(const Wire__Essence *essence)
 {
@@ -76,7 +82,7 @@ bool live_obstacle(const struct view_source *source, const Wire__Vm *vm, struct 
 	else if (device)
 		buf_printf(out, MSG_VM_LIVE_DEVICE, device);
 	else if (needs_its_disks(source->state, vm))
-		buf_printf(out, MSG_CARRY_ONLY_IF_ASKED, vm->name);
+		say_how_disks_move(source->state, vm, out);
 	else if (cached_disk(essence) && !vm->no_ha)
 		buf_printf(out, MSG_JUDGE_CACHED, cached_disk(essence)->target, vm->name);
 	else

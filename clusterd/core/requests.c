@@ -11,6 +11,7 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "clusterd/core/vm/snapshot/revert_place.h"
@@ -81,6 +82,8 @@ static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, W
 {
 	const struct judge judge = { core->state, &core->loads, core->standing.ready_nodes,
 				     .with_disks = move->with_disks };
+	_cleanup_(buf_free) struct buf uncopied = { 0 };
+	uint32_t asked = move->to;
 	char *image;
 
 	if (vm->phase != WIRE__VM__PHASE__RUN || move->to == vm->owner)
@@ -90,6 +93,10 @@ static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, W
 	move->to = judge_move(&judge, vm,
 			      move->how == WIRE__VM_MOVE__HOW__LIVE ? JUDGE_LIVE : JUDGE_BY_SAVING,
 			      move->to, why, size);
+	if (move->with_disks && carry_say_built_on(core->state, vm, move->to ?: asked, &uncopied)) {
+		record_linef(why, size, "%s", buf_str(&uncopied));
+		return WIRE__VERDICT__CODE__NO_CAPACITY;
+	}
 	if (!move->to)
 		return WIRE__VERDICT__CODE__NO_CAPACITY;
 	if (move->how != WIRE__VM_MOVE__HOW__QUICK)
@@ -361,6 +368,9 @@ static Wire__Verdict *request_predict(struct core *core, const Wire__Command *co
 	snprintf(why, sizeof(why), "%s", verdict->warning);
 	if (!*why)
 		say_way_back(core, command, why, sizeof(why));
+	if (!*why && command->body_case == WIRE__COMMAND__BODY_SNAPSHOT_ASK)
+		revert_warn_of_place(core->state, &core->loads, core->standing.ready_nodes,
+				     command->snapshot_ask, why, sizeof(why));
 	say_followers(core, command, why, sizeof(why));
 	say_emptied(core, command, why, sizeof(why));
 	wire_set(&verdict->warning, why);

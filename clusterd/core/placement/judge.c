@@ -364,7 +364,7 @@ static uint32_t best_for_party(const struct judge *judge, const struct party *pa
 	if (!best)
 		record_linef(ret_why, size, MSG_PLACE_NONE, vm->name, buf_str(&nodes));
 	if (!best && with_disks)
-		place_add_carry_hint(with_disks, ret_why, size);
+		place_add_carry_hint(judge->state, with_disks, ret_why, size);
 	return best;
 }
 
@@ -411,6 +411,6 @@ uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_wa
 		     judged.why);
 	with_disks = member_with_disks(judge, &party, state_node(state, to));
 	if (with_disks)
-		place_add_carry_hint(with_disks, ret_why, size);
+		place_add_carry_hint(state, with_disks, ret_why, size);
 	return 0;
 }

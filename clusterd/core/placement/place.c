@@ -360,9 +360,15 @@ static void say_judged(const struct state *state, const struct node_usage *layou
 		say_short((int)judged->resource, judged->left, judged->takes, room, size);
 }
 
-void place_add_carry_hint(const Wire__Vm *vm, char *why, size_t size)
+void place_add_carry_hint(const struct state *state, const Wire__Vm *vm, char *why, size_t size)
 {
-	snprintf(why + strlen(why), size - strlen(why), MSG_CARRY_HINT, vm->name);
+	_cleanup_(buf_free) struct buf uncopied = { 0 };
+
+	if (carry_say_built_on(state, vm, 0, &uncopied))
+		snprintf(why + strlen(why), size - strlen(why), MSG_CARRY_OTHER_WAY,
+			 buf_str(&uncopied));
+	else
+		snprintf(why + strlen(why), size - strlen(why), MSG_CARRY_HINT, vm->name);
 }
 
 /*
@@ -399,7 +405,7 @@ static void explain_no_node(const struct state *state, const struct node_usage *
 	}
 	snprintf(ret_why, size, MSG_PLACE_NONE, vm->name, buf_str(&nodes));
 	if (lacks_disk)
-		place_add_carry_hint(vm, ret_why, size);
+		place_add_carry_hint(state, vm, ret_why, size);
 	record_line(ret_why, size);
 }
 
@@ -710,7 +716,7 @@ bool place_fits(const struct state *state, const struct loads *loads, uint64_t r
 	if (why) {
 		snprintf(ret_why, size, MSG_PLACE_NOT_THERE, record->name, vm->name, why);
 		if (carry_would_help(state, vm, record))
-			place_add_carry_hint(vm, ret_why, size);
+			place_add_carry_hint(state, vm, ret_why, size);
 		return false;
 	}
 	if (place_has_room(state, loads, vm, record, room, sizeof(room)))

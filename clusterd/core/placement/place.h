@@ -37,7 +37,7 @@ const char *place_node_lacks(const struct state *state, uint64_t ready, const Wi
 const char *place_rival(const struct state *state, const Wire__Vm *vm, uint32_t node, char *room,
 			size_t size);
 /* Appends to a refusal that the VM can take its local disks along. */
-void place_add_carry_hint(const Wire__Vm *vm, char *why, size_t size);
+void place_add_carry_hint(const struct state *state, const Wire__Vm *vm, char *why, size_t size);
 /* Says that the rule at that position keeps a VM from a node, because of the other VM. */
 void place_say_rule(const struct affinity_rules *rules, uint32_t at, const char *other, char *room,
 		    size_t size);

@@ -347,6 +347,9 @@ bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t dige
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_DEFINITION_STALE, vm->name);
 		return false;
 	}
+	if (vm->phase == WIRE__VM__PHASE__SAVED && apply_has(apply, FEATURE_SAVED_REFUSALS) &&
+	    !apply_vm_may_want(apply, vm))
+		return false;
 	if (!essence || vm_phase_moving((enum vm_phase)vm->phase)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_EDIT_MIGRATING, vm->name);
 		return false;

@@ -89,6 +89,9 @@ static bool set_managed(struct apply *apply, Wire__Vm *vm, const char *value)
 
 	if (!yes_no(apply, "managed", value, &yes))
 		return false;
+	if (vm->phase == WIRE__VM__PHASE__SAVED && apply_has(apply, FEATURE_SAVED_REFUSALS) &&
+	    !apply_vm_may_want(apply, vm))
+		return false;
 	if (vm_phase_moving((enum vm_phase)vm->phase)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_MIGRATING, vm->name,
 			     vm->name);

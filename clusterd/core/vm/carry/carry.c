@@ -8,6 +8,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "domain/hardware.h"
+#include "messages/carry.h"
 
 #define STEP(x) WIRE__CARRY__STEP__##x
 #define WORK(x) WIRE__DOM_CARRY__WORK__##x
@@ -99,18 +100,45 @@ static bool may_be_local(const struct state *state, const Wire__Disk *disk)
 	       strcmp(disk->kind, "block") != 0 && !host_resource_is_on_volume(state, disk->source);
 }
 
-bool carry_would_help(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
+/* The first local file of the running VM that the node lacks; NULL: there is none. */
+static const Wire__Disk *carry_lacked_disk(const struct state *state, const Wire__Vm *vm,
+					   const Wire__Node *node, bool only_built_on)
 {
 	const Wire__Essence *essence = vm_in_force(vm);
 
 	if (vm->phase != WIRE__VM__PHASE__RUN || !essence || !node->facts || node->id == vm->owner)
-		return false;
-	for (size_t i = 0; i < essence->n_disks; i++)
-		if (strcmp(essence->disks[i]->kind, "file") == 0 &&
-		    may_be_local(state, essence->disks[i]) &&
-		    host_resource_is_in(node->facts->lacks, node->facts->n_lacks,
-					essence->disks[i]->source))
+		return NULL;
+	for (size_t i = 0; i < essence->n_disks; i++) {
+		const Wire__Disk *disk = essence->disks[i];
+
+		if (strcmp(disk->kind, "file") == 0 && (disk->n_chain || !only_built_on) &&
+		    may_be_local(state, disk) &&
+		    host_resource_is_in(node->facts->lacks, node->facts->n_lacks, disk->source))
+			return disk;
+	}
+	return NULL;
+}
+
+bool carry_would_help(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
+{
+	return carry_lacked_disk(state, vm, node, false);
+}
+
+bool carry_say_built_on(const struct state *state, const Wire__Vm *vm, uint32_t node,
+			struct buf *out)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		const Wire__Disk *disk = !other->witness && (!node || other->id == node)
+						 ? carry_lacked_disk(state, vm, other, true)
+						 : NULL;
+
+		if (disk) {
+			buf_printf(out, MSG_CARRY_BUILT_ON, disk->target, vm->name, vm->name,
+				   disk->target);
 			return true;
+		}
+	}
 	return false;
 }
 

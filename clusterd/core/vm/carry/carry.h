@@ -28,6 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "clusterd/core/state/state.h"
 
 enum { CARRIES_MAX = 4 };
@@ -53,6 +54,12 @@ uint64_t carry_stale_nodes(const Wire__Vm *vm, const Wire__Essence *essence);
 
 /* Does a node lack a disk of the running VM that a carry might bring? */
 bool carry_would_help(const struct state *state, const Wire__Vm *vm, const Wire__Node *node);
+/*
+ * True, with an appended sentence, if that node (0: any) lacks a disk that no carry can bring,
+ * because it has a backing file.
+ */
+bool carry_say_built_on(const struct state *state, const Wire__Vm *vm, uint32_t node,
+			struct buf *out);
 
 /* A VM as placement is to see it if its disks come along: without those that may be local. */
 struct carry_view {

@@ -7,6 +7,7 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/way_on.h"
+#include "migrate/phase.h"
 
 /* NULL: the node can run it. The memory that the VM has now is free by then. */
 static const char *revert_obstacle(const struct state *state, const struct loads *loads,
@@ -27,19 +28,22 @@ static const char *revert_obstacle(const struct state *state, const struct loads
 	return place_has_room(state, loads, &grown, node, room, size) ? NULL : room;
 }
 
-bool revert_has_place(const struct state *state, const struct loads *loads, uint64_t ready,
-		      const Wire__SnapshotAsk *ask, char *ret_why, size_t size)
+/* The sentence names one node for all: the VM's own, or else the first that is no witness. */
+static bool revert_find_place(const struct state *state, const struct loads *loads, uint64_t ready,
+			      const Wire__SnapshotAsk *ask, char *ret_why, size_t size)
 {
 	const Wire__Vm *vm = state_vm_named(state, ask->name);
 	const Wire__VmSnapshot *snapshot =
 		vm && ask->snapshot ? snapshots_named(vm, ask->snapshot->name) : NULL;
-	bool has_place = false, restores;
+	bool has_place = false, is_named = false, restores;
 	Wire__Vm reverted;
 
-	if (ask->what != WIRE__SNAPSHOT_ASK__WHAT__REVERT || !ask->check || !ask->start ||
-	    !snapshot || !ask->essence || vm->phase != WIRE__VM__PHASE__RUN)
+	/* Apply has the sentences for a VM that moves, and for a cluster that is stopped. */
+	if (ask->what != WIRE__SNAPSHOT_ASK__WHAT__REVERT || !ask->check || !snapshot ||
+	    !ask->essence || vm_phase_moving((enum vm_phase)vm->phase) ||
+	    state_cluster(state)->halt)
 		return true;
-	restores = *snapshot->image && !ask->cold;
+	restores = *snapshot->image && ask->start && !ask->cold;
 	reverted = *vm;
 	reverted.essence = ask->essence;
 	reverted.live = NULL;
@@ -55,11 +59,29 @@ bool revert_has_place(const struct state *state, const struct loads *loads, uint
 			revert_obstacle(state, loads, ready, &reverted, node, room, sizeof(room));
 
 		has_place = !why;
-		if (why && (i == 0 || node->id == vm->owner))
-			snprintf(ret_why, size, MSG_SNAPSHOT_REVERT_NO_PLACE, vm->name, node->name,
-				 why);
+		if (!why || (is_named && node->id != vm->owner))
+			continue;
+		is_named = !node->witness;
+		snprintf(ret_why, size,
+			 !ask->start			     ? MSG_SNAPSHOT_REVERT_STAYS_OFF
+			 : vm->phase == WIRE__VM__PHASE__RUN ? MSG_SNAPSHOT_REVERT_NO_PLACE
+							     : MSG_SNAPSHOT_REVERT_NO_START,
+			 vm->name, node->name, why);
 	}
 	if (has_place)
 		ret_why[0] = '\0';
 	return has_place;
+}
+
+bool revert_has_place(const struct state *state, const struct loads *loads, uint64_t ready,
+		      const Wire__SnapshotAsk *ask, char *ret_why, size_t size)
+{
+	return !ask->start || revert_find_place(state, loads, ready, ask, ret_why, size);
+}
+
+void revert_warn_of_place(const struct state *state, const struct loads *loads, uint64_t ready,
+			  const Wire__SnapshotAsk *ask, char *ret_why, size_t size)
+{
+	if (!ask->start)
+		revert_find_place(state, loads, ready, ask, ret_why, size);
 }

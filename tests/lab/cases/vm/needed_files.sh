@@ -57,6 +57,21 @@ until_true "the backing file of a stopped VM is missed" files_missing over
 refused 1 "over would not start: its backing file $dir/base.qcow2 is missing" ctl vm start over --plan
 on_n1 mv $dir/away $dir/base.qcow2
 
+note "no migration copies a local disk with a backing file, so each refusal advises a disk move"
+on_n1 sh -c "qemu-img create -q -f qcow2 $base 8M && qemu-img create -q -f qcow2 -F qcow2 -b $base /var/layered.img"
+dir=/var define layered qcow2 "" --set prefer=n1
+until_true "layered runs on n1" runs_on layered n1
+way="has a backing file.*clusterctl vm disk move layered vda VOLUME"
+drain_says() { { ctl node drain n1 --plan 2>&1 || true; } | grep -E "$1" >/dev/null; }
+until_true "the plan of a drain advises it" drain_says "$way"
+refused 1 "$way" ctl vm migrate layered n2
+refused 1 "$way" ctl vm migrate layered n2 --with-disks
+refused 1 "$way" ctl vm migrate layered --with-disks
+done_ ctl vm disk move layered vda shared
+until_true "it may move" may_go layered n2 yes
+done_ ctl vm stop layered --force
+done_ ctl vm remove layered --with-disks
+
 note "a deleted CD image is a warning; a disk that is replaced below its guest is a problem"
 define cd raw "<disk type='file' device='cdrom'><source file='$dir/setup.iso'/><target dev='hdc' bus='ide'/></disk>" \
 	--set prefer=n1
