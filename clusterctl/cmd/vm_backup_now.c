@@ -6,14 +6,13 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/snapshot_steps.h"
 
-/* A guest that has a process is backed up from a snapshot. */
 static bool backup_may_begin(struct ctl *ctl, const char *name, struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *vm = NULL;
 
 	return ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm,
 			      ret_error) &&
-	       (!field_is(vm, "phase", "run") || snapshot_steps_may_fit(vm, ret_error));
+	       snapshot_steps_point_may_fit(vm, ret_error);
 }
 
 int cmd_vm_backup_now(struct ctl *ctl, const struct cli_call *call)

@@ -77,6 +77,11 @@ bool snapshot_steps_may_fit(const json_t *vm, struct ctl_error *ret_error)
 	return true;
 }
 
+bool snapshot_steps_point_may_fit(const json_t *vm, struct ctl_error *ret_error)
+{
+	return !field_is(vm, "phase", "run") || snapshot_steps_may_fit(vm, ret_error);
+}
+
 void snapshot_steps_add(json_t *steps, const json_t *vm, bool memory, bool freeze)
 {
 	const json_t *disk;

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "clusterctl/commands/commands.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/site/copies.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/lock.h"
@@ -62,7 +63,9 @@ int cmd_replica_sync(struct ctl *ctl, const struct cli_call *call)
 	json_t *replica, *verdict = NULL;
 	size_t i;
 
-	if (!replica_ask_vm(ctl, change.name, &vm, &error) || !replica_can_sync(vm, peer, &error))
+	if (!replica_ask_vm(ctl, change.name, &vm, &error) ||
+	    !replica_can_sync(vm, peer, &error) ||
+	    (cli_has(call, "plan") && !snapshot_steps_point_may_fit(vm, &error)))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan") || !ctl->wait)
 		return replica_begin_point(ctl, change.name, &verdict, &error)

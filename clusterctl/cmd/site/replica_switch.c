@@ -305,7 +305,8 @@ static int show_plan(struct change_of_sides *sides)
 
 	if (replica_side_is(sides->vm, "here") &&
 	    (!replica_can_sync(sides->vm, peer_name(sides), &error) ||
-	     !peer_could_take(sides, field_number(sent, "job"), &error)))
+	     !peer_could_take(sides, field_number(sent, "job"), &error) ||
+	     !snapshot_steps_point_may_fit(sides->vm, &error)))
 		return ctl_fail(sides->ctl, &error);
 	if (is_meant_to_run(sides->vm))
 		json_array_append_new(
