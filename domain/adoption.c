@@ -100,6 +100,57 @@ static void adopt_element(const xmlNode *before, const xmlNode *running, xmlNode
 	}
 }
 
+/* A controller that the definition has without an index gets the one that libvirt has chosen. */
+static void pin_controller(const xmlNode *running, xmlNode *devices)
+{
+	for (xmlNode *at = dom_child(devices, "controller"); at; at = dom_next(at, "controller"))
+		if (!dom_attr(at, "index") &&
+		    texts_equal(dom_attr(at, "type"), dom_attr(running, "type")) &&
+		    (!dom_attr(at, "model") ||
+		     texts_equal(dom_attr(at, "model"), dom_attr(running, "model")))) {
+			dom_set_attr(at, "index", dom_attr(running, "index"));
+			return;
+		}
+	if (dom_attr_is(running, "type", "pci"))
+		dom_copy_into(devices, running);
+}
+
+/* An edit of the bus or the model needs another kind of address. */
+static bool takes_same_address(const xmlNode *running, const xmlNode *stored)
+{
+	const char *const wishes[][2] = {
+		{ dom_of(stored, "target", "bus"), dom_of(running, "target", "bus") },
+		{ dom_of(stored, "model", "type"), dom_of(running, "model", "type") },
+		{ dom_attr(stored, "model"), dom_attr(running, "model") },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(wishes); i++)
+		if (wishes[i][0] && !texts_equal(wishes[i][0], wishes[i][1]))
+			return false;
+	return true;
+}
+
+/*
+ * Without its address, a device would move into the slot of a removed one at the next start, and
+ * the guest would give it another name.
+ */
+static void pin_addresses(const xmlNode *running, xmlNode *stored)
+{
+	for (const xmlNode *at = dom_child(running, "controller"); at;
+	     at = dom_next(at, "controller"))
+		if (dom_attr(at, "index") && !counterpart(stored, at))
+			pin_controller(at, stored);
+	for (const xmlNode *device = dom_element(running); device;
+	     device = dom_element_next(device)) {
+		const xmlNode *address = dom_child(device, "address");
+		xmlNode *own = counterpart(stored, device);
+
+		if (dom_attr_is(address, "type", "pci") && own && !dom_child(own, "address") &&
+		    takes_same_address(device, own))
+			dom_copy_into(own, address);
+	}
+}
+
 /* A hot-plug may take the slot that an edit has given to a controller. libvirt finds another. */
 static void drop_repeated_addresses(const xmlNode *devices)
 {
@@ -178,6 +229,8 @@ char *domain_adopt(const struct adoption *adoption, Wire__Essence *essence)
 	if (!before || !running || !stored || !dom_element(running))
 		return NULL;
 	adopt_element(before, running, stored);
+	if (dom_child(stored, "devices"))
+		pin_addresses(dom_child(running, "devices"), dom_child(stored, "devices"));
 	drop_repeated_addresses(dom_child(stored, "devices"));
 	dom_write(stored, &out);
 	of_running = hardware_read_essence(running, NULL);

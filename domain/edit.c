@@ -202,9 +202,13 @@ bool domain_edit_has_slot(const struct hardware *hardware, uint64_t mib)
 
 void domain_edit_add_memory(struct hardware *hardware, uint64_t mib)
 {
-	xmlNode *module = dom_add_first(hardware->devices, "memory");
-	xmlNode *target = dom_add_first(module, "target"), *size;
+	xmlNode *last = dom_child(hardware->devices, "memory"), *module, *target, *size;
 
+	/* It comes last, as in libvirt's definition: modules are told apart by their position. */
+	while (last && dom_next(last, "memory"))
+		last = dom_next(last, "memory");
+	module = last ? dom_add_after(last, "memory") : dom_add_first(hardware->devices, "memory");
+	target = dom_add_first(module, "target");
 	dom_set_attr(module, "model", "dimm");
 	dom_set_text(dom_add_first(target, "node"), "0");
 	size = dom_add_first(target, "size");

@@ -108,6 +108,24 @@ static void test_change_by_another_tool(void)
 	CU_ASSERT_PTR_NULL(strstr(strstr(xml, "0x07") + 1, "0x07"));
 }
 
+#define PORT(more) "<controller type='pci' model='pcie-root-port'" more "/>"
+#define PORTS PORT(" index='1'") PORT(" index='2'")
+
+static void test_addresses_are_pinned(void)
+{
+	_cleanup_(freep) char *xml =
+		adopted(GUEST("", PORTS DISK("vda") IMAGE("vdb", "b", SLOT)),
+			GUEST("", PORTS IMAGE("vdb", "b", SLOT)),
+			GUEST("", PORT("") IMAGE("vdb", "b", "")));
+	size_t ports = 0;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(xml);
+	CU_ASSERT_PTR_NOT_NULL(strstr(xml, "0x07"));
+	for (const char *at = xml; (at = strstr(at, "<controller ")); at++)
+		ports++;
+	CU_ASSERT_EQUAL(ports, 2);
+}
+
 static void test_other_hardware_is_not_joined(void)
 {
 	CU_ASSERT_PTR_NULL(adopted(GUEST("", DISK("vda")), GUEST("", DISK("vda")),
@@ -118,4 +136,5 @@ UNIT_MAIN("domain/running", { "started by the cluster", test_started_by_the_clus
 	  { "taken over", test_taken_over },
 	  { "an edit outlasts a hot-plug", test_edit_outlasts_a_hot_plug },
 	  { "a change by another tool", test_change_by_another_tool },
+	  { "addresses are pinned", test_addresses_are_pinned },
 	  { "other hardware is not joined", test_other_hardware_is_not_joined })
