@@ -115,19 +115,37 @@ static bool find_vm(struct in_place *place, struct ctl_error *ret_error)
 
 /* ---- which present disk gets which disk of the point ---- */
 
+/* The name of the point keeps a new file from taking the path of an old one that is lost. */
+static char *restored_stem(const struct in_place *place, const char *what)
+{
+	return mem_printf("%s-%s", what, place->restore->found.point->name);
+}
+
 /*
- * The present disk that has the image of this disk of the point; NULL: none has. A path of another
- * site says nothing about the files here.
+ * Whether the disk has the image of this disk of the point, or that of an earlier restore of it. A
+ * path of another site says nothing about the files here.
  */
+static bool has_image(const struct in_place *place, const json_t *disk,
+		      const struct backup_disk *then)
+{
+	_cleanup_(freep) char *stem = restored_stem(place, then->target);
+	const char *file = strrchr(field_text(disk, "source"), '/');
+
+	return file && (strncmp(file + 1, stem, strlen(stem)) == 0 ||
+			(!place->restore->found.point->from[0] &&
+			 field_is(disk, "source", then->source)));
+}
+
+/* NULL: no present disk has that image. */
 static const json_t *disk_with_image(const struct in_place *place, const struct backup_disk *then)
 {
-	const json_t *disk;
+	const json_t *disk = present_disk(place, then->target);
 	size_t i;
 
-	if (place->restore->found.point->from[0])
-		return NULL;
+	if (has_image(place, disk, then))
+		return disk;
 	json_array_foreach(present_disks(place), i, disk)
-		if (*then->source && field_is(disk, "source", then->source))
+		if (has_image(place, disk, then))
 			return disk;
 	return NULL;
 }
@@ -211,12 +229,11 @@ static bool refuse_edit(const char *why, struct ctl_error *ret_error)
 	return false;
 }
 
-/* The name of the point keeps a new file from taking the path of an old one that is lost. */
-static bool place_beside(struct in_place *place, struct restore_file *file, const char *old,
-			 struct ctl_error *ret_error)
+/* what: the file's name in the point. */
+static bool place_beside(struct in_place *place, struct restore_file *file, const char *what,
+			 const char *old, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *stem =
-		mem_printf("%s-%s", file->copy.what, place->restore->found.point->name);
+	_cleanup_(freep) char *stem = restored_stem(place, what);
 	const char *first = field_text(json_array_get(present_disks(place), 0), "source");
 
 	if (*old && !restore_old_file_is_needed(place->restore, old) &&
@@ -228,10 +245,15 @@ static bool place_beside(struct in_place *place, struct restore_file *file, cons
 static bool replace_disk(struct in_place *place, struct foreign *foreign, struct restore_file *file,
 			 struct ctl_error *ret_error)
 {
-	const char *target = file->copy.what, *format = file->copy.format;
-	const json_t *disk = present_disk(place, target);
+	_cleanup_(freep) char *target_then = mem_strdup(file->copy.what);
+	const char *target, *format = file->copy.format;
 	_cleanup_(buf_free) struct buf said = { 0 };
+	const json_t *disk;
 
+	if (!aim_at_own_disk(place, file, ret_error))
+		return false;
+	target = file->copy.what;
+	disk = present_disk(place, target);
 	if (field_true(disk, "cdrom") || field_true(disk, "shareable")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is %s today: restore that "
 					    "disk with --to FILE, and the others with --disk",
@@ -241,7 +263,7 @@ static bool replace_disk(struct in_place *place, struct foreign *foreign, struct
 	}
 	if (disk && domain_import_check_copy(foreign, target, format, &said) < 0)
 		return refuse_edit(buf_str(&said), ret_error);
-	if (!place_beside(place, file, field_text(disk, "source"), ret_error))
+	if (!place_beside(place, file, target_then, field_text(disk, "source"), ret_error))
 		return false;
 	if (!disk)
 		return true;
@@ -260,7 +282,7 @@ static bool replace_variables(struct in_place *place, struct foreign *foreign,
 
 	if (!file || !domain_has_variables(xml, strlen(xml)))
 		return true;
-	if (!place_beside(place, file, old ? old : "", ret_error))
+	if (!place_beside(place, file, file->copy.what, old ? old : "", ret_error))
 		return false;
 	domain_import_move_nvram(foreign, file->path, true);
 	return true;
@@ -307,8 +329,7 @@ static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
 		return refuse_edit(why, ret_error);
 	for (size_t i = 0; i < restore->disks_n; i++)
-		if (!aim_at_own_disk(place, &restore->files[i], ret_error) ||
-		    !replace_disk(place, foreign, &restore->files[i], ret_error))
+		if (!replace_disk(place, foreign, &restore->files[i], ret_error))
 			return false;
 	if (!replace_variables(place, foreign, ret_error) ||
 	    !replace_lost_seed(place, foreign, ret_error) || !random_uuid(genid, ret_error))

@@ -558,21 +558,24 @@ static void test_other_targets(void)
 		     .script = { CLUSTER(WEB1), SWAPPED, MAY("vm-edit"), SWAPPED, EDITS(OK("{}")) },
 		     .err = "until you delete them: @/data1/web1/vda.raw\n");
 	CU_ASSERT(defines(one, "/data2/web1/vdb.qcow2") && !defines(one, "/web1/vda.raw"));
-	CU_ASSERT(defines(one, "/data1/web1/vdb-" THIRD ".raw"));
-	CU_ASSERT(shows("@/data1/web1/vdb-" THIRD ".raw", "raw", 3));
+	CU_ASSERT(defines(one, "/data1/web1/vda-" THIRD ".raw"));
+	CU_ASSERT(shows("@/data1/web1/vda-" THIRD ".raw", "raw", 3));
 
 	both = ANSWER(.line = "vm backup restore web1 --in-place --yes --json",
 		      .script = { CLUSTER(WEB1), SWAPPED, MAY("vm-edit"), SWAPPED,
 				  EDITS(OK("{}")) },
 		      .err = "The disk vdb of the point is vda today");
-	CU_ASSERT(defines(both, "/data2/web1/vda-" THIRD ".qcow2"));
-	CU_ASSERT(defines(both, "/data1/web1/vdb-" THIRD "-2.raw"));
+	CU_ASSERT(defines(both, "/data2/web1/vdb-" THIRD ".qcow2"));
+	CU_ASSERT(defines(both, "/data1/web1/vda-" THIRD "-2.raw"));
+	PLAY(.line = "vm backup restore web1 --in-place --disk vdb --plan",
+	     .script = { CLUSTER(WEB1), ONLY("@/data2/web1/vdb-" THIRD ".qcow2"), MAY("vm-edit") },
+	     .err = "The disk vdb of the point is vda today");
 
 	back = ANSWER(.line = "vm backup restore web1 --in-place --disk vda --yes --json",
 		      .script = { CLUSTER(WEB1), ONLY("@/data2/web1/vdb.qcow2"), MAY("vm-edit"),
 				  ONLY("@/data2/web1/vdb.qcow2"), EDITS(OK("{}")) },
 		      .err = "comes back as vdc", .not_err = "until you delete");
-	CU_ASSERT(defines(back, "/data2/web1/vdb.qcow2") && defines(back, "/vdc-" THIRD ".raw"));
+	CU_ASSERT(defines(back, "/data2/web1/vdb.qcow2") && defines(back, "/vda-" THIRD ".raw"));
 }
 
 #define FAST(disks)                                                                                \
