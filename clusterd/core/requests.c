@@ -94,7 +94,10 @@ static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, W
 			      move->how == WIRE__VM_MOVE__HOW__LIVE ? JUDGE_LIVE : JUDGE_BY_SAVING,
 			      move->to, why, size);
 	if (move->with_disks && carry_say_built_on(core->state, vm, move->to ?: asked, &uncopied)) {
-		record_linef(why, size, "%s", buf_str(&uncopied));
+		_cleanup_(freep) char *judged = mem_strdup(move->to || asked ? "" : why);
+
+		/* Each node has its own reason, which may be another one. */
+		record_linef(why, size, "%s%s%s", buf_str(&uncopied), *judged ? "; " : "", judged);
 		return WIRE__VERDICT__CODE__NO_CAPACITY;
 	}
 	if (!move->to)

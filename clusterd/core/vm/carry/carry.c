@@ -127,6 +127,9 @@ bool carry_would_help(const struct state *state, const Wire__Vm *vm, const Wire_
 bool carry_say_built_on(const struct state *state, const Wire__Vm *vm, uint32_t node,
 			struct buf *out)
 {
+	/* The backing files of snapshots go with those, which the refusal of a carry advises. */
+	if (vm->n_snapshots)
+		return false;
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		const Wire__Disk *disk = !other->witness && (!node || other->id == node)
