@@ -95,11 +95,12 @@ mv -T "$home/data.away" "$home/data.raw"
 equal "its process" "$pid" "$(qemu_pids "$node" $name)"
 
 note "an edit is discarded"
+misses_disk() { [[ $(vm_of $name 'any("data.raw" in one for one in d["warnings"])') == "$1" ]]; }
+until_true "the disk is known to be back" misses_disk false
 done_ ctl vm set $name memory=80M
 done_ ctl vm set $name boot=vda
 done_ ctl vm disk remove $name vdb --next-start
 mv "$home/data.raw" "$home/data.away"
-misses_disk() { [[ $(vm_of $name 'any("data.raw" in one for one in d["warnings"])') == "$1" ]]; }
 until_true "the disk is missed" misses_disk true
 equal "what keeps it from starting without that disk" "" "$(vm_of $name 'd["not_startable"]')"
 refused 1 'would not start again.*data.raw' ctl vm discard-edit $name

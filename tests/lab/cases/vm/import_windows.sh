@@ -17,8 +17,8 @@ make_appliance() {
 phony() { python3 "$lab_home/lib/windows.py" "$@"; }
 import() { # DIRECTORY OF TOOLS, OPTION...
 	lab exec n1 env VIRTIO_WIN="$1/virtio-win" VIRT_TOOLS_DATA_DIR="$1/virt-tools" \
-		LIBGUESTFS_PATH="$appliance" "$LAB_BUILD/clusterctl/clusterctl" vm import "$disk" \
-		--name $name --memory 256M --network br0 "${@:2}"
+		LIBGUESTFS_PATH="$appliance" LIBGUESTFS_BACKEND_SETTINGS=force_tcg \
+		"$LAB_BUILD/clusterctl/clusterctl" vm import "$disk" --name $name --memory 256M --network br0 "${@:2}"
 }
 # What virt-v2v starts, down to the machine in which it mounts the disk.
 converting() { lab exec n1 pgrep -f '^virt-v2v|^nbdkit|^qemu-nbd|guestfs'; }
