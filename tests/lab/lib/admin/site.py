@@ -120,4 +120,4 @@ class MachineSite(Site):
         """udev examines a LUN again after each heartbeat, which would take a third of an emulated node."""
         super().prepare(node)
         self.call(node, inside.write, "/run/udev/rules.d/99-lab.rules", b'KERNEL=="sd*", OPTIONS:="nowatch"\n', None)
-        self.execute(node, "udevadm", "control", "--reload")
+        self.execute(node, "sh", "-c", "udevadm control --reload; modprobe tun")
