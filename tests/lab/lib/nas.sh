@@ -11,7 +11,7 @@ signal_nas() { in_world kill "-$1" "$(cat "$nas_dir/pid")"; }
 # It exports these folders of $nas_dir, or else /vms, /store, and /squashed, where root has no rights. It ends with the lab.
 # shellcheck disable=SC2120
 start_nas() { # [FOLDER...]
-	local export id=0 squash
+	local folder id=0 squash
 	[[ ! -d $nas_dir/state ]] || return 0
 	(($#)) || set -- vms store squashed
 	mkdir -p "$nas_dir/state"
@@ -20,10 +20,10 @@ start_nas() { # [FOLDER...]
 		NFSV4 { Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = $nas_dir/state; }
 		NFS_KRB5 { Active_krb5 = false; }
 	END
-	for export; do
-		mkdir -p "$nas_dir/$export"
-		[[ $export == squashed ]] && squash=root_squash || squash=no_root_squash
-		echo "EXPORT { Export_Id = $((++id)); Path = $nas_dir/$export; Pseudo = /$export; Protocols = 4;
+	for folder; do
+		mkdir -p "$nas_dir/$folder"
+		[[ $folder == squashed ]] && squash=root_squash || squash=no_root_squash
+		echo "EXPORT { Export_Id = $((++id)); Path = $nas_dir/$folder; Pseudo = /$folder; Protocols = 4;
 			Access_Type = RW; Squash = $squash; SecType = sys; FSAL { Name = VFS; } }"
 	done >>"$nas_dir/conf"
 	in_world ganesha.nfsd -f "$nas_dir/conf" -L "$lab_dir/nas.log" -p "$nas_dir/pid" </dev/null >/dev/null 2>&1 3>&-
