@@ -249,6 +249,12 @@ has_working_libc() { ask_guest "$1" '^counted-1' 'echo counted-$(echo one line |
 
 # ---------------------------------------------------------------- UEFI
 
+# A guest of the type kvm stands still where KVM does not carry guests.
+start_emulated() { # NAME
+	done_ lab exec "$via" env EDITOR="sed -i /^.domain/s/kvm/qemu/" TMPDIR="$scratch" clusterctl vm edit "$1"
+	done_ ctl vm start "$1"
+}
+
 # The firmware's shell ends a line with a carriage return, and needs time for each line. It drops input until it
 # is up, so callers must retry.
 ask_shell() { # NAME PATTERN COMMAND...

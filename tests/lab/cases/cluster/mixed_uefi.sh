@@ -54,7 +54,8 @@ definition() { # NAME SECURE-BOOT LOADER-AND-NVRAM
 owners=(--set "owners=$old,$new" --set max_blackout=60s)
 note "made here, and with secure boot by a definition; begun on either"
 for node in $old $new; do
-	done_ ctl vm add "plain-$node" --memory 64M --cpus 1 --disk shared:1M "${owners[@]}" --set "prefer=$node"
+	done_ ctl vm add "plain-$node" --memory 64M --cpus 1 --disk shared:1M "${owners[@]}" --set "prefer=$node" --stopped
+	start_emulated "plain-$node"
 	begun "plain-$node" "$node" OVMF_CODE_4M.fd
 	# The label is the one that a start adds where libvirt changes owners, which it does not here.
 	done_ ctl vm add - "${owners[@]}" --set "prefer=$node" < <(

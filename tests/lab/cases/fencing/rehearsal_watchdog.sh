@@ -34,7 +34,7 @@ boot_anew
 until_true "that is over" happened power-test.reset 'node n3'
 equal "how often it was called lost" 0 "$(count_events node.lost 'node n3')"
 wait $! || true # another check may fail in a lab
-has "what is on record" 'n3: 20' "$(ctl validate system --json |
+has "what is on record" 'n3: 20' "$({ ctl validate system --json || true; } |
 	field "[c['detail'] for c in d['checks'] if c['check'] == 'system.watchdog-reset'][0]")"
 done_ ctl node resume n3
 until_true "all nodes hold a lease" armed

@@ -30,10 +30,8 @@ has "its files" 'vda.raw vdb.qcow2 vdc.qcow2' "$(files_of $name)"
 
 if [[ -d /usr/share/OVMF ]]; then
 	note "a variable of its firmware survives each way to another node"
-	# A guest of the type kvm stands still where KVM does not carry guests.
 	done_ ctl vm stop $name --force
-	done_ lab exec n1 env EDITOR="sed -i /^.domain/s/kvm/qemu/" TMPDIR="$scratch" clusterctl vm edit $name
-	done_ ctl vm start $name
+	start_emulated $name
 	until_true "its shell is there" has_shell $name
 	until_true "it has one" sets_variable $name
 	done_ ctl vm migrate $name n2

@@ -61,7 +61,8 @@ refused 3 'no VM' ctl vm show $name
 
 note "converted, and started"
 guests+=("$name")
-done_ import "$tools"
+done_ import "$tools" --stopped
+start_emulated $name
 runs $name || fail "$name does not run"
 equal "the disk that it came from" "$sum" "$(sha256sum "$disk")"
 xml=$(ctl vm dumpxml $name)
