@@ -249,9 +249,10 @@ has_working_libc() { ask_guest "$1" '^counted-1' 'echo counted-$(echo one line |
 
 # ---------------------------------------------------------------- UEFI
 
-# A guest of the type kvm stands still where KVM does not carry guests.
+# A guest of the type kvm stands still where KVM does not carry guests. Hyper-V's features need KVM.
 start_emulated() { # NAME
-	done_ lab exec "$via" env EDITOR="sed -i /^.domain/s/kvm/qemu/" TMPDIR="$scratch" clusterctl vm edit "$1"
+	local editor='sed -i -e /^.domain/s/kvm/qemu/ -e /hypervclock/d -e /.hyperv/,/hyperv./d'
+	done_ lab exec "$via" env EDITOR="$editor" TMPDIR="$scratch" clusterctl vm edit "$1"
 	done_ ctl vm start "$1"
 }
 
