@@ -62,10 +62,11 @@ refused 3 'no VM' ctl vm show $name
 note "converted, and started"
 guests+=("$name")
 done_ import "$tools" --stopped
+# The first start replaces the wishes for a firmware by the files that libvirt has chosen.
+xml=$(ctl vm dumpxml $name)
 start_emulated $name
 runs $name || fail "$name does not run"
 equal "the disk that it came from" "$sum" "$(sha256sum "$disk")"
-xml=$(ctl vm dumpxml $name)
 for part in "bus=.virtio" "<model type=.virtio" "offset=.localtime" "enabled=.no. name=.secure-boot"; do
 	has "its definition" "$part" "$xml"
 done
