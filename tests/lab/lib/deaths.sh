@@ -36,7 +36,14 @@ ask_and_strike() { # KIND VICTIM NODE MS WORD...
 	[[ $2 != node ]] || lab kill "$3"
 }
 
+# A node that boots before it is fenced is switched off again. One without guests is not fenced.
+is_let_go() { # NODE
+	node_is "$1" off || { node_is "$1" lost &&
+		[[ $(ctl vm list --json | field "any(h['node'] == ${1#n} for vm in d for h in vm['maybe'])") == false ]]; }
+}
+
 bring_back() { # VICTIM NODE DAEMON
+	[[ $1 != node ]] || until_true "the cluster has dealt with the death of $2" is_let_go "$2"
 	[[ $1 != node ]] || lab start "$2"
 	[[ $1 != clusterd* ]] || until_true "its daemon is back" another_daemon "$2" "$3"
 	[[ $1 == qemu ]] || until_true "all are up" all_up
