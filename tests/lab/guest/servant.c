@@ -522,7 +522,7 @@ static bool write_disk(const char *arguments)
 
 /*
  * state: BOOT CLOCK_S FROZEN       read SLOT        write SLOT BLOCK COUNT STAMP
- * freeze-in MS: each freeze takes so long           reboot, off, sleep, crash
+ * freeze-in MS: each freeze takes so long           eject SLOT       reboot, off, sleep, crash
  */
 static void obey_order(const char *line)
 {
@@ -535,6 +535,8 @@ static void obey_order(const char *line)
 		say_number(is_frozen || is_freezing, 10, 1, " ");
 	} else if (behind(line, "freeze-in")) {
 		freeze_takes_ms = take_number(&line);
+	} else if (behind(line, "eject")) {
+		out32(UNPLUG, 1u << take_number(&line));
 	} else if (behind(line, "read") || behind(line, "write")) {
 		bool writes = behind(line, "write");
 		uint16_t disk = writes && is_frozen ? 0 : open_disk(take_number(&line));

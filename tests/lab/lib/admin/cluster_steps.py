@@ -99,7 +99,7 @@ class NodeSet(ForCluster):
 
 class NodeRemove(ForCluster):
     """The fence device of a drained node goes first, as the command's help says."""
-    command, weight, cluster, is_alone, in_parts = "node remove", 1.5, {"nodes", "drained", "domains", "fences"}, True, True
+    command, weight, cluster, is_alone, in_parts = "node remove", 5, {"nodes", "drained", "domains", "fences"}, True, True
     others = {"possible_owners", "preferred_owners"}
     shapes = SHAPES.keys() - WITH_LUN  # a node that comes back would have to be given the LUN again
 
@@ -116,6 +116,14 @@ class NodeRemove(ForCluster):
 
     def expects(self, before):
         return {"nodes": without(before.cluster["nodes"], self.given[0])}
+
+    def judge(self, world, model, before, after):
+        super().judge(world, model, before, after)
+        for key, vm in after.near_vms().items():
+            for disk in after.records[key]["essence"]["disks"]:
+                if vm["places"].get(disk["target"]) == "local" and vm["name"] not in self.answer.text \
+                        and not any(world.near.here(disk["source"], node).exists() for node in after.cluster["nodes"]):
+                    self.wrong("unnamed", f"the only copy of {disk['source']} of {vm['name']} has left with it")
 
 
 class NodeAdd(ForCluster):

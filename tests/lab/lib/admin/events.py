@@ -73,6 +73,25 @@ class GuestFreezesSlowly(InGuest):
         return {"words": [str(chance.choice([0, 0, 700, 700, 2000]))]}
 
 
+class GuestEjects(InGuest):
+    """The disk leaves the definition, unless a snapshot or an edit keeps it. Its images and snapshots stay."""
+    command, weight, changes, is_alone = "guest ejects a disk", 1, {"disks", "places", "limits"}, True
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        return {"target": chance.choice(vm["disks"][1:])} if vm["disks"][1:] else None
+
+    def do(self, world, before, with_plan):
+        guest, target = self.guest(before), self.args["target"]
+        if guest and target in guest.slots:
+            self.give(world, guest, f"eject {guest.slots[target]}")
+            world.wait_for("the cluster has noticed", lambda: self.is_noticed(world, before.record(self.vm)))
+
+    def is_noticed(self, world, was):
+        now = self.site(world).ask(do="vm", name=was["uuid"])
+        return all(disk["target"] != self.args["target"] for disk in (now["live"] or now["essence"])["disks"])
+
+
 class Deed(InGuest):
     """The guest ends its boot, or its work."""
 

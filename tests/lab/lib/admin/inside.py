@@ -72,6 +72,18 @@ def chain(root, path):
     return [path, *chain(root, os.path.normpath(os.path.join(os.path.dirname(path), below)))]
 
 
+def bitmaps(root, path):
+    """Their number, by the extension of a qcow2 header."""
+    with contextlib.suppress(FileNotFoundError), open(root + path, "rb") as image:
+        head = image.read(4096)
+        at = int.from_bytes(head[100:104], "big") if head[:4] == b"QFI\xfb" else len(head)
+        while kind := int.from_bytes(head[at:at + 4], "big"):
+            if kind == 0x23852875:
+                return int.from_bytes(head[at + 8:at + 12], "big")
+            at += 8 + (int.from_bytes(head[at + 4:at + 8], "big") + 7) // 8 * 8
+    return 0
+
+
 def mark(root, path):
     """A value that changes with the image or one below it. A device does not tell, so its value is always new."""
     return [time.monotonic_ns() if stat.S_ISBLK(file.st_mode) else (file.st_ino, file.st_size, file.st_mtime_ns, file.st_ctime_ns)

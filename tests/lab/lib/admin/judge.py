@@ -3,16 +3,17 @@
 import itertools
 import re
 
-from . import data_steps, events
+from . import data_steps, events, inside
 from .finding import Finding
 from .guests import Silent
 from .look import replicas_of
-from .step import HARDWARE, KINDS, LIFE
+from .step import HARDWARE, IMAGES, KINDS, LIFE
 from .world import ISOS, bare, twin
 
 # Words that can be arguments of an advised command, besides the names of VMs.
 ARGUMENT = re.compile(r"--[a-z-]+|[a-z_]+=[a-z0-9,]*|n\d|s\d+|vd[a-z]+|shared|second")
 FULL = re.compile("No space left|the store has no room")
+BITMAPS = 3  # in one image, besides one for each snapshot
 DOUBT = re.compile(r"\bmay\b|not known|unknown|whether")
 DELETION = re.compile(r"\b(?:remove|delete) (?:that|this|these|those|it|them|/)")
 
@@ -139,7 +140,7 @@ class Judge:
         needed = set().union(*after.uses.values())
         unused = {before.sites[key].prefix + file for key, record in before.records.items() for file in record["unused"]}
         for file in sorted(before.files - after.files - set(ISOS) - self.world.damaged):
-            is_owned = any(file in before.uses.get(key, ()) for key in (of_images if file.endswith((".raw", ".qcow2")) else owners))
+            is_owned = any(file in before.uses.get(key, ()) for key in (of_images if file.endswith(IMAGES) else owners))
             if file in needed or not (is_owned or file in unused or self.is_named(bare(file))):
                 raise Finding("data" if file in needed else "unnamed", f"{file} is gone; {self.said}")
         step = self.steps[0]
@@ -323,6 +324,14 @@ class Judge:
             self.model.check(key, target, self.world.read_image(site, node, path, form, name), f"the image {site.prefix}{path}", name)
             self.images[site.prefix, path] = mark, self.model.of(key)[target]
 
+    def bitmaps_are_few(self):
+        """Each one costs memory, and time at every start and migration."""
+        for key, files in self.after.uses.items():
+            site, vm = self.after.sites[key], self.after.vms[key]
+            for file in files & self.after.files if any(step.vm == vm["name"] for step in self.steps) else ():
+                if (count := site.call(site.via, inside.bitmaps, bare(file))) > BITMAPS + len(vm["snapshots"]):
+                    raise Finding("litter", f"{file} has {count} bitmaps; {self.said}")
+
     def nothing_crashed(self):
         for site in self.world.sites:
             site.no_crash()
@@ -332,7 +341,7 @@ class Judge:
             site.ticks.check()
 
     CHECKS = [nothing_crashed, nobody_ran_twice, data_are_whole, points_are_whole, nothing_else_changed, files_are_kept,
-              points_are_kept, vault_has_all, answers_are_true, advice_is_good, rules_are_kept, status_is_true]
+              points_are_kept, vault_has_all, answers_are_true, advice_is_good, rules_are_kept, status_is_true, bitmaps_are_few]
 
     def findings(self):
         found = []

@@ -8,7 +8,7 @@ from . import guests, inside
 from .finding import Finding
 from .hardware_steps import Set
 from .site import BRIDGE, COMMON, LOCAL, OUTSIDE
-from .step import LIFE, MOST_VMS, Plain, Step, is_off, maybe, runs, volumes_for
+from .step import IMAGES, LIFE, MOST_VMS, Plain, Step, is_off, maybe, runs, volumes_for
 from .world import FAR, ISOS, NODES, REFERENCE, bare
 
 NAMES = ["ash", "beech", "cedar", "elm", "fir"]
@@ -74,25 +74,26 @@ class Add(Creating):
         settings = maybe(chance, 0.55, "--set", chance.choice(["together=t"] * 3 + ["apart=a"])) + \
             maybe(chance, 0.5, "--set", "backup=sun 03:00") + maybe(chance, 0.2, "--set", "drain=quick")
         return {"new": free_name(chance, look), "has_agent": chance.random() < 0.6, "volume": chance.choice(["shared", "second"]),
-                "image": chance.choice(["raw", "qcow2", "allocated"] * 2 + ["on a base", "on a local base", "local"]),
+                "image": chance.choice(["raw", "qcow2", "allocated"] * 2 + ["on a base", "on a local base", "local", "vmdk"]),
+                "home": chance.choice(NODES[1:]),
                 "on_crash": chance.choice(["destroy", "preserve"]), "words": maybe(chance, 0.25, "--stopped") + settings,
                 "devices": [chance.choice(["empty drive", "CD", "CD"]), *maybe(chance, 0.4, "read-only disk"),
                             *maybe(chance, 0.35, "screen"), *maybe(chance, 0.2, "card")]}
 
     def make_image(self, world, folder):
-        """Returns its path and format. Local files are those of the last node."""
+        """Returns its path and format. Local files are those of one node."""
         site, kind = world.near, self.args["image"]
-        form = "raw" if kind in ("raw", "local") else "qcow2"
+        form = {"raw": "raw", "local": "raw", "vmdk": "vmdk"}.get(kind, "qcow2")
         path = f"{LOCAL}/{self.number}.raw" if kind == "local" else f"{folder}/vda.{form}"
         raw = {"on a base": f"{COMMON}/base-{self.number}.raw", "on a local base": f"{LOCAL}/base-{self.number}.raw",
                "raw": path, "local": path}.get(kind, f"{OUTSIDE}/new.raw")
         world.note(f"# {path} is a guest's disk of {DISK_MIB} MiB: {kind}")
-        site.write(raw, guests.program(), DISK_MIB << 20, NODES[-1] if raw.startswith(LOCAL) else site.via)
+        site.write(raw, guests.program(), DISK_MIB << 20, self.args.get("home", NODES[-1]) if raw.startswith(LOCAL) else site.via)
         if raw != path:
             site.write(path, b"")  # with its directory
         if "base" in kind:
             site.execute(site.via, "qemu-img", "create", "-f", form, "-u", "-F", "raw", "-b", raw, path, f"{DISK_MIB}M").check_returncode()
-        elif form == "qcow2":
+        elif form != "raw":
             site.execute(site.via, "qemu-img", "convert", "-O", form, *["-o", "preallocation=falloc"] * (kind == "allocated"),
                          raw, path).check_returncode()
         return path, form
@@ -185,7 +186,7 @@ class Remove(Step):
         if after.vm(self.vm):
             self.wrong("effect", "it is still there")
         gone = (before.uses[before.key(self.vm)] & before.files) - after.files
-        if not self.has("--with-disks") and any(file.endswith((".raw", ".qcow2")) for file in gone):
+        if not self.has("--with-disks") and any(file.endswith(IMAGES) for file in gone):
             self.wrong("data", f"{gone} are gone")
 
 

@@ -12,6 +12,7 @@ KINDS = {}
 LIFE = {"wanted", "state", "node", "boot"}
 HARDWARE = {"memory", "vcpus", "disks", "places", "read_only", "cd", "nics", "vlans", "limits", "description"}
 MOST_VMS = 4
+IMAGES = (".raw", ".qcow2", ".vmdk")
 # An answer names a fact by one of these words, if not by its value.
 WORDS = {"schedule": ["backup"], "keep": ["backup_keep"], "cd": ["CD"], "limits": ["iotune"], "no_ha": ["ha"]}
 
