@@ -15,6 +15,7 @@
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/fencing/self_fence.h"
+#include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/volume_path.h"
 #include "fence/unsafe_param.h"
@@ -528,6 +529,7 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 	    !others_have_key(source, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||
 	    !has_all_disks(source, vm, ret_why, size) ||
+	    affinity_has_rival_partner(source->state, vm, ret_why, size) ||
 	    !has_failover_target(source, vm, ret_why, size) ||
 	    !keeps_its_place(source, vm, ret_why, size))
 		return NOT_PROTECTED;

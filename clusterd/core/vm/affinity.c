@@ -12,6 +12,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "messages/judge.h"
 #include "messages/vm.h"
 #include "placement/rules.h"
 
@@ -373,10 +374,23 @@ const Wire__Vm *affinity_against(const struct state *state, const Wire__Vm *vm, 
 	return found == SIZE_MAX ? NULL : state_at(state, WIRE__TABLE__TABLE_VM, found);
 }
 
+/* The first of these ports that the other VM has, too; NULL: there is none. */
+static const char *common_port(const struct fixed_ports *own, const Wire__Vm *other)
+{
+	struct fixed_ports theirs;
+
+	affinity_ports(other, &theirs);
+	for (size_t pair = 0; pair < own->n * theirs.n; pair++)
+		if (strcmp(own->names[pair % own->n], theirs.names[pair / own->n]) == 0)
+			return own->names[pair % own->n];
+	return NULL;
+}
+
 const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
 				    char ret_port[FIXED_PORT_SIZE])
 {
-	struct fixed_ports own, theirs;
+	struct fixed_ports own;
+	const char *port;
 
 	affinity_ports(vm, &own);
 	for (size_t i = 0; own.n && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
@@ -384,12 +398,10 @@ const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *v
 
 		if (other->id == vm->id || !(node_usage_on(other, vm) & plan_bit(node)))
 			continue;
-		affinity_ports(other, &theirs);
-		for (size_t pair = 0; pair < own.n * theirs.n; pair++)
-			if (strcmp(own.names[pair % own.n], theirs.names[pair / own.n]) == 0) {
-				memcpy(ret_port, own.names[pair % own.n], FIXED_PORT_SIZE);
-				return other;
-			}
+		if ((port = common_port(&own, other)) != NULL) {
+			memcpy(ret_port, port, FIXED_PORT_SIZE);
+			return other;
+		}
 	}
 	return NULL;
 }
@@ -418,6 +430,47 @@ bool affinity_binds(const struct state *state, const Wire__Vm *vm, const Wire__V
 			snprintf(ret_word, AFFINITY_WORD_MAX + 1, "%.*s", (int)len, word);
 			return true;
 		}
+	return false;
+}
+
+static const char *common_device(const Wire__Essence *own, const Wire__Essence *theirs)
+{
+	const char *name, *other;
+
+	for (size_t at = 0; own && theirs && (name = host_resource_next_tie(own, &at));)
+		for (size_t next = 0; (other = host_resource_next_tie(theirs, &next));)
+			if (strcmp(name, other) == 0)
+				return name;
+	return NULL;
+}
+
+bool affinity_has_rival_partner(const struct state *state, const Wire__Vm *vm, char *ret_why,
+				size_t size)
+{
+	const Wire__Essence *essence = vm_in_force(vm);
+	char word[AFFINITY_WORD_MAX + 1];
+	struct fixed_ports ports;
+
+	if (!*vm->together)
+		return false;
+	affinity_ports(vm, &ports);
+	if (!ports.n && !(essence && host_resource_tie(essence)))
+		return false;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+		const char *port, *device;
+
+		if (!*other->together || other->wanted == WIRE__VM__WANTED__STOPPED)
+			continue;
+		port = common_port(&ports, other);
+		device = common_device(essence, vm_in_force(other));
+		if ((!port && !device) || !affinity_binds(state, vm, other, word))
+			continue;
+		record_linef(ret_why, size,
+			     port ? MSG_PROTECT_PARTNER_PORT : MSG_PROTECT_PARTNER_DEVICE,
+			     other->name, word, port ? port : device);
+		return true;
+	}
 	return false;
 }
 

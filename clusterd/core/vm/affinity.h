@@ -85,5 +85,11 @@ const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *v
  */
 bool affinity_binds(const struct state *state, const Wire__Vm *vm, const Wire__Vm *other,
 		    char *ret_word);
+/*
+ * Whether the VM must be together with one that is to run, and that has the same device or fixed
+ * port. Only one of the two can start after a node's death, and it need not be this one.
+ */
+bool affinity_has_rival_partner(const struct state *state, const Wire__Vm *vm, char *ret_why,
+				size_t size);
 
 #endif
