@@ -306,6 +306,39 @@ static bool other_node_has_resource(const struct state *state, const Wire__Vm *v
 	return false;
 }
 
+static bool is_only_on(const struct state *state, const Wire__Vm *vm, const Wire__Node *node,
+		       const char *name)
+{
+	return !host_resource_is_on_volume(state, name) && node_has_resource(node, name) &&
+	       !other_node_has_resource(state, vm, node, name);
+}
+
+static bool is_part_of_disk(const Wire__NeededFile *file)
+{
+	return (file->role == WIRE__NEEDED_FILE__ROLE__BACKING ||
+		file->role == WIRE__NEEDED_FILE__ROLE__DATA) &&
+	       !host_resource_is_summary(file->path);
+}
+
+/* The record knows the backing files of a VM that has run; nodes report those of the others. */
+static bool has_only_base(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
+{
+	const char *name;
+
+	for (size_t at = 0; (name = host_resource_next_below(vm, &at));)
+		if (is_only_on(state, vm, node, name))
+			return true;
+	for (size_t i = 0; node->facts && i < node->facts->n_files; i++) {
+		const Wire__NeededFile *file = node->facts->files[i];
+
+		for (size_t v = 0; v < file->n_vms; v++)
+			if (file->vms[v] == vm->id && is_part_of_disk(file) &&
+			    is_only_on(state, vm, node, file->path))
+				return true;
+	}
+	return false;
+}
+
 bool host_resource_has_only_copy(const struct state *state, const Wire__Vm *vm,
 				 const Wire__Node *node)
 {
@@ -315,12 +348,10 @@ bool host_resource_has_only_copy(const struct state *state, const Wire__Vm *vm,
 		const Wire__Disk *disk = vm->essence->disks[i];
 
 		if (domain_disk_is_written(disk) && of_disk(disk) &&
-		    !host_resource_is_on_volume(state, disk->source) &&
-		    node_has_resource(node, disk->source) &&
-		    !other_node_has_resource(state, vm, node, disk->source))
+		    is_only_on(state, vm, node, disk->source))
 			return true;
 	}
-	return false;
+	return has_only_base(state, vm, node);
 }
 
 bool host_resource_keeps_disk(const struct state *state, const Wire__Essence *before,
@@ -385,10 +416,7 @@ void host_resource_each_reported(const struct state *state,
 		for (size_t i = 0; node->facts && i < node->facts->n_files; i++) {
 			const Wire__NeededFile *file = node->facts->files[i];
 
-			if ((file->role == WIRE__NEEDED_FILE__ROLE__BACKING ||
-			     file->role == WIRE__NEEDED_FILE__ROLE__DATA) &&
-			    !host_resource_is_summary(file->path) &&
-			    !host_resource_is_on_volume(state, file->path))
+			if (is_part_of_disk(file) && !host_resource_is_on_volume(state, file->path))
 				take(context, file->path);
 		}
 	}

@@ -29,13 +29,28 @@ done_ ctl_on n3 vm add - --stopped <"$scratch/local.xml"
 refused 1 'VM local may already run there.*vm accept --not-running' ctl node remove n3
 refused 1 'it will run twice' ctl vm accept --not-running local
 done_ ctl vm accept --not-running local --yes
-others_lack_it() {
-	[[ $(ctl node list --json | field '[n["name"] for n in d if "/var/lib/own/vda.raw" in n["facts"]["lacks"]]') == "['n1', 'n2']" ]]
+others_lack() { # PATH
+	[[ $(ctl node list --json | field "[n['name'] for n in d if '$1' in n['facts']['lacks']]") == "['n1', 'n2']" ]]
 }
-until_true "the others have looked for its disk" others_lack_it
-refused 1 'VM local has a disk that no other node has.*vm disk move' ctl node remove n3
+until_true "the others have looked for its disk" others_lack /var/lib/own/vda.raw
+refused 1 'VM local has a disk .* that no other node has.*vm disk move' ctl node remove n3
 done_ ctl node resume n3
 done_ ctl vm disk move local vda shared
+done_ ctl node set n3 placement=no
+
+note "nor one with the only copy of the backing file of a disk on a volume"
+lab exec n3 sh -c 'truncate -s 1M /var/lib/own/base.raw &&
+	qemu-img create -q -f qcow2 -F raw -b /var/lib/own/base.raw /clusterstorage/disks/thin.qcow2'
+lab guest thin 96 | sed "s,disks/thin.raw,disks/thin.qcow2,; s,type=.raw.,type='qcow2'," >"$scratch/thin.xml"
+done_ ctl node resume n3
+done_ ctl_on n3 vm add "-" --set owners=n3 <"$scratch/thin.xml"
+done_ ctl vm stop --force thin
+done_ ctl vm set thin owners=
+done_ ctl node set n3 placement=no
+until_true "the others have looked for the backing file" others_lack /var/lib/own/base.raw
+refused 1 'VM thin has .* a backing file that no other node has' ctl node remove n3
+done_ ctl node resume n3
+done_ ctl vm disk move thin vda shared
 done_ ctl node set n3 placement=no
 
 knows_its_removal() { { ctl_on "$1" status --json || true; } | has_message 'd["standing"]' outside node.here-removed; }
