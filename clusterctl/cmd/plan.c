@@ -156,7 +156,7 @@ static void show_moves(const struct printer *printer)
 /* Not cut to the width of the terminal: the end of a reason may be what helps. */
 static void show_unplaced(const struct printer *printer)
 {
-	bool stays = printer->planning->kind == PLANNING_DRAIN;
+	bool stays = printer->planning->kind == PLANNING_DRAIN && !printer->planning->shutdown;
 	const char *const columns[] = { stays ? "STAYS" : "NO PLACE", "WHY", NULL };
 	_cleanup_(table_freep) struct table *table = table_new(columns);
 	const json_t *unplaced = json_object_get(printer->json, "unplaced"), *item;
@@ -237,6 +237,8 @@ static void show_summary(const struct printer *printer)
 		[PLAN_STOP] = { "stops", "stop" },
 		{ "has no place", "have no place" },
 		{ "has to stay", "have to stay" },
+		{ "cannot leave, and is stopped unless it has managed=no",
+		  "cannot leave, and are stopped unless they have managed=no" },
 	};
 	const struct plan *plan = &printer->planning->plan;
 	bool stays = printer->planning->kind == PLANNING_DRAIN;
@@ -245,7 +247,7 @@ static void show_summary(const struct printer *printer)
 
 	for (size_t i = 0; i < plan->steps_n; i++)
 		n[plan->steps[i].kind]++;
-	n[PLAN_STOP + (stays ? 2 : 1)] = plan->unplaced_n;
+	n[PLAN_STOP + (printer->planning->shutdown ? 3 : stays ? 2 : 1)] = plan->unplaced_n;
 	for (size_t i = 0; i < ARRAY_SIZE(n); i++) {
 		if (!n[i])
 			continue;

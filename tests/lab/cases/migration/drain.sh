@@ -26,6 +26,10 @@ has "the plan" 'drain-stop +stop ' "$plan"
 has "the plan" 'takes about .*not counting' "$plan"
 has "the plan" 'drain=leave: drain-leave' "$plan"
 has "the plan for its shutdown" 'drain-leave +stop' "$(ctl node drain n1 --plan --shutdown)"
+done_ ctl vm set drain-quick owners=n1
+has "the plan for a shutdown that stops a VM" '1 VM cannot leave, and is stopped' \
+	"$(ctl node drain n1 --plan --shutdown || true)"
+done_ ctl vm set drain-quick owners=
 
 said=$(ctl node drain n1 2>&1)
 note "${said//$'\n'/ | }"

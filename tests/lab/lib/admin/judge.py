@@ -229,6 +229,8 @@ class Judge:
             return "as soon as that is possible" in step.answer.text  # the plan has said so
         if step.is_refused_by_node(self.before):
             return True
+        if "cannot leave, and" in step.plan.text:
+            return "so it is stopped" in step.answer.text  # a drain for a shutdown, whose plan fails as a warning
         if step.plan.status:
             return step.command == "vm migrate" and self.before.vm(step.vm)["state"] != "running"
         return bool(self.before.troubles["line"]) or bool(self.before.troubles["full"]) and bool(FULL.search(step.answer.text))
