@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "api/json_field.h"
-#include "base/mem.h"
 #include "domain/definition.h"
 #include "domain/prerequisites.h"
 
@@ -18,30 +17,29 @@ static bool revert_is_beside(const char *path, const char *other)
 	return n && strncmp(path, other, n) == 0;
 }
 
-/* The snapshot's own files are on volumes, so a node that has the directory has the volume. */
-static bool revert_is_own_and_reached(const json_t *snapshot, const char *path)
+/* The snapshot's own files are on volumes, so every node that may run the VM has them. */
+static bool revert_is_own(const json_t *snapshot, const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	_cleanup_(freep) char *directory = mem_strndup(path, slash ? (size_t)(slash - path) : 0);
 	bool is_own = field_is(snapshot, "image", path) || field_is(snapshot, "variables", path);
 	const json_t *layer;
 	size_t i;
 
 	json_array_foreach(json_object_get(snapshot, "layers"), i, layer)
 		is_own |= field_is(layer, "below", path);
-	return is_own && access(directory, F_OK) == 0;
+	return is_own;
 }
 
 static bool revert_file_exists(const json_t *snapshot, const char *role, const char *path,
 			       const char *advice, struct ctl_error *ret_error)
 {
 	if ((!revert_is_beside(path, field_text(snapshot, "definition")) &&
-	     !revert_is_own_and_reached(snapshot, path)) ||
+	     !revert_is_own(snapshot, path)) ||
 	    access(path, F_OK) == 0 || errno != ENOENT)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 				    "the snapshot %s needs the %s %s, which is missing, so the VM "
-				    "could not run after the revert: put the file back%s",
+				    "could not run after the revert: revert on a node that has "
+				    "the file, or put the file back%s",
 				    field_text(snapshot, "name"), role, path, advice);
 	return false;
 }
