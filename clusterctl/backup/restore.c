@@ -271,9 +271,9 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 	ctl_say("%s: %s as it was at %s", point->name, restore->found.name,
 		show_time(time, (json_int_t)point->at_ms));
 	if (backup_point_is_partial(point))
-		ctl_say("Warning: this restore point lacks a disk that the guest was writing, "
-			"because a pending edit removed or replaced that disk. clusterctl vm "
-			"backup list %s shows which points are not partial.", restore->found.name);
+		ctl_say("Warning: this restore point lacks a disk, because a pending edit removed "
+			"or replaced that disk, or the guest ejected it. clusterctl vm backup list "
+			"%s shows which points are not partial.", restore->found.name);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		if (!target || strcmp(point->disks[i].target, target) == 0)
 			r = take_disk(restore, &point->disks[i], &why);

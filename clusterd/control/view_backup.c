@@ -122,11 +122,12 @@ static char *obstacle_text(const struct state *state, const Wire__Vm *vm)
 	return mem_printf(MSG_BACKUP_GIVEN_UP, (int)backup->failures, vm->name, vm->name);
 }
 
-/* NULL: no pending edit keeps a disk out of its backups, or it gets none. */
+/* NULL: its backups lack no disk with data, or it gets none. */
 static char *partial_text(const struct state *state, const Wire__Vm *vm)
 {
 	_cleanup_(freep) char *why = NULL;
 	const Wire__Disk *left;
+	const char *ejected;
 	size_t at = 0;
 
 	/* A backup by hand that lacks a disk leaves a remark. */
@@ -134,8 +135,9 @@ static char *partial_text(const struct state *state, const Wire__Vm *vm)
 	    (!*vm->backup->schedule && !*vm->backup->text && !(vm->site && vm->site->n_replicas)))
 		return NULL;
 	left = running_disks_next_left(vm, &at);
+	ejected = running_disks_ejected(vm, vm->live);
 	if (!left)
-		return NULL;
+		return ejected ? mem_printf(MSG_BACKUP_LACKS_EJECTED, vm->name, ejected) : NULL;
 	why = *vm->backup->schedule && !vm->backup->job ? why_backups_fail(state, vm) : NULL;
 	return why ? mem_printf(MSG_BACKUP_IMPOSSIBLE, vm->name, why)
 		   : mem_printf(MSG_BACKUP_PARTIAL, vm->name, left->target, vm->name);

@@ -45,6 +45,10 @@ until_true "that is told" happened snapshot.disk-ejected "vm $name" target=vdb
 refused 1 "has left the running guest" ctl vm snapshot remove $name kept
 refused 1 "disk vdb of $name has 1 snapshot" ctl vm discard-edit $name
 done_ ctl vm backup now $name
+equal "the partial points" 1 "$(ctl vm backup list $name --json | field 'sum(p["partial"] for p in d)')"
+done_ ctl vm set $name 'backup=sun 03:00'
+has "the status" "new backups of $name lack its disk vdb, which has left" "$(ctl status || true)"
+done_ ctl vm set $name backup=
 done_ ctl vm migrate $name --live
 equal "its snapshots" kept "$(names)"
 restart
