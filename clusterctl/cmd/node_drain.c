@@ -27,7 +27,8 @@ static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 	}
 	json = plan_query_stayers(snapshot, name, shutdown);
 	json_array_foreach(json_object_get(json, "unplaced"), i, item)
-		ctl_say(shutdown ? "%s cannot leave %s, so it is stopped unless it has managed=no: %s"
+		ctl_say(shutdown ? "%s cannot leave %s, so it is stopped unless it has "
+				   "managed=no: %s"
 				 : "%s has to stay on %s: %s",
 			field_text(item, "vm"), name, field_text(item, "why"));
 	json_array_foreach(json_object_get(json, "left"), i, item)

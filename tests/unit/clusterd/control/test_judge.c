@@ -377,7 +377,8 @@ static void test_causes(void)
 		  JUDGE_NO, "has no room for it together with b", "", true },
 		{ { { { 1, .together = "x" }, { 3, .together = "x" } } }, JUDGE_NO,
 		  "does not have b (together=x)", "", true },
-		{ { { { 1, .together = "x", .port = 5901 }, { 3, .together = "x", .port = 5901 } } },
+		{ { { { 1, .together = "x", .port = 5901 },
+		      { 3, .together = "x", .port = 5901 } } },
 		  JUDGE_NO, "does not have b (together=x)",
 		  "together with b (together=x), which uses the same fixed port (5901)", false },
 	};
