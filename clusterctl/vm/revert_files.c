@@ -32,7 +32,9 @@ static bool revert_is_own(const json_t *snapshot, const char *path)
 static bool revert_file_exists(const json_t *snapshot, const char *role, const char *path,
 			       const char *advice, struct ctl_error *ret_error)
 {
-	if ((!revert_is_beside(path, field_text(snapshot, "definition")) &&
+	/* A snapshot without UEFI variables or memory has an empty path for them. */
+	if (!*path ||
+	    (!revert_is_beside(path, field_text(snapshot, "definition")) &&
 	     !revert_is_own(snapshot, path)) ||
 	    access(path, F_OK) == 0 || errno != ENOENT)
 		return true;

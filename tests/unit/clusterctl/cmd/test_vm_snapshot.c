@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "clusterctl/report/vm_holds.h"
+#include "clusterctl/vm/revert_files.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
 
@@ -80,6 +81,30 @@ static void test_plans(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+static bool can_revert(const char *variables, const char *image, bool with_memory)
+{
+	json_t *vm = json_object();
+	json_t *snapshot = json_pack("{s:s,s:s,s:s}", "name", "s", "variables", variables, "image",
+				     image);
+	struct ctl_error error = { 0 };
+	bool can = revert_files_exist(vm, snapshot, "", with_memory, &error);
+
+	ctl_error_free(&error);
+	json_decref(snapshot);
+	json_decref(vm);
+	return can;
+}
+
+static void test_revert_files(void)
+{
+	CU_ASSERT(can_revert("", "", false));
+	CU_ASSERT(can_revert("", "/proc/version", true));
+	CU_ASSERT(can_revert("/proc/version", "", false));
+	CU_ASSERT(can_revert("", "/no/memory", false));
+	CU_ASSERT_FALSE(can_revert("", "/no/memory", true));
+	CU_ASSERT_FALSE(can_revert("/no/variables", "", false));
+}
+
 #define WITH(snapshot) "{\"name\":\"t\",\"snapshots\":[{\"name\":\"s\"," snapshot "}]"
 #define TEMPLATE(image)                                                                            \
 	"{\"name\":\"t\",\"is_template\":true,\"essence\":{\"disks\":[{\"source\":\"" image "\"}]}}"
@@ -135,4 +160,5 @@ static void test_completion(void)
 }
 
 UNIT_MAIN("clusterctl/cmd/vm_snapshot", { "SQL Server", test_sql_server },
-	  { "plans", test_plans }, { "holds", test_holds }, { "completion", test_completion })
+	  { "plans", test_plans }, { "holds", test_holds }, { "completion", test_completion },
+	  { "the files of a revert", test_revert_files })
