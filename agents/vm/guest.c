@@ -16,6 +16,7 @@
 #include "domain/definition.h"
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/copy_sockets.h"
+#include "migrate/libvirt/departure.h"
 #include "migrate/libvirt/network_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
@@ -187,8 +188,9 @@ static void note_absent(struct agent *agent, struct guest *guest)
 	bool fresh = guest->present_id >= 0;
 	struct ending ending;
 
-	if (fresh)
+	if (fresh || !atomic_load(&guest->was_absent))
 		guest_read_last_word(agent, guest);
+	atomic_store(&guest->was_absent, true);
 	ending = read_ending(agent, guest);
 
 	for (int i = 0; i < STOPPED_TRIES && fresh && !is_explained(&ending); i++) {
@@ -204,6 +206,8 @@ static void note_absent(struct agent *agent, struct guest *guest)
 		guest->copy_lost = guest->last.state == DOMAIN_STATE_INCOMING;
 	ending.copy_lost = guest->copy_lost;
 	guest->cause = judge_cause(&ending);
+	if (fresh && guest->cause == WIRE__VM_REPORT__CAUSE__HANDED_OVER)
+		departure_confirm(guest->uuid);
 	guest->present_id = guest->arrived_id = guest->ran_id = guest->torn_id = -1;
 	guest->live_told = false;
 }
@@ -246,6 +250,7 @@ static void note_present(struct agent *agent, struct guest *guest,
 		guest->look_live = true;
 		final_status_forget(&guest->last_word);
 		pthread_mutex_unlock(&agent->lock);
+		departure_seen(guest->uuid, observed->libvirt_id);
 		guest->present_id = observed->libvirt_id;
 		guest->live_told = false;
 		guest->copy_lost = guest->stream_attended = false;
@@ -375,6 +380,10 @@ int guest_making(struct agent *agent, struct guest *guest)
 		guest->ending = guest->copy_lost = false;
 	}
 	pthread_mutex_unlock(&agent->lock);
+	if (guest->present_id < 0) {
+		atomic_store(&guest->was_absent, true);
+		departure_forget(guest->uuid);
+	}
 	if (guest->last.state == DOMAIN_STATE_ABSENT || guest->last.state == DOMAIN_STATE_UNKNOWN) {
 		guest->last = being_made();
 		guest_tell_locked(agent, guest, true);

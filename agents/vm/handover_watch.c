@@ -4,7 +4,7 @@
  * stood still to its end has handed over, whatever ended it: libvirt, which says so 200 ms later,
  * or something that the move has nothing to do with, which would cost it its memory otherwise.
  * Where libvirtd itself went away in that moment, its log and status file replace the missing
- * event.
+ * event. Where the agent did, they do so by way of its note.
  */
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -12,6 +12,7 @@
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "migrate/libvirt/connection.h"
+#include "migrate/libvirt/departure.h"
 #include "migrate/libvirt/source_stopped.h"
 
 /* For our event loop to deliver pending events; libvirt's own comes after 200 ms. */
@@ -122,14 +123,17 @@ static struct final_status copy_unheard(const struct agent *agent, const struct 
 bool guest_read_last_word(struct agent *agent, struct guest *guest)
 {
 	_cleanup_(final_status_forget) struct final_status mark = { 0 };
-	bool migrated, handed_over;
+	bool migrated, handed_over, is_inherited;
 
 	pthread_mutex_lock(&agent->lock);
 	mark = copy_unheard(agent, guest);
+	/* The last agent may have begun a move of the first life that this one knows of. */
+	is_inherited = !guest->move.number && !atomic_load(&guest->was_absent);
 	pthread_mutex_unlock(&agent->lock);
-	migrated = mark.log && final_status_is_migrated(&mark);
+	migrated = is_inherited ? departure_is_confirmed(guest->uuid)
+				: mark.log && final_status_is_migrated(&mark);
 	pthread_mutex_lock(&agent->lock);
-	guest->handed_over |= migrated && guest->last_word.log;
+	guest->handed_over |= migrated && (is_inherited || guest->last_word.log);
 	handed_over = guest->handed_over;
 	pthread_mutex_unlock(&agent->lock);
 	return handed_over;

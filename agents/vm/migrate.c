@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/connection.h"
+#include "migrate/libvirt/departure.h"
 #include "migrate/libvirt/handover.h"
 #include "migrate/libvirt/lifecycle.h"
 #include "migrate/libvirt/migrate.h"
@@ -244,14 +245,16 @@ static int begin_move(struct request *request, virConnectPtr conn, bool paused)
 	_cleanup_(final_status_forget) struct final_status mark = { 0 };
 	struct guest *guest = request->guest;
 	struct vm_move move = { .active = true, .paused_before = paused };
-	int r = qemu_process_find(guest->uuid, &move.pid);
+	int libvirt_id = -1, r = qemu_process_find(guest->uuid, &move.pid);
 
 	if (r < 0)
 		return r;
 	qemu_process_vcpus_read(move.pid, &move.vcpus);
 	move.could_write = write_lock_is_held(move.pid) == 1;
-	if (connection_domain(conn, guest->uuid, &domain) == 0)
+	if (connection_domain(conn, guest->uuid, &domain) == 0) {
 		final_status_mark(&mark, virDomainGetName(domain), move.pid);
+		libvirt_id = (int)virDomainGetID(domain);
+	}
 	pthread_mutex_lock(&request->agent->lock);
 	r = begin_job_locked(request);
 	if (r == 0) {
@@ -259,6 +262,8 @@ static int begin_move(struct request *request, virConnectPtr conn, bool paused)
 		move.number = ++request->agent->moves;
 		guest->move = move;
 		guest->handed_over = false;
+		/* The note is in memory, so this does not block. */
+		departure_begin(guest->uuid, libvirt_id, &mark);
 		final_status_forget(&guest->last_word);
 		guest->last_word = mark;
 		mark = (struct final_status){ 0 };

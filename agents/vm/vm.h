@@ -99,6 +99,7 @@ struct guest {
 	Wire__Essence *live;  /* … and its hardware; NULL: none was read */
 	atomic_bool has_own_disk; /* own_disks.c */
 	atomic_bool has_fault;    /* guest_faults.c has reported a write that is left */
+	atomic_bool was_absent;   /* this agent has seen it absent, or has made it */
 	atomic_bool in_carry;     /* carry/request.c */
 	enum domain_state_kind state; /* as reported last */
 	bool in_postcopy;             /* the same */

@@ -13,6 +13,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/connection.h \
 	%D%/copy_sockets.c \
 	%D%/copy_sockets.h \
+	%D%/departure.c \
+	%D%/departure.h \
 	%D%/dirty_rate.c \
 	%D%/dirty_rate.h \
 	%D%/disk_error.c \
@@ -90,6 +92,7 @@ unit_tests += \
 	tests/unit/migrate/libvirt/test_stable_name \
 	tests/unit/migrate/libvirt/test_status_repair \
 	tests/unit/migrate/libvirt/test_final_status \
+	tests/unit/migrate/libvirt/test_departure \
 	tests/unit/migrate/libvirt/test_late_write \
 	tests/unit/migrate/libvirt/test_network_disk \
 	tests/unit/migrate/libvirt/test_connection \

@@ -25,6 +25,7 @@
 #include "base/mem.h"
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/copy_sockets.h"
+#include "migrate/libvirt/departure.h"
 #include "migrate/libvirt/dirty_rate.h"
 #include "migrate/libvirt/handover.h"
 #include "migrate/libvirt/hotplug.h"
@@ -523,6 +524,28 @@ bool late_write_is_left(const char *uuid)
 }
 
 bool late_write_waits_for_memory(const char *uuid)
+{
+	return false;
+}
+
+void departure_begin(const char *uuid, int libvirt_id, const struct final_status *mark)
+{
+}
+
+void departure_confirm(const char *uuid)
+{
+}
+
+void departure_seen(const char *uuid, int libvirt_id)
+{
+}
+
+void departure_forget(const char *uuid)
+{
+}
+
+/* Each input has one agent, so no earlier one has left a note. */
+bool departure_is_confirmed(const char *uuid)
 {
 	return false;
 }
