@@ -14,13 +14,18 @@
 
 enum { BRIEF_MAX = 200 }; /* bytes */
 
-char *show_vm_retry(const json_t *vm)
+char *show_vm_retry(const json_t *vm, const char *name)
 {
 	const json_t *retry = json_object_get(vm, "retry");
 	json_int_t try = field_number(retry, "try"), of = field_number(retry, "of");
 	json_int_t in_ms = field_number(retry, "in_ms");
 	char text[TEXT_QUANTITY_SIZE];
 
+	/* The last try is kept for a node that has not failed, and there may never be one. */
+	if (in_ms <= 0 && field_number(vm, "tries") && field_is(vm, "state", "stopped") &&
+	    !field_is(vm, "wanted", "stopped") && field_is(vm, "detail_message", "place.none"))
+		return mem_printf("its next try waits for a node (clusterctl events says why it "
+				  "failed; clusterctl vm start %s tries all nodes again)", name);
 	if (!json_is_object(retry))
 		return NULL;
 	if (in_ms <= 0)
@@ -174,7 +179,8 @@ const char *show_vm_misplaced(const json_t *vm)
 
 char *show_vm_detail(const json_t *vm, const char *name)
 {
-	_cleanup_(freep) char *retry = show_vm_retry(vm), *given_up = show_vm_given_up(vm, name);
+	_cleanup_(freep) char *retry = show_vm_retry(vm, name);
+	_cleanup_(freep) char *given_up = show_vm_given_up(vm, name);
 	_cleanup_(freep) char *paused = show_vm_paused(vm, name);
 	_cleanup_(freep) char *brief = show_brief(field_text(vm, "detail"));
 	_cleanup_(freep) char *renamed = rename_vm(vm, brief, name);

@@ -37,7 +37,7 @@ char *show_vm_paused(const json_t *vm, const char *name);
 char *show_vm_given_up(const json_t *vm, const char *name);
 
 /* "tries again in 8 s (try 3 of 6)"; NULL if it is not to be tried again. The caller frees it. */
-char *show_vm_retry(const json_t *vm);
+char *show_vm_retry(const json_t *vm, const char *name);
 
 /* Its record says that it is up, and the node that was asked does not see it. */
 bool show_node_is_unseen(const json_t *node);

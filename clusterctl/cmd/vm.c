@@ -361,7 +361,7 @@ static void line_of_pending(struct table *table, const json_t *vm)
 static void lines_of_state(struct table *table, const json_t *vm)
 {
 	_cleanup_(freep) char *before = known_before(vm);
-	_cleanup_(freep) char *retry = show_vm_retry(vm);
+	_cleanup_(freep) char *retry = show_vm_retry(vm, field_text(vm, "name"));
 	_cleanup_(freep) char *given_up = show_vm_given_up(vm, field_text(vm, "name"));
 	_cleanup_(freep) char *paused = show_vm_paused(vm, field_text(vm, "name"));
 	_cleanup_(freep) char *place = before ? NULL : misplacement_text(vm);
@@ -378,6 +378,9 @@ static void lines_of_state(struct table *table, const json_t *vm)
 		show_line(table, "state", before);
 	else if (*field_text(vm, "last_known"))
 		show_line(table, "state", "unknown");
+	/* A pause begins no phase, so since_ms is the time of the start or the last migration. */
+	else if (field_is(vm, "state", "paused"))
+		show_linef(table, "state", "paused on %s", field_text(vm, "owner_name"));
 	else
 		show_linef(table, "state", "%s%s%s since %s", selection_state(vm),
 			   *field_text(vm, "owner_name") ? " on " : "",

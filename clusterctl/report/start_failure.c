@@ -100,7 +100,7 @@ static json_t *failure_fetch_vm(struct ctl *ctl, const char *name)
 
 static void report_next_step(const char *name, const json_t *vm)
 {
-	_cleanup_(freep) char *retry = show_vm_retry(vm);
+	_cleanup_(freep) char *retry = show_vm_retry(vm, name);
 
 	if (retry)
 		ctl_say("The cluster goes on: %s.", retry);

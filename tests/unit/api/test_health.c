@@ -367,6 +367,14 @@ static void test_cases(void)
 		  STATUS_CRITICAL,
 		  "CRITICAL: VM web1 should run and is stopped: tries again in 1 min (try 4 of 6): "
 		  "no disk" },
+		{ "its last try has no node", RETRIED, NULL, NULL,
+		  "{\"state\": \"stopped\", \"op\": 4, \"tries\": 5, \"detail\": \"no node\","
+		  " \"detail_message\": \"place.none\","
+		  " \"retry\": {\"try\": 6, \"of\": 6, \"in_ms\": 0}}",
+		  STATUS_CRITICAL,
+		  "CRITICAL: VM web1 should run and is stopped: its next try waits for a node "
+		  "(clusterctl events says why it failed; clusterctl vm start web1 "
+		  "tries all nodes again): no node" },
 		/* Between two tries it is as much down as during them. */
 		{ "tried now", RETRIED, NULL, NULL, "{\"state\": \"starting\", \"tries\": 2}",
 		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is starting" },

@@ -100,6 +100,12 @@ static void test_lists(void)
 		  .out = "retry                    try 2 of 6 is next\n" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}",
+				{ OK("{\"name\":\"a\",\"state\":\"paused\","
+				     "\"owner_name\":\"n3\",\"since_ms\":1000}") } },
+			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
+		  .out = "state                    paused on n3\n" },
+		{ .line = "vm show a",
+		  .script = { { "{\"do\":\"vm\"}",
 				{ OK("{\"name\":\"a\",\"state\":\"failed\",\"tries\":6,"
 				     "\"detail\":\"n1: no disk\"}") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
