@@ -46,7 +46,8 @@ static void test_sql_server(void)
 	"\"essence\":{\"memory_mib\":2048,\"disks\":[{\"target\":\"vda\",\"source\":\"/no/c\"},"   \
 	"{\"target\":\"sda\",\"source\":\"/no/cd\",\"cdrom\":true}]},\"snapshots\":["              \
 	"{\"name\":\"old\",\"state\":\"ready\",\"definition\":\"/proc/version\","                  \
-	LAYER("/no/a", "/no/b") "},{\"name\":\"new\",\"image\":\"/no/m\"," LAYER("/no/b", "/no/c") \
+	LAYER("/proc/uptime", "/no/b") "},{\"name\":\"new\",\"image\":\"/no/m\","                 \
+	LAYER("/no/b", "/no/c")                                                                    \
 	"}]"
 #define PLANS(verb) \
 	{ "{\"do\":\"vm-snapshot-" verb "\",\"plan\":true}", { OK("{\"text\":\"t\"}") } }
@@ -62,11 +63,11 @@ static void test_plans(void)
 		  .out = "up to about 2 GiB", .err = "is paused", .not_err = "frozen" },
 		{ .line = "vm snapshot remove web1 old --plan",
 		  .script = { IS("running", TWO), PLANS("remove") },
-		  .err = "is merged into /no/a, which may grow by as much, and is deleted.\n"
+		  .err = "is merged into /proc/uptime, which may grow by as much, and is deleted.\n"
 			 "The guest runs on, and is not paused.\n/proc/version (0 B) is deleted" },
 		{ .line = "vm snapshot remove web1 new --plan",
 		  .script = { IS("running", TWO), PLANS("remove") },
-		  .err = "paused for a moment", .not_err = "/no/a" },
+		  .err = "paused for a moment", .not_err = "/proc/uptime" },
 		{ .line = "vm snapshot remove web1 new --plan --forget",
 		  .script = { IS("running", TWO), PLANS("remove") },
 		  .err = "/no/m (its size is not known here) is deleted", .not_err = "/no/c" },
