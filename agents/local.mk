@@ -171,6 +171,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/trouble/pauses.h \
 	%D%/vm/trouble/silence.c \
 	%D%/vm/trouble/silence.h \
+	%D%/vm/trouble/unresponsive.c \
+	%D%/vm/trouble/unresponsive.h \
 	%D%/vm/trouble/upkeep.c \
 	%D%/vm/trouble/upkeep.h \
 	%D%/vm/usage_delta.c \

@@ -101,6 +101,9 @@ char *show_vm_paused(const json_t *vm, const char *name)
 	if (strcmp(reason, "crashed") == 0)
 		return mem_printf("the guest has crashed, and is kept for a dump (on_crash); to "
 				  "boot it: clusterctl vm reset %s", name);
+	if (strcmp(reason, "unresponsive") == 0)
+		return mem_printf("its QEMU does not respond; check its storage, or power it off: "
+				  "clusterctl vm stop %s --force", name);
 	if (strcmp(reason, "api-error") == 0)
 		return mem_strdup("libvirt paused it for a migration or a snapshot, and could not "
 				  "let it go on; the cluster tries again");

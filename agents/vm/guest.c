@@ -26,6 +26,7 @@
 enum {
 	STOPPED_TRIES = 60, /* of 5 ms: the event with the reason is on its way */
 	MAKING_LOOK_MS = 1000, /* for a look of another thread to end */
+	PANIC_AGAIN_MS = 60000, /* a guest that panics at each boot must not fill the log */
 };
 
 /* ---------------------------------------------------------------- the table */
@@ -209,6 +210,7 @@ static void note_absent(struct agent *agent, struct guest *guest)
 	if (fresh && guest->cause == WIRE__VM_REPORT__CAUSE__HANDED_OVER)
 		departure_confirm(guest->uuid);
 	guest->present_id = guest->arrived_id = guest->ran_id = guest->torn_id = -1;
+	atomic_store(&guest->unresponsive_id, 0);
 	guest->live_told = false;
 }
 
@@ -239,6 +241,19 @@ static bool may_arrive_by_postcopy(const struct domain_state *observed)
 	       (observed->state == DOMAIN_STATE_RUNNING && domain_state_is_postcopy(observed));
 }
 
+/* libvirt has reset the guest by itself (on_crash), so its state shows nothing of the crash. */
+static void note_restart(struct guest *guest)
+{
+	uint64_t now_ms = clock_ms();
+
+	if (!atomic_exchange(&guest->has_panicked, false) ||
+	    (guest->panic_told_ms && now_ms < guest->panic_told_ms + PANIC_AGAIN_MS))
+		return;
+	guest->panic_told_ms = now_ms;
+	guest->cause = WIRE__VM_REPORT__CAUSE__CRASHED;
+	guest->told = false;
+}
+
 static void note_present(struct agent *agent, struct guest *guest,
 			 const struct domain_state *observed)
 {
@@ -267,6 +282,8 @@ static void note_present(struct agent *agent, struct guest *guest,
 		note_ran(agent, guest);
 	}
 	guest->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
+	if (observed->follows_crash)
+		note_restart(guest);
 }
 
 bool guest_is_being_made(struct agent *agent, struct guest *guest)
@@ -282,7 +299,8 @@ bool guest_is_being_made(struct agent *agent, struct guest *guest)
 static void take_domain_state(struct agent *agent, struct guest *guest,
 			      struct libvirt_connection *link, struct domain_state *ret)
 {
-	struct domain_state_hint hint = { .arrived_id = guest->arrived_id };
+	struct domain_state_hint hint = { .arrived_id = guest->arrived_id,
+					  .unresponsive_id = atomic_load(&guest->unresponsive_id) };
 	char why[VM_WHY_SIZE];
 	virConnectPtr conn = NULL;
 
@@ -362,6 +380,7 @@ void guest_mend_disks_locked(struct agent *agent, struct guest *guest,
 
 	/* A move gives up the disks on purpose, and a snapshot's pause must not be undone. */
 	if (guest->last.state == DOMAIN_STATE_RUNNING && !guest->last.job &&
+	    !domain_state_is_unresponsive(&guest->last) &&
 	    !read_ending(agent, guest).handed_over && !atomic_load(&guest->in_snapshot) &&
 	    agent_connect(agent, link, &conn, why) == 0)
 		inactive_mend(conn, guest->uuid);
@@ -484,6 +503,11 @@ Wire__DomainNews *guest_news_locked(struct agent *agent, struct guest *guest)
 	news->state = states[guest->last.state];
 	news->job = guest->last.job;
 	wire_set(&news->reason, guest->last.reason);
+	if (guest->last.follows_crash) {
+		/* Each report with this cause is an event. */
+		news->cause = guest->cause;
+		guest->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
+	}
 	if (guest->last.state == DOMAIN_STATE_ABSENT) {
 		news->cause = guest->cause;
 		vm_set_text(&news->text, absent_text(guest, stopped));

@@ -71,8 +71,10 @@ static void note_event(struct agent *agent, struct guest *guest, virConnectPtr c
 		guest->shutdown = detail;
 	if (event == VIR_DOMAIN_EVENT_PMSUSPENDED)
 		cancel_upset_move_locked(guest, false);
-	if (event == VIR_DOMAIN_EVENT_CRASHED && detail == VIR_DOMAIN_EVENT_CRASHED_PANICKED)
+	if (event == VIR_DOMAIN_EVENT_CRASHED && detail == VIR_DOMAIN_EVENT_CRASHED_PANICKED) {
 		cancel_upset_move_locked(guest, true);
+		atomic_store(&guest->has_panicked, true);
+	}
 	if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_RESUMED) {
 		guest->stopped = guest->shutdown = -1; /* a late event of an earlier life */
 		guest->handed_over = false;

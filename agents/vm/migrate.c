@@ -10,6 +10,7 @@
 #include "agents/vm/qemu_version.h"
 #include "agents/vm/save_watch.h"
 #include "agents/vm/snapshot/start.h"
+#include "agents/vm/trouble/unresponsive.h"
 #include "agents/vm/vm.h"
 #include "agents/vm/way_on.h"
 #include "base/mem.h"
@@ -150,7 +151,8 @@ static virConnectPtr connect_if_active(struct request *request, struct libvirt_c
 		migrate_request_finish(request, link, &outcome);
 		return NULL;
 	}
-	if (!upkeep_before_leaving(request->agent, request->guest, conn, &outcome)) {
+	if (!unresponsive_allows_leaving(request, conn, &outcome) ||
+	    !upkeep_before_leaving(request->agent, request->guest, conn, &outcome)) {
 		migrate_request_finish(request, link, &outcome);
 		return NULL;
 	}

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "agents/vm/net_counters.h"
+#include "agents/vm/trouble/unresponsive.h"
 #include "agents/vm/usage_delta.h"
 #include "agents/vm/vm.h"
 #include "base/digest.h"
@@ -120,6 +121,7 @@ static bool is_same_state(const struct domain_state *told, const virDomainStatsR
 	if (state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED ||
 	    state == VIR_DOMAIN_PMSUSPENDED)
 		return told->state == DOMAIN_STATE_RUNNING &&
+		       !domain_state_is_unresponsive(told) &&
 		       domain_state_is_asleep(told) == (state == VIR_DOMAIN_PMSUSPENDED);
 	/* A guest that lacks space is looked at each time: libvirt calls that an I/O error, too. */
 	return state == VIR_DOMAIN_PAUSED && told->state == DOMAIN_STATE_PAUSED &&
@@ -162,6 +164,10 @@ static bool is_as_told(const struct pass *pass, size_t i)
 	struct guest *guest = found->guest;
 	bool same;
 
+	if (found->record && found->pid &&
+	    unresponsive_update(pass->agent, guest, found->record->dom, found->pid,
+				is_definition_due(pass, i)))
+		return false;
 	/* Another thread is looking at the guest. */
 	if (guest_lock(guest, 0) < 0)
 		return true;

@@ -101,6 +101,9 @@ struct guest {
 	atomic_bool has_fault;    /* guest_faults.c has reported a write that is left */
 	atomic_bool was_absent;   /* this agent has seen it absent, or has made it */
 	atomic_bool in_carry;     /* carry/request.c */
+	atomic_int unresponsive_id; /* trouble/unresponsive.c: libvirt_id of that life; 0: none */
+	atomic_bool is_probed;      /* the same: a question to its QEMU is under way */
+	atomic_bool has_panicked;   /* and no look has found it restarted since */
 	enum domain_state_kind state; /* as reported last */
 	bool in_postcopy;             /* the same */
 	bool in_switch; /* the last look found it paused by a migration, and no other has begun */
@@ -115,6 +118,7 @@ struct guest {
 	int present_id; /* libvirt_id of its last life; -1: none */
 	int arrived_id; /* see migrate/libvirt/domain_state.h */
 	int ran_id;     /* libvirt_id of the life in which it was last seen to run; -1: none */
+	uint64_t panic_told_ms; /* of the last restart after a panic; 0: never */
 	bool copy_lost; /* it went while its memory was arriving */
 	int torn_id;    /* of one that stood still after a live move failed, and has since */
 	struct stuck_cancel stuck;
@@ -177,6 +181,7 @@ struct agent {
 	struct vm_local *local;
 	struct vm_files files;
 	atomic_bool looks_for_own_disks;
+	atomic_uint probes; /* trouble/unresponsive.c */
 	struct vm_sweep *sweep;
 };
 

@@ -126,6 +126,8 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	replace_string(&local->reason, news->reason);
 	replace_string(&local->text, news->text);
 	exec_learn_emptied(local, news);
+	local->upkeep.has_crashed |= news->state == WIRE__DOMAIN_NEWS__STATE__RUNNING &&
+				     news->cause == WIRE__VM_REPORT__CAUSE__CRASHED;
 	if (news->state == WIRE__DOMAIN_NEWS__STATE__ABSENT) {
 		wire_free(steal_ptr(local->live));
 		wire_free(steal_ptr(local->needs));

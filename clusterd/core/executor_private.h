@@ -78,6 +78,7 @@ struct local_upkeep {
 	Wire__Vm__Freeze freeze;
 	Wire__Vm__Freeze noted;		/* by the last event, where no record keeps it */
 	uint64_t again_ms;		/* no report of it before */
+	bool has_crashed;		/* libvirt has reset it, and that is yet to be told */
 	char *clock_failure;		/* that is yet to be told; NULL: none */
 };
 

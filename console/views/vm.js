@@ -32,7 +32,8 @@ function buttons(vm, whole) {
   return [
     isOff ? act("Start", "start", { look: "primary", way, unless: vm.is_template && "A template never starts: clone it." })
       : act("Shut down", "stop"),
-    vm.state === "paused" && (vm.seen_reason === "crashed" ? act("Reset", "reset", { look: "primary" })
+    vm.state === "paused" && vm.seen_reason !== "unresponsive" && (vm.seen_reason === "crashed"
+      ? act("Reset", "reset", { look: "primary" })
       : act(vm.seen_reason === "asleep" ? "Wake" : "Resume", "resume", { look: "primary" })),
     vm.to_name || whole?.queued || whole?.disk_move ? act("Cancel move", "cancel")
       : guarded("Move", "vm migrate", () => openMove([vm]), { unless: isOff && running.unless }),

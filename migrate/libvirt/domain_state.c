@@ -163,7 +163,10 @@ static void judge_running(virDomainPtr domain, int reason, const struct domain_s
 		observed->reason = "postcopy";
 		observed->job = true;
 	}
-	if (!observed->job && virDomainGetJobInfo(domain, &job) == 0)
+	observed->follows_crash = reason == VIR_DOMAIN_RUNNING_CRASHED;
+	if (!observed->job && observed->libvirt_id == hint->unresponsive_id)
+		observed->reason = "unresponsive";
+	else if (!observed->job && virDomainGetJobInfo(domain, &job) == 0)
 		observed->job = may_be_ours(domain, &job);
 }
 

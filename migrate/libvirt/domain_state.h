@@ -33,6 +33,7 @@ struct domain_state {
 	enum domain_state_kind state;
 	const char *reason; /* static: of PAUSED; "forgotten" of UNKNOWN if only QEMU has it */
 	bool job;           /* a libvirt job is on it */
+	bool follows_crash; /* of RUNNING: libvirt has reset it after a panic */
 	int libvirt_id;     /* differs between two lives of a guest; -1 if not active */
 	char text[300];     /* of UNKNOWN: why; of ioerror, nospace: disks, "vda vdb"; else "" */
 };
@@ -41,6 +42,7 @@ struct domain_state {
 struct domain_state_hint {
 	int arrived_id; /* libvirt_id that was INCOMING and has not run since; -1: none */
 	bool job;       /* we have a job on it: do not ask QEMU, it may be busy */
+	int unresponsive_id; /* libvirt_id whose QEMU does not respond; 0: none */
 };
 
 /* conn NULL: libvirt does not answer, why tells more. */
@@ -57,6 +59,12 @@ static inline bool domain_state_is_postcopy(const struct domain_state *state)
 static inline bool domain_state_is_asleep(const struct domain_state *state)
 {
 	return strcmp(state->reason, "asleep") == 0;
+}
+
+/* It is RUNNING then, because its virtual CPUs may be. */
+static inline bool domain_state_is_unresponsive(const struct domain_state *state)
+{
+	return strcmp(state->reason, "unresponsive") == 0;
 }
 
 /* By libvirt's state and reason. A reset turns the first form into the second. */

@@ -98,6 +98,8 @@ static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, en
 		record_linef(room, size, MSG_JUDGE_NO_SOURCE, owner->name);
 	else if (guest_state_is(vm, GUEST_CRASHED))
 		record_linef(room, size, MSG_JUDGE_CRASHED, vm->name);
+	else if (guest_state_is(vm, GUEST_UNRESPONSIVE))
+		record_linef(room, size, MSG_JUDGE_UNRESPONSIVE, vm->name);
 	else if (way == JUDGE_LIVE &&
 		 network_blocked(judge->state, vm->owner, to, why, sizeof(why)))
 		record_linef(room, size, MSG_JUDGE_NO_ROUTE, why);

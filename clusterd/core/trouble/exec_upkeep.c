@@ -57,6 +57,18 @@ static void tell_clock(struct vm_context *context)
 		     context->update);
 }
 
+static void tell_crash(struct vm_context *context)
+{
+	_cleanup_(freep) char *text = NULL;
+
+	if (!context->local->upkeep.has_crashed)
+		return;
+	context->local->upkeep.has_crashed = false;
+	text = mem_printf(MSG_VM_CRASHED_AND_RESET,
+			  node_name(context->core->state, context->core->node));
+	propose_note(context->core, context->vm, SEVERITY(WARNING), text, context->update);
+}
+
 /* No record can keep it yet. */
 static void tell_freeze_by_event(struct vm_context *context)
 {
@@ -100,6 +112,7 @@ void exec_upkeep(struct vm_context *context)
 	const struct local_upkeep *upkeep = &context->local->upkeep;
 
 	tell_clock(context);
+	tell_crash(context);
 	if (!upkeep->is_known)
 		return;
 	if (feature_level(context->core->state) < FEATURE_GUEST_STATES)

@@ -28,7 +28,9 @@ bool apply_guest_state_note(struct apply *apply, Wire__Vm *vm)
 			       vm->name);
 		return true;
 	}
-	text = mem_printf(MSG_VM_CRASHED_ON, node, vm->name);
+	text = guest_state_is(vm, GUEST_CRASHED)
+		       ? mem_printf(MSG_VM_CRASHED_ON, node, vm->name)
+		       : mem_printf(MSG_VM_UNRESPONSIVE_ON, node, vm->name);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, "%s", text);
 	vm->unpause = false;
 	if (op && (op->kind == WIRE__OPERATION__KIND__RESUME ||
@@ -43,7 +45,9 @@ bool apply_guest_state_refuses(struct apply *apply, const Wire__Vm *vm)
 	    !guest_state_is_own(vm))
 		return false;
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE,
-		     guest_state_is(vm, GUEST_ASLEEP) ? MSG_VM_IS_ASLEEP : MSG_VM_HAS_CRASHED,
+		     guest_state_is(vm, GUEST_ASLEEP)	 ? MSG_VM_IS_ASLEEP
+		     : guest_state_is(vm, GUEST_CRASHED) ? MSG_VM_HAS_CRASHED
+							 : MSG_VM_IS_UNRESPONSIVE,
 		     vm->name, vm->name);
 	return true;
 }

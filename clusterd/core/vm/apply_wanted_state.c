@@ -80,7 +80,7 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 		vm->wanted == WIRE__VM__WANTED__PAUSED ||
 		(vm->phase == WIRE__VM__PHASE__RUN && vm->seen == WIRE__VM__SEEN__SUSPENDED);
 
-	if (guest_state_is(vm, GUEST_CRASHED) && !is_away(apply, vm) &&
+	if (guest_state_is_broken(vm) && !is_away(apply, vm) &&
 	    apply_guest_state_refuses(apply, vm))
 		return;
 	if (is_stopping(vm) && vm->overdue && !vm->force && !is_away(apply, vm)) {
@@ -174,7 +174,7 @@ static void want_paused(struct apply *apply, Wire__Vm *vm)
 			     vm->name);
 		return;
 	}
-	if ((guest_state_is(vm, GUEST_CRASHED) && apply_guest_state_refuses(apply, vm)) ||
+	if ((guest_state_is_broken(vm) && apply_guest_state_refuses(apply, vm)) ||
 	    !apply_vm_unchanging(apply, vm))
 		return;
 	vm->wanted = WIRE__VM__WANTED__PAUSED;

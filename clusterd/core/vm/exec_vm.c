@@ -325,6 +325,7 @@ static void run_paused(struct vm_context *context)
 	 * right to.
 	 */
 	if (context->local->dropped != vm->generation && vm->wanted == WIRE__VM__WANTED__RUNNING &&
+	    !has_reason(context, GUEST_UNRESPONSIVE) &&
 	    (vm->unpause || paused_by_move(context)) && !stays_crashed(context)) {
 		ask_once(context, SLOT_MAIN, ASK_RESUME);
 		return;
@@ -380,8 +381,9 @@ static void phase_run(struct vm_context *context)
 	switch (context->local->state) {
 	case STATE(RUNNING):
 		/* A guest that is to be paused must not wake by itself. */
-		if (has_reason(context, GUEST_ASLEEP) &&
-		    context->vm->wanted != WIRE__VM__WANTED__PAUSED)
+		if ((has_reason(context, GUEST_ASLEEP) &&
+		     context->vm->wanted != WIRE__VM__WANTED__PAUSED) ||
+		    has_reason(context, GUEST_UNRESPONSIVE))
 			run_paused(context);
 		else
 			run_running(context);

@@ -116,3 +116,14 @@ note "it powers off"
 fails_by 'poweroff -f' "shut itself down during its migration"
 equal "what it is, and should be" "stopped stopped" "$(vm_of $name 'd["state"] + " " + d["wanted"]')"
 equal "errors" 0 "$(count_events vm.ended-migrating)"
+
+note "it crashes, and libvirt resets it"
+done_ lab exec n1 env EDITOR="sed -i s/on_crash.preserve/on_crash>restart/" TMPDIR="$scratch" \
+	"$LAB_BUILD/clusterctl/clusterctl" vm edit $name
+boots_by vm start $name
+one_boot=$(boot $name)
+type_in "$crash"
+until_true "an event tells of it" happened vm.crashed-and-reset "vm $name"
+until_true "it has booted" other_boot $name "$one_boot"
+awake
+equal "such events" 1 "$(count_events vm.crashed-and-reset)"

@@ -147,6 +147,31 @@ static void test_crashed_cannot_move(void)
 	world_free(world);
 }
 
+static void test_unresponsive(void)
+{
+	for (uint32_t level = BELOW; level <= FEATURE_GUEST_STATES; level++) {
+		struct world *world = begin(level);
+		struct judge judge = { .state = core_state(world_core(world, 1)),
+				       .ready = UINT64_MAX };
+		struct judgement judged;
+
+		show_state(world, GUEST_UNRESPONSIVE);
+		CU_ASSERT(guest_state_is(world_vm(world, VM), GUEST_UNRESPONSIVE));
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_UNRESPONSIVE_ON), level != BELOW);
+		judge_alone(&judge, world_vm(world, VM), JUDGE_LIVE, state_node(judge.state, 3),
+			    &judged);
+		CU_ASSERT(message_is(judged.why, MSG_JUDGE_UNRESPONSIVE));
+		if (level != BELOW) {
+			REFUSED(world_want(world, VM, WANTED(RUNNING)), MSG_VM_IS_UNRESPONSIVE);
+			REFUSED(world_want(world, VM, WANTED(PAUSED)), MSG_VM_IS_UNRESPONSIVE);
+			REFUSED(act(world, "reset"), MSG_VM_IS_UNRESPONSIVE);
+		}
+		show_state(world, "");
+		CU_ASSERT_EQUAL(world_vm(world, VM)->seen, WIRE__VM__SEEN__ACTIVE);
+		world_free(world);
+	}
+}
+
 /* It can be neither shut down nor saved, so patience would never end. */
 static void test_crashed_windows_stops(void)
 {
@@ -306,6 +331,7 @@ UNIT_MAIN("clusterd/core/trouble/guest_state", { "asleep", test_asleep },
 	  { "asleep, and work on its disks", test_asleep_runs_after_work },
 	  { "crashed", test_crashed }, { "a crashed Windows stops", test_crashed_windows_stops },
 	  { "a crashed guest cannot move", test_crashed_cannot_move }, { "freeze", test_freeze },
+	  { "a QEMU that does not respond", test_unresponsive },
 	  { "events below the level", test_events_below_the_level },
 	  { "a shutdown during other work", test_shutdown_during_work },
 	  { "the shutdown of an earlier stay", test_earlier_shutdown })
