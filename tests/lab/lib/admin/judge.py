@@ -192,6 +192,9 @@ class Judge:
                 raise AssertionError(f"the administrator's own command is wrong: {answer}")
             if answer.line and answer.status and not answer.text.strip():
                 step.wrong("wordless", "it has failed without a word")
+            for path in re.findall(r"(/\S+|(?<= )), which is missing", answer.text if len(self.steps) == 1 else ""):
+                if not path or step.site(self.world).prefix + path in self.before.files & self.after.files:
+                    step.wrong("advice", f"it calls the file '{path}' missing, which is not so")
             if answer.status == 0:
                 self.has_its_effect(step)
             elif any(isinstance(other, events.ServiceRestarts) for other in self.steps):
