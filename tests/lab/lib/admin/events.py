@@ -212,6 +212,22 @@ class BridgeComes(BridgeGoes):
     command, weight, is_there = "a bridge is put back", 4, True
 
 
+class QemuHangs(Surroundings):
+    """Nothing may be lost by it. The guest's clock would be, after the 4.7 s in which its timer wraps around."""
+    command, weight = "QEMU hangs", 1.5
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        names = sorted(vm["name"] for vm in look.near_vms().values() if runs(vm))
+        return {"vm": chance.choice(names), "seconds": chance.choice([0.5, 1, 2, 3])} if names else None
+
+    def do(self, world, before, with_plan):
+        if guest := before.running.get(before.key(self.vm)):
+            world.note(f"# on {guest.node}: the QEMU of {self.vm} is stopped for {self.args['seconds']} s")
+            hang = 'pid=$(cat "/run/libvirt/qemu/$0.pid") && kill -STOP "$pid" && sleep "$1" && kill -CONT "$pid"'
+            world.near.execute(guest.node, "sh", "-c", hang, self.vm, str(self.args["seconds"]))
+
+
 class VolumeFills(Surroundings):
     command, weight = "a volume fills", 1.5
 

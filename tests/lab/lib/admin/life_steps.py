@@ -76,7 +76,7 @@ class Add(Creating):
         return {"new": free_name(chance, look), "has_agent": chance.random() < 0.6, "volume": chance.choice(["shared", "second"]),
                 "image": chance.choice(["raw", "qcow2", "allocated"] * 2 + ["on a base", "on a local base", "local", "vmdk"]),
                 "home": chance.choice(NODES[1:]),
-                "on_crash": chance.choice(["destroy", "preserve"]), "words": maybe(chance, 0.25, "--stopped") + settings,
+                "on_crash": chance.choice(["destroy", "preserve", "restart"]), "words": maybe(chance, 0.25, "--stopped") + settings,
                 "devices": [chance.choice(["empty drive", "CD", "CD"]), *maybe(chance, 0.4, "read-only disk"),
                             *maybe(chance, 0.35, "screen"), *maybe(chance, 0.2, "card")]}
 
