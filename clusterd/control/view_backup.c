@@ -135,7 +135,7 @@ static char *partial_text(const struct state *state, const Wire__Vm *vm)
 	    (!*vm->backup->schedule && !*vm->backup->text && !(vm->site && vm->site->n_replicas)))
 		return NULL;
 	left = running_disks_next_left(vm, &at);
-	ejected = running_disks_ejected(vm, vm->live);
+	ejected = running_disks_absent(vm);
 	if (!left)
 		return ejected ? mem_printf(MSG_BACKUP_LACKS_EJECTED, vm->name, ejected) : NULL;
 	why = *vm->backup->schedule && !vm->backup->job ? why_backups_fail(state, vm) : NULL;

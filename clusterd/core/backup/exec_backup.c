@@ -69,7 +69,7 @@ static void add_partial_mark(Wire__BackupOrder *order, const Wire__Vm *vm)
 {
 	size_t at = 0;
 
-	if (running_disks_next_left(vm, &at) || running_disks_ejected(vm, vm->live) ||
+	if (running_disks_next_left(vm, &at) || running_disks_absent(vm) ||
 	    message_is(backup_job(vm)->text, MSG_BACKUP_DISK_LEFT))
 		add_param(order, "partial", "");
 }

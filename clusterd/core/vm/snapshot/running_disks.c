@@ -84,6 +84,11 @@ const char *running_disks_ejected(const Wire__Vm *vm, const Wire__Essence *live)
 	return NULL;
 }
 
+const char *running_disks_absent(const Wire__Vm *vm)
+{
+	return running_disks_ejected(vm, other_hardware(vm));
+}
+
 void running_disks_follow(Wire__Vm *vm, const Wire__VmSnapshot *snapshot)
 {
 	for (size_t i = 0; i < snapshot->n_layers; i++) {

@@ -27,6 +27,8 @@ Wire__VmSnapshot *running_disks_translate(const Wire__VmSnapshot *snapshot,
 bool running_disks_lack(const Wire__Essence *live, const Wire__SnapshotLayer *layer);
 /* The target of a disk with snapshots that this guest lacks so; NULL: none, or live is NULL. */
 const char *running_disks_ejected(const Wire__Vm *vm, const Wire__Essence *live);
+/* The same for the guest that the VM has now; a VM that is off has none. */
+const char *running_disks_absent(const Wire__Vm *vm);
 
 /* The definition has got other images for the snapshot's disks, and Vm.live gets them, too. */
 void running_disks_follow(Wire__Vm *vm, const Wire__VmSnapshot *snapshot);

@@ -51,7 +51,11 @@ has "the status" "new backups of $name lack its disk vdb, which has left" "$(ctl
 done_ ctl vm set $name backup=
 done_ ctl vm migrate $name --live
 equal "its snapshots" kept "$(names)"
-restart
+done_ ctl vm stop $name --force
+done_ ctl vm backup now $name
+equal "whether the point of the stopped VM is partial" False \
+	"$(ctl vm backup list $name --json | field 'max(d, key=lambda p: p["at_ms"])["partial"]')"
+done_ ctl vm start $name
 done_ ctl vm snapshot remove $name kept
 
 note "it does so during a backup"
