@@ -433,6 +433,17 @@ bool affinity_binds(const struct state *state, const Wire__Vm *vm, const Wire__V
 	return false;
 }
 
+static bool have_common_word(const char *own, const char *theirs)
+{
+	const char *word;
+	size_t len;
+
+	while ((word = affinity_next_word(&theirs, &len)) != NULL)
+		if (affinity_list_has(own, word, len))
+			return true;
+	return false;
+}
+
 static const char *common_device(const Wire__Essence *own, const Wire__Essence *theirs)
 {
 	const char *name, *other;
@@ -460,7 +471,8 @@ bool affinity_has_rival_partner(const struct state *state, const Wire__Vm *vm, c
 		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
 		const char *port, *device;
 
-		if (!*other->together || other->wanted == WIRE__VM__WANTED__STOPPED)
+		if (other->id == vm->id || other->wanted == WIRE__VM__WANTED__STOPPED ||
+		    !have_common_word(vm->together, other->together))
 			continue;
 		port = common_port(&ports, other);
 		device = common_device(essence, vm_in_force(other));
