@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "migrate/libvirt/qemu_process.h"
 
 /* A note has these lines; the last one is added when the guest has handed over. */
 enum { LINE_ID, LINE_PID, LINE_FROM, LINE_LOG, LINE_RECORD, LINE_RESULT, LINES };
@@ -90,14 +91,23 @@ void departure_confirm(const char *uuid)
 	write_note(uuid, O_APPEND, CONFIRMED "\n");
 }
 
+static bool line_is(const char *line, int number)
+{
+	uint64_t value;
+
+	return line && text_parse_uint(line, 0, INT_MAX, &value) == 0 && (int)value == number;
+}
+
+/* libvirt counts its ids from 1 again if it restarts without guests, so the process counts, too. */
 void departure_seen(const char *uuid, int libvirt_id)
 {
 	struct note note;
-	uint64_t id;
+	pid_t pid;
 
 	read_note(uuid, &note);
 	if (note.lines[LINE_ID] &&
-	    (text_parse_uint(note.lines[LINE_ID], 0, INT_MAX, &id) < 0 || (int)id != libvirt_id))
+	    (!line_is(note.lines[LINE_ID], libvirt_id) ||
+	     (qemu_process_find(uuid, &pid) == 0 && !line_is(note.lines[LINE_PID], (int)pid))))
 		departure_forget(uuid);
 }
 

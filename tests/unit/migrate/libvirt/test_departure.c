@@ -2,11 +2,13 @@
 /* A new vm agent learns from the note whether a guest has handed over, and never wrongly. */
 #include "migrate/libvirt/departure.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "migrate/libvirt/qemu_process.h"
 #include "tests/unit/unit.h"
 
 #define UUID "00000000-0000-0000-0000-000000000001"
@@ -17,6 +19,14 @@ static char directory[32], log_path[64], record_path[64], note_path[96];
 static const struct final_status mark = {
 	.log = log_path, .record = record_path, .from = sizeof(MIGRATED) - 1, .pid = 1234
 };
+
+static pid_t qemu_pid; /* 0: the guest has no process */
+
+int qemu_process_find(const char *uuid, pid_t *ret_pid)
+{
+	*ret_pid = qemu_pid;
+	return qemu_pid ? 0 : -ESRCH;
+}
 
 static void append(const char *path, const char *text)
 {
@@ -87,6 +97,20 @@ static void test_by_agent(void)
 	end();
 }
 
+static void test_same_id(void)
+{
+	begin();
+	departure_confirm(UUID);
+	qemu_pid = mark.pid;
+	departure_seen(UUID, 7);
+	CU_ASSERT_TRUE(departure_is_confirmed(UUID));
+	qemu_pid++;
+	departure_seen(UUID, 7);
+	CU_ASSERT_FALSE(departure_is_confirmed(UUID));
+	qemu_pid = 0;
+	end();
+}
+
 static void test_replaced(void)
 {
 	begin();
@@ -111,4 +135,4 @@ static void test_cut_off(void)
 
 UNIT_MAIN("migrate/libvirt/departure", { "by the log", test_by_log },
 	  { "by the record", test_by_record }, { "by the agent", test_by_agent },
-	  { "replaced", test_replaced }, { "cut off", test_cut_off })
+	  { "same id", test_same_id }, { "replaced", test_replaced }, { "cut off", test_cut_off })
