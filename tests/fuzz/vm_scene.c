@@ -19,6 +19,7 @@
 #include "agents/vm/snapshot/start.h"
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/trouble/capture_files.h"
+#include "agents/vm/trouble/unresponsive.h"
 #include "agents/vm/save_watch.h"
 #include "agents/vm/way_on.h"
 #include "base/cleanup.h"
@@ -216,6 +217,11 @@ int virDomainFree(virDomainPtr domain)
 const char *virDomainGetName(virDomainPtr domain)
 {
 	return domain->name;
+}
+
+unsigned int virDomainGetID(virDomainPtr domain)
+{
+	return 1;
 }
 
 int virDomainGetUUIDString(virDomainPtr domain, char *out)
@@ -526,6 +532,11 @@ bool late_write_is_left(const char *uuid)
 bool late_write_waits_for_memory(const char *uuid)
 {
 	return false;
+}
+
+bool unresponsive_allows_leaving(struct request *request, virConnectPtr conn, struct outcome *ret)
+{
+	return true;
 }
 
 void departure_begin(const char *uuid, int libvirt_id, const struct final_status *mark)
