@@ -709,7 +709,9 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 		refuse_disk(request, link, r, text);
 		return;
 	}
+	atomic_fetch_add(&request->guest->changes, 1);
 	change_until_known(request, link, &chain, &outcome);
+	atomic_fetch_sub(&request->guest->changes, 1);
 	/* The live definition is reported before the answer: the daemon wants both by then. */
 	guest_tell_live(request->agent, request->guest, link);
 	lifecycle_request_finish(request, link, &outcome);

@@ -103,6 +103,7 @@ struct guest {
 	atomic_bool in_carry;     /* carry/request.c */
 	atomic_int unresponsive_id; /* trouble/unresponsive.c: libvirt_id of that life; 0: none */
 	atomic_bool is_probed;      /* the same: a question to its QEMU is under way */
+	atomic_uint changes;        /* of its hardware that libvirt is at */
 	atomic_bool has_panicked;   /* and no look has found it restarted since */
 	enum domain_state_kind state; /* as reported last */
 	bool in_postcopy;             /* the same */

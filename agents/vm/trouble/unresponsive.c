@@ -35,13 +35,14 @@ static bool monitor_is_stuck(virDomainPtr domain)
 	       control.state == VIR_DOMAIN_CONTROL_OCCUPIED && control.stateTime >= ANSWER_MS;
 }
 
-/* A hand-over stops the process on purpose, and work on images may keep the monitor for long. */
+/* A hand-over stops the process on purpose. Images and new memory may keep the monitor for long. */
 static bool has_our_work(struct agent *agent, struct guest *guest)
 {
 	bool has_work;
 
 	pthread_mutex_lock(&agent->lock);
-	has_work = guest->jobs || guest->making || atomic_load(&guest->in_snapshot);
+	has_work = guest->jobs || guest->making || atomic_load(&guest->in_snapshot) ||
+		   atomic_load(&guest->changes);
 	pthread_mutex_unlock(&agent->lock);
 	return has_work;
 }
@@ -90,19 +91,21 @@ static void free_probe(struct job *job)
 }
 
 /* The job has no deadline, so that a QEMU that hangs is not counted against libvirt. */
-static void queue_probe(struct agent *agent, struct guest *guest)
+static bool queue_probe(struct agent *agent, struct guest *guest)
 {
 	struct probe *probe;
 
 	if (atomic_exchange(&guest->is_probed, true))
-		return;
+		return true;
 	probe = mem_new(struct probe);
 	*probe = (struct probe){ .job = { .run = run_probe, .free = free_probe },
 				 .agent = agent,
 				 .guest = guest };
-	if (atomic_fetch_add(&agent->probes, 1) >= PROBES_MAX ||
-	    pool_submit(agent->pool, POOL_LONG, &probe->job) < 0)
-		free_probe(&probe->job);
+	if (atomic_fetch_add(&agent->probes, 1) < PROBES_MAX &&
+	    pool_submit(agent->pool, POOL_LONG, &probe->job) >= 0)
+		return true;
+	free_probe(&probe->job);
+	return false;
 }
 
 static bool is_unresponsive_now(struct request *request, virDomainPtr domain, pid_t pid)
@@ -112,14 +115,18 @@ static bool is_unresponsive_now(struct request *request, virDomainPtr domain, pi
 	return atomic_load(&request->guest->unresponsive_id) != 0;
 }
 
-/* The wait has an end, because the probe may itself be waiting for a worker. */
+/*
+ * The wait has an end, because the probe may itself be waiting for a worker, or for the probes of
+ * QEMUs that hang for good. Those must not keep a healthy guest on its node.
+ */
 static bool fails_probe(struct request *request, virDomainPtr domain, pid_t pid)
 {
 	uint64_t until_ms = clock_ms() + UINT64_C(2) * ANSWER_MS, pause_ms = 1;
+	bool is_queued = queue_probe(request->agent, request->guest);
 
-	queue_probe(request->agent, request->guest);
-	while (atomic_load(&request->guest->is_probed) && clock_ms() < until_ms) {
+	while ((!is_queued || atomic_load(&request->guest->is_probed)) && clock_ms() < until_ms) {
 		clock_sleep(pause_ms);
+		is_queued = is_queued || queue_probe(request->agent, request->guest);
 		if (pause_ms < PROBE_LOOK_MAX_MS)
 			pause_ms *= 2;
 		else if (is_unresponsive_now(request, domain, pid))

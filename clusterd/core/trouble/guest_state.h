@@ -31,6 +31,12 @@ static inline bool guest_state_is_broken(const Wire__Vm *vm)
 	return guest_state_is(vm, GUEST_CRASHED) || guest_state_is(vm, GUEST_UNRESPONSIVE);
 }
 
+/* It is on record as paused, but nobody has paused it, and it may go on at any time. */
+static inline bool guest_state_may_end(const Wire__Vm *vm)
+{
+	return guest_state_is(vm, GUEST_ASLEEP) || guest_state_is(vm, GUEST_UNRESPONSIVE);
+}
+
 static inline bool guest_state_is_own(const Wire__Vm *vm)
 {
 	return guest_state_is(vm, GUEST_ASLEEP) || guest_state_is_broken(vm);

@@ -353,8 +353,9 @@ static void run_snapshot(struct vm_context *context)
 		exec_report(context, SAYS(PAUSED), CAUSE(UNKNOWN),
 			    disk_pause_by_disk(local->reason) ? local->text : "");
 	else if (domain_is(context, STATE(RUNNING)) && !has_reason(context, GUEST_ASLEEP) &&
+		 !has_reason(context, GUEST_UNRESPONSIVE) &&
 		 ((context->vm->disk_move && disk_pause_by_disk(context->vm->seen_reason)) ||
-		  guest_state_is(context->vm, GUEST_ASLEEP)))
+		  guest_state_may_end(context->vm)))
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	exec_snapshot(context);
 	exec_tell_ready(context);

@@ -108,7 +108,7 @@ static bool guest_is_to_run(const Wire__Vm *vm)
 {
 	return vm->wanted != WIRE__VM__WANTED__PAUSED && !vm->force &&
 	       (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause ||
-		disk_pause_by_disk(vm->seen_reason) || guest_state_is(vm, GUEST_ASLEEP));
+		disk_pause_by_disk(vm->seen_reason) || guest_state_may_end(vm));
 }
 
 static void ask_move(struct vm_context *context)

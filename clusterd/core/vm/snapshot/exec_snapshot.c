@@ -214,7 +214,7 @@ static void ask_step(struct vm_context *context, const Wire__VmSnapshot *snapsho
 	order->snapshot = snapshot ? running_disks_translate(snapshot, vm->live) : NULL;
 	order->runs = vm->wanted == WIRE__VM__WANTED__RUNNING &&
 		      (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause ||
-		       guest_state_is(vm, GUEST_ASLEEP));
+		       guest_state_may_end(vm));
 	order->max_blackout_ms = exec_longest_pause_ms(context->core, vm);
 	order->last_backup = vm->backup ? backup_bitmap(vm->backup->last) : 0;
 	if (step == ORDER(MAKE))
