@@ -37,7 +37,7 @@ struct evacuee {
 	enum drain_stage stage;
 	unsigned tries;			/* in it */
 	uint64_t tried;			/* nodes to which it did not come */
-	bool awaited;			/* its owner's check is */
+	bool awaited;			/* its owner's check is, or its stop */
 	uint32_t planned;		/* its target, while no migration on record names that */
 	uint64_t next_ms;		/* neither sent nor looked for a place before */
 	uint64_t until_ms, until_wall_ms; /* it has left, and is waited for so long */
@@ -261,6 +261,14 @@ static void drain_queue_vm(struct core *core, struct drain *drain, const Wire__V
 		say_stays(drain, why);
 }
 
+/* A shutdown stops a VM with drain=leave at once. The plan of clusterctl has a target for it. */
+static void keep_place_for(struct drain *drain, const Wire__Vm *vm, struct evacuee *evacuee)
+{
+	evacuee->awaited = true;
+	drain->vms[drain->vms_n++] =
+		(struct evicted_vm){ vm, WIRE__VM__DRAIN__STOP, 0, evacuee->planned };
+}
+
 static void drain_check_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
 			   struct update *update)
 {
@@ -276,6 +284,7 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 		leader_save_overdue(core, vm, update);
 	} else if (vm->drain == WIRE__VM__DRAIN__LEAVE) {
 		drain_cannot_move(core, drain, vm, "", update);
+		keep_place_for(drain, vm, evacuee);
 	} else if (obstacle) {
 		record_linef(why, sizeof(why), MSG_JUDGE_CANNOT_LEAVE, vm->name, obstacle);
 		drain_cannot_move(core, drain, vm, why, update);
