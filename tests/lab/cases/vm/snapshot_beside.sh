@@ -53,7 +53,7 @@ done_ ctl vm migrate $name --live
 equal "its snapshots" kept "$(names)"
 done_ ctl vm stop $name --force
 done_ ctl vm backup now $name
-equal "whether the point of the stopped VM is partial" False \
+equal "whether the point of the stopped VM is partial" false \
 	"$(ctl vm backup list $name --json | field 'max(d, key=lambda p: p["at_ms"])["partial"]')"
 done_ ctl vm start $name
 done_ ctl vm snapshot remove $name kept
