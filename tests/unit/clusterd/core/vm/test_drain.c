@@ -660,7 +660,7 @@ static void test_stop_without_way_on(void)
 }
 
 /* The plan gives n2 to the larger VM, however long its check and its shutdown take. */
-static void test_stop_keeps_its_target(void)
+static void check_target_is_kept(const char *method, bool shutdown)
 {
 	struct world *world = world_new(3);
 
@@ -671,11 +671,41 @@ static void test_stop_keeps_its_target(void)
 	world_move(world, "small", 1, WIRE__VM_MOVE__HOW__LIVE);
 	world_settle(world, 30000);
 	CU_ASSERT(world_runs(world, "large") == 1 && world_runs(world, "small") == 1);
-	world_set(world, "large", "drain", "stop");
-	drain(world, 1, 0);
+	world_set(world, "large", "drain", method);
+	drain_so(world, 1, 0, shutdown);
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(world_runs(world, "large"), 2);
 	CU_ASSERT_EQUAL(world_runs(world, "small"), 3);
+	world_free(world);
+}
+
+static void test_stop_keeps_its_target(void)
+{
+	check_target_is_kept("stop", false);
+	check_target_is_kept("leave", true);
+}
+
+/* The only other node for them takes one of the two. */
+static void test_shutdown_prefers_live(void)
+{
+	struct world *world = world_new(3);
+
+	world_add_vm(world, "leaves", 512);
+	world_add_vm(world, "moves", 512);
+	world_settle(world, 3000);
+	world_move(world, "moves", 1, WIRE__VM_MOVE__HOW__LIVE);
+	world_settle(world, 30000);
+	CU_ASSERT(world_runs(world, "leaves") == 1 && world_runs(world, "moves") == 1);
+	world_set(world, "leaves", "drain", "leave");
+	world_set(world, "leaves", "priority", "high");
+	world_set(world, "leaves", "apart", "x");
+	world_set(world, "moves", "apart", "x");
+	drain(world, 3, 0);
+	world_settle(world, 3000);
+	drain_so(world, 1, 0, true);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_runs(world, "moves"), 2);
+	CU_ASSERT_EQUAL(world_runs(world, "leaves"), 0);
 	world_free(world);
 }
 
@@ -791,6 +821,7 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "first_level", test_first_level },
 	  { "stop_without_way_on", test_stop_without_way_on },
 	  { "stop_keeps_its_target", test_stop_keeps_its_target },
+	  { "shutdown_prefers_live", test_shutdown_prefers_live },
 	  { "no_turn_to_quick", test_no_turn_to_quick }, { "saved_returns", test_saved_returns },
 	  { "lost_is_no_success", test_lost_is_no_success },
 	  { "ended_on_the_way", test_ended_on_the_way },
