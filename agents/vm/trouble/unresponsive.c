@@ -35,14 +35,13 @@ static bool monitor_is_stuck(virDomainPtr domain)
 	       control.state == VIR_DOMAIN_CONTROL_OCCUPIED && control.stateTime >= ANSWER_MS;
 }
 
-/* A hand-over stops the process on purpose. Images and new memory may keep the monitor for long. */
+/* A hand-over stops the process on purpose, and work on images may keep the monitor for long. */
 static bool has_our_work(struct agent *agent, struct guest *guest)
 {
 	bool has_work;
 
 	pthread_mutex_lock(&agent->lock);
-	has_work = guest->jobs || guest->making || atomic_load(&guest->in_snapshot) ||
-		   atomic_load(&guest->changes);
+	has_work = guest->jobs || guest->making || atomic_load(&guest->in_snapshot);
 	pthread_mutex_unlock(&agent->lock);
 	return has_work;
 }
@@ -51,8 +50,10 @@ bool unresponsive_update(struct agent *agent, struct guest *guest, virDomainPtr 
 			 bool asks_libvirt)
 {
 	bool was = atomic_load(&guest->unresponsive_id) != 0;
+	/* New memory that is allocated at once keeps the monitor for long, too. */
+	bool asks = was || (asks_libvirt && !atomic_load(&guest->changes));
 	bool is = (was || !has_our_work(agent, guest)) &&
-		  (process_is_stopped(pid) || ((was || asks_libvirt) && monitor_is_stuck(domain)));
+		  (process_is_stopped(pid) || (asks && monitor_is_stuck(domain)));
 	int id = is ? (int)virDomainGetID(domain) : 0;
 
 	return atomic_exchange(&guest->unresponsive_id, id) != id;

@@ -346,7 +346,9 @@ static void run_snapshot(struct vm_context *context)
 {
 	const struct local_vm *local = context->local;
 
-	if (domain_is(context, STATE(PAUSED)) && context->vm->seen == WIRE__VM__SEEN__ACTIVE &&
+	if (domain_is(context, STATE(PAUSED)) &&
+	    (context->vm->seen == WIRE__VM__SEEN__ACTIVE ||
+	     guest_state_is(context->vm, GUEST_UNRESPONSIVE)) &&
 	    (disk_pause_by_disk(local->reason) || stays_crashed(context) ||
 	     (strcmp(local->reason, "user") == 0 &&
 	      context->core->now_ms >= local->state_ms + MERGE_PAUSE_MS)))
