@@ -42,6 +42,7 @@ struct plan_node {
 struct plan_vm {
 	uint64_t vm;			/* its id, ascending */
 	int priority;			/* higher first; -1000 to 1000 */
+	bool is_stopped_anyway;		/* it takes no room from a VM that could keep running */
 	int64_t takes[PLAN_RESOURCES];
 	uint64_t on;			/* nodes where it is, may be, or is promised a place */
 	/* By all that is not counted here: */

@@ -2,7 +2,9 @@
 #include "placement/place.h"
 
 #include <limits.h>
+#include <stdlib.h>
 
+#include "base/mem.h"
 #include "placement/node_vms.h"
 #include "placement/pack.h"
 #include "placement/preempt.h"
@@ -203,7 +205,7 @@ static void seat_all(struct job *job)
 	}
 }
 
-void placement_place_plan(struct assignment *assignment, const struct placement_place *restart,
+static void place_at_once(struct assignment *assignment, const struct placement_place *restart,
 			  struct plan *plan)
 {
 	uint64_t before = assignment->evaluations, nodes = assignment->nodes;
@@ -230,4 +232,54 @@ void placement_place_plan(struct assignment *assignment, const struct placement_
 	plan_free(&job.room);
 	node_vms_free(&job.node_vms);
 	vm_groups_free(&job.units);
+}
+
+/* Whether a VM that could keep running gets no place if all are placed at once. */
+static bool costs_a_guest(const struct assignment *assignment,
+			  const struct placement_place *restart)
+{
+	struct assignment *trial = assignment_new(assignment->of);
+	struct plan plan = { 0 };
+	bool costs = false;
+
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++)
+		assignment_set(trial, v, assignment->on[v]);
+	trial->nodes = assignment->nodes;
+	place_at_once(trial, restart, &plan);
+	for (size_t i = 0; i < plan.unplaced_n; i++)
+		costs |= !assignment->of->vms[plan.unplaced[i]].is_stopped_anyway;
+	plan_free(&plan);
+	assignment_free(trial);
+	return costs;
+}
+
+/* Writes the chosen VMs to ret_vms, which has room for all. */
+static struct placement_place part_of(const struct assignment *assignment,
+				      const struct placement_place *restart, bool is_stopped_anyway,
+				      uint32_t *ret_vms)
+{
+	struct placement_place part = *restart;
+
+	part.vms = ret_vms;
+	part.vms_n = 0;
+	for (size_t i = 0; i < restart->vms_n; i++)
+		if (assignment->of->vms[restart->vms[i]].is_stopped_anyway == is_stopped_anyway)
+			ret_vms[part.vms_n++] = restart->vms[i];
+	return part;
+}
+
+void placement_place_plan(struct assignment *assignment, const struct placement_place *restart,
+			  struct plan *plan)
+{
+	uint32_t *vms = mem_new_array(uint32_t, restart->vms_n);
+	struct placement_place part = part_of(assignment, restart, false, vms);
+
+	if (part.vms_n == restart->vms_n || !costs_a_guest(assignment, restart)) {
+		place_at_once(assignment, restart, plan);
+	} else {
+		place_at_once(assignment, &part, plan);
+		part = part_of(assignment, restart, true, vms);
+		place_at_once(assignment, &part, plan);
+	}
+	free(vms);
 }

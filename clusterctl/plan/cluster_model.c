@@ -121,8 +121,10 @@ void cluster_model_for_drain(struct cluster_model *snapshot, uint64_t nodes, boo
 		const struct cluster_model_guest *guest = &snapshot->guests[i];
 		bool restarts;
 
-		if (shutdown && snapshot->drains[i] == SNAPSHOT_LEAVE)
+		if (shutdown && snapshot->drains[i] == SNAPSHOT_LEAVE) {
 			snapshot->drains[i] = SNAPSHOT_STOP;
+			vms[i].is_stopped_anyway = true;
+		}
 		if (snapshot->drains[i] == SNAPSHOT_STOP)
 			vms[i].moves = vms[i].starts;
 		if (vms[i].moves & ~guest->avoided & ~vms[i].on)

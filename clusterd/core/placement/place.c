@@ -279,7 +279,17 @@ bool place_may_come(const struct state *state, uint64_t ready, const Wire__Vm *v
 	return false;
 }
 
-static uint64_t allowed_nodes(const struct state *state, uint64_t ready, const Wire__Vm *vm)
+/* place_blocked(), or place_start_blocked() for a VM that runs and is to be started anew. */
+typedef const char *blocked_fn(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+			       const Wire__Node *node, char *room, size_t size);
+
+static blocked_fn *check_for(const struct evicted_vm *evacuee)
+{
+	return evacuee->method == WIRE__VM__DRAIN__STOP ? place_start_blocked : place_blocked;
+}
+
+static uint64_t allowed_nodes(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+			      blocked_fn *blocked)
 {
 	uint64_t mask = 0;
 	char room[256];
@@ -287,22 +297,21 @@ static uint64_t allowed_nodes(const struct state *state, uint64_t ready, const W
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (!place_blocked(state, ready, vm, node, room, sizeof(room)))
+		if (!blocked(state, ready, vm, node, room, sizeof(room)))
 			mask |= vm_phase_bit((uint32_t)node->id);
 	}
 	return mask;
 }
 
 /* Why the VM is not to go to a node that could take it. */
-static const char *left_out(const struct state *state, const Wire__Vm *vm, uint32_t node)
+static const char *left_out(const struct state *state, const Wire__Vm *vm, bool starts,
+			    uint32_t node)
 {
 	if (node == vm->owner)
 		return MSG_PLACE_FROM;
 	if (state_node(state, node)->quarantine)
 		return MSG_PLACE_QUARANTINE;
-	return vm->phase == WIRE__VM__PHASE__OFF || network_address(state, node)
-		       ? MSG_PLACE_TRIED
-		       : MSG_PLACE_NO_ADDRESS;
+	return starts || network_address(state, node) ? MSG_PLACE_TRIED : MSG_PLACE_NO_ADDRESS;
 }
 
 /* The units in which a node's resources are shown. */
@@ -378,8 +387,12 @@ void place_add_carry_hint(const struct state *state, const Wire__Vm *vm, char *w
  */
 static void explain_no_node(const struct state *state, const struct node_usage *layout,
 			    struct assignment *assignment, uint64_t ready, const Wire__Vm *vm,
-			    uint64_t may, bool moves, char *ret_why, size_t size)
+			    uint64_t may, const struct evicted_vm *evacuee, char *ret_why,
+			    size_t size)
 {
+	blocked_fn *blocked = evacuee ? check_for(evacuee) : place_blocked;
+	bool starts = vm->phase == WIRE__VM__PHASE__OFF || blocked == place_start_blocked;
+	bool moves = evacuee != NULL;
 	struct explain_node judged[PLAN_NODES];
 	_cleanup_(buf_free) struct buf nodes = { 0 };
 	char room[CPU_WHY_SIZE];
@@ -392,10 +405,10 @@ static void explain_no_node(const struct state *state, const struct node_usage *
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		bool offered = may & plan_bit((uint32_t)node->id);
 		const char *why =
-			offered ? NULL : place_blocked(state, ready, vm, node, room, sizeof(room));
+			offered ? NULL : blocked(state, ready, vm, node, room, sizeof(room));
 
 		if (!why && ((moves && node->id == vm->owner) || !offered))
-			why = left_out(state, vm, (uint32_t)node->id);
+			why = left_out(state, vm, starts, (uint32_t)node->id);
 		if (!why) {
 			say_judged(state, layout, &judged[i], room, sizeof(room));
 			why = room;
@@ -417,32 +430,18 @@ static void prefer_node(struct plan_vm *vm, uint32_t node)
 	vm->preferred[0] = node;
 }
 
-/* A VM that is started anew has no memory to be taken along. */
-static Wire__Vm as_it_leaves(const struct evicted_vm *evacuee)
-{
-	Wire__Vm vm = *evacuee->vm;
-
-	if (evacuee->method == WIRE__VM__DRAIN__STOP)
-		vm.phase = WIRE__VM__PHASE__OFF;
-	return vm;
-}
-
-/* evacuees: the VM is among them, or they are NULL. */
 static void explain_unplaced(const struct state *state, const struct node_usage *layout,
 			     struct assignment *assignment, uint64_t ready, uint32_t at,
 			     const struct evicted_vm *evacuees, struct placement_request *place)
 {
 	const struct plan_vm *planned = &layout->vms[at];
-	Wire__Vm vm = *(const Wire__Vm *)state_at(state, WIRE__TABLE__TABLE_VM, at);
+	const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, at);
 
-	if (evacuees) {
-		while (evacuees->vm->id != vm.id)
-			evacuees++;
-		vm = as_it_leaves(evacuees);
-	}
-	*place = (struct placement_request){ .vm = vm.id };
-	explain_no_node(state, layout, assignment, ready, &vm,
-			evacuees ? planned->moves : planned->starts, evacuees != NULL, place->why,
+	while (evacuees && evacuees->vm->id != vm->id)
+		evacuees++;
+	*place = (struct placement_request){ .vm = vm->id };
+	explain_no_node(state, layout, assignment, ready, vm,
+			evacuees ? planned->moves : planned->starts, evacuees, place->why,
 			sizeof(place->why));
 }
 
@@ -548,7 +547,7 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 		uint32_t at = node_usage_at(&layout, vms[i]->id);
 		uint64_t mask = candidates && vms[i]->phase == WIRE__VM__PHASE__OFF
 					? candidates[at]
-					: allowed_nodes(state, ready, vms[i]);
+					: allowed_nodes(state, ready, vms[i], place_blocked);
 		uint64_t avoid = avoided ? avoided[i] : 0;
 
 		/* The VM has been tried often enough where it failed. */
@@ -595,17 +594,16 @@ static uint64_t with_address(const struct state *state)
 
 uint64_t place_movable(const struct state *state, uint64_t ready, const Wire__Vm *vm)
 {
-	return allowed_nodes(state, ready, vm) & with_address(state);
+	return allowed_nodes(state, ready, vm, place_blocked) & with_address(state);
 }
 
 /* Live it needs a way for its memory. */
 static uint64_t nodes_for(const struct state *state, uint64_t ready,
 			  const struct evicted_vm *evacuee)
 {
-	Wire__Vm vm = as_it_leaves(evacuee);
-
-	return evacuee->method == WIRE__VM__DRAIN__LIVE ? place_movable(state, ready, &vm)
-							: allowed_nodes(state, ready, &vm);
+	return evacuee->method == WIRE__VM__DRAIN__LIVE
+		       ? place_movable(state, ready, evacuee->vm)
+		       : allowed_nodes(state, ready, evacuee->vm, check_for(evacuee));
 }
 
 void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
@@ -631,6 +629,9 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)
 			node_usage_takes_next(state, loads, evacuees[i].vm,
 					      layout.vms[leaving[i]].takes);
+		layout.vms[leaving[i]].is_stopped_anyway =
+			evacuees[i].vm->drain == WIRE__VM__DRAIN__LEAVE &&
+			evacuees[i].method == WIRE__VM__DRAIN__STOP;
 		/* The room at its queued target is promised to this VM alone. */
 		layout.vms[leaving[i]].on = node_usage_on(evacuees[i].vm, NULL);
 	}
@@ -650,13 +651,13 @@ uint32_t place_one(const struct state *state, const struct loads *loads, uint64_
 	node_usage_make(state, loads, vm, &layout);
 	node_usage_check_devices(&layout, state, vm);
 	at = node_usage_at(&layout, vm->id);
-	layout.vms[at].starts = allowed_nodes(state, ready, vm) & ~not;
+	layout.vms[at].starts = allowed_nodes(state, ready, vm, place_blocked) & ~not;
 	assignment = assignment_new(&layout.cluster);
 	placement_place_plan(assignment, &(struct placement_place){ .vms = &at, .vms_n = 1 },
 			     &plan);
 	node = plan.steps_n ? plan.steps[0].to : 0;
 	if (!node)
-		explain_no_node(state, &layout, assignment, ready, vm, layout.vms[at].starts, false,
+		explain_no_node(state, &layout, assignment, ready, vm, layout.vms[at].starts, NULL,
 				ret_why, size);
 	plan_free(&plan);
 	assignment_free(assignment);

@@ -366,38 +366,13 @@ static void wait_for_place(struct core *core, struct drain *drain,
 		drain->busy++;
 }
 
-static bool is_stopped_anyway(const Wire__Vm *vm)
-{
-	return vm->drain == WIRE__VM__DRAIN__LEAVE;
-}
-
-/* A VM that is stopped anyway must not take the room of one that could keep running. */
-static void find_places(struct core *core, struct drain *drain, struct placement_request *places)
-{
-	bool lacks_room = false;
-	size_t n = 0;
-
-	place_evacuees(core->state, &core->loads, core->standing.ready_nodes, drain->vms,
-		       drain->vms_n, places);
-	for (size_t i = 0; i < drain->vms_n; i++)
-		lacks_room |= !places[i].node &&
-			      !is_stopped_anyway(state_vm(core->state, places[i].vm));
-	for (size_t i = 0; lacks_room && i < drain->vms_n; i++)
-		if (!is_stopped_anyway(drain->vms[i].vm))
-			drain->vms[n++] = drain->vms[i];
-	if (!lacks_room || n == drain->vms_n)
-		return;
-	drain->vms_n = n;
-	place_evacuees(core->state, &core->loads, core->standing.ready_nodes, drain->vms, n,
-		       places);
-}
-
 static void send_all(struct core *core, struct drain *drain, struct update *update)
 {
 	struct placement_request *places = mem_new_array(struct placement_request, drain->vms_n);
 
 	if (drain->vms_n)
-		find_places(core, drain, places);
+		place_evacuees(core->state, &core->loads, core->standing.ready_nodes, drain->vms,
+			       drain->vms_n, places);
 	for (size_t i = 0; i < drain->vms_n; i++) {
 		const Wire__Vm *vm = state_vm(core->state, places[i].vm);
 		struct evacuee *evacuee = evacuee_of(core, drain, vm->id);

@@ -50,7 +50,7 @@ struct scene {
 		const char *hyperv;	/* its element */
 		const char *disk;	/* a second one */
 		unsigned next_mib;	/* a pending edit gives it so much */
-		bool stops;		/* drain=stop */
+		Wire__Vm__Drain drain;
 		uint32_t queued_to;
 		bool is_flat;		/* it last ran without the base that its record names */
 	} vms[VMS_MAX + 1];
@@ -160,7 +160,7 @@ static void load_scene_vm(struct core *core, const struct scene *scene, size_t i
 	}
 	queued.to = of->queued_to;
 	vm.queued = queued.to ? &queued : NULL;
-	vm.drain = of->stops ? WIRE__VM__DRAIN__STOP : WIRE__VM__DRAIN__LIVE;
+	vm.drain = of->drain;
 	vm.id = FIRST_VM + i;
 	vm.name = name;
 	vm.xml = xml;
@@ -635,7 +635,7 @@ static void test_all_agree(void)
 }
 
 /* Returns how many VMs get a target when n1 is drained. */
-static unsigned compare_drains(struct scene scene, uint64_t seed)
+static unsigned compare_drains(struct scene scene, bool shutdown, uint64_t seed)
 {
 	struct plan_query query = { .kind = PLANNING_DRAIN, .nodes = plan_bit(1) };
 	struct placement_request places[VMS_MAX];
@@ -648,7 +648,7 @@ static unsigned compare_drains(struct scene scene, uint64_t seed)
 
 	stage_set(&stage, &scene);
 	model = model_of(&stage, NULL);
-	cluster_model_for_drain(model, query.nodes, false);
+	cluster_model_for_drain(model, query.nodes, shutdown);
 	plan_query_run(model, &query);
 	for (size_t i = 0; i < query.plan.steps_n; i++)
 		planned[model->cluster.vms[query.plan.steps[i].vm].vm - FIRST_VM] =
@@ -658,10 +658,15 @@ static unsigned compare_drains(struct scene scene, uint64_t seed)
 	stage_free(&stage);
 	scene.drained = 1;
 	stage_set(&stage, &scene);
-	for (size_t i = 0; scene.vms[i].node; i++)
-		if (vm_at(&stage, i)->owner == 1)
-			leaving[n++] =
-				(struct evicted_vm){ vm_at(&stage, i), vm_at(&stage, i)->drain };
+	for (size_t i = 0; scene.vms[i].node; i++) {
+		const Wire__Vm *vm = vm_at(&stage, i);
+		bool stays = vm->drain == WIRE__VM__DRAIN__LEAVE;
+
+		if (vm->owner == 1 && (shutdown || !stays))
+			leaving[n++] = (struct evicted_vm){
+				vm, stays ? WIRE__VM__DRAIN__STOP : vm->drain
+			};
+	}
 	if (n)
 		place_evacuees(stage.source.state, NULL, stage.judge.ready, leaving, n, places);
 	for (size_t i = 0; i < n; i++) {
@@ -683,12 +688,15 @@ static void test_drain_as_planned(void)
 		struct scene scene = random_scene(&rng);
 
 		for (struct scene_vm *vm = scene.vms; vm->node; vm++) {
-			vm->stops = !rng_below(&rng, 4);
+			vm->drain = rng_below(&rng, 2)	 ? WIRE__VM__DRAIN__LIVE
+				    : rng_below(&rng, 2) ? WIRE__VM__DRAIN__STOP
+							 : WIRE__VM__DRAIN__LEAVE;
 			vm->next_mib = rng_below(&rng, 4) ? 0 : 256U << rng_below(&rng, 5);
 			if (vm->node != 1 && !vm->is_off && !rng_below(&rng, 4))
 				vm->queued_to = vm->node == 2 ? 3 : 2;
 		}
-		moved += compare_drains(scene, seed);
+		moved += compare_drains(scene, false, seed);
+		compare_drains(scene, true, seed);
 	}
 	CU_ASSERT(moved > SEEDS / 2);
 }
