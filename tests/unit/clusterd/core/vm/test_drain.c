@@ -551,6 +551,23 @@ static void test_failback_never_left(void)
 	world_free(world);
 }
 
+static void test_stopped_at_home_has_not_left(void)
+{
+	struct world *world = world_with_six();
+
+	raise_level(world);
+	world_fail_moves(world, "no way");
+	drain(world, 1, 0);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->away_from, 1);
+	world_want(world, "a", WIRE__VM__WANTED__STOPPED);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->owner, 0);
+	CU_ASSERT_STRING_EQUAL(resume(world, 1, false), "");
+	CU_ASSERT_STRING_EQUAL(world_verdict(world)->warning, "");
+	world_free(world);
+}
+
 static void test_failback_drained_again(void)
 {
 	struct world *world = world_in_flight(false, true);
@@ -813,6 +830,7 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "second_thought", test_second_thought }, { "through_two", test_through_two },
 	  { "failback_in_flight", test_failback_in_flight },
 	  { "failback_never_left", test_failback_never_left },
+	  { "stopped_at_home_has_not_left", test_stopped_at_home_has_not_left },
 	  { "failback_drained_again", test_failback_drained_again },
 	  { "failback_withdrawn", test_failback_withdrawn },
 	  { "failback_refused_on_arrival", test_failback_refused_on_arrival },
