@@ -83,7 +83,8 @@ function summary(vm, whole) {
   const reach = detail({ do: "reach", name: vm.name }, `${vm.owner_name} ${every(30)}`);
   return [h("div.grid",
     card("Facts", null, facts({
-      "Node": VM_COLUMNS.Node(vm), "Since": when(whole.since_ms), "Memory": mib(vm.memory_mib), "Processor": VM_COLUMNS.Processor(vm),
+      "Node": VM_COLUMNS.Node(vm), "Since": vm.state !== "paused" && when(whole.since_ms),
+      "Memory": mib(vm.memory_mib), "Processor": VM_COLUMNS.Processor(vm),
       "Failover": whole.protected.ok ? "starts elsewhere if its node fails" : whole.protected.reason, "Priority": whole.priority,
       "Rules": ["apart", "together", "spread", "near"].filter(key => whole[key]).map(key => `${key}: ${whole[key]}`).join("; "),
       "On power loss": powerLoss && h("details", h("summary", "not protected"), powerLoss),
