@@ -8,5 +8,5 @@
 done_ make -C "$LAB_BUILD" tests/bench/core tests/sim/sim
 measure "$LAB_BUILD/tests/bench/core"
 has_figures d
-measure "$LAB_BUILD/tests/sim/sim" --json
+measure "$LAB_BUILD/tests/sim/sim" --json --nodes 3
 has_figures d

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: none
 # set: bench
+# setup: extra
 # limit: 900
 . "$lab_home/lib/bench.sh"
 done_ make -C "$LAB_BUILD" tests/bench/day
