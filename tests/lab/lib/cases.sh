@@ -14,7 +14,7 @@
 
 readonly sets='core machines more long storage bench'
 # A turn has one in so many cases of the set more, and so many other cases that can run side by side.
-readonly more_turns=3 long_in_turn=3
+readonly more_turns=5 long_in_turn=3
 
 cases() { basename -s .sh "$lab_home"/cases/*/*.sh | LC_ALL=C sort; }
 header() { sed -n "1,12s/^# $2: //p" "$lab_home"/cases/*/"$1.sh"; } # CASE KEY
