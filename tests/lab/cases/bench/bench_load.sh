@@ -5,5 +5,6 @@
 # set: bench
 # limit: 900
 . "$lab_home/lib/bench.sh"
-bench load --guests 4 --seconds 15
+# The agent reports the load once a minute.
+bench load --guests 4 --seconds 60
 has_figures 'd["reports"], d["guests"]'
