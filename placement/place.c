@@ -234,23 +234,23 @@ static void place_at_once(struct assignment *assignment, const struct placement_
 	vm_groups_free(&job.units);
 }
 
-/* Whether a VM that could keep running gets no place if all are placed at once. */
-static bool costs_a_guest(const struct assignment *assignment,
-			  const struct placement_place *restart)
+/* How many of these VMs could keep running, and would get no place. */
+static size_t guests_without_place(const struct assignment *assignment,
+				   const struct placement_place *restart)
 {
 	struct assignment *trial = assignment_new(assignment->of);
 	struct plan plan = { 0 };
-	bool costs = false;
+	size_t n = 0;
 
 	for (uint32_t v = 0; v < assignment->of->vms_n; v++)
 		assignment_set(trial, v, assignment->on[v]);
 	trial->nodes = assignment->nodes;
 	place_at_once(trial, restart, &plan);
 	for (size_t i = 0; i < plan.unplaced_n; i++)
-		costs |= !assignment->of->vms[plan.unplaced[i]].is_stopped_anyway;
+		n += !assignment->of->vms[plan.unplaced[i]].is_stopped_anyway;
 	plan_free(&plan);
 	assignment_free(trial);
-	return costs;
+	return n;
 }
 
 /* Writes the chosen VMs to ret_vms, which has room for all. */
@@ -274,7 +274,9 @@ void placement_place_plan(struct assignment *assignment, const struct placement_
 	uint32_t *vms = mem_new_array(uint32_t, restart->vms_n);
 	struct placement_place part = part_of(assignment, restart, false, vms);
 
-	if (part.vms_n == restart->vms_n || !costs_a_guest(assignment, restart)) {
+	/* Two passes part VMs that must be together, and pack worse, so they need a gain. */
+	if (part.vms_n == restart->vms_n ||
+	    guests_without_place(assignment, restart) <= guests_without_place(assignment, &part)) {
 		place_at_once(assignment, restart, plan);
 	} else {
 		place_at_once(assignment, &part, plan);

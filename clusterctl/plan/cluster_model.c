@@ -125,6 +125,10 @@ void cluster_model_for_drain(struct cluster_model *snapshot, uint64_t nodes, boo
 			snapshot->drains[i] = SNAPSHOT_STOP;
 			vms[i].is_stopped_anyway = true;
 		}
+		if (snapshot->drains[i] == SNAPSHOT_STOP && !guest->may_stop) {
+			snapshot->drains[i] = SNAPSHOT_LIVE;
+			vms[i].moves = 0;
+		}
 		if (snapshot->drains[i] == SNAPSHOT_STOP)
 			vms[i].moves = vms[i].starts;
 		if (vms[i].moves & ~guest->avoided & ~vms[i].on)

@@ -43,6 +43,7 @@ struct cluster_model {
 		int64_t now[PLAN_RESOURCES];	/* it takes until its next start, … */
 		int64_t next[PLAN_RESOURCES];	/* … and from then on */
 		uint64_t queued_to, avoided;
+		bool may_stop;			/* for a shutdown of its node */
 	} *guests;
 	bool *stays;				/* the same: balance=no */
 	/* MiB/s from one node to the other; 0: not known. */

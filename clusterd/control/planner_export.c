@@ -302,6 +302,8 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 		json_object_set_new(json, "bound", json_true());
 	if (is_stranded(state, vm))
 		json_object_set_new(json, "stranded", json_true());
+	if (vm->unmanaged && drain == WIRE__VM__DRAIN__LEAVE)
+		json_object_set_new(json, "may_stop", json_false());
 	if (unknown)
 		json_object_set_new(json, "unknown", node_names_json(state, unknown));
 	if (vm->no_balance)

@@ -431,7 +431,21 @@ static void test_shutdown(void)
 	cluster_model_free(snapshot);
 }
 
+static void test_shutdown_of_unmanaged(void)
+{
+	static const char text[] = B("\"node\":\"n1\",\"drain\":\"leave\",\"may_stop\":false");
+	char why[SNAPSHOT_WHY_SIZE];
+	struct cluster_model *snapshot = load(text, sizeof(text) - 1, why);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(snapshot);
+	cluster_model_for_drain(snapshot, 0, true);
+	CU_ASSERT_NOT_EQUAL(snapshot->cluster.vms[1].starts, 0);
+	CU_ASSERT_EQUAL(snapshot->cluster.vms[1].moves, 0);
+	cluster_model_free(snapshot);
+}
+
 UNIT_MAIN("clusterctl/plan/cluster_model", { "shutdown", test_shutdown },
+	  { "shutdown of unmanaged", test_shutdown_of_unmanaged },
 	  { "refused", test_refused }, { "no-json", test_no_json },
 	  { "too-much", test_too_much },
 	  { "too many members", test_too_many_members }, { "too large", test_too_large },

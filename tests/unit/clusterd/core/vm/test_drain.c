@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
@@ -726,6 +727,37 @@ static void test_shutdown_prefers_live(void)
 	world_free(world);
 }
 
+/* A VM that can go nowhere is no reason to place the partners one after the other. */
+static void test_shutdown_keeps_partners(void)
+{
+	static const char *const names[] = { "leaves", "moves", "bound" };
+	struct world *world = world_new(3);
+	struct evicted_vm leaving[3];
+	struct placement_request places[3];
+	unsigned placed = 0;
+
+	for (size_t i = 0; i < 3; i++) {
+		world_add_vm(world, names[i], 512);
+		world_settle(world, 3000);
+		if (world_runs(world, names[i]) != 1)
+			world_move(world, names[i], 1, WIRE__VM_MOVE__HOW__LIVE);
+		world_settle(world, 30000);
+	}
+	world_set(world, "leaves", "drain", "leave");
+	world_set(world, "leaves", "together", "x");
+	world_set(world, "moves", "together", "x");
+	world_set(world, "bound", "owners", "n1");
+	for (size_t i = 0; i < 3; i++)
+		leaving[i] = (struct evicted_vm){
+			world_vm(world, names[i]), i ? WIRE__VM__DRAIN__LIVE : WIRE__VM__DRAIN__STOP
+		};
+	place_evacuees(state_of(world), NULL, 7, leaving, 3, places);
+	for (size_t i = 0; i < 3; i++)
+		placed += places[i].node != 0;
+	CU_ASSERT_EQUAL(placed, 2);
+	world_free(world);
+}
+
 static void test_no_turn_to_quick(void)
 {
 	struct world *world = world_with_six();
@@ -840,6 +872,7 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "stop_without_way_on", test_stop_without_way_on },
 	  { "stop_keeps_its_target", test_stop_keeps_its_target },
 	  { "shutdown_prefers_live", test_shutdown_prefers_live },
+	  { "shutdown_keeps_partners", test_shutdown_keeps_partners },
 	  { "no_turn_to_quick", test_no_turn_to_quick }, { "saved_returns", test_saved_returns },
 	  { "lost_is_no_success", test_lost_is_no_success },
 	  { "ended_on_the_way", test_ended_on_the_way },
