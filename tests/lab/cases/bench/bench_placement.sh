@@ -6,6 +6,7 @@
 # setup: extra
 # limit: 900
 . "$lab_home/lib/bench.sh"
+/usr/bin/python3 -c 'import scipy' || skip "needs apt install python3-scipy"
 done_ make -C "$LAB_BUILD" tests/bench/day
 # The part "peers" would install Pacemaker, which clusterctl validate rightly objects to.
 for what in 'speed --nodes 8 --vms 200 --runs 1' 'exact -n 20' 'day -n 1'; do
