@@ -41,6 +41,9 @@ need_programs() {
 	((${#packages[@]} == 0)) || skip "needs apt install ${packages[*]}"
 }
 
+# For a guest that has no system: where there is no KVM, the type kvm is refused.
+domain_type() { [[ -c /dev/kvm ]] && echo kvm || echo qemu; }
+
 # until_true WHAT COMMAND...: waits until the command succeeds. A failure reports its last output.
 until_true() {
 	local what=$1 end=$((SECONDS + limit_s)) looks=0 last begun_us pause_us

@@ -12,7 +12,7 @@ in_seed() { isoinfo -R -x "/$2" -i "$shared/$1/cloud-init.iso"; }
 identity() { vm_of "$1" 'd["uuid"] + " " + d["essence"]["nics"][0]["mac"]' | tr ' ' '\n'; }
 
 done_ ctl vm add - --disk shared:1M --stopped --set priority=low <<-END
-	<domain type='kvm'><name>gold</name><memory unit='MiB'>32</memory>
+	<domain type='$(domain_type)'><name>gold</name><memory unit='MiB'>32</memory>
 	<os><type arch='x86_64' machine='pc'>hvm</type></os>
 	<devices><interface type='user'><model type='virtio'/></interface></devices></domain>
 END

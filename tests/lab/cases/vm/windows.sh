@@ -5,8 +5,6 @@
 # The guests have no system, so that they hear no power button.
 need_programs swtpm:swtpm swtpm_setup:swtpm-tools
 guests+=(desk slow)
-kind=kvm
-[[ -c /dev/kvm ]] || kind=qemu
 is_overdue() { [[ $(vm_of slow 'd["state"] == "stopping" and d.get("overdue")') == true ]]; }
 genid_of() {
 	lab exec "$(owner "$1")" virsh qemu-monitor-command "$1" \
@@ -26,7 +24,7 @@ done_ ctl vm remove desk --with-disks
 
 note "it is reported, and a start takes the stop back"
 done_ ctl vm add - --os windows --disk shared:1M --set stop_timeout=1s <<-END
-	<domain type='$kind'><name>slow</name><memory unit='MiB'>32</memory><genid/>
+	<domain type='$(domain_type)'><name>slow</name><memory unit='MiB'>32</memory><genid/>
 	<os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features></domain>
 END
 node=$(owner slow) genid=$(genid_of slow)
