@@ -9,12 +9,14 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/bridges.h"
 #include "clusterctl/site/copies.h"
+#include "peer/visit.h"
 #include "process/clock.h"
 
 enum {
 	OBSTACLE_MS = 45000,	/* the record lags behind the line by some greetings */
 	BUSY_TRIES = 200,	/* the VM may be busy with something else than a job */
 	FAILURES_MIN = 2,	/* a try from before the line was mended may fail yet */
+	NAME_TRIES = 3,		/* the peer may have used the next name, too */
 };
 
 json_t *replicas_of(const json_t *vm)
@@ -241,7 +243,7 @@ static bool await_arrival(struct ctl *ctl, const char *name, json_t **vm, const 
 	return false;
 }
 
-bool replica_sync(struct ctl *ctl, json_t **vm, const char *peer, struct ctl_error *ret_error)
+static bool sync_once(struct ctl *ctl, json_t **vm, const char *peer, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *name = mem_strdup(field_text(*vm, "name"));
 	_cleanup_(json_decrefp) json_t *replicas = json_incref(replicas_of(*vm));
@@ -257,4 +259,18 @@ bool replica_sync(struct ctl *ctl, json_t **vm, const char *peer, struct ctl_err
 	if (ctl->live)
 		fprintf(stderr, "\033[K");
 	return ok;
+}
+
+/*
+ * A point is named by its minute and its job. Each site counts its own jobs, so if both have run
+ * the VM, the peer may have made a point of the same name. Only another point can get through then.
+ */
+bool replica_sync(struct ctl *ctl, json_t **vm, const char *peer, struct ctl_error *ret_error)
+{
+	for (unsigned tries = 1; !sync_once(ctl, vm, peer, ret_error); tries++) {
+		if (tries == NAME_TRIES || !strstr(ret_error->text, PEER_NAME_TAKEN))
+			return false;
+		ctl_error_free(ret_error);
+	}
+	return true;
 }

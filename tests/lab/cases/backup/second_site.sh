@@ -51,6 +51,21 @@ done_ ctl replica add $name --to "$peer" --every 1m
 until_true "the first point has arrived" has_sent_since 0
 has_true_point near far "$low"
 
+note "the far site has something else with the name of a new point"
+until_true "no point is being made" is_tidy $name
+point=$(newest_point)
+lab line cut
+ctl replica sync $name >"$scratch/sync" 2>&1 &
+syncing=$!
+has_newer_point() { [[ $(newest_point) != "$point" ]]; }
+until_true "the point is made" has_newer_point
+namesake=$far_store/$(newest_point)
+mkdir "$namesake"
+lab line join
+wait $syncing || fail "the sync has failed: $(<"$scratch/sync")"
+rmdir "$namesake"
+has_true_point near far "$low"
+
 note "a test at the far site"
 point=$(far newest_point)
 step=$(far step_in "$point")
