@@ -430,6 +430,7 @@ static void prefer_node(struct plan_vm *vm, uint32_t node)
 	vm->preferred[0] = node;
 }
 
+/* evacuees: the VM is among them, or they are NULL. */
 static void explain_unplaced(const struct state *state, const struct node_usage *layout,
 			     struct assignment *assignment, uint64_t ready, uint32_t at,
 			     const struct evicted_vm *evacuees, struct placement_request *place)
