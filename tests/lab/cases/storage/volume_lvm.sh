@@ -13,7 +13,7 @@ active() { lab exec "$1" sh -c 'ls /dev/mapper | grep -c disk || true'; } # NODE
 prepare_nodes n1 n2
 add_volume data1 --driver lvm
 refused 1 'no files' ctl vm add thin --disk data1:16M,format=qcow2
-refused 1 'has .* left' ctl vm add large --disk data1:2G
+refused 1 'has .* free, and 2 GiB is needed' ctl vm add large --disk data1:2G
 add_on_volume $name data1 n2
 one_boot=$(boot $name)
 equal "its disks" "$name/vda.raw=there" "$(disks)"
