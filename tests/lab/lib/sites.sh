@@ -94,11 +94,3 @@ kill_site() {
 		lab kill "$node" || ! is_on "$node"
 	done
 }
-
-# A node that has outlived another may have begun to fence that, and finishes it after the boot.
-boot_site() { until_true "all are up" all_are_on_and_up; }
-all_are_on_and_up() {
-	local node
-	for node in $(nodes); do lab start "$node"; done
-	all_up
-}

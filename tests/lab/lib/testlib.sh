@@ -390,6 +390,19 @@ all_up() {
 	[[ $(ctl node list --json | field 'all(n["state"] == "up" and n["ready"] and n["facts"]["agent_ok"] for n in d)') == true ]]
 }
 
+# A node that has outlived another may have begun to fence that, and finishes it after the boot.
+boot_all() { until_true "all are up" all_are_on_and_up; }
+all_are_on_and_up() {
+	local node
+	for node in $(nodes); do lab start "$node"; done
+	all_up
+}
+
+power_cycle() { # NODE
+	lab kill "$1" || ! is_on "$1"
+	boot_all
+}
+
 agents_ok() { [[ $(ctl node list --json | field 'all(n["facts"]["agent_ok"] for n in d)') == true ]]; }
 no_vm() { [[ $(ctl vm list --json | field 'len(d)') == 0 ]]; }
 nothing_under_way() {

@@ -114,7 +114,7 @@ note "its site dies, and comes back after the failover"
 far kill_site
 near fail_over
 boots=$(far step_boots)
-far boot_site
+far boot_all
 until_true "the far site has given it up" far site_is away
 near steps_on
 far steps_catch_up

@@ -92,6 +92,6 @@ far point_is_between "$point" "${checked[$shown]}" "$(last_step)"
 far fail_over
 note "$cuts cuts, $amid of them before the point had arrived; ${#checked[@]} points, all true"
 
-boot_site
+boot_all
 until_true "the source has given it up" site_is away
 far case_end

@@ -31,8 +31,6 @@ equal "proofs of death" 0 "$(count_events fence.proven-off)"
 note "it comes back, and gets the volume when it has booted"
 lab bmc n3 join
 lab join n3
-if is_on n3; then lab kill n3; fi
-lab start n3
-until_true "all are up" all_up
+power_cycle n3
 until_true "n3 reaches it again" access_is data1 n3 direct
 remove_volume data1 $name

@@ -43,8 +43,6 @@ before volume.cut-off volume=data1 node=n2 -- vm.was-on "vm $name" node=n2
 
 note "with its paths it has the volume again when it has booted"
 lab join-storage n2
-if is_on n2; then lab kill n2; fi
-lab start n2
-until_true "both are up" all_up
+power_cycle n2
 until_true "n2 reaches it again" access_is data1 n2 direct
 remove_volume data1 $name

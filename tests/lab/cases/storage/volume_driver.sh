@@ -62,6 +62,4 @@ done_ volume n1 unmount
 done_ volume n1 detach
 
 note "what n2 has mounted is dead until it boots"
-if is_on n2; then lab kill n2; fi
-lab start n2
-until_true "both are up" all_up
+power_cycle n2
