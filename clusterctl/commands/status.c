@@ -31,7 +31,7 @@ static const struct cli_command commands[] = {
 		.words = "report",
 		.args = { { "INCIDENT", CLI_INCIDENT, CLI_OPTIONAL } },
 		.options = {
-			{ "since", "TIME", "begin then: 30m ago, at 14:00 or on a date", CLI_TIME },
+			{ "since", "TIME", "begin then, like 30m, 14:00 or a date", CLI_TIME },
 			{ "until", "TIME", "end then (default now)", CLI_TIME },
 			{ "output", "FILE", "the archive (default clusterd-report-DATE.tar.gz)",
 			  CLI_FILE },

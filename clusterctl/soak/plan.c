@@ -319,7 +319,8 @@ json_t *soak_plan_describe(const struct soak_plan *plan)
 		SAY("One more, with %d MiB, boots %s; its writes and pauses are not checked.",
 		    SOAK_ISO_MIB, plan->iso);
 	if (soak_plan_pairs(plan))
-		SAY("They move over all %lld pairs of nodes, then one every %s until %s are over.",
+		SAY("They move over all %lld pairs of nodes, however long that takes, then one "
+		    "every %s until %s are over.",
 		    soak_plan_pairs(plan), TIME(plan->move_every_ms), TIME(plan->for_ms));
 	else
 		SAY("Only one node takes part, so moves are NOT TESTED. The soak lasts %s.",

@@ -71,8 +71,8 @@ int soak_record_show(struct ctl *ctl, json_t *record)
 		return EXIT_FAILED;
 	ctl->silent = true;
 	if (!runs && !field_true(record, "cleaned"))
-		ctl_say("It reports no more, and its guests may be left: clusterctl validate "
-			"guests stop removes them");
+		ctl_say("It reports no more, and its guests may be left. If they do not go within "
+			"a few minutes, clusterctl validate guests stop removes them");
 	if (runs && !ctl->json && !FIGURE("writes"))
 		ctl_say("The guests have not written yet. If the nodes are VMs themselves and it "
 			"stays so, stop the soak and try --emulated");

@@ -29,7 +29,8 @@ void soak_fault(struct soak *soak, const char *format, ...)
 		return;
 	ctl_say("Fault: %s", text);
 	finding = table_clean(text);
-	finding[strnlen(finding, FINDING_BYTES)] = '\0';
+	if (strlen(finding) > FINDING_BYTES)
+		memcpy(finding + wire_text_fit(finding, FINDING_BYTES - 3), "...", sizeof("..."));
 	wire_text_repair(finding);
 	if (soak->faults++ < FINDINGS_MAX)
 		json_array_append_new(soak->findings, json_string(finding));
