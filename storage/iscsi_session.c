@@ -22,12 +22,14 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "messages/volume.h"
+#include "process/clock.h"
 #include "process/run.h"
 #include "storage/lun_device.h"
 
 enum {
 	CALL_MS = 30000,
 	CONNECT_MS = 1000,
+	STALE_LOCK_S = 30, /* open-iscsi itself waits no longer for its lock */
 	SCAN_MS = 5000, /* from the login to the disk */
 	RECORD_MAX = 64 * 1024,
 	FRESH_SIZE = 40,
@@ -99,6 +101,21 @@ static void argv_add_node(struct argv *argv, const struct iscsi_place *place, co
 {
 	argv_add_all(argv, place->iscsiadm ? place->iscsiadm : "/usr/sbin/iscsiadm", "-m", "node",
 		     "-T", target, "-p", portal, NULL);
+}
+
+/*
+ * open-iscsi's lock is a hard link, which stays if iscsiadm is killed, as at a deadline or at the
+ * end of its agent. No login would work then until the node boots. A live holder needs the lock for
+ * milliseconds, and to link a file sets its ctime.
+ */
+static void remove_stale_lock(const char *root)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/run/lock/iscsi/lock.write", root);
+	struct stat st;
+
+	if (lstat(path, &st) == 0 &&
+	    llabs((long long)(clock_wall_ms() / 1000) - st.st_ctime) >= STALE_LOCK_S)
+		unlink(path);
 }
 
 /* fine: another exit status that counts as success. */
@@ -559,6 +576,7 @@ int iscsi_login(const struct iscsi_place *place, const struct volume_iscsi *iscs
 		return r;
 	*why = '\0';
 	remove_fresh(place->root, iscsi->target);
+	remove_stale_lock(place->root);
 	iscsi_list(place, &sessions, &n);
 	for (size_t i = 0; i < iscsi->portals_n; i++) {
 		if (session_by(sessions, n, iscsi->target, iscsi->portals[i])) {
@@ -592,6 +610,7 @@ int iscsi_logout(const struct iscsi_place *place, const struct volume_iscsi *isc
 	if (r < 0)
 		return r;
 	remove_fresh(place->root, iscsi->target);
+	remove_stale_lock(place->root);
 	for (size_t i = 0; i < iscsi->portals_n; i++) {
 		_cleanup_(argv_free) struct argv out = { 0 }, forget = { 0 };
 
@@ -616,6 +635,7 @@ int iscsi_rescan(const struct iscsi_place *place, const struct volume_iscsi *isc
 {
 	int r = iscsi_target_check(iscsi, why, VOLUME_WHY_SIZE), worst = 0;
 
+	remove_stale_lock(place->root);
 	for (size_t i = 0; r == 0 && i < iscsi->portals_n; i++) {
 		_cleanup_(argv_free) struct argv argv = { 0 };
 		int failed;

@@ -20,7 +20,7 @@ enum { ISCSI_SESSIONS_MAX = 256 };
 
 /* The place of files and programs; { "", NULL } is this machine. For tests. */
 struct iscsi_place {
-	const char *root; /* above /sys, /etc/iscsi and /var/lib/iscsi */
+	const char *root; /* above /sys, /run, /etc/iscsi and /var/lib/iscsi */
 	const char *iscsiadm;
 };
 

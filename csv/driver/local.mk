@@ -81,6 +81,7 @@ unit_tests += \
 	tests/unit/csv/driver/test_tgtd \
 	tests/unit/csv/driver/test_existing \
 	tests/unit/csv/driver/test_mailbox
+tests_unit_storage_test_iscsi_session_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_wall_ms
 
 # udev's rules, against those of this machine's dmsetup.
 checkers += tests/agents/check-udev

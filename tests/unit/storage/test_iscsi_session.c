@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -113,6 +114,36 @@ static void test_login(void)
 	snprintf(record, sizeof(record), "%s/etc/iscsi/nodes/%s/10.0.0.1,3260", stage.root, target);
 	CU_ASSERT_EQUAL_FATAL(stat(record, &st), 0);
 	CU_ASSERT_EQUAL(st.st_mode & 0777, 0600);
+	fake_root_remove(stage.root);
+}
+
+static time_t later_s;
+
+uint64_t __wrap_clock_wall_ms(void);
+uint64_t __wrap_clock_wall_ms(void)
+{
+	return (uint64_t)(time(NULL) + later_s) * 1000;
+}
+
+/* A killed iscsiadm has left its lock. The clock may have been set back since. */
+static void test_stale_lock(void)
+{
+	static const time_t ages_s[] = { -3600, 0, 3600 };
+	char why[VOLUME_WHY_SIZE];
+	struct stage stage;
+
+	stage_make(&stage);
+	for (size_t i = 0; i < 3 * ARRAY_SIZE(ages_s); i++) {
+		_cleanup_(freep) char *lock = NULL;
+
+		later_s = ages_s[i / 3];
+		fake_root_put(stage.root, "run/lock/iscsi/lock.write", "held");
+		CU_ASSERT_EQUAL(i % 3 == 0   ? iscsi_login(&stage.place, &way, 60, why)
+				: i % 3 == 1 ? iscsi_rescan(&stage.place, &way, why)
+					     : iscsi_logout(&stage.place, &way, why), 0);
+		lock = text_of(&stage, "run/lock/iscsi/lock.write");
+		CU_ASSERT_STRING_EQUAL(lock, later_s ? "" : "held");
+	}
 	fake_root_remove(stage.root);
 }
 
@@ -342,7 +373,7 @@ static void test_wwid(void)
 
 UNIT_MAIN("storage/iscsi_session", { "login", test_login },
 	  { "moved records", test_moved_records }, { "exit codes", test_exits },
-	  { "no password", test_no_password },
+	  { "no password", test_no_password }, { "stale lock", test_stale_lock },
 	  { "answers", test_answers }, { "login again", test_again },
 	  { "logout", test_logout }, { "leaves no password", test_leaves_no_password },
 	  { "refused", test_refused }, { "record", test_record },

@@ -11,6 +11,8 @@ has_disks() { disks | tee /dev/stderr | grep -x "$1" >/dev/null; }
 active() { lab exec "$1" sh -c 'ls /dev/mapper | grep -c disk || true'; } # NODE
 
 prepare_nodes n1 n2
+# An iscsiadm that was killed leaves its lock.
+done_ lab exec n2 sh -c 'cd /run/lock/iscsi && touch lock && ln lock lock.write'
 add_volume data1 --driver lvm
 refused 1 'no files' ctl vm add thin --disk data1:16M,format=qcow2
 refused 1 'has .* free, and 2 GiB is needed' ctl vm add large --disk data1:2G
