@@ -262,13 +262,13 @@ start_emulated() { # NAME
 }
 
 # The firmware's shell ends a line with a carriage return, and needs time for each line. It drops input until it
-# is up, so callers must retry.
+# is up, so callers must retry. In a whole machine its answer alone may take half a minute.
 ask_shell() { # NAME PATTERN COMMAND...
 	local command console=("$LAB_BUILD/clusterctl/clusterctl" vm console "$1" --force)
 	for command in "${@:3}"; do
 		printf '\r%s\r' "$command"
 		sleep 2
-	done | { lab exec "$via" timeout 10 "${console[@]}" 2>&1 || true; } | grep -ao -- "$2"
+	done | { lab exec "$via" timeout $((limit_s / 10)) "${console[@]}" 2>&1 || true; } | grep -ao -- "$2"
 }
 has_shell() { ask_shell "$1" 'Shell>' ''; }
 
