@@ -265,10 +265,13 @@ start_emulated() { # NAME
 # is up, so callers must retry. In a whole machine its answer alone may take half a minute.
 ask_shell() { # NAME PATTERN COMMAND...
 	local command console=("$LAB_BUILD/clusterctl/clusterctl" vm console "$1" --force)
-	for command in "${@:3}"; do
-		printf '\r%s\r' "$command"
-		sleep 2
-	done | { lab exec "$via" timeout $((limit_s / 10)) "${console[@]}" 2>&1 || true; } | grep -ao -- "$2"
+	grep -aom1 -- "$2" < <(
+		exec 2>&1
+		for command in "${@:3}"; do
+			printf '\r%s\r' "$command"
+			sleep 2
+		done | lab exec "$via" timeout $((limit_s / 10)) "${console[@]}"
+	)
 }
 has_shell() { ask_shell "$1" 'Shell>' ''; }
 
