@@ -32,7 +32,6 @@ enum {
 	DROPS_MAX = POOL_STUCK_MAX / 2, /* they are asked for again and again, and may all hang */
 	GONE_MS = 10000,
 	START_MS = 120000, /* for the destination's QEMU, if an older daemon does not say */
-	LOOK_MS = 1000, /* for a look of another thread to end */
 	LOCK_MS = 20,   /* a look that takes longer is held up by libvirt */
 	STOOD_TRIES = 30, /* of 1 ms: the standstill watcher lags only by its events */
 	CLOSING_MS = 35000, /* a libvirtd that ends takes 30 s at most for what it has begun */
@@ -75,7 +74,7 @@ static struct guest_state look_how_it_stands(struct request *request,
 	struct guest *guest = request->guest;
 	struct guest_state guest_state = { 0 };
 
-	if (guest_lock(guest, LOOK_MS) < 0) {
+	if (guest_lock(guest, VM_LOOK_MS) < 0) {
 		guest_state.held = true;
 		return guest_state;
 	}
@@ -472,7 +471,7 @@ static void note_failed(struct request *request, struct libvirt_connection *link
 {
 	struct guest *guest = request->guest;
 
-	if (guest_lock(guest, LOOK_MS) < 0)
+	if (guest_lock(guest, VM_LOOK_MS) < 0)
 		return;
 	guest_look_locked(request->agent, guest, link);
 	guest_mend_disks_locked(request->agent, guest, link);

@@ -350,7 +350,10 @@ void guest_queue_unsure(struct agent *agent)
 
 /* ---------------------------------------------------------------- a Watch */
 
-/* The guest cannot be read: another thread holds it. */
+/*
+ * The guest cannot be read: another thread holds it. That one may find nothing new, and the daemon
+ * does nothing with the guest until it hears more, so a report is owed.
+ */
 static void tell_unknown(struct agent *agent, struct guest *guest)
 {
 	_cleanup_(wire_freep) Wire__DomainNews *news = guest_news_about(agent, guest);
@@ -358,6 +361,8 @@ static void tell_unknown(struct agent *agent, struct guest *guest)
 	news->state = WIRE__DOMAIN_NEWS__STATE__UNKNOWN;
 	wire_set(&news->text, "libvirt hung when it was asked about it");
 	guest_send_news(agent, news);
+	guest->told = false;
+	guest_queue_look(agent, guest, (struct guest_look){ .live = true });
 }
 
 void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,

@@ -113,7 +113,7 @@ struct guest {
 	struct upkeep upkeep; /* has a lock of its own, too */
 
 	/* under order */
-	bool told;
+	atomic_bool told; /* the daemon has heard of last; who cannot get the lock may clear this */
 	struct domain_state last;
 	Wire__VmReport__Cause cause;
 	int present_id; /* libvirt_id of its last life; -1: none */

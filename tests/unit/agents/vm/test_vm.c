@@ -270,6 +270,50 @@ static void test_handed_over(void)
 	end();
 }
 
+static Wire__DomainNews__State hear_state(void)
+{
+	_cleanup_(wire_freep) Wire__AgentNews *news = hear(FRAME_AGENT_NEWS);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(news->domain);
+	return news->domain->state;
+}
+
+/* The daemon does nothing with a guest in an unknown state, so that report must not be the last. */
+static void test_watch_meets_slow_look(void)
+{
+	struct libvirt_connection link = { .uri = "test:///default",
+					   .conn = virConnectOpen("test:///default") };
+	Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
+	char uuid[DOMAIN_UUID_SIZE], byte;
+	struct guest *guest;
+	virDomainPtr domain;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(link.conn);
+	domain = virDomainLookupByName(link.conn, "test");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(domain);
+	virDomainGetUUIDString(domain, uuid);
+	begin();
+	agent.connected = true;
+	ref.uuid = uuid;
+	ref.name = (char *)"test";
+	guest = guest_of(&agent, &ref);
+	guest->look_queued = true; /* this agent has no workers */
+	CU_ASSERT_EQUAL_FATAL(guest_lock(guest, 0), 0);
+	guest_look_locked(&agent, guest, &link);
+	guest_tell_locked(&agent, guest, false);
+	CU_ASSERT_EQUAL(hear_state(), WIRE__DOMAIN_NEWS__STATE__RUNNING);
+	guest_tell_watch(&agent, guest, 9, &link);
+	CU_ASSERT_EQUAL(hear_state(), WIRE__DOMAIN_NEWS__STATE__UNKNOWN);
+	guest_look_locked(&agent, guest, &link);
+	guest_tell_locked(&agent, guest, false);
+	guest_unlock(guest);
+	CU_ASSERT_EQUAL_FATAL(recv(daemon_fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT), 1);
+	CU_ASSERT_EQUAL(hear_state(), WIRE__DOMAIN_NEWS__STATE__RUNNING);
+	virDomainFree(domain);
+	connection_close(&link);
+	end();
+}
+
 /* A listening port counts as ready before any connection is accepted. */
 static void test_ready_connect(void)
 {
@@ -373,6 +417,6 @@ UNIT_MAIN("agents/vm/vm", { "ready connect", test_ready_connect },
 	  { "uuid", test_uuid },
 	  { "start-another", test_start_another }, { "large-xml", test_large_xml },
 	  { "save-given-up", test_save_given_up }, { "handed-over", test_handed_over },
-	  { "slow-start", test_slow_start },
+	  { "slow-start", test_slow_start }, { "watch-meets-slow-look", test_watch_meets_slow_look },
 	  /* The last one: its agent lasts as long as the process. */
 	  { "look-again", test_look_again })
