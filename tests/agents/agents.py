@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Talks to vm agents in the nodes of a lab, for tests that want to see them work on real guests."""
+import contextlib
 import json
 import os
 import subprocess
@@ -35,6 +36,18 @@ class Lab:
         xml = self.command("guest", name, *more)
         uuid = xml.split("<uuid>")[1].split("<")[0]
         return xml, uuid
+
+    def await_ticks(self, name, count):
+        def ticks():
+            with contextlib.suppress(FileNotFoundError), open(f"{self.directory}/ticks/{name}.log", "rb") as log:
+                return log.read().count(b"\n")
+            return 0
+
+        wanted, end = ticks() + count, time.monotonic() + 2 * PATIENCE_S
+        while ticks() < wanted:
+            if time.monotonic() > end:
+                raise TimeoutError(f"{name} does not tick")
+            time.sleep(0.1)
 
     def agent(self, node):
         return Agent(self, node)

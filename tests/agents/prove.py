@@ -20,7 +20,7 @@ FENCE = [{"key": key, "value": value} for key, value in (
 class Guest:
     def __init__(self, lab, name, *more, vm=1):
         self.xml, self.uuid = lab.guest(name, *more)
-        self.name = name
+        self.lab, self.name = lab, name
         self.ref = reference(self.uuid, name, vm)
         self.disks = [{"target": "vda", "source": f"/clusterstorage/disks/{name}.raw",
                        "format": "raw", "kind": "file", "cache": "none"}]
@@ -35,6 +35,11 @@ class Guest:
         reply = self.ask(agent, start={"xml": self.xml, "disks": self.disks, **more})
         expect(reply, "ok", "running")
         return reply
+
+    def boot(self, agent):
+        """A guest that ticks has filled its memory, and soon listens to its power button."""
+        self.start(agent)
+        self.lab.await_ticks(self.name, 20)
 
 
 def expect(reply, code, state=None):
@@ -93,7 +98,7 @@ class Proof:
         expect(guest.ask(a, resume={"verify": True}), "ok", "running")
         expect(guest.ask(a, action={"action": "reset"}), "ok", "running")
         assert "<domain" in guest.ask(a, xml={})["xml"]
-        time.sleep(5)
+        self.lab.await_ticks(guest.name, 20)
         reply = guest.ask(a, stop={"grace_ms": 30000})
         expect(reply, "ok", "absent")
         assert reply["text"].startswith("shut down in"), reply
@@ -112,13 +117,12 @@ class Proof:
         guest = Guest(self.lab, "web1")
         a = self.agent("n1", guest)
         ends = (
-            ("guest-shutdown", 6, ("virsh", "shutdown", "web1")),
-            ("crashed", 1, ("sh", "-c", f"kill -9 $(pgrep -f '[q]emu-system.*{guest.uuid}')")),
-            ("outside", 1, ("virsh", "destroy", "web1")),
+            ("guest-shutdown", ("virsh", "shutdown", "web1")),
+            ("crashed", ("sh", "-c", f"kill -9 $(pgrep -f '[q]emu-system.*{guest.uuid}')")),
+            ("outside", ("virsh", "destroy", "web1")),
         )
-        for cause, ripe_s, command in ends:
-            guest.start(a)
-            time.sleep(ripe_s)
+        for cause, command in ends:
+            guest.boot(a)
             mark = a.mark()
             self.lab.run("n1", *command)
             news = a.news(guest.uuid, "absent", mark)["body"]["domain"]
@@ -220,6 +224,10 @@ class Proof:
         live = a.wait(lambda f: "live" in f["body"].get("domain", {}), mark)
         assert live["body"]["domain"]["live"]["disks"][0]["source"] == f"{disks}/c3.qcow2"
         expect(guest.ask(a, kill={}), "ok", "absent")
+        reply = guest.ask(a, start={"xml": guest.xml, "disks": guest.disks, "last_chain": first["chain"]})
+        expect(reply, "chain-changed", "absent")
+        assert "the guest wrote there last" in reply["text"], reply
+        self.lab.run("n1", "rm", f"{disks}/c3.qcow2")
         guest.start(a, last_chain=first["chain"])
         guest.ask(a, kill={})
         self.lab.run("n1", "qemu-img", "rebase", "-u", "-f", "qcow2", "-F", "qcow2", "-b",
@@ -363,8 +371,7 @@ class Proof:
     def move(self):
         guest = Guest(self.lab, "web1", "96", "tick.interval_ms=10")
         agents = {node: self.agent(node, guest) for node in ("n1", "n2")}
-        guest.start(agents["n1"])
-        time.sleep(4)
+        guest.boot(agents["n1"])
         source, target = "n1", "n2"
         for _ in range(6):
             t = self.live_move(guest, source, target)
@@ -391,8 +398,7 @@ class Proof:
                           "{ type filter hook input priority 0; }'\n")
         try:
             for wait_s, code in ((0, "ok"), (7, "ran-on")):
-                guest.start(a)
-                time.sleep(5)
+                guest.boot(a)
                 source, target = a.mark(), b.mark()
                 request = guest.send(a, migrate=self.migrate("n2"))
                 a.news(guest.uuid, "paused", source)
@@ -436,8 +442,7 @@ class Proof:
                           "nft add table inet late; nft 'add chain inet late in "
                           "{ type filter hook input priority 0; }'\n")
         try:
-            guest.start(a)
-            time.sleep(6)
+            guest.boot(a)
             source, target = a.mark(), b.mark()
             request = guest.send(a, migrate=self.migrate("n2", max_blackout_ms=60000))
             paused = a.news(guest.uuid, "paused", source)
@@ -449,11 +454,9 @@ class Proof:
             over = guest.ask(a, hand_over={"guard_ms": 2000})
             shell.stdin.write("nft flush chain inet late in\n")
             print("   asked at once:", over["code"], over["text"])
-            expect(over, "timeout")
-            time.sleep(1)
-            over = guest.ask(a, hand_over={"guard_ms": 2000})
-            print("   asked again:", over["code"], over["text"])
-            assert over["code"] in ("ok", "absent"), over
+            assert complete["at"] - paused["at"] > 2, "it has not stood still for longer than the guard"
+            # QEMU's locks show that it has not run meanwhile.
+            expect(over, "ok")
             self.handed_over(a, guest, over)
             expect(guest.ask(b, resume={"verify": True}), "ok", "running")
             expect(a.reply(request), "ok", "absent")
@@ -465,8 +468,7 @@ class Proof:
     def move_fails(self):
         guest = Guest(self.lab, "big", "700", "tick.dirty_mb_s=100 tick.wss_mb=400")
         a, b = self.agent("n1", guest), self.agent("n2", guest)
-        guest.start(a)
-        time.sleep(5)
+        guest.boot(a)
         reply = guest.ask(a, migrate=self.migrate("n2", shared_paths=["/clusterstorage/boot"]))
         expect(reply, "refused", "running")
         assert "vda" in reply["text"], reply
@@ -500,8 +502,7 @@ class Proof:
     def agents_restart(self):
         guest = Guest(self.lab, "big", "300", "tick.dirty_mb_s=20 tick.wss_mb=100")
         a, b = self.agent("n1", guest), self.agent("n2", guest)
-        guest.start(a)
-        time.sleep(3)
+        guest.boot(a)
         mark = b.mark()
         guest.send(a, migrate=self.migrate("n2", bandwidth_mib_s=40))
         b.news(guest.uuid, "incoming", mark)
@@ -527,8 +528,7 @@ class Proof:
         guest = Guest(self.lab, "web1")
         a, b = self.agent("n1", guest), self.agent("n2", guest)
         image = f"/clusterstorage/.clusterd/state/{guest.uuid}.1.sav"
-        guest.start(a)
-        time.sleep(3)
+        guest.boot(a)
         save = guest.ask(a, save={"path": image})
         expect(save, "ok", "absent")
         expect(guest.ask(a, save={"path": image}), "ok", "absent")
@@ -561,8 +561,7 @@ class Proof:
         guest = Guest(self.lab, "web1")
         a = self.agent("n1", guest)
         image = f"/clusterstorage/.clusterd/state/{guest.uuid}.7.sav"
-        guest.start(a)
-        time.sleep(3)
+        guest.boot(a)
         pid = self.libvirtd_pid("n1")
         # It is killed when it has declared the image complete, and closes it for the second time; who
         # writes the memory is another process.
@@ -605,16 +604,14 @@ class Proof:
         guest = Guest(self.lab, "web1")
         a, b = self.agent("n1", guest), self.agent("n2", guest)
         image = f"/clusterstorage/.clusterd/state/{guest.uuid}.8.sav"
-        guest.start(a)
-        time.sleep(3)
+        guest.boot(a)
         mark = b.mark()
         request = guest.send(a, migrate=self.migrate("n2"))
         b.news(guest.uuid, "complete", mark)
         a.reply(request)
         expect(guest.ask(b, restore={"path": image}), "failed", "complete")
         expect(guest.ask(b, kill={}), "ok", "absent")
-        guest.start(a)
-        time.sleep(2)
+        guest.boot(a)
         expect(guest.ask(a, save={"path": image}), "ok", "absent")
         for _ in range(2):
             expect(guest.ask(b, restore={"path": image}), "ok", "paused")
@@ -664,7 +661,11 @@ class Proof:
         expect(reply, "failed")
         assert "wrong-secret" not in json.dumps(reply), reply
         assert re.search(r"^n2 +on", self.lab.command("status"), re.M)
-        reply = self.fence_call("n1", "n2", "off-verified", timeout_ms=30)
+        # Before the device is asked, the outcome is still known.
+        expect(self.fence_call("n1", "n2", "off-verified", timeout_ms=30), "failed")
+        self.lab.command("cut", "n1")
+        reply = self.fence_call("n1", "n2", "off-verified", timeout_ms=5000)
+        self.lab.command("join", "n1")
         expect(reply, "timeout")
         expect(self.fence_call("n1", "n2", "status", agent="../bin/sh"), "refused")
         expect(self.fence_call("n1", "n2", "status", agent="fence_of_nobody"), "failed")
