@@ -10,6 +10,8 @@ counts_beyond() { (($(count) > $1)); }
 writer_goes_on() { until_true "n1 goes on writing" counts_beyond "$(($(count) + 3))"; }
 
 prepare_nodes n1 n2
+# A node stays logged in to a target that has another LUN, and an earlier case may have used both portals. 21: no session.
+done_ lab exec n1 sh -c 'iscsiadm -m session --logout || [ $? = 21 ]'
 first_portals=${array_portals%:*}:3261 add_volume data1
 # shellcheck disable=SC2016	# the node's shell expands it
 done_ lab exec n1 sh -c 'echo 0 >/run/writer.count; (n=0; while [ ! -e /run/writer.stop ]; do
