@@ -178,7 +178,8 @@ static int begin_job_locked(struct request *request)
 	if (guest->jobs)
 		return -EBUSY;
 	guest->jobs++;
-	atomic_store(&guest->cancel, false);
+	/* A cancel may have overtaken the request while that waited for libvirt. */
+	atomic_store(&guest->cancel, atomic_load(&guest->cancels) != request->cancels);
 	return 0;
 }
 

@@ -95,7 +95,7 @@ static void list_guests(struct pass *pass)
 	for (size_t i = 0; i < agent->guests_n; i++) {
 		struct guest *guest = agent->guests[i];
 
-		if (guest->listed || guest->state != DOMAIN_STATE_ABSENT)
+		if (guest->listed || guest->state != DOMAIN_STATE_ABSENT || !guest->told)
 			pass->found[pass->found_n++] =
 				(struct found){ .guest = guest, .vm = guest->vm };
 	}

@@ -352,7 +352,8 @@ void guest_queue_unsure(struct agent *agent)
 
 /*
  * The guest cannot be read: another thread holds it. That one may find nothing new, and the daemon
- * does nothing with the guest until it hears more, so a report is owed.
+ * does nothing with the guest until it hears more, so a report is owed. The sweep sees to that; a
+ * look that is queued here would keep a worker waiting for the lock, one more with each Watch.
  */
 static void tell_unknown(struct agent *agent, struct guest *guest)
 {
@@ -362,7 +363,6 @@ static void tell_unknown(struct agent *agent, struct guest *guest)
 	wire_set(&news->text, "libvirt hung when it was asked about it");
 	guest_send_news(agent, news);
 	guest->told = false;
-	guest_queue_look(agent, guest, (struct guest_look){ .live = true });
 }
 
 void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,

@@ -206,7 +206,10 @@ static const char *request_prepare(struct request *request, const struct handler
 	if (!ref)
 		return "the request names no domain";
 	request->guest = guest_of(request->agent, ref);
-	return request->guest ? NULL : "the domain's uuid is none";
+	if (!request->guest)
+		return "the domain's uuid is none";
+	request->cancels = atomic_fetch_add(&request->guest->cancels, handler->run == vm_do_cancel);
+	return NULL;
 }
 
 void vm_request(struct agent *agent, uint64_t id, Wire__AgentRequest *body)

@@ -91,6 +91,7 @@ struct guest {
 	unsigned making; /* starts and restores of ours that have not come back */
 	uint64_t making_ms; /* when the last of them began */
 	atomic_bool cancel;
+	atomic_uint cancels; /* requests for that which have arrived */
 	struct vm_move move;
 	struct final_status last_word; /* of its last move, until it is seen to run after that */
 	struct domain_nic *cards; /* by the last definition of it that was read … */
@@ -305,6 +306,7 @@ struct request {
 	uint64_t id;
 	Wire__AgentRequest *body;
 	struct guest *guest; /* NULL: about none */
+	unsigned cancels;    /* those of the guest when this request arrived */
 	atomic_bool answered;
 };
 /* The one answer; later ones are dropped: false. */

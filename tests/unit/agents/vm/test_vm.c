@@ -197,16 +197,16 @@ static void test_large_xml(void)
 }
 
 /*
- * The save was given up while libvirt was asked for the guest's state: the daemon has cancelled it,
+ * The save was given up or cancelled while libvirt was asked for the guest's state: the daemon
  * reports the guest as running, and must not lose it to a save that begins after all.
  */
-static void test_save_given_up(void)
+static void save_that_must_not_begin(bool is_given_up)
 {
 	char dir[] = "/tmp/test-agents-vm-XXXXXX", path[100];
 	struct libvirt_connection link = { .uri = "test:///default",
 					   .conn = virConnectOpen("test:///default") };
 	_cleanup_(wire_freep) Wire__AgentRequest *body = wire_new(&wire__agent_request__descriptor);
-	struct request request = { .agent = &agent, .id = 7, .body = body, .answered = true };
+	struct request request = { .agent = &agent, .id = 7, .body = body, .answered = is_given_up };
 	char uuid[DOMAIN_UUID_SIZE];
 	virDomainPtr domain;
 
@@ -225,14 +225,35 @@ static void test_save_given_up(void)
 	snprintf(path, sizeof(path), "%s/.clusterd/state/test", dir);
 	wire_set(&body->save->path, path);
 	request.guest = guest_of(&agent, body->domain);
+	request.guest->cancels = !is_given_up;
 	vm_do_save(&request, &link);
 	CU_ASSERT_EQUAL(virDomainIsActive(domain), 1);
-	/* Not even the directories of the image were made. */
+	if (!is_given_up) {
+		_cleanup_(wire_freep) Wire__AgentNews *upkeep = hear(FRAME_AGENT_NEWS);
+		_cleanup_(wire_freep) Wire__AgentReply *reply = hear(FRAME_AGENT_REPLY);
+
+		CU_ASSERT_EQUAL(reply->code, WIRE__AGENT_REPLY__CODE__CANCELLED);
+		for (int up = 0; up < 2; up++) {
+			*strrchr(path, '/') = '\0';
+			CU_ASSERT_EQUAL(rmdir(path), 0);
+		}
+	}
+	/* For a save that was given up, not even the directories of the image were made. */
 	CU_ASSERT_EQUAL(rmdir(dir), 0);
 	CU_ASSERT_EQUAL(request.guest->jobs, 0);
 	virDomainFree(domain);
 	connection_close(&link);
 	end();
+}
+
+static void test_save_given_up(void)
+{
+	save_that_must_not_begin(true);
+}
+
+static void test_save_cancelled_early(void)
+{
+	save_that_must_not_begin(false);
 }
 
 /*
@@ -297,7 +318,6 @@ static void test_watch_meets_slow_look(void)
 	ref.uuid = uuid;
 	ref.name = (char *)"test";
 	guest = guest_of(&agent, &ref);
-	guest->look_queued = true; /* this agent has no workers */
 	CU_ASSERT_EQUAL_FATAL(guest_lock(guest, 0), 0);
 	guest_look_locked(&agent, guest, &link);
 	guest_tell_locked(&agent, guest, false);
@@ -417,6 +437,7 @@ UNIT_MAIN("agents/vm/vm", { "ready connect", test_ready_connect },
 	  { "uuid", test_uuid },
 	  { "start-another", test_start_another }, { "large-xml", test_large_xml },
 	  { "save-given-up", test_save_given_up }, { "handed-over", test_handed_over },
+	  { "save-cancelled-early", test_save_cancelled_early },
 	  { "slow-start", test_slow_start }, { "watch-meets-slow-look", test_watch_meets_slow_look },
 	  /* The last one: its agent lasts as long as the process. */
 	  { "look-again", test_look_again })
