@@ -206,7 +206,7 @@ static void save_that_must_not_begin(bool is_given_up)
 	struct libvirt_connection link = { .uri = "test:///default",
 					   .conn = virConnectOpen("test:///default") };
 	_cleanup_(wire_freep) Wire__AgentRequest *body = wire_new(&wire__agent_request__descriptor);
-	struct request request = { .agent = &agent, .id = 7, .body = body, .answered = is_given_up };
+	struct request request = { .agent = &agent, .id = 7, .body = body };
 	char uuid[DOMAIN_UUID_SIZE];
 	virDomainPtr domain;
 
@@ -225,6 +225,7 @@ static void save_that_must_not_begin(bool is_given_up)
 	snprintf(path, sizeof(path), "%s/.clusterd/state/test", dir);
 	wire_set(&body->save->path, path);
 	request.guest = guest_of(&agent, body->domain);
+	request.answered = is_given_up;
 	request.guest->cancels = !is_given_up;
 	vm_do_save(&request, &link);
 	CU_ASSERT_EQUAL(virDomainIsActive(domain), 1);
@@ -438,6 +439,7 @@ UNIT_MAIN("agents/vm/vm", { "ready connect", test_ready_connect },
 	  { "start-another", test_start_another }, { "large-xml", test_large_xml },
 	  { "save-given-up", test_save_given_up }, { "handed-over", test_handed_over },
 	  { "save-cancelled-early", test_save_cancelled_early },
-	  { "slow-start", test_slow_start }, { "watch-meets-slow-look", test_watch_meets_slow_look },
+	  { "slow-start", test_slow_start },
+	  { "watch-meets-slow-look", test_watch_meets_slow_look },
 	  /* The last one: its agent lasts as long as the process. */
 	  { "look-again", test_look_again })
