@@ -3,6 +3,7 @@
 
 /* report: one archive with the state of the cluster and the logs of its nodes. */
 #include <errno.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include "api/json_field.h"
@@ -81,19 +82,22 @@ static int create_archive(const char *given, uint64_t now_ms, char **path, struc
 {
 	time_t now = (time_t)(now_ms / 1000);
 	char folder[FOLDER_SIZE] = "clusterd-report";
+	const char *place = given ?: "";
+	const char *slash = *place && place[strlen(place) - 1] != '/' ? "/" : "";
 	int r = -EEXIST;
+	struct stat info;
 	struct tm tm;
 
 	if (localtime_r(&now, &tm))
 		strftime(folder, sizeof(folder), "clusterd-report-%Y%m%d-%H%M%S", &tm);
-	if (given) {
+	if (given && (stat(given, &info) < 0 || !S_ISDIR(info.st_mode))) {
 		*path = mem_strdup(given);
 		return archive_create(given, folder, ret);
 	}
 	for (int i = 1; i <= SAME_NAMES_MAX && r == -EEXIST; i++) {
 		free(*path);
-		*path = i == 1 ? mem_printf("%s.tar.gz", folder)
-			       : mem_printf("%s-%d.tar.gz", folder, i);
+		*path = i == 1 ? mem_printf("%s%s%s.tar.gz", place, slash, folder)
+			       : mem_printf("%s%s%s-%d.tar.gz", place, slash, folder, i);
 		r = archive_create(*path, folder, ret);
 	}
 	return r;

@@ -33,15 +33,14 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "since", "TIME", "begin then, like 30m, 14:00 or a date", CLI_TIME },
 			{ "until", "TIME", "end then (default now)", CLI_TIME },
-			{ "output", "FILE", "the archive (default clusterd-report-DATE.tar.gz)",
-			  CLI_FILE },
+			{ "output", "FILE", "the archive, or a directory for it", CLI_FILE },
 		},
 		.run = cmd_report,
 		.brief = "gather state and logs for a bug report",
 		.help = "Writes the state of the cluster, and the versions and logs of all nodes, "
-			"into one archive without secrets. It covers the last hour, or the time "
-			"around an incident. Parts that cannot be had are named, and the rest is "
-			"still written.",
+			"into one archive without secrets, by default clusterd-report-DATE.tar.gz. "
+			"It covers the last hour, or the time around an incident. Parts that "
+			"cannot be had are named, and the rest is still written.",
 		.example = "  clusterctl report\n"
 			   "  clusterctl report 7\n"
 			   "  clusterctl report --since 10m --output /tmp/report.tar.gz",

@@ -80,6 +80,7 @@ done
 equal "what is truncated" "['nodes/n3/storage.log']" "$(field 'd["truncated"]' <"$scratch/all.json")"
 equal "its lines" "$(seq 101 20100 | cksum)" "$(cut -d ' ' -f 5 "$scratch/all/nodes/n3/storage.log" | cksum)"
 : >"$(log_of n3 multipathd)"
+has "its name in a directory" /var/tmp/clusterd-report-2 "$(ctl report --output /var/tmp/ --since 1s)"
 
 note "bad arguments write nothing"
 refused 1 'File exists' ctl report --output /var/tmp/all.tar.gz
