@@ -12,7 +12,7 @@ from .world import ISOS, bare, twin
 
 # Words that can be arguments of an advised command, besides the names of VMs.
 ARGUMENT = re.compile(r"--[a-z-]+|[a-z_]+=[a-z0-9,]*|n\d|s\d+|vd[a-z]+|shared|second")
-FULL = re.compile("No space left|the store has no room")
+FULL = re.compile("No space left|the store has no room|% full: free some space")
 BITMAPS = 3  # in one image, besides one for each snapshot
 DOUBT = re.compile(r"\bmay\b|not known|unknown|whether")
 DELETION = re.compile(r"\b(?:remove|delete) (?:that|this|these|those|it|them|/)")
