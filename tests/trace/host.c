@@ -1346,6 +1346,7 @@ static void act_on(struct host *host, struct waiting *waiting)
 		do_save(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_RESTORE:
+		images_restore(waiting->request->restore);
 		do_restore(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_CHECK:

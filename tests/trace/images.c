@@ -164,6 +164,12 @@ Wire__AgentReply__Code images_start(const Wire__DomStart *start, const char **re
 	return CODE(OK);
 }
 
+void images_restore(const Wire__DomRestore *restore)
+{
+	if (restore->files)
+		model_delete(restore->files->unused, restore->files->n_unused);
+}
+
 /* As images_work(). */
 static bool model_merge(const Wire__AgentRequest *request, bool *paused)
 {

@@ -34,6 +34,7 @@ void images_answer(Wire__DomSnapshot__Step step, Wire__AgentReply__Code code);
 
 /* For host.c. ret_text is borrowed. */
 Wire__AgentReply__Code images_start(const Wire__DomStart *start, const char **ret_text);
+void images_restore(const Wire__DomRestore *restore);
 /* One act; false: there are more. *paused is the state of the guest. */
 bool images_work(const Wire__AgentRequest *request, bool *paused, Wire__AgentReply__Code *ret_code);
 /* Fills in the running definition, for the caller to free. */

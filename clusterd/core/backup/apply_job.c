@@ -493,13 +493,16 @@ static bool images_are_frozen(const Wire__Vm *vm, const Wire__VmSnapshot *snapsh
 	return snapshot && (!unfinished || unfinished->id > snapshot->id);
 }
 
-/* A merge that a drain has put off goes on by itself, without the job. */
-static bool merge_is_awaited(const Wire__Vm *vm, const Wire__VmSnapshot *snapshot)
+/* A merge that a drain or a stop of the cluster has put off goes on by itself, without the job. */
+static bool merge_is_awaited(struct apply *apply, const Wire__Vm *vm,
+			     const Wire__VmSnapshot *snapshot)
 {
 	if (snapshot && snapshot->stalled)
 		return false;
-	return snapshots_are_busy(vm) ? !vm->disk_move
-				      : snapshot && snapshot->state == SNAPSHOT_STATE(READY);
+	if (snapshots_are_busy(vm))
+		return !vm->disk_move;
+	return snapshot && snapshot->state == SNAPSHOT_STATE(READY) &&
+	       !(apply_has(apply, FEATURE_HALT_ENDS_BACKUP) && state_cluster(apply->state)->halt);
 }
 
 /* A stopped VM that was started for the job's snapshot is not off again yet. */
@@ -544,6 +547,6 @@ void apply_backup_settle(struct apply *apply, Wire__Vm *vm)
 						    !images_are_frozen(vm, snapshot))))
 		job_fail(apply, vm, MSG_BACKUP_SNAPSHOT_GONE);
 	if (job->state == BACKUP_STATE(MERGING) &&
-	    (!job->node || !(merge_is_awaited(vm, snapshot) || stop_is_awaited(apply, vm))))
+	    (!job->node || !(merge_is_awaited(apply, vm, snapshot) || stop_is_awaited(apply, vm))))
 		job_end(apply, vm);
 }

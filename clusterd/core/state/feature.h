@@ -85,6 +85,7 @@ enum feature {
 	FEATURE_STOPPED_BINDS = 3,	/* how stopped VMs hold up the removal of a node */
 	FEATURE_COLD_TRIES = 3,	/* failed restores use up no tries of the cold start after them */
 	FEATURE_PAUSED_QUICK = 3,	/* a paused VM returns from a drain by a quick migration */
+	FEATURE_HALT_ENDS_BACKUP = 3,	/* a backup does not await its merge in a stopped cluster */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -928,6 +928,44 @@ static void test_never_ran(void)
 	world_free(world);
 }
 
+/* False: the job was over before that many steps. */
+static bool stop_cluster_after(unsigned steps, bool save, unsigned *put_off)
+{
+	struct world *world = world_with_store();
+	bool is_busy;
+
+	world_raise_level(world, FEATURE_HALT_ENDS_BACKUP);
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	while (job_of(world)->state < BACKUP_STATE(COPYING))
+		world_tick(world);
+	for (unsigned i = 0; job_of(world) && i < steps; i++)
+		world_tick(world);
+	is_busy = job_of(world);
+	CU_ASSERT_STRING_EQUAL(command(world, "cluster_stop", json_pack("{s:b}", "save", save)),
+			       "");
+	world_settle(world, 30000);
+	CU_ASSERT(!job_of(world) && backup_operation(world)->outcome == OUTCOME(DONE));
+	CU_ASSERT_EQUAL(backups_points(), 1);
+	*put_off += world_vm(world, VM)->n_snapshots > 0;
+	CU_ASSERT_STRING_EQUAL(command(world, "cluster_start", json_object()), "");
+	world_settle(world, 30000);
+	CU_ASSERT(world_runs(world, VM) && is_tidy(world));
+	world_free(world);
+	return is_busy;
+}
+
+/* Nothing is merged in a stopped cluster, and whoever waits for the backup has its point. */
+static void test_cluster_stop(void)
+{
+	for (int save = 0; save < 2; save++) {
+		unsigned put_off = 0;
+
+		for (unsigned steps = 0; stop_cluster_after(steps, save, &put_off);)
+			steps++;
+		CU_ASSERT(put_off > 0);
+	}
+}
+
 static bool status_says(struct world *world, const char *message)
 {
 	const struct view_source source = { .state = core_state(world_core(world, 1)),
@@ -1044,7 +1082,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", t
 	  { "same export", test_same_export }, { "lanes", test_lanes }, { "spoilt", test_spoilt },
 	  { "removed points", test_removed_points }, { "by hand", test_by_hand },
 	  { "never ran", test_never_ran }, { "obstacles", test_obstacles },
-	  { "soak meanwhile", test_soak_meanwhile },
+	  { "soak meanwhile", test_soak_meanwhile }, { "cluster stop", test_cluster_stop },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
