@@ -497,12 +497,11 @@ static bool images_are_frozen(const Wire__Vm *vm, const Wire__VmSnapshot *snapsh
 static bool merge_is_awaited(struct apply *apply, const Wire__Vm *vm,
 			     const Wire__VmSnapshot *snapshot)
 {
-	if (snapshot && snapshot->stalled)
+	if ((snapshot && snapshot->stalled) ||
+	    (apply_has(apply, FEATURE_HALT_ENDS_BACKUP) && state_cluster(apply->state)->halt))
 		return false;
-	if (snapshots_are_busy(vm))
-		return !vm->disk_move;
-	return snapshot && snapshot->state == SNAPSHOT_STATE(READY) &&
-	       !(apply_has(apply, FEATURE_HALT_ENDS_BACKUP) && state_cluster(apply->state)->halt);
+	return snapshots_are_busy(vm) ? !vm->disk_move
+				      : snapshot && snapshot->state == SNAPSHOT_STATE(READY);
 }
 
 /* A stopped VM that was started for the job's snapshot is not off again yet. */
@@ -549,4 +548,16 @@ void apply_backup_settle(struct apply *apply, Wire__Vm *vm)
 	if (job->state == BACKUP_STATE(MERGING) &&
 	    (!job->node || !(merge_is_awaited(apply, vm, snapshot) || stop_is_awaited(apply, vm))))
 		job_end(apply, vm);
+}
+
+void apply_backups_halted(struct apply *apply)
+{
+	if (!apply_has(apply, FEATURE_HALT_ENDS_BACKUP))
+		return;
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (backup_job(vm) && backup_job(vm)->state == BACKUP_STATE(MERGING))
+			apply_commit(apply, apply_edit_vm(apply, vm->id));
+	}
 }

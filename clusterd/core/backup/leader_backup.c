@@ -244,8 +244,12 @@ static bool tend_spent_snapshot(const struct backup_places *places, const Wire__
 {
 	const Wire__VmSnapshot *spent = backup_spent_snapshot(vm);
 	const Wire__BackupJob *job = backup_job(vm);
+	struct watched_backup *watched = idmap_get(&places->core->leader->backups, vm->id);
 	bool waits = job && job->state == BACKUP_STATE(WAITING), is_new;
 
+	/* A merge that a stop of the cluster has ended did not fail, and need not wait an hour. */
+	if (state_cluster(places->core->state)->halt)
+		watched->merge.digest = 0;
 	if (!spent || backup_vm_is_busy(places->core->state, vm) || (waits && job->turns))
 		return false;
 	is_new = spent->state == SNAPSHOT_STATE(READY) && !spent->stalled;

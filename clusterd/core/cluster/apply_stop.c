@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/state/apply_context.h"
 #include "messages/cluster.h"
 #include "wire/limits.h"
@@ -48,6 +49,7 @@ void apply_cluster_stop(struct apply *apply)
 	}
 	apply->op = cluster->halt->op;
 	apply_commit(apply, cluster);
+	apply_backups_halted(apply);
 }
 
 static void begin_again(struct apply *apply, const char *why)

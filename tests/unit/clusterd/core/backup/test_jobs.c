@@ -910,16 +910,21 @@ static void test_by_hand(void)
 	world_free(world);
 }
 
+static void add_anew_stopped(struct world *world)
+{
+	want(world, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_STRING_EQUAL(command(world, "vm_remove", json_pack("{s:s}", "name", VM)), "");
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s,s:s}", "xml", BOTH_DISKS,
+								  "wanted", "stopped")), "");
+}
+
 /* It is started with its processors stopped, because no node has looked for it yet. */
 static void test_never_ran(void)
 {
 	struct world *world = world_with_store();
 
 	world_raise_level(world, FEATURE_BACKUP_ENDS_OFF);
-	want(world, WIRE__VM__WANTED__STOPPED);
-	CU_ASSERT_STRING_EQUAL(command(world, "vm_remove", json_pack("{s:s}", "name", VM)), "");
-	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s,s:s}", "xml", BOTH_DISKS,
-								  "wanted", "stopped")), "");
+	add_anew_stopped(world);
 	CU_ASSERT_STRING_EQUAL(back_up(world), "");
 	while (job_of(world))
 		world_tick(world);
@@ -928,28 +933,36 @@ static void test_never_ran(void)
 	world_free(world);
 }
 
+enum before_halt { HALT_STOPS_VM, HALT_SAVES_VM, VM_NEVER_RAN, VM_STOPS_IN_COPY };
+
 /* False: the job was over before that many steps. */
-static bool stop_cluster_after(unsigned steps, bool save, unsigned *put_off)
+static bool stop_cluster_after(unsigned steps, enum before_halt how, unsigned *put_off)
 {
 	struct world *world = world_with_store();
 	bool is_busy;
 
 	world_raise_level(world, FEATURE_HALT_ENDS_BACKUP);
+	if (how == VM_NEVER_RAN)
+		add_anew_stopped(world);
 	CU_ASSERT_STRING_EQUAL(back_up(world), "");
 	while (job_of(world)->state < BACKUP_STATE(COPYING))
 		world_tick(world);
+	if (how == VM_STOPS_IN_COPY)
+		world_want(world, VM, WIRE__VM__WANTED__STOPPED);
 	for (unsigned i = 0; job_of(world) && i < steps; i++)
 		world_tick(world);
 	is_busy = job_of(world);
-	CU_ASSERT_STRING_EQUAL(command(world, "cluster_stop", json_pack("{s:b}", "save", save)),
-			       "");
+	CU_ASSERT_STRING_EQUAL(
+		command(world, "cluster_stop", json_pack("{s:b}", "save", how == HALT_SAVES_VM)),
+		"");
 	world_settle(world, 30000);
 	CU_ASSERT(!job_of(world) && backup_operation(world)->outcome == OUTCOME(DONE));
 	CU_ASSERT_EQUAL(backups_points(), 1);
 	*put_off += world_vm(world, VM)->n_snapshots > 0;
 	CU_ASSERT_STRING_EQUAL(command(world, "cluster_start", json_object()), "");
 	world_settle(world, 30000);
-	CU_ASSERT(world_runs(world, VM) && is_tidy(world));
+	CU_ASSERT_EQUAL(world_runs(world, VM) != 0, how <= HALT_SAVES_VM);
+	CU_ASSERT(is_tidy(world));
 	world_free(world);
 	return is_busy;
 }
@@ -957,10 +970,10 @@ static bool stop_cluster_after(unsigned steps, bool save, unsigned *put_off)
 /* Nothing is merged in a stopped cluster, and whoever waits for the backup has its point. */
 static void test_cluster_stop(void)
 {
-	for (int save = 0; save < 2; save++) {
+	for (enum before_halt how = HALT_STOPS_VM; how <= VM_STOPS_IN_COPY; how++) {
 		unsigned put_off = 0;
 
-		for (unsigned steps = 0; stop_cluster_after(steps, save, &put_off);)
+		for (unsigned steps = 0; stop_cluster_after(steps, how, &put_off);)
 			steps++;
 		CU_ASSERT(put_off > 0);
 	}
