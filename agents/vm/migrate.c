@@ -178,6 +178,7 @@ static int begin_job_locked(struct request *request)
 	if (guest->jobs)
 		return -EBUSY;
 	guest->jobs++;
+	guest->cancels_before_job = request->cancels;
 	/* A cancel may have overtaken the request while that waited for libvirt. */
 	atomic_store(&guest->cancel, atomic_load(&guest->cancels) != request->cancels);
 	return 0;
@@ -760,13 +761,20 @@ void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 {
 	virConnectPtr conn = connect_or_finish(request, link);
 	struct outcome outcome;
+	bool is_overtaken;
 
 	if (!conn)
 		return;
 	pthread_mutex_lock(&request->agent->lock);
-	atomic_store(&request->guest->cancel, true);
+	/* While it waited for libvirt, its move may have ended, and the next one begun. */
+	is_overtaken = request->guest->cancels_before_job > request->cancels;
+	if (!is_overtaken)
+		atomic_store(&request->guest->cancel, true);
 	pthread_mutex_unlock(&request->agent->lock);
-	migrate_abort(conn, request->guest->uuid, &outcome);
+	if (is_overtaken)
+		outcome_set(&outcome, OUTCOME_OK, "the job has ended meanwhile");
+	else
+		migrate_abort(conn, request->guest->uuid, &outcome);
 	migrate_request_finish(request, link, &outcome);
 }
 

@@ -92,6 +92,7 @@ struct guest {
 	uint64_t making_ms; /* when the last of them began */
 	atomic_bool cancel;
 	atomic_uint cancels; /* requests for that which have arrived */
+	unsigned cancels_before_job; /* as many had arrived before its last move or save */
 	struct vm_move move;
 	struct final_status last_word; /* of its last move, until it is seen to run after that */
 	struct domain_nic *cards; /* by the last definition of it that was read … */

@@ -257,6 +257,34 @@ static void test_save_cancelled_early(void)
 	save_that_must_not_begin(false);
 }
 
+/* A cancel that waited for libvirt is not meant for a move that was asked for after it. */
+static void test_late_cancel(void)
+{
+	struct libvirt_connection link = { .uri = "test:///default",
+					   .conn = virConnectOpen("test:///default") };
+	_cleanup_(wire_freep) Wire__AgentRequest *body = wire_new(&wire__agent_request__descriptor);
+	struct guest *guest;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(link.conn);
+	begin();
+	agent.connected = true;
+	body->domain = wire_new(&wire__domain_ref__descriptor);
+	wire_set(&body->domain->uuid, UUID);
+	wire_set(&body->domain->name, "web1");
+	guest = guest_of(&agent, body->domain);
+	guest->cancels_before_job = 1;
+	for (unsigned earlier = 0; earlier < 2; earlier++) {
+		struct request request = { .agent = &agent, .id = 7, .body = body, .guest = guest,
+					   .cancels = earlier };
+
+		vm_do_cancel(&request, &link);
+		CU_ASSERT(request.answered);
+		CU_ASSERT_EQUAL(guest->cancel, earlier == 1);
+	}
+	connection_close(&link);
+	end();
+}
+
 /*
  * libvirt still lists a source that has handed over while its memory is freed. No check may count
  * it as present, not even the first one since.
@@ -439,7 +467,7 @@ UNIT_MAIN("agents/vm/vm", { "ready connect", test_ready_connect },
 	  { "start-another", test_start_another }, { "large-xml", test_large_xml },
 	  { "save-given-up", test_save_given_up }, { "handed-over", test_handed_over },
 	  { "save-cancelled-early", test_save_cancelled_early },
-	  { "slow-start", test_slow_start },
+	  { "late-cancel", test_late_cancel }, { "slow-start", test_slow_start },
 	  { "watch-meets-slow-look", test_watch_meets_slow_look },
 	  /* The last one: its agent lasts as long as the process. */
 	  { "look-again", test_look_again })
