@@ -13,7 +13,7 @@ void apply_backup_not_taken(struct apply *apply, Wire__Vm *vm, const Wire__VmSna
 bool apply_backup_put_off(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot);
 /* The VM's job ends at once, if it has one. */
 void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why);
-/* The cluster is stopped: jobs that only await their merge end, also those of VMs that are off. */
+/* In a stopped cluster, jobs that only await their merge end, also those of VMs that are off. */
 void apply_backups_halted(struct apply *apply);
 
 /* apply_policy.c: the settings backup, backup_to and backup_keep. */

@@ -552,7 +552,7 @@ void apply_backup_settle(struct apply *apply, Wire__Vm *vm)
 
 void apply_backups_halted(struct apply *apply)
 {
-	if (!apply_has(apply, FEATURE_HALT_ENDS_BACKUP))
+	if (!apply_has(apply, FEATURE_HALT_ENDS_BACKUP) || !state_cluster(apply->state)->halt)
 		return;
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);

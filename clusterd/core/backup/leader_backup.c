@@ -247,9 +247,12 @@ static bool tend_spent_snapshot(const struct backup_places *places, const Wire__
 	struct watched_backup *watched = idmap_get(&places->core->leader->backups, vm->id);
 	bool waits = job && job->state == BACKUP_STATE(WAITING), is_new;
 
-	/* A merge that a stop of the cluster has ended did not fail, and need not wait an hour. */
-	if (state_cluster(places->core->state)->halt)
+	/* A merge that was put off did not fail, and need not wait an hour. */
+	if (snapshots_must_yield(places->core->state, vm))
 		watched->merge.digest = 0;
+	/* It would be refused, and then not begin by itself when the VM is restored. */
+	if (!job && vm->phase == WIRE__VM__PHASE__SAVED && !vm->unmanaged)
+		return false;
 	if (!spent || backup_vm_is_busy(places->core->state, vm) || (waits && job->turns))
 		return false;
 	is_new = spent->state == SNAPSHOT_STATE(READY) && !spent->stalled;

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
@@ -112,4 +113,5 @@ void apply_feature_raise(struct apply *apply)
 	apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "cluster", MSG_CLUSTER_LEVEL_RAISED,
 		    level, raise->level, apply->command->who);
 	tell_left_behind(apply, raise);
+	apply_backups_halted(apply);
 }

@@ -979,6 +979,54 @@ static void test_cluster_stop(void)
 	}
 }
 
+/* The merge of the VM's backup has just begun. */
+static struct world *world_that_merges(bool runs)
+{
+	struct world *world = world_with_store();
+	const Wire__VmSnapshot *spent;
+
+	world_raise_level(world, FEATURE_HALT_ENDS_BACKUP);
+	if (!runs)
+		add_anew_stopped(world);
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	while (!(spent = backup_spent_snapshot(world_vm(world, VM))) ||
+	       spent->state != SNAPSHOT_STATE(MERGING) || !world_vm(world, VM)->owner)
+		world_tick(world);
+	return world;
+}
+
+static void test_merge_after_late_restore(void)
+{
+	struct world *world = world_that_merges(true);
+
+	CU_ASSERT_STRING_EQUAL(command(world, "cluster_stop", json_pack("{s:b}", "save", true)),
+			       "");
+	world_settle(world, 30000);
+	CU_ASSERT(world_vm(world, VM)->phase == WIRE__VM__PHASE__SAVED && !is_tidy(world));
+	for (unsigned node = 1; node <= 3; node++)
+		world_stop_agent(world, node);
+	world_settle(world, 30000);
+	CU_ASSERT_STRING_EQUAL(command(world, "cluster_start", json_object()), "");
+	world_settle(world, 30000);
+	CU_ASSERT(!world_runs(world, VM));
+	for (unsigned node = 1; node <= 3; node++)
+		world_start_agent(world, node);
+	pass_minutes(world, 2);
+	CU_ASSERT(world_runs(world, VM) && is_tidy(world));
+	world_free(world);
+}
+
+static void test_merge_after_drain(void)
+{
+	struct world *world = world_that_merges(false);
+	_cleanup_(freep) char *node = mem_printf("n%u", world_vm(world, VM)->owner);
+
+	CU_ASSERT_STRING_EQUAL(command(world, "node_drain", json_pack("{s:s}", "name", node)), "");
+	pass_minutes(world, 2);
+	CU_ASSERT(!world_runs(world, VM) && is_tidy(world));
+	world_free(world);
+}
+
 static bool status_says(struct world *world, const char *message)
 {
 	const struct view_source source = { .state = core_state(world_core(world, 1)),
@@ -1096,6 +1144,8 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", t
 	  { "removed points", test_removed_points }, { "by hand", test_by_hand },
 	  { "never ran", test_never_ran }, { "obstacles", test_obstacles },
 	  { "soak meanwhile", test_soak_meanwhile }, { "cluster stop", test_cluster_stop },
+	  { "merge after late restore", test_merge_after_late_restore },
+	  { "merge after drain", test_merge_after_drain },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
