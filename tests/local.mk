@@ -22,6 +22,7 @@ check_LIBRARIES += %D%/unit/libunit.a
 	%D%/unit/planner_random.h \
 	%D%/unit/said.c \
 	%D%/unit/said.h \
+	%D%/unit/migrate/libvirt/fake_qemu.h \
 	%D%/unit/volume_fixture.c \
 	%D%/unit/volume_fixture.h \
 	%D%/unit/control_fixture.c \

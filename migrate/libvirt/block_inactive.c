@@ -30,16 +30,6 @@ static bool may_have_arrived_live(virConnectPtr conn, const char *uuid)
 	return state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_USER;
 }
 
-bool inactive_is(virConnectPtr conn, const char *uuid)
-{
-	struct qemu_process_vcpus vcpus;
-	pid_t pid;
-
-	return may_have_arrived_live(conn, uuid) && qemu_process_find(uuid, &pid) == 0 &&
-	       qemu_process_is_arrival(pid) &&
-	       (qemu_process_vcpus_read(pid, &vcpus) < 0 || !vcpus.ran);
-}
-
 /* QEMU locks files and devices, but not what it reaches by a network or a socket. */
 static bool is_file_or_device(virConnectPtr conn, const Wire__Disk *disk)
 {
@@ -65,6 +55,27 @@ static bool needs_write_lock(virConnectPtr conn, virDomainPtr domain)
 		    is_file_or_device(conn, live->disks[i]))
 			return true;
 	return false;
+}
+
+static bool lacks_write_lock(virConnectPtr conn, const char *uuid, pid_t pid)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+
+	return write_lock_is_held(pid) == 0 && connection_domain(conn, uuid, &domain) == 0 &&
+	       needs_write_lock(conn, domain);
+}
+
+bool inactive_is(virConnectPtr conn, const char *uuid)
+{
+	struct qemu_process_vcpus vcpus;
+	pid_t pid;
+
+	if (!may_have_arrived_live(conn, uuid) || qemu_process_find(uuid, &pid) < 0 ||
+	    !qemu_process_is_arrival(pid))
+		return false;
+	/* On a slow machine, the thread of an emulated CPU needs as long to set itself up. */
+	return qemu_process_vcpus_read(pid, &vcpus) < 0 || !vcpus.ran ||
+	       (!vcpus.by_kvm && lacks_write_lock(conn, uuid, pid));
 }
 
 /* A job may be the migration of an agent that has died: its source must not be resumed. */

@@ -86,6 +86,7 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 EXTRA_DIST += %D%/README.md
 
 unit_tests += \
+	tests/unit/migrate/libvirt/test_block_inactive \
 	tests/unit/migrate/libvirt/test_disk_error \
 	tests/unit/migrate/libvirt/test_handover \
 	tests/unit/migrate/libvirt/test_saved_memory \

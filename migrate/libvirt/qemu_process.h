@@ -73,7 +73,7 @@ struct qemu_process_vcpus {
 	uint64_t total_ns, most_ns;
 	uint64_t waited_ns; /* all of them, while they had no processor to run on */
 	unsigned count;
-	bool ran;     /* one of them certainly ran the guest, for 10 ms or more */
+	bool ran;     /* one of them ran the guest for 10 ms or more; certain only under KVM */
 	bool by_kvm;
 	bool stopped; /* every one of them is stopped by a signal */
 	bool awake;   /* one of them has a processor, or waits for one */

@@ -11,6 +11,7 @@
 
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
+#include "tests/unit/migrate/libvirt/fake_qemu.h"
 #include "tests/unit/unit.h"
 
 enum { PATIENCE_MS = 60000 };
@@ -25,34 +26,6 @@ virDomainPtr virDomainLookupByUUIDString(virConnectPtr conn, const char *uuid)
 virErrorPtr virGetLastError(void)
 {
 	return &said;
-}
-
-/* A guest with one virtual CPU that stands still. disk: "disk", it may write to one; or "". */
-static pid_t start_guest(const char *uuid, const char *disk, struct qemu_process_vcpus *ret_vcpus)
-{
-	/* An open file description lock for reading, of byte 101 (write_lock.h). */
-	static const char text[] = "import fcntl, struct, sys, threading, time\n"
-				   "if sys.argv[-1] == 'disk':\n"
-				   "    file = open(sys.executable)\n"
-				   "    lock = struct.pack('hhqqi4x', 0, 0, 101, 1, 0)\n"
-				   "    fcntl.fcntl(file, 37, lock)\n"
-				   "def guest():\n"
-				   "    open('/proc/thread-self/comm', 'w').write('CPU 0/TCG')\n"
-				   "    time.sleep(600)\n"
-				   "threading.Thread(target=guest).start()\n";
-	pid_t pid = fork(), found = 0;
-
-	if (pid == 0) {
-		execlp("python3", "python3", "-c", text, "-name", "guest=x", "-uuid", uuid, disk,
-		       NULL);
-		_exit(127);
-	}
-	for (int i = 0; i < 6000 && (qemu_process_find(uuid, &found) < 0 ||
-				     qemu_process_vcpus_read(found, ret_vcpus) < 0);
-	     i++)
-		usleep(10000);
-	CU_ASSERT_EQUAL_FATAL(found, pid);
-	return pid;
 }
 
 static bool never_resumed(void *context, bool has_stood)

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which paused guests count as having inactive disks, on libvirt's test driver. */
+#include "migrate/libvirt/block_inactive.h"
+
+#include <sys/wait.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "tests/unit/migrate/libvirt/fake_qemu.h"
+#include "tests/unit/unit.h"
+
+#define DISK "<disk type='file'><source file='/srv/vda.raw'/><target dev='vda'/></disk>"
+
+enum { PATIENCE_MS = 60000 };
+
+static bool paused_guest_is_inactive(const char *devices, const char *how)
+{
+	virConnectPtr conn = virConnectOpen("test:///default");
+	_cleanup_(freep) char *uuid =
+		mem_printf("5c0ffee5-0000-4000-8003-%012x", (unsigned)getpid());
+	_cleanup_(freep) char *xml =
+		mem_printf("<domain type='test'><name>x</name><uuid>%s</uuid><memory>8192</memory>"
+			   "<os><type>hvm</type></os><devices>%s</devices></domain>",
+			   uuid, devices);
+	virDomainPtr domain = virDomainCreateXML(conn, xml, 0);
+	struct qemu_process_vcpus vcpus = { 0 };
+	bool is_inactive;
+	pid_t pid;
+
+	CU_ASSERT_EQUAL_FATAL(virDomainSuspend(domain), 0);
+	pid = start_guest(uuid, how, &vcpus);
+	CU_ASSERT(vcpus.ran);
+	is_inactive = inactive_is(conn, uuid);
+	CU_ASSERT_EQUAL(qemu_process_kill(uuid, PATIENCE_MS), 0);
+	waitpid(pid, NULL, 0);
+	virDomainDestroy(domain);
+	virDomainFree(domain);
+	virConnectClose(conn);
+	return is_inactive;
+}
+
+/* On a slow machine, an emulated CPU seems to have run when its thread has only set itself up. */
+static void test_slow_machine(void)
+{
+	CU_ASSERT(paused_guest_is_inactive(DISK, "slow -incoming"));
+	CU_ASSERT(!paused_guest_is_inactive(DISK, "slow -incoming disk"));
+	CU_ASSERT(!paused_guest_is_inactive(DISK, "slow"));
+	CU_ASSERT(!paused_guest_is_inactive("", "slow -incoming"));
+}
+
+UNIT_MAIN("migrate/libvirt/block_inactive", { "slow machine", test_slow_machine })
