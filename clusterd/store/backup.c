@@ -94,7 +94,8 @@ static int copy_check_room(struct copying *copying)
 	struct statvfs room;
 	int error;
 
-	if (fstatvfs(copying->result.fd, &room) < 0)
+	/* Not by the copy: some file systems answer nothing about a file that has no name. */
+	if (statvfs(store->dir, &room) < 0)
 		return -errno;
 	if (copying->backup) {
 		left = (uint64_t)sqlite3_backup_remaining(copying->backup);
