@@ -22,7 +22,7 @@ note "the copy's login by the new portal gave the mounted original a path, which
 until_true "n1 has both paths" has_full_access data1 n1
 lab cut-storage n1 1
 until_true "n1 misses a path" volume_reports data1 n1 lun.some-paths
-writes_on $name data1 n1
+guest_writes $name 258 by-one-path
 no_disk_errors $name
 if has_withdrawn n1; then fail "GFS2 has withdrawn"; fi
 lab join-storage n1 1
