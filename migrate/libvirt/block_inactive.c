@@ -15,6 +15,9 @@
 #include "migrate/libvirt/write_lock.h"
 #include "wire/message.h"
 
+/* The thread of an emulated CPU sets itself up in 11 ms on a node that is emulated itself. */
+enum { SURELY_RAN_NS = 200 * 1000 * 1000 };
+
 /*
  * "user" is what libvirt says of one that a live migration brought, and of every pause by command;
  * a restored guest is at "migration" until it is resumed.
@@ -57,12 +60,18 @@ static bool needs_write_lock(virConnectPtr conn, virDomainPtr domain)
 	return false;
 }
 
-static bool lacks_write_lock(virConnectPtr conn, const char *uuid, pid_t pid)
+/*
+ * On a slow machine, the thread of an emulated CPU needs as long to set itself up as it takes to
+ * count as having run. Its time decides only for a guest of which QEMU locks no disk.
+ */
+static bool emulated_has_run(virConnectPtr conn, const char *uuid, pid_t pid, uint64_t ns)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 
-	return write_lock_is_held(pid) == 0 && connection_domain(conn, uuid, &domain) == 0 &&
-	       needs_write_lock(conn, domain);
+	if (write_lock_is_held(pid) > 0)
+		return true;
+	return ns >= SURELY_RAN_NS && connection_domain(conn, uuid, &domain) == 0 &&
+	       !needs_write_lock(conn, domain);
 }
 
 bool inactive_is(virConnectPtr conn, const char *uuid)
@@ -73,9 +82,8 @@ bool inactive_is(virConnectPtr conn, const char *uuid)
 	if (!may_have_arrived_live(conn, uuid) || qemu_process_find(uuid, &pid) < 0 ||
 	    !qemu_process_is_arrival(pid))
 		return false;
-	/* On a slow machine, the thread of an emulated CPU needs as long to set itself up. */
 	return qemu_process_vcpus_read(pid, &vcpus) < 0 || !vcpus.ran ||
-	       (!vcpus.by_kvm && lacks_write_lock(conn, uuid, pid));
+	       (!vcpus.by_kvm && !emulated_has_run(conn, uuid, pid, vcpus.most_ns));
 }
 
 /* A job may be the migration of an agent that has died: its source must not be resumed. */

@@ -19,8 +19,9 @@
 /*
  * Judged from libvirt's reason for the pause and from the process alone, so it holds after any
  * restart, and however the guest was resumed. True also when that cannot be told, and for a guest
- * that has run for some milliseconds only. No such guest: false. It does not cover the source of a
- * failed move.
+ * that has run for some milliseconds only. Without KVM, QEMU's write lock is the proof; a guest
+ * with network disks alone must have run for 200 ms. No such guest: false. It does not cover the
+ * source of a failed move.
  */
 bool inactive_is(virConnectPtr conn, const char *uuid);
 /*

@@ -19,7 +19,7 @@
  * Under TCG a virtual CPU that never ran has used 0.5 ms; one that ran for 50 ms in an idle guest
  * 12 ms. Under KVM its thread also creates it and loads its registers, which may take any time, so
  * there only the time within the guest counts. Both decide only for a guest whose arrival was not
- * watched.
+ * watched. On a very slow node it passes for one that has run, and stays paused, which is safe.
  */
 enum { NEVER_RAN_NS = 3 * 1000 * 1000 };
 enum { DISKS_NAMED = 8 };

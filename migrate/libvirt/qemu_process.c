@@ -26,7 +26,10 @@ enum { CMDLINE_MAX = 64 * 1024, PATH_SIZE = 64, STAT_SIZE = 1024 };
 /* PF_EXITING and PF_KTHREAD; the numbers have been the same since Linux 2.6. */
 enum { IS_EXITING = 0x4, IS_OF_KERNEL = 0x200000 };
 
-/* A thread of TCG sets itself up in less than a millisecond, and rests while it is stopped. */
+/*
+ * A thread of TCG rests while it is stopped, and sets itself up in less than a millisecond. On a
+ * very slow node that can take this long: block_inactive.c asks for more proof.
+ */
 enum { TCG_RAN_NS = 10 * 1000 * 1000 };
 
 DEFINE_CLEANUP(DIR *, closedir);

@@ -11,7 +11,8 @@
 
 /*
  * A guest with one emulated CPU that stands still. how has any of these words: "disk", it may write
- * to one; "slow", the CPU's thread has used 30 ms; "-incoming", it came from elsewhere.
+ * to one; "slow", the CPU's thread has used 30 ms; "busy", it has used 300 ms; "-incoming", it came
+ * from elsewhere.
  */
 static inline pid_t start_guest(const char *uuid, const char *how,
 				struct qemu_process_vcpus *ret_vcpus)
@@ -23,7 +24,9 @@ static inline pid_t start_guest(const char *uuid, const char *how,
 				   "    lock = struct.pack('hhqqi4x', 0, 0, 101, 1, 0)\n"
 				   "    fcntl.fcntl(file, 37, lock)\n"
 				   "def guest():\n"
-				   "    while 'slow' in sys.argv[5] and time.thread_time() < .03:\n"
+				   "    used = max(.03 * ('slow' in sys.argv[5]),\n"
+				   "               .3 * ('busy' in sys.argv[5]))\n"
+				   "    while time.thread_time() < used:\n"
 				   "        pass\n"
 				   "    open('/proc/thread-self/comm', 'w').write('CPU 0/TCG')\n"
 				   "    time.sleep(600)\n"

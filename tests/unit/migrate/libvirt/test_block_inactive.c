@@ -10,6 +10,9 @@
 #include "tests/unit/unit.h"
 
 #define DISK "<disk type='file'><source file='/srv/vda.raw'/><target dev='vda'/></disk>"
+#define NETWORK_DISK \
+	"<disk type='network'><source protocol='nbd'><host name='nas' port='10809'/></source>" \
+	"<target dev='vda'/></disk>"
 
 enum { PATIENCE_MS = 60000 };
 
@@ -45,7 +48,15 @@ static void test_slow_machine(void)
 	CU_ASSERT(paused_guest_is_inactive(DISK, "slow -incoming"));
 	CU_ASSERT(!paused_guest_is_inactive(DISK, "slow -incoming disk"));
 	CU_ASSERT(!paused_guest_is_inactive(DISK, "slow"));
-	CU_ASSERT(!paused_guest_is_inactive("", "slow -incoming"));
 }
 
-UNIT_MAIN("migrate/libvirt/block_inactive", { "slow machine", test_slow_machine })
+/* QEMU locks no network disk, so only the time can tell. For a file, the lock always does. */
+static void test_without_lock(void)
+{
+	CU_ASSERT(paused_guest_is_inactive(NETWORK_DISK, "slow -incoming"));
+	CU_ASSERT(!paused_guest_is_inactive(NETWORK_DISK, "busy -incoming"));
+	CU_ASSERT(paused_guest_is_inactive(DISK, "busy -incoming"));
+}
+
+UNIT_MAIN("migrate/libvirt/block_inactive", { "slow machine", test_slow_machine },
+	  { "without lock", test_without_lock })
