@@ -60,11 +60,11 @@ void drain_say_away(const struct state *state, const char *name, char *ret, size
 	ret[0] = '\0';
 	for (size_t i = 0; node && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-		/* One whose migration failed, and that was stopped then, has never left. */
-		bool is_home = vm->phase == WIRE__VM__PHASE__OFF ? vm->last_node == node->id
-								 : vm->owner == node->id;
+		bool is_sent = vm->phase == WIRE__VM__PHASE__SAVED && vm->to;
+		/* One whose migration failed, and that has ended since, has never left. */
+		uint32_t place = vm->owner ? vm->owner : is_sent ? vm->to : vm->last_node;
 
-		if (vm->away_from == node->id && !is_home && !vm->called_back)
+		if (vm->away_from == node->id && place != node->id && !vm->called_back)
 			buf_printf(&names, "%s%s", n++ ? ", " : "", vm->name);
 	}
 	if (n == 0)

@@ -569,6 +569,27 @@ static void test_stopped_at_home_has_not_left(void)
 	world_free(world);
 }
 
+static void test_saved_at_home_has_not_left(void)
+{
+	struct world *world = world_with_six();
+	Wire__Command *command = wire_new(&wire__command__descriptor);
+
+	raise_level(world);
+	world_fail_moves(world, "no way");
+	drain(world, 1, 0);
+	world_settle(world, 60000);
+	command->body_case = WIRE__COMMAND__BODY_CLUSTER_STOP;
+	command->cluster_stop = wire_new(&wire__cluster_stop__descriptor);
+	command->cluster_stop->save = true;
+	ask(world, command);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__SAVED);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->away_from, 1);
+	CU_ASSERT_STRING_EQUAL(resume(world, 1, false), "");
+	CU_ASSERT_STRING_EQUAL(world_verdict(world)->warning, "");
+	world_free(world);
+}
+
 static void test_failback_drained_again(void)
 {
 	struct world *world = world_in_flight(false, true);
@@ -863,6 +884,7 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "failback_in_flight", test_failback_in_flight },
 	  { "failback_never_left", test_failback_never_left },
 	  { "stopped_at_home_has_not_left", test_stopped_at_home_has_not_left },
+	  { "saved_at_home_has_not_left", test_saved_at_home_has_not_left },
 	  { "failback_drained_again", test_failback_drained_again },
 	  { "failback_withdrawn", test_failback_withdrawn },
 	  { "failback_refused_on_arrival", test_failback_refused_on_arrival },
