@@ -279,6 +279,9 @@ class ClusterBackup(ForCluster):
     def options(cls, chance, look):
         return ["/var/cluster.backup", "--force"]
 
+    def judge_failure(self, before):
+        self.wrong("effect", "nothing was in the way of a copy of the records")
+
 
 class ClusterBackupEnable(ForCluster):
     command, weight, cluster, in_parts = "cluster backup enable", 0.08, {"settings"}, True
