@@ -21,35 +21,11 @@
 #include "messages/soak.h"
 #include "messages/vm.h"
 #include "tests/trace/backups.h"
-#include "tests/unit/clusterd/core/vm/images_world.h"
+#include "tests/unit/clusterd/core/backup/store_world.h"
 #include "tests/unit/volume_fixture.h"
 #include "wire/deadline.h"
 
-#define OUTCOME(x) WIRE__OPERATION__OUTCOME__##x
 #define ORDER(x) WIRE__BACKUP_ORDER__STEP__##x
-
-static const char *command(struct world *world, const char *body, json_t *fields)
-{
-	return request(world, "command", json_pack("{s:{s:o}}", "command", body, fields));
-}
-
-static const char *add_store(struct world *world, const char *name, const char *path)
-{
-	return command(world, "volume_add",
-		       json_pack("{s:{s:s,s:s,s:s,s:b,s:b}}", "volume", "name", name, "driver",
-				 "dir", "target", path, "declared_shared", true, "for_backups",
-				 true));
-}
-
-static struct world *world_with_store(void)
-{
-	struct world *world = world_with_images();
-
-	backups_reset();
-	CU_ASSERT_STRING_EQUAL(add_store(world, BACKUPS_STORE, "/srv/store"), "");
-	world_settle(world, 3000);
-	return world;
-}
 
 #define DEVICE "/clusterstorage/data1" IMAGES_DEVICES "vda.raw"
 
@@ -72,11 +48,6 @@ static struct world *world_with_device(void)
 	return world;
 }
 
-static const char *back_up(struct world *world)
-{
-	return request(world, "vm-backup", json_pack("{s:s}", "name", VM));
-}
-
 static const char *cancel(struct world *world)
 {
 	return request(world, "vm-backup", json_pack("{s:s,s:b}", "name", VM, "cancel", true));
@@ -94,37 +65,6 @@ static const char *snapshot(struct world *world, const char *verb, const char *n
 
 	world_settle(world, *answer ? 0 : 1000);
 	return answer;
-}
-
-static const Wire__BackupJob *job_of(struct world *world)
-{
-	return backup_job(world_vm(world, VM));
-}
-
-/* The operation of the last backup; it may have ended. */
-static const Wire__Operation *backup_operation(struct world *world)
-{
-	const struct state *state = core_state(world_core(world, 1));
-
-	for (size_t i = state_count(state, WIRE__TABLE__TABLE_OPERATION);;) {
-		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, --i);
-
-		if (op->kind == WIRE__OPERATION__KIND__BACKUP)
-			return op;
-	}
-}
-
-static bool is_tidy(struct world *world)
-{
-	const Wire__Vm *vm = world_vm(world, VM);
-
-	return !backup_job(vm) && !vm->n_snapshots && !vm->op && images_count() == 2;
-}
-
-static void pass_minutes(struct world *world, uint64_t minutes)
-{
-	for (uint64_t end_ms = world_now(world) + minutes * MINUTE_MS; world_now(world) < end_ms;)
-		world_tick(world);
 }
 
 /* ------------------------------------------------------------------ deaths */
@@ -910,14 +850,6 @@ static void test_by_hand(void)
 	world_free(world);
 }
 
-static void add_anew_stopped(struct world *world)
-{
-	want(world, WIRE__VM__WANTED__STOPPED);
-	CU_ASSERT_STRING_EQUAL(command(world, "vm_remove", json_pack("{s:s}", "name", VM)), "");
-	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s,s:s}", "xml", BOTH_DISKS,
-								  "wanted", "stopped")), "");
-}
-
 /* It is started with its processors stopped, because no node has looked for it yet. */
 static void test_never_ran(void)
 {
@@ -930,100 +862,6 @@ static void test_never_ran(void)
 		world_tick(world);
 	CU_ASSERT(backups_points() == 1 && world_vm(world, VM)->generation > 0);
 	CU_ASSERT(world_vm(world, VM)->phase == WIRE__VM__PHASE__OFF && is_tidy(world));
-	world_free(world);
-}
-
-enum before_halt { HALT_STOPS_VM, HALT_SAVES_VM, VM_NEVER_RAN, VM_STOPS_IN_COPY };
-
-/* False: the job was over before that many steps. */
-static bool stop_cluster_after(unsigned steps, enum before_halt how, unsigned *put_off)
-{
-	struct world *world = world_with_store();
-	bool is_busy;
-
-	world_raise_level(world, FEATURE_HALT_ENDS_BACKUP);
-	if (how == VM_NEVER_RAN)
-		add_anew_stopped(world);
-	CU_ASSERT_STRING_EQUAL(back_up(world), "");
-	while (job_of(world)->state < BACKUP_STATE(COPYING))
-		world_tick(world);
-	if (how == VM_STOPS_IN_COPY)
-		world_want(world, VM, WIRE__VM__WANTED__STOPPED);
-	for (unsigned i = 0; job_of(world) && i < steps; i++)
-		world_tick(world);
-	is_busy = job_of(world);
-	CU_ASSERT_STRING_EQUAL(
-		command(world, "cluster_stop", json_pack("{s:b}", "save", how == HALT_SAVES_VM)),
-		"");
-	world_settle(world, 30000);
-	CU_ASSERT(!job_of(world) && backup_operation(world)->outcome == OUTCOME(DONE));
-	CU_ASSERT_EQUAL(backups_points(), 1);
-	*put_off += world_vm(world, VM)->n_snapshots > 0;
-	CU_ASSERT_STRING_EQUAL(command(world, "cluster_start", json_object()), "");
-	world_settle(world, 30000);
-	CU_ASSERT_EQUAL(world_runs(world, VM) != 0, how <= HALT_SAVES_VM);
-	CU_ASSERT(is_tidy(world));
-	world_free(world);
-	return is_busy;
-}
-
-/* Nothing is merged in a stopped cluster, and whoever waits for the backup has its point. */
-static void test_cluster_stop(void)
-{
-	for (enum before_halt how = HALT_STOPS_VM; how <= VM_STOPS_IN_COPY; how++) {
-		unsigned put_off = 0;
-
-		for (unsigned steps = 0; stop_cluster_after(steps, how, &put_off);)
-			steps++;
-		CU_ASSERT(put_off > 0);
-	}
-}
-
-/* The merge of the VM's backup has just begun. */
-static struct world *world_that_merges(bool runs)
-{
-	struct world *world = world_with_store();
-	const Wire__VmSnapshot *spent;
-
-	world_raise_level(world, FEATURE_HALT_ENDS_BACKUP);
-	if (!runs)
-		add_anew_stopped(world);
-	CU_ASSERT_STRING_EQUAL(back_up(world), "");
-	while (!(spent = backup_spent_snapshot(world_vm(world, VM))) ||
-	       spent->state != SNAPSHOT_STATE(MERGING) || !world_vm(world, VM)->owner)
-		world_tick(world);
-	return world;
-}
-
-static void test_merge_after_late_restore(void)
-{
-	struct world *world = world_that_merges(true);
-
-	CU_ASSERT_STRING_EQUAL(command(world, "cluster_stop", json_pack("{s:b}", "save", true)),
-			       "");
-	world_settle(world, 30000);
-	CU_ASSERT(world_vm(world, VM)->phase == WIRE__VM__PHASE__SAVED && !is_tidy(world));
-	for (unsigned node = 1; node <= 3; node++)
-		world_stop_agent(world, node);
-	world_settle(world, 30000);
-	CU_ASSERT_STRING_EQUAL(command(world, "cluster_start", json_object()), "");
-	world_settle(world, 30000);
-	CU_ASSERT(!world_runs(world, VM));
-	for (unsigned node = 1; node <= 3; node++)
-		world_start_agent(world, node);
-	pass_minutes(world, 2);
-	CU_ASSERT(world_runs(world, VM) && is_tidy(world));
-	world_free(world);
-}
-
-static void test_merge_after_drain(void)
-{
-	struct world *world = world_that_merges(false);
-	_cleanup_(freep) char *node = mem_printf("n%u", world_vm(world, VM)->owner);
-
-	CU_ASSERT_STRING_EQUAL(command(world, "node_drain", json_pack("{s:s}", "name", node)), "");
-	pass_minutes(world, 2);
-	CU_ASSERT(!world_runs(world, VM) && is_tidy(world));
 	world_free(world);
 }
 
@@ -1143,9 +981,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", t
 	  { "same export", test_same_export }, { "lanes", test_lanes }, { "spoilt", test_spoilt },
 	  { "removed points", test_removed_points }, { "by hand", test_by_hand },
 	  { "never ran", test_never_ran }, { "obstacles", test_obstacles },
-	  { "soak meanwhile", test_soak_meanwhile }, { "cluster stop", test_cluster_stop },
-	  { "merge after late restore", test_merge_after_late_restore },
-	  { "merge after drain", test_merge_after_drain },
+	  { "soak meanwhile", test_soak_meanwhile },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
