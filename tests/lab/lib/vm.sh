@@ -11,6 +11,7 @@ bmc_patience_s=60
 keepalive_s=20
 guest_type=kvm
 default_confined=yes
+[[ -z ${LAB_UNCONFINED:-} ]] || default_confined=
 node_tools=(apparmor_parser apt-get depmod modprobe perl python3 strip xz)
 default_cpu=EPYC
 agent_port=7001
