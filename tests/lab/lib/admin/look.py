@@ -101,6 +101,9 @@ class Look:
                     and {BRIDGE, OTHER_BRIDGE} & set(facts["bridges"]) == set(site.bridges) and not node["leaving"]
                     and all(volume["name"] in facts["volumes"] for volume in volumes if volume["want"] == "online")):
                 raise Unrest(f"{site.prefix}{node['name']} is not up with all that it has", is_work=True)
+        for volume in volumes if not away else ():
+            if volume["want"] == "online" and any(disk["state"] == "going" for disk in volume.get("disks") or ()):
+                raise Unrest(f"a disk of the volume {volume['name']} is being removed", is_work=True)
         if (status["maintenance"] or {}).get("state") == "running" and not status["maintenance"]["not_before_ms"]:
             raise Unrest("the maintenance goes on", is_work=True)
         running = site.running()
