@@ -4,6 +4,7 @@
  * a volume without files the cluster enlarges the disk first, and QEMU only tells the guest.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 
@@ -178,24 +179,58 @@ static void growth_reserve(const struct growth *growth, bool is_done)
 			r == -EOPNOTSUPP ? "" : strerror(-r));
 }
 
+/*
+ * Ends a command that has enlarged the disk before it tells the cluster. That cannot be undone, and
+ * whoever repeated the command with + after a failure would get twice as much.
+ */
+static int growth_tell(struct ctl *ctl, const struct growth *growth, bool plan,
+		       const struct change *change)
+{
+	struct ctl_error error = { 0 };
+	json_t *verdict = NULL;
+	int exit = ctl_change(ctl, growth_request(growth, plan), &verdict, &error)
+			   ? change_finish(ctl, verdict, change)
+			   : ctl_fail(ctl, &error);
+
+	if (exit != EXIT_OK && !plan && growth->bytes > growth->now.bytes)
+		ctl_say("%s has grown to %" PRIu64 " MiB all the same. Do not add to it again; "
+			"finish with: %s vm disk grow %s %s %" PRIu64 "M",
+			growth->path, growth->bytes / MIB, ctl_cli.program, growth->vm,
+			growth->target, growth->bytes / MIB);
+	return exit;
+}
+
 /* A VM that is off finds the size at its start, so its state does not matter. */
 static int growth_run_on_lun(struct ctl *ctl, const struct growth *growth, bool plan,
 			     const struct change *change)
 {
 	struct ctl_error error = { 0 };
-	json_t *verdict = NULL;
 
 	if (!volume_disk_extend(ctl, growth->volume, growth->on_volume, growth->bytes, plan,
-				&error) ||
-	    !ctl_change(ctl, growth_request(growth, plan), &verdict, &error))
+				&error))
 		return ctl_fail(ctl, &error);
-	return change_finish(ctl, verdict, change);
+	return growth_tell(ctl, growth, plan, change);
+}
+
+static int growth_run_while_off(struct ctl *ctl, const struct growth *growth, bool plan,
+				const struct change *change)
+{
+	struct ctl_error error = { 0 };
+	int exit;
+
+	if (!growth_enlarge_image(ctl, growth, &error))
+		return ctl_fail(ctl, &error);
+	exit = growth_tell(ctl, growth, plan, change);
+	/* It comes last, because it can take minutes. */
+	if (!plan)
+		growth_reserve(growth, true);
+	return exit;
 }
 
 static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growth *growth)
 {
 	struct change change = { .name = growth->vm, .done = "%s is changed" };
-	bool plan = cli_has(call, "plan"), is_off;
+	bool plan = cli_has(call, "plan");
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 	int exit;
@@ -205,12 +240,11 @@ static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growt
 		return ctl_fail(ctl, &error);
 	if (growth->on_volume)
 		return growth_run_on_lun(ctl, growth, plan, &change);
-	is_off = field_is(growth->record, "phase", "off") ||
-		 field_is(growth->record, "phase", "failed");
-	if ((is_off && !growth_enlarge_image(ctl, growth, &error)) ||
-	    !ctl_change(ctl, growth_request(growth, plan), &verdict, &error))
+	if (field_is(growth->record, "phase", "off") || field_is(growth->record, "phase", "failed"))
+		return growth_run_while_off(ctl, growth, plan, &change);
+	if (!ctl_change(ctl, growth_request(growth, plan), &verdict, &error))
 		return ctl_fail(ctl, &error);
-	if (!is_off && !plan && !field_number(verdict, "op")) {
+	if (!plan && !field_number(verdict, "op")) {
 		json_decref(verdict);
 		error = ctl_error_make(
 			EXIT_FAILED, "stale",
@@ -220,7 +254,7 @@ static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growt
 	}
 	exit = change_finish(ctl, verdict, &change);
 	if (exit == EXIT_OK && !plan)
-		growth_reserve(growth, is_off || ctl->wait);
+		growth_reserve(growth, ctl->wait);
 	return exit;
 }
 

@@ -166,6 +166,9 @@ static bool lvm_disk_await_size(struct ctl *ctl, const char *volume, const char 
 			     field_is(lvm_disk_find(now, name), "state", "there");
 
 		json_decref(now);
+		if (!now)
+			ctl_say("%s may still grow on volume %s; if you repeat the command, give "
+				"the whole size, not one with +", name, volume);
 		if (!now || there)
 			return there;
 		if (!comes) {

@@ -179,8 +179,15 @@ class DiskGrow(OnDisk):
         self.mib = world.step_mib
         return [*super().words(world, before)[:-1], f"+{self.mib}M"]
 
+    @property
+    def in_parts(self):
+        return "all the same" in self.answer.text or "still grow" in self.answer.text
+
     def learn(self, model, before, after):
-        model.grow(before.key(self.vm), self.given[0], self.mib)
+        if self.in_parts:
+            model.overgrown.add((before.key(self.vm), self.given[0]))
+        else:
+            model.grow(before.key(self.vm), self.given[0], self.mib)
 
 
 class DiskMove(OnDisk):

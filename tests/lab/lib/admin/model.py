@@ -18,11 +18,12 @@ class Model:
         self.disks = {}           # by a VM's key, or by (key, snapshot) or (UUID, restore point); then by target
         self.hardware = {}        # the facts of a VM at a snapshot or restore point
         self.unconfirmed = {}     # by stamp, the target and blocks of writes that may be carried out in part, or later
+        self.overgrown = set()    # (key, target) of disks that have grown although the command failed; guests see that later
 
     def copy(self):
         other = Model()
         other.disks = {key: dict(disks) for key, disks in self.disks.items()}
-        other.hardware, other.unconfirmed = self.hardware, self.unconfirmed
+        other.hardware, other.unconfirmed, other.overgrown = self.hardware, self.unconfirmed, self.overgrown
         return other
 
     def include(self, key, disks):
@@ -62,7 +63,8 @@ class Model:
     def check(self, key, target, found, what, vm):
         if target not in self.of(key):
             raise Finding("data", f"{what} should not exist", vm)
-        fitting = [content for content in self.of(key)[target] if self.fits(target, content, found)]
+        size = len(found) if (key[0] if isinstance(key, tuple) else key, target) in self.overgrown else 0
+        fitting = [content for content in self.of(key)[target] if self.fits(target, content + (0,) * (size - len(content)), found)]
         if not fitting:
             expected = " or ".join(map(describe, self.of(key)[target]))
             raise Finding("data", f"{what} has {describe(found)}, and should have {expected}", vm)
