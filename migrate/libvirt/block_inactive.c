@@ -15,8 +15,12 @@
 #include "migrate/libvirt/write_lock.h"
 #include "wire/message.h"
 
-/* The thread of an emulated CPU sets itself up in 11 ms on a node that is emulated itself. */
-enum { SURELY_RAN_NS = 200 * 1000 * 1000 };
+/*
+ * Under TCG a virtual CPU that never ran has used 0.5 ms, and 11 ms on a node that is emulated
+ * itself; one that ran for 50 ms in an idle guest 12 ms. Under KVM its thread also creates it and
+ * loads its registers, which may take any time, so there only the time within the guest counts.
+ */
+enum { NEVER_RAN_NS = 3 * 1000 * 1000, SURELY_RAN_NS = 200 * 1000 * 1000 };
 
 /*
  * "user" is what libvirt says of one that a live migration brought, and of every pause by command;
@@ -84,6 +88,20 @@ bool inactive_is(virConnectPtr conn, const char *uuid)
 		return false;
 	return qemu_process_vcpus_read(pid, &vcpus) < 0 || !vcpus.ran ||
 	       (!vcpus.by_kvm && !emulated_has_run(conn, uuid, pid, vcpus.most_ns));
+}
+
+bool inactive_never_ran(virDomainPtr domain, const char *uuid)
+{
+	struct qemu_process_vcpus vcpus;
+	pid_t pid;
+
+	if (qemu_process_find(uuid, &pid) < 0 || qemu_process_vcpus_read(pid, &vcpus) < 0)
+		return false;
+	if (vcpus.by_kvm)
+		return !vcpus.ran;
+	return vcpus.most_ns < NEVER_RAN_NS ||
+	       (vcpus.most_ns < SURELY_RAN_NS && write_lock_is_held(pid) == 0 &&
+		needs_write_lock(virDomainGetConnect(domain), domain));
 }
 
 /* A job may be the migration of an agent that has died: its source must not be resumed. */

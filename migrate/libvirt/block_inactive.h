@@ -25,6 +25,11 @@
  */
 bool inactive_is(virConnectPtr conn, const char *uuid);
 /*
+ * Whether a guest whose arrival was not watched has never run here. False when that cannot be told,
+ * as for a guest without KVM that has network disks alone, on a very slow node.
+ */
+bool inactive_never_ran(virDomainPtr domain, const char *uuid);
+/*
  * QEMU 7.2 can let a guest run on with inactive disks, if its migration is cancelled at the switch.
  * The next write, move or save then ends it. This activates them, if the guest runs, has a file
  * or device to write to, and holds no write lock.

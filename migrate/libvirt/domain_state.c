@@ -9,19 +9,13 @@
 #include <libvirt/virterror.h>
 
 #include "base/cleanup.h"
+#include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stale_arrival.h"
 
-/*
- * Under TCG a virtual CPU that never ran has used 0.5 ms; one that ran for 50 ms in an idle guest
- * 12 ms. Under KVM its thread also creates it and loads its registers, which may take any time, so
- * there only the time within the guest counts. Both decide only for a guest whose arrival was not
- * watched. On a very slow node it passes for one that has run, and stays paused, which is safe.
- */
-enum { NEVER_RAN_NS = 3 * 1000 * 1000 };
 enum { DISKS_NAMED = 8 };
 /* VIR_DOMAIN_PAUSED_API_ERROR, since libvirt 9.2: it was paused for a call, and not let go on. */
 enum { PAUSED_API_ERROR = 14 };
@@ -90,15 +84,6 @@ static bool last_job_was_arrival(virDomainPtr domain)
 	return operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_IN;
 }
 
-static bool never_ran(const char *uuid)
-{
-	struct qemu_process_vcpus vcpus;
-	pid_t pid;
-
-	return qemu_process_find(uuid, &pid) == 0 && qemu_process_vcpus_read(pid, &vcpus) == 0 &&
-	       (vcpus.by_kvm ? !vcpus.ran : vcpus.most_ns < NEVER_RAN_NS);
-}
-
 /* libvirt has one reason for all errors; QEMU knows for each disk whether it lacked room. */
 static void name_disks(virDomainPtr domain, struct domain_state *observed)
 {
@@ -145,7 +130,7 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 		return;
 	if (hint->arrived_id >= 0 && hint->arrived_id == observed->libvirt_id)
 		observed->state = DOMAIN_STATE_COMPLETE;
-	else if (last_job_was_arrival(domain) && never_ran(uuid))
+	else if (last_job_was_arrival(domain) && inactive_never_ran(domain, uuid))
 		observed->state = DOMAIN_STATE_COMPLETE;
 	if (observed->state == DOMAIN_STATE_COMPLETE)
 		observed->reason = "";

@@ -16,7 +16,11 @@
 
 enum { PATIENCE_MS = 60000 };
 
-static bool paused_guest_is_inactive(const char *devices, const char *how)
+struct judgment {
+	bool is_inactive, never_ran;
+};
+
+static struct judgment judge_paused_guest(const char *devices, const char *how)
 {
 	virConnectPtr conn = virConnectOpen("test:///default");
 	_cleanup_(freep) char *uuid =
@@ -27,36 +31,46 @@ static bool paused_guest_is_inactive(const char *devices, const char *how)
 			   uuid, devices);
 	virDomainPtr domain = virDomainCreateXML(conn, xml, 0);
 	struct qemu_process_vcpus vcpus = { 0 };
-	bool is_inactive;
+	struct judgment judgment;
 	pid_t pid;
 
 	CU_ASSERT_EQUAL_FATAL(virDomainSuspend(domain), 0);
 	pid = start_guest(uuid, how, &vcpus);
 	CU_ASSERT(vcpus.ran);
-	is_inactive = inactive_is(conn, uuid);
+	judgment.is_inactive = inactive_is(conn, uuid);
+	judgment.never_ran = inactive_never_ran(domain, uuid);
 	CU_ASSERT_EQUAL(qemu_process_kill(uuid, PATIENCE_MS), 0);
 	waitpid(pid, NULL, 0);
 	virDomainDestroy(domain);
 	virDomainFree(domain);
 	virConnectClose(conn);
-	return is_inactive;
+	return judgment;
 }
 
 /* On a slow machine, an emulated CPU seems to have run when its thread has only set itself up. */
 static void test_slow_machine(void)
 {
-	CU_ASSERT(paused_guest_is_inactive(DISK, "slow -incoming"));
-	CU_ASSERT(!paused_guest_is_inactive(DISK, "slow -incoming disk"));
-	CU_ASSERT(!paused_guest_is_inactive(DISK, "slow"));
+	CU_ASSERT(judge_paused_guest(DISK, "slow -incoming").is_inactive);
+	CU_ASSERT(!judge_paused_guest(DISK, "slow -incoming disk").is_inactive);
+	CU_ASSERT(!judge_paused_guest(DISK, "slow").is_inactive);
 }
 
 /* QEMU locks no network disk, so only the time can tell. For a file, the lock always does. */
 static void test_without_lock(void)
 {
-	CU_ASSERT(paused_guest_is_inactive(NETWORK_DISK, "slow -incoming"));
-	CU_ASSERT(!paused_guest_is_inactive(NETWORK_DISK, "busy -incoming"));
-	CU_ASSERT(paused_guest_is_inactive(DISK, "busy -incoming"));
+	CU_ASSERT(judge_paused_guest(NETWORK_DISK, "slow -incoming").is_inactive);
+	CU_ASSERT(!judge_paused_guest(NETWORK_DISK, "busy -incoming").is_inactive);
+	CU_ASSERT(judge_paused_guest(DISK, "busy -incoming").is_inactive);
+}
+
+/* A complete copy that passed for one that has run would be ended if its source were gone. */
+static void test_never_ran(void)
+{
+	CU_ASSERT(judge_paused_guest(DISK, "slow -incoming").never_ran);
+	CU_ASSERT(!judge_paused_guest(DISK, "slow -incoming disk").never_ran);
+	CU_ASSERT(!judge_paused_guest(DISK, "busy -incoming").never_ran);
+	CU_ASSERT(!judge_paused_guest(NETWORK_DISK, "slow -incoming").never_ran);
 }
 
 UNIT_MAIN("migrate/libvirt/block_inactive", { "slow machine", test_slow_machine },
-	  { "without lock", test_without_lock })
+	  { "without lock", test_without_lock }, { "never ran", test_never_ran })
