@@ -7,6 +7,7 @@
 #include "agents/vm/host_resources.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
+#include "domain/volume_path.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stable_name.h"
 #include "process/clock.h"
@@ -61,13 +62,13 @@ static void add_disk_name(Wire__NodeFacts *found, char *text)
 static void note_disk_name(Wire__NodeFacts *found, const char *name)
 {
 	_cleanup_(freep) char *lasting = stable_name_name("", name);
+	/* A disk that a guest had by that name, and that is not here now, is in doubt, too. */
+	bool doubts =
+		domain_path_is_passing(name) && disk_identity_doubts(DISK_MEMORY_DIR, "", name);
 
-	if (!lasting || found->n_disk_names ==
-				wire_list_max(&wire__node_facts__descriptor, "disk_names"))
-		return;
-	if (disk_identity_doubts(DISK_MEMORY_DIR, "", name))
-		lasting[0] = '\0';
-	add_disk_name(found, mem_printf("%s=%s", name, lasting));
+	if ((lasting || doubts) &&
+	    found->n_disk_names < wire_list_max(&wire__node_facts__descriptor, "disk_names"))
+		add_disk_name(found, mem_printf("%s=%s", name, doubts ? "" : lasting));
 }
 
 static int missing_compare_names(const void *a, const void *b)

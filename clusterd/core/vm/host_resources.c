@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/wwid.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "csv/volume.h"
 #include "domain/hardware.h"
@@ -248,6 +249,9 @@ const char *host_resource_other_disk(const struct state *state, const Wire__Vm *
 		const char *there = host_resource_disk_name(node->facts, source);
 		const char *here = host_resource_disk_name(facts, source);
 
+		/* After a boot, the node that wrote it may not have found its disks yet. */
+		if (!there && feature_level(state) >= FEATURE_DISK_UNSEEN)
+			there = "";
 		if (there && here && domain_disk_is_written(essence->disks[i]) &&
 		    (!*there || !is_same_disk(there, here)))
 			return source;

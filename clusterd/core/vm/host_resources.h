@@ -79,7 +79,8 @@ const char *host_resource_disk_name(const Wire__NodeFacts *facts, const char *pa
 uint32_t host_resource_wrote(const struct state *state, const Wire__Vm *vm);
 /*
  * The first disk that another node wrote by a name like /dev/sdb, which is another disk's on the
- * node with these facts; NULL: none, as far as both have reported.
+ * node with these facts, or may be because the writer no longer says which disk that was; NULL:
+ * none.
  */
 const char *host_resource_other_disk(const struct state *state, const Wire__Vm *vm,
 				     const Wire__Essence *essence, const Wire__NodeFacts *facts);

@@ -94,6 +94,9 @@ always 50 "it is not started on n2" no_qemu n2 $two
 done_ ctl vm stop $two --force
 lab start n1
 until_true "both are up" all_up
+note "nor while n1 has not found its disks yet"
+refused 1 'has another disk as /dev/sdb' ctl vm start $two
+done_ ctl vm stop $two --force
 log_in n1
 until_true "n1 finds LUN 1 first again" finds_disks n1 1 2
 start_on $two n1

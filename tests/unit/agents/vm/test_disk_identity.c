@@ -48,6 +48,7 @@ static void test_boot(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "ran here last, which was /dev/disk/by-id/wwn-one: "));
 	CU_ASSERT(disk_identity_doubts(dir, root, "/dev/sda"));
 	CU_ASSERT(!disk_identity_doubts(dir, root, "/dev/sdb"));
+	CU_ASSERT(disk_identity_doubts(dir, "/nowhere", "/dev/sda"));
 	/* A read-only disk, and a disk that has another name by now. */
 	disk.readonly = true;
 	CU_ASSERT_EQUAL(disk_identity_check(dir, root, UUID, disks, 1, why, sizeof(why)), 0);

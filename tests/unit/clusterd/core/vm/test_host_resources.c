@@ -238,17 +238,21 @@ static void test_disk_names(void)
 	static const struct {
 		const char *of[4];	/* what n1 to n4 call so */
 		uint64_t others;	/* nodes on which it is another one */
+		uint32_t level;
 	} cases[] = {
-		{ { "/dev/sdb=/id/a", "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 1 << 2 },
+		{ { "/dev/sdb=/id/a", "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 1 << 2, 2 },
 		/* It has changed on n1 since. */
-		{ { "/dev/sdb=", "/dev/sdb=/id/a", "/dev/sdb=", NULL }, 1 << 1 | 1 << 2 },
-		{ { "/dev/sdbc=/id/a", "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 0 },
-		{ { NULL, "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 0 },
+		{ { "/dev/sdb=", "/dev/sdb=/id/a", "/dev/sdb=", NULL }, 1 << 1 | 1 << 2, 2 },
+		{ { "/dev/sdbc=/id/a", "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 0, 2 },
+		{ { NULL, "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 0, 2 },
+		/* n1 has booted, and has not found that disk yet. */
+		{ { NULL, "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 1 << 1 | 1 << 2,
+		  FEATURE_DISK_UNSEEN },
 		/* Each has the best name that its udev gives. */
 		{ { "/dev/sdb=/dev/disk/by-id/wwn-0x60014051234567890abcdef012345678",
 		    "/dev/sdb=/dev/disk/by-id/scsi-360014051234567890abcdef012345678",
 		    "/dev/sdb=/dev/disk/by-id/scsi-360014051234567890abcdef012345679", NULL },
-		  1 << 2 },
+		  1 << 2, 2 },
 	};
 	Wire__Disk disk = WIRE__DISK__INIT, *disks[] = { &disk };
 	Wire__Essence essence = WIRE__ESSENCE__INIT;
@@ -262,8 +266,11 @@ static void test_disk_names(void)
 	vm.owner = 1;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct state *state = state_new();
+		Wire__Cluster cluster = WIRE__CLUSTER__INIT;
 		uint64_t others = 0;
 
+		cluster.feature_level = cases[i].level;
+		put(state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
 		for (uint64_t id = 1; id <= 4; id++) {
 			char *names[] = { (char *)cases[i].of[id - 1] };
 			Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
