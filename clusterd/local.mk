@@ -277,5 +277,6 @@ tests_unit_clusterd_test_loop_store_LDFLAGS = $(AM_LDFLAGS) $(fault_wraps) \
 	-Wl,--wrap=store_poll,--wrap=store_close,--wrap=_exit
 tests_unit_clusterd_test_loop_store_LDADD = tests/fault/libfault.a tests/trace/libtrace.a \
 	$(LDADD)
+tests_unit_clusterd_store_test_backup_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread_create
 
 EXTRA_DIST += tests/unit/data/released

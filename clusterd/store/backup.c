@@ -273,12 +273,13 @@ static int copy_finish(struct copying *copying)
 		error = end_log(copying);
 	copying->result.index = store_writer_number(writer, STORE_APPLIED_INDEX);
 	copying->result.epoch = store_writer_number(writer, STORE_APPLIED_EPOCH);
+	/* The lock keeps a quick checker from handing the copy to the loop, which frees it. */
 	pthread_mutex_lock(&copying->store->lock);
 	copying->state = CHECKING;
-	pthread_mutex_unlock(&copying->store->lock);
 	if (!error)
 		error = -pthread_create(&copying->checker, NULL, check_copy, copying);
 	copying->checker_runs = !error;
+	pthread_mutex_unlock(&copying->store->lock);
 	return error;
 }
 

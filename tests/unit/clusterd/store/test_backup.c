@@ -6,6 +6,8 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,5 +229,41 @@ static void test_closed(void)
 	remove_dirs();
 }
 
+static atomic_bool creator_is_late;
+
+int __real_pthread_create(pthread_t *, const pthread_attr_t *, void *(*)(void *), void *);
+int __wrap_pthread_create(pthread_t *, const pthread_attr_t *, void *(*)(void *), void *);
+
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes,
+			  void *(*run)(void *), void *context)
+{
+	int error = __real_pthread_create(thread, attributes, run, context);
+
+	if (creator_is_late)
+		usleep(500000);
+	creator_is_late = false;
+	return error;
+}
+
+/* The copy is freed when it is handed out, so the store's thread must be done with it by then. */
+static void test_checked_at_once(void)
+{
+	struct store_backup copy;
+	struct store *store;
+	char why[600];
+
+	make_dirs();
+	store = store_dir_open(dir);
+	CU_ASSERT_EQUAL_FATAL(store_start(store), 0);
+	creator_is_late = true;
+	CU_ASSERT_EQUAL(store_backup_begin(store), 0);
+	CU_ASSERT_EQUAL_FATAL(wait_for(store, false, &copy, why, sizeof(why)), 0);
+	CU_ASSERT_FALSE(creator_is_late);
+	close(copy.fd);
+	store_close(store);
+	remove_dirs();
+}
+
 UNIT_MAIN("clusterd/store/backup", { "whole", test_whole }, { "damaged", test_damaged },
-	  { "cancelled", test_cancelled }, { "closed", test_closed })
+	  { "cancelled", test_cancelled }, { "closed", test_closed },
+	  { "checked_at_once", test_checked_at_once })
