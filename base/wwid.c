@@ -35,3 +35,13 @@ bool wwid_same(const char *a, const char *b)
 		return strcasecmp(a, b) == 0;
 	return *a && strcmp(a, b) == 0;
 }
+
+bool wwid_same_path(const char *a, const char *b)
+{
+	static const char by_id[] = "/dev/disk/by-id/";
+	size_t len = strlen(by_id);
+
+	if (strncmp(a, by_id, len) == 0 && strncmp(b, by_id, len) == 0)
+		return wwid_same(a + len, b + len);
+	return *a && strcmp(a, b) == 0;
+}

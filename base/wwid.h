@@ -13,4 +13,10 @@
  */
 bool wwid_same(const char *a, const char *b);
 
+/*
+ * The same for two paths. udev may have another name for a LUN on each node, by its version or for
+ * want of multipath.
+ */
+bool wwid_same_path(const char *a, const char *b);
+
 #endif

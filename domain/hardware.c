@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "domain/hardware_read.h"
 #include "domain/refusal.h"
+#include "domain/volume_path.h"
 #include "domain/xml_tree.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -257,6 +258,19 @@ bool domain_disk_is_written(const Wire__Disk *disk)
 {
 	/* libvirt gives such names to floppies, and to nothing else. */
 	return !disk->readonly && !disk->cdrom && strncmp(disk->target, "fd", 2) != 0;
+}
+
+bool domain_disk_needs_identity(const Wire__Disk *disk)
+{
+	return domain_path_is_passing(disk->source) && domain_disk_is_written(disk);
+}
+
+bool domain_needs_disk_identity(const Wire__Essence *essence)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++)
+		if (domain_disk_needs_identity(essence->disks[i]))
+			return true;
+	return false;
 }
 
 bool domain_disk_has_path(const Wire__Disk *disk)

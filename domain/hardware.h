@@ -40,6 +40,10 @@ void domain_essence_diff(const Wire__Essence *record, const Wire__Essence *live,
 
 /* Whether the guest keeps data there: not on a CD-ROM, nor on a floppy with drivers or answers. */
 bool domain_disk_is_written(const Wire__Disk *disk);
+/* It is written by a name like /dev/sdb, which may be another disk's elsewhere or after a boot. */
+bool domain_disk_needs_identity(const Wire__Disk *disk);
+/* The same for any of its disks; essence may be NULL. */
+bool domain_needs_disk_identity(const Wire__Essence *essence);
 /* Whether a node has it by a path of its own, or by libvirt's pool and volume. */
 bool domain_disk_has_path(const Wire__Disk *disk);
 /*

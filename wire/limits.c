@@ -104,7 +104,7 @@ static const struct limit limits[] = {
 	{ "CpuGiven", "disable", WIRE_SET_MAX, 0, false },
 	{ NULL, "shared_paths", WIRE_PATH_MAX, 0, false },
 	{ "NodeFacts", "lacks", WIRE_PATH_MAX, 256, false },
-	{ "NodeFacts", "disk_names", WIRE_PATH_MAX, 0, false },
+	{ NULL, "disk_names", WIRE_PATH_MAX, 0, false },
 	{ "Watch", "local", WIRE_PATH_MAX, 256, false },
 	{ "Watch", "elsewhere", 0, 256, false },
 	{ "Watch", "files", 0, 2048, false },

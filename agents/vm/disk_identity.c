@@ -9,25 +9,33 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agents/vm/snapshot/layer_file.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/wwid.h"
 #include "domain/hardware.h"
 #include "domain/volume_path.h"
 #include "migrate/libvirt/stable_name.h"
 
 /*
  * A note is a link that leads nowhere, "/dev/sdb=/dev/disk/by-id/wwn-0x6001": it is there whole or
- * not at all. Where none can be kept the guest starts as it did before.
+ * not at all. It is needed most after a loss of power, so it is synced. Where none can be kept the
+ * guest starts as it did before.
  */
-static void disk_note_write(const char *dir, const char *path, const char *disk,
+static bool disk_note_write(const char *dir, const char *path, const char *disk,
 			    const char *lasting)
 {
 	_cleanup_(freep) char *note = mem_printf("%s=%s", disk, lasting);
+	_cleanup_(freep) char *parent = mem_printf("%s/..", dir);
+	_cleanup_(freep) char *draft = mem_printf("%s/.%s", dir, strrchr(path, '/') + 1);
 
 	mkdir(dir, 0700);
-	unlink(path);
-	if (symlink(note, path) < 0)
-		fprintf(stderr, "disk name=%s unnoted: %m\n", disk);
+	unlink(draft);
+	if (symlink(note, draft) == 0 && rename(draft, path) == 0 && layer_file_sync(dir) == 0 &&
+	    layer_file_sync(parent) == 0)
+		return true;
+	fprintf(stderr, "disk name=%s unnoted: %m\n", disk);
+	return false;
 }
 
 /*
@@ -44,53 +52,123 @@ static char *disk_note_read(const char *path, const char *disk)
 		       : NULL;
 }
 
+/*
+ * A disk that had this name by one of the notes, and has it no longer, for free(); NULL: none. The
+ * notes of all targets count, because an edit may have changed those. uuid "" takes every guest's.
+ */
+static char *disk_displaced(const char *dir, const char *root, const char *uuid, const char *disk)
+{
+	struct dirent *entry;
+	DIR *notes = opendir(dir);
+	char *displaced = NULL;
+
+	while (notes && !displaced && (entry = readdir(notes))) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", dir, entry->d_name);
+		_cleanup_(freep) char *before = disk_note_read(path, disk);
+
+		if (before && strncmp(entry->d_name, uuid, strlen(uuid)) == 0 &&
+		    !stable_name_is(root, before, disk))
+			displaced = steal_ptr(before);
+	}
+	if (notes)
+		closedir(notes);
+	return displaced;
+}
+
 static int disk_identity_verify(const char *dir, const char *root, const char *uuid,
 				const Wire__Disk *disk, char *ret_why, size_t why_size)
 {
-	_cleanup_(freep) char *path = mem_printf("%s/%s-%s", dir, uuid, disk->target);
 	_cleanup_(freep) char *lasting = stable_name_name(root, disk->source);
-	_cleanup_(freep) char *before = disk_note_read(path, disk->source);
+	_cleanup_(freep) char *before = disk_displaced(dir, root, uuid, disk->source);
 
-	if (lasting && before && !stable_name_is(root, before, disk->source)) {
+	if (!before)
+		return 0;
+	if (lasting)
 		snprintf(ret_why, why_size,
 			 "disk %s (%.200s) is another one than when it ran here last, which was "
 			 "%.200s: write that name into its definition (clusterctl vm edit), or, if "
 			 "it is to have the new one, %.200s", disk->target, disk->source, before,
 			 lasting);
-		return -ESTALE;
+	else
+		snprintf(ret_why, why_size,
+			 "disk %s (%.200s) was %.200s when it ran here last, and is missing or "
+			 "cannot be identified now: connect that disk, and write that name into "
+			 "its definition (clusterctl vm edit)", disk->target, disk->source, before);
+	return -ESTALE;
+}
+
+bool disk_identity_note(const char *dir, const char *root, const char *uuid,
+			Wire__Disk *const *disks, size_t n)
+{
+	bool are_noted = true;
+
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Disk *disk = disks[i];
+		_cleanup_(freep) char *path = NULL, *lasting = NULL, *before = NULL;
+
+		if (!domain_disk_is_written(disk))
+			continue;
+		path = mem_printf("%s/%s-%s", dir, uuid, disk->target);
+		lasting = stable_name_name(root, disk->source);
+		before = disk_note_read(path, disk->source);
+		/* The disk has a stable name by now. */
+		if (!domain_path_is_passing(disk->source))
+			unlink(path);
+		else if (!before || !stable_name_is(root, before, disk->source))
+			are_noted &= lasting && disk_note_write(dir, path, disk->source, lasting);
 	}
-	if (lasting && !before)
-		disk_note_write(dir, path, disk->source, lasting);
-	/* The disk has a stable name by now. */
-	if (!lasting && !domain_path_is_passing(disk->source))
-		unlink(path);
+	return are_noted;
+}
+
+/* name is "/dev/sdb=/dev/disk/by-id/wwn-0x6001", or ends at the sign if its node is in doubt. */
+static int disk_identity_compare(const char *root, const char *name, char *ret_why, size_t why_size)
+{
+	size_t len = strcspn(name, "=");
+	const char *there = name + len + (name[len] == '=');
+	_cleanup_(freep) char *source = mem_strndup(name, len);
+	_cleanup_(freep) char *here = stable_name_name(root, source);
+
+	if (here && wwid_same_path(there, here))
+		return 0;
+	snprintf(ret_why, why_size,
+		 "%.200s may be another disk here than on its last node: write %.200s into its "
+		 "definition (clusterctl vm edit)", source,
+		 *there ? there : "the disk's name below /dev/disk/by-id");
+	return -ESTALE;
+}
+
+int disk_identity_check(const char *dir, const char *root, const Wire__AgentRequest *request,
+			Wire__Disk *const *disks, size_t n, char *ret_why, size_t why_size)
+{
+	const char *uuid = request->domain->uuid;
+
+	for (size_t i = 0; i < request->n_disk_names; i++)
+		if (disk_identity_compare(root, request->disk_names[i], ret_why, why_size) < 0)
+			return -ESTALE;
+	for (size_t i = 0; i < n; i++)
+		if (domain_disk_needs_identity(disks[i]) &&
+		    disk_identity_verify(dir, root, uuid, disks[i], ret_why, why_size) < 0)
+			return -ESTALE;
+	disk_identity_note(dir, root, uuid, disks, n);
 	return 0;
 }
 
-int disk_identity_check(const char *dir, const char *root, const char *uuid,
-			Wire__Disk *const *disks, size_t n, char *ret_why, size_t why_size)
+void disk_identity_forget(const char *dir, const char *uuid)
 {
-	int r = 0;
+	struct dirent *entry;
+	DIR *notes = opendir(dir);
 
-	for (size_t i = 0; i < n && r == 0; i++)
-		if (domain_disk_is_written(disks[i]))
-			r = disk_identity_verify(dir, root, uuid, disks[i], ret_why, why_size);
-	return r;
+	fprintf(stderr, "agent kind=vm arrival-refused uuid=%s reason=\"other disk\"\n", uuid);
+	while (notes && (entry = readdir(notes)))
+		if (strncmp(entry->d_name, uuid, strlen(uuid)) == 0)
+			unlinkat(dirfd(notes), entry->d_name, 0);
+	if (notes)
+		closedir(notes);
 }
 
 bool disk_identity_doubts(const char *dir, const char *root, const char *disk)
 {
-	struct dirent *entry;
-	DIR *notes = opendir(dir);
-	bool doubts = false;
+	_cleanup_(freep) char *displaced = disk_displaced(dir, root, "", disk);
 
-	while (notes && !doubts && (entry = readdir(notes))) {
-		_cleanup_(freep) char *path = mem_printf("%s/%s", dir, entry->d_name);
-		_cleanup_(freep) char *before = disk_note_read(path, disk);
-
-		doubts = before && !stable_name_is(root, before, disk);
-	}
-	if (notes)
-		closedir(notes);
-	return doubts;
+	return displaced;
 }

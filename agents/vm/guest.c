@@ -268,7 +268,7 @@ static void note_present(struct agent *agent, struct guest *guest,
 		departure_seen(guest->uuid, observed->libvirt_id);
 		guest->present_id = observed->libvirt_id;
 		guest->live_told = false;
-		guest->copy_lost = guest->stream_attended = false;
+		guest->copy_lost = guest->stream_attended = guest->arrival_noted = false;
 	}
 	if (!guest->stream_attended && may_arrive_by_postcopy(observed))
 		guest->stream_attended = postcopy_stream_attend(guest->uuid);

@@ -226,7 +226,7 @@ static bool check_own(struct request *request, struct libvirt_connection *link, 
 
 	if (own)
 		say_own(conn, own, why, sizeof(why));
-	else if (disk_identity_check(DISK_MEMORY_DIR, "", request->guest->uuid, start->disks,
+	else if (disk_identity_check(DISK_MEMORY_DIR, "", request->body, start->disks,
 				     start->n_disks, why, sizeof(why)) == 0)
 		return true;
 	request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
@@ -554,6 +554,8 @@ void vm_do_kill(struct request *request, struct libvirt_connection *link)
 	}
 	guest_queue_look(request->agent, request->guest, (struct guest_look){ 0 });
 	tidy = guest_wait_absent(request->agent, request->guest, clock_ms() + TIDY_MS);
+	if (request->body->kill->on_other_disk)
+		disk_identity_forget(DISK_MEMORY_DIR, request->guest->uuid);
 	request_finish_told(request, WIRE__AGENT_REPLY__CODE__OK, "",
 			    tidy ? NULL : "its process is gone, but libvirt has not noticed yet");
 	if (!tidy) {

@@ -6,6 +6,7 @@
 
 #include "agents/common/addresses.h"
 #include "agents/vm/device/drives.h"
+#include "agents/vm/disk_identity.h"
 #include "agents/vm/image_files.h"
 #include "agents/vm/qemu_version.h"
 #include "agents/vm/save_watch.h"
@@ -27,6 +28,7 @@
 #include "migrate/libvirt/saved_memory.h"
 #include "migrate/libvirt/write_lock.h"
 #include "process/clock.h"
+#include "wire/limits.h"
 
 enum {
 	DROPS_MAX = POOL_STUCK_MAX / 2, /* they are asked for again and again, and may all hang */
@@ -858,10 +860,19 @@ void vm_do_restore(struct request *request, struct libvirt_connection *link)
 	const Wire__DomRestore *ask = request->body->restore;
 	virConnectPtr conn = connect_or_finish(request, link);
 	_cleanup_(freep) char *xml = NULL;
+	char why[WIRE_TEXT_MAX + 1];
 	struct outcome outcome;
 
 	if (!conn)
 		return;
+	if (disk_identity_check(DISK_MEMORY_DIR, "", request->body, ask->disks, ask->n_disks, why,
+				sizeof(why)) < 0) {
+		outcome_set(&outcome, OUTCOME_FAILED,
+			    "%.500s, and start it with --cold; its saved memory needs the disk by "
+			    "the old name", why);
+		migrate_request_finish(request, link, &outcome);
+		return;
+	}
 	if (ask->files && !snapshot_before_restore(conn, ask, &xml, &outcome)) {
 		migrate_request_finish(request, link, &outcome);
 		return;

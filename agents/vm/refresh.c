@@ -7,6 +7,7 @@
 
 #include "agents/vm/capabilities.h"
 #include "agents/vm/device/drives.h"
+#include "agents/vm/disk_identity.h"
 #include "agents/vm/vm.h"
 #include "base/digest.h"
 #include "base/mem.h"
@@ -17,6 +18,7 @@
 #include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/network_disk.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/stable_name.h"
 #include "migrate/libvirt/start_mark.h"
 #include "process/clock.h"
 #include "wire/limits.h"
@@ -124,6 +126,9 @@ static void report_live_locked(struct agent *agent, struct guest *guest,
 		return;
 	guest->live_raw = raw;
 	note_writes(guest->uuid, xml);
+	/* The sweep has it tried again. */
+	if (!disk_identity_note(DISK_MEMORY_DIR, "", guest->uuid, live->disks, live->n_disks))
+		guest->live_raw = 0;
 	note_cards(agent, guest, xml, live);
 	/* The digest does not show which drives run empty. */
 	if (guest->live_told && guest->live_digest == live_digest(live) &&
@@ -220,6 +225,54 @@ static void watch_stray_switch(struct agent *agent, struct guest *guest,
 	note_switch(agent, guest, true);
 }
 
+/* The facts by which this node was chosen are seconds old, so the daemon compares once more. */
+static void tell_opened_disks(struct agent *agent, struct guest *guest, const Wire__Essence *live)
+{
+	_cleanup_(wire_freep) Wire__DomainNews *news = NULL;
+
+	for (size_t i = 0; i < live->n_disks; i++) {
+		const char *source = live->disks[i]->source;
+		_cleanup_(freep) char *lasting = NULL;
+
+		if (!domain_disk_needs_identity(live->disks[i]))
+			continue;
+		if (!news) {
+			news = guest_news_locked(agent, guest);
+			news->disk_names = mem_new_array(char *, live->n_disks);
+		}
+		lasting = stable_name_name("", source);
+		news->disk_names[news->n_disk_names++] = mem_printf("%s=%s", source, lasting ?: "");
+	}
+	if (news)
+		guest_send_news(agent, news);
+}
+
+/*
+ * The node can die as soon as it owns a guest that has arrived, and one that stays paused has no
+ * report of its hardware. As a rule this is done while the memory is copied, outside of the pause.
+ */
+static void note_arriving_disks(struct agent *agent, struct guest *guest,
+				struct libvirt_connection *link)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	_cleanup_(wire_freep) Wire__Essence *live = NULL;
+	_cleanup_(freep) char *xml = NULL;
+	char why[DOMAIN_WHY_SIZE];
+	virConnectPtr conn;
+
+	if ((guest->last.state != DOMAIN_STATE_INCOMING &&
+	     guest->last.state != DOMAIN_STATE_COMPLETE) ||
+	    guest->arrival_noted || agent_connect(agent, link, &conn, why) < 0 ||
+	    connection_domain(conn, guest->uuid, &domain) < 0)
+		return;
+	xml = virDomainGetXMLDesc(domain, 0);
+	if (!xml || domain_essence_read(xml, strlen(xml), NULL, &live, why, sizeof(why)) < 0)
+		return;
+	guest->arrival_noted =
+		disk_identity_note(DISK_MEMORY_DIR, "", guest->uuid, live->disks, live->n_disks);
+	tell_opened_disks(agent, guest, live);
+}
+
 static void run_look(struct job *job, struct libvirt_connection *link)
 {
 	struct look_job *look = (struct look_job *)job;
@@ -240,6 +293,7 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 		clock_sleep(1);
 		guest_look_locked(agent, guest, link);
 	}
+	note_arriving_disks(agent, guest, link);
 	guest_tell_locked(agent, guest, how.forced);
 	watch_stray_switch(agent, guest, link);
 	/* A move may have been cancelled while libvirtd or the agent was away. */
@@ -375,6 +429,8 @@ void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,
 		return;
 	}
 	guest_look_locked(agent, guest, link);
+	guest->arrival_noted = false;
+	note_arriving_disks(agent, guest, link);
 	news = guest_news_locked(agent, guest);
 	news->watch = watch;
 	guest_send_news(agent, news);

@@ -126,6 +126,7 @@ struct guest {
 	int torn_id;    /* of one that stood still after a live move failed, and has since */
 	struct stuck_cancel stuck;
 	bool stream_attended; /* in this life; see migrate/libvirt/postcopy_stream.h */
+	bool arrival_noted;   /* in this life; see disk_identity.h */
 	bool live_told;
 	uint64_t live_digest; /* of the last report */
 	uint64_t live_raw;    /* of the XML it was read from: most often nothing has changed */

@@ -11,6 +11,7 @@
 #include "clusterd/core/executor_private.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/host_resources.h"
 #include "messages/cluster.h"
 #include "migrate/phase.h"
 #include "wire/message.h"
@@ -106,6 +107,17 @@ static void replace_string(char **field, const char *value)
 	*field = mem_strdup(value);
 }
 
+static bool arrives_on_other_disk(const struct core *core, const Wire__Vm *vm,
+				  const Wire__DomainNews *news)
+{
+	const Wire__Essence *runs = vm->live ?: vm->essence;
+	Wire__NodeFacts opened = WIRE__NODE_FACTS__INIT;
+
+	opened.disk_names = news->disk_names;
+	opened.n_disk_names = news->n_disk_names;
+	return runs && host_resource_other_disk(core->state, vm, runs, &opened);
+}
+
 static void learn_domain(struct core *core, const Wire__DomainNews *news)
 {
 	const Wire__Vm *vm = news->domain ? vm_of(core, news->domain) : NULL;
@@ -128,7 +140,10 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	exec_learn_emptied(local, news);
 	local->upkeep.has_crashed |= news->state == WIRE__DOMAIN_NEWS__STATE__RUNNING &&
 				     news->cause == WIRE__VM_REPORT__CAUSE__CRASHED;
+	if (news->n_disk_names)
+		local->opened = arrives_on_other_disk(core, vm, news) ? DISKS_OTHER : DISKS_SAME;
 	if (news->state == WIRE__DOMAIN_NEWS__STATE__ABSENT) {
+		local->opened = DISKS_UNTOLD;
 		wire_free(steal_ptr(local->live));
 		wire_free(steal_ptr(local->needs));
 		local->live_reported = local->needs_epoch = 0;
@@ -328,6 +343,7 @@ static void run_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 		local->cause = WIRE__VM_REPORT__CAUSE__UNKNOWN;
 		local->state_ms = core->now_ms;
 		local->job = false;
+		local->opened = DISKS_UNTOLD;
 		replace_string(&local->text, "its process is gone");
 		replace_string(&local->reason, "");
 	}

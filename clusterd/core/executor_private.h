@@ -119,6 +119,8 @@ struct local_vm {
 	Wire__VmReport__Cause cause;
 	char *reason, *text;
 	bool job;
+	/* What an arrival has opened by a name like /dev/sdb, compared with its source's disks. */
+	enum { DISKS_UNTOLD, DISKS_SAME, DISKS_OTHER } opened;
 	uint64_t state_ms;		/* when state changed last */
 	Wire__Essence *live;
 	char *live_xml;

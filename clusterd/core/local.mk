@@ -342,6 +342,7 @@ unit_tests += tests/unit/clusterd/core/cluster/test_stop
 tests_unit_clusterd_core_cluster_test_stop_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_drain
 tests_unit_clusterd_core_vm_test_drain_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_passing_disks
 unit_tests += tests/unit/clusterd/core/vm/test_pending_edit
 tests_unit_clusterd_core_vm_test_pending_edit_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/state/test_cluster_clock

@@ -586,10 +586,20 @@ char *stable_name_name(const char *root, const char *path)
 	return NULL;
 }
 
-int disk_identity_check(const char *dir, const char *root, const char *uuid,
+int disk_identity_check(const char *dir, const char *root, const Wire__AgentRequest *request,
 			Wire__Disk *const *disks, size_t n, char *ret_why, size_t why_size)
 {
 	return 0;
+}
+
+bool disk_identity_note(const char *dir, const char *root, const char *uuid,
+			Wire__Disk *const *disks, size_t n)
+{
+	return true;
+}
+
+void disk_identity_forget(const char *dir, const char *uuid)
+{
 }
 
 bool disk_identity_doubts(const char *dir, const char *root, const char *name)

@@ -15,7 +15,6 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
-#include "domain/volume_path.h"
 
 /* ------------------------------------------------------------------ nodes */
 
@@ -42,28 +41,15 @@ static bool same_cpu(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
 	       strcmp(a->cpu_models, b->cpu_models) == 0;
 }
 
-/* Such a name keeps a VM from all nodes but this one, even from one that reports the same. */
-static bool has_changed_disk_name(const Wire__NodeFacts *facts)
-{
-	for (size_t i = 0; i < facts->n_disk_names; i++) {
-		const char *sign = strchr(facts->disk_names[i], '=');
-
-		if (sign && !sign[1])
-			return true;
-	}
-	return false;
-}
-
 static bool facts_are_alike(const Wire__NodeFacts *a, const Wire__NodeFacts *b)
 {
 	return same_cpu(a, b) && strcmp(a->machines, b->machines) == 0 &&
-	       strcmp(a->emulator, b->emulator) == 0 && !has_changed_disk_name(a) &&
+	       strcmp(a->emulator, b->emulator) == 0 &&
 	       same_names(a->n_bridges, a->bridges, b->n_bridges, b->bridges) &&
 	       same_names(a->n_vlan_bridges, a->vlan_bridges, b->n_vlan_bridges, b->vlan_bridges) &&
 	       same_names(a->n_networks, a->networks, b->n_networks, b->networks) &&
 	       same_names(a->n_volumes, a->volumes, b->n_volumes, b->volumes) &&
-	       same_names(a->n_lacks, a->lacks, b->n_lacks, b->lacks) &&
-	       same_names(a->n_disk_names, a->disk_names, b->n_disk_names, b->disk_names);
+	       same_names(a->n_lacks, a->lacks, b->n_lacks, b->lacks);
 }
 
 static size_t find_kinds(const struct state *state, uint64_t ready, struct kind *ret)
@@ -188,8 +174,7 @@ static uint64_t needs_of(const struct question *q, const Wire__Vm *vm)
 		if (volume_has_layer_of(q->rare[v], vm))
 			digest = digest_add_u64(digest, q->rare[v]->id);
 	for (size_t d = 0; d < essence->n_disks; d++)
-		if (domain_path_is_passing(essence->disks[d]->source) &&
-		    domain_disk_is_written(essence->disks[d]))
+		if (domain_disk_needs_identity(essence->disks[d]))
 			digest = digest_add_u64(digest_with_text(digest, essence->disks[d]->source),
 						host_resource_wrote(q->state, vm));
 	while (q->lacks_n && (name = host_resource_next(essence, &at)))
@@ -209,6 +194,17 @@ static uint64_t compute_able_nodes(const struct question *q, const Wire__Vm *vm)
 	anywhere.n_possible_owners = 0;
 	anywhere.unfit_nodes = 0;
 	anywhere.n_carries = 0;
+	/* The node that wrote a /dev/sdb may take it, though one that reports the same may not. */
+	if (domain_needs_disk_identity(vm->essence)) {
+		for (size_t i = 0; i < state_count(q->state, WIRE__TABLE__TABLE_NODE); i++) {
+			const Wire__Node *node = state_at(q->state, WIRE__TABLE__TABLE_NODE, i);
+
+			if (!place_node_lacks(q->state, q->ready, &anywhere, node, room,
+					      sizeof(room)))
+				nodes |= vm_phase_bit((uint32_t)node->id);
+		}
+		return nodes;
+	}
 	for (size_t k = 0; k < q->kinds_n; k++)
 		if (!place_node_lacks(q->state, q->ready, &anywhere, q->kinds[k].one, room,
 				      sizeof(room)))

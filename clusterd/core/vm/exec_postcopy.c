@@ -110,6 +110,8 @@ static void postcopy_destination(struct vm_context *context)
 	if (context->vm->phase == WIRE__VM__PHASE__GO) {
 		if (is_absent)
 			report_copy_gone(context, MSG_VM_COPY_GONE);
+	} else if (local->opened == DISKS_OTHER) {
+		end_copy(context);
 	} else if (has_run_and_is_whole(local)) {
 		exec_report(context, WIRE__VM_REPORT__WHAT__READY, CAUSE(UNKNOWN), "");
 	} else if (!context->vm->owner && ((is_absent && local->postcopy.has_run) ||

@@ -226,6 +226,27 @@ Wire__DomStart *exec_start_order(const struct vm_context *context)
 	return start;
 }
 
+/* The facts by which this node was chosen are seconds old, so its agent compares once more. */
+static void name_written_disks(const struct vm_context *context, const Wire__Essence *essence,
+			       Wire__AgentRequest *request)
+{
+	const struct state *state = context->core->state;
+	const Wire__Node *writer;
+
+	if (!essence || !host_resource_ran_elsewhere(state, context->vm, context->core->node))
+		return;
+	writer = state_node(state, host_resource_ran_on(state, context->vm));
+	request->disk_names = mem_new_array(char *, essence->n_disks);
+	for (size_t i = 0; i < essence->n_disks; i++) {
+		const char *source = essence->disks[i]->source;
+		const char *lasting = host_resource_disk_name(writer->facts, source);
+
+		if (lasting && domain_disk_needs_identity(essence->disks[i]))
+			request->disk_names[request->n_disk_names++] =
+				mem_printf("%s=%s", source, lasting);
+	}
+}
+
 void exec_ask_start(struct vm_context *context)
 {
 	uint32_t limit_ms = start_limit_ms(context->core->state, context->vm->essence);
@@ -233,6 +254,7 @@ void exec_ask_start(struct vm_context *context)
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_START;
 	request->start = exec_start_order(context);
+	name_written_disks(context, context->vm->essence, request);
 }
 
 uint32_t exec_stop_timeout_ms(const struct vm_context *context)
@@ -357,6 +379,8 @@ void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_reques
 	case ASK_KILL:
 		request->body_case = WIRE__AGENT_REQUEST__BODY_KILL;
 		request->kill = wire_new(&wire__dom_kill__descriptor);
+		request->kill->on_other_disk = context->local->opened == DISKS_OTHER &&
+					       context->vm->ran_on != context->core->node;
 		break;
 	case ASK_PAUSE:
 		request->body_case = WIRE__AGENT_REQUEST__BODY_PAUSE;
@@ -451,6 +475,7 @@ void exec_ask_restore(struct vm_context *context)
 {
 	Wire__AgentRequest *request =
 		exec_new_ask(context, SLOT_MAIN, ASK_RESTORE, exec_save_timeout_ms(context));
+	const Wire__Essence *runs = context->vm->live ?: context->vm->essence;
 
 	request->body_case = WIRE__AGENT_REQUEST__BODY_RESTORE;
 	request->restore = wire_new(&wire__dom_restore__descriptor);
@@ -458,6 +483,12 @@ void exec_ask_restore(struct vm_context *context)
 	request->restore->files = exec_snapshot_files(context->core->state, context->vm);
 	if (context->vm->reverted)
 		wire_set(&request->restore->xml, context->vm->xml);
+	name_written_disks(context, runs, request);
+	request->restore->disks = mem_new_array(Wire__Disk *, runs ? runs->n_disks : 0);
+	for (size_t i = 0; runs && i < runs->n_disks; i++)
+		if (domain_disk_needs_identity(runs->disks[i]))
+			request->restore->disks[request->restore->n_disks++] =
+				wire_dup(&runs->disks[i]->base);
 }
 
 void exec_ask_ready(struct vm_context *context, const struct ready *ready)

@@ -605,7 +605,13 @@ static void copying_destination(struct vm_context *context)
 {
 	struct local_vm *local = context->local;
 
-	if (domain_is(context, STATE(COMPLETE))) {
+	if (local->opened == DISKS_OTHER) {
+		ask_once(context, SLOT_SIDE, ASK_KILL);
+		return;
+	}
+	if (domain_is(context, STATE(COMPLETE)) &&
+	    (local->opened == DISKS_SAME ||
+	     !domain_needs_disk_identity(context->vm->live ?: context->vm->essence))) {
 		exec_report(context, SAYS(READY), CAUSE(UNKNOWN), "");
 		return;
 	}

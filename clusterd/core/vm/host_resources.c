@@ -225,17 +225,12 @@ uint32_t host_resource_wrote(const struct state *state, const Wire__Vm *vm)
 {
 	bool is_off = vm->phase == WIRE__VM__PHASE__OFF || vm->phase == WIRE__VM__PHASE__FAILED;
 
-	return is_off ? host_resource_ran_on(state, vm) : vm->owner;
-}
-
-/* udev may have another name for a LUN on each node, by its version or for want of multipath. */
-static bool is_same_disk(const char *there, const char *here)
-{
-	static const char by_id[] = "/dev/disk/by-id/";
-	bool are_ids = has_prefix(there, by_id) && has_prefix(here, by_id);
-
-	return strcmp(there, here) == 0 ||
-	       (are_ids && wwid_same(there + strlen(by_id), here + strlen(by_id)));
+	if (feature_level(state) < FEATURE_DISK_UNSEEN)
+		return is_off ? host_resource_ran_on(state, vm) : vm->owner;
+	/* A saved VM has no owner. */
+	if (!is_off && vm->owner)
+		return vm->owner;
+	return host_resource_has_run(vm) ? host_resource_ran_on(state, vm) ?: LOCAL_NODE_GONE : 0;
 }
 
 const char *host_resource_other_disk(const struct state *state, const Wire__Vm *vm,
@@ -243,17 +238,18 @@ const char *host_resource_other_disk(const struct state *state, const Wire__Vm *
 {
 	uint32_t wrote = host_resource_wrote(state, vm);
 	const Wire__Node *node = wrote ? state_node(state, wrote) : NULL;
+	const Wire__NodeFacts *writer = node ? node->facts : NULL;
 
-	for (size_t i = 0; node && node->facts != facts && i < essence->n_disks; i++) {
-		const char *source = essence->disks[i]->source;
-		const char *there = host_resource_disk_name(node->facts, source);
-		const char *here = host_resource_disk_name(facts, source);
+	for (size_t i = 0; wrote && writer != facts && i < essence->n_disks; i++) {
+		const char *source = essence->disks[i]->source, *there, *here;
 
-		/* After a boot, the node that wrote it may not have found its disks yet. */
-		if (!there && feature_level(state) >= FEATURE_DISK_UNSEEN)
-			there = "";
-		if (there && here && domain_disk_is_written(essence->disks[i]) &&
-		    (!*there || !is_same_disk(there, here)))
+		if (!domain_disk_needs_identity(essence->disks[i]))
+			continue;
+		there = host_resource_disk_name(writer, source);
+		here = host_resource_disk_name(facts, source);
+		/* After a boot, either node may not have found or identified its disks yet. */
+		if (there && here ? !wwid_same_path(there, here)
+				  : feature_level(state) >= FEATURE_DISK_UNSEEN)
 			return source;
 	}
 	return NULL;
@@ -431,6 +427,14 @@ static void add_reported_name(void *found, const char *name)
 	add_resource_name(found, name);
 }
 
+/* Nodes must also identify a disk that is optional, or that a pending edit has renamed. */
+static void add_passing_names(struct names_found *found, const Wire__Essence *essence)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++)
+		if (domain_disk_needs_identity(essence->disks[i]))
+			add_resource_name(found, essence->disks[i]->source);
+}
+
 /* Sorted; some of them several times. */
 static size_t collect_resource_names(const struct state *state, const char ***ret)
 {
@@ -445,6 +449,8 @@ static size_t collect_resource_names(const struct state *state, const char ***re
 			continue;
 		while (vm->essence && (name = host_resource_next(vm->essence, &at)))
 			add_resource_name(&found, name);
+		add_passing_names(&found, vm->essence);
+		add_passing_names(&found, vm->live);
 		add_resource_name(&found, host_resource_template(vm));
 		add_resource_name(&found, host_resource_running_loader(vm));
 		for (at = 0; (name = host_resource_next_below(vm, &at));)

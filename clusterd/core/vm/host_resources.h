@@ -75,11 +75,11 @@ bool host_resource_keeps_disk(const struct state *state, const Wire__Essence *be
  * changed since a VM ran with it there. NULL: it has not reported.
  */
 const char *host_resource_disk_name(const Wire__NodeFacts *facts, const char *passing);
-/* The node that writes its disks, or did so last; 0: there is none, or it is not known. */
+/* The node that writes its disks, or did so last; 0: none has. It may be LOCAL_NODE_GONE. */
 uint32_t host_resource_wrote(const struct state *state, const Wire__Vm *vm);
 /*
  * The first disk that another node wrote by a name like /dev/sdb, which is another disk's on the
- * node with these facts, or may be because the writer no longer says which disk that was; NULL:
+ * node with these facts, or may be because one of the two does not say which disk that is; NULL:
  * none.
  */
 const char *host_resource_other_disk(const struct state *state, const Wire__Vm *vm,

@@ -81,7 +81,7 @@ until_true "$two ticks" ticked $two 0 3
 add_from $two
 runs_on $two n1
 leave_mark $two
-refused 1 'has another disk as /dev/sdb than the one with its data' ctl vm migrate $two n2 --live
+refused 1 'may have another disk as /dev/sdb than the one with its data' ctl vm migrate $two n2 --live
 
 note "its node dies: it is not started where /dev/sdb is another disk"
 may_fence n1
@@ -95,15 +95,50 @@ done_ ctl vm stop $two --force
 lab start n1
 until_true "both are up" all_up
 note "nor while n1 has not found its disks yet"
-refused 1 'has another disk as /dev/sdb' ctl vm start $two
+refused 1 'may have another disk as /dev/sdb' ctl vm start $two
 done_ ctl vm stop $two --force
 log_in n1
-until_true "n1 finds LUN 1 first again" finds_disks n1 1 2
+
+# The node may have looked while its disks were gone, and then says for a while that it lacks them.
+not_on_other_disk() { # NODE
+	until_true "$1 finds LUN 2 first" finds_disks "$1" 2 1
+	until_true "$1 has names that last" has_links "$1"
+	until_true "$1 has looked again" ctl vm start $two --plan
+	refused 1 'is another one than when it ran here last' ctl vm start $two
+	done_ ctl vm stop $two --force
+	equal "what LUN 1 has" "mark-$one" "$(mark_on "$1" 1)"
+}
+
+note "after its boot n1, too, calls the other disk so, and it has never started that VM itself"
+not_on_other_disk n1
+for node in n1 n2; do
+	until_true "$node finds LUN 1 first" finds_disks $node 1 2
+	until_true "$node has names that last" has_links $node
+done
+until_true "n1 has looked again" ctl vm start $two --plan
 start_on $two n1
 equal "what LUN 2 has" "mark-$two" "$(mark_on n1 2)"
 
-note "after another boot n1, too, calls the other disk so"
+note "a node also remembers the disk of a VM that has arrived, and has never run there"
+done_ ctl vm pause $two
+may_go_to_n2() { [[ $(ctl why-not $two n2 --json | field 'd["ok"]') == true ]]; }
+until_true "both nodes name the same disk" may_go_to_n2
+done_ ctl vm migrate $two n2 --live
 done_ ctl vm stop $two --force
-until_true "n1 finds LUN 2 first" finds_disks n1 2 1
-refused 1 'is another one than when it ran here last' ctl vm start $two
-equal "what LUN 1 has" "mark-$one" "$(mark_on n1 1)"
+done_ ctl vm set $two owners=n2 prefer=n2
+not_on_other_disk n2
+
+note "nor is saved memory restored on the other disk"
+until_true "n2 finds LUN 1 first" finds_disks n2 1 2
+until_true "n2 has names that last" has_links n2
+until_true "n2 has looked again" ctl vm start $two --plan
+done_ ctl vm start $two
+done_ ctl cluster stop --guests save --yes --timeout 600s
+equal "its state" saved "$(state $two)"
+until_true "n2 finds LUN 2 first" finds_disks n2 2 1
+until_true "n2 has names that last" has_links n2
+first_event=$(last_event)
+done_ ctl cluster start --no-wait
+until_true "the restore is refused" happened any "vm $two" 'text~is another one than when it ran here last'
+no_qemu n2 $two
+done_ ctl vm stop $two --force

@@ -196,10 +196,14 @@ static void test_nearly_alike(void)
 {
 	for (uint64_t seed = 1; seed <= 10; seed++) {
 		struct state *state = state_new();
+		Wire__Cluster cluster = WIRE__CLUSTER__INIT;
+		const char *unknown = seed % 3 ? "/dev/sdb=" : "/dev/sdc=/dev/mapper/b";
 		struct rng rng = { seed };
 
+		cluster.feature_level = 2 + seed % 2;
+		put(state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
 		for (uint32_t id = 1; id <= NODES; id++)
-			put_twin_node(state, id, some(&rng, "/dev/sdb=", "/dev/sdb=/dev/mapper/a"));
+			put_twin_node(state, id, some(&rng, unknown, "/dev/sdb=/dev/mapper/a"));
 		put_volume(state, 1);
 		for (uint64_t id = 1; id <= VMS; id++)
 			put_twin_vm(state, &rng, id);

@@ -246,7 +246,10 @@ static void test_disk_names(void)
 		{ { "/dev/sdbc=/id/a", "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 0, 2 },
 		{ { NULL, "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 0, 2 },
 		/* n1 has booted, and has not found that disk yet. */
-		{ { NULL, "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 1 << 1 | 1 << 2,
+		{ { NULL, "/dev/sdb=/id/a", "/dev/sdb=/id/b", NULL }, 1 << 1 | 1 << 2 | 1 << 3,
+		  FEATURE_DISK_UNSEEN },
+		/* The disk of n3 has no other name, and n4 has none. */
+		{ { "/dev/sdb=/id/a", "/dev/sdb=/id/a", NULL, NULL }, 1 << 2 | 1 << 3,
 		  FEATURE_DISK_UNSEEN },
 		/* Each has the best name that its udev gives. */
 		{ { "/dev/sdb=/dev/disk/by-id/wwn-0x60014051234567890abcdef012345678",
