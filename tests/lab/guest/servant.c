@@ -17,7 +17,13 @@
 enum { BLOCK = 4096, WORDS = BLOCK / 4, SECTORS = BLOCK / 512, AT_ONCE = 64 };
 enum { CANARY_BLOCK = 4, FIRST_BLOCK = 5 };
 enum { TICKS, AGENT, ORDERS, PORTS, PORT_RING_SIZE = 128 };
-enum { TICK_MS = 100, CANARY_MS = 1000, IDLE_MS = 20, SEND_NAPS = 3000 };
+enum { CANARY_MS = 1000, SEND_NAPS = 3000 };
+#ifdef ON_EMULATED_NODE
+/* Each wake-up costs such a node milliseconds. The timer allows no longer nap. */
+enum { TICK_MS = 500, IDLE_MS = 54 };
+#else
+enum { TICK_MS = 100, IDLE_MS = 20 };
+#endif
 /* The ports of QEMU's machine, with the power management where SeaBIOS puts it. */
 enum { PM_STATUS = 0x600, PM_ENABLE = 0x602, PM_CONTROL = 0x604, PM_TIMER = 0x608 };
 enum { PM_BUTTON = 0x100, PM_OFF = 0x2000, PM_SLEEP = 0x2400, PM_HZ = 3579545 };

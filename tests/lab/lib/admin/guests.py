@@ -51,7 +51,7 @@ def definition(name, path, form, has_agent, on_crash, devices):
 
 
 @functools.cache
-def program():
+def program(on_emulated_node):
     """The beginning of a disk that boots."""
     source = Path(__file__).resolve().parents[2] / "guest/servant"
     with tempfile.TemporaryDirectory() as folder:
@@ -59,7 +59,7 @@ def program():
                         "-fno-stack-protector", "-fno-asynchronous-unwind-tables", "-fcf-protection=none",
                         "-fno-tree-loop-distribute-patterns", "-fno-reorder-functions", "-o", "servant.elf",
                         "-Wl,-N,-Ttext=0x7c00,-Tbss=0x100000,--build-id=none,--no-warn-rwx-segments",
-                        f"{source}.S", f"{source}.c"], cwd=folder, check=True)
+                        *["-DON_EMULATED_NODE"] * on_emulated_node, f"{source}.S", f"{source}.c"], cwd=folder, check=True)
         subprocess.run(["objcopy", "-O", "binary", "-j", ".text", "-j", ".rodata", "-j", ".data", "servant.elf", "servant.raw"],
                        cwd=folder, check=True)
         code = Path(folder, "servant.raw").read_bytes()

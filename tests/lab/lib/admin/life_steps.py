@@ -88,7 +88,8 @@ class Add(Creating):
         raw = {"on a base": f"{COMMON}/base-{self.number}.raw", "on a local base": f"{LOCAL}/base-{self.number}.raw",
                "raw": path, "local": path}.get(kind, f"{OUTSIDE}/new.raw")
         world.note(f"# {path} is a guest's disk of {DISK_MIB} MiB: {kind}")
-        site.write(raw, guests.program(), DISK_MIB << 20, self.args.get("home", NODES[-1]) if raw.startswith(LOCAL) else site.via)
+        site.write(raw, guests.program(site.pace > 1), DISK_MIB << 20,
+                   self.args.get("home", NODES[-1]) if raw.startswith(LOCAL) else site.via)
         if raw != path:
             site.write(path, b"")  # with its directory
         if "base" in kind:
