@@ -210,24 +210,27 @@ static void say_own(virConnectPtr conn, const Wire__Disk *own, char *ret, size_t
 		 advice);
 }
 
-/*
- * False: answered. The guest's latest data are on another node, or another disk, under the same
- * name.
- */
-static bool check_own(struct request *request, struct libvirt_connection *link, virConnectPtr conn)
+bool vm_has_latest_data(const struct request *request, virConnectPtr conn,
+			const Wire__DomStart *start, char *ret_why, size_t why_size)
 {
-	const Wire__DomStart *start = request->body->start;
+	const char *const *shared = (const char *const *)start->shared_paths;
 	const Wire__Disk *own = start->elsewhere
 					? local_disk_first(conn, start->disks, start->n_disks,
-							   (const char *const *)start->shared_paths,
-							   start->n_shared_paths)
+							   shared, start->n_shared_paths)
 					: NULL;
-	char why[WIRE_TEXT_MAX + 1];
 
 	if (own)
-		say_own(conn, own, why, sizeof(why));
-	else if (disk_identity_check(DISK_MEMORY_DIR, "", request->body, start->disks,
-				     start->n_disks, why, sizeof(why)) == 0)
+		say_own(conn, own, ret_why, why_size);
+	return !own && disk_identity_check(DISK_MEMORY_DIR, "", request->body, start->disks,
+					   start->n_disks, ret_why, why_size) == 0;
+}
+
+/* False: answered. */
+static bool check_own(struct request *request, struct libvirt_connection *link, virConnectPtr conn)
+{
+	char why[WIRE_TEXT_MAX + 1];
+
+	if (vm_has_latest_data(request, conn, request->body->start, why, sizeof(why)))
 		return true;
 	request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
 	return false;
@@ -706,6 +709,9 @@ void vm_do_change(struct request *request, struct libvirt_connection *link)
 
 	if (change->kind == WIRE__DOM_CHANGE__KIND__DISK && *change->xml)
 		r = chain_read_device(change->xml, CHAIN_MS, &chain, text, sizeof(text));
+	if (r >= 0 && chain.n && domain_disk_is_written(chain.disks[0]) &&
+	    chain.disks[0]->source[0] == '/')
+		r = overlay_check(NULL, chain.disks[0], chain.disks[0]->source, text, sizeof(text));
 	if (r < 0) {
 		guest_tell_live(request->agent, request->guest, link);
 		refuse_disk(request, link, r, text);

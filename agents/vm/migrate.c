@@ -6,7 +6,6 @@
 
 #include "agents/common/addresses.h"
 #include "agents/vm/device/drives.h"
-#include "agents/vm/disk_identity.h"
 #include "agents/vm/image_files.h"
 #include "agents/vm/qemu_version.h"
 #include "agents/vm/save_watch.h"
@@ -855,25 +854,39 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	migrate_request_finish(request, link, &outcome);
 }
 
+/* No source has checked the disks of a guest that was saved for a stop of the cluster. */
+static bool restore_has_data(struct request *request, virConnectPtr conn, struct outcome *ret)
+{
+	const Wire__DomStart *data = request->body->restore->data;
+	char why[WIRE_TEXT_MAX + 1];
+
+	if (!data)
+		return true;
+	if (vm_has_latest_data(request, conn, data, why, sizeof(why)) &&
+	    !(data->elsewhere &&
+	      image_files_have_own(data->disks, data->n_disks,
+				   (const char *const *)data->shared_paths, data->n_shared_paths,
+				   false, why, sizeof(why))))
+		return true;
+	outcome_set(ret, OUTCOME_FAILED,
+		    "%.500s; its saved memory needs the disk by the old name, so an edit needs "
+		    "vm start --cold", why);
+	return false;
+}
+
 void vm_do_restore(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomRestore *ask = request->body->restore;
 	virConnectPtr conn = connect_or_finish(request, link);
 	_cleanup_(freep) char *xml = NULL;
-	char why[WIRE_TEXT_MAX + 1];
 	struct outcome outcome;
 
 	if (!conn)
 		return;
-	if (disk_identity_check(DISK_MEMORY_DIR, "", request->body, ask->disks, ask->n_disks, why,
-				sizeof(why)) < 0) {
-		outcome_set(&outcome, OUTCOME_FAILED,
-			    "%.500s, and start it with --cold; its saved memory needs the disk by "
-			    "the old name", why);
-		migrate_request_finish(request, link, &outcome);
-		return;
-	}
-	if (ask->files && !snapshot_before_restore(conn, ask, &xml, &outcome)) {
+	/* After a revert, the top images are there only for the second check. */
+	if (!restore_has_data(request, conn, &outcome) ||
+	    (ask->files && !(snapshot_before_restore(conn, ask, &xml, &outcome) &&
+			     restore_has_data(request, conn, &outcome)))) {
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}

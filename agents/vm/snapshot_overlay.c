@@ -123,6 +123,13 @@ int overlay_check(const char *name, const Wire__Disk *disk, const char *path, ch
 		newer = overlay_find(real);
 	if (!newer)
 		return 0;
+	if (!name) {
+		snprintf(ret_why, why_size,
+			 "%.200s is older than %.200s, which is built on it, and which a write "
+			 "would damage: add that file instead, or remove it if it is not needed",
+			 disk->source, newer);
+		return -ESTALE;
+	}
 	snprintf(ret_why, why_size,
 		 "disk %s (%.200s) is older than %.200s, which is built on it, as a snapshot "
 		 "leaves it: the guest wrote there last; to start it from there, name that file in "

@@ -24,7 +24,8 @@ char *overlay_find(const char *image);
 
 /*
  * -ESTALE with a sentence if there is one beside path, or beside the file that path is a link to.
- * name: the guest's. path: where the disk is on this node, however the definition names it.
+ * name: the guest that is to start; NULL for a disk that is added to a running one. path: where the
+ * disk is on this node, however the definition names it.
  */
 int overlay_check(const char *name, const Wire__Disk *disk, const char *path, char *ret_why,
 		  size_t why_size);

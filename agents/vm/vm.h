@@ -388,6 +388,9 @@ void vm_do_restore(struct request *request, struct libvirt_connection *link);
 void vm_do_drop_image(struct request *request, struct libvirt_connection *link);
 void vm_do_watch(struct request *request, struct libvirt_connection *link);
 
+/* False, with a sentence: they are on another node, or another disk, under the same name. */
+bool vm_has_latest_data(const struct request *request, virConnectPtr conn,
+			const Wire__DomStart *start, char *ret_why, size_t why_size);
 /* Whether a start would accept the disks as they are now; changes nothing. */
 bool vm_disks_could_start(const struct request *request, virConnectPtr conn,
 			  const Wire__DomStart *start, char *ret_why, size_t why_size);

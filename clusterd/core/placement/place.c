@@ -10,6 +10,7 @@
 #include "clusterd/core/placement/candidates.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/usage.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -18,6 +19,7 @@
 #include "clusterd/core/vm/uplink.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
+#include "domain/hardware.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
 #include "messages/judge.h"
@@ -120,6 +122,31 @@ static const char *other_disk(const struct state *state, const Wire__Vm *vm,
 	snprintf(room, size, MSG_PLACE_OTHER_DISK, name);
 	record_line(room, size);
 	return room;
+}
+
+/* A disk that is optional for a start is not so for memory that was saved with it. */
+static const char *missing_saved_disk(const struct state *state, const Wire__Vm *vm,
+				      const Wire__Essence *essence, const Wire__NodeFacts *facts,
+				      char *room, size_t size)
+{
+	const Wire__Node *writer = vm->phase == WIRE__VM__PHASE__SAVED && vm->ran_on
+					   ? state_node(state, vm->ran_on)
+					   : NULL;
+
+	if (!writer || !writer->facts || feature_level(state) < FEATURE_SAVED_DISKS)
+		return NULL;
+	for (size_t i = 0; i < essence->n_disks; i++) {
+		const char *name = essence->disks[i]->source;
+
+		if (essence->disks[i]->optional && domain_disk_is_written(essence->disks[i]) &&
+		    host_resource_is_in(facts->lacks, facts->n_lacks, name) &&
+		    !host_resource_is_in(writer->facts->lacks, writer->facts->n_lacks, name)) {
+			snprintf(room, size, MSG_VM_NODE_LACKS, name);
+			record_line(room, size);
+			return room;
+		}
+	}
+	return NULL;
 }
 
 /* The first thing that its definition names and the node does not have. */
@@ -251,6 +278,8 @@ const char *place_blocked(const struct state *state, uint64_t ready, const Wire_
 	if (node->quarantine && vm->phase != WIRE__VM__PHASE__SAVED)
 		return MSG_PLACE_QUARANTINE;
 	why = node_blocks_vm(state, ready, vm, runs, node, room, size);
+	if (!why)
+		why = missing_saved_disk(state, vm, runs, node->facts, room, size);
 	if (!why)
 		why = tied_reason(vm, runs, node, room, size);
 	if (!why && vm->phase == WIRE__VM__PHASE__RUN)

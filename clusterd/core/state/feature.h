@@ -86,6 +86,7 @@ enum feature {
 	FEATURE_COLD_TRIES = 3,	/* failed restores use up no tries of the cold start after them */
 	FEATURE_PAUSED_QUICK = 3,	/* a paused VM returns from a drain by a quick migration */
 	FEATURE_DISK_UNSEEN = 3,	/* a /dev/sdb counts only if known to be the writer's */
+	FEATURE_SAVED_DISKS = 3,	/* saved memory keeps the disks that it was saved with */
 	FEATURE_HALT_ENDS_BACKUP = 3,	/* a backup does not await its merge in a stopped cluster */
 };
 

@@ -131,6 +131,11 @@ const Wire__Essence *vm_in_force(const Wire__Vm *vm)
 	return vm->n_maybe && vm->live ? vm->live : vm->essence;
 }
 
+const Wire__Essence *vm_before_edit(const Wire__Vm *vm)
+{
+	return vm->n_maybe || vm->image[0] ? vm->live : NULL;
+}
+
 uint64_t vm_holders(const Wire__Vm *vm)
 {
 	uint64_t mask = 0;

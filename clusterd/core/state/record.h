@@ -47,6 +47,8 @@ bool vm_holds(const Wire__Vm *vm, uint32_t node);
  * NULL.
  */
 const Wire__Essence *vm_in_force(const Wire__Vm *vm);
+/* The hardware of its guest or its saved memory, if that is not the definition's; else NULL. */
+const Wire__Essence *vm_before_edit(const Wire__Vm *vm);
 uint64_t vm_holders(const Wire__Vm *vm);			/* bit n-1 = node n */
 void vm_hold(Wire__Vm *vm, uint32_t node, uint64_t incarnation);
 void vm_release(Wire__Vm *vm, uint32_t node);

@@ -167,7 +167,7 @@ static void add_devices(struct ties *ties, const Wire__Vm *vm, uint32_t at)
 
 void affinity_ports(const Wire__Vm *vm, struct fixed_ports *ret)
 {
-	fixed_ports_find(vm->xml, vm->essence, vm->n_maybe || vm->image[0] ? vm->live : NULL, ret);
+	fixed_ports_find(vm->xml, vm->essence, vm_before_edit(vm), ret);
 }
 
 static void add_ports(struct ties *ties, const Wire__Vm *vm, uint32_t at)

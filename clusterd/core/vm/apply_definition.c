@@ -23,6 +23,7 @@
 #include "clusterd/core/volume/lvm_disks.h"
 #include "domain/hardware.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "wire/limits.h"
 
 /* The rest of a record has room, too. */
@@ -84,13 +85,22 @@ static const Wire__Disk *find_clashing_disk(const Wire__Essence *a, const Wire__
 	return NULL;
 }
 
+/* The next start of such a VM restores its memory on the old hardware, whatever is edited. */
+static bool has_failed_with_memory(const struct apply *apply, const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__FAILED && vm->image[0] &&
+	       apply_has(apply, FEATURE_SAVED_DISKS);
+}
+
 /*
  * Looks at the other VM's definition, at its disks while it runs or is saved, and at those it is to
  * get.
  */
-static const Wire__Disk *disk_of_other(const Wire__Essence *essence, const Wire__Vm *other)
+static const Wire__Disk *disk_of_other(const struct apply *apply, const Wire__Essence *essence,
+				       const Wire__Vm *other)
 {
-	bool lives = other->n_maybe || other->phase == WIRE__VM__PHASE__SAVED;
+	bool lives = other->n_maybe || other->phase == WIRE__VM__PHASE__SAVED ||
+		     has_failed_with_memory(apply, other);
 	const Wire__Disk *disk = find_clashing_disk(essence, other->essence);
 
 	if (!disk && lives)
@@ -113,7 +123,7 @@ static bool disks_free(struct apply *apply, const char *name, const Wire__Essenc
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *other = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
 		bool own = strcmp(other->name, name) == 0;
-		const Wire__Disk *disk = own ? NULL : disk_of_other(essence, other);
+		const Wire__Disk *disk = own ? NULL : disk_of_other(apply, essence, other);
 
 		if (!disk)
 			continue;
@@ -418,7 +428,7 @@ static void take_edited_disks(struct apply *apply, Wire__Vm *vm, const char *xml
 	bool guards = apply_has(apply, FEATURE_RAN_ON) && vm->essence &&
 		      !domain_images_equal(vm->essence, essence);
 
-	if (guards)
+	if (guards && !has_failed_with_memory(apply, vm))
 		vm->ran_on = keeps_local_data(apply, vm->essence, essence)
 				     ? host_resource_ran_on(apply->state, vm)
 				     : 0;
@@ -430,7 +440,7 @@ static void take_edited_disks(struct apply *apply, Wire__Vm *vm, const char *xml
 void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 		       const Wire__Essence *essence)
 {
-	bool off = apply_vm_is_off(vm);
+	bool off = apply_vm_is_off(vm) && !has_failed_with_memory(apply, vm);
 
 	if (!off && !vm->live && vm->essence)
 		record_message((ProtobufCMessage **)&vm->live, &vm->essence->base);
@@ -504,7 +514,10 @@ void apply_vm_edit(struct apply *apply)
 	}
 	apply_vm_redefine(apply, vm, edit->xml, edit->essence);
 	apply->id = vm->id;
-	if (vm->pending_restart)
+	if (vm->pending_restart && apply_vm_is_off(vm))
+		snprintf(apply->text, sizeof(apply->text), MSG_VM_CHANGED_AT_COLD_START, vm->name,
+			 vm->name);
+	else if (vm->pending_restart)
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_CHANGED_AT_RESTART, vm->name,
 			 vm->name, vm->name);
 	if (edit->new_name[0])

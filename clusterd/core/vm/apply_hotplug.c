@@ -88,7 +88,12 @@ static void hotplug_begin(struct apply *apply, Wire__Vm *vm, const Wire__VmChang
 static void at_once(struct apply *apply, Wire__Vm *vm, const Wire__VmChange *change)
 {
 	apply_vm_redefine(apply, vm, change->xml, change->essence);
-	snprintf(apply->text, sizeof(apply->text), MSG_VM_HARDWARE_CHANGED, vm->name, change->text);
+	if (vm->pending_restart && apply_vm_is_off(vm))
+		snprintf(apply->text, sizeof(apply->text), MSG_VM_CHANGED_AT_COLD_START, vm->name,
+			 vm->name);
+	else
+		snprintf(apply->text, sizeof(apply->text), MSG_VM_HARDWARE_CHANGED, vm->name,
+			 change->text);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_HARDWARE_CHANGED_BY,
 		       change->text, apply->command->who);
 }

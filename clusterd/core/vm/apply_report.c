@@ -535,6 +535,9 @@ static bool on_saved(struct apply *apply, const struct report *report)
 	vm_release(vm, report->id);
 	vm->owner = 0;
 	vm->last_node = report->id;
+	/* A pending edit of the disks may have erased that. */
+	if (apply_has(apply, FEATURE_SAVED_DISKS))
+		vm->ran_on = report->id;
 	vm->cancel = false;
 	vm->seen = WIRE__VM__SEEN__NOTHING;
 	/* The VM's turn to be restored is yet to come; then it is as ready as it was. */

@@ -77,6 +77,9 @@ static uint64_t watch_part(const struct core *core, const Wire__Vm *vm)
 		return 0;
 	while (vm->essence && (name = host_resource_next(vm->essence, &at)))
 		digest = digest_add(digest, name, strlen(name) + 1);
+	for (size_t disk = 0; (name = host_resource_next_written(vm, &disk));)
+		if (!host_resource_is_on_volume(core->state, name))
+			digest = digest_add(digest, name, strlen(name) + 1);
 	for (size_t below = 0; (name = host_resource_next_below(vm, &below));)
 		if (!host_resource_is_on_volume(core->state, name))
 			digest = digest_add(digest, name, strlen(name) + 1);

@@ -199,10 +199,25 @@ void exec_before_command(struct core *core, const Wire__Command *command)
 	reconcile_queue_hear_vm(&core->queue, vm->id);
 }
 
+/* The agent needs this much to tell whether this node has the VM's latest data. */
+static Wire__DomStart *order_with_disks(const struct vm_context *context,
+					const Wire__Essence *essence)
+{
+	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
+
+	start->n_disks = essence ? essence->n_disks : 0;
+	start->disks = mem_new_array(Wire__Disk *, start->n_disks);
+	for (size_t i = 0; i < start->n_disks; i++)
+		start->disks[i] = wire_dup(&essence->disks[i]->base);
+	start->elsewhere =
+		host_resource_ran_elsewhere(context->core->state, context->vm, context->core->node);
+	exec_shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
+	return start;
+}
+
 Wire__DomStart *exec_start_order(const struct vm_context *context)
 {
-	const Wire__Essence *essence = context->vm->essence;
-	Wire__DomStart *start = wire_new(&wire__dom_start__descriptor);
+	Wire__DomStart *start = order_with_disks(context, context->vm->essence);
 	_cleanup_(freep) char *filled = domain_medium_put_back(context->vm->xml);
 
 	wire_set(&start->xml, filled ?: context->vm->xml);
@@ -210,17 +225,10 @@ Wire__DomStart *exec_start_order(const struct vm_context *context)
 	if (!pending_disks_void_chain(context->vm) &&
 	    context->local->way_on.void_chain != chain_key(context->vm))
 		wire_set(&start->last_chain, context->vm->chain_last);
-	start->n_disks = essence ? essence->n_disks : 0;
-	start->disks = mem_new_array(Wire__Disk *, start->n_disks);
 	start->cpu = cpu_for_start(context->core->state, context->vm,
 				   state_node(context->core->state, context->core->node));
-	for (size_t i = 0; i < start->n_disks; i++)
-		start->disks[i] = wire_dup(&essence->disks[i]->base);
 	/* The record of an imported guest has the definition that ran, which names no place. */
 	start->copy_tpm = !context->vm->no_ha;
-	start->elsewhere =
-		host_resource_ran_elsewhere(context->core->state, context->vm, context->core->node);
-	exec_shared_paths(context->core->state, &start->shared_paths, &start->n_shared_paths);
 	start->files = exec_snapshot_files(context->core->state, context->vm);
 	start->paused = context->vm->parked;
 	return start;
@@ -484,11 +492,7 @@ void exec_ask_restore(struct vm_context *context)
 	if (context->vm->reverted)
 		wire_set(&request->restore->xml, context->vm->xml);
 	name_written_disks(context, runs, request);
-	request->restore->disks = mem_new_array(Wire__Disk *, runs ? runs->n_disks : 0);
-	for (size_t i = 0; runs && i < runs->n_disks; i++)
-		if (domain_disk_needs_identity(runs->disks[i]))
-			request->restore->disks[request->restore->n_disks++] =
-				wire_dup(&runs->disks[i]->base);
+	request->restore->data = order_with_disks(context, runs);
 }
 
 void exec_ask_ready(struct vm_context *context, const struct ready *ready)

@@ -75,6 +75,22 @@ const char *host_resource_next(const Wire__Essence *essence, size_t *at)
 	return name;
 }
 
+const char *host_resource_next_written(const Wire__Vm *vm, size_t *at)
+{
+	const Wire__Essence *live = vm_before_edit(vm);
+	size_t defined = vm->essence ? vm->essence->n_disks : 0;
+
+	while (*at < defined + (live ? live->n_disks : 0)) {
+		size_t i = (*at)++;
+		const Wire__Disk *disk =
+			i < defined ? vm->essence->disks[i] : live->disks[i - defined];
+
+		if (domain_disk_is_written(disk) && domain_disk_has_path(disk))
+			return disk->source;
+	}
+	return NULL;
+}
+
 const char *host_resource_template(const Wire__Vm *vm)
 {
 	const char *template = vm->essence ? vm->essence->nvram_template : "";
@@ -278,6 +294,9 @@ bool host_resource_is_any(const struct state *state, const Wire__Vm *vm)
 	while (vm->essence && (name = host_resource_next(vm->essence, &at)))
 		if (!host_resource_is_on_volume(state, name))
 			return true;
+	for (at = 0; (name = host_resource_next_written(vm, &at));)
+		if (!host_resource_is_on_volume(state, name))
+			return true;
 	return false;
 }
 
@@ -342,15 +361,13 @@ static bool has_only_base(const struct state *state, const Wire__Vm *vm, const W
 bool host_resource_has_only_copy(const struct state *state, const Wire__Vm *vm,
 				 const Wire__Node *node)
 {
+	const char *name;
+
 	if (!node_has_looked(state, vm, node))
 		return false;
-	for (size_t i = 0; vm->essence && i < vm->essence->n_disks; i++) {
-		const Wire__Disk *disk = vm->essence->disks[i];
-
-		if (domain_disk_is_written(disk) && of_disk(disk) &&
-		    is_only_on(state, vm, node, disk->source))
+	for (size_t at = 0; (name = host_resource_next_written(vm, &at));)
+		if (is_only_on(state, vm, node, name))
 			return true;
-	}
 	return has_only_base(state, vm, node);
 }
 
@@ -427,14 +444,6 @@ static void add_reported_name(void *found, const char *name)
 	add_resource_name(found, name);
 }
 
-/* Nodes must also identify a disk that is optional, or that a pending edit has renamed. */
-static void add_passing_names(struct names_found *found, const Wire__Essence *essence)
-{
-	for (size_t i = 0; essence && i < essence->n_disks; i++)
-		if (domain_disk_needs_identity(essence->disks[i]))
-			add_resource_name(found, essence->disks[i]->source);
-}
-
 /* Sorted; some of them several times. */
 static size_t collect_resource_names(const struct state *state, const char ***ret)
 {
@@ -449,8 +458,8 @@ static size_t collect_resource_names(const struct state *state, const char ***re
 			continue;
 		while (vm->essence && (name = host_resource_next(vm->essence, &at)))
 			add_resource_name(&found, name);
-		add_passing_names(&found, vm->essence);
-		add_passing_names(&found, vm->live);
+		for (at = 0; (name = host_resource_next_written(vm, &at));)
+			add_resource_name(&found, name);
 		add_resource_name(&found, host_resource_template(vm));
 		add_resource_name(&found, host_resource_running_loader(vm));
 		for (at = 0; (name = host_resource_next_below(vm, &at));)
@@ -515,14 +524,11 @@ void host_resource_elsewhere(const struct state *state, uint32_t node, char *con
 
 	for (size_t i = 0; n && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-		bool counts = vm->essence && !vm->unmanaged &&
-			      host_resource_ran_elsewhere(state, vm, node);
+		bool counts = !vm->unmanaged && host_resource_ran_elsewhere(state, vm, node);
+		const char *name;
 
-		for (size_t d = 0; counts && d < vm->essence->n_disks; d++) {
-			const Wire__Disk *disk = vm->essence->disks[d];
-			char *const *at = domain_disk_is_written(disk)
-				? bsearch(&disk->source, names, n, sizeof(*names), compare_back)
-				: NULL;
+		for (size_t d = 0; counts && (name = host_resource_next_written(vm, &d));) {
+			char *const *at = bsearch(&name, names, n, sizeof(*names), compare_back);
 
 			if (at)
 				marks[at - names] = true;

@@ -23,6 +23,8 @@
  * names; NULL after the last. Begin with *at = 0. Some of them may lie on volumes.
  */
 const char *host_resource_next(const Wire__Essence *essence, size_t *at);
+/* Likewise the disks that it writes, with optional ones and those that a pending edit removes. */
+const char *host_resource_next_written(const Wire__Vm *vm, size_t *at);
 
 /*
  * The template from which the first start makes the firmware's variables; NULL: there is none, or

@@ -175,6 +175,9 @@ const Wire__Vm *volume_user(const struct state *state, const Wire__Volume *volum
 			return vm;
 		if ((idle || vm->n_maybe) && volume_has_disk_of(volume, vm))
 			return vm;
+		if (idle && vm_before_edit(vm) && volume_has_part_of(volume, vm->live) &&
+		    feature_level(state) >= FEATURE_SAVED_DISKS)
+			return vm;
 	}
 	return NULL;
 }

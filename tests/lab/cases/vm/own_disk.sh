@@ -61,6 +61,26 @@ is_linked() { ctl vm show own-link --json | has_message 'd["protected"]' reason 
 until_true "it counts as not protected" is_linked
 done_ ctl vm stop own-link --force
 
+note "saved memory is not restored on another node's file, also if the disk is optional or an edit removes it"
+saved=(own-optional own-edited)
+for node in n1 n2 n3; do lab exec $node truncate -s 16M $images/own-{optional,edited}.raw; done
+add_own own-optional file "file='$images/own-optional.raw' startupPolicy='optional'"
+add_own own-edited file "file='$images/own-edited.raw'"
+done_ ctl vm disk remove own-edited vda --next-start
+done_ ctl cluster stop --guests save --yes
+done_ ctl node set n1 placement=no
+done_ ctl cluster start --no-wait
+for name in "${saved[@]}"; do
+	until_true "$name waits for n1" detail_is "$name" place.none nodes:place.next-node,node=n2,why:vm.node-lacks
+done
+done_ ctl node set n1 placement=yes
+for name in "${saved[@]}" own-path own-pool; do
+	until_true "$name runs on n1" runs_on "$name" n1
+	ticks_on "$name"
+	equal "the boots of $name" 1 "$(boots "$name")"
+done
+for name in "${saved[@]}"; do done_ ctl vm stop "$name" --force; done
+
 note "its node dies: it waits for that"
 waits() { detail_is "$1" place.none nodes:place.next-node,node=n2,why:vm.node-lacks nodes:place.last-data; }
 via=n2

@@ -55,6 +55,13 @@ done_ ctl vm start $name
 until_true "it ticks" is_booted $name "$count"
 rm "$disks/four.qcow2"
 
+note "nor is such an older file added to a running guest"
+qemu-img create -q -f qcow2 "$disks/data.qcow2" 16M
+qemu-img create -q -f qcow2 -b data.qcow2 -F qcow2 "$disks/data.snap"
+touch -d 'next hour' "$disks/data.snap"
+refused 1 "data.snap, which is built on it" ctl vm disk add $name /clusterstorage/$name/data.qcow2
+equal "its disks" 1 "$(vm_of $name 'len(d["essence"]["disks"])')"
+
 note "libvirt moves none live that has a snapshot"
 here=$(owner $name)
 to=n2

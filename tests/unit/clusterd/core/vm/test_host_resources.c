@@ -37,7 +37,7 @@ static void make(struct planner_random *made)
 		made->disk[i] = &made->disks[i];
 		made->devices[i] = (char *)devices[i];
 	}
-	made->disks[4].optional = true;
+	made->disks[4].optional = made->disks[4].cdrom = true;
 	for (size_t i = 0; i < ARRAY_SIZE(made->nics); i++) {
 		made->nics[i] = (Wire__Nic)WIRE__NIC__INIT;
 		made->nics[i].kind = (char *)(i ? "hostdev" : "bridge");

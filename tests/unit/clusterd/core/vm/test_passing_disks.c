@@ -114,7 +114,8 @@ static void test_orders(void)
 		CU_ASSERT_EQUAL_FATAL(alone->request->n_disk_names, 1);
 		CU_ASSERT_STRING_EQUAL(alone->request->disk_names[0], ITS_DISK);
 		if (restores)
-			CU_ASSERT_EQUAL(alone->request->restore->n_disks, 1);
+			CU_ASSERT(alone->request->restore->data->n_disks == 1 &&
+				  alone->request->restore->data->elsewhere);
 		alone_free(alone);
 	}
 }

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests what a VM can do while an edit waits for its next start, and changes of CDs. */
 #include "base/mem.h"
+#include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/snapshot/running_hardware.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+#include "clusterd/core/volume/volume.h"
 #include "domain/device/medium.h"
 #include "domain/hardware.h"
 #include "domain/metadata.h"
 #include "messages/cluster.h"
 #include "messages/snapshot.h"
+#include "messages/vm.h"
 #include "messages/way_on.h"
 #include "tests/trace/host.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
@@ -275,7 +278,49 @@ static void test_save_limit(void)
 	}
 }
 
+#define LOCAL_DISK                                                                                 \
+	"<disk type='file' device='disk'><driver name='qemu' type='raw'/>"                         \
+	"<source file='/srv/data.raw'/><target dev='vdb' bus='virtio'/></disk>"
+
+/* No node restores the memory, which was saved with a disk that an edit has removed. */
+static void test_saved_disks(void)
+{
+	struct world *world = world_with_web(WEB(64, DISK("vda") LOCAL_DISK), FEATURE_SAVED_DISKS);
+	json_t *other = json_pack("{s:s}", "xml", DEFINITION(LOCAL_DISK));
+	Wire__Volume volume = WIRE__VOLUME__INIT;
+	_cleanup_(freep) uint32_t *elsewhere = NULL;
+	char *name = (char *)"/srv/data.raw";
+	const struct state *state;
+	size_t n;
+
+	CU_ASSERT_STRING_EQUAL(edit(world, "web", WEB(64, DISK("vda"))), "");
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_restores(world, node, "no memory");
+	world_move(world, "web", 3, WIRE__VM_MOVE__HOW__QUICK);
+	world_settle(world, 60000);
+	CU_ASSERT_FATAL(world_vm(world, "web")->phase == WIRE__VM__PHASE__FAILED);
+	CU_ASSERT_STRING_EQUAL(edit(world, "web", WEB(128, DISK("vdc"))), "");
+	CU_ASSERT(said_has(world_verdict(world)->text, SAID(MSG_VM_CHANGED_AT_COLD_START)));
+
+	state = core_state(world_core(world, 1));
+	host_resource_elsewhere(state, 3, &name, 1, &elsewhere, &n);
+	CU_ASSERT_EQUAL(n, 1);
+	volume.target = (char *)"/srv";
+	CU_ASSERT_PTR_NOT_NULL(volume_user(state, &volume, true));
+	REFUSED(request(world, "vm-add", json_incref(other)), MSG_VM_DISK_IN_USE);
+
+	CU_ASSERT_STRING_EQUAL(request(world, "command",
+				       json_pack("{s:{s:{s:s,s:s,s:b}}}", "command", "vm_want",
+						 "name", "web", "wanted", "running", "cold", 1)),
+			       "");
+	world_settle(world, 1000);
+	CU_ASSERT_STRING_EQUAL(world_vm(world, "web")->image, "");
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", other), "");
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/pending_edit", { "restart", test_restart },
 	  { "snapshot", test_snapshot }, { "media", test_media },
 	  { "edit of a medium", test_edit_of_medium }, { "save limit", test_save_limit },
-	  { "adopted notes", test_adopted_notes }, { "discard", test_discard })
+	  { "adopted notes", test_adopted_notes }, { "discard", test_discard },
+	  { "saved disks", test_saved_disks })
