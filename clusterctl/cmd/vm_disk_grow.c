@@ -38,6 +38,28 @@ static json_t *growth_request(const struct growth *growth, bool plan)
 			 growth->bytes ? (json_int_t)(growth->bytes / MIB) : 1, "plan", plan);
 }
 
+/* This node may have a file of its own by the name of a disk that another node has written. */
+static bool growth_is_same_image(struct ctl *ctl, const struct growth *growth,
+				 struct ctl_error *ret_error)
+{
+	json_auto_t *status = NULL, *nodes = NULL;
+	const json_t *facts;
+	json_int_t self;
+
+	if (!ctl_ask_object(ctl, ctl_request("status"), &status, ret_error) ||
+	    !ctl_ask_list(ctl, ctl_request("nodes"), &nodes, ret_error))
+		return false;
+	self = field_number(json_object_get(status, "node"), "id");
+	facts = json_object_get(field_with_id(nodes, self), "facts");
+	if (field_number(growth->record, "owner") == self ||
+	    !field_lists(json_object_get(facts, "lacks"), growth->path))
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+				    "%s on this node is not the file that %s has written; run this "
+				    "on the node where it ran last", growth->path, growth->vm);
+	return false;
+}
+
 static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl_error *ret_error)
 {
 	json_t *verdict = NULL, *disk;
@@ -68,7 +90,7 @@ static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
 					    "%s: %s; run this%s on a node that has the image",
 					    growth->path, strerror(-r), ctl_as_root());
-	return r == 0;
+	return r == 0 && growth_is_same_image(ctl, growth, ret_error);
 }
 
 /* "40G", or "+10G" more than it has. */

@@ -30,6 +30,8 @@ for name in own-path own-pool; do
 	refused 1 "n2 cannot take $name: it $lacks" ctl vm migrate $name n2 --quick
 	refused 1 "n2 cannot take $name: it $lacks" ctl vm migrate $name n2 --live
 done
+refused 1 'is not the file that own-path has written' ctl_on n2 vm disk grow own-path vda +1M
+done_ ctl vm disk grow own-path vda +1M
 refused 1 "own-p.* $lacks" ctl node drain n1 --deadline 5s
 done_ ctl node resume n1
 for name in own-path own-pool; do ticks_on $name; done
