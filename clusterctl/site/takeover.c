@@ -281,8 +281,8 @@ static bool await_old_vm(struct takeover *takeover, struct ctl_error *ret_error)
 		ret_error, "wrong-state",
 		"the old %s has snapshots or saved memory, which "
 		"fit only its old disks: remove them with clusterctl vm snapshot remove %s "
-		"SNAPSHOT (vm stop --force drops the memory), or that VM with clusterctl vm remove "
-		"%s, which leaves its disks",
+		"SNAPSHOT (vm stop --force drops the memory, unless the VM has failed), or that VM "
+		"with clusterctl vm remove %s, which leaves its disks",
 		name, name, name);
 }
 

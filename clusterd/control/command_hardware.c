@@ -167,7 +167,7 @@ int command_discard_edit(struct command_builder *builder)
 		error = command_need_feature(builder, FEATURE_PENDING_EDITS);
 	if (error)
 		return error;
-	if (!changing.runs || !vm->pending_restart || !vm->live)
+	if ((!changing.runs && !vm->image[0]) || !vm->pending_restart || !vm->live)
 		return REFUSE(builder, "wrong-state", MSG_VM_NO_EDIT_WAITS, vm->name);
 	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
 	    vm->seen == WIRE__VM__SEEN__SUSPENDED)

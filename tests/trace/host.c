@@ -486,6 +486,9 @@ static void answer(struct host *host, struct waiting *waiting, Wire__AgentReply_
 	reply.text = (char *)text;
 	if (was.request->body_case == WIRE__AGENT_REQUEST__BODY_CARRY && code == CODE(OK))
 		copies_work(host->node, was.request->carry, &reply);
+	if (was.request->body_case == WIRE__AGENT_REQUEST__BODY_SNAPSHOT && code == CODE(OK))
+		reply.memory = was.request->snapshot->snapshot &&
+			       was.request->snapshot->snapshot->image[0];
 	if (domain && domain->vm) {
 		fill(domain, &ref, &news);
 		if (host->closed && exists(domain))

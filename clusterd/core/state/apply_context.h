@@ -368,6 +368,8 @@ void apply_vm_runs_as(struct apply *apply, Wire__Vm *vm, const Wire__VmLive *liv
 struct buf;
 bool apply_vm_tags(struct apply *apply, const char *before, const char *change, struct buf *out);
 bool apply_vm_is_off(const Wire__Vm *vm);
+/* Gives up its saved memory, if it has any: it is to boot from its definition. */
+void apply_vm_drop_memory(struct apply *apply, Wire__Vm *vm);
 /* As apply_vm_open(), for a report of its owner under the present right; NULL: refused. */
 Wire__Vm *apply_vm_open_owned(struct apply *apply, uint64_t id, uint64_t generation);
 

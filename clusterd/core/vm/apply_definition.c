@@ -420,6 +420,16 @@ static bool keeps_local_data(const struct apply *apply, const Wire__Essence *bef
 		needed_files_keep_outside(apply->state, before, after));
 }
 
+void apply_vm_drop_memory(struct apply *apply, Wire__Vm *vm)
+{
+	/* The last writer was kept for disks that only the memory has. */
+	if (vm->image[0] && vm->live && vm->essence && apply_has(apply, FEATURE_SAVED_DISKS) &&
+	    !domain_images_equal(vm->live, vm->essence) &&
+	    !keeps_local_data(apply, vm->live, vm->essence))
+		vm->ran_on = 0;
+	apply_image_unused(apply, vm);
+}
+
 /* A change of one disk must not end what guards the data of the others. */
 static void take_edited_disks(struct apply *apply, Wire__Vm *vm, const char *xml,
 			      const Wire__Essence *essence)

@@ -354,7 +354,7 @@ static const char *step_cold(struct apply *apply, Wire__Vm *vm, const Wire__VmSt
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_COLD_START, step->detail);
 	if (apply_has(apply, FEATURE_COLD_TRIES))
 		vm->tries = 0;
-	apply_image_unused(apply, vm);
+	apply_vm_drop_memory(apply, vm);
 	apply_vm_order_reset(vm);
 	apply_vm_move_to(apply, vm, VM_PHASE_OFF);
 	return NULL;

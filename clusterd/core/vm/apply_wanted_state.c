@@ -127,7 +127,7 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 		bool image = vm->image[0] && !want->cold;
 
 		if (!image)
-			apply_image_unused(apply, vm);
+			apply_vm_drop_memory(apply, vm);
 		apply_vm_move_to(apply, vm, image ? VM_PHASE_SAVED : VM_PHASE_OFF);
 	}
 	vm->tries = 0;
@@ -241,7 +241,7 @@ static void discard_image(struct apply *apply, Wire__Vm *vm)
 		       apply->command->who, vm->image);
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_WAS_STOPPED);
 	vm->wanted = WIRE__VM__WANTED__STOPPED;
-	apply_image_unused(apply, vm);
+	apply_vm_drop_memory(apply, vm);
 	record_text(&vm->detail, "");
 	apply_vm_move_to(apply, vm, VM_PHASE_OFF);
 }

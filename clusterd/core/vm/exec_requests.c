@@ -493,6 +493,8 @@ void exec_ask_restore(struct vm_context *context)
 		wire_set(&request->restore->xml, context->vm->xml);
 	name_written_disks(context, runs, request);
 	request->restore->data = order_with_disks(context, runs);
+	/* A VM may boot from a copy of a removed node's disk, but its memory does not fit that. */
+	request->restore->data->elsewhere |= context->vm->ran_on == LOCAL_NODE_GONE;
 }
 
 void exec_ask_ready(struct vm_context *context, const struct ready *ready)

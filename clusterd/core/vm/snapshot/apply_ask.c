@@ -314,6 +314,9 @@ static bool ask_forget(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 	/* A guest that runs may be on other images than its definition names. */
 	if (!apply_vm_is_off(vm) && snapshot->state != SNAPSHOT_STATE(READY))
 		return refuse_unfinished(apply, vm);
+	/* Without the snapshot, its memory would be restored on the images below the disks. */
+	if (vm->reverted == snapshot->id && vm->image[0] && apply_has(apply, FEATURE_SAVED_DISKS))
+		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_HAS_MEMORY, vm->name, vm->name);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_SNAPSHOT_FORGOTTEN,
 		       snapshot->name, apply->command->who);
 	if (vm->reverted == snapshot->id)

@@ -120,6 +120,15 @@ static void test_orders(void)
 	}
 }
 
+static void test_writer_removed(void)
+{
+	struct alone *alone = with_vm(PHASE(RESTORING), 1, LOCAL_NODE_GONE);
+
+	take_inventory(alone);
+	CU_ASSERT(alone->request->restore->data->elsewhere);
+	alone_free(alone);
+}
+
 static void test_arrival(void)
 {
 	for (int is_other = 0; is_other < 2; is_other++) {
@@ -144,4 +153,4 @@ static void test_arrival(void)
 }
 
 UNIT_MAIN("clusterd/core/vm/passing_disks", { "saved", test_saved }, { "orders", test_orders },
-	  { "arrival", test_arrival })
+	  { "writer removed", test_writer_removed }, { "arrival", test_arrival })

@@ -286,7 +286,7 @@ static void test_save_limit(void)
 static void test_saved_disks(void)
 {
 	struct world *world = world_with_web(WEB(64, DISK("vda") LOCAL_DISK), FEATURE_SAVED_DISKS);
-	json_t *other = json_pack("{s:s}", "xml", DEFINITION(LOCAL_DISK));
+	json_t *other = json_pack("{s:s,s:s}", "xml", DEFINITION(LOCAL_DISK), "wanted", "stopped");
 	Wire__Volume volume = WIRE__VOLUME__INIT;
 	_cleanup_(freep) uint32_t *elsewhere = NULL;
 	char *name = (char *)"/srv/data.raw";
@@ -309,12 +309,14 @@ static void test_saved_disks(void)
 	CU_ASSERT_PTR_NOT_NULL(volume_user(state, &volume, true));
 	REFUSED(request(world, "vm-add", json_incref(other)), MSG_VM_DISK_IN_USE);
 
+	world_set(world, "web", "prefer", "n1");
 	CU_ASSERT_STRING_EQUAL(request(world, "command",
 				       json_pack("{s:{s:{s:s,s:s,s:b}}}", "command", "vm_want",
 						 "name", "web", "wanted", "running", "cold", 1)),
 			       "");
 	world_settle(world, 1000);
-	CU_ASSERT_STRING_EQUAL(world_vm(world, "web")->image, "");
+	CU_ASSERT_FATAL(world_runs(world, "web") == 1);
+	CU_ASSERT(!world_last_start(world, 1)->start->elsewhere);
 	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", other), "");
 	world_free(world);
 }

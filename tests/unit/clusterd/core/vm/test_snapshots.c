@@ -383,8 +383,28 @@ static void test_refusals(void)
 	world_free(world);
 }
 
+static void test_forget_reverted(void)
+{
+	struct world *world = world_with_images();
+
+	world_raise_level(world, FEATURE_SAVED_DISKS);
+	request(world, "vm-snapshot-add",
+		json_pack("{s:s,s:s,s:b}", "name", VM, "snapshot", "a", "memory", true));
+	world_settle(world, 1000);
+	want(world, WIRE__VM__WANTED__STOPPED);
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_restores(world, node, "no memory");
+	CU_ASSERT_STRING_EQUAL(revert(world, "a", true), "");
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->phase, WIRE__VM__PHASE__FAILED);
+	REFUSED(request(world, "vm-snapshot-remove",
+			json_pack("{s:s,s:s,s:b}", "name", VM, "snapshot", "a", "forget", true)),
+		MSG_SNAPSHOT_HAS_MEMORY);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/snapshots", { "deaths", test_deaths }, { "not taken", test_not_taken },
 	  { "unknown stays", test_unknown_stays }, { "merge yields", test_merge_yields },
 	  { "merge refused", test_merge_refused }, { "stalled before", test_stalled_before },
 	  { "no node starts", test_no_node_starts }, { "ejected disk", test_ejected_disk },
-	  { "refusals", test_refusals })
+	  { "refusals", test_refusals }, { "forget reverted", test_forget_reverted })
