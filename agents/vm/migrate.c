@@ -869,8 +869,8 @@ static bool restore_has_data(struct request *request, virConnectPtr conn, struct
 				   false, why, sizeof(why))))
 		return true;
 	outcome_set(ret, OUTCOME_FAILED,
-		    "%.500s; its saved memory needs the old disk by the old name; without that, "
-		    "use vm start --cold", why);
+		    "%.500s; its saved memory needs the old disk by the old name; after a "
+		    "change, use vm start --cold", why);
 	return false;
 }
 

@@ -55,8 +55,9 @@ static bool growth_is_same_image(struct ctl *ctl, const struct growth *growth,
 	    !field_lists(json_object_get(facts, "lacks"), growth->path))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-				    "%s on this node is not the file that %s has written; run this "
-				    "on the node where it ran last", growth->path, growth->vm);
+				    "by this node's last check, its %s is not the file that %s has "
+				    "written; run this on the node where it ran last",
+				    growth->path, growth->vm);
 	return false;
 }
 
