@@ -49,6 +49,7 @@ enum {
 	LOOK_MS = 500,			/* between looks that find none */
 	DAEMON_MS = 5000,		/* to end a session that is to end */
 	LAST_START_MS = 3000,		/* a start that had passed the hook is seen by then */
+	RETRY_MS = 5000,		/* between tries of a session that has got no lease */
 	PATH_SIZE = 300,
 };
 
@@ -67,6 +68,7 @@ struct selffence {
 	uint64_t clean_ms;		/* the last look that found no guest; 0: none did */
 	uint64_t over_ms;		/* when it was lost */
 	uint64_t stop_ms;		/* when it was first seen that it is to end */
+	uint64_t retry_ms;		/* the next try of a session that has got no lease */
 };
 
 static volatile sig_atomic_t stop;
@@ -149,6 +151,23 @@ static void session_begin(struct selffence *selffence)
 }
 
 /*
+ * The session has got no lease, and the administrator may have mended the cause. The watchdog is
+ * tried first: a lease that is sought in vain, again and again, could run out and end guests.
+ */
+static void session_retry(struct selffence *selffence, uint64_t now_ms)
+{
+	if (now_ms < selffence->retry_ms || !selffence->group.ring_ms ||
+	    lease_length_ms(selffence->group.ring_ms) > BEATS_LEASE_MAX_MS)
+		return;
+	selffence->retry_ms = now_ms + RETRY_MS;
+	tell_feeder(selffence, WATCHDOG_TIMEOUT_S, now_ms + FEEDER_MS);
+	if (!selffence->facts.timeout_ms)
+		return;
+	tell_feeder(selffence, 0, 0);
+	session_begin(selffence);
+}
+
+/*
  * An administrator may want to see that the machine is reset, where no guest of the cluster can be:
  * then the watchdog is not fed, whatever the lease is. It is fed again if no reset comes.
  */
@@ -207,6 +226,8 @@ static void keep_session(struct selffence *selffence, uint64_t now_ms)
 			session_drop(selffence);
 		if (selffence->order->session && !stop)
 			session_begin(selffence);
+	} else if (selffence->state.session && beats->phase == BEATS_NONE && !stop) {
+		session_retry(selffence, now_ms);
 	}
 	lease_pass(beats, now_ms);
 	if (beats->phase == BEATS_HELD)
@@ -382,6 +403,9 @@ static void session_resume(struct selffence *selffence)
 		session_drop(selffence);
 		return;
 	}
+	/* The last process may have died while it tried the watchdog, which no node relies on. */
+	if (!before->lease_ms && !before->doomed)
+		tell_feeder(selffence, 0, 0);
 	if (!before->session || !before->lease_ms || !before->voters || !before->deadline_ms)
 		return;
 	lease_begin(beats, before->session, before->voters, before->lease_ms);

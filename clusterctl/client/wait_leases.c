@@ -6,12 +6,12 @@
 
 enum { PATIENCE_MS = 5000, AGAIN_MS = 200 };
 
-/* A self-fencing node has a lease, unless it could not begin one or has ended its VMs. */
+/* A self-fencing node has a lease or keeps trying to get one, unless it has ended its VMs. */
 static bool has_lease(const json_t *node)
 {
 	const json_t *fence = json_object_get(node, "self_fence");
 
-	return json_is_object(fence) && !*field_text(fence, "why") && !field_true(fence, "over");
+	return json_is_object(fence) && !field_true(fence, "over");
 }
 
 /* Counts the nodes with a lease; warn: names them. -1: the query failed. */
@@ -31,8 +31,8 @@ static int leases_count(struct ctl *ctl, bool warn)
 			continue;
 		found++;
 		if (warn)
-			ctl_say("Warning: %s has not heard of this, and still ends its VMs when it "
-				"is cut off: start clusterd there before you touch the network",
+			ctl_say("Warning: %s has not heard of this, and may still end its VMs when "
+				"it is cut off: start clusterd there before you touch the network",
 				field_text(node, "name"));
 	}
 	json_decref(nodes);

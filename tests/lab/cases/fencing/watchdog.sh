@@ -29,10 +29,14 @@ lab bmc n3 join
 lab join n3
 until_true "n3 is up" node_is n3 up
 
-note "n3 is reset by its watchdog on request, and nobody misses it"
-done_ lab exec n3 modprobe softdog
+note "n3 has booted without the module, and is armed as soon as that is loaded"
+advises_softdog() { [[ $(ctl node show n3) == *"/dev/watchdog: No such file"* ]]; }
 done_ lab service n3 start watchdog
+until_true "n3 says what it lacks" advises_softdog
+done_ lab exec n3 modprobe softdog
 until_true "all nodes hold a lease" armed
+
+note "n3 is reset by its watchdog on request, and nobody misses it"
 done_ ctl node drain n3
 boot=$(boot_of n3)
 first_event=$(last_event)
