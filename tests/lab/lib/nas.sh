@@ -17,7 +17,7 @@ start_nas() { # [FOLDER...]
 	mkdir -p "$nas_dir/state"
 	cat >"$nas_dir/conf" <<-END
 		NFS_CORE_PARAM { Protocols = 4; Bind_addr = ${nas#nfs:}; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }
-		NFSV4 { Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = $nas_dir/state; }
+		NFSV4 { Graceless = true; Lease_Lifetime = ${nas_lease_s:-60}; Only_Numeric_Owners = true; RecoveryRoot = $nas_dir/state; }
 		NFS_KRB5 { Active_krb5 = false; }
 	END
 	for folder; do

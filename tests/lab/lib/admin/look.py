@@ -122,7 +122,12 @@ class Look:
 
     def waits_long(self, record):
         """A new VM also waits for a lost node that has not looked for it."""
-        return keeps_failing(record) or bool(set(record["not_looked"]) & set(self.away))
+        return keeps_failing(record) and not self.awaits_lease(record) or bool(set(record["not_looked"]) & set(self.away))
+
+    def awaits_lease(self, record):
+        """An NFS server keeps the locks of a dead node for its lease."""
+        locked = re.search(r"\(/clusterstorage/(\w+)/\S+\) is in use by another process", record["detail"])
+        return bool(self.away and locked) and (locked[1] == "third" or (locked[1], self.shape) == ("second", "nfs"))
 
     def at_record(self, record, name, halt):
         if self.waits_long(record):

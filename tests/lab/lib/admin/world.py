@@ -140,7 +140,11 @@ class World:
                 folder.mkdir(parents=True, exist_ok=True)
             for node in site.nodes:
                 site.prepare(node)
-            for name, value in {**SETTINGS, "vm.stop_timeout_s": STOP_S * site.pace}.items():
+            settings = {**SETTINGS, "vm.stop_timeout_s": STOP_S * site.pace}
+            if self.shape in MACHINES:
+                # The tries must outlast a dead node's lease at the NFS server.
+                del settings["restart.tries_total"]
+            for name, value in settings.items():
                 self.must(site, "settings", "set", name, value)
             self.must(site, "volume", "add", "store", *self.volume_words(site, "store"), "--for", "backups")
             self.must(site, "cluster", "backup", "disable")

@@ -37,9 +37,9 @@ static void test_explained(void)
 		{ QEMU "-device {\"drive\":\"x\"}: " IN_USE "\nIs another process using the image "
 		       "[/s/a.raw.2]?",
 		  "disk vdb (/s/a.raw.2) is in use by another process: that may be this very VM, "
-		  "which runs elsewhere without the cluster knowing: look with virsh list on every "
-		  "node first, and end nothing before that; if it is not, find what has it open, "
-		  "on any node (fuser -v) (" QEMU "-device {\"drive\":\"x\"}: " IN_USE
+		  "which runs elsewhere, or a dead node's lock on NFS: look with virsh list on "
+		  "every node first, and end nothing before that; if it is neither, find what has "
+		  "it open, on any node (fuser -v) (" QEMU "-device {\"drive\":\"x\"}: " IN_USE
 		  " Is another process using the image [/s/a.raw.2]?)" },
 		{ QEMU "-blockdev {\"filename\":\"/s/a.raw\"}: Could not open '/s/a.raw': "
 		       "Permission denied",
