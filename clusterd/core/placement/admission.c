@@ -17,6 +17,7 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/projected.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/host_resources.h"
 #include "messages/judge.h"
 #include "messages/outside.h"
 #include "placement/failover_check.h"
@@ -342,6 +343,21 @@ static uint32_t say_place(const struct state *state, const struct loads *loads, 
 	return node;
 }
 
+/* Nodes look for what a VM names only once it is on record. All of them should have firmware. */
+static void say_unchecked(const struct state *state, const Wire__Vm *vm, uint32_t node,
+			  struct buf *text)
+{
+	const char *name;
+
+	for (size_t at = 0; vm->essence && (name = host_resource_next(vm->essence, &at));) {
+		if (name == vm->essence->loader || host_resource_is_on_volume(state, name))
+			continue;
+		add_part(text, "that holds only if %s has %.300s, which is on no volume: the nodes "
+			 "look for it when the VM is added", node_name(state, node), name);
+		return;
+	}
+}
+
 static void say_cover(const struct loss *loss, struct buf *text)
 {
 	if (loss->losses == 0 || loss->worse)
@@ -442,6 +458,8 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	projected_make(state, loads, ready, &after);
 	if (vm && projected_counts(vm))
 		verdict->node = say_place(state, loads, ready, &after, vm, &text);
+	if (vm && verdict->node && command->body_case == WIRE__COMMAND__BODY_VM_ADD)
+		say_unchecked(state, vm, verdict->node, &text);
 	state_end(state, true);
 	if (*verdict->text)
 		add_part(&text, "the answer would be: %s", verdict->text);

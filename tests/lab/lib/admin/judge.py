@@ -228,7 +228,7 @@ class Judge:
 
     def is_unforeseeable(self, step):
         """No plan knows when the space ends, or whether the line works. A measurement needs a guest that runs."""
-        if "it would wait" in step.plan.text:
+        if "it would wait" in step.plan.text or "that holds only if" in step.plan.text:
             return "as soon as that is possible" in step.answer.text  # the plan has said so
         if step.is_refused_by_node(self.before):
             return True
@@ -359,8 +359,8 @@ class Judge:
 
 
 def advice_of(step, look, number):
-    """The first command that a refusal advises as a step, or None."""
-    found = step.answer.status == 1 and re.search(r"clusterctl ([^\n;'`)]*)", step.answer.text)
+    """The first command that a refusal advises as a step, or None. A warning beside it is about something else."""
+    found = step.answer.status == 1 and re.search(r"^(?!Warning:).*?clusterctl ([^\n;'`)]*)", step.answer.text, re.M)
     words = re.split(r"[.,:](?: |$)", found[1])[0].split() if found else []
     length = max((length for length in (1, 2, 3) if " ".join(words[:length]) in KINDS), default=0)
     if not length:

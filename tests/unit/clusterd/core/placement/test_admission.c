@@ -290,6 +290,16 @@ static void test_plan(void)
 	world_free(world);
 }
 
+static void test_plan_with_local_disk(void)
+{
+	struct world *world = world_with_two();
+
+	world_only_plan(world, true);
+	CU_ASSERT_PTR_NOT_NULL(strstr(world_add_vm_on(world, "c", "/srv/c.raw", NULL),
+				      "; that holds only if n3 has /srv/c.raw, which is on no "));
+	world_free(world);
+}
+
 static void test_plan_of_nothing(void)
 {
 	struct world *world = world_with_two();
@@ -306,4 +316,5 @@ UNIT_MAIN("clusterd/core/placement/admission", { "silent", test_silent },
 	  { "refused", test_refused }, { "off", test_off }, { "changed", test_changed },
 	  { "grown", test_grown }, { "moved", test_moved }, { "two_losses", test_two_losses },
 	  { "one_left", test_one_left }, { "by_itself", test_by_itself }, { "plan", test_plan },
+	  { "plan with a local disk", test_plan_with_local_disk },
 	  { "plan of nothing", test_plan_of_nothing })
