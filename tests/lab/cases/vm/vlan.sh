@@ -45,6 +45,8 @@ on_owner ip link set "$tap" nomaster
 done_ lab service n1 restart libvirtd
 is_back() { [[ $(port_of $first) == "br2 20 PVID Egress Untagged" ]]; }
 until_true "the tap is in its VLAN again" is_back
+until_true "its libvirt answers" agents_ok
+until_true "the cluster sees the guest again" runs_on $name n1
 
 note "it moves"
 refused 1 "does not filter VLANs" ctl vm migrate $name n3
