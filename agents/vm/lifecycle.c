@@ -206,8 +206,8 @@ static void say_own(virConnectPtr conn, const Wire__Disk *own, char *ret, size_t
 	local_disk_advise(path ? path : own->source, advice, sizeof(advice));
 	snprintf(ret, size,
 		 "disk %s (%.300s) is another one here: it ran on another node, whose own one by "
-		 "that name it wrote; it waits for that node. Or %s", own->target, own->source,
-		 advice);
+		 "that name it wrote; only that node can run it as it is. Or %s", own->target,
+		 own->source, advice);
 }
 
 bool vm_has_latest_data(const struct request *request, virConnectPtr conn,

@@ -45,7 +45,7 @@ static const struct cli_key set_keys[] = {
 	{ "on_hang", "RUNG,...|none",
 	  "what is done when the guest hangs, in order: tell, capture, reset, restart" },
 	{ "hang_timeout", "TIME", "silence of the guest agent that is a hang, like 60s", CLI_TIME },
-	{ "cold_start_on_lost_save", "yes|no", "whether it boots if its saved memory is lost" },
+	{ "cold_start_on_lost_save", "yes|no", "whether it boots if no node restores its memory" },
 	{ "cpu", "cluster|off|2008r2|defined|MODEL", "CPU that it gets at its next start" },
 	{ "downtime", "TIME", "longest pause at the end of a live migration, like 2s", CLI_TIME,
 	  .old = "max_blackout" },

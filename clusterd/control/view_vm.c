@@ -503,7 +503,7 @@ static const struct view_field vm_fields[] = {
 	  "time to shut down before it is switched off; 0: `vm.stop_timeout_s`" },
 	{ "restart_on_shutdown", BOOLEAN,
 	  "it starts again if its guest shuts itself down (`on_guest_shutdown=restart`)" },
-	{ "cold_start_on_lost_save", BOOLEAN, "it boots if its saved memory is lost" },
+	{ "cold_start_on_lost_save", BOOLEAN, "it boots if no node restores its memory" },
 	{ "on_hang", TEXT, "what is done when its guest hangs, such as `tell,capture,reset`",
 	  view_vm_on_hang },
 	{ "hang_timeout_s", NUMBER, "its guest hangs if its guest agent is silent for so long",
