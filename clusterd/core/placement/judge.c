@@ -251,6 +251,14 @@ static bool is_away_from_partners(const struct state *state, const struct party 
 	return is_away;
 }
 
+const char *judge_partner_missing(const struct state *state, const Wire__Vm *vm, uint32_t node,
+				  char *room, size_t size)
+{
+	const struct party alone = { &vm, 1 };
+
+	return is_away_from_partners(state, &alone, vm, node, room, size) ? room : NULL;
+}
+
 static bool member_may_go(const struct judge *judge, const struct party *party, const Wire__Vm *vm,
 			  enum judge_way way, const Wire__Node *node, struct judgement *ret)
 {

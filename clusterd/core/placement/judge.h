@@ -53,6 +53,10 @@ bool judge_alone(const struct judge *judge, const Wire__Vm *vm, enum judge_way w
 bool judge_node(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
 		const Wire__Node *node, struct judgement *ret);
 
+/* NULL, or the VM on another node that this one would have to start together with, in words. */
+const char *judge_partner_missing(const struct state *state, const Wire__Vm *vm, uint32_t node,
+				  char *room, size_t size);
+
 /*
  * The node to which a running VM moves: the one that is asked for, or for 0 the best one. If there
  * is none, 0 and the refusal.

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "clusterd/core/placement/judge.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
@@ -20,6 +21,12 @@ static const char *revert_obstacle(const struct state *state, const struct loads
 	Wire__Essence more = *reverted->essence;
 	Wire__Vm grown = *reverted;
 
+	if (!why)
+		why = place_rival(state, reverted, (uint32_t)node->id, room, size);
+	/* Memory is restored on the VM's last node, wherever its partners are. */
+	if (!why && (reverted->phase == WIRE__VM__PHASE__OFF ||
+		     node->id != (vm->owner ?: vm->last_node)))
+		why = judge_partner_missing(state, reverted, (uint32_t)node->id, room, size);
 	if (why || more.memory_mib <= freed_mib)
 		return why;
 	more.memory_mib -= freed_mib;

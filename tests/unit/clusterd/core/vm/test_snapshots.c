@@ -13,6 +13,7 @@
 #include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -403,8 +404,35 @@ static void test_forget_reverted(void)
 	world_free(world);
 }
 
+static const char *check_revert(struct world *world)
+{
+	return request(world, "vm-snapshot-revert",
+		       json_pack("{s:s,s:s,s:s,s:b,s:b}", "name", VM, "snapshot", "a", "xml",
+				 BOTH_DISKS, "start", true, "check", true));
+}
+
+/* The VM runs on n2 against its settings, and a rule keeps it from its only allowed node. */
+static void test_revert_against_rule(void)
+{
+	for (int is_apart = 0; is_apart < 2; is_apart++) {
+		const char *rule = is_apart ? "apart" : "together";
+		struct world *world = world_with_snapshots();
+
+		world_add_vm(world, "other", 64);
+		world_settle(world, 1000);
+		CU_ASSERT_FATAL(world_has(world, "other", 1));
+		world_set(world, "other", rule, "x");
+		world_set(world, VM, "owners", is_apart ? "n1" : "n3");
+		CU_ASSERT_STRING_EQUAL(check_revert(world), "");
+		world_set(world, VM, rule, "x");
+		REFUSED(check_revert(world), MSG_SNAPSHOT_REVERT_NO_PLACE);
+		world_free(world);
+	}
+}
+
 UNIT_MAIN("clusterd/core/vm/snapshots", { "deaths", test_deaths }, { "not taken", test_not_taken },
 	  { "unknown stays", test_unknown_stays }, { "merge yields", test_merge_yields },
 	  { "merge refused", test_merge_refused }, { "stalled before", test_stalled_before },
 	  { "no node starts", test_no_node_starts }, { "ejected disk", test_ejected_disk },
-	  { "refusals", test_refusals }, { "forget reverted", test_forget_reverted })
+	  { "refusals", test_refusals }, { "forget reverted", test_forget_reverted },
+	  { "revert against a rule", test_revert_against_rule })
