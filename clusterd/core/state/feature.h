@@ -88,6 +88,7 @@ enum feature {
 	FEATURE_DISK_UNSEEN = 3,	/* a /dev/sdb counts only if known to be the writer's */
 	FEATURE_SAVED_DISKS = 3,	/* saved memory keeps the disks that it was saved with */
 	FEATURE_HALT_ENDS_BACKUP = 3,	/* a backup does not await its merge in a stopped cluster */
+	FEATURE_HALT_ADDS_AT_ONCE = 3,	/* nor does the adding of a VM await its start */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -258,6 +258,16 @@ static bool vm_ok(struct apply *apply, const Wire__Vm *vm)
 	return true;
 }
 
+/* In a stopped cluster the operation, and the client that waits for it, would not end. */
+static void begin_first_start(struct apply *apply, Wire__Vm *vm)
+{
+	if (state_cluster(apply->state)->halt && apply_has(apply, FEATURE_HALT_ADDS_AT_ONCE))
+		snprintf(apply->text, sizeof(apply->text), MSG_VM_ADDED_WHILE_STOPPED, vm->name);
+	else
+		vm->op = apply->op = apply_op_begin(apply, WIRE__OPERATION__KIND__START, vm, 0, 0,
+						    apply->command->who);
+}
+
 /* Takes over what an administrator may give; everything else starts from nothing. */
 void apply_vm_add(struct apply *apply)
 {
@@ -308,8 +318,7 @@ void apply_vm_add(struct apply *apply)
 	vm.since_ms = apply->command->time_ms;
 	location_check_begin(&vm, apply->index);
 	if (vm.wanted != WIRE__VM__WANTED__STOPPED)
-		vm.op = apply->op = apply_op_begin(apply, WIRE__OPERATION__KIND__START, &vm, 0, 0,
-						   apply->command->who);
+		begin_first_start(apply, &vm);
 	state_put(apply->state, WIRE__TABLE__TABLE_VM, vm.id, &vm.base, apply->update);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, state_vm(apply->state, vm.id),
 		       MSG_VM_ADDED, apply->command->who);

@@ -49,7 +49,7 @@ class Creating(Step):
         return after.vm(self.args["new"]) or self.wrong("effect", f"{self.args['new']} is not there")
 
     def judge(self, world, model, before, after):
-        wanted = "stopped" if self.has("--stopped") else "running"
+        wanted = "stopped" if self.has("--stopped") or "but the cluster is stopped" in self.answer.text else "running"
         if self.made(after)["state"] != wanted and not after.record(self.args["new"])["detail"]:
             self.wrong("effect", f"{self.args['new']} is {self.made(after)['state']}")
 

@@ -268,9 +268,27 @@ static void test_no_way_on(void)
 	keeps_running_after("libvirt hung");
 }
 
+/* A client would wait for an operation until the cluster is started. */
+static void test_added(void)
+{
+	struct world *world = world_with_three();
+
+	world_raise_level(world, FEATURE_HALT_ADDS_AT_ONCE);
+	stop(world, false);
+	world_settle(world, 60000);
+	CU_ASSERT(said_has(world_add_vm(world, "new", 512), SAID(MSG_VM_ADDED_WHILE_STOPPED)));
+	CU_ASSERT_EQUAL(world_verdict(world)->op, 0);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_runs(world, "new"), 0);
+	start(world);
+	world_settle(world, 60000);
+	CU_ASSERT_NOT_EQUAL(world_runs(world, "new"), 0);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/cluster/stop", { "stopped", test_stopped },
 	  { "cold_start", test_cold_start }, { "saved", test_saved }, { "cannot", test_cannot },
 	  { "leader", test_leader }, { "node", test_node },
 	  { "least important first", test_least_important_first },
 	  { "slow VM holds none up", test_slow_vm_holds_none_up },
-	  { "no_way_on", test_no_way_on })
+	  { "no_way_on", test_no_way_on }, { "added", test_added })
