@@ -19,6 +19,7 @@
 #include "messages/backup.h"
 #include "messages/guest.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "wire/limits.h"
 #include "wire/vm_action.h"
 
@@ -296,6 +297,19 @@ static void end_move_by_shutdown(struct apply *apply, const struct report *repor
 		      vm->to ? why : MSG_VM_GUEST_SHUT_DOWN);
 }
 
+static void tell_end_while_saving(struct apply *apply, const struct report *report)
+{
+	const char *node = node_name(apply->state, report->id), *why = report_text(report->r);
+	const Wire__Vm *vm = report->vm;
+
+	if (!vm->to && apply_has(apply, FEATURE_SAVED_REFUSALS))
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_ENDED_SAVING, node,
+			       why);
+	else
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_ENDED_MIGRATING,
+			       node, node_name(apply->state, vm->to), why);
+}
+
 /* The end of a VM that stays off would count as the success of whatever was under way. */
 static void fail_by_shutdown(struct apply *apply, const struct report *report)
 {
@@ -330,9 +344,7 @@ static bool on_absent(struct apply *apply, const struct report *report)
 	if (owner && has_run(before))
 		handle_guest_end(apply, vm, report);
 	if (report->from && before == PHASE(SAVING))
-		apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_ENDED_MIGRATING,
-			       node_name(apply->state, report->id), node_name(apply->state, vm->to),
-			       report_text(report->r));
+		tell_end_while_saving(apply, report);
 	if (owner && (before == PHASE(STARTING) || before == PHASE(RESTORING)))
 		start_failed(apply, vm, report);
 	if (handed_over && report->r->course)

@@ -15,6 +15,7 @@
 #include "clusterd/core/vm/overdue_stop.h"
 #include "messages/backup.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "wire/json.h"
 #include "wire/vm_action.h"
 
@@ -35,6 +36,12 @@ bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm)
 			     bare_vm_waits(vm) ? MSG_CLUSTER_BACKUP_VM_NOT_RESTORED
 					       : MSG_VM_UNMANAGED,
 			     vm->name, vm->name);
+		return false;
+	}
+	/* A stop of the cluster and a revert name no destination. */
+	if ((vm->phase == WIRE__VM__PHASE__SAVING || vm->phase == WIRE__VM__PHASE__RESTORING) &&
+	    !vm->to && apply_has(apply, FEATURE_SAVED_REFUSALS)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_MEMORY_IN_TRANSIT, vm->name);
 		return false;
 	}
 	if (vm_phase_moving((enum vm_phase)vm->phase)) {

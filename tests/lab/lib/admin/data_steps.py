@@ -197,6 +197,8 @@ class BackupRestore(OnPoint, Creating):
         """A refusal may be about the VM's state or about a name. Any other one is about the restore point."""
         is_obstacle = (self.answer.data or {}).get("error", {}).get("code") in OBSTACLES or any(before.troubles.values()) \
             or self.has("--in-place") and self.key not in before.vms
+        # A disk that was added at the other site has no place here yet.
+        is_obstacle |= before.shape == "sites" and "say with --volume" in self.answer.text and not self.has("--volume")
         if self.key in before.points and (self.is_to_file() or not is_obstacle):
             self.wrong("data", "a listed restore point cannot be restored")
 

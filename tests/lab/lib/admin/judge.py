@@ -192,6 +192,8 @@ class Judge:
                 raise AssertionError(f"the administrator's own command is wrong: {answer}")
             if answer.line and answer.status and not answer.text.strip():
                 step.wrong("wordless", "it has failed without a word")
+            if blank := re.search(r".*(\bnode 0\b|\(null\)).*", f"{answer.text}\n{self.told}"):
+                step.wrong("wordless", f"a sentence lacks a name: {blank[0]}")
             for path in re.findall(r"(/\S+|(?<= )), which is missing", answer.text if len(self.steps) == 1 else ""):
                 if not path or step.site(self.world).prefix + path in self.before.files & self.after.files:
                     step.wrong("advice", f"it calls the file '{path}' missing, which is not so")

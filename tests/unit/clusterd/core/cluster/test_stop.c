@@ -286,9 +286,27 @@ static void test_added(void)
 	world_free(world);
 }
 
+static void test_save_has_no_destination(void)
+{
+	struct world *world = world_with_three();
+	unsigned node = world_runs(world, "web");
+
+	world_raise_level(world, FEATURE_SAVED_REFUSALS);
+	stop(world, true);
+	while (world_vm(world, "web")->phase == WIRE__VM__PHASE__RUN)
+		world_tick(world);
+	CU_ASSERT(said_has(world_move(world, "web", node % 3 + 1, WIRE__VM_MOVE__HOW__LIVE),
+			   SAID(MSG_VM_MEMORY_IN_TRANSIT)));
+	world_copy_ends(world, "web", node, WIRE__VM_REPORT__CAUSE__CRASHED);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ENDED_SAVING), 1);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/cluster/stop", { "stopped", test_stopped },
 	  { "cold_start", test_cold_start }, { "saved", test_saved }, { "cannot", test_cannot },
 	  { "leader", test_leader }, { "node", test_node },
 	  { "least important first", test_least_important_first },
 	  { "slow VM holds none up", test_slow_vm_holds_none_up },
-	  { "no_way_on", test_no_way_on }, { "added", test_added })
+	  { "no_way_on", test_no_way_on }, { "added", test_added },
+	  { "a save has no destination", test_save_has_no_destination })
