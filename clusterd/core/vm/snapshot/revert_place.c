@@ -52,6 +52,7 @@ static bool revert_find_place(const struct state *state, const struct loads *loa
 		return true;
 	restores = *snapshot->image && ask->start && !ask->cold;
 	reverted = *vm;
+	reverted.xml = ask->xml;
 	reverted.essence = ask->essence;
 	reverted.live = NULL;
 	reverted.needs = restores ? snapshot->needs : NULL;

@@ -404,11 +404,11 @@ static void test_forget_reverted(void)
 	world_free(world);
 }
 
-static const char *check_revert(struct world *world)
+static const char *check_revert(struct world *world, const char *xml)
 {
 	return request(world, "vm-snapshot-revert",
 		       json_pack("{s:s,s:s,s:s,s:b,s:b}", "name", VM, "snapshot", "a", "xml",
-				 BOTH_DISKS, "start", true, "check", true));
+				 xml, "start", true, "check", true));
 }
 
 /* The VM runs on n2 against its settings, and a rule keeps it from its only allowed node. */
@@ -423,11 +423,31 @@ static void test_revert_against_rule(void)
 		CU_ASSERT_FATAL(world_has(world, "other", 1));
 		world_set(world, "other", rule, "x");
 		world_set(world, VM, "owners", is_apart ? "n1" : "n3");
-		CU_ASSERT_STRING_EQUAL(check_revert(world), "");
+		CU_ASSERT_STRING_EQUAL(check_revert(world, BOTH_DISKS), "");
 		world_set(world, VM, rule, "x");
-		REFUSED(check_revert(world), MSG_SNAPSHOT_REVERT_NO_PLACE);
+		REFUSED(check_revert(world, BOTH_DISKS), MSG_SNAPSHOT_REVERT_NO_PLACE);
 		world_free(world);
 	}
+}
+
+#define SCREEN "<graphics type='vnc' port='5950' autoport='no'/>"
+
+/* Only the snapshot's definition has the port. */
+static void test_revert_to_taken_port(void)
+{
+	static const char other[] =
+		"<domain type='qemu'><name>other</name><memory unit='MiB'>64</memory><os>"
+		"<type arch='x86_64' machine='pc'>hvm</type></os><devices>" SCREEN "</devices>"
+		"</domain>";
+	struct world *world = world_with_snapshots();
+
+	request(world, "vm-add", json_pack("{s:s,s:[s]}", "xml", other, "preferred_owners", "n2"));
+	world_set(world, VM, "owners", "n2");
+	world_settle(world, 1000);
+	CU_ASSERT_STRING_EQUAL(check_revert(world, BOTH_DISKS), "");
+	REFUSED(check_revert(world, DEFINITION(DISK("vda") DISK("vdb") SCREEN)),
+		MSG_SNAPSHOT_REVERT_NO_PLACE);
+	world_free(world);
 }
 
 UNIT_MAIN("clusterd/core/vm/snapshots", { "deaths", test_deaths }, { "not taken", test_not_taken },
@@ -435,4 +455,5 @@ UNIT_MAIN("clusterd/core/vm/snapshots", { "deaths", test_deaths }, { "not taken"
 	  { "merge refused", test_merge_refused }, { "stalled before", test_stalled_before },
 	  { "no node starts", test_no_node_starts }, { "ejected disk", test_ejected_disk },
 	  { "refusals", test_refusals }, { "forget reverted", test_forget_reverted },
-	  { "revert against a rule", test_revert_against_rule })
+	  { "revert against a rule", test_revert_against_rule },
+	  { "revert to a taken port", test_revert_to_taken_port })
