@@ -1,15 +1,15 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 # a node dies while an NFS server holds its lock on a disk: with the default settings the VM starts after the lease
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: vm --storage --token 20000
+# lab: vm --storage --unconfined
 # set: storage
 # setup: extra
 # limit: 1500
 . "$lab_home/lib/volumes.sh"
 . "$lab_home/lib/nas.sh"
 name=on-nfs
-# The lease of Linux's own server.
-nas_lease_s=90
+# Linux's own server has 90 s, which emulated nodes can take for their first start.
+nas_lease_s=120
 
 start_nas
 done_ ctl volume add data1 $nas:/vms --timeout 600s

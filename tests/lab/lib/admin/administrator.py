@@ -56,7 +56,8 @@ def clash(first, second):
             or meet(events.Deed, (life_steps.Pause, cluster_steps.ClusterStop, data_steps.SnapshotAdd, events.VolumeFills))
             or meet(events.NodeDies, (cluster_steps.Disarm, cluster_steps.ClusterStop, cluster_steps.FenceTest, cluster_steps.FenceAdd,
                                       cluster_steps.Maintenance))
-            or meet(life_steps.Add, (events.VolumeFills, events.StorageStalls)) or meet(cluster_steps.VolumeRemove, object))
+            or meet(life_steps.Add, (events.VolumeFills, events.StorageStalls, cluster_steps.VolumeOffline))
+            or meet(cluster_steps.VolumeOffline, (events.NodeDies, events.ServiceRestarts)) or meet(cluster_steps.VolumeRemove, object))
 
 
 class Administrator:

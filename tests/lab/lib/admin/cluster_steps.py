@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands for nodes, volumes, fencing and the cluster as a whole."""
 from .step import LIFE, Step, maybe
-from .world import NODES, SHAPES, WITH_LUN
+from .world import MACHINES, NODES, SHAPES, WITH_LUN
 
 
 class ForCluster(Step):
@@ -461,8 +461,17 @@ class VolumeOffline(ForCluster):
     def options(cls, chance, look):
         return [chance.choice(["second", *["third"] * 3 * ("third" in look.cluster["volumes"])]), *cls.more_words]
 
+    def do(self, world, before, with_plan):
+        """The disks of stopped VMs can only be checked while they are mounted, so their volume comes back at once."""
+        super().do(world, before, with_plan)
+        if world.shape in MACHINES and self.cluster and self.given == ["second"] and self.answer.status != 1:
+            back = world.ctl("volume", "online", "second")
+            if back.status:
+                self.wrong("effect", f"the volume does not come back: {back}")
+
     def expects(self, before):
-        return {"volumes": {**before.cluster["volumes"], self.given[0]: self.command.split()[1]}} if self.cluster else {}
+        want = "online" if self.given == ["second"] else self.command.split()[1]
+        return {"volumes": {**before.cluster["volumes"], self.given[0]: want}} if self.cluster else {}
 
 
 class VolumeMaintenance(VolumeOffline):

@@ -230,9 +230,10 @@ class Judge:
 
     def is_unforeseeable(self, step):
         """No plan knows when the space ends, or whether the line works. A measurement needs a guest that runs."""
-        if "it would wait" in step.plan.text or "that holds only if" in step.plan.text:
+        if "it would wait" in step.plan.text:
             return "as soon as that is possible" in step.answer.text  # the plan has said so
-        if step.is_refused_by_node(self.before):
+        unchecked = re.search(r"that holds only if \S+ has (\S+),", step.plan.text)
+        if step.is_refused_by_node(self.before) or unchecked and f"has no {unchecked[1]}" in step.answer.text:
             return True
         if "cannot leave, and" in step.plan.text:
             return "so it is stopped" in step.answer.text  # a drain for a shutdown, whose plan fails as a warning
