@@ -343,17 +343,21 @@ static uint32_t say_place(const struct state *state, const struct loads *loads, 
 	return node;
 }
 
-/* Nodes look for what a VM names only once it is on record. All of them should have firmware. */
+/*
+ * Nodes look for what a VM names only once it is on record. All of them should have the firmware,
+ * and libvirt creates the file behind a serial port.
+ */
 static void say_unchecked(const struct state *state, const Wire__Vm *vm, uint32_t node,
 			  struct buf *text)
 {
 	const char *name;
 
 	for (size_t at = 0; vm->essence && (name = host_resource_next(vm->essence, &at));) {
-		if (name == vm->essence->loader || host_resource_is_on_volume(state, name))
+		if (name == vm->essence->loader || strncmp(name, "file ", strlen("file ")) == 0 ||
+		    host_resource_is_on_volume(state, name))
 			continue;
-		add_part(text, "that holds only if %s has %.300s, which is on no volume: the nodes "
-			 "look for it when the VM is added", node_name(state, node), name);
+		add_part(text, "that holds only if %s has %.300s, which the nodes look for when "
+			 "the VM is added", node_name(state, node), name);
 		return;
 	}
 }

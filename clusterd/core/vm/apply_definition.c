@@ -258,7 +258,7 @@ static bool vm_ok(struct apply *apply, const Wire__Vm *vm)
 	return true;
 }
 
-/* In a stopped cluster the operation, and the client that waits for it, would not end. */
+/* A stopped cluster starts nothing, so a client would wait for that operation in vain. */
 static void begin_first_start(struct apply *apply, Wire__Vm *vm)
 {
 	if (state_cluster(apply->state)->halt && apply_has(apply, FEATURE_HALT_ADDS_AT_ONCE))

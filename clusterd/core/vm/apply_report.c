@@ -448,7 +448,10 @@ static void move_ended(struct apply *apply, const Wire__Vm *vm, const char *how,
 {
 	const char *from = node_name(apply->state, vm->from), *to = node_name(apply->state, vm->to);
 
-	if (vm->cancel)
+	if (!vm->to && apply_has(apply, FEATURE_SAVED_REFUSALS))
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_NOT_SAVED, from,
+			       vm->cancel ? MSG_VM_CANCELLED : why);
+	else if (vm->cancel)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm,
 			       MSG_VM_MIGRATION_CANCELLED, how, from, to, from);
 	else

@@ -38,10 +38,10 @@ bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm)
 			     vm->name, vm->name);
 		return false;
 	}
-	/* A stop of the cluster and a revert name no destination. */
-	if ((vm->phase == WIRE__VM__PHASE__SAVING || vm->phase == WIRE__VM__PHASE__RESTORING) &&
-	    !vm->to && apply_has(apply, FEATURE_SAVED_REFUSALS)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_MEMORY_IN_TRANSIT, vm->name);
+	/* A save for a stop of the cluster has no destination. */
+	if (vm->phase == WIRE__VM__PHASE__SAVING && !vm->to &&
+	    apply_has(apply, FEATURE_SAVED_REFUSALS)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_IS_BEING_SAVED, vm->name);
 		return false;
 	}
 	if (vm_phase_moving((enum vm_phase)vm->phase)) {

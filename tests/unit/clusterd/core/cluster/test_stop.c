@@ -296,10 +296,12 @@ static void test_save_has_no_destination(void)
 	while (world_vm(world, "web")->phase == WIRE__VM__PHASE__RUN)
 		world_tick(world);
 	CU_ASSERT(said_has(world_move(world, "web", node % 3 + 1, WIRE__VM_MOVE__HOW__LIVE),
-			   SAID(MSG_VM_MEMORY_IN_TRANSIT)));
+			   SAID(MSG_VM_IS_BEING_SAVED)));
 	world_copy_ends(world, "web", node, WIRE__VM_REPORT__CAUSE__CRASHED);
+	world_fail_saves(world, "no space");
 	world_settle(world, 60000);
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ENDED_SAVING), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_NOT_SAVED), 1);
 	world_free(world);
 }
 

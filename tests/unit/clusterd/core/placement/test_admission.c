@@ -296,7 +296,7 @@ static void test_plan_with_local_disk(void)
 
 	world_only_plan(world, true);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world_add_vm_on(world, "c", "/srv/c.raw", NULL),
-				      "; that holds only if n3 has /srv/c.raw, which is on no "));
+				      "; that holds only if n3 has /srv/c.raw, which "));
 	world_free(world);
 }
 
