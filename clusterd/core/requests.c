@@ -16,6 +16,7 @@
 #include "clusterd/core/volume/stale_image.h"
 #include "clusterd/core/vm/snapshot/revert_place.h"
 #include "messages/cluster.h"
+#include "messages/way_on.h"
 #include "wire/command.h"
 #include "wire/message.h"
 
@@ -125,6 +126,21 @@ static Wire__Verdict__Code prepare_start(struct core *core, const Wire__Vm *vm, 
 			 size)
 		       ? WIRE__VERDICT__CODE__OK
 		       : WIRE__VERDICT__CODE__NO_CAPACITY;
+}
+
+/* The job would wait for the VM's start, and fail after ten minutes. */
+static Wire__Verdict__Code prepare_backup(struct core *core, const Wire__BackupAsk *ask, char *why,
+					  size_t size)
+{
+	const Wire__Vm *vm = state_vm_named(core->state, ask->name);
+	char no_place[WIRE_TEXT_MAX];
+
+	if (!vm || ask->cancel || *ask->spoilt || !vm_is_to_start(vm) || vm->parked ||
+	    place_one(core->state, &core->loads, core->standing.ready_nodes, vm, 0, no_place,
+		      sizeof(no_place)))
+		return WIRE__VERDICT__CODE__OK;
+	record_linef(why, size, MSG_BACKUP_VM_HAS_NO_NODE, vm->name, vm->name, no_place);
+	return WIRE__VERDICT__CODE__NO_CAPACITY;
 }
 
 /*
@@ -246,6 +262,8 @@ static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *com
 					command->snapshot_ask, why, size)
 			       ? WIRE__VERDICT__CODE__OK
 			       : WIRE__VERDICT__CODE__NO_CAPACITY;
+	case WIRE__COMMAND__BODY_BACKUP_ASK:
+		return prepare_backup(core, command->backup_ask, why, size);
 	case WIRE__COMMAND__BODY_FENCE_TEST:
 		return prepare_test(core, command->fence_test, why, size);
 	case WIRE__COMMAND__BODY_NODE_DEAD:

@@ -12,7 +12,7 @@ name=on-nfs
 nas_lease_s=120
 
 start_nas
-done_ ctl volume add data1 $nas:/vms --timeout 600s
+done_ ctl volume add data1 "$nas:/vms" --timeout 600s
 add_on_volume $name data1 n3
 put_mark $name kept
 

@@ -20,6 +20,7 @@
 #include "messages/snapshot.h"
 #include "messages/soak.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "tests/trace/backups.h"
 #include "tests/unit/clusterd/core/backup/store_world.h"
 #include "tests/unit/volume_fixture.h"
@@ -259,6 +260,22 @@ static void test_stalled_merge(void)
 	images_answer(STEP(MERGE), CODE(OK));
 	pass_minutes(world, 61);
 	CU_ASSERT(backups_points() == 1 && is_tidy(world));
+	world_free(world);
+}
+
+static void test_vm_without_node(void)
+{
+	struct world *world = world_with_store();
+
+	world_set(world, VM, "owners", "n2");
+	world_set_node(world, "n2", "placement", "no");
+	world_copy_ends(world, VM, 2, WIRE__VM_REPORT__CAUSE__CRASHED);
+	world_settle(world, 30000);
+	REFUSED(back_up(world), MSG_BACKUP_VM_HAS_NO_NODE);
+	want(world, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	world_settle(world, 30000);
+	CU_ASSERT_EQUAL(backups_points(), 1);
 	world_free(world);
 }
 
@@ -981,7 +998,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", t
 	  { "same export", test_same_export }, { "lanes", test_lanes }, { "spoilt", test_spoilt },
 	  { "removed points", test_removed_points }, { "by hand", test_by_hand },
 	  { "never ran", test_never_ran }, { "obstacles", test_obstacles },
-	  { "soak meanwhile", test_soak_meanwhile },
+	  { "soak meanwhile", test_soak_meanwhile }, { "VM without a node", test_vm_without_node },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
