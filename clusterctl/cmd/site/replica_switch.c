@@ -324,6 +324,11 @@ static int show_plan(struct change_of_sides *sides)
 	     !peer_could_take(sides, field_number(sent, "job"), &error) ||
 	     !could_make_point(sides, &error)))
 		return ctl_fail(sides->ctl, &error);
+	if (replica_side_is(sides->vm, "here") && !field_number(sent, "job"))
+		json_array_append_new(
+			steps, json_sprintf("No point has been sent yet, so %s may still refuse "
+					    "%s; this plan tells after clusterctl replica sync %s.",
+					    peer_name(sides), sides->name, sides->name));
 	if (is_meant_to_run(sides->vm))
 		json_array_append_new(
 			steps,

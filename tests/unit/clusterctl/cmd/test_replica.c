@@ -425,6 +425,7 @@ static void test_away(void)
 	has_vm(WORD("off", "3", "paris"),
 	       RECORD("/a", SITE("here", "3", "") ",`snapshots`:[{`name`:`s1`}]"));
 	RUN("replica switch web1 --plan", 0, "vm snapshot remove web1 s1");
+	RUN("replica switch web1 --plan", 0, "so paris may still refuse web1");
 }
 
 /* ---- the receiver ---- */
