@@ -100,14 +100,11 @@ static void set_gate(const struct selffence *selffence, bool shut)
 
 /* ------------------------------------------------------------------ the watchdog */
 
-static void tell_feeder(struct selffence *selffence, uint32_t timeout_s, uint64_t until_ms)
+static struct watchdog_facts ask_feeder(struct watchdog_order order)
 {
-	const struct watchdog_order order = { .timeout_s = timeout_s, .until_ms = until_ms };
 	struct pollfd p = { .fd = WATCHDOG_FD, .events = POLLIN };
 	struct watchdog_facts facts;
 
-	if (until_ms == selffence->fed_until_ms && timeout_s)
-		return;
 	/* The feeder has ended, so the watchdog is not fed. It restarts with a new child. */
 	if (send(WATCHDOG_FD, &order, sizeof(order), MSG_NOSIGNAL) != sizeof(order) ||
 	    poll(&p, 1, FEEDER_MS) <= 0 ||
@@ -115,7 +112,15 @@ static void tell_feeder(struct selffence *selffence, uint32_t timeout_s, uint64_
 		fprintf(stderr, "beat ended reason=\"clusterd-watchdog does not answer\"\n");
 		exit(1);
 	}
-	selffence->facts = facts;
+	return facts;
+}
+
+static void tell_feeder(struct selffence *selffence, uint32_t timeout_s, uint64_t until_ms)
+{
+	if (until_ms == selffence->fed_until_ms && timeout_s)
+		return;
+	selffence->facts =
+		ask_feeder((struct watchdog_order){ .timeout_s = timeout_s, .until_ms = until_ms });
 	selffence->fed_until_ms = until_ms;
 }
 
@@ -160,11 +165,10 @@ static void session_retry(struct selffence *selffence, uint64_t now_ms)
 	    lease_length_ms(selffence->group.ring_ms) > BEATS_LEASE_MAX_MS)
 		return;
 	selffence->retry_ms = now_ms + RETRY_MS;
-	tell_feeder(selffence, WATCHDOG_TIMEOUT_S, now_ms + FEEDER_MS);
-	if (!selffence->facts.timeout_ms)
-		return;
-	tell_feeder(selffence, 0, 0);
-	session_begin(selffence);
+	selffence->facts = ask_feeder(
+		(struct watchdog_order){ .timeout_s = WATCHDOG_TIMEOUT_S, .is_trial = true });
+	if (selffence->facts.timeout_ms)
+		session_begin(selffence);
 }
 
 /*
@@ -403,7 +407,7 @@ static void session_resume(struct selffence *selffence)
 		session_drop(selffence);
 		return;
 	}
-	/* The last process may have died while it tried the watchdog, which no node relies on. */
+	/* The last process may have opened the watchdog, and died before it told of a lease. */
 	if (!before->lease_ms && !before->doomed)
 		tell_feeder(selffence, 0, 0);
 	if (!before->session || !before->lease_ms || !before->voters || !before->deadline_ms)

@@ -122,12 +122,24 @@ static void feeder_apply_order(struct feeder *feeder, const struct watchdog_orde
 		feeder->device = watchdog_device_open(order->timeout_s, &feeder->facts);
 }
 
+/* In one step: between two orders the child could hang, and a node that is not armed be reset. */
+static void feeder_try_device(struct feeder *feeder, uint32_t timeout_s)
+{
+	int device = feeder->device < 0 ? watchdog_device_open(timeout_s, &feeder->facts) : -1;
+
+	if (device >= 0)
+		watchdog_device_close(device);
+}
+
 static void hear_child(struct feeder *feeder)
 {
 	struct watchdog_order order;
 
 	while (recv(feeder->socket, &order, sizeof(order), 0) == sizeof(order)) {
-		feeder_apply_order(feeder, &order);
+		if (order.is_trial)
+			feeder_try_device(feeder, order.timeout_s);
+		else
+			feeder_apply_order(feeder, &order);
 		if (send(feeder->socket, &feeder->facts, sizeof(feeder->facts), MSG_NOSIGNAL) < 0)
 			return;
 	}

@@ -23,7 +23,7 @@ enum {
 struct watchdog_order {
 	uint64_t until_ms;		/* CLOCK_BOOTTIME: fed before then */
 	uint32_t timeout_s;		/* 0: switched off */
-	uint32_t unused;
+	uint32_t is_trial;		/* the facts are told, and the device stays as it was */
 };
 
 #endif
