@@ -714,9 +714,16 @@ const char *place_rival(const struct state *state, const Wire__Vm *vm, uint32_t 
 {
 	char word[AFFINITY_DEVICE_MAX + 1];
 	const Wire__Vm *other = affinity_port_taken(state, vm, node, word);
+	const char *device;
 
 	if (other) {
 		snprintf(room, size, MSG_JUDGE_PORT, other->name, word);
+		return room;
+	}
+	other = affinity_device_taken(state, vm, node, &device);
+	if (other) {
+		snprintf(room, size, MSG_PLACE_APART, other->name, affinity_keys[AFFINITY_DEVICE],
+			 device);
 		return room;
 	}
 	other = affinity_against(state, vm, node, word);

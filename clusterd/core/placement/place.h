@@ -33,7 +33,7 @@ const char *place_blocked(const struct state *state, uint64_t ready, const Wire_
 /* The part of place_start_blocked() that is the same for all VMs with the same needs. */
 const char *place_node_lacks(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 			     const Wire__Node *node, char *room, size_t size);
-/* NULL, or the VM there from which it must be apart, by a rule or for a fixed port, in words. */
+/* NULL, or the VM there from which it must be apart, for a rule, port or device, in words. */
 const char *place_rival(const struct state *state, const Wire__Vm *vm, uint32_t node, char *room,
 			size_t size);
 /* Appends to a refusal that the VM can take its local disks along. */

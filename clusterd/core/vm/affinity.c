@@ -406,6 +406,35 @@ const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *v
 	return NULL;
 }
 
+static bool vm_has_host_device(const Wire__Vm *vm, const char *device)
+{
+	const Wire__Essence *essence = vm_in_force(vm);
+	const char *name;
+	size_t next = 0;
+
+	while (essence && (name = host_resource_next_tie(essence, &next)))
+		if (strcmp(name, device) == 0)
+			return true;
+	return false;
+}
+
+const Wire__Vm *affinity_device_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
+				      const char **ret_device)
+{
+	const Wire__Essence *essence = vm_in_force(vm);
+	size_t next = 0;
+
+	while (essence && (*ret_device = host_resource_next_tie(essence, &next)))
+		for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+			const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+			if (other->id != vm->id && (node_usage_on(other, vm) & plan_bit(node)) &&
+			    vm_has_host_device(other, *ret_device))
+				return other;
+		}
+	return NULL;
+}
+
 /* As loosen_bound(). */
 static bool word_is_loose(const struct state *state, const char *word, size_t len)
 {

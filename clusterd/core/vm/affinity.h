@@ -78,6 +78,9 @@ void affinity_ports(const Wire__Vm *vm, struct fixed_ports *ret);
 /* Another VM on the node that has one of its fixed ports, and that port; NULL: there is none. */
 const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
 				    char ret_port[FIXED_PORT_SIZE]);
+/* The same for a PCI, USB or mediated device of the node. */
+const Wire__Vm *affinity_device_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
+				      const char **ret_device);
 
 /*
  * Whether a word of together= binds the two; ret_word, of AFFINITY_WORD_MAX + 1 bytes, is the first

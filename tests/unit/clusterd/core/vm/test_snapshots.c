@@ -431,14 +431,17 @@ static void test_revert_against_rule(void)
 }
 
 #define SCREEN "<graphics type='vnc' port='5950' autoport='no'/>"
+#define DONGLE                                                                 \
+	"<hostdev mode='subsystem' type='usb'><source><vendor id='0x1234'/>"   \
+	"<product id='0x5678'/></source></hostdev>"
 
-/* Only the snapshot's definition has the port. */
+/* Only the snapshot's definition has the port, or the device. */
 static void test_revert_to_taken_port(void)
 {
 	static const char other[] =
 		"<domain type='qemu'><name>other</name><memory unit='MiB'>64</memory><os>"
-		"<type arch='x86_64' machine='pc'>hvm</type></os><devices>" SCREEN "</devices>"
-		"</domain>";
+		"<type arch='x86_64' machine='pc'>hvm</type></os><devices>" SCREEN DONGLE
+		"</devices></domain>";
 	struct world *world = world_with_snapshots();
 
 	request(world, "vm-add", json_pack("{s:s,s:[s]}", "xml", other, "preferred_owners", "n2"));
@@ -446,6 +449,8 @@ static void test_revert_to_taken_port(void)
 	world_settle(world, 1000);
 	CU_ASSERT_STRING_EQUAL(check_revert(world, BOTH_DISKS), "");
 	REFUSED(check_revert(world, DEFINITION(DISK("vda") DISK("vdb") SCREEN)),
+		MSG_SNAPSHOT_REVERT_NO_PLACE);
+	REFUSED(check_revert(world, DEFINITION(DISK("vda") DISK("vdb") DONGLE)),
 		MSG_SNAPSHOT_REVERT_NO_PLACE);
 	world_free(world);
 }
