@@ -21,8 +21,7 @@ lab kill n3
 count=$(ticks $name)
 runs_elsewhere() { runs_on $name n1 || runs_on $name n2; }
 until_true "the VM runs elsewhere" runs_elsewhere
-# On a slow machine the lease may be over before the first start.
-note "figure: starts that have met the lock: $(ctl events --json | field 'sum("lock on NFS" in e["text"] for e in d)')"
+has "the events" "lock on NFS" "$(ctl events --json)"
 until_true "it ticks there" ticked_on $name "$(owner $name)" "$count"
 done_ ctl vm stop $name --force
 equal "the mark on its disk" kept "$(mark_in n1 /clusterstorage/data1/$name/vda.raw)"

@@ -44,20 +44,22 @@ class Turn:
         return {bare(name) for name in names - {None}} | {step.given[0] for step in self.steps if isinstance(step, life_steps.Rename)}
 
 
-def clash(first, second):
+def clash(first, second, shape):
     """Pairs that the lab cannot bear, or whose outcome the model could not tell apart."""
     def meet(one, other):
         return isinstance(first, one) and isinstance(second, other) or isinstance(first, other) and isinstance(second, one)
 
     naming = [step for step in (first, second) if "new" in step.args or isinstance(step, life_steps.Rename)]
+    unmounts = any(isinstance(step, cluster_steps.VolumeOffline) and step.unmounts_disks(shape) for step in (first, second))
     return (first.is_alone or second.is_alone or first.is_fault and second.is_fault or len(naming) > 1
             or meet(events.InGuest, events.InGuest) and first.vm == second.vm
             # A guest would carry out its order when it runs again, in a later turn.
             or meet(events.Deed, (life_steps.Pause, cluster_steps.ClusterStop, data_steps.SnapshotAdd, events.VolumeFills))
             or meet(events.NodeDies, (cluster_steps.Disarm, cluster_steps.ClusterStop, cluster_steps.FenceTest, cluster_steps.FenceAdd,
                                       cluster_steps.Maintenance))
-            or meet(life_steps.Add, (events.VolumeFills, events.StorageStalls, cluster_steps.VolumeOffline))
-            or meet(cluster_steps.VolumeOffline, (events.NodeDies, events.ServiceRestarts)) or meet(cluster_steps.VolumeRemove, object))
+            or meet(life_steps.Add, (events.VolumeFills, events.StorageStalls)) or meet(cluster_steps.VolumeRemove, object)
+            or unmounts and meet(cluster_steps.VolumeOffline, (life_steps.Add, events.NodeDies, events.ServiceRestarts,
+                                                               cluster_steps.VolumeOffline)))
 
 
 class Administrator:
@@ -83,7 +85,8 @@ class Administrator:
             draws = [kind.draw(chance, self.look, number) for _ in range(6 if vm else 1)]
             args = next((args for args in draws if args and args.get("vm") == vm), draws[0])
             step = args is not None and kind(number, **args, **({"detached": True} if kind.can_detach and chance.random() < 0.1 else {}))
-            if step and not (beside and (clash(beside, step) or vm and step.vm != vm and not step.is_fault and chance.random() < 0.7)):
+            if step and not (beside and (clash(beside, step, shape)
+                                         or vm and step.vm != vm and not step.is_fault and chance.random() < 0.7)):
                 return step
         return None
 

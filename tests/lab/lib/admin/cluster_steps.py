@@ -461,17 +461,24 @@ class VolumeOffline(ForCluster):
     def options(cls, chance, look):
         return [chance.choice(["second", *["third"] * 3 * ("third" in look.cluster["volumes"])]), *cls.more_words]
 
+    def unmounts_disks(self, shape):
+        return shape in MACHINES and self.given == ["second"] and self.command in ("volume offline", "volume maintenance")
+
     def do(self, world, before, with_plan):
         """The disks of stopped VMs can only be checked while they are mounted, so their volume comes back at once."""
         super().do(world, before, with_plan)
-        if world.shape in MACHINES and self.cluster and self.given == ["second"] and self.answer.status != 1:
+        self.want = self.command.split()[1]
+        if self.unmounts_disks(world.shape) and self.answer.status != 1:
+            want, = (volume["want"] for volume in world.near.ask(do="volumes") if volume["name"] == "second")
             back = world.ctl("volume", "online", "second")
+            if self.answer.status == 0 and want != self.want:
+                self.wrong("effect", f"the volume was {want}")
+            self.want = "online"
             if back.status:
                 self.wrong("effect", f"the volume does not come back: {back}")
 
     def expects(self, before):
-        want = "online" if self.given == ["second"] else self.command.split()[1]
-        return {"volumes": {**before.cluster["volumes"], self.given[0]: want}} if self.cluster else {}
+        return {"volumes": {**before.cluster["volumes"], self.given[0]: self.want}} if self.cluster else {}
 
 
 class VolumeMaintenance(VolumeOffline):

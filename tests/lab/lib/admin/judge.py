@@ -235,8 +235,8 @@ class Judge:
         unchecked = re.search(r"that holds only if \S+ has (\S+),", step.plan.text)
         if step.is_refused_by_node(self.before) or unchecked and f"has no {unchecked[1]}" in step.answer.text:
             return True
-        if "may still refuse" in step.plan.text and " refuses: " in step.answer.text:
-            return True
+        if "may still refuse" in step.plan.text and re.search(r" refuses: (the old \S+ has snapshots|no node )", step.answer.text):
+            return True  # the peer tries the takeover only with a restore point
         if "cannot leave, and" in step.plan.text:
             return "so it is stopped" in step.answer.text  # a drain for a shutdown, whose plan fails as a warning
         if step.plan.status:
