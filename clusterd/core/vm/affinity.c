@@ -148,9 +148,15 @@ static void add_words(struct ties *ties, const Wire__Vm *vm, uint32_t at)
 	}
 }
 
+/* Saved memory comes back with the devices that it had, whatever was edited since. */
+static const Wire__Essence *essence_with_devices(const Wire__Vm *vm)
+{
+	return vm_before_edit(vm) ?: vm->essence;
+}
+
 static void add_devices(struct ties *ties, const Wire__Vm *vm, uint32_t at)
 {
-	const Wire__Essence *essence = vm_in_force(vm);
+	const Wire__Essence *essence = essence_with_devices(vm);
 	size_t next = 0, first = ties->n;
 	const char *name;
 
@@ -406,35 +412,6 @@ const Wire__Vm *affinity_port_taken(const struct state *state, const Wire__Vm *v
 	return NULL;
 }
 
-static bool vm_has_host_device(const Wire__Vm *vm, const char *device)
-{
-	const Wire__Essence *essence = vm_in_force(vm);
-	const char *name;
-	size_t next = 0;
-
-	while (essence && (name = host_resource_next_tie(essence, &next)))
-		if (strcmp(name, device) == 0)
-			return true;
-	return false;
-}
-
-const Wire__Vm *affinity_device_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
-				      const char **ret_device)
-{
-	const Wire__Essence *essence = vm_in_force(vm);
-	size_t next = 0;
-
-	while (essence && (*ret_device = host_resource_next_tie(essence, &next)))
-		for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
-			const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
-
-			if (other->id != vm->id && (node_usage_on(other, vm) & plan_bit(node)) &&
-			    vm_has_host_device(other, *ret_device))
-				return other;
-		}
-	return NULL;
-}
-
 /* As loosen_bound(). */
 static bool word_is_loose(const struct state *state, const char *word, size_t len)
 {
@@ -484,10 +461,27 @@ static const char *common_device(const Wire__Essence *own, const Wire__Essence *
 	return NULL;
 }
 
+const Wire__Vm *affinity_device_taken(const struct state *state, const Wire__Vm *vm, uint32_t node,
+				      const char **ret_device)
+{
+	const Wire__Essence *essence = essence_with_devices(vm);
+
+	if (!essence || !host_resource_tie(essence))
+		return NULL;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (other->id != vm->id && (node_usage_on(other, vm) & plan_bit(node)) &&
+		    (*ret_device = common_device(essence, essence_with_devices(other))) != NULL)
+			return other;
+	}
+	return NULL;
+}
+
 bool affinity_has_rival_partner(const struct state *state, const Wire__Vm *vm, char *ret_why,
 				size_t size)
 {
-	const Wire__Essence *essence = vm_in_force(vm);
+	const Wire__Essence *essence = essence_with_devices(vm);
 	char word[AFFINITY_WORD_MAX + 1];
 	struct fixed_ports ports;
 
@@ -504,7 +498,7 @@ bool affinity_has_rival_partner(const struct state *state, const Wire__Vm *vm, c
 		    !have_common_word(vm->together, other->together))
 			continue;
 		port = common_port(&ports, other);
-		device = common_device(essence, vm_in_force(other));
+		device = common_device(essence, essence_with_devices(other));
 		if ((!port && !device) || !affinity_binds(state, vm, other, word))
 			continue;
 		record_linef(ret_why, size,

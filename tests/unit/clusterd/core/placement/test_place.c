@@ -124,6 +124,38 @@ static void test_edited(void)
 	}
 }
 
+/* Either the saved memory or the pending edit has the device that another VM uses. */
+static void test_saved_with_device(void)
+{
+	char *devices[] = { (char *)"hostdev usb 1234:5678" }, why[1024];
+
+	for (int is_in_edit = 0; is_in_edit < 2; is_in_edit++) {
+		struct state *state = state_without_overhead(), *drafts = state_new();
+		Wire__Vm holder = *put_vm(drafts, 10, 1, 64, 64);
+		Wire__Vm vm = *put_vm(drafts, 11, 0, 64, 0);
+		Wire__Essence without = *vm.essence, with = without;
+		const Wire__Vm *saved;
+
+		put_node(state, 1);
+		with.devices = devices;
+		with.n_devices = 1;
+		holder.live = &with;
+		put(state, WIRE__TABLE__TABLE_VM, holder.id, &holder.base);
+		vm.phase = WIRE__VM__PHASE__SAVED;
+		vm.image = (char *)"/srv/saved";
+		vm.last_node = 1;
+		vm.essence = is_in_edit ? &with : &without;
+		vm.live = is_in_edit ? &without : &with;
+		put(state, WIRE__TABLE__TABLE_VM, vm.id, &vm.base);
+		saved = state_vm(state, vm.id);
+		CU_ASSERT_EQUAL(place_fits(state, NULL, 1, saved, 1, why, sizeof(why)), is_in_edit);
+		CU_ASSERT_EQUAL(place_one(state, NULL, 1, saved, 0, why, sizeof(why)),
+				is_in_edit ? 1 : 0);
+		state_free(drafts);
+		state_free(state);
+	}
+}
+
 /* Where it may go is for the guest that runs to say, whatever an edit gives it from then on. */
 static void test_edited_disk(void)
 {
@@ -732,4 +764,5 @@ UNIT_MAIN("clusterd/core/placement/place", { "why", test_why }, { "touched", tes
 	  { "bridges", test_bridges }, { "overhead", test_overhead },
 	  { "nonsense", test_nonsense }, { "moved", test_moved },
 	  { "drained", test_drained }, { "foreseen", test_foreseen },
-	  { "off", test_off }, { "witness", test_witness })
+	  { "off", test_off }, { "witness", test_witness },
+	  { "saved_with_device", test_saved_with_device })
