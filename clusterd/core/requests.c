@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/placement/admission.h"
 #include "clusterd/core/placement/judge.h"
@@ -135,7 +136,9 @@ static Wire__Verdict__Code prepare_backup(struct core *core, const Wire__BackupA
 	const Wire__Vm *vm = state_vm_named(core->state, ask->name);
 	char no_place[WIRE_TEXT_MAX];
 
+	/* Apply has the sentences for a missing store and a stopped cluster, which come first. */
 	if (!vm || ask->cancel || *ask->spoilt || !vm_is_to_start(vm) || vm->parked ||
+	    !backup_store(core->state, vm) || state_cluster(core->state)->halt ||
 	    place_one(core->state, &core->loads, core->standing.ready_nodes, vm, 0, no_place,
 		      sizeof(no_place)))
 		return WIRE__VERDICT__CODE__OK;

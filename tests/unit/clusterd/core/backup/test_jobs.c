@@ -265,12 +265,16 @@ static void test_stalled_merge(void)
 
 static void test_vm_without_node(void)
 {
-	struct world *world = world_with_store();
+	struct world *world = world_with_images();
 
+	backups_reset();
 	world_set(world, VM, "owners", "n2");
 	world_set_node(world, "n2", "placement", "no");
 	world_copy_ends(world, VM, 2, WIRE__VM_REPORT__CAUSE__CRASHED);
 	world_settle(world, 30000);
+	REFUSED(back_up(world), MSG_BACKUP_NO_STORE);
+	CU_ASSERT_STRING_EQUAL(add_store(world, BACKUPS_STORE, "/srv/store"), "");
+	world_settle(world, 3000);
 	REFUSED(back_up(world), MSG_BACKUP_VM_HAS_NO_NODE);
 	want(world, WIRE__VM__WANTED__STOPPED);
 	CU_ASSERT_STRING_EQUAL(back_up(world), "");
